@@ -9,7 +9,6 @@ import (
 	"cuelang.org/go/cue"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/policy/cuefile"
 )
 
 // added judges a field that the policy added to the document. A concrete value
@@ -22,7 +21,7 @@ import (
 // helper: it is noted, and the verdict stays as the seed's page has it ("Typos
 // in a policy").
 func (w *walk) added(value cue.Value, name string, parent, at place) {
-	_, isKnown := cuefile.Field(parent.typ, name)
+	_, isKnown := Field(parent.typ, name)
 	switch {
 	case isKnown && leftOut(at.typ, value):
 	case !isKnown && isFixed(parent.typ):
@@ -48,7 +47,7 @@ func (w *walk) slips(value cue.Value, at place) {
 		if it.FieldType().ConstraintType() == 0 {
 			continue
 		}
-		if _, isKnown := cuefile.Field(at.typ, it.Selector().Unquoted()); !isKnown {
+		if _, isKnown := Field(at.typ, it.Selector().Unquoted()); !isKnown {
 			path := append(slices.Clone(at.path), strings.TrimSuffix(it.Selector().String(), "?"))
 			if _, isElement := changeIndex(path); isElement {
 				path[1] = "N" // one note for all changes

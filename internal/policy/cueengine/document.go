@@ -15,7 +15,6 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
-	"github.com/assize-iac/assize/internal/policy/cuefile"
 	"github.com/assize-iac/assize/internal/problem"
 )
 
@@ -168,7 +167,7 @@ func isUnknown(s *ast.StructLit) bool {
 
 // parts is the whole document as one value; or in chunks, when it is large and
 // r says something about each change alone.
-func (d *document) parts(r cuefile.Rule) iter.Seq2[part, error] {
+func (d *document) parts(r Rule) iter.Seq2[part, error] {
 	return func(yield func(part, error) bool) {
 		if len(d.changes) <= d.wholeUpTo || !r.Elementwise() {
 			if d.whole == nil {
@@ -236,5 +235,5 @@ func (p part) position(pos token.Pos) string {
 	if pos.Filename() == documentName && pos.IsValid() {
 		return fmt.Sprintf("%s:1:%d", documentName, p.offset(pos)+1)
 	}
-	return cuefile.Position(pos)
+	return Position(pos)
 }

@@ -19,7 +19,6 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/policy"
-	"github.com/assize-iac/assize/internal/policy/cuefile"
 )
 
 // FuzzDocument: whatever stands in a plan, the document is the same in CUE.
@@ -161,7 +160,7 @@ func TestChunksOfCorpus(t *testing.T) {
 			files[f.Name] = string(f.Data)
 		}
 		src := policy.Source{Path: "p.cue", Language: api.CUE, Files: []policy.File{{Name: "p.cue", Data: []byte(files["policy.cue"])}}}
-		rules, err := cuefile.Load(src)
+		rules, err := Load(src)
 		if err != nil || !rules[0].Elementwise() {
 			continue
 		}
@@ -183,7 +182,7 @@ func TestChunksOfCorpus(t *testing.T) {
 	}
 }
 
-func mustJudge(t *testing.T, d *document, r cuefile.Rule) outcome {
+func mustJudge(t *testing.T, d *document, r Rule) outcome {
 	t.Helper()
 	o, err := d.judge(r)
 	if err != nil {
@@ -192,7 +191,7 @@ func mustJudge(t *testing.T, d *document, r cuefile.Rule) outcome {
 	return o
 }
 
-func inChunks(t *testing.T, p *plan.Plan, r cuefile.Rule, size int) []any {
+func inChunks(t *testing.T, p *plan.Plan, r Rule, size int) []any {
 	t.Helper()
 	d, err := newDocument(p)
 	if err != nil {
@@ -280,7 +279,7 @@ func TestPublishedDefinition(t *testing.T) {
 }
 
 func (d *document) onePart() part {
-	for p, err := range d.parts(cuefile.Rule{}) {
+	for p, err := range d.parts(Rule{}) {
 		if err == nil {
 			return p
 		}
@@ -310,7 +309,7 @@ func readDocument(t *testing.T, path string) *document {
 	return newTestDocument(t, string(raw))
 }
 
-func readRule(t *testing.T, path string) cuefile.Rule {
+func readRule(t *testing.T, path string) Rule {
 	t.Helper()
 	data, err := os.ReadFile(path)
 	if err != nil {
@@ -319,9 +318,9 @@ func readRule(t *testing.T, path string) cuefile.Rule {
 	return newRule(t, string(data))
 }
 
-func newRule(t *testing.T, text string) cuefile.Rule {
+func newRule(t *testing.T, text string) Rule {
 	t.Helper()
-	rules, err := cuefile.Load(policy.Source{Path: "p.cue", Language: api.CUE, Files: []policy.File{{Name: "p.cue", Data: []byte(text)}}})
+	rules, err := Load(policy.Source{Path: "p.cue", Language: api.CUE, Files: []policy.File{{Name: "p.cue", Data: []byte(text)}}})
 	if err != nil {
 		t.Fatal(err)
 	}

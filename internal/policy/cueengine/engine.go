@@ -12,7 +12,6 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/policy"
-	"github.com/assize-iac/assize/internal/policy/cuefile"
 )
 
 // Version is that of the CUE evaluator. The same file may be judged
@@ -34,7 +33,7 @@ func (Engine) Evaluator() string { return "cue " + Version }
 // Check refuses a policy that cannot be used, before any plan is made (seed
 // 003, "Refusals of the policy itself").
 func (Engine) Check(src policy.Source) error {
-	_, err := cuefile.Load(src)
+	_, err := Load(src)
 	return err
 }
 
@@ -50,14 +49,14 @@ func (e Engine) Judge(src policy.Source, p *plan.Plan) (api.Verdict, error) {
 // Prepare parses and checks the policy once. Its values are made for every plan
 // anew: an evaluator keeps all that it ever saw (see [document.parts]).
 func (Engine) Prepare(src policy.Source) (policy.Prepared, error) {
-	rules, err := cuefile.Load(src)
+	rules, err := Load(src)
 	if err != nil {
 		return nil, err
 	}
 	return policy.PreparedFunc(func(p *plan.Plan) (api.Verdict, error) { return judge(rules, p) }), nil
 }
 
-func judge(rules []cuefile.Rule, p *plan.Plan) (api.Verdict, error) {
+func judge(rules []Rule, p *plan.Plan) (api.Verdict, error) {
 	doc, err := newDocument(p)
 	if err != nil {
 		return api.Verdict{}, err

@@ -13,7 +13,6 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
-	"github.com/assize-iac/assize/internal/policy/cuefile"
 )
 
 const (
@@ -51,7 +50,7 @@ func (o *outcome) add(v violation) { o.found = append(o.found, v) }
 // judge unifies r with the document and requires a concrete result
 // (docs/policy.md, rule 28). The document comes first: the order decides which
 // of two values a message names first, and the seed's page has it so.
-func (d *document) judge(r cuefile.Rule) (outcome, error) {
+func (d *document) judge(r Rule) (outcome, error) {
 	o := outcome{matched: map[int]bool{}}
 	for p, err := range d.parts(r) {
 		if err != nil {
@@ -158,7 +157,7 @@ func label(path []string) string {
 }
 
 // findings turns violations into findings; every one of them denies.
-func (d *document) findings(r cuefile.Rule, o outcome) []api.Finding {
+func (d *document) findings(r Rule, o outcome) []api.Finding {
 	var out []api.Finding
 	for _, v := range o.violations[:min(len(o.violations), maxFindings)] {
 		f := api.Finding{Rule: r.Name, Level: api.Deny, Message: d.safe(v.message), Positions: v.positions}

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/assize-iac/assize/internal/policy/cuefile"
 )
 
 // maxNotes bounds what one file can make us say about itself.
@@ -13,7 +12,7 @@ const maxNotes = 20
 
 // notes are what the author should know besides the verdict: each is about a
 // way in which a policy holds, or fails, for no good reason.
-func (d *document) notes(r cuefile.Rule, o outcome) []string {
+func (d *document) notes(r Rule, o outcome) []string {
 	var out []string
 	for _, path := range o.noted {
 		out = append(out, fmt.Sprintf("%s adds %s, which the plan document does not have: it forbids nothing", r.Self, path))
@@ -37,7 +36,7 @@ func (d *document) notes(r cuefile.Rule, o outcome) []string {
 }
 
 // blind says where r overlooks values of this plan that are not known.
-func (d *document) blind(r cuefile.Rule) (out []string) {
+func (d *document) blind(r Rule) (out []string) {
 	for _, b := range r.Blinds() {
 		for i := range d.doc.Changes {
 			side := d.doc.Changes[i].After
@@ -46,7 +45,7 @@ func (d *document) blind(r cuefile.Rule) (out []string) {
 			}
 			if meetsUnknown(side, b.Path[1:], b.Below) {
 				out = append(out, fmt.Sprintf("%s: %s does not see a value that is known only after apply, and this plan has some: "+
-					"write the allowed set as a constraint", cuefile.Position(b.Pos), b.What))
+					"write the allowed set as a constraint", Position(b.Pos), b.What))
 				break
 			}
 		}
@@ -63,7 +62,7 @@ func meetsUnknown(v any, path []string, below bool) bool {
 	if len(path) == 0 && !below {
 		return false
 	}
-	isAny := len(path) == 0 || path[0] == cuefile.Any
+	isAny := len(path) == 0 || path[0] == Any
 	rest := path[min(1, len(path)):]
 	switch v := v.(type) {
 	case map[string]any:

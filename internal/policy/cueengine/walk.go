@@ -10,7 +10,6 @@ import (
 	"cuelang.org/go/cue/errors"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/policy/cuefile"
 )
 
 // A walk goes through the result of judging with the document as data, and
@@ -21,7 +20,7 @@ import (
 type walk struct {
 	outcome *outcome
 	part    part
-	rule    *cuefile.Rule
+	rule    *Rule
 	alone   cue.Value            // the policy without a document
 	leads   map[helperError]bool // whether an error has to do with the document
 }
@@ -129,7 +128,7 @@ func (w *walk) below(value cue.Value, at place, holds bool) map[string]bool {
 func (w *walk) field(value cue.Value, field cue.Selector, parent place, holds bool) {
 	name := field.Unquoted()
 	have, exists := parent.have.(map[string]any)[name]
-	known, isKnown := cuefile.Field(parent.typ, name)
+	known, isKnown := Field(parent.typ, name)
 	at := parent.below(field.String(), have, reflect.TypeFor[any]())
 	if isKnown {
 		at.typ = known.Type

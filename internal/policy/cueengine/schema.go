@@ -1,4 +1,4 @@
-package cuefile
+package cueengine
 
 import (
 	"reflect"

@@ -1,7 +1,4 @@
-// Package cuefile reads the text of CUE policies: whether one can be used at
-// all, and what its text says before any plan is there (docs/policy.md, rules
-// 31 and 32). It evaluates nothing; package cueengine does.
-package cuefile
+package cueengine
 
 import (
 	"fmt"
