@@ -24,6 +24,7 @@ type Stack struct {
 	ToolVersion string    `json:"tool_version,omitempty"`
 	State       *StateRef `json:"state,omitempty"`       // nil where it cannot be read from the code
 	WatchPaths  []string  `json:"watch_paths,omitempty"` // files elsewhere that it reads
+	WatchGlobs  []string  `json:"watch_globs,omitempty"` // patterns of further files that it reads
 	TreeHash    string    `json:"tree_hash,omitempty"`   // "sha256:..." of everything it is made of
 	Position    string    `json:"position,omitempty"`    // file:line of what makes it a stack
 	External    bool      `json:"external,omitempty"`    // of another repository
@@ -63,6 +64,7 @@ type Edge struct {
 	To       string    `json:"to"`
 	Kind     EdgeKind  `json:"kind"`
 	Inferred bool      `json:"inferred,omitempty"` // nobody declared it; so is every reads_state
+	Probable bool      `json:"probable,omitempty"` // reads_state: the address is partly unknown, and only To matches the known parts
 	State    *StateRef `json:"state,omitempty"`    // reads_state: what is read
 	Through  string    `json:"through,omitempty"`  // reads_state: the module that reads it, where the stack does not itself
 	Source   string    `json:"source,omitempty"`   // uses_module: as written at the call
@@ -75,6 +77,7 @@ type Reason string
 const (
 	ReasonChanged    Reason = "changed"     // a path in its directory
 	ReasonWatchPath  Reason = "watch_path"  // a file elsewhere that it reads
+	ReasonSettings   Reason = "settings"    // its effective settings changed
 	ReasonModule     Reason = "module"      // a local module that it uses
 	ReasonReadsState Reason = "reads_state" // it reads the state of an affected stack
 	ReasonDependent  Reason = "dependent"   // it declares that it depends on an affected stack
@@ -84,15 +87,16 @@ const (
 // Reasons lists every reason, in the order in which a stack has them (seed 004,
 // "Scan and graph").
 func Reasons() []Reason {
-	return []Reason{ReasonChanged, ReasonWatchPath, ReasonModule, ReasonReadsState, ReasonDependent, ReasonRequested}
+	return []Reason{ReasonChanged, ReasonWatchPath, ReasonSettings, ReasonModule, ReasonReadsState, ReasonDependent, ReasonRequested}
 }
 
 // Affected is what a change affects, as `assize affected --format json` prints
 // it. No list of it is ever null; stacks are sorted by key, in waves as well.
 type Affected struct {
 	Stacks   []AffectedStack `json:"stacks"`
-	Waves    [][]string      `json:"waves"`   // keys; a wave may start when the one before it is done
-	Removed  []RemovedStack  `json:"removed"` // that were there at the base and are gone; in no wave
+	Waves    [][]string      `json:"waves"`             // keys; a wave may start when the one before it is done
+	Blocked  []BlockedStack  `json:"blocked,omitempty"` // affected, but in no wave and not in Stacks; omitted when empty
+	Removed  []RemovedStack  `json:"removed"`           // that were there at the base and are gone; in no wave
 	Warnings []string        `json:"warnings"`
 }
 
@@ -108,7 +112,13 @@ type AffectedStack struct {
 // Via is what brought a stack in.
 type Via struct {
 	Reason Reason `json:"reason"`
-	From   string `json:"from"` // changed, watch_path: a path; module: its key; reads_state, dependent: the stack's key; requested: the key, or * for all
+	From   string `json:"from"` // changed, watch_path: a path; settings: the key that changed; module: its key; reads_state, dependent: the stack's key; requested: the key, or * for all
+}
+
+// A BlockedStack is part of a dependency cycle or depends on one.
+type BlockedStack struct {
+	Key    string `json:"key"`
+	Reason string `json:"reason"`
 }
 
 // A RemovedStack is gone from the repository, but what it made is not.

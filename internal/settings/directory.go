@@ -17,6 +17,7 @@ type Layer struct {
 	Workspace      Text // not at the root
 	BackendConfig  []Text
 	VarFiles       []Text
+	Watch          []Text
 	Env            map[string]Variable
 	PlanOutput     Text
 	AllowedTeams   []Text
@@ -41,7 +42,7 @@ type Override struct {
 // layerKeys are what a directory and an override have in common.
 func layerKeys(more ...string) []string {
 	return append([]string{
-		"environment", "workspace", "backend_config", "var_files", "env", "plan_output", "apply", "depends_on", "ignore_inferred",
+		"environment", "workspace", "backend_config", "var_files", "env", "plan_output", "apply", "depends_on", "ignore_inferred", "watch",
 	}, more...)
 }
 
@@ -89,6 +90,7 @@ func (r *reader) directory() *Directory {
 func (r *reader) shared(layer *Layer) {
 	layer.BackendConfig = r.texts("backend_config", wrongBackendConfig)
 	layer.VarFiles = r.texts("var_files", nil)
+	layer.Watch = r.texts("watch", wrongWatch)
 	layer.Env = r.env()
 }
 

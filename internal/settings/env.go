@@ -5,7 +5,6 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/settings/shape"
 	"github.com/assize-iac/assize/internal/strict"
 )
 
@@ -40,7 +39,7 @@ func wrongVariable(name string) string {
 }
 
 func (r *reader) env() map[string]Variable {
-	r.shape.Set("env", shape.Variables(variableName.String(), string(Plan), string(Apply), string(Drift)))
+	r.shape.Set("env", variablesSchema(variableName.String(), string(Plan), string(Apply), string(Drift)))
 	env := map[string]Variable{}
 	for _, m := range r.members("env") {
 		name := m.Key.Text

@@ -1,6 +1,9 @@
 package settings
 
-import "path"
+import (
+	"path"
+	"slices"
+)
 
 // A Panel is what one assize.yaml has to say of who judges a stack. Paths begin
 // at the root of the one that governs, so that those of two files are never taken
@@ -21,6 +24,10 @@ func (r *Root) Panel(place, stack string) Panel {
 	for _, p := range r.Policies {
 		if p.Binds(stack) {
 			p.Path = rebased(place, p.Path)
+			p.Data = slices.Clone(p.Data)
+			for i, name := range p.Data {
+				p.Data[i] = rebased(place, name)
+			}
 			panel.Policies = append(panel.Policies, p)
 		}
 	}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/bmatcuk/doublestar/v4"
 
-	"github.com/assize-iac/assize/internal/settings/shape"
 	"github.com/assize-iac/assize/internal/settings/template"
 	"github.com/assize-iac/assize/internal/strict"
 )
@@ -18,7 +17,7 @@ import (
 // there, and goes on after a complaint.
 type reader struct {
 	strict.ObjectReader
-	shape *shape.Shape // what is asked for, noted for the schema; nil for a file
+	shape *shape // what is asked for, noted for the schema; nil for a file
 }
 
 func newReader(c *strict.Complaints, file, called string, n strict.Node) *reader {
@@ -27,7 +26,7 @@ func newReader(c *strict.Complaints, file, called string, n strict.Node) *reader
 
 // described is a reader of an object that notes what is asked of it.
 func (r *reader) described(path string) *reader {
-	return &reader{ObjectReader: strict.ObjectReader{Complaints: r.Complaints}, shape: shape.New(path)}
+	return &reader{ObjectReader: strict.ObjectReader{Complaints: r.Complaints}, shape: newShape(path)}
 }
 
 func (r *reader) place(n strict.Node) Place {
@@ -140,7 +139,7 @@ func (t *Text) parse(check func(string) string) (wrong string) {
 
 // texts reads a list of strings that may be templates.
 func (r *reader) texts(name string, check func(string) string) []Text {
-	r.shape.Set(name, shape.Texts())
+	r.shape.Set(name, textsSchema())
 	var out []Text
 	for i, item := range r.items(name) {
 		called, t := fmt.Sprintf("%s: entry %d", name, i+1), r.text(item)
@@ -152,6 +151,16 @@ func (r *reader) texts(name string, check func(string) string) []Text {
 			r.Fault(item, "%s: %s", called, discreet(name, item.Text, wrong))
 		}
 		out = append(out, t)
+	}
+	return out
+}
+
+// literals reads a list of non-empty strings that are not templates.
+func (r *reader) literals(name string) []string {
+	r.shape.Set(name, textsSchema())
+	var out []string
+	for i, item := range r.items(name) {
+		out = append(out, r.Prose(item, fmt.Sprintf("%s: entry %d", name, i+1)))
 	}
 	return out
 }
@@ -194,7 +203,7 @@ func (r *reader) count(name string, fallback, least int) Placed[int] {
 
 // globs reads a list of globs; an empty one is the fallback.
 func (r *reader) globs(name string, fallback ...string) []string {
-	r.shape.Set(name, shape.Texts())
+	r.shape.Set(name, textsSchema())
 	var out []string
 	for i, item := range r.items(name) {
 		glob := ""

@@ -49,6 +49,7 @@ func Resolve(root *Root, dir string, d *Directory, instance, varFile string) (Ef
 	r.e.Workspace = r.selected(d, override, varFile)
 	r.environment(root.environmentFor(dir, instance))
 	r.lists(root, varFile)
+	r.watch()
 	r.env()
 	if err := c.Err(hint); err != nil {
 		return Effective{}, err // and not half of what should hold

@@ -40,6 +40,7 @@ type ApplyPolicy struct {
 	Mode                   Text // before_merge or on_merge
 	RequireApprovals       Placed[int]
 	RequireCodeownerReview Placed[bool]
+	RequireUpToDate        Placed[bool]
 	FourEyes               Placed[bool]
 	FromPlan               Placed[bool]
 	MaxParallel            Placed[int] // at least 1
@@ -82,6 +83,13 @@ type Policy struct {
 	Enforcement api.Enforcement
 	Stacks      []string // globs of stack directories; empty means all
 	At          Place
+
+	// Options of Rego policies. Zero values mean that the key is not set.
+	Data          []string // files or directories, relative to the root
+	Namespaces    []string
+	AllNamespaces bool
+	InputShape    string // auto, root, plan, tfplan or terraform
+	BuiltinErrors string // error or warn
 }
 
 // Binds reports whether the policy binds the stacks of a directory.
@@ -107,7 +115,7 @@ func ParseRoot(file string, data []byte) (*Root, error) {
 		if r.IsObject() {
 			r.Fields([]string{
 				"version", "stacks", "modules", "tool", "tool_version", "environments", "backend_config", "var_files", "env",
-				"plan_output", "apply", "propagate", "drift", "policies", "exceptions",
+				"plan_output", "apply", "propagate", "drift", "policies", "exceptions", "watch",
 			})
 			root = r.root()
 		}
@@ -178,12 +186,13 @@ func (r *reader) stacks() Stacks {
 }
 
 func (r *reader) apply(layer *Layer) ApplyPolicy {
-	a := r.child("apply", "mode", "require_approvals", "require_codeowner_review", "allowed_teams", "four_eyes", "from_plan", "max_parallel")
+	a := r.child("apply", "mode", "require_approvals", "require_codeowner_review", "allowed_teams", "four_eyes", "from_plan", "max_parallel", "require_up_to_date")
 	layer.AllowedTeams = a.texts("allowed_teams", nil)
 	return ApplyPolicy{
 		Mode:                   a.word("mode", "before_merge", "before_merge", "on_merge"),
 		RequireApprovals:       a.count("require_approvals", 0, 0),
 		RequireCodeownerReview: a.flag("require_codeowner_review", false),
+		RequireUpToDate:        a.flag("require_up_to_date", false),
 		FourEyes:               a.flag("four_eyes", false),
 		FromPlan:               a.flag("from_plan", true),
 		MaxParallel:            a.count("max_parallel", 6, 1),
@@ -195,7 +204,8 @@ func (r *reader) apply(layer *Layer) ApplyPolicy {
 func (r *reader) policies() []Policy {
 	var out []Policy
 	for i, item := range r.items("policies") {
-		out = append(out, r.entry("policies", i, item, "path", "enforcement", "stacks").policy(item))
+		entry := r.entry("policies", i, item, "path", "enforcement", "stacks", "data", "namespaces", "all_namespaces", "input_shape", "builtin_errors")
+		out = append(out, entry.policy(item))
 	}
 	if r.shape != nil {
 		e := r.described("policies")
@@ -217,5 +227,13 @@ func (r *reader) policy(item strict.Node) Policy {
 	policy.Enforcement = api.Enforcement(r.word("enforcement", string(api.HardMandatory),
 		string(api.Advisory), string(api.SoftMandatory), string(api.HardMandatory)).Value)
 	policy.Stacks = r.globs("stacks")
+	policy.Data = r.literals("data")
+	policy.Namespaces = r.literals("namespaces")
+	policy.AllNamespaces = r.flag("all_namespaces", false).Value
+	if policy.AllNamespaces && len(policy.Namespaces) > 0 {
+		r.Fault(r.Got["all_namespaces"], "namespaces and all_namespaces cannot be combined; remove one")
+	}
+	policy.InputShape = r.word("input_shape", "", "auto", "root", "plan", "tfplan", "terraform").Value
+	policy.BuiltinErrors = r.word("builtin_errors", "", "error", "warn").Value
 	return policy
 }

@@ -31,6 +31,7 @@ type Effective struct {
 	ToolVersion    string
 	BackendConfig  []string // name=value, or a file relative to the root
 	VarFiles       []string // relative to the stack's directory
+	Watch          []string // globs relative to the root
 	Env            map[string]PerMode
 	DependsOn      []string
 	IgnoreInferred []string

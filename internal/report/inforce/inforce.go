@@ -39,6 +39,7 @@ func List(root *settings.Root, panels []settings.Panel, e settings.Effective, wa
 		l.add("backend_config", entry, "ASSIZE_BACKEND_CONFIG")
 	}
 	l.list("var_files", e.VarFiles)
+	l.list("watch", e.Watch)
 	l.env()
 	l.list("depends_on", e.DependsOn)
 	l.list("ignore_inferred", e.IgnoreInferred)
@@ -69,6 +70,9 @@ func (l *lister) root(root *settings.Root) {
 	l.add("apply.four_eyes", a.FourEyes.Value, a.FourEyes.At.String())
 	l.add("apply.from_plan", a.FromPlan.Value, a.FromPlan.At.String())
 	l.add("apply.max_parallel", a.MaxParallel.Value, a.MaxParallel.At.String())
+	if a.RequireUpToDate.At != (settings.Place{}) {
+		l.add("apply.require_up_to_date", a.RequireUpToDate.Value, a.RequireUpToDate.At.String())
+	}
 	l.add("propagate.dependents", p.Dependents.Value, p.Dependents.At.String())
 	l.add("propagate.cross_repo", p.CrossRepo.Value, p.CrossRepo.At.String())
 	l.add("drift.schedule", d.Schedule.Value, d.Schedule.At.String())
@@ -79,10 +83,29 @@ func (l *lister) panel(p settings.Panel) {
 	for _, policy := range p.Policies {
 		l.add("policies", policy.Path, policy.At.String())
 		l.out[len(l.out)-1].Enforcement = policy.Enforcement
+		l.policyOptions(policy)
 	}
 	if file := p.Exceptions; file.Value != "" {
 		l.add("exceptions", file.Value, file.At.String())
 	}
+}
+
+// policyOptions lists the options that a policy entry sets.
+func (l *lister) policyOptions(p settings.Policy) {
+	add := func(key string, values ...string) {
+		for _, value := range values {
+			if value != "" {
+				l.add("policies."+key, value, p.At.String())
+			}
+		}
+	}
+	add("data", p.Data...)
+	add("namespaces", p.Namespaces...)
+	if p.AllNamespaces {
+		l.add("policies.all_namespaces", true, p.At.String())
+	}
+	add("input_shape", p.InputShape)
+	add("builtin_errors", p.BuiltinErrors)
 }
 
 // origin is where an entry of a list, or the only value, came from.

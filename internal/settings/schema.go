@@ -1,24 +1,22 @@
-// Package shape makes the JSON Schemas of configuration files out of what their readers
-// ask for. It must not read any.
-package shape
+package settings
 
 import "encoding/json"
 
-// A Shape is what a reader asks for: the schema of one object. It is noted while a file
-// is read, so that no key can be read and not be in the schema. A nil Shape notes
+// A shape is what a reader asks for: the schema of one object. It is noted while a file
+// is read, so that no key can be read and not be in the schema. A nil shape notes
 // nothing.
-type Shape struct {
+type shape struct {
 	path   string // of the object, such as stacks.instances
 	Schema map[string]any
 }
 
-// New is the shape of an object at a path, "" for the whole file.
-func New(path string) *Shape {
-	return &Shape{path: path, Schema: map[string]any{"type": "object", "additionalProperties": false, "properties": map[string]any{}}}
+// newShape is the shape of an object at a path, "" for the whole file.
+func newShape(path string) *shape {
+	return &shape{path: path, Schema: map[string]any{"type": "object", "additionalProperties": false, "properties": map[string]any{}}}
 }
 
 // Set notes what a key may have.
-func (s *Shape) Set(name string, value map[string]any) {
+func (s *shape) Set(name string, value map[string]any) {
 	if s == nil {
 		return
 	}
@@ -29,33 +27,33 @@ func (s *Shape) Set(name string, value map[string]any) {
 }
 
 // Object notes an object under a key, and returns its shape.
-func (s *Shape) Object(name string) *Shape {
+func (s *shape) Object(name string) *shape {
 	if s == nil {
 		return nil
 	}
-	o := New(s.below(name))
+	o := newShape(s.below(name))
 	s.Set(name, o.Schema)
 	return o
 }
 
 // below is the path of a key.
-func (s *Shape) below(name string) string {
+func (s *shape) below(name string) string {
 	if s.path == "" {
 		return name
 	}
 	return s.path + "." + name
 }
 
-// Texts is a list of texts with something in them.
-func Texts() map[string]any {
+// textsSchema is a list of texts with something in them.
+func textsSchema() map[string]any {
 	return map[string]any{"type": "array", "items": map[string]any{"type": "string", "minLength": 1}}
 }
 
-// Variables is an object of names that match a pattern, each with one text or with one for
+// variablesSchema is an object of names that match a pattern, each with one text or with one for
 // each mode.
-func Variables(pattern string, modes ...string) map[string]any {
+func variablesSchema(pattern string, modes ...string) map[string]any {
 	text := map[string]any{"type": "string"}
-	each := New("")
+	each := newShape("")
 	for _, mode := range modes {
 		each.Set(mode, text)
 	}
@@ -66,7 +64,7 @@ func Variables(pattern string, modes ...string) map[string]any {
 
 // Names are names that match a pattern: a list of them, or an object that says of each
 // what is said of it, or nothing.
-func (s *Shape) Names(pattern string, longest int) map[string]any {
+func (s *shape) Names(pattern string, longest int) map[string]any {
 	name := map[string]any{"type": "string", "pattern": pattern, "maxLength": longest}
 	return map[string]any{"oneOf": []any{
 		map[string]any{"type": "array", "items": name, "minItems": 1, "uniqueItems": true},
@@ -76,7 +74,7 @@ func (s *Shape) Names(pattern string, longest int) map[string]any {
 }
 
 // Document is the schema as a file.
-func (s *Shape) Document(title, description string) []byte {
+func (s *shape) Document(title, description string) []byte {
 	s.Schema["$schema"] = "https://json-schema.org/draft/2020-12/schema"
 	s.Schema["title"], s.Schema["description"] = title, description
 	data, _ := json.MarshalIndent(s.Schema, "", "  ") // maps of text can be written
@@ -100,6 +98,8 @@ var meanings = map[string]string{
 	"backend_config":                  "`-backend-config` for `init`: `name=value`, or a file",
 	"var_files":                       "`-var-file` for plans, relative to each *stack's directory*",
 	"env":                             "the environment of the tool and the hooks (rules 14 and 15)",
+	"watch":                           "additional files whose change affects a stack (rule 36)",
+	"apply.require_up_to_date":        "refuse to apply a plan when the branch is behind its base for that stack",
 	"plan_output":                     "how much of a plan leaves the machine that made it",
 	"apply.mode":                      "when a pull request is applied",
 	"apply.require_approvals":         "approving reviews that an apply needs",
