@@ -54,7 +54,7 @@ chaos: go-version ## kill applies, and the server below applies, at random momen
 
 conformance: go-version ## run the tests of go-tfe against the server, those too that are known to fail (docs/conformance.md)
 	@tools/build gotest postgres go-tfe
-	CONFORMANCE=all .bin/gotest -count=1 -parallel 6 -run '^TestConformance' ./internal/tfc
+	CONFORMANCE=all .bin/gotest -count=1 -parallel 6 -run '^TestConformance' ./internal/server/tfc
 
 check: fmt vet staticcheck test ## everything that must hold before a change is merged
 

@@ -17,7 +17,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/assize-iac/assize/internal/serve"
+	"github.com/assize-iac/assize/internal/server/daemon"
 )
 
 // A background is a server that a script has started.
@@ -134,7 +134,7 @@ func fetch(ts *testscript.TestScript, neg bool, args []string) {
 // serverEnv is what a server may read of a script's environment.
 func serverEnv(ts *testscript.TestScript) []string {
 	names := []string{"PATH", "HOME", "TMPDIR", "ASSIZE_POSTGRES_BIN"}
-	for _, s := range (&serve.Settings{}).Table() {
+	for _, s := range (&daemon.Settings{}).Table() {
 		names = append(names, s.Variable)
 	}
 	var env []string

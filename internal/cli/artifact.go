@@ -11,10 +11,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/artifact"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report/page"
-	"github.com/assize-iac/assize/internal/serve"
+	"github.com/assize-iac/assize/internal/server/artifact"
+	"github.com/assize-iac/assize/internal/server/daemon"
 )
 
 // artifactKeys is the variable that holds the keys where no file does.
@@ -80,7 +80,7 @@ func runArtifactVerify(ctx context.Context, g *Globals, place, keyFile string) e
 	if err != nil {
 		return err
 	}
-	store, err := serve.OpenArtifacts(ctx, place, keys)
+	store, err := daemon.OpenArtifacts(ctx, place, keys)
 	if err != nil {
 		return err
 	}

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/internal/report"
-	"github.com/assize-iac/assize/internal/serve"
+	"github.com/assize-iac/assize/internal/server/daemon"
 	"github.com/assize-iac/assize/internal/strict"
 )
 
@@ -17,7 +17,7 @@ var variables = []string{
 // forServer are the ones that a server reads; docs/server.md lists them.
 func forServer() []string {
 	names := []string{"ASSIZE_POSTGRES_BIN"}
-	for _, s := range (&serve.Settings{}).Table() {
+	for _, s := range (&daemon.Settings{}).Table() {
 		names = append(names, s.Variable)
 	}
 	return names

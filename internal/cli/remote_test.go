@@ -16,7 +16,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/binding"
 	"github.com/assize-iac/assize/internal/cli"
-	"github.com/assize-iac/assize/internal/serve/servetest"
+	"github.com/assize-iac/assize/internal/server/daemon/daemontest"
 )
 
 // A console is somebody at a command line, logged in to a server of their own.
@@ -27,7 +27,7 @@ type console struct {
 
 func newConsole(t *testing.T) console {
 	t.Helper()
-	s := servetest.Start(t, servetest.Options{})
+	s := daemontest.Start(t, daemontest.Options{})
 	for name, value := range map[string]string{"HOME": t.TempDir(), "ASSIZE_SERVER_URL": s.URL, "ASSIZE_API_KEY": s.Token,
 		"ASSIZE_CA": s.CA, "ASSIZE_ORGANISATION": s.Organisation} {
 		t.Setenv(name, value)

@@ -11,7 +11,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
-	"github.com/assize-iac/assize/internal/serve"
+	"github.com/assize-iac/assize/internal/server/daemon"
 )
 
 const serverHelp = `Keep the states of a team, and the record of who did what to them.
@@ -31,11 +31,11 @@ Each flag can be set by a variable too, and secrets only so:
 `
 
 func newServerCmd(g *Globals) *cobra.Command {
-	settings := serve.Defaults(os.Getenv)
+	settings := daemon.Defaults(os.Getenv)
 	cmd := &cobra.Command{
 		Use:   "server",
 		Short: "Keep the states of a team, for unchanged tofu and terraform",
-		Long:  serverHelp + serve.Variables() + exitHelp,
+		Long:  serverHelp + daemon.Variables() + exitHelp,
 		Args:  cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 {
@@ -53,7 +53,7 @@ func newServerCmd(g *Globals) *cobra.Command {
 }
 
 // settingFlags adds the flags of a server's settings.
-func settingFlags(cmd *cobra.Command, settings *serve.Settings) {
+func settingFlags(cmd *cobra.Command, settings *daemon.Settings) {
 	for _, s := range settings.Table() {
 		if s.Flag == "" {
 			continue
@@ -67,10 +67,10 @@ func settingFlags(cmd *cobra.Command, settings *serve.Settings) {
 
 // runServer serves until the first signal, and is done once what was running has
 // ended; the second signal does not wait for that.
-func runServer(parent context.Context, g *Globals, settings serve.Settings) error {
+func runServer(parent context.Context, g *Globals, settings daemon.Settings) error {
 	ctx, force, stop := interruptible(parent)
 	defer stop()
-	server, err := serve.Start(ctx, settings, serverLog(g.Err, settings.LogFormat))
+	server, err := daemon.Start(ctx, settings, serverLog(g.Err, settings.LogFormat))
 	if err != nil {
 		return err
 	}
@@ -86,7 +86,7 @@ func runServer(parent context.Context, g *Globals, settings serve.Settings) erro
 const lastWait = 20 * time.Second
 
 // stopServer ends a server in order, or quickly once force says so.
-func stopServer(ctx context.Context, server *serve.Server, force <-chan struct{}) error {
+func stopServer(ctx context.Context, server *daemon.Server, force <-chan struct{}) error {
 	ctx, cut := context.WithCancel(ctx)
 	defer cut()
 	stopped := make(chan error, 1)

@@ -11,7 +11,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report/page"
-	"github.com/assize-iac/assize/internal/serve"
+	"github.com/assize-iac/assize/internal/server/daemon"
 )
 
 const rotateHelp = `Wrap everything that a server keeps anew, with the first of its keys.
@@ -28,7 +28,7 @@ A server with a private Postgres is stopped first. docs/secrets.md, rule 13, say
 `
 
 func newServerRotateCmd(g *Globals) *cobra.Command {
-	settings := serve.Defaults(os.Getenv)
+	settings := daemon.Defaults(os.Getenv)
 	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "rotate",
@@ -47,12 +47,12 @@ func newServerRotateCmd(g *Globals) *cobra.Command {
 	return cmd
 }
 
-func (g *Globals) serverRotate(parent context.Context, settings serve.Settings, asJSON bool) error {
+func (g *Globals) serverRotate(parent context.Context, settings daemon.Settings, asJSON bool) error {
 	ctx, _, stop := interruptible(parent)
 	defer stop()
 	p := newProgress(g.Err, g.Out, "artifacts")
 	p.step("wrapping anew")
-	r, err := serve.Rotate(ctx, settings, func(looked, anew int) { p.count(fmt.Sprintf("wrapped anew %d out of %d", anew, looked)) })
+	r, err := daemon.Rotate(ctx, settings, func(looked, anew int) { p.count(fmt.Sprintf("wrapped anew %d out of %d", anew, looked)) })
 	p.stop()
 	if err != nil && ctx.Err() != nil {
 		return problem.New(api.Limited, "it was interrupted; %s so far", rotated(r)).
@@ -72,6 +72,6 @@ func (g *Globals) serverRotate(parent context.Context, settings serve.Settings, 
 }
 
 // rotated says how much was wrapped anew.
-func rotated(r serve.Rotation) string {
+func rotated(r daemon.Rotation) string {
 	return page.Plural(r.Secrets, "secret") + " and " + page.Plural(r.Artifacts, "artifact") + " wrapped anew"
 }

@@ -14,8 +14,8 @@ import (
 	"gocloud.dev/gcerrors"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/artifact/s3"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/s3"
 )
 
 // A State is one that can be read.

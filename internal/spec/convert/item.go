@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/spec/convert/cuetext"
 	"github.com/assize-iac/assize/internal/spec/convert/native"
 	"github.com/assize-iac/assize/internal/spec/schema"
 )
@@ -20,7 +19,7 @@ func (c *converter) itemText(i *item) string {
 	fields := c.block(i, "", i.Values, i.Sensitive, []map[string]any{i.config.Expressions}, &i.schema.Block)
 	fields = append(fields, c.meta(i)...)
 	if len(fields) > 0 {
-		text += " & " + cuetext.Struct(fields)
+		text += " & " + cueStruct(fields)
 	}
 	return text
 }
@@ -29,7 +28,7 @@ func (c *converter) itemText(i *item) string {
 func (c *converter) meta(i *item) []string {
 	var fields []string
 	if after := c.after(i); len(after) > 0 {
-		fields = append(fields, "$depends_on: "+cuetext.List(after))
+		fields = append(fields, "$depends_on: "+cueList(after))
 	}
 	if s := c.sources[i.at.static()]; s != nil && i.Mode == native.Managed {
 		if l := s.Lifecycles[i.Type+"."+i.Name]; l != nil {
@@ -37,7 +36,7 @@ func (c *converter) meta(i *item) []string {
 		}
 	}
 	if from := i.from(); from != "" {
-		fields = append(fields, "$from: "+cuetext.Quoted(from))
+		fields = append(fields, "$from: "+cueQuoted(from))
 	}
 	if len(i.config.Provisioners) > 0 {
 		c.leave(i.Address, "", "a specification has no provisioners: they run when it is made, and it is there already")
@@ -51,12 +50,12 @@ func (c *converter) lifecycle(i *item, l *native.Lifecycle) []string {
 		fields = append(fields, name+": true")
 	}
 	for _, name := range l.Ignore {
-		ignored = append(ignored, cuetext.Quoted(name))
+		ignored = append(ignored, cueQuoted(name))
 	}
 	if l.IgnoreAll {
 		fields = append(fields, `ignore_changes: "all"`)
 	} else if len(ignored) > 0 {
-		fields = append(fields, "ignore_changes: "+cuetext.List(ignored))
+		fields = append(fields, "ignore_changes: "+cueList(ignored))
 	}
 	if len(l.Left) > 0 {
 		c.leave(i.Address, "", "of its lifecycle, %s is not written", strings.Join(l.Left, ", "))
@@ -64,7 +63,7 @@ func (c *converter) lifecycle(i *item, l *native.Lifecycle) []string {
 	if len(fields) == 0 {
 		return nil
 	}
-	return []string{"$lifecycle: " + cuetext.Struct(fields)}
+	return []string{"$lifecycle: " + cueStruct(fields)}
 }
 
 // after is what the configuration says it depends on, and what it refers to with no
@@ -121,7 +120,7 @@ func (c *converter) block(i *item, at string, values map[string]any, marks any, 
 		if a := b.Attributes[name]; set && (!a.Computed || a.Optional) {
 			if text := c.set(i, dot(at, name), values[name], intoMarks(marks, step{name: name}), e, a); text != "" {
 				c.nested[name] = true
-				fields = append(fields, cuetext.Field(name)+": "+text)
+				fields = append(fields, cueField(name)+": "+text)
 			}
 		}
 	}
@@ -134,7 +133,7 @@ func (c *converter) block(i *item, at string, values map[string]any, marks any, 
 		}
 		if text := c.blocks(i, dot(at, name), values[name], intoMarks(marks, step{name: name}), inner, b.Blocks[name]); text != "" {
 			c.nested[name] = true
-			fields = append(fields, cuetext.Field(name)+": "+text)
+			fields = append(fields, cueField(name)+": "+text)
 		}
 	}
 	return fields
@@ -191,7 +190,7 @@ func within(path []step, value string) string {
 		if n, is := s.key.(int); is {
 			value = "[" + strings.Repeat("_, ", n) + "{" + value + "}, ...]"
 		} else {
-			value = cuetext.Field(s.label()) + ": " + value
+			value = cueField(s.label()) + ": " + value
 		}
 	}
 	return value
@@ -225,12 +224,12 @@ func (c *converter) blocks(i *item, at string, values, marks any, exprs []any, n
 		if _, several := values.([]any); several {
 			mark = intoMarks(marks, step{key: k})
 		}
-		out = append(out, cuetext.Struct(c.block(i, at, o, mark, inner, &n.Block)))
+		out = append(out, cueStruct(c.block(i, at, o, mark, inner, &n.Block)))
 	}
 	if n.One() {
 		return out[0]
 	}
-	return cuetext.List(out)
+	return cueList(out)
 }
 
 func (c *converter) keyed(i *item, at string, values, marks any, exprs []any, n *schema.Nested) string {
@@ -247,7 +246,7 @@ func (c *converter) keyed(i *item, at string, values, marks any, exprs []any, n 
 			said = []map[string]any{native.Everything(o, &n.Block)}
 		}
 		c.nested[name] = true
-		fields = append(fields, cuetext.Field(name)+": "+cuetext.Struct(c.block(i, at, o, intoMarks(marks, step{name: name}), said, &n.Block)))
+		fields = append(fields, cueField(name)+": "+cueStruct(c.block(i, at, o, intoMarks(marks, step{name: name}), said, &n.Block)))
 	}
 	if len(fields) == 0 {
 		return ""

@@ -8,7 +8,6 @@ import (
 
 	"cuelang.org/go/cue/literal"
 
-	"github.com/assize-iac/assize/internal/spec/convert/cuetext"
 	"github.com/assize-iac/assize/internal/spec/convert/native"
 	"github.com/assize-iac/assize/internal/spec/naming"
 	"github.com/assize-iac/assize/internal/spec/schema"
@@ -219,7 +218,7 @@ func selector(s step) string {
 	if n, ok := s.key.(int); ok {
 		return fmt.Sprintf("[%d]", n)
 	}
-	if text := cuetext.Field(s.label()); text[0] != '"' {
+	if text := cueField(s.label()); text[0] != '"' {
 		return "." + text
 	}
 	return "[" + literal.String.Quote(s.label()) + "]"
@@ -231,7 +230,7 @@ func (c *converter) alias() {
 	taken := func(name string) bool { return c.nested[name] || c.tops[name] }
 	for _, i := range c.items {
 		top := i.path[0].label()
-		if !c.tops[top] || c.aliases[top] != "" || cuetext.Field(top)[0] != '"' && !c.nested[top] {
+		if !c.tops[top] || c.aliases[top] != "" || cueField(top)[0] != '"' && !c.nested[top] {
 			continue
 		}
 		name := strings.Map(func(r rune) rune {

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/spec/convert/cuetext"
 	"github.com/assize-iac/assize/internal/spec/convert/native"
 	"github.com/assize-iac/assize/internal/spec/schema"
 )
@@ -83,7 +82,7 @@ func (c *converter) configuration(i *item) *provider {
 func (c *converter) providerText(p *provider) string {
 	var fields []string
 	if p.config.Version != "" {
-		fields = append(fields, "$version: "+cuetext.Quoted(p.config.Version))
+		fields = append(fields, "$version: "+cueQuoted(p.config.Version))
 	}
 	s := c.stack.Providers[p.source]
 	for _, name := range slices.Sorted(maps.Keys(p.config.Expressions)) {
@@ -94,7 +93,7 @@ func (c *converter) providerText(p *provider) string {
 	}
 	text := p.name + ": " + p.pkg + ".#Provider"
 	if len(fields) > 0 {
-		text += " & " + cuetext.Struct(fields)
+		text += " & " + cueStruct(fields)
 	}
 	return text
 }
@@ -108,21 +107,21 @@ func (c *converter) setting(p *provider, name string, s *schema.Provider) string
 	}
 	a := s.Config.Block.Attributes[name]
 	e := native.ExpressionOf(p.config.Expressions[name])
-	hint := "write it: " + p.name + ": " + cuetext.Field(name) + ": ..."
+	hint := "write it: " + p.name + ": " + cueField(name) + ": ..."
 	switch {
 	case a == nil:
 		c.leave(address, hint, "the block %s is not written", name)
 	case a.Sensitive || c.stack.Secret(name):
-		c.leave(address, "leave it to the environment, or write it in a file that is not committed: "+p.name+": "+cuetext.Field(name)+": ...", "%s may be a secret and is not written", name)
+		c.leave(address, "leave it to the environment, or write it in a file that is not committed: "+p.name+": "+cueField(name)+": ...", "%s may be a secret and is not written", name)
 	case e.IsConstant:
 		w := &writing{reach: &reach{}, c: c}
-		return cuetext.Field(name) + ": " + w.write(e.Constant, nil)
+		return cueField(name) + ": " + w.write(e.Constant, nil)
 	default:
 		r := c.reach(e.References, p.at, nil)
 		exact := c.sources[p.at.static()] != nil && c.sources[p.at.static()].Providers[strings.TrimPrefix(strings.TrimPrefix(address, "provider."), p.at.static())+"."+name]
 		if exact && len(r.all) == 1 {
 			w := &writing{reach: r, c: c}
-			return cuetext.Field(name) + ": " + w.take(r.all[0])
+			return cueField(name) + ": " + w.take(r.all[0])
 		}
 		c.leave(address, hint, "%s is computed from %s, and only the tool knows what it is", name, strings.Join(native.Longest(e.References), ", "))
 	}

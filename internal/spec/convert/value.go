@@ -7,8 +7,6 @@ import (
 	"strings"
 
 	"cuelang.org/go/cue/literal"
-
-	"github.com/assize-iac/assize/internal/spec/convert/cuetext"
 )
 
 // A writing is a value that is being written.
@@ -39,7 +37,7 @@ func (w *writing) write(v, marks any) string {
 		for n, e := range v {
 			out = append(out, w.write(e, intoMarks(marks, step{key: n})))
 		}
-		return cuetext.List(out)
+		return cueList(out)
 	case string:
 		return w.text(v)
 	}
@@ -55,9 +53,9 @@ func (w *writing) fields(v map[string]any, marks any) string {
 			continue
 		}
 		w.c.nested[name] = true
-		out = append(out, cuetext.Field(name)+": "+w.write(v[name], intoMarks(marks, step{name: name})))
+		out = append(out, cueField(name)+": "+w.write(v[name], intoMarks(marks, step{name: name})))
 	}
-	return cuetext.Struct(out)
+	return cueStruct(out)
 }
 
 // reference is the candidate whose value this is.
@@ -105,7 +103,7 @@ func (w *writing) text(v string) string {
 			break
 		}
 		w.check(rest[:at])
-		parts = append(parts, cuetext.Inner(rest[:at]), `\(`+w.take(best)+`)`)
+		parts = append(parts, cueInner(rest[:at]), `\(`+w.take(best)+`)`)
 		rest = rest[at+len(best.value.(string)):]
 	}
 	w.plain = w.plain || rest != "" && len(parts) == 0
@@ -113,7 +111,7 @@ func (w *writing) text(v string) string {
 	if len(parts) == 0 && strings.Count(v, "\n") > 1 && strings.HasSuffix(v, "\n") {
 		return literal.String.WithOptionalTabIndent(1).Quote(v)
 	}
-	return `"` + strings.Join(parts, "") + cuetext.Inner(rest) + `"`
+	return `"` + strings.Join(parts, "") + cueInner(rest) + `"`
 }
 
 // check looks for what is sensitive in text that would be written as it is.

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/spec/convert/cuetext"
 	"github.com/assize-iac/assize/internal/spec/convert/native"
 )
 
@@ -35,11 +34,11 @@ func (c *converter) imports() string {
 	for _, p := range c.providers {
 		switch name := packageName(p.source); {
 		case p.pkg != name:
-			lines[p.pkg+" "+cuetext.Quoted(p.source+":"+name)] = true
+			lines[p.pkg+" "+cueQuoted(p.source+":"+name)] = true
 		case strings.HasSuffix(p.source, "/"+name):
-			lines[cuetext.Quoted(p.source)] = true
+			lines[cueQuoted(p.source)] = true
 		default:
-			lines[cuetext.Quoted(p.source+":"+name)] = true
+			lines[cueQuoted(p.source+":"+name)] = true
 		}
 	}
 	if c.functions {
@@ -68,10 +67,10 @@ func (c *converter) settings() []string {
 			c.leave("backend."+b.Kind, "leave it to the environment", "%s may be a secret and is not written", name)
 		default:
 			w := &writing{reach: &reach{}, c: c}
-			fields = append(fields, cuetext.Field(name)+": "+w.write(v, nil))
+			fields = append(fields, cueField(name)+": "+w.write(v, nil))
 		}
 	}
-	return []string{"$settings: state: " + cuetext.Field(b.Kind) + ": " + cuetext.Struct(fields)}
+	return []string{"$settings: state: " + cueField(b.Kind) + ": " + cueStruct(fields)}
 }
 
 // outputs is what is put out. One that would show something that is hidden now is
@@ -98,7 +97,7 @@ func (c *converter) outputs() string {
 		default:
 			c.explain(address, "the value", w, e)
 			c.nested[name] = true
-			fields = append(fields, cuetext.Field(name)+": "+text)
+			fields = append(fields, cueField(name)+": "+text)
 		}
 	}
 	if len(fields) == 0 {
@@ -147,7 +146,7 @@ func (t *tree) lines(c *converter) []string {
 	var out []string
 	for _, child := range t.children {
 		name := child.step.label()
-		label := cuetext.Field(name)
+		label := cueField(name)
 		if alias := c.aliases[name]; alias != "" {
 			label = alias + "=" + label
 		}
@@ -174,7 +173,7 @@ func (t *tree) String(c *converter) string {
 		}
 		name := child.step.label()
 		c.nested[name] = true
-		out = append(out, cuetext.Field(name)+": "+child.String(c))
+		out = append(out, cueField(name)+": "+child.String(c))
 	}
 	if _, number := t.children[0].step.key.(int); number {
 		return "[\n" + strings.Join(out, ",\n") + ",\n]"
