@@ -1,0 +1,140 @@
+package scan
+
+import (
+	"bytes"
+	"maps"
+	"slices"
+
+	"github.com/hashicorp/hcl/v2"
+	"github.com/hashicorp/hcl/v2/hclsyntax"
+	"github.com/zclconf/go-cty/cty"
+)
+
+// A Layout is what a directory's configuration expects from its caller:
+// variables, backend settings and a workspace. `assize init` matches it against
+// the files nearby. The zero value is ready for Add.
+type Layout struct {
+	Backend         string          // the type, "cloud" for a cloud block, "" without either
+	BackendSettings []string        // names that the block sets to something; those of workspaces as workspaces.NAME
+	BackendVaries   bool            // the block refers to variables or locals
+	Variables       map[string]bool // declared variables; true without a default
+	UsesWorkspace   bool            // terraform.workspace is mentioned
+	Managed         []ManagedWorkspace
+}
+
+// A ManagedWorkspace is an HCP Terraform workspace that configuration creates,
+// with tfe_workspace or with a module that takes the same arguments.
+type ManagedWorkspace struct {
+	Name, Directory string
+	Triggers        []string // trigger_patterns
+}
+
+// Add reads one configuration file. Syntax errors are left for Scan to report.
+func (l *Layout) Add(name string, data []byte) {
+	body, _ := parse(data, name)
+	if body == nil {
+		return
+	}
+	if l.Variables == nil {
+		l.Variables = map[string]bool{}
+	}
+	l.UsesWorkspace = l.UsesWorkspace || bytes.Contains(data, []byte("terraform.workspace"))
+	for _, b := range layoutBlocks(body, "variable", "name") {
+		required, seen := l.Variables[b.Labels[0]]
+		l.Variables[b.Labels[0]] = (required || !seen) && layoutAttributes(b.Body)["default"] == nil
+	}
+	for _, t := range layoutBlocks(body, "terraform") {
+		for _, b := range layoutBlocks(t.Body, "backend", "type") {
+			l.setBackend(b.Labels[0], b.Body)
+		}
+		for _, b := range layoutBlocks(t.Body, "cloud") {
+			l.setBackend("cloud", b.Body)
+		}
+	}
+	for _, b := range slices.Concat(layoutBlocks(body, "module", "name"), layoutBlocks(body, "resource", "type", "name")) {
+		if b.Type == "module" || b.Labels[0] == "tfe_workspace" {
+			l.addManaged(layoutAttributes(b.Body))
+		}
+	}
+}
+
+func (l *Layout) setBackend(kind string, body hcl.Body) {
+	l.Backend, l.BackendSettings, l.BackendVaries = kind, nil, false
+	for name, attr := range layoutAttributes(body) {
+		// An empty string is the documented placeholder of a partial configuration.
+		if text, ok := layoutLiteral(attr.Expr); !ok || text != "" {
+			l.BackendSettings = append(l.BackendSettings, name)
+		}
+		if slices.Contains(identifying, name) && len(attr.Expr.Variables()) > 0 {
+			l.BackendVaries = true
+		}
+	}
+}
+
+func (l *Layout) addManaged(attrs hcl.Attributes) {
+	name, dir := attrs["workspace_name"], attrs["working_directory"]
+	if name == nil {
+		name = attrs["name"]
+	}
+	if name == nil || dir == nil {
+		return
+	}
+	var w ManagedWorkspace
+	w.Name, _ = layoutLiteral(name.Expr)
+	w.Directory, _ = layoutLiteral(dir.Expr)
+	if triggers := attrs["trigger_patterns"]; triggers != nil {
+		items, _ := hcl.ExprList(triggers.Expr)
+		for _, item := range items {
+			if text, ok := layoutLiteral(item); ok {
+				w.Triggers = append(w.Triggers, text)
+			}
+		}
+	}
+	if w.Name != "" && w.Directory != "" {
+		l.Managed = append(l.Managed, w)
+	}
+}
+
+// AssignedNames returns the sorted names that a var file or backend file sets.
+// ok is false if the file does not parse.
+func AssignedNames(name string, data []byte) (names []string, ok bool) {
+	body, diags := parse(data, name)
+	if diags.HasErrors() {
+		return nil, false
+	}
+	return slices.Sorted(maps.Keys(layoutAttributes(body))), true
+}
+
+func layoutBlocks(body hcl.Body, kind string, labels ...string) hcl.Blocks {
+	content, _, _ := body.PartialContent(&hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: kind, LabelNames: labels}}})
+	return content.Blocks
+}
+
+// layoutAttributes returns a body's attributes, with those of its workspaces block.
+func layoutAttributes(body hcl.Body) hcl.Attributes {
+	all := hcl.Attributes{}
+	attrs, _ := body.JustAttributes() // nested blocks are reported, and the attributes still returned
+	maps.Copy(all, attrs)
+	for _, b := range layoutBlocks(body, "workspaces") {
+		attrs, _ := b.Body.JustAttributes()
+		for name, attr := range attrs {
+			all["workspaces."+name] = attr
+		}
+	}
+	return all
+}
+
+// layoutLiteral returns a plain string. Anything else is not evaluated: nested
+// loops could take unbounded time.
+func layoutLiteral(expr hcl.Expression) (string, bool) {
+	if _, native := expr.(hclsyntax.Expression); native {
+		if t, ok := expr.(*hclsyntax.TemplateExpr); !ok || !t.IsStringLiteral() {
+			return "", false
+		}
+	}
+	v, diags := expr.Value(nil)
+	if diags.HasErrors() || v.Type() != cty.String || len(expr.Variables()) > 0 {
+		return "", false
+	}
+	return v.AsString(), true
+}

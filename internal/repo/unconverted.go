@@ -1,0 +1,63 @@
+package repo
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// Configuration files of other tools that `assize init` converts.
+const (
+	AtlantisFile            = "atlantis.yaml"
+	StackorderFile          = "stackorder.yaml"
+	StackorderDirectoryFile = ".stackorder.yaml"
+	ConftestFile            = "conftest.toml"
+)
+
+// ConvertedMarker returns the comment line of assize.yaml that records the
+// conversion of another tool's file.
+func ConvertedMarker(name string) string { return "# converted: " + name }
+
+// Unconverted returns a warning for each configuration file of another tool
+// whose settings do not apply to the stacks (docs/init.md). It parses none of
+// them. stackDirs are relative to the root and may repeat.
+func (c Config) Unconverted(stackDirs []string) []string {
+	exists := func(dir, name string) bool {
+		_, err := os.Lstat(filepath.Join(c.Root, filepath.FromSlash(dir), name))
+		return err == nil
+	}
+	text, err := readSettings(filepath.Join(c.Root, ConfigName), cmp.Or(checkout(c.Root), c.Root))
+	configured := err == nil
+	fix := "run `assize init` to convert it"
+	if configured {
+		fix = "copy the settings that `assize init --dry-run` prints"
+	}
+	var warnings, pending []string
+	for _, name := range []string{AtlantisFile, StackorderFile, ConftestFile} {
+		if !exists(".", name) || strings.Contains(string(text), ConvertedMarker(name)) {
+			continue
+		}
+		warning := name + " is not converted, so its settings do not apply to stacks: " + fix
+		if configured {
+			warning += fmt.Sprintf(", and add the line %q to %s", ConvertedMarker(name), ConfigName)
+		}
+		warnings = append(warnings, warning)
+	}
+	for _, dir := range slices.Compact(slices.Sorted(slices.Values(stackDirs))) {
+		if exists(dir, StackorderDirectoryFile) && !exists(dir, DirectoryConfigName) {
+			pending = append(pending, path.Join(dir, StackorderDirectoryFile))
+		}
+	}
+	if len(pending) == 0 {
+		return warnings
+	}
+	name := fmt.Sprintf("%q", pending[0])
+	if len(pending) > 1 {
+		name += fmt.Sprintf(" (and %d more)", len(pending)-1)
+	}
+	return append(warnings, name+" is not converted, so its settings do not apply: "+fix)
+}
