@@ -31,12 +31,12 @@ func summarize(r api.Rollout) error {
 // handOn gives what is affected to the other jobs of a workflow of GitHub
 // Actions, and to whoever reads its summary (docs/stacks.md, rules 24 and 25).
 // Elsewhere it writes nothing.
-func (e *estate) handOn(g *Globals, a api.Affected) error {
+func (g *Globals) handOn(e *repo.Repository, a api.Affected) error {
 	if os.Getenv("GITHUB_ACTIONS") != "true" {
 		return nil
 	}
 	var problems []string
-	for _, p := range e.scanned.Problems {
+	for _, p := range e.Scan.Problems {
 		problems = append(problems, p.Message)
 	}
 	if path := os.Getenv("GITHUB_STEP_SUMMARY"); path != "" {
@@ -56,7 +56,7 @@ func (e *estate) handOn(g *Globals, a api.Affected) error {
 		report.Problem(g.Err, "warning", "the matrix has "+page.Plural(n, "job")+", and GitHub Actions makes at most "+strconv.Itoa(graph.MatrixMax)+" of one: split it by the waves")
 	}
 	var outputs bytes.Buffer
-	if err := graph.Outputs(&outputs, a, e.own(), "assize-"+rand.Text()); err != nil {
+	if err := graph.Outputs(&outputs, a, e.Stacks(), "assize-"+rand.Text()); err != nil {
 		return err
 	}
 	return repo.AppendFile(path, outputs.Bytes())

@@ -13,7 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/compare"
 	"github.com/assize-iac/assize/internal/problem"
-	"github.com/assize-iac/assize/internal/report/contrast"
+	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/runner"
 )
@@ -29,7 +29,7 @@ func (a *applier) again(ctx context.Context, j *job, was api.StackResult, condit
 	if err != nil {
 		return was, err
 	}
-	o := planOptions{policies: a.policies(j.key), from: a.o.from, known: &warrant.Binding.Provenance}
+	o := planOptions{policies: a.o.policies, read: a.juries[j.key], from: a.o.from, known: &warrant.Binding.Provenance}
 	o.still = func(p *runner.Planned) error { return sameOrigin(j, judged, warrant.Binding, p) }
 	if o.flags, err = runner.FlagsOf(warrant.Binding); err != nil {
 		return was, err
@@ -45,7 +45,7 @@ func (a *applier) again(ctx context.Context, j *job, was api.StackResult, condit
 	d := compare.Again(judged, m.plan)
 	if !d.Equal {
 		fmt.Fprint(j.out, "\nThe first plan is the one that was judged, the second is what the stack would do now.\n")
-		err = errors.Join(err, contrast.Text(j.out, d, page.Options{}))
+		err = errors.Join(err, report.Diff(j.out, d, page.Options{}))
 	}
 	if err != nil { // kept for an override, by somebody who has looked at the difference
 		return r, err

@@ -52,7 +52,7 @@ func (f *fleet) open(k stack.Key) bool {
 	if unfinished(was) {
 		return true
 	}
-	t, _, err := targetOf(f.e.cfg, k)
+	t, _, err := targetOf(f.e.Config, k)
 	if err != nil {
 		return true
 	}
@@ -75,11 +75,11 @@ func (f *fleet) resume(c choice) ([]stack.Key, error) {
 			return nil, noRollout()
 		}
 		f.kept = f.header(api.RolloutApply)
-		return c.named(f.e)
+		return f.e.Select(c.args)
 	}
 	f.kept = *last
 	if len(c.args) > 0 {
-		return c.named(f.e)
+		return f.e.Select(c.args)
 	}
 	var keys []stack.Key
 	for _, r := range last.Stacks {
@@ -87,7 +87,7 @@ func (f *fleet) resume(c choice) ([]stack.Key, error) {
 		if err != nil {
 			return nil, err
 		}
-		if _, ok := f.e.graph.Stack(k); !ok {
+		if _, ok := f.e.Graph.Stack(k); !ok {
 			return nil, problem.New(api.Stale, "%s was planned, and is no stack any more", r.Stack).WithHint("assize plan")
 		}
 		keys = append(keys, k)
@@ -101,7 +101,7 @@ func (f *fleet) apply(ctx context.Context, keys []stack.Key, parallel int, o app
 	if f.destroys() {
 		kind = api.RolloutDestroy
 	}
-	f.g.warnUnenforced(f.e.cfg)
+	f.g.warnUnenforced(f.e.Config)
 	a := &applier{fleet: f, o: o, juries: f.juries(keys, o.policies)}
 	return f.run(ctx, task{kind: kind, keys: keys, parallel: parallel, mode: settings.Apply, work: a.one})
 }
@@ -120,18 +120,11 @@ func (f *fleet) juries(keys []stack.Key, flags policyFlags) map[stack.Key]*readi
 	quiet := *f.g
 	quiet.Err = io.Discard // the plan has said it
 	for _, k := range keys {
-		dir := target{root: f.e.cfg.Root, key: k}.dir()
-		b, err := quiet.jury(dir, flags)
+		dir := target{root: f.e.Config.Root, key: k}.dir()
+		b, err := quiet.loadPolicies(dir, flags)
 		out[k] = &reading{b, err}
 	}
 	return out
-}
-
-// policies are those that judge a stack.
-func (a *applier) policies(k stack.Key) policyFlags {
-	flags := a.o.policies
-	flags.read = a.juries[k]
-	return flags
 }
 
 // one applies what was planned of one stack. When something that it depends on
@@ -164,7 +157,7 @@ func (a *applier) one(ctx context.Context, j *job) (api.StackResult, error) {
 	case !missing && warrant.Binding.Mode == string(settings.Apply) && warrant.Run != was.Run:
 		return was, problem.New(api.Stale, "it was planned again, and that was cut short before the plan was compared with the one that was judged").
 			WithHint("assize plan")
-	case missing || since != "" && !after(warrant, since, was) || !a.e.cfg.Settings.Apply.FromPlan.Value:
+	case missing || since != "" && !after(warrant, since, was) || !a.e.Config.Settings.Apply.FromPlan.Value:
 		return a.again(ctx, j, was, missing)
 	}
 	return a.apply(ctx, j, was, warrant.Seal, nil)
@@ -189,9 +182,9 @@ func after(warrant api.Warrant, since string, was api.StackResult) bool {
 // waits is why a stack is not applied: one that has to go first has not ended
 // well, in this run or in one before (docs/rollouts.md, rule 28).
 func (a *applier) waits(k stack.Key) error {
-	first, what := a.e.graph.Dependencies(k), "it depends on %s, which is %s"
+	first, what := a.e.Graph.Dependencies(k), "it depends on %s, which is %s"
 	if a.kept.Kind == api.RolloutDestroy {
-		first, what = a.e.graph.Dependents(k), "%s depends on it, which is %s"
+		first, what = a.e.Graph.Dependents(k), "%s depends on it, which is %s"
 	}
 	for _, up := range first {
 		if was, ok := a.was(up); ok && !was.Status.Good() {
@@ -223,7 +216,7 @@ func (a *applier) applied(k stack.Key) (last string) {
 	if a.destroys() {
 		return "" // what it depends on goes after it
 	}
-	for _, up := range a.e.graph.Dependencies(k) {
+	for _, up := range a.e.Graph.Dependencies(k) {
 		if was, _ := a.was(up); was.Status == api.StackApplied {
 			last = max(last, was.At)
 		}
@@ -256,7 +249,7 @@ func unplanned(was api.StackResult) (api.StackResult, error) {
 // do anything (docs/rollouts.md, rule 25). said are verdicts that were just printed.
 func (a *applier) apply(ctx context.Context, j *job, was api.StackResult, seal string, said []api.Verdict) (api.StackResult, error) {
 	result, o := noResult(), a.o
-	o.seal, o.said, o.at, o.policies = seal, said, j.at, a.policies(j.key) // at is for what is to be typed next
+	o.seal, o.said, o.at, o.read = seal, said, j.at, a.juries[j.key] // at is for what is to be typed next
 	was.Stack, was.Status, was.At, was.Error, was.Hint, was.Exit = j.key.String(), api.StackApplying, a.now(), "", "", 0
 	if err := a.keep(func(all *api.Rollout) { merge(all, []api.StackResult{was}) }); err != nil {
 		return was, err

@@ -53,6 +53,7 @@ second Ctrl-C makes it stop at once, and what it did last may be lost.
 
 type applyOptions struct {
 	policies policyFlags
+	read     *reading
 	from     provenanceFlags
 	at       where
 	file     string
@@ -73,7 +74,7 @@ func newApplyCmd(g *Globals) *cobra.Command {
 		Short: "Apply exactly the plans that were judged",
 		Long:  applyHelp + exitHelp,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			c.args, o.policies.from = args, c.dir
+			c.args, o.policies.BaseDir = args, c.dir
 			if fileOf(c.dir, args) {
 				c.args = args[1:]
 			}
@@ -189,12 +190,12 @@ func apply(ctx context.Context, g *Globals, w *work, o applyOptions, result *api
 	}
 	// What is stale is refused before any policy is read (seed 003, "Where each
 	// command judges").
-	jury, err := g.usable(stack.Dir(), o.policies)
+	jury, err := g.usable(ctx, stack.Dir(), o.policies, o.read)
 	if err != nil {
 		result.Outcome = api.ApplyViolated
 		return err
 	}
-	jury = jury.during(run)
+	jury = jury.WithRun(run)
 	overrides, err := o.overrides(stack, run.From.Secrets)
 	if err != nil {
 		result.Outcome = api.ApplyViolated
@@ -206,7 +207,7 @@ func apply(ctx context.Context, g *Globals, w *work, o applyOptions, result *api
 	}
 	now.Document = judged.Digest
 	judged.Flags.Labels = o.labelled(warrant)
-	facts := gate.Facts{Sealed: warrant, Now: now, Policies: jury.verdicts(), Verdicts: jury.judgeOne(w, judged), Place: jury.place, Overrides: overrides, At: g.Now()}
+	facts := gate.Facts{Sealed: warrant, Now: now, Policies: jury.VerdictCount(), Verdicts: w.evaluate(ctx, jury, judged), Place: jury.StackPath, Overrides: overrides, At: g.Now()}
 	decision, err := decide(facts, judged, result)
 	if err != nil {
 		return err
@@ -221,7 +222,7 @@ func apply(ctx context.Context, g *Globals, w *work, o applyOptions, result *api
 		return err
 	}
 	if len(result.Policies) == 0 {
-		fmt.Fprintf(w.out, "The plan was not judged again: %s.\n", jury.unnamed)
+		fmt.Fprintf(w.out, "The plan was not judged again: %s.\n", jury.EmptyReason)
 	}
 	return typed("assize apply", o.command, carryOut(ctx, w, saved, warrant, o, result))
 }
@@ -352,11 +353,11 @@ func under(verdicts []api.Verdict, overridden int) string {
 	if len(verdicts) == 0 {
 		return ""
 	}
-	by := ", judged by " + count(judges(verdicts), "policy", "policies")
+	by := ", judged by " + problem.Count(judges(verdicts), "policy", "policies")
 	if overridden == 0 {
 		return by
 	}
-	return by + ", and " + count(overridden, "policy was overridden", "policies were overridden")
+	return by + ", and " + problem.Count(overridden, "policy was overridden", "policies were overridden")
 }
 
 // refused is the gate's no as an error that names every reason.
@@ -388,7 +389,7 @@ func noSavedPlan(stack *runner.Stack, err error, o applyOptions) error {
 		return problem.New(api.Stale, "the plan is conditional: it was made against what %s will be", strings.Join(warrant.Upstream, " and ")).
 			WithHint("assize apply at the root, which plans it again when that has been applied")
 	}
-	if problem.Code(err) != api.NotFound || !o.policies.named() {
+	if problem.Code(err) != api.NotFound || !o.policies.Explicit() {
 		return err
 	}
 	return problem.New(api.NotFound, `a policy is judged against a saved plan: run "assize plan --out <file>", then "assize apply <file>"`)

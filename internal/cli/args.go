@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/policy/set"
 	"github.com/assize-iac/assize/internal/problem"
 )
 
@@ -14,19 +15,19 @@ import (
 // by them.
 
 // onePlan reads the one plan that a command is about.
-func (g *Globals) onePlan(ctx context.Context, cmd *cobra.Command, paths, planFiles []string) (planInput, error) {
+func (g *Globals) onePlan(ctx context.Context, cmd *cobra.Command, paths, planFiles []string) (set.Input, error) {
 	switch len(paths) + len(planFiles) {
 	case 0:
-		return planInput{}, problem.New(api.Invalid, "no plan was named").
+		return set.Input{}, problem.New(api.Invalid, "no plan was named").
 			WithHint("tofu plan -out=plan.out && %s --show plan.out", cmd.CommandPath())
 	case 1:
 		in, err := g.planInputs(ctx, paths, planFiles)
 		if err != nil {
-			return planInput{}, err
+			return set.Input{}, err
 		}
-		return in[0], in[0].err
+		return in[0], in[0].Err
 	}
-	return planInput{}, problem.New(api.Invalid, "more than one plan was named, and `%s` takes one", cmd.CommandPath()).
+	return set.Input{}, problem.New(api.Invalid, "more than one plan was named, and `%s` takes one", cmd.CommandPath()).
 		WithHint("see `%s --help`", cmd.CommandPath())
 }
 

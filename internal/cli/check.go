@@ -14,6 +14,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/policy"
+	"github.com/assize-iac/assize/internal/policy/set"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/runner"
@@ -72,7 +73,7 @@ func runCheck(ctx context.Context, g *Globals, o checkOptions, args []string) er
 	if err != nil {
 		return &Exit{ExitUnknown, err}
 	}
-	jury, err := g.jury(o.dir, o.policies)
+	policies, err := g.loadPolicies(o.dir, o.policies)
 	if err != nil {
 		return &Exit{ExitUnknown, err}
 	}
@@ -84,18 +85,18 @@ func runCheck(ctx context.Context, g *Globals, o checkOptions, args []string) er
 	if err != nil {
 		return &Exit{ExitUnknown, err}
 	}
-	check := policy.Collect(jury.during(run).judge(inputs))
+	check := policy.Collect(policies.WithRun(run).Evaluate(ctx, inputs))
 	if o.failOnWarn {
 		check = policy.FailOnWarn(check)
 	}
 	// Where nothing judged, a text could only say so again.
-	if len(jury.policies) > 0 || format.Name != "text" {
+	if len(policies.Policies) > 0 || format.Name != "text" {
 		if err := format.Write(g.Out, check, g.reportOptions()); err != nil {
 			return &Exit{ExitUnknown, problem.New(api.Internal, "the result could not be written: %w", err)}
 		}
 	}
-	if len(jury.policies) == 0 {
-		return &Exit{ExitUnknown, problem.New(api.Invalid, "%s: nothing was judged", jury.unnamed).
+	if len(policies.Policies) == 0 {
+		return &Exit{ExitUnknown, problem.New(api.Invalid, "%s: nothing was judged", policies.EmptyReason).
 			WithHint("name one with --rules, --rego or --cue, or list one in assize.yaml whose stacks match")}
 	}
 	return checkExit(check.Outcome)
@@ -129,21 +130,14 @@ func checkExit(outcome api.Outcome) error {
 	}
 }
 
-// A planInput is one plan, or why it is none.
-type planInput struct {
-	path string
-	plan *plan.Plan
-	err  error
-}
-
 // planInputs reads every plan that the command line names. A plan that cannot
 // be read is part of the result; only naming none is a mistake of the call.
-func (g *Globals) planInputs(ctx context.Context, paths, planFiles []string) ([]planInput, error) {
+func (g *Globals) planInputs(ctx context.Context, paths, planFiles []string) ([]set.Input, error) {
 	if len(paths)+len(planFiles) == 0 {
 		return nil, problem.New(api.Invalid, "no plan was named").
 			WithHint("tofu plan -out=plan.out && assize policy check --show plan.out")
 	}
-	var inputs []planInput
+	var inputs []set.Input
 	for _, path := range paths {
 		raw, err := g.readPlan(path)
 		inputs = append(inputs, decode(path, raw, err))
@@ -151,18 +145,18 @@ func (g *Globals) planInputs(ctx context.Context, paths, planFiles []string) ([]
 	for _, path := range planFiles {
 		raw, err := g.showPlan(ctx, path)
 		in := decode(path, raw, err)
-		if in.err == nil {
-			in.plan.Flags.Specification = spec.In(".")
+		if in.Err == nil {
+			in.Plan.Flags.Specification = spec.In(".")
 		}
 		inputs = append(inputs, in)
 	}
 	return inputs, nil
 }
 
-func decode(path string, raw []byte, err error) planInput {
-	in := planInput{path: path, err: err}
+func decode(path string, raw []byte, err error) set.Input {
+	in := set.Input{Path: path, Err: err}
 	if err == nil {
-		in.plan, in.err = plan.Decode(raw)
+		in.Plan, in.Err = plan.Decode(raw)
 	}
 	return in
 }
@@ -198,11 +192,4 @@ func (g *Globals) showPlan(ctx context.Context, planFile string) ([]byte, error)
 		planFile = abs
 	}
 	return tool.Show(ctx, dir, planFile, g.Err, !colored(g.Err))
-}
-
-func planCheck(in planInput) api.PlanCheck {
-	if in.err != nil {
-		return api.PlanCheck{Path: in.path, Error: in.err.Error(), Hint: problem.Hint(in.err)}
-	}
-	return api.PlanCheck{Path: in.path, Digest: in.plan.Digest, Summary: in.plan.Summary()}
 }

@@ -1,12 +1,9 @@
 package cli
 
 import (
-	"cmp"
-	"context"
 	"os"
 	"runtime"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -15,7 +12,6 @@ import (
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/spec"
-	"github.com/assize-iac/assize/internal/stack"
 )
 
 // A choice is which stacks a command is about, as the command line says it.
@@ -48,7 +44,7 @@ func (c choice) one() bool {
 	case c.all || c.base != "" || len(c.args) > 1:
 		return false
 	case len(c.args) == 1:
-		return c.args[0] != "" && !isPattern(c.args[0])
+		return c.args[0] != "" && !repo.IsPattern(c.args[0])
 	}
 	return holdsConfiguration(c.dir)
 }
@@ -94,75 +90,4 @@ func (c choice) valid() error {
 		return problem.New(api.Invalid, "--parallel %d: there must be one at work at least", c.parallel)
 	}
 	return nil
-}
-
-// named are the stacks that the arguments name, each once, sorted.
-func (c choice) named(e *estate) ([]stack.Key, error) {
-	var keys []stack.Key
-	for _, arg := range c.args {
-		found, err := e.find(arg)
-		if err != nil {
-			return nil, err
-		}
-		keys = append(keys, found...)
-	}
-	return distinct(keys), nil
-}
-
-func distinct(keys []stack.Key) []stack.Key {
-	slices.SortFunc(keys, func(a, b stack.Key) int { return cmp.Compare(a.String(), b.String()) })
-	return slices.Compact(keys)
-}
-
-func isPattern(arg string) bool { return strings.ContainsAny(arg, "*?[{") }
-
-// find is the stack that an argument names, or all that it matches.
-func (e *estate) find(arg string) ([]stack.Key, error) {
-	if !isPattern(arg) {
-		s, err := e.graph.Find(arg)
-		return []stack.Key{s.Key}, err
-	}
-	var keys []stack.Key
-	for _, k := range e.keys() {
-		ok, err := repo.KeyMatches(arg, k.String())
-		if err != nil {
-			return nil, err
-		}
-		if ok {
-			keys = append(keys, k)
-		}
-	}
-	if len(keys) == 0 {
-		return nil, problem.New(api.NotFound, "no stack is called like %q", arg).WithHint("assize stacks lists them all; ** crosses directories: '**:prod' is every instance prod")
-	}
-	return keys, nil
-}
-
-// keys are those of all stacks of this repository.
-func (e *estate) keys() []stack.Key {
-	var keys []stack.Key
-	for _, s := range e.own() {
-		keys = append(keys, stack.Key{Path: s.Path, Instance: s.Instance})
-	}
-	return keys
-}
-
-// differing are the stacks that are affected by what differs from a base, "" for
-// the default branch.
-func (e *estate) differing(ctx context.Context, base string) ([]stack.Key, error) {
-	a, err := e.affected(ctx, base)
-	if err != nil {
-		return nil, err
-	}
-	known := e.graph.Shape().Warnings // which are said anyway
-	e.warnings = slices.DeleteFunc(a.Warnings, func(w string) bool { return slices.Contains(known, w) })
-	var keys []stack.Key
-	for _, s := range a.Stacks {
-		k, err := stack.ParseKey(s.Key)
-		if err != nil {
-			return nil, err
-		}
-		keys = append(keys, k)
-	}
-	return distinct(keys), nil
 }

@@ -14,7 +14,6 @@ import (
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/inforce"
 	"github.com/assize-iac/assize/internal/report/page"
-	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
@@ -111,26 +110,9 @@ func stackKey(cfg repo.Config, dir string, args []string) (stack.Key, error) {
 }
 
 func inForce(cfg repo.Config, key stack.Key) (api.Config, error) {
-	e, warnings, err := effective(cfg, key)
+	e, warnings, err := cfg.Effective(key)
 	if err != nil {
 		return api.Config{}, err
 	}
 	return inforce.List(cfg.Settings, cfg.Panels(key.Path), e, warnings), nil
-}
-
-// effective is what holds for a stack, the variables of this process included.
-func effective(cfg repo.Config, key stack.Key) (e settings.Effective, warnings []string, err error) {
-	directory, err := cfg.Directory(key.Path)
-	if err != nil {
-		return e, nil, err
-	}
-	matched, err := cfg.MatchVarFiles(key.Path)
-	if err != nil {
-		return e, nil, err
-	}
-	e, warnings, err = settings.ResolveKey(settings.Lookup{Root: cfg.Settings, Directory: directory, Matched: matched}, key)
-	if err != nil {
-		return e, nil, err
-	}
-	return e, warnings, e.Override(os.Getenv)
 }

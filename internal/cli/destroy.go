@@ -46,7 +46,7 @@ func newDestroyCmd(g *Globals) *cobra.Command {
 		Short: "Destroy what stacks have made, in reverse order",
 		Long:  destroyHelp + exitHelp,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			c.args, o.plan.policies.from = args, c.dir
+			c.args, o.plan.policies.BaseDir = args, c.dir
 			return destroy(cmd.Context(), g, c, o)
 		},
 	}
@@ -107,7 +107,7 @@ func (f *fleet) forget(keys []stack.Key) error {
 // depends on.
 func (f *fleet) doomed(c choice) ([]stack.Key, error) {
 	if c.all {
-		return f.e.keys(), nil
+		return f.e.Keys(), nil
 	}
 	keys, err := f.standing(c)
 	if err != nil {
@@ -122,7 +122,7 @@ func (f *fleet) doomed(c choice) ([]stack.Key, error) {
 // spare refuses to destroy stacks that others depend on, unless those are among
 // them.
 func (f *fleet) spare(keys []stack.Key, command string) error {
-	left := names(f.e.graph.Dependents(keys...))
+	left := names(f.e.Graph.Dependents(keys...))
 	if len(left) == 0 {
 		return nil
 	}
@@ -146,7 +146,7 @@ func (g *Globals) asks() bool {
 
 // confirmed asks, and takes nothing but yes for one. An interrupt is a no.
 func (g *Globals) confirmed(ctx context.Context, keys []stack.Key) bool {
-	fmt.Fprintf(g.Err, "\nDestroy what is planned in %s? Only yes will do: ", count(len(keys), "stack", "stacks"))
+	fmt.Fprintf(g.Err, "\nDestroy what is planned in %s? Only yes will do: ", problem.Count(len(keys), "stack", "stacks"))
 	answer := make(chan string, 1)
 	go func() {
 		line, _ := bufio.NewReader(g.In).ReadString('\n')

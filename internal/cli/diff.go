@@ -9,7 +9,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan/compare"
 	"github.com/assize-iac/assize/internal/problem"
-	"github.com/assize-iac/assize/internal/report/contrast"
+	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/page"
 )
 
@@ -49,7 +49,7 @@ func newDiffCmd(g *Globals) *cobra.Command {
 }
 
 func runDiff(ctx context.Context, g *Globals, format string, paths, planFiles []string) (equal bool, err error) {
-	write := contrast.Text
+	write := report.Diff
 	switch format {
 	case "text":
 	case "json":
@@ -69,11 +69,11 @@ func runDiff(ctx context.Context, g *Globals, format string, paths, planFiles []
 		return false, err
 	}
 	for _, p := range in {
-		if p.err != nil {
-			return false, p.err
+		if p.Err != nil {
+			return false, p.Err
 		}
 	}
-	d := compare.Plans(in[0].plan, in[1].plan)
+	d := compare.Plans(in[0].Plan, in[1].Plan)
 	if err := write(g.Out, d, g.pageOptions()); err != nil {
 		return false, problem.New(api.Internal, "the result could not be written: %w", err)
 	}

@@ -54,7 +54,7 @@ func drift(ctx context.Context, g *Globals, c choice, json bool) error {
 	}
 	keys, err := f.standing(c)
 	if len(keys) == 0 && err == nil || c.all {
-		keys = f.e.keys()
+		keys = f.e.Keys()
 	}
 	if err != nil {
 		return err
@@ -74,13 +74,13 @@ func drift(ctx context.Context, g *Globals, c choice, json bool) error {
 // those that are named, those of the directory one stands in, or all.
 func (f *fleet) standing(c choice) ([]stack.Key, error) {
 	if len(c.args) > 0 {
-		return c.named(f.e)
+		return f.e.Select(c.args)
 	}
-	place, err := f.e.cfg.Place(c.dir)
+	place, err := f.e.Config.Place(c.dir)
 	if err != nil {
 		return nil, err
 	}
-	return f.e.graph.In(place), nil
+	return f.e.Graph.In(place), nil
 }
 
 // A looker looks at the stacks of a fleet.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/report/graph"
 	"github.com/assize-iac/assize/internal/stack"
 )
@@ -38,19 +39,19 @@ func newGraphCmd(g *Globals) *cobra.Command {
 			if i < 0 {
 				return problem.New(api.Invalid, "--format %s is not known", format).WithHint("use %s", strings.Join(names, ", "))
 			}
-			e, err := readEstate(cmd.Context(), dir)
+			e, err := repo.Open(cmd.Context(), dir)
 			if err != nil {
 				return err
 			}
-			picture := graph.Picture{Graph: e.graph.Shape(), Waves: stack.AllWaves(e.graph)}
+			picture := graph.Picture{Graph: e.Graph.Shape(), Waves: stack.AllWaves(e.Graph)}
 			if mark || base != "" {
-				a, err := e.affected(cmd.Context(), base)
+				a, err := e.Affected(cmd.Context(), base)
 				if err != nil {
 					return err
 				}
 				picture.Affected = &a
 			}
-			return e.finish(g, graph.Formats()[i].Write(g.Out, picture, g.pageOptions()))
+			return g.finishScan(e, graph.Formats()[i].Write(g.Out, picture, g.pageOptions()))
 		},
 	}
 	flags := cmd.Flags()

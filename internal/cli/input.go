@@ -41,7 +41,7 @@ func newPolicyInputCmd(g *Globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return runInput(g, o, in.plan)
+			return runInput(g, o, in.Plan)
 		},
 	}
 	o.register(cmd)

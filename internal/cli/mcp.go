@@ -9,6 +9,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/mcp"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/repo"
 )
 
 const mcpHelp = `Serve an agent over the Model Context Protocol, on standard input and output. It can
@@ -42,7 +43,13 @@ func newMCPCmd(g *Globals) *cobra.Command {
 				return problem.New(api.Invalid, "%w", err)
 			}
 			err = mcp.Serve(cmd.Context(), mcp.Options{Program: program, Dir: at, Policies: policies, Version: g.Version,
-				Usable: func(paths []string) error { _, err := g.usable(at, policyFlags{any: paths}); return err }})
+				Usable: func(paths []string) error {
+					policies, err := g.loadPolicies(at, policyFlags{repo.PolicyOptions{Any: paths}})
+					if err != nil {
+						return err
+					}
+					return policies.Validate(cmd.Context())
+				}})
 			if err != nil && cmd.Context().Err() == nil {
 				return &Exit{ExitPolicy, err}
 			}

@@ -17,6 +17,7 @@ import (
 	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/policy/input"
+	"github.com/assize-iac/assize/internal/policy/set"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/report"
@@ -59,7 +60,7 @@ func newOverrideCmd(g *Globals) *cobra.Command {
 		Short: "Let a saved plan pass that soft-mandatory policies refuse",
 		Long:  overrideHelp + exitHelp,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if !fileOf(dir, args) && (len(args) > 1 || len(args) == 1 && isPattern(args[0])) {
+			if !fileOf(dir, args) && (len(args) > 1 || len(args) == 1 && repo.IsPattern(args[0])) {
 				return overrideMany(cmd, g, choice{dir: dir, args: args, parallel: 1}, o)
 			}
 			o.at, o.file = savedPlan(dir, args)
@@ -99,18 +100,18 @@ func overrideMany(cmd *cobra.Command, g *Globals, c choice, o overrideOptions) e
 	if err := errors.Join(c.valid(), refuseFlags(cmd, "output", "policy-result")); err != nil {
 		return err
 	}
-	e, err := readEstate(cmd.Context(), c.dir)
+	e, err := repo.Open(cmd.Context(), c.dir)
 	if err != nil {
 		return err
 	}
-	keys, err := c.named(e)
+	keys, err := e.Select(c.args)
 	if err != nil {
 		return err
 	}
 	done := 0
 	for _, k := range keys {
 		o.at = where{c.dir, k.String()}
-		needed, err := o.overrideNeeded(g, e.cfg, k)
+		needed, err := o.overrideNeeded(g, e.Config, k)
 		if err != nil {
 			return typed("assize apply", "assize apply"+inDir(c.dir), retyped(o.at.words(), err))
 		}
@@ -119,10 +120,10 @@ func overrideMany(cmd *cobra.Command, g *Globals, c choice, o overrideOptions) e
 		}
 	}
 	if done == 0 {
-		return problem.New(api.Refused, "none of these %s has a saved plan that needs an override", count(len(keys), "stack", "stacks"))
+		return problem.New(api.Refused, "none of these %s has a saved plan that needs an override", problem.Count(len(keys), "stack", "stacks"))
 	}
 	fmt.Fprintf(g.Out, "Next: assize apply%s\n", inDir(c.dir))
-	return e.finish(g, nil)
+	return g.finishScan(e, nil)
 }
 
 // overrideNeeded overrides the saved plan of a stack, unless there is none or it
@@ -185,20 +186,15 @@ func (o overrideOptions) advise(g *Globals, t target, warrant api.Warrant) {
 // the plan, each as it did. A warrant does not keep the flags of a plan: what
 // comes out of a file is not to be typed unseen.
 func judgedAsConfigured(dir string, w api.Warrant) bool {
-	var none policyFlags
-	cfg, err := none.governing(dir)
-	if err != nil || cfg == nil {
-		return false
-	}
-	policies, exceptions, err := none.judges(dir, cfg)
+	s, err := repo.LoadPolicies(dir, repo.PolicyOptions{})
 	if err != nil {
 		return false
 	}
 	configured := map[string]bool{}
-	for _, p := range policies {
-		configured[p.src.Path+" "+p.src.Digest()] = true
+	for _, p := range s.Policies {
+		configured[p.Source.Path+" "+p.Source.Digest()] = true
 	}
-	for _, f := range exceptions {
+	for _, f := range s.Exceptions {
 		configured[f.Path+" "+f.Digest] = true
 	}
 	return !slices.ContainsFunc(w.Verdicts, func(v api.Verdict) bool { return !configured[v.Path+" "+v.Digest] })
@@ -309,14 +305,14 @@ func (o applyOptions) overrides(stack *runner.Stack, secrets input.Canaries) ([]
 	for _, path := range named {
 		data, err := repo.ReadFile(stack.Dir(), path)
 		if err != nil {
-			return nil, unusable("override", path, err)
+			return nil, set.FileError("override", path, err)
 		}
 		some, err := gate.OpenOverrides(data)
 		if err != nil {
-			return nil, o.overrideAgain(unusable("override", path, err))
+			return nil, o.overrideAgain(set.FileError("override", path, err))
 		}
 		if err := secrets.Refuse("it", data); err != nil {
-			return nil, unusable("override", path, problem.New(problem.Code(err), "%w", err).WithHint("write another override, without it"))
+			return nil, set.FileError("override", path, problem.New(problem.Code(err), "%w", err).WithHint("write another override, without it"))
 		}
 		all = append(all, some...)
 	}
@@ -365,7 +361,7 @@ func missingOverrides(refusals []api.Refusal, o applyOptions) []api.Refusal {
 		switch {
 		case r.Hint == "assize override":
 			r.Hint = overriding(o.file, o.at)
-		case r.Hint == "assize apply" && o.policies.named():
+		case r.Hint == "assize apply" && o.policies.Explicit():
 			r.Hint = applying(o.file, o.at, o.override...)
 		case r.Hint == "assize apply": // then those of assize.yaml have judged, and it is none of them by now
 			r.Hint = "list it in " + repo.ConfigName + " again, or run assize plan"

@@ -52,6 +52,7 @@ secrets in clear, the document that CUE policies judge.
 
 type planOptions struct {
 	policies policyFlags
+	read     *reading
 	from     provenanceFlags
 	at       where
 	out      string
@@ -80,7 +81,7 @@ func newPlanCmd(g *Globals) *cobra.Command {
 		Long:  planHelp + exitHelp,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			o.apply = chosen(cmd, append(judgingNames(), forgottenNames()...))
-			c.args, o.policies.from = args, c.dir
+			c.args, o.policies.BaseDir = args, c.dir
 			if !c.one() {
 				return planMany(cmd, g, c, o)
 			}
@@ -185,7 +186,7 @@ func makePlan(ctx context.Context, g *Globals, w *work, o planOptions) (m made, 
 	if err != nil {
 		return m, err
 	}
-	jury, err := g.usable(w.stack.Dir(), o.policies)
+	jury, err := g.usable(ctx, w.stack.Dir(), o.policies, o.read)
 	if err != nil {
 		return m, err
 	}
@@ -201,8 +202,8 @@ func makePlan(ctx context.Context, g *Globals, w *work, o planOptions) (m made, 
 		return m, nothingSaved(err)
 	}
 	defer planned.Close() // saved or not, the working copy goes
-	m.plan, m.changes, m.unnamed, m.state = planned.Plan, planned.Changes, jury.unnamed, planned.Binding.State
-	m.verdicts = jury.during(run).judgeOne(w, planned.Plan)
+	m.plan, m.changes, m.unnamed, m.state = planned.Plan, planned.Changes, jury.EmptyReason, planned.Binding.State
+	m.verdicts = w.evaluate(ctx, jury.WithRun(run), planned.Plan)
 	// Ctrl-C reaches a policy's child process as well; its end is no verdict.
 	if ctx.Err() != nil {
 		return m, problem.New(api.Unavailable, "interrupted; no plan file was written")
@@ -220,7 +221,7 @@ func makePlan(ctx context.Context, g *Globals, w *work, o planOptions) (m made, 
 			return m, err
 		}
 	}
-	return m, conclude(g, w, planned, jury.place, o, &m)
+	return m, conclude(g, w, planned, jury.StackPath, o, &m)
 }
 
 // run is where the plan of the stack in dir comes from.
@@ -295,7 +296,7 @@ func save(stack *runner.Stack, planned *runner.Planned, place string, verdicts [
 func conclusion(m made, file string, o planOptions) string {
 	said := m.unnamed + ": nothing was judged"
 	if n := judges(m.verdicts); n > 0 {
-		said = "judged by " + count(n, "policy, which lets it pass", "policies, all of which let it pass")
+		said = "judged by " + problem.Count(n, "policy, which lets it pass", "policies, all of which let it pass")
 	}
 	next := "There is nothing to apply."
 	if m.changes {
@@ -304,21 +305,9 @@ func conclusion(m made, file string, o planOptions) string {
 	return fmt.Sprintf("The plan is saved in %s; %s.\n%s", file, said, next)
 }
 
-func count(n int, one, many string) string {
-	if n == 1 {
-		return "1 " + one
-	}
-	return fmt.Sprintf("%d %s", n, many)
-}
-
 // nothingSaved completes an error about a plan that did not come about.
 func nothingSaved(err error) error {
 	return &problem.Error{Code: problem.Code(err), Message: err.Error() + "; no plan file was written", Hint: problem.Hint(err), Cause: err}
-}
-
-// judgingNames are the flags that say which stack it is, and who judges.
-func judgingNames() []string {
-	return []string{"chdir", "policy", "rules", "rego", "cue", "namespace", "all-namespaces", "data", "input-shape", "exceptions"}
 }
 
 // everyName are these and what says where the plan comes from.

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
@@ -44,14 +45,14 @@ func planMany(cmd *cobra.Command, g *Globals, c choice, o planOptions) error {
 func (f *fleet) planned(ctx context.Context, c choice) ([]stack.Key, error) {
 	switch {
 	case c.all:
-		for _, root := range f.e.scanned.Foreign {
-			f.e.warnings = append(f.e.warnings, "another "+repo.ConfigName+" governs "+root+": its stacks are not among these")
+		for _, root := range f.e.Scan.Foreign {
+			f.e.Warnings = append(f.e.Warnings, "another "+repo.ConfigName+" governs "+root+": its stacks are not among these")
 		}
-		return f.e.keys(), nil
+		return f.e.Keys(), nil
 	case len(c.args) > 0:
-		return c.named(f.e)
+		return f.e.Select(c.args)
 	}
-	return f.e.differing(ctx, c.base)
+	return f.e.AffectedKeys(ctx, c.base)
 }
 
 // plan plans stacks. The record of the last rollout goes first: what it says is
@@ -67,14 +68,14 @@ func (f *fleet) plan(ctx context.Context, keys []stack.Key, parallel int, o plan
 	}
 	f.void(keys)
 	if len(keys) == 0 {
-		if len(f.e.keys()) == 0 {
+		if len(f.e.Keys()) == 0 {
 			return f.nothing("There is no stack here.")
 		}
 		return f.nothing("No stack is affected; there is nothing to plan.")
 	}
 	p := &planner{fleet: f, o: o}
 	var err error
-	if p.ordering, err = newOrdering(f.e.cfg.Root, f.e.graph, keys); err != nil {
+	if p.ordering, err = newOrdering(f.e.Config.Root, f.e.Graph, keys); err != nil {
 		return err
 	}
 	if kind == api.RolloutPlan {
@@ -98,7 +99,7 @@ func (f *fleet) next(o planOptions) {
 	n := f.kept.Counts
 	if n.Conditional > 0 {
 		fmt.Fprintf(f.g.Out, "%s planned against what the stacks before will be, and planned again after them.\n",
-			count(n.Conditional, "conditional stack is", "conditional stacks are"))
+			problem.Count(n.Conditional, "conditional stack is", "conditional stacks are"))
 	}
 	if n.Planned+n.Conditional > 0 {
 		all := ""
@@ -114,7 +115,7 @@ func (f *fleet) next(o planOptions) {
 // nothing was planned of it.
 func (f *fleet) void(keys []stack.Key) {
 	for _, k := range keys {
-		t, _, err := targetOf(f.e.cfg, k)
+		t, _, err := targetOf(f.e.Config, k)
 		if err != nil {
 			continue
 		}
@@ -172,7 +173,7 @@ func (p *planner) one(ctx context.Context, j *job) (api.StackResult, error) {
 	warnings := p.outlook.unseen(j.key, ahead.keys)
 	o := p.o
 	o.upstream = ahead.keys
-	o.overlay = p.outlook.overlay(p.e.cfg.Root, j, ahead, func(warning string) { warnings = append(warnings, warning) })
+	o.overlay = p.outlook.overlay(p.e.Config.Root, j, ahead, func(warning string) { warnings = append(warnings, warning) })
 	r, err := p.plan(ctx, j, o)
 	r.Warnings = append(r.Warnings, warnings...)
 	return r, ahead.explained(err, j.said.String())
@@ -185,7 +186,7 @@ func (p *planner) plan(ctx context.Context, j *job, o planOptions) (api.StackRes
 	case err != nil && m.kept:
 		r.Hint = softly(j.at, o.upstream)
 	case err == nil && p.outlook != nil:
-		s, _ := p.e.graph.Stack(j.key)
+		s, _ := p.e.Graph.Stack(j.key)
 		p.outlook.note(s, m)
 	}
 	return r, err

@@ -125,7 +125,7 @@ func (f *fleet) header(kind api.RolloutKind) api.Rollout {
 	_, _ = rand.Read(id[:]) // never fails (crypto/rand)
 	return api.Rollout{
 		Format: api.RolloutFormat, ID: "rollout_" + hex.EncodeToString(id[:]), Created: f.now(),
-		Kind: kind, Base: f.e.base, Commit: runner.Commit(f.e.cfg.Root), Stacks: []api.StackResult{},
+		Kind: kind, Base: f.e.Base.Name, Commit: runner.Commit(f.e.Config.Root), Stacks: []api.StackResult{},
 	}
 }
 

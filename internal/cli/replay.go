@@ -12,6 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/policy/except"
+	"github.com/assize-iac/assize/internal/policy/set"
 	"github.com/assize-iac/assize/internal/policy/suite"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
@@ -64,7 +65,7 @@ func newPolicyReplayCmd(g *Globals) *cobra.Command {
 	o.from.register(cmd)
 	flags := cmd.Flags()
 	flags.StringArrayVar(&o.candidate, "candidate", nil, "the policy that is to be tried out: file or directory (repeatable)")
-	flags.StringArrayVar(&o.policies.any, "policy", nil, "a policy that judges at present, instead of those of assize.yaml (repeatable)")
+	flags.StringArrayVar(&o.policies.Any, "policy", nil, "a policy that judges at present, instead of those of assize.yaml (repeatable)")
 	flags.StringVarP(&o.dir, "chdir", "C", ".", "resolve plans, policies and assize.yaml in `DIR`")
 	flags.StringVar(&o.format, "format", "text", "output format: text, json")
 	return cmd
@@ -123,7 +124,7 @@ type seat struct {
 // the plans come from is the same (docs/testing.md, rules 18 and 19).
 func (o *replayOptions) sides(g *Globals) (present, candidate side, err error) {
 	next := o.policies
-	next.any = o.candidate
+	next.Any = o.candidate
 	if len(o.candidate) == 0 {
 		return present, candidate, problem.New(api.Invalid, "no candidate was named").WithHint("name the policy to try out: --candidate policy/rules.json")
 	}
@@ -144,35 +145,31 @@ func (o *replayOptions) sides(g *Globals) (present, candidate side, err error) {
 			WithHint("name it with --policy, or list policies in assize.yaml")
 	}
 	for i := range candidate {
-		candidate[i].excuses = excuses(exceptions, now)
+		candidate[i].excuses = set.Excuses(exceptions, now)
 	}
 	return present, candidate, nil
 }
 
 // seated reads the policies of one side, and every exception to them.
 func seated(engines []policy.Engine, flags *policyFlags, dir string, run policy.Run, now time.Time) (s side, exceptions []except.File, err error) {
-	cfg, err := flags.governing(dir)
-	if err != nil {
-		return nil, nil, err
-	}
-	policies, exceptions, err := flags.judges(dir, cfg)
+	loaded, err := repo.LoadPolicies(dir, flags.PolicyOptions)
 	if err == nil {
-		err = usableExceptions(exceptions)
+		err = set.ValidateExceptions(loaded.Exceptions)
 	}
 	if err != nil {
 		return nil, nil, err
 	}
-	for _, p := range policies {
-		if p.err == nil {
-			p.err = policy.Check(engines, p.src)
+	for _, p := range loaded.Policies {
+		if p.Err == nil {
+			p.Err = policy.Check(engines, p.Source)
 		}
-		if p.err != nil {
-			return nil, nil, p.err
+		if p.Err != nil {
+			return nil, nil, p.Err
 		}
-		p.src.Run = run
-		s = append(s, seat{p.src, excuses(p.exceptions, now)})
+		p.Source.Run = run
+		s = append(s, seat{p.Source, set.Excuses(p.Exceptions, now)})
 	}
-	return s, exceptions, nil
+	return s, loaded.Exceptions, nil
 }
 
 func replayed(s side) (out []api.ReplayedPolicy) {

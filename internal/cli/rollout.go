@@ -32,7 +32,7 @@ import (
 type fleet struct {
 	signals
 	g      *Globals
-	e      *estate
+	e      *repo.Repository
 	dir    string // as -C has it
 	json   bool
 	quiet  bool
@@ -51,13 +51,13 @@ func (g *Globals) begin(ctx context.Context, sig signals, c choice, json, keep b
 	if err != nil {
 		return nil, &Exit{ExitPolicy, err}
 	}
-	e, err := survey(ctx, cfg)
+	e, err := repo.Load(ctx, cfg)
 	if err != nil {
 		return nil, err
 	}
 	f := &fleet{signals: sig, g: g, e: e, dir: c.dir, json: json, quiet: c.quiet && !json}
 	if keep {
-		f.record, err = runner.OpenRecord(e.cfg.Root)
+		f.record, err = runner.OpenRecord(e.Config.Root)
 	}
 	return f, err
 }
@@ -110,8 +110,8 @@ func (f *fleet) run(ctx context.Context, t task) error {
 	if err := errors.Join(kept, b.close(head), summarize(head)); err != nil {
 		return err
 	}
-	f.e.warn(f.g)
-	if err := f.e.finish(f.g, nil); err != nil { // what could not be read is told, whatever else there is
+	f.g.warnScan(f.e)
+	if err := f.g.finishScan(f.e, nil); err != nil { // what could not be read is told, whatever else there is
 		return err
 	}
 	if code := rollout.Exit(results); code != 0 {
@@ -123,16 +123,16 @@ func (f *fleet) run(ctx context.Context, t task) error {
 // order is the waves, and who waits for whom: what is destroyed goes before what
 // it depends on.
 func (f *fleet) order(t task) (waves [][]stack.Key, blocks func(stack.Key) []stack.Key) {
-	waves = stack.Waves(f.e.graph, t.keys)
+	waves = stack.Waves(f.e.Graph, t.keys)
 	if t.kind != api.RolloutDestroy {
-		return waves, func(k stack.Key) []stack.Key { return f.e.graph.Dependents(k) }
+		return waves, func(k stack.Key) []stack.Key { return f.e.Graph.Dependents(k) }
 	}
 	slices.Reverse(waves)
-	return waves, func(k stack.Key) []stack.Key { return f.e.graph.Dependencies(k) }
+	return waves, func(k stack.Key) []stack.Key { return f.e.Graph.Dependencies(k) }
 }
 
 func (f *fleet) one(ctx context.Context, k stack.Key, t task, b *board, phase func(string)) api.StackResult {
-	at, warnings, err := targetOf(f.e.cfg, k)
+	at, warnings, err := targetOf(f.e.Config, k)
 	if err != nil {
 		return concluded(api.StackResult{Warnings: warnings}, err)
 	}
@@ -238,11 +238,11 @@ func judgement(r *api.StackResult, verdicts []api.Verdict) {
 
 // nothing says that no stack is to be worked on.
 func (f *fleet) nothing(said string) error {
-	f.e.warn(f.g)
+	f.g.warnScan(f.e)
 	if !f.json {
 		fmt.Fprintln(f.g.Out, said)
 	}
-	return f.e.finish(f.g, nil)
+	return f.g.finishScan(f.e, nil)
 }
 
 // refuseFlags refuses flags that mean one stack where several may be meant.

@@ -23,7 +23,7 @@ func newShowCmd(g *Globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return report.Show(g.Out, in.plan, g.reportOptions())
+			return report.Show(g.Out, in.Plan, g.reportOptions())
 		},
 	}
 	cmd.Flags().StringArrayVar(&planFiles, "show", nil, "read the saved plan `PLANFILE` by running the tool's show -json")

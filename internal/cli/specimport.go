@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/runner"
 	"github.com/assize-iac/assize/internal/settings"
@@ -60,9 +61,9 @@ func newSpecImport(g *Globals) *cobra.Command {
 // imported says what was written, what was not, and what to do next.
 func (g *Globals) imported(i *runner.Imported) error {
 	dir := shortest(i.Dir)
-	fmt.Fprintf(g.Out, "%s holds the specification: %s, of which %d will move to another address.\n", dir, count(i.Resources, "resource", "resources"), i.Moved)
+	fmt.Fprintf(g.Out, "%s holds the specification: %s, of which %d will move to another address.\n", dir, problem.Count(i.Resources, "resource", "resources"), i.Moved)
 	if len(i.Left) > 0 {
-		fmt.Fprintf(g.Err, "\n%s that it does not say, or says otherwise:\n", count(len(i.Left), "thing", "things"))
+		fmt.Fprintf(g.Err, "\n%s that it does not say, or says otherwise:\n", problem.Count(len(i.Left), "thing", "things"))
 		for _, left := range i.Left {
 			fmt.Fprintf(g.Err, "  %v\n", left)
 		}

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -10,6 +11,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/policy"
+	"github.com/assize-iac/assize/internal/policy/set"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report"
 )
@@ -42,64 +44,32 @@ func typed(command, full string, err error) error {
 	return err
 }
 
-// named reports whether the command line names a policy.
-func (f policyFlags) named() bool { return len(f.any)+len(f.rules)+len(f.rego)+len(f.cue) > 0 }
+// A reading is a policy set that was loaded in advance.
+type reading struct {
+	policies set.Set
+	err      error
+}
 
-// usable reads and compiles every policy that is named, and the exceptions. It
-// runs before the tool does anything at all (seed 003, "Refusals of the policy
-// itself").
-func (g *Globals) usable(dir string, flags policyFlags) (jury, error) {
-	b, err := g.jury(dir, flags)
+// usable loads the policy set, unless read holds it, and compiles it.
+func (g *Globals) usable(ctx context.Context, dir string, flags policyFlags, read *reading) (set.Set, error) {
+	if read == nil {
+		read = &reading{}
+		read.policies, read.err = g.loadPolicies(dir, flags)
+	}
+	err := read.err
+	if err == nil {
+		err = read.policies.Validate(ctx)
+	}
 	if err != nil {
-		return b, &Exit{ExitPolicy, err}
+		return read.policies, &Exit{ExitPolicy, err}
 	}
-	for _, f := range b.exceptions {
-		if f.Err != nil {
-			return b, &Exit{ExitPolicy, unusable("exceptions", f.Path, f.Err)}
-		}
-	}
-	for _, p := range b.policies {
-		err := p.err
-		if err == nil {
-			err = policy.Check(g.Engines, p.src)
-		}
-		if err != nil {
-			return b, &Exit{ExitPolicy, unusable("policy", p.src.Path, err)}
-		}
-	}
-	return b, nil
+	return read.policies, nil
 }
 
-// unusable names the policy, or the exceptions, as the fault, once.
-func unusable(what, path string, err error) error {
-	text := err.Error()
-	if path == "" || strings.HasPrefix(text, what+" "+path) {
-		return err
-	}
-	if !strings.HasPrefix(text, path+":") { // a position begins so, too
-		text = path + ": " + strings.TrimPrefix(text, path+" ")
-	}
-	return &problem.Error{Code: problem.Code(err), Message: what + " " + text, Hint: problem.Hint(err), Cause: err}
-}
-
-// judgeOne judges one plan. It does not wait for them once there was
-// an interrupt; then every verdict is an error, and the process is about to end,
-// which ends a policy's child process.
-func (b jury) judgeOne(w *work, p *plan.Plan) []api.Verdict {
+func (w *work) evaluate(ctx context.Context, policies set.Set, p *plan.Plan) []api.Verdict {
 	w.progress.step("judging")
 	defer w.progress.step("")
-	judged := make(chan []api.Verdict, 1)
-	go func() { judged <- b.judge([]planInput{{plan: p}})[0].Verdicts }()
-	select {
-	case verdicts := <-judged:
-		return verdicts
-	case <-w.interrupted:
-	}
-	verdicts := make([]api.Verdict, len(b.policies))
-	for i, named := range b.policies {
-		verdicts[i] = policy.Errored(named.src, problem.New(api.Unavailable, "interrupted"))
-	}
-	return verdicts
+	return policies.EvaluatePlan(ctx, p)
 }
 
 // blocks reports whether one verdict alone stops an apply.
@@ -153,4 +123,14 @@ func printRest(out io.Writer, verdicts []api.Verdict, partial bool, o report.Opt
 		}
 	}
 	return nil
+}
+
+// judges counts the verdicts of policies, without those of exceptions.
+func judges(verdicts []api.Verdict) (n int) {
+	for _, v := range verdicts {
+		if v.Engine != api.Exceptions {
+			n++
+		}
+	}
+	return n
 }

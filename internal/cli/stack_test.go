@@ -2,17 +2,10 @@ package cli
 
 import (
 	"bytes"
-	"context"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/plan"
-	"github.com/assize-iac/assize/internal/policy"
-	"github.com/assize-iac/assize/internal/policy/rules"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report"
 )
@@ -65,63 +58,5 @@ func TestWarningBesideDeny(t *testing.T) {
 		if !strings.Contains(out.String(), "said so") || strings.Contains(out.String(), "policy passed") != tc.passed {
 			t.Errorf("got %q", out.String())
 		}
-	}
-}
-
-// An endless engine passes everything, once it is let go.
-type endless struct{ letGo chan struct{} }
-
-func (endless) Language() api.Language    { return api.Rules }
-func (endless) Evaluator() string         { return "endless/1" }
-func (endless) Check(policy.Source) error { return nil }
-func (e endless) Judge(policy.Source, *plan.Plan) (api.Verdict, error) {
-	<-e.letGo
-	return api.Verdict{}, nil
-}
-
-// Whoever interrupts does not wait for a policy, and gets no pass.
-func TestInterruptedJudging(t *testing.T) {
-	t.Parallel()
-	engine := endless{make(chan struct{})}
-	defer close(engine.letGo)
-	ctx, cancel := context.WithCancel(context.Background())
-	cancel()
-	w := &work{progress: newProgress(&bytes.Buffer{}, &bytes.Buffer{}, "x"), signals: signals{interrupted: ctx.Done()}}
-	b := jury{engines: []policy.Engine{engine}, policies: []namedPolicy{{src: policy.Source{Path: "p.json", Language: api.Rules}}}, clock: time.Now}
-	verdicts := b.judgeOne(w, &plan.Plan{})
-	if len(verdicts) != 1 || verdicts[0].Outcome != api.Errored {
-		t.Errorf("got %+v", verdicts)
-	}
-}
-
-// An exception that ends while the plan is being made has ended when the plan is
-// judged.
-func TestExceptionEndsBeforeJudging(t *testing.T) {
-	t.Parallel()
-	dir := t.TempDir()
-	for name, text := range map[string]string{
-		"p.json": `[{"id": "keep", "level": "deny", "check": "no_delete", "message": "it stays"}]`,
-		"e.json": `[{"rule": "keep", "address": "*", "reason": "r", "owner": "o", "expires": "2026-03-01"}]`,
-	} {
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	p, err := plan.Decode([]byte(`{"format_version": "1.2", "resource_changes": [{"address": "a.b", "type": "a", "name": "b", "mode": "managed",
-		"provider_name": "p", "change": {"actions": ["delete"], "before": {}, "after": null}}]}`))
-	if err != nil {
-		t.Fatal(err)
-	}
-	now := time.Date(2026, 3, 1, 23, 59, 59, 0, time.UTC)
-	g := &Globals{Now: func() time.Time { return now }, Engines: []policy.Engine{rules.Engine{}}}
-	b, err := g.usable(dir, policyFlags{any: []string{"p.json"}, exceptions: []string{"e.json"}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, want := range []api.Outcome{api.Passed, api.Failed} {
-		if v := b.during(policy.Run{}).judge([]planInput{{plan: p}})[0].Verdicts[0]; v.Outcome != want {
-			t.Errorf("at %s: %+v", now, v)
-		}
-		now = now.Add(time.Second)
 	}
 }

@@ -42,7 +42,7 @@ func inDir(dir string) string {
 // fileOf reports whether arguments are a saved plan and the stack that it is of. Its path
 // is one from the directory of the stack, as everywhere.
 func fileOf(dir string, args []string) bool {
-	if len(args) != 2 || slices.ContainsFunc(args, isPattern) {
+	if len(args) != 2 || slices.ContainsFunc(args, repo.IsPattern) {
 		return false
 	}
 	cfg, err := repo.Settings(dir)
@@ -150,7 +150,7 @@ func (w where) place(g *Globals, mode settings.Mode) (target, *runner.Stack, err
 
 func targetOf(cfg repo.Config, key stack.Key) (t target, warnings []string, err error) {
 	t.cfg, t.root, t.key = cfg, cfg.Root, key
-	t.settings, warnings, err = effective(cfg, key)
+	t.settings, warnings, err = cfg.Effective(key)
 	t.key.Instance = t.settings.Instance
 	return t, warnings, err
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/policy/rules"
+	"github.com/assize-iac/assize/internal/policy/set"
 	"github.com/assize-iac/assize/internal/policy/suite"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
@@ -132,17 +133,17 @@ type manner struct {
 // manner reads what flags say of it. Exceptions are those that are named and no
 // others, as the policies are (docs/exceptions.md, rule 7).
 func (g *Globals) manner(dir string, flags policyFlags, from provenanceFlags) (how manner, err error) {
-	if how.rego, err = flags.regoOptions(dir); err != nil {
+	if how.rego, err = flags.RegoOptions(dir); err != nil {
 		return how, err
 	}
 	if how.run, err = from.read(dir); err != nil {
 		return how, err
 	}
-	files := flags.namedExceptions(dir)
-	if err := usableExceptions(files); err != nil {
+	files := flags.ReadExceptions(dir)
+	if err := set.ValidateExceptions(files); err != nil {
 		return how, err
 	}
-	how.excuses = excuses(files, g.Now())
+	how.excuses = set.Excuses(files, g.Now())
 	return how, nil
 }
 

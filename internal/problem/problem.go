@@ -55,3 +55,11 @@ func Hint(err error) string {
 	}
 	return ""
 }
+
+// Count formats a number with a singular or plural noun, for messages.
+func Count(n int, one, many string) string {
+	if n == 1 {
+		return "1 " + one
+	}
+	return fmt.Sprintf("%d %s", n, many)
+}

@@ -15,7 +15,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/compare"
-	"github.com/assize-iac/assize/internal/report/contrast"
+	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/page"
 )
 
@@ -36,7 +36,7 @@ func update(fields string) string {
 func lines(t tb, d api.PlanDifference) string {
 	t.Helper()
 	var b bytes.Buffer
-	if err := contrast.Text(&b, d, page.Options{}); err != nil {
+	if err := report.Diff(&b, d, page.Options{}); err != nil {
 		t.Fatal(err)
 	}
 	return b.String()

@@ -1,6 +1,4 @@
-// Package contrast decides how the difference between two plans looks to a
-// person. It must not know how plans are compared.
-package contrast
+package report
 
 import (
 	"bytes"
@@ -15,14 +13,14 @@ import (
 
 // Limits of what is shown of one change; the rest is in JSON.
 const (
-	linesMax = 20 // attributes
-	valueMax = 60 // runes of one value
+	diffLinesMax = 20 // attributes
+	diffValueMax = 60 // runes of one value
 )
 
-// Text writes a difference: what only one plan does, what both do in another
+// Diff writes a difference: what only one plan does, what both do in another
 // way, and then the outputs and the rest (docs/report.md, rule 19).
-func Text(w io.Writer, d api.PlanDifference, o page.Options) error {
-	s := sheet{page.New(o)}
+func Diff(w io.Writer, d api.PlanDifference, o page.Options) error {
+	s := diffPage{page.New(o)}
 	if d.Equal {
 		s.Line(0, "The two plans do the same.")
 	} else {
@@ -38,14 +36,14 @@ func Text(w io.Writer, d api.PlanDifference, o page.Options) error {
 	return err
 }
 
-type sheet struct{ *page.Page }
+type diffPage struct{ *page.Page }
 
-func (s sheet) title(text string, n int) {
+func (s diffPage) title(text string, n int) {
 	s.Line(0, "")
 	s.Line(0, s.Paint(page.Bold, fmt.Sprintf("%s (%d)", text, n)))
 }
 
-func (s sheet) changes(all []api.ChangeDifference) {
+func (s diffPage) changes(all []api.ChangeDifference) {
 	for _, kind := range []struct {
 		title string
 		is    func(api.ChangeDifference) bool
@@ -71,7 +69,7 @@ func (s sheet) changes(all []api.ChangeDifference) {
 
 // change writes one, with the mark of what the second plan does, or else the
 // first. The attributes come last, because they may be cut.
-func (s sheet) change(c api.ChangeDifference) {
+func (s diffPage) change(c api.ChangeDifference) {
 	label := c.Second
 	if label == "" {
 		label = c.First
@@ -94,39 +92,39 @@ func (s sheet) change(c api.ChangeDifference) {
 	s.values(8, c.Attributes)
 }
 
-func (s sheet) outputs(all []api.OutputDifference) {
+func (s diffPage) outputs(all []api.OutputDifference) {
 	if len(all) > 0 {
 		s.title("Outputs", len(all))
 	}
 	for _, o := range all {
 		line := page.Visible(o.Name)
 		if o.First != o.Second {
-			line += ": " + action(o.First) + " → " + action(o.Second)
+			line += ": " + diffAction(o.First) + " → " + diffAction(o.Second)
 		}
 		s.Line(2, line)
 		s.values(8, o.Values)
 	}
 }
 
-func action(name string) string {
+func diffAction(name string) string {
 	if name == "" {
 		return "no change"
 	}
 	return page.Visible(name)
 }
 
-func (s sheet) values(indent int, all []api.ValueDifference) {
-	for _, v := range all[:min(linesMax, len(all))] {
-		s.Line(indent, value(v))
+func (s diffPage) values(indent int, all []api.ValueDifference) {
+	for _, v := range all[:min(diffLinesMax, len(all))] {
+		s.Line(indent, diffValue(v))
 	}
-	if more := len(all) - linesMax; more > 0 {
+	if more := len(all) - diffLinesMax; more > 0 {
 		s.Line(indent, fmt.Sprintf("and %s more", page.Plural(more, "value")))
 	}
 }
 
-// value is one line. Two that look the same are told to be two: secrets, and
+// diffValue is one line. Two that look the same are told to be two: secrets, and
 // texts that differ behind where they are cut.
-func value(v api.ValueDifference) string {
+func diffValue(v api.ValueDifference) string {
 	name := page.Visible(v.Path)
 	if name == "" {
 		name = "value"
@@ -134,7 +132,7 @@ func value(v api.ValueDifference) string {
 	if v.Side == "before" {
 		name += " as it is now"
 	}
-	first, second := shown(v.First), shown(v.Second)
+	first, second := formatValue(v.First), formatValue(v.Second)
 	line := name + ": " + first + " → " + second
 	switch {
 	case v.Marked != "":
@@ -145,9 +143,9 @@ func value(v api.ValueDifference) string {
 	return line
 }
 
-// shown is a value as JSON, shortened. What stands in place of a value is said
+// formatValue is a value as JSON, shortened. What stands in place of a value is said
 // in the words of the tools.
-func shown(v any) string {
+func formatValue(v any) string {
 	var b bytes.Buffer
 	enc := json.NewEncoder(&b)
 	enc.SetEscapeHTML(false)
@@ -160,5 +158,5 @@ func shown(v any) string {
 	} {
 		text = strings.ReplaceAll(text, `{"`+word.name+`":true}`, word.text)
 	}
-	return page.Clip(page.Visible(text), valueMax)
+	return page.Clip(page.Visible(text), diffValueMax)
 }

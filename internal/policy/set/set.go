@@ -1,0 +1,183 @@
+// Package set evaluates a snapshot of policies and their exceptions against
+// plans. It reads no files: package repo loads the snapshot.
+package set
+
+import (
+	"context"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/gate"
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/policy"
+	"github.com/assize-iac/assize/internal/policy/except"
+	"github.com/assize-iac/assize/internal/policy/input"
+	"github.com/assize-iac/assize/internal/problem"
+)
+
+// A Set holds the policies that apply to one stack.
+type Set struct {
+	Policies   []Policy
+	Exceptions []except.File // every file that applies to at least one policy
+	StackPath  string        // relative to the directory where policy paths begin
+
+	EmptyReason string   // explains an empty Policies
+	Warnings    []string // found while loading
+
+	Engines []policy.Engine
+	Now     func() time.Time // read at evaluation, because planning can take hours
+
+	secrets input.Canaries
+}
+
+// A Policy is a policy's source, or the error from reading it, with its exceptions.
+type Policy struct {
+	Source     policy.Source
+	Err        error
+	Exceptions []except.File
+}
+
+// An Input is a plan to evaluate, or the error from reading it.
+type Input struct {
+	Path string
+	Plan *plan.Plan
+	Err  error
+}
+
+// WithRun returns a copy of s whose policies see the given run.
+func (s Set) WithRun(run policy.Run) Set {
+	s.Policies, s.secrets = slices.Clone(s.Policies), run.From.Secrets
+	for i := range s.Policies {
+		s.Policies[i].Source.Run = run
+	}
+	return s
+}
+
+// VerdictCount returns the number of verdicts that each plan gets. Exception
+// files get one only if there is a policy.
+func (s Set) VerdictCount() int {
+	if len(s.Policies) == 0 {
+		return 0
+	}
+	return len(s.Policies) + len(s.Exceptions)
+}
+
+// Validate compiles every policy and checks the exception files.
+func (s Set) Validate(ctx context.Context) error {
+	if err := ValidateExceptions(s.Exceptions); err != nil {
+		return err
+	}
+	for _, p := range s.Policies {
+		err := p.Err
+		if err == nil {
+			err = policy.Check(s.Engines, p.Source)
+		}
+		if err != nil {
+			return FileError("policy", p.Source.Path, err)
+		}
+	}
+	return nil
+}
+
+// ValidateExceptions returns an error for the first file that failed to load.
+func ValidateExceptions(files []except.File) error {
+	for _, f := range files {
+		if f.Err != nil {
+			return FileError("exceptions", f.Path, f.Err)
+		}
+	}
+	return nil
+}
+
+// FileError prefixes err with a file's kind and path, unless it names them already.
+func FileError(kind, path string, err error) error {
+	text := err.Error()
+	if path == "" || strings.HasPrefix(text, kind+" "+path) {
+		return err
+	}
+	if !strings.HasPrefix(text, path+":") { // also the start of a source position
+		text = path + ": " + strings.TrimPrefix(text, path+" ")
+	}
+	return &problem.Error{Code: problem.Code(err), Message: kind + " " + text, Hint: problem.Hint(err), Cause: err}
+}
+
+// Evaluate checks every plan against every policy. Results are in argument order.
+// The verdicts of exception files come last, because they report unused entries.
+func (s Set) Evaluate(ctx context.Context, inputs []Input) []policy.Judged {
+	now := s.Now()
+	out := make([]policy.Judged, len(inputs))
+	slots := make(chan struct{}, runtime.GOMAXPROCS(0))
+	var wg sync.WaitGroup
+	for i, in := range inputs {
+		if in.Err != nil {
+			out[i].Plan = api.PlanCheck{Path: in.Path, Error: in.Err.Error(), Hint: problem.Hint(in.Err)}
+			continue
+		}
+		out[i].Plan = api.PlanCheck{Path: in.Path, Digest: in.Plan.Digest, Summary: in.Plan.Summary()}
+		out[i].Verdicts = make([]api.Verdict, len(s.Policies))
+		for j, p := range s.Policies {
+			wg.Go(func() {
+				slots <- struct{}{}
+				defer func() { <-slots }()
+				out[i].Verdicts[j] = s.evaluatePolicy(p, in.Plan, now)
+			})
+		}
+	}
+	wg.Wait()
+	s.compose(inputs, out, now)
+	return out
+}
+
+// EvaluatePlan checks one plan. If ctx ends first, every verdict is an error.
+func (s Set) EvaluatePlan(ctx context.Context, p *plan.Plan) []api.Verdict {
+	done := make(chan []api.Verdict, 1)
+	go func() { done <- s.Evaluate(ctx, []Input{{Plan: p}})[0].Verdicts }()
+	select {
+	case verdicts := <-done:
+		return verdicts
+	case <-ctx.Done():
+	}
+	verdicts := make([]api.Verdict, len(s.Policies))
+	for i, p := range s.Policies {
+		verdicts[i] = policy.Errored(p.Source, problem.New(api.Unavailable, "interrupted"))
+	}
+	return verdicts
+}
+
+func (s Set) evaluatePolicy(p Policy, in *plan.Plan, now time.Time) api.Verdict {
+	if p.Err != nil {
+		return policy.Errored(p.Source, p.Err)
+	}
+	return policy.Judge(s.Engines, p.Source, in, Excuses(p.Exceptions, now)...)
+}
+
+// Excuses returns the exceptions in files that are valid at now.
+func Excuses(files []except.File, now time.Time) (out []policy.Excuse) {
+	for _, f := range files {
+		out = append(out, f.Excuse(now))
+	}
+	return out
+}
+
+// compose adds the exception verdicts and each plan's composition digest.
+func (s Set) compose(inputs []Input, out []policy.Judged, now time.Time) {
+	used := except.Used(out)
+	for i, in := range inputs {
+		if in.Err != nil || len(s.Policies) == 0 {
+			continue
+		}
+		for _, f := range s.Exceptions {
+			out[i].Verdicts = append(out[i].Verdicts, policy.Withhold(f.Verdict(in.Plan, used, now), s.secrets))
+		}
+		composition, err := gate.Compose(out[i].Verdicts)
+		if err != nil {
+			out[i].Plan.Error, out[i].Plan.Hint = err.Error(), problem.Hint(err)
+			continue
+		}
+		out[i].Plan.Composition = &composition
+	}
+}

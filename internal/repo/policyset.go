@@ -1,0 +1,162 @@
+package repo
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/policy"
+	"github.com/assize-iac/assize/internal/policy/except"
+	"github.com/assize-iac/assize/internal/policy/set"
+	"github.com/assize-iac/assize/internal/problem"
+)
+
+// PolicyOptions select policies and configure Rego. If they name no policy, the
+// policies in assize.yaml apply.
+type PolicyOptions struct {
+	BaseDir string // for relative paths; "" is the stack's directory
+
+	Rules, Rego, CUE, Any []string
+	Exceptions            []string
+
+	Namespaces, Data []string
+	AllNamespaces    bool
+	InputShape       string
+}
+
+// Explicit reports whether o names a policy.
+func (o PolicyOptions) Explicit() bool { return len(o.Any)+len(o.Rules)+len(o.Rego)+len(o.CUE) > 0 }
+
+// LoadPolicies reads the policies and exceptions for the stack in dir. An
+// unreadable file named in o is not an error yet: it gets an errored verdict.
+// The caller sets Engines and Now on the result.
+func LoadPolicies(dir string, o PolicyOptions) (set.Set, error) {
+	base := cmp.Or(o.BaseDir, dir)
+	s := set.Set{StackPath: ".", EmptyReason: "no policy was named", Exceptions: o.ReadExceptions(base)}
+	rego, err := o.RegoOptions(base)
+	if err != nil {
+		return s, err
+	}
+	if o.Explicit() {
+		s.Policies, err = o.readPolicies(base, s.Exceptions)
+	} else {
+		err = loadConfigured(dir, &s)
+	}
+	if err != nil {
+		return s, err
+	}
+	for i, p := range s.Policies {
+		if p.Err != nil {
+			continue
+		}
+		if src, err := p.Source.WithRego(rego); err != nil {
+			s.Policies[i].Err = err
+		} else {
+			s.Policies[i].Source = src
+		}
+	}
+	return s, nil
+}
+
+func (o PolicyOptions) readPolicies(dir string, exceptions []except.File) (out []set.Policy, err error) {
+	for _, group := range []struct {
+		lang  api.Language
+		paths []string
+	}{{"", o.Any}, {api.Rules, o.Rules}, {api.Rego, o.Rego}, {api.CUE, o.CUE}} {
+		for _, path := range group.paths {
+			src, err := ReadPolicyAs(dir, path, group.lang)
+			if path == "" {
+				return nil, err // a usage error: there is no policy to give a verdict for
+			}
+			if err != nil {
+				src = policy.Source{Path: path, Language: group.lang}
+			}
+			out = append(out, set.Policy{Source: src, Err: err, Exceptions: exceptions})
+		}
+	}
+	return out, nil
+}
+
+// loadConfigured adds the policies from assize.yaml that apply to the stack in dir.
+// Exceptions already in s apply to all of them. Those from an assize.yaml apply only
+// to its own policies, so a directory cannot weaken an outer file's
+// (docs/exceptions.md, rule 7).
+func loadConfigured(dir string, s *set.Set) error {
+	cfg, ok, err := FindConfig(dir)
+	if err != nil || !ok {
+		return err
+	}
+	if s.StackPath, err = cfg.Place(dir); err != nil {
+		return err
+	}
+	cfg.explainUnmatched(s)
+	explicit := s.Exceptions
+	for _, panel := range cfg.Panels(s.StackPath) {
+		exceptions := explicit
+		if file := panel.Exceptions.Value; len(explicit) == 0 && file != "" {
+			exceptions = []except.File{readExceptions(cfg.Root, file).About(panel.Place)}
+			s.Exceptions = append(s.Exceptions, exceptions...)
+		}
+		for _, p := range panel.Policies {
+			src, err := cfg.Policy(p)
+			if err != nil {
+				return err
+			}
+			s.Policies = append(s.Policies, set.Policy{Source: src, Exceptions: exceptions})
+		}
+	}
+	return nil
+}
+
+// explainUnmatched warns about stack globs that match nothing, and sets the reason
+// to show if no listed policy applies.
+func (c Config) explainUnmatched(s *set.Set) {
+	n := c.Listed()
+	if n == 0 {
+		return
+	}
+	for _, m := range c.Misfits() {
+		s.Warnings = append(s.Warnings, fmt.Sprintf("%s: policy %s: stacks: %q matches no directory, so it binds nothing", m.File, m.Policy, m.Glob))
+	}
+	lists := ConfigName + " lists"
+	if len(c.Outer) > 0 {
+		lists = fmt.Sprintf("%s and %s above it list", ConfigName, problem.Count(len(c.Outer), "other", "others"))
+	}
+	s.EmptyReason = fmt.Sprintf("%s %s, and none binds the stack %s", lists, problem.Count(n, "policy", "policies"), s.StackPath)
+}
+
+// ReadExceptions reads the exception files that o names, relative to dir.
+func (o PolicyOptions) ReadExceptions(dir string) (out []except.File) {
+	for _, path := range o.Exceptions {
+		out = append(out, readExceptions(dir, path))
+	}
+	return out
+}
+
+func readExceptions(dir, path string) except.File {
+	data, err := ReadFile(dir, path)
+	if err != nil {
+		return except.Missing(path, err)
+	}
+	return except.Load(path, data)
+}
+
+// RegoOptions validates the Rego settings and reads the data files, relative to dir.
+func (o PolicyOptions) RegoOptions(dir string) (policy.RegoOptions, error) {
+	opts := policy.RegoOptions{Namespaces: o.Namespaces, AllNamespaces: o.AllNamespaces}
+	switch o.InputShape {
+	case "root", "":
+	case "plan", "tfplan", "terraform":
+		opts.InputShape = o.InputShape
+	default:
+		return opts, problem.New(api.Invalid, "--input-shape %s is none of root, plan, tfplan, terraform", o.InputShape)
+	}
+	for _, path := range o.Data {
+		files, err := ReadData(dir, path)
+		if err != nil {
+			return opts, fmt.Errorf("--data: %w", err)
+		}
+		opts.Data = append(opts.Data, files...)
+	}
+	return opts, nil
+}

@@ -1,0 +1,138 @@
+package repo
+
+import (
+	"cmp"
+	"context"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/repo/git"
+	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// A Repository is the scanned stacks under one assize.yaml, or in one checkout, with
+// their dependency graph.
+type Repository struct {
+	Config   Config
+	Scan     scan.Result
+	Graph    stack.Graph
+	Base     git.Base // set by [Repository.Affected]
+	Warnings []string // from selecting stacks; the graph has its own
+
+	checkout *git.Checkout // nil outside a Git checkout
+	gitErr   error         // explains a nil checkout
+	event    git.Event
+}
+
+// Open scans the repository that contains dir. Outside a Git checkout everything
+// works except comparison with a base.
+func Open(ctx context.Context, dir string) (*Repository, error) {
+	cfg, err := Settings(dir)
+	if err != nil {
+		return nil, err
+	}
+	return Load(ctx, cfg)
+}
+
+// Load scans the stacks that cfg governs.
+func Load(ctx context.Context, cfg Config) (*Repository, error) {
+	r := &Repository{Config: cfg}
+	var err error
+	if r.event, err = git.GitHubEvent(os.Getenv); err != nil {
+		return nil, err
+	}
+	name := r.event.Repo
+	if r.checkout, r.gitErr = git.Open(ctx, r.Config.Root); r.gitErr == nil && name == "" {
+		name = r.checkout.Repo(ctx)
+	}
+	if r.Scan, err = r.Config.Stacks(name); err != nil {
+		return nil, err
+	}
+	r.Graph, err = stack.Build(r.Scan.Scanned)
+	return r, err
+}
+
+// Stacks returns the stacks defined in this repository.
+func (r *Repository) Stacks() []api.Stack {
+	own := []api.Stack{}
+	for _, s := range r.Graph.Shape().Stacks {
+		if !s.External && !s.Unknown {
+			own = append(own, s)
+		}
+	}
+	return own
+}
+
+// Keys returns the keys of [Repository.Stacks].
+func (r *Repository) Keys() []stack.Key {
+	var keys []stack.Key
+	for _, s := range r.Stacks() {
+		keys = append(keys, stack.Key{Path: s.Path, Instance: s.Instance})
+	}
+	return keys
+}
+
+// Select returns the stacks that match any of the keys or patterns, sorted.
+func (r *Repository) Select(args []string) ([]stack.Key, error) {
+	var keys []stack.Key
+	for _, arg := range args {
+		found, err := r.find(arg)
+		if err != nil {
+			return nil, err
+		}
+		keys = append(keys, found...)
+	}
+	return distinct(keys), nil
+}
+
+func distinct(keys []stack.Key) []stack.Key {
+	slices.SortFunc(keys, func(a, b stack.Key) int { return cmp.Compare(a.String(), b.String()) })
+	return slices.Compact(keys)
+}
+
+// IsPattern reports whether a stack argument is a glob.
+func IsPattern(arg string) bool { return strings.ContainsAny(arg, "*?[{") }
+
+// find returns the stacks that match one key or pattern.
+func (r *Repository) find(arg string) ([]stack.Key, error) {
+	if !IsPattern(arg) {
+		s, err := r.Graph.Find(arg)
+		return []stack.Key{s.Key}, err
+	}
+	var keys []stack.Key
+	for _, k := range r.Keys() {
+		ok, err := KeyMatches(arg, k.String())
+		if err != nil {
+			return nil, err
+		}
+		if ok {
+			keys = append(keys, k)
+		}
+	}
+	if len(keys) == 0 {
+		return nil, problem.New(api.NotFound, "no stack is called like %q", arg).WithHint("assize stacks lists them all; ** crosses directories: '**:prod' is every instance prod")
+	}
+	return keys, nil
+}
+
+// Effective returns the settings of a stack, including environment variable overrides.
+func (c Config) Effective(key stack.Key) (out settings.Effective, warnings []string, err error) {
+	directory, err := c.Directory(key.Path)
+	if err != nil {
+		return out, nil, err
+	}
+	matched, err := c.MatchVarFiles(key.Path)
+	if err != nil {
+		return out, nil, err
+	}
+	out, warnings, err = settings.ResolveKey(settings.Lookup{Root: c.Settings, Directory: directory, Matched: matched}, key)
+	if err != nil {
+		return out, nil, err
+	}
+	return out, warnings, out.Override(os.Getenv)
+}
