@@ -12,8 +12,6 @@ import (
 
 	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/policy/input"
-	"github.com/assize-iac/assize/internal/policy/regoengine/builtins"
-	"github.com/assize-iac/assize/internal/policy/regoengine/document"
 	"github.com/assize-iac/assize/internal/policy/regoengine/reach"
 )
 
@@ -36,7 +34,7 @@ type compiled struct {
 // say comes before what we have: a policy that does not compile has no types to
 // look at, and its author needs the first cause.
 func compile(src policy.Source) (*compiled, error) {
-	caps, err := builtins.Convention()
+	caps, err := conventionCapabilities()
 	if err != nil {
 		return nil, err
 	}
@@ -49,14 +47,14 @@ func compile(src policy.Source) (*compiled, error) {
 		return nil, err
 	}
 	if c.contract != nil {
-		if caps, err = builtins.Decision(); err != nil {
+		if caps, err = decisionCapabilities(); err != nil {
 			return nil, err
 		}
 	}
-	if c.data, err = document.Data(src.Rego.Data); err != nil {
+	if c.data, err = mergeData(src.Rego.Data); err != nil {
 		return nil, err
 	}
-	if err := toPack(src, modules, c.data).Agrees(src.Bundle); err != nil {
+	if err := toPack(src, modules, c.data).verify(src.Bundle); err != nil {
 		return nil, err
 	}
 	if c.compiler, err = link(modules, caps, src.Files); err != nil {
@@ -80,7 +78,7 @@ func compile(src policy.Source) (*compiled, error) {
 		return nil, err
 	}
 	if c.contract == nil {
-		c.seen = reach.Of(c.compiler, c.query, document.ListOfChanges(src.Rego.InputShape)...)
+		c.seen = reach.Of(c.compiler, c.query, changesPath(src.Rego.InputShape)...)
 		c.notes = append(c.notes, leftOut(modules, c.rules)...)
 	}
 	c.notes = append(c.notes, strictNotes(modules, caps)...)
@@ -251,12 +249,12 @@ func forbidden(e *ast.Error, files []policy.File) (name, at string) {
 		// "with f as http.send" makes OPA complain about a variable http, and a
 		// target of that name about something that does not exist.
 		for _, m := range mention.FindAllStringSubmatchIndex(line, -1) {
-			if mentioned := line[m[2]:m[3]]; !builtins.Allowed(mentioned) && builtins.Known(mentioned) {
+			if mentioned := line[m[2]:m[3]]; !inManifest(mentioned) && isBuiltin(mentioned) {
 				name, loc.Col = mentioned, m[2]+1
 			}
 		}
 	}
-	if !builtins.Known(name) {
+	if !isBuiltin(name) {
 		return "", ""
 	}
 	return name, position(&loc)

@@ -13,8 +13,6 @@ import (
 	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/policy/decision"
 	"github.com/assize-iac/assize/internal/policy/input"
-	"github.com/assize-iac/assize/internal/policy/regoengine/builtins"
-	"github.com/assize-iac/assize/internal/policy/regoengine/document"
 	"github.com/assize-iac/assize/internal/problem"
 )
 
@@ -155,7 +153,7 @@ func (c *compiled) decide(p *plan.Plan) api.Verdict {
 func (c *compiled) agreement() *api.Contract {
 	return &api.Contract{
 		Name: c.contract.Name, EntryPoint: c.contract.EntryPoint, InputVersion: c.contract.InputVersion,
-		Capabilities: builtins.Name, CapabilitiesDigest: builtins.Digest,
+		Capabilities: capabilitiesName, CapabilitiesDigest: capabilitiesDigest,
 	}
 }
 
@@ -178,14 +176,14 @@ func (c *compiled) input(p *plan.Plan) (ast.Value, string, error) {
 	if err != nil {
 		return nil, "", err
 	}
-	seen, err := document.Of(in.Text)
+	seen, err := wholeInput(in.Text)
 	return seen, in.Digest, err
 }
 
 // sees is what the policy is shown of a plan.
 func (c *compiled) sees(p *plan.Plan) (ast.Value, error) {
 	if c.contract == nil {
-		return document.OfPlan(p, c.shape, c.seen)
+		return planInput(p, c.shape, c.seen)
 	}
 	seen, _, err := c.input(p)
 	return seen, err

@@ -3,7 +3,7 @@
 // is wrong with the plan, which is their input. By the decision contract one
 // rule gives a decision on a sanitised input (docs/decision.md). It talks to OPA alone, inside the process, and
 // lets a policy reach nothing but its input and its data: no file, network,
-// clock, randomness or environment (package builtins).
+// clock, randomness or environment (builtins.go).
 //
 // In the convention it finds what conftest finds and passes what conftest passes, except where
 // conftest passes what it could not judge: there the verdict is errored, and
@@ -20,7 +20,6 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/policy"
-	"github.com/assize-iac/assize/internal/policy/regoengine/builtins"
 	"github.com/assize-iac/assize/internal/problem"
 )
 
@@ -37,7 +36,7 @@ func (Engine) Language() api.Language { return api.Rego }
 // Evaluator names OPA's version, because its releases have changed verdicts,
 // and the built-ins that policies may call.
 func (Engine) Evaluator() string {
-	return "opa/" + version.Version + " capabilities sha256:" + policy.Short(builtins.Manifests())
+	return "opa/" + version.Version + " capabilities sha256:" + policy.Short(manifestsDigest())
 }
 
 // Check implements [policy.Engine]. It does all that needs no plan, so a policy

@@ -8,7 +8,6 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/policy"
-	"github.com/assize-iac/assize/internal/policy/regoengine/document"
 	"github.com/assize-iac/assize/internal/policy/regoengine/reach"
 )
 
@@ -45,7 +44,7 @@ type Outcome struct {
 }
 
 func (c *compiled) outcome(p *plan.Plan, src policy.Source, seen *reach.Tree) Outcome {
-	input, err := document.OfPlan(p, src.Rego.InputShape, seen)
+	input, err := planInput(p, src.Rego.InputShape, seen)
 	if err != nil {
 		return Outcome{Error: err.Error()}
 	}

@@ -4,14 +4,11 @@ import (
 	"github.com/open-policy-agent/opa/v1/ast"
 
 	"github.com/assize-iac/assize/internal/policy"
-	"github.com/assize-iac/assize/internal/policy/regoengine/builtins"
-	"github.com/assize-iac/assize/internal/policy/regoengine/document"
-	"github.com/assize-iac/assize/internal/policy/regoengine/opabundle"
 )
 
 // Pack implements [policy.Packer].
 func (Engine) Pack(src policy.Source) (*policy.OPA, error) {
-	caps, err := builtins.Convention()
+	caps, err := conventionCapabilities()
 	if err != nil {
 		return nil, err
 	}
@@ -19,16 +16,16 @@ func (Engine) Pack(src policy.Source) (*policy.OPA, error) {
 	if err != nil {
 		return nil, err
 	}
-	data, err := document.Data(src.Rego.Data)
+	data, err := mergeData(src.Rego.Data)
 	if err != nil {
 		return nil, err
 	}
-	return toPack(src, modules, data).Of()
+	return toPack(src, modules, data).describe()
 }
 
-func toPack(src policy.Source, modules map[string]*ast.Module, data map[string]any) opabundle.Policy {
+func toPack(src policy.Source, modules map[string]*ast.Module, data map[string]any) bundleContents {
 	if len(src.Rego.Data) == 0 {
 		data = nil
 	}
-	return opabundle.Policy{Modules: modules, Data: data, Capabilities: builtins.Manifests()}
+	return bundleContents{Modules: modules, Data: data, Capabilities: manifestsDigest()}
 }

@@ -6,7 +6,6 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/policy"
-	"github.com/assize-iac/assize/internal/policy/regoengine/document"
 	"github.com/assize-iac/assize/internal/problem"
 )
 
@@ -32,7 +31,7 @@ func (c *compiled) judge(p *plan.Plan) (v api.Verdict, err error) {
 	if c.contract != nil {
 		return c.decide(p), nil
 	}
-	input, err := document.OfPlan(p, c.shape, c.seen)
+	input, err := planInput(p, c.shape, c.seen)
 	if err != nil {
 		return api.Verdict{}, err
 	}

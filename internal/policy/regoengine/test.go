@@ -12,8 +12,6 @@ import (
 
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/policy"
-	"github.com/assize-iac/assize/internal/policy/regoengine/builtins"
-	"github.com/assize-iac/assize/internal/policy/regoengine/document"
 )
 
 // A TestSuite is a policy with its tests, ready to be compiled and run.
@@ -25,7 +23,7 @@ type TestSuite struct {
 
 // Tests reads a policy with its tests; nil when there are none.
 func Tests(src policy.Source) (*TestSuite, error) {
-	caps, err := builtins.Convention()
+	caps, err := conventionCapabilities()
 	if err != nil {
 		return nil, err
 	}
@@ -46,7 +44,7 @@ func Tests(src policy.Source) (*TestSuite, error) {
 	}
 	caps.Builtins = append(caps.Builtins, ast.InternalTestCase) // the runner's own
 	t.Compiler = ast.NewCompiler().WithCapabilities(caps)
-	t.Data, err = document.Data(src.Rego.Data)
+	t.Data, err = mergeData(src.Rego.Data)
 	return t, err
 }
 
@@ -77,7 +75,7 @@ func Trace(src policy.Source, p *plan.Plan, tracer topdown.QueryTracer) (map[str
 	if _, err := c.evaluate(seen, rego.EvalQueryTracer(tracer)); err != nil {
 		return nil, err
 	}
-	caps, err := builtins.Convention()
+	caps, err := conventionCapabilities()
 	if err != nil {
 		return nil, err
 	}

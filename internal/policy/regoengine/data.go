@@ -1,4 +1,4 @@
-package document
+package regoengine
 
 import (
 	"path"
@@ -12,12 +12,12 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// Data merges data files as conftest does: what stands in a directory
+// mergeData merges data files as conftest does: what stands in a directory
 // lies below data under that directory's name, the file's own name does not
 // matter, and two files may share a key only where both hold an object. A key
 // with two values is an error in conftest too: which one wins would depend on
 // the order of the files.
-func Data(files []policy.File) (map[string]any, error) {
+func mergeData(files []policy.File) (map[string]any, error) {
 	root := map[string]any{}
 	for _, f := range files {
 		doc, err := readData(f)

@@ -1,8 +1,4 @@
-// Package opabundle decides what the manifest of an OPA bundle has to say of a
-// Rego policy, so that OPA reads out of the bundle what Assize judges, and
-// whether a manifest says so. It must not know how a bundle is packed, nor what
-// the rules of a policy mean.
-package opabundle
+package regoengine
 
 import (
 	"bytes"
@@ -21,15 +17,15 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// A Policy is what was read of a policy before it was compiled.
-type Policy struct {
+// A bundleContents is what was read of a policy before it was compiled.
+type bundleContents struct {
 	Modules      map[string]*ast.Module // by the file's name
 	Data         map[string]any         // below data; nil when no file of data was given
 	Capabilities string                 // digest of the built-ins that it may call
 }
 
-// Of returns what OPA has to be told.
-func (p Policy) Of() (*policy.OPA, error) {
+// describe returns what OPA has to be told.
+func (p bundleContents) describe() (*policy.OPA, error) {
 	version := ast.RegoV1.Int()
 	out := &policy.OPA{Capabilities: p.Capabilities, RegoVersion: &version}
 	var paths [][]string
@@ -94,11 +90,11 @@ func roots(paths [][]string) []string {
 	return out
 }
 
-// Agrees compares what a bundle says with its files, so that OPA cannot read
+// verify compares what a bundle says with its files, so that OPA cannot read
 // another policy out of it than the one that is judged here (docs/bundle.md,
-// rules 9 and 10). Bundles of Assize say exactly what [Policy.Of] says; those of
+// rules 9 and 10). Bundles of Assize say exactly what [bundleContents.describe] says; those of
 // OPA must hold to what they say. A policy of plain files has nothing to say.
-func (p Policy) Agrees(b *policy.Bundle) error {
+func (p bundleContents) verify(b *policy.Bundle) error {
 	if b == nil || b.OPA == nil {
 		return nil
 	}
@@ -110,7 +106,7 @@ func (p Policy) Agrees(b *policy.Bundle) error {
 			policy.Short(b.OPA.Capabilities), policy.Short(p.Capabilities)).
 			WithHint("build the bundle again with this version of assize, which checks the policy anew")
 	}
-	truth, err := p.Of()
+	truth, err := p.describe()
 	if err != nil {
 		return err
 	}
@@ -125,7 +121,7 @@ func (p Policy) Agrees(b *policy.Bundle) error {
 
 // holds checks what OPA itself refuses: a package or document outside of the
 // roots, and a file that is not in the version of Rego that was said.
-func (p Policy) holds(claim *policy.OPA) error {
+func (p bundleContents) holds(claim *policy.OPA) error {
 	owned := []string{""}
 	if claim.Roots != nil {
 		owned = nil

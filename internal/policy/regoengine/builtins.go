@@ -1,6 +1,4 @@
-// Package builtins holds the manifests of what Rego policies may call. They are
-// part of what a verdict depends on; nothing else decides what a policy reaches.
-package builtins
+package regoengine
 
 import (
 	"crypto/sha256"
@@ -29,16 +27,16 @@ var manifest string
 //go:embed capabilities-v0.json
 var manifestV0 string
 
-// Name and Digest are those of the manifest: a verdict by the decision contract
+// capabilitiesName and capabilitiesDigest are those of the manifest: a verdict by the decision contract
 // is bound to both (docs/decision.md, rule 8). The digest is what `sha256sum
 // capabilities.json` prints; to change the manifest is to make a version 2 of it.
 const (
-	Name   = "assize-rego-capabilities-v1"
-	Digest = "sha256:422ea05fbcf1211a36bbbc80069a366eb4af583e908a3b29afac644d409a2d51"
+	capabilitiesName   = "assize-rego-capabilities-v1"
+	capabilitiesDigest = "sha256:422ea05fbcf1211a36bbbc80069a366eb4af583e908a3b29afac644d409a2d51"
 )
 
-// Manifests is the digest of both: what `cat capabilities.json capabilities-v0.json | sha256sum` prints.
-func Manifests() string {
+// manifestsDigest is the digest of both: what `cat capabilities.json capabilities-v0.json | sha256sum` prints.
+func manifestsDigest() string {
 	return digestOf(manifest + manifestV0)
 }
 
@@ -47,11 +45,11 @@ func digestOf(text string) string {
 	return "sha256:" + hex.EncodeToString(sum[:])
 }
 
-// Convention returns what the compiler allows to conftest's convention. The
+// conventionCapabilities returns what the compiler allows to conftest's convention. The
 // deprecated built-ins need no compiler of their own: in files in v1 it refuses
 // them by itself.
-func Convention() (*ast.Capabilities, error) {
-	caps, err := Decision()
+func conventionCapabilities() (*ast.Capabilities, error) {
+	caps, err := decisionCapabilities()
 	if err != nil {
 		return nil, err
 	}
@@ -63,11 +61,11 @@ func Convention() (*ast.Capabilities, error) {
 	return caps, nil
 }
 
-// Decision returns what the compiler allows to a decision: the manifest
+// decisionCapabilities returns what the compiler allows to a decision: the manifest
 // that the digest names, and nothing else.
-func Decision() (*ast.Capabilities, error) {
-	if digestOf(manifest) != Digest {
-		return nil, problem.New(api.Internal, "could not judge: the manifest of built-ins is not %s", Name)
+func decisionCapabilities() (*ast.Capabilities, error) {
+	if digestOf(manifest) != capabilitiesDigest {
+		return nil, problem.New(api.Internal, "could not judge: the manifest of built-ins is not %s", capabilitiesName)
 	}
 	caps, err := ast.LoadCapabilitiesJSON(strings.NewReader(manifest))
 	if err != nil {
@@ -80,10 +78,10 @@ func Decision() (*ast.Capabilities, error) {
 	return caps, nil
 }
 
-// Known reports whether some evaluator knows a built-in of that name, so
+// isBuiltin reports whether some evaluator knows a built-in of that name, so
 // that a call of it that does not compile is one that is not allowed. The
 // last three are conftest's own; they read files.
-func Known(name string) bool {
+func isBuiltin(name string) bool {
 	switch name {
 	case "parse_config", "parse_config_file", "parse_combined_config_files":
 		return true
@@ -91,5 +89,5 @@ func Known(name string) bool {
 	return ast.BuiltinMap[name] != nil
 }
 
-// Allowed reports whether the manifest has a built-in of that name.
-func Allowed(name string) bool { return strings.Contains(manifest, `"name": "`+name+`"`) }
+// inManifest reports whether the manifest has a built-in of that name.
+func inManifest(name string) bool { return strings.Contains(manifest, `"name": "`+name+`"`) }

@@ -1,7 +1,4 @@
-// Package document turns JSON into the document that Rego sees as its input,
-// once for all rules, and only those parts of it that a policy can reach. It
-// must not know what a policy says of it.
-package document
+package regoengine
 
 import (
 	"bytes"
@@ -16,9 +13,9 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// ListOfChanges is where the input of a plan has its changes. shape is the name
+// changesPath is where the input of a plan has its changes. shape is the name
 // that the plan stands under, "" or root for the root.
-func ListOfChanges(shape string) []string {
+func changesPath(shape string) []string {
 	if wrapped(shape) {
 		return []string{shape, "resource_changes"}
 	}
@@ -27,16 +24,16 @@ func ListOfChanges(shape string) []string {
 
 func wrapped(shape string) bool { return shape != "" && shape != "root" }
 
-// Of turns a text that has been found to be in order into the input, whole.
-func Of(text []byte) (ast.Value, error) {
+// wholeInput turns a text that has been found to be in order into the input, whole.
+func wholeInput(text []byte) (ast.Value, error) {
 	return newReader(text).read(&reach.Tree{Whole: true})
 }
 
-// OfPlan turns a plan's text into the input, once for all rules: doing it again
+// planInput turns a plan's text into the input, once for all rules: doing it again
 // for each of them took conftest minutes (open-policy-agent/conftest#1347). What
 // no rule can see is left out, for OPA needs some thirteen bytes of memory for
 // each byte of text, and most of a big plan is looked at by few policies.
-func OfPlan(p *plan.Plan, shape string, seen *reach.Tree) (ast.Value, error) {
+func planInput(p *plan.Plan, shape string, seen *reach.Tree) (ast.Value, error) {
 	switch shape {
 	case "", "root", "plan", "tfplan", "terraform":
 	default:
