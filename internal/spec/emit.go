@@ -175,7 +175,7 @@ func (c *compiler) function(i *item, f *schema.Function) error {
 		if err != nil {
 			return err
 		}
-		args += ", " + arg.code()
+		args += ", " + fillObjects(arg, &p.Type).code()
 	}
 	if f.Variadic != nil {
 		it, err := i.value.LookupPath(cue.MakePath(cue.Str(f.Variadic.Name))).List()
@@ -184,7 +184,7 @@ func (c *compiler) function(i *item, f *schema.Function) error {
 			if err != nil {
 				return err
 			}
-			args += ", " + arg.code()
+			args += ", " + fillObjects(arg, &f.Variadic.Type).code()
 		}
 	}
 	if c.out.Locals == nil {
@@ -248,7 +248,8 @@ func (c *compiler) attributes(v cue.Value, all map[string]*schema.Attribute, at 
 
 func (c *compiler) attribute(v cue.Value, a *schema.Attribute, at string) (expression, error) {
 	if a.Nesting == nil || len(references(v, at)) > 0 {
-		return c.expression(v, at)
+		e, err := c.expression(v, at)
+		return fillObjects(e, &a.Type), err
 	}
 	e, err := c.objects(v, a.Nesting.Mode, a.Nesting.Mode == schema.Single, at,
 		func(v cue.Value, at string) (object, error) { return c.attributes(v, a.Nesting.Attributes, at) })

@@ -70,6 +70,19 @@ type atom json.RawMessage
 func (a atom) json() any    { return json.RawMessage(a) }
 func (a atom) code() string { return string(a) }
 
+// A toolCall is a call of one of the tool's functions.
+type toolCall struct {
+	name string
+	args tuple
+}
+
+func (c toolCall) json() any { return code(c.code()).json() }
+
+func (c toolCall) code() string {
+	list := c.args.code()
+	return c.name + "(" + list[1:len(list)-1] + ")"
+}
+
 // A tuple is the elements of a list or set.
 type tuple []expression
 

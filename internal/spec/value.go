@@ -129,18 +129,18 @@ func (c *compiler) call(v, call cue.Value) (expression, error) {
 	if err != nil {
 		return nil, c.src.refuse(err)
 	}
-	var args []string
+	var args tuple
 	for it.Next() {
 		arg, err := c.argument(it.Value())
 		if err != nil {
 			return nil, err
 		}
-		args = append(args, arg.code())
+		args = append(args, arg)
 	}
 	if err := c.counted(v, name, len(args)); err != nil {
 		return nil, err
 	}
-	return code(name + "(" + strings.Join(args, ", ") + ")"), nil
+	return toolCall{name, args}, nil
 }
 
 // counted refuses a call with more or fewer arguments than the function takes.
@@ -190,6 +190,8 @@ func (c *compiler) template(v, parts cue.Value) (expression, error) {
 			all = append(all, e...)
 		case atom:
 			all = append(all, plain(e))
+		case toolCall:
+			all = append(all, code(e.code()))
 		case plain, code:
 			all = append(all, e)
 		default:
