@@ -117,7 +117,7 @@ func (a *agent) call(tool string, args map[string]any) reply {
 			r.Text += text.Text
 		}
 	}
-	if res.IsError {
+	if res.IsError && res.StructuredContent == nil {
 		r.Refused = true
 		return r
 	}
@@ -127,6 +127,9 @@ func (a *agent) call(tool string, args map[string]any) reply {
 	}
 	if err := json.Unmarshal(data, &r); err != nil {
 		a.t.Fatalf("%s: %v", data, err)
+	}
+	if res.IsError != (r.ExitCode != 0) {
+		a.t.Errorf("%s: isError is %v with exit code %d", tool, res.IsError, r.ExitCode)
 	}
 	return r
 }
@@ -177,6 +180,18 @@ func TestAgent(t *testing.T) {
 
 	if got := a.call("state_query", map[string]any{"expression": `strings.Join([for r in resources {r.addr}], " and ")`}); got.ExitCode != 0 || strings.TrimSpace(got.Output) != `"api and web"` {
 		t.Errorf("state_query: %+v", got)
+	}
+
+	// Failures of every kind keep their exit code and message; call checks isError.
+	if got := a.call("state_query", map[string]any{"expression": "missing"}); got.ExitCode != 1 || !strings.Contains(got.Text, "missing") {
+		t.Errorf("state_query of an unknown field: %+v", got)
+	}
+	if got := a.call("policy_test", map[string]any{"path": "."}); got.ExitCode == 0 {
+		t.Errorf("policy_test without tests: %+v", got)
+	}
+	a.write("estate.cue", agentSpecification+"web: length: 3\n")
+	if got := a.call("check", nil); got.ExitCode != 6 {
+		t.Errorf("check of a conflict: %+v", got)
 	}
 
 	// It removes a resource: the plan is refused, and there is nothing to apply.

@@ -20,10 +20,13 @@ import (
 
 // An Outcome is what a tool came to.
 type Outcome struct {
-	ExitCode int    `json:"exit_code" jsonschema:"0 done, 2 there are changes, 3 refused, 5 a policy is violated, 6 the specification does not evaluate, else an error"`
+	ExitCode int    `json:"exit_code" jsonschema:"0 done; 1 an error or, for policy_check and policy_test, a denial; 2 the policies could not be evaluated; 3 refused; 5 a policy is violated; 6 the specification does not evaluate"`
 	Output   string `json:"output" jsonschema:"what the command printed; sensitive values are masked"`
 	Messages string `json:"messages,omitempty" jsonschema:"errors and hints"`
 }
+
+// failed reports whether the command failed. No tool passes --detailed-exitcode, so only 0 is success.
+func (o Outcome) failed() bool { return o.ExitCode != 0 }
 
 // outputMax is how much of an output an agent gets, in bytes of each stream.
 const outputMax = 256 << 10

@@ -70,12 +70,16 @@ func (s *server) register(m *mcp.Server) {
 		Description: "Run the tests of policies in a directory of the repository."}, s.policyTest)
 }
 
-// add adds a tool. What it refuses is told with what to do about it.
-func add[In, Out any](m *mcp.Server, t *mcp.Tool, do mcp.ToolHandlerFor[In, Out]) {
+// add adds a tool. What it refuses is told with what to do about it. A command that
+// fails sets isError and keeps its structured result (docs/mcp.md, rule 3).
+func add[In any, Out interface{ failed() bool }](m *mcp.Server, t *mcp.Tool, do mcp.ToolHandlerFor[In, Out]) {
 	mcp.AddTool(m, t, func(ctx context.Context, req *mcp.CallToolRequest, in In) (*mcp.CallToolResult, Out, error) {
 		result, out, err := do(ctx, req, in)
 		if hint := problem.Hint(err); hint != "" {
 			err = fmt.Errorf("%w; %s", err, hint)
+		}
+		if err == nil && out.failed() {
+			result = &mcp.CallToolResult{IsError: true}
 		}
 		return result, out, err
 	})
