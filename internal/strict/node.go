@@ -136,13 +136,9 @@ func advance(line, column int, src []byte) (int, int) {
 	return line, column + utf8.RuneCount(src)
 }
 
-// encoded reports why src is no text that can be read. Decoders pass
-// over a mark and replace a broken character; the one would become part of a
-// key, the other of a value that then never matches.
+// encoded reports why src is not readable text. Decoders would replace a broken
+// character, in a value that then never matches.
 func encoded(src []byte) error {
-	if bytes.HasPrefix(src, []byte("\ufeff")) {
-		return &misread{line: 1, column: 1, message: "the file starts with a byte-order mark; save it as UTF-8 without one"}
-	}
 	if !utf8.Valid(src) {
 		at := bytes.IndexFunc(src, func(r rune) bool { return r == utf8.RuneError })
 		line, column := advance(1, 1, src[:at])

@@ -17,6 +17,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/textfile"
 )
 
 // fileMax bounds one file, in bytes.
@@ -96,6 +97,10 @@ func read(name string, src []byte) (Node, error) {
 	}
 	if len(src) > fileMax {
 		return Node{}, &misread{line: 1, column: 1, message: fmt.Sprintf("the file has %d bytes, at most %d are read; split it into several", len(src), fileMax)}
+	}
+	src, err := textfile.ToUTF8(src)
+	if err != nil {
+		return Node{}, &misread{line: 1, column: 1, message: err.Error() + "; save the file as UTF-8"}
 	}
 	if err := encoded(src); err != nil {
 		return Node{}, err

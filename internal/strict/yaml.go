@@ -30,7 +30,8 @@ func readYAML(src []byte) (Node, error) {
 	case !errors.Is(err, io.EOF):
 		return Node{}, notYAML(err)
 	}
-	return fromYAML(first.Content[0])
+	c := converter{open: map[*yaml.Node]bool{}}
+	return c.convert(first.Content[0])
 }
 
 // notYAML takes the line out of the library's errors, which have it in words
@@ -47,22 +48,40 @@ func misreadAt(y *yaml.Node, format string, args ...any) *misread {
 	return &misread{line: y.Line, column: y.Column, message: fmt.Sprintf(format, args...)}
 }
 
-// fromYAML accepts what JSON can say. Anchors, aliases, merge keys and tags
-// are refused: a file says what it means where it stands, and no alias can
-// make a small file large.
-func fromYAML(y *yaml.Node) (Node, error) {
-	if y.Kind == yaml.AliasNode || y.Anchor != "" || y.Tag == "!!merge" || y.Style&yaml.TaggedStyle != 0 {
-		return Node{}, misreadAt(y, "anchors, aliases, merge keys and tags are not read here; write the value out")
+// Aliases can make a small file huge, so their total expansion is limited.
+const (
+	maxAliasValues = 100_000
+	maxAliasBytes  = 16 << 20
+)
+
+// A converter turns a YAML tree into nodes, expanding aliases and merge keys.
+type converter struct {
+	open          map[*yaml.Node]bool // anchors being expanded
+	values, bytes int                 // produced by aliases so far
+}
+
+func (c *converter) convert(y *yaml.Node) (Node, error) {
+	if y.Style&yaml.TaggedStyle != 0 {
+		return Node{}, misreadAt(y, "YAML tags are not supported; remove %s, and quote the value if it is a string", Cut(y.Tag))
+	}
+	if len(c.open) > 0 {
+		c.values++
+		c.bytes += len(y.Value)
+		if c.values > maxAliasValues || c.bytes > maxAliasBytes {
+			return Node{}, misreadAt(y, "aliases expand to more than %d values or %d MiB; use fewer nested aliases", maxAliasValues, maxAliasBytes>>20)
+		}
 	}
 	switch y.Kind {
+	case yaml.AliasNode:
+		return c.expand(y)
 	case yaml.MappingNode:
-		return fromMapping(y)
+		return c.mapping(y)
 	case yaml.ScalarNode:
 		return fromScalar(y)
 	}
 	n := Node{Kind: List, Line: y.Line, Column: y.Column}
 	for _, item := range y.Content {
-		v, err := fromYAML(item)
+		v, err := c.convert(item)
 		if err != nil {
 			return Node{}, err
 		}
@@ -71,21 +90,62 @@ func fromYAML(y *yaml.Node) (Node, error) {
 	return n, nil
 }
 
-func fromMapping(y *yaml.Node) (Node, error) {
+// expand returns a copy of the anchored value, positioned at the alias.
+func (c *converter) expand(alias *yaml.Node) (Node, error) {
+	if c.open[alias.Alias] {
+		return Node{}, misreadAt(alias, "alias *%s refers to a value that contains it", Cut(alias.Value))
+	}
+	c.open[alias.Alias] = true
+	defer delete(c.open, alias.Alias)
+	n, err := c.convert(alias.Alias)
+	n.Line, n.Column = alias.Line, alias.Column
+	return n, err
+}
+
+func (c *converter) mapping(y *yaml.Node) (Node, error) {
 	n := Node{Kind: Object, Line: y.Line, Column: y.Column}
+	var merged []Node
 	for i := 0; i+1 < len(y.Content); i += 2 {
-		key, err := fromYAML(y.Content[i])
+		key, err := c.convert(y.Content[i])
 		if err != nil {
 			return Node{}, err
 		}
 		if key.Kind != Text {
 			return Node{}, misreadAt(y.Content[i], "a key is %s, want a string; put it in quotes", key.Kind)
 		}
-		value, err := fromYAML(y.Content[i+1])
-		if err != nil {
+		value, err := c.convert(y.Content[i+1])
+		switch {
+		case err != nil:
 			return Node{}, err
+		case y.Content[i].Tag != "!!merge":
+			n.Members = append(n.Members, Member{Key: key, Value: value})
+		case merged != nil:
+			return Node{}, misreadAt(y.Content[i], "duplicate merge key; write <<: [*first, *second]")
+		case value.Kind == List:
+			merged = value.Items
+		default:
+			merged = []Node{value}
 		}
-		n.Members = append(n.Members, Member{Key: key, Value: value})
+	}
+	return merge(n, merged)
+}
+
+// merge adds the members that n lacks; earlier sources win. A key that one source
+// repeats stays repeated, so that the loader reports it.
+func merge(n Node, sources []Node) (Node, error) {
+	taken, indexed := map[string]bool{}, 0
+	for _, source := range sources {
+		if source.Kind != Object {
+			return Node{}, &misread{line: source.Line, column: source.Column, message: fmt.Sprintf("<< merges %s, want an object or a list of objects", source.Kind)}
+		}
+		for ; indexed < len(n.Members); indexed++ {
+			taken[n.Members[indexed].Key.Text] = true
+		}
+		for _, m := range source.Members {
+			if !taken[m.Key.Text] {
+				n.Members = append(n.Members, m)
+			}
+		}
 	}
 	return n, nil
 }
