@@ -22,6 +22,22 @@ type PolicyInput struct {
 	Workspace       *InputSubject `json:"workspace,omitempty"` // stackship only
 	Plan            *InputPlan    `json:"plan,omitempty"`      // assize only
 	ResourceChanges []InputChange `json:"resource_changes"`    // in the plan's order; [] for an empty plan
+
+	ActionInvocations []InputInvocation `json:"action_invocations,omitempty"` // assize only; omitted when there are none
+}
+
+// An InputInvocation is one run of a Terraform action. Its configuration is
+// sanitised like the After of an [InputDelta].
+type InputInvocation struct {
+	Address         string `json:"address"`
+	Type            string `json:"type"`
+	Name            string `json:"name"`
+	ProviderName    string `json:"provider_name"`
+	Trigger         string `json:"trigger,omitempty"` // address of the triggering resource; omitted for -invoke
+	Event           string `json:"event,omitempty"`   // as Terraform writes it, such as AfterCreate; omitted for -invoke
+	ConfigValues    any    `json:"config_values"`
+	ConfigUnknown   any    `json:"config_unknown"`
+	ConfigSensitive any    `json:"config_sensitive"`
 }
 
 // InputRun is the run of a [PolicyInput].

@@ -31,6 +31,20 @@ type Document struct {
 	Modules     []Module  `json:"modules,omitempty"`      // every module block, nested ones too
 	Checks      []Checked `json:"checks,omitempty"`       // check blocks and conditions
 	Deferred    []Change  `json:"deferred,omitempty"`     // changes that the tool leaves for a later plan
+
+	Invocations []Invocation `json:"invocations,omitempty"` // Terraform actions that an apply runs
+}
+
+// An Invocation is one run of a Terraform action in a [Document]. Addr repeats
+// when several resources or events trigger the same action.
+type Invocation struct {
+	Addr     string `json:"addr"`
+	Type     string `json:"type"`
+	Name     string `json:"name"`
+	Provider string `json:"provider,omitempty"`
+	Trigger  string `json:"trigger,omitempty"` // address of the triggering resource; omitted for -invoke
+	Event    string `json:"event,omitempty"`   // as Terraform writes it, such as AfterCreate; omitted for -invoke
+	Config   any    `json:"config,omitempty"`
 }
 
 // Module is one module block of the configuration in a [Document]. Its address
@@ -59,6 +73,8 @@ type Summary struct {
 	Move        int `json:"move"`
 	Read        int `json:"read"`
 	BlastRadius int `json:"blast_radius"` // objects that are created, changed, destroyed or forgotten
+
+	Invoke int `json:"invoke,omitempty"` // Terraform actions; omitted when zero, so that older warrants keep their seal
 }
 
 // Stats says how much a plan looked at.

@@ -131,6 +131,8 @@ type PlanCheck struct {
 	Error   string  `json:"error,omitempty"` // why this is no plan that can be judged
 	Hint    string  `json:"hint,omitempty"`
 
+	Invocations []string `json:"invocations,omitempty"` // addresses of the Terraform actions that it runs
+
 	Composition *Composition `json:"composition,omitempty"` // of every verdict on it; null when it was not judged
 }
 

@@ -44,6 +44,20 @@
 	checks?: [#Checked, ...#Checked]
 	// Changes that the tool leaves for a later plan.
 	deferred?: [#Change, ...#Change]
+	// Terraform actions that an apply runs.
+	invocations?: [#Invocation, ...#Invocation]
+}
+
+// #Invocation is one run of a Terraform action.
+#Invocation: {
+	addr!:     string
+	type!:     string
+	name!:     string
+	provider?: string
+	// The triggering resource and its event, such as AfterCreate. Absent for -invoke.
+	trigger?: string
+	event?:   string
+	config?:  _
 }
 
 // #Summary counts what a plan does to real objects.
@@ -59,6 +73,8 @@
 	read!:    #Count
 	// Objects that are created, changed, destroyed or forgotten.
 	blast_radius!: #Count
+	// Terraform actions; absent when there are none.
+	invoke?: #Count
 }
 
 // #Stats says how much a plan looked at.

@@ -52,6 +52,9 @@ func (p *Plan) named() map[string]bool {
 			known[c.Address], known[c.PreviousAddress], known[c.Module] = true, true, true
 		}
 	}
+	for i := range p.Invocations {
+		known[p.Invocations[i].Address] = true
+	}
 	for _, c := range p.Checks {
 		known[c.Address] = true
 	}

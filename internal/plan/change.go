@@ -54,6 +54,23 @@ func decodeChange(e *planjson.Change) (Change, error) {
 	return c, c.wellShaped()
 }
 
+// deriveAddress builds the address that Terraform 1.0.0 omits from drift entries.
+func deriveAddress(e *planjson.Change) {
+	if e.Address != "" || e.Type == "" || e.Name == "" {
+		return
+	}
+	e.Address = e.Type + "." + e.Name
+	if e.Mode == "data" {
+		e.Address = "data." + e.Address
+	}
+	if e.ModuleAddress != "" {
+		e.Address = e.ModuleAddress + "." + e.Address
+	}
+	if e.Index != nil {
+		e.Address += "[" + Quote(e.Index) + "]"
+	}
+}
+
 // wellShaped refuses attributes that are no object: every path would be missing
 // in them, and a rule says nothing of what is missing.
 func (c *Change) wellShaped() error {
@@ -97,7 +114,7 @@ func action(tuple []string, mode, of string) (Action, error) {
 		}
 	}
 	return "", problem.New(api.Invalid, "the plan does %q to %s, which is no known action", tuple, of).
-		WithHint("this version knows the actions of OpenTofu up to 1.12 and of Terraform up to 1.14")
+		WithHint("this version knows the actions of OpenTofu up to 1.12 and of Terraform up to 1.15")
 }
 
 // addressForm takes an address apart: its module, its mode, its type and its

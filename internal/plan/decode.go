@@ -17,11 +17,15 @@ import (
 // Decode reads one plan, as `tofu show -json` or `terraform show -json` prints
 // it. Its errors are problems with a hint each, and quote no value of the plan.
 //
-// The text is walked once and never copied; Plan.Raw is raw itself. Of state
+// UTF-8 text is walked once and never copied; Plan.Raw is a slice of saved. Of state
 // and configuration only secrets, module calls, provider names and variables
 // are kept. Keys may come in any order, and a key that only some versions
 // write does not matter (docs/policy.md, rule 3).
-func Decode(raw []byte) (*Plan, error) {
+func Decode(saved []byte) (*Plan, error) {
+	raw, err := planjson.Extract(saved)
+	if err != nil {
+		return nil, err
+	}
 	secrets := secret.Collector{}
 	src, err := planjson.Read(raw, secrets.Marked)
 	if err != nil {
@@ -61,6 +65,9 @@ func marked(secrets secret.Collector, src *planjson.Plan) {
 	for i := range src.Deferred {
 		take(&src.Deferred[i].Change.Change)
 	}
+	for _, in := range src.Invocations {
+		secrets.Marked(in.Config, in.Sensitive)
+	}
 	for _, d := range src.Outputs {
 		take(&d)
 	}
@@ -86,6 +93,12 @@ func Number(text string) (json.Number, error) { return planjson.Number(text) }
 func (p *Plan) decodeChanges(src *planjson.Plan) (err error) {
 	if p.Changes, err = decodeAll(src.Changes); err != nil {
 		return err
+	}
+	if p.Invocations, err = decodeInvocations(src.Invocations); err != nil {
+		return err
+	}
+	for i := range src.Drift {
+		deriveAddress(&src.Drift[i])
 	}
 	if p.Drifted, err = decodeAll(src.Drift); err != nil {
 		return err

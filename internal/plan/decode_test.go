@@ -273,7 +273,7 @@ func TestOldAndNew(t *testing.T) {
 			[]plan.Change{{Address: `module.m["x.y]\"["].module.n[0].data.a.b["c.d"]`, Module: `module.m["x.y]\"["].module.n[0]`, Mode: "data", Type: "a", Name: "b", Action: plan.Read}}},
 		{"only the mode is missing", `{"resource_changes":[{"address":"module.data.a.b","module_address":"module.data","type":"a","name":"b","change":{"actions":["create"]}}]}`,
 			[]plan.Change{{Address: "module.data.a.b", Module: "module.data", Mode: "managed", Type: "a", Name: "b", Action: plan.Create}}},
-		{"1.14", `{"format_version":"1.2","action_invocations":[{"address":"action.x.y"}],"deferred_action_invocations":[],"resource_changes":[{"address":"a.b","mode":"managed","type":"a","name":"b",
+		{"1.14", `{"format_version":"1.2","action_invocations":[{"address":"action.x.y","type":"x"}],"deferred_action_invocations":[],"resource_changes":[{"address":"a.b","mode":"managed","type":"a","name":"b",
 			"index_unknown":true,"change":{"actions":["create"],"before_identity":null,"after_identity":{"id":"1"},"generated_config":"x"}}]}`,
 			[]plan.Change{{Address: "a.b", Mode: "managed", Type: "a", Name: "b", Action: plan.Create}}},
 	}

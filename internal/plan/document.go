@@ -26,6 +26,10 @@ func (p *Plan) MaskedJSON(labels Labels) []byte {
 	p.maskNames(d.Changes, p.Changes)
 	p.maskNames(d.Deferred, p.Deferred)
 	d.Targets, d.Replace = mapped(d.Targets, p.RedactAddress), mapped(d.Replace, p.RedactAddress)
+	for i := range d.Invocations {
+		in := &d.Invocations[i]
+		in.Addr, in.Trigger = p.RedactAddress(in.Addr), p.RedactAddress(in.Trigger)
+	}
 	for i := range d.Modules {
 		d.Modules[i].Source = p.Redact(d.Modules[i].Source)
 	}
@@ -76,7 +80,7 @@ func (p *Plan) document(labels Labels, see view) api.Document {
 		Destroy: p.Flags.Destroy, Summary: p.Summary(), Stats: p.stats(),
 		Changes: p.entries(p.Changes, see), Outputs: map[string]any{}, Hints: p.hints(), Providers: p.providerTable(),
 		Complete: p.Complete, RefreshOnly: p.Flags.RefreshOnly, Targets: p.Flags.Targets, Replace: p.Flags.Replace,
-		Deferred: p.entries(p.Deferred, see),
+		Deferred: p.entries(p.Deferred, see), Invocations: p.invocationEntries(see),
 	}
 	for _, o := range p.Outputs {
 		if o.Action != Delete {

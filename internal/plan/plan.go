@@ -21,15 +21,16 @@ import (
 // []any and map[string]any. They must not be changed: before and after may
 // share them.
 type Plan struct {
-	Raw           []byte // the text as it was read; holds secrets in clear
+	Raw           []byte // the JSON in UTF-8, without byte-order mark or wrapper lines; holds secrets in clear
 	Digest        string // "sha256:..." of Raw
 	FormatVersion string
 	ToolVersion   string
 	Created       string // the tool's timestamp; "" before Terraform 1.5
 	Variables     map[string]any
-	Changes       []Change // in the plan's order
-	Deferred      []Change // Terraform 1.9 and later: what this plan leaves for another one
-	Drifted       []Change // objects that changed outside of the configuration, which an apply records
+	Changes       []Change     // in the plan's order
+	Deferred      []Change     // Terraform 1.9 and later: what this plan leaves for another one
+	Drifted       []Change     // objects that changed outside of the configuration, which an apply records
+	Invocations   []Invocation // Terraform actions that an apply runs
 	Outputs       []Output
 	Checks        []Check
 	Modules       []ModuleCall
@@ -74,6 +75,7 @@ const (
 	Forget       Action = "forget"
 	CreateForget Action = "create,forget"
 	ForgetCreate Action = "forget,create"
+	Invoke       Action = "invoke" // only of an [Invocation]
 )
 
 // A Change is one resource instance in a plan.

@@ -99,7 +99,7 @@ func TestSecretsAreFound(t *testing.T) {
 		{"variable", `{"resource_changes":[],"variables":{"v":{"value":"CANARY"}},"configuration":{"root_module":{"variables":{"v":{"sensitive":true}}}}}`},
 		{"output of the configuration", `{"configuration":{"root_module":{"outputs":{"o":{"sensitive":true,"expression":{"constant_value":"CANARY"}}}}}}`},
 		{"output of a module", `{"configuration":{"root_module":{"module_calls":{"m":{"module":{"outputs":{"o":{"ephemeral":true,"expression":{"constant_value":["CANARY"]}}}}}}}}}`},
-		{"action", `{"resource_changes":[],"action_invocations":[{"address":"action.a.b","config_values":{"p":"CANARY"},"config_sensitive":{"p":true}}]}`},
+		{"action", `{"resource_changes":[],"action_invocations":[{"address":"action.a.b","type":"a","config_values":{"p":"CANARY"},"config_sensitive":{"p":true}}]}`},
 		{"deferred action", `{"resource_changes":[],"deferred_action_invocations":[{"reason":"x","action_invocation":{"config_sensitive":{"p":true},"config_values":{"p":"CANARY"}}}]}`},
 		{"variable, the other way around", `{"configuration":{"root_module":{"variables":{"v":{"sensitive":true}}}},"variables":{"v":{"value":{"x":["CANARY"]}}}}`},
 		{"ephemeral default", `{"configuration":{"root_module":{"variables":{"v":{"default":"CANARY","ephemeral":true}}}}}`},

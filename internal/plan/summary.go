@@ -9,7 +9,7 @@ import (
 // counts. A replacement destroys too, but is one object in the blast radius,
 // and so is an object that is created while the one before it is forgotten.
 func (p *Plan) Summary() api.Summary {
-	var s api.Summary
+	s := api.Summary{Invoke: len(p.Invocations)}
 	for i := range p.Changes {
 		c := &p.Changes[i]
 		switch c.Action {

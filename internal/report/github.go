@@ -11,7 +11,7 @@ import (
 // GitHub writes a result as workflow commands, one a line and nothing else.
 // GitHub shows ten of a level in a step, so what could not be judged comes
 // first, then denies, then warnings (docs/report.md, rule 12). A result without
-// findings that passed writes nothing: there is nothing to annotate.
+// findings, notes or actions that passed writes nothing: there is nothing to annotate.
 func GitHub(w io.Writer, c api.Check, _ Options) error {
 	var b bytes.Buffer
 	errors := 0
@@ -25,6 +25,17 @@ func GitHub(w io.Writer, c api.Check, _ Options) error {
 			errors++
 		}
 		b.WriteString(page.Annotation(kind, f.Rule, annotationText(f)))
+	}
+	for _, p := range c.Plans {
+		if text := invoked(p); text != "" {
+			b.WriteString(page.Annotation("notice", "actions", p.Path+": "+text))
+		}
+	}
+	// One annotation a verdict, since GitHub shows so few.
+	for _, v := range c.Policies {
+		if len(v.Notes) > 0 {
+			b.WriteString(page.Annotation("notice", v.Path, "plan "+planPath(c, v.Plan)+"\n"+noteLines(v)))
+		}
 	}
 	// The last word, so that a log that shows no annotation still says it.
 	if !judged(outcome(c)) || (c.Outcome == api.Failed && errors == 0) {

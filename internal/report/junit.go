@@ -30,6 +30,7 @@ type (
 		Errors   int         `xml:"errors,attr"`
 		Skipped  int         `xml:"skipped,attr"`
 		Cases    []junitCase `xml:"testcase"`
+		Output   string      `xml:"system-out,omitempty"`
 	}
 	junitCase struct {
 		Name    string        `xml:"name,attr"`
@@ -91,7 +92,10 @@ func (s section) suites(weight weight) []*junitSuite {
 	}
 	reported := map[[2]string]bool{}
 	for _, v := range s.verdicts {
-		suite(v.Path) // keeps the order of the policies
+		to := suite(v.Path) // keeps the order of the policies
+		if text := strings.TrimSpace(invoked(s.plan) + "\n" + noteLines(v)); text != "" {
+			to.Output = lines(text)
+		}
 	}
 	for _, g := range s.groups {
 		for _, f := range g.findings {

@@ -198,7 +198,11 @@ func touches(p api.PlanCheck) string {
 	if !judged(p.Outcome) {
 		return "could not be judged"
 	}
-	return fmt.Sprintf("%s (%s)", page.Tally(p.Summary), p.Outcome)
+	text := fmt.Sprintf("%s (%s)", page.Tally(p.Summary), p.Outcome)
+	if len(p.Invocations) > 0 {
+		text += "; invokes " + code(strings.Join(p.Invocations, ", "), messageMax)
+	}
+	return text
 }
 
 // policyEntries say which policies judged, by digest: a comment outlives the

@@ -198,6 +198,11 @@ func invocation(c api.Check) sarifInvocation {
 			inv.Notifications = append(inv.Notifications, notification("note", text, planPath(c, v.Plan)))
 		}
 	}
+	for _, p := range c.Plans {
+		if text := invoked(p); text != "" {
+			inv.Notifications = append(inv.Notifications, notification("note", text, p.Path))
+		}
+	}
 	return inv
 }
 

@@ -78,6 +78,23 @@ func sections(c api.Check) []section {
 	return out
 }
 
+// invoked names the Terraform actions that a plan runs, or returns "". Every format
+// shows it, because a policy about resources passes whatever an action does.
+func invoked(p api.PlanCheck) string {
+	if len(p.Invocations) == 0 {
+		return ""
+	}
+	return "the plan invokes " + page.Visible(strings.Join(p.Invocations, ", "))
+}
+
+// noteLines returns the notes of a verdict, one a line.
+func noteLines(v api.Verdict) string {
+	if len(v.Notes) == 0 {
+		return ""
+	}
+	return "note: " + strings.Join(v.Notes, "\nnote: ")
+}
+
 // ranked orders findings by themselves and does not rely on the order of the
 // result, which a caller may have put together. Denies come before warnings
 // before what is excepted, and within each the order of the policies is kept.

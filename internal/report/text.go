@@ -123,6 +123,9 @@ func (p writer) section(s section) {
 		p.Prose(0, 2, page.Red, "Plan "+page.Visible(s.plan.Path)+" could not be judged: "+because(s.plan.Error))
 		p.hint(s.plan.Hint)
 	}
+	if text := invoked(s.plan); text != "" {
+		p.Prose(0, 2, page.Yellow, "Actions: "+text)
+	}
 	for _, g := range s.groups {
 		for _, f := range g.findings {
 			p.finding(f)

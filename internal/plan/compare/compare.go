@@ -37,6 +37,7 @@ func (c comparison) difference(drift []api.ChangeDifference) api.PlanDifference 
 		Changes: append([]api.ChangeDifference{}, slices.Concat(
 			c.changes(c.first.Changes, c.second.Changes, ""),
 			c.changes(c.first.Deferred, c.second.Deferred, "deferred"),
+			c.changes(invocations(c.first), invocations(c.second), ""),
 			drift,
 		)...),
 		Outputs: c.outputs(),
@@ -47,6 +48,16 @@ func (c comparison) difference(drift []api.ChangeDifference) api.PlanDifference 
 	})
 	d.Equal = len(d.Changes)+len(d.Outputs)+len(d.Facts) == 0
 	return d
+}
+
+// invocations returns a plan's action invocations sorted by trigger, so that runs
+// of one action pair up in whichever order Terraform lists them.
+func invocations(p *plan.Plan) (out []plan.Change) {
+	for _, in := range p.Invocations {
+		out = append(out, in.Change)
+	}
+	slices.SortStableFunc(out, func(a, b plan.Change) int { return strings.Compare(a.Reason, b.Reason) })
+	return out
 }
 
 type comparison struct {

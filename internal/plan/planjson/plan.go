@@ -22,6 +22,7 @@ type Plan struct {
 		Reason string `json:"reason"`
 		Change Change `json:"resource_change"`
 	}
+	Invocations   []Invocation // Terraform 1.14 and later
 	Outputs       map[string]Delta
 	Checks        []Check
 	Configuration struct {
@@ -30,7 +31,6 @@ type Plan struct {
 	}
 
 	planned  state
-	actions  []concealed // Terraform 1.14 and later
 	deferred []struct {
 		Action concealed `json:"action_invocation"`
 	}
@@ -54,7 +54,7 @@ func (p *Plan) fields() map[string]any {
 		"output_changes":              &p.Outputs,
 		"checks":                      &p.Checks,
 		"planned_values":              &p.planned,
-		"action_invocations":          &p.actions,
+		"action_invocations":          &p.Invocations,
 		"deferred_action_invocations": &p.deferred,
 		"prior_state":                 &p.prior,
 		"configuration":               &p.Configuration,
@@ -88,6 +88,21 @@ type Delta struct {
 	AfterSensitive  any      `json:"after_sensitive"`
 	ReplacePaths    [][]any  `json:"replace_paths"`
 	Importing       any      `json:"importing"`
+}
+
+// An Invocation is one element of action_invocations.
+type Invocation struct {
+	Address      string `json:"address"`
+	Type         string `json:"type"`
+	Name         string `json:"name"`
+	ProviderName string `json:"provider_name"`
+	Config       any    `json:"config_values"`
+	Unknown      any    `json:"config_unknown"`
+	Sensitive    any    `json:"config_sensitive"`
+	Trigger      struct {
+		Resource string `json:"triggering_resource_address"`
+		Event    string `json:"action_trigger_event"`
+	} `json:"lifecycle_action_trigger"`
 }
 
 // A Check is one element of checks: the status over all instances of one

@@ -18,7 +18,7 @@ import (
 // problems with a hint each, and quote no value of the plan.
 //
 // The text is walked once and never copied. Of planned values, prior state
-// and of actions nothing is kept: conceal is called with each value there that has marks of
+// and deferred actions nothing is kept: conceal is called with each value there that has marks of
 // sensitivity, and with the marks.
 func Read(raw []byte, conceal func(value, marks any)) (*Plan, error) {
 	if err := refuseText(raw); err != nil {

@@ -33,12 +33,8 @@ func refuseText(raw []byte) error {
 		return refusal("the plan is empty: the command that should have written it may have stopped early")
 	case len(text) == 0:
 		return refusal("the plan holds nothing but white space")
-	case bytes.HasPrefix(raw, []byte("\xef\xbb\xbf")):
-		return refusal("the plan begins with a byte-order mark, which JSON does not allow").
-			WithHint("save it as UTF-8 without one")
-	case bytes.HasPrefix(raw, []byte("\xff\xfe")), bytes.HasPrefix(raw, []byte("\xfe\xff")):
-		return refusal("the plan is UTF-16 and begins with a byte-order mark; JSON is UTF-8").
-			WithHint("in PowerShell: tofu show -json plan.out | Out-File -Encoding utf8NoBOM plan.json")
+	case bytes.IndexByte(raw[:min(2, len(raw))], 0) >= 0:
+		return refusal("the plan is not UTF-8, or UTF-16 with a byte-order mark").WithHint("save it as UTF-8")
 	case bytes.HasPrefix(raw, []byte("PK\x03\x04")):
 		return refusal("this is a saved plan file, not the plan's JSON").
 			WithHint("judge it with --show FILE, or convert it with: tofu show -json plan.out > plan.json")
@@ -46,6 +42,9 @@ func refuseText(raw []byte) error {
 		return nil
 	case jsontext.Value(text).IsValid():
 		return refusal("this is JSON, but not an object, so it is no plan")
+	case bytes.Contains(text, []byte("\n{\"format_version\"")):
+		return refusal("the plan has other output before its JSON").
+			WithHint("redirect only the standard output of show -json, without 2>&1")
 	case hclText.Match(text):
 		return refusal("this is HCL, the configuration itself, not a plan of it")
 	case yamlText.Match(text):
@@ -74,7 +73,7 @@ func refuseEarly(key, format string) error {
 // no changes, so every rule would pass it (seed 002, step 1).
 func refuseKind(seen map[string]bool, errored bool) error {
 	isPlan := seen["resource_changes"] || seen["planned_values"]
-	for _, key := range []string{"configuration", "output_changes", "prior_state", "resource_drift", "deferred_changes"} {
+	for _, key := range []string{"configuration", "output_changes", "prior_state", "resource_drift", "deferred_changes", "action_invocations"} {
 		isPlan = isPlan || seen[key] && !seen["values"]
 	}
 	switch {

@@ -2,7 +2,6 @@ package cueengine
 
 import (
 	"cuelang.org/go/cue"
-
 )
 
 // match adds what r looks at in p, for a green that judged nothing should look

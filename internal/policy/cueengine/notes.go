@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-
 )
 
 // maxNotes bounds what one file can make us say about itself.

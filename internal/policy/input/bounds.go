@@ -97,8 +97,8 @@ func (found Bounds) within(limits Bounds) error {
 	if over == nil {
 		return nil
 	}
-	return problem.New(api.TooLarge, "the policy input is too large: %s", strings.Join(over, ", ")).
-		WithHint("a larger bound is a choice of whoever judges: %s", strings.Join(raise, " "))
+	return problem.New(api.TooLarge, "the policy input is too large: %s; the --bound flag raises these limits", strings.Join(over, ", ")).
+		WithHint("run the command again with at least: %s", strings.Join(raise, " "))
 }
 
 // measure counts a document whose text has so many bytes. It is asked before

@@ -33,7 +33,7 @@ func (c Contract) check(d *api.PolicyInput) error {
 	case d.ResourceChanges == nil:
 		return invalid("resource_changes", "is null; an empty plan has []")
 	}
-	for _, err := range []error{checkSource(d.Run.Kind, d.Source), c.checkSubject(subject), checkPlan(d.Plan)} {
+	for _, err := range []error{checkSource(d.Run.Kind, d.Source), c.checkSubject(subject), checkPlan(d.Plan), c.checkInvocations(d.ActionInvocations)} {
 		if err != nil {
 			return err
 		}
@@ -119,6 +119,23 @@ func checkPlan(p *api.InputPlan) error {
 		return invalid("plan", "has a negative number, or null for a list")
 	case !utf8.ValidString(strings.Join(slices.Concat(p.Targets, p.Replace), "\n")):
 		return invalid("plan", "has an address that is no UTF-8")
+	}
+	return nil
+}
+
+func (c Contract) checkInvocations(all []api.InputInvocation) error {
+	for i, in := range all {
+		at := fmt.Sprintf("action_invocations[%d]", i)
+		switch {
+		case c.bare:
+			return invalid(at, "is not part of %s", c.InputVersion)
+		case in.Address == "" || in.Type == "":
+			return invalid(at, "has no address or no type")
+		case !isMarks(in.ConfigUnknown) || !isMarks(in.ConfigSensitive):
+			return invalid(at, "has a config_unknown or config_sensitive that is not a map of booleans")
+		case !hidden(in.ConfigValues, in.ConfigSensitive):
+			return invalid(at+".config_values", "shows a value that config_sensitive marks as sensitive")
+		}
 	}
 	return nil
 }

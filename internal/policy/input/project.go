@@ -24,6 +24,9 @@ func project(c Contract, p *plan.Plan, from Provenance) api.PolicyInput {
 		d.Workspace = &subject
 	} else {
 		d.Stack, d.Plan = &subject, facts(p)
+		for i := range p.Invocations {
+			d.ActionInvocations = append(d.ActionInvocations, projectInvocation(p, &p.Invocations[i]))
+		}
 	}
 	for i := range p.Changes {
 		d.ResourceChanges[i] = projectChange(c, p, &p.Changes[i])
@@ -64,6 +67,14 @@ func projectChange(c Contract, p *plan.Plan, change *plan.Change) api.InputChang
 	out.Importing = change.Importing != nil
 	out.Change.AfterUnknown = r.outermost(change.AfterUnknown)
 	return out
+}
+
+func projectInvocation(p *plan.Plan, in *plan.Invocation) api.InputInvocation {
+	delta := projectChange(Assize(), p, &in.Change).Change
+	return api.InputInvocation{
+		Address: in.Address, Type: in.Type, Name: in.Name, ProviderName: in.Provider, Trigger: in.Trigger, Event: in.Event,
+		ConfigValues: delta.After, ConfigUnknown: delta.AfterUnknown, ConfigSensitive: delta.AfterSensitive,
+	}
 }
 
 // A redactor removes what is secret from values, by mark and by value. It never

@@ -20,6 +20,8 @@ func Symbol(label string) string {
 		return "+/-"
 	case "delete":
 		return "-"
+	case "invoke":
+		return "!"
 	case "read":
 		return "<="
 	case "forget":
@@ -41,7 +43,7 @@ func Tally(s api.Summary) string {
 		what string
 	}{
 		{s.Create, "create"}, {s.Update, "update"}, {s.Replace, "replace"}, {s.Destroy - s.Replace, "destroy"},
-		{s.Forget, "forget"}, {s.Import, "import"}, {s.Move, "move"},
+		{s.Forget, "forget"}, {s.Import, "import"}, {s.Move, "move"}, {s.Invoke, "invoke"},
 	} {
 		if p.n > 0 {
 			parts = append(parts, fmt.Sprintf("%d to %s", p.n, p.what))

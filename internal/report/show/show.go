@@ -28,6 +28,7 @@ func Plan(w io.Writer, p *plan.Plan, o page.Options) error {
 	s.origin()
 	s.extent()
 	s.changes()
+	s.invocations()
 	s.deferred()
 	s.outputs()
 	s.modules()
@@ -219,6 +220,25 @@ func (s sheet) importing(from any) string {
 		return "id (known after apply)"
 	}
 	return s.quote(from)
+}
+
+// invocations lists Terraform actions with their configuration, which is all that
+// the plan shows of their effect.
+func (s sheet) invocations() {
+	if len(s.plan.Invocations) > 0 {
+		s.title(fmt.Sprintf("Invoke actions (%d)", len(s.plan.Invocations)))
+	}
+	for i := range s.plan.Invocations {
+		c := &s.plan.Invocations[i].Change
+		s.head(c, page.Yellow)
+		s.why(c)
+		names, _ := steps(map[string]any{}, c.After, c.AfterUnknown)
+		for _, name := range names {
+			if found := s.plan.Lookup(c, plan.Path{name}); found[0].State != plan.Null {
+				s.Line(8, s.said(name.Key)+": "+s.found(found))
+			}
+		}
+	}
 }
 
 // deferred lists what Terraform leaves for another plan. Nobody has judged it:
