@@ -20,7 +20,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/binding"
+	"github.com/assize-iac/assize/internal/httpbind"
 	"github.com/assize-iac/assize/internal/problem"
 )
 
@@ -137,7 +137,7 @@ const documentMax = 64 << 20
 
 // Ask sends a request and reads the answer into out, which is nil for an answer
 // without a document.
-func (c *Client) Ask(ctx context.Context, in binding.Request, out any) error {
+func (c *Client) Ask(ctx context.Context, in httpbind.Request, out any) error {
 	body, err := c.Open(ctx, in)
 	if err != nil {
 		return err
@@ -165,8 +165,8 @@ type Download struct {
 }
 
 // Open sends a request whose answer is bytes. Close the answer.
-func (c *Client) Open(ctx context.Context, in binding.Request) (Download, error) {
-	sent, err := binding.Encode(in)
+func (c *Client) Open(ctx context.Context, in httpbind.Request) (Download, error) {
+	sent, err := httpbind.Encode(in)
 	if err != nil {
 		return Download{}, err
 	}
@@ -244,7 +244,7 @@ func (c *Client) unreachable(err error) error {
 
 // All are the items of a list, asked for page by page as they are needed. of is the
 // request for one page. Ranging over it ends with the first error.
-func All[T any](ctx context.Context, c *Client, of func(v1.Paging) binding.Request) iter.Seq2[T, error] {
+func All[T any](ctx context.Context, c *Client, of func(v1.Paging) httpbind.Request) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
 		paging := v1.Paging{Limit: 200}
 		for {

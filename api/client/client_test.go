@@ -10,7 +10,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/binding"
+	"github.com/assize-iac/assize/internal/httpbind"
 	"github.com/assize-iac/assize/internal/problem"
 )
 
@@ -95,7 +95,7 @@ func TestAll(t *testing.T) {
 		t.Fatal(err)
 	}
 	var ids []string
-	for o, err := range All[v1.Organisation](t.Context(), c, func(p v1.Paging) binding.Request { return v1.ListOrganisations{Paging: p} }) {
+	for o, err := range All[v1.Organisation](t.Context(), c, func(p v1.Paging) httpbind.Request { return v1.ListOrganisations{Paging: p} }) {
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -17,7 +17,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/binding"
+	"github.com/assize-iac/assize/internal/httpbind"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/problem"
 )
@@ -49,7 +49,7 @@ func (g *Globals) auditList(ctx context.Context, r *remote, most int) error {
 	if err != nil {
 		return err
 	}
-	entries, err := gather[v1.AuditEntry](ctx, r, most, func(p v1.Paging) binding.Request {
+	entries, err := gather[v1.AuditEntry](ctx, r, most, func(p v1.Paging) httpbind.Request {
 		return v1.ListAudit{Organisation: in, Paging: p}
 	})
 	if err != nil {

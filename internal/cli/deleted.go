@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/binding"
+	"github.com/assize-iac/assize/internal/httpbind"
 )
 
 func newStateDeletedCmd(g *Globals) *cobra.Command {
@@ -37,7 +37,7 @@ func (g *Globals) deletedList(ctx context.Context, r *remote) error {
 	if err != nil {
 		return err
 	}
-	deleted, err := gather[v1.DeletedStack](ctx, r, 0, func(p v1.Paging) binding.Request {
+	deleted, err := gather[v1.DeletedStack](ctx, r, 0, func(p v1.Paging) httpbind.Request {
 		return v1.ListDeleted{Organisation: in, Paging: p}
 	})
 	if err != nil {

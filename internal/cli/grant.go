@@ -9,7 +9,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/binding"
+	"github.com/assize-iac/assize/internal/httpbind"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report/page"
@@ -54,7 +54,7 @@ func (s *spot) find(ctx context.Context, r *remote) (in, project, stack string, 
 }
 
 func (r *remote) grants(ctx context.Context, of v1.ListGrants) ([]v1.Grant, error) {
-	return gather[v1.Grant](ctx, r, 0, func(p v1.Paging) binding.Request { of.Paging = p; return of })
+	return gather[v1.Grant](ctx, r, 0, func(p v1.Paging) httpbind.Request { of.Paging = p; return of })
 }
 
 // placed is how a place is shown: acme, acme/network, or acme with a project of it.

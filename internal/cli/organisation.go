@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/binding"
+	"github.com/assize-iac/assize/internal/httpbind"
 	"github.com/assize-iac/assize/internal/report/page"
 )
 
@@ -22,7 +22,7 @@ func newOrganisationListCmd(g *Globals) *cobra.Command {
 		long: `  assize organisation list
 `,
 		do: func(ctx context.Context, r *remote, _ []string) error {
-			all, err := gather[v1.Organisation](ctx, r, 0, func(p v1.Paging) binding.Request { return v1.ListOrganisations{Paging: p} })
+			all, err := gather[v1.Organisation](ctx, r, 0, func(p v1.Paging) httpbind.Request { return v1.ListOrganisations{Paging: p} })
 			if err != nil {
 				return err
 			}

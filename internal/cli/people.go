@@ -9,7 +9,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/binding"
+	"github.com/assize-iac/assize/internal/httpbind"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report/page"
@@ -77,15 +77,15 @@ func say(g *Globals, r *remote, doc any, format string, values ...any) error {
 
 // projects are those of the organisation.
 func (r *remote) projects(ctx context.Context, in string) ([]v1.Project, error) {
-	return gather[v1.Project](ctx, r, 0, func(p v1.Paging) binding.Request { return v1.ListProjects{Organisation: in, Paging: p} })
+	return gather[v1.Project](ctx, r, 0, func(p v1.Paging) httpbind.Request { return v1.ListProjects{Organisation: in, Paging: p} })
 }
 
 func (r *remote) teams(ctx context.Context, in string) ([]v1.Team, error) {
-	return gather[v1.Team](ctx, r, 0, func(p v1.Paging) binding.Request { return v1.ListTeams{Organisation: in, Paging: p} })
+	return gather[v1.Team](ctx, r, 0, func(p v1.Paging) httpbind.Request { return v1.ListTeams{Organisation: in, Paging: p} })
 }
 
 func (r *remote) members(ctx context.Context, in string) ([]v1.Member, error) {
-	return gather[v1.Member](ctx, r, 0, func(p v1.Paging) binding.Request { return v1.ListMembers{Organisation: in, Paging: p} })
+	return gather[v1.Member](ctx, r, 0, func(p v1.Paging) httpbind.Request { return v1.ListMembers{Organisation: in, Paging: p} })
 }
 
 // project is the one that somebody calls by its name or its id.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/binding"
+	"github.com/assize-iac/assize/internal/httpbind"
 	"github.com/assize-iac/assize/internal/problem"
 )
 
@@ -41,7 +41,7 @@ func (g *Globals) quarantineList(ctx context.Context, r *remote, called string) 
 	if err != nil {
 		return err
 	}
-	refused, err := gather[v1.Quarantined](ctx, r, 0, func(p v1.Paging) binding.Request {
+	refused, err := gather[v1.Quarantined](ctx, r, 0, func(p v1.Paging) httpbind.Request {
 		return v1.ListQuarantine{Stack: s.ID, Paging: p}
 	})
 	if err != nil {
@@ -74,7 +74,7 @@ func newQuarantinePullCmd(g *Globals) *cobra.Command {
 
 // pull writes bytes that a server keeps to a file that nobody else reads, or to
 // standard output.
-func (g *Globals) pull(ctx context.Context, r *remote, in binding.Request, path string) error {
+func (g *Globals) pull(ctx context.Context, r *remote, in httpbind.Request, path string) error {
 	if err := r.connect(); err != nil {
 		return err
 	}

@@ -13,8 +13,8 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/api/client"
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/binding"
 	"github.com/assize-iac/assize/internal/credentials"
+	"github.com/assize-iac/assize/internal/httpbind"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report/page"
@@ -160,7 +160,7 @@ func (r *remote) stack(ctx context.Context, called string) (v1.Stack, error) {
 }
 
 // gather are all items of a list, "most" of them at most; 0 is all.
-func gather[T any](ctx context.Context, r *remote, most int, of func(v1.Paging) binding.Request) ([]T, error) {
+func gather[T any](ctx context.Context, r *remote, most int, of func(v1.Paging) httpbind.Request) ([]T, error) {
 	items := []T{}
 	for item, err := range client.All[T](ctx, r.Client, of) {
 		if err != nil {

@@ -14,8 +14,8 @@ import (
 
 	"github.com/assize-iac/assize/api/client"
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/binding"
 	"github.com/assize-iac/assize/internal/cli"
+	"github.com/assize-iac/assize/internal/httpbind"
 	"github.com/assize-iac/assize/internal/server/daemon/daemontest"
 )
 
@@ -142,7 +142,7 @@ func TestImportInterrupted(t *testing.T) {
 	for i := range states {
 		s := c.stack(t, fmt.Sprint("stack-", i))
 		n := 0
-		for v, err := range client.All[v1.StateVersion](t.Context(), c.Client, func(p v1.Paging) binding.Request {
+		for v, err := range client.All[v1.StateVersion](t.Context(), c.Client, func(p v1.Paging) httpbind.Request {
 			return v1.ListStateVersions{Stack: s.ID, Paging: p}
 		}) {
 			if err != nil || v.Serial != int64(i+10) || v.Lineage != fmt.Sprint("l-", i) {

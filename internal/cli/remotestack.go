@@ -8,7 +8,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/binding"
+	"github.com/assize-iac/assize/internal/httpbind"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report/page"
 )
@@ -62,7 +62,7 @@ func (g *Globals) stackList(ctx context.Context, r *remote, search string) error
 	if err != nil {
 		return err
 	}
-	stacks, err := gather[v1.Stack](ctx, r, 0, func(p v1.Paging) binding.Request {
+	stacks, err := gather[v1.Stack](ctx, r, 0, func(p v1.Paging) httpbind.Request {
 		return v1.ListStacks{Organisation: in, Search: search, Paging: p}
 	})
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/api/client"
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/binding"
+	"github.com/assize-iac/assize/internal/httpbind"
 	"github.com/assize-iac/assize/internal/problem"
 )
 
@@ -120,7 +120,7 @@ func (r *remote) versionID(ctx context.Context, s v1.Stack, called string) (stri
 	if err != nil {
 		return called, nil
 	}
-	for v, err := range client.All[v1.StateVersion](ctx, r.Client, func(p v1.Paging) binding.Request {
+	for v, err := range client.All[v1.StateVersion](ctx, r.Client, func(p v1.Paging) httpbind.Request {
 		return v1.ListStateVersions{Stack: s.ID, Paging: p}
 	}) {
 		if err != nil {
@@ -234,7 +234,7 @@ func (g *Globals) stateVersions(ctx context.Context, r *remote, called string, m
 	if err != nil {
 		return err
 	}
-	versions, err := gather[v1.StateVersion](ctx, r, most, func(p v1.Paging) binding.Request {
+	versions, err := gather[v1.StateVersion](ctx, r, most, func(p v1.Paging) httpbind.Request {
 		return v1.ListStateVersions{Stack: s.ID, Paging: p}
 	})
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/binding"
+	"github.com/assize-iac/assize/internal/httpbind"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report/page"
@@ -39,7 +39,7 @@ anybody use them.
 			if err != nil {
 				return err
 			}
-			tokens, err := gather[v1.Token](cmd.Context(), r, 0, func(p v1.Paging) binding.Request {
+			tokens, err := gather[v1.Token](cmd.Context(), r, 0, func(p v1.Paging) httpbind.Request {
 				return v1.ListTokens{Owner: owner, Paging: p}
 			})
 			if err != nil {
@@ -119,7 +119,7 @@ func (r *remote) owner(ctx context.Context, called string) (string, error) {
 			return called, nil
 		}
 	}
-	all, err := gather[v1.Organisation](ctx, r, 0, func(p v1.Paging) binding.Request { return v1.ListOrganisations{Paging: p} })
+	all, err := gather[v1.Organisation](ctx, r, 0, func(p v1.Paging) httpbind.Request { return v1.ListOrganisations{Paging: p} })
 	if err != nil {
 		return "", err
 	}

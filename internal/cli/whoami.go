@@ -7,7 +7,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/binding"
+	"github.com/assize-iac/assize/internal/httpbind"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report/page"
@@ -79,7 +79,7 @@ func newAdministratorListCmd(g *Globals) *cobra.Command {
 }
 
 func (r *remote) administrators(ctx context.Context) ([]v1.Principal, error) {
-	return gather[v1.Principal](ctx, r, 0, func(p v1.Paging) binding.Request { return v1.ListAdministrators{Paging: p} })
+	return gather[v1.Principal](ctx, r, 0, func(p v1.Paging) httpbind.Request { return v1.ListAdministrators{Paging: p} })
 }
 
 func newAdministratorAppointCmd(g *Globals) *cobra.Command {

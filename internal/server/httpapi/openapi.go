@@ -10,7 +10,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/binding"
+	"github.com/assize-iac/assize/internal/httpbind"
 )
 
 // An openAPI has the parts of a document in the order in which people read them.
@@ -24,7 +24,7 @@ type openAPI struct {
 
 // OpenAPI is the OpenAPI 3.1 document of the endpoints, as YAML (docs/api.md, rule 7).
 func OpenAPI() ([]byte, error) {
-	schemas := binding.Schemas{}
+	schemas := httpbind.Schemas{}
 	failure := map[string]any{"description": "it did not work", "content": content("application/json", schemas.Of(reflect.TypeFor[v1.Error]()))}
 	paths := map[string]map[string]any{}
 	for _, e := range (&server{}).endpoints() {
@@ -52,7 +52,7 @@ func OpenAPI() ([]byte, error) {
 }
 
 // operation is what OpenAPI calls an endpoint.
-func operation(e endpoint, schemas binding.Schemas) map[string]any {
+func operation(e endpoint, schemas httpbind.Schemas) map[string]any {
 	name := e.in.Name()
 	o := map[string]any{
 		"operationId": strings.ToLower(name[:1]) + name[1:],
@@ -63,12 +63,12 @@ func operation(e endpoint, schemas binding.Schemas) map[string]any {
 		o["description"] = "Needs the permission " + string(e.needs) + "."
 	}
 	var parameters []any
-	for _, f := range binding.Fields(e.in) {
+	for _, f := range httpbind.Fields(e.in) {
 		switch f.Place {
-		case binding.Path, binding.Query:
+		case httpbind.Path, httpbind.Query:
 			parameters = append(parameters, map[string]any{"name": f.Name, "in": string(f.Place), "required": f.Required,
 				"description": f.Doc, "schema": schemas.Bounded(f)})
-		case binding.Stream:
+		case httpbind.Stream:
 			o["requestBody"] = map[string]any{"required": true, "description": f.Doc, "content": content(f.Name, map[string]any{})}
 		}
 	}
@@ -81,7 +81,7 @@ func operation(e endpoint, schemas binding.Schemas) map[string]any {
 	return o
 }
 
-func success(e endpoint, schemas binding.Schemas) map[string]any {
+func success(e endpoint, schemas httpbind.Schemas) map[string]any {
 	switch e.out {
 	case reflect.TypeFor[nothing]():
 		return map[string]any{"description": "done"}

@@ -12,7 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/binding"
+	"github.com/assize-iac/assize/internal/httpbind"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
@@ -24,7 +24,7 @@ func (s running) appoint(t *testing.T, user string) {
 }
 
 // done asks for what leaves nothing to say.
-func (s running) done(t *testing.T, token string, in binding.Request) {
+func (s running) done(t *testing.T, token string, in httpbind.Request) {
 	t.Helper()
 	if got := s.ask(t, token, in); got.status != http.StatusNoContent {
 		t.Fatalf("%T: %d %s", in, got.status, got.body)
@@ -68,7 +68,7 @@ func TestPeople(t *testing.T) {
 	if got := answer[v1.Page[v1.Grant]](t, s, s.ann, v1.ListGrants{Organisation: "new", Stack: stack.ID}).Items; len(got) != 2 || got[0].Holder.Name != "owners" {
 		t.Errorf("an owner is shown %+v", got)
 	}
-	for _, in := range []binding.Request{v1.ListMembers{Organisation: "new"}, v1.ListTeams{Organisation: "new"}, v1.ShowTeam{Team: team.ID},
+	for _, in := range []httpbind.Request{v1.ListMembers{Organisation: "new"}, v1.ListTeams{Organisation: "new"}, v1.ShowTeam{Team: team.ID},
 		v1.GiveGrant{Organisation: "new", Role: "reader", Holder: carl.User, Stack: stack.ID}, v1.ListGrants{Organisation: "new"}} {
 		if got := s.ask(t, carl.Token, in); got.status != http.StatusForbidden && got.status != http.StatusNotFound {
 			t.Errorf("who has a role for one stack: %T %d %s", in, got.status, got.body)
@@ -125,7 +125,7 @@ func TestAdministrators(t *testing.T) {
 func (s running) people(t *testing.T, token, organisation string) string {
 	t.Helper()
 	var all []string
-	for _, in := range []binding.Request{v1.ShowOrganisation{Organisation: organisation}, v1.ListProjects{Organisation: organisation}, v1.ListMembers{Organisation: organisation},
+	for _, in := range []httpbind.Request{v1.ShowOrganisation{Organisation: organisation}, v1.ListProjects{Organisation: organisation}, v1.ListMembers{Organisation: organisation},
 		v1.ListTeams{Organisation: organisation}, v1.ListGrants{Organisation: organisation}} {
 		all = append(all, string(s.ask(t, token, in).body))
 	}
@@ -145,7 +145,7 @@ func TestTenants(t *testing.T) {
 	home := answer[v1.Project](t, s, s.bob, v1.CreateProject{Organisation: "other", Name: "home"})
 	stack := answer[v1.Stack](t, s, s.bob, v1.CreateStack{Organisation: "other", Name: "network", Project: home.ID})
 	before, own := s.people(t, s.ann, "acme"), s.people(t, s.bob, "other")
-	for _, in := range []binding.Request{
+	for _, in := range []httpbind.Request{
 		v1.ShowOrganisation{Organisation: "acme"}, v1.DeleteOrganisation{Organisation: "acme"},
 		v1.ListProjects{Organisation: "acme"}, v1.CreateProject{Organisation: "acme", Name: "x"}, v1.DeleteProject{Project: s.project.ID},
 		v1.ListMembers{Organisation: "acme"}, v1.InviteMember{Organisation: "acme", Email: "bob@example.com"}, v1.RemoveMember{Member: s.member},
@@ -214,7 +214,7 @@ func TestGiveNoMore(t *testing.T) {
 		}
 		was := identity.Grant{Role: at(ids[whom], g.Scope), Scope: g.Scope}
 		may := identity.MayGrant(own, g) && (was.Role == "" || identity.MayGrant(own, was))
-		var in binding.Request = v1.GiveGrant{Organisation: "acme", Role: string(g.Role), Holder: ids[whom], Project: project, Stack: stack}
+		var in httpbind.Request = v1.GiveGrant{Organisation: "acme", Role: string(g.Role), Holder: ids[whom], Project: project, Stack: stack}
 		if take {
 			may = identity.MayGrant(own, g) && was.Role == g.Role
 			in = v1.TakeGrant{Organisation: "acme", Role: string(g.Role), Holder: ids[whom], Project: project, Stack: stack}

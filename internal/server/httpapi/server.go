@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/binding"
+	"github.com/assize-iac/assize/internal/httpbind"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/server/control"
 )
@@ -44,12 +44,12 @@ type endpoint struct {
 	in, out reflect.Type
 	status  int    // of the answer when it went well
 	media   string // of a stream
-	do      func(ctx context.Context, who identity.Principal, from binding.Source) (any, error)
+	do      func(ctx context.Context, who identity.Principal, from httpbind.Source) (any, error)
 }
 
 // answering is the endpoint of a request of type In. What do returns is the whole
 // answer: a document, a [stream], or [nothing].
-func answering[In binding.Request, Out any](summary string, needs identity.Permission, do func(context.Context, identity.Principal, In) (Out, error)) endpoint {
+func answering[In httpbind.Request, Out any](summary string, needs identity.Permission, do func(context.Context, identity.Principal, In) (Out, error)) endpoint {
 	var request In
 	e := endpoint{route: request.Route(), summary: summary, needs: needs, status: http.StatusOK,
 		in: reflect.TypeFor[In](), out: reflect.TypeFor[Out]()}
@@ -59,9 +59,9 @@ func answering[In binding.Request, Out any](summary string, needs identity.Permi
 	case reflect.TypeFor[stream]():
 		e.media = "application/octet-stream"
 	}
-	e.do = func(ctx context.Context, who identity.Principal, from binding.Source) (any, error) {
+	e.do = func(ctx context.Context, who identity.Principal, from httpbind.Source) (any, error) {
 		var in In
-		if err := binding.Decode(from, &in); err != nil {
+		if err := httpbind.Decode(from, &in); err != nil {
 			return nil, err
 		}
 		return do(ctx, who, in)
@@ -70,7 +70,7 @@ func answering[In binding.Request, Out any](summary string, needs identity.Permi
 }
 
 // making is the endpoint of something that makes a thing.
-func making[In binding.Request, Out any](summary string, needs identity.Permission, do func(context.Context, identity.Principal, In) (Out, error)) endpoint {
+func making[In httpbind.Request, Out any](summary string, needs identity.Permission, do func(context.Context, identity.Principal, In) (Out, error)) endpoint {
 	e := answering(summary, needs, do)
 	e.status = http.StatusCreated
 	return e
@@ -90,7 +90,7 @@ func Handler(c *control.Control, failed func(*http.Request, error)) http.Handler
 	for _, e := range s.endpoints() {
 		mux.Handle(e.route, handler{server: s, endpoint: e, failed: failed})
 	}
-	nowhere := endpoint{do: func(context.Context, identity.Principal, binding.Source) (any, error) { return nil, noSuchThing() }}
+	nowhere := endpoint{do: func(context.Context, identity.Principal, httpbind.Source) (any, error) { return nil, noSuchThing() }}
 	mux.Handle("/v1/", handler{server: s, endpoint: nowhere, failed: failed})
 	mux.HandleFunc("GET /openapi.yaml", serveOpenAPI)
 	for method, do := range s.backend() {
@@ -128,7 +128,7 @@ func (h handler) answer(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return h.do(r.Context(), who, binding.Source{Path: r.PathValue, Query: r.URL.RawQuery, Body: r.Body})
+	return h.do(r.Context(), who, httpbind.Source{Path: r.PathValue, Query: r.URL.RawQuery, Body: r.Body})
 }
 
 // bearer is the token of a request, "" without one.

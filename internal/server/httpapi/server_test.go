@@ -13,7 +13,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/binding"
+	"github.com/assize-iac/assize/internal/httpbind"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/server/artifact"
@@ -174,9 +174,9 @@ func (s running) raw(t *testing.T, token, method, target string, body io.Reader)
 }
 
 // ask sends a request and checks the answer against the OpenAPI document.
-func (s running) ask(t *testing.T, token string, in binding.Request) reply {
+func (s running) ask(t *testing.T, token string, in httpbind.Request) reply {
 	t.Helper()
-	sent, err := binding.Encode(in)
+	sent, err := httpbind.Encode(in)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -186,7 +186,7 @@ func (s running) ask(t *testing.T, token string, in binding.Request) reply {
 }
 
 // answer asks for what must work.
-func answer[T any](t *testing.T, s running, token string, in binding.Request) T {
+func answer[T any](t *testing.T, s running, token string, in httpbind.Request) T {
 	t.Helper()
 	got := s.ask(t, token, in)
 	var doc T
@@ -211,8 +211,8 @@ func (s running) target(e endpoint, word string) (method, path string) {
 	method, path, _ = strings.Cut(e.route, " ")
 	values := map[string]string{"organisation": "acme", "stack": s.stack.ID, "name": "network", "token": s.token, "version": s.version, "quarantined": s.refused, "deleted": s.deleted,
 		"project": s.project.ID, "team": s.team, "member": s.member, "user": s.who.ID}
-	for _, f := range binding.Fields(e.in) {
-		if f.Place != binding.Path {
+	for _, f := range httpbind.Fields(e.in) {
+		if f.Place != httpbind.Path {
 			continue
 		}
 		value := values[f.Name]
@@ -248,7 +248,7 @@ func TestEveryEndpoint(t *testing.T) {
 			for _, body := range []string{"", "null", "[]", "{", `{"unknown":1}`, `{"name":7,"description":[]}`, `{"name":"\u0000"}`, strings.Repeat(`[`, 20000)} {
 				_, path := s.target(e, word)
 				got := s.raw(t, s.ann, method, path, strings.NewReader(body))
-				if got.status >= 500 || len(binding.Fields(e.in)) > 0 && got.status < 300 && strings.Contains(e.route, "{") {
+				if got.status >= 500 || len(httpbind.Fields(e.in)) > 0 && got.status < 300 && strings.Contains(e.route, "{") {
 					t.Errorf("%s %.100s %.40s: %d %s", e.route, path, body, got.status, got.body)
 				}
 			}
@@ -267,8 +267,8 @@ func TestEveryEndpoint(t *testing.T) {
 // validBody is a body that the endpoint accepts.
 func validBody(e endpoint) io.Reader {
 	body := map[string]any{}
-	for _, f := range binding.Fields(e.in) {
-		if f.Place == binding.Body && f.Required {
+	for _, f := range httpbind.Fields(e.in) {
+		if f.Place == httpbind.Body && f.Required {
 			body[f.Name] = "something"
 		}
 	}
@@ -286,7 +286,7 @@ func TestStacks(t *testing.T) {
 	t.Parallel()
 	s := start(t)
 	made := answer[v1.Stack](t, s, s.ann, v1.CreateStack{Organisation: "acme", Name: "database"})
-	for _, in := range []binding.Request{v1.ShowStack{Stack: made.ID}, v1.FindStack{Organisation: "acme", Name: "DATABASE"}} {
+	for _, in := range []httpbind.Request{v1.ShowStack{Stack: made.ID}, v1.FindStack{Organisation: "acme", Name: "DATABASE"}} {
 		if got := answer[v1.Stack](t, s, s.ann, in); got != made {
 			t.Errorf("%+v, want what was created: %+v", got, made)
 		}
@@ -385,7 +385,7 @@ func TestState(t *testing.T) {
 	if got := s.ask(t, s.ann, v1.DownloadState{Version: made.ID}); string(got.body) != second {
 		t.Errorf("%d %s", got.status, got.body)
 	}
-	for _, asked := range []binding.Request{v1.RollbackState{Version: s.version}, v1.ImportQuarantined{Quarantined: s.refused, Key: "another"}} {
+	for _, asked := range []httpbind.Request{v1.RollbackState{Version: s.version}, v1.ImportQuarantined{Quarantined: s.refused, Key: "another"}} {
 		if got := s.ask(t, s.ann, asked); got.status != http.StatusConflict {
 			t.Errorf("%T of another process: %d %s", asked, got.status, got.body)
 		}

@@ -18,7 +18,7 @@ import (
 
 	"github.com/assize-iac/assize/api/client"
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/binding"
+	"github.com/assize-iac/assize/internal/httpbind"
 	"github.com/assize-iac/assize/internal/server/daemon/daemontest"
 )
 
@@ -188,13 +188,13 @@ func TestLoginInvited(t *testing.T) {
 }
 
 // asking asks the native API of a server with a token.
-func asking(t *testing.T, s *daemontest.Server, token string) func(in binding.Request, out any) {
+func asking(t *testing.T, s *daemontest.Server, token string) func(in httpbind.Request, out any) {
 	t.Helper()
 	c, err := client.New(client.Server{URL: s.URL, Token: token, CA: s.CA})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return func(in binding.Request, out any) {
+	return func(in httpbind.Request, out any) {
 		t.Helper()
 		if err := c.Ask(t.Context(), in, out); err != nil {
 			t.Fatal(err)

@@ -1,8 +1,8 @@
-// Package binding says how a request of the native API is a Go value: which field
+// Package httpbind says how a request of the native API is a Go value: which field
 // stands in the path, which in the query, which in the body. The server reads
 // requests by it, the client writes them, and the OpenAPI document is derived from
 // it, so the three cannot differ. It decides nothing and knows no endpoint.
-package binding
+package httpbind
 
 import (
 	"reflect"
