@@ -8,7 +8,9 @@ type Graph struct {
 	Stacks   []Stack       `json:"stacks"`         // those that others depend on and that are not here included
 	Modules  []StackModule `json:"modules"`
 	Edges    []Edge        `json:"edges"`
-	Warnings []string      `json:"warnings"`
+	Warnings []string      `json:"warnings"` // frequent causes are summarized
+
+	AllWarnings []string `json:"all_warnings,omitempty"` // ungrouped; omitted if Warnings has no summary
 }
 
 // A Stack is one node of a [Graph]. Of one that is external or unknown nothing

@@ -58,6 +58,10 @@ func newAffectedCmd(g *Globals) *cobra.Command {
 			if err := g.finishScan(e, err); err != nil {
 				return err
 			}
+			if len(a.Blocked) > 0 {
+				return problem.New(api.Invalid, "a dependency cycle blocks %s", page.Plural(len(a.Blocked), "affected stack")).
+					WithHint("break the cycle with depends_on or ignore_inferred in .assize.yaml")
+			}
 			if detailed && len(a.Stacks)+len(a.Removed) > 0 {
 				return &Exit{Code: ExitUnknown}
 			}

@@ -2,8 +2,9 @@ package repo
 
 import (
 	"context"
-	"errors"
+	"os"
 	"path"
+	"path/filepath"
 	"slices"
 	"strconv"
 
@@ -35,36 +36,45 @@ func (r *Repository) Affected(ctx context.Context, ref string) (api.Affected, er
 	for _, rename := range changes.Renamed {
 		c.Renamed = append(c.Renamed, stack.Rename(rename))
 	}
-	deleted, unknown, err := r.deletedStacks(ctx, base, changes)
+	for _, name := range changes.Paths {
+		if info, err := os.Stat(filepath.Join(r.Config.Root, name)); err == nil && info.IsDir() {
+			c.Directories = append(c.Directories, name)
+		}
+	}
+	warnings, err := r.compareBase(ctx, &c)
 	if err != nil {
 		return api.Affected{}, err
 	}
-	c.Deleted = deleted
 	a, err := stack.Affected(r.Graph, c)
-	a.Warnings = append(a.Warnings, unknown...)
-	if err == nil && slices.Contains(changes.Paths, ConfigName) { // docs/scan.md, rule 32
-		a.Warnings = append(a.Warnings, ConfigName+" has changed, and may mean another thing for any stack: look at all of them once")
-	}
+	a.Warnings = append(a.Warnings, slices.Concat(warnings, r.unplannedChanges(changes.Paths))...)
+	r.changed = c.CountedPaths()
+	general := r.Graph.Warnings(r.keysOf(a), r.changed)
+	r.Warnings = slices.DeleteFunc(slices.Clone(a.Warnings), func(w string) bool { return slices.Contains(general, w) })
 	return a, err
 }
 
-// AffectedKeys returns the sorted keys of [Repository.Affected] and sets Warnings.
+// AffectedKeys returns the sorted keys of [Repository.Affected], including those
+// that a cycle blocks.
 func (r *Repository) AffectedKeys(ctx context.Context, base string) ([]stack.Key, error) {
 	a, err := r.Affected(ctx, base)
-	if err != nil {
-		return nil, err
-	}
-	known := r.Graph.Shape().Warnings // reported separately
-	r.Warnings = slices.DeleteFunc(a.Warnings, func(w string) bool { return slices.Contains(known, w) })
-	var keys []stack.Key
+	return r.keysOf(a), err
+}
+
+func (r *Repository) keysOf(a api.Affected) []stack.Key {
+	affected := map[string]bool{}
 	for _, s := range a.Stacks {
-		k, err := stack.ParseKey(s.Key)
-		if err != nil {
-			return nil, err
-		}
-		keys = append(keys, k)
+		affected[s.Key] = true
 	}
-	return distinct(keys), nil
+	for _, s := range a.Blocked {
+		affected[s.Key] = true
+	}
+	return slices.DeleteFunc(r.Keys(), func(k stack.Key) bool { return !affected[k.String()] })
+}
+
+// WarningsFor returns the grouped warnings that are relevant to the given stacks
+// and to the last call of [Repository.Affected].
+func (r *Repository) WarningsFor(keys ...stack.Key) []string {
+	return append(r.Graph.Warnings(keys, r.changed), r.Warnings...)
 }
 
 // reportAbsent records a problem for files that are not checked out: their stacks may
@@ -84,29 +94,4 @@ func (r *Repository) reportAbsent(changes git.Changes) {
 				strconv.Quote(name)).WithHint("git submodule update --init, or with actions/checkout submodules: true; or name it in stacks.ignore"))
 		}
 	}
-}
-
-// deletedStacks returns the stacks that exist only in the base. It reads the base only
-// if a path outside the current stacks changed, a stack may have become a module, or a
-// directory may have different instances.
-func (r *Repository) deletedStacks(ctx context.Context, base git.Base, changes git.Changes) (keys []stack.Key, warnings []string, err error) {
-	called := len(r.Scan.Called) > 0 && len(changes.Paths) > 0
-	redefined := r.Config.Redefined(r.Scan.Stacks, changes.Paths)
-	outside := func(name string) bool { return len(r.Graph.In(path.Dir(name))) == 0 }
-	if !called && len(redefined) == 0 && !slices.ContainsFunc(changes.Paths, outside) {
-		return nil, nil, nil
-	}
-	for _, commit := range base.Commits {
-		tree, err := r.checkout.Tree(ctx, commit)
-		if err != nil {
-			return nil, nil, err
-		}
-		gone, unknown, err := r.Config.Gone(tree, r.Scan, changes.Paths)
-		if err := errors.Join(err, tree.Close()); err != nil {
-			return nil, nil, err
-		}
-		keys, warnings = append(keys, gone...), append(warnings, unknown...)
-	}
-	slices.Sort(warnings)
-	return keys, slices.Compact(warnings), nil
 }

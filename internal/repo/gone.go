@@ -94,24 +94,9 @@ func (c Config) goneDirectories(base fs.FS, now scan.Result, changed []string, i
 // more, by what its own files said of them. Where it had none, its only stack is
 // not called gone: what has instances now may well be that one.
 func (c Config) dropped(base fs.FS, dir string, here []stack.Key) (gone []stack.Key, err error) {
-	name := path.Join(dir, DirectoryConfigName)
-	data, err := fs.ReadFile(base, name)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, unreadable(name, err)
-	}
-	d, err := settings.ParseDirectory(name, data)
+	d, matched, err := c.directoryIn(base, dir)
 	if err != nil {
 		return nil, err
-	}
-	var matched []string
-	if glob := c.Settings.Stacks.FromVarFiles.Value; glob != "" {
-		files, err := fs.Sub(base, dir)
-		if err == nil {
-			matched, err = varFiles(files, glob)
-		}
-		if err != nil {
-			return nil, unreadable(dir, err)
-		}
 	}
 	was, _, err := settings.Instances(c.Settings, dir, d, matched)
 	if err != nil {
@@ -123,6 +108,30 @@ func (c Config) dropped(base fs.FS, dir string, here []stack.Key) (gone []stack.
 		}
 	}
 	return gone, nil
+}
+
+// directoryIn reads the .assize.yaml and the matched var files of dir in another tree.
+func (c Config) directoryIn(base fs.FS, dir string) (*settings.Directory, []string, error) {
+	name := path.Join(dir, DirectoryConfigName)
+	data, err := scan.ReadFile(base, name)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, nil, unreadable(name, err)
+	}
+	d, err := settings.ParseDirectory(name, data)
+	if err != nil {
+		return nil, nil, err
+	}
+	var matched []string
+	if glob := c.Settings.Stacks.FromVarFiles.Value; glob != "" {
+		files, err := fs.Sub(base, dir)
+		if err == nil {
+			matched, err = varFiles(files, glob)
+		}
+		if err != nil {
+			return nil, nil, unreadable(dir, err)
+		}
+	}
+	return d, matched, nil
 }
 
 // Redefined are the directories of stacks whose instances a change of these

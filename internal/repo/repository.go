@@ -27,6 +27,7 @@ type Repository struct {
 	checkout *git.Checkout // nil outside a Git checkout
 	gitErr   error         // explains a nil checkout
 	event    git.Event
+	changed  []string // paths; nil before [Repository.Affected]
 }
 
 // Open scans the repository that contains dir. Outside a Git checkout everything

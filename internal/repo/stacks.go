@@ -1,9 +1,7 @@
 package repo
 
 import (
-	"os"
 	"path"
-	"runtime/debug"
 	"slices"
 	"strings"
 
@@ -13,6 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/stack"
 )
 
 // keptMin is how many stacks make it worth to keep what they say: fewer are
@@ -26,9 +25,6 @@ func (c Config) Stacks(repo string) (scan.Result, error) {
 	if err != nil {
 		return scan.Result{}, err
 	}
-	if os.Getenv("GOGC") == "" { // what a scan leaves behind is cheaper to keep for a second than to collect
-		defer debug.SetGCPercent(debug.SetGCPercent(400))
-	}
 	cache := scan.OpenCache(c.Root)
 	r, err := scan.Scan(files, scan.Options{
 		Rules: c.rules(), Repo: repo, Tool: c.Settings.Tool.Value, Instances: c.instances, Cache: cache,
@@ -37,8 +33,13 @@ func (c Config) Stacks(repo string) (scan.Result, error) {
 		_ = cache.Save() // without it the next scan is slower, and no less right
 	}
 	for _, dir := range r.Broken {
-		r.Warnings = append(r.Warnings, dir+" could not be read; it may be a stack, and is missing here")
+		r.Notes = append(r.Notes, stack.Warning{Cause: stack.Unreadable, Dir: dir, Text: dir + " could not be read; it may be a stack, and is missing here"})
 	}
+	var dirs []string
+	for _, s := range r.Stacks {
+		dirs = append(dirs, s.Key.Path)
+	}
+	r.Warnings = append(r.Warnings, c.Unconverted(slices.Compact(dirs))...)
 	return r, err
 }
 
@@ -61,6 +62,10 @@ func (c Config) instances(dir string) ([]settings.Effective, []string, error) {
 	if err != nil {
 		return nil, nil, err
 	}
+	return c.resolveInstances(dir, d, matched)
+}
+
+func (c Config) resolveInstances(dir string, d *settings.Directory, matched []string) ([]settings.Effective, []string, error) {
 	names, warnings, err := settings.Instances(c.Settings, dir, d, matched)
 	if err != nil {
 		return nil, warnings, err
@@ -77,12 +82,7 @@ func (c Config) instances(dir string) ([]settings.Effective, []string, error) {
 // Ignores reports whether a change of the path affects nothing. A state is not
 // what a stack is made of (docs/scan.md, rule 27).
 func (c Config) Ignores(name string) bool {
-	for _, state := range []string{".tfstate", ".tfstate.backup", ".tfstate.lock.info"} {
-		if strings.HasSuffix(name, state) {
-			return true
-		}
-	}
-	return slices.ContainsFunc(c.Settings.Stacks.Ignore, func(glob string) bool {
+	return stack.IsStateFile(name) || slices.ContainsFunc(c.Settings.Stacks.Ignore, func(glob string) bool {
 		return doublestar.MatchUnvalidated(glob, path.Clean(name))
 	})
 }

@@ -1,9 +1,6 @@
 package settings
 
-import (
-	"path"
-	"slices"
-)
+import "path"
 
 // A Panel is what one assize.yaml has to say of who judges a stack. Paths begin
 // at the root of the one that governs, so that those of two files are never taken
@@ -24,10 +21,7 @@ func (r *Root) Panel(place, stack string) Panel {
 	for _, p := range r.Policies {
 		if p.Binds(stack) {
 			p.Path = rebased(place, p.Path)
-			p.Data = slices.Clone(p.Data)
-			for i, name := range p.Data {
-				p.Data[i] = rebased(place, name)
-			}
+			p.Data, p.Facts = allRebased(place, p.Data), allRebased(place, p.Facts)
 			panel.Policies = append(panel.Policies, p)
 		}
 	}
@@ -41,4 +35,11 @@ func rebased(place, name string) string {
 		return name
 	}
 	return path.Join(place, name)
+}
+
+func allRebased(place string, names []string) (out []string) {
+	for _, name := range names {
+		out = append(out, rebased(place, name))
+	}
+	return out
 }

@@ -86,6 +86,7 @@ type Policy struct {
 
 	// Options of Rego policies. Zero values mean that the key is not set.
 	Data          []string // files or directories, relative to the root
+	Facts         []string // files merged into the input, relative to the root
 	Namespaces    []string
 	AllNamespaces bool
 	InputShape    string // auto, root, plan, tfplan or terraform
@@ -204,7 +205,7 @@ func (r *reader) apply(layer *Layer) ApplyPolicy {
 func (r *reader) policies() []Policy {
 	var out []Policy
 	for i, item := range r.items("policies") {
-		entry := r.entry("policies", i, item, "path", "enforcement", "stacks", "data", "namespaces", "all_namespaces", "input_shape", "builtin_errors")
+		entry := r.entry("policies", i, item, "path", "enforcement", "stacks", "data", "facts", "namespaces", "all_namespaces", "input_shape", "builtin_errors")
 		out = append(out, entry.policy(item))
 	}
 	if r.shape != nil {
@@ -228,6 +229,7 @@ func (r *reader) policy(item strict.Node) Policy {
 		string(api.Advisory), string(api.SoftMandatory), string(api.HardMandatory)).Value)
 	policy.Stacks = r.globs("stacks")
 	policy.Data = r.literals("data")
+	policy.Facts = r.literals("facts")
 	policy.Namespaces = r.literals("namespaces")
 	policy.AllNamespaces = r.flag("all_namespaces", false).Value
 	if policy.AllNamespaces && len(policy.Namespaces) > 0 {

@@ -36,13 +36,13 @@ func TestWatch(t *testing.T) {
 
 func TestPolicyOptions(t *testing.T) {
 	t.Parallel()
-	root, err := settings.ParseRoot("assize.yaml", []byte(`policies: [{path: p, data: [d], namespaces: [aws], input_shape: plan, builtin_errors: warn}]`))
+	root, err := settings.ParseRoot("assize.yaml", []byte(`policies: [{path: p, data: [d], facts: [f], namespaces: [aws], input_shape: plan, builtin_errors: warn}]`))
 	if err != nil {
 		t.Fatal(err)
 	}
 	want := settings.Policy{
 		Path: "../p", Data: []string{"../d"}, Namespaces: []string{"aws"}, InputShape: "plan", BuiltinErrors: "warn",
-		Enforcement: "hard_mandatory", At: root.Policies[0].At,
+		Facts: []string{"../f"}, Enforcement: "hard_mandatory", At: root.Policies[0].At,
 	}
 	for range 2 { // rebasing must not modify the parsed file
 		if diff := cmp.Diff(want, root.Panel("..", "app").Policies[0]); diff != "" {

@@ -17,6 +17,10 @@ type Changes struct {
 	Deleted []Key             // stacks of the base that are gone, or all of the base; a directory's bare path where no more is known
 	Ignore  func(string) bool // says which paths affect nothing; nil for none
 
+	Directories []string         // those of Paths that are directories, such as submodules
+	Settings    map[Key][]string // the keys of the effective settings that changed
+	Former      []Stack          // stacks as they were at the base, if their state may have moved
+
 	Requested []Key // stacks of this repository
 	All       bool  // every stack is requested
 
@@ -31,7 +35,14 @@ type Rename struct{ From, To string }
 // not there.
 func Affected(g Graph, c Changes) (api.Affected, error) {
 	s := search{g: g, via: make([][]api.Via, len(g.keys)), moved: make([]bool, len(g.keys))}
-	s.changed(c.paths())
+	s.changed(c.CountedPaths())
+	s.readInputs(c)
+	for i, st := range g.stacks {
+		for _, key := range c.Settings[st.Key] {
+			s.bring(i, api.ReasonSettings, key)
+		}
+	}
+	orphans := s.orphaned(c.Former)
 	removed := s.removed(c)
 	if !c.Only {
 		s.propagate()
@@ -41,13 +52,20 @@ func Affected(g Graph, c Changes) (api.Affected, error) {
 	}
 	out := s.result()
 	out.Removed = removed
-	out.Warnings = sortedTexts(append(removalWarnings(removed), g.shape.Warnings...))
+	var keys []Key
+	for i, st := range g.stacks {
+		if len(s.via[i]) > 0 {
+			keys = append(keys, st.Key)
+		}
+	}
+	relevant := g.Warnings(keys, c.CountedPaths())
+	out.Warnings = sortedTexts(slices.Concat(removalWarnings(removed), group(orphans), relevant))
 	return out, nil
 }
 
-// paths is every changed path that counts, sorted.
-func (c Changes) paths() []string {
-	paths := slices.Clone(c.Paths)
+// CountedPaths returns the changed paths that are not ignored, sorted; never nil.
+func (c Changes) CountedPaths() []string {
+	paths := append([]string{}, c.Paths...)
 	for _, r := range c.Renamed {
 		paths = append(paths, r.From, r.To)
 	}
@@ -199,8 +217,13 @@ func (s *search) propagate() {
 			from = append(from, i)
 		}
 	}
-	s.moved = closure(len(s.moved), from, func(i int) []int { return s.g.neededBy[i] })
+	s.moved = closure(len(s.moved), from, func(i int) []int { return slices.Concat(s.g.neededBy[i], s.g.unordered[i]) })
 	for i := range s.moved {
+		for _, reader := range s.g.unordered[i] {
+			if s.moved[i] {
+				s.bring(reader, api.ReasonReadsState, s.g.keys[i])
+			}
+		}
 		for _, n := range s.g.needs[i] {
 			if s.moved[n.to] {
 				s.bring(i, edgeReason(n.kind), s.g.keys[n.to])
@@ -246,6 +269,10 @@ func (s *search) result() api.Affected {
 	out := api.Affected{Stacks: []api.AffectedStack{}, Waves: s.g.waveKeys(wave, in)}
 	for i := range s.g.stacks {
 		if !in[i] {
+			continue
+		}
+		if cycle := s.g.blocked[i]; cycle != "" {
+			out.Blocked = append(out.Blocked, api.BlockedStack{Key: s.g.keys[i], Reason: cycle})
 			continue
 		}
 		via := s.via[i]

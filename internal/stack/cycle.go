@@ -9,35 +9,26 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// cyclesMax is how many cycles one error tells. Who mends the first twenty will
-// ask again.
-const cyclesMax = 20
+const cycleHint = "remove one dependency from depends_on, or list one state read under ignore_inferred"
 
-// Cycles is why a graph has no order. Each path begins with its smallest key
-// and ends with it again; the shortest come first. Every stack that is on a
-// cycle is on one of the paths, or there were more than twenty.
-type Cycles struct {
-	Paths [][]string
-	More  bool // there are others
+// cycleLengthMax is how many stacks of a cycle a message names.
+const cycleLengthMax = 20
+
+// Blocked returns the reason for each of the keys that is on a dependency cycle
+// or depends on one. Such stacks are in no wave (docs/stacks.md, rule 11).
+func (g Graph) Blocked(keys ...Key) map[Key]error {
+	out := map[Key]error{}
+	for _, k := range keys {
+		if i, ok := g.byKey[k.String()]; ok && g.blocked[i] != "" {
+			out[k] = problem.New(api.Invalid, "%s is blocked by the %s", k, g.blocked[i]).WithHint(cycleHint)
+		}
+	}
+	return out
 }
 
-func (c *Cycles) Error() string {
-	paths := make([]string, len(c.Paths))
-	for i, p := range c.Paths {
-		paths[i] = strings.Join(p, " -> ")
-	}
-	if c.More {
-		paths = append(paths, "and more")
-	}
-	if len(paths) == 1 {
-		return "stacks depend on themselves: " + paths[0]
-	}
-	return "stacks depend on themselves:\n" + strings.Join(paths, "\n")
-}
-
-// arrange puts every node after all that it depends on, or says why that cannot
-// be (docs/stacks.md, rule 11).
-func (b *builder) arrange() error {
+// arrange puts every node after all that it depends on, and blocks those for
+// which that is impossible.
+func (b *builder) arrange() {
 	waits := make([]int, len(b.keys))
 	for i, needs := range b.needs {
 		waits[i] = len(needs)
@@ -52,45 +43,38 @@ func (b *builder) arrange() error {
 			}
 		}
 	}
-	if len(b.order) == len(b.keys) {
-		return nil
+	if len(b.order) < len(b.keys) {
+		b.block()
 	}
-	cycles := b.cycles()
-	return &problem.Error{Code: api.Invalid, Message: cycles.Error(), Cause: cycles,
-		Hint: "remove one dependency of each cycle from depends_on; one that only a read of state makes goes under ignore_inferred"}
 }
 
-// cycles finds, for every stack that is on a cycle and on none that was found
-// already, a shortest one through it. All cycles there are could be more than
-// there are atoms.
-func (b *builder) cycles() *Cycles {
+// block assigns a cycle to every member of one and to their dependents.
+func (b *builder) block() {
+	var work []int
+	mark := func(nodes []int, cycle string) {
+		for _, i := range nodes {
+			if b.blocked[i] == "" {
+				b.blocked[i], work = cycle, append(work, i)
+				b.warn(dependencyCycle, i, "%s blocks these stacks and their dependents; %s", cycle, cycleHint)
+			}
+		}
+	}
 	knots := b.knots()
-	c := &Cycles{}
-	covered := make([]bool, len(b.keys))
 	for i := range b.stacks {
-		if covered[i] || knots[i] < 0 {
+		if knots[i] == none || b.blocked[i] != "" {
 			continue
 		}
-		if len(c.Paths) == cyclesMax {
-			c.More = true
-			break
-		}
-		path := b.shortestCycle(i, knots)
-		for _, j := range path {
-			covered[j] = true
-		}
-		path = path[:len(path)-1]
+		path := b.shortestCycle(i, knots)[1:]
 		at := slices.Index(path, slices.Min(path))
-		path = slices.Concat(path[at:], path[:at], path[at:at+1])
-		c.Paths = append(c.Paths, b.names(path))
-	}
-	slices.SortStableFunc(c.Paths, func(p, q []string) int {
-		if len(p) != len(q) {
-			return len(p) - len(q)
+		names := b.names(slices.Concat(path[at:], path[:at+1]))
+		if len(path) > cycleLengthMax {
+			names = append(names[:cycleLengthMax], "...", names[0])
 		}
-		return slices.Compare(p, q)
-	})
-	return c
+		mark(path, "dependency cycle "+strings.Join(names, " -> "))
+	}
+	for next := 0; next < len(work); next++ {
+		mark(b.neededBy[work[next]], b.blocked[work[next]])
+	}
 }
 
 // shortestCycle walks breadth first from a node until it is there again, never

@@ -17,14 +17,14 @@ func (b *builder) depend(i int) {
 		}
 		switch to, ok := b.resolve(from.Key, k); {
 		case err != nil:
-			b.warn("%s depends on %q, which is no stack's key", b.keys[i], text)
+			b.warn(unknownDependency, i, "%s depends on %q, which is no stack's key", b.keys[i], text)
 			b.need(i, b.absent(Key{Path: text}), api.DependsOn)
 		case k.Repo != "":
 			b.need(i, b.absent(k), api.DependsOn)
 		case ok:
 			b.need(i, to, api.DependsOn)
 		default:
-			b.warn("%s depends on %s, %s", b.keys[i], k, b.whyNot(k))
+			b.warn(unknownDependency, i, "%s depends on %s, %s", b.keys[i], k, b.whyNot(k))
 			b.need(i, b.absent(k), api.DependsOn)
 		}
 	}
@@ -33,10 +33,10 @@ func (b *builder) depend(i int) {
 // resolve finds the stack of this repository that k names where from says so: a
 // directory alone is its instance of the same name, or the stack that is called
 // exactly so, or the only one there is (seed 004, "Scan and graph").
-func (b *builder) resolve(from, k Key) (int, bool) {
-	in := b.byPath[k.Path]
+func (g Graph) resolve(from, k Key) (int, bool) {
+	in := g.byPath[k.Path]
 	called := func(instance string) int {
-		return slices.IndexFunc(in, func(i int) bool { return b.stacks[i].Key.Instance == instance })
+		return slices.IndexFunc(in, func(i int) bool { return g.stacks[i].Key.Instance == instance })
 	}
 	at := called(k.Instance)
 	if k.Instance == "" {
@@ -92,7 +92,7 @@ func (b *builder) need(from, to int, kind api.EdgeKind) bool {
 		return false
 	}
 	last[to] = from
-	b.needs[from] = append(b.needs[from], need{to, kind})
+	b.needs[from] = append(b.needs[from], need{to: to, kind: kind})
 	if kind == api.DependsOn {
 		b.edges = append(b.edges, api.Edge{From: b.keys[from], To: b.keys[to], Kind: kind})
 	}
@@ -104,32 +104,37 @@ func (b *builder) need(from, to int, kind api.EdgeKind) bool {
 func (b *builder) shareStates() {
 	for state, in := range b.states {
 		if len(in) > 1 {
-			b.warn("several stacks keep their state in the same place, %s %s: %s", state.Type, state.ID, b.list(in))
+			for _, i := range in {
+				b.warn(sharedState, i, "several stacks keep their state in the same place, %s %s: %s", state.Type, state.ID, b.list(in))
+			}
 		}
 	}
-}
-
-// A reading is a state that a stack reads, itself or through a module.
-type reading struct {
-	state   State
-	through string // key of the module; "" for the stack itself
 }
 
 // read adds the edges that follow from what stack i reads (docs/stacks.md, rules
 // 6 to 8).
 func (b *builder) read(i int) {
 	ignored := b.ignored(i)
-	for _, r := range b.readings(i) {
-		for _, to := range b.states[r.state] {
+	for _, r := range b.stacks[i].PartialReads {
+		b.loose = append(b.loose, looseRead{from: i, patterns: addressesOf(r.Patterns...), block: r.Block, through: r.Through})
+	}
+	for _, state := range sortedStates(b.stacks[i].Reads) {
+		owners, through := b.states[state.canonical()], b.stacks[i].Through[state]
+		if len(owners) == 0 {
+			b.loose = append(b.loose, looseRead{from: i, patterns: addressesOf(state), state: state, through: through})
+		}
+		for _, to := range owners {
 			switch {
 			case to == i:
-				b.warn("%s reads its own state, which orders nothing", b.keys[i])
+				b.warn(ownState, i, "%s reads its own state, which orders nothing", b.keys[i])
 			case b.declared[to] == i: // declared, which says more
 			case slices.Contains(ignored, to):
-				b.warn("%s reads the state of %s, and ignore_inferred says to leave that out of the order", b.keys[i], b.keys[to])
+				for _, end := range []int{i, to} {
+					b.warn(ignoredRead, end, "%s reads the state of %s, and ignore_inferred says to leave that out of the order", b.keys[i], b.keys[to])
+				}
 			case b.need(i, to, api.ReadsState):
 				b.edges = append(b.edges, api.Edge{From: b.keys[i], To: b.keys[to], Kind: api.ReadsState,
-					Inferred: true, State: r.state.ref(), Through: r.through})
+					Inferred: true, State: state.ref(), Through: through})
 			}
 		}
 	}
@@ -137,17 +142,17 @@ func (b *builder) read(i int) {
 
 // ignored are the stacks whose inferred edges stack i does without. An entry
 // that names none suppresses nothing (seed 004, "Scan and graph").
-func (b *builder) ignored(i int) []int {
+func (g Graph) ignored(i int) []int {
 	var out []int
-	for _, text := range b.stacks[i].Ignore {
+	for _, text := range g.stacks[i].Ignore {
 		k, err := ParseKey(text)
 		if err != nil {
 			continue
 		}
-		if strings.EqualFold(k.Repo, b.shape.Repo) {
+		if strings.EqualFold(k.Repo, g.shape.Repo) {
 			k.Repo = ""
 		}
-		if to, ok := b.resolve(b.stacks[i].Key, k); ok {
+		if to, ok := g.resolve(g.stacks[i].Key, k); ok {
 			out = append(out, to)
 		}
 	}

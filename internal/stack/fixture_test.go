@@ -28,6 +28,11 @@ func (s Stack) ignoring(keys ...string) Stack  { s.Ignore = keys; return s }
 func (s Stack) watching(paths ...string) Stack { s.WatchPaths = paths; return s }
 func (s Stack) at(state State) Stack           { s.State = state; return s }
 
+func (s Stack) readingThrough(module string, state State) Stack {
+	s.Reads, s.Through = append(s.Reads, state), map[State]string{state: module}
+	return s
+}
+
 func mustKey(text string) Key {
 	k, err := ParseKey(text)
 	if err != nil {
@@ -44,7 +49,10 @@ func keys(texts string) []Key {
 	return out
 }
 
-func build(t testing.TB, s Scanned) Graph {
+func build(t interface {
+	Helper()
+	Fatal(...any)
+}, s Scanned) Graph {
 	t.Helper()
 	g, err := Build(s)
 	if err != nil {

@@ -25,21 +25,26 @@ type Graph struct {
 	byPath   map[string][]int // directory: its stacks
 	needs    [][]need         // node: what it depends on
 	neededBy [][]int          // node: what depends on it
-	order    []int            // every node, after all that it depends on
+	order    []int            // every node that is not blocked, after all that it depends on
 	modules  modules
+
+	blocked   map[int]string // node: the cycle that it is on or depends on
+	loose     []looseRead
+	unordered map[int][]int // node: probable readers whose edge would close a cycle
+	warnings  []Warning
 
 	shape api.Graph
 }
 
 // A need is one edge to a node, without what only people want to know of it.
 type need struct {
-	to   int
-	kind api.EdgeKind
+	to       int
+	kind     api.EdgeKind
+	probable bool
 }
 
 // Build makes the graph of what a scan has found, in any order (docs/stacks.md,
-// rule 2). It fails where two stacks have one key, and, with [Cycles], where
-// stacks depend on themselves.
+// rule 2). It fails where two stacks have one key. For cycles, see [Graph.Blocked].
 func Build(s Scanned) (Graph, error) {
 	b, err := newBuilder(s)
 	if err != nil {
@@ -51,10 +56,9 @@ func Build(s Scanned) (Graph, error) {
 		b.depend(i)
 		b.read(i)
 	}
+	b.addProbable()
 	b.connect()
-	if err := b.arrange(); err != nil {
-		return Graph{}, err
-	}
+	b.arrange()
 	b.describe()
 	return b.Graph, nil
 }
@@ -116,13 +120,16 @@ func (g Graph) Dependents(keys ...Key) []Key {
 // Dependencies returns every stack of this repository that one of the keys
 // depends on, directly or through others, without the keys themselves, sorted.
 func (g Graph) Dependencies(keys ...Key) []Key {
-	return g.reach(keys, func(i int) []int {
-		next := make([]int, len(g.needs[i]))
-		for j, n := range g.needs[i] {
-			next[j] = n.to
-		}
-		return next
-	})
+	return g.reach(keys, g.needed)
+}
+
+// needed returns the nodes that node i depends on directly.
+func (g Graph) needed(i int) []int {
+	next := make([]int, len(g.needs[i]))
+	for j, n := range g.needs[i] {
+		next[j] = n.to
+	}
+	return next
 }
 
 func (g Graph) reach(keys []Key, next func(int) []int) []Key {
@@ -189,14 +196,17 @@ type builder struct {
 	declared []int           // node: the last stack that declared it depends on it, or none
 	inferred []int           // node: the last stack that was found to read its state, or none
 	edges    []api.Edge
-	warnings []string
 }
 
 // none is the number of no stack.
 const none = -1
 
 func newBuilder(s Scanned) (*builder, error) {
-	b := &builder{states: map[State][]int{}, warnings: slices.Clone(s.Warnings)}
+	b := &builder{states: map[State][]int{}}
+	b.warnings, b.blocked, b.unordered = slices.Clone(s.Notes), map[int]string{}, map[int][]int{}
+	for _, text := range s.Warnings {
+		b.warnings = append(b.warnings, Warning{Text: text})
+	}
 	b.shape.Repo = s.Repo
 	keys := make(map[string]int, len(s.Stacks)) // where each stands in s
 	for i, st := range s.Stacks {
@@ -221,14 +231,15 @@ func newBuilder(s Scanned) (*builder, error) {
 		b.stacks[i], b.byKey[key] = st, i
 		b.byPath[st.Key.Path] = append(b.byPath[st.Key.Path], i)
 		if st.State != (State{}) {
-			b.states[st.State] = append(b.states[st.State], i)
+			state := st.State.canonical()
+			b.states[state] = append(b.states[state], i)
 		}
 	}
 	return b, nil
 }
 
-func (b *builder) warn(format string, args ...any) {
-	b.warnings = append(b.warnings, fmt.Sprintf(format, args...))
+func (b *builder) warn(cause Cause, i int, format string, args ...any) {
+	b.warnings = append(b.warnings, Warning{Cause: cause, Dir: b.stacks[i].Key.Path, Text: fmt.Sprintf(format, args...)})
 }
 
 // connect sorts what every node needs and turns it around.

@@ -16,10 +16,6 @@ type modules struct {
 	calls   [][]int // module: the modules that it calls
 	callers [][]int // module: the modules that call it
 	users   [][]int // module: the stacks that call it
-
-	stackCalls [][]int   // stack: the modules that it calls
-	reads      [][]State // module: the states that it reads itself
-	leads      []bool    // module: whether it or one that it calls reads any state
 }
 
 // callModules adds the modules and the edges to them (docs/stacks.md, rule 10).
@@ -29,17 +25,15 @@ func (b *builder) callModules(scanned []Module) {
 	b.collectModules(scanned)
 	m := &b.modules
 	m.calls, m.callers, m.users = make([][]int, len(m.shapes)), make([][]int, len(m.shapes)), make([][]int, len(m.shapes))
-	m.reads, m.stackCalls = make([][]State, len(m.shapes)), make([][]int, len(b.stacks))
 	for _, sm := range scanned {
-		b.fillModule(m.byKey[sm.Path], sm.Calls, sm.Reads)
+		b.fillModule(m.byKey[sm.Path], sm.Calls)
 	}
 	for i, s := range b.stacks {
-		m.stackCalls[i] = b.call(b.keys[i], s.Calls)
-		for _, to := range m.stackCalls[i] {
+		for _, to := range b.call(b.keys[i], s.Calls) {
 			m.users[to] = append(m.users[to], i)
 		}
 		if as, called := m.byKey[s.Key.Path]; called && m.shapes[as].Kind == string(LocalModule) {
-			b.fillModule(as, s.Calls, s.Reads)
+			b.fillModule(as, s.Calls)
 		}
 	}
 	for i := range m.calls {
@@ -48,18 +42,10 @@ func (b *builder) callModules(scanned []Module) {
 			m.callers[to] = append(m.callers[to], i)
 		}
 	}
-	var readers []int
-	for i, reads := range m.reads {
-		if len(reads) > 0 {
-			readers = append(readers, i)
-		}
-	}
-	m.leads = closure(len(m.shapes), readers, func(i int) []int { return m.callers[i] })
 }
 
-func (b *builder) fillModule(i int, calls []Call, reads []State) {
+func (b *builder) fillModule(i int, calls []Call) {
 	b.modules.calls[i] = append(b.modules.calls[i], b.call(b.modules.shapes[i].Key, calls)...)
-	b.modules.reads[i] = append(b.modules.reads[i], reads...)
 }
 
 // collectModules numbers every module that was scanned or is called. Where two
@@ -119,37 +105,6 @@ func (b *builder) call(from string, calls []Call) []int {
 		b.edges = append(b.edges, sources[i])
 	}
 	return to
-}
-
-// readings is every state that stack i reads, its own first, then by module. A
-// state that several modules read is there once for each.
-func (b *builder) readings(i int) []reading {
-	m := &b.modules
-	var out []reading
-	for _, s := range sortedStates(b.stacks[i].Reads) {
-		out = append(out, reading{state: s})
-	}
-	var via []int
-	seen := map[int]bool{}
-	enter := func(next []int) {
-		for _, j := range next {
-			if m.leads[j] && !seen[j] { // most modules read nothing, and there may be thousands
-				seen[j] = true
-				via = append(via, j)
-			}
-		}
-	}
-	enter(m.stackCalls[i])
-	for k := 0; k < len(via); k++ {
-		enter(m.calls[via[k]])
-	}
-	slices.Sort(via)
-	for _, j := range via {
-		for _, s := range sortedStates(m.reads[j]) {
-			out = append(out, reading{s, m.shapes[j].Key})
-		}
-	}
-	return out
 }
 
 // sortedStates returns the states that are known, each once.

@@ -2,8 +2,10 @@ package stack
 
 import (
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -49,7 +51,7 @@ func scanned(t *rapid.T) Scanned {
 	}
 	s.Stacks[3].DependsOn = append(s.Stacks[3].DependsOn, "x/y//z", "nowhere")
 	for _, m := range moduleNames {
-		s.Modules = append(s.Modules, Module{Path: m, Calls: calls(moduleNames), Reads: []State{s3(rapid.SampledFrom(names[:2]).Draw(t, "module reads"))}})
+		s.Modules = append(s.Modules, Module{Path: m, Calls: calls(moduleNames)})
 	}
 	return s
 }
@@ -211,14 +213,14 @@ func TestRemovingAnEdgeNeverAddsStacks(t *testing.T) {
 			st.Calls = st.Calls[:len(st.Calls)/2]
 		case 3:
 			m := &s.Modules[i%len(s.Modules)]
-			m.Calls, m.Reads = nil, nil
+			m.Calls = nil
 		}
 		subset(t, affected(t, mustBuild(t, s), c), before)
 	})
 }
 
-// TestCyclesAreCycles checks, on any dependencies at all, that there is either
-// an order or a path that comes back, each told once, along edges that are there.
+// TestCyclesAreCycles checks that exactly the stacks that reach a cycle are
+// blocked, by a real cycle, and that all others are in a wave.
 func TestCyclesAreCycles(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var s Scanned
@@ -231,31 +233,28 @@ func TestCyclesAreCycles(t *testing.T) {
 				edges[name+to] = true
 			}
 		}
-		b, err := newBuilder(s)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for i := range b.stacks {
-			b.depend(i)
-		}
-		b.connect()
-		ordered := b.arrange() == nil
-		told := map[string]bool{}
-		paths := b.cycles().Paths
-		for _, p := range paths {
-			for i := range p[1:] {
-				if !edges[p[i]+p[i+1]] {
-					t.Fatalf("%v: there is no such edge", p)
+		g := build(t, s)
+		reaches := maps.Clone(edges)
+		for _, via := range letters {
+			for _, a := range letters {
+				for _, b := range letters {
+					reaches[a+b] = reaches[a+b] || reaches[a+via] && reaches[via+b]
 				}
 			}
-			if text := fmt.Sprint(p); p[0] != p[len(p)-1] || told[text] || slices.Min(p) != p[0] {
-				t.Fatalf("%v is no cycle, told twice, or begins in the middle", p)
-			} else {
-				told[text] = true
-			}
 		}
-		if ordered != (len(paths) == 0) {
-			t.Fatalf("ordered is %v, with cycles %v", ordered, paths)
+		for _, name := range letters {
+			want := slices.ContainsFunc(letters, func(to string) bool { return reaches[name+to] && reaches[to+to] })
+			err := g.Blocked(mustKey(name))[mustKey(name)]
+			if (err != nil) != want || slices.Contains(slices.Concat(AllWaves(g)...), name) == want {
+				t.Fatalf("%s: %v in waves %v, want blocked: %v", name, err, AllWaves(g), want)
+			}
+			_, cycle, _ := strings.Cut(fmt.Sprint(err), "cycle ")
+			p := strings.Split(cycle, " -> ")
+			for i := range p[1:] {
+				if !edges[p[i]+p[i+1]] || p[0] != p[len(p)-1] || p[0] != slices.Min(p) {
+					t.Fatalf("%v is not a cycle from its smallest key", p)
+				}
+			}
 		}
 	})
 }

@@ -1,7 +1,6 @@
 package stack
 
 import (
-	"errors"
 	"strings"
 	"testing"
 
@@ -84,8 +83,8 @@ func TestSeed004Edges(t *testing.T) {
 		{
 			says: "reads_state goes through the modules that the stack calls",
 			scanned: Scanned{
-				Stacks:  []Stack{st("net"), st("app").calling(local("modules/a"))},
-				Modules: []Module{{Path: "modules/a", Calls: []Call{local("modules/b")}}, {Path: "modules/b", Reads: []State{s3("net")}}},
+				Stacks:  []Stack{st("net"), st("app").calling(local("modules/a")).readingThrough("modules/b", s3("net"))},
+				Modules: []Module{{Path: "modules/a", Calls: []Call{local("modules/b")}}, {Path: "modules/b"}},
 			},
 			want: `app -uses_module-> modules/a
 				app -reads_state-> net
@@ -149,7 +148,7 @@ func TestSeed004Meta(t *testing.T) {
 	g := build(t, Scanned{
 		Repo:    "acme/infra",
 		Stacks:  []Stack{st("app", "acme/net//tgw:prod", "gone").reading(s3("net")).calling(git("acme/m", "v1"), local("modules/a")), st("net")},
-		Modules: []Module{{Path: "modules/a", Reads: []State{s3("net"), s3("db")}}},
+		Modules: []Module{{Path: "modules/a"}},
 	})
 	want := []api.Edge{
 		{From: "app", To: "acme/m@v1", Kind: "uses_module", Source: "git::https://github.com/acme/m?ref=v1", Ref: "v1"},
@@ -367,26 +366,19 @@ func TestCycles(t *testing.T) {
 		{"an instance by the bare path", Scanned{Stacks: []Stack{st("a:x", "a"), st("a:y", "a:x")}}, "a:x -> a:x"},
 		{"begins with the smallest, and is told once", Scanned{Stacks: []Stack{st("c", "a"), st("b", "c"), st("a", "b"), st("z", "a"), st("0"), st("d", "0")}}, "a -> b -> c -> a"},
 		{"inferred edges too", Scanned{Stacks: []Stack{st("a").reading(s3("b")), st("b", "a")}}, "a -> b -> a"},
-		{"the shortest first", Scanned{Stacks: []Stack{st("a", "b"), st("b", "c"), st("c", "a"), st("x", "y"), st("y", "x"), st("z", "z")}}, "z -> z\nx -> y -> x\na -> b -> c -> a"},
+		{"several", Scanned{Stacks: []Stack{st("a", "b"), st("b", "c"), st("c", "a"), st("x", "y"), st("y", "x"), st("z", "z")}}, "a -> b -> c -> a\nx -> y -> x\nz -> z"},
 		{"every stack that is on one is told of", Scanned{Stacks: []Stack{st("a", "b"), st("b", "a", "c"), st("c", "b")}}, "a -> b -> a\nb -> c -> b"},
 		{"what is between two cycles is on none", Scanned{Stacks: []Stack{st("a", "b", "m"), st("b", "a"), st("m", "x"), st("x", "y"), st("y", "x")}}, "a -> b -> a\nx -> y -> x"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.says, func(t *testing.T) {
-			_, err := Build(tt.scanned)
-			var cycles *Cycles
-			if !errors.As(err, &cycles) || problem.Code(err) != api.Invalid || problem.Hint(err) == "" {
-				t.Fatalf("got %v", err)
-			}
 			var got []string
-			for _, p := range cycles.Paths {
-				got = append(got, strings.Join(p, " -> "))
+			for _, text := range Texts(build(t, tt.scanned).warnings) {
+				cycle, _, _ := strings.Cut(strings.TrimPrefix(text, "dependency cycle "), " blocks")
+				got = append(got, cycle)
 			}
 			if diff := cmp.Diff(tt.want, strings.Join(got, "\n")); diff != "" {
 				t.Errorf("cycles (-want +got):\n%s", diff)
-			}
-			if !strings.Contains(err.Error(), tt.want) {
-				t.Errorf("the message does not spell them out: %v", err)
 			}
 		})
 	}
@@ -395,12 +387,12 @@ func TestCycles(t *testing.T) {
 func TestManyCycles(t *testing.T) {
 	var s Scanned
 	for i := range 60 {
-		s.Stacks = append(s.Stacks, st("s"+string(rune('A'+i)), "s"+string(rune('A'+i))))
+		name := strings.Repeat("s", i+1)
+		s.Stacks = append(s.Stacks, st(name, name))
 	}
-	_, err := Build(s)
-	var cycles *Cycles
-	if !errors.As(err, &cycles) || len(cycles.Paths) != cyclesMax || !cycles.More || !strings.HasSuffix(err.Error(), "\nand more") {
-		t.Errorf("got %v", err)
+	g := build(t, s).Shape()
+	if len(g.Warnings) != 1 || !strings.HasPrefix(g.Warnings[0], "60 dependency cycles") || len(g.AllWarnings) != 60 {
+		t.Errorf("got %q", g.Warnings)
 	}
 }
 

@@ -28,13 +28,16 @@ func (b *builder) describe() {
 	b.shape.Edges = slices.CompactFunc(b.shape.Edges, func(x, y api.Edge) bool {
 		return x.From == y.From && x.To == y.To && x.Kind == y.Kind
 	})
-	b.shape.Warnings = sortedTexts(b.warnings)
+	b.shape.Warnings = group(b.warnings)
+	if all := Texts(b.warnings); len(all) > len(b.shape.Warnings) {
+		b.shape.AllWarnings = all
+	}
 }
 
 func (s Stack) shape(key string) api.Stack {
 	return api.Stack{
 		Key: key, Path: s.Key.Path, Instance: s.Key.Instance, Workspace: s.Workspace, Environment: s.Environment,
-		Tool: s.Tool, ToolVersion: s.ToolVersion, State: s.State.ref(), WatchPaths: slices.Clone(s.WatchPaths),
+		Tool: s.Tool, ToolVersion: s.ToolVersion, State: s.State.ref(), WatchPaths: s.watchPaths(), WatchGlobs: slices.Clone(s.WatchGlobs),
 		TreeHash: s.TreeHash, Position: s.Position,
 	}
 }

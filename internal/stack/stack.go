@@ -20,13 +20,18 @@ type Stack struct {
 	Calls     []Call
 	Reads     []State // through terraform_remote_state or tfe_outputs
 	Position  string  // file:line of what makes it a stack
+
+	StatePatterns []State // with wildcards: what its state may be, besides State
+	PartialReads  []PartialRead
+	Through       map[State]string // the module of each of Reads that the stack does not read itself
+	Inputs        []string         // files and directories that it reads or watches, ignored or not; relative to the root
+	WatchGlobs    []string         // likewise, as doublestar patterns
 }
 
 // A Module is a local directory of configuration that is called and is no stack.
 type Module struct {
 	Path  string
 	Calls []Call
-	Reads []State // a stack that calls the module reads them
 }
 
 // A Call is one call of a module.
@@ -59,6 +64,7 @@ type State struct {
 type Scanned struct {
 	Stacks   []Stack
 	Modules  []Module
-	Repo     string   // owner/repo, "" when unknown: a dependency on it is one on this repository
-	Warnings []string // of the scan; the graph adds its own
+	Repo     string    // owner/repo, "" when unknown: a dependency on it is one on this repository
+	Warnings []string  // about the whole repository; always shown
+	Notes    []Warning // grouped, and shown where relevant
 }

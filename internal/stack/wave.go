@@ -5,7 +5,8 @@ import "slices"
 // Waves puts stacks of the graph into waves: each into the first in which all
 // that it depends on, directly or through stacks that are not among the keys,
 // is in an earlier one (docs/stacks.md, rule 18). A key that is no stack of the
-// graph is in no wave. Within a wave, stacks are sorted by key.
+// graph, or is blocked by a cycle, is in no wave.
+// Within a wave, stacks are sorted by key.
 func Waves(g Graph, keys []Key) [][]Key {
 	in := make([]bool, len(g.keys))
 	for _, k := range keys {
@@ -14,7 +15,7 @@ func Waves(g Graph, keys []Key) [][]Key {
 		}
 	}
 	var out [][]Key
-	for _, wave := range layers(g.waves(in), in[:len(g.stacks)]) {
+	for _, wave := range g.layers(g.waves(in), in[:len(g.stacks)]) {
 		keys := make([]Key, len(wave))
 		for j, i := range wave {
 			keys[j] = g.stacks[i].Key
@@ -48,10 +49,10 @@ func (g Graph) waves(in []bool) []int {
 }
 
 // layers groups the stacks that are in by their wave.
-func layers(wave []int, in []bool) [][]int {
+func (g Graph) layers(wave []int, in []bool) [][]int {
 	var out [][]int
 	for i, is := range in {
-		if !is {
+		if !is || g.blocked[i] != "" {
 			continue
 		}
 		for len(out) <= wave[i] {
@@ -64,7 +65,7 @@ func layers(wave []int, in []bool) [][]int {
 
 func (g Graph) waveKeys(wave []int, in []bool) [][]string {
 	out := [][]string{}
-	for _, layer := range layers(wave, in) {
+	for _, layer := range g.layers(wave, in) {
 		out = append(out, g.names(layer))
 	}
 	return out

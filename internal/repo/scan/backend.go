@@ -1,8 +1,10 @@
 package scan
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
+	"maps"
 	"net/url"
 	"path"
 	"slices"
@@ -11,15 +13,16 @@ import (
 	"github.com/hashicorp/hcl/v2"
 	"github.com/zclconf/go-cty/cty"
 
+	"github.com/assize-iac/assize/internal/repo/scan/partial"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
 // A place is what a backend block, its partial configuration, or the config of
 // terraform_remote_state says about where a state is kept.
 type place struct {
-	kind    string            // s3, local, ...; cloud is remote
-	values  map[string]string // by attribute; those of workspaces as workspaces.name
-	unknown map[string]bool   // set, but not to a constant
+	kind    string              // s3, local, ...; cloud is remote
+	values  map[string]string   // by attribute; those of workspaces as workspaces.name
+	unknown map[string][]string // not completely known: the strings, with holes, that it may be
 }
 
 // identifying are the attributes that tell one state from another.
@@ -42,7 +45,7 @@ func newPlace(kind string) place {
 	if kind == "cloud" {
 		kind = "remote" // the same state, said with another word
 	}
-	return place{kind: kind, values: map[string]string{}, unknown: map[string]bool{}}
+	return place{kind: kind, values: map[string]string{}, unknown: map[string][]string{}}
 }
 
 func (p place) set(name, text string, ok bool) {
@@ -51,7 +54,7 @@ func (p place) set(name, text string, ok bool) {
 	if ok {
 		p.values[name] = text
 	} else {
-		p.unknown[name] = true
+		p.unknown[name] = []string{partial.Hole}
 	}
 }
 
@@ -86,128 +89,103 @@ func identifies(body hcl.Body) said {
 // overlay adds what a body says.
 func (p place) overlay(all said, s scope) {
 	for name, expr := range all.attrs {
-		text, ok := s.text(expr)
-		p.set(name, text, ok)
+		p.setValue(name, s.Eval(expr))
 	}
 	for _, block := range all.workspaces {
 		for name, expr := range block {
-			text, ok := s.text(expr)
-			p.set("workspaces."+name, text, ok || name == "tags")
+			p.setValue("workspaces."+name, s.Eval(expr))
 		}
 	}
 }
 
-// overlayObject adds what the config of terraform_remote_state says, item by
-// item: a role that is not constant does not hide the key.
-func (p place) overlayObject(expr hcl.Expression, s scope) {
-	pairs, diags := hcl.ExprMap(expr)
-	if diags.HasErrors() {
-		v, ok := s.value(expr)
-		if !ok || !v.CanIterateElements() {
-			for _, name := range identifying {
-				p.set(name, "", false)
-			}
-			return
+func (p place) setValue(name string, v cty.Value) {
+	options := partial.Strings(v)
+	for i, text := range options {
+		if p.kind != "local" || !strings.HasPrefix(text, virtualRoot+"/") {
+			options[i] = machineParts.Replace(text)
 		}
-		for name, item := range members(v) {
-			p.setValue(name, item, true)
-		}
-		return
 	}
-	for _, pair := range pairs {
-		name, ok := s.text(pair.Key)
-		if !ok {
-			continue
-		}
-		if slices.Contains(identifying, name) || name == "workspaces" {
-			v, ok := s.value(pair.Value)
-			p.setValue(name, v, ok)
-		}
+	known := len(options) == 1 && !strings.Contains(options[0], partial.Hole)
+	if p.set(name, options[0], known); !known {
+		p.unknown[name] = options
 	}
 }
 
-// setValue sets an attribute, or workspaces, which is an object or a list of one.
-func (p place) setValue(name string, v cty.Value, ok bool) {
-	if name != "workspaces" {
-		text := ""
-		if ok {
-			text, ok = asText(v)
-		}
-		p.set(name, text, ok)
-		return
-	}
-	if ok && (v.Type().IsTupleType() || v.Type().IsListType() || v.Type().IsSetType()) && v.LengthInt() == 1 {
-		it := v.ElementIterator()
-		it.Next()
-		_, v = it.Element()
-	}
-	if !ok || !v.Type().IsObjectType() && !v.Type().IsMapType() {
-		p.set("workspaces.name", "", false)
-		return
-	}
-	for key, item := range members(v) {
-		text, ok := asText(item)
-		p.set("workspaces."+key, text, ok)
-	}
-}
-
-// members are the elements of an object or map.
-func members(v cty.Value) map[string]cty.Value {
-	all := map[string]cty.Value{}
-	if !v.Type().IsObjectType() && !v.Type().IsMapType() {
-		return all
-	}
-	for it := v.ElementIterator(); it.Next(); {
-		key, item := it.Element()
-		if !item.IsNull() {
-			all[key.AsString()] = item
-		}
-	}
-	return all
-}
+var machineParts = strings.NewReplacer(machinePath+"root", partial.Hole, machinePath+"home", partial.Hole, machinePath, partial.Hole)
 
 // An identity reads attributes; ok turns false for good when one that is needed
 // is not known.
 type identity struct {
 	place
-	ok bool
+	ok     bool
+	chosen map[string]string // one possible value for unknown attributes
+	open   string            // an unknown attribute that was read and has no chosen value
 }
 
 func (i *identity) need(name string) string {
-	text := i.or(name, "")
-	if text == "" {
-		i.ok = false
-	}
+	text := i.or(name, partial.Hole)
+	i.ok = i.ok && text != partial.Hole
 	return text
 }
 
 func (i *identity) or(name, fallback string) string {
-	if i.unknown[name] {
-		i.ok = false
+	if i.unknown[name] == nil {
+		return cmp.Or(i.values[name], fallback)
 	}
-	if text := i.values[name]; text != "" {
-		return text
+	i.ok = false
+	if text, ok := i.chosen[name]; ok {
+		return cmp.Or(text, fallback)
 	}
-	return fallback
+	i.open = name
+	return partial.Hole
 }
 
 // state is where the state of a workspace is kept, as the backends of the tools
 // lay it out; the zero value when something that it depends on is not known. dir
 // is the directory that relative paths start from (docs/scan.md, rules 11 to 14).
 func (p place) state(workspace, dir string) stack.State {
-	if workspace == "" {
-		workspace = "default"
-	}
-	i := &identity{p, true}
+	i := &identity{place: p, ok: true}
 	layout, known := layouts[p.kind]
-	if !known {
+	if !known || strings.ContainsAny(workspace, partial.Hole+machinePath) {
 		return stack.State{}
 	}
-	id := layout(i, workspace, dir)
+	id := layout(i, cmp.Or(workspace, "default"), dir)
 	if !i.ok {
 		return stack.State{}
 	}
 	return stack.State{Type: p.kind, ID: id}
+}
+
+// patternsMax limits the combinations of possible attribute values; beyond it,
+// attributes count as wholly unknown.
+const patternsMax = 256
+
+// patterns returns the states, with wildcards, that p may name in any of the workspaces.
+func (p place) patterns(workspaces []string, dir string) (all []stack.State) {
+	layout, known := layouts[p.kind]
+	if !known {
+		return nil
+	}
+	var expand func(workspace string, chosen map[string]string)
+	expand = func(workspace string, chosen map[string]string) {
+		i := &identity{place: p, chosen: chosen}
+		if id := layout(i, workspace, dir); i.open == "" || len(all) > patternsMax {
+			all = append(all, stack.State{Type: p.kind, ID: strings.ReplaceAll(id, partial.Hole, stack.Wildcard)})
+			return
+		}
+		for _, option := range p.unknown[i.open] {
+			next := maps.Clone(chosen)
+			next[i.open] = option
+			expand(workspace, next)
+		}
+	}
+	if slices.Contains(workspaces, partial.Hole) {
+		workspaces = append(slices.Clip(workspaces), "default")
+	}
+	for _, workspace := range workspaces {
+		expand(cmp.Or(machineParts.Replace(workspace), "default"), map[string]string{})
+	}
+	return sortedStates(all)
 }
 
 // layouts say for each backend what names a state.
@@ -233,6 +211,15 @@ var layouts = map[string]func(i *identity, workspace, dir string) string{
 		name := i.or("path", "terraform.tfstate")
 		if workspace != "default" {
 			name = path.Join(i.or("workspace_dir", "terraform.tfstate.d"), workspace, "terraform.tfstate")
+		}
+		if i := strings.LastIndex(name, "../"); i >= 0 && strings.Contains(name[:i], partial.Hole) {
+			name = partial.Hole + name[i+len("../"):]
+		}
+		if rest, ok := strings.CutPrefix(name, virtualRoot+"/"); ok {
+			return path.Clean(rest)
+		}
+		if strings.HasPrefix(name, partial.Hole) { // it may lead anywhere
+			return name
 		}
 		if path.IsAbs(name) {
 			return path.Clean(name)
@@ -261,8 +248,10 @@ var layouts = map[string]func(i *identity, workspace, dir string) string{
 	"remote": func(i *identity, workspace, _ string) string {
 		name := i.or("workspaces.name", "")
 		if name == "" { // a prefix, or tags: the workspace that is selected says which
+			if workspace == "default" {
+				workspace, i.ok = partial.Hole, false
+			}
 			name = i.or("workspaces.prefix", "") + workspace
-			i.ok = i.ok && workspace != "default"
 		}
 		return i.or("hostname", "app.terraform.io") + "/" + i.need("organization") + "/" + name
 	},

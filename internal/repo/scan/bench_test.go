@@ -126,7 +126,7 @@ before: net.#Net & {#tf: $tf, stack: "s%d"}
 	}
 	for b.Loop() {
 		r, err := scan.Scan(files, scan.Options{})
-		if err != nil || len(r.Stacks) != 5000 || len(r.Problems) > 0 || len(r.Warnings) > 0 || len(r.Stacks[7].Reads) != 1 {
+		if err != nil || len(r.Stacks) != 5000 || len(r.Problems) > 0 || len(r.Notes) > 0 || len(r.Stacks[7].Reads) != 1 {
 			b.Fatal(err, len(r.Stacks), r.Problems, r.Warnings)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
@@ -20,12 +21,12 @@ func (s *scanner) resolveCalls(d *directory) {
 	if d.estate {
 		s.specify(d)
 	}
-	sc := d.scope("", ".")
+	sc := d.constants()
 	for _, c := range d.calls {
 		text, ok := sc.text(c.source)
 		if !ok {
 			if c.source != nil { // without one, the tool says so
-				d.warnings = append(d.warnings, position(c.at)+": the source of module "+quote(c.name)+" is not constant, so changes to it go unseen")
+				d.warn(stack.UnknownModule, position(c.at)+": the source of module "+quote(c.name)+" is not constant, so changes to it go unseen; list its directory under watch")
 			}
 			continue
 		}
@@ -39,12 +40,11 @@ func (s *scanner) resolveCalls(d *directory) {
 					WithHint("keep local modules in the repository, or name a Git or registry source"))
 				continue
 			}
-			call.Key = real
+			call.Key, c.target = real, real
 			d.through = append(d.through, via...)
 		}
 		d.known = append(d.known, call)
 	}
-	s.fix(d)
 }
 
 // local is the directory that the source of a module in dir means, and what its
@@ -68,75 +68,12 @@ func (d *directory) callees() []string {
 	return all
 }
 
-// fix separates the reads of a module that are the same for whoever calls it
-// from those that are not.
-func (s *scanner) fix(d *directory) {
-	for _, r := range d.reads {
-		states, ok := d.states(r, d.scope("", ""), "")
-		if relative := func(st stack.State) bool { return st.Type == "local" && !path.IsAbs(st.ID) }; !ok || slices.ContainsFunc(states, relative) {
-			d.floating = append(d.floating, r)
-			continue
-		}
-		d.fixed = append(d.fixed, states...)
-	}
-}
-
-// states are those that r reads, one for each element of its for_each. dir is
-// where the tool runs.
-func (d *directory) states(r *read, sc scope, dir string) ([]stack.State, bool) {
-	elements, ok := sc.elements(r.forEach)
-	if !ok {
-		return nil, false
-	}
-	var all []stack.State
-	for _, each := range elements {
-		sc.each = each
-		state := d.state(r, sc, dir)
-		if state == (stack.State{}) {
-			return nil, false
-		}
-		all = append(all, state)
-	}
-	return all, true
-}
-
-func (d *directory) state(r *read, sc scope, dir string) stack.State {
-	workspace, ok := "default", true
-	if r.workspace != nil {
-		workspace, ok = sc.text(r.workspace)
-	}
-	if r.kind == "tfe_outputs" {
-		p := newPlace("remote")
-		for _, name := range []string{"hostname", "organization"} {
-			if d.cloud[name] != nil {
-				text, known := sc.text(d.cloud[name])
-				p.set(name, text, known)
-			}
-		}
-		if r.organization != nil {
-			text, known := sc.text(r.organization)
-			p.set("organization", text, known)
-		}
-		p.set("workspaces.name", workspace, ok && r.workspace != nil)
-		return p.state("", dir)
-	}
-	kind, known := sc.text(r.backend)
-	if !ok || !known {
-		return stack.State{}
-	}
-	p := newPlace(kind)
-	if r.config != nil {
-		p.overlayObject(r.config, sc)
-	}
-	return p.state(workspace, dir)
-}
-
 // A building is what becomes of one directory.
 type building struct {
 	stacks    []stack.Stack
 	modules   map[string]bool
 	packages  map[string][]stack.Call // of CUE, by directory: what they import
-	warnings  []string
+	warnings  []stack.Warning
 	problems  []*problem.Error // of the directory: it is broken
 	elsewhere []*problem.Error // of modules that only its tool reads so
 	claimed   []claim          // the states in the repository that it reads
@@ -149,7 +86,10 @@ func (s *scanner) build(dir string) building {
 	instances := []settings.Effective{{Path: dir}}
 	if s.Instances != nil {
 		var err error
-		if instances, b.warnings, err = s.Instances(dir); err != nil {
+		var unused []string
+		instances, unused, err = s.Instances(dir)
+		b.warn(stack.UnusedVarFile, unused...)
+		if err != nil {
 			b.fail(dir, err)
 			return b
 		}
@@ -161,6 +101,13 @@ func (s *scanner) build(dir string) building {
 		s.buildInstance(dir, e, &b)
 	}
 	return b
+}
+
+// warn adds warnings; [scanner.result] fills in the directory.
+func (b *building) warn(cause stack.Cause, texts ...string) {
+	for _, text := range texts {
+		b.warnings = append(b.warnings, stack.Warning{Cause: cause, Text: text})
+	}
 }
 
 func (b *building) fail(dir string, err error) {
@@ -177,7 +124,7 @@ func (s *scanner) buildInstance(dir string, e settings.Effective, b *building) {
 	d := s.as(dir, tool)
 	b.problems = append(b.problems, d.problems...)
 	b.warnings = append(b.warnings, d.warnings...)
-	workspace := cmp.Or(e.Workspace, "default")
+	workspace := selectedWorkspace(e)
 	st := stack.Stack{
 		Key:       stack.Key{Path: dir, Instance: e.Instance},
 		Workspace: e.Workspace, Environment: e.Environment, Tool: tool, ToolVersion: e.ToolVersion,
@@ -189,53 +136,40 @@ func (s *scanner) buildInstance(dir string, e settings.Effective, b *building) {
 	files := slices.Concat(d.files, d.extra)
 	configs, overlays := s.backendConfig(e, b, dir)
 	files = append(files, configs...)
-	own := d.scope(workspace, ".")
-	own.given = s.assign(d, e)
+	given := s.assign(d, e)
+	own := s.evaluate(d, tool, cmp.Or(workspace, "default"), given)
 	if p, ok := d.place(own, overlays); ok {
-		st.State = p.state(workspace, dir)
+		p.locateState(&st, workspace, dir)
 		b.vague = b.vague || p.kind == "local" && st.State == (stack.State{})
 	}
 	if p, ok := d.stated(overlays); ok {
-		st.State = p.state(workspace, path.Join(dir, workplace))
+		p.locateState(&st, workspace, path.Join(dir, workplace))
 		b.vague = b.vague || p.kind == "local" && st.State == (stack.State{})
 	}
 	files = append(files, s.varFiles(e, b, dir)...)
 
 	// What it reads, itself and through the modules it calls.
 	modules := s.reached(d, tool)
-	for _, m := range append([]*directory{d}, modules...) {
-		sc := own
-		if m != d {
-			sc = m.scope(workspace, relative(dir, m.path))
-		}
-		if m == d || tool != s.Tool { // else the module says so itself
-			st.Reads = append(st.Reads, m.fixed...)
-		}
-		if m != d {
-			b.modules[m.path] = true
-			b.elsewhere = append(b.elsewhere, m.problems...)
-			files = append(files, m.files...)
-			if m != s.read[reading{m.path, s.Tool}] { // the module of the graph calls what the other tool reads
-				st.Calls = append(slices.Clip(st.Calls), m.known...)
-			}
-		}
-		for _, r := range m.floating {
-			states, ok := m.states(r, sc, dir)
-			st.Reads = append(st.Reads, states...)
-			b.claims(st.Key, fmt.Sprintf("%s:%d", quote(r.at.Filename), r.at.Start.Line), states...)
-			if !ok {
-				b.warnings = append(b.warnings, fmt.Sprintf("%s: data.%s.%s: which state it reads cannot be known from the code; say depends_on", position(r.at), r.kind, quote(r.name)))
-			}
+	for _, m := range modules {
+		b.modules[m.path] = true
+		b.elsewhere = append(b.elsewhere, m.problems...)
+		b.warnings = append(b.warnings, m.warnings...)
+		files = append(files, m.files...)
+		if m != s.read[reading{m.path, s.Tool}] { // the module of the graph calls what the other tool reads
+			st.Calls = append(slices.Clip(st.Calls), m.known...)
 		}
 	}
+	own.addReads(&st, b)
 	if d.spec != nil {
 		st.Calls = slices.Concat(st.Calls, d.spec.calls)
 		files = append(files, d.spec.files...)
 		b.packages = d.spec.uses
 	}
-	b.warnings = append(b.warnings, own.given.warnings...)
 	st.Reads = sortedStates(append(st.Reads, s.readsOf(d, st.Key, b)...))
 	st.WatchPaths = s.watched(d, modules, files)
+	// An unconfigured workspace may be selected outside Assize, so paths must not assume the default.
+	s.watchInputs(&st, s.evaluate(d, tool, workspace, given), e.Watch, b)
+	b.warn(stack.InvalidVarFile, given.warnings...)
 	st.TreeHash = treeHash(e, tool, files)
 	b.stacks = append(b.stacks, st)
 }
@@ -248,9 +182,12 @@ func (s *scanner) as(dir, tool string) *directory {
 	if tool == s.Tool || d != nil && !slices.ContainsFunc(s.dirs[dir], other) {
 		return d
 	}
-	d = s.readDirectory(dir, tool, s.Cache)
-	s.resolveCalls(d)
-	return d
+	once, _ := s.others.LoadOrStore(reading{dir, tool}, sync.OnceValue(func() *directory {
+		d := s.readDirectory(dir, tool, s.Cache)
+		s.resolveCalls(d)
+		return d
+	}))
+	return once.(func() *directory)()
 }
 
 // reached are the directories of the local modules that d calls, however deep.
@@ -277,7 +214,7 @@ func (s *scanner) module(dir string) stack.Module {
 	if d == nil {
 		return stack.Module{Path: dir}
 	}
-	return stack.Module{Path: dir, Calls: d.known, Reads: sortedStates(d.fixed)}
+	return stack.Module{Path: dir, Calls: d.known}
 }
 
 func sortedStates(states []stack.State) []stack.State {

@@ -3,7 +3,6 @@ package scan
 import (
 	"bytes"
 	"crypto/sha256"
-	"embed"
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
@@ -44,7 +43,7 @@ type Cache struct {
 // is of another version of this program.
 func OpenCache(root string) *Cache {
 	dir, err := os.UserCacheDir()
-	if err != nil {
+	if err != nil || version() == "" {
 		return nil
 	}
 	if rel, err := filepath.Rel(root, dir); err != nil || rel == "." || filepath.IsLocal(rel) {
@@ -81,27 +80,20 @@ func readCache(name string) (map[string][]byte, error) {
 
 func heading(rest []byte) string { return fmt.Sprintf("%s %x", version(), sha256.Sum256(rest)) }
 
-// sources are those of this package: another scanner reads no cache of this one.
-//
-//go:embed *.go
-var sources embed.FS
-
-// version is a digest of everything that decides what a directory says: this
-// package, the modules that it is built with, and Go.
+// version identifies this build, or is "" if that is impossible. The executable's
+// size and time distinguish builds of uncommitted code, whose build information is equal.
 var version = sync.OnceValue(func() string {
-	h := sha256.New()
-	names, _ := fs.Glob(sources, "*.go") // the pattern is valid
-	for _, name := range names {
-		text, _ := sources.ReadFile(name)
-		fmt.Fprintf(h, "%s %x\n", name, sha256.Sum256(text))
+	name, err := os.Executable()
+	if err != nil {
+		return ""
 	}
-	if build, ok := debug.ReadBuildInfo(); ok {
-		fmt.Fprintln(h, build.GoVersion)
-		for _, m := range build.Deps {
-			fmt.Fprintln(h, m.Path, m.Version, m.Sum, m.Replace)
-		}
+	info, err := os.Stat(name)
+	build, ok := debug.ReadBuildInfo()
+	if err != nil || !ok {
+		return ""
 	}
-	return "assize scan " + hex.EncodeToString(h.Sum(nil)[:16])
+	sum := sha256.Sum256(fmt.Appendln(nil, build, info.Size(), info.ModTime().UnixNano()))
+	return "assize scan " + hex.EncodeToString(sum[:16])
 })
 
 // entry is the key of what a directory says, read as tool reads it.

@@ -8,9 +8,9 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/hashicorp/hcl/v2"
-	"github.com/hashicorp/hcl/v2/hclsyntax"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
@@ -33,13 +33,14 @@ type directory struct {
 	variables map[string]variable
 	cloud     map[string]hcl.Expression // attributes of provider "tfe"
 	problems  []*problem.Error
-	warnings  []string
+	warnings  []stack.Warning
+	outputs   map[string]hcl.Expression
+	sites     []site
+	reparse   func() *directory // set if only a fact of the directory is in memory
 
-	known    []stack.Call // calls, with what their source means; keys of local ones are paths from the root
-	through  []string     // paths of modules that are called through links
-	extra    []file       // var files, lock file and the like that lie in the directory
-	fixed    []stack.State
-	floating []*read // reads whose state depends on who calls the module
+	known   []stack.Call // calls, with what their source means; keys of local ones are paths from the root
+	through []string     // paths of modules that are called through links
+	extra   []file       // var files, lock file and the like that lie in the directory
 }
 
 type backend struct {
@@ -52,6 +53,9 @@ type moduleCall struct {
 	name            string
 	source, version hcl.Expression
 	at              hcl.Range
+	repeated        bool                      // it has count or for_each
+	args            map[string]hcl.Expression // not part of a fact
+	target          string                    // the directory of a local module
 }
 
 // A read is a data source that reads the state of another stack.
@@ -59,8 +63,9 @@ type read struct {
 	block, kind, name       string // data or ephemeral; terraform_remote_state or tfe_outputs
 	backend, config         hcl.Expression
 	workspace, organization hcl.Expression
-	forEach, defaults       hcl.Expression
-	at                      hcl.Range
+	repetition
+	defaults hcl.Expression
+	at       hcl.Range
 }
 
 // The blocks and attributes that the scan looks at; everything else is the
@@ -73,6 +78,7 @@ var (
 		{Type: "provider", LabelNames: []string{"name"}},
 		{Type: "data", LabelNames: []string{"type", "name"}},
 		{Type: "ephemeral", LabelNames: []string{"type", "name"}},
+		{Type: "output", LabelNames: []string{"name"}},
 		{Type: "check", LabelNames: []string{"name"}},
 	}}
 	checkSchema = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{
@@ -81,8 +87,8 @@ var (
 	terraformSchema = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{
 		{Type: "backend", LabelNames: []string{"type"}}, {Type: "cloud"},
 	}}
-	moduleSchema = optional("source", "version")
-	readSchema   = optional("backend", "config", "workspace", "organization", "for_each", "defaults")
+	outputSchema = optional("value", "sensitive", "ephemeral")
+	readSchema   = optional("backend", "config", "workspace", "organization", "count", "for_each", "defaults")
 	cloudSchema  = optional("hostname", "organization")
 )
 
@@ -94,18 +100,39 @@ func optional(names ...string) *hcl.BodySchema {
 	return schema
 }
 
+func newDirectory(dir string) *directory {
+	return &directory{path: dir, locals: map[string]hcl.Expression{}, variables: map[string]variable{}, outputs: map[string]hcl.Expression{}}
+}
+
+// parsed returns d with the locals, outputs and module arguments that a fact omits.
+func (d *directory) parsed() *directory {
+	if d.reparse != nil {
+		return d.reparse()
+	}
+	return d
+}
+
+func (d *directory) warn(cause stack.Cause, text string) {
+	d.warnings = append(d.warnings, stack.Warning{Cause: cause, Dir: d.path, Text: text})
+}
+
+func relevantNames(entries []fs.DirEntry) (names []string) {
+	for _, e := range entries {
+		if !e.IsDir() && matters(e.Name()) {
+			names = append(names, e.Name())
+		}
+	}
+	return names
+}
+
 // readDirectory reads the configuration of dir as tool does. What does not
 // parse is a problem of the directory; what does is kept.
 func (t *tree) readDirectory(dir, tool string, cache *Cache) *directory {
-	d := &directory{path: dir, locals: map[string]hcl.Expression{}, variables: map[string]variable{}, cloud: map[string]hcl.Expression{}}
+	d := newDirectory(dir)
 	names, walked := t.dirs[dir]
 	if !walked {
 		entries, _ := fs.ReadDir(t.files, dir)
-		for _, e := range entries {
-			if !e.IsDir() && matters(e.Name()) {
-				names = append(names, e.Name())
-			}
-		}
+		names = relevantNames(entries)
 	}
 	d.locked = slices.Contains(names, lockName)
 	from := t.stand(dir)
@@ -150,6 +177,15 @@ func (d *directory) loadAll(t *tree, from standpoint, names []string, tool strin
 	}
 	if ok {
 		d.recall(known)
+		d.reparse = sync.OnceValue(func() *directory {
+			full := newDirectory(d.path)
+			for _, f := range d.files {
+				if text, _, err := t.read(f.name); err == nil { // otherwise its values are unknown
+					full.load(text, f.name)
+				}
+			}
+			return full
+		})
 	}
 }
 
@@ -159,6 +195,11 @@ var clause = regexp.MustCompile(`(?m)^\s*package\s+estate\b`)
 // loadExtra notes a file that is no configuration but part of a stack.
 func (d *directory) loadExtra(t *tree, from standpoint, name string) {
 	data, f, err := t.readFrom(from, name)
+	if errors.Is(err, fs.ErrNotExist) && isVariables(name) { // usually a link to a file that git ignores
+		real, via, _ := t.resolve(name)
+		f, err = file{name: name, also: append(via, real)}, nil
+		d.warn(stack.MissingVarFile, quote(name)+" links to "+quote(real)+", which does not exist; create it or remove the link")
+	}
 	if err != nil {
 		d.fail(err)
 		return
@@ -209,6 +250,7 @@ func (d *directory) load(data []byte, name string) {
 	d.note(diags)
 	if body != nil {
 		d.merge(body, isOverride(name))
+		d.findSites(body, data, isOverride(name))
 	}
 }
 
@@ -248,113 +290,4 @@ func where(diag *hcl.Diagnostic, dir string) string {
 // position is file:line:column, relative to the root.
 func position(r hcl.Range) string {
 	return fmt.Sprintf("%s:%d:%d", quote(r.Filename), r.Start.Line, r.Start.Column)
-}
-
-// merge adds what a file says; what an override file says replaces it.
-func (d *directory) merge(body hcl.Body, override bool) {
-	d.resources = d.resources || hasResources(body)
-	content, _, diags := body.PartialContent(rootSchema)
-	d.note(diags)
-	for _, block := range content.Blocks {
-		switch block.Type {
-		case "terraform":
-			d.mergeTerraform(block.Body)
-		case "locals":
-			attrs, _ := block.Body.JustAttributes()
-			for name, attr := range attrs {
-				d.locals[name] = attr.Expr
-			}
-		case "variable":
-			v := d.variables[block.Labels[0]]
-			v.blocks = append(v.blocks, block.Body)
-			d.variables[block.Labels[0]] = v
-		case "module":
-			d.mergeCall(block, override)
-		case "provider":
-			if block.Labels[0] == "tfe" {
-				attrs := attributes(block.Body, cloudSchema)
-				if attrs["alias"] == nil {
-					d.cloud = attrs
-				}
-			}
-		case "data", "ephemeral":
-			d.mergeRead(block, override)
-		case "check": // it may have a data source of its own
-			inside, _, _ := block.Body.PartialContent(checkSchema)
-			for _, data := range inside.Blocks {
-				d.mergeRead(data, override)
-			}
-		}
-	}
-}
-
-// hasResources reports whether a file declares a resource, well or not.
-func hasResources(body hcl.Body) bool {
-	if native, ok := body.(*hclsyntax.Body); ok {
-		return slices.ContainsFunc(native.Blocks, func(b *hclsyntax.Block) bool { return b.Type == "resource" })
-	}
-	content, _, _ := body.PartialContent(&hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "resource"}}})
-	return content != nil && len(content.Blocks) > 0
-}
-
-func (d *directory) mergeTerraform(body hcl.Body) {
-	content, _, diags := body.PartialContent(terraformSchema)
-	d.note(diags)
-	for _, block := range content.Blocks {
-		kind := "cloud"
-		if block.Type == "backend" {
-			kind = block.Labels[0]
-		}
-		d.backend = &backend{kind: kind, said: identifies(block.Body), at: block.DefRange}
-	}
-}
-
-func (d *directory) mergeCall(block *hcl.Block, override bool) {
-	attrs := attributes(block.Body, moduleSchema)
-	call := &moduleCall{name: block.Labels[0], source: attrs["source"], version: attrs["version"], at: block.DefRange}
-	i := slices.IndexFunc(d.calls, func(c *moduleCall) bool { return c.name == call.name })
-	if !override || i < 0 {
-		d.calls = append(d.calls, call)
-		return
-	}
-	old := d.calls[i]
-	if call.source != nil {
-		old.source, old.version = call.source, nil
-	}
-	if call.version != nil {
-		old.version = call.version
-	}
-}
-
-func (d *directory) mergeRead(block *hcl.Block, override bool) {
-	if block.Labels[0] != "terraform_remote_state" && block.Labels[0] != "tfe_outputs" {
-		return
-	}
-	attrs := attributes(block.Body, readSchema)
-	r := &read{block: block.Type, kind: block.Labels[0], name: block.Labels[1], at: block.DefRange}
-	i := slices.IndexFunc(d.reads, func(o *read) bool { return o.kind == r.kind && o.name == r.name })
-	if override && i >= 0 {
-		r = d.reads[i]
-	} else {
-		d.reads = append(d.reads, r)
-	}
-	for name, field := range map[string]*hcl.Expression{
-		"backend": &r.backend, "config": &r.config, "workspace": &r.workspace,
-		"organization": &r.organization, "for_each": &r.forEach, "defaults": &r.defaults,
-	} {
-		if attrs[name] != nil {
-			*field = attrs[name]
-		}
-	}
-}
-
-func attributes(body hcl.Body, schema *hcl.BodySchema) map[string]hcl.Expression {
-	content, _, _ := body.PartialContent(schema)
-	all := map[string]hcl.Expression{}
-	if content != nil {
-		for name, attr := range content.Attributes {
-			all[name] = attr.Expr
-		}
-	}
-	return all
 }

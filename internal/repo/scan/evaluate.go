@@ -1,261 +1,243 @@
 package scan
 
 import (
-	"errors"
-	"regexp"
-	"strconv"
+	"cmp"
+	"iter"
+	"slices"
+	"strings"
 
 	"github.com/hashicorp/hcl/v2"
-	"github.com/hashicorp/hcl/v2/hclsyntax"
 	"github.com/zclconf/go-cty/cty"
-	"github.com/zclconf/go-cty/cty/convert"
-	"github.com/zclconf/go-cty/cty/function"
-	"github.com/zclconf/go-cty/cty/function/stdlib"
+
+	"github.com/assize-iac/assize/internal/repo/scan/partial"
+	"github.com/assize-iac/assize/internal/settings"
 )
 
-// Bounds of what is evaluated. Locals may be built from locals, so that without
-// them ten lines could ask for all memory there is.
-const (
-	expressionMax = 8 << 10 // bytes of source
-	localsMax     = 500     // a local of a local of ...
-	valueMax      = 4 << 10 // bytes of one string, and elements of one collection
-)
+// An evaluation is one pass over a stack and its modules (docs/scan.md, rule 15).
+// In the zero value only constants are known.
+type evaluation struct {
+	budget    partial.Budget
+	dir       string // where the tool runs
+	workspace string // "" is unknown
+	files     *fileAccess
+	sensitive bool // evaluate sensitive variables too
 
-// A scope is what constants may be made of: the workspace, the paths, variables
-// whose value is given, and locals that are constant themselves (docs/scan.md,
-// rule 15).
+	// variable returns the value of a root variable with the given declaration.
+	variable func(name string, declaration map[string]hcl.Expression) cty.Value
+	// module returns the directory of a call, or nil. key is its path, such as a.b.
+	module func(key string, call *moduleCall) *directory
+}
+
+// evaluate starts an evaluation of the stack in d.
+func (s *scanner) evaluate(d *directory, tool, workspace string, given *assignment) scope {
+	run := &evaluation{dir: d.path, workspace: workspace, variable: given.value}
+	run.files = &fileAccess{tree: s.tree, root: virtualRoot, home: "/" + machinePath + "home", run: run}
+	run.module = func(_ string, call *moduleCall) *directory {
+		if call.target == "" {
+			return nil
+		}
+		return s.as(call.target, tool)
+	}
+	return newScope(&frame{run: run, d: d})
+}
+
+// selectedWorkspace returns the workspace that the settings select, or "".
+func selectedWorkspace(e settings.Effective) string {
+	if name := e.Env["TF_WORKSPACE"].Plan; name != nil {
+		return cmp.Or(e.Workspace, *name)
+	}
+	return e.Workspace
+}
+
+// A frame is one instance of a module, or the root module.
+type frame struct {
+	run    *evaluation
+	d      *directory
+	key    string
+	call   *moduleCall // nil in the root module
+	caller *scope      // nil if the inputs are unknown
+	values map[[3]string]cty.Value
+}
+
+// A scope evaluates the expressions of a frame.
 type scope struct {
-	locals    map[string]hcl.Expression
-	workspace string      // "" is unknown
-	module    string      // path.module; "" is unknown
-	given     *assignment // variables; nil in a module, which is told by whoever calls it
-	each      map[string]cty.Value
-	depth     int                  // how many locals deep
-	known     map[string]cty.Value // locals that were evaluated; NilVal for one that is not constant
+	partial.Scope
+	*frame
 }
 
-// scope is that of a directory, for one stack that it is part of.
-func (d *directory) scope(workspace, module string) scope {
-	return scope{locals: d.locals, workspace: workspace, module: module, known: map[string]cty.Value{}}
+func newScope(f *frame) scope {
+	sc := scope{partial.Scope{Budget: &f.run.budget, Names: f}, f}
+	if f.run.files != nil {
+		sc.Files = moduleFiles{f.run.files, f.d.path}
+	}
+	return sc
 }
 
-// local evaluates a local, once. One that is made of itself is not constant.
-func (s scope) local(name string) (cty.Value, bool) {
-	v, done := s.known[name]
-	if !done {
-		s.known[name] = cty.NilVal
-		s.each = nil
-		s.depth++
-		if found, ok := s.value(s.locals[name]); ok {
-			v = found
+// constants returns a scope that knows only what holds for every caller of d.
+func (d *directory) constants() scope { return newScope(&frame{run: &evaluation{}, d: d}) }
+
+func (s scope) text(expr hcl.Expression) (string, bool) { return partial.Text(s.Eval(expr)) }
+
+// Resolve implements [partial.Resolver]. It evaluates each reference once; one
+// that depends on itself is unknown.
+func (f *frame) Resolve(names []string) (cty.Value, int) {
+	n := 2
+	if names[0] == "module" {
+		n = 3
+	}
+	if len(names) < n {
+		return cty.DynamicVal, 1
+	}
+	var ref [3]string
+	copy(ref[:], names[:n])
+	if f.values == nil {
+		f.values = map[[3]string]cty.Value{}
+	}
+	if _, done := f.values[ref]; !done {
+		f.values[ref] = cty.DynamicVal
+		f.values[ref] = f.resolve(ref[0], ref[1], ref[2])
+	}
+	return f.values[ref], n
+}
+
+func (f *frame) resolve(kind, name, output string) cty.Value {
+	switch {
+	case kind == "local":
+		if expr := f.d.parsed().locals[name]; expr != nil {
+			return newScope(f).Eval(expr)
 		}
-		s.known[name] = v
+	case f.run.dir == "":
+	case kind == "var":
+		return f.variable(name)
+	case kind == "module":
+		return f.output(name, output)
+	case (kind == "terraform" || kind == "tofu") && name == "workspace" && f.run.workspace != "":
+		return cty.StringVal(f.run.workspace)
+	case kind == "path" && name == "module":
+		return cty.StringVal(relative(f.run.dir, f.d.path))
+	case kind == "path" && name == "root":
+		return cty.StringVal(".")
+	case kind == "path" && name == "cwd":
+		return cty.StringVal(f.run.files.Abs("."))
 	}
-	return v, v != cty.NilVal
+	return cty.DynamicVal
 }
 
-// value evaluates an expression; ok is false for anything that is not constant.
-func (s scope) value(expr hcl.Expression) (v cty.Value, ok bool) {
-	if c, noted := expr.(constant); noted {
-		return cty.StringVal(c.text), c.known
+// output evaluates an output of a module that has a single instance.
+func (f *frame) output(module, name string) cty.Value {
+	call := f.d.callNamed(module)
+	if call.repeated || f.run.budget.Exhausted() {
+		return cty.DynamicVal
 	}
-	if expr == nil || s.depth > localsMax || !small(expr) {
-		return cty.NilVal, false
+	if child, ok := newScope(f).enter(call); ok {
+		if expr := child.d.parsed().outputs[name]; expr != nil {
+			return child.Eval(expr)
+		}
 	}
-	vars, ok := s.variables(expr.Variables())
-	if !ok {
-		return cty.NilVal, false
-	}
-	v, diags := expr.Value(&hcl.EvalContext{Variables: vars, Functions: functions})
-	return v, !diags.HasErrors() && v.IsWhollyKnown() && !v.IsNull() && fits(v)
+	return cty.DynamicVal
 }
 
-// variables are what an expression refers to; ok is false when something of it
-// is not constant.
-func (s scope) variables(refs []hcl.Traversal) (vars map[string]cty.Value, ok bool) {
-	if len(refs) == 0 { // most are literals
-		return nil, true
+// callNamed returns an empty call if d has none of that name.
+func (d *directory) callNamed(name string) *moduleCall {
+	if i := slices.IndexFunc(d.calls, func(c *moduleCall) bool { return c.name == name }); i >= 0 {
+		return d.calls[i]
 	}
-	locals, given := map[string]cty.Value{}, map[string]cty.Value{}
-	for _, ref := range refs {
-		switch ref.RootName() {
-		case "terraform", "path":
-		case "each":
-			if s.each == nil {
-				return nil, false
-			}
-		case "local":
-			name := attribute(ref)
-			if locals[name], ok = s.local(name); !ok {
-				return nil, false
-			}
-		case "var":
-			name := attribute(ref)
-			if given[name], ok = s.given.value(name); !ok {
-				return nil, false
-			}
+	return &moduleCall{name: name}
+}
+
+// enter returns the scope of a called module, unless it is unavailable or calls itself.
+func (s scope) enter(call *moduleCall) (scope, bool) {
+	s.Spend(20)
+	key := strings.TrimPrefix(s.key+"."+call.name, ".")
+	d := s.run.module(key, call)
+	if d == nil {
+		return scope{}, false
+	}
+	for outer := &s; outer != nil; outer = outer.caller {
+		if outer.d.path == d.path {
+			return scope{}, false
+		}
+	}
+	return newScope(&frame{run: s.run, d: d, key: key, call: call, caller: &s}), true
+}
+
+// A repetition is the count or for_each of a block.
+type repetition struct {
+	count, forEach hcl.Expression
+	iterator       string // of a dynamic block
+}
+
+// instances yields a scope for each instance of a block.
+func (s scope) instances(r repetition) iter.Seq2[scope, partial.Element] {
+	return func(yield func(scope, partial.Element) bool) {
+		var elements []partial.Element
+		switch {
+		case r.forEach != nil:
+			elements = partial.Elements(s.Eval(r.forEach))
+		case r.count != nil:
+			elements = partial.Indexes(s.Eval(r.count))
 		default:
-			return nil, false
+			yield(s, partial.Element{})
 		}
-	}
-	return map[string]cty.Value{
-		"terraform": cty.ObjectVal(map[string]cty.Value{"workspace": orUnknown(s.workspace)}),
-		"path":      s.path(), "local": cty.ObjectVal(locals), "var": cty.ObjectVal(given), "each": cty.ObjectVal(s.each),
-	}, true
-}
-
-func (s scope) path() cty.Value {
-	root := cty.UnknownVal(cty.String)
-	if s.module != "" {
-		root = cty.StringVal(".")
-	}
-	return cty.ObjectVal(map[string]cty.Value{"module": orUnknown(s.module), "root": root})
-}
-
-func orUnknown(text string) cty.Value {
-	if text == "" {
-		return cty.UnknownVal(cty.String)
-	}
-	return cty.StringVal(text)
-}
-
-func attribute(ref hcl.Traversal) string {
-	if len(ref) > 1 {
-		if step, ok := ref[1].(hcl.TraverseAttr); ok {
-			return step.Name
-		}
-	}
-	return ""
-}
-
-// text evaluates an expression whose value is written as a string.
-func (s scope) text(expr hcl.Expression) (string, bool) {
-	v, ok := s.value(expr)
-	if !ok {
-		return "", false
-	}
-	return asText(v)
-}
-
-func asText(v cty.Value) (string, bool) {
-	v, err := convert.Convert(v, cty.String)
-	if err != nil || v.IsNull() || !v.IsKnown() || v.IsMarked() {
-		return "", false
-	}
-	return v.AsString(), true
-}
-
-// forWord finds loops in what is not parsed as syntax. A loop in a loop takes
-// time that no bound on the source limits.
-var forWord = regexp.MustCompile(`\bfor\b`)
-
-// small reports whether evaluating expr takes time and memory that are in
-// proportion to its source.
-func small(expr hcl.Expression) bool {
-	r := expr.Range()
-	if r.End.Byte-r.Start.Byte > expressionMax {
-		return false
-	}
-	node, ok := expr.(hclsyntax.Expression)
-	if !ok { // JSON: its strings are templates
-		v, _ := expr.Value(nil)
-		return plain(v)
-	}
-	loops := false
-	hclsyntax.VisitAll(node, func(n hclsyntax.Node) hcl.Diagnostics {
-		switch n.(type) {
-		case *hclsyntax.ForExpr, *hclsyntax.TemplateJoinExpr:
-			loops = true
-		}
-		return nil
-	})
-	return !loops
-}
-
-// plain reports whether no string in v holds a loop.
-func plain(v cty.Value) bool {
-	if v == cty.NilVal {
-		return false
-	}
-	err := cty.Walk(v, func(_ cty.Path, v cty.Value) (bool, error) {
-		if v.IsKnown() && !v.IsNull() && v.Type() == cty.String && forWord.MatchString(v.AsString()) {
-			return false, errTooLarge
-		}
-		return true, nil
-	})
-	return err == nil
-}
-
-var errTooLarge = errors.New("too large")
-
-// fits reports whether v is within the bounds.
-func fits(v cty.Value) bool {
-	total := 0
-	err := cty.Walk(v, func(_ cty.Path, v cty.Value) (bool, error) {
-		if total++; v.IsKnown() && !v.IsNull() && v.Type() == cty.String {
-			total += len(v.AsString())
-		}
-		if total > valueMax {
-			return false, errTooLarge
-		}
-		return true, nil
-	})
-	return err == nil
-}
-
-// functions are those whose result depends on nothing but their arguments, and
-// is no larger than they are. cty says what they return, as it does for the tools.
-var functions = map[string]function.Function{
-	"concat":     bounded(stdlib.ConcatFunc),
-	"join":       bounded(stdlib.JoinFunc),
-	"lower":      bounded(stdlib.LowerFunc),
-	"merge":      bounded(stdlib.MergeFunc),
-	"replace":    bounded(stdlib.ReplaceFunc),
-	"toset":      stdlib.MakeToFunc(cty.Set(cty.DynamicPseudoType)),
-	"tolist":     stdlib.MakeToFunc(cty.List(cty.DynamicPseudoType)),
-	"tomap":      stdlib.MakeToFunc(cty.Map(cty.DynamicPseudoType)),
-	"tostring":   stdlib.MakeToFunc(cty.String),
-	"trimprefix": stdlib.TrimPrefixFunc,
-	"trimspace":  stdlib.TrimSpaceFunc,
-	"trimsuffix": stdlib.TrimSuffixFunc,
-	"upper":      bounded(stdlib.UpperFunc),
-}
-
-// bounded is f with an error for a result beyond the bounds, so that nested
-// calls cannot multiply.
-func bounded(f function.Function) function.Function {
-	return function.New(&function.Spec{
-		Params: f.Params(), VarParam: f.VarParam(),
-		Type: f.ReturnTypeForValues,
-		Impl: func(args []cty.Value, _ cty.Type) (cty.Value, error) {
-			v, err := f.Call(args)
-			if err == nil && !fits(v) {
-				err = errTooLarge
+		for e := range s.Each(elements) {
+			name, attrs := "count", map[string]cty.Value{"index": e.Key}
+			if r.forEach != nil {
+				name, attrs = cmp.Or(r.iterator, "each"), map[string]cty.Value{"key": e.Key, "value": e.Value}
 			}
-			return v, err
-		},
-	})
+			if !yield(scope{s.With(name, cty.ObjectVal(attrs)), s.frame}, e) {
+				return
+			}
+		}
+	}
 }
 
-// elements returns what each.key and each.value are, once for every element of
-// a constant for_each or count, and one nil where a block has neither.
-func (s scope) elements(forEach hcl.Expression) ([]map[string]cty.Value, bool) {
-	if forEach == nil {
-		return []map[string]cty.Value{nil}, true
-	}
-	v, ok := s.value(forEach)
-	if !ok || !v.CanIterateElements() {
-		return nil, false
-	}
-	var all []map[string]cty.Value
-	for it := v.ElementIterator(); it.Next(); {
-		key, value := it.Element()
-		if v.Type().IsSetType() {
-			key = value
-		} else if key.Type() != cty.String {
-			key = cty.StringVal(strconv.Itoa(len(all)))
+// walk visits the root module and every instance of the modules that are wanted
+// or lead to a wanted one. When the budget is exhausted, each remaining module is
+// visited once with unknown inputs.
+func (s scope) walk(wanted func(*directory) bool, visit func(scope)) {
+	w := walker{wanted, visit, map[string]bool{}, map[string]bool{}}
+	w.walk(s)
+}
+
+type walker struct {
+	wanted       func(*directory) bool
+	visit        func(scope)
+	leads, final map[string]bool // by directory
+}
+
+func (w walker) walk(s scope) {
+	w.visit(s)
+	for _, call := range s.d.calls {
+		if !w.leadsToWanted(s, call) {
+			continue
 		}
-		all = append(all, map[string]cty.Value{"key": key, "value": value})
+		var r repetition
+		if call.repeated {
+			args := s.d.parsed().callNamed(call.name).args
+			r = repetition{count: args["count"], forEach: args["for_each"]}
+		}
+		for instance := range s.instances(r) {
+			child, ok := instance.enter(call)
+			if !ok || w.final[child.d.path] {
+				break
+			}
+			if s.Exhausted() {
+				child.caller, w.final[child.d.path] = nil, true
+			}
+			w.walk(child)
+		}
 	}
-	return all, true
+}
+
+func (w walker) leadsToWanted(s scope, call *moduleCall) bool {
+	child, ok := s.enter(call)
+	if !ok {
+		return false
+	}
+	leads, done := w.leads[child.d.path]
+	if !done {
+		leads = w.wanted(child.d) || slices.ContainsFunc(child.d.calls, func(c *moduleCall) bool { return w.leadsToWanted(child, c) })
+		w.leads[child.d.path] = leads
+	}
+	return leads
 }

@@ -8,6 +8,8 @@ import (
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 	"github.com/zclconf/go-cty/cty"
+
+	"github.com/assize-iac/assize/internal/repo/scan/partial"
 )
 
 // A fact is what the configuration of one directory says that matters for the
@@ -35,10 +37,11 @@ type backendFact struct {
 }
 
 type callFact struct {
-	Name    string  `json:"n"`
-	Source  *saying `json:"s,omitempty"`
-	Version *saying `json:"v,omitempty"`
-	At      spot    `json:"@"`
+	Name     string  `json:"n"`
+	Source   *saying `json:"s,omitempty"`
+	Version  *saying `json:"v,omitempty"`
+	At       spot    `json:"@"`
+	Repeated bool    `json:"r,omitempty"`
 }
 
 type readFact struct {
@@ -48,6 +51,7 @@ type readFact struct {
 	Config       *saying `json:"c,omitempty"`
 	Workspace    *saying `json:"w,omitempty"`
 	Organization *saying `json:"o,omitempty"`
+	Count        *saying `json:"i,omitempty"`
 	ForEach      *saying `json:"e,omitempty"`
 	At           spot    `json:"@"`
 }
@@ -60,8 +64,7 @@ type spot struct {
 }
 
 // A saying is an expression: a constant text, the source of what differs by
-// workspace, place, element or stack, the members of an object that name a state, or,
-// with none of them, one that is never constant.
+// workspace, place, element or stack, or the members of an object that name a state.
 type saying struct {
 	Text   *string  `json:"t,omitempty"`
 	Source string   `json:"s,omitempty"`
@@ -80,7 +83,7 @@ type member struct {
 var revealing = []string{"address", "conn_str"}
 
 // A noter makes a fact. ok turns false for good when there is none: something
-// depends on a local that is no constant, or may be a secret.
+// reads files, depends on a local that is no constant, or may be a secret.
 type noter struct {
 	scope scope
 	data  map[string][]byte // the files of the directory, by path
@@ -90,7 +93,7 @@ type noter struct {
 
 // fact is what d says; ok is false where only its syntax tree says all of it.
 func (d *directory) fact(data map[string][]byte) (f fact, ok bool) {
-	n := &noter{d.scope("", ""), data, len(d.problems) == 0, map[string]bool{}}
+	n := &noter{d.constants(), data, len(d.problems) == 0 && len(d.sites) == 0, map[string]bool{}}
 	if b := d.backend; b != nil {
 		f.Backend = &backendFact{Kind: b.kind, Attrs: n.all(b.said.attrs), At: at(b.at)}
 		for _, block := range b.said.workspaces {
@@ -98,7 +101,7 @@ func (d *directory) fact(data map[string][]byte) (f fact, ok bool) {
 		}
 	}
 	for _, c := range d.calls {
-		call := callFact{c.name, n.say(c.source), n.say(c.version), at(c.at)}
+		call := callFact{c.name, n.say(c.source), n.say(c.version), at(c.at), c.repeated}
 		if s := call.Source; s != nil && (s.Source != "" || s.Text != nil && withoutSecret(*s.Text) != *s.Text) {
 			return f, false
 		}
@@ -107,7 +110,7 @@ func (d *directory) fact(data map[string][]byte) (f fact, ok bool) {
 	for _, r := range d.reads {
 		f.Reads = append(f.Reads, readFact{
 			Kind: r.kind, Name: r.name, Backend: n.say(r.backend), Config: n.config(r.config),
-			Workspace: n.say(r.workspace), Organization: n.say(r.organization), ForEach: n.say(r.forEach), At: at(r.at),
+			Workspace: n.say(r.workspace), Organization: n.say(r.organization), ForEach: n.say(r.forEach), Count: n.say(r.count), At: at(r.at),
 		})
 	}
 	f.Cloud, f.Resources = n.all(d.cloud), d.resources
@@ -152,22 +155,17 @@ func (n *noter) say(expr hcl.Expression) *saying {
 	if text, ok := n.scope.text(expr); ok {
 		return &saying{Text: &text}
 	}
-	if !small(expr) {
-		return &saying{}
-	}
-	local := false
 	for _, ref := range expr.Variables() {
 		switch ref.RootName() {
-		case "terraform", "path", "each":
+		case "terraform", "tofu", "path", "each", "count":
 		case "var":
-			n.asked[attribute(ref)] = true
-		case "local":
-			local = true
+			if names := partial.Names(ref); len(names) > 1 {
+				n.asked[names[1]] = true
+			}
 		default:
-			return &saying{}
+			n.ok = false
 		}
 	}
-	n.ok = n.ok && !local
 	return n.source(expr)
 }
 
@@ -208,7 +206,7 @@ func (n *noter) config(expr hcl.Expression) *saying {
 // recall makes d say what the fact says, and nothing else.
 func (d *directory) recall(f fact) {
 	d.backend, d.calls, d.reads, d.locals, d.cloud = nil, nil, nil, nil, d.expressions(f.Cloud)
-	d.resources = f.Resources
+	d.resources, d.outputs = f.Resources, nil
 	d.variables = make(map[string]variable, len(f.Variables))
 	for name, attrs := range f.Variables {
 		d.variables[name] = variable{attrs: d.expressions(attrs)}
@@ -220,12 +218,15 @@ func (d *directory) recall(f fact) {
 		}
 	}
 	for _, c := range f.Calls {
-		d.calls = append(d.calls, &moduleCall{c.Name, d.expression(c.Source), d.expression(c.Version), d.rangeOf(c.At)})
+		d.calls = append(d.calls, &moduleCall{
+			name: c.Name, source: d.expression(c.Source), version: d.expression(c.Version), at: d.rangeOf(c.At), repeated: c.Repeated,
+		})
 	}
 	for _, r := range f.Reads {
 		d.reads = append(d.reads, &read{
 			kind: r.Kind, name: r.Name, backend: d.expression(r.Backend), config: d.expression(r.Config),
-			workspace: d.expression(r.Workspace), organization: d.expression(r.Organization), forEach: d.expression(r.ForEach), at: d.rangeOf(r.At),
+			workspace: d.expression(r.Workspace), organization: d.expression(r.Organization), at: d.rangeOf(r.At),
+			repetition: repetition{count: d.expression(r.Count), forEach: d.expression(r.ForEach)},
 		})
 	}
 }
@@ -243,50 +244,26 @@ func (d *directory) expressions(all map[string]saying) map[string]hcl.Expression
 	return exprs
 }
 
-func (d *directory) expression(s *saying) hcl.Expression {
+func (d *directory) expression(s *saying) hclsyntax.Expression {
 	switch {
 	case s == nil:
 		return nil
 	case s.Text != nil:
-		return constant{text: *s.Text, known: true}
+		return constant(*s.Text)
 	case s.Source != "":
-		expr, diags := hclsyntax.ParseExpression([]byte(s.Source), path.Join(d.path, s.File), *s.Pos)
-		if diags.HasErrors() { // it was parsed when it was noted
-			return constant{}
+		if expr, diags := hclsyntax.ParseExpression([]byte(s.Source), path.Join(d.path, s.File), *s.Pos); !diags.HasErrors() {
+			return expr
 		}
-		return expr
 	case s.IsMap:
-		o := object{pairs: []hcl.KeyValuePair{}} // nil would be no object
+		object := &hclsyntax.ObjectConsExpr{}
 		for _, m := range s.Object {
-			o.pairs = append(o.pairs, hcl.KeyValuePair{Key: constant{text: m.Name, known: true}, Value: d.expression(&m.Value)})
+			object.Items = append(object.Items, hclsyntax.ObjectConsItem{KeyExpr: constant(m.Name), ValueExpr: d.expression(&m.Value)})
 		}
-		return o
+		return object
 	}
-	return constant{}
+	return &hclsyntax.LiteralValueExpr{Val: cty.DynamicVal}
 }
 
-// A constant is an expression that is a text, or that is known never to be a
-// constant.
-type constant struct {
-	text  string
-	known bool
+func constant(text string) hclsyntax.Expression {
+	return &hclsyntax.LiteralValueExpr{Val: cty.StringVal(text)}
 }
-
-func (c constant) Value(*hcl.EvalContext) (cty.Value, hcl.Diagnostics) {
-	if !c.known {
-		return cty.DynamicVal, nil
-	}
-	return cty.StringVal(c.text), nil
-}
-func (constant) Variables() []hcl.Traversal { return nil }
-func (constant) Range() hcl.Range           { return hcl.Range{} }
-func (constant) StartRange() hcl.Range      { return hcl.Range{} }
-
-// An object is one of which only some members matter.
-type object struct {
-	constant
-	pairs []hcl.KeyValuePair
-}
-
-// ExprMap is what [hcl.ExprMap] asks for.
-func (o object) ExprMap() []hcl.KeyValuePair { return o.pairs }

@@ -7,13 +7,11 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"github.com/hashicorp/hcl/v2"
-	"github.com/hashicorp/hcl/v2/hclsyntax"
-	"github.com/zclconf/go-cty/cty"
 	"golang.org/x/tools/txtar"
 	"pgregory.net/rapid"
 
 	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/stack"
 )
 
 // texts are expressions of every kind that a fact has a form for, and some that
@@ -40,67 +38,32 @@ variable "hidden" {
 }
 `
 
-// assignments are what is known of their values: nothing, no more than they
+// assignments are what is known of their values: no more than they
 // say themselves, and what a plan gives them.
 func (s *scanner) assignments(d *directory) []*assignment {
 	text := "X"
-	return []*assignment{nil, s.assign(d, settings.Effective{}), s.assign(d, settings.Effective{
+	return []*assignment{s.assign(d, settings.Effective{}), s.assign(d, settings.Effective{
 		Env: map[string]settings.PerMode{"TF_VAR_x": {Plan: &text}, "TF_VAR_hidden": {Plan: &text}},
 	})}
 }
 
-// TestSaying: an expression that was noted is what it was, in every scope and in
-// every place that one can have.
+// TestSaying checks each expression in each argument by itself; in random
+// combinations, one of them usually prevents a fact.
 func TestSaying(t *testing.T) {
 	t.Parallel()
-	for _, text := range texts {
-		data := []byte("locals {\n  a = \"A\"\n  w = terraform.workspace\n  v = var.x\n}\n" + declared + "check \"c\" {\n  b = " + text + "\n}\n")
-		body, diags := parse(data, "x/y/main.tf")
-		if diags.HasErrors() {
-			t.Fatal(diags)
-		}
-		d := &directory{path: "x/y", locals: map[string]hcl.Expression{}, variables: map[string]variable{}}
-		d.merge(body, false)
-		blocks := body.(*hclsyntax.Body).Blocks
-		expr := blocks[len(blocks)-1].Body.Attributes["b"].Expr
-		noter := func() *noter {
-			return &noter{d.scope("", ""), map[string][]byte{"x/y/main.tf": data}, true, map[string]bool{}}
-		}
-		n, m := noter(), noter()
-		again, config := d.expression(n.say(expr)), d.expression(m.config(expr))
-		if mayFail := strings.Contains(text, "local.") || strings.Contains(text, "EOT"); !n.ok && !mayFail {
-			t.Errorf("%s cannot be noted", text)
-		}
-		for _, each := range []map[string]cty.Value{nil, {"key": cty.StringVal("a"), "value": cty.StringVal("b")}} {
-			for _, workspace := range []string{"", "x"} {
-				for _, module := range []string{"", "../m"} {
-					show := func(e hcl.Expression, given *assignment) string {
-						sc := d.scope(workspace, module)
-						sc.each, sc.given = each, given
-						text, ok := sc.text(e)
-						elements, also := sc.elements(e)
-						p := newPlace("s3")
-						v, known := sc.value(e)
-						p.setValue("workspaces", v, known)
-						return fmt.Sprintf("%q %v %v %v %v", text, ok, elements, also, p)
-					}
-					where := func(e hcl.Expression, given *assignment) string {
-						sc := d.scope(workspace, module)
-						sc.each, sc.given = each, given
-						p := newPlace("s3")
-						p.overlayObject(e, sc)
-						return fmt.Sprint(p)
-					}
-					for _, given := range new(scanner).assignments(d) {
-						if want, got := show(expr, given), show(again, given); n.ok && got != want {
-							t.Errorf("%s is %s, want %s", text, got, want)
-						}
-						if want, got := where(expr, given), where(config, given); m.ok && got != want {
-							t.Errorf("%s: the config is %v, want %v", text, got, want)
-						}
-					}
-				}
+	for _, argument := range []string{
+		`config = { bucket = "b", key = %s }`, "config = %s", "workspace = %s\nconfig = { bucket = 1, key = 2 }",
+		"for_each = %s\nconfig = { bucket = 1, key = each.key }", "count = %s\nconfig = { bucket = 1, key = count.index }",
+	} {
+		noted := 0
+		for _, text := range texts {
+			read := "data \"terraform_remote_state\" \"r\" {\nbackend = \"s3\"\n" + fmt.Sprintf(argument, text) + "\n}\n"
+			if sameFact(t, map[string]string{"main.tf": "locals {\na = \"A\"\nw = terraform.workspace\nv = var.x\n}\n" + declared + read}) {
+				noted++
 			}
+		}
+		if noted < 10 {
+			t.Errorf("%s: only %d facts", argument, noted)
 		}
 	}
 }
@@ -178,7 +141,7 @@ func sameFact(t interface {
 		t.Fatal(err)
 	}
 	parsed := func() (*directory, map[string][]byte) {
-		d, data := &directory{path: "x/y", locals: map[string]hcl.Expression{}, variables: map[string]variable{}}, map[string][]byte{}
+		d, data := newDirectory("x/y"), map[string][]byte{}
 		for _, name := range chosen(s.dirs["x/y"], "tofu") {
 			name = "x/y/" + name
 			data[name] = []byte(files[filepath.Base(name)])
@@ -203,20 +166,16 @@ func sameFact(t interface {
 func (s *scanner) says(d *directory) string {
 	var b strings.Builder
 	s.resolveCalls(d)
-	fmt.Fprintln(&b, d.known, d.fixed, d.warnings, d.problems, d.position(), d.resources)
+	fmt.Fprintln(&b, d.known, d.warnings, d.problems, d.position(), d.resources)
 	for _, workspace := range []string{"", "default", "x"} {
-		for _, module := range []string{"", ".", "../m"} {
-			for _, given := range s.assignments(d) {
-				sc := d.scope(workspace, module)
-				sc.given = given
-				if p, ok := d.place(sc, nil); ok {
-					fmt.Fprintln(&b, p, p.state(workspace, "x/y"))
-				}
-				for _, r := range d.reads {
-					states, ok := d.states(r, sc, "x/y")
-					fmt.Fprintln(&b, r.kind, r.name, position(r.at), states, ok)
-				}
+		for _, given := range s.assignments(d) {
+			var st stack.Stack
+			sc := s.evaluate(d, "tofu", workspace, given)
+			if p, ok := d.place(sc, nil); ok {
+				p.locateState(&st, workspace, "x/y")
 			}
+			sc.addReads(&st, &building{})
+			fmt.Fprintln(&b, st.State, st.StatePatterns, sortedStates(st.Reads), st.PartialReads)
 		}
 	}
 	return b.String()

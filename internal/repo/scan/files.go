@@ -17,6 +17,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/stack"
 )
 
 // This file is about the files that a stack is made of besides its directory:
@@ -44,7 +45,7 @@ func (s *scanner) backendConfig(e settings.Effective, b *building, dir string) (
 			continue
 		}
 		files = append(files, c.file)
-		overlays = append(overlays, func(p place) { p.overlay(c.said, new(directory).scope("", "")) })
+		overlays = append(overlays, func(p place) { p.overlay(c.said, new(directory).constants()) })
 	}
 	return files, overlays
 }
@@ -79,8 +80,12 @@ func (s *scanner) varFiles(e settings.Effective, b *building, dir string) []file
 		_, f, err := s.tree.read(name)
 		switch {
 		case errors.Is(err, fs.ErrNotExist):
-			b.warnings = append(b.warnings, fmt.Sprintf("%s: var_files: %s does not exist", quote(dir), quote(name)))
-			files = append(files, file{name: name})
+			b.warn(stack.MissingVarFile, fmt.Sprintf("%s: var_files: %s does not exist", quote(dir), quote(name)))
+			missing := file{name: name}
+			if real, via, _ := s.resolve(name); len(via) > 0 {
+				missing.also = append(via, real)
+			}
+			files = append(files, missing)
 		case err != nil:
 			b.problems = append(b.problems, problem.New(api.Invalid, "%s: var_files: %w", quote(dir), err))
 		default:

@@ -83,7 +83,7 @@ func TestExpansion(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r, err := scan.Scan(one("a/main.tf", read(key)), scan.Options{})
-			if err != nil || len(r.Problems) != 0 || len(r.Warnings) != 1 || len(r.Stacks[0].Reads) != 0 {
+			if err != nil || len(r.Problems) != 0 || len(r.Stacks[0].PartialReads) != 1 || len(r.Stacks[0].Reads) != 0 {
 				t.Fatal(err, r.Problems, r.Warnings)
 			}
 		})

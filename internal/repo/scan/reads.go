@@ -10,6 +10,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/repo/scan/partial"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 )
@@ -47,18 +48,15 @@ type Read struct {
 func Reads(files fs.FS, e settings.Effective, tool string) (Reading, error) {
 	s := &scanner{Options: Options{Tool: tool}, tree: &tree{files: files, verbatim: true}, read: map[reading]*directory{}}
 	d := s.once(e.Path)
-	r := Reading{}
-	for _, m := range append([]*directory{d}, s.reachedFresh(d)...) {
+	r, modules := Reading{}, append([]*directory{d}, s.reachedFresh(d)...)
+	states := s.evaluate(d, tool, cmp.Or(selectedWorkspace(e), "default"), s.assign(d, e)).statesByBlock()
+	for _, m := range modules {
 		if len(m.problems) > 0 {
 			return Reading{}, m.problems[0]
 		}
 		r.Links = append(r.Links, m.through...)
-		sc := m.scope(cmp.Or(e.Workspace, "default"), relative(e.Path, m.path))
-		if m == d {
-			sc.given = s.assign(d, e)
-		}
 		for _, block := range m.reads {
-			found, err := s.found(m, block, sc, e.Path)
+			found, err := s.found(m, block, states)
 			if err != nil {
 				return Reading{}, err
 			}
@@ -84,32 +82,43 @@ func (s *scanner) reachedFresh(d *directory) (all []*directory) {
 	return all
 }
 
-// found is what a block of module m says for the stack in dir.
-func (s *scanner) found(m *directory, block *read, sc scope, dir string) (Read, error) {
-	r := Read{Module: m.path, Block: block.block, Kind: block.kind, Name: block.name, Position: position(block.at), Each: block.forEach != nil}
-	var err error
-	if r.Defaults, r.JSON, err = s.written(block.defaults); err != nil {
-		return Read{}, err
+// found describes a block of module m.
+func (s *scanner) found(m *directory, block *read, states map[*read]map[string]stack.State) (r Read, err error) {
+	r = Read{Module: m.path, Block: block.block, Kind: block.kind, Name: block.name, Position: position(block.at), Each: block.forEach != nil}
+	var instantiated bool
+	if r.States, instantiated = states[block]; !instantiated {
+		r.States = map[string]stack.State{}
 	}
-	elements, ok := sc.elements(block.forEach)
-	if !ok {
-		return r, nil
-	}
-	states := map[string]stack.State{}
-	for _, each := range elements {
-		key := ""
-		if each != nil {
-			if key, ok = asText(each["key"]); !ok {
-				return r, nil
+	r.Defaults, r.JSON, err = s.written(block.defaults)
+	return r, err
+}
+
+// statesByBlock returns the states of each block by each.key. A preview replaces
+// a block for all instances of its module and count at once, so the entry is nil
+// if they disagree, as it is if anything is uncertain.
+func (s scope) statesByBlock() map[*read]map[string]stack.State {
+	all := map[*read]map[string]stack.State{}
+	s.walk(hasReads, func(module scope) {
+		for _, r := range module.d.reads {
+			if _, seen := all[r]; !seen {
+				all[r] = map[string]stack.State{}
+			}
+			for instance, e := range module.instances(r.repetition) {
+				key, certain := "", true
+				if r.forEach != nil {
+					key, certain = partial.Text(e.Key)
+					certain = certain && !e.Maybe
+				}
+				state, _ := instance.address(r)
+				if other, seen := all[r][key]; all[r] == nil || !certain || state == (stack.State{}) || seen && other != state {
+					all[r] = nil
+					break
+				}
+				all[r][key] = state
 			}
 		}
-		sc.each = each
-		if states[key] = m.state(block, sc, dir); states[key] == (stack.State{}) {
-			return r, nil
-		}
-	}
-	r.States = states
-	return r, nil
+	})
+	return all
 }
 
 // written is the source of an expression, and whether that is of the JSON syntax.

@@ -42,8 +42,8 @@ func TestReadsAgree(t *testing.T) {
 					got = append(got, state)
 				}
 			}
-			want := sorted(reads(r, s))
-			if s.Tool != cmp.Or(c.options.Tool, "tofu") { // a module of the graph also has what only the other tool reads
+			want := sorted(s.Reads)
+			if slices.ContainsFunc(reading.Reads, func(r scan.Read) bool { return r.States == nil }) { // instances of a block may disagree
 				want = slices.DeleteFunc(want, func(state stack.State) bool { return !slices.Contains(got, state) })
 			}
 			if diff := gocmp.Diff(want, sorted(got)); diff != "" {
@@ -68,19 +68,6 @@ func (c *tree) settings(t *testing.T, k stack.Key) settings.Effective {
 	e := all[slices.IndexFunc(all, func(e settings.Effective) bool { return e.Instance == k.Instance })]
 	e.Path = k.Path
 	return e
-}
-
-// reads are those of a stack and of the modules that it calls.
-func reads(r scan.Result, s stack.Stack) []stack.State {
-	all, seen := slices.Clone(s.Reads), map[string]bool{}
-	for next := s.Calls; len(next) > 0; next = next[1:] {
-		i := slices.IndexFunc(r.Modules, func(m stack.Module) bool { return m.Path == next[0].Key })
-		if next[0].Kind == stack.LocalModule && i >= 0 && !seen[next[0].Key] {
-			seen[next[0].Key] = true
-			all, next = append(all, r.Modules[i].Reads...), append(slices.Clip(next), r.Modules[i].Calls...)
-		}
-	}
-	return all
 }
 
 func sorted(states []stack.State) []stack.State {

@@ -1,6 +1,6 @@
 // Package scan reads the configuration in a checkout and says which stacks are
 // there, what they call, which states they read and which files they are made
-// of. It runs no tool and evaluates nothing but constants; what depends on what
+// of. It runs no tool and evaluates only what the files determine; what depends on what
 // is for package stack (docs/scan.md).
 package scan
 
@@ -51,11 +51,12 @@ type Options struct {
 // directory that cannot be read may be a stack, and may lead to others.
 type Result struct {
 	stack.Scanned
-	Broken    []string         // directories that are or may be stacks and could not be read, sorted
-	Called    []string         // directories that would be stacks if no stack called them as modules, sorted
-	Stateless []string         // directories that hold resources and are no stacks, for they have neither backend nor lock file; no modules; sorted
-	Foreign   []string         // directories that another assize.yaml governs, which were not looked into
-	Problems  []*problem.Error // with file, line and column where there are some; sorted
+	Broken     []string         // directories that are or may be stacks and could not be read, sorted
+	Called     []string         // directories that would be stacks if no stack called them as modules, sorted
+	Stateless  []string         // directories that hold resources and are no stacks, for they have neither backend nor lock file; no modules; sorted
+	Foreign    []string         // directories that another assize.yaml governs, which were not looked into
+	Terragrunt []string         // directories of Terragrunt units, sorted
+	Problems   []*problem.Error // with file, line and column where there are some; sorted
 }
 
 // Checkout is the tree of files below root. Nothing in it leads out of root.
@@ -142,6 +143,7 @@ type scanner struct {
 	stateless []string            // hold resources, and are neither stacks nor modules
 	broken    []string
 	configs   sync.Map // files of backend_config, by path
+	others    sync.Map // directories as a tool other than the default reads them
 	values    sync.Map // var files that were asked for a variable, by path
 }
 
@@ -205,7 +207,7 @@ func (s *scanner) choose() {
 			d.problems = append(d.problems, problem.New(api.Invalid, "stacks.include names %s, which holds no configuration", quote(dir)))
 			s.broken = append(s.broken, dir)
 		case !included && !s.candidate(d):
-			s.warnings = append(s.warnings, idle(d)...)
+			s.warnIdle(d)
 			if s.loose(d) {
 				s.stateless = append(s.stateless, dir)
 			}
@@ -214,7 +216,7 @@ func (s *scanner) choose() {
 		case !included && s.callers(dir, live):
 			s.demoted = append(s.demoted, dir)
 			if d.backend != nil {
-				s.warnings = append(s.warnings, position(d.backend.at)+": "+quote(dir)+" is called as a module, so it is no stack; its backend counts for nothing")
+				s.warn(stack.CalledStack, dir, position(d.backend.at)+": "+quote(dir)+" is called as a module, so it is no stack; its backend counts for nothing")
 			}
 		case len(d.problems) > 0:
 			s.broken = append(s.broken, dir)
@@ -225,7 +227,7 @@ func (s *scanner) choose() {
 	s.warnMissing()
 	for _, include := range s.Include {
 		if _, walked := s.dirs[include]; !walked && !strings.ContainsAny(include, "*?[{") {
-			s.warnings = append(s.warnings, "stacks.include names "+quote(include)+", which is no directory")
+			s.warn(stack.MissingInclude, "", "stacks.include names "+quote(include)+", which is no directory")
 		}
 	}
 }
@@ -239,20 +241,19 @@ func (s *scanner) warnMissing() {
 				continue
 			}
 			if m := s.read[reading{c.Key, s.Tool}]; len(m.files) == 0 && len(m.problems) == 0 {
-				d.warnings = append(d.warnings, quote(d.path)+": module "+quote(c.Name)+": "+quote(c.Key)+" holds no configuration")
+				d.warn(stack.MissingModule, quote(d.path)+": module "+quote(c.Name)+": "+quote(c.Key)+" holds no configuration")
 			}
 		}
 	}
 }
 
-// idle warns of settings that hold for nothing.
-func idle(d *directory) []string {
+// warnIdle warns of settings that hold for nothing.
+func (s *scanner) warnIdle(d *directory) {
 	for _, f := range d.extra {
 		if path.Base(f.name) == settingsName {
-			return []string{quote(f.name) + " holds for nothing: its directory is no stack"}
+			s.warn(stack.UnusedSettings, d.path, quote(f.name)+" holds for nothing: its directory is no stack")
 		}
 	}
-	return nil
 }
 
 // candidate reports whether a directory is a stack if nobody calls it. One that
@@ -333,10 +334,13 @@ func (s *scanner) result() Result {
 	built := make([]building, len(s.stacks))
 	parallel(len(s.stacks), func(i int) { built[i] = s.build(s.stacks[i]) })
 
-	r := Result{Scanned: stack.Scanned{Repo: s.Repo, Warnings: s.warnings}, Broken: s.broken, Called: s.demoted, Stateless: s.stateless, Foreign: s.foreign, Problems: s.problems}
+	r := Result{Scanned: stack.Scanned{Repo: s.Repo, Notes: s.warnings}, Broken: s.broken, Called: s.demoted, Stateless: s.stateless, Foreign: s.foreign, Problems: s.problems}
 	modules, packages := map[string]bool{}, map[string][]stack.Call{}
 	for i, b := range built {
-		r.Warnings = append(r.Warnings, b.warnings...)
+		for _, w := range b.warnings {
+			w.Dir = s.stacks[i]
+			r.Notes = append(r.Notes, w)
+		}
 		r.Problems = append(append(r.Problems, b.problems...), b.elsewhere...)
 		if len(b.problems) > 0 {
 			r.Broken = append(r.Broken, s.stacks[i])
@@ -362,7 +366,7 @@ func (s *scanner) result() Result {
 		}
 		r.Problems = append(r.Problems, d.problems...)
 		if isStack || modules[at.dir] { // what is neither is nobody's concern
-			r.Warnings = append(r.Warnings, d.warnings...)
+			r.Notes = append(r.Notes, d.warnings...)
 		}
 	}
 	for _, dir := range slices.Sorted(maps.Keys(modules)) {
@@ -370,10 +374,9 @@ func (s *scanner) result() Result {
 		m.Calls = slices.Concat(m.Calls, packages[dir])
 		r.Modules = append(r.Modules, m)
 	}
-	r.Warnings = append(r.Warnings, s.unkept(built, r)...)
+	r.Notes = append(r.Notes, s.unkept(built, r)...)
 	slices.Sort(r.Broken)
-	slices.Sort(r.Warnings)
-	r.Warnings = slices.Compact(r.Warnings)
+	r.Terragrunt = sortedSet(s.terragrunt)
 	sort.Slice(r.Problems, func(i, j int) bool { return r.Problems[i].Message < r.Problems[j].Message })
 	r.Problems = slices.CompactFunc(r.Problems, func(a, b *problem.Error) bool { return a.Message == b.Message })
 	return r

@@ -166,6 +166,12 @@ func show(t *testing.T, files fs.FS, o scan.Options) string {
 		for _, read := range s.Reads {
 			line(&b, "reads", read)
 		}
+		for _, read := range s.PartialReads {
+			fmt.Fprintf(&b, "  may read %s (%s)\n", strings.ReplaceAll(fmt.Sprint(read.Patterns), stack.Wildcard, "*"), read.Block)
+		}
+		for _, name := range append(s.Inputs, s.WatchGlobs...) {
+			fmt.Fprintf(&b, "  input %s\n", name)
+		}
 		for _, name := range s.WatchPaths {
 			fmt.Fprintf(&b, "  watches %s\n", name)
 		}
@@ -173,9 +179,6 @@ func show(t *testing.T, files fs.FS, o scan.Options) string {
 	for _, m := range r.Modules {
 		fmt.Fprintf(&b, "module %s\n", m.Path)
 		calls(&b, m.Calls)
-		for _, read := range m.Reads {
-			line(&b, "reads", read)
-		}
 	}
 	for _, dir := range r.Broken {
 		fmt.Fprintf(&b, "broken %s\n", dir)
@@ -183,7 +186,7 @@ func show(t *testing.T, files fs.FS, o scan.Options) string {
 	for _, p := range r.Problems {
 		fmt.Fprintf(&b, "problem %s\n", p)
 	}
-	for _, w := range r.Warnings {
+	for _, w := range stack.Texts(r.Notes) {
 		fmt.Fprintf(&b, "warning %s\n", w)
 	}
 	return b.String()

@@ -128,7 +128,7 @@ func (d *directory) stated(overlays []func(place)) (place, bool) {
 	p := newPlace(said.Kind.Text)
 	p.said(said)
 	for name, usual := range map[string]string{"path": "terraform.tfstate", "workspace_dir": "terraform.tfstate.d"} {
-		if file := cmp.Or(p.values[name], usual); p.kind == "local" && !p.unknown[name] && !path.IsAbs(file) {
+		if file := cmp.Or(p.values[name], usual); p.kind == "local" && p.unknown[name] == nil && !path.IsAbs(file) {
 			p.set(name, path.Join(estate.Root, file), true)
 		}
 	}
@@ -162,7 +162,7 @@ func (s *scanner) readsOf(d *directory, key stack.Key, b *building) (all []stack
 	for _, r := range d.spec.Reads {
 		state := readBy(r, dir)
 		if state == (stack.State{}) {
-			b.warnings = append(b.warnings, fmt.Sprintf("%s: %s: which state it reads cannot be known from the code; say depends_on", r.At, quote(r.Path)))
+			b.warn(stack.UnknownState, fmt.Sprintf("%s: %s: which state it reads cannot be known from the code; say depends_on", r.At, quote(r.Path)))
 			continue
 		}
 		all = append(all, state)
@@ -170,7 +170,7 @@ func (s *scanner) readsOf(d *directory, key stack.Key, b *building) (all []stack
 		b.claims(key, at, state)
 	}
 	for _, at := range d.spec.Vague {
-		b.warnings = append(b.warnings, at+": which states are read here cannot be known from the code; say depends_on")
+		b.warn(stack.UnknownState, at+": which states are read here cannot be known from the code; say depends_on")
 	}
 	return all
 }

@@ -4,6 +4,8 @@ import (
 	"io/fs"
 	"path"
 	"slices"
+
+	"github.com/assize-iac/assize/internal/stack"
 )
 
 // MayBeStacks are those of dirs, and of the directories with a file that is a
@@ -27,6 +29,26 @@ func MayBeStacks(files fs.FS, o Options, dirs []string, known func(dir string) b
 		return !walked || s.excluded(dir) || known(dir) ||
 			!matches(s.Include, dir) && !s.candidate(s.once(dir)) && !s.callsItself(dir)
 	}), nil
+}
+
+// StacksIn builds the stacks of the given directories without reading the rest
+// of the tree. It also returns the directories that could not be read.
+func StacksIn(files fs.FS, o Options, dirs []string) (stacks []stack.Stack, broken []string, err error) {
+	s, err := newScanner(files, o)
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, dir := range dirs {
+		if len(s.dirs[dir]) == 0 {
+			continue
+		}
+		s.once(dir) // a backend cannot depend on modules, so they stay unread
+		b := s.build(dir)
+		if stacks = append(stacks, b.stacks...); len(b.problems) > 0 {
+			broken = append(broken, dir)
+		}
+	}
+	return stacks, broken, nil
 }
 
 // once reads a directory, unless it was read.

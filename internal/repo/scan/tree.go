@@ -15,6 +15,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/stack"
 )
 
 // fileSizeMax bounds one file that is read; whatever a stack is made of is
@@ -27,14 +28,15 @@ const linksMax = 40
 // A tree is what the walk has seen of a checkout. Paths are slash-separated and
 // relative to the root, which is ".".
 type tree struct {
-	files    fs.FS
-	verbatim bool                   // expressions are kept as they are written
-	dirs     map[string][]string    // every directory that was walked: the names in it that matter, sorted
-	odd      map[string]fs.FileMode // what is neither a directory nor a regular file: links, pipes
-	links    []string               // those of odd that are links, sorted
-	warnings []string
-	problems []*problem.Error
-	foreign  []string // directories with an assize.yaml of their own
+	files      fs.FS
+	verbatim   bool                   // expressions are kept as they are written
+	dirs       map[string][]string    // every directory that was walked: the names in it that matter, sorted
+	odd        map[string]fs.FileMode // what is neither a directory nor a regular file: links, pipes
+	links      []string               // those of odd that are links, sorted
+	warnings   []stack.Warning
+	terragrunt []string // directories of Terragrunt units
+	problems   []*problem.Error
+	foreign    []string // directories with an assize.yaml of their own
 
 	configured map[string]bool // directories with configuration in them or below
 }
@@ -60,18 +62,34 @@ func walk(files fs.FS, rules Rules) (*tree, error) {
 	slices.Sort(t.foreign)
 	for _, name := range t.links {
 		if _, _, err := t.resolve(name); !matters(path.Base(name)) && errors.Is(err, errOutside) {
-			t.warnings = append(t.warnings, err.Error()+"; it is not followed")
+			t.warn(stack.OutsideFile, path.Dir(name), err.Error()+"; it is not followed")
 		}
 	}
 	t.mark()
 	return t, nil
 }
 
+func (t *tree) warn(cause stack.Cause, dir, text string) {
+	t.warnings = append(t.warnings, stack.Warning{Cause: cause, Dir: dir, Text: text})
+}
+
+// IsTerragrunt reports whether a file defines a Terragrunt unit or stack.
+func IsTerragrunt(name string) bool {
+	base := path.Base(name)
+	return base == "terragrunt.hcl" || base == "terragrunt.hcl.json" || base == "terragrunt.stack.hcl"
+}
+
+// ReadFile reads a file of a tree, following links that stay inside it.
+func ReadFile(files fs.FS, name string) ([]byte, error) {
+	data, _, err := (&tree{files: files}).read(name)
+	return data, err
+}
+
 // visit notes what is in a directory, and returns the directories that are to be
 // visited next.
 func (t *tree) visit(dir string, entries []fs.DirEntry, rules Rules) (next []string) {
 	if dir != "." && slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == rootName }) {
-		t.warnings = append(t.warnings, quote(path.Join(dir, rootName))+" governs its directory, which is not looked into from here; ask there, with -C")
+		t.warn(stack.NestedRoot, dir, quote(path.Join(dir, rootName))+" governs its directory, which is not looked into from here; ask there, with -C")
 		t.foreign = append(t.foreign, dir)
 		return nil
 	}
@@ -93,6 +111,11 @@ func (t *tree) visit(dir string, entries []fs.DirEntry, rules Rules) (next []str
 		case e.IsDir():
 			if rules.enters(name) {
 				next = append(next, name)
+			}
+		case IsTerragrunt(name):
+			t.terragrunt = append(t.terragrunt, dir)
+			if !matches(rules.Exclude, dir) {
+				t.warn(stack.Terragrunt, dir, quote(name)+": Terragrunt is not supported; plan this unit with terragrunt")
 			}
 		case matters(e.Name()):
 			names = append(names, e.Name())

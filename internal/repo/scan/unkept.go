@@ -27,7 +27,7 @@ func (b *building) claims(by stack.Key, at string, states ...stack.State) {
 // unkept warns of reads of states that no stack here keeps: a path with a typo
 // orders nothing, and nobody would notice. Where a stack may keep its state
 // anywhere, nothing is said (docs/scan.md, rule 37).
-func (s *scanner) unkept(built []building, r Result) (warnings []string) {
+func (s *scanner) unkept(built []building, r Result) (warnings []stack.Warning) {
 	kept := map[stack.State]bool{}
 	for _, st := range r.Stacks {
 		kept[st.State] = true
@@ -36,10 +36,11 @@ func (s *scanner) unkept(built []building, r Result) (warnings []string) {
 	if len(r.Broken) > 0 || slices.ContainsFunc(built, vague) {
 		return nil
 	}
-	for _, b := range built {
+	for i, b := range built {
 		for _, c := range b.claimed {
 			if !kept[c.state] && !s.elsewhere(c.state.ID) {
-				warnings = append(warnings, fmt.Sprintf("%s reads the state %s, which no stack here keeps (%s)", c.by, quote(c.state.ID), c.at))
+				text := fmt.Sprintf("%s reads the state %s, which no stack here keeps (%s)", c.by, quote(c.state.ID), c.at)
+				warnings = append(warnings, stack.Warning{Cause: stack.UnownedState, Dir: s.stacks[i], Text: text})
 			}
 		}
 	}

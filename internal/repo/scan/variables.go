@@ -3,6 +3,7 @@ package scan
 import (
 	"maps"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -11,8 +12,8 @@ import (
 	"github.com/hashicorp/hcl/v2/ext/typeexpr"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 	"github.com/zclconf/go-cty/cty"
-	"github.com/zclconf/go-cty/cty/convert"
 
+	"github.com/assize-iac/assize/internal/repo/scan/partial"
 	"github.com/assize-iac/assize/internal/settings"
 )
 
@@ -23,7 +24,7 @@ type variable struct {
 	attrs  map[string]hcl.Expression // what they say; nil is not looked up yet
 }
 
-var variableSchema = optional("type", "default", "sensitive", "ephemeral")
+var variableSchema = optional("type", "default", "sensitive", "ephemeral", "nullable")
 
 // says is what the blocks of a variable say, taken together.
 func (v variable) says() map[string]hcl.Expression {
@@ -41,28 +42,26 @@ func (v variable) says() map[string]hcl.Expression {
 // shown, as it would be in the name of a state.
 func hidden(attrs map[string]hcl.Expression) bool {
 	return slices.ContainsFunc([]string{"sensitive", "ephemeral"}, func(name string) bool {
-		v, ok := literal(attrs[name])
-		return attrs[name] != nil && !(ok && v.RawEquals(cty.False))
+		return attrs[name] != nil && !literal(attrs[name]).RawEquals(cty.False)
 	})
 }
 
 // literal is the value of an expression where a tool evaluates nothing: in a var
 // file, or as a default.
-func literal(expr hcl.Expression) (cty.Value, bool) {
+func literal(expr hcl.Expression) cty.Value {
 	if expr == nil {
-		return cty.NilVal, false
+		return cty.DynamicVal
 	}
-	if _, native := expr.(hclsyntax.Expression); native && !small(expr) {
-		return cty.NilVal, false
+	if _, native := expr.(hclsyntax.Expression); !native { // in JSON too, no string is a template
+		v, _ := expr.Value(nil)
+		expr = &hclsyntax.LiteralValueExpr{Val: v}
 	}
-	v, diags := expr.Value(nil) // in JSON too, no string is a template
-	return v, !diags.HasErrors() && v.IsWhollyKnown() && !v.IsNull() && fits(v)
+	return partial.Scope{Budget: &partial.Budget{}}.Eval(expr)
 }
 
 // An assignment is what a plan of one stack gives its variables (docs/scan.md,
 // rule 36).
 type assignment struct {
-	declared map[string]variable
 	env      map[string]settings.PerMode
 	read     func() []varFile // in the order in which the tool merges them
 	warnings []string
@@ -71,7 +70,7 @@ type assignment struct {
 // assign says what the variables of the stack of directory d are. It reads var
 // files only if it is asked for one.
 func (s *scanner) assign(d *directory, e settings.Effective) *assignment {
-	a := &assignment{declared: d.variables, env: e.Env}
+	a := &assignment{env: e.Env}
 	a.read = sync.OnceValue(func() (files []varFile) {
 		for _, name := range slices.Concat(found(d.extra), e.VarFiles) {
 			f := s.varFile(path.Join(d.path, name))
@@ -102,39 +101,68 @@ func found(files []file) (names []string) {
 	return names
 }
 
-// value is that of a variable, as its type has it; ok is false for one that is
-// not constant or not to be shown. A nil assignment knows none.
-func (a *assignment) value(name string) (v cty.Value, ok bool) {
-	if a == nil {
-		return cty.NilVal, false
+// variable returns the value of an input variable, converted to its type.
+func (f *frame) variable(name string) cty.Value {
+	declared, ok := f.d.variables[name]
+	if !ok {
+		declared, ok = f.d.parsed().variables[name]
 	}
-	attrs := a.declared[name].says()
-	if _, declared := a.declared[name]; !declared || hidden(attrs) {
-		return cty.NilVal, false
+	attrs := declared.says()
+	if !ok || hidden(attrs) && !f.run.sensitive {
+		return cty.DynamicVal
 	}
-	kind, defaults, typed := cty.DynamicPseudoType, (*typeexpr.Defaults)(nil), attrs["type"] != nil
-	if typed {
-		if !small(attrs["type"]) {
-			return cty.NilVal, false
+	v := cty.DynamicVal
+	if f.call == nil {
+		v = f.run.variable(name, attrs)
+	} else if f.caller != nil {
+		if arg := f.caller.d.parsed().callNamed(f.call.name).args[name]; arg != nil {
+			v = f.caller.Eval(arg)
+		} else {
+			v = literal(attrs["default"])
 		}
-		var diags hcl.Diagnostics
-		if kind, defaults, diags = typeexpr.TypeConstraintWithDefaults(attrs["type"]); diags.HasErrors() {
-			return cty.NilVal, false
-		}
 	}
-	if v, ok = a.given(name, !typed || kind.IsPrimitiveType(), attrs["default"]); !ok {
-		return cty.NilVal, false
+	if literal(attrs["nullable"]).RawEquals(cty.False) {
+		v = partial.OrDefault(v, literal(attrs["default"]))
 	}
-	if defaults != nil {
-		v = defaults.Apply(v)
-	}
-	v, err := convert.Convert(v, kind)
-	return v, err == nil && v.IsWhollyKnown() && fits(v)
+	kind, defaults := typeOf(attrs)
+	return partial.Convert(v, kind, defaults)
 }
 
-// given is what a variable is set to, wherever the tool looks last, or its
-// default. In the environment, one is text unless its type says otherwise.
-func (a *assignment) given(name string, text bool, preset hcl.Expression) (cty.Value, bool) {
+// typeOf returns the type of a variable. Legacy forms such as "string" count as any.
+func typeOf(attrs map[string]hcl.Expression) (cty.Type, *typeexpr.Defaults) {
+	if expr := attrs["type"]; expr != nil && !hasLoop(expr) {
+		if kind, defaults, diags := typeexpr.TypeConstraintWithDefaults(expr); !diags.HasErrors() {
+			return kind, defaults
+		}
+	}
+	return cty.DynamicPseudoType, nil
+}
+
+var forKeyword = regexp.MustCompile(`\bfor\b`)
+
+// hasLoop finds loops in a type's defaults, which HCL evaluates without a limit.
+func hasLoop(expr hcl.Expression) (found bool) {
+	node, native := expr.(hclsyntax.Expression)
+	if !native {
+		text, ok := partial.Text(literal(expr))
+		return !ok || forKeyword.MatchString(text)
+	}
+	hclsyntax.VisitAll(node, func(n hclsyntax.Node) hcl.Diagnostics {
+		_, loop := n.(*hclsyntax.ForExpr)
+		found = found || loop
+		return nil
+	})
+	return found
+}
+
+// takesText reports whether the tool takes TF_VAR_name literally instead of parsing it.
+func takesText(attrs map[string]hcl.Expression) bool {
+	kind, _ := typeOf(attrs)
+	return attrs["type"] == nil || kind.IsPrimitiveType()
+}
+
+// value returns the last assignment of a root variable, or its default.
+func (a *assignment) value(name string, attrs map[string]hcl.Expression) cty.Value {
 	for _, f := range slices.Backward(a.read()) {
 		if expr := f.values[name]; expr != nil {
 			return literal(expr)
@@ -142,19 +170,23 @@ func (a *assignment) given(name string, text bool, preset hcl.Expression) (cty.V
 	}
 	switch set := a.env["TF_VAR_"+name].For(settings.Plan); {
 	case set == nil:
-		return literal(preset)
-	case text:
-		return cty.StringVal(*set), true
+		return literal(attrs["default"])
+	case takesText(attrs):
+		return cty.StringVal(*set)
 	default:
-		if _, deep := tooDeep([]byte(*set), ""); deep {
-			return cty.NilVal, false
-		}
-		expr, diags := hclsyntax.ParseExpression([]byte(*set), "", hcl.InitialPos)
-		if diags.HasErrors() {
-			return cty.NilVal, false
-		}
-		return literal(expr)
+		return parseValue(*set)
 	}
+}
+
+func parseValue(text string) cty.Value {
+	if _, deep := partial.TooDeep([]byte(text), ""); deep {
+		return cty.DynamicVal
+	}
+	expr, diags := hclsyntax.ParseExpression([]byte(text), "", hcl.InitialPos)
+	if diags.HasErrors() {
+		return cty.DynamicVal
+	}
+	return literal(expr)
 }
 
 // A varFile is one as it was written.

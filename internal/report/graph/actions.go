@@ -83,6 +83,11 @@ func Summary(w io.Writer, a api.Affected, problems []string) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, "### %s\n", headline(a, len(problems)))
 	summarize(&b, a)
+	var blocked []string
+	for _, s := range a.Blocked {
+		blocked = append(blocked, s.Key+": "+s.Reason)
+	}
+	listed(&b, "Blocked", blocked)
 	listed(&b, "Errors", problems)
 	listed(&b, "Warnings", a.Warnings)
 	_, err := w.Write(page.DisarmXML([]byte(b.String())))
@@ -92,6 +97,8 @@ func Summary(w io.Writer, a api.Affected, problems []string) error {
 func headline(a api.Affected, problems int) string {
 	text := "No stack is affected"
 	switch n := len(a.Stacks); {
+	case len(a.Blocked) > 0:
+		text = fmt.Sprintf("%s affected, %d blocked by a dependency cycle", page.Plural(n+len(a.Blocked), "stack"), len(a.Blocked))
 	case n == 1:
 		text = "1 stack is affected"
 	case n > 1:

@@ -34,6 +34,7 @@ func DOT(w io.Writer, p Picture, _ page.Options) error {
 	for _, a := range arrows {
 		style := map[api.EdgeKind]string{
 			api.ReadsState: " [style=dashed]",
+			probable:       ` [style=dotted, label="probable"]`,
 			api.UsesModule: ` [color=gray, arrowhead=empty]`,
 		}[a.kind]
 		fmt.Fprintf(&b, "  %s -> %s%s;\n", nodes[a.from].id, nodes[a.to].id, style)

@@ -56,12 +56,18 @@ type arrow struct {
 	kind     api.EdgeKind
 }
 
+// probable is the kind of the arrow for a probable edge.
+const probable = api.ReadsState + " probable"
+
 // nodes returns the stacks and then the modules, and what is between them.
 func (p Picture) nodes() ([]node, []arrow) {
 	why := map[string]*api.AffectedStack{}
 	if p.Affected != nil {
 		for i, s := range p.Affected.Stacks {
 			why[s.Key] = &p.Affected.Stacks[i]
+		}
+		for _, s := range p.Affected.Blocked {
+			why[s.Key] = &api.AffectedStack{Key: s.Key, Reasons: []api.Reason{"blocked by a cycle"}}
 		}
 	}
 	var nodes []node
@@ -82,6 +88,9 @@ func (p Picture) nodes() ([]node, []arrow) {
 		to := stacks[e.To]
 		if e.Kind == api.UsesModule {
 			to = modules[e.To]
+		}
+		if e.Probable {
+			e.Kind = probable
 		}
 		if isStack {
 			arrows = append(arrows, arrow{from, to, e.Kind})

@@ -90,7 +90,7 @@ func (p Picture) data() pageData {
 	nodes, arrows := p.nodes()
 	d := pageData{
 		Title: "Stacks", Compared: p.Affected != nil, Columns: []pageColumn{}, Nodes: []pageNode{}, Edges: [][3]int{},
-		Kinds: []string{string(api.DependsOn), string(api.ReadsState), string(api.UsesModule)}, Warnings: []string{},
+		Kinds: []string{string(api.DependsOn), string(api.ReadsState), string(api.UsesModule), string(probable)}, Warnings: []string{},
 	}
 	if p.Graph.Repo != "" {
 		d.Title = "Stacks of " + page.Visible(p.Graph.Repo)
@@ -102,7 +102,7 @@ func (p Picture) data() pageData {
 	for _, n := range nodes {
 		d.Nodes = append(d.Nodes, n.data())
 	}
-	kinds := map[api.EdgeKind]int{api.DependsOn: 0, api.ReadsState: 1, api.UsesModule: 2}
+	kinds := map[api.EdgeKind]int{api.DependsOn: 0, api.ReadsState: 1, api.UsesModule: 2, probable: 3}
 	for _, a := range arrows {
 		d.Edges = append(d.Edges, [3]int{a.from, a.to, kinds[a.kind]})
 	}

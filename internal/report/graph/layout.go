@@ -24,13 +24,15 @@ func (p Picture) arrange(nodes []node, arrows []arrow) layout {
 			wave[key] = i
 		}
 	}
-	var modules, absent []int
+	var modules, absent, blocked []int
 	waves := make([][]int, len(p.Waves))
 	for i, n := range nodes {
 		if n.module != nil {
 			modules = append(modules, i)
 		} else if w, ok := wave[n.stack.Key]; ok {
 			waves[w] = append(waves[w], i)
+		} else if n.note() == "" {
+			blocked = append(blocked, i)
 		} else {
 			absent = append(absent, i)
 		}
@@ -47,6 +49,7 @@ func (p Picture) arrange(nodes []node, arrows []arrow) layout {
 	for i := range waves {
 		add(fmt.Sprintf("wave %d", i+1), waves[i])
 	}
+	add("blocked by a cycle", blocked)
 	l.untangle(len(nodes), arrows)
 	return l
 }

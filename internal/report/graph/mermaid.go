@@ -34,6 +34,8 @@ func Mermaid(w io.Writer, p Picture, _ page.Options) error {
 		line := "-->"
 		if a.kind == api.ReadsState {
 			line = "-.->"
+		} else if a.kind == probable {
+			line = "-.->|probable|"
 		}
 		fmt.Fprintf(&b, "  %s %s %s\n", nodes[a.from].id, line, nodes[a.to].id)
 	}

@@ -36,18 +36,22 @@ func Text(w io.Writer, p Picture, o page.Options) error {
 			t.tree(i)
 		}
 	}
-	for len(t.later) > 0 {
-		i := t.later[0]
-		t.later = t.later[1:]
-		if !t.drawn[i] {
-			t.tree(i)
+	t.drawLater()
+	for i, n := range nodes { // no root leads to a cycle
+		if n.stack != nil && len(t.under[i]) > 0 {
+			t.later = append(t.later, i)
+			t.drawLater()
 		}
 	}
 	t.modules()
 	if len(nodes) == 0 {
 		t.Line(0, "There is no stack.")
 	}
-	for _, warning := range p.Graph.Warnings {
+	warnings := p.Graph.Warnings
+	if p.Affected != nil {
+		warnings = p.Affected.Warnings
+	}
+	for _, warning := range warnings {
 		t.Line(0, t.Paint(page.Yellow, "warning: ")+page.Visible(warning))
 	}
 	_, err := t.WriteTo(w)
@@ -69,6 +73,14 @@ type twig struct {
 	indent string
 	last   bool
 	depth  int
+}
+
+func (t *forest) drawLater() {
+	for ; len(t.later) > 0; t.later = t.later[1:] {
+		if i := t.later[0]; !t.drawn[i] {
+			t.tree(i)
+		}
+	}
 }
 
 func (t *forest) tree(root int) {
@@ -109,6 +121,8 @@ func (t *forest) label(n node, kind api.EdgeKind) string {
 	}
 	if kind == api.ReadsState {
 		text += "  (reads its state)"
+	} else if kind == probable {
+		text += "  (probably reads its state)"
 	}
 	if n.why != nil {
 		text += "  " + t.Paint(page.Cyan, "affected: "+n.reasons())
@@ -153,7 +167,13 @@ func Affected(w io.Writer, a api.Affected, o page.Options) error {
 			p.Line(2, page.Visible(key)+"  "+p.Paint(page.Dim, strings.Join(brought(stacks[key].Via, page.Visible), ", ")))
 		}
 	}
-	if len(a.Stacks) == 0 {
+	for i, s := range a.Blocked {
+		if i == 0 {
+			p.Line(0, p.Paint(page.Bold, "blocked"))
+		}
+		p.Line(2, page.Visible(s.Key)+"  "+p.Paint(page.Dim, page.Visible(s.Reason)))
+	}
+	if len(a.Stacks)+len(a.Blocked) == 0 {
 		p.Line(0, "No stack is affected.")
 	}
 	for _, warning := range a.Warnings {

@@ -100,6 +100,7 @@ func (l *lister) policyOptions(p settings.Policy) {
 		}
 	}
 	add("data", p.Data...)
+	add("facts", p.Facts...)
 	add("namespaces", p.Namespaces...)
 	if p.AllNamespaces {
 		l.add("policies.all_namespaces", true, p.At.String())

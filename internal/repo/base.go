@@ -1,0 +1,175 @@
+package repo
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+	"path/filepath"
+	"reflect"
+	"slices"
+
+	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// A comparison adds to a change what only the base's files can tell: deleted
+// stacks, changed settings and former state addresses (docs/scan.md, rules 29, 32 and 47).
+type comparison struct {
+	*Repository
+	changes  *stack.Changes
+	warnings []string
+}
+
+// compareBase completes changes. It reads the base only if that can matter.
+func (r *Repository) compareBase(ctx context.Context, changes *stack.Changes) (warnings []string, err error) {
+	c := comparison{Repository: r, changes: changes}
+	if len(changes.Paths) == 0 || !c.mayHaveDeleted() && !c.configChanged() && !r.Graph.HasLooseReads() {
+		return nil, nil
+	}
+	changes.Settings = map[stack.Key][]string{}
+	for _, commit := range r.Base.Commits {
+		tree, err := r.checkout.Tree(ctx, commit)
+		if err != nil {
+			return nil, err
+		}
+		if err := errors.Join(c.compare(tree), tree.Close()); err != nil {
+			return nil, err
+		}
+	}
+	return sortedSet(c.warnings), nil
+}
+
+// mayHaveDeleted reports whether a path outside the current stacks changed, a stack
+// may have become a module, or a directory may have different instances.
+func (c *comparison) mayHaveDeleted() bool {
+	outside := func(name string) bool { return len(c.Graph.In(path.Dir(name))) == 0 }
+	return len(c.Scan.Called) > 0 || slices.ContainsFunc(c.changes.Paths, outside) || len(c.Config.Redefined(c.Scan.Stacks, c.changes.Paths)) > 0
+}
+
+func (c *comparison) configChanged() bool {
+	target, _ := c.Config.Place(filepath.Join(c.Config.Root, ConfigName)) // it may be a link
+	return slices.Contains(c.changes.Paths, ConfigName) || slices.Contains(c.changes.Paths, target)
+}
+
+func (c *comparison) compare(base fs.FS) error {
+	if c.mayHaveDeleted() {
+		gone, unknown, err := c.Config.Gone(base, c.Scan, c.changes.Paths)
+		if err != nil {
+			return err
+		}
+		c.changes.Deleted, c.warnings = append(c.changes.Deleted, gone...), append(c.warnings, unknown...)
+	}
+	old := c.Config
+	if c.configChanged() {
+		data, err := scan.ReadFile(base, ConfigName)
+		if err == nil || errors.Is(err, fs.ErrNotExist) {
+			old.Settings, err = settings.ParseRoot(ConfigName, data)
+		}
+		if err != nil {
+			c.warnings = append(c.warnings, ConfigName+" cannot be read at the base, so every stack counts as affected")
+			for _, key := range c.Keys() {
+				c.changes.Settings[key] = []string{ConfigName}
+			}
+			return nil
+		}
+		if err := c.compareSettings(old); err != nil {
+			return err
+		}
+	}
+	return c.addFormerStates(base, old)
+}
+
+// compareSettings applies the old and the new assize.yaml to the current files,
+// which isolates the effect of that file.
+func (c *comparison) compareSettings(old Config) error {
+	was, err := old.Stacks(c.Scan.Repo)
+	if err != nil {
+		return err
+	}
+	before, after := old.settingsOf(was.Stacks), c.Config.settingsOf(c.Scan.Stacks)
+	for key, values := range after {
+		if before[key] == nil {
+			c.changes.Settings[key] = append(c.changes.Settings[key], "stacks")
+			continue
+		}
+		for name, value := range values {
+			if !reflect.DeepEqual(value, before[key][name]) {
+				c.changes.Settings[key] = append(c.changes.Settings[key], name)
+			}
+		}
+	}
+	var dropped []string
+	for key := range before {
+		replaced := key.Instance == "" && len(c.Graph.In(key.Path)) > 0
+		if after[key] == nil && !replaced && !slices.Contains(c.Scan.Broken, key.Path) {
+			dropped = append(dropped, key.String())
+		}
+	}
+	if len(dropped) > 0 {
+		c.warnings = append(c.warnings, fmt.Sprintf("%s no longer selects %s; their resources still exist", ConfigName, abbreviate(dropped)))
+	}
+	return nil
+}
+
+// settingsOf returns, by configuration key, the settings of each stack that
+// assize.yaml can change.
+func (c Config) settingsOf(stacks []stack.Stack) map[stack.Key]map[string]any {
+	all := map[stack.Key]map[string]any{}
+	for _, s := range stacks {
+		if all[s.Key] != nil {
+			continue
+		}
+		panel := c.Settings.Panel("", s.Key.Path)
+		for i := range panel.Policies {
+			panel.Policies[i].At = settings.Place{}
+		}
+		instances, _, _ := c.instances(s.Key.Path) // the scan has resolved them before
+		for _, e := range instances {
+			all[stack.Key{Path: e.Path, Instance: e.Instance}] = map[string]any{
+				"tool": e.Tool, "tool_version": e.ToolVersion, "workspace": e.Workspace, "environment": e.Environment,
+				"backend_config": e.BackendConfig, "var_files": e.VarFiles, "env": e.Env, "watch": e.Watch,
+				"plan_output": e.PlanOutput, "apply.allowed_teams": e.AllowedTeams,
+				"policies": panel.Policies, "exceptions": panel.Exceptions.Value,
+			}
+		}
+	}
+	return all
+}
+
+// addFormerStates scans the changed and deleted stacks as they were at the base.
+func (c *comparison) addFormerStates(base fs.FS, old Config) error {
+	if !c.Graph.HasLooseReads() {
+		return nil
+	}
+	direct := *c.changes
+	direct.Only = true
+	a, err := stack.Affected(c.Graph, direct)
+	if err != nil {
+		return err
+	}
+	var dirs []string
+	for _, key := range slices.Concat(c.keysOf(a), c.changes.Deleted) {
+		dirs = append(dirs, key.Path)
+	}
+	o := old.atBase()
+	o.Instances = func(dir string) ([]settings.Effective, []string, error) {
+		d, matched, err := old.directoryIn(base, dir)
+		if err != nil {
+			return nil, nil, err
+		}
+		return old.resolveInstances(dir, d, matched)
+	}
+	former, broken, err := scan.StacksIn(base, o, sortedSet(dirs))
+	if len(broken) > 0 {
+		c.warnings = append(c.warnings, abbreviate(broken)+" cannot be read at the base; if a state address changed, plan its readers too")
+	}
+	c.changes.Former = append(c.changes.Former, former...)
+	return err
+}
+
+func sortedSet(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
+
+func abbreviate(names []string) string { return stack.Abbreviate(sortedSet(names), 10) }

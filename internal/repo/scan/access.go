@@ -1,0 +1,195 @@
+package scan
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+	"strings"
+
+	"github.com/bmatcuk/doublestar/v4"
+	"github.com/hashicorp/hcl/v2"
+
+	"github.com/assize-iac/assize/internal/repo/scan/partial"
+	"github.com/assize-iac/assize/internal/settings"
+)
+
+const (
+	// machinePath stands for a directory name that differs between machines.
+	machinePath = "\x01"
+	// virtualRoot is the absolute path of every scanned tree, so that abspath and
+	// path.cwd give the same graph wherever it is checked out.
+	virtualRoot = "/" + machinePath + "/" + machinePath + "root"
+	// listedMax limits the directory entries visited for one glob.
+	listedMax = 10_000
+)
+
+// A fileAccess serves and records the file functions of one evaluation.
+type fileAccess struct {
+	tree       *tree
+	run        *evaluation
+	root, home string // absolute; root is "" if the tree is the whole file system
+
+	inputs    map[input]bool
+	mentioned []string // existing paths in the tree
+}
+
+// An input is a recorded read.
+type input struct {
+	FileInput
+	unknown bool // not even its directory is known
+	outside bool // a relative path that leaves the tree
+}
+
+// moduleFiles implements [partial.Files] for the module in dir.
+type moduleFiles struct {
+	*fileAccess
+	dir string
+}
+
+func (m moduleFiles) Use(name, glob string, at hcl.Range) {
+	in := input{FileInput: m.locate(name, glob)}
+	in.Position = fmt.Sprintf("%s:%d", quote(at.Filename), at.Start.Line)
+	if m.inputs == nil {
+		m.inputs = map[input]bool{}
+	}
+	_, inside := m.inTree(in.Path)
+	in.outside = !inside && (!path.IsAbs(name) && !strings.HasPrefix(name, "~") || strings.HasPrefix(name, "/"+machinePath+"/"))
+	in.unknown = strings.HasPrefix(name, partial.Hole)
+	m.inputs[in] = true
+	if in.unknown {
+		in.Path = path.Join("/", m.root, m.dir)
+		m.inputs[in] = true
+	}
+}
+
+// locate splits a path and an optional glob into a known absolute path and a
+// pattern below it.
+func (a *fileAccess) locate(name, glob string) FileInput {
+	full := name
+	if glob != "" {
+		full += "/" + glob
+	}
+	known, rest, guessed := strings.Cut(full, partial.Hole)
+	if !guessed {
+		if glob == "" {
+			return FileInput{Path: a.Abs(name)}
+		}
+		dir, pattern := doublestar.SplitPattern(path.Join(settings.QuoteGlob(a.Abs(name)), glob))
+		return FileInput{Path: dir, Pattern: pattern}
+	}
+	if len(known) > len(name) {
+		if i := strings.IndexAny(known[len(name):], "*?[{"); i >= 0 {
+			known = known[:len(name)+i]
+		}
+	}
+	dir, _ := path.Split(known)
+	if known != "" {
+		dir += strings.Repeat("../", strings.Count(rest, "/.."))
+	}
+	in := FileInput{Path: a.Abs(dir), Pattern: "**", Guessed: true}
+	if suffix := rest[strings.LastIndexAny(rest, partial.Hole+`/*?]}\`)+1:]; suffix != "" {
+		in.Pattern = "**/*" + settings.QuoteGlob(suffix)
+	}
+	return in
+}
+
+func (a *fileAccess) Abs(name string) string {
+	switch {
+	case name == "~" || strings.HasPrefix(name, "~/"):
+		name = a.home + name[1:]
+	case !path.IsAbs(name) && !strings.HasPrefix(name, partial.Hole):
+		name = a.root + "/" + a.run.dir + "/" + name
+	}
+	if strings.Contains(name, partial.Hole) { // ".." must not cancel a hole
+		return name
+	}
+	return path.Clean(name)
+}
+
+// inTree returns the path in the tree of a completely known name.
+func (a *fileAccess) inTree(name string) (string, bool) {
+	rest, ok := strings.CutPrefix(a.Abs(name)+"/", a.root+"/")
+	return cmp.Or(strings.TrimSuffix(rest, "/"), "."), ok && !strings.Contains(name, partial.Hole)
+}
+
+func (a *fileAccess) Read(name string) (string, bool) {
+	name, ok := a.inTree(name)
+	if !ok {
+		return "", false
+	}
+	data, _, err := a.tree.read(name)
+	a.run.budget.Spend(10 + len(data)>>10)
+	return string(data), err == nil
+}
+
+func (a *fileAccess) Exists(name string) bool {
+	name, ok := a.inTree(name)
+	if !ok {
+		return false
+	}
+	_, err := fs.Stat(a.tree.files, name)
+	return err == nil
+}
+
+func (a *fileAccess) Glob(dir, glob string) ([]string, bool) {
+	dir, ok := a.inTree(dir)
+	if !ok || a.run.budget.Exhausted() {
+		return nil, false
+	}
+	files := &limitedFS{FS: a.tree.files}
+	names, err := doublestar.Glob(files, path.Join(settings.QuoteGlob(dir), glob),
+		doublestar.WithFilesOnly(), doublestar.WithFailOnIOErrors(), doublestar.WithFailOnPatternNotExist())
+	a.run.budget.Spend(10 + files.listed)
+	for i, name := range names {
+		names[i] = relative(dir, name)
+	}
+	return names, err == nil
+}
+
+func (a *fileAccess) Candidates(name string) []string {
+	in := a.locate(name, "")
+	if !in.Guessed || strings.HasPrefix(name, partial.Hole) {
+		return nil
+	}
+	names, _ := a.Glob(in.Path, in.Pattern)
+	var templates []string
+	for _, name := range names {
+		if !Matters(name) && !strings.Contains(name, ".terraform/") {
+			templates = append(templates, path.Join(in.Path, name))
+		}
+	}
+	return templates
+}
+
+// mention records the existing paths that a string, such as a command, names.
+// Directories above the stack are usually working directories, not inputs.
+func (a *fileAccess) mention(text string) {
+	words := strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(" \t\r\n\"'=;", r) })
+	for _, word := range append(words, text) {
+		name, ok := a.inTree(word)
+		if ok && strings.Contains(word, "/") && name != "." && !strings.HasPrefix(a.run.dir+"/", name+"/") && a.Exists(word) {
+			a.mentioned = append(a.mentioned, name)
+		}
+	}
+}
+
+// A limitedFS stops a glob that runs through a huge tree or a loop of links.
+type limitedFS struct {
+	fs.FS
+	listed int
+}
+
+func (l *limitedFS) Stat(name string) (fs.FileInfo, error) { return fs.Stat(l.FS, name) }
+
+func (l *limitedFS) ReadDir(name string) ([]fs.DirEntry, error) {
+	if _, err := l.Stat(name); err != nil { // refuses links that leave a checkout
+		return nil, err
+	}
+	entries, err := fs.ReadDir(l.FS, name)
+	if l.listed += 1 + len(entries); l.listed > listedMax {
+		return nil, errors.New("too many files")
+	}
+	return entries, err
+}

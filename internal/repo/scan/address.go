@@ -1,0 +1,109 @@
+package scan
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/zclconf/go-cty/cty"
+
+	"github.com/assize-iac/assize/internal/repo/scan/partial"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+func hasReads(d *directory) bool { return len(d.reads) > 0 }
+
+// address returns the state that one instance of a data source reads. If that is
+// not completely known, it returns patterns of the states that it may be.
+func (s scope) address(r *read) (stack.State, []stack.State) {
+	p, workspaces := newPlace("remote"), []string{""}
+	if r.kind == "tfe_outputs" {
+		p.overlay(said{attrs: s.d.cloud}, s)
+		for outer := s.caller; outer != nil && len(p.values) == 0; outer = outer.caller { // providers are inherited
+			p.overlay(said{attrs: outer.d.cloud}, *outer)
+		}
+		if v := s.Eval(r.organization); !v.IsNull() {
+			p.setValue("organization", v)
+		}
+		p.setValue("workspaces.name", s.Eval(r.workspace))
+	} else {
+		kind, _ := s.text(r.backend)
+		p, workspaces = newPlace(kind), partial.Strings(s.Eval(r.workspace))
+		p.overlayObject(s.Eval(r.config))
+	}
+	if state := p.state(workspaces[0], s.run.dir); len(workspaces) == 1 && state != (stack.State{}) {
+		return state, nil
+	}
+	return stack.State{}, p.patterns(workspaces, s.run.dir)
+}
+
+// addReads adds the states that a stack reads, itself or through modules.
+func (s scope) addReads(st *stack.Stack, b *building) {
+	through := map[stack.State]string{}
+	s.walk(hasReads, func(module scope) {
+		via := ""
+		if module.call != nil {
+			via = module.d.path
+		}
+		for _, r := range module.d.reads {
+			for instance, e := range module.instances(r.repetition) {
+				state, patterns := instance.address(r)
+				if state == (stack.State{}) || e.Maybe && r.forEach != nil {
+					if state != (stack.State{}) {
+						patterns = []stack.State{state}
+					}
+					block := fmt.Sprintf("%s: data.%s.%s", position(r.at), r.kind, quote(r.name))
+					st.PartialReads = append(st.PartialReads, stack.PartialRead{Patterns: patterns, Block: block, Through: via})
+					continue
+				}
+				if first, seen := through[state]; !seen || via < first {
+					through[state] = via
+				}
+				if state.Type == "local" {
+					b.claims(st.Key, fmt.Sprintf("%s:%d", quote(r.at.Filename), r.at.Start.Line), state)
+				}
+			}
+		}
+	})
+	for state, via := range through {
+		if st.Reads = append(st.Reads, state); via == "" {
+			delete(through, state)
+		}
+	}
+	if len(through) > 0 {
+		st.Through = through
+	}
+	st.PartialReads = slices.CompactFunc(st.PartialReads, func(a, b stack.PartialRead) bool {
+		return a.Block == b.Block && slices.Equal(a.Patterns, b.Patterns)
+	})
+}
+
+// locateState sets the state of a stack, or patterns for it (docs/scan.md, rule 46).
+func (p place) locateState(st *stack.Stack, workspace, dir string) {
+	st.State, st.StatePatterns = p.state(workspace, dir), nil
+	if st.State == (stack.State{}) {
+		st.StatePatterns = p.patterns([]string{workspace}, dir)
+	}
+	if workspace == "" && p.values["workspace_key_prefix"] != "" { // it has workspaces that the settings do not list
+		st.StatePatterns = append(st.StatePatterns, p.patterns([]string{partial.Hole}, dir)...)
+	}
+}
+
+// overlayObject adds the config argument of terraform_remote_state.
+func (p place) overlayObject(config cty.Value) {
+	for _, name := range identifying {
+		if !config.Type().IsObjectType() || config.Type().HasAttribute(name) {
+			p.setValue(name, partial.Attr(config, name))
+		}
+	}
+	if p.kind != "remote" {
+		return
+	}
+	workspaces := partial.Attr(config, "workspaces")
+	if t := workspaces.Type(); t.IsTupleType() || t.IsListType() || t.IsSetType() {
+		if blocks := partial.Elements(workspaces); len(blocks) == 1 {
+			workspaces = blocks[0].Value
+		}
+	}
+	p.setValue("workspaces.name", partial.Attr(workspaces, "name"))
+	p.setValue("workspaces.prefix", partial.Attr(workspaces, "prefix"))
+}

@@ -1,0 +1,131 @@
+package scan
+
+import (
+	"cmp"
+	"encoding/json"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/hcl/v2"
+	"github.com/zclconf/go-cty/cty"
+	ctyjson "github.com/zclconf/go-cty/cty/json"
+
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// InputOptions describe an initialized stack at plan time.
+type InputOptions struct {
+	Dir             string // absolute directory where the tool runs
+	Tool, Workspace string
+	Variables       map[string]any    // root variables as decoded JSON; a missing one is unknown
+	Modules         map[string]string // absolute directories by module key, such as a.b
+}
+
+// A FileInput is a file, or a set of files, that a configuration reads.
+type FileInput struct {
+	Path     string // absolute file or directory; may be outside the repository or not exist
+	Pattern  string // doublestar glob below Path; "" for a single file
+	Guessed  bool   // the path is partly or wholly unknown; Path is its known directory
+	Position string // file:line of the call, relative to the stack's directory
+}
+
+// FileInputs returns the files that a stack and its modules read, sorted. For a
+// wholly unknown path it returns the directories of the stack and the calling module.
+func FileInputs(o InputOptions) ([]FileInput, error) {
+	// Hiding ReadLink leaves links to the operating system: the tool follows them all.
+	t := &tree{files: struct{ fs.StatFS }{os.DirFS("/").(fs.StatFS)}, verbatim: true}
+	l := moduleLoader{tree: t, options: o, loaded: map[string]*directory{}}
+	root := l.load(o.Dir)
+	if l.err != nil {
+		return nil, l.err
+	}
+	run := &evaluation{dir: root.path, workspace: cmp.Or(o.Workspace, "default"), sensitive: true, module: l.module}
+	home, _ := os.UserHomeDir() // without one, the tool rejects ~
+	run.files = &fileAccess{tree: t, run: run, home: home}
+	run.variable = func(name string, declaration map[string]hcl.Expression) cty.Value {
+		v, ok := o.Variables[name]
+		if !ok {
+			return cty.DynamicVal
+		}
+		if text, ok := v.(string); ok && !takesText(declaration) { // a plan may record -var unparsed
+			if kind, _ := typeOf(declaration); kind != cty.DynamicPseudoType {
+				return parseValue(text)
+			}
+		}
+		return fromJSON(v)
+	}
+	newScope(&frame{run: run, d: root}).visitSites()
+	var all []FileInput
+	for in := range run.files.inputs {
+		in.Position = relative(root.path, in.Position)
+		all = append(all, in.FileInput)
+	}
+	slices.SortFunc(all, func(a, b FileInput) int {
+		return cmp.Or(cmp.Compare(a.Path, b.Path), cmp.Compare(a.Pattern, b.Pattern), cmp.Compare(a.Position, b.Position))
+	})
+	return slices.Compact(all), l.err
+}
+
+// A moduleLoader reads installed modules and keeps the first error.
+type moduleLoader struct {
+	tree    *tree
+	options InputOptions
+	loaded  map[string]*directory
+	err     error
+}
+
+func (l *moduleLoader) module(key string, call *moduleCall) *directory {
+	if dir := cmp.Or(l.options.Modules[key], call.target); dir != "" {
+		return l.load(dir)
+	}
+	return nil
+}
+
+func (l *moduleLoader) load(dir string) *directory {
+	if d := l.loaded[dir]; d != nil {
+		return d
+	}
+	real, err := filepath.EvalSymlinks(dir)
+	var entries []fs.DirEntry
+	if err == nil {
+		entries, err = os.ReadDir(real)
+	}
+	if err != nil {
+		l.err = cmp.Or(l.err, unreadable(dir, err))
+		return nil
+	}
+	d := newDirectory(path.Join(".", filepath.ToSlash(real)))
+	d.loadAll(l.tree, standpoint{}, chosen(relevantNames(entries), l.options.Tool), l.options.Tool, nil)
+	if len(d.problems) > 0 && l.err == nil {
+		l.err = d.problems[0]
+	}
+	for _, call := range d.calls {
+		if text, _ := d.constants().text(call.source); strings.HasPrefix(text, ".") {
+			call.target = filepath.Join(real, text)
+		}
+	}
+	l.loaded[dir] = d
+	return d
+}
+
+// fromJSON converts decoded JSON; anything else is unknown.
+func fromJSON(v any) cty.Value {
+	var out ctyjson.SimpleJSONValue
+	if data, err := json.Marshal(v); err != nil || out.UnmarshalJSON(data) != nil {
+		return cty.DynamicVal
+	}
+	return out.Value
+}
+
+// StateOf names the state of a fully resolved backend or terraform_remote_state
+// configuration as the graph does. dir is the directory where the tool runs,
+// relative to the root. The result is zero if the state cannot be named.
+func StateOf(backend string, config map[string]any, workspace, dir string) stack.State {
+	p := newPlace(backend)
+	p.overlayObject(fromJSON(config))
+	return p.state(workspace, dir)
+}

@@ -1,0 +1,215 @@
+package partial
+
+import (
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/hcl/v2/hclsyntax"
+	"github.com/zclconf/go-cty/cty"
+)
+
+func (s Scope) call(e *hclsyntax.FunctionCallExpr) cty.Value {
+	name := strings.TrimPrefix(e.Name, "core::")
+	switch {
+	case name == "try" && !e.ExpandFinal:
+		return s.try(e.Args)
+	case name == "can" && len(e.Args) == 1:
+		s.catching = true
+		if v := s.Eval(e.Args[0]); isFailed(v) || Exact(v) {
+			return cty.BoolVal(!isFailed(v))
+		}
+		return unknown
+	}
+	args := s.evalAll(e.Args...)
+	if last := len(args) - 1; e.ExpandFinal {
+		switch rest := args[last]; {
+		case iterable(rest):
+			args = append(args[:last], rest.AsValueSlice()...)
+		case name == "merge" || name == "concat":
+			args = args[:last]
+			for _, item := range Elements(rest) {
+				args = append(args, oneOf(item.Value, null))
+			}
+		case fileFunctions[name] > 0:
+			args = append(args[:last], unknown, unknown)
+		default:
+			return unknown
+		}
+	}
+	if arity := fileFunctions[name]; arity > 0 && len(args) >= arity {
+		return distribute(args[:arity], func(args []cty.Value) cty.Value { return s.bounded(s.callFile(name, args, e.Range())) })
+	}
+	return s.apply(name, args)
+}
+
+// try returns the first argument that is certainly valid, or any before it that may be.
+func (s Scope) try(args []hclsyntax.Expression) cty.Value {
+	inner := s
+	inner.catching = true
+	var results []cty.Value
+	for _, arg := range args {
+		v := inner.Eval(arg)
+		results = append(results, slices.DeleteFunc(slices.Clone(choices(v)), isFailed)...)
+		if _, reference := arg.(*hclsyntax.ScopeTraversalExpr); reference && concrete(v) || Exact(s.bounded(v)) {
+			return oneOf(results...)
+		}
+	}
+	if s.catching {
+		results = append(results, failed)
+	}
+	return oneOf(results...)
+}
+
+// apply calls a pure function.
+func (s Scope) apply(name string, args []cty.Value) cty.Value {
+	switch {
+	case slices.ContainsFunc(args, isFailed):
+		return failed
+	case len(args) == 0 || s.Exhausted():
+		return unknown
+	case name == "lookup" && len(args) == 2:
+		return s.index(args[0], args[1])
+	case name == "lookup" && len(args) == 3 && !args[0].IsNull():
+		return s.bounded(index(args[0], args[1], args[2]))
+	case !s.bounded(cty.TupleVal(args)).IsKnown():
+		return unknown
+	case name == "merge": // not distributed: many optional maps would be too many combinations
+		return object(allElements(args))
+	case name == "concat" && !allExact(args):
+		return tuple(allElements(args))
+	}
+	return distribute(args, func(args []cty.Value) cty.Value {
+		if s.Exhausted() || tooCostly(name, args) {
+			return unknown
+		}
+		if f, ok := functions[name]; ok && allExact(args) {
+			return s.invoke(f, args)
+		}
+		if len(args) == 1 && name != "coalesce" {
+			return s.bounded(s.applyUnary(name, args[0]))
+		}
+		return s.bounded(s.applyPartly(name, args))
+	})
+}
+
+func allElements(collections []cty.Value) (all []Element) {
+	for _, c := range collections {
+		all = append(all, Elements(c)...)
+	}
+	return all
+}
+
+// applyUnary implements the functions of one argument that need not know all of it.
+func (s Scope) applyUnary(name string, v cty.Value) cty.Value {
+	text := pattern(v)
+	switch name {
+	case "nonsensitive", "tomap":
+		return v
+	case "tostring", "pathexpand": // Files expands ~
+		if is(v, cty.String) && !strings.HasPrefix(text, "~") {
+			return v
+		}
+		if name == "pathexpand" && s.Files != nil && strings.HasPrefix(text, "~") {
+			return cty.StringVal(s.Files.Abs(text))
+		}
+	case "lower", "upper", "trimspace", "chomp":
+		return s.invoke(functions[name], []cty.Value{cty.StringVal(text)})
+	case "basename":
+		base := path.Base(text)
+		return cty.StringVal(base[max(strings.LastIndex(base, Hole), 0):])
+	case "dirname":
+		if !strings.Contains(text, Hole) {
+			return cty.StringVal(path.Dir(text))
+		}
+	case "abspath":
+		if s.Files != nil {
+			return cty.StringVal(s.Files.Abs(text))
+		}
+	case "length":
+		if iterable(v) {
+			return cty.NumberIntVal(int64(v.LengthInt()))
+		}
+		if Exact(v) {
+			return s.invoke(stringLength, []cty.Value{v})
+		}
+	case "one":
+		if iterable(v) && v.LengthInt() <= 1 {
+			return append(v.AsValueSlice(), null)[0]
+		}
+	case "toset":
+		return openSet(Elements(v))
+	case "flatten":
+		return tuple(flatten(v, false))
+	case "keys", "values", "tolist", "compact", "distinct", "sort", "reverse":
+		ordered := concrete(v) && (name == "keys" || name == "values" || name == "tolist")
+		elements := Elements(v)
+		for i, e := range elements {
+			if elements[i].Maybe = !ordered; name == "keys" {
+				elements[i].Value = e.Key
+			}
+		}
+		return tuple(elements)
+	}
+	return unknown
+}
+
+// applyPartly implements the other functions that accept partly known arguments.
+func (s Scope) applyPartly(name string, args []cty.Value) cty.Value {
+	switch name {
+	case "coalesce":
+		var results []cty.Value
+		for _, arg := range args {
+			if arg.IsNull() || pattern(arg) == "" {
+				continue
+			}
+			if results = append(results, arg); iterable(arg) || strings.Trim(pattern(arg), Hole) != "" {
+				break
+			}
+		}
+		if len(results) == 0 {
+			return s.failure()
+		}
+		return oneOf(results...)
+	case "element":
+		return index(args[0], args[1])
+	case "join":
+		if len(args) == 2 && iterable(args[1]) {
+			var parts []cty.Value
+			for _, item := range args[1].AsValueSlice() {
+				parts = append(parts, args[0], item)
+			}
+			return s.concatenate(parts[min(1, len(parts)):])
+		}
+	case "format":
+		return s.format(args[0], args[1:])
+	}
+	return unknown
+}
+
+var formatVerb = regexp.MustCompile(`%[^a-zA-Z%]*[a-zA-Z%]`)
+
+// format formats verb by verb, leaving a hole for each unknown argument.
+func (s Scope) format(layout cty.Value, args []cty.Value) cty.Value {
+	text := pattern(layout)
+	if strings.Contains(text, "[") { // explicit argument indexes
+		return unknown
+	}
+	return cty.StringVal(formatVerb.ReplaceAllStringFunc(text, func(verb string) string {
+		if verb == "%%" {
+			return "%"
+		}
+		if len(args) == 0 {
+			return Hole
+		}
+		arg := args[0]
+		switch args = args[1:]; {
+		case Exact(arg):
+			return pattern(s.invoke(functions["format"], []cty.Value{cty.StringVal(verb), arg}))
+		case verb == "%s" || verb == "%v":
+			return pattern(arg)
+		}
+		return Hole
+	}))
+}

@@ -1,0 +1,171 @@
+package scan
+
+import (
+	"bytes"
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/hcl/v2"
+	"github.com/hashicorp/hcl/v2/hclsyntax"
+	"github.com/zclconf/go-cty/cty"
+
+	"github.com/assize-iac/assize/internal/repo/scan/partial"
+)
+
+// A site is an argument that may read files (docs/scan.md, rule 43).
+type site struct {
+	expr    hcl.Expression
+	kind    siteKind
+	block   string        // such as data.archive_file.code
+	repeats []*repetition // of the enclosing blocks, outermost first
+}
+
+type siteKind int
+
+const (
+	callSite      siteKind = iota // calls a file function
+	fileSite                      // its value is a file that the provider reads
+	directorySite                 // its value is a directory that the provider reads
+	mentionSite                   // its value may name a path that a provider or remote module reads
+	outputSite                    // its value is a path that is written, or a state
+)
+
+// pathArguments classifies the arguments that are known to hold paths.
+var pathArguments = map[string]map[string]siteKind{
+	"data.archive_file":             archiveArguments,
+	"resource.archive_file":         archiveArguments,
+	"ephemeral.archive_file":        archiveArguments,
+	"data.local_file":               {"filename": fileSite},
+	"data.local_sensitive_file":     {"filename": fileSite},
+	"data.sops_file":                {"source_file": fileSite},
+	"resource.local_file":           {"source": fileSite, "filename": outputSite},
+	"resource.local_sensitive_file": {"source": fileSite, "filename": outputSite},
+	"data.terraform_remote_state":   {"config": outputSite, "path": outputSite, "for_each": outputSite},
+}
+
+var archiveArguments = map[string]siteKind{"source_file": fileSite, "source_dir": directorySite, "output_path": outputSite}
+
+var siteSchema = &hcl.BodySchema{Blocks: slices.Concat(rootSchema.Blocks, []hcl.BlockHeaderSchema{
+	{Type: "resource", LabelNames: []string{"type", "name"}},
+	{Type: "action", LabelNames: []string{"type", "name"}},
+	{Type: "import"}, {Type: "removed"},
+})}
+
+// findSites records the sites of one file.
+func (d *directory) findSites(body hcl.Body, source []byte, override bool) {
+	if !override && !mayHaveSites(source) {
+		return
+	}
+	content, _, _ := body.PartialContent(siteSchema)
+	for _, block := range content.Blocks {
+		if native, ok := block.Body.(*hclsyntax.Body); ok && !override && !mayHaveSites(hcl.RangeBetween(block.DefRange, native.SrcRange).SliceBytes(source)) {
+			continue
+		}
+		f := siteFinder{d: d, source: source, block: strings.Join(append([]string{block.Type}, block.Labels...), ".")}
+		attrs, r := allAttributes(block.Body), &repetition{}
+		if block.Type == "module" || len(block.Labels) == 2 {
+			f.arguments, f.mentions = pathArguments[block.Type+"."+block.Labels[0]], true
+			if i := slices.IndexFunc(d.sites, func(s site) bool { return s.block == f.block && len(s.repeats) > 0 }); override && i >= 0 {
+				r = d.sites[i].repeats[0]
+			}
+		}
+		if block.Type == "module" { // local modules are evaluated instead
+			text, known := d.constants().text(attrs["source"])
+			f.mentions = known && !strings.HasPrefix(text, ".")
+		}
+		if block.Type != "locals" && (attrs["count"] != nil || attrs["for_each"] != nil) {
+			*r = repetition{count: attrs["count"], forEach: attrs["for_each"]}
+		}
+		f.search(block.Body, []*repetition{r})
+	}
+}
+
+func mayHaveSites(source []byte) bool {
+	return bytes.Contains(source, []byte("_file")) || bytes.Contains(source, []byte("../")) || partial.MayReadFiles(source)
+}
+
+type siteFinder struct {
+	d         *directory
+	source    []byte
+	block     string
+	arguments map[string]siteKind
+	mentions  bool
+}
+
+func (f siteFinder) search(body hcl.Body, repeats []*repetition) {
+	attrs, _ := body.JustAttributes()
+	for _, name := range slices.Sorted(maps.Keys(attrs)) {
+		text, kind := attrs[name].Range.SliceBytes(f.source), f.arguments[name]
+		switch {
+		case kind == fileSite || kind == directorySite:
+		case partial.MayReadFiles(text):
+			kind = callSite
+		case kind != outputSite && f.mentions && bytes.Contains(text, []byte("../")):
+			kind = mentionSite
+		default:
+			continue
+		}
+		f.d.sites = append(f.d.sites, site{attrs[name].Expr, kind, f.block, repeats})
+	}
+	native, ok := body.(*hclsyntax.Body)
+	if !ok { // nested JSON blocks were searched as attributes
+		return
+	}
+	for _, block := range native.Blocks {
+		inner, nested := f, repeats
+		switch attrs := allAttributes(block.Body); {
+		case block.Type == "dynamic" && len(block.Labels) == 1:
+			r := &repetition{forEach: attrs["for_each"], iterator: block.Labels[0]}
+			if attrs["iterator"] != nil {
+				r.iterator = cmp.Or(hcl.ExprAsKeyword(attrs["iterator"]), r.iterator)
+			}
+			nested = append(slices.Clip(repeats), r)
+		case block.Type == "data" && len(block.Labels) == 2: // in a check
+			inner.arguments = pathArguments["data."+block.Labels[0]]
+		}
+		inner.search(block.Body, nested)
+	}
+}
+
+func allAttributes(body hcl.Body) map[string]hcl.Expression {
+	attrs, _ := body.JustAttributes()
+	all := make(map[string]hcl.Expression, len(attrs))
+	for name, attr := range attrs {
+		all[name] = attr.Expr
+	}
+	return all
+}
+
+// visitSites evaluates every site of a stack, which records its inputs.
+func (s scope) visitSites() {
+	s.walk(func(d *directory) bool { return len(d.sites) > 0 }, func(module scope) {
+		for _, at := range module.d.sites {
+			module.visitSite(at, at.repeats)
+		}
+	})
+}
+
+func (s scope) visitSite(at site, repeats []*repetition) {
+	if len(repeats) > 0 {
+		for instance := range s.instances(*repeats[0]) {
+			instance.visitSite(at, repeats[1:])
+		}
+		return
+	}
+	switch v := s.Eval(at.expr); at.kind {
+	case fileSite, directorySite:
+		for _, name := range partial.Strings(v) {
+			if name != "" {
+				s.Files.Use(name, map[siteKind]string{directorySite: "**"}[at.kind], at.expr.Range())
+			}
+		}
+	case mentionSite:
+		for _, item := range cty.DeepValues(v) {
+			for _, text := range partial.Strings(item) {
+				s.run.files.mention(text)
+			}
+		}
+	}
+}

@@ -1,0 +1,182 @@
+package stack
+
+import (
+	"slices"
+	"strings"
+	"unicode"
+)
+
+// Wildcard stands for an unknown part of a state's ID in a pattern.
+const Wildcard = "\x00"
+
+// A PartialRead is a state read whose address is not completely known.
+type PartialRead struct {
+	Patterns []State // it reads a state that matches one of them; nil if the backend is unknown
+	Block    string  // position and name of the data source
+	Through  string  // the module that contains it; "" for the stack itself
+}
+
+// An address is a state or pattern, split so that a wildcard in the bucket cannot
+// match part of the key.
+type address struct {
+	backend   string
+	container []pattern // such as the bucket, or the host and organization
+	name      pattern
+}
+
+// containerParts is the number of leading segments of an ID that are not its name.
+var containerParts = map[string]int{"s3": 1, "gcs": 1, "azurerm": 2, "remote": 2, "pg": 2}
+
+func addressesOf(states ...State) (all []address) {
+	for _, s := range states {
+		if s == (State{}) {
+			continue
+		}
+		id := s.canonical().ID
+		if s.Type == "local" && !strings.HasPrefix(id, Wildcard) {
+			id = "./" + id // so that */net matches net at the root
+		}
+		parts := strings.SplitN(id, "/", containerParts[s.Type]+1)
+		a := address{backend: s.Type, name: newPattern(parts[len(parts)-1])}
+		for _, part := range parts[:len(parts)-1] {
+			a.container = append(a.container, newPattern(part))
+		}
+		all = append(all, a)
+	}
+	return all
+}
+
+func (s Stack) addresses() []address {
+	return append(addressesOf(s.State), addressesOf(s.StatePatterns...)...)
+}
+
+// canonical returns the form in which states are compared. HCP Terraform ignores
+// the case of names.
+func (s State) canonical() State {
+	if s.Type == "remote" {
+		s.ID = strings.ToLower(s.ID)
+	}
+	return s
+}
+
+// A pattern is the known parts of a string, with a wildcard between each two.
+type pattern []string
+
+func newPattern(text string) pattern { return strings.Split(text, Wildcard) }
+
+func (p pattern) exact() bool { return len(p) == 1 }
+
+// overlaps reports whether some string matches both patterns.
+func (p pattern) overlaps(q pattern) bool {
+	if p.exact() {
+		p, q = q, p
+	}
+	first, last := p[0], p[len(p)-1]
+	if p.exact() {
+		return first == q[0]
+	}
+	if !q.exact() {
+		end := q[len(q)-1]
+		return (strings.HasPrefix(first, q[0]) || strings.HasPrefix(q[0], first)) && (strings.HasSuffix(last, end) || strings.HasSuffix(end, last))
+	}
+	rest, ok := strings.CutSuffix(q[0], last)
+	if ok {
+		rest, ok = strings.CutPrefix(rest, first)
+	}
+	for i := 1; ok && i < len(p)-1; i++ {
+		_, rest, ok = strings.Cut(rest, p[i])
+	}
+	return ok
+}
+
+// genericWords occur in the names of unrelated states.
+var genericWords = []string{"terraform", "tofu", "tfstate", "tf", "state", "states", "default", "env", "d"}
+
+// words returns the known words that can tell one state from another.
+func (p pattern) words() []string {
+	words := strings.FieldsFunc(strings.Join(p, " "), func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
+	return slices.DeleteFunc(words, func(word string) bool { return slices.Contains(genericWords, word) })
+}
+
+// compatible reports whether two addresses can name the same state.
+func compatible(a, b *address) bool {
+	return a.name.overlaps(b.name) && a.backend == b.backend && slices.EqualFunc(a.container, b.container, pattern.overlaps)
+}
+
+// likely reports whether two addresses are compatible because of their known
+// parts, and not merely because too little is known.
+func likely(a, b *address) bool {
+	if !compatible(a, b) {
+		return false
+	}
+	if a.name.exact() && b.name.exact() {
+		return true
+	}
+	few, many := a.name.words(), b.name.words()
+	if len(few) > len(many) {
+		few, many = many, few
+	}
+	if a.name.exact() || b.name.exact() {
+		return len(few) > 0
+	}
+	return len(few) > 0 && !slices.ContainsFunc(few, func(word string) bool { return !slices.Contains(many, word) })
+}
+
+func anyPair(as, bs []address, match func(a, b *address) bool) bool {
+	for i := range as {
+		for j := range bs {
+			if match(&as[i], &bs[j]) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// An addressIndex finds the stacks that are likely to own an address.
+type addressIndex struct {
+	all, inexact []ownedAddress
+	byName       map[string][]ownedAddress
+	vague        []address // states whose name is wholly unknown
+}
+
+type ownedAddress struct {
+	address
+	stack int
+}
+
+func indexAddresses(stacks []Stack) addressIndex {
+	x := addressIndex{byName: map[string][]ownedAddress{}}
+	for i, s := range stacks {
+		for _, a := range s.addresses() {
+			owned := ownedAddress{a, i}
+			switch {
+			case a.name.exact():
+				x.all, x.byName[a.name[0]] = append(x.all, owned), append(x.byName[a.name[0]], owned)
+			case len(a.name.words()) > 0:
+				x.all, x.inexact = append(x.all, owned), append(x.inexact, owned)
+			default:
+				x.vague = append(x.vague, a)
+			}
+		}
+	}
+	return x
+}
+
+// owners returns the matching stacks, sorted.
+func (x addressIndex) owners(patterns []address) (found []int) {
+	for _, p := range patterns {
+		candidates := x.all
+		if p.name.exact() {
+			candidates = slices.Concat(x.byName[p.name[0]], x.inexact)
+		} else if len(p.name.words()) == 0 {
+			continue
+		}
+		for i := range candidates {
+			if likely(&p, &candidates[i].address) {
+				found = append(found, candidates[i].stack)
+			}
+		}
+	}
+	return sortedSet(found)
+}

@@ -1,0 +1,83 @@
+package stack
+
+import (
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/bmatcuk/doublestar/v4"
+
+	"github.com/assize-iac/assize/api"
+)
+
+// SplitGlob returns the literal path that a glob starts with and the pattern
+// below it, which is "" if the glob is a plain path.
+func SplitGlob(glob string) (name, pattern string) {
+	name, pattern = doublestar.SplitPattern(glob)
+	if !strings.ContainsAny(pattern, `*?[{\`) {
+		return path.Join(name, pattern), ""
+	}
+	return name, pattern
+}
+
+// IsStateFile reports whether the local backend writes a file of that name.
+func IsStateFile(name string) bool {
+	return strings.HasSuffix(name, ".tfstate") || strings.HasSuffix(name, ".tfstate.backup") || strings.HasSuffix(name, ".tfstate.lock.info")
+}
+
+// readInputs brings in the stacks that read a changed path. Ignore patterns do
+// not apply: a Markdown template is as much an input as any other file.
+func (s *search) readInputs(c Changes) {
+	readers := map[string]map[string][]int{} // by literal path, then by glob
+	add := func(name, glob string, i int) {
+		if readers[name] == nil {
+			readers[name] = map[string][]int{}
+		}
+		readers[name][glob] = append(readers[name][glob], i)
+	}
+	owned := map[api.Via][]int{}
+	for i, st := range s.g.stacks {
+		for _, name := range st.Inputs {
+			add(name, "", i)
+		}
+		for _, glob := range st.WatchGlobs {
+			name, _ := SplitGlob(glob)
+			add(name, glob, i)
+		}
+		for _, via := range s.via[i] {
+			owned[via] = append(owned[via], i)
+		}
+	}
+	names := places(slices.Sorted(maps.Keys(readers)))
+	c.Ignore = IsStateFile
+	for _, p := range c.CountedPaths() {
+		parents := around(p)
+		for _, name := range slices.Concat(names.under(p), parents, []string{"."}) {
+			for glob, stacks := range readers[name] {
+				matches := func(p string) bool { return doublestar.MatchUnvalidated(glob, p) }
+				// A submodule or link that contains the whole pattern changes as one path.
+				if glob != "" && !strings.HasPrefix(name+"/", p+"/") && !slices.ContainsFunc(parents, matches) && !slices.Contains(c.Directories, p) {
+					continue
+				}
+				for _, i := range stacks {
+					if !slices.Contains(owned[api.Via{Reason: api.ReasonChanged, From: p}], i) {
+						s.bring(i, api.ReasonWatchPath, p)
+					}
+				}
+			}
+		}
+	}
+}
+
+// watchPaths returns the watched paths and the inputs outside the stack's directory.
+func (s Stack) watchPaths() []string {
+	all := slices.Clone(s.WatchPaths)
+	for _, name := range s.Inputs {
+		if s.Key.Path != "." && !strings.HasPrefix(name, s.Key.Path+"/") {
+			all = append(all, name)
+		}
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
+}

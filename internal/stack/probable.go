@@ -1,0 +1,142 @@
+package stack
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+)
+
+// A looseRead is a read that no stack's state equals exactly.
+type looseRead struct {
+	from     int
+	patterns []address
+	state    State  // if the address is completely known
+	block    string // otherwise
+	through  string
+}
+
+// A guess is a candidate for a probable edge.
+type guess struct {
+	looseRead
+	to int
+}
+
+// addProbable adds an edge for each loose read that matches one stack
+// (docs/stacks.md, rule 26).
+func (b *builder) addProbable() {
+	if len(b.loose) == 0 {
+		return
+	}
+	index := indexAddresses(b.stacks)
+	var guesses []guess
+	for _, r := range b.loose {
+		owners := index.owners(r.patterns)
+		to := b.choose(r.from, owners)
+		switch {
+		case to == none:
+			b.warnUnresolved(r, owners, index)
+		case to != r.from && !b.hasEdge(r.from, to) && !slices.Contains(b.ignored(r.from), to):
+			guesses = append(guesses, guess{r, to})
+			b.needs[r.from] = append(b.needs[r.from], need{to, api.ReadsState, true})
+		}
+	}
+	// Only an edge inside a strongly connected component can close a cycle. Those
+	// are taken out and added back one by one.
+	knots := b.knots()
+	inKnot := func(from, to int) bool { return knots[from] != none && knots[from] == knots[to] }
+	for i := range b.needs {
+		b.needs[i] = slices.DeleteFunc(b.needs[i], func(n need) bool { return n.probable && inKnot(i, n.to) })
+	}
+	for _, g := range guesses {
+		if inKnot(g.from, g.to) {
+			if closure(len(b.keys), []int{g.to}, b.needed)[g.from] {
+				b.unordered[g.to] = append(b.unordered[g.to], g.from)
+				b.warn(droppedEdge, g.from, "%s probably reads the state of %s, but that order would close a cycle; %s", b.keys[g.from], b.keys[g.to], droppedEdge.fix)
+				continue
+			}
+			b.needs[g.from] = append(b.needs[g.from], need{g.to, api.ReadsState, true})
+		}
+		b.edges = append(b.edges, api.Edge{From: b.keys[g.from], To: b.keys[g.to], Kind: api.ReadsState,
+			Inferred: true, Probable: true, State: g.state.ref(), Through: g.through})
+	}
+}
+
+func (g Graph) hasEdge(from, to int) bool {
+	return slices.ContainsFunc(g.needs[from], func(n need) bool { return n.to == to })
+}
+
+// choose returns the one stack that a read means, or none. Among the instances of
+// one directory, that is the one with the reader's name.
+func (g Graph) choose(from int, owners []int) int {
+	if len(owners) == 0 {
+		return none
+	}
+	reader, first := g.stacks[from].Key, g.stacks[owners[0]].Key
+	if slices.ContainsFunc(owners, func(i int) bool { return g.stacks[i].Key.Path != first.Path }) {
+		return none
+	}
+	namesake, hasNamesake := g.byKey[Key{Path: first.Path, Instance: reader.Instance}.String()]
+	if hasNamesake && slices.Contains(owners, namesake) {
+		return namesake
+	}
+	// If app has dev and prod but net only has dev, app:prod hardly reads net:dev.
+	_, hasSibling := g.Stack(Key{Path: reader.Path, Instance: first.Instance})
+	if len(owners) > 1 || hasSibling && !hasNamesake {
+		return none
+	}
+	return owners[0]
+}
+
+// warnUnresolved reports a read without an edge, unless the stack's settings name
+// a stack that it may mean.
+func (b *builder) warnUnresolved(r looseRead, owners []int, index addressIndex) {
+	named := b.ignored(r.from)
+	for _, n := range b.needs[r.from] {
+		if n.kind == api.DependsOn && n.to < len(b.stacks) {
+			named = append(named, n.to)
+		}
+	}
+	if slices.ContainsFunc(named, func(i int) bool {
+		return r.patterns == nil || anyPair(r.patterns, b.stacks[i].addresses(), compatible)
+	}) {
+		return
+	}
+	subject, problem := r.block, "cannot determine which state it reads"
+	if r.block == "" {
+		if len(owners) == 0 && !anyPair(r.patterns, index.vague, compatible) {
+			return // a state of another repository
+		}
+		subject, problem = b.keys[r.from], fmt.Sprintf("cannot determine which stack owns the state %s %s", r.state.Type, r.state.ID)
+	}
+	if len(owners) > 0 {
+		problem += " (candidates: " + Abbreviate(b.names(owners), 3) + ")"
+	}
+	b.warn(UnknownState, r.from, "%s: %s; %s", subject, problem, UnknownState.fix)
+	b.warnings[len(b.warnings)-1].patterns = r.patterns
+}
+
+// HasLooseReads reports whether any read lacks an exact owner. Only then can a
+// state's former address matter to [Affected].
+func (g Graph) HasLooseReads() bool { return len(g.loose) > 0 }
+
+// orphaned brings in the readers of states that moved or whose stack was deleted.
+func (s *search) orphaned(former []Stack) (warnings []Warning) {
+	former = slices.DeleteFunc(slices.Clone(former), func(was Stack) bool {
+		now, ok := s.g.Stack(was.Key)
+		return ok && now.State == was.State && slices.Equal(now.StatePatterns, was.StatePatterns)
+	})
+	index := indexAddresses(former)
+	for _, r := range s.g.loose {
+		for _, i := range index.owners(r.patterns) {
+			key, reader := former[i].Key, s.g.stacks[r.from].Key
+			if now, _ := s.g.Stack(key); key == reader || anyPair(r.patterns, now.addresses(), likely) {
+				continue
+			}
+			s.bring(r.from, api.ReasonReadsState, key.String())
+			warnings = append(warnings, Warning{Cause: movedState, Dir: reader.Path,
+				Text: fmt.Sprintf("%s still reads the former state of %s; update the data source", reader, key)})
+		}
+	}
+	return warnings
+}

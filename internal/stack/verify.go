@@ -1,0 +1,59 @@
+package stack
+
+import "slices"
+
+// Observed is what planning a stack revealed.
+type Observed struct {
+	State      State   // zero if it cannot be named
+	Reads      []State // the states that the plan read
+	Incomplete bool    // some read was deferred or cannot be named
+}
+
+// A Dependency says that From reads State, the state of To.
+type Dependency struct {
+	From, To Key
+	State    State
+}
+
+// CheckEdges compares the graph with real plans (docs/stacks.md, rule 27). It
+// returns the reads that the graph does not order, directly or indirectly, and
+// the probable edges that proved false. Reads under ignore_inferred, and probable
+// edges that were dropped to avoid a cycle, are not missing. For a stack that was
+// not planned, the scanned state is used.
+func CheckEdges(g Graph, planned map[Key]Observed) (missing, refuted []Dependency) {
+	states, owners := make([]State, len(g.stacks)), map[State][]int{}
+	for i, s := range g.stacks {
+		if states[i] = planned[s.Key].State; states[i] == (State{}) {
+			states[i] = s.State
+		}
+		owners[states[i].canonical()] = append(owners[states[i].canonical()], i)
+	}
+	for i, s := range g.stacks {
+		seen, ok := planned[s.Key]
+		if !ok {
+			continue
+		}
+		for _, state := range sortedStates(seen.Reads) {
+			for _, to := range owners[state.canonical()] {
+				known := g.hasEdge(i, to) || slices.Contains(g.ignored(i), to) || slices.Contains(g.unordered[to], i)
+				if !known && !closure(len(g.keys), []int{i}, g.needed)[to] {
+					missing = append(missing, Dependency{s.Key, g.stacks[to].Key, state})
+				}
+			}
+		}
+		for _, n := range g.needs[i] {
+			if !n.probable || seen.Incomplete || slices.Contains(seen.Reads, State{}) {
+				continue
+			}
+			target := g.stacks[n.to]
+			possible := addressesOf(planned[target.Key].State)
+			if possible == nil {
+				possible = target.addresses()
+			}
+			if !anyPair(addressesOf(seen.Reads...), possible, compatible) {
+				refuted = append(refuted, Dependency{s.Key, target.Key, states[n.to]})
+			}
+		}
+	}
+	return missing, refuted
+}
