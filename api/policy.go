@@ -57,6 +57,8 @@ type Finding struct {
 	Excepted  bool           `json:"excepted,omitempty"`  // an exception applies: shown, not counted
 	Exception *Exception     `json:"exception,omitempty"` // which one, where a file of exceptions has it
 	Details   map[string]any `json:"details,omitempty"`   // what else the policy attached, sensitive values removed
+
+	AddressInferred bool `json:"-"` // Address was taken from the message
 }
 
 // An Exception is why a finding does not count (docs/exceptions.md).

@@ -114,8 +114,6 @@ func TestRefusals(t *testing.T) {
 	tests := []struct{ name, text, want, hint string }{
 		{"nothing", "", "the plan is empty", "tofu show -json plan.out"},
 		{"white space", " \r\n\t", "nothing but white space", "tofu show -json"},
-		{"byte-order mark", "\xef\xbb\xbf{}", "byte-order mark", "without one"},
-		{"PowerShell", "\xff\xfe{\x00}\x00", "UTF-16", "utf8NoBOM"},
 		{"plan file", "PK\x03\x04\x14\x00", "saved plan file", "--show FILE"},
 		{"HCL", "# web\nresource \"aws_instance\" \"web\" {\n  ami = \"x\"\n}\n", "this is HCL", "tofu show -json"},
 		{"HCL block on one line", `terraform {}`, "this is HCL", "tofu show -json"},

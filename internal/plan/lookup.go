@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"encoding/json"
 	"maps"
 	"slices"
 	"strconv"
@@ -30,6 +29,7 @@ type Found struct {
 	Sensitive bool   // by the plan's maps, or because a secret of the plan is in the value
 	Partial   bool   // Present, but something below is unknown: Value lacks it, so to compare it proves nothing
 	Reason    string // why it is Unknown, or Partial, where that is not "known after apply"
+	Mismatch  string // with Missing: why the path does not fit the value, such as a key asked of a list
 }
 
 // Lookup finds what would stand at path after the change: one Found, or one
@@ -38,18 +38,10 @@ type Found struct {
 // A value is unknown where after_unknown is true at its path or at any prefix,
 // whatever stands in after (docs/policy.md, rule 7). A path may go on inside a
 // string that holds a JSON object or list (docs/policy.md, rule 12).
-func (p *Plan) Lookup(c *Change, path Path) []Found {
-	w := walk{plan: p}
-	w.visit(node{c.After, c.After != nil, c.AfterUnknown, c.AfterSensitive}, nil, path)
-	return w.found
-}
+func (p *Plan) Lookup(c *Change, path Path) []Found { return p.After(c).Lookup(path) }
 
 // LookupBefore is Lookup in what stands there now.
-func (p *Plan) LookupBefore(c *Change, path Path) []Found {
-	w := walk{plan: p}
-	w.visit(node{c.Before, c.Before != nil, nil, c.BeforeSensitive}, nil, path)
-	return w.found
-}
+func (p *Plan) LookupBefore(c *Change, path Path) []Found { return p.Before(c).Lookup(path) }
 
 // A node is one place in a value with what the plan's maps say of it. Each map
 // is a bool, an object, a list or null at every level.
@@ -58,87 +50,6 @@ type node struct {
 	exists    bool
 	unknown   any
 	sensitive any
-}
-
-type walk struct {
-	plan  *Plan
-	found []Found
-}
-
-// visit adds what stands at rest below n, which is itself at the path at. That
-// something is unknown is asked first, at every step: what after holds there is
-// the provider's guess, or nothing.
-func (w *walk) visit(n node, at, rest Path) {
-	n.sensitive = mark.Fitted(n.sensitive, n.value)
-	if reason, hidden := w.plan.hidden(n, len(rest) == 0); hidden {
-		w.add(n, at, rest, Unknown)
-		w.found[len(w.found)-1].Reason = reason
-		return
-	}
-	if len(rest) == 0 {
-		w.add(n, at, rest, stateOf(n))
-		return
-	}
-	text, _ := n.value.(string)
-	n, ok := unwrap(n)
-	if text != "" && w.plan.HasSecret(text) {
-		n.sensitive = true // what stands in a secret text is secret, however short
-	}
-	if !ok {
-		w.add(n, at, rest, Unknown)
-		w.found[len(w.found)-1].Reason = "text that looks like JSON and is not"
-		return
-	}
-	if rest[0].Kind == Each {
-		w.each(n, at, rest)
-		return
-	}
-	child, ok := n.child(rest[0])
-	if !ok {
-		w.add(child, at, rest, Missing)
-		return
-	}
-	w.visit(child, append(at[:len(at):len(at)], rest[0]), rest[1:])
-}
-
-// each visits every element. Where there is no list to have elements, it adds
-// one Found, so that a rule over the elements cannot pass for want of any.
-func (w *walk) each(n node, at, rest Path) {
-	steps, ok := n.steps()
-	if !ok {
-		state := Missing
-		if n.exists && n.value == nil {
-			state = Null
-		}
-		w.add(n, at, rest, state)
-	}
-	for _, s := range steps {
-		child, _ := n.child(s)
-		if s.Kind == Key && n.sensitive == true {
-			s = Step{Kind: Each} // the keys of a secret are part of it: nobody is told them
-		}
-		next := append(at[:len(at):len(at)], s)
-		if s.Kind != Index && len(rest) > 1 && child.isScalar() {
-			// One object where a list of them was meant, as IAM allows: what the
-			// path asks for stands here, and to miss it below would pass.
-			w.add(child, next, nil, Unknown)
-			w.found[len(w.found)-1].Reason = "no object"
-			continue
-		}
-		w.visit(child, next, rest[1:])
-	}
-}
-
-// add ends a walk. Value stays nil unless it is Present: what is not known is
-// not to be judged by accident.
-func (w *walk) add(n node, at, rest Path, state State) {
-	f := Found{Path: slices.Concat(at, rest.until()).String(), State: state}
-	if state == Present {
-		f.Value, f.Reason = n.value, w.plan.hiddenPart(n)
-		f.Partial = mark.Any(n.unknown) || f.Reason != ""
-	}
-	f.Sensitive = mark.Any(n.sensitive) || w.plan.HasSecret(f.Value)
-	w.found = append(w.found, f)
 }
 
 // hidden reports whether n is unknown, and why, where that is not "known after
@@ -192,17 +103,6 @@ func stateOf(n node) State {
 	default:
 		return Present
 	}
-}
-
-// isScalar reports whether a path ends at n, because n is known and has nothing
-// below it.
-func (n node) isScalar() bool {
-	in, ok := unwrap(n)
-	switch in.value.(type) {
-	case bool, json.Number, string:
-		return ok && n.unknown != true
-	}
-	return false
 }
 
 // child is the node one step below n; ok is false where no such step can be

@@ -42,7 +42,7 @@ func TestLookup(t *testing.T) {
 		{"absent", `"after":{"tags":{}}`, "tags.owner", []plan.Found{state("tags.owner", plan.Missing)}},
 		{"null", `"after":{"tags":{"owner":null}}`, "tags.owner", []plan.Found{state("tags.owner", plan.Null)}},
 		{"below null", `"after":{"tags":null}`, "tags.owner", []plan.Found{state("tags.owner", plan.Missing)}},
-		{"below a scalar", `"after":{"tags":7}`, "tags.owner", []plan.Found{state("tags.owner", plan.Missing)}},
+		{"below a scalar", `"after":{"tags":7}`, "tags.owner", []plan.Found{{Path: "tags.owner", Mismatch: "tags is a scalar, not an object"}}},
 		{"false", `"after":{"on":false}`, "on", []plan.Found{present("on", false)}},
 		{"empty text", `"after":{"s":""}`, "s", []plan.Found{present("s", "")}},
 		{"empty list", `"after":{"l":[]}`, "l", []plan.Found{present("l", []any{})}},
@@ -57,10 +57,10 @@ func TestLookup(t *testing.T) {
 		{"index", `"after":{"d":[{"size":1},{"size":2}]}`, "d[1].size", []plan.Found{present("d[1].size", num("2"))}},
 		{"bare number", `"after":{"d":[{"size":1}]}`, "d.0.size", []plan.Found{present("d.0.size", num("1"))}},
 		{"bare number in an object", `"after":{"d":{"0":"x"}}`, "d.0", []plan.Found{present("d.0", "x")}},
-		{"index in an object", `"after":{"d":{"0":"x"}}`, "d[0]", []plan.Found{state("d[0]", plan.Missing)}},
+		{"index in an object", `"after":{"d":{"0":"x"}}`, "d[0]", []plan.Found{{Path: "d[0]", Mismatch: "d is an object, not a list"}}},
 		{"past the end", `"after":{"d":[]}`, "d[0].size", []plan.Found{state("d[0].size", plan.Missing)}},
-		{"key in a list", `"after":{"d":[{"size":1}]}`, "d.size", []plan.Found{state("d.size", plan.Missing)}},
-		{"no other spelling of a number", `"after":{"d":[1]}`, "d.00", []plan.Found{state("d.00", plan.Missing)}},
+		{"key in a list", `"after":{"d":[{"size":1}]}`, "d.size", []plan.Found{{Path: "d.size", Mismatch: "d is a list; write d[*].size"}}},
+		{"no other spelling of a number", `"after":{"d":[1]}`, "d.00", []plan.Found{{Path: "d.00", Mismatch: "d is a list; write d[*].00"}}},
 
 		// Every element.
 		{"each", `"after":{"d":[{"size":1},{},{"size":null}]}`, "d[*].size", []plan.Found{
@@ -69,16 +69,16 @@ func TestLookup(t *testing.T) {
 		{"each of a missing list", `"after":{}`, "d[*].size", []plan.Found{state("d", plan.Missing)}},
 		{"each of null", `"after":{"d":null}`, "d[*].size", []plan.Found{state("d", plan.Null)}},
 		{"each of null with a mark", `"after":{"d":null},"after_unknown":{"d":[]}`, "d[*].size", []plan.Found{state("d", plan.Null)}},
-		{"each of a scalar", `"after":{"d":"x"}`, "d[*].size", []plan.Found{state("d", plan.Missing)}},
-		{"each of a scalar with a mark", `"after":{"d":"x"},"after_unknown":{"d":{}}`, "d[*].size", []plan.Found{state("d", plan.Missing)}},
+		{"each of a scalar", `"after":{"d":"x"}`, "d[*].size", []plan.Found{{Path: "d.size", Mismatch: "d is a scalar, not an object"}}},
+		{"each of a scalar with a mark", `"after":{"d":"x"},"after_unknown":{"d":{}}`, "d[*].size", []plan.Found{{Path: "d.size", Mismatch: "d is a scalar, not an object"}}},
 		{"each below null", `"after":{"a":null}`, "a.d[*].size", []plan.Found{state("a.d", plan.Missing)}},
 		{"each value of an object", `"after":{"m":{"b.c":2,"a":1}}`, "m[*]", []plan.Found{present("m.a", num("1")), present(`m["b.c"]`, num("2"))}},
 		{"each value of an object that is secret", `"after":{"m":{"k-1":{"x":1}}},"after_sensitive":{"m":true}`, "m[*].x", []plan.Found{sensitive(present("m[*].x", num("1")))}},
 		{"below each value of an object, where one is no object", `"after":{"m":{"a":{"x":1},"b":"x","c":null,"d":[2]}}`, "m[*].x", []plan.Found{
-			present("m.a.x", num("1")), {Path: "m.b", State: plan.Unknown, Reason: "no object"}, state("m.c.x", plan.Missing), state("m.d.x", plan.Missing)}},
-		{"below each element of a list, where one is no object", `"after":{"l":["x"]}`, "l[*].x", []plan.Found{state("l[0].x", plan.Missing)}},
+			present("m.a.x", num("1")), {Path: "m.b.x", Mismatch: "m.b is a scalar, not an object"}, state("m.c.x", plan.Missing), {Path: "m.d.x", Mismatch: "m.d is a list; write m.d[*].x"}}},
+		{"below each element of a list, where one is no object", `"after":{"l":["x"]}`, "l[*].x", []plan.Found{{Path: "l[0].x", Mismatch: "l[0] is a scalar, not an object"}}},
 		{"one object in place of a list, inside text", `"after":{"policy":"{\"Statement\":{\"Action\":\"*\"}}"}`, "policy.Statement[*].Action", []plan.Found{
-			{Path: "policy.Statement.Action", State: plan.Unknown, Reason: "no object"}}},
+			{Path: "policy.Statement.Action.Action", Mismatch: "policy.Statement.Action is a scalar, not an object"}}},
 		{"each of each", `"after":{"d":[{"p":[1,2]},{"p":[]},{"p":[3]}]}`, "d[*].p[*]", []plan.Found{
 			present("d[0].p[0]", num("1")), present("d[0].p[1]", num("2")), present("d[2].p[0]", num("3"))}},
 
@@ -99,13 +99,13 @@ func TestLookup(t *testing.T) {
 		{"null at an unknown index", `"after":{"l":["hello",null,"world",null]},"after_unknown":{"l":[false,true,false,false]}`, "l[*]", []plan.Found{
 			present("l[0]", "hello"), state("l[1]", plan.Unknown), present("l[2]", "world"), state("l[3]", plan.Null)}},
 		{"more unknown than known", `"after":{"l":["a"]},"after_unknown":{"l":[false,{"x":true}]}`, "l[*].x", []plan.Found{
-			state("l[0].x", plan.Missing), state("l[1].x", plan.Unknown)}},
+			{Path: "l[0].x", Mismatch: "l[0] is a scalar, not an object"}, state("l[1].x", plan.Unknown)}},
 		{"each of an unknown list", `"after":{},"after_unknown":{"d":true}`, "d[*].size", []plan.Found{state("d", plan.Unknown)}},
 		{"an unknown block that was a list", `"before":{"b":[1]},"after":{},"after_unknown":{"b":true}`, "b[*]", []plan.Found{state("b", plan.Unknown)}},
 		{"unknown below what is not there", `"after":{},"after_unknown":{"b":[{"x":true}]}`, "b", []plan.Found{state("b", plan.Unknown)}},
 		{"unknown below null", `"after":{"b":null},"after_unknown":{"b":{"x":true}}`, "b", []plan.Found{state("b", plan.Unknown)}},
 		{"marks that say nothing", `"after":{"a":1},"after_unknown":{"a":false,"b":{},"c":[],"d":null}`, "b", []plan.Found{state("b", plan.Missing)}},
-		{"index in an object with an empty key", `"after":{"m":{"":1}},"after_unknown":{"n":{"":true}},"after_sensitive":{"m":{"":true}}`, "m[0]", []plan.Found{state("m[0]", plan.Missing)}},
+		{"index in an object with an empty key", `"after":{"m":{"":1}},"after_unknown":{"n":{"":true}},"after_sensitive":{"m":{"":true}}`, "m[0]", []plan.Found{{Path: "m[0]", Mismatch: "m is an object, not a list"}}},
 		{"index in an unknown object with an empty key", `"after":{},"after_unknown":{"n":{"":true}}`, "n[0]", []plan.Found{state("n[0]", plan.Missing)}},
 		{"marks of another shape than a list", `"after":{"x":[]},"after_unknown":{"x":{"a":true}}`, "x[*]", []plan.Found{misfit("x")}},
 		{"marks of another shape than the elements", `"after":{"x":[{"a":1}]},"after_unknown":{"x":{"0":{"a":true}}}`, "x[*].a", []plan.Found{misfit("x")}},
@@ -145,7 +145,7 @@ func TestLookup(t *testing.T) {
 		{"text inside text", `"after":{"a":"{\"b\":\"{\\\"c\\\":1}\"}"}`, "a.b.c", []plan.Found{present("a.b.c", num("1"))}},
 		{"not inside text", `"after":{"policy":"{}"}`, "policy.x", []plan.Found{state("policy.x", plan.Missing)}},
 		{"the text itself", `"after":{"policy":"{}"}`, "policy", []plan.Found{present("policy", "{}")}},
-		{"text that is no JSON", `"after":{"name":"x"}`, "name.x", []plan.Found{state("name.x", plan.Missing)}},
+		{"text that is no JSON", `"after":{"name":"x"}`, "name.x", []plan.Found{{Path: "name.x", Mismatch: "name is a scalar, not an object"}}},
 		{"text with a mistake", `"after":{"policy":"{\"a\":}"}`, "policy.a", []plan.Found{{Path: "policy.a", State: plan.Unknown, Reason: inner}}},
 		{"text that says a thing twice", `"after":{"policy":"{\"Action\":\"s3:Get\",\"Action\":\"*\"}"}`, "policy.Action", []plan.Found{{Path: "policy.Action", State: plan.Unknown, Reason: inner}}},
 		{"text with more behind", `"after":{"policy":"{} {}"}`, "policy.a[*]", []plan.Found{{Path: "policy.a", State: plan.Unknown, Reason: inner}}},

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"strings"
+	"sync"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
@@ -113,11 +114,12 @@ func complete(v api.Verdict, src Source, digest string, e Engine, p *plan.Plan, 
 	if v.Outcome == api.Errored {
 		return v
 	}
+	labels := sync.OnceValue(func() map[[2]string]string { return actionLabels(p) })
 	for i := range v.Findings {
 		f := &v.Findings[i]
 		f.Policy, f.Engine = src.Path, src.Language
 		if f.Action == "" {
-			f.Action = action(p, f.Address, f.Deposed)
+			f.Action = labels()[[2]string{f.Address, f.Deposed}]
 		}
 		excuse(f, excuses)
 	}
@@ -152,13 +154,17 @@ func Derive(findings []api.Finding) api.Outcome {
 	return api.Passed
 }
 
-func action(p *plan.Plan, address, deposed string) string {
-	for i := range p.Changes {
-		if c := &p.Changes[i]; c.Address == address && c.Deposed == deposed {
-			return c.Label()
-		}
+// actionLabels indexes the plan's actions by address and deposed key.
+func actionLabels(p *plan.Plan) map[[2]string]string {
+	labels := make(map[[2]string]string, len(p.Changes))
+	for i := range p.Invocations {
+		labels[[2]string{p.Invocations[i].Address}] = p.Invocations[i].Label()
 	}
-	return ""
+	for i := range p.Changes {
+		c := &p.Changes[i]
+		labels[[2]string{c.Address, c.Deposed}] = c.Label()
+	}
+	return labels
 }
 
 // Scrub removes the plan's secrets from a verdict that [Judge] has not made.

@@ -5,6 +5,7 @@ package secret
 
 import (
 	"encoding/json"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -109,12 +110,26 @@ func (c Collector) Index() Set {
 	if len(c) == 0 {
 		return Set{}
 	}
-	s := Set{forms: map[string]bool{}, lengths: map[string][]int{}}
+	forms := map[string]bool{}
 	for text := range c {
 		for _, form := range formsOf(text) {
-			s.forms[form] = true
+			forms[form] = true
 		}
 	}
+	return index(forms)
+}
+
+// Union returns the secrets of all sets.
+func Union(sets []Set) Set {
+	forms := map[string]bool{}
+	for _, s := range sets {
+		maps.Copy(forms, s.forms)
+	}
+	return index(forms)
+}
+
+func index(forms map[string]bool) Set {
+	s := Set{forms: forms, lengths: map[string][]int{}}
 	for form := range s.forms {
 		if len(form) < headLen {
 			s.short = true

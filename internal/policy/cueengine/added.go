@@ -94,7 +94,7 @@ func isFixed(typ reflect.Type) bool {
 // is value, so that its absence shows that it is. A pointer is left out when
 // the tool says nothing, which shows nothing.
 func leftOut(typ reflect.Type, value cue.Value) bool {
-	empty := map[reflect.Kind]string{reflect.Bool: "false", reflect.String: `""`, reflect.Slice: "[]", reflect.Interface: "null"}
+	empty := map[reflect.Kind]string{reflect.Bool: "false", reflect.Int: "0", reflect.String: `""`, reflect.Slice: "[]", reflect.Interface: "null"}
 	text, err := value.MarshalJSON()
 	return err == nil && string(text) == empty[typ.Kind()]
 }

@@ -192,6 +192,8 @@ func (d *document) entry(path []string) (entry, bool) {
 		return entry{d.plan.Deferred[n].Address, c.Deposed, c.Action}, true
 	case path[0] == "modules" && n < len(d.doc.Modules): // judged by their calls (docs/policy.md, rule 14)
 		return entry{address: d.doc.Modules[n].Addr, action: "config"}, true
+	case path[0] == "invocations" && n < len(d.doc.Invocations):
+		return entry{address: d.doc.Invocations[n].Addr}, true
 	case path[0] == "checks" && n < len(d.doc.Checks):
 		return entry{address: d.doc.Checks[n].Addr}, true
 	}

@@ -52,6 +52,9 @@ func (d *document) lookup(path []string) []plan.Found {
 			return d.plan.LookupBefore(c, steps(path[3:]))
 		}
 	}
+	if n, ok := listIndex(path); ok && path[0] == "invocations" && n < len(d.plan.Invocations) && len(path) > 2 && path[2] == "config" {
+		return d.plan.Lookup(&d.plan.Invocations[n].Change, steps(path[3:]))
+	}
 	if len(path) < 2 || path[0] != "outputs" {
 		return nil
 	}

@@ -40,7 +40,7 @@ func (r *Rule) Watched() (s Sight) {
 		default:
 			name, _, err := ast.LabelName(f.Label)
 			_, known := Field(reflect.TypeFor[api.Document](), name)
-			if slices.Contains([]string{"modules", "checks", "deferred", "outputs"}, name) {
+			if slices.Contains([]string{"modules", "checks", "deferred", "invocations", "outputs"}, name) {
 				s.Lists = append(s.Lists, name)
 			} else if err != nil || known {
 				s.Every = true

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/assize-iac/assize/api"
@@ -60,10 +61,19 @@ func (e Entry) Expired(now time.Time) bool { return !now.Before(e.until) }
 // finding about the whole plan, so that nobody excepts one by a generous *;
 // only an address that is empty in the file does (docs/exceptions.md, rule 2).
 func (e Entry) covers(f api.Finding) bool {
-	if e.Rule != f.Rule || e.Policy != "" && path.Clean(e.Policy) != path.Clean(f.Policy) {
+	if e.Rule != f.Rule || e.Policy != "" && !e.names(f.Policy) {
 		return false
 	}
-	return (e.Address.String() == "") == (f.Address == "") && e.Address.Match(f.Address)
+	if e.Address.String() == "" {
+		return f.Address == "" || f.AddressInferred // the policy itself gave no address
+	}
+	return f.Address != "" && e.Address.Match(f.Address)
+}
+
+// names reports whether the entry is about a policy, or about one of the
+// comma-separated folders that were compiled into it.
+func (e Entry) names(policy string) bool {
+	return slices.ContainsFunc(append(strings.Split(policy, ","), policy), func(p string) bool { return path.Clean(p) == path.Clean(e.Policy) })
 }
 
 // Excuse gives the first exception that covers a finding and has not ended.

@@ -125,7 +125,11 @@ func telling(lang api.Language, change string) string {
 		return "a plan in which this rule finds something that no other one finds"
 	case change == "dropped the rule":
 		return "a plan that breaks this rule"
-	case lang == api.Rego && dropped:
+	case change == "dropped required":
+		return "a plan in which the attribute is missing or null"
+	case lang == api.Rules && strings.HasPrefix(change, "dropped the alternative"):
+		return "a plan that breaks the rule where only this alternative holds"
+	case lang != api.CUE && dropped:
 		return "a plan in which the rule would find something, were it not for this condition"
 	case lang == api.CUE && (dropped || widened):
 		return "a plan that breaks this and nothing else"

@@ -53,7 +53,7 @@ func weakenings(r rules.Rule) []weakening {
 		edit(&changed)
 		out = append(out, weakening{changed, change})
 	}
-	if op := oppositeOp(r.Op); op != "" {
+	if op := r.Op.Opposite(); op != "" {
 		add("turned op "+string(r.Op)+" into "+string(op), func(r *rules.Rule) { r.Op = op })
 	}
 	switch r.Check {
@@ -65,6 +65,10 @@ func weakenings(r rules.Rule) []weakening {
 		add("raised value to 1000000", func(r *rules.Rule) { r.Value = json.Number("1000000") })
 	case rules.ModuleSource:
 		add("widened value to any source", func(r *rules.Rule) { r.Value = []any{"."} })
+	}
+	out = append(out, droppedConditions(r)...)
+	if r.Required {
+		add("dropped required", func(r *rules.Rule) { r.Required = false })
 	}
 	if narrow(r.Types) {
 		add("widened type to *", func(r *rules.Rule) { r.Types = nil })
@@ -78,17 +82,32 @@ func weakenings(r rules.Rule) []weakening {
 	return out
 }
 
+// droppedConditions returns r without each of its conditions in turn.
+func droppedConditions(r rules.Rule) (out []weakening) {
+	for i, clause := range r.When {
+		for j, c := range clause {
+			// The rule passes on a missing value anyway, so no plan could kill this mutant.
+			if len(clause) == 1 && c.Op == rules.Declared && !r.NeedsValue() && slices.Equal(c.Path, r.Path[:min(len(c.Path), len(r.Path))]) {
+				continue
+			}
+			changed, kind := r, "alternative"
+			changed.When = slices.Clone(r.When)
+			if changed.When[i] = slices.Delete(slices.Clone(clause), j, j+1); len(clause) == 1 {
+				changed.When, kind = slices.Delete(changed.When, i, i+1), "condition"
+			}
+			text := "dropped the " + kind + " " + c.Path.String() + " " + string(c.Op)
+			if c.Value != nil {
+				text += " " + brief(plan.Quote(c.Value))
+			}
+			out = append(out, weakening{changed, text})
+		}
+	}
+	return out
+}
+
 // narrow reports whether globs leave something out by their looks.
 func narrow(globs []plan.Glob) bool {
 	return len(globs) > 0 && !slices.ContainsFunc(globs, func(g plan.Glob) bool { return strings.Trim(g.String(), "*") == "" })
-}
-
-func oppositeOp(op rules.Op) rules.Op {
-	return map[rules.Op]rules.Op{
-		rules.Exists: rules.Absent, rules.Absent: rules.Exists, rules.Eq: rules.Ne, rules.Ne: rules.Eq,
-		rules.In: rules.NotIn, rules.NotIn: rules.In, rules.Matches: rules.NotMatches, rules.NotMatches: rules.Matches,
-		rules.Lt: rules.Gte, rules.Gte: rules.Lt, rules.Gt: rules.Lte, rules.Lte: rules.Gt,
-	}[op]
 }
 
 // misspeltPath changes the last name of a path, nil when it has none.
@@ -110,7 +129,7 @@ func writeRules(loaded []rules.Rule) ([]byte, error) {
 		fields := map[string]any{"id": r.ID, "level": r.Level, "message": r.Message}
 		optional(fields, "type", texts(r.Types))
 		optional(fields, "address", texts(r.Addresses))
-		if r.Check != rules.ModuleSource && r.Check != rules.ChecksPass && r.Check != rules.CompletePlan {
+		if r.UsesMode() {
 			optional(fields, "mode", r.Modes)
 		}
 		if r.Op != "" {
@@ -122,12 +141,31 @@ func writeRules(loaded []rules.Rule) ([]byte, error) {
 		if r.Value != nil {
 			fields["value"] = r.Value
 		}
+		var when []map[string]any
+		for _, clause := range r.When {
+			when = append(when, map[string]any{"any": conditionFields(clause)})
+		}
+		optional(fields, "when", when)
+		if r.Required {
+			fields["required"] = true
+		}
 		if r.AllowUnknown {
 			fields["unknown"] = "allow"
 		}
 		out = append(out, fields)
 	}
 	return json.Marshal(out)
+}
+
+func conditionFields(all []rules.Condition) (out []map[string]any) {
+	for _, c := range all {
+		fields := map[string]any{"path": c.Path.String(), "op": c.Op}
+		if c.Value != nil {
+			fields["value"] = c.Value
+		}
+		out = append(out, fields)
+	}
+	return out
 }
 
 func optional[T any](fields map[string]any, name string, values []T) {

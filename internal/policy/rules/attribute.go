@@ -18,25 +18,42 @@ type violation struct {
 	problem string
 }
 
-// attribute judges every value at the rule's path (seed 002, step 4). What is
-// about to go has no planned values, so that a rule whose actions name delete
-// or forget would never fire: it judges those that stand there now.
-func (r *Rule) attribute(p *plan.Plan, c *plan.Change) []violation {
-	lookup := p.Lookup
+// attributes returns the values that rules evaluate: the planned ones, or the
+// current ones of a resource that is deleted or forgotten and so has none planned.
+func attributes(p *plan.Plan, c *plan.Change) plan.Cursor {
 	if c.Action == plan.Delete || c.Action == plan.Forget {
-		lookup = p.LookupBefore
+		return p.Before(c)
 	}
-	var out []violation
-	if r.Op == Exists {
-		out = r.emptyLists(lookup, c)
+	return p.After(c)
+}
+
+// violations evaluates every value at the rule's path to which its conditions apply.
+func (r *Rule) violations(p *plan.Plan, from plan.Cursor) (out []violation) {
+	scope := 0 // a value that is missing above it has no element that conditions could select
+	for _, clause := range r.When {
+		scope = max(scope, r.Scope(clause[0]))
 	}
-	for _, f := range lookup(c, r.Path) {
+	from.Walk(r.Path, func(depth int, at plan.Cursor) bool {
+		if !r.applies(p, depth, at) {
+			return false
+		}
+		if r.NeedsValue() && depth >= scope {
+			out = append(out, emptyList(at, r.Path[depth:])...)
+		}
+		return true
+	}, func(depth int, f plan.Found) {
+		if depth < scope && f.State != plan.Unknown && f.Mismatch == "" {
+			return
+		}
 		if problem := r.judge(p, f); problem != "" {
 			out = append(out, violation{f.Path, problem})
 		}
-	}
-	return distinct(p, out)
+	})
+	return out
 }
+
+// NeedsValue reports whether a missing or null value violates the rule.
+func (r *Rule) NeedsValue() bool { return r.Op == Exists || r.Required }
 
 // distinct leaves out what a reader has been told already: elements whose keys
 // are secret look alike (docs/policy.md, rule 18).
@@ -50,25 +67,18 @@ func distinct(p *plan.Plan, all []violation) []violation {
 	})
 }
 
-// emptyLists finds the lists that [*] meets and that hold nothing. Where
-// something must exist in every element, there must be an element
-// (docs/policy.md, rule 18); a look-up of the whole path does not mention an
-// empty list at all. It looks up each prefix that ends before a [*], because
-// with two of them only some of the inner lists may be empty.
-func (r *Rule) emptyLists(lookup func(*plan.Change, plan.Path) []plan.Found, c *plan.Change) []violation {
-	var out []violation
-	for i, step := range r.Path {
-		if step.Kind != plan.Each {
-			continue
-		}
-		for _, f := range lookup(c, r.Path[:i]) {
-			if f.State == plan.Present && !f.Partial && holdsNothing(f.Value) {
-				at := f.Path + r.Path[i:].String()
-				out = append(out, violation{at, at + " is missing"})
-			}
-		}
+// emptyList reports a [*] that meets no element, which a walk does not mention
+// (docs/policy.md, rule 18).
+func emptyList(at plan.Cursor, rest plan.Path) []violation {
+	if len(rest) == 0 || rest[0].Kind != plan.Each {
+		return nil
 	}
-	return out
+	f := at.Lookup(nil)[0]
+	if f.State != plan.Present || f.Partial || !holdsNothing(f.Value) {
+		return nil
+	}
+	path := f.Path + rest.String()
+	return []violation{{path, path + " is missing"}}
 }
 
 func holdsNothing(v any) bool {
@@ -102,12 +112,18 @@ func (r *Rule) judge(p *plan.Plan, f plan.Found) string {
 		return ""
 	case f.State == plan.Unknown:
 		return f.Path + " is known after apply, so it cannot be checked at plan time"
-	case r.Op == Exists && !present:
+	case f.Mismatch != "":
+		return f.Path + " cannot be checked: " + f.Mismatch
+	case r.Op == Undeclared && f.State != plan.Missing:
+		return f.Path + " is declared"
+	case r.NeedsValue() && !present:
 		return f.Path + " is missing"
 	case r.Op == Absent && present:
 		return fmt.Sprintf("%s is set to %s", f.Path, shown(f))
 	case r.Op == Exists, r.Op == Absent, !present:
-		return "" // a required value is two rules, one exists and one value check
+		return ""
+	case r.comparesWhole() && !slices.ContainsFunc(r.Operands(), func(v any) bool { return plan.Shape(v) == plan.Shape(f.Value) }):
+		return r.shapeProblem(f)
 	case f.Partial && r.comparesWhole() && f.Reason != "":
 		return fmt.Sprintf("part of %s is %s, so it cannot be checked", f.Path, f.Reason)
 	case f.Partial && r.comparesWhole() && !r.AllowUnknown:
@@ -116,6 +132,23 @@ func (r *Rule) judge(p *plan.Plan, f plan.Found) string {
 		return ""
 	}
 	return fmt.Sprintf("%s is %s, want %s %s", f.Path, shown(f), r.Op, r.want(p, f))
+}
+
+// Operands returns the values that eq, ne, in and not_in compare with.
+func (r *Rule) Operands() []any {
+	if list, ok := r.Value.([]any); ok && (r.Op == In || r.Op == NotIn) {
+		return list
+	}
+	return []any{r.Value}
+}
+
+// shapeProblem describes a comparison whose result the shapes alone would decide.
+func (r *Rule) shapeProblem(f plan.Found) string {
+	text := fmt.Sprintf("%s is %s, but %s compares it with %s", f.Path, plan.Shape(f.Value), r.Op, plan.Shape(r.Operands()[0]))
+	if _, isList := f.Value.([]any); isList {
+		return text + "; add [*] to the path to check each element"
+	}
+	return text
 }
 
 // comparesWhole reports whether the operator looks into lists and objects, so
@@ -172,5 +205,8 @@ func (r *Rule) want(p *plan.Plan, f plan.Found) string {
 	if f.Sensitive && (r.Op == Ne || r.Op == NotIn || r.Op == NotMatches) {
 		return "(sensitive)"
 	}
-	return strict.Cut(p.Redact(plan.Quote(r.Value)))
+	if f.Sensitive {
+		return strict.Cut(p.Redact(plan.Quote(r.Value)))
+	}
+	return strict.Cut(plan.Quote(r.Value))
 }

@@ -12,14 +12,18 @@
 package rules
 
 import (
+	"fmt"
+	"strings"
+
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/policy"
+	"github.com/assize-iac/assize/internal/strict"
 )
 
 // evaluator names this engine in verdicts. Raise the number when a rule can
 // come to another result on the same plan.
-const evaluator = "assize-rules/2"
+const evaluator = "assize-rules/3"
 
 // An Engine judges plans by rules. It has no state.
 type Engine struct{}
@@ -56,6 +60,17 @@ func (Engine) Prepare(src policy.Source) (policy.Prepared, error) {
 	return policy.PreparedFunc(func(p *plan.Plan) (api.Verdict, error) { return Judge(loaded, p), nil }), nil
 }
 
+// Literals returns the texts of a policy as its verdicts quote them.
+func (Engine) Literals(src policy.Source) (out []string) {
+	loaded, _ := Load(src) // a policy that does not load has no findings
+	for _, r := range loaded {
+		parts := strings.Split(r.Path.String(), "[*]")
+		out = append(out, r.Message+": ", r.Message+": "+parts[0], fmt.Sprintf("want %s %s", r.Op, strict.Cut(plan.Quote(r.Value))))
+		out = append(out, parts...)
+	}
+	return out
+}
+
 // Judge is the verdict of rules that were loaded: findings in the order of the
 // rules, and of the plan within one rule. The outcome is for package policy to
 // derive, which also removes secrets from the texts.
@@ -67,6 +82,7 @@ func Judge(loaded []Rule, p *plan.Plan) api.Verdict {
 	v := api.Verdict{Rules: make([]api.RuleCount, len(loaded))}
 	for i := range loaded {
 		v.Rules[i] = api.RuleCount{Rule: loaded[i].ID, Matched: j.run(&loaded[i])}
+		v.Notes = append(v.Notes, loaded[i].unmatchedPaths(p)...)
 	}
 	for _, seen := range j.seen {
 		if seen {
@@ -93,6 +109,8 @@ func (j *judgement) run(r *Rule) int {
 		return j.maxDeletes(r)
 	case ModuleSource:
 		return j.moduleSource(r)
+	case NoInvoke:
+		return j.noInvoke(r)
 	case ChecksPass:
 		return j.checksPass(r)
 	case CompletePlan:
@@ -101,7 +119,7 @@ func (j *judgement) run(r *Rule) int {
 	return j.each(r, func(c *plan.Change) {
 		violations := r.lifecycle(c)
 		if r.Op != "" {
-			violations = r.attribute(j.plan, c)
+			violations = distinct(j.plan, r.violations(j.plan, attributes(j.plan, c)))
 		}
 		for _, v := range violations {
 			j.add(r, api.Finding{Address: c.Address, Deposed: c.Deposed, Action: c.Label(), Path: v.path}, v.problem)

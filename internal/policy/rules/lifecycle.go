@@ -82,6 +82,18 @@ func (j *judgement) moduleSource(r *Rule) int {
 	return looked
 }
 
+// noInvoke reports each selected Terraform action once, however often it runs.
+func (j *judgement) noInvoke(r *Rule) int {
+	reported := map[string]bool{}
+	for _, in := range j.plan.Invocations {
+		if matchesAny(r.Types, in.Type) && matchesAny(r.Addresses, in.Address) && !reported[in.Address] {
+			reported[in.Address] = true
+			j.add(r, api.Finding{Address: in.Address, Action: in.Label()}, "the plan would invoke it; "+in.Reason)
+		}
+	}
+	return max(1, len(reported)) // without actions, it has still checked the plan
+}
+
 // checksPass judges the plan's own checks: check blocks, pre- and
 // postconditions, variable validations (docs/policy.md, rule 22). Any status
 // but pass violates, also one that this build has never heard of.

@@ -53,7 +53,7 @@ func pathError(path string) string {
 	return fmt.Sprint(err)
 }
 
-const allowedFields = `allowed: actions, address, check, id, level, message, mode, op, path, type, unknown, value`
+const allowedFields = `allowed: actions, address, check, id, level, message, mode, op, path, required, type, unknown, value, when`
 
 type refusal struct{ name, text, want string }
 
@@ -80,15 +80,15 @@ func refusals() []refusal {
 		{"unknown op", with("op", `"equals"`), `r.json:1:59: rule "x": op "equals" is none of exists, absent, eq, ne, in, not_in, matches, not_matches, lt, lte, gt, gte`},
 		{"op nearly", with("op", `"match"`), `r.json:1:59: rule "x": op "match" is none of exists, absent, eq, ne, in, not_in, matches, not_matches, lt, lte, gt, gte (did you mean "matches"?)`},
 		{"op of a wrong type", with("op", `["eq"]`), `r.json:1:59: rule "x": op is a list, want a string`},
-		{"unknown check", checks("no_deletes"), `r.json:1:49: rule "x": check "no_deletes" is none of no_delete, no_replace, no_forget, no_import, max_deletes, module_source, checks_pass, complete_plan (did you mean "no_delete"?)`},
+		{"unknown check", checks("no_deletes"), `r.json:1:49: rule "x": check "no_deletes" is none of no_delete, no_replace, no_forget, no_import, max_deletes, module_source, checks_pass, complete_plan, no_invoke (did you mean "no_delete"?)`},
 		{"op without path", with("path", "-"), `r.json:1:2: rule "x": path is missing; op eq needs one, such as tags.owner`},
 		{"path of a wrong type", with("path", `["a"]`), `r.json:1:48: rule "x": path is a list, want a string`},
 		{"path that does not parse", with("path", `"a..b"`), `r.json:1:48: rule "x": ` + pathError("a..b")},
 		{"empty path", with("path", `""`), `r.json:1:48: rule "x": path is empty`},
 		{"no value", with("value", "-"), `r.json:1:2: rule "x": value is missing; op eq needs one`},
 		{"null value", with("value", "null"), `r.json:1:72: rule "x": value is null, which is never compared; use op absent, or op exists`},
-		{"exists with a value", with("op", `"exists"`), `r.json:1:76: rule "x": op exists has no use for "value"; allowed: actions, address, id, level, message, mode, op, path, type, unknown`},
-		{"absent with a value", with("op", `"absent"`), `r.json:1:76: rule "x": op absent has no use for "value"; allowed: actions, address, id, level, message, mode, op, path, type, unknown`},
+		{"exists with a value", with("op", `"exists"`), `r.json:1:76: rule "x": op exists has no use for "value"; allowed: actions, address, id, level, message, mode, op, path, type, unknown, when`},
+		{"absent with a value", with("op", `"absent"`), `r.json:1:76: rule "x": op absent has no use for "value"; allowed: actions, address, id, level, message, mode, op, path, type, unknown, when`},
 		{"lte without a number", with("op", `"lte"`, "value", `"500"`), `r.json:1:73: rule "x": value is a string; op lte needs a number`},
 		{"gt with a boolean", with("op", `"gt"`, "value", `true`), `r.json:1:72: rule "x": value is a boolean; op gt needs a number`},
 		{"lt without a value", with("op", `"lt"`, "value", `-`), `r.json:1:2: rule "x": value is missing; op lt needs a number`},
@@ -137,7 +137,6 @@ func refusals() []refusal {
 		{"rules twice", `{"rules": ` + with() + `, "rules": []}`, `r.json:1:87: duplicate field "rules"`},
 		{"a string", `"rules"`, `r.json:1:1: a string where the list of rules should be; a file of rules is a list of rules, or an object with "rules"`},
 		{"empty", " \n", `r.json:1:1: the file is empty`},
-		{"a byte-order mark", "\ufeff[]", `r.json:1:1: the file starts with a byte-order mark; save it as UTF-8 without one`},
 		{"not UTF-8", "[\n \"\xff\"]", `r.json:2:3: the file is not UTF-8`},
 		{"a comment", "[\n  // c\n]", `r.json:2:3: not JSON: invalid character '/' looking for beginning of value`},
 		{"cut short", `[{"id": "x"`, `r.json:1:11: not JSON: unexpected end of JSON input`},

@@ -3,6 +3,7 @@ package rules_test
 import (
 	"encoding/json"
 	"fmt"
+	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -31,7 +32,7 @@ func anyJSON(t *rapid.T, depth int, label string) string {
 	}
 }
 
-// For any two values: eq and ne are opposites, in and not_in of one value are
+// Of one shape, eq and ne are opposites, else both violate; in and not_in of one value are
 // the same two again, and everything equals itself.
 func TestEqualityIsOne(t *testing.T) {
 	t.Parallel()
@@ -42,7 +43,8 @@ func TestEqualityIsOne(t *testing.T) {
 			return len(judge(t, source(name, with("path", `"v"`, "op", `"`+op+`"`, "value", value)), p).Findings) > 0
 		}
 		eq := violates("r.json", "eq", want)
-		if violates("r.json", "ne", want) == eq || violates("r.json", "in", "["+want+"]") != eq || violates("r.json", "not_in", "["+want+"]") == eq {
+		ne := !eq || strings.IndexByte("[{", found[0]) != strings.IndexByte("[{", want[0])
+		if violates("r.json", "ne", want) != ne || violates("r.json", "in", "["+want+"]") != eq || violates("r.json", "not_in", "["+want+"]") != ne {
 			rt.Errorf("the operators disagree about %s and %s", found, want)
 		}
 		if violates("r.json", "eq", found) {

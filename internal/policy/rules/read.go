@@ -39,6 +39,11 @@ func (r *ruleReader) rule(n strict.Node) Rule {
 	if rule.Op != "" {
 		rule.Actions = widened(rule.Actions, rule.Modes)
 		rule.Path = r.path(&rule)
+		rule.When = r.clauses(&rule)
+		if v, ok := r.Got["required"]; ok && v.Kind != strict.Boolean {
+			r.Fault(v, "required is %s, want true or false", v.Kind)
+		}
+		rule.Required = r.Got["required"].Truth
 	}
 	r.value(&rule)
 	return rule

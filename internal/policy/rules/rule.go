@@ -29,6 +29,8 @@ type Rule struct {
 	Check        Check
 	Value        any // as the plan's values are; nil where Op or Check takes none
 	AllowUnknown bool
+	Required     bool     // a missing or null value violates too
+	When         []Clause // the rule applies only where all hold
 
 	Position string // file:line:column of the rule
 
@@ -53,6 +55,9 @@ const (
 	Lte        Op = "lte"
 	Gt         Op = "gt"
 	Gte        Op = "gte"
+
+	Declared   Op = "declared"   // only in conditions: the attribute is in the plan, even if null or unknown
+	Undeclared Op = "undeclared" // only as the negation of Declared
 )
 
 // Ops lists every operator, in the order of the documentation.
@@ -73,11 +78,12 @@ const (
 	ModuleSource Check = "module_source" // an allow-list
 	ChecksPass   Check = "checks_pass"   // the configuration's own checks
 	CompletePlan Check = "complete_plan" // no target, nothing deferred
+	NoInvoke     Check = "no_invoke"     // Terraform actions
 )
 
 // Checks lists every check, in the order of the documentation.
 func Checks() []Check {
-	return []Check{NoDelete, NoReplace, NoForget, NoImport, MaxDeletes, ModuleSource, ChecksPass, CompletePlan}
+	return []Check{NoDelete, NoReplace, NoForget, NoImport, MaxDeletes, ModuleSource, ChecksPass, CompletePlan, NoInvoke}
 }
 
 // Modes of resources. Ephemeral ones stand in the plans of OpenTofu before 1.12.
@@ -137,6 +143,9 @@ func matchesAny(globs []plan.Glob, s string) bool {
 	return len(globs) == 0 || slices.ContainsFunc(globs, func(g plan.Glob) bool { return g.Match(s) })
 }
 
+// UsesMode reports whether the rule selects resource changes, which have a mode.
+func (r *Rule) UsesMode() bool { return slices.Contains(usable(r), "mode") }
+
 // what names the operator or the check of a rule in complaints.
 func (r *Rule) what() string {
 	if r.Op != "" {
@@ -152,6 +161,8 @@ func usable(r *Rule) []string {
 	switch r.Check {
 	case NoDelete, NoReplace, NoForget, NoImport, MaxDeletes:
 		unused = []string{"actions", "op", "path", "unknown"}
+	case NoInvoke:
+		unused = []string{"actions", "mode", "op", "path", "unknown"}
 	case ModuleSource:
 		unused = []string{"actions", "mode", "op", "path", "type", "unknown"}
 	case ChecksPass:
@@ -160,12 +171,15 @@ func usable(r *Rule) []string {
 		unused = []string{"actions", "address", "mode", "op", "path", "type", "unknown"}
 	}
 	if _, read := operand(r); read == nil {
-		unused = append(unused, "value")
+		unused = append(unused, "value", "required")
+	}
+	if r.Check != "" {
+		unused = append(unused, "required", "when")
 	}
 	return slices.DeleteFunc(fields(), func(f string) bool { return slices.Contains(unused, f) })
 }
 
 // fields lists every field of a rule, sorted.
 func fields() []string {
-	return []string{"actions", "address", "check", "id", "level", "message", "mode", "op", "path", "type", "unknown", "value"}
+	return []string{"actions", "address", "check", "id", "level", "message", "mode", "op", "path", "required", "type", "unknown", "value", "when"}
 }

@@ -63,6 +63,7 @@ func TestSchemaAccepts(t *testing.T) {
 		checks("no_delete", "type", `"a"`, "address", `"a"`, "mode", `"data"`), checks("no_replace"), checks("no_forget"), checks("no_import"),
 		checks("max_deletes", "value", "0", "type", `"a"`), checks("max_deletes", "value", "2.0"), checks("module_source", "value", `"a"`, "address", `"b"`),
 		checks("module_source", "value", `["a"]`), checks("checks_pass", "unknown", `"allow"`, "address", `"b"`), checks("complete_plan"),
+		checks("no_invoke", "type", `"a"`), with("required", "true", "when", `[{"path":"a","op":"declared"},{"any":[{"path":"b","op":"lt","value":1}]}]`),
 	}
 	for _, text := range texts {
 		if _, err := rules.Load(source("r.json", text)); err != nil {
@@ -105,7 +106,7 @@ func TestSchemaWords(t *testing.T) {
 	if got := properties["check"].Enum; !slices.Equal(got, checks) {
 		t.Errorf("checks are %q, in the schema %q", checks, got)
 	}
-	if len(properties) != 12 {
+	if len(properties) != 14 {
 		t.Errorf("the schema has %d fields", len(properties))
 	}
 }

@@ -28,6 +28,9 @@ _struct: {"$unknown"?: _|_, ...}
 // What may have elements.
 _some: [_, ...] | _struct
 
+// What has elements, or is its own element.
+_one: bool | number | _text | [_, ...] | _struct
+
 // What is there.
 _set: bool | number | string | [...] | _struct
 
@@ -78,7 +81,7 @@ func beyondCUE(r *rules.Rule) string {
 		return `its path names "$unknown", which marks unknown values in the plan document`
 	case path(func(s plan.Step) bool { i, _ := indexOf(s); return i > maxIndex }):
 		return fmt.Sprintf("its path has an index above %d, and CUE counts the elements before it", maxIndex)
-	case (r.Op == rules.Exists || r.AllowUnknown) && path(isBareNumber):
+	case (r.NeedsValue() || r.AllowUnknown) && path(isBareNumber):
 		return "its path has a bare number, which leads into objects and lists; write [0] for a list"
 	case r.AllowUnknown && path(func(s plan.Step) bool { return s.Kind == plan.Each }):
 		return "it allows unknown elements, which CUE cannot tell from empty ones"
@@ -88,8 +91,17 @@ func beyondCUE(r *rules.Rule) string {
 		return "it counts some of the changes, and the plan document counts all of them"
 	case tooLarge(r.Value) != "":
 		return "its number is larger or smaller than CUE should be asked to hold"
-	case r.Op != "" && slices.ContainsFunc(operands(r), isObject), (r.Op == rules.Ne || r.Op == rules.NotIn) && slices.ContainsFunc(operands(r), isContainer):
+	case r.Op != "" && slices.ContainsFunc(r.Operands(), isObject), (r.Op == rules.Ne || r.Op == rules.NotIn) && slices.ContainsFunc(r.Operands(), isContainer):
 		return fmt.Sprintf("op %s compares with a list or an object, which CUE unifies instead", r.Op)
+	}
+	for _, c := range slices.Concat(r.When...) {
+		negated := r.Negate(c)
+		if r.Scope(c) > 0 || c.Op == rules.Absent && slices.Contains(c.Path, plan.Step{Kind: plan.Each}) {
+			return fmt.Sprintf("its condition on %s is evaluated per element, which only the Rego translation supports", c.Path)
+		}
+		if why := beyondCUE(&negated); why != "" {
+			return fmt.Sprintf("its condition on %s cannot be negated: %s", c.Path, why)
+		}
 	}
 	return ""
 }
@@ -138,6 +150,8 @@ func cueRule(r *rules.Rule) string {
 	case rules.ModuleSource:
 		return each("modules?", refuse(r, say("its source matches none of the allowed regular expressions"),
 			"source !~ "+cueText("(?:"+strings.Join(words(r.Value), ")|(?:")+")")))
+	case rules.NoInvoke:
+		return each("invocations?", refuse(r, say("the plan would invoke it"), `addr != ""`))
 	case rules.ChecksPass:
 		bad := []string{`status != "pass"`}
 		if r.AllowUnknown {
@@ -164,11 +178,11 @@ func declarations(r *rules.Rule) []string {
 			out = append(out, [2]string{name, kind})
 		}
 	}
-	add(len(r.Addresses) > 0, "addr:", "string")
-	add(len(r.Addresses) > 0 && ofChanges(r), "previous_addr:", `*"" | string`)
-	add(ofChanges(r), "mode:", "string")
+	add(len(r.Addresses) > 0 || r.Check == rules.NoInvoke, "addr:", "string")
+	add(len(r.Addresses) > 0 && r.UsesMode(), "previous_addr:", `*"" | string`)
+	add(r.UsesMode(), "mode:", "string")
 	add(len(r.Types) > 0, "type:", "string")
-	add(ofChanges(r), "action:", "string")
+	add(r.UsesMode(), "action:", "string")
 	add(r.Check == rules.NoImport, "importing?:", "_")
 	add(r.Check == rules.ModuleSource, "source:", "string")
 	add(r.Check == rules.ChecksPass, "status:", "string")
@@ -202,24 +216,18 @@ func words(v any) (out []string) {
 func conditions(r *rules.Rule) (out []string) {
 	if len(r.Addresses) > 0 {
 		address := oneOfGlobs("addr", r.Addresses)
-		if ofChanges(r) { // what was moved is found under its previous address too
+		if r.UsesMode() { // what was moved is found under its previous address too
 			address = "(" + address + " || " + oneOfGlobs("previous_addr", r.Addresses) + ")"
 		}
 		out = append(out, address)
 	}
-	if ofChanges(r) {
+	if r.UsesMode() {
 		out = append(out, alternatives("mode", r.Modes))
 	}
 	if len(r.Types) > 0 {
 		out = append(out, oneOfGlobs("type", r.Types))
 	}
 	return out
-}
-
-// ofChanges reports whether a rule selects changes. Module calls and checks have
-// neither mode, nor type, nor a previous address.
-func ofChanges(r *rules.Rule) bool {
-	return r.Check != rules.ModuleSource && r.Check != rules.ChecksPass
 }
 
 // alternatives is whether a field is one of some texts: a disjunction would have
@@ -266,13 +274,38 @@ func attribute(r *rules.Rule, say func(string) string) (out []string) {
 		if r.AllowUnknown {
 			conditions = append(conditions, known(r, base)...)
 		}
-		refuse := "{" + say(wanted(r)) + "}"
-		statements := exists(base, r.Path, refuse)
-		if r.Op != rules.Exists {
-			statements = []string{fmt.Sprintf("if %s != _|_ if (%s & (%s)) == _|_ %s", base, base, values(r, r.Path), refuse)}
+		guard := "if " + strings.Join(conditions, " && ") + " "
+		for _, clause := range r.When {
+			guard += cueClause(r, clause, base)
 		}
-		out = append(out, base+"?: _", "if "+strings.Join(conditions, " && ")+" {")
+		statements := violated(r, base, "{"+say(wanted(r))+"}")
+		out = append(out, base+"?: _", guard+"{")
 		out = append(append(out, indent("\t", statements)...), "}")
+	}
+	return out
+}
+
+// cueClause returns a guard that holds where one of the conditions does.
+func cueClause(r *rules.Rule, clause rules.Clause, base string) string {
+	var held []string
+	for _, c := range clause {
+		negated := r.Negate(c)
+		statement := violated(&negated, base, "{1}")[0] // beyondCUE admits only conditions of one statement
+		if negated.AllowUnknown {
+			statement = "if " + strings.Join(known(&negated, base), " && ") + " " + statement
+		}
+		held = append(held, statement)
+	}
+	return "if len([" + strings.Join(held, ", ") + "]) > 0 "
+}
+
+// violated returns statements that yield body where the value at base violates r.
+func violated(r *rules.Rule, base, body string) (out []string) {
+	if r.NeedsValue() {
+		out = exists(base, r.Path, body)
+	}
+	if r.Op != rules.Exists {
+		out = append(out, fmt.Sprintf("if %s != _|_ if (%s & (%s)) == _|_ %s", base, base, values(r, r.Path), body))
 	}
 	return out
 }
@@ -296,9 +329,9 @@ func known(r *rules.Rule, base string) []string {
 	for i := range r.Path {
 		out = append(out, base+selectors(r.Path[:i+1])+`["$unknown"] == _|_`)
 	}
-	if slices.Contains([]rules.Op{rules.Eq, rules.Ne, rules.In, rules.NotIn}, r.Op) {
+	if slices.ContainsFunc(r.Operands(), isContainer) { // a list: any other shape violates, known or not
 		value := base + selectors(r.Path)
-		out = append(out, fmt.Sprintf("(%s == _|_ || (%s & _known) != _|_)", value, value))
+		out = append(out, fmt.Sprintf("((%s & [...]) == _|_ || (%s & _known) != _|_)", value, value))
 	}
 	return out
 }

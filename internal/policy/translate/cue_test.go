@@ -119,7 +119,7 @@ func TestCUEWithheld(t *testing.T) {
 	} {
 		p := decodePlan(t, fmt.Sprintf(`{"format_version":"0.1","resource_changes":[{"address":"t.x","mode":"managed","type":"t","name":"x",
 			"change":{"actions":["create"],"after":%s,"after_unknown":{},"after_sensitive":%s}}]}`, test.after, test.sensitive))
-		for _, operator := range []string{`"op":"ne","value":true`, `"op":"not_in","value":["abc"]`} {
+		for _, operator := range []string{`"op":"in","value":[[null],[null,1],[null,null]]`} {
 			src := source(api.Rules, "rules.json", `[{"id":"r","level":"deny","message":"m","path":"[*]",`+operator+"}]")
 			cue, err := asCUE(src)
 			if err != nil {
@@ -205,6 +205,8 @@ func TestCUERefuses(t *testing.T) {
 		{`"level":"warn","path":"a","op":"exists"`, "it warns"},
 		{`"path":"a","op":"exists","actions":["no-op"]`, "it judges no-ops"},
 		{`"path":"a.$unknown","op":"exists"`, `its path names "$unknown"`},
+		{`"path":"a[*].b","op":"exists","when":[{"path":"a[*].c","op":"exists"}]`, "is evaluated per element"},
+		{`"path":"a","op":"exists","when":[{"path":"b","op":"eq","value":[1]}]`, "cannot be negated"},
 		{`"path":"a[100]","op":"absent"`, "an index above 99"},
 		{`"path":"a.0","op":"exists"`, "a bare number"},
 		{`"path":"a.0","op":"eq","value":1,"unknown":"allow"`, "a bare number"},

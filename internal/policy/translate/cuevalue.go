@@ -12,34 +12,31 @@ import (
 	"github.com/assize-iac/assize/internal/policy/rules"
 )
 
-// values are those that may stand where the path goes on by rest, as
-// alternatives: what is not there cannot be wrong (docs/policy.md, rule 17), so
-// fields are optional, and everything that the step cannot lead into is allowed.
+// values returns the alternatives allowed where the path continues with rest. Fields
+// are optional (docs/policy.md, rule 17), but a value must fit its step (rule 39).
 func values(r *rules.Rule, rest plan.Path) string {
 	if len(rest) == 0 {
 		return strings.Join(allowed(r), " | ")
 	}
-	return "_scalar | " + containers(r, rest)
-}
-
-// containers are the lists and structs among values.
-func containers(r *rules.Rule, rest plan.Path) string {
 	below, s := values(r, rest[1:]), rest[0]
-	lists, structs := "[...]", "_struct"
+	out := []string{"null", `""`}
+	if onlyEach(rest) { // a scalar is its own element
+		out = []string{"_scalar & (" + values(r, nil) + ")"}
+	}
 	if s.Kind == plan.Each {
-		member := below
-		if len(rest) > 1 { // one object where a list of them was meant (docs/policy.md, rule 18)
-			member = "null | " + containers(r, rest[1:])
-		}
-		lists, structs = "[..."+below+"]", `{"$unknown"?: _|_, [string]: `+member+"}"
+		out = append(out, "[..."+below+"]", `{"$unknown"?: _|_, [string]: `+below+"}")
 	}
 	if i, ok := indexOf(s); ok {
-		lists = fmt.Sprintf("list.MaxItems(%d) | [%s%s, ...]", i, strings.Repeat("_, ", i), below)
+		out = append(out, fmt.Sprintf("list.MaxItems(%d) | [%s%s, ...]", i, strings.Repeat("_, ", i), below))
 	}
 	if s.Kind == plan.Key { // quoted, or the name could capture what the constraint refers to
-		structs = fmt.Sprintf(`{"$unknown"?: _|_, %s?: %s, ...}`, cueText(s.Key), below)
+		out = append(out, fmt.Sprintf(`{"$unknown"?: _|_, %s?: %s, ...}`, cueText(s.Key), below))
 	}
-	return lists + " | " + structs
+	return strings.Join(out, " | ")
+}
+
+func onlyEach(path plan.Path) bool {
+	return !slices.ContainsFunc(path, func(s plan.Step) bool { return s.Kind != plan.Each })
 }
 
 // exists lists the statements that refuse a change whose value at base, or
@@ -52,8 +49,12 @@ func exists(base string, rest plan.Path, refuse string) []string {
 	}
 	base += selectors(rest[:i])
 	element := fmt.Sprintf("e%d", len(rest)) // fewer in each loop within
+	some := "_some"
+	if onlyEach(rest[i:]) {
+		some = "_one"
+	}
 	out := []string{
-		fmt.Sprintf("if (%s & _some) == _|_ %s", base, refuse),
+		fmt.Sprintf("if (%s & %s) == _|_ %s", base, some, refuse),
 		fmt.Sprintf("if (%s & _struct) != _|_ if len(%s) == 0 %s", base, base, refuse),
 		fmt.Sprintf("if (%s & _some) != _|_ for %s in %s {", base, element, base),
 	}
@@ -87,9 +88,11 @@ func indexOf(s plan.Step) (int, bool) {
 func allowed(r *rules.Rule) []string {
 	out := []string{"null"}
 	switch r.Op {
+	case rules.Undeclared:
+		return []string{"_|_"}
 	case rules.Absent:
 	case rules.Eq, rules.In:
-		for _, v := range operands(r) {
+		for _, v := range r.Operands() {
 			out = append(out, cueLiteral(v))
 		}
 	case rules.Ne, rules.NotIn:
@@ -107,7 +110,7 @@ func allowed(r *rules.Rule) []string {
 // of the same type.
 func others(r *rules.Rule) []string {
 	number, text, bools := "number", "string", []string{"true", "false"}
-	for _, v := range operands(r) {
+	for _, v := range r.Operands() {
 		switch v := v.(type) {
 		case json.Number:
 			number += " & !=" + cueLiteral(v)
@@ -117,18 +120,7 @@ func others(r *rules.Rule) []string {
 			bools = slices.DeleteFunc(bools, func(b string) bool { return b == strconv.FormatBool(v) })
 		}
 	}
-	// A container equals none of them, but one that is known in part proves
-	// nothing (docs/policy.md, rule 7).
-	containers := []string{"[..._known]", `{"$unknown"?: _|_, [string]: _known}`}
-	return slices.Concat([]string{"null"}, bools, []string{number, text}, containers)
-}
-
-// operands are the values that eq, ne, in and not_in compare with.
-func operands(r *rules.Rule) []any {
-	if list, ok := r.Value.([]any); ok && (r.Op == rules.In || r.Op == rules.NotIn) {
-		return list
-	}
-	return []any{r.Value}
+	return slices.Concat([]string{"null"}, bools, []string{number, text})
 }
 
 // cueLiteral writes a value. There are no objects among them: beyondCUE has

@@ -20,7 +20,7 @@ var (
 	}
 	someTexts = []string{
 		"", "abc", "Abc", "team-data", "1", "true", "null", "0", " [ ] ", "{}", "[]", "\t{ }\n", "[\u00a0]", "\u00a0[]", "\ufeff{\"a\":[1,null]}", "\u2003\ufeff[\"abc\",{}]", "\v[1]", "\u200b[1]", "[1", "{a}", `{"a":1,"a":2}`, `{"a":1,"\u0061":2}`,
-		`{"a":{"b":1,"b":2},"b":1}`, `["\ud800"]`, `["\ud83d\ude00"]`, `["\\ud800"]`, `{"a":"\"b\":"}`, `[1e9999]`, `[{"a":1e99999999}]`, `{"a":9007199254740993.0}`, "[1] 2", "a\nb", "𝄞",
+		`{"a":{"b":1,"b":2},"b":1}`, `["\ud800"]`, `["\ud83d\ude00"]`, `["\\ud800"]`, `{"a":"\"b\":"}`, `[1e9999]`, `{"Effect":"Allow","a":"abc"}`, `[{"a":1e99999999}]`, `{"a":9007199254740993.0}`, "[1] 2", "a\nb", "𝄞",
 	}
 	addresses = []string{"t.x", "t.db", "t.db[0]", `t.db["a.b"]`, `t.db["[0]"]`, "u.x", "module.m.t.x", `module.m["a.b"].t.db[1]`, "data.t.x", "ephemeral.t.x", "t.x[\"new\nline\"]", "t.x{a}", `t.x["\\"]`}
 	globs     = []string{
@@ -230,6 +230,11 @@ func randomPlan(t *rapid.T, changes int, shape any) string {
 			return fmt.Sprintf(`{"address":{"to_display":"check.c%d"},"status":%q}`, i, oneOf(t, []string{"pass", "fail", "error", "unknown", "", "new\n"}))
 		}))
 	}
+	if chance(t, 50) {
+		fields = append(fields, `"action_invocations":`+list(t, 3, func(int) string {
+			return fmt.Sprintf(`{"address":"action.%[1]s.x","type":%[1]q,"name":"x"}`, oneOf(t, []string{"t", "u"}))
+		}))
+	}
 	if chance(t, 30) {
 		fields = append(fields, `"complete":`+oneOf(t, []string{"true", "false", "null"}), `"deferred_changes":`+list(t, upTo(t, 3), func(i int) string {
 			return fmt.Sprintf(`{"reason":"x","resource_change":%s}`, change(t, i, shape, secrets))
@@ -266,6 +271,9 @@ func pathInto(t *rapid.T, v any) (string, any) {
 		var step string
 		step, v = stepInto(t, v)
 		b.WriteString(step)
+		if !strings.ContainsAny(quoted(v), "[{") && chance(t, 70) {
+			break // most steps beyond a scalar only test the mismatch
+		}
 	}
 	return b.String(), v
 }
@@ -301,7 +309,7 @@ func randomRule(t *rapid.T, i int, shape any) string {
 	}
 	check := ""
 	if chance(t, 15) {
-		check = oneOf(t, []string{"no_delete", "no_replace", "no_forget", "no_import", "max_deletes", "module_source", "checks_pass", "complete_plan"})
+		check = oneOf(t, []string{"no_delete", "no_replace", "no_forget", "no_import", "max_deletes", "module_source", "checks_pass", "complete_plan", "no_invoke"})
 		add(`"check":%q`, check)
 	}
 	switch check {
@@ -312,23 +320,53 @@ func randomRule(t *rapid.T, i int, shape any) string {
 		selects(30, "address", []string{"module.*", "module.m", "*.module.net", "?"})
 	case "checks_pass":
 		selects(30, "address", []string{"check.*", "check.c1", "?"})
+	case "no_invoke":
+		selects(30, "type", globs)
+		selects(30, "address", globs)
 	case "":
 		selects(40, "actions", words)
 		path, there := pathInto(t, shape)
 		add(`"path":%s`, quoted(path))
 		operator(t, there, add)
+		if strings.HasPrefix(fields[len(fields)-1], `"value"`) && chance(t, 20) {
+			add(`"required":true`)
+		}
+		if chance(t, 35) {
+			add(`"when":%s`, list(t, 1+upTo(t, 2), func(int) string { return randomCondition(t, path, shape) }))
+		}
 	}
 	if check == "checks_pass" || check == "" {
 		if chance(t, 30) {
 			add(`"unknown":%q`, oneOf(t, []string{"allow", "deny"}))
 		}
 	}
-	if check != "module_source" && check != "checks_pass" && check != "complete_plan" {
+	if check != "module_source" && check != "checks_pass" && check != "complete_plan" && check != "no_invoke" {
 		selects(12, "type", globs)
 		selects(15, "address", globs)
 		selects(10, "mode", []string{"managed", "data", "ephemeral"})
 	}
 	return "{" + strings.Join(fields, ",") + "}"
+}
+
+// randomCondition often shares a [*] with the rule's path.
+func randomCondition(t *rapid.T, rulePath string, shape any) string {
+	path, there := pathInto(t, shape)
+	if i := strings.LastIndex(rulePath, "[*]"); i >= 0 && chance(t, 50) {
+		path = rulePath[:i+3] + oneOf(t, []string{"", ".a", ".b", "[*]", rulePath[i+3:]})
+	}
+	if chance(t, 25) {
+		return `{"any":` + list(t, 2, func(int) string { return conditionAt(t, path, there) }) + "}"
+	}
+	return conditionAt(t, path, there)
+}
+
+func conditionAt(t *rapid.T, path string, there any) string {
+	text := `{"path":` + quoted(path)
+	if !strings.Contains(path, "[*]") && chance(t, 20) {
+		return text + `,"op":"declared"}`
+	}
+	operator(t, there, func(format string, args ...any) { text += "," + fmt.Sprintf(format, args...) })
+	return text + "}"
 }
 
 // operator adds one with a value, which often is what stands there.

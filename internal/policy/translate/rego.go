@@ -38,7 +38,11 @@ func Rego(loaded []rules.Rule, pkg string) (string, error) {
 		blocks = append(blocks, strings.TrimSuffix(modules, "\n"))
 	}
 	for i := range loaded {
-		if n := tooLarge(loaded[i].Value); n != "" {
+		values := []any{loaded[i].Value}
+		for _, c := range slices.Concat(loaded[i].When...) {
+			values = append(values, c.Value)
+		}
+		if n := tooLarge(values); n != "" {
 			complaints = append(complaints, complaint(&loaded[i], "Rego has no number as large or as small as %s", n))
 		}
 		blocks = append(blocks, regoRule(&loaded[i]))
@@ -105,12 +109,14 @@ func regoRule(r *rules.Rule) string {
 	switch r.Check {
 	case "":
 		path = "found.at"
-		body = append(body, regoSteps(r.Path)...)
+		body = append(body, regoSteps(r)...)
 		body = append(body, "problem := assize_problem(rule, found)")
 	case rules.MaxDeletes:
 		thing, body = "{}", []string{"problem := assize_deletes(rule)"}
 	case rules.ModuleSource:
 		thing, body = "call", []string{"some call in assize_foreign(rule)", `problem := "its source matches none of the allowed regular expressions"`}
+	case rules.NoInvoke:
+		thing, body = "action", []string{"some action in assize_invocations(rule)", `problem := "the plan would invoke it"`}
 	case rules.ChecksPass:
 		thing, body = "check", []string{"some check in assize_checks(rule)", "problem := assize_check_problem(rule, check.status)"}
 	case rules.CompletePlan:
@@ -152,7 +158,7 @@ func regoData(r *rules.Rule) []string {
 	if len(r.Addresses) > 0 {
 		add("address", texts(r.Addresses))
 	}
-	if r.Check != rules.ModuleSource && r.Check != rules.ChecksPass && r.Check != rules.CompletePlan {
+	if r.UsesMode() {
 		add("mode", texts(r.Modes))
 	}
 	if r.Op != "" {
@@ -165,8 +171,11 @@ func regoData(r *rules.Rule) []string {
 	if r.Value != nil {
 		add("value", r.Value)
 	}
+	if r.Required {
+		add("required", true)
+	}
 	if r.Op != "" || r.Check == rules.ChecksPass {
-		add("unknown", map[bool]string{true: "allow", false: "deny"}[r.AllowUnknown])
+		add("unknown", unknownSetting(r))
 	}
 	if text := regoProblem(r); text != "" {
 		add("problem", text)
@@ -188,9 +197,9 @@ func texts[T any](in []T) []any {
 func regoProblem(r *rules.Rule) string {
 	form := map[rules.Op]string{
 		rules.Eq:         "is not %s",
-		rules.Ne:         "is what it must not be",
+		rules.Ne:         "is the forbidden value, or has a different shape",
 		rules.In:         "is none of %s",
-		rules.NotIn:      "is one of those that it must not be",
+		rules.NotIn:      "is one of the forbidden values, or has a different shape",
 		rules.Matches:    "does not match %s",
 		rules.NotMatches: "matches what it must not, or is no string",
 		rules.Lt:         "is no number below %s",
@@ -210,19 +219,54 @@ const maxShown = 500
 
 // regoSteps walk along the path, a line a step: Rego knows no recursion, so a
 // path of any length has to be written out.
-func regoSteps(path plan.Path) []string {
-	var out []string
-	from, whole, before := "assize_start(rc)", path.String(), ""
-	for i, s := range path {
-		to, at := fmt.Sprintf("step_%d", i+1), path[:i+1].String()
-		call := fmt.Sprintf("assize_down(%s, %s, %s)", from, literal(keysOf(s)), quote(at[len(before):]))
-		if s.Kind == plan.Each {
-			call = fmt.Sprintf("assize_each(%s, %s)", from, quote(whole[len(before):]))
+func regoSteps(r *rules.Rule) (out []string) {
+	from := "assize_start(rc)"
+	assign := func(call string) {
+		from = fmt.Sprintf("step_%d", len(out)+1)
+		out = append(out, from+" := "+call)
+	}
+	for depth := 0; depth <= len(r.Path); depth++ {
+		for _, clause := range r.When {
+			if r.Scope(clause[0]) != depth {
+				continue
+			}
+			var sets []string
+			for _, c := range clause {
+				sets = append(sets, regoCondition(from, r.Negate(c)))
+			}
+			assign(fmt.Sprintf("assize_where(%s, union({%s}))", from, strings.Join(sets, ", ")))
 		}
-		out = append(out, to+" := "+call)
-		from, before = to, at
+		if depth < len(r.Path) {
+			assign(regoStep(from, r.Path, depth))
+		}
 	}
 	return append(out, fmt.Sprintf("some found in assize_found(%s)", from))
+}
+
+// regoStep returns the call that takes step i of path from the nodes in from.
+func regoStep(from string, path plan.Path, i int) string {
+	done := len(path[:i].String())
+	if path[i].Kind == plan.Each {
+		return fmt.Sprintf("assize_each(%s, %s)", from, quote(path.String()[done:]))
+	}
+	return fmt.Sprintf("assize_down(%s, %s, %s)", from, literal(keysOf(path[i])), quote(path[:i+1].String()[done:]))
+}
+
+// regoCondition returns the set of indices of the nodes at which negated is violated.
+func regoCondition(from string, negated rules.Rule) string {
+	nodes := "[node]"
+	for i := range negated.Path {
+		nodes = regoStep(nodes, negated.Path, i)
+	}
+	rule := map[string]any{"op": string(negated.Op), "value": negated.Value, "unknown": unknownSetting(&negated), "problem": ""}
+	return fmt.Sprintf("{i | some i, node in %s; assize_violated(%s, %s)}", from, literal(rule), nodes)
+}
+
+func unknownSetting(r *rules.Rule) string {
+	if r.AllowUnknown {
+		return "allow"
+	}
+	return "deny"
 }
 
 // keysOf is a step as the keys that it may be: a bare number leads into objects

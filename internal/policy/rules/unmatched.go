@@ -1,0 +1,95 @@
+package rules
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/agnivade/levenshtein"
+
+	"github.com/assize-iac/assize/internal/plan"
+)
+
+// unmatchedPaths returns a note for each path of the rule that names a key which no
+// selected resource has. Such a path is often misspelt, and the rule then passes.
+func (r *Rule) unmatchedPaths(p *plan.Plan) (notes []string) {
+	if r.Op == "" {
+		return nil
+	}
+	for i, c := range append([]Condition{{Path: r.Path, Op: r.Op}}, slices.Concat(r.When...)...) {
+		depth, keys := r.unmatchedStep(p, c.Path, i == 0)
+		if keys == nil {
+			continue
+		}
+		key := c.Path[depth].Key
+		nearest, distance := nearestKey(key, keys)
+		// A key that is tested for presence may well be absent, and a required one has a
+		// finding already. Only top-level attributes are always in the plan.
+		expected := c.Op == Declared || i == 0 && r.NeedsValue() || depth > 0 && (c.Op == Absent || c.Op == Exists)
+		if typo := nearest != "" && distance <= min(2, len(key)/2); expected && !typo {
+			continue
+		}
+		note := fmt.Sprintf("rule %s: no selected resource has %s", r.ID, c.Path[:depth+1])
+		if nearest != "" {
+			note += "; the nearest attribute is " + slices.Concat(c.Path[:depth], plan.Path{{Key: nearest}}).String()
+		}
+		if !slices.Contains(notes, note) {
+			notes = append(notes, note)
+		}
+	}
+	return notes
+}
+
+// unmatchedStep returns the first step of path that no selected resource has, and the
+// keys found in its place. keys is nil if the path exists, or if it only ends at
+// null, unknown or empty values, which say nothing about its spelling. If conditional,
+// only values to which the rule applies count.
+func (r *Rule) unmatchedStep(p *plan.Plan, path plan.Path, conditional bool) (deepest int, keys map[string]bool) {
+	for i := 0; i < len(p.Changes) && deepest < len(path); i++ {
+		if !r.selects(&p.Changes[i]) {
+			continue
+		}
+		attributes(p, &p.Changes[i]).Walk(path, func(depth int, at plan.Cursor) bool {
+			if conditional && !r.applies(p, depth, at) {
+				return false
+			}
+			if depth > deepest {
+				deepest, keys = depth, nil
+			}
+			if depth < deepest || depth == len(path) || path[depth].Kind != plan.Key {
+				return true
+			}
+			names, isObject := at.Keys()
+			if isObject && keys == nil {
+				keys = map[string]bool{}
+			}
+			for _, name := range names {
+				keys[name] = true
+			}
+			return true
+		}, nil)
+	}
+	return deepest, keys
+}
+
+// maxSuggested limits the length of compared keys: edit distance is quadratic.
+const maxSuggested = 200
+
+// nearestKey returns the most similar key and its edit distance, or "" if none is
+// similar. A key that contains the wanted one, as storage_encrypted does, is.
+func nearestKey(want string, keys map[string]bool) (nearest string, distance int) {
+	want = strings.ToLower(want)
+	for _, key := range slices.Sorted(maps.Keys(keys)) {
+		if max(len(key), len(want)) > maxSuggested {
+			continue
+		}
+		lower := strings.ToLower(key)
+		d := levenshtein.ComputeDistance(want, lower)
+		similar := d <= len(want)/2 || strings.Contains(lower, want) || strings.HasSuffix(want, "_"+lower) || strings.HasPrefix(want, lower+"_")
+		if similar && (nearest == "" || d < distance) {
+			nearest, distance = key, d
+		}
+	}
+	return nearest, distance
+}
