@@ -1,0 +1,135 @@
+package compat
+
+import (
+	"archive/zip"
+	"bufio"
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+)
+
+// A session runs commands in a temporary directory with a clean environment.
+type session struct {
+	t   *testing.T
+	dir string
+	env []string
+	url string // of the server, once started
+}
+
+func newSession(t *testing.T) *session {
+	return &session{t: t, dir: t.TempDir(), env: []string{
+		"PATH=" + abs(t, "../../.bin") + string(os.PathListSeparator) + os.Getenv("PATH"),
+		"HOME=" + t.TempDir(), "USER=tester", "CHECKPOINT_DISABLE=1", "TF_CLI_CONFIG_FILE=" + os.DevNull,
+	}}
+}
+
+func (s *session) setenv(entries ...string) { s.env = append(s.env, entries...) }
+func (s *session) read(name string) string  { return readFile(s.t, s.dir, name) }
+func (s *session) write(name, text string)  { writeFile(s.t, filepath.Join(s.dir, name), text) }
+
+func (s *session) command(program string, args ...string) *exec.Cmd {
+	cmd := exec.Command(program, args...)
+	cmd.Dir, cmd.Env = s.dir, s.env
+	return cmd
+}
+
+// exec runs a program and requires an exit code.
+func (s *session) exec(code int, program string, args ...string) (stdout, stderr string) {
+	s.t.Helper()
+	var out, errs strings.Builder
+	cmd := s.command(program, args...)
+	cmd.Stdout, cmd.Stderr = &out, &errs
+	if err := cmd.Run(); cmd.ProcessState.ExitCode() != code {
+		s.t.Fatalf("%s: %v, want exit code %d\n%s%s", cmd, err, code, &out, &errs)
+	}
+	return out.String(), errs.String()
+}
+
+// assize runs a command line that must succeed, and returns its standard output.
+func (s *session) assize(line string) string {
+	s.t.Helper()
+	out, _ := s.exec(0, binary, strings.Fields(line)...)
+	return out
+}
+
+// expect runs an assize command line and requires an exit code and a text in its output.
+func (s *session) expect(code int, line, want string) {
+	s.t.Helper()
+	if out, errs := s.exec(code, binary, strings.Fields(line)...); !strings.Contains(out+errs, want) {
+		s.t.Errorf("assize %s: output lacks %q:\n%s%s", line, want, out, errs)
+	}
+}
+
+// startServer starts a server on a database and the directory data, and logs in as its administrator.
+func (s *session) startServer(database string) (stop func()) {
+	s.t.Helper()
+	s.setenv("DATABASE_URL="+database, "ASSIZE_ARTIFACTS="+filepath.Join(s.dir, "data/artifacts"), "ASSIZE_ARTIFACT_KEY="+artifactKey)
+	cmd := s.command(binary, "server", "--data", "data", "--listen", "127.0.0.1:0", "--insecure-http")
+	var log strings.Builder
+	cmd.Stderr = &log
+	out, err := cmd.StdoutPipe()
+	must(s.t, err)
+	must(s.t, cmd.Start())
+	stop = func() {
+		_ = cmd.Process.Signal(syscall.SIGTERM) // fails if already stopped
+		_ = cmd.Wait()
+	}
+	s.t.Cleanup(stop)
+	line, _ := bufio.NewReader(out).ReadString('\n')
+	url, ready := strings.CutPrefix(strings.TrimSpace(line), "Assize is ready at ")
+	if !ready {
+		stop()
+		s.t.Fatalf("the server did not start: %s%s", line, &log)
+	}
+	s.url = url
+	s.setenv("ASSIZE_SERVER_URL="+url, "ASSIZE_API_KEY="+s.token("data/admin-token"))
+	return stop
+}
+
+func (s *session) token(file string) string { return strings.TrimSpace(s.read(file)) }
+
+// request sends a request as the administrator, requires a status and returns the body.
+func (s *session) request(status int, method, path, body string) string {
+	s.t.Helper()
+	req, err := http.NewRequestWithContext(s.t.Context(), method, s.url+path, strings.NewReader(body))
+	must(s.t, err)
+	req.Header.Set("Content-Type", "application/vnd.api+json")
+	req.Header.Set("Authorization", "Bearer "+s.token("data/admin-token"))
+	if strings.HasPrefix(path, "/state/") {
+		req.SetBasicAuth("token", s.token("data/admin-token"))
+	}
+	res, err := http.DefaultClient.Do(req)
+	must(s.t, err)
+	defer res.Body.Close()
+	data, err := io.ReadAll(res.Body)
+	if err != nil || res.StatusCode != status {
+		s.t.Fatalf("%s %s: %s, %v, want %d\n%s", method, path, res.Status, err, status, data)
+	}
+	return string(data)
+}
+
+// pack archives the session's directory. Loose files would be hidden by the .gitignore files among them.
+func (s *session) pack(path string) {
+	s.t.Helper()
+	var data strings.Builder
+	w := zip.NewWriter(&data)
+	must(s.t, w.AddFS(os.DirFS(s.dir)))
+	must(s.t, w.Close())
+	writeFile(s.t, path, data.String())
+}
+
+func (s *session) unpack(path string) {
+	s.t.Helper()
+	r, err := zip.OpenReader(path)
+	must(s.t, err)
+	defer r.Close()
+	must(s.t, os.CopyFS(s.dir, r))
+	for _, f := range r.File {
+		must(s.t, os.Chmod(filepath.Join(s.dir, f.Name), f.Mode().Perm()))
+	}
+}

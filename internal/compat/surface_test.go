@@ -1,0 +1,171 @@
+package compat
+
+import (
+	"fmt"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/assize-iac/assize/internal/server/postgres/postgrestest"
+)
+
+// verifySurface checks that observe still finds every fact in each release's file.
+func verifySurface(t *testing.T, file string, observe func(*session, facts)) {
+	f := facts{}
+	observed := func(t *testing.T) facts {
+		if len(f) == 0 {
+			observe(newSession(t), f)
+		}
+		return f
+	}
+	eachRelease(t,
+		func(t *testing.T, release string) { observed(t).save(t, filepath.Join(release, file)) },
+		func(t *testing.T, release string) { observed(t).verify(t, filepath.Join(release, file)) })
+}
+
+func TestCommands(t *testing.T) {
+	verifySurface(t, "commands.txt", func(s *session, f facts) { addCommand(s, f, "") })
+}
+
+var flagLine = regexp.MustCompile(`^  (?:(-\w), |    )(--[\w-]+)( \S)?`)
+
+// addCommand records a command, its flags and its subcommands from their help.
+func addCommand(s *session, f facts, command string) {
+	_, usage, _ := strings.Cut(s.assize(command+" --help"), "\nUsage:\n")
+	f.add("assize%s", command)
+	section := "Usage:"
+	for line := range strings.Lines(usage) {
+		words := strings.Fields(line)
+		switch m := flagLine.FindStringSubmatch(line); {
+		case len(words) == 0:
+		case line[0] != ' ':
+			section = strings.TrimSpace(line)
+		case m != nil:
+			value := ""
+			if m[3] != "" {
+				value = "VALUE"
+			}
+			f.add("assize%s %s %s", command, m[2], value)
+			if m[1] != "" {
+				f.add("assize%s %s is %s", command, m[1], m[2])
+			}
+		case section == "Usage:", section == "Aliases:", section == "Examples:", strings.HasSuffix(section, "Flags:"):
+		case words[0] != "help":
+			addCommand(s, f, command+" "+words[0])
+		}
+	}
+}
+
+// TestConfiguration covers configuration keys, the rules schema and environment variables.
+func TestConfiguration(t *testing.T) {
+	verifySurface(t, "configuration.txt", func(s *session, f facts) {
+		for _, file := range []string{"assize.yaml", ".assize.yaml"} {
+			addSchema(f, file+" ", decodeAll(s.t, s.assize("config schema "+file))[0], true)
+		}
+		addSchema(f, "rules ", decodeAll(s.t, s.assize("policy schema rules"))[0], true)
+		// The warning about an unknown variable lists the known ones.
+		s.setenv("ASSIZE_0=unknown")
+		_, warning := s.exec(0, binary, "version")
+		for _, name := range regexp.MustCompile(`\b(ASSIZE|DATABASE)_[A-Z_]+`).FindAllString(warning+s.assize("server --help"), -1) {
+			f.add("variable %s", name)
+		}
+	})
+}
+
+// TestRoutes covers the native API. Package tfc tests the Terraform Cloud routes.
+func TestRoutes(t *testing.T) {
+	verifySurface(t, "routes.txt", func(s *session, f facts) {
+		s.startServer(postgrestest.Empty(s.t))
+		for _, path := range []string{"/healthz", "/readyz", "/metrics"} {
+			s.request(200, "GET", path, "")
+		}
+		f.addFields(s.t, "discovery", s.request(200, "GET", "/.well-known/terraform.json", ""))
+		var doc map[string]any
+		must(s.t, yaml.Unmarshal([]byte(s.request(200, "GET", "/openapi.yaml", "")), &doc))
+		for name, schema := range object(doc, "components", "schemas") {
+			addSchema(f, "schema "+name, schema, false)
+		}
+		for path, methods := range object(doc, "paths") {
+			for method, operation := range object(methods) {
+				addOperation(f, strings.ToUpper(method)+" "+path, object(operation))
+			}
+		}
+	})
+}
+
+func addOperation(f facts, route string, operation map[string]any) {
+	f.add("%s", route)
+	for _, p := range list(operation["parameters"]) {
+		p := object(p)
+		name := fmt.Sprint(p["in"], ":", p["name"])
+		addSchema(f, route+" "+name, p["schema"], true)
+		if p["required"] == true {
+			f.add("requires %s in %s", name, route)
+		}
+	}
+	if object(operation, "requestBody")["required"] == true {
+		f.add("requires a body in %s", route)
+	}
+	for _, content := range object(operation, "requestBody", "content") {
+		addSchema(f, route+" body", object(content, "schema"), true)
+	}
+	for status, response := range object(operation, "responses") {
+		f.add("%s %s", route, status)
+		for media, content := range object(response, "content") {
+			addSchema(f, route+" "+status+" "+media, object(content, "schema"), false)
+		}
+	}
+}
+
+// addSchema records a JSON Schema. An input may not gain required fields; an output may not lose them.
+func addSchema(f facts, path string, v any, input bool) {
+	schema := object(v)
+	if schema == nil {
+		return
+	}
+	if input && schema["properties"] != nil || schema["type"] == nil && schema["oneOf"] == nil && schema["anyOf"] == nil {
+		f.add("%s", path)
+	}
+	for _, keyword := range []string{"type", "format", "$ref", "enum", "const", "default"} {
+		for _, value := range list(schema[keyword]) {
+			f.add("%s %s %v", path, keyword, value)
+		}
+	}
+	for _, name := range list(schema["required"]) {
+		if input {
+			f.add("requires %s in %s", name, path)
+		} else {
+			f.add("%s always has %s", path, name)
+		}
+	}
+	for keyword, separator := range map[string]string{"properties": ".", "$defs": "#"} {
+		for name, field := range object(schema, keyword) {
+			addSchema(f, path+separator+name, field, input)
+		}
+	}
+	for keyword, suffix := range map[string]string{"items": "[]", "additionalProperties": ".*", "oneOf": "", "anyOf": ""} {
+		for _, inner := range list(schema[keyword]) {
+			addSchema(f, path+suffix, inner, input)
+		}
+	}
+}
+
+// object returns the object at a path of keys, or nil.
+func object(v any, path ...string) map[string]any {
+	o, _ := v.(map[string]any)
+	if len(path) == 0 {
+		return o
+	}
+	return object(o[path[0]], path[1:]...)
+}
+
+// list returns the elements of a list, or any other value as a single element.
+func list(v any) []any {
+	if elements, ok := v.([]any); ok || v == nil {
+		return elements
+	}
+	return []any{v}
+}
