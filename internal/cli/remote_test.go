@@ -119,9 +119,9 @@ func TestImportInterrupted(t *testing.T) {
 	if err := os.WriteFile(file, []byte(list.String()), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	interrupted := 0
+	interrupted, random := 0, rand.New(rand.NewPCG(1, 0))
 	for try := 0; ; try++ {
-		after := time.Duration((30+rand.N(150))*(try+1)/2) * time.Millisecond
+		after := time.Duration((30+random.IntN(150))*(try+1)/2) * time.Millisecond
 		if try == 20 {
 			after = time.Minute
 		}

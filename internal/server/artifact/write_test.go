@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"net/http/httptest"
 	"os"
 	"os/exec"
@@ -77,8 +76,8 @@ func writeUntilKilled(dir string) {
 func TestKilled(t *testing.T) {
 	s := tree(t, ring(t, writerKey))
 	told := 0
-	for range 8 {
-		for _, digest := range killedWriter(t, s.dir) {
+	for i := range 8 {
+		for _, digest := range killedWriter(t, s.dir, time.Duration(100+13*i)*time.Millisecond) {
 			told++
 			if _, err := get(t, s, Name{Kind: "state", Owner: "stk_1", Digest: digest}); err != nil {
 				t.Error(err)
@@ -101,7 +100,7 @@ func TestKilled(t *testing.T) {
 	}
 }
 
-func killedWriter(t *testing.T, dir string) (told []string) {
+func killedWriter(t *testing.T, dir string, after time.Duration) (told []string) {
 	t.Helper()
 	cmd := exec.Command(os.Args[0])
 	cmd.Env = append(os.Environ(), writer+"="+dir)
@@ -113,7 +112,7 @@ func killedWriter(t *testing.T, dir string) (told []string) {
 		t.Fatal(err)
 	}
 	lines := bufio.NewReader(out)
-	time.AfterFunc(100*time.Millisecond+rand.N(100*time.Millisecond), func() { cmd.Process.Kill() })
+	time.AfterFunc(after, func() { cmd.Process.Kill() })
 	for {
 		line, err := lines.ReadString('\n')
 		if err != nil {
