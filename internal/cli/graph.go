@@ -51,6 +51,9 @@ func newGraphCmd(g *Globals) *cobra.Command {
 				}
 				picture.Affected = &a
 			}
+			if format == "dot" || format == "mermaid" { // the other formats contain the warnings
+				g.warnScan(e)
+			}
 			return g.finishScan(e, graph.Formats()[i].Write(g.Out, picture, g.pageOptions()))
 		},
 	}

@@ -87,9 +87,9 @@ stacks:
   exclude: x
 apply: ~
 env:
-  A: &x 1
+  A: !x 1
 `))
-	want := "assize.yaml:10:6: anchors, aliases, merge keys and tags are not read here; write the value out"
+	want := "assize.yaml:10:6: YAML tags are not supported; remove !x, and quote the value if it is a string"
 	if err == nil || err.Error() != want {
 		t.Errorf("got %v\nwant %s", err, want)
 	}

@@ -64,7 +64,7 @@ func TestLongChain(t *testing.T) {
 		t.Errorf("%d waves, want %d: %v", len(a.Waves), n, err)
 	}
 	s.Stacks[0].DependsOn = []string{fmt.Sprintf("s%06d", n-1)}
-	if _, err := Build(s); err == nil {
+	if len(AllWaves(build(t, s))) > 0 {
 		t.Error("a cycle of all stacks is in order")
 	}
 }

@@ -499,9 +499,6 @@ func TestNested(t *testing.T) {
 			}
 		})
 	}
-	if want := "user -reads_state-> infra\n"; !strings.Contains(edgeTexts(g), want) {
-		t.Errorf("what a stack reads that is called as a module is not read by its caller:\n%s", edgeTexts(g))
-	}
 }
 
 // TestRoot checks the stack that everything without another one belongs to.

@@ -32,7 +32,7 @@ type fileAccess struct {
 	root, home string // absolute; root is "" if the tree is the whole file system
 
 	inputs    map[input]bool
-	mentioned []string // existing paths in the tree
+	mentioned []mention
 }
 
 // An input is a recorded read.
@@ -40,6 +40,12 @@ type input struct {
 	FileInput
 	unknown bool // not even its directory is known
 	outside bool // a relative path that leaves the tree
+}
+
+// A mention is a path in the tree that an argument names.
+type mention struct {
+	name string
+	kind siteKind
 }
 
 // moduleFiles implements [partial.Files] for the module in dir.
@@ -163,14 +169,17 @@ func (a *fileAccess) Candidates(name string) []string {
 	return templates
 }
 
-// mention records the existing paths that a string, such as a command, names.
+// mention records the paths that a string, such as a command, names.
 // Directories above the stack are usually working directories, not inputs.
-func (a *fileAccess) mention(text string) {
+func (a *fileAccess) mention(text string, kind siteKind) {
 	words := strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(" \t\r\n\"'=;", r) })
-	for _, word := range append(words, text) {
+	if len(words) > 1 && a.Exists(text) { // a path with spaces
+		words = []string{text}
+	}
+	for _, word := range words {
 		name, ok := a.inTree(word)
-		if ok && strings.Contains(word, "/") && name != "." && !strings.HasPrefix(a.run.dir+"/", name+"/") && a.Exists(word) {
-			a.mentioned = append(a.mentioned, name)
+		if ok && (strings.Contains(word, "../") || path.IsAbs(word)) && name != "." && !strings.HasPrefix(a.run.dir+"/", name+"/") {
+			a.mentioned = append(a.mentioned, mention{name, kind})
 		}
 	}
 }

@@ -35,6 +35,7 @@ type directory struct {
 	problems  []*problem.Error
 	warnings  []stack.Warning
 	outputs   map[string]hcl.Expression
+	written   map[string]hcl.Expression // paths that resources write, by reference
 	sites     []site
 	reparse   func() *directory // set if only a fact of the directory is in memory
 

@@ -82,8 +82,13 @@ func (s scope) text(expr hcl.Expression) (string, bool) { return partial.Text(s.
 // that depends on itself is unknown.
 func (f *frame) Resolve(names []string) (cty.Value, int) {
 	n := 2
-	if names[0] == "module" {
+	switch names[0] {
+	case "module":
 		n = 3
+	case "data":
+		return f.writtenPath(names), len(names)
+	case "archive_file", "local_file", "local_sensitive_file":
+		return f.writtenPath(append([]string{"resource"}, names...)), len(names)
 	}
 	if len(names) < n {
 		return cty.DynamicVal, 1
@@ -119,6 +124,16 @@ func (f *frame) resolve(kind, name, output string) cty.Value {
 		return cty.StringVal(".")
 	case kind == "path" && name == "cwd":
 		return cty.StringVal(f.run.files.Abs("."))
+	}
+	return cty.DynamicVal
+}
+
+// writtenPath evaluates a reference such as data.archive_file.code.output_path.
+func (f *frame) writtenPath(names []string) cty.Value {
+	if len(names) == 4 && pathArguments[names[0]+"."+names[1]][names[3]] == outputSite && !f.run.budget.Exhausted() {
+		if expr := f.d.parsed().written[strings.Join(names, ".")]; expr != nil {
+			return newScope(f).Eval(expr)
+		}
 	}
 	return cty.DynamicVal
 }
@@ -182,6 +197,9 @@ func (s scope) instances(r repetition) iter.Seq2[scope, partial.Element] {
 		for e := range s.Each(elements) {
 			name, attrs := "count", map[string]cty.Value{"index": e.Key}
 			if r.forEach != nil {
+				if r.iterator == "" && e.Key.Type() == cty.Number { // a conditional converts such a list to a set
+					e.Key = e.Value
+				}
 				name, attrs = cmp.Or(r.iterator, "each"), map[string]cty.Value{"key": e.Key, "value": e.Value}
 			}
 			if !yield(scope{s.With(name, cty.ObjectVal(attrs)), s.frame}, e) {

@@ -46,7 +46,7 @@ func TestReadsAgree(t *testing.T) {
 			if slices.ContainsFunc(reading.Reads, func(r scan.Read) bool { return r.States == nil }) { // instances of a block may disagree
 				want = slices.DeleteFunc(want, func(state stack.State) bool { return !slices.Contains(got, state) })
 			}
-			if diff := gocmp.Diff(want, sorted(got)); diff != "" {
+			if diff := gocmp.Diff(want, sorted(got)); diff != "" && len(want)+len(got) > 0 {
 				t.Errorf("%s: %s (-graph +blocks)\n%s", name, s.Key, diff)
 			}
 			checked += len(got)

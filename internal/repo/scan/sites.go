@@ -29,6 +29,7 @@ const (
 	fileSite                      // its value is a file that the provider reads
 	directorySite                 // its value is a directory that the provider reads
 	mentionSite                   // its value may name a path that a provider or remote module reads
+	passedSite                    // likewise, but it may also be passed on to a file function
 	outputSite                    // its value is a path that is written, or a state
 )
 
@@ -66,14 +67,14 @@ func (d *directory) findSites(body hcl.Body, source []byte, override bool) {
 		f := siteFinder{d: d, source: source, block: strings.Join(append([]string{block.Type}, block.Labels...), ".")}
 		attrs, r := allAttributes(block.Body), &repetition{}
 		if block.Type == "module" || len(block.Labels) == 2 {
-			f.arguments, f.mentions = pathArguments[block.Type+"."+block.Labels[0]], true
+			f.arguments, f.mentions = pathArguments[block.Type+"."+block.Labels[0]], mentionSite
 			if i := slices.IndexFunc(d.sites, func(s site) bool { return s.block == f.block && len(s.repeats) > 0 }); override && i >= 0 {
 				r = d.sites[i].repeats[0]
 			}
 		}
-		if block.Type == "module" { // local modules are evaluated instead
-			text, known := d.constants().text(attrs["source"])
-			f.mentions = known && !strings.HasPrefix(text, ".")
+		text, _ := d.constants().text(attrs["source"])
+		if block.Type == "locals" || block.Type == "variable" || block.Type == "module" && strings.HasPrefix(text, ".") {
+			f.mentions = passedSite
 		}
 		if block.Type != "locals" && (attrs["count"] != nil || attrs["for_each"] != nil) {
 			*r = repetition{count: attrs["count"], forEach: attrs["for_each"]}
@@ -91,19 +92,26 @@ type siteFinder struct {
 	source    []byte
 	block     string
 	arguments map[string]siteKind
-	mentions  bool
+	mentions  siteKind // of arguments that contain "../"; callSite to skip them
 }
 
 func (f siteFinder) search(body hcl.Body, repeats []*repetition) {
 	attrs, _ := body.JustAttributes()
 	for _, name := range slices.Sorted(maps.Keys(attrs)) {
 		text, kind := attrs[name].Range.SliceBytes(f.source), f.arguments[name]
+		isSource := name == "source" && strings.HasPrefix(f.block, "module.")
+		if kind == outputSite {
+			if f.d.written == nil {
+				f.d.written = map[string]hcl.Expression{}
+			}
+			f.d.written[f.block+"."+name] = attrs[name].Expr
+		}
 		switch {
 		case kind == fileSite || kind == directorySite:
 		case partial.MayReadFiles(text):
 			kind = callSite
-		case kind != outputSite && f.mentions && bytes.Contains(text, []byte("../")):
-			kind = mentionSite
+		case kind != outputSite && f.mentions != callSite && !isSource && bytes.Contains(text, []byte("../")):
+			kind = f.mentions
 		default:
 			continue
 		}
@@ -161,10 +169,10 @@ func (s scope) visitSite(at site, repeats []*repetition) {
 				s.Files.Use(name, map[siteKind]string{directorySite: "**"}[at.kind], at.expr.Range())
 			}
 		}
-	case mentionSite:
+	case mentionSite, passedSite:
 		for _, item := range cty.DeepValues(v) {
 			for _, text := range partial.Strings(item) {
-				s.run.files.mention(text)
+				s.run.files.mention(text, at.kind)
 			}
 		}
 	}

@@ -3,6 +3,7 @@ package scan
 import (
 	"path"
 	"slices"
+	"strings"
 
 	"github.com/bmatcuk/doublestar/v4"
 
@@ -29,10 +30,12 @@ func (s *scanner) watchInputs(st *stack.Stack, sc scope, watch []string, b *buil
 	for _, glob := range watch {
 		w.add(stack.SplitGlob(glob))
 	}
-	for _, name := range sc.run.files.mentioned {
-		if real, via, err := s.resolve(name); err == nil && s.owner(real) != st.Key.Path {
-			st.WatchPaths = append(append(st.WatchPaths, via...), real)
+	for _, m := range sc.run.files.mentioned {
+		real, via, err := s.resolve(m.name)
+		if err != nil || s.owner(real) == st.Key.Path || stack.IsStateFile(real) || m.kind == passedSite && w.explains(m.name) {
+			continue
 		}
+		st.WatchPaths = append(append(st.WatchPaths, via...), real)
 	}
 	st.WatchPaths, st.WatchGlobs = sortedSet(st.WatchPaths), sortedSet(st.WatchGlobs)
 	st.Inputs = slices.DeleteFunc(sortedSet(st.Inputs), func(name string) bool { return matches(st.WatchGlobs, name) })
@@ -69,6 +72,18 @@ func (w watcher) add(name, pattern string) {
 			w.add(link, "**/"+path.Base(pattern))
 		}
 	}
+}
+
+// explains reports whether a path in a local or variable has a known use: it leads
+// to configuration, or to a file that is read, or is an alternative to such a file.
+func (w watcher) explains(name string) bool {
+	for input := range w.seen {
+		sibling := path.Dir(input[0]) == path.Dir(name) && path.Ext(name) != "" && path.Ext(input[0]) == path.Ext(name)
+		if sibling || strings.HasPrefix(input[0]+"/", name+"/") {
+			return true
+		}
+	}
+	return w.tree.configured[name]
 }
 
 func sortedSet(names []string) []string {
