@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -32,7 +33,7 @@ func TestCompare(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	all, err := programs(dir, filepath.Join(dir, "policy"), plan, 300)
+	all, err := programs(dir, filepath.Join(dir, "policy"), plan, violations(300))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -40,6 +41,9 @@ func TestCompare(t *testing.T) {
 	costs, err := compare(all[1:], 1)
 	if err != nil {
 		t.Fatal(err)
+	}
+	if text, err := measureLibrary(dir, dir, 2, 1); err != nil || !strings.Contains(text, "130 rules, 2 plans") {
+		t.Errorf("%v\n%s", err, text)
 	}
 	tables := table(300, bytes, all[1:], costs)
 	if err := insert(page, []section{{heading: "Plans"}, {heading: "Monorepos"}, {heading: "Specifications"}}, map[string]string{"Plans": tables}); err != nil {
@@ -53,6 +57,29 @@ func TestCompare(t *testing.T) {
 		if !strings.Contains(string(text), want) {
 			t.Errorf("the page lacks %q:\n%s", want, text)
 		}
+	}
+}
+
+func TestOnlyRewritesItsSection(t *testing.T) {
+	t.Parallel()
+	page := filepath.Join(t.TempDir(), "page.md")
+	head, tail := begin+"\n## a\n\nkept\n\n## b\n", "\n\n## c\n\nkept\n\n"+end
+	if err := os.WriteFile(page, []byte(head+"\nold"+tail), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	var sections []section
+	for _, name := range []string{"a", "b", "c"} {
+		sections = append(sections, section{name, name, new("1"), 1, func(_, _ string, _, _ int) (string, error) { return "new\n", nil }})
+	}
+	if err := errors.Join(selectSections(sections, "b"), run(".", sections, 1, page)); err != nil {
+		t.Fatal(err)
+	}
+	text, err := os.ReadFile(page)
+	if err != nil || !strings.HasPrefix(string(text), head+"\nOne run;") || !strings.HasSuffix(string(text), "new"+tail) {
+		t.Errorf("%v\n%s", err, text)
+	}
+	if selectSections(sections, "b,typo") == nil {
+		t.Error("an unknown section was accepted")
 	}
 }
 

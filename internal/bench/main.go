@@ -1,14 +1,5 @@
-// Command bench compares how much processor time and memory it takes to judge
-// plans of 1,000 to 100,000 changes by the same ten rules: with assize in its
-// three languages, with conftest and with opa, and beside them a bare decode of
-// the same bytes. It makes the plans itself, makes sure that every program finds
-// the same, and prints a table of medians and ratios in Markdown. It does the same
-// with generated monorepos: which stacks are there, in which order, and which of
-// them a change affects, beside terramate and terragrunt; with specifications; and
-// with a server, beside the pg backend of OpenTofu: how fast it keeps states, and
-// turns the pages of a long list.
-//
-// It must not be told apart from a user: it runs the programs that people run.
+// Command bench compares assize with the programs used in its place, checks that all give the right
+// result, and writes the tables of docs/benchmarks.md, which describes each workload.
 package main
 
 import (
@@ -30,6 +21,7 @@ var policies embed.FS
 
 // A section is one of the page, with a table for each size of what is measured.
 type section struct {
+	name    string // for -only
 	heading string
 	sizes   *string // numbers, with commas between them; none leave the section as it is
 	least   int
@@ -42,22 +34,26 @@ func main() {
 	while := flag.Duration("while", 8*time.Second, "how long many clients do one thing")
 	page := flag.String("page", "", "write the tables into `FILE`, between its two marks")
 	path := flag.String("decode", "", "only decode `PLAN`: the baseline, in a process of its own")
+	only := flag.String("only", "", "run only these comma-separated `SECTIONS` (default all)")
 	sections := []section{
-		{"Plans", flag.String("sizes", "1000,10000,100000", "numbers of changes of plans"), len(resources), judged},
-		{"Monorepos", flag.String("estates", "500,5000", "numbers of stacks of monorepos"), 100, scanned},
-		{"Specifications", flag.String("specifications", "100,1000", "numbers of resources of specifications"), 1, specified},
-		{"States on the server", flag.String("states", "10,10000", "sizes of states, in kilobytes"), 1,
+		{"pipeline", "Plan and apply", flag.String("pipeline", "4", "numbers of AWS stacks"), 2, measurePipelines},
+		{"plans", "Plans", flag.String("sizes", "100,1000,10000,100000", "numbers of changes of plans"), len(resources), judged},
+		{"aws-plans", "AWS plans", flag.String("aws-plans", "3000", "numbers of changes of AWS plans"), 10, measureAWSPlan},
+		{"library", "Rego library", flag.String("library", "20", "numbers of small plans"), 1, measureLibrary},
+		{"monorepos", "Monorepos", flag.String("estates", "500,5000", "numbers of stacks of monorepos"), 100, scanned},
+		{"specifications", "Specifications", flag.String("specifications", "100,1000", "numbers of resources of specifications"), 1, specified},
+		{"states", "States on the server", flag.String("states", "10,10000", "sizes of states, in kilobytes"), 1,
 			func(dir, bin string, n, runs int) (string, error) {
 				return stored(dir, bin, n, runs, []int{1, 16, 64}, *while)
 			}},
-		{"Stacks on the server", flag.String("stacks", "50000", "numbers of stacks to list"), v2Page,
+		{"stacks", "Stacks on the server", flag.String("stacks", "50000", "numbers of stacks to list"), v2Page,
 			func(dir, bin string, n, _ int) (string, error) { return listed(dir, bin, n, *while, time.Minute) }},
 	}
 	flag.Parse()
 	var err error
 	if *path != "" {
 		err = decode(*path)
-	} else {
+	} else if err = selectSections(sections, *only); err == nil {
 		err = run(*bin, sections, *runs, *page)
 	}
 	if err != nil {
@@ -66,7 +62,31 @@ func main() {
 	}
 }
 
+// selectSections disables the sections that only does not name. An empty list keeps all.
+func selectSections(sections []section, only string) error {
+	if only == "" {
+		return nil
+	}
+	var known []string
+	wanted := strings.Split(only, ",")
+	for _, s := range sections {
+		known = append(known, s.name)
+		if !slices.Contains(wanted, s.name) {
+			*s.sizes = ""
+		}
+	}
+	for _, name := range wanted {
+		if !slices.Contains(known, name) {
+			return fmt.Errorf("unknown section %q: choose from %s", name, strings.Join(known, ", "))
+		}
+	}
+	return nil
+}
+
 func run(bin string, sections []section, runs int, page string) error {
+	if runs < 1 {
+		return fmt.Errorf("invalid -runs %d: must be 1 or greater", runs)
+	}
 	dir, err := os.MkdirTemp("", "assize-bench-")
 	if err != nil {
 		return err
@@ -81,21 +101,19 @@ func run(bin string, sections []section, runs int, page string) error {
 	if err := os.CopyFS(dir, policies); err != nil {
 		return err
 	}
-	made := map[string]string{}
 	for _, s := range sections {
 		if *s.sizes == "" {
 			continue
 		}
 		text, err := s.tables(dir, bin, runs)
+		if err == nil && page != "" {
+			err = insert(page, sections, map[string]string{s.heading: text})
+		}
 		if err != nil {
 			return err
 		}
-		made[s.heading] = text
 	}
-	if page == "" {
-		return nil
-	}
-	return insert(page, sections, made)
+	return nil
 }
 
 // tables makes and prints the text of a section.
@@ -125,7 +143,7 @@ func judged(dir, bin string, n, runs int) (string, error) {
 		return "", err
 	}
 	defer os.Remove(plan)
-	all, err := programs(bin, filepath.Join(dir, "policy"), plan, n)
+	all, err := programs(bin, filepath.Join(dir, "policy"), plan, violations(n))
 	if err != nil {
 		return "", err
 	}
@@ -153,7 +171,7 @@ func insert(page string, sections []section, made map[string]string) error {
 	kept := map[string]string{}
 	for _, part := range strings.Split("\n"+was, "\n## ")[1:] {
 		heading, body, _ := strings.Cut(part, "\n")
-		kept[heading] = strings.TrimSuffix(body, "\n")
+		kept[heading] = strings.TrimRight(body, "\n") + "\n"
 	}
 	maps.Copy(kept, made)
 	var tables strings.Builder
@@ -180,7 +198,11 @@ func machine(runs int) string {
 	if fields := strings.Fields(string(load)); len(fields) > 0 {
 		busy = fmt.Sprintf(" The load of the machine was %s when this began.", fields[0])
 	}
-	return fmt.Sprintf("Medians of %d runs; %d processors (%s), %s/%s, %s.%s\n", runs, runtime.NumCPU(), model, runtime.GOOS, runtime.GOARCH, runtime.Version(), busy)
+	samples := fmt.Sprintf("Medians of %d runs", runs)
+	if runs == 1 {
+		samples = "One run"
+	}
+	return fmt.Sprintf("%s; %d processors (%s), %s/%s, %s.%s\n", samples, runtime.NumCPU(), model, runtime.GOOS, runtime.GOARCH, runtime.Version(), busy)
 }
 
 func makePlan(path string, n int) (bytes int64, err error) {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -21,9 +22,10 @@ type program struct {
 	found func(stdout []byte) ([]string, error)
 	want  []string // what it must find, sorted
 
-	env    []string     // besides that of this process
-	before func() error // makes ready, and is not measured; nil is nothing to do
-	once   bool         // it is too slow to run more than once
+	env    []string      // besides that of this process
+	before func() error  // makes ready, and is not measured; nil is nothing to do
+	once   bool          // it is too slow to run more than once
+	sample time.Duration // between memory samples; 0 means 5 ms
 }
 
 // A cost is what one run, or the median of several, took.
@@ -50,7 +52,7 @@ func (p program) run() (cost, []string, error) {
 		return cost{}, nil, err
 	}
 	peak, done := make(chan int64), make(chan struct{})
-	go func() { peak <- watch(cmd.Process.Pid, done) }()
+	go func() { peak <- watch(cmd.Process.Pid, cmp.Or(p.sample, 5*time.Millisecond), done) }()
 	err := cmd.Wait()
 	c := cost{wall: time.Since(start), cpu: cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()}
 	close(done)
@@ -68,8 +70,8 @@ func (p program) run() (cost, []string, error) {
 
 // watch samples the resident memory of a process and its children until done,
 // and returns the largest sum it saw.
-func watch(pid int, done <-chan struct{}) (peak int64) {
-	tick := time.NewTicker(5 * time.Millisecond)
+func watch(pid int, every time.Duration, done <-chan struct{}) (peak int64) {
+	tick := time.NewTicker(every)
 	defer tick.Stop()
 	for {
 		peak = max(peak, resident(pid))
@@ -128,7 +130,7 @@ func median(costs []cost) cost {
 
 // programs are what is compared: assize with each language, the peers with the
 // same Rego, and a bare decode of the same bytes.
-func programs(bin, policies, plan string, n int) ([]program, error) {
+func programs(bin, policies, plan string, want []string) ([]program, error) {
 	self, err := os.Executable()
 	if err != nil {
 		return nil, err
@@ -138,11 +140,6 @@ func programs(bin, policies, plan string, n int) ([]program, error) {
 	check := func(flag, name string) []string {
 		return []string{assize, "policy", "check", plan, "--format", "json", flag, file(name)}
 	}
-	var want []string
-	for _, c := range changes(n)[n-len(resources):] {
-		want = append(want, c.address())
-	}
-	slices.Sort(want)
 	return []program{
 		{name: "typed decode", args: []string{self, "-decode", plan}, found: nothing},
 		{name: "assize, rules", args: check("--rules", "rules.yaml"), found: assizeFound, want: want},

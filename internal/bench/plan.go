@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 )
 
@@ -94,6 +95,16 @@ func changes(n int) []change {
 		all[i] = change{resources[i%len(resources)], i, i >= n-len(resources)}
 	}
 	return all
+}
+
+// violations returns the sorted addresses that the rules deny in a plan of n changes.
+func violations(n int) []string {
+	var addresses []string
+	for _, c := range changes(n)[n-len(resources):] {
+		addresses = append(addresses, c.address())
+	}
+	slices.Sort(addresses)
+	return addresses
 }
 
 // writePlan writes a plan of n changes as a tool would: with the prior state
