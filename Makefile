@@ -1,11 +1,12 @@
 # What a person or a CI job types. Needs Go, git, make and bash; everything else is built from
-# pinned sources the first time and kept outside the checkout (tools/build).
+# pinned sources the first time and kept outside the checkout (tools/build). Only e2e and bench also need
+# micromamba (tools/install), and race a C compiler.
 
 SHELL := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
-.PHONY: help build tools demo test chaos conformance check fmt vet staticcheck bench microbench fuzz clean go-version
+.PHONY: help build tools demo test race e2e chaos conformance check fmt vet staticcheck bench microbench fuzz clean go-version
 
 # One set of flags for build, vet and test: with different flags Go compiles every dependency again,
 # and OPA and CUE take minutes. The caller's own settings must not change what is built.
@@ -18,14 +19,19 @@ VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo deve
 FUZZTIME ?= 10s
 ROUNDS ?= 200
 SEED ?= $(shell date +%s)
+RUNS ?= 3
+ONLY ?=
 
 # What demonstration and tests run: the real OpenTofu with providers in a mirror on disk, the real
 # conftest and opa to compare with, and a go test that takes no skipped test for a passed one.
 RUN_TOOLS := tofu terraform-provider-local terraform-provider-random terraform-provider-forge
 TEST_TOOLS := conftest opa gotest postgres go-tfe terraform cue terraform-provider-time
 
+# Packages that share memory between goroutines.
+RACE_PACKAGES := $(wildcard $(addprefix ./internal/,local rollout runner tofu preview redact report/board server/artifact))
+
 help: ## this list
-	@awk -F':.*## ' '/^[a-z-]+:.*## / { printf "  make %-12s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@awk -F':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-12s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 build: go-version ## build .bin/assize
 	@mkdir -p .bin
@@ -47,6 +53,16 @@ test: go-version ## build what the tests need, then run all of them; a skipped t
 	@tools/mirror
 	.bin/gotest -timeout 40m ./...
 
+race: go-version ## run the tests of the concurrent packages with the race detector; needs a C compiler
+	@tools/build $(RUN_TOOLS) $(TEST_TOOLS)
+	@tools/mirror
+	CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 .bin/gotest -race -vet=off -timeout 20m $(RACE_PACKAGES)
+
+e2e: build ## test with the real AWS provider on moto, OpenTofu 1.9 and 1.12 and Terraform 1.15; needs micromamba
+	@tools/install providers moto tofu-1.9 terraform-1.15
+	@tools/build tofu gotest
+	.bin/gotest -tags e2e -count=1 -timeout 30m ./e2e
+
 chaos: go-version ## kill applies, and the server below applies, at random moments and check what is said: ROUNDS (200) of each; SEED repeats a run (about half an hour)
 	@tools/build $(RUN_TOOLS) $(TEST_TOOLS)
 	@tools/mirror
@@ -56,23 +72,27 @@ conformance: go-version ## run the tests of go-tfe against the server, those too
 	@tools/build gotest postgres go-tfe
 	CONFORMANCE=all .bin/gotest -count=1 -parallel 6 -run '^TestConformance' ./internal/server/tfc
 
-check: fmt vet staticcheck test ## everything that must hold before a change is merged
+check: fmt vet staticcheck test ## linters and tests; CI also runs race and e2e
 
 fmt: go-version
 	@files=$$(gofmt -l $$(git ls-files --cached --others --exclude-standard '*.go')); \
 	[ -z "$$files" ] || { printf 'gofmt would change:\n%s\nrun: gofmt -w .\n' "$$files" >&2; exit 1; }
 
 vet: go-version
-	go vet ./...
+	go vet -tags e2e ./...
 
 staticcheck: go-version
 	@tools/build staticcheck
-	.bin/staticcheck ./...
+	.bin/staticcheck -tags e2e ./...
 
-bench: build ## compare with conftest, opa, terramate, terragrunt and the pg backend of tofu, and write docs/benchmarks.md (about 25 minutes)
-	@tools/build conftest opa terramate terragrunt postgres $(RUN_TOOLS)
+# $(call benched,SECTION) is not empty if that section will run.
+benched = $(findstring $1,$(or $(ONLY),$1))
+
+bench: build ## compare with other tools and rewrite docs/benchmarks.md (about an hour); ONLY=SECTION,... and RUNS (3) shorten it
+	@$(if $(call benched,pipeline)$(call benched,aws-plans),tools/install providers moto terragrunt-1.0)
+	@tools/build conftest opa postgres $(RUN_TOOLS) $(if $(call benched,monorepos),terramate terragrunt)
 	@tools/mirror
-	go run ./internal/bench -page docs/benchmarks.md
+	go run ./internal/bench -only '$(ONLY)' -runs $(RUNS) -page docs/benchmarks.md
 
 microbench: go-version ## run the Go benchmarks
 	go test -run '^$$' -bench . -benchmem ./...
