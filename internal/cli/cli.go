@@ -64,6 +64,7 @@ func newRootCmd(g *Globals) *cobra.Command {
 (rules as data, Rego, CUE) and applies exactly the plans that were judged: those of
 one stack, or of all stacks that a change affects, in their order.
 
+  assize init                          write assize.yaml for this repository
   assize plan --base main              plan what differs from main, and what depends on it
   assize apply                         apply that, and nothing else
   assize status                        what became of it, and what is next
@@ -92,7 +93,7 @@ one stack, or of all stacks that a change affects, in their order.
 	})
 	root.CompletionOptions.HiddenDefaultCmd = true
 	root.AddCommand(
-		newPlanCmd(g), newApplyCmd(g), newDestroyCmd(g), newDriftCmd(g), newStatusCmd(g), newOverrideCmd(g), newImportCmd(g), newSpecCmd(g), newLogCmd(g), newMCPCmd(g),
+		newInitCmd(g), newPlanCmd(g), newApplyCmd(g), newDestroyCmd(g), newDriftCmd(g), newStatusCmd(g), newOverrideCmd(g), newImportCmd(g), newSpecCmd(g), newLogCmd(g), newMCPCmd(g),
 		newStacksCmd(g), newGraphCmd(g), newAffectedCmd(g), newConfigCmd(g), newShowCmd(g), newDiffCmd(g), newPolicyCmd(g),
 		newAuditCmd(g), newArtifactCmd(g), newServerCmd(g), newLoginCmd(g), newLogoutCmd(g), newStackCmd(g), newStateCmd(g),
 		newTokenCmd(g), newWhoamiCmd(g), newOrganisationCmd(g), newProjectCmd(g), newTeamCmd(g), newMemberCmd(g), newGrantCmd(g), newAdministratorCmd(g), newVersionCmd(g),

@@ -1,0 +1,271 @@
+package setup
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/bmatcuk/doublestar/v4"
+	"go.yaml.in/yaml/v3"
+
+	"github.com/assize-iac/assize/internal/repo"
+)
+
+// atlantisConfig is Atlantis's repository-level configuration. Other collects
+// the keys without a conversion, so that none is dropped silently.
+type atlantisConfig struct {
+	Version      int
+	Projects     []project
+	Workflows    map[string]map[string]stage
+	Autodiscover struct {
+		Mode        string
+		IgnorePaths []string `yaml:"ignore_paths"`
+	}
+	Other map[string]any `yaml:",inline"`
+}
+
+// A project is one state: a directory, a workspace and a workflow.
+type project struct {
+	Name, Dir, Workspace, Workflow string
+
+	Version      string   `yaml:"terraform_version"`
+	Distribution string   `yaml:"terraform_distribution"`
+	DependsOn    []string `yaml:"depends_on"`
+	Group        int      `yaml:"execution_order_group"`
+	Requirements []string `yaml:"apply_requirements"`
+	Autoplan     struct {
+		Enabled      *bool
+		WhenModified []string `yaml:"when_modified"`
+	}
+	Other map[string]any `yaml:",inline"`
+
+	key      string // of the stack that it becomes
+	settings *layer
+}
+
+// convertAtlantis replaces the inferred settings of every project directory.
+func (d *draft) convertAtlantis() error {
+	if !d.exists(repo.AtlantisFile) {
+		return nil
+	}
+	node, err := d.readYAML(repo.AtlantisFile)
+	if err != nil {
+		return err
+	}
+	var c atlantisConfig
+	if err := node.Decode(&c); err != nil {
+		return cannotConvert(repo.AtlantisFile, err)
+	}
+	if c.Version != 2 && c.Version != 3 {
+		return cannotConvert(repo.AtlantisFile, errors.New("version must be 2 or 3"))
+	}
+	d.converted = append(d.converted, repo.AtlantisFile)
+	for key := range c.Other {
+		d.unconverted.add(noEquivalent, repo.AtlantisFile+" "+key)
+	}
+	byDir, err := d.projectsByDirectory(c.Projects)
+	if err != nil {
+		return err
+	}
+	var all []*project
+	for _, dir := range slices.Sorted(maps.Keys(byDir)) {
+		d.convertDirectory(dir, byDir[dir], c.Workflows)
+		all = append(all, byDir[dir]...)
+	}
+	d.convertOrder(all)
+	for _, dir := range d.stackDirs {
+		switch {
+		case byDir[dir] != nil:
+		case slices.ContainsFunc(c.Autodiscover.IgnorePaths, func(glob string) bool { ok, _ := doublestar.Match(glob, dir); return ok }):
+			d.exclude = append(d.exclude, escapeGlob(dir))
+		case c.Autodiscover.Mode != "enabled" && len(c.Projects) > 0:
+			d.review.add("a stack, although not an Atlantis project; add it to stacks.exclude to leave it alone", dir)
+		}
+	}
+	return d.convertRequirements(all)
+}
+
+// projectsByDirectory expands globs in dir and drops projects that cannot be stacks.
+func (d *draft) projectsByDirectory(projects []project) (map[string][]*project, error) {
+	byDir := map[string][]*project{}
+	for i, p := range projects {
+		if p.Dir == "" {
+			return nil, cannotConvert(repo.AtlantisFile, fmt.Errorf("project %d has no dir", i+1))
+		}
+		pattern := path.Join(".", p.Dir)
+		dirs := []string{pattern}
+		if strings.ContainsAny(pattern, "*?[") {
+			dirs = slices.DeleteFunc(slices.Collect(maps.Keys(d.sources)), func(dir string) bool { ok, _ := doublestar.Match(pattern, dir); return !ok })
+		}
+		dirs = slices.DeleteFunc(dirs, func(dir string) bool { return d.sources[dir] == nil || d.exists(path.Join(dir, "terragrunt.hcl")) })
+		if len(dirs) == 0 {
+			d.unconverted.add("the Atlantis project is not a directory of plain OpenTofu or Terraform configuration", p.Dir)
+		}
+		for _, dir := range dirs {
+			copied := p
+			copied.Dir, copied.Workspace = dir, cmp.Or(p.Workspace, "default")
+			byDir[dir] = append(byDir[dir], &copied)
+		}
+	}
+	return byDir, nil
+}
+
+// projectInstances names the projects of one directory by workspace where that
+// tells them apart, and otherwise by project name.
+func projectInstances(projects []*project) []string {
+	count := map[string]int{}
+	for _, p := range projects {
+		count[p.Workspace]++
+	}
+	if len(projects) == 1 && count["default"] == 1 {
+		return []string{""}
+	}
+	var names []string
+	for _, p := range projects {
+		name := p.Workspace
+		if p.Name != "" && (count[name] > 1 || name == "default") {
+			name = trimName(p.Name, path.Base(p.Dir))
+		}
+		names = append(names, name)
+	}
+	return instanceNames(names)
+}
+
+func (d *draft) convertDirectory(dir string, projects []*project, workflows map[string]map[string]stage) {
+	inferred, layout := d.directories[dir], d.layout(dir)
+	if inferred == nil {
+		d.include, inferred = append(d.include, dir), new(directoryFile)
+	}
+	if d.copied[dir] != nil {
+		d.unconverted.add("its .stackorder.yaml takes precedence over the Atlantis project", dir)
+	}
+	f := &directoryFile{source: repo.AtlantisFile}
+	d.directories[dir] = f
+	f.Tool, f.ToolVersion = projects[0].tool()
+	for i, instance := range projectInstances(projects) {
+		p := projects[i]
+		p.key, p.settings = strings.TrimSuffix(dir+":"+instance, ":"), f.stack(instance)
+		if p.Workspace != "default" {
+			p.settings.selectWorkspace(layout.Backend, p.Workspace)
+		}
+		if tool, version := p.tool(); tool != f.Tool || version != f.ToolVersion {
+			d.unconverted.add("a directory has one tool and version; those of its first Atlantis project are used", p.key)
+		}
+		if stages, ok := workflows[p.Workflow]; ok {
+			d.convertWorkflow(p, stages)
+		} else if p.Workflow != "" && p.Workflow != "default" || len(missingSettings(layout, nil)) > 0 {
+			guess := cmp.Or(inferred.Instances[instance], &inferred.Shared)
+			p.settings.BackendConfig, p.settings.VarFiles = slices.Clone(guess.BackendConfig), slices.Clone(guess.VarFiles)
+			d.unconverted.add("its workflow is defined on the Atlantis server; check backend_config and var_files, which are inferred from the layout", p.key)
+		}
+		if _, custom := workflows[p.Workflow]["plan"]; !custom {
+			d.addWorkspaceVarFile(p)
+		}
+		d.convertAutoplan(p)
+		for key := range p.Other {
+			d.unconverted.add("the Atlantis project key "+key+" has "+noEquivalent, p.key)
+		}
+		if slices.ContainsFunc(projects[:i], func(other *project) bool {
+			return other.Workspace == p.Workspace && slices.Equal(other.settings.BackendConfig, p.settings.BackendConfig)
+		}) {
+			d.review.add("has the workspace and backend_config of another instance; give it its own state before applying", p.key)
+		}
+	}
+}
+
+// tool returns the tool and version that the project pins. Atlantis runs
+// Terraform unless told otherwise.
+func (p *project) tool() (name, version string) {
+	switch {
+	case p.Distribution == "opentofu":
+		name = "tofu"
+	case p.Distribution != "" || p.Version != "":
+		name = cmp.Or(p.Distribution, "terraform")
+	}
+	return name, strings.TrimPrefix(p.Version, "v")
+}
+
+// convertAutoplan watches the patterns that reach outside the directory.
+// Everything inside it affects the stack anyway.
+func (d *draft) convertAutoplan(p *project) {
+	if p.Autoplan.Enabled != nil && !*p.Autoplan.Enabled {
+		d.unconverted.add("autoplan is disabled in Atlantis, but Assize plans every affected stack", p.key)
+	}
+	for _, pattern := range p.Autoplan.WhenModified {
+		pattern = strings.TrimSpace(pattern)
+		glob, inside := resolve(escapeGlob(p.Dir), strings.TrimLeft(pattern, "/"))
+		switch {
+		case strings.HasPrefix(pattern, "!"):
+			d.unconverted.add("when_modified exclusions do not apply; stacks.ignore ignores files for all stacks", p.key)
+		case !inside || !doublestar.ValidatePattern(glob):
+			d.unconverted.add(fmt.Sprintf("when_modified pattern %q is invalid or leaves the repository", pattern), p.key)
+		case glob == "." && p.Dir != ".":
+			p.settings.Watch = append(p.settings.Watch, "/**")
+		case strings.HasPrefix(path.Clean(pattern), ".."):
+			p.settings.Watch = append(p.settings.Watch, literal("/"+glob))
+		}
+	}
+}
+
+// maxGroupSize bounds the depends_on entries that one execution_order_group adds to a stack.
+const maxGroupSize = 50
+
+// convertOrder turns depends_on and execution_order_group into dependencies.
+func (d *draft) convertOrder(projects []*project) {
+	byName, byGroup := map[string][]literal{}, map[int][]literal{}
+	for _, p := range projects {
+		byName[p.Name] = append(byName[p.Name], literal(p.key))
+		byGroup[p.Group] = append(byGroup[p.Group], literal(p.key))
+	}
+	groups := slices.Sorted(maps.Keys(byGroup))
+	for _, p := range projects {
+		var keys []literal
+		for _, name := range p.DependsOn {
+			if byName[name] == nil {
+				d.unconverted.add(fmt.Sprintf("depends on %q, which is not a converted Atlantis project", name), p.key)
+			}
+			keys = append(keys, byName[name]...)
+		}
+		if i := slices.Index(groups, p.Group); i > 0 && len(byGroup[groups[i-1]]) > maxGroupSize {
+			d.unconverted.add(fmt.Sprintf("the previous execution_order_group has more than %d projects; list the real dependencies in depends_on", maxGroupSize), p.key)
+		} else if i > 0 {
+			keys = append(keys, byGroup[groups[i-1]]...)
+			d.review.add("depends on the whole previous execution_order_group, so it is also planned when that changes; trim depends_on to the real dependencies", p.key)
+		}
+		p.settings.DependsOn = slices.Compact(slices.Sorted(slices.Values(keys)))
+	}
+}
+
+// convertRequirements sets the apply requirements that all projects share;
+// Assize has them only for the whole repository.
+func (d *draft) convertRequirements(projects []*project) error {
+	count := map[string]int{}
+	for _, p := range projects {
+		for _, name := range slices.Compact(slices.Sorted(slices.Values(p.Requirements))) {
+			count[name]++
+		}
+	}
+	apply := map[string]any{}
+	for _, p := range projects {
+		for _, name := range p.Requirements {
+			switch shared := count[name] == len(projects); {
+			case shared && name == "approved":
+				apply["require_approvals"] = 1
+				d.review.add("not enforced by a local `assize apply`; require reviews with branch protection", "apply.require_approvals")
+			case shared && name == "undiverged":
+				apply["require_up_to_date"] = true
+			default:
+				d.unconverted.add("the apply requirement "+name+" has no per-stack equivalent; use branch protection", p.key)
+			}
+		}
+	}
+	if len(apply) == 0 {
+		return nil
+	}
+	d.rootKeys = new(yaml.Node)
+	return d.rootKeys.Encode(map[string]any{"apply": apply})
+}

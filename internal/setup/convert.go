@@ -1,0 +1,159 @@
+package setup
+
+import (
+	"errors"
+	"fmt"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/settings"
+)
+
+// readYAML returns the top-level mapping of a file. An empty file is an empty mapping.
+func (t *tree) readYAML(name string) (*yaml.Node, error) {
+	data, err := t.read(name)
+	var doc yaml.Node
+	if err == nil {
+		err = yaml.Unmarshal(data, &doc)
+	}
+	var value any
+	if err == nil {
+		err = doc.Decode(&value) // rejects duplicate keys and excessive aliasing
+	}
+	switch {
+	case err != nil:
+		return nil, cannotConvert(name, err)
+	case value == nil:
+		return &yaml.Node{Kind: yaml.MappingNode}, nil
+	case doc.Content[0].Kind != yaml.MappingNode:
+		return nil, cannotConvert(name, errors.New("expected keys and values at the top level"))
+	}
+	return doc.Content[0], nil
+}
+
+func cannotConvert(name string, err error) error {
+	return problem.New(api.Invalid, "cannot convert %s: %w", name, err).WithHint("fix or remove the file and run `assize init` again; nothing was written")
+}
+
+// convertStackorder copies StackOrder's files, whose keys mean the same in Assize.
+func (d *draft) convertStackorder() error {
+	if d.exists(repo.StackorderFile) {
+		keys, err := d.copyKeys(repo.StackorderFile, func(text []byte) error {
+			root, err := settings.ParseRoot(repo.ConfigName, text)
+			if err == nil && len(root.Policies) > 0 {
+				return errors.New("not a key of StackOrder")
+			}
+			return err
+		})
+		if err != nil {
+			return err
+		}
+		d.rootKeys, d.converted = keys, append(d.converted, repo.StackorderFile)
+	}
+	for _, name := range d.files {
+		if path.Base(name) != repo.StackorderDirectoryFile {
+			continue
+		}
+		keys, err := d.copyKeys(name, func(text []byte) error { _, err := settings.ParseDirectory(repo.DirectoryConfigName, text); return err })
+		if err != nil {
+			return err
+		}
+		d.copied[path.Dir(name)] = []byte(comment("Written by `assize init` from .stackorder.yaml.") + encode(keys))
+	}
+	if d.exists(".stackorder/hooks") {
+		d.unconverted.add("move the scripts to .assize/hooks and rename their STACKORDER_* variables to ASSIZE_*", ".stackorder/hooks")
+	}
+	return nil
+}
+
+// maxCopiedKeys bounds the top-level keys of a file, each of which is checked separately.
+const maxCopiedKeys = 100
+
+// copyKeys returns the top-level keys that check accepts, with their comments,
+// and lists the others as unconverted.
+func (d *draft) copyKeys(name string, check func([]byte) error) (*yaml.Node, error) {
+	all, err := d.readYAML(name)
+	if err != nil {
+		return nil, err
+	}
+	if len(all.Content) > 2*maxCopiedKeys {
+		return nil, cannotConvert(name, fmt.Errorf("more than %d top-level keys", maxCopiedKeys))
+	}
+	kept := &yaml.Node{Kind: yaml.MappingNode}
+	for pair := range slices.Chunk(all.Content, 2) {
+		if pair[1].Tag == "!!null" {
+			continue
+		}
+		if pair[0].Value == "tool_version" && pair[1].Kind == yaml.ScalarNode {
+			pair[1].SetString(pair[1].Value) // 1.10 is a version, not a number
+		}
+		kept.Content = append(kept.Content, pair...)
+		if err := check([]byte(encode(kept))); err != nil {
+			kept.Content = kept.Content[:len(kept.Content)-2]
+			d.unconverted.add(reason(err), fmt.Sprintf("%s:%d %s", name, pair[0].Line, pair[0].Value))
+		}
+	}
+	return kept, nil
+}
+
+var position = regexp.MustCompile(`(?m)^\S*:\d+:\d+: `)
+
+// reason returns a settings error without its positions, which refer to generated text.
+func reason(err error) string {
+	return strings.ReplaceAll(position.ReplaceAllString(err.Error(), ""), "\n", "; ")
+}
+
+// convertConftest adds a policy entry for each policy path of conftest.toml.
+func (d *draft) convertConftest() error {
+	c, err := repo.ReadConftest(d.root.Name())
+	if c == nil || err != nil {
+		return err
+	}
+	d.converted = append(d.converted, repo.ConftestFile)
+	entry := policyEntry{Data: d.conftestPaths(c.Data), AllNamespaces: c.AllNamespaces}
+	if !c.AllNamespaces {
+		entry.Namespaces = c.Namespaces
+	}
+	if c.NoFail {
+		entry.Enforcement = string(api.Advisory)
+	}
+	for _, entry.Path = range d.conftestPaths(c.Policy) {
+		d.policies = append(d.policies, entry)
+	}
+	skipped := map[string]bool{"combine": c.Combine, "fail-on-warn": c.FailOnWarn, "no-color": c.NoColor, "output": c.Output != ""}
+	for _, key := range c.Unsupported {
+		skipped[key] = true
+	}
+	for key, set := range skipped {
+		if set {
+			d.unconverted.add(noEquivalent, repo.ConftestFile+" "+key)
+		}
+	}
+	return nil
+}
+
+const noEquivalent = "no equivalent in assize.yaml"
+
+// conftestPaths keeps a missing path, so that plans fail until it is there
+// rather than pass unchecked.
+func (d *draft) conftestPaths(names []string) (inside []string) {
+	for _, name := range names {
+		clean, ok := resolve(".", name)
+		if !ok {
+			d.unconverted.add("outside the repository; copy it in and add it under policies", repo.ConftestFile+" "+name)
+			continue
+		}
+		if !d.exists(clean) {
+			d.review.add("named by conftest.toml but missing; plans fail until it exists", clean)
+		}
+		inside = append(inside, clean)
+	}
+	return inside
+}

@@ -1,0 +1,298 @@
+package setup
+
+import (
+	"maps"
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/settings"
+)
+
+// An inference derives one directory's settings from the files around it.
+type inference struct {
+	*scan.Layout
+	dir      string
+	file     *directoryFile
+	required map[string]bool // variables without a default or an automatically loaded value
+	backends []match
+	vars     []match
+}
+
+// infer proposes instances, backend files and var files for every stack directory.
+func (d *draft) infer() error {
+	d.findCandidates()
+	managed := d.managedWorkspaces()
+	below := map[string]map[string]bool{}
+	for _, dir := range d.stackDirs {
+		for _, scope := range ancestors(dir)[1:] {
+			if below[scope] == nil {
+				below[scope] = map[string]bool{}
+			}
+			for segment := range strings.SplitSeq(relative(scope, dir), "/") {
+				below[scope][segment] = true
+			}
+		}
+	}
+	automatic := map[string][]string{}
+	for _, name := range d.files {
+		if d.autoLoaded(name) {
+			data, _ := d.read(name) // the scan reports unreadable var files
+			names, _ := scan.AssignedNames(name, data)
+			automatic[path.Dir(name)] = append(automatic[path.Dir(name)], names...)
+		}
+	}
+	for _, dir := range d.stackDirs {
+		in := inference{Layout: d.layout(dir), dir: dir, file: &directoryFile{source: "the repository's layout"}}
+		in.required = maps.Clone(in.Variables)
+		for _, name := range automatic[dir] {
+			delete(in.required, name)
+		}
+		in.choose(d.matches(dir, below))
+		in.addStacks(managed[dir])
+		d.directories[dir] = in.file
+	}
+	return nil
+}
+
+// managedWorkspaces returns the HCP Terraform workspaces that the repository
+// creates for its own directories.
+func (d *draft) managedWorkspaces() map[string][]scan.ManagedWorkspace {
+	managed := map[string][]scan.ManagedWorkspace{}
+	for _, dir := range d.stackDirs {
+		for _, w := range d.layout(dir).Managed {
+			target := path.Join(".", w.Directory)
+			managed[target] = append(managed[target], w)
+			if d.sources[target] != nil && d.layout(target).Backend == "" {
+				d.review.add("runs in HCP Terraform but has no cloud block; add one, or local runs will not find its state", target)
+			}
+		}
+	}
+	return managed
+}
+
+// choose keeps the files that the configuration has a use for.
+func (in *inference) choose(matches []match) {
+	for _, m := range matches {
+		if m.backend && in.Backend != "" && in.Backend != "cloud" && (m.specific || in.completedBy(m)) {
+			in.backends = append(in.backends, m)
+		}
+		declared := slices.ContainsFunc(m.names, func(name string) bool { _, ok := in.Variables[name]; return ok })
+		if m.vars && (in.needs(m) || !m.backend && (declared || m.specific)) {
+			in.vars = append(in.vars, m)
+		}
+	}
+}
+
+// completedBy reports whether a shared backend file adds a missing setting.
+// One that names a single state is refused: every stack would write to it.
+func (in *inference) completedBy(m match) bool {
+	single := slices.ContainsFunc(m.names, func(name string) bool {
+		return slices.Contains([]string{"key", "prefix", "path", "address", "secret_suffix", "workspaces.name"}, name)
+	})
+	return !single && len(missingSettings(in.Layout, m.names)) < len(missingSettings(in.Layout, nil))
+}
+
+func (in *inference) needs(m match) bool {
+	return slices.ContainsFunc(m.names, func(name string) bool { return in.required[name] })
+}
+
+func missingSettings(l *scan.Layout, given []string) []string {
+	return slices.DeleteFunc(stateSettings(l.Backend), func(name string) bool {
+		return slices.Contains(l.BackendSettings, name) || slices.Contains(given, name)
+	})
+}
+
+// alternative reports whether a var file is one of several to choose from
+// (dev, prod) rather than one to combine with others (account, region).
+func (in *inference) alternative(m match) bool {
+	if m.label == "" {
+		return false
+	}
+	return m.perEnv || envName.MatchString(m.label) || slices.ContainsFunc(in.vars, func(other match) bool {
+		siblings := path.Dir(other.path) == path.Dir(m.path) || path.Base(other.path) == path.Base(m.path)
+		return siblings && other.label != "" && other.label != m.label && !envName.MatchString(other.label) &&
+			slices.ContainsFunc(other.names, func(name string) bool { return slices.Contains(m.names, name) })
+	})
+}
+
+// labels returns the labels of the stack's own files, or else those of shared
+// files. A label that extends another (prod.secrets) is part of that one.
+func labels(matches []match, keep func(match) bool) []string {
+	var own, shared []string
+	for _, m := range matches {
+		switch {
+		case m.label == "" || !keep(m):
+		case m.specific:
+			own = append(own, m.label)
+		default:
+			shared = append(shared, m.label)
+		}
+	}
+	if len(own) == 0 {
+		own = shared
+	}
+	return slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(own))), func(label string) bool {
+		return slices.ContainsFunc(own, func(other string) bool { return strings.HasPrefix(label, other+".") })
+	})
+}
+
+func (in *inference) note(message string) {
+	if !slices.Contains(in.file.review, message) {
+		in.file.review = append(in.file.review, message)
+	}
+}
+
+// addStacks decides the instances. Each needs a state of its own: two that
+// share one would destroy each other's resources.
+func (in *inference) addStacks(managed []scan.ManagedWorkspace) {
+	byBackend := labels(in.backends, func(m match) bool { return slices.ContainsFunc(m.names, locatesState) })
+	byVars := labels(in.vars, func(m match) bool { return in.alternative(m) && (m.specific || in.needs(m)) })
+	oneState := in.Backend == "http" || slices.Contains(in.BackendSettings, "workspaces.name") && !in.BackendVaries
+	needsWorkspace := !oneState && (in.Backend == "cloud" || slices.Contains(in.BackendSettings, "workspaces.prefix"))
+	single := len(byVars) == 1 && !in.UsesWorkspace && !needsWorkspace
+	switch {
+	case in.Backend == "cloud" && !oneState && len(managed) > 0:
+		in.addManaged(managed)
+	case len(byBackend) > 0:
+		for i, name := range instanceNames(byBackend) {
+			in.addStack(name, byBackend[i])
+		}
+		if stateSettings(in.Backend) != nil && (len(missingSettings(in.Layout, nil)) == 0 ||
+			slices.ContainsFunc(in.backends, func(m match) bool { return m.label == "" && len(missingSettings(in.Layout, m.names)) == 0 })) {
+			in.note("the backend is complete without an instance's file; add an instance if that state is in use too")
+		}
+	case len(byVars) > 0 && oneState:
+		in.addStack("", "")
+		in.note("has var files per environment but only one state; add instances with a backend_config each")
+	case single && !slices.ContainsFunc(in.vars, func(m match) bool { return m.label == byVars[0] && in.needs(m) }):
+		in.addStack("", "") // it plans without the file, which may be for another state
+	case single:
+		in.addStack("", byVars[0])
+		in.note("has a var file for only one environment, which is assumed to use the default workspace")
+	case len(byVars) > 0:
+		for i, name := range instanceNames(byVars) {
+			if l := in.addStack(name, byVars[i]); !in.BackendVaries {
+				in.guessWorkspace(l, name, byVars[i])
+			}
+		}
+		return
+	default:
+		in.addStack("", "")
+	}
+	if (in.UsesWorkspace && !oneState || needsWorkspace) && len(managed) == 0 {
+		in.note(`uses workspaces that the repository does not list; name them under instances and set workspace: "{{ .Instance }}" (env.TF_WORKSPACE for a cloud block)`)
+	}
+}
+
+// guessWorkspace separates the states of instances that differ only in var files.
+func (in *inference) guessWorkspace(l *layer, instance, label string) {
+	switch {
+	case in.Backend == "cloud" && in.dir != ".": // names are unique in the whole organization
+		l.selectWorkspace(in.Backend, notInName.ReplaceAllString(path.Base(in.dir), "-")+"-"+instance)
+	case label != "default":
+		l.selectWorkspace(in.Backend, instance)
+	}
+	in.note("the workspace names are guessed from the var files; if your pipeline separates states another way, correct them before applying")
+}
+
+// addStack gives one stack the shared files and then those with its label.
+func (in *inference) addStack(instance, label string) *layer {
+	l := in.file.stack(instance)
+	belongs := func(m match) bool {
+		return m.label != "" && (strings.HasPrefix(m.label+".", label+".") || strings.HasPrefix(label, m.label+"."))
+	}
+	var given []string
+	missing := maps.Clone(in.required)
+	for _, labelled := range []bool{false, true} {
+		for _, m := range in.backends {
+			if labelled && belongs(m) || !labelled && m.label == "" {
+				l.BackendConfig = append(l.BackendConfig, literal(m.path))
+				given = append(given, m.names...)
+			}
+		}
+		for _, m := range in.vars {
+			shared := m.label == "" || !belongs(m) && !m.backend && in.needs(m) && !in.alternative(m)
+			if labelled && belongs(m) || !labelled && shared {
+				l.VarFiles = append(l.VarFiles, literal(relative(in.dir, m.path)))
+				maps.DeleteFunc(missing, func(name string, _ bool) bool { return slices.Contains(m.names, name) })
+			}
+		}
+	}
+	if names := missingSettings(in.Layout, given); len(names) > 0 {
+		in.note("the backend lacks " + strings.Join(names, " and ") + "; add name=value or a file to backend_config")
+	}
+	if slices.Contains(slices.Collect(maps.Values(missing)), true) {
+		in.note("has required variables that no assigned file sets; add var_files, or set TF_VAR_* when planning")
+	}
+	return l
+}
+
+// addManaged adds an instance for each HCP Terraform workspace, named without
+// the directory's name: vpc-staging of vpc/ is staging.
+func (in *inference) addManaged(managed []scan.ManagedWorkspace) {
+	var short []string
+	for _, w := range managed {
+		short = append(short, trimName(w.Name, path.Base(in.dir)))
+	}
+	for i, name := range instanceNames(short) {
+		label := name
+		for _, m := range in.vars {
+			// A trigger on the stack's own var file says which environment this is.
+			if m.specific && in.alternative(m) && slices.ContainsFunc(managed[i].Triggers, func(t string) bool { return path.Join(".", t) == m.path }) {
+				label = m.label
+			}
+		}
+		if len(managed) == 1 && name == path.Base(in.dir) {
+			name = ""
+		}
+		l := in.addStack(name, label)
+		l.selectWorkspace(in.Backend, managed[i].Name)
+		for _, trigger := range managed[i].Triggers {
+			glob, ok := resolve(".", strings.TrimPrefix(trigger, "/"))
+			if ok && !strings.HasPrefix(glob, in.dir+"/") && !slices.Contains(l.VarFiles, literal(relative(in.dir, glob))) {
+				l.Watch = append(l.Watch, literal("/"+glob))
+			}
+		}
+	}
+}
+
+// trimName removes word from the start or the end of name.
+func trimName(name, word string) string {
+	for _, separator := range []string{"-", "_", "/"} {
+		name = strings.TrimSuffix(strings.TrimPrefix(name, word+separator), separator+word)
+	}
+	return name
+}
+
+var notInName = regexp.MustCompile(`[^A-Za-z0-9._-]+`)
+
+// instanceNames turns labels into distinct, valid instance names. The part
+// after a dot is dropped where the rest is unique, so that prod.blue and
+// prod.green of two directories are both prod.
+func instanceNames(labels []string) []string {
+	heads := map[string]int{}
+	for _, label := range labels {
+		head, _, _ := strings.Cut(label, ".")
+		heads[head]++
+	}
+	var names []string
+	for _, label := range labels {
+		if head, _, _ := strings.Cut(label, "."); heads[head] == 1 && envName.MatchString(head) || len(heads) == len(labels) && len(labels) > 1 {
+			label = head
+		}
+		base := strings.TrimLeft(notInName.ReplaceAllString(label, "-"), "._-")
+		if base = base[:min(len(base), 58)]; settings.WrongInstance(base) != "" {
+			base = "main"
+		}
+		name := base
+		for n := 2; slices.Contains(names, name); n++ {
+			name = base + "-" + strconv.Itoa(n)
+		}
+		names = append(names, name)
+	}
+	return names
+}

@@ -1,0 +1,181 @@
+// Package setup proposes a first configuration for a repository, from its
+// layout and from the files of other tools (docs/init.md). It runs no program
+// and never replaces a file.
+package setup
+
+import (
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/setup/starter"
+)
+
+// StarterDir is where the starter pack is written. It is outside policy/,
+// conftest's default, because a policy directory holds one language.
+const StarterDir = "policy-starter"
+
+// Options choose the optional parts of a proposal.
+type Options struct {
+	StarterPack bool
+}
+
+// A Proposal is the files to create and the points that need a person.
+type Proposal struct {
+	Files       []File   // assize.yaml first
+	Unconverted []string // settings of other tools that the files do not carry
+	Review      []string // assumptions, and gaps that the repository does not fill
+}
+
+// A File is one proposed file.
+type File struct {
+	Path   string // relative to the root, slash-separated
+	Data   []byte
+	Exists bool // something is already there, and stays
+}
+
+// A draft is a proposal under construction.
+type draft struct {
+	*tree
+	stackDirs   []string
+	candidates  map[string][]candidate // by scope
+	directories map[string]*directoryFile
+	copied      map[string][]byte // .assize.yaml converted from .stackorder.yaml, by directory
+	rootKeys    *yaml.Node        // the mapping of assize.yaml
+	include     []string
+	exclude     []string
+	policies    []policyEntry
+	converted   []string
+	unconverted notes
+	review      notes
+}
+
+// Propose inspects the repository at root as if it had no assize.yaml.
+func Propose(root string, o Options) (Proposal, error) {
+	t, err := readTree(root)
+	if err != nil {
+		return Proposal{}, err
+	}
+	defer t.root.Close()
+	d := &draft{tree: t, directories: map[string]*directoryFile{}, copied: map[string][]byte{}, rootKeys: &yaml.Node{Kind: yaml.MappingNode}}
+	steps := []func() error{d.convertStackorder, d.convertConftest}
+	switch {
+	case !t.exists(repo.StackorderFile):
+		steps = append(steps, d.discover, d.infer, d.convertAtlantis)
+	case t.exists(repo.AtlantisFile):
+		d.unconverted.add("stackorder.yaml describes the stacks and takes precedence", repo.AtlantisFile)
+	}
+	for _, step := range steps {
+		if err := step(); err != nil {
+			return Proposal{}, err
+		}
+	}
+	var pack []File
+	if o.StarterPack {
+		d.policies = append(d.policies, policyEntry{Path: StarterDir})
+		for name, data := range starter.Files() {
+			pack = append(pack, File{Path: path.Join(StarterDir, name), Data: data})
+		}
+	}
+	files, err := d.render()
+	if err != nil {
+		return Proposal{}, err
+	}
+	files = append(files, pack...)
+	for i := range files {
+		files[i].Exists = t.exists(files[i].Path)
+	}
+	return Proposal{Files: files, Unconverted: d.unconverted.lines(5), Review: d.review.lines(5)}, nil
+}
+
+// discover finds the stack directories with the default settings.
+func (d *draft) discover() error {
+	defaults, err := settings.ParseRoot(repo.ConfigName, nil)
+	if err != nil {
+		return err
+	}
+	found, err := repo.Config{Root: d.root.Name(), Settings: defaults}.Stacks("")
+	if err != nil {
+		return err
+	}
+	for _, s := range found.Stacks {
+		d.stackDirs = append(d.stackDirs, s.Key.Path)
+	}
+	for _, dir := range found.Broken {
+		if slices.ContainsFunc(strings.Split(dir, "/"), isSampleDir) {
+			d.exclude = append(d.exclude, escapeGlob(dir))
+			d.review.add("excluded, because it does not parse and looks like a template or example", dir)
+			continue
+		}
+		d.stackDirs = append(d.stackDirs, dir)
+		d.review.add("cannot be read; `assize stacks` shows why. Fix it or add it to stacks.exclude", dir)
+	}
+	slices.Sort(d.stackDirs)
+	d.stackDirs = slices.Compact(d.stackDirs)
+	for _, name := range d.files {
+		if path.Base(name) == "terragrunt.hcl" {
+			d.unconverted.add("Terragrunt units are not supported", path.Dir(name))
+		}
+	}
+	return nil
+}
+
+func isSampleDir(name string) bool {
+	return slices.Contains([]string{"template", "example", "fixture", "testdata", "skeleton"}, strings.TrimSuffix(strings.Trim(name, "_"), "s"))
+}
+
+// detectTool returns the tool that all lock files and version files point to,
+// or "" if they disagree or there are none.
+func (d *draft) detectTool() string {
+	seen := map[string]bool{}
+	for _, name := range d.files {
+		switch base := path.Base(name); {
+		case base == ".opentofu-version", path.Ext(base) == ".tofu":
+			seen["tofu"] = true
+		case base == ".terraform-version":
+			seen["terraform"] = true
+		case base == ".terraform.lock.hcl":
+			data, _ := d.read(name) // an unreadable lock file is no evidence
+			for _, tool := range []string{"tofu", "terraform"} {
+				if strings.Contains(string(data), `"`+tool+` init"`) {
+					seen[tool] = true
+				}
+			}
+		}
+	}
+	if len(seen) != 1 {
+		return ""
+	}
+	return slices.Collect(maps.Keys(seen))[0]
+}
+
+// notes groups subjects (directories, files, keys) by the message about them.
+type notes map[string][]string
+
+func (n *notes) add(message, subject string) {
+	if *n == nil {
+		*n = notes{}
+	}
+	(*n)[message] = append((*n)[message], subject)
+}
+
+// lines returns one line per message, naming at most limit subjects.
+func (n notes) lines(limit int) []string {
+	var lines []string
+	for message, subjects := range n {
+		subjects = slices.Compact(slices.Sorted(slices.Values(subjects)))
+		list := strings.Join(subjects[:min(limit, len(subjects))], ", ")
+		if len(subjects) > limit {
+			list += fmt.Sprintf(" and %d more", len(subjects)-limit)
+		}
+		lines = append(lines, list+": "+message)
+	}
+	slices.Sort(lines)
+	return lines
+}

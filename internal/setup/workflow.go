@@ -1,0 +1,200 @@
+package setup
+
+import (
+	"fmt"
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/settings"
+)
+
+// A stage is the steps of one Atlantis command, such as plan.
+type stage struct{ Steps []step }
+
+// A step is written as "plan", {run: COMMAND} or {KIND: {OPTIONS}}.
+type step struct {
+	kind    string
+	line    int
+	options struct {
+		Name, Value, Command string
+		ExtraArgs            []string `yaml:"extra_args"`
+	}
+}
+
+func (s *step) UnmarshalYAML(n *yaml.Node) error {
+	s.line = n.Line
+	if n.Kind == yaml.ScalarNode {
+		return n.Decode(&s.kind)
+	}
+	var keys map[string]yaml.Node
+	if err := n.Decode(&keys); err != nil || len(keys) != 1 {
+		return fmt.Errorf("line %d: a step must be a name or have exactly one key", n.Line)
+	}
+	var value yaml.Node
+	for s.kind, value = range keys {
+	}
+	if value.ShortTag() == "!!map" {
+		return value.Decode(&s.options)
+	}
+	return value.Decode(&s.options.Command)
+}
+
+// A stepConverter applies one step to a project's settings. Its notes give the
+// line and never the text, which may hold a secret.
+type stepConverter struct {
+	*draft
+	project *project
+	mode    settings.Mode
+	line    int
+}
+
+func (c stepConverter) skip(message string) {
+	c.unconverted.add(message, fmt.Sprintf("%s:%d", repo.AtlantisFile, c.line))
+}
+
+func (d *draft) convertWorkflow(p *project, stages map[string]stage) {
+	for name := range stages {
+		if name != "plan" && name != "apply" {
+			d.unconverted.add("only plan and apply stages are converted; list policy checks under policies", repo.AtlantisFile+" workflows."+p.Workflow+"."+name)
+		}
+	}
+	for _, mode := range []settings.Mode{settings.Plan, settings.Apply} {
+		for _, s := range stages[string(mode)].Steps {
+			c := stepConverter{d, p, mode, s.line}
+			switch {
+			case s.kind == "init" || s.kind == "plan" || s.kind == "apply":
+				c.convertArguments(s.options.ExtraArgs)
+				if s.kind == "plan" {
+					d.addWorkspaceVarFile(p)
+				}
+			case s.kind == "show":
+			case s.kind == "run":
+				c.convertCommand(strings.TrimSpace(s.options.Command))
+			case s.kind == "env" && s.options.Command == "":
+				c.setEnv(s.options.Name, s.options.Value)
+			case s.kind == "env" || s.kind == "multienv":
+				c.skip("computes environment variables; export them before running Assize")
+			default:
+				c.skip("the step has " + noEquivalent)
+			}
+		}
+	}
+}
+
+// addWorkspaceVarFile adds env/WORKSPACE.tfvars, which Atlantis's built-in plan step passes last.
+func (d *draft) addWorkspaceVarFile(p *project) {
+	name := "env/" + p.Workspace + ".tfvars"
+	if d.exists(path.Join(p.Dir, name)) {
+		others := slices.DeleteFunc(p.settings.VarFiles, func(l literal) bool { return l == literal(name) })
+		p.settings.VarFiles = append(others, literal(name))
+	}
+}
+
+var (
+	// toolCommand matches one call of the tool that needs no shell beyond
+	// variables and double quotes around single words.
+	toolCommand = regexp.MustCompile(`^(?:terraform|tofu)(?:\$\{?ATLANTIS_TERRAFORM_VERSION\}?)? +(?:init|plan|apply)((?: +(?:[-\w=./:${}]|"[-\w=./:${}]*")+)*)$`)
+	// builtInCommand matches housekeeping that Assize does itself.
+	builtInCommand = regexp.MustCompile(`^rm -rf \.terraform/?$|^(terraform|tofu) workspace select \$\{?WORKSPACE\}?$`)
+)
+
+func (c stepConverter) convertCommand(command string) {
+	if m := toolCommand.FindStringSubmatch(command); m != nil {
+		c.convertArguments(strings.Fields(strings.ReplaceAll(m[1], `"`, "")))
+	} else if !builtInCommand.MatchString(command) {
+		c.skip("custom run step; move it to a hook in .assize/hooks")
+	}
+}
+
+func (c stepConverter) convertArguments(args []string) {
+	for i := 0; i < len(args); i++ {
+		// Atlantis used to pass extra_args through a shell, so "-var-file x" in one item works too.
+		flag, value := args[i], ""
+		if at := strings.IndexAny(flag, "= "); at >= 0 {
+			flag, value = flag[:at], flag[at+1:]
+		} else if i+1 < len(args) && !strings.HasPrefix(args[i+1], "-") {
+			i++
+			value = args[i]
+		}
+		switch name := strings.TrimLeft(flag, "-"); {
+		case name == "backend-config" || name == "var-file" || name == "var":
+			if c.mode == settings.Plan { // the apply uses the saved plan
+				c.convertInput(name, value)
+			}
+		case slices.Contains([]string{"input", "no-color", "out", "reconfigure", "auto-approve", "$PLANFILE", "${PLANFILE}"}, name):
+		case name == "refresh" && value != "false":
+		case name != flag:
+			c.skip("the argument " + flag + " has " + noEquivalent)
+		default:
+			c.skip("a positional argument has " + noEquivalent)
+		}
+	}
+}
+
+// convertInput converts the value of -backend-config, -var-file or -var.
+func (c stepConverter) convertInput(flag, raw string) {
+	if n := len(raw); n > 1 && raw[0] == raw[n-1] && strings.ContainsAny(raw[:1], `"'`) {
+		raw = raw[1 : n-1]
+	}
+	value, known := c.expand(raw)
+	name, assigned, isPair := strings.Cut(value, "=")
+	file, inside := resolve(c.project.Dir, value)
+	l := c.project.settings
+	switch {
+	case !known || value == "" || flag == "var" && !isPair:
+		c.skip("the value of -" + flag + " is known only on the Atlantis server")
+	case flag == "var":
+		c.setEnv("TF_VAR_"+name, assigned)
+		c.review.add("-var became a TF_VAR_* variable, which var files override", c.project.key)
+	case flag == "backend-config" && isPair && (settings.IsSecret(name) || name == "conn_str"):
+		c.skip(name + " looks like a secret; pass it in the environment")
+	case flag == "backend-config" && isPair:
+		l.BackendConfig = append(l.BackendConfig, literal(value))
+	case !inside:
+		c.skip("the file of -" + flag + " is outside the repository")
+	default:
+		if flag == "var-file" {
+			l.VarFiles = append(l.VarFiles, literal(relative(c.project.Dir, file)))
+		} else {
+			l.BackendConfig = append(l.BackendConfig, literal(file))
+		}
+		if !c.exists(file) {
+			c.review.add("named by atlantis.yaml but missing; plans fail until it exists", file)
+		}
+	}
+}
+
+// expand substitutes the variables whose values atlantis.yaml determines.
+func (c stepConverter) expand(text string) (expanded string, known bool) {
+	p := c.project
+	native := map[string]string{"WORKSPACE": p.Workspace, "PROJECT_NAME": p.Name, "REPO_REL_DIR": p.Dir}
+	known = !strings.Contains(text, "$(") && !strings.Contains(text, "`")
+	text = strings.TrimPrefix(strings.TrimPrefix(text, "$DIR/"), "${DIR}/")
+	expanded = os.Expand(text, func(name string) string {
+		if value, ok := p.settings.Env[name][c.mode]; ok {
+			return string(value)
+		}
+		value, ok := native[name]
+		known = known && ok
+		return value
+	})
+	return expanded, known
+}
+
+func (c stepConverter) setEnv(name, value string) {
+	var probe layer
+	probe.setEnv(name, value, c.mode)
+	if settings.IsSecret(name) {
+		c.skip(name + " looks like a secret; pass it in the environment")
+	} else if _, err := settings.ParseDirectory(repo.DirectoryConfigName, []byte(encode(probe))); err != nil {
+		c.skip(reason(err))
+	} else {
+		c.project.settings.setEnv(name, value, c.mode)
+	}
+}
