@@ -12,6 +12,9 @@ _struct: {"$unknown"?: _|_, ...}
 // What may have elements.
 _some: [_, ...] | _struct
 
+// What has elements, or is its own element.
+_one: bool | number | _text | [_, ...] | _struct
+
 // What is there.
 _set: bool | number | string | [...] | _struct
 
@@ -47,7 +50,7 @@ changes: [...{
 	action: string
 	after?: _
 	if mode == "managed" && type =~ "^(?s:terraform_data)$" && (action == "create" || action == "create,forget" || action == "forget,create" || action == "replace" || action == "update") {
-		if after != _|_ if (after & (_scalar | [...] | {"$unknown"?: _|_, "input"?: _scalar | [...] | {"$unknown"?: _|_, "tags"?: _scalar | [...] | {"$unknown"?: _|_, "env"?: null | "dev" | "staging" | "prod", ...}, ...}, ...})) == _|_ {error("env-values: the environment is dev, staging or prod: input.tags.env does not satisfy in [\"dev\",\"staging\",\"prod\"]")}
+		if after != _|_ if (after & (null | "" | {"$unknown"?: _|_, "input"?: null | "" | {"$unknown"?: _|_, "tags"?: null | "" | {"$unknown"?: _|_, "env"?: null | "dev" | "staging" | "prod", ...}, ...}, ...})) == _|_ {error("env-values: the environment is dev, staging or prod: input.tags.env does not satisfy in [\"dev\",\"staging\",\"prod\"]")}
 	}
 }]
 
@@ -58,7 +61,7 @@ changes: [...{
 	action: string
 	after?: _
 	if mode == "managed" && type =~ "^(?s:terraform_data)$" && (action == "create" || action == "create,forget" || action == "forget,create" || action == "replace" || action == "update") {
-		if after != _|_ if (after & (_scalar | [...] | {"$unknown"?: _|_, "input"?: _scalar | [...] | {"$unknown"?: _|_, "size"?: null | true | false | number | string & !="xlarge" & !="metal" | [..._known] | {"$unknown"?: _|_, [string]: _known}, ...}, ...})) == _|_ {error("forbid-huge-sizes: xlarge and metal sizes need a capacity review: input.size does not satisfy not_in")}
+		if after != _|_ if (after & (null | "" | {"$unknown"?: _|_, "input"?: null | "" | {"$unknown"?: _|_, "size"?: null | true | false | number | string & !="xlarge" & !="metal", ...}, ...})) == _|_ {error("forbid-huge-sizes: xlarge and metal sizes need a capacity review: input.size does not satisfy not_in")}
 	}
 }]
 
@@ -69,7 +72,7 @@ changes: [...{
 	action: string
 	after?: _
 	if mode == "managed" && type =~ "^(?s:terraform_data)$" && (action == "create" || action == "create,forget" || action == "forget,create" || action == "replace" || action == "update") {
-		if after != _|_ if (after & (_scalar | [...] | {"$unknown"?: _|_, "input"?: _scalar | [...] | {"$unknown"?: _|_, "disk_gb"?: null | <=(500), ...}, ...})) == _|_ {error("disk-limit: disks above 500 GB need a capacity review: input.disk_gb does not satisfy lte 500")}
+		if after != _|_ if (after & (null | "" | {"$unknown"?: _|_, "input"?: null | "" | {"$unknown"?: _|_, "disk_gb"?: null | <=(500), ...}, ...})) == _|_ {error("disk-limit: disks above 500 GB need a capacity review: input.disk_gb does not satisfy lte 500")}
 	}
 }]
 
@@ -80,7 +83,7 @@ changes: [...{
 	action: string
 	after?: _
 	if mode == "managed" && type =~ "^(?s:local_file)$" && (action == "create" || action == "create,forget" || action == "forget,create" || action == "replace" || action == "update") {
-		if after != _|_ if (after & (_scalar | [...] | {"$unknown"?: _|_, "file_permission"?: null | true | false | number | string & !="0777" & !="0666" | [..._known] | {"$unknown"?: _|_, [string]: _known}, ...})) == _|_ {error("file-mode: files are not writable by everybody; set file_permission: file_permission does not satisfy not_in")}
+		if after != _|_ if (after & (null | "" | {"$unknown"?: _|_, "file_permission"?: null | true | false | number | string & !="0777" & !="0666", ...})) == _|_ {error("file-mode: files are not writable by everybody; set file_permission: file_permission does not satisfy not_in")}
 	}
 }]
 

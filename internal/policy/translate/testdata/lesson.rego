@@ -185,11 +185,23 @@ assize_child(node, step, text) := {"at": concat("", [node.at, text]), "state": s
 
 else := object.union(node, {"state": state}) if state := assize_stopped(node)
 
+else := {"at": concat("", [node.at, text]), "state": "mismatch", "fixed": false} if {
+	not assize_fits(assize_inside(node.value), step)
+}
+
 else := assize_node(concat("", [node.at, text]), values, unknown, sensitive) if {
 	inside := assize_inside(node.value)
 	values := [value | some key in step; value := inside[key]]
 	unknown := assize_mark(node.unknown, step)
 	sensitive := assize_mark(assize_sensitive(node), step)
+}
+
+# assize_fits holds where a step can lead into a value. Providers write an unset JSON document as "".
+assize_fits(value, _) if value in [null, ""]
+
+assize_fits(value, step) if {
+	some key in step
+	[type_name(value), type_name(key)] in [["array", "number"], ["object", "string"]]
 }
 
 # assize_stopped is how a walk ends before it takes a step. That something is unknown is asked first:
@@ -241,30 +253,20 @@ assize_each(nodes, text) := array.concat(
 
 assize_elements(node, text) := [object.union(node, {"state": state, "fixed": true})] if state := assize_stopped(node)
 
-else := [assize_element(node, key, text) | some key in keys] if {
+else := [node] if assize_single(assize_inside(node.value), text)
+
+else := [assize_child(node, assize_step(key), assize_member(node, key)) | some key in keys] if {
 	keys := assize_keys(assize_inside(node.value), node.unknown)
 }
 
 else := [object.union(node, {"state": "missing", "fixed": true})]
 
-# One object where a list of them was meant, as IAM allows: what the path asks for stands here, and to
-# miss it below would pass.
-assize_element(node, key, text) := {"at": child.at, "state": "scalar", "fixed": true} if {
-	is_string(key)
-	text != "[*]"
-	child := assize_child(node, assize_step(key), assize_member(node, key))
-	assize_scalar(child)
-}
+# As in IAM policies, a scalar or a lone statement is a list of one.
+assize_single(value, _) if type_name(value) in ["boolean", "number", "string"]
 
-else := assize_child(node, assize_step(key), assize_member(node, key))
-
-# assize_scalar holds for a known value that has nothing below it.
-assize_scalar(node) if {
-	node.unknown != true
-	node.value != null
-	not is_array(node.value)
-	not is_object(node.value)
-	not assize_is_json(node.value)
+assize_single(value, text) if {
+	value.Effect in ["Allow", "Deny"]
+	regex.match(`^\[\*\](\.|\[")`, text)
 }
 
 # assize_member is the step to an element. The keys of a secret are part of it: nobody is told them.
@@ -339,7 +341,7 @@ else := {"at": node.at, "state": "unknown"} if {
 
 else := {"at": node.at, "state": "removed"} if assize_removed(node)
 
-else := {"at": node.at, "state": "missing"} if node.value == null
+else := {"at": node.at, "state": "missing", "declared": node.exists} if node.value == null
 
 else := {"at": node.at, "state": "present", "value": node.value, "part": assize_hidden_part(node)}
 
@@ -420,8 +422,8 @@ assize_readable(text) if {
 # with "unknown".
 assize_uncheckable := {
 	"misfit": "marked as unknown in another shape than it has",
+	"mismatch": "a path that does not fit the value",
 	"removed": "removed from the plan because it is sensitive",
-	"scalar": "no object",
 	"unreadable": "text that looks like JSON and is not",
 }
 
@@ -436,7 +438,12 @@ assize_problem(rule, found) := concat("", [found.at, " is known after apply, so 
 
 assize_problem(rule, found) := concat("", [found.at, " is missing"]) if {
 	found.state in ["missing", "empty"]
-	rule.op == "exists"
+	true in [rule.op == "exists", object.get(rule, "required", false)]
+}
+
+assize_problem(rule, found) := "declared" if {
+	rule.op == "undeclared"
+	found.declared
 }
 
 assize_problem(rule, found) := concat("", [found.at, " is set"]) if {
@@ -467,16 +474,43 @@ assize_problem(rule, found) := concat(" ", [found.at, rule.problem]) if {
 assize_uncertain(rule, found) if {
 	rule.op in ["eq", "ne", "in", "not_in"]
 	found.part != ""
+	assize_comparable(rule.op, rule.value, found.value)
+}
+
+# assize_comparable holds if an operand has the shape of the value: list, object or scalar.
+assize_comparable(op, want, value) if {
+	some operand in {"eq": [want], "ne": [want], "in": want, "not_in": want}[op]
+	[is_array(operand), is_object(operand)] == [is_array(value), is_object(value)]
+}
+
+# assize_where keeps the nodes at which a condition holds: those whose index is in held. A walk that
+# has ended is kept unless it found nothing, because a value that cannot be checked must not pass.
+assize_where(nodes, held) := [node | some i, node in nodes; assize_keeps(node, i in held)]
+
+assize_keeps(node, true) if node.state == ""
+
+assize_keeps(node, _) if not node.state in ["", "missing", "empty"]
+
+# assize_violated holds if a rule is violated at one of the nodes. A condition holds where its negation is.
+assize_violated(rule, nodes) if {
+	some found in assize_found(nodes)
+	assize_problem(rule, found)
 }
 
 # assize_holds asks for types first: Rego orders values of different types.
 assize_holds("eq", want, value) if value == want
 
-assize_holds("ne", want, value) if value != want
+assize_holds("ne", want, value) if {
+	assize_comparable("ne", want, value)
+	value != want
+}
 
 assize_holds("in", want, value) if value in want
 
-assize_holds("not_in", want, value) if not value in want
+assize_holds("not_in", want, value) if {
+	assize_comparable("not_in", want, value)
+	not value in want
+}
 
 assize_holds("matches", want, value) if {
 	is_string(value)
@@ -548,6 +582,13 @@ assize_deletes(rule) := concat("", ["the plan destroys ", assize_count(n, "resou
 	n := count([rc | some rc in assize_selected(rule); "delete" in rc.change.actions])
 	n > rule.value
 }
+
+# assize_invocations are the Terraform actions that a rule selects.
+assize_invocations(rule) := [action |
+	some action in input.action_invocations
+	assize_globs(object.get(rule, "type", []), [action.type])
+	assize_globs(object.get(rule, "address", []), [action.address])
+]
 
 # assize_checks are the configuration's own checks that a rule looks at.
 assize_checks(rule) := [check |
@@ -697,7 +738,7 @@ deny contains assize_finding(rule, rc, found.at, problem) if {
 		"op": "not_in",
 		"value": ["xlarge", "metal"],
 		"unknown": "deny",
-		"problem": "is one of those that it must not be",
+		"problem": "is one of the forbidden values, or has a different shape",
 	}
 	some rc in assize_selected(rule)
 	step_1 := assize_down(assize_start(rc), ["input"], "input")
@@ -741,7 +782,7 @@ deny contains assize_finding(rule, rc, found.at, problem) if {
 		"op": "not_in",
 		"value": ["0777", "0666"],
 		"unknown": "deny",
-		"problem": "is one of those that it must not be",
+		"problem": "is one of the forbidden values, or has a different shape",
 	}
 	some rc in assize_selected(rule)
 	step_1 := assize_down(assize_start(rc), ["file_permission"], "file_permission")
