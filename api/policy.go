@@ -133,7 +133,9 @@ type PlanCheck struct {
 	Error   string  `json:"error,omitempty"` // why this is no plan that can be judged
 	Hint    string  `json:"hint,omitempty"`
 
-	Invocations []string `json:"invocations,omitempty"` // addresses of the Terraform actions that it runs
+	// Invocations are the addresses of the Terraform actions that the plan runs, or nil.
+	// The pointer keeps the struct comparable.
+	Invocations *[]string `json:"invocations,omitempty"`
 
 	Composition *Composition `json:"composition,omitempty"` // of every verdict on it; null when it was not judged
 }

@@ -39,6 +39,20 @@ func upToSecret(text string, c *Change) string {
 // it is escaped as in JSON or Go (see [secret.Set.Redact]).
 func (p *Plan) Redact(text string) string { return p.secrets.Redact(text) }
 
+// Redactor returns a [Plan.Redact] that leaves the given texts intact, such as the
+// messages that a policy's author wrote.
+func (p *Plan) Redactor(public []string) func(string) string { return p.secrets.Redactor(public) }
+
+// DistinctiveRedactor returns a [Plan.Redact] that ignores short and common secrets,
+// for text that does not come from the plan.
+func (p *Plan) DistinctiveRedactor() func(string) string {
+	distinctive := p.secrets.Distinctive()
+	return distinctive.Redact
+}
+
+// HasSecrets reports whether the plan has any sensitive value.
+func (p *Plan) HasSecrets() bool { return !p.secrets.Empty() }
+
 // HasSecret reports whether a secret of the plan is anywhere in v, keys
 // included.
 func (p *Plan) HasSecret(v any) bool { return p.secrets.In(v) }

@@ -35,7 +35,7 @@ func Decode(saved []byte) (*Plan, error) {
 	p := &Plan{
 		Raw: raw, Digest: "sha256:" + hex.EncodeToString(sum[:]),
 		FormatVersion: src.FormatVersion, ToolVersion: src.ToolVersion, Created: src.Timestamp, Complete: src.Complete,
-		Variables: map[string]any{}, Checks: checks(src.Checks),
+		Variables: map[string]any{}, Checks: checks(src.Checks), config: src.Configuration.Root,
 		Modules: moduleCalls(&src.Configuration.Root), providers: providers(src.Configuration.Providers),
 	}
 	for name, v := range src.Variables {

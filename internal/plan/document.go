@@ -256,7 +256,7 @@ func (p *Plan) hints() []string {
 	add(len(p.Deferred) > 0, "changes that are left for a later plan: %d", len(p.Deferred))
 	add(len(p.Drifted) > 0, "objects that have changed since the last apply: %d", len(p.Drifted))
 	add(p.FormatVersion == "0.1", "this plan's format marks no sensitive values of resources (Terraform before 0.15)")
-	return hints
+	return append(hints, p.Flags.Warnings...)
 }
 
 // providerTable lists the providers that the configuration names or a change

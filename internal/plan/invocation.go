@@ -38,13 +38,17 @@ func decodeInvocations(all []planjson.Invocation) (out []Invocation, err error) 
 }
 
 // InvokedAddresses returns the sorted, distinct, redacted addresses of the plan's
-// action invocations.
-func (p *Plan) InvokedAddresses() (out []string) {
+// action invocations, or nil, for [api.PlanCheck].
+func (p *Plan) InvokedAddresses() *[]string {
+	if len(p.Invocations) == 0 {
+		return nil
+	}
+	var out []string
 	for i := range p.Invocations {
 		out = append(out, p.RedactAddress(p.Invocations[i].Address))
 	}
 	slices.Sort(out)
-	return slices.Compact(out)
+	return new(slices.Compact(out))
 }
 
 func (p *Plan) invocationEntries(see view) (out []api.Invocation) {

@@ -11,6 +11,7 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/plan/planjson"
 	"github.com/assize-iac/assize/internal/plan/secret"
 )
 
@@ -39,6 +40,7 @@ type Plan struct {
 
 	untouched []Output          // of the state, which the plan says nothing of
 	providers map[string]string // full name to version constraint, "" where there is none
+	config    planjson.Module
 	secrets   secret.Set
 	addresses map[string]bool // every one that stands in the plan
 }
@@ -56,7 +58,8 @@ type Flags struct {
 	// "The plan document"; docs/spec.md, rule 19).
 	Specification bool
 
-	Labels Labels
+	Labels   Labels
+	Warnings []string // added to the hints of the document
 }
 
 // An Action is what a plan does to one object. Replacement is one action, in

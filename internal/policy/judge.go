@@ -37,7 +37,7 @@ func judge(e Engine, src Source, digest string, p *plan.Plan, excuses []Excuse, 
 			v = errored(src, digest, panicked(src.Language))
 		}
 		v.Input = p.Digest
-		scrub(&v, p)
+		newScrubber(e, src, p).scrub(&v)
 		v = Withhold(v, src.Run.From.Secrets)
 	}()
 	v, err := ask()
@@ -114,6 +114,9 @@ func complete(v api.Verdict, src Source, digest string, e Engine, p *plan.Plan, 
 	if v.Outcome == api.Errored {
 		return v
 	}
+	if src.Language == api.CUE {
+		v.Findings = expandOverflow(v.Findings)
+	}
 	labels := sync.OnceValue(func() map[[2]string]string { return actionLabels(p) })
 	for i := range v.Findings {
 		f := &v.Findings[i]
@@ -122,6 +125,9 @@ func complete(v api.Verdict, src Source, digest string, e Engine, p *plan.Plan, 
 			f.Action = labels()[[2]string{f.Address, f.Deposed}]
 		}
 		excuse(f, excuses)
+	}
+	if src.Language == api.CUE {
+		v.Findings = capFindings(v.Findings)
 	}
 	v.Outcome = Derive(v.Findings)
 	for _, r := range v.Rules {
@@ -165,73 +171,6 @@ func actionLabels(p *plan.Plan) map[[2]string]string {
 		labels[[2]string{c.Address, c.Deposed}] = c.Label()
 	}
 	return labels
-}
-
-// Scrub removes the plan's secrets from a verdict that [Judge] has not made.
-func Scrub(v api.Verdict, p *plan.Plan) api.Verdict {
-	scrub(&v, p)
-	return v
-}
-
-// scrub removes the plan's secrets from every text of a verdict. It is the one
-// place, so that no engine and no report can forget it (docs/policy.md, rule 4).
-func scrub(v *api.Verdict, p *plan.Plan) {
-	v.Error, v.Hint = p.Redact(v.Error), p.Redact(v.Hint)
-	for i := range v.Notes {
-		v.Notes[i] = p.Redact(v.Notes[i])
-	}
-	for i := range v.Rules {
-		v.Rules[i].Rule = p.Redact(v.Rules[i].Rule)
-	}
-	for i := range v.Findings {
-		f := &v.Findings[i]
-		f.Address = p.RedactAddress(f.Address)
-		f.Message, f.Rule, f.Path = p.Redact(f.Message), p.Redact(f.Rule), p.Redact(f.Path)
-		f.Title = p.Redact(f.Title)
-		for j := range f.Positions {
-			f.Positions[j] = p.Redact(f.Positions[j])
-		}
-		f.Details, _ = scrubValue(f.Details, p).(map[string]any)
-		if e := f.Exception; e != nil {
-			// A copy: the exception is that of every finding it covers.
-			f.Exception = &api.Exception{Reason: p.Redact(e.Reason), Owner: p.Redact(e.Owner), Expires: p.Redact(e.Expires), At: p.Redact(e.At)}
-		}
-	}
-	if v.Rules == nil {
-		v.Rules = []api.RuleCount{}
-	}
-	if v.Notes == nil {
-		v.Notes = []string{}
-	}
-}
-
-func scrubValue(v any, p *plan.Plan) any {
-	switch v := v.(type) {
-	case map[string]any:
-		if v == nil {
-			return nil
-		}
-		out := make(map[string]any, len(v))
-		for k, e := range v {
-			out[p.Redact(k)] = scrubValue(e, p)
-		}
-		return out
-	case []any:
-		out := make([]any, len(v))
-		for i, e := range v {
-			out[i] = scrubValue(e, p)
-		}
-		return out
-	case string:
-		return p.Redact(v)
-	case nil, bool:
-		return v
-	default: // a number: its text may be a secret
-		if text := fmt.Sprint(v); p.Redact(text) != text {
-			return "(sensitive)"
-		}
-		return v
-	}
 }
 
 // said is every text that a policy has a say in, or its exceptions, as JSON.

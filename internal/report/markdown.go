@@ -199,8 +199,8 @@ func touches(p api.PlanCheck) string {
 		return "could not be judged"
 	}
 	text := fmt.Sprintf("%s (%s)", page.Tally(p.Summary), p.Outcome)
-	if len(p.Invocations) > 0 {
-		text += "; invokes " + code(strings.Join(p.Invocations, ", "), messageMax)
+	if p.Invocations != nil {
+		text += "; invokes " + code(strings.Join(*p.Invocations, ", "), messageMax)
 	}
 	return text
 }

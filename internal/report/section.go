@@ -81,10 +81,10 @@ func sections(c api.Check) []section {
 // invoked names the Terraform actions that a plan runs, or returns "". Every format
 // shows it, because a policy about resources passes whatever an action does.
 func invoked(p api.PlanCheck) string {
-	if len(p.Invocations) == 0 {
+	if p.Invocations == nil {
 		return ""
 	}
-	return "the plan invokes " + page.Visible(strings.Join(p.Invocations, ", "))
+	return "the plan invokes " + page.Visible(strings.Join(*p.Invocations, ", "))
 }
 
 // noteLines returns the notes of a verdict, one a line.

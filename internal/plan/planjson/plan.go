@@ -131,6 +131,13 @@ type Module struct {
 	Variables map[string]Variable `json:"variables"`
 	Outputs   map[string]Output   `json:"outputs"`
 	Calls     map[string]Call     `json:"module_calls"`
+	Resources []Resource          `json:"resources"`
+}
+
+// A Resource is one resource or data block.
+type Resource struct {
+	Address     string `json:"address"`     // relative to its module, without an instance key
+	Expressions span   `json:"expressions"` // JSON text, since it is rarely needed
 }
 
 // A Variable is one variable block.

@@ -210,7 +210,10 @@ func (s *Set) Marker() string { return s.marker }
 // only as a whole word. What no longer has the secret's letters in their order
 // (its base64, its digest, its reverse) is beyond it; so is a secret that the
 // plan marks nowhere.
-func (s *Set) Redact(text string) string {
+func (s *Set) Redact(text string) string { return s.redact(text, nil) }
+
+// redact leaves secrets that lie wholly inside an occurrence of a public text.
+func (s *Set) redact(text string, public []string) string {
 	if s.Empty() {
 		return text
 	}
@@ -218,7 +221,7 @@ func (s *Set) Redact(text string) string {
 	done := 0 // text up to here is written, or removed
 	for i := 0; i < len(text); i++ {
 		end := i + s.longest(text, i)
-		if end == i {
+		if end == i || covered(text, i, end, public) {
 			continue
 		}
 		// Secrets may overlap: what belongs to any of them goes.
@@ -281,7 +284,7 @@ func (s *Set) longest(text string, i int) int {
 		return 0
 	}
 	for n := min(headLen-1, len(rest)); n > 0; n-- {
-		if s.forms[rest[:n]] && isWord(text, i, i+n) {
+		if s.forms[rest[:n]] && isWord(text, i, i+n) && !isComponent(text, i, i+n) {
 			return n
 		}
 	}

@@ -39,7 +39,9 @@ type document struct {
 	whole     *part          // made when the first policy needs it
 	wholeUpTo int
 	chunkSize int
-	unknown   bool // some value is known only after apply
+	unknown   bool                // some value is known only after apply
+	described int                 // bytes of findings so far
+	mask      func(string) string // redacts secrets, except in the policy's own text
 }
 
 // A part is the document, or as much of it as a chunk shows.
@@ -59,7 +61,7 @@ type part struct {
 var byteOrderMark = []byte("\ufeff")
 
 func newDocument(p *plan.Plan) (*document, error) {
-	d := &document{plan: p, doc: p.Document(p.Flags.Labels), wholeUpTo: wholeUpTo, chunkSize: chunkSize}
+	d := &document{plan: p, mask: p.Redact, doc: p.Document(p.Flags.Labels), wholeUpTo: wholeUpTo, chunkSize: chunkSize}
 	d.text = bytes.ReplaceAll(p.DocumentJSON(p.Flags.Labels), byteOrderMark, []byte(`\ufeff`))
 	d.unknown = bytes.Contains(d.text, []byte(`{"$unknown":true}`))
 	if err := d.index(); err != nil {

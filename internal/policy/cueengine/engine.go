@@ -64,6 +64,7 @@ func judge(rules []Rule, p *plan.Plan) (api.Verdict, error) {
 	v := api.Verdict{}
 	matched := map[int]bool{}
 	for _, r := range rules {
+		doc.mask = p.Redactor(append(policy.StringLiterals(r.data), r.Path))
 		o, err := doc.judge(r)
 		if err != nil {
 			return api.Verdict{}, err

@@ -2,7 +2,6 @@ package cueengine
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,12 +12,17 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/policy"
 )
 
 const (
-	// maxFindings is how many violations of one file are told apart. One policy
-	// can be violated in every attribute of every change.
-	maxFindings = 100
+	// maxFindings is how many violations of one file are described. Of the others
+	// only the address is kept, which is all that exceptions need.
+	maxFindings = 1000
+	// Beyond the first minFindings of each file, descriptions share a budget in bytes:
+	// a confined engine's answer is limited.
+	minFindings = 100
+	extraBytes  = 1 << 20
 	// maxMessage is how many bytes a message may have: CUE quotes the values
 	// that conflict, and one of them may be the whole list of changes.
 	maxMessage = 2000
@@ -27,7 +31,7 @@ const (
 // An outcome is what one file says of the document.
 type outcome struct {
 	found      []violation // of the part that is being judged, all of them
-	violations []violation // of the parts before; at most maxFindings of each
+	violations []violation // of the parts before; at most maxFindings of each have a message
 	total      int
 	noted      []string // what the policy adds to the document's fixed shape
 	matched    map[int]bool
@@ -56,9 +60,9 @@ func (d *document) judge(r Rule) (outcome, error) {
 		if err != nil {
 			return o, err
 		}
-		policy := r.Value(p.ctx)
-		w := walk{outcome: &o, part: p, rule: &r, alone: policy, leads: map[helperError]bool{}}
-		w.result(p.value.Unify(policy), d.data)
+		alone := r.Value(p.ctx)
+		w := walk{outcome: &o, part: p, rule: &r, alone: alone, leads: map[helperError]bool{}}
+		w.result(p.value.Unify(alone), d.data)
 		o.settle(p)
 		d.match(&r, &o, p)
 	}
@@ -67,7 +71,7 @@ func (d *document) judge(r Rule) (outcome, error) {
 }
 
 // settle writes out what was found in a part, as far as it may be shown: the
-// first hundred of the whole plan are among the first hundred of each part. The
+// first violations of the whole plan are among the first of each part. The
 // values that an error quotes go away with their part. What is not about the
 // changes is the same in every part, and was said of the first.
 func (o *outcome) settle(p part) {
@@ -83,8 +87,12 @@ func (o *outcome) settle(p part) {
 		return a.pos == b.pos && a.err == b.err && a.message == b.message && slices.Equal(a.path, b.path)
 	})
 	o.total += len(o.found)
-	for _, v := range o.found[:min(len(o.found), maxFindings)] {
-		o.violations = append(o.violations, v.written(p))
+	for i, v := range o.found {
+		if i < maxFindings {
+			v = v.written(p)
+		}
+		v.err = nil
+		o.violations = append(o.violations, v)
 	}
 	o.found = nil
 }
@@ -159,7 +167,13 @@ func label(path []string) string {
 // findings turns violations into findings; every one of them denies.
 func (d *document) findings(r Rule, o outcome) []api.Finding {
 	var out []api.Finding
-	for _, v := range o.violations[:min(len(o.violations), maxFindings)] {
+	overflow := map[string]int{}
+	for i, v := range o.violations {
+		if i >= maxFindings || i >= minFindings && d.described > extraBytes {
+			e, _ := d.entry(v.path)
+			overflow[e.address]++
+			continue
+		}
 		f := api.Finding{Rule: r.Name, Level: api.Deny, Message: d.safe(v.message), Positions: v.positions}
 		if d.marked(v.path) {
 			f.Message = d.safe(label(v.path) + "conflicts with the policy (the value is sensitive)")
@@ -168,10 +182,11 @@ func (d *document) findings(r Rule, o outcome) []api.Finding {
 		if e, ok := d.entry(v.path); ok {
 			f.Address, f.Deposed, f.Action, f.Path = e.address, e.deposed, e.action, d.attribute(v.path[2:])
 		}
+		d.described += len(f.Message) + len(f.Address) + len(strings.Join(f.Positions, ""))
 		out = append(out, f)
 	}
-	if more := o.total - len(out); more > 0 {
-		out = append(out, api.Finding{Rule: r.Name, Level: api.Deny, Message: fmt.Sprintf("and %d more violations of %s", more, r.Path)})
+	if len(overflow) > 0 {
+		out = append(out, policy.Overflow(r.Name, overflow))
 	}
 	return out
 }
@@ -213,7 +228,7 @@ func (d *document) change(path []string) *api.Change {
 func (d *document) attribute(path []string) string {
 	out := steps(path)
 	for i := range out {
-		out[i].Key = d.plan.Redact(out[i].Key)
+		out[i].Key = d.mask(out[i].Key)
 	}
 	return out.String()
 }

@@ -76,16 +76,16 @@ func (d *document) redact(message string) string {
 		if err != nil {
 			return lit
 		}
-		clean := d.plan.Redact(value)
+		clean := d.mask(value)
 		if clean == value {
 			return lit
 		}
 		return literal.String.Quote(clean)
 	})
-	text = d.plan.Redact(text)
-	if plain := unescape(text); plain != text && d.plan.Redact(plain) != plain {
+	text = d.mask(text)
+	if plain := unescape(text); plain != text && d.mask(plain) != plain {
 		path, _, _ := strings.Cut(text, ": ")
-		return d.plan.Redact(path) + ": (the message holds a sensitive value)"
+		return d.mask(path) + ": (the message holds a sensitive value)"
 	}
 	return text
 }

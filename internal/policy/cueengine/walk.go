@@ -150,7 +150,7 @@ func elements(list cue.Value) iter.Seq2[int, cue.Value] {
 		it, err := list.List()
 		for i := 0; err == nil && it.Next() && yield(i, it.Value()); i++ {
 		}
-		for i := 0; err != nil && i < wholeUpTo; i++ {
+		for i := 0; err != nil; i++ {
 			v := list.LookupPath(cue.MakePath(cue.Index(i)))
 			if !v.Exists() || !yield(i, v) {
 				return

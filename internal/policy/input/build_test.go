@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 	"github.com/gowebpki/jcs"
 
 	"github.com/assize-iac/assize/api"
@@ -41,7 +42,7 @@ func TestRealPlans(t *testing.T) {
 			if err != nil {
 				t.Fatalf("%s, %s: %v", name, c.Name, err)
 			}
-			if diff := cmp.Diff(in, back, cmp.AllowUnexported(input.Contract{})); diff != "" {
+			if diff := cmp.Diff(in, back, cmp.AllowUnexported(input.Contract{}), cmpopts.IgnoreFields(input.Input{}, "Notes")); diff != "" {
 				t.Errorf("%s, %s: -written +read:\n%s", name, c.Name, diff)
 			}
 			redacted += strings.Count(string(in.Text), "true")

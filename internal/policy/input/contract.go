@@ -1,6 +1,7 @@
 package input
 
 import (
+	"fmt"
 	"strings"
 
 	"github.com/assize-iac/assize/api"
@@ -72,4 +73,22 @@ func (c Contract) expresses(p *plan.Plan) error {
 			WithHint("judge it under the contract %s", Assize().Name)
 	}
 	return nil
+}
+
+// maxNamed limits the attributes that one note lists.
+const maxNamed = 5
+
+// notes describes what the input lacks, given the attributes removed by value.
+func (c Contract) notes(p *plan.Plan, removed []string) (out []string) {
+	if len(removed) > 0 {
+		names := strings.Join(removed[:min(len(removed), maxNamed)], ", ")
+		if len(removed) > maxNamed {
+			names += fmt.Sprintf(" and %d more", len(removed)-maxNamed)
+		}
+		out = append(out, "the policy sees null in place of unmarked copies of sensitive values in "+names)
+	}
+	if c.bare && len(p.Invocations) > 0 {
+		out = append(out, fmt.Sprintf("%s does not show the actions that this plan invokes; deny them with a no_invoke rule", c.InputVersion))
+	}
+	return out
 }

@@ -26,8 +26,9 @@ import (
 type Input struct {
 	Contract Contract
 	Document api.PolicyInput
-	Text     []byte // canonical: RFC 8785 with exact numbers (docs/policy-input.md, rule 14)
-	Digest   string // "sha256:..." of Text
+	Text     []byte   // canonical: RFC 8785 with exact numbers (docs/policy-input.md, rule 14)
+	Digest   string   // "sha256:..." of Text
+	Notes    []string // what a policy cannot see although the plan shows it; set by Build
 }
 
 // A Provenance is what a plan cannot say of itself. The caller vouches for it.
@@ -72,7 +73,7 @@ func Build(c Contract, p *plan.Plan, from Provenance, b Bounds) (*Input, error) 
 	if err := c.expresses(p); err != nil {
 		return nil, err
 	}
-	d := project(c, p, from)
+	d, removed := project(c, p, from)
 	// The same rules as for what is read: there is no other way into an Input.
 	if err := c.check(&d); err != nil {
 		return nil, err
@@ -92,7 +93,7 @@ func Build(c Contract, p *plan.Plan, from Provenance, b Bounds) (*Input, error) 
 	if err := from.Secrets.Refuse("the policy input", text); err != nil {
 		return nil, err
 	}
-	return &Input{Contract: c, Document: d, Text: text, Digest: digest(text)}, nil
+	return &Input{Contract: c, Document: d, Text: text, Digest: digest(text), Notes: c.notes(p, removed)}, nil
 }
 
 // Read reads a document of either contract and refuses everything that this

@@ -11,7 +11,9 @@ import (
 
 // project names what a policy may see. What it does not name, variables,
 // outputs, state and configuration among it, cannot get into the input.
-func project(c Contract, p *plan.Plan, from Provenance) api.PolicyInput {
+// It also returns the attributes from which an unmarked copy of a secret was removed.
+func project(c Contract, p *plan.Plan, from Provenance) (api.PolicyInput, []string) {
+	s := &sanitizer{plan: p, copies: p.CopyFinder()}
 	subject := api.InputSubject{ID: from.Subject.ID, Metadata: maps.Clone(from.Subject.Metadata)}
 	if subject.Metadata == nil {
 		subject.Metadata = map[string]string{}
@@ -25,13 +27,14 @@ func project(c Contract, p *plan.Plan, from Provenance) api.PolicyInput {
 	} else {
 		d.Stack, d.Plan = &subject, facts(p)
 		for i := range p.Invocations {
-			d.ActionInvocations = append(d.ActionInvocations, projectInvocation(p, &p.Invocations[i]))
+			d.ActionInvocations = append(d.ActionInvocations, projectInvocation(s, &p.Invocations[i]))
 		}
 	}
 	for i := range p.Changes {
-		d.ResourceChanges[i] = projectChange(c, p, &p.Changes[i])
+		d.ResourceChanges[i] = projectChange(c, s, &p.Changes[i])
 	}
-	return d
+	slices.Sort(s.removed)
+	return d, slices.Compact(s.removed)
 }
 
 // facts says whether the plan is the whole change. Lists are never null, for a
@@ -46,8 +49,8 @@ func facts(p *plan.Plan) *api.InputPlan {
 // projectChange leaves addresses as they are: they name what is changed, and no
 // tool lets a sensitive value into one. What the plan calls importing has an
 // id, which may be a secret that nothing marks, so only the fact is told.
-func projectChange(c Contract, p *plan.Plan, change *plan.Change) api.InputChange {
-	r := redactor{p.HasSecret}
+func projectChange(c Contract, s *sanitizer, change *plan.Change) api.InputChange {
+	r := s.redactor(change)
 	out := api.InputChange{
 		Address: change.Address, ProviderName: change.Provider,
 		Change: api.InputDelta{Actions: slices.Clone(change.Actions)},
@@ -69,8 +72,8 @@ func projectChange(c Contract, p *plan.Plan, change *plan.Change) api.InputChang
 	return out
 }
 
-func projectInvocation(p *plan.Plan, in *plan.Invocation) api.InputInvocation {
-	delta := projectChange(Assize(), p, &in.Change).Change
+func projectInvocation(s *sanitizer, in *plan.Invocation) api.InputInvocation {
+	delta := projectChange(Assize(), s, &in.Change).Change
 	return api.InputInvocation{
 		Address: in.Address, Type: in.Type, Name: in.Name, ProviderName: in.Provider, Trigger: in.Trigger, Event: in.Event,
 		ConfigValues: delta.After, ConfigUnknown: delta.AfterUnknown, ConfigSensitive: delta.AfterSensitive,
@@ -80,7 +83,38 @@ func projectInvocation(p *plan.Plan, in *plan.Invocation) api.InputInvocation {
 // A redactor removes what is secret from values, by mark and by value. It never
 // changes what it is given: before and after may be one value. In doubt it
 // removes too much, and says so in the map.
-type redactor struct{ secret func(any) bool }
+type redactor struct {
+	secret    func(any) bool
+	attribute func(name string) redactor // set only at the top level of a resource
+}
+
+// member returns the redactor for the value at key.
+func (r redactor) member(key string) redactor {
+	if r.attribute == nil {
+		return r
+	}
+	return r.attribute(key)
+}
+
+// A sanitizer makes the redactors for one plan and records what they remove by value.
+type sanitizer struct {
+	plan    *plan.Plan
+	copies  *plan.CopyFinder
+	removed []string
+}
+
+func (s *sanitizer) redactor(c *plan.Change) redactor {
+	return redactor{secret: s.plan.HasSecret, attribute: func(name string) redactor {
+		isCopy := s.copies.Matcher(c, name)
+		return redactor{secret: func(v any) bool {
+			found := isCopy(v)
+			if found {
+				s.removed = append(s.removed, c.Address+"."+name)
+			}
+			return found
+		}}
+	}}
+}
 
 // attributes returns v without its secrets, and the map that says where they
 // stood. The keys of v itself are the schema's and stay; keys below are data
@@ -133,12 +167,12 @@ func (r redactor) object(v, m map[string]any, marks any) (any, any) {
 	values, found := make(map[string]any, len(v)), map[string]any{}
 	for k, e := range m {
 		if _, ok := v[k]; !ok {
-			found[k] = r.marks(e) // it is unknown yet, and will be sensitive
+			found[k] = r.member(k).marks(e) // it is unknown yet, and will be sensitive
 		}
 	}
 	for k, e := range v {
 		own, had := m[k]
-		values[k], own = r.value(e, own)
+		values[k], own = r.member(k).value(e, own)
 		if had || mark.Any(own) {
 			found[k] = own
 		}
@@ -176,7 +210,7 @@ func (r redactor) outermost(marks any) any {
 	}
 	out := make(map[string]any, len(m))
 	for k, e := range m {
-		out[k] = r.marks(e)
+		out[k] = r.member(k).marks(e)
 	}
 	return out
 }

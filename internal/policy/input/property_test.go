@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 	"github.com/gowebpki/jcs"
 	"pgregory.net/rapid"
 
@@ -254,7 +255,7 @@ func TestReadIsBuild(t *testing.T) {
 			if err != nil {
 				rt.Fatalf("%v: %s", err, in.Text)
 			}
-			if diff := cmp.Diff(in, back, cmp.AllowUnexported(input.Contract{})); diff != "" {
+			if diff := cmp.Diff(in, back, cmp.AllowUnexported(input.Contract{}), cmpopts.IgnoreFields(input.Input{}, "Notes")); diff != "" {
 				rt.Fatalf("-written +read:\n%s", diff)
 			}
 			turned, err := input.Build(c, decode(rt, encode(rt, changes, true)), from, input.Bounds{})

@@ -1,0 +1,135 @@
+package plan
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/plan/planjson"
+	"github.com/assize-iac/assize/internal/plan/secret"
+)
+
+// A CopyFinder tells unmarked copies of secrets from values that merely equal one.
+// Masking too much in a message is harmless, but removing too much from a policy's
+// input changes its verdict (docs/policy-input.md, rule 4).
+type CopyFinder struct {
+	plan        *Plan
+	distinctive secret.Set
+	blocks      map[string]block // by address without instance keys
+}
+
+// A block is the configuration of a resource.
+type block struct {
+	expressions []byte
+	public      map[string]bool // the module's variables that cannot hold a copy
+}
+
+// CopyFinder indexes the plan's secrets and configuration.
+func (p *Plan) CopyFinder() *CopyFinder {
+	f := &CopyFinder{plan: p, distinctive: p.secrets.Distinctive(), blocks: map[string]block{}}
+	if p.HasSecrets() {
+		f.addModule("", &p.config, nil, nil)
+	}
+	return f
+}
+
+func (f *CopyFinder) addModule(prefix string, m *planjson.Module, arguments map[string]any, outer map[string]bool) {
+	public := map[string]bool{}
+	for name, v := range m.Variables {
+		public[name] = !v.Sensitive && !v.Ephemeral && isPublic(arguments[name], outer)
+	}
+	for _, r := range m.Resources {
+		f.blocks[prefix+r.Address] = block{r.Expressions, public}
+	}
+	for name, call := range m.Calls {
+		f.addModule(prefix+"module."+name+".", &call.Module, call.Arguments, public)
+	}
+}
+
+var (
+	instanceKeys = regexp.MustCompile(`\[("([^"\\]|\\.)*"|\d+)\]`)
+	variableName = regexp.MustCompile(`^var\.([^.\[]+)`)
+)
+
+// Matcher returns the test for copies of secrets within one attribute of c. The
+// test takes a scalar or a key.
+func (f *CopyFinder) Matcher(c *Change, attribute string) func(any) bool {
+	none := func(any) bool { return false }
+	before, _ := take(c.Before, Step{Key: attribute})
+	after, _ := take(c.After, Step{Key: attribute})
+	marks := []any{below(c.AfterUnknown, Step{Key: attribute}), below(c.BeforeSensitive, Step{Key: attribute}), below(c.AfterSensitive, Step{Key: attribute})}
+	if !f.plan.HasSecret([]any{before, after, marks}) {
+		return none
+	}
+	b := f.blocks[instanceKeys.ReplaceAllString(c.Address, "")]
+	expressions, _ := planjson.Parse(string(b.expressions)) // nil if the plan has no configuration
+	expression, configured := take(expressions, Step{Key: attribute})
+	if !configured {
+		// Computed attributes mirror their resource's own secrets, even common ones.
+		collected := secret.Collector{}
+		collected.Marked(c.Before, c.BeforeSensitive)
+		collected.Marked(c.After, c.AfterSensitive)
+		own := collected.Index()
+		return func(v any) bool { return f.distinctive.In(v) || own.In(v) }
+	}
+	written := map[any]bool{}
+	collectWritten(written, expression, after, b.public)
+	return func(v any) bool { return !written[v] && f.distinctive.In(v) }
+}
+
+// collectWritten adds the scalars and keys of value that the configuration sets from
+// public expressions. Nested blocks may also have computed attributes, which it skips.
+func collectWritten(into map[any]bool, expression, value any, public map[string]bool) {
+	switch e := expression.(type) {
+	case []any: // blocks; those of a set are planned in another order
+		if values, _ := value.([]any); len(values) == len(e) && isPublic(e, public) {
+			for i := range e {
+				collectWritten(into, e[i], values[i], public)
+			}
+		}
+	case map[string]any:
+		if len(e) > 0 && e["constant_value"] == nil && e["references"] == nil {
+			for name, inner := range e {
+				v, _ := take(value, Step{Key: name})
+				collectWritten(into, inner, v, public)
+			}
+		} else if _, isObject := value.(map[string]any); (len(e) > 0 || !isObject) && isPublic(e, public) { // {} is a call, or an empty block
+			collectScalars(into, value)
+		}
+	}
+}
+
+func collectScalars(into map[any]bool, v any) {
+	switch v := v.(type) {
+	case []any:
+		for _, e := range v {
+			collectScalars(into, e)
+		}
+	case map[string]any:
+		for k, e := range v {
+			into[k] = true
+			collectScalars(into, e)
+		}
+	default:
+		into[v] = true
+	}
+}
+
+// isPublic reports whether an expression uses only literals and public variables. The
+// plan does not show what locals hold.
+func isPublic(expression any, public map[string]bool) bool {
+	switch e := expression.(type) {
+	case string: // a reference
+		name := variableName.FindStringSubmatch(e)
+		return name != nil && public[name[1]] || strings.HasPrefix(e, "count.")
+	case []any:
+		return !slices.ContainsFunc(e, func(inner any) bool { return !isPublic(inner, public) })
+	case map[string]any:
+		for name, inner := range e {
+			if name != "constant_value" && !isPublic(inner, public) {
+				return false
+			}
+		}
+	}
+	return true
+}

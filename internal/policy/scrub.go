@@ -1,0 +1,160 @@
+package policy
+
+import (
+	"fmt"
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/plan"
+)
+
+// A literalLister is an [Engine] that knows which texts of a policy its verdicts
+// quote. For other engines these are the policy's [StringLiterals].
+type literalLister interface {
+	Literals(Source) []string
+}
+
+var (
+	stringLiteral = regexp.MustCompile(`"(?:[^"\\\n]|\\.)*"|` + "`[^`]*`")
+	placeholder   = regexp.MustCompile(`%[-+#0-9.]*[a-zA-Z]|\\\([^)]*\)+|\{[^{}"]*\}`)
+	lineAndColumn = regexp.MustCompile(`(:\d+){0,2}$`)
+)
+
+// StringLiterals returns the string literals of Rego or CUE source, split at format
+// verbs and interpolations. A literal that it misses is only masked needlessly.
+func StringLiterals(source []byte) (out []string) {
+	for _, literal := range stringLiteral.FindAll(source, -1) {
+		for _, part := range placeholder.Split(string(literal[1:len(literal)-1]), -1) {
+			if text, err := strconv.Unquote(`"` + part + `"`); err == nil && literal[0] == '"' {
+				part = text
+			}
+			out = append(out, part)
+		}
+	}
+	return out
+}
+
+// A scrubber removes a plan's secrets from verdicts (docs/policy.md, rule 4). It
+// leaves text from the policy itself: masking that hides nothing, and shows the
+// secret to anyone who can read the policy.
+type scrubber struct {
+	plan     *plan.Plan
+	src      Source
+	literals []string
+}
+
+func newScrubber(e Engine, src Source, p *plan.Plan) scrubber {
+	s := scrubber{plan: p, src: src, literals: []string{src.Path}}
+	if !p.HasSecrets() {
+		return s
+	}
+	lister, lists := e.(literalLister)
+	if lists {
+		s.literals = append(s.literals, lister.Literals(src)...)
+	}
+	for _, f := range src.Files {
+		s.literals = append(s.literals, f.Name, path.Join(src.Path, f.Name))
+		if !lists {
+			s.literals = append(s.literals, StringLiterals(f.Data)...)
+		}
+	}
+	return s
+}
+
+func (s scrubber) scrub(v *api.Verdict) {
+	declared := map[string]bool{}
+	for _, r := range v.Rules {
+		if s.plan.HasSecret(r.Rule) && s.declares(r.Rule) {
+			declared[r.Rule] = true
+			s.literals = append(s.literals, r.Rule, "rule "+r.Rule)
+		}
+	}
+	redactVerdict(v, s.plan, s.plan.Redactor(s.literals), declared)
+}
+
+// declares reports whether the policy's files spell out a rule name, which an
+// engine may have qualified with its package.
+func (s scrubber) declares(rule string) bool {
+	for part := range strings.SplitSeq(rule, ".") {
+		if !slices.ContainsFunc(s.src.Files, func(f File) bool { return strings.Contains(f.Name, part) || strings.Contains(string(f.Data), part) }) {
+			return false
+		}
+	}
+	return true
+}
+
+// Scrub removes the plan's secrets from the verdict of an exceptions file.
+func Scrub(v api.Verdict, p *plan.Plan) api.Verdict {
+	redactVerdict(&v, p, p.DistinctiveRedactor(), nil)
+	return v
+}
+
+// redactVerdict applies redact to every text of v except the declared rule names.
+func redactVerdict(v *api.Verdict, p *plan.Plan, redact func(string) string, declared map[string]bool) {
+	rule := func(name string) string {
+		if declared[name] {
+			return name
+		}
+		return redact(name)
+	}
+	v.Error, v.Hint = redact(v.Error), redact(v.Hint)
+	v.Notes, v.Rules = append([]string{}, v.Notes...), append([]api.RuleCount{}, v.Rules...)
+	for i := range v.Notes {
+		v.Notes[i] = redact(v.Notes[i])
+	}
+	for i := range v.Rules {
+		v.Rules[i].Rule = rule(v.Rules[i].Rule)
+	}
+	distinctive := sync.OnceValue(p.DistinctiveRedactor)
+	for i := range v.Findings {
+		f := &v.Findings[i]
+		f.Address, f.Rule = p.RedactAddress(f.Address), rule(f.Rule)
+		f.Message, f.Path, f.Title = redact(f.Message), redact(f.Path), redact(f.Title)
+		for j, position := range f.Positions {
+			if p.HasSecret(position) {
+				suffix := lineAndColumn.FindString(position)
+				f.Positions[j] = redact(strings.TrimSuffix(position, suffix)) + suffix
+			}
+		}
+		f.Details, _ = scrubValue(f.Details, redact).(map[string]any)
+		if f.Exception != nil {
+			e := *f.Exception // shared by every finding that it covers
+			e.Reason, e.Owner = distinctive()(e.Reason), distinctive()(e.Owner)
+			f.Exception = &e
+		}
+	}
+}
+
+func scrubValue(v any, redact func(string) string) any {
+	switch v := v.(type) {
+	case map[string]any:
+		if v == nil {
+			return nil
+		}
+		out := make(map[string]any, len(v))
+		for k, e := range v {
+			out[redact(k)] = scrubValue(e, redact)
+		}
+		return out
+	case []any:
+		out := make([]any, len(v))
+		for i, e := range v {
+			out[i] = scrubValue(e, redact)
+		}
+		return out
+	case string:
+		return redact(v)
+	case nil, bool:
+		return v
+	default: // a number: its text may be a secret
+		if text := fmt.Sprint(v); redact(text) != text {
+			return "(sensitive)"
+		}
+		return v
+	}
+}
