@@ -16,6 +16,8 @@ type Rollout struct {
 	Commit  string        `json:"commit,omitempty"` // of the checkout; shown, not compared
 	Stacks  []StackResult `json:"stacks"`           // by wave, then by key; never null
 	Counts  RolloutCounts `json:"counts"`
+
+	Version int `json:"version,omitempty"` // incremented by each completed apply
 }
 
 // A RolloutKind is what a rollout does to its stacks.
@@ -73,6 +75,8 @@ type StackResult struct {
 	Warnings []string    `json:"warnings,omitempty"`
 	At       string      `json:"at,omitempty"` // when it came to that: RFC 3339, UTC
 	Seconds  float64     `json:"seconds"`      // that it took
+
+	Version int `json:"version,omitempty"` // in the record: the [Rollout.Version] that its apply produced
 }
 
 // RolloutCounts counts the stacks of a [Rollout] by their status.

@@ -46,6 +46,11 @@ type Binding struct {
 	Files map[string]string `json:"files,omitempty"`
 
 	Provenance Provenance `json:"provenance"`
+
+	// Rollout and RolloutVersion are the ID and [Rollout.Version] of the checkout's last
+	// rollout when planning began. They order the plan against that rollout's applies.
+	Rollout        string `json:"rollout,omitempty"`
+	RolloutVersion int    `json:"rollout_version,omitempty"`
 }
 
 // A Provenance is where a plan comes from, as whoever had it judged vouches for

@@ -65,7 +65,7 @@ func (b *board) tick() {
 	}
 }
 
-// watch shows an event. It is a [rollout.Order]'s Watch.
+// watch shows an event.
 func (b *board) watch(e api.RolloutEvent) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

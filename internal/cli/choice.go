@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"os"
 	"runtime"
 	"slices"
@@ -12,6 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/spec"
+	"github.com/assize-iac/assize/internal/stack"
 )
 
 // A choice is which stacks a command is about, as the command line says it.
@@ -90,4 +92,30 @@ func (c choice) valid() error {
 		return problem.New(api.Invalid, "--parallel %d: there must be one at work at least", c.parallel)
 	}
 	return nil
+}
+
+// toPlan returns all stacks, the named ones, or the affected ones.
+func (c choice) toPlan(ctx context.Context, r *repo.Repository) ([]stack.Key, error) {
+	switch {
+	case c.all:
+		for _, root := range r.Scan.Foreign {
+			r.Warnings = append(r.Warnings, "another "+repo.ConfigName+" governs "+root+": its stacks are not among these")
+		}
+		return r.Keys(), nil
+	case len(c.args) > 0:
+		return r.Select(c.args)
+	}
+	return r.AffectedKeys(ctx, c.base)
+}
+
+// namedOrHere returns the named stacks, or those in the working directory.
+func (c choice) namedOrHere(r *repo.Repository) ([]stack.Key, error) {
+	if len(c.args) > 0 {
+		return r.Select(c.args)
+	}
+	place, err := r.Config.Place(c.dir)
+	if err != nil {
+		return nil, err
+	}
+	return r.Graph.In(place), nil
 }

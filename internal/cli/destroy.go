@@ -13,6 +13,8 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
@@ -67,14 +69,15 @@ func destroy(ctx context.Context, g *Globals, c choice, o destroyOptions) error 
 	if c.quiet && !o.yes && !o.plan.json {
 		return problem.New(api.Invalid, "--quiet would hide what somebody has to say yes to").WithHint("leave it out, or destroy without being asked: --yes")
 	}
-	ctx, sig, stop := listen(ctx)
-	defer stop()
-	f, err := g.begin(ctx, sig, c, o.plan.json, true)
-	if err != nil {
+	return g.withRollout(ctx, c, o.plan.json, func(ctx context.Context, r *rolloutCommand) error { return r.destroy(ctx, o) })
+}
+
+func (r *rolloutCommand) destroy(ctx context.Context, o destroyOptions) error {
+	g := r.g
+	if err := r.Lock(); err != nil {
 		return err
 	}
-	defer f.end()
-	keys, err := f.doomed(c)
+	keys, err := r.choice.toDestroy(r.Repository)
 	if err != nil {
 		return err
 	}
@@ -82,52 +85,42 @@ func destroy(ctx context.Context, g *Globals, c choice, o destroyOptions) error 
 		return problem.New(api.Invalid, "nobody can be asked whether to destroy: standard input is no terminal").
 			WithHint("--yes, or in two steps: assize plan --destroy, then assize apply")
 	}
-	o.plan.flags.Destroy, o.plan.asked = true, true
-	if err := f.plan(ctx, keys, c.parallel, o.plan); err != nil {
+	o.plan.flags.Destroy = true
+	planned, err := r.plan(ctx, keys, o.plan)
+	if err != nil {
 		fmt.Fprintln(g.Err, "assize: nothing was destroyed, and the plans are gone")
-		return errors.Join(err, f.forget(keys))
+		return errors.Join(err, r.Discard(keys))
 	}
-	if !slices.ContainsFunc(f.kept.Stacks, changes) {
+	if !slices.ContainsFunc(planned.Stacks, rollout.Unfinished) {
 		return nil
 	}
 	if !o.yes && !g.confirmed(ctx, keys) {
-		return errors.Join(f.forget(keys), problem.New(api.Refused, "nothing was destroyed, and the plans are gone"))
+		return errors.Join(r.Discard(keys), problem.New(api.Refused, "nothing was destroyed, and the plans are gone"))
 	}
-	return f.apply(ctx, keys, c.parallel, applyOptions{policies: o.plan.policies, from: o.plan.from, json: o.plan.json})
+	return r.apply(ctx, keys, applyOptions{policies: o.plan.policies, from: o.plan.from, json: o.plan.json})
 }
 
-// forget removes what was planned: nobody wants it.
-func (f *fleet) forget(keys []stack.Key) error {
-	f.void(keys)
-	f.kept = f.header(api.RolloutDestroy)
-	return f.keep(func(*api.Rollout) {})
-}
-
-// doomed are the stacks to destroy. None of them may be left without what it
-// depends on.
-func (f *fleet) doomed(c choice) ([]stack.Key, error) {
+// toDestroy returns the stacks to destroy, which must include their dependents.
+func (c choice) toDestroy(r *repo.Repository) ([]stack.Key, error) {
 	if c.all {
-		return f.e.Keys(), nil
+		return r.Keys(), nil
 	}
-	keys, err := f.standing(c)
+	keys, err := c.namedOrHere(r)
 	if err != nil {
 		return nil, err
 	}
 	if len(keys) == 0 {
 		return nil, problem.New(api.Invalid, "no stack was named").WithHint("assize stacks lists them; --all is every one")
 	}
-	return keys, f.spare(keys, "assize destroy")
+	return keys, checkDestroy(r, keys, "assize destroy")
 }
 
-// spare refuses to destroy stacks that others depend on, unless those are among
-// them.
-func (f *fleet) spare(keys []stack.Key, command string) error {
-	left := names(f.e.Graph.Dependents(keys...))
-	if len(left) == 0 {
-		return nil
+// checkDestroy refuses to leave dependents behind, and suggests the full command.
+func checkDestroy(r *repo.Repository, keys []stack.Key, command string) error {
+	if dependents, err := rollout.CheckDestroy(r.Graph, keys); err != nil {
+		return err.WithHint("name them too: %s%s", command, quoteAll(append(names(keys), dependents...)...))
 	}
-	return problem.New(api.Conflict, "%s would be left without what it depends on", strings.Join(left, ", ")).
-		WithHint("name them too: %s%s", command, quoteAll(append(names(keys), left...)...))
+	return nil
 }
 
 func names(keys []stack.Key) []string {

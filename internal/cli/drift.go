@@ -2,14 +2,8 @@ package cli
 
 import (
 	"context"
-	"sync/atomic"
 
 	"github.com/spf13/cobra"
-
-	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/runner"
-	"github.com/assize-iac/assize/internal/settings"
-	"github.com/assize-iac/assize/internal/stack"
 )
 
 const driftHelp = `Say which stacks are no longer what their configuration says: something was changed
@@ -46,64 +40,21 @@ func drift(ctx context.Context, g *Globals, c choice, json bool) error {
 	if err := c.valid(); err != nil {
 		return err
 	}
-	ctx, sig, stop := listen(ctx)
-	defer stop()
-	f, err := g.begin(ctx, sig, c, json, false)
-	if err != nil {
-		return err
-	}
-	keys, err := f.standing(c)
-	if len(keys) == 0 && err == nil || c.all {
-		keys = f.e.Keys()
-	}
-	if err != nil {
-		return err
-	}
-	if len(keys) == 0 {
-		return f.nothing("There is no stack here.")
-	}
-	d := &looker{}
-	err = f.run(ctx, task{kind: api.RolloutDrift, keys: keys, parallel: c.parallel, mode: settings.Drift, work: d.one})
-	if err == nil && d.found.Load() {
+	return g.withRollout(ctx, c, json, func(ctx context.Context, r *rolloutCommand) error {
+		keys, err := c.namedOrHere(r.Repository)
+		if err != nil {
+			return err
+		}
+		if len(keys) == 0 || c.all {
+			keys = r.Repository.Keys()
+		}
+		if len(keys) == 0 {
+			return r.nothing("There is no stack here.")
+		}
+		result, err := r.Drift(ctx, keys)
+		if err := r.finish(result, err); err != nil || result.Counts.Drifted == 0 {
+			return err
+		}
 		return &Exit{Code: ExitUnknown}
-	}
-	return err
-}
-
-// standing are the stacks that a command is about that changes nothing by itself:
-// those that are named, those of the directory one stands in, or all.
-func (f *fleet) standing(c choice) ([]stack.Key, error) {
-	if len(c.args) > 0 {
-		return f.e.Select(c.args)
-	}
-	place, err := f.e.Config.Place(c.dir)
-	if err != nil {
-		return nil, err
-	}
-	return f.e.Graph.In(place), nil
-}
-
-// A looker looks at the stacks of a fleet.
-type looker struct{ found atomic.Bool }
-
-func (d *looker) one(ctx context.Context, j *job) (api.StackResult, error) {
-	r := api.StackResult{Status: api.StackUnchanged}
-	if err := j.stack.Equip(ctx); err != nil {
-		return r, err
-	}
-	if err := j.stack.Hook(ctx, "pre-plan", runner.HookRun{}); err != nil {
-		return r, err
-	}
-	planned, err := j.stack.Plan(ctx, runner.Options{})
-	if err != nil {
-		return r, err
-	}
-	defer planned.Close()
-	summary := planned.Plan.Summary()
-	r.Summary, r.Drifted = &summary, len(planned.Plan.Drifted)
-	if planned.Changes || r.Drifted > 0 {
-		r.Status = api.StackDrifted
-		d.found.Store(true)
-	}
-	return r, j.stack.Hook(ctx, "post-plan", runner.HookRun{RunID: planned.Run, PlanJSON: planned.Plan.Raw, PlanFile: planned.File()})
+	})
 }

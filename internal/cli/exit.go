@@ -5,6 +5,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/spec"
 )
 
@@ -67,11 +68,14 @@ var exitCodes = map[api.Code]int{
 func exitCode(err error) int {
 	var exit *Exit
 	var specification *spec.Error
+	var violation *run.PolicyError
 	switch {
 	case err == nil:
 		return ExitDone
 	case errors.As(err, &exit):
 		return exit.Code
+	case errors.As(err, &violation):
+		return ExitPolicy
 	case errors.As(err, &specification):
 		return ExitSpec
 	}
@@ -79,4 +83,12 @@ func exitCode(err error) int {
 		return code
 	}
 	return ExitError
+}
+
+// reported turns a policy violation whose verdicts were printed into a bare exit code.
+func reported(err error) error {
+	if violation, ok := errors.AsType[*run.PolicyError](err); ok && violation.Err == nil {
+		return &Exit{Code: ExitPolicy}
+	}
+	return err
 }

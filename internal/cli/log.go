@@ -3,13 +3,11 @@ package cli
 import (
 	"fmt"
 	"os"
-	"os/user"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/report/page"
@@ -39,11 +37,11 @@ func newLogCmd(g *Globals) *cobra.Command {
 		Long:  logHelp + exitHelp,
 		Args:  cobra.MaximumNArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
-			_, stack, err := at.of(args).place(g, settings.Plan)
+			j, err := at.of(args).open(g, settings.Plan)
 			if err != nil {
 				return err
 			}
-			entries, err := stack.Entries()
+			entries, err := j.Stack.Entries()
 			if err != nil {
 				return err
 			}
@@ -97,52 +95,6 @@ func registerLabels(cmd *cobra.Command, l *plan.Labels) {
 	cmd.Flags().StringVar(&l.Actor, "actor", "", "who does this, for the plan document and the log (default the user of this machine, in the log)")
 	cmd.Flags().StringVar(&l.Reason, "reason", "", "why, for the plan document and the log")
 	cmd.Flags().StringVar(&l.TraceID, "trace-id", "", "`ID` by which other systems know this, for the plan document and the log")
-}
-
-// A txn is one apply, for the log.
-type txn identity.Entry
-
-// transaction is the apply of a plan with this warrant.
-func transaction(w api.Warrant, l plan.Labels, verdicts []api.Verdict) txn {
-	detail := map[string]string{"plan": w.Binding.Plan, "warrant": w.Seal, "command": commandLine()}
-	for name, text := range map[string]string{"commit": w.Binding.Commit, "reason": l.Reason, "trace": l.TraceID, "policies": judgedBy(verdicts)} {
-		if text != "" {
-			detail[name] = text
-		}
-	}
-	return txn{Principal: caller(l), Action: "apply", Object: w.Run, Detail: detail}
-}
-
-// caller is who does it, as far as anybody says.
-func caller(l plan.Labels) identity.Principal {
-	who := l.Actor
-	if u, err := user.Current(); err == nil && who == "" {
-		who = u.Username
-	}
-	return identity.Principal{Kind: identity.Person, Name: who}
-}
-
-// judgedBy are the policies that judged, with the digests of their bytes.
-func judgedBy(verdicts []api.Verdict) string {
-	var all []string
-	for _, v := range verdicts {
-		all = append(all, fmt.Sprintf("%s (%s) %s", v.Path, v.Digest, v.Outcome))
-	}
-	return strings.Join(all, "; ")
-}
-
-func (t txn) begun() identity.Entry { return t.at("begun") }
-
-func (t txn) ended(err error) identity.Entry {
-	if err != nil {
-		return t.at("failed")
-	}
-	return t.at("done")
-}
-
-func (t txn) at(outcome string) identity.Entry {
-	t.Outcome = outcome
-	return identity.Entry(t)
 }
 
 // commandLine is what was typed, without values that may be secrets.

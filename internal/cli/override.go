@@ -5,23 +5,18 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/gate"
-	"github.com/assize-iac/assize/internal/policy"
-	"github.com/assize-iac/assize/internal/policy/input"
-	"github.com/assize-iac/assize/internal/policy/set"
+	"github.com/assize-iac/assize/internal/local"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/report"
-	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 )
@@ -64,7 +59,7 @@ func newOverrideCmd(g *Globals) *cobra.Command {
 				return overrideMany(cmd, g, choice{dir: dir, args: args, parallel: 1}, o)
 			}
 			o.at, o.file = savedPlan(dir, args)
-			return retyped(again(cmd, o.at, o.file), typed("assize apply", applying(o.file, o.at), runOverride(g, o)))
+			return retyped(hintFlags(cmd, o.at, o.file), typed("assize apply", applying(o.file, o.at), runOverride(g, o)))
 		},
 	}
 	flags := cmd.Flags()
@@ -78,19 +73,19 @@ func newOverrideCmd(g *Globals) *cobra.Command {
 }
 
 func runOverride(g *Globals, o overrideOptions) error {
-	t, stack, err := o.at.place(g, settings.Plan)
+	j, err := o.at.open(g, settings.Plan)
 	if err != nil {
 		return err
 	}
-	warrant, err := savedWarrant(stack, o.file)
+	saved, err := j.SavedRun(o.file)
 	if err != nil {
 		return err
 	}
-	if err := o.override(g, t, stack, warrant); err != nil {
+	if err := o.override(g, j, saved); err != nil {
 		return err
 	}
 	fmt.Fprintf(g.Out, "Next: %s\n", applying(o.file, o.at, o.out))
-	o.advise(g, t, warrant)
+	o.advise(g, j, saved.Warrant)
 	return nil
 }
 
@@ -129,55 +124,51 @@ func overrideMany(cmd *cobra.Command, g *Globals, c choice, o overrideOptions) e
 // overrideNeeded overrides the saved plan of a stack, unless there is none or it
 // needs no override.
 func (o overrideOptions) overrideNeeded(g *Globals, cfg repo.Config, k stack.Key) (needed bool, err error) {
-	t, _, err := targetOf(cfg, k)
+	j, err := g.driver().Open(cfg, k, settings.Plan)
 	if err != nil {
 		return false, err
 	}
-	s, err := t.open(settings.Plan)
-	if err != nil {
-		return false, err
-	}
-	warrant, err := savedWarrant(s, "")
-	if problem.Code(err) == api.NotFound || err == nil && len(gate.Soft(warrant)) == 0 {
+	saved, err := j.SavedRun("")
+	if problem.Code(err) == api.NotFound || err == nil && len(saved.SoftFailures()) == 0 {
 		return false, nil
 	}
 	if err == nil {
-		err = o.override(g, t, s, warrant)
+		err = o.override(g, j, saved)
 	}
 	if err == nil {
-		o.advise(g, t, warrant)
+		o.advise(g, j, saved.Warrant)
 	}
 	return true, err
 }
 
 // override writes the override of one saved plan.
-func (o overrideOptions) override(g *Globals, t target, stack *runner.Stack, warrant api.Warrant) error {
+func (o overrideOptions) override(g *Globals, j *local.Job, saved run.Run) error {
 	now := g.Now()
-	grant, err := o.grant(now)
+	end, err := o.end(now)
 	if err != nil {
 		return err
 	}
-	doc, err := gate.Override(warrant, grant, now)
+	overrides, err := j.Override(saved, local.OverrideOptions{
+		PlanFile: o.file, File: o.out, Results: o.results, Actor: actor(), Justification: o.justification, Created: now, Expires: end,
+	})
+	file := o.at.fromHere(j, cmp.Or(o.out, j.OverrideFile(o.file)))
+	if errors.Is(err, local.ErrOverrideExists) {
+		return problem.New(api.Conflict, "%s exists already, and an override is not edited", file).
+			WithHint("write another with -o FILE, and name each to assize apply with --override; or remove it")
+	}
 	if err != nil {
 		return err
 	}
-	place, run := o.out, "" // there may be one for any plan
-	if place == "" {
-		place, run = besideWarrant(stack, o.file), warrant.Run
-	}
-	if err := keepOverride(stack, place, o.at.fromHere(t, place), run, doc, now); err != nil {
+	if err := report.Overridden(g.Out, overrides); err != nil {
 		return err
 	}
-	if err := report.Overridden(g.Out, doc.Overrides); err != nil {
-		return err
-	}
-	fmt.Fprintf(g.Out, "The override is saved in %s.\n", o.at.fromHere(t, place))
+	fmt.Fprintf(g.Out, "The override is saved in %s.\n", file)
 	return nil
 }
 
 // advise says what an apply has to be told so that the same policies judge.
-func (o overrideOptions) advise(g *Globals, t target, warrant api.Warrant) {
-	if !judgedAsConfigured(t.dir(), warrant) {
+func (o overrideOptions) advise(g *Globals, j *local.Job, warrant api.Warrant) {
+	if !judgedAsConfigured(j.Stack.Dir(), warrant) {
 		fmt.Fprintln(g.Out, "Add the flags of assize plan that say how policies judge, such as --data: without them they are not those that were overridden.")
 	}
 }
@@ -198,26 +189,6 @@ func judgedAsConfigured(dir string, w api.Warrant) bool {
 		configured[f.Path+" "+f.Digest] = true
 	}
 	return !slices.ContainsFunc(w.Verdicts, func(v api.Verdict) bool { return !configured[v.Path+" "+v.Digest] })
-}
-
-// savedWarrant opens the warrant of a saved plan, and makes sure that the plan
-// beside it is the one it is about.
-func savedWarrant(stack *runner.Stack, file string) (api.Warrant, error) {
-	saved, err := stack.Take(file)
-	if err != nil {
-		return api.Warrant{}, err
-	}
-	defer saved.Close()
-	warrant, err := gate.Open(saved.Warrant)
-	if err == nil && warrant.Binding.Plan != saved.Digest {
-		err = problem.New(api.Stale, "the plan file is not the one that was judged").WithHint("assize plan")
-	}
-	return warrant, err
-}
-
-func (o overrideOptions) grant(now time.Time) (gate.Grant, error) {
-	end, err := o.end(now)
-	return gate.Grant{Results: o.results, Actor: actor(), Justification: o.justification, Expires: end}, err
 }
 
 // end is the moment that --for or --expires names. Whether an override may last
@@ -252,102 +223,13 @@ func actor() string {
 	return "unknown"
 }
 
-// besideWarrant is where an override is when nothing is said, relative to the
-// stack where it can be.
-func besideWarrant(stack *runner.Stack, file string) string {
-	path := stack.OverrideFile(file)
-	if rel, err := filepath.Rel(stack.Dir(), path); err == nil && filepath.IsLocal(rel) {
-		return rel
+// explainOverrides adds missing overrides to a policy violation, with complete commands
+// as hints.
+func (o applyOptions) explainOverrides(err error) error {
+	if violation, ok := errors.AsType[*run.PolicyError](err); ok && violation.Err == nil {
+		violation.Err = run.Refuse(missingOverrides(violation.Refusals, o))
 	}
-	return path
-}
-
-// keepOverride writes a new document. An override is never edited, and nobody
-// else's file is overwritten: what gives way is one that is of no use any more,
-// to the run whose place it is, or to any. shown is the path as messages have it.
-func keepOverride(stack *runner.Stack, path, shown, run string, doc api.Overrides, now time.Time) error {
-	data, err := repo.ReadFile(stack.Dir(), path)
-	if err != nil && problem.Code(err) != api.NotFound {
-		return err
-	}
-	if err == nil && !spent(data, run, now) {
-		return problem.New(api.Conflict, "%s exists already, and an override is not edited", shown).
-			WithHint("write another with -o FILE, and name each to assize apply with --override; or remove it")
-	}
-	text, err := gate.EncodeOverrides(doc)
-	if err != nil {
-		return err
-	}
-	return stack.SaveOverride(path, text)
-}
-
-// spent reports whether a file holds overrides, none of which can be of use to
-// a run, or to any when it is "".
-func spent(data []byte, run string, now time.Time) bool {
-	overrides, err := gate.OpenOverrides(data)
-	return err == nil && !slices.ContainsFunc(overrides, func(o api.Override) bool {
-		return (run == "" || o.Run == run) && !gate.Ended(o, now)
-	})
-}
-
-// overrides reads those that the applier names, or those beside the warrant,
-// where there may be none. What cannot be read closes the gate, and so does what
-// holds a declared secret: it would be shown.
-func (o applyOptions) overrides(stack *runner.Stack, secrets input.Canaries) ([]api.Override, error) {
-	named := o.override
-	if len(named) == 0 {
-		if _, err := os.Lstat(stack.OverrideFile(o.file)); errors.Is(err, fs.ErrNotExist) {
-			return nil, nil
-		}
-		named = []string{besideWarrant(stack, o.file)}
-	}
-	var all []api.Override
-	for _, path := range named {
-		data, err := repo.ReadFile(stack.Dir(), path)
-		if err != nil {
-			return nil, set.FileError("override", path, err)
-		}
-		some, err := gate.OpenOverrides(data)
-		if err != nil {
-			return nil, o.overrideAgain(set.FileError("override", path, err))
-		}
-		if err := secrets.Refuse("it", data); err != nil {
-			return nil, set.FileError("override", path, problem.New(problem.Code(err), "%w", err).WithHint("write another override, without it"))
-		}
-		all = append(all, some...)
-	}
-	return all, nil
-}
-
-// overridden finds the override that lets a verdict pass among those that the
-// gate has found good for one.
-func overridden(v api.Verdict, granted []api.Override) (api.Override, bool) {
-	for _, o := range granted {
-		if policy.Stand(v) == api.StandsSoftFailed && o.Policy == v.Path && o.PolicyDigest == v.Digest {
-			return o, true
-		}
-	}
-	return api.Override{}, false
-}
-
-// overriding completes a command that overrides the saved plan in file.
-func overriding(file string, at where) string {
-	return "assize override" + quoteAll(file) + at.words() + " --justification TEXT"
-}
-
-// applying completes a command that applies the saved plan in file, judged by the
-// policies of assize.yaml.
-func applying(file string, at where, overrides ...string) string {
-	command := "assize apply" + quoteAll(file) + at.words()
-	for _, path := range overrides {
-		command += flagged("--override", path)
-	}
-	return command
-}
-
-// overrideAgain completes a hint to make another override.
-func (o applyOptions) overrideAgain(err error) error {
-	return &problem.Error{Code: problem.Code(err), Message: err.Error(), Hint: overriding(o.file, o.at), Cause: err}
+	return typed("assize override", overriding(o.file, o.at), err)
 }
 
 // missingOverrides are the refusals that the policies' own findings do not
@@ -372,10 +254,10 @@ func missingOverrides(refusals []api.Refusal, o applyOptions) []api.Refusal {
 }
 
 // printSoft says what a kept plan still needs, and how to give it.
-func printSoft(g *Globals, w api.Warrant, file string, o planOptions) error {
+func printSoft(g *Globals, failures []api.Result, file string, o planOptions) error {
 	var b bytes.Buffer
 	fmt.Fprintf(&b, "\nThe plan is kept in %s. An apply needs an override of what soft-mandatory policies said:\n", file)
-	if err := report.Results(&b, gate.Soft(w)); err != nil {
+	if err := report.Results(&b, failures); err != nil {
 		return err
 	}
 	fmt.Fprintf(&b, "Next: %s\nThen: %s%s\n", overriding(o.out, o.at), applying(o.out, o.at.named()), o.apply)

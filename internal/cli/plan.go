@@ -5,20 +5,18 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"slices"
-	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/gate"
+	"github.com/assize-iac/assize/internal/local"
 	"github.com/assize-iac/assize/internal/plan"
-	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/runner"
 	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/stack"
 )
 
 const planHelp = `Plan stacks, have every policy judge the plans, and save each with a warrant, without
@@ -52,7 +50,6 @@ secrets in clear, the document that CUE policies judge.
 
 type planOptions struct {
 	policies policyFlags
-	read     *reading
 	from     provenanceFlags
 	at       where
 	out      string
@@ -62,14 +59,11 @@ type planOptions struct {
 	detailed bool
 
 	showSensitive bool
-	document      bool   // print the plan document
 	apply         string // the flags of an apply that judges the same, for the hint
+}
 
-	asked    bool                        // whether it is applied is asked for next
-	still    func(*runner.Planned) error // the last word before a plan is kept; may be nil
-	known    *api.Provenance             // where it is known to come from; nil is what the flags say
-	upstream []string                    // against whose planned outputs it is planned; it is kept, and cannot be applied
-	overlay  func(into string) (*runner.Overlay, error)
+func (o planOptions) local() local.PlanOptions {
+	return local.PlanOptions{Policies: o.policies.PolicyOptions, Provenance: o.from.Provenance, Flags: o.flags, Vars: o.vars, File: o.out}
 }
 
 func newPlanCmd(g *Globals) *cobra.Command {
@@ -88,8 +82,8 @@ func newPlanCmd(g *Globals) *cobra.Command {
 			if err := c.loud(); err != nil {
 				return err
 			}
-			o.at, o.document = c.where(), o.json
-			return retyped(again(cmd, o.at, o.out), runPlan(cmd.Context(), g, o))
+			o.at = c.where()
+			return retyped(hintFlags(cmd, o.at, o.out), runPlan(cmd.Context(), g, o))
 		},
 	}
 	c.register(cmd)
@@ -130,136 +124,90 @@ func (f toolFlag) String() string { return "" }
 
 func (f toolFlag) Type() string { return "string" }
 
-// runPlan plans one stack, and says what comes next.
+// runPlan plans one stack and prints the next step.
 func runPlan(ctx context.Context, g *Globals, o planOptions) error {
-	t, stack, err := o.at.place(g, settings.Plan)
+	j, err := o.at.open(g, settings.Plan)
 	if err != nil {
 		return err
 	}
-	ctx, sig, stop := listen(ctx)
+	ctx, printer, stop := g.attach(ctx, j, o.json)
 	defer stop()
-	w := g.alone(stack, sig, filepath.Base(t.dir()), o.json)
-	defer w.progress.stop()
-	m, err := makePlan(ctx, g, w, o)
-	if err != nil && !m.kept {
-		if m.voided {
+	if o.json {
+		printer.document = func(p *plan.Plan) error { return printDocument(g, p, o) }
+	}
+	r, err := j.Plan(ctx, o.local())
+	printer.progress.step("")
+	if !r.Saved {
+		if r.Voided {
 			fmt.Fprintln(g.Err, "assize: the plan that was saved before has been removed")
 		}
-		return err
+		return reported(err)
 	}
-	file := o.at.fromHere(t, cmp.Or(o.out, stack.DefaultFile()))
-	if err != nil { // kept, and refused softly
-		return errors.Join(printSoft(g, m.warrant, file, o), err)
+	file := o.at.fromHere(j, cmp.Or(o.out, j.Stack.DefaultFile()))
+	if err != nil {
+		return errors.Join(printSoft(g, r.SoftFailures(), file, o), reported(err))
 	}
-	fmt.Fprintf(w.out, "\n%s\n", conclusion(m, file, o))
-	if o.detailed && m.changes {
+	fmt.Fprintf(j.Stack.Session.Out, "\n%s\n", conclusion(r, file, o))
+	if o.detailed && r.Changes {
 		return &Exit{Code: ExitUnknown}
 	}
 	return nil
 }
 
-// made is what became of a plan.
-type made struct {
-	voided   bool      // there was one before, and it is gone
-	began    time.Time // before anything was read
-	plan     *plan.Plan
-	changes  bool // the tool says that there is something to apply
-	verdicts []api.Verdict
-	unnamed  string // why no policy judges, if none does
-	kept     bool   // it is saved with a warrant
-	warrant  api.Warrant
-	state    api.State // that it was made from
-}
-
-// makePlan plans, has the plan judged, and saves it. It goes in an order that
-// leaves nothing behind: the old plan goes first, policies are compiled before
-// the tool does anything at all, and only a plan that was judged is put in place
-// (docs/warrant.md, rules 4 and 6).
-func makePlan(ctx context.Context, g *Globals, w *work, o planOptions) (m made, err error) {
-	if m.voided, err = w.stack.Void(o.out); err != nil {
-		return m, err
-	}
-	if err := o.from.applicable(); err != nil {
-		return m, err
-	}
-	run, err := o.run(w.stack.Dir())
-	if err != nil {
-		return m, err
-	}
-	jury, err := g.usable(ctx, w.stack.Dir(), o.policies, o.read)
-	if err != nil {
-		return m, err
-	}
-	if err := w.stack.Equip(ctx); err != nil {
-		return m, err
-	}
-	if err := w.stack.Hook(ctx, "pre-plan", runner.HookRun{}); err != nil {
-		return m, nothingSaved(err)
-	}
-	m.began = g.Now()
-	planned, err := w.stack.Plan(ctx, runner.Options{Flags: o.flags, Vars: o.vars, Provenance: vouched(run.From), Overlay: o.overlay})
-	if err != nil {
-		return m, nothingSaved(err)
-	}
-	defer planned.Close() // saved or not, the working copy goes
-	m.plan, m.changes, m.unnamed, m.state = planned.Plan, planned.Changes, jury.EmptyReason, planned.Binding.State
-	m.verdicts = w.evaluate(ctx, jury.WithRun(run), planned.Plan)
-	// Ctrl-C reaches a policy's child process as well; its end is no verdict.
-	if ctx.Err() != nil {
-		return m, problem.New(api.Unavailable, "interrupted; no plan file was written")
-	}
-	if err := w.stack.Hook(ctx, "post-plan", runner.HookRun{RunID: planned.Run, PlanJSON: planned.Plan.Raw, PlanFile: planned.File()}); err != nil {
-		return m, nothingSaved(err)
-	}
-	if o.still != nil {
-		if err := o.still(planned); err != nil {
-			return m, nothingSaved(err)
-		}
-	}
-	if o.document {
-		if err := printDocument(g, planned.Plan, o); err != nil {
-			return m, err
-		}
-	}
-	return m, conclude(g, w, planned, jury.StackPath, o, &m)
-}
-
-// run is where the plan of the stack in dir comes from.
-func (o planOptions) run(dir string) (policy.Run, error) {
-	if o.known == nil {
-		return o.from.read(dir)
-	}
-	run, err := o.from.over(*o.known)
-	if err != nil {
-		return run, err
-	}
-	return run, o.from.validate(run)
-}
-
-// conclude prints what the policies came to, and keeps the plan unless one of
-// them blocks it for good. One that only soft-mandatory policies refuse is kept
-// for an override (docs/warrant.md, rule 11); the exit code says no all the same.
-func conclude(g *Globals, w *work, planned *runner.Planned, place string, o planOptions, m *made) error {
-	if err := printVerdicts(w.out, w.err, m.verdicts, nil, w.look); err != nil {
+// planMany plans several stacks as a rollout.
+func planMany(cmd *cobra.Command, g *Globals, c choice, o planOptions) error {
+	if err := cmp.Or(c.valid(), refuseFlags(cmd, "out", "target", "replace", "var", "var-file", "show-sensitive")); err != nil {
 		return err
 	}
-	stands := api.StandsPassed
-	if len(m.verdicts) > 0 {
-		stands = policy.Strongest(m.verdicts)
+	return g.withRollout(cmd.Context(), c, o.json, func(ctx context.Context, r *rolloutCommand) error {
+		if err := r.Lock(); err != nil {
+			return err
+		}
+		keys, err := c.toPlan(ctx, r.Repository)
+		if err == nil && o.flags.Destroy {
+			err = checkDestroy(r.Repository, keys, "assize plan --destroy")
+		}
+		if err != nil {
+			return err
+		}
+		planned, err := r.plan(ctx, keys, o)
+		if err != nil {
+			return err
+		}
+		if !o.json {
+			g.printNext(planned.Counts, c.dir, o.apply)
+		}
+		if o.detailed && slices.ContainsFunc(planned.Stacks, rollout.Unfinished) {
+			return &Exit{Code: ExitUnknown}
+		}
+		return nil
+	})
+}
+
+func (r *rolloutCommand) plan(ctx context.Context, keys []stack.Key, o planOptions) (api.Rollout, error) {
+	planned, err := r.Plan(ctx, keys, o.local())
+	switch {
+	case err != nil || len(keys) > 0:
+		return planned, r.finish(planned, err)
+	case len(r.Repository.Keys()) == 0:
+		return planned, r.nothing("There is no stack here.")
 	}
-	if stands != api.StandsPassed && stands != api.StandsSoftFailed {
-		fmt.Fprint(w.err, "\nno plan file was written\n")
-		return &Exit{Code: ExitPolicy}
+	return planned, r.nothing("No stack is affected; there is nothing to plan.")
+}
+
+// printNext explains conditional stacks and prints the command that applies the rollout.
+func (g *Globals) printNext(n api.RolloutCounts, dir, flags string) {
+	if n.Conditional > 0 {
+		fmt.Fprintf(g.Out, "%s planned against what the stacks before will be, and planned again after them.\n",
+			problem.Count(n.Conditional, "conditional stack is", "conditional stacks are"))
 	}
-	var err error
-	if m.warrant, err = save(w.stack, planned, place, m.verdicts, o, m.began); err != nil {
-		return err
+	if n.Planned+n.Conditional > 0 {
+		all := ""
+		if holdsConfiguration(dir) {
+			all = " --all"
+		}
+		fmt.Fprintf(g.Out, "Next: assize apply%s%s\n", all, flags)
 	}
-	m.kept = true
-	if stands == api.StandsSoftFailed {
-		return &Exit{Code: ExitPolicy}
-	}
-	return nil
 }
 
 // printDocument comes before the verdict, so that a refused plan can be looked
@@ -275,98 +223,15 @@ func printDocument(g *Globals, p *plan.Plan, o planOptions) error {
 	return nil
 }
 
-// save seals the plan. Sealing refuses what is blocked for good, so a mistake
-// above cannot put a refused plan in place.
-func save(stack *runner.Stack, planned *runner.Planned, place string, verdicts []api.Verdict, o planOptions, now time.Time) (api.Warrant, error) {
-	w, err := gate.Seal(planned.Run, planned.Binding, place, verdicts, planned.Plan.Summary(), now, o.upstream...)
-	if err != nil {
-		return w, err
-	}
-	text, err := gate.Encode(w)
-	if err != nil {
-		return w, err
-	}
-	if len(o.upstream) > 0 {
-		return w, stack.Keep(planned, text)
-	}
-	return w, stack.Save(planned, o.out, text)
-}
-
 // conclusion is the last line: what was saved, who judged it, what comes next.
-func conclusion(m made, file string, o planOptions) string {
-	said := m.unnamed + ": nothing was judged"
-	if n := judges(m.verdicts); n > 0 {
+func conclusion(m local.PlanResult, file string, o planOptions) string {
+	said := m.EmptyReason + ": nothing was judged"
+	if n := judges(m.Warrant.Verdicts); n > 0 {
 		said = "judged by " + problem.Count(n, "policy, which lets it pass", "policies, all of which let it pass")
 	}
 	next := "There is nothing to apply."
-	if m.changes {
+	if m.Changes {
 		next = "Next: " + applying(o.out, o.at.named()) + o.apply
 	}
 	return fmt.Sprintf("The plan is saved in %s; %s.\n%s", file, said, next)
-}
-
-// nothingSaved completes an error about a plan that did not come about.
-func nothingSaved(err error) error {
-	return &problem.Error{Code: problem.Code(err), Message: err.Error() + "; no plan file was written", Hint: problem.Hint(err), Cause: err}
-}
-
-// everyName are these and what says where the plan comes from.
-func everyName() []string { return slices.Concat(judgingNames(), vouchedNames(), forgottenNames()) }
-
-// again are the flags of a plan that would take the place of the one in file.
-func again(cmd *cobra.Command, at where, file string) string {
-	return quoteAll(at.key) + chosen(cmd, everyName()) + flagged("--out", file)
-}
-
-// chosen repeats those of the named flags that were given, ready to be typed.
-func chosen(cmd *cobra.Command, names []string) string {
-	var b strings.Builder
-	for _, name := range names {
-		f := cmd.Flags().Lookup(name)
-		if f == nil || !f.Changed {
-			continue
-		}
-		values := []string{f.Value.String()}
-		if list, ok := f.Value.(interface{ GetSlice() []string }); ok {
-			values = list.GetSlice()
-		}
-		flag := "--" + name
-		if f.Shorthand != "" {
-			flag = "-" + f.Shorthand
-		}
-		if f.Value.Type() == "bool" { // which takes its value only with =
-			b.WriteString(" " + flag + "=" + f.Value.String())
-			continue
-		}
-		for _, value := range values {
-			b.WriteString(flagged(flag, value))
-		}
-	}
-	return b.String()
-}
-
-// flagged is a flag with its value, or nothing without one.
-func flagged(flag, value string) string {
-	if value == "" {
-		return ""
-	}
-	return " " + flag + quoteAll(value)
-}
-
-// plainWord are the characters that no shell gives a meaning.
-const plainWord = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_./:=-"
-
-// quoteAll writes words for a shell, each after a space; empty ones are none.
-func quoteAll(words ...string) string {
-	var b strings.Builder
-	for _, word := range words {
-		if word == "" {
-			continue
-		}
-		if strings.Trim(word, plainWord) != "" {
-			word = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
-		}
-		b.WriteString(" " + word)
-	}
-	return b.String()
 }

@@ -2,196 +2,112 @@ package cli
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
-	"regexp"
-	"slices"
-	"strings"
-	"sync"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/policy"
+	"github.com/assize-iac/assize/internal/local"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/rollout"
-	"github.com/assize-iac/assize/internal/runner"
-	"github.com/assize-iac/assize/internal/settings"
-	"github.com/assize-iac/assize/internal/stack"
-	"github.com/assize-iac/assize/internal/tofu"
 )
 
-// A fleet is the stacks that one command works on, and the record of what becomes
-// of them.
-type fleet struct {
-	signals
+// A rolloutCommand presents a command over several stacks. It is the [local.Observer].
+type rolloutCommand struct {
+	local.Rollout
 	g      *Globals
-	e      *repo.Repository
-	dir    string // as -C has it
+	choice choice
 	json   bool
-	quiet  bool
-	record *runner.Record // nil where nothing is kept
-	tools  tofu.Digests
+	force  <-chan struct{} // closed by the second Ctrl-C
+	hints  applyOptions    // for the commands that hints suggest
 
-	mu      sync.Mutex // guards what follows
-	kept    api.Rollout
-	written time.Time
+	board *board // nil unless stacks are running
+	kind  api.RolloutKind
 }
 
-// begin reads the repository, and takes the record of its last rollout for this
-// process unless nothing is to be kept.
-func (g *Globals) begin(ctx context.Context, sig signals, c choice, json, keep bool) (*fleet, error) {
+// withRollout scans the repository and calls do with an interruptible context.
+func (g *Globals) withRollout(ctx context.Context, c choice, json bool, do func(context.Context, *rolloutCommand) error) error {
+	ctx, force, stop := interruptible(ctx)
+	defer stop()
 	cfg, err := repo.Settings(c.dir)
 	if err != nil {
-		return nil, &Exit{ExitPolicy, err}
+		return &Exit{ExitPolicy, err}
 	}
-	e, err := repo.Load(ctx, cfg)
+	repository, err := repo.Load(ctx, cfg)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	f := &fleet{signals: sig, g: g, e: e, dir: c.dir, json: json, quiet: c.quiet && !json}
-	if keep {
-		f.record, err = runner.OpenRecord(e.Config.Root)
+	r := &rolloutCommand{g: g, choice: c, json: json, force: force}
+	r.Rollout = local.Rollout{Driver: g.driver(), Repository: repository, Parallel: c.parallel, Observer: r}
+	defer r.Close()
+	return do(ctx, r)
+}
+
+func (r *rolloutCommand) Progress(e api.RolloutEvent) {
+	if e.Event == "begin" {
+		r.board, r.kind = r.g.newBoard(r.json), e.Rollout.Kind
 	}
-	return f, err
+	r.board.watch(e)
 }
 
-func (f *fleet) end() {
-	if f.record != nil {
-		f.record.Close()
+func (r *rolloutCommand) Attach(j *local.Job, output io.Writer) {
+	session := &j.Stack.Session
+	session.Out, session.Err = output, output
+	session.Plain, session.Terse, session.Force = !colored(r.g.Out), true, r.force
+	j.Emit = (&jobPrinter{job: j, look: r.g.reportOptions()}).print
+}
+
+func (r *rolloutCommand) Explain(j *local.Job, result *api.StackResult, err error) error {
+	o := r.hints
+	o.at = where{r.choice.dir, j.Key.String()}
+	if result.Hint == "assize override" {
+		result.Hint = overriding("", o.at) + "; then assize apply"
+	}
+	flags := o.at.words()
+	if r.kind == api.RolloutDestroy {
+		flags = " --destroy" + flags
+	}
+	return retyped(flags, o.explainOverrides(err))
+}
+
+func (r *rolloutCommand) Done(result api.StackResult, output []byte) {
+	if worthReading(result, r.choice.quiet && !r.json) {
+		tell(r.board.writer(), result.Stack, output)
 	}
 }
 
-// A task is what is done to which of them.
-type task struct {
-	kind     api.RolloutKind
-	keys     []stack.Key
-	parallel int
-	mode     settings.Mode
-	work     func(context.Context, *job) (api.StackResult, error)
-}
-
-// A job is one stack of a fleet at work.
-type job struct {
-	target
-	*work
-	g    *Globals // prints where the work does
-	said *bytes.Buffer
-	at   where // from where the person stands
-}
-
-// run does it, wave by wave, and ends with the code of the worst that came of it
+// finish prints the summary and returns the worst stack's exit code
 // (docs/exit-codes.md, rule 5).
-func (f *fleet) run(ctx context.Context, t task) error {
-	waves, blocks := f.order(t)
-	head := f.head(t.kind)
-	b := f.g.newBoard(f.json)
-	watch := func(e api.RolloutEvent) {
-		if e.Rollout != nil { // which knows its stacks, and not what it is
-			begun := head
-			begun.Stacks, begun.Counts = e.Rollout.Stacks, e.Rollout.Counts
-			e.Rollout = &begun
-		}
-		b.watch(e)
+func (r *rolloutCommand) finish(result api.Rollout, err error) error {
+	if r.board != nil {
+		err = errors.Join(err, r.board.close(result), summarize(result))
+		r.board = nil
 	}
-	results := rollout.Run(ctx, rollout.Order{
-		Waves: waves, Parallel: t.parallel, Blocks: blocks, Watch: watch, Now: f.g.Now,
-	}, func(ctx context.Context, k stack.Key, phase func(string)) api.StackResult {
-		return f.settle(k, t.kind, f.one(ctx, k, t, b, phase))
-	})
-	kept := f.keep(func(r *api.Rollout) { merge(r, results) })
-	head.Stacks, head.Counts = results, rollout.Count(results)
-	if err := errors.Join(kept, b.close(head), summarize(head)); err != nil {
+	if err != nil {
 		return err
 	}
-	f.g.warnScan(f.e)
-	if err := f.g.finishScan(f.e, nil); err != nil { // what could not be read is told, whatever else there is
+	r.g.warnScan(r.Repository)
+	if err := r.g.finishScan(r.Repository, nil); err != nil {
 		return err
 	}
-	if code := rollout.Exit(results); code != 0 {
+	if code := rollout.Exit(result.Stacks); code != 0 {
 		return &Exit{Code: code}
 	}
 	return nil
 }
 
-// order is the waves, and who waits for whom: what is destroyed goes before what
-// it depends on.
-func (f *fleet) order(t task) (waves [][]stack.Key, blocks func(stack.Key) []stack.Key) {
-	waves = stack.Waves(f.e.Graph, t.keys)
-	if t.kind != api.RolloutDestroy {
-		return waves, func(k stack.Key) []stack.Key { return f.e.Graph.Dependents(k) }
+// nothing ends a command that has no stack to work on.
+func (r *rolloutCommand) nothing(message string) error {
+	if !r.json {
+		fmt.Fprintln(r.g.Out, message)
 	}
-	slices.Reverse(waves)
-	return waves, func(k stack.Key) []stack.Key { return f.e.Graph.Dependencies(k) }
+	return r.finish(api.Rollout{}, nil)
 }
-
-func (f *fleet) one(ctx context.Context, k stack.Key, t task, b *board, phase func(string)) api.StackResult {
-	at, warnings, err := targetOf(f.e.Config, k)
-	if err != nil {
-		return concluded(api.StackResult{Warnings: warnings}, err)
-	}
-	at.digests = &f.tools
-	s, err := at.open(t.mode)
-	if err != nil {
-		return concluded(api.StackResult{Warnings: warnings}, err)
-	}
-	var said bytes.Buffer
-	beside := *f.g
-	beside.Out, beside.Err = &said, &said
-	j := &job{target: at, work: f.g.among(s, f.signals, &said, phase), g: &beside, said: &said, at: where{f.dir, k.String()}}
-	r, err := t.work(ctx, j)
-	r.Warnings = append(warnings, r.Warnings...)
-	again := j.at.words()
-	if t.kind == api.RolloutDestroy {
-		again = " --destroy" + again
-	}
-	r = concluded(r, retyped(again, err))
-	if why := cause(said.Bytes()); r.Status == api.StackFailed && why != "" {
-		r.Error += ": " + why
-	}
-	if worthReading(r, f.quiet) {
-		tell(b.writer(), k, said.Bytes())
-	}
-	return r
-}
-
-// concluded completes a result by what its stack ended with.
-func concluded(r api.StackResult, err error) api.StackResult {
-	if err == nil {
-		r.Error, r.Hint = "", ""
-		return r
-	}
-	r.Exit, r.Hint = exitCode(err), cmp.Or(problem.Hint(err), r.Hint)
-	r.Error = cmp.Or(err.Error(), r.Error, "a policy refuses the plan")
-	switch r.Exit {
-	case ExitRefused, ExitPolicy:
-		r.Status = api.StackRefused
-	default:
-		r.Status = api.StackFailed
-	}
-	return r
-}
-
-// cause is the first error that the tool has told of; "" for none. Its text is the
-// tool's own, in which it masks what is sensitive.
-func cause(said []byte) string {
-	for line := range bytes.Lines(said) {
-		line = bytes.TrimLeft(ansi.ReplaceAll(line, nil), "│ ")
-		if text, ok := bytes.CutPrefix(bytes.TrimSpace(line), []byte("Error: ")); ok {
-			return string(text)
-		}
-	}
-	return ""
-}
-
-// ansi matches what colours a terminal.
-var ansi = regexp.MustCompile("\x1b\\[[0-9;]*m")
 
 // worthReading reports whether what the tool and the policies have said of a
 // stack is: something changes, or somebody has something against it. To be quiet
@@ -205,44 +121,16 @@ func worthReading(r api.StackResult, quiet bool) bool {
 
 // tell shows what was said of a stack, in one piece. In GitHub Actions it can be
 // folded.
-func tell(w io.Writer, k stack.Key, said []byte) {
+func tell(w io.Writer, key string, said []byte) {
 	said = bytes.TrimSpace(said)
 	if len(said) == 0 {
 		return
 	}
-	begin, end := "── "+k.String()+" ──", ""
+	begin, end := "── "+key+" ──", ""
 	if os.Getenv("GITHUB_ACTIONS") == "true" {
-		begin, end = "::group::"+k.String(), "::endgroup::"
+		begin, end = "::group::"+key, "::endgroup::"
 	}
 	fmt.Fprintf(w, "%s\n%s\n%s\n", begin, said, end)
-}
-
-// judgement fills in what the policies come to. What they say in words is for this
-// command, and is not kept in the record.
-func judgement(r *api.StackResult, verdicts []api.Verdict) {
-	check := policy.Collect([]policy.Judged{{Verdicts: verdicts}})
-	r.Denied, r.Warned, r.Findings = check.Counts.Deny, check.Counts.Warn, check.Findings
-	var against []string
-	for _, v := range verdicts {
-		switch {
-		case policy.Stand(v) == api.StandsSoftFailed:
-			against = append(against, v.Path+" (soft-mandatory)")
-		case blocks(v):
-			against = append(against, v.Path)
-		}
-	}
-	if len(against) > 0 {
-		r.Error = "the plan violates " + strings.Join(against, " and ")
-	}
-}
-
-// nothing says that no stack is to be worked on.
-func (f *fleet) nothing(said string) error {
-	f.g.warnScan(f.e)
-	if !f.json {
-		fmt.Fprintln(f.g.Out, said)
-	}
-	return f.g.finishScan(f.e, nil)
 }
 
 // refuseFlags refuses flags that mean one stack where several may be meant.

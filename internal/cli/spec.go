@@ -78,13 +78,13 @@ func newSpecWork(g *Globals, use, short, long string, do func(*cobra.Command, *G
 		Long:  long + exitHelp,
 		Args:  cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			_, stack, err := at.of(args).place(g, settings.Plan)
+			j, err := at.of(args).open(g, settings.Plan)
 			if err != nil {
 				return err
 			}
-			stack.Session.Out, stack.Session.Err = g.Err, g.Err // what the tool says is no result
-			stack.Session.Plain = !colored(g.Err)
-			return do(cmd, g, stack)
+			j.Stack.Session.Out, j.Stack.Session.Err = g.Err, g.Err // what the tool says is no result
+			j.Stack.Session.Plain = !colored(g.Err)
+			return do(cmd, g, j.Stack)
 		},
 	}
 	cmd.Flags().StringVarP(&at.dir, "chdir", "C", ".", "work in `DIR`")

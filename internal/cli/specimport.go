@@ -33,20 +33,20 @@ func newSpecImport(g *Globals) *cobra.Command {
 		Long:  specImportHelp + exitHelp,
 		Args:  cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			t, stack, err := at.of(args).place(g, settings.Plan)
+			j, err := at.of(args).open(g, settings.Plan)
 			if err != nil {
 				return err
 			}
-			stack.Session.Out, stack.Session.Err = io.Discard, g.Err // of the plan only what was wrong with it is of interest
-			stack.Session.Plain = !colored(g.Err)
+			j.Stack.Session.Out, j.Stack.Session.Err = io.Discard, g.Err // of the plan only what was wrong with it is of interest
+			j.Stack.Session.Plain = !colored(g.Err)
 			dir := out
 			if dir == "" {
-				dir = filepath.Join(t.dir(), "estate")
+				dir = filepath.Join(j.Stack.Dir(), "estate")
 			}
 			if dir, err = filepath.Abs(dir); err != nil {
 				return err
 			}
-			imported, err := stack.Convert(cmd.Context(), dir)
+			imported, err := j.Stack.Convert(cmd.Context(), dir)
 			if err != nil {
 				return err
 			}

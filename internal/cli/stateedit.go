@@ -3,11 +3,11 @@ package cli
 import (
 	"context"
 	"fmt"
-	"path/filepath"
 
 	"github.com/spf13/cobra"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/page"
@@ -136,17 +136,15 @@ func (e *edit) find(s *document.State, name string) (string, error) {
 // run changes the state of a stack: prepare says how, and said tells the person what
 // has been done, and of which serial the state is now.
 func (e *edit) run(ctx context.Context, g *Globals, prepare func(*document.State) (runner.Edit, error), said func(*Globals, string)) error {
-	t, stack, err := e.at.place(g, settings.Apply)
+	j, err := e.at.open(g, settings.Apply)
 	if err != nil {
 		return err
 	}
-	e.stack = stack
-	ctx, sig, stop := listen(ctx)
+	e.stack = j.Stack
+	ctx, w, stop := g.attach(ctx, j, false)
 	defer stop()
-	w := g.alone(e.stack, sig, filepath.Base(t.dir()), false)
-	defer w.progress.stop()
 	e.stack.Session.Terse = true
-	if err := e.stack.Equip(ctx); err != nil {
+	if err := e.stack.ResolveTool(ctx); err != nil {
 		return err
 	}
 	state, err := e.stack.State(ctx)
@@ -157,14 +155,11 @@ func (e *edit) run(ctx context.Context, g *Globals, prepare func(*document.State
 	if err != nil {
 		return err
 	}
-	entry := e.entry()
-	if err := e.stack.Log(entry.begun()); err != nil {
+	var now *api.State
+	err = j.Audit(e.entry(), e.labels, func() (err error) {
+		now, err = e.stack.Edit(ctx, change)
 		return err
-	}
-	now, err := e.stack.Edit(ctx, change)
-	if failed := e.stack.Log(entry.ended(err)); failed != nil {
-		report.Problem(g.Err, "warning", failed.Error())
-	}
+	})
 	if err != nil {
 		return err
 	}
@@ -183,12 +178,8 @@ func serialOf(s *api.State) string {
 
 // entry is the change for the log. Its words may be shown, unlike those of the command
 // line: an instance key can be a secret, and so can an id.
-func (e *edit) entry() txn {
+func (e *edit) entry() identity.Entry {
 	detail := map[string]string{"command": "assize " + e.action + quoteAll(e.words...) + quoteAll(e.at.key) + inDir(e.at.dir)}
-	for name, text := range map[string]string{"commit": runner.Commit(e.stack.Dir()), "reason": e.labels.Reason, "trace": e.labels.TraceID, "to": e.to} {
-		if text != "" {
-			detail[name] = text
-		}
-	}
-	return txn{Principal: caller(e.labels), Action: e.action, Object: e.words[0], Detail: detail}
+	detail["commit"], detail["to"] = runner.Commit(e.stack.Dir()), e.to
+	return identity.Entry{Action: e.action, Object: e.words[0], Detail: detail}
 }

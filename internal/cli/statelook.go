@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"path/filepath"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -142,19 +141,17 @@ func newStateQueryCmd(g *Globals) *cobra.Command {
 
 // look reads the state of one stack. What the tool says on the way is no result.
 func (g *Globals) look(ctx context.Context, at where, do func(*document.State) error) error {
-	t, stack, err := at.place(g, settings.Plan)
+	j, err := at.open(g, settings.Plan)
 	if err != nil {
 		return err
 	}
-	ctx, sig, stop := listen(ctx)
+	ctx, w, stop := g.attach(ctx, j, true)
 	defer stop()
-	w := g.alone(stack, sig, filepath.Base(t.dir()), true)
-	defer w.progress.stop()
-	stack.Session.Terse = true
-	if err := stack.Equip(ctx); err != nil {
+	j.Stack.Session.Terse = true
+	if err := j.Stack.ResolveTool(ctx); err != nil {
 		return err
 	}
-	s, err := stack.State(ctx)
+	s, err := j.Stack.State(ctx)
 	if err != nil {
 		return err
 	}

@@ -8,12 +8,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/local"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/report"
 	drawing "github.com/assize-iac/assize/internal/report/board"
 	"github.com/assize-iac/assize/internal/report/page"
-	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
@@ -38,7 +39,7 @@ func newStatusCmd(g *Globals) *cobra.Command {
 				return problem.New(api.Invalid, "--format %s is not known", format).WithHint("use text or json")
 			}
 			r, err := g.status(dir, format == "json")
-			if err == nil && detailed && slices.ContainsFunc(r.Stacks, unfinished) {
+			if err == nil && detailed && slices.ContainsFunc(r.Stacks, rollout.Unfinished) {
 				return &Exit{Code: ExitUnknown}
 			}
 			return err
@@ -58,14 +59,8 @@ func (g *Globals) status(dir string, json bool) (api.Rollout, error) {
 	if err != nil {
 		return api.Rollout{}, err
 	}
-	data, busy, err := runner.PeekRecord(cfg.Root)
-	if err != nil {
-		return api.Rollout{}, err
-	}
-	if data == nil {
-		return api.Rollout{}, noRollout()
-	}
-	r, err := decodeRollout(data)
+	busy := local.Busy(cfg.Root)
+	r, err := local.LastRollout(cfg.Root)
 	if err != nil {
 		return api.Rollout{}, err
 	}
@@ -97,10 +92,6 @@ func outside(dir, root string) string {
 		return root
 	}
 	return here
-}
-
-func noRollout() error {
-	return problem.New(api.NotFound, "no plan over several stacks was made here").WithHint("assize plan")
 }
 
 func (g *Globals) printStatus(r api.Rollout, dir string, busy bool) error {
@@ -141,15 +132,10 @@ func proceed(r api.Rollout, dir string) string {
 		return s.Status == api.StackPlanned || s.Status == api.StackConditional
 	}
 	switch {
-	case !slices.ContainsFunc(r.Stacks, unfinished):
+	case !slices.ContainsFunc(r.Stacks, rollout.Unfinished):
 		return "There is nothing left to do."
 	case slices.ContainsFunc(r.Stacks, ready):
 		return "Next: assize apply" + inDir(dir)
 	}
 	return "Next: what the hints say, or from the beginning: assize plan" + inDir(dir)
-}
-
-// unfinished reports whether something is left to do for a stack of a record.
-func unfinished(r api.StackResult) bool {
-	return r.Status != api.StackApplied && r.Status != api.StackUnchanged
 }

@@ -8,13 +8,11 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/local"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/report"
-	"github.com/assize-iac/assize/internal/runner"
 	"github.com/assize-iac/assize/internal/settings"
-	"github.com/assize-iac/assize/internal/stack"
-	"github.com/assize-iac/assize/internal/tofu"
 )
 
 // This file is about the one stack that a command works on.
@@ -89,23 +87,14 @@ func savedPlan(dir string, args []string) (w where, file string) {
 	return w, ""
 }
 
-// A target is one stack, and what holds for it.
-type target struct {
-	cfg      repo.Config // that governs the stack
-	root     string      // its directory, absolute
-	key      stack.Key
-	settings settings.Effective
-	digests  *tofu.Digests // nil for one stack alone
-}
-
-// find is the stack that the command line names.
-func (w where) find(g *Globals) (target, error) {
+// open resolves the named stack and prints the warnings about its settings.
+func (w where) open(g *Globals, mode settings.Mode) (*local.Job, error) {
 	if _, err := stackDir(w.dir); err != nil {
-		return target{}, err
+		return nil, err
 	}
 	cfg, err := repo.Settings(w.dir)
 	if err != nil { // what does not say which policies bind does not say that none does
-		return target{}, &Exit{ExitPolicy, err}
+		return nil, &Exit{ExitPolicy, err}
 	}
 	var args []string
 	if w.key != "" {
@@ -113,21 +102,24 @@ func (w where) find(g *Globals) (target, error) {
 	}
 	key, err := stackKey(cfg, w.dir, args)
 	if err != nil {
-		return target{}, err
+		return nil, err
 	}
 	if slices.Contains(strings.Split(key.Path, "/"), ".assize") {
-		return target{}, problem.New(api.Invalid, "%s belongs to assize: it is no stack", key.Path).
+		return nil, problem.New(api.Invalid, "%s belongs to assize: it is no stack", key.Path).
 			WithHint("name the stack that it was made for")
 	}
 	if w.key != "" && !holdsConfiguration(filepath.Join(cfg.Root, filepath.FromSlash(key.Path))) {
-		return target{}, problem.New(api.NotFound, "%s is no stack: there is no configuration in it", key.Path).
+		return nil, problem.New(api.NotFound, "%s is no stack: there is no configuration in it", key.Path).
 			WithHint("assize stacks lists them; '%s/**' is every stack below", key.Path)
 	}
-	t, warnings, err := targetOf(cfg, key)
-	for _, warning := range warnings {
+	j, err := g.driver().Open(cfg, key, mode)
+	if err != nil {
+		return nil, err
+	}
+	for _, warning := range j.Warnings {
 		report.Problem(g.Err, "warning", warning)
 	}
-	return t, err
+	return j, nil
 }
 
 // of is w, or the stack that the arguments name.
@@ -138,31 +130,6 @@ func (w where) of(args []string) where {
 	return w
 }
 
-// place is the one stack in its place, for work of one mode; nothing is run yet.
-func (w where) place(g *Globals, mode settings.Mode) (target, *runner.Stack, error) {
-	t, err := w.find(g)
-	if err != nil {
-		return t, nil, err
-	}
-	s, err := t.open(mode)
-	return t, s, err
-}
-
-func targetOf(cfg repo.Config, key stack.Key) (t target, warnings []string, err error) {
-	t.cfg, t.root, t.key = cfg, cfg.Root, key
-	t.settings, warnings, err = cfg.Effective(key)
-	t.key.Instance = t.settings.Instance
-	return t, warnings, err
-}
-
-// dir is the stack's directory, absolute.
-func (t target) dir() string { return filepath.Join(t.root, filepath.FromSlash(t.key.Path)) }
-
-// open is the stack as its settings have it, for work of one mode.
-func (t target) open(mode settings.Mode) (*runner.Stack, error) {
-	return runner.Place(runner.Setup{Root: t.root, Settings: t.settings, Mode: mode, Environ: os.Environ(), Digests: t.digests})
-}
-
 // warnUnenforced says what assize.yaml wants of an apply and nobody here can know.
 func (g *Globals) warnUnenforced(cfg repo.Config) {
 	if keys := cfg.Settings.Unenforced(); len(keys) > 0 {
@@ -171,7 +138,7 @@ func (g *Globals) warnUnenforced(cfg repo.Config) {
 }
 
 // fromHere is a file of the stack, from where the person stands.
-func (w where) fromHere(t target, file string) string {
+func (w where) fromHere(j *local.Job, file string) string {
 	if filepath.IsAbs(file) {
 		return file
 	}
@@ -180,10 +147,10 @@ func (w where) fromHere(t target, file string) string {
 	}
 	here, err := filepath.Abs(".")
 	if err == nil {
-		here, err = filepath.Rel(here, t.dir())
+		here, err = filepath.Rel(here, j.Stack.Dir())
 	}
 	if err != nil {
-		here = t.dir()
+		here = j.Stack.Dir()
 	}
 	return filepath.Join(here, file)
 }

@@ -31,12 +31,16 @@ type Facts struct {
 // allows; the zero value refuses.
 type Decision struct {
 	allowed   bool
+	warrant   api.Warrant
 	refusals  []api.Refusal
 	overrides []api.Override
 }
 
 // Allowed reports whether the apply may start.
 func (d Decision) Allowed() bool { return d.allowed && len(d.refusals) == 0 }
+
+// Warrant returns the warrant that was decided on.
+func (d Decision) Warrant() api.Warrant { return d.warrant }
 
 // Refusals lists every reason against it; at least one unless it is allowed.
 func (d Decision) Refusals() []api.Refusal {
@@ -80,7 +84,7 @@ func Decide(f Facts) Decision {
 	}
 	reasons, overrides := judged(f)
 	refusals = append(refusals, reasons...)
-	return Decision{allowed: len(refusals) == 0, refusals: refusals, overrides: overrides}
+	return Decision{allowed: len(refusals) == 0, warrant: f.Sealed, refusals: refusals, overrides: overrides}
 }
 
 // judged gives the reasons that lie in the verdicts, and the overrides that

@@ -62,8 +62,17 @@ func Count(results []api.StackResult) api.RolloutCounts {
 	return c
 }
 
-// known reports whether there is such a status.
-func known(s api.StackStatus) bool { return counter(new(api.RolloutCounts), s) != nil }
+// Validated returns r, or a failure if its status is missing or unknown.
+func Validated(r api.StackResult) api.StackResult {
+	if counter(new(api.RolloutCounts), r.Status) != nil {
+		return r
+	}
+	return api.StackResult{
+		Status: api.StackFailed, Exit: exitError,
+		Error: "internal error while running this stack; its outcome is unknown",
+		Hint:  "this is a bug in assize; please report it with the command that you ran",
+	}
+}
 
 // counter is where stacks of a status are counted, nil for an unknown one.
 func counter(c *api.RolloutCounts, s api.StackStatus) *int {

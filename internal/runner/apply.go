@@ -11,8 +11,10 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
@@ -46,11 +48,13 @@ func (s *Stack) Read(ctx context.Context, v *Saved, b api.Binding) (*plan.Plan, 
 	return p, nil
 }
 
-// Apply consumes the saved plan and applies it; was is the state it was made
-// from. The caller has decided that it may. The state it returns is nil when
-// it is not known; the error says what is known of an apply that did not end
-// well.
-func (s *Stack) Apply(ctx context.Context, v *Saved, was api.State) (*api.State, error) {
+// Apply consumes the saved plan and applies it, if d allows that plan. The returned
+// state is nil if it is unknown. The error of a failed apply describes the state.
+func (s *Stack) Apply(ctx context.Context, v *Saved, d gate.Decision) (*api.State, error) {
+	if err := run.Authorize(d, v.Digest); err != nil {
+		return nil, err
+	}
+	was := d.Warrant().Binding.State
 	if ctx.Err() != nil {
 		return nil, &problem.Error{Code: api.Unavailable, Message: "interrupted; nothing was applied", Cause: tofu.ErrInterrupted}
 	}
@@ -64,7 +68,7 @@ func (s *Stack) Apply(ctx context.Context, v *Saved, was api.State) (*api.State,
 	session := s.Session
 	session.Spool = v.private.path
 	session.Tool.Env = s.thawed(v)
-	note := s.heed(&session)
+	note := s.annotateDiagnostics(&session)
 	err := note(session.Apply(ctx, v.copy))
 	after, stateErr := s.stateAfter(ctx)
 	if err != nil {

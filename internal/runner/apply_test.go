@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/runner"
 	"github.com/assize-iac/assize/internal/tofu/tofutest"
@@ -48,7 +49,7 @@ func TestApply(t *testing.T) {
 	if p.Digest != b.Document {
 		t.Error("another plan was shown than the one that was saved")
 	}
-	state, err := st.Apply(context.Background(), saved, b.State)
+	state, err := st.Apply(context.Background(), saved, allow(t, b))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -70,10 +71,10 @@ func TestClaimOnce(t *testing.T) {
 	st := newStage(t, nil)
 	b := st.saved()
 	first, second := st.take(), st.take()
-	if _, err := st.Apply(context.Background(), first, b.State); err != nil {
+	if _, err := st.Apply(context.Background(), first, allow(t, b)); err != nil {
 		t.Fatal(err)
 	}
-	_, err := st.Apply(context.Background(), second, b.State)
+	_, err := st.Apply(context.Background(), second, allow(t, b))
 	if problem.Code(err) != api.Conflict {
 		t.Errorf("the second apply: %v", err)
 	}
@@ -90,7 +91,7 @@ func TestClaimAnother(t *testing.T) {
 	b := st.saved()
 	saved := st.take()
 	st.write(".assize/plan.warrant.json", "another warrant")
-	_, err := st.Apply(context.Background(), saved, b.State)
+	_, err := st.Apply(context.Background(), saved, allow(t, b))
 	if err == nil || err.Error() != "another plan was saved meanwhile" {
 		t.Errorf("got %v", err)
 	}
@@ -173,7 +174,7 @@ func TestApplyThatDoesNotEndWell(t *testing.T) {
 					cancel()
 				}()
 			}
-			state, err := st.Apply(ctx, saved, b.State)
+			state, err := st.Apply(ctx, saved, allow(t, b))
 			if err == nil || err.Error() != tc.want || (state == nil) != tc.unknown {
 				t.Errorf("got %v (state %v), want %s", err, state, tc.want)
 			}
@@ -204,7 +205,7 @@ func TestForcedApply(t *testing.T) {
 		cancel()
 		close(force)
 	}()
-	state, err := st.Apply(ctx, saved, b.State)
+	state, err := st.Apply(ctx, saved, allow(t, b))
 	want := "tofu apply was killed (killed); the state has not moved, but the tool may have changed something that the state does not show"
 	if err == nil || err.Error() != want || state == nil {
 		t.Errorf("got %v (state %v), want %s", err, state, want)
@@ -218,7 +219,7 @@ func TestInterruptedBeforeItBegan(t *testing.T) {
 	saved := st.take()
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
-	_, err := st.Apply(ctx, saved, b.State)
+	_, err := st.Apply(ctx, saved, allow(t, b))
 	if err == nil || err.Error() != "interrupted; nothing was applied" {
 		t.Errorf("got %v", err)
 	}
@@ -242,5 +243,28 @@ func TestUnknownFlag(t *testing.T) {
 	t.Parallel()
 	if _, err := runner.FlagsOf(api.Binding{Flags: []string{"-state=elsewhere"}}); problem.Code(err) != api.Stale {
 		t.Errorf("got %v", err)
+	}
+}
+
+// allow returns a gate decision for the plan with this binding.
+func allow(t *testing.T, b api.Binding) gate.Decision {
+	t.Helper()
+	b.Provenance.Kind = api.ManualRun
+	w, err := gate.Seal("run_"+strings.Repeat("0", 32), b, ".", nil, api.Summary{}, time.Now())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return gate.Decide(gate.Facts{Sealed: w, Now: b})
+}
+
+func TestApplyNeedsDecision(t *testing.T) {
+	t.Parallel()
+	st := newStage(t, nil)
+	other := st.saved()
+	other.Plan = "sha256:other"
+	for name, decision := range map[string]gate.Decision{"none": {}, "another plan": allow(t, other)} {
+		if _, err := st.Apply(t.Context(), st.take(), decision); problem.Code(err) != api.Stale || st.state() != "" {
+			t.Errorf("%s: error %v, state %q", name, err, st.state())
+		}
 	}
 }

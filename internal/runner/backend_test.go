@@ -36,13 +36,13 @@ func TestBackend(t *testing.T) {
 			t.Parallel()
 			st := newStage(t, nil)
 			st.write(".terraform/terraform.tfstate", record)
-			was, err := st.Still(api.Binding{Salt: "s"})
+			was, err := st.HashInputs(api.Binding{Salt: "s"})
 			if err != nil {
 				t.Fatal(err)
 			}
 			st.write(".terraform/terraform.tfstate", tc.record)
 			st.Session.Tool.Env = append(slices.Clone(st.Session.Tool.Env), tc.env)
-			now, err := st.Still(api.Binding{Salt: "s"})
+			now, err := st.HashInputs(api.Binding{Salt: "s"})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -57,7 +57,7 @@ func TestBackendIsUnreadable(t *testing.T) {
 	t.Parallel()
 	st := newStage(t, nil)
 	st.write(".terraform/terraform.tfstate", `{"backend": "hunter2"`)
-	_, err := st.Still(api.Binding{})
+	_, err := st.HashInputs(api.Binding{})
 	if problem.Code(err) != api.Unavailable || problem.Hint(err) == "" || strings.Contains(err.Error(), "hunter2") {
 		t.Errorf("got %v", err)
 	}
@@ -70,7 +70,7 @@ func TestHiddenApplyFlags(t *testing.T) {
 	b := st.saved()
 	saved := st.take()
 	st.Session.Tool.Env = append(slices.Clone(st.Session.Tool.Env), "TF_CLI_ARGS_apply=-state=x")
-	_, err := st.Apply(context.Background(), saved, b.State)
+	_, err := st.Apply(context.Background(), saved, allow(t, b))
 	if problem.Code(err) != api.Invalid || !strings.Contains(problem.Hint(err), "unset TF_CLI_ARGS_apply") {
 		t.Errorf("got %v, hint %q", err, problem.Hint(err))
 	}
@@ -82,7 +82,7 @@ func TestErroredState(t *testing.T) {
 	t.Parallel()
 	st := newStage(t, map[string]tofutest.Fault{"apply": {Exit: 1, Files: map[string]string{"errored.tfstate": "{}"}}})
 	b := st.saved()
-	_, err := st.Apply(context.Background(), st.take(), b.State)
+	_, err := st.Apply(context.Background(), st.take(), allow(t, b))
 	if err == nil || !strings.Contains(err.Error(), "errored.tfstate") || !strings.Contains(problem.Hint(err), "tofu state push errored.tfstate") {
 		t.Errorf("got %v, hint %q", err, problem.Hint(err))
 	}

@@ -38,7 +38,7 @@ func (s *Stack) Convert(ctx context.Context, dir string) (*Imported, error) {
 	if entries, err := os.ReadDir(dir); err == nil && len(entries) > 0 || err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, problem.New(api.Invalid, "%s is there already", dir).WithHint("name a new directory with --out")
 	}
-	if err := s.Equip(ctx); err != nil {
+	if err := s.ResolveTool(ctx); err != nil {
 		return nil, err
 	}
 	tools, from, err := s.describe(ctx)
@@ -102,7 +102,7 @@ func (s *Stack) describe(ctx context.Context) (tools spec.Tools, from convert.St
 	}
 	defer planned.Close()
 	from.Secret = settings.IsSecret
-	if from.Plan, err = s.Session.Show(ctx, planned.File()); err != nil {
+	if from.Plan, err = s.Session.Show(ctx, planned.file); err != nil {
 		return tools, from, err
 	}
 	if tools.Schemas, err = s.Session.Schemas(ctx); err != nil {

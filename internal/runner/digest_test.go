@@ -11,7 +11,7 @@ import (
 
 func (st *stage) still() api.Binding {
 	st.t.Helper()
-	b, err := st.Still(api.Binding{Salt: "salt", VarFiles: []string{"prod.tfvars"}})
+	b, err := st.HashInputs(api.Binding{Salt: "salt", VarFiles: []string{"prod.tfvars"}})
 	if err != nil {
 		st.t.Fatal(err)
 	}
@@ -140,7 +140,7 @@ func TestVariablesAreSalted(t *testing.T) {
 	t.Parallel()
 	st := furnished(t)
 	digest := func(salt string) string {
-		b, err := st.Still(api.Binding{Salt: salt})
+		b, err := st.HashInputs(api.Binding{Salt: salt})
 		if err != nil {
 			t.Fatal(err)
 		}

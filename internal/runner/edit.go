@@ -68,7 +68,7 @@ func (s *Stack) Import(address, id string, vars []string) Edit {
 		vars := append(files, vars...) // what is typed wins
 		session := s.Session
 		session.Secrets = redact.New(append(s.secrets(vars), id))
-		note := s.heed(&session)
+		note := s.annotateDiagnostics(&session)
 		return note(session.Import(ctx, address, id, vars))
 	}
 }

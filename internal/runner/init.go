@@ -41,7 +41,7 @@ func (s *Stack) initialise(ctx context.Context, locked bool) error {
 	if err := s.lendLock(session.Dir); err != nil {
 		return err
 	}
-	note := s.heed(&session)
+	note := s.annotateDiagnostics(&session)
 	if locked {
 		err = session.InitLocked(ctx, flags...)
 	} else {

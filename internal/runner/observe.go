@@ -13,7 +13,7 @@ import (
 // the digests of the plan itself. Of b it uses what the caller chose (salt,
 // variable files, flags, provenance) and what identifies the plan.
 func (s *Stack) Observe(ctx context.Context, b api.Binding) (api.Binding, error) {
-	now, err := s.Still(b)
+	now, err := s.HashInputs(b)
 	if err != nil {
 		return api.Binding{}, err
 	}
@@ -27,8 +27,8 @@ func (s *Stack) Observe(ctx context.Context, b api.Binding) (api.Binding, error)
 	return now, nil
 }
 
-// Still is the part of [Stack.Observe] that does not run the tool.
-func (s *Stack) Still(b api.Binding) (api.Binding, error) {
+// HashInputs is the part of [Stack.Observe] that does not run the tool.
+func (s *Stack) HashInputs(b api.Binding) (api.Binding, error) {
 	now := api.Binding{
 		Plan: b.Plan, Document: b.Document, Mode: b.Mode, Salt: b.Salt, VarFiles: b.VarFiles, Flags: b.Flags, Provenance: b.Provenance,
 		Tool: api.Tool{Name: s.Session.Tool.Name},

@@ -29,10 +29,9 @@ type Setup struct {
 	Digests  *tofu.Digests      // shared by the stacks of a command; may be nil
 }
 
-// Place is a stack and its saved plan; without [Stack.Equip] nothing can be run in
-// it. It writes nothing into the stack's directory (docs/configuration.md, rules 23
-// to 29).
-func Place(o Setup) (*Stack, error) {
+// Open returns a configured stack. It writes nothing, and [Stack.ResolveTool] must be
+// called before the tool can run (docs/configuration.md, rules 23 to 29).
+func Open(o Setup) (*Stack, error) {
 	e := o.Settings
 	s := &Stack{root: o.Root, settings: e, mode: o.Mode, digests: o.Digests, process: slices.DeleteFunc(append([]string{}, o.Environ...), ourSecret)}
 	s.Session.Dir = filepath.Join(o.Root, filepath.FromSlash(e.Path))
@@ -57,8 +56,8 @@ func ourSecret(entry string) bool {
 	return name == "ASSIZE_ARTIFACT_KEY" || name == "ASSIZE_API_KEY"
 }
 
-// Equip finds the tool of the stack, and makes configuration of a specification.
-func (s *Stack) Equip(ctx context.Context) error {
+// ResolveTool finds the tool of the stack, and makes configuration of a specification.
+func (s *Stack) ResolveTool(ctx context.Context) error {
 	if err := s.find(); err != nil || !s.Specified() {
 		return err
 	}

@@ -106,7 +106,7 @@ func (o *opened) apply(was api.Binding) []api.Refusal {
 		o.t.Fatal(err)
 	}
 	defer saved.Close()
-	now, err := o.Still(api.Binding{Plan: saved.Digest, Mode: was.Mode, Salt: was.Salt, VarFiles: was.VarFiles, Flags: was.Flags})
+	now, err := o.HashInputs(api.Binding{Plan: saved.Digest, Mode: was.Mode, Salt: was.Salt, VarFiles: was.VarFiles, Flags: was.Flags})
 	if err != nil {
 		o.t.Fatal(err)
 	}
@@ -125,7 +125,7 @@ func (o *opened) apply(was api.Binding) []api.Refusal {
 	if _, err := o.Read(ctx, saved, was); err != nil {
 		o.t.Fatalf("%v\n%s", err, o.said)
 	}
-	if _, err := o.Apply(ctx, saved, was.State); err != nil {
+	if _, err := o.Apply(ctx, saved, allow(o.t, was)); err != nil {
 		o.t.Fatalf("%v\n%s", err, o.said)
 	}
 	return nil
@@ -472,9 +472,9 @@ func TestOurSecretsStayHere(t *testing.T) {
 
 // equipped is a stack in its place, with its tool.
 func equipped(o runner.Setup) (*runner.Stack, error) {
-	s, err := runner.Place(o)
+	s, err := runner.Open(o)
 	if err != nil {
 		return nil, err
 	}
-	return s, s.Equip(context.Background())
+	return s, s.ResolveTool(context.Background())
 }

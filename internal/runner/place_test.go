@@ -66,7 +66,7 @@ func TestPipeIsRefused(t *testing.T) {
 			if err := syscall.Mkfifo(pipe, 0o600); err != nil {
 				t.Fatal(err)
 			}
-			_, err := st.Still(api.Binding{VarFiles: []string{"prod.tfvars"}})
+			_, err := st.HashInputs(api.Binding{VarFiles: []string{"prod.tfvars"}})
 			if err == nil || err.Error() != name+" cannot be read: it is no regular file" {
 				t.Errorf("got %v", err)
 			}

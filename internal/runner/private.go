@@ -1,7 +1,9 @@
 package runner
 
 import (
+	"bytes"
 	"errors"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -208,3 +210,58 @@ func unwritable(path string, err error) error {
 	}
 	return problem.New(api.Unavailable, "%s cannot be written: %w", path, err)
 }
+
+// LockPrivate locks a file in the private directory of dir until the result is closed.
+// The error is [api.Locked] while another process holds it.
+func LockPrivate(dir, name string) (*os.File, error) {
+	home, err := Private(dir)
+	if err != nil {
+		return nil, err
+	}
+	path := filepath.Join(home, name)
+	f, err := os.OpenFile(path, os.O_CREATE|os.O_RDONLY, 0o600)
+	if err != nil {
+		return nil, unwritable(path, err)
+	}
+	f.Close()
+	if f, err = lock(path); err != nil {
+		return nil, problem.New(api.Locked, "%s is locked: %w", path, err)
+	}
+	sweep(home) // a root that is not a stack is swept nowhere else
+	return f, nil
+}
+
+// PrivateLocked reports whether a process holds the lock of [LockPrivate].
+func PrivateLocked(dir, name string) bool {
+	f, err := os.Open(filepath.Join(dir, dirName, name))
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	return syscall.Flock(int(f.Fd()), syscall.LOCK_SH|syscall.LOCK_NB) != nil
+}
+
+// ReadPrivate reads a file in the private directory of dir.
+func ReadPrivate(dir, name string) ([]byte, error) {
+	if err := refuseLink(filepath.Join(dir, dirName)); err != nil {
+		return nil, err
+	}
+	return readRegular(filepath.Join(dir, dirName, name))
+}
+
+// readRegular reads a file, and refuses a pipe or device.
+func readRegular(path string) ([]byte, error) {
+	f, err := openRegular(path)
+	if err != nil {
+		return nil, unreadable(path, err)
+	}
+	defer f.Close()
+	data, err := io.ReadAll(f)
+	if err != nil {
+		return nil, unreadable(path, err)
+	}
+	return data, nil
+}
+
+// WriteFile atomically replaces a file, with access for its owner only.
+func WriteFile(path string, data []byte) error { return place(bytes.NewReader(data), path) }

@@ -1,14 +1,11 @@
-// Package runner makes and applies plans of one stack: it drives the tool
-// through init, plan, show and apply, observes everything a plan is made from,
-// and keeps saved plans private. It must not know of policies or of the gate:
-// what it made is judged by its caller, and nothing here decides whether an
-// apply may start (docs/warrant.md).
+// Package runner executes one phase of a run in one directory: it drives the tool
+// through init, plan, show and apply, hashes a plan's inputs, and keeps saved plans
+// private. It evaluates no policy, and applies only with a gate decision (docs/warrant.md).
 package runner
 
 import (
 	"context"
 	"crypto/rand"
-	"encoding/hex"
 	"os"
 	"path/filepath"
 	"slices"
@@ -25,7 +22,7 @@ import (
 )
 
 // A Stack is one directory of configuration, or one instance of it, and the tool
-// that works in it. [Place] makes one as it is configured; a literal is a directory
+// that works in it. [Open] makes one as it is configured; a literal is a directory
 // as it is.
 type Stack struct {
 	Session tofu.Session
@@ -70,7 +67,6 @@ type Overlay struct {
 // A Planned is a plan in a private directory, with what it was made from. It
 // is gone after Close unless it was saved.
 type Planned struct {
-	Run     string // identifies this planning: "run_" and 32 hexadecimal digits
 	Plan    *plan.Plan
 	Binding api.Binding
 	Changes bool // the tool says that there is something to do
@@ -83,9 +79,6 @@ type Planned struct {
 
 // Close removes the plan from the private directory.
 func (p *Planned) Close() { p.private.close() }
-
-// File is the plan's file in the private directory, for a hook.
-func (p *Planned) File() string { return p.file }
 
 // Plan makes a plan. What it was made from is observed before the tool reads
 // it and again afterwards: a plan of a moving target is refused, because no
@@ -104,7 +97,7 @@ func (s *Stack) Plan(ctx context.Context, o Options) (_ *Planned, err error) {
 		return nil, err
 	}
 	s.Session.Secrets = redact.New(s.secrets(o.Vars))
-	p := &Planned{Run: newRun(), Conditional: o.Overlay != nil}
+	p := &Planned{Conditional: o.Overlay != nil}
 	if p.private, err = s.newPrivate(); err != nil {
 		return nil, err
 	}
@@ -130,7 +123,7 @@ func (s *Stack) Plan(ctx context.Context, o Options) (_ *Planned, err error) {
 	}
 	p.file = filepath.Join(p.private.path, "plan.tfplan")
 	s.step("planning")
-	note := s.heed(&at.session)
+	note := s.annotateDiagnostics(&at.session)
 	if p.Changes, err = at.session.Plan(ctx, p.file, at.args); err != nil {
 		return nil, note(err)
 	}
@@ -177,14 +170,6 @@ func (s *Stack) stage(into string, o Options) (stage, error) {
 	return at, nil
 }
 
-// newRun draws the name of a run. What is bound to it, such as an override,
-// is bound to this one planning, even where two plans are the same.
-func newRun() string {
-	var id [16]byte
-	_, _ = rand.Read(id[:]) // never fails (crypto/rand)
-	return "run_" + hex.EncodeToString(id[:])
-}
-
 // complete reads the plan back, and what it was made from once more.
 func (s *Stack) complete(ctx context.Context, at stage, p *Planned, flags plan.Flags) error {
 	var err error
@@ -196,7 +181,7 @@ func (s *Stack) complete(ctx context.Context, at stage, p *Planned, flags plan.F
 	}
 	p.Binding.Document = p.Plan.Digest
 	p.Plan.Flags.Labels.GitRevision = p.Binding.Commit
-	now, err := s.Still(p.Binding)
+	now, err := s.HashInputs(p.Binding)
 	if err != nil {
 		return err
 	}

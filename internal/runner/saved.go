@@ -166,9 +166,6 @@ type Saved struct {
 // Close removes the private copy.
 func (v *Saved) Close() { v.private.close() }
 
-// File is the private copy, for a hook.
-func (v *Saved) File() string { return v.copy }
-
 // Take takes up the plan saved in file.
 func (s *Stack) Take(file string) (*Saved, error) {
 	v := &Saved{beside: s.beside(file)}

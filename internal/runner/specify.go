@@ -298,7 +298,7 @@ func (s *Stack) ask(ctx context.Context, required spec.Required) (printed spec.T
 	if err := errors.Join(place(bytes.NewReader(required.Config), filepath.Join(session.Dir, configName)), s.lendLock(session.Dir)); err != nil {
 		return printed, err
 	}
-	note := (&heeded{imports: required.Imports}).over(&session)
+	note := (&diagnosticWriter{imports: required.Imports}).over(&session)
 	if err := errors.Join(note(session.Init(ctx, "-backend=false")), s.returnGained(session.Dir)); err != nil {
 		return printed, err
 	}

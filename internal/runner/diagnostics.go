@@ -18,19 +18,17 @@ const lineMax = 4 << 10
 // empty for what is no specification.
 func (s *Stack) Places() map[string]spec.Place { return s.places }
 
-// heed lets the tool complain through a reader of what it says. The function that is
-// returned takes the error that the tool ended with, and returns it. If there is one,
-// it says where in the specification the things are that the tool complained about:
-// the tool knows the configuration that was made of it alone (docs/spec.md, rule 33).
-func (s *Stack) heed(session *tofu.Session) (note func(error) error) {
+// annotateDiagnostics maps addresses in the tool's errors to CUE source positions. The
+// returned function prints them if the command failed (docs/spec.md, rule 33).
+func (s *Stack) annotateDiagnostics(session *tofu.Session) (note func(error) error) {
 	if !s.Specified() {
 		return func(err error) error { return err }
 	}
-	return (&heeded{places: s.places}).over(session)
+	return (&diagnosticWriter{places: s.places}).over(session)
 }
 
 // over lets h hear what the tool says in a session.
-func (h *heeded) over(session *tofu.Session) (note func(error) error) {
+func (h *diagnosticWriter) over(session *tofu.Session) (note func(error) error) {
 	h.to = session.Err
 	if session.Out == session.Err { // two writers would change the order
 		session.Out = h
@@ -44,9 +42,9 @@ func (h *heeded) over(session *tofu.Session) (note func(error) error) {
 	}
 }
 
-// A heeded passes on all that is written to it, at once, and remembers of which
+// A diagnosticWriter passes on all that is written to it, at once, and remembers of which
 // things of a specification it spoke.
-type heeded struct {
+type diagnosticWriter struct {
 	to     io.Writer
 	places map[string]spec.Place
 	// imports are where providers are imported, by their source addresses. The tool
@@ -58,7 +56,7 @@ type heeded struct {
 	lost    bool // it did not find a file
 }
 
-func (h *heeded) Write(p []byte) (int, error) {
+func (h *diagnosticWriter) Write(p []byte) (int, error) {
 	for rest := p; len(rest) > 0; {
 		end := slices.Index(rest, '\n')
 		piece := rest
@@ -93,7 +91,7 @@ var lost = regexp.MustCompile(`[Nn]o file exists|[Nn]o such file or directory`)
 //	with random_pet.web--front,
 //	on main.tf.json line 12, in resource.random_pet.web--front:
 //	Resource instance random_pet.web--front has prevent_destroy set, but
-func (h *heeded) read(line []byte) {
+func (h *diagnosticWriter) read(line []byte) {
 	text := paint.ReplaceAllString(string(line), "")
 	if m := heading.FindStringSubmatch(text); m != nil {
 		h.wrong = m[1] == "Error"
@@ -117,7 +115,7 @@ func (h *heeded) read(line []byte) {
 }
 
 // known is the address that a word is, or begins with, "" for none.
-func (h *heeded) known(word string) string {
+func (h *diagnosticWriter) known(word string) string {
 	for {
 		if _, ok := h.places[word]; ok {
 			return word
@@ -136,7 +134,7 @@ func named(text, name string) bool {
 }
 
 // write says where the things are, and where a path begins.
-func (h *heeded) write() {
+func (h *diagnosticWriter) write() {
 	h.read(h.line)
 	slices.SortStableFunc(h.seen, func(a, b string) int { return strings.Compare(h.imports[a], h.imports[b]) })
 	for _, address := range h.seen {

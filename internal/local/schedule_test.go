@@ -1,4 +1,4 @@
-package rollout_test
+package local
 
 import (
 	"context"
@@ -51,7 +51,7 @@ func told(results []api.StackResult) string {
 
 func TestRun(t *testing.T) {
 	t.Parallel()
-	ends := func(statuses map[string]api.StackStatus) rollout.Work {
+	ends := func(statuses map[string]api.StackStatus) stackFunc {
 		return func(_ context.Context, k stack.Key, _ func(string)) api.StackResult {
 			switch s := statuses[k.String()]; s {
 			case "":
@@ -77,16 +77,16 @@ func TestRun(t *testing.T) {
 		"a panic":               {[]string{"a b", "c"}, []string{"a:c"}, map[string]api.StackStatus{"a": "panic"}, "a 0 failed\nb 0 planned\nc 1 blocked a"},
 		"a status nobody knows": {[]string{"a", "c"}, []string{"a:c"}, map[string]api.StackStatus{"a": "fine"}, "a 0 failed\nc 1 blocked a"},
 		"an end nobody knows":   {[]string{"a", "c"}, []string{"a:c"}, map[string]api.StackStatus{"a": api.StackApplying}, "a 0 applying\nc 1 blocked a"},
-		"work says skipped":     {[]string{"a", "c"}, []string{"a:c"}, map[string]api.StackStatus{"a": api.StackSkipped}, "a 0 skipped\nc 1 blocked a"},
+		"work says skipped":     {[]string{"a", "c"}, []string{"a:c"}, map[string]api.StackStatus{"a": api.StackSkipped}, "a 0 skipped\nc 1 skipped"},
 		"an empty wave":         {[]string{"", "a"}, nil, nil, "a 1 planned"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			o := rollout.Order{Blocks: blocks(tt.blocks...), Now: time.Now}
+			o := scheduler{Schedule: rollout.Schedule{Blocks: blocks(tt.blocks...)}, now: time.Now}
 			for _, wave := range tt.waves {
 				o.Waves = append(o.Waves, keys(wave))
 			}
-			results := rollout.Run(t.Context(), o, ends(tt.ends))
+			results := o.run(t.Context(), ends(tt.ends))
 			if diff := cmp.Diff(tt.want, told(results)); diff != "" {
 				t.Errorf("(-want +got):\n%s", diff)
 			}
@@ -105,9 +105,9 @@ func TestTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var got []string
 		began := time.Now()
-		o := rollout.Order{
-			Waves: [][]stack.Key{keys("a b c"), keys("d")}, Parallel: 2, Blocks: blocks(), Now: time.Now,
-			Watch: func(e api.RolloutEvent) {
+		o := scheduler{
+			Schedule: rollout.Schedule{Waves: [][]stack.Key{keys("a b c"), keys("d")}, Blocks: blocks()}, parallel: 2, now: time.Now,
+			watch: func(e api.RolloutEvent) {
 				at, err := time.Parse(time.RFC3339Nano, e.Time)
 				if err != nil {
 					t.Error(err)
@@ -123,7 +123,7 @@ func TestTime(t *testing.T) {
 			},
 		}
 		var late func(string)
-		rollout.Run(t.Context(), o, func(_ context.Context, k stack.Key, phase func(string)) api.StackResult {
+		o.run(t.Context(), func(_ context.Context, k stack.Key, phase func(string)) api.StackResult {
 			if late != nil {
 				late("too late")
 			}
@@ -153,8 +153,8 @@ func TestInterrupted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, interrupt := context.WithCancel(t.Context())
 		time.AfterFunc(time.Second, interrupt)
-		o := rollout.Order{Waves: [][]stack.Key{keys("a b c"), keys("d e f")}, Parallel: 2, Blocks: blocks("a:d", "b:e", "c:f"), Now: time.Now}
-		results := rollout.Run(ctx, o, func(ctx context.Context, k stack.Key, _ func(string)) api.StackResult {
+		o := scheduler{Schedule: rollout.Schedule{Waves: [][]stack.Key{keys("a b c"), keys("d e f")}, Blocks: blocks("a:d", "b:e", "c:f")}, parallel: 2, now: time.Now}
+		results := o.run(ctx, func(ctx context.Context, k stack.Key, _ func(string)) api.StackResult {
 			<-ctx.Done()
 			time.Sleep(time.Minute)
 			if k.Path == "a" {
@@ -225,10 +225,10 @@ func (w world) play(t *testing.T) string {
 		ended   = map[stack.Key]bool{}
 		events  = map[string]int{}
 	)
-	o := rollout.Order{Waves: w.waves, Parallel: w.parallel, Blocks: w.dependents, Now: time.Now, Watch: func(e api.RolloutEvent) {
+	o := scheduler{Schedule: rollout.Schedule{Waves: w.waves, Blocks: w.dependents}, parallel: w.parallel, now: time.Now, watch: func(e api.RolloutEvent) {
 		events[e.Event]++
 	}}
-	results := rollout.Run(t.Context(), o, func(_ context.Context, k stack.Key, _ func(string)) api.StackResult {
+	results := o.run(t.Context(), func(_ context.Context, k stack.Key, _ func(string)) api.StackResult {
 		mu.Lock()
 		if working++; working > max(1, w.parallel) {
 			t.Errorf("%d at work", working)
@@ -290,29 +290,4 @@ func TestWorlds(t *testing.T) {
 			rt.Fatalf("it depends on the time (-one +other):\n%s", diff)
 		}
 	})
-}
-
-func TestExit(t *testing.T) {
-	t.Parallel()
-	result := func(s api.StackStatus, exit int) api.StackResult { return api.StackResult{Status: s, Exit: exit} }
-	for name, tt := range map[string]struct {
-		results []api.StackResult
-		want    int
-	}{
-		"none":             {nil, 0},
-		"good":             {[]api.StackResult{result(api.StackPlanned, 2), result(api.StackDrifted, 0)}, 0},
-		"policy":           {[]api.StackResult{result(api.StackRefused, 5), result(api.StackBlocked, 0), result(api.StackRefused, 3)}, 5},
-		"refused":          {[]api.StackResult{result(api.StackRefused, 0)}, 3},
-		"an error first":   {[]api.StackResult{result(api.StackRefused, 5), result(api.StackFailed, 0)}, 1},
-		"failed with 3":    {[]api.StackResult{result(api.StackFailed, 3)}, 3},
-		"blocked alone":    {[]api.StackResult{result(api.StackBlocked, 0)}, 3},
-		"skipped":          {[]api.StackResult{result(api.StackSkipped, 0)}, 1},
-		"no known end":     {[]api.StackResult{result(api.StackApplying, 0)}, 1},
-		"no status":        {[]api.StackResult{result("", 0)}, 1},
-		"no code there is": {[]api.StackResult{result(api.StackFailed, 42)}, 1},
-	} {
-		if got := rollout.Exit(tt.results); got != tt.want {
-			t.Errorf("%s: %d, want %d", name, got, tt.want)
-		}
-	}
 }

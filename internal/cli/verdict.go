@@ -2,75 +2,13 @@ package cli
 
 import (
 	"bytes"
-	"context"
-	"errors"
 	"fmt"
 	"io"
-	"strings"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/policy"
-	"github.com/assize-iac/assize/internal/policy/set"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report"
 )
-
-// This file is what plan and apply share: the stack, its policies, judging.
-
-// retyped completes a hint to plan again: what it says to type next must work
-// where it is typed, on the same stack, with the same policies and place. flags
-// are those of [again].
-func retyped(flags string, err error) error {
-	const command = "assize plan"
-	var e *problem.Error
-	if flags == "" || !errors.As(err, &e) {
-		return err
-	}
-	full := command + flags
-	if strings.TrimSpace(strings.Replace(e.Hint, command, "", 1)) != "" {
-		full = "`" + full + "`" // prose follows, which is not to be typed
-	}
-	e.Hint = strings.ReplaceAll(strings.ReplaceAll(e.Hint, "`"+command+"`", command), command, full)
-	return err
-}
-
-// typed completes a hint that is command and nothing else.
-func typed(command, full string, err error) error {
-	var e *problem.Error
-	if errors.As(err, &e) && e.Hint == command {
-		e.Hint = full
-	}
-	return err
-}
-
-// A reading is a policy set that was loaded in advance.
-type reading struct {
-	policies set.Set
-	err      error
-}
-
-// usable loads the policy set, unless read holds it, and compiles it.
-func (g *Globals) usable(ctx context.Context, dir string, flags policyFlags, read *reading) (set.Set, error) {
-	if read == nil {
-		read = &reading{}
-		read.policies, read.err = g.loadPolicies(dir, flags)
-	}
-	err := read.err
-	if err == nil {
-		err = read.policies.Validate(ctx)
-	}
-	if err != nil {
-		return read.policies, &Exit{ExitPolicy, err}
-	}
-	return read.policies, nil
-}
-
-func (w *work) evaluate(ctx context.Context, policies set.Set, p *plan.Plan) []api.Verdict {
-	w.progress.step("judging")
-	defer w.progress.step("")
-	return policies.EvaluatePlan(ctx, p)
-}
 
 // blocks reports whether one verdict alone stops an apply.
 func blocks(v api.Verdict) bool { return policy.Stand(v) != api.StandsPassed }
@@ -133,4 +71,15 @@ func judges(verdicts []api.Verdict) (n int) {
 		}
 	}
 	return n
+}
+
+// overridden finds the override that lets a verdict pass among those that the
+// gate has found good for one.
+func overridden(v api.Verdict, granted []api.Override) (api.Override, bool) {
+	for _, o := range granted {
+		if policy.Stand(v) == api.StandsSoftFailed && o.Policy == v.Path && o.PolicyDigest == v.Digest {
+			return o, true
+		}
+	}
+	return api.Override{}, false
 }

@@ -33,7 +33,7 @@ func TestHeeded(t *testing.T) {
 	}
 	rapid.Check(t, func(t *rapid.T) {
 		var out bytes.Buffer
-		h := &heeded{to: &out, places: places}
+		h := &diagnosticWriter{to: &out, places: places}
 		for rest := []byte(complaint); len(rest) > 0; {
 			n := rapid.IntRange(1, min(len(rest), 40)).Draw(t, "n")
 			passed := out.Len()
@@ -59,7 +59,7 @@ func TestHeeded(t *testing.T) {
 // TestHeededLongLines: what has no end takes no memory.
 func TestHeededLongLines(t *testing.T) {
 	t.Parallel()
-	h := &heeded{to: &bytes.Buffer{}}
+	h := &diagnosticWriter{to: &bytes.Buffer{}}
 	for range 100 {
 		if _, err := h.Write(slices.Repeat([]byte("x"), 1000)); err != nil {
 			t.Fatal(err)

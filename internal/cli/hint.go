@@ -1,0 +1,113 @@
+package cli
+
+import (
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/assize-iac/assize/internal/problem"
+)
+
+// retyped completes a hint to plan again: what it says to type next must work
+// where it is typed, on the same stack, with the same policies and place. flags
+// are those of [hintFlags].
+func retyped(flags string, err error) error {
+	const command = "assize plan"
+	var e *problem.Error
+	if flags == "" || !errors.As(err, &e) {
+		return err
+	}
+	full := command + flags
+	if strings.TrimSpace(strings.Replace(e.Hint, command, "", 1)) != "" {
+		full = "`" + full + "`" // prose follows, which is not to be typed
+	}
+	e.Hint = strings.ReplaceAll(strings.ReplaceAll(e.Hint, "`"+command+"`", command), command, full)
+	return err
+}
+
+// typed completes a hint that is command and nothing else.
+func typed(command, full string, err error) error {
+	var e *problem.Error
+	if errors.As(err, &e) && e.Hint == command {
+		e.Hint = full
+	}
+	return err
+}
+
+// everyName are these and what says where the plan comes from.
+func everyName() []string { return slices.Concat(judgingNames(), vouchedNames(), forgottenNames()) }
+
+// hintFlags returns the arguments that repeat a plan saved in file.
+func hintFlags(cmd *cobra.Command, at where, file string) string {
+	return quoteAll(at.key) + chosen(cmd, everyName()) + flagged("--out", file)
+}
+
+// chosen repeats those of the named flags that were given, ready to be typed.
+func chosen(cmd *cobra.Command, names []string) string {
+	var b strings.Builder
+	for _, name := range names {
+		f := cmd.Flags().Lookup(name)
+		if f == nil || !f.Changed {
+			continue
+		}
+		values := []string{f.Value.String()}
+		if list, ok := f.Value.(interface{ GetSlice() []string }); ok {
+			values = list.GetSlice()
+		}
+		flag := "--" + name
+		if f.Shorthand != "" {
+			flag = "-" + f.Shorthand
+		}
+		if f.Value.Type() == "bool" { // which takes its value only with =
+			b.WriteString(" " + flag + "=" + f.Value.String())
+			continue
+		}
+		for _, value := range values {
+			b.WriteString(flagged(flag, value))
+		}
+	}
+	return b.String()
+}
+
+// flagged is a flag with its value, or nothing without one.
+func flagged(flag, value string) string {
+	if value == "" {
+		return ""
+	}
+	return " " + flag + quoteAll(value)
+}
+
+// plainWord are the characters that no shell gives a meaning.
+const plainWord = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_./:=-"
+
+// quoteAll writes words for a shell, each after a space; empty ones are none.
+func quoteAll(words ...string) string {
+	var b strings.Builder
+	for _, word := range words {
+		if word == "" {
+			continue
+		}
+		if strings.Trim(word, plainWord) != "" {
+			word = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+		}
+		b.WriteString(" " + word)
+	}
+	return b.String()
+}
+
+// overriding completes a command that overrides the saved plan in file.
+func overriding(file string, at where) string {
+	return "assize override" + quoteAll(file) + at.words() + " --justification TEXT"
+}
+
+// applying completes a command that applies the saved plan in file, judged by the
+// policies of assize.yaml.
+func applying(file string, at where, overrides ...string) string {
+	command := "assize apply" + quoteAll(file) + at.words()
+	for _, path := range overrides {
+		command += flagged("--override", path)
+	}
+	return command
+}

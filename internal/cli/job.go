@@ -1,0 +1,97 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/local"
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/report/page"
+	"github.com/assize-iac/assize/internal/run"
+)
+
+func (g *Globals) driver() *local.Driver {
+	return &local.Driver{Engines: g.Engines, Now: g.Now, Environ: os.Environ(), ExitCode: exitCode}
+}
+
+// A jobPrinter prints a job's events to the streams that its tool writes to.
+type jobPrinter struct {
+	job      *local.Job
+	look     report.Options
+	progress *progress              // nil in a rollout
+	document func(*plan.Plan) error // prints a new plan; may be nil
+}
+
+// attach connects the job of a single-stack command to the terminal and its signals.
+// With json, standard output is reserved for the result.
+func (g *Globals) attach(ctx context.Context, j *local.Job, json bool) (context.Context, *jobPrinter, func()) {
+	ctx, force, stop := interruptible(ctx)
+	p := &jobPrinter{job: j, look: g.reportOptions(), progress: newProgress(g.Err, g.Out, filepath.Base(j.Stack.Dir()))}
+	out := g.Out
+	if json {
+		out, p.look = g.Err, report.Options{}
+	}
+	session := &j.Stack.Session
+	session.Out, session.Err = p.progress.around(out), p.progress.around(g.Err)
+	session.Plain, session.Force = !colored(out), force
+	j.Stack.Step, j.Emit = p.progress.step, p.print
+	return ctx, p, func() {
+		p.progress.stop()
+		stop()
+	}
+}
+
+func (p *jobPrinter) print(event local.Event) error {
+	out, errs := p.job.Stack.Session.Out, p.job.Stack.Session.Err
+	switch e := event.(type) {
+	case local.Warning:
+		report.Problem(errs, "warning", string(e))
+	case local.Planned:
+		if p.document != nil {
+			return p.document(e.Plan)
+		}
+	case local.Evaluated:
+		if err := printVerdicts(out, errs, e.Verdicts, e.Overrides, p.look); err != nil {
+			return err
+		}
+		switch e.Blocked {
+		case run.PhasePlan:
+			fmt.Fprint(errs, "\nno plan file was written\n")
+		case run.PhaseApply:
+			fmt.Fprint(errs, "\nnothing was applied\n")
+		}
+	case local.NotEvaluated:
+		fmt.Fprintf(out, "The plan was not judged again: %s.\n", e.Reason)
+	case local.Compared:
+		if !e.Difference.Equal {
+			fmt.Fprint(out, "\nThe first plan is the one that was judged, the second is what the stack would do now.\n")
+			return report.Diff(out, e.Difference, page.Options{})
+		}
+		fmt.Fprint(out, "\nPlanned again: it would do what was judged.\n")
+	case local.Applying:
+		if p.progress != nil { // the tool reports its own progress
+			p.progress.step("")
+			p.job.Stack.Step = nil
+		}
+	case local.Applied:
+		fmt.Fprintf(out, "\nApplied what was planned at %s%s. [txn %s]\n", e.Warrant.Created, under(e.Result.Policies, len(e.Result.Overrides)), e.Warrant.Run)
+	}
+	return nil
+}
+
+// under says who judged, and how many of them were overridden.
+func under(verdicts []api.Verdict, overridden int) string {
+	if len(verdicts) == 0 {
+		return ""
+	}
+	by := ", judged by " + problem.Count(judges(verdicts), "policy", "policies")
+	if overridden == 0 {
+		return by
+	}
+	return by + ", and " + problem.Count(overridden, "policy was overridden", "policies were overridden")
+}

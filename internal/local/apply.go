@@ -1,0 +1,197 @@
+package local
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"os"
+	"reflect"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/gate"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/runner"
+)
+
+// ApplyOptions configure an apply.
+type ApplyOptions struct {
+	Policies   repo.PolicyOptions
+	Provenance Provenance
+	Labels     plan.Labels
+	File       string   // the saved plan; "" for the default
+	Overrides  []string // files; none for the one beside the warrant
+	Command    string   // for the stack's audit log
+
+	seal     string        // if set, the only acceptable warrant
+	reported []api.Verdict // already emitted, so not repeated
+}
+
+// Apply applies the stack's saved plan. If the last rollout includes the stack, its
+// record is updated, unless another process holds it.
+func (j *Job) Apply(ctx context.Context, o ApplyOptions) (api.Applied, error) {
+	if j.record = j.openOwnRecord(); j.record == nil {
+		return j.apply(ctx, o)
+	}
+	defer j.record.close()
+	before := j.record.find(j.Key)
+	if !j.hasWarrant(o.File) {
+		if before.Status == api.StackApplying && o.File == "" {
+			return run.NewResult(), rollout.NoPlan(before)
+		}
+		return j.apply(ctx, o) // fails with the reason
+	}
+	saved, _ := j.SavedRun(o.File) // apply reports an unreadable one
+	after := rollout.Applying(before, j.driver.timestamp())
+	if err := j.record.put(after); err != nil {
+		return run.NewResult(), err
+	}
+	result, err := j.apply(ctx, o)
+	after.At = j.driver.timestamp()
+	switch {
+	case j.hasWarrant(o.File): // never started
+		after = before
+	case err != nil:
+		after = j.driver.conclude(after, err)
+	case o.File != "" || rollout.Destroys(saved.Warrant) != j.record.destroys(): // docs/rollouts.md, rule 30
+		after = j.driver.conclude(after, problem.New(api.Stale, "another plan than that of the rollout was applied").WithHint("assize plan"))
+	default:
+		after.Status, after.Warrant, after.Run = api.StackApplied, result.Warrant, result.Run
+	}
+	return result, errors.Join(err, j.record.put(after))
+}
+
+func (j *Job) hasWarrant(file string) bool {
+	_, warrant := j.Stack.Files(file)
+	_, err := os.Lstat(warrant)
+	return err == nil
+}
+
+// An attempt is one try at applying a saved plan.
+type attempt struct {
+	*Job
+	options ApplyOptions
+	saved   *runner.Saved
+	current run.Run
+	result  *api.Applied
+}
+
+// apply is the only path to the tool's apply command (docs/warrant.md, rule 4).
+func (j *Job) apply(ctx context.Context, o ApplyOptions) (result api.Applied, err error) {
+	result = run.NewResult()
+	defer func() { run.RecordError(&result, err) }()
+	if err := o.Provenance.refuseSpeculative(); err != nil {
+		return result, err
+	}
+	a := attempt{Job: j, options: o, result: &result}
+	if a.saved, err = j.Stack.Take(o.File); err != nil {
+		return result, j.explainMissingPlan(err, o)
+	}
+	defer a.saved.Close()
+	if a.current, err = run.Resume(a.saved.Warrant); err != nil {
+		return result, run.Refuse([]api.Refusal{{What: "warrant", Message: err.Error(), Hint: problem.Hint(err)}})
+	}
+	w := a.current.Warrant
+	if o.seal != "" && w.Seal != o.seal {
+		return result, problem.New(api.Conflict, "another plan was saved meanwhile").WithHint("assize apply")
+	}
+	result.Warrant, result.Run, result.Summary = w.Seal, w.Run, w.Summary
+	decision, err := a.decide(ctx)
+	if err == nil {
+		err = a.execute(ctx, decision)
+	}
+	return result, err
+}
+
+// decide collects the facts, asks the gate and runs the pre-apply hook. A stale plan is
+// refused before any policy is read.
+func (a *attempt) decide(ctx context.Context) (refused gate.Decision, err error) {
+	o, planned := a.options, a.current.Warrant.Binding
+	if err := a.Stack.ResolveTool(ctx); err != nil {
+		return refused, err
+	}
+	source, err := o.Provenance.merge(planned.Provenance)
+	if err != nil {
+		return refused, err
+	}
+	var facts gate.Facts
+	if facts.Now, err = a.Stack.Verify(ctx, planned, a.saved.Digest, recorded(source.From)); err != nil {
+		return refused, err
+	}
+	if err := o.Provenance.validate(source); err != nil {
+		return refused, err
+	}
+	p, err := a.Stack.Read(ctx, a.saved, planned)
+	if err != nil {
+		return refused, err
+	}
+	policies, err := a.loadPolicies(ctx, o.Policies)
+	if err != nil {
+		return refused, err
+	}
+	if facts.Overrides, err = a.readOverrides(o, source.From.Secrets); err != nil {
+		return refused, &run.PolicyError{Err: err}
+	}
+	p.Flags.Labels = o.Labels
+	p.Flags.Labels.GitRevision = planned.Commit
+	facts.Verdicts = a.evaluate(ctx, policies.WithRun(source), p)
+	facts.Now.Document, facts.Policies, facts.Place, facts.At = p.Digest, policies.VerdictCount(), policies.StackPath, a.driver.Now()
+	decision, err := a.current.Decide(facts, p, a.result)
+	switch {
+	case ctx.Err() != nil: // an interrupt also ends the evaluators, which is not a verdict
+		return refused, problem.New(api.Unavailable, "interrupted; nothing was applied")
+	case decision.Violation():
+		return refused, cmp.Or(a.Emit(Evaluated{a.result.Policies, a.result.Overrides, run.PhaseApply}), err)
+	case err != nil:
+		return refused, err
+	}
+	if err := a.Stack.PreApply(ctx, a.saved, p, decision); err != nil {
+		return refused, err
+	}
+	if len(facts.Verdicts) == 0 {
+		a.notify(NotEvaluated{policies.EmptyReason})
+	}
+	return decision, nil
+}
+
+// execute applies a plan that the gate allowed.
+func (a *attempt) execute(ctx context.Context, decision gate.Decision) error {
+	if !reflect.DeepEqual(a.options.reported, a.result.Policies) {
+		if err := a.Emit(Evaluated{Verdicts: a.result.Policies, Overrides: a.result.Overrides}); err != nil {
+			return err
+		}
+	}
+	if err := a.current.BeginApply(decision); err != nil {
+		return err
+	}
+	w := a.current.Warrant
+	detail := map[string]string{"plan": w.Binding.Plan, "warrant": w.Seal, "command": a.options.Command, "commit": w.Binding.Commit, "policies": describeVerdicts(a.result.Policies)}
+	err := a.Audit(identity.Entry{Action: "apply", Object: w.Run, Detail: detail}, a.options.Labels, func() (err error) {
+		a.notify(Applying{})
+		a.result.State, err = a.Stack.Apply(ctx, a.saved, decision)
+		return err
+	})
+	if err := a.current.EndApply(err); err != nil {
+		return err
+	}
+	a.result.Outcome = api.ApplyDone
+	a.notify(Applied{w, *a.result})
+	return a.Stack.Hook(ctx, "post-apply", runner.HookRun{RunID: w.Run})
+}
+
+// explainMissingPlan improves the error for an apply without a saved plan.
+func (j *Job) explainMissingPlan(err error, o ApplyOptions) error {
+	if _, w, missing := j.savedPreview(); missing == nil && o.File == "" {
+		return problem.New(api.Stale, "the plan is conditional: it was made against what %s will be", strings.Join(w.Upstream, " and ")).
+			WithHint("assize apply at the root, which plans it again when that has been applied")
+	}
+	if problem.Code(err) != api.NotFound || !o.Policies.Explicit() {
+		return err
+	}
+	return problem.New(api.NotFound, `a policy is judged against a saved plan: run "assize plan --out <file>", then "assize apply <file>"`)
+}

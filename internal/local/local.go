@@ -1,0 +1,136 @@
+// Package local drives runs and rollouts in one checkout. It stores their state in
+// .assize directories, executes phases with package runner, and leaves decisions to
+// run, rollout and gate. It prints nothing: callers get events and typed errors.
+package local
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"encoding/hex"
+	"time"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/policy"
+	"github.com/assize-iac/assize/internal/policy/set"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/tofu"
+)
+
+// A Driver holds the dependencies that all stacks of one command share.
+type Driver struct {
+	Engines  []policy.Engine
+	Now      func() time.Time
+	Environ  []string
+	ExitCode func(error) int // for [api.StackResult.Exit]
+
+	tools tofu.Digests
+}
+
+// A Job is one stack, opened for planning, applying or drift detection.
+type Job struct {
+	Config   repo.Config
+	Key      stack.Key
+	Stack    *runner.Stack // the caller sets its output streams
+	Warnings []string      // about its settings
+
+	// Emit receives the job's events. An error stops the job.
+	Emit func(Event) error
+
+	driver   *Driver
+	settings settings.Effective
+	record   *record         // nil outside a rollout
+	snapshot *policySnapshot // nil to load policies when they are needed
+	output   bytes.Buffer    // in a rollout, everything printed about the stack
+}
+
+// Open resolves a stack's settings. It runs nothing and writes nothing.
+func (d *Driver) Open(cfg repo.Config, key stack.Key, mode settings.Mode) (*Job, error) {
+	effective, warnings, err := cfg.Effective(key)
+	if err != nil {
+		return nil, err
+	}
+	s, err := runner.Open(runner.Setup{Root: cfg.Root, Settings: effective, Mode: mode, Environ: d.Environ, Digests: &d.tools})
+	if err != nil {
+		return nil, err
+	}
+	key.Instance = effective.Instance
+	return &Job{Config: cfg, Key: key, Stack: s, Warnings: warnings, Emit: func(Event) error { return nil }, driver: d, settings: effective}, nil
+}
+
+func (d *Driver) timestamp() string { return d.Now().UTC().Format(time.RFC3339) }
+
+func (d *Driver) conclude(r api.StackResult, err error) api.StackResult {
+	return rollout.Conclude(r, err, d.ExitCode(err))
+}
+
+// newID returns prefix and 32 random hexadecimal digits.
+func newID(prefix string) string {
+	var id [16]byte
+	_, _ = rand.Read(id[:]) // never fails
+	return prefix + hex.EncodeToString(id[:])
+}
+
+// notify emits an event whose loss must not stop the job.
+func (j *Job) notify(e Event) { _ = j.Emit(e) }
+
+// A policySnapshot is the result of [repo.LoadPolicies].
+type policySnapshot struct {
+	policies set.Set
+	err      error
+}
+
+// loadPolicies returns the job's compiled policy set.
+func (j *Job) loadPolicies(ctx context.Context, o repo.PolicyOptions) (set.Set, error) {
+	var s policySnapshot
+	if j.snapshot != nil {
+		s = *j.snapshot
+	} else {
+		s.policies, s.err = repo.LoadPolicies(j.Stack.Dir(), o)
+		for _, warning := range s.policies.Warnings {
+			j.notify(Warning(warning))
+		}
+	}
+	s.policies.Engines, s.policies.Now = j.driver.Engines, j.driver.Now
+	if s.err == nil {
+		s.err = s.policies.Validate(ctx)
+	}
+	if s.err != nil {
+		return s.policies, &run.PolicyError{Err: s.err}
+	}
+	return s.policies, nil
+}
+
+func (j *Job) evaluate(ctx context.Context, policies set.Set, p *plan.Plan) []api.Verdict {
+	if step := j.Stack.Step; step != nil {
+		step("judging")
+		defer step("")
+	}
+	return policies.EvaluatePlan(ctx, p)
+}
+
+// SavedRun returns the run of the plan saved in file, or in the default location if
+// file is "". It verifies that the plan file matches the warrant.
+func (j *Job) SavedRun(file string) (run.Run, error) {
+	saved, err := j.Stack.Take(file)
+	if err != nil {
+		return run.Run{}, err
+	}
+	defer saved.Close()
+	return resume(saved)
+}
+
+func resume(saved *runner.Saved) (run.Run, error) {
+	r, err := run.Resume(saved.Warrant)
+	if err == nil && r.Warrant.Binding.Plan != saved.Digest {
+		err = problem.New(api.Stale, "the plan file is not the one that was judged").WithHint("assize plan")
+	}
+	return r, err
+}

@@ -1,0 +1,100 @@
+package local
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/gate"
+	"github.com/assize-iac/assize/internal/policy/input"
+	"github.com/assize-iac/assize/internal/policy/set"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/run"
+)
+
+// OverrideOptions describe an override of a run's soft failures.
+type OverrideOptions struct {
+	PlanFile             string   // "" for the default
+	File                 string   // where to write it; "" for [Job.OverrideFile]
+	Results              []string // digests; none for every soft failure
+	Actor, Justification string
+	Created, Expires     time.Time
+}
+
+// ErrOverrideExists reports that the destination holds a usable override, or another file.
+var ErrOverrideExists = errors.New("override file exists")
+
+// Override writes an override. It replaces only a file whose overrides are all spent.
+func (j *Job) Override(r run.Run, o OverrideOptions) ([]api.Override, error) {
+	doc, err := gate.Override(r.Warrant, gate.Grant{Results: o.Results, Actor: o.Actor, Justification: o.Justification, Expires: o.Expires}, o.Created)
+	if err != nil {
+		return nil, err
+	}
+	file, runID := o.File, "" // a named file may serve any run
+	if file == "" {
+		file, runID = j.OverrideFile(o.PlanFile), r.Warrant.Run
+	}
+	data, err := repo.ReadFile(j.Stack.Dir(), file)
+	if err != nil && problem.Code(err) != api.NotFound {
+		return nil, err
+	}
+	if err == nil && !spent(data, runID, o.Created) {
+		return nil, ErrOverrideExists
+	}
+	if data, err = gate.EncodeOverrides(doc); err != nil {
+		return nil, err
+	}
+	return doc.Overrides, j.Stack.SaveOverride(file, data)
+}
+
+// spent reports whether data holds only overrides that have expired or, if runID is
+// set, belong to other runs.
+func spent(data []byte, runID string, now time.Time) bool {
+	overrides, err := gate.OpenOverrides(data)
+	return err == nil && !slices.ContainsFunc(overrides, func(o api.Override) bool {
+		return (runID == "" || o.Run == runID) && !gate.Ended(o, now)
+	})
+}
+
+// OverrideFile returns the default location of a plan's overrides, relative to the
+// stack if it is inside it.
+func (j *Job) OverrideFile(planFile string) string {
+	file := j.Stack.OverrideFile(planFile)
+	if rel, err := filepath.Rel(j.Stack.Dir(), file); err == nil && filepath.IsLocal(rel) {
+		return rel
+	}
+	return file
+}
+
+// readOverrides reads the named files, or the optional default one. A file that holds a
+// declared secret is an error, because overrides are printed.
+func (j *Job) readOverrides(o ApplyOptions, secrets input.Canaries) ([]api.Override, error) {
+	files := o.Overrides
+	if len(files) == 0 {
+		if _, err := os.Lstat(j.Stack.OverrideFile(o.File)); errors.Is(err, fs.ErrNotExist) {
+			return nil, nil
+		}
+		files = []string{j.OverrideFile(o.File)}
+	}
+	var all []api.Override
+	for _, file := range files {
+		data, err := repo.ReadFile(j.Stack.Dir(), file)
+		if err != nil {
+			return nil, set.FileError("override", file, err)
+		}
+		overrides, err := gate.OpenOverrides(data)
+		if err != nil {
+			return nil, set.FileError("override", file, err)
+		}
+		if err := secrets.Refuse("it", data); err != nil {
+			return nil, set.FileError("override", file, problem.New(problem.Code(err), "%w", err).WithHint("write another override, without it"))
+		}
+		all = append(all, overrides...)
+	}
+	return all, nil
+}

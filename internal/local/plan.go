@@ -1,0 +1,169 @@
+package local
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/gate"
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/policy"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/spec"
+)
+
+// PlanOptions configure a plan.
+type PlanOptions struct {
+	Policies   repo.PolicyOptions
+	Provenance Provenance
+	Flags      plan.Flags
+	Vars       []string // -var and -var-file arguments, in order
+	File       string   // where to save the plan; "" for the default
+
+	known    *api.Provenance             // of an earlier plan that this one replaces
+	verify   func(*runner.Planned) error // the last check before the plan is saved
+	upstream []string                    // for a preview: the stacks whose planned outputs it reads
+	overlay  func(into string) (*runner.Overlay, error)
+}
+
+// A PlanResult describes a plan, as far as it got.
+type PlanResult struct {
+	run.Run
+	Plan        *plan.Plan
+	Changes     bool // the tool has something to apply
+	Saved       bool
+	Voided      bool   // an earlier saved plan was removed
+	EmptyReason string // why no policy applied, if none did
+}
+
+// Plan plans the stack, evaluates the plan and saves it with a warrant. The old plan is
+// removed first, and policies are compiled before the tool starts (docs/warrant.md,
+// rules 4 and 6). After a soft failure the plan is saved and the error is a
+// [run.PolicyError].
+func (j *Job) Plan(ctx context.Context, o PlanOptions) (r PlanResult, err error) {
+	if r.Voided, err = j.Stack.Void(o.File); err != nil {
+		return r, err
+	}
+	source, err := o.source(j.Stack.Dir())
+	if err != nil {
+		return r, err
+	}
+	policies, err := j.loadPolicies(ctx, o.Policies)
+	if err != nil {
+		return r, err
+	}
+	if err := j.Stack.PrePlan(ctx); err != nil {
+		return r, notSaved(err)
+	}
+	r.Run = run.New(newID("run_"), j.driver.Now(), o.upstream)
+	rolloutID, version := j.rolloutVersion() // before the tool reads any upstream state
+	planned, err := j.Stack.Plan(ctx, runner.Options{Flags: o.Flags, Vars: o.Vars, Provenance: recorded(source.From), Overlay: o.overlay})
+	if err != nil {
+		return r, notSaved(err)
+	}
+	defer planned.Close()
+	planned.Binding.Rollout, planned.Binding.RolloutVersion = rolloutID, version
+	r.Plan, r.Changes, r.EmptyReason = planned.Plan, planned.Changes, policies.EmptyReason
+	if err := r.RecordPlan(planned.Binding, planned.Plan.Summary()); err != nil {
+		return r, err
+	}
+	verdicts := j.evaluate(ctx, policies.WithRun(source), planned.Plan)
+	if ctx.Err() != nil { // an interrupt also ends the evaluators, which is not a verdict
+		return r, notSaved(problem.New(api.Unavailable, "interrupted"))
+	}
+	if err := r.RecordVerdicts(policies.StackPath, verdicts); err != nil {
+		return r, err
+	}
+	if err = j.Stack.PostPlan(ctx, r.Warrant.Run, planned); err == nil && o.verify != nil {
+		err = o.verify(planned)
+	}
+	if err != nil {
+		return r, notSaved(err)
+	}
+	if err := j.save(r.Run, planned, o.File); err != nil {
+		return r, err
+	}
+	r.Saved = true
+	if len(r.SoftFailures()) > 0 {
+		return r, &run.PolicyError{}
+	}
+	return r, nil
+}
+
+// source returns the validated provenance of a plan of the stack in dir.
+func (o PlanOptions) source(dir string) (policy.Run, error) {
+	if err := o.Provenance.refuseSpeculative(); err != nil {
+		return policy.Run{}, err
+	}
+	if o.known == nil {
+		return o.Provenance.Resolve(dir)
+	}
+	source, err := o.Provenance.merge(*o.known)
+	if err != nil {
+		return source, err
+	}
+	return source, o.Provenance.validate(source)
+}
+
+// save reports the plan and its verdicts, and stores the plan unless it was denied.
+func (j *Job) save(r run.Run, planned *runner.Planned, file string) error {
+	if err := j.Emit(Planned{planned.Plan}); err != nil {
+		return err
+	}
+	if r.Status == run.Denied {
+		return cmp.Or[error](j.Emit(Evaluated{Verdicts: r.Warrant.Verdicts, Blocked: run.PhasePlan}), &run.PolicyError{})
+	}
+	if err := j.Emit(Evaluated{Verdicts: r.Warrant.Verdicts}); err != nil {
+		return err
+	}
+	warrant, err := gate.Encode(r.Warrant)
+	if err != nil {
+		return err
+	}
+	if r.Status == run.Conditional {
+		return j.Stack.Keep(planned, warrant)
+	}
+	return j.Stack.Save(planned, file, warrant)
+}
+
+// notSaved adds to an error that no plan was saved. A specification's error is a list of
+// positions and stays as it is.
+func notSaved(err error) error {
+	if _, ok := errors.AsType[*spec.Error](err); ok {
+		return err
+	}
+	return &problem.Error{Code: problem.Code(err), Message: err.Error() + "; no plan file was written", Hint: problem.Hint(err), Cause: err}
+}
+
+// stackResult returns the plan's entry in a rollout record.
+func (p PlanResult) stackResult() api.StackResult {
+	r := api.StackResult{Status: api.StackUnchanged}
+	if p.Plan == nil {
+		return r
+	}
+	if p.Saved {
+		r.Warrant, r.Run, r.Upstream = p.Warrant.Seal, p.Warrant.Run, p.Warrant.Upstream
+	}
+	r.Summary, r.Drifted = new(p.Warrant.Summary), len(p.Plan.Drifted)
+	rollout.AddVerdicts(&r, p.Warrant.Verdicts)
+	switch {
+	case p.Status == run.Conditional:
+		r.Status = api.StackConditional
+	case p.Changes:
+		r.Status = api.StackPlanned
+	}
+	switch {
+	case !p.Saved || len(p.SoftFailures()) == 0:
+	case p.Status == run.Conditional: // a preview cannot be overridden (docs/rollouts.md, rule 18)
+		r.Hint = "assize apply plans it again after " + strings.Join(r.Upstream, " and ") + ", and keeps that plan for an override"
+	default:
+		r.Hint = "assize override"
+	}
+	return r
+}

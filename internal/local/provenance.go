@@ -1,0 +1,146 @@
+package local
+
+import (
+	"cmp"
+	"os"
+	"strconv"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/policy"
+	"github.com/assize-iac/assize/internal/policy/input"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/repo"
+)
+
+// Provenance is the caller's unparsed statement of where a plan comes from
+// (docs/decision.md, rule 4). Empty fields take their defaults.
+type Provenance struct {
+	Kind, Commit, Repository, Directory, StackID string
+
+	Metadata  []string // KEY=VALUE
+	SecretEnv []string // names of environment variables
+	Bounds    []string // NAME=N
+}
+
+// Resolve parses and validates p. The defaults describe a manual run of the stack in dir.
+func (p Provenance) Resolve(dir string) (policy.Run, error) {
+	place := cmp.Or(p.Directory, repo.Place(dir))
+	run, err := p.merge(api.Provenance{
+		Kind:    api.ManualRun,
+		Source:  api.InputSource{WorkingDirectory: place},
+		Subject: api.InputSubject{ID: place, Metadata: map[string]string{}},
+	})
+	if err != nil {
+		return run, err
+	}
+	return run, p.validate(run)
+}
+
+// merge parses p and takes its empty fields from known.
+func (p Provenance) merge(known api.Provenance) (run policy.Run, err error) {
+	switch api.RunKind(p.Kind) {
+	case "", api.ManualRun, api.TrackedRun, api.SpeculativeRun:
+	default:
+		return run, problem.New(api.Invalid, "--kind %s is none of manual, tracked, speculative", p.Kind).
+			WithHint("leave it out for a run by hand; --kind tracked is one of a commit")
+	}
+	run.From = input.Provenance{
+		Kind: cmp.Or(api.RunKind(p.Kind), known.Kind),
+		Source: api.InputSource{
+			CommitSHA:        known.Source.CommitSHA,
+			RepositoryID:     cmp.Or(p.Repository, known.Source.RepositoryID),
+			WorkingDirectory: cmp.Or(p.Directory, known.Source.WorkingDirectory),
+		},
+		Subject: api.InputSubject{ID: cmp.Or(p.StackID, known.Subject.ID), Metadata: known.Subject.Metadata},
+	}
+	if p.Commit != "" {
+		run.From.Source.CommitSHA = &p.Commit
+	}
+	if len(p.Metadata) > 0 {
+		if run.From.Subject.Metadata, err = p.readMetadata(); err != nil {
+			return run, err
+		}
+	}
+	if run.From.Secrets, err = p.readSecrets(); err != nil {
+		return run, err
+	}
+	run.Bounds, err = p.readBounds()
+	return run, err
+}
+
+// validate checks explicit values. Defaults are checked only by policies that use them.
+func (p Provenance) validate(run policy.Run) error {
+	if !p.explicit() {
+		return nil
+	}
+	bare := run
+	bare.From.Secrets = nil
+	if err := bare.Validate(); err != nil {
+		return &problem.Error{Code: problem.Code(err), Message: err.Error(), Cause: err,
+			Hint: "--kind, --commit, --repository, --working-directory, --stack-id and --metadata say where the plan comes from"}
+	}
+	return run.Validate()
+}
+
+// refuseSpeculative rejects a run that may never be applied (docs/decision.md, rule 5).
+func (p Provenance) refuseSpeculative() error {
+	if p.Kind != string(api.SpeculativeRun) {
+		return nil
+	}
+	return problem.New(api.Invalid, "a speculative run is never applied").
+		WithHint("judge its plan with `assize policy check --kind speculative`")
+}
+
+// recorded returns the part of a provenance that a warrant stores.
+func recorded(from input.Provenance) api.Provenance {
+	return api.Provenance{Kind: from.Kind, Source: from.Source, Subject: from.Subject}
+}
+
+func (p Provenance) explicit() bool {
+	return p.Kind+p.Commit+p.Repository+p.Directory+p.StackID != "" || len(p.Metadata)+len(p.SecretEnv) > 0
+}
+
+func (p Provenance) readMetadata() (map[string]string, error) {
+	metadata := map[string]string{}
+	for _, pair := range p.Metadata {
+		k, v, ok := strings.Cut(pair, "=")
+		if !ok {
+			return nil, problem.New(api.Invalid, "--metadata %s is no KEY=VALUE", k).WithHint("such as --metadata environment=production")
+		}
+		if _, twice := metadata[k]; twice {
+			return nil, problem.New(api.Invalid, "--metadata says %s twice", k).WithHint("say each key once")
+		}
+		metadata[k] = v
+	}
+	return metadata, nil
+}
+
+// readSecrets rejects an unset variable, which would make any plan look free of it.
+func (p Provenance) readSecrets() (secrets input.Canaries, err error) {
+	for _, name := range p.SecretEnv {
+		value, ok := os.LookupEnv(name)
+		if !ok {
+			return nil, problem.New(api.Invalid, "--secret-env %s: there is no such environment variable, so its value cannot be looked for", name).
+				WithHint("set it for this command, or leave out --secret-env %s", name)
+		}
+		secrets = append(secrets, input.Canary{Name: name, Value: value})
+	}
+	return secrets, nil
+}
+
+// readBounds leaves unset bounds at zero, which selects the default.
+func (p Provenance) readBounds() (input.Bounds, error) {
+	var b input.Bounds
+	for _, pair := range p.Bounds {
+		name, text, _ := strings.Cut(pair, "=")
+		n, err := strconv.Atoi(text)
+		if err != nil || n <= 0 {
+			return b, problem.New(api.Invalid, "--bound %s is no NAME=N", pair).WithHint("such as --bound nodes=200000")
+		}
+		if err := b.Set(name, n); err != nil {
+			return b, err
+		}
+	}
+	return b, nil
+}

@@ -1,0 +1,143 @@
+package local
+
+import (
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// Files in the private directory of the repository's root.
+const (
+	recordName = "rollout.json"
+	lockName   = "rollout.lock"
+)
+
+// A record is the stored state of the last rollout. One process holds it at a time.
+type record struct {
+	file string
+	lock *os.File
+
+	mu      sync.Mutex
+	state   api.Rollout
+	written time.Time
+}
+
+// lockRecord takes the record without reading it. The error is [api.Locked] while
+// another process holds it.
+func lockRecord(root string) (*record, error) {
+	lock, err := runner.LockPrivate(root, lockName)
+	if problem.Code(err) == api.Locked {
+		err = problem.New(api.Locked, "another assize is at work on the stacks of %s", root).WithHint("wait until it has ended")
+	}
+	if err != nil {
+		return nil, err
+	}
+	return &record{file: filepath.Join(filepath.Dir(lock.Name()), recordName), lock: lock}, nil
+}
+
+func (r *record) close() { r.lock.Close() }
+
+// LastRollout reads the record without locking it. The error is [api.NotFound] if
+// there is none.
+func LastRollout(root string) (api.Rollout, error) {
+	data, err := runner.ReadPrivate(root, recordName)
+	if errors.Is(err, fs.ErrNotExist) {
+		err = problem.New(api.NotFound, "no plan over several stacks was made here").WithHint("assize plan")
+	}
+	if err != nil {
+		return api.Rollout{}, err
+	}
+	return rollout.Decode(data)
+}
+
+// Busy reports whether a process holds the record.
+func Busy(root string) bool { return runner.PrivateLocked(root, lockName) }
+
+// openOwnRecord takes the record if it is free and includes the job's stack.
+func (j *Job) openOwnRecord() *record {
+	root := j.Config.Root
+	if _, err := LastRollout(root); err != nil { // locking would create the directory
+		return nil
+	}
+	r, err := lockRecord(root)
+	if err != nil {
+		return nil
+	}
+	if r.state, err = LastRollout(root); err != nil || r.find(j.Key).Status == "" {
+		r.close()
+		return nil
+	}
+	return r
+}
+
+// rolloutVersion returns the ID and version of the checkout's last rollout, if any.
+func (j *Job) rolloutVersion() (string, int) {
+	if j.record == nil {
+		last, _ := LastRollout(j.Config.Root) // without one, an apply replans the stack
+		return last.ID, last.Version
+	}
+	j.record.mu.Lock()
+	defer j.record.mu.Unlock()
+	return j.record.state.ID, j.record.state.Version
+}
+
+func (r *record) destroys() bool { return r.state.Kind == api.RolloutDestroy }
+
+func (r *record) find(k stack.Key) api.StackResult {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return rollout.Find(&r.state, k)
+}
+
+func (r *record) nextStep(g stack.Graph, k stack.Key, saved *api.Warrant) (rollout.Step, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return rollout.NextStep(g, &r.state, k, saved)
+}
+
+// update changes the record and writes it atomically.
+func (r *record) update(change func(*api.Rollout)) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	change(&r.state)
+	return r.write()
+}
+
+func (r *record) put(result api.StackResult) error {
+	return r.update(func(all *api.Rollout) { rollout.Put(all, result) })
+}
+
+// largeRecord is the number of stacks above which plan results are written in batches.
+const largeRecord = 200
+
+// putBatched is put for a result that may be lost in a crash: a large record is written
+// at most once a second.
+func (r *record) putBatched(result api.StackResult) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	rollout.Put(&r.state, result)
+	if len(r.state.Stacks) > largeRecord && time.Since(r.written) < time.Second {
+		return nil
+	}
+	return r.write()
+}
+
+func (r *record) write() error {
+	r.written = time.Now()
+	r.state.Counts = rollout.Count(r.state.Stacks)
+	text, err := json.MarshalIndent(r.state, "", "  ")
+	if err != nil {
+		return problem.New(api.Internal, "cannot encode the rollout record: %w", err)
+	}
+	return runner.WriteFile(r.file, append(text, '\n'))
+}

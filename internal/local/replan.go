@@ -1,0 +1,108 @@
+package local
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/runner"
+)
+
+// replan plans a stack again after its dependencies were applied, and applies the new
+// plan if it matches the reviewed one. Otherwise the new plan stays saved for review
+// (docs/rollouts.md, rule 24).
+func (j *Job) replan(ctx context.Context, reviewed *plan.Plan, inputs api.Binding, o ApplyOptions) (api.StackResult, error) {
+	options, err := o.planOptions(inputs)
+	if err != nil {
+		return j.record.find(j.Key), err
+	}
+	// Unknown values in the reviewed plan would hide an edit (docs/rollouts.md, rule 26).
+	options.verify = func(p *runner.Planned) error {
+		return cmp.Or(j.Stack.Recheck(inputs, p.Binding), run.CompareVariables(reviewed, p.Plan, j.setPerMode))
+	}
+	planned, err := j.Plan(ctx, options)
+	r := planned.stackResult()
+	if !planned.Saved {
+		return r, err
+	}
+	difference, mismatch := run.CompareReplan(reviewed, planned.Plan)
+	if !difference.Equal {
+		j.notify(Compared{difference})
+	}
+	if err := cmp.Or(err, mismatch); err != nil || !planned.Changes {
+		return r, err
+	}
+	j.notify(Compared{difference})
+	o.seal, o.reported = r.Warrant, planned.Warrant.Verdicts
+	return j.applyRecorded(ctx, r, o)
+}
+
+// planOptions returns the options for repeating an earlier plan during an apply.
+func (o ApplyOptions) planOptions(earlier api.Binding) (PlanOptions, error) {
+	flags, err := runner.FlagsOf(earlier)
+	return PlanOptions{Policies: o.Policies, Provenance: o.Provenance, Flags: flags, known: &earlier.Provenance}, err
+}
+
+// setPerMode reports whether the stack's env setting assigns a variable.
+func (j *Job) setPerMode(variable string) bool {
+	_, ok := j.settings.Env["TF_VAR_"+variable]
+	return ok
+}
+
+// reviewedPlan returns the preview or saved plan that a replan is compared with, after
+// checking that its inputs are unchanged.
+func (j *Job) reviewedPlan(ctx context.Context, step rollout.Step) (*plan.Plan, api.Binding, error) {
+	if step == rollout.ReplanPreview {
+		p, w, err := j.savedPreview()
+		if err == nil {
+			err = j.verifyInputs(ctx, w)
+		}
+		return p, w.Binding, err
+	}
+	saved, err := j.Stack.Take("")
+	if err != nil {
+		return nil, api.Binding{}, err
+	}
+	defer saved.Close()
+	r, err := resume(saved)
+	if err == nil {
+		err = j.verifyInputs(ctx, r.Warrant)
+	}
+	if err != nil {
+		return nil, api.Binding{}, err
+	}
+	p, err := j.Stack.Read(ctx, saved, r.Warrant.Binding)
+	if err == nil && p.Digest != r.Warrant.Binding.Document {
+		err = problem.New(api.Stale, "the plan does not say what was judged").WithHint("assize plan")
+	}
+	return p, r.Warrant.Binding, err
+}
+
+func (j *Job) verifyInputs(ctx context.Context, w api.Warrant) error {
+	if err := j.Stack.ResolveTool(ctx); err != nil {
+		return err
+	}
+	_, err := j.Stack.Verify(ctx, w.Binding, w.Binding.Plan, w.Binding.Provenance)
+	return err
+}
+
+// savedPreview returns the stored preview, after checking it against its warrant.
+func (j *Job) savedPreview() (*plan.Plan, api.Warrant, error) {
+	raw, warrant, err := j.Stack.Kept()
+	if err != nil {
+		return nil, api.Warrant{}, err
+	}
+	r, err := run.Resume(warrant)
+	if err != nil {
+		return nil, r.Warrant, err
+	}
+	p, err := plan.Decode(raw)
+	if err != nil || p.Digest != r.Warrant.Binding.Document {
+		err = problem.New(api.Stale, "the conditional plan is not the one that was judged").WithHint("assize plan")
+	}
+	return p, r.Warrant, err
+}

@@ -1,0 +1,158 @@
+package local
+
+import (
+	"cmp"
+	"context"
+	"io"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/tofu"
+)
+
+// A Rollout runs one command over several stacks of a repository. Call [Rollout.Lock]
+// before planning or applying.
+type Rollout struct {
+	Driver     *Driver
+	Repository *repo.Repository
+	Parallel   int
+	Observer   Observer
+
+	record *record
+}
+
+// An Observer presents a rollout.
+type Observer interface {
+	// Progress is called by one goroutine at a time.
+	Progress(api.RolloutEvent)
+	// Attach connects a job's events. Everything about the job is to be written to output.
+	Attach(j *Job, output io.Writer)
+	// Explain adapts the hints in a job's result and error before they are recorded.
+	Explain(j *Job, r *api.StackResult, err error) error
+	// Done receives a job's result and output.
+	Done(r api.StackResult, output []byte)
+}
+
+// Lock takes the repository's rollout record until [Rollout.Close].
+func (r *Rollout) Lock() (err error) {
+	r.record, err = lockRecord(r.Repository.Config.Root)
+	return err
+}
+
+// Close releases the record.
+func (r *Rollout) Close() {
+	if r.record != nil {
+		r.record.close()
+	}
+}
+
+func (r *Rollout) newRecord(kind api.RolloutKind) api.Rollout {
+	return api.Rollout{
+		Format: api.RolloutFormat, ID: newID("rollout_"), Created: r.Driver.timestamp(),
+		Kind: kind, Base: r.Repository.Base.Name, Commit: runner.Commit(r.Repository.Config.Root), Stacks: []api.StackResult{},
+	}
+}
+
+// A task is the work to do on each of several stacks.
+type task struct {
+	kind api.RolloutKind
+	mode settings.Mode
+	keys []stack.Key
+	work func(context.Context, *Job) (api.StackResult, error)
+}
+
+// execute runs a task in waves and records the results.
+func (r *Rollout) execute(ctx context.Context, t task) (api.Rollout, error) {
+	var out api.Rollout
+	if r.record == nil {
+		out = r.newRecord(t.kind)
+	} else {
+		out = r.record.state
+		out.Kind = t.kind
+	}
+	watch := func(e api.RolloutEvent) {
+		if e.Rollout != nil {
+			begun := out
+			begun.Stacks, begun.Counts = e.Rollout.Stacks, e.Rollout.Counts
+			e.Rollout = &begun
+		}
+		r.Observer.Progress(e)
+	}
+	s := scheduler{Schedule: rollout.NewSchedule(r.Repository.Graph, t.kind, t.keys), parallel: r.Parallel, watch: watch, now: r.Driver.Now}
+	out.Stacks = s.run(ctx, func(ctx context.Context, k stack.Key, phase func(string)) api.StackResult {
+		return r.store(t.kind, r.executeStack(ctx, t, k, phase))
+	})
+	out.Counts = rollout.Count(out.Stacks)
+	if r.record == nil {
+		return out, nil
+	}
+	return out, r.record.update(func(all *api.Rollout) { rollout.Merge(all, out.Stacks...) })
+}
+
+func (r *Rollout) executeStack(ctx context.Context, t task, k stack.Key, phase func(string)) api.StackResult {
+	j, err := r.Driver.Open(r.Repository.Config, k, t.mode)
+	if err != nil {
+		return r.Driver.conclude(api.StackResult{Stack: k.String()}, err)
+	}
+	j.record = r.record
+	j.Stack.Step = func(doing string) {
+		if doing != "" {
+			phase(doing)
+		}
+	}
+	r.Observer.Attach(j, &j.output)
+	result, err := t.work(ctx, j)
+	result.Stack, result.Warnings = k.String(), append(j.Warnings, result.Warnings...)
+	err = r.Observer.Explain(j, &result, err)
+	result = r.Driver.conclude(result, err)
+	if result.Status == api.StackFailed {
+		if diagnostics := tofu.Errors(j.output.String()); len(diagnostics) > 0 {
+			result.Error += ": " + diagnostics[0].Summary
+		}
+	}
+	r.Observer.Done(result, j.output.Bytes())
+	return result
+}
+
+// store records a result. A stack whose result cannot be written has failed, because
+// the next command would not know about it.
+func (r *Rollout) store(kind api.RolloutKind, result api.StackResult) api.StackResult {
+	result.At = cmp.Or(result.At, r.Driver.timestamp())
+	if r.record == nil {
+		return result
+	}
+	put := r.record.put
+	if kind == api.RolloutPlan {
+		put = r.record.putBatched
+	}
+	if err := put(result); err != nil && result.Status.Good() {
+		return r.Driver.conclude(result, err)
+	}
+	return result
+}
+
+// Drift plans the stacks without saving or evaluating the plans.
+func (r *Rollout) Drift(ctx context.Context, keys []stack.Key) (api.Rollout, error) {
+	return r.execute(ctx, task{kind: api.RolloutDrift, mode: settings.Drift, keys: keys, work: detectDrift})
+}
+
+func detectDrift(ctx context.Context, j *Job) (api.StackResult, error) {
+	r := api.StackResult{Status: api.StackUnchanged}
+	if err := j.Stack.PrePlan(ctx); err != nil {
+		return r, err
+	}
+	planned, err := j.Stack.Plan(ctx, runner.Options{})
+	if err != nil {
+		return r, err
+	}
+	defer planned.Close()
+	r.Summary, r.Drifted = new(planned.Plan.Summary()), len(planned.Plan.Drifted)
+	if planned.Changes || r.Drifted > 0 {
+		r.Status = api.StackDrifted
+	}
+	return r, j.Stack.PostPlan(ctx, newID("run_"), planned)
+}

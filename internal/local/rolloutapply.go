@@ -1,0 +1,115 @@
+package local
+
+import (
+	"cmp"
+	"context"
+	"path/filepath"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// Resume loads the last rollout and returns its stacks, or those that match patterns.
+// With patterns, there need not be a last rollout.
+func (r *Rollout) Resume(patterns []string) (keys []stack.Key, err error) {
+	r.record.state, err = LastRollout(r.Repository.Config.Root)
+	if problem.Code(err) == api.NotFound && len(patterns) > 0 {
+		r.record.state, err = r.newRecord(api.RolloutApply), nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	if len(patterns) > 0 {
+		return r.Repository.Select(patterns)
+	}
+	for _, result := range r.record.state.Stacks {
+		k, err := stack.ParseKey(result.Stack)
+		if err != nil {
+			return nil, err
+		}
+		if _, ok := r.Repository.Graph.Stack(k); !ok {
+			return nil, problem.New(api.Stale, "%s was planned, and is no stack any more", k).WithHint("assize plan")
+		}
+		keys = append(keys, k)
+	}
+	return keys, nil
+}
+
+// Unfinished reports whether a stack has work left, including a plan that was made
+// separately since (docs/rollouts.md, rule 22).
+func (r *Rollout) Unfinished(k stack.Key) bool {
+	last := r.record.find(k)
+	if rollout.Unfinished(last) {
+		return true
+	}
+	j, err := r.Driver.Open(r.Repository.Config, k, settings.Apply)
+	if err != nil {
+		return true
+	}
+	saved, err := j.SavedRun("")
+	return problem.Code(err) != api.NotFound && saved.Warrant.Run != last.Run
+}
+
+// Apply applies the stacks in the direction in which they were planned. All policies are
+// read first, so that one stack's apply cannot edit them for the next
+// (docs/rollouts.md, rule 31).
+func (r *Rollout) Apply(ctx context.Context, keys []stack.Key, o ApplyOptions) (api.Rollout, error) {
+	kind := api.RolloutApply
+	if r.record.destroys() {
+		kind = api.RolloutDestroy
+	}
+	snapshots := map[stack.Key]*policySnapshot{}
+	for _, k := range keys {
+		policies, err := repo.LoadPolicies(filepath.Join(r.Repository.Config.Root, filepath.FromSlash(k.Path)), o.Policies)
+		snapshots[k] = &policySnapshot{policies, err}
+	}
+	return r.execute(ctx, task{kind: kind, mode: settings.Apply, keys: keys, work: func(ctx context.Context, j *Job) (api.StackResult, error) {
+		j.snapshot = snapshots[j.Key]
+		return r.applyStack(ctx, j, o)
+	}})
+}
+
+func (r *Rollout) applyStack(ctx context.Context, j *Job, o ApplyOptions) (api.StackResult, error) {
+	last := r.record.find(j.Key)
+	var warrant *api.Warrant
+	saved, unreadable := j.SavedRun("")
+	if unreadable == nil {
+		warrant = &saved.Warrant
+	} else if problem.Code(unreadable) == api.NotFound {
+		unreadable = nil
+	}
+	step, err := r.record.nextStep(r.Repository.Graph, j.Key, warrant)
+	switch {
+	case err == nil && step == rollout.Skip && last.Status == api.StackUnchanged:
+		return last, nil
+	case err != nil || unreadable != nil:
+		return last, cmp.Or(unreadable, err)
+	case step == rollout.Skip:
+		last.Summary = nil // applied earlier; this command changes nothing
+		return last, nil
+	case step == rollout.ApplySaved && j.Config.Settings.Apply.FromPlan.Value:
+		o.seal = warrant.Seal
+		return j.applyRecorded(ctx, last, o)
+	}
+	reviewed, binding, err := j.reviewedPlan(ctx, step)
+	if err != nil {
+		return last, err
+	}
+	return j.replan(ctx, reviewed, binding, o)
+}
+
+// applyRecorded records that the apply has begun, then applies (docs/rollouts.md, rule 25).
+func (j *Job) applyRecorded(ctx context.Context, last api.StackResult, o ApplyOptions) (api.StackResult, error) {
+	last.Stack = j.Key.String()
+	if err := j.record.put(rollout.Applying(last, j.driver.timestamp())); err != nil {
+		return last, err
+	}
+	applied, err := j.apply(ctx, o)
+	r := api.StackResult{Status: api.StackApplied, Summary: &applied.Summary, Warrant: applied.Warrant, Run: applied.Run}
+	rollout.AddVerdicts(&r, applied.Policies)
+	return r, err
+}

@@ -1,0 +1,172 @@
+package local
+
+import (
+	"context"
+	"fmt"
+	"io/fs"
+	"path"
+	"path/filepath"
+	"slices"
+	"sync"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/preview"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// Plan starts a new rollout and plans its stacks. The previous rollout and the stacks'
+// saved plans are voided first, and every stack is recorded as skipped, so that a killed
+// plan cannot pass for a complete one (docs/rollouts.md, rules 20 and 29).
+func (r *Rollout) Plan(ctx context.Context, keys []stack.Key, o PlanOptions) (api.Rollout, error) {
+	kind := api.RolloutPlan
+	if o.Flags.Destroy {
+		kind = api.RolloutDestroy
+	}
+	started := r.newRecord(kind)
+	started.Stacks = rollout.NewSchedule(r.Repository.Graph, kind, keys).Results(api.StackSkipped)
+	if err := r.record.update(func(all *api.Rollout) { *all = started }); err != nil || len(keys) == 0 {
+		return started, err
+	}
+	r.void(keys)
+	files, err := scan.Checkout(r.Repository.Config.Root)
+	if err != nil {
+		return started, err
+	}
+	p := &planner{options: o, files: files, stacks: r.Repository.Graph, owners: map[stack.State]stack.Key{}, pending: preview.Pending{}, changed: map[string]bool{}}
+	for _, k := range keys {
+		if s, ok := p.stacks.Stack(k); ok && s.State != (stack.State{}) {
+			p.owners[s.State] = k
+		}
+	}
+	if !o.Flags.Destroy {
+		if p.provider, err = preview.Serve(); err != nil {
+			return started, err
+		}
+		defer p.provider.Close()
+	}
+	return r.execute(ctx, task{kind: kind, mode: settings.Plan, keys: keys, work: p.planStack})
+}
+
+// Discard removes the stacks' saved plans and empties the record.
+func (r *Rollout) Discard(keys []stack.Key) error {
+	r.void(keys)
+	return r.record.update(func(all *api.Rollout) { *all = r.newRecord(all.Kind) })
+}
+
+// void removes saved plans. A failure is reported when that stack is planned.
+func (r *Rollout) void(keys []stack.Key) {
+	for _, k := range keys {
+		if j, err := r.Driver.Open(r.Repository.Config, k, settings.Plan); err == nil {
+			_, _ = j.Stack.Void("")
+		}
+	}
+}
+
+// A planner plans each stack against the planned outputs of earlier ones (docs/preview.md).
+type planner struct {
+	options  PlanOptions
+	files    fs.FS
+	stacks   stack.Graph
+	owners   map[stack.State]stack.Key // of the rollout's states
+	provider *preview.Provider         // nil in a destroy, where upstream stacks go last
+
+	mu      sync.Mutex
+	pending preview.Pending
+	changed map[string]bool // by stack key
+}
+
+func (p *planner) planStack(ctx context.Context, j *Job) (api.StackResult, error) {
+	o := p.options
+	dir, reading, err := p.stateReads(ctx, j)
+	if err != nil {
+		return api.StackResult{}, err
+	}
+	pending := p.pendingInputs(j, reading)
+	if len(pending) > 0 {
+		o.upstream, o.overlay = pending.Keys(), p.overlay(j, preview.Mirroring{Path: dir, Reading: reading, Upstreams: pending.Upstreams()})
+	}
+	planned, err := j.Plan(ctx, o)
+	if err != nil {
+		return planned.stackResult(), pending.Annotate(err, j.output.String())
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if s, _ := p.stacks.Stack(j.Key); planned.Changes && p.provider != nil {
+		p.changed[j.Key.String()] = true
+		p.pending.Add(s, planned.Plan, planned.Warrant.Binding.State)
+	}
+	return planned.stackResult(), nil
+}
+
+// stateReads returns the tool's directory, relative to the root, and the states that the
+// configuration there reads.
+func (p *planner) stateReads(ctx context.Context, j *Job) (dir string, reading scan.Reading, err error) {
+	if p.provider == nil && !j.Stack.Specified() || j.Stack.ResolveTool(ctx) != nil { // Plan reports the error
+		return "", reading, nil
+	}
+	if dir, err = filepath.Rel(j.Config.Root, j.Stack.Session.Dir); err != nil {
+		return "", reading, err
+	}
+	effective := j.settings
+	effective.Path = filepath.ToSlash(dir)
+	if reading, err = scan.Reads(p.files, effective, j.Stack.Session.Tool.Name); err != nil || !j.Stack.Specified() {
+		return effective.Path, reading, err
+	}
+	for i, read := range reading.Reads { // report positions in the CUE source
+		if at := j.Stack.Places()[read.Block+"."+read.Kind+"."+read.Name]; at.File != "" {
+			reading.Reads[i].Position = fmt.Sprintf("%s:%d", path.Join(j.Key.Path, at.File), at.Line)
+		}
+	}
+	return effective.Path, reading, p.checkOrder(j.Key, reading)
+}
+
+// checkOrder refuses a specification that, once evaluated, reads a stack of this rollout
+// that the graph does not place before it (docs/scan.md, rule 41).
+func (p *planner) checkOrder(k stack.Key, reading scan.Reading) error {
+	s, _ := p.stacks.Stack(k)
+	dependencies := p.stacks.Dependencies(k)
+	for _, r := range reading.Reads {
+		for _, state := range r.States {
+			if owner, ok := p.owners[state]; ok && owner != k && !slices.Contains(s.Reads, state) && !slices.Contains(dependencies, owner) {
+				return problem.New(api.Invalid, "%s: %s reads the state of %s, which the graph could not know", r.Position, k, owner).
+					WithHint("say depends_on: [%s] in %s", owner, path.Join(k.Path, repo.DirectoryConfigName))
+			}
+		}
+	}
+	return nil
+}
+
+// pendingInputs returns the planned outputs that a stack reads. It warns about changing
+// dependencies whose effect the plan cannot show.
+func (p *planner) pendingInputs(j *Job, reading scan.Reading) preview.Pending {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	pending := p.pending.ReadBy(reading)
+	for _, e := range p.stacks.Shape().Edges {
+		if _, read := pending[e.To]; e.From == j.Key.String() && e.Kind == api.DependsOn && p.changed[e.To] && !read {
+			j.Warnings = append(j.Warnings, e.To+" changes, and nothing of it is read here: it comes first, and what that does to this stack is not known")
+		}
+	}
+	return pending
+}
+
+// overlay returns the function that prepares a preview's working directory.
+func (p *planner) overlay(j *Job, m preview.Mirroring) func(string) (*runner.Overlay, error) {
+	return func(into string) (*runner.Overlay, error) {
+		tool := j.Stack.Session.Tool
+		environ, err := p.provider.Environ(tool.Name, tool.Getenv)
+		if err != nil {
+			return nil, err
+		}
+		m.Root, m.Into, m.Tool, m.DataDir = j.Config.Root, into, tool.Name, j.Stack.Session.DataDir()
+		dir, warnings, err := preview.Mirror(m)
+		j.Warnings = append(j.Warnings, warnings...)
+		return &runner.Overlay{Dir: dir, Environ: []string{environ}, Native: preview.Native}, err
+	}
+}

@@ -1,0 +1,104 @@
+package local
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// A scheduler executes the actions of [rollout.Next] in goroutines.
+type scheduler struct {
+	rollout.Schedule
+	parallel int                    // less than 1 means 1
+	watch    func(api.RolloutEvent) // may be nil
+	now      func() time.Time
+
+	mu      sync.Mutex // guards results and calls of watch
+	results []api.StackResult
+}
+
+// A stackFunc runs one stack and reports each phase that it enters.
+type stackFunc func(ctx context.Context, k stack.Key, phase func(string)) api.StackResult
+
+// run returns one result per stack, by wave and key (docs/rollouts.md, rules 1 to 6).
+// After an interrupt it starts nothing, but waits for running stacks.
+func (s *scheduler) run(ctx context.Context, work stackFunc) []api.StackResult {
+	s.results = s.Results("")
+	index := map[string]int{}
+	for i, r := range s.results {
+		index[r.Stack] = i
+	}
+	s.emit(api.RolloutEvent{Event: "begin", Rollout: &api.Rollout{
+		Format: api.RolloutFormat, Stacks: slices.Clone(s.results), Counts: api.RolloutCounts{Stacks: len(s.results)},
+	}})
+	slots := make(chan struct{}, max(1, s.parallel))
+	for {
+		actions := rollout.Next(s.Schedule, s.results)
+		if len(actions) == 0 {
+			return s.results
+		}
+		var running sync.WaitGroup
+		for _, a := range actions {
+			i := index[a.Stack.String()]
+			if a.BlockedBy != "" {
+				s.finish(i, api.StackResult{Status: api.StackBlocked, Via: a.BlockedBy}, 0)
+				continue
+			}
+			if a.Skip || !acquire(ctx, slots) {
+				s.finish(i, api.StackResult{Status: api.StackSkipped}, 0)
+				continue
+			}
+			running.Go(func() {
+				defer func() { <-slots }()
+				s.runStack(ctx, i, a.Stack, work)
+			})
+		}
+		running.Wait()
+	}
+}
+
+// runStack records a result however work ends (docs/rollouts.md, rule 5).
+func (s *scheduler) runStack(ctx context.Context, i int, k stack.Key, work stackFunc) {
+	started := s.now()
+	var result api.StackResult
+	defer func() {
+		_ = recover() // not shown: the value may come from the plan
+		s.finish(i, rollout.Validated(result), s.now().Sub(started))
+	}()
+	result = work(ctx, k, func(phase string) {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		if s.results[i].Status == "" {
+			s.emit(api.RolloutEvent{Event: "phase", Stack: k.String(), Phase: phase})
+		}
+	})
+}
+
+func (s *scheduler) finish(i int, result api.StackResult, took time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	result.Stack, result.Wave, result.Seconds = s.results[i].Stack, s.results[i].Wave, float64(took.Milliseconds())/1000
+	s.results[i] = result
+	s.emit(api.RolloutEvent{Event: "stack", Stack: result.Stack, Result: &result})
+}
+
+func (s *scheduler) emit(e api.RolloutEvent) {
+	if s.watch != nil {
+		e.Time = rollout.Timestamp(s.now())
+		s.watch(e)
+	}
+}
+
+// acquire waits for a slot. It reports false after an interrupt, even if one is free.
+func acquire(ctx context.Context, slots chan<- struct{}) bool {
+	select {
+	case slots <- struct{}{}:
+	case <-ctx.Done():
+	}
+	return ctx.Err() == nil
+}

@@ -1,0 +1,120 @@
+package rollout
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/policy"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// Decode reads a stored rollout record.
+func Decode(data []byte) (api.Rollout, error) {
+	var r api.Rollout
+	dec := json.NewDecoder(bytes.NewReader(data))
+	dec.DisallowUnknownFields()
+	if err := dec.Decode(&r); err != nil || r.Format != api.RolloutFormat {
+		return r, problem.New(api.Stale, "the record of the last rollout cannot be read: it was damaged, or another version wrote it").
+			WithHint("assize plan makes a new one")
+	}
+	for i := range r.Stacks { // older records have no versions
+		assignVersion(&r, &r.Stacks[i])
+	}
+	return r, nil
+}
+
+// assignVersion numbers a newly completed apply.
+func assignVersion(r *api.Rollout, result *api.StackResult) {
+	if result.Status == api.StackApplied && result.Version == 0 {
+		r.Version++
+		result.Version = r.Version
+	}
+}
+
+// Find returns the recorded result of a stack. It has no status if there is none.
+func Find(r *api.Rollout, k stack.Key) api.StackResult {
+	if i := index(r, k.String()); i >= 0 {
+		return r.Stacks[i]
+	}
+	return api.StackResult{Stack: k.String()}
+}
+
+// Merge records results. A stack that was not started keeps its earlier result.
+func Merge(r *api.Rollout, results ...api.StackResult) {
+	for _, result := range results {
+		i := index(r, result.Stack)
+		if i < 0 || !unstarted(result.Status) || unstarted(r.Stacks[i].Status) {
+			Put(r, result)
+		}
+	}
+}
+
+// Put replaces a stack's result. Findings are not stored, and a repeated report of an
+// apply keeps its summary and version.
+func Put(r *api.Rollout, result api.StackResult) {
+	i := index(r, result.Stack)
+	if i < 0 {
+		i, r.Stacks = len(r.Stacks), append(r.Stacks, api.StackResult{})
+	}
+	result.Findings = nil
+	if previous := r.Stacks[i]; result.Status == api.StackApplied {
+		result.Summary, result.Version = cmp.Or(result.Summary, previous.Summary), cmp.Or(result.Version, previous.Version)
+	}
+	assignVersion(r, &result)
+	r.Stacks[i] = result
+}
+
+func index(r *api.Rollout, key string) int {
+	return slices.IndexFunc(r.Stacks, func(s api.StackResult) bool { return s.Stack == key })
+}
+
+func unstarted(s api.StackStatus) bool { return s == api.StackBlocked || s == api.StackSkipped }
+
+// Unfinished reports whether a recorded stack has work left.
+func Unfinished(r api.StackResult) bool {
+	return r.Status != api.StackApplied && r.Status != api.StackUnchanged
+}
+
+// Applying returns the result to record before an apply starts.
+func Applying(r api.StackResult, at string) api.StackResult {
+	r.Status, r.At, r.Error, r.Hint, r.Exit, r.Version = api.StackApplying, at, "", "", 0, 0
+	return r
+}
+
+// Conclude completes a result with the error and exit code that its run ended with.
+func Conclude(r api.StackResult, err error, code int) api.StackResult {
+	if err == nil {
+		r.Error, r.Hint = "", ""
+		return r
+	}
+	r.Status, r.Exit, r.Hint = api.StackFailed, code, cmp.Or(problem.Hint(err), r.Hint)
+	r.Error = cmp.Or(err.Error(), r.Error, "a policy refuses the plan")
+	if code == exitRefused || code == exitPolicy {
+		r.Status = api.StackRefused
+	}
+	return r
+}
+
+// AddVerdicts adds findings, their counts and the violated policies to a result.
+func AddVerdicts(r *api.StackResult, verdicts []api.Verdict) {
+	check := policy.Collect([]policy.Judged{{Verdicts: verdicts}})
+	r.Denied, r.Warned, r.Findings = check.Counts.Deny, check.Counts.Warn, check.Findings
+	var violated []string
+	for _, v := range verdicts {
+		switch policy.Stand(v) {
+		case api.StandsPassed:
+		case api.StandsSoftFailed:
+			violated = append(violated, v.Path+" (soft-mandatory)")
+		default:
+			violated = append(violated, v.Path)
+		}
+	}
+	if len(violated) > 0 {
+		r.Error = "the plan violates " + strings.Join(violated, " and ")
+	}
+}

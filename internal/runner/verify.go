@@ -1,0 +1,73 @@
+package runner
+
+import (
+	"context"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/gate"
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/run"
+)
+
+// Verify initialises the directory and returns its current inputs, or a
+// [run.RefusedError] if they differ from the plan's. Files are compared first, because
+// a different tool or lock file must not be run at all (docs/warrant.md, rule 4).
+func (s *Stack) Verify(ctx context.Context, planned api.Binding, planDigest string, from api.Provenance) (api.Binding, error) {
+	now := planned
+	now.Plan, now.Document, now.Provenance = planDigest, "", from
+	now, err := s.HashInputs(now)
+	if err != nil {
+		return now, err
+	}
+	early := gate.Still(planned, now)
+	if gate.Unsafe(early) {
+		return now, run.Refuse(early)
+	}
+	if err = s.Prepare(ctx); err == nil {
+		var observed api.Binding
+		if observed, err = s.Observe(ctx, now); err == nil {
+			return observed, run.Refuse(gate.Compare(planned, observed))
+		}
+	}
+	// A changed input is the more useful explanation of a failed init.
+	if early = append(early, gate.Configuration(planned, now)...); len(early) > 0 && ctx.Err() == nil {
+		return now, run.Refuse(early)
+	}
+	return now, err
+}
+
+// Recheck compares the inputs again without running the tool. The tool's version and
+// the state are taken from observed.
+func (s *Stack) Recheck(planned, observed api.Binding) error {
+	now, err := s.HashInputs(planned)
+	if err != nil {
+		return err
+	}
+	now.Tool.Version, now.State = observed.Tool.Version, observed.State
+	return run.Refuse(gate.Compare(planned, now))
+}
+
+// PreApply runs the pre-apply hook, and refuses the plan if an input changed meanwhile.
+func (s *Stack) PreApply(ctx context.Context, v *Saved, p *plan.Plan, d gate.Decision) error {
+	if err := run.Authorize(d, v.Digest); err != nil {
+		return err
+	}
+	w := d.Warrant()
+	if err := s.Hook(ctx, "pre-apply", HookRun{RunID: w.Run, PlanJSON: p.Raw, PlanFile: v.copy}); err != nil {
+		return err
+	}
+	return s.Recheck(w.Binding, w.Binding) // the tool itself compares the state's serial
+}
+
+// PrePlan resolves the tool and runs the pre-plan hook.
+func (s *Stack) PrePlan(ctx context.Context) error {
+	if err := s.ResolveTool(ctx); err != nil {
+		return err
+	}
+	return s.Hook(ctx, "pre-plan", HookRun{})
+}
+
+// PostPlan runs the post-plan hook.
+func (s *Stack) PostPlan(ctx context.Context, runID string, p *Planned) error {
+	return s.Hook(ctx, "post-plan", HookRun{RunID: runID, PlanJSON: p.Plan.Raw, PlanFile: p.file})
+}

@@ -1,0 +1,36 @@
+package tofu
+
+import (
+	"regexp"
+	"strings"
+)
+
+// A Diagnostic is one error in the tool's human-readable output.
+type Diagnostic struct {
+	Summary string
+	Detail  string // on one line
+}
+
+var colorCode = regexp.MustCompile("\x1b\\[[0-9;]*m")
+
+// Errors returns the errors in the tool's output, with or without colours.
+func Errors(output string) []Diagnostic {
+	var all []Diagnostic
+	var details [][]string
+	inError := false
+	for line := range strings.Lines(output) {
+		line = strings.TrimSpace(strings.TrimLeft(colorCode.ReplaceAllString(line, ""), "│ "))
+		switch summary, ok := strings.CutPrefix(line, "Error: "); {
+		case ok:
+			all, details, inError = append(all, Diagnostic{Summary: summary}), append(details, nil), true
+		case strings.HasPrefix(line, "Warning: "):
+			inError = false
+		case inError && line != "":
+			details[len(all)-1] = append(details[len(all)-1], line)
+		}
+	}
+	for i := range all {
+		all[i].Detail = strings.Join(details[i], " ")
+	}
+	return all
+}
