@@ -72,6 +72,9 @@ func addType(f facts, name string, t types.Type) {
 		return
 	}
 	f.add("%s type struct", name)
+	if types.Comparable(t) {
+		f.add("%s is comparable", name)
+	}
 	for i := range fields.NumFields() {
 		if field := fields.Field(i); field.Exported() {
 			f.add("%s.%s %s %s", name, field.Name(), typeString(field.Type()), reflect.StructTag(fields.Tag(i)).Get("json"))
