@@ -2,6 +2,7 @@ package stack
 
 import (
 	"slices"
+	"sort"
 	"strings"
 	"unicode"
 )
@@ -135,46 +136,55 @@ func anyPair(as, bs []address, match func(a, b *address) bool) bool {
 
 // An addressIndex finds the stacks that are likely to own an address.
 type addressIndex struct {
-	all, inexact []ownedAddress
-	byName       map[string][]ownedAddress
-	vague        []address // states whose name is wholly unknown
+	exact   []ownedAddress // sorted by tail, so that names with a common suffix are adjacent
+	inexact []ownedAddress
+	vague   []address // states whose name is wholly unknown
 }
 
 type ownedAddress struct {
 	address
 	stack int
+	tail  string
 }
 
-func indexAddresses(stacks []Stack) addressIndex {
-	x := addressIndex{byName: map[string][]ownedAddress{}}
+// tail returns the known suffix, reversed.
+func (p pattern) tail() string {
+	suffix := []byte(p[len(p)-1])
+	slices.Reverse(suffix)
+	return string(suffix)
+}
+
+func indexAddresses(stacks []Stack) (x addressIndex) {
 	for i, s := range stacks {
 		for _, a := range s.addresses() {
-			owned := ownedAddress{a, i}
-			switch {
+			switch owned := (ownedAddress{a, i, a.name.tail()}); {
 			case a.name.exact():
-				x.all, x.byName[a.name[0]] = append(x.all, owned), append(x.byName[a.name[0]], owned)
+				x.exact = append(x.exact, owned)
 			case len(a.name.words()) > 0:
-				x.all, x.inexact = append(x.all, owned), append(x.inexact, owned)
+				x.inexact = append(x.inexact, owned)
 			default:
 				x.vague = append(x.vague, a)
 			}
 		}
 	}
+	slices.SortFunc(x.exact, func(a, b ownedAddress) int { return strings.Compare(a.tail, b.tail) })
 	return x
 }
 
 // owners returns the matching stacks, sorted.
 func (x addressIndex) owners(patterns []address) (found []int) {
 	for _, p := range patterns {
-		candidates := x.all
-		if p.name.exact() {
-			candidates = slices.Concat(x.byName[p.name[0]], x.inexact)
-		} else if len(p.name.words()) == 0 {
+		if !p.name.exact() && len(p.name.words()) == 0 {
 			continue
 		}
-		for i := range candidates {
-			if likely(&p, &candidates[i].address) {
-				found = append(found, candidates[i].stack)
+		tail := p.name.tail()
+		exact := x.exact[sort.Search(len(x.exact), func(i int) bool { return x.exact[i].tail >= tail }):]
+		exact = exact[:sort.Search(len(exact), func(i int) bool { return !strings.HasPrefix(exact[i].tail, tail) })]
+		for _, candidates := range [][]ownedAddress{exact, x.inexact} {
+			for i := range candidates {
+				if likely(&p, &candidates[i].address) {
+					found = append(found, candidates[i].stack)
+				}
 			}
 		}
 	}

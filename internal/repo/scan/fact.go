@@ -93,7 +93,10 @@ type noter struct {
 
 // fact is what d says; ok is false where only its syntax tree says all of it.
 func (d *directory) fact(data map[string][]byte) (f fact, ok bool) {
-	n := &noter{d.constants(), data, len(d.problems) == 0 && len(d.sites) == 0, map[string]bool{}}
+	if len(d.problems)+len(d.sites) > 0 {
+		return f, false
+	}
+	n := &noter{d.constants(), data, true, map[string]bool{}}
 	if b := d.backend; b != nil {
 		f.Backend = &backendFact{Kind: b.kind, Attrs: n.all(b.said.attrs), At: at(b.at)}
 		for _, block := range b.said.workspaces {

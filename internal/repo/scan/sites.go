@@ -162,6 +162,10 @@ func (s scope) visitSite(at site, repeats []*repetition) {
 		}
 		return
 	}
+	if at.kind == callSite {
+		s.Visit(at.expr)
+		return
+	}
 	switch v := s.Eval(at.expr); at.kind {
 	case fileSite, directorySite:
 		for _, name := range partial.Strings(v) {

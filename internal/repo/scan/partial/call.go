@@ -11,7 +11,7 @@ import (
 )
 
 func (s Scope) call(e *hclsyntax.FunctionCallExpr) cty.Value {
-	name := strings.TrimPrefix(e.Name, "core::")
+	name := functionName(e)
 	switch {
 	case name == "try" && !e.ExpandFinal:
 		return s.try(e.Args)

@@ -129,3 +129,16 @@ func TestInvalidArguments(t *testing.T) {
 		}
 	}
 }
+
+func TestTemplateMayReadFiles(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]bool{
+		`{"host": "${host}", "text": "the file (PDF)"}`: false,
+		`${a} ${file(b)}`: true,
+		`%{ if a == "}" || fileexists(b) }x%{ endif }`: true,
+	} {
+		if templateMayReadFiles(text) != want {
+			t.Errorf("%s: want %v", text, want)
+		}
+	}
+}

@@ -39,6 +39,27 @@ func MayReadFiles(source []byte) bool {
 	return fileCall.Match(source) || bytes.Contains(source, []byte("templatestring"))
 }
 
+// templateMayReadFiles is MayReadFiles for the interpolations and directives of a
+// template only: prose such as "the file (PDF)" must not cause a slow parse.
+func templateMayReadFiles(text string) bool {
+	for {
+		before, rest, ok := strings.Cut(text, "{")
+		if !ok {
+			return false
+		}
+		if text = rest; !strings.HasSuffix(before, "$") && !strings.HasSuffix(before, "%") {
+			continue
+		}
+		body, _, _ := strings.Cut(rest, "}")
+		if strings.ContainsAny(body, `"{<#/`) { // the brace may not be its end
+			return MayReadFiles([]byte(rest))
+		}
+		if MayReadFiles([]byte(body)) {
+			return true
+		}
+	}
+}
+
 func (s Scope) callFile(function string, args []cty.Value, at hcl.Range) cty.Value {
 	name := pattern(args[0])
 	switch {
@@ -67,7 +88,7 @@ func (s Scope) callFile(function string, args []cty.Value, at hcl.Range) cty.Val
 			return s.render(text, args[1], at)
 		}
 		for _, candidate := range s.Files.Candidates(name) {
-			if text, ok := s.Files.Read(candidate); ok && MayReadFiles([]byte(text)) {
+			if text, ok := s.Files.Read(candidate); ok && templateMayReadFiles(text) {
 				s.render(text, args[1], at)
 			}
 		}
@@ -110,7 +131,7 @@ func (s Scope) render(text string, vars cty.Value, at hcl.Range) cty.Value {
 	}
 	template := parseTemplate(text, at.Filename, at.Start)
 	if template == nil {
-		if MayReadFiles([]byte(text)) {
+		if templateMayReadFiles(text) {
 			s.Files.Use(Hole, "", at)
 		}
 		return unknown
