@@ -143,7 +143,7 @@ func (p *Plan) called(address string) string {
 // sensitivePaths adds the paths at or below at that hold a secret, by the
 // plan's map or by value. A container that is sensitive as a whole is one path.
 func (p *Plan) sensitivePaths(at Path, v, marks any, paths []string) []string {
-	if p.secrets.Empty() && !mark.Any(marks) {
+	if !mark.Any(marks) && !p.HasSecret(v) {
 		return paths
 	}
 	marks = mark.Fitted(marks, v)

@@ -2,7 +2,6 @@ package cueengine
 
 import (
 	"bytes"
-	"encoding/json"
 	"fmt"
 	"iter"
 	"slices"
@@ -15,6 +14,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/plan/planjson"
 	"github.com/assize-iac/assize/internal/problem"
 )
 
@@ -62,7 +62,7 @@ var byteOrderMark = []byte("\ufeff")
 
 func newDocument(p *plan.Plan) (*document, error) {
 	d := &document{plan: p, mask: p.Redact, doc: p.Document(p.Flags.Labels), wholeUpTo: wholeUpTo, chunkSize: chunkSize}
-	d.text = bytes.ReplaceAll(p.DocumentJSON(p.Flags.Labels), byteOrderMark, []byte(`\ufeff`))
+	d.text = bytes.ReplaceAll(planjson.Encode(d.doc), byteOrderMark, []byte(`\ufeff`))
 	d.unknown = bytes.Contains(d.text, []byte(`{"$unknown":true}`))
 	if err := d.index(); err != nil {
 		return nil, problem.New(api.Internal, "the plan document is no JSON object: %w", err)
@@ -75,46 +75,27 @@ func newDocument(p *plan.Plan) (*document, error) {
 
 // index decodes everything but the changes, and finds where these are.
 func (d *document) index() error {
-	dec := json.NewDecoder(bytes.NewReader(d.text))
-	dec.UseNumber()
-	d.data = map[string]any{}
-	if _, err := dec.Token(); err != nil {
+	members, err := planjson.Members(d.text)
+	if err != nil {
 		return err
 	}
-	for dec.More() {
-		name, err := dec.Token()
-		if err != nil {
-			return err
-		}
-		if name == "changes" {
-			err = d.indexChanges(dec)
+	d.data = map[string]any{}
+	for _, m := range members {
+		var changes []planjson.Member
+		if text := d.text[m.Value:m.End]; m.Name == "changes" {
+			changes, err = planjson.Members(text)
 		} else {
-			var v any
-			err = dec.Decode(&v)
-			d.data[name.(string)] = v
+			d.data[m.Name], err = planjson.Parse(string(text))
 		}
 		if err != nil {
 			return err
+		}
+		for _, c := range changes {
+			d.changes = append(d.changes, [2]int{m.Value + c.Value, m.Value + c.End})
 		}
 	}
 	d.data["changes"] = make([]any, len(d.changes))
 	return nil
-}
-
-func (d *document) indexChanges(dec *json.Decoder) error {
-	if _, err := dec.Token(); err != nil {
-		return err
-	}
-	for dec.More() {
-		var raw json.RawMessage
-		if err := dec.Decode(&raw); err != nil {
-			return err
-		}
-		end := int(dec.InputOffset())
-		d.changes = append(d.changes, [2]int{end - len(raw), end})
-	}
-	_, err := dec.Token()
-	return err
 }
 
 // load decodes some changes, and forgets all others.
@@ -122,9 +103,8 @@ func (d *document) load(from, to int) {
 	list := d.data["changes"].([]any)
 	clear(list)
 	for i := from; i < to; i++ {
-		dec := json.NewDecoder(bytes.NewReader(d.text[d.changes[i][0]:d.changes[i][1]]))
-		dec.UseNumber()
-		if err := dec.Decode(&list[i]); err != nil {
+		var err error
+		if list[i], err = planjson.Parse(string(d.text[d.changes[i][0]:d.changes[i][1]])); err != nil {
 			panic(err) // it was decoded before
 		}
 	}

@@ -147,6 +147,7 @@ func TestChunks(t *testing.T) {
 
 // TestChunksOfCorpus: every policy of the conformance corpus that may be judged
 // in pieces says the same of its plan, and of a larger one, in pieces of any size.
+// Pruning changes no result either.
 func TestChunksOfCorpus(t *testing.T) {
 	t.Parallel()
 	judged := 0
@@ -161,13 +162,17 @@ func TestChunksOfCorpus(t *testing.T) {
 		}
 		src := policy.Source{Path: "p.cue", Language: api.CUE, Files: []policy.File{{Name: "p.cue", Data: []byte(files["policy.cue"])}}}
 		rules, err := Load(src)
-		if err != nil || !rules[0].Elementwise() {
+		if err != nil {
 			continue
 		}
 		for _, raw := range []string{`{"format_version":"1.2","resource_changes":` + files["changes.json"] + "}", manyChanges(9)} {
 			p, err := plan.Decode([]byte(raw))
 			if err != nil {
 				continue // a case with a whole plan, or with none
+			}
+			comparePruned(t, p, rules[0])
+			if !rules[0].Elementwise() {
+				continue
 			}
 			judged++
 			for size := 1; size <= 4; size += 3 {

@@ -9,6 +9,9 @@
 package cueengine
 
 import (
+	"maps"
+	"sync"
+
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/policy"
@@ -56,14 +59,35 @@ func (Engine) Prepare(src policy.Source) (policy.Prepared, error) {
 	return policy.PreparedFunc(func(p *plan.Plan) (api.Verdict, error) { return judge(rules, p) }), nil
 }
 
-func judge(rules []Rule, p *plan.Plan) (api.Verdict, error) {
-	doc, err := newDocument(p)
-	if err != nil {
-		return api.Verdict{}, err
+// prunedDocument returns the document with only the attributes that the prunable rules name.
+func prunedDocument(rules []Rule, p *plan.Plan) (*document, error) {
+	names := map[string]bool{}
+	for _, r := range rules {
+		if r.prunable() {
+			maps.Copy(names, r.names())
+		}
 	}
+	d, err := newDocument(p)
+	if err != nil {
+		return nil, err
+	}
+	return d, d.prune(names)
+}
+
+func judge(rules []Rule, p *plan.Plan) (api.Verdict, error) {
+	full := sync.OnceValues(func() (*document, error) { return newDocument(p) })
+	pruned := sync.OnceValues(func() (*document, error) { return prunedDocument(rules, p) })
 	v := api.Verdict{}
 	matched := map[int]bool{}
 	for _, r := range rules {
+		load := full
+		if r.prunable() {
+			load = pruned
+		}
+		doc, err := load()
+		if err != nil {
+			return api.Verdict{}, err
+		}
 		doc.mask = p.Redactor(append(policy.StringLiterals(r.data), r.Path))
 		o, err := doc.judge(r)
 		if err != nil {

@@ -14,6 +14,9 @@ import (
 // constraint that an author put there would hold whatever the plan says
 // (docs/policy.md, rule 29).
 func (w *walk) private(value cue.Value, path []string) {
+	if !w.rule.hasHelpers {
+		return
+	}
 	for label, v := range helpers(value) {
 		w.helper(v, append(slices.Clip(path), label.String()), true)
 	}

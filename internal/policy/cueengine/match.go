@@ -2,6 +2,7 @@ package cueengine
 
 import (
 	"cuelang.org/go/cue"
+	"cuelang.org/go/cue/ast"
 )
 
 // match adds what r looks at in p, for a green that judged nothing should look
@@ -18,6 +19,10 @@ func (d *document) match(r *Rule, o *outcome, p part) {
 			o.others += len(have)
 		}
 	}
+	if seen.Guarded != nil && !seen.Every && r.guardsByKind() {
+		d.matchKinds(seen.Guarded, o, p)
+		return
+	}
 	var result cue.Value
 	if seen.Guarded != nil && !seen.Every {
 		result = p.value.Unify(p.ctx.BuildFile(seen.Guarded))
@@ -25,6 +30,45 @@ func (d *document) match(r *Rule, o *outcome, p part) {
 	for i := range p.count {
 		if seen.Every || seen.Guarded != nil && isMarked(result, i) {
 			o.matched[p.from+i] = true
+		}
+	}
+}
+
+// guardsByKind reports whether r's outermost guards read only mode, type and action.
+func (r *Rule) guardsByKind() bool {
+	ok := r.Elementwise() && !r.hasHelpers
+	ast.Walk(r.file, func(n ast.Node) bool {
+		_, isLet := n.(*ast.LetClause)
+		ok = ok && !isLet
+		guard, isGuard := n.(*ast.Comprehension)
+		if !isGuard {
+			return true
+		}
+		for _, clause := range guard.Clauses {
+			ast.Walk(clause, nil, func(n ast.Node) {
+				if id, isIdent := n.(*ast.Ident); isIdent && id.Name != "mode" && id.Name != "type" && id.Name != "action" {
+					ok = false
+				}
+			})
+		}
+		return false
+	}, nil)
+	return ok
+}
+
+// matchKinds evaluates the guards once for each mode, type and action in p, instead of
+// evaluating every change a second time.
+func (d *document) matchKinds(guarded *ast.File, o *outcome, p part) {
+	policy, matched := p.ctx.BuildFile(guarded), map[[3]string]bool{}
+	for i := p.from; i < p.from+p.count; i++ {
+		c := &d.doc.Changes[i]
+		kind := [3]string{c.Mode, c.Type, c.Action}
+		if _, known := matched[kind]; !known {
+			sample := map[string]any{"changes": []any{map[string]string{"mode": c.Mode, "type": c.Type, "action": c.Action}}}
+			matched[kind] = isMarked(p.ctx.Encode(sample).Unify(policy), 0)
+		}
+		if matched[kind] {
+			o.matched[i] = true
 		}
 	}
 }

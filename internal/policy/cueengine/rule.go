@@ -31,6 +31,10 @@ type Rule struct {
 	file *ast.File // for questions about the text; evaluation compiles data anew
 
 	sources map[ast.Node]ast.Node // what identifiers refer to, and where that comes from
+
+	// Checks that are costly for every value are skipped where the text rules them out.
+	hasHelpers   bool // hidden fields or definitions
+	countsFields bool // it imports struct
 }
 
 // Load reads every file of a policy, or says why one cannot be used. Judging
@@ -88,6 +92,10 @@ func (r *Rule) check() error {
 		return err
 	}
 	r.sources = origins(r.file) // only now do identifiers know what they refer to
+	for name := range r.names() {
+		r.hasHelpers = r.hasHelpers || name != "_" && !isPublic(name)
+		r.countsFields = r.countsFields || name == "struct"
+	}
 	if err := r.checkMatchers(); err != nil {
 		return err
 	}

@@ -28,6 +28,9 @@ func (w *walk) unknown(value cue.Value, path []string) {
 		}
 		w.violate(it.Value(), at, fmt.Sprintf("the value is known only after apply, and the policy says what %s may be", asks))
 	}
+	if !w.rule.countsFields {
+		return
+	}
 	if check, found := countsFields(value, 0); found {
 		w.violate(check, path, "the value is known only after apply, and the policy counts its fields")
 	}
