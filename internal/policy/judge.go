@@ -132,11 +132,14 @@ func complete(v api.Verdict, src Source, digest string, e Engine, p *plan.Plan, 
 	v.Outcome = Derive(v.Findings)
 	for _, r := range v.Rules {
 		if r.Matched == 0 {
-			v.Notes = append(v.Notes, fmt.Sprintf("rule %s looked at nothing in this plan", r.Rule))
+			v.Notes = append(v.Notes, IdleNote(r.Rule))
 		}
 	}
 	return v
 }
+
+// IdleNote returns the note for a rule that selected nothing.
+func IdleNote(rule string) string { return "rule " + rule + " looked at nothing in this plan" }
 
 // excuse marks a finding that the first of the excuses covers. What a policy
 // has excepted by itself needs none.

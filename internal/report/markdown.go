@@ -225,7 +225,7 @@ func policyEntries(c api.Check) []*entry {
 			text += "on " + code(v.Plan, nameMax) + " "
 		}
 		if text += strings.TrimSuffix(result(v), ": ") + "\n"; len(v.Notes) > 0 {
-			text += notes(v.Notes)
+			text += notes(briefNotes(v))
 		}
 		e := &entry{under: []*header{title}, text: text, noun: "verdict"}
 		if v.Outcome == api.Passed {

@@ -87,12 +87,29 @@ func invoked(p api.PlanCheck) string {
 	return "the plan invokes " + page.Visible(strings.Join(*p.Invocations, ", "))
 }
 
+// maxIdleNotes is how many rules that selected nothing get a note each.
+const maxIdleNotes = 3
+
+// briefNotes returns the notes of a verdict for people. In a large rule set most rules
+// select nothing, and a line for each would bury the other notes.
+func briefNotes(v api.Verdict) []string {
+	idle := map[string]bool{}
+	for _, r := range v.Rules {
+		idle[policy.IdleNote(r.Rule)] = r.Matched == 0
+	}
+	others := slices.DeleteFunc(slices.Clone(v.Notes), func(note string) bool { return idle[note] })
+	if n := len(v.Notes) - len(others); n > maxIdleNotes {
+		return append(others, fmt.Sprintf("%d of %d rules looked at nothing in this plan", n, len(v.Rules)))
+	}
+	return v.Notes
+}
+
 // noteLines returns the notes of a verdict, one a line.
 func noteLines(v api.Verdict) string {
 	if len(v.Notes) == 0 {
 		return ""
 	}
-	return "note: " + strings.Join(v.Notes, "\nnote: ")
+	return "note: " + strings.Join(briefNotes(v), "\nnote: ")
 }
 
 // ranked orders findings by themselves and does not rely on the order of the

@@ -167,7 +167,7 @@ func (p writer) verdict(v api.Verdict) {
 		p.Prose(0, 2, page.Red, head+result(v)+because(once(v.Error)))
 		p.hint(v.Hint)
 	}
-	for _, note := range v.Notes {
+	for _, note := range briefNotes(v) {
 		p.Prose(2, 4, page.Dim, "note: "+note)
 	}
 }

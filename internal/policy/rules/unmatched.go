@@ -17,8 +17,16 @@ func (r *Rule) unmatchedPaths(p *plan.Plan) (notes []string) {
 	if r.Op == "" {
 		return nil
 	}
+	// Conditions are looked for on the resources that declared selects.
+	selector := *r
+	selector.When = slices.DeleteFunc(slices.Clone(r.When), func(c Clause) bool { return c[0].Op != Declared })
+	anyType := len(selector.When) > 0 && len(r.Types) == 0
 	for i, c := range append([]Condition{{Path: r.Path, Op: r.Op}}, slices.Concat(r.When...)...) {
-		depth, keys := r.unmatchedStep(p, c.Path, i == 0)
+		scope := &selector
+		if i == 0 {
+			scope = r
+		}
+		depth, keys := scope.unmatchedStep(p, c.Path, c.Op != Declared)
 		if keys == nil {
 			continue
 		}
@@ -26,8 +34,8 @@ func (r *Rule) unmatchedPaths(p *plan.Plan) (notes []string) {
 		nearest, distance := nearestKey(key, keys)
 		// A key that is tested for presence may well be absent, and a required one has a
 		// finding already. Only top-level attributes are always in the plan.
-		expected := c.Op == Declared || i == 0 && r.NeedsValue() || depth > 0 && (c.Op == Absent || c.Op == Exists)
-		if typo := nearest != "" && distance <= min(2, len(key)/2); expected && !typo {
+		expected := anyType || c.Op == Declared || i == 0 && r.NeedsValue() || depth > 0 && (c.Op == Absent || c.Op == Exists)
+		if typo := nearest != "" && distance <= min(2, len(key)/3); expected && !typo {
 			continue
 		}
 		note := fmt.Sprintf("rule %s: no selected resource has %s", r.ID, c.Path[:depth+1])
