@@ -33,6 +33,14 @@ func assertGitHub(t rapid.TB, c api.Check) {
 	if closes := slices.ContainsFunc(got, func(cmd workflowCommand) bool { return cmd.name == "error" }); c.Outcome != api.Passed && !closes {
 		t.Fatalf("outcome %q has no error:\n%s", c.Outcome, out)
 	}
+	for _, v := range c.Policies {
+		n -= min(1, len(v.Notes))
+	}
+	for _, p := range c.Plans {
+		if p.Invocations != nil {
+			n--
+		}
+	}
 	if n != len(c.Findings) && n != len(c.Findings)+1 { // and one where warnings alone fail the check
 		t.Fatalf("%d annotations, want %d:\n%s", n, len(c.Findings), out)
 	}

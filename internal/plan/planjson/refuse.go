@@ -44,7 +44,7 @@ func refuseText(raw []byte) error {
 		return refusal("this is JSON, but not an object, so it is no plan")
 	case bytes.Contains(text, []byte("\n{\"format_version\"")):
 		return refusal("the plan has other output before its JSON").
-			WithHint("redirect only the standard output of show -json, without 2>&1")
+			WithHint("see the first lines of the file: fix the warning that the tool printed, or redirect without 2>&1")
 	case hclText.Match(text):
 		return refusal("this is HCL, the configuration itself, not a plan of it")
 	case yamlText.Match(text):

@@ -13,7 +13,7 @@ import (
 )
 
 // values returns the alternatives allowed where the path continues with rest. Fields
-// are optional (docs/policy.md, rule 17), but a value must fit its step (rule 39).
+// are optional (docs/policy.md, rule 17), but a value must fit its step (docs/rules.md).
 func values(r *rules.Rule, rest plan.Path) string {
 	if len(rest) == 0 {
 		return strings.Join(allowed(r), " | ")
