@@ -1,0 +1,113 @@
+package plan
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/plan/mark"
+	"github.com/assize-iac/assize/internal/problem"
+)
+
+// A StateRead is an instance of terraform_remote_state or tfe_outputs in a plan. Its
+// values may be sensitive.
+type StateRead struct {
+	Address    string
+	Module     string // its key, such as a.b; "" for the root
+	Type, Name string
+	Key        any // of count or for_each
+
+	Backend, Workspace string
+	Config             map[string]any
+	Defaults           any
+	Outputs            map[string]any // only those that are fully known; nil if it is read during the apply
+}
+
+type stateResource struct {
+	Address, Mode, Type, Name string
+	Index                     any
+	Values                    json.RawMessage
+	Change                    struct {
+		After   json.RawMessage
+		Unknown json.RawMessage `json:"after_unknown"`
+	}
+}
+
+type stateModule struct {
+	Resources []stateResource
+	Children  []stateModule `json:"child_modules"`
+}
+
+// StateReads returns the state-reading data sources in a plan's JSON, by address.
+func StateReads(raw []byte) ([]StateRead, error) {
+	if !bytes.Contains(raw, []byte(`"terraform_remote_state"`)) && !bytes.Contains(raw, []byte(`"tfe_outputs"`)) {
+		return nil, nil
+	}
+	var doc struct {
+		Prior struct {
+			Values struct {
+				Root stateModule `json:"root_module"`
+			}
+		} `json:"prior_state"`
+		Changes []stateResource `json:"resource_changes"`
+	}
+	if json.Unmarshal(raw, &doc) != nil {
+		return nil, problem.New(api.Invalid, "invalid prior_state in the plan")
+	}
+	var resources []stateResource
+	for queue := []stateModule{doc.Prior.Values.Root}; len(queue) > 0; queue = append(queue[1:], queue[0].Children...) {
+		resources = append(resources, queue[0].Resources...)
+	}
+	reads := map[string]StateRead{}
+	for _, r := range append(resources, doc.Changes...) { // a pending read replaces the prior value
+		if r.Mode == "data" && (r.Type == "terraform_remote_state" || r.Type == "tfe_outputs") {
+			if read, ok := r.stateRead(); ok {
+				reads[r.Address] = read
+			}
+		}
+	}
+	return slices.SortedFunc(maps.Values(reads), func(a, b StateRead) int { return strings.Compare(a.Address, b.Address) }), nil
+}
+
+// moduleStep matches one module call at the start of an address.
+var moduleStep = regexp.MustCompile(`^module\.([^.\[]+)(?:\[(?:\d+|"(?:[^"\\]|\\.)*")\])?\.`)
+
+func (r stateResource) stateRead() (StateRead, bool) {
+	values := decodeObject(r.Values)
+	if values == nil {
+		values = decodeObject(r.Change.After)
+	}
+	var calls []string
+	for rest := r.Address; moduleStep.MatchString(rest); {
+		m := moduleStep.FindStringSubmatch(rest)
+		calls, rest = append(calls, m[1]), rest[len(m[0]):]
+	}
+	read := StateRead{Address: r.Address, Module: strings.Join(calls, "."), Type: r.Type, Name: r.Name, Key: r.Index, Defaults: values["defaults"]}
+	read.Backend, _ = values["backend"].(string)
+	read.Config, _ = values["config"].(map[string]any)
+	workspace, _ := values["workspace"].(string)
+	read.Workspace = cmp.Or(workspace, "default")
+	attribute := "outputs"
+	if r.Type == "tfe_outputs" {
+		attribute = "values"
+	}
+	read.Outputs, _ = values[attribute].(map[string]any)
+	unknown, _ := decodeObject(r.Change.Unknown)[attribute].(map[string]any)
+	maps.DeleteFunc(read.Outputs, func(name string, _ any) bool { return mark.Any(unknown[name]) })
+	return read, values != nil
+}
+
+// decodeObject returns a JSON object with exact numbers, or nil for anything else.
+func decodeObject(raw []byte) (object map[string]any) {
+	d := json.NewDecoder(bytes.NewReader(raw))
+	d.UseNumber()
+	if d.Decode(&object) != nil || d.More() {
+		return nil
+	}
+	return object
+}
