@@ -17,7 +17,8 @@ type Rollout struct {
 	Stacks  []StackResult `json:"stacks"`           // by wave, then by key; never null
 	Counts  RolloutCounts `json:"counts"`
 
-	Version int `json:"version,omitempty"` // incremented by each completed apply
+	Version int    `json:"version,omitempty"`  // incremented by each completed apply
+	BaseRef string `json:"base_ref,omitempty"` // the --base argument, if any
 }
 
 // A RolloutKind is what a rollout does to its stacks.
@@ -37,6 +38,7 @@ const (
 	StackUnchanged   StackStatus = "unchanged"   // there is nothing to do
 	StackPlanned     StackStatus = "planned"     // saved with a warrant
 	StackConditional StackStatus = "conditional" // planned against what its upstream will be; it is planned again before an apply
+	StackDeferred    StackStatus = "deferred"    // it can be planned only after its upstream is applied
 	StackApplying    StackStatus = "applying"    // an apply was begun, and its end is not known
 	StackApplied     StackStatus = "applied"
 	StackDrifted     StackStatus = "drifted"
@@ -49,7 +51,7 @@ const (
 // Good reports whether a stack with this status lets those go on that depend on it.
 func (s StackStatus) Good() bool {
 	switch s {
-	case StackUnchanged, StackPlanned, StackConditional, StackApplied, StackDrifted:
+	case StackUnchanged, StackPlanned, StackConditional, StackDeferred, StackApplied, StackDrifted:
 		return true
 	}
 	return false
@@ -76,8 +78,49 @@ type StackResult struct {
 	At       string      `json:"at,omitempty"` // when it came to that: RFC 3339, UTC
 	Seconds  float64     `json:"seconds"`      // that it took
 
-	Version int `json:"version,omitempty"` // in the record: the [Rollout.Version] that its apply produced
+	Version  int           `json:"version,omitempty"` // in the record: the [Rollout.Version] that its apply produced
+	Log      string        `json:"log,omitempty"`     // its output log, relative to the root
+	Behind   *Behind       `json:"behind,omitempty"`
+	Drift    []Drift       `json:"drift,omitempty"`
+	Deferred *DeferredPlan `json:"deferred,omitempty"`
 }
+
+// A DeferredPlan holds the options with which a deferred stack will be planned.
+type DeferredPlan struct {
+	Flags      []string   `json:"flags"`
+	Provenance Provenance `json:"provenance"`
+}
+
+// Behind lists the commits on the base branch that change a stack and are missing from
+// the checkout.
+type Behind struct {
+	Base    string   `json:"base"`
+	Total   int      `json:"total"`
+	Commits []Commit `json:"commits"` // the newest ten
+}
+
+// A Commit is a Git commit.
+type Commit struct {
+	SHA     string `json:"sha"`
+	Subject string `json:"subject"`
+}
+
+// A Drift is one resource or output that differs from the configuration or the state.
+type Drift struct {
+	Address    string     `json:"address"`
+	Cause      DriftCause `json:"cause"`
+	Action     string     `json:"action"` // done outside, or planned
+	Attributes []string   `json:"attributes,omitempty"`
+}
+
+// A DriftCause separates outside changes from unapplied configuration.
+type DriftCause string
+
+// The causes of drift.
+const (
+	DriftOutside       DriftCause = "outside"
+	DriftConfiguration DriftCause = "configuration"
+)
 
 // RolloutCounts counts the stacks of a [Rollout] by their status.
 type RolloutCounts struct {
@@ -92,6 +135,7 @@ type RolloutCounts struct {
 	Failed      int `json:"failed"`
 	Blocked     int `json:"blocked"`
 	Skipped     int `json:"skipped"`
+	Deferred    int `json:"deferred,omitempty"`
 }
 
 // A RolloutEvent is one line of `--json` of a command over several stacks. The

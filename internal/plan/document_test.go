@@ -97,7 +97,7 @@ func TestDocumentSays(t *testing.T) {
 	t.Parallel()
 	p := decode(t, `{"format_version":"0.1","complete":false,"resource_changes":[],
 		"deferred_changes":[{"reason":"absent_prereq","resource_change":{"address":"a.b","mode":"managed","type":"a","name":"b","change":{"actions":["create"],"after":{}}}}],
-		"resource_drift":[{"address":"a.c","change":{"actions":["update"]}}],
+		"resource_drift":[{"address":"a.c","change":{"actions":["delete"]}}],
 		"checks":[{"address":{"to_display":"check.c"},"status":"fail","instances":[{"problems":[{"message":"m"}]}]}],
 		"configuration":{"root_module":{"module_calls":{"net":{"source":"./net","version_constraint":"1.0"}}}}}`)
 	p.Flags = plan.Flags{Destroy: true, RefreshOnly: true, Targets: []string{"a.b"}, Replace: []string{"a.c"}}

@@ -1,0 +1,230 @@
+package plan
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/plan/mark"
+)
+
+// OutsideChanges returns the resources that were changed or deleted outside the stack.
+// It leaves out the differences that any refresh produces (docs/rollouts.md, rule 33).
+func (p *Plan) OutsideChanges() (out []api.Drift) {
+	if len(p.Drifted) == 0 {
+		return nil
+	}
+	planned, holders := map[string]*Change{}, map[string][]*Change{}
+	for i := range p.Changes {
+		c := &p.Changes[i]
+		planned[c.Address] = c
+		for value := range scalars(c.Before) {
+			holders[value] = append(holders[value], c)
+		}
+	}
+	for i := range p.Drifted {
+		c := &p.Drifted[i]
+		d := api.Drift{Address: p.RedactAddress(c.Address), Cause: api.DriftOutside, Action: string(c.Action)}
+		reverted := changedPaths(planned[c.Address])
+		for _, at := range changedPaths(c) {
+			managed := slices.ContainsFunc(reverted, func(r Path) bool { return r[0] == at[0] })
+			if managed || !sideEffect(c, at[0].Key, holders) {
+				d.Attributes = append(d.Attributes, p.Redact(at.String()))
+			}
+		}
+		if c.Mode != "data" && (c.Action == Delete || len(d.Attributes) > 0) {
+			out = append(out, d)
+		}
+	}
+	return out
+}
+
+// Drift returns the outside changes, followed by the planned changes that do not merely
+// revert one. It names attributes and never shows a value.
+func (p *Plan) Drift() []api.Drift {
+	out := p.OutsideChanges()
+	outside := map[string]api.Drift{}
+	for _, d := range out {
+		outside[d.Address] = d
+	}
+	for i := range p.Changes {
+		c := &p.Changes[i]
+		d := api.Drift{Address: p.RedactAddress(c.Address), Cause: api.DriftConfiguration, Action: string(c.Action)}
+		change, drifted := outside[d.Address]
+		for _, at := range changedPaths(c) {
+			if name := p.Redact(at.String()); !slices.Contains(change.Attributes, name) {
+				d.Attributes = append(d.Attributes, name)
+			}
+		}
+		switch {
+		case c.Action == NoOp && c.Importing != nil:
+			d.Action = "import"
+		case c.Action == NoOp && c.PreviousAddress != "":
+			d.Action = "move"
+		case c.Action == NoOp, c.Action == Read, drifted && c.After != nil && len(d.Attributes) == 0:
+			continue
+		}
+		out = append(out, d)
+	}
+	for _, o := range p.Outputs {
+		// An unknown output follows from a resource change that is listed already.
+		if o.Action != NoOp && (len(out) == 0 || !mark.Any(o.AfterUnknown)) {
+			out = append(out, api.Drift{Address: "output." + o.Name, Cause: api.DriftConfiguration, Action: string(o.Action)})
+		}
+	}
+	return out
+}
+
+// changedPaths returns the known attributes that differ in an update or replacement.
+// It descends into maps, such as tags, unless they are sensitive.
+func changedPaths(c *Change) (paths []Path) {
+	if c == nil || c.Before == nil || c.After == nil {
+		return nil
+	}
+	for _, name := range unionKeys(c.Before, c.After) {
+		before, after := field(c.Before, name), field(c.After, name)
+		if field(c.AfterUnknown, name) == true || equivalent(before, after) {
+			continue
+		}
+		attribute, listed := Step{Kind: Key, Key: name}, len(paths)
+		if !mark.Any(field(c.BeforeSensitive, name)) && !mark.Any(field(c.AfterSensitive, name)) {
+			for _, key := range unionKeys(before, after) {
+				if !reflect.DeepEqual(field(before, key), field(after, key)) {
+					paths = append(paths, Path{attribute, {Kind: Key, Key: key}})
+				}
+			}
+		}
+		if len(paths) == listed {
+			paths = append(paths, Path{attribute})
+		}
+	}
+	return paths
+}
+
+// field returns an object's entry. A mark on the whole object applies to each entry.
+func field(v any, name string) any {
+	if v == true {
+		return true
+	}
+	object, _ := v.(map[string]any)
+	return object[name]
+}
+
+func unionKeys(values ...any) (keys []string) {
+	for _, v := range values {
+		object, _ := v.(map[string]any)
+		keys = slices.AppendSeq(keys, maps.Keys(object))
+	}
+	slices.Sort(keys)
+	return slices.Compact(keys)
+}
+
+// equivalent reports whether two values differ only by provider normalisation: null
+// against a zero value, or the formatting of a JSON document.
+func equivalent(a, b any) bool {
+	if a == nil || b == nil {
+		return isZero(a) && isZero(b)
+	}
+	switch a := a.(type) {
+	case map[string]any:
+		b, ok := b.(map[string]any)
+		return ok && maps.EqualFunc(a, b, equivalent)
+	case []any:
+		b, ok := b.([]any)
+		return ok && slices.EqualFunc(a, b, equivalent)
+	}
+	return a == b || embedded(a) != nil && reflect.DeepEqual(embedded(a), embedded(b))
+}
+
+func isZero(v any) bool {
+	switch v := v.(type) {
+	case map[string]any:
+		return len(v) == 0
+	case []any:
+		return len(v) == 0
+	}
+	return v == nil || v == "" || v == false || v == json.Number("0")
+}
+
+// embedded returns the JSON object in a string, or nil.
+func embedded(v any) map[string]any {
+	if text, _ := v.(string); strings.HasPrefix(strings.TrimSpace(text), "{") {
+		return decodeObject([]byte(text))
+	}
+	return nil
+}
+
+// sideEffect reports whether an attribute only mirrors other resources of the stack, as
+// a security group lists the rules that are attached to it. holders lists the resources
+// by the values that they contain.
+func sideEffect(c *Change, name string, holders map[string][]*Change) bool {
+	var attached []*Change
+	for _, key := range []string{"id", "arn", "name"} {
+		id, _ := field(c.After, key).(string)
+		attached = append(attached, holders[id]...)
+	}
+	attached = slices.DeleteFunc(attached, func(other *Change) bool { return other.Address == c.Address })
+	after := field(c.After, name)
+	elements, isList := after.([]any)
+	if !isList && embedded(after) == nil || len(attached) == 0 {
+		return false
+	}
+	if !isList {
+		elements = []any{after}
+	}
+	previous, _ := field(c.Before, name).([]any)
+	for _, element := range elements {
+		existed := slices.ContainsFunc(previous, func(old any) bool { return equivalent(old, element) })
+		if !existed && !mirrors(element, name, attached) {
+			return false
+		}
+	}
+	return true
+}
+
+// mirrors reports whether attached resources account for a new element. Its own values
+// must all come from one resource; its lists may be merged from several that match, as
+// AWS merges the CIDR blocks of rules for the same port.
+func mirrors(element any, attribute string, attached []*Change) bool {
+	own := element
+	if object, ok := element.(map[string]any); ok {
+		object = maps.Clone(object)
+		maps.DeleteFunc(object, func(_ string, v any) bool { _, isList := v.([]any); return isList })
+		own = object
+	}
+	rest, matched := scalars(element), false
+	for _, other := range attached {
+		values, missing := scalars(other.Before), scalars(own)
+		has := func(value string, _ bool) bool { return values[value] }
+		// Flags alone prove nothing, unless the resource is for them: aws_s3_bucket_versioning.
+		if maps.DeleteFunc(missing, has); len(missing) == 0 && (len(rest) > 0 || strings.Contains(other.Type, attribute)) {
+			maps.DeleteFunc(rest, has)
+			matched = true
+		}
+	}
+	return matched && len(rest) == 0
+}
+
+// scalars returns the non-zero strings and numbers in a value and in embedded JSON.
+func scalars(v any) map[string]bool {
+	found := map[string]bool{}
+	for queue := []any{v}; len(queue) > 0; queue = queue[1:] {
+		switch v := queue[0].(type) {
+		case map[string]any:
+			queue = slices.AppendSeq(queue, maps.Values(v))
+		case []any:
+			queue = append(queue, v...)
+		case string, json.Number:
+			if object := embedded(v); object != nil {
+				queue = append(queue, object)
+			} else if !isZero(v) {
+				found[fmt.Sprint(v)] = true
+			}
+		}
+	}
+	return found
+}
