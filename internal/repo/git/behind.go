@@ -1,0 +1,91 @@
+package git
+
+import (
+	"context"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+)
+
+// Missing is the work on a base branch that the checkout does not have.
+type Missing struct {
+	Base, Tip string   // its name and commit
+	Paths     []string // changed on the base and different in HEAD
+	Commits   []Commit // newest first, at most [maxMissing]
+}
+
+// A Commit is a missing commit with the files that it changed.
+type Commit struct {
+	api.Commit
+	Paths []string
+}
+
+const maxMissing = 1000
+
+// Missing compares HEAD with the tip of ref. If ref is "", it uses the pull request's
+// base branch, the pushed branch or the default branch. It fetches nothing.
+func (c *Checkout) Missing(ctx context.Context, ref string, event Event) (m Missing, err error) {
+	if ref == "" {
+		if ref, err = c.targetBranch(ctx, event); err != nil {
+			return m, err
+		}
+	}
+	if m.Tip, m.Base, err = c.commit(ctx, ref); err != nil {
+		return m, err
+	}
+	base, err := c.mergeBase(ctx, "HEAD", ref)
+	if err != nil || slices.Contains(base.Commits, m.Tip) {
+		return m, err
+	}
+	names := []string{"-z", "--name-only", "--relative", "--no-renames", "--no-ext-diff"}
+	seen := map[string]bool{}
+	for _, from := range []string{base.Commits[0], "HEAD"} { // a cherry-picked change differs only from the first
+		out, err := c.git(ctx, slices.Concat([]string{"diff"}, names, []string{from, m.Tip, "--"})...)
+		if err != nil {
+			return m, err
+		}
+		for name := range strings.SplitSeq(out, "\x00") {
+			if seen[name] && name != "" {
+				m.Paths = append(m.Paths, name)
+			}
+			seen[name] = true
+		}
+	}
+	// No path starts with a slash, so it marks a commit.
+	out, err := c.git(ctx, slices.Concat([]string{"log", "-c", "--format=/%H %s", "-n", strconv.Itoa(maxMissing)}, names, []string{"HEAD.." + m.Tip, "--"})...)
+	slices.Sort(m.Paths)
+	for field := range strings.SplitSeq(out, "\x00") {
+		field = strings.TrimPrefix(field, "\n")
+		if header, ok := strings.CutPrefix(field, "/"); ok {
+			sha, subject, _ := strings.Cut(header, " ")
+			m.Commits = append(m.Commits, Commit{Commit: api.Commit{SHA: sha, Subject: subject}})
+		} else if _, differs := slices.BinarySearch(m.Paths, field); differs && len(m.Commits) > 0 {
+			last := &m.Commits[len(m.Commits)-1]
+			last.Paths = append(last.Paths, field)
+		}
+	}
+	return m, err
+}
+
+func (c *Checkout) targetBranch(ctx context.Context, event Event) (string, error) {
+	branch, commit := os.Getenv("GITHUB_REF_NAME"), event.Before
+	if event.PullRequest != 0 {
+		branch, commit = os.Getenv("GITHUB_BASE_REF"), event.Base
+	}
+	switch ref := "refs/remotes/origin/" + branch; {
+	case commit == "":
+		return c.defaultBranch(ctx, event)
+	case c.has(ctx, ref): // newer than the event
+		return ref, nil
+	}
+	return commit, nil
+}
+
+// ReadAt returns a file's content at a commit.
+func (c *Checkout) ReadAt(ctx context.Context, commit, name string) ([]byte, error) {
+	text, err := c.git(ctx, "cat-file", "blob", commit+":./"+name)
+	return []byte(text), err
+}
