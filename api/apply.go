@@ -3,7 +3,7 @@ package api
 // A Refusal is one reason why the gate said no. It is a value, not an error:
 // nothing went wrong.
 type Refusal struct {
-	What    string `json:"what"` // what moved or is missing: warrant, plan, document, tool, lock_file, variables, workspace, configuration, state, policy, override
+	What    string `json:"what"` // what moved or is missing: warrant, plan, document, tool, lock_file, variables, workspace, configuration, state, file, module, upstream, branch, policy, override
 	Message string `json:"message"`
 	Hint    string `json:"hint"` // the next thing to type
 }
@@ -34,4 +34,6 @@ type Applied struct {
 	State *State `json:"state"` // after the apply; null when it was not begun or cannot be read
 	Error string `json:"error,omitempty"`
 	Hint  string `json:"hint,omitempty"`
+
+	Warnings []string `json:"warnings,omitempty"`
 }

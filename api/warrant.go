@@ -1,7 +1,7 @@
 package api
 
 // WarrantFormat is the version of [Warrant] that this build writes.
-const WarrantFormat = 3
+const WarrantFormat = 4
 
 // A Warrant binds one exact plan to the policies that judged it and to
 // everything it was made from. An apply needs one, and is refused when
@@ -47,10 +47,24 @@ type Binding struct {
 
 	Provenance Provenance `json:"provenance"`
 
+	// The following are bound from format 4 on. All digests but those of modules are salted.
+	StateDigest string            `json:"state_digest,omitempty"` // of the state's contents; "" when there is none
+	Outputs     map[string]string `json:"outputs,omitempty"`      // of the upstream outputs in use, by reference
+	Reads       []FileRead        `json:"reads,omitempty"`
+	Inputs      map[string]string `json:"inputs,omitempty"`    // of the files that Reads match, by path
+	Modules     map[string]string `json:"modules,omitempty"`   // of remote module packages, by module key
+	Generated   []string          `json:"generated,omitempty"` // files that planning wrote into those packages
+
 	// Rollout and RolloutVersion are the ID and [Rollout.Version] of the checkout's last
 	// rollout when planning began. They order the plan against that rollout's applies.
 	Rollout        string `json:"rollout,omitempty"`
 	RolloutVersion int    `json:"rollout_version,omitempty"`
+}
+
+// A FileRead is a file, or a set of files, that a configuration reads.
+type FileRead struct {
+	Path    string `json:"path"`              // relative to the stack; absolute outside the repository
+	Pattern string `json:"pattern,omitempty"` // a glob below Path
 }
 
 // A Provenance is where a plan comes from, as whoever had it judged vouches for

@@ -141,6 +141,7 @@ func applyAlone(ctx context.Context, g *Globals, o applyOptions) (api.Applied, e
 	g.warnUnenforced(j.Config)
 	ctx, _, stop := g.attach(ctx, j, o.json)
 	defer stop()
+	j.Stack.SkipFinalState = !o.json
 	result, err := j.Apply(ctx, o.local())
 	return result, reported(o.explainOverrides(typed("assize apply", o.command, err)))
 }

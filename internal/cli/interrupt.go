@@ -35,7 +35,6 @@ func interruptible(parent context.Context) (ctx context.Context, force <-chan st
 	}()
 	return ctx, forced, func() {
 		signal.Stop(signals)
-		signal.Stop(pipes)
 		close(done)
 		cancel()
 	}

@@ -133,7 +133,10 @@ func runPlan(ctx context.Context, g *Globals, o planOptions) error {
 	ctx, printer, stop := g.attach(ctx, j, o.json)
 	defer stop()
 	if o.json {
-		printer.document = func(p *plan.Plan) error { return printDocument(g, p, o) }
+		printer.document = func(p *plan.Plan) error {
+			p.Flags.Warnings = j.Warnings
+			return printDocument(g, p, o)
+		}
 	}
 	r, err := j.Plan(ctx, o.local())
 	printer.progress.step("")
@@ -200,6 +203,10 @@ func (g *Globals) printNext(n api.RolloutCounts, dir, flags string) {
 	if n.Conditional > 0 {
 		fmt.Fprintf(g.Out, "%s planned against what the stacks before will be, and planned again after them.\n",
 			problem.Count(n.Conditional, "conditional stack is", "conditional stacks are"))
+	}
+	if n.Deferred > 0 {
+		fmt.Fprintf(g.Out, "%s not been planned or checked against policy. assize apply does that after the upstream stacks, and stops for confirmation.\n",
+			problem.Count(n.Deferred, "deferred stack has", "deferred stacks have"))
 	}
 	if n.Planned+n.Conditional > 0 {
 		all := ""

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -14,7 +15,9 @@ import (
 	"github.com/assize-iac/assize/internal/local"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/stack"
 )
 
 // A rolloutCommand presents a command over several stacks. It is the [local.Observer].
@@ -43,7 +46,7 @@ func (g *Globals) withRollout(ctx context.Context, c choice, json bool, do func(
 		return err
 	}
 	r := &rolloutCommand{g: g, choice: c, json: json, force: force}
-	r.Rollout = local.Rollout{Driver: g.driver(), Repository: repository, Parallel: c.parallel, Observer: r}
+	r.Rollout = local.Rollout{Driver: g.driver(), Repository: repository, BaseRef: c.base, Parallel: c.parallel, Observer: r}
 	defer r.Close()
 	return do(ctx, r)
 }
@@ -91,7 +94,10 @@ func (r *rolloutCommand) finish(result api.Rollout, err error) error {
 	if err != nil {
 		return err
 	}
-	r.g.warnScan(r.Repository)
+	keys := slices.DeleteFunc(r.Repository.Keys(), func(k stack.Key) bool { return rollout.Find(&result, k).Status == "" })
+	for _, warning := range r.Repository.WarningsFor(keys...) {
+		report.Problem(r.g.Err, "warning", warning)
+	}
 	if err := r.g.finishScan(r.Repository, nil); err != nil {
 		return err
 	}

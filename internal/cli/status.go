@@ -129,7 +129,7 @@ func advise(r *api.StackResult, kind api.RolloutKind, dir string) {
 // proceed is what can be typed next about the rollout as a whole.
 func proceed(r api.Rollout, dir string) string {
 	ready := func(s api.StackResult) bool {
-		return s.Status == api.StackPlanned || s.Status == api.StackConditional
+		return s.Status == api.StackPlanned || s.Status == api.StackConditional || s.Status == api.StackDeferred
 	}
 	switch {
 	case !slices.ContainsFunc(r.Stacks, rollout.Unfinished):

@@ -12,7 +12,7 @@ import (
 )
 
 // Compare lists everything that a plan was made from and that has moved since.
-// It leaves out Document, which is known only once the plan may be shown, and
+// It leaves out Document and Outputs, known only once the plan may be shown, and
 // what is not compared at all: the commit, and the words the caller chose.
 func Compare(was, now api.Binding) []api.Refusal {
 	refusals := append(Still(was, now), Configuration(was, now)...)
@@ -26,7 +26,22 @@ func Compare(was, now api.Binding) []api.Refusal {
 		refusals = append(refusals, refusal("backend",
 			"the backend is not that of the plan: its settings, or variables in the environment that steer it, are others", planAgain))
 	}
+	if changed := differences(was.Modules, now.Modules); changed != "" {
+		refusals = append(refusals, refusal("module", "a remote module's content has changed since the plan was made: "+changed, planAgain))
+	}
+	if was.State == now.State && was.StateDigest != now.StateDigest {
+		refusals = append(refusals, refusal("state",
+			fmt.Sprintf("the state's content has changed since the plan was made, although its serial is still %d; it may have been rolled back", now.State.Serial), planAgain))
+	}
 	return append(refusals, compareState(was.State, now.State)...)
+}
+
+// CompareOutputs refuses a plan if an upstream output that it uses has changed.
+func CompareOutputs(was, now map[string]string) []api.Refusal {
+	if changed := differences(was, now); changed != "" {
+		return []api.Refusal{refusal("upstream", "an upstream output has changed since the plan was made: "+changed, planAgain)}
+	}
+	return nil
 }
 
 // Configuration is the part of [Compare] that holds only after init, which
@@ -48,7 +63,13 @@ func touched(was, now map[string]string) string {
 	if len(was) == 0 || len(now) == 0 {
 		return ""
 	}
-	both := maps.Clone(was)
+	return differences(was, now)
+}
+
+// differences names the first entries that were added, removed or changed, or returns "".
+func differences(was, now map[string]string) string {
+	both := map[string]string{}
+	maps.Copy(both, was)
 	maps.Copy(both, now)
 	var names []string
 	for _, name := range slices.Sorted(maps.Keys(both)) {
@@ -90,6 +111,9 @@ func Still(was, now api.Binding) []api.Refusal {
 	}
 	if moved(was.Variables, now.Variables) {
 		add("variables", "the variables have changed since the plan was made (in their files, or TF_VAR_* in the environment)", planAgain)
+	}
+	if changed := differences(was.Inputs, now.Inputs); changed != "" {
+		add("file", "a file that the configuration reads has changed since the plan was made: "+changed, planAgain)
 	}
 	if moved(was.Settings, now.Settings) {
 		add("settings", "the settings of the stack in assize.yaml or .assize.yaml have changed since the plan was made", planAgain)

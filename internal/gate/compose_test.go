@@ -42,7 +42,7 @@ func TestResultDigestCoversEverything(t *testing.T) {
 	for i := range reflect.TypeFor[api.Finding]().NumField() {
 		v := said()
 		name := change(reflect.ValueOf(&v.Findings[0]).Elem(), i)
-		if same := resultDigest(t, v) == was; same != (name == "Plan") {
+		if same := resultDigest(t, v) == was; same != (name == "Plan" || name == "AddressInferred") { // the latter is not serialised
 			t.Errorf("another %s of the finding: the digest is the same: %t", name, same)
 		}
 	}

@@ -78,7 +78,7 @@ func Decide(f Facts) Decision {
 		refusals = append(refusals, refusal("upstream",
 			"the plan is conditional: it was made against what "+strings.Join(up, " and ")+" will be", planAgain))
 	}
-	refusals = append(refusals, Compare(f.Sealed.Binding, f.Now)...)
+	refusals = slices.Concat(refusals, CheckFormat(f.Sealed), Compare(f.Sealed.Binding, f.Now), CompareOutputs(f.Sealed.Binding.Outputs, f.Now.Outputs))
 	if was := f.Sealed.Binding.Document; was == "" || was != f.Now.Document {
 		refusals = append(refusals, refusal("document", "the plan does not say what was judged", planAgain))
 	}

@@ -32,6 +32,8 @@ func binding() api.Binding {
 		Tool:      api.Tool{Name: "tofu", Version: "1.12.6", Digest: digest("6")},
 		State:     api.State{Lineage: "a", Serial: 3},
 		Workspace: "default", Commit: "abc", Provenance: provenance(),
+		StateDigest: digest("9"), Outputs: map[string]string{"data.a.b.outputs.id": digest("a")},
+		Inputs: map[string]string{"boot.sh": digest("b")}, Modules: map[string]string{"vpc": digest("c")},
 	}
 }
 
@@ -162,7 +164,8 @@ func TestNothingMoved(t *testing.T) {
 // A new field of the binding must be compared, or be named here as one that is not.
 func TestEveryFieldIsCompared(t *testing.T) {
 	t.Parallel()
-	not := map[string]bool{"Mode": true, "Salt": true, "VarFiles": true, "Files": true, "Flags": true, "Commit": true}
+	not := map[string]bool{"Mode": true, "Salt": true, "VarFiles": true, "Files": true, "Flags": true, "Commit": true,
+		"Reads": true, "Generated": true, "Rollout": true, "RolloutVersion": true}
 	for i := range reflect.TypeFor[api.Binding]().NumField() {
 		name := reflect.TypeFor[api.Binding]().Field(i).Name
 		now := binding()
@@ -322,7 +325,7 @@ func TestOpen(t *testing.T) {
 		"another count":                     strings.Replace(string(text), `"create": 1`, `"create": 0`, 1),
 		"another time":                      strings.Replace(string(text), `2026-11-30`, `2027-11-30`, 1),
 		"no seal":                           strings.Replace(string(text), w.Seal, "", 1),
-		"another format":                    strings.Replace(string(text), `"format": 3`, `"format": 2`, 1),
+		"another format":                    strings.Replace(string(text), `"format": 4`, `"format": 2`, 1),
 		"another kind of run":               strings.Replace(string(text), `"tracked"`, `"manual"`, 1),
 		"a seal over a speculative run":     string(encode(t, reseal(t, speculative))),
 		"a seal over a policy that said no": string(encode(t, reseal(t, failed))),
@@ -418,4 +421,17 @@ func FuzzOpen(f *testing.F) {
 			t.Error(diff)
 		}
 	})
+}
+
+func TestFormat3OpensButIsNotApplied(t *testing.T) {
+	t.Parallel()
+	old := sealed(t)
+	old.Format = 3
+	w, err := gate.Open(encode(t, reseal(t, old)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if r := gate.Decide(gate.Facts{Sealed: w, Now: binding()}).Refusals(); len(r) != 1 || r[0].Hint != "assize plan" {
+		t.Errorf("refusals: %+v", r)
+	}
 }

@@ -82,9 +82,20 @@ func decode(data []byte, v any) error {
 	return nil
 }
 
+// oldestFormat is the first warrant format that can be opened.
+const oldestFormat = 3
+
+// CheckFormat refuses to apply under an older warrant, which binds fewer inputs.
+func CheckFormat(w api.Warrant) []api.Refusal {
+	if w.Format != oldestFormat {
+		return nil
+	}
+	return []api.Refusal{refusal("warrant", "the plan was made by an earlier release, which did not record its files, modules and upstream outputs", planAgain)}
+}
+
 // intact refuses a warrant that is not exactly what was sealed.
 func intact(w api.Warrant) error {
-	if w.Format != api.WarrantFormat {
+	if w.Format < oldestFormat || w.Format > api.WarrantFormat {
 		return damaged("the warrant has format %d; this version reads %d", w.Format, api.WarrantFormat)
 	}
 	seal, err := digest(w)

@@ -34,7 +34,16 @@ type ApplyOptions struct {
 
 // Apply applies the stack's saved plan. If the last rollout includes the stack, its
 // record is updated, unless another process holds it.
-func (j *Job) Apply(ctx context.Context, o ApplyOptions) (api.Applied, error) {
+func (j *Job) Apply(ctx context.Context, o ApplyOptions) (result api.Applied, err error) {
+	err = j.runAlone(ctx, func() error {
+		result, err = j.applyAlone(ctx, o)
+		return err
+	})
+	result.Warnings = j.Warnings
+	return result, err
+}
+
+func (j *Job) applyAlone(ctx context.Context, o ApplyOptions) (api.Applied, error) {
 	if j.record = j.openOwnRecord(); j.record == nil {
 		return j.apply(ctx, o)
 	}
@@ -112,15 +121,12 @@ func (j *Job) apply(ctx context.Context, o ApplyOptions) (result api.Applied, er
 // refused before any policy is read.
 func (a *attempt) decide(ctx context.Context) (refused gate.Decision, err error) {
 	o, planned := a.options, a.current.Warrant.Binding
-	if err := a.Stack.ResolveTool(ctx); err != nil {
-		return refused, err
-	}
 	source, err := o.Provenance.merge(planned.Provenance)
 	if err != nil {
 		return refused, err
 	}
 	var facts gate.Facts
-	if facts.Now, err = a.Stack.Verify(ctx, planned, a.saved.Digest, recorded(source.From)); err != nil {
+	if facts.Now, err = a.verify(ctx, a.current.Warrant, a.saved.Digest, recorded(source.From)); err != nil {
 		return refused, err
 	}
 	if err := o.Provenance.validate(source); err != nil {
@@ -128,6 +134,9 @@ func (a *attempt) decide(ctx context.Context) (refused gate.Decision, err error)
 	}
 	p, err := a.Stack.Read(ctx, a.saved, planned)
 	if err != nil {
+		return refused, err
+	}
+	if facts.Now.Outputs, err = a.Stack.VerifyUpstream(ctx, a.saved, p); err != nil {
 		return refused, err
 	}
 	policies, err := a.loadPolicies(ctx, o.Policies)
@@ -157,6 +166,18 @@ func (a *attempt) decide(ctx context.Context) (refused gate.Decision, err error)
 		a.notify(NotEvaluated{policies.EmptyReason})
 	}
 	return decision, nil
+}
+
+// verify refuses a warrant that is outdated or whose inputs have changed.
+func (j *Job) verify(ctx context.Context, w api.Warrant, planDigest string, from api.Provenance) (api.Binding, error) {
+	if err := run.Refuse(append(gate.CheckFormat(w), j.freshness.Refusals(j.Key.String())...)); err != nil {
+		return api.Binding{}, err
+	}
+	j.warn(j.freshness.Warning(j.Key.String()))
+	if err := j.Stack.ResolveTool(ctx); err != nil {
+		return api.Binding{}, err
+	}
+	return j.Stack.Verify(ctx, w.Binding, planDigest, from)
 }
 
 // execute applies a plan that the gate allowed.
@@ -189,6 +210,11 @@ func (j *Job) explainMissingPlan(err error, o ApplyOptions) error {
 	if _, w, missing := j.savedPreview(); missing == nil && o.File == "" {
 		return problem.New(api.Stale, "the plan is conditional: it was made against what %s will be", strings.Join(w.Upstream, " and ")).
 			WithHint("assize apply at the root, which plans it again when that has been applied")
+	}
+	if j.record != nil && o.File == "" {
+		if last := j.record.find(j.Key); last.Deferred != nil {
+			return rollout.NoPlan(last)
+		}
 	}
 	if problem.Code(err) != api.NotFound || !o.Policies.Explicit() {
 		return err

@@ -8,6 +8,9 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/hex"
+	"path/filepath"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/assize-iac/assize/api"
@@ -39,16 +42,18 @@ type Job struct {
 	Config   repo.Config
 	Key      stack.Key
 	Stack    *runner.Stack // the caller sets its output streams
-	Warnings []string      // about its settings
+	Warnings []string      // about its settings, and those found while it runs
 
 	// Emit receives the job's events. An error stops the job.
 	Emit func(Event) error
 
-	driver   *Driver
-	settings settings.Effective
-	record   *record         // nil outside a rollout
-	snapshot *policySnapshot // nil to load policies when they are needed
-	output   bytes.Buffer    // in a rollout, everything printed about the stack
+	driver     *Driver
+	settings   settings.Effective
+	record     *record // nil outside a rollout
+	standalone bool
+	snapshot   *policySnapshot // nil to load policies when they are needed
+	freshness  repo.Freshness
+	output     bytes.Buffer // in a rollout, everything printed about the stack
 }
 
 // Open resolves a stack's settings. It runs nothing and writes nothing.
@@ -80,6 +85,39 @@ func newID(prefix string) string {
 
 // notify emits an event whose loss must not stop the job.
 func (j *Job) notify(e Event) { _ = j.Emit(e) }
+
+// warn adds a warning. Outside a rollout, whose results carry them, it is also emitted.
+func (j *Job) warn(text string) {
+	if text == "" || slices.Contains(j.Warnings, text) {
+		return
+	}
+	if j.Warnings = append(j.Warnings, text); j.standalone {
+		j.notify(Warning(text))
+	}
+}
+
+// runAlone runs a single-stack command. The branch is compared with the base of the last
+// rollout if that includes the stack, and otherwise with the default branch.
+func (j *Job) runAlone(ctx context.Context, work func() error) error {
+	last, _ := LastRollout(j.Config.Root)
+	if r := rollout.Find(&last, j.Key); r.Status == "" || !rollout.Unfinished(r) {
+		last.BaseRef = ""
+	}
+	j.standalone, j.freshness = true, j.Config.Freshness(ctx, last.BaseRef)
+	_, err := j.logged(work)
+	return err
+}
+
+// logged runs work with an output log, and returns the log's path from the root.
+func (j *Job) logged(work func() error) (string, error) {
+	log := j.Stack.OpenLog()
+	err := work()
+	file, failed := log.Close(err)
+	if failed != nil {
+		j.warn("cannot write the output log: " + failed.Error())
+	}
+	return filepath.ToSlash(strings.TrimPrefix(file, j.Config.Root+string(filepath.Separator))), err
+}
 
 // A policySnapshot is the result of [repo.LoadPolicies].
 type policySnapshot struct {

@@ -16,6 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner"
 	"github.com/assize-iac/assize/internal/spec"
+	"github.com/assize-iac/assize/internal/stack"
 )
 
 // PlanOptions configure a plan.
@@ -27,6 +28,7 @@ type PlanOptions struct {
 	File       string   // where to save the plan; "" for the default
 
 	known    *api.Provenance             // of an earlier plan that this one replaces
+	verified *api.Binding                // see [runner.Options]
 	verify   func(*runner.Planned) error // the last check before the plan is saved
 	upstream []string                    // for a preview: the stacks whose planned outputs it reads
 	overlay  func(into string) (*runner.Overlay, error)
@@ -40,6 +42,8 @@ type PlanResult struct {
 	Saved       bool
 	Voided      bool   // an earlier saved plan was removed
 	EmptyReason string // why no policy applied, if none did
+
+	states stack.Observed
 }
 
 // Plan plans the stack, evaluates the plan and saves it with a warrant. The old plan is
@@ -47,6 +51,14 @@ type PlanResult struct {
 // rules 4 and 6). After a soft failure the plan is saved and the error is a
 // [run.PolicyError].
 func (j *Job) Plan(ctx context.Context, o PlanOptions) (r PlanResult, err error) {
+	err = j.runAlone(ctx, func() error {
+		r, err = j.plan(ctx, o)
+		return err
+	})
+	return r, err
+}
+
+func (j *Job) plan(ctx context.Context, o PlanOptions) (r PlanResult, err error) {
 	if r.Voided, err = j.Stack.Void(o.File); err != nil {
 		return r, err
 	}
@@ -63,11 +75,15 @@ func (j *Job) Plan(ctx context.Context, o PlanOptions) (r PlanResult, err error)
 	}
 	r.Run = run.New(newID("run_"), j.driver.Now(), o.upstream)
 	rolloutID, version := j.rolloutVersion() // before the tool reads any upstream state
-	planned, err := j.Stack.Plan(ctx, runner.Options{Flags: o.Flags, Vars: o.Vars, Provenance: recorded(source.From), Overlay: o.overlay})
+	planned, err := j.Stack.Plan(ctx, runner.Options{Flags: o.Flags, Vars: o.Vars, Provenance: recorded(source.From), Overlay: o.overlay, Verified: o.verified})
 	if err != nil {
 		return r, notSaved(err)
 	}
 	defer planned.Close()
+	for _, warning := range append(planned.Warnings, j.freshness.Warning(j.Key.String())) {
+		j.warn(warning)
+	}
+	r.states = j.Stack.ObservedStates(planned)
 	planned.Binding.Rollout, planned.Binding.RolloutVersion = rolloutID, version
 	r.Plan, r.Changes, r.EmptyReason = planned.Plan, planned.Changes, policies.EmptyReason
 	if err := r.RecordPlan(planned.Binding, planned.Plan.Summary()); err != nil {
@@ -150,7 +166,7 @@ func (p PlanResult) stackResult() api.StackResult {
 	if p.Saved {
 		r.Warrant, r.Run, r.Upstream = p.Warrant.Seal, p.Warrant.Run, p.Warrant.Upstream
 	}
-	r.Summary, r.Drifted = new(p.Warrant.Summary), len(p.Plan.Drifted)
+	r.Summary, r.Drifted = new(p.Warrant.Summary), len(p.Plan.OutsideChanges())
 	rollout.AddVerdicts(&r, p.Warrant.Verdicts)
 	switch {
 	case p.Status == run.Conditional:

@@ -24,7 +24,8 @@ func (j *Job) replan(ctx context.Context, reviewed *plan.Plan, inputs api.Bindin
 	options.verify = func(p *runner.Planned) error {
 		return cmp.Or(j.Stack.Recheck(inputs, p.Binding), run.CompareVariables(reviewed, p.Plan, j.setPerMode))
 	}
-	planned, err := j.Plan(ctx, options)
+	options.verified = &inputs
+	planned, err := j.plan(ctx, options)
 	r := planned.stackResult()
 	if !planned.Saved {
 		return r, err
@@ -36,9 +37,27 @@ func (j *Job) replan(ctx context.Context, reviewed *plan.Plan, inputs api.Bindin
 	if err := cmp.Or(err, mismatch); err != nil || !planned.Changes {
 		return r, err
 	}
+	if err := run.CompareKnownOutputs(inputs, planned.Warrant.Binding); err != nil {
+		return r, err
+	}
 	j.notify(Compared{difference})
 	o.seal, o.reported = r.Warrant, planned.Warrant.Verdicts
 	return j.applyRecorded(ctx, r, o)
+}
+
+// planDeferred makes a deferred stack's first plan. The plan has not been reviewed, so
+// it is left for the next apply (docs/preview.md, rule 16).
+func (j *Job) planDeferred(ctx context.Context, last api.StackResult, o ApplyOptions) (api.StackResult, error) {
+	options, err := o.planOptions(api.Binding{Flags: last.Deferred.Flags, Provenance: last.Deferred.Provenance})
+	if err != nil {
+		return last, err
+	}
+	planned, err := j.plan(ctx, options)
+	if err == nil && planned.Changes {
+		err = problem.New(api.Refused, "this deferred stack is now planned and needs confirmation").
+			WithHint("review its plan, then run assize apply again")
+	}
+	return planned.stackResult(), err
 }
 
 // planOptions returns the options for repeating an earlier plan during an apply.
@@ -83,10 +102,7 @@ func (j *Job) reviewedPlan(ctx context.Context, step rollout.Step) (*plan.Plan, 
 }
 
 func (j *Job) verifyInputs(ctx context.Context, w api.Warrant) error {
-	if err := j.Stack.ResolveTool(ctx); err != nil {
-		return err
-	}
-	_, err := j.Stack.Verify(ctx, w.Binding, w.Binding.Plan, w.Binding.Provenance)
+	_, err := j.verify(ctx, w, w.Binding.Plan, w.Binding.Provenance)
 	return err
 }
 

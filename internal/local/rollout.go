@@ -19,6 +19,7 @@ import (
 type Rollout struct {
 	Driver     *Driver
 	Repository *repo.Repository
+	BaseRef    string // the base branch of a new rollout; "" for the default
 	Parallel   int
 	Observer   Observer
 
@@ -53,7 +54,7 @@ func (r *Rollout) Close() {
 func (r *Rollout) newRecord(kind api.RolloutKind) api.Rollout {
 	return api.Rollout{
 		Format: api.RolloutFormat, ID: newID("rollout_"), Created: r.Driver.timestamp(),
-		Kind: kind, Base: r.Repository.Base.Name, Commit: runner.Commit(r.Repository.Config.Root), Stacks: []api.StackResult{},
+		Kind: kind, Base: r.Repository.Base.Name, BaseRef: r.BaseRef, Commit: runner.Commit(r.Repository.Config.Root), Stacks: []api.StackResult{},
 	}
 }
 
@@ -63,6 +64,10 @@ type task struct {
 	mode settings.Mode
 	keys []stack.Key
 	work func(context.Context, *Job) (api.StackResult, error)
+	// review, if set, amends the results once every stack has finished.
+	review func([]api.StackResult)
+
+	freshness repo.Freshness
 }
 
 // execute runs a task in waves and records the results.
@@ -74,6 +79,7 @@ func (r *Rollout) execute(ctx context.Context, t task) (api.Rollout, error) {
 		out = r.record.state
 		out.Kind = t.kind
 	}
+	t.freshness = r.Repository.Freshness(ctx, out.BaseRef)
 	watch := func(e api.RolloutEvent) {
 		if e.Rollout != nil {
 			begun := out
@@ -86,6 +92,9 @@ func (r *Rollout) execute(ctx context.Context, t task) (api.Rollout, error) {
 	out.Stacks = s.run(ctx, func(ctx context.Context, k stack.Key, phase func(string)) api.StackResult {
 		return r.store(t.kind, r.executeStack(ctx, t, k, phase))
 	})
+	if t.review != nil {
+		t.review(out.Stacks)
+	}
 	out.Counts = rollout.Count(out.Stacks)
 	if r.record == nil {
 		return out, nil
@@ -95,18 +104,24 @@ func (r *Rollout) execute(ctx context.Context, t task) (api.Rollout, error) {
 
 func (r *Rollout) executeStack(ctx context.Context, t task, k stack.Key, phase func(string)) api.StackResult {
 	j, err := r.Driver.Open(r.Repository.Config, k, t.mode)
-	if err != nil {
+	if err := cmp.Or(r.Repository.Graph.Blocked(k)[k], err); err != nil {
 		return r.Driver.conclude(api.StackResult{Stack: k.String()}, err)
 	}
-	j.record = r.record
+	j.record, j.freshness = r.record, t.freshness
+	j.warn(j.freshness.Warning(k.String()))
 	j.Stack.Step = func(doing string) {
 		if doing != "" {
 			phase(doing)
 		}
 	}
 	r.Observer.Attach(j, &j.output)
-	result, err := t.work(ctx, j)
-	result.Stack, result.Warnings = k.String(), append(j.Warnings, result.Warnings...)
+	var result api.StackResult
+	log, err := j.logged(func() (err error) {
+		result, err = t.work(ctx, j)
+		return err
+	})
+	result.Stack, result.Warnings = k.String(), j.Warnings
+	result.Log, result.Behind = cmp.Or(log, result.Log), j.freshness.Behind[k.String()]
 	err = r.Observer.Explain(j, &result, err)
 	result = r.Driver.conclude(result, err)
 	if result.Status == api.StackFailed {
@@ -150,7 +165,12 @@ func detectDrift(ctx context.Context, j *Job) (api.StackResult, error) {
 		return r, err
 	}
 	defer planned.Close()
-	r.Summary, r.Drifted = new(planned.Plan.Summary()), len(planned.Plan.Drifted)
+	r.Summary, r.Drift = new(planned.Plan.Summary()), planned.Plan.Drift()
+	for _, d := range r.Drift {
+		if d.Cause == api.DriftOutside {
+			r.Drifted++
+		}
+	}
 	if planned.Changes || r.Drifted > 0 {
 		r.Status = api.StackDrifted
 	}

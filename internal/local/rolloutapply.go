@@ -68,7 +68,7 @@ func (r *Rollout) Apply(ctx context.Context, keys []stack.Key, o ApplyOptions) (
 		snapshots[k] = &policySnapshot{policies, err}
 	}
 	return r.execute(ctx, task{kind: kind, mode: settings.Apply, keys: keys, work: func(ctx context.Context, j *Job) (api.StackResult, error) {
-		j.snapshot = snapshots[j.Key]
+		j.snapshot, j.Stack.SkipFinalState = snapshots[j.Key], true
 		return r.applyStack(ctx, j, o)
 	}})
 }
@@ -91,6 +91,8 @@ func (r *Rollout) applyStack(ctx context.Context, j *Job, o ApplyOptions) (api.S
 	case step == rollout.Skip:
 		last.Summary = nil // applied earlier; this command changes nothing
 		return last, nil
+	case step == rollout.PlanDeferred:
+		return j.planDeferred(ctx, last, o)
 	case step == rollout.ApplySaved && j.Config.Settings.Apply.FromPlan.Value:
 		o.seal = warrant.Seal
 		return j.applyRecorded(ctx, last, o)

@@ -18,6 +18,7 @@ import (
 	"github.com/assize-iac/assize/internal/runner"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/tofu"
 )
 
 // Plan starts a new rollout and plans its stacks. The previous rollout and the stacks'
@@ -38,7 +39,10 @@ func (r *Rollout) Plan(ctx context.Context, keys []stack.Key, o PlanOptions) (ap
 	if err != nil {
 		return started, err
 	}
-	p := &planner{options: o, files: files, stacks: r.Repository.Graph, owners: map[stack.State]stack.Key{}, pending: preview.Pending{}, changed: map[string]bool{}}
+	p := &planner{
+		options: o, files: files, stacks: r.Repository.Graph, owners: map[stack.State]stack.Key{}, pending: preview.Pending{},
+		changed: map[string]bool{}, deferred: map[string]bool{}, observed: map[stack.Key]stack.Observed{},
+	}
 	for _, k := range keys {
 		if s, ok := p.stacks.Stack(k); ok && s.State != (stack.State{}) {
 			p.owners[s.State] = k
@@ -50,7 +54,7 @@ func (r *Rollout) Plan(ctx context.Context, keys []stack.Key, o PlanOptions) (ap
 		}
 		defer p.provider.Close()
 	}
-	return r.execute(ctx, task{kind: kind, mode: settings.Plan, keys: keys, work: p.planStack})
+	return r.execute(ctx, task{kind: kind, mode: settings.Plan, keys: keys, work: p.planStack, review: func(results []api.StackResult) { r.checkEdges(p.observed, results) }})
 }
 
 // Discard removes the stacks' saved plans and empties the record.
@@ -76,9 +80,11 @@ type planner struct {
 	owners   map[stack.State]stack.Key // of the rollout's states
 	provider *preview.Provider         // nil in a destroy, where upstream stacks go last
 
-	mu      sync.Mutex
-	pending preview.Pending
-	changed map[string]bool // by stack key
+	mu       sync.Mutex
+	pending  preview.Pending
+	changed  map[string]bool // by stack key
+	deferred map[string]bool
+	observed map[stack.Key]stack.Observed
 }
 
 func (p *planner) planStack(ctx context.Context, j *Job) (api.StackResult, error) {
@@ -87,21 +93,58 @@ func (p *planner) planStack(ctx context.Context, j *Job) (api.StackResult, error
 	if err != nil {
 		return api.StackResult{}, err
 	}
+	if upstream := p.deferredInputs(reading); len(upstream) > 0 {
+		return p.deferStack(j, upstream)
+	}
 	pending := p.pendingInputs(j, reading)
 	if len(pending) > 0 {
 		o.upstream, o.overlay = pending.Keys(), p.overlay(j, preview.Mirroring{Path: dir, Reading: reading, Upstreams: pending.Upstreams()})
 	}
-	planned, err := j.Plan(ctx, o)
+	planned, err := j.plan(ctx, o)
+	if err != nil && planned.Plan == nil && ctx.Err() == nil && pending.Defers(tofu.Errors(j.output.String())) {
+		j.output.Reset() // the tool's advice to use -target does not apply; it stays in the log
+		j.warn("deferred because for_each or count uses an unknown value; " + pending.Explain())
+		return p.deferStack(j, pending.Keys())
+	}
 	if err != nil {
 		return planned.stackResult(), pending.Annotate(err, j.output.String())
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	p.observed[j.Key] = planned.states
 	if s, _ := p.stacks.Stack(j.Key); planned.Changes && p.provider != nil {
 		p.changed[j.Key.String()] = true
 		p.pending.Add(s, planned.Plan, planned.Warrant.Binding.State)
 	}
 	return planned.stackResult(), nil
+}
+
+// deferStack postpones a stack's plan until the upstream stacks are applied.
+func (p *planner) deferStack(j *Job, upstream []string) (api.StackResult, error) {
+	source, err := p.options.source(j.Stack.Dir())
+	if err != nil {
+		return api.StackResult{}, err
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.deferred[j.Key.String()], p.changed[j.Key.String()] = true, true
+	options := &api.DeferredPlan{Flags: runner.Arguments(p.options.Flags), Provenance: recorded(source.From)}
+	return api.StackResult{Status: api.StackDeferred, Upstream: upstream, Deferred: options}, nil
+}
+
+// deferredInputs returns the deferred stacks whose state a stack reads.
+func (p *planner) deferredInputs(reading scan.Reading) (upstream []string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, r := range reading.Reads {
+		for _, state := range r.States {
+			if owner, ok := p.owners[state]; ok && p.deferred[owner.String()] {
+				upstream = append(upstream, owner.String())
+			}
+		}
+	}
+	slices.Sort(upstream)
+	return slices.Compact(upstream)
 }
 
 // stateReads returns the tool's directory, relative to the root, and the states that the
@@ -149,8 +192,8 @@ func (p *planner) pendingInputs(j *Job, reading scan.Reading) preview.Pending {
 	defer p.mu.Unlock()
 	pending := p.pending.ReadBy(reading)
 	for _, e := range p.stacks.Shape().Edges {
-		if _, read := pending[e.To]; e.From == j.Key.String() && e.Kind == api.DependsOn && p.changed[e.To] && !read {
-			j.Warnings = append(j.Warnings, e.To+" changes, and nothing of it is read here: it comes first, and what that does to this stack is not known")
+		if _, read := pending[e.To]; e.From == j.Key.String() && (e.Kind == api.DependsOn || e.Probable) && p.changed[e.To] && !read {
+			j.Warnings = append(j.Warnings, e.To+" changes and is applied first; this plan does not preview the effect")
 		}
 	}
 	return pending

@@ -11,6 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/tofu"
 )
 
 // Pending holds the planned, unapplied outputs of stacks, by stack key. It can be
@@ -82,4 +83,25 @@ func (p Pending) Annotate(err error, output string) error {
 		return err
 	}
 	return problem.New(problem.Code(err), "%w", err).WithHint("%s", hint)
+}
+
+// unknownExpansion matches the summaries of errors about a resource's instances.
+var unknownExpansion = regexp.MustCompile(`^Invalid (for_each|count|enabled|import id) (set )?argument`)
+
+// Defers reports whether a preview failed only because instances depend on unknown
+// values, and p has such a value (docs/preview.md, rule 16).
+func (p Pending) Defers(diagnostics []tofu.Diagnostic) bool {
+	for _, d := range diagnostics {
+		if !unknownExpansion.MatchString(d.Summary) || !strings.Contains(d.Detail, "until apply") {
+			return false
+		}
+	}
+	for _, s := range p {
+		for _, o := range s.Outputs {
+			if marked(o.AfterUnknown) {
+				return len(diagnostics) > 0
+			}
+		}
+	}
+	return false
 }

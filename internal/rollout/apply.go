@@ -19,6 +19,7 @@ const (
 	ApplySaved         // apply the saved plan
 	ReplanSaved        // plan again and compare with the saved plan
 	ReplanPreview      // plan again and compare with the preview
+	PlanDeferred       // make the first plan, and stop for confirmation
 )
 
 // NextStep decides how to apply a stack, given the record and the warrant of its saved
@@ -36,7 +37,9 @@ func NextStep(g stack.Graph, r *api.Rollout, k stack.Key, saved *api.Warrant) (S
 	switch {
 	case last.Status == api.StackUnchanged && upstream == 0 && !unrecorded:
 		return Skip, nil
-	case saved == nil && len(last.Upstream) > 0 && upstream > 0:
+	case saved == nil && last.Deferred != nil && finished(r, last.Upstream):
+		return PlanDeferred, nil
+	case saved == nil && last.Deferred == nil && len(last.Upstream) > 0 && upstream > 0:
 		return ReplanPreview, nil
 	case saved == nil:
 		return Skip, NoPlan(last)
@@ -55,6 +58,10 @@ func NextStep(g stack.Graph, r *api.Rollout, k stack.Key, saved *api.Warrant) (S
 		return ReplanSaved, nil
 	}
 	return ApplySaved, nil
+}
+
+func finished(r *api.Rollout, keys []string) bool {
+	return !slices.ContainsFunc(r.Stacks, func(s api.StackResult) bool { return slices.Contains(keys, s.Stack) && Unfinished(s) })
 }
 
 // checkPredecessors refuses a stack if one that must go first did not succeed, in this
@@ -105,6 +112,9 @@ func NoPlan(last api.StackResult) error {
 	case last.Status == api.StackApplying:
 		return problem.New(api.Unavailable, "an apply of it was begun (%s), and how it ended is not known; it may still be going on", last.Run).
 			WithHint("assize plan")
+	case last.Deferred != nil:
+		return problem.New(api.Stale, "it is deferred until after the apply of %s", strings.Join(last.Upstream, " and ")).
+			WithHint("assize apply, without naming stacks")
 	case len(last.Upstream) > 0:
 		return problem.New(api.Stale, "it was planned against what other stacks will be, and they have not been applied").
 			WithHint("assize apply, without naming stacks")

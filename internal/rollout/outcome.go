@@ -83,6 +83,8 @@ func counter(c *api.RolloutCounts, s api.StackStatus) *int {
 		return &c.Planned
 	case api.StackConditional:
 		return &c.Conditional
+	case api.StackDeferred:
+		return &c.Deferred
 	case api.StackApplying:
 		return &c.Applying
 	case api.StackApplied:

@@ -83,6 +83,7 @@ func Unfinished(r api.StackResult) bool {
 // Applying returns the result to record before an apply starts.
 func Applying(r api.StackResult, at string) api.StackResult {
 	r.Status, r.At, r.Error, r.Hint, r.Exit, r.Version = api.StackApplying, at, "", "", 0, 0
+	r.Deferred = nil
 	return r
 }
 

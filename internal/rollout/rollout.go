@@ -4,6 +4,7 @@ package rollout
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -24,6 +25,9 @@ type Schedule struct {
 // NewSchedule orders keys by their dependencies, in reverse for a destroy.
 func NewSchedule(g stack.Graph, kind api.RolloutKind, keys []stack.Key) Schedule {
 	s := Schedule{stack.Waves(g, keys), func(k stack.Key) []stack.Key { return g.Dependents(k) }}
+	if cyclic := g.Blocked(keys...); len(cyclic) > 0 { // they have no order, and fail in a wave of their own
+		s.Waves = append(s.Waves, slices.Collect(maps.Keys(cyclic)))
+	}
 	if kind == api.RolloutDestroy {
 		slices.Reverse(s.Waves)
 		s.Blocks = func(k stack.Key) []stack.Key { return g.Dependencies(k) }

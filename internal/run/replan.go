@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/compare"
 	"github.com/assize-iac/assize/internal/problem"
@@ -31,4 +32,16 @@ func CompareReplan(reviewed, replanned *plan.Plan) (api.PlanDifference, error) {
 	}
 	return d, problem.New(api.Stale, "what it would do now is not what was judged").
 		WithHint("look at the difference; assize apply goes on with the new plan")
+}
+
+// CompareKnownOutputs stops a replan if an upstream output that the reviewed plan knew
+// has changed. An unknown value elsewhere in an expression can hide that from the diff.
+func CompareKnownOutputs(reviewed, replanned api.Binding) error {
+	known := maps.Clone(replanned.Outputs)
+	maps.DeleteFunc(known, func(name, _ string) bool { return reviewed.Outputs[name] == "" })
+	refusals := gate.CompareOutputs(reviewed.Outputs, known)
+	for i := range refusals {
+		refusals[i].Hint = "review the new plan; assize apply applies it"
+	}
+	return Refuse(refusals)
 }

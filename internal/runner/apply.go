@@ -37,7 +37,14 @@ func (s *Stack) Read(ctx context.Context, v *Saved, b api.Binding) (*plan.Plan, 
 	if err != nil {
 		return nil, err
 	}
-	p, err := s.show(ctx, stage{session: s.Session}, v.copy, flags)
+	s.step("reading the plan")
+	raw := s.loadRendered(v, b)
+	if raw == nil {
+		if raw, err = s.Session.Show(ctx, v.copy); err != nil {
+			return nil, err
+		}
+	}
+	p, err := s.decode(raw, flags)
 	if err != nil {
 		return nil, err
 	}
@@ -66,10 +73,13 @@ func (s *Stack) Apply(ctx context.Context, v *Saved, d gate.Decision) (*api.Stat
 	}
 	s.step("applying")
 	session := s.Session
-	session.Spool = v.private.path
+	session.Spool, session.Relay = v.private.path, s.log.relay()
 	session.Tool.Env = s.thawed(v)
 	note := s.annotateDiagnostics(&session)
 	err := note(session.Apply(ctx, v.copy))
+	if err == nil && s.SkipFinalState {
+		return nil, nil
+	}
 	after, stateErr := s.stateAfter(ctx)
 	if err != nil {
 		return after, s.unwritten(ended(err, was, after))

@@ -96,7 +96,7 @@ func TestClaimAnother(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 	saved.Close()
-	if diff := cmp.Diff([]string{".gitignore", "plan.tfplan", "plan.warrant.json"}, st.kept()); diff != "" {
+	if diff := cmp.Diff([]string{".gitignore", "plan.tfplan", "plan.warrant.json", "rendered"}, st.kept()); diff != "" {
 		t.Error(diff)
 	}
 	if st.state() != "" {

@@ -3,7 +3,6 @@ package runner
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"io/fs"
 	"os"
@@ -124,48 +123,4 @@ func (s *Stack) describe(ctx context.Context) (tools spec.Tools, from convert.St
 	}
 	from.Sources, err = s.sources()
 	return tools, from, err
-}
-
-// sources are the files of the configuration, by module and name. Where the modules
-// are is in the tool's own record; without one there are none.
-func (s *Stack) sources() (map[string]map[string][]byte, error) {
-	var record struct {
-		Modules []struct{ Key, Dir string }
-	}
-	data, err := os.ReadFile(filepath.Join(s.Session.DataDir(), "modules", "modules.json"))
-	if err == nil {
-		err = json.Unmarshal(data, &record)
-	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, problem.New(api.Unavailable, "the record of modules in %s cannot be read: %w", s.Session.DataDir(), err)
-	}
-	dirs := map[string]string{"": "."}
-	for _, m := range record.Modules {
-		dirs[m.Key] = m.Dir
-	}
-	all := map[string]map[string][]byte{}
-	for key, dir := range dirs {
-		if all[key], err = configurationIn(s.resolve(dir)); err != nil {
-			return nil, err
-		}
-	}
-	return all, nil
-}
-
-func configurationIn(dir string) (map[string][]byte, error) {
-	entries, err := os.ReadDir(dir)
-	if err != nil {
-		return nil, unreadable(dir, err)
-	}
-	files := map[string][]byte{}
-	for _, e := range entries {
-		name := e.Name()
-		if e.IsDir() || !isConfiguration(name) {
-			continue
-		}
-		if files[name], err = os.ReadFile(filepath.Join(dir, name)); err != nil {
-			return nil, unreadable(name, err)
-		}
-	}
-	return files, nil
 }

@@ -3,7 +3,6 @@ package runner
 import (
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"hash"
@@ -30,7 +29,7 @@ var configurationSuffixes = []string{".tf", ".tf.json", ".tofu", ".tofu.json"}
 
 // configuration is the digest of every configuration file in the stack's
 // directory and in the local modules it calls, by relative name and content.
-// Modules from elsewhere are pinned by their versions and are in the plan file.
+// Remote modules are hashed by [Stack.hashModules].
 // The digests of single files only say which have changed; they are nil where there
 // are more than filesMax.
 func (s *Stack) configuration() (digest string, files map[string]string, err error) {
@@ -77,67 +76,6 @@ func isConfiguration(name string) bool {
 		return false
 	}
 	return slices.ContainsFunc(configurationSuffixes, func(suffix string) bool { return strings.HasSuffix(name, suffix) })
-}
-
-// localModules lists the stack's directory and those of its local modules,
-// relative to the stack, as the tool's own record has them since init.
-func (s *Stack) localModules() ([]string, error) {
-	dirs := []string{"."}
-	data, err := os.ReadFile(filepath.Join(s.Session.DataDir(), "modules", "modules.json"))
-	if errors.Is(err, fs.ErrNotExist) {
-		return dirs, nil
-	}
-	var record struct {
-		Modules []module
-	}
-	if err == nil {
-		err = json.Unmarshal(data, &record)
-	}
-	if err != nil {
-		return nil, problem.New(api.Unavailable, "the record of modules cannot be read: %w", err).WithHint("%s init", s.Session.Tool.Name)
-	}
-	installed := map[string]bool{}
-	for _, m := range record.Modules {
-		installed[m.Key] = m.remote()
-	}
-	for _, m := range record.Modules {
-		if dir := filepath.Clean(m.Dir); !s.downloaded(dir, installed) && !slices.Contains(dirs, dir) {
-			dirs = append(dirs, dir)
-		}
-	}
-	slices.Sort(dirs)
-	return dirs, nil
-}
-
-// A module is an entry of the tool's record.
-type module struct{ Key, Source, Dir string }
-
-// remote tells the modules that the tool copies into its own directory. The
-// root module has no source.
-func (m module) remote() bool {
-	return m.Source != "" && !strings.HasPrefix(m.Source, "./") && !strings.HasPrefix(m.Source, "../") && !filepath.IsAbs(m.Source)
-}
-
-// downloaded tells a module in the tool's own directory, where each lies under
-// its key, from a local one. Links are followed first: a module with an
-// absolute path is a link there to files that anybody may edit. The key is
-// needed where TF_DATA_DIR is the stack itself, whose own modules may lie in the
-// same place. When in doubt it is local, and bound.
-func (s *Stack) downloaded(dir string, installed map[string]bool) bool {
-	home, err := filepath.EvalSymlinks(filepath.Join(s.Session.DataDir(), "modules"))
-	if err != nil {
-		return false
-	}
-	path, err := filepath.EvalSymlinks(s.resolve(dir))
-	if err != nil {
-		return false
-	}
-	below, err := filepath.Rel(home, path)
-	if err != nil || !filepath.IsLocal(below) {
-		return false
-	}
-	key, _, _ := strings.Cut(filepath.ToSlash(below), "/")
-	return installed[key]
 }
 
 // variables is the digest of everything a variable's value comes from but the

@@ -11,6 +11,7 @@ import (
 
 // State reads the current state, in a directory that is ready for the tool.
 func (s *Stack) State(ctx context.Context) (*document.State, error) {
+	s.forgetInit() // the state may need providers that the configuration does not
 	if err := s.initialise(ctx, false); err != nil {
 		return nil, err
 	}

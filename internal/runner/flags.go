@@ -11,8 +11,8 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// arguments are the flags as the tool takes them and a warrant keeps them.
-func arguments(f plan.Flags) []string {
+// Arguments are the flags as the tool takes them and a warrant keeps them.
+func Arguments(f plan.Flags) []string {
 	args := []string{}
 	if f.Destroy {
 		args = append(args, "-destroy")

@@ -30,16 +30,31 @@ func (s *Stack) initialise(ctx context.Context, locked bool) error {
 	defer unlock()
 	session, workspace := s.Session, s.selects()
 	session.Terse = session.Terse || s.asked()
-	if workspace != "" {
-		// What is selected here is selected for good; init must find one that is
-		// there, and the tools do not select while the variable is set.
+	if workspace != "" { // the tools do not select a workspace while the variable is set
 		session.Tool.Env = append(slices.Clone(session.Tool.Env), workspaceVariable+"=")
-		if err := s.unselect(); err != nil {
-			return err
-		}
 	}
 	if err := s.lendLock(session.Dir); err != nil {
 		return err
+	}
+	current := s.initialised(flags)
+	if !current {
+		err = s.runInit(ctx, session, flags, locked)
+	}
+	if err == nil && workspace != "" && workspace != "default" { // always: it may have been deleted
+		err = session.Select(ctx, workspace, !locked)
+	}
+	if err == nil && !current {
+		s.markInitialised(flags)
+	}
+	return err
+}
+
+func (s *Stack) runInit(ctx context.Context, session tofu.Session, flags []string, locked bool) (err error) {
+	s.forgetInit()
+	if s.selects() != "" { // init must find a workspace that exists
+		if err := s.unselect(); err != nil {
+			return err
+		}
 	}
 	note := s.annotateDiagnostics(&session)
 	if locked {
@@ -50,10 +65,7 @@ func (s *Stack) initialise(ctx context.Context, locked bool) error {
 	if err == nil {
 		err = s.lasting()
 	}
-	if err != nil || workspace == "" || workspace == "default" {
-		return note(err)
-	}
-	return session.Select(ctx, workspace, !locked)
+	return note(err)
 }
 
 // initFlags are those that the settings ask for (seed 004, "CLI"). Two

@@ -1,43 +1,81 @@
 package runner
 
 import (
+	"bytes"
 	"context"
 	"os/exec"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/tofu"
 )
 
-// Observe says what a plan made now would be made from: all of a binding but
-// the digests of the plan itself. Of b it uses what the caller chose (salt,
-// variable files, flags, provenance) and what identifies the plan.
+// Observe returns [Stack.HashInputs] plus the tool's version and the state.
 func (s *Stack) Observe(ctx context.Context, b api.Binding) (api.Binding, error) {
-	now, err := s.HashInputs(b)
-	if err != nil {
-		return api.Binding{}, err
-	}
-	if now.Tool.Version, err = s.Session.Version(ctx); err != nil {
-		return api.Binding{}, err
-	}
-	if now.State, err = s.Session.State(ctx); err != nil {
-		return api.Binding{}, err
-	}
-	now.Commit = Commit(s.Dir())
-	return now, nil
+	now, _, err := s.observe(ctx, b)
+	return now, err
 }
 
-// HashInputs is the part of [Stack.Observe] that does not run the tool.
+func (s *Stack) observe(ctx context.Context, b api.Binding) (now api.Binding, state tofu.Snapshot, err error) {
+	if now, err = s.HashInputs(b); err != nil {
+		return now, state, err
+	}
+	if now.Tool.Version, err = s.Session.Version(ctx); err != nil {
+		return now, state, err
+	}
+	if state, err = s.Session.Snapshot(ctx); err != nil {
+		return now, state, err
+	}
+	now.State, now.Commit = state.State, Commit(s.Dir())
+	if state.Digest != "" {
+		now.StateDigest = hashValue(b.Salt, state.Digest)
+	}
+	return now, state, nil
+}
+
+// preparePlan initialises the directory and returns the inputs of a new plan. If
+// verified is set, its salt, version and state are reused.
+func (s *Stack) preparePlan(ctx context.Context, b api.Binding, verified *api.Binding) (api.Binding, error) {
+	if err := s.initialise(ctx, false); err != nil {
+		return b, err
+	}
+	if verified != nil {
+		b.Salt = verified.Salt
+		now, err := s.HashInputs(b)
+		now.Tool.Version, now.State, now.StateDigest, now.Commit = verified.Tool.Version, verified.State, verified.StateDigest, Commit(s.Dir())
+		return now, err
+	}
+	s.step("reading the state")
+	now, state, err := s.observe(ctx, b)
+	locked, _ := readRegular(s.resolve(lockFileName))
+	if err != nil || !slices.ContainsFunc(state.Providers, func(source string) bool { return !bytes.Contains(locked, []byte(`"`+source+`"`)) }) {
+		return now, err
+	}
+	// Since the last init, the state has gained a provider that the configuration lacks.
+	s.forgetInit()
+	return s.preparePlan(ctx, b, &now)
+}
+
+// HashInputs returns the current inputs that can be read without running the tool. b
+// supplies the salt, the identity of the plan, and the files and modules to hash.
 func (s *Stack) HashInputs(b api.Binding) (api.Binding, error) {
 	now := api.Binding{
 		Plan: b.Plan, Document: b.Document, Mode: b.Mode, Salt: b.Salt, VarFiles: b.VarFiles, Flags: b.Flags, Provenance: b.Provenance,
-		Tool: api.Tool{Name: s.Session.Tool.Name},
+		Tool: api.Tool{Name: s.Session.Tool.Name}, Reads: b.Reads, Generated: b.Generated,
 	}
 	var err error
 	if now.Tool.Digest, err = s.Session.Tool.Digest(); err != nil {
 		return api.Binding{}, err
 	}
 	if now.Configuration, now.Files, err = s.configuration(); err != nil {
+		return api.Binding{}, err
+	}
+	if now.Inputs, err = s.hashFiles(b); err != nil {
+		return api.Binding{}, err
+	}
+	if now.Modules, err = s.hashModules(b); err != nil {
 		return api.Binding{}, err
 	}
 	if now.LockFile, err = s.lockFile(); err != nil {
@@ -61,12 +99,16 @@ func (s *Stack) HashInputs(b api.Binding) (api.Binding, error) {
 // Commit is that of the checkout that holds dir, or "" where there is none. It
 // is shown and never compared, so a git that does not answer is no error.
 func Commit(dir string) string {
-	cmd := exec.Command("git", "rev-parse", "--verify", "HEAD")
-	cmd.Dir = dir
-	cmd.WaitDelay = 5 * time.Second
-	out, err := cmd.Output()
+	out, err := runGit(dir, "rev-parse", "--verify", "HEAD")
 	if err != nil {
 		return ""
 	}
-	return strings.TrimSpace(string(out))
+	return strings.TrimSpace(out)
+}
+
+func runGit(dir string, args ...string) (string, error) {
+	cmd := exec.Command("git", append([]string{"-c", "core.fsmonitor=false", "-c", "safe.bareRepository=explicit"}, args...)...)
+	cmd.Dir, cmd.WaitDelay = dir, 5*time.Second
+	out, err := cmd.Output()
+	return string(out), err
 }

@@ -33,7 +33,8 @@ type Setup struct {
 // called before the tool can run (docs/configuration.md, rules 23 to 29).
 func Open(o Setup) (*Stack, error) {
 	e := o.Settings
-	s := &Stack{root: o.Root, settings: e, mode: o.Mode, digests: o.Digests, process: slices.DeleteFunc(append([]string{}, o.Environ...), ourSecret)}
+	s := &Stack{root: o.Root, settings: e, mode: o.Mode, digests: o.Digests}
+	s.process, s.ownSecrets = tofu.StripSecrets(o.Environ)
 	s.Session.Dir = filepath.Join(o.Root, filepath.FromSlash(e.Path))
 	if info, err := os.Stat(s.Session.Dir); err != nil || !info.IsDir() {
 		return nil, problem.New(api.NotFound, "the stack %s has no directory %s", s.key(), s.Session.Dir)
@@ -47,13 +48,6 @@ func Open(o Setup) (*Stack, error) {
 	}
 	s.Session.Tool.Env = s.environ(o.Mode)
 	return s, nil
-}
-
-// ourSecret reports whether an entry of the environment is a secret of assize: the
-// tool, its providers and hooks have no business with it.
-func ourSecret(entry string) bool {
-	name, _, _ := strings.Cut(entry, "=")
-	return name == "ASSIZE_ARTIFACT_KEY" || name == "ASSIZE_API_KEY"
 }
 
 // ResolveTool finds the tool of the stack, and makes configuration of a specification.
@@ -139,7 +133,7 @@ func (s *Stack) asPlanned(b api.Binding) tofu.Tool {
 // the backend, and of the command line, whose names look like those of secrets
 // (seed 004, "CLI"; docs/warrant.md, rule 17).
 func (s *Stack) secrets(vars []string) []string {
-	values := slices.Collect(maps.Values(s.Session.Tool.Matching(settings.IsSecret)))
+	values := slices.AppendSeq(slices.Clone(s.ownSecrets), maps.Values(s.Session.Tool.Matching(settings.IsSecret)))
 	for name, v := range s.settings.Env {
 		for _, value := range []*string{v.Plan, v.Apply, v.Drift} {
 			if value != nil && settings.IsSecret(name) {

@@ -61,7 +61,7 @@ func (s *Stack) noteRefreshed(p *Planned, began time.Time) {
 	if !s.Specified() || p.Conditional {
 		return
 	}
-	if len(p.Plan.Drifted) > 0 {
+	if len(p.Plan.OutsideChanges()) > 0 {
 		_ = os.Remove(s.refreshedFile())
 		return
 	}

@@ -4,6 +4,7 @@
 package runner
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"os"
@@ -28,6 +29,8 @@ type Stack struct {
 	Session tofu.Session
 	Step    func(doing string) // told what is being done, for a progress line; may be nil
 
+	SkipFinalState bool // do not read the state after a successful apply
+
 	specified string                // its own directory, where that holds a specification; then the tool works in another one
 	refresh   spec.Refresh          // of a specification: when its state is refreshed
 	places    map[string]spec.Place // of a specification: where things are, by the tool's addresses
@@ -37,6 +40,9 @@ type Stack struct {
 	mode      settings.Mode
 	digests   *tofu.Digests
 	process   []string // the environment that this process has; nil where the mode makes no difference
+
+	ownSecrets []string // removed from that environment
+	log        *OutputLog
 }
 
 // Options say what to plan.
@@ -45,6 +51,9 @@ type Options struct {
 	Vars  []string // -var=... and -var-file=..., in the order of the command line, for the last one counts
 
 	Provenance api.Provenance // what the caller vouches for; it is kept in the binding, and not looked at
+
+	// Verified is, for a replan, the earlier binding that [Stack.Verify] has just accepted.
+	Verified *api.Binding
 
 	// Overlay, if there is one, is called after init and after everything was
 	// observed, and the plan is made in what it returns. It may make the directory
@@ -73,6 +82,9 @@ type Planned struct {
 
 	Conditional bool // it was made in an overlay
 
+	Warnings []string
+
+	reads   []plan.StateRead
 	file    string
 	private *private
 }
@@ -104,13 +116,12 @@ func (s *Stack) Plan(ctx context.Context, o Options) (_ *Planned, err error) {
 	defer func() {
 		if err != nil { // whichever way it went wrong, no working copy stays
 			p.Close()
+			if o.Overlay == nil { // a damaged data directory may be the cause
+				s.forgetInit()
+			}
 		}
 	}()
-	if err := s.initialise(ctx, false); err != nil {
-		return nil, err
-	}
-	s.step("reading the state")
-	if p.Binding, err = s.Observe(ctx, origin); err != nil {
+	if p.Binding, err = s.preparePlan(ctx, origin, o.Verified); err != nil {
 		return nil, err
 	}
 	began, looks := time.Now(), s.refreshes(o.Flags, p.Binding.State)
@@ -130,7 +141,10 @@ func (s *Stack) Plan(ctx context.Context, o Options) (_ *Planned, err error) {
 	if err := os.Chmod(p.file, 0o600); err != nil {
 		return nil, problem.New(api.Internal, "%s saved no plan: %w", s.Session.Tool.Name, err)
 	}
-	if err := s.complete(ctx, at, p, o.Flags); err != nil {
+	if err := s.render(ctx, at, p, o.Flags); err != nil {
+		return nil, err
+	}
+	if err := s.bind(p, began); err != nil {
 		return nil, err
 	}
 	if looks {
@@ -151,7 +165,7 @@ type stage struct {
 // the providers and modules of the real directory, holds no lock, for nothing
 // will come of it, and finds variable files where they really are.
 func (s *Stack) stage(into string, o Options) (stage, error) {
-	at := stage{session: s.Session, args: append(arguments(o.Flags), o.Vars...)}
+	at := stage{session: s.Session, args: append(Arguments(o.Flags), o.Vars...)}
 	if o.Overlay == nil {
 		return at, nil
 	}
@@ -170,35 +184,47 @@ func (s *Stack) stage(into string, o Options) (stage, error) {
 	return at, nil
 }
 
-// complete reads the plan back, and what it was made from once more.
-func (s *Stack) complete(ctx context.Context, at stage, p *Planned, flags plan.Flags) error {
-	var err error
+// render decodes the new plan file.
+func (s *Stack) render(ctx context.Context, at stage, p *Planned, flags plan.Flags) (err error) {
 	if p.Binding.Plan, err = fileDigest(p.file); err != nil {
 		return err
 	}
-	if p.Plan, err = s.show(ctx, at, p.file, flags); err != nil {
+	s.step("reading the plan")
+	raw, err := at.session.Show(ctx, p.file)
+	shown := raw
+	if err == nil && at.native != nil {
+		shown, err = at.native(raw)
+	}
+	if err != nil {
 		return err
 	}
-	p.Binding.Document = p.Plan.Digest
-	p.Plan.Flags.Labels.GitRevision = p.Binding.Commit
+	if p.Plan, err = s.decode(shown, flags); err != nil {
+		return err
+	}
+	p.Binding.Document, p.Plan.Flags.Labels.GitRevision = p.Plan.Digest, p.Binding.Commit
+	p.reads, err = plan.StateReads(raw) // native removes the previewed reads
+	return err
+}
+
+// bind adds the inputs that only the plan reveals, and checks that none of the inputs
+// changed since planning started.
+func (s *Stack) bind(p *Planned, started time.Time) (err error) {
+	if p.Binding.Outputs, err = s.hashOutputs(p.reads, p.Binding.Salt); err != nil {
+		return err
+	}
+	if err := cmp.Or(s.bindFiles(p, started), s.bindModules(p, started)); err != nil {
+		return err
+	}
 	now, err := s.HashInputs(p.Binding)
 	if err != nil {
 		return err
 	}
-	return settled(p.Binding, now)
+	p.Binding.Inputs, p.Binding.Modules = now.Inputs, now.Modules
+	return cmp.Or(settled(p.Binding, now), s.refuseEditedFiles(p.Binding, started))
 }
 
-// show reads a plan file as the tool shows it. The flags are the caller's
-// word, for not every tool writes them into the plan.
-func (s *Stack) show(ctx context.Context, at stage, file string, flags plan.Flags) (*plan.Plan, error) {
-	s.step("reading the plan")
-	raw, err := at.session.Show(ctx, file)
-	if err == nil && at.native != nil {
-		raw, err = at.native(raw)
-	}
-	if err != nil {
-		return nil, err
-	}
+// decode decodes a plan's JSON and adds the flags, which not every tool records.
+func (s *Stack) decode(raw []byte, flags plan.Flags) (*plan.Plan, error) {
 	p, err := plan.Decode(raw)
 	if err != nil {
 		return nil, err
@@ -210,7 +236,7 @@ func (s *Stack) show(ctx context.Context, at stage, file string, flags plan.Flag
 
 // origin is what the caller chose: it identifies what [Stack.Observe] looks at.
 func (s *Stack) origin(o Options) api.Binding {
-	b := api.Binding{Mode: string(s.mode), Salt: rand.Text(), VarFiles: []string{}, Flags: arguments(o.Flags), Provenance: o.Provenance}
+	b := api.Binding{Mode: string(s.mode), Salt: rand.Text(), VarFiles: []string{}, Flags: Arguments(o.Flags), Provenance: o.Provenance}
 	for _, arg := range o.Vars {
 		file, ok := strings.CutPrefix(arg, "-var-file=")
 		if !ok {
@@ -238,10 +264,14 @@ func settled(before, after api.Binding) error {
 		{"the tool", before.Tool.Digest, after.Tool.Digest},
 	} {
 		if c.before != c.after {
-			return problem.New(api.Stale, "%s changed while the plan was being made", c.what).WithHint("assize plan, once nothing else writes here")
+			return changedDuringPlan(c.what)
 		}
 	}
 	return nil
+}
+
+func changedDuringPlan(input string) *problem.Error {
+	return problem.New(api.Stale, "%s changed while the plan was being made", input).WithHint("assize plan, once nothing else writes here")
 }
 
 // step tells the progress line, where there is one.

@@ -23,7 +23,13 @@ import (
 
 func TestMain(m *testing.M) {
 	tofutest.Main()
-	os.Exit(m.Run())
+	cache, err := os.MkdirTemp("", "cache-")
+	if err != nil {
+		panic(err)
+	}
+	defer os.RemoveAll(cache)
+	os.Setenv("XDG_CACHE_HOME", cache)
+	m.Run()
 }
 
 // A stage is a stack with the fake tool, and everything that was printed.
@@ -153,7 +159,7 @@ func TestPrivate(t *testing.T) {
 		".assize/plan.tfplan": 0o600, ".assize/plan.warrant.json": 0o600,
 		"review.tfplan": 0o600, "review.tfplan.warrant.json": 0o600,
 	})
-	if diff := cmp.Diff([]string{".gitignore", "plan.tfplan", "plan.warrant.json"}, st.kept()); diff != "" {
+	if diff := cmp.Diff([]string{".gitignore", "plan.tfplan", "plan.warrant.json", "rendered"}, st.kept()); diff != "" {
 		t.Error(diff)
 	}
 }
@@ -198,7 +204,7 @@ func TestPrivateFollowsNoLink(t *testing.T) {
 	if err := os.Mkdir(filepath.Join(st.dir, ".assize"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range []string{".gitignore", "plan.tfplan", "plan.warrant.json"} {
+	for _, name := range []string{".gitignore", "plan.tfplan", "plan.warrant.json", "rendered"} {
 		if err := os.Symlink(filepath.Join(st.dir, "victim"), filepath.Join(st.dir, ".assize", name)); err != nil {
 			t.Fatal(err)
 		}
@@ -268,7 +274,7 @@ func TestSweep(t *testing.T) {
 	}
 	defer inUse.Close()
 	st.saved()
-	if got := st.kept(); slices.Contains(got, "tmp-dead") || len(got) != 4 {
+	if got := st.kept(); slices.Contains(got, "tmp-dead") || len(got) != 5 {
 		t.Errorf("kept %q", got)
 	}
 	if err := st.Save(inUse, "", []byte("warrant")); err != nil {

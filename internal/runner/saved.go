@@ -55,7 +55,7 @@ func (s *Stack) OverrideFile(file string) string {
 // beside lists what is nothing without the warrant of file.
 func (s *Stack) beside(file string) []string {
 	plan, warrant := s.Files(file)
-	names := []string{overrideBeside(warrant)}
+	names := []string{overrideBeside(warrant), filepath.Join(s.home(), renderedName)}
 	if plan == filepath.Join(s.home(), planName) {
 		names = append(names, s.judgedFile())
 	}
@@ -120,6 +120,7 @@ func (s *Stack) Save(p *Planned, file string, warrant []byte) error {
 		_ = os.Remove(planPath) // it holds secrets, and without its warrant it is nothing
 		return err
 	}
+	s.storeRendered(p)
 	return nil
 }
 

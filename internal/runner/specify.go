@@ -332,7 +332,7 @@ func (s *Stack) remembered(required spec.Required) ([]byte, bool) {
 // remember keeps what was asked for the next time; that it cannot is no error.
 func (s *Stack) remember(required spec.Required, data []byte) {
 	path, err := s.memory(required)
-	if err == nil && os.MkdirAll(filepath.Dir(path), 0o700) == nil {
+	if err == nil {
 		_ = place(bytes.NewReader(data), path)
 	}
 }
@@ -349,15 +349,11 @@ func (s *Stack) memory(required spec.Required) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	cache, err := os.UserCacheDir()
-	if err != nil {
-		return "", err
-	}
-	_ = os.Mkdir(cache, 0o700) // but no home for a user who has none
-	if _, err := os.Stat(cache); err != nil {
-		return "", err
+	cache := tofu.CacheDir("schemas")
+	if cache == "" {
+		return "", fs.ErrNotExist
 	}
 	h := sha256.New()
 	fmt.Fprintf(h, "assize.schemas/v1\n%s\n%q\n%q\n", tool, lock, required.Config)
-	return filepath.Join(cache, "assize", "schemas", fmt.Sprintf("%x.json", h.Sum(nil)[:16])), nil
+	return filepath.Join(cache, fmt.Sprintf("%x.json", h.Sum(nil)[:16])), nil
 }

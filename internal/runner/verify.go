@@ -13,9 +13,9 @@ import (
 // [run.RefusedError] if they differ from the plan's. Files are compared first, because
 // a different tool or lock file must not be run at all (docs/warrant.md, rule 4).
 func (s *Stack) Verify(ctx context.Context, planned api.Binding, planDigest string, from api.Provenance) (api.Binding, error) {
-	now := planned
-	now.Plan, now.Document, now.Provenance = planDigest, "", from
-	now, err := s.HashInputs(now)
+	query := planned
+	query.Plan, query.Document, query.Provenance = planDigest, "", from
+	now, err := s.HashInputs(query)
 	if err != nil {
 		return now, err
 	}
@@ -25,7 +25,7 @@ func (s *Stack) Verify(ctx context.Context, planned api.Binding, planDigest stri
 	}
 	if err = s.Prepare(ctx); err == nil {
 		var observed api.Binding
-		if observed, err = s.Observe(ctx, now); err == nil {
+		if observed, err = s.Observe(ctx, query); err == nil {
 			return observed, run.Refuse(gate.Compare(planned, observed))
 		}
 	}
@@ -43,7 +43,7 @@ func (s *Stack) Recheck(planned, observed api.Binding) error {
 	if err != nil {
 		return err
 	}
-	now.Tool.Version, now.State = observed.Tool.Version, observed.State
+	now.Tool.Version, now.State, now.StateDigest = observed.Tool.Version, observed.State, observed.StateDigest
 	return run.Refuse(gate.Compare(planned, now))
 }
 

@@ -30,7 +30,7 @@ func (s *Session) Import(ctx context.Context, address, id string, flags []string
 // person calls something from being a flag. The tool masks nothing of what it was
 // told, so the secrets of the session are kept out wherever it prints.
 func (s *Session) edit(ctx context.Context, args []string, operands ...string) error {
-	out, errs, finish := s.clean()
+	out, errs, finish := s.streams()
 	defer finish()
 	_, err := s.run(ctx, call{args: slices.Concat(s.color(args), []string{"--"}, operands), out: out, err: errs})
 	return err

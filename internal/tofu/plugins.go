@@ -34,7 +34,7 @@ func (t Tool) PluginCache() string {
 	if dir := t.Getenv(cacheVariable); dir != "" {
 		return absoluteDir(dir)
 	}
-	for _, file := range t.configFiles() {
+	for _, file := range t.ConfigFiles() {
 		text, err := os.ReadFile(file)
 		if err != nil || !strings.Contains(string(text), "plugin_cache_dir") {
 			continue
@@ -44,25 +44,13 @@ func (t Tool) PluginCache() string {
 		}
 		return ""
 	}
-	caches, err := os.UserCacheDir()
-	if err != nil {
-		return ""
-	}
-	_ = os.Mkdir(caches, 0o700) // but no home for a user who has none
-	if !exists(caches) {
-		return ""
-	}
-	dir := filepath.Join(caches, "assize", "plugins")
-	if os.MkdirAll(dir, 0o700) != nil {
-		return ""
-	}
-	return dir
+	return CacheDir("plugins")
 }
 
 var cacheSetting = regexp.MustCompile(`(?m)^\s*plugin_cache_dir\s*=\s*"([^"\\]+)"`)
 
-// configFiles are where the tools look for their own configuration.
-func (t Tool) configFiles() []string {
+// ConfigFiles are where the tools look for their own configuration.
+func (t Tool) ConfigFiles() []string {
 	for _, variable := range []string{"TF_CLI_CONFIG_FILE", "TERRAFORM_CONFIG"} {
 		if file := t.Getenv(variable); file != "" {
 			return []string{file}

@@ -8,7 +8,6 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"os/signal"
 	"runtime"
 	"slices"
 	"strings"
@@ -76,9 +75,6 @@ func (s *Session) run(ctx context.Context, c call) (int, error) {
 	if ctx.Err() != nil {
 		return -1, s.interrupted(c, "was not started")
 	}
-	// In a group of its own the tool is in the terminal's background, where
-	// `stty tostop` would stop it as it prints. It inherits that this is ignored.
-	signal.Ignore(syscall.SIGTTOU)
 	cmd := s.command(c)
 	cmd.SysProcAttr = attributes(c.survives)
 	cmd.WaitDelay = outputGrace
@@ -116,7 +112,7 @@ func (s *Session) command(c call) *exec.Cmd {
 // streams of the session; what it is called is for messages. It is interrupted
 // as what merely reads, its children with it.
 func (s *Session) Script(ctx context.Context, called, path string, env []string) error {
-	out, errs, finish := s.clean()
+	out, errs, finish := s.streams()
 	defer finish()
 	_, err := s.run(ctx, call{args: []string{called}, script: path, env: env, out: out, err: errs, quick: true})
 	return err

@@ -1,6 +1,7 @@
 package tofu
 
 import (
+	"errors"
 	"io"
 	"os"
 	"time"
@@ -19,19 +20,18 @@ type spool struct {
 	stop, done chan struct{}
 }
 
-// A spoolPart is one stream. The tool writes at the file's own offset; what
-// was shown is counted apart.
+// A spoolPart is one stream. The tool writes to file, and reader follows it.
 type spoolPart struct {
-	file  *os.File
-	shown int64
-	to    io.Writer // nil once it takes nothing any more
+	file   *os.File
+	reader *os.File
+	to     io.Writer // nil once it takes nothing any more
 }
 
 func newSpool() *spool { return &spool{stop: make(chan struct{}), done: make(chan struct{})} }
 
 // take replaces both streams of a call by what outlives their readers.
 func (p *spool) take(dir string, c call) (call, error) {
-	same := same(c.out, c.err) // or what is written to both would change its order
+	same := SameStream(c.out, c.err) // or what is written to both would change its order
 	var err error
 	if c.out, err = p.lasting(dir, c.out); err != nil {
 		return c, err
@@ -54,8 +54,9 @@ func (p *spool) lasting(dir string, w io.Writer) (io.Writer, error) {
 	if err != nil {
 		return nil, err
 	}
-	p.parts = append(p.parts, &spoolPart{file: file, to: w})
-	return file, os.Remove(file.Name())
+	reader, err := os.Open(file.Name())
+	p.parts = append(p.parts, &spoolPart{file: file, reader: reader, to: w})
+	return file, errors.Join(err, os.Remove(file.Name()))
 }
 
 // show passes on what comes, until close.
@@ -79,9 +80,7 @@ func (p *spool) pass() {
 		if part.to == nil {
 			continue
 		}
-		n, err := io.Copy(part.to, io.NewSectionReader(part.file, part.shown, 1<<62))
-		part.shown += n
-		if err != nil {
+		if _, err := io.Copy(part.to, part.reader); err != nil {
 			part.to = nil // nobody reads it; the tool must not notice
 		}
 	}
@@ -92,12 +91,12 @@ func (p *spool) close() {
 	close(p.stop)
 	<-p.done
 	for _, part := range p.parts {
-		_ = part.file.Close()
+		_, _ = part.file.Close(), part.reader.Close()
 	}
 }
 
-// same reports whether two writers are one, or lead to one file.
-func same(a, b io.Writer) bool {
+// SameStream reports whether two writers are one, or lead to one file.
+func SameStream(a, b io.Writer) bool {
 	if a == b {
 		return true
 	}

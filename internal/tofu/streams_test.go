@@ -88,8 +88,7 @@ func TestSecrets(t *testing.T) {
 	}
 }
 
-// TestSecretsInFile leaves a file to the tool: an apply writes to it when this
-// process is gone.
+// TestSecretsInFile checks that output to a regular file is redacted too.
 func TestSecretsInFile(t *testing.T) {
 	t.Parallel()
 	st := newStage(t, tofutest.Script{Faults: map[string]tofutest.Fault{"apply": {Out: "hunter-two"}}})
@@ -103,7 +102,7 @@ func TestSecretsInFile(t *testing.T) {
 	if err := st.Apply(t.Context(), "p"); err != nil {
 		t.Fatal(err)
 	}
-	if text, err := os.ReadFile(file.Name()); err != nil || string(text) != "hunter-two" {
+	if text, err := os.ReadFile(file.Name()); err != nil || string(text) != "(sensitive)" {
 		t.Errorf("got %q, %v", text, err)
 	}
 }

@@ -8,17 +8,16 @@
 package tofu
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"io"
 	"os"
 	"os/exec"
-	"os/signal"
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/assize-iac/assize/api"
@@ -133,7 +132,8 @@ func (t Tool) Show(ctx context.Context, dir, planFile string, complaints io.Writ
 // Environ is the environment of the tool.
 func (t Tool) Environ() []string {
 	if t.Env == nil {
-		return os.Environ()
+		environ, _ := StripSecrets(os.Environ())
+		return environ
 	}
 	return t.Env
 }
@@ -182,6 +182,7 @@ type Session struct {
 	Plugins string
 
 	Secrets *redact.Set // kept out of what the tool prints through this process; nil for none
+	Relay   *Relay      // continues the log of an apply; may be nil
 
 	// Grace is how long the tool has after the second interrupt, which tells
 	// it to exit at once, before it is killed; 0 is ten seconds.
@@ -218,7 +219,7 @@ func (s *Session) Workspace() (string, error) {
 // Version asks the tool for its version; what does not answer like one of the
 // two tools is refused.
 func (s *Session) Version(ctx context.Context) (string, error) {
-	out, err := s.capture(ctx, "version", "-json")
+	out, err := s.versionJSON(ctx)
 	if err != nil {
 		return "", err
 	}
@@ -248,7 +249,19 @@ func (s *Session) Init(ctx context.Context, flags ...string) error {
 // InitLocked is Init that may not change the lock file.
 func (s *Session) InitLocked(ctx context.Context, flags ...string) error {
 	quiet := exists(s.DataDir()) || !exists(filepath.Join(s.Dir, lockFileName)) // else there are providers to fetch
-	return s.init(ctx, quiet, append([]string{"-lockfile=readonly"}, flags...)...)
+	file := filepath.Join(s.Dir, lockFileName)
+	locked, _ := os.ReadFile(file)
+	if s.Tool.Name != "tofu" || !bytes.Contains(locked, []byte(`provider "registry.terraform.io/hashicorp/`)) {
+		return s.init(ctx, quiet, append([]string{"-lockfile=readonly"}, flags...)...)
+	}
+	// OpenTofu adds entries for its own registry to such a lock file, even unused ones,
+	// and then rejects -lockfile=readonly. Init still installs the locked versions, and
+	// later commands verify them against the restored file.
+	err := s.init(ctx, quiet, flags...)
+	if now, _ := os.ReadFile(file); !bytes.Equal(now, locked) {
+		err = errors.Join(err, os.WriteFile(file, locked, 0o644))
+	}
+	return err
 }
 
 // Select selects a workspace, which it makes first if it may and there is none.
@@ -331,9 +344,6 @@ func (s *Session) Applicable() error { return s.refuseHiddenFlags([]string{"appl
 // Apply applies a saved plan. It survives this process and the readers of its
 // output.
 func (s *Session) Apply(ctx context.Context, file string) error {
-	// This process outlives them as well, to say how it ended. A handler is not
-	// handed down to the tool, as an ignored signal would be.
-	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
 	args := s.color([]string{"apply", "-input=false"})
 	out, errs, finish := s.streams()
 	defer finish() // after the spool has been shown
@@ -343,34 +353,10 @@ func (s *Session) Apply(ctx context.Context, file string) error {
 		return problem.New(api.Unavailable, "there is no place for the output of %s, which was not started: %w", s.words(args), err)
 	}
 	go shown.show()
+	defer s.Relay.start(shown)()
 	defer shown.close()
 	_, err = s.run(ctx, c)
 	return err
-}
-
-// State identifies the current state; it is empty where there is none yet.
-// Of the state itself, which holds secrets, nothing is kept.
-func (s *Session) State(ctx context.Context) (api.State, error) {
-	out, err := s.capture(ctx, "state", "pull")
-	if err != nil {
-		return api.State{}, err
-	}
-	if strings.TrimSpace(string(out)) == "" {
-		return api.State{}, nil
-	}
-	var state struct {
-		Lineage string `json:"lineage"`
-		Serial  *int64 `json:"serial"`
-	}
-	err = json.Unmarshal(out, &state)
-	if err == nil && state.Lineage == "" && state.Serial != nil && *state.Serial == 0 {
-		return api.State{}, nil // the http backend has an empty state before the first one
-	}
-	if err != nil || state.Lineage == "" || state.Serial == nil {
-		return api.State{}, problem.New(api.Unavailable, "the state does not say its lineage and serial").
-			WithHint("look at what `%s state pull` prints", s.Tool.Name)
-	}
-	return api.State{Lineage: state.Lineage, Serial: *state.Serial}, nil
 }
 
 func (s *Session) color(args []string) []string {

@@ -117,7 +117,7 @@ const (
 // states lists what a stack can be, in the order in which they are counted.
 func states() []api.StackStatus {
 	return []api.StackStatus{
-		api.StackUnchanged, api.StackPlanned, api.StackConditional, api.StackApplied, api.StackDrifted,
+		api.StackUnchanged, api.StackPlanned, api.StackConditional, api.StackDeferred, api.StackApplied, api.StackDrifted,
 		api.StackApplying, api.StackRefused, api.StackFailed, api.StackBlocked, api.StackSkipped, atWork, waiting,
 	}
 }
@@ -129,7 +129,7 @@ func lookOf(s api.StackStatus) look {
 		return look{well, page.Dim}
 	case api.StackPlanned, api.StackConditional, api.StackApplied:
 		return look{well, page.Green}
-	case api.StackDrifted:
+	case api.StackDrifted, api.StackDeferred:
 		return look{well, page.Yellow}
 	case waiting:
 		return look{later, page.Dim}
@@ -187,7 +187,7 @@ func (r *row) changes() string {
 	for _, p := range []struct {
 		n    int
 		what string
-	}{{s.Forget, "forget"}, {s.Import, "import"}, {s.Move, "move"}} {
+	}{{s.Forget, "forget"}, {s.Import, "import"}, {s.Move, "move"}, {s.Invoke, "invoke"}} {
 		if p.n > 0 {
 			text += fmt.Sprintf(" %s %d", p.what, p.n)
 		}
@@ -204,10 +204,28 @@ func (r *row) findings() string {
 	if r.Warned > 0 {
 		parts = append(parts, page.Plural(r.Warned, "warning"))
 	}
+	if r.Behind != nil {
+		parts = append(parts, "BEHIND "+shown(r.Behind.Base))
+	}
 	if r.Drifted > 0 {
 		parts = append(parts, fmt.Sprintf("%d drifted", r.Drifted))
 	}
 	return strings.Join(parts, ", ")
+}
+
+// describeDrift returns one line about a drifted resource.
+func describeDrift(d api.Drift) string {
+	text := "unapplied configuration: " + d.Action + " " + d.Address
+	switch {
+	case d.Cause == api.DriftOutside && d.Action == "delete":
+		text = "deleted outside: " + d.Address
+	case d.Cause == api.DriftOutside:
+		text = "changed outside: " + d.Address
+	}
+	if len(d.Attributes) > 0 {
+		text += " (" + strings.Join(d.Attributes, ", ") + ")"
+	}
+	return text
 }
 
 // because is why a stack is what it is, on one line; "" where that needs no word.
@@ -215,7 +233,7 @@ func (r *row) because() string {
 	switch {
 	case r.Via != "":
 		return "waits for " + shown(r.Via)
-	case r.Status == api.StackConditional && len(r.Upstream) > 0:
+	case (r.Status == api.StackConditional || r.Status == api.StackDeferred) && len(r.Upstream) > 0:
 		return "after " + shown(strings.Join(r.Upstream, ", "))
 	case r.Error != "":
 		return disarmed(page.Paragraphs(r.Error)[0])

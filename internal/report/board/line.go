@@ -37,6 +37,9 @@ func (b *Board) Line(w io.Writer, e api.RolloutEvent, o Options) error {
 	case failed:
 		r.explain(p)
 	}
+	if r.Behind != nil && o.Annotate {
+		annotated += page.Annotation("warning", r.Stack, strings.Join(r.Warnings, "\n"))
+	}
 	if _, err := p.WriteTo(w); err != nil {
 		return err
 	}
@@ -71,6 +74,9 @@ func (r *row) explain(p *page.Page) {
 	if r.Hint != "" {
 		p.Prose(2, 4, page.Plain, "hint: "+r.Hint)
 	}
+	if r.Status == api.StackFailed && r.Log != "" {
+		p.Line(2, "log: "+shown(r.Log))
+	}
 }
 
 // advice is that in one text. An annotation without a text is not shown.
@@ -91,6 +97,12 @@ func (r *row) advice() string {
 func Closing(w io.Writer, rollout api.Rollout, o Options) error {
 	p, rows := page.New(o.Options), rowsOf(rollout.Stacks)
 	for _, r := range rows {
+		if len(r.Drift) > 0 {
+			p.Line(0, p.Paint(page.Bold, "drift in "+shown(r.Stack)+":"))
+		}
+		for _, d := range r.Drift {
+			p.Line(2, shown(describeDrift(d)))
+		}
 		for _, warning := range r.Warnings {
 			p.Prose(0, 2, page.Yellow, "warning: "+page.Visible(r.Stack)+": "+warning)
 		}

@@ -31,6 +31,9 @@ func Summary(w io.Writer, rollout api.Rollout) error {
 		if r.Error != "" {
 			wrong = append(wrong, fmt.Sprintf("<li>%s: %s</li>\n", page.Code(r.Stack, nameMax), page.Code(r.advice(), textMax)))
 		}
+		for _, d := range r.Drift {
+			wrong = append(wrong, fmt.Sprintf("<li>%s: %s</li>\n", page.Code(r.Stack, nameMax), page.Code(describeDrift(d), textMax)))
+		}
 		for _, warning := range r.Warnings {
 			wrong = append(wrong, fmt.Sprintf("<li>%s: %s</li>\n", page.Code(r.Stack, nameMax), page.Code("warning: "+warning, textMax)))
 		}

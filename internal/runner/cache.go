@@ -1,0 +1,126 @@
+package runner
+
+import (
+	"bytes"
+	"context"
+	"crypto/hmac"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/tofu"
+)
+
+// initMarker holds the fingerprint of the last successful init, in the data directory.
+const initMarker = "assize-init"
+
+// initFingerprint hashes the inputs and results of init. While it is unchanged, another
+// init would do nothing (docs/warrant.md, rule 22).
+func (s *Stack) initFingerprint(flags []string) (string, error) {
+	inputs, err := s.HashInputs(api.Binding{Mode: string(s.mode)})
+	if err != nil {
+		return "", err
+	}
+	modules, err := s.modules()
+	if err != nil {
+		return "", err
+	}
+	data, tool := s.Session.DataDir(), s.Session.Tool
+	files := append(tool.ConfigFiles(), filepath.Join(data, "terraform.tfstate"), filepath.Join(data, "environment"))
+	for _, flag := range slices.Concat(flags, strings.Fields(tool.Getenv("TF_CLI_ARGS_init"))) {
+		if file, ok := strings.CutPrefix(flag, "-backend-config="); ok && !strings.Contains(file, "=") {
+			files = append(files, strings.Trim(file, `"'`))
+		}
+	}
+	contents := map[string]string{}
+	for _, file := range files {
+		contents[file], _ = fileDigest(s.resolve(file)) // "" if it is absent
+	}
+	installed, _ := fs.Glob(os.DirFS(data), "providers/*/*/*/*/*/*")
+	for _, m := range modules {
+		names, _ := s.list(m.Dir, isConfiguration)
+		installed = append(installed, names...)
+	}
+	env := tool.Matching(func(name string) bool { return strings.HasPrefix(name, "TF_") })
+	inputs.Mode = ""
+	return hashValue(s.Session.Dir, flags, env, inputs, contents, modules, installed), nil
+}
+
+func (s *Stack) initialised(flags []string) bool {
+	stored, err := readRegular(filepath.Join(s.Session.DataDir(), initMarker))
+	if err != nil {
+		return false
+	}
+	current, err := s.initFingerprint(flags)
+	return err == nil && current == string(stored)
+}
+
+// markInitialised ignores errors: without the marker, init runs again.
+func (s *Stack) markInitialised(flags []string) {
+	if current, err := s.initFingerprint(flags); err == nil && os.MkdirAll(s.Session.DataDir(), 0o755) == nil {
+		_ = WriteFile(filepath.Join(s.Session.DataDir(), initMarker), []byte(current))
+	}
+}
+
+func (s *Stack) forgetInit() { _ = os.Remove(filepath.Join(s.Session.DataDir(), initMarker)) }
+
+// renderedName caches the JSON of the saved plan, after a line with its MAC. Rendering
+// loads every provider and costs almost as much as planning.
+const renderedName = "rendered"
+
+// renderedMAC ties a plan's JSON to its plan file, tool and providers. Warrants are not
+// signed, so their digests cannot vouch for that; the key stays outside the checkout.
+// It returns nil if there is no key.
+func renderedMAC(planDigest string, b api.Binding, raw []byte) []byte {
+	dir := tofu.CacheDir("")
+	if dir == "" {
+		return nil
+	}
+	key := cacheKey(dir)
+	if key == nil {
+		return nil
+	}
+	mac := hmac.New(sha256.New, key)
+	fmt.Fprintf(mac, "%q %q %q\n", planDigest, b.Tool, b.LockFile)
+	mac.Write(raw)
+	return hex.AppendEncode(nil, mac.Sum(nil))
+}
+
+// cacheKey returns the user's random key, creating it if needed.
+func cacheKey(dir string) []byte {
+	if unlock, err := tofu.Lock(context.Background(), dir); err == nil {
+		defer unlock()
+	}
+	file, fresh := filepath.Join(dir, "plan-key"), []byte(rand.Text())
+	if key, err := readRegular(file); err == nil && len(key) >= len(fresh) {
+		return key
+	}
+	if WriteFile(file, fresh) != nil {
+		return nil
+	}
+	return fresh
+}
+
+// storeRendered ignores errors: without the cache, the apply renders the plan again.
+func (s *Stack) storeRendered(p *Planned) {
+	if mac := renderedMAC(p.Binding.Plan, p.Binding, p.Plan.Raw); mac != nil {
+		_ = WriteFile(filepath.Join(s.home(), renderedName), slices.Concat(mac, []byte("\n"), p.Plan.Raw))
+	}
+}
+
+// loadRendered returns the cached JSON of a saved plan, or nil.
+func (s *Stack) loadRendered(v *Saved, b api.Binding) []byte {
+	data, err := readRegular(filepath.Join(s.home(), renderedName))
+	stored, raw, _ := bytes.Cut(data, []byte("\n"))
+	if err != nil || len(stored) == 0 || !hmac.Equal(stored, renderedMAC(v.Digest, b, raw)) {
+		return nil
+	}
+	return raw
+}

@@ -1,0 +1,248 @@
+package runner
+
+import (
+	"cmp"
+	"errors"
+	"io/fs"
+	"maps"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/bmatcuk/doublestar/v4"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/repo/scan"
+)
+
+// maxInputFiles limits the files that one plan can be bound to.
+const maxInputFiles = 100_000
+
+// bindFiles records the files that the plan's configuration reads (docs/warrant.md,
+// rule 20). It runs after the plan, because paths can depend on variables.
+func (s *Stack) bindFiles(p *Planned, started time.Time) error {
+	inputs, err := s.fileInputs(p)
+	if err != nil {
+		return err
+	}
+	reads := map[api.FileRead]bool{}
+	for _, in := range inputs {
+		switch {
+		case within(s.modulesDir(), in.Path) && s.Session.DataDir() != s.Session.Dir: // bound as a module
+		case !in.Guessed:
+			reads[api.FileRead{Path: s.portable(in.Path), Pattern: in.Pattern}] = true
+		case !within(s.checkout(), in.Path):
+			p.Warnings = append(p.Warnings, in.Position+": this path is computed and outside the repository, so the plan is not bound to the file")
+		default:
+			candidates, err := candidateFiles(in, started)
+			if err != nil {
+				return err
+			}
+			for _, name := range candidates {
+				reads[api.FileRead{Path: s.portable(filepath.Join(in.Path, name))}] = true
+			}
+		}
+	}
+	p.Binding.Reads = slices.SortedFunc(maps.Keys(reads), func(a, b api.FileRead) int {
+		return cmp.Or(cmp.Compare(a.Path, b.Path), cmp.Compare(a.Pattern, b.Pattern))
+	})
+	return nil
+}
+
+func (s *Stack) fileInputs(p *Planned) ([]scan.FileInput, error) {
+	modules, err := s.modules()
+	if err != nil {
+		return nil, err
+	}
+	dirs := map[string]string{}
+	for _, m := range modules {
+		dirs[m.Key] = s.resolve(m.Dir)
+	}
+	inputs, err := scan.FileInputs(scan.InputOptions{
+		Dir: s.Session.Dir, Tool: s.Session.Tool.Name, Workspace: p.Binding.Workspace, Variables: p.Plan.Variables, Modules: dirs,
+	})
+	if err != nil { // the tool accepted syntax that the scanner does not know
+		p.Warnings = append(p.Warnings, "cannot find the files that the configuration reads, so the plan is bound to its module directories: "+err.Error())
+		for _, dir := range dirs {
+			inputs = append(inputs, scan.FileInput{Path: realPath(dir), Pattern: "**", Guessed: true, Position: dir})
+		}
+	}
+	for i, in := range inputs {
+		if in.Guessed && in.Path == realPath(s.Session.Dir) { // a specification's files are not where the tool runs
+			inputs[i].Path = realPath(s.Dir())
+		}
+	}
+	return inputs, nil
+}
+
+// candidateFiles lists the files that a computed path may name. Untracked files are left
+// out if Git ignores them or they look like this command's own output.
+func candidateFiles(in scan.FileInput, started time.Time) ([]string, error) {
+	tracked, inGit := gitFiles(in.Path, "--cached", "--recurse-submodules")
+	names, _ := gitFiles(in.Path, "--others", "--exclude-standard")
+	if !inGit {
+		var err error
+		if names, err = globFiles(in.Path, in.Pattern); err != nil {
+			return nil, err
+		}
+	}
+	names = slices.DeleteFunc(names, func(name string) bool {
+		file := filepath.Join(in.Path, name)
+		info, err := os.Stat(file)
+		return err != nil || info.Size() == 0 || path.Ext(name) == ".log" || modifiedSince(file, started)
+	})
+	return slices.DeleteFunc(append(names, tracked...), func(name string) bool {
+		return !doublestar.MatchUnvalidated(in.Pattern, name) || isWorkingFile(in.Path, name) || isConfiguration(path.Base(name))
+	}), nil
+}
+
+// hashFiles returns a salted digest of each regular file that b's reads match now.
+func (s *Stack) hashFiles(b api.Binding) (digests map[string]string, err error) {
+	if len(b.Reads) == 0 {
+		return nil, nil
+	}
+	digests = map[string]string{}
+	for _, read := range b.Reads {
+		names := []string{""}
+		if read.Pattern != "" {
+			if names, err = globFiles(s.inputPath(read.Path), read.Pattern); err != nil {
+				return nil, err
+			}
+		}
+		for _, name := range names {
+			name = path.Join(read.Path, name)
+			if digests[name] != "" {
+				continue
+			}
+			digest, err := fileDigest(s.inputPath(name))
+			switch {
+			case errors.Is(err, fs.ErrNotExist), errors.Is(err, syscall.ENOTDIR), errors.Is(err, errIrregular):
+			case err != nil && !errors.Is(err, fs.ErrPermission): // the tool cannot read it either
+				return nil, err
+			default:
+				digests[strings.ToValidUTF8(name, "?")] = hashValue(b.Salt, digest)
+			}
+		}
+		if len(digests) > maxInputFiles {
+			return nil, tooManyFiles(read.Path)
+		}
+	}
+	return digests, nil
+}
+
+// refuseEditedFiles rejects a plan if a bound file was written while it ran, because the
+// tool may have read other content. Archives and ignored files count as its products.
+func (s *Stack) refuseEditedFiles(b api.Binding, started time.Time) error {
+	for _, name := range slices.Sorted(maps.Keys(b.Inputs)) {
+		file := s.inputPath(name)
+		if filepath.IsAbs(name) || !modifiedSince(file, started) || slices.Contains([]string{".zip", ".gz", ".tgz"}, path.Ext(name)) {
+			continue
+		}
+		if _, err := runGit(filepath.Dir(file), "check-ignore", "--quiet", "--", file); err != nil {
+			return changedDuringPlan(strconv.Quote(name)).WithHint("run assize plan again; if planning generates this file, add it to .gitignore")
+		}
+	}
+	return nil
+}
+
+// globFiles returns the sorted regular files below dir that match pattern.
+func globFiles(dir, pattern string) (names []string, err error) {
+	err = doublestar.GlobWalk(sourceFS{os.DirFS(dir)}, pattern, func(name string, _ fs.DirEntry) error {
+		if info, err := os.Stat(filepath.Join(dir, name)); err == nil && info.Mode().IsRegular() && !isWorkingFile(dir, name) {
+			names = append(names, name)
+		}
+		if len(names) > maxInputFiles {
+			return tooManyFiles(dir)
+		}
+		return nil
+	})
+	slices.Sort(names)
+	return names, err
+}
+
+// A sourceFS hides working directories from listings.
+type sourceFS struct{ fs.FS }
+
+func (f sourceFS) ReadDir(name string) ([]fs.DirEntry, error) {
+	entries, err := fs.ReadDir(f.FS, name)
+	return slices.DeleteFunc(entries, func(e fs.DirEntry) bool { return isWorkingDir(e.Name()) }), err
+}
+
+// Stat avoids opening the file, which would block on a pipe.
+func (f sourceFS) Stat(name string) (fs.FileInfo, error) { return fs.Stat(f.FS, name) }
+
+func isWorkingDir(name string) bool {
+	return name == ".git" || name == ".terraform" || name == dirName || name == "__pycache__"
+}
+
+// isWorkingFile reports whether a file below dir is written by Git, the tool or Assize.
+func isWorkingFile(dir, name string) bool {
+	if slices.ContainsFunc(strings.Split(name, "/"), isWorkingDir) ||
+		doublestar.MatchUnvalidated("{*.tfstate,*.tfstate.*,*.warrant.json,"+lockFileName+"}", path.Base(name)) {
+		return true
+	}
+	_, err := os.Lstat(filepath.Join(dir, strings.TrimSuffix(name, ".override.json")+".warrant.json"))
+	return err == nil
+}
+
+func tooManyFiles(dir string) error {
+	return problem.New(api.TooLarge, "%s: the configuration may read more than %d files", dir, maxInputFiles).
+		WithHint("narrow the path or pattern that refers to this directory")
+}
+
+// modifiedSince ignores times in the future, which archives can carry.
+func modifiedSince(file string, t time.Time) bool {
+	info, err := os.Stat(file)
+	return err == nil && info.ModTime().After(t) && !info.ModTime().After(time.Now())
+}
+
+// portable names a file so that the name holds in another checkout.
+func (s *Stack) portable(file string) string {
+	if rel, err := filepath.Rel(realPath(s.Dir()), file); err == nil && within(s.checkout(), file) {
+		file = rel
+	}
+	return filepath.ToSlash(file)
+}
+
+// inputPath reverses [Stack.portable].
+func (s *Stack) inputPath(name string) string {
+	if filepath.IsAbs(name) {
+		return name
+	}
+	return filepath.Join(realPath(s.Dir()), name)
+}
+
+// checkout returns the top of the Git checkout, or else the directory of assize.yaml.
+func (s *Stack) checkout() string {
+	root := cmp.Or(s.root, s.Dir())
+	for dir := root; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		if _, err := os.Lstat(filepath.Join(dir, ".git")); err == nil {
+			return dir
+		}
+	}
+	return root
+}
+
+func within(dir, file string) bool {
+	rel, err := filepath.Rel(realPath(dir), file)
+	return err == nil && filepath.IsLocal(rel)
+}
+
+func realPath(file string) string {
+	if real, err := filepath.EvalSymlinks(file); err == nil {
+		return real
+	}
+	return file
+}
+
+// gitFiles runs git ls-files in dir. ok is false outside a checkout.
+func gitFiles(dir string, flags ...string) (names []string, ok bool) {
+	out, err := runGit(dir, append([]string{"ls-files", "-z"}, flags...)...)
+	return strings.FieldsFunc(out, func(r rune) bool { return r == 0 }), err == nil
+}

@@ -1,0 +1,110 @@
+package runner
+
+import (
+	"cmp"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"github.com/assize-iac/assize/internal/redact"
+	"github.com/assize-iac/assize/internal/tofu"
+)
+
+// keptLogs is the number of output logs kept per stack.
+const keptLogs = 20
+
+// An OutputLog copies a stack's output to a redacted file as it is produced
+// (docs/rollouts.md, rule 37). The file is created by the first write.
+type OutputLog struct {
+	stack     *Stack
+	out, errs io.Writer // the session's own streams
+
+	mu    sync.Mutex
+	file  *os.File
+	clean *redact.Writer
+	err   error
+}
+
+// OpenLog starts copying the session's streams. Call [OutputLog.Close] to restore them.
+func (s *Stack) OpenLog() *OutputLog {
+	l := &OutputLog{stack: s, out: s.Session.Out, errs: s.Session.Err}
+	s.log = l
+	s.Session.Out, s.Session.Err = &tee{l, l.out}, &tee{l, l.errs}
+	if tofu.SameStream(l.out, l.errs) { // one writer keeps the order
+		s.Session.Err = s.Session.Out
+	}
+	return l
+}
+
+// A tee keeps logging after its reader has gone.
+type tee struct {
+	log *OutputLog
+	to  io.Writer
+}
+
+func (t *tee) Write(p []byte) (int, error) {
+	t.log.write(p)
+	_, _ = t.to.Write(p)
+	return len(p), nil
+}
+
+// write never fails: a full disk must not stop an apply. Close reports the error.
+func (l *OutputLog) write(p []byte) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.file == nil && l.err == nil {
+		l.err = l.create()
+	}
+	if l.err == nil {
+		_, l.err = l.clean.Write(p)
+	}
+}
+
+func (l *OutputLog) create() error {
+	home, err := l.stack.prepare()
+	if err != nil {
+		return err
+	}
+	dir := filepath.Join(home, "logs")
+	if err := makePrivate(dir); err != nil {
+		return err
+	}
+	old, _ := fs.Glob(os.DirFS(dir), "*Z-*.log")
+	for _, name := range old[:max(0, len(old)-keptLogs+1)] {
+		_ = os.Remove(filepath.Join(dir, name))
+	}
+	name := time.Now().UTC().Format("20060102T150405.000000Z-") + string(l.stack.mode) + ".log"
+	if l.file, err = os.OpenFile(filepath.Join(dir, name), os.O_CREATE|os.O_EXCL|os.O_WRONLY|os.O_APPEND, 0o600); err != nil {
+		return err
+	}
+	l.clean = redact.New(l.stack.secrets(nil)).Writer(l.file)
+	return nil
+}
+
+// relay returns the settings for continuing the log if this process is killed.
+func (l *OutputLog) relay() *tofu.Relay {
+	if l == nil {
+		return nil
+	}
+	if l.write(nil); l.err != nil {
+		return nil
+	}
+	return &tofu.Relay{Log: l.file, Secrets: l.stack.secrets(nil)}
+}
+
+// Close appends the job's error, if any, and returns the path of the file, or "" if
+// there was no output.
+func (l *OutputLog) Close(result error) (string, error) {
+	s := l.stack
+	s.log, s.Session.Out, s.Session.Err = nil, l.out, l.errs
+	if l.file == nil {
+		return "", l.err
+	}
+	if result != nil && result.Error() != "" {
+		l.write([]byte("assize: error: " + result.Error() + "\n"))
+	}
+	return l.file.Name(), cmp.Or(l.err, l.clean.Close(), l.file.Close())
+}

@@ -1,0 +1,204 @@
+package runner
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/gate"
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/repo/usage"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/tofu"
+)
+
+// hashOutputs returns a salted digest of each upstream output that the configuration
+// refers to. Outputs that are unknown in a preview are left out.
+func (s *Stack) hashOutputs(reads []plan.StateRead, salt string) (map[string]string, error) {
+	if len(reads) == 0 {
+		return nil, nil
+	}
+	sources, err := s.sources()
+	if err != nil {
+		return nil, err
+	}
+	index, digests := usage.New(sources), map[string]string{}
+	for _, r := range reads {
+		names, all := index.Outputs(usage.Source{Module: r.Module, Type: r.Type, Name: r.Name, Key: r.Key})
+		for name, value := range r.Outputs {
+			if all || slices.Contains(names, name) {
+				digests[r.Address+".outputs."+name] = hashValue(salt, value)
+			}
+		}
+	}
+	return digests, nil
+}
+
+// hashValue returns the digest of values that can be encoded as JSON.
+func hashValue(values ...any) string {
+	h := sha256.New()
+	if err := json.NewEncoder(h).Encode(values); err != nil {
+		return rand.Text() // equal to no other digest
+	}
+	return sum(h)
+}
+
+// VerifyUpstream reads the upstream states that p read, and returns the current digests
+// of the outputs that it uses. If they differ, the error is a [run.RefusedError].
+func (s *Stack) VerifyUpstream(ctx context.Context, v *Saved, p *plan.Plan) (map[string]string, error) {
+	planned := v.binding
+	reads, err := plan.StateReads(p.Raw)
+	reads = slices.DeleteFunc(reads, func(r plan.StateRead) bool { return r.Outputs == nil })
+	if err != nil || len(reads) == 0 {
+		return nil, err
+	}
+	s.step("reading upstream outputs")
+	var digests map[string]string
+	current, err := s.readDirectly(ctx, v, reads)
+	if err == nil {
+		digests, err = s.hashOutputs(current, planned.Salt)
+	}
+	// With flags such as -target, a plan may hold old values that it did not read.
+	if err != nil || len(planned.Flags) > 0 && !maps.Equal(digests, planned.Outputs) {
+		if current, err = s.readByPlanning(ctx, v, p); err == nil {
+			current = slices.DeleteFunc(current, func(c plan.StateRead) bool {
+				return !slices.ContainsFunc(reads, func(r plan.StateRead) bool { return r.Address == c.Address })
+			})
+			digests, err = s.hashOutputs(current, planned.Salt)
+		}
+	}
+	if err == nil || ctx.Err() != nil {
+		return digests, cmp.Or(err, run.Refuse(gate.CompareOutputs(planned.Outputs, digests)))
+	}
+	var addresses []string
+	for _, r := range reads {
+		addresses = append(addresses, p.RedactAddress(r.Address))
+	}
+	return nil, run.Refuse([]api.Refusal{{
+		What: "upstream", Message: fmt.Sprintf("cannot verify the outputs of %s: %v", strings.Join(addresses, ", "), err),
+		Hint: "give the apply read access to the upstream states, or run assize plan",
+	}})
+}
+
+// readDirectly reads the states with a generated configuration, which needs no init and
+// loads no provider. It fails for tfe_outputs, encrypted states and backends that
+// depend on the stack's directory.
+func (s *Stack) readDirectly(ctx context.Context, v *Saved, reads []plan.StateRead) ([]plan.StateRead, error) {
+	blocks := map[string]any{}
+	arguments := map[string]any{}
+	for i, r := range reads {
+		if r.Type != "terraform_remote_state" {
+			return nil, errors.ErrUnsupported
+		}
+		name := "r" + strconv.Itoa(i)
+		arguments[name] = map[string]any{"backend": r.Backend, "config": s.absoluteConfig(r), "workspace": r.Workspace, "defaults": r.Defaults}
+		block := map[string]string{}
+		for _, key := range []string{"backend", "config", "workspace", "defaults"} {
+			block[key] = "${var.assize_reads." + name + "." + key + "}"
+		}
+		blocks[name] = block
+	}
+	// A variable's default is literal in JSON syntax, so no value is read as a template.
+	config, err := json.Marshal(map[string]any{
+		"variable": map[string]any{"assize_reads": map[string]any{"default": arguments}},
+		"data":     map[string]any{"terraform_remote_state": blocks},
+	})
+	session := s.Session
+	session.Dir, session.Err = filepath.Join(v.private.path, "upstream"), io.Discard
+	session.Tool.Env = slices.Concat(session.Tool.Environ(), []string{"TF_DATA_DIR=", workspaceVariable + "="})
+	if err := cmp.Or(err, os.MkdirAll(session.Dir, 0o700), os.WriteFile(filepath.Join(session.Dir, configName), config, 0o600)); err != nil {
+		return nil, err
+	}
+	found, err := planReads(ctx, session, v, nil)
+	if err != nil {
+		return nil, err
+	}
+	current := slices.Clone(reads)
+	for i := range current {
+		j := slices.IndexFunc(found, func(r plan.StateRead) bool { return r.Name == "r"+strconv.Itoa(i) })
+		if j < 0 {
+			return nil, errors.ErrUnsupported
+		}
+		current[i].Outputs = found[j].Outputs
+	}
+	return current, nil
+}
+
+// absoluteConfig returns a read's backend configuration with local paths resolved.
+func (s *Stack) absoluteConfig(r plan.StateRead) map[string]any {
+	config := map[string]any{}
+	maps.Copy(config, r.Config)
+	if r.Backend == "local" {
+		for key, fallback := range map[string]string{"path": "terraform.tfstate", "workspace_dir": "terraform.tfstate.d"} {
+			value, _ := config[key].(string)
+			config[key] = s.resolve(cmp.Or(value, fallback))
+		}
+	}
+	return config
+}
+
+// readByPlanning reads the states with a throwaway plan of the stack itself.
+func (s *Stack) readByPlanning(ctx context.Context, v *Saved, p *plan.Plan) ([]plan.StateRead, error) {
+	args := slices.Clone(v.binding.Flags)
+	if len(args) == 0 || !s.refreshes(p.Flags, v.binding.State) {
+		args = append(args, "-refresh=false")
+	}
+	for _, file := range v.binding.VarFiles { // for ephemeral variables
+		args = append(args, "-var-file="+file)
+	}
+	if len(p.Variables) > 0 {
+		file := filepath.Join(v.private.path, "planned.tfvars.json")
+		values, err := json.Marshal(p.Variables)
+		if err := cmp.Or(err, os.WriteFile(file, values, 0o600)); err != nil {
+			return nil, unwritable(file, err)
+		}
+		args = append(args, "-var-file="+file)
+	}
+	return planReads(ctx, s.Session, v, args)
+}
+
+func planReads(ctx context.Context, session tofu.Session, v *Saved, args []string) ([]plan.StateRead, error) {
+	file := filepath.Join(v.private.path, "upstream.tfplan")
+	session.Out = io.Discard
+	if _, err := session.Plan(ctx, file, append(args, "-lock=false")); err != nil {
+		return nil, err
+	}
+	raw, err := session.Show(ctx, file)
+	if err != nil {
+		return nil, err
+	}
+	return plan.StateReads(raw)
+}
+
+// ObservedStates returns the state that the stack really uses and those that a plan
+// really read, for comparison with the graph.
+func (s *Stack) ObservedStates(p *Planned) (o stack.Observed) {
+	dir, _ := filepath.Rel(s.root, s.Session.Dir) // both are absolute
+	dir = filepath.ToSlash(dir)
+	if kind, config, err := s.recordedBackend(); err == nil {
+		o.State = scan.StateOf(kind, config, p.Binding.Workspace, dir)
+	}
+	o.Incomplete = len(p.Binding.Flags) > 0
+	for _, r := range p.reads {
+		if state := scan.StateOf(r.Backend, r.Config, r.Workspace, dir); state != (stack.State{}) && r.Backend != "" {
+			o.Reads = append(o.Reads, state)
+		} else {
+			o.Incomplete = true
+		}
+	}
+	return o
+}

@@ -1,0 +1,53 @@
+package tofu
+
+import (
+	"context"
+	"debug/buildinfo"
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"strings"
+)
+
+// CacheDir creates and returns a directory in Assize's cache for this user. It returns
+// "" if there is no usable cache, and never creates a home directory.
+func CacheDir(name string) string {
+	caches, err := os.UserCacheDir()
+	if err != nil {
+		return ""
+	}
+	_ = os.Mkdir(caches, 0o700)
+	dir := filepath.Join(caches, "assize", name)
+	if !exists(caches) || os.MkdirAll(dir, 0o700) != nil {
+		return ""
+	}
+	return dir
+}
+
+// versionJSON returns the output of version -json, cached by the binary's digest.
+func (s *Session) versionJSON(ctx context.Context) ([]byte, error) {
+	file := s.Tool.versionCache()
+	if out, err := os.ReadFile(file); err == nil && json.Valid(out) {
+		return out, nil
+	}
+	out, err := s.capture(ctx, "version", "-json")
+	if err == nil && file != "" {
+		_ = os.WriteFile(file, out, 0o600) // a partial file is not valid JSON
+	}
+	return out, err
+}
+
+// versionCache returns the cache file for the tool's version, or "". A wrapper or a
+// version manager's shim has none, because the same bytes can start any version.
+func (t Tool) versionCache() string {
+	info, err := buildinfo.ReadFile(t.Path)
+	if err != nil || info.Path != "github.com/opentofu/opentofu/cmd/tofu" && info.Path != "github.com/hashicorp/terraform" {
+		return ""
+	}
+	digest, err := t.Digest()
+	dir := CacheDir("versions")
+	if err != nil || dir == "" {
+		return ""
+	}
+	return filepath.Join(dir, strings.TrimPrefix(digest, "sha256:"))
+}

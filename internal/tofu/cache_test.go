@@ -1,0 +1,32 @@
+package tofu
+
+import (
+	"io"
+	"os"
+	"path/filepath"
+	"testing"
+)
+
+func TestVersionCache(t *testing.T) {
+	t.Setenv("XDG_CACHE_HOME", t.TempDir())
+	binary, err := filepath.Abs("../../.bin/tofu")
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := Session{Tool: Tool{Name: "tofu", Path: binary, Env: []string{"TF_CLI_CONFIG_FILE=" + os.DevNull}, Digests: &Digests{}}, Dir: t.TempDir(), Err: io.Discard}
+	first, err := s.Version(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.Dir = filepath.Join(s.Dir, "absent") // the tool cannot start there
+	if second, err := s.Version(t.Context()); err != nil || second != first {
+		t.Errorf("cached version %q, error %v, want %q", second, err, first)
+	}
+	s.Tool.Pin = "0.1.0"
+	if _, err := s.Version(t.Context()); err == nil {
+		t.Error("a cached version bypassed the pin")
+	}
+	if file := (Tool{Path: os.Args[0]}).versionCache(); file != "" {
+		t.Errorf("another program, which may be a shim, is cached in %s", file)
+	}
+}

@@ -1,0 +1,26 @@
+package tofu
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// ownSecret matches Assize's variables that hold a secret or the path of a key.
+var ownSecret = regexp.MustCompile(`^ASSIZE_(\w+_)?(KEY|TOKEN|SECRET|PASSWORD)(_FILE)?$`)
+
+// StripSecrets returns environ without Assize's own secrets, and their values.
+// DATABASE_URL is a common name, so it counts only beside the artifact settings that
+// an Assize server requires with it.
+func StripSecrets(environ []string) (kept, secrets []string) {
+	server := slices.ContainsFunc(environ, func(entry string) bool { return strings.HasPrefix(entry, "ASSIZE_ARTIFACT") })
+	kept = []string{}
+	for _, entry := range environ {
+		if name, value, _ := strings.Cut(entry, "="); ownSecret.MatchString(name) || server && name == "DATABASE_URL" {
+			secrets = append(secrets, value)
+		} else {
+			kept = append(kept, entry)
+		}
+	}
+	return kept, secrets
+}

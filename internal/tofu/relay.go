@@ -1,0 +1,92 @@
+package tofu
+
+import (
+	"encoding/json"
+	"io"
+	"os"
+	"os/exec"
+	"syscall"
+
+	"github.com/assize-iac/assize/internal/redact"
+)
+
+// RelayArgument starts this program as a relay; main must then call [RunRelay].
+const RelayArgument = "-assize-log-relay"
+
+// A Relay is a standby process that keeps writing an apply's redacted output to the log
+// if this process is killed. The apply itself survives (docs/warrant.md, rule 9).
+type Relay struct {
+	Log     *os.File
+	Secrets []string
+}
+
+// A relayRequest is sent on the relay's standard input, which then stays open for as long
+// as the parent lives.
+type relayRequest struct {
+	Secrets [][]byte
+	Streams int // spool files, from descriptor 3 on
+}
+
+// start launches the relay. A failure is ignored: it matters only after a kill.
+func (r *Relay) start(p *spool) (stop func()) {
+	program, err := os.Executable()
+	if r == nil || err != nil {
+		return func() {}
+	}
+	cmd := exec.Command(program, RelayArgument)
+	cmd.Env, cmd.Stdout, cmd.SysProcAttr = []string{}, r.Log, attributes(true)
+	request := relayRequest{Streams: len(p.parts)}
+	for _, secret := range r.Secrets {
+		request.Secrets = append(request.Secrets, []byte(secret))
+	}
+	for _, part := range p.parts {
+		// The tool inherits this lock, so the relay can wait for it to exit.
+		_ = syscall.Flock(int(part.file.Fd()), syscall.LOCK_EX)
+		cmd.ExtraFiles = append(cmd.ExtraFiles, part.reader)
+	}
+	stdin, err := cmd.StdinPipe()
+	if err != nil || cmd.Start() != nil {
+		return func() {}
+	}
+	_ = json.NewEncoder(stdin).Encode(request)
+	return func() {
+		_ = cmd.Process.Kill()
+		_ = cmd.Wait()
+	}
+}
+
+// RunRelay waits for the parent to die, then copies the rest of the apply's output. It
+// returns the exit code.
+func RunRelay() int {
+	var request relayRequest
+	if data, err := io.ReadAll(os.Stdin); err != nil || json.Unmarshal(data, &request) != nil {
+		return 1
+	}
+	var secrets []string
+	for _, secret := range request.Secrets {
+		secrets = append(secrets, string(secret))
+	}
+	p := newSpool()
+	for i := range request.Streams {
+		reader := os.NewFile(uintptr(3+i), "spool")
+		offset, err := reader.Seek(0, io.SeekCurrent) // shared with the parent
+		if err != nil {
+			return 1
+		}
+		// Replay the logged part, because a secret may span the handover.
+		to := &struct{ io.Writer }{io.Discard}
+		clean := redact.New(secrets).Writer(to)
+		defer clean.Close()
+		if _, err := io.Copy(clean, io.NewSectionReader(reader, 0, offset)); err != nil {
+			return 1
+		}
+		to.Writer = os.Stdout
+		p.parts = append(p.parts, &spoolPart{reader: reader, to: clean})
+	}
+	go p.show()
+	for _, part := range p.parts {
+		_ = syscall.Flock(int(part.reader.Fd()), syscall.LOCK_SH)
+	}
+	p.close()
+	return 0
+}

@@ -1,0 +1,63 @@
+package tofu
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+)
+
+// A Snapshot describes a state without its contents. It is zero if there is no state.
+type Snapshot struct {
+	api.State
+	Digest    string   // a serial can repeat after a rollback
+	Providers []string // source addresses, without the built-in provider
+}
+
+// State returns the lineage and serial of the current state.
+func (s *Session) State(ctx context.Context) (api.State, error) {
+	snapshot, err := s.Snapshot(ctx)
+	return snapshot.State, err
+}
+
+// Snapshot pulls the current state.
+func (s *Session) Snapshot(ctx context.Context) (Snapshot, error) {
+	out, err := s.capture(ctx, "state", "pull")
+	if err != nil || len(bytes.TrimSpace(out)) == 0 {
+		return Snapshot{}, err
+	}
+	var state struct { // check_results is left out: the tools print it in random order
+		Lineage   string
+		Serial    *int64
+		Outputs   any
+		Resources []map[string]any
+	}
+	decoder := json.NewDecoder(bytes.NewReader(out))
+	decoder.UseNumber()
+	valid := decoder.Decode(&state) == nil && !decoder.More() && state.Serial != nil
+	if valid && state.Lineage == "" && *state.Serial == 0 {
+		return Snapshot{}, nil // the http backend has an empty state before the first one
+	}
+	if !valid || state.Lineage == "" {
+		return Snapshot{}, problem.New(api.Unavailable, "the state does not say its lineage and serial").
+			WithHint("look at what `%s state pull` prints", s.Tool.Name)
+	}
+	snapshot := Snapshot{State: api.State{Lineage: state.Lineage, Serial: *state.Serial}}
+	for _, r := range state.Resources {
+		provider, _ := r["provider"].(string)
+		_, source, _ := strings.Cut(provider, `provider["`)
+		source, _, _ = strings.Cut(source, `"`)
+		if source != "" && !strings.HasPrefix(source, "terraform.io/builtin/") && !slices.Contains(snapshot.Providers, source) {
+			snapshot.Providers = append(snapshot.Providers, source)
+		}
+	}
+	canonical, err := json.Marshal(state)
+	if err == nil {
+		snapshot.Digest, err = digestOf(bytes.NewReader(canonical))
+	}
+	return snapshot, err
+}
