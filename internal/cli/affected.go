@@ -2,6 +2,7 @@ package cli
 
 import (
 	"io"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -51,6 +52,9 @@ func newAffectedCmd(g *Globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			if len(a.Stacks) > 0 {
+				a.Warnings = append(a.Warnings, behindWarnings(e.Freshness(cmd.Context(), base), a.Stacks)...)
+			}
 			err = write(g.Out, a, g.pageOptions())
 			if err == nil {
 				err = g.handOn(e, a)
@@ -74,4 +78,20 @@ func newAffectedCmd(g *Globals) *cobra.Command {
 	flags.StringVar(&base, "base", "", "compare with where the checkout left `REF`")
 	flags.BoolVar(&detailed, "detailed-exitcode", false, "exit with 2 when a stack is affected")
 	return cmd
+}
+
+// behindWarnings returns one warning for each set of stacks that miss the same commits.
+func behindWarnings(f repo.Freshness, stacks []api.AffectedStack) (warnings []string) {
+	keys := map[string][]string{}
+	for _, s := range stacks {
+		if text := f.Warning(s.Key); text != "" {
+			if keys[text] = append(keys[text], s.Key); len(keys[text]) == 1 {
+				warnings = append(warnings, text)
+			}
+		}
+	}
+	for i, text := range warnings {
+		warnings[i] = strings.Join(keys[text], ", ") + ": " + text
+	}
+	return warnings
 }
