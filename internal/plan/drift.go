@@ -169,6 +169,9 @@ func sideEffect(c *Change, name string, holders map[string][]*Change) bool {
 	}
 	attached = slices.DeleteFunc(attached, func(other *Change) bool { return other.Address == c.Address })
 	after := field(c.After, name)
+	if name == "attachment_count" {
+		return after == json.Number(fmt.Sprint(countAttachments(attached)))
+	}
 	elements, isList := after.([]any)
 	if !isList && embedded(after) == nil || len(attached) == 0 {
 		return false
@@ -184,6 +187,24 @@ func sideEffect(c *Change, name string, holders map[string][]*Change) bool {
 		}
 	}
 	return true
+}
+
+// countAttachments counts the attachments that resources make, to compare with an IAM
+// policy's attachment_count. aws_iam_policy_attachment makes one for each principal.
+func countAttachments(resources []*Change) (n int) {
+	seen := map[*Change]bool{}
+	for _, c := range resources {
+		if seen[c] || !strings.HasSuffix(c.Type, "_attachment") {
+			continue
+		}
+		seen[c] = true
+		principals := 0
+		for _, kind := range []string{"roles", "users", "groups"} {
+			principals += len(scalars(field(c.Before, kind)))
+		}
+		n += max(1, principals)
+	}
+	return n
 }
 
 // mirrors reports whether attached resources account for a new element. Its own values
