@@ -48,6 +48,12 @@ func runScripts(t *testing.T, dir string, tools ...tool) {
 				RequireExplicitExec: true,
 				RequireUniqueNames:  true,
 				Cmds:                map[string]func(*testscript.TestScript, bool, []string){"exits": exits, "moto": motoCommand},
+				Condition: func(name string) (bool, error) {
+					if name != "old-tofu" {
+						return false, fmt.Errorf("unknown condition %q", name)
+					}
+					return tool == oldTofu, nil
+				},
 				Setup: func(e *testscript.Env) error {
 					home := filepath.Join(e.WorkDir, ".home")
 					e.Vars = append(append(e.Vars, env...), "HOME="+home)

@@ -55,7 +55,10 @@ func (s *Server) Stop() {
 }
 
 // Env returns the environment variables that point AWS clients at the emulator.
-func (s *Server) Env() []string { return append(credentials(), "AWS_ENDPOINT_URL="+s.url) }
+// It is also their proxy, because some clients, such as S3 Control, prefix the endpoint's host name.
+func (s *Server) Env() []string {
+	return append(credentials(), "AWS_ENDPOINT_URL="+s.url, "HTTP_PROXY="+s.url)
+}
 
 // credentials sets dummy keys and disables the other sources of credentials.
 func credentials() []string {

@@ -33,6 +33,7 @@ resource "aws_instance" "app" {
   vpc_security_group_ids = [
     data.terraform_remote_state.network.outputs.internal_group_id,
     data.terraform_remote_state.security.outputs.app_group_id,
+    data.terraform_remote_state.security.outputs.outbound_group_id,
   ]
 
   lifecycle {

@@ -21,9 +21,12 @@ subnet: $aws.#Resource.aws_subnet & {vpc_id: vpc.id, cidr_block: "10.20.1.0/24"}
 
 gateway: $aws.#Resource.aws_internet_gateway & {vpc_id: vpc.id}
 
-routes: $aws.#Resource.aws_route_table & {
-	vpc_id: vpc.id
-	route: [{cidr_block: "0.0.0.0/0", gateway_id: gateway.id}]
+routes: $aws.#Resource.aws_route_table & {vpc_id: vpc.id}
+
+internet: $aws.#Resource.aws_route & {
+	route_table_id:         routes.id
+	destination_cidr_block: "0.0.0.0/0"
+	gateway_id:             gateway.id
 }
 
 association: $aws.#Resource.aws_route_table_association & {subnet_id: subnet.id, route_table_id: routes.id}

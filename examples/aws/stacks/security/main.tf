@@ -15,6 +15,23 @@ resource "aws_security_group" "app" {
   }
 }
 
+resource "aws_security_group" "outbound" {
+  name   = "shop-outbound"
+  vpc_id = data.terraform_remote_state.network.outputs.vpc_id
+}
+
+resource "aws_vpc_security_group_egress_rule" "https" {
+  security_group_id = aws_security_group.outbound.id
+  from_port         = 443
+  to_port           = 443
+  ip_protocol       = "tcp"
+  cidr_ipv4         = "0.0.0.0/0"
+}
+
+output "outbound_group_id" {
+  value = aws_security_group.outbound.id
+}
+
 output "app_group_id" {
   value = aws_security_group.app.id
 }
