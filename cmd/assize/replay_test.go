@@ -11,6 +11,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/cli"
+	"github.com/assize-iac/assize/internal/policy/confine"
 )
 
 const (
@@ -43,7 +44,9 @@ func TestReplayThousand(t *testing.T) {
 		}
 		start := time.Now()
 		var out, errs bytes.Buffer
-		g := &cli.Globals{Out: &out, Err: &errs, Engines: engines(), Now: time.Now}
+		pool := confine.NewPool(2)
+		t.Cleanup(pool.Close)
+		g := &cli.Globals{Out: &out, Err: &errs, Engines: engines(pool), Now: time.Now}
 		code := cli.Run(t.Context(), g, []string{"policy", "replay", "-C", dir, plans, "--candidate", "new." + ext, "--policy", "old." + ext, "--format", "json"})
 		var got api.Replay
 		if err := json.Unmarshal(out.Bytes(), &got); err != nil || code != cli.ExitError {

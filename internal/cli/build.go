@@ -14,7 +14,7 @@ import (
 	"github.com/assize-iac/assize/internal/policy/suite"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
-	"github.com/assize-iac/assize/internal/report/parcel"
+	"github.com/assize-iac/assize/internal/report"
 )
 
 const buildHelp = `Check a policy and write it as one file, a bundle that never changes.
@@ -38,6 +38,7 @@ type buildOptions struct {
 	output   string
 
 	invocation string // the flags again, for what to type next
+	runFlags   string // those that the bundle does not store
 }
 
 func newPolicyBuildCmd(g *Globals) *cobra.Command {
@@ -49,6 +50,7 @@ func newPolicyBuildCmd(g *Globals) *cobra.Command {
 		Args:  exactlyOne("policy", "assize policy build policy/ -o policy.tar.gz"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			o.invocation = chosen(cmd, everyName())
+			o.runFlags = chosen(cmd, []string{"facts", "builtin-errors"})
 			return runBuild(g, o, args[0])
 		},
 	}
@@ -82,6 +84,7 @@ func runBuild(g *Globals, o buildOptions, path string) error {
 	if err := tested(g, o, src, how); err != nil {
 		return err
 	}
+	src.Rego.RunOptions = policy.RunOptions{} // they applied to the tests only
 	data, err := bundle.Build(src)
 	if err != nil {
 		return err
@@ -97,10 +100,10 @@ func runBuild(g *Globals, o buildOptions, path string) error {
 		return unwritten(out, err)
 	}
 	b.Path = out
-	if err := parcel.Text(g.Out, b); err != nil {
+	if err := report.Bundle(g.Out, b); err != nil {
 		return problem.New(api.Internal, "the result could not be written: %w", err)
 	}
-	fmt.Fprintf(g.Out, "\nNext: assize policy check plan.json --policy%s\n", quoteAll(out))
+	fmt.Fprintf(g.Out, "\nNext: assize policy check plan.json --policy%s%s\n", quoteAll(out), o.runFlags)
 	return nil
 }
 

@@ -25,8 +25,9 @@ import (
 const checkHelp = `Judge plans by policies and say what is denied, and why.
 
 PLAN.json is what "tofu show -json plan.out" or "terraform show -json plan.out"
-printed, or - for standard input. With --show, assize runs that for you. Without
-a policy flag, the policies of assize.yaml that bind the current directory judge.
+printed, a folder of such files, or - for standard input. With --show, assize runs
+that for you. Without a policy flag, the policies that assize.yaml lists for the
+current directory apply, or else those of conftest.toml (docs/rego.md).
 
   assize policy check plan.json --rules rules.json
   assize policy check --show plan.out --rego policy/ --cue limits.cue
@@ -46,6 +47,10 @@ type checkOptions struct {
 	show       []string
 	format     string
 	failOnWarn bool
+
+	output          string
+	noColor, noFail bool
+	given           func(flag string) bool
 }
 
 func newPolicyCheckCmd(g *Globals) *cobra.Command {
@@ -61,15 +66,19 @@ func newPolicyCheckCmd(g *Globals) *cobra.Command {
 	unknownFlags(cmd)
 	o.policies.register(cmd)
 	o.from.register(cmd)
+	o.registerConftest(cmd)
 	cmd.Flags().StringVarP(&o.dir, "chdir", "C", ".", "resolve policies and assize.yaml in `DIR`")
 	cmd.Flags().StringArrayVar(&o.show, "show", nil, "judge the saved plan `PLANFILE`, by running the tool's show -json (repeatable)")
-	cmd.Flags().StringVar(&o.format, "format", "text", "output format: "+formatNames())
+	cmd.Flags().StringVar(&o.format, "format", "text", "output format: "+formatNames(report.Formats()))
 	cmd.Flags().BoolVar(&o.failOnWarn, "fail-on-warn", false, "exit 1 when there are warnings")
 	return cmd
 }
 
 func runCheck(ctx context.Context, g *Globals, o checkOptions, args []string) error {
-	format, err := formatNamed(o.format)
+	if err := o.applyConftest(g); err != nil {
+		return &Exit{ExitUnknown, err}
+	}
+	format, err := o.reportFormat()
 	if err != nil {
 		return &Exit{ExitUnknown, err}
 	}
@@ -81,7 +90,13 @@ func runCheck(ctx context.Context, g *Globals, o checkOptions, args []string) er
 	if err != nil {
 		return &Exit{ExitUnknown, err}
 	}
+	if args, err = expandPlanFolders(args); err != nil {
+		return &Exit{ExitUnknown, err}
+	}
 	inputs, err := g.planInputs(ctx, args, o.show)
+	if err == nil && o.policies.Combine {
+		inputs, err = policies.Combine(inputs)
+	}
 	if err != nil {
 		return &Exit{ExitUnknown, err}
 	}
@@ -91,7 +106,9 @@ func runCheck(ctx context.Context, g *Globals, o checkOptions, args []string) er
 	}
 	// Where nothing judged, a text could only say so again.
 	if len(policies.Policies) > 0 || format.Name != "text" {
-		if err := format.Write(g.Out, check, g.reportOptions()); err != nil {
+		options := g.reportOptions()
+		options.Color = options.Color && !o.noColor
+		if err := format.Write(g.Out, check, options); err != nil {
 			return &Exit{ExitUnknown, problem.New(api.Internal, "the result could not be written: %w", err)}
 		}
 	}
@@ -99,21 +116,24 @@ func runCheck(ctx context.Context, g *Globals, o checkOptions, args []string) er
 		return &Exit{ExitUnknown, problem.New(api.Invalid, "%s: nothing was judged", policies.EmptyReason).
 			WithHint("name one with --rules, --rego or --cue, or list one in assize.yaml whose stacks match")}
 	}
+	if o.noFail && check.Outcome == api.Failed {
+		return nil
+	}
 	return checkExit(check.Outcome)
 }
 
-func formatNamed(name string) (report.Format, error) {
-	for _, f := range report.Formats() {
+func formatNamed(flag, name string, formats []report.Format) (report.Format, error) {
+	for _, f := range formats {
 		if f.Name == name {
 			return f, nil
 		}
 	}
-	return report.Format{}, problem.New(api.Invalid, "--format %s is not known", name).WithHint("use one of %s", formatNames())
+	return report.Format{}, problem.New(api.Invalid, "%s %s is not known", flag, name).WithHint("use one of %s", formatNames(formats))
 }
 
-func formatNames() string {
+func formatNames(formats []report.Format) string {
 	var names []string
-	for _, f := range report.Formats() {
+	for _, f := range formats {
 		names = append(names, f.Name)
 	}
 	return strings.Join(names, ", ")

@@ -10,8 +10,8 @@ import (
 	"github.com/assize-iac/assize/internal/policy/bundle"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/page"
-	"github.com/assize-iac/assize/internal/report/parcel"
 )
 
 const inspectHelp = `Show what a bundle is: its digests, how it is judged, and what is in it.
@@ -39,7 +39,7 @@ func newPolicyInspectCmd(g *Globals) *cobra.Command {
 }
 
 func runInspect(g *Globals, format, path string) error {
-	write := parcel.Text
+	write := report.Bundle
 	switch format {
 	case "text":
 	case "json":

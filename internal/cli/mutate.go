@@ -71,7 +71,7 @@ func (t *trialPolicy) survives(src policy.Source) bool {
 	session := t.open(src)
 	defer session.Close()
 	for _, f := range t.fixtures {
-		if !f.want.Equal(suite.Found(session.Judge(f.plan))) {
+		if !f.want.Matches(session.Judge(f.plan)) {
 			return false
 		}
 	}

@@ -42,7 +42,7 @@ func (g *Globals) loadPolicies(dir string, flags policyFlags) (set.Set, error) {
 
 func (f *policyFlags) register(cmd *cobra.Command) {
 	flags := cmd.Flags()
-	flags.StringArrayVar(&f.Any, "policy", nil, "policy `FILE`, directory or bundle in any of the three languages (repeatable)")
+	flags.StringArrayVarP(&f.Any, "policy", conftestShorthand(cmd, "p"), nil, "policy `FILE`, directory or bundle in any of the three languages (repeatable)")
 	flags.StringArrayVar(&f.Rules, "rules", nil, "rules, JSON or YAML: `FILE` or directory (repeatable)")
 	flags.StringArrayVar(&f.Rego, "rego", nil, "Rego, by conftest's convention or the decision contract: `FILE` or directory (repeatable)")
 	flags.StringArrayVar(&f.CUE, "cue", nil, "CUE: `FILE` or directory (repeatable)")
@@ -57,10 +57,12 @@ func (f *policyFlags) registerExceptions(cmd *cobra.Command) {
 // registerRego registers the flags that say how Rego is judged.
 func (f *policyFlags) registerRego(cmd *cobra.Command) {
 	flags := cmd.Flags()
-	flags.StringArrayVar(&f.Namespaces, "namespace", nil, "Rego package to judge, default main (repeatable)")
+	flags.StringArrayVarP(&f.Namespaces, "namespace", conftestShorthand(cmd, "n"), nil, "Rego package to judge, default main (repeatable)")
 	flags.BoolVar(&f.AllNamespaces, "all-namespaces", false, "judge every Rego package that has rules")
-	flags.StringArrayVar(&f.Data, "data", nil, "documents below data for Rego: `FILE` or directory (repeatable)")
-	flags.StringVar(&f.InputShape, "input-shape", "root", "where Rego finds the plan in its input: root, plan, tfplan or terraform")
+	flags.StringArrayVarP(&f.Data, "data", conftestShorthand(cmd, "d"), nil, "documents below data for Rego: `FILE` or directory (repeatable)")
+	flags.StringVar(&f.InputShape, "input-shape", "auto", "where Rego finds the plan in its input: auto, root, plan, tfplan or terraform")
+	flags.StringArrayVar(&f.Facts, "facts", nil, "JSON or YAML `FILE` whose keys, such as tfrun, are added to Rego's input (repeatable)")
+	flags.StringVar(&f.BuiltinErrors, "builtin-errors", "", "`MODE` for a failing Rego built-in: error blocks (default), warn reports it and continues")
 }
 
 // exactlyOne wants one argument, and says how one is given.
@@ -78,5 +80,5 @@ func exactlyOne(noun, example string) cobra.PositionalArgs {
 
 // judgingNames are the flags that say which stack it is, and who judges.
 func judgingNames() []string {
-	return []string{"chdir", "policy", "rules", "rego", "cue", "namespace", "all-namespaces", "data", "input-shape", "exceptions"}
+	return []string{"chdir", "policy", "rules", "rego", "cue", "namespace", "all-namespaces", "data", "input-shape", "facts", "builtin-errors", "exceptions"}
 }

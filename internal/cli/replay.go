@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"fmt"
 	"runtime"
 	"sync"
@@ -159,7 +160,8 @@ func seated(engines []policy.Engine, flags *policyFlags, dir string, run policy.
 	if err != nil {
 		return nil, nil, err
 	}
-	for _, p := range loaded.Policies {
+	loaded.Engines, run.Now = engines, now
+	for _, p := range loaded.Link(context.Background()).Policies {
 		if p.Err == nil {
 			p.Err = policy.Check(engines, p.Source)
 		}

@@ -83,6 +83,9 @@ func unknownFlags(cmd *cobra.Command) {
 
 func runTest(g *Globals, o testOptions, paths []string) error {
 	err := o.check(paths)
+	if err == nil {
+		err = g.applyConftestRego(o.dir, &o.policies, paths)
+	}
 	if err != nil {
 		return &Exit{ExitUnknown, err}
 	}
@@ -143,6 +146,7 @@ func (g *Globals) manner(dir string, flags policyFlags, from provenanceFlags) (h
 	if err := set.ValidateExceptions(files); err != nil {
 		return how, err
 	}
+	how.run.Now = g.Now()
 	how.excuses = set.Excuses(files, g.Now())
 	return how, nil
 }
@@ -202,6 +206,9 @@ func (t *trialPolicy) read(o testOptions, path string, how manner) (err error) {
 	}
 	t.src.Run = how.run
 	if t.tests, err = repo.ReadTests(o.dir, t.src); err != nil {
+		return err
+	}
+	if t.src.Mocks, err = repo.ReadMocks(o.dir, t.withTests(t.src)); err != nil {
 		return err
 	}
 	return policy.Check(t.engines, t.src)

@@ -38,12 +38,11 @@ func Child(works map[string]Work) int {
 	os.Stdout = os.Stderr // what an engine prints is no answer
 	debug.SetMemoryLimit(int64(limits.Memory - limits.Memory/8))
 	debug.SetMaxStack(maxStack)
-	go watchMemory(limits.Memory)
 	if err := limits.apply(); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return exitUnconfined
 	}
-	if err := serve(works[name](), os.Stdin, out, func() { os.Exit(exitOrphan) }); err != nil {
+	if err := serve(watched(works[name](), limits.Memory), os.Stdin, out, func() { os.Exit(exitOrphan) }); err != nil {
 		return exitNoAnswer
 	}
 	return 0
@@ -92,15 +91,30 @@ func serve(answer Answerer, r io.Reader, w io.Writer, orphaned func()) error {
 	return nil
 }
 
+// watched polls memory use while a request is answered. An idle child may wait
+// for hours, and polling would use up its CPU limit.
+func watched(answer Answerer, limit uint64) Answerer {
+	return func(head, raw []byte) ([]byte, bool) {
+		done := make(chan struct{})
+		defer close(done)
+		go watchMemory(limit, done)
+		return answer(head, raw)
+	}
+}
+
 // watchMemory ends the process when it has more memory than it may, with a
 // status that says so. The kernel bounds what it is too slow to see.
-func watchMemory(limit uint64) {
+func watchMemory(limit uint64, done <-chan struct{}) {
 	sample := []metrics.Sample{{Name: "/memory/classes/total:bytes"}, {Name: "/memory/classes/heap/released:bytes"}}
 	for {
 		metrics.Read(sample)
 		if used := sample[0].Value.Uint64() - sample[1].Value.Uint64(); used > limit {
 			os.Exit(exitMemory)
 		}
-		time.Sleep(5 * time.Millisecond)
+		select {
+		case <-done:
+			return
+		case <-time.After(5 * time.Millisecond):
+		}
 	}
 }

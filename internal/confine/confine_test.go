@@ -32,9 +32,6 @@ func FuzzAnswer(f *testing.F) {
 		f.Add(frame.Bytes()[:frame.Len()/2])
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
-		if body, err := only(data); err == nil && len(body) != len(data)-8 {
-			t.Errorf("%d bytes of %d", len(body), len(data))
-		}
 		if body, size, err := readAnswer(bytes.NewReader(data), 10); err == nil && (len(body) != size || size > 10) {
 			t.Errorf("%d bytes, said to be %d", len(body), size)
 		}

@@ -8,6 +8,9 @@ import (
 	"io"
 )
 
+// maxFrame is the length above which a frame header is taken for garbage.
+const maxFrame = 1 << 40
+
 // writeFrame writes the length of data, eight bytes, and data.
 func writeFrame(w io.Writer, data []byte) error {
 	if _, err := w.Write(binary.BigEndian.AppendUint64(nil, uint64(len(data)))); err != nil {
@@ -26,7 +29,7 @@ func readFrame(r io.Reader) ([]byte, error) {
 		return nil, err
 	}
 	n := binary.BigEndian.Uint64(head[:])
-	if n > 1<<40 {
+	if n > maxFrame {
 		return nil, fmt.Errorf("a frame of %d bytes", n)
 	}
 	var data []byte
@@ -62,16 +65,6 @@ func readPair(r io.Reader) (head, raw []byte, err error) {
 	return head, raw, err
 }
 
-// only is the content of the one frame that all of data is.
-func only(data []byte) ([]byte, error) {
-	r := bytes.NewReader(data)
-	body, err := readFrame(r)
-	if err == nil && r.Len() > 0 {
-		err = fmt.Errorf("something follows the answer")
-	}
-	return body, err
-}
-
 // readAnswer reads one frame, and not more than an answer may have; size is
 // what was announced or read.
 func readAnswer(r io.Reader, limit int) (body []byte, size int, err error) {
@@ -80,6 +73,9 @@ func readAnswer(r io.Reader, limit int) (body []byte, size int, err error) {
 		return nil, n, err
 	}
 	n := binary.BigEndian.Uint64(head[:])
+	if n > maxFrame {
+		return nil, len(head), fmt.Errorf("invalid frame length")
+	}
 	if n > uint64(limit) {
 		return nil, limit + 1, fmt.Errorf("an answer of %d bytes", n)
 	}

@@ -18,30 +18,6 @@ import (
 // big is from which size on, in bytes, a request is worth a collection.
 const big = 16 << 20
 
-// Run starts a child for one request, whose answer is all that it says.
-func (t Task) Run(head any, raw []byte) ([]byte, error) {
-	p, err := t.Start()
-	if err != nil {
-		return nil, err
-	}
-	// The pipe stays open until the child has answered: its end tells the
-	// child that nobody waits for it any more. A child that dies early breaks
-	// the pipe; why it died says more.
-	go p.send(head, raw)
-	data, _ := io.ReadAll(io.LimitReader(p.out, int64(p.limits.Answer)+1))
-	if len(data) > p.limits.Answer {
-		_ = p.cmd.Process.Kill()
-	}
-	if err := p.verdict(p.wait(), len(data)); err != nil {
-		return nil, err
-	}
-	body, err := only(data)
-	if err != nil {
-		return nil, t.Improper()
-	}
-	return body, nil
-}
-
 // Ask sends a request and waits for its answer. After an error the child is gone.
 //
 // A child may use its processor time and its memory for all of its answers

@@ -1,6 +1,9 @@
 package policy
 
 import (
+	"cmp"
+	"slices"
+
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
 )
@@ -52,18 +55,29 @@ func Checked(engines []Engine, src Source) (checked Source, err error) {
 	return src, nil
 }
 
-// WithRego says how a Rego policy is judged; to the other languages it says
-// nothing. A bundle of Assize has said so itself: of two answers one would be
-// ignored, and nobody would see which (docs/bundle.md, rule 12).
+// WithRego applies Rego options: files are added, and settings that o has replace
+// those of s. Other languages ignore them. An Assize bundle stores its own options
+// and accepts only [RunOptions] (docs/bundle.md, rule 12).
 func (s Source) WithRego(o RegoOptions) (Source, error) {
-	switch {
-	case s.Language != api.Rego || s.Bundle != nil && o.IsZero():
-	case s.Bundle != nil && s.Bundle.Evaluator != "":
+	if s.Language != api.Rego {
+		return s, nil
+	}
+	r := &s.Rego
+	r.Facts, r.Combine = slices.Concat(r.Facts, o.Facts), r.Combine || o.Combine
+	if r.BuiltinErrors = cmp.Or(o.BuiltinErrors, r.BuiltinErrors); r.BuiltinErrors != BuiltinErrorsWarn {
+		r.BuiltinErrors = ""
+	}
+	if s.Bundle != nil && s.Bundle.Evaluator != "" {
+		if o.RunOptions = (RunOptions{}); o.IsZero() {
+			return s, nil
+		}
 		return Source{}, problem.New(api.Invalid, "policy %s is a bundle, which says itself how its Rego is judged", s.Path).
 			WithHint("leave out --namespace, --all-namespaces, --data and --input-shape, or name the directory that the bundle was built from")
-	default:
-		o.Data = append(s.Rego.Data[:len(s.Rego.Data):len(s.Rego.Data)], o.Data...)
-		s.Rego = o
 	}
+	if len(o.Namespaces) > 0 || o.AllNamespaces {
+		r.Namespaces, r.AllNamespaces = o.Namespaces, o.AllNamespaces
+	}
+	r.Data = slices.Concat(r.Data, o.Data)
+	r.InputShape, r.Contract = cmp.Or(o.InputShape, r.InputShape), cmp.Or(o.Contract, r.Contract)
 	return s, nil
 }

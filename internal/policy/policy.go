@@ -29,6 +29,7 @@ type Source struct {
 	Rego        RegoOptions
 	Bundle      *Bundle // nil for a policy of plain files
 	Run         Run
+	Mocks       []File // other files that Rego tests may parse; they affect no verdict
 }
 
 // RegoOptions are the choices conftest offers for a test.
@@ -36,13 +37,36 @@ type RegoOptions struct {
 	Namespaces    []string // packages to judge; empty means main
 	AllNamespaces bool
 	Data          []File // documents below data
-	InputShape    string // "" or root: the plan is the input; else the name it stands under: plan, tfplan, terraform
+	InputShape    string // "" to detect it; root, or the key that holds the plan: plan, tfplan, terraform
 	Contract      string // the decision contract to judge by, such as assize; "" for what the policy declares
+
+	RunOptions
+}
+
+// RunOptions are the Rego options that a bundle does not store.
+type RunOptions struct {
+	Facts         []File // documents merged into the input, beside the plan
+	BuiltinErrors string // "" to block, or BuiltinErrorsWarn
+	Combine       bool   // the input is a list of plans
+}
+
+// BuiltinErrorsWarn reports a failing built-in as a warning and treats it as undefined.
+const BuiltinErrorsWarn = "warn"
+
+func (o RunOptions) isZero() bool { return len(o.Facts) == 0 && o.BuiltinErrors == "" && !o.Combine }
+
+// wrapper returns the configured input key of the plan. An explicit root only
+// turns detection off, so it has the digest of the default.
+func (o RegoOptions) wrapper() string {
+	if o.InputShape == "root" {
+		return ""
+	}
+	return o.InputShape
 }
 
 // IsZero reports whether nothing was said about how Rego is judged.
 func (o RegoOptions) IsZero() bool {
-	return len(o.Data) == 0 && len(o.Namespaces) == 0 && !o.AllNamespaces && o.InputShape == "" && o.Contract == ""
+	return len(o.Data) == 0 && len(o.Namespaces) == 0 && !o.AllNamespaces && o.wrapper() == "" && o.Contract == "" && o.isZero()
 }
 
 // Digest identifies the policy: the digest of the file's bytes for one file
@@ -55,11 +79,16 @@ func (s Source) Digest() string {
 		return "sha256:" + hex.EncodeToString(h.Sum(nil))
 	}
 	// Lengths precede contents, so that no two lists write the same bytes.
-	fmt.Fprintf(h, "assize.policy/v1\n%q %t %q\n", s.Rego.Namespaces, s.Rego.AllNamespaces, s.Rego.InputShape)
+	fmt.Fprintf(h, "assize.policy/v1\n%q %t %q\n", s.Rego.Namespaces, s.Rego.AllNamespaces, s.Rego.wrapper())
 	if s.Rego.Contract != "" {
 		fmt.Fprintf(h, "contract %q\n", s.Rego.Contract)
 	}
-	for _, group := range [][]File{s.Files, s.Rego.Data} {
+	groups := [][]File{s.Files, s.Rego.Data}
+	if !s.Rego.RunOptions.isZero() {
+		fmt.Fprintf(h, "run %q %t\n", s.Rego.BuiltinErrors, s.Rego.Combine)
+		groups = append(groups, s.Rego.Facts)
+	}
+	for _, group := range groups {
 		fmt.Fprintf(h, "%d\n", len(group))
 		for _, f := range group {
 			fmt.Fprintf(h, "%q %d\n", f.Name, len(f.Data))

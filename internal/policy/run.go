@@ -2,6 +2,7 @@ package policy
 
 import (
 	"strings"
+	"time"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
@@ -14,6 +15,7 @@ import (
 type Run struct {
 	From   input.Provenance // a manual run without a repository's id gets one
 	Bounds input.Bounds     // zero for the contract's own
+	Now    time.Time        // the value of time.now_ns in conftest-style Rego; zero for the system clock
 }
 
 // Of is where p came from. Somebody who judges a plan by hand has no upload with

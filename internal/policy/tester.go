@@ -86,3 +86,6 @@ func Cover(engines []Engine, src Source, p *plan.Plan) (lines []api.FileLines, e
 	}
 	return nil, nil
 }
+
+// RegoTestSuffixes returns the endings of Rego files that hold tests.
+func RegoTestSuffixes() []string { return []string{"_test.rego", ".test.rego", "_tests.rego"} }

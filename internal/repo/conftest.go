@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io/fs"
 	"maps"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -92,4 +93,23 @@ func conftestList(value any) (list []string, ok bool) {
 		list = append(list, text)
 	}
 	return list, ok
+}
+
+// ConftestApplies reports whether dir has a conftest.toml and the policies at paths
+// include Rego, all of it as plain files inside dir.
+func ConftestApplies(dir string, paths []string) (applies bool) {
+	if _, err := os.Lstat(filepath.Join(dir, ConftestName)); err != nil {
+		return false
+	}
+	for _, path := range splitPaths(dir, paths) {
+		src, err := ReadPolicyAs(dir, path, api.Rego)
+		if err != nil {
+			continue // another language, or an error that evaluation reports
+		}
+		if src.Bundle != nil || !filepath.IsLocal(path) {
+			return false
+		}
+		applies = true
+	}
+	return applies
 }

@@ -124,13 +124,17 @@ func ReadTests(dir string, src policy.Source) ([]policy.File, error) {
 	if src.Language != api.Rego || len(src.Files) != 1 || !strings.EqualFold(ext, ".rego") {
 		return nil, nil
 	}
-	path := strings.TrimSuffix(src.Path, ext) + "_test" + ext
-	data, err := readAtMost(resolve(dir, path), maxPolicyBytes)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
+	var tests []policy.File
+	for _, suffix := range policy.RegoTestSuffixes() {
+		path := strings.TrimSuffix(src.Path, ext) + strings.TrimSuffix(suffix, ".rego") + ext
+		data, err := readAtMost(resolve(dir, path), maxPolicyBytes)
+		if errors.Is(err, fs.ErrNotExist) {
+			continue
+		}
+		if err != nil {
+			return nil, unreadable(path, err)
+		}
+		tests = append(tests, policy.File{Name: filepath.Base(path), Data: data})
 	}
-	if err != nil {
-		return nil, unreadable(path, err)
-	}
-	return []policy.File{{Name: filepath.Base(path), Data: data}}, nil
+	return tests, nil
 }

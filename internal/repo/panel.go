@@ -1,10 +1,13 @@
 package repo
 
 import (
+	"fmt"
 	"path"
 	"path/filepath"
 
+	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/policy"
+	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/settings"
 )
 
@@ -29,8 +32,27 @@ func (c Config) Listed() (n int) {
 // Policy reads a policy of one of the panels.
 func (c Config) Policy(p settings.Policy) (policy.Source, error) {
 	src, err := ReadPolicy(c.Root, p.Path)
+	if err != nil {
+		return src, err
+	}
 	src.Enforcement = p.Enforcement
-	return src, err
+	opts, err := PolicyOptions{
+		Namespaces: p.Namespaces, AllNamespaces: p.AllNamespaces, InputShape: p.InputShape, BuiltinErrors: p.BuiltinErrors,
+	}.RegoOptions(c.Root)
+	if err == nil {
+		opts.Data, err = readDocuments(c.Root, p.Data)
+	}
+	if err == nil {
+		opts.Facts, err = readDocuments(c.Root, p.Facts)
+	}
+	if err != nil {
+		return src, fmt.Errorf("policy %s: %w", p.Path, err)
+	}
+	if src.Language != api.Rego && !opts.IsZero() {
+		return src, problem.New(api.Invalid, "policy %s is a %s policy, but its entry in %s has Rego settings", p.Path, src.Language, ConfigName).
+			WithHint("remove data, facts, namespaces, all_namespaces, input_shape and builtin_errors from the entry")
+	}
+	return src.WithRego(opts)
 }
 
 // files are the configurations whose policies bind: the outermost first.

@@ -138,7 +138,7 @@ func readDirPolicy(src policy.Source, root string) (policy.Source, error) {
 		return policy.Source{}, unreadable(src.Path, err)
 	}
 	if src.Language == "" {
-		if src.Language, err = languageOf(src.Path, names); err != nil {
+		if src.Language, err = languageOf(src.Path, withoutRegoData(root, names)); err != nil {
 			return policy.Source{}, err
 		}
 	}
@@ -246,6 +246,11 @@ func (w *walk) dir(root, rel string) error {
 	entries, err := os.ReadDir(real)
 	if err != nil {
 		return err
+	}
+	// A Kubernetes volume keeps its files in "..TIMESTAMP" and links to them through
+	// "..data". Reading those too would load every file three times.
+	if slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == "..data" && e.Type()&fs.ModeSymlink != 0 }) {
+		entries = slices.DeleteFunc(entries, func(e fs.DirEntry) bool { return strings.HasPrefix(e.Name(), "..") })
 	}
 	for _, e := range entries {
 		name := filepath.ToSlash(filepath.Join(rel, e.Name()))

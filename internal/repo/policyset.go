@@ -3,6 +3,9 @@ package repo
 import (
 	"cmp"
 	"fmt"
+	"os"
+	"slices"
+	"strings"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/policy"
@@ -22,6 +25,9 @@ type PolicyOptions struct {
 	Namespaces, Data []string
 	AllNamespaces    bool
 	InputShape       string
+	Facts            []string
+	BuiltinErrors    string
+	Combine          bool
 }
 
 // Explicit reports whether o names a policy.
@@ -63,7 +69,7 @@ func (o PolicyOptions) readPolicies(dir string, exceptions []except.File) (out [
 		lang  api.Language
 		paths []string
 	}{{"", o.Any}, {api.Rules, o.Rules}, {api.Rego, o.Rego}, {api.CUE, o.CUE}} {
-		for _, path := range group.paths {
+		for _, path := range splitPaths(dir, group.paths) {
 			src, err := ReadPolicyAs(dir, path, group.lang)
 			if path == "" {
 				return nil, err // a usage error: there is no policy to give a verdict for
@@ -91,7 +97,7 @@ func loadConfigured(dir string, s *set.Set) error {
 	}
 	cfg.explainUnmatched(s)
 	explicit := s.Exceptions
-	for _, panel := range cfg.Panels(s.StackPath) {
+	for origin, panel := range cfg.Panels(s.StackPath) {
 		exceptions := explicit
 		if file := panel.Exceptions.Value; len(explicit) == 0 && file != "" {
 			exceptions = []except.File{readExceptions(cfg.Root, file).About(panel.Place)}
@@ -102,7 +108,7 @@ func loadConfigured(dir string, s *set.Set) error {
 			if err != nil {
 				return err
 			}
-			s.Policies = append(s.Policies, set.Policy{Source: src, Exceptions: exceptions})
+			s.Policies = append(s.Policies, set.Policy{Source: src, Exceptions: exceptions, Origin: origin})
 		}
 	}
 	return nil
@@ -143,20 +149,50 @@ func readExceptions(dir, path string) except.File {
 
 // RegoOptions validates the Rego settings and reads the data files, relative to dir.
 func (o PolicyOptions) RegoOptions(dir string) (policy.RegoOptions, error) {
-	opts := policy.RegoOptions{Namespaces: o.Namespaces, AllNamespaces: o.AllNamespaces}
+	opts := policy.RegoOptions{AllNamespaces: o.AllNamespaces}
+	opts.BuiltinErrors, opts.Combine = o.BuiltinErrors, o.Combine
+	for _, names := range o.Namespaces {
+		opts.Namespaces = append(opts.Namespaces, strings.Split(names, ",")...)
+	}
 	switch o.InputShape {
-	case "root", "":
-	case "plan", "tfplan", "terraform":
+	case "auto", "":
+	case "root", "plan", "tfplan", "terraform":
 		opts.InputShape = o.InputShape
 	default:
-		return opts, problem.New(api.Invalid, "--input-shape %s is none of root, plan, tfplan, terraform", o.InputShape)
+		return opts, problem.New(api.Invalid, "invalid --input-shape %s: must be auto, root, plan, tfplan or terraform", o.InputShape)
 	}
-	for _, path := range o.Data {
-		files, err := ReadData(dir, path)
-		if err != nil {
-			return opts, fmt.Errorf("--data: %w", err)
-		}
-		opts.Data = append(opts.Data, files...)
+	if !slices.Contains([]string{"", "error", policy.BuiltinErrorsWarn}, o.BuiltinErrors) {
+		return opts, problem.New(api.Invalid, "invalid --builtin-errors %s: must be error or warn", o.BuiltinErrors)
+	}
+	var err error
+	if opts.Data, err = readDocuments(dir, o.Data); err != nil {
+		return opts, fmt.Errorf("--data: %w", err)
+	}
+	if opts.Facts, err = readDocuments(dir, o.Facts); err != nil {
+		return opts, fmt.Errorf("--facts: %w", err)
 	}
 	return opts, nil
+}
+
+func readDocuments(dir string, paths []string) (all []policy.File, err error) {
+	for _, path := range splitPaths(dir, paths) {
+		files, err := ReadData(dir, path)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, files...)
+	}
+	return all, nil
+}
+
+// splitPaths expands conftest's comma-separated lists, unless a file has that name.
+func splitPaths(dir string, paths []string) (split []string) {
+	for _, path := range paths {
+		if _, err := os.Lstat(resolve(dir, path)); err == nil {
+			split = append(split, path)
+		} else {
+			split = append(split, strings.Split(path, ",")...)
+		}
+	}
+	return split
 }

@@ -40,6 +40,8 @@ func (bomb) Judge(src policy.Source, p *plan.Plan) (api.Verdict, error) {
 			Rules: []api.RuleCount{{Rule: "echo", Matched: len(p.Changes)}}, Notes: []string{fmt.Sprint(p.Flags)}, Matched: len(p.Changes),
 			Findings: []api.Finding{{Rule: "echo", Level: api.Warn, Message: p.Changes[0].Address, Details: map[string]any{"n": plan.Quote(p.Changes[0].After)}}},
 		}, nil
+	case "pid":
+		return api.Verdict{Matched: os.Getpid()}, nil
 	case "panic":
 		panic("the secret is CANARY-of-the-plan")
 	case "panic elsewhere":

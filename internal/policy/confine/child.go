@@ -13,7 +13,7 @@ import (
 // Judge is what a child does: it answers one request, or the plans of one session.
 func Judge(engines []policy.Engine) confine.Work {
 	return func() confine.Answerer {
-		var s *sitter
+		var s *worker
 		return func(head, raw []byte) (reply []byte, more bool) {
 			if s != nil {
 				return s.answer(head, raw)
@@ -23,7 +23,7 @@ func Judge(engines []policy.Engine) confine.Work {
 				return nil, false
 			}
 			if req.Op == opSession {
-				s = &sitter{engines: engines, src: req.Source}
+				s = newWorker(engines, req.Source)
 				return respond(answer{}), true
 			}
 			return respond(evaluate(engines, req, raw)), false
@@ -48,23 +48,19 @@ func evaluate(engines []policy.Engine, req request, raw []byte) (a answer) {
 			a = failed(panicked(req.Source))
 		}
 	}()
-	engine, err := engineFor(engines, req.Source)
+	_, err := engineFor(engines, req.Source)
 	if err != nil {
 		return failed(err)
 	}
 	switch req.Op {
-	case opCheck:
-		err = engine.Check(req.Source)
-	case opContract:
-		a.Contract, err = policy.Contract(engines, req.Source)
+	case opLink:
+		a.Linkage, err = policy.Link(engines, req.Parts)
 	case opTest:
 		a.Tests, err = policy.Test(engines, req.Source)
 	case opCover:
 		a.Lines, err = covered(engines, req, raw)
 	case opQuery:
 		a.Value, err = policy.Query(engines, req.Source.Language, req.Expression, raw)
-	case opJudge:
-		return judged(raw, req.Flags, func(p *plan.Plan) (api.Verdict, error) { return engine.Judge(req.Source, p) })
 	default:
 		err = problem.New(api.Internal, "unknown request")
 	}
@@ -81,19 +77,6 @@ func covered(engines []policy.Engine, req request, raw []byte) ([]api.FileLines,
 	}
 	p.Flags = req.Flags
 	return policy.Cover(engines, req.Source, p)
-}
-
-func judged(raw []byte, flags plan.Flags, judge func(*plan.Plan) (api.Verdict, error)) answer {
-	p, err := plan.Decode(raw)
-	if err != nil {
-		return failed(err)
-	}
-	p.Flags = flags
-	v, err := judge(p)
-	if err != nil {
-		return failed(err)
-	}
-	return answer{Verdict: &v, Findings: v.Findings}
 }
 
 func engineFor(engines []policy.Engine, src policy.Source) (policy.Engine, error) {

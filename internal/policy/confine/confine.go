@@ -8,6 +8,11 @@
 package confine
 
 import (
+	"context"
+	"runtime"
+	"slices"
+	"sync"
+
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/confine"
 	"github.com/assize-iac/assize/internal/plan"
@@ -27,15 +32,36 @@ var judging = confine.Words{
 	LessSaid: "the policy says too much: let it report each violation once, without the values it looked at",
 }
 
-// An Engine runs inner in a child process for every call.
+// An Engine runs inner in child processes.
 type Engine struct {
 	inner policy.Engine
 	task  confine.Task
+	pool  *Pool
+	ctx   context.Context
+	links *linkCache
 }
 
-// New confines an engine. The binary's main must know [Judge] of it as [Work].
+// Confine returns an engine whose children belong to the pool. The binary's main
+// must register [Judge] for inner as [Work].
+func (p *Pool) Confine(inner policy.Engine, limits Limits) *Engine {
+	return &Engine{
+		inner: inner, task: confine.Task{Work: Work, Limits: limits, Words: judging},
+		pool: p, ctx: context.Background(), links: &linkCache{results: map[string]policy.Linkage{}},
+	}
+}
+
+// New returns an engine that keeps no child between calls and needs no closing.
 func New(inner policy.Engine, limits Limits) *Engine {
-	return &Engine{inner: inner, task: confine.Task{Work: Work, Limits: limits, Words: judging}}
+	pool := NewPool(runtime.GOMAXPROCS(0))
+	pool.Close()
+	return pool.Confine(inner, limits)
+}
+
+// WithContext implements [policy.Cancellable]: the child is killed when ctx ends.
+func (e *Engine) WithContext(ctx context.Context) policy.Engine {
+	bound := *e
+	bound.ctx = ctx
+	return &bound
 }
 
 // Language is that of the inner engine.
@@ -46,14 +72,50 @@ func (e *Engine) Evaluator() string { return e.inner.Evaluator() }
 
 // Check compiles in a child, too: compiling has no bound either.
 func (e *Engine) Check(src policy.Source) error {
-	_, err := e.ask(request{Op: opCheck, Source: src}, nil)
-	return err
+	return e.pool.use(e, src, (*session).check)
 }
 
-// Judge judges the plan's own bytes, which the child decodes again.
-func (e *Engine) Judge(src policy.Source, p *plan.Plan) (api.Verdict, error) {
-	a, err := e.ask(request{Op: opJudge, Source: src, Flags: p.Flags}, p.Raw)
-	return a.verdict(err)
+// Judge implements [policy.Engine].
+func (e *Engine) Judge(src policy.Source, p *plan.Plan) (v api.Verdict, err error) {
+	err = e.pool.use(e, src, func(s *session) error {
+		v, err = s.evaluate(p)
+		return err
+	})
+	return v, err
+}
+
+// maxLinks bounds the entries of a linkCache.
+const maxLinks = 1024
+
+// A linkCache holds the results of Link, which every stack asks for.
+type linkCache struct {
+	sync.Mutex
+	results map[string]policy.Linkage
+}
+
+// Link implements [policy.Linker].
+func (e *Engine) Link(parts []policy.Source) (policy.Linkage, error) {
+	var key string
+	for _, part := range parts {
+		key += cacheKey(e, part) + "\n"
+	}
+	e.links.Lock()
+	defer e.links.Unlock()
+	if linkage, ok := e.links.results[key]; ok {
+		return linkage, nil
+	}
+	a, err := e.ask(request{Op: opLink, Source: policy.Source{Language: e.Language()}, Parts: parts}, nil)
+	if err != nil {
+		return policy.Linkage{}, err
+	}
+	if slices.ContainsFunc(a.Linkage.Together, func(i int) bool { return i < 0 || i >= len(parts) }) {
+		return policy.Linkage{}, e.task.Improper()
+	}
+	if len(e.links.results) >= maxLinks {
+		clear(e.links.results)
+	}
+	e.links.results[key] = a.Linkage
+	return a.Linkage, nil
 }
 
 // Test implements [policy.Tester]: a test can loop as a policy can.
@@ -75,18 +137,22 @@ func (e *Engine) Cover(src policy.Source, p *plan.Plan) ([]api.FileLines, error)
 }
 
 // Contract implements [policy.Contractor]; without an inner one it is Check.
-func (e *Engine) Contract(src policy.Source) (*api.Contract, error) {
-	a, err := e.ask(request{Op: opContract, Source: src}, nil)
-	return a.Contract, err
+func (e *Engine) Contract(src policy.Source) (contract *api.Contract, err error) {
+	err = e.pool.use(e, src, func(s *session) error {
+		err := s.check()
+		contract = s.Contract()
+		return err
+	})
+	return contract, err
 }
 
 // Query implements [policy.Querier] for an inner engine that does: an expression can
 // loop as a policy can.
 func (e *Engine) Query(expression string, document []byte) ([]byte, error) {
-	task := e.task
-	task.Words = confine.Words{Do: "answer", Doing: "answering", Subject: "the query", Answer: "the answer",
+	query := *e
+	query.task.Words = confine.Words{Do: "answer", Doing: "answering", Subject: "the query", Answer: "the answer",
 		LessWork: lessOfQuery, LessSaid: lessOfQuery}
-	a, err := run(task, request{Op: opQuery, Source: policy.Source{Language: e.Language()}, Expression: expression}, document)
+	a, err := query.ask(request{Op: opQuery, Source: policy.Source{Language: e.Language()}, Expression: expression}, document)
 	return a.Value, err
 }
 
@@ -102,12 +168,15 @@ func (e *Engine) Pack(src policy.Source) (*policy.OPA, error) {
 }
 
 // ask runs one child for one request.
-func (e *Engine) ask(req request, raw []byte) (answer, error) { return run(e.task, req, raw) }
-
-func run(task confine.Task, req request, raw []byte) (answer, error) {
-	body, err := task.Run(req, raw)
-	if err != nil {
-		return answer{}, err
-	}
-	return openAnswer(task, req.Op, 0, body)
+func (e *Engine) ask(req request, raw []byte) (a answer, err error) {
+	err = e.pool.limit(e.ctx, func() error {
+		child, err := e.task.Start()
+		if err != nil {
+			return err
+		}
+		defer child.Close()
+		a, err = e.exchange(child, req, raw, req.Op, 0)
+		return err
+	})
+	return a, err
 }

@@ -14,29 +14,32 @@ import (
 
 // What a child is asked.
 const (
-	opCheck    = "check"
-	opContract = "contract"
-	opJudge    = "judge"
-	opTest     = "test"
-	opCover    = "cover"
-	opQuery    = "query"   // evaluate an expression over a document
-	opSession  = "session" // judge the plans that follow, one by one
+	opCheck   = "check"
+	opLink    = "link"
+	opJudge   = "judge"
+	opTest    = "test"
+	opCover   = "cover"
+	opQuery   = "query"   // evaluate an expression over a document
+	opSession = "session" // judge the plans that follow, one by one
 )
 
 // A request is everything that a verdict depends on, but the plan's bytes,
-// which follow; after a session's request the plans do, each as one [sitting]. Of a
+// which follow; after a session's request the plans do, each as one [step]. Of a
 // query its document follows.
 type request struct {
 	Op         string
 	Source     policy.Source
 	Flags      plan.Flags
-	Expression string // of a query
+	Expression string          // of a query
+	Parts      []policy.Source // to link
 }
 
-// A sitting is one plan of a session. Its bytes follow.
-type sitting struct {
-	Number int // from 1; the answer repeats it, so that none is taken for another plan's
-	Flags  plan.Flags
+// A step is one request in a session. The plan's bytes follow.
+type step struct {
+	Op       string          // opCheck or opJudge
+	Document policy.Document // for a [policy.Compiler]
+	Number   int             // from 1; the answer repeats it, so that none is taken for another plan's
+	Flags    plan.Flags
 }
 
 // An answer is what one request came to: what was asked for, an error, or, for
@@ -49,6 +52,7 @@ type answer struct {
 	Lines    []api.FileLines `json:"lines,omitempty"`
 	Contract *api.Contract   `json:"contract,omitempty"`
 	Value    json.RawMessage `json:"value,omitempty"` // of a query
+	Linkage  policy.Linkage  `json:"linkage,omitzero"`
 	Error    *failure        `json:"error,omitempty"`
 }
 

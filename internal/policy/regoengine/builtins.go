@@ -45,9 +45,18 @@ func digestOf(text string) string {
 	return "sha256:" + hex.EncodeToString(sum[:])
 }
 
-// conventionCapabilities returns what the compiler allows to conftest's convention. The
-// deprecated built-ins need no compiler of their own: in files in v1 it refuses
-// them by itself.
+// conventionBuiltins are allowed in conftest-style policies but not in decisions.
+// time.now_ns is fixed to the evaluation time, trace and print do nothing, and the
+// rest are pure. Keeping them out of the manifests keeps existing bundles valid.
+var conventionBuiltins = []string{
+	"crypto.hmac.equal", "crypto.hmac.md5", "crypto.hmac.sha1", "crypto.hmac.sha256", "crypto.hmac.sha512",
+	"crypto.md5", "crypto.sha1", "crypto.sha256", "crypto.x509.parse_certificate_request", "crypto.x509.parse_certificates",
+	"graph.reachable_paths", "internal.template_string", "io.jwt.decode", "json.match_schema", "json.verify_schema",
+	"net.cidr_expand", "print", "regex.globs_match", "strings.render_template", "time.now_ns", "trace", "uuid.parse",
+}
+
+// conventionCapabilities returns what conftest-style policies may use. The
+// compiler itself refuses the deprecated built-ins in v1 files.
 func conventionCapabilities() (*ast.Capabilities, error) {
 	caps, err := decisionCapabilities()
 	if err != nil {
@@ -58,6 +67,13 @@ func conventionCapabilities() (*ast.Capabilities, error) {
 		return nil, problem.New(api.Internal, "could not judge: reading the manifest of deprecated built-ins: %w", err)
 	}
 	caps.Builtins = append(caps.Builtins, deprecated.Builtins...)
+	for _, name := range conventionBuiltins {
+		caps.Builtins = append(caps.Builtins, ast.BuiltinMap[name])
+	}
+	for _, parser := range configParsers(nil) {
+		caps.Builtins = append(caps.Builtins, parser.Decl)
+	}
+	caps.Features = append(caps.Features, ast.FeatureKeywordsInRefs, ast.FeatureTemplateStrings)
 	return caps, nil
 }
 
@@ -80,10 +96,10 @@ func decisionCapabilities() (*ast.Capabilities, error) {
 
 // isBuiltin reports whether some evaluator knows a built-in of that name, so
 // that a call of it that does not compile is one that is not allowed. The
-// last three are conftest's own; they read files.
+// last three are conftest's own.
 func isBuiltin(name string) bool {
 	switch name {
-	case "parse_config", "parse_config_file", "parse_combined_config_files":
+	case parseConfig, parseFileName, parseCombined:
 		return true
 	}
 	return ast.BuiltinMap[name] != nil

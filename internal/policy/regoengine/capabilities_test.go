@@ -69,15 +69,18 @@ func TestManifest(t *testing.T) {
 func TestDeniedBuiltins(t *testing.T) {
 	t.Parallel()
 	m := manifest(t, "capabilities.json")
-	denied := []string{"parse_config", "parse_config_file", "parse_combined_config_files"}
+	denied := []string{"parse_config_file", "parse_combined_config_files"}
 	for name := range ast.BuiltinMap {
 		allowed := slices.ContainsFunc(m.Builtins, func(b struct{ Name string }) bool { return b.Name == name })
 		operator := name == "in" || !strings.ContainsAny(name[:1], "abcdefghijklmnopqrstuvwxyz")
+		if slices.Contains(regoengine.ConventionBuiltins, name) {
+			continue
+		}
 		if !allowed && !operator && !strings.HasPrefix(name, "internal.") {
 			denied = append(denied, name)
 		}
 	}
-	if len(denied) < 60 {
+	if len(denied) < 40 {
 		t.Fatalf("only %d built-ins are denied", len(denied))
 	}
 	for _, name := range denied {
@@ -121,15 +124,15 @@ func TestNothingRestoresBuiltins(t *testing.T) {
 			"could not judge: opa.runtime is not allowed (policy.rego:3:6)",
 		},
 		"in a comprehension": {
-			"package main\ndeny contains \"x\" if [1 | time.now_ns() > 0]",
-			"could not judge: time.now_ns is not allowed (policy.rego:2:27)",
+			"package main\ndeny contains \"x\" if [1 | opa.runtime().env]",
+			"could not judge: opa.runtime is not allowed (policy.rego:2:27)",
 		},
 		"in a package that is not judged": {
 			"package main\ndeny contains \"x\" if data.b.x\n;\npackage b\nx := rand.intn(\"a\", 5)",
 			"could not judge: rand.intn is not allowed (policy1.rego:2:6)",
 		},
-		"a template string": {
-			"package main\ndeny contains $\"a {input.a}\"",
+		"a template string in a decision": {
+			"package assize.v1\ndecision.a := $\"a {input.a}\"",
 			"could not judge: template strings are not supported by current capabilities (policy.rego:2:15)",
 		},
 		"a keyword of the future": {
@@ -161,6 +164,16 @@ func TestOwnNames(t *testing.T) {
 		v := judge(t, regoSource(text), onePlan)
 		if len(v.Findings) != 1 {
 			t.Errorf("%s: %v", name, v.Findings)
+		}
+	}
+}
+
+func TestDecisionsLackConventionBuiltins(t *testing.T) {
+	t.Parallel()
+	for _, name := range append([]string{"parse_config"}, regoengine.ConventionBuiltins...) {
+		err := regoengine.New().Check(regoSource("package assize.v1\ndecision := {} if " + name + "(input.run)"))
+		if err == nil || !strings.Contains(err.Error(), name+" is not allowed") {
+			t.Errorf("%s: %v", name, err)
 		}
 	}
 }

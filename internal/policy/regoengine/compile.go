@@ -9,10 +9,11 @@ import (
 
 	"github.com/open-policy-agent/opa/v1/ast"
 	"github.com/open-policy-agent/opa/v1/bundle"
+	"github.com/open-policy-agent/opa/v1/storage"
 
 	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/policy/input"
-	"github.com/assize-iac/assize/internal/policy/regoengine/reach"
+	"github.com/assize-iac/assize/internal/textfile"
 )
 
 // A compiled is a policy that is ready to judge any plan. Nothing in it depends
@@ -20,13 +21,20 @@ import (
 type compiled struct {
 	contract *input.Contract // nil for conftest's convention
 	compiler *ast.Compiler
-	data     map[string]any
-	rules    []rule      // of conftest's convention, by namespace, then by name
-	query    ast.Body    // asks all rules at once, or for the decision; binds answers
-	seen     *reach.Tree // of conftest's convention: what the rules can see of the input
-	shape    string      // of conftest's convention: where the plan stands in the input
-	run      policy.Run  // of the contract
+	options  policy.RegoOptions
+	rules    []rule // of conftest's convention, by namespace, then by name
 	notes    []string
+
+	query         ast.Body // asks all rules at once, or for the decision; binds answers
+	compiledQuery ast.Body
+	queryCompiler ast.QueryCompiler
+
+	data, facts map[string]any
+	store       storage.Store
+	legacyStore storage.Store // the data as YAML 1.1 reads it; nil if that is the same
+	ambiguous   []string      // the words that differ
+
+	bindings map[string]*binding // by the document's top-level keys
 }
 
 // compile refuses every policy of which it can be said without a plan that it
@@ -42,7 +50,7 @@ func compile(src policy.Source) (*compiled, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &compiled{shape: src.Rego.InputShape, run: src.Run}
+	c := &compiled{options: src.Rego, bindings: map[string]*binding{}}
 	if c.contract, err = agreed(modules, src.Rego); err != nil {
 		return nil, err
 	}
@@ -50,14 +58,18 @@ func compile(src policy.Source) (*compiled, error) {
 		if caps, err = decisionCapabilities(); err != nil {
 			return nil, err
 		}
+		if modules, err = parse(src.Files, caps); err != nil { // decisions allow less syntax
+			return nil, err
+		}
 	}
-	if c.data, err = mergeData(src.Rego.Data); err != nil {
+	if err := c.loadDocuments(); err != nil {
 		return nil, err
 	}
 	if err := toPack(src, modules, c.data).verify(src.Bundle); err != nil {
 		return nil, err
 	}
-	if c.compiler, err = link(modules, caps, src.Files); err != nil {
+	remarks, err := c.link(modules, caps, src.Files)
+	if err != nil {
 		return nil, err
 	}
 	if c.contract != nil {
@@ -74,35 +86,51 @@ func compile(src policy.Source) (*compiled, error) {
 	if err := literalPatterns(c.compiler); err != nil {
 		return nil, err
 	}
-	if c.notes, err = c.undefinedData(); err != nil {
+	if err := fileAccess(c.compiler); err != nil {
 		return nil, err
 	}
-	if c.contract == nil {
-		c.seen = reach.Of(c.compiler, c.query, changesPath(src.Rego.InputShape)...)
-		c.notes = append(c.notes, leftOut(modules, c.rules)...)
-	}
-	c.notes = append(c.notes, strictNotes(modules, caps)...)
+	c.notes = append(c.notes, strictNotes(remarks)...)
 	return c, nil
 }
 
 // convene finds the rules of conftest's convention and how to ask for them.
 func (c *compiled) convene(modules map[string]*ast.Module, opts policy.RegoOptions) (err error) {
+	modules, used := withoutHelpers(modules, c.compiler)
 	if c.rules, err = choose(modules, opts); err != nil {
 		return err
 	}
-	for _, r := range c.rules {
+	c.notes = leftOut(modules, c.rules)
+	for i, r := range c.rules {
+		c.rules[i].mayBeHelper = used[r.ref.String()]
 		if err := r.canFire(c.compiler.TypeEnv); err != nil {
 			return err
 		}
 	}
-	c.query, err = c.ask()
-	return err
+	return c.ask()
 }
 
-// parse reads the modules among files by their extension, as conftest does, but
-// in any case, because a file that was left out would pass.
+// parse is parseModules for a whole policy, which must have more than tests.
 func parse(files []policy.File, caps *ast.Capabilities) (map[string]*ast.Module, error) {
-	modules, tests := map[string]*ast.Module{}, 0
+	modules, err := parseModules(files, caps)
+	if err != nil {
+		return nil, err
+	}
+	if len(modules) == 0 {
+		return nil, unjudged("the policy holds no Rego file").WithHint("name a .rego file, or a directory that holds one")
+	}
+	for name := range modules {
+		if !strings.HasSuffix(strings.ToLower(name), "_test.rego") {
+			return modules, nil
+		}
+	}
+	// conftest passes this with "0 tests".
+	return nil, unjudged("the policy holds tests only").WithHint("files that end in _test.rego test a policy; name the policy too")
+}
+
+// parseModules reads the modules among files by their extension, as conftest does, but
+// in any case, because a file that was left out would pass.
+func parseModules(files []policy.File, caps *ast.Capabilities) (map[string]*ast.Module, error) {
+	modules := map[string]*ast.Module{}
 	for _, f := range files {
 		if path.Ext(strings.ToLower(f.Name)) != bundle.RegoExt {
 			continue
@@ -112,17 +140,10 @@ func parse(files []policy.File, caps *ast.Capabilities) (map[string]*ast.Module,
 			return nil, err
 		}
 		if IsTest(f.Name) {
-			tests++
 			m.Rules = withoutTests(m.Rules)
 			m.Imports = needed(m)
 		}
 		modules[f.Name] = m
-	}
-	switch len(modules) {
-	case 0:
-		return nil, unjudged("the policy holds no Rego file").WithHint("name a .rego file, or a directory that holds one")
-	case tests: // what conftest passes with "0 tests" when the policy itself is missing
-		return nil, unjudged("the policy holds tests only").WithHint("files that end in _test.rego test a policy; name the policy too")
 	}
 	return modules, nil
 }
@@ -162,6 +183,10 @@ func needed(m *ast.Module) []*ast.Import {
 // --rego-version cannot say. A file that is both means the same in both.
 // Annotations are read, as in conftest, so that a broken one is an error.
 func parseFile(f policy.File, caps *ast.Capabilities) (*ast.Module, error) {
+	var err error
+	if f.Data, err = textfile.ToUTF8(f.Data); err != nil {
+		return nil, unjudged("%s: %v", f.Name, err)
+	}
 	opts := ast.ParserOptions{RegoVersion: ast.RegoV1, ProcessAnnotation: true, Capabilities: caps}
 	m, errV1 := ast.ParseModuleWithOpts(f.Name, string(f.Data), opts)
 	if errV1 == nil {
@@ -180,15 +205,18 @@ func parseFile(f policy.File, caps *ast.Capabilities) (*ast.Module, error) {
 	return nil, explain(errV1, f)
 }
 
-// link compiles the modules with the fixed capabilities. Print statements are
-// enabled so that they are refused: a compiler that does not know them erases
-// them silently. Like conftest, it is not strict (see strictNotes).
-func link(modules map[string]*ast.Module, caps *ast.Capabilities, files []policy.File) (*ast.Compiler, error) {
-	c := ast.NewCompiler().WithCapabilities(caps).WithEnablePrintStatements(true)
-	if c.Compile(modules); c.Failed() {
-		return nil, explain(c.Errors, files...)
+// link compiles the modules and returns the remarks of strict mode. Like conftest,
+// it accepts a policy that has some, which takes a second pass. The compiler erases
+// print calls, except in a decision, whose capabilities refuse them.
+func (c *compiled) link(modules map[string]*ast.Module, caps *ast.Capabilities, files []policy.File) (remarks ast.Errors, err error) {
+	for _, strict := range []bool{true, false} {
+		c.compiler = ast.NewCompiler().WithCapabilities(caps).WithEnablePrintStatements(c.contract != nil).WithStrict(strict)
+		if c.compiler.Compile(modules); !c.compiler.Failed() {
+			return remarks, nil
+		}
+		remarks = c.compiler.Errors
 	}
-	return c, nil
+	return nil, explain(remarks, files...)
 }
 
 // maxShown is how many complaints one error holds; the first is usually the
@@ -213,7 +241,7 @@ func explain(err error, files ...policy.File) error {
 	for _, e := range all[:min(maxShown, len(all))] {
 		if name, at := forbidden(e, files); name != "" {
 			texts = append(texts, name+" is not allowed ("+at+")")
-			hint = "policies call pure functions only: no network, file, clock, randomness, environment or printing"
+			hint = "policies call pure functions only: no network, file, randomness or environment, and in a decision no clock or printing"
 			continue
 		}
 		texts = append(texts, e.Message+" ("+position(e.Location)+")")

@@ -73,6 +73,9 @@ func counted(findings []api.Finding) []string {
 
 func line(f api.Finding) string {
 	f.Policy, f.Engine, f.Action = "", "", "" // conftest has nothing like them
+	if f.AddressInferred {
+		f.Address = ""
+	}
 	text, err := json.Marshal(f)
 	if err != nil {
 		return err.Error()

@@ -11,7 +11,6 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/policy"
-	"github.com/assize-iac/assize/internal/policy/decision"
 	"github.com/assize-iac/assize/internal/policy/input"
 	"github.com/assize-iac/assize/internal/problem"
 )
@@ -103,14 +102,9 @@ func (c *compiled) demand() error {
 		return unjudged("a data file sets data.%s, where the contract's package is", c.contract.Package()).
 			WithHint("put the data under another key")
 	}
-	body, err := ast.ParseBody("answers = [" + c.contract.EntryPoint + "]")
-	if err != nil {
-		return explain(err)
+	if err := c.setQuery(c.contract.EntryPoint); err != nil {
+		return err
 	}
-	if _, err := c.compiler.QueryCompiler().Compile(body.Copy()); err != nil {
-		return explain(err)
-	}
-	c.query = body
 	return c.mayDecide()
 }
 
@@ -125,66 +119,32 @@ func (c *compiled) mayDecide() error {
 	return nil
 }
 
-// decide judges a plan by the contract. Whatever goes wrong is an errored
-// verdict and no error, so that it says what it was bound to (docs/decision.md,
-// rules 7 and 9).
-func (c *compiled) decide(p *plan.Plan) api.Verdict {
-	v := api.Verdict{
-		Contract: c.agreement(),
-		Notes:    slices.Clone(c.notes), // a verdict's texts are searched for secrets in place
+// Contract implements [policy.Program].
+func (c *compiled) Contract() *api.Contract {
+	if c.contract == nil {
+		return nil
 	}
-	seen, digest, err := c.input(p)
-	v.Contract.PolicyInput = digest // "" where there is none
-	if err == nil {
-		v.Findings, err = c.decision(seen)
-	}
-	if err != nil {
-		v.Outcome, v.Error, v.Hint = api.Errored, err.Error(), problem.Hint(err)
-		return v
-	}
-	locate(v.Findings, p)
-	if v.Matched = len(p.Changes); v.Matched > 0 {
-		v.Rules = []api.RuleCount{{Rule: c.contract.Rule(), Matched: v.Matched}}
-	}
-	return v
-}
-
-// agreement is what a verdict says of its contract, whatever the plan.
-func (c *compiled) agreement() *api.Contract {
 	return &api.Contract{
 		Name: c.contract.Name, EntryPoint: c.contract.EntryPoint, InputVersion: c.contract.InputVersion,
 		Capabilities: capabilitiesName, CapabilitiesDigest: capabilitiesDigest,
 	}
 }
 
-// decision evaluates the entry point on what the policy is shown.
-func (c *compiled) decision(seen ast.Value) ([]api.Finding, error) {
-	result, err := c.evaluate(seen)
+// documentFor returns the document that a policy sees: the plan's text, or the
+// sanitised input of a contract, whose digest it records in the contract.
+func documentFor(contract *api.Contract, run policy.Run, p *plan.Plan) (policy.Document, error) {
+	if contract == nil {
+		deposed := slices.ContainsFunc(p.Changes, func(c plan.Change) bool { return c.Deposed != "" })
+		return policy.Document{JSON: p.Raw, UniqueAddresses: !deposed, Now: run.Now}, nil
+	}
+	named, err := input.ContractNamed(contract.Name)
 	if err != nil {
-		return nil, err
+		return policy.Document{}, err
 	}
-	answers, _ := result.([]any)
-	if len(answers) != 1 {
-		return nil, unjudged("%s is undefined for this plan", c.contract.EntryPoint).WithHint("%s", example)
-	}
-	return decision.Read(answers[0])
-}
-
-// input is the policy input of a plan, as its own text has it, and its digest.
-func (c *compiled) input(p *plan.Plan) (ast.Value, string, error) {
-	in, err := input.Build(*c.contract, p, c.run.Of(p), c.run.Bounds)
+	in, err := input.Build(named, p, run.Of(p), run.Bounds)
 	if err != nil {
-		return nil, "", err
+		return policy.Document{}, err
 	}
-	seen, err := wholeInput(in.Text)
-	return seen, in.Digest, err
-}
-
-// sees is what the policy is shown of a plan.
-func (c *compiled) sees(p *plan.Plan) (ast.Value, error) {
-	if c.contract == nil {
-		return planInput(p, c.shape, c.seen)
-	}
-	seen, _, err := c.input(p)
-	return seen, err
+	contract.PolicyInput = in.Digest
+	return policy.Document{JSON: in.Text, Notes: in.Notes}, nil
 }

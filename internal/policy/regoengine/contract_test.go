@@ -65,8 +65,8 @@ func TestSeed000Contract(t *testing.T) {
 	tests := []test{
 		// "Policy evaluation receives a sanitized derivative of opentofu show -json, never the raw plan, state,
 		// configuration archive, variables, credentials, or repository contents."
-		{"no raw plan", finds(``) + ` if { input.prior_state }`, "data.assize.v1.decision is undefined for this plan", 0},
-		{"no variables", finds(``) + ` if { input.variables }`, "is undefined", 0},
+		{"no raw plan", finds(``) + ` if { input.prior_state }`, "input.prior_state, which is not supplied", 0},
+		{"no variables", finds(``) + ` if { input.variables }`, "input.variables, which is not supplied", 0},
 		// "Sensitive before and after subtrees are replaced with null before OPA starts; the corresponding boolean
 		// sensitivity maps remain"
 		{"sensitive is null", finds(``) + ` if { c := input.resource_changes[0].change; c.after.secret == null; c.after_sensitive.secret == true }`, "", 1},
@@ -107,7 +107,7 @@ func TestSeed000Contract(t *testing.T) {
 		// produces the error outcome": time-out and limits are in policy/confine.
 		{"undefined decision", finds(``) + ` if { false }`, "data.assize.v1.decision is undefined for this plan", 0},
 		{"several decisions", "decision := {\"findings\": []}\ndecision := {\"findings\": [1]}", "rule data.assize.v1.decision produced conflicting values (policy.rego:", 0},
-		{"a built-in that fails", finds(``) + ` if { to_number(input.resource_changes[0].change.after.name) > 1 }`, "to_number failed on a value of the plan (policy.rego:2:", 0},
+		{"a built-in that fails", finds(``) + ` if { to_number(input.resource_changes[0].change.after.name) > 1 }`, "to_number failed on a value of a.b (policy.rego:2:", 0},
 		{"no object", `decision := "allow"`, "data.assize.v1.decision is a string, not an object with findings", 0},
 		{"null", `decision := null`, "not an object with findings", 0},
 		{"a set", `decision contains "x"`, "not an object with findings", 0},

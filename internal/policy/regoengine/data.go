@@ -5,24 +5,79 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/open-policy-agent/opa/v1/storage/inmem"
 	"github.com/open-policy-agent/opa/v1/util"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/textfile"
 )
 
-// mergeData merges data files as conftest does: what stands in a directory
+// loadDocuments validates the input options and reads the data and facts files.
+func (c *compiled) loadDocuments() (err error) {
+	o := c.options
+	wrapped := slices.Contains(planWrappers, o.InputShape)
+	switch {
+	case !wrapped && o.InputShape != "" && o.InputShape != "root":
+		return unjudged("unknown input shape %q", o.InputShape).WithHint("shapes are root, plan, tfplan and terraform")
+	case o.Combine && (c.contract != nil || wrapped || len(o.Facts) > 0):
+		return unjudged("--combine cannot be used with a decision, an input shape or facts").
+			WithHint("check this policy in a separate command, without --combine")
+	}
+	if c.data, err = mergeData(o.Data); err != nil {
+		return err
+	}
+	c.store = inmem.NewFromObject(c.data)
+	legacy, words, err := legacyReading(o.Data)
+	if err != nil {
+		return err
+	}
+	if len(words) > 0 {
+		data, err := mergeData(legacy)
+		if err != nil {
+			return err
+		}
+		c.legacyStore, c.ambiguous = inmem.NewFromObject(data), words
+	}
+	c.facts, err = mergeFacts(o.Facts)
+	return err
+}
+
+// mergeFacts merges facts files like data files. Facts cannot replace the plan.
+func mergeFacts(files []policy.File) (map[string]any, error) {
+	facts, err := mergeDocuments(files, "facts", "input")
+	if err != nil {
+		return nil, err
+	}
+	for _, key := range slices.Concat(planWrappers, planKeys) {
+		if _, ok := facts[key]; ok {
+			return nil, unjudged("a facts file sets input.%s, which is reserved for the plan", key).
+				WithHint("keep only keys that describe the run, such as tfrun, run or spacelift")
+		}
+	}
+	_, words, err := legacyReading(files)
+	if len(words) > 0 {
+		err = ambiguousYAML(words)
+	}
+	return facts, err
+}
+
+func mergeData(files []policy.File) (map[string]any, error) {
+	return mergeDocuments(files, "data", "data")
+}
+
+// mergeDocuments merges data files as conftest does: what stands in a directory
 // lies below data under that directory's name, the file's own name does not
 // matter, and two files may share a key only where both hold an object. A key
 // with two values is an error in conftest too: which one wins would depend on
 // the order of the files.
-func mergeData(files []policy.File) (map[string]any, error) {
+func mergeDocuments(files []policy.File, kind, rootName string) (map[string]any, error) {
 	root := map[string]any{}
 	for _, f := range files {
 		doc, err := readData(f)
 		if err != nil {
-			return nil, problem.New(api.Invalid, "could not judge: data file %s: %v", f.Name, err)
+			return nil, problem.New(api.Invalid, "could not judge: %s file %s: %v", kind, f.Name, err)
 		}
 		if dir := path.Dir(f.Name); dir != "." {
 			for _, name := range slices.Backward(strings.Split(dir, "/")) {
@@ -31,11 +86,11 @@ func mergeData(files []policy.File) (map[string]any, error) {
 		}
 		top, ok := doc.(map[string]any)
 		if !ok {
-			return nil, problem.New(api.Invalid, "could not judge: data file %s holds no object", f.Name).
+			return nil, problem.New(api.Invalid, "could not judge: %s file %s holds no object", kind, f.Name).
 				WithHint("put its value under a key, or the file in a directory of that name")
 		}
 		if key := merge(root, top); key != "" {
-			return nil, problem.New(api.Invalid, "could not judge: data file %s sets data.%s, which another file sets too", f.Name, key)
+			return nil, problem.New(api.Invalid, "could not judge: %s file %s sets %s.%s, which another file sets too", kind, f.Name, rootName, key)
 		}
 	}
 	return root, nil
@@ -45,6 +100,9 @@ func mergeData(files []policy.File) (map[string]any, error) {
 // else YAML: what is meant as JSON and is none must not be read as the YAML that
 // it may happen to be.
 func readData(f policy.File) (doc any, err error) {
+	if f.Data, err = textfile.ToUTF8(f.Data); err != nil {
+		return nil, err
+	}
 	if path.Ext(f.Name) == ".json" {
 		err = util.UnmarshalJSON(f.Data, &doc)
 	} else {

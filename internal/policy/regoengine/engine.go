@@ -3,7 +3,7 @@
 // is wrong with the plan, which is their input. By the decision contract one
 // rule gives a decision on a sanitised input (docs/decision.md). It talks to OPA alone, inside the process, and
 // lets a policy reach nothing but its input and its data: no file, network,
-// clock, randomness or environment (builtins.go).
+// randomness or environment (builtins.go).
 //
 // In the convention it finds what conftest finds and passes what conftest passes, except where
 // conftest passes what it could not judge: there the verdict is errored, and
@@ -13,8 +13,6 @@
 package regoengine
 
 import (
-	"slices"
-
 	"github.com/open-policy-agent/opa/v1/version"
 
 	"github.com/assize-iac/assize/api"
@@ -49,10 +47,10 @@ func (Engine) Check(src policy.Source) error {
 // Contract implements [policy.Contractor].
 func (Engine) Contract(src policy.Source) (*api.Contract, error) {
 	c, err := compile(src)
-	if err != nil || c.contract == nil {
+	if err != nil {
 		return nil, err
 	}
-	return c.agreement(), nil
+	return c.Contract(), nil
 }
 
 // Judge implements [policy.Engine].
@@ -61,7 +59,54 @@ func (e Engine) Judge(src policy.Source, p *plan.Plan) (api.Verdict, error) {
 	if err != nil {
 		return api.Verdict{}, err
 	}
-	return c.judge(p)
+	return e.JudgeWith(c, src, p)
+}
+
+// Prepare implements [policy.Preparer].
+func (e Engine) Prepare(src policy.Source) (policy.Prepared, error) {
+	c, err := compile(src)
+	if err != nil {
+		return nil, err
+	}
+	return policy.PreparedFunc(func(p *plan.Plan) (api.Verdict, error) { return e.JudgeWith(c, src, p) }), nil
+}
+
+// Compile implements [policy.Compiler].
+func (Engine) Compile(src policy.Source) (policy.Program, error) {
+	c, err := compile(src)
+	if err != nil {
+		return nil, err
+	}
+	return c, nil
+}
+
+// JudgeWith implements [policy.Compiler]. A decision that fails is an errored
+// verdict, so that it still names its contract (docs/decision.md, rules 7 and 9).
+func (Engine) JudgeWith(program policy.Program, src policy.Source, p *plan.Plan) (v api.Verdict, err error) {
+	contract := program.Contract()
+	doc, err := documentFor(contract, src.Run, p)
+	if err == nil {
+		v, err = program.Eval(doc)
+	}
+	switch {
+	case err != nil && contract != nil:
+		return api.Verdict{Contract: contract, Outcome: api.Errored, Error: err.Error(), Hint: problem.Hint(err)}, nil
+	case err != nil:
+		return api.Verdict{}, err
+	case contract == nil:
+		inferAddresses(v.Findings, p)
+	}
+	locate(v.Findings, p)
+	v.Contract, v.Matched, v.Notes = contract, len(p.Changes), append(v.Notes, doc.Notes...)
+	// Rego cannot tell which changes a rule read, so each counts all of them. An empty
+	// plan has no counts, because a rule may have read something else.
+	for i := range v.Rules {
+		v.Rules[i].Matched = v.Matched
+	}
+	if v.Matched == 0 {
+		v.Rules = nil
+	}
+	return v, nil
 }
 
 // locate compares where findings say they are with what is in the plan. One
@@ -70,8 +115,14 @@ func (e Engine) Judge(src policy.Source, p *plan.Plan) (api.Verdict, error) {
 // out of a secret; those of the plan must stay as they are, byte for byte.
 func locate(findings []api.Finding, p *plan.Plan) {
 	known := map[string]bool{"": true}
-	for _, c := range slices.Concat(p.Changes, p.Deferred) {
-		known[c.Address], known[c.PreviousAddress], known[c.Deposed] = true, true, true
+	for _, changes := range [][]plan.Change{p.Changes, p.Deferred} {
+		for i := range changes {
+			c := &changes[i]
+			known[c.Address], known[c.PreviousAddress], known[c.Deposed] = true, true, true
+		}
+	}
+	for _, invocation := range p.Invocations {
+		known[invocation.Address] = true
 	}
 	calls := map[string]bool{}
 	for _, m := range p.Modules {
@@ -88,20 +139,6 @@ func locate(findings []api.Finding, p *plan.Plan) {
 			f.Deposed = p.Redact(f.Deposed)
 		}
 	}
-}
-
-// counts says that each rule looked at every change: Rego cannot tell what a
-// rule looked at, only what it said. An empty plan yields no counts, because a
-// rule may well have looked at something else, such as a module call.
-func (c *compiled) counts(changes int) []api.RuleCount {
-	if changes == 0 {
-		return nil
-	}
-	var out []api.RuleCount
-	for _, r := range c.rules {
-		out = append(out, api.RuleCount{Rule: r.id(), Matched: changes})
-	}
-	return out
 }
 
 // unjudged is the error of a policy or plan that says nothing either way.

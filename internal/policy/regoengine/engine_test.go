@@ -104,12 +104,12 @@ func TestNotes(t *testing.T) {
 	t.Parallel()
 	v := judge(t, regoSource(`package main
 import data.lib.unused
-deny contains "x" if data.limits.max < 5
-deny contains "y" if data.lib.missing
+deny contains "x" if not data.limits.max
+deny contains "y" if not data.lib.missing
 `, "package lib\nthere := 1", "package network\ndeny contains \"never\""), onePlan)
 	want := []string{
-		"data.lib.missing is defined by no package and no --data file (policy.rego)",
-		"data.limits.max is defined by no package and no --data file (policy.rego)",
+		"data.limits.max is not supplied, so it is undefined (policy.rego:3:22)",
+		"data.lib.missing is not supplied, so it is undefined (policy.rego:4:22)",
 		"package network has rules that were not judged; name it with --namespace",
 		"strict Rego: import data.lib.unused unused (policy.rego:2:1)",
 	}
@@ -132,7 +132,6 @@ test_a if count(main.deny) == near with input as helper(1)
 `)})
 	v := judge(t, src, onePlan)
 	want := []string{
-		"data.lib.used is defined by no package and no --data file (policy_test.rego)",
 		"strict Rego: import data.lib unused (policy.rego:2:1)",
 	}
 	if diff := cmp.Diff(want, v.Notes); diff != "" {
@@ -168,9 +167,7 @@ func TestNumbersAreExact(t *testing.T) {
 	v := judge(t, regoSource(`package main
 size := input.resource_changes[0].change.after.size
 deny contains "rounded" if size == 9007199254740992
-deny contains "rounded data" if data.limits.max == 9007199254740992
 warn contains sprintf("%d", [size]) if size == 9007199254740993
-warn contains sprintf("%d", [data.limits.max]) if data.limits.max == 9007199254740993
 warn contains sprintf("%v", [n]) if some n in input.numbers
 `), strings.Replace(onePlan, "{", `{"numbers": [1.0, 1e2, 12.50, 123456789012345678901234567890, 1e-3, -0],`, 1))
 	if diff := cmp.Diff([]string{
@@ -188,26 +185,21 @@ warn contains sprintf("%v", [n]) if some n in input.numbers
 
 func TestInputShape(t *testing.T) {
 	t.Parallel()
-	const body = `package main
-deny contains "root" if input.resource_changes
-deny contains "plan" if input.plan.resource_changes
-deny contains "tfplan" if input.tfplan.resource_changes
-deny contains "terraform" if input.terraform.resource_changes
-`
-	all := body + "warn contains key if some key, _ in input\n" // reads what it does not name
-	for shape, want := range map[string]string{"": "root", "root": "root", "plan": "plan", "tfplan": "tfplan", "terraform": "terraform"} {
-		src := regoSource(body)
-		src.Rego.InputShape = shape
-		if diff := cmp.Diff([]string{"deny deny: " + want}, messages(judge(t, src, onePlan))); diff != "" {
-			t.Errorf("%q: %s", shape, diff)
+	for shape, at := range map[string]string{"root": "input", "plan": "input.plan", "tfplan": "input.tfplan", "terraform": "input.terraform"} {
+		rules := "warn contains key if { " + at + ".resource_changes; some key, _ in input }"
+		keys := []string{"warn warn: " + shape}
+		if shape == "root" {
+			keys = []string{"warn warn: format_version", "warn warn: resource_changes", "warn warn: terraform_version"}
 		}
-		src.Files[0].Data = []byte(all)
-		keys := []string{"deny deny: " + want, "warn warn: " + want}
-		if want == "root" {
-			keys = []string{"deny deny: root", "warn warn: format_version", "warn warn: resource_changes", "warn warn: terraform_version"}
-		}
-		if diff := cmp.Diff(keys, messages(judge(t, src, onePlan))); diff != "" {
-			t.Errorf("%q, everything: %s", shape, diff)
+		for _, given := range []string{"", "root", "plan", "tfplan", "terraform"} {
+			v := evaluate(t, rules, onePlan, policy.RegoOptions{InputShape: given})
+			if given != "" && given != shape {
+				if !strings.Contains(v.Error, at+".resource_changes") || !strings.Contains(v.Hint, "--input-shape") {
+					t.Errorf("%s as %s: %s %s", shape, given, v.Outcome, v.Error)
+				}
+			} else if diff := cmp.Diff(keys, messages(v)); diff != "" {
+				t.Errorf("%s as %q: %s", shape, given, diff)
+			}
 		}
 	}
 }

@@ -30,7 +30,7 @@ func Compare(src policy.Source, plans ...*plan.Plan) (seen, whole, nothing []Out
 		}
 	}()
 	for _, p := range plans {
-		seen = append(seen, c.outcome(p, src, c.seen))
+		seen = append(seen, c.outcome(p, src, c.bind(planKeys).seen))
 		whole = append(whole, c.outcome(p, src, &reach.Tree{Whole: true}))
 		nothing = append(nothing, c.outcome(p, src, &reach.Tree{}))
 	}
@@ -44,7 +44,11 @@ type Outcome struct {
 }
 
 func (c *compiled) outcome(p *plan.Plan, src policy.Source, seen *reach.Tree) Outcome {
-	input, err := planInput(p, src.Rego.InputShape, seen)
+	doc, err := documentFor(nil, src.Run, p)
+	if err != nil {
+		return Outcome{Error: err.Error()}
+	}
+	input, err := c.bind(planKeys).input(doc, seen)
 	if err != nil {
 		return Outcome{Error: err.Error()}
 	}
@@ -65,7 +69,11 @@ func (c *compiled) evaluated(input ast.Value) ([]api.Finding, error) {
 			panic(panicked{fmt.Errorf("OPA panicked: %v", r)})
 		}
 	}()
-	return c.violations(input)
+	findings, failures, err := c.findings(evaluation{input: input, store: c.store})
+	if len(failures) > 0 {
+		return nil, failure(&failures[0])
+	}
+	return findings, err
 }
 
 // Seen is what a policy can see, a path a line.
@@ -74,5 +82,8 @@ func Seen(src policy.Source) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return c.seen.String(), nil
+	return c.bind(planKeys).seen.String(), nil
 }
+
+// ConventionBuiltins exports conventionBuiltins.
+var ConventionBuiltins = conventionBuiltins

@@ -2,68 +2,71 @@ package regoengine
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 
 	"github.com/go-json-experiment/json/jsontext"
 	"github.com/open-policy-agent/opa/v1/ast"
 
-	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/policy/regoengine/reach"
-	"github.com/assize-iac/assize/internal/problem"
 )
 
-// changesPath is where the input of a plan has its changes. shape is the name
-// that the plan stands under, "" or root for the root.
-func changesPath(shape string) []string {
-	if wrapped(shape) {
-		return []string{shape, "resource_changes"}
+// input converts a document into OPA's input, once for all rules. Parts outside of
+// seen are skipped, because OPA needs about 13 bytes of memory per byte of JSON.
+func (l layout) input(doc policy.Document, seen *reach.Tree) (ast.Value, error) {
+	read := func(seen *reach.Tree) (*ast.Term, error) {
+		r := newReader(doc.JSON)
+		r.apart = doc.UniqueAddresses
+		term, err := r.value(cmp.Or(seen, &reach.Tree{}))
+		if err != nil {
+			return nil, unjudged("reading the plan: %w", err)
+		}
+		return term, nil
 	}
-	return []string{"resource_changes"}
+	input := ast.NewObject()
+	if l.root {
+		term, err := read(seen)
+		if err != nil {
+			return nil, err
+		}
+		var ok bool
+		if input, ok = term.Value.(ast.Object); !ok {
+			return term.Value, nil // combined plans
+		}
+	}
+	for _, key := range l.wrappers {
+		term, err := read(seen.Member(key))
+		if err != nil {
+			return nil, err
+		}
+		input.Insert(ast.StringTerm(key), term)
+	}
+	for key, fact := range l.facts {
+		value, err := ast.InterfaceToValue(fact)
+		if err != nil {
+			return nil, unjudged("reading the facts: %w", err)
+		}
+		input.Insert(ast.StringTerm(key), ast.NewTerm(value))
+	}
+	return input, nil
 }
 
-func wrapped(shape string) bool { return shape != "" && shape != "root" }
-
-// wholeInput turns a text that has been found to be in order into the input, whole.
-func wholeInput(text []byte) (ast.Value, error) {
-	return newReader(text).read(&reach.Tree{Whole: true})
-}
-
-// planInput turns a plan's text into the input, once for all rules: doing it again
-// for each of them took conftest minutes (open-policy-agent/conftest#1347). What
-// no rule can see is left out, for OPA needs some thirteen bytes of memory for
-// each byte of text, and most of a big plan is looked at by few policies.
-func planInput(p *plan.Plan, shape string, seen *reach.Tree) (ast.Value, error) {
-	switch shape {
-	case "", "root", "plan", "tfplan", "terraform":
-	default:
-		return nil, problem.New(api.Invalid, "could not judge: unknown input shape %q", shape).WithHint("shapes are root, plan, tfplan and terraform")
+// topLevelKeys returns the keys of a JSON object.
+func topLevelKeys(text []byte) (keys []string, err error) {
+	dec := newReader(text).dec
+	for _, err = dec.ReadToken(); err == nil && dec.PeekKind() == '"'; {
+		var key jsontext.Token
+		if key, err = dec.ReadToken(); err == nil {
+			keys = append(keys, key.String())
+			err = dec.SkipValue()
+		}
 	}
-	if wrapped(shape) {
-		seen = seen.Member(shape)
-	}
-	if seen == nil {
-		seen = &reach.Tree{}
-	}
-	r := newReader(p.Raw)
-	r.apart = !slices.ContainsFunc(p.Changes, func(c plan.Change) bool { return c.Deposed != "" })
-	input, err := r.read(seen)
-	if err != nil || !wrapped(shape) {
-		return input, err
-	}
-	return ast.NewObject(ast.Item(ast.StringTerm(shape), ast.NewTerm(input))), nil
-}
-
-// read reads the whole text, which holds an object.
-func (r *reader) read(seen *reach.Tree) (ast.Value, error) {
-	if r.dec.PeekKind() != '{' {
-		return nil, problem.New(api.Invalid, "could not judge: the plan is no JSON object")
-	}
-	input, err := r.value(seen)
 	if err != nil {
-		return nil, problem.New(api.Invalid, "could not judge: reading the plan: %w", err)
+		return nil, unjudged("reading the plan: %w", err)
 	}
-	return input.Value, nil
+	return keys, nil
 }
 
 // A reader makes terms of a plan's text, in one pass and with no other form
@@ -74,6 +77,7 @@ type reader struct {
 	// apart says that the address of a change is enough to tell it from all
 	// others, and to put them in order.
 	apart bool
+	whole reach.Tree
 	// scalars holds short texts and what they stand for: a large plan repeats a
 	// few hundred of them a million times. Terms are not changed once made.
 	scalars  map[string]*ast.Term
@@ -84,6 +88,7 @@ type reader struct {
 func newReader(text []byte) *reader {
 	return &reader{
 		dec:     jsontext.NewDecoder(bytes.NewBuffer(text), jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true)),
+		whole:   reach.Tree{Whole: true},
 		scalars: map[string]*ast.Term{},
 	}
 }
@@ -133,8 +138,9 @@ func (r *reader) object(seen *reach.Tree) (*ast.Term, error) {
 // addresses differ, whatever else they have.
 func (r *reader) member(seen *reach.Tree, name *ast.Term) *reach.Tree {
 	text, _ := name.Value.(ast.String) // names are nothing else
-	if seen.Apart && (!r.apart || text <= "address") {
-		return &reach.Tree{Whole: true}
+	// Addresses are always kept, to name the resource in a built-in error.
+	if text == "address" || seen.Apart && (!r.apart || text < "address") {
+		return &r.whole
 	}
 	return seen.Member(string(text))
 }

@@ -47,65 +47,42 @@ func literalPatterns(c *ast.Compiler) (err error) {
 	return err
 }
 
-// undefinedData notes references to data that neither a package nor a data
-// file defines. They are undefined, and a rule that needs one never fires; it
-// is no error because policies may well treat data as optional. What conftest
-// itself puts there cannot be had: a verdict does not depend on where a plan
-// lies.
-func (c *compiled) undefinedData() ([]string, error) {
-	var notes []string
-	var err error
-	for _, file := range slices.Sorted(maps.Keys(c.compiler.Modules)) {
-		ast.WalkRefs(c.compiler.Modules[file], func(r ast.Ref) bool {
-			if err != nil || len(r) < 2 || !r.HasPrefix(ast.DefaultRootRef) || c.defines(r) {
-				return err != nil
-			}
-			name := r.ConstantPrefix()
-			if name.HasPrefix(ast.MustParseRef("data.conftest.file")) {
+// fileAccess refuses conftest's ways of reading files and file names outside of
+// tests: a verdict must not depend on where a plan is.
+func fileAccess(c *ast.Compiler) (err error) {
+	fileInfo := ast.MustParseRef("data.conftest.file")
+	for _, file := range slices.Sorted(maps.Keys(c.Modules)) {
+		ast.WalkRefs(c.Modules[file], func(r ast.Ref) bool {
+			switch name, _ := r[0].Value.(ast.Var); {
+			case err != nil:
+			case r.HasPrefix(fileInfo):
 				err = unjudged("data.conftest.file is not available (%s)", position(r[0].Location)).
 					WithHint("a verdict must not depend on where a plan lies; pass what the policy needs with --data")
+			case (name == parseFileName || name == parseCombined) && !IsTest(file):
+				err = unjudged("%s is not allowed (%s)", name, position(r[0].Location)).
+					WithHint("only tests can read files; pass the file with --data")
 			}
-			notes = append(notes, fmt.Sprintf("%s is defined by no package and no --data file (%s)", name, file))
-			return false
+			return err != nil
 		})
 	}
-	return dedupe(notes), err
-}
-
-// defines follows r through the rules of the policy; in documents only the
-// first step is looked at, because the rest may be optional.
-func (c *compiled) defines(r ast.Ref) bool {
-	first, ok := r[1].Value.(ast.String)
-	if _, given := c.data[string(first)]; !ok || given {
-		return true
-	}
-	node := c.compiler.RuleTree.Child(r[0].Value)
-	for _, t := range r[1:] {
-		if node == nil {
-			return false
-		}
-		if len(node.Values) > 0 || !t.IsGround() {
-			return true
-		}
-		node = node.Child(t.Value)
-	}
-	return node != nil
+	return err
 }
 
 // strictNotes are the remarks of OPA's strict mode: unused imports and
 // variables, often a typing mistake. conftest accepts them, and most policies
 // that were written for it have some, so they refuse nothing here either.
-func strictNotes(modules map[string]*ast.Module, caps *ast.Capabilities) []string {
-	c := ast.NewCompiler().WithCapabilities(caps).WithEnablePrintStatements(true).WithStrict(true)
-	c.Compile(modules)
+func strictNotes(remarks ast.Errors) []string {
 	var notes []string
-	for _, e := range c.Errors {
+	for _, e := range remarks {
 		notes = append(notes, "strict Rego: "+strings.TrimSpace(e.Message)+" ("+position(e.Location)+")")
 	}
-	notes = dedupe(notes)
-	if len(notes) > maxShown {
-		rest := len(notes) - maxShown
-		notes = append(notes[:maxShown], fmt.Sprintf("strict Rego: %d more", rest))
+	return capped(dedupe(notes), "strict Rego: %d more")
+}
+
+// capped returns at most maxShown items, then the number of others in format.
+func capped(items []string, format string) []string {
+	if len(items) <= maxShown {
+		return items
 	}
-	return notes
+	return append(items[:maxShown:maxShown], fmt.Sprintf(format, len(items)-maxShown))
 }

@@ -33,6 +33,13 @@ type rule struct {
 	ref       ast.Ref
 	level     api.Level
 	at        *ast.Location // where it is defined first
+
+	mayBeHelper bool // another rule uses it, so a value that is no list is a constant
+}
+
+// exceptionRef returns the path of the exception rule in r's package.
+func (r rule) exceptionRef() ast.Ref {
+	return r.ref[:len(r.ref)-1].Append(ast.StringTerm("exception"))
 }
 
 // id names the rule in findings; the package is said where it is not the
@@ -177,7 +184,7 @@ func rulesOf(modules map[string]*ast.Module, ns string) ([]rule, error) {
 				return nil, err
 			}
 			if _, ok := found[name]; !ok {
-				found[name] = rule{ns, name, m.Package.Path.Append(ast.StringTerm(name)), level(name), r.Location}
+				found[name] = rule{namespace: ns, name: name, ref: rulePath(r), level: level(name), at: r.Location}
 			}
 		}
 	}

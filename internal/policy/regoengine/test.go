@@ -3,11 +3,11 @@ package regoengine
 import (
 	"errors"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/open-policy-agent/opa/v1/ast"
 	"github.com/open-policy-agent/opa/v1/bundle"
-	"github.com/open-policy-agent/opa/v1/rego"
 	"github.com/open-policy-agent/opa/v1/topdown"
 
 	"github.com/assize-iac/assize/internal/plan"
@@ -19,6 +19,7 @@ type TestSuite struct {
 	Modules  map[string]*ast.Module
 	Compiler *ast.Compiler // knows no print, and so erases it: no verdict depends on a test
 	Data     map[string]any
+	Builtins map[string]*topdown.Builtin // conftest's parsers
 }
 
 // Tests reads a policy with its tests; nil when there are none.
@@ -27,7 +28,7 @@ func Tests(src policy.Source) (*TestSuite, error) {
 	if err != nil {
 		return nil, err
 	}
-	t, tests := &TestSuite{Modules: map[string]*ast.Module{}}, 0
+	t, tests := &TestSuite{Modules: map[string]*ast.Module{}, Builtins: configParsers(src.Mocks)}, 0
 	for _, f := range src.Files {
 		if path.Ext(strings.ToLower(f.Name)) != bundle.RegoExt {
 			continue
@@ -49,13 +50,19 @@ func Tests(src policy.Source) (*TestSuite, error) {
 }
 
 // IsTest reports whether a file holds tests, by its name.
-func IsTest(name string) bool { return strings.HasSuffix(strings.ToLower(name), "_test.rego") }
+func IsTest(name string) bool {
+	return slices.ContainsFunc(policy.RegoTestSuffixes(), func(suffix string) bool { return strings.HasSuffix(strings.ToLower(name), suffix) })
+}
 
 // Explain says what is wrong with a policy, or where its evaluation stopped,
 // without quoting a value.
 func Explain(err error, files ...policy.File) error {
 	var stopped *topdown.Error
 	if errors.As(err, &stopped) {
+		// Tests see no plan, so a parser's own error is safe to show.
+		if name, _, _ := strings.Cut(stopped.Message, ":"); configParsers(nil)[name] != nil {
+			return unjudged("%s (%s)", stopped.Message[strings.LastIndex(stopped.Message, name+":"):], position(stopped.Location))
+		}
 		return failure(err)
 	}
 	return explain(err, files...)
@@ -68,11 +75,19 @@ func Trace(src policy.Source, p *plan.Plan, tracer topdown.QueryTracer) (map[str
 	if err != nil {
 		return nil, err
 	}
-	seen, err := c.sees(p)
+	doc, err := documentFor(c.Contract(), src.Run, p)
 	if err != nil {
 		return nil, err
 	}
-	if _, err := c.evaluate(seen, rego.EvalQueryTracer(tracer)); err != nil {
+	b, err := c.bindingFor(doc.JSON)
+	if err != nil {
+		return nil, err
+	}
+	input, err := b.input(doc, b.seen)
+	if err != nil {
+		return nil, err
+	}
+	if _, _, err := c.run(evaluation{input: input, store: c.store, now: doc.Now, tracer: tracer}); err != nil {
 		return nil, err
 	}
 	caps, err := conventionCapabilities()

@@ -71,7 +71,7 @@ func TestCouldNotJudge(t *testing.T) {
 			want:   "could not judge: deny.sizes is no set of messages, so it can never fire (policy.rego:2:1)",
 		},
 		"undefined": {
-			policy: "package main\ndeny := [\"x\"] if input.no_such_key",
+			policy: "package main\ndeny := [\"x\"] if input.resource_drift",
 			want:   "could not judge: deny is undefined for this plan (policy.rego:2:1)",
 		},
 		"deny__x": {
@@ -92,11 +92,11 @@ func TestCouldNotJudge(t *testing.T) {
 		},
 		"built-in": {
 			policy: "package main\ndeny contains \"x\" if {\n\tsome rc in input.resource_changes\n\tto_number(rc.change.after.name) > 5\n}",
-			want:   "could not judge: to_number failed on a value of the plan (policy.rego:4:2)",
+			want:   "could not judge: to_number failed on a value of a.b (policy.rego:4:2)",
 		},
 		"built-in of another type": {
 			policy: "package main\ndeny contains \"x\" if startswith(input.resource_changes[0].change.after.size, \"9\")",
-			want:   "could not judge: startswith failed on a value of the plan (policy.rego:2:22)",
+			want:   "could not judge: startswith failed on a value of a.b (policy.rego:2:22)",
 		},
 		"look-ahead": {
 			policy: "package main\ndeny contains \"x\" if regex.match(`^(?!prod)`, input.resource_changes[0].address)",

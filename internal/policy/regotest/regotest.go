@@ -11,9 +11,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/open-policy-agent/opa/v1/ast"
 	"github.com/open-policy-agent/opa/v1/cover"
+	"github.com/open-policy-agent/opa/v1/rego"
 	"github.com/open-policy-agent/opa/v1/storage/inmem"
 	"github.com/open-policy-agent/opa/v1/tester"
+	"github.com/open-policy-agent/opa/v1/topdown"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
@@ -44,7 +47,8 @@ func (Engine) Test(src policy.Source) ([]api.RegoTest, error) {
 		SetModules(loaded.Modules).
 		SetTimeout(oneTest).
 		SetParallel(1).
-		RaiseBuiltinErrors(true).
+		AddCustomBuiltins(testerBuiltins(loaded.Builtins)).
+		RaiseBuiltinErrors(src.Rego.BuiltinErrors != policy.BuiltinErrorsWarn).
 		RunTests(context.Background(), nil)
 	if err != nil {
 		return nil, regoengine.Explain(err, src.Files...)
@@ -61,6 +65,20 @@ func (Engine) Test(src policy.Source) ([]api.RegoTest, error) {
 		out = append(out, result(r))
 	}
 	return out, nil
+}
+
+// testerBuiltins adapts built-ins to the test runner. A failure ends the test.
+func testerBuiltins(builtins map[string]*topdown.Builtin) (out []*tester.Builtin) {
+	for name, b := range builtins {
+		call := func(ctx rego.BuiltinContext, operands []*ast.Term) (result *ast.Term, err error) {
+			if err := b.Func(ctx, operands, func(t *ast.Term) error { result = t; return nil }); err != nil {
+				return nil, rego.NewHaltError(err)
+			}
+			return result, nil
+		}
+		out = append(out, &tester.Builtin{Decl: b.Decl, Func: rego.FunctionDyn(&rego.Function{Name: name, Decl: b.Decl.Decl}, call)})
+	}
+	return out
 }
 
 func result(r *tester.Result) api.RegoTest {

@@ -4,7 +4,6 @@ package set
 
 import (
 	"context"
-	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -39,6 +38,9 @@ type Policy struct {
 	Source     policy.Source
 	Err        error
 	Exceptions []except.File
+	Origin     int // identifies the assize.yaml that lists it
+
+	conflict string // why it is not compiled together with the other Rego folders
 }
 
 // An Input is a plan to evaluate, or the error from reading it.
@@ -63,7 +65,7 @@ func (s Set) VerdictCount() int {
 	if len(s.Policies) == 0 {
 		return 0
 	}
-	return len(s.Policies) + len(s.Exceptions)
+	return len(s.Link(context.Background()).Policies) + len(s.Exceptions)
 }
 
 // Validate compiles every policy and checks the exception files.
@@ -71,10 +73,11 @@ func (s Set) Validate(ctx context.Context) error {
 	if err := ValidateExceptions(s.Exceptions); err != nil {
 		return err
 	}
-	for _, p := range s.Policies {
+	engines := policy.WithContext(ctx, s.Engines)
+	for _, p := range s.Link(ctx).Policies {
 		err := p.Err
 		if err == nil {
-			err = policy.Check(s.Engines, p.Source)
+			err = policy.Check(engines, p.Source)
 		}
 		if err != nil {
 			return FileError("policy", p.Source.Path, err)
@@ -109,22 +112,20 @@ func FileError(kind, path string, err error) error {
 // The verdicts of exception files come last, because they report unused entries.
 func (s Set) Evaluate(ctx context.Context, inputs []Input) []policy.Judged {
 	now := s.Now()
+	s = s.Link(ctx)
+	s.Engines = policy.WithContext(ctx, s.Engines)
 	out := make([]policy.Judged, len(inputs))
-	slots := make(chan struct{}, runtime.GOMAXPROCS(0))
 	var wg sync.WaitGroup
 	for i, in := range inputs {
 		if in.Err != nil {
 			out[i].Plan = api.PlanCheck{Path: in.Path, Error: in.Err.Error(), Hint: problem.Hint(in.Err)}
 			continue
 		}
-		out[i].Plan = api.PlanCheck{Path: in.Path, Digest: in.Plan.Digest, Summary: in.Plan.Summary()}
+		out[i].Plan = api.PlanCheck{Path: in.Path, Digest: in.Plan.Digest, Summary: in.Plan.Summary(), Invocations: in.Plan.InvokedAddresses()}
 		out[i].Verdicts = make([]api.Verdict, len(s.Policies))
 		for j, p := range s.Policies {
-			wg.Go(func() {
-				slots <- struct{}{}
-				defer func() { <-slots }()
-				out[i].Verdicts[j] = s.evaluatePolicy(p, in.Plan, now)
-			})
+			// The confined engines limit how many evaluations run at once.
+			wg.Go(func() { out[i].Verdicts[j] = s.evaluatePolicy(p, in.Plan, now) })
 		}
 	}
 	wg.Wait()
@@ -152,7 +153,12 @@ func (s Set) evaluatePolicy(p Policy, in *plan.Plan, now time.Time) api.Verdict 
 	if p.Err != nil {
 		return policy.Errored(p.Source, p.Err)
 	}
-	return policy.Judge(s.Engines, p.Source, in, Excuses(p.Exceptions, now)...)
+	p.Source.Run.Now = now
+	v := policy.Judge(s.Engines, p.Source, in, Excuses(p.Exceptions, now)...)
+	if p.conflict != "" {
+		v.Notes = append(v.Notes, "evaluated separately, because the Rego policies conflict: "+p.conflict)
+	}
+	return v
 }
 
 // Excuses returns the exceptions in files that are valid at now.

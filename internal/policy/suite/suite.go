@@ -13,9 +13,10 @@ func Compare(name string, want Want, v api.Verdict) api.TestedPlan {
 	found := Found(v)
 	out := api.TestedPlan{
 		Name: name, Outcome: api.Passed, Judged: v.Outcome,
-		Missing: want.minus(found), Unexpected: found.minus(want),
+		Missing: []string{}, Unexpected: []string{},
 	}
-	if !want.Equal(found) {
+	if !want.Matches(v) {
+		out.Missing, out.Unexpected = want.minus(found), found.minus(want)
 		out.Outcome, out.Error, out.Hint = api.Failed, v.Error, v.Hint
 	}
 	return out

@@ -107,6 +107,21 @@ func (w Want) String() string {
 // Equal reports whether two say the same.
 func (w Want) Equal(other Want) bool { return slices.Equal(w.lines, other.lines) }
 
+// Matches reports whether v has the wanted findings. A file may leave out all of
+// the addresses that were inferred from messages.
+func (w Want) Matches(v api.Verdict) bool {
+	if w.Equal(Found(v)) {
+		return true
+	}
+	v.Findings = slices.Clone(v.Findings)
+	for i, f := range v.Findings {
+		if f.AddressInferred {
+			v.Findings[i].Address = ""
+		}
+	}
+	return w.Equal(Found(v))
+}
+
 // Refuses reports whether a plan is wanted to be denied, and Passes whether
 // nothing is wanted to stop it.
 func (w Want) Refuses() bool {

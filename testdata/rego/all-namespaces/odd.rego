@@ -1,3 +1,3 @@
 package odd["with-dash"]
 
-deny contains "odd" if input.no_such_key
+deny contains "odd" if input.errored

@@ -1,5 +1,4 @@
-// Package parcel writes what a bundle is, for people and for programs.
-package parcel
+package report
 
 import (
 	"fmt"
@@ -11,9 +10,9 @@ import (
 	"github.com/assize-iac/assize/internal/report/page"
 )
 
-// Text writes what a bundle is, digests in full, so that they can be compared
+// Bundle writes what a bundle is, digests in full, so that they can be compared
 // with those of a verdict.
-func Text(w io.Writer, b api.Bundle) error {
+func Bundle(w io.Writer, b api.Bundle) error {
 	var text strings.Builder
 	line := func(label, value string) {
 		if value != "" {

@@ -1,0 +1,130 @@
+package regoengine
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/open-policy-agent/opa/v1/ast"
+	"github.com/open-policy-agent/opa/v1/storage"
+	"github.com/open-policy-agent/opa/v1/topdown"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/policy"
+	"github.com/assize-iac/assize/internal/policy/decision"
+	"github.com/assize-iac/assize/internal/problem"
+)
+
+// Eval implements [policy.Program]. OPA has panicked on valid policies
+// (open-policy-agent/opa#9098). The panic's text is dropped because it may hold a
+// value from the plan.
+func (c *compiled) Eval(doc policy.Document) (v api.Verdict, err error) {
+	defer func() {
+		if recover() != nil {
+			v, err = api.Verdict{}, problem.New(api.Internal, "could not judge: the evaluator panicked")
+		}
+	}()
+	b, err := c.bindingFor(doc.JSON)
+	if err != nil {
+		return v, err
+	}
+	input, err := b.input(doc, b.seen)
+	if err != nil {
+		return v, err
+	}
+	e := evaluation{input: input, store: c.store, now: doc.Now}
+	findings, failures, err := c.findings(e)
+	warnings, blocked := c.reportBuiltinErrors(failures, e)
+	if err = cmp.Or(blocked, err); err != nil {
+		return v, err
+	}
+	if err := c.checkAmbiguousData(e, findings, len(failures)); err != nil {
+		return v, err
+	}
+	v.Findings, v.Notes = append(findings, warnings...), slices.Concat(b.notes, c.notes)
+	if c.contract != nil {
+		v.Rules = []api.RuleCount{{Rule: c.contract.Rule()}}
+	}
+	for _, r := range c.rules {
+		v.Rules = append(v.Rules, api.RuleCount{Rule: r.id()})
+	}
+	return v, nil
+}
+
+// An evaluation holds the arguments of one run of a policy's query.
+type evaluation struct {
+	input  ast.Value
+	store  storage.Store
+	now    time.Time
+	tracer topdown.QueryTracer // optional
+	cancel topdown.Cancel      // optional
+}
+
+// run returns the query's answers, or nil if it is undefined, and the built-in
+// calls that failed. The confining process enforces the deadline, because OPA does
+// not check one everywhere (open-policy-agent/opa#8326).
+func (c *compiled) run(e evaluation) (answers []any, failures []topdown.Error, err error) {
+	ctx := context.Background()
+	txn, err := e.store.NewTransaction(ctx)
+	if err != nil {
+		return nil, nil, failure(err)
+	}
+	defer e.store.Abort(ctx, txn)
+	// OPA's rule index skips a rule whose startswith or glob.match would have failed,
+	// and has skipped rules that hold (OPA 1.21.0). It saves little on a plan.
+	q := topdown.NewQuery(c.compiledQuery).WithQueryCompiler(c.queryCompiler).WithCompiler(c.compiler).
+		WithStore(e.store).WithTransaction(txn).WithInput(ast.NewTerm(e.input)).WithTime(e.now).WithCancel(e.cancel).
+		WithBuiltins(policyParsers()).WithBuiltinErrorList(&failures).WithIndexing(false)
+	if e.tracer != nil {
+		q = q.WithQueryTracer(e.tracer)
+	}
+	results, err := q.Run(ctx)
+	switch {
+	case err != nil:
+		return nil, failures, failure(err)
+	case len(results) == 0:
+		return nil, failures, nil
+	case len(results) > 1:
+		return nil, failures, unjudged("the policy says %d things of this plan, not one", len(results))
+	}
+	value, err := ast.JSON(results[0]["answers"].Value)
+	if err != nil {
+		return nil, failures, failure(err)
+	}
+	answers, _ = value.([]any)
+	return answers, failures, nil
+}
+
+// findings runs the query and converts its answers.
+func (c *compiled) findings(e evaluation) (found []api.Finding, failures []topdown.Error, err error) {
+	answers, failures, err := c.run(e)
+	switch {
+	case err != nil:
+	case c.contract == nil:
+		found, err = c.violations(answers)
+	case len(answers) != 1:
+		err = unjudged("%s is undefined for this plan", c.contract.EntryPoint).WithHint("%s", example)
+	default:
+		found, err = decision.Read(answers[0])
+	}
+	return found, failures, err
+}
+
+// checkAmbiguousData fails if the findings depend on whether an unquoted yes, no,
+// on or off is a string or a boolean. conftest releases disagree on that, so
+// either choice would silently disable some policies.
+func (c *compiled) checkAmbiguousData(e evaluation, findings []api.Finding, failures int) error {
+	if c.legacyStore == nil {
+		return nil
+	}
+	e.store = c.legacyStore
+	other, otherFailures, err := c.findings(e)
+	if err != nil || len(otherFailures) > failures {
+		return nil // the policy only works with strings
+	}
+	if slices.EqualFunc(findings, other, func(a, b api.Finding) bool { return a.Level == b.Level && a.Excepted == b.Excepted }) {
+		return nil
+	}
+	return ambiguousYAML(c.ambiguous)
+}

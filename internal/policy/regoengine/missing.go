@@ -1,0 +1,357 @@
+package regoengine
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/open-policy-agent/opa/v1/ast"
+)
+
+// In Rego a reference to absent input or data is undefined, so a rule that needs
+// it never fires and the plan passes. This file finds such rules without
+// evaluating them, by following constant paths through variables, rules and
+// function arguments (docs/rego.md, "Missing input and data").
+
+// A gap is a reference to a path that is not supplied.
+type gap struct {
+	path      docPath
+	at        *ast.Location
+	defaulted bool // the policy expects that it may be absent
+	constant  bool // object.get has a default that is not another document
+}
+
+// An effect describes how gaps influence a rule or an expression.
+type effect struct {
+	needs     *gap // it may fail, or lack elements, because of this gap
+	assumes   *gap // it may hold only because of this gap
+	readsPlan bool
+	alias     docPath // the document that is its value, if known
+}
+
+func (e *effect) add(other effect) {
+	e.needs, e.assumes = cmp.Or(e.needs, other.needs), cmp.Or(e.assumes, other.assumes)
+	e.readsPlan = e.readsPlan || other.readsPlan
+}
+
+// A frame is the state of one rule body.
+type frame struct {
+	effect
+	vars map[ast.Var]docPath
+	at   *ast.Location // of the current expression
+}
+
+type analysis struct {
+	policy   *compiled
+	layout   layout
+	replaced []docPath // by enclosing `with` modifiers
+	done     map[string]effect
+
+	gaps      []*gap
+	blocker   *gap // the first gap that can suppress a finding
+	readsPlan bool
+}
+
+// analyse finds the gaps that the evaluated rules can reach.
+func (c *compiled) analyse(l layout) *analysis {
+	a := &analysis{policy: c, layout: l, done: map[string]effect{}}
+	visit := func(ref ast.Ref) effect {
+		if node := c.compiler.RuleTree.Find(ref); node != nil {
+			return a.rules(node, nil)
+		}
+		return effect{}
+	}
+	if c.contract != nil {
+		a.blocker = visit(ast.MustParseRef(c.contract.EntryPoint)).needs
+	}
+	for _, r := range c.rules {
+		a.blocker = cmp.Or(a.blocker, visit(r.ref).needs, visit(r.exceptionRef()).assumes)
+	}
+	return a
+}
+
+// notes lists the gaps that do not block.
+func (a *analysis) notes() (notes []string) {
+	noted := map[string]bool{}
+	for _, g := range a.gaps {
+		_, inPlan := a.layout.inPlan(g.path)
+		quiet := g.defaulted
+		if g.path.isPlanLocation() && !inPlan {
+			quiet = a.readsPlan
+		}
+		if path := g.path.String(); !quiet && !noted[path] {
+			noted[path] = true
+			notes = append(notes, fmt.Sprintf("%s is not supplied, so it is undefined (%s)", path, position(g.at)))
+		}
+	}
+	return capped(notes, "%d more paths are not supplied")
+}
+
+// A branch is one body of a rule with its effect.
+type branch struct {
+	effect
+	rule     *ast.Rule
+	fallback bool // default or else
+}
+
+// rules returns the effect of all definitions of one rule or function.
+func (a *analysis) rules(node *ast.TreeNode, args []docPath) effect {
+	key := fmt.Sprintf("%p %q %q", node, args, a.replaced)
+	if e, ok := a.done[key]; ok {
+		return e
+	}
+	a.done[key] = effect{}
+	var branches []branch
+	for _, first := range node.Values {
+		for r := first; r != nil; r = r.Else {
+			branches = append(branches, branch{a.rule(r, args), r, r.Default || r != first})
+		}
+	}
+	var sum effect
+	var aliases []docPath
+	for _, b := range branches {
+		e := b.effect
+		if e.needs == nil && !b.rule.Default {
+			aliases = append(aliases, e.alias)
+		}
+		for _, other := range branches {
+			if other.replaces(b) {
+				e.needs = nil
+			}
+			if b.replaces(other) {
+				e.assumes = nil
+			}
+		}
+		sum.add(e)
+	}
+	if aliases = slices.CompactFunc(aliases, slices.Equal); len(aliases) == 1 {
+		sum.alias = aliases[0]
+	}
+	a.done[key] = sum
+	return sum
+}
+
+// replaces reports whether b is the author's explicit alternative for a branch
+// that needs a missing path.
+func (b branch) replaces(failing branch) bool {
+	value := b.rule.Head.Value
+	if failing.needs == nil || b.needs != nil || value == nil {
+		return false
+	}
+	switch {
+	case b.assumes != nil && failing.needs.path.hasPrefix(b.assumes.path):
+		return true
+	case failing.needs.path.isPlanLocation():
+		// Looking for the plan in several places is fine if one of them has it.
+		return value.String() != "true" && (b.readsPlan || b.alias != nil)
+	case !b.fallback:
+		return false
+	}
+	// `default too_large := false` is the result of a check, not a default for its limit.
+	switch value.String() {
+	case "false":
+		return !failing.readsPlan && len(b.rule.Head.Args) == 0
+	case "[]", "{}", "set()":
+		return !failing.readsPlan || len(b.rule.Head.Args) > 0
+	}
+	return true
+}
+
+func (a *analysis) rule(r *ast.Rule, args []docPath) effect {
+	f := &frame{vars: map[ast.Var]docPath{}, at: r.Location}
+	for i, param := range r.Head.Args[:min(len(args), len(r.Head.Args))] {
+		f.bind(param, args[i])
+	}
+	a.body(r.Body, f)
+	if r.Head.Key != nil {
+		a.term(r.Head.Key, f)
+	}
+	if r.Head.Value != nil {
+		if alias := a.term(r.Head.Value, f); r.Head.Ref()[1:].IsGround() && r.Head.Key == nil {
+			f.alias = alias
+		}
+	}
+	return f.effect
+}
+
+func (f *frame) bind(t *ast.Term, p docPath) {
+	if v, ok := t.Value.(ast.Var); ok && p != nil {
+		f.vars[v] = p
+	}
+}
+
+func (a *analysis) body(body ast.Body, f *frame) {
+	for _, e := range body {
+		inner := &frame{vars: f.vars, at: cmp.Or(e.Location, f.at)}
+		outer := a.replaced
+		for _, with := range e.With {
+			a.term(with.Value, inner)
+			if target, ok := with.Target.Value.(ast.Ref); ok {
+				a.replaced = append(slices.Clip(a.replaced), extend(docPath{target[0].String()}, target[1:]...))
+			}
+		}
+		a.expr(e, inner)
+		a.replaced = outer
+		if e.Negated {
+			inner.needs, inner.assumes = inner.assumes, inner.needs
+		}
+		f.add(inner.effect)
+	}
+}
+
+func (a *analysis) expr(e *ast.Expr, f *frame) {
+	switch terms := e.Terms.(type) {
+	case *ast.Term:
+		// Testing for a key of a state file rejects input that is not a plan.
+		if a.term(terms, f); f.needs != nil && f.needs.path.isStateKey() {
+			f.needs.defaulted, f.needs = true, nil
+		}
+	case *ast.Every:
+		f.bind(terms.Value, extend(a.term(terms.Domain, f), terms.Value))
+		a.body(terms.Body, f)
+	case []*ast.Term:
+		a.call(e.Operator(), terms[1:], f)
+	}
+}
+
+// call handles a call whose result, if used, is its last operand.
+func (a *analysis) call(operator ast.Ref, operands []*ast.Term, f *frame) {
+	args := make([]docPath, len(operands))
+	for i, operand := range operands {
+		args[i] = a.term(operand, f)
+	}
+	if node := a.policy.compiler.RuleTree.Find(operator); node != nil && len(node.Values) > 0 {
+		e := a.rules(node, args)
+		f.add(e)
+		if n := len(node.Values[0].Head.Args); n < len(operands) {
+			f.bind(operands[n], e.alias)
+		}
+		return
+	}
+	switch name := operator.String(); {
+	case name == ast.Equality.Name:
+		f.bind(operands[0], args[1])
+		f.bind(operands[1], args[0])
+	case name == ast.ObjectGet.Name && len(operands) == 4 && args[0] != nil:
+		f.bind(operands[3], a.objectGet(args[0], operands[1], args[2], f))
+	}
+}
+
+// objectGet returns the document that object.get yields.
+func (a *analysis) objectGet(object docPath, key *ast.Term, fallback docPath, f *frame) docPath {
+	switch k := key.Value.(type) {
+	case ast.String:
+		object = extend(object, key)
+	case *ast.Array:
+		k.Foreach(func(step *ast.Term) { object = extend(object, step) })
+	default:
+		return nil
+	}
+	probe := &frame{at: f.at}
+	found := a.resolve(object, probe)
+	if probe.needs != nil && slices.Equal(probe.needs.path, object) {
+		probe.needs.defaulted, probe.needs.constant = true, fallback == nil
+		return fallback
+	}
+	f.add(probe.effect)
+	return found
+}
+
+// term records the effects of t in f and returns the document it refers to, or nil.
+func (a *analysis) term(t *ast.Term, f *frame) docPath {
+	visit := func(t *ast.Term) { a.term(t, f) }
+	switch v := t.Value.(type) {
+	case ast.Var:
+		if ast.RootDocumentNames.Contains(t) {
+			return docPath{string(v)}
+		}
+		return f.vars[v]
+	case ast.Ref:
+		for _, step := range v[1:] {
+			visit(step)
+		}
+		return a.resolve(extend(a.term(v[0], f), v[1:]...), f)
+	case *ast.Array:
+		v.Foreach(visit)
+	case ast.Set:
+		v.Foreach(visit)
+	case ast.Object:
+		v.Foreach(func(key, value *ast.Term) { visit(key); visit(value) })
+	case *ast.ArrayComprehension:
+		a.body(v.Body, f) // the compiler has moved the head's references into the body
+	case *ast.SetComprehension:
+		a.body(v.Body, f)
+	case *ast.ObjectComprehension:
+		a.body(v.Body, f)
+	}
+	return nil
+}
+
+// extend appends reference steps to a copy of p. An unknown path stays unknown.
+func extend(p docPath, steps ...*ast.Term) docPath {
+	if p == nil {
+		return nil
+	}
+	p = slices.Clone(p)
+	for _, step := range steps {
+		name, ok := step.Value.(ast.String)
+		if !ok {
+			name = anyKey
+		}
+		p = append(p, string(name))
+	}
+	return p
+}
+
+// resolve checks that p is supplied and returns the document it leads to.
+func (a *analysis) resolve(p docPath, f *frame) docPath {
+	if p == nil || slices.ContainsFunc(a.replaced, func(r docPath) bool { return p.hasPrefix(r) || r.hasPrefix(p) }) {
+		return nil
+	}
+	if p[0] == "data" {
+		alias, defined := a.virtual(a.policy.compiler.RuleTree.Child(ast.DefaultRootDocument.Value), p, 1, f)
+		if defined {
+			return alias
+		}
+		if contains(a.policy.data, p[1:]) {
+			return p
+		}
+	} else if a.layout.supplies(p) {
+		if rest, ok := a.layout.inPlan(p); ok {
+			a.readsPlan, f.readsPlan = true, true
+			// Only a note: a newer tool may write the field.
+			if a.policy.contract == nil && unknownField(rest) {
+				a.gaps = append(a.gaps, &gap{path: p, at: f.at})
+			}
+		}
+		return p
+	}
+	g := &gap{path: p, at: f.at}
+	a.gaps, f.needs = append(a.gaps, g), cmp.Or(f.needs, g)
+	return nil
+}
+
+// virtual follows p[i:] through the policy's packages and reports whether it
+// reaches a package or a rule.
+func (a *analysis) virtual(node *ast.TreeNode, p docPath, i int, f *frame) (alias docPath, defined bool) {
+	switch {
+	case node == nil:
+		return nil, false
+	case len(node.Values) > 0:
+		e := a.rules(node, nil)
+		f.add(e)
+		if e.alias == nil {
+			return nil, true
+		}
+		return a.resolve(slices.Concat(e.alias, p[i:]), f), true
+	case i == len(p):
+		return p, true
+	case p[i] != anyKey:
+		return a.virtual(node.Child(ast.String(p[i])), p, i+1, f)
+	}
+	for _, name := range slices.SortedFunc(maps.Keys(node.Children), ast.Value.Compare) {
+		a.virtual(node.Children[name], p, i+1, f)
+	}
+	return nil, true
+}
