@@ -18,6 +18,9 @@ resource "aws_security_group" "app" {
 resource "aws_security_group" "outbound" {
   name   = "shop-outbound"
   vpc_id = data.terraform_remote_state.network.outputs.vpc_id
+
+  # Left unset, ingress is unknown until apply, and the policy denies an unknown value.
+  ingress = []
 }
 
 resource "aws_vpc_security_group_egress_rule" "https" {
