@@ -278,7 +278,7 @@ func TestAgentElsewhere(t *testing.T) {
 	if got := a.call("check", stack); got.ExitCode != 0 {
 		t.Errorf("check: %+v", got)
 	}
-	if got := a.call("apply", stack); !got.Refused || !strings.Contains(got.Text, "call the tool plan first") {
+	if got := a.call("apply", stack); !got.Refused || !strings.Contains(got.Text, "call the plan tool first") {
 		t.Errorf("apply of no plan: %+v", got)
 	}
 	for _, tool := range []string{"plan", "show_plan", "policy_check", "apply"} {

@@ -14,26 +14,23 @@ import (
 	"github.com/assize-iac/assize/internal/state/document"
 )
 
-const importHelp = `Adopt an object that is there: from now on the state of the stack knows it. It must be
-in the specification, or in the configuration, first. In a specification ADDRESS is its
-path in CUE; there, $import in the resource does the same with the next plan, which is
-shown and judged.
+const importHelp = `Import an existing resource into a stack's state. Declare it in the configuration
+first. In a specification, ADDRESS is a CUE path; set $import on the resource instead
+to make the import part of a plan.
 
-  assize import web.front i-0123456789
-  assize import 'aws_instance.web[0]' i-0123456789 infra/network:prod --reason 'made by hand in May'
-
-It is written into the log (assize log), without the id, which may be a secret: the
-state has it. A plan that was saved before is stale then.
-`
+The change is not checked against policies. It is recorded in "assize log" and makes
+existing saved plans stale. The ID may be a secret, so it is not logged.`
 
 func newImportCmd(g *Globals) *cobra.Command {
 	e := edit{action: "import"}
 	var vars []string
 	cmd := &cobra.Command{
 		Use:   "import ADDRESS ID [STACK]",
-		Short: "Adopt an object that is there into the state of a stack",
-		Long:  importHelp + exitHelp,
-		Args:  words("an address and an id", 2, "assize import web.front i-0123456789"),
+		Short: "Import an existing resource into a stack's state",
+		Long:  importHelp,
+		Example: `  assize import web.front i-0123456789
+  assize import 'aws_instance.web[0]' i-0123456789 infra/network:prod --reason 'created in the console'`,
+		Args: words("an address and an ID", 2, "assize import web.front i-0123456789"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			e.at.key = word(args, 2)
 			return e.run(cmd.Context(), g, func(s *document.State) (runner.Edit, error) {
@@ -60,12 +57,12 @@ func (e *edit) planned(name string) (string, error) {
 			continue
 		}
 		if !managed(address) {
-			return "", problem.New(api.Invalid, "%s is no resource: there is nothing to adopt", name).WithHint("only what is built from #Resource has objects of its own")
+			return "", problem.New(api.Invalid, "cannot import %s: not a managed resource", name).WithHint("only fields built from #Resource can be imported")
 		}
 		return address, nil
 	}
 	return "", problem.New(api.NotFound, "%s is not in the specification", name).
-		WithHint(`write it there first, with $import: "ID" in it for the next plan, or without and this command again`)
+		WithHint(`declare the resource first, then run this command again or set $import: "ID" to import it with the next plan`)
 }
 
 // managed reports whether an address of the tool is that of a resource.
@@ -75,6 +72,6 @@ func managed(address string) bool {
 }
 
 func (e *edit) imported(g *Globals, now string) {
-	fmt.Fprintf(g.Out, "%s is in the state now%s.\n", page.Visible(e.words[0]), now)
-	report.Problem(g.Err, "hint", "assize plan shows in what it differs from what is written")
+	fmt.Fprintf(g.Out, "Imported %s%s.\n", page.Visible(e.words[0]), now)
+	report.Problem(g.Err, "hint", "run assize plan to compare the imported resource with its configuration")
 }

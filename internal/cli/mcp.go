@@ -12,31 +12,28 @@ import (
 	"github.com/assize-iac/assize/internal/repo"
 )
 
-const mcpHelp = `Serve an agent over the Model Context Protocol, on standard input and output. It can
-check, plan, show plans, apply saved plans, ask what exists, see the graph, and judge and
-test by policies: through this server, under the policies that are named here.
+const mcpHelp = `Run a Model Context Protocol server on standard input and output. An AI assistant can
+use it to plan stacks, apply saved plans, query state and test policies.
 
-They are read once, when the server starts. No tool adds, removes or changes one, and
-what becomes of the files meanwhile changes nothing. A path must be absolute.
+Every plan is checked against the --policy files, which are loaded once at startup.
+The assistant cannot change them through the server. An assistant with shell access
+can still run assize without them; see docs/mcp.md.
 
-  assize mcp --policy /etc/assize/no-delete.cue
-
-The server binds the tools, not the process around it: an agent with a shell beside it
-can run assize without a policy (docs/mcp.md).
-`
+Exits with code 5 if a policy is missing or unusable, or the server fails.`
 
 func newMCPCmd(g *Globals) *cobra.Command {
 	var dir string
 	var policies []string
 	cmd := &cobra.Command{
-		Use:   "mcp",
-		Short: "Serve an agent, under policies that it cannot change",
-		Long:  mcpHelp + exitHelp,
-		Args:  cobra.NoArgs,
+		Use:     "mcp",
+		Short:   "Run an MCP server for AI assistants",
+		Long:    mcpHelp,
+		Example: `  assize mcp --policy /etc/assize/no-delete.cue`,
+		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			program, err := os.Executable()
 			if err != nil {
-				return problem.New(api.Unavailable, "where assize is cannot be found out: %w", err)
+				return problem.New(api.Unavailable, "cannot locate the assize executable: %w", err)
 			}
 			at, err := filepath.Abs(dir)
 			if err != nil {
@@ -57,6 +54,6 @@ func newMCPCmd(g *Globals) *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVarP(&dir, "chdir", "C", ".", "work in `DIR`")
-	cmd.Flags().StringArrayVar(&policies, "policy", nil, "judge every plan by `ABSOLUTE_PATH` (repeatable)")
+	cmd.Flags().StringArrayVar(&policies, "policy", nil, "check every plan against the policy at `ABSOLUTE_PATH` (repeatable)")
 	return cmd
 }

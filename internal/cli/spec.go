@@ -9,8 +9,8 @@ import (
 	"github.com/assize-iac/assize/internal/settings"
 )
 
-const specHelp = `Work on a specification: infrastructure in CUE, which OpenTofu plans and applies. A
-directory with files of the package estate is a stack like any other.
+const specHelp = `A specification describes infrastructure in CUE instead of HCL. A directory with CUE
+files in package estate is a stack that you plan and apply like any other:
 
   package estate
 
@@ -18,65 +18,56 @@ directory with files of the package estate is a stack like any other.
 
   $random: rnd.#Provider
   name: $random.#Resource.random_pet & {length: 2}
-  $output: is: name.id
+  $output: pet: name.id
 
-The import path of a provider is its source address. What it has is asked of the
-provider itself, and every attribute is checked before any provider does anything.
-`
+Import a provider by its source address. Attributes are validated against the
+provider's schema before planning. See docs/spec.md.`
 
 func newSpecCmd(g *Globals) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "spec",
-		Short: "Work on a specification in CUE",
-		Long:  specHelp + exitHelp,
-		Args:  cobra.NoArgs,
-		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+		Short: "Work with CUE specifications",
+		Long:  specHelp,
+		Example: `  assize spec check
+  assize spec show infra/network`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(
-		newSpecWork(g, "init", "Fetch the providers and what they say of themselves", specInitHelp, specInit),
-		newSpecWork(g, "check", "Evaluate the specification against its providers", specCheckHelp, specCheck),
-		newSpecWork(g, "show", "Print the configuration that the specification comes to", specShowHelp, specShow),
+		newSpecWork(g, "init", "Install providers and cache their schemas", specInitHelp,
+			"  assize spec init", specInit),
+		newSpecWork(g, "check", "Validate a specification against its provider schemas", specCheckHelp,
+			"  assize spec check\n  assize spec check infra/network", specCheck),
+		newSpecWork(g, "show", "Print the generated OpenTofu configuration", specShowHelp,
+			"  assize spec show\n  assize spec show | jq .resource", specShow),
 		newSpecImport(g),
-		newSpecWork(g, "vendor", "Write the packages of the providers, for editors", specVendorHelp, specVendor),
+		newSpecWork(g, "vendor", "Write provider packages for editors and cue vet", specVendorHelp,
+			"  assize spec vendor && cue vet -c=false .", specVendor),
 	)
 	return cmd
 }
 
-const specInitHelp = `Fetch the providers that the specification imports, in the versions of the lock file,
-and remember what they have. Every other command does this by itself when it has to.
+const specInitHelp = `Install the imported providers at the versions in the lock file and cache their
+schemas. Other commands do this automatically when needed.`
 
-  assize spec init
-`
+const specCheckHelp = `Evaluate the specification and validate it against its provider schemas, without
+planning. Outside .assize, only the stack's lock file may change.`
 
-const specCheckHelp = `Evaluate the specification and check it against its providers. No provider does
-anything, and nothing is written beside the specification but the lock file.
+const specShowHelp = `Print the JSON configuration that Assize passes to OpenTofu. The same specification
+always produces the same output.`
 
-  assize spec check
-  assize spec check infra/network
-`
-
-const specShowHelp = `Print the configuration that the specification comes to: what OpenTofu is given, as
-JSON. The same specification makes the same bytes.
-
-  assize spec show
-  assize spec show | jq .resource
-`
-
-const specVendorHelp = `Write the packages of the providers below cue.mod, with everything they have, and a
-module if there is none: then "cue vet" and the language server of CUE know what the
-specification speaks of. Nothing that assize does needs it.
-
-  assize spec vendor && cue vet -c=false .
-`
+const specVendorHelp = `Write complete provider packages to cue.mod/gen for "cue vet" and the CUE language
+server, creating a CUE module if there is none. Assize itself does not need them.`
 
 // newSpecWork is a command that does one thing with one specification.
-func newSpecWork(g *Globals, use, short, long string, do func(*cobra.Command, *Globals, *runner.Stack) error) *cobra.Command {
+func newSpecWork(g *Globals, use, short, long, example string, do func(*cobra.Command, *Globals, *runner.Stack) error) *cobra.Command {
 	var at where
 	cmd := &cobra.Command{
-		Use:   use + " [STACK]",
-		Short: short,
-		Long:  long + exitHelp,
-		Args:  cobra.MaximumNArgs(1),
+		Use:     use + " [STACK]",
+		Short:   short,
+		Long:    long + "\n\nExits with code 6 if the specification is invalid.",
+		Example: example,
+		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			j, err := at.of(args).open(g, settings.Plan)
 			if err != nil {
@@ -95,7 +86,7 @@ func specInit(cmd *cobra.Command, g *Globals, s *runner.Stack) error {
 	if _, err := s.Specification(cmd.Context()); err != nil {
 		return err
 	}
-	_, err := fmt.Fprintln(g.Out, `assize has been initialised. Run "assize plan" to see what it would do.`)
+	_, err := fmt.Fprintln(g.Out, `The specification is initialised. Run "assize plan" to preview changes.`)
 	return err
 }
 

@@ -13,25 +13,24 @@ import (
 	"github.com/assize-iac/assize/internal/settings"
 )
 
-const specImportHelp = `Write the specification that a stack in the tool's own language comes to, into a new
-directory, and list what it does not say. The stack is planned for it; nothing of it
-is changed.
+const specImportHelp = `Convert an applied HCL stack to a CUE specification in a new directory. The original
+stack is planned but not changed.
 
-  assize spec import
-  assize spec import infra/network --out infra/network-in-cue
+Values come from the state. A reference is kept when its target has the same value.
+Sensitive values are never written; they are listed with the other omissions.
 
-Values are those of the state. What refers to another resource still does, where that
-has the very value. What is sensitive is never written, but listed.
-`
+Exits with code 6 if the specification is invalid without the omitted values.`
 
 func newSpecImport(g *Globals) *cobra.Command {
 	var at where
 	var out string
 	cmd := &cobra.Command{
 		Use:   "import [STACK]",
-		Short: "Write the specification that an existing stack comes to",
-		Long:  specImportHelp + exitHelp,
-		Args:  cobra.MaximumNArgs(1),
+		Short: "Convert an HCL stack to a CUE specification",
+		Long:  specImportHelp,
+		Example: `  assize spec import
+  assize spec import infra/network --out infra/network-in-cue`,
+		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			j, err := at.of(args).open(g, settings.Plan)
 			if err != nil {
@@ -54,32 +53,32 @@ func newSpecImport(g *Globals) *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVarP(&at.dir, "chdir", "C", ".", "work in `DIR`")
-	cmd.Flags().StringVar(&out, "out", "", "write the specification into `DIR`, which must be new (default: the directory estate in the stack's)")
+	cmd.Flags().StringVar(&out, "out", "", "write the specification to `DIR`, which must be new or empty (default: estate in the stack's directory)")
 	return cmd
 }
 
 // imported says what was written, what was not, and what to do next.
 func (g *Globals) imported(i *runner.Imported) error {
 	dir := shortest(i.Dir)
-	fmt.Fprintf(g.Out, "%s holds the specification: %s, of which %d will move to another address.\n", dir, problem.Count(i.Resources, "resource", "resources"), i.Moved)
+	fmt.Fprintf(g.Out, "Wrote the specification to %s: %s, %d with a new address.\n", dir, problem.Count(i.Resources, "resource", "resources"), i.Moved)
 	if len(i.Left) > 0 {
-		fmt.Fprintf(g.Err, "\n%s that it does not say, or says otherwise:\n", problem.Count(len(i.Left), "thing", "things"))
+		fmt.Fprintf(g.Err, "\n%s omitted or changed:\n", problem.Count(len(i.Left), "item", "items"))
 		for _, left := range i.Left {
 			fmt.Fprintf(g.Err, "  %v\n", left)
 		}
 		fmt.Fprintln(g.Err)
 	}
 	if i.Wrong != nil {
-		report.Problem(g.Err, "warning", "it does not evaluate before what is listed has been added")
+		report.Problem(g.Err, "warning", "the specification is invalid until you add the omitted values")
 		return i.Wrong
 	}
-	fmt.Fprintln(g.Out, "To see that it plans empty against the same state:")
+	fmt.Fprintln(g.Out, "To verify that it plans no changes against the same state:")
 	if i.State != "" {
 		fmt.Fprintf(g.Out, "  cp%s%s\n", quoteAll(shortest(i.State)), quoteAll(filepath.Join(dir, "terraform.tfstate")))
 	}
 	fmt.Fprintf(g.Out, "  assize plan -C%s\n", quoteAll(dir))
 	if i.State == "" {
-		fmt.Fprintf(g.Out, "It names the same state (%s), so that only one of the two may be applied from now on.\n", i.Backend)
+		fmt.Fprintf(g.Out, "Both stacks use the same state (%s backend). From now on, apply only one of them.\n", i.Backend)
 	}
 	return nil
 }

@@ -33,16 +33,15 @@ func newStateMvCmd(g *Globals) *cobra.Command {
 	e := edit{action: "state mv"}
 	cmd := &cobra.Command{
 		Use:   "mv FROM TO [STACK]",
-		Short: "Let the state of a stack call an object something else",
-		Long: `Let the state of a stack call an object something else. Nothing happens to the object
-itself. In a specification FROM and TO are paths in CUE; there, $from in the resource
-does the same with the next plan, which is shown and judged.
+		Short: "Move a resource to a new address in the state",
+		Long: `Change a resource's address in a stack's state without changing the resource. In a
+specification, FROM and TO are CUE paths; set $from on the resource instead to make
+the move part of a plan.
 
-  assize state mv web.front web.back
-  assize state mv aws_instance.a 'aws_instance.b[0]' infra/network:prod --reason 'one module now'
-
-It is written into the log (assize log). A plan that was saved before is stale then.
-` + exitHelp,
+The change is not checked against policies. It is recorded in "assize log" and makes
+existing saved plans stale.`,
+		Example: `  assize state mv web.front web.back
+  assize state mv aws_instance.a 'aws_instance.b[0]' infra/network:prod --reason 'switch to count'`,
 		Args: words("two addresses", 2, "assize state mv web.front web.back"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			e.at.key = word(args, 2)
@@ -73,29 +72,28 @@ func (e *edit) move(s *document.State, from, to string) (runner.Edit, error) {
 }
 
 func (e *edit) moved(g *Globals, now string) {
-	fmt.Fprintf(g.Out, "%s is %s in the state now%s.\n", page.Visible(e.words[0]), page.Visible(e.to), now)
+	fmt.Fprintf(g.Out, "Moved %s to %s%s.\n", page.Visible(e.words[0]), page.Visible(e.to), now)
 	if !e.stack.Specified() {
 		return
 	}
 	if _, err := e.planned(e.to); err != nil {
-		report.Problem(g.Err, "warning", fmt.Sprintf("%s is not in the specification: as long as it is not, the next plan deletes it", e.to))
+		report.Problem(g.Err, "warning", fmt.Sprintf("%s is not in the specification: the next plan will destroy it unless you declare it", e.to))
 	}
-	report.Problem(g.Err, "hint", fmt.Sprintf("with $from: %q in %s instead, the next plan moves it, and is shown and judged", e.words[0], e.to))
+	report.Problem(g.Err, "hint", fmt.Sprintf("to make a move part of a policy-checked plan, set $from: %q in %s instead", e.words[0], e.to))
 }
 
 func newStateRmCmd(g *Globals) *cobra.Command {
 	e := edit{action: "state rm"}
 	cmd := &cobra.Command{
 		Use:   "rm ADDRESS [STACK]",
-		Short: "Take an object out of the state of a stack",
-		Long: `Take an object out of the state of a stack. The object itself stays, and nobody manages
-it any more. In a specification ADDRESS is its path in CUE.
+		Short: "Remove a resource from the state without destroying it",
+		Long: `Remove a resource from a stack's state. The resource still exists but is no longer
+managed. In a specification, ADDRESS is a CUE path.
 
-  assize state rm web.front
-  assize state rm module.old infra/network:prod --reason 'the other team has it now'
-
-It is written into the log (assize log). A plan that was saved before is stale then.
-` + exitHelp,
+The change is not checked against policies. It is recorded in "assize log" and makes
+existing saved plans stale.`,
+		Example: `  assize state rm web.front
+  assize state rm module.old infra/network:prod --reason 'handed over to the data team'`,
 		Args: words("an address", 1, "assize state rm web.front"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			e.at.key = word(args, 1)
@@ -111,12 +109,12 @@ It is written into the log (assize log). A plan that was saved before is stale t
 }
 
 func (e *edit) removed(g *Globals, now string) {
-	fmt.Fprintf(g.Out, "%s is not in the state any more%s. What it was in the world stays as it is.\n", page.Visible(e.words[0]), now)
+	fmt.Fprintf(g.Out, "Removed %s from the state%s. The resource was not destroyed.\n", page.Visible(e.words[0]), now)
 	where := "configuration"
 	if e.stack.Specified() {
 		where = "specification"
 	}
-	report.Problem(g.Err, "hint", fmt.Sprintf("delete %s from the %s, too: else the next plan makes another one", e.words[0], where))
+	report.Problem(g.Err, "hint", fmt.Sprintf("also remove %s from the %s, or the next plan will create it again", e.words[0], where))
 }
 
 func (e *edit) flags(cmd *cobra.Command) {
@@ -173,7 +171,7 @@ func serialOf(s *api.State) string {
 	if s == nil || s.Lineage == "" {
 		return ""
 	}
-	return fmt.Sprintf(", which is at serial %d", s.Serial)
+	return fmt.Sprintf(" (state serial %d)", s.Serial)
 }
 
 // entry is the change for the log. Its words may be shown, unlike those of the command

@@ -23,13 +23,10 @@ func newStateListCmd(g *Globals) *cobra.Command {
 	var at where
 	cmd := &cobra.Command{
 		Use:   "list [STACK]",
-		Short: "List what the state of a stack holds",
-		Long: `List what the state of a stack holds: paths in CUE for a specification, else the
-tool's addresses.
-
-  assize state list
-  assize state list infra/network:prod
-` + exitHelp,
+		Short: "List the resources in a stack's state",
+		Long:  `List the resource addresses in a stack's state, or the CUE paths for a specification.`,
+		Example: `  assize state list
+  assize state list infra/network:prod`,
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			at.key = word(args, 0)
@@ -54,13 +51,11 @@ func newStateShowCmd(g *Globals) *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "show ADDRESS [STACK]",
-		Short: "Show one object of the state of a stack",
-		Long: `Show one object of the state of a stack, without what is sensitive. In a specification
-ADDRESS is its path in CUE.
-
-  assize state show web.front
-  assize state show 'aws_instance.web[0]' infra/network:prod --json
-` + exitHelp,
+		Short: "Show a resource in a stack's state",
+		Long: `Show the attributes of a resource in a stack's state, with sensitive values masked.
+In a specification, ADDRESS is a CUE path.`,
+		Example: `  assize state show web.front
+  assize state show 'aws_instance.web[0]' infra/network:prod --json`,
 		Args: words("an address", 1, "assize state show web.front"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			at.key = word(args, 1)
@@ -77,7 +72,7 @@ ADDRESS is its path in CUE.
 		},
 	}
 	cmd.Flags().StringVarP(&at.dir, "chdir", "C", ".", "work in `DIR`")
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print it as JSON")
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print the resource as JSON")
 	return cmd
 }
 
@@ -99,30 +94,27 @@ func (g *Globals) showHeld(r api.Held) error {
 	return nil
 }
 
-const stateQueryHelp = `Evaluate an expression of CUE over the state of a stack, and print what it comes to as
-JSON. The document has these fields:
+const stateQueryHelp = `Evaluate a CUE expression over a stack's state and print the result as JSON. The
+expression can use these fields:
 
   format, lineage, serial
   resources: [{addr, mode, type, name, provider, values: {...}}, ...]
   outputs: {NAME: VALUE, ...}
 
-Packages of CUE's standard library are there by their names, without an import. A
-sensitive value is {"$sensitive": true} before the expression is evaluated: it
-cannot be shown or compared.
-
-  assize state query '[for r in resources {r.addr}]'
-  assize state query '[for r in resources if r.type == "random_pet" {r.values.id}]'
-  assize state query 'strings.ToUpper(outputs.region)' infra/network:prod
-`
+The CUE standard library is available without imports. Sensitive values are replaced
+by {"$sensitive": true} before evaluation, so they cannot be printed or compared.`
 
 func newStateQueryCmd(g *Globals) *cobra.Command {
 	var at where
 	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "query EXPR [STACK]",
-		Short: "Evaluate an expression of CUE over the state of a stack",
-		Long:  stateQueryHelp + exitHelp,
-		Args:  words("an expression", 1, "assize state query '[for r in resources {r.addr}]'"),
+		Short: "Query a stack's state with a CUE expression",
+		Long:  stateQueryHelp,
+		Example: `  assize state query '[for r in resources {r.addr}]'
+  assize state query '[for r in resources if r.type == "random_pet" {r.values.id}]'
+  assize state query 'strings.ToUpper(outputs.region)' infra/network:prod`,
+		Args: words("an expression", 1, "assize state query '[for r in resources {r.addr}]'"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			at.key = word(args, 1)
 			return g.look(cmd.Context(), at, func(s *document.State) error {
@@ -135,7 +127,7 @@ func newStateQueryCmd(g *Globals) *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVarP(&at.dir, "chdir", "C", ".", "work in `DIR`")
-	cmd.Flags().BoolVar(&asJSON, "json", true, "print JSON; there is no other form yet")
+	cmd.Flags().BoolVar(&asJSON, "json", true, "print JSON (the only output format)")
 	return cmd
 }
 

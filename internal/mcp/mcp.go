@@ -1,10 +1,6 @@
-// Package mcp serves agents over the Model Context Protocol: they check, plan and
-// apply through the commands of assize, under policies that were named when the
-// server was started and that no argument can add to, remove or change. It decides
-// nothing about infrastructure; each tool is one command in a process of its own.
-//
-// The idea to know: what an agent says is data. No word of it ever stands where a
-// program could take it for a flag (docs/mcp.md, rules 4 to 6).
+// Package mcp is a Model Context Protocol server that lets AI assistants plan and apply
+// under policies fixed at startup. Each tool call runs one assize command in a child
+// process. Arguments are validated so that they cannot be read as flags (docs/mcp.md).
 package mcp
 
 import (
@@ -59,9 +55,9 @@ func serve(ctx context.Context, o Options, over mcp.Transport) error {
 
 // instructions are what an agent is told first.
 func instructions(p *pinned) string {
-	text := "Plans and applies infrastructure. Plan first, read the plan, then apply that saved plan: nothing else can be applied. " +
-		"Every plan is judged by the policies below; a plan that violates one is not saved and cannot be applied. " +
-		"They were read when this server was started, and no tool changes them."
+	text := "Plans and applies infrastructure. Call plan, review the result, then call apply. Only saved plans can be applied. " +
+		"Every plan is checked against the policies below; a plan that violates one is not saved. " +
+		"The policies were loaded at startup, and no tool can change them."
 	for _, file := range p.files {
 		text += "\n- " + file.name + " (" + file.digest + ")"
 	}

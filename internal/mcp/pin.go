@@ -34,12 +34,12 @@ type policy struct {
 // happens to be started in (seed 003, "The server for agents").
 func pin(paths []string) (*pinned, error) {
 	if len(paths) == 0 {
-		return nil, problem.New(api.Invalid, "no policy was named").
-			WithHint("assize mcp --policy /absolute/path/no-delete.cue; what an agent may do without a policy, it may do without this server")
+		return nil, problem.New(api.Invalid, "--policy is required").
+			WithHint("pass at least one policy: assize mcp --policy /absolute/path/no-delete.cue")
 	}
 	dir, err := os.MkdirTemp("", "assize-mcp-")
 	if err != nil {
-		return nil, problem.New(api.Unavailable, "there is no place for copies of the policies: %w", err)
+		return nil, problem.New(api.Unavailable, "cannot create a temporary directory for the policies: %w", err)
 	}
 	p := &pinned{dir: dir}
 	for i, path := range paths {
@@ -58,8 +58,8 @@ func (p *pinned) close() { _ = os.RemoveAll(p.dir) }
 // take copies one policy.
 func (p *pinned) take(path string, i int) (policy, error) {
 	if !filepath.IsAbs(path) {
-		return policy{}, problem.New(api.Invalid, "--policy %q is no absolute path", path).
-			WithHint("name it from the root of the file system, so that it means the same wherever the server is started")
+		return policy{}, problem.New(api.Invalid, "invalid --policy %q: must be an absolute path", path).
+			WithHint("use the full path; a relative path would depend on the directory in which the client starts the server")
 	}
 	to := filepath.Join(p.dir, strconv.Itoa(i), filepath.Base(path))
 	digest, err := read(path, func(rel string, data []byte) error {
@@ -67,7 +67,7 @@ func (p *pinned) take(path string, i int) (policy, error) {
 		return errors.Join(os.MkdirAll(filepath.Dir(into), 0o700), os.WriteFile(into, data, 0o600))
 	})
 	if err != nil {
-		return policy{}, problem.New(api.NotFound, "the policy %s cannot be read: %w", path, err)
+		return policy{}, problem.New(api.NotFound, "cannot read policy %s: %w", path, err)
 	}
 	return policy{name: path, copy: to, digest: digest}, nil
 }
@@ -104,7 +104,7 @@ func (p *pinned) whole() error {
 		digest, err := read(file.copy, func(string, []byte) error { return nil })
 		if err != nil || digest != file.digest {
 			return problem.New(api.Conflict, "the server's copy of the policy %s was changed", file.name).
-				WithHint("nothing is planned or applied any more; whoever started the server has to look into this, and start it anew")
+				WithHint("plan and apply are disabled; ask the server's operator to investigate the change and restart the server")
 		}
 	}
 	return nil

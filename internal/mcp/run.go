@@ -20,8 +20,8 @@ import (
 
 // An Outcome is what a tool came to.
 type Outcome struct {
-	ExitCode int    `json:"exit_code" jsonschema:"0 done; 1 an error or, for policy_check and policy_test, a denial; 2 the policies could not be evaluated; 3 refused; 5 a policy is violated; 6 the specification does not evaluate"`
-	Output   string `json:"output" jsonschema:"what the command printed; sensitive values are masked"`
+	ExitCode int    `json:"exit_code" jsonschema:"0 success; 1 error, or a policy failure in policy_check and policy_test; 2 the policies could not be evaluated; 3 refused; 5 policy violation; 6 invalid specification"`
+	Output   string `json:"output" jsonschema:"standard output of the command, with sensitive values masked"`
 	Messages string `json:"messages,omitempty" jsonschema:"errors and hints"`
 }
 
@@ -37,12 +37,12 @@ func safe(words ...string) error {
 	for _, word := range words {
 		switch {
 		case word == "":
-			return problem.New(api.Invalid, "an argument is empty").WithHint("leave it out, or say what it is")
+			return problem.New(api.Invalid, "invalid argument: must not be empty").WithHint("give the argument a value, or omit it if it is optional")
 		case strings.HasPrefix(word, "-"):
-			return problem.New(api.Invalid, "an argument begins with -: %.40q could be read as a flag", word).
-				WithHint("flags are not for tools to give")
+			return problem.New(api.Invalid, "invalid argument %.40q: must not start with -", word).
+				WithHint("tool calls cannot pass command-line flags")
 		case strings.ContainsAny(word, "\x00\n\r"):
-			return problem.New(api.Invalid, "an argument holds more than one line")
+			return problem.New(api.Invalid, "invalid argument: must not contain line breaks or NUL bytes")
 		}
 	}
 	return nil
@@ -67,7 +67,7 @@ func (s *server) in(ctx context.Context, req *mcp.CallToolRequest, dir string, a
 	case errors.As(err, &exit):
 		o.ExitCode = exit.ExitCode()
 	case err != nil:
-		return o, problem.New(api.Unavailable, "assize could not be started: %w", err)
+		return o, problem.New(api.Unavailable, "cannot start assize: %w", err)
 	}
 	return o, nil
 }
@@ -87,7 +87,7 @@ func (c *clipped) Write(p []byte) (int, error) {
 
 func (c *clipped) String() string {
 	if c.left {
-		return strings.ToValidUTF8(c.buffer.String(), "") + "\n[the rest was left out]"
+		return strings.ToValidUTF8(c.buffer.String(), "") + "\n[output truncated]"
 	}
 	return c.buffer.String()
 }

@@ -19,13 +19,13 @@ import (
 // An At names the stack that a tool is about. It is not called Stack: embedded in another
 // struct, that name would hide the field from the schema that agents are given.
 type At struct {
-	Stack string `json:"stack,omitempty" jsonschema:"path or path:instance, from the root of the repository; left out, the directory of the server"`
+	Stack string `json:"stack,omitempty" jsonschema:"path or path:instance, relative to the repository root; defaults to the server's working directory"`
 }
 
 // A Plan names a saved plan of a stack.
 type Plan struct {
 	At
-	Name string `json:"name,omitempty" jsonschema:"what the saved plan is called: letters, digits, - and _; left out, the one plan that every stack has"`
+	Name string `json:"name,omitempty" jsonschema:"name of the saved plan: letters, digits, - and _; omit to use the stack's default plan"`
 }
 
 // A Query is an expression over a state.
@@ -36,15 +36,15 @@ type Query struct {
 
 // A Fixtures names a policy's tests.
 type Fixtures struct {
-	Path string `json:"path" jsonschema:"a directory with tests of policies, in the repository"`
+	Path string `json:"path" jsonschema:"a directory in the repository that contains policy tests"`
 }
 
 // A Planned is what a plan came to.
 type Planned struct {
 	Outcome
-	Saved    bool         `json:"saved" jsonschema:"whether there is a saved plan now that can be applied"`
-	Digest   string       `json:"digest,omitempty" jsonschema:"of the bytes of the saved plan"`
-	Policies []string     `json:"policies,omitempty" jsonschema:"the policies that judged it, with digest and outcome"`
+	Saved    bool         `json:"saved" jsonschema:"whether the plan was saved and can be applied"`
+	Digest   string       `json:"digest,omitempty" jsonschema:"digest of the saved plan file"`
+	Policies []string     `json:"policies,omitempty" jsonschema:"the evaluated policies, each with its digest and outcome"`
 	Summary  *api.Summary `json:"summary,omitempty"`
 }
 
@@ -53,21 +53,21 @@ func (s *server) register(m *mcp.Server) {
 	no := false
 	reads := &mcp.ToolAnnotations{ReadOnlyHint: true, OpenWorldHint: &no}
 	add(m, &mcp.Tool{Name: "check", Annotations: reads,
-		Description: "Evaluate the specification in CUE against its providers. Nothing is planned."}, s.check)
+		Description: "Validate a CUE specification against its provider schemas without planning."}, s.check)
 	add(m, &mcp.Tool{Name: "plan", Annotations: &mcp.ToolAnnotations{DestructiveHint: &no},
-		Description: "Plan one stack, have the policies of this server judge the plan, and save it. A plan that violates a policy is not saved (exit code 5)."}, s.plan)
+		Description: "Plan one stack, check the plan against this server's policies, and save it. A plan that violates a policy is not saved (exit code 5)."}, s.plan)
 	add(m, &mcp.Tool{Name: "show_plan", Annotations: reads,
-		Description: "Show what a saved plan would do, and what the policies say of it."}, s.showPlan)
+		Description: "Show the changes and policy findings of a saved plan."}, s.showPlan)
 	add(m, &mcp.Tool{Name: "apply", Annotations: &mcp.ToolAnnotations{},
-		Description: "Apply a saved plan, exactly. The policies of this server judge it again first; a plan that is stale is refused (exit code 3)."}, s.apply)
+		Description: "Apply a saved plan after checking it against this server's policies again. A stale plan is refused (exit code 3)."}, s.apply)
 	add(m, &mcp.Tool{Name: "state_query", Annotations: reads,
-		Description: "Evaluate a CUE expression over what exists. Sensitive values are masked."}, s.query)
+		Description: "Evaluate a CUE expression over a stack's state. Sensitive values are masked."}, s.query)
 	add(m, &mcp.Tool{Name: "graph", Annotations: reads,
-		Description: "Show the stacks of the repository and what depends on what."}, s.graph)
+		Description: "Show the repository's stacks and their dependencies."}, s.graph)
 	add(m, &mcp.Tool{Name: "policy_check", Annotations: reads,
-		Description: "Have the policies of this server judge a saved plan, and nothing else."}, s.policyCheck)
+		Description: "Check a saved plan against this server's policies without applying it."}, s.policyCheck)
 	add(m, &mcp.Tool{Name: "policy_test", Annotations: reads,
-		Description: "Run the tests of policies in a directory of the repository."}, s.policyTest)
+		Description: "Run the policy tests in a directory of the repository."}, s.policyTest)
 }
 
 // add adds a tool. What it refuses is told with what to do about it. A command that
@@ -199,7 +199,7 @@ type saved struct{ dir, file, warrant string }
 // there refuses a plan that was not saved.
 func (at saved) there() error {
 	if _, err := os.Lstat(at.warrant); err != nil {
-		return problem.New(api.NotFound, "there is no saved plan of that name").WithHint("call the tool plan first")
+		return problem.New(api.NotFound, "saved plan not found").WithHint("call the plan tool first")
 	}
 	return nil
 }
@@ -220,8 +220,8 @@ func (s *server) place(in Plan) (saved, error) {
 	}
 	for _, name := range []string{in.Name, instance} {
 		if name != "" && !planName.MatchString(name) {
-			return saved{}, problem.New(api.Invalid, "%.80q is no name of a saved plan or an instance", name).
-				WithHint("letters, digits, - and _; it is no path")
+			return saved{}, problem.New(api.Invalid, "invalid plan or instance name %.80q: must be 1 to 64 letters, digits, - or _, and not start with -", name).
+				WithHint("pass a name, not a path")
 		}
 	}
 	dir, err := s.inside(path)
@@ -248,12 +248,12 @@ func (s *server) inside(path string) (string, error) {
 	}
 	root, err := os.OpenRoot(s.options.Dir)
 	if err != nil {
-		return "", problem.New(api.Unavailable, "the directory of the server cannot be read: %w", err)
+		return "", problem.New(api.Unavailable, "cannot read the server's working directory: %w", err)
 	}
 	defer root.Close()
 	info, err := root.Stat(filepath.FromSlash(path))
 	if err != nil || !info.IsDir() {
-		return "", problem.New(api.NotFound, "%.200q is no directory of the repository", path).WithHint("call the tool graph to see its stacks")
+		return "", problem.New(api.NotFound, "invalid path %.200q: must be a directory inside the repository", path).WithHint("call the graph tool to list the stacks")
 	}
 	return filepath.Join(s.options.Dir, filepath.FromSlash(path)), nil
 }
@@ -262,11 +262,11 @@ func (s *server) inside(path string) (string, error) {
 func (p *Planned) read(warrant string, policies *pinned) error {
 	data, err := os.ReadFile(warrant)
 	if err != nil {
-		return problem.New(api.Unavailable, "the warrant of the plan cannot be read: %w", err)
+		return problem.New(api.Unavailable, "cannot read the plan's warrant: %w", err)
 	}
 	var w api.Warrant
 	if err := json.Unmarshal(data, &w); err != nil {
-		return problem.New(api.Invalid, "the warrant of the plan cannot be read: %w", err)
+		return problem.New(api.Invalid, "cannot parse the plan's warrant: %w", err)
 	}
 	p.Saved, p.Digest, p.Summary = true, w.Binding.Plan, &w.Summary
 	for _, j := range w.Verdicts {

@@ -32,10 +32,10 @@ type Imported struct {
 // for it, and nothing of it is changed.
 func (s *Stack) Convert(ctx context.Context, dir string) (*Imported, error) {
 	if s.Specified() {
-		return nil, problem.New(api.Invalid, "%s is a specification already", s.key())
+		return nil, problem.New(api.Invalid, "%s is already a specification", s.key())
 	}
 	if entries, err := os.ReadDir(dir); err == nil && len(entries) > 0 || err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, problem.New(api.Invalid, "%s is there already", dir).WithHint("name a new directory with --out")
+		return nil, problem.New(api.Invalid, "output directory %s already exists", dir).WithHint("choose a new or empty directory with --out")
 	}
 	if err := s.ResolveTool(ctx); err != nil {
 		return nil, err

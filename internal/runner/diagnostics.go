@@ -150,7 +150,7 @@ func (h *diagnosticWriter) write() {
 		fmt.Fprintf(h.to, "assize: note: %s is %s%s\n", address, place.Path, at)
 	}
 	if h.lost {
-		fmt.Fprintf(h.to, "assize: note: a relative path begins where the tool works, in %s; what is beside the specification is \"%s\", with import tofu %q\n",
+		fmt.Fprintf(h.to, "assize: note: relative paths are resolved from %s; for a file next to the specification, use \"%s\" with import tofu %q\n",
 			dirName+"/"+specName, `\(tofu.#root)/NAME`, spec.Functions)
 	}
 }

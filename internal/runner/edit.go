@@ -39,7 +39,7 @@ func (s *Stack) readState(ctx context.Context) (*document.State, error) {
 		return nil, err
 	}
 	if before != after {
-		return nil, problem.New(api.Conflict, "the state was written while it was read").WithHint("try again, once nothing else is at work")
+		return nil, problem.New(api.Conflict, "the state changed while it was being read").WithHint("wait for other operations on this stack to finish, then try again")
 	}
 	return document.Read(raw, from)
 }

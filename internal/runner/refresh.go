@@ -39,7 +39,7 @@ func (s *Stack) refreshes(f plan.Flags, state api.State) bool {
 	if since < 0 || since >= s.refresh.Age {
 		return true
 	}
-	fmt.Fprintf(s.Session.Err, "assize: note: the state is taken as it is: nothing had changed %s ago, and $settings.refresh is %s\n",
+	fmt.Fprintf(s.Session.Err, "assize: note: skipping refresh: a plan found no drift %s ago, and $settings.refresh is %s\n",
 		since.Round(time.Second), s.refresh.Age)
 	return false
 }

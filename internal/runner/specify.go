@@ -53,8 +53,8 @@ func (s *Stack) place() error {
 		return nil
 	}
 	if names, err := s.list(".", isConfiguration); err != nil || len(names) > 0 {
-		return cmp.Or(err, error(problem.New(api.Conflict, "%s holds a specification, and %s as well", s.key(), strings.Join(names, ", ")).
-			WithHint("a directory is one or the other: move the files, or give the CUE package another name than %s", spec.Package)))
+		return cmp.Or(err, error(problem.New(api.Conflict, "%s contains both a CUE specification and Terraform configuration: %s", s.key(), strings.Join(names, ", ")).
+			WithHint("move these files to another directory, or rename CUE package %s", spec.Package)))
 	}
 	s.specified = s.Session.Dir
 	s.Session.Dir = filepath.Join(s.specified, dirName, specName)
@@ -76,8 +76,8 @@ func (s *Stack) specify(ctx context.Context) error {
 // Specification is what the specification comes to; nothing is put in place.
 func (s *Stack) Specification(ctx context.Context) (*spec.Specification, error) {
 	if !s.Specified() {
-		return nil, problem.New(api.Invalid, "%s is no specification: no CUE file of the package %s is in it", s.key(), spec.Package).
-			WithHint("a specification begins with: package %s", spec.Package)
+		return nil, problem.New(api.Invalid, "%s is not a specification: it has no CUE files in package %s", s.key(), spec.Package).
+			WithHint("start each specification file with: package %s", spec.Package)
 	}
 	if err := s.find(); err != nil {
 		return nil, err
@@ -109,7 +109,7 @@ func evaluate(ctx context.Context, root spec.Root, work func(*spec.Evaluation) e
 	stop := context.AfterFunc(ctx, e.Interrupt)
 	defer stop()
 	if err = work(e); err != nil && ctx.Err() != nil && !errors.Is(err, tofu.ErrInterrupted) {
-		return &problem.Error{Code: api.Unavailable, Message: "interrupted while the specification was evaluated", Cause: tofu.ErrInterrupted}
+		return &problem.Error{Code: api.Unavailable, Message: "interrupted while evaluating the specification", Cause: tofu.ErrInterrupted}
 	}
 	return err
 }
@@ -192,8 +192,8 @@ func (s *Stack) refuseOthers(dir string) error {
 	if err != nil || len(others) == 0 {
 		return err
 	}
-	return problem.New(api.Conflict, "%s holds configuration that is not of the specification: %s", dir, strings.Join(others, ", ")).
-		WithHint("remove it; what is to be planned is written in the specification")
+	return problem.New(api.Conflict, "%s contains configuration that was not generated from the specification: %s", dir, strings.Join(others, ", ")).
+		WithHint("remove these files and declare their resources in the specification")
 }
 
 func (s *Stack) makeSpec() error {
@@ -253,7 +253,7 @@ func (s *Stack) equip(ctx context.Context, e *spec.Evaluation) ([]byte, error) {
 	if tools, ok := s.remembered(required); ok && e.Equip(tools) == nil {
 		return tools, nil
 	}
-	s.step("reading the schemas of the providers")
+	s.step("reading provider schemas")
 	printed, err := s.ask(ctx, required)
 	if err != nil {
 		return nil, err
@@ -272,7 +272,7 @@ func (s *Stack) equip(ctx context.Context, e *spec.Evaluation) ([]byte, error) {
 func pack(printed spec.Tools) ([]byte, error) {
 	tools, err := json.Marshal(printed)
 	if err != nil {
-		return nil, problem.New(api.Unavailable, "what the tool printed of its providers cannot be read: %w", err)
+		return nil, problem.New(api.Unavailable, "cannot parse the provider schemas printed by the tool: %w", err)
 	}
 	return tools, nil
 }

@@ -20,24 +20,24 @@ func (s *source) advice(e errors.Error, message string) string {
 	path := e.Path()
 	switch {
 	case slices.Contains(path, "#at") || slices.Contains(path, "#path"):
-		return "a resource is at one place: derive both from a hidden field or a definition, as in _web: {...}"
+		return "a resource cannot be derived from another resource; put shared values in a hidden field or a definition, as in _web: {...}"
 	case strings.Contains(message, "field not allowed"):
 		return s.unknownField(path)
 	case strings.Contains(message, "field is required but not present"):
 		if s.found != nil && len(s.found.holder(path).path) == 0 {
-			return "set it; the definition that it is built from needs it"
+			return "set this field; its definition requires it"
 		}
-		return "set it; the provider needs it"
+		return "set this attribute; the provider requires it"
 	case strings.Contains(message, "cannot reference optional field"):
-		return "nothing sets it there; refer to what is set, or set it"
+		return "the optional field is not set; set it, or refer to another field"
 	case slices.Contains(path, "#name") && strings.Contains(message, `conflicting values "$`):
-		return "a provider has one field, which begins with $; a component takes it in a definition, as in #random: rnd.#Provider"
+		return "declare each provider in one $ field and pass it to components through a definition, as in #random: rnd.#Provider"
 	case strings.Contains(message, "mismatched types"):
 		return mismatch(message)
 	case strings.Contains(message, "structural cycle"):
-		return "what is built from itself has no end; a loop over a list has one"
+		return "a value cannot contain itself; use a for comprehension over a list instead of recursion"
 	case strings.Contains(message, "out of bound"):
-		return "use a value that the constraint allows; who may change the constraint is not for this specification to say"
+		return "use a value that satisfies the constraint, or ask the constraint's owner to change it"
 	case waits(message):
 		return s.notKnown(e)
 	case strings.Contains(message, "reference") && strings.Contains(message, "not found"):
@@ -47,16 +47,16 @@ func (s *source) advice(e errors.Error, message string) string {
 	case strings.Contains(message, "builtin package"), strings.Contains(message, "import failed"), strings.Contains(message, "imported but not defined"):
 		return s.importable()
 	case strings.Contains(message, "imported and not used"):
-		return "remove it, or declare what it is for, as in $random: rnd.#Provider"
+		return "remove the import or use it, as in $random: rnd.#Provider"
 	case strings.Contains(message, "cannot call non-function"):
-		return "a function of the tool is called as in (tofu.#upper & {#args: [x]}).result"
+		return "call OpenTofu functions as in (tofu.#upper & {#args: [x]}).result"
 	}
 	return ""
 }
 
 // importable says what a specification imports.
 func (s *source) importable() string {
-	return "a specification imports providers by their source address, such as registry.opentofu.org/hashicorp/random, CUE's own packages, and packages of its own module, such as " +
+	return "import a provider by its full source address (registry.opentofu.org/hashicorp/random), a CUE standard library package, or a package of this module, such as " +
 		s.Module + "/NAME"
 }
 
@@ -66,22 +66,22 @@ func (s *source) unseen(message string) string {
 	name, _, _ := strings.Cut(rest, `"`)
 	switch made, imported := s.declares(name); {
 	case imported:
-		return "an import counts in its own file alone: import it in this one too"
+		return "imports apply to one file only; add the import to this file"
 	case made:
-		return "a loop or a condition makes it, and nobody sees into those from beside them: write " + name + ": {for ... {...}}"
+		return "a field declared inside a for or if comprehension is not in scope outside it; write " + name + ": {for ... {...}}"
 	}
-	return "nothing of that name is in sight; fields of other files of the package are"
+	return "the name is not in scope; check the spelling, or declare it at the top level of any file in the package"
 }
 
 // mismatch says what two types have to do with each other.
 func mismatch(message string) string {
 	switch _, types, _ := strings.Cut(message, "mismatched types "); {
 	case strings.Contains(types, "list"):
-		return "a list is written [a, b], also when there is one element, and a struct {name: value}"
+		return "write a list as [a, b], even with one element, and a struct as {name: value}"
 	case strings.Contains(types, "struct"):
-		return "a struct stands where one value belongs: of a resource, take an attribute, as in name.id, and of a function .result; $from takes the path as text"
+		return "expected a single value, not a struct: select a resource attribute (name.id) or a function's .result; $from takes the path as a string"
 	}
-	return "a value has one type; a text with a number in it is not a number"
+	return "use the expected type; CUE does not convert between strings and numbers"
 }
 
 // waits reports whether a message says that a value is not there yet.
@@ -97,7 +97,7 @@ func waits(message string) bool {
 // notKnown says which values an expression waits for, and what can be done with
 // them.
 func (s *source) notKnown(e errors.Error) string {
-	what := "this"
+	what := "this value"
 	for _, p := range errors.Positions(e) {
 		if p.IsValid() && !s.generated(p.Filename()) {
 			if names := s.referencesAt(p); len(names) > 0 {
@@ -106,8 +106,8 @@ func (s *source) notKnown(e errors.Error) string {
 			}
 		}
 	}
-	return what + " is known only after apply, and CUE cannot compute with it; a function of the tool can: import tofu \"" + Functions +
-		"\", and write (tofu.#upper & {#args: [x]}).result. What exists must not depend on it"
+	return what + " is known only after apply, so CUE cannot compute with it; use an OpenTofu function: import tofu \"" + Functions +
+		"\" and write (tofu.#upper & {#args: [x]}).result. Unknown values cannot decide which resources exist"
 }
 
 func within(n ast.Node, p token.Pos) bool {
@@ -167,7 +167,7 @@ func (s *source) unknownField(path []string) string {
 	if len(names) == 0 {
 		return ""
 	}
-	return typ + " has no " + last + meantOr(last, names)
+	return typ + " has no field " + last + meantOr(last, names)
 }
 
 // unknownOutside is unknownField for what is in no resource: a setting of a provider,
@@ -178,10 +178,10 @@ func (s *source) unknownOutside(path []string) string {
 		p := s.found.tools.Providers[t.source]
 		if p != nil && slices.Equal(path[:len(path)-1], strings.Split(t.String(), ".")) {
 			names := append(blockNames(&p.Config.Block), "$version")
-			return "the provider has no " + last + meantOr(last, names)
+			return "the provider has no argument " + last + meantOr(last, names)
 		}
 	}
-	const closed = "the definition that it is built from has no such field"
+	const closed = "the definition does not declare this field"
 	others := maps.Clone(s.words)
 	delete(others, last)
 	if best := closest(last, slices.Sorted(maps.Keys(others))); best != "" {
@@ -202,7 +202,7 @@ func meantOr(name string, names []string) string {
 	if len(names) == 0 || len(names) > 20 {
 		return ""
 	}
-	return "; it has " + strings.Join(names, ", ")
+	return "; valid names: " + strings.Join(names, ", ")
 }
 
 // closest is the name that somebody may have meant by a misspelt one; "" if none is close.

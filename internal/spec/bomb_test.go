@@ -78,9 +78,9 @@ func TestBombs(t *testing.T) {
 func TestUnreadable(t *testing.T) {
 	t.Parallel()
 	for name, spoil := range map[string]func(dir string) error{
-		"more.cue cannot be read": func(dir string) error { return syscall.Mkfifo(filepath.Join(dir, "more.cue"), 0o600) },
-		"zero.cue cannot be read": func(dir string) error { return os.Symlink("/dev/zero", filepath.Join(dir, "zero.cue")) },
-		"the files of . are more than a specification may have": func(dir string) error {
+		"cannot read more.cue": func(dir string) error { return syscall.Mkfifo(filepath.Join(dir, "more.cue"), 0o600) },
+		"cannot read zero.cue": func(dir string) error { return os.Symlink("/dev/zero", filepath.Join(dir, "zero.cue")) },
+		"specification . is too large": func(dir string) error {
 			return os.Truncate(filepath.Join(dir, "estate.cue"), 65<<20)
 		},
 		"module.cue is too large": func(dir string) error {

@@ -103,7 +103,7 @@ func (c *compiler) encode() ([]byte, error) {
 	e.SetEscapeHTML(false)
 	e.SetIndent("", "  ")
 	if err := e.Encode(c.out); err != nil {
-		return nil, problem.New(api.Internal, "the configuration cannot be written: %w", err)
+		return nil, problem.New(api.Internal, "cannot encode the generated configuration: %w", err)
 	}
 	return b.Bytes(), nil
 }
@@ -136,19 +136,19 @@ func (c *compiler) whole(v cue.Value) error {
 func (c *compiler) stray(t thing) error {
 	word := name(t.path[len(t.path)-1])
 	if slices.Contains(ofPackage, word) {
-		return c.src.wrong(t.value, "it counts in the package itself, and not here").
-			WithHint("say it beside the providers: %s", map[string]string{
+		return c.src.wrong(t.value, "only allowed at the top level of the package").
+			WithHint("move it to the top level: %s", map[string]string{
 				"$output": "$output: NAME: VALUE", "$settings": "$settings: refresh: false"}[word])
 	}
 	if slices.Contains(ofResource, word) {
-		return c.src.wrong(t.value, "it counts in a resource or a provider, and this is neither").
-			WithHint("say it in what it is for; what several take together is a hidden field or a definition, as in _kept: %s: ...", word)
+		return c.src.wrong(t.value, "only allowed in a resource or a provider").
+			WithHint("move it into the resource or provider; to share it, use a hidden field or a definition, as in _shared: %s: ...", word)
 	}
-	hint := "what begins with $ is a provider, $output or $settings (docs/spec.md, rule 21)"
+	hint := "names that start with $ are reserved for providers, $output and $settings (docs/spec.md)"
 	if best := closest(word, ofPackage); best != "" {
 		hint = "did you mean " + best + "?"
 	}
-	return c.src.wrong(t.value, "this field means nothing").WithHint("%s", hint)
+	return c.src.wrong(t.value, "unknown $ field").WithHint("%s", hint)
 }
 
 // configure makes the providers. The struct that is named like the package is the
@@ -158,8 +158,8 @@ func (c *compiler) configure(structs []thing) error {
 	sources := map[string]bool{}
 	for _, t := range structs {
 		if word := name(t.path[len(t.path)-1]); !strings.HasPrefix(word, "$") {
-			return c.src.wrong(t.value, "the name of a provider begins with $").
-				WithHint("call it $%s; a component takes one in a definition, as in #%s: rnd.#Provider", word, word)
+			return c.src.wrong(t.value, "invalid provider name: must start with $").
+				WithHint("rename it to $%s; to pass a provider to a component, use a definition, as in #%s: rnd.#Provider", word, word)
 		}
 		p := &provider{path: t.String(), source: t.source, value: t.value}
 		p.schema = c.tools.Providers[p.source]
@@ -261,23 +261,23 @@ func (c *compiler) add(t thing) error {
 	}
 	i := &item{kind: t.kind, typ: t.typ, path: text(t.value, "path"), at: text(t.value, "at"), place: t.String(), value: t.value}
 	if i.at == "" {
-		return c.src.wrong(t.value, "this resource was not there when the specification was first looked at: what exists depends on what is known only after apply").
-			WithHint("decide what exists by values that are in the specification")
+		return c.src.wrong(t.value, "the existence of this resource depends on a value known only after apply").
+			WithHint("use only values set in the specification in conditions and loops that declare resources")
 	}
 	if i.path == "" {
-		return c.src.wrong(t.value, "this resource is in a field without a name").WithHint("give the field a name: the tool calls the resource by it")
+		return c.src.wrong(t.value, "invalid resource name: must not be empty").WithHint("name the field; its name becomes part of the resource address")
 	}
 	i.provider = c.providers[text(t.value, "provider")]
 	if i.provider == nil {
-		return c.src.wrong(t.value, "the struct of the provider that it is built from is in no field of the specification").
+		return c.src.wrong(t.value, "the resource's provider is not declared in a field of the specification").
 			WithHint("write: $%s: <package>.#Provider, and build the resource from $%s.#Resource", strings.SplitN(i.typ, "_", 2)[0], strings.SplitN(i.typ, "_", 2)[0])
 	}
 	if other := c.items[i.at]; other != nil {
 		hint := "derive both from a hidden field or a definition"
 		if other.place == i.place {
-			hint = "a dot in the name of a field divides it like the dots of a path: give one of the two another name"
+			hint = "a dot in a field name acts as a path separator; rename one of the two resources"
 		}
-		return c.src.wrong(t.value, "it is the same resource as %s", other.path).WithHint("%s", hint)
+		return c.src.wrong(t.value, "duplicate resource address: also used by %s", other.path).WithHint("%s", hint)
 	}
 	c.items[i.at] = i
 	return nil

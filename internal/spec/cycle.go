@@ -43,13 +43,13 @@ func (c *compiler) acyclic() error {
 	}
 	var said, positions []string
 	for _, n := range cycle {
-		said = append(said, fmt.Sprintf("%s needs %s", visible(n.by.Path()), c.known(n.of)))
+		said = append(said, fmt.Sprintf("%s depends on %s", visible(n.by.Path()), c.known(n.of)))
 		if file, line := c.src.where(n.by); file != "" {
 			positions = append(positions, fmt.Sprintf("%s:%d", file, line))
 		}
 	}
 	return invalid("%s", located("evaluating "+c.src.Name+":\ncycle: "+strings.Join(said, ", "), positions)).
-		WithHint("none of them can be made first: write one of these values down, or take it from what is there before")
+		WithHint("break the cycle: replace one reference with a literal or with a value from outside the cycle")
 }
 
 // visible is a path as far as it is one of the specification's text: what is carried

@@ -105,7 +105,7 @@ func (c *compiler) addresses(v cue.Value) ([]any, error) {
 	for it.Next() {
 		at := text(it.Value(), "at")
 		if at == "" {
-			return nil, c.src.wrong(it.Value(), "it is no resource").WithHint("name the field of a resource, as in $depends_on: [web]")
+			return nil, c.src.wrong(it.Value(), "invalid dependency: must be a resource").WithHint("refer to the resource's field, as in $depends_on: [web]")
 		}
 		c.need(at, it.Value())
 		all = append(all, at)
@@ -151,8 +151,8 @@ func (c *compiler) triggers(v cue.Value) ([]any, error) {
 		if at == "" {
 			refs := references(it.Value(), "")
 			if len(refs) == 0 {
-				return nil, c.src.wrong(it.Value(), "it is neither a resource nor an attribute of one").
-					WithHint("name one, as in replace_triggered_by: [web, web.name]")
+				return nil, c.src.wrong(it.Value(), "invalid trigger: must be a resource or a resource attribute").
+					WithHint("for example, replace_triggered_by: [web, web.name]")
 			}
 			if at, err = c.nearest(it.Value(), refs); err != nil {
 				return nil, err
@@ -226,7 +226,7 @@ func (c *compiler) attributes(v cue.Value, all map[string]*schema.Attribute, at 
 		field := v.LookupPath(cue.MakePath(cue.Str(name)))
 		if !field.Exists() {
 			if a.Required {
-				return nil, c.src.wrong(v, "%s is required, and it is not there", name).WithHint("set it; the provider needs it")
+				return nil, c.src.wrong(v, "missing required attribute %s", name).WithHint("set this attribute; the provider requires it")
 			}
 			continue
 		}
@@ -235,10 +235,10 @@ func (c *compiler) attributes(v cue.Value, all map[string]*schema.Attribute, at 
 		case err != nil:
 			return nil, err
 		case e == nil && a.Required:
-			return nil, c.src.wrong(field, "it is required, and it has no value").WithHint("give it a value: what stands there is only a type or a constraint")
+			return nil, c.src.wrong(field, "required attribute has no value").WithHint("set a concrete value; a type or constraint is not enough")
 		case e == nil, a.Computed && !a.Optional && !set(e): // what will be there was only described
 		case a.Computed && !a.Optional:
-			return nil, c.src.wrong(field, "the provider decides this attribute").WithHint("remove it; it can be read, but not set")
+			return nil, c.src.wrong(field, "cannot set a read-only attribute").WithHint("remove it; the provider computes its value")
 		default:
 			body[name] = e
 		}

@@ -147,7 +147,7 @@ func (s *source) used(all map[string]*schema.Function) map[string]*schema.Functi
 
 // unknownImport refuses an import that leads to no provider there is a schema of.
 func (s *source) unknownImport(source string) error {
-	p := invalid("%s", located(fmt.Sprintf("import failed: there is no provider %q", source), []string{s.position(s.imports[source])}))
+	p := invalid("%s", located(fmt.Sprintf("import failed: provider %q not found", source), []string{s.position(s.imports[source])}))
 	if strings.Count(source, "/") != 2 {
 		return p.WithHint("%s", s.importable())
 	}
@@ -172,7 +172,7 @@ func (noRegistry) Fetch(_ context.Context, m cuemodule.Version) (cuemodule.Sourc
 func (noRegistry) ModuleVersions(context.Context, string) ([]string, error) { return nil, nil }
 
 func noModule(m cuemodule.Version) error {
-	return problem.New(api.Invalid, "the module %v is not available: a specification imports providers, CUE's own packages, and packages of its own module", m)
+	return problem.New(api.Invalid, "module %v is not available: a specification can import only providers, the CUE standard library and packages of its own module", m)
 }
 
 // keys are the names of the fields of a struct that are set, in the order of the

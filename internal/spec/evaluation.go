@@ -45,9 +45,9 @@ func Begin(root Root, limits Limits) (*Evaluation, error) {
 		limits.Answer = answerMax
 	}
 	e := &Evaluation{script: r.script, name: root.Name, task: confine.Task{Work: Work, Limits: limits, Words: confine.Words{
-		Do: "evaluate " + root.Name, Doing: "evaluating", Subject: "it", Answer: "what it comes to",
-		LessWork: "look for loops inside loops, lists that are generated, text and lists that are doubled, and alternatives that multiply",
-		LessSaid: "a specification comes to one file of configuration; divide it into several stacks",
+		Do: "evaluate " + root.Name, Doing: "evaluating", Subject: "it", Answer: "the generated configuration",
+		LessWork: "look for nested loops, large generated lists, repeatedly doubled strings or lists, and combinations of many disjunctions",
+		LessSaid: "split the specification into several stacks",
 	}}}
 	if e.process, err = e.task.Start(); err != nil {
 		return nil, err
@@ -212,7 +212,7 @@ func (w *worker) attempt(req request, raw []byte) (a answer, sane bool) {
 	defer func() {
 		if recover() != nil {
 			a, sane = answer{Error: fail(invalid("evaluating %s: CUE panicked", w.name(req)).
-				WithHint("the specification found a fault in CUE, and that is worth reporting; leave out half of it until it is found"))}, false
+				WithHint("this is a bug in CUE; remove parts of the specification to isolate it, and report it"))}, false
 		}
 	}()
 	err := w.do(req, raw, &a)

@@ -8,7 +8,7 @@ import (
 	"syscall"
 )
 
-var errIrregular = errors.New("it is no regular file")
+var errIrregular = errors.New("not a regular file")
 
 // cause is what went wrong with a file, without its path.
 func cause(err error) error {

@@ -22,14 +22,14 @@ func (c *compiler) outputs() error {
 	}
 	it, err := v.Fields()
 	if err != nil || v.IncompleteKind() != cue.StructKind {
-		return c.src.wrong(v, "each output has a name").WithHint("write: $output: NAME: VALUE")
+		return c.src.wrong(v, "must be a struct of named outputs").WithHint("write: $output: NAME: VALUE")
 	}
 	c.out.Outputs = map[string]map[string]any{}
 	for it.Next() {
 		name := it.Selector().Unquoted()
 		if !outputName.MatchString(name) {
-			return c.src.wrong(it.Value(), "the tool has no output of this name").
-				WithHint("others read it by its name: letters, digits, _ and -, and a letter or _ first")
+			return c.src.wrong(it.Value(), "invalid output name").
+				WithHint("use letters, digits, _ and -, starting with a letter or _")
 		}
 		e, err := c.argument(it.Value())
 		if err != nil {
@@ -76,7 +76,7 @@ func (c *compiler) settings(s *Specification) error {
 			if best := closest(name, []string{"state", "refresh"}); best != "" {
 				return wrong.WithHint("did you mean %s?", best)
 			}
-			return wrong.WithHint("policies are named by whoever runs assize, not by a specification")
+			return wrong.WithHint("a specification cannot select policies; use --policy or assize.yaml")
 		}
 	}
 	return nil
@@ -92,8 +92,8 @@ func (c *compiler) refresh(v cue.Value, s *Specification) error {
 	text, err := v.String()
 	age, wrong := time.ParseDuration(text)
 	if err != nil || wrong != nil || age <= 0 {
-		return c.src.wrong(v, "it is true, false, or an age").
-			WithHint(`write $settings: refresh: "1h" to have nothing looked at again for an hour; the tools refresh everything or nothing`)
+		return c.src.wrong(v, "invalid value %v: must be true, false or a positive duration", v).
+			WithHint(`for example, $settings: refresh: "1h" skips refreshing for an hour; it applies to all resources`)
 	}
 	s.Refresh.Age = age
 	return nil
@@ -111,7 +111,7 @@ func (c *compiler) terraform(name string, value any) {
 func (c *compiler) backend(v cue.Value) error {
 	names := keys(v)
 	if len(names) != 1 {
-		return c.src.wrong(v, "$settings.state names one backend, and this has %d", len(names)).
+		return c.src.wrong(v, "must configure exactly one backend, got %d", len(names)).
 			WithHint(`write: $settings: state: s3: {bucket: "...", key: "...", region: "..."}`)
 	}
 	e, err := c.argument(v.LookupPath(cue.MakePath(cue.Str(names[0]))))
@@ -119,12 +119,12 @@ func (c *compiler) backend(v cue.Value) error {
 		return err
 	}
 	if strings.Contains(e.code(), "${") {
-		return c.src.wrong(v, "where the state is must be known before anything is applied").
-			WithHint("write it as text that needs no apply")
+		return c.src.wrong(v, "the backend configuration cannot depend on values known only after apply").
+			WithHint("use values that do not refer to resources or OpenTofu functions")
 	}
 	settings, ok := e.json().(map[string]any)
 	if !ok {
-		return c.src.wrong(v, "the settings of a backend are a struct")
+		return c.src.wrong(v, "invalid backend configuration: must be a struct")
 	}
 	if names[0] == "local" {
 		filed(settings)

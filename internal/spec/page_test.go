@@ -40,18 +40,15 @@ func TestPage(t *testing.T) {
 }
 
 var (
-	block  = regexp.MustCompile(`(?m)^\n((?:        .*\n|\n)+)`)    // within a rule
+	block  = regexp.MustCompile("(?s)```cue\n(.*?)```")
 	inline = regexp.MustCompile("`([a-z$]+: [^`]*\\.#[A-Z][^`]*)`") // `$random: rnd.#Provider`
 )
 
-// examples are the blocks within rules, and what is a field of CUE within a line. What
-// is left out of one is nothing. What is typed, and what the tool prints, is no example.
+// examples returns the fenced CUE blocks and inline CUE fields of a page.
 func examples(page string) []string {
 	var all []string
 	for _, m := range slices.Concat(block.FindAllStringSubmatch(page, -1), inline.FindAllStringSubmatch(page, -1)) {
-		if typed := strings.TrimSpace(m[1]); !strings.HasPrefix(typed, "assize ") && !strings.HasPrefix(typed, "Error: ") {
-			all = append(all, strings.ReplaceAll(m[1], "{...}", "{}")+"\n")
-		}
+		all = append(all, strings.ReplaceAll(m[1], "{...}", "{}")+"\n")
 	}
 	return all
 }

@@ -68,8 +68,8 @@ func (t *reader) findModule(dir string) error {
 	for ; ; dir = filepath.Dir(dir) {
 		data, err := readFile(filepath.Join(dir, "cue.mod", "module.cue"), moduleFileMax)
 		if len(data) > moduleFileMax {
-			return invalid("%s is too large for what it is: more than %d KiB", filepath.Join(dir, "cue.mod", "module.cue"), moduleFileMax>>10).
-				WithHint("a module has a name and a version of the language; nothing else there counts")
+			return invalid("%s is too large: the limit is %d KiB", filepath.Join(dir, "cue.mod", "module.cue"), moduleFileMax>>10).
+				WithHint("the file needs only the module name and the language version")
 		}
 		if err == nil {
 			if name := moduleName(data); name != "" {
@@ -111,7 +111,7 @@ func moduleName(data []byte) string {
 func (t *reader) load(dir string) error {
 	entries, err := os.ReadDir(t.path(dir))
 	if err != nil {
-		return problem.New(api.NotFound, "%s cannot be read: %w", t.shown(dir), err)
+		return problem.New(api.NotFound, "cannot read %s: %w", t.shown(dir), err)
 	}
 	for _, e := range entries {
 		name := path.Join(dir, e.Name())
@@ -120,12 +120,12 @@ func (t *reader) load(dir string) error {
 		}
 		data, err := readFile(t.path(name), textMax-t.size)
 		if err != nil {
-			return invalid("%s cannot be read: %v", t.shown(name), cause(err)).WithHint("a specification consists of files of text: remove it, or put what it leads to in its place")
+			return invalid("cannot read %s: %v", t.shown(name), cause(err)).WithHint("remove it, or replace it with a readable regular file")
 		}
 		t.Files[name], t.size = data, t.size+len(data)
 		if t.size >= textMax || len(t.Files) > filesMax {
-			return invalid("the files of %s are more than a specification may have: %d files, or %d MiB", t.Name, filesMax, textMax>>20).
-				WithHint("what is not configuration does not belong in a package of CUE; let the tool read it")
+			return invalid("specification %s is too large: the limits are %d files and %d MiB", t.Name, filesMax, textMax>>20).
+				WithHint("move data out of the CUE package and read it with tofu.#file")
 		}
 	}
 	return nil

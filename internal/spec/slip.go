@@ -107,11 +107,11 @@ func (s *source) slips() error {
 			continue
 		}
 		names := slices.DeleteFunc(slices.Sorted(maps.Keys(s.definitions.taken)), func(name string) bool { return !strings.Contains(name, "#") })
-		hint := "nothing refers to it; what a definition is given counts only if the definition says so"
+		hint := "remove it, or declare it in the component's definition"
 		if best := closest(g.name, append(names, ofPackages...)); best != "" {
 			hint = "did you mean " + best + "?"
 		}
-		return invalid("%s", located("evaluating "+s.Name+":\n"+g.name+": no definition takes this", []string{s.position(g.at)})).WithHint("%s", hint)
+		return invalid("%s", located("evaluating "+s.Name+":\n"+g.name+": unknown component parameter", []string{s.position(g.at)})).WithHint("%s", hint)
 	}
 	return nil
 }

@@ -40,11 +40,11 @@ func parse(t script) (*source, error) {
 	w := &walker{script: &s.script, load: func(string) error { return nil }, visit: s.note,
 		follow: func(full string, at token.Pos) { s.imports[full] = at }}
 	if err := w.walk(); err != nil {
-		return nil, s.refuse(err).WithHint("in CUE a field is name: value, and one struct is built from another with &, as in web: $random.#Resource.random_pet & {length: 2}")
+		return nil, s.refuse(err).WithHint("CUE writes fields as name: value and combines structs with &, as in web: $random.#Resource.random_pet & {length: 2}")
 	}
 	if w.own == 0 {
-		return nil, invalid("%s holds no CUE file of the package %s", s.Name, Package).
-			WithHint("a specification begins with: package %s", Package)
+		return nil, invalid("%s has no CUE files in package %s", s.Name, Package).
+			WithHint("start each specification file with: package %s", Package)
 	}
 	return s, nil
 }
@@ -170,8 +170,8 @@ func (w *walker) imports(f *ast.File) error {
 		dir := path.Join(home, rel)
 		err = w.pkg(dir, name)
 		if errors.Is(err, fs.ErrNotExist) {
-			return invalid("%s", located(fmt.Sprintf("import failed: there is no directory %s for %q", w.shown(dir), text), []string{w.at(spec.Pos())})).
-				WithHint("the module %s begins in %s: correct the path, or make the directory", w.Module, w.shown(home))
+			return invalid("%s", located(fmt.Sprintf("import failed: directory %s not found for %q", w.shown(dir), text), []string{w.at(spec.Pos())})).
+				WithHint("the root of module %s is %s; correct the import path or create the directory", w.Module, w.shown(home))
 		}
 		if err != nil {
 			return err

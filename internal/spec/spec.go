@@ -1,13 +1,10 @@
-// Package spec turns a specification in CUE into configuration of the tools: it
-// evaluates the package "estate" of a directory against the schemas of its
-// providers and emits one file of JSON. It runs no tool and no provider; where the
-// schemas come from is for its caller. It reads the text here, and does all the rest in
-// a confined process ([Evaluation]): a specification is a program that need not end.
+// Package spec compiles a CUE specification (package "estate") to one OpenTofu JSON
+// configuration file. The caller supplies the provider schemas. Evaluation may not
+// terminate, so it runs in a child process with resource limits ([Evaluation]).
 //
-// The idea to know: a value that is known only after apply carries its address with
-// it, in a definition beside the value, wherever the specification takes it
-// (docs/spec.md, rules 12 to 16). So a reference is an ordinary reference of CUE,
-// and what comes out in its place is an expression of the tool.
+// Each resource attribute carries its address in a definition next to its value. The
+// address survives ordinary CUE references and is emitted as an OpenTofu expression
+// (docs/spec.md).
 package spec
 
 import (
@@ -85,7 +82,7 @@ func (t Tools) Decode(wanted func(typ string) bool) (Toolbox, error) {
 		All map[string]*schema.Function `json:"function_signatures"`
 	}
 	if err := json.Unmarshal(t.Functions, &f); err != nil {
-		return Toolbox{}, problem.New(api.Unavailable, "the tool's list of its functions cannot be read: %w", err)
+		return Toolbox{}, problem.New(api.Unavailable, "cannot parse the tool's function signatures: %w", err)
 	}
 	return Toolbox{Providers: decoded.Providers, Functions: f.All}, nil
 }

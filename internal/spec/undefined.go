@@ -21,7 +21,7 @@ var sections = []string{"#Data", "#Ephemeral", "#Function", "#Resource"}
 // undefined says what may be meant by a selector that leads nowhere, such as the
 // misspelt type in $random.#Resource.random_pett.
 func (s *source) undefined(e errors.Error) string {
-	const nothing = "nothing of that name is there"
+	const nothing = "the field does not exist; check the spelling"
 	sel := s.selectorAt(e.Position())
 	if sel == nil || s.found == nil {
 		return nothing
@@ -36,19 +36,19 @@ func (s *source) undefined(e errors.Error) string {
 				return word + " is in " + other + ", not in " + section + ": write " + strings.TrimSuffix(of, section) + other + "." + word
 			}
 		}
-		return "no provider that is imported has " + word + " in " + section + meantOr(word, s.found.types(section))
+		return "no imported provider has " + word + " in " + section + meantOr(word, s.found.types(section))
 	case slices.Contains(sections, word):
-		return "resources are built from the field of a provider: write $random: " + of + ".#Provider, and then $random." + word
+		return "declare the provider first: write $random: " + of + ".#Provider, then use $random." + word
 	case strings.HasPrefix(word, "#"):
-		return of + " has no " + word + meantOr(word, s.found.definitions())
+		return of + " has no definition " + word + meantOr(word, s.found.definitions())
 	}
 	if at := slices.Index(e.Path(), of); at > 0 {
-		return "in CUE the nearest field of a name counts: " + of + " is here " + strings.Join(e.Path()[:at+1], ".") +
-			" itself; give one of the two another name"
+		return "the name is shadowed: here " + of + " refers to " + strings.Join(e.Path()[:at+1], ".") +
+			" itself; rename one of the two fields"
 	}
 	for _, i := range s.found.items {
 		if i.String() == of {
-			return i.typ + " has no " + word + meantOr(word, s.found.readable(i))
+			return i.typ + " has no attribute " + word + meantOr(word, s.found.readable(i))
 		}
 	}
 	return nothing

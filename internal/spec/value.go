@@ -14,8 +14,8 @@ import (
 // no other address than its own is no reference.
 func (c *compiler) expression(v cue.Value, at string) (expression, error) {
 	if unplaced(v) {
-		return nil, c.src.wrong(v, "it refers to a resource that no field of the specification holds, so that nobody makes it").
-			WithHint("put the resource into a regular field: what a hidden field, a definition or a let holds is not made")
+		return nil, c.src.wrong(v, "refers to a resource that is not declared in a regular field").
+			WithHint("move the resource to a regular field; resources in hidden fields, definitions and let clauses are not created")
 	}
 	refs := references(v, at)
 	if len(refs) > 0 {
@@ -109,8 +109,8 @@ func (c *compiler) nearest(v cue.Value, refs []string) (string, error) {
 		}
 	}
 	slices.Sort(refs)
-	return "", c.src.wrong(v, "it unifies values that are known only after apply: %s", strings.Join(refs, ", ")).
-		WithHint("nothing shows before an apply that they are equal; use one of them, or compare them in a policy on the plan")
+	return "", c.src.wrong(v, "cannot unify values that are known only after apply: %s", strings.Join(refs, ", ")).
+		WithHint("use one of the values, or compare them in a plan policy")
 }
 
 // lookup is the value at an address of the tool.
@@ -159,7 +159,7 @@ func (c *compiler) counted(v cue.Value, name string, given int) error {
 	if given >= least && (f.Variadic != nil || given == least) {
 		return nil
 	}
-	return c.src.wrong(v, "%s is called with %d arguments, and takes %d", name, given, least).
+	return c.src.wrong(v, "wrong number of arguments to %s: got %d, expected %d", name, given, least).
 		WithHint("write (tofu.#%s & {#args: [%s]}).result", name, strings.Join(takes, ", "))
 }
 
@@ -167,8 +167,8 @@ func (c *compiler) counted(v cue.Value, name string, given int) error {
 func (c *compiler) argument(v cue.Value) (expression, error) {
 	e, err := c.expression(v, "")
 	if err == nil && e == nil {
-		return nil, c.src.wrong(v, "the value is needed here, and it has none").
-			WithHint("give it a value: what stands there is only a type or a constraint")
+		return nil, c.src.wrong(v, "missing value").
+			WithHint("set a concrete value; a type or constraint is not enough")
 	}
 	return e, err
 }
@@ -195,8 +195,8 @@ func (c *compiler) template(v, parts cue.Value) (expression, error) {
 		case plain, code:
 			all = append(all, e)
 		default:
-			return nil, c.src.wrong(it.Value(), "a list or a struct cannot stand in a text").
-				WithHint("of a resource, take an attribute, as in \\(name.id); of a list, what tofu.#join or tofu.#jsonencode makes of it")
+			return nil, c.src.wrong(it.Value(), "cannot interpolate a list or struct into a string").
+				WithHint("select a resource attribute, as in \\(name.id), or convert the value with tofu.#join or tofu.#jsonencode")
 		}
 	}
 	if s, err := v.String(); err == nil && !slices.ContainsFunc(all, func(e expression) bool { _, is := e.(code); return is }) {

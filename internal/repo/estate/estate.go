@@ -1,12 +1,10 @@
-// Package estate finds out from the text of a specification in CUE where its state
-// is kept, which other states it reads, and of which packages it is made. It knows
-// no provider, runs nothing, and works within bounds whatever the text says: it
-// evaluates constants, and not CUE (docs/scan.md, rules 39 to 42).
+// Package estate statically scans a CUE specification for its backend, remote state
+// references and imported packages. It resolves constants within fixed limits, without
+// providers or the CUE evaluator (docs/scan.md).
 //
-// The idea to know: CUE only ever adds. If one of the structs that a field is made
-// of says that it is "s3", it is "s3" or there is an error; nothing can make another
-// text of it. So what is found is sure, however much of the rest is not understood,
-// and only what is not found may be there all the same.
+// Unification never changes a concrete value: if one conjunct sets a field to "s3", the
+// result is "s3" or an error. Values that the scan finds are therefore correct, but it
+// may miss some.
 package estate
 
 import (

@@ -1,11 +1,9 @@
-// Package convert turns a stack in the tools' own language into a specification: it
-// reads a plan of the stack, which holds its state and its configuration, and writes
-// CUE that comes to the same. It runs nothing and knows no directory.
+// Package convert generates a CUE specification from the plan of an HCL stack. It runs
+// no processes.
 //
-// The idea to know: what the tools print of a configuration says which attributes are
-// set, and what each refers to, but not how it is computed. So every value is taken
-// from the state, and written as a reference, or as text with references in it, where
-// what the configuration refers to has that very value (docs/spec.md, rule 27).
+// Plan JSON records each attribute's references but not its expression. Values
+// therefore come from the state, and become references or interpolations where a
+// referenced attribute has a matching value (docs/spec.md).
 package convert
 
 import (
@@ -80,7 +78,7 @@ func Convert(s Stack) (*Converted, error) {
 	c.collect()
 	c.place()
 	if len(c.items) == 0 {
-		return nil, problem.New(api.Invalid, "the stack has nothing in its state: there is nothing to import").WithHint("apply it first, or write a specification anew")
+		return nil, problem.New(api.Invalid, "nothing to import: the stack's state has no resources").WithHint("apply the stack first, or write the specification by hand")
 	}
 	c.provide()
 	// Once to learn which names are needed, and which stand in the way; once to write.
@@ -89,7 +87,7 @@ func Convert(s Stack) (*Converted, error) {
 	c.left = nil
 	text, err := format.Source([]byte(c.text()))
 	if err != nil {
-		return nil, problem.New(api.Internal, "what was written is no CUE: %w", err)
+		return nil, problem.New(api.Internal, "the generated specification is not valid CUE: %w", err)
 	}
 	c.missing()
 	out := &Converted{Text: text, Left: c.sorted()}
@@ -138,12 +136,12 @@ func (c *converter) sorted() []Left {
 func (c *converter) missing() {
 	for _, change := range c.doc.Changes {
 		if actions := strings.Join(change.Change.Actions, " and "); actions != "no-op" && actions != "read" {
-			c.leave(change.Address, "apply the stack, and import it then", "the stack itself does not plan empty: %s", actions)
+			c.leave(change.Address, "apply the stack, then import it again", "the original stack has a pending change: %s", actions)
 		}
 	}
 	for _, s := range c.sources {
 		for _, block := range s.Others {
-			c.leave(block, "", "it is not in the specification")
+			c.leave(block, "", "block omitted: not supported in specifications")
 		}
 	}
 }

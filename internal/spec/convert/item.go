@@ -39,7 +39,7 @@ func (c *converter) meta(i *item) []string {
 		fields = append(fields, "$from: "+cueQuoted(from))
 	}
 	if len(i.config.Provisioners) > 0 {
-		c.leave(i.Address, "", "a specification has no provisioners: they run when it is made, and it is there already")
+		c.leave(i.Address, "", "provisioners omitted: not supported in specifications")
 	}
 	return fields
 }
@@ -58,7 +58,7 @@ func (c *converter) lifecycle(i *item, l *native.Lifecycle) []string {
 		fields = append(fields, "ignore_changes: "+cueList(ignored))
 	}
 	if len(l.Left) > 0 {
-		c.leave(i.Address, "", "of its lifecycle, %s is not written", strings.Join(l.Left, ", "))
+		c.leave(i.Address, "", "lifecycle settings omitted: %s", strings.Join(l.Left, ", "))
 	}
 	if len(fields) == 0 {
 		return nil
@@ -156,9 +156,9 @@ func merged(exprs []map[string]any, name string) (e native.Expression, set bool)
 
 // set is the value of an attribute, "" where there is none to write.
 func (c *converter) set(i *item, name string, value, marks any, e native.Expression, a *schema.Attribute) string {
-	secretly := "write it in a file that is not committed, such as secrets.cue: " + within(i.path, strings.ReplaceAll(name, ".", ": ")+": ...")
+	secretly := "set it in an uncommitted file, such as secrets.cue: " + within(i.path, strings.ReplaceAll(name, ".", ": ")+": ...")
 	if a.WriteOnly {
-		c.leave(i.Address, secretly, "%s is write-only: no state has it", name)
+		c.leave(i.Address, secretly, "%s omitted: write-only values are not stored in the state", name)
 		return ""
 	}
 	if value == nil {
@@ -175,7 +175,7 @@ func (c *converter) set(i *item, name string, value, marks any, e native.Express
 	w := &writing{reach: c.reach(e.References, i.at, i), c: c}
 	text := w.write(value, marks)
 	if w.secret {
-		c.leave(i.Address, secretly, "%s is sensitive and is not written", name)
+		c.leave(i.Address, secretly, "%s omitted: the value is sensitive", name)
 		return ""
 	}
 	i.used = append(i.used, w.used...)
@@ -209,7 +209,7 @@ func (c *converter) blocks(i *item, at string, values, marks any, exprs []any, n
 		if native.Empty(objects) {
 			return ""
 		}
-		c.leave(i.Address, "", "%s is written as the state has it: the configuration makes it in a dynamic block", at)
+		c.leave(i.Address, "", "dynamic block %s was replaced by its current values from the state", at)
 	}
 	var out []string
 	for k, o := range objects {

@@ -71,9 +71,9 @@ func (c *converter) enter(at scope, state native.ModuleState) {
 		}
 		switch {
 		case r.Deposed != "":
-			c.leave(r.Address, "apply the stack, which deletes it", "an object that was replaced is still there")
+			c.leave(r.Address, "apply the stack to destroy the deposed object", "deposed object omitted")
 		case i.config == nil:
-			c.leave(r.Address, "", "it is in the state, and the configuration does not have it")
+			c.leave(r.Address, "", "omitted: in the state but not in the configuration")
 		default:
 			c.items = append(c.items, i)
 		}
@@ -85,7 +85,7 @@ func (c *converter) enter(at scope, state native.ModuleState) {
 		}
 		of := at.module.Calls[all[1].name]
 		if of == nil || of.Module == nil {
-			c.leave(child.Address, "", "it is in the state, and the configuration does not have it")
+			c.leave(child.Address, "", "omitted: in the state but not in the configuration")
 			continue
 		}
 		up := at
@@ -168,7 +168,7 @@ func (c *converter) schemas() {
 			}
 		}
 		if i.schema == nil {
-			c.leave(i.Address, "", "its provider does not know it")
+			c.leave(i.Address, "", "omitted: the provider schema does not define this type")
 		}
 		return i.schema == nil
 	})

@@ -107,12 +107,12 @@ func (c *converter) setting(p *provider, name string, s *schema.Provider) string
 	}
 	a := s.Config.Block.Attributes[name]
 	e := native.ExpressionOf(p.config.Expressions[name])
-	hint := "write it: " + p.name + ": " + cueField(name) + ": ..."
+	hint := "set it by hand: " + p.name + ": " + cueField(name) + ": ..."
 	switch {
 	case a == nil:
-		c.leave(address, hint, "the block %s is not written", name)
+		c.leave(address, hint, "block %s omitted", name)
 	case a.Sensitive || c.stack.Secret(name):
-		c.leave(address, "leave it to the environment, or write it in a file that is not committed: "+p.name+": "+cueField(name)+": ...", "%s may be a secret and is not written", name)
+		c.leave(address, "set it with an environment variable or in an uncommitted file: "+p.name+": "+cueField(name)+": ...", "%s omitted: it may be a secret", name)
 	case e.IsConstant:
 		w := &writing{reach: &reach{}, c: c}
 		return cueField(name) + ": " + w.write(e.Constant, nil)
@@ -123,7 +123,7 @@ func (c *converter) setting(p *provider, name string, s *schema.Provider) string
 			w := &writing{reach: r, c: c}
 			return cueField(name) + ": " + w.take(r.all[0])
 		}
-		c.leave(address, hint, "%s is computed from %s, and only the tool knows what it is", name, strings.Join(native.Longest(e.References), ", "))
+		c.leave(address, hint, "%s omitted: it is computed from %s, and the plan does not record its value", name, strings.Join(native.Longest(e.References), ", "))
 	}
 	return ""
 }

@@ -21,9 +21,9 @@ func TestSettings(t *testing.T) {
 		{Backend{Kind: "local", Workspace: "default"}, nil, "[]"},
 		{Backend{Kind: "local", Workspace: "blue"}, nil, "[]"},
 		{Backend{Kind: "s3", Config: map[string]any{"bucket": "b", "profile": nil, "secret": "x"}, Workspace: "default"},
-			[]string{"$settings: state: s3: {bucket: \"b\"}"}, "[backend.s3: secret may be a secret and is not written\n    leave it to the environment]"},
+			[]string{"$settings: state: s3: {bucket: \"b\"}"}, "[backend.s3: secret omitted: it may be a secret\n    set it with an environment variable]"},
 		{Backend{Kind: "s3", Config: map[string]any{"bucket": "b"}, Workspace: "blue"}, []string{"$settings: state: s3: {bucket: \"b\"}"},
-			"[backend.s3: the state is that of the workspace blue, and a specification does not say which\n    say it of the stack in assize.yaml: workspace: blue]"},
+			"[backend.s3: the stack uses workspace blue, which a specification cannot select\n    configure the stack in assize.yaml with workspace: blue]"},
 		{Backend{Kind: "cloud", Config: map[string]any{"workspaces": map[string]any{"name": "blue"}}, Workspace: "blue"},
 			[]string{"$settings: state: cloud: {workspaces: {name: \"blue\"}}"}, "[]"},
 	} {

@@ -57,14 +57,14 @@ func (c *converter) settings() []string {
 		return nil
 	}
 	if b.Named() && !b.says() {
-		c.leave("backend."+b.Kind, "say it of the stack in assize.yaml: workspace: "+b.Workspace, "the state is that of the workspace %s, and a specification does not say which", b.Workspace)
+		c.leave("backend."+b.Kind, "configure the stack in assize.yaml with workspace: "+b.Workspace, "the stack uses workspace %s, which a specification cannot select", b.Workspace)
 	}
 	var fields []string
 	for _, name := range slices.Sorted(maps.Keys(b.Config)) {
 		switch v := b.Config[name]; {
 		case v == nil:
 		case c.stack.Secret(name):
-			c.leave("backend."+b.Kind, "leave it to the environment", "%s may be a secret and is not written", name)
+			c.leave("backend."+b.Kind, "set it with an environment variable", "%s omitted: it may be a secret", name)
 		default:
 			w := &writing{reach: &reach{}, c: c}
 			fields = append(fields, cueField(name)+": "+w.write(v, nil))
@@ -91,9 +91,9 @@ func (c *converter) outputs() string {
 		text := w.write(state.Value, marks)
 		switch shown := hidden && !slices.ContainsFunc(w.all, func(a candidate) bool { return a.sensitive && equal(a.value, state.Value) }); {
 		case state.Value == nil:
-			c.leave(address, "", "it has no value in the state")
+			c.leave(address, "", "omitted: the output has no value in the state")
 		case w.secret || shown:
-			c.leave(address, "", "it is sensitive, and the specification would show it: it is not written, and goes")
+			c.leave(address, "", "omitted: the specification would expose this sensitive value; the next apply removes the output")
 		default:
 			c.explain(address, "the value", w, e)
 			c.nested[name] = true
@@ -111,14 +111,14 @@ func (c *converter) explain(address, what string, w *writing, e native.Expressio
 	var refs []string
 	for _, ref := range native.Longest(e.References) {
 		if strings.HasPrefix(ref, "path.") && w.plain {
-			c.leave(address, `there, "\(tofu.#root)" leads to the specification`, "%s is made of %s: as it is now, it begins in the directory where the tool works for a specification", what, ref)
+			c.leave(address, `use "\(tofu.#root)" for the specification's directory`, "%s uses %s: the converted path is relative to .assize/spec", what, ref)
 		}
 		if first := steps(ref)[0].name; !slices.Contains([]string{"each", "count", "path", "terraform", "tofu", "self"}, first) {
 			refs = append(refs, ref)
 		}
 	}
 	if w.plain && !w.taken && len(refs) > 0 {
-		c.leave(address, "", "%s is written as the value that it has now; it is computed from %s", what, strings.Join(refs, ", "))
+		c.leave(address, "", "%s was replaced by its current value; the original is computed from %s", what, strings.Join(refs, ", "))
 	}
 }
 

@@ -1,5 +1,4 @@
-// Package naming is how what a specification calls something and what the tool calls
-// it follow from each other.
+// Package naming converts between CUE paths and OpenTofu resource names.
 package naming
 
 import (

@@ -1,6 +1,5 @@
-// Package schema reads what providers say of themselves and says it in CUE: one
-// package a provider, whose definitions are closed, typed and commented. It knows
-// nothing of any specification (docs/spec.md, rules 5 to 9).
+// Package schema parses provider schemas and generates one CUE package per provider,
+// with closed, typed and documented definitions (docs/spec.md).
 package schema
 
 import (
@@ -122,7 +121,7 @@ func Decode(data []byte, wanted func(typ string) bool) (*Schemas, error) {
 		return nil, unreadable(err)
 	}
 	if !strings.HasPrefix(all.FormatVersion, "1.") {
-		return nil, problem.New(api.Invalid, "the schemas of the providers have the format %q, and only 1.x is known", all.FormatVersion)
+		return nil, problem.New(api.Invalid, "unsupported provider schema format %q: must be 1.x", all.FormatVersion)
 	}
 	s := &Schemas{Providers: map[string]*Provider{}}
 	for source, p := range all.Providers {
@@ -159,5 +158,5 @@ func types(all map[string]json.RawMessage, wanted func(string) bool) (map[string
 }
 
 func unreadable(err error) error {
-	return problem.New(api.Invalid, "the schemas of the providers cannot be read: %w", err)
+	return problem.New(api.Invalid, "cannot parse the provider schemas: %w", err)
 }

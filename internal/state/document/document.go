@@ -1,9 +1,6 @@
-// Package document turns what the tool shows of a state into the document that
-// people and expressions see: without a secret, and with the names that a
-// specification has for things. It must not know where the state comes from.
-//
-// The idea to know: secrets are gone before anybody can ask, so no question can be
-// put that an answer would give one away to (docs/spec.md, rule 31).
+// Package document converts the JSON form of a state into the document used by state
+// list, show and query, with CUE paths for specifications. Secrets are masked before
+// any query runs, so an expression cannot reveal them (docs/spec.md).
 package document
 
 import (
@@ -140,7 +137,7 @@ func value(raw json.RawMessage) (any, error) {
 }
 
 func unreadable() error {
-	return problem.New(api.Unavailable, "the tool shows a state that cannot be read").WithHint("look at what `tofu show -json` prints")
+	return problem.New(api.Unavailable, "cannot parse the state printed by the tool").WithHint("check the output of `tofu show -json`")
 }
 
 // fill writes the document.
@@ -210,7 +207,7 @@ func (s *State) Find(name string) (Found, error) {
 	}
 	switch len(found) {
 	case 0:
-		return Found{}, problem.New(api.NotFound, "%s is not in the state", s.Redact(name)).WithHint("assize state list shows what is")
+		return Found{}, problem.New(api.NotFound, "%s is not in the state", s.Redact(name)).WithHint("run assize state list to see the addresses")
 	case 1:
 		return found[0], nil
 	}
@@ -218,16 +215,16 @@ func (s *State) Find(name string) (Found, error) {
 	for _, f := range found {
 		addresses = append(addresses, s.secrets.Address(f.Address))
 	}
-	return Found{}, problem.New(api.Invalid, "several objects in the state are called %s: %s", s.Redact(name), strings.Join(addresses, ", ")).
-		WithHint("name one by the tool's address")
+	return Found{}, problem.New(api.Invalid, "ambiguous name %s: matches %s", s.Redact(name), strings.Join(addresses, ", ")).
+		WithHint("use one of these resource addresses")
 }
 
 // Renamed is what the tool calls the object at another path of a specification.
 func (f Found) Renamed(path string) (string, error) {
 	before, ok := strings.CutSuffix(f.Address, f.Object.Name)
 	if !ok { // an instance of what no specification makes
-		return "", problem.New(api.Invalid, "%s was not made by a specification: nothing in one could be called like it", f.Object.Addr).
-			WithHint("tofu state mv, in .assize/spec")
+		return "", problem.New(api.Invalid, "cannot move %s: addresses with an instance key have no CUE path", f.Object.Addr).
+			WithHint("run tofu state mv in .assize/spec")
 	}
 	return before + naming.Tool(naming.Dotted(path)), nil
 }

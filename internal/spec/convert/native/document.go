@@ -1,5 +1,5 @@
-// Package native is what a stack in the tools' own language says of itself: what a plan
-// prints of its state and configuration, and, for what no plan prints, its files.
+// Package native reads an HCL stack for conversion: state and configuration from plan
+// JSON, and the settings that plans omit from the source files.
 package native
 
 import (
@@ -116,7 +116,7 @@ func Decode(plan []byte) (*Document, error) {
 	decoder := json.NewDecoder(bytes.NewReader(plan))
 	decoder.UseNumber()
 	if err := decoder.Decode(&d); err != nil {
-		return nil, problem.New(api.Invalid, "the plan of the stack cannot be read: %w", err)
+		return nil, problem.New(api.Invalid, "cannot parse the stack's plan: %w", err)
 	}
 	if d.Configuration.Root == nil {
 		d.Configuration.Root = &Module{}
