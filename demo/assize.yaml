@@ -1,6 +1,6 @@
-# The policies of this repository. assize.yaml stands at its root, and binds
-# every stack below it unless "stacks" says which.
+# Policies in the root assize.yaml apply to every stack in the repository,
+# unless "stacks" restricts them.
 policies:
   - path: policy/rules.json # rules as data: attributes, deletes, modules
-  - path: policy/budget.rego # Rego: what a whole plan adds up to
-  - path: policy/limits.cue # CUE: how far one plan may reach
+  - path: policy/budget.rego # Rego: totals across a plan
+  - path: policy/limits.cue # CUE: limits on the size of a change

@@ -1,70 +1,69 @@
 #!/usr/bin/env bash
-# The demonstration over several stacks: the estate of examples/estate is planned, applied, changed,
-# refused, mended and applied again, wave by wave, with the real OpenTofu; then somebody changes something
-# by hand, and one environment is given up. It asserts every exit code, so that it is a test as well.
+# Demonstrates rollouts, drift detection and destroy on a copy of examples/estate with OpenTofu. Checks
+# every exit code, so it also serves as a test.
 set -euo pipefail
 source "$(dirname "$0")/stage.sh"
 cp -R "$root"/examples/estate/. .
 export GIT_CONFIG_GLOBAL=/dev/null GIT_CONFIG_NOSYSTEM=1 GIT_PAGER=cat
 git init -q -b main
 git add -A
-git -c user.name=demo -c user.email=demo@example.com commit -q -m "the estate"
-git clean -qfdX # what somebody left in examples/estate
+git -c user.name=demo -c user.email=demo@example.com commit -q -m "Add stacks"
+git clean -qfdX # ignored files copied from examples/estate
 
-say "Twelve stacks: three environments, and what they share. Nothing in assize.yaml says what depends on
-# what; that is read from the code."
+say "This repository has twelve stacks across three environments. Assize finds their dependencies in the
+# Terraform code."
 run 0 "assize graph"
 
-say "Nothing of it is there yet. All of it is planned at once: a stack that reads the state of another is
-# planned against what that other one will be, and no plan of that kind can be applied."
+say "Plan every stack from scratch. A stack that reads remote state is planned against the planned outputs of
+# its dependencies. These conditional plans are previews and are never applied directly."
 run 0 "export TF_CLI_ARGS_plan=-concise"
 run 0 "assize plan --all"
 
-say "So the apply goes wave by wave. Before its turn, such a stack is planned again, judged again, and
-# goes on only if its changes are those that were shown. A hook has kept a log."
+say "Apply in waves. Each conditional stack is replanned, checked against the policies again, and applied
+# only if its changes match the preview. A post-apply hook logs each apply."
 run 0 "assize apply"
 run 0 "cat .cloud/log .cloud/teahouse.example.zone"
 
-say "A pull request: the networks get a third zone. One line, and nobody has edited the other stacks."
+say "A pull request adds a third zone to the networks by changing one line."
 run 0 "git switch -q -c third-zone"
 run 0 "sed -i 's/\"a\", \"b\"/\"a\", \"b\", \"c\"/' stacks/network/main.tf"
 run 0 "git diff --unified=0"
 run 0 "assize affected --base main"
 
-say "What it comes to, two and three stacks further on, before anything is applied: replicas, tasks, names.
-# And one environment cannot pay for it."
+say "The plan shows the downstream replicas, tasks and DNS records before anything is applied. The budget
+# policy denies the change in dev."
 run 5 "assize plan --base main"
 
-say "Two zones are enough for dev. Its stacks have nothing to do now, and the others are as they were."
+say "Keep dev at two zones. Its stacks now have no changes, and the other plans stay the same."
 run 0 "echo 'zones = [\"a\", \"b\"]' >>stacks/network/env/dev.tfvars"
 run 0 "assize plan --base main"
 
-say "Before the apply, somebody slips in another version of the shop. Networks and databases are applied as
-# they were judged; the shop is not what was judged any more, so it stops, and the names wait."
+say "The shop's image version changes between plan and apply. Networks and databases are applied as planned.
+# The services no longer match their reviewed plans, so they are refused and DNS is blocked."
 run 0 "sed -i 's/shop:1.4.0/shop:1.5.0/' stacks/service/main.tf"
 run 3 "assize apply"
 
-say "That is taken back. What is left is planned once more, and applied."
+say "Revert that edit, then plan and apply the remaining stacks."
 run 0 "git checkout -q stacks/service/main.tf"
 run 0 "assize plan 'stacks/service:*' stacks/dns"
 run 0 "assize apply"
 run 0 "cat .cloud/teahouse.example.zone"
 
-say "At night, somebody edits the zone by hand. A job that looks for drift every night finds it."
+say "The DNS zone is edited by hand. Drift detection reports it with exit code 2."
 run 0 "echo 'www A 192.0.2.1' >>.cloud/teahouse.example.zone"
 run 2 "assize drift"
 
-say "In the morning, that one stack is planned and applied."
+say "Plan and apply that stack to correct the drift."
 run 0 "assize plan stacks/dns"
 run 0 "assize apply stacks/dns"
 run 0 "assize drift stacks/dns"
 
-say "And dev is given up: what was made last goes first."
+say "Destroy the dev environment in reverse dependency order."
 run 0 "assize destroy 'stacks/*:dev' --yes"
 run 0 "ls .cloud"
 
-say "What to try next, in a copy of examples/estate (its README.md has more):
-#   assize graph --format html         what depends on what, as a page
-#   assize config stacks/service:prod  what is in force for a stack, and where each value came from
-#   assize plan --help                 which stacks, every flag and exit code
-# docs/rollouts.md says what a command over several stacks does, and docs/ci.md how a pipeline runs it."
+say "Try next, in a copy of examples/estate (see its README.md):
+#   assize graph --format html         draw the dependency graph
+#   assize config stacks/service:prod  show a stack's effective settings and their sources
+#   assize plan --help                 see how to select stacks
+# See docs/rollouts.md for multi-stack commands and docs/ci.md for pipelines."

@@ -1,42 +1,42 @@
 #!/usr/bin/env bash
-# The demonstration of specifications in CUE: the two environments of examples/spec are checked, planned,
-# applied and refactored, with the real OpenTofu. It asserts every exit code, so that it is a test as well.
+# Demonstrates CUE specifications on a copy of examples/spec with OpenTofu. Checks every exit code, so it
+# also serves as a test.
 set -euo pipefail
 source "$(dirname "$0")/stage.sh"
 cp -R "$root"/examples/spec/. .
 rm -rf ./*/.assize ./*/.terraform.lock.hcl ./*/terraform.tfstate*
 cat >assize.yaml </dev/null
 
-say "Two environments of one shop, in CUE. Three components, and providers on which the platform team has put
-# rules. Every attribute is checked against what its provider says of itself."
+say "Two environments are written in CUE, using three components and the platform team's provider
+# constraints. Every attribute is validated against its provider's schema."
 run 0 "cat dev/estate.cue"
 run 0 "assize spec check dev"
 
-say "What would be a surprise at the apply elsewhere is an error here, with its place and what to do."
+say "An invalid owner is reported before planning, with its source position and a hint."
 run 0 "sed -i 's/team-shop/sales/' dev/estate.cue"
 run 6 "assize plan dev"
 run 0 "sed -i 's/sales/team-shop/' dev/estate.cue"
 
-say "Both are stacks like any other: planned and applied together, under a policy."
+say "Plan and apply both stacks under a policy, just like HCL stacks."
 run 0 "export TF_CLI_ARGS_plan=-concise"
 run 0 "assize plan --all --policy policy/no-delete.cue"
 run 0 "assize apply --policy policy/no-delete.cue"
 
-say "A service gets another name. It says what it was called before, so everything moves, and nothing changes."
+say "Rename a service and declare its previous name. Its resources move in the state without being replaced."
 run 0 "sed -i 's/till: #image/checkout: #was: \"services.till\", checkout: #image/' dev/estate.cue"
 run 0 "assize plan dev --policy policy/no-delete.cue"
 run 0 "assize apply dev --policy policy/no-delete.cue"
 
-say "Without that word it would be made anew, and the policy refuses."
+say "Without the previous name, a rename would destroy and recreate the resources. The policy denies it."
 run 0 "sed -i 's/mail: /post: /' dev/estate.cue"
 run 5 "assize plan dev --policy policy/no-delete.cue"
 run 0 "sed -i 's/post: /mail: /' dev/estate.cue"
 
-say "Who applied what, when and under which policy is written down, and chained."
+say "The hash-chained audit log records the actor, time and policies of each apply."
 run 0 "assize log dev"
 
-say "What to try next:
-#   assize spec show dev               what OpenTofu is given
-#   assize mcp --policy FILE           the same for an agent, under policies that it cannot change
-#   assize server                      states, locks and people for a whole organisation
-# docs/spec.md says what can be written, docs/server.md how a server is run."
+say "Try next:
+#   assize spec show dev               print the generated OpenTofu configuration
+#   assize mcp --policy /PATH/TO/FILE  let an AI assistant plan and apply under your policy
+#   assize server                      host state, locks and access control for a team
+# See docs/spec.md for specifications and docs/server.md for running a server."

@@ -1,6 +1,6 @@
-# What demonstrations share; they source it, with -euo pipefail set. It leaves them in a directory of their
-# own, which is removed at the end, with the tools that `make demo` builds and no settings of the caller's.
-# What the tools keep for the next time, such as providers, goes there as well.
+# Shared demo setup; source it with -euo pipefail set. Enters a temporary directory, puts the tools built
+# by `make demo` on PATH, and clears the caller's TF_ and ASSIZE_ environment variables.
+# The directory also holds the caches and is removed on exit.
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 
 unset "${!TF_@}" "${!ASSIZE_@}"
@@ -19,10 +19,10 @@ if [ -t 1 ] && [ -z "${NO_COLOR:-}" ]; then
 	bold=$'\e[1m' plain=$'\e[0m'
 fi
 
-# say prints a paragraph about what comes next.
+# say prints the narration for the next step.
 say() { printf '\n%s# %s%s\n' "$bold" "$*" "$plain"; }
 
-# run CODE COMMAND prints the command as one would type it, runs it, and insists on its exit code.
+# run CODE COMMAND prints and runs the command, then checks its exit code.
 run() {
 	local want=$1 got=0
 	shift
@@ -30,7 +30,7 @@ run() {
 	eval "$*" || got=$?
 	[ "$got" = 0 ] || echo "(exit code $got)"
 	[ "$got" = "$want" ] || {
-		echo "demo: that command ends with exit code $want when all is well" >&2
+		echo "demo: expected exit code $want, got $got" >&2
 		exit 1
 	}
 }

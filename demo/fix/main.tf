@@ -1,4 +1,4 @@
-# The pull request again, after its author has read why it was refused.
+# The pull request with its policy violations fixed.
 
 terraform {
   required_providers {

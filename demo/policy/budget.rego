@@ -1,5 +1,5 @@
-# What one plan may add up to. A rule about a resource cannot see the sum, so
-# this one is written in Rego, by conftest's convention.
+# Limits a total across the plan. Per-resource rules cannot compute sums, so
+# this policy uses Rego, with conftest's conventions.
 package main
 
 import rego.v1
@@ -21,7 +21,7 @@ deny contains result if {
 	}
 }
 
-# What is not known before apply cannot be added up; that is not "within the budget".
+# An unknown value cannot be summed, so it must not pass as within budget.
 deny contains result if {
 	some rc in written
 	rc.change.after_unknown.input.disk_gb == true

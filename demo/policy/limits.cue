@@ -1,5 +1,5 @@
-// How far one change may reach, in CUE: the plan document must unify with this
-// file, and a value that is absent, null or unknown does not.
+// Limits the size of a change. The plan document must unify with this file;
+// absent, null and unknown values fail.
 summary: {
 	destroy:      0
 	blast_radius: <=8

@@ -1,5 +1,5 @@
-# What a pull request makes of it. The diff looks harmless: a new name for the
-# database, a block less, a worker, a motd, a module that somebody vendored.
+# The pull request looks harmless: it renames the database, removes a block,
+# and adds a worker, a motd and a vendored module.
 
 terraform {
   required_providers {

@@ -1,24 +1,24 @@
-# Teahouse sells tea from three environments. This file says what twelve stacks have in common.
+# Settings shared by the twelve stacks of Teahouse, a shop with three environments.
 
 stacks:
   instances:
-    from_var_files: "env/*.tfvars" # stacks/network/env/dev.tfvars makes stacks/network:dev
+    from_var_files: "env/*.tfvars" # stacks/network/env/dev.tfvars defines stacks/network:dev
 
 tool: tofu
 
-# Every state has its place: .cloud/state/dns.tfstate, .cloud/state/network/prod/terraform.tfstate.
+# One state per instance: .cloud/state/dns.tfstate, .cloud/state/network/prod/terraform.tfstate.
 backend_config:
   - "path=../../.cloud/state/{{ .Name }}.tfstate"
   - "workspace_dir=../../.cloud/state/{{ .Name }}"
 
 env:
   TF_VAR_environment: "{{ .Instance }}"
-  AWS_PROFILE: { plan: reader, apply: deployer } # whoever plans can change nothing
+  AWS_PROFILE: { plan: reader, apply: deployer } # plans use read-only credentials
 
 environments:
-  ":prod": production # the others run where their instance is called
+  ":prod": production # other instances use their own name as the environment
 
 policies:
-  - path: policy/rules.yaml # about a resource
-  - path: policy/budget.rego # about a whole stack
+  - path: policy/rules.yaml # checks each resource
+  - path: policy/budget.rego # checks each stack's total cost
     stacks: [stacks/network, stacks/database, stacks/service]

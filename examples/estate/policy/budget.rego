@@ -1,6 +1,6 @@
-# What one stack of an environment may cost in a month. A rule about a resource
-# cannot see the sum, and who adds a zone to a network does not have the price
-# of everything in mind that follows it there.
+# Limits each stack's monthly cost by environment. Per-resource rules cannot
+# compute sums, and the downstream cost of adding a zone to a network is easy
+# to overlook.
 package main
 
 import rego.v1
@@ -11,7 +11,7 @@ environment := input.variables.environment.value
 
 limit := budget_eur[environment]
 
-# All that will be there, whether this plan changes it or not.
+# Includes every resource that exists after apply, even if unchanged.
 present contains rc if {
 	some rc in input.resource_changes
 	rc.type == "terraform_data"
@@ -29,8 +29,8 @@ deny contains result if {
 	}
 }
 
-# What cannot be added up is not "within the budget". Rego's "not" takes a whole
-# rule here: of an expression with a value that is missing it says nothing.
+# An unknown cost must not pass as within budget. Negate a helper rule, because
+# "not" on an expression with an undefined argument is itself undefined.
 deny contains {"rule": "budget", "msg": "there is no budget for this environment"} if not limit
 
 deny contains result if {

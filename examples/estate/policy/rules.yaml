@@ -1,4 +1,4 @@
-# What holds for every resource, in every environment.
+# Resource rules for all environments.
 
 - id: owner
   level: deny

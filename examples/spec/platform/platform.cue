@@ -1,5 +1,5 @@
-// Package platform is what the platform team gives to everybody: providers, with the
-// rules that hold for all that is built through them.
+// Package platform defines the shared providers. Their constraints apply to every
+// resource built from them.
 package platform
 
 import (
@@ -7,7 +7,7 @@ import (
 	tf "terraform.io/builtin/terraform"
 )
 
-// #Random makes names of at least two words that belong to somebody.
+// #Random constrains pet names to at least two words and a team owner.
 #Random: rnd.#Provider & {
 	#Resource: random_pet: {
 		length: >=2
@@ -15,7 +15,7 @@ import (
 	}
 }
 
-// #Providers are those that a component needs.
+// #Providers lists the providers passed to each component.
 #Providers: {
 	random: #Random
 	tf:     _tf

@@ -1,4 +1,4 @@
 #!/bin/sh
-# Keeps a log of who applied what, in the order in which it happened.
+# Appends each apply to a log.
 cd "$(dirname "$0")/../.." || exit
 echo "$AWS_PROFILE applied $ASSIZE_STACK" >>.cloud/log

@@ -1,4 +1,4 @@
-# A subnet and the gateway through which it reaches the world.
+# A subnet and its internet gateway.
 
 variable "network" { type = string }
 variable "name" { type = string }

@@ -1,4 +1,4 @@
-# The names that the world knows. Nobody outside needs dev.
+# Public DNS records for staging and prod.
 
 terraform {
   backend "local" {}

@@ -1,5 +1,5 @@
-# Asks the shop, by its public names, whether it is there. It reads nobody's
-# state, so .assize.yaml has to say what it comes after.
+# Health checks for the shop's public hostnames. This stack reads no remote
+# state, so .assize.yaml declares its dependency.
 
 terraform {
   backend "local" {}

@@ -1,4 +1,4 @@
-# Where the images are. One registry serves every environment.
+# The container registry shared by all environments.
 
 terraform {
   backend "local" {}

@@ -1,4 +1,4 @@
-# Three instances by name; their sizes are too small a matter for files.
+# Three instances, configured inline instead of in var files.
 workspace: "{{ .Instance }}"
 instances:
   dev:

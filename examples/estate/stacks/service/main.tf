@@ -1,4 +1,4 @@
-# The shop of one environment: a task in each subnet, and what it is configured with.
+# The shop service of one environment: its configuration and a task in each subnet.
 
 terraform {
   backend "local" {}

@@ -1,4 +1,4 @@
-// Package database is a database, its user, and where its backups go.
+// Package database defines a database, its user and its backup location.
 package database
 
 import "teahouse.example/platform"

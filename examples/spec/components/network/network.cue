@@ -1,4 +1,4 @@
-// Package network is a network with a subnet for each zone.
+// Package network defines a network with a subnet in each zone.
 package network
 
 import "teahouse.example/platform"

@@ -1,4 +1,4 @@
-// Package service is a service with as many replicas as it needs.
+// Package service defines a service and its replicas.
 package service
 
 import (
@@ -14,7 +14,7 @@ import (
 	#replicas: int & >=1 & <=9
 	#subnet!:   string // id
 	#settings: [string]: string
-	#was: string | *"" // the path that the service had before
+	#was: string | *"" // previous path, if the service was renamed
 
 	_moved: {
 		for part in ["name", "config"] {
