@@ -13,6 +13,7 @@ const Wildcard = "\x00"
 // A PartialRead is a state read whose address is not completely known.
 type PartialRead struct {
 	Patterns []State // it reads a state that matches one of them; nil if the backend is unknown
+	Fallback []State // the patterns if variable defaults are overridden
 	Block    string  // position and name of the data source
 	Through  string  // the module that contains it; "" for the stack itself
 }

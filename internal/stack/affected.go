@@ -217,9 +217,9 @@ func (s *search) propagate() {
 			from = append(from, i)
 		}
 	}
-	s.moved = closure(len(s.moved), from, func(i int) []int { return slices.Concat(s.g.neededBy[i], s.g.unordered[i]) })
+	s.moved = closure(len(s.moved), from, func(i int) []int { return slices.Concat(s.g.neededBy[i], s.g.possible[i]) })
 	for i := range s.moved {
-		for _, reader := range s.g.unordered[i] {
+		for _, reader := range s.g.possible[i] {
 			if s.moved[i] {
 				s.bring(reader, api.ReasonReadsState, s.g.keys[i])
 			}

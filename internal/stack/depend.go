@@ -116,7 +116,7 @@ func (b *builder) shareStates() {
 func (b *builder) read(i int) {
 	ignored := b.ignored(i)
 	for _, r := range b.stacks[i].PartialReads {
-		b.loose = append(b.loose, looseRead{from: i, patterns: addressesOf(r.Patterns...), block: r.Block, through: r.Through})
+		b.loose = append(b.loose, looseRead{from: i, patterns: addressesOf(r.Patterns...), fallback: r.Fallback, block: r.Block, through: r.Through})
 	}
 	for _, state := range sortedStates(b.stacks[i].Reads) {
 		owners, through := b.states[state.canonical()], b.stacks[i].Through[state]

@@ -31,6 +31,7 @@ type Graph struct {
 	blocked   map[int]string // node: the cycle that it is on or depends on
 	loose     []looseRead
 	unordered map[int][]int // node: probable readers whose edge would close a cycle
+	possible  map[int][]int // node: readers that a change affects although they have no edge
 	warnings  []Warning
 
 	shape api.Graph
@@ -204,6 +205,7 @@ const none = -1
 func newBuilder(s Scanned) (*builder, error) {
 	b := &builder{states: map[State][]int{}}
 	b.warnings, b.blocked, b.unordered = slices.Clone(s.Notes), map[int]string{}, map[int][]int{}
+	b.possible = map[int][]int{}
 	for _, text := range s.Warnings {
 		b.warnings = append(b.warnings, Warning{Text: text})
 	}

@@ -11,6 +11,7 @@ import (
 type looseRead struct {
 	from     int
 	patterns []address
+	fallback []State
 	state    State  // if the address is completely known
 	block    string // otherwise
 	through  string
@@ -30,10 +31,17 @@ func (b *builder) addProbable() {
 	}
 	index := indexAddresses(b.stacks)
 	var guesses []guess
-	for _, r := range b.loose {
+	for i, r := range b.loose {
 		owners := index.owners(r.patterns)
 		to := b.choose(r.from, owners)
 		switch {
+		case len(owners) == 0 && r.fallback != nil: // too weak for an edge, but not to be missed
+			b.loose[i].patterns = append(r.patterns, addressesOf(r.fallback...)...)
+			owners = index.owners(b.loose[i].patterns)
+			if to = b.choose(r.from, owners); to != none && to != r.from && !slices.Contains(b.ignored(r.from), to) {
+				b.possible[to] = append(b.possible[to], r.from)
+			}
+			b.warnUnresolved(b.loose[i], owners, index)
 		case to == none:
 			b.warnUnresolved(r, owners, index)
 		case to != r.from && !b.hasEdge(r.from, to) && !slices.Contains(b.ignored(r.from), to):
@@ -52,6 +60,7 @@ func (b *builder) addProbable() {
 		if inKnot(g.from, g.to) {
 			if closure(len(b.keys), []int{g.to}, b.needed)[g.from] {
 				b.unordered[g.to] = append(b.unordered[g.to], g.from)
+				b.possible[g.to] = append(b.possible[g.to], g.from)
 				b.warn(droppedEdge, g.from, "%s probably reads the state of %s, but that order would close a cycle; %s", b.keys[g.from], b.keys[g.to], droppedEdge.fix)
 				continue
 			}
@@ -128,8 +137,13 @@ func (s *search) orphaned(former []Stack) (warnings []Warning) {
 	})
 	index := indexAddresses(former)
 	for _, r := range s.g.loose {
-		for _, i := range index.owners(r.patterns) {
-			key, reader := former[i].Key, s.g.stacks[r.from].Key
+		owners, reader := index.owners(r.patterns), s.g.stacks[r.from].Key
+		for _, i := range owners {
+			key := former[i].Key
+			namesake := Key{Path: key.Path, Instance: reader.Instance}
+			if key != namesake && slices.ContainsFunc(owners, func(j int) bool { return former[j].Key == namesake }) {
+				continue
+			}
 			if now, _ := s.g.Stack(key); key == reader || anyPair(r.patterns, now.addresses(), likely) {
 				continue
 			}

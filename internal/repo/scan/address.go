@@ -77,6 +77,19 @@ func (s scope) addReads(st *stack.Stack, b *building) {
 	})
 }
 
+// addFallbacks adds to each read the patterns that its block has in this scope.
+func (s scope) addFallbacks(reads []stack.PartialRead) {
+	var wider stack.Stack
+	s.addReads(&wider, &building{})
+	patterns := map[string][]stack.State{}
+	for _, r := range wider.PartialReads {
+		patterns[r.Block] = append(patterns[r.Block], r.Patterns...)
+	}
+	for i := range reads {
+		reads[i].Fallback = patterns[reads[i].Block]
+	}
+}
+
 // locateState sets the state of a stack, or patterns for it (docs/scan.md, rule 46).
 func (p place) locateState(st *stack.Stack, workspace, dir string) {
 	st.State, st.StatePatterns = p.state(workspace, dir), nil

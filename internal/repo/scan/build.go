@@ -160,6 +160,12 @@ func (s *scanner) buildInstance(dir string, e settings.Effective, b *building) {
 		}
 	}
 	own.addReads(&st, b)
+	if given.incomplete && len(st.PartialReads) > 0 {
+		// The var file that is evidently missing may also override defaults.
+		strict := *given
+		strict.noDefaults = true
+		s.evaluate(d, tool, own.run.workspace, &strict).addFallbacks(st.PartialReads)
+	}
 	if d.spec != nil {
 		st.Calls = slices.Concat(st.Calls, d.spec.calls)
 		files = append(files, d.spec.files...)

@@ -65,6 +65,9 @@ type assignment struct {
 	env      map[string]settings.PerMode
 	read     func() []varFile // in the order in which the tool merges them
 	warnings []string
+
+	incomplete bool // a required variable had no value
+	noDefaults bool // treat defaults as unknown
 }
 
 // assign says what the variables of the stack of directory d are. It reads var
@@ -169,6 +172,9 @@ func (a *assignment) value(name string, attrs map[string]hcl.Expression) cty.Val
 		}
 	}
 	switch set := a.env["TF_VAR_"+name].For(settings.Plan); {
+	case set == nil && (a.noDefaults || attrs["default"] == nil):
+		a.incomplete = true
+		return cty.DynamicVal
 	case set == nil:
 		return literal(attrs["default"])
 	case takesText(attrs):
