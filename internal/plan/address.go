@@ -50,9 +50,6 @@ func (p *Plan) DistinctiveRedactor() func(string) string {
 	return distinctive.Redact
 }
 
-// HasSecrets reports whether the plan has any sensitive value.
-func (p *Plan) HasSecrets() bool { return !p.secrets.Empty() }
-
 // HasSecret reports whether a secret of the plan is anywhere in v, keys
 // included.
 func (p *Plan) HasSecret(v any) bool { return p.secrets.In(v) }

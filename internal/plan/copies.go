@@ -27,7 +27,7 @@ type block struct {
 // CopyFinder indexes the plan's secrets and configuration.
 func (p *Plan) CopyFinder() *CopyFinder {
 	f := &CopyFinder{plan: p, distinctive: p.secrets.Distinctive(), blocks: map[string]block{}}
-	if p.HasSecrets() {
+	if !p.secrets.Empty() {
 		f.addModule("", &p.config, nil, nil)
 	}
 	return f

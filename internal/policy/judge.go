@@ -37,7 +37,7 @@ func judge(e Engine, src Source, digest string, p *plan.Plan, excuses []Excuse, 
 			v = errored(src, digest, panicked(src.Language))
 		}
 		v.Input = p.Digest
-		newScrubber(e, src, p).scrub(&v)
+		scrubber{plan: p, src: src, engine: e}.scrub(&v)
 		v = Withhold(v, src.Run.From.Secrets)
 	}()
 	v, err := ask()

@@ -43,27 +43,28 @@ func StringLiterals(source []byte) (out []string) {
 // leaves text from the policy itself: masking that hides nothing, and shows the
 // secret to anyone who can read the policy.
 type scrubber struct {
-	plan     *plan.Plan
-	src      Source
-	literals []string
+	plan   *plan.Plan
+	src    Source
+	engine Engine
 }
 
-func newScrubber(e Engine, src Source, p *plan.Plan) scrubber {
-	s := scrubber{plan: p, src: src, literals: []string{src.Path}}
-	if !p.HasSecrets() {
-		return s
+// literals returns the texts of the policy, given the rule names that it declares.
+func (s scrubber) literals(rules map[string]bool) []string {
+	out := []string{s.src.Path}
+	for rule := range rules {
+		out = append(out, rule, "rule "+rule)
 	}
-	lister, lists := e.(literalLister)
+	lister, lists := s.engine.(literalLister)
 	if lists {
-		s.literals = append(s.literals, lister.Literals(src)...)
+		out = append(out, lister.Literals(s.src)...)
 	}
-	for _, f := range src.Files {
-		s.literals = append(s.literals, f.Name, path.Join(src.Path, f.Name))
+	for _, f := range s.src.Files {
+		out = append(out, f.Name, path.Join(s.src.Path, f.Name))
 		if !lists {
-			s.literals = append(s.literals, StringLiterals(f.Data)...)
+			out = append(out, StringLiterals(f.Data)...)
 		}
 	}
-	return s
+	return out
 }
 
 func (s scrubber) scrub(v *api.Verdict) {
@@ -71,10 +72,16 @@ func (s scrubber) scrub(v *api.Verdict) {
 	for _, r := range v.Rules {
 		if s.plan.HasSecret(r.Rule) && s.declares(r.Rule) {
 			declared[r.Rule] = true
-			s.literals = append(s.literals, r.Rule, "rule "+r.Rule)
 		}
 	}
-	redactVerdict(v, s.plan, s.plan.Redactor(s.literals), declared)
+	// Most verdicts hold no secret, and then the policy need not be read.
+	redactor := sync.OnceValue(func() func(string) string { return s.plan.Redactor(s.literals(declared)) })
+	redactVerdict(v, s.plan, func(text string) string {
+		if !s.plan.HasSecret(text) {
+			return text
+		}
+		return redactor()(text)
+	}, declared)
 }
 
 // declares reports whether the policy's files spell out a rule name, which an

@@ -58,6 +58,7 @@ func Violation(w io.Writer, v api.Verdict, findings []api.Finding) error {
 			p.violation(f)
 		}
 	}
+	p.notes(v)
 	return p.finish(w)
 }
 
@@ -167,6 +168,10 @@ func (p writer) verdict(v api.Verdict) {
 		p.Prose(0, 2, page.Red, head+result(v)+because(once(v.Error)))
 		p.hint(v.Hint)
 	}
+	p.notes(v)
+}
+
+func (p writer) notes(v api.Verdict) {
 	for _, note := range briefNotes(v) {
 		p.Prose(2, 4, page.Dim, "note: "+note)
 	}

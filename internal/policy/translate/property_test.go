@@ -88,12 +88,25 @@ func disagreement(r round) string {
 		if err != nil {
 			return err.Error()
 		}
-		want, got := found(policy.Judge(engines, src, p)), found(policy.Judge(engines, rego, p))
+		want, got := found(maskedVerdict(src, p)), found(maskedVerdict(rego, p))
 		if diff := cmp.Diff(want, got); diff != "" {
 			return fmt.Sprintf("-rules +rego:\n%s\nrules:\n%s\nplan: %s", diff, src.Files[0].Data, text)
 		}
 	}
 	return ""
+}
+
+// maskedVerdict masks secrets in paths even where they come from the policy's text,
+// which differs between the two languages.
+func maskedVerdict(src policy.Source, p *plan.Plan) api.Verdict {
+	v := policy.Judge(engines, src, p)
+	for i, f := range v.Findings {
+		v.Findings[i].Path = p.Redact(f.Path)
+		if path, ok := f.Details["path"].(string); ok {
+			f.Details["path"] = p.Redact(path)
+		}
+	}
+	return v
 }
 
 func decodePlan(t interface {
