@@ -1,7 +1,6 @@
-// Package api holds every byte that leaves the process: the plan document,
-// findings, verdicts, warrants and error codes. It has no logic beyond naming
-// and validity, imports only the standard library, and knows nothing of how
-// its values come about.
+// Package api defines the public data formats: the plan document, findings, verdicts,
+// warrants and error codes. It contains only types and their validation, and imports
+// only the standard library.
 package api
 
 // A Code says what kind of thing went wrong. There are twelve; every table that

@@ -1,48 +1,48 @@
-// #Plan is the plan document of Assize, format 1: what `assize plan --json`
-// prints and what every plan policy is judged against. A policy may not import
-// it; copy what it needs, or check fixtures with
+// #Plan is Assize's plan document, format 1, which `assize plan --json`
+// prints and plan policies evaluate. A policy cannot import
+// it; copy the definitions you need, or check fixtures with
 //
 //	cue vet -c document.cue plan.json -d '#Plan'
 //
-// The document is not masked: sensitive values stand in it as they are. A value
+// Policies receive the document with its sensitive values unmasked. A value
 // that is known only after apply is #Unknown, so a constraint on it is not
 // satisfied.
 #Plan: {
 	format!: 1
-	// When the tool made the plan, RFC 3339 in UTC; "" before Terraform 1.5.
+	// Plan creation time, RFC 3339 in UTC; "" before Terraform 1.5.
 	created!: string
-	// The caller's words. A rule over them binds nothing.
+	// Supplied by the caller and not verified. Do not use for authorisation.
 	actor!:        string
 	reason!:       string
 	git_revision!: string
 	trace_id!:     string
-	// Made with -destroy.
+	// The plan was created with -destroy.
 	destroy!: bool
 	summary!: #Summary
 	stats!:   #Stats
 	// One entry for each resource instance, no-ops included; [] for an empty
 	// plan. addr and deposed together are unique.
 	changes!: [...#Change]
-	// What each output of the root module would be.
+	// Planned values of the root module's outputs.
 	outputs!: {[string]: _}
-	// What the plan cannot show, in words.
+	// Notes on information missing from the plan.
 	hints!: [...string]
-	// By source address.
+	// Providers, keyed by source address.
 	providers!: {[string]: #Provider}
 
-	// What follows is left out when it is empty or false.
+	// The remaining fields are omitted when empty or false.
 
-	// What the tool says; OpenTofu and Terraform before 1.8 say nothing.
+	// Whether the plan is complete. Absent for OpenTofu and Terraform before 1.8.
 	complete?: bool
-	// Made with -refresh-only.
+	// The plan was created with -refresh-only.
 	refresh_only?: true
-	// Given with -target: the plan is not the whole change.
+	// Addresses passed to -target. The plan may omit other changes.
 	targets?: [string, ...string]
-	// Given with -replace.
+	// Addresses passed to -replace.
 	replace?: [string, ...string]
 	modules?: [#Module, ...#Module]
 	checks?: [#Checked, ...#Checked]
-	// Changes that the tool leaves for a later plan.
+	// Changes deferred to a later plan.
 	deferred?: [#Change, ...#Change]
 	// Terraform actions that an apply runs.
 	invocations?: [#Invocation, ...#Invocation]
@@ -60,7 +60,7 @@
 	config?:  _
 }
 
-// #Summary counts what a plan does to real objects.
+// #Summary counts the planned actions.
 #Summary: {
 	create!:  #Count
 	update!:  #Count
@@ -77,7 +77,7 @@
 	invoke?: #Count
 }
 
-// #Stats says how much a plan looked at.
+// #Stats counts the entries of a plan.
 #Stats: {
 	// Entries of the plan, no-ops included.
 	resources!: #Count
@@ -99,7 +99,7 @@
 //		}
 //	}]
 #Change: {
-	// Byte for byte as in the plan.
+	// The exact resource address from the plan, or the CUE path in a specification.
 	addr!: string & !=""
 	// managed, data, ephemeral or call.
 	mode!:   string
@@ -107,11 +107,11 @@
 	name!:   string
 	action!: #Action
 
-	// What follows is left out when it is empty or false.
+	// The remaining fields are omitted when empty or false.
 
-	// A replacement that creates first.
+	// The replacement is created before the old object is destroyed.
 	create_before_destroy?: true
-	// Where a moved block took it from: protect that address, too.
+	// The address before a moved block renamed it: protect that address, too.
 	previous_addr?: string
 	// Key of a deposed object, which repeats the address of the current one.
 	deposed?: string
@@ -119,13 +119,13 @@
 	module?:   string
 	index?:    string | number
 	provider?: string
-	// The tool's reason; its words differ between tools and versions.
+	// The reason for the action. Values differ between tools and versions.
 	action_reason?: string
-	// What the plan says of the import. An identity may stand in for the id.
+	// Import details, with either an id or an identity.
 	importing?: _
 	// The attributes that force a replacement.
 	replace_paths?: [string, ...string]
-	// Paths below after (before, for a delete and a forget) that hold a secret.
+	// Paths of sensitive values in after (in before, for delete and forget).
 	sensitive?: [string, ...string]
 	// Absent for a create and a no-op.
 	before?: _
@@ -133,11 +133,11 @@
 	after?: _
 }
 
-// #Action is what the plan does. A replacement is one action in either order;
-// the last two make a new object and leave the old one standing.
+// #Action is the planned action. A replacement is one action in either order;
+// the last two create a new object without destroying the old one.
 #Action: "create" | "update" | "replace" | "delete" | "forget" | "read" | "no-op" | "create,forget" | "forget,create"
 
-// #Provider is what is known of one provider.
+// #Provider describes one provider.
 #Provider: {
 	version_constraint?: string
 }
@@ -147,7 +147,7 @@
 #Module: {
 	addr!:   string
 	source!: string
-	// The constraint, not what was installed.
+	// The version constraint, not the installed version.
 	version?: string
 }
 
@@ -159,5 +159,5 @@
 	problems?: [string, ...string]
 }
 
-// #Unknown stands where a value is known only after apply.
+// #Unknown replaces a value that is known only after apply.
 #Unknown: {$unknown!: true}
