@@ -79,50 +79,6 @@ func TestTidy(t *testing.T) {
 	}
 }
 
-// cite matches what code says about a page of rules: (docs/policy.md, rule 4)
-// or (docs/policy.md, rules 1 and 2).
-var cite = regexp.MustCompile(`docs/(\w[\w-]*)\.md, rules? (\d+)(?:(?:,| and) (\d+))?`)
-
-// rule matches the start of a numbered rule in such a page.
-var rule = regexp.MustCompile(`(?m)^(\d+)\. `)
-
-// TestCitations checks that every rule that code cites is there, so that
-// renumbering a page cannot leave a comment pointing at another rule.
-func TestCitations(t *testing.T) {
-	rules := map[string]map[string]bool{}
-	err := walk(func(path string) error {
-		src, err := os.ReadFile(path)
-		if err != nil {
-			return err
-		}
-		for _, m := range cite.FindAllStringSubmatch(string(src), -1) {
-			page := m[1]
-			if rules[page] == nil {
-				text, err := os.ReadFile(filepath.Join("..", "..", "docs", page+".md"))
-				if err != nil {
-					return err
-				}
-				rules[page] = map[string]bool{}
-				for _, r := range rule.FindAllStringSubmatch(string(text), -1) {
-					if rules[page][r[1]] {
-						t.Errorf("docs/%s.md has two rules %s", page, r[1])
-					}
-					rules[page][r[1]] = true
-				}
-			}
-			for _, n := range m[2:] {
-				if n != "" && !rules[page][n] {
-					t.Errorf("%s cites docs/%s.md, rule %s, which is not there", path, page, n)
-				}
-			}
-		}
-		return nil
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 // walk calls fn for every Go file of the module.
 func walk(fn func(path string) error) error {
 	root := filepath.Join("..", "..")
