@@ -423,7 +423,7 @@ func (r *round) checkStack(s api.StackResult) {
 		if begun && strings.Contains(s.Error, "nothing was applied") {
 			r.Errorf("%s: something was: %s", s.Stack, s.Error)
 		}
-		if has := len(r.resources(name)) > 0; strings.Contains(s.Error, "the state has not moved") && has != r.task.destroys {
+		if has := len(r.resources(name)) > 0; strings.Contains(s.Error, "the state has not changed") && has != r.task.destroys {
 			r.Errorf("%s: it has: %s", s.Stack, s.Error)
 		}
 	case api.StackApplying:

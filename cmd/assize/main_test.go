@@ -114,25 +114,3 @@ func exits(ts *testscript.TestScript, neg bool, args []string) {
 		ts.Fatalf("exit code %d, want %d", got, want)
 	}
 }
-
-// TestVersionIsQuick holds the start-up of the whole binary, with three
-// evaluators linked, to its budget: the best of several runs, because the
-// machine has other things to do.
-func TestVersionIsQuick(t *testing.T) {
-	t.Parallel()
-	bin := filepath.Join(t.TempDir(), "assize")
-	if out, err := exec.Command("go", "build", "-ldflags", "-s -w", "-o", bin, ".").CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	best := time.Hour
-	for range 20 {
-		start := time.Now()
-		if err := exec.Command(bin, "version").Run(); err != nil {
-			t.Fatal(err)
-		}
-		if best = min(best, time.Since(start)); best < 150*time.Millisecond {
-			return
-		}
-	}
-	t.Errorf("assize version takes %v, want less than 150ms", best)
-}

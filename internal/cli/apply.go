@@ -18,34 +18,20 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-const applyHelp = `Apply the plans that assize plan has saved, and no others.
+const applyHelp = `Apply the plans saved by assize plan, without a confirmation prompt. Each plan is
+checked against policy again and can be applied once.
 
-In the directory of a stack, its saved plan is applied; elsewhere, what the last
-assize plan over several stacks has planned, wave by wave. Nobody is asked: the plans
-were shown when they were made.
+In a stack's directory, applies that stack's plan. Elsewhere, applies or resumes the
+last rollout. A failed stack blocks only its dependents.
 
-A stack that depends on one that was applied is planned again. If it would do what
-was judged, it goes on; else it stops (exit 3) and shows the difference, and the next
-assize apply goes on with the new plan. An apply that was cut short goes on where it
-stood. What fails blocks what depends on it, and nothing else.
+After its dependencies are applied, a stack is planned again. If the new plan
+differs, or the stack was deferred, it stops for review; run assize apply again to
+apply the new plan.
 
-The apply is refused (exit 3) when the plan file, the configuration, the lock file,
-the variables, the settings, the tool, the workspace or the state are not those of the
-plan's warrant. Then the policies that are named here judge the plan again (exit 5
-when it violates one); without a policy flag, those of assize.yaml that bind the stack.
-What a soft-mandatory policy denies needs an override that still holds (assize override).
+Ctrl-C stops the tool gracefully. A second Ctrl-C stops it at once and may lose state.
 
-Where the plan came from is known from its warrant. --kind, --commit and the flags
-like them need not be said again, and must not say otherwise.
-
-A saved plan can be applied once. Ctrl-C asks the tool to stop in its own order; a
-second Ctrl-C makes it stop at once, and what it did last may be lost.
-
-  assize apply
-  assize apply infra/network:prod
-  assize apply review.tfplan -C infra/prod --policy policy/rules.json
-  assize apply review.tfplan infra/network:prod     a file in the directory of the stack
-`
+Exit codes: 3 if an input changed since the plan or a new plan needs review, 5 if a
+policy denies the plan or an override is missing, 6 for an invalid specification.`
 
 type applyOptions struct {
 	policies policyFlags
@@ -71,8 +57,11 @@ func newApplyCmd(g *Globals) *cobra.Command {
 	var c choice
 	cmd := &cobra.Command{
 		Use:   "apply [FILE [STACK] | STACK...]",
-		Short: "Apply exactly the plans that were judged",
-		Long:  applyHelp + exitHelp,
+		Short: "Apply the saved plans in dependency order",
+		Long:  applyHelp,
+		Example: `  assize apply
+  assize apply infra/network:prod
+  assize apply review.tfplan infra/network:prod --policy policy/rules.json`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c.args, o.policies.BaseDir = args, c.dir
 			if fileOf(c.dir, args) {
@@ -95,12 +84,12 @@ func newApplyCmd(g *Globals) *cobra.Command {
 		},
 	}
 	c.register(cmd)
-	cmd.Flags().BoolVar(&c.all, "all", false, "all that the last plan over several stacks has planned, in the directory of a stack, too")
+	cmd.Flags().BoolVar(&c.all, "all", false, "apply the whole last rollout, even from a stack's directory")
 	o.policies.register(cmd)
 	o.from.register(cmd)
 	registerLabels(cmd, &o.labels)
-	cmd.Flags().StringArrayVar(&o.override, "override", nil, "take the overrides of `FILE` (repeatable; default the file beside the warrant, if there is one)")
-	cmd.Flags().BoolVar(&o.json, "json", false, "print what the apply came to, or events, on standard output, and nothing else")
+	cmd.Flags().StringArrayVar(&o.override, "override", nil, "read overrides from `FILE` (repeatable; default: the file beside the warrant)")
+	cmd.Flags().BoolVar(&o.json, "json", false, "print only JSON on standard output: the result, or events for several stacks")
 	return cmd
 }
 
@@ -160,9 +149,9 @@ func applyMany(cmd *cobra.Command, g *Globals, c choice, o applyOptions) error {
 		case err != nil:
 			return err
 		case len(keys) == 0:
-			return r.nothing("The last plan was of no stack; there is nothing to apply.")
+			return r.nothing("The last rollout has no stacks; there is nothing to apply.")
 		case !slices.ContainsFunc(keys, r.Unfinished):
-			return r.nothing("What was planned has been applied; there is nothing left to do.")
+			return r.nothing("The last rollout has been applied; there is nothing left to do.")
 		}
 		return r.apply(ctx, keys, o)
 	})

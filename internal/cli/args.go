@@ -37,11 +37,11 @@ func words(noun string, n int, example string) cobra.PositionalArgs {
 	return func(_ *cobra.Command, args []string) error {
 		switch {
 		case len(args) < n:
-			return problem.New(api.Invalid, "it wants %s", noun).WithHint("%s", example)
+			return problem.New(api.Invalid, "missing arguments: expected %s", noun).WithHint("%s", example)
 		case len(args) > n+1:
-			return problem.New(api.Invalid, "it wants %s and one stack, and got %d words", noun, len(args)).WithHint("%s", example)
+			return problem.New(api.Invalid, "expected %s and at most one stack, got %d arguments", noun, len(args)).WithHint("%s", example)
 		case slices.Contains(args, ""):
-			return problem.New(api.Invalid, "a word is empty").WithHint("%s", example)
+			return problem.New(api.Invalid, "an argument is empty").WithHint("%s", example)
 		}
 		return nil
 	}

@@ -152,7 +152,7 @@ func TestBoardOnTerminal(t *testing.T) {
 		"wave  stack         status\n   1  network:dev   planning\n   1  network:prod  waiting\n   2  dns:prod      waiting\n0 of 3 stacks done, wave 1 of…\n")
 
 	term.resize(t, 60, 4)
-	term.ends(t, "wave  stack  status  time  changes  findings\n3 more: 1 at work, 2 waiting\n0 of 3 stacks done, wave 1 of 2, 12s\n")
+	term.ends(t, "wave  stack  status  time  changes  findings\n3 more: 1 running, 2 waiting\n0 of 3 stacks done, wave 1 of 2, 12s\n")
 
 	term.resize(t, 60, 3)
 	term.gone(t, "3 more")

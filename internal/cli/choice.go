@@ -28,15 +28,15 @@ type choice struct {
 
 func (c *choice) register(cmd *cobra.Command) {
 	flags := cmd.Flags()
-	flags.StringVarP(&c.dir, "chdir", "C", ".", "work in `DIR`: a stack's directory, or one that decides which assize.yaml is read; paths are relative to it")
-	flags.IntVar(&c.parallel, "parallel", runtime.GOMAXPROCS(0), "work on `N` stacks at a time")
-	flags.BoolVar(&c.quiet, "quiet", false, "of several stacks: what the tool and the policies say only where a stack has failed or was refused")
+	flags.StringVarP(&c.dir, "chdir", "C", ".", "run in `DIR`; relative paths start there")
+	flags.IntVar(&c.parallel, "parallel", runtime.GOMAXPROCS(0), "run up to `N` stacks at a time")
+	flags.BoolVar(&c.quiet, "quiet", false, "with several stacks, show tool and policy output only for failed or refused ones")
 }
 
 // affected are the flags that choose stacks without naming them.
 func (c *choice) affected(cmd *cobra.Command) {
-	cmd.Flags().BoolVar(&c.all, "all", false, "every stack of the repository")
-	cmd.Flags().StringVar(&c.base, "base", "", "the stacks that are affected by what differs from where the checkout left `REF`")
+	cmd.Flags().BoolVar(&c.all, "all", false, "select every stack in the repository")
+	cmd.Flags().StringVar(&c.base, "base", "", "select the stacks affected by changes since the merge base with `REF`")
 }
 
 // one reports whether it is about the one stack that is named, or that one stands
@@ -61,7 +61,7 @@ func holdsConfiguration(dir string) bool {
 // loud refuses --quiet for one stack, whose output is the tool's own.
 func (c choice) loud() error {
 	if c.quiet {
-		return problem.New(api.Invalid, "--quiet is for several stacks; of one, the output is the tool's own").WithHint("leave it out")
+		return problem.New(api.Invalid, "--quiet requires several stacks").WithHint("omit the flag")
 	}
 	return nil
 }
@@ -77,7 +77,7 @@ func (c choice) where() where {
 // valid refuses what cannot be meant together.
 func (c choice) valid() error {
 	if slices.Contains(c.args, "") { // a variable of a script that is not set, which must not mean the stack here
-		return problem.New(api.Invalid, "a stack is named by nothing").WithHint("leave the argument out, or name a stack: assize stacks lists them")
+		return problem.New(api.Invalid, "a stack argument is empty").WithHint("leave the argument out, or name a stack: assize stacks lists them")
 	}
 	named := 0
 	for _, is := range []bool{len(c.args) > 0, c.all, c.base != ""} {
@@ -86,10 +86,10 @@ func (c choice) valid() error {
 		}
 	}
 	if named > 1 {
-		return problem.New(api.Invalid, "stacks are named in more than one way").WithHint("give their keys, or --all, or --base REF")
+		return problem.New(api.Invalid, "stack arguments, --all and --base cannot be combined").WithHint("give their keys, or --all, or --base REF")
 	}
 	if c.parallel < 1 {
-		return problem.New(api.Invalid, "--parallel %d: there must be one at work at least", c.parallel)
+		return problem.New(api.Invalid, "invalid --parallel %d: must be 1 or greater", c.parallel)
 	}
 	return nil
 }
@@ -99,7 +99,7 @@ func (c choice) toPlan(ctx context.Context, r *repo.Repository) ([]stack.Key, er
 	switch {
 	case c.all:
 		for _, root := range r.Scan.Foreign {
-			r.Warnings = append(r.Warnings, "another "+repo.ConfigName+" governs "+root+": its stacks are not among these")
+			r.Warnings = append(r.Warnings, "another "+repo.ConfigName+" governs "+root+": its stacks are not included")
 		}
 		return r.Keys(), nil
 	case len(c.args) > 0:

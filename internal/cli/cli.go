@@ -1,6 +1,5 @@
-// Package cli is the commands: it reads flags and files, calls the packages
-// that decide, and prints what they say. It decides nothing itself but the
-// exit code, and must not know which engines exist.
+// Package cli implements the commands: flags, output, hints and exit codes. Package
+// local runs the workflow, and package main supplies the policy engines.
 package cli
 
 import (
@@ -59,20 +58,13 @@ func newRootCmd(g *Globals) *cobra.Command {
 	version := false
 	root := &cobra.Command{
 		Use:   "assize",
-		Short: "Decide whether a change to infrastructure may happen, and carry out exactly what was judged",
-		Long: `Assize judges the plans of OpenTofu and Terraform by policies in three languages
-(rules as data, Rego, CUE) and applies exactly the plans that were judged: those of
-one stack, or of all stacks that a change affects, in their order.
-
-  assize init                          write assize.yaml for this repository
-  assize plan --base main              plan what differs from main, and what depends on it
-  assize apply                         apply that, and nothing else
-  assize status                        what became of it, and what is next
-  assize drift                         what was changed outside of the configuration?
-  assize policy check plan.json --rules policy/rules.json
-                                       judge a plan that something else has made
-  assize server                        keep the states of a team, for unchanged tofu and terraform
-` + exitHelp,
+		Short: "Plan, check and apply OpenTofu and Terraform stacks",
+		Long: `Assize plans the OpenTofu and Terraform stacks that a change affects, checks each plan
+against policy (rules, Rego or CUE), and applies exactly that plan in dependency order.`,
+		Example: `  assize init
+  assize plan --base main
+  assize apply
+  assize policy check plan.json --policy policy/`,
 		Args:          cobra.ArbitraryArgs,
 		SilenceErrors: true,
 		SilenceUsage:  true,
@@ -87,17 +79,11 @@ one stack, or of all stacks that a change affects, in their order.
 			return cmd.Help()
 		},
 	}
-	root.Flags().BoolVar(&version, "version", false, "print the version, like the command version")
+	root.Flags().BoolVar(&version, "version", false, "print the version")
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
 		return problem.New(api.Invalid, "%w", err).WithHint("see `%s --help`", cmd.CommandPath())
 	})
-	root.CompletionOptions.HiddenDefaultCmd = true
-	root.AddCommand(
-		newInitCmd(g), newPlanCmd(g), newApplyCmd(g), newDestroyCmd(g), newDriftCmd(g), newStatusCmd(g), newOverrideCmd(g), newImportCmd(g), newSpecCmd(g), newLogCmd(g), newMCPCmd(g),
-		newStacksCmd(g), newGraphCmd(g), newAffectedCmd(g), newConfigCmd(g), newShowCmd(g), newDiffCmd(g), newPolicyCmd(g),
-		newAuditCmd(g), newArtifactCmd(g), newServerCmd(g), newLoginCmd(g), newLogoutCmd(g), newStackCmd(g), newStateCmd(g),
-		newTokenCmd(g), newWhoamiCmd(g), newOrganisationCmd(g), newProjectCmd(g), newTeamCmd(g), newMemberCmd(g), newGrantCmd(g), newAdministratorCmd(g), newVersionCmd(g),
-	)
+	addCommands(root, g)
 	return root
 }
 

@@ -18,22 +18,12 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-const destroyHelp = `Destroy everything that stacks have made, in reverse order: what depends on a stack
-goes before it. Every plan is made, judged by the policies and shown before anything
-is destroyed, and then somebody has to say yes. When one plan is refused, nothing is
-destroyed.
+const destroyHelp = `Plan the destruction of stacks, check the plans against policy, ask for confirmation,
+and destroy dependents before their dependencies. If any plan fails or is denied,
+nothing is destroyed. To review in between, use assize plan --destroy and assize apply.
 
-In the directory of a stack it is about that stack; elsewhere name the stacks. One
-that others depend on is refused unless they are named as well.
-
-  assize destroy 'infra/*:dev'
-  assize destroy 'infra/*:dev' --yes
-
-In two steps, with time to look in between:
-
-  assize plan --destroy 'infra/*:dev'
-  assize apply
-`
+Exit codes: 3 if a dependent stack is not included or confirmation is declined, 5 if
+a policy denies a plan.`
 
 type destroyOptions struct {
 	plan planOptions
@@ -45,8 +35,10 @@ func newDestroyCmd(g *Globals) *cobra.Command {
 	var o destroyOptions
 	cmd := &cobra.Command{
 		Use:   "destroy [STACK...]",
-		Short: "Destroy what stacks have made, in reverse order",
-		Long:  destroyHelp + exitHelp,
+		Short: "Destroy stacks in reverse dependency order",
+		Long:  destroyHelp,
+		Example: `  assize destroy 'infra/*:dev'
+  assize destroy --all --yes`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c.args, o.plan.policies.BaseDir = args, c.dir
 			return destroy(cmd.Context(), g, c, o)
@@ -56,9 +48,9 @@ func newDestroyCmd(g *Globals) *cobra.Command {
 	o.plan.policies.register(cmd)
 	o.plan.from.register(cmd)
 	flags := cmd.Flags()
-	flags.BoolVar(&c.all, "all", false, "every stack of the repository")
-	flags.BoolVar(&o.yes, "yes", false, "do not ask; needed where there is no terminal")
-	flags.BoolVar(&o.plan.json, "json", false, "print events on standard output, and nothing else")
+	flags.BoolVar(&c.all, "all", false, "select every stack in the repository")
+	flags.BoolVar(&o.yes, "yes", false, "skip confirmation; required without a terminal")
+	flags.BoolVar(&o.plan.json, "json", false, "print only JSON events on standard output")
 	return cmd
 }
 
@@ -67,7 +59,7 @@ func destroy(ctx context.Context, g *Globals, c choice, o destroyOptions) error 
 		return err
 	}
 	if c.quiet && !o.yes && !o.plan.json {
-		return problem.New(api.Invalid, "--quiet would hide what somebody has to say yes to").WithHint("leave it out, or destroy without being asked: --yes")
+		return problem.New(api.Invalid, "--quiet requires --yes, because it hides the plans to confirm").WithHint("omit --quiet, or skip confirmation with --yes")
 	}
 	return g.withRollout(ctx, c, o.plan.json, func(ctx context.Context, r *rolloutCommand) error { return r.destroy(ctx, o) })
 }
@@ -82,20 +74,20 @@ func (r *rolloutCommand) destroy(ctx context.Context, o destroyOptions) error {
 		return err
 	}
 	if !o.yes && !g.asks() {
-		return problem.New(api.Invalid, "nobody can be asked whether to destroy: standard input is no terminal").
+		return problem.New(api.Invalid, "cannot ask for confirmation: standard input is not a terminal").
 			WithHint("--yes, or in two steps: assize plan --destroy, then assize apply")
 	}
 	o.plan.flags.Destroy = true
 	planned, err := r.plan(ctx, keys, o.plan)
 	if err != nil {
-		fmt.Fprintln(g.Err, "assize: nothing was destroyed, and the plans are gone")
+		fmt.Fprintln(g.Err, "assize: nothing was destroyed, and the plans were discarded")
 		return errors.Join(err, r.Discard(keys))
 	}
 	if !slices.ContainsFunc(planned.Stacks, rollout.Unfinished) {
 		return nil
 	}
 	if !o.yes && !g.confirmed(ctx, keys) {
-		return errors.Join(r.Discard(keys), problem.New(api.Refused, "nothing was destroyed, and the plans are gone"))
+		return errors.Join(r.Discard(keys), problem.New(api.Refused, "nothing was destroyed, and the plans were discarded"))
 	}
 	return r.apply(ctx, keys, applyOptions{policies: o.plan.policies, from: o.plan.from, json: o.plan.json})
 }
@@ -110,7 +102,7 @@ func (c choice) toDestroy(r *repo.Repository) ([]stack.Key, error) {
 		return nil, err
 	}
 	if len(keys) == 0 {
-		return nil, problem.New(api.Invalid, "no stack was named").WithHint("assize stacks lists them; --all is every one")
+		return nil, problem.New(api.Invalid, "no stack was named").WithHint("assize stacks lists them; --all selects every stack")
 	}
 	return keys, checkDestroy(r, keys, "assize destroy")
 }
@@ -139,7 +131,7 @@ func (g *Globals) asks() bool {
 
 // confirmed asks, and takes nothing but yes for one. An interrupt is a no.
 func (g *Globals) confirmed(ctx context.Context, keys []stack.Key) bool {
-	fmt.Fprintf(g.Err, "\nDestroy what is planned in %s? Only yes will do: ", problem.Count(len(keys), "stack", "stacks"))
+	fmt.Fprintf(g.Err, "\nDestroy the planned resources in %s? Enter yes to confirm: ", problem.Count(len(keys), "stack", "stacks"))
 	answer := make(chan string, 1)
 	go func() {
 		line, _ := bufio.NewReader(g.In).ReadString('\n')

@@ -6,33 +6,29 @@ import (
 	"github.com/spf13/cobra"
 )
 
-const driftHelp = `Say which stacks are no longer what their configuration says: something was changed
-outside of it, or was never applied. Nothing is saved or changed, and no policy is
-asked.
+const driftHelp = `List the resources and attributes that were changed outside the configuration, and
+configuration that has not been applied. No plan is saved and no policy is checked.
+In a stack's directory, checks that stack; elsewhere, all stacks.
 
-In the directory of a stack it is about that stack, elsewhere about all of them.
-
-  assize drift
-  assize drift infra/network:prod 'infra/dns*'
-
-What to do about it: assize plan STACK, which is judged, and assize apply STACK.
-`
+Exit code: 2 if a stack has drifted.`
 
 func newDriftCmd(g *Globals) *cobra.Command {
 	var c choice
 	var json bool
 	cmd := &cobra.Command{
 		Use:   "drift [STACK...]",
-		Short: "Say which stacks are not what their configuration says",
-		Long:  driftHelp + exitHelp,
+		Short: "Detect outside changes and unapplied configuration",
+		Long:  driftHelp,
+		Example: `  assize drift
+  assize drift infra/network:prod 'infra/dns*'`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c.args = args
 			return drift(cmd.Context(), g, c, json)
 		},
 	}
 	c.register(cmd)
-	cmd.Flags().BoolVar(&c.all, "all", false, "every stack of the repository")
-	cmd.Flags().BoolVar(&json, "json", false, "print events on standard output, and nothing else")
+	cmd.Flags().BoolVar(&c.all, "all", false, "select every stack in the repository")
+	cmd.Flags().BoolVar(&json, "json", false, "print only JSON events on standard output")
 	return cmd
 }
 
@@ -49,7 +45,7 @@ func drift(ctx context.Context, g *Globals, c choice, json bool) error {
 			keys = r.Repository.Keys()
 		}
 		if len(keys) == 0 {
-			return r.nothing("There is no stack here.")
+			return r.nothing("No stacks found.")
 		}
 		result, err := r.Drift(ctx, keys)
 		if err := r.finish(result, err); err != nil || result.Counts.Drifted == 0 {

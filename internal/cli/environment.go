@@ -11,7 +11,7 @@ import (
 
 // variables are the ones that the commands of this version read.
 var variables = []string{
-	serverToken, "ASSIZE_ARTIFACT_KEY", "ASSIZE_BACKEND_CONFIG", serverCA, "ASSIZE_IMPORT_TOKEN", serverOrganisation, serverURL, "ASSIZE_TERRAFORM_BIN", "ASSIZE_TOFU_BIN", "ASSIZE_TOOL", "ASSIZE_TOOL_VERSION",
+	serverToken, "ASSIZE_ARTIFACT_KEY", "ASSIZE_BACKEND_CONFIG", serverCA, "ASSIZE_IMPORT_TOKEN", serverOrganisation, "ASSIZE_ORGANIZATION", serverURL, "ASSIZE_TERRAFORM_BIN", "ASSIZE_TOFU_BIN", "ASSIZE_TOOL", "ASSIZE_TOOL_VERSION",
 }
 
 // forServer are the ones that a server reads; docs/server.md lists them.
@@ -45,5 +45,5 @@ func (g *Globals) warnUnknown(environ []string) {
 		return
 	}
 	slices.Sort(unknown)
-	report.Problem(g.Err, "warning", "nothing reads "+strings.Join(unknown, ", ")+"; known are "+strings.Join(variables, ", ")+", and those of `assize server --help`")
+	report.Problem(g.Err, "warning", "unknown environment variable "+strings.Join(unknown, ", ")+"; supported are "+strings.Join(variables, ", ")+", and those in `assize server --help`")
 }

@@ -19,17 +19,17 @@ const (
 	ExitSpec    = 6 // a specification does not evaluate
 )
 
-// exitHelp stands in every command's help.
-const exitHelp = `
-Exit codes:
-  0  done; for a judgement: nothing blocks
-  1  for "policy check", "test" and "replay": the policy said no. For others: an error
-  2  for those three: it could not be judged. With --detailed-exitcode: there are changes.
-     For "drift": a stack has drifted
-  3  refused: the gate, a lock, a permission, a stale plan
-  5  a plan violates a policy, or a named policy cannot be used
-  6  a specification does not evaluate
-`
+const exitHelp = `Exit codes:
+  0  success
+  1  error; for policy check, test and replay: the policy failed
+  2  policy check, test and replay: evaluation was not possible
+     drift: a stack has drifted
+     with --detailed-exitcode: there are changes
+  3  refused: stale plan, lock, missing permission or confirmation
+  5  a policy denies the plan or cannot be used
+  6  invalid specification
+
+With several stacks, the first of 1, 5 and 3 that occurs is returned.`
 
 // An Exit ends the command with a code. Err may be nil: everything has been
 // said already.

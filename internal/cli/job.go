@@ -66,20 +66,20 @@ func (p *jobPrinter) print(event local.Event) error {
 			fmt.Fprint(errs, "\nnothing was applied\n")
 		}
 	case local.NotEvaluated:
-		fmt.Fprintf(out, "The plan was not judged again: %s.\n", e.Reason)
+		fmt.Fprintf(out, "The plan was not checked against policy: %s.\n", e.Reason)
 	case local.Compared:
 		if !e.Difference.Equal {
-			fmt.Fprint(out, "\nThe first plan is the one that was judged, the second is what the stack would do now.\n")
+			fmt.Fprint(out, "\nDifferences between the reviewed plan (first) and the new plan (second):\n")
 			return report.Diff(out, e.Difference, page.Options{})
 		}
-		fmt.Fprint(out, "\nPlanned again: it would do what was judged.\n")
+		fmt.Fprint(out, "\nPlanned again: the new plan matches the reviewed plan.\n")
 	case local.Applying:
 		if p.progress != nil { // the tool reports its own progress
 			p.progress.step("")
 			p.job.Stack.Step = nil
 		}
 	case local.Applied:
-		fmt.Fprintf(out, "\nApplied what was planned at %s%s. [txn %s]\n", e.Warrant.Created, under(e.Result.Policies, len(e.Result.Overrides)), e.Warrant.Run)
+		fmt.Fprintf(out, "\nApplied the plan created at %s%s. [txn %s]\n", e.Warrant.Created, under(e.Result.Policies, len(e.Result.Overrides)), e.Warrant.Run)
 	}
 	return nil
 }
@@ -89,7 +89,7 @@ func under(verdicts []api.Verdict, overridden int) string {
 	if len(verdicts) == 0 {
 		return ""
 	}
-	by := ", judged by " + problem.Count(judges(verdicts), "policy", "policies")
+	by := ", checked against " + problem.Count(judges(verdicts), "policy", "policies")
 	if overridden == 0 {
 		return by
 	}

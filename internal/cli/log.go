@@ -14,28 +14,22 @@ import (
 	"github.com/assize-iac/assize/internal/settings"
 )
 
-const logHelp = `Show what was applied to a stack from here: who began which plan, when, why, with which
-command and under which policies, and how it ended. Every apply of a saved plan is in
-it, once when it begins and once when it has ended; one that was killed has only begun.
-So are changes of the state alone: assize state mv and rm, and assize import.
+const logHelp = `Show the applies, imports and state edits run on a stack from this checkout. Each has
+a start and an end entry; a killed one has only the start. Entries are hash-chained
+in the stack's .assize/log. The tool's output is in .assize/logs.
 
-The log is .assize/log of the stack. Each entry holds the digest of the one before, so
-that nobody can change it unseen; this command refuses (exit 3) a log in which
-something was changed.
-
-  assize log
-  assize log infra/network:prod --json
-  assize audit verify .assize/log
-`
+Exit code: 3 if the log was modified.`
 
 func newLogCmd(g *Globals) *cobra.Command {
 	var at where
 	var json bool
 	cmd := &cobra.Command{
 		Use:   "log [STACK]",
-		Short: "Show what was applied to a stack, by whom and why",
-		Long:  logHelp + exitHelp,
-		Args:  cobra.MaximumNArgs(1),
+		Short: "Show a stack's local audit log",
+		Long:  logHelp,
+		Example: `  assize log
+  assize log infra/network:prod --json`,
+		Args: cobra.MaximumNArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
 			j, err := at.of(args).open(g, settings.Plan)
 			if err != nil {
@@ -48,8 +42,8 @@ func newLogCmd(g *Globals) *cobra.Command {
 			return printLog(g, entries, json)
 		},
 	}
-	cmd.Flags().StringVarP(&at.dir, "chdir", "C", ".", "work in `DIR`")
-	cmd.Flags().BoolVar(&json, "json", false, "print the entries as they are, one a line")
+	cmd.Flags().StringVarP(&at.dir, "chdir", "C", ".", "run in `DIR`")
+	cmd.Flags().BoolVar(&json, "json", false, "print one JSON entry per line")
 	return cmd
 }
 
@@ -92,9 +86,9 @@ func done(e identity.Entry) string {
 // registerLabels takes the caller's words about a plan: no rule over them binds
 // anything (seed 003, "What a policy does not guarantee").
 func registerLabels(cmd *cobra.Command, l *plan.Labels) {
-	cmd.Flags().StringVar(&l.Actor, "actor", "", "who does this, for the plan document and the log (default the user of this machine, in the log)")
-	cmd.Flags().StringVar(&l.Reason, "reason", "", "why, for the plan document and the log")
-	cmd.Flags().StringVar(&l.TraceID, "trace-id", "", "`ID` by which other systems know this, for the plan document and the log")
+	cmd.Flags().StringVar(&l.Actor, "actor", "", "actor for the plan document and the log (default in the log: the current user)")
+	cmd.Flags().StringVar(&l.Reason, "reason", "", "reason for the plan document and the log")
+	cmd.Flags().StringVar(&l.TraceID, "trace-id", "", "external trace `ID` for the plan document and the log")
 }
 
 // commandLine is what was typed, without values that may be secrets.

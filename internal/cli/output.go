@@ -23,10 +23,10 @@ func replaceable(path, input, kind string, ours func([]byte) bool) error {
 		return unwritten(path, err)
 	}
 	if from, err := os.Stat(input); err == nil && os.SameFile(info, from) {
-		return problem.New(api.Invalid, "-o %s: that is the policy itself", path).WithHint("name another file with -o")
+		return problem.New(api.Invalid, "-o %s: would overwrite the policy itself", path).WithHint("name another file with -o")
 	}
 	if info.IsDir() {
-		return problem.New(api.Invalid, "-o %s: that is a directory", path).WithHint("name a file in it")
+		return problem.New(api.Invalid, "-o %s: is a directory", path).WithHint("name a file in it")
 	}
 	if !info.Mode().IsRegular() {
 		return nil // a pipe or a device, which keeps nothing
@@ -36,7 +36,7 @@ func replaceable(path, input, kind string, ours func([]byte) bool) error {
 		return unwritten(path, err)
 	}
 	if len(data) > 0 && !ours(data) {
-		return problem.New(api.Invalid, "%s is there already, and is no %s; it stays as it is", path, kind).
+		return problem.New(api.Invalid, "%s already exists and is not a %s; it was not overwritten", path, kind).
 			WithHint("name another file with -o, or remove that one")
 	}
 	return nil

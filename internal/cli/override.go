@@ -21,20 +21,13 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-const overrideHelp = `Let the saved plan be applied although it violates soft-mandatory policies, and say
-why. The override is bound to that one plan, to the version of each policy and to
-what it said; it ends after 24 hours at the latest. It overrides nothing that is
-hard-mandatory or could not be judged.
+const overrideHelp = `Allow a saved plan to be applied despite soft-mandatory policy failures. An override
+is valid for one plan, policy version and set of findings, for at most 24 hours.
+Hard-mandatory failures and evaluation errors cannot be overridden.
 
-  assize override --justification "Approved migration, INFRA-2214" --for 2h
-  assize override -C infra/prod review.tfplan --justification "INFRA-2214" --expires 2026-12-01T18:00:00Z
+The actor is taken from the USER environment variable and is not verified.
 
-  assize override 'infra/*:dev' --justification "INFRA-2214"
-
-Of several stacks, each gets one of its own whose saved plan needs one.
-
-Who overrides is taken from $USER. It is a label: on one machine nobody verifies it.
-`
+Exit code: 3 if the plan needs no override or already has one.`
 
 // lasts is for how long an override holds when nothing is said.
 const lasts = "4h"
@@ -52,8 +45,10 @@ func newOverrideCmd(g *Globals) *cobra.Command {
 	var dir string
 	cmd := &cobra.Command{
 		Use:   "override [FILE [STACK] | STACK...]",
-		Short: "Let a saved plan pass that soft-mandatory policies refuse",
-		Long:  overrideHelp + exitHelp,
+		Short: "Override soft-mandatory policy failures of a saved plan",
+		Long:  overrideHelp,
+		Example: `  assize override --justification "Approved migration, INFRA-2214" --for 2h
+  assize override 'infra/*:dev' --justification INFRA-2214`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if !fileOf(dir, args) && (len(args) > 1 || len(args) == 1 && repo.IsPattern(args[0])) {
 				return overrideMany(cmd, g, choice{dir: dir, args: args, parallel: 1}, o)
@@ -63,11 +58,11 @@ func newOverrideCmd(g *Globals) *cobra.Command {
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVarP(&dir, "chdir", "C", ".", "work in `DIR`, the stack's directory; paths are relative to it")
-	flags.StringVar(&o.justification, "justification", "", "why: `TEXT` of 1 to 2,000 characters")
+	flags.StringVarP(&dir, "chdir", "C", ".", "run in the stack directory `DIR`; paths are relative to it")
+	flags.StringVar(&o.justification, "justification", "", "reason for the override: `TEXT` of 1 to 2,000 characters")
 	flags.StringArrayVar(&o.results, "policy-result", nil, "override only the result with this `DIGEST` (repeatable; default all that need it)")
-	flags.StringVar(&o.lasts, "for", "", "`HOW LONG` it holds, such as 2h30m, at most 24h (default "+lasts+")")
-	flags.StringVar(&o.expires, "expires", "", "until when it holds, at most 24 hours from now: `TIME` in RFC 3339")
+	flags.StringVar(&o.lasts, "for", "", "validity `DURATION`, such as 2h30m, at most 24h (default "+lasts+")")
+	flags.StringVar(&o.expires, "expires", "", "expiry `TIME` in RFC 3339, at most 24 hours from now")
 	flags.StringVarP(&o.out, "output", "o", "", "write the override to `FILE` (default beside the plan's warrant)")
 	return cmd
 }
@@ -153,7 +148,7 @@ func (o overrideOptions) override(g *Globals, j *local.Job, saved run.Run) error
 	})
 	file := o.at.fromHere(j, cmp.Or(o.out, j.OverrideFile(o.file)))
 	if errors.Is(err, local.ErrOverrideExists) {
-		return problem.New(api.Conflict, "%s exists already, and an override is not edited", file).
+		return problem.New(api.Conflict, "%s already exists, and overrides cannot be edited", file).
 			WithHint("write another with -o FILE, and name each to assize apply with --override; or remove it")
 	}
 	if err != nil {
@@ -169,7 +164,7 @@ func (o overrideOptions) override(g *Globals, j *local.Job, saved run.Run) error
 // advise says what an apply has to be told so that the same policies judge.
 func (o overrideOptions) advise(g *Globals, j *local.Job, warrant api.Warrant) {
 	if !judgedAsConfigured(j.Stack.Dir(), warrant) {
-		fmt.Fprintln(g.Out, "Add the flags of assize plan that say how policies judge, such as --data: without them they are not those that were overridden.")
+		fmt.Fprintln(g.Out, "Add the flags of assize plan that configure policies, such as --data: without them the override does not match.")
 	}
 }
 
@@ -195,22 +190,22 @@ func judgedAsConfigured(dir string, w api.Warrant) bool {
 // so long is for the gate.
 func (o overrideOptions) end(now time.Time) (time.Time, error) {
 	if o.lasts != "" && o.expires != "" {
-		return time.Time{}, problem.New(api.Invalid, "--for and --expires both say when the override ends").WithHint("leave one of them out")
+		return time.Time{}, problem.New(api.Invalid, "--for and --expires cannot be used together").WithHint("set only one of them")
 	}
 	if o.expires != "" {
 		end, err := time.Parse(time.RFC3339, o.expires)
 		if err == nil && end.After(now) {
 			return end, nil
 		}
-		why := "is over already"
+		why := "is in the past"
 		if err != nil {
-			why = "is no time"
+			why = "is not an RFC 3339 time"
 		}
 		return end, problem.New(api.Invalid, "--expires %q %s", o.expires, why).WithHint("such as --expires %s", now.UTC().Add(4*time.Hour).Format(time.RFC3339))
 	}
 	long, err := time.ParseDuration(cmp.Or(o.lasts, lasts))
 	if err != nil || long <= 0 {
-		return time.Time{}, problem.New(api.Invalid, "--for %q is no length of time", o.lasts).WithHint("such as --for 2h30m; 24h is the most")
+		return time.Time{}, problem.New(api.Invalid, "invalid --for %q: must be a positive duration", o.lasts).WithHint("such as --for 2h30m; the maximum is 24h")
 	}
 	return now.Truncate(time.Second).Add(long), nil
 }
@@ -256,7 +251,7 @@ func missingOverrides(refusals []api.Refusal, o applyOptions) []api.Refusal {
 // printSoft says what a kept plan still needs, and how to give it.
 func printSoft(g *Globals, failures []api.Result, file string, o planOptions) error {
 	var b bytes.Buffer
-	fmt.Fprintf(&b, "\nThe plan is kept in %s. An apply needs an override of what soft-mandatory policies said:\n", file)
+	fmt.Fprintf(&b, "\nThe plan is saved in %s. These soft-mandatory failures need an override:\n", file)
 	if err := report.Results(&b, failures); err != nil {
 		return err
 	}

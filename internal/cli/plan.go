@@ -19,34 +19,21 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-const planHelp = `Plan stacks, have every policy judge the plans, and save each with a warrant, without
-which it cannot be applied.
+const planHelp = `Plan stacks, check each plan against policy, and save it with a warrant that records
+its inputs. A new plan replaces the saved one.
 
-In the directory of a stack, that stack is planned; elsewhere, every stack that is
-affected by what differs from the default branch, wave by wave and several at a time.
-What one command has planned, assize apply applies.
+In a stack's directory, plans that stack. Elsewhere, plans the stacks affected by
+changes since the default branch, in dependency order. STACK is path or
+path:instance from the directory of assize.yaml, or a glob.
 
-A stack that reads what another one will change is planned against that. Such a plan
-is conditional: it is never applied itself, but made again after the other's apply.
+A stack that reads the outputs of a changing stack is previewed against the planned
+outputs (conditional), or postponed if its for_each or count needs them (deferred).
 
-A plan that violates a policy is not saved, and a new plan voids the one that was
-saved before. One that violates only soft-mandatory policies of assize.yaml is kept
-for an override, and the exit code is 5 all the same. Without a policy flag, the
-policies of assize.yaml that bind the stack judge; without any, nothing does, and the
-plan says so.
+Without a policy flag, the policies in assize.yaml apply. A denied plan is not
+saved, unless all its failures are soft-mandatory and can be overridden.
 
-  assize plan
-  assize plan --base main
-  assize plan infra/network:prod 'infra/dns*'
-  assize plan -C infra/prod --var-file prod.tfvars --policy policy/no-delete.cue
-  assize plan -C infra/prod --json --out review.tfplan > document.json
-
-STACK is path or path:instance, from the directory of assize.yaml, or a pattern of
-them. With --json, standard output is the plan document of one stack, or of several,
-events, one a line; everything else goes to standard error. Where a value is
-sensitive, the document says {"$sensitive": true}; with --show-sensitive it is,
-secrets in clear, the document that CUE policies judge.
-`
+Exit codes: 2 for changes with --detailed-exitcode, 3 if refused, 5 if a policy
+denies the plan or cannot be used, 6 for an invalid specification.`
 
 type planOptions struct {
 	policies policyFlags
@@ -71,8 +58,12 @@ func newPlanCmd(g *Globals) *cobra.Command {
 	var c choice
 	cmd := &cobra.Command{
 		Use:   "plan [STACK...]",
-		Short: "Plan stacks, have policies judge the plans, and save them with a warrant",
-		Long:  planHelp + exitHelp,
+		Short: "Plan stacks and check the plans against policy",
+		Long:  planHelp,
+		Example: `  assize plan --base main
+  assize plan infra/network:prod 'infra/dns*'
+  assize plan -C infra/prod --var-file prod.tfvars --policy policy/no-delete.cue
+  assize plan -C infra/prod --json --out review.tfplan >document.json`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			o.apply = chosen(cmd, append(judgingNames(), forgottenNames()...))
 			c.args, o.policies.BaseDir = args, c.dir
@@ -94,13 +85,13 @@ func newPlanCmd(g *Globals) *cobra.Command {
 	flags := cmd.Flags()
 	flags.StringVar(&o.out, "out", "", "save the plan in `FILE` and its warrant in FILE.warrant.json (default "+runner.DefaultFile+")")
 	flags.BoolVar(&o.flags.Destroy, "destroy", false, "plan to destroy everything")
-	flags.BoolVar(&o.flags.RefreshOnly, "refresh-only", false, "plan to bring the state up to date, and nothing else")
-	flags.StringArrayVar(&o.flags.Targets, "target", nil, "plan only `ADDRESS` and what it depends on (repeatable)")
+	flags.BoolVar(&o.flags.RefreshOnly, "refresh-only", false, "plan only to update the state")
+	flags.StringArrayVar(&o.flags.Targets, "target", nil, "plan only `ADDRESS` and its dependencies (repeatable)")
 	flags.StringArrayVar(&o.flags.Replace, "replace", nil, "plan to replace `ADDRESS` (repeatable)")
 	flags.Var(toolFlag{&o.vars, "-var="}, "var", "set a variable, `NAME=VALUE` (repeatable)")
 	flags.Var(toolFlag{&o.vars, "-var-file="}, "var-file", "read variables from `FILE` (repeatable)")
-	flags.BoolVar(&o.json, "json", false, "print the plan document, or events, on standard output, and nothing else")
-	flags.BoolVar(&o.showSensitive, "show-sensitive", false, "with --json: print sensitive values in clear")
+	flags.BoolVar(&o.json, "json", false, "print only JSON on standard output: the plan document, or events for several stacks")
+	flags.BoolVar(&o.showSensitive, "show-sensitive", false, "with --json: do not mask sensitive values")
 	flags.BoolVar(&o.detailed, "detailed-exitcode", false, "exit 2 when there are changes")
 	return cmd
 }
@@ -114,7 +105,7 @@ type toolFlag struct {
 
 func (f toolFlag) Set(value string) error {
 	if value == "" {
-		return errors.New("it is empty")
+		return errors.New("must not be empty")
 	}
 	*f.args = append(*f.args, f.prefix+value)
 	return nil
@@ -142,7 +133,7 @@ func runPlan(ctx context.Context, g *Globals, o planOptions) error {
 	printer.progress.step("")
 	if !r.Saved {
 		if r.Voided {
-			fmt.Fprintln(g.Err, "assize: the plan that was saved before has been removed")
+			fmt.Fprintln(g.Err, "assize: the previously saved plan has been removed")
 		}
 		return reported(err)
 	}
@@ -193,7 +184,7 @@ func (r *rolloutCommand) plan(ctx context.Context, keys []stack.Key, o planOptio
 	case err != nil || len(keys) > 0:
 		return planned, r.finish(planned, err)
 	case len(r.Repository.Keys()) == 0:
-		return planned, r.nothing("There is no stack here.")
+		return planned, r.nothing("No stacks found.")
 	}
 	return planned, r.nothing("No stack is affected; there is nothing to plan.")
 }
@@ -201,7 +192,7 @@ func (r *rolloutCommand) plan(ctx context.Context, keys []stack.Key, o planOptio
 // printNext explains conditional stacks and prints the command that applies the rollout.
 func (g *Globals) printNext(n api.RolloutCounts, dir, flags string) {
 	if n.Conditional > 0 {
-		fmt.Fprintf(g.Out, "%s planned against what the stacks before will be, and planned again after them.\n",
+		fmt.Fprintf(g.Out, "%s based on planned upstream outputs, and will be replanned during the apply.\n",
 			problem.Count(n.Conditional, "conditional stack is", "conditional stacks are"))
 	}
 	if n.Deferred > 0 {
@@ -232,9 +223,9 @@ func printDocument(g *Globals, p *plan.Plan, o planOptions) error {
 
 // conclusion is the last line: what was saved, who judged it, what comes next.
 func conclusion(m local.PlanResult, file string, o planOptions) string {
-	said := m.EmptyReason + ": nothing was judged"
+	said := m.EmptyReason + ": the plan was not checked"
 	if n := judges(m.Warrant.Verdicts); n > 0 {
-		said = "judged by " + problem.Count(n, "policy, which lets it pass", "policies, all of which let it pass")
+		said = "passed " + problem.Count(n, "policy", "policies")
 	}
 	next := "There is nothing to apply."
 	if m.Changes {

@@ -24,12 +24,12 @@ func forgottenNames() []string { return []string{"secret-env", "bound"} }
 
 func (f *provenanceFlags) register(cmd *cobra.Command) {
 	flags := cmd.Flags()
-	flags.StringVar(&f.Kind, "kind", "", "how the run came about: manual, tracked or speculative (default manual)")
+	flags.StringVar(&f.Kind, "kind", "", "run kind: manual, tracked or speculative (default manual)")
 	flags.StringVar(&f.Commit, "commit", "", "the exact commit `SHA` of a tracked or speculative run")
-	flags.StringVar(&f.Repository, "repository", "", "the provider's `ID` of the repository; for a manual run a cfg_ id, by default made from the plan's digest")
-	flags.StringVar(&f.Directory, "working-directory", "", "the stack's directory in the repository (default its place in the checkout)")
-	flags.StringVar(&f.StackID, "stack-id", "", "the stack (workspace, for stackship), by default its directory")
-	flags.StringArrayVar(&f.Metadata, "metadata", nil, "what is known of the stack: `KEY=VALUE` (repeatable)")
+	flags.StringVar(&f.Repository, "repository", "", "repository `ID` at the Git host (default for a manual run: a cfg_ ID from the plan's digest)")
+	flags.StringVar(&f.Directory, "working-directory", "", "the stack's directory in the repository (default: its path in the checkout)")
+	flags.StringVar(&f.StackID, "stack-id", "", "stack ID that policies see (default: its directory)")
+	flags.StringArrayVar(&f.Metadata, "metadata", nil, "stack metadata that policies see, `KEY=VALUE` (repeatable)")
 	flags.StringArrayVar(&f.SecretEnv, "secret-env", nil, "refuse an input or a verdict that holds the value of the environment variable `NAME` (repeatable)")
-	flags.StringArrayVar(&f.Bounds, "bound", nil, "raise a bound of the policy input: `NAME=N`, such as nodes=200000 (repeatable)")
+	flags.StringArrayVar(&f.Bounds, "bound", nil, "raise a limit of the policy input: `NAME=N`, such as nodes=200000 (repeatable)")
 }

@@ -143,7 +143,7 @@ func tell(w io.Writer, key string, said []byte) {
 func refuseFlags(cmd *cobra.Command, names ...string) error {
 	for _, name := range names {
 		if cmd.Flags().Changed(name) {
-			return problem.New(api.Invalid, "--%s is for one stack, and several may be meant", name).
+			return problem.New(api.Invalid, "--%s requires a single stack", name).
 				WithHint("name the stack, or go to its directory")
 		}
 	}

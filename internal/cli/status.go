@@ -18,25 +18,24 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-const statusHelp = `Say what became of the stacks of the last plan over several of them: what is planned,
-what was applied since, what was refused and why, and what can be typed next. Nothing
-is run or changed; it is read from the record that plan and apply keep.
+const statusHelp = `Show each stack of the last rollout with its status, and the next command to run.
+This reads the saved record and does not run the tool.
 
-  assize status
-  assize status --format json
-`
+Exit codes: 2 for an unfinished rollout with --detailed-exitcode, 3 for a damaged record.`
 
 func newStatusCmd(g *Globals) *cobra.Command {
 	var dir, format string
 	var detailed bool
 	cmd := &cobra.Command{
 		Use:   "status",
-		Short: "Say what became of the last plan over several stacks",
-		Long:  statusHelp + exitHelp,
-		Args:  cobra.NoArgs,
+		Short: "Show the status of the last rollout",
+		Long:  statusHelp,
+		Example: `  assize status
+  assize status --format json`,
+		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if format != "text" && format != "json" {
-				return problem.New(api.Invalid, "--format %s is not known", format).WithHint("use text or json")
+				return problem.New(api.Invalid, "invalid --format %s", format).WithHint("use text or json")
 			}
 			r, err := g.status(dir, format == "json")
 			if err == nil && detailed && slices.ContainsFunc(r.Stacks, rollout.Unfinished) {
@@ -46,9 +45,9 @@ func newStatusCmd(g *Globals) *cobra.Command {
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVarP(&dir, "chdir", "C", ".", "work in `DIR`; it decides which assize.yaml is read")
+	flags.StringVarP(&dir, "chdir", "C", ".", "run in `DIR`, which selects the assize.yaml")
 	flags.StringVar(&format, "format", "text", "output format: text or json")
-	flags.BoolVar(&detailed, "detailed-exitcode", false, "exit with 2 when something is left to do")
+	flags.BoolVar(&detailed, "detailed-exitcode", false, "exit 2 if the rollout is unfinished")
 	return cmd
 }
 
@@ -65,7 +64,7 @@ func (g *Globals) status(dir string, json bool) (api.Rollout, error) {
 		return api.Rollout{}, err
 	}
 	if busy {
-		report.Problem(g.Err, "warning", "another assize is at work on these stacks; this is what it has written down so far")
+		report.Problem(g.Err, "warning", "another assize process is running this rollout; these are its results so far")
 	}
 	if json {
 		err = page.JSON(g.Out, r)
@@ -137,5 +136,5 @@ func proceed(r api.Rollout, dir string) string {
 	case slices.ContainsFunc(r.Stacks, ready):
 		return "Next: assize apply" + inDir(dir)
 	}
-	return "Next: what the hints say, or from the beginning: assize plan" + inDir(dir)
+	return "Next: follow the hints, or start again with assize plan" + inDir(dir)
 }

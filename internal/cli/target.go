@@ -105,11 +105,11 @@ func (w where) open(g *Globals, mode settings.Mode) (*local.Job, error) {
 		return nil, err
 	}
 	if slices.Contains(strings.Split(key.Path, "/"), ".assize") {
-		return nil, problem.New(api.Invalid, "%s belongs to assize: it is no stack", key.Path).
-			WithHint("name the stack that it was made for")
+		return nil, problem.New(api.Invalid, "%s is inside .assize and is not a stack", key.Path).
+			WithHint("name the stack that contains it")
 	}
 	if w.key != "" && !holdsConfiguration(filepath.Join(cfg.Root, filepath.FromSlash(key.Path))) {
-		return nil, problem.New(api.NotFound, "%s is no stack: there is no configuration in it", key.Path).
+		return nil, problem.New(api.NotFound, "%s is not a stack: it has no configuration files", key.Path).
 			WithHint("assize stacks lists them; '%s/**' is every stack below", key.Path)
 	}
 	j, err := g.driver().Open(cfg, key, mode)
@@ -133,7 +133,7 @@ func (w where) of(args []string) where {
 // warnUnenforced says what assize.yaml wants of an apply and nobody here can know.
 func (g *Globals) warnUnenforced(cfg repo.Config) {
 	if keys := cfg.Settings.Unenforced(); len(keys) > 0 {
-		report.Problem(g.Err, "warning", fmt.Sprintf("%s: %s is not enforced here: it takes a server to know who has approved what", repo.ConfigName, strings.Join(keys, ", ")))
+		report.Problem(g.Err, "warning", fmt.Sprintf("%s: %s is not enforced here: approvals need a server", repo.ConfigName, strings.Join(keys, ", ")))
 	}
 }
 
@@ -163,7 +163,7 @@ func stackDir(dir string) (string, error) {
 	}
 	info, err := os.Stat(abs)
 	if err != nil || !info.IsDir() {
-		return "", problem.New(api.NotFound, "%s is no directory", dir).WithHint("-C names the stack's directory")
+		return "", problem.New(api.NotFound, "%s is not a directory", dir).WithHint("-C names the stack's directory")
 	}
 	return abs, nil
 }

@@ -8,18 +8,16 @@ import (
 	"github.com/spf13/cobra"
 )
 
-const versionHelp = `Print the version of assize and of the evaluators inside it.
-
-A verdict depends on the evaluator: the same policy judged by another version of
-OPA or CUE may be judged differently, so each verdict names the one that made it.
-`
+const versionHelp = `Print the version of assize and of its policy evaluators. Results can differ between
+OPA or CUE versions, so each verdict also records its evaluator.`
 
 func newVersionCmd(g *Globals) *cobra.Command {
 	return &cobra.Command{
-		Use:   "version",
-		Short: "Print the version of assize and of its evaluators",
-		Long:  versionHelp + exitHelp,
-		Args:  cobra.NoArgs,
+		Use:     "version",
+		Short:   "Print the version of assize and of its evaluators",
+		Long:    versionHelp,
+		Example: `  assize version`,
+		Args:    cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
 			fmt.Fprint(g.Out, versions(g))
 			return nil

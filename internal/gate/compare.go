@@ -18,13 +18,13 @@ func Compare(was, now api.Binding) []api.Refusal {
 	refusals := append(Still(was, now), Configuration(was, now)...)
 	if now.Tool.Name == was.Tool.Name && moved(was.Tool.Version, now.Tool.Version) {
 		refusals = append(refusals, refusal("tool",
-			fmt.Sprintf("the plan was made with %s %s, this is %s", was.Tool.Name, was.Tool.Version, orNone(now.Tool.Version)), planAgain))
+			fmt.Sprintf("the plan was made with %s %s, but the current tool is %s", was.Tool.Name, was.Tool.Version, orNone(now.Tool.Version)), planAgain))
 	}
 	// Two backends may hold copies of one state, so its lineage and serial do
 	// not tell them apart.
 	if moved(was.Backend, now.Backend) {
 		refusals = append(refusals, refusal("backend",
-			"the backend is not that of the plan: its settings, or variables in the environment that steer it, are others", planAgain))
+			"the backend has changed since the plan was made: its settings or environment variables differ", planAgain))
 	}
 	if changed := differences(was.Modules, now.Modules); changed != "" {
 		refusals = append(refusals, refusal("module", "a remote module's content has changed since the plan was made: "+changed, planAgain))
@@ -103,7 +103,7 @@ func Still(was, now api.Binding) []api.Refusal {
 	var refusals []api.Refusal
 	add := func(what, message, hint string) { refusals = append(refusals, refusal(what, message, hint)) }
 	if moved(was.Plan, now.Plan) {
-		add("plan", "the plan file is not the one that was judged", planAgain)
+		add("plan", "the plan file does not match its warrant", planAgain)
 	}
 	refusals = append(refusals, compareTool(was.Tool, now.Tool)...)
 	if was.LockFile != now.LockFile {
@@ -145,11 +145,11 @@ func compareTool(was, now api.Tool) []api.Refusal {
 	switch {
 	case moved(was.Name, now.Name):
 		return []api.Refusal{refusal("tool",
-			fmt.Sprintf("the plan was made with %s %s, this is %s", was.Name, was.Version, orNone(now.Name)),
+			fmt.Sprintf("the plan was made with %s %s, but the current tool is %s", was.Name, was.Version, orNone(now.Name)),
 			fmt.Sprintf("set ASSIZE_TOOL=%s, or run assize plan", was.Name))}
 	case moved(was.Digest, now.Digest):
 		return []api.Refusal{refusal("tool",
-			fmt.Sprintf("%s is another program than the one that made the plan (sha256:%s, now sha256:%s)",
+			fmt.Sprintf("%s has a different checksum than when the plan was made (sha256:%s, now sha256:%s)",
 				was.Name, policy.Short(was.Digest), policy.Short(now.Digest)), planAgain)}
 	}
 	return nil
@@ -161,7 +161,7 @@ func compareTool(was, now api.Tool) []api.Refusal {
 func compareProvenance(was, now api.Provenance) []api.Refusal {
 	var refusals []api.Refusal
 	add := func(message string) {
-		refusals = append(refusals, refusal("provenance", message, "leave out what the warrant says already, or run assize plan"))
+		refusals = append(refusals, refusal("provenance", message, "omit the flag to use the value in the warrant, or run assize plan"))
 	}
 	for _, c := range []struct{ what, was, now string }{
 		{"kind", string(was.Kind), string(now.Kind)},
@@ -171,11 +171,11 @@ func compareProvenance(was, now api.Provenance) []api.Refusal {
 		{"stack id", was.Subject.ID, now.Subject.ID},
 	} {
 		if c.was != c.now {
-			add(fmt.Sprintf("the %s is %q, and the plan was judged with %q", c.what, c.now, c.was))
+			add(fmt.Sprintf("the %s is %q, but the plan was evaluated with %q", c.what, c.now, c.was))
 		}
 	}
 	if !maps.Equal(was.Subject.Metadata, now.Subject.Metadata) {
-		add("the metadata is not that which the plan was judged with")
+		add("the metadata differs from the plan's")
 	}
 	return refusals
 }
@@ -195,15 +195,15 @@ func compareState(was, now api.State) []api.Refusal {
 	case was == now:
 		return nil
 	case was.Lineage == "":
-		return []api.Refusal{refusal(what, "there is a state now; when the plan was made there was none", planAgain)}
+		return []api.Refusal{refusal(what, "a state has been created since the plan was made", planAgain)}
 	case now.Lineage == "":
-		return []api.Refusal{refusal(what, "the state that the plan was made from is gone", planAgain)}
+		return []api.Refusal{refusal(what, "the state has been deleted since the plan was made", planAgain)}
 	case was.Lineage != now.Lineage:
-		return []api.Refusal{refusal(what, fmt.Sprintf("the state is another one: lineage %q, now %q", was.Lineage, now.Lineage), planAgain)}
+		return []api.Refusal{refusal(what, fmt.Sprintf("the state has been replaced: lineage %q, now %q", was.Lineage, now.Lineage), planAgain)}
 	case was.Serial > now.Serial:
-		return []api.Refusal{refusal(what, fmt.Sprintf("the state has gone back: serial %d, now %d", was.Serial, now.Serial), planAgain)}
+		return []api.Refusal{refusal(what, fmt.Sprintf("the state has been rolled back: serial %d, now %d", was.Serial, now.Serial), planAgain)}
 	}
-	return []api.Refusal{refusal(what, fmt.Sprintf("the state has moved on: serial %d, now %d", was.Serial, now.Serial), planAgain)}
+	return []api.Refusal{refusal(what, fmt.Sprintf("the state has changed: serial %d, now %d", was.Serial, now.Serial), planAgain)}
 }
 
 // moved compares what every plan has: where either side is unknown, it counts
@@ -213,9 +213,9 @@ func moved(was, now string) bool { return was == "" || now == "" || was != now }
 func change(was, now string) string {
 	switch {
 	case was == "":
-		return "has come into being"
+		return "has been added"
 	case now == "":
-		return "has gone"
+		return "has been removed"
 	}
 	return "has changed"
 }

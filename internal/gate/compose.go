@@ -68,7 +68,7 @@ func ResultDigest(v api.Verdict) (string, error) {
 		f.Plan = ""
 		details, err := json.Marshal(f.Details)
 		if err != nil {
-			return "", problem.New(api.Internal, "the findings of %s have no digest: %w", v.Path, err)
+			return "", problem.New(api.Internal, "cannot hash the findings of %s: %w", v.Path, err)
 		}
 		r.Findings = append(r.Findings, finding{f, string(details)})
 	}
@@ -91,7 +91,7 @@ func canonical(v any) (string, error) {
 		body, err = jcs.Transform(body)
 	}
 	if err != nil {
-		return "", problem.New(api.Internal, "a digest cannot be made: %w", err)
+		return "", problem.New(api.Internal, "cannot compute a digest: %w", err)
 	}
 	sum := sha256.Sum256(body)
 	return "sha256:" + hex.EncodeToString(sum[:]), nil

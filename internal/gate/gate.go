@@ -1,8 +1,5 @@
-// Package gate decides whether a plan may be applied, and issues and opens the
-// warrant that an apply needs. It is pure: files, processes and the clock are
-// its callers'. It must not know how a plan is made, nor what a policy means.
-//
-// Whatever is missing or unknown is a refusal (docs/warrant.md, rule 1).
+// Package gate decides whether a plan may be applied, and creates and verifies warrants
+// and overrides. It is pure. Any missing or unknown fact is a refusal (docs/warrant.md).
 package gate
 
 import (
@@ -45,7 +42,7 @@ func (d Decision) Warrant() api.Warrant { return d.warrant }
 // Refusals lists every reason against it; at least one unless it is allowed.
 func (d Decision) Refusals() []api.Refusal {
 	if !d.allowed && len(d.refusals) == 0 {
-		return []api.Refusal{refusal("warrant", "nothing was decided", planAgain)}
+		return []api.Refusal{refusal("warrant", "the gate made no decision", planAgain)}
 	}
 	return d.refusals
 }
@@ -76,11 +73,11 @@ func Decide(f Facts) Decision {
 	}
 	if up := f.Sealed.Upstream; len(up) > 0 { // docs/warrant.md, rule 19
 		refusals = append(refusals, refusal("upstream",
-			"the plan is conditional: it was made against what "+strings.Join(up, " and ")+" will be", planAgain))
+			"the plan is conditional on the planned outputs of "+strings.Join(up, " and "), planAgain))
 	}
 	refusals = slices.Concat(refusals, CheckFormat(f.Sealed), Compare(f.Sealed.Binding, f.Now), CompareOutputs(f.Sealed.Binding.Outputs, f.Now.Outputs))
 	if was := f.Sealed.Binding.Document; was == "" || was != f.Now.Document {
-		refusals = append(refusals, refusal("document", "the plan does not say what was judged", planAgain))
+		refusals = append(refusals, refusal("document", "the plan's JSON does not match its warrant", planAgain))
 	}
 	reasons, overrides := judged(f)
 	refusals = append(refusals, reasons...)
@@ -93,7 +90,7 @@ func Decide(f Facts) Decision {
 func judged(f Facts) (refusals []api.Refusal, overrides []api.Override) {
 	if f.Policies != len(f.Verdicts) {
 		refusals = append(refusals, refusal("policy",
-			fmt.Sprintf("%d policies were named and %d judged", f.Policies, len(f.Verdicts)), "assize apply"))
+			fmt.Sprintf("%d policies were selected but %d evaluated", f.Policies, len(f.Verdicts)), "assize apply"))
 	}
 	for _, v := range f.Verdicts {
 		if r, ok := against(v, f.Now.Document); ok {
@@ -120,9 +117,9 @@ func unheard(f Facts) []api.Refusal {
 		if heard && !elsewhere {
 			continue
 		}
-		message := fmt.Sprintf("the policy %s, which the plan violates, has not judged it again", r.Policy)
+		message := fmt.Sprintf("the policy %s, which the plan violates, was not evaluated again", r.Policy)
 		if heard {
-			message += ": another file of that name did"
+			message += ": a different file with that name was"
 		}
 		refusals = append(refusals, refusal("override", message, "assize apply"))
 	}
@@ -133,7 +130,7 @@ func unheard(f Facts) []api.Refusal {
 // judged comes first: a pass of another plan is worth nothing.
 func against(v api.Verdict, document string) (api.Refusal, bool) {
 	if v.Input != document || document == "" {
-		return refusal("policy", "the policy "+called(v)+" judged another plan", planAgain), true
+		return refusal("policy", "the policy "+called(v)+" evaluated a different plan", planAgain), true
 	}
 	switch policy.Stand(v) {
 	case api.StandsPassed, api.StandsSoftFailed: // whether that is overridden is another question
@@ -143,9 +140,9 @@ func against(v api.Verdict, document string) (api.Refusal, bool) {
 	}
 	why := v.Error
 	if why == "" {
-		why = "it gave no outcome"
+		why = "it returned no outcome"
 	}
-	return refusal("policy", fmt.Sprintf("the policy %s could not judge the plan: %s", called(v), why), v.Hint), true
+	return refusal("policy", fmt.Sprintf("the policy %s could not be evaluated: %s", called(v), why), v.Hint), true
 }
 
 func called(v api.Verdict) string {

@@ -79,7 +79,7 @@ func TestCompare(t *testing.T) {
 		move func(*api.Binding)
 		want string
 	}{
-		{"plan", func(b *api.Binding) { b.Plan = digest("f") }, "the plan file is not the one that was judged"},
+		{"plan", func(b *api.Binding) { b.Plan = digest("f") }, "the plan file does not match its warrant"},
 		{"configuration", func(b *api.Binding) { b.Configuration = digest("f") }, "the configuration has changed since the plan was made"},
 		{"configuration", func(b *api.Binding) { b.Configuration = "" }, "the configuration has changed since the plan was made"},
 		{"configuration", func(b *api.Binding) {
@@ -91,33 +91,33 @@ func TestCompare(t *testing.T) {
 			b.Files = map[string]string{"1.tf": "", "2.tf": "", "3.tf": ""}
 		}, "the configuration has changed since the plan was made: ../m/c.tf removed, 1.tf added, 2.tf added, and 3 more"},
 		{"lock_file", func(b *api.Binding) { b.LockFile = digest("f") }, "the lock file .terraform.lock.hcl has changed since the plan was made"},
-		{"lock_file", func(b *api.Binding) { b.LockFile = "" }, "the lock file .terraform.lock.hcl has gone since the plan was made"},
+		{"lock_file", func(b *api.Binding) { b.LockFile = "" }, "the lock file .terraform.lock.hcl has been removed since the plan was made"},
 		{"variables", func(b *api.Binding) { b.Variables = digest("f") },
 			"the variables have changed since the plan was made (in their files, or TF_VAR_* in the environment)"},
-		{"tool", func(b *api.Binding) { b.Tool.Name = "terraform" }, "the plan was made with tofu 1.12.6, this is terraform"},
-		{"tool", func(b *api.Binding) { b.Tool.Version = "1.12.7" }, "the plan was made with tofu 1.12.6, this is 1.12.7"},
+		{"tool", func(b *api.Binding) { b.Tool.Name = "terraform" }, "the plan was made with tofu 1.12.6, but the current tool is terraform"},
+		{"tool", func(b *api.Binding) { b.Tool.Version = "1.12.7" }, "the plan was made with tofu 1.12.6, but the current tool is 1.12.7"},
 		{"tool", func(b *api.Binding) { b.Tool.Digest = digest("f") },
-			"tofu is another program than the one that made the plan (sha256:666666666666, now sha256:ffffffffffff)"},
+			"tofu has a different checksum than when the plan was made (sha256:666666666666, now sha256:ffffffffffff)"},
 		{"backend", func(b *api.Binding) { b.Backend = digest("f") },
-			"the backend is not that of the plan: its settings, or variables in the environment that steer it, are others"},
+			"the backend has changed since the plan was made: its settings or environment variables differ"},
 		{"settings", func(b *api.Binding) { b.Settings = digest("f") },
 			"the settings of the stack in assize.yaml or .assize.yaml have changed since the plan was made"},
 		{"settings", func(b *api.Binding) { b.Settings = "" },
 			"the settings of the stack in assize.yaml or .assize.yaml have changed since the plan was made"},
 		{"workspace", func(b *api.Binding) { b.Workspace = "prod" }, `the workspace is "prod", and the plan was made in "default"`},
-		{"provenance", func(b *api.Binding) { b.Provenance.Kind = api.ManualRun }, `the kind is "manual", and the plan was judged with "tracked"`},
+		{"provenance", func(b *api.Binding) { b.Provenance.Kind = api.ManualRun }, `the kind is "manual", but the plan was evaluated with "tracked"`},
 		{"provenance", func(b *api.Binding) { b.Provenance.Source.CommitSHA = nil },
-			`the commit is "", and the plan was judged with "` + strings.Repeat("c", 40) + `"`},
-		{"provenance", func(b *api.Binding) { b.Provenance.Source.RepositoryID = "8" }, `the repository is "8", and the plan was judged with "7"`},
+			`the commit is "", but the plan was evaluated with "` + strings.Repeat("c", 40) + `"`},
+		{"provenance", func(b *api.Binding) { b.Provenance.Source.RepositoryID = "8" }, `the repository is "8", but the plan was evaluated with "7"`},
 		{"provenance", func(b *api.Binding) { b.Provenance.Source.WorkingDirectory = "." },
-			`the working directory is ".", and the plan was judged with "infra/prod"`},
-		{"provenance", func(b *api.Binding) { b.Provenance.Subject.ID = "dev" }, `the stack id is "dev", and the plan was judged with "prod"`},
+			`the working directory is ".", but the plan was evaluated with "infra/prod"`},
+		{"provenance", func(b *api.Binding) { b.Provenance.Subject.ID = "dev" }, `the stack id is "dev", but the plan was evaluated with "prod"`},
 		{"provenance", func(b *api.Binding) { b.Provenance.Subject.Metadata["owner"] = "team-b" },
-			"the metadata is not that which the plan was judged with"},
-		{"state", func(b *api.Binding) { b.State.Serial = 4 }, "the state has moved on: serial 3, now 4"},
-		{"state", func(b *api.Binding) { b.State.Serial = 2 }, "the state has gone back: serial 3, now 2"},
-		{"state", func(b *api.Binding) { b.State.Lineage = "b" }, `the state is another one: lineage "a", now "b"`},
-		{"state", func(b *api.Binding) { b.State = api.State{} }, "the state that the plan was made from is gone"},
+			"the metadata differs from the plan's"},
+		{"state", func(b *api.Binding) { b.State.Serial = 4 }, "the state has changed: serial 3, now 4"},
+		{"state", func(b *api.Binding) { b.State.Serial = 2 }, "the state has been rolled back: serial 3, now 2"},
+		{"state", func(b *api.Binding) { b.State.Lineage = "b" }, `the state has been replaced: lineage "a", now "b"`},
+		{"state", func(b *api.Binding) { b.State = api.State{} }, "the state has been deleted since the plan was made"},
 	} {
 		t.Run(tc.want, func(t *testing.T) {
 			t.Parallel()
@@ -153,8 +153,8 @@ func TestNothingMoved(t *testing.T) {
 		messages = append(messages, r.Message)
 	}
 	want := []string{
-		"the lock file .terraform.lock.hcl has come into being since the plan was made",
-		"there is a state now; when the plan was made there was none",
+		"the lock file .terraform.lock.hcl has been added since the plan was made",
+		"a state has been created since the plan was made",
 	}
 	if diff := cmp.Diff(want, messages); diff != "" {
 		t.Error(diff)
@@ -189,7 +189,7 @@ func TestConditional(t *testing.T) {
 	if d.Allowed() || len(d.Refusals()) != 1 || d.Refusals()[0].What != "upstream" {
 		t.Fatalf("allowed %t: %+v", d.Allowed(), d.Refusals())
 	}
-	if want := "the plan is conditional: it was made against what network and dns will be"; d.Refusals()[0].Message != want {
+	if want := "the plan is conditional on the planned outputs of network and dns"; d.Refusals()[0].Message != want {
 		t.Errorf("got %q, want %q", d.Refusals()[0].Message, want)
 	}
 	// Without what makes it conditional it is not what was sealed.
@@ -237,12 +237,12 @@ func TestDecide(t *testing.T) {
 		{"a soft failure blocks without an override", 1, []api.Verdict{verdict(api.Failed, api.SoftMandatory)},
 			"the policy policy/no-delete.cue (sha256:aaaaaaaaaaaa) needs an override: there is none", true},
 		{"errored blocks even when advisory", 1, []api.Verdict{verdict(api.Errored, api.Advisory)},
-			"the policy policy/no-delete.cue (sha256:aaaaaaaaaaaa) could not judge the plan: it gave no outcome", true},
+			"the policy policy/no-delete.cue (sha256:aaaaaaaaaaaa) could not be evaluated: it returned no outcome", true},
 		{"an outcome that is none", 1, []api.Verdict{hard("")},
-			"the policy policy/no-delete.cue (sha256:aaaaaaaaaaaa) could not judge the plan: it gave no outcome", true},
-		{"a policy that was named and did not judge", 2, []api.Verdict{hard(api.Passed)}, "2 policies were named and 1 judged", true},
+			"the policy policy/no-delete.cue (sha256:aaaaaaaaaaaa) could not be evaluated: it returned no outcome", true},
+		{"a policy that was named and did not judge", 2, []api.Verdict{hard(api.Passed)}, "2 policies were selected but 1 evaluated", true},
 		{"a verdict on another plan", 1, []api.Verdict{other},
-			"the policy policy/no-delete.cue (sha256:aaaaaaaaaaaa) judged another plan", true},
+			"the policy policy/no-delete.cue (sha256:aaaaaaaaaaaa) evaluated a different plan", true},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()

@@ -63,7 +63,7 @@ func Override(w api.Warrant, g Grant, now time.Time) (api.Overrides, error) {
 			Created: now.Format(time.RFC3339), Expires: g.Expires.UTC().Format(time.RFC3339),
 		}
 		if why := worthless(o, now); why != "" {
-			return api.Overrides{}, problem.New(api.Invalid, "no override was made: it %s", why).
+			return api.Overrides{}, problem.New(api.Invalid, "invalid override: it %s", why).
 				WithHint("%s", missing(o))
 		}
 		doc.Overrides = append(doc.Overrides, o)
@@ -75,7 +75,7 @@ func Override(w api.Warrant, g Grant, now time.Time) (api.Overrides, error) {
 // selected are the soft results of these digests, or all of them.
 func selected(soft []api.Result, digests []string) ([]api.Result, error) {
 	if len(soft) == 0 {
-		return nil, problem.New(api.Refused, "the plan needs no override: no soft-mandatory policy said no").WithHint("assize apply")
+		return nil, problem.New(api.Refused, "the plan needs no override: no soft-mandatory policy failed").WithHint("assize apply")
 	}
 	if len(digests) == 0 {
 		return soft, nil
@@ -114,13 +114,13 @@ func OpenOverrides(data []byte) ([]api.Override, error) {
 		return nil, noOverride("it has format %d; this version reads %d", doc.Format, api.OverrideFormat)
 	}
 	if len(doc.Overrides) == 0 {
-		return nil, noOverride("it overrides nothing")
+		return nil, noOverride("it contains no overrides")
 	}
 	if !exactly(data, doc) {
-		return nil, noOverride("a field is missing, stands there twice, or is not spelt as assize override spells it")
+		return nil, noOverride("a field is missing, duplicated or misspelt")
 	}
 	if seal, err := overridesSeal(doc); err != nil || doc.Seal != seal {
-		return nil, noOverride("it is not what was sealed; it has been edited or damaged")
+		return nil, noOverride("checksum mismatch; it has been edited or damaged")
 	}
 	return doc.Overrides, nil
 }
@@ -134,7 +134,7 @@ func overridesSeal(doc api.Overrides) (string, error) {
 }
 
 func noOverride(format string, args ...any) *problem.Error {
-	return problem.New(api.Invalid, "the override is none: "+format, args...).WithHint(overrideIt)
+	return problem.New(api.Invalid, "invalid override file: "+format, args...).WithHint(overrideIt)
 }
 
 // exactly reports whether data says what v says and nothing else.
@@ -166,7 +166,7 @@ func (f Facts) override(v api.Verdict) (api.Override, []api.Refusal) {
 			return o, nil
 		}
 		if o.Policy == r.Policy {
-			why = "the one that is there " + unfit
+			why = "the existing one " + unfit
 		}
 	}
 	return api.Override{}, []api.Refusal{refusal("override", fmt.Sprintf("the policy %s needs an override: %s", called(v), why), f.remedy(r))}
@@ -193,7 +193,7 @@ func unfit(o api.Override, w api.Warrant, r api.Result) string {
 	case moved(o.PolicyDigest, r.PolicyDigest):
 		return "is for another version of the policy"
 	case moved(o.Result, r.Digest):
-		return "is for something else that the policy has said"
+		return "is for different findings"
 	}
 	return ""
 }
@@ -204,17 +204,17 @@ func worthless(o api.Override, at time.Time) string {
 	expires, errExpires := time.Parse(time.RFC3339, o.Expires)
 	switch {
 	case errCreated != nil || errExpires != nil:
-		return "has no times"
+		return "has an invalid creation or expiry time"
 	case created.After(at):
 		return "was made in the future, at " + o.Created
 	case !at.Before(expires):
-		return "ended at " + o.Expires
+		return "expired at " + o.Expires
 	case expires.Sub(created) > OverrideMax:
 		return "lasts more than 24 hours"
 	case !says(o.Justification, justificationMax):
 		return "has no justification of 1 to 2,000 characters"
 	case !says(o.Actor, actorMax):
-		return "does not say who made it, in 1 to 200 characters"
+		return "has no actor of 1 to 200 characters"
 	}
 	return ""
 }
@@ -224,11 +224,11 @@ func worthless(o api.Override, at time.Time) string {
 func missing(o api.Override) string {
 	switch {
 	case !says(o.Justification, justificationMax):
-		return "say why with --justification TEXT"
+		return "give a reason with --justification TEXT"
 	case !says(o.Actor, actorMax):
-		return "say who with USER in the environment"
+		return "set the USER environment variable"
 	}
-	return "say until when with --for 4h or --expires; 24 hours are the most"
+	return "set the expiry with --for 4h or --expires; the maximum is 24 hours"
 }
 
 // Ended reports whether an override does not hold any more.

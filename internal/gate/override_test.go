@@ -72,32 +72,32 @@ func TestDecideOnOverrides(t *testing.T) {
 		want string
 	}{
 		{"none", func(f *gate.Facts) { f.Overrides = nil }, name + "there is none [assize override]"},
-		{"of another run", override(func(o *api.Override) { o.Run = "run_f" }), name + "the one that is there is for another plan [assize override]"},
-		{"of another plan", override(func(o *api.Override) { o.Plan = digest("f") }), name + "the one that is there is for another plan [assize override]"},
+		{"of another run", override(func(o *api.Override) { o.Run = "run_f" }), name + "the existing one is for another plan [assize override]"},
+		{"of another plan", override(func(o *api.Override) { o.Plan = digest("f") }), name + "the existing one is for another plan [assize override]"},
 		{"of another policy", override(func(o *api.Override) { o.Policy = "policy/other.cue" }), name + "there is none [assize override]"},
 		{"of another version", override(func(o *api.Override) { o.PolicyDigest = digest("f") }),
-			name + "the one that is there is for another version of the policy [assize override]"},
+			name + "the existing one is for another version of the policy [assize override]"},
 		{"of another result", override(func(o *api.Override) { o.Result = digest("f") }),
-			name + "the one that is there is for something else that the policy has said [assize override]"},
+			name + "the existing one is for different findings [assize override]"},
 		{"without a reason", override(func(o *api.Override) { o.Justification = "" }),
-			name + "the one that is there has no justification of 1 to 2,000 characters [assize override]"},
-		{"without a name", override(func(o *api.Override) { o.Actor = "" }), name + "the one that is there does not say who made it, in 1 to 200 characters [assize override]"},
-		{"without an end", override(func(o *api.Override) { o.Expires = "" }), name + "the one that is there has no times [assize override]"},
+			name + "the existing one has no justification of 1 to 2,000 characters [assize override]"},
+		{"without a name", override(func(o *api.Override) { o.Actor = "" }), name + "the existing one has no actor of 1 to 200 characters [assize override]"},
+		{"without an end", override(func(o *api.Override) { o.Expires = "" }), name + "the existing one has an invalid creation or expiry time [assize override]"},
 		{"for too long", override(func(o *api.Override) { o.Expires = "2026-12-01T11:00:01Z" }),
-			name + "the one that is there lasts more than 24 hours [assize override]"},
-		{"at its end", func(f *gate.Facts) { f.At = created.Add(4 * time.Hour) }, name + "the one that is there ended at 2026-11-30T15:00:00Z [assize override]"},
+			name + "the existing one lasts more than 24 hours [assize override]"},
+		{"at its end", func(f *gate.Facts) { f.At = created.Add(4 * time.Hour) }, name + "the existing one expired at 2026-11-30T15:00:00Z [assize override]"},
 		{"before its beginning", func(f *gate.Facts) { f.At = created.Add(-time.Second) },
-			name + "the one that is there was made in the future, at 2026-11-30T11:00:00Z [assize override]"},
+			name + "the existing one was made in the future, at 2026-11-30T11:00:00Z [assize override]"},
 		{"a policy that says something else by now", func(f *gate.Facts) { f.Verdicts[1].Findings[0].Message = "never" },
-			name + "the one that is there is for something else that the policy has said [assize plan]"},
+			name + "the existing one is for different findings [assize plan]"},
 		{"a hard failure", func(f *gate.Facts) { f.Verdicts[1].Enforcement = api.HardMandatory },
 			"policy: the plan violates the policy policy/no-delete.cue (sha256:aaaaaaaaaaaa) [change the configuration and run assize plan]"},
 		{"an error", func(f *gate.Facts) { f.Verdicts[1].Outcome = api.Errored },
-			"policy: the policy policy/no-delete.cue (sha256:aaaaaaaaaaaa) could not judge the plan: it gave no outcome []"},
+			"policy: the policy policy/no-delete.cue (sha256:aaaaaaaaaaaa) could not be evaluated: it returned no outcome []"},
 		{"left out", func(f *gate.Facts) { f.Policies, f.Verdicts = 0, nil },
-			"override: the policy policy/no-delete.cue, which the plan violates, has not judged it again [assize apply]"},
+			"override: the policy policy/no-delete.cue, which the plan violates, was not evaluated again [assize apply]"},
 		{"another file of that name", func(f *gate.Facts) { f.Place = "."; f.Verdicts[1] = verdict(api.Passed, api.HardMandatory) },
-			"override: the policy policy/no-delete.cue, which the plan violates, has not judged it again: another file of that name did [assize apply]"},
+			"override: the policy policy/no-delete.cue, which the plan violates, was not evaluated again: a different file with that name was [assize apply]"},
 		{"passed by now", func(f *gate.Facts) { f.Verdicts[1] = verdict(api.Passed, api.SoftMandatory); f.Overrides = nil }, ""},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -107,7 +107,7 @@ func TestDecideOnOverrides(t *testing.T) {
 			d := gate.Decide(f)
 			got := messages(d)
 			if tc.want == "" {
-				got = strings.TrimPrefix(got, "warrant: nothing was decided [assize plan]")
+				got = strings.TrimPrefix(got, "warrant: the gate made no decision [assize plan]")
 			}
 			if d.Allowed() != (tc.want == "") || !d.Allowed() && (got != tc.want || !d.Violation()) {
 				t.Errorf("allowed %t, violation %t:\n%s\nwant\n%s", d.Allowed(), d.Violation(), got, tc.want)

@@ -75,7 +75,7 @@ func decode(data []byte, v any) error {
 	}
 	// Anything after the value would be a second opinion.
 	if _, err := dec.Token(); err == nil {
-		return errors.New("something follows it")
+		return errors.New("unexpected data after the JSON value")
 	} else if !errors.Is(err, io.EOF) {
 		return err
 	}
@@ -103,7 +103,7 @@ func intact(w api.Warrant) error {
 		return err
 	}
 	if w.Seal != seal {
-		return damaged("the warrant is not what was sealed: it has been changed or damaged")
+		return damaged("the warrant's checksum does not match: it has been changed or damaged")
 	}
 	return sound(w)
 }
@@ -114,24 +114,24 @@ func sound(w api.Warrant) error {
 	// A lock file and a state may not exist yet; everything else does.
 	for _, d := range []string{b.Plan, b.Document, b.Configuration, b.Variables, b.Backend, b.Settings, b.Tool.Name, b.Tool.Version, b.Tool.Digest, b.Workspace} {
 		if d == "" {
-			return damaged("the warrant does not say what the plan was made from")
+			return damaged("the warrant is missing an input digest")
 		}
 	}
 	// These are shown to people before anything is compared; a forged warrant
 	// must not speak to their terminal.
 	if _, err := time.Parse(time.RFC3339, w.Created); err != nil || !plain(b.Tool.Name) || !plain(b.Tool.Version) || !plain(b.Workspace) {
-		return damaged("the warrant names a time, tool or workspace that is none")
+		return damaged("the warrant has an invalid time, tool or workspace")
 	}
 	if k := b.Provenance.Kind; k != api.ManualRun && k != api.TrackedRun {
-		return damaged("the warrant is of a run of the kind %q, which is never applied", k)
+		return damaged("the warrant has run kind %q, which is never applied", k)
 	}
 	for _, v := range w.Verdicts {
 		if v.Input != b.Document {
-			return damaged("the warrant names a verdict on another plan")
+			return damaged("the warrant has a verdict for a different plan")
 		}
 	}
 	if !runID.MatchString(w.Run) {
-		return damaged("the warrant names a run that is none")
+		return damaged("the warrant has an invalid run ID")
 	}
 	return recorded(w)
 }
@@ -143,7 +143,7 @@ var runID = regexp.MustCompile(`^run_[0-9a-f]{32}$`)
 func recorded(w api.Warrant) error {
 	if len(w.Verdicts) == 0 {
 		if w.Composition != nil {
-			return damaged("the warrant names results and no verdict")
+			return damaged("the warrant has results but no verdict")
 		}
 		return nil
 	}
@@ -151,7 +151,7 @@ func recorded(w api.Warrant) error {
 		return damaged("the warrant names a policy that did not pass")
 	}
 	if w.Composition == nil || !composes(*w.Composition, w.Verdicts) {
-		return damaged("the warrant's results are not those of its verdicts")
+		return damaged("the warrant's results do not match its verdicts")
 	}
 	return nil
 }

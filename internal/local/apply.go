@@ -68,7 +68,7 @@ func (j *Job) applyAlone(ctx context.Context, o ApplyOptions) (api.Applied, erro
 	case err != nil:
 		after = j.driver.conclude(after, err)
 	case o.File != "" || rollout.Destroys(saved.Warrant) != j.record.destroys(): // docs/rollouts.md, rule 30
-		after = j.driver.conclude(after, problem.New(api.Stale, "another plan than that of the rollout was applied").WithHint("assize plan"))
+		after = j.driver.conclude(after, problem.New(api.Stale, "a plan from outside the rollout was applied").WithHint("assize plan"))
 	default:
 		after.Status, after.Warrant, after.Run = api.StackApplied, result.Warrant, result.Run
 	}
@@ -208,8 +208,8 @@ func (a *attempt) execute(ctx context.Context, decision gate.Decision) error {
 // explainMissingPlan improves the error for an apply without a saved plan.
 func (j *Job) explainMissingPlan(err error, o ApplyOptions) error {
 	if _, w, missing := j.savedPreview(); missing == nil && o.File == "" {
-		return problem.New(api.Stale, "the plan is conditional: it was made against what %s will be", strings.Join(w.Upstream, " and ")).
-			WithHint("assize apply at the root, which plans it again when that has been applied")
+		return problem.New(api.Stale, "the plan is conditional on the planned outputs of %s", strings.Join(w.Upstream, " and ")).
+			WithHint("assize apply at the root, which replans it after the upstream apply")
 	}
 	if j.record != nil && o.File == "" {
 		if last := j.record.find(j.Key); last.Deferred != nil {
@@ -219,5 +219,5 @@ func (j *Job) explainMissingPlan(err error, o ApplyOptions) error {
 	if problem.Code(err) != api.NotFound || !o.Policies.Explicit() {
 		return err
 	}
-	return problem.New(api.NotFound, `a policy is judged against a saved plan: run "assize plan --out <file>", then "assize apply <file>"`)
+	return problem.New(api.NotFound, `policies are checked against a saved plan: run "assize plan --out <file>", then "assize apply <file>"`)
 }

@@ -168,7 +168,7 @@ func (j *Job) SavedRun(file string) (run.Run, error) {
 func resume(saved *runner.Saved) (run.Run, error) {
 	r, err := run.Resume(saved.Warrant)
 	if err == nil && r.Warrant.Binding.Plan != saved.Digest {
-		err = problem.New(api.Stale, "the plan file is not the one that was judged").WithHint("assize plan")
+		err = problem.New(api.Stale, "the plan file does not match its warrant").WithHint("assize plan")
 	}
 	return r, err
 }

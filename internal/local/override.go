@@ -92,7 +92,7 @@ func (j *Job) readOverrides(o ApplyOptions, secrets input.Canaries) ([]api.Overr
 			return nil, set.FileError("override", file, err)
 		}
 		if err := secrets.Refuse("it", data); err != nil {
-			return nil, set.FileError("override", file, problem.New(problem.Code(err), "%w", err).WithHint("write another override, without it"))
+			return nil, set.FileError("override", file, problem.New(problem.Code(err), "%w", err).WithHint("write a new override without the secret"))
 		}
 		all = append(all, overrides...)
 	}

@@ -42,8 +42,8 @@ func (p Provenance) merge(known api.Provenance) (run policy.Run, err error) {
 	switch api.RunKind(p.Kind) {
 	case "", api.ManualRun, api.TrackedRun, api.SpeculativeRun:
 	default:
-		return run, problem.New(api.Invalid, "--kind %s is none of manual, tracked, speculative", p.Kind).
-			WithHint("leave it out for a run by hand; --kind tracked is one of a commit")
+		return run, problem.New(api.Invalid, "invalid --kind %s: must be manual, tracked or speculative", p.Kind).
+			WithHint("omit it for a manual run; use --kind tracked for a run of a commit")
 	}
 	run.From = input.Provenance{
 		Kind: cmp.Or(api.RunKind(p.Kind), known.Kind),
@@ -78,7 +78,7 @@ func (p Provenance) validate(run policy.Run) error {
 	bare.From.Secrets = nil
 	if err := bare.Validate(); err != nil {
 		return &problem.Error{Code: problem.Code(err), Message: err.Error(), Cause: err,
-			Hint: "--kind, --commit, --repository, --working-directory, --stack-id and --metadata say where the plan comes from"}
+			Hint: "check --kind, --commit, --repository, --working-directory, --stack-id and --metadata"}
 	}
 	return run.Validate()
 }
@@ -89,7 +89,7 @@ func (p Provenance) refuseSpeculative() error {
 		return nil
 	}
 	return problem.New(api.Invalid, "a speculative run is never applied").
-		WithHint("judge its plan with `assize policy check --kind speculative`")
+		WithHint("check its plan with `assize policy check --kind speculative`")
 }
 
 // recorded returns the part of a provenance that a warrant stores.
@@ -106,10 +106,10 @@ func (p Provenance) readMetadata() (map[string]string, error) {
 	for _, pair := range p.Metadata {
 		k, v, ok := strings.Cut(pair, "=")
 		if !ok {
-			return nil, problem.New(api.Invalid, "--metadata %s is no KEY=VALUE", k).WithHint("such as --metadata environment=production")
+			return nil, problem.New(api.Invalid, "invalid --metadata %s: must be KEY=VALUE", k).WithHint("such as --metadata environment=production")
 		}
 		if _, twice := metadata[k]; twice {
-			return nil, problem.New(api.Invalid, "--metadata says %s twice", k).WithHint("say each key once")
+			return nil, problem.New(api.Invalid, "duplicate --metadata key %s", k).WithHint("set each key once")
 		}
 		metadata[k] = v
 	}
@@ -121,7 +121,7 @@ func (p Provenance) readSecrets() (secrets input.Canaries, err error) {
 	for _, name := range p.SecretEnv {
 		value, ok := os.LookupEnv(name)
 		if !ok {
-			return nil, problem.New(api.Invalid, "--secret-env %s: there is no such environment variable, so its value cannot be looked for", name).
+			return nil, problem.New(api.Invalid, "--secret-env %s: the environment variable is not set", name).
 				WithHint("set it for this command, or leave out --secret-env %s", name)
 		}
 		secrets = append(secrets, input.Canary{Name: name, Value: value})
@@ -136,7 +136,7 @@ func (p Provenance) readBounds() (input.Bounds, error) {
 		name, text, _ := strings.Cut(pair, "=")
 		n, err := strconv.Atoi(text)
 		if err != nil || n <= 0 {
-			return b, problem.New(api.Invalid, "--bound %s is no NAME=N", pair).WithHint("such as --bound nodes=200000")
+			return b, problem.New(api.Invalid, "invalid --bound %s: must be NAME=N, with N greater than 0", pair).WithHint("such as --bound nodes=200000")
 		}
 		if err := b.Set(name, n); err != nil {
 			return b, err

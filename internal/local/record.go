@@ -37,7 +37,7 @@ type record struct {
 func lockRecord(root string) (*record, error) {
 	lock, err := runner.LockPrivate(root, lockName)
 	if problem.Code(err) == api.Locked {
-		err = problem.New(api.Locked, "another assize is at work on the stacks of %s", root).WithHint("wait until it has ended")
+		err = problem.New(api.Locked, "another assize process is running a rollout in %s", root).WithHint("wait for it to finish")
 	}
 	if err != nil {
 		return nil, err
@@ -52,7 +52,7 @@ func (r *record) close() { r.lock.Close() }
 func LastRollout(root string) (api.Rollout, error) {
 	data, err := runner.ReadPrivate(root, recordName)
 	if errors.Is(err, fs.ErrNotExist) {
-		err = problem.New(api.NotFound, "no plan over several stacks was made here").WithHint("assize plan")
+		err = problem.New(api.NotFound, "no rollout has been planned in this repository").WithHint("assize plan")
 	}
 	if err != nil {
 		return api.Rollout{}, err

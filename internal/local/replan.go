@@ -96,7 +96,7 @@ func (j *Job) reviewedPlan(ctx context.Context, step rollout.Step) (*plan.Plan, 
 	}
 	p, err := j.Stack.Read(ctx, saved, r.Warrant.Binding)
 	if err == nil && p.Digest != r.Warrant.Binding.Document {
-		err = problem.New(api.Stale, "the plan does not say what was judged").WithHint("assize plan")
+		err = problem.New(api.Stale, "the plan's JSON does not match its warrant").WithHint("assize plan")
 	}
 	return p, r.Warrant.Binding, err
 }
@@ -118,7 +118,7 @@ func (j *Job) savedPreview() (*plan.Plan, api.Warrant, error) {
 	}
 	p, err := plan.Decode(raw)
 	if err != nil || p.Digest != r.Warrant.Binding.Document {
-		err = problem.New(api.Stale, "the conditional plan is not the one that was judged").WithHint("assize plan")
+		err = problem.New(api.Stale, "the conditional plan does not match its warrant").WithHint("assize plan")
 	}
 	return p, r.Warrant, err
 }

@@ -106,8 +106,11 @@ func (p *planner) planStack(ctx context.Context, j *Job) (api.StackResult, error
 		j.warn("deferred because for_each or count uses an unknown value; " + pending.Explain())
 		return p.deferStack(j, pending.Keys())
 	}
+	if planned.Plan == nil {
+		err = pending.Annotate(err, j.output.String())
+	}
 	if err != nil {
-		return planned.stackResult(), pending.Annotate(err, j.output.String())
+		return planned.stackResult(), err
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -177,8 +180,8 @@ func (p *planner) checkOrder(k stack.Key, reading scan.Reading) error {
 	for _, r := range reading.Reads {
 		for _, state := range r.States {
 			if owner, ok := p.owners[state]; ok && owner != k && !slices.Contains(s.Reads, state) && !slices.Contains(dependencies, owner) {
-				return problem.New(api.Invalid, "%s: %s reads the state of %s, which the graph could not know", r.Position, k, owner).
-					WithHint("say depends_on: [%s] in %s", owner, path.Join(k.Path, repo.DirectoryConfigName))
+				return problem.New(api.Invalid, "%s: %s reads the state of %s, but the graph has no such dependency", r.Position, k, owner).
+					WithHint("add depends_on: [%s] to %s", owner, path.Join(k.Path, repo.DirectoryConfigName))
 			}
 		}
 	}

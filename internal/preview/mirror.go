@@ -80,7 +80,7 @@ func Mirror(m Mirroring) (dir string, warnings []string, err error) {
 }
 
 func failed(err error) error {
-	return problem.New(api.Unavailable, "the mirror for a preview cannot be made: %w", err)
+	return problem.New(api.Unavailable, "cannot create the preview directory: %w", err)
 }
 
 // A mirror is the tree that is made. Its paths are relative to the root.
@@ -105,7 +105,7 @@ func (b *mirror) refuseItself() error {
 	}
 	home, _, hidden := strings.Cut("/"+rel+"/", "/"+private+"/")
 	if !hidden || !b.opened[path.Join(".", home)] {
-		return problem.New(api.Internal, "a mirror of %s cannot be made in %s", b.root, b.into)
+		return problem.New(api.Internal, "cannot create a preview of %s in %s", b.root, b.into)
 	}
 	return nil
 }
@@ -172,7 +172,7 @@ func (b *mirror) write(module string, a addition) error {
 	}
 	for _, e := range entries {
 		if strings.HasPrefix(e.Name(), prefix) {
-			return problem.New(api.Invalid, "%s has a file %s of its own", module, e.Name()).WithHint("rename it")
+			return problem.New(api.Invalid, "%s contains %s, a name reserved for previews", module, e.Name()).WithHint("rename it")
 		}
 	}
 	for name, text := range map[string]string{override: a.override, preset: a.locals} {

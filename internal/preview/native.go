@@ -46,7 +46,7 @@ func Native(planJSON []byte) ([]byte, error) {
 	var doc map[string]any
 	err := decoder.Decode(&doc)
 	if _, more := decoder.Token(); err != nil || doc == nil || more != io.EOF {
-		return nil, problem.New(api.Invalid, "what the tool shows of a preview is no JSON object")
+		return nil, problem.New(api.Invalid, "the tool's preview output is not a JSON object")
 	}
 	plan := object(doc)
 	if changes := plan.list("resource_changes"); changes != nil {

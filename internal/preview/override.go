@@ -27,7 +27,7 @@ func (m *Mirroring) overrides() (all map[string]addition, warnings []string, err
 		read, why := m.outputs(r)
 		switch {
 		case why != "":
-			warnings = append(warnings, fmt.Sprintf("%s: %s.%s.%s is not previewed, it reads what is there now: %s", r.Position, r.Block, r.Kind, r.Name, why))
+			warnings = append(warnings, fmt.Sprintf("%s: %s.%s.%s is not previewed and reads the current state: %s", r.Position, r.Block, r.Kind, r.Name, why))
 		case read != nil:
 			blocks[r.Module] = append(blocks[r.Module], block(r, read))
 			if r.JSON {
@@ -105,15 +105,15 @@ func (m *Mirroring) outputs(r scan.Read) (read map[string]Outputs, why string) {
 	}
 	switch {
 	case r.States == nil:
-		return nil, "which state it reads cannot be told from the code"
+		return nil, "its state address cannot be determined from the code"
 	case len(read) == 0:
 		return nil, ""
 	case len(read) < len(r.States):
 		return nil, "some of the stacks that it reads are not planned"
 	case r.Block != "data":
-		return nil, "it is no data block"
+		return nil, "it is not a data block"
 	case r.JSON && r.Each: // each element may have others
-		return nil, "its defaults stand in JSON, and it has for_each"
+		return nil, "it combines for_each with defaults in JSON syntax"
 	}
 	return read, ""
 }
@@ -146,7 +146,7 @@ func (m *Mirroring) fetched() (warnings []string, err error) {
 			continue
 		}
 		if readsStates(dir) {
-			warnings = append(warnings, fmt.Sprintf("module %s comes from elsewhere and reads states: what it reads is not previewed, but what is there now", module.Key))
+			warnings = append(warnings, fmt.Sprintf("module %s is remote and reads state: it sees the current outputs, not the planned ones", module.Key))
 		}
 	}
 	return warnings, nil

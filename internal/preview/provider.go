@@ -1,11 +1,9 @@
-// Package preview lets a stack be planned against what the stacks that it reads
-// will put out, once their own plans are applied (docs/preview.md).
+// Package preview plans a stack against the planned outputs of its upstream stacks
+// (docs/preview.md).
 //
-// The idea to know: an override file cannot be trusted to a user's directory,
-// where one that is left behind makes a later, real plan wrong. The tool runs in
-// a private tree of links that looks like the user's, and the override is there.
-// In it the data blocks that read a state belong to another provider, which
-// returns what the block says. That provider lives in this process.
+// An override file redirects state-reading data sources to a provider in this process.
+// The tool runs in a private tree of links, because an override left behind in the
+// user's directory would corrupt later plans.
 package preview
 
 import (
@@ -67,7 +65,7 @@ func (p *Provider) Environ(tool string, getenv func(string) string) (string, err
 	providers := map[string]any{}
 	if text := getenv(variable); text != "" {
 		if err := json.Unmarshal([]byte(text), &providers); err != nil {
-			return "", problem.New(api.Invalid, "%s is no JSON object of providers", variable).WithHint("unset %s", variable)
+			return "", problem.New(api.Invalid, "%s must be a JSON object of providers", variable).WithHint("unset %s", variable)
 		}
 	}
 	providers[address(tool)] = map[string]any{

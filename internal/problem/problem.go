@@ -1,8 +1,5 @@
-// Package problem is the vocabulary of things that go wrong: a code that tables
-// can translate, a message that is safe to show, and the next thing to type.
-//
-// A finding (a policy's statement) and a refusal (the gate's decision) are
-// values with types of their own; only what did not work is an error.
+// Package problem defines errors with a code, a message that is safe to show, and a
+// hint. Policy findings and gate refusals have their own types.
 package problem
 
 import (

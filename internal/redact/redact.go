@@ -1,14 +1,6 @@
-// Package redact keeps known secrets out of a stream, however the stream is cut
-// into pieces and however the secrets are written in it (seed 001, "Runner
-// logs"; seed 004, "Instances"). It must not know where secrets come from, nor
-// what streams.
-//
-// The idea to know: a byte is shown as soon as no secret that holds it can
-// still come, and not before. What could be the beginning of one waits, so a
-// [Writer] holds no more than the longest form of a secret.
-//
-// For the secrets of a plan in the texts of policies see internal/plan/secret,
-// which sees a text as a whole and knows words.
+// Package redact removes known secrets from a stream, in common encodings and across
+// write boundaries. A Writer holds back only bytes that could begin a secret.
+// Package plan/secret handles the sensitive values of a plan.
 package redact
 
 import (

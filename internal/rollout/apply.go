@@ -52,7 +52,7 @@ func NextStep(g stack.Graph, r *api.Rollout, k stack.Key, saved *api.Warrant) (S
 	case last.Status != "" && last.Run == "" && b.Rollout != r.ID: // left over from before the rollout
 		return Skip, NoPlan(last)
 	case unrecorded && b.Mode == "apply":
-		return Skip, problem.New(api.Stale, "it was planned again, and that was cut short before the plan was compared with the one that was judged").
+		return Skip, problem.New(api.Stale, "its replan was interrupted before it was compared with the reviewed plan").
 			WithHint("assize plan")
 	case upstream > 0 && (b.Rollout != r.ID || b.RolloutVersion < upstream):
 		return ReplanSaved, nil
@@ -73,7 +73,7 @@ func checkPredecessors(g stack.Graph, r *api.Rollout, k stack.Key) error {
 	}
 	for _, p := range predecessors {
 		if status := Find(r, p).Status; status != "" && !status.Good() {
-			return problem.New(api.Conflict, format, p, status).WithHint("%s goes first", p)
+			return problem.New(api.Conflict, format, p, status).WithHint("%s must succeed first", p)
 		}
 	}
 	return nil
@@ -87,9 +87,9 @@ func Destroys(w api.Warrant) bool { return slices.Contains(w.Binding.Flags, "-de
 func checkDirection(r *api.Rollout, w api.Warrant) error {
 	switch destroy := r.Kind == api.RolloutDestroy; {
 	case Destroys(w) && !destroy:
-		return problem.New(api.Stale, "its saved plan destroys it, and the others are not to be destroyed").WithHint("assize plan")
+		return problem.New(api.Stale, "its saved plan is a destroy plan, but the rollout is not a destroy").WithHint("assize plan")
 	case !Destroys(w) && destroy:
-		return problem.New(api.Stale, "its saved plan does not destroy it, as those of the others do").WithHint("assize plan")
+		return problem.New(api.Stale, "its saved plan is not a destroy plan, but the rollout is a destroy").WithHint("assize plan")
 	}
 	return nil
 }
@@ -110,19 +110,19 @@ func upstreamVersion(g stack.Graph, r *api.Rollout, k stack.Key) (version int) {
 func NoPlan(last api.StackResult) error {
 	switch {
 	case last.Status == api.StackApplying:
-		return problem.New(api.Unavailable, "an apply of it was begun (%s), and how it ended is not known; it may still be going on", last.Run).
+		return problem.New(api.Unavailable, "its apply started (%s), but the outcome is unknown; it may still be running", last.Run).
 			WithHint("assize plan")
 	case last.Deferred != nil:
 		return problem.New(api.Stale, "it is deferred until after the apply of %s", strings.Join(last.Upstream, " and ")).
 			WithHint("assize apply, without naming stacks")
 	case len(last.Upstream) > 0:
-		return problem.New(api.Stale, "it was planned against what other stacks will be, and they have not been applied").
+		return problem.New(api.Stale, "its plan is conditional on upstream stacks that have not been applied").
 			WithHint("assize apply, without naming stacks")
 	case last.Status != "" && !last.Status.Good():
 		const none = "it has no plan: "
-		why := cmp.Or(strings.TrimPrefix(last.Error, none), "its planning was cut short")
+		why := cmp.Or(strings.TrimPrefix(last.Error, none), "planning was interrupted")
 		if last.Via != "" {
-			why = last.Via + " was in the way"
+			why = last.Via + " blocked it"
 		}
 		return problem.New(api.Conflict, none+"%s", why).WithHint("assize plan")
 	}

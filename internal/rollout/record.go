@@ -94,7 +94,7 @@ func Conclude(r api.StackResult, err error, code int) api.StackResult {
 		return r
 	}
 	r.Status, r.Exit, r.Hint = api.StackFailed, code, cmp.Or(problem.Hint(err), r.Hint)
-	r.Error = cmp.Or(err.Error(), r.Error, "a policy refuses the plan")
+	r.Error = cmp.Or(err.Error(), r.Error, "a policy denies the plan")
 	if code == exitRefused || code == exitPolicy {
 		r.Status = api.StackRefused
 	}

@@ -97,7 +97,7 @@ func CheckDestroy(g stack.Graph, keys []stack.Key) (dependents []string, err *pr
 	if len(dependents) == 0 {
 		return nil, nil
 	}
-	return dependents, problem.New(api.Conflict, "%s would be left without what it depends on", strings.Join(dependents, ", "))
+	return dependents, problem.New(api.Conflict, "%s would lose a dependency", strings.Join(dependents, ", "))
 }
 
 // Timestamp formats the time of an [api.RolloutEvent].

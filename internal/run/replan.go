@@ -17,7 +17,7 @@ import (
 func CompareVariables(reviewed, replanned *plan.Plan, perMode func(name string) bool) error {
 	for _, name := range slices.Sorted(maps.Keys(reviewed.Variables)) {
 		if !perMode(name) && !reflect.DeepEqual(reviewed.Variables[name], replanned.Variables[name]) {
-			return problem.New(api.Stale, "the variable %s has another value than in the plan that was judged", name).WithHint("assize plan")
+			return problem.New(api.Stale, "the variable %s has a different value than in the reviewed plan", name).WithHint("assize plan")
 		}
 	}
 	return nil
@@ -30,8 +30,8 @@ func CompareReplan(reviewed, replanned *plan.Plan) (api.PlanDifference, error) {
 	if d.Equal {
 		return d, nil
 	}
-	return d, problem.New(api.Stale, "what it would do now is not what was judged").
-		WithHint("look at the difference; assize apply goes on with the new plan")
+	return d, problem.New(api.Stale, "the new plan differs from the reviewed plan").
+		WithHint("review the difference; assize apply continues with the new plan")
 }
 
 // CompareKnownOutputs stops a replan if an upstream output that the reviewed plan knew

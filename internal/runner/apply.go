@@ -125,22 +125,22 @@ func (s *Stack) stateAfter(ctx context.Context) (*api.State, error) {
 // ended says what is known. It never says that nothing was done, for the tool
 // may have changed something before it could write it down.
 func ended(err error, was api.State, after *api.State) *problem.Error {
-	known := "the state cannot be read, so it is not known what was applied"
+	known := "the state cannot be read, so the outcome is unknown"
 	switch {
 	case after == nil:
 	case *after == was && errors.Is(err, tofu.ErrKilled):
-		known = "the state has not moved, but the tool may have changed something that the state does not show"
+		known = "the state has not changed, but the tool may have changed something that the state does not show"
 	case *after == was:
-		known = "the state has not moved" + serial(was)
+		known = "the state has not changed" + serial(was)
 	case was.Lineage == "":
 		known = fmt.Sprintf("there is a state now, with serial %d: part of the plan has been applied", after.Serial)
 	case after.Lineage == "":
 		known = "the state is gone"
 	default:
-		known = fmt.Sprintf("the state has moved from serial %d to %d: part of the plan has been applied", was.Serial, after.Serial)
+		known = fmt.Sprintf("the state has changed from serial %d to %d: part of the plan has been applied", was.Serial, after.Serial)
 	}
 	return problem.New(api.Unavailable, "%w; %s", err, known).
-		WithHint("assize plan shows what is left to do; the saved plan has been used up")
+		WithHint("assize plan shows the remaining changes; the saved plan cannot be applied again")
 }
 
 // erroredName is where the tool leaves a state that it could not write.
@@ -162,7 +162,7 @@ func (s *Stack) refuseErrored() error {
 	if !s.errored() {
 		return nil
 	}
-	return problem.New(api.Conflict, "%s holds what an earlier apply has made and could not write to the state", erroredName).
+	return problem.New(api.Conflict, "%s contains changes that an earlier apply could not write to the state", erroredName).
 		WithHint("%s", s.pushHint())
 }
 

@@ -145,17 +145,17 @@ func TestApplyThatDoesNotEndWell(t *testing.T) {
 		unknown bool // the state
 	}{
 		{"it ends with an error after doing something", 3, tofutest.Fault{Exit: 1}, tofutest.Fault{}, false,
-			"tofu apply ended with exit code 1; the state has moved from serial 3 to 4: part of the plan has been applied", false},
+			"tofu apply ended with exit code 1; the state has changed from serial 3 to 4: part of the plan has been applied", false},
 		{"it ends with an error in a new stack", 0, tofutest.Fault{Exit: 1}, tofutest.Fault{}, false,
 			"tofu apply ended with exit code 1; there is a state now, with serial 1: part of the plan has been applied", false},
 		{"it is killed", 3, tofutest.Fault{Die: true}, tofutest.Fault{}, false,
-			"tofu apply was killed (killed); the state has not moved, but the tool may have changed something that the state does not show", false},
+			"tofu apply was killed (killed); the state has not changed, but the tool may have changed something that the state does not show", false},
 		{"it is interrupted", 3, tofutest.Fault{Hang: true}, tofutest.Fault{}, true,
-			"tofu apply was interrupted; the state has moved from serial 3 to 4: part of the plan has been applied", false},
+			"tofu apply was interrupted; the state has changed from serial 3 to 4: part of the plan has been applied", false},
 		{"the state cannot be read", 3, tofutest.Fault{Exit: 1}, tofutest.Fault{Exit: 1}, false,
-			"tofu apply ended with exit code 1; the state cannot be read, so it is not known what was applied", true},
+			"tofu apply ended with exit code 1; the state cannot be read, so the outcome is unknown", true},
 		{"the state is nonsense", 3, tofutest.Fault{Exit: 1}, tofutest.Fault{Out: "hunter2"}, false,
-			"tofu apply ended with exit code 1; the state cannot be read, so it is not known what was applied", true},
+			"tofu apply ended with exit code 1; the state cannot be read, so the outcome is unknown", true},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()
@@ -206,7 +206,7 @@ func TestForcedApply(t *testing.T) {
 		close(force)
 	}()
 	state, err := st.Apply(ctx, saved, allow(t, b))
-	want := "tofu apply was killed (killed); the state has not moved, but the tool may have changed something that the state does not show"
+	want := "tofu apply was killed (killed); the state has not changed, but the tool may have changed something that the state does not show"
 	if err == nil || err.Error() != want || state == nil {
 		t.Errorf("got %v (state %v), want %s", err, state, want)
 	}

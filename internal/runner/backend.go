@@ -49,7 +49,7 @@ func (s *Stack) backend(b api.Binding) (string, error) {
 	}
 	settings, err := json.Marshal(config) // sorted by key
 	if err != nil {
-		return "", problem.New(api.Internal, "the backend cannot be written: %w", err)
+		return "", problem.New(api.Internal, "cannot encode the backend settings: %w", err)
 	}
 	h := sha256.New()
 	fmt.Fprintf(h, "assize.backend/v1\n%q\n%q %q\n", b.Salt, kind, settings)
@@ -77,7 +77,7 @@ func (s *Stack) recordedBackend() (kind string, config map[string]any, err error
 		err = json.Unmarshal(data, &record)
 	}
 	if err != nil { // what stands there may be a secret
-		return "", nil, problem.New(api.Unavailable, "the record of the backend in %s cannot be read", s.Session.DataDir()).
+		return "", nil, problem.New(api.Unavailable, "the backend configuration in %s cannot be read", s.Session.DataDir()).
 			WithHint("%s init -reconfigure", s.Session.Tool.Name)
 	}
 	if record.Backend == nil {
@@ -114,8 +114,8 @@ func (s *Stack) lasting() error {
 		if err != nil {
 			shown = file
 		}
-		return problem.New(api.Conflict, "%s: the state would lie in %s, and that directory may be removed at any time", s.key(), filepath.ToSlash(shown)).
-			WithHint("name another place in $settings.state or backend_config, where ../../ is beside the specification, and move the state there if it has one")
+		return problem.New(api.Conflict, "%s: the state would be stored in %s, and that directory may be removed at any time", s.key(), filepath.ToSlash(shown)).
+			WithHint("set another path in $settings.state or backend_config (../../ is the specification's directory), and move any existing state there")
 	}
 	return nil
 }

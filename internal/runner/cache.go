@@ -88,7 +88,10 @@ func renderedMAC(planDigest string, b api.Binding, raw []byte) []byte {
 		return nil
 	}
 	mac := hmac.New(sha256.New, key)
-	fmt.Fprintf(mac, "%q %q %q\n", planDigest, b.Tool, b.LockFile)
+	// A CI cache may carry the key to another machine, where it must not count.
+	host, _ := os.Hostname()
+	boot, _ := os.ReadFile("/proc/sys/kernel/random/boot_id")
+	fmt.Fprintf(mac, "%q %q %q %q %q\n", host, boot, planDigest, b.Tool, b.LockFile)
 	mac.Write(raw)
 	return hex.AppendEncode(nil, mac.Sum(nil))
 }

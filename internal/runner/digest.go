@@ -213,7 +213,7 @@ func (s *Stack) refusePipes(varFiles []string) error {
 	return nil
 }
 
-var errIrregular = errors.New("it is no regular file")
+var errIrregular = errors.New("not a regular file")
 
 // openRegular refuses a pipe or a device without opening it: what comes out of
 // one differs from one reader to the next, and reading may never end. Should it

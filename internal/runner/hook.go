@@ -73,14 +73,14 @@ func (s *Stack) hookScript(name string) (string, error) {
 		return "", unreadable(s.root, err)
 	}
 	if rel, err := filepath.Rel(root, real); err != nil || !filepath.IsLocal(rel) {
-		return "", problem.New(api.Invalid, "the hook %s leads out of %s", path, s.root).WithHint("put the script itself there")
+		return "", problem.New(api.Invalid, "the hook %s is a symbolic link to a file outside %s", path, s.root).WithHint("replace the link with the script")
 	}
 	info, err := os.Stat(real)
 	if err != nil {
 		return "", unreadable(path, err)
 	}
 	if !info.Mode().IsRegular() {
-		return "", problem.New(api.Invalid, "the hook %s is no regular file", path).WithHint("remove it, or put a script there")
+		return "", problem.New(api.Invalid, "the hook %s is not a regular file", path).WithHint("remove it, or put a script there")
 	}
 	if info.Mode().Perm()&0o111 == 0 {
 		return "", problem.New(api.Invalid, "the hook %s cannot be executed", path).WithHint("chmod +x %s", path)

@@ -84,10 +84,10 @@ func TestHookThatIsNone(t *testing.T) {
 	}{
 		{"it fails", "the hook pre-plan ended with exit code 7", "", func(e *estate, path string) error { return nil }},
 		{"it is not executable", "the hook PATH cannot be executed", "chmod +x PATH", func(e *estate, path string) error { return os.Chmod(path, 0o600) }},
-		{"it is a directory", "the hook PATH is no regular file", "remove it, or put a script there", func(e *estate, path string) error {
+		{"it is a directory", "the hook PATH is not a regular file", "remove it, or put a script there", func(e *estate, path string) error {
 			return errors.Join(os.Remove(path), os.Mkdir(path, 0o700))
 		}},
-		{"it leads out", "the hook PATH leads out of ROOT", "put the script itself there", func(e *estate, path string) error {
+		{"it leads out", "the hook PATH is a symbolic link to a file outside ROOT", "replace the link with the script", func(e *estate, path string) error {
 			return errors.Join(os.Remove(path), os.Symlink("/bin/true", path))
 		}},
 		{"it does not say what runs it", "PATH is neither a script nor a program for this machine", "begin a script with #!/bin/sh", func(e *estate, path string) error {

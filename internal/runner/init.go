@@ -37,10 +37,13 @@ func (s *Stack) initialise(ctx context.Context, locked bool) error {
 		return err
 	}
 	current := s.initialised(flags)
-	if !current {
+	if workspace != "" { // so that init and select both notice a deleted workspace
+		err = s.unselect()
+	}
+	if err == nil && !current {
 		err = s.runInit(ctx, session, flags, locked)
 	}
-	if err == nil && workspace != "" && workspace != "default" { // always: it may have been deleted
+	if err == nil && workspace != "" && workspace != "default" {
 		err = session.Select(ctx, workspace, !locked)
 	}
 	if err == nil && !current {
@@ -51,11 +54,6 @@ func (s *Stack) initialise(ctx context.Context, locked bool) error {
 
 func (s *Stack) runInit(ctx context.Context, session tofu.Session, flags []string, locked bool) (err error) {
 	s.forgetInit()
-	if s.selects() != "" { // init must find a workspace that exists
-		if err := s.unselect(); err != nil {
-			return err
-		}
-	}
 	note := s.annotateDiagnostics(&session)
 	if locked {
 		err = session.InitLocked(ctx, flags...)

@@ -39,7 +39,7 @@ func (s *Stack) Kept() (raw, warrant []byte, err error) {
 	path := s.judgedFile()
 	f, err := openRegular(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil, problem.New(api.NotFound, "no conditional plan is kept: %s does not exist", path).WithHint("assize plan")
+		return nil, nil, problem.New(api.NotFound, "there is no conditional plan: %s does not exist", path).WithHint("assize plan")
 	}
 	if err != nil {
 		return nil, nil, unreadable(path, err)
@@ -47,7 +47,7 @@ func (s *Stack) Kept() (raw, warrant []byte, err error) {
 	defer f.Close()
 	var j judged
 	if err := json.NewDecoder(io.LimitReader(f, judgedMax)).Decode(&j); err != nil || len(j.Plan) == 0 || len(j.Warrant) == 0 {
-		return nil, nil, problem.New(api.Stale, "%s is no plan that was kept", path).WithHint("assize plan") // what stands there may be a secret
+		return nil, nil, problem.New(api.Stale, "%s is not a valid conditional plan", path).WithHint("assize plan") // what stands there may be a secret
 	}
 	return j.Plan, j.Warrant, nil
 }

@@ -45,7 +45,7 @@ func (s *Stack) Log(e identity.Entry) error {
 	e.At = time.Now()
 	line, err := identity.Chain(last, e).Encode()
 	if err != nil {
-		return problem.New(api.Internal, "the entry of the log cannot be written: %w", err)
+		return problem.New(api.Internal, "cannot encode the log entry: %w", err)
 	}
 	if _, err = f.WriteAt(append(line, '\n'), size); err == nil {
 		err = errors.Join(f.Truncate(size+int64(len(line))+1), f.Sync())
@@ -71,7 +71,7 @@ func lastEntry(f *os.File) (identity.Entry, int64, error) {
 	last, err := identity.DecodeEntry(data[begin:end])
 	if err != nil {
 		return identity.Entry{}, 0, problem.New(api.Conflict, "the log %s does not end with an entry: %w", f.Name(), err).
-			WithHint("somebody changed it: keep it as it is, move it away, and try again")
+			WithHint("the log was edited: move it aside for inspection, and try again")
 	}
 	return last, int64(end) + 1, nil
 }
@@ -109,5 +109,5 @@ func (s *Stack) Entries() ([]identity.Entry, error) {
 }
 
 func changed(path string, err error) error {
-	return problem.New(api.Conflict, "the log %s was changed: %w", path, err).WithHint("keep it as it is; assize audit verify %s says more", path)
+	return problem.New(api.Conflict, "the log %s was changed: %w", path, err).WithHint("keep it for inspection; assize audit verify %s shows the details", path)
 }

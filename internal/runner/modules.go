@@ -32,7 +32,7 @@ func (s *Stack) modules() ([]module, error) {
 		err = json.Unmarshal(data, &manifest)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, problem.New(api.Unavailable, "the record of modules cannot be read: %w", err).WithHint("%s init", s.Session.Tool.Name)
+		return nil, problem.New(api.Unavailable, "the module manifest cannot be read: %w", err).WithHint("%s init", s.Session.Tool.Name)
 	}
 	installed := map[string]bool{}
 	for _, m := range manifest.Modules {

@@ -44,7 +44,7 @@ func Open(o Setup) (*Stack, error) {
 	}
 	if _, twice := e.Env[workspaceVariable]; twice && e.Workspace != "" {
 		return nil, problem.New(api.Invalid, "%s: workspace is %q, and env sets %s as well", s.key(), e.Workspace, workspaceVariable).
-			WithHint("leave one of them out")
+			WithHint("set only one of them")
 	}
 	s.Session.Tool.Env = s.environ(o.Mode)
 	return s, nil
@@ -161,8 +161,8 @@ func (s *Stack) varFiles() ([]string, error) {
 	var args []string
 	for _, file := range s.settings.VarFiles {
 		if s.Specified() {
-			return nil, problem.New(api.Conflict, "%s: a specification has no variables, so the var file %s says nothing to it", s.key(), file).
-				WithHint("take it out of var_files, and write what differs in the specification")
+			return nil, problem.New(api.Conflict, "%s: a specification has no variables, so the var file %s cannot be used", s.key(), file).
+				WithHint("remove it from var_files, and set the values in the specification")
 		}
 		if _, err := os.Stat(s.resolve(file)); err != nil {
 			return nil, problem.New(api.NotFound, "%s: the var file %s does not exist", s.key(), file).
@@ -184,7 +184,7 @@ func (s *Stack) settingsDigest(salt string) (string, error) {
 		Env                       map[string]settings.PerMode
 	}{e.Path, e.Instance, e.Workspace, e.BackendConfig, e.VarFiles, e.Env})
 	if err != nil {
-		return "", problem.New(api.Internal, "the settings cannot be written: %w", err)
+		return "", problem.New(api.Internal, "cannot encode the settings: %w", err)
 	}
 	h := sha256.New()
 	fmt.Fprintf(h, "assize.settings/v1\n%q\n%s\n", salt, text)

@@ -67,7 +67,7 @@ func TestPipeIsRefused(t *testing.T) {
 				t.Fatal(err)
 			}
 			_, err := st.HashInputs(api.Binding{VarFiles: []string{"prod.tfvars"}})
-			if err == nil || err.Error() != name+" cannot be read: it is no regular file" {
+			if err == nil || err.Error() != name+" cannot be read: not a regular file" {
 				t.Errorf("got %v", err)
 			}
 		})
@@ -90,7 +90,7 @@ func TestPipeIsNotInitialised(t *testing.T) {
 			ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 			defer cancel()
 			_, err := st.Plan(ctx, runner.Options{Vars: []string{"-var-file=prod.tfvars"}})
-			if err == nil || !strings.Contains(err.Error(), "it is no regular file") {
+			if err == nil || !strings.Contains(err.Error(), "not a regular file") {
 				t.Errorf("got %v", err)
 			}
 			if calls := st.fake.Calls(t); strings.Join(calls, "") != "" {

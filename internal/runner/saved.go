@@ -90,7 +90,7 @@ func (s *Stack) Void(file string) (bool, error) {
 	_, err = os.Lstat(warrant)
 	hasWarrant := err == nil
 	if hasPlan && !hasWarrant && filepath.Dir(plan) != s.home() {
-		return false, problem.New(api.Conflict, "%s exists and is no plan that assize has saved", plan).
+		return false, problem.New(api.Conflict, "%s exists and is not a plan saved by assize", plan).
 			WithHint("name another file with --out, or remove it")
 	}
 	for _, path := range append([]string{warrant, plan}, s.beside(file)...) { // the warrant first: without it the plan is nothing
@@ -178,7 +178,7 @@ func (s *Stack) Take(file string) (*Saved, error) {
 	case err != nil:
 		return nil, unreadable(v.plan, err)
 	case !info.Mode().IsRegular():
-		return nil, problem.New(api.Invalid, "%s is no plan file", v.plan).WithHint("assize plan")
+		return nil, problem.New(api.Invalid, "%s is not a plan file", v.plan).WithHint("assize plan")
 	}
 	if v.Warrant, err = readWarrant(v.warrant); err != nil {
 		return nil, err
@@ -199,7 +199,7 @@ func readWarrant(path string) ([]byte, error) {
 	f, err := openRegular(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, problem.New(api.Stale, "the saved plan has no warrant: %s does not exist", path).
-			WithHint("assize plan judges a new plan and writes its warrant")
+			WithHint("assize plan creates a new plan and its warrant")
 	}
 	if err != nil {
 		return nil, unreadable(path, err)
@@ -210,7 +210,7 @@ func readWarrant(path string) ([]byte, error) {
 		return nil, unreadable(path, err)
 	}
 	if len(data) > warrantMax {
-		return nil, problem.New(api.Stale, "%s is too large for a warrant", path).WithHint("assize plan")
+		return nil, problem.New(api.Stale, "%s is too large for a warrant: the limit is 64 MiB", path).WithHint("assize plan")
 	}
 	return data, nil
 }
@@ -248,7 +248,7 @@ func (v *Saved) Claim() error {
 		return problem.New(api.Conflict, "the saved plan has been applied or removed meanwhile: %s is gone", v.warrant).WithHint("assize plan")
 	}
 	if err != nil {
-		return problem.New(api.Unavailable, "the saved plan cannot be used up, so it cannot be applied; nothing was applied: %w", unwritable(v.warrant, err)).
+		return problem.New(api.Unavailable, "the saved plan cannot be marked as used; nothing was applied: %w", unwritable(v.warrant, err)).
 			WithHint("a saved plan is applied once; make its directory writable")
 	}
 	data, err := readWarrant(claimed)

@@ -13,7 +13,8 @@ func TestVersionCache(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := Session{Tool: Tool{Name: "tofu", Path: binary, Env: []string{"TF_CLI_CONFIG_FILE=" + os.DevNull}, Digests: &Digests{}}, Dir: t.TempDir(), Err: io.Discard}
+	// A missing CLI configuration makes the tool print a warning before its JSON.
+	s := Session{Tool: Tool{Name: "tofu", Path: binary, Env: []string{"TF_CLI_CONFIG_FILE=absent"}, Digests: &Digests{}}, Dir: t.TempDir(), Err: io.Discard}
 	first, err := s.Version(t.Context())
 	if err != nil {
 		t.Fatal(err)

@@ -39,7 +39,7 @@ func Lock(ctx context.Context, path string) (unlock func(), err error) {
 		select {
 		case <-ctx.Done():
 			f.Close()
-			return nil, &problem.Error{Code: api.Unavailable, Message: "interrupted while another process was at work here", Cause: ErrInterrupted}
+			return nil, &problem.Error{Code: api.Unavailable, Message: "interrupted while waiting for another process's lock", Cause: ErrInterrupted}
 		case <-time.After(lockTick):
 		}
 	}

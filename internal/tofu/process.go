@@ -61,7 +61,20 @@ func (s *Session) capture(ctx context.Context, args ...string) ([]byte, error) {
 	if out.full {
 		return nil, problem.New(api.TooLarge, "%s printed more than %d bytes", s.words(args), captureMax)
 	}
-	return out.held.Bytes(), nil
+	return skipWarnings(out.held.Bytes()), nil
+}
+
+// skipWarnings drops warnings that precede a command's JSON. OpenTofu prints those about
+// its CLI configuration on standard output.
+func skipWarnings(out []byte) []byte {
+	start := bytes.TrimLeft(colorCode.ReplaceAll(out[:min(len(out), 200)], nil), "\n ╷│")
+	if !bytes.HasPrefix(start, []byte("Warning: ")) {
+		return out
+	}
+	if i := bytes.Index(out, []byte("\n{")); i >= 0 {
+		return out[i+1:]
+	}
+	return nil
 }
 
 // run starts the tool and waits for its end. It asks the tool to stop once
@@ -227,14 +240,14 @@ var harmlessInitPrefixes = []string{"-backend-config=", "-plugin-dir="}
 func (s *Session) refuseHiddenFlags(args []string) error {
 	words := strings.ReplaceAll(strings.TrimPrefix(s.words(args), s.Tool.Name+" "), " ", "_")
 	for _, name := range []string{"TF_CLI_ARGS", "TF_CLI_ARGS_" + words} {
-		exact, prefixes, hint := harmless, harmlessPrefixes, "--target, --var, --destroy and their like are flags of `assize plan`"
+		exact, prefixes, hint := harmless, harmlessPrefixes, "pass --target, --var, --destroy and similar flags to `assize plan`"
 		if name == "TF_CLI_ARGS_init" {
 			exact, prefixes = slices.Concat(exact, harmlessInit), slices.Concat(prefixes, harmlessInitPrefixes)
 			hint = "run `" + s.Tool.Name + " init` with these flags yourself, before `assize plan`"
 		}
 		for _, flag := range strings.Fields(s.Tool.Getenv(name)) {
 			if !slices.Contains(exact, flag) && !slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(flag, p) }) {
-				return problem.New(api.Invalid, "%s adds flags to %s that change what it does", name, s.words(args)).
+				return problem.New(api.Invalid, "%s adds flags to %s that change its behaviour", name, s.words(args)).
 					WithHint("unset %s; %s", name, hint)
 			}
 		}

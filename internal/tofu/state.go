@@ -43,8 +43,8 @@ func (s *Session) Snapshot(ctx context.Context) (Snapshot, error) {
 		return Snapshot{}, nil // the http backend has an empty state before the first one
 	}
 	if !valid || state.Lineage == "" {
-		return Snapshot{}, problem.New(api.Unavailable, "the state does not say its lineage and serial").
-			WithHint("look at what `%s state pull` prints", s.Tool.Name)
+		return Snapshot{}, problem.New(api.Unavailable, "the state has no valid lineage and serial").
+			WithHint("check the output of `%s state pull`", s.Tool.Name)
 	}
 	snapshot := Snapshot{State: api.State{Lineage: state.Lineage, Serial: *state.Serial}}
 	for _, r := range state.Resources {

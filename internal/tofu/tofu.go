@@ -1,10 +1,6 @@
-// Package tofu runs OpenTofu or Terraform: it finds the program, starts its
-// subcommands, streams what they say, and hands over interrupts. It must not
-// know of policies, warrants, or whether a plan is any good.
-//
-// The idea to know: a command that only reads dies with this process, and an
-// apply does not. Killing an apply loses the state of what it has just made,
-// so it is asked to stop, and left alone (docs/warrant.md, rule 9).
+// Package tofu finds and runs OpenTofu or Terraform, streams its output and forwards
+// interrupts. Read-only commands end with this process. An apply does not, because
+// killing it would lose the state of new resources (docs/warrant.md, rule 9).
 package tofu
 
 import (
@@ -49,7 +45,7 @@ func Find(name, version string, getenv func(string) string) (Tool, error) {
 	case "tofu", "terraform":
 		names = []string{name}
 	default:
-		return Tool{}, problem.New(api.Invalid, "%s is %q, which is neither tofu nor terraform", asks("tool", getenv), name)
+		return Tool{}, problem.New(api.Invalid, "invalid %s %q: must be tofu or terraform", asks("tool", getenv), name)
 	}
 	for _, name := range names {
 		variable := binVariable(name)
@@ -59,7 +55,7 @@ func Find(name, version string, getenv func(string) string) (Tool, error) {
 			return Tool{Name: name, Path: path, Pin: version, Asks: asks("tool_version", getenv)}, nil
 		}
 		if bin != "" {
-			return Tool{}, problem.New(api.NotFound, "%s names %s, which is no program that can be run", variable, bin)
+			return Tool{}, problem.New(api.NotFound, "%s names %s, which is not an executable file", variable, bin)
 		}
 	}
 	return Tool{}, problem.New(api.NotFound, "no %s was found on the PATH", strings.Join(names, " or ")).
@@ -227,11 +223,11 @@ func (s *Session) Version(ctx context.Context) (string, error) {
 		Version string `json:"terraform_version"` // both tools
 	}
 	if json.Unmarshal(out, &v) != nil || v.Version == "" {
-		return "", problem.New(api.Unavailable, "%s does not say its version; is it %s?", s.Tool.Path, s.Tool.Name)
+		return "", problem.New(api.Unavailable, "%s did not report a version; is it %s?", s.Tool.Path, s.Tool.Name)
 	}
 	// It is shown to people, and a program that can be chosen can say anything.
 	if strings.ContainsFunc(v.Version, func(r rune) bool { return r <= ' ' || r > '~' }) {
-		return "", problem.New(api.Unavailable, "%s says a version that is none: %q", s.Tool.Path, v.Version)
+		return "", problem.New(api.Unavailable, "%s reported an invalid version: %q", s.Tool.Path, v.Version)
 	}
 	if pin := s.Tool.Pin; pin != "" && pin != v.Version {
 		return "", problem.New(api.Unavailable, "%s is version %s, and %s asks for %s", s.Tool.Path, v.Version, s.Tool.Asks, pin).
@@ -350,7 +346,7 @@ func (s *Session) Apply(ctx context.Context, file string) error {
 	shown := newSpool()
 	c, err := shown.take(s.Spool, call{args: append(args, file), out: out, err: errs, survives: true})
 	if err != nil {
-		return problem.New(api.Unavailable, "there is no place for the output of %s, which was not started: %w", s.words(args), err)
+		return problem.New(api.Unavailable, "cannot create a temporary file for the output of %s, which was not started: %w", s.words(args), err)
 	}
 	go shown.show()
 	defer s.Relay.start(shown)()

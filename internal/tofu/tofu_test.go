@@ -56,9 +56,9 @@ func TestFind(t *testing.T) {
 		{"tofu by its variable", map[string]string{"ASSIZE_TOFU_BIN": program}, "tofu " + program},
 		{"terraform is chosen", map[string]string{"ASSIZE_TOOL": "terraform", "ASSIZE_TERRAFORM_BIN": program, "ASSIZE_TOFU_BIN": "nowhere"}, "terraform " + program},
 		{"a choice that is not there is no other one", map[string]string{"ASSIZE_TOFU_BIN": "/nowhere/tofu", "ASSIZE_TERRAFORM_BIN": program},
-			"ASSIZE_TOFU_BIN names /nowhere/tofu, which is no program that can be run"},
+			"ASSIZE_TOFU_BIN names /nowhere/tofu, which is not an executable file"},
 		{"an unknown tool", map[string]string{"ASSIZE_TOOL": "pulumi", "ASSIZE_TOFU_BIN": program},
-			`ASSIZE_TOOL is "pulumi", which is neither tofu nor terraform`},
+			`invalid ASSIZE_TOOL "pulumi": must be tofu or terraform`},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()
@@ -167,14 +167,14 @@ func TestFaults(t *testing.T) {
 		fault         tofutest.Fault
 		want          string
 	}{
-		{"a version that is none", "version", tofutest.Fault{Out: "OpenTofu v1.12.6"}, "PROGRAM does not say its version; is it tofu?"},
-		{"a version without content", "version", tofutest.Fault{Out: "{}"}, "PROGRAM does not say its version; is it tofu?"},
+		{"a version that is none", "version", tofutest.Fault{Out: "OpenTofu v1.12.6"}, "PROGRAM did not report a version; is it tofu?"},
+		{"a version without content", "version", tofutest.Fault{Out: "{}"}, "PROGRAM did not report a version; is it tofu?"},
 		{"a version that speaks to the terminal", "version", tofutest.Fault{Out: `{"terraform_version":"1\u001b[2J"}`},
-			`PROGRAM says a version that is none: "1\x1b[2J"`},
-		{"a state that is none", "state pull", tofutest.Fault{Out: secret}, "the state does not say its lineage and serial"},
-		{"a state without a serial", "state pull", tofutest.Fault{Out: `{"lineage":"a"}`}, "the state does not say its lineage and serial"},
-		{"a serial of nothing", "state pull", tofutest.Fault{Out: `{"version":4,"serial":7,"lineage":""}`}, "the state does not say its lineage and serial"},
-		{"a state without a lineage", "state pull", tofutest.Fault{Out: `{"serial":1}`}, "the state does not say its lineage and serial"},
+			`PROGRAM reported an invalid version: "1\x1b[2J"`},
+		{"a state that is none", "state pull", tofutest.Fault{Out: secret}, "the state has no valid lineage and serial"},
+		{"a state without a serial", "state pull", tofutest.Fault{Out: `{"lineage":"a"}`}, "the state has no valid lineage and serial"},
+		{"a serial of nothing", "state pull", tofutest.Fault{Out: `{"version":4,"serial":7,"lineage":""}`}, "the state has no valid lineage and serial"},
+		{"a state without a lineage", "state pull", tofutest.Fault{Out: `{"serial":1}`}, "the state has no valid lineage and serial"},
 		{"a state that cannot be read", "state pull", tofutest.Fault{Exit: 1}, "tofu state pull ended with exit code 1"},
 		{"a plan that does not come about", "plan", tofutest.Fault{Exit: 1}, "tofu plan ended with exit code 1"},
 		{"an exit code of another command", "apply", tofutest.Fault{Exit: 2}, "tofu apply ended with exit code 2"},
@@ -352,9 +352,9 @@ func TestHiddenFlags(t *testing.T) {
 		env  string
 		want string
 	}{
-		{"TF_CLI_ARGS_plan=-target=terraform_data.a", "TF_CLI_ARGS_plan adds flags to tofu plan that change what it does"},
-		{"TF_CLI_ARGS_plan=-parallelism=3 -lock=false", "TF_CLI_ARGS_plan adds flags to tofu plan that change what it does"},
-		{"TF_CLI_ARGS=-destroy", "TF_CLI_ARGS adds flags to tofu plan that change what it does"},
+		{"TF_CLI_ARGS_plan=-target=terraform_data.a", "TF_CLI_ARGS_plan adds flags to tofu plan that change its behaviour"},
+		{"TF_CLI_ARGS_plan=-parallelism=3 -lock=false", "TF_CLI_ARGS_plan adds flags to tofu plan that change its behaviour"},
+		{"TF_CLI_ARGS=-destroy", "TF_CLI_ARGS adds flags to tofu plan that change its behaviour"},
 		{"TF_CLI_ARGS_plan=-parallelism=30 -no-color", ""},
 		{"TF_CLI_ARGS_init=-backend-config=x", ""},
 		{"TF_CLI_ARGS_apply=-state=other", ""}, // refused when it applies

@@ -1,6 +1,5 @@
-// Package board decides how a rollout looks: a table while it goes on, a line for
-// each stack that ends, and the last words. Every text of a result is shown, never
-// interpreted. It must not know of terminals, clocks, or what is done to a stack.
+// Package board renders a rollout as a live table, log lines and a summary. It escapes
+// all text from results.
 package board
 
 import (
@@ -93,7 +92,7 @@ func (r *row) state() api.StackStatus {
 
 // Stacks that have not ended.
 const (
-	atWork  api.StackStatus = "at work"
+	atWork  api.StackStatus = "running"
 	waiting api.StackStatus = "waiting"
 )
 

@@ -1,0 +1,59 @@
+package cli
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/assize-iac/assize/internal/repo"
+)
+
+// addCommands registers the commands in the groups that the help shows.
+func addCommands(root *cobra.Command, g *Globals) {
+	add := func(title string, commands ...*cobra.Command) {
+		root.AddGroup(&cobra.Group{ID: title, Title: title + " Commands:"})
+		for _, cmd := range commands {
+			cmd.GroupID = title
+			root.AddCommand(cmd)
+		}
+	}
+	add("Workflow", newInitCmd(g), newPlanCmd(g), newApplyCmd(g), newDestroyCmd(g), newDriftCmd(g), newStatusCmd(g))
+	add("Repository", newStacksCmd(g), newGraphCmd(g), newAffectedCmd(g), newConfigCmd(g), newSpecCmd(g))
+	add("Policy and Review", newPolicyCmd(g), newOverrideCmd(g), newShowCmd(g), newDiffCmd(g))
+	add("State", newStateCmd(g), newImportCmd(g), newLogCmd(g))
+	add("Server", newServerCmd(g), newLoginCmd(g), newLogoutCmd(g), newStackCmd(g), newProjectCmd(g), newAuditCmd(g), newArtifactCmd(g))
+	add("Access", newWhoamiCmd(g), newOrganisationCmd(g), newTeamCmd(g), newMemberCmd(g), newGrantCmd(g), newTokenCmd(g), newAdministratorCmd(g))
+	root.AddCommand(newMCPCmd(g), newVersionCmd(g), &cobra.Command{Use: "exit-codes", Short: "Exit codes of all commands", Long: exitHelp})
+	root.SetGlobalNormalizationFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {
+		return pflag.NormalizedName(strings.ReplaceAll(name, "organization", "organisation"))
+	})
+	addCompletion(root)
+}
+
+// addCompletion completes stack keys for commands that take a stack of the repository.
+func addCompletion(cmd *cobra.Command) {
+	if strings.Contains(cmd.Use, "STACK") && cmd.Flags().Lookup("chdir") != nil {
+		cmd.ValidArgsFunction = completeStacks
+	}
+	for _, child := range cmd.Commands() {
+		addCompletion(child)
+	}
+}
+
+func completeStacks(cmd *cobra.Command, args []string, prefix string) (keys []string, _ cobra.ShellCompDirective) {
+	r, err := repo.Open(cmd.Context(), cmd.Flag("chdir").Value.String())
+	if err != nil {
+		return nil, cobra.ShellCompDirectiveDefault
+	}
+	for _, key := range names(r.Keys()) {
+		if strings.HasPrefix(key, prefix) && !slices.Contains(args, key) {
+			keys = append(keys, key)
+		}
+	}
+	if strings.Contains(cmd.Use, "FILE") {
+		return keys, cobra.ShellCompDirectiveDefault
+	}
+	return keys, cobra.ShellCompDirectiveNoFileComp
+}
