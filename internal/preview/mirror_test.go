@@ -408,6 +408,10 @@ module "m" {
   source = "../m"
   name   = "net"
 }
+module "again" {
+  source = "../m"
+  name   = "other"
+}
 -- app/json.tf.json --
 {"data": {"terraform_remote_state": {"json": {"for_each": {"net": 1}, "backend": "local", "config": {"path": "../${each.key}/terraform.tfstate"}, "defaults": {"a": "b"}}}}}
 -- m/main.tf --
