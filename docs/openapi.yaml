@@ -1,6 +1,6 @@
 openapi: 3.1.0
 info:
-  description: The native API of a server of Assize. docs/api.md says its rules.
+  description: The native API of an Assize server. See docs/api.md for authentication, errors and pagination.
   title: Assize
   version: "1"
 security:
@@ -11,14 +11,14 @@ paths:
       description: Needs the permission site:admin.
       operationId: listAdministrators
       parameters:
-        - description: next of the page before; without it the first page
+        - description: next value from the previous page; omit for the first page
           in: query
           name: cursor
           required: false
           schema:
             maxLength: 500
             type: string
-        - description: items of a page, 50 if left out
+        - description: page size, 50 by default
           in: query
           name: limit
           required: false
@@ -35,7 +35,7 @@ paths:
           description: done
         default:
           $ref: '#/components/responses/Error'
-      summary: Who administers the server
+      summary: List site administrators
   /v1/administrators/{user}:
     delete:
       description: Needs the permission site:admin.
@@ -53,7 +53,7 @@ paths:
           description: done
         default:
           $ref: '#/components/responses/Error'
-      summary: Let a user administer the server no longer
+      summary: Remove a site administrator
     put:
       description: Needs the permission site:admin.
       operationId: appointAdministrator
@@ -70,13 +70,13 @@ paths:
           description: done
         default:
           $ref: '#/components/responses/Error'
-      summary: Let a user administer the server
+      summary: Add a site administrator
   /v1/deleted/{deleted}/state:
     get:
       description: Needs the permission organisation:admin.
       operationId: downloadDeleted
       parameters:
-        - description: id that the stack had
+        - description: id of the deleted stack
           in: path
           name: deleted
           required: true
@@ -91,7 +91,7 @@ paths:
           description: bytes
         default:
           $ref: '#/components/responses/Error'
-      summary: The last state of a stack that was deleted
+      summary: Download a deleted stack's last state
   /v1/members/{member}:
     delete:
       description: Needs the permission organisation:admin.
@@ -109,19 +109,19 @@ paths:
           description: done
         default:
           $ref: '#/components/responses/Error'
-      summary: End a membership or an invitation
+      summary: Remove a member or cancel an invitation
   /v1/organisations:
     get:
       operationId: listOrganisations
       parameters:
-        - description: next of the page before; without it the first page
+        - description: next value from the previous page; omit for the first page
           in: query
           name: cursor
           required: false
           schema:
             maxLength: 500
             type: string
-        - description: items of a page, 50 if left out
+        - description: page size, 50 by default
           in: query
           name: limit
           required: false
@@ -138,7 +138,7 @@ paths:
           description: done
         default:
           $ref: '#/components/responses/Error'
-      summary: The organisations of the caller
+      summary: List the caller's organisations
     post:
       description: Needs the permission site:admin.
       operationId: createOrganisation
@@ -165,7 +165,7 @@ paths:
           description: done
         default:
           $ref: '#/components/responses/Error'
-      summary: Make an organisation, which the caller owns then
+      summary: Create an organisation owned by the caller
   /v1/organisations/{organisation}:
     delete:
       description: Needs the permission organisation:admin.
@@ -183,7 +183,7 @@ paths:
           description: done
         default:
           $ref: '#/components/responses/Error'
-      summary: Delete an organisation with all that is in it; not while a stack has a state
+      summary: Delete an organisation and its contents; fails while a stack has state
     get:
       description: Needs the permission organisation:read.
       operationId: showOrganisation
@@ -204,7 +204,7 @@ paths:
           description: done
         default:
           $ref: '#/components/responses/Error'
-      summary: The organisation with this name
+      summary: Get an organisation by name
   /v1/organisations/{organisation}/audit:
     get:
       description: Needs the permission audit:read.
@@ -217,14 +217,14 @@ paths:
           schema:
             maxLength: 255
             type: string
-        - description: next of the page before; without it the first page
+        - description: next value from the previous page; omit for the first page
           in: query
           name: cursor
           required: false
           schema:
             maxLength: 500
             type: string
-        - description: items of a page, 50 if left out
+        - description: page size, 50 by default
           in: query
           name: limit
           required: false
@@ -241,7 +241,7 @@ paths:
           description: done
         default:
           $ref: '#/components/responses/Error'
-      summary: The audit log of an organisation, the newest entry first
+      summary: List an organisation's audit entries, newest first
   /v1/organisations/{organisation}/audit/export:
     get:
       description: Needs the permission audit:read.
@@ -262,7 +262,7 @@ paths:
           description: bytes
         default:
           $ref: '#/components/responses/Error'
-      summary: The whole audit log as JSON Lines, the oldest entry first, for assize audit verify
+      summary: Export the audit log as JSON Lines, oldest first, for assize audit verify
   /v1/organisations/{organisation}/audit/head:
     get:
       description: Needs the permission audit:read.
@@ -284,7 +284,7 @@ paths:
           description: done
         default:
           $ref: '#/components/responses/Error'
-      summary: The newest entry of the audit log, to be noted elsewhere
+      summary: Get the newest audit entry, to record for later verification
   /v1/organisations/{organisation}/deleted:
     get:
       description: Needs the permission organisation:admin.
@@ -297,14 +297,14 @@ paths:
           schema:
             maxLength: 255
             type: string
-        - description: next of the page before; without it the first page
+        - description: next value from the previous page; omit for the first page
           in: query
           name: cursor
           required: false
           schema:
             maxLength: 500
             type: string
-        - description: items of a page, 50 if left out
+        - description: page size, 50 by default
           in: query
           name: limit
           required: false
@@ -321,7 +321,7 @@ paths:
           description: done
         default:
           $ref: '#/components/responses/Error'
-      summary: The stacks of an organisation that were deleted with a state, the newest first
+      summary: List deleted stacks that had state, newest first
   /v1/organisations/{organisation}/grants:
     delete:
       description: Needs the permission stack:admin.
@@ -334,7 +334,7 @@ paths:
           schema:
             maxLength: 255
             type: string
-        - description: the role that they have there
+        - description: role currently held in this scope
           in: query
           name: role
           required: false
@@ -355,7 +355,7 @@ paths:
           schema:
             maxLength: 255
             type: string
-        - description: id of a stack of it
+        - description: id of a stack in the organisation
           in: query
           name: stack
           required: false
@@ -367,7 +367,7 @@ paths:
           description: done
         default:
           $ref: '#/components/responses/Error'
-      summary: Take a role away, which needs what giving it does
+      summary: Revoke a role; requires the same permissions as granting it
     get:
       description: Needs the permission stack:read.
       operationId: listGrants
@@ -379,28 +379,28 @@ paths:
           schema:
             maxLength: 255
             type: string
-        - description: id of a project of it
+        - description: id of a project in the organisation
           in: query
           name: project
           required: false
           schema:
             maxLength: 255
             type: string
-        - description: id of a stack of it
+        - description: id of a stack in the organisation
           in: query
           name: stack
           required: false
           schema:
             maxLength: 255
             type: string
-        - description: next of the page before; without it the first page
+        - description: next value from the previous page; omit for the first page
           in: query
           name: cursor
           required: false
           schema:
             maxLength: 500
             type: string
-        - description: items of a page, 50 if left out
+        - description: page size, 50 by default
           in: query
           name: limit
           required: false
@@ -417,7 +417,7 @@ paths:
           description: done
         default:
           $ref: '#/components/responses/Error'
-      summary: Who may what in an organisation, a project or a stack, for those who see that
+      summary: List the visible grants on an organisation, project or stack
     put:
       description: Needs the permission stack:admin.
       operationId: giveGrant
@@ -448,7 +448,7 @@ paths:
                   maxLength: 255
                   type: string
                 stack:
-                  description: id of a stack of it
+                  description: id of a stack in the organisation
                   maxLength: 255
                   type: string
               required:
@@ -465,7 +465,7 @@ paths:
           description: done
         default:
           $ref: '#/components/responses/Error'
-      summary: Give a user or a team a role, of those that the caller has there; for a project it needs project:admin, for the organisation organisation:admin
+      summary: Grant a role no higher than the caller's; requires project:admin on a project and organisation:admin on the organisation
   /v1/organisations/{organisation}/members:
     get:
       description: Needs the permission organisation:read.
@@ -478,14 +478,14 @@ paths:
           schema:
             maxLength: 255
             type: string
-        - description: next of the page before; without it the first page
+        - description: next value from the previous page; omit for the first page
           in: query
           name: cursor
           required: false
           schema:
             maxLength: 500
             type: string
-        - description: items of a page, 50 if left out
+        - description: page size, 50 by default
           in: query
           name: limit
           required: false
@@ -502,7 +502,7 @@ paths:
           description: done
         default:
           $ref: '#/components/responses/Error'
-      summary: The members of an organisation, and who is invited
+      summary: List an organisation's members and invitations
     post:
       description: Needs the permission organisation:admin.
       operationId: inviteMember
@@ -521,11 +521,11 @@ paths:
               additionalProperties: false
               properties:
                 email:
-                  description: of ASCII; an identity provider says whose it is
+                  description: ASCII email address, verified by the identity provider at sign-in
                   maxLength: 255
                   type: string
                 teams:
-                  description: ids of teams to be in from the beginning
+                  description: ids of the teams to join
                   items:
                     type: string
                   type: array
@@ -542,7 +542,7 @@ paths:
           description: done
         default:
           $ref: '#/components/responses/Error'
-      summary: Invite whoever proves that an address is theirs
+      summary: Invite a user by email address
   /v1/organisations/{organisation}/projects:
     get:
       description: Needs the permission project:read.
@@ -555,14 +555,14 @@ paths:
           schema:
             maxLength: 255
             type: string
-        - description: next of the page before; without it the first page
+        - description: next value from the previous page; omit for the first page
           in: query
           name: cursor
           required: false
           schema:
             maxLength: 500
             type: string
-        - description: items of a page, 50 if left out
+        - description: page size, 50 by default
           in: query
           name: limit
           required: false
@@ -579,7 +579,7 @@ paths:
           description: done
         default:
           $ref: '#/components/responses/Error'
-      summary: The projects of an organisation that the caller may see
+      summary: List the projects visible to the caller
     post:
       description: Needs the permission project:admin.
       operationId: createProject
@@ -614,7 +614,7 @@ paths:
           description: done
         default:
           $ref: '#/components/responses/Error'
-      summary: Make a project
+      summary: Create a project
   /v1/organisations/{organisation}/stacks:
     get:
       description: Needs the permission stack:read.
@@ -627,7 +627,7 @@ paths:
           schema:
             maxLength: 255
             type: string
-        - description: a part of the name, in any case
+        - description: case-insensitive substring of the name
           in: query
           name: search
           required: false
@@ -641,14 +641,14 @@ paths:
           schema:
             maxLength: 255
             type: string
-        - description: next of the page before; without it the first page
+        - description: next value from the previous page; omit for the first page
           in: query
           name: cursor
           required: false
           schema:
             maxLength: 500
             type: string
-        - description: items of a page, 50 if left out
+        - description: page size, 50 by default
           in: query
           name: limit
           required: false
@@ -665,7 +665,7 @@ paths:
           description: done
         default:
           $ref: '#/components/responses/Error'
-      summary: The stacks of an organisation that the caller may see, by name
+      summary: List the stacks visible to the caller, sorted by name
     post:
       description: Needs the permission stack:admin.
       operationId: createStack
@@ -688,7 +688,7 @@ paths:
                   maxLength: 255
                   type: string
                 project:
-                  description: id of the project; without it the one that every organisation begins with
+                  description: id of the project; omit for the default project
                   maxLength: 255
                   type: string
               required:
@@ -704,7 +704,7 @@ paths:
           description: done
         default:
           $ref: '#/components/responses/Error'
-      summary: Make a stack
+      summary: Create a stack
   /v1/organisations/{organisation}/stacks/{name}:
     get:
       description: Needs the permission stack:read.
@@ -733,7 +733,7 @@ paths:
           description: done
         default:
           $ref: '#/components/responses/Error'
-      summary: The stack with this name
+      summary: Get a stack by name
   /v1/organisations/{organisation}/teams:
     get:
       description: Needs the permission organisation:read.
@@ -746,14 +746,14 @@ paths:
           schema:
             maxLength: 255
             type: string
-        - description: next of the page before; without it the first page
+        - description: next value from the previous page; omit for the first page
           in: query
           name: cursor
           required: false
           schema:
             maxLength: 500
             type: string
-        - description: items of a page, 50 if left out
+        - description: page size, 50 by default
           in: query
           name: limit
           required: false
@@ -770,7 +770,7 @@ paths:
           description: done
         default:
           $ref: '#/components/responses/Error'
-      summary: The teams of an organisation
+      summary: List an organisation's teams
     post:
       description: Needs the permission team:admin.
       operationId: createTeam
@@ -805,7 +805,7 @@ paths:
           description: done
         default:
           $ref: '#/components/responses/Error'
-      summary: Make a team
+      summary: Create a team
   /v1/organisations/{organisation}/users:
     post:
       description: Needs the permission organisation:admin.
@@ -825,15 +825,15 @@ paths:
               additionalProperties: false
               properties:
                 expires:
-                  description: when the token ends; without it, it does not
+                  description: token expiry time; omit for no expiry
                   format: date-time
                   type: string
                 name:
-                  description: of the user, without @
+                  description: user name, without @
                   maxLength: 255
                   type: string
                 teams:
-                  description: ids of teams to be in from the beginning
+                  description: ids of the teams to join
                   items:
                     type: string
                   type: array
@@ -850,7 +850,7 @@ paths:
           description: done
         default:
           $ref: '#/components/responses/Error'
-      summary: Make a user, for a server without a provider; it needs site:admin as well, and shows a token this once
+      summary: Create a user without single sign-on; also requires site:admin, and returns the first token once
   /v1/projects/{project}:
     delete:
       description: Needs the permission project:admin.
@@ -868,13 +868,13 @@ paths:
           description: done
         default:
           $ref: '#/components/responses/Error'
-      summary: Delete a project that no stack is in
+      summary: Delete an empty project
   /v1/quarantine/{quarantined}:
     get:
       description: Needs the permission state:recover.
       operationId: showQuarantined
       parameters:
-        - description: id of what was refused
+        - description: id of the quarantined upload
           in: path
           name: quarantined
           required: true
@@ -890,20 +890,20 @@ paths:
           description: done
         default:
           $ref: '#/components/responses/Error'
-      summary: Some bytes that were refused, without them
+      summary: Get a quarantined upload's metadata
   /v1/quarantine/{quarantined}/import:
     post:
       description: Needs the permission state:recover.
       operationId: importQuarantined
       parameters:
-        - description: id of what was refused
+        - description: id of the quarantined upload
           in: path
           name: quarantined
           required: true
           schema:
             maxLength: 255
             type: string
-        - description: of the lock, if it was taken with one
+        - description: lock key, if the lock has one
           in: query
           name: key
           required: false
@@ -919,13 +919,13 @@ paths:
           description: done
         default:
           $ref: '#/components/responses/Error'
-      summary: Make bytes that were refused the current version, under one's own lock
+      summary: Import a quarantined upload as the current state; the caller must hold the lock
   /v1/quarantine/{quarantined}/state:
     get:
       description: Needs the permission state:recover.
       operationId: downloadQuarantined
       parameters:
-        - description: id of what was refused
+        - description: id of the quarantined upload
           in: path
           name: quarantined
           required: true
@@ -940,7 +940,7 @@ paths:
           description: bytes
         default:
           $ref: '#/components/responses/Error'
-      summary: The bytes that were refused
+      summary: Download a quarantined upload
   /v1/stacks/{stack}:
     delete:
       description: Needs the permission stack:admin.
@@ -953,7 +953,7 @@ paths:
           schema:
             maxLength: 255
             type: string
-        - description: even if its state still has resources, which nothing will know of then
+        - description: delete even if the state has resources, leaving them unmanaged
           in: query
           name: force
           required: false
@@ -985,7 +985,7 @@ paths:
           description: done
         default:
           $ref: '#/components/responses/Error'
-      summary: The stack with this id
+      summary: Get a stack by ID
   /v1/stacks/{stack}/import:
     post:
       description: Needs the permission state:recover.
@@ -998,21 +998,21 @@ paths:
           schema:
             maxLength: 255
             type: string
-        - description: where it came from, for the audit log
+        - description: source to record in the audit log
           in: query
           name: source
           required: false
           schema:
             maxLength: 300
             type: string
-        - description: of the bytes, 32 hex digits; checked if it is there
+        - description: MD5 of the state, 32 hex digits; verified if set
           in: query
           name: md5
           required: false
           schema:
             maxLength: 32
             type: string
-        - description: even over a version that it does not follow
+        - description: import even if the serial or lineage conflicts with the current version
           in: query
           name: force
           required: false
@@ -1022,7 +1022,7 @@ paths:
         content:
           application/octet-stream:
             schema: {}
-        description: the state, as the tool writes it
+        description: state file
         required: true
       responses:
         "201":
@@ -1033,7 +1033,7 @@ paths:
           description: done
         default:
           $ref: '#/components/responses/Error'
-      summary: Take over a state that was kept elsewhere
+      summary: Import state from another backend
   /v1/stacks/{stack}/lock:
     delete:
       description: Needs the permission state:lock.
@@ -1046,7 +1046,7 @@ paths:
           schema:
             maxLength: 255
             type: string
-        - description: of the lock, if it was taken with one
+        - description: lock key, if the lock has one
           in: query
           name: key
           required: false
@@ -1058,7 +1058,7 @@ paths:
           description: done
         default:
           $ref: '#/components/responses/Error'
-      summary: Give back one's own lock
+      summary: Release the caller's lock
     get:
       description: Needs the permission stack:read.
       operationId: showLock
@@ -1079,7 +1079,7 @@ paths:
           description: done
         default:
           $ref: '#/components/responses/Error'
-      summary: Whether a stack is locked, by whom, since when and why
+      summary: Get a stack's lock, with its holder, time and reason
     post:
       description: Needs the permission state:lock.
       operationId: takeLock
@@ -1098,11 +1098,11 @@ paths:
               additionalProperties: false
               properties:
                 key:
-                  description: 'then only who shows it may use the lock: two processes of one user are two'
+                  description: key required to use the lock; distinguishes processes of the same user
                   maxLength: 255
                   type: string
                 reason:
-                  description: what for; others see it
+                  description: reason for the lock, visible to other users
                   maxLength: 500
                   type: string
               type: object
@@ -1116,7 +1116,7 @@ paths:
           description: done
         default:
           $ref: '#/components/responses/Error'
-      summary: Take the lock of a stack
+      summary: Lock a stack
   /v1/stacks/{stack}/lock/break:
     post:
       description: Needs the permission state:force_unlock.
@@ -1136,7 +1136,7 @@ paths:
               additionalProperties: false
               properties:
                 reason:
-                  description: why, for the audit log
+                  description: reason to record in the audit log
                   maxLength: 300
                   type: string
               type: object
@@ -1150,7 +1150,7 @@ paths:
           description: done
         default:
           $ref: '#/components/responses/Error'
-      summary: Break the lock of a stack; one's own needs only state:lock
+      summary: Force-unlock a stack; the caller's own lock requires only state:lock
   /v1/stacks/{stack}/quarantine:
     get:
       description: Needs the permission state:recover.
@@ -1163,14 +1163,14 @@ paths:
           schema:
             maxLength: 255
             type: string
-        - description: next of the page before; without it the first page
+        - description: next value from the previous page; omit for the first page
           in: query
           name: cursor
           required: false
           schema:
             maxLength: 500
             type: string
-        - description: items of a page, 50 if left out
+        - description: page size, 50 by default
           in: query
           name: limit
           required: false
@@ -1187,7 +1187,7 @@ paths:
           description: done
         default:
           $ref: '#/components/responses/Error'
-      summary: The bytes that were refused as versions of a stack, the newest first
+      summary: List a stack's quarantined state uploads, newest first
   /v1/stacks/{stack}/state-versions:
     get:
       description: Needs the permission stack:read.
@@ -1200,14 +1200,14 @@ paths:
           schema:
             maxLength: 255
             type: string
-        - description: next of the page before; without it the first page
+        - description: next value from the previous page; omit for the first page
           in: query
           name: cursor
           required: false
           schema:
             maxLength: 500
             type: string
-        - description: items of a page, 50 if left out
+        - description: page size, 50 by default
           in: query
           name: limit
           required: false
@@ -1224,7 +1224,7 @@ paths:
           description: done
         default:
           $ref: '#/components/responses/Error'
-      summary: The versions of the state of a stack, the newest first
+      summary: List a stack's state versions, newest first
     post:
       description: Needs the permission state:write.
       operationId: pushState
@@ -1236,21 +1236,21 @@ paths:
           schema:
             maxLength: 255
             type: string
-        - description: of the lock, if it was taken with one
+        - description: lock key, if the lock has one
           in: query
           name: key
           required: false
           schema:
             maxLength: 255
             type: string
-        - description: of the bytes, 32 hex digits; checked if it is there
+        - description: MD5 of the state, 32 hex digits; verified if set
           in: query
           name: md5
           required: false
           schema:
             maxLength: 32
             type: string
-        - description: write even what does not follow the current version
+        - description: write even if the serial or lineage conflicts with the current version
           in: query
           name: force
           required: false
@@ -1260,7 +1260,7 @@ paths:
         content:
           application/octet-stream:
             schema: {}
-        description: the state, as the tool writes it
+        description: state file
         required: true
       responses:
         "201":
@@ -1271,7 +1271,7 @@ paths:
           description: done
         default:
           $ref: '#/components/responses/Error'
-      summary: Write a new version, under one's own lock
+      summary: Write a state version; the caller must hold the lock
   /v1/stacks/{stack}/state-versions/current:
     get:
       description: Needs the permission stack:read.
@@ -1293,7 +1293,7 @@ paths:
           description: done
         default:
           $ref: '#/components/responses/Error'
-      summary: The version that counts, without its bytes
+      summary: Get the current state version's metadata
   /v1/state-versions/{version}:
     get:
       description: Needs the permission stack:read.
@@ -1315,20 +1315,20 @@ paths:
           description: done
         default:
           $ref: '#/components/responses/Error'
-      summary: One version, without its bytes
+      summary: Get a state version's metadata
   /v1/state-versions/{version}/rollback:
     post:
       description: Needs the permission state:recover.
       operationId: rollbackState
       parameters:
-        - description: id of the version to go back to
+        - description: id of the version to restore
           in: path
           name: version
           required: true
           schema:
             maxLength: 255
             type: string
-        - description: of the lock, if it was taken with one
+        - description: lock key, if the lock has one
           in: query
           name: key
           required: false
@@ -1344,7 +1344,7 @@ paths:
           description: done
         default:
           $ref: '#/components/responses/Error'
-      summary: Go back to an earlier version, under one's own lock
+      summary: Roll back to an earlier state version; the caller must hold the lock
   /v1/state-versions/{version}/state:
     get:
       description: Needs the permission state:read.
@@ -1365,7 +1365,7 @@ paths:
           description: bytes
         default:
           $ref: '#/components/responses/Error'
-      summary: The bytes of a version
+      summary: Download a state version
   /v1/teams/{team}:
     delete:
       description: Needs the permission team:admin.
@@ -1404,7 +1404,7 @@ paths:
           description: done
         default:
           $ref: '#/components/responses/Error'
-      summary: The team with this id
+      summary: Get a team by ID
   /v1/teams/{team}/members/{member}:
     delete:
       description: Needs the permission team:admin.
@@ -1429,7 +1429,7 @@ paths:
           description: done
         default:
           $ref: '#/components/responses/Error'
-      summary: Take somebody out of a team
+      summary: Remove a user from a team
     put:
       description: Needs the permission team:admin.
       operationId: addToTeam
@@ -1453,26 +1453,26 @@ paths:
           description: done
         default:
           $ref: '#/components/responses/Error'
-      summary: Add somebody to a team
+      summary: Add a user to a team
   /v1/tokens:
     get:
       operationId: listTokens
       parameters:
-        - description: id of a user, a team or an organisation; without it the caller's own
+        - description: id of a user, team or organisation; defaults to the caller
           in: query
           name: owner
           required: false
           schema:
             maxLength: 255
             type: string
-        - description: next of the page before; without it the first page
+        - description: next value from the previous page; omit for the first page
           in: query
           name: cursor
           required: false
           schema:
             maxLength: 500
             type: string
-        - description: items of a page, 50 if left out
+        - description: page size, 50 by default
           in: query
           name: limit
           required: false
@@ -1489,7 +1489,7 @@ paths:
           description: done
         default:
           $ref: '#/components/responses/Error'
-      summary: The tokens of a user, a team or an organisation, without what would let anybody use them
+      summary: List the tokens of a user, team or organisation, without their secret values
     post:
       operationId: createToken
       requestBody:
@@ -1499,19 +1499,19 @@ paths:
               additionalProperties: false
               properties:
                 description:
-                  description: what the token is for
+                  description: purpose of the token
                   maxLength: 255
                   type: string
                 expires:
-                  description: when it ends; without it, it does not
+                  description: expiry time; omit for no expiry
                   format: date-time
                   type: string
                 owner:
-                  description: id of a user, a team or an organisation; without it the caller's own
+                  description: id of a user, team or organisation; defaults to the caller
                   maxLength: 255
                   type: string
                 role:
-                  description: 'of the token of an organisation: reader, planner, applier, maintainer or owner'
+                  description: 'role of an organisation token: reader, planner, applier, maintainer or owner'
                   maxLength: 255
                   type: string
               required:
@@ -1527,7 +1527,7 @@ paths:
           description: done
         default:
           $ref: '#/components/responses/Error'
-      summary: Make a token; the answer shows it, and nothing ever does again
+      summary: Create a token; its value is returned only in this response
   /v1/tokens/{token}:
     delete:
       operationId: revokeToken
@@ -1557,7 +1557,7 @@ paths:
           description: done
         default:
           $ref: '#/components/responses/Error'
-      summary: Whose token this is, and what they may
+      summary: Get the caller's identity and roles
 components:
   responses:
     Error:
@@ -1565,7 +1565,7 @@ components:
         application/json:
           schema:
             $ref: '#/components/schemas/Error'
-      description: it did not work
+      description: Error
   schemas:
     AuditEntry:
       additionalProperties: false
@@ -1582,12 +1582,12 @@ components:
         digest:
           type: string
         object:
-          description: id of what it was done to
+          description: id of the affected object
           type: string
         outcome:
           type: string
         previous:
-          description: digest of the entry before
+          description: digest of the previous entry
           type: string
         principal:
           $ref: '#/components/schemas/Principal'
@@ -1613,7 +1613,7 @@ components:
             $ref: '#/components/schemas/AuditEntry'
           type: array
         next:
-          description: the cursor of the next page; left out on the last
+          description: cursor for the next page; omitted on the last page
           type: string
       required:
         - items
@@ -1647,10 +1647,10 @@ components:
       additionalProperties: false
       properties:
         email:
-          description: which the person has proved to be theirs
+          description: verified email address
           type: string
         grants:
-          description: the roles that they have, themselves or through a team
+          description: roles held directly or through a team
           items:
             $ref: '#/components/schemas/Grant'
           type: array
@@ -1665,7 +1665,7 @@ components:
           description: id of the organisation that a token belongs to
           type: string
         site_admin:
-          description: makes organisations and appoints other administrators
+          description: whether the user can create organisations and appoint administrators
           type: boolean
       required:
         - grants
@@ -1684,13 +1684,13 @@ components:
         name:
           type: string
         serial:
-          description: of its last state
+          description: serial of the last state
           type: integer
         size:
-          description: bytes
+          description: size in bytes
           type: integer
         stack:
-          description: id that the stack had
+          description: id of the deleted stack
           type: string
       required:
         - deleted
@@ -1708,7 +1708,7 @@ components:
             $ref: '#/components/schemas/DeletedStack'
           type: array
         next:
-          description: the cursor of the next page; left out on the last
+          description: cursor for the next page; omitted on the last page
           type: string
       required:
         - items
@@ -1717,10 +1717,10 @@ components:
       additionalProperties: false
       properties:
         code:
-          description: one of twelve words; docs/api.md says what each means
+          description: error code; see docs/api.md
           type: string
         hint:
-          description: what to do or type next
+          description: suggested next step
           type: string
         message:
           type: string
@@ -1734,7 +1734,7 @@ components:
         holder:
           $ref: '#/components/schemas/Holder'
         permissions:
-          description: what the role lets somebody do there and below, as words
+          description: permissions that the role grants in this scope and below
           items:
             type: string
           type: array
@@ -1757,7 +1757,7 @@ components:
             $ref: '#/components/schemas/Grant'
           type: array
         next:
-          description: the cursor of the next page; left out on the last
+          description: cursor for the next page; omitted on the last page
           type: string
       required:
         - items
@@ -1771,7 +1771,7 @@ components:
           description: user, team or token
           type: string
         name:
-          description: of a token, what it is for
+          description: user or team name, or token description
           type: string
       required:
         - id
@@ -1801,7 +1801,7 @@ components:
       properties:
         lock:
           $ref: '#/components/schemas/Lock'
-          description: left out when it is not locked
+          description: omitted when the stack is unlocked
       type: object
     Member:
       additionalProperties: false
@@ -1810,25 +1810,25 @@ components:
           format: date-time
           type: string
         email:
-          description: of the user, or to which the invitation went
+          description: email address of the user or invitation
           type: string
         id:
           type: string
         invited:
-          description: nobody has taken the invitation over yet
+          description: whether the invitation is pending
           type: boolean
         name:
-          description: of the user
+          description: user name
           type: string
         teams:
           items:
             $ref: '#/components/schemas/Named'
           type: array
         token:
-          description: the first token of a user that was made, in the answer to that and never again
+          description: initial token; returned only when the user is created
           type: string
         user:
-          description: id of the user; left out while nobody has taken the invitation over
+          description: id of the user; omitted while the invitation is pending
           type: string
       required:
         - created
@@ -1843,7 +1843,7 @@ components:
             $ref: '#/components/schemas/Member'
           type: array
         next:
-          description: the cursor of the next page; left out on the last
+          description: cursor for the next page; omitted on the last page
           type: string
       required:
         - items
@@ -1870,7 +1870,7 @@ components:
         name:
           type: string
         project:
-          description: id of the project for stacks that name none
+          description: id of the default project
           type: string
       required:
         - created
@@ -1886,7 +1886,7 @@ components:
             $ref: '#/components/schemas/Organisation'
           type: array
         next:
-          description: the cursor of the next page; left out on the last
+          description: cursor for the next page; omitted on the last page
           type: string
       required:
         - items
@@ -1898,10 +1898,10 @@ components:
           $ref: '#/components/schemas/Named'
         project:
           $ref: '#/components/schemas/Named'
-          description: left out for the whole organisation
+          description: omitted for an organisation scope
         stack:
           $ref: '#/components/schemas/Named'
-          description: left out for more than one stack
+          description: omitted for an organisation or project scope
       required:
         - organisation
       type: object
@@ -1931,7 +1931,7 @@ components:
             $ref: '#/components/schemas/Principal'
           type: array
         next:
-          description: the cursor of the next page; left out on the last
+          description: cursor for the next page; omitted on the last page
           type: string
       required:
         - items
@@ -1955,7 +1955,7 @@ components:
             $ref: '#/components/schemas/Project'
           type: array
         next:
-          description: the cursor of the next page; left out on the last
+          description: cursor for the next page; omitted on the last page
           type: string
       required:
         - items
@@ -1971,13 +1971,13 @@ components:
         lineage:
           type: string
         reason:
-          description: why they were refused, in a word
+          description: rejection reason code
           type: string
         serial:
-          description: that was claimed
+          description: serial declared by the client
           type: integer
         size:
-          description: bytes
+          description: size in bytes
           type: integer
         stack:
           description: id of the stack
@@ -2002,7 +2002,7 @@ components:
             $ref: '#/components/schemas/Quarantined'
           type: array
         next:
-          description: the cursor of the next page; left out on the last
+          description: cursor for the next page; omitted on the last page
           type: string
       required:
         - items
@@ -2018,7 +2018,7 @@ components:
         name:
           type: string
         project:
-          description: id of the project that it is in
+          description: id of the stack's project
           type: string
         updated:
           format: date-time
@@ -2038,7 +2038,7 @@ components:
             $ref: '#/components/schemas/Stack'
           type: array
         next:
-          description: the cursor of the next page; left out on the last
+          description: cursor for the next page; omitted on the last page
           type: string
       required:
         - items
@@ -2047,35 +2047,35 @@ components:
       additionalProperties: false
       properties:
         copy_of:
-          description: id of the version that somebody went back to
+          description: id of the version restored by a rollback
           type: string
         created:
           format: date-time
           type: string
         encrypted:
-          description: 'by the state encryption of OpenTofu: the server cannot read it either'
+          description: whether OpenTofu state encryption is used, so the server cannot read the state
           type: boolean
         forced:
-          description: 'what it was forced over: serial or lineage'
+          description: 'check that a forced write bypassed: serial or lineage'
           type: string
         id:
           type: string
         lineage:
           type: string
         md5:
-          description: of the bytes, 32 hex digits
+          description: MD5 of the state, 32 hex digits
           type: string
         outputs:
           type: integer
         resources:
           type: integer
         sequence:
-          description: 1 for the first of the stack; 0 for one that never became whole
+          description: version number, starting at 1; 0 if not finalized
           type: integer
         serial:
           type: integer
         size:
-          description: bytes
+          description: size in bytes
           type: integer
         stack:
           description: id of the stack
@@ -2111,7 +2111,7 @@ components:
             $ref: '#/components/schemas/StateVersion'
           type: array
         next:
-          description: the cursor of the next page; left out on the last
+          description: cursor for the next page; omitted on the last page
           type: string
       required:
         - items
@@ -2128,7 +2128,7 @@ components:
         name:
           type: string
         role:
-          description: in the whole organisation; grants say what it may elsewhere
+          description: organisation-wide role; see grants for project and stack roles
           type: string
       required:
         - id
@@ -2141,14 +2141,14 @@ components:
         email:
           type: string
         id:
-          description: of the membership
+          description: id of the membership
           type: string
         invited:
           type: boolean
         name:
           type: string
         user:
-          description: id of the user; left out for one who is invited
+          description: id of the user; omitted while the invitation is pending
           type: string
       required:
         - id
@@ -2161,7 +2161,7 @@ components:
             $ref: '#/components/schemas/Team'
           type: array
         next:
-          description: the cursor of the next page; left out on the last
+          description: cursor for the next page; omitted on the last page
           type: string
       required:
         - items
@@ -2175,7 +2175,7 @@ components:
         description:
           type: string
         expires:
-          description: left out for one that does not
+          description: expiry time; omitted if the token never expires
           format: date-time
           type: string
         id:
@@ -2187,7 +2187,7 @@ components:
           description: id of the user, team or organisation
           type: string
         token:
-          description: the token itself, in the answer to its creation and never again
+          description: token value; returned only on creation
           type: string
       required:
         - created
@@ -2204,7 +2204,7 @@ components:
             $ref: '#/components/schemas/Token'
           type: array
         next:
-          description: the cursor of the next page; left out on the last
+          description: cursor for the next page; omitted on the last page
           type: string
       required:
         - items

@@ -1,5 +1,5 @@
-// Package client asks a server of Assize over its native API. It holds a token and
-// never shows it; it decides nothing.
+// Package client is a client for an Assize server's native API. It never includes the
+// token in errors.
 package client
 
 import (
@@ -48,14 +48,14 @@ func Address(text string) (string, error) {
 	}
 	u, err := url.Parse(text)
 	if err != nil || u.Host == "" || u.User != nil || u.RawQuery != "" || u.Fragment != "" || strings.Trim(u.Path, "/") != "" {
-		return "", problem.New(api.Invalid, "this is no address of a server").WithHint("it looks like https://assize.example.com or https://localhost:8443")
+		return "", problem.New(api.Invalid, "invalid server URL").WithHint("use the form https://assize.example.com or https://localhost:8443")
 	}
 	host, port := strings.ToLower(u.Hostname()), u.Port()
 	switch {
 	case u.Scheme == "https" && port == "443", u.Scheme == "http" && port == "80":
 		port = ""
 	case u.Scheme == "http" && !local(host), u.Scheme != "https" && u.Scheme != "http":
-		return "", problem.New(api.Invalid, "%s would get the token in clear", host).WithHint("use https://%s", u.Host)
+		return "", problem.New(api.Invalid, "refusing to send the token to %s without TLS", host).WithHint("use https://%s", u.Host)
 	}
 	if strings.Contains(host, ":") {
 		host = "[" + host + "]"
@@ -102,16 +102,16 @@ func trust(file string) (*tls.Config, error) {
 	}
 	pem, err := os.ReadFile(file)
 	if err != nil {
-		return nil, problem.New(api.Invalid, "the certificates of the server cannot be read: %w", err).
-			WithHint("ASSIZE_CA names a file, such as ca.pem in the data directory of the server")
+		return nil, problem.New(api.Invalid, "cannot read the CA certificate file: %w", err).
+			WithHint("set ASSIZE_CA to a file, such as ca.pem in the server's data directory")
 	}
 	pool, err := x509.SystemCertPool()
 	if err != nil {
 		pool = x509.NewCertPool()
 	}
 	if !pool.AppendCertsFromPEM(pem) {
-		return nil, problem.New(api.Invalid, "%s holds no certificate", file).
-			WithHint("ASSIZE_CA names a PEM file, such as ca.pem in the data directory of the server")
+		return nil, problem.New(api.Invalid, "%s contains no certificate", file).
+			WithHint("set ASSIZE_CA to a PEM file, such as ca.pem in the server's data directory")
 	}
 	return &tls.Config{RootCAs: pool}, nil
 }
@@ -151,7 +151,7 @@ func (c *Client) Ask(ctx context.Context, in httpbind.Request, out any) error {
 		return nil
 	}
 	if err := json.Unmarshal(data, out); err != nil {
-		return problem.New(api.Unavailable, "what %s answers is not what a server of Assize does", c.base.Host).WithHint("is it the right address?")
+		return problem.New(api.Unavailable, "%s did not return an Assize API response", c.base.Host).WithHint("check the server URL")
 	}
 	return nil
 }
@@ -172,7 +172,7 @@ func (c *Client) Open(ctx context.Context, in httpbind.Request) (Download, error
 	}
 	r, err := http.NewRequestWithContext(ctx, sent.Method, c.base.String()+sent.Target, sent.Body)
 	if err != nil {
-		return Download{}, problem.New(api.Invalid, "the request cannot be made: a name in it holds something that no URL can")
+		return Download{}, problem.New(api.Invalid, "invalid request: a name contains characters that are not allowed in a URL")
 	}
 	if size, ok := size(sent.Body); ok {
 		r.ContentLength = size
@@ -221,14 +221,14 @@ func (c *Client) failure(res *http.Response) error {
 	if res.StatusCode < 500 {
 		code = api.Invalid
 	}
-	return problem.New(code, "%s answers %d, and not as a server of Assize does", c.base.Host, res.StatusCode).
-		WithHint("is it the right address, and does nothing stand in between?")
+	return problem.New(code, "%s returned HTTP %d without an Assize API response", c.base.Host, res.StatusCode).
+		WithHint("check the server URL and any proxy in between")
 }
 
 // unreachable is a connection that could not be made, or that broke.
 func (c *Client) unreachable(err error) error {
 	if errors.Is(err, context.Canceled) {
-		return problem.New(api.Limited, "it was interrupted before %s had answered", c.base.Host)
+		return problem.New(api.Limited, "interrupted while waiting for %s", c.base.Host)
 	}
 	var inner *url.Error
 	if errors.As(err, &inner) {
@@ -237,9 +237,9 @@ func (c *Client) unreachable(err error) error {
 	p := problem.New(api.Unavailable, "%s cannot be reached: %w", c.base.Host, err)
 	var unknown x509.UnknownAuthorityError
 	if errors.As(err, &unknown) {
-		return p.WithHint("if it is your own server: export ASSIZE_CA=DIR/ca.pem, with its data directory as DIR")
+		return p.WithHint("to trust your own server's CA: export ASSIZE_CA=DIR/ca.pem, where DIR is its data directory")
 	}
-	return p.WithHint("is the server running, and is it the right address? ASSIZE_SERVER_URL or `assize login` says which")
+	return p.WithHint("check that the server is running, and the URL set by ASSIZE_SERVER_URL or `assize login`")
 }
 
 // All are the items of a list, asked for page by page as they are needed. of is the

@@ -9,10 +9,10 @@ type AuditEntry struct {
 	Principal Principal         `json:"principal"`
 	Scope     AuditScope        `json:"scope,omitzero"`
 	Action    string            `json:"action"`
-	Object    string            `json:"object" doc:"id of what it was done to"`
+	Object    string            `json:"object" doc:"id of the affected object"`
 	Outcome   string            `json:"outcome"`
 	Detail    map[string]string `json:"detail,omitempty"`
-	Previous  string            `json:"previous" doc:"digest of the entry before"`
+	Previous  string            `json:"previous" doc:"digest of the previous entry"`
 	Digest    string            `json:"digest"`
 }
 

@@ -5,11 +5,11 @@ import "time"
 // A DeletedStack is what is left, for a while, of a stack that was deleted with a
 // state (docs/state.md, rule 16).
 type DeletedStack struct {
-	Stack   string    `json:"stack" doc:"id that the stack had"`
+	Stack   string    `json:"stack" doc:"id of the deleted stack"`
 	Name    string    `json:"name"`
-	Serial  int64     `json:"serial" doc:"of its last state"`
+	Serial  int64     `json:"serial" doc:"serial of the last state"`
 	Lineage string    `json:"lineage"`
-	Size    int64     `json:"size" doc:"bytes"`
+	Size    int64     `json:"size" doc:"size in bytes"`
 	Deleted time.Time `json:"deleted"`
 }
 
@@ -26,7 +26,7 @@ func (ListDeleted) Route() string { return "GET /v1/organisations/{organisation}
 // DownloadDeleted asks for the bytes of the last state of a stack that was deleted.
 // That they were read stands in the audit log.
 type DownloadDeleted struct {
-	Stack string `path:"deleted" json:"-" doc:"id that the stack had"`
+	Stack string `path:"deleted" json:"-" doc:"id of the deleted stack"`
 }
 
 // Route is where the request goes.

@@ -5,30 +5,30 @@ type Grant struct {
 	Role        string   `json:"role" doc:"reader, planner, applier, maintainer or owner"`
 	Holder      Holder   `json:"holder"`
 	Place       Place    `json:"place"`
-	Permissions []string `json:"permissions" doc:"what the role lets somebody do there and below, as words"`
+	Permissions []string `json:"permissions" doc:"permissions that the role grants in this scope and below"`
 }
 
 // A Holder is who has a role.
 type Holder struct {
 	Kind string `json:"kind" doc:"user, team or token"`
 	ID   string `json:"id"`
-	Name string `json:"name" doc:"of a token, what it is for"`
+	Name string `json:"name" doc:"user or team name, or token description"`
 }
 
 // A Place is where a role holds: a stack, a project with all that is in it, or a whole
 // organisation.
 type Place struct {
 	Organisation Named  `json:"organisation"`
-	Project      *Named `json:"project,omitempty" doc:"left out for the whole organisation"`
-	Stack        *Named `json:"stack,omitempty" doc:"left out for more than one stack"`
+	Project      *Named `json:"project,omitempty" doc:"omitted for an organisation scope"`
+	Stack        *Named `json:"stack,omitempty" doc:"omitted for an organisation or project scope"`
 }
 
 // ListGrants asks who may what in an organisation, a project or a stack: roles that were
 // given there, above or below, as far as the caller may see those places.
 type ListGrants struct {
 	Organisation string `path:"organisation" json:"-" doc:"name of the organisation"`
-	Project      string `query:"project" json:"-" doc:"id of a project of it"`
-	Stack        string `query:"stack" json:"-" doc:"id of a stack of it"`
+	Project      string `query:"project" json:"-" doc:"id of a project in the organisation"`
+	Stack        string `query:"stack" json:"-" doc:"id of a stack in the organisation"`
 	Paging
 }
 
@@ -42,7 +42,7 @@ type GiveGrant struct {
 	Role         string `json:"role" doc:"reader, planner, applier, maintainer or owner"`
 	Holder       string `json:"holder" doc:"id of a user or a team"`
 	Project      string `json:"project,omitempty" doc:"id of a project of the organisation"`
-	Stack        string `json:"stack,omitempty" doc:"id of a stack of it"`
+	Stack        string `json:"stack,omitempty" doc:"id of a stack in the organisation"`
 }
 
 // Route is where the request goes.
@@ -52,10 +52,10 @@ func (GiveGrant) Route() string { return "PUT /v1/organisations/{organisation}/g
 // away. What they may because of other roles stays.
 type TakeGrant struct {
 	Organisation string `path:"organisation" json:"-" doc:"name of the organisation"`
-	Role         string `query:"role" json:"-" doc:"the role that they have there"`
+	Role         string `query:"role" json:"-" doc:"role currently held in this scope"`
 	Holder       string `query:"holder" json:"-" doc:"id of a user or a team"`
 	Project      string `query:"project" json:"-" doc:"id of a project of the organisation"`
-	Stack        string `query:"stack" json:"-" doc:"id of a stack of it"`
+	Stack        string `query:"stack" json:"-" doc:"id of a stack in the organisation"`
 }
 
 // Route is where the request goes.
@@ -67,9 +67,9 @@ type Caller struct {
 	ID           string  `json:"id"`
 	Name         string  `json:"name"`
 	Organisation string  `json:"organisation,omitempty" doc:"id of the organisation that a token belongs to"`
-	Email        string  `json:"email,omitempty" doc:"which the person has proved to be theirs"`
-	SiteAdmin    bool    `json:"site_admin,omitempty" doc:"makes organisations and appoints other administrators"`
-	Grants       []Grant `json:"grants" doc:"the roles that they have, themselves or through a team"`
+	Email        string  `json:"email,omitempty" doc:"verified email address"`
+	SiteAdmin    bool    `json:"site_admin,omitempty" doc:"whether the user can create organisations and appoint administrators"`
+	Grants       []Grant `json:"grants" doc:"roles held directly or through a team"`
 }
 
 // Whoami asks whose the token of the request is.

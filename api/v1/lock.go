@@ -12,7 +12,7 @@ type Lock struct {
 
 // A Locking says whether a stack is locked.
 type Locking struct {
-	Lock *Lock `json:"lock,omitempty" doc:"left out when it is not locked"`
+	Lock *Lock `json:"lock,omitempty" doc:"omitted when the stack is unlocked"`
 }
 
 // ShowLock asks whether a stack is locked.
@@ -26,8 +26,8 @@ func (ShowLock) Route() string { return "GET /v1/stacks/{stack}/lock" }
 // TakeLock asks for the lock of a stack.
 type TakeLock struct {
 	Stack  string `path:"stack" json:"-" doc:"id of the stack"`
-	Reason string `json:"reason,omitempty" max:"500" doc:"what for; others see it"`
-	Key    string `json:"key,omitempty" doc:"then only who shows it may use the lock: two processes of one user are two"`
+	Reason string `json:"reason,omitempty" max:"500" doc:"reason for the lock, visible to other users"`
+	Key    string `json:"key,omitempty" doc:"key required to use the lock; distinguishes processes of the same user"`
 }
 
 // Route is where the request goes.
@@ -36,7 +36,7 @@ func (TakeLock) Route() string { return "POST /v1/stacks/{stack}/lock" }
 // ReleaseLock gives back the caller's own lock.
 type ReleaseLock struct {
 	Stack string `path:"stack" json:"-" doc:"id of the stack"`
-	Key   string `query:"key" json:"-" doc:"of the lock, if it was taken with one"`
+	Key   string `query:"key" json:"-" doc:"lock key, if the lock has one"`
 }
 
 // Route is where the request goes.
@@ -46,7 +46,7 @@ func (ReleaseLock) Route() string { return "DELETE /v1/stacks/{stack}/lock" }
 // that was broken.
 type BreakLock struct {
 	Stack  string `path:"stack" json:"-" doc:"id of the stack"`
-	Reason string `json:"reason,omitempty" max:"300" doc:"why, for the audit log"`
+	Reason string `json:"reason,omitempty" max:"300" doc:"reason to record in the audit log"`
 }
 
 // Route is where the request goes.

@@ -5,13 +5,13 @@ import "time"
 // A Member is somebody's place in an organisation, which gives nothing by itself.
 type Member struct {
 	ID      string    `json:"id"`
-	User    string    `json:"user,omitempty" doc:"id of the user; left out while nobody has taken the invitation over"`
-	Name    string    `json:"name,omitempty" doc:"of the user"`
-	Email   string    `json:"email,omitempty" doc:"of the user, or to which the invitation went"`
-	Invited bool      `json:"invited,omitempty" doc:"nobody has taken the invitation over yet"`
+	User    string    `json:"user,omitempty" doc:"id of the user; omitted while the invitation is pending"`
+	Name    string    `json:"name,omitempty" doc:"user name"`
+	Email   string    `json:"email,omitempty" doc:"email address of the user or invitation"`
+	Invited bool      `json:"invited,omitempty" doc:"whether the invitation is pending"`
 	Teams   []Named   `json:"teams"`
 	Created time.Time `json:"created"`
-	Token   string    `json:"token,omitempty" doc:"the first token of a user that was made, in the answer to that and never again"`
+	Token   string    `json:"token,omitempty" doc:"initial token; returned only when the user is created"`
 }
 
 // A Named is an id, and what it is called.
@@ -32,8 +32,8 @@ func (ListMembers) Route() string { return "GET /v1/organisations/{organisation}
 // InviteMember asks that whoever proves that an address is theirs becomes a member.
 type InviteMember struct {
 	Organisation string   `path:"organisation" json:"-" doc:"name of the organisation"`
-	Email        string   `json:"email" doc:"of ASCII; an identity provider says whose it is"`
-	Teams        []string `json:"teams,omitempty" doc:"ids of teams to be in from the beginning"`
+	Email        string   `json:"email" doc:"ASCII email address, verified by the identity provider at sign-in"`
+	Teams        []string `json:"teams,omitempty" doc:"ids of the teams to join"`
 }
 
 // Route is where the request goes.
@@ -43,9 +43,9 @@ func (InviteMember) Route() string { return "POST /v1/organisations/{organisatio
 // The answer shows a token of theirs, and nothing ever does again.
 type CreateMember struct {
 	Organisation string    `path:"organisation" json:"-" doc:"name of the organisation"`
-	Name         string    `json:"name" doc:"of the user, without @"`
-	Teams        []string  `json:"teams,omitempty" doc:"ids of teams to be in from the beginning"`
-	Expires      time.Time `json:"expires,omitzero" doc:"when the token ends; without it, it does not"`
+	Name         string    `json:"name" doc:"user name, without @"`
+	Teams        []string  `json:"teams,omitempty" doc:"ids of the teams to join"`
+	Expires      time.Time `json:"expires,omitzero" doc:"token expiry time; omit for no expiry"`
 }
 
 // Route is where the request goes.
@@ -64,14 +64,14 @@ func (RemoveMember) Route() string { return "DELETE /v1/members/{member}" }
 type Team struct {
 	ID      string       `json:"id"`
 	Name    string       `json:"name"`
-	Role    string       `json:"role,omitempty" doc:"in the whole organisation; grants say what it may elsewhere"`
+	Role    string       `json:"role,omitempty" doc:"organisation-wide role; see grants for project and stack roles"`
 	Members []TeamMember `json:"members"`
 }
 
 // A TeamMember is somebody in a team.
 type TeamMember struct {
-	ID      string `json:"id" doc:"of the membership"`
-	User    string `json:"user,omitempty" doc:"id of the user; left out for one who is invited"`
+	ID      string `json:"id" doc:"id of the membership"`
+	User    string `json:"user,omitempty" doc:"id of the user; omitted while the invitation is pending"`
 	Name    string `json:"name,omitempty"`
 	Email   string `json:"email,omitempty"`
 	Invited bool   `json:"invited,omitempty"`

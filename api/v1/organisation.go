@@ -6,7 +6,7 @@ import "time"
 type Organisation struct {
 	ID      string    `json:"id"`
 	Name    string    `json:"name"`
-	Project string    `json:"project" doc:"id of the project for stacks that name none"`
+	Project string    `json:"project" doc:"id of the default project"`
 	Created time.Time `json:"created"`
 }
 

@@ -6,7 +6,7 @@ import "time"
 type Stack struct {
 	ID      string    `json:"id"`
 	Name    string    `json:"name"`
-	Project string    `json:"project" doc:"id of the project that it is in"`
+	Project string    `json:"project" doc:"id of the stack's project"`
 	Created time.Time `json:"created"`
 	Updated time.Time `json:"updated"`
 }
@@ -14,7 +14,7 @@ type Stack struct {
 // ListStacks asks for those of an organisation that the caller may see, by name.
 type ListStacks struct {
 	Organisation string `path:"organisation" json:"-" doc:"name of the organisation"`
-	Search       string `query:"search" json:"-" doc:"a part of the name, in any case"`
+	Search       string `query:"search" json:"-" doc:"case-insensitive substring of the name"`
 	Project      string `query:"project" json:"-" doc:"id of a project"`
 	Paging
 }
@@ -26,7 +26,7 @@ func (ListStacks) Route() string { return "GET /v1/organisations/{organisation}/
 type CreateStack struct {
 	Organisation string `path:"organisation" json:"-" doc:"name of the organisation"`
 	Name         string `json:"name" doc:"1 to 90 letters, digits, - and _"`
-	Project      string `json:"project,omitempty" doc:"id of the project; without it the one that every organisation begins with"`
+	Project      string `json:"project,omitempty" doc:"id of the project; omit for the default project"`
 }
 
 // Route is where the request goes.
@@ -52,7 +52,7 @@ func (ShowStack) Route() string { return "GET /v1/stacks/{stack}" }
 // DeleteStack asks that a stack and all versions of its state are deleted.
 type DeleteStack struct {
 	Stack string `path:"stack" json:"-" doc:"id of the stack"`
-	Force bool   `query:"force" json:"-" doc:"even if its state still has resources, which nothing will know of then"`
+	Force bool   `query:"force" json:"-" doc:"delete even if the state has resources, leaving them unmanaged"`
 }
 
 // Route is where the request goes.

@@ -10,17 +10,17 @@ type StateVersion struct {
 	ID        string    `json:"id"`
 	Stack     string    `json:"stack" doc:"id of the stack"`
 	Status    string    `json:"status" doc:"pending, finalized or discarded"`
-	Sequence  int64     `json:"sequence" doc:"1 for the first of the stack; 0 for one that never became whole"`
+	Sequence  int64     `json:"sequence" doc:"version number, starting at 1; 0 if not finalized"`
 	Serial    int64     `json:"serial"`
 	Lineage   string    `json:"lineage"`
-	MD5       string    `json:"md5" doc:"of the bytes, 32 hex digits"`
-	Size      int64     `json:"size" doc:"bytes"`
+	MD5       string    `json:"md5" doc:"MD5 of the state, 32 hex digits"`
+	Size      int64     `json:"size" doc:"size in bytes"`
 	Resources int       `json:"resources"`
 	Outputs   int       `json:"outputs"`
 	Tool      string    `json:"tool,omitempty" doc:"version of the tool that wrote it"`
-	Encrypted bool      `json:"encrypted" doc:"by the state encryption of OpenTofu: the server cannot read it either"`
-	Forced    string    `json:"forced,omitempty" doc:"what it was forced over: serial or lineage"`
-	CopyOf    string    `json:"copy_of,omitempty" doc:"id of the version that somebody went back to"`
+	Encrypted bool      `json:"encrypted" doc:"whether OpenTofu state encryption is used, so the server cannot read the state"`
+	Forced    string    `json:"forced,omitempty" doc:"check that a forced write bypassed: serial or lineage"`
+	CopyOf    string    `json:"copy_of,omitempty" doc:"id of the version restored by a rollback"`
 	Writer    Principal `json:"writer"`
 	Created   time.Time `json:"created"`
 }
@@ -63,10 +63,10 @@ func (DownloadState) Route() string { return "GET /v1/state-versions/{version}/s
 // that is there (docs/state.md).
 type PushState struct {
 	Stack string    `path:"stack" json:"-" doc:"id of the stack"`
-	Key   string    `query:"key" json:"-" doc:"of the lock, if it was taken with one"`
-	MD5   string    `query:"md5" json:"-" max:"32" doc:"of the bytes, 32 hex digits; checked if it is there"`
-	Force bool      `query:"force" json:"-" doc:"write even what does not follow the current version"`
-	Body  io.Reader `stream:"application/octet-stream" json:"-" doc:"the state, as the tool writes it"`
+	Key   string    `query:"key" json:"-" doc:"lock key, if the lock has one"`
+	MD5   string    `query:"md5" json:"-" max:"32" doc:"MD5 of the state, 32 hex digits; verified if set"`
+	Force bool      `query:"force" json:"-" doc:"write even if the serial or lineage conflicts with the current version"`
+	Body  io.Reader `stream:"application/octet-stream" json:"-" doc:"state file"`
 }
 
 // Route is where the request goes.
@@ -76,10 +76,10 @@ func (PushState) Route() string { return "POST /v1/stacks/{stack}/state-versions
 // takes and gives back one of its own. What is there already is done.
 type ImportState struct {
 	Stack  string    `path:"stack" json:"-" doc:"id of the stack"`
-	Source string    `query:"source" json:"-" max:"300" doc:"where it came from, for the audit log"`
-	MD5    string    `query:"md5" json:"-" max:"32" doc:"of the bytes, 32 hex digits; checked if it is there"`
-	Force  bool      `query:"force" json:"-" doc:"even over a version that it does not follow"`
-	Body   io.Reader `stream:"application/octet-stream" json:"-" doc:"the state, as the tool writes it"`
+	Source string    `query:"source" json:"-" max:"300" doc:"source to record in the audit log"`
+	MD5    string    `query:"md5" json:"-" max:"32" doc:"MD5 of the state, 32 hex digits; verified if set"`
+	Force  bool      `query:"force" json:"-" doc:"import even if the serial or lineage conflicts with the current version"`
+	Body   io.Reader `stream:"application/octet-stream" json:"-" doc:"state file"`
 }
 
 // Route is where the request goes.
@@ -88,8 +88,8 @@ func (ImportState) Route() string { return "POST /v1/stacks/{stack}/import" }
 // RollbackState asks that an earlier version is the current one again: a new
 // version with the same bytes. It needs the caller's own lock.
 type RollbackState struct {
-	Version string `path:"version" json:"-" doc:"id of the version to go back to"`
-	Key     string `query:"key" json:"-" doc:"of the lock, if it was taken with one"`
+	Version string `path:"version" json:"-" doc:"id of the version to restore"`
+	Key     string `query:"key" json:"-" doc:"lock key, if the lock has one"`
 }
 
 // Route is where the request goes.
@@ -99,10 +99,10 @@ func (RollbackState) Route() string { return "POST /v1/state-versions/{version}/
 type Quarantined struct {
 	ID      string    `json:"id"`
 	Stack   string    `json:"stack" doc:"id of the stack"`
-	Reason  string    `json:"reason" doc:"why they were refused, in a word"`
-	Serial  int64     `json:"serial" doc:"that was claimed"`
+	Reason  string    `json:"reason" doc:"rejection reason code"`
+	Serial  int64     `json:"serial" doc:"serial declared by the client"`
 	Lineage string    `json:"lineage"`
-	Size    int64     `json:"size" doc:"bytes"`
+	Size    int64     `json:"size" doc:"size in bytes"`
 	Writer  Principal `json:"writer"`
 	At      time.Time `json:"at"`
 }
@@ -118,7 +118,7 @@ func (ListQuarantine) Route() string { return "GET /v1/stacks/{stack}/quarantine
 
 // ShowQuarantined asks for one of those.
 type ShowQuarantined struct {
-	Quarantined string `path:"quarantined" json:"-" doc:"id of what was refused"`
+	Quarantined string `path:"quarantined" json:"-" doc:"id of the quarantined upload"`
 }
 
 // Route is where the request goes.
@@ -126,7 +126,7 @@ func (ShowQuarantined) Route() string { return "GET /v1/quarantine/{quarantined}
 
 // DownloadQuarantined asks for the bytes that were refused.
 type DownloadQuarantined struct {
-	Quarantined string `path:"quarantined" json:"-" doc:"id of what was refused"`
+	Quarantined string `path:"quarantined" json:"-" doc:"id of the quarantined upload"`
 }
 
 // Route is where the request goes.
@@ -135,8 +135,8 @@ func (DownloadQuarantined) Route() string { return "GET /v1/quarantine/{quaranti
 // ImportQuarantined asks that bytes which were refused are the current version. It
 // needs the caller's own lock.
 type ImportQuarantined struct {
-	Quarantined string `path:"quarantined" json:"-" doc:"id of what was refused"`
-	Key         string `query:"key" json:"-" doc:"of the lock, if it was taken with one"`
+	Quarantined string `path:"quarantined" json:"-" doc:"id of the quarantined upload"`
+	Key         string `query:"key" json:"-" doc:"lock key, if the lock has one"`
 }
 
 // Route is where the request goes.

@@ -9,13 +9,13 @@ type Token struct {
 	Owner       string    `json:"owner" doc:"id of the user, team or organisation"`
 	Description string    `json:"description"`
 	Created     time.Time `json:"created"`
-	Expires     time.Time `json:"expires,omitzero" doc:"left out for one that does not"`
-	Token       string    `json:"token,omitempty" doc:"the token itself, in the answer to its creation and never again"`
+	Expires     time.Time `json:"expires,omitzero" doc:"expiry time; omitted if the token never expires"`
+	Token       string    `json:"token,omitempty" doc:"token value; returned only on creation"`
 }
 
 // ListTokens asks for the tokens of one owner.
 type ListTokens struct {
-	Owner string `query:"owner" json:"-" doc:"id of a user, a team or an organisation; without it the caller's own"`
+	Owner string `query:"owner" json:"-" doc:"id of a user, team or organisation; defaults to the caller"`
 	Paging
 }
 
@@ -24,10 +24,10 @@ func (ListTokens) Route() string { return "GET /v1/tokens" }
 
 // CreateToken asks for a new token.
 type CreateToken struct {
-	Owner       string    `json:"owner,omitempty" doc:"id of a user, a team or an organisation; without it the caller's own"`
-	Description string    `json:"description" doc:"what the token is for"`
-	Expires     time.Time `json:"expires,omitzero" doc:"when it ends; without it, it does not"`
-	Role        string    `json:"role,omitempty" doc:"of the token of an organisation: reader, planner, applier, maintainer or owner"`
+	Owner       string    `json:"owner,omitempty" doc:"id of a user, team or organisation; defaults to the caller"`
+	Description string    `json:"description" doc:"purpose of the token"`
+	Expires     time.Time `json:"expires,omitzero" doc:"expiry time; omit for no expiry"`
+	Role        string    `json:"role,omitempty" doc:"role of an organisation token: reader, planner, applier, maintainer or owner"`
 }
 
 // Route is where the request goes.

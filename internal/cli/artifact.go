@@ -21,45 +21,30 @@ import (
 const artifactKeys = "ASSIZE_ARTIFACT_KEY"
 
 func newArtifactCmd(g *Globals) *cobra.Command {
-	cmd := &cobra.Command{
-		Use:   "artifact",
-		Short: "Look after the bytes that a server keeps",
-		Long:  "Look after the bytes that a server keeps: states, plans, configurations, logs.\n" + exitHelp,
-		Args:  cobra.ArbitraryArgs,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if len(args) == 0 {
-				return cmd.Help()
-			}
-			return unknownCommand(cmd, args[0])
-		},
-	}
-	cmd.AddCommand(newArtifactVerifyCmd(g))
+	cmd := group("artifact", "Verify stored artifacts", newArtifactVerifyCmd(g))
+	cmd.Long = "Verify a server's stored artifacts: state, configurations, policies and modules."
 	return cmd
 }
 
-const artifactVerifyHelp = `Read every artifact to its end, and name those that are damaged.
+const artifactVerifyHelp = `Read and decrypt every artifact, and report any that are damaged. The command is
+read-only and can run while the server does.
 
-DIR is the data directory of the server, or a copy of it; PLACE is what the server
-was given as --artifacts, a directory or a bucket. Nothing there is changed, and the
-server may run. The keys come from --key-file, or from the variable
-ASSIZE_ARTIFACT_KEY, or from the file that a server on a laptop has made,
-DIR/artifact-key: see docs/artifacts.md.
-
-  assize artifact verify --data /var/lib/assize
-  assize artifact verify --artifacts s3://bucket/assize --key-file artifacts.key
-`
+Keys come from --key-file, the ASSIZE_ARTIFACT_KEY environment variable or
+DIR/artifact-key. See docs/artifacts.md.`
 
 func newArtifactVerifyCmd(g *Globals) *cobra.Command {
 	var data, place, keyFile string
 	cmd := &cobra.Command{
-		Use:   "verify --data DIR | --artifacts PLACE",
-		Short: "Read every artifact and name those that are damaged",
-		Long:  artifactVerifyHelp + exitHelp,
-		Args:  cobra.NoArgs,
+		Use:   "verify --data DIR | --artifacts LOCATION",
+		Short: "Check every artifact for damage",
+		Long:  artifactVerifyHelp,
+		Example: `  assize artifact verify --data /var/lib/assize
+  assize artifact verify --artifacts s3://bucket/assize --key-file artifacts.key`,
+		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			switch {
 			case (data == "") == (place == ""):
-				return problem.New(api.Invalid, "what is to be read is named by --data or by --artifacts, and by one of them").
+				return problem.New(api.Invalid, "exactly one of --data and --artifacts is required").
 					WithHint("assize artifact verify --data /var/lib/assize --key-file artifacts.key")
 			case place == "":
 				return runArtifactVerify(cmd.Context(), g, filepath.Join(data, "artifacts"), keysOf(data, keyFile))
@@ -68,7 +53,7 @@ func newArtifactVerifyCmd(g *Globals) *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&data, "data", "", "data `DIR` of the server, or a copy of it")
-	cmd.Flags().StringVar(&place, "artifacts", "", "`PLACE` of the artifacts, as the server was given it: a directory, or s3://BUCKET/PREFIX?region=R&endpoint=URL")
+	cmd.Flags().StringVar(&place, "artifacts", "", "`LOCATION` of the artifact store: a directory, or s3://BUCKET/PREFIX?region=R&endpoint=URL")
 	cmd.Flags().StringVar(&keyFile, "key-file", "", "`FILE` of keys, instead of "+artifactKeys+" and DIR/artifact-key")
 	return cmd
 }
@@ -90,17 +75,17 @@ func runArtifactVerify(ctx context.Context, g *Globals, place, keyFile string) e
 		return err
 	}
 	if v.Litter > 0 {
-		fmt.Fprintf(g.Out, "%s that no artifact has: of writes in progress, or for the next sweep.\n", page.Plural(v.Litter, "object"))
+		fmt.Fprintf(g.Out, "%s unreferenced: being written, or awaiting cleanup.\n", page.Plural(v.Litter, "object"))
 	}
 	seen := v.Artifacts + v.Damaged + v.Unread
 	switch {
 	case !v.Whole():
 		return unwhole(v, seen)
 	case seen == 0:
-		return problem.New(api.NotFound, "there are no artifacts in %s: nothing was verified", place).
-			WithHint("--data names the directory that the server was given as --data, --artifacts what it was given as --artifacts")
+		return problem.New(api.NotFound, "no artifacts found in %s: nothing was verified", place).
+			WithHint("use the same --data or --artifacts value as the server")
 	}
-	fmt.Fprintf(g.Out, "%s, %s: all are whole.\n", page.Plural(seen, "artifact"), page.Plural(int(v.Bytes), "byte"))
+	fmt.Fprintf(g.Out, "%s, %s: all intact.\n", page.Plural(seen, "artifact"), page.Plural(int(v.Bytes), "byte"))
 	return nil
 }
 
@@ -121,15 +106,15 @@ func unwhole(v artifact.Verified, seen int) error {
 	}{
 		{v.Damaged, fmt.Sprintf("%d of %d damaged", v.Damaged, seen)},
 		{v.Unread, fmt.Sprintf("%d of %d could not be read", v.Unread, seen)},
-		{v.Strangers, page.Plural(v.Strangers, "object") + " among them no part of any"},
+		{v.Strangers, page.Plural(v.Strangers, "object") + " unrecognised"},
 	} {
 		if part.n > 0 {
 			wrong = append(wrong, part.what)
 		}
 	}
-	err := problem.New(api.Internal, "the artifacts are not whole: %s", strings.Join(wrong, ", "))
+	err := problem.New(api.Internal, "artifact verification failed: %s", strings.Join(wrong, ", "))
 	if v.Damaged > 0 {
-		return err.WithHint("docs/artifacts.md, rule 13, says how a damaged artifact is mended")
+		return err.WithHint("to repair a damaged artifact, see docs/artifacts.md")
 	}
 	return err
 }
@@ -151,8 +136,8 @@ func artifactRing(file string) (*artifact.Ring, error) {
 	}
 	text := os.Getenv(artifactKeys)
 	if text == "" {
-		return nil, problem.New(api.Invalid, "there is no key to read artifacts with").
-			WithHint("name a file of keys with --key-file, or set %s", artifactKeys)
+		return nil, problem.New(api.Invalid, "no artifact key found").
+			WithHint("use --key-file, or set %s", artifactKeys)
 	}
 	keys, err := artifact.ParseRing(text)
 	if err != nil {

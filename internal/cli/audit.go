@@ -16,23 +16,19 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-const auditVerifyHelp = `Verify an export of the audit log, without a server: nothing in it was changed,
-removed, inserted or moved. FILE holds one entry a line, from the first entry on;
-- is standard input.
+const auditVerifyHelp = `Check offline that no entry in an audit log export was changed, removed,
+inserted or reordered. FILE is JSON Lines, starting at the first entry; use -
+for standard input.
 
-No export can show by itself that its end was cut off. Note the head that this
-command prints, somewhere else, and give it to --head the next time.
-
-  assize audit verify audit.jsonl
-  assize audit verify audit.jsonl --head sha256:9f2c...
-`
+To detect truncation, store the printed head digest separately and pass it to
+--head next time. Exits with code 3 if verification fails.`
 
 // auditLineMax bounds one line of an export, which is a few hundred bytes
 // (docs/audit.md, rule 3).
 const auditLineMax = 1 << 20
 
 func newAuditCmd(g *Globals) *cobra.Command {
-	return group("audit", "Read what a server has written down of who did what, and verify it",
+	return group("audit", "List, export and verify the audit log",
 		newAuditListCmd(g), newAuditExportCmd(g), newAuditVerifyCmd(g))
 }
 
@@ -41,16 +37,18 @@ func newAuditVerifyCmd(g *Globals) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "verify FILE",
 		Short: "Verify an export of the audit log",
-		Long:  auditVerifyHelp + exitHelp,
-		Args:  exactlyOne("export", "assize audit verify audit.jsonl"),
+		Long:  auditVerifyHelp,
+		Example: `  assize audit verify audit.jsonl
+  assize audit verify audit.jsonl --head sha256:9f2c...`,
+		Args: exactlyOne("export", "assize audit verify audit.jsonl"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if cmd.Flags().Changed("head") && !identity.IsDigest(head) {
-				return problem.New(api.Invalid, "--head is no digest").WithHint("as the command has printed it: sha256: and 64 hex digits")
+				return problem.New(api.Invalid, "invalid --head %q: must be sha256: followed by 64 hex digits", head).WithHint("use the head digest printed by an earlier export or verification")
 			}
 			return runAuditVerify(g, args[0], head)
 		},
 	}
-	cmd.Flags().StringVar(&head, "head", "", "`DIGEST` of the head at an earlier time: an entry of it must be there")
+	cmd.Flags().StringVar(&head, "head", "", "earlier head `DIGEST` that the export must contain")
 	return cmd
 }
 
@@ -67,14 +65,14 @@ func runAuditVerify(g *Globals, path, head string) error {
 		return err
 	}
 	if log.Head.Sequence == 0 {
-		return problem.New(api.Refused, "%s holds no entry: what was in it has been removed, or it is no export", shown).
+		return problem.New(api.Refused, "%s contains no audit entries", shown).
 			WithHint("export the audit log again")
 	}
 	if head != "" && !found {
-		return problem.New(api.Refused, "%s does not hold the entry of --head: the log ends earlier than it did, or was made anew", shown).
-			WithHint("compare with the export of which that was the head; keep both")
+		return problem.New(api.Refused, "%s does not contain the --head entry: the log was truncated or rewritten", shown).
+			WithHint("compare it with the export that had this head, and keep both")
 	}
-	_, err = fmt.Fprintf(g.Out, "The audit log is whole.\n  entries  %d\n  first    %s\n  last     %s\n  head     %s\n",
+	_, err = fmt.Fprintf(g.Out, "The audit log is intact.\n  entries  %d\n  first    %s\n  last     %s\n  head     %s\n",
 		log.Head.Sequence, log.First.At.Format(time.RFC3339Nano), log.Head.At.Format(time.RFC3339Nano), log.Head.Digest)
 	return err
 }
@@ -86,7 +84,7 @@ func (g *Globals) openExport(path string) (in io.ReadCloser, shown string, err e
 	}
 	file, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, "", problem.New(api.NotFound, "%s does not exist", path).WithHint("name an export of the audit log")
+		return nil, "", problem.New(api.NotFound, "%s does not exist", path).WithHint("specify an audit log export")
 	}
 	if err != nil {
 		return nil, "", unreadExport(path, err)
@@ -113,8 +111,8 @@ func readExport(in io.Reader, shown, head string) (log identity.Log, found bool,
 	}
 	switch err := lines.Err(); {
 	case errors.Is(err, bufio.ErrTooLong):
-		return log, false, problem.New(api.Refused, "%s, line %d: this is no audit entry: it is longer than 1 MiB", shown, n+1).
-			WithHint("the entries before it are whole")
+		return log, false, problem.New(api.Refused, "%s, line %d: invalid audit entry: longer than 1 MiB", shown, n+1).
+			WithHint("the preceding entries are intact")
 	case err != nil:
 		return log, false, unreadExport(shown, err)
 	}
@@ -128,5 +126,5 @@ func unreadExport(shown string, err error) error {
 		err = at.Err
 	}
 	return problem.New(api.Invalid, "%s cannot be read: %w", shown, err).
-		WithHint("name an export of the audit log, which is a file, or - for standard input")
+		WithHint("specify an audit log export file, or - for standard input")
 }

@@ -26,24 +26,22 @@ func newAuditListCmd(g *Globals) *cobra.Command {
 	r := &remote{g: g}
 	var most int
 	cmd := &cobra.Command{
-		Use:   "list",
-		Short: "List what was done last",
-		Long: `List the newest entries of the audit log of an organisation, the newest first.
-
-  assize audit list --limit 200
-` + exitHelp,
-		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return g.auditList(cmd.Context(), r, most) },
+		Use:     "list",
+		Short:   "List recent audit entries",
+		Long:    `List an organisation's audit entries, newest first.`,
+		Example: `  assize audit list --limit 200`,
+		Args:    cobra.NoArgs,
+		RunE:    func(cmd *cobra.Command, _ []string) error { return g.auditList(cmd.Context(), r, most) },
 	}
 	r.flags(cmd)
 	r.printing(cmd)
-	cmd.Flags().IntVar(&most, "limit", 50, "at most so many entries; 0 for all")
+	cmd.Flags().IntVar(&most, "limit", 50, "maximum number of entries; 0 for all")
 	return cmd
 }
 
 func (g *Globals) auditList(ctx context.Context, r *remote, most int) error {
 	if most < 0 {
-		return problem.New(api.Invalid, "--limit is not negative").WithHint("--limit 200, or 0 for all")
+		return problem.New(api.Invalid, "invalid --limit %d: must be 0 or greater", most).WithHint("--limit 200, or 0 for all")
 	}
 	in, err := r.in(ctx)
 	if err != nil {
@@ -84,15 +82,12 @@ func newAuditExportCmd(g *Globals) *cobra.Command {
 	var to string
 	cmd := &cobra.Command{
 		Use:   "export",
-		Short: "Export the audit log of an organisation, verified on the way",
-		Long: `Export the whole audit log of an organisation as JSON Lines. It is verified while it
-comes, and what does not hold together is not taken for an export. Note the head
-that is printed in the end somewhere else: with it, assize audit verify can tell
-later that nothing was cut off.
-
-  assize audit export -o audit.jsonl
-  assize audit export | gzip > audit.jsonl.gz
-` + exitHelp,
+		Short: "Export and verify an organisation's audit log",
+		Long: `Export an organisation's audit log as JSON Lines. The export fails if the hash
+chain is broken. Store the printed head digest separately, so that "assize audit
+verify --head" can detect truncation later.`,
+		Example: `  assize audit export -o audit.jsonl
+  assize audit export | gzip > audit.jsonl.gz`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return g.auditExport(cmd.Context(), r, to) },
 	}
@@ -124,7 +119,7 @@ func (g *Globals) auditExport(ctx context.Context, r *remote, path string) error
 	if err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(g.Err, "%d entries. Note the head elsewhere: %s\n", head.Sequence, head.Digest)
+	_, err = fmt.Fprintf(g.Err, "%d entries. Store the head digest separately: %s\n", head.Sequence, head.Digest)
 	return err
 }
 
@@ -146,7 +141,7 @@ func copyEntries(out io.Writer, in io.Reader) (identity.Entry, error) {
 		}
 	}
 	if err := lines.Err(); err != nil {
-		return identity.Entry{}, problem.New(api.Unavailable, "the export broke off: %w", err).WithHint("export it again")
+		return identity.Entry{}, problem.New(api.Unavailable, "the export was interrupted: %w", err).WithHint("export it again")
 	}
 	return log.Head, nil
 }

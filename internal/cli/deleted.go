@@ -11,21 +11,19 @@ import (
 )
 
 func newStateDeletedCmd(g *Globals) *cobra.Command {
-	return group("deleted", "Read the last states of stacks that were deleted", newDeletedListCmd(g), newDeletedPullCmd(g))
+	return group("deleted", "Recover the state of deleted stacks", newDeletedListCmd(g), newDeletedPullCmd(g))
 }
 
 func newDeletedListCmd(g *Globals) *cobra.Command {
 	r := &remote{g: g}
 	cmd := &cobra.Command{
 		Use:   "list",
-		Short: "List the stacks that were deleted with a state",
-		Long: `List the stacks of an organisation that were deleted with a state. Their last states
-are kept for 30 days, and an owner can read them.
-
-  assize state deleted list
-` + exitHelp,
-		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return g.deletedList(cmd.Context(), r) },
+		Short: "List deleted stacks that had state",
+		Long: `List an organisation's deleted stacks that had state. Owners can download the
+last state for 30 days after deletion.`,
+		Example: `  assize state deleted list`,
+		Args:    cobra.NoArgs,
+		RunE:    func(cmd *cobra.Command, _ []string) error { return g.deletedList(cmd.Context(), r) },
 	}
 	r.flags(cmd)
 	r.printing(cmd)
@@ -53,13 +51,11 @@ func newDeletedPullCmd(g *Globals) *cobra.Command {
 	var to string
 	cmd := &cobra.Command{
 		Use:   "pull ID",
-		Short: "Read the last state of a stack that was deleted",
-		Long: `Read the last state of a stack that was deleted, by the id that the stack had. To have
-it back: make a stack, and import what was read.
-
-  assize state deleted pull stk_2ENL... -o network.tfstate
-  assize state import network network.tfstate
-` + exitHelp,
+		Short: "Download a deleted stack's last state",
+		Long: `Download a deleted stack's last state by stack ID. To restore the stack, import
+the downloaded file.`,
+		Example: `  assize state deleted pull stk_2ENL... -o network.tfstate
+  assize state import network network.tfstate`,
 		Args: exactlyOne("deleted stack", "assize state deleted pull stk_2ENL..."),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return g.pull(cmd.Context(), r, v1.DownloadDeleted{Stack: args[0]}, to)

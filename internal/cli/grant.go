@@ -16,7 +16,7 @@ import (
 )
 
 func newGrantCmd(g *Globals) *cobra.Command {
-	return group("grant", "Say who may what: give and take roles",
+	return group("grant", "Grant and revoke roles",
 		newGrantListCmd(g), newGrantGiveCmd(g), newGrantTakeCmd(g))
 }
 
@@ -27,14 +27,14 @@ type spot struct {
 }
 
 func (s *spot) flags(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&s.stack, "stack", "", "`STACK` for which it is")
-	cmd.Flags().StringVar(&s.project, "project", "", "`PROJECT` for which it is, with all its stacks")
+	cmd.Flags().StringVar(&s.stack, "stack", "", "limit the scope to `STACK`")
+	cmd.Flags().StringVar(&s.project, "project", "", "limit the scope to `PROJECT` and its stacks")
 }
 
 // find is the organisation, and the ids of what was named in it.
 func (s *spot) find(ctx context.Context, r *remote) (in, project, stack string, err error) {
 	if s.stack != "" && s.project != "" {
-		return "", "", "", problem.New(api.Invalid, "a stack and a project were named").WithHint("a stack is in one project: name it alone")
+		return "", "", "", problem.New(api.Invalid, "--stack cannot be combined with --project").WithHint("use only --stack; it determines the project")
 	}
 	if organisation, _, ok := strings.Cut(s.stack, "/"); ok {
 		r.organisation = organisation
@@ -79,15 +79,12 @@ func called(h v1.Holder) string {
 func newGrantListCmd(g *Globals) *cobra.Command {
 	var at spot
 	cmd := g.command(asking{
-		use: "list", short: "List who may what in an organisation, a project or a stack", args: cobra.NoArgs,
-		long: `A role holds where it was given and in all that is below, so of a stack the roles for
-its project and for the organisation are shown, too, as far as you may see those.
-Members of a team shows "assize team show", and what a role may docs/identity.md, rule
-3.
-
-  assize grant list
-  assize grant list --stack network-prod
-`,
+		use: "list", short: "List the roles granted on an organisation, project or stack", args: cobra.NoArgs,
+		long: `Roles are inherited, so a stack's list includes the project and organisation
+grants that you can view. Use "assize team show" for team members, and see
+docs/identity.md for each role's permissions.`,
+		example: `  assize grant list
+  assize grant list --stack network-prod`,
 		do: func(ctx context.Context, r *remote, _ []string) error {
 			in, project, stack, err := at.find(ctx, r)
 			if err != nil {
@@ -106,13 +103,12 @@ Members of a team shows "assize team show", and what a role may docs/identity.md
 	return cmd
 }
 
-const givingHelp = `ROLE is one of reader, planner, applier, maintainer and owner; each may what the one
-before it may. WHO is the name of a team, or a member's name or address, or the id of
-a team or of any user. Say where: for one stack, for a project with all its stacks, or
-everywhere in the organisation. Nobody gives or takes what is more than they have
-there themselves.
+const givingHelp = `ROLE is reader, planner, applier, maintainer or owner. Each role includes the
+previous role's permissions. GRANTEE is a team name, a member's name or email
+address, or a team or user ID.
 
-`
+Set the scope with --stack, --project or --everywhere. You cannot grant or
+revoke a role higher than your own in that scope.`
 
 // giving is a command that gives or takes a role.
 func giving(g *Globals, a asking, example string, do func(ctx context.Context, r *remote, in v1.GiveGrant, to holder) error) *cobra.Command {
@@ -120,11 +116,11 @@ func giving(g *Globals, a asking, example string, do func(ctx context.Context, r
 	a.args = both("a role", "a user or a team", example)
 	a.do = func(ctx context.Context, r *remote, args []string) error {
 		if !slices.Contains(identity.Roles(), identity.Role(args[0])) {
-			return problem.New(api.Invalid, "there is no role %s", page.Visible(args[0])).
-				WithHint("roles are reader, planner, applier, maintainer and owner, and come first: %s", example)
+			return problem.New(api.Invalid, "invalid role %s: must be reader, planner, applier, maintainer or owner", page.Visible(args[0])).
+				WithHint("the role is the first argument: %s", example)
 		}
 		if !at.everywhere && at.stack == "" && at.project == "" {
-			return problem.New(api.Invalid, "it was not said where").WithHint("--stack STACK, --project PROJECT, or --everywhere in the organisation")
+			return problem.New(api.Invalid, "a scope is required").WithHint("use --stack STACK, --project PROJECT, or --everywhere for the whole organisation")
 		}
 		in, project, stack, err := at.find(ctx, r)
 		if err != nil {
@@ -138,7 +134,7 @@ func giving(g *Globals, a asking, example string, do func(ctx context.Context, r
 	}
 	cmd := g.command(a)
 	at.flags(cmd)
-	cmd.Flags().BoolVar(&at.everywhere, "everywhere", false, "in the whole organisation")
+	cmd.Flags().BoolVar(&at.everywhere, "everywhere", false, "use the whole organisation as the scope")
 	cmd.MarkFlagsMutuallyExclusive("stack", "project", "everywhere")
 	return cmd
 }
@@ -146,34 +142,33 @@ func giving(g *Globals, a asking, example string, do func(ctx context.Context, r
 func newGrantGiveCmd(g *Globals) *cobra.Command {
 	const example = "assize grant give applier developers --stack network-prod"
 	return giving(g, asking{
-		use: "give ROLE WHO", short: "Give a user or a team a role somewhere, instead of the one that they had there",
-		long: givingHelp + `  ` + example + `
-  assize grant give planner bob --project networks
-`,
+		use: "give ROLE GRANTEE", short: "Grant a role to a user or team, replacing their role in that scope",
+		long:    givingHelp,
+		example: "  " + example + "\n  assize grant give planner bob --project networks",
 	}, example, func(ctx context.Context, r *remote, in v1.GiveGrant, to holder) error {
 		var given v1.Grant
 		if err := r.Ask(ctx, in, &given); err != nil {
 			return err
 		}
-		return say(g, r, given, "%s is %s of %s.", to.name, given.Role, placed(given.Place))
+		return say(g, r, given, "Granted %s the %s role on %s.", to.name, given.Role, placed(given.Place))
 	})
 }
 
 func newGrantTakeCmd(g *Globals) *cobra.Command {
 	const example = "assize grant take applier developers --stack network-prod"
 	return giving(g, asking{
-		use: "take ROLE WHO", short: "Take a role away from a user or a team",
-		long: givingHelp + `  ` + example + `
-`,
+		use: "take ROLE GRANTEE", short: "Revoke a role from a user or team",
+		long:    givingHelp,
+		example: "  " + example,
 	}, example, func(ctx context.Context, r *remote, in v1.GiveGrant, to holder) error {
 		err := r.Ask(ctx, v1.TakeGrant(in), nil)
 		if problem.Code(err) == api.NotFound {
-			return problem.New(api.NotFound, "%s has no role %s there, or you may not see it", page.Visible(to.name), in.Role).
-				WithHint("assize grant list says who has which role where")
+			return problem.New(api.NotFound, "%s has no %s role in this scope, or you do not have access", page.Visible(to.name), in.Role).
+				WithHint("see the current roles with assize grant list")
 		}
 		if err != nil {
 			return err
 		}
-		return say(g, r, in, "%s is not %s there any more.", to.name, in.Role)
+		return say(g, r, in, "%s no longer has the %s role in this scope.", to.name, in.Role)
 	})
 }

@@ -20,29 +20,25 @@ import (
 	"github.com/assize-iac/assize/internal/report"
 )
 
-const loginHelp = `Keep a token for a server, for the commands that ask it.
+const loginHelp = `Verify an API token and save it for later commands. The token is read from a
+hidden prompt, --token-file or standard input, and stored in
+assize/credentials.json in your user configuration directory, readable only by
+you.
 
-The token is read from the terminal, without being shown, or from --token-file, or
-from standard input. It is tried, and then kept in a file that nobody else reads:
-credentials.json in the directory assize of your configuration. With --tofu it is
-handed to tofu and terraform as well, the way that their own login does.
-
-  assize login https://assize.example.com
-  assize login https://localhost:8443 --token-file DIR/admin-token --tofu
-
-Where there is no place for files, as in CI, set ASSIZE_SERVER_URL and
-ASSIZE_API_KEY instead. A server with an authority of its own is believed when
-ASSIZE_CA or SSL_CERT_FILE names the file of that: DIR/ca.pem of a data directory.
-`
+In CI, set the ASSIZE_SERVER_URL and ASSIZE_API_KEY environment variables
+instead. To trust a private CA, set ASSIZE_CA or SSL_CERT_FILE to its
+certificate, such as ca.pem in the server's data directory.`
 
 func newLoginCmd(g *Globals) *cobra.Command {
 	var tokenFile string
 	var tofu bool
 	cmd := &cobra.Command{
 		Use:   "login [URL]",
-		Short: "Keep a token for a server",
-		Long:  loginHelp + exitHelp,
-		Args:  cobra.MaximumNArgs(1),
+		Short: "Log in to a server",
+		Long:  loginHelp,
+		Example: `  assize login https://assize.example.com
+  assize login https://localhost:8443 --token-file DIR/admin-token --tofu`,
+		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			r := &remote{g: g}
 			if len(args) > 0 {
@@ -51,8 +47,8 @@ func newLoginCmd(g *Globals) *cobra.Command {
 			return g.login(cmd.Context(), r, tokenFile, tofu)
 		},
 	}
-	cmd.Flags().StringVar(&tokenFile, "token-file", "", "`FILE` that holds the token; - is standard input")
-	cmd.Flags().BoolVar(&tofu, "tofu", false, "hand the token to tofu and terraform, too")
+	cmd.Flags().StringVar(&tokenFile, "token-file", "", "read the token from `FILE`; - for standard input")
+	cmd.Flags().BoolVar(&tofu, "tofu", false, "also save the token for tofu and terraform")
 	return cmd
 }
 
@@ -105,7 +101,7 @@ func (g *Globals) share(address, token, done string) error {
 		return err
 	}
 	if os.Getenv("TF_CLI_CONFIG_FILE") != "" {
-		report.Problem(g.Err, "warning", "TF_CLI_CONFIG_FILE is set, and then tofu and terraform do not read "+path)
+		report.Problem(g.Err, "warning", "TF_CLI_CONFIG_FILE is set, so tofu and terraform do not read "+path)
 	}
 	_, err = fmt.Fprintf(g.Out, "%s: %s\n", path, done)
 	return err
@@ -118,7 +114,7 @@ func (g *Globals) readToken(file, address string) (identity.Token, error) {
 	in, terminal := g.In.(*os.File)
 	switch {
 	case file == "" && terminal && isTerminal(in):
-		fmt.Fprintf(g.Err, "Token for %s (it is not shown): ", address)
+		fmt.Fprintf(g.Err, "Token for %s (input is hidden): ", address)
 		text, err = readHidden(in)
 		fmt.Fprintln(g.Err)
 	case file == "" || file == "-":
@@ -132,11 +128,11 @@ func (g *Globals) readToken(file, address string) (identity.Token, error) {
 	}
 	if err != nil {
 		return identity.Token{}, problem.New(api.Invalid, "the token cannot be read: %w", err).
-			WithHint("--token-file names a file that holds it; without it, it is read from the terminal or standard input")
+			WithHint("pass a file with --token-file, or omit the flag to use the terminal or standard input")
 	}
 	if text == "" {
-		return identity.Token{}, problem.New(api.Invalid, "no token came").
-			WithHint("paste it when you are asked, or: assize login %s --token-file FILE", address)
+		return identity.Token{}, problem.New(api.Invalid, "no token was provided").
+			WithHint("paste it at the prompt, or run: assize login %s --token-file FILE", address)
 	}
 	return identity.ParseToken(text)
 }
@@ -154,13 +150,11 @@ func newLogoutCmd(g *Globals) *cobra.Command {
 	var tofu bool
 	cmd := &cobra.Command{
 		Use:   "logout [URL]",
-		Short: "Forget the token for a server",
-		Long: `Forget the token for a server: the one that is named, or the one that you logged in
-to last. The token itself stays good; assize token revoke ends it.
-
-  assize logout
-  assize logout https://assize.example.com --tofu
-` + exitHelp,
+		Short: "Log out of a server",
+		Long: `Remove the saved token for a server, by default the one you last logged in to.
+The token stays valid until it expires or you run "assize token revoke".`,
+		Example: `  assize logout
+  assize logout https://assize.example.com --tofu`,
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
 			r := &remote{g: g}
@@ -170,7 +164,7 @@ to last. The token itself stays good; assize token revoke ends it.
 			return g.logout(r, tofu)
 		},
 	}
-	cmd.Flags().BoolVar(&tofu, "tofu", false, "take it from tofu and terraform, too")
+	cmd.Flags().BoolVar(&tofu, "tofu", false, "also remove the token saved for tofu and terraform")
 	return cmd
 }
 
@@ -192,5 +186,5 @@ func (g *Globals) logout(r *remote, tofu bool) error {
 	if !tofu {
 		return nil
 	}
-	return g.share(address, "", "tofu and terraform have no token any more")
+	return g.share(address, "", "removed the token for tofu and terraform")
 }

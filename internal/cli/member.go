@@ -15,15 +15,14 @@ import (
 )
 
 func newMemberCmd(g *Globals) *cobra.Command {
-	return group("member", "Invite people to an organisation, and remove them",
+	return group("member", "Manage an organisation's members",
 		newMemberListCmd(g), newMemberInviteCmd(g), newMemberCreateCmd(g), newMemberRemoveCmd(g))
 }
 
 func newMemberListCmd(g *Globals) *cobra.Command {
 	return g.command(asking{
-		use: "list", short: "List the members of an organisation, and who is invited", args: cobra.NoArgs,
-		long: `  assize member list
-`,
+		use: "list", short: "List an organisation's members and invitations", args: cobra.NoArgs,
+		example: `  assize member list`,
 		do: func(ctx context.Context, r *remote, _ []string) error {
 			in, err := r.in(ctx)
 			if err != nil {
@@ -51,17 +50,16 @@ func newMemberListCmd(g *Globals) *cobra.Command {
 func newMemberInviteCmd(g *Globals) *cobra.Command {
 	var teams []string
 	cmd := g.command(asking{
-		use: "invite EMAIL", short: "Invite whoever proves that an address is theirs",
+		use: "invite EMAIL", short: "Invite a user by email address",
 		args: exactlyOne("address", "assize member invite bob@example.com --team developers"),
-		long: `They are a member as soon as they sign in with a provider that says so. No mail is
-sent: tell them. Without a provider, "assize member create" makes a user.
-
-  assize member invite bob@example.com --team developers
-`,
+		long: `The user becomes a member on signing in through the identity provider with this
+verified address. Assize sends no email, so tell them yourself. Without single
+sign-on, use "assize member create".`,
+		example: `  assize member invite bob@example.com --team developers`,
 		do: func(ctx context.Context, r *remote, args []string) error {
 			if !strings.Contains(args[0], "@") {
-				return problem.New(api.Invalid, "%s is no e-mail address", page.Visible(args[0])).
-					WithHint("somebody who is a user already: assize team add TEAM USER; a new user without a provider: assize member create %s", args[0])
+				return problem.New(api.Invalid, "invalid email address %s", page.Visible(args[0])).
+					WithHint("for an existing user: assize team add TEAM USER; for a new user without single sign-on: assize member create %s", args[0])
 			}
 			in, err := r.in(ctx)
 			if err != nil {
@@ -89,7 +87,7 @@ func host(r *remote) string {
 }
 
 func teamsFlag(cmd *cobra.Command, teams *[]string) {
-	cmd.Flags().StringArrayVar(teams, "team", nil, "`TEAM` to be in from the beginning; may be repeated")
+	cmd.Flags().StringArrayVar(teams, "team", nil, "`TEAM` to join; may be repeated")
 }
 
 // teamIDs are the teams that were named.
@@ -113,18 +111,15 @@ func newMemberCreateCmd(g *Globals) *cobra.Command {
 	var teams []string
 	var lasts time.Duration
 	cmd := g.command(asking{
-		use: "create NAME", short: "Make a user, with a first token",
+		use: "create NAME", short: "Create a user and an initial token",
 		args: exactlyOne("user", "assize member create bob --team developers > bob.token"),
-		long: `It is for servers where nobody signs in with a provider, and needs you to administer
-the server and own the organisation. The token is all that there is on standard
-output, and nothing ever shows it again. Hand it over where nobody else reads it; they
-keep it with "assize login".
-
-  assize member create bob --team developers > bob.token
-`,
+		long: `Use this on servers without single sign-on. You must be a site administrator and
+an owner of the organisation. The token is printed once, on standard output.
+Send it securely to the user, who saves it with "assize login".`,
+		example: `  assize member create bob --team developers > bob.token`,
 		do: func(ctx context.Context, r *remote, args []string) error {
 			if lasts <= 0 {
-				return problem.New(api.Invalid, "--expires-in is a time to come").WithHint("--expires-in 720h")
+				return problem.New(api.Invalid, "invalid --expires-in %s: must be greater than 0", lasts).WithHint("--expires-in 720h")
 			}
 			in, err := r.in(ctx)
 			if err != nil {
@@ -141,27 +136,25 @@ keep it with "assize login".
 			if r.json {
 				return page.JSON(g.Out, m)
 			}
-			fmt.Fprintf(g.Err, "The user %s is made, a member of %s: %s\nThe first token is shown this once. With it they type: assize login %s\n",
+			fmt.Fprintf(g.Err, "Created user %s in %s: %s\nThe token is shown only once. The user logs in with: assize login %s\n",
 				page.Visible(m.Name), page.Visible(in), m.User, r.Address())
 			_, err = fmt.Fprintln(g.Out, m.Token)
 			return err
 		},
 	})
 	teamsFlag(cmd, &teams)
-	cmd.Flags().DurationVar(&lasts, "expires-in", firstTokenLasts, "how long the token is good for")
+	cmd.Flags().DurationVar(&lasts, "expires-in", firstTokenLasts, "lifetime of the initial token")
 	return cmd
 }
 
 func newMemberRemoveCmd(g *Globals) *cobra.Command {
 	return g.command(asking{
-		use: "remove MEMBER", short: "End a membership or an invitation, and all roles in the organisation that come with it",
+		use: "remove MEMBER", short: "Remove a member and their roles, or cancel an invitation",
 		args: exactlyOne("member", "assize member remove bob"),
-		long: `MEMBER is a name, an address or an id. Tokens of teams and of the organisation stay,
-with all that those may, also where this member has made them: revoke what they know
-(assize token list --owner).
-
-  assize member remove bob
-`,
+		long: `MEMBER is a name, email address or ID. Team and organisation tokens stay valid,
+even if this member created them. Find them with "assize token list --owner" and
+revoke any that the member knows.`,
+		example: `  assize member remove bob`,
 		do: func(ctx context.Context, r *remote, args []string) error {
 			in, err := r.in(ctx)
 			if err != nil {
@@ -174,7 +167,7 @@ with all that those may, also where this member has made them: revoke what they 
 			if err := r.Ask(ctx, v1.RemoveMember{Member: m.ID}, nil); err != nil {
 				return err
 			}
-			return say(g, r, m, "%s is no member of %s any more.", who(m.Name, m.Email, m.Invited), in)
+			return say(g, r, m, "Removed %s from %s.", who(m.Name, m.Email, m.Invited), in)
 		},
 	})
 }

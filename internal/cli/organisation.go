@@ -12,15 +12,16 @@ import (
 )
 
 func newOrganisationCmd(g *Globals) *cobra.Command {
-	return group("organisation", "Make, show and delete organisations of a server",
+	cmd := group("organisation", "Manage organisations",
 		newOrganisationListCmd(g), newOrganisationShowCmd(g), newOrganisationCreateCmd(g), newOrganisationDeleteCmd(g))
+	cmd.Aliases = []string{"organization"}
+	return cmd
 }
 
 func newOrganisationListCmd(g *Globals) *cobra.Command {
 	return g.command(asking{
 		use: "list", short: "List the organisations that you have a role in", args: cobra.NoArgs, site: true,
-		long: `  assize organisation list
-`,
+		example: `  assize organisation list`,
 		do: func(ctx context.Context, r *remote, _ []string) error {
 			all, err := gather[v1.Organisation](ctx, r, 0, func(p v1.Paging) httpbind.Request { return v1.ListOrganisations{Paging: p} })
 			if err != nil {
@@ -34,8 +35,7 @@ func newOrganisationListCmd(g *Globals) *cobra.Command {
 func newOrganisationShowCmd(g *Globals) *cobra.Command {
 	return g.command(asking{
 		use: "show [NAME]", short: "Show one organisation", args: cobra.MaximumNArgs(1),
-		long: `  assize organisation show acme
-`,
+		example: `  assize organisation show acme`,
 		do: func(ctx context.Context, r *remote, args []string) error {
 			in, err := r.named(ctx, args)
 			if err != nil {
@@ -77,7 +77,7 @@ func (g *Globals) organisationShow(ctx context.Context, r *remote, in string) er
 	p := page.New(g.pageOptions())
 	p.Line(0, page.Visible(o.Name))
 	p.Line(2, "id        "+o.ID)
-	p.Line(2, "since     "+moment(o.Created))
+	p.Line(2, "created   "+moment(o.Created))
 	p.Line(2, fmt.Sprintf("members   %d: assize member list", len(members)))
 	p.Line(2, fmt.Sprintf("teams     %d: assize team list", len(teams)))
 	p.Line(2, fmt.Sprintf("projects  %d: assize project list", len(projects)))
@@ -87,30 +87,27 @@ func (g *Globals) organisationShow(ctx context.Context, r *remote, in string) er
 
 func newOrganisationCreateCmd(g *Globals) *cobra.Command {
 	return g.command(asking{
-		use: "create NAME", short: "Make an organisation, which is yours then", site: true,
+		use: "create NAME", short: "Create an organisation", site: true,
 		args: exactlyOne("organisation", "assize organisation create acme"),
-		long: `You are the first of its team owners. Only who administers the server can.
-
-  assize organisation create acme
-`,
+		long: `You must be a site administrator. You become the first member of the owners
+team.`,
+		example: `  assize organisation create acme`,
 		do: func(ctx context.Context, r *remote, args []string) error {
 			var o v1.Organisation
 			if err := r.Ask(ctx, v1.CreateOrganisation{Name: args[0]}, &o); err != nil {
 				return err
 			}
-			return say(g, r, o, "%s is made: %s\nTo go on with it: export %s=%s", o.Name, o.ID, serverOrganisation, o.Name)
+			return say(g, r, o, "Created %s: %s\nTo select it: export %s=%s", o.Name, o.ID, serverOrganisation, o.Name)
 		},
 	})
 }
 
 func newOrganisationDeleteCmd(g *Globals) *cobra.Command {
 	return g.command(asking{
-		use: "delete NAME", short: "Delete an organisation with all that is in it", site: true,
-		args: exactlyOne("organisation", "assize organisation delete acme"),
-		long: `It is refused while a stack has a state: delete those stacks first.
-
-  assize organisation delete acme
-`,
+		use: "delete NAME", short: "Delete an organisation and its contents", site: true,
+		args:    exactlyOne("organisation", "assize organisation delete acme"),
+		long:    `The command fails while any stack has state. Delete those stacks first.`,
+		example: `  assize organisation delete acme`,
 		do: func(ctx context.Context, r *remote, args []string) error {
 			var o v1.Organisation
 			if err := r.Ask(ctx, v1.ShowOrganisation{Organisation: args[0]}, &o); err != nil {
@@ -119,21 +116,20 @@ func newOrganisationDeleteCmd(g *Globals) *cobra.Command {
 			if err := r.Ask(ctx, v1.DeleteOrganisation{Organisation: args[0]}, nil); err != nil {
 				return err
 			}
-			return say(g, r, o, "%s is deleted.", o.Name)
+			return say(g, r, o, "Deleted %s.", o.Name)
 		},
 	})
 }
 
 func newProjectCmd(g *Globals) *cobra.Command {
-	return group("project", "Make, list and delete projects of an organisation",
+	return group("project", "Manage projects",
 		newProjectListCmd(g), newProjectCreateCmd(g), newProjectDeleteCmd(g))
 }
 
 func newProjectListCmd(g *Globals) *cobra.Command {
 	return g.command(asking{
-		use: "list", short: "List the projects of an organisation that you may see", args: cobra.NoArgs,
-		long: `  assize project list
-`,
+		use: "list", short: "List the projects that you can view", args: cobra.NoArgs,
+		example: `  assize project list`,
 		do: func(ctx context.Context, r *remote, _ []string) error {
 			in, err := r.in(ctx)
 			if err != nil {
@@ -150,13 +146,11 @@ func newProjectListCmd(g *Globals) *cobra.Command {
 
 func newProjectCreateCmd(g *Globals) *cobra.Command {
 	return g.command(asking{
-		use: "create NAME", short: "Make a project, which holds stacks",
+		use: "create NAME", short: "Create a project to group stacks",
 		args: exactlyOne("project", "assize project create networks"),
-		long: `A role for a project is one for all its stacks.
-
-  assize project create networks
-  assize stack create network-prod --project networks
-`,
+		long: `A role granted on a project applies to all its stacks.`,
+		example: `  assize project create networks
+  assize stack create network-prod --project networks`,
 		do: func(ctx context.Context, r *remote, args []string) error {
 			in, err := r.in(ctx)
 			if err != nil {
@@ -166,19 +160,17 @@ func newProjectCreateCmd(g *Globals) *cobra.Command {
 			if err := r.Ask(ctx, v1.CreateProject{Organisation: in, Name: args[0]}, &p); err != nil {
 				return err
 			}
-			return say(g, r, p, "%s is made: %s", p.Name, p.ID)
+			return say(g, r, p, "Created %s: %s", p.Name, p.ID)
 		},
 	})
 }
 
 func newProjectDeleteCmd(g *Globals) *cobra.Command {
 	return g.command(asking{
-		use: "delete PROJECT", short: "Delete a project that no stack is in",
-		args: exactlyOne("project", "assize project delete networks"),
-		long: `PROJECT is its name or its id.
-
-  assize project delete networks
-`,
+		use: "delete PROJECT", short: "Delete an empty project",
+		args:    exactlyOne("project", "assize project delete networks"),
+		long:    `PROJECT is a name or ID.`,
+		example: `  assize project delete networks`,
 		do: func(ctx context.Context, r *remote, args []string) error {
 			in, err := r.in(ctx)
 			if err != nil {
@@ -191,7 +183,7 @@ func newProjectDeleteCmd(g *Globals) *cobra.Command {
 			if err := r.Ask(ctx, v1.DeleteProject{Project: p.ID}, nil); err != nil {
 				return err
 			}
-			return say(g, r, p, "%s is deleted.", p.Name)
+			return say(g, r, p, "Deleted %s.", p.Name)
 		},
 	})
 }

@@ -21,7 +21,8 @@ import (
 // An asking is a command that asks a server.
 type asking struct {
 	use, short string
-	long       string // what one wants to know, and examples
+	long       string // follows short in the help; may be empty
+	example    string
 	args       cobra.PositionalArgs
 	site       bool // it is about the server, and no organisation has to be named
 	do         func(ctx context.Context, r *remote, args []string) error
@@ -31,10 +32,11 @@ type asking struct {
 func (g *Globals) command(a asking) *cobra.Command {
 	r := &remote{g: g}
 	cmd := &cobra.Command{
-		Use:   a.use,
-		Short: a.short,
-		Long:  a.short + ".\n\n" + a.long + exitHelp,
-		Args:  a.args,
+		Use:     a.use,
+		Short:   a.short,
+		Long:    strings.TrimSpace(a.short + ".\n\n" + a.long),
+		Example: a.example,
+		Args:    a.args,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := r.connect(); err != nil {
 				return err
@@ -55,7 +57,7 @@ func (g *Globals) command(a asking) *cobra.Command {
 func both(first, second, example string) cobra.PositionalArgs {
 	return func(_ *cobra.Command, args []string) error {
 		if len(args) != 2 {
-			return problem.New(api.Invalid, "it wants %s and %s", first, second).WithHint("%s", example)
+			return problem.New(api.Invalid, "expected two arguments: %s and %s", first, second).WithHint("%s", example)
 		}
 		return nil
 	}
@@ -126,7 +128,7 @@ func unnamed(err error, kind, called, in string) error {
 	if err != nil {
 		return err
 	}
-	return problem.New(api.NotFound, "there is no %s %s in %s, or you may not see it", kind, page.Visible(called), page.Visible(in)).
+	return problem.New(api.NotFound, "%s %s not found in %s, or you do not have access", kind, page.Visible(called), page.Visible(in)).
 		WithHint("assize %s list", kind)
 }
 
@@ -150,7 +152,7 @@ func (r *remote) holder(ctx context.Context, in, called string) (holder, error) 
 	var found []holder
 	for _, t := range teams {
 		if strings.EqualFold(t.Name, called) {
-			found = append(found, holder{t.ID, "the team " + t.Name})
+			found = append(found, holder{t.ID, "team " + t.Name})
 		}
 	}
 	for _, m := range members {
@@ -158,19 +160,19 @@ func (r *remote) holder(ctx context.Context, in, called string) (holder, error) 
 		case !is(m, called):
 		case m.Invited:
 			return holder{}, problem.New(api.Conflict, "%s is invited, and has not signed in yet", page.Visible(called)).
-				WithHint("give the role to a team, and put them in it: assize team add TEAM %s", called)
+				WithHint("grant the role to a team and add the user to it: assize team add TEAM %s", called)
 		default:
 			found = append(found, holder{m.User, m.Name})
 		}
 	}
 	switch len(found) {
 	case 0:
-		return holder{}, problem.New(api.NotFound, "there is no team and no member %s in %s", page.Visible(called), page.Visible(in)).
-			WithHint("assize team list, assize member list; a user who is no member yet is named by the id that `assize whoami` shows them")
+		return holder{}, problem.New(api.NotFound, "team or member %s not found in %s", page.Visible(called), page.Visible(in)).
+			WithHint("see assize team list and assize member list; for a non-member, use the ID from their `assize whoami`")
 	case 1:
 		return found[0], nil
 	}
-	return holder{}, problem.New(api.Invalid, "%s is a team and a user", page.Visible(called)).WithHint("name one by its id: %s or %s", found[0].id, found[1].id)
+	return holder{}, problem.New(api.Invalid, "ambiguous name %s: matches both a team and a user", page.Visible(called)).WithHint("use an ID: %s or %s", found[0].id, found[1].id)
 }
 
 // is reports whether a member is meant.
@@ -183,6 +185,6 @@ func blind(err error) error {
 	if code := problem.Code(err); code != api.Forbidden && code != api.NotFound {
 		return err
 	}
-	return problem.New(api.Forbidden, "you may not see who is in the organisation, so nobody can be named").
-		WithHint("name a user or a team by the id: `assize whoami` shows users theirs")
+	return problem.New(api.Forbidden, "cannot look up names: you do not have permission to list the organisation's members").
+		WithHint("use a user or team ID; users can find theirs with `assize whoami`")
 }

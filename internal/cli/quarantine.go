@@ -14,7 +14,7 @@ import (
 )
 
 func newStateQuarantineCmd(g *Globals) *cobra.Command {
-	return group("quarantine", "Look at bytes that were refused as states, and import them on purpose",
+	return group("quarantine", "Inspect and recover rejected state uploads",
 		newQuarantineListCmd(g), newQuarantinePullCmd(g), newQuarantineImportCmd(g))
 }
 
@@ -22,14 +22,12 @@ func newQuarantineListCmd(g *Globals) *cobra.Command {
 	r := &remote{g: g}
 	cmd := &cobra.Command{
 		Use:   "list STACK",
-		Short: "List what was refused of a stack",
-		Long: `List the bytes that were refused as states of a stack, the newest first, with who sent
-them and why they were refused.
-
-  assize state quarantine list network-prod
-` + exitHelp,
-		Args: exactlyOne("stack", "assize state quarantine list network-prod"),
-		RunE: func(cmd *cobra.Command, args []string) error { return g.quarantineList(cmd.Context(), r, args[0]) },
+		Short: "List a stack's rejected state uploads",
+		Long: `List a stack's rejected state uploads, newest first, with the sender and the
+reason.`,
+		Example: `  assize state quarantine list network-prod`,
+		Args:    exactlyOne("stack", "assize state quarantine list network-prod"),
+		RunE:    func(cmd *cobra.Command, args []string) error { return g.quarantineList(cmd.Context(), r, args[0]) },
 	}
 	r.flags(cmd)
 	r.printing(cmd)
@@ -56,13 +54,11 @@ func newQuarantinePullCmd(g *Globals) *cobra.Command {
 	r := &remote{g: g}
 	var to string
 	cmd := &cobra.Command{
-		Use:   "pull ID",
-		Short: "Read bytes that were refused",
-		Long: `Read bytes that were refused, to compare them with what is there.
-
-  assize state quarantine pull qua_3fS0... -o refused.tfstate
-` + exitHelp,
-		Args: exactlyOne("id of what was refused", "assize state quarantine pull qua_3fS0..."),
+		Use:     "pull ID",
+		Short:   "Download a rejected state upload",
+		Long:    `Download a rejected state upload to compare it with the current state.`,
+		Example: `  assize state quarantine pull qua_3fS0... -o refused.tfstate`,
+		Args:    exactlyOne("quarantine ID", "assize state quarantine pull qua_3fS0..."),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return g.pull(cmd.Context(), r, v1.DownloadQuarantined{Quarantined: args[0]}, to)
 		},
@@ -85,7 +81,7 @@ func (g *Globals) pull(ctx context.Context, r *remote, in httpbind.Request, path
 	defer body.Close()
 	write := func(out io.Writer) error {
 		if _, err := io.Copy(out, body); err != nil {
-			return problem.New(api.Unavailable, "the bytes broke off: %w", err).WithHint("pull them again")
+			return problem.New(api.Unavailable, "the download was interrupted: %w", err).WithHint("run the command again")
 		}
 		return nil
 	}
@@ -99,13 +95,11 @@ func newQuarantineImportCmd(g *Globals) *cobra.Command {
 	r := &remote{g: g}
 	cmd := &cobra.Command{
 		Use:   "import ID",
-		Short: "Make bytes that were refused the current version",
-		Long: `Make bytes that were refused the current version of their stack, on purpose. What is
-there now stays an earlier version.
-
-  assize state quarantine import qua_3fS0...
-` + exitHelp,
-		Args: exactlyOne("id of what was refused", "assize state quarantine import qua_3fS0..."),
+		Short: "Import a rejected upload as the current state",
+		Long: `Import a rejected upload as a new state version. The current version stays in
+the history.`,
+		Example: `  assize state quarantine import qua_3fS0...`,
+		Args:    exactlyOne("quarantine ID", "assize state quarantine import qua_3fS0..."),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx, _, stop := interruptible(cmd.Context())
 			defer stop()

@@ -29,7 +29,7 @@ const (
 	serverURL          = "ASSIZE_SERVER_URL"
 	serverToken        = "ASSIZE_API_KEY"
 	serverCA           = "ASSIZE_CA"
-	serverOrganisation = "ASSIZE_ORGANISATION"
+	serverOrganisation = identity.OrganisationVariable
 )
 
 // A remote is the server that a command asks, and where on it.
@@ -44,17 +44,17 @@ type remote struct {
 // flags adds those that commands about something in an organisation have.
 func (r *remote) flags(cmd *cobra.Command) {
 	r.serverFlag(cmd)
-	cmd.Flags().StringVar(&r.organisation, "organisation", "", "`NAME` of the organisation, instead of "+serverOrganisation+"; not needed where you see one alone")
+	cmd.Flags().StringVar(&r.organisation, "organisation", "", "organisation `NAME` (default: $"+serverOrganisation+", or your only organisation)")
 }
 
 // serverFlag adds the flag that all commands which ask a server have.
 func (r *remote) serverFlag(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&r.server, "server", "", "`URL` of the server, instead of "+serverURL+" and of the one that you logged in to last")
+	cmd.Flags().StringVar(&r.server, "server", "", "server `URL` (default: $"+serverURL+", or your last login)")
 }
 
 // printing adds the flag of commands that print something for programs, too.
 func (r *remote) printing(cmd *cobra.Command) {
-	cmd.Flags().BoolVar(&r.json, "json", false, "print JSON, as the native API has it")
+	cmd.Flags().BoolVar(&r.json, "json", false, "print JSON in the native API's format")
 }
 
 // connect finds the server and the token for it, once. What was typed is stronger
@@ -97,7 +97,7 @@ func (r *remote) address(saved credentials.Saved) (string, error) {
 			return client.Address(text)
 		}
 	}
-	return "", problem.New(api.Invalid, "no server was named, and you have not logged in to one").
+	return "", problem.New(api.Invalid, "no server is configured").
 		WithHint("assize login https://assize.example.com, or set %s", serverURL)
 }
 
@@ -107,7 +107,10 @@ func (r *remote) in(ctx context.Context) (string, error) {
 		return "", err
 	}
 	if r.organisation == "" {
-		r.organisation = os.Getenv(serverOrganisation)
+		var err error
+		if r.organisation, err = identity.OrganisationFromEnv(os.Getenv); err != nil {
+			return "", err
+		}
 	}
 	if r.organisation != "" {
 		return r.organisation, nil
@@ -122,13 +125,13 @@ func (r *remote) in(ctx context.Context) (string, error) {
 	}
 	switch len(names) {
 	case 0:
-		return "", problem.New(api.NotFound, "you are a member of no organisation on %s", r.Address()).
-			WithHint("ask an owner of one to let you in")
+		return "", problem.New(api.NotFound, "you are not a member of any organisation on %s", r.Address()).
+			WithHint("ask an organisation owner to invite you")
 	case 1:
 		r.organisation = names[0]
 		return names[0], nil
 	}
-	return "", problem.New(api.Invalid, "you are a member of %s, so one has to be named", page.Plural(len(names), "organisation")).
+	return "", problem.New(api.Invalid, "you are a member of %s; specify one", page.Plural(len(names), "organisation")).
 		WithHint("--organisation %s, or set %s", strings.Join(names, " or "), serverOrganisation)
 }
 
@@ -154,7 +157,7 @@ func (r *remote) stack(ctx context.Context, called string) (v1.Stack, error) {
 	}
 	err := r.Ask(ctx, v1.FindStack{Organisation: in, Name: name}, &s)
 	if err != nil && problem.Code(err) == api.NotFound {
-		return s, problem.New(api.NotFound, "there is no stack %s in %s, or you may not see it", name, in).WithHint("assize stack list")
+		return s, problem.New(api.NotFound, "stack %s not found in %s, or you do not have access", name, in).WithHint("assize stack list")
 	}
 	return s, err
 }

@@ -20,13 +20,11 @@ func newStackLockCmd(g *Globals) *cobra.Command {
 	var reason string
 	cmd := &cobra.Command{
 		Use:   "lock STACK",
-		Short: "Lock a stack, so that nobody else changes its state",
-		Long: `Lock a stack, so that nobody else changes its state until you unlock it. Others see
-who has locked it, since when and why.
-
-  assize stack lock network-prod --reason "the migration of tonight"
-` + exitHelp,
-		Args: exactlyOne("stack", "assize stack lock network-prod"),
+		Short: "Lock a stack's state",
+		Long: `Lock a stack so that other users cannot change its state until you unlock it.
+They can see the lock's holder, time and reason.`,
+		Example: `  assize stack lock network-prod --reason "the migration of tonight"`,
+		Args:    exactlyOne("stack", "assize stack lock network-prod"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			s, err := r.stack(cmd.Context(), args[0])
 			if err != nil {
@@ -41,7 +39,7 @@ who has locked it, since when and why.
 		},
 	}
 	r.flags(cmd)
-	cmd.Flags().StringVar(&reason, "reason", "", "`TEXT` that others see")
+	cmd.Flags().StringVar(&reason, "reason", "", "`TEXT` that explains the lock to other users")
 	return cmd
 }
 
@@ -51,24 +49,22 @@ func newStackUnlockCmd(g *Globals) *cobra.Command {
 	var reason string
 	cmd := &cobra.Command{
 		Use:   "unlock STACK",
-		Short: "Give back your lock of a stack, or break one",
-		Long: `Give back your lock of a stack. With --force the lock is broken, whoever has it: look
-first whether they are still at work. Who broke it, and why, is in the audit log.
-
-  assize stack unlock network-prod
-  assize stack unlock network-prod --force --reason "the job was killed"
-` + exitHelp,
+		Short: "Unlock a stack's state",
+		Long: `Release your lock on a stack. With --force, break any lock; first check that its
+holder has stopped. The audit log records forced unlocks.`,
+		Example: `  assize stack unlock network-prod
+  assize stack unlock network-prod --force --reason "the job was killed"`,
 		Args: exactlyOne("stack", "assize stack unlock network-prod"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if reason != "" && !force {
-				return problem.New(api.Invalid, "--reason is said of a lock that is broken").WithHint("add --force")
+				return problem.New(api.Invalid, "--reason requires --force").WithHint("add --force")
 			}
 			return g.stackUnlock(cmd.Context(), r, args[0], force, reason)
 		},
 	}
 	r.flags(cmd)
-	cmd.Flags().BoolVar(&force, "force", false, "break the lock, whoever has it")
-	cmd.Flags().StringVar(&reason, "reason", "", "`TEXT` for the audit log: why it is broken")
+	cmd.Flags().BoolVar(&force, "force", false, "break the lock, even if another user holds it")
+	cmd.Flags().StringVar(&reason, "reason", "", "`TEXT` that explains --force in the audit log")
 	return cmd
 }
 
@@ -88,7 +84,7 @@ func (g *Globals) stackUnlock(ctx context.Context, r *remote, called string, for
 	if err := r.Ask(ctx, v1.BreakLock{Stack: s.ID, Reason: reason}, &broken); err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(g.Out, "%s is unlocked. The lock was that of %s, since %s.\n", s.Name, broken.Holder.Name, moment(broken.Since))
+	_, err = fmt.Fprintf(g.Out, "%s is unlocked. %s had held the lock since %s.\n", s.Name, broken.Holder.Name, moment(broken.Since))
 	return err
 }
 
@@ -107,7 +103,7 @@ func (r *remote) holding(ctx context.Context, s v1.Stack, doing string, fn func(
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 15*time.Second)
 		defer cancel()
 		if release := r.Ask(ctx, v1.ReleaseLock{Stack: s.ID, Key: key}, nil); release != nil && err == nil {
-			err = problem.New(problem.Code(release), "it is done, but %s could not be unlocked: %w", s.Name, release).
+			err = problem.New(problem.Code(release), "the operation succeeded, but %s could not be unlocked: %w", s.Name, release).
 				WithHint("assize stack unlock %s --force", s.Name)
 		}
 	}()
@@ -122,7 +118,7 @@ func lockedOut(err error, s v1.Stack) error {
 	var p *problem.Error
 	if errors.As(err, &p) && p.Code == api.Locked {
 		return problem.New(api.Locked, "%s", p.Message).
-			WithHint("wait until it is unlocked, or ask them; if they are gone: assize stack unlock %s --force", s.Name)
+			WithHint("wait, or contact the lock holder; to break a stale lock: assize stack unlock %s --force", s.Name)
 	}
 	return err
 }

@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -16,10 +17,11 @@ import (
 // group is a command that only holds others.
 func group(name, short string, commands ...*cobra.Command) *cobra.Command {
 	cmd := &cobra.Command{
-		Use:   name,
-		Short: short,
-		Long:  short + ".\n" + exitHelp,
-		Args:  cobra.ArbitraryArgs,
+		Use:     name,
+		Short:   short,
+		Long:    short + ".",
+		Example: firstExamples(commands),
+		Args:    cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
 				return cmd.Help()
@@ -31,8 +33,19 @@ func group(name, short string, commands ...*cobra.Command) *cobra.Command {
 	return cmd
 }
 
+// firstExamples returns the first example line of each command.
+func firstExamples(commands []*cobra.Command) string {
+	var lines []string
+	for _, c := range commands {
+		if line, _, _ := strings.Cut(c.Example, "\n"); line != "" {
+			lines = append(lines, line)
+		}
+	}
+	return strings.Join(lines, "\n")
+}
+
 func newStackCmd(g *Globals) *cobra.Command {
-	return group("stack", "Look at the stacks of a server, and lock them",
+	return group("stack", "Manage and lock stacks on a server",
 		newStackListCmd(g), newStackShowCmd(g), newStackCreateCmd(g), newStackDeleteCmd(g),
 		newStackLockCmd(g), newStackUnlockCmd(g))
 }
@@ -43,17 +56,15 @@ func newStackListCmd(g *Globals) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "list",
 		Short: "List the stacks of an organisation",
-		Long: `List the stacks of an organisation that you may see, by name. The stacks of the
-checkout that you are in lists "assize stacks".
-
-  assize stack list --search prod
-` + exitHelp,
-		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return g.stackList(cmd.Context(), r, search) },
+		Long: `List the stacks that you can view on the server, sorted by name. For the stacks
+in your repository, use "assize stacks".`,
+		Example: `  assize stack list --search prod`,
+		Args:    cobra.NoArgs,
+		RunE:    func(cmd *cobra.Command, _ []string) error { return g.stackList(cmd.Context(), r, search) },
 	}
 	r.flags(cmd)
 	r.printing(cmd)
-	cmd.Flags().StringVar(&search, "search", "", "only those with `TEXT` in their name")
+	cmd.Flags().StringVar(&search, "search", "", "list only stacks with `TEXT` in their name")
 	return cmd
 }
 
@@ -78,11 +89,10 @@ func newStackShowCmd(g *Globals) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "show STACK",
 		Short: "Show one stack",
-		Long: `Show one stack. STACK is its name, organisation/name, or its id.
-
-  assize stack show network-prod
-` + exitHelp,
-		Args: exactlyOne("stack", "assize stack show network-prod"),
+		Long: `Show a stack's project, current state version and lock. STACK is a name,
+ORGANISATION/NAME or an ID.`,
+		Example: `  assize stack show network-prod`,
+		Args:    exactlyOne("stack", "assize stack show network-prod"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			s, err := r.stack(cmd.Context(), args[0])
 			if err != nil {
@@ -155,13 +165,11 @@ func newStackCreateCmd(g *Globals) *cobra.Command {
 	var project string
 	cmd := &cobra.Command{
 		Use:   "create NAME",
-		Short: "Make a stack",
-		Long: `Make a stack, for a state to come. tofu and terraform make what they need by
-themselves, with a cloud block.
-
-  assize stack create network-prod
-  assize stack create network-prod --project networks
-` + exitHelp,
+		Short: "Create a stack",
+		Long: `Create an empty stack on the server. With a cloud block, tofu and terraform
+create missing stacks automatically.`,
+		Example: `  assize stack create network-prod
+  assize stack create network-prod --project networks`,
 		Args: exactlyOne("stack", "assize stack create network-prod"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			in, err := r.in(cmd.Context())
@@ -180,12 +188,12 @@ themselves, with a cloud block.
 			if err := r.Ask(cmd.Context(), wanted, &s); err != nil {
 				return err
 			}
-			return say(g, r, s, "%s is made: %s", s.Name, s.ID)
+			return say(g, r, s, "Created %s: %s", s.Name, s.ID)
 		},
 	}
 	r.flags(cmd)
 	r.printing(cmd)
-	cmd.Flags().StringVar(&project, "project", "", "`PROJECT` that it is in, if not the one that the organisation begins with")
+	cmd.Flags().StringVar(&project, "project", "", "create the stack in `PROJECT` instead of the default project")
 	return cmd
 }
 
@@ -195,12 +203,10 @@ func newStackDeleteCmd(g *Globals) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "delete STACK",
 		Short: "Delete a stack and all versions of its state",
-		Long: `Delete a stack and all versions of its state. What its state names stays as it is,
-and nothing knows of it any more: with resources in the state, only --force does it.
-
-  assize stack delete network-old
-` + exitHelp,
-		Args: exactlyOne("stack", "assize stack delete network-old"),
+		Long: `Delete a stack and all its state versions. If the state has resources, --force
+is required; they are not destroyed and become unmanaged.`,
+		Example: `  assize stack delete network-old`,
+		Args:    exactlyOne("stack", "assize stack delete network-old"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			s, err := r.stack(cmd.Context(), args[0])
 			if err != nil {
@@ -209,11 +215,11 @@ and nothing knows of it any more: with resources in the state, only --force does
 			if err := r.Ask(cmd.Context(), v1.DeleteStack{Stack: s.ID, Force: force}, nil); err != nil {
 				return lockedOut(err, s)
 			}
-			return say(g, r, s, "%s is deleted.", s.Name)
+			return say(g, r, s, "Deleted %s.", s.Name)
 		},
 	}
 	r.flags(cmd)
 	r.printing(cmd)
-	cmd.Flags().BoolVar(&force, "force", false, "even if its state still has resources")
+	cmd.Flags().BoolVar(&force, "force", false, "delete even if the state still has resources")
 	return cmd
 }

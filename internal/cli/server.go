@@ -14,29 +14,28 @@ import (
 	"github.com/assize-iac/assize/internal/server/daemon"
 )
 
-const serverHelp = `Keep the states of a team, and the record of who did what to them.
+const serverHelp = `Run a state backend for OpenTofu and Terraform, with access control and an audit
+log.
 
-Without any configuration it starts a Postgres of its own, makes a certificate
-authority, a key and a token of an administrator in a data directory, listens on
-localhost, and says what to type next. In production it is told where the
-database and the artifacts are, and which certificate to show; then any number of
-replicas can run. docs/server.md says all of it.
+By default the server starts a private Postgres, listens on localhost, and
+creates a certificate authority, an encryption key and an admin token in its
+data directory. In production, configure a database, an artifact store and a TLS
+certificate; any number of replicas can share them. See docs/server.md.
 
-  assize server
-  assize server --data /srv/assize --listen localhost:9443
-  DATABASE_URL=postgres://... assize server --listen 0.0.0.0:443 --public-url https://assize.example.com \
-    --tls-cert server.pem --tls-key server-key.pem --artifacts s3://bucket/assize --artifact-key-file artifacts.key
-
-Each flag can be set by a variable too, and secrets only so:
+Each flag has an environment variable. Secrets have no flags:
 `
 
 func newServerCmd(g *Globals) *cobra.Command {
 	settings := daemon.Defaults(os.Getenv)
 	cmd := &cobra.Command{
 		Use:   "server",
-		Short: "Keep the states of a team, for unchanged tofu and terraform",
-		Long:  serverHelp + daemon.Variables() + exitHelp,
-		Args:  cobra.ArbitraryArgs,
+		Short: "Run a state server for OpenTofu and Terraform",
+		Long:  serverHelp + daemon.Variables(),
+		Example: `  assize server
+  assize server --data /srv/assize --listen localhost:9443
+  DATABASE_URL=postgres://... assize server --listen 0.0.0.0:443 --public-url https://assize.example.com \
+    --tls-cert server.pem --tls-key server-key.pem --artifacts s3://bucket/assize --artifact-key-file artifacts.key`,
+		Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 {
 				return unknownCommand(cmd, args[0])
@@ -101,7 +100,7 @@ func stopServer(ctx context.Context, server *daemon.Server, force <-chan struct{
 	case err := <-stopped:
 		return err
 	case <-time.After(lastWait):
-		return problem.New(api.Limited, "the server did not end in order; what it has acknowledged is kept")
+		return problem.New(api.Limited, "the server did not shut down cleanly; acknowledged writes are safe")
 	}
 }
 

@@ -14,27 +14,24 @@ import (
 	"github.com/assize-iac/assize/internal/server/daemon"
 )
 
-const rotateHelp = `Wrap everything that a server keeps anew, with the first of its keys.
+const rotateHelp = `Rewrap the data keys of all artifacts and secrets with the first key in the key
+file.
 
-Put a new key first into the key file, above the old one, and start every server anew
-with it; then run this with the settings of the server, and remove the old key when it
-has ended without an error. Nothing is encrypted anew but the keys of what is kept, so
-it is quick. It may run beside the servers, be broken off, and be run again: it goes on.
-A server with a private Postgres is stopped first. docs/secrets.md, rule 13, says more.
-
-  assize server rotate
-  DATABASE_URL=postgres://... assize server rotate --artifacts s3://bucket/assize --artifact-key-file artifacts.key
-
-`
+Add the new key above the old one, restart every server, and run this command
+with the server's settings. Remove the old key after it succeeds. Rotation can
+be interrupted and resumed. Servers can keep running, unless they use a private
+Postgres. See docs/secrets.md.`
 
 func newServerRotateCmd(g *Globals) *cobra.Command {
 	settings := daemon.Defaults(os.Getenv)
 	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "rotate",
-		Short: "Wrap everything anew, after a change of keys",
-		Long:  rotateHelp + exitHelp,
-		Args:  cobra.NoArgs,
+		Short: "Rotate the encryption key",
+		Long:  rotateHelp,
+		Example: `  assize server rotate
+  DATABASE_URL=postgres://... assize server rotate --artifacts s3://bucket/assize --artifact-key-file artifacts.key`,
+		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := settings.ReadEnvironment(os.Getenv, cmd.Flags().Changed); err != nil {
 				return err
@@ -51,12 +48,12 @@ func (g *Globals) serverRotate(parent context.Context, settings daemon.Settings,
 	ctx, _, stop := interruptible(parent)
 	defer stop()
 	p := newProgress(g.Err, g.Out, "artifacts")
-	p.step("wrapping anew")
-	r, err := daemon.Rotate(ctx, settings, func(looked, anew int) { p.count(fmt.Sprintf("wrapped anew %d out of %d", anew, looked)) })
+	p.step("rewrapping")
+	r, err := daemon.Rotate(ctx, settings, func(looked, anew int) { p.count(fmt.Sprintf("rewrapped %d of %d", anew, looked)) })
 	p.stop()
 	if err != nil && ctx.Err() != nil {
-		return problem.New(api.Limited, "it was interrupted; %s so far", rotated(r)).
-			WithHint("keep all keys; the same command once more goes on where it ended")
+		return problem.New(api.Limited, "key rotation was interrupted; %s so far", rotated(r)).
+			WithHint("keep all keys, and run the command again to resume")
 	}
 	if err != nil {
 		return err
@@ -64,14 +61,14 @@ func (g *Globals) serverRotate(parent context.Context, settings daemon.Settings,
 	if asJSON {
 		return page.JSON(g.Out, r)
 	}
-	fmt.Fprintf(g.Out, "Everything is wrapped with %s: %s.\n", r.Key, rotated(r))
+	fmt.Fprintf(g.Out, "Rotated to %s: %s.\n", r.Key, rotated(r))
 	if len(r.Unneeded) > 0 {
-		_, err = fmt.Fprintf(g.Out, "Once every server has that key first, nothing needs %s any more.\n", strings.Join(r.Unneeded, ", "))
+		_, err = fmt.Fprintf(g.Out, "Once every server lists that key first, you can remove %s.\n", strings.Join(r.Unneeded, ", "))
 	}
 	return err
 }
 
 // rotated says how much was wrapped anew.
 func rotated(r daemon.Rotation) string {
-	return page.Plural(r.Secrets, "secret") + " and " + page.Plural(r.Artifacts, "artifact") + " wrapped anew"
+	return page.Plural(r.Secrets, "secret") + " and " + page.Plural(r.Artifacts, "artifact") + " rewrapped"
 }

@@ -21,9 +21,9 @@ import (
 func newStateCmd(g *Globals) *cobra.Command {
 	here := []*cobra.Command{newStateListCmd(g), newStateShowCmd(g), newStateQueryCmd(g), newStateMvCmd(g), newStateRmCmd(g)}
 	there := []*cobra.Command{newStatePullCmd(g), newStatePushCmd(g), newStateVersionsCmd(g), newStateRollbackCmd(g), newStateImportCmd(g), newStateQuarantineCmd(g), newStateDeletedCmd(g)}
-	cmd := group("state", "Look into the states of stacks, and change them", append(here, there...)...)
-	cmd.Long = stateHelp + exitHelp
-	cmd.AddGroup(&cobra.Group{ID: "here", Title: "For a stack of this checkout:"}, &cobra.Group{ID: "there", Title: "For the states that a server keeps:"})
+	cmd := group("state", "Inspect and change state", append(here, there...)...)
+	cmd.Long = stateHelp
+	cmd.AddGroup(&cobra.Group{ID: "here", Title: "Commands for a stack in this repository:"}, &cobra.Group{ID: "there", Title: "Commands for state on an Assize server:"})
 	for _, c := range here {
 		c.GroupID = "here"
 	}
@@ -33,33 +33,32 @@ func newStateCmd(g *Globals) *cobra.Command {
 	return cmd
 }
 
-const stateHelp = `Look into the states of stacks, and change them.
+const stateHelp = `Inspect and change state.
 
-list, show, query, mv and rm are about a stack of this checkout, wherever its state is:
-the tool reads and writes it. They show nothing that is sensitive. The others are about
-the states that a server keeps, whole, with every secret: import brings states there,
-while assize import adopts an object into the state of a stack.
-`
+list, show, query, mv and rm work on a stack in this repository, with any
+backend, and mask sensitive values. The other commands work on complete state
+files on an Assize server, including their secrets.
+
+"assize state import" copies state to a server. To import an existing resource
+into a stack, use "assize import".`
 
 func newStatePullCmd(g *Globals) *cobra.Command {
 	r := &remote{g: g}
 	var to, version string
 	cmd := &cobra.Command{
 		Use:   "pull STACK",
-		Short: "Read the state of a stack",
-		Long: `Read the state of a stack, as the tool has written it, with every secret in it. It
-goes to standard output, or to a file that nobody else reads.
-
-  assize state pull network-prod -o network.tfstate
-  assize state pull network-prod --version sv_4rB1...
-` + exitHelp,
+		Short: "Download a stack's state",
+		Long: `Download a stack's state file, including its secrets, to standard output or to a
+file that only you can read.`,
+		Example: `  assize state pull network-prod -o network.tfstate
+  assize state pull network-prod --version sv_4rB1...`,
 		Args: exactlyOne("stack", "assize state pull network-prod"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return g.statePull(cmd.Context(), r, args[0], version, to)
 		},
 	}
 	r.flags(cmd)
-	cmd.Flags().StringVar(&version, "version", "", "`VERSION` that is wanted, an earlier one: its number or its id")
+	cmd.Flags().StringVar(&version, "version", "", "download an earlier `VERSION`, by number or ID")
 	cmd.Flags().StringVarP(&to, "output", "o", "", "`FILE` to write, instead of standard output")
 	return cmd
 }
@@ -81,10 +80,10 @@ func (g *Globals) statePull(ctx context.Context, r *remote, called, version, pat
 	write := func(out io.Writer) error {
 		sum := md5.New() //nolint:gosec // see above
 		if _, err := io.Copy(io.MultiWriter(out, sum), body); err != nil {
-			return problem.New(api.Unavailable, "the state broke off: %w", err).WithHint("pull it again")
+			return problem.New(api.Unavailable, "the state download was interrupted: %w", err).WithHint("pull it again")
 		}
 		if hex.EncodeToString(sum.Sum(nil)) != v.MD5 {
-			return problem.New(api.Internal, "what came is not what was written: its md5 is another").WithHint("pull it again; if it stays so, tell who runs the server")
+			return problem.New(api.Internal, "the downloaded state does not match its md5").WithHint("pull it again; if the error persists, contact the server operator")
 		}
 		return nil
 	}
@@ -106,10 +105,10 @@ func (r *remote) version(ctx context.Context, s v1.Stack, called string) (v1.Sta
 		err = r.Ask(ctx, v1.ShowStateVersion{Version: id}, &v)
 	}
 	if err == nil && v.Stack != s.ID {
-		err = problem.New(api.NotFound, "this version is not one of %s", s.Name)
+		err = problem.New(api.NotFound, "this version does not belong to %s", s.Name)
 	}
 	if err != nil && problem.Code(err) == api.NotFound {
-		return v, problem.New(api.NotFound, "%s has no version %s", s.Name, called).WithHint("assize state versions %s lists them; a version is named by its NUMBER or its ID", s.Name)
+		return v, problem.New(api.NotFound, "%s has no version %s", s.Name, called).WithHint("use a NUMBER or ID from: assize state versions %s", s.Name)
 	}
 	return v, err
 }
@@ -130,7 +129,7 @@ func (r *remote) versionID(ctx context.Context, s v1.Stack, called string) (stri
 			return v.ID, nil
 		}
 	}
-	return "", problem.New(api.NotFound, "there is no such version")
+	return "", problem.New(api.NotFound, "state version not found")
 }
 
 func newStatePushCmd(g *Globals) *cobra.Command {
@@ -138,18 +137,15 @@ func newStatePushCmd(g *Globals) *cobra.Command {
 	var force bool
 	cmd := &cobra.Command{
 		Use:   "push STACK FILE",
-		Short: "Write a new version of the state of a stack",
-		Long: `Write a new version of the state of a stack: lock it, write, unlock it. The state must
-have the lineage of the current one, and a higher serial. To push the same file
-again changes nothing. What is refused is kept on the server for an operator.
-FILE - is standard input.
-
-  assize state push network-prod network.tfstate
-  assize state push network-prod network.tfstate --force
-` + exitHelp,
+		Short: "Upload a new state version",
+		Long: `Lock a stack, upload FILE (- for standard input) and unlock it. The state must
+have the current lineage and a higher serial. Pushing the same file again
+changes nothing. Rejected uploads are stored in quarantine.`,
+		Example: `  assize state push network-prod network.tfstate
+  assize state push network-prod network.tfstate --force`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 2 {
-				return problem.New(api.Invalid, "push wants a stack and a file").WithHint("assize state push network-prod network.tfstate")
+				return problem.New(api.Invalid, "expected two arguments: a stack and a file").WithHint("assize state push network-prod network.tfstate")
 			}
 			return nil
 		},
@@ -160,7 +156,7 @@ FILE - is standard input.
 		},
 	}
 	r.flags(cmd)
-	cmd.Flags().BoolVar(&force, "force", false, "write even what does not follow the current state")
+	cmd.Flags().BoolVar(&force, "force", false, "write even if the serial or lineage conflicts with the current state")
 	return cmd
 }
 
@@ -178,7 +174,7 @@ func (g *Globals) statePush(ctx context.Context, r *remote, called, path string,
 			in.MD5, err = sumOf(file)
 		}
 		if err != nil {
-			return problem.New(api.Invalid, "the state cannot be read: %w", err).WithHint("name a file that holds it, or - for standard input")
+			return problem.New(api.Invalid, "the state cannot be read: %w", err).WithHint("specify a state file, or - for standard input")
 		}
 	}
 	var v v1.StateVersion
@@ -212,20 +208,18 @@ func newStateVersionsCmd(g *Globals) *cobra.Command {
 	var most int
 	cmd := &cobra.Command{
 		Use:   "versions STACK",
-		Short: "List the versions of the state of a stack",
-		Long: `List the versions of the state of a stack, the newest first. One that has no number
-never became the current one.
-
-  assize state versions network-prod
-` + exitHelp,
-		Args: exactlyOne("stack", "assize state versions network-prod"),
+		Short: "List a stack's state versions",
+		Long: `List a stack's state versions, newest first. A version without a number was
+never finalized.`,
+		Example: `  assize state versions network-prod`,
+		Args:    exactlyOne("stack", "assize state versions network-prod"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return g.stateVersions(cmd.Context(), r, args[0], most)
 		},
 	}
 	r.flags(cmd)
 	r.printing(cmd)
-	cmd.Flags().IntVar(&most, "limit", 50, "at most so many versions; 0 for all")
+	cmd.Flags().IntVar(&most, "limit", 50, "maximum number of versions; 0 for all")
 	return cmd
 }
 
@@ -253,18 +247,15 @@ func newStateRollbackCmd(g *Globals) *cobra.Command {
 	r := &remote{g: g}
 	cmd := &cobra.Command{
 		Use:   "rollback STACK VERSION",
-		Short: "Make an earlier version of a state the current one again",
-		Long: `Make an earlier version of a state the current one again, as a new version. What was
-changed since then in the world stays as it is: run plan afterwards.
-
-  assize state rollback network-prod 41
-  assize state rollback network-prod sv_4rB1...
-
-VERSION is a number or an id, as assize state versions shows them.
-` + exitHelp,
+		Short: "Restore an earlier state version",
+		Long: `Restore an earlier state version as a new version. VERSION is a number or ID
+from "assize state versions". Infrastructure is not changed, so run a plan
+afterwards.`,
+		Example: `  assize state rollback network-prod 41
+  assize state rollback network-prod sv_4rB1...`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 2 {
-				return problem.New(api.Invalid, "rollback wants a stack and a version").WithHint("assize state versions network-prod lists them")
+				return problem.New(api.Invalid, "expected two arguments: a stack and a version").WithHint("to list versions: assize state versions network-prod")
 			}
 			return nil
 		},
@@ -294,6 +285,6 @@ func (g *Globals) stateRollback(ctx context.Context, r *remote, called, id strin
 	if err != nil {
 		return lockedOut(err, s)
 	}
-	_, err = fmt.Fprintf(g.Out, "%s is back at what %s was, serial %d: %s\n", s.Name, old.ID, v.Serial, v.ID)
+	_, err = fmt.Fprintf(g.Out, "Rolled back %s to %s, serial %d: %s\n", s.Name, old.ID, v.Serial, v.ID)
 	return err
 }

@@ -17,23 +17,16 @@ import (
 	"github.com/assize-iac/assize/internal/report/page"
 )
 
-const stateImportHelp = `Take over states that were kept elsewhere until now, with their serial and lineage.
-SOURCE is a file, an object of S3, or a workspace of a server that speaks the protocol
-of Terraform Cloud; without its workspace, all of an organisation, each into the stack
-of its name. Stacks that there are not yet are made.
+const stateImportHelp = `Copy state to the server, preserving serial and lineage and creating missing
+stacks. SOURCE is a file, an S3 object, or a workspace or whole organisation on
+a Terraform Cloud compatible server.
 
-  assize state import network-prod terraform.tfstate
-  assize state import network-prod "s3://states/prod/network.tfstate?region=eu-central-1"
-  assize state import network-prod tfe://app.terraform.io/acme/network-prod
-  assize state import tfe://app.terraform.io/acme --dry-run
-  assize state import --list states.txt          a line for each: STACK SOURCE
+State that is already imported is skipped, so you can rerun after an
+interruption. A conflicting serial or lineage requires --force. The source is
+not changed or locked: stop writing to it first.
 
-What is there already is not imported twice: after an interruption, run the same again.
-A state that does not follow the one that is there is refused, unless by --force. The
-token of the other server is ASSIZE_IMPORT_TOKEN, or TF_TOKEN_<host>; that of S3 is
-found the way that all its clients do. Nothing is changed where a state comes from:
-see to it that nobody writes it there any more.
-`
+tfe:// sources use ASSIZE_IMPORT_TOKEN or TF_TOKEN_<host>. S3 sources use the
+standard AWS credentials.`
 
 // An importing is what somebody wants of an import.
 type importing struct {
@@ -48,9 +41,14 @@ func newStateImportCmd(g *Globals) *cobra.Command {
 	im := &importing{remote: remote{g: g}}
 	cmd := &cobra.Command{
 		Use:   "import [STACK] SOURCE",
-		Short: "Take over states that were kept elsewhere",
-		Long:  stateImportHelp + exitHelp,
-		Args:  cobra.ArbitraryArgs,
+		Short: "Import state from files, S3 or Terraform Cloud",
+		Long:  stateImportHelp,
+		Example: `  assize state import network-prod terraform.tfstate
+  assize state import network-prod "s3://states/prod/network.tfstate?region=eu-central-1"
+  assize state import network-prod tfe://app.terraform.io/acme/network-prod
+  assize state import tfe://app.terraform.io/acme --dry-run
+  assize state import --list states.txt`,
+		Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx, _, stop := interruptible(cmd.Context())
 			defer stop()
@@ -60,9 +58,9 @@ func newStateImportCmd(g *Globals) *cobra.Command {
 	im.flags(cmd)
 	im.printing(cmd)
 	cmd.Flags().StringVar(&im.list, "list", "", "`FILE` with a line for each state: STACK SOURCE")
-	cmd.Flags().BoolVar(&im.dryRun, "dry-run", false, "read the states and say what would become of them, and change nothing")
-	cmd.Flags().BoolVar(&im.force, "force", false, "even over states that they do not follow")
-	cmd.Flags().IntVar(&im.parallel, "parallel", 4, "so many at once")
+	cmd.Flags().BoolVar(&im.dryRun, "dry-run", false, "report the outcome for each state without importing it")
+	cmd.Flags().BoolVar(&im.force, "force", false, "import even if the serial or lineage conflicts with the current state")
+	cmd.Flags().IntVar(&im.parallel, "parallel", 4, "number of concurrent imports")
 	return cmd
 }
 
@@ -74,7 +72,7 @@ type wanted struct {
 
 func (g *Globals) stateImport(ctx context.Context, im *importing, args []string) error {
 	if im.parallel < 1 || im.parallel > 64 {
-		return problem.New(api.Invalid, "--parallel is a number from 1 to 64").WithHint("--parallel 4")
+		return problem.New(api.Invalid, "invalid --parallel %d: must be from 1 to 64", im.parallel).WithHint("--parallel 4")
 	}
 	if _, err := im.in(ctx); err != nil {
 		return err
@@ -84,7 +82,7 @@ func (g *Globals) stateImport(ctx context.Context, im *importing, args []string)
 		return err
 	}
 	if len(all) == 0 {
-		return problem.New(api.NotFound, "there is no state to import").WithHint("look at the place that you named: may the token see what is there?")
+		return problem.New(api.NotFound, "there is no state to import").WithHint("check the source, and that the token can read it")
 	}
 	results := g.importAll(ctx, im, all)
 	if im.json {
@@ -108,19 +106,19 @@ func (im *importing) wanted(ctx context.Context, args []string) ([]wanted, error
 	case im.list == "" && len(args) == 1:
 		all, err = find(ctx, "", args[0])
 	default:
-		err = problem.New(api.Invalid, "import wants a stack and a source, a source of many, or --list").
+		err = problem.New(api.Invalid, "expected a stack and a source, an organisation source, or --list").
 			WithHint("assize state import network-prod terraform.tfstate; more in assize state import --help")
 	}
 	seen := map[string]string{}
 	for _, w := range all {
 		key := strings.ToLower(w.stack)
 		if seen[key] != "" {
-			return nil, problem.New(api.Invalid, "two states are for the stack %s: %s and %s", w.stack, seen[key], w.Source).WithHint("choose one of them")
+			return nil, problem.New(api.Invalid, "duplicate sources for stack %s: %s and %s", w.stack, seen[key], w.Source).WithHint("choose one of them")
 		}
 		seen[key] = w.Source
 		if err := identity.StackName().Check(w.stack); err != nil {
-			return nil, problem.New(api.Invalid, "%s cannot become the stack %s: %w", w.Source, page.Visible(w.stack), err).
-				WithHint("name another stack for it: assize state import STACK SOURCE")
+			return nil, problem.New(api.Invalid, "cannot import %s as stack %s: %w", w.Source, page.Visible(w.stack), err).
+				WithHint("choose another stack name: assize state import STACK SOURCE")
 		}
 	}
 	return all, err
@@ -134,8 +132,8 @@ func find(ctx context.Context, stack, source string) ([]wanted, error) {
 		return nil, err
 	}
 	if stack != "" && len(states) != 1 {
-		return nil, problem.New(api.Invalid, "%s are many states, and %s is one stack", source, stack).
-			WithHint("leave out the stack, or name a workspace: %s/WORKSPACE", source)
+		return nil, problem.New(api.Invalid, "cannot import all workspaces of %s into the single stack %s", source, stack).
+			WithHint("omit the stack, or specify a workspace: %s/WORKSPACE", source)
 	}
 	var all []wanted
 	for _, s := range states {
@@ -144,7 +142,7 @@ func find(ctx context.Context, stack, source string) ([]wanted, error) {
 			w.stack = s.Name
 		}
 		if w.stack == "" {
-			return nil, problem.New(api.Invalid, "no stack was named for %s", s.Source).WithHint("assize state import STACK %s", s.Source)
+			return nil, problem.New(api.Invalid, "a stack name is required for %s", s.Source).WithHint("assize state import STACK %s", s.Source)
 		}
 		all = append(all, w)
 	}
@@ -155,7 +153,7 @@ func find(ctx context.Context, stack, source string) ([]wanted, error) {
 func (im *importing) listed(ctx context.Context) ([]wanted, error) {
 	f, err := os.Open(im.list)
 	if err != nil {
-		return nil, problem.New(api.Invalid, "the list cannot be read: %w", err).WithHint("--list names a file with a line for each state: STACK SOURCE")
+		return nil, problem.New(api.Invalid, "cannot read the --list file: %w", err).WithHint("--list takes a file with one line per state: STACK SOURCE")
 	}
 	defer f.Close()
 	var all []wanted
@@ -167,7 +165,7 @@ func (im *importing) listed(ctx context.Context) ([]wanted, error) {
 		}
 		stack, source, ok := strings.Cut(line, " ")
 		if !ok {
-			return nil, problem.New(api.Invalid, "%s, line %d: there is no source", im.list, n).WithHint("a line is: STACK SOURCE")
+			return nil, problem.New(api.Invalid, "%s, line %d: missing source", im.list, n).WithHint("each line must be: STACK SOURCE")
 		}
 		found, err := find(ctx, stack, strings.TrimSpace(source))
 		if err != nil {
@@ -195,7 +193,7 @@ func failed(results []imported) error {
 		return first
 	}
 	return problem.New(problem.Code(first), "%d of %s were not imported", n, page.Plural(len(results), "state")).
-		WithHint("the lines above say why; then run the same again: what is there is not imported twice")
+		WithHint("fix the errors above and run the command again; imported states are skipped")
 }
 
 // text is a result as one line.

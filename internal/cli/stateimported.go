@@ -93,7 +93,7 @@ func (b *importBar) Write(data []byte) (int, error) {
 func (im *importing) one(ctx context.Context, w wanted, bar *importBar) imported {
 	result := imported{Stack: w.stack, Source: w.Source}
 	if err := ctx.Err(); err != nil {
-		return result.failed(problem.New(api.Limited, "the import was interrupted").WithHint("run the same again"))
+		return result.failed(problem.New(api.Limited, "the import was interrupted").WithHint("run the command again"))
 	}
 	local, err := spool(ctx, w.State, bar)
 	if errors.Is(err, origin.ErrNone) {
@@ -135,18 +135,18 @@ func spool(ctx context.Context, s origin.State, bar *importBar) (spooled, error)
 	defer body.Close()
 	file, err := os.CreateTemp("", "assize-import-*") // for nobody else to read
 	if err != nil {
-		return spooled{}, problem.New(api.Invalid, "there is no place for a temporary file: %w", err).WithHint("set TMPDIR")
+		return spooled{}, problem.New(api.Invalid, "cannot create a temporary file: %w", err).WithHint("set TMPDIR")
 	}
 	_ = os.Remove(file.Name()) // gone with the process, whatever becomes of that
 	sum := md5.New()           //nolint:gosec // see above
 	if _, err := io.Copy(io.MultiWriter(file, sum, bar), body); err != nil {
-		return spooled{}, errors.Join(problem.New(api.Unavailable, "%s broke off: %w", s.Source, err).WithHint("run the same again"), file.Close())
+		return spooled{}, errors.Join(problem.New(api.Unavailable, "the download of %s was interrupted: %w", s.Source, err).WithHint("run the command again"), file.Close())
 	}
 	local := spooled{file: file, Write: state.Write{MD5: hex.EncodeToString(sum.Sum(nil))}}
 	contents, err := local.read()
 	if err != nil || contents.Serial == nil {
-		return spooled{}, errors.Join(problem.New(api.Invalid, "%s is no state: it is no JSON object with a serial", s.Source).
-			WithHint("name the file that the tool has written"), file.Close())
+		return spooled{}, errors.Join(problem.New(api.Invalid, "invalid state %s: must be a JSON object with a serial", s.Source).
+			WithHint("specify a state file written by tofu or terraform"), file.Close())
 	}
 	local.Serial, local.Lineage = *contents.Serial, contents.Lineage
 	return local, nil
@@ -177,7 +177,7 @@ func (im *importing) settle(ctx context.Context, w wanted, local spooled) (outco
 		return "there already", nil
 	case ruling == state.Refuse:
 		refusal := reason.Refusal(head, local.Write)
-		return "", problem.New(refusal.Code, "%s", refusal.Message).WithHint("look which of the two is the right one; to overwrite what is there: --force")
+		return "", problem.New(refusal.Code, "%s", refusal.Message).WithHint("check which state is correct; use --force to overwrite the server's")
 	case im.dryRun:
 		return "would be imported", nil
 	}

@@ -15,18 +15,16 @@ import (
 )
 
 func newTeamCmd(g *Globals) *cobra.Command {
-	return group("team", "Make teams, and choose who is in them",
+	return group("team", "Manage teams and their members",
 		newTeamListCmd(g), newTeamShowCmd(g), newTeamCreateCmd(g), newTeamDeleteCmd(g), newTeamAddCmd(g), newTeamRemoveCmd(g))
 }
 
 func newTeamListCmd(g *Globals) *cobra.Command {
 	return g.command(asking{
 		use: "list", short: "List the teams of an organisation", args: cobra.NoArgs,
-		long: `ROLE is what a team may in all of the organisation; "assize grant list" says what it
-may elsewhere.
-
-  assize team list
-`,
+		long: `ROLE is the team's organisation-wide role. For project and stack roles, use
+"assize grant list".`,
+		example: `  assize team list`,
 		do: func(ctx context.Context, r *remote, _ []string) error {
 			in, err := r.in(ctx)
 			if err != nil {
@@ -60,10 +58,9 @@ func withTeam(do func(ctx context.Context, r *remote, in string, t v1.Team, args
 
 func newTeamShowCmd(g *Globals) *cobra.Command {
 	return g.command(asking{
-		use: "show TEAM", short: "Show one team, who is in it and what it may",
-		args: exactlyOne("team", "assize team show developers"),
-		long: `  assize team show developers
-`,
+		use: "show TEAM", short: "Show a team's members and roles",
+		args:    exactlyOne("team", "assize team show developers"),
+		example: `  assize team show developers`,
 		do: withTeam(func(ctx context.Context, r *remote, in string, t v1.Team, _ []string) error {
 			if r.json {
 				return page.JSON(g.Out, t)
@@ -81,7 +78,7 @@ func newTeamShowCmd(g *Globals) *cobra.Command {
 			mine := 0
 			for _, g := range grants {
 				if g.Holder.ID == t.ID {
-					p.Line(2, []string{"may      ", "         "}[min(mine, 1)]+g.Role+" of "+placed(g.Place))
+					p.Line(2, []string{"roles    ", "         "}[min(mine, 1)]+g.Role+" of "+placed(g.Place))
 					mine++
 				}
 			}
@@ -104,12 +101,11 @@ func who(name, email string, invited bool) string {
 
 func newTeamCreateCmd(g *Globals) *cobra.Command {
 	return g.command(asking{
-		use: "create NAME", short: "Make a team, with nobody in it and no role",
+		use: "create NAME", short: "Create a team",
 		args: exactlyOne("team", "assize team create developers"),
-		long: `  assize team create developers
+		example: `  assize team create developers
   assize team add developers bob
-  assize grant give planner developers --project networks
-`,
+  assize grant give planner developers --project networks`,
 		do: func(ctx context.Context, r *remote, args []string) error {
 			in, err := r.in(ctx)
 			if err != nil {
@@ -119,7 +115,7 @@ func newTeamCreateCmd(g *Globals) *cobra.Command {
 			if err := r.Ask(ctx, v1.CreateTeam{Organisation: in, Name: args[0]}, &t); err != nil {
 				return err
 			}
-			return say(g, r, t, "%s is made: %s", t.Name, t.ID)
+			return say(g, r, t, "Created %s: %s", t.Name, t.ID)
 		},
 	})
 }
@@ -127,16 +123,14 @@ func newTeamCreateCmd(g *Globals) *cobra.Command {
 func newTeamDeleteCmd(g *Globals) *cobra.Command {
 	return g.command(asking{
 		use: "delete TEAM", short: "Delete a team with its roles and its tokens",
-		args: exactlyOne("team", "assize team delete developers"),
-		long: `Its members stay members of the organisation.
-
-  assize team delete developers
-`,
+		args:    exactlyOne("team", "assize team delete developers"),
+		long:    `Its members stay members of the organisation.`,
+		example: `  assize team delete developers`,
 		do: withTeam(func(ctx context.Context, r *remote, _ string, t v1.Team, _ []string) error {
 			if err := r.Ask(ctx, v1.DeleteTeam{Team: t.ID}, nil); err != nil {
 				return err
 			}
-			return say(g, r, t, "%s is deleted.", t.Name)
+			return say(g, r, t, "Deleted %s.", t.Name)
 		}),
 	})
 }
@@ -144,12 +138,10 @@ func newTeamDeleteCmd(g *Globals) *cobra.Command {
 func newTeamAddCmd(g *Globals) *cobra.Command {
 	const example = "assize team add developers bob"
 	return g.command(asking{
-		use: "add TEAM USER", short: "Add somebody to a team", args: both("a team", "a user", example),
-		long: `USER is a member's name, address or id, or the id of a user who is a member of the
-organisation from then on: "assize whoami" shows users theirs.
-
-  ` + example + `
-`,
+		use: "add TEAM USER", short: "Add a user to a team", args: both("a team", "a user", example),
+		long: `USER is a member's name, email address or ID. To add a non-member to both the
+team and the organisation, use the ID from their "assize whoami".`,
+		example: "  " + example,
 		do: withTeam(func(ctx context.Context, r *remote, in string, t v1.Team, args []string) error {
 			m := v1.Member{ID: args[1], Name: args[1]}
 			if !identity.IsID(identity.UserID, args[1]) {
@@ -179,11 +171,9 @@ func (g *Globals) teamNow(ctx context.Context, r *remote, t v1.Team, done string
 func newTeamRemoveCmd(g *Globals) *cobra.Command {
 	const example = "assize team remove developers bob"
 	return g.command(asking{
-		use: "remove TEAM USER", short: "Take somebody out of a team", args: both("a team", "a user", example),
-		long: `A member of the organisation they stay.
-
-  ` + example + `
-`,
+		use: "remove TEAM USER", short: "Remove a user from a team", args: both("a team", "a user", example),
+		long:    `The user remains a member of the organisation.`,
+		example: "  " + example,
 		do: withTeam(func(ctx context.Context, r *remote, _ string, t v1.Team, args []string) error {
 			for _, m := range t.Members {
 				if !is(v1.Member{ID: m.ID, User: m.User, Name: m.Name, Email: m.Email}, args[1]) {
@@ -192,9 +182,9 @@ func newTeamRemoveCmd(g *Globals) *cobra.Command {
 				if err := r.Ask(ctx, v1.RemoveFromTeam{Team: t.ID, Member: m.ID}, nil); err != nil {
 					return err
 				}
-				return g.teamNow(ctx, r, t, who(m.Name, m.Email, m.Invited)+" is in "+t.Name+" no longer")
+				return g.teamNow(ctx, r, t, who(m.Name, m.Email, m.Invited)+" is no longer in "+t.Name)
 			}
-			return problem.New(api.NotFound, "there is no %s in the team %s", page.Visible(args[1]), page.Visible(t.Name)).
+			return problem.New(api.NotFound, "%s is not a member of team %s", page.Visible(args[1]), page.Visible(t.Name)).
 				WithHint("assize team show %s", args[0])
 		}),
 	})

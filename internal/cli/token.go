@@ -17,7 +17,7 @@ import (
 )
 
 func newTokenCmd(g *Globals) *cobra.Command {
-	return group("token", "Make, list and revoke tokens of a server",
+	return group("token", "Manage API tokens",
 		newTokenListCmd(g), newTokenCreateCmd(g), newTokenRevokeCmd(g))
 }
 
@@ -26,13 +26,11 @@ func newTokenListCmd(g *Globals) *cobra.Command {
 	var owner string
 	cmd := &cobra.Command{
 		Use:   "list",
-		Short: "List tokens, without what would let anybody use them",
-		Long: `List your tokens, or those of a team or an organisation, without what would let
-anybody use them.
-
-  assize token list
-  assize token list --owner acme
-` + exitHelp,
+		Short: "List API tokens",
+		Long: `List your tokens, or those of a team or organisation. Token values are not
+shown.`,
+		Example: `  assize token list
+  assize token list --owner acme`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			owner, err := r.owner(cmd.Context(), owner)
@@ -52,7 +50,7 @@ anybody use them.
 	}
 	r.flags(cmd)
 	r.printing(cmd)
-	cmd.Flags().StringVar(&owner, "owner", "", "name of an organisation or of a team, or the id of one: `OWNER` instead of you")
+	cmd.Flags().StringVar(&owner, "owner", "", "name or ID of the team or organisation that is the token `OWNER` (default: you)")
 	return cmd
 }
 
@@ -62,21 +60,18 @@ func newTokenCreateCmd(g *Globals) *cobra.Command {
 	var lasts time.Duration
 	cmd := &cobra.Command{
 		Use:   "create DESCRIPTION",
-		Short: "Make a token, and show it this once",
-		Long: `Make a token, and print it: nothing ever shows it again. It is all that there is on
-standard output, so that a program can take it. With it you act as yourself; with
-that of a team or an organisation, the token acts.
-
-  assize token create "for the nightly job" --expires-in 720h > token
+		Short: "Create an API token",
+		Long: `Create a token and print it once, on standard output. A user token acts as you.
+A team or organisation token has its own identity in the audit log.`,
+		Example: `  assize token create "for the nightly job" --expires-in 720h > token
   assize token create "CI" --owner acme --role applier
-  assize token create "CI" --owner developers
-` + exitHelp,
-		Args: exactlyOne("purpose of the token", `assize token create "for the nightly job"`),
+  assize token create "CI" --owner developers`,
+		Args: exactlyOne("token description", `assize token create "for the nightly job"`),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			in.Description = args[0]
 			if cmd.Flags().Changed("expires-in") {
 				if lasts <= 0 {
-					return problem.New(api.Invalid, "--expires-in is a time to come").WithHint("--expires-in 720h")
+					return problem.New(api.Invalid, "invalid --expires-in %s: must be greater than 0", lasts).WithHint("--expires-in 720h")
 				}
 				in.Expires = g.Now().Add(lasts)
 			}
@@ -85,9 +80,9 @@ that of a team or an organisation, the token acts.
 	}
 	r.flags(cmd)
 	r.printing(cmd)
-	cmd.Flags().StringVar(&in.Owner, "owner", "", "name of an organisation or of a team, or the id of one: `OWNER` instead of you")
-	cmd.Flags().StringVar(&in.Role, "role", "", "`ROLE` of the token of an organisation: reader, planner, applier, maintainer or owner")
-	cmd.Flags().DurationVar(&lasts, "expires-in", 0, "how long it is good for, such as 720h; without it, it does not expire")
+	cmd.Flags().StringVar(&in.Owner, "owner", "", "name or ID of the team or organisation that is the token `OWNER` (default: you)")
+	cmd.Flags().StringVar(&in.Role, "role", "", "`ROLE` of an organisation token: reader, planner, applier, maintainer or owner")
+	cmd.Flags().DurationVar(&lasts, "expires-in", 0, "token lifetime, such as 720h (default: no expiry)")
 	return cmd
 }
 
@@ -103,7 +98,7 @@ func (g *Globals) tokenCreate(ctx context.Context, r *remote, in v1.CreateToken)
 	if r.json {
 		return page.JSON(g.Out, made)
 	}
-	fmt.Fprintf(g.Err, "The token %s is made. It is shown this once:\n", made.ID)
+	fmt.Fprintf(g.Err, "Created token %s. It is shown only once:\n", made.ID)
 	_, err = fmt.Fprintln(g.Out, made.Token)
 	return err
 }
@@ -131,8 +126,8 @@ func (r *remote) owner(ctx context.Context, called string) (string, error) {
 	if id, err := r.teamOwner(ctx, called); id != "" || err != nil {
 		return id, err
 	}
-	return "", problem.New(api.NotFound, "there is no organisation and no team %s, or you may not see it", page.Visible(called)).
-		WithHint("--owner takes the name of an organisation or of a team in yours, or an id; assize organisation list, assize team list")
+	return "", problem.New(api.NotFound, "organisation or team %s not found, or you do not have access", page.Visible(called)).
+		WithHint("--owner takes a name or ID from assize organisation list or assize team list")
 }
 
 // teamOwner is the id of the team of this name, if one can be seen.
@@ -156,13 +151,11 @@ func (r *remote) teamOwner(ctx context.Context, called string) (string, error) {
 func newTokenRevokeCmd(g *Globals) *cobra.Command {
 	r := &remote{g: g}
 	cmd := &cobra.Command{
-		Use:   "revoke ID",
-		Short: "Revoke a token",
-		Long: `Revoke a token by its id: from now on it is of no use. assize token list has the ids.
-
-  assize token revoke tok_1V0c...
-` + exitHelp,
-		Args: exactlyOne("token", "assize token revoke tok_1V0c..."),
+		Use:     "revoke ID",
+		Short:   "Revoke a token",
+		Long:    `Revoke a token immediately. Find its ID with "assize token list".`,
+		Example: `  assize token revoke tok_1V0c...`,
+		Args:    exactlyOne("token", "assize token revoke tok_1V0c..."),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := r.connect(); err != nil {
 				return err
@@ -170,7 +163,7 @@ func newTokenRevokeCmd(g *Globals) *cobra.Command {
 			if err := r.Ask(cmd.Context(), v1.RevokeToken{Token: args[0]}, nil); err != nil {
 				return err
 			}
-			_, err := fmt.Fprintf(g.Out, "%s is revoked.\n", args[0])
+			_, err := fmt.Fprintf(g.Out, "Revoked %s.\n", args[0])
 			return err
 		},
 	}

@@ -15,11 +15,9 @@ import (
 
 func newWhoamiCmd(g *Globals) *cobra.Command {
 	return g.command(asking{
-		use: "whoami", short: "Say who you are to a server, and what you may where", args: cobra.NoArgs, site: true,
-		long: `What a role may says docs/identity.md, rule 3; with --json it stands beside each.
-
-  assize whoami
-`,
+		use: "whoami", short: "Show your identity and roles", args: cobra.NoArgs, site: true,
+		long:    `Use --json to include each role's permissions, or see docs/identity.md.`,
+		example: `  assize whoami`,
 		do: func(ctx context.Context, r *remote, _ []string) error {
 			var me v1.Caller
 			if err := r.Ask(ctx, v1.Whoami{}, &me); err != nil {
@@ -41,10 +39,10 @@ func (g *Globals) whoami(r *remote, me v1.Caller) error {
 		p.Line(2, "email  "+page.Visible(me.Email))
 	}
 	if me.SiteAdmin {
-		p.Line(2, "administers this server: assize organisation create, assize administrator list")
+		p.Line(2, "site administrator: assize organisation create, assize administrator list")
 	}
 	if len(me.Grants) == 0 {
-		p.Line(2, "has no role here yet: an owner of an organisation can give one, with the id above")
+		p.Line(2, "no roles yet: send the ID above to an organisation owner to get one")
 	}
 	if _, err := p.WriteTo(g.Out); err != nil || len(me.Grants) == 0 {
 		return err
@@ -59,15 +57,14 @@ func (g *Globals) whoami(r *remote, me v1.Caller) error {
 }
 
 func newAdministratorCmd(g *Globals) *cobra.Command {
-	return group("administrator", "Say who administers a server: makes organisations and appoints others",
+	return group("administrator", "Manage site administrators",
 		newAdministratorListCmd(g), newAdministratorAppointCmd(g), newAdministratorDismissCmd(g))
 }
 
 func newAdministratorListCmd(g *Globals) *cobra.Command {
 	return g.command(asking{
-		use: "list", short: "List who administers the server", args: cobra.NoArgs, site: true,
-		long: `  assize administrator list
-`,
+		use: "list", short: "List site administrators", args: cobra.NoArgs, site: true,
+		example: `  assize administrator list`,
 		do: func(ctx context.Context, r *remote, _ []string) error {
 			all, err := r.administrators(ctx)
 			if err != nil {
@@ -85,12 +82,10 @@ func (r *remote) administrators(ctx context.Context) ([]v1.Principal, error) {
 func newAdministratorAppointCmd(g *Globals) *cobra.Command {
 	const example = "assize administrator appoint bob"
 	return g.command(asking{
-		use: "appoint USER", short: "Let a user administer the server", args: exactlyOne("user", example),
-		long: `USER is an id, which "assize whoami" shows them, or the name or address of a member of
-your organisation.
-
-  ` + example + `
-`,
+		use: "appoint USER", short: "Add a site administrator", args: exactlyOne("user", example),
+		long: `USER is the ID from the user's "assize whoami", or the name or email address of
+a member of your organisation.`,
+		example: "  " + example,
 		do: func(ctx context.Context, r *remote, args []string) error {
 			who := holder{args[0], args[0]}
 			if !identity.IsID(identity.UserID, args[0]) {
@@ -105,7 +100,7 @@ your organisation.
 			if err := r.Ask(ctx, v1.AppointAdministrator{User: who.id}, nil); err != nil {
 				return err
 			}
-			return say(g, r, v1.Named{ID: who.id, Name: who.name}, "%s administers the server.", who.name)
+			return say(g, r, v1.Named{ID: who.id, Name: who.name}, "%s is now a site administrator.", who.name)
 		},
 	})
 }
@@ -113,11 +108,10 @@ your organisation.
 func newAdministratorDismissCmd(g *Globals) *cobra.Command {
 	const example = "assize administrator dismiss bob"
 	return g.command(asking{
-		use: "dismiss USER", short: "Let a user administer the server no longer", args: exactlyOne("user", example), site: true,
-		long: `USER is a name or an id that "assize administrator list" shows. The last one stays.
-
-  ` + example + `
-`,
+		use: "dismiss USER", short: "Remove a site administrator", args: exactlyOne("user", example), site: true,
+		long: `USER is a name or ID from "assize administrator list". The last administrator
+cannot be removed.`,
+		example: "  " + example,
 		do: func(ctx context.Context, r *remote, args []string) error {
 			all, err := r.administrators(ctx)
 			if err != nil {
@@ -130,9 +124,9 @@ func newAdministratorDismissCmd(g *Globals) *cobra.Command {
 				if err := r.Ask(ctx, v1.DismissAdministrator{User: p.ID}, nil); err != nil {
 					return err
 				}
-				return say(g, r, p, "%s administers the server no longer.", p.Name)
+				return say(g, r, p, "%s is no longer a site administrator.", p.Name)
 			}
-			return problem.New(api.NotFound, "there is no administrator %s", page.Visible(args[0])).WithHint("assize administrator list")
+			return problem.New(api.NotFound, "site administrator %s not found", page.Visible(args[0])).WithHint("assize administrator list")
 		},
 	})
 }

@@ -1,6 +1,5 @@
-// Package credentials keeps the tokens that somebody has logged in with, in a file
-// that nobody else reads, and hands them to OpenTofu and Terraform the way that
-// their own login does. It must not know what a token is good for.
+// Package credentials stores login tokens in an owner-only file, and can also write
+// them to the credentials file of OpenTofu and Terraform.
 package credentials
 
 import (
@@ -24,7 +23,7 @@ type Saved struct {
 func Path() (string, error) {
 	dir, err := os.UserConfigDir()
 	if err != nil {
-		return "", problem.New(api.Invalid, "there is no place to keep tokens in: %w", err).WithHint("set HOME")
+		return "", problem.New(api.Invalid, "cannot locate the credentials directory: %w", err).WithHint("set HOME")
 	}
 	return filepath.Join(dir, "assize", "credentials.json"), nil
 }
@@ -51,7 +50,7 @@ func Read(path string) (Saved, error) {
 // unreadable does not repeat what a parser says: it quotes, and there are tokens.
 func unreadable(path string, err error) error {
 	var at *fs.PathError
-	p := problem.New(api.Invalid, "%s cannot be read", path).WithHint("mend or remove it, and log in again: assize login")
+	p := problem.New(api.Invalid, "cannot read %s", path).WithHint("fix or remove the file, then run assize login")
 	if errors.As(err, &at) {
 		p.Message += ": " + at.Err.Error()
 	}

@@ -17,7 +17,7 @@ import (
 func TofuPath() (string, error) {
 	home, err := os.UserHomeDir()
 	if err != nil {
-		return "", problem.New(api.Invalid, "there is no place to keep tokens in: %w", err).WithHint("set HOME")
+		return "", problem.New(api.Invalid, "cannot locate the credentials directory: %w", err).WithHint("set HOME")
 	}
 	dir := filepath.Join(home, ".terraform.d")
 	if _, err := os.Stat(dir); errors.Is(err, fs.ErrNotExist) && os.Getenv("XDG_CONFIG_HOME") != "" {

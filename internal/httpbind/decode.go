@@ -53,7 +53,7 @@ func Decode(from Source, to any) error {
 func decodeQuery(query string, fields []Field, to reflect.Value) error {
 	values, err := url.ParseQuery(query)
 	if err != nil {
-		return problem.New(api.Invalid, "the query of the URL cannot be read").WithHint("each value must be percent-encoded")
+		return problem.New(api.Invalid, "invalid URL query string").WithHint("each value must be percent-encoded")
 	}
 	for name := range values {
 		if err := known(name, "query parameter", fields); err != nil {
@@ -82,11 +82,11 @@ func known(name, what string, fields []Field) error {
 			return nil
 		}
 	}
-	err := problem.New(api.Invalid, "there is no %s %q here", what, strict.Cut(name))
+	err := problem.New(api.Invalid, "unknown %s %q", what, strict.Cut(name))
 	if len(fields) == 0 {
-		return err.WithHint("send none")
+		return err.WithHint("omit it; this endpoint accepts none")
 	}
-	return err.WithHint("known are %s", strings.Join(names(fields), ", "))
+	return err.WithHint("use one of: %s", strings.Join(names(fields), ", "))
 }
 
 // set reads the text of one field.
@@ -96,13 +96,13 @@ func set(to reflect.Value, f Field, text string) error {
 	case reflect.Int, reflect.Int64:
 		n, err := strconv.ParseInt(text, 10, 64)
 		if err != nil || n < 0 || n > int64(f.Max) {
-			return problem.New(api.Invalid, "%s is no number from 0 to %d", f.Name, f.Max)
+			return problem.New(api.Invalid, "invalid %s: must be an integer from 0 to %d", f.Name, f.Max)
 		}
 		v.SetInt(n)
 	case reflect.Bool:
 		b, err := strconv.ParseBool(text)
 		if err != nil {
-			return problem.New(api.Invalid, "%s is neither true nor false", f.Name)
+			return problem.New(api.Invalid, "invalid %s: must be true or false", f.Name)
 		}
 		v.SetBool(b)
 	default:
@@ -116,9 +116,9 @@ func set(to reflect.Value, f Field, text string) error {
 func checkText(f Field, text string) error {
 	switch {
 	case len(text) > f.Max:
-		return problem.New(api.Invalid, "%s has more than %d bytes", f.Name, f.Max)
+		return problem.New(api.Invalid, "invalid %s: must be at most %d bytes", f.Name, f.Max)
 	case !utf8.ValidString(text) || strings.Contains(text, "\x00"):
-		return problem.New(api.Invalid, "%s is no text", f.Name)
+		return problem.New(api.Invalid, "invalid %s: must be valid text", f.Name)
 	}
 	return nil
 }
@@ -127,17 +127,17 @@ func decodeBody(body io.Reader, fields []Field, to any) error {
 	data, err := io.ReadAll(io.LimitReader(body, bodyMax+1))
 	switch {
 	case err != nil:
-		return problem.New(api.Invalid, "the request ended before its end")
+		return problem.New(api.Invalid, "the request body is truncated")
 	case len(data) > bodyMax:
 		return problem.New(api.TooLarge, "the request has more than %d bytes", bodyMax)
 	case len(fields) == 0 && len(data) > 0:
-		return problem.New(api.Invalid, "this request has no body").WithHint("send none")
+		return problem.New(api.Invalid, "unexpected request body").WithHint("omit it; this endpoint accepts none")
 	case len(data) == 0 && !slices.ContainsFunc(fields, func(f Field) bool { return f.Required }):
 		return nil
 	}
 	var given map[string]jsontext.Value
 	if err := json.Unmarshal(data, &given); err != nil || given == nil {
-		return problem.New(api.Invalid, "the body is no JSON object").WithHint("it has the fields %s", strings.Join(names(fields), ", "))
+		return problem.New(api.Invalid, "invalid request body: must be a JSON object").WithHint("accepted fields: %s", strings.Join(names(fields), ", "))
 	}
 	for name := range given {
 		if err := known(name, "field", fields); err != nil {
@@ -173,6 +173,6 @@ func wrongType(cause error) error {
 	if errors.As(cause, &at) {
 		where = strict.Cut(strings.ReplaceAll(strings.TrimPrefix(string(at.JSONPointer), "/"), "/", "."))
 	}
-	return problem.New(api.Invalid, "the field %s has a value of another type", where).
-		WithHint("docs/api.md says where the types of all fields stand")
+	return problem.New(api.Invalid, "invalid type for field %s", where).
+		WithHint("see /openapi.yaml for field types")
 }

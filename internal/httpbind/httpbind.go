@@ -1,7 +1,5 @@
-// Package httpbind says how a request of the native API is a Go value: which field
-// stands in the path, which in the query, which in the body. The server reads
-// requests by it, the client writes them, and the OpenAPI document is derived from
-// it, so the three cannot differ. It decides nothing and knows no endpoint.
+// Package httpbind maps native API requests to Go structs using path, query and body
+// tags. The server, the client and the OpenAPI generator share this mapping.
 package httpbind
 
 import (

@@ -122,12 +122,12 @@ func (e Entry) Encode() ([]byte, error) {
 func DecodeEntry(line []byte) (Entry, error) {
 	var e Entry
 	if json.Unmarshal(line, &e) != nil {
-		return Entry{}, broken("this is no audit entry")
+		return Entry{}, broken("invalid audit entry")
 	}
 	want, errWant := e.Encode()
 	got, errGot := jcs.Transform(line)
 	if errWant != nil || errGot != nil || !bytes.Equal(got, want) {
-		return Entry{}, broken("a field is missing, unknown, doubled, or not spelt as Assize spells it")
+		return Entry{}, broken("a field is missing, unknown, duplicated or not in canonical form")
 	}
 	return e, nil
 }
@@ -143,11 +143,11 @@ func (l *Log) Read(e Entry) error {
 	want := l.Head.Sequence + 1
 	switch {
 	case e.Digest == "" || e.Digest != e.digest():
-		return broken("entry %d has been changed: it is not what its digest says", e.Sequence)
+		return broken("entry %d has been changed: its content does not match its digest", e.Sequence)
 	case e.Sequence > want:
-		return broken("entry %d stands where entry %d should: what was between has been removed or moved", e.Sequence, want)
+		return broken("found entry %d, expected entry %d: entries were removed or reordered", e.Sequence, want)
 	case e.Sequence < want:
-		return broken("entry %d stands where entry %d should: an entry has been inserted, doubled or moved", e.Sequence, want)
+		return broken("found entry %d, expected entry %d: an entry was inserted, duplicated or reordered", e.Sequence, want)
 	case e.Previous != l.Head.Digest:
 		return broken("entry %d does not follow the entry before it: one of them has been replaced or inserted", e.Sequence)
 	}
@@ -173,5 +173,5 @@ func Verify(entries iter.Seq[Entry]) error {
 
 func broken(format string, args ...any) *problem.Error {
 	return problem.New(api.Refused, "the audit log is broken: "+format, args...).
-		WithHint("compare with an earlier export; what comes before that entry is whole")
+		WithHint("compare with an earlier export; the preceding entries are intact")
 }

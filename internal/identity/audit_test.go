@@ -130,15 +130,15 @@ func TestBroken(t *testing.T) {
 		forge func([]Entry) []Entry
 		want  string
 	}{
-		"changed": {func(e []Entry) []Entry { e[1].Action = "x"; return e }, "entry 2 has been changed: it is not what its digest says"},
-		"digest":  {func(e []Entry) []Entry { e[1].Digest = ""; return e }, "entry 2 has been changed: it is not what its digest says"},
-		"removed": {func(e []Entry) []Entry { return slices.Delete(e, 1, 2) }, "entry 3 stands where entry 2 should: what was between has been removed or moved"},
-		"first":   {func(e []Entry) []Entry { return e[1:] }, "entry 2 stands where entry 1 should: what was between has been removed or moved"},
-		"doubled": {func(e []Entry) []Entry { return slices.Insert(e, 1, e[1]) }, "entry 2 stands where entry 3 should: an entry has been inserted, doubled or moved"},
-		"moved":   {func(e []Entry) []Entry { e[1], e[2] = e[2], e[1]; return e }, "entry 3 stands where entry 2 should: what was between has been removed or moved"},
+		"changed": {func(e []Entry) []Entry { e[1].Action = "x"; return e }, "entry 2 has been changed: its content does not match its digest"},
+		"digest":  {func(e []Entry) []Entry { e[1].Digest = ""; return e }, "entry 2 has been changed: its content does not match its digest"},
+		"removed": {func(e []Entry) []Entry { return slices.Delete(e, 1, 2) }, "found entry 3, expected entry 2: entries were removed or reordered"},
+		"first":   {func(e []Entry) []Entry { return e[1:] }, "found entry 2, expected entry 1: entries were removed or reordered"},
+		"doubled": {func(e []Entry) []Entry { return slices.Insert(e, 1, e[1]) }, "found entry 2, expected entry 3: an entry was inserted, duplicated or reordered"},
+		"moved":   {func(e []Entry) []Entry { e[1], e[2] = e[2], e[1]; return e }, "found entry 3, expected entry 2: entries were removed or reordered"},
 		"mended": {func(e []Entry) []Entry { e[1] = Chain(e[0], Entry{At: at, Action: "x"}); return e },
 			"entry 3 does not follow the entry before it: one of them has been replaced or inserted"},
-		"zero":  {func(e []Entry) []Entry { return []Entry{{}} }, "entry 0 has been changed: it is not what its digest says"},
+		"zero":  {func(e []Entry) []Entry { return []Entry{{}} }, "entry 0 has been changed: its content does not match its digest"},
 		"empty": {func([]Entry) []Entry { return nil }, ""},
 		"whole": {func(e []Entry) []Entry { return e }, ""},
 	} {

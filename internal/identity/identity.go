@@ -1,7 +1,5 @@
-// Package identity decides who may do what, and what is written down about it:
-// principals and ids, permissions and roles, teams, tokens, names, and the
-// chain of audit entries. It is values in, values out: bytes of randomness and
-// moments of time are handed to it, and it must not know where anything is kept.
+// Package identity defines principals, IDs, names, permissions, roles, tokens and the
+// audit hash chain. It does no I/O: callers supply randomness and time.
 package identity
 
 import (

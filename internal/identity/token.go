@@ -60,21 +60,21 @@ func NewToken(kind TokenKind, random [32]byte) Token {
 func ParseToken(text string) (Token, error) {
 	rest, ok := strings.CutPrefix(text, tokenPrefix)
 	if !ok {
-		return Token{}, noToken("it is none of Assize")
+		return Token{}, noToken("not an Assize token")
 	}
 	letter, digits, _ := strings.Cut(rest, "_")
 	kind := kindOf(letter)
 	switch {
 	case kind == "":
-		return Token{}, noToken("it is of a kind that this version does not know")
+		return Token{}, noToken("unsupported token type")
 	case len(digits) != secretDigits+checksumDigits:
-		return Token{}, noToken("it is too short or too long")
+		return Token{}, noToken("wrong length")
 	case strings.Trim(digits, digits62) != "":
-		return Token{}, noToken("it holds something else than letters and digits")
+		return Token{}, noToken("contains characters other than letters and digits")
 	}
 	body := text[:len(text)-checksumDigits]
 	if checksum(body) != text[len(body):] {
-		return Token{}, noToken("a character of it is wrong")
+		return Token{}, noToken("checksum mismatch")
 	}
 	text = strings.Clone(text) // it must not keep a whole request alive
 	return Token{kind: kind, text: &text}, nil
@@ -97,7 +97,7 @@ func checksum(text string) string {
 }
 
 func noToken(why string) *problem.Error {
-	return problem.New(api.Unauthenticated, "the token is not valid: %s", why).
+	return problem.New(api.Unauthenticated, "invalid token: %s", why).
 		WithHint("copy the whole token again, or log in again; a token begins with %s and is shown only once", tokenPrefix)
 }
 
@@ -147,7 +147,7 @@ func (t Token) Need(kinds ...TokenKind) error {
 	for _, k := range kinds {
 		words = append(words, string(k))
 	}
-	return problem.New(api.Forbidden, "this cannot be done with the token of %s", whose(t.kind)).
+	return problem.New(api.Forbidden, "this operation does not accept %s token", whose(t.kind)).
 		WithHint("use a token of this kind: %s", strings.Join(words, " or "))
 }
 

@@ -20,8 +20,8 @@ var tokenKinds = []TokenKind{UserToken, TeamToken, OrganisationToken, AgentToken
 var found = regexp.MustCompile(`^assize_[utoa]_[0-9A-Za-z]{49}$`)
 
 // reasons are all that is ever said of what is no token: none holds a part of it.
-var reasons = regexp.MustCompile(`^the token is not valid: (it is none of Assize|it is of a kind that this version does not know|` +
-	`it is too short or too long|it holds something else than letters and digits|a character of it is wrong)$`)
+var reasons = regexp.MustCompile(`^invalid token: (not an Assize token|unsupported token type|` +
+	`wrong length|contains characters other than letters and digits|checksum mismatch)$`)
 
 func tokens() *rapid.Generator[Token] {
 	return rapid.Custom(func(t *rapid.T) Token {
@@ -69,14 +69,14 @@ func TestNoSlipOfTheHand(t *testing.T) {
 func TestTokensThatAreNone(t *testing.T) {
 	good := NewToken(UserToken, [32]byte{1, 2, 3}).Reveal()
 	for name, text := range map[string]string{
-		"none of Assize":              "ghp_" + good,
-		"none of Assize (2)":          "",
-		"of a kind that this version": "assize_x_" + good[len("assize_u_"):],
-		"of a kind":                   "assize_",
-		"too short or too long":       good[:20],
-		"too short or too long (2)":   good + "\n",
-		"letters and digits":          good[:20] + "-" + good[21:],
-		"a character of it is wrong":  "assize_t_" + good[len("assize_u_"):],
+		"not an Assize token":        "ghp_" + good,
+		"not an Assize token (2)":    "",
+		"unsupported token type":     "assize_x_" + good[len("assize_u_"):],
+		"unsupported token type (2)": "assize_",
+		"wrong length":               good[:20],
+		"wrong length (2)":           good + "\n",
+		"letters and digits":         good[:20] + "-" + good[21:],
+		"checksum mismatch":          "assize_t_" + good[len("assize_u_"):],
 	} {
 		_, err := ParseToken(text)
 		want, _, _ := strings.Cut(name, " (")
@@ -124,7 +124,7 @@ func TestNeed(t *testing.T) {
 		t.Error(err)
 	}
 	err := token.Need(UserToken, TeamToken)
-	if problem.Code(err) != api.Forbidden || err.Error() != "this cannot be done with the token of an organisation" || problem.Hint(err) != "use a token of this kind: user or team" {
+	if problem.Code(err) != api.Forbidden || err.Error() != "this operation does not accept an organisation token" || problem.Hint(err) != "use a token of this kind: user or team" {
 		t.Errorf("%v (%s)", err, problem.Hint(err))
 	}
 }
@@ -143,11 +143,11 @@ func TestCredentials(t *testing.T) {
 	}{
 		"good":             {forever, token, end, ""},
 		"just in time":     {ending, token, end.Add(-1), ""},
-		"expired":          {ending, token, end, "the token is not valid: it expired at 2026-12-01T12:00:00Z"},
-		"another":          {forever, NewToken(TeamToken, [32]byte{2}), end, "the token is not valid: it is unknown or has been revoked"},
-		"another, expired": {ending, NewToken(TeamToken, [32]byte{2}), end, "the token is not valid: it is unknown or has been revoked"},
-		"of another kind":  {Credential{Kind: UserToken, Digest: token.Digest()}, token, end, "the token is not valid: it is unknown or has been revoked"},
-		"nothing is kept":  {Credential{}, Token{}, end, "the token is not valid: it is unknown or has been revoked"},
+		"expired":          {ending, token, end, "invalid token: it expired at 2026-12-01T12:00:00Z"},
+		"another":          {forever, NewToken(TeamToken, [32]byte{2}), end, "invalid token: it is unknown or has been revoked"},
+		"another, expired": {ending, NewToken(TeamToken, [32]byte{2}), end, "invalid token: it is unknown or has been revoked"},
+		"of another kind":  {Credential{Kind: UserToken, Digest: token.Digest()}, token, end, "invalid token: it is unknown or has been revoked"},
+		"nothing is kept":  {Credential{}, Token{}, end, "invalid token: it is unknown or has been revoked"},
 	} {
 		err := c.kept.Check(c.show, c.at)
 		if got := fmt.Sprint(err); err != nil && got != c.want || err == nil && c.want != "" {

@@ -1,6 +1,5 @@
-// Package origin finds states that are kept elsewhere until now, and reads them: in
-// a file, in a bucket of S3, or on a server that speaks the protocol of Terraform
-// Cloud. It changes nothing there, and must not know what becomes of a state.
+// Package origin reads state to import from files, S3 or a Terraform Cloud compatible
+// server. It never modifies the source.
 package origin
 
 import (
@@ -49,15 +48,15 @@ func Find(ctx context.Context, place string, getenv func(string) string) ([]Stat
 
 // unknown does not repeat a place: somebody may have written a secret into it.
 func unknown() error {
-	return problem.New(api.Invalid, "this is no place of a state").
-		WithHint("a file, s3://bucket/key, tfe://app.terraform.io/organisation/workspace, or tfe://app.terraform.io/organisation for all of one")
+	return problem.New(api.Invalid, "invalid state source").
+		WithHint("use a file, s3://bucket/key, tfe://app.terraform.io/organisation/workspace, or tfe://app.terraform.io/organisation for all workspaces")
 }
 
 func inFile(path string) State {
 	return State{Source: path, Open: func(context.Context) (io.ReadCloser, error) {
 		f, err := os.Open(path)
 		if err != nil {
-			return nil, problem.New(api.NotFound, "the state cannot be read: %w", err).WithHint("name a file that holds it")
+			return nil, problem.New(api.NotFound, "the state cannot be read: %w", err).WithHint("specify the path of a state file")
 		}
 		return f, nil
 	}}
@@ -67,7 +66,7 @@ func inFile(path string) State {
 func inBucket(u *url.URL) ([]State, error) {
 	key := strings.TrimPrefix(u.Path, "/")
 	if key == "" {
-		return nil, problem.New(api.Invalid, "no object of the bucket was named").WithHint("s3://%s/path/terraform.tfstate?region=eu-central-1", u.Host)
+		return nil, problem.New(api.Invalid, "invalid S3 source: the object key is missing").WithHint("s3://%s/path/terraform.tfstate?region=eu-central-1", u.Host)
 	}
 	place := s3.Place{Bucket: u.Host, Region: u.Query().Get("region"), Endpoint: u.Query().Get("endpoint")}
 	s := State{Source: "s3://" + u.Host + "/" + key, Open: func(ctx context.Context) (io.ReadCloser, error) {
@@ -100,8 +99,8 @@ func (o object) Close() error {
 
 func unread(bucket, key string, err error) error {
 	if gcerrors.Code(err) == gcerrors.NotFound {
-		return problem.New(api.NotFound, "there is no object %s in the bucket %s", key, bucket).WithHint("look at the key in the backend block of the configuration")
+		return problem.New(api.NotFound, "object %s not found in bucket %s", key, bucket).WithHint("check the key in the configuration's backend block")
 	}
 	return problem.New(api.Unavailable, "the bucket %s cannot be read: %w", bucket, err).
-		WithHint("the client wants what every client of S3 does: AWS_REGION and credentials, or AWS_PROFILE")
+		WithHint("set AWS_REGION and AWS credentials, or AWS_PROFILE")
 }

@@ -38,7 +38,7 @@ func onServer(ctx context.Context, u *url.URL, getenv func(string) string) ([]St
 		token = getenv(tokenVariable(u.Host))
 	}
 	if token == "" {
-		return nil, problem.New(api.Unauthenticated, "there is no token for %s", u.Host).
+		return nil, problem.New(api.Unauthenticated, "no token is set for %s", u.Host).
 			WithHint("set %s", sourceToken)
 	}
 	s := &server{host: u.Host, token: func() string { return token }, http: patient()}
@@ -61,7 +61,7 @@ func patient() *retryablehttp.Client {
 	c.HTTPClient.Timeout = 0 // a state may be large, and is read as a stream
 	c.HTTPClient.CheckRedirect = func(r *http.Request, via []*http.Request) error {
 		if r.URL.Scheme != "https" || len(via) > 5 {
-			return errors.New("it leads elsewhere")
+			return errors.New("redirect not allowed")
 		}
 		return nil // net/http takes the token out when the host is another
 	}
@@ -149,7 +149,7 @@ func (s *server) get(ctx context.Context, path string, doc any) error {
 	}
 	defer body.Close()
 	if err := json.NewDecoder(io.LimitReader(body, 32<<20)).Decode(doc); err != nil {
-		return problem.New(api.Unavailable, "what %s answers is not the protocol of Terraform Cloud", s.host).WithHint("is it the right host?")
+		return problem.New(api.Unavailable, "%s did not return a Terraform Cloud API response", s.host).WithHint("is it the right host?")
 	}
 	return nil
 }
@@ -159,14 +159,14 @@ func (s *server) get(ctx context.Context, path string, doc any) error {
 func (s *server) open(ctx context.Context, address string) (io.ReadCloser, error) {
 	u, err := url.Parse(address)
 	if err == nil && (u.Scheme != "https" || u.Host == "") {
-		err = errors.New("no address")
+		err = errors.New("missing URL")
 	}
 	if err != nil {
-		return nil, problem.New(api.Unavailable, "%s names no address of the state that could be used", s.host)
+		return nil, problem.New(api.Unavailable, "%s returned no usable state download URL", s.host)
 	}
 	r, err := retryablehttp.NewRequestWithContext(ctx, http.MethodGet, address, nil)
 	if err != nil {
-		return nil, problem.New(api.Unavailable, "%s names no address of the state that could be used", s.host)
+		return nil, problem.New(api.Unavailable, "%s returned no usable state download URL", s.host)
 	}
 	if u.Host == s.host {
 		r.Header.Set("Authorization", "Bearer "+s.token())
@@ -188,16 +188,16 @@ func (s *server) unreachable(err error) error {
 		err = inner.Err // without the address
 	}
 	return problem.New(api.Unavailable, "%s cannot be reached: %w", s.host, err).
-		WithHint("a server with an authority of its own is believed when SSL_CERT_FILE names the file of that")
+		WithHint("for a private CA, set SSL_CERT_FILE to its certificate file")
 }
 
 // failure does not repeat what the server says.
 func (s *server) failure(status int) error {
 	switch status {
 	case http.StatusUnauthorized, http.StatusForbidden:
-		return problem.New(api.Unauthenticated, "%s does not accept the token", s.host).WithHint("set %s to one that may read the states there", sourceToken)
+		return problem.New(api.Unauthenticated, "%s does not accept the token", s.host).WithHint("set %s to a token with permission to read state", sourceToken)
 	case http.StatusNotFound, http.StatusNoContent:
-		return problem.New(api.NotFound, "there is no such organisation or workspace on %s, or the token may not see it", s.host).WithHint("tfe://%s/organisation/workspace", s.host)
+		return problem.New(api.NotFound, "organisation or workspace not found on %s, or the token does not have access", s.host).WithHint("tfe://%s/organisation/workspace", s.host)
 	}
-	return problem.New(api.Unavailable, "%s answers %d", s.host, status).WithHint("try again a little later")
+	return problem.New(api.Unavailable, "%s returned HTTP %d", s.host, status).WithHint("try again a little later")
 }

@@ -28,7 +28,7 @@ type Place struct {
 // may both believe to be the first (docs/artifacts.md, rule 14).
 func Open(ctx context.Context, p Place) (*blob.Bucket, error) {
 	if p.Bucket == "" {
-		return nil, problem.New(api.Invalid, "no bucket for artifacts was named")
+		return nil, problem.New(api.Invalid, "invalid S3 location: the bucket name is missing")
 	}
 	var region []func(*config.LoadOptions) error
 	if p.Region != "" {
@@ -36,7 +36,7 @@ func Open(ctx context.Context, p Place) (*blob.Bucket, error) {
 	}
 	cfg, err := config.LoadDefaultConfig(ctx, region...)
 	if err != nil {
-		return nil, problem.New(api.Invalid, "the settings of the bucket cannot be used: %w", err)
+		return nil, problem.New(api.Invalid, "invalid S3 configuration: %w", err)
 	}
 	client := s3.NewFromConfig(cfg, func(o *s3.Options) {
 		o.DisableLogOutputChecksumValidationSkipped = true // artifact checks more than it would

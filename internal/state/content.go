@@ -66,10 +66,10 @@ const (
 )
 
 // errToken is a string that is longer than is looked at.
-var errToken = errors.New("too long to be looked at")
+var errToken = errors.New("JSON value exceeds the size limit")
 
 // errShape is a part that is JSON and not of the shape that states have.
-var errShape = errors.New("not what a state has there")
+var errShape = errors.New("unexpected state structure")
 
 // Read reads the bytes of a state to their end, with little memory whatever their
 // size. Its error says that they are no JSON object, or that r failed.

@@ -1,8 +1,5 @@
-// Package state decides what may become the next version of a state, and reads
-// out of the bytes of one what everybody wants to know: outputs and resources. It
-// is values in, values out; the bytes stream through it and are never all here.
-//
-// The rules are in docs/state.md.
+// Package state validates state writes against the current version, and extracts
+// outputs and resources from streamed state files. See docs/state.md.
 package state
 
 import (
@@ -53,11 +50,11 @@ var hash = regexp.MustCompile(`^[0-9a-f]{32}$`)
 func (w Write) Check() error {
 	switch {
 	case w.Serial < 0:
-		return problem.New(api.Invalid, "the serial of a state is not negative")
+		return problem.New(api.Invalid, "invalid state serial: must be 0 or greater")
 	case !hash.MatchString(w.MD5):
-		return problem.New(api.Invalid, "the md5 of a state is 32 hexadecimal digits, in lower case")
+		return problem.New(api.Invalid, "invalid state md5: must be 32 lowercase hex digits")
 	case len(w.Lineage) > lineageMax || strings.ContainsFunc(w.Lineage, func(r rune) bool { return r < ' ' || r == 0x7f || r == 0xfffd }):
-		return problem.New(api.Invalid, "the lineage of a state is at most %d characters of printable text", lineageMax)
+		return problem.New(api.Invalid, "invalid state lineage: must be at most %d printable characters", lineageMax)
 	}
 	return nil
 }
@@ -141,32 +138,32 @@ func (r Reason) Refusal(head *Head, w Write) *problem.Error {
 }
 
 func (r Reason) message(head *Head, w Write) *problem.Error {
-	const again = "run plan and apply again, on what is there now; to overwrite it on purpose: state push --force"
+	const again = "plan and apply again from the current state; to overwrite it: state push --force"
 	switch r {
 	case Serial:
 		if w.Serial == head.Serial {
-			return problem.New(api.Stale, "the current state has the same serial, %d, and is another", w.Serial).WithHint(again)
+			return problem.New(api.Stale, "the current state has the same serial (%d) but different content", w.Serial).WithHint(again)
 		}
-		return problem.New(api.Stale, "the state that was sent is older (serial %d) than the current one (serial %d)", w.Serial, head.Serial).WithHint(again)
+		return problem.New(api.Stale, "the uploaded state is older (serial %d) than the current one (serial %d)", w.Serial, head.Serial).WithHint(again)
 	case Lineage:
-		return problem.New(api.Conflict, "the state that was sent is that of something else: its lineage is not the current one's").
-			WithHint("look whether this is the right stack; to overwrite it on purpose: state push --force")
+		return problem.New(api.Conflict, "lineage mismatch: the uploaded state is unrelated to the current state").
+			WithHint("check that this is the right stack; to overwrite its state: state push --force")
 	case Hash:
-		return problem.New(api.Invalid, "the bytes that came do not have the md5 that was announced").WithHint("send them again")
+		return problem.New(api.Invalid, "the uploaded state does not match the declared md5").WithHint("retry the upload")
 	case Content:
-		return problem.New(api.Invalid, "the bytes that came are no state: they are no JSON object, or have no serial and lineage as a state has them").
-			WithHint("send what the tool has written: tofu state pull prints it")
+		return problem.New(api.Invalid, "invalid state: must be a JSON object with a valid serial and lineage").
+			WithHint("send a state file, such as the output of tofu state pull")
 	case Unheld:
-		return problem.New(api.Conflict, "a state is written with one's own lock, and this stack is not locked by you").
-			WithHint("lock it first; a tool does that unless it was told -lock=false")
+		return problem.New(api.Conflict, "cannot write state: this stack is not locked by you").
+			WithHint("lock the stack first; remove -lock=false from the tofu or terraform command")
 	case Late:
-		return problem.New(api.Conflict, "this upload is too late: the stack was unlocked meanwhile, or another version was begun").
+		return problem.New(api.Conflict, "the upload has expired: the stack was unlocked, or a newer version was started").
 			WithHint("push the state again, with a new lock")
 	case Denied:
-		return problem.New(api.Forbidden, "the state that was sent does not follow the current one, and you may not overwrite that: it needs the permission state:recover").
-			WithHint("ask a maintainer of the stack; force-unlock gives back a lock of your own")
+		return problem.New(api.Forbidden, "the uploaded state conflicts with the current serial or lineage; overwriting requires state:recover").
+			WithHint("ask a maintainer of the stack; use force-unlock to release your own lock")
 	}
-	return problem.New(api.Internal, "a write was refused, and nobody said why")
+	return problem.New(api.Internal, "state write rejected for an unknown reason")
 }
 
 // Over is what w is forced over on top of head, "" when it fits.

@@ -1,13 +1,7 @@
-// Package artifact keeps immutable bytes under the digest of what they say:
-// states, plans, configurations, logs. It encrypts, checks and counts nothing
-// out: what is on the disk or in the bucket opens only under the name it was
-// kept by, and what has been damaged is an error, never other bytes.
-//
-// It talks to a file tree or to anything that speaks S3. It must not know what
-// the bytes mean, nor who refers to them: that is the database's business, which
-// tells Sweep what to leave alone.
-//
-// The rules are in docs/artifacts.md.
+// Package artifact is an encrypted, content-addressed store for state and uploaded
+// archives, backed by a directory or S3. Reading a damaged or renamed artifact
+// returns an error. The database tracks references and tells Sweep which artifacts to
+// retain. See docs/artifacts.md.
 package artifact
 
 import (
@@ -52,18 +46,18 @@ func (n Name) check() error {
 		return err
 	}
 	if !digests.MatchString(n.Digest) {
-		return problem.New(api.Invalid, "%q is no digest of an artifact", n.Digest).
-			WithHint("a digest is sha256: and 64 hexadecimal digits, in lower case")
+		return problem.New(api.Invalid, "invalid artifact digest %q", n.Digest).
+			WithHint("use sha256: followed by 64 lowercase hex digits")
 	}
 	return nil
 }
 
 func checkOwner(kind, owner string) error {
 	if !kinds.MatchString(kind) {
-		return problem.New(api.Invalid, "%q is no kind of artifact", kind)
+		return problem.New(api.Invalid, "invalid artifact kind %q: must be 1 to 32 lowercase letters, digits or _", kind)
 	}
 	if !owners.MatchString(owner) {
-		return problem.New(api.Invalid, "%q is no id of an owner of artifacts", owner)
+		return problem.New(api.Invalid, "invalid artifact owner ID %q: must be 1 to 64 letters, digits, _ or -", owner)
 	}
 	return nil
 }
@@ -108,7 +102,7 @@ func Digest(data []byte) string {
 func damaged(n Name, format string, args ...any) error {
 	what := fmt.Errorf(format, args...)
 	return problem.New(api.Internal, "artifact %s %w", n, damage{what}).
-		WithHint("put the same bytes once more, or restore it from a backup; docs/artifacts.md says how")
+		WithHint("upload the same content again, or restore it from a backup; see docs/artifacts.md")
 }
 
 // damage is ErrDamaged with what was seen.
@@ -118,5 +112,5 @@ func (d damage) Error() string   { return ErrDamaged.Error() + ": " + d.what.Err
 func (d damage) Unwrap() []error { return []error{ErrDamaged, d.what} }
 
 func missing(n Name) error {
-	return problem.New(api.NotFound, "there is no artifact %s", n)
+	return problem.New(api.NotFound, "artifact %s not found", n)
 }

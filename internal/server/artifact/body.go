@@ -26,7 +26,7 @@ const (
 func newCipher(dataKey []byte, segment int) (*subtle.AESGCMHKDF, error) {
 	c, err := subtle.NewAESGCMHKDF(dataKey, "SHA256", dataKeySize, segment, 0)
 	if err != nil {
-		return nil, problem.New(api.Internal, "the key of a body cannot be used: %w", err)
+		return nil, problem.New(api.Internal, "invalid artifact data key: %w", err)
 	}
 	return c, nil
 }
@@ -103,10 +103,10 @@ func (r *Reader) Read(p []byte) (int, error) {
 // end checks what only the whole can say, and is io.EOF when it holds.
 func (r *Reader) end() error {
 	if r.read != r.size {
-		return damaged(r.name, "it has %d bytes, and its header says %d", r.read, r.size)
+		return damaged(r.name, "read %d bytes, but the header specifies %d", r.read, r.size)
 	}
 	if got := digestOf(r.digest); got != r.name.Digest {
-		return damaged(r.name, "its bytes have the digest %s", got)
+		return damaged(r.name, "content has the unexpected digest %s", got)
 	}
 	return io.EOF
 }
@@ -116,7 +116,7 @@ func (r *Reader) failed(err error) error {
 	if r.source.err != nil {
 		return because(problem.New(api.Unavailable, "artifact %s could not be read", r.name), r.source.err)
 	}
-	return damaged(r.name, "its body does not open: %w", err)
+	return damaged(r.name, "cannot decrypt the body: %w", err)
 }
 
 func (r *Reader) Close() error { return r.source.body.Close() }

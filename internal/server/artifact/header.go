@@ -65,17 +65,17 @@ func (h header) prefix() []byte {
 func decodeHeader(data []byte) (header, error) {
 	var h header
 	if len(data) < fixed+1 || string(data[:len(magic)]) != magic {
-		return h, errors.New("its header is no header")
+		return h, errors.New("invalid header")
 	}
 	form := data[len(magic)]
 	if form != apart && form != within {
-		return h, fmt.Errorf("its header has version %d, and this assize reads the versions %d and %d", form, apart, within)
+		return h, fmt.Errorf("unsupported header version %d: must be %d or %d", form, apart, within)
 	}
 	copy(h.body[:], data[len(magic)+1:])
 	h.size = int64(binary.BigEndian.Uint64(data[fixed-8:]))
 	id, rest := int(data[fixed]), data[fixed+1:]
 	if h.size < 0 || id == 0 || len(rest) < id+2 {
-		return h, errors.New("its header is cut short, or not true")
+		return h, errors.New("header is truncated or corrupt")
 	}
 	h.keyID, rest = string(rest[:id]), rest[id:]
 	n, follows := int(binary.BigEndian.Uint16(rest)), int64(0)
@@ -83,7 +83,7 @@ func decodeHeader(data []byte) (header, error) {
 		follows = bodySize(h.size, smallSegment)
 	}
 	if n == 0 || form == within && follows == 0 || int64(len(rest)) != 2+int64(n)+follows {
-		return h, errors.New("its header has another length than it says")
+		return h, errors.New("header length does not match its length fields")
 	}
 	h.wrapped = rest[2 : 2+n]
 	if form == within {
@@ -104,14 +104,14 @@ func (h header) context(n Name) []byte {
 func (h header) seal(ctx context.Context, keys Keys, n Name, dataKey []byte) (header, error) {
 	h.keyID = keys.Current()
 	if len(h.keyID) == 0 || len(h.keyID) > 255 {
-		return h, problem.New(api.Internal, "the id of a key has 1 to 255 bytes, and this one %d", len(h.keyID))
+		return h, problem.New(api.Internal, "invalid key ID length %d: must be 1 to 255 bytes", len(h.keyID))
 	}
 	wrapped, err := keys.Wrap(ctx, h.keyID, dataKey, h.context(n))
 	if err != nil {
 		return h, err
 	}
 	if len(wrapped) == 0 || len(wrapped) > 65535 {
-		return h, problem.New(api.Internal, "a wrapped key has 1 to 65535 bytes, and this one %d", len(wrapped))
+		return h, problem.New(api.Internal, "invalid wrapped key length %d: must be 1 to 65535 bytes", len(wrapped))
 	}
 	h.wrapped = wrapped
 	return h, nil
@@ -122,13 +122,13 @@ func (h header) seal(ctx context.Context, keys Keys, n Name, dataKey []byte) (he
 func (h header) open(ctx context.Context, keys Keys, n Name) ([]byte, error) {
 	dataKey, err := keys.Unwrap(ctx, h.keyID, h.wrapped, h.context(n))
 	if errors.Is(err, ErrDamaged) {
-		return nil, damaged(n, "its header does not open with the key %s", h.keyID)
+		return nil, damaged(n, "cannot decrypt the header with key %s", h.keyID)
 	}
 	if err != nil {
 		return nil, err
 	}
 	if len(dataKey) != dataKeySize {
-		return nil, damaged(n, "its header holds no key of a body")
+		return nil, damaged(n, "header contains no valid data key")
 	}
 	return dataKey, nil
 }

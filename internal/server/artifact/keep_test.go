@@ -236,10 +236,10 @@ func TestVerify(t *testing.T) {
 		t.Errorf("%+v, %v, found %v", v, err, found)
 	}
 	for _, want := range []string{
-		"artifact " + names[1].String() + " is damaged: its body does not open: cipher: message authentication failed",
+		"artifact " + names[1].String() + " is damaged: cannot decrypt the body: cipher: message authentication failed",
 		"artifact " + names[2].String() + " is damaged: its body has 10 bytes instead of 59",
 		"artifact " + names[3].String() + " is damaged: its body is missing",
-		`"lost+found" is no part of an artifact`,
+		`unrecognised object "lost+found" in the artifact store`,
 	} {
 		if !found[want] {
 			t.Errorf("not found: %s; but %v", want, found)

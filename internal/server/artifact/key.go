@@ -53,8 +53,8 @@ type Ring struct {
 func ReadRing(path string) (*Ring, error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
-		return nil, problem.New(api.Invalid, "the key file cannot be read: %w", err).
-			WithHint("docs/artifacts.md says how to make one")
+		return nil, problem.New(api.Invalid, "cannot read the key file: %w", err).
+			WithHint("to generate a key, see docs/artifacts.md")
 	}
 	var lines []string
 	for line := range strings.Lines(string(text)) {
@@ -73,8 +73,8 @@ func ParseRing(text string) (*Ring, error) {
 		encoded, ok := strings.CutPrefix(word, keyPrefix)
 		key, err := base64.RawURLEncoding.Strict().DecodeString(encoded)
 		if !ok || err != nil || len(key) != keySize {
-			return nil, problem.New(api.Invalid, "key %d is no key of artifacts", i+1).
-				WithHint("a key is %s and 43 characters; docs/artifacts.md says how to make one", keyPrefix)
+			return nil, problem.New(api.Invalid, "invalid artifact key at position %d", i+1).
+				WithHint("a key is %s followed by 43 characters; to generate one, see docs/artifacts.md", keyPrefix)
 		}
 		id, err := r.add(key)
 		if err != nil {
@@ -85,7 +85,7 @@ func ParseRing(text string) (*Ring, error) {
 		}
 	}
 	if r.current == "" {
-		return nil, problem.New(api.Invalid, "there is no key of artifacts").WithHint("docs/artifacts.md says how to make one")
+		return nil, problem.New(api.Invalid, "no artifact key found").WithHint("to generate a key, see docs/artifacts.md")
 	}
 	return r, nil
 }
@@ -95,11 +95,11 @@ func ParseRing(text string) (*Ring, error) {
 func (r *Ring) add(key []byte) (string, error) {
 	block, err := aes.NewCipher(key)
 	if err != nil {
-		return "", problem.New(api.Internal, "the key of artifacts cannot be used: %w", err)
+		return "", problem.New(api.Internal, "invalid artifact key: %w", err)
 	}
 	aead, err := cipher.NewGCMWithRandomNonce(block)
 	if err != nil {
-		return "", problem.New(api.Internal, "the key of artifacts cannot be used: %w", err)
+		return "", problem.New(api.Internal, "invalid artifact key: %w", err)
 	}
 	sum := sha256.Sum256(append([]byte("assize: id of a key of artifacts\x00"), key...))
 	id := "key_" + hex.EncodeToString(sum[:8])
@@ -144,8 +144,8 @@ func (r *Ring) Unwrap(_ context.Context, id string, wrapped, context []byte) ([]
 func (r *Ring) key(id string) (cipher.AEAD, error) {
 	key, ok := r.keys[id]
 	if !ok {
-		return nil, problem.New(api.Unavailable, "there is no key %q; there are %s", id, strings.Join(r.IDs(), ", ")).
-			WithHint("add the key that has this id to the key file, below the current one")
+		return nil, problem.New(api.Unavailable, "missing key %q; available keys: %s", id, strings.Join(r.IDs(), ", ")).
+			WithHint("add the key with this ID to the key file, below the current key")
 	}
 	return key, nil
 }

@@ -55,8 +55,8 @@ func (s *Store) Put(ctx context.Context, name Name, r io.Reader) (int64, error) 
 	}
 	if d.digest != name.Digest {
 		s.drop(ctx, d)
-		return 0, problem.New(api.Invalid, "what was sent as %s has the digest %s", name, d.digest).
-			WithHint("it was cut short or changed on the way; send it again")
+		return 0, problem.New(api.Invalid, "digest mismatch for %s: received %s", name, d.digest).
+			WithHint("the upload was truncated or altered in transit; send it again")
 	}
 	return d.size, s.commit(ctx, name, d)
 }
@@ -236,7 +236,7 @@ func (s *Store) measure(ctx context.Context, key string, size int64) (time.Time,
 		return time.Time{}, unwritten(err)
 	}
 	if want := bodySize(size, segmentSize); attrs.Size != want {
-		return time.Time{}, problem.New(api.Unavailable, "the artifact was not kept: the store has %d of its %d bytes", attrs.Size, want)
+		return time.Time{}, problem.New(api.Unavailable, "cannot store the artifact: the store received %d of %d bytes", attrs.Size, want)
 	}
 	return attrs.ModTime, nil
 }
@@ -300,7 +300,7 @@ func (s *Store) modified(ctx context.Context, name Name) (time.Time, error) {
 		return time.Time{}, missing(name)
 	}
 	if err != nil {
-		return time.Time{}, because(problem.New(api.Unavailable, "artifact %s could not be looked at", name), err)
+		return time.Time{}, because(problem.New(api.Unavailable, "cannot read the metadata of artifact %s", name), err)
 	}
 	return attrs.ModTime, nil
 }
@@ -435,5 +435,5 @@ func unwritten(err error) error {
 	if err == nil || errors.As(err, &known) {
 		return err
 	}
-	return because(problem.New(api.Unavailable, "the artifact was not kept"), err)
+	return because(problem.New(api.Unavailable, "cannot store the artifact"), err)
 }

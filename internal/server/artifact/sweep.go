@@ -30,7 +30,7 @@ type Swept struct {
 func (s *Store) Sweep(ctx context.Context, now time.Time, grace time.Duration, referenced func(context.Context, Name) (bool, error)) (Swept, error) {
 	var swept Swept
 	if grace < Grace {
-		return swept, problem.New(api.Invalid, "artifacts may be swept after %v at the soonest, not after %v", Grace, grace)
+		return swept, problem.New(api.Invalid, "the sweep grace period must be at least %v, got %v", Grace, grace)
 	}
 	s.keeping.Lock()
 	defer s.keeping.Unlock()

@@ -18,10 +18,10 @@ import (
 func OpenTree(dir string, keys Keys) (*Store, error) {
 	info, err := os.Stat(dir)
 	if err == nil && !info.IsDir() {
-		err = errors.New("it is a file")
+		err = errors.New("not a directory")
 	}
 	if err != nil {
-		return nil, problem.New(api.NotFound, "there are no artifacts in %s: %w", dir, err)
+		return nil, problem.New(api.NotFound, "no artifacts found in %s: %w", dir, err)
 	}
 	return openTree(dir, keys)
 }
@@ -30,7 +30,7 @@ func OpenTree(dir string, keys Keys) (*Store, error) {
 func CreateTree(dir string, keys Keys) (*Store, error) {
 	for _, part := range []string{headerPrefix, bodyPrefix} { // who copies the tree finds both
 		if err := os.MkdirAll(filepath.Join(dir, part), 0o700); err != nil {
-			return nil, problem.New(api.Unavailable, "no artifacts can be kept in %s: %w", dir, err)
+			return nil, problem.New(api.Unavailable, "cannot store artifacts in %s: %w", dir, err)
 		}
 	}
 	return openTree(dir, keys)
@@ -41,7 +41,7 @@ func openTree(dir string, keys Keys) (*Store, error) {
 	// would look empty.
 	dir, err := filepath.EvalSymlinks(dir)
 	if err != nil {
-		return nil, problem.New(api.Unavailable, "the artifacts cannot be reached: %w", err)
+		return nil, problem.New(api.Unavailable, "cannot access the artifact store: %w", err)
 	}
 	bucket, err := fileblob.OpenBucket(dir, &fileblob.Options{
 		NoTempDir:   true, // a rename is atomic within one file system only
@@ -49,12 +49,12 @@ func openTree(dir string, keys Keys) (*Store, error) {
 		DirFileMode: 0o700,
 	})
 	if err != nil {
-		return nil, problem.New(api.Unavailable, "no artifacts can be kept in %s: %w", dir, err)
+		return nil, problem.New(api.Unavailable, "cannot store artifacts in %s: %w", dir, err)
 	}
 	s := New(bucket, keys)
 	s.dir = dir
 	if s.root, err = os.Stat(dir); err != nil {
-		return nil, problem.New(api.Unavailable, "the artifacts cannot be reached: %w", err)
+		return nil, problem.New(api.Unavailable, "cannot access the artifact store: %w", err)
 	}
 	return s, nil
 }
@@ -69,8 +69,8 @@ func (s *Store) mounted() error {
 	if err == nil && os.SameFile(s.root, now) {
 		return nil
 	}
-	return problem.New(api.Unavailable, "the directory of the artifacts is gone, or is another one than when it was opened").
-		WithHint("look whether its disk is mounted; then start the server again")
+	return problem.New(api.Unavailable, "the artifact directory was removed or replaced while in use").
+		WithHint("check that its disk is mounted, then restart the server")
 }
 
 // durable is a writer whose bytes are on the disk once it is closed. S3 promises

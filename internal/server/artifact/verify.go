@@ -46,7 +46,7 @@ func (s *Store) Verify(ctx context.Context, found func(error)) (Verified, error)
 			litter[o.key] = true
 		default:
 			v.Strangers++
-			found(problem.New(api.Internal, "%q is no part of an artifact", o.key))
+			found(problem.New(api.Internal, "unrecognised object %q in the artifact store", o.key))
 		}
 	}
 	v.Litter = len(litter)

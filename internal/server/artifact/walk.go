@@ -119,5 +119,5 @@ func (s *Store) files(ctx context.Context, prefix string) iter.Seq2[object, erro
 }
 
 func unlisted(err error) error {
-	return problem.New(api.Unavailable, "not all artifacts can be listed: %w", err)
+	return problem.New(api.Unavailable, "cannot list all artifacts: %w", err)
 }

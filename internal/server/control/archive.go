@@ -36,20 +36,20 @@ func readArchive(r io.Reader) error {
 	if err != nil {
 		return badArchive("it is not compressed with gzip")
 	}
-	unpacked := &limit{from: plain, left: unpackedMax, over: badArchive("it is too large when it is unpacked")}
+	unpacked := &limit{from: plain, left: unpackedMax, over: badArchive("unpacked size exceeds the limit")}
 	files := tar.NewReader(unpacked)
 	for n := 0; ; n++ {
 		h, err := files.Next()
 		switch {
 		case err == io.EOF:
 			if _, err := io.Copy(io.Discard, unpacked); err != nil {
-				return badArchive("it is damaged at its end, or unpacked too large")
+				return badArchive("the gzip trailer is damaged, or the unpacked size exceeds the limit")
 			}
 			return nil
 		case err != nil:
-			return badArchive("it is cut short, damaged, or unpacked too large")
+			return badArchive("it is truncated or damaged, or the unpacked size exceeds the limit")
 		case n >= entriesMax:
-			return badArchive("it holds too many files")
+			return badArchive("it contains too many files")
 		}
 		if err := checkEntry(h); err != nil {
 			return err
@@ -64,19 +64,19 @@ func checkEntry(h *tar.Header) error {
 	case tar.TypeReg, tar.TypeDir:
 	case tar.TypeSymlink:
 		if path.IsAbs(h.Linkname) || !filepath.IsLocal(path.Join(path.Dir(h.Name), h.Linkname)) {
-			return badArchive("a link in it leads out of it")
+			return badArchive("a symbolic link points outside the archive")
 		}
 	default:
-		return badArchive("it holds something else than files, directories and symbolic links")
+		return badArchive("entries must be files, directories or symbolic links")
 	}
 	if path.IsAbs(h.Name) || !filepath.IsLocal(h.Name) {
-		return badArchive("a name in it leads out of it")
+		return badArchive("a path points outside the archive")
 	}
 	return nil
 }
 
 // badArchive does not repeat a name: it may be of any length and hold anything.
 func badArchive(why string) *problem.Error {
-	return problem.New(api.Invalid, "this is no archive that can be kept: %s", why).
-		WithHint("send a tar.gz of a directory: at most %d files, unpacked at most %d MiB", entriesMax, unpackedMax>>20)
+	return problem.New(api.Invalid, "invalid archive: %s", why).
+		WithHint("send a tar.gz of a directory, with at most %d files and %d MiB unpacked", entriesMax, unpackedMax>>20)
 }

@@ -49,8 +49,8 @@ func (c *Control) UploadConfiguration(ctx context.Context, id, secret string, ar
 }
 
 func archiveTooLarge() error {
-	return problem.New(api.TooLarge, "the archive of the configuration has more than %d bytes", configurationMax).
-		WithHint("leave out what is not needed with a file .terraformignore")
+	return problem.New(api.TooLarge, "configuration archive exceeds %d bytes", configurationMax).
+		WithHint("exclude unneeded files with .terraformignore")
 }
 
 // gzipMagic begins every gzip file: its two letters and the one method there is.
@@ -64,7 +64,7 @@ func gzipped(r *bufio.Reader) error {
 		return err
 	}
 	if string(start) != gzipMagic {
-		return problem.New(api.Invalid, "what was sent is no archive of a configuration").
+		return problem.New(api.Invalid, "invalid configuration archive").
 			WithHint("send a tar archive, compressed with gzip")
 	}
 	return nil

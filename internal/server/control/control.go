@@ -1,8 +1,7 @@
-// Package control holds the use cases of a server that are more than one guarded
-// method of the store: those that join the database with artifacts, secrets, time
-// and chance. What is only stored goes through [Control.View] and [Control.Update]
-// as it is: permission and audit are inside those methods. Control must not know
-// HTTP.
+// Package control implements server operations that combine the database with
+// artifacts, secrets, time or randomness. Database-only operations use [Control.View]
+// and [Control.Update], whose methods enforce permissions and auditing. It is
+// independent of HTTP.
 package control
 
 import (
@@ -50,7 +49,7 @@ func (c *Control) UpdateStack(ctx context.Context, stack string, fn func(*postgr
 // Authenticate is who shows this text as their token.
 func (c *Control) Authenticate(ctx context.Context, shown string) (identity.Principal, error) {
 	if shown == "" {
-		return identity.Principal{}, problem.New(api.Unauthenticated, "this needs a token").
+		return identity.Principal{}, problem.New(api.Unauthenticated, "an API token is required").
 			WithHint("run: assize login, or tofu login")
 	}
 	token, err := identity.ParseToken(shown)

@@ -56,7 +56,7 @@ func (c *Control) Upload(ctx context.Context, who identity.Principal, kind postg
 	if kind == postgres.Policy {
 		most = policyMax
 	}
-	tooLarge := problem.New(api.TooLarge, "what was sent has more than %d bytes", most)
+	tooLarge := problem.New(api.TooLarge, "upload exceeds %d bytes", most)
 	name, size, err := c.artifacts.Add(ctx, depositKind, id, &limit{from: body, left: most, over: tooLarge})
 	if err != nil {
 		return postgres.Deposit{}, err
@@ -86,7 +86,7 @@ func (c *Control) Download(ctx context.Context, who identity.Principal, kind pos
 		return nil, err
 	}
 	if d.Digest == "" {
-		return nil, problem.New(api.NotFound, "nothing was uploaded for this yet")
+		return nil, problem.New(api.NotFound, "no content has been uploaded yet")
 	}
 	return c.open(ctx, artifactOf(d))
 }

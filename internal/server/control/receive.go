@@ -73,8 +73,8 @@ func (c *Control) receive(ctx context.Context, stack string, body io.Reader, mos
 
 // TooLarge is the refusal of a state that is larger than is taken.
 func TooLarge() error {
-	return problem.New(api.TooLarge, "the state is larger than is taken: %d MiB, and %d inside of a request", StateMax>>20, InlineMax>>20).
-		WithHint("upload it instead of sending it in a request; when it is larger still, split the stack")
+	return problem.New(api.TooLarge, "state exceeds the size limit: %d MiB as an upload, %d MiB inline", StateMax>>20, InlineMax>>20).
+		WithHint("use the upload URL instead of inline state; if it is still too large, split the stack")
 }
 
 const (
@@ -93,7 +93,7 @@ func (c *Control) Heavy(ctx context.Context) (release func(), err error) {
 	case c.heavy <- struct{}{}:
 		return func() { <-c.heavy }, nil
 	case <-ctx.Done():
-		return nil, problem.New(api.Limited, "too many large requests at once").WithHint("try again, or upload the state instead of sending it in a request")
+		return nil, problem.New(api.Limited, "too many large requests at once").WithHint("try again, or use the upload URL instead of inline state")
 	}
 }
 
@@ -111,7 +111,7 @@ func (l *limit) Read(p []byte) (int, error) {
 		return 0, l.over
 	}
 	if err != nil && !errors.Is(err, io.EOF) {
-		err = problem.New(api.Invalid, "the bytes ended before their end; nothing was changed: %w", err).WithHint("send them again")
+		err = problem.New(api.Invalid, "incomplete upload; nothing was changed: %w", err).WithHint("retry the upload")
 	}
 	return n, err
 }

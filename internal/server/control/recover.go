@@ -82,8 +82,8 @@ func (c *Control) ImportQuarantined(ctx context.Context, who identity.Principal,
 		return postgres.StateVersion{}, err
 	}
 	if got.broken {
-		return postgres.StateVersion{}, problem.New(api.Refused, "these bytes are no state, so they cannot become one").
-			WithHint("read them, and push what is to be saved of them")
+		return postgres.StateVersion{}, problem.New(api.Refused, "cannot import the quarantined upload: it is not a valid state file").
+			WithHint("download it, repair it and push the result")
 	}
 	w := state.Write{Lineage: q.Lineage, MD5: got.md5}
 	if q.Serial != nil {

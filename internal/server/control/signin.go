@@ -41,10 +41,10 @@ var challenge = regexp.MustCompile(`^[0-9A-Za-z_-]{43}$`)
 func (c *Control) AllowLogin(ctx context.Context, who identity.Principal, r LoginRequest) (code string, err error) {
 	switch {
 	case who.Kind != identity.Person:
-		return "", problem.New(api.Forbidden, "this is the token of a team or an organisation, and only a person can log in").
-			WithHint("paste a token of your own; the other one can be used as it is, without a login")
+		return "", problem.New(api.Forbidden, "login requires a user token, not a team or organisation token").
+			WithHint("paste a user token; team and organisation tokens work without a login")
 	case !challenge.MatchString(r.Challenge):
-		return "", problem.New(api.Invalid, "the login has no challenge, so anybody could use its code")
+		return "", problem.New(api.Invalid, "invalid login request: a PKCE challenge is required")
 	}
 	code = rand.Text() + rand.Text()
 	kept := postgres.LoginCode{Digest: artifact.Digest([]byte(code)), Client: r.Client, Redirect: r.Redirect, Challenge: r.Challenge,
@@ -55,7 +55,7 @@ func (c *Control) AllowLogin(ctx context.Context, who identity.Principal, r Logi
 // Login makes a token for the command line that comes with a code and the verifier
 // that belongs to it. A code is good for one try, whatever comes of it.
 func (c *Control) Login(ctx context.Context, r LoginRequest, code, verifier string) (identity.Token, identity.Credential, error) {
-	no := problem.New(api.Unauthenticated, "the code of this login is not one, or was used, or is too old").WithHint("run tofu login again")
+	no := problem.New(api.Unauthenticated, "the login code is invalid, expired or already used").WithHint("run tofu login again")
 	who, kept, err := c.store.TakeLoginCode(ctx, artifact.Digest([]byte(code)))
 	if problem.Code(err) == api.NotFound {
 		return identity.Token{}, identity.Credential{}, no

@@ -94,7 +94,7 @@ type details struct {
 func (c *Control) keepOutputs(ctx context.Context, stack string, text []byte) (digest string, count int, err error) {
 	outputs, err := state.ParseOutputs(text)
 	if err != nil {
-		return "", 0, problem.New(api.Invalid, "the outputs that were sent are not an object of outputs, or too large")
+		return "", 0, problem.New(api.Invalid, "invalid state outputs: must be a JSON object of outputs within the size limit")
 	}
 	digest, err = c.keepDetails(ctx, stack, details{Outputs: outputs})
 	return digest, len(outputs), err
@@ -106,7 +106,7 @@ func (c *Control) keepDetails(ctx context.Context, stack string, d details) (str
 	}
 	text, err := json.Marshal(d)
 	if err != nil {
-		return "", problem.New(api.Invalid, "the outputs cannot be written down")
+		return "", problem.New(api.Invalid, "cannot encode the state outputs")
 	}
 	name := artifact.Name{Kind: detailsKind, Owner: stack, Digest: artifact.Digest(text)}
 	_, err = c.artifacts.Put(ctx, name, bytes.NewReader(text))
@@ -144,7 +144,7 @@ func (c *Control) readDetails(ctx context.Context, stack, digest string) (detail
 		return d, err
 	}
 	if err := json.Unmarshal(text, &d); err != nil {
-		return d, problem.New(api.Internal, "the details of a state cannot be read")
+		return d, problem.New(api.Internal, "cannot decode the stored state details")
 	}
 	return d, nil
 }
@@ -171,7 +171,7 @@ func (c *Control) WriteState(ctx context.Context, who identity.Principal, stack 
 	}
 	outputs, err := state.ParseOutputs(r.Outputs)
 	if err != nil {
-		return v, problem.New(api.Invalid, "the outputs that were sent are not an object of outputs, or too large")
+		return v, problem.New(api.Invalid, "invalid state outputs: must be a JSON object of outputs within the size limit")
 	}
 	kept, err := c.describe(ctx, stack, got, outputs)
 	if err == nil && len(r.JSON) > 0 && !kept.Encrypted {
@@ -241,8 +241,8 @@ func (c *Control) open(ctx context.Context, name artifact.Name) (*artifact.Reade
 	if problem.Code(err) != api.NotFound {
 		return r, err
 	}
-	p := problem.New(api.Unavailable, "the bytes are not where they are kept").
-		WithHint("tell who runs the server: the disk of the artifacts may not be mounted, or they were removed")
+	p := problem.New(api.Unavailable, "content is missing from the artifact store").
+		WithHint("ask the server operator to check that the artifact disk is mounted and intact")
 	p.Cause = err
 	return nil, p
 }
@@ -251,7 +251,7 @@ func (c *Control) open(ctx context.Context, name artifact.Name) (*artifact.Reade
 func (c *Control) still(ctx context.Context, name artifact.Name) error {
 	r, err := c.artifacts.Open(ctx, name)
 	if problem.Code(err) == api.NotFound && err != nil {
-		return problem.New(api.Unavailable, "the bytes were removed while they were being kept").WithHint("send them again")
+		return problem.New(api.Unavailable, "the upload was removed from the artifact store before it was committed").WithHint("retry the upload")
 	}
 	if err != nil {
 		return err
@@ -373,7 +373,7 @@ func (c *Control) OpenState(ctx context.Context, who identity.Principal, id stri
 		return v, nil, err
 	}
 	if v.Status != state.Finalized {
-		return v, nil, problem.New(api.NotFound, "the version has no bytes")
+		return v, nil, problem.New(api.NotFound, "the state version has no content")
 	}
 	if lock != nil && lock.Holder.Kind == who.Kind && lock.Holder.ID == who.ID && lock.Seen != v.ID {
 		err := c.Update(ctx, func(u *postgres.Update) error { _, err := u.SeeState(ctx, who, id); return err })
@@ -393,7 +393,7 @@ func (c *Control) OpenStateJSON(ctx context.Context, who identity.Principal, id 
 		return err
 	})
 	if err == nil && v.JSON == "" {
-		err = problem.New(api.NotFound, "the version has no JSON")
+		err = problem.New(api.NotFound, "the state version has no JSON representation")
 	}
 	if err != nil {
 		return nil, err
@@ -452,7 +452,7 @@ func (c *Control) Output(ctx context.Context, who identity.Principal, id string,
 		return state.Output{}, err
 	}
 	if place >= len(outputs) {
-		return state.Output{}, problem.New(api.NotFound, "there is no such output")
+		return state.Output{}, problem.New(api.NotFound, "output not found")
 	}
 	if outputs[place].Sensitive && !all {
 		err = c.View(ctx, func(view *postgres.View) error { _, err := view.ReadState(ctx, who, id); return err })

@@ -68,7 +68,7 @@ func (c *Control) Redeem(ctx context.Context, use Use, id, shown string) (identi
 
 // noTicket does not say what is wrong with it.
 func noTicket(cause error) *problem.Error {
-	p := problem.New(api.NotFound, "this address is wrong, or not valid any more").WithHint("ask for a new one")
+	p := problem.New(api.NotFound, "this URL is invalid or has expired").WithHint("request a new URL")
 	p.Cause = cause
 	return p
 }

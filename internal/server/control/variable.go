@@ -122,7 +122,7 @@ func (c *Control) ChangeVariable(ctx context.Context, who identity.Principal, of
 // environment. The message does not repeat it.
 func (c *Control) sealValue(ctx context.Context, variable, value string) ([]byte, error) {
 	if strings.ContainsRune(value, 0) {
-		return nil, problem.New(api.Invalid, "the value of the variable holds a zero byte")
+		return nil, problem.New(api.Invalid, "invalid variable value: must not contain a NUL byte")
 	}
 	return sealed.Seal(ctx, c.keys, valueOf(variable), []byte(value))
 }
@@ -131,7 +131,7 @@ func (c *Control) sealValue(ctx context.Context, variable, value string) ([]byte
 func (c *Control) CreateSSHKey(ctx context.Context, who identity.Principal, organisation, name, value string) (postgres.SSHKey, error) {
 	k := postgres.SSHKey{ID: postgres.NewSSHKeyID(), Organisation: organisation, Name: name}
 	if value == "" {
-		return postgres.SSHKey{}, problem.New(api.Invalid, "the key is empty")
+		return postgres.SSHKey{}, problem.New(api.Invalid, "invalid SSH key: must not be empty")
 	}
 	var err error
 	if k.Value, err = sealed.Seal(ctx, c.keys, sealed.Place{ID: k.ID, Field: postgres.SSHKeyValue}, []byte(value)); err != nil {

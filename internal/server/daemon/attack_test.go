@@ -229,7 +229,7 @@ var attacks = []struct {
 		w.inline = true
 		return v.begin(v.owner, w)
 	}},
-	{name: "negative serial", status: 422, says: "negative", do: func(v *victim) answered { v.lock(v.owner); return v.begin(v.owner, another(-1)) }},
+	{name: "negative serial", status: 422, says: "0 or greater", do: func(v *victim) answered { v.lock(v.owner); return v.begin(v.owner, another(-1)) }},
 	{name: "wrong md5 inline", kept: "md5", status: 422, says: "md5", do: func(v *victim) answered {
 		v.lock(v.owner)
 		w := another(6)
@@ -240,7 +240,7 @@ var attacks = []struct {
 		v.lock(v.owner)
 		return v.put(v.begun(v.owner, another(6)), tfstate(6, lineage, "swapped"))
 	}},
-	{name: "no state", kept: "content", status: 422, says: "no state", do: func(v *victim) answered {
+	{name: "no state", kept: "content", status: 422, says: "invalid state", do: func(v *victim) answered {
 		v.lock(v.owner)
 		return v.put(v.begun(v.owner, write{serial: 6, lineage: lineage, bytes: []byte("elephants")}), []byte("elephants"))
 	}},
@@ -269,7 +269,7 @@ var attacks = []struct {
 		}
 		return got[0]
 	}},
-	{name: "two versions at once", kept: "late", status: 409, says: "too late", writes: true, do: func(v *victim) answered {
+	{name: "two versions at once", kept: "late", status: 409, says: "upload has expired", writes: true, do: func(v *victim) answered {
 		v.lock(v.owner)
 		first, second := another(6), write{serial: 6, lineage: lineage, bytes: tfstate(6, lineage, "second")}
 		late, to := v.begun(v.owner, first), v.begun(v.owner, second)
@@ -278,7 +278,7 @@ var attacks = []struct {
 		}
 		return v.put(late, first.bytes)
 	}},
-	{name: "an upload after unlock", kept: "late", status: 409, says: "too late", do: func(v *victim) answered {
+	{name: "an upload after unlock", kept: "late", status: 409, says: "upload has expired", do: func(v *victim) answered {
 		v.lock(v.owner)
 		w := another(6)
 		to := v.begun(v.owner, w)

@@ -90,7 +90,7 @@ func TestBrokenAuthority(t *testing.T) {
 	if _, err := openAuthority(dir, time.Now().Add(-authorityLife)); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := openAuthority(dir, time.Now()); err == nil || !strings.Contains(err.Error(), "at its end") {
+	if _, err := openAuthority(dir, time.Now()); err == nil || !strings.Contains(err.Error(), "has expired") {
 		t.Errorf("one that ends: %v", err)
 	}
 }

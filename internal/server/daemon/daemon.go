@@ -1,7 +1,5 @@
-// Package daemon is the process of a server: what it makes for itself in its data
-// directory, the database that it starts or is given, the listener, and how it
-// ends. It joins the protocols, which decide what is answered, and decides nothing
-// but who is let in by the transport (docs/server.md).
+// Package daemon runs the server process: settings, data directory, database startup,
+// TLS, routing, monitoring and shutdown. See docs/server.md.
 package daemon
 
 import (
@@ -136,7 +134,7 @@ func (s *Server) listen(ctx context.Context) error {
 	}
 	s.listener, err = net.Listen("tcp", s.settings.Listen)
 	if err != nil {
-		return problem.New(api.Unavailable, "no connections can be taken on %s: %w", s.settings.Listen, err).
+		return problem.New(api.Unavailable, "cannot listen on %s: %w", s.settings.Listen, err).
 			WithHint("is another server running? choose another address: --listen localhost:9443")
 	}
 	if s.tracer, err = newTracer(ctx, s.settings.Traces); err != nil {
@@ -196,10 +194,10 @@ func (s *Server) Wait(ctx context.Context) error {
 	case <-ctx.Done():
 		return nil
 	case err := <-s.ended:
-		return problem.New(api.Unavailable, "no more connections can be taken: %w", err)
+		return problem.New(api.Unavailable, "cannot accept connections: %w", err)
 	case <-ended:
-		return problem.New(api.Unavailable, "the private Postgres has ended").
-			WithHint("its log is %s", filepath.Join(s.settings.Data, dirPostgres, "log"))
+		return problem.New(api.Unavailable, "the private Postgres stopped unexpectedly").
+			WithHint("see its log: %s", filepath.Join(s.settings.Data, dirPostgres, "log"))
 	}
 }
 
@@ -218,7 +216,7 @@ func (s *Server) Stop(ctx context.Context) error {
 	defer cancel()
 	err := s.http.Shutdown(ending)
 	if err != nil {
-		err = problem.New(api.Limited, "requests that were still running have been cut off: %w", errors.Join(err, s.http.Close()))
+		err = problem.New(api.Limited, "shutdown aborted requests in progress: %w", errors.Join(err, s.http.Close()))
 	}
 	s.release()
 	s.log.Info("stopped")

@@ -33,7 +33,7 @@ const (
 // Postgres runs must; they cannot list it, and each secret in it is closed.
 func makeData(dir string) error {
 	if err := os.MkdirAll(dir, 0o711); err != nil {
-		return problem.New(api.Invalid, "the data directory cannot be made: %w", err).
+		return problem.New(api.Invalid, "cannot create the data directory: %w", err).
 			WithHint("choose another one: --data DIR")
 	}
 	return nil
@@ -82,10 +82,10 @@ func (s *Settings) keys() (*artifact.Ring, error) {
 // lost the key wants to be told, and not to go on with another one.
 func (s *Settings) newKey(path string) error {
 	if kept, err := os.ReadDir(filepath.Join(s.Data, dirArtifacts)); err == nil && len(kept) > 0 {
-		return problem.New(api.Invalid, "there are artifacts in %s, and their key is gone: %s", filepath.Join(s.Data, dirArtifacts), path).
-			WithHint("put the key file back from your copy; without it nothing can be read")
+		return problem.New(api.Invalid, "found artifacts in %s, but the key file is missing: %s", filepath.Join(s.Data, dirArtifacts), path).
+			WithHint("restore the key file from a backup; artifacts cannot be decrypted without it")
 	}
-	return writeNew(path, []byte("# Whoever loses this key loses every state. Keep a copy elsewhere (docs/artifacts.md, rule 8).\n"+artifact.NewKey()+"\n"))
+	return writeNew(path, []byte("# No state can be decrypted without this key. Back it up separately (docs/artifacts.md).\n"+artifact.NewKey()+"\n"))
 }
 
 // openArtifacts opens the place where bytes are kept. A directory is made.
@@ -110,7 +110,7 @@ func OpenArtifacts(ctx context.Context, place string, keys artifact.Keys) (*arti
 	}
 	u, err := url.Parse(place)
 	if err != nil {
-		return nil, problem.New(api.Invalid, "the place of the artifacts cannot be read").WithHint("ASSIZE_ARTIFACTS=s3://bucket/prefix?region=eu-central-1")
+		return nil, problem.New(api.Invalid, "invalid --artifacts: must be a directory or an s3:// URL").WithHint("ASSIZE_ARTIFACTS=s3://bucket/prefix?region=eu-central-1")
 	}
 	prefix := strings.Trim(u.Path, "/")
 	if prefix != "" {
@@ -184,8 +184,8 @@ func bind(ctx context.Context, artifacts *artifact.Store, administrator string) 
 		if err != nil {
 			return err
 		}
-		return problem.New(api.Refused, "the artifacts are those of another database").
-			WithHint("look whether DATABASE_URL and ASSIZE_ARTIFACTS name what belongs together; a new database begins with an empty place for artifacts")
+		return problem.New(api.Refused, "the artifact store belongs to another database").
+			WithHint("check that DATABASE_URL and ASSIZE_ARTIFACTS belong to the same installation; a new database needs an empty artifact store")
 	}
 	name, text := mark(administrator)
 	_, err = artifacts.Put(ctx, name, bytes.NewReader(text))

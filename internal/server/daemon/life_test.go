@@ -167,7 +167,7 @@ func TestPrivate(t *testing.T) {
 	if err := os.MkdirAll(filepath.Join(settings.Data, "artifacts", "header"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := daemon.Start(t.Context(), settings, log); problem.Code(err) != api.Invalid || !strings.Contains(err.Error(), "their key is gone") {
+	if _, err := daemon.Start(t.Context(), settings, log); problem.Code(err) != api.Invalid || !strings.Contains(err.Error(), "the key file is missing") {
 		t.Errorf("without its key: %v", err)
 	}
 }

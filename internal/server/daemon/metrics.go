@@ -29,15 +29,15 @@ type metrics struct {
 func newMetrics(store *postgres.Store, h *health) *metrics {
 	m := &metrics{
 		registry: prometheus.NewRegistry(),
-		requests: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "assize_http_requests_total", Help: "Requests that were answered."}, []string{"method", "route", "status"}),
-		took: prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: "assize_http_request_seconds", Help: "How long answers took.",
+		requests: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "assize_http_requests_total", Help: "Completed HTTP requests."}, []string{"method", "route", "status"}),
+		took: prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: "assize_http_request_seconds", Help: "HTTP request duration in seconds.",
 			Buckets: []float64{.001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 10, 60, 600}}, []string{"method", "route"}),
-		running:  prometheus.NewGauge(prometheus.GaugeOpts{Name: "assize_http_requests_running", Help: "Requests that are being answered."}),
-		received: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "assize_http_received_bytes_total", Help: "Bytes of bodies of requests."}, []string{"route"}),
+		running:  prometheus.NewGauge(prometheus.GaugeOpts{Name: "assize_http_requests_running", Help: "HTTP requests in progress."}),
+		received: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "assize_http_received_bytes_total", Help: "Bytes received in request bodies."}, []string{"route"}),
 	}
 	m.registry.MustRegister(m.requests, m.took, m.running, m.received, database{store}, collectors.NewGoCollector(),
 		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
-		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "assize_stopping", Help: "1 once the server has been told to stop."}, func() float64 {
+		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "assize_stopping", Help: "1 while the server is shutting down."}, func() float64 {
 			if h.stopping.Load() {
 				return 1
 			}
@@ -119,17 +119,17 @@ func (d database) Collect(all chan<- prometheus.Metric) {
 }
 
 func connections() *prometheus.Desc {
-	return prometheus.NewDesc("assize_database_connections", "Connections to the database, and how many there may be at most.", []string{"state"}, nil)
+	return prometheus.NewDesc("assize_database_connections", "Database connections by state, and the pool limit.", []string{"state"}, nil)
 }
 
 func waits() *prometheus.Desc {
-	return prometheus.NewDesc("assize_database_waits_total", "How often all connections were busy.", nil, nil)
+	return prometheus.NewDesc("assize_database_waits_total", "Number of waits for a free database connection.", nil, nil)
 }
 
 func jobs() *prometheus.Desc {
-	return prometheus.NewDesc("assize_jobs", "Jobs in the database, of all replicas together.", []string{"state"}, nil)
+	return prometheus.NewDesc("assize_jobs", "Jobs in the database, across all replicas.", []string{"state"}, nil)
 }
 
 func written() *prometheus.Desc {
-	return prometheus.NewDesc("assize_database_rows_total", "Rows that were written, of all replicas together: versions of states, refused states, tokens, entries of the audit log.", []string{"table"}, nil)
+	return prometheus.NewDesc("assize_database_rows_total", "Rows written across all replicas: state versions, quarantined states, tokens and audit entries.", []string{"table"}, nil)
 }

@@ -69,7 +69,7 @@ func (s *Server) panicked(w *answer, r *http.Request, caught any) {
 	}
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(http.StatusInternalServerError)
-	fmt.Fprintf(w, `{"errors":[{"status":"500","title":%q,"detail":"something went wrong in the server; its log says what, at %s"}]}`+"\n", api.Internal, id(r))
+	fmt.Fprintf(w, `{"errors":[{"status":"500","title":%q,"detail":"internal server error; see the server log for request %s"}]}`+"\n", api.Internal, id(r))
 }
 
 // written is the line about a request. It has no query, no header and no body, and

@@ -30,8 +30,8 @@ func Rotate(ctx context.Context, settings Settings, progress func(looked, anew i
 		return Rotation{}, err
 	}
 	if _, err := os.Stat(filepath.Join(settings.Data, dirPostgres)); settings.Database == "" && errors.Is(err, fs.ErrNotExist) {
-		return Rotation{}, problem.New(api.NotFound, "no server has kept anything in %s", settings.Data).
-			WithHint("give what the server is given: --data DIR, or DATABASE_URL with --artifacts and --artifact-key-file")
+		return Rotation{}, problem.New(api.NotFound, "no server data found in %s", settings.Data).
+			WithHint("use the server's settings: --data DIR, or DATABASE_URL with --artifacts and --artifact-key-file")
 	}
 	s := &Server{settings: settings, log: slog.New(slog.DiscardHandler)}
 	defer s.release()
@@ -56,8 +56,8 @@ func (s *Server) mine(ctx context.Context) error {
 		return err
 	}
 	if err = bound(ctx, s.artifacts, administrator); problem.Code(err) == api.NotFound {
-		return problem.New(api.Refused, "these are not the artifacts of the database").
-			WithHint("look whether DATABASE_URL and ASSIZE_ARTIFACTS are those of the server")
+		return problem.New(api.Refused, "the artifact store does not belong to this database").
+			WithHint("check that DATABASE_URL and ASSIZE_ARTIFACTS match the server's settings")
 	}
 	return withCause(err)
 }
@@ -76,6 +76,6 @@ func unrotated(err error) error {
 	if err == nil || problem.Code(err) == api.Conflict {
 		return err
 	}
-	return problem.New(problem.Code(err), "not everything was wrapped anew: %w", withCause(err)).
-		WithHint("keep all keys; the same command once more goes on where it ended")
+	return problem.New(problem.Code(err), "key rotation is incomplete: %w", withCause(err)).
+		WithHint("keep all keys, and run the command again to resume")
 }

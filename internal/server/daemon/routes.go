@@ -57,7 +57,7 @@ func (s *Server) signIn() signin.Settings {
 func nothing(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(http.StatusNotFound)
-	_, _ = io.WriteString(w, `{"errors":[{"status":"404","title":"not_found","detail":"there is nothing here"}]}`+"\n")
+	_, _ = io.WriteString(w, `{"errors":[{"status":"404","title":"not_found","detail":"path not found"}]}`+"\n")
 }
 
 // failed writes down why a request was not answered as it wanted, with the causes

@@ -91,39 +91,48 @@ type Setting struct {
 func (s *Settings) Table() []Setting {
 	text := func(p *string, shape string) Value { return textValue{p, shape} }
 	return []Setting{
-		{Flag: "data", Variable: "ASSIZE_DATA", Value: text(&s.Data, "DIR"), Meaning: "directory of all that the server makes for itself", Default: "the user's state directory"},
-		{Flag: "listen", Variable: "ASSIZE_LISTEN", Value: text(&s.Listen, "HOST:PORT"), Meaning: "where to take connections; only localhost unless you say otherwise"},
-		{Flag: "public-url", Variable: "ASSIZE_PUBLIC_URL", Value: text(&s.PublicURL, "URL"), Meaning: "how clients and browsers come here", Default: "https:// and the address of --listen"},
-		{Flag: "tls-cert", Variable: "ASSIZE_TLS_CERT", Value: text(&s.Certificate, "FILE"), Meaning: "PEM file of the certificate, read again when it changes", Default: "one of a local authority, DIR/ca.pem"},
-		{Flag: "tls-key", Variable: "ASSIZE_TLS_KEY", Value: text(&s.CertificateKey, "FILE"), Meaning: "PEM file of the certificate's key"},
-		{Flag: "insecure-http", Variable: "ASSIZE_INSECURE_HTTP", Value: boolValue{&s.InsecureHTTP}, Meaning: "speak HTTP without TLS, on loopback only: for a proxy on the same machine"},
-		{Variable: "DATABASE_URL", Value: text(&s.Database, "URL"), secret: true, Meaning: "the Postgres to use", Default: "a private one in DIR/postgres"},
-		{Flag: "artifacts", Variable: "ASSIZE_ARTIFACTS", Value: text(&s.Artifacts, "PLACE"), Meaning: "where bytes are kept: a directory, or s3://BUCKET/PREFIX?region=R&endpoint=URL", Default: "DIR/artifacts"},
-		{Flag: "artifact-key-file", Variable: "ASSIZE_ARTIFACT_KEY_FILE", Value: text(&s.ArtifactKeyFile, "FILE"), Meaning: "the keys that they are encrypted with", Default: "DIR/artifact-key"},
-		{Variable: "ASSIZE_ARTIFACT_KEY", Value: text(&s.ArtifactKey, "KEYS"), secret: true, Meaning: "the keys themselves, instead of a file"},
-		{Flag: "organisation", Variable: "ASSIZE_ORGANISATION", Value: text(&s.Organisation, "NAME"), Meaning: "the organisation that a new database begins with"},
-		{Flag: "new-admin-token", Variable: "ASSIZE_NEW_ADMIN_TOKEN", Value: boolValue{&s.NewAdminToken}, Meaning: "make DIR/admin-token anew, and revoke the one before"},
-		{Flag: "oidc-issuer", Variable: "ASSIZE_OIDC_ISSUER", Value: text(&s.OIDCIssuer, "URL"), Meaning: "the OpenID Connect provider that people sign in with", Default: "they paste a token"},
-		{Flag: "oidc-client-id", Variable: "ASSIZE_OIDC_CLIENT_ID", Value: text(&s.OIDCClient, "ID"), Meaning: "how the provider knows this server"},
-		{Variable: "ASSIZE_OIDC_CLIENT_SECRET", Value: text(&s.OIDCSecret, "SECRET"), secret: true, Meaning: "and the secret that proves it"},
-		{Flag: "oidc-domains", Variable: "ASSIZE_OIDC_DOMAINS", Value: text(&s.OIDCDomains, "DOMAIN,..."), Meaning: "e-mail domains whose people may become users by signing in", Default: "only who was invited"},
-		{Variable: "ASSIZE_METRICS_TOKEN", Value: text(&s.MetricsToken, "TOKEN"), secret: true, Meaning: "the bearer token that /metrics wants", Default: "it answers this machine alone"},
-		{Flag: "log-format", Variable: "ASSIZE_LOG_FORMAT", Value: text(&s.LogFormat, "FORMAT"), Meaning: "of the log on standard error: text or json"},
-		{Variable: "OTEL_EXPORTER_OTLP_ENDPOINT", Value: text(&s.Traces, "URL"), Meaning: "the OTLP collector that traces are sent to, over HTTP; it and its kin are those of OpenTelemetry", Default: "no traces"},
-		{Flag: "drain", Variable: "ASSIZE_DRAIN", Value: durationValue{&s.Drain}, Meaning: "how long /readyz says no before a server that stops takes no more connections"},
-		{Flag: "grace", Variable: "ASSIZE_GRACE", Value: durationValue{&s.Grace}, Meaning: "how long requests have to end after that"},
+		{Flag: "data", Variable: "ASSIZE_DATA", Value: text(&s.Data, "DIR"), Meaning: "server data directory", Default: "the user's state directory"},
+		{Flag: "listen", Variable: "ASSIZE_LISTEN", Value: text(&s.Listen, "HOST:PORT"), Meaning: "address to listen on"},
+		{Flag: "public-url", Variable: "ASSIZE_PUBLIC_URL", Value: text(&s.PublicURL, "URL"), Meaning: "URL at which clients and browsers reach the server", Default: "https:// and the address of --listen"},
+		{Flag: "tls-cert", Variable: "ASSIZE_TLS_CERT", Value: text(&s.Certificate, "FILE"), Meaning: "TLS certificate (PEM), reloaded when it changes", Default: "issued by the local CA, DIR/ca.pem"},
+		{Flag: "tls-key", Variable: "ASSIZE_TLS_KEY", Value: text(&s.CertificateKey, "FILE"), Meaning: "TLS private key (PEM)"},
+		{Flag: "insecure-http", Variable: "ASSIZE_INSECURE_HTTP", Value: boolValue{&s.InsecureHTTP}, Meaning: "serve HTTP without TLS, for a local proxy (loopback only)"},
+		{Variable: "DATABASE_URL", Value: text(&s.Database, "URL"), secret: true, Meaning: "PostgreSQL connection URL", Default: "private instance in DIR/postgres"},
+		{Flag: "artifacts", Variable: "ASSIZE_ARTIFACTS", Value: text(&s.Artifacts, "LOCATION"), Meaning: "artifact store: a directory, or s3://BUCKET/PREFIX?region=R&endpoint=URL", Default: "DIR/artifacts"},
+		{Flag: "artifact-key-file", Variable: "ASSIZE_ARTIFACT_KEY_FILE", Value: text(&s.ArtifactKeyFile, "FILE"), Meaning: "file of encryption keys", Default: "DIR/artifact-key"},
+		{Variable: "ASSIZE_ARTIFACT_KEY", Value: text(&s.ArtifactKey, "KEYS"), secret: true, Meaning: "encryption keys, instead of a key file"},
+		{Flag: "organisation", Variable: "ASSIZE_ORGANISATION", Value: text(&s.Organisation, "NAME"), Meaning: "organisation to create in a new database"},
+		{Flag: "new-admin-token", Variable: "ASSIZE_NEW_ADMIN_TOKEN", Value: boolValue{&s.NewAdminToken}, Meaning: "replace DIR/admin-token and revoke the old token"},
+		{Flag: "oidc-issuer", Variable: "ASSIZE_OIDC_ISSUER", Value: text(&s.OIDCIssuer, "URL"), Meaning: "OpenID Connect issuer for single sign-on", Default: "sign in with a token"},
+		{Flag: "oidc-client-id", Variable: "ASSIZE_OIDC_CLIENT_ID", Value: text(&s.OIDCClient, "ID"), Meaning: "OpenID Connect client ID"},
+		{Variable: "ASSIZE_OIDC_CLIENT_SECRET", Value: text(&s.OIDCSecret, "SECRET"), secret: true, Meaning: "OpenID Connect client secret"},
+		{Flag: "oidc-domains", Variable: "ASSIZE_OIDC_DOMAINS", Value: text(&s.OIDCDomains, "DOMAIN,..."), Meaning: "email domains allowed to sign up without an invitation", Default: "invited users only"},
+		{Variable: "ASSIZE_METRICS_TOKEN", Value: text(&s.MetricsToken, "TOKEN"), secret: true, Meaning: "bearer token required by /metrics", Default: "local requests only"},
+		{Flag: "log-format", Variable: "ASSIZE_LOG_FORMAT", Value: text(&s.LogFormat, "FORMAT"), Meaning: "log format on standard error: text or json"},
+		{Variable: "OTEL_EXPORTER_OTLP_ENDPOINT", Value: text(&s.Traces, "URL"), Meaning: "OTLP/HTTP collector for traces; other OpenTelemetry variables also apply", Default: "no traces"},
+		{Flag: "drain", Variable: "ASSIZE_DRAIN", Value: durationValue{&s.Drain}, Meaning: "time that /readyz fails on shutdown before the listener closes"},
+		{Flag: "grace", Variable: "ASSIZE_GRACE", Value: durationValue{&s.Grace}, Meaning: "time allowed on shutdown for requests to finish"},
 	}
 }
 
 // ReadEnvironment sets what the variables say and chosen does not: flags are stronger.
 func (s *Settings) ReadEnvironment(environment func(string) string, chosen func(flag string) bool) error {
 	for _, setting := range s.Table() {
+		if setting.Flag != "" && chosen(setting.Flag) {
+			continue
+		}
 		text := environment(setting.Variable)
-		if text == "" || setting.Flag != "" && chosen(setting.Flag) {
+		if setting.Variable == identity.OrganisationVariable {
+			var err error
+			if text, err = identity.OrganisationFromEnv(environment); err != nil {
+				return err
+			}
+		}
+		if text == "" {
 			continue
 		}
 		if err := setting.Value.Set(text); err != nil {
-			return problem.New(api.Invalid, "%s cannot be read", setting.Variable).
+			return problem.New(api.Invalid, "invalid %s: must be a %s value", setting.Variable, strings.ToLower(setting.Value.Type())).
 				WithHint("%s: %s", setting.Variable, setting.Meaning)
 		}
 	}
@@ -161,11 +170,11 @@ func (s *Settings) Check() error {
 	}
 	switch {
 	case s.LogFormat != "text" && s.LogFormat != "json":
-		return problem.New(api.Invalid, "there is no log format %q", s.LogFormat).WithHint("--log-format text, or --log-format json")
+		return problem.New(api.Invalid, "invalid --log-format %q: must be text or json", s.LogFormat).WithHint("--log-format text, or --log-format json")
 	case s.Drain < 0 || s.Grace < 0:
-		return problem.New(api.Invalid, "--drain and --grace are times to wait, and not negative").WithHint("--drain 10s --grace 60s")
+		return problem.New(api.Invalid, "invalid --drain %s or --grace %s: both must be 0 or greater", s.Drain, s.Grace).WithHint("--drain 10s --grace 60s")
 	case s.MetricsToken != "" && len(s.MetricsToken) < 16:
-		return problem.New(api.Invalid, "ASSIZE_METRICS_TOKEN is too short to keep anybody out").WithHint("for example: ASSIZE_METRICS_TOKEN=$(head -c 24 /dev/urandom | base64)")
+		return problem.New(api.Invalid, "invalid ASSIZE_METRICS_TOKEN: must be at least 16 characters").WithHint("for example: ASSIZE_METRICS_TOKEN=$(head -c 24 /dev/urandom | base64)")
 	}
 	return identity.OrganisationName().Check(s.Organisation)
 }
@@ -174,19 +183,19 @@ func (s *Settings) checkAddress() error {
 	if s.Data == "" || !filepath.IsAbs(s.Data) {
 		dir, err := filepath.Abs(s.Data)
 		if s.Data == "" || err != nil {
-			return problem.New(api.Invalid, "there is no directory for the server's data").WithHint("--data /var/lib/assize")
+			return problem.New(api.Invalid, "no data directory is set").WithHint("--data /var/lib/assize")
 		}
 		s.Data = dir
 	}
 	if _, _, err := net.SplitHostPort(s.Listen); err != nil {
-		return problem.New(api.Invalid, "--listen %s is no host and port", s.Listen).WithHint("--listen localhost:8443, or --listen 0.0.0.0:8443 for all addresses of this machine")
+		return problem.New(api.Invalid, "invalid --listen %q: must be HOST:PORT", s.Listen).WithHint("--listen localhost:8443, or --listen 0.0.0.0:8443 for all addresses of this machine")
 	}
 	if s.PublicURL == "" {
 		return nil
 	}
 	u, err := url.Parse(s.PublicURL)
 	if err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http" || strings.Trim(u.Path, "/") != "" || u.RawQuery != "" || u.User != nil {
-		return problem.New(api.Invalid, "the public URL is not one of a whole host").WithHint("--public-url https://assize.example.com")
+		return problem.New(api.Invalid, "invalid --public-url: must have only a scheme, a host and an optional port").WithHint("--public-url https://assize.example.com")
 	}
 	s.PublicURL = u.Scheme + "://" + u.Host
 	return nil
@@ -195,14 +204,14 @@ func (s *Settings) checkAddress() error {
 func (s *Settings) checkTransport() error {
 	switch {
 	case (s.Certificate == "") != (s.CertificateKey == ""):
-		return problem.New(api.Invalid, "a certificate and its key go together").WithHint("--tls-cert server.pem --tls-key server-key.pem")
+		return problem.New(api.Invalid, "--tls-cert and --tls-key must be set together").WithHint("--tls-cert server.pem --tls-key server-key.pem")
 	case s.InsecureHTTP && s.Certificate != "":
-		return problem.New(api.Invalid, "--insecure-http and a certificate contradict each other").WithHint("leave out --insecure-http")
+		return problem.New(api.Invalid, "--insecure-http cannot be combined with --tls-cert").WithHint("remove --insecure-http")
 	case s.InsecureHTTP && !loopback(s.Listen):
-		return problem.New(api.Invalid, "without TLS, tokens and states could be read on the way: --insecure-http is for localhost").
+		return problem.New(api.Invalid, "invalid --listen %q with --insecure-http: only loopback addresses may be served without TLS", s.Listen).
 			WithHint("--listen localhost:8080 --insecure-http behind a proxy on this machine, or --tls-cert and --tls-key")
 	case s.Certificate == "" && !s.InsecureHTTP && unspecified(s.Listen):
-		return problem.New(api.Invalid, "nobody knows for which name the certificate should be when the server listens on %s", s.Listen).
+		return problem.New(api.Invalid, "cannot issue a certificate for --listen %s: a host name is required", s.Listen).
 			WithHint("--tls-cert server.pem --tls-key server-key.pem, or name the host: --listen assize.example.com:8443")
 	}
 	return nil
@@ -212,18 +221,18 @@ func (s *Settings) checkTransport() error {
 // with other replicas: a key that each makes for itself opens nothing of the others'.
 func (s *Settings) checkDatabase() error {
 	if s.ArtifactKey != "" && s.ArtifactKeyFile != "" {
-		return problem.New(api.Invalid, "both a key file and ASSIZE_ARTIFACT_KEY are set, and only one can be meant").WithHint("unset ASSIZE_ARTIFACT_KEY")
+		return problem.New(api.Invalid, "--artifact-key-file cannot be combined with ASSIZE_ARTIFACT_KEY").WithHint("unset ASSIZE_ARTIFACT_KEY")
 	}
 	if s.Database == "" {
 		return nil
 	}
 	if s.Artifacts == "" {
-		return problem.New(api.Invalid, "with DATABASE_URL, the place of the artifacts must be named: all replicas share it").
+		return problem.New(api.Invalid, "DATABASE_URL requires an artifact store that all replicas share").
 			WithHint("ASSIZE_ARTIFACTS=s3://bucket/prefix, or --artifacts /srv/assize/artifacts")
 	}
 	if s.ArtifactKey == "" && s.ArtifactKeyFile == "" {
-		return problem.New(api.Invalid, "with DATABASE_URL, the key of the artifacts must be given: all replicas share it").
-			WithHint("--artifact-key-file artifacts.key; docs/artifacts.md, rule 8, says how to make one")
+		return problem.New(api.Invalid, "DATABASE_URL requires an artifact key that all replicas share").
+			WithHint("--artifact-key-file artifacts.key; to generate a key, see docs/artifacts.md")
 	}
 	return nil
 }
@@ -237,21 +246,21 @@ func (s *Settings) checkSignIn() error {
 	}
 	switch {
 	case set == 0 && s.OIDCDomains != "":
-		return problem.New(api.Invalid, "--oidc-domains says who may sign in, and there is no provider to sign in with").WithHint("--oidc-issuer https://accounts.example.com")
+		return problem.New(api.Invalid, "--oidc-domains requires --oidc-issuer").WithHint("--oidc-issuer https://accounts.example.com")
 	case set != 0 && set != 3:
-		return problem.New(api.Invalid, "to sign in with OpenID Connect needs an issuer, a client id and a client secret").
+		return problem.New(api.Invalid, "OpenID Connect requires an issuer, a client ID and a client secret").
 			WithHint("set ASSIZE_OIDC_ISSUER, ASSIZE_OIDC_CLIENT_ID and ASSIZE_OIDC_CLIENT_SECRET")
 	case set == 0:
 		return nil
 	}
 	issuer, err := url.Parse(s.OIDCIssuer)
 	if err != nil || issuer.Host == "" || issuer.Scheme != "https" && (issuer.Scheme != "http" || !localName(issuer.Host)) {
-		return problem.New(api.Invalid, "the issuer is no https:// URL, so nobody knows who it is").WithHint("--oidc-issuer https://accounts.example.com")
+		return problem.New(api.Invalid, "invalid --oidc-issuer: must be an https:// URL").WithHint("--oidc-issuer https://accounts.example.com")
 	}
 	for _, d := range s.domains() {
 		if !domain.MatchString(d) {
-			return problem.New(api.Invalid, "--oidc-domains has something that is no domain of e-mail addresses").
-				WithHint("--oidc-domains example.com,example.org: each is meant to the letter, without those below it")
+			return problem.New(api.Invalid, "invalid --oidc-domains %q: must be a comma-separated list of email domains", s.OIDCDomains).
+				WithHint("--oidc-domains example.com,example.org (exact matches; subdomains are not included)")
 		}
 	}
 	return nil

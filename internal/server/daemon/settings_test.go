@@ -19,7 +19,7 @@ func table() string {
 	s := Defaults(func(string) string { return "" })
 	s.Data = ""
 	var b strings.Builder
-	b.WriteString("| flag | variable | default | meaning |\n|---|---|---|---|\n")
+	b.WriteString("| Flag | Environment variable | Default | Meaning |\n|---|---|---|---|\n")
 	for _, row := range s.Table() {
 		name := func(text string) string {
 			if text == "" {
@@ -88,30 +88,30 @@ func TestCheck(t *testing.T) {
 	}{
 		"nothing said":       {nil, ""},
 		"production":         {func(s *Settings) { shared(s); s.Listen, s.Certificate, s.CertificateKey = ":443", "c", "k" }, ""},
-		"no port":            {func(s *Settings) { s.Listen = "localhost" }, "no host and port"},
-		"no address":         {func(s *Settings) { s.Listen = "0.0.0.0:443" }, "for which name"},
-		"any address":        {func(s *Settings) { s.Listen = ":443" }, "for which name"},
+		"no port":            {func(s *Settings) { s.Listen = "localhost" }, "must be HOST:PORT"},
+		"no address":         {func(s *Settings) { s.Listen = "0.0.0.0:443" }, "a host name is required"},
+		"any address":        {func(s *Settings) { s.Listen = ":443" }, "a host name is required"},
 		"http, loopback":     {func(s *Settings) { s.Listen, s.InsecureHTTP = "127.0.0.1:80", true }, ""},
 		"http, loopback 6":   {func(s *Settings) { s.Listen, s.InsecureHTTP = "[::1]:80", true }, ""},
 		"http, network":      {func(s *Settings) { s.Listen, s.InsecureHTTP = "10.0.0.1:80", true }, "without TLS"},
 		"http, like a name":  {func(s *Settings) { s.Listen, s.InsecureHTTP = "localhost.example.com:80", true }, "without TLS"},
-		"no key":             {func(s *Settings) { s.Certificate = "c" }, "go together"},
-		"shared, no place":   {func(s *Settings) { shared(s); s.Artifacts = "" }, "place of the artifacts"},
-		"shared, no key":     {func(s *Settings) { shared(s); s.ArtifactKeyFile = "" }, "key of the artifacts"},
-		"two keys":           {func(s *Settings) { s.ArtifactKey, s.ArtifactKeyFile = "a", "b" }, "only one"},
-		"a URL with a path":  {func(s *Settings) { s.PublicURL = "https://example.com/assize" }, "whole host"},
-		"a URL of a user":    {func(s *Settings) { s.PublicURL = "https://ann@example.com" }, "whole host"},
+		"no key":             {func(s *Settings) { s.Certificate = "c" }, "must be set together"},
+		"shared, no place":   {func(s *Settings) { shared(s); s.Artifacts = "" }, "requires an artifact store"},
+		"shared, no key":     {func(s *Settings) { shared(s); s.ArtifactKeyFile = "" }, "requires an artifact key"},
+		"two keys":           {func(s *Settings) { s.ArtifactKey, s.ArtifactKeyFile = "a", "b" }, "cannot be combined with ASSIZE_ARTIFACT_KEY"},
+		"a URL with a path":  {func(s *Settings) { s.PublicURL = "https://example.com/assize" }, "invalid --public-url"},
+		"a URL of a user":    {func(s *Settings) { s.PublicURL = "https://ann@example.com" }, "invalid --public-url"},
 		"a URL with a slash": {func(s *Settings) { s.PublicURL = "https://example.com/" }, ""},
 		"half a provider":    {func(s *Settings) { s.OIDCIssuer = "https://id.example.com" }, "client secret"},
-		"http provider":      {func(s *Settings) { oidc(s); s.OIDCIssuer = "http://id.example.com" }, "no https"},
+		"http provider":      {func(s *Settings) { oidc(s); s.OIDCIssuer = "http://id.example.com" }, "must be an https"},
 		"a provider":         {func(s *Settings) { oidc(s); s.OIDCDomains = "example.com, example.org" }, ""},
-		"all domains":        {func(s *Settings) { oidc(s); s.OIDCDomains = "*" }, "no domain"},
-		"an address":         {func(s *Settings) { oidc(s); s.OIDCDomains = "ann@example.com" }, "no domain"},
-		"domains alone":      {func(s *Settings) { s.OIDCDomains = "example.com" }, "no provider"},
-		"format":             {func(s *Settings) { s.LogFormat = "xml" }, "log format"},
+		"all domains":        {func(s *Settings) { oidc(s); s.OIDCDomains = "*" }, "invalid --oidc-domains"},
+		"an address":         {func(s *Settings) { oidc(s); s.OIDCDomains = "ann@example.com" }, "invalid --oidc-domains"},
+		"domains alone":      {func(s *Settings) { s.OIDCDomains = "example.com" }, "requires --oidc-issuer"},
+		"format":             {func(s *Settings) { s.LogFormat = "xml" }, "invalid --log-format"},
 		"organisation":       {func(s *Settings) { s.Organisation = "../etc" }, "organisation"},
-		"short token":        {func(s *Settings) { s.MetricsToken = "x" }, "too short"},
-		"back in time":       {func(s *Settings) { s.Grace = -1 }, "not negative"},
+		"short token":        {func(s *Settings) { s.MetricsToken = "x" }, "at least 16"},
+		"back in time":       {func(s *Settings) { s.Grace = -1 }, "0 or greater"},
 	} {
 		s := settings(c.change)
 		err := s.Check()
@@ -182,6 +182,27 @@ func TestDefaultData(t *testing.T) {
 		env["XDG_STATE_HOME"] = c.state
 		if got := defaultData(get, c.uid); got != c.want {
 			t.Errorf("%+v: %s", c, got)
+		}
+	}
+}
+
+func TestOrganizationVariable(t *testing.T) {
+	for _, c := range []struct {
+		withS, withZ string
+		flag         bool
+		want         string // "" for an error
+	}{
+		{"", "acme", false, "acme"},
+		{"acme", "", false, "acme"},
+		{"acme", "acme", false, "acme"},
+		{"acme", "other", false, ""},
+		{"acme", "other", true, "default"},
+	} {
+		env := map[string]string{"ASSIZE_ORGANISATION": c.withS, "ASSIZE_ORGANIZATION": c.withZ}
+		s := settings(nil)
+		err := s.ReadEnvironment(func(name string) string { return env[name] }, func(string) bool { return c.flag })
+		if (err != nil) != (c.want == "") || err == nil && s.Organisation != c.want {
+			t.Errorf("%+v: got %q, %v", c, s.Organisation, err)
 		}
 	}
 }

@@ -33,7 +33,7 @@ func newTracer(ctx context.Context, collector string) (*tracer, error) {
 	}
 	exporter, err := otlptracehttp.New(ctx, otlptracehttp.WithEndpointURL(strings.TrimRight(collector, "/")+"/v1/traces"))
 	if err != nil {
-		return nil, problem.New(api.Invalid, "traces cannot be sent: %w", err).WithHint("OTEL_EXPORTER_OTLP_ENDPOINT=http://localhost:4318")
+		return nil, problem.New(api.Invalid, "cannot configure trace export: %w", err).WithHint("OTEL_EXPORTER_OTLP_ENDPOINT=http://localhost:4318")
 	}
 	provider := sdktrace.NewTracerProvider(sdktrace.WithBatcher(exporter),
 		sdktrace.WithResource(resource.NewSchemaless(attribute.String("service.name", "assize"))))

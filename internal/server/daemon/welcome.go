@@ -26,19 +26,19 @@ func (s *Server) Welcome(w io.Writer) {
 		fmt.Fprintf(w, "  export SSL_CERT_FILE=%s\n", quoted(filepath.Join(s.settings.Data, fileAuthority)))
 	}
 	if s.settings.InsecureHTTP {
-		fmt.Fprintf(w, "  # clients want HTTPS: point them to the proxy that speaks it\n")
+		fmt.Fprintf(w, "  # clients require HTTPS: point them at your TLS proxy\n")
 	}
 	fmt.Fprintf(w, "  tofu login %s\n\n", host)
 	if s.adminFile != "" {
-		fmt.Fprintf(w, "The token that it asks for is in %s. Without a browser, and for the commands of assize:\n\n", s.adminFile)
+		fmt.Fprintf(w, "When prompted, paste the token from %s. To log in without a browser, or to use assize commands:\n\n", s.adminFile)
 		fmt.Fprintf(w, "  assize login %s --token-file %s --tofu\n", s.URL(), quoted(s.adminFile))
 		fmt.Fprintf(w, "  env \"TF_TOKEN_%s=$(cat %s)\" tofu init     # for one command\n\n", tokenName(host), quoted(s.adminFile))
 	}
-	fmt.Fprintf(w, "A configuration keeps its state here with:\n\n")
+	fmt.Fprintf(w, "To store state on this server, add this to your configuration:\n\n")
 	fmt.Fprintf(w, "  terraform {\n    cloud {\n      hostname     = %q\n      organization = %q\n      workspaces {\n        name = \"demo\"\n      }\n    }\n  }\n\n",
 		host, s.settings.Organisation)
-	fmt.Fprintf(w, "Who you are, and how others come: assize whoami, assize member --help.\n")
-	fmt.Fprintf(w, "Stop with Ctrl-C. Everything is in %s.\n", s.settings.Data)
+	fmt.Fprintf(w, "To see your roles or add users: assize whoami, assize member --help.\n")
+	fmt.Fprintf(w, "Stop with Ctrl-C. Data is stored in %s.\n", s.settings.Data)
 }
 
 // tokenName is the part of the variable TF_TOKEN_... that names a host. A shell

@@ -21,7 +21,7 @@ func (s *Server) work(ctx context.Context) {
 	s.working.Go(func() {
 		for wait(ctx, 0); ctx.Err() == nil; wait(ctx, time.Second) {
 			if err := s.store.Work(ctx); err != nil {
-				s.log.Error("jobs are not done", "error", err)
+				s.log.Error("job worker failed", "error", err)
 			}
 		}
 	})
@@ -29,7 +29,7 @@ func (s *Server) work(ctx context.Context) {
 		for wait(ctx, firstSweep); ctx.Err() == nil; wait(ctx, sweepEvery) {
 			swept, err := s.control.Sweep(ctx, control.SweepGrace)
 			if err != nil {
-				s.log.Error("artifacts are not swept", "error", err)
+				s.log.Error("artifact sweep failed", "error", err)
 				continue
 			}
 			s.log.Info("swept", "artifacts", swept.Artifacts, "bodies", swept.Bodies)

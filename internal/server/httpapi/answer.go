@@ -24,7 +24,7 @@ type stream struct {
 
 // noSuchThing is the answer about a path that leads nowhere.
 func noSuchThing() *problem.Error {
-	return problem.New(api.NotFound, "there is nothing at this path").WithHint("/openapi.yaml lists what there is")
+	return problem.New(api.NotFound, "path not found").WithHint("see /openapi.yaml for the available endpoints")
 }
 
 // writeDocument sends an answer. After an error nothing was sent yet.
@@ -47,7 +47,7 @@ func writeDocument(w http.ResponseWriter, status int, doc any) error {
 // writeError sends what went wrong. What is no problem is not shown: it may quote
 // anything.
 func writeError(w http.ResponseWriter, err error) {
-	doc := v1.Error{Code: problem.Code(err), Message: "something went wrong in the server; its log says what"}
+	doc := v1.Error{Code: problem.Code(err), Message: "internal server error; see the server log"}
 	var p *problem.Error
 	if errors.As(err, &p) {
 		doc.Message, doc.Hint = p.Message, p.Hint

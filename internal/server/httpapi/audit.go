@@ -16,9 +16,9 @@ import (
 
 func (s *server) audit() []endpoint {
 	return []endpoint{
-		answering("The audit log of an organisation, the newest entry first", identity.AuditRead, s.listAudit),
-		answering("The whole audit log as JSON Lines, the oldest entry first, for assize audit verify", identity.AuditRead, s.exportAudit).sending("application/jsonl"),
-		answering("The newest entry of the audit log, to be noted elsewhere", identity.AuditRead, s.headAudit),
+		answering("List an organisation's audit entries, newest first", identity.AuditRead, s.listAudit),
+		answering("Export the audit log as JSON Lines, oldest first, for assize audit verify", identity.AuditRead, s.exportAudit).sending("application/jsonl"),
+		answering("Get the newest audit entry, to record for later verification", identity.AuditRead, s.headAudit),
 	}
 }
 
@@ -35,7 +35,7 @@ func (s *server) listAudit(ctx context.Context, who identity.Principal, in v1.Li
 	before := int64(math.MaxInt64)
 	if c.after != "" {
 		if before, err = strconv.ParseInt(c.after, 10, 64); err != nil {
-			return v1.Page[v1.AuditEntry]{}, problem.New(api.Invalid, "this is no cursor of an audit log")
+			return v1.Page[v1.AuditEntry]{}, problem.New(api.Invalid, "invalid audit log cursor")
 		}
 	}
 	found, err := s.entriesBefore(ctx, who, in.Organisation, before, c.more())
@@ -63,7 +63,7 @@ func (s *server) headAudit(ctx context.Context, who identity.Principal, in v1.He
 		return v1.AuditHead{}, err
 	}
 	if len(newest) == 0 {
-		return v1.AuditHead{}, problem.New(api.Internal, "the audit log of the organisation is empty, which it never is")
+		return v1.AuditHead{}, problem.New(api.Internal, "the organisation's audit log is unexpectedly empty")
 	}
 	e := newest[0]
 	return v1.AuditHead{Sequence: e.Sequence, At: e.At, Digest: e.Digest}, nil

@@ -10,8 +10,8 @@ import (
 
 func (s *server) deleted() []endpoint {
 	return []endpoint{
-		answering("The stacks of an organisation that were deleted with a state, the newest first", identity.OrganisationAdmin, s.listDeleted),
-		answering("The last state of a stack that was deleted", identity.OrganisationAdmin, s.downloadDeleted),
+		answering("List deleted stacks that had state, newest first", identity.OrganisationAdmin, s.listDeleted),
+		answering("Download a deleted stack's last state", identity.OrganisationAdmin, s.downloadDeleted),
 	}
 }
 

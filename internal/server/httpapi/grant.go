@@ -14,13 +14,13 @@ import (
 
 func (s *server) grants() []endpoint {
 	return []endpoint{
-		answering("Whose token this is, and what they may", "", s.whoami),
-		answering("Who may what in an organisation, a project or a stack, for those who see that", identity.StackRead, s.listGrants),
-		answering("Give a user or a team a role, of those that the caller has there; for a project it needs project:admin, for the organisation organisation:admin", identity.StackAdmin, s.giveGrant),
-		answering("Take a role away, which needs what giving it does", identity.StackAdmin, s.takeGrant),
-		answering("Who administers the server", identity.SiteAdmin, s.listAdministrators),
-		answering("Let a user administer the server", identity.SiteAdmin, s.appoint),
-		answering("Let a user administer the server no longer", identity.SiteAdmin, s.dismiss),
+		answering("Get the caller's identity and roles", "", s.whoami),
+		answering("List the visible grants on an organisation, project or stack", identity.StackRead, s.listGrants),
+		answering("Grant a role no higher than the caller's; requires project:admin on a project and organisation:admin on the organisation", identity.StackAdmin, s.giveGrant),
+		answering("Revoke a role; requires the same permissions as granting it", identity.StackAdmin, s.takeGrant),
+		answering("List site administrators", identity.SiteAdmin, s.listAdministrators),
+		answering("Add a site administrator", identity.SiteAdmin, s.appoint),
+		answering("Remove a site administrator", identity.SiteAdmin, s.dismiss),
 	}
 }
 
@@ -84,7 +84,7 @@ func (p place) scope(ctx context.Context, v *postgres.View, who identity.Princip
 	at := identity.Scope{Organisation: o.ID}
 	switch {
 	case p.project != "" && p.stack != "":
-		return at, problem.New(api.Invalid, "a role is given for a project or for a stack").WithHint("name the stack alone: it is in one project")
+		return at, problem.New(api.Invalid, "project and stack cannot both be set").WithHint("specify only the stack; it determines the project")
 	case p.stack != "":
 		k, err := v.Stack(ctx, who, p.stack)
 		if err == nil && k.Organisation != o.ID {
@@ -103,7 +103,7 @@ func (p place) scope(ctx context.Context, v *postgres.View, who identity.Princip
 
 // elsewhere is the answer about what another organisation has.
 func elsewhere() *problem.Error {
-	return problem.New(api.NotFound, "there is no such thing in this organisation, or you may not see it")
+	return problem.New(api.NotFound, "resource not found in this organisation, or you do not have access")
 }
 
 func (s *server) listGrants(ctx context.Context, who identity.Principal, in v1.ListGrants) (v1.Page[v1.Grant], error) {
@@ -154,8 +154,8 @@ func holder(id string) error {
 	if identity.IsID(identity.UserID, id) || identity.IsID(identity.TeamID, id) {
 		return nil
 	}
-	return problem.New(api.Invalid, "this is the id of neither a user nor a team").
-		WithHint("it begins with %s or %s; a token gets its role when it is made", identity.UserID, identity.TeamID)
+	return problem.New(api.Invalid, "invalid holder: must be a user or team ID").
+		WithHint("the ID must start with %s or %s; a token's role is set when it is created", identity.UserID, identity.TeamID)
 }
 
 func (s *server) takeGrant(ctx context.Context, who identity.Principal, in v1.TakeGrant) (nothing, error) {

@@ -125,7 +125,7 @@ func (s *server) postState(w http.ResponseWriter, r *http.Request, who identity.
 	if said := r.Header.Get("Content-MD5"); said != "" {
 		sum, err := base64.StdEncoding.DecodeString(said)
 		if err != nil {
-			return problem.New(api.Invalid, "the header Content-MD5 is no base64")
+			return problem.New(api.Invalid, "invalid Content-MD5 header: must be base64")
 		}
 		q.MD5 = hex.EncodeToString(sum)
 	}
@@ -149,8 +149,8 @@ func (s *server) deleteState(w http.ResponseWriter, r *http.Request, who identit
 	case err != nil:
 		return err
 	}
-	return problem.New(api.Refused, "a state is not deleted: its versions are kept").
-		WithHint("destroy what is in it, or delete the stack")
+	return problem.New(api.Refused, "cannot delete state: its versions are retained").
+		WithHint("destroy its resources, or delete the stack")
 }
 
 // lockMax is the size of the document of a lock, in bytes.
@@ -165,7 +165,7 @@ func lockOf(r *http.Request) (document []byte, id string, err error) {
 	}
 	// What is no text would be kept without its id, and be nobody's to write with.
 	if err != nil || lock.ID == "" || !utf8.Valid(document) {
-		return nil, "", problem.New(api.Invalid, "the body is no lock: it is a JSON object with an ID, of at most %d bytes", lockMax)
+		return nil, "", problem.New(api.Invalid, "invalid lock: must be a JSON object with an ID, of at most %d bytes", lockMax)
 	}
 	return document, lock.ID, nil
 }

@@ -11,10 +11,10 @@ import (
 
 func (s *server) locks() []endpoint {
 	return []endpoint{
-		answering("Whether a stack is locked, by whom, since when and why", identity.StackRead, s.showLock),
-		making("Take the lock of a stack", identity.StateLock, s.takeLock),
-		answering("Give back one's own lock", identity.StateLock, s.releaseLock),
-		answering("Break the lock of a stack; one's own needs only state:lock", identity.StateForceUnlock, s.breakLock),
+		answering("Get a stack's lock, with its holder, time and reason", identity.StackRead, s.showLock),
+		making("Lock a stack", identity.StateLock, s.takeLock),
+		answering("Release the caller's lock", identity.StateLock, s.releaseLock),
+		answering("Force-unlock a stack; the caller's own lock requires only state:lock", identity.StateForceUnlock, s.breakLock),
 	}
 }
 

@@ -12,16 +12,16 @@ import (
 
 func (s *server) members() []endpoint {
 	return []endpoint{
-		answering("The members of an organisation, and who is invited", identity.OrganisationRead, s.listMembers),
-		making("Invite whoever proves that an address is theirs", identity.OrganisationAdmin, s.inviteMember),
-		making("Make a user, for a server without a provider; it needs site:admin as well, and shows a token this once", identity.OrganisationAdmin, s.createMember),
-		answering("End a membership or an invitation", identity.OrganisationAdmin, s.removeMember),
-		answering("The teams of an organisation", identity.OrganisationRead, s.listTeams),
-		making("Make a team", identity.TeamAdmin, s.createTeam),
-		answering("The team with this id", identity.OrganisationRead, s.showTeam),
+		answering("List an organisation's members and invitations", identity.OrganisationRead, s.listMembers),
+		making("Invite a user by email address", identity.OrganisationAdmin, s.inviteMember),
+		making("Create a user without single sign-on; also requires site:admin, and returns the first token once", identity.OrganisationAdmin, s.createMember),
+		answering("Remove a member or cancel an invitation", identity.OrganisationAdmin, s.removeMember),
+		answering("List an organisation's teams", identity.OrganisationRead, s.listTeams),
+		making("Create a team", identity.TeamAdmin, s.createTeam),
+		answering("Get a team by ID", identity.OrganisationRead, s.showTeam),
 		answering("Delete a team with its roles and tokens", identity.TeamAdmin, s.deleteTeam),
-		answering("Add somebody to a team", identity.TeamAdmin, s.addToTeam),
-		answering("Take somebody out of a team", identity.TeamAdmin, s.removeFromTeam),
+		answering("Add a user to a team", identity.TeamAdmin, s.addToTeam),
+		answering("Remove a user from a team", identity.TeamAdmin, s.removeFromTeam),
 	}
 }
 

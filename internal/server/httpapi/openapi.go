@@ -25,7 +25,7 @@ type openAPI struct {
 // OpenAPI is the OpenAPI 3.1 document of the endpoints, as YAML (docs/api.md, rule 7).
 func OpenAPI() ([]byte, error) {
 	schemas := httpbind.Schemas{}
-	failure := map[string]any{"description": "it did not work", "content": content("application/json", schemas.Of(reflect.TypeFor[v1.Error]()))}
+	failure := map[string]any{"description": "Error", "content": content("application/json", schemas.Of(reflect.TypeFor[v1.Error]()))}
 	paths := map[string]map[string]any{}
 	for _, e := range (&server{}).endpoints() {
 		method, path, _ := strings.Cut(e.route, " ")
@@ -39,7 +39,7 @@ func OpenAPI() ([]byte, error) {
 	to.SetIndent(2)
 	err := to.Encode(openAPI{
 		Version:  "3.1.0",
-		Info:     map[string]any{"title": "Assize", "version": "1", "description": "The native API of a server of Assize. docs/api.md says its rules."},
+		Info:     map[string]any{"title": "Assize", "version": "1", "description": "The native API of an Assize server. See docs/api.md for authentication, errors and pagination."},
 		Security: []any{map[string]any{"token": []string{}}},
 		Paths:    paths,
 		Components: map[string]any{

@@ -11,13 +11,13 @@ import (
 
 func (s *server) organisations() []endpoint {
 	return []endpoint{
-		answering("The organisations of the caller", "", s.listOrganisations),
-		making("Make an organisation, which the caller owns then", identity.SiteAdmin, s.createOrganisation),
-		answering("The organisation with this name", identity.OrganisationRead, s.showOrganisation),
-		answering("Delete an organisation with all that is in it; not while a stack has a state", identity.OrganisationAdmin, s.deleteOrganisation),
-		answering("The projects of an organisation that the caller may see", identity.ProjectRead, s.listProjects),
-		making("Make a project", identity.ProjectAdmin, s.createProject),
-		answering("Delete a project that no stack is in", identity.ProjectAdmin, s.deleteProject),
+		answering("List the caller's organisations", "", s.listOrganisations),
+		making("Create an organisation owned by the caller", identity.SiteAdmin, s.createOrganisation),
+		answering("Get an organisation by name", identity.OrganisationRead, s.showOrganisation),
+		answering("Delete an organisation and its contents; fails while a stack has state", identity.OrganisationAdmin, s.deleteOrganisation),
+		answering("List the projects visible to the caller", identity.ProjectRead, s.listProjects),
+		making("Create a project", identity.ProjectAdmin, s.createProject),
+		answering("Delete an empty project", identity.ProjectAdmin, s.deleteProject),
 	}
 }
 

@@ -26,8 +26,8 @@ type cursor struct {
 func paging(p v1.Paging) (cursor, error) {
 	after, err := base64.RawURLEncoding.DecodeString(p.Cursor)
 	if err != nil || strings.ToValidUTF8(string(after), "") != string(after) || strings.Contains(string(after), "\x00") {
-		return cursor{}, problem.New(api.Invalid, "this is no cursor").
-			WithHint("take it from the field next of the page before, or leave it out for the first page")
+		return cursor{}, problem.New(api.Invalid, "invalid cursor").
+			WithHint("use the next field of the previous page, or omit the cursor for the first page")
 	}
 	c := cursor{after: string(after), limit: p.Limit}
 	if c.limit == 0 {

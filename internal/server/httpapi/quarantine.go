@@ -10,10 +10,10 @@ import (
 
 func (s *server) quarantine() []endpoint {
 	return []endpoint{
-		answering("The bytes that were refused as versions of a stack, the newest first", identity.StateRecover, s.listQuarantine),
-		answering("Some bytes that were refused, without them", identity.StateRecover, s.showQuarantined),
-		answering("The bytes that were refused", identity.StateRecover, s.downloadQuarantined),
-		making("Make bytes that were refused the current version, under one's own lock", identity.StateRecover, s.importQuarantined),
+		answering("List a stack's quarantined state uploads, newest first", identity.StateRecover, s.listQuarantine),
+		answering("Get a quarantined upload's metadata", identity.StateRecover, s.showQuarantined),
+		answering("Download a quarantined upload", identity.StateRecover, s.downloadQuarantined),
+		making("Import a quarantined upload as the current state; the caller must hold the lock", identity.StateRecover, s.importQuarantined),
 	}
 }
 

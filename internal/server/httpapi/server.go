@@ -1,6 +1,5 @@
-// Package httpapi speaks the native API of a server: /v1 in JSON, and the OpenAPI
-// document of it, which is derived from the endpoints. It translates and decides
-// nothing.
+// Package httpapi serves the native /v1 API, its generated OpenAPI document and the
+// http state backend. Authorization is left to the store.
 package httpapi
 
 import (

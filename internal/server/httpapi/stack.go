@@ -12,10 +12,10 @@ import (
 
 func (s *server) stacks() []endpoint {
 	return []endpoint{
-		answering("The stacks of an organisation that the caller may see, by name", identity.StackRead, s.listStacks),
-		making("Make a stack", identity.StackAdmin, s.createStack),
-		answering("The stack with this name", identity.StackRead, s.findStack),
-		answering("The stack with this id", identity.StackRead, s.showStack),
+		answering("List the stacks visible to the caller, sorted by name", identity.StackRead, s.listStacks),
+		making("Create a stack", identity.StackAdmin, s.createStack),
+		answering("Get a stack by name", identity.StackRead, s.findStack),
+		answering("Get a stack by ID", identity.StackRead, s.showStack),
 		answering("Delete a stack and all versions of its state", identity.StackAdmin, s.deleteStack),
 	}
 }
@@ -63,7 +63,7 @@ func (s *server) createStack(ctx context.Context, who identity.Principal, in v1.
 func projectOf(ctx context.Context, u *postgres.Update, who identity.Principal, organisation, named string) (string, error) {
 	p, err := u.Project(ctx, who, named)
 	if err == nil && p.Organisation != organisation {
-		err = problem.New(api.NotFound, "the project is of another organisation").
+		err = problem.New(api.NotFound, "the project belongs to another organisation").
 			WithHint("GET /v1/organisations/ORGANISATION/projects lists those of this one")
 	}
 	return p.ID, err

@@ -18,13 +18,13 @@ import (
 
 func (s *server) states() []endpoint {
 	return []endpoint{
-		answering("The versions of the state of a stack, the newest first", identity.StackRead, s.listStateVersions),
-		answering("One version, without its bytes", identity.StackRead, s.showStateVersion),
-		answering("The version that counts, without its bytes", identity.StackRead, s.currentState),
-		answering("The bytes of a version", identity.StateRead, s.downloadState),
-		making("Write a new version, under one's own lock", identity.StateWrite, s.pushState),
-		making("Take over a state that was kept elsewhere", identity.StateRecover, s.importState),
-		making("Go back to an earlier version, under one's own lock", identity.StateRecover, s.rollbackState),
+		answering("List a stack's state versions, newest first", identity.StackRead, s.listStateVersions),
+		answering("Get a state version's metadata", identity.StackRead, s.showStateVersion),
+		answering("Get the current state version's metadata", identity.StackRead, s.currentState),
+		answering("Download a state version", identity.StateRead, s.downloadState),
+		making("Write a state version; the caller must hold the lock", identity.StateWrite, s.pushState),
+		making("Import state from another backend", identity.StateRecover, s.importState),
+		making("Roll back to an earlier state version; the caller must hold the lock", identity.StateRecover, s.rollbackState),
 	}
 }
 
@@ -60,8 +60,8 @@ func moment(c cursor) (at time.Time, id string, err error) {
 	}
 	text, id, _ := strings.Cut(c.after, " ")
 	if at, err = time.Parse(fixedTime, text); err != nil {
-		return at, "", problem.New(api.Invalid, "this is no cursor of this list").
-			WithHint("take it from the field next of the page before, or leave it out for the first page")
+		return at, "", problem.New(api.Invalid, "invalid cursor for this list").
+			WithHint("use the next field of the previous page, or omit the cursor for the first page")
 	}
 	return at, id, nil
 }

@@ -13,8 +13,8 @@ import (
 
 func (s *server) tokens() []endpoint {
 	return []endpoint{
-		answering("The tokens of a user, a team or an organisation, without what would let anybody use them", "", s.listTokens),
-		making("Make a token; the answer shows it, and nothing ever does again", "", s.createToken),
+		answering("List the tokens of a user, team or organisation, without their secret values", "", s.listTokens),
+		making("Create a token; its value is returned only in this response", "", s.createToken),
 		answering("Revoke a token", "", s.revokeToken),
 	}
 }
@@ -49,8 +49,8 @@ const fixedTime = "2006-01-02T15:04:05.000000Z"
 // themselves. The token of a team or an organisation owns none.
 func owner(named string, who identity.Principal) (string, error) {
 	if named == "" && who.Kind != identity.Person {
-		return "", problem.New(api.Invalid, "this token is no user's, so it has to be said whose tokens are meant").
-			WithHint("name as owner the id of a team or of the organisation")
+		return "", problem.New(api.Invalid, "owner is required when calling with a team or organisation token").
+			WithHint("set owner to a team or organisation ID")
 	}
 	if named == "" {
 		return who.ID, nil

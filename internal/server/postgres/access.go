@@ -31,7 +31,7 @@ func accessCall(who identity.Principal, action string, a Access) call {
 func (u *Update) AddAccess(ctx context.Context, who identity.Principal, a Access) (Access, error) {
 	err := u.changeAccess(ctx, who, a, func(had Access) error {
 		if had.ID != "" {
-			return problem.New(api.Invalid, "the team already has access there").WithHint("change that, or remove it first")
+			return problem.New(api.Invalid, "the team already has access to this workspace or project").WithHint("update the existing access, or remove it first")
 		}
 		var err error
 		a.ID, err = u.putAccess(ctx, a)

@@ -166,7 +166,7 @@ func TestInvitation(t *testing.T) {
 		_, err := u.Invite(t.Context(), w.owner, w.org.Organisation, "ann@example.COM", nil)
 		return err
 	})
-	if problem.Code(err) != api.Conflict || !strings.Contains(err.Error(), "invited already") {
+	if problem.Code(err) != api.Conflict || !strings.Contains(err.Error(), "already invited") {
 		t.Errorf("a second invitation: %v", err)
 	}
 	ann := register(t, store, "ann")

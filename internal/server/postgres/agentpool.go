@@ -39,7 +39,7 @@ const sqlInsertAgentPool = `
 func (u *Update) CreateAgentPool(ctx context.Context, who identity.Principal, p AgentPool) (AgentPool, error) {
 	p.ID, p.Created = newID(agentPoolID), u.at
 	err := u.guard(ctx, agentPoolCall(who, "agent_pool:create", identity.OrganisationAdmin, p), func() error {
-		if err := checkLabel("an agent pool", p.Name); err != nil {
+		if err := checkLabel("agent pool", p.Name); err != nil {
 			return err
 		}
 		_, err := u.tx.Exec(ctx, sqlInsertAgentPool, pgx.NamedArgs{"id": p.ID, "organisation": p.Organisation, "name": p.Name, "for_all": p.ForAll, "at": u.at})
@@ -115,7 +115,7 @@ func (u *Update) ChangeAgentPool(ctx context.Context, who identity.Principal, id
 		change(&p.Allowed, with.Allowed)
 		change(&p.AllowedProjects, with.AllowedProjects)
 		change(&p.Excluded, with.Excluded)
-		if err := checkLabel("an agent pool", p.Name); err != nil {
+		if err := checkLabel("agent pool", p.Name); err != nil {
 			return err
 		}
 		if _, err := u.tx.Exec(ctx, sqlChangeAgentPool, pgx.NamedArgs{"id": id, "name": p.Name, "for_all": p.ForAll}); err != nil {
@@ -158,8 +158,8 @@ func (u *Update) DeleteAgentPool(ctx context.Context, who identity.Principal, id
 		var user string
 		err := u.tx.QueryRow(ctx, sqlPoolUsers, pgx.NamedArgs{"organisation": p.Organisation, "id": id}).Scan(&user)
 		if err == nil {
-			return problem.New(api.Conflict, "the agent pool is in use: %s is run by it", user).
-				WithHint("give what is run by it another pool or execution mode first")
+			return problem.New(api.Conflict, "the agent pool is in use by %s", user).
+				WithHint("assign another pool or execution mode first")
 		}
 		if !errors.Is(err, pgx.ErrNoRows) {
 			return err

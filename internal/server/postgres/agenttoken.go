@@ -51,7 +51,7 @@ func (u *Update) CreateAgentToken(ctx context.Context, who identity.Principal, p
 	}
 	err = u.guard(ctx, agentTokenCall(who, "agent_token:create", t), func() error {
 		if len(description) > 255 {
-			return problem.New(api.Invalid, "the description of the token is too long").WithHint("at most 255 bytes")
+			return problem.New(api.Invalid, "invalid token description: too long").WithHint("at most 255 bytes")
 		}
 		_, err := u.tx.Exec(ctx, sqlInsertAgentToken, pgx.NamedArgs{"id": t.ID, "organisation": t.Organisation, "pool": pool,
 			"description": description, "digest": token.Digest(), "by": t.CreatedBy, "at": u.at})

@@ -12,7 +12,7 @@ import (
 
 // errChainBusy is that of a try which somebody else's entry would make fail in the
 // end: it does not wait for that, and the next try has the lock before it begins.
-var errChainBusy = errors.New("somebody else writes to the chain")
+var errChainBusy = errors.New("the audit chain is locked by another transaction")
 
 // A session that has the lock already gets it again. Where somebody else has it the row
 // is not waited for.

@@ -115,7 +115,7 @@ func (c Configuration) uploadable(at time.Time) error {
 	case c.Status == ConfigurationArchived:
 		return problem.New(api.Conflict, "the configuration is archived")
 	case at.After(c.Created.Add(uploadTime)):
-		return problem.New(api.Conflict, "the configuration was not uploaded in time").WithHint("make another version")
+		return problem.New(api.Conflict, "the configuration was not uploaded in time").WithHint("create a new configuration version")
 	}
 	return nil
 }
@@ -174,7 +174,7 @@ func (u *Update) ArchiveConfiguration(ctx context.Context, who identity.Principa
 		err := u.tx.QueryRow(ctx, sqlNewestConfiguration, pgx.NamedArgs{"stack": c.Stack.ID, "uploaded": true}).Scan(&newest)
 		switch {
 		case err != nil || c.Status != ConfigurationUploaded:
-			return problem.New(api.Invalid, "transition not allowed: the configuration is %s, and only one that is uploaded can be archived", c.Status)
+			return problem.New(api.Invalid, "transition not allowed: the configuration is %s, but must be uploaded to be archived", c.Status)
 		case newest == id:
 			return problem.New(api.Invalid, "transition not allowed: configuration could not be archived because it is current")
 		}
@@ -257,7 +257,7 @@ func (v *View) ConfigurationToRead(ctx context.Context, who identity.Principal, 
 		return Configuration{}, err
 	}
 	if c.Status != ConfigurationUploaded {
-		return Configuration{}, problem.New(api.NotFound, "the configuration is %s: there is no archive of it", c.Status)
+		return Configuration{}, problem.New(api.NotFound, "cannot download the configuration: its status is %s", c.Status)
 	}
 	return c, nil
 }

@@ -88,7 +88,7 @@ func (k DepositKind) checkName(name string) error {
 		return naming.Check(name)
 	}
 	if len(name) > 255 || !utf8.ValidString(name) || strings.ContainsFunc(name, unicode.IsControl) {
-		return problem.New(api.Invalid, "the name of this is too long, or no text").WithHint("at most 255 bytes of one line")
+		return problem.New(api.Invalid, "invalid name: too long or not printable text").WithHint("use a single line of at most 255 bytes")
 	}
 	return nil
 }

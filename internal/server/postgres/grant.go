@@ -51,15 +51,15 @@ func (u *Update) guardGrants(ctx context.Context, c call, change []identity.Gran
 // refuseMore refuses what needs a role that somebody does not have.
 func (u *Update) refuseMore(c call, role identity.Role) error {
 	u.entries = append(u.entries, c.entry(forbidden))
-	return problem.New(api.Forbidden, "you may not do this (%s): you have less there yourself than the role %s", c.action, role).
-		WithHint("ask somebody who has that role there")
+	return problem.New(api.Forbidden, "permission denied for %s: the role %s exceeds your own in this scope", c.action, role).
+		WithHint("ask a user with that role in this scope")
 }
 
 // Grant gives a user, a team or a token a role at a scope, in place of the one
 // that it had there.
 func (u *Update) Grant(ctx context.Context, who identity.Principal, holder string, g identity.Grant) error {
 	if len(g.Role.Permissions()) == 0 || holderArgs(holder) == nil {
-		return problem.New(api.Invalid, "a user, a team or a token has a role, and there is no such role or none of these").
+		return problem.New(api.Invalid, "invalid grant: requires a valid role and a user, team or token ID").
 			WithHint("roles are reader, planner, applier, maintainer and owner")
 	}
 	change := []identity.Grant{g}
@@ -87,7 +87,7 @@ func (v *View) mayHold(ctx context.Context, holder, organisation string) error {
 	var exists bool
 	err := v.tx.QueryRow(ctx, sqlMayHold, pgx.NamedArgs{"holder": holder, "organisation": organisation}).Scan(&exists)
 	if err == nil && !exists {
-		return problem.New(api.NotFound, "there is nobody with this id who could have a role there")
+		return problem.New(api.NotFound, "no user, team or token with this ID can hold a role in this scope")
 	}
 	return err
 }
@@ -197,7 +197,7 @@ func (u *Update) stillOwned(ctx context.Context, organisation string) error {
 		return err
 	}
 	if !owned {
-		return problem.New(api.Conflict, "nobody would own the organisation any more").
+		return problem.New(api.Conflict, "cannot remove the organisation's last owner").
 			WithHint("make another user an owner first")
 	}
 	return nil

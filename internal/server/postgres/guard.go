@@ -89,8 +89,8 @@ func (v *View) refuseStranger(ctx context.Context, c call) error {
 	}
 	refused := v.refuse(c, false)
 	if shut {
-		return problem.New(api.Unauthenticated, "the organisation takes no tokens of users").
-			WithHint("use a token of a team, or of the organisation")
+		return problem.New(api.Unauthenticated, "user tokens are disabled for this organisation").
+			WithHint("use a team or organisation token")
 	}
 	return refused
 }
@@ -101,12 +101,12 @@ func (v *View) refuse(c call, sees bool) error {
 	if !sees {
 		return notFound()
 	}
-	return problem.New(api.Forbidden, "you may not do this (%s): it needs the permission %s", c.action, c.needs).
-		WithHint("ask an owner of the organisation for a role that has it; docs/identity.md lists them")
+	return problem.New(api.Forbidden, "permission denied for %s: requires %s", c.action, c.needs).
+		WithHint("ask an organisation owner for a role with this permission; see docs/identity.md")
 }
 
 func notFound() *problem.Error {
-	return problem.New(api.NotFound, "there is no such thing, or you may not see it")
+	return problem.New(api.NotFound, "resource not found, or you do not have access")
 }
 
 // guard does what c is about if it is permitted, and writes it down in the same

@@ -160,7 +160,7 @@ func nullable(document json.RawMessage) any {
 func lockedBy(l *Lock) *problem.Error {
 	p := problem.New(api.Locked, "the stack %s %q since %s%s", byWhom(l.Holder.Kind), l.Holder.Name,
 		l.Since.Format(time.RFC3339), because(l.Reason)).
-		WithHint("wait until it is unlocked, or ask them; who may break it: assize stack unlock --force, or force-unlock of the tool")
+		WithHint("wait, or contact the lock holder; to break the lock, use assize stack unlock --force or tofu force-unlock")
 	p.Cause = &Held{Lock: *l}
 	return p
 }
@@ -188,7 +188,7 @@ func because(reason string) string {
 }
 
 func unlocked() error {
-	return problem.New(api.Conflict, "the stack is already unlocked").WithHint("nothing is to be done")
+	return problem.New(api.Conflict, "the stack is already unlocked").WithHint("no action is needed")
 }
 
 const sqlDeleteLock = `
@@ -221,8 +221,8 @@ func (u *Update) UnlockStack(ctx context.Context, who identity.Principal, stack,
 const pendingGrace = 30 * time.Second
 
 func stillPending() error {
-	return problem.New(api.Unavailable, "the latest state version is still pending: its bytes have not come yet").
-		WithHint("try again; after %v the version is given up", pendingGrace)
+	return problem.New(api.Unavailable, "the latest state version is still pending: its upload has not finished").
+		WithHint("try again; a pending version is discarded after %v", pendingGrace)
 }
 
 // release removes the lock, and with it the version that was begun under it.

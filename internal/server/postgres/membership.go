@@ -47,7 +47,7 @@ func address(text string) (string, error) {
 	foreign := func(r rune) bool { return r >= utf8.RuneSelf }
 	parsed, err := mail.ParseAddress(text)
 	if err != nil || parsed.Address != text || len(text) > 254 || strings.ContainsFunc(text, foreign) {
-		return "", problem.New(api.Invalid, "this is no e-mail address").WithHint("it looks like ann@example.com")
+		return "", problem.New(api.Invalid, "invalid email address").WithHint("use the form ann@example.com")
 	}
 	return strings.ToLower(text), nil
 }
@@ -89,7 +89,7 @@ func (u *Update) notInvited(ctx context.Context, m Membership) error {
 	var invited bool
 	err := u.tx.QueryRow(ctx, sqlIsInvited, pgx.NamedArgs{"organisation": m.Organisation, "email": m.Email}).Scan(&invited)
 	if err == nil && invited {
-		return problem.New(api.Conflict, "this address is invited already").WithHint("change the teams of that membership, or remove it first")
+		return problem.New(api.Conflict, "this email address is already invited").WithHint("change the teams of that membership, or remove it first")
 	}
 	return err
 }
@@ -103,7 +103,7 @@ type NewMember struct {
 }
 
 // firstToken is what the token of a [NewMember] is called.
-const firstToken = "the first one, made with the user"
+const firstToken = "initial token"
 
 // CreateMember makes a user who is a member of an organisation, with a token to begin
 // with, which is shown this once: where nobody signs in with a provider, there is no
@@ -151,8 +151,8 @@ func checkNewName(name string) error {
 		return err
 	}
 	if strings.Contains(name, "@") {
-		return problem.New(api.Invalid, "a name with @ in it is an e-mail address, which nobody has proved to be theirs").
-			WithHint("choose a name without @; an address is invited")
+		return problem.New(api.Invalid, "invalid user name: @ is reserved for verified email addresses").
+			WithHint("choose a name without @, or invite the email address")
 	}
 	return nil
 }

@@ -68,7 +68,7 @@ func migrateWith(ctx context.Context, url string, files fs.FS) error {
 		return translate(err)
 	}
 	if _, err := river.Migrate(ctx, rivermigrate.DirectionUp, nil); err != nil {
-		return failed("that of the job queue", err)
+		return failed("for the job queue", err)
 	}
 	return nil
 }
@@ -150,13 +150,13 @@ func failed(which string, err error) error {
 	if errors.As(err, &refused) {
 		why = fmt.Sprintf("%s (SQLSTATE %s)", refused.Message, refused.Code)
 	}
-	return caused(problem.New(api.Unavailable, "migration %s of the database failed: %s; nothing of it was kept, and the database is as it was before it", which, why).
-		WithHint("mend what the message names and start again; the version of Assize that ran before still works with this database"), err)
+	return caused(problem.New(api.Unavailable, "database migration %s failed and was rolled back: %s", which, why).
+		WithHint("fix the cause and restart; the previous Assize version still works with this database"), err)
 }
 
 func newer(have, latest uint) error {
-	return problem.New(api.Refused, "the database has schema %d, and this version of Assize knows none after %d", have, latest).
-		WithHint("start the version of Assize that was used last, or a later one; a schema never goes back")
+	return problem.New(api.Refused, "the database has schema %d, but this version of Assize supports at most %d", have, latest).
+		WithHint("run the Assize version that last used this database, or a later one; downgrades are not supported")
 }
 
 // latest is the number of the last migration.
@@ -178,7 +178,7 @@ func numbers(files fs.FS) ([]uint, error) {
 	for _, entry := range entries {
 		var n uint
 		if _, err := fmt.Sscanf(entry.Name(), "%06d_", &n); err != nil || len(all) > 0 && n <= all[len(all)-1] {
-			return nil, fmt.Errorf("the migration %s has no number, or that of another", entry.Name())
+			return nil, fmt.Errorf("migration %s has a missing or duplicate number", entry.Name())
 		}
 		all = append(all, n)
 	}

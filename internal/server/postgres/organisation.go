@@ -76,8 +76,8 @@ func (u *Update) ChangeOrganisation(ctx context.Context, who identity.Principal,
 	c.detail["user_tokens"] = strconv.FormatBool(o.UserTokens)
 	return u.guard(ctx, c, func() error {
 		if !o.UserTokens && who.Kind != identity.Bearer {
-			return problem.New(api.Conflict, "you would shut yourself out of the organisation").
-				WithHint("do it with a token of the team of owners, or of the organisation")
+			return problem.New(api.Conflict, "cannot disable user tokens with a user token: you would lose access").
+				WithHint("use an owners team token or an organisation token")
 		}
 		if err := identity.OrganisationName().Check(o.Name); err != nil {
 			return err
@@ -96,8 +96,8 @@ const settingsMax = 64 << 10
 // checkSettings keeps lists quick: they hold the settings of all that is in them.
 func checkSettings(settings json.RawMessage) error {
 	if len(settings) > settingsMax {
-		return problem.New(api.TooLarge, "the settings have more than %d bytes", settingsMax).
-			WithHint("shorten the longest, such as a description")
+		return problem.New(api.TooLarge, "settings exceed %d bytes", settingsMax).
+			WithHint("shorten long values, such as the description")
 	}
 	return nil
 }
@@ -131,8 +131,8 @@ func (u *Update) DeleteOrganisation(ctx context.Context, who identity.Principal,
 			return err
 		}
 		if n != 0 {
-			return problem.New(api.Refused, "%d stacks of the organisation have a state or a lock, such as %s", n, name).
-				WithHint("delete these stacks first, when nobody needs their states any more")
+			return problem.New(api.Refused, "cannot delete the organisation: %d of its stacks have a state or a lock, such as %s", n, name).
+				WithHint("delete those stacks first if their state is no longer needed")
 		}
 		_, err := u.tx.Exec(ctx, sqlDeleteOrganisation, pgx.NamedArgs{"id": id})
 		return err

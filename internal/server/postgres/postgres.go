@@ -1,7 +1,6 @@
-// Package postgres keeps what a server knows: all SQL of Assize is here. Who may
-// do what is decided by package identity; that it is asked, and that the answer is
-// written down, happens in here, in the methods of [View] and [Update]: there is
-// no way to the tables around them (docs/database.md, rule 7).
+// Package postgres is the server's store and contains all its SQL. Tables are
+// accessed only through [View] and [Update], whose methods check permissions with
+// package identity and write the audit log. See docs/database.md.
 package postgres
 
 import (
@@ -71,8 +70,8 @@ func (s *Store) Close() { s.pool.Close() }
 
 // badURL does not say what is wrong: a parser's error quotes the password.
 func badURL() error {
-	return problem.New(api.Invalid, "the address of the database cannot be read").
-		WithHint("it looks like postgres://user:password@host:5432/database?sslmode=verify-full")
+	return problem.New(api.Invalid, "invalid database URL").
+		WithHint("use the form postgres://user:password@host:5432/database?sslmode=verify-full")
 }
 
 // translate is what a caller learns of an error of the database. What Postgres
@@ -94,7 +93,7 @@ func translate(err error) error {
 	case errors.As(err, &refused):
 		return refusal(refused)
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
-		return caused(problem.New(api.Limited, "it took too long, or nobody waits any more; nothing was changed"), err)
+		return caused(problem.New(api.Limited, "request timed out or was cancelled; nothing was changed"), err)
 	}
 	return err
 }
@@ -108,13 +107,13 @@ func refusal(said *pgconn.PgError) error {
 	case again(said):
 		return crowded(said)
 	case said.Code == codeUnique:
-		p = problem.New(api.Conflict, "there is already one with this name").
-			WithHint("choose another name; names that differ only in case count as the same")
+		p = problem.New(api.Conflict, "the name is already taken").
+			WithHint("choose another name; names are case-insensitive")
 	case said.Code == codeForeignKey:
-		p = problem.New(api.Conflict, "something else still refers to this, or what it refers to is gone").
-			WithHint("look again, and remove what refers to it first")
+		p = problem.New(api.Conflict, "the resource is still in use, or refers to a deleted resource").
+			WithHint("reload it, and remove any references to it first")
 	case said.Code == codeCheck || strings.HasPrefix(said.Code, classData):
-		p = problem.New(api.Invalid, "a value is not one that can be kept (SQLSTATE %s); nothing was changed", said.Code)
+		p = problem.New(api.Invalid, "invalid value for the database (SQLSTATE %s); nothing was changed", said.Code)
 	default:
 		p = problem.New(api.Internal, "the database refused a statement (SQLSTATE %s); nothing was changed", said.Code)
 	}
@@ -124,7 +123,7 @@ func refusal(said *pgconn.PgError) error {
 // crowded is no conflict: the clients do not try that again, and take it for a lock
 // that somebody else holds where they have asked for one.
 func crowded(err error) error {
-	return caused(problem.New(api.Limited, "too many others change the same at this moment; nothing was changed").
+	return caused(problem.New(api.Limited, "too many concurrent updates; nothing was changed").
 		WithHint("try again a little later"), err)
 }
 
@@ -135,7 +134,7 @@ func unreachable(err error) error {
 		return err // whoever waited stopped: that is not the database's doing
 	}
 	return caused(problem.New(api.Unavailable, "the database cannot be reached; nothing was changed").
-		WithHint("try again; if it stays so, look at the log of Postgres"), err)
+		WithHint("try again; if the error persists, check the Postgres log"), err)
 }
 
 func caused(p *problem.Error, cause error) *problem.Error {

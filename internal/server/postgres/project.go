@@ -89,8 +89,8 @@ func (u *Update) DeleteProject(ctx context.Context, who identity.Principal, id s
 			return err
 		}
 		if needed {
-			return problem.New(api.Refused, "this is the project for the stacks that name none").
-				WithHint("give it another name instead")
+			return problem.New(api.Refused, "cannot delete the default project").
+				WithHint("rename it instead")
 		}
 		var n int
 		var name string
@@ -98,7 +98,7 @@ func (u *Update) DeleteProject(ctx context.Context, who identity.Principal, id s
 			return err
 		}
 		if n != 0 {
-			return problem.New(api.Conflict, "stacks are in the project: %d, such as %s", n, name).
+			return problem.New(api.Conflict, "the project still contains stacks: %d, such as %s", n, name).
 				WithHint("delete them first, or move them to another project")
 		}
 		_, err := u.tx.Exec(ctx, sqlDeleteProject, pgx.NamedArgs{"id": id})

@@ -47,7 +47,7 @@ func (u *Update) CreateRunTrigger(ctx context.Context, who identity.Principal, s
 		t.SourceName = from.Name
 		switch {
 		case source == stack:
-			return problem.New(api.Invalid, "a stack cannot follow itself")
+			return problem.New(api.Invalid, "invalid run trigger: a stack cannot trigger itself")
 		case from.Organisation != k.Organisation:
 			return notFound()
 		}

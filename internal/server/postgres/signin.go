@@ -116,15 +116,15 @@ const sqlInsertSignIn = `
 // welcome makes a user of somebody who comes for the first time, if they may be one.
 func (u *Update) welcome(ctx context.Context, v Vouched, open func(email string) bool) (identity.Principal, error) {
 	if !v.Verified || v.Email == "" {
-		return identity.Principal{}, problem.New(api.Forbidden, "your identity provider does not say that it has verified your e-mail address").
-			WithHint("have it verified there; without that nobody knows whose it is")
+		return identity.Principal{}, problem.New(api.Forbidden, "your identity provider has not verified your email address").
+			WithHint("verify the address with the provider, then sign in again")
 	}
 	var invited bool
 	if err := u.tx.QueryRow(ctx, sqlInvited, pgx.NamedArgs{"email": v.Email}).Scan(&invited); err != nil {
 		return identity.Principal{}, err
 	}
 	if !invited && !open(v.Email) {
-		return identity.Principal{}, problem.New(api.Forbidden, "nobody has invited this e-mail address").
+		return identity.Principal{}, problem.New(api.Forbidden, "this email address has not been invited").
 			WithHint("ask an owner of your organisation to invite it")
 	}
 	who := NewUser(strings.ToLower(v.Email))

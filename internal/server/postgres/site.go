@@ -36,8 +36,8 @@ func (v *View) permitSite(ctx context.Context, c call) error {
 		}
 	}
 	v.entries = append(v.entries, c.entry(forbidden))
-	return problem.New(api.Forbidden, "you may not do this (%s): only a site administrator may", c.action).
-		WithHint("ask somebody who administers this server; docs/identity.md says who that is")
+	return problem.New(api.Forbidden, "permission denied for %s: requires a site administrator", c.action).
+		WithHint("ask a site administrator; see docs/identity.md")
 }
 
 // guardSite is guard for what a site administrator does.
@@ -77,7 +77,7 @@ func (u *Update) stillAdministered(ctx context.Context) error {
 		return err
 	}
 	if !is {
-		return problem.New(api.Conflict, "nobody would administer the server any more").WithHint("appoint another user first")
+		return problem.New(api.Conflict, "cannot remove the last site administrator").WithHint("appoint another user first")
 	}
 	return nil
 }

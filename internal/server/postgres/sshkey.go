@@ -39,7 +39,7 @@ const sqlInsertSSHKey = `
 func (u *Update) CreateSSHKey(ctx context.Context, who identity.Principal, k SSHKey) (SSHKey, error) {
 	k.Created = u.at
 	err := u.guard(ctx, sshKeyCall(who, "ssh_key:create", identity.VariableWrite, k), func() error {
-		if err := checkLabel("a key", k.Name); err != nil {
+		if err := checkLabel("SSH key", k.Name); err != nil {
 			return err
 		}
 		_, err := u.tx.Exec(ctx, sqlInsertSSHKey, pgx.NamedArgs{"id": k.ID, "organisation": k.Organisation, "name": k.Name, "value": k.Value, "at": u.at})
@@ -61,7 +61,7 @@ func (u *Update) RenameSSHKey(ctx context.Context, who identity.Principal, id, n
 	c.detail = map[string]string{"name": name, "was": k.Name}
 	k.Name = name
 	err = u.guard(ctx, c, func() error {
-		if err := checkLabel("a key", name); err != nil {
+		if err := checkLabel("SSH key", name); err != nil {
 			return err
 		}
 		_, err := u.tx.Exec(ctx, sqlRenameSSHKey, pgx.NamedArgs{"id": id, "name": name})

@@ -270,10 +270,10 @@ func (u *Update) deletable(ctx context.Context, stack string) error {
 		return err
 	case v.Encrypted:
 		return problem.New(api.Conflict, "the state of this stack is encrypted, so it may still have resources").
-			WithHint("destroy them first; then delete it by force")
+			WithHint("destroy its resources, then force-delete the stack")
 	case v.Resources > 0:
 		return problem.New(api.Conflict, "this stack still has %d resources", v.Resources).
-			WithHint("destroy them first, or delete it by force and keep them")
+			WithHint("destroy them first, or force-delete the stack and leave them unmanaged")
 	}
 	return nil
 }

@@ -37,7 +37,7 @@ func (u *Update) AdoptState(ctx context.Context, who identity.Principal, stack, 
 	if ruling == state.Refuse {
 		return StateVersion{}, u.guard(ctx, c, func() error { return reason.Refusal(d.head(), w) })
 	}
-	if _, err := u.LockStack(ctx, who, stack, LockRequest{Reason: "import of a state"}); err != nil {
+	if _, err := u.LockStack(ctx, who, stack, LockRequest{Reason: "state import"}); err != nil {
 		return StateVersion{}, err
 	}
 	v := StateVersion{Stack: stack, Serial: w.Serial, Lineage: w.Lineage, MD5: w.MD5, Kept: k}

@@ -27,7 +27,7 @@ func (u *Update) RollbackState(ctx context.Context, who identity.Principal, id, 
 	c := stateCall(who, "state:rollback", identity.StateRecover, s, id)
 	return u.guardRecovery(ctx, c, key, v, func() error {
 		if old.Status != state.Finalized {
-			return problem.New(api.Conflict, "this version never became one: nothing was ever written")
+			return problem.New(api.Conflict, "cannot roll back to a state version that was never finalized")
 		}
 		return nil
 	})
@@ -45,7 +45,7 @@ func (u *Update) ImportState(ctx context.Context, who identity.Principal, quaran
 	c.detail["quarantine"] = q.ID
 	return u.guardRecovery(ctx, c, key, v, func() error {
 		if k.Artifact != q.Artifact {
-			return problem.New(api.Conflict, "these are not the bytes that were refused")
+			return problem.New(api.Conflict, "the content does not match the quarantined upload")
 		}
 		return w.Check()
 	})
@@ -141,7 +141,7 @@ const sqlUnlockArtifact = `
 	SELECT pg_advisory_unlock(hashtextextended('assize artifact ' || @name, 0))`
 
 // ErrSweeping says that another process sweeps already.
-var ErrSweeping = errors.New("another process sweeps at this moment")
+var ErrSweeping = errors.New("another process is sweeping artifacts")
 
 // Sweeping runs fn, which removes artifacts, with a function that says whether one
 // is referred to. From a no until the next question nobody can begin to refer to

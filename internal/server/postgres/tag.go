@@ -94,7 +94,7 @@ func (u *Update) putTags(ctx context.Context, thing pgx.NamedArgs, tags []Tag, k
 		return err
 	}
 	if n > tagsMost {
-		return problem.New(api.Invalid, "one thing can have %d tags, and this would have %d", tagsMost, n)
+		return problem.New(api.Invalid, "too many tags: the limit is %d, got %d", tagsMost, n)
 	}
 	return nil
 }

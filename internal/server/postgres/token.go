@@ -120,15 +120,15 @@ func (u *Update) mayGiveToken(ctx context.Context, who identity.Principal, role 
 func (u *Update) checkRequest(r TokenRequest, made identity.Credential) error {
 	switch {
 	case len(r.Description) > 255:
-		return problem.New(api.Invalid, "the description of the token is too long").WithHint("at most 255 bytes")
+		return problem.New(api.Invalid, "invalid token description: too long").WithHint("at most 255 bytes")
 	case !made.Expires.IsZero() && !made.Expires.After(u.at):
-		return problem.New(api.Invalid, "the token would have expired already").WithHint("choose a time to come, or none")
+		return problem.New(api.Invalid, "invalid token expiry: must be in the future").WithHint("choose a future time, or omit the expiry")
 	case r.Single && (made.Kind == identity.UserToken || r.Description != ""):
-		return problem.New(api.Invalid, "the single token is one of a team or an organisation, and has no description")
+		return problem.New(api.Invalid, "invalid singleton token: must belong to a team or organisation and have no description")
 	case r.Role != "" && len(r.Role.Permissions()) == 0:
-		return problem.New(api.Invalid, "there is no such role").WithHint("a role is one of %v", identity.Roles())
+		return problem.New(api.Invalid, "invalid role").WithHint("a role is one of %v", identity.Roles())
 	case (made.Kind == identity.OrganisationToken) != (len(r.Role.Permissions()) > 0):
-		return problem.New(api.Invalid, "the token of an organisation has a role, and no other token has one of its own")
+		return problem.New(api.Invalid, "a role is required for organisation tokens and not allowed for other tokens")
 	}
 	return nil
 }

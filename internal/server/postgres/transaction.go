@@ -207,7 +207,7 @@ func commit(ctx context.Context, tx *pipeline) error {
 	case err == nil || errors.As(err, &unsent):
 		return err
 	case errors.Is(err, pgx.ErrTxCommitRollback):
-		return caused(problem.New(api.Internal, "the change was not kept: one of its statements had failed unseen"), err)
+		return caused(problem.New(api.Internal, "the transaction was rolled back because an earlier statement failed"), err)
 	case errors.As(err, &refused) && refused.Severity == "ERROR":
 		return err // the server says that it has rolled back
 	}
@@ -220,8 +220,8 @@ var ErrNotKnown = errors.New("the outcome of a commit is not known")
 // unknown is a commit that was sent and not answered. It is never tried again:
 // what was to happen once could happen twice (docs/database.md, rule 5).
 func unknown(err error) error {
-	return caused(problem.New(api.Unavailable, "it is not known whether the change was kept: the connection to the database broke while it was being committed").
-		WithHint("look whether it is there before you do it again"), errors.Join(ErrNotKnown, err))
+	return caused(problem.New(api.Unavailable, "the database connection was lost during commit; the change may or may not have been saved").
+		WithHint("check whether the change was saved before retrying"), errors.Join(ErrNotKnown, err))
 }
 
 // again reports whether a transaction failed only because of others that ran at

@@ -199,7 +199,7 @@ func TestKilledInCommit(t *testing.T) {
 		_, err := u.CreateProject(t.Context(), owner, org.Organisation, "who-knows")
 		return err
 	})
-	if runs != 1 || !errors.Is(err, postgres.ErrNotKnown) || problem.Code(err) != api.Unavailable || !strings.Contains(err.Error(), "not known") {
+	if runs != 1 || !errors.Is(err, postgres.ErrNotKnown) || problem.Code(err) != api.Unavailable || !strings.Contains(err.Error(), "may or may not have been saved") {
 		t.Errorf("%d runs and %v, want one and an error that says that the outcome is not known", runs, err)
 	}
 }

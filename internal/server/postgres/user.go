@@ -44,15 +44,15 @@ func (u *Update) Register(ctx context.Context, who identity.Principal) error {
 // somebody else does, or as an id (docs/identity.md, rule 12).
 func checkUserName(name string) error {
 	if name == "" || len(name) > 255 || !utf8.ValidString(name) || strings.ContainsFunc(name, unicode.IsControl) {
-		return problem.New(api.Invalid, "the name of a user is empty, too long, or no text").WithHint("at most 255 bytes of one line")
+		return problem.New(api.Invalid, "invalid user name: empty, too long or not printable text").WithHint("use a single line of at most 255 bytes")
 	}
 	if strings.TrimSpace(name) != name || strings.Contains(name, "  ") || strings.ContainsFunc(name, unseen) {
-		return problem.New(api.Invalid, "the name of a user has white space at an end or twice, or a sign that nobody sees").
-			WithHint("choose words with single spaces between them")
+		return problem.New(api.Invalid, "invalid user name: must not contain invisible characters or leading, trailing or repeated spaces").
+			WithHint("separate words with single spaces")
 	}
 	taken := func(prefix string) bool { return identity.IsID(prefix, name) }
 	if slices.ContainsFunc([]string{identity.UserID, identity.MembershipID, identity.TeamID, identity.OrganisationID}, taken) {
-		return problem.New(api.Invalid, "a name that looks like an id would be taken for one").WithHint("choose another name")
+		return problem.New(api.Invalid, "invalid user name: must not look like an ID").WithHint("choose another name")
 	}
 	return nil
 }
@@ -72,7 +72,7 @@ func (u *Update) checkRename(ctx context.Context, who identity.Principal, name s
 		return err
 	}
 	if strings.Contains(name, "@") && name != is.Name && !strings.EqualFold(name, is.Email) {
-		return problem.New(api.Invalid, "a name with @ in it is an e-mail address, and this one is not known to be yours").
+		return problem.New(api.Invalid, "invalid user name: a name with @ must be your verified email address").
 			WithHint("choose a name without @")
 	}
 	return nil

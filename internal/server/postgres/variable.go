@@ -64,12 +64,12 @@ var variableKey = regexp.MustCompile(`^[^\pC\s=]+$`)
 func (x Variable) check() error {
 	switch {
 	case !utf8.ValidString(x.Key) || utf8.RuneCountInString(x.Key) > 255 || !variableKey.MatchString(x.Key):
-		return problem.New(api.Invalid, "the key of the variable is not one").
-			WithHint("1 to 255 characters without white space and =")
+		return problem.New(api.Invalid, "invalid variable key").
+			WithHint("use 1 to 255 characters, without whitespace or =")
 	case x.Category != "terraform" && x.Category != "env":
-		return problem.New(api.Invalid, "the category of the variable is not one").WithHint("terraform, or env")
+		return problem.New(api.Invalid, "invalid variable category").WithHint("use terraform or env")
 	case x.Category == "env" && x.HCL:
-		return problem.New(api.Invalid, "a variable of the environment is a text, and no expression")
+		return problem.New(api.Invalid, "invalid variable: an environment variable cannot be an HCL expression")
 	}
 	return checkDescription(x.Description)
 }
@@ -108,8 +108,8 @@ type VariableChange struct {
 // apply is x with the changes. Nothing makes a secret readable again.
 func (c VariableChange) apply(x Variable) (Variable, error) {
 	if c.Sensitive != nil && !*c.Sensitive && x.Sensitive {
-		return x, problem.New(api.Invalid, "a sensitive variable stays sensitive").
-			WithHint("delete it, and set another one with this key")
+		return x, problem.New(api.Invalid, "a sensitive variable cannot be made non-sensitive").
+			WithHint("delete the variable and create it again")
 	}
 	change(&x.Category, c.Category)
 	change(&x.Key, c.Key)
@@ -285,7 +285,7 @@ var label = regexp.MustCompile(`^[^\pC]+$`)
 // checkLabel refuses what cannot name a thing that is never in a path.
 func checkLabel(what, name string) error {
 	if !utf8.ValidString(name) || utf8.RuneCountInString(name) > 90 || !label.MatchString(name) {
-		return problem.New(api.Invalid, "the name of %s is not one", what).WithHint("1 to 90 characters, on one line")
+		return problem.New(api.Invalid, "invalid %s name", what).WithHint("1 to 90 characters, on one line")
 	}
 	return nil
 }

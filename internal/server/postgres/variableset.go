@@ -39,7 +39,7 @@ func variableSetCall(who identity.Principal, action string, needs identity.Permi
 }
 
 func (s VariableSet) check() error {
-	if err := checkLabel("a variable set", s.Name); err != nil {
+	if err := checkLabel("variable set", s.Name); err != nil {
 		return err
 	}
 	return checkDescription(s.Description)
@@ -119,7 +119,7 @@ func (s VariableSet) contains(place identity.Scope) error {
 		return notFound()
 	case !s.scope().Contains(place):
 		return problem.New(api.Invalid, "the variable set belongs to another project").
-			WithHint("make a set of the organisation, or one of that project")
+			WithHint("create the set in the organisation or in the target project")
 	}
 	return nil
 }

@@ -46,20 +46,20 @@ func (b box) encode() []byte {
 // decode refuses what encode has not written.
 func decode(text []byte) (box, error) {
 	if len(text) < fixed+1 || string(text[:len(magic)]) != magic {
-		return box{}, errors.New("this is no sealed secret")
+		return box{}, errors.New("invalid encrypted secret format")
 	}
 	if v := text[len(magic)]; v != version {
-		return box{}, fmt.Errorf("it has version %d, and this assize reads version %d", v, version)
+		return box{}, fmt.Errorf("unsupported format version %d: must be %d", v, version)
 	}
 	id, rest := int(text[fixed]), text[fixed+1:]
 	if id == 0 || len(rest) < id+2 {
-		return box{}, errors.New("it is cut short, or not true")
+		return box{}, errors.New("data is truncated or corrupt")
 	}
 	b := box{keyID: string(rest[:id])}
 	n := int(binary.BigEndian.Uint16(rest[id:]))
 	rest = rest[id+2:]
 	if n == 0 || len(rest) < n {
-		return box{}, errors.New("it is cut short, or not true")
+		return box{}, errors.New("data is truncated or corrupt")
 	}
 	b.wrapped, b.body = rest[:n], rest[n:]
 	return b, nil

@@ -1,11 +1,6 @@
-// Package sealed encrypts small secrets for a column of the database: values of
-// variables, keys of SSH, tokens of others. A sealed secret opens only at the place
-// it was sealed for, and what has been changed is an error, never other bytes.
-//
-// It is bytes in, bytes out, but for the keys, which may be another machine's. It
-// must not know what the secrets are for, nor who may see them.
-//
-// The rules are in docs/secrets.md.
+// Package sealed encrypts small secrets stored in the database, such as variable
+// values and SSH keys. Each ciphertext is bound to its table, column and row; a moved
+// or altered value fails to decrypt. See docs/secrets.md.
 package sealed
 
 import (
@@ -38,7 +33,7 @@ func (p Place) bytes() []byte { return fmt.Appendf(nil, "%d:%s/%s", len(p.ID), p
 // key cannot be used is the error of keys.
 func Seal(ctx context.Context, keys artifact.Keys, at Place, secret []byte) ([]byte, error) {
 	if len(secret) > Max {
-		return nil, problem.New(api.TooLarge, "a secret has at most %d bytes, and this one %d", Max, len(secret))
+		return nil, problem.New(api.TooLarge, "secret too large: the limit is %d bytes, got %d", Max, len(secret))
 	}
 	dataKey := make([]byte, dataKeySize)
 	_, _ = rand.Read(dataKey) // never fails
@@ -64,7 +59,7 @@ func Open(ctx context.Context, keys artifact.Keys, at Place, text []byte) ([]byt
 	}
 	secret, err := aead.Open(nil, nil, box.body, bound(at))
 	if err != nil {
-		return nil, damaged(at, errors.New("it does not open"))
+		return nil, damaged(at, errors.New("decryption failed"))
 	}
 	return secret, nil
 }
@@ -90,11 +85,11 @@ const dataKeySize = 32
 func open(dataKey []byte) (cipher.AEAD, error) {
 	block, err := aes.NewCipher(dataKey)
 	if err != nil {
-		return nil, problem.New(api.Internal, "the key of a secret cannot be used: %w", err)
+		return nil, problem.New(api.Internal, "invalid data key for the secret: %w", err)
 	}
 	aead, err := cipher.NewGCMWithRandomNonce(block)
 	if err != nil {
-		return nil, problem.New(api.Internal, "the key of a secret cannot be used: %w", err)
+		return nil, problem.New(api.Internal, "invalid data key for the secret: %w", err)
 	}
 	return aead, nil
 }
@@ -107,10 +102,10 @@ func wrap(ctx context.Context, keys artifact.Keys, at Place, dataKey, body []byt
 		return nil, err
 	}
 	if n := len(b.keyID); n == 0 || n > 255 {
-		return nil, problem.New(api.Internal, "the id of a key has 1 to 255 bytes, and this one %d", n)
+		return nil, problem.New(api.Internal, "invalid key ID length %d: must be 1 to 255 bytes", n)
 	}
 	if n := len(b.wrapped); n == 0 || n > 65535 {
-		return nil, problem.New(api.Internal, "a wrapped key has 1 to 65535 bytes, and this one %d", n)
+		return nil, problem.New(api.Internal, "invalid wrapped key length %d: must be 1 to 65535 bytes", n)
 	}
 	return b.encode(), nil
 }
@@ -124,13 +119,13 @@ func unwrap(ctx context.Context, keys artifact.Keys, at Place, text []byte) (box
 	}
 	dataKey, err := keys.Unwrap(ctx, b.keyID, b.wrapped, b.context(at))
 	if errors.Is(err, artifact.ErrDamaged) {
-		return box{}, nil, damaged(at, errors.New("its key does not open"))
+		return box{}, nil, damaged(at, errors.New("cannot decrypt its data key"))
 	}
 	if err != nil {
 		return box{}, nil, err
 	}
 	if len(dataKey) != dataKeySize {
-		return box{}, nil, damaged(at, errors.New("it holds no key"))
+		return box{}, nil, damaged(at, errors.New("it contains no valid data key"))
 	}
 	return b, dataKey, nil
 }
@@ -138,5 +133,5 @@ func unwrap(ctx context.Context, keys artifact.Keys, at Place, text []byte) (box
 // damaged does not quote the id of the key, which is part of what may be damaged.
 func damaged(at Place, what error) error {
 	return problem.New(api.Internal, "the secret %s of %s %w", at.Field, at.ID, fmt.Errorf("%w: %w", artifact.ErrDamaged, what)).
-		WithHint("set it anew, or restore the database from a backup; docs/secrets.md says how")
+		WithHint("set the secret again, or restore the database from a backup; see docs/secrets.md")
 }

@@ -42,17 +42,17 @@ const page = `<!doctype html>
 {{with .Problem}}<p class="problem" role="alert">{{.}}.</p>{{end}}
 {{if .Login}}
 {{if .Back}}
-<p>You are <strong>{{.Name}}</strong>. A program on this computer, <strong>{{.Login.Client}}</strong>, asks to act as you for 30 days.</p>
-<p>Go on only if you have just run <code>tofu login</code> or <code>terraform login</code> yourself.</p>
-<p><a class="yes" href="{{.Back}}">Let it act as me</a></p>
+<p>You are <strong>{{.Name}}</strong>. A program on this computer, <strong>{{.Login.Client}}</strong>, requests access to your account for 30 days.</p>
+<p>Continue only if you have just run <code>tofu login</code> or <code>terraform login</code> yourself.</p>
+<p><a class="yes" href="{{.Back}}">Authorize</a></p>
 {{else}}
-<p>A program on this computer, <strong>{{.Login.Client}}</strong>, asks to act as you for 30 days.
-Go on only if you have just run <code>tofu login</code> or <code>terraform login</code> yourself.</p>
+<p>A program on this computer, <strong>{{.Login.Client}}</strong>, requests access to your account for 30 days.
+Continue only if you have just run <code>tofu login</code> or <code>terraform login</code> yourself.</p>
 {{if .Provider}}
 <p><a class="yes" href="{{.Start}}">Sign in</a></p>
 {{else}}
 <form method="post" action="{{.Here}}">
-<label for="token">A token of yours, such as the administrator's in the file <code>admin-token</code> of the server's data directory</label>
+<label for="token">Your API token, such as the one in <code>admin-token</code> in the server's data directory</label>
 <input id="token" name="token" type="password" autocomplete="off" required autofocus>
 <button type="submit">Log in</button>
 </form>
@@ -86,7 +86,7 @@ func (h *handler) show(w http.ResponseWriter, status int, v view) {
 func said(err error) string {
 	var p *problem.Error
 	if !errors.As(err, &p) {
-		return "something went wrong in the server; its log says what"
+		return "internal server error; see the server log"
 	}
 	if p.Hint != "" {
 		return p.Message + "; " + p.Hint

@@ -52,7 +52,7 @@ func (p *provider) discovered(ctx context.Context) (*oidc.Provider, error) {
 }
 
 func unavailable(cause error) *problem.Error {
-	e := problem.New(api.Unavailable, "the identity provider does not answer, or not as it should").WithHint("try again; the log of the server says more")
+	e := problem.New(api.Unavailable, "the identity provider is unreachable or returned an invalid response").WithHint("try again; see the server log for details")
 	e.Cause = cause
 	return e
 }
@@ -98,7 +98,7 @@ func (v *visit) cookie() *http.Cookie {
 
 // visitOf is the visit that a browser is on.
 func visitOf(r *http.Request) (visit, error) {
-	lost := problem.New(api.Invalid, "this browser has begun no sign-in, or too long ago").WithHint("run tofu login again, and allow cookies")
+	lost := problem.New(api.Invalid, "the sign-in session is missing or has expired").WithHint("run tofu login again, and allow cookies")
 	c, err := r.Cookie(cookieName)
 	if err != nil {
 		return visit{}, lost
@@ -118,7 +118,7 @@ func visitOf(r *http.Request) (visit, error) {
 func (h *handler) start(w http.ResponseWriter, r *http.Request) {
 	l, err := loginOf(r.URL.Query())
 	if err == nil && h.provider == nil {
-		err = problem.New(api.NotFound, "there is no identity provider here")
+		err = problem.New(api.NotFound, "no identity provider is configured")
 	}
 	var known *oidc.Provider
 	if err == nil {
@@ -150,7 +150,7 @@ func (h *handler) callback(w http.ResponseWriter, r *http.Request) {
 // arrive finds out who has come, and makes a code for them.
 func (h *handler) arrive(r *http.Request) (l login, code, name string, err error) {
 	if h.provider == nil {
-		return l, "", "", problem.New(api.NotFound, "there is no identity provider here")
+		return l, "", "", problem.New(api.NotFound, "no identity provider is configured")
 	}
 	v, err := visitOf(r)
 	if err != nil {
@@ -158,7 +158,7 @@ func (h *handler) arrive(r *http.Request) (l login, code, name string, err error
 	}
 	query, err := url.ParseQuery(v.Query)
 	if err != nil {
-		return l, "", "", problem.New(api.Invalid, "this is no login that can be made safely here")
+		return l, "", "", problem.New(api.Invalid, "invalid login request: requires the authorization code flow with PKCE (S256)")
 	}
 	if l, err = loginOf(query); err != nil {
 		return l, "", "", err
@@ -181,7 +181,7 @@ func (h *handler) arrive(r *http.Request) (l login, code, name string, err error
 func (p *provider) vouch(r *http.Request, v visit) (postgres.Vouched, error) {
 	query := r.URL.Query()
 	if subtle.ConstantTimeCompare([]byte(query.Get("state")), []byte(v.derive("state"))) != 1 {
-		return postgres.Vouched{}, problem.New(api.Invalid, "this is the end of another sign-in than the one that this browser has begun").WithHint("run tofu login again")
+		return postgres.Vouched{}, problem.New(api.Invalid, "the response does not match this browser's sign-in session").WithHint("run tofu login again")
 	}
 	if query.Get("error") != "" {
 		return postgres.Vouched{}, problem.New(api.Forbidden, "the identity provider did not sign you in")
@@ -202,7 +202,7 @@ func (p *provider) vouch(r *http.Request, v visit) (postgres.Vouched, error) {
 		return postgres.Vouched{}, unavailable(err)
 	}
 	if subtle.ConstantTimeCompare([]byte(token.Nonce), []byte(v.derive("nonce"))) != 1 {
-		return postgres.Vouched{}, problem.New(api.Invalid, "the identity provider answered another question").WithHint("run tofu login again")
+		return postgres.Vouched{}, problem.New(api.Invalid, "the identity provider's response does not match the sign-in request").WithHint("run tofu login again")
 	}
 	var claims struct {
 		Email    string `json:"email"`

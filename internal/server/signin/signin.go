@@ -1,7 +1,6 @@
-// Package signin is how a person gets a token through a browser: `tofu login` sends
-// them here, they sign in with an OpenID Connect provider or paste a token, and a
-// code goes back to the command line (RFC 6749, 7636 and 8252). It translates;
-// what a code is worth is decided in package control.
+// Package signin serves the browser flow of `tofu login` (RFC 6749, 7636 and 8252).
+// Users sign in with OpenID Connect or an existing token. Package control issues and
+// redeems the authorization codes.
 package signin
 
 import (
@@ -80,11 +79,11 @@ func loginOf(query url.Values) (login, error) {
 	}
 	switch {
 	case l.Client != Client:
-		return login{}, problem.New(api.Invalid, "this is no program that can log in here")
+		return login{}, problem.New(api.Invalid, "invalid OAuth client ID")
 	case port < FirstPort || port > LastPort:
-		return login{}, problem.New(api.Invalid, "the login would lead to another place than a program on your own computer")
+		return login{}, problem.New(api.Invalid, "invalid redirect URI: must be the local login address of tofu or terraform")
 	case query.Get("response_type") != "code" || query.Get("code_challenge_method") != "S256" || len(l.Challenge) != 43 || len(l.State) > 512 || !visible.MatchString(l.State):
-		return login{}, problem.New(api.Invalid, "this is no login that can be made safely here")
+		return login{}, problem.New(api.Invalid, "invalid login request: requires the authorization code flow with PKCE (S256)")
 	}
 	return l, nil
 }
@@ -116,7 +115,7 @@ func (h *handler) paste(w http.ResponseWriter, r *http.Request) {
 	r.Body = http.MaxBytesReader(w, r.Body, bodyMax)
 	l, err := loginOf(r.URL.Query())
 	if err == nil && h.provider != nil {
-		err = problem.New(api.Forbidden, "people sign in with the identity provider here, and not with a token")
+		err = problem.New(api.Forbidden, "token sign-in is disabled; sign in with the identity provider")
 	}
 	if err != nil {
 		h.refuse(w, r, err)
@@ -143,7 +142,7 @@ func (h *handler) token(w http.ResponseWriter, r *http.Request) {
 	r.Body = http.MaxBytesReader(w, r.Body, bodyMax)
 	w.Header().Set("Content-Type", "application/json")
 	if err := r.ParseForm(); err != nil || r.PostForm.Get("grant_type") != "authorization_code" {
-		writeJSON(w, http.StatusBadRequest, map[string]any{"error": "unsupported_grant_type", "error_description": "only authorization_code is known here"})
+		writeJSON(w, http.StatusBadRequest, map[string]any{"error": "unsupported_grant_type", "error_description": "grant_type must be authorization_code"})
 		return
 	}
 	form := r.PostForm

@@ -280,12 +280,12 @@ func TestProvider(t *testing.T) {
 		{mockoidc.MockUser{Subject: "1", Email: "Ann@Example.com", EmailVerified: true}, ""},
 		{mockoidc.MockUser{Subject: "1", Email: "ann@example.com", EmailVerified: true}, ""},
 		{mockoidc.MockUser{Subject: "2", Email: "bob@example.org", EmailVerified: true}, ""},
-		{mockoidc.MockUser{Subject: "3", Email: "eve@example.com", EmailVerified: false}, "has verified"},
-		{mockoidc.MockUser{Subject: "4", EmailVerified: true}, "has verified"},
-		{mockoidc.MockUser{Subject: "5", Email: "eve@evil.com", EmailVerified: true}, "nobody has invited"},
-		{mockoidc.MockUser{Subject: "6", Email: "eve@example.com@evil.com", EmailVerified: true}, "nobody has invited"},
-		{mockoidc.MockUser{Subject: "7", Email: "eve@sub.example.com", EmailVerified: true}, "nobody has invited"},
-		{mockoidc.MockUser{Subject: "8", Email: "ann@example.com", EmailVerified: true}, "already one"},
+		{mockoidc.MockUser{Subject: "3", Email: "eve@example.com", EmailVerified: false}, "has not verified"},
+		{mockoidc.MockUser{Subject: "4", EmailVerified: true}, "has not verified"},
+		{mockoidc.MockUser{Subject: "5", Email: "eve@evil.com", EmailVerified: true}, "has not been invited"},
+		{mockoidc.MockUser{Subject: "6", Email: "eve@example.com@evil.com", EmailVerified: true}, "has not been invited"},
+		{mockoidc.MockUser{Subject: "7", Email: "eve@sub.example.com", EmailVerified: true}, "has not been invited"},
+		{mockoidc.MockUser{Subject: "8", Email: "ann@example.com", EmailVerified: true}, "already taken"},
 	} {
 		b := newBrowser(t, s)
 		m.QueueUser(&c.user)

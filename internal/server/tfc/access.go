@@ -60,7 +60,7 @@ func grantAt(levels []level, name string, flags any, allowed []identity.Permissi
 	}
 	i := slices.IndexFunc(levels, func(l level) bool { return l.name == name })
 	if i < 0 {
-		return a, problem.New(api.Invalid, "there is no such level of access here").WithHint("there are %s and %s", names(levels), customLevel)
+		return a, problem.New(api.Invalid, "invalid access level").WithHint("valid levels are %s and %s", names(levels), customLevel)
 	}
 	a.Role = levels[i].role
 	return a, nil
@@ -145,7 +145,7 @@ func oneOf(name, value string, words []string) error {
 	if slices.Contains(words, value) {
 		return nil
 	}
-	return problem.New(api.Invalid, "the flag %s has no such value", name).WithHint("it is one of: %s", strings.Join(words, ", "))
+	return problem.New(api.Invalid, "invalid value for %s", name).WithHint("use one of: %s", strings.Join(words, ", "))
 }
 
 // errorsOf is the first of some errors.
@@ -194,7 +194,7 @@ type teamRef struct {
 // must refuses a document without a relation that it cannot do without.
 func must[T any](relation *T, name string) error {
 	if relation == nil {
-		return problem.New(api.Invalid, "the document says no %s", name).WithHint("it is a relation of the document: %s", fmt.Sprintf(`"%s": {"data": {"type": ..., "id": ...}}`, name))
+		return problem.New(api.Invalid, "missing relationship %s", name).WithHint("add it to relationships: %s", fmt.Sprintf(`"%s": {"data": {"type": ..., "id": ...}}`, name))
 	}
 	return nil
 }

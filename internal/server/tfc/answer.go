@@ -141,7 +141,7 @@ func (r *request) checkInclude(relations ...string) error {
 	for _, name := range r.include() {
 		if !slices.Contains(relations, name) {
 			return said{title: "bad request", status: http.StatusBadRequest, problem: problem.New(api.Invalid,
-				"the include parameter names no relation").WithHint("there are: %s", strings.Join(relations, ", "))}
+				"invalid include parameter: unknown relationship").WithHint("use one of: %s", strings.Join(relations, ", "))}
 		}
 	}
 	return nil

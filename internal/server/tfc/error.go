@@ -27,7 +27,7 @@ func (s said) Unwrap() error { return s.problem }
 // anything.
 func writeError(w http.ResponseWriter, err error) {
 	code := problem.Code(err)
-	detail := "something went wrong in the server; its log says what"
+	detail := "internal server error; see the server log"
 	var p *problem.Error
 	if errors.As(err, &p) {
 		detail = p.Message

@@ -60,7 +60,7 @@ func TestPoolInUse(t *testing.T) {
 			attributes, relations = map[string]any{user.mode: "agent"}, map[string][2]string{"default-agent-pool": {"agent-pools", pool}}
 		}
 		s.want(t, 200, ann, "PATCH", "/api/v2/"+user.path, document(user.kind, attributes, relations))
-		if got := s.do(t, ann, "DELETE", "/api/v2/agent-pools/"+pool, ""); got.status != http.StatusConflict || !strings.Contains(string(got.body), "is run by it") {
+		if got := s.do(t, ann, "DELETE", "/api/v2/agent-pools/"+pool, ""); got.status != http.StatusConflict || !strings.Contains(string(got.body), "is in use by") {
 			t.Errorf("%s: %d %s", user.kind, got.status, got.body)
 		}
 		s.want(t, 200, ann, "PATCH", "/api/v2/"+user.path, document(user.kind, map[string]any{user.mode: "local"}, nil))

@@ -108,7 +108,7 @@ func TestTypeIsNamed(t *testing.T) {
 		workspace + "/notification-configurations": "notification-configurations",
 	} {
 		got := s.expect(t, http.StatusUnprocessableEntity, ann, "POST", path, `{"data":{"type":"canary-4f1e"}}`)
-		if said := string(got.body); !strings.Contains(said, "type is "+kind) && !strings.Contains(said, "the type "+kind) || strings.Contains(said, "canary") {
+		if said := string(got.body); !strings.Contains(said, "type must be "+kind) && !strings.Contains(said, "of type "+kind) && !strings.Contains(said, "the type "+kind) || strings.Contains(said, "canary") {
 			t.Errorf("%s: %s", path, said)
 		}
 	}

@@ -70,7 +70,7 @@ func (r *request) lockReason() (string, error) {
 		return "", notOfType(err, "workspaces")
 	}
 	if doc.Data.Type != "" && doc.Data.Type != "workspaces" {
-		return "", notOfType(errors.New("another type"), "workspaces")
+		return "", notOfType(errors.New("unexpected type"), "workspaces")
 	}
 	return doc.Data.Attributes.Reason, nil
 }

@@ -105,11 +105,11 @@ func putModule(_ *request, d *postgres.Deposit, s *moduleSettings, was moduleSet
 	d.Name = s.key()
 	switch {
 	case sent.VCSRepo != nil:
-		return invalid("modules of a repository are not fetched from here").WithHint("upload a version of the module")
+		return invalid("VCS-backed modules are not supported").WithHint("upload a version of the module")
 	case s.Registry != "private" && s.Registry != "public":
-		return invalid("there is no such registry").WithHint("private, or public")
+		return invalid("invalid registry name").WithHint("use private or public")
 	case !moduleWord.MatchString(s.Name) || !moduleWord.MatchString(s.Provider) || s.Registry == "public" && !moduleWord.MatchString(s.Namespace):
-		return invalid("a name of the module holds another character, or is too long").
+		return invalid("invalid module name, provider or namespace").
 			WithHint("1 to 64 letters and digits, with - and _ between them")
 	}
 	return nil

@@ -50,7 +50,7 @@ var semantic = regexp.MustCompile(`^(0|[1-9]\d*)\.(0|[1-9]\d*)\.(0|[1-9]\d*)(-[0
 
 func putModuleVersion(_ *request, d *postgres.Deposit, _ *moduleVersionSettings, _ moduleVersionSettings, sent *moduleVersionDoc) error {
 	if sent.Version == nil || !semantic.MatchString(*sent.Version) || len(*sent.Version) > 128 {
-		return invalid("this is no version of a module").WithHint("three numbers such as 1.2.3; docs/protocol.md, rule 27")
+		return invalid("invalid module version").WithHint("use a semantic version such as 1.2.3; see docs/protocol.md")
 	}
 	d.Name = *sent.Version
 	return nil

@@ -79,13 +79,13 @@ func putNotification(r *request, d *postgres.Deposit, s *notificationSettings, w
 func (s notificationSettings) check() error {
 	switch {
 	case s.Name == "" || len(s.Name) > 255:
-		return invalid("the name of the notification is empty or too long")
+		return invalid("invalid notification name: must be 1 to 255 bytes")
 	case !slices.Contains([]string{"email", "generic", "slack", "microsoft-teams"}, s.DestinationType):
-		return invalid("there is no such type of destination").WithHint("email, generic, slack or microsoft-teams")
+		return invalid("invalid notification destination type").WithHint("email, generic, slack or microsoft-teams")
 	case s.DestinationType != "email" && (s.URL == nil || !isAddress(*s.URL)):
-		return invalid("the notification needs a url that begins with https:// or http://, with no password in it")
+		return invalid("invalid notification url: must start with https:// or http:// and contain no password")
 	case slices.ContainsFunc(s.Triggers, func(trigger string) bool { return !isTrigger(trigger) }):
-		return invalid("there is no such trigger of notifications")
+		return invalid("invalid notification trigger")
 	}
 	return nil
 }

@@ -112,9 +112,9 @@ func (s oauthClientSettings) check(d *postgres.Deposit) error {
 	bitbucket := slices.Contains([]string{"bitbucket_server", "bitbucket_data_center"}, s.ServiceProvider)
 	switch {
 	case serviceProviders()[s.ServiceProvider] == "":
-		return invalid("there is no such service provider")
+		return invalid("invalid service provider")
 	case !isAddress(s.APIURL) || !isAddress(s.HTTPURL):
-		return invalid("api-url and http-url are addresses that begin with https:// or http://, with no password in them")
+		return invalid("invalid api-url or http-url: must start with https:// or http:// and contain no password")
 	case d.Secrets["token"] == nil && !bitbucket:
 		return invalid("the token of the service provider is missing")
 	case d.Secrets["secret"] != nil && bitbucket && s.Key == "":

@@ -248,7 +248,7 @@ func (e execution) keep(had string) execution {
 func (r *request) checkExecution(v *postgres.View, organisation string, e execution) error {
 	switch {
 	case !slices.Contains([]string{"", localExecution, remoteExecution, agentExecution}, e.mode):
-		return problem.New(api.Invalid, "there is no such execution mode").WithHint("there are local, remote and agent")
+		return problem.New(api.Invalid, "invalid execution mode").WithHint("use local, remote or agent")
 	case e.pool != "" && e.mode != agentExecution:
 		return problem.New(api.Invalid, "an agent pool must not be specified unless using 'agent' execution mode")
 	case e.pool == "" && e.mode == agentExecution:

@@ -11,7 +11,7 @@ import (
 // sort of token of it; to make another one than was asked for could give more.
 func (r *request) ownOrganisation(v *postgres.View) (string, error) {
 	if kind := r.URL.Query().Get("token"); kind != "" && kind != "organization" {
-		return "", problem.New(api.Invalid, "an organisation has no tokens of this kind").WithHint("leave the parameter token out")
+		return "", problem.New(api.Invalid, "unsupported organisation token type").WithHint("omit the token parameter")
 	}
 	o, err := r.organisation(v)
 	return o.ID, err

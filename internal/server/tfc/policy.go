@@ -71,7 +71,7 @@ func kindOfPolicies(was, sent string) (string, error) {
 	case sent == "":
 		return "sentinel", nil
 	case sent != "opa" && sent != "sentinel":
-		return "", invalid("there is no such kind of policies").WithHint("kinds are opa and sentinel")
+		return "", invalid("invalid policy kind").WithHint("kinds are opa and sentinel")
 	}
 	return sent, nil
 }
@@ -91,7 +91,7 @@ func putPolicy(_ *request, d *postgres.Deposit, s *policySettings, was policySet
 		s.Path = d.Name + map[string]string{"opa": ".rego", "sentinel": ".sentinel"}[s.Kind]
 	}
 	if !slices.Contains([]string{"advisory", "soft-mandatory", "hard-mandatory", "mandatory"}, s.Level) {
-		return invalid("the policy has no level of enforcement that there is").
+		return invalid("invalid or missing policy enforcement level").
 			WithHint("levels are advisory, soft-mandatory, hard-mandatory and mandatory")
 	}
 	return nil

@@ -79,7 +79,7 @@ func policySetNoun() noun[policySetDoc, policySetSettings] {
 
 func putPolicySet(_ *request, d *postgres.Deposit, s *policySetSettings, was policySetSettings, sent *policySetDoc) (err error) {
 	if sent.VCSRepo != nil {
-		return invalid("policies of a repository are not fetched from here").WithHint("upload a version of the policy set")
+		return invalid("VCS-backed policy sets are not supported").WithHint("upload a version of the policy set")
 	}
 	if s.Kind, err = kindOfPolicies(was.Kind, s.Kind); err != nil {
 		return err

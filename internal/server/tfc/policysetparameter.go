@@ -48,9 +48,9 @@ func putPolicySetParameter(r *request, d *postgres.Deposit, s *policySetParamete
 	case d.Name == "":
 		return invalid("the parameter has no key")
 	case sent.Category != nil && *sent.Category != policySetCategory:
-		return invalid("the category of a parameter is %s", policySetCategory)
+		return invalid("invalid parameter category: must be %s", policySetCategory)
 	case was.Sensitive && !s.Sensitive:
-		return invalid("a value that is sensitive stays so").WithHint("delete the parameter and make another one")
+		return invalid("a sensitive parameter cannot be made non-sensitive").WithHint("delete the parameter and create it again")
 	case !s.Sensitive || s.Value == nil:
 		return nil
 	}

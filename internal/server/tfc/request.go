@@ -32,7 +32,7 @@ func (r *request) body(most int64) ([]byte, error) {
 	case errors.As(err, &large):
 		return nil, problem.New(api.TooLarge, "the request has more than %d bytes", most)
 	case err != nil:
-		return nil, problem.New(api.Invalid, "the request ended before its end")
+		return nil, problem.New(api.Invalid, "the request body is truncated")
 	case wide(data):
 		return nil, problem.New(api.TooLarge, "the request has more than %d values", valuesMax)
 	}
@@ -137,14 +137,14 @@ func (c change) onto(settings any) error {
 // notJSONAPI does not repeat what was sent: it may hold a secret. Decoders do, in
 // what they say, and causes are written into logs: so of the cause its type is kept.
 func notJSONAPI(cause error) *problem.Error {
-	p := problem.New(api.Invalid, "the request is no JSON:API document of the type that is wanted here")
-	p.Cause = fmt.Errorf("of a decoder: %T", cause)
+	p := problem.New(api.Invalid, "invalid request: must be a JSON:API document of the expected type")
+	p.Cause = fmt.Errorf("decoder error: %T", cause)
 	return p
 }
 
 // notOfType says which type is wanted: whoever writes a request by hand cannot guess it.
 func notOfType(cause error, kind string) error {
-	return notJSONAPI(cause).WithHint("data.type is %s, and each attribute is of the type that the protocol says", kind)
+	return notJSONAPI(cause).WithHint("data.type must be %s, and each attribute must have its documented type", kind)
 }
 
 // decodeAll reads a list of documents of the type of T.
@@ -154,7 +154,7 @@ func decodeAll[T any](r *request) (docs []*T, err error) {
 		return nil, err
 	}
 	wanted := func(cause error) error {
-		return notJSONAPI(cause).WithHint("data is a list of documents whose type is %s", typeOf(reflect.TypeFor[*T]()))
+		return notJSONAPI(cause).WithHint("data must be a list of documents of type %s", typeOf(reflect.TypeFor[*T]()))
 	}
 	defer func() {
 		if recover() != nil {
@@ -182,7 +182,7 @@ func (r *request) references(kind string) ([]string, error) {
 		Data []struct{ Type, ID string } `json:"data"`
 	}
 	wanted := func(cause error) error {
-		return notJSONAPI(cause).WithHint("data is a list, each with an id and the type %s", kind)
+		return notJSONAPI(cause).WithHint("data must be a list of objects with an id and the type %s", kind)
 	}
 	if err := json.Unmarshal(data, &body); err != nil {
 		return nil, wanted(err)
@@ -190,7 +190,7 @@ func (r *request) references(kind string) ([]string, error) {
 	var ids []string
 	for _, d := range body.Data {
 		if d.Type != kind {
-			return nil, wanted(errors.New("another type"))
+			return nil, wanted(errors.New("unexpected type"))
 		}
 		ids = append(ids, d.ID)
 	}

@@ -55,7 +55,7 @@ func listRunTriggers(r *request) (answer, error) {
 	case "outbound":
 		outbound = true
 	default:
-		return answer{}, problem.New(api.Invalid, "which triggers are wanted is not said").
+		return answer{}, problem.New(api.Invalid, "invalid or missing run trigger type filter").
 			WithHint("filter[run-trigger][type]=inbound, or outbound")
 	}
 	var docs []*runTriggerDoc
@@ -79,7 +79,7 @@ func createRunTrigger(r *request) (answer, error) {
 		return answer{}, err
 	}
 	if wanted.Sourceable == nil {
-		return answer{}, problem.New(api.Invalid, "the workspace that triggers is not named").WithHint("send the relation sourceable")
+		return answer{}, problem.New(api.Invalid, "the source workspace is missing").WithHint("set the sourceable relationship")
 	}
 	var doc *runTriggerDoc
 	err := r.update(func(u *postgres.Update) error {

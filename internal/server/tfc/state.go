@@ -116,7 +116,7 @@ func decodeNewState(data []byte) (newStateDoc, error) {
 	}
 	err := json.Unmarshal(data, &body)
 	if err == nil && body.Data.Type != "state-versions" {
-		err = errors.New("another type")
+		err = errors.New("unexpected type")
 	}
 	if err != nil {
 		return newStateDoc{}, notOfType(err, "state-versions")
@@ -145,7 +145,7 @@ func (d newStateDoc) request() (control.StateRequest, []byte, error) {
 func unbase64(what, text string) ([]byte, error) {
 	data, err := base64.StdEncoding.DecodeString(text)
 	if err != nil {
-		return nil, problem.New(api.Invalid, "%s is no base64", what)
+		return nil, problem.New(api.Invalid, "invalid %s: must be base64", what)
 	}
 	return data, nil
 }
@@ -207,7 +207,7 @@ func (b brisk) Read(p []byte) (int, error) {
 	*b.read += int64(n)
 	if err == nil && time.Since(b.begun) > briskStart+time.Duration(*b.read)*time.Second/briskRate {
 		return n, said{title: "request timeout", status: http.StatusRequestTimeout, problem: problem.New(api.Limited,
-			"the state comes too slowly for a request that holds it").WithHint("upload it, as the clients do that are asked to")}
+			"the inline state was sent too slowly").WithHint("use the upload URL instead of inline state")}
 	}
 	return n, err
 }
@@ -229,7 +229,7 @@ func rollbackState(r *request) (answer, error) {
 		return answer{}, err
 	}
 	if doc.Version == nil {
-		return answer{}, problem.New(api.Invalid, "a rollback needs the relation rollback-state-version")
+		return answer{}, problem.New(api.Invalid, "a rollback requires the rollback-state-version relationship")
 	}
 	err := r.view(func(view *postgres.View) error {
 		v, err := view.State(r.Context(), r.who, doc.Version.ID)

@@ -265,7 +265,7 @@ func (r *request) applyTeam(u *postgres.Update, t postgres.Team, c teamChange) (
 
 func checkTeam(s teamSettings) error {
 	if s.SSOTeam != nil && len(*s.SSOTeam) > 255 {
-		return problem.New(api.Invalid, "the team's id for single sign-on is too long").WithHint("at most 255 bytes")
+		return problem.New(api.Invalid, "invalid sso-team-id: too long").WithHint("at most 255 bytes")
 	}
 	return oneOf("visibility", s.Visibility, []string{"secret", "organization"})
 }

@@ -1,7 +1,6 @@
-// Package tfc speaks the protocol of Terraform Cloud, as far as the clients of
-// OpenTofu and Terraform and go-tfe need it: /api/v2 in JSON:API, and how a client
-// finds it. It translates and decides nothing; here, and only here, a stack is
-// called a workspace.
+// Package tfc serves the Terraform Cloud API (/api/v2 and service discovery) used by
+// OpenTofu, Terraform and go-tfe. This API calls a stack a workspace. Authorization
+// is left to the store.
 package tfc
 
 import (

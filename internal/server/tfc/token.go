@@ -122,7 +122,7 @@ func (r *request) tokenWish() (tokenWish, error) {
 		return tokenWish{}, notOfType(err, "authentication-tokens")
 	}
 	if !slices.Contains([]string{"", "authentication-tokens"}, body.Data.Type) {
-		return tokenWish{}, notOfType(errors.New("another type"), "authentication-tokens")
+		return tokenWish{}, notOfType(errors.New("unexpected type"), "authentication-tokens")
 	}
 	return body.Data.Attributes, nil
 }

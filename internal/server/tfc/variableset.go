@@ -146,7 +146,7 @@ func identified(data json.RawMessage) ([]string, error) {
 	if err := json.Unmarshal(data, &many); err != nil {
 		var one identifier
 		if json.Unmarshal(data, &one) != nil || one.ID == "" {
-			return nil, errors.New("a relation is neither to one nor to many")
+			return nil, errors.New("invalid relationship: must be to-one or to-many")
 		}
 		many = []identifier{one}
 	}

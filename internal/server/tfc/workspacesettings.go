@@ -120,7 +120,7 @@ func (c workspaceChange) executionMode(mode string) (string, error) {
 	}
 	switch {
 	case wanted.Operations != nil && wanted.ExecutionMode != nil:
-		return "", problem.New(api.Invalid, "operations and execution-mode say the same").WithHint("send execution-mode alone")
+		return "", problem.New(api.Invalid, "operations and execution-mode cannot both be set").WithHint("send only execution-mode")
 	case wanted.SettingOverwrites.ExecutionMode != nil && !*wanted.SettingOverwrites.ExecutionMode:
 		return "", nil
 	case wanted.Operations != nil && *wanted.Operations:
@@ -135,7 +135,7 @@ func (c workspaceChange) executionMode(mode string) (string, error) {
 // constraint on one, nor "latest".
 func checkVersion(version string) error {
 	if version != "latest" && (len(version) > 100 || !versionForm.MatchString(version)) {
-		return problem.New(api.Invalid, "terraform-version is no version").WithHint("such as 1.11.4, ~> 1.11 or latest")
+		return problem.New(api.Invalid, "invalid terraform-version").WithHint("use a version or constraint, such as 1.11.4, ~> 1.11 or latest")
 	}
 	return nil
 }

@@ -1,5 +1,5 @@
-// Package daemontest starts a whole server in a test: over TLS, with a database and
-// a data directory of its own.
+// Package daemontest starts a complete TLS server for a test, with its own database
+// and data directory.
 package daemontest
 
 import (

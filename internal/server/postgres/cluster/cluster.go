@@ -1,7 +1,6 @@
-// Package cluster runs a private Postgres in a directory: for tests, and for a
-// server on a laptop that was given no database. It talks to the programs of a
-// PostgreSQL that is installed, and to nobody over a network: the only way in is
-// a socket in a directory of its own. It knows nothing of what is kept inside.
+// Package cluster runs a private PostgreSQL instance from the installed binaries, for
+// tests and for servers without DATABASE_URL. It listens only on a Unix socket in a
+// private directory.
 package cluster
 
 import (
@@ -153,7 +152,7 @@ func (c *Cluster) ready(ctx context.Context, at place) error {
 			return problem.New(api.Unavailable, "Postgres did not start in time: %w", ctx.Err())
 		case <-c.ended:
 			return problem.New(api.Unavailable, "Postgres did not start: %s", lastLines(at.log)).
-				WithHint("its log is %s", at.log)
+				WithHint("see its log: %s", at.log)
 		case <-tick.C:
 			status, err := os.ReadFile(filepath.Join(at.data, "postmaster.pid"))
 			if lines := bytes.Split(status, []byte("\n")); err == nil && len(lines) > 7 && bytes.HasPrefix(lines[7], []byte("ready")) {
@@ -167,7 +166,7 @@ func (c *Cluster) ready(ctx context.Context, at place) error {
 func lastLines(path string) string {
 	text, err := os.ReadFile(path)
 	if err != nil {
-		return "it left no log"
+		return "no log was written"
 	}
 	lines := strings.Split(strings.TrimSpace(string(text)), "\n")
 	return strings.Join(lines[max(0, len(lines)-3):], "; ")
@@ -204,8 +203,8 @@ func hold(ctx context.Context, path string) (*os.File, error) {
 			return file, nil
 		}
 		if !errors.Is(err, syscall.EWOULDBLOCK) || ctx.Err() != nil || time.Now().After(until) {
-			return nil, errors.Join(problem.New(api.Conflict, "another process uses the database in %s", filepath.Dir(path)).
-				WithHint("stop it, or choose another directory for the data"), file.Close())
+			return nil, errors.Join(problem.New(api.Conflict, "another process is using the database in %s", filepath.Dir(path)).
+				WithHint("stop it, or choose another data directory"), file.Close())
 		}
 		time.Sleep(20 * time.Millisecond)
 	}

@@ -33,8 +33,8 @@ func initialise(ctx context.Context, programs Programs, as user, data string) er
 		return err
 	}
 	if major := strings.TrimSpace(string(have)); major != strconv.Itoa(programs.major) {
-		return problem.New(api.Conflict, "the database in %s was made by PostgreSQL %s, and %s was found", data, major, programs.version).
-			WithHint("set ASSIZE_POSTGRES_BIN to the programs of PostgreSQL %s, or move the data with its pg_dumpall", major)
+		return problem.New(api.Conflict, "the database in %s was created by PostgreSQL %s, but %s is installed", data, major, programs.version).
+			WithHint("set ASSIZE_POSTGRES_BIN to the bin directory of PostgreSQL %s, or migrate the data with its pg_dumpall", major)
 	}
 	return nil
 }

@@ -32,8 +32,8 @@ func Find(also ...string) (Programs, error) {
 	if dir := os.Getenv("ASSIZE_POSTGRES_BIN"); dir != "" {
 		programs, ok := look(dir)
 		if !ok {
-			return Programs{}, problem.New(api.Invalid, "ASSIZE_POSTGRES_BIN is %s, and there are no initdb and postgres of version %d or later", dir, oldest).
-				WithHint("name the directory with both, such as /usr/lib/postgresql/17/bin")
+			return Programs{}, problem.New(api.Invalid, "invalid ASSIZE_POSTGRES_BIN %s: must contain initdb and postgres, version %d or later", dir, oldest).
+				WithHint("use a PostgreSQL bin directory, such as /usr/lib/postgresql/17/bin")
 		}
 		return programs, nil
 	}

@@ -38,8 +38,8 @@ func account() (user, error) {
 			return user{other: true, uid: uid, gid: gid}, nil
 		}
 	}
-	return user{}, problem.New(api.Unavailable, "Postgres does not run as root, and this machine has no user postgres or nobody").
-		WithHint("run this as another user, or use a database that runs already")
+	return user{}, problem.New(api.Unavailable, "Postgres cannot run as root, and neither the postgres nor the nobody account exists").
+		WithHint("run as another user, or set DATABASE_URL to an existing database")
 }
 
 // command is one that runs as u and does not know what our environment holds.
@@ -75,8 +75,8 @@ func (u user) mkdir(dir string) error {
 		return err
 	}
 	if err := u.command(context.Background(), "/bin/sh", "-c", `cd "$1"`, "sh", dir).Run(); err != nil {
-		return problem.New(api.Invalid, "the user as whom Postgres runs cannot come to %s", dir).
-			WithHint("choose a directory that is not below one that only root can enter")
+		return problem.New(api.Invalid, "the Postgres system user cannot access %s", dir).
+			WithHint("choose a directory whose parents are accessible to non-root users")
 	}
 	return nil
 }

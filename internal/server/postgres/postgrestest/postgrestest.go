@@ -1,6 +1,5 @@
-// Package postgrestest gives a test a database of its own on a real Postgres. One
-// private cluster serves all tests of a process and ends with it; a database is a
-// copy of one that was migrated once.
+// Package postgrestest gives each test its own PostgreSQL database, copied from a
+// migrated template in a private cluster that stops with the test process.
 package postgrestest
 
 import (
