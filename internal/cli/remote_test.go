@@ -87,7 +87,7 @@ func TestPushInterrupted(t *testing.T) {
 		t.Error("there is no lock while it is pushed")
 	}
 	interrupt()
-	if got := <-ended; !strings.HasPrefix(got, "1 assize: error: it was interrupted") {
+	if got := <-ended; !strings.HasPrefix(got, "1 assize: error: interrupted while waiting for") {
 		t.Error(got)
 	}
 	never.Close()
