@@ -16,18 +16,10 @@ import (
 	"github.com/assize-iac/assize/internal/report/page"
 )
 
-const compileHelp = `Write rules as Rego, for those who judge by opa or conftest, or as CUE.
+const compileHelp = `Compile rules to Rego for opa or conftest, or to CUE.
 
-RULES is a file of rules, JSON or YAML, or a directory of them. In Rego, each
-rule is one block of deny or warn, and finds what the rule finds. What a
-language cannot say is refused by name: see docs/compile.md.
-
-  assize policy compile rules.json -o policy/rules.rego
-  conftest test --parser json --policy policy plan.json
-
-  assize policy compile rules.json --cue -o rules.cue
-  assize policy check plan.json --cue rules.cue
-`
+RULES is a JSON or YAML file, or a directory of them. Nothing is written if the
+target language cannot express a rule (docs/compile.md).`
 
 type compileOptions struct {
 	cue    bool
@@ -39,9 +31,11 @@ func newPolicyCompileCmd(g *Globals) *cobra.Command {
 	var o compileOptions
 	cmd := &cobra.Command{
 		Use:   "compile RULES",
-		Short: "Write rules as Rego or CUE",
-		Long:  compileHelp + exitHelp,
-		Args:  exactlyOne("file of rules", "assize policy compile rules.json -o rules.rego"),
+		Short: "Compile rules to Rego or CUE",
+		Long:  compileHelp,
+		Example: `  assize policy compile rules.json -o policy/rules.rego
+  assize policy compile rules.json --cue -o rules.cue`,
+		Args: exactlyOne("file of rules", "assize policy compile rules.json -o rules.rego"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if o.cue && cmd.Flags().Changed("package") {
 				return problem.New(api.Invalid, "--package names a Rego package; CUE policies have none").
@@ -50,7 +44,7 @@ func newPolicyCompileCmd(g *Globals) *cobra.Command {
 			return runCompile(g, o, args[0])
 		},
 	}
-	cmd.Flags().BoolVar(&o.cue, "cue", false, "write CUE, which knows no warnings, instead of Rego")
+	cmd.Flags().BoolVar(&o.cue, "cue", false, "write CUE instead of Rego (deny rules only)")
 	cmd.Flags().StringVar(&o.pkg, "package", "main", "Rego package to write")
 	cmd.Flags().StringVarP(&o.output, "output", "o", "", "write to `FILE` instead of standard output")
 	return cmd

@@ -13,17 +13,13 @@ import (
 	"github.com/assize-iac/assize/internal/report/page"
 )
 
-const diffHelp = `Show how two plans of one stack differ in what they would do: changes that only
-one of them has, other actions, other values, outputs and checks.
+const diffHelp = `Compare the changes, actions, outputs and checks of two plans of one stack.
+Sensitive values are masked.
 
-PLAN.json is what "tofu show -json plan.out" or "terraform show -json plan.out"
-printed, or - for standard input. With --show, assize runs that for you; plans
-without it come first. No sensitive value is shown.
+PLAN.json is the output of "tofu show -json" or "terraform show -json", or - for
+standard input. Use --show for a saved plan file. JSON plans come first.
 
-  assize diff old.json new.json
-  assize diff --show old.out --show new.out
-  assize diff old.json --show new.out --format json --detailed-exitcode
-`
+With --detailed-exitcode, exits with 2 if the plans differ.`
 
 func newDiffCmd(g *Globals) *cobra.Command {
 	var planFiles []string
@@ -32,7 +28,9 @@ func newDiffCmd(g *Globals) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "diff [PLAN.json PLAN.json]",
 		Short: "Show how two plans of one stack differ",
-		Long:  diffHelp + exitHelp,
+		Long:  diffHelp,
+		Example: `  assize diff old.json new.json
+  assize diff --show old.out --show new.out --detailed-exitcode`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			equal, err := runDiff(cmd.Context(), g, format, args, planFiles)
 			if err == nil && !equal && detailed {
@@ -55,14 +53,14 @@ func runDiff(ctx context.Context, g *Globals, format string, paths, planFiles []
 	case "json":
 		write = func(w io.Writer, d api.PlanDifference, _ page.Options) error { return page.JSON(w, d) }
 	default:
-		return false, problem.New(api.Invalid, "--format %s is not known", format).WithHint("use text or json")
+		return false, problem.New(api.Invalid, "invalid --format %s: must be text or json", format).WithHint("use text or json")
 	}
 	if n := len(paths) + len(planFiles); n != 2 {
 		return false, problem.New(api.Invalid, "`assize diff` takes two plans, and %d were named", n).
 			WithHint("assize diff old.json new.json, or --show old.out --show new.out for saved plans")
 	}
 	if len(paths) == 2 && paths[0] == "-" && paths[1] == "-" {
-		return false, problem.New(api.Invalid, "standard input holds one plan").WithHint("name a file for the other one")
+		return false, problem.New(api.Invalid, "only one plan can be read from standard input").WithHint("name a file for the other one")
 	}
 	in, err := g.planInputs(ctx, paths, planFiles)
 	if err != nil {

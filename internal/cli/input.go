@@ -9,20 +9,13 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-const inputHelp = `Print what a policy of the decision contract sees of a plan: the policy input,
-one line of JSON without any sensitive value (docs/policy-input.md).
+const inputHelp = `Print the input of a decision policy as one line of JSON, with sensitive values
+removed (docs/policy-input.md).
 
-PLAN.json is what "tofu show -json plan.out" or "terraform show -json plan.out"
-printed, or - for standard input. With --show, assize runs that for you.
+PLAN.json is the output of "tofu show -json" or "terraform show -json", or - for
+standard input. Use --show for a saved plan file.
 
-  assize policy input plan.json
-  assize policy input plan.json --kind tracked --commit "$(git rev-parse HEAD)" --repository 123456789
-  assize policy input plan.json --stack-id infra/prod --metadata environment=production
-  assize policy input plan.json --secret-env DB_PASSWORD
-
-With --secret-env, a value that must be in no input is looked for in every usual
-encoding; when it is found, nothing is printed and the exit code is 3.
-`
+Exits with 3 and prints nothing if the input contains a --secret-env value.`
 
 type inputOptions struct {
 	from      provenanceFlags
@@ -34,8 +27,11 @@ func newPolicyInputCmd(g *Globals) *cobra.Command {
 	var o inputOptions
 	cmd := &cobra.Command{
 		Use:   "input [PLAN.json]",
-		Short: "Print what a decision policy sees of a plan",
-		Long:  inputHelp + exitHelp,
+		Short: "Print the input of a decision policy",
+		Long:  inputHelp,
+		Example: `  assize policy input plan.json
+  assize policy input plan.json --stack-id infra/prod --metadata environment=production
+  assize policy input plan.json --secret-env DB_PASSWORD`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			in, err := g.onePlan(cmd.Context(), cmd, args, o.planFiles)
 			if err != nil {
@@ -51,7 +47,7 @@ func newPolicyInputCmd(g *Globals) *cobra.Command {
 func (o *inputOptions) register(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringArrayVar(&o.planFiles, "show", nil, "read the saved plan `PLANFILE` by running the tool's show -json")
-	flags.StringVar(&o.contract, "contract", "assize", "the form of the input: assize or stackship")
+	flags.StringVar(&o.contract, "contract", "assize", "input contract: assize or stackship")
 	o.from.register(cmd)
 }
 

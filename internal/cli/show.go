@@ -6,18 +6,19 @@ import (
 	"github.com/assize-iac/assize/internal/report"
 )
 
-const showHelp = `Print a readable summary of a plan: what changes, why, and how much it touches.
+const showHelp = `Summarise a plan's changes and their reasons, with sensitive values masked.
 
-PLAN is what "tofu show -json plan.out" or "terraform show -json plan.out" printed,
-or - for standard input. Sensitive values are not shown.
-`
+PLAN.json is the output of "tofu show -json" or "terraform show -json", or - for
+standard input. Use --show for a saved plan file.`
 
 func newShowCmd(g *Globals) *cobra.Command {
 	var planFiles []string
 	cmd := &cobra.Command{
 		Use:   "show [PLAN.json]",
 		Short: "Print a readable summary of a plan",
-		Long:  showHelp + exitHelp,
+		Long:  showHelp,
+		Example: `  assize show plan.json
+  assize show --show plan.out`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			in, err := g.onePlan(cmd.Context(), cmd, args, planFiles)
 			if err != nil {

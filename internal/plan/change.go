@@ -44,7 +44,7 @@ func decodeChange(e *planjson.Change) (Change, error) {
 	c.fillIn()
 	if !slices.Contains([]string{"managed", "data", "ephemeral"}, c.Mode) {
 		// A rule that selects by mode would pass over it.
-		return Change{}, problem.New(api.Invalid, "%s has mode %q, which is none that a plan has", nameOf(c.Address, c.Deposed), c.Mode).
+		return Change{}, problem.New(api.Invalid, "%s has invalid mode %q: must be managed, data or ephemeral", nameOf(c.Address, c.Deposed), c.Mode).
 			WithHint(planjson.Hint)
 	}
 	var err error
@@ -76,8 +76,8 @@ func deriveAddress(e *planjson.Change) {
 func (c *Change) wellShaped() error {
 	for i, v := range []any{c.Before, c.After} {
 		if _, isObject := v.(map[string]any); v != nil && !isObject {
-			return problem.New(api.Invalid, "%s has attributes, %s, that are neither an object nor null",
-				nameOf(c.Address, c.Deposed), []string{"before", "after"}[i]).WithHint("no tool writes such a plan; %s", planjson.Hint)
+			return problem.New(api.Invalid, "%s has an invalid %s value: must be an object or null",
+				nameOf(c.Address, c.Deposed), []string{"before", "after"}[i]).WithHint("the file may have been edited; %s", planjson.Hint)
 		}
 	}
 	return nil
@@ -113,8 +113,8 @@ func action(tuple []string, mode, of string) (Action, error) {
 			return Read, nil
 		}
 	}
-	return "", problem.New(api.Invalid, "the plan does %q to %s, which is no known action", tuple, of).
-		WithHint("this version knows the actions of OpenTofu up to 1.12 and of Terraform up to 1.15")
+	return "", problem.New(api.Invalid, "the plan has unknown action %q for %s", tuple, of).
+		WithHint("Assize supports the actions of OpenTofu up to 1.12 and of Terraform up to 1.15")
 }
 
 // addressForm takes an address apart: its module, its mode, its type and its

@@ -148,7 +148,7 @@ func (p *Plan) refuseTwins() error {
 		id := identity{c.Address, c.Deposed}
 		if known[id] {
 			return problem.New(api.Invalid, "the plan has two changes for %s", nameOf(c.Address, c.Deposed)).
-				WithHint("no tool writes such a plan; %s", planjson.Hint)
+				WithHint("the file may have been edited; %s", planjson.Hint)
 		}
 		known[id] = true
 	}

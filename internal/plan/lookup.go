@@ -57,7 +57,7 @@ type node struct {
 func (p *Plan) hidden(n node, last bool) (reason string, hidden bool) {
 	switch {
 	case !mark.Fits(n.unknown, n.value): // part of it is, and nobody can say which
-		return "marked as unknown in another shape than it has", true
+		return "inconsistent with its after_unknown marks", true
 	case n.unknown == true, last && n.value == nil && mark.Any(n.unknown):
 		return "", true
 	case n.exists && p.withheld(n.value, n.sensitive):

@@ -30,9 +30,9 @@ func TestLookup(t *testing.T) {
 	state := func(path string, s plan.State) plan.Found { return plan.Found{Path: path, State: s} }
 	sensitive := func(f plan.Found) plan.Found { f.Sensitive = true; return f }
 	misfit := func(path string) plan.Found {
-		return plan.Found{Path: path, State: plan.Unknown, Reason: "marked as unknown in another shape than it has"}
+		return plan.Found{Path: path, State: plan.Unknown, Reason: "inconsistent with its after_unknown marks"}
 	}
-	const inner = "text that looks like JSON and is not"
+	const inner = "a string with invalid JSON"
 	tests := []struct {
 		name, change, path string
 		want               []plan.Found

@@ -81,7 +81,7 @@ func malformed(text, rest string) error {
 	if rest == "" {
 		rest = "the end"
 	}
-	return problem.New(api.Invalid, "%q is no path: cannot read %q", text, rest).
+	return problem.New(api.Invalid, "invalid path %q: cannot read %q", text, rest).
 		WithHint(`paths look like tags.owner, tags["a.b/c"], disk[0].size and disk[*].size`)
 }
 

@@ -1,10 +1,7 @@
-// Package plan decides what a plan says: it decodes what `tofu show -json` or
-// `terraform show -json` prints, refuses what is no plan, looks values up in
-// four states, and knows which of them are secret.
-//
-// It normalises once, before any policy: numbers are exact and have one
-// spelling, duplicate keys and invalid UTF-8 are refused. It must not know of
-// policies, files or processes.
+// Package plan decodes the JSON of OpenTofu and Terraform plans, looks up
+// attributes as present, null, missing or unknown, and redacts sensitive values.
+// Numbers are exact and normalised; duplicate keys and invalid UTF-8 are rejected.
+// It does no I/O.
 package plan
 
 import (

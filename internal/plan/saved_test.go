@@ -45,7 +45,7 @@ func TestDamagedPlans(t *testing.T) {
 		{wide[2:], "UTF-16 with a byte-order mark"},
 		{"[command]terraform-bin show", "the plan is empty"},
 		{savedPlan + "::error::Terraform exited with code 1.\n", "error from the CI wrapper"},
-		{savedPlan + "[command]terraform-bin show\n" + savedPlan, "more after the plan"},
+		{savedPlan + "[command]terraform-bin show\n" + savedPlan, "text after the plan"},
 		{"Warning: old provider\n" + savedPlan, "other output before its JSON"},
 		{`{"action_invocations":[{"address":"action.a.b"}]}`, "no address or no type"},
 		{`{"resource_drift":[{"change":{"actions":["update"]}}]}`, "without an address"},

@@ -96,7 +96,7 @@ func (w *walk) visit(n node, at, rest Path) {
 		n.sensitive = true // every part of a secret text is secret, however short
 	}
 	if !ok {
-		w.end(n, at, rest, Found{State: Unknown, Reason: "text that looks like JSON and is not"})
+		w.end(n, at, rest, Found{State: Unknown, Reason: "a string with invalid JSON"})
 		return
 	}
 	if rest[0].Kind == Each {

@@ -193,9 +193,9 @@ func Withhold(v api.Verdict, secrets input.Canaries) api.Verdict {
 	if len(secrets) == 0 {
 		return v
 	}
-	what := "what the policy says"
+	what := "the policy result"
 	if v.Engine == api.Exceptions {
-		what = "what the file of exceptions says"
+		what = "the exceptions file"
 	}
 	err := secrets.Refuse(what, said(v))
 	if err == nil {

@@ -147,7 +147,7 @@ func TestDeclaredSecret(t *testing.T) {
 	}
 	for name, judge := range tests {
 		v := policy.Judge([]policy.Engine{fake{judge}}, src, secretPlan(t))
-		if v.Outcome != api.Errored || !strings.Contains(v.Error, "holds the declared secret TOKEN") || v.Input == "" || v.Evaluator == "" {
+		if v.Outcome != api.Errored || !strings.Contains(v.Error, "contains the declared secret TOKEN") || v.Input == "" || v.Evaluator == "" {
 			t.Errorf("%s: %+v", name, v)
 		}
 		if text := fmt.Sprintf("%+v", v); strings.Contains(text, token) || strings.Contains(text, encoded) {

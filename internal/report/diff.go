@@ -22,13 +22,13 @@ const (
 func Diff(w io.Writer, d api.PlanDifference, o page.Options) error {
 	s := diffPage{page.New(o)}
 	if d.Equal {
-		s.Line(0, "The two plans do the same.")
+		s.Line(0, "The two plans are equivalent.")
 	} else {
 		s.Line(0, s.Paint(page.Bold, "The two plans differ."))
 		s.changes(d.Changes)
 		s.outputs(d.Outputs)
 		if len(d.Facts) > 0 {
-			s.title("Of the plan as a whole", len(d.Facts))
+			s.title("Plan-level differences", len(d.Facts))
 			s.values(2, d.Facts)
 		}
 	}
@@ -50,7 +50,7 @@ func (s diffPage) changes(all []api.ChangeDifference) {
 	}{
 		{"Only in the first plan", func(c api.ChangeDifference) bool { return c.Second == "" }},
 		{"Only in the second plan", func(c api.ChangeDifference) bool { return c.First == "" }},
-		{"In both, and not the same", func(c api.ChangeDifference) bool { return c.First != "" && c.Second != "" }},
+		{"Different in the two plans", func(c api.ChangeDifference) bool { return c.First != "" && c.Second != "" }},
 	} {
 		var found []api.ChangeDifference
 		for _, c := range all {
@@ -80,7 +80,7 @@ func (s diffPage) change(c api.ChangeDifference) {
 	}
 	switch c.Part {
 	case "deferred":
-		head += " (left for another plan)"
+		head += " (deferred)"
 	case "drift":
 		head += " (changed outside of the configuration)"
 	}
@@ -130,7 +130,7 @@ func diffValue(v api.ValueDifference) string {
 		name = "value"
 	}
 	if v.Side == "before" {
-		name += " as it is now"
+		name += " (current value)"
 	}
 	first, second := formatValue(v.First), formatValue(v.Second)
 	line := name + ": " + first + " → " + second
@@ -138,7 +138,7 @@ func diffValue(v api.ValueDifference) string {
 	case v.Marked != "":
 		line += ", marked as sensitive in the " + v.Marked + " plan only"
 	case first == second:
-		line += ", which is another one"
+		line += ", values differ"
 	}
 	return line
 }

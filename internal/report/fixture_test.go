@@ -166,7 +166,7 @@ func excepted() api.Check {
 	file := verdict(api.Passed)
 	file.Path, file.Engine, file.Evaluator, file.Digest = "policy/exceptions.yaml", api.Exceptions, "assize exceptions 1", ownerDigest
 	file.Notes = []string{"the exception from rule no-delete at a.* (policy/exceptions.yaml:11:3) covers nothing here"}
-	file.Findings = []api.Finding{finding(api.Warn, "expired-exception", "", "", "the exception from rule no-delete at terraform_data.old has ended (2025-01-01)")}
+	file.Findings = []api.Finding{finding(api.Warn, "expired-exception", "", "", "the exception from rule no-delete at terraform_data.old has expired (2025-01-01)")}
 	file.Findings[0].Policy, file.Findings[0].Engine = file.Path, api.Exceptions
 	file.Findings[0].Positions = []string{"policy/exceptions.yaml:6:3"}
 	return collect("plan.json", v, file)

@@ -16,7 +16,7 @@ func GitHub(w io.Writer, c api.Check, _ Options) error {
 	var b bytes.Buffer
 	errors := 0
 	for _, f := range failures(c) {
-		b.WriteString(page.Annotation("error", "could not judge", f.advice()))
+		b.WriteString(page.Annotation("error", "could not evaluate", f.advice()))
 	}
 	weight := weigh(c)
 	for _, f := range ranked(c.Findings) {

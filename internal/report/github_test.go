@@ -26,7 +26,7 @@ func assertGitHub(t rapid.TB, c api.Check) {
 		if extra := len(cmd.properties); extra > 1 || extra == 1 && cmd.properties["title"] == "" {
 			t.Fatalf("properties %q:\n%s", cmd.properties, out)
 		}
-		if title := cmd.properties["title"]; title != "could not judge" && (title != "assize" || !strings.HasPrefix(cmd.data, "could not judge")) {
+		if title := cmd.properties["title"]; title != "could not evaluate" && (title != "assize" || !strings.HasPrefix(cmd.data, "could not evaluate")) {
 			n++
 		}
 	}

@@ -155,7 +155,7 @@ func findingCase(f api.Finding, weight weight) junitCase {
 // not be judged from a no.
 func (f failure) testcase() junitCase {
 	return junitCase{
-		Name:  "could not be judged",
+		Name:  "could not be evaluated",
 		Class: orElse(page.Visible(f.policy), "assize"),
 		Error: &junitProblem{Message: page.Visible(f.why), Type: "errored", Text: lines(f.advice())},
 	}

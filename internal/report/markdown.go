@@ -96,7 +96,7 @@ func leftOut(all []*entry) string {
 // failureEntries come before every finding: what could not be judged may hide
 // any number of them.
 func failureEntries(c api.Check) []*entry {
-	title := &header{open: "\nCould not be judged:\n\n"}
+	title := &header{open: "\nCould not be evaluated:\n\n"}
 	var out []*entry
 	for _, f := range failures(c) {
 		text := "- " + f.spans() + code(f.why, messageMax) + "\n"
@@ -196,7 +196,7 @@ func item(f api.Finding) string {
 // touches says what a plan does, and what judging it came to.
 func touches(p api.PlanCheck) string {
 	if !judged(p.Outcome) {
-		return "could not be judged"
+		return "could not be evaluated"
 	}
 	text := fmt.Sprintf("%s (%s)", page.Tally(p.Summary), p.Outcome)
 	if p.Invocations != nil {
@@ -211,7 +211,7 @@ func policyEntries(c api.Check) []*entry {
 	title := &header{open: "\nPolicies:\n\n"}
 	if len(c.Policies) > foldAfter {
 		title = &header{
-			open: fmt.Sprintf("\n<details><summary>%d policies judged</summary>\n\n", len(c.Policies)),
+			open: fmt.Sprintf("\n<details><summary>%d policies evaluated</summary>\n\n", len(c.Policies)),
 			shut: "\n</details>\n",
 		}
 	}

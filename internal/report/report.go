@@ -1,11 +1,6 @@
-// Package report decides how a result looks: one [api.Check] as text, JSON,
-// Markdown, SARIF, JUnit or GitHub annotations, and one plan as a summary.
-//
-// Every string of a result may have been written by somebody who wants to be
-// believed: an address, a message that quotes a value, a file name. The one
-// idea of this package is that such a string is shown, never interpreted,
-// whatever reads the output (docs/report.md, rules 1 to 4). It must not know
-// of files, terminals, time or how a result came about.
+// Package report renders policy results as text, JSON, Markdown, SARIF, JUnit and
+// CI annotations, and renders plan differences. All strings in a result are
+// untrusted and are escaped for the output format (docs/report.md).
 package report
 
 import (

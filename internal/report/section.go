@@ -192,11 +192,11 @@ func failures(c api.Check) []failure {
 			}
 		}
 		if len(out) == n && !judged(s.plan.Outcome) {
-			out = append(out, failure{plan: s.plan.Path, why: "no policy judged this plan"})
+			out = append(out, failure{plan: s.plan.Path, why: "no policy evaluated this plan"})
 		}
 	}
 	if len(out) == 0 && !judged(c.Outcome) {
-		out = append(out, failure{why: "nothing was judged"})
+		out = append(out, failure{why: "nothing was evaluated"})
 	}
 	return out
 }
@@ -263,9 +263,9 @@ func summary(c api.Check) string {
 	case c.Outcome == api.Failed:
 		return "policy failed: " + counted
 	case counted == "":
-		return "could not judge"
+		return "could not evaluate"
 	default:
-		return "could not judge; so far " + counted
+		return "could not evaluate; so far " + counted
 	}
 }
 
@@ -320,7 +320,7 @@ func result(v api.Verdict) string {
 	case v.Outcome == api.Failed:
 		return "is violated."
 	default:
-		return "could not judge: "
+		return "could not evaluate: "
 	}
 }
 

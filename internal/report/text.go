@@ -121,7 +121,7 @@ func (p writer) violation(f api.Finding) {
 // policies said of a plan that could not be read is not about the plan.
 func (p writer) section(s section) {
 	if s.plan.Error != "" {
-		p.Prose(0, 2, page.Red, "Plan "+page.Visible(s.plan.Path)+" could not be judged: "+because(s.plan.Error))
+		p.Prose(0, 2, page.Red, "Plan "+page.Visible(s.plan.Path)+" could not be evaluated: "+because(s.plan.Error))
 		p.hint(s.plan.Hint)
 	}
 	if text := invoked(s.plan); text != "" {
@@ -178,7 +178,7 @@ func (p writer) notes(v api.Verdict) {
 }
 
 // once takes off the words that engines begin with: the line has said them.
-func once(why string) string { return strings.TrimPrefix(why, "could not judge: ") }
+func once(why string) string { return strings.TrimPrefix(why, "could not evaluate: ") }
 
 // unexplained writes the failures that no plan and no policy has a line for,
 // such as a plan that no policy judged (docs/report.md, rule 1).

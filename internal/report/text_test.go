@@ -62,8 +62,8 @@ func TestSatisfied(t *testing.T) {
 	for outcome, want := range map[api.Outcome]string{
 		api.Passed:  "Policy policy/no-delete.cue (sha256:065bfbaff717) is satisfied.\n",
 		api.Failed:  "Policy policy/no-delete.cue (sha256:065bfbaff717) is violated.\n",
-		api.Errored: "Policy policy/no-delete.cue (sha256:065bfbaff717) could not judge: no reason was given\n",
-		"":          "Policy policy/no-delete.cue (sha256:065bfbaff717) could not judge: no reason was given\n",
+		api.Errored: "Policy policy/no-delete.cue (sha256:065bfbaff717) could not evaluate: no reason was given\n",
+		"":          "Policy policy/no-delete.cue (sha256:065bfbaff717) could not evaluate: no reason was given\n",
 	} {
 		v := verdict(outcome)
 		v.Path, v.Digest = "policy/no-delete.cue", noDelete
@@ -90,8 +90,8 @@ func TestNoFormatPassesWhatWasNotJudged(t *testing.T) {
 		"unknown outcome": {Outcome: "fine", Plans: []api.PlanCheck{{Path: "p", Outcome: api.Passed}}},
 	} {
 		for format, want := range map[string]string{
-			"text": "\ncould not judge\n", "markdown": "### ⚠️ could not judge\n", "sarif": `"executionSuccessful": false`,
-			"junit": `errors="1"`, "github": "::error title=assize::could not judge\n",
+			"text": "\ncould not evaluate\n", "markdown": "### ⚠️ could not evaluate\n", "sarif": `"executionSuccessful": false`,
+			"junit": `errors="1"`, "github": "::error title=assize::could not evaluate\n",
 		} {
 			if got := render(t, format, c, report.Options{}); !strings.Contains("\n"+got, want) {
 				t.Errorf("%s as %s: want %q in\n%s", name, format, want, got)

@@ -209,7 +209,7 @@ func strictSentences() []sentence {
 		root("An env value is a string or an object with plan, apply and drift keys", "env: {A: {plans: x}}", `env.A: unknown field "plans"`),
 		root("An env value is a string or an object with plan, apply and drift keys", "env: {A: {plan: ~}}", "env.A.plan is null"),
 		root("Only version 1 is supported (page stackorder-yaml)", "version: 2", "version can only be the number 1"),
-		root("A tool outside its allowed values is rejected (page)", "tool: pulumi", `tool "pulumi" is none of tofu, terraform`),
+		root("A tool outside its allowed values is rejected (page)", "tool: pulumi", `tool "pulumi" must be one of tofu, terraform`),
 		root("An apply.mode outside its allowed values is rejected (page)", "apply: {mode: x}", "none of before_merge, on_merge"),
 		root("A propagate.cross_repo outside its allowed values is rejected (page)", "propagate: {cross_repo: x}", "none of off, plan"),
 		root("A plan_output outside its allowed values is rejected (page)", "plan_output: x", "none of full, summary"),

@@ -75,7 +75,7 @@ func (r *ObjectReader) Prose(v Node, name string) string {
 func (r *ObjectReader) Word(v Node, name string, words []string) string {
 	w := r.Prose(v, name)
 	if w != "" && !slices.Contains(words, w) {
-		r.Fault(v, "%s %q is none of %s%s", name, Cut(w), strings.Join(words, ", "), Near(w, words))
+		r.Fault(v, "%s %q must be one of %s%s", name, Cut(w), strings.Join(words, ", "), Near(w, words))
 		return ""
 	}
 	return w

@@ -1,8 +1,6 @@
-// Package strict reads the small files that people write for Assize, rules,
-// exceptions and settings, as JSON or YAML. It is what makes their loaders
-// strict: every value has its place, nothing is read in two ways, a field that
-// is unknown or stands there twice is seen, and everything that is wrong is
-// said at once. It must not know what any field means.
+// Package strict parses JSON and YAML rule, exception and settings files into nodes
+// with positions. It rejects ambiguous values, and helps loaders report all
+// unknown, duplicate and invalid fields at once.
 package strict
 
 import (
@@ -93,10 +91,10 @@ func read(name string, src []byte) (Node, error) {
 		reader = readJSON
 	case ".yaml", ".yml":
 	default:
-		return Node{}, &misread{line: 1, column: 1, message: "the name does not say the format; it must end in .json, .yaml or .yml"}
+		return Node{}, &misread{line: 1, column: 1, message: "unsupported file extension: must be .json, .yaml or .yml"}
 	}
 	if len(src) > fileMax {
-		return Node{}, &misread{line: 1, column: 1, message: fmt.Sprintf("the file has %d bytes, at most %d are read; split it into several", len(src), fileMax)}
+		return Node{}, &misread{line: 1, column: 1, message: fmt.Sprintf("the file has %d bytes, over the limit of %d; split it into several", len(src), fileMax)}
 	}
 	src, err := textfile.ToUTF8(src)
 	if err != nil {

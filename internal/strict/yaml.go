@@ -26,7 +26,7 @@ func readYAML(src []byte) (Node, error) {
 	}
 	switch err := dec.Decode(&second); {
 	case err == nil:
-		return Node{}, misreadAt(second.Content[0], "a second document; a file has one")
+		return Node{}, misreadAt(second.Content[0], "multiple YAML documents are not supported")
 	case !errors.Is(err, io.EOF):
 		return Node{}, notYAML(err)
 	}
@@ -173,7 +173,7 @@ func fromScalar(y *yaml.Node) (Node, error) {
 	case jsonNumber.MatchString(y.Value):
 		n.Kind = Number
 	case lookalike.MatchString(y.Value):
-		return Node{}, misreadAt(y, "%s can be read in more than one way; write a plain decimal number, or put it in quotes", y.Value)
+		return Node{}, misreadAt(y, "%s is an ambiguous number; write a plain decimal number, or put it in quotes", y.Value)
 	}
 	return n, nil
 }

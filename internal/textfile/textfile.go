@@ -1,5 +1,5 @@
-// Package textfile converts text files as editors and shells save them to plain
-// UTF-8. It must not know what the text means.
+// Package textfile converts text with a byte-order mark, including UTF-16, to plain
+// UTF-8.
 package textfile
 
 import (

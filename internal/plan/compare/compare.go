@@ -1,6 +1,5 @@
-// Package compare says how two plans of one stack differ in what they would do.
-// What it returns may be shown to anybody: no secret of either plan is in it. It
-// must not know which of the two somebody wants, or how a difference looks.
+// Package compare finds the differences between two plans of one stack. Its results
+// contain no sensitive value of either plan.
 package compare
 
 import (

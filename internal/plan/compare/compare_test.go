@@ -48,7 +48,7 @@ func TestValues(t *testing.T) {
 	for name, tt := range map[string]struct{ first, second, want string }{
 		"same":                {`"before": {"x": 1}, "after": {"x": 2.0}`, `"before": {"x": 1}, "after": {"x": 2}`, ""},
 		"planned":             {`"before": {"x": 1}, "after": {"x": 2}`, `"before": {"x": 1}, "after": {"x": 3}`, "x: 2 → 3"},
-		"now":                 {`"before": {"x": 1}, "after": {"x": 2}`, `"before": {"x": 0}, "after": {"x": 2}`, "x as it is now: 1 → 0"},
+		"now":                 {`"before": {"x": 1}, "after": {"x": 2}`, `"before": {"x": 0}, "after": {"x": 2}`, "x (current value): 1 → 0"},
 		"null is not missing": {`"before": {}, "after": {"x": null}`, `"before": {}, "after": {}`, "x: null → (none)"},
 		"both unknown":        {`"before": {}, "after": {}, "after_unknown": {"x": true}`, `"before": {}, "after": {"x": 1}, "after_unknown": {"x": true}`, ""},
 		"one unknown":         {`"before": {}, "after": {}, "after_unknown": {"x": true}`, `"before": {}, "after": {"x": null}`, "x: (known after apply) → null"},
@@ -58,7 +58,7 @@ func TestValues(t *testing.T) {
 		"false marks nothing": {`"before": {}, "after": {"x": [1]}, "after_unknown": {"x": [false]}`, `"before": {}, "after": {"x": [1]}, "after_unknown": {"x": []}`, ""},
 		"secret": {
 			`"before": {}, "after": {"x": "canary-1"}, "after_sensitive": {"x": true}`, `"before": {}, "after": {"x": "canary-2"}, "after_sensitive": {"x": true}`,
-			"x: (sensitive) → (sensitive), which is another one",
+			"x: (sensitive) → (sensitive), values differ",
 		},
 		"secret in one": {
 			`"before": {}, "after": {"x": "canary-1"}, "after_sensitive": {"x": true}`, `"before": {}, "after": {"x": "canary-2"}`,
@@ -70,7 +70,7 @@ func TestValues(t *testing.T) {
 		},
 		"marked as it is now": {
 			`"before": {"x": "canary-1"}, "before_sensitive": {"x": true}, "after": {"x": "canary-2"}`, `"before": {"x": "canary-1"}, "before_sensitive": {"x": true}, "after": {"x": "canary-3"}`,
-			"x: (sensitive) → (sensitive), which is another one",
+			"x: (sensitive) → (sensitive), values differ",
 		},
 		"a secret of the other plan": {
 			`"before": {}, "after": {"x": "canary-1", "y": 1}, "after_sensitive": {"x": true}`, `"before": {}, "after": {"x": "canary-1", "y": "at canary-1"}, "after_sensitive": {"x": true}`,
@@ -78,23 +78,23 @@ func TestValues(t *testing.T) {
 		},
 		"keys of a secret": {
 			`"before": {}, "after": {"x": {"canary-1": 1}}, "after_sensitive": {"x": true}`, `"before": {}, "after": {"x": {"canary-1": 2}}, "after_sensitive": {"x": true}`,
-			"x: (sensitive) → (sensitive), which is another one",
+			"x: (sensitive) → (sensitive), values differ",
 		},
 		"a secret set": {
 			`"before": {}, "after": {"x": ["canary-1", "b"]}, "after_sensitive": {"x": [true]}`, `"before": {}, "after": {"x": ["canary-1", "c"]}, "after_sensitive": {"x": [true]}`,
-			"x: (sensitive) → (sensitive), which is another one",
+			"x: (sensitive) → (sensitive), values differ",
 		},
 		"long": {
 			`"before": {}, "after": {"x": "` + strings.Repeat("a", 99) + `1"}`, `"before": {}, "after": {"x": "` + strings.Repeat("a", 99) + `2"}`,
-			`x: "` + strings.Repeat("a", 58) + `… → "` + strings.Repeat("a", 58) + `…, which is another one`,
+			`x: "` + strings.Repeat("a", 58) + `… → "` + strings.Repeat("a", 58) + `…, values differ`,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			d := compare.Plans(decode(t, update(tt.first), ""), decode(t, update(tt.second), ""))
-			want := "The two plans do the same.\n"
+			want := "The two plans are equivalent.\n"
 			if tt.want != "" {
-				want = "The two plans differ.\n\nIn both, and not the same (1)\n    ~ a.b\n        " + tt.want + "\n"
+				want = "The two plans differ.\n\nDifferent in the two plans (1)\n    ~ a.b\n        " + tt.want + "\n"
 			}
 			if diff := cmp.Diff(want, lines(t, d)); diff != "" {
 				t.Errorf("(-want +got):\n%s", diff)
@@ -150,7 +150,7 @@ Only in the first plan (2)
 Only in the second plan (1)
     ~ a.action (left for another plan)
 
-In both, and not the same (4)
+Different in the two plans (4)
   -/+ a.action
         update → replace
       a.moved
@@ -162,7 +162,7 @@ In both, and not the same (4)
         reason: "replace_because_tainted" → "replace_by_request"
         replace_paths: ["x"] → []
 
-Of the plan as a whole (2)
+Plan-level differences (2)
   check check.up: "pass" → "fail"
   complete: "yes" → "no"
 `

@@ -1,6 +1,5 @@
-// Package mark knows the maps by which a plan marks parts of a value, as unknown
-// or as sensitive: true, or an object or a list with true in it, in the shape of
-// the value. Everything else marks nothing. It must not know what a mark means.
+// Package mark reads a plan's unknown and sensitive marks: true, or an object or
+// list shaped like the value with true at the marked places.
 package mark
 
 import "slices"

@@ -1,7 +1,6 @@
-// Package planjson reads the JSON that `tofu show -json` and `terraform show
-// -json` print for a plan: strictly, once, and with numbers as they are. It
-// decides whether a text is such a plan at all. It must not know what a plan
-// means: which actions there are, or what a policy may ask of it.
+// Package planjson parses the output of show -json in one strict pass, keeping
+// numbers exact, and explains why other input is not a plan. Package plan
+// interprets the result.
 package planjson
 
 // A Plan is a plan as the tools write it. What has no field here is skipped:

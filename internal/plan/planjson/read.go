@@ -126,7 +126,7 @@ func (r *reader) topLevel(p *Plan) (seen map[string]bool, err error) {
 		}
 	}
 	if _, err = r.dec.ReadToken(); err == nil && r.more() {
-		err = problem.New(api.Invalid, "there is more after the plan, from offset %d", r.next()).
+		err = problem.New(api.Invalid, "unexpected text after the plan at offset %d", r.next()).
 			WithHint("a plan is one JSON object; %s", Hint)
 	}
 	return seen, err
@@ -251,7 +251,7 @@ func (r *reader) number(text string) (any, error) {
 	n, err := Number(text)
 	if err != nil {
 		return nil, problem.New(api.Invalid, "%s at %q", err.Error(), r.dec.StackPointer()).
-			WithHint("no tool writes such a number; %s", Hint)
+			WithHint("the number may have been edited; %s", Hint)
 	}
 	return n, nil
 }

@@ -16,7 +16,7 @@ import (
 )
 
 // Hint is how a plan that can be read is made.
-const Hint = "make the plan's JSON with: tofu plan -out=plan.out, then tofu show -json plan.out > plan.json"
+const Hint = "create the plan JSON with: tofu plan -out=plan.out, then tofu show -json plan.out > plan.json"
 
 var (
 	hclText  = regexp.MustCompile(`(?m)^\s*(terraform|resource|data|variable|output|module|provider|locals|moved|removed|import|check|ephemeral)\b[^\n:]*\{|\A\s*[\w-]+\s*=`)
@@ -32,25 +32,25 @@ func refuseText(raw []byte) error {
 	case len(raw) == 0:
 		return refusal("the plan is empty: the command that should have written it may have stopped early")
 	case len(text) == 0:
-		return refusal("the plan holds nothing but white space")
+		return refusal("the plan contains only white space")
 	case bytes.IndexByte(raw[:min(2, len(raw))], 0) >= 0:
 		return refusal("the plan is not UTF-8, or UTF-16 with a byte-order mark").WithHint("save it as UTF-8")
 	case bytes.HasPrefix(raw, []byte("PK\x03\x04")):
 		return refusal("this is a saved plan file, not the plan's JSON").
-			WithHint("judge it with --show FILE, or convert it with: tofu show -json plan.out > plan.json")
+			WithHint("pass it with --show FILE, or convert it with: tofu show -json plan.out > plan.json")
 	case text[0] == '{':
 		return nil
 	case jsontext.Value(text).IsValid():
-		return refusal("this is JSON, but not an object, so it is no plan")
+		return refusal("invalid plan: the JSON value is not an object")
 	case bytes.Contains(text, []byte("\n{\"format_version\"")):
 		return refusal("the plan has other output before its JSON").
 			WithHint("see the first lines of the file: fix the warning that the tool printed, or redirect without 2>&1")
 	case hclText.Match(text):
-		return refusal("this is HCL, the configuration itself, not a plan of it")
+		return refusal("this is HCL configuration, not a plan")
 	case yamlText.Match(text):
 		return refusal("this is YAML, not a plan")
 	default:
-		return refusal("this is not JSON, so it is no plan")
+		return refusal("invalid plan: the file is not JSON")
 	}
 }
 
@@ -63,7 +63,7 @@ func refuseEarly(key, format string) error {
 	case key == "@level", key == "@message":
 		return problem.New(api.Invalid, "this is the log that plan -json prints, not the plan").WithHint(Hint)
 	case key == "format_version" && major != "" && major != "0" && major != "1":
-		return problem.New(api.Invalid, "the plan has format version %q; this version of assize knows 0 and 1", format).
+		return problem.New(api.Invalid, "the plan has format version %q; only major versions 0 and 1 are supported", format).
 			WithHint("use a newer assize, or an older tool for the plan")
 	}
 	return nil
@@ -78,16 +78,16 @@ func refuseKind(seen map[string]bool, errored bool) error {
 	}
 	switch {
 	case isPlan && errored:
-		return problem.New(api.Invalid, `the plan errored ("errored": true); a verdict on a failed plan means nothing`).
-			WithHint("fix what the tool reported, then plan again")
+		return problem.New(api.Invalid, `the plan errored ("errored": true) and cannot be checked`).
+			WithHint("fix the reported errors, then plan again")
 	case isPlan:
 		return nil
 	case seen["lineage"], seen["serial"]:
 		return problem.New(api.Invalid, "this is a state file, not a plan").WithHint(Hint)
 	case seen["values"]:
-		return problem.New(api.Invalid, "this is the state as show prints it without a plan file, not a plan").WithHint(Hint)
+		return problem.New(api.Invalid, "this is state from show -json without a plan file, not a plan").WithHint(Hint)
 	default:
-		return problem.New(api.Invalid, "this is a JSON object, but no plan: it has neither resource_changes nor planned_values").
+		return problem.New(api.Invalid, "invalid plan: it has neither resource_changes nor planned_values").
 			WithHint(Hint)
 	}
 }
@@ -102,20 +102,20 @@ func explain(raw []byte, err error) error {
 	case errors.As(err, &known):
 		return known
 	case errors.Is(err, jsontext.ErrDuplicateName) && errors.As(err, &syntax):
-		return problem.New(api.Invalid, "the plan says %q twice: which of the two counts is anybody's guess", syntax.JSONPointer).
-			WithHint("no tool writes such a plan; %s", Hint)
+		return problem.New(api.Invalid, "the plan has duplicate key %q", syntax.JSONPointer).
+			WithHint("the file may have been edited; %s", Hint)
 	case errors.Is(err, io.ErrUnexpectedEOF):
-		return problem.New(api.Invalid, "the plan ends in the middle, at offset %d", len(raw)).
-			WithHint("the command that wrote it may have been stopped, or the disk be full; %s", Hint)
+		return problem.New(api.Invalid, "the plan is truncated at offset %d", len(raw)).
+			WithHint("the command that wrote it may have been stopped, or the disk may be full; %s", Hint)
 	case invalidUTF8(raw) >= 0:
 		return problem.New(api.Invalid, "the plan is not valid UTF-8 at offset %d", invalidUTF8(raw)).WithHint(Hint)
 	case errors.As(err, &syntax) && syntax.Err != nil && syntax.Err.Error() == "exceeded max depth": // the library names no such error
 		return problem.New(api.Invalid, "the plan is nested too deeply at offset %d", syntax.ByteOffset).
-			WithHint("no tool writes such a plan; %s", Hint)
+			WithHint("the file may have been edited; %s", Hint)
 	case errors.As(err, &syntax):
 		return problem.New(api.Invalid, "the plan is not valid JSON at offset %d", syntax.ByteOffset).WithHint(Hint)
 	case errors.As(err, &shape):
-		return problem.New(api.Invalid, "the plan is malformed at %q: %s is not what stands there", shape.JSONPointer, shape.JSONKind).WithHint(Hint)
+		return problem.New(api.Invalid, "the plan is malformed at %q: unexpected %s", shape.JSONPointer, shape.JSONKind).WithHint(Hint)
 	default:
 		return problem.New(api.Invalid, "the plan cannot be read").WithHint(Hint)
 	}

@@ -1,6 +1,5 @@
-// Package secret finds the secrets of a plan again, in whatever text they stand
-// and however they are written there. It decides what of a marked value is a
-// secret. It must not know where in a plan values and marks come from.
+// Package secret collects a plan's sensitive values and finds or masks them in
+// other text, including their escaped forms.
 package secret
 
 import (

@@ -160,7 +160,7 @@ decision := {"findings": [{"id": input.source.commit_sha, "title": input.stack.i
 	}
 	src.Run.Bounds = input.Bounds{}
 	src.Run.From.Secrets = input.Canaries{{Name: "NOTE", Value: "<&>\u2028note"}}
-	if v := policy.Judge([]policy.Engine{confine.New(regoengine.New(), confine.Limits{})}, src, p); !strings.Contains(v.Error, "the policy input holds the declared secret NOTE") {
+	if v := policy.Judge([]policy.Engine{confine.New(regoengine.New(), confine.Limits{})}, src, p); !strings.Contains(v.Error, "the policy input contains the declared secret NOTE") {
 		t.Errorf("declared secrets do not reach the child: %s", v.Error)
 	}
 }

@@ -18,7 +18,7 @@ func (r *Rule) checkPackage() *problem.Error {
 		return nil
 	}
 	return r.unusable(r.file.Pos(), "package estate is a specification, not a policy").
-		WithHint("a policy would be part of what it judges there; move it to another directory, and call its package policy")
+		WithHint("move it to another directory, and call its package policy")
 }
 
 // checkContent refuses a file that asks nothing of any plan (docs/policy.md,
@@ -27,8 +27,8 @@ func (r *Rule) checkContent() *problem.Error {
 	if r.judge(r.file.Decls) {
 		return nil
 	}
-	return r.unusable(token.NoPos, "the file holds no rule").
-		WithHint("comments, definitions, hidden fields and fields that take any value do not judge a plan; " +
+	return r.unusable(token.NoPos, "the file contains no rule").
+		WithHint("comments, definitions, hidden fields and fields that take any value do not constrain a plan; " +
 			"write a field of the document, such as summary: destroy: 0")
 }
 

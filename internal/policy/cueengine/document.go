@@ -65,7 +65,7 @@ func newDocument(p *plan.Plan) (*document, error) {
 	d.text = bytes.ReplaceAll(planjson.Encode(d.doc), byteOrderMark, []byte(`\ufeff`))
 	d.unknown = bytes.Contains(d.text, []byte(`{"$unknown":true}`))
 	if err := d.index(); err != nil {
-		return nil, problem.New(api.Internal, "the plan document is no JSON object: %w", err)
+		return nil, problem.New(api.Internal, "the plan document is not a JSON object: %w", err)
 	}
 	if len(d.changes) != len(d.doc.Changes) {
 		return nil, problem.New(api.Internal, "the plan document has no list of changes")
@@ -191,7 +191,7 @@ func (d *document) part(from, to int) (part, error) {
 	// encoding the data would turn integers into floats.
 	x, err := cuejson.Extract(documentName, text)
 	if err != nil {
-		return p, problem.New(api.Internal, "the plan document is no CUE: %w", err)
+		return p, problem.New(api.Internal, "cannot convert the plan document to CUE: %w", err)
 	}
 	p.value = p.ctx.BuildExpr(closeUnknowns(x))
 	return p, nil

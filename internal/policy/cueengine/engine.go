@@ -1,11 +1,7 @@
-// Package cueengine decides what CUE policies say of a plan (seed 003, "Plan
-// policy"): a file unifies with the plan document, and the result must be
-// concrete. It is strict: a value that a policy requires and that is absent,
-// null or unknown until apply is a violation.
-//
-// CUE evaluation cannot be cancelled and has no bound on memory. The package
-// knows nothing of that: whoever judges untrusted policies runs it through
-// package confine.
+// Package cueengine evaluates CUE policies: each file must unify with the plan
+// document to a concrete value. A required value that is missing, null or unknown
+// is a violation. CUE has no time or memory limit of its own, so run untrusted
+// policies through package confine.
 package cueengine
 
 import (

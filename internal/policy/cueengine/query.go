@@ -32,7 +32,7 @@ func (Engine) Query(expression string, document []byte) ([]byte, error) {
 	}
 	data, err := cuejson.Extract("document", document)
 	if err != nil {
-		return nil, problem.New(api.Internal, "the document is no JSON")
+		return nil, problem.New(api.Internal, "the document is not valid JSON")
 	}
 	ctx := cuecontext.New()
 	scope := ctx.BuildExpr(data)
@@ -54,7 +54,7 @@ func (Engine) Query(expression string, document []byte) ([]byte, error) {
 func refuseAttributes(x ast.Expr) (err error) {
 	ast.Walk(x, func(n ast.Node) bool {
 		if a, ok := n.(*ast.Attribute); ok && err == nil {
-			err = refused(fmt.Sprintf("an attribute has no meaning here:\n    %s", a.Pos()))
+			err = refused(fmt.Sprintf("attributes are not allowed in a query:\n    %s", a.Pos()))
 		}
 		return true
 	}, nil)
@@ -90,9 +90,9 @@ func wrongQuery(err error) error {
 
 func refused(why string) error {
 	if strings.Contains(why, "{$sensitive:true}") {
-		return problem.New(api.Invalid, "the query is wrong:\n%s", why).
+		return problem.New(api.Invalid, "invalid query:\n%s", why).
 			WithHint(`a sensitive value cannot be compared; write (x & "text") != _|_ for x == "text", which is false for it`)
 	}
-	return problem.New(api.Invalid, "the query is wrong:\n%s", why).
-		WithHint("it is one expression of CUE over format, serial, resources and outputs, such as [for r in resources {r.addr}]")
+	return problem.New(api.Invalid, "invalid query:\n%s", why).
+		WithHint("write one CUE expression over format, serial, resources and outputs, such as [for r in resources {r.addr}]")
 }

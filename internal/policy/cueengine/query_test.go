@@ -45,7 +45,7 @@ func TestQueryWrong(t *testing.T) {
 		`resources[9].addr`:                "index out of range [9] with length 3:\n    query:1:11",
 		`string`:                           "incomplete value string:\n    query:1:1",
 		"import \"strings\"\nstrings.Join": "query:1:8",
-		`{@embed(file="/etc/passwd")}`:     "an attribute has no meaning here",
+		`{@embed(file="/etc/passwd")}`:     "attributes are not allowed in a query",
 		`resources[0].values.pw == "open"`: "invalid operands",
 		`resources[0].values.pw =~ "^o"`:   "cannot use {$sensitive:true}",
 		`"\(resources[0].values.pw)"`:      "invalid interpolation",

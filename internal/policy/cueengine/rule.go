@@ -43,7 +43,7 @@ type Rule struct {
 func Load(src policy.Source) ([]Rule, error) {
 	if len(src.Files) == 0 {
 		return nil, problem.New(api.Invalid, "policy %s has no .cue file", src.Path).
-			WithHint("name a .cue file, or a directory that holds some")
+			WithHint("name a .cue file, or a directory of them")
 	}
 	var rules []Rule
 	for _, f := range src.Files {
@@ -192,7 +192,7 @@ func (r *Rule) broken(err error) *problem.Error {
 	text := errors.StringWithConfig(first, &errors.Config{OmitPath: true})
 	bad := r.unusable(pos, "it does not compile: %s", text)
 	if strings.HasPrefix(text, "reference ") {
-		return bad.WithHint("a guard sees only what its own struct declares: write the field beside it, as in action: string")
+		return bad.WithHint("a guard can read only fields of its own struct: write the field beside it, as in action: string")
 	}
 	return bad
 }

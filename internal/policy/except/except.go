@@ -1,7 +1,5 @@
-// Package except reads exceptions and says which findings they cover: for one
-// rule at some addresses, with a reason, an owner and a day on which they end
-// (seed 002, Medium exercise; docs/exceptions.md). It is pure: the clock is its
-// caller's. It must not know how a finding came about.
+// Package except loads exception files and matches their entries to findings
+// (docs/exceptions.md). The caller supplies the current time.
 package except
 
 import (
@@ -129,7 +127,7 @@ const evaluator = "assize exceptions 1"
 func (e Entry) ended(file string) api.Finding {
 	return api.Finding{
 		Policy: file, Engine: api.Exceptions, Rule: "expired-exception", Level: api.Warn, Positions: []string{e.At},
-		Message: fmt.Sprintf("the exception from %s has ended (%s); renew it with a reason, or remove it. %s said: %s", e, e.Expires, e.Owner, e.Reason),
+		Message: fmt.Sprintf("the exception from %s has expired (%s); renew or remove it. Owner: %s; reason: %s", e, e.Expires, e.Owner, e.Reason),
 	}
 }
 

@@ -29,7 +29,7 @@ func Load(path string, data []byte) File {
 		}
 		c.Sort(0)
 	}
-	if f.Err = c.Err("correct the file; docs/exceptions.md says what an exception is made of"); f.Err != nil {
+	if f.Err = c.Err("correct the file; docs/exceptions.md lists the fields"); f.Err != nil {
 		f.Entries = nil
 	}
 	return f
@@ -43,9 +43,9 @@ func (r *entryReader) entry() Entry {
 		return e
 	}
 	r.Fields(fields())
-	e.Rule = r.text("rule", "the rule whose findings it is about")
-	e.Reason = strings.TrimSpace(r.text("reason", "why the rule need not hold here"))
-	e.Owner = strings.TrimSpace(r.text("owner", "who answers for it"))
+	e.Rule = r.text("rule", "the id of the rule to waive")
+	e.Reason = strings.TrimSpace(r.text("reason", "why the rule is waived"))
+	e.Owner = strings.TrimSpace(r.text("owner", "the responsible person or team"))
 	if e.Expires = r.text("expires", "the last day, such as 2026-12-31"); e.Expires != "" {
 		e.until = r.end(e.Expires)
 	}
@@ -90,7 +90,7 @@ func (r *entryReader) end(expires string) time.Time {
 	}
 	moment, err := time.Parse(time.RFC3339, expires)
 	if err != nil || !rfc3339.MatchString(expires) {
-		r.Fault(r.Got["expires"], "expires %q is neither a day such as 2026-12-31 nor a time such as 2026-12-31T18:00:00Z", strict.Cut(expires))
+		r.Fault(r.Got["expires"], "expires %q must be a date such as 2026-12-31 or a time such as 2026-12-31T18:00:00Z", strict.Cut(expires))
 	}
 	return moment
 }

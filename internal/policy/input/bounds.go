@@ -62,7 +62,7 @@ func (b *Bounds) Set(name string, limit int) error {
 		}
 		names = append(names, known.name)
 	}
-	return problem.New(api.Invalid, "there is no bound %q", name).WithHint("use one of %s", strings.Join(names, ", "))
+	return problem.New(api.Invalid, "unknown bound %q", name).WithHint("use one of %s", strings.Join(names, ", "))
 }
 
 // limits fills in the defaults. A bound below them is an error rather than
@@ -76,7 +76,7 @@ func (b Bounds) limits() (Bounds, error) {
 		}
 		if *given.value < *least[i].value {
 			return Bounds{}, problem.New(api.Invalid, "the bound %s is %d, below the contract's %d", given.name, *given.value, *least[i].value).
-				WithHint("bounds of the policy input can be raised only")
+				WithHint("bounds of the policy input can only be raised")
 		}
 		*least[i].value = *given.value
 	}

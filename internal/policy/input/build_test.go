@@ -176,10 +176,10 @@ func TestPlanFacts(t *testing.T) {
 		t.Errorf("-want +got:\n%s", diff)
 	}
 	_, err = input.Build(input.Stackship(), p, tracked(), input.Bounds{})
-	wantProblem(t, err, api.Invalid, "leaves 1 changes for a later plan")
+	wantProblem(t, err, api.Invalid, "defers 1 changes")
 	p.Flags.Targets = []string{"\xff"}
 	_, err = input.Build(input.Assize(), p, tracked(), input.Bounds{})
-	wantProblem(t, err, api.Invalid, "plan has an address that is no UTF-8")
+	wantProblem(t, err, api.Invalid, "plan has an address with invalid UTF-8")
 }
 
 // TestMalformedPlans refuses what a plan may say and the contract cannot.
@@ -188,9 +188,9 @@ func TestMalformedPlans(t *testing.T) {
 	tests := []struct{ name, change, want string }{
 		{"no provider", strings.Replace(creates("a", ""), `"provider_name":"example.com/acme/test",`, "", 1), "(test_thing.a) has no provider_name"},
 		{"no type", `{"address":"x","provider_name":"p","change":{"actions":["create"]}}`, "(x) has no type or no name"},
-		{"a text in a map", creates("a", `,"after":{},"after_sensitive":{"a":"true"}`), "after_sensitive is no map of booleans"},
-		{"a list of marks and no value to it", creates("a", `,"after":{"a":["x"]},"after_unknown":{"a":[0]}`), "after_unknown is no map of booleans"},
-		{"a number for a map", creates("a", `,"after":{},"after_unknown":1`), "after_unknown is no map of booleans"},
+		{"a text in a map", creates("a", `,"after":{},"after_sensitive":{"a":"true"}`), "after_sensitive must be a map of booleans"},
+		{"a list of marks and no value to it", creates("a", `,"after":{"a":["x"]},"after_unknown":{"a":[0]}`), "after_unknown must be a map of booleans"},
+		{"a number for a map", creates("a", `,"after":{},"after_unknown":1`), "after_unknown must be a map of booleans"},
 	}
 	for _, tt := range tests {
 		_, err := input.Build(input.Assize(), decode(t, planText(tt.change)), tracked(), input.Bounds{})
@@ -230,7 +230,7 @@ func TestContractNamed(t *testing.T) {
 		}
 	}
 	_, err := input.ContractNamed("sentinel")
-	wantProblem(t, err, api.Invalid, `there is no contract "sentinel"`)
+	wantProblem(t, err, api.Invalid, `unknown contract "sentinel"`)
 }
 
 // TestValidate: what Build would refuse of a provenance is known without a plan.

@@ -39,10 +39,10 @@ type Canary struct {
 func (c Canary) check() error {
 	switch {
 	case len(strings.TrimSpace(c.Value)) < canaryMin:
-		return problem.New(api.Invalid, "the declared secret %s is empty or shorter than %d bytes, so it cannot be looked for", c.Name, canaryMin).
-			WithHint("give its value, or do not declare it")
+		return problem.New(api.Invalid, "the declared secret %s is empty or shorter than %d bytes, so it cannot be detected", c.Name, canaryMin).
+			WithHint("set the environment variable, or remove it from --secret-env")
 	case !utf8.ValidString(c.Value):
-		return problem.New(api.Invalid, "the declared secret %s is no UTF-8, so it cannot be looked for", c.Name).
+		return problem.New(api.Invalid, "the declared secret %s is not valid UTF-8, so it cannot be detected", c.Name).
 			WithHint("declare the form in which it is used, such as its base64")
 	}
 	return nil
@@ -73,7 +73,7 @@ func (cs Canaries) Refuse(what string, text []byte) error {
 			at = "its text" // as an object that was itself the secret
 		}
 		if at != "" {
-			return problem.New(api.Refused, "%s holds the declared secret %s, in %s", what, c.Name, at).
+			return problem.New(api.Refused, "%s contains the declared secret %s, in %s", what, c.Name, at).
 				WithHint("mark the value as sensitive where it enters the configuration, and plan again")
 		}
 	}
@@ -89,7 +89,7 @@ func (f forms) find(tree any) string {
 	}
 	for _, name := range slices.Sorted(maps.Keys(document)) {
 		if f.in(name) {
-			return "the name of a member"
+			return "an object key"
 		}
 		list, isList := document[name].([]any)
 		for i, e := range list {

@@ -55,7 +55,7 @@ func TestCanaryForms(t *testing.T) {
 			for place, text := range places {
 				text = fmt.Sprintf(text, quote(write(secret)))
 				err := input.Canaries{{Name: "OTHER", Value: "another-secret"}, {Name: "DB_PASSWORD", Value: secret}}.Refuse("the text", []byte(text))
-				if err == nil || err.Error() != "the text holds the declared secret DB_PASSWORD, in "+place && place != "its text" || problem.Code(err) != api.Refused {
+				if err == nil || err.Error() != "the text contains the declared secret DB_PASSWORD, in "+place && place != "its text" || problem.Code(err) != api.Refused {
 					t.Errorf("%q, %s, %s: got %v", secret, form, place, err)
 				}
 				if err != nil && strings.Contains(err.Error()+problem.Hint(err), secret) {
@@ -80,7 +80,7 @@ func TestCanaryElsewhere(t *testing.T) {
 		if place == "" && err != nil {
 			t.Errorf("%s: %v", value, err)
 		} else if place != "" {
-			wantProblem(t, err, api.Refused, "holds the declared secret C, in "+place)
+			wantProblem(t, err, api.Refused, "contains the declared secret C, in "+place)
 		}
 	}
 }

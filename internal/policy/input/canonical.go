@@ -116,7 +116,7 @@ func difference(got, want any, at string) string {
 			return ""
 		}
 	}
-	return at + " is not what this version writes"
+	return at + " has an unexpected value"
 }
 
 // differentMember goes through the members in order, so that one document has

@@ -25,11 +25,11 @@ func (c Contract) check(d *api.PolicyInput) error {
 	case d.Version != c.InputVersion:
 		return invalid("version", "is not %s", c.InputVersion)
 	case other != nil:
-		return invalid("", "%s says %s, and nothing else, for what a plan is of", c.InputVersion, c.Subject)
+		return invalid("", "%s must identify the stack only with %s", c.InputVersion, c.Subject)
 	case subject == nil:
 		return invalid(c.Subject, "is missing")
 	case c.bare != (d.Plan == nil):
-		return invalid("plan", "belongs to %s and to nothing else", Assize().InputVersion)
+		return invalid("plan", "is required by %s and not allowed in other versions", Assize().InputVersion)
 	case d.ResourceChanges == nil:
 		return invalid("resource_changes", "is null; an empty plan has []")
 	}
@@ -66,26 +66,26 @@ func checkSource(kind api.RunKind, s api.InputSource) error {
 	switch kind {
 	case api.ManualRun:
 		if s.CommitSHA != nil {
-			return invalid("source.commit_sha", "is not null, and a manual run has no commit")
+			return invalid("source.commit_sha", "must be null for a manual run")
 		}
 		if !configuration.MatchString(s.RepositoryID) {
-			return invalid("source.repository_id", "is no id of a configuration, cfg_..., which a manual run comes from")
+			return invalid("source.repository_id", "must be a configuration id (cfg_...) for a manual run")
 		}
 	case api.TrackedRun, api.SpeculativeRun:
 		if s.CommitSHA == nil || !commit.MatchString(*s.CommitSHA) {
-			return invalid("source.commit_sha", "is not 40 lower-case hexadecimal digits, and a %s run comes from one exact commit", kind)
+			return invalid("source.commit_sha", "must be 40 lower-case hexadecimal digits for a %s run", kind)
 		}
 		// An upload may not pass for a repository, which policies may trust more.
 		if !identifier.MatchString(s.RepositoryID) || strings.HasPrefix(s.RepositoryID, "cfg_") {
-			return invalid("source.repository_id", "is no id of a repository, which a %s run comes from", kind)
+			return invalid("source.repository_id", "must be a repository id for a %s run", kind)
 		}
 	default:
-		return invalid("run.kind", "is none of manual, tracked, speculative")
+		return invalid("run.kind", "must be manual, tracked or speculative")
 	}
 	// One directory has one spelling, so that a policy can compare it as text;
 	// a backslash would be a separator to some and a letter to others.
 	if !fs.ValidPath(s.WorkingDirectory) || strings.ContainsAny(s.WorkingDirectory, "\\\x00\n\r") {
-		return invalid("source.working_directory", "is no path below the repository, such as . or infra/prod")
+		return invalid("source.working_directory", "must be a relative path in the repository, such as . or infra/prod")
 	}
 	return nil
 }
@@ -94,14 +94,14 @@ func checkSource(kind api.RunKind, s api.InputSource) error {
 // what is no UTF-8, and the digest would be of another stack.
 func (c Contract) checkSubject(s *api.InputSubject) error {
 	if s.ID == "" || len(s.ID) > 512 || !utf8.ValidString(s.ID) || strings.ContainsFunc(s.ID, isControl) {
-		return invalid(c.Subject+".id", "is no id: 1 to 512 bytes without control characters")
+		return invalid(c.Subject+".id", "must be 1 to 512 bytes without control characters")
 	}
 	if s.Metadata == nil {
-		return invalid(c.Subject+".metadata", "is null; without any it is {}")
+		return invalid(c.Subject+".metadata", "is null; use {} for no metadata")
 	}
 	for k, v := range s.Metadata {
 		if k == "" || !utf8.ValidString(k) || !utf8.ValidString(v) {
-			return invalid(c.Subject+".metadata", "has an empty key, or what is no UTF-8")
+			return invalid(c.Subject+".metadata", "has an empty key or invalid UTF-8")
 		}
 	}
 	return nil
@@ -118,7 +118,7 @@ func checkPlan(p *api.InputPlan) error {
 	case p.Deferred < 0 || p.Targets == nil || p.Replace == nil:
 		return invalid("plan", "has a negative number, or null for a list")
 	case !utf8.ValidString(strings.Join(slices.Concat(p.Targets, p.Replace), "\n")):
-		return invalid("plan", "has an address that is no UTF-8")
+		return invalid("plan", "has an address with invalid UTF-8")
 	}
 	return nil
 }
@@ -175,11 +175,11 @@ func (c Contract) checkChange(at string, ch *api.InputChange) error {
 	case c.bare && more:
 		return invalid(at, "has a field that %s does not have", c.InputVersion)
 	case !c.bare && ch.Mode != "managed" && ch.Mode != "data" && ch.Mode != "ephemeral":
-		return invalid(at+".mode", "is none of managed, data, ephemeral")
+		return invalid(at+".mode", "must be managed, data or ephemeral")
 	case !c.bare && (ch.Type == "" || ch.Name == ""):
 		return invalid(at, "(%s) has no type or no name", ch.Address)
 	case !isTuple(ch.Change.Actions):
-		return invalid(at+".change.actions", "is no known action (%s)", ch.Address)
+		return invalid(at+".change.actions", "is an unknown action (%s)", ch.Address)
 	}
 	return c.checkDelta(at+".change", &ch.Change)
 }
@@ -207,13 +207,13 @@ func (c Contract) checkDelta(at string, d *api.InputDelta) error {
 		case side.value != nil && !object:
 			return invalid(at+"."+side.name, "is neither an object nor null")
 		case !isMarks(side.marks):
-			return invalid(at+"."+side.name+"_sensitive", "is no map of booleans")
+			return invalid(at+"."+side.name+"_sensitive", "must be a map of booleans")
 		case !hidden(side.value, side.marks):
 			return invalid(at+"."+side.name, "shows a value that %s_sensitive calls sensitive", side.name)
 		}
 	}
 	if !c.bare && !isMarks(d.AfterUnknown) {
-		return invalid(at+".after_unknown", "is no map of booleans")
+		return invalid(at+".after_unknown", "must be a map of booleans")
 	}
 	return nil
 }

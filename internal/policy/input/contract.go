@@ -52,7 +52,7 @@ func ContractNamed(name string) (Contract, error) {
 		}
 		names = append(names, c.Name)
 	}
-	return Contract{}, problem.New(api.Invalid, "there is no contract %q", name).WithHint("use %s", strings.Join(names, " or "))
+	return Contract{}, problem.New(api.Invalid, "unknown contract %q", name).WithHint("use %s", strings.Join(names, " or "))
 }
 
 func contractOf(version string) (Contract, error) {
@@ -61,16 +61,16 @@ func contractOf(version string) (Contract, error) {
 			return c, nil
 		}
 	}
-	return Contract{}, problem.New(api.Invalid, "the policy input has version %q, which this build does not know", version).
-		WithHint("it knows %s and %s", Assize().InputVersion, Stackship().InputVersion)
+	return Contract{}, problem.New(api.Invalid, "the policy input has unsupported version %q", version).
+		WithHint("use %s or %s", Assize().InputVersion, Stackship().InputVersion)
 }
 
 // expresses refuses a plan of which a policy under this contract would see
 // less than there is (docs/policy-input.md, rule 7).
 func (c Contract) expresses(p *plan.Plan) error {
 	if c.bare && len(p.Deferred) > 0 {
-		return problem.New(api.Invalid, "the plan leaves %d changes for a later plan, which %s cannot say", len(p.Deferred), c.InputVersion).
-			WithHint("judge it under the contract %s", Assize().Name)
+		return problem.New(api.Invalid, "the plan defers %d changes, which %s cannot represent", len(p.Deferred), c.InputVersion).
+			WithHint("use the contract %s", Assize().Name)
 	}
 	return nil
 }

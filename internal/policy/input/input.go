@@ -1,10 +1,6 @@
-// Package input decides what a policy of the decision contract sees of a plan:
-// it projects the plan to the policy input v1 without any secret, binds it to
-// where it came from, bounds it, and reads such a document back as strictly as
-// it writes it (docs/policy-input.md).
-//
-// Whatever is not certain is an error, never a smaller document. It must not
-// know of policies, evaluators, files or processes.
+// Package input builds and validates the sanitised, size-limited input of decision
+// policies (docs/policy-input.md). An input that exceeds a limit is an error, never
+// truncated.
 package input
 
 import (
@@ -168,7 +164,7 @@ func explain(err error) error {
 	message := "the policy input is not valid JSON"
 	switch {
 	case errors.Is(err, jsontext.ErrDuplicateName) && errors.As(err, &syntax):
-		message = "the policy input says a thing twice"
+		message = "the policy input has a duplicate key"
 		if at := string(syntax.JSONPointer); strings.Count(at, "/") == 1 {
 			message += ": " + plan.Quote(at[1:])
 		}
@@ -180,7 +176,7 @@ func explain(err error) error {
 			message += ", at " + shape.Field
 		}
 	case errors.As(err, &known): // its message has the path, whose keys may be anything
-		message = "the policy input has a number beyond 1e99999, or something after its end"
+		message = "the policy input has a number beyond 1e99999, or trailing text"
 	}
 	return problem.New(api.Invalid, "%s", message).WithHint(hint)
 }

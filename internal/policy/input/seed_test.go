@@ -162,7 +162,7 @@ func TestSeedRunKinds(t *testing.T) {
 	}
 	for _, kind := range []string{"", "Tracked", "tracked ", "drift", "plan-only"} {
 		_, err := input.Read([]byte(strings.ReplaceAll(seedExample, `"tracked"`, `"`+kind+`"`)), input.Bounds{})
-		wantProblem(t, err, api.Invalid, "run.kind is none of manual, tracked, speculative")
+		wantProblem(t, err, api.Invalid, "run.kind must be manual, tracked or speculative")
 	}
 }
 
@@ -200,7 +200,7 @@ func TestSeedActionTuples(t *testing.T) {
 		}
 	}
 	for _, tuple := range []string{`[]`, `[""]`, `["deleted"]`, `["Create"]`, `["create,delete"]`, `["create","create"]`, `["update","delete"]`, `["delete","create","delete"]`, `["no-op","delete"]`, `["open"]`} {
-		wantProblem(t, read(tuple), api.Invalid, "resource_changes[0].change.actions is no known action")
+		wantProblem(t, read(tuple), api.Invalid, "resource_changes[0].change.actions is an unknown action")
 	}
 	// What OpenTofu 1.11 calls open is a read.
 	ephemeral := strings.NewReplacer(`"managed"`, `"ephemeral"`, `["create"]`, `["open"]`).Replace(creates("a", ""))
@@ -289,7 +289,7 @@ func TestSeedProvenanceFitsTheKind(t *testing.T) {
 func TestSeedUnknownTopLevelFields(t *testing.T) {
 	t.Parallel()
 	_, err := input.Read([]byte(strings.Replace(seedExample, "{", `{"plan":{"complete":null,"deferred":0,"destroy":false,"refresh_only":false,"replace":[],"targets":[]},`, 1)), input.Bounds{})
-	wantProblem(t, err, api.Invalid, "plan belongs to assize.policy.input/v1")
+	wantProblem(t, err, api.Invalid, "plan is required by assize.policy.input/v1")
 	for _, field := range []string{`"mode":"managed"`, `"deposed":"deadbeef"`, `"importing":true`, `"type":"x"`, `"name":"x"`, `"previous_address":"x"`, `"action_reason":"x"`} {
 		_, err := input.Read([]byte(strings.Replace(seedExample, `"address"`, field+`,"address"`, 1)), input.Bounds{})
 		wantProblem(t, err, api.Invalid, "resource_changes[0] has a field that stackship.policy.input/v1 does not have")

@@ -1,12 +1,5 @@
-// Package mutate weakens policies on purpose: it drops what a policy says,
-// turns its comparisons round, widens what it allows, and points its paths at
-// nothing, each time in one place. A weakened policy that no test tells from
-// the policy itself is a mistake that nobody would notice (docs/testing.md,
-// rules 9 to 12).
-//
-// It knows the syntax of the three languages and not what a policy means; most
-// mutants say something else, and a few do not. It must not know how a policy
-// is judged or tested.
+// Package mutate generates mutants of a policy: copies with one small change each.
+// A mutant that no test plan detects shows a gap in the policy's tests.
 package mutate
 
 import (
@@ -37,7 +30,7 @@ func Of(src policy.Source) ([]Mutant, error) {
 	case api.CUE:
 		return ofTexts(src, cueEdits)
 	}
-	return nil, fmt.Errorf("no mutants are known for %q", src.Language)
+	return nil, fmt.Errorf("mutation testing does not support %q", src.Language)
 }
 
 // Cut takes at most n mutants, spread evenly: what is said of a policy should
@@ -122,7 +115,7 @@ func telling(lang api.Language, change string) string {
 	dropped, widened := strings.HasPrefix(change, "dropped "), strings.HasPrefix(change, "widened ")
 	switch {
 	case change == "dropped the rule" && lang == api.Rego:
-		return "a plan in which this rule finds something that no other one finds"
+		return "a plan that violates only this rule"
 	case change == "dropped the rule":
 		return "a plan that breaks this rule"
 	case change == "dropped required":
@@ -130,15 +123,15 @@ func telling(lang api.Language, change string) string {
 	case lang == api.Rules && strings.HasPrefix(change, "dropped the alternative"):
 		return "a plan that breaks the rule where only this alternative holds"
 	case lang != api.CUE && dropped:
-		return "a plan in which the rule would find something, were it not for this condition"
+		return "a plan that passes only because of this condition"
 	case lang == api.CUE && (dropped || widened):
 		return "a plan that breaks this and nothing else"
 	case lang == api.Rules && widened && !strings.Contains(change, "any source"):
-		return "a plan in which something that the rule is not about would break it"
+		return "a plan with an unselected resource that would violate the rule"
 	case strings.HasPrefix(change, "turned the guard"):
-		return "a plan to which the guard applies, and that breaks what it guards"
+		return "a plan that matches the guard and violates its constraint"
 	}
-	return "a plan for which this makes a difference: one that breaks the rule here, or one that just keeps to it"
+	return "a plan that violates the rule here, or one that barely satisfies it"
 }
 
 // brief quotes a piece of a policy in one short line.

@@ -278,7 +278,7 @@ func TestContractByName(t *testing.T) {
 		{"as declared", "assize", ours, ""},
 		{"the other", "stackship", ours, "two contracts, assize and stackship"},
 		{"none declared", "assize", conftests, "package assize.v1 has no rule decision"},
-		{"unknown", "sentinel", ours, `there is no contract "sentinel"`},
+		{"unknown", "sentinel", ours, `unknown contract "sentinel"`},
 	}
 	for _, tt := range tests {
 		src := byContract(tt.policy)
@@ -338,7 +338,7 @@ func TestDecisionKeepsSecrets(t *testing.T) {
 	p := decode(t, secretPlan)
 	clean := decode(t, strings.Replace(secretPlan, `"canary": "canary-4f1e"`, `"canary": ""`, 1))
 	v := policy.Judge([]policy.Engine{regoengine.New()}, declared(byContract(finds(``)), "canary-4f1e"), p)
-	if v.Outcome != api.Errored || !strings.Contains(v.Error, "the policy input holds the declared secret TOKEN, in resource_changes[0]") {
+	if v.Outcome != api.Errored || !strings.Contains(v.Error, "the policy input contains the declared secret TOKEN, in resource_changes[0]") {
 		t.Errorf("in the input: %s %s", v.Outcome, v.Error)
 	}
 	for name, text := range map[string]string{
@@ -350,7 +350,7 @@ func TestDecisionKeepsSecrets(t *testing.T) {
 		"in base64": finds(`, "details": {"x": base64.encode(` + spelt + `)}`),
 	} {
 		v := policy.Judge([]policy.Engine{regoengine.New()}, declared(byContract(text), "canary-4f1e"), clean)
-		if v.Outcome != api.Errored || !strings.Contains(v.Error, "what the policy says holds the declared secret TOKEN, in findings[0]") || v.Contract == nil {
+		if v.Outcome != api.Errored || !strings.Contains(v.Error, "the policy result contains the declared secret TOKEN, in findings[0]") || v.Contract == nil {
 			t.Errorf("%s: %s %s", name, v.Outcome, v.Error)
 		}
 		if said := fmt.Sprintf("%+v", v); strings.Contains(said, "4f1e") {
@@ -376,7 +376,7 @@ func TestNoProvenanceNoDecision(t *testing.T) {
 	src := byContract(finds(``))
 	src.Run = policy.Run{}
 	v := policy.Judge([]policy.Engine{regoengine.New()}, src, decode(t, secretPlan))
-	if v.Outcome != api.Errored || !strings.Contains(v.Error, "run.kind is none of manual, tracked, speculative") {
+	if v.Outcome != api.Errored || !strings.Contains(v.Error, "run.kind must be manual, tracked or speculative") {
 		t.Errorf("%s %s", v.Outcome, v.Error)
 	}
 }

@@ -1,14 +1,6 @@
-// Package rules is the engine for policies that are data: it decides which
-// rules of a file are sound, which changes each selects, and what a plan
-// violates (seed 002; docs/policy.md, rules 15 and 17).
-//
-// The one idea needed to read it: a value is present, missing or unknown, and
-// what cannot be judged violates. So a rule is refused when it is loaded if it
-// could silently never fire, and an unknown value violates unless the rule
-// allows it.
-//
-// It must not know where files come from, what enforcement a policy has, or
-// that there are other languages.
+// Package rules loads declarative rules from JSON or YAML and evaluates them
+// against a plan (docs/rules.md). It fails closed: a rule that could never fire
+// does not load, and an unknown value is a violation unless the rule allows it.
 package rules
 
 import (

@@ -28,7 +28,7 @@ func (r *ruleReader) rule(n strict.Node) Rule {
 	if v, ok := r.Need("level", "deny or warn"); ok {
 		rule.Level = api.Level(r.Word(v, "level", words([]api.Level{api.Deny, api.Warn})))
 	}
-	if v, ok := r.Need("message", "say what the author of a change should do"); ok {
+	if v, ok := r.Need("message", "explain how to fix a violation"); ok {
 		rule.Message = strings.TrimSpace(r.Prose(v, "message"))
 	}
 	r.selection(&rule)
@@ -63,7 +63,7 @@ func (r *ruleReader) id(members []strict.Member) string {
 	case id == "":
 		return ""
 	case strings.ContainsFunc(id, unicode.IsControl):
-		r.Fault(v, "id %q holds a control character", id)
+		r.Fault(v, "id %q contains a control character", id)
 		return ""
 	}
 	r.Called = fmt.Sprintf("rule %q", id)
@@ -82,13 +82,13 @@ func (r *ruleReader) opOrCheck(rule *Rule) bool {
 	check, hasCheck := r.Got["check"]
 	switch {
 	case hasOp && hasCheck:
-		r.Fault(check, "both op and check; a rule has one of them")
+		r.Fault(check, "op and check cannot be used together")
 	case hasOp:
 		rule.Op = Op(r.Word(op, "op", words(Ops())))
 	case hasCheck:
 		rule.Check = Check(r.Word(check, "check", words(Checks())))
 	default:
-		r.Fault(r.Start, "neither op nor check; op compares the attribute at path, check looks at what the plan does")
+		r.Fault(r.Start, "op or check is required; op tests the attribute at path, check tests the planned actions")
 	}
 	return rule.Op != "" || rule.Check != ""
 }
@@ -98,7 +98,7 @@ func (r *ruleReader) misplaced(rule *Rule) {
 	allowed := usable(rule)
 	for _, name := range fields() {
 		if v, ok := r.Got[name]; ok && !slices.Contains(allowed, name) {
-			r.Fault(v, "%s has no use for %q; allowed: %s", rule.what(), name, strings.Join(allowed, ", "))
+			r.Fault(v, "%s does not accept %q; allowed: %s", rule.what(), name, strings.Join(allowed, ", "))
 		}
 	}
 }
@@ -151,9 +151,9 @@ func (r *ruleReader) strings(name, what string) []strict.Node {
 	}
 	return slices.DeleteFunc(items, func(item strict.Node) bool {
 		if item.Kind != strict.Text {
-			r.Fault(item, "%s holds %s, want a string", name, item.Kind)
+			r.Fault(item, "%s contains %s, want a string", name, item.Kind)
 		} else if item.Text == "" {
-			r.Fault(item, "%s holds an empty %s", name, what)
+			r.Fault(item, "%s contains an empty %s", name, what)
 		}
 		return item.Kind != strict.Text || item.Text == ""
 	})

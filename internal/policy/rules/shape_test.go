@@ -105,10 +105,10 @@ func TestInvalidConditions(t *testing.T) {
 		rule + `when: [{path: a, op: eq}]`:                "condition 1: value is missing",
 		rule + `when: [{path: a, op: exists, value: 1}]`:  "takes no value",
 		rule + `when: [{path: "a[*]", op: declared}]`:     "without [*]",
-		rule + `required: true`:                           `no use for "required"`,
-		`path: a, op: declared`:                           `op "declared" is none of`,
+		rule + `required: true`:                           `does not accept "required"`,
+		`path: a, op: declared`:                           `op "declared" must be one of`,
 		`path: a, op: eq, value: 1, required: yes`:        "want true or false",
-		`check: no_delete, when: [{path: a, op: exists}]`: `no use for "when"`,
+		`check: no_delete, when: [{path: a, op: exists}]`: `does not accept "when"`,
 	} {
 		if _, err := rules.Load(yamlRule(fields)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", fields, err, want)

@@ -52,7 +52,7 @@ func operand(rule *Rule) (wants string, read func(*ruleReader, strict.Node, *Rul
 	}
 	switch rule.Check {
 	case MaxDeletes:
-		return "a whole number that is not negative", (*ruleReader).limit
+		return "an integer of 0 or greater", (*ruleReader).limit
 	case ModuleSource:
 		return "a list of regular expressions", (*ruleReader).expressions
 	}
@@ -137,9 +137,9 @@ func (r *ruleReader) compiled(v strict.Node) *regexp.Regexp {
 	case !isSyntax:
 		why = err.Error()
 	case e.Code == syntax.ErrInvalidPerlOp || strings.HasPrefix(e.Expr, "(?<"):
-		why = strict.Cut(e.Expr) + " is not in RE2, which knows no lookahead and no lookbehind"
+		why = strict.Cut(e.Expr) + " is not in RE2, which does not support lookahead or lookbehind"
 	case e.Code == syntax.ErrInvalidEscape && strings.ContainsAny(e.Expr, "123456789"):
-		why = e.Expr + " is not in RE2, which knows no backreferences"
+		why = e.Expr + " is not in RE2, which does not support backreferences"
 	default:
 		why = fmt.Sprintf("%s: %s", e.Code, strict.Cut(e.Expr))
 	}

@@ -65,7 +65,7 @@ func TestYAMLValues(t *testing.T) {
 
 func TestYAMLRefuses(t *testing.T) {
 	t.Parallel()
-	ambiguous := " can be read in more than one way; write a plain decimal number, or put it in quotes"
+	ambiguous := " is an ambiguous number; write a plain decimal number, or put it in quotes"
 	for _, test := range []struct{ name, text, want string }{
 		{"octal, or not", inYAML("eq", "0777"), "r.yml:6:10: 0777" + ambiguous},
 		{"octal", inYAML("eq", "0o777"), "r.yml:6:10: 0o777" + ambiguous},
@@ -79,7 +79,7 @@ func TestYAMLRefuses(t *testing.T) {
 		{"a tag", inYAML("eq", "!!str 1"), "r.yml:6:10: YAML tags are not supported; remove !!str, and quote the value if it is a string"},
 		{"a key that is a number", inYAML("eq", "{1: a}"), "r.yml:6:11: a key is a number, want a string; put it in quotes"},
 		{"a key that is a boolean", inYAML("eq", "{true: a}"), "r.yml:6:11: a key is a boolean, want a string; put it in quotes"},
-		{"two documents", "- id: x\n---\n- id: y\n", "r.yml:3:1: a second document; a file has one"},
+		{"two documents", "- id: x\n---\n- id: y\n", "r.yml:3:1: multiple YAML documents are not supported"},
 		{"nothing but a comment", "# rules\n", "r.yml:1:1: the file is empty"},
 		{"a tab", "- id: x\n\tlevel: deny\n", "r.yml:2:1: not YAML: found a tab character that violates indentation"},
 		{"not closed", "- id: [a\n", "r.yml:1:1: not YAML: did not find expected ',' or ']'"},
@@ -88,7 +88,7 @@ func TestYAMLRefuses(t *testing.T) {
 			"r.yml:5:3: rule \"x\": duplicate field \"level\"\nr.yml:6:3: rule \"x\": duplicate field \"message\""},
 		{"duplicate keys in a value", inYAML("eq", "{a: 1, a: 1}"), `r.yml:6:17: rule "x": duplicate key "a" in value`},
 		{"deep", strings.Repeat("[", 20_000), "r.yml:1:1: not YAML: exceeded max depth of 10000"},
-		{"large", "# " + strings.Repeat("x", 4<<20), "r.yml:1:1: the file has 4194306 bytes, at most 4194304 are read; split it into several"},
+		{"large", "# " + strings.Repeat("x", 4<<20), "r.yml:1:1: the file has 4194306 bytes, at most 4194304 ; split it into several"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()

@@ -74,15 +74,15 @@ func beyondCUE(r *rules.Rule) string {
 	path := func(is func(plan.Step) bool) bool { return slices.ContainsFunc(r.Path, is) }
 	switch {
 	case r.Level == api.Warn:
-		return "it warns, and a CUE policy knows only denials"
+		return "it warns, and CUE policies can only deny"
 	case slices.Contains(r.Actions, plan.NoOp):
-		return "it judges no-ops, of which the plan document shows no values"
+		return "it selects no-ops, whose values are not in the plan document"
 	case path(func(s plan.Step) bool { return s.Kind == plan.Key && s.Key == "$unknown" }):
 		return `its path names "$unknown", which marks unknown values in the plan document`
 	case path(func(s plan.Step) bool { i, _ := indexOf(s); return i > maxIndex }):
 		return fmt.Sprintf("its path has an index above %d, and CUE counts the elements before it", maxIndex)
 	case (r.NeedsValue() || r.AllowUnknown) && path(isBareNumber):
-		return "its path has a bare number, which leads into objects and lists; write [0] for a list"
+		return "its path has a bare number, which could be a key or an index; write [0] for a list"
 	case r.AllowUnknown && path(func(s plan.Step) bool { return s.Kind == plan.Each }):
 		return "it allows unknown elements, which CUE cannot tell from empty ones"
 	case len(r.Path) > maxSteps:
@@ -90,7 +90,7 @@ func beyondCUE(r *rules.Rule) string {
 	case r.Check == rules.MaxDeletes && (len(r.Types)+len(r.Addresses) > 0 || !slices.Equal(r.Modes, []string{"managed"})):
 		return "it counts some of the changes, and the plan document counts all of them"
 	case tooLarge(r.Value) != "":
-		return "its number is larger or smaller than CUE should be asked to hold"
+		return "its number is outside the supported range of 1e-30000 to 1e30000"
 	case r.Op != "" && slices.ContainsFunc(r.Operands(), isObject), (r.Op == rules.Ne || r.Op == rules.NotIn) && slices.ContainsFunc(r.Operands(), isContainer):
 		return fmt.Sprintf("op %s compares with a list or an object, which CUE unifies instead", r.Op)
 	}

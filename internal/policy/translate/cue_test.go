@@ -203,7 +203,7 @@ func TestCUERefuses(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct{ rule, want string }{
 		{`"level":"warn","path":"a","op":"exists"`, "it warns"},
-		{`"path":"a","op":"exists","actions":["no-op"]`, "it judges no-ops"},
+		{`"path":"a","op":"exists","actions":["no-op"]`, "it selects no-ops"},
 		{`"path":"a.$unknown","op":"exists"`, `its path names "$unknown"`},
 		{`"path":"a[*].b","op":"exists","when":[{"path":"a[*].c","op":"exists"}]`, "is evaluated per element"},
 		{`"path":"a","op":"exists","when":[{"path":"b","op":"eq","value":[1]}]`, "cannot be negated"},
@@ -214,7 +214,7 @@ func TestCUERefuses(t *testing.T) {
 		{`"path":"a.b.c.d.e.f.g.h.i.j.k.l.m","op":"exists"`, "more than 12 steps"},
 		{`"check":"max_deletes","value":1,"type":"t"`, "it counts some of the changes"},
 		{`"check":"max_deletes","value":1,"mode":"data"`, "it counts some of the changes"},
-		{`"path":"a","op":"lt","value":1e40000`, "its number is larger or smaller"},
+		{`"path":"a","op":"lt","value":1e40000`, "its number is outside the supported range"},
 		{`"path":"a","op":"eq","value":{}`, "op eq compares with a list or an object"},
 		{`"path":"a","op":"in","value":[1,[{"a":1}]]`, "op in compares with a list or an object"},
 		{`"path":"a","op":"ne","value":[]`, "op ne compares with a list or an object"},

@@ -43,7 +43,7 @@ func Rego(loaded []rules.Rule, pkg string) (string, error) {
 			values = append(values, c.Value)
 		}
 		if n := tooLarge(values); n != "" {
-			complaints = append(complaints, complaint(&loaded[i], "Rego has no number as large or as small as %s", n))
+			complaints = append(complaints, complaint(&loaded[i], "Rego cannot represent the number %s", n))
 		}
 		blocks = append(blocks, regoRule(&loaded[i]))
 	}
@@ -71,8 +71,8 @@ func checkPackage(pkg string) error {
 	if ok {
 		return nil
 	}
-	return problem.New(api.Invalid, "%q is no name of a Rego package", pkg).
-		WithHint("names are words joined by dots, such as main or policies.disks; conftest looks at main unless --namespace says otherwise")
+	return problem.New(api.Invalid, "invalid Rego package name %q", pkg).
+		WithHint("use identifiers joined by dots, such as main or policies.disks; conftest reads main unless --namespace is set")
 }
 
 // tooLarge returns the first number in v that OPA's parser refuses: beyond two
@@ -122,7 +122,7 @@ func regoRule(r *rules.Rule) string {
 	case rules.CompletePlan:
 		thing, body = "{}", []string{
 			"", // where the formatter puts one
-			"# A plan's JSON does not show -target: only who made the plan knows. `assize plan` does.",
+			"# Plan JSON does not show -target; only `assize plan` can check for it.",
 			`problem := concat(": ", ["the plan is not the whole change", assize_incomplete])`,
 		}
 	default:
@@ -201,15 +201,15 @@ func regoProblem(r *rules.Rule) string {
 		rules.In:         "is none of %s",
 		rules.NotIn:      "is one of the forbidden values, or has a different shape",
 		rules.Matches:    "does not match %s",
-		rules.NotMatches: "matches what it must not, or is no string",
-		rules.Lt:         "is no number below %s",
-		rules.Lte:        "is no number up to %s",
-		rules.Gt:         "is no number above %s",
-		rules.Gte:        "is no number from %s on",
+		rules.NotMatches: "matches the forbidden pattern, or is not a string",
+		rules.Lt:         "must be a number below %s",
+		rules.Lte:        "must be a number of at most %s",
+		rules.Gt:         "must be a number above %s",
+		rules.Gte:        "must be a number of at least %s",
 	}[r.Op]
 	value := plan.Quote(r.Value)
 	if len(value) > maxShown {
-		value = "what the rule asks for"
+		value = "the value in the rule"
 	}
 	return strings.Replace(form, "%s", value, 1)
 }

@@ -1,10 +1,6 @@
-// Package translate writes rules as Rego or as CUE, for those who run opa,
-// conftest or cue (seed 002, Hard). It decides what each rule becomes, and
-// which rules a language cannot say: those are refused, never weakened.
-//
-// What is written must find what the rules engine finds, on every plan; the
-// tests hold it to that with the real evaluators. The package writes text and
-// must know neither of them.
+// Package translate compiles rules to Rego or CUE source. A rule that the target
+// cannot express is an error, never weakened. Tests compare the output with the
+// rules engine using the real evaluators.
 package translate
 
 import (
@@ -24,7 +20,7 @@ import (
 // time would have the author run the command once for each of them.
 func refused(language string, complaints []string) error {
 	return problem.New(api.Invalid, "%s", strings.Join(complaints, "\n")).
-		WithHint("leave these rules to `assize policy check --rules`, or change them; docs/compile.md says what %s cannot say", language)
+		WithHint("run these rules with `assize policy check --rules`, or change them; docs/compile.md lists the limits of %s", language)
 }
 
 func complaint(r *rules.Rule, format string, args ...any) string {

@@ -236,7 +236,7 @@ func TestNumbersBeyondOPA(t *testing.T) {
 	for number, ok := range map[string]bool{"1e30000": true, "-1.5e-30000": true, "1e30001": false, "1e-99999": false} {
 		src := source(api.Rules, "r.json", `[{"id":"big","level":"deny","message":"m","path":"a","op":"in","value":[1,{"a":[`+number+`]}]}]`)
 		_, err := asRego(src)
-		if (err == nil) != ok || !ok && !strings.Contains(err.Error(), `r.json:1:2: rule "big": Rego has no number`) {
+		if (err == nil) != ok || !ok && !strings.Contains(err.Error(), `r.json:1:2: rule "big": Rego cannot represent the number`) {
 			t.Errorf("%s: %v", number, err)
 		}
 		if ok {

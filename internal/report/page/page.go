@@ -1,7 +1,5 @@
-// Package page decides how text of somebody else is shown: on a terminal, in
-// the log of a CI job, in JSON. It is shown and never acts. The package lays
-// out lines and has the words and marks that all reports share; it must not
-// know what a report says.
+// Package page lays out terminal text and escapes untrusted strings for terminals,
+// CI logs, JSON and HTML.
 package page
 
 import (

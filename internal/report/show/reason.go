@@ -10,9 +10,9 @@ func reason(word string) (words string, known bool) {
 	case "replace_because_cannot_update":
 		return "the provider cannot change it in place", true
 	case "replace_because_tainted":
-		return "it is tainted: its last creation did not finish, or somebody marked it", true
+		return "it is tainted: its creation failed, or it was tainted manually", true
 	case "replace_by_request":
-		return "its replacement was asked for with -replace", true
+		return "requested with -replace", true
 	case "replace_by_triggers":
 		return "something in its replace_triggered_by changes", true
 
@@ -42,7 +42,7 @@ func reason(word string) (words string, known bool) {
 	case "read_because_config_unknown":
 		return "its arguments are known after apply", true
 	case "read_because_dependency_pending":
-		return "something that it depends on changes", true
+		return "a dependency has pending changes", true
 	case "read_because_check_nested":
 		return "it belongs to a check block", true
 
@@ -54,9 +54,9 @@ func reason(word string) (words string, known bool) {
 	case "provider_config_unknown":
 		return "the arguments of its provider are known after apply", true
 	case "absent_prereq":
-		return "something that it needs does not exist yet", true
+		return "a prerequisite does not exist yet", true
 	case "deferred_prereq":
-		return "something that it depends on is left for another plan as well", true
+		return "a dependency is deferred", true
 	}
 	return "", false
 }

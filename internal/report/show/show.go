@@ -1,7 +1,5 @@
-// Package show decides how `assize show` sums up one plan for a person: what
-// changes, why, and how much it touches. It judges nothing. It must not know of
-// policies, files or terminals, and it never prints a value that the plan marks
-// as sensitive, wherever else in the plan that value stands.
+// Package show renders the plan summary of `assize show`, with sensitive values
+// masked.
 package show
 
 import (
@@ -65,10 +63,10 @@ func (s sheet) origin() {
 	s.Line(0, s.Paint(page.Bold, line))
 	f := s.plan.Flags
 	if f.Destroy {
-		s.Line(0, "Made with -destroy: it destroys everything that the state holds.")
+		s.Line(0, "Made with -destroy: it destroys every resource in the state.")
 	}
 	if f.RefreshOnly {
-		s.Line(0, "Made with -refresh-only: it changes the state and no object.")
+		s.Line(0, "Made with -refresh-only: it changes only the state.")
 	}
 	if len(f.Targets) > 0 {
 		s.Line(0, "Made with -target: it is not the whole change. Targets: "+s.addresses(f.Targets))
@@ -125,12 +123,12 @@ func (s sheet) changes() {
 	}{
 		{"Destroy", page.Red, []plan.Action{plan.Delete}},
 		{"Replace", page.Red, []plan.Action{plan.Replace}},
-		{"Create, and forget the object before it", page.Red, []plan.Action{plan.CreateForget, plan.ForgetCreate}},
+		{"Create, and forget the previous object", page.Red, []plan.Action{plan.CreateForget, plan.ForgetCreate}},
 		{"Forget: no longer managed, not destroyed", page.Yellow, []plan.Action{plan.Forget}},
 		{"Update in place", page.Yellow, []plan.Action{plan.Update}},
 		{"Create", page.Green, []plan.Action{plan.Create}},
 		{"Read during apply", page.Cyan, []plan.Action{plan.Read}},
-		{"Change in the state alone", page.Cyan, []plan.Action{plan.NoOp}},
+		{"State-only changes", page.Cyan, []plan.Action{plan.NoOp}},
 	} {
 		// Within a kind the order is the plan's, which sorts by address.
 		var found []*plan.Change
@@ -247,7 +245,7 @@ func (s sheet) deferred() {
 	if len(s.plan.Deferred) == 0 {
 		return
 	}
-	s.title(fmt.Sprintf("Left for another plan (%d)", len(s.plan.Deferred)))
+	s.title(fmt.Sprintf("Deferred (%d)", len(s.plan.Deferred)))
 	for i := range s.plan.Deferred {
 		c := &s.plan.Deferred[i]
 		s.head(c, page.Yellow)
