@@ -20,12 +20,11 @@ const initHelp = `Inspect the repository and write a commented assize.yaml at it
 
 Settings in atlantis.yaml, stackorder.yaml, .stackorder.yaml and conftest.toml
 are converted, and those that cannot be are listed. No file is overwritten, and
-neither tofu nor terraform is run.
+neither tofu nor terraform is run.`
 
-  assize init --dry-run         print the files without writing them
-  assize init                   write them
-  assize init --starter-pack    also write editable lifecycle and AWS rules
-`
+const initExample = `  assize init --dry-run         # print the files without writing them
+  assize init                   # write them
+  assize init --starter-pack    # also write editable lifecycle and AWS rules`
 
 type initFlags struct {
 	setup.Options
@@ -36,11 +35,12 @@ type initFlags struct {
 func newInitCmd(g *Globals) *cobra.Command {
 	var f initFlags
 	cmd := &cobra.Command{
-		Use:   "init",
-		Short: "Write assize.yaml from the repository's layout and other tools' settings",
-		Long:  initHelp + exitHelp,
-		Args:  cobra.NoArgs,
-		RunE:  func(*cobra.Command, []string) error { return runInit(g, f) },
+		Use:     "init",
+		Short:   "Write assize.yaml from the repository's layout and other tools' settings",
+		Long:    initHelp,
+		Example: initExample,
+		Args:    cobra.NoArgs,
+		RunE:    func(*cobra.Command, []string) error { return runInit(g, f) },
 	}
 	cmd.Flags().StringVarP(&f.dir, "chdir", "C", ".", "configure the repository that contains `DIR`")
 	cmd.Flags().BoolVar(&f.dryRun, "dry-run", false, "print the files instead of writing them")
