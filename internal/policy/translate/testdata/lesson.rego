@@ -9,9 +9,9 @@ import rego.v1
 
 # A plan that cannot be judged is no pass: what is no plan at all, what says that it failed, what does
 # something unknown. Assize refuses such a plan before any policy sees it; opa and conftest do not.
-deny contains {"msg": concat("", ["this plan cannot be judged: ", why]), "rule": "plan"} if some why in assize_unusable
+deny contains {"msg": concat("", ["this plan cannot be evaluated: ", why]), "rule": "plan"} if some why in assize_unusable
 
-assize_unusable contains "it is no plan, which is what `tofu show -json plan.out` prints" if {
+assize_unusable contains "it is not the output of `tofu show -json plan.out`" if {
 	not input.resource_changes
 	not assize_shown
 }
@@ -35,7 +35,7 @@ assize_unusable contains "a change without an address" if {
 	assize_text(rc, "address") == ""
 }
 
-assize_unusable contains "a change that is not described in text" if {
+assize_unusable contains "a change has a non-string address, mode, type or name" if {
 	some rc in input.resource_changes
 	some key in ["address", "previous_address", "deposed", "mode", "type", "name", "action_reason"]
 	not is_string(object.get(rc, key, ""))
@@ -421,10 +421,10 @@ assize_readable(text) if {
 # assize_uncheckable says what keeps a value from being checked: none of it is what a rule may allow
 # with "unknown".
 assize_uncheckable := {
-	"misfit": "marked as unknown in another shape than it has",
+	"misfit": "inconsistent with its after_unknown marks",
 	"mismatch": "a path that does not fit the value",
 	"removed": "removed from the plan because it is sensitive",
-	"unreadable": "text that looks like JSON and is not",
+	"unreadable": "a string with invalid JSON",
 }
 
 # assize_problem is what is wrong with a value, if anything. No value of the plan is quoted, because
@@ -760,7 +760,7 @@ deny contains assize_finding(rule, rc, found.at, problem) if {
 		"op": "lte",
 		"value": 500,
 		"unknown": "deny",
-		"problem": "is no number up to 500",
+		"problem": "must be a number of at most 500",
 	}
 	some rc in assize_selected(rule)
 	step_1 := assize_down(assize_start(rc), ["input"], "input")
