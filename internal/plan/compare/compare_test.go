@@ -148,7 +148,7 @@ Only in the first plan (2)
     - a.twice (changed outside of the configuration)
 
 Only in the second plan (1)
-    ~ a.action (left for another plan)
+    ~ a.action (deferred)
 
 Different in the two plans (4)
   -/+ a.action

@@ -148,7 +148,7 @@ func TestBoundsOnlyRise(t *testing.T) {
 			wantProblem(t, err, api.Invalid, "below the contract's")
 		}
 	}
-	wantProblem(t, new(input.Bounds).Set("lines", 1), api.Invalid, `no bound "lines"`)
+	wantProblem(t, new(input.Bounds).Set("lines", 1), api.Invalid, `unknown bound "lines"`)
 	d := input.DefaultBounds()
 	if _, err := input.Read([]byte(seedExample), d); err != nil {
 		t.Error(err)

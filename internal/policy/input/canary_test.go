@@ -93,7 +93,7 @@ func TestCanaryThatCannotBeSearched(t *testing.T) {
 		wantProblem(t, err, api.Invalid, "the declared secret EMPTY is empty or shorter than 4 bytes")
 	}
 	err := input.Canaries{{Name: "KEY", Value: "\xff\xfe\xfd\xfc\xfb"}}.Refuse("the text", []byte(`{}`))
-	wantProblem(t, err, api.Invalid, "the declared secret KEY is no UTF-8")
+	wantProblem(t, err, api.Invalid, "the declared secret KEY is not valid UTF-8")
 	err = input.Canaries{{Name: "A", Value: "hunter-two"}}.Refuse("the text", []byte(`{`))
 	if problem.Code(err) != api.Internal {
 		t.Errorf("got %v", err)

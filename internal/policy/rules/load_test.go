@@ -108,12 +108,12 @@ func refusals() []refusal {
 		{"unknown true", with("unknown", `true`), `r.json:1:84: rule "x": unknown is a boolean, want a string`},
 		{"unknown action", with("actions", `["create","destroy"]`), `r.json:1:94: rule "x": actions "destroy" must be one of no-op, create, read, update, replace, delete, forget, create,forget, forget,create`},
 		{"no actions", with("actions", `[]`), `r.json:1:84: rule "x": actions is an empty list, which selects nothing; leave it out or name at least one word`},
-		{"unknown mode", with("mode", `"manged"`), `r.json:1:81: rule "x": mode "manged" must be managed, data or ephemeral (did you mean "managed"?)`},
-		{"empty glob", with("type", `""`), `r.json:1:81: rule "x": type holds an empty glob`},
-		{"empty glob in a list", with("address", `["a.*",""]`), `r.json:1:91: rule "x": address holds an empty glob`},
+		{"unknown mode", with("mode", `"manged"`), `r.json:1:81: rule "x": mode "manged" must be one of managed, data, ephemeral (did you mean "managed"?)`},
+		{"empty glob", with("type", `""`), `r.json:1:81: rule "x": type contains an empty glob`},
+		{"empty glob in a list", with("address", `["a.*",""]`), `r.json:1:91: rule "x": address contains an empty glob`},
 		{"no globs", with("address", `[]`), `r.json:1:84: rule "x": address is an empty list, which selects nothing; leave it out or name at least one glob`},
 		{"type of a wrong type", with("type", `{}`), `r.json:1:81: rule "x": type is an object, want a string or a list of strings`},
-		{"type in a list of a wrong type", with("type", `[1]`), `r.json:1:82: rule "x": type holds a number, want a string`},
+		{"type in a list of a wrong type", with("type", `[1]`), `r.json:1:82: rule "x": type contains a number, want a string`},
 		{"no_delete with a path", checks("no_delete", "path", `"a"`), `r.json:1:68: rule "x": check no_delete does not accept "path"; allowed: address, check, id, level, message, mode, type`},
 		{"no_replace with unknown", checks("no_replace", "unknown", `"allow"`), `r.json:1:72: rule "x": check no_replace does not accept "unknown"; allowed: address, check, id, level, message, mode, type`},
 		{"no_forget with actions", checks("no_forget", "actions", `["forget"]`), `r.json:1:71: rule "x": check no_forget does not accept "actions"; allowed: address, check, id, level, message, mode, type`},
@@ -193,7 +193,7 @@ policy/a.json:9:18: rule "one": message is empty
 policy/a.json:11:5: rule 2: id is missing
 policy/a.json:11:32: rule 2: op and check cannot be used together
 policy/sub/b.yaml:1:7: rule "one": duplicate id, first used at policy/a.json:4:13
-policy/sub/b.yaml:5:19: rule "one": mode "call" must be managed, data or ephemeral
+policy/sub/b.yaml:5:19: rule "one": mode "call" must be one of managed, data, ephemeral
 policy/c.toml:1:1: unsupported file extension: must be .json, .yaml or .yml`
 	if err == nil {
 		t.Fatal("it loads")

@@ -88,7 +88,7 @@ func TestYAMLRefuses(t *testing.T) {
 			"r.yml:5:3: rule \"x\": duplicate field \"level\"\nr.yml:6:3: rule \"x\": duplicate field \"message\""},
 		{"duplicate keys in a value", inYAML("eq", "{a: 1, a: 1}"), `r.yml:6:17: rule "x": duplicate key "a" in value`},
 		{"deep", strings.Repeat("[", 20_000), "r.yml:1:1: not YAML: exceeded max depth of 10000"},
-		{"large", "# " + strings.Repeat("x", 4<<20), "r.yml:1:1: the file has 4194306 bytes, at most 4194304 ; split it into several"},
+		{"large", "# " + strings.Repeat("x", 4<<20), "r.yml:1:1: the file has 4194306 bytes, over the limit of 4194304; split it into several"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
