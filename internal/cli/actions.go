@@ -53,7 +53,7 @@ func (g *Globals) handOn(e *repo.Repository, a api.Affected) error {
 		return nil // half a matrix would leave out what nobody has looked at
 	}
 	if n := len(a.Stacks); n > graph.MatrixMax {
-		report.Problem(g.Err, "warning", "the matrix has "+page.Plural(n, "job")+", and GitHub Actions makes at most "+strconv.Itoa(graph.MatrixMax)+" of one: split it by the waves")
+		report.Problem(g.Err, "warning", "the matrix has "+page.Plural(n, "job")+", but GitHub Actions allows at most "+strconv.Itoa(graph.MatrixMax)+"; split it by wave")
 	}
 	var outputs bytes.Buffer
 	if err := graph.Outputs(&outputs, a, e.Stacks(), "assize-"+rand.Text()); err != nil {

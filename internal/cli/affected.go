@@ -13,28 +13,26 @@ import (
 	"github.com/assize-iac/assize/internal/report/page"
 )
 
-const affectedHelp = `Say which stacks a change affects, why, and in which waves they go. The change is
-everything that differs from the base, committed or not.
+const affectedHelp = `List the affected stacks by wave, with the reason for each. Committed, uncommitted
+and untracked changes all count. The default base comes from the GitHub Actions
+event, or is the merge base with origin's default branch.
 
-  assize affected
-  assize affected --base main
-  assize affected --base v1.2.0 --format json
+In GitHub Actions, the command also writes a step summary and the JSON outputs
+matrix, waves, affected and count.
 
-Without --base it is what the event in GitHub Actions says, and elsewhere where
-the branch left the default branch of origin.
-
-In GitHub Actions the outputs matrix, waves, affected and count of the step are
-set, all of them JSON, and what is affected is in its summary.
-`
+Exits with 1 if the scan is incomplete or a cycle blocks an affected stack. With
+--detailed-exitcode, exits with 2 if a stack is affected or removed.`
 
 func newAffectedCmd(g *Globals) *cobra.Command {
 	var dir, format, base string
 	var detailed bool
 	cmd := &cobra.Command{
 		Use:   "affected",
-		Short: "Say which stacks a change affects, and why",
-		Long:  affectedHelp + exitHelp,
-		Args:  cobra.NoArgs,
+		Short: "List the stacks that a change affects",
+		Long:  affectedHelp,
+		Example: `  assize affected
+  assize affected --base main --format json`,
+		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			write := graph.Affected
 			switch format {
@@ -42,7 +40,7 @@ func newAffectedCmd(g *Globals) *cobra.Command {
 			case "json":
 				write = func(w io.Writer, a api.Affected, _ page.Options) error { return page.JSON(w, a) }
 			default:
-				return problem.New(api.Invalid, "--format %s is not known", format).WithHint("use text or json")
+				return problem.New(api.Invalid, "invalid --format %s", format).WithHint("use text or json")
 			}
 			e, err := repo.Open(cmd.Context(), dir)
 			if err != nil {
@@ -73,9 +71,9 @@ func newAffectedCmd(g *Globals) *cobra.Command {
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVarP(&dir, "chdir", "C", ".", "work in `DIR`; it decides which assize.yaml is read")
+	flags.StringVarP(&dir, "chdir", "C", ".", "run in `DIR`, which determines the assize.yaml to use")
 	flags.StringVar(&format, "format", "text", "output format: text or json")
-	flags.StringVar(&base, "base", "", "compare with where the checkout left `REF`")
+	flags.StringVar(&base, "base", "", "compare with the merge base of HEAD and `REF`")
 	flags.BoolVar(&detailed, "detailed-exitcode", false, "exit with 2 when a stack is affected")
 	return cmd
 }

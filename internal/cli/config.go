@@ -17,32 +17,25 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-const configHelp = `Show what is in force for a stack, and where each value came from: a line of
-assize.yaml or of the stack's .assize.yaml, a variable of the environment, or the
-default.
+const configHelp = `Show each setting of a stack and its source: a file and line, an environment
+variable or the default. Values with secret-like names, such as DB_PASSWORD, are masked.
 
-STACK is a key: the path of the stack's directory from the root, and :instance
-where it has instances. Without STACK, it is the directory you stand in.
-
-  assize config
-  assize config infra/network:production
-  assize config infra/network:production --format json
-
-Values that are called like a secret, such as DB_PASSWORD, are not shown.
-`
+STACK is PATH or PATH:INSTANCE, relative to the root. It defaults to the current directory.`
 
 func newConfigCmd(g *Globals) *cobra.Command {
 	var dir, format string
 	cmd := &cobra.Command{
 		Use:   "config [STACK]",
-		Short: "Show what is in force for a stack, and where each value came from",
-		Long:  configHelp + exitHelp,
-		Args:  cobra.MaximumNArgs(1),
+		Short: "Show a stack's effective settings and their sources",
+		Long:  configHelp,
+		Example: `  assize config
+  assize config infra/network:production --format json`,
+		Args: cobra.MaximumNArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
 			return runConfig(g, dir, format, args)
 		},
 	}
-	cmd.Flags().StringVarP(&dir, "chdir", "C", ".", "work in `DIR`; it decides which assize.yaml is read")
+	cmd.Flags().StringVarP(&dir, "chdir", "C", ".", "run in `DIR`, which determines the assize.yaml to use")
 	cmd.Flags().StringVar(&format, "format", "text", "output format: text or json")
 	cmd.AddCommand(newConfigSchemaCmd(g))
 	return cmd
@@ -55,7 +48,7 @@ func runConfig(g *Globals, dir, format string, args []string) error {
 	case "json":
 		write = func(w io.Writer, c api.Config) error { return page.JSON(w, c) }
 	default:
-		return problem.New(api.Invalid, "--format %s is not known", format).WithHint("use text or json")
+		return problem.New(api.Invalid, "invalid --format %s", format).WithHint("use text or json")
 	}
 	cfg, err := repo.Settings(dir)
 	if err != nil {
@@ -73,7 +66,7 @@ func runConfig(g *Globals, dir, format string, args []string) error {
 		report.Problem(g.Err, "warning", warning)
 	}
 	if err := write(g.Out, c); err != nil {
-		return problem.New(api.Internal, "the result could not be written: %w", err)
+		return problem.New(api.Internal, "cannot write the result: %w", err)
 	}
 	return nil
 }
@@ -89,22 +82,22 @@ func stackKey(cfg repo.Config, dir string, args []string) (stack.Key, error) {
 		return key, err
 	}
 	if key.Repo != "" {
-		return key, problem.New(api.Invalid, "%s is a stack of another repository", args[0])
+		return key, problem.New(api.Invalid, "stack %s belongs to another repository", args[0])
 	}
 	key.Path = path.Clean(key.Path)
 	if !filepath.IsLocal(filepath.FromSlash(key.Path)) {
-		return key, problem.New(api.Invalid, "%q leads out of the repository", args[0]).WithHint("write the path from the directory of assize.yaml")
+		return key, problem.New(api.Invalid, "%q is outside the repository", args[0]).WithHint("use a path relative to the directory of assize.yaml")
 	}
 	full := filepath.Join(cfg.Root, filepath.FromSlash(key.Path))
 	if info, err := os.Stat(full); err != nil || !info.IsDir() {
-		return key, problem.New(api.NotFound, "%s is no directory", key.Path).
-			WithHint("write the path from the directory of %s, and :instance where the stack has instances", repo.ConfigName)
+		return key, problem.New(api.NotFound, "%s is not a directory", key.Path).
+			WithHint("use PATH or PATH:INSTANCE, relative to the directory of %s", repo.ConfigName)
 	}
 	// A nearer file governs the stack, and what this one says would not be true.
 	nearer, found, err := repo.FindConfig(full)
 	if err == nil && found && nearer.Root != cfg.Root {
-		err = problem.New(api.Invalid, "another %s than that of %s governs %s", repo.ConfigName, cfg.Root, key.Path).
-			WithHint("name it with -C %s instead", key.Path)
+		err = problem.New(api.Invalid, "the %s in %s does not apply to %s, which has a nearer one", repo.ConfigName, cfg.Root, key.Path).
+			WithHint("use -C %s instead", key.Path)
 	}
 	return key, err
 }

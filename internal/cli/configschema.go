@@ -8,22 +8,18 @@ import (
 	"github.com/assize-iac/assize/internal/settings"
 )
 
-const configSchemaHelp = `Print the JSON Schema of a configuration file, for editors: they complete its keys, say
-what each means, and mark what is wrong while it is typed.
+const configSchemaHelp = `Print a JSON Schema for completion and validation in editors. To use it with the
+YAML language server, add this comment to the configuration file:
 
-  assize config schema >assize.schema.json
-  assize config schema .assize.yaml
-
-An editor with the YAML language server takes it from a comment in the file:
-
-  # yaml-language-server: $schema=assize.schema.json
-`
+  # yaml-language-server: $schema=assize.schema.json`
 
 func newConfigSchemaCmd(g *Globals) *cobra.Command {
 	return &cobra.Command{
-		Use:       "schema [assize.yaml|.assize.yaml]",
-		Short:     "Print the JSON Schema of a configuration file, for editors",
-		Long:      configSchemaHelp + exitHelp,
+		Use:   "schema [assize.yaml|.assize.yaml]",
+		Short: "Print the JSON Schema of a configuration file",
+		Long:  configSchemaHelp,
+		Example: `  assize config schema > assize.schema.json
+  assize config schema .assize.yaml`,
 		Args:      cobra.MaximumNArgs(1),
 		ValidArgs: []string{"assize.yaml", ".assize.yaml"},
 		RunE: func(_ *cobra.Command, args []string) error {
@@ -33,7 +29,7 @@ func newConfigSchemaCmd(g *Globals) *cobra.Command {
 			case args[0] == ".assize.yaml":
 				schema = settings.DirectorySchema()
 			default:
-				return problem.New(api.Invalid, "there is no schema of %q", args[0]).WithHint("use assize.yaml or .assize.yaml")
+				return problem.New(api.Invalid, "unknown configuration file %q", args[0]).WithHint("use assize.yaml or .assize.yaml")
 			}
 			_, err := g.Out.Write(schema)
 			return err

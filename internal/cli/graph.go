@@ -13,17 +13,8 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-const graphHelp = `Show what depends on what: the stacks of the repository, the modules that they
-call, and whose state they read.
-
-  assize graph
-  assize graph --format html > graph.html
-  assize graph --format dot | dot -Tsvg > graph.svg
-  assize graph --base main
-
-With --base, or with --affected for the default branch, what a change affects is
-marked, and why.
-`
+const graphHelp = `Show the stacks, the modules they call and the states they read.
+Use --base or --affected to mark the stacks that a change affects.`
 
 func newGraphCmd(g *Globals) *cobra.Command {
 	var dir, format, base string
@@ -31,13 +22,16 @@ func newGraphCmd(g *Globals) *cobra.Command {
 	names := drawings()
 	cmd := &cobra.Command{
 		Use:   "graph",
-		Short: "Show what depends on what",
-		Long:  graphHelp + exitHelp,
-		Args:  cobra.NoArgs,
+		Short: "Show the dependency graph of stacks and modules",
+		Long:  graphHelp,
+		Example: `  assize graph --base main
+  assize graph --format html > graph.html
+  assize graph --format dot | dot -Tsvg > graph.svg`,
+		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			i := slices.Index(names, format)
 			if i < 0 {
-				return problem.New(api.Invalid, "--format %s is not known", format).WithHint("use %s", strings.Join(names, ", "))
+				return problem.New(api.Invalid, "invalid --format %s", format).WithHint("use %s", strings.Join(names, ", "))
 			}
 			e, err := repo.Open(cmd.Context(), dir)
 			if err != nil {
@@ -58,10 +52,10 @@ func newGraphCmd(g *Globals) *cobra.Command {
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVarP(&dir, "chdir", "C", ".", "work in `DIR`; it decides which assize.yaml is read")
+	flags.StringVarP(&dir, "chdir", "C", ".", "run in `DIR`, which determines the assize.yaml to use")
 	flags.StringVar(&format, "format", "text", "output format: "+strings.Join(names, ", "))
-	flags.StringVar(&base, "base", "", "mark what is affected by the changes since the checkout left `REF`")
-	flags.BoolVar(&mark, "affected", false, "mark what is affected by the changes since the default branch")
+	flags.StringVar(&base, "base", "", "mark the stacks affected since the merge base with `REF`")
+	flags.BoolVar(&mark, "affected", false, "mark the stacks affected since the merge base with the default branch")
 	return cmd
 }
 

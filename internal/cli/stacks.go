@@ -13,28 +13,23 @@ import (
 	"github.com/assize-iac/assize/internal/report/page"
 )
 
-const stacksHelp = `List the stacks of the repository: directories of configuration with a state of
-their own, one for each instance. Without assize.yaml, those are the directories
-with a backend or cloud block, or a lock file, that no other stack calls as a module.
-Directories with resources and neither of them are told of in the last line.
+const stacksHelp = `List each stack and its state address. By default, a stack is a directory with a
+backend, cloud block or lock file that no other stack calls as a module.
 
-  assize stacks
-  assize stacks --format json
-
-A file that does not parse is an error with its position. The other stacks are
-listed all the same, and the exit code is 1.
-`
+If a file is invalid, the command lists the other stacks and exits with 1.`
 
 func newStacksCmd(g *Globals) *cobra.Command {
 	var dir, format string
 	cmd := &cobra.Command{
 		Use:   "stacks",
 		Short: "List the stacks of the repository",
-		Long:  stacksHelp + exitHelp,
-		Args:  cobra.NoArgs,
+		Long:  stacksHelp,
+		Example: `  assize stacks
+  assize stacks --format json`,
+		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if format != "text" && format != "json" {
-				return problem.New(api.Invalid, "--format %s is not known", format).WithHint("use text or json")
+				return problem.New(api.Invalid, "invalid --format %s", format).WithHint("use text or json")
 			}
 			e, err := repo.Open(cmd.Context(), dir)
 			if err != nil {
@@ -47,7 +42,7 @@ func newStacksCmd(g *Globals) *cobra.Command {
 			return g.finishScan(e, graph.Stacks(g.Out, e.Stacks(), e.Scan.Stateless, g.pageOptions()))
 		},
 	}
-	cmd.Flags().StringVarP(&dir, "chdir", "C", ".", "work in `DIR`; it decides which assize.yaml is read")
+	cmd.Flags().StringVarP(&dir, "chdir", "C", ".", "run in `DIR`, which determines the assize.yaml to use")
 	cmd.Flags().StringVar(&format, "format", "text", "output format: text or json")
 	return cmd
 }
@@ -63,7 +58,7 @@ func (g *Globals) warnScan(e *repo.Repository) {
 // read the result is not complete, and that is an error (docs/scan.md, rule 9).
 func (g *Globals) finishScan(e *repo.Repository, err error) error {
 	if err != nil {
-		return problem.New(api.Internal, "the result could not be written: %w", err)
+		return problem.New(api.Internal, "cannot write the result: %w", err)
 	}
 	for _, p := range e.Scan.Problems {
 		report.Problem(g.Err, "error", p.Message)

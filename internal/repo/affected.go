@@ -19,8 +19,8 @@ import (
 // branch if ref is "".
 func (r *Repository) Affected(ctx context.Context, ref string) (api.Affected, error) {
 	if r.gitErr != nil {
-		return api.Affected{}, problem.New(api.Invalid, "there is nothing to compare with: %w", r.gitErr).
-			WithHint("name the stacks, or take all of them with --all; assize stacks lists them")
+		return api.Affected{}, problem.New(api.Invalid, "cannot detect changes: %w", r.gitErr).
+			WithHint("name the stacks or pass --all; list them with assize stacks")
 	}
 	base, err := r.checkout.Base(ctx, ref, r.event)
 	if err != nil {

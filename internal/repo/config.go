@@ -34,7 +34,7 @@ type Config struct {
 func FindConfig(dir string) (cfg Config, ok bool, err error) {
 	abs, err := filepath.Abs(dir)
 	if err != nil {
-		return Config{}, false, problem.New(api.Invalid, "%s has no absolute path: %w", dir, err)
+		return Config{}, false, problem.New(api.Invalid, "cannot resolve the absolute path of %s: %w", dir, err)
 	}
 	real, err := filepath.EvalSymlinks(abs)
 	if err != nil {
@@ -76,8 +76,8 @@ func undodged(alias, dir string) error {
 func configs(abs string) (found []Config, err error) {
 	for {
 		if _, err := os.Lstat(filepath.Join(abs, misnamed)); err == nil {
-			return nil, problem.New(api.Invalid, "%s is not read: it would look as if no policy was configured", filepath.Join(abs, misnamed)).
-				WithHint("call it %s, or remove it", ConfigName)
+			return nil, problem.New(api.Invalid, "unsupported file name %s: its settings and policies would be ignored", filepath.Join(abs, misnamed)).
+				WithHint("rename it to %s, or remove it", ConfigName)
 		}
 		data, err := readSettings(filepath.Join(abs, ConfigName), cmp.Or(checkout(abs), abs))
 		if err == nil {
@@ -114,8 +114,8 @@ func below(root, dir string) (string, error) {
 	}
 	rel, err := filepath.Rel(root, abs)
 	if err != nil || rel == ".." || strings.HasPrefix(rel, ".."+string(filepath.Separator)) {
-		return "", problem.New(api.Invalid, "%s leads out of the directory of %s", dir, ConfigName).
-			WithHint("name the stack's own directory")
+		return "", problem.New(api.Invalid, "%s resolves outside the directory of %s", dir, ConfigName).
+			WithHint("use the stack's real directory")
 	}
 	return rel, nil
 }

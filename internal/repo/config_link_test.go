@@ -22,10 +22,10 @@ func TestConfigBehindLinks(t *testing.T) {
 		"link to the checkout":            {link: "alias", to: "a", stack: "alias/infra/prod"},
 		"link from outside":               {link: "out", to: "a/infra/prod", stack: "out"},
 		"link past a nearer one":          {link: "a/link", to: "nested/s", stack: "a/link", fails: "nested.json does not exist"},
-		"link out of the checkout":        {link: "a/link", to: "../free", stack: "a/link", fails: "leads out of"},
+		"link out of the checkout":        {link: "a/link", to: "../free", stack: "a/link", fails: "resolves outside"},
 		"link to nowhere as stack":        {link: "a/link", to: "gone", stack: "a/link", fails: "does not exist"},
-		"configuration is a dead link":    {link: "a/infra/assize.yaml", to: "gone", stack: "a/infra/prod", fails: "leads nowhere"},
-		"configuration links to a device": {link: "a/infra/assize.yaml", to: os.DevNull, stack: "a/infra/prod", fails: "no regular file"},
+		"configuration is a dead link":    {link: "a/infra/assize.yaml", to: "gone", stack: "a/infra/prod", fails: "dangling symbolic link"},
+		"configuration links to a device": {link: "a/infra/assize.yaml", to: os.DevNull, stack: "a/infra/prod", fails: "not a regular file"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -62,7 +62,7 @@ func TestMisnamedConfig(t *testing.T) {
 		"b/.git/HEAD": "", "b/assize.yaml": "", "b/assize.yml": "", "b/main.tf": "",
 	})
 	for _, stack := range []string{"a", "a/s", "b"} {
-		if _, ok, err := repo.FindConfig(filepath.Join(dir, stack)); err == nil || !strings.Contains(err.Error(), "assize.yml is not read") {
+		if _, ok, err := repo.FindConfig(filepath.Join(dir, stack)); err == nil || !strings.Contains(err.Error(), "assize.yml: its settings and policies would be ignored") {
 			t.Errorf("%s: %t, %v", stack, ok, err)
 		}
 	}
@@ -92,12 +92,12 @@ func TestOnlyRegularFiles(t *testing.T) {
 		}
 	}
 	for _, path := range []string{"p.cue", "rego"} {
-		if _, err := repo.ReadPolicy(dir, path); err == nil || !strings.Contains(err.Error(), "no regular file") {
+		if _, err := repo.ReadPolicy(dir, path); err == nil || !strings.Contains(err.Error(), "regular file") {
 			t.Errorf("policy %s: error %v, want a refusal", path, err)
 		}
 	}
 	for _, path := range []string{"d.json", "data"} {
-		if _, err := repo.ReadData(dir, path); err == nil || !strings.Contains(err.Error(), "no regular file") {
+		if _, err := repo.ReadData(dir, path); err == nil || !strings.Contains(err.Error(), "regular file") {
 			t.Errorf("data %s: error %v, want a refusal", path, err)
 		}
 	}

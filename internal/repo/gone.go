@@ -52,7 +52,7 @@ func (c Config) Gone(base fs.FS, now scan.Result, changed []string) (gone []stac
 	for _, dir := range were {
 		some, err := c.dropped(base, dir, here[dir])
 		if err != nil {
-			warnings = append(warnings, fmt.Sprintf("whether an instance of %s is gone is not known: at the base, %v", dir, err))
+			warnings = append(warnings, fmt.Sprintf("cannot check %s for removed instances: at the base, %v", dir, err))
 		}
 		gone = append(gone, some...)
 	}

@@ -71,9 +71,9 @@ func TestOuterFailsClosed(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct{ file, text, want string }{
 		"unknown key": {"r/a/assize.yaml", "polices: []", `../assize.yaml:1:1: unknown field "polices"`},
-		"misnamed":    {"r/assize.yml", "", "assize.yml is not read"},
-		"directory":   {"r/assize.yaml/x", "", "no regular file"},
-		"behind link": {"other/assize.yaml", "policies: []", "leads out of the directory of assize.yaml"},
+		"misnamed":    {"r/assize.yml", "", "assize.yml: its settings and policies would be ignored"},
+		"directory":   {"r/assize.yaml/x", "", "not a regular file"},
+		"behind link": {"other/assize.yaml", "policies: []", "resolves outside the directory of assize.yaml"},
 	} {
 		dir := tree(t, map[string]string{"r/.git/HEAD": "", "r/a/b/assize.yaml": "", "other/x": "", tt.file: tt.text})
 		if err := os.Symlink("../r/a", filepath.Join(dir, "other/link")); err != nil {

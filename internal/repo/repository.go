@@ -116,7 +116,7 @@ func (r *Repository) find(arg string) ([]stack.Key, error) {
 		}
 	}
 	if len(keys) == 0 {
-		return nil, problem.New(api.NotFound, "no stack is called like %q", arg).WithHint("assize stacks lists them all; ** crosses directories: '**:prod' is every instance prod")
+		return nil, problem.New(api.NotFound, "no stack matches %q", arg).WithHint("list the stacks with assize stacks; ** crosses directories, so '**:prod' matches every prod instance")
 	}
 	return keys, nil
 }

@@ -73,12 +73,12 @@ func TestSeed004(t *testing.T) {
 			app:a reads_state net:a, s3 states/net/a.tfstate
 			app:b reads_state net:b, s3 states/net/b.tfstate
 			app:b reads_state net:c, s3 states/net/b.tfstate
-			warning: several stacks keep their state in the same place, s3 states/net/b.tfstate: net:b, net:c`,
+			warning: several stacks share the state s3 states/net/b.tfstate: net:b, net:c`,
 		},
 		{
 			"A missing file is a scan error.",
 			map[string]string{"assize.yaml": "backend_config: [gone.tfbackend]\n", "net/main.tf": partial},
-			`warning: net could not be read; it may be a stack, and is missing here
+			`warning: net could not be read; any stack in it is omitted
 			problem: net: backend_config: gone.tfbackend does not exist`,
 		},
 		{

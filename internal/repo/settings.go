@@ -100,17 +100,17 @@ func readSettings(name, root string) ([]byte, error) {
 	info, err := os.Lstat(name)
 	if err == nil && info.Mode()&fs.ModeSymlink != 0 {
 		if info, err = os.Stat(name); errors.Is(err, fs.ErrNotExist) {
-			return nil, errors.New("it is a link that leads nowhere")
+			return nil, errors.New("dangling symbolic link")
 		}
 	}
 	if err != nil {
 		return nil, err
 	}
 	if !info.Mode().IsRegular() { // never opened: a pipe might never end
-		return nil, errors.New("it is no regular file")
+		return nil, errors.New("not a regular file")
 	}
 	if _, err := below(root, name); err != nil {
-		return nil, problem.New(api.Invalid, "it is a link that leads out of the checkout").WithHint("copy the file, or link to one in the checkout")
+		return nil, problem.New(api.Invalid, "symbolic link points outside the checkout").WithHint("copy the file, or link to one in the checkout")
 	}
 	f, err := os.Open(name)
 	if err != nil {
@@ -119,7 +119,7 @@ func readSettings(name, root string) ([]byte, error) {
 	defer f.Close()
 	data, err := io.ReadAll(io.LimitReader(f, settingsMax+1))
 	if len(data) > settingsMax {
-		return nil, fmt.Errorf("it has more than %d KiB", settingsMax>>10)
+		return nil, fmt.Errorf("file exceeds %d KiB", settingsMax>>10)
 	}
 	return data, err
 }

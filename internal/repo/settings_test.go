@@ -67,8 +67,8 @@ func TestDirectoryFile(t *testing.T) {
 		}
 	}
 	for path, want := range map[string]string{
-		"wrong": `wrong/.assize.yaml:1:1: unknown field "work"`, "large": "large/.assize.yaml cannot be read: it has more than 1024 KiB",
-		"dir": "no regular file", "pipe": "no regular file", "dead": "leads nowhere", "out": "leads out of the checkout", "away": "leads out of the directory",
+		"wrong": `wrong/.assize.yaml:1:1: unknown field "work"`, "large": "large/.assize.yaml cannot be read: file exceeds 1024 KiB",
+		"dir": "not a regular file", "pipe": "not a regular file", "dead": "dangling symbolic link", "out": "points outside the checkout", "away": "resolves outside the directory",
 	} {
 		if d, err := cfg.Directory(path); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %+v, %v; want an error that says %q", path, d, err, want)
@@ -90,7 +90,7 @@ func TestRootFileOutside(t *testing.T) {
 		}
 	}
 	for _, at := range []string{"r", "r/a"} { // a nearer file does not take the place of what cannot be read
-		if _, err := repo.Settings(filepath.Join(dir, at)); err == nil || !strings.Contains(err.Error(), "leads out of the checkout") {
+		if _, err := repo.Settings(filepath.Join(dir, at)); err == nil || !strings.Contains(err.Error(), "points outside the checkout") {
 			t.Errorf("%s: error %v, want a refusal", at, err)
 		}
 	}

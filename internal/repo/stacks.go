@@ -33,7 +33,7 @@ func (c Config) Stacks(repo string) (scan.Result, error) {
 		_ = cache.Save() // without it the next scan is slower, and no less right
 	}
 	for _, dir := range r.Broken {
-		r.Notes = append(r.Notes, stack.Warning{Cause: stack.Unreadable, Dir: dir, Text: dir + " could not be read; it may be a stack, and is missing here"})
+		r.Notes = append(r.Notes, stack.Warning{Cause: stack.Unreadable, Dir: dir, Text: dir + " could not be read; any stack in it is omitted"})
 	}
 	var dirs []string
 	for _, s := range r.Stacks {
@@ -93,7 +93,7 @@ func (c Config) Ignores(name string) bool {
 func KeyMatches(pattern, key string) (bool, error) {
 	ok, err := doublestar.Match(pattern, key)
 	if err != nil {
-		return false, problem.New(api.Invalid, "%q is no pattern of stacks: %w", pattern, err).WithHint("such as 'infra/**' or '**:prod', in quotes")
+		return false, problem.New(api.Invalid, "invalid stack pattern %q: %w", pattern, err).WithHint("use a quoted glob, such as 'infra/**' or '**:prod'")
 	}
 	paths, instances, both := cutInstance(pattern)
 	path, instance, has := strings.Cut(key, ":")

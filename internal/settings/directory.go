@@ -74,7 +74,7 @@ func ParseDirectory(file string, data []byte) (*Directory, error) {
 func DirectorySchema() []byte {
 	r := newReader(&strict.Complaints{}, "", "", strict.Node{}).described("")
 	r.directory()
-	return r.shape.Document(".assize.yaml", "What holds for the stack in this directory (docs/configuration.md).")
+	return r.shape.Document(".assize.yaml", "Settings of the stack in this directory (docs/configuration.md).")
 }
 
 func (r *reader) directory() *Directory {
@@ -125,12 +125,12 @@ func (r *reader) instances() []Override {
 			out = append(out, r.override(m))
 		}
 	default:
-		r.Fault(v, "instances is %s, want a list of names, or an object of names and what they override", v.Kind)
+		r.Fault(v, "instances is %s, want a list of names or an object of overrides by name", v.Kind)
 		return nil
 	}
 	// An author who writes that there is none must not get those of the var files.
 	if ok && len(out) == 0 {
-		r.Fault(v, "instances is empty; name one, or leave the key out")
+		r.Fault(v, "instances is empty; add an instance or remove the key")
 	}
 	return out
 }
@@ -145,7 +145,7 @@ func (r *reader) instanceList(v strict.Node) []Override {
 		case wrong != "":
 			r.Fault(item, "instances: entry %d: %s", i+1, strict.Cut(wrong))
 		case seen[item.Text]:
-			r.Fault(item, "instances: %q stands there twice", item.Text)
+			r.Fault(item, "instances: duplicate name %q", item.Text)
 		}
 		seen[item.Text] = true
 		out = append(out, Override{Name: r.text(item)})
@@ -173,9 +173,9 @@ func (r *reader) override(m strict.Member) Override {
 func wrongWorkspace(name string) string {
 	switch {
 	case strings.ContainsAny(name, "/: \t"):
-		return fmt.Sprintf("workspace %q holds a slash, a colon or a space", strict.Cut(name))
+		return fmt.Sprintf("invalid workspace %q: must not contain a slash, colon or space", strict.Cut(name))
 	case strings.HasPrefix(name, "-"), url.PathEscape(name) != name:
-		return fmt.Sprintf("workspace %q is none that the tool can have", strict.Cut(name))
+		return fmt.Sprintf("invalid workspace %q: must be URL-safe and not start with a dash", strict.Cut(name))
 	}
 	return ""
 }
@@ -197,12 +197,12 @@ func wrongKey(text string) string {
 func wrongBackendConfig(entry string) string {
 	if name, _, ok := strings.Cut(entry, "="); ok {
 		if strings.TrimSpace(name) == "" {
-			return "there is no name before the ="
+			return "missing attribute name before ="
 		}
 		return ""
 	}
 	if leaves(entry) {
-		return fmt.Sprintf("%q leads out of the repository; files are relative to its root", strict.Cut(entry))
+		return fmt.Sprintf("%q is outside the repository; files are relative to its root", strict.Cut(entry))
 	}
 	return ""
 }
@@ -211,7 +211,7 @@ func wrongBackendConfig(entry string) string {
 // dir.
 func wrongVarFile(dir, entry string) string {
 	if path.IsAbs(entry) || leaves(path.Join(dir, entry)) {
-		return fmt.Sprintf("%q leads out of the repository; files are relative to the stack's directory", strict.Cut(entry))
+		return fmt.Sprintf("%q is outside the repository; files are relative to the stack's directory", strict.Cut(entry))
 	}
 	return ""
 }

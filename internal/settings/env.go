@@ -24,7 +24,7 @@ var reserved = []string{"ASSIZE_", "GITHUB_", "ACTIONS_", "RUNNER_"}
 // wrongVariable says why a name cannot be set (docs/configuration.md, rule 14).
 func wrongVariable(name string) string {
 	if !variableName.MatchString(name) {
-		return fmt.Sprintf("%q is no name of a variable", strict.Cut(name))
+		return fmt.Sprintf("invalid environment variable name %q: use letters, digits and underscores, with no leading digit", strict.Cut(name))
 	}
 	upper := strings.ToUpper(name)
 	for _, prefix := range reserved {

@@ -31,7 +31,7 @@ func (r *reader) environments() []Environment {
 		}
 		id := e.Prefix + ":" + e.Instance
 		if before, dup := seen[id]; dup && before != written { // the same text twice is a duplicate key already
-			r.Fault(m.Key, "environments: %q and %q mean the same", strict.Cut(before), strict.Cut(written))
+			r.Fault(m.Key, "environments: %q and %q select the same stacks", strict.Cut(before), strict.Cut(written))
 		}
 		seen[id] = written
 		called := fmt.Sprintf("environments: the name for %q", strict.Cut(written))
@@ -55,7 +55,7 @@ func parseEnvironment(key string) (e Environment, wrong string) {
 		}
 	}
 	if leaves(prefix) {
-		return e, fmt.Sprintf("%q leads out of the repository", strict.Cut(key))
+		return e, fmt.Sprintf("%q is outside the repository", strict.Cut(key))
 	}
 	prefix = path.Clean(prefix)
 	if prefix == "." {

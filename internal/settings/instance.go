@@ -57,9 +57,9 @@ func listed(root *Root, dir string, d *Directory, matched []string) ([]Instance,
 		i := slices.IndexFunc(all, func(in Instance) bool { return in.Name == name })
 		switch {
 		case i < 0:
-			warnings = append(warnings, fmt.Sprintf("%s is not used: the instances of %s do not name %q", path.Join(dir, file), dir, name))
+			warnings = append(warnings, fmt.Sprintf("%s is not used: %s has no instance %q; add it to instances", path.Join(dir, file), dir, name))
 		case all[i].VarFile != "":
-			root.misnamed(&c, dir, file, fmt.Sprintf("%s is a file of the instance %q, too", path.Join(dir, all[i].VarFile), name))
+			root.misnamed(&c, dir, file, fmt.Sprintf("%s also defines the instance %q", path.Join(dir, all[i].VarFile), name))
 		default:
 			all[i].VarFile = file
 		}
@@ -77,7 +77,7 @@ func derived(root *Root, dir string, matched []string) ([]Instance, error) {
 		if wrong := WrongInstance(name); wrong != "" {
 			root.misnamed(&c, dir, file, wrong)
 		} else if i >= 0 {
-			root.misnamed(&c, dir, file, fmt.Sprintf("%s is a file of the instance %q, too", path.Join(dir, all[i].VarFile), name))
+			root.misnamed(&c, dir, file, fmt.Sprintf("%s also defines the instance %q", path.Join(dir, all[i].VarFile), name))
 		} else {
 			all = append(all, Instance{Name: name, VarFile: file})
 		}
@@ -130,11 +130,11 @@ func Pick(all []Instance, d *Directory, key stack.Key) (in Instance, adHoc bool,
 		return all[0], false, nil
 	}
 	if len(names) > 0 {
-		what := "has instances, and none is named"
+		what := "requires an instance name"
 		if key.Instance != "" {
 			what = fmt.Sprintf("has no instance %q", strict.Cut(key.Instance))
 		}
-		return in, false, problem.New(api.NotFound, "%s %s", key.Path, what).WithHint("name one of %s", strings.Join(names, ", "))
+		return in, false, problem.New(api.NotFound, "%s %s", key.Path, what).WithHint("specify one of %s", strings.Join(names, ", "))
 	}
 	if wrong := WrongInstance(key.Instance); wrong != "" {
 		return in, false, problem.New(api.Invalid, "%s: %s", strict.Cut(key.String()), strict.Cut(wrong))

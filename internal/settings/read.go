@@ -196,7 +196,7 @@ func (r *reader) count(name string, fallback, least int) Placed[int] {
 	}
 	n, err := strconv.ParseInt(v.Text, 10, 32)
 	if v.Kind != strict.Number || err != nil || int(n) < least {
-		r.Fault(v, "%s is no whole number of %d or more", name, least)
+		r.Fault(v, "%s must be an integer of %d or greater", name, least)
 	}
 	return Placed[int]{Value: int(n), At: r.place(v)}
 }
@@ -225,10 +225,10 @@ func (r *reader) globs(name string, fallback ...string) []string {
 // nothing, or binds nothing, opens what its author has closed.
 func wrongGlob(glob string) string {
 	if path.Clean(glob) != glob || leaves(glob) {
-		return fmt.Sprintf("%q never matches a directory; write it relative, such as infra/prod or infra/**", strict.Cut(glob))
+		return fmt.Sprintf("invalid pattern %q: must be a clean relative path, such as infra/prod or infra/**", strict.Cut(glob))
 	}
 	if !doublestar.ValidatePattern(glob) {
-		return fmt.Sprintf("%q is no valid pattern", strict.Cut(glob))
+		return fmt.Sprintf("invalid pattern %q: check its brackets and braces", strict.Cut(glob))
 	}
 	return ""
 }
@@ -238,7 +238,7 @@ func (r *reader) paths(name string) []string {
 	var out []string
 	for _, t := range r.texts(name, nil) {
 		if leaves(t.Value) {
-			r.Add(t.At.File, t.At.Line, t.At.Column, "%s: %s: %q leads out of the repository", r.Called, name, strict.Cut(t.Value))
+			r.Add(t.At.File, t.At.Line, t.At.Column, "%s: %s: %q is outside the repository", r.Called, name, strict.Cut(t.Value))
 		}
 		out = append(out, path.Clean(t.Value))
 	}

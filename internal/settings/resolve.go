@@ -183,7 +183,7 @@ func (r *resolver) list(name string, texts []Text, check func(string) string) []
 		}
 		wrong := check(entry)
 		if entry == "" {
-			wrong = "it renders to nothing"
+			wrong = "the template renders an empty string"
 		}
 		if wrong != "" {
 			r.fault(t, name, wrong)
@@ -228,7 +228,7 @@ func (e *Effective) Override(getenv func(string) string) error {
 		}
 	}
 	if e.Tool != "" && !slices.Contains(tools, e.Tool) {
-		return problem.New(api.Invalid, "ASSIZE_TOOL is %q, which is neither tofu nor terraform", e.Tool)
+		return problem.New(api.Invalid, "invalid ASSIZE_TOOL %q: must be tofu or terraform", e.Tool)
 	}
 	for _, entry := range strings.Split(getenv("ASSIZE_BACKEND_CONFIG"), ",") {
 		if entry = strings.TrimSpace(entry); entry != "" {
@@ -249,7 +249,7 @@ type Lookup struct {
 // those of [Instances].
 func ResolveKey(l Lookup, key stack.Key) (e Effective, warnings []string, err error) {
 	if key.Repo != "" {
-		return e, nil, problem.New(api.Invalid, "%s is a stack of another repository", key)
+		return e, nil, problem.New(api.Invalid, "stack %s belongs to another repository", key)
 	}
 	key.Path = path.Clean(key.Path)
 	all, warnings, err := Instances(l.Root, key.Path, l.Directory, l.Matched)

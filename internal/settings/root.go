@@ -104,7 +104,7 @@ func (p Policy) Binds(path string) bool {
 const lockfiles = "**/.terraform.lock.hcl"
 
 // hint goes with every problem of a file.
-const hint = "correct the file; docs/configuration.md says what each key means"
+const hint = "correct the file; see docs/configuration.md"
 
 // ParseRoot reads an assize.yaml; file is how problems call it. No data is an
 // empty file, which is every default. All problems are one error.
@@ -133,7 +133,7 @@ func ParseRoot(file string, data []byte) (*Root, error) {
 func RootSchema() []byte {
 	r := newReader(&strict.Complaints{}, "", "", strict.Node{}).described("")
 	r.root()
-	return r.shape.Document("assize.yaml", "What holds for the stacks of a repository (docs/configuration.md).")
+	return r.shape.Document("assize.yaml", "Settings of the stacks in a repository (docs/configuration.md).")
 }
 
 func (r *reader) root() *Root {
@@ -162,7 +162,7 @@ func (r *reader) root() *Root {
 func (r *reader) version() {
 	r.shape.Set("version", map[string]any{"const": 1})
 	if v, ok := r.Got["version"]; ok && (v.Kind != strict.Number || v.Text != "1") {
-		r.Fault(v, "version can only be the number 1")
+		r.Fault(v, "version must be the number 1")
 	}
 }
 
@@ -223,7 +223,7 @@ func (r *reader) policy(item strict.Node) Policy {
 	if v, ok := r.Got["path"]; ok {
 		policy.Path = r.Prose(v, "path")
 	} else {
-		r.Fault(item, "it has no path")
+		r.Fault(item, "path is required")
 	}
 	policy.Enforcement = api.Enforcement(r.word("enforcement", string(api.HardMandatory),
 		string(api.Advisory), string(api.SoftMandatory), string(api.HardMandatory)).Value)

@@ -14,7 +14,7 @@ import (
 func (r *reader) schedule(name string) Text {
 	t := r.optional(name)
 	if t.Value != "" && !isSchedule(t.Value) {
-		r.Fault(r.Got[name], "%s %q is no cron expression of five fields, such as 0 6 * * 1-5", name, strict.Cut(t.Value))
+		r.Fault(r.Got[name], "invalid %s %q: must be a five-field cron expression, such as 0 6 * * 1-5", name, strict.Cut(t.Value))
 	}
 	return t
 }

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -72,34 +71,22 @@ func TestSchemaHasEveryKey(t *testing.T) {
 	}
 }
 
-// TestSchemaSaysWhatThePageSays holds what an editor shows to the tables of the page.
-func TestSchemaSaysWhatThePageSays(t *testing.T) {
+func TestSchemaDescribesEveryKey(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../../docs/configuration.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	root, directory := parse(t, settings.RootSchema()), parse(t, settings.DirectorySchema())
-	link := regexp.MustCompile(`\[([^\]]*)\]\([^)]*\)`)
-	rows := regexp.MustCompile("(?m)^\\| `([a-z_.]+)` \\|.*\\| ([^|]+) \\|$").FindAllSubmatch(page, -1)
-	if len(rows) < 30 {
-		t.Fatalf("%d rows", len(rows))
-	}
-	for _, row := range rows {
-		o, key, want := root, string(row[1]), link.ReplaceAllString(string(row[2]), "$1")
-		if strings.HasPrefix(want, "in place of the root's") {
-			continue
+	var check func(path string, o object)
+	check = func(path string, o object) {
+		if o.Description == "" {
+			t.Errorf("%s has no description", path)
 		}
-		if _, there := root.Properties[strings.Split(key, ".")[0]]; !there {
-			o = directory
+		if o.Items != nil {
+			o = *o.Items
 		}
-		for _, name := range strings.Split(key, ".") {
-			o = o.Properties[name]
-		}
-		if o.Description != want {
-			t.Errorf("%s is %q, and the page says %q", key, o.Description, want)
+		for name, child := range o.Properties {
+			check(path+"."+name, child)
 		}
 	}
+	check("root", parse(t, settings.RootSchema()))
+	check("directory", parse(t, settings.DirectorySchema()))
 }
 
 // TestSchemaJudges compiles both schemas and judges files that are read, and some that

@@ -1,8 +1,5 @@
-// Package settings decides what holds for a stack: it reads assize.yaml and the
-// .assize.yaml of a directory, strictly, merges them with the entry of an
-// instance, and renders templates (seed 004, "Configuration"; DESIGN 5.4;
-// docs/configuration.md). It is pure: who calls it has read the files, and it
-// must not know what lies in a directory beyond the names it is told.
+// Package settings parses assize.yaml and .assize.yaml and merges them into the
+// effective settings of a stack (docs/configuration.md). It does no I/O.
 package settings
 
 import (
@@ -118,13 +115,13 @@ var instanceName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]*$`)
 func WrongInstance(name string) string {
 	switch {
 	case name == "":
-		return "an instance has no name"
+		return "instance name is empty"
 	case strings.EqualFold(name, "default"):
-		return fmt.Sprintf("no instance is called %q", name)
+		return fmt.Sprintf("instance name %q is reserved", name)
 	case len(name) > instanceMax:
-		return fmt.Sprintf("the instance's name has %d characters, at most %d are allowed", len(name), instanceMax)
+		return fmt.Sprintf("instance name has %d characters; the limit is %d", len(name), instanceMax)
 	case !instanceName.MatchString(name):
-		return fmt.Sprintf("%q is no name of an instance: a letter or digit, then letters, digits, dots, dashes and underscores", name)
+		return fmt.Sprintf("invalid instance name %q: must start with a letter or digit and contain only letters, digits, dots, dashes and underscores", name)
 	}
 	return ""
 }
@@ -139,7 +136,7 @@ var secretName = regexp.MustCompile(`(?i)secret|token|passw|passphrase|api_?key|
 func discreet(name, text, why string) string {
 	attribute, _, ok := strings.Cut(text, "=")
 	if IsSecret(name) || ok && IsSecret(attribute) {
-		return "the template is wrong; why would show a part of it, and it is called like a secret"
+		return "invalid template (details hidden because the value may be a secret)"
 	}
 	return why
 }

@@ -104,18 +104,18 @@ apply: ~
 policies: [{path: a, stacks: ['']}, ~]
 exceptions: ""
 `))
-	want = `assize.yaml:1:10: version can only be the number 1
+	want = `assize.yaml:1:10: version must be the number 1
 assize.yaml:3:1: duplicate field "tool"
 assize.yaml:4:15: tool_version is a number, want a string; put it in quotes
-assize.yaml:6:14: stacks: discover: entry 1: "./a" never matches a directory; write it relative, such as infra/prod or infra/**
-assize.yaml:6:19: stacks: discover: entry 2: "b/" never matches a directory; write it relative, such as infra/prod or infra/**
-assize.yaml:6:23: stacks: discover: entry 3: "[" is no valid pattern
-assize.yaml:6:28: stacks: discover: entry 4: "" never matches a directory; write it relative, such as infra/prod or infra/**
-assize.yaml:6:31: stacks: discover: entry 5: "" never matches a directory; write it relative, such as infra/prod or infra/**
+assize.yaml:6:14: stacks: discover: entry 1: invalid pattern "./a": must be a clean relative path, such as infra/prod or infra/**
+assize.yaml:6:19: stacks: discover: entry 2: invalid pattern "b/": must be a clean relative path, such as infra/prod or infra/**
+assize.yaml:6:23: stacks: discover: entry 3: invalid pattern "[": check its brackets and braces
+assize.yaml:6:28: stacks: discover: entry 4: invalid pattern "": must be a clean relative path, such as infra/prod or infra/**
+assize.yaml:6:31: stacks: discover: entry 5: invalid pattern "": must be a clean relative path, such as infra/prod or infra/**
 assize.yaml:7:12: stacks: exclude is a string, want a list
 assize.yaml:8:8: apply: null, want an object
-assize.yaml:9:31: policies: entry 1: stacks: entry 1: "" never matches a directory; write it relative, such as infra/prod or infra/**
-assize.yaml:9:37: policies: entry 2: it has no path
+assize.yaml:9:31: policies: entry 1: stacks: entry 1: invalid pattern "": must be a clean relative path, such as infra/prod or infra/**
+assize.yaml:9:37: policies: entry 2: path is required
 assize.yaml:10:13: exceptions is empty`
 	if err == nil || problem.Hint(err) == "" {
 		t.Fatalf("error %v, want one with a hint", err)
@@ -132,12 +132,12 @@ func TestResolveProblems(t *testing.T) {
 	r := root(t, "var_files: ['../{{ .Name }}/../../../x']\nenv: {A: '{{ lt 1 \"a\" }}', TOKEN: '{{ lt 1 \"hunter2\" }}'}\n")
 	d := directory(t, "depends_on: ['{{ .Path }}:{{ .Instance }}', '{{ if false }}x{{ end }}']\nworkspace: '{{ .Key }}'\n")
 	_, err := settings.Resolve(r, "infra/a", d, "", "")
-	want := `.assize.yaml:2:12: workspace: for infra/a: workspace "infra/a" holds a slash, a colon or a space
-assize.yaml:1:13: var_files: for infra/a: "../a/../../../x" leads out of the repository; files are relative to the stack's directory
+	want := `.assize.yaml:2:12: workspace: for infra/a: invalid workspace "infra/a": must not contain a slash, colon or space
+assize.yaml:1:13: var_files: for infra/a: "../a/../../../x" is outside the repository; files are relative to the stack's directory
 .assize.yaml:1:14: depends_on: for infra/a: "infra/a:" has no instance after the colon
-.assize.yaml:1:45: depends_on: for infra/a: it renders to nothing
-assize.yaml:2:10: env.A: for infra/a: the template: at <lt 1 "a">: error calling lt: incompatible types for comparison: int and string
-assize.yaml:2:35: env.TOKEN: for infra/a: the template is wrong; why would show a part of it, and it is called like a secret`
+.assize.yaml:1:45: depends_on: for infra/a: the template renders an empty string
+assize.yaml:2:10: env.A: for infra/a: invalid template: at <lt 1 "a">: error calling lt: incompatible types for comparison: int and string
+assize.yaml:2:35: env.TOKEN: for infra/a: invalid template (details hidden because the value may be a secret)`
 	if err == nil {
 		t.Fatal("it resolves")
 	}
@@ -152,7 +152,7 @@ func TestSecretTemplates(t *testing.T) {
 	_, err := settings.ParseRoot("assize.yaml", []byte(`backend_config: ['secret_key={{ hunter2 }}']
 env: {TOKEN: '{{ "hunter2" "x }}', A_PASSWORD: {plan: '{{ .hunter2 }}'}}
 `))
-	if err == nil || strings.Contains(err.Error(), "hunter2") || strings.Count(err.Error(), "called like a secret") != 3 {
+	if err == nil || strings.Contains(err.Error(), "hunter2") || strings.Count(err.Error(), "may be a secret") != 3 {
 		t.Errorf("%v", err)
 	}
 }

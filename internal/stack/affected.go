@@ -244,7 +244,7 @@ func (s *search) request(c Changes) error {
 	for _, k := range c.Requested {
 		i, ok := s.g.byKey[k.String()]
 		if !ok || i >= len(s.g.stacks) {
-			return problem.New(api.NotFound, "there is no stack %s", k).WithHint("assize stacks lists them all")
+			return problem.New(api.NotFound, "stack %s not found", k).WithHint("list the stacks with assize stacks")
 		}
 		s.bring(i, api.ReasonRequested, k.String())
 	}

@@ -17,7 +17,7 @@ func (b *builder) depend(i int) {
 		}
 		switch to, ok := b.resolve(from.Key, k); {
 		case err != nil:
-			b.warn(unknownDependency, i, "%s depends on %q, which is no stack's key", b.keys[i], text)
+			b.warn(unknownDependency, i, "%s depends on %q, which is not a valid stack key", b.keys[i], text)
 			b.need(i, b.absent(Key{Path: text}), api.DependsOn)
 		case k.Repo != "":
 			b.need(i, b.absent(k), api.DependsOn)
@@ -55,7 +55,7 @@ func (g Graph) resolve(from, k Key) (int, bool) {
 func (b *builder) whyNot(k Key) string {
 	in := b.byPath[k.Path]
 	if len(in) == 0 {
-		return "which is no stack here"
+		return "which is not a stack in this repository"
 	}
 	if k.Instance == "" {
 		return "which has several instances and none of the same name: " + b.list(in)
@@ -105,7 +105,7 @@ func (b *builder) shareStates() {
 	for state, in := range b.states {
 		if len(in) > 1 {
 			for _, i := range in {
-				b.warn(sharedState, i, "several stacks keep their state in the same place, %s %s: %s", state.Type, state.ID, b.list(in))
+				b.warn(sharedState, i, "several stacks share the state %s %s: %s", state.Type, state.ID, b.list(in))
 			}
 		}
 	}
@@ -126,11 +126,11 @@ func (b *builder) read(i int) {
 		for _, to := range owners {
 			switch {
 			case to == i:
-				b.warn(ownState, i, "%s reads its own state, which orders nothing", b.keys[i])
+				b.warn(ownState, i, "%s reads its own state; this adds no dependency", b.keys[i])
 			case b.declared[to] == i: // declared, which says more
 			case slices.Contains(ignored, to):
 				for _, end := range []int{i, to} {
-					b.warn(ignoredRead, end, "%s reads the state of %s, and ignore_inferred says to leave that out of the order", b.keys[i], b.keys[to])
+					b.warn(ignoredRead, end, "%s reads the state of %s, but ignore_inferred removes that dependency", b.keys[i], b.keys[to])
 				}
 			case b.need(i, to, api.ReadsState):
 				b.edges = append(b.edges, api.Edge{From: b.keys[i], To: b.keys[to], Kind: api.ReadsState,

@@ -102,13 +102,13 @@ func (g Graph) Find(text string) (Stack, error) {
 	in := g.byPath[k.Path]
 	switch {
 	case k.Repo != "":
-		return Stack{}, problem.New(api.NotFound, "%s is a stack of another repository", k)
+		return Stack{}, problem.New(api.NotFound, "stack %s belongs to another repository", k)
 	case len(in) == 0:
-		return Stack{}, problem.New(api.NotFound, "there is no stack %s", k).WithHint("assize stacks lists them all")
+		return Stack{}, problem.New(api.NotFound, "stack %s not found", k).WithHint("list the stacks with assize stacks")
 	case len(in) == 1 && k.Instance == "":
 		return g.stacks[in[0]], nil
 	}
-	return Stack{}, problem.New(api.NotFound, "there is no stack %s", k).
+	return Stack{}, problem.New(api.NotFound, "stack %s not found", k).
 		WithHint("%s has %s", k.Path, g.list(in))
 }
 
@@ -215,7 +215,7 @@ func newBuilder(s Scanned) (*builder, error) {
 		key := st.Key.String()
 		if j, twice := keys[key]; twice {
 			other := s.Stacks[j].Position
-			return nil, problem.New(api.Invalid, "two stacks are called %s: %s and %s", key,
+			return nil, problem.New(api.Invalid, "duplicate stack key %s: %s and %s", key,
 				min(other, st.Position), max(other, st.Position))
 		}
 		keys[key] = i

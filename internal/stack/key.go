@@ -35,7 +35,7 @@ func ParseKey(text string) (Key, error) {
 	rest := text
 	if repo, inside, ok := strings.Cut(text, "//"); ok {
 		if owner, name, ok := strings.Cut(repo, "/"); !ok || owner == "" || name == "" || strings.Contains(name, "/") {
-			return Key{}, problem.New(api.Invalid, "%q names no repository as owner/repo", text)
+			return Key{}, problem.New(api.Invalid, "invalid stack key %q: the repository must be owner/repo", text)
 		}
 		k.Repo, rest = repo, inside
 	}
@@ -43,8 +43,8 @@ func ParseKey(text string) (Key, error) {
 	k.Path, k.Instance = path.Clean(dir), instance
 	switch {
 	case dir == "", strings.HasPrefix(k.Path, "/"), k.Path == "..", strings.HasPrefix(k.Path, "../"):
-		return Key{}, problem.New(api.Invalid, "%q is no stack's key", text).
-			WithHint("write the path from the root of the repository, and :instance where the stack has instances")
+		return Key{}, problem.New(api.Invalid, "invalid stack key %q", text).
+			WithHint("use PATH or PATH:INSTANCE, relative to the repository root")
 	case strings.HasSuffix(rest, ":"), strings.Contains(k.Instance, ":"):
 		return Key{}, problem.New(api.Invalid, "%q has no instance after the colon", text)
 	}

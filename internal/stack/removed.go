@@ -68,12 +68,12 @@ func removalWarnings(removed []api.RemovedStack) []string {
 	var out []string
 	for _, r := range removed {
 		if r.RenamedTo != "" {
-			out = append(out, fmt.Sprintf("stack %s has moved to %s: where the place of its state follows the directory, "+
-				"move the state there, or everything is made a second time", r.Key, r.RenamedTo))
+			out = append(out, fmt.Sprintf("stack %s has moved to %s: if its state address depends on the directory, "+
+				"move the state too, or its resources will be created again", r.Key, r.RenamedTo))
 			continue
 		}
-		out = append(out, fmt.Sprintf("stack %s is gone from the repository, and what it made is not: "+
-			"check out the base and run assize destroy %s, or move what it made to another stack", r.Key, r.Key))
+		out = append(out, fmt.Sprintf("stack %s was removed from the repository, but its resources still exist: "+
+			"check out the base and run assize destroy %s, or move the resources to another stack", r.Key, r.Key))
 	}
 	return out
 }

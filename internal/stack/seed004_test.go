@@ -46,19 +46,19 @@ func TestSeed004Edges(t *testing.T) {
 				app:c -depends_on-> nope`,
 			warnings: `app:c depends on net, which has several instances and none of the same name: net:a, net:b
 				app:c depends on net:d, which is not one of its instances: net:a, net:b
-				app:c depends on nope, which is no stack here`,
+				app:c depends on nope, which is not a stack in this repository`,
 		},
 		{
 			says:     "a prefix name never confuses",
 			scanned:  Scanned{Stacks: []Stack{st("foo"), st("foobar"), st("fo", "foob"), st("x", "foo")}},
 			want:     "fo -depends_on-> foob\nx -depends_on-> foo",
-			warnings: "fo depends on foob, which is no stack here",
+			warnings: "fo depends on foob, which is not a stack in this repository",
 		},
 		{
 			says:     "an entry that is no key is kept as written with a warning",
 			scanned:  Scanned{Stacks: []Stack{st("a", "/abs")}},
 			want:     "a -depends_on-> /abs",
-			warnings: `a depends on "/abs", which is no stack's key`,
+			warnings: `a depends on "/abs", which is not a valid stack key`,
 		},
 		{
 			says:    "A cross-repository entry is kept as written; it names its instance itself",
@@ -93,7 +93,7 @@ func TestSeed004Edges(t *testing.T) {
 		{
 			says:     "A stack's ignore_inferred suppresses the edge with a warning",
 			scanned:  Scanned{Stacks: []Stack{st("net:prod"), st("app:prod").reading(s3("net:prod")).ignoring("net", "nope")}},
-			warnings: "app:prod reads the state of net:prod, and ignore_inferred says to leave that out of the order",
+			warnings: "app:prod reads the state of net:prod, but ignore_inferred removes that dependency",
 		},
 		{
 			says:    "an ignore_inferred entry that resolves to nothing suppresses nothing",
@@ -109,12 +109,12 @@ func TestSeed004Edges(t *testing.T) {
 			says:     "two stacks that keep their state in the same place are a warning, two instances that render the same key included",
 			scanned:  Scanned{Stacks: []Stack{st("a:x").at(s3("k")), st("a:y").at(s3("k")), st("b").reading(s3("k"))}},
 			want:     "b -reads_state-> a:x\nb -reads_state-> a:y",
-			warnings: "several stacks keep their state in the same place, s3 states/k: a:x, a:y",
+			warnings: "several stacks share the state s3 states/k: a:x, a:y",
 		},
 		{
 			says:     "a stack that reads its own state does not depend on itself",
 			scanned:  Scanned{Stacks: []Stack{st("a").reading(s3("a"))}},
-			warnings: "a reads its own state, which orders nothing",
+			warnings: "a reads its own state; this adds no dependency",
 		},
 		{
 			says: "uses_module: the ref is part of what a module is; of a stack that is called, its calls",
@@ -316,7 +316,7 @@ func TestRemoved(t *testing.T) {
 		t.Errorf("removed (-want +got):\n%s", diff)
 	}
 	text := strings.Join(a.Warnings, "\n")
-	for _, want := range []string{"stack gone is gone from the repository", "run assize destroy net:dev", "stack old has moved to netting"} {
+	for _, want := range []string{"stack gone was removed from the repository", "run assize destroy net:dev", "stack old has moved to netting"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("warnings do not say %q:\n%s", want, text)
 		}
@@ -406,10 +406,10 @@ func TestFind(t *testing.T) {
 		{"net", "", "net has net:prod, net:staging"},
 		{"net:dev", "", "net has net:prod, net:staging"},
 		{"eks:dev", "", "eks has eks:prod"},
-		{"nett", "", "assize stacks lists them all"},
-		{"gone", "", "assize stacks lists them all"},
+		{"nett", "", "list the stacks with assize stacks"},
+		{"gone", "", "list the stacks with assize stacks"},
 		{"acme/other//net", "", ""},
-		{"/x", "", "write the path from the root of the repository, and :instance where the stack has instances"},
+		{"/x", "", "use PATH or PATH:INSTANCE, relative to the repository root"},
 	} {
 		s, err := g.Find(tt.text)
 		if tt.want == "" && err == nil || tt.want != "" && s.Key.String() != tt.want || problem.Hint(err) != tt.hint {
@@ -426,9 +426,9 @@ func TestReach(t *testing.T) {
 		want string
 	}{
 		{"dependents", g.Dependents(keys("net:prod eks:prod")...), "apps:prod mon:prod"},
-		{"dependents of what is not here", g.Dependents(keys("gone")...), "late"},
+		{"dependents of what is external or unknown", g.Dependents(keys("gone")...), "late"},
 		{"dependencies", g.Dependencies(keys("mon:prod")...), "apps:prod eks:prod net:prod"},
-		{"dependencies that are not here", g.Dependencies(keys("late")...), ""},
+		{"dependencies that are external or unknown", g.Dependencies(keys("late")...), ""},
 		{"a directory", g.In("net"), "net:prod net:staging"},
 		{"of nothing", g.Dependents(keys("nothing")...), ""},
 	} {
@@ -440,7 +440,7 @@ func TestReach(t *testing.T) {
 
 func TestRefused(t *testing.T) {
 	_, err := Build(Scanned{Stacks: []Stack{st("a"), st("b"), st("a")}})
-	if problem.Code(err) != api.Invalid || !strings.Contains(err.Error(), "two stacks are called a") {
+	if problem.Code(err) != api.Invalid || !strings.Contains(err.Error(), "duplicate stack key a") {
 		t.Errorf("two of one key: %v", err)
 	}
 	if _, err := Affected(build(t, monorepo()), Changes{Requested: keys("nope")}); problem.Code(err) != api.NotFound {
@@ -458,7 +458,7 @@ func TestManyInstances(t *testing.T) {
 		s.Stacks = append(s.Stacks, st("net:"+string(c)).at(s3("one")))
 	}
 	g := build(t, s)
-	want := "several stacks keep their state in the same place, s3 states/one: net:a, net:b, net:c, net:d, net:e, net:f, net:g, net:h, net:i, net:j and 16 more"
+	want := "several stacks share the state s3 states/one: net:a, net:b, net:c, net:d, net:e, net:f, net:g, net:h, net:i, net:j and 16 more"
 	if got := strings.Join(g.Shape().Warnings, "\n"); got != want {
 		t.Errorf("got %s", got)
 	}

@@ -1,6 +1,5 @@
-// Package stack decides what depends on what in a repository: it makes a graph
-// of what a scan has found, says which stacks a change affects, and puts them
-// into waves. It is pure and knows no file, no syntax and no tool.
+// Package stack builds the dependency graph from scan results, finds the stacks
+// that a change affects and orders them into waves. It does no I/O.
 package stack
 
 // A Stack is one directory of configuration plus one instance, with its own

@@ -29,11 +29,11 @@ func (c *Checkout) Base(ctx context.Context, ref string, event Event) (Base, err
 		return c.pullRequestBase(ctx, head, event)
 	case event.Before != "":
 		if !c.has(ctx, event.Before) {
-			return Base{}, c.absent(ctx, event.Before, "the commit that was there before the push")
+			return Base{}, c.absent(ctx, event.Before, "the commit before the push")
 		}
 		return Base{"the commit before the push", []string{event.Before}}, nil
 	case event.First:
-		return Base{}, problem.New(api.Invalid, "the push made the branch %s, and there was nothing before it to compare with", event.DefaultBranch).
+		return Base{}, problem.New(api.Invalid, "the push created the branch %s, so there is no base to compare with", event.DefaultBranch).
 			WithHint("name a base with --base, or name the stacks")
 	}
 	branch, err := c.defaultBranch(ctx, event)
@@ -60,7 +60,7 @@ func (c *Checkout) pullRequestBase(ctx context.Context, head string, event Event
 	}
 	if head != event.Head {
 		if _, err := c.git(ctx, "merge-base", "--is-ancestor", event.Head, head); err != nil {
-			return Base{}, problem.New(api.Invalid, "the checkout (%s) does not hold the pull request's commit %s", short(head), short(event.Head)).
+			return Base{}, problem.New(api.Invalid, "the checkout (%s) does not contain the pull request's commit %s", short(head), short(event.Head)).
 				WithHint("check out the pull request: the default of actions/checkout, or ref: ${{ github.event.pull_request.head.sha }}")
 		}
 	}
@@ -102,8 +102,8 @@ func (c *Checkout) mergeBase(ctx context.Context, head, ref string) (Base, error
 		return Base{}, err
 	}
 	if c.shallow(ctx) {
-		return Base{}, problem.New(api.Invalid, "this clone is shallow, and its history ends before the commit where it left %s", name).
-			WithHint("fetch more of it: git fetch --deepen=100, or git fetch --unshallow; with actions/checkout say fetch-depth: 0")
+		return Base{}, problem.New(api.Invalid, "this clone is shallow and lacks the merge base with %s", name).
+			WithHint("fetch more history: git fetch --deepen=100, or git fetch --unshallow; with actions/checkout set fetch-depth: 0")
 	}
 	return Base{}, problem.New(api.Invalid, "the checkout and %s have no commit in common", name).WithHint("name another base with --base")
 }
@@ -140,11 +140,11 @@ func (c *Checkout) absent(ctx context.Context, ref, name string) error {
 	case strings.HasPrefix(ref, "-") || strings.ContainsAny(ref, " '\"$`\\;&|<>\n\t"):
 		return err.WithHint("name a branch, a tag or a commit")
 	case strings.ContainsAny(ref, "~^") && c.shallow(ctx):
-		return err.WithHint("fetch what came before: git fetch --unshallow; with actions/checkout say fetch-depth: 0")
+		return err.WithHint("fetch the history: git fetch --unshallow; with actions/checkout set fetch-depth: 0")
 	case strings.ContainsAny(ref, "~^@{:*?["): // no server knows it by this name
 		return err.WithHint("name a branch, a tag or a commit")
 	case isCommit(ref) && c.shallow(ctx):
-		return err.WithHint("fetch it: git fetch --depth=1 origin %s, or git fetch --unshallow; with actions/checkout say fetch-depth: 0", ref)
+		return err.WithHint("fetch it: git fetch --depth=1 origin %s, or git fetch --unshallow; with actions/checkout set fetch-depth: 0", ref)
 	case isCommit(ref):
 		return err.WithHint("fetch it: git fetch origin %s; if the branch was rewritten, name another base with --base", ref)
 	}
@@ -165,7 +165,7 @@ func (c *Checkout) defaultBranch(ctx context.Context, event Event) (string, erro
 			return ref, nil
 		}
 	}
-	return "", problem.New(api.Invalid, "the default branch is not known").
+	return "", problem.New(api.Invalid, "cannot determine the default branch").
 		WithHint("name the base with --base, or run git remote set-head origin --auto")
 }
 

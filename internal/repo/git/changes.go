@@ -40,7 +40,7 @@ func (c *Checkout) Changes(ctx context.Context, base Base) (Changes, error) {
 	paths, deleted, renamed := map[string]bool{}, map[string]bool{}, map[Rename]bool{}
 	for _, commit := range base.Commits {
 		if !isCommit(commit) {
-			return Changes{}, problem.New(api.Invalid, "%q is no commit", commit)
+			return Changes{}, problem.New(api.Invalid, "invalid commit ID %q", commit)
 		}
 		// What .gitmodules and the configuration say of submodules is overruled:
 		// a change must not be able to hide one.
@@ -85,7 +85,7 @@ func readRaw(out string, paths, deleted map[string]bool, renamed map[Rename]bool
 	for i := 0; i < len(fields) && fields[i] != ""; i++ {
 		words := strings.Fields(fields[i])
 		if len(words) != 5 || !strings.HasPrefix(words[0], ":") || i+1 >= len(fields) {
-			return problem.New(api.Internal, "git diff printed what is no change: %q", fields[i])
+			return problem.New(api.Internal, "unexpected git diff output: %q", fields[i])
 		}
 		i++
 		from := fields[i]
@@ -95,7 +95,7 @@ func readRaw(out string, paths, deleted map[string]bool, renamed map[Rename]bool
 			deleted[from] = true
 		case 'R', 'C':
 			if i++; i >= len(fields) {
-				return problem.New(api.Internal, "git diff printed a rename of %q to nothing", from)
+				return problem.New(api.Internal, "unexpected git diff output: rename of %q has no target", from)
 			}
 			paths[fields[i]] = true
 			if words[4][0] == 'R' {

@@ -1,6 +1,5 @@
-// Package git asks a Git checkout what has changed since when. It runs the real
-// git, reads only, and runs nothing that a repository's files could name; which
-// stacks a change affects is for package stack (docs/scan.md, "What has changed").
+// Package git finds the base commit and changed paths of a checkout. It runs git
+// read-only, with hooks, filters and other configured programs disabled.
 package git
 
 import (
@@ -31,7 +30,7 @@ func Open(ctx context.Context, dir string) (*Checkout, error) {
 		return nil, err
 	}
 	if strings.TrimSpace(inside) != "true" {
-		return nil, problem.New(api.Invalid, "%s is in no work tree of Git", dir)
+		return nil, problem.New(api.Invalid, "%s is not in a Git work tree", dir)
 	}
 	return c, nil
 }
@@ -45,7 +44,7 @@ func (c *Checkout) Root(ctx context.Context) (string, error) {
 func (c *Checkout) Head(ctx context.Context) (string, error) {
 	head, err := c.line(ctx, "rev-parse", "--verify", "--quiet", "HEAD^{commit}")
 	if err != nil {
-		return "", problem.New(api.Invalid, "there is no commit yet").WithHint("commit something, or name the stacks")
+		return "", problem.New(api.Invalid, "the repository has no commits").WithHint("create a commit, or name the stacks")
 	}
 	return head, nil
 }

@@ -205,7 +205,7 @@ func TestDefaultBranch(t *testing.T) {
 	r.want("trunk", git.Event{}, "b") // origin's
 	r.git("remote", "set-head", "origin", "--delete")
 	r.want("", git.Event{DefaultBranch: "trunk"}, "b")
-	r.fails("", git.Event{}, "the default branch is not known", "git remote set-head origin --auto")
+	r.fails("", git.Event{}, "cannot determine the default branch", "git remote set-head origin --auto")
 }
 
 // TestShadowed: nobody's tag or branch stands for the default branch of origin,
@@ -296,7 +296,7 @@ func TestPullRequest(t *testing.T) {
 	up.commit("d", "") // a step of the workflow
 	up.want("", event, "b", "d")
 	up.git("checkout", "-q", "main")
-	up.fails("", event, "does not hold the pull request's commit", "actions/checkout")
+	up.fails("", event, "does not contain the pull request's commit", "actions/checkout")
 
 	shallow := up.at(t.TempDir())
 	shallow.git("init", "-q")
@@ -316,9 +316,9 @@ func TestPush(t *testing.T) {
 	r.git("reset", "-q", "--hard", "HEAD~1")
 	r.commit("c", "")
 	r.want("", git.Event{Name: "push", Before: before}, "-b", "c", "b > c")
-	r.fails("", git.Event{Name: "push", Before: strings.Repeat("1", 40)}, "the commit that was there before the push", "git fetch origin 1111")
+	r.fails("", git.Event{Name: "push", Before: strings.Repeat("1", 40)}, "the commit before the push", "git fetch origin 1111")
 	r.want("", git.Event{Name: "push"}) // a new branch
-	r.fails("", git.Event{Name: "push", DefaultBranch: "main", First: true}, "the push made the branch main", "--base")
+	r.fails("", git.Event{Name: "push", DefaultBranch: "main", First: true}, "the push created the branch main", "--base")
 }
 
 func TestSubmodule(t *testing.T) {
@@ -479,7 +479,7 @@ func TestOpenNowhere(t *testing.T) {
 		t.Error(err)
 	}
 	r := newRepository(t)
-	r.fails("main", git.Event{}, "no commit yet", "commit")
+	r.fails("main", git.Event{}, "has no commits", "commit")
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if _, err := git.Open(ctx, r.dir); err == nil {
@@ -504,9 +504,9 @@ func TestGitHubEvent(t *testing.T) {
 			git.Event{Name: "push", Repo: "acme/infra", DefaultBranch: "trunk", First: true}, ""},
 		"merge queue": {"merge_group", `{"merge_group": {"base_sha": "` + sha("c") + `"}}`, git.Event{Name: "merge_group", Repo: "acme/infra", Before: sha("c")}, ""},
 		"schedule":    {"schedule", `{}`, git.Event{Name: "schedule", Repo: "acme/infra"}, ""},
-		"no commits":  {"pull_request", `{"pull_request": {"number": 7, "base": {"sha": "--upload-pack=x"}}}`, git.Event{}, "names no pull request"},
-		"odd before":  {"push", `{"before": "-x"}`, git.Event{}, "names no commit"},
-		"no JSON":     {"push", `{`, git.Event{}, "cannot be read"},
+		"no commits":  {"pull_request", `{"pull_request": {"number": 7, "base": {"sha": "--upload-pack=x"}}}`, git.Event{}, "has no pull request"},
+		"odd before":  {"push", `{"before": "-x"}`, git.Event{}, "has no base commit"},
+		"no JSON":     {"push", `{`, git.Event{}, "cannot read"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			file := filepath.Join(t.TempDir(), "event.json")

@@ -42,14 +42,14 @@ func GitHubEvent(getenv func(string) string) (Event, error) {
 	}
 	payload, err := readPayload(name)
 	if err != nil {
-		return Event{}, problem.New(api.Invalid, "the event of GitHub Actions (GITHUB_EVENT_PATH) cannot be read: %w", err)
+		return Event{}, problem.New(api.Invalid, "cannot read the GitHub Actions event (GITHUB_EVENT_PATH): %w", err)
 	}
 	e.DefaultBranch = payload.Repository.DefaultBranch
 	switch e.Name {
 	case "pull_request", "pull_request_target", "pull_request_review":
 		pr := payload.PullRequest
 		if pr.Number <= 0 || !isCommit(pr.Base.SHA) || !isCommit(pr.Head.SHA) {
-			return Event{}, problem.New(api.Invalid, "the event %s of GitHub Actions names no pull request", e.Name)
+			return Event{}, problem.New(api.Invalid, "the GitHub Actions event %s has no pull request", e.Name)
 		}
 		e.PullRequest, e.Base, e.Head = pr.Number, pr.Base.SHA, pr.Head.SHA
 	case "merge_group":
@@ -62,7 +62,7 @@ func GitHubEvent(getenv func(string) string) (Event, error) {
 	}
 	e.First = e.Name == "push" && e.Before == "" && e.DefaultBranch != "" && payload.Ref == "refs/heads/"+e.DefaultBranch
 	if e.Before != "" && !isCommit(e.Before) {
-		return Event{}, problem.New(api.Invalid, "the event %s of GitHub Actions names no commit as its base", e.Name)
+		return Event{}, problem.New(api.Invalid, "the GitHub Actions event %s has no base commit", e.Name)
 	}
 	return e, nil
 }

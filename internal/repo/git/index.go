@@ -34,7 +34,7 @@ func (c *Checkout) index(ctx context.Context) (index, error) {
 		about, name, ok := strings.Cut(line, "\t")
 		words := strings.Fields(about)
 		if !ok || len(words) != 4 {
-			return all, problem.New(api.Internal, "git ls-files printed what is no file: %q", line)
+			return all, problem.New(api.Internal, "unexpected git ls-files output: %q", line)
 		}
 		tag, mode := words[0], words[1]
 		if mode == "160000" {

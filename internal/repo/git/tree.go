@@ -52,7 +52,7 @@ func (e *entry) Info() (fs.FileInfo, error) { return e, nil }
 // are empty directories.
 func (c *Checkout) Tree(ctx context.Context, commit string) (*Tree, error) {
 	if !isCommit(commit) {
-		return nil, problem.New(api.Invalid, "%q is no commit", commit)
+		return nil, problem.New(api.Invalid, "invalid commit ID %q", commit)
 	}
 	out, err := c.git(ctx, "ls-tree", "-r", "-z", "-l", commit)
 	if err != nil {
@@ -90,7 +90,7 @@ func (t *Tree) add(line string) error {
 	head, name, ok := strings.Cut(line, "\t")
 	words := strings.Fields(head)
 	if !ok || len(words) != 4 || !fs.ValidPath(name) {
-		return problem.New(api.Internal, "git ls-tree printed what is no entry: %q", line)
+		return problem.New(api.Internal, "unexpected git ls-tree output: %q", line)
 	}
 	e := &entry{name: path.Base(name), mode: 0o644, object: words[2]}
 	switch words[0] {

@@ -26,7 +26,7 @@ func (s *scanner) resolveCalls(d *directory) {
 		text, ok := sc.text(c.source)
 		if !ok {
 			if c.source != nil { // without one, the tool says so
-				d.warn(stack.UnknownModule, position(c.at)+": the source of module "+quote(c.name)+" is not constant, so changes to it go unseen; list its directory under watch")
+				d.warn(stack.UnknownModule, position(c.at)+": the source of module "+quote(c.name)+" is not constant, so its changes are not detected; list its directory under watch")
 			}
 			continue
 		}
@@ -95,7 +95,7 @@ func (s *scanner) build(dir string) building {
 		}
 	}
 	if len(instances) == 0 { // it must not vanish
-		b.fail(dir, problem.New(api.Internal, "%s: nobody says which instances it has", quote(dir)))
+		b.fail(dir, problem.New(api.Internal, "%s: the settings define no instances", quote(dir)))
 	}
 	for _, e := range instances {
 		s.buildInstance(dir, e, &b)

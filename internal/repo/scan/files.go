@@ -62,7 +62,7 @@ func (s *scanner) config(entry string) config {
 	body, diags := parse(data, name)
 	if diags.HasErrors() {
 		// Only the position: such a file may hold credentials.
-		return config{err: problem.New(api.Invalid, "%s does not parse", position(*diags[0].Subject))}
+		return config{err: problem.New(api.Invalid, "%s: invalid syntax", position(*diags[0].Subject))}
 	}
 	return config{file: f, said: identifies(body)}
 }

@@ -229,7 +229,7 @@ func TestNoUTF8(t *testing.T) {
 	files, err := scan.Checkout(root)
 	must(t, err)
 	r, err := scan.Scan(files, scan.Options{})
-	if err != nil || len(r.Stacks) != 1 || len(r.Problems) != 1 || !strings.Contains(r.Problems[0].Message, `"caf\xe9" has a name`) {
+	if err != nil || len(r.Stacks) != 1 || len(r.Problems) != 1 || !strings.Contains(r.Problems[0].Message, `"caf\xe9": its name is not valid`) {
 		t.Error(err, r.Stacks, r.Problems)
 	}
 	r, err = scan.Scan(files, scan.Options{Rules: scan.Rules{Exclude: []string{"caf*"}}})

@@ -129,7 +129,7 @@ func (s *scanner) written(expr hcl.Expression) (text string, isJSON bool, err er
 	at := expr.Range()
 	data, _, err := s.tree.read(at.Filename)
 	if err == nil && at.End.Byte > len(data) {
-		err = problem.New(api.Unavailable, "%s changes while it is read", quote(at.Filename))
+		err = problem.New(api.Unavailable, "%s changed while it was being read", quote(at.Filename))
 	}
 	if err != nil {
 		return "", false, err

@@ -1,7 +1,5 @@
-// Package scan reads the configuration in a checkout and says which stacks are
-// there, what they call, which states they read and which files they are made
-// of. It runs no tool and evaluates only what the files determine; what depends on what
-// is for package stack (docs/scan.md).
+// Package scan statically finds the stacks of a checkout and the modules, states
+// and files that they use (docs/scan.md). It starts no processes.
 package scan
 
 import (
@@ -118,7 +116,7 @@ func newScanner(files fs.FS, o Options) (*scanner, error) {
 		for _, p := range *patterns {
 			if !doublestar.ValidatePattern(p) {
 				name := []string{"discover", "include", "exclude", "modules.paths"}[i]
-				return nil, problem.New(api.Invalid, "%s: %q is no valid pattern", name, p)
+				return nil, problem.New(api.Invalid, "%s: invalid pattern %q", name, p)
 			}
 			cleaned = append(cleaned, clean(p))
 		}
@@ -204,7 +202,7 @@ func (s *scanner) choose() {
 		switch {
 		case d == nil:
 		case included && len(d.files) == 0 && !d.estate && len(d.problems) == 0:
-			d.problems = append(d.problems, problem.New(api.Invalid, "stacks.include names %s, which holds no configuration", quote(dir)))
+			d.problems = append(d.problems, problem.New(api.Invalid, "stacks.include names %s, which contains no configuration", quote(dir)))
 			s.broken = append(s.broken, dir)
 		case !included && !s.candidate(d):
 			s.warnIdle(d)
@@ -216,7 +214,7 @@ func (s *scanner) choose() {
 		case !included && s.callers(dir, live):
 			s.demoted = append(s.demoted, dir)
 			if d.backend != nil {
-				s.warn(stack.CalledStack, dir, position(d.backend.at)+": "+quote(dir)+" is called as a module, so it is no stack; its backend counts for nothing")
+				s.warn(stack.CalledStack, dir, position(d.backend.at)+": "+quote(dir)+" is called as a module, so its backend is ignored; list it under stacks.include to make it a stack")
 			}
 		case len(d.problems) > 0:
 			s.broken = append(s.broken, dir)
@@ -227,7 +225,7 @@ func (s *scanner) choose() {
 	s.warnMissing()
 	for _, include := range s.Include {
 		if _, walked := s.dirs[include]; !walked && !strings.ContainsAny(include, "*?[{") {
-			s.warn(stack.MissingInclude, "", "stacks.include names "+quote(include)+", which is no directory")
+			s.warn(stack.MissingInclude, "", "stacks.include names "+quote(include)+", which is not a directory")
 		}
 	}
 }
@@ -241,7 +239,7 @@ func (s *scanner) warnMissing() {
 				continue
 			}
 			if m := s.read[reading{c.Key, s.Tool}]; len(m.files) == 0 && len(m.problems) == 0 {
-				d.warn(stack.MissingModule, quote(d.path)+": module "+quote(c.Name)+": "+quote(c.Key)+" holds no configuration")
+				d.warn(stack.MissingModule, quote(d.path)+": module "+quote(c.Name)+": "+quote(c.Key)+" contains no configuration")
 			}
 		}
 	}
@@ -251,7 +249,7 @@ func (s *scanner) warnMissing() {
 func (s *scanner) warnIdle(d *directory) {
 	for _, f := range d.extra {
 		if path.Base(f.name) == settingsName {
-			s.warn(stack.UnusedSettings, d.path, quote(f.name)+" holds for nothing: its directory is no stack")
+			s.warn(stack.UnusedSettings, d.path, quote(f.name)+" is ignored: its directory is not a stack")
 		}
 	}
 }
@@ -301,7 +299,7 @@ func (s *scanner) refuseCycles() map[string]bool {
 				circular[on] = true
 			}
 			d := s.read[reading{dir, s.Tool}]
-			d.problems = append(d.problems, problem.New(api.Invalid, "%s: modules call each other in a circle: %s",
+			d.problems = append(d.problems, problem.New(api.Invalid, "%s: module call cycle: %s",
 				quote(dir), strings.Join(quoted(cycle), " -> ")))
 			return
 		}

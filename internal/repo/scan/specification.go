@@ -162,7 +162,7 @@ func (s *scanner) readsOf(d *directory, key stack.Key, b *building) (all []stack
 	for _, r := range d.spec.Reads {
 		state := readBy(r, dir)
 		if state == (stack.State{}) {
-			b.warn(stack.UnknownState, fmt.Sprintf("%s: %s: which state it reads cannot be known from the code; say depends_on", r.At, quote(r.Path)))
+			b.warn(stack.UnknownState, fmt.Sprintf("%s: %s: cannot determine which state it reads; declare depends_on", r.At, quote(r.Path)))
 			continue
 		}
 		all = append(all, state)
@@ -170,7 +170,7 @@ func (s *scanner) readsOf(d *directory, key stack.Key, b *building) (all []stack
 		b.claims(key, at, state)
 	}
 	for _, at := range d.spec.Vague {
-		b.warn(stack.UnknownState, at+": which states are read here cannot be known from the code; say depends_on")
+		b.warn(stack.UnknownState, at+": cannot determine which states are read here; declare depends_on")
 	}
 	return all
 }

@@ -89,7 +89,7 @@ func ReadFile(files fs.FS, name string) ([]byte, error) {
 // visited next.
 func (t *tree) visit(dir string, entries []fs.DirEntry, rules Rules) (next []string) {
 	if dir != "." && slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == rootName }) {
-		t.warn(stack.NestedRoot, dir, quote(path.Join(dir, rootName))+" governs its directory, which is not looked into from here; ask there, with -C")
+		t.warn(stack.NestedRoot, dir, quote(path.Join(dir, rootName))+" defines a separate root, which is not scanned; select it with -C")
 		t.foreign = append(t.foreign, dir)
 		return nil
 	}
@@ -105,7 +105,7 @@ func (t *tree) visit(dir string, entries []fs.DirEntry, rules Rules) (next []str
 		switch {
 		case e.IsDir() && !utf8.ValidString(e.Name()): // Go cannot open it below a root
 			if rules.enters(name) && !matches(rules.Exclude, name) {
-				t.problems = append(t.problems, problem.New(api.Invalid, "%s has a name that is no UTF-8, and cannot be looked into", quote(name)).
+				t.problems = append(t.problems, problem.New(api.Invalid, "cannot scan %s: its name is not valid UTF-8", quote(name)).
 					WithHint("rename the directory, or exclude it with stacks.exclude"))
 			}
 		case e.IsDir():
@@ -214,11 +214,11 @@ func (t *tree) resolve(name string) (real string, via []string, err error) {
 			continue
 		}
 		if via = append(via, path.Join(append([]string{done}, rest...)...)); len(via) > linksMax {
-			return "", nil, problem.New(api.Invalid, "%s is a link that leads to itself", quote(name))
+			return "", nil, problem.New(api.Invalid, "%s is a symbolic link loop", quote(name))
 		}
 		if path.IsAbs(target) || escapes(path.Join(done, target)) {
-			return "", nil, problem.New(api.Invalid, "%s is a link that leaves the repository%w", quote(at), silent{errOutside}).
-				WithHint("put what it leads to into the repository, or remove the link")
+			return "", nil, problem.New(api.Invalid, "%s links outside the repository%w", quote(at), silent{errOutside}).
+				WithHint("move the target into the repository, or remove the link")
 		}
 		rest, done = append(strings.Split(path.Join(done, target), "/"), rest[1:]...), "."
 	}
@@ -331,7 +331,7 @@ func (t *tree) check(name, real string) error {
 		mode, odd = info.Mode(), !info.Mode().IsRegular()
 	}
 	if _, dir := t.dirs[real]; dir || odd {
-		return problem.New(api.Invalid, "%s is no regular file (%s)", quote(name), mode.Type())
+		return problem.New(api.Invalid, "%s is not a regular file (%s)", quote(name), mode.Type())
 	}
 	return nil
 }

@@ -39,7 +39,7 @@ func (s *scanner) unkept(built []building, r Result) (warnings []stack.Warning) 
 	for i, b := range built {
 		for _, c := range b.claimed {
 			if !kept[c.state] && !s.elsewhere(c.state.ID) {
-				text := fmt.Sprintf("%s reads the state %s, which no stack here keeps (%s)", c.by, quote(c.state.ID), c.at)
+				text := fmt.Sprintf("%s reads the state %s, which belongs to no stack in this repository (%s)", c.by, quote(c.state.ID), c.at)
 				warnings = append(warnings, stack.Warning{Cause: stack.UnownedState, Dir: s.stacks[i], Text: text})
 			}
 		}

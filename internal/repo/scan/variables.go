@@ -211,7 +211,7 @@ func (s *scanner) varFile(name string) varFile {
 		}
 		body, diags := parse(data, name)
 		if diags.HasErrors() { // only the position: it may hold secrets
-			f.wrong = position(*diags[0].Subject) + ": the var file does not parse, so that the states it names may go unseen"
+			f.wrong = position(*diags[0].Subject) + ": invalid var file syntax; dependencies that use its values may be missed"
 		}
 		if body != nil {
 			attrs, _ := body.JustAttributes()

@@ -105,7 +105,7 @@ func headline(a api.Affected, problems int) string {
 		text = fmt.Sprintf("%d stacks are affected, in %s", n, page.Plural(len(a.Waves), "wave"))
 	}
 	if problems > 0 {
-		text = "⚠️ Not everything could be read. As far as it was: " + strings.ToLower(text[:1]) + text[1:]
+		text = "⚠️ The scan is incomplete. Partial result: " + strings.ToLower(text[:1]) + text[1:]
 	}
 	return text
 }
@@ -131,7 +131,7 @@ func summarize(b *strings.Builder, a api.Affected) {
 	left := page.Fit(b, rows, summaryMax)
 	b.WriteString("</table>\n")
 	if left > 0 {
-		fmt.Fprintf(b, "\nThere is no room for %s; `assize affected` prints all of them.\n", page.Plural(left, "more stack"))
+		fmt.Fprintf(b, "\nOmitted %s; run `assize affected` for the full list.\n", page.Plural(left, "more stack"))
 	}
 }
 
@@ -148,7 +148,7 @@ func listed(b *strings.Builder, title string, texts []string) {
 	left := page.Fit(b, items, summaryMax)
 	b.WriteString("</ul>\n")
 	if left > 0 {
-		fmt.Fprintf(b, "\nThere is no room for %d more; they are in the log.\n", left)
+		fmt.Fprintf(b, "\nOmitted %d more; see the log.\n", left)
 	}
 }
 

@@ -118,7 +118,7 @@ func TestSummaryBound(t *testing.T) {
 		t.Errorf("%d bytes", n)
 	}
 	shown := strings.Count(b.String(), "<tr>") - 1
-	if left := fmt.Sprintf("no room for %d more stacks", 9_000-shown); shown == 0 || !strings.Contains(b.String(), left) {
+	if left := fmt.Sprintf("Omitted %d more stacks", 9_000-shown); shown == 0 || !strings.Contains(b.String(), left) {
 		t.Errorf("%d are shown; want %q", shown, left)
 	}
 }

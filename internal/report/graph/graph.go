@@ -1,10 +1,6 @@
-// Package graph decides how the graph of a repository looks: as a tree, as DOT,
-// as Mermaid, as JSON and as a page with an interactive picture.
-//
-// A stack is called after a directory, and whoever may open a pull request may
-// name directories. The one idea of the package is that of package report: a
-// name is shown, never interpreted (docs/stacks.md, rule 22). It must not know
-// how a graph comes about.
+// Package graph renders the dependency graph and the affected stacks as text, DOT,
+// Mermaid, JSON, HTML and GitHub Actions output. Names come from pull requests,
+// so every format escapes them.
 package graph
 
 import (

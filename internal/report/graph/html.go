@@ -30,11 +30,11 @@ func HTML(w io.Writer, p Picture, _ page.Options) error {
 	data := p.data()
 	text, err := json.Marshal(data) // escapes < and >, so no name can end the element that it stands in
 	if err != nil {
-		return fmt.Errorf("encoding the picture: %w", err)
+		return fmt.Errorf("encoding the graph: %w", err)
 	}
 	t, err := template.New("page").Parse(pageHTML)
 	if err != nil {
-		return fmt.Errorf("the template of the page: %w", err)
+		return fmt.Errorf("parsing the page template: %w", err)
 	}
 	var b bytes.Buffer
 	err = t.Execute(&b, map[string]any{

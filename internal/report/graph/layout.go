@@ -45,7 +45,7 @@ func (p Picture) arrange(nodes []node, arrows []arrow) layout {
 		}
 	}
 	add("modules", modules)
-	add("not here", absent)
+	add("external or unknown", absent)
 	for i := range waves {
 		add(fmt.Sprintf("wave %d", i+1), waves[i])
 	}

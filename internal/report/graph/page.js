@@ -207,7 +207,7 @@
   const overview = () => {
     const stacks = nodes.filter(n => n.kind === 'stack').length, affected = nodes.filter(n => n.reasons).length;
     panel.replaceChildren(element('h2', stacks + ' stacks' + (data.compared ? ', ' + affected + ' affected' : '')));
-    const legend = [['', 'stack'], ['absent', 'not in this repository'], ['module', 'module'], ['up', 'what the selected one depends on'], ['down', 'what needs the selected one']];
+    const legend = [['', 'stack'], ['absent', 'not in this repository'], ['module', 'module'], ['up', 'dependencies of the selection'], ['down', 'dependents of the selection']];
     if (data.compared) legend.splice(1, 0, ['affected', 'affected']);
     panel.append(element('ul', undefined, legend.map(([name, text]) => {
       const swatch = element('span');

@@ -31,7 +31,7 @@ func Stacks(w io.Writer, stacks []api.Stack, stateless []string, o page.Options)
 		p.Line(0, key+strings.Repeat(" ", wide-utf8.RuneCountInString(key))+"  "+p.Paint(page.Dim, state))
 	}
 	if len(stacks) == 0 {
-		p.Line(0, "There is no stack.")
+		p.Line(0, "No stacks found.")
 	}
 	if len(stateless) > 0 {
 		p.Line(0, p.Paint(page.Dim, passedOver(stateless)))
@@ -46,7 +46,7 @@ const namesMax = 5
 // passedOver says which directories people might look for among the stacks.
 func passedOver(dirs []string) string {
 	if len(dirs) == 1 {
-		return "1 directory has resources and no backend, and is no stack: " + page.Visible(dirs[0]) + "; stacks.include makes it one"
+		return "Skipped 1 directory with resources but no backend: " + page.Visible(dirs[0]) + "; add it to stacks.include to make it a stack"
 	}
 	var names []string
 	for _, dir := range dirs[:min(len(dirs), namesMax)] {
@@ -56,5 +56,5 @@ func passedOver(dirs []string) string {
 	if more := len(dirs) - len(names); more > 0 {
 		list += fmt.Sprintf(" and %d more", more)
 	}
-	return fmt.Sprintf("%d directories have resources and no backend, and are no stacks: %s; stacks.include makes them stacks", len(dirs), list)
+	return fmt.Sprintf("Skipped %d directories with resources but no backend: %s; add them to stacks.include to make them stacks", len(dirs), list)
 }

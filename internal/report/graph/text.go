@@ -45,7 +45,7 @@ func Text(w io.Writer, p Picture, o page.Options) error {
 	}
 	t.modules()
 	if len(nodes) == 0 {
-		t.Line(0, "There is no stack.")
+		t.Line(0, "No stacks found.")
 	}
 	warnings := p.Graph.Warnings
 	if p.Affected != nil {

@@ -1,6 +1,5 @@
-// Package inforce says what is in force for a stack and where it came from, for
-// people and for programs. It shows no secret, and must not know how a setting
-// came about beyond what its package says of it.
+// Package inforce reports a stack's effective settings and their sources, with
+// secrets masked.
 package inforce
 
 import (
@@ -225,7 +224,7 @@ func shown(s api.Setting) string {
 	case s.Enforcement != "":
 		return text + " (" + string(s.Enforcement) + ")"
 	case text == "" && s.Key == "tool":
-		return "tofu where it is installed, else terraform"
+		return "tofu if installed, otherwise terraform"
 	case text == "":
 		return "-"
 	}

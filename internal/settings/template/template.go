@@ -1,7 +1,4 @@
-// Package template renders the values of assize.yaml and .assize.yaml that refer
-// to their stack (seed 004, "Configuration"; docs/configuration.md, rules 12 and
-// 13). It is pure, takes what people write for hostile, and must not know which
-// key a value belongs to.
+// Package template renders the restricted, size-limited Go templates in settings.
 package template
 
 import (
@@ -58,7 +55,7 @@ func (t Template) Render(key stack.Key) (string, error) {
 	return out.text.String(), nil
 }
 
-var errTooLong = fmt.Errorf("it makes more than %d bytes", Max)
+var errTooLong = fmt.Errorf("output exceeds %d bytes", Max)
 
 // bounded collects at most Max bytes. It has no other way in than Write.
 type bounded struct{ text strings.Builder }
@@ -108,7 +105,7 @@ func parsed(text string) (*template.Template, error) {
 		return nil, plainly(err)
 	}
 	if t.Tree == nil || len(t.Templates()) != 1 {
-		return nil, errors.New("it is no single template")
+		return nil, errors.New("nested template definitions are not allowed")
 	}
 	if err := allowed(t.Root); err != nil {
 		return nil, err
@@ -178,7 +175,7 @@ func field(names []string) error {
 		return nil
 	}
 	name := strings.Join(names, ".")
-	return fmt.Errorf("there is no .%s%s; there are .%s", strict.Cut(name), strict.Near(name, fields), strings.Join(fields, ", ."))
+	return fmt.Errorf("unknown field .%s%s; available: .%s", strict.Cut(name), strict.Near(name, fields), strings.Join(fields, ", ."))
 }
 
 // where is what text/template puts before its messages.
@@ -191,5 +188,5 @@ func plainly(err error) error {
 		return errTooLong
 	}
 	text := where.ReplaceAllString(err.Error(), "")
-	return errors.New("the template: " + strict.Cut(strings.Join(strings.Fields(text), " ")))
+	return errors.New("invalid template: " + strict.Cut(strings.Join(strings.Fields(text), " ")))
 }
