@@ -20,6 +20,9 @@ const (
 	exitOrphan     = 74
 )
 
+// childGCPercent trades memory for CPU; the memory limit still bounds the heap.
+const childGCPercent = 250
+
 // A Work makes what answers the requests of one parent, each of which is a head in
 // JSON, which it decodes, and bytes.
 type Work func() Answerer
@@ -37,6 +40,7 @@ func Child(works map[string]Work) int {
 	out := os.Stdout
 	os.Stdout = os.Stderr // what an engine prints is no answer
 	debug.SetMemoryLimit(int64(limits.Memory - limits.Memory/8))
+	DelayFirstGC(childGCPercent)
 	debug.SetMaxStack(maxStack)
 	if err := limits.apply(); err != nil {
 		fmt.Fprintln(os.Stderr, err)

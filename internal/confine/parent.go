@@ -8,6 +8,7 @@ import (
 	"runtime"
 	"runtime/debug"
 	"slices"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -136,7 +137,7 @@ func (t Task) spawn() (*Process, error) {
 	p.cmd.Args[0] = os.Args[0]
 	// Nothing of the caller's environment: it holds credentials. Two threads
 	// are enough, and the runtime need not look for the machine's limits.
-	p.cmd.Env = []string{"GOMAXPROCS=2", "GOTRACEBACK=none"}
+	p.cmd.Env = []string{"GOMAXPROCS=2", "GOTRACEBACK=none", "GOGC=" + strconv.Itoa(startupGCPercent)}
 	p.cmd.Stderr = p.stderr
 	detach(p.cmd)
 	if p.in, err = p.cmd.StdinPipe(); err != nil {

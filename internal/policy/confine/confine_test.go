@@ -101,7 +101,7 @@ func TestTrespass(t *testing.T) {
 		"create":      "no such file or directory",
 		"list":        "open /: no such file or directory",
 		"kill":        "operation not permitted",
-		"environment": "[GOMAXPROCS=2 GOTRACEBACK=none]",
+		"environment": "[GOMAXPROCS=2 GOTRACEBACK=none GOGC=800]",
 		"time zone":   "America/New_York <nil>",
 		"threads":     "12",
 	} {

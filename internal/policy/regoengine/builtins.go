@@ -4,9 +4,11 @@ import (
 	"crypto/sha256"
 	_ "embed" // for the manifests
 	"encoding/hex"
+	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/go-json-experiment/json"
 	"github.com/open-policy-agent/opa/v1/ast"
 
 	"github.com/assize-iac/assize/api"
@@ -62,7 +64,7 @@ func conventionCapabilities() (*ast.Capabilities, error) {
 	if err != nil {
 		return nil, err
 	}
-	deprecated, err := ast.LoadCapabilitiesJSON(strings.NewReader(manifestV0))
+	deprecated, err := loadManifest(manifestV0)
 	if err != nil {
 		return nil, problem.New(api.Internal, "could not judge: reading the manifest of deprecated built-ins: %w", err)
 	}
@@ -83,7 +85,7 @@ func decisionCapabilities() (*ast.Capabilities, error) {
 	if digestOf(manifest) != capabilitiesDigest {
 		return nil, problem.New(api.Internal, "could not judge: the manifest of built-ins is not %s", capabilitiesName)
 	}
-	caps, err := ast.LoadCapabilitiesJSON(strings.NewReader(manifest))
+	caps, err := loadManifest(manifest)
 	if err != nil {
 		return nil, problem.New(api.Internal, "could not judge: reading the manifest of built-ins: %w", err)
 	}
@@ -91,6 +93,31 @@ func decisionCapabilities() (*ast.Capabilities, error) {
 		return nil, problem.New(api.Internal, "could not judge: the manifest of built-ins allows more than it should")
 	}
 	caps.AllowNet = []string{} // whatever a later version of OPA makes of the manifest
+	return caps, nil
+}
+
+// loadManifest reads a manifest's names and takes their signatures from OPA.
+// Decoding the signatures costs more than checking a small plan; TestManifestSignatures
+// verifies that they are the same.
+func loadManifest(text string) (*ast.Capabilities, error) {
+	var m struct {
+		Builtins []struct {
+			Name string `json:"name"`
+		} `json:"builtins"`
+		Features       []string `json:"features"`
+		FutureKeywords []string `json:"future_keywords"`
+		AllowNet       []string `json:"allow_net"`
+	}
+	if err := json.Unmarshal([]byte(text), &m); err != nil {
+		return nil, err
+	}
+	caps := &ast.Capabilities{Features: m.Features, FutureKeywords: m.FutureKeywords, AllowNet: m.AllowNet}
+	for _, b := range m.Builtins {
+		if ast.BuiltinMap[b.Name] == nil {
+			return nil, fmt.Errorf("unknown built-in %s", b.Name)
+		}
+		caps.Builtins = append(caps.Builtins, ast.BuiltinMap[b.Name])
+	}
 	return caps, nil
 }
 

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/open-policy-agent/opa/v1/ast"
+	"github.com/open-policy-agent/opa/v1/types"
 
 	"github.com/assize-iac/assize/internal/policy/regoengine"
 )
@@ -174,6 +175,21 @@ func TestDecisionsLackConventionBuiltins(t *testing.T) {
 		err := regoengine.New().Check(regoSource("package assize.v1\ndecision := {} if " + name + "(input.run)"))
 		if err == nil || !strings.Contains(err.Error(), name+" is not allowed") {
 			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+func TestManifestSignatures(t *testing.T) {
+	t.Parallel()
+	for _, file := range []string{"capabilities.json", "capabilities-v0.json"} {
+		caps, err := ast.LoadCapabilitiesFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, b := range caps.Builtins {
+			if actual := ast.BuiltinMap[b.Name].Decl; types.Compare(b.Decl, actual) != 0 {
+				t.Errorf("%s: %s has %v, OPA has %v", b.Name, file, b.Decl, actual)
+			}
 		}
 	}
 }

@@ -114,11 +114,17 @@ func (Engine) JudgeWith(program policy.Program, src policy.Source, p *plan.Plan)
 // 14). An address that the plan lacks is text that the policy made up, perhaps
 // out of a secret; those of the plan must stay as they are, byte for byte.
 func locate(findings []api.Finding, p *plan.Plan) {
-	known := map[string]bool{"": true}
+	known := map[string]bool{}
+	for _, f := range findings {
+		known[f.Address], known[f.Deposed] = false, false
+	}
 	for _, changes := range [][]plan.Change{p.Changes, p.Deferred} {
 		for i := range changes {
-			c := &changes[i]
-			known[c.Address], known[c.PreviousAddress], known[c.Deposed] = true, true, true
+			for _, name := range []string{changes[i].Address, changes[i].PreviousAddress, changes[i].Deposed} {
+				if found, wanted := known[name]; wanted && !found {
+					known[name] = true
+				}
+			}
 		}
 	}
 	for _, invocation := range p.Invocations {

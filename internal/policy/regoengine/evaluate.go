@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/open-policy-agent/opa/v1/ast"
+	"github.com/open-policy-agent/opa/v1/metrics"
 	"github.com/open-policy-agent/opa/v1/storage"
 	"github.com/open-policy-agent/opa/v1/topdown"
 
@@ -75,7 +76,7 @@ func (c *compiled) run(e evaluation) (answers []any, failures []topdown.Error, e
 	// and has skipped rules that hold (OPA 1.21.0). It saves little on a plan.
 	q := topdown.NewQuery(c.compiledQuery).WithQueryCompiler(c.queryCompiler).WithCompiler(c.compiler).
 		WithStore(e.store).WithTransaction(txn).WithInput(ast.NewTerm(e.input)).WithTime(e.now).WithCancel(e.cancel).
-		WithBuiltins(policyParsers()).WithBuiltinErrorList(&failures).WithIndexing(false)
+		WithBuiltins(policyParsers()).WithBuiltinErrorList(&failures).WithIndexing(false).WithMetrics(metrics.NoOp())
 	if e.tracer != nil {
 		q = q.WithQueryTracer(e.tracer)
 	}

@@ -1,0 +1,16 @@
+package confine
+
+import (
+	"runtime"
+	"runtime/debug"
+)
+
+// startupGCPercent puts the first collection at a heap of about 32 MB.
+const startupGCPercent = 800
+
+// DelayFirstGC lets a short process finish without collecting garbage. After the
+// first collection, the collector runs with the given percentage.
+func DelayFirstGC(percent int) {
+	debug.SetGCPercent(startupGCPercent)
+	runtime.AddCleanup(new(*byte), func(percent int) { debug.SetGCPercent(percent) }, percent)
+}
