@@ -90,6 +90,7 @@ func compile(src policy.Source) (*compiled, error) {
 		return nil, err
 	}
 	c.notes = append(c.notes, strictNotes(remarks)...)
+	addTypeIndex(c.compiler)
 	return c, nil
 }
 

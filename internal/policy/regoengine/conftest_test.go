@@ -39,7 +39,7 @@ func TestConftestAgrees(t *testing.T) {
 			for path, p := range plans {
 				v := policy.Judge([]policy.Engine{regoengine.New()}, src, p)
 				got := verdict{Outcome: v.Outcome, Error: v.Error, Findings: counted(v.Findings)}
-				if diff := cmp.Diff(scrubbed(want[path], p), got); diff != "" {
+				if diff := cmp.Diff(scrubbed(want[path], p), scrubbed(got, p)); diff != "" {
 					t.Errorf("%s (-conftest +assize):\n%s", path, diff)
 				}
 				fired = fired || len(v.Findings) > 0

@@ -14,6 +14,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/policy/decision"
+	"github.com/assize-iac/assize/internal/policy/regoengine/reach"
 	"github.com/assize-iac/assize/internal/problem"
 )
 
@@ -72,11 +73,12 @@ func (c *compiled) run(e evaluation) (answers []any, failures []topdown.Error, e
 		return nil, nil, failure(err)
 	}
 	defer e.store.Abort(ctx, txn)
+	builtins := map[string]*topdown.Builtin{parseConfig: configParsers(nil)[parseConfig], reach.Hint: typeLookup()}
 	// OPA's rule index skips a rule whose startswith or glob.match would have failed,
 	// and has skipped rules that hold (OPA 1.21.0). It saves little on a plan.
 	q := topdown.NewQuery(c.compiledQuery).WithQueryCompiler(c.queryCompiler).WithCompiler(c.compiler).
 		WithStore(e.store).WithTransaction(txn).WithInput(ast.NewTerm(e.input)).WithTime(e.now).WithCancel(e.cancel).
-		WithBuiltins(policyParsers()).WithBuiltinErrorList(&failures).WithIndexing(false).WithMetrics(metrics.NoOp())
+		WithBuiltins(builtins).WithBuiltinErrorList(&failures).WithIndexing(false).WithMetrics(metrics.NoOp())
 	if e.tracer != nil {
 		q = q.WithQueryTracer(e.tracer)
 	}

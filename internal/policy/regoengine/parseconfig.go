@@ -66,11 +66,6 @@ func configParsers(files []policy.File) map[string]*topdown.Builtin {
 	return parsers
 }
 
-// policyParsers returns the parser built-ins for evaluating a plan.
-func policyParsers() map[string]*topdown.Builtin {
-	return map[string]*topdown.Builtin{parseConfig: configParsers(nil)[parseConfig]}
-}
-
 // stringOperands returns operands that are strings, or one non-empty array of them.
 func stringOperands(operands []*ast.Term) (args []string, err error) {
 	list, ok := operands[0].Value.(*ast.Array)

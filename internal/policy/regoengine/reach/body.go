@@ -64,6 +64,9 @@ func (a *analysis) callExpr(terms []*ast.Term, s *scope) {
 		a.unify(args[0], args[1], s)
 		return
 	}
+	if operator.String() == Hint {
+		return
+	}
 	n, ok := a.arity(operator)
 	if !ok || len(args) < n || len(args) > n+1 {
 		a.lost = true

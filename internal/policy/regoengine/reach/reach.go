@@ -24,6 +24,10 @@ package reach
 
 import "github.com/open-policy-agent/opa/v1/ast"
 
+// Hint names a built-in that only narrows the loop after it. It sees nothing that
+// the loop does not, so the analysis skips it.
+const Hint = "assize.narrow"
+
 // maxSteps bounds the work on one policy; one that takes more sees everything.
 // The largest policies of our test data take nine hundred.
 const maxSteps = 20_000
