@@ -17,20 +17,10 @@ import (
 	"github.com/assize-iac/assize/internal/report"
 )
 
-const buildHelp = `Check a policy and write it as one file, a bundle that never changes.
+const buildHelp = `Compile a policy, run its tests and package it as a reproducible bundle.
 
-DIR or FILE is a policy in one of the three languages. It is checked by its
-engine first, and its tests run, if it has any; a policy that could not judge any
-plan is not built, nor one whose tests do not pass. The same policy gives the
-same bytes on every machine. For Rego, the bundle is one that opa reads, and it
-remembers how the policy is judged (docs/bundle.md). A file that is no bundle is
-never written over.
-
-  assize policy build policy/ -o policy.tar.gz
-  assize policy build policy/ --namespace aws --data exclusions/
-  assize policy check plan.json --policy policy.tar.gz
-  opa eval -b policy.tar.gz -i plan.json data.main.deny
-`
+A Rego bundle stores its data, namespaces and input shape, and opa can read it.
+An existing file is replaced only if it is an Assize bundle. See docs/bundle.md.`
 
 type buildOptions struct {
 	policies policyFlags // only what says how Rego is judged
@@ -45,9 +35,11 @@ func newPolicyBuildCmd(g *Globals) *cobra.Command {
 	var o buildOptions
 	cmd := &cobra.Command{
 		Use:   "build DIR|FILE",
-		Short: "Write a policy as one file",
-		Long:  buildHelp + exitHelp,
-		Args:  exactlyOne("policy", "assize policy build policy/ -o policy.tar.gz"),
+		Short: "Package a policy as a bundle",
+		Long:  buildHelp,
+		Example: `  assize policy build policy/ -o policy.tar.gz
+  assize policy build policy/ --namespace aws --data exclusions/`,
+		Args: exactlyOne("policy", "assize policy build policy/ -o policy.tar.gz"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			o.invocation = chosen(cmd, everyName())
 			o.runFlags = chosen(cmd, []string{"facts", "builtin-errors"})
@@ -56,7 +48,7 @@ func newPolicyBuildCmd(g *Globals) *cobra.Command {
 	}
 	o.policies.registerRego(cmd)
 	o.from.register(cmd)
-	cmd.Flags().StringVarP(&o.output, "output", "o", "", "write to `FILE`.tar.gz, by default named like the policy, in the current directory")
+	cmd.Flags().StringVarP(&o.output, "output", "o", "", "write the bundle to `FILE` (default: the policy's name with .tar.gz, in the current directory)")
 	return cmd
 }
 
@@ -154,7 +146,7 @@ func tested(g *Globals, o buildOptions, src policy.Source, how manner) error {
 func bundleName(output, path string) (string, error) {
 	if output != "" {
 		if !repo.IsBundle(output) {
-			return "", problem.New(api.Invalid, "-o %s: a bundle ends in .tar.gz or .tgz", output)
+			return "", problem.New(api.Invalid, "invalid -o %s: must end in .tar.gz or .tgz", output)
 		}
 		return output, nil
 	}
@@ -167,7 +159,7 @@ func bundleName(output, path string) (string, error) {
 		base = strings.TrimSuffix(base, filepath.Ext(base))
 	}
 	if repo.IsBundle(base) || base == string(filepath.Separator) {
-		return "", problem.New(api.Invalid, "say where the new bundle goes: -o FILE.tar.gz")
+		return "", problem.New(api.Invalid, "an output path is required: -o FILE.tar.gz")
 	}
 	return base + ".tar.gz", nil
 }

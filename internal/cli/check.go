@@ -22,23 +22,13 @@ import (
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
-const checkHelp = `Judge plans by policies and say what is denied, and why.
+const checkHelp = `Check plans against policies and report the findings, with sensitive values masked.
 
-PLAN.json is what "tofu show -json plan.out" or "terraform show -json plan.out"
-printed, a folder of such files, or - for standard input. With --show, assize runs
-that for you. Without a policy flag, the policies that assize.yaml lists for the
-current directory apply, or else those of conftest.toml (docs/rego.md).
+PLAN.json is the output of "tofu show -json" or "terraform show -json", a folder
+of such files, or - for standard input. Without a policy flag, the policies that
+assize.yaml lists for the current directory apply, or else those of conftest.toml.
 
-  assize policy check plan.json --rules rules.json
-  assize policy check --show plan.out --rego policy/ --cue limits.cue
-  tofu show -json plan.out | assize policy check - --rules rules.json --format markdown
-
-A Rego policy that gives a decision (docs/decision.md) sees where the plan came
-from; --kind, --commit and the flags after them say it.
-
-A plan holds secrets in clear: keep its JSON private. Sensitive values appear in
-no output of this command.
-`
+Exit codes: 0 passed, 1 denied, 2 could not be evaluated.`
 
 type checkOptions struct {
 	policies   policyFlags
@@ -57,8 +47,11 @@ func newPolicyCheckCmd(g *Globals) *cobra.Command {
 	var o checkOptions
 	cmd := &cobra.Command{
 		Use:   "check PLAN.json...",
-		Short: "Judge plans by policies",
-		Long:  checkHelp + exitHelp,
+		Short: "Check plans against policies",
+		Long:  checkHelp,
+		Example: `  assize policy check plan.json --rules rules.json
+  assize policy check --show plan.out --rego policy/ --cue limits.cue
+  assize policy check plans/ -p policy -d data -o json`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return runCheck(cmd.Context(), g, o, args)
 		},
@@ -68,7 +61,7 @@ func newPolicyCheckCmd(g *Globals) *cobra.Command {
 	o.from.register(cmd)
 	o.registerConftest(cmd)
 	cmd.Flags().StringVarP(&o.dir, "chdir", "C", ".", "resolve policies and assize.yaml in `DIR`")
-	cmd.Flags().StringArrayVar(&o.show, "show", nil, "judge the saved plan `PLANFILE`, by running the tool's show -json (repeatable)")
+	cmd.Flags().StringArrayVar(&o.show, "show", nil, "check the binary `PLANFILE` by running the tool's show -json (repeatable)")
 	cmd.Flags().StringVar(&o.format, "format", "text", "output format: "+formatNames(report.Formats()))
 	cmd.Flags().BoolVar(&o.failOnWarn, "fail-on-warn", false, "exit 1 when there are warnings")
 	return cmd
@@ -113,7 +106,7 @@ func runCheck(ctx context.Context, g *Globals, o checkOptions, args []string) er
 		}
 	}
 	if len(policies.Policies) == 0 {
-		return &Exit{ExitUnknown, problem.New(api.Invalid, "%s: nothing was judged", policies.EmptyReason).
+		return &Exit{ExitUnknown, problem.New(api.Invalid, "%s: nothing was evaluated", policies.EmptyReason).
 			WithHint("name one with --rules, --rego or --cue, or list one in assize.yaml whose stacks match")}
 	}
 	if o.noFail && check.Outcome == api.Failed {
@@ -128,7 +121,7 @@ func formatNamed(flag, name string, formats []report.Format) (report.Format, err
 			return f, nil
 		}
 	}
-	return report.Format{}, problem.New(api.Invalid, "%s %s is not known", flag, name).WithHint("use one of %s", formatNames(formats))
+	return report.Format{}, problem.New(api.Invalid, "invalid %s %s", flag, name).WithHint("use one of %s", formatNames(formats))
 }
 
 func formatNames(formats []report.Format) string {
@@ -197,7 +190,7 @@ func (g *Globals) readPlan(path string) ([]byte, error) {
 	}
 	raw, err := os.ReadFile(path)
 	if err != nil {
-		return nil, problem.New(api.Invalid, "%s cannot be read: %w", path, errors.Unwrap(err)).WithHint("make it readable for whoever runs assize")
+		return nil, problem.New(api.Invalid, "%s cannot be read: %w", path, errors.Unwrap(err)).WithHint("check the file's permissions")
 	}
 	return raw, nil
 }

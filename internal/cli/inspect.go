@@ -14,22 +14,18 @@ import (
 	"github.com/assize-iac/assize/internal/report/page"
 )
 
-const inspectHelp = `Show what a bundle is: its digests, how it is judged, and what is in it.
-
-The bundle is opened as strictly as for a judgement, and its policy is checked
-by this version's engine: exit code 0 says that plans can be judged by it.
-
-  assize policy inspect policy.tar.gz
-  assize policy inspect policy.tar.gz --format json
-`
+const inspectHelp = `Verify a bundle and show its digests, settings and files. The command fails if
+this version of Assize cannot compile the bundle's policy.`
 
 func newPolicyInspectCmd(g *Globals) *cobra.Command {
 	var format string
 	cmd := &cobra.Command{
 		Use:   "inspect BUNDLE",
-		Short: "Show what a bundle is",
-		Long:  inspectHelp + exitHelp,
-		Args:  exactlyOne("bundle", "assize policy inspect policy.tar.gz"),
+		Short: "Show a bundle's digests, settings and files",
+		Long:  inspectHelp,
+		Example: `  assize policy inspect policy.tar.gz
+  assize policy inspect policy.tar.gz --format json`,
+		Args: exactlyOne("bundle", "assize policy inspect policy.tar.gz"),
 		RunE: func(_ *cobra.Command, args []string) error {
 			return runInspect(g, format, args[0])
 		},
@@ -45,10 +41,10 @@ func runInspect(g *Globals, format, path string) error {
 	case "json":
 		write = func(w io.Writer, b api.Bundle) error { return page.JSON(w, b) }
 	default:
-		return problem.New(api.Invalid, "--format %s is not known", format).WithHint("use text or json")
+		return problem.New(api.Invalid, "invalid --format %s", format).WithHint("use text or json")
 	}
 	if !repo.IsBundle(path) {
-		return problem.New(api.Invalid, "%s is no bundle by its name", path).WithHint("bundles end in .tar.gz or .tgz")
+		return problem.New(api.Invalid, "%s does not have a bundle's file extension", path).WithHint("bundles end in .tar.gz or .tgz")
 	}
 	data, err := repo.ReadBundle(".", path)
 	if err != nil {

@@ -13,9 +13,11 @@ import (
 func newPolicyCmd(g *Globals) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "policy",
-		Short: "Judge plans by policies",
-		Long:  "Judge plans by policies, and print what policies are written against.\n" + exitHelp,
-		Args:  cobra.ArbitraryArgs,
+		Short: "Check plans against policies",
+		Long:  "Check plans against policies written as rules, Rego or CUE, and test and package those policies.",
+		Example: `  assize policy check plan.json --policy policy/
+  assize policy test policy/`,
+		Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
 				return cmd.Help()
@@ -51,15 +53,15 @@ func (f *policyFlags) register(cmd *cobra.Command) {
 }
 
 func (f *policyFlags) registerExceptions(cmd *cobra.Command) {
-	cmd.Flags().StringArrayVar(&f.Exceptions, "exceptions", nil, "exceptions to what policies say, JSON or YAML: `FILE` (repeatable)")
+	cmd.Flags().StringArrayVar(&f.Exceptions, "exceptions", nil, "`FILE` of policy exceptions, in JSON or YAML (repeatable)")
 }
 
 // registerRego registers the flags that say how Rego is judged.
 func (f *policyFlags) registerRego(cmd *cobra.Command) {
 	flags := cmd.Flags()
-	flags.StringArrayVarP(&f.Namespaces, "namespace", conftestShorthand(cmd, "n"), nil, "Rego package to judge, default main (repeatable)")
-	flags.BoolVar(&f.AllNamespaces, "all-namespaces", false, "judge every Rego package that has rules")
-	flags.StringArrayVarP(&f.Data, "data", conftestShorthand(cmd, "d"), nil, "documents below data for Rego: `FILE` or directory (repeatable)")
+	flags.StringArrayVarP(&f.Namespaces, "namespace", conftestShorthand(cmd, "n"), nil, "Rego package to evaluate, default main (repeatable)")
+	flags.BoolVar(&f.AllNamespaces, "all-namespaces", false, "evaluate every Rego package that has rules")
+	flags.StringArrayVarP(&f.Data, "data", conftestShorthand(cmd, "d"), nil, "JSON or YAML `FILE` or directory to load as Rego data (repeatable)")
 	flags.StringVar(&f.InputShape, "input-shape", "auto", "where Rego finds the plan in its input: auto, root, plan, tfplan or terraform")
 	flags.StringArrayVar(&f.Facts, "facts", nil, "JSON or YAML `FILE` whose keys, such as tfrun, are added to Rego's input (repeatable)")
 	flags.StringVar(&f.BuiltinErrors, "builtin-errors", "", "`MODE` for a failing Rego built-in: error blocks (default), warn reports it and continues")

@@ -21,23 +21,15 @@ import (
 	"github.com/assize-iac/assize/internal/report/trial"
 )
 
-const replayHelp = `Judge stored plans by a candidate policy beside the present one, and show what
-would change: what would newly be refused, newly pass, or could no longer be
-judged (docs/testing.md).
+const replayHelp = `Evaluate stored plans with candidate policies and with the current ones, and show
+the differences.
 
-A plan is what "tofu show -json plan.out" printed: a file, every .json file below
-a directory, or a pattern in quotes. Without --policy, the present policies are
-those of assize.yaml.
+PLANS are JSON plan files, directories or quoted globs. Without --policy, the
+current policies come from assize.yaml. The candidates replace all of them and
+get the same exceptions.
 
-  assize policy replay plans/ --candidate policy/rules-new.json
-  assize policy replay 'plans/**/*.json' --candidate new/ --policy old/
-
-The candidates stand in the place of all present policies, with the same
-exceptions.
-
-It exits with 0 when nothing would newly be refused, with 1 when something would,
-and with 2 when a plan could not be read, or not be judged by either side.
-`
+Exit codes: 0 no plan is newly denied, 1 a plan is newly denied, 2 a plan could
+not be read or evaluated.`
 
 type replayOptions struct {
 	policies  policyFlags // of the present side, how Rego is judged, and exceptions
@@ -52,7 +44,9 @@ func newPolicyReplayCmd(g *Globals) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "replay PLANS... --candidate POLICY",
 		Short: "Show what a candidate policy would change for stored plans",
-		Long:  replayHelp + exitHelp,
+		Long:  replayHelp,
+		Example: `  assize policy replay plans/ --candidate policy/rules-new.json
+  assize policy replay 'plans/**/*.json' --candidate new/ --policy old/`,
 		RunE: func(_ *cobra.Command, args []string) error {
 			if err := runReplay(g, o, args); err != nil {
 				return unknownUnlessSaid(err)
@@ -65,8 +59,8 @@ func newPolicyReplayCmd(g *Globals) *cobra.Command {
 	o.policies.registerExceptions(cmd)
 	o.from.register(cmd)
 	flags := cmd.Flags()
-	flags.StringArrayVar(&o.candidate, "candidate", nil, "the policy that is to be tried out: file or directory (repeatable)")
-	flags.StringArrayVar(&o.policies.Any, "policy", nil, "a policy that judges at present, instead of those of assize.yaml (repeatable)")
+	flags.StringArrayVar(&o.candidate, "candidate", nil, "candidate policy file or directory (repeatable)")
+	flags.StringArrayVar(&o.policies.Any, "policy", nil, "current policy to compare with, instead of those in assize.yaml (repeatable)")
 	flags.StringVarP(&o.dir, "chdir", "C", ".", "resolve plans, policies and assize.yaml in `DIR`")
 	flags.StringVar(&o.format, "format", "text", "output format: text, json")
 	return cmd
@@ -83,7 +77,7 @@ func unknownUnlessSaid(err error) error {
 
 func runReplay(g *Globals, o replayOptions, args []string) error {
 	if o.format != "text" && o.format != "json" {
-		return problem.New(api.Invalid, "--format %s is not known", o.format).WithHint("use one of text, json")
+		return problem.New(api.Invalid, "invalid --format %s", o.format).WithHint("use one of text, json")
 	}
 	if len(args) == 0 {
 		return problem.New(api.Invalid, "no plan was named").WithHint("assize policy replay plans/ --candidate policy/rules.json")
@@ -142,7 +136,7 @@ func (o *replayOptions) sides(g *Globals) (present, candidate side, err error) {
 		return nil, nil, err
 	}
 	if len(present) == 0 {
-		return nil, nil, problem.New(api.Invalid, "there is no present policy to compare with").
+		return nil, nil, problem.New(api.Invalid, "there is no current policy to compare with").
 			WithHint("name it with --policy, or list policies in assize.yaml")
 	}
 	for i := range candidate {

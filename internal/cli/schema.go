@@ -9,19 +9,19 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-const schemaHelp = `Print what policies are written against, for editors and tests.
+const schemaHelp = `Print a schema for use in editors and tests.
 
-  assize policy schema document      JSON Schema of the plan document
-  assize policy schema document.cue  its CUE definition, #Plan
-  assize policy schema rules         JSON Schema of a file of rules
-  assize policy schema decision      JSON Schema of what a decision policy may say
-`
+  document      JSON Schema of the plan document
+  document.cue  CUE definition of the plan document, #Plan
+  rules         JSON Schema of a rule file
+  decision      JSON Schema of a decision policy's result`
 
 func newPolicySchemaCmd(g *Globals) *cobra.Command {
 	return &cobra.Command{
 		Use:       "schema [document|document.cue|rules|decision]",
-		Short:     "Print the schemas of the plan document, of the rules and of decisions",
-		Long:      schemaHelp + exitHelp,
+		Short:     "Print the schema of plan documents, rules or decisions",
+		Long:      schemaHelp,
+		Example:   `  assize policy schema rules > rules.schema.json`,
 		Args:      cobra.MaximumNArgs(1),
 		ValidArgs: []string{"document", "document.cue", "rules", "decision"},
 		RunE: func(_ *cobra.Command, args []string) error {
@@ -36,7 +36,7 @@ func newPolicySchemaCmd(g *Globals) *cobra.Command {
 				"decision":     api.DecisionSchema(),
 			}[name]
 			if !ok {
-				return problem.New(api.Invalid, "there is no schema %q", name).
+				return problem.New(api.Invalid, "unknown schema %q", name).
 					WithHint("use document, document.cue, rules or decision")
 			}
 			_, err := io.WriteString(g.Out, text)

@@ -19,22 +19,13 @@ import (
 	"github.com/assize-iac/assize/internal/report/trial"
 )
 
-const testHelp = `Test policies by plans whose findings are known (docs/testing.md).
+const testHelp = `Test policies against plans with expected findings, and run their Rego tests.
 
-The plans of policy/limits.cue lie in policy/limits_test, those of a directory
-policy in policy_test: NAME.json, which "tofu show -json" printed, and NAME.want
-with a line for each finding, "deny RULE ADDRESS", nothing where the plan passes,
-or "errored". Tests in Rego, in files that end in _test.rego, run as well.
+The fixtures for policy/limits.cue are in policy/limits_test: NAME.json is a plan,
+and NAME.want lists its findings, such as "deny RULE ADDRESS". A policy needs one
+plan that is denied and one that passes. See docs/testing.md.
 
-  assize policy test policy/limits.cue
-  assize policy test policy/limits.cue --update    # write NAME.want; read the diff
-  assize policy test policy/rules.json --plans testdata/plans
-  assize policy test policy/limits.cue --mutate    # would a slip be noticed?
-  assize policy test policy/ --coverage
-
-A policy is untested until one plan is refused and one passes. One that decides
-(docs/decision.md) sees the run that --kind, --metadata and their like describe.
-`
+Exit codes: 0 passed, 1 failed or untested, 2 could not be tested.`
 
 type testOptions struct {
 	policies policyFlags // only how Rego is judged, and exceptions
@@ -52,8 +43,11 @@ func newPolicyTestCmd(g *Globals) *cobra.Command {
 	var o testOptions
 	cmd := &cobra.Command{
 		Use:   "test POLICY...",
-		Short: "Test policies by plans whose findings are known",
-		Long:  testHelp + exitHelp,
+		Short: "Test policies against plans with expected findings",
+		Long:  testHelp,
+		Example: `  assize policy test policy/limits.cue
+  assize policy test policy/limits.cue --update
+  assize policy test policy/ --mutate --coverage`,
 		RunE: func(_ *cobra.Command, args []string) error {
 			return runTest(g, o, args)
 		},
@@ -64,12 +58,12 @@ func newPolicyTestCmd(g *Globals) *cobra.Command {
 	o.from.register(cmd)
 	flags := cmd.Flags()
 	flags.StringVarP(&o.dir, "chdir", "C", ".", "resolve policies and plans in `DIR`")
-	flags.StringVar(&o.plans, "plans", "", "the plans are in `DIR`")
+	flags.StringVar(&o.plans, "plans", "", "read the test plans from `DIR`")
 	flags.StringVar(&o.format, "format", "text", "output format: text, json, junit")
-	flags.BoolVar(&o.update, "update", false, "write what the policy finds into every NAME.want")
-	flags.BoolVar(&o.coverage, "coverage", false, "say which rules and lines judged something")
-	flags.BoolVar(&o.mutate, "mutate", false, "weaken the policy in one place after the other, and report what no plan notices")
-	flags.IntVar(&o.mutants, "max-mutants", mutants, "try at most `N` ways to weaken a policy")
+	flags.BoolVar(&o.update, "update", false, "write the current findings to each NAME.want")
+	flags.BoolVar(&o.coverage, "coverage", false, "report which rules and lines were evaluated")
+	flags.BoolVar(&o.mutate, "mutate", false, "weaken the policy in one place at a time and report changes that no test detects")
+	flags.IntVar(&o.mutants, "max-mutants", mutants, "try at most `N` mutants per policy")
 	return cmd
 }
 
@@ -115,13 +109,13 @@ func runTest(g *Globals, o testOptions, paths []string) error {
 func (o *testOptions) check(paths []string) error {
 	switch {
 	case !slices.Contains([]string{"text", "json", "junit"}, o.format):
-		return problem.New(api.Invalid, "--format %s is not known", o.format).WithHint("use one of text, json, junit")
+		return problem.New(api.Invalid, "invalid --format %s", o.format).WithHint("use one of text, json, junit")
 	case len(paths) == 0:
 		return problem.New(api.Invalid, "no policy was named: nothing was tested").WithHint("assize policy test policy/rules.json")
 	case o.mutants < 1:
-		return problem.New(api.Invalid, "--max-mutants %d tries nothing", o.mutants).WithHint("leave out --mutate instead")
+		return problem.New(api.Invalid, "invalid --max-mutants %d: must be 1 or greater", o.mutants).WithHint("leave out --mutate instead")
 	case o.plans != "" && len(paths) > 1:
-		return problem.New(api.Invalid, "--plans is for one policy").WithHint("what is wanted of a plan depends on the policy; test one after the other")
+		return problem.New(api.Invalid, "--plans requires exactly one policy").WithHint("test each policy in a separate command")
 	}
 	return nil
 }
@@ -246,7 +240,7 @@ func (t *trialPolicy) run(o testOptions, path string, out *api.TestedPolicy) err
 	out.Tests = append(out.Tests, tests...)
 	switch len(read) {
 	case 0:
-		out.Untested = []string{fmt.Sprintf("no plan in %s: put one there that the policy refuses, and one that it lets pass", dir)}
+		out.Untested = []string{fmt.Sprintf("no plan in %s: add one that is denied and one that passes", dir)}
 	case len(t.fixtures): // else something has to be mended first
 		out.Untested = suite.Unproved(t.wants(), t.onlyWarns(verdicts))
 	}
@@ -274,7 +268,7 @@ func (t *trialPolicy) judge(o testOptions, dir string, read repo.Fixture, s *pol
 	}
 	if !read.HasWant {
 		return bad(problem.New(api.NotFound, "%s.want does not exist", filepath.Join(dir, read.Name)).
-			WithHint("write down what the policy should find, or let --update write what it finds and read it"))
+			WithHint("list the expected findings in it, or run with --update and review the result"))
 	}
 	want, err := suite.ParseWant(string(read.Want))
 	if err != nil {

@@ -1,12 +1,7 @@
-// Package confine does work in a child process of the same binary: with an empty
-// environment, no files, no network, no processes of its own, and limits on memory,
-// processor time, wall time and the size of the answer (docs/policy.md, rule 33).
-// Policies and specifications are programs that somebody else wrote, in languages that
-// cannot be bounded from inside.
-//
-// Whatever goes wrong in the child is an error, and nothing that it wrote but a frame
-// of the right size is handed on: a stack trace holds values of what was evaluated.
-// The package knows no work; what can be done is its caller's.
+// Package confine runs untrusted work in a child process of the same binary, with
+// an empty environment, no file or network access, and limits on memory, CPU, wall
+// time and response size. The child's standard error is never shown, because a
+// stack trace can contain secrets.
 package confine
 
 import (
@@ -98,7 +93,7 @@ func parseArguments(args []string) (work string, l Limits, err error) {
 		return "", l, err
 	}
 	if l.Memory == 0 || seconds == 0 {
-		return "", l, fmt.Errorf("a limit of zero")
+		return "", l, fmt.Errorf("limits must be greater than zero")
 	}
 	l.CPU = time.Duration(seconds) * time.Second
 	return args[1], l, nil
@@ -116,7 +111,7 @@ func (t Task) exceeded(format, bound string) error {
 
 // Improper is the error of a child whose answer is none.
 func (t Task) Improper() error {
-	return t.failed(api.Internal, "the %s process gave no proper answer", t.Words.Doing)
+	return t.failed(api.Internal, "the %s process returned an invalid response", t.Words.Doing)
 }
 
 // size writes a number of bytes as people set it.

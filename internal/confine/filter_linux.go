@@ -56,7 +56,7 @@ func filterCalls() error {
 		return fmt.Errorf("seccomp: %w", errno)
 	}
 	if failed != 0 {
-		return fmt.Errorf("seccomp: thread %d does not take the filter", failed)
+		return fmt.Errorf("seccomp: cannot apply the filter to thread %d", failed)
 	}
 	return nil
 }

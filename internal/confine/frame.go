@@ -93,7 +93,7 @@ func Decode(data []byte, into any) error {
 		return err
 	}
 	if _, err := dec.Token(); err != io.EOF {
-		return fmt.Errorf("something follows the value")
+		return fmt.Errorf("unexpected data after the JSON value")
 	}
 	return nil
 }

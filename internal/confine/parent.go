@@ -176,11 +176,11 @@ func (p *Process) verdict(err error, answered int) error {
 	case state.ExitCode() == exitCPU, !state.Exited() && state.UserTime()+state.SystemTime() >= p.limits.CPU:
 		return t.exceeded("needed more than %s of processor time", p.limits.CPU.String())
 	case state.ExitCode() == exitUnconfined:
-		return t.failed(api.Unavailable, "this system does not let a process confine itself").
+		return t.failed(api.Unavailable, "this system does not allow process sandboxing").
 			WithHint("policies in Rego and CUE, and specifications, run with limits and a seccomp filter; allow prctl, setrlimit and seccomp here")
 	default:
 		return t.failed(api.Internal, "the %s process died (%s)", t.Words.Doing, state.String()).
-			WithHint("try again; if it dies again, %s found a fault in its engine, and that is worth reporting", t.Words.Subject)
+			WithHint("try again; if it crashes again, report a bug and include %s", t.Words.Subject)
 	}
 }
 

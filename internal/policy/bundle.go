@@ -71,7 +71,7 @@ func (s Source) WithRego(o RegoOptions) (Source, error) {
 		if o.RunOptions = (RunOptions{}); o.IsZero() {
 			return s, nil
 		}
-		return Source{}, problem.New(api.Invalid, "policy %s is a bundle, which says itself how its Rego is judged", s.Path).
+		return Source{}, problem.New(api.Invalid, "policy %s is a bundle, which stores its own Rego settings", s.Path).
 			WithHint("leave out --namespace, --all-namespaces, --data and --input-shape, or name the directory that the bundle was built from")
 	}
 	if len(o.Namespaces) > 0 || o.AllNamespaces {

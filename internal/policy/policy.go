@@ -1,7 +1,6 @@
-// Package policy decides what judging a plan comes to: it runs policies
-// through their engines, turns everything that goes wrong into an errored
-// verdict, removes secrets from what they say, and composes the outcome. It
-// must not know which engines exist, nor where policies come from.
+// Package policy runs policies through their engines and builds verdicts: it turns
+// failures into errored verdicts, masks secrets and combines outcomes. It does not
+// depend on any engine or read files.
 package policy
 
 import (

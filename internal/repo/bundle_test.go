@@ -52,12 +52,12 @@ func TestReadBundle(t *testing.T) {
 		"another language":     {path: "b.tar.gz", as: api.Rego, fails: "policy b.tar.gz is a bundle of rules, not of rego"},
 		"short, in capitals":   {path: "B.TGZ"},
 		"by a link":            {path: "link.tgz"},
-		"gzip only":            {path: "b.gz", fails: "its name does not say the language"},
+		"gzip only":            {path: "b.gz", fails: "unknown file extension"},
 		"empty":                {path: "none.tgz", fails: "policy none.tgz: the bundle is damaged"},
 		"large":                {path: "large.tgz", fails: "large.tgz is larger than 64 MiB"},
 		"missing":              {path: "missing.tgz", fails: "missing.tgz does not exist"},
 		"a directory":          {path: "dir.tar.gz"},
-		"a directory with one": {path: "only", fails: "holds no policy"},
+		"a directory with one": {path: "only", fails: "contains no policy"},
 	} {
 		src, err := repo.ReadPolicyAs(dir, c.path, c.as)
 		switch {

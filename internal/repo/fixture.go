@@ -77,15 +77,15 @@ func ReadFixtures(dir, path string, must bool) ([]Fixture, error) {
 			}
 			out = append(out, f)
 		default:
-			return nil, problem.New(api.Invalid, "%s is no part of a fixture", filepath.Join(path, name)).
-				WithHint("a directory of fixtures holds plans, NAME.json, and what is wanted of each, NAME.want")
+			return nil, problem.New(api.Invalid, "%s is not a fixture file", filepath.Join(path, name)).
+				WithHint("a fixture directory can contain only plans (NAME.json) and their expected findings (NAME.want)")
 		}
 	}
 	for _, f := range out {
 		delete(wants, f.Name)
 	}
 	for stem := range wants {
-		return nil, problem.New(api.Invalid, "%s is there and %s is not", filepath.Join(path, stem+wantExt), stem+".json").
+		return nil, problem.New(api.Invalid, "%s exists, but %s is missing", filepath.Join(path, stem+wantExt), stem+".json").
 			WithHint("tofu show -json plan.out > %s", filepath.Join(path, stem+".json"))
 	}
 	return out, nil

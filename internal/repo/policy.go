@@ -48,7 +48,7 @@ func ReadPolicy(dir, path string) (policy.Source, error) {
 func ReadPolicyAs(dir, path string, lang api.Language) (policy.Source, error) {
 	if path == "" {
 		return policy.Source{}, problem.New(api.Invalid, "a policy has an empty path").
-			WithHint("name a policy file or directory; is a variable of the command line empty?")
+			WithHint("pass a policy file or directory; check for an empty shell variable")
 	}
 	full := resolve(dir, path)
 	info, err := os.Stat(full)
@@ -114,11 +114,11 @@ func readFilePolicy(src policy.Source, full string) (policy.Source, error) {
 		src.Language = lang
 	}
 	if src.Language == "" {
-		return policy.Source{}, problem.New(api.Invalid, "policy %s: its name does not say the language", src.Path).
+		return policy.Source{}, problem.New(api.Invalid, "policy %s: unknown file extension", src.Path).
 			WithHint("policies end in .json, .yaml or .yml (rules), .rego, .cue, or .tar.gz (a bundle)")
 	}
 	if lang != src.Language {
-		return policy.Source{}, problem.New(api.Invalid, "policy %s is no %s policy by its name", src.Path, src.Language).
+		return policy.Source{}, problem.New(api.Invalid, "policy %s does not have a %s file extension", src.Path, src.Language).
 			WithHint("policies end in .json, .yaml or .yml (rules), .rego, .cue, or .tar.gz (a bundle)")
 	}
 	data, err := readAtMost(full, maxPolicyBytes)
@@ -146,8 +146,8 @@ func readDirPolicy(src policy.Source, root string) (policy.Source, error) {
 		return languages[strings.ToLower(filepath.Ext(name))] != src.Language
 	})
 	if len(names) == 0 {
-		return policy.Source{}, problem.New(api.NotFound, "policy %s holds no %s file", src.Path, src.Language).
-			WithHint("a directory without a policy judges nothing; check the path")
+		return policy.Source{}, problem.New(api.NotFound, "policy %s contains no %s file", src.Path, src.Language).
+			WithHint("check the path; the directory must contain at least one policy file")
 	}
 	src.Files, err = readFiles(src.Path, root, names)
 	return src, err
@@ -164,19 +164,19 @@ func languageOf(path string, names []string) (api.Language, error) {
 	case 1:
 		return api.Language(found[0]), nil
 	case 0:
-		return "", problem.New(api.NotFound, "policy %s holds no policy", path).
+		return "", problem.New(api.NotFound, "policy %s contains no policy", path).
 			WithHint("policies end in .json, .yaml or .yml (rules), .rego, .cue, or .tar.gz (a bundle)")
 	}
-	return "", problem.New(api.Invalid, "policy %s holds policies in several languages (%s)", path, strings.Join(found, ", ")).
-		WithHint("name the files, or use --rules, --rego and --cue to say which of them to read")
+	return "", problem.New(api.Invalid, "policy %s contains policies in several languages (%s)", path, strings.Join(found, ", ")).
+		WithHint("pass the files separately, or select a language with --rules, --rego or --cue")
 }
 
 // ReadData reads documents for Rego policies: one file, or every JSON and YAML
 // file below a directory.
 func ReadData(dir, path string) ([]policy.File, error) {
 	if path == "" {
-		return nil, problem.New(api.Invalid, "a path of data is empty").
-			WithHint("name a file or directory of documents; is a variable of the command line empty?")
+		return nil, problem.New(api.Invalid, "the data path is empty").
+			WithHint("pass a JSON or YAML file or a directory; check for an empty shell variable")
 	}
 	full := resolve(dir, path)
 	info, err := os.Stat(full)
@@ -194,7 +194,7 @@ func ReadData(dir, path string) ([]policy.File, error) {
 		return languages[strings.ToLower(filepath.Ext(name))] != api.Rules
 	})
 	if len(names) == 0 {
-		return nil, problem.New(api.NotFound, "%s holds no JSON or YAML file", path).WithHint("check the path of --data")
+		return nil, problem.New(api.NotFound, "%s contains no JSON or YAML file", path).WithHint("check the path of --data")
 	}
 	return readFiles(path, full, names)
 }
@@ -203,7 +203,7 @@ func ReadData(dir, path string) ([]policy.File, error) {
 // caller to understand. A relative path is resolved in dir.
 func ReadFile(dir, path string) ([]byte, error) {
 	if path == "" {
-		return nil, problem.New(api.Invalid, "a path is empty").WithHint("is a variable of the command line empty?")
+		return nil, problem.New(api.Invalid, "a path is empty").WithHint("check for an empty shell variable")
 	}
 	data, err := readAtMost(resolve(dir, path), maxPolicyBytes)
 	if err != nil {
@@ -239,7 +239,7 @@ func (w *walk) dir(root, rel string) error {
 		return nil
 	}
 	if w.dirs++; w.dirs > maxPolicyFiles*10 {
-		return problem.New(api.TooLarge, "it holds too many directories")
+		return problem.New(api.TooLarge, "it contains too many directories")
 	}
 	w.visiting[real] = true
 	defer delete(w.visiting, real)
@@ -258,7 +258,7 @@ func (w *walk) dir(root, rel string) error {
 		switch {
 		case errors.Is(err, fs.ErrNotExist) && e.Type()&fs.ModeSymlink != 0:
 			// Whatever it is called, it may have led to a directory of policies.
-			return fmt.Errorf("%s is a link that leads nowhere", name)
+			return fmt.Errorf("%s is a broken symbolic link", name)
 		case err != nil:
 			return err
 		case info.IsDir() && e.Name() != ".git":
@@ -269,7 +269,7 @@ func (w *walk) dir(root, rel string) error {
 			w.names = append(w.names, name)
 		}
 		if len(w.names) > maxPolicyFiles*10 {
-			return problem.New(api.TooLarge, "it holds too many files")
+			return problem.New(api.TooLarge, "it contains too many files")
 		}
 	}
 	return nil
@@ -277,14 +277,14 @@ func (w *walk) dir(root, rel string) error {
 
 func readFiles(path, root string, names []string) ([]policy.File, error) {
 	if len(names) > maxPolicyFiles {
-		return nil, problem.New(api.TooLarge, "%s holds %d files, at most %d are read", path, len(names), maxPolicyFiles)
+		return nil, problem.New(api.TooLarge, "%s contains %d files; the limit is %d", path, len(names), maxPolicyFiles)
 	}
 	files := make([]policy.File, 0, len(names))
 	total := 0
 	for _, name := range names {
 		data, err := readAtMost(filepath.Join(root, filepath.FromSlash(name)), maxPolicyBytes-total)
 		if errors.Is(err, errLarge) {
-			return nil, problem.New(api.TooLarge, "%s holds more than %d MiB of policy", path, maxPolicyBytes>>20)
+			return nil, problem.New(api.TooLarge, "%s contains more than %d MiB of policy", path, maxPolicyBytes>>20)
 		}
 		if err != nil {
 			return nil, unreadable(filepath.Join(path, name), err)
@@ -300,7 +300,7 @@ func readRegular(path string) ([]byte, error) { return readAtMost(path, math.Max
 
 var (
 	errLarge     = errors.New("it is too large")
-	errIrregular = errors.New("it is no regular file")
+	errIrregular = errors.New("it is not a regular file")
 )
 
 // readAtMost never opens a pipe or a device, which might never end, and does not

@@ -75,7 +75,7 @@ func TestReadPolicy(t *testing.T) {
 		"rego, nested, sorted":  {path: "rego", lang: api.Rego, files: []string{".hidden.rego", "b.rego", "sub/a.rego"}},
 		"mixed, language said":  {path: "mixed", as: api.Rego, lang: api.Rego, files: []string{"a.rego"}},
 		"mixed":                 {path: "mixed", fails: "several languages (rego, rules)"},
-		"holds none":            {path: "none", fails: "holds no policy"},
+		"holds none":            {path: "none", fails: "contains no policy"},
 		"holds none of those":   {path: "rego", as: api.CUE, fails: "holds no cue file"},
 		"missing":               {path: "gone.cue", fails: "gone.cue does not exist"},
 		"empty":                 {path: "", fails: "empty path"},

@@ -122,13 +122,13 @@ func (c Config) explainUnmatched(s *set.Set) {
 		return
 	}
 	for _, m := range c.Misfits() {
-		s.Warnings = append(s.Warnings, fmt.Sprintf("%s: policy %s: stacks: %q matches no directory, so it binds nothing", m.File, m.Policy, m.Glob))
+		s.Warnings = append(s.Warnings, fmt.Sprintf("%s: policy %s: stacks: %q matches no directory", m.File, m.Policy, m.Glob))
 	}
 	lists := ConfigName + " lists"
 	if len(c.Outer) > 0 {
 		lists = fmt.Sprintf("%s and %s above it list", ConfigName, problem.Count(len(c.Outer), "other", "others"))
 	}
-	s.EmptyReason = fmt.Sprintf("%s %s, and none binds the stack %s", lists, problem.Count(n, "policy", "policies"), s.StackPath)
+	s.EmptyReason = fmt.Sprintf("%s %s, and none applies to the stack %s", lists, problem.Count(n, "policy", "policies"), s.StackPath)
 }
 
 // ReadExceptions reads the exception files that o names, relative to dir.

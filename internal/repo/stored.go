@@ -23,7 +23,7 @@ func StoredPlans(dir string, args []string) ([]string, error) {
 			return nil, err
 		}
 		if len(found) == 0 {
-			return nil, problem.New(api.NotFound, "%s names no plan", arg).
+			return nil, problem.New(api.NotFound, "%s matches no plan", arg).
 				WithHint("name files that `tofu show -json plan.out` printed, a directory of them, or a pattern in quotes such as 'plans/**/*.json'")
 		}
 		out = append(out, found...)
@@ -34,7 +34,7 @@ func StoredPlans(dir string, args []string) ([]string, error) {
 
 func storedPlans(dir, arg string) ([]string, error) {
 	if arg == "" {
-		return nil, problem.New(api.Invalid, "a path of plans is empty").WithHint("is a variable of the command line empty?")
+		return nil, problem.New(api.Invalid, "a plan path is empty").WithHint("check for an empty shell variable")
 	}
 	info, err := os.Stat(resolve(dir, arg))
 	if err == nil && !info.IsDir() {

@@ -49,7 +49,7 @@ func Bundle(w io.Writer, b api.Bundle) error {
 
 func builder(b api.Bundle) string {
 	if b.Evaluator == "" {
-		return "opa build; nothing says what checked it"
+		return "opa build; evaluator unknown"
 	}
 	return "assize, checked by " + b.Evaluator
 }

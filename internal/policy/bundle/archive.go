@@ -104,7 +104,7 @@ func unpack(data []byte) ([]entry, error) {
 		out = append(out, entry{path: name, data: body})
 	}
 	if rest := raw[len(raw)-r.Len():]; len(bytes.Trim(rest, "\x00")) > 0 {
-		return nil, problem.New(api.Invalid, "something follows the end of the bundle's archive")
+		return nil, problem.New(api.Invalid, "unexpected data after the end of the bundle's archive")
 	}
 	sorted := append([]entry(nil), out...)
 	sortEntries(sorted)
@@ -139,21 +139,21 @@ func checkHeader(h *tar.Header, name string) error {
 		return checkName(name)
 	}
 	if kind := kindOf(h.Typeflag); kind != "" {
-		return problem.New(api.Invalid, "the bundle holds %q, which is %s", name, kind).
-			WithHint("a bundle holds regular files; make it with `assize policy build` or `opa build`")
+		return problem.New(api.Invalid, "the bundle contains %q, which is %s", name, kind).
+			WithHint("a bundle can contain only regular files; create it with `assize policy build` or `opa build`")
 	}
 	if err := checkName(name); err != nil {
 		return err
 	}
 	for _, record := range slices.Sorted(maps.Keys(h.PAXRecords)) {
 		if record != "path" {
-			return problem.New(api.Invalid, "the bundle holds %q with the extended attribute %q", name, record).
-				WithHint("make it with `assize policy build` or `opa build`")
+			return problem.New(api.Invalid, "the bundle contains %q with the extended attribute %q", name, record).
+				WithHint("create it with `assize policy build` or `opa build`")
 		}
 	}
 	if h.Linkname != "" || h.Format != tar.FormatUSTAR && h.Format != tar.FormatPAX {
-		return problem.New(api.Invalid, "the bundle holds %q in a form of tar that is not read", name).
-			WithHint("make it with `assize policy build` or `opa build`")
+		return problem.New(api.Invalid, "the bundle contains %q in an unsupported tar format", name).
+			WithHint("create it with `assize policy build` or `opa build`")
 	}
 	return nil
 }
@@ -172,10 +172,10 @@ func kindOf(typeflag byte) string {
 	case tar.TypeFifo:
 		return "a pipe"
 	}
-	return "no regular file"
+	return "not a regular file"
 }
 
 func broken(format string, err error) error {
 	return problem.New(api.Invalid, "the bundle is damaged: reading %s: %w", format, err).
-		WithHint("a bundle is a .tar.gz that `assize policy build` or `opa build` wrote; was it copied whole?")
+		WithHint("check that the file is a complete .tar.gz from `assize policy build` or `opa build`")
 }

@@ -1,11 +1,6 @@
-// Package bundle decides what one file that holds a whole policy looks like: a
-// tar archive in gzip, with a manifest, in OPA's bundle format where the policy
-// is Rego. The same policy always gives the same bytes, and only those bytes
-// are a bundle of Assize (docs/bundle.md).
-//
-// It is bytes in and a policy out. It must not know where bundles lie, what a
-// language means, or whether what a manifest says of Rego is true: that last
-// question is for the engine, in its confinement.
+// Package bundle builds and verifies reproducible policy archives, and reads those
+// from `opa build` (docs/bundle.md). It works in memory and does not compile
+// policies.
 package bundle
 
 import (
@@ -109,7 +104,7 @@ func spelled(src policy.Source, data []byte) error {
 		return err
 	}
 	if !bytes.Equal(again, data) {
-		return problem.New(api.Invalid, "this is not how assize writes a bundle: it was packed again, or changed").
+		return problem.New(api.Invalid, "the bundle was repacked or modified after assize built it").
 			WithHint("use the file that `assize policy build` wrote, or build it again from its sources")
 	}
 	return nil
@@ -119,12 +114,12 @@ func spelled(src policy.Source, data []byte) error {
 func contents(src policy.Source) ([]entry, error) {
 	isRego := src.Language == api.Rego
 	if len(src.Files) == 0 || src.Bundle == nil || (src.Bundle.OPA != nil) != isRego || !isRego && !src.Rego.IsZero() {
-		return nil, problem.New(api.Internal, "a bundle is built from a policy that an engine has accepted")
+		return nil, problem.New(api.Internal, "the policy must be compiled before it is bundled")
 	}
 	var out []entry
 	for _, f := range src.Files {
 		if !holds(src.Language, f.Name) {
-			return nil, problem.New(api.Invalid, "a %s bundle cannot hold the file %q", src.Language, f.Name).
+			return nil, problem.New(api.Invalid, "a %s bundle cannot contain the file %q", src.Language, f.Name).
 				WithHint("%s policies end in %s, in lower case", src.Language, strings.Join(extensions(src.Language), ", "))
 		}
 		out = append(out, entry{path: f.Name, data: f.Data})
@@ -151,7 +146,7 @@ func checkEntries(entries []entry) error {
 			return err
 		}
 		if i > 0 && entries[i-1].path == e.path {
-			return problem.New(api.Invalid, "the bundle holds %q twice", e.path)
+			return problem.New(api.Invalid, "the bundle contains %q twice", e.path)
 		}
 	}
 	return nil
@@ -190,5 +185,5 @@ func tooLarge() error {
 }
 
 func tooMany() error {
-	return problem.New(api.TooLarge, "the bundle holds more than %d files", maxEntries)
+	return problem.New(api.TooLarge, "the bundle contains more than %d files", maxEntries)
 }

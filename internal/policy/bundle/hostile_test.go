@@ -162,11 +162,11 @@ func TestHostile(t *testing.T) {
 		"dot slash":       {named("./x.rego"), "empty step, or one of . and .."},
 		"empty step":      {named("a//x.rego"), "empty step, or one of . and .."},
 		"absolute":        {named("//etc/x.rego"), "is absolute"},
-		"absolute file":   {named("/etc/passwd"), `holds "etc/passwd", which is no part of a policy`},
-		"backslash":       {named(`..\x.rego`), "holds a backslash"},
+		"absolute file":   {named("/etc/passwd"), `holds "etc/passwd", which is not a policy file`},
+		"backslash":       {named(`..\x.rego`), "contains a backslash"},
 		"drive":           {named("C:/x.rego"), "begins with a drive letter"},
 		"drive, relative": {named("c:x.rego"), "begins with a drive letter"},
-		"device path":     {named(`\\?\C:\x.rego`), "holds a backslash"},
+		"device path":     {named(`\\?\C:\x.rego`), "contains a backslash"},
 		"trailing slash":  {func(t testing.TB) []byte { return patched(t, "x.rego/") }, "ends in a slash"},
 		"two slashes":     {func(t testing.TB) []byte { return patched(t, "x.rego//") }, "ends in a slash"},
 		"empty":           {func(t testing.TB) []byte { return patched(t, "") }, "without a name"},
@@ -205,10 +205,10 @@ func TestHostile(t *testing.T) {
 		"nothing":   {func(testing.TB) []byte { return nil }, "is damaged"},
 		"no gzip":   {func(testing.TB) []byte { return []byte("package main") }, "is damaged"},
 		"no tar":    {func(t testing.TB) []byte { return zip(t, []byte(strings.Repeat("package main\n", 99))) }, "is damaged"},
-		"no member": {func(t testing.TB) []byte { return zip(t, tarball(t)) }, "holds no policy"},
+		"no member": {func(t testing.TB) []byte { return zip(t, tarball(t)) }, "contains no policy"},
 		"no policy": {func(t testing.TB) []byte {
 			return zip(t, tarball(t, regular("/.manifest", manifest), regular("/data.json", "{}")))
-		}, "holds no policy"},
+		}, "contains no policy"},
 		"truncated":       {func(t testing.TB) []byte { b := named("x.rego")(t); return b[:len(b)-9] }, "is damaged"},
 		"without its sum": {func(t testing.TB) []byte { b := named("x.rego")(t); return b[:len(b)-8] }, "is damaged"},
 		"tar cut short": {func(t testing.TB) []byte {
@@ -225,24 +225,24 @@ func TestHostile(t *testing.T) {
 		"packed large":     {func(testing.TB) []byte { return make([]byte, 64<<20+1) }, "larger than 64 MiB"},
 		"many members":     {crowd, "more than 5000 files"},
 		"packed inside":    {func(t testing.TB) []byte { return zip(t, named("x.rego")(t)) }, "is damaged"},
-		"another file":     {of(regular("README.md", "")), `holds "README.md", which is no part of a policy`},
+		"another file":     {of(regular("README.md", "")), `holds "README.md", which is not a policy file`},
 
 		// What OPA's format has besides.
 		"WebAssembly":       {of(regular("/policy.wasm", "\x00asm")), "compiled policy (policy.wasm)"},
 		"named WebAssembly": {of(regular("/.manifest", `{"wasm": [{"entrypoint": "main/deny", "module": "/policy.wasm"}]}`)), "compiled policy (.manifest"},
 		"plan":              {of(regular("/plan.json", "{}")), "compiled policy (plan.json)"},
 		"binary plan":       {of(regular("/plan.pb", "")), "compiled policy (plan.pb)"},
-		"binary manifest":   {of(regular("/.manifest.pb", "")), `holds ".manifest.pb", which is no part of a policy`},
-		"manifest below":    {of(regular("/a/.manifest", "{}")), `holds "a/.manifest", which is no part of a policy`},
-		"named manifest":    {of(regular("/x.manifest", "{}")), `holds "x.manifest", which is no part of a policy`},
+		"binary manifest":   {of(regular("/.manifest.pb", "")), `holds ".manifest.pb", which is not a policy file`},
+		"manifest below":    {of(regular("/a/.manifest", "{}")), `holds "a/.manifest", which is not a policy file`},
+		"named manifest":    {of(regular("/x.manifest", "{}")), `holds "x.manifest", which is not a policy file`},
 		"signature":         {of(regular("/.signatures.json", "{}")), "signatures are not verified"},
 		"old signature":     {of(regular("/signatures.json", "{}")), "signatures are not verified"},
 		"delta":             {of(regular("/patch.json", "{}")), "delta bundle"},
-		"data elsewhere":    {of(regular("/a/data.json", "{}")), `holds "a/data.json", which is no part of a policy`},
-		"data in YAML":      {of(regular("/data.yaml", "")), `holds "data.yaml", which is no part of a policy`},
-		"kept data":         {of(regular(".assize/data/0000", "")), `holds ".assize/data/0000", which is no part of a policy`},
-		"module among kept": {of(regular(".assize/x.rego", "")), `holds ".assize/x.rego", which is no part of a policy`},
-		"another case":      {of(regular("X.REGO", module)), `holds "X.REGO", which is no part of a policy`},
+		"data elsewhere":    {of(regular("/a/data.json", "{}")), `holds "a/data.json", which is not a policy file`},
+		"data in YAML":      {of(regular("/data.yaml", "")), `holds "data.yaml", which is not a policy file`},
+		"kept data":         {of(regular(".assize/data/0000", "")), `holds ".assize/data/0000", which is not a policy file`},
+		"module among kept": {of(regular(".assize/x.rego", "")), `holds ".assize/x.rego", which is not a policy file`},
+		"another case":      {of(regular("X.REGO", module)), `holds "X.REGO", which is not a policy file`},
 		"manifest is none":  {of(regular("/.manifest", "{")), "manifest cannot be read"},
 		"manifest and more": {of(regular("/.manifest", manifest+manifest)), "manifest cannot be read"},
 		"unknown field":     {of(regular("/.manifest", `{"revisions": ""}`)), "manifest cannot be read"},
@@ -250,7 +250,7 @@ func TestHostile(t *testing.T) {
 		// A bundle of Assize that was changed.
 		"packed again":       {changed(func(m []member) []member { return m }), "not how assize writes a bundle"},
 		"another order":      {changed(func(m []member) []member { slices.Reverse(m); return m }), "not how assize writes a bundle"},
-		"another module":     {edited("package lib", "package lab"), `"lib/v0.rego" is not the file that its manifest lists`},
+		"another module":     {edited("package lib", "package lab"), `"lib/v0.rego" does not match its manifest entry`},
 		"another manifest":   {edited("1.22.3", "1.22.4"), "not how assize writes a bundle"},
 		"another option":     {edited("tfplan", "rfplan"), "says that its policy is"},
 		"another data name":  {edited("teams/b.yml", "xeams/b.yml"), "says that its policy is"},
@@ -263,16 +263,16 @@ func TestHostile(t *testing.T) {
 		"a file more":        {changed(func(m []member) []member { return append(m, regular("x.rego", module)) }), `holds "x.rego", which its manifest does not list`},
 		"a file less": {changed(func(m []member) []member {
 			return slices.DeleteFunc(m, func(m member) bool { return m.Name == "main.rego" })
-		}), `lists "main.rego", which is not there`},
+		}), `lists "main.rego", which is missing`},
 		"documents less": {changed(func(m []member) []member {
 			return slices.DeleteFunc(m, func(m member) bool { return m.Name == "data.json" })
-		}), `lists "data.json", which is not there`},
-		"a list with a hole":   {listOf(func(s string) string { return strings.Replace(s, `"path": "main.rego"`, `"path": "mail.rego"`, 1) }), `lists "mail.rego", which is not there`},
-		"a list of another":    {listOf(func(s string) string { return strings.Replace(s, `"size": 13`, `"size": 14`, 1) }), "is not the file that its manifest lists"},
-		"without metadata":     {listOf(func(s string) string { return strings.Replace(s, `"assize"`, `"assise"`, 1) }), `holds ".assize/data/0000", which is no part of a policy`},
+		}), `lists "data.json", which is missing`},
+		"a list with a hole":   {listOf(func(s string) string { return strings.Replace(s, `"path": "main.rego"`, `"path": "mail.rego"`, 1) }), `lists "mail.rego", which is missing`},
+		"a list of another":    {listOf(func(s string) string { return strings.Replace(s, `"size": 13`, `"size": 14`, 1) }), "does not match its manifest entry"},
+		"without metadata":     {listOf(func(s string) string { return strings.Replace(s, `"assize"`, `"assise"`, 1) }), `holds ".assize/data/0000", which is not a policy file`},
 		"empty metadata":       {of(regular("/.manifest", `{"metadata": {"assize": null}}`)), `format ""`},
 		"no evaluator":         {of(regular("/.manifest", `{"metadata": {"assize": {"format": "assize.policy.bundle/v1"}}}`)), "does not say what checked"},
-		"list with duplicates": {listOf(doubled), "which is not there"},
+		"list with duplicates": {listOf(doubled), "which is missing"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

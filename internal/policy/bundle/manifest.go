@@ -19,7 +19,7 @@ func manifestText(src policy.Source, entries []entry) ([]byte, error) {
 	kept.Rego = restored(options(src.Rego))
 	kept.Rego.Data = src.Rego.Data
 	if kept.Digest() != src.Digest() {
-		return nil, problem.New(api.Internal, "a bundle has no place for an option of this policy")
+		return nil, problem.New(api.Internal, "the bundle format cannot store one of this policy's options")
 	}
 	m := api.BundleManifest{Revision: src.Digest()}
 	facts := &m.Metadata.Assize
@@ -80,7 +80,7 @@ func decode(text []byte, into any) error {
 	dec.DisallowUnknownFields()
 	err := dec.Decode(into)
 	if err == nil && len(bytes.TrimSpace(text[dec.InputOffset():])) > 0 {
-		err = fmt.Errorf("something follows the value")
+		err = fmt.Errorf("unexpected data after the JSON value")
 	}
 	if err != nil {
 		return problem.New(api.Invalid, "the bundle's manifest cannot be read: %w", err).
@@ -100,7 +100,7 @@ func openOurs(text []byte, files []entry) (src policy.Source, m api.BundleManife
 			WithHint("open it with the version of assize that wrote it, or build it again from its sources")
 	}
 	if facts.Evaluator == "" {
-		return src, m, problem.New(api.Invalid, "the bundle does not say what checked its policy")
+		return src, m, problem.New(api.Invalid, "the bundle's manifest has no evaluator")
 	}
 	if err := listed(facts.Files, files); err != nil {
 		return src, m, err
@@ -126,11 +126,11 @@ func openOurs(text []byte, files []entry) (src policy.Source, m api.BundleManife
 		}
 	}
 	if len(src.Files) == 0 {
-		return src, m, problem.New(api.Invalid, "the bundle holds no policy")
+		return src, m, problem.New(api.Invalid, "the bundle contains no policy")
 	}
 	if got := src.Digest(); got != facts.Policy || got != m.Revision {
-		return src, m, problem.New(api.Invalid, "the bundle says that its policy is %s, and its files are %s", policy.Short(facts.Policy), policy.Short(got)).
-			WithHint("somebody changed it after it was built; build it again from its sources")
+		return src, m, problem.New(api.Invalid, "the manifest has the policy digest %s, but the files have %s", policy.Short(facts.Policy), policy.Short(got)).
+			WithHint("the bundle was modified; rebuild it from its sources")
 	}
 	return src, m, nil
 }
@@ -145,17 +145,17 @@ func listed(want []api.BundleFile, files []entry) error {
 		e, ok := have[f.Path]
 		delete(have, f.Path)
 		if !ok {
-			return changed("its manifest lists %q, which is not there", f.Path)
+			return changed("its manifest lists %q, which is missing", f.Path)
 		}
 		if f.Digest != digest(e.data) || f.Size != len(e.data) {
-			return changed("%q is not the file that its manifest lists", f.Path)
+			return changed("%q does not match its manifest entry", f.Path)
 		}
 	}
 	for _, path := range slices.Sorted(maps.Keys(have)) {
-		return changed("it holds %q, which its manifest does not list", path)
+		return changed("it contains %q, which its manifest does not list", path)
 	}
 	if !slices.IsSortedFunc(want, func(a, b api.BundleFile) int { return strings.Compare(a.Path, b.Path) }) {
-		return changed("its manifest lists the files in another order")
+		return changed("the file list in its manifest is not sorted")
 	}
 	return nil
 }

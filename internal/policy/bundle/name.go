@@ -19,12 +19,12 @@ const maxName = 1024
 func checkName(name string) error {
 	switch {
 	case name == "":
-		return problem.New(api.Invalid, "the bundle holds a file without a name")
+		return problem.New(api.Invalid, "the bundle contains a file without a name")
 	case len(name) > maxName:
-		return problem.New(api.Invalid, "the bundle holds a file whose name has %d bytes, at most %d are read", len(name), maxName)
+		return problem.New(api.Invalid, "the bundle contains a file whose name has %d bytes; the limit is %d", len(name), maxName)
 	}
 	if why := wrong(name); why != "" {
-		return problem.New(api.Invalid, "the bundle holds a file %q, whose name %s", name, why)
+		return problem.New(api.Invalid, "the bundle contains a file %q, whose name %s", name, why)
 	}
 	return nil
 }
@@ -35,9 +35,9 @@ func wrong(name string) string {
 	case !utf8.ValidString(name):
 		return "is not UTF-8"
 	case strings.ContainsFunc(name, unprintable):
-		return "holds a character that cannot be seen"
+		return "contains a non-printable character"
 	case strings.Contains(name, `\`):
-		return "holds a backslash"
+		return "contains a backslash"
 	case strings.HasPrefix(name, "/"):
 		return "is absolute"
 	case len(name) > 1 && name[1] == ':':
@@ -45,7 +45,7 @@ func wrong(name string) string {
 	case strings.HasSuffix(name, "/"):
 		return "ends in a slash"
 	case !fs.ValidPath(name) || name == ".":
-		return "has an empty step, or one of . and .."
+		return "has an empty, . or .. path segment"
 	}
 	return ""
 }

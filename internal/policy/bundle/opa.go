@@ -29,7 +29,7 @@ func openOPA(text []byte, files []entry) (src policy.Source, m api.BundleManifes
 			return src, m, err
 		}
 		if len(opa.Wasm) > 0 {
-			return src, m, compiled(".manifest names modules of WebAssembly")
+			return src, m, compiled(".manifest lists WebAssembly modules")
 		}
 	}
 	src = policy.Source{Language: api.Rego, Bundle: &policy.Bundle{
@@ -46,8 +46,8 @@ func openOPA(text []byte, files []entry) (src policy.Source, m api.BundleManifes
 		}
 	}
 	if len(src.Files) == 0 {
-		return src, m, problem.New(api.Invalid, "the bundle holds no policy").
-			WithHint("`assize policy build` writes bundles of policies in any of the three languages; `opa build` of Rego")
+		return src, m, problem.New(api.Invalid, "the bundle contains no policy").
+			WithHint("create the bundle with `assize policy build`, or with `opa build` for Rego")
 	}
 	m = api.BundleManifest{Revision: opa.Revision, Roots: opa.Roots, RegoVersion: opa.RegoVersion, FileRegoVersions: opa.FileRegoVersions}
 	m.Metadata.Assize = api.BundleFacts{Language: api.Rego, Policy: src.Digest(), Files: list(files)}
@@ -63,13 +63,13 @@ func foreign(name string) error {
 	case base == "policy.wasm", base == "plan.json", base == "plan.pb":
 		return compiled(name)
 	case base == "patch.json":
-		return problem.New(api.Invalid, "the bundle is a delta bundle (%q): it changes a policy and is none", name)
+		return problem.New(api.Invalid, "the bundle is a delta bundle (%q), which is not supported", name)
 	}
-	return problem.New(api.Invalid, "the bundle holds %q, which is no part of a policy", name).
+	return problem.New(api.Invalid, "the bundle contains %q, which is not a policy file", name).
 		WithHint("make it with `opa build`, which puts all documents into one data.json, or with `assize policy build`")
 }
 
 func compiled(what string) error {
-	return problem.New(api.Invalid, "the bundle holds a compiled policy (%s): only Rego is judged", what).
+	return problem.New(api.Invalid, "the bundle contains a compiled policy (%s): only Rego source is supported", what).
 		WithHint("build it with `opa build --target rego`")
 }

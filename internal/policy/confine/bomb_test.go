@@ -142,7 +142,7 @@ func trespass(what string) any {
 		return err
 	case "exec":
 		cmd := exec.Command("/bin/true")
-		cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stderr, os.Stderr // or /dev/null, which is not there
+		cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stderr, os.Stderr // or /dev/null, which is missing
 		return cmd.Run()
 	case "replace":
 		return syscall.Exec("/proc/self/exe", []string{"x"}, nil)

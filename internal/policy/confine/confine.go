@@ -1,10 +1,6 @@
-// Package confine is a policy.Engine that runs another one in a confined child
-// process (internal/confine; docs/policy.md, rule 33). Rego and CUE cannot be
-// bounded from inside.
-//
-// Whatever goes wrong in the child, a panic included, is an error, and nothing
-// that it wrote but a well-formed verdict is shown. The package knows no language;
-// the engines are its caller's.
+// Package confine runs a policy engine in pooled, sandboxed child processes,
+// because Rego and CUE cannot limit their own memory or time. Any failure in a
+// child is an error, and only a validated response is passed on.
 package confine
 
 import (
@@ -27,9 +23,9 @@ type Limits = confine.Limits
 
 // judging says what went wrong with a policy.
 var judging = confine.Words{
-	Do: "judge", Doing: "judging", Subject: "the policy", Answer: "the verdict",
-	LessWork: "look for lists that the policy generates, loops inside loops, and alternatives that multiply; or judge a smaller plan",
-	LessSaid: "the policy says too much: let it report each violation once, without the values it looked at",
+	Do: "evaluate", Doing: "evaluation", Subject: "the policy", Answer: "the verdict",
+	LessWork: "look for large generated lists, nested loops and combinations of many disjunctions, or check a smaller plan",
+	LessSaid: "report each violation once, and leave large values out of the findings",
 }
 
 // An Engine runs inner in child processes.
@@ -156,7 +152,7 @@ func (e *Engine) Query(expression string, document []byte) ([]byte, error) {
 	return a.Value, err
 }
 
-const lessOfQuery = "ask for less: look for loops inside loops, and for alternatives that multiply"
+const lessOfQuery = "simplify the query: look for nested loops and combinations of many disjunctions"
 
 // Pack implements [policy.Packer] for an inner engine that does. It runs here,
 // not in a child: what it reads, Check has just read within the limits.

@@ -119,7 +119,7 @@ func TestBombs(t *testing.T) {
 			if took := time.Since(start); took > limits.Wall+time.Second {
 				t.Errorf("took %v", took)
 			}
-			if v.Outcome != api.Errored || !strings.HasPrefix(v.Error, "could not judge: the policy ") {
+			if v.Outcome != api.Errored || !strings.HasPrefix(v.Error, "could not evaluate: the policy ") {
 				t.Errorf("%s: %s %v", v.Outcome, v.Error, v.Findings)
 			}
 		})

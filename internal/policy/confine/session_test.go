@@ -35,15 +35,15 @@ func named(t *testing.T, name string) *plan.Plan {
 func TestSession(t *testing.T) {
 	t.Parallel()
 	for deed, want := range map[string]string{
-		"exit":            "could not judge: the judging process gave no proper answer",
-		"memory":          "could not judge: the policy needed more than 256 MiB of memory",
-		"cpu":             "could not judge: the policy needed more than 1s of processor time",
-		"sleep":           "could not judge: the policy took more than 2s",
+		"exit":            "could not evaluate: the evaluation process returned an invalid response",
+		"memory":          "could not evaluate: the policy needed more than 256 MiB of memory",
+		"cpu":             "could not evaluate: the policy needed more than 1s of processor time",
+		"sleep":           "could not evaluate: the policy took more than 2s",
 		"panic":           "the bomb engine panicked",
-		"panic elsewhere": "could not judge: the judging process died (exit status 2)",
-		"giant":           "could not judge: the verdict is larger than 8 MiB",
-		"no level":        "could not judge: the judging process gave no proper answer",
-		"two answers":     "could not judge: the judging process gave no proper answer",
+		"panic elsewhere": "could not evaluate: the evaluation process died (exit status 2)",
+		"giant":           "could not evaluate: the verdict is larger than 8 MiB",
+		"no level":        "could not evaluate: the evaluation process returned an invalid response",
+		"two answers":     "could not evaluate: the evaluation process returned an invalid response",
 	} {
 		t.Run(deed, func(t *testing.T) {
 			t.Parallel()

@@ -40,9 +40,9 @@ func TestTests(t *testing.T) {
 		}
 	}
 	for test, want := range map[string]string{
-		"test_x if count(numbers.range(1, 1000000000)) == 0":         "could not judge: the policy needed more than",
-		"test_x if http.send({\"method\": \"get\", \"url\": \"x\"})": "could not judge: http.send is not allowed",
-		"test_x if": "could not judge: ",
+		"test_x if count(numbers.range(1, 1000000000)) == 0":         "could not evaluate: the policy needed more than",
+		"test_x if http.send({\"method\": \"get\", \"url\": \"x\"})": "could not evaluate: http.send is not allowed",
+		"test_x if": "could not evaluate: ",
 	} {
 		if _, err := policy.Test(engines, with(test)); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%s: %v", test, err)

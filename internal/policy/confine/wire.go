@@ -94,26 +94,26 @@ func (a answer) verdict(err error) (api.Verdict, error) {
 func (a answer) validate(op string) error {
 	if a.Error != nil {
 		if a.Verdict != nil || len(a.Findings)+len(a.Tests)+len(a.Lines)+len(a.Value) > 0 || a.Error.Message == "" || !slices.Contains(api.Codes(), a.Error.Code) {
-			return fmt.Errorf("an error that is none")
+			return fmt.Errorf("malformed error")
 		}
 		return nil
 	}
 	if (a.Verdict != nil) != (op == opJudge) || op != opJudge && len(a.Findings) > 0 || op != opTest && len(a.Tests) > 0 || op != opCover && len(a.Lines) > 0 || (len(a.Value) > 0) != (op == opQuery) {
-		return fmt.Errorf("an answer to another question")
+		return fmt.Errorf("response does not match the request")
 	}
 	for _, t := range a.Tests {
 		if !slices.Contains([]api.Outcome{api.Passed, api.Failed, api.Errored, api.Skipped}, t.Outcome) {
-			return fmt.Errorf("an outcome that is none")
+			return fmt.Errorf("invalid outcome")
 		}
 	}
 	for _, f := range a.Findings {
 		// A level that nobody knows would block nothing.
 		if f.Level != api.Deny && f.Level != api.Warn {
-			return fmt.Errorf("a level that is none")
+			return fmt.Errorf("invalid level")
 		}
 	}
 	if a.Verdict != nil && !slices.Contains([]api.Outcome{"", api.Passed, api.Failed, api.Errored}, a.Verdict.Outcome) {
-		return fmt.Errorf("an outcome that is none")
+		return fmt.Errorf("invalid outcome")
 	}
 	return nil
 }

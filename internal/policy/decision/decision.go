@@ -1,9 +1,5 @@
-// Package decision decides whether what a policy gave is a decision: exactly
-// the object of seed 000, "Result contract", within every bound
-// (docs/decision.md, rule 6). What is not is an error, never fewer findings.
-//
-// It must not know how a decision came about, nor what the plan holds: no error
-// quotes a value.
+// Package decision validates the result of a decision policy and converts it into
+// findings (docs/decision.md).
 package decision
 
 import (
@@ -41,19 +37,19 @@ const (
 func Read(decision any) ([]api.Finding, error) {
 	object, ok := decision.(map[string]any)
 	if !ok {
-		return nil, invalid("it is no object")
+		return nil, invalid("it must be an object")
 	}
 	// First, for JSON has another text in place of what is no UTF-8, and two
 	// decisions would look the same.
 	if !isText(decision) {
-		return nil, invalid("it holds text that is no UTF-8")
+		return nil, invalid("it contains invalid UTF-8")
 	}
 	list, ok := object["findings"].([]any)
 	if !ok {
-		return nil, invalid("findings is missing, or no list")
+		return nil, invalid("findings is missing or not a list")
 	}
 	if len(object) > 1 {
-		return nil, invalid("it has an unknown field beside findings")
+		return nil, invalid("it has an unknown field other than findings")
 	}
 	if len(list) > MaxFindings {
 		return nil, tooLarge("it has more than %d findings", MaxFindings)
@@ -86,7 +82,7 @@ func read(at string, element any) (api.Finding, error) {
 	f := api.Finding{Level: api.Deny}
 	object, ok := element.(map[string]any)
 	if !ok {
-		return f, invalid("%s is no object", at)
+		return f, invalid("%s must be an object", at)
 	}
 	known := 0
 	for _, field := range []struct {
@@ -107,7 +103,7 @@ func read(at string, element any) (api.Finding, error) {
 		case !there && !field.required:
 			continue
 		case !isString:
-			return f, invalid("%s.%s is missing, or no string", at, field.name)
+			return f, invalid("%s.%s is missing or not a string", at, field.name)
 		case length < field.least:
 			return f, invalid("%s.%s is empty", at, field.name)
 		case length > field.most:
@@ -118,7 +114,7 @@ func read(at string, element any) (api.Finding, error) {
 	}
 	if value, there := object["details"]; there {
 		if f.Details, ok = value.(map[string]any); !ok {
-			return f, invalid("%s.details is no object", at)
+			return f, invalid("%s.details must be an object", at)
 		}
 		if err := checkDetails(at+".details", f.Details); err != nil {
 			return f, err
@@ -161,7 +157,7 @@ func checkShape(at string, v any, depth int) error {
 		return nil
 	}
 	if depth > MaxDetailsDepth {
-		return tooLarge("%s has more than %d objects and lists inside each other", at, MaxDetailsDepth)
+		return tooLarge("%s has more than %d levels of nesting", at, MaxDetailsDepth)
 	}
 	for _, e := range below {
 		if err := checkShape(at, e, depth+1); err != nil {
@@ -208,10 +204,10 @@ func size(v any) int {
 const hint = "docs/decision.md lists the fields and bounds of a decision; `assize policy schema decision` prints its JSON Schema"
 
 func invalid(format string, args ...any) error {
-	return problem.New(api.Invalid, "could not judge: the decision is malformed: "+format, args...).WithHint(hint)
+	return problem.New(api.Invalid, "could not evaluate: the decision is malformed: "+format, args...).WithHint(hint)
 }
 
 func tooLarge(format string, args ...any) error {
-	return problem.New(api.TooLarge, "could not judge: the decision is too large: "+format, args...).
-		WithHint("let the policy report each violation once and shortly; " + hint)
+	return problem.New(api.TooLarge, "could not evaluate: the decision is too large: "+format, args...).
+		WithHint("report each violation once, with a short message; " + hint)
 }

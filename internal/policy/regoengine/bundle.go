@@ -49,7 +49,7 @@ func (p bundleContents) describe() (*policy.OPA, error) {
 	enc := json.NewEncoder(&text)
 	enc.SetEscapeHTML(false)
 	if err := enc.Encode(p.Data); err != nil {
-		return nil, problem.New(api.Invalid, "could not judge: the documents below data are no JSON: %w", err)
+		return nil, problem.New(api.Invalid, "could not evaluate: data cannot be encoded as JSON: %w", err)
 	}
 	out.Data = text.Bytes()
 	return out, nil
@@ -102,19 +102,19 @@ func (p bundleContents) verify(b *policy.Bundle) error {
 		return p.holds(b.OPA)
 	}
 	if b.OPA.Capabilities != p.Capabilities {
-		return problem.New(api.Invalid, "could not judge: the bundle was checked with the built-ins %s, and this build allows others (%s)",
+		return problem.New(api.Invalid, "could not evaluate: the bundle was checked with the built-ins %s, and this build allows others (%s)",
 			policy.Short(b.OPA.Capabilities), policy.Short(p.Capabilities)).
-			WithHint("build the bundle again with this version of assize, which checks the policy anew")
+			WithHint("rebuild the bundle with this version of assize")
 	}
 	truth, err := p.describe()
 	if err != nil {
 		return err
 	}
 	if !bytes.Equal(b.OPA.Data, truth.Data) {
-		return contradiction("data.json does not hold what the bundle's files of --data hold")
+		return contradiction("data.json does not match the bundle's --data files")
 	}
 	if !reflect.DeepEqual(b.OPA, truth) {
-		return contradiction("its manifest states other roots or versions of Rego than its files have")
+		return contradiction("the roots or Rego versions in its manifest do not match its files")
 	}
 	return nil
 }
@@ -137,11 +137,11 @@ func (p bundleContents) holds(claim *policy.OPA) error {
 		}
 		said, err := m.RegoVersionForFile("/" + name)
 		if err != nil {
-			return contradiction("its manifest says of %s: %v", name, err)
+			return contradiction("invalid manifest entry for %s: %v", name, err)
 		}
 		// A file that was read as v1 means the same in v0, if it is one at all.
 		if isV0(module) && said != ast.RegoV0 {
-			return contradiction("%s is Rego v0, and its manifest does not say so", name)
+			return contradiction("%s is Rego v0, but the manifest does not declare that", name)
 		}
 	}
 	return within(owned, "", p.Data)
@@ -167,6 +167,6 @@ func within(owned []string, path string, node map[string]any) error {
 }
 
 func contradiction(format string, args ...any) error {
-	return problem.New(api.Invalid, "could not judge: the bundle contradicts itself: "+format, args...).
-		WithHint("it was changed or badly made; build it again from its sources")
+	return problem.New(api.Invalid, "could not evaluate: inconsistent bundle: "+format, args...).
+		WithHint("rebuild the bundle from its sources")
 }

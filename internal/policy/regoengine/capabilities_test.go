@@ -90,7 +90,7 @@ func TestDeniedBuiltins(t *testing.T) {
 			args = strings.Join(slices.Repeat([]string{"input.a"}, b.Decl.Arity()), ", ")
 		}
 		v1 := fmt.Sprintf("package main\ndeny contains x if {\n\tx := \"x\"; %s(%s)\n}", name, args)
-		want := fmt.Sprintf("could not judge: %s is not allowed (policy.rego:3:12)", name)
+		want := fmt.Sprintf("could not evaluate: %s is not allowed (policy.rego:3:12)", name)
 		if err := regoengine.New().Check(regoSource(v1)); err == nil || err.Error() != want {
 			t.Errorf("v1: %v, want %s", err, want)
 		}
@@ -114,35 +114,35 @@ func TestNothingRestoresBuiltins(t *testing.T) {
 	tests := map[string]struct{ policy, want string }{
 		"as a replacement": {
 			"package main\ndeny contains \"x\" if f(1) with f as http.send\nf(x) := x",
-			"could not judge: http.send is not allowed (policy.rego:2:37)",
+			"could not evaluate: http.send is not allowed (policy.rego:2:37)",
 		},
 		"as a target": {
 			"package main\ndeny contains \"x\" if f with http.send as g\nf if input.a\ng(x) := x",
-			"could not judge: http.send is not allowed (policy.rego:2:29)",
+			"could not evaluate: http.send is not allowed (policy.rego:2:29)",
 		},
 		"in a rule that nothing uses": {
 			"package main\ndeny contains \"x\" if false\nf := opa.runtime().env",
-			"could not judge: opa.runtime is not allowed (policy.rego:3:6)",
+			"could not evaluate: opa.runtime is not allowed (policy.rego:3:6)",
 		},
 		"in a comprehension": {
 			"package main\ndeny contains \"x\" if [1 | opa.runtime().env]",
-			"could not judge: opa.runtime is not allowed (policy.rego:2:27)",
+			"could not evaluate: opa.runtime is not allowed (policy.rego:2:27)",
 		},
 		"in a package that is not judged": {
 			"package main\ndeny contains \"x\" if data.b.x\n;\npackage b\nx := rand.intn(\"a\", 5)",
-			"could not judge: rand.intn is not allowed (policy1.rego:2:6)",
+			"could not evaluate: rand.intn is not allowed (policy1.rego:2:6)",
 		},
 		"a template string in a decision": {
 			"package assize.v1\ndecision.a := $\"a {input.a}\"",
-			"could not judge: template strings are not supported by current capabilities (policy.rego:2:15)",
+			"could not evaluate: template strings are not supported by current capabilities (policy.rego:2:15)",
 		},
 		"a keyword of the future": {
 			"package main\nimport future.keywords.not\ndeny contains \"x\"",
-			"could not judge: unexpected keyword, must be one of [contains every if in] (policy.rego:2:8)",
+			"could not evaluate: unexpected keyword, must be one of [contains every if in] (policy.rego:2:8)",
 		},
 		"Rego v2": {
 			"package main\nimport rego.v2\ndeny contains \"x\"",
-			"could not judge: ",
+			"could not evaluate: ",
 		},
 	}
 	for name, tt := range tests {

@@ -117,7 +117,7 @@ func parse(files []policy.File, caps *ast.Capabilities) (map[string]*ast.Module,
 		return nil, err
 	}
 	if len(modules) == 0 {
-		return nil, unjudged("the policy holds no Rego file").WithHint("name a .rego file, or a directory that holds one")
+		return nil, unjudged("the policy contains no Rego file").WithHint("pass a .rego file or a directory that contains one")
 	}
 	for name := range modules {
 		if !strings.HasSuffix(strings.ToLower(name), "_test.rego") {
@@ -125,7 +125,7 @@ func parse(files []policy.File, caps *ast.Capabilities) (map[string]*ast.Module,
 		}
 	}
 	// conftest passes this with "0 tests".
-	return nil, unjudged("the policy holds tests only").WithHint("files that end in _test.rego test a policy; name the policy too")
+	return nil, unjudged("the policy contains only tests").WithHint("files that end in _test.rego test a policy; name the policy too")
 }
 
 // parseModules reads the modules among files by their extension, as conftest does, but

@@ -34,7 +34,7 @@ func agreed(modules map[string]*ast.Module, opts policy.RegoOptions) (*input.Con
 	case len(found) == 0:
 		return nil, nil
 	case len(found) > 1:
-		return nil, unjudged("the policy would be judged by two contracts, %s and %s", found[0].Name, found[1].Name).
+		return nil, unjudged("the policy declares two contracts, %s and %s", found[0].Name, found[1].Name).
 			WithHint("a policy has one entry point: keep package %s or package %s, and put the other in a policy of its own", found[0].Package(), found[1].Package())
 	}
 	c := found[0]
@@ -55,7 +55,7 @@ func fits(modules map[string]*ast.Module, present []string, c input.Contract, op
 	for _, file := range slices.Sorted(maps.Keys(modules)) {
 		m := modules[file]
 		if m.RegoVersionSpan().Min() != ast.RegoV1 {
-			return unjudged("%s is in Rego v0, and the contract %s is in v1", file, c.Name).
+			return unjudged("%s is in Rego v0, but the contract %s requires v1", file, c.Name).
 				WithHint("`opa fmt --write --v0-v1 FILE` rewrites a file in v1: rules need if and contains")
 		}
 		for _, r := range m.Rules {
@@ -63,7 +63,7 @@ func fits(modules map[string]*ast.Module, present []string, c input.Contract, op
 				continue
 			}
 			if len(r.Head.Args) > 0 {
-				return unjudged("%s is a function, so it decides nothing (%s)", c.Rule(), position(r.Location)).WithHint("%s", example)
+				return unjudged("%s is a function, but must be a rule (%s)", c.Rule(), position(r.Location)).WithHint("%s", example)
 			}
 			defined = true
 		}
@@ -77,7 +77,7 @@ func fits(modules map[string]*ast.Module, present []string, c input.Contract, op
 	}
 	for _, ns := range asked {
 		if rules, err := rulesOf(modules, ns); err != nil || len(rules) > 0 {
-			return unjudged("the policy has %s, and conftest's rules in package %s: it would be judged in two ways", c.EntryPoint, ns).
+			return unjudged("the policy has %s, and conftest's rules in package %s: it must use only one style", c.EntryPoint, ns).
 				WithHint("put the rules of package %s in a policy of their own; --namespace and --all-namespaces choose conftest's packages", ns)
 		}
 	}
@@ -85,7 +85,7 @@ func fits(modules map[string]*ast.Module, present []string, c input.Contract, op
 }
 
 // example recommends no default: it would make a pass of what is undefined.
-const example = `write decision := {"findings": findings} and findings contains finding if { ... }: a set is empty where nothing is wrong, not undefined`
+const example = `write decision := {"findings": findings} and findings contains finding if { ... }, which gives an empty set when there is no violation`
 
 // demand makes the query for the decision.
 func (c *compiled) demand() error {

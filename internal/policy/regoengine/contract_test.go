@@ -101,7 +101,7 @@ func TestSeed000Contract(t *testing.T) {
 		{"JWT operations", finds(``) + ` if { io.jwt.decode("x") }`, "io.jwt.decode is not allowed", 0},
 		{"dynamic Rego parsing", finds(``) + ` if { rego.parse_module("x", "package x") }`, "rego.parse_module is not allowed", 0},
 		{"what the convention allows to v0", finds(``) + ` if { re_match("a", "a") }`, "re_match is not allowed", 0},
-		{"Rego v0", "decision = {\"findings\": []} { input.version }", "policy.rego is in Rego v0, and the contract assize is in v1", 0},
+		{"Rego v0", "decision = {\"findings\": []} { input.version }", "policy.rego is in Rego v0, but the contract assize is in v1", 0},
 
 		// "An undefined decision, schema error, forbidden capability, timeout, resource limit, or evaluator failure
 		// produces the error outcome": time-out and limits are in policy/confine.
@@ -111,24 +111,24 @@ func TestSeed000Contract(t *testing.T) {
 		{"no object", `decision := "allow"`, "data.assize.v1.decision is a string, not an object with findings", 0},
 		{"null", `decision := null`, "not an object with findings", 0},
 		{"a set", `decision contains "x"`, "not an object with findings", 0},
-		{"a value of the plan", `decision := input.resource_changes[0].address`, "the decision is malformed: it is no object", 0},
-		{"null of the plan", `decision := input.resource_changes[0].change.before`, "the decision is malformed: it is no object", 0},
+		{"a value of the plan", `decision := input.resource_changes[0].address`, "the decision is malformed: it must be an object", 0},
+		{"null of the plan", `decision := input.resource_changes[0].change.before`, "the decision is malformed: it must be an object", 0},
 
 		// "It returns one strict object"; "findings is required; an empty array passes."
 		{"empty", `decision := {"findings": []}`, "", 0},
 		{"default", "default decision := {\"findings\": []}\n" + finds(``) + ` if { false }`, "", 0},
 		{"a set of findings", "decision.findings contains {\"id\": \"i\", \"title\": \"t\", \"message\": \"m\"}", "", 1},
 		{"an empty set of findings", "decision.findings contains \"x\" if { false }", "", 0},
-		{"no findings", `decision := {}`, "findings is missing, or no list", 0},
-		{"null findings", `decision := {"findings": null}`, "findings is missing, or no list", 0},
-		{"findings by key", `decision := {"findings": {"a": 1}}`, "findings is missing, or no list", 0},
-		{"no object in it", `decision := {"findings": ["no"]}`, "findings[0] is no object", 0},
-		{"without id", `decision := {"findings": [{"title": "t", "message": "m"}]}`, "findings[0].id is missing, or no string", 0},
-		{"without title", `decision := {"findings": [{"id": "i", "message": "m"}]}`, "findings[0].title is missing, or no string", 0},
-		{"without message", `decision := {"findings": [{"id": "i", "title": "t"}]}`, "findings[0].message is missing, or no string", 0},
-		{"a number for an address", finds(`, "resource_address": 1`), "findings[0].resource_address is missing, or no string", 0},
-		{"null for an address", finds(`, "resource_address": null`), "findings[0].resource_address is missing, or no string", 0},
-		{"no object for details", finds(`, "details": ["x"]`), "findings[0].details is no object", 0},
+		{"no findings", `decision := {}`, "findings is missing or not a list", 0},
+		{"null findings", `decision := {"findings": null}`, "findings is missing or not a list", 0},
+		{"findings by key", `decision := {"findings": {"a": 1}}`, "findings is missing or not a list", 0},
+		{"no object in it", `decision := {"findings": ["no"]}`, "findings[0] must be an object", 0},
+		{"without id", `decision := {"findings": [{"title": "t", "message": "m"}]}`, "findings[0].id is missing or not a string", 0},
+		{"without title", `decision := {"findings": [{"id": "i", "message": "m"}]}`, "findings[0].title is missing or not a string", 0},
+		{"without message", `decision := {"findings": [{"id": "i", "title": "t"}]}`, "findings[0].message is missing or not a string", 0},
+		{"a number for an address", finds(`, "resource_address": 1`), "findings[0].resource_address is missing or not a string", 0},
+		{"null for an address", finds(`, "resource_address": null`), "findings[0].resource_address is missing or not a string", 0},
+		{"no object for details", finds(`, "details": ["x"]`), "findings[0].details must be an object", 0},
 		{"empty id", `decision := {"findings": [{"id": "", "title": "t", "message": "m"}]}`, "findings[0].id is empty", 0},
 		{"empty message", `decision := {"findings": [{"id": "i", "title": "t", "message": ""}]}`, "findings[0].message is empty", 0},
 
@@ -147,7 +147,7 @@ func TestSeed000Contract(t *testing.T) {
 
 		// "the optional details object is depth-, key-, item-, and byte-bounded"
 		{"details 8 deep", finds(`, "details": {"x": [[[[[[[]]]]]]]}`), "", 1},
-		{"details 9 deep", finds(`, "details": {"x": [[[[[[[[]]]]]]]]}`), "findings[0].details has more than 8 objects and lists inside each other", 0},
+		{"details 9 deep", finds(`, "details": {"x": [[[[[[[[]]]]]]]]}`), "findings[0].details has more than 8 levels of nesting", 0},
 		{"details of 64 keys", finds(`, "details": {sprintf("k%d", [n]): n | some n in numbers.range(1, 64)}`), "", 1},
 		{"details of 65 keys", finds(`, "details": {"x": [{sprintf("k%d", [n]): n | some n in numbers.range(1, 65)}]}`), "findings[0].details has an object with more than 64 keys", 0},
 		{"details of 256 items", finds(`, "details": {"x": numbers.range(1, 256)}`), "", 1},
@@ -156,7 +156,7 @@ func TestSeed000Contract(t *testing.T) {
 		{"details of a byte more", finds(`, "details": {"x": concat("", ["&" | some _ in numbers.range(1, 16384 - 7)])}`), "findings[0].details is larger than 16 KiB", 0},
 
 		// "Unknown fields and more than 500 findings fail closed."
-		{"unknown field", `decision := {"findings": [], "allow": true}`, "it has an unknown field beside findings", 0},
+		{"unknown field", `decision := {"findings": [], "allow": true}`, "it has an unknown field other than findings", 0},
 		{"unknown field of a finding", finds(`, "level": "warn"`), "findings[0] has an unknown field", 0},
 		{"500 findings", many(500, 1), "", 500},
 		{"501 findings", many(501, 1), "it has more than 500 findings", 0},
@@ -167,8 +167,8 @@ func TestSeed000Contract(t *testing.T) {
 		{"much more than 2 MiB", strings.Replace(many(500, 4000), `"title"`, `"details": {"x": `+text(300)+`}, "title"`, 1), "it is larger than 2 MiB", 0},
 
 		// JSON has no other texts than Unicode's.
-		{"no UTF-8", `decision := {"findings": [{"id": "i", "title": base64.decode("/w=="), "message": "m"}]}`, "it holds text that is no UTF-8", 0},
-		{"no UTF-8 in a key", finds(`, "details": {base64.decode("/w=="): 1}`), "it holds text that is no UTF-8", 0},
+		{"no UTF-8", `decision := {"findings": [{"id": "i", "title": base64.decode("/w=="), "message": "m"}]}`, "it contains invalid UTF-8", 0},
+		{"no UTF-8 in a key", finds(`, "details": {base64.decode("/w=="): 1}`), "it contains invalid UTF-8", 0},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -180,7 +180,7 @@ func TestSeed000Contract(t *testing.T) {
 				}
 				return
 			}
-			if v.Outcome != api.Errored || !strings.HasPrefix(v.Error, "could not judge: ") || !strings.Contains(v.Error, tt.want) || v.Hint == "" {
+			if v.Outcome != api.Errored || !strings.HasPrefix(v.Error, "could not evaluate: ") || !strings.Contains(v.Error, tt.want) || v.Hint == "" {
 				t.Errorf("%s with %d findings: %s (hint: %s)\nwant: %s", v.Outcome, len(v.Findings), v.Error, v.Hint, tt.want)
 			}
 		})

@@ -1,15 +1,7 @@
-// Package regoengine judges plans by Rego policies, in one of two ways. In
-// conftest's convention the deny, violation and warn rules of a package say what
-// is wrong with the plan, which is their input. By the decision contract one
-// rule gives a decision on a sanitised input (docs/decision.md). It talks to OPA alone, inside the process, and
-// lets a policy reach nothing but its input and its data: no file, network,
-// randomness or environment (builtins.go).
-//
-// In the convention it finds what conftest finds and passes what conftest passes, except where
-// conftest passes what it could not judge: there the verdict is errored, and
-// its text begins with "could not judge" (docs/policy.md). It must not know
-// where policies and plans come from, and it does not bound what a policy may
-// use: policy/confine runs it in a process that is bounded.
+// Package regoengine evaluates Rego policies with OPA, in conftest's style
+// (docs/rego.md) or under the decision contract (docs/decision.md). Where conftest
+// would pass a plan without evaluating it, this package returns an error. It sets
+// no resource limits: policy/confine runs it in a limited process.
 package regoengine
 
 import (
@@ -149,5 +141,5 @@ func locate(findings []api.Finding, p *plan.Plan) {
 
 // unjudged is the error of a policy or plan that says nothing either way.
 func unjudged(format string, args ...any) *problem.Error {
-	return problem.New(api.Invalid, "could not judge: "+format, args...)
+	return problem.New(api.Invalid, "could not evaluate: "+format, args...)
 }

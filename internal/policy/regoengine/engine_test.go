@@ -110,7 +110,7 @@ deny contains "y" if not data.lib.missing
 	want := []string{
 		"data.limits.max is not supplied, so it is undefined (policy.rego:3:22)",
 		"data.lib.missing is not supplied, so it is undefined (policy.rego:4:22)",
-		"package network has rules that were not judged; name it with --namespace",
+		"package network has rules that were not evaluated; select it with --namespace",
 		"strict Rego: import data.lib.unused unused (policy.rego:2:1)",
 	}
 	if diff := cmp.Diff(want, v.Notes); diff != "" {
@@ -314,7 +314,7 @@ func FuzzCheck(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		err := regoengine.New().Check(regoSource(text))
-		if err != nil && !strings.HasPrefix(err.Error(), "could not judge: ") {
+		if err != nil && !strings.HasPrefix(err.Error(), "could not evaluate: ") {
 			t.Errorf("refused with %q", err)
 		}
 	})

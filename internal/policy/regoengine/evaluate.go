@@ -24,7 +24,7 @@ import (
 func (c *compiled) Eval(doc policy.Document) (v api.Verdict, err error) {
 	defer func() {
 		if recover() != nil {
-			v, err = api.Verdict{}, problem.New(api.Internal, "could not judge: the evaluator panicked")
+			v, err = api.Verdict{}, problem.New(api.Internal, "could not evaluate: the evaluator panicked")
 		}
 	}()
 	b, err := c.bindingFor(doc.JSON)
@@ -89,7 +89,7 @@ func (c *compiled) run(e evaluation) (answers []any, failures []topdown.Error, e
 	case len(results) == 0:
 		return nil, failures, nil
 	case len(results) > 1:
-		return nil, failures, unjudged("the policy says %d things of this plan, not one", len(results))
+		return nil, failures, unjudged("the query returned %d results, expected one", len(results))
 	}
 	value, err := ast.JSON(results[0]["answers"].Value)
 	if err != nil {

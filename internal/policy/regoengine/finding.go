@@ -19,18 +19,18 @@ func (r rule) finding(element any) (api.Finding, error) {
 	case map[string]any:
 		msg, ok := e["msg"].(string)
 		if !ok {
-			return f, unjudged("%s holds an object without a string msg (%s)", r.id(), position(r.at)).
+			return f, unjudged("%s contains an object without a string msg (%s)", r.id(), position(r.at)).
 				WithHint(`results are strings, or objects such as {"msg": msg, "address": rc.address}`)
 		}
 		f.Message = msg
 		attach(&f, e)
 	default:
-		return f, unjudged("%s holds %s where a message belongs (%s)", r.id(), kindOf(e), position(r.at)).
+		return f, unjudged("%s contains %s instead of a message (%s)", r.id(), kindOf(e), position(r.at)).
 			WithHint(`results are strings, or objects such as {"msg": msg, "address": rc.address}`)
 	}
 	if f.Message == "" {
-		return f, unjudged("%s holds an empty message (%s)", r.id(), position(r.at)).
-			WithHint("say what is wrong; conftest counts an empty message as a pass")
+		return f, unjudged("%s contains an empty message (%s)", r.id(), position(r.at)).
+			WithHint("describe the violation; conftest counts an empty message as a pass")
 	}
 	return f, nil
 }

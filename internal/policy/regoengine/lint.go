@@ -57,7 +57,7 @@ func fileAccess(c *ast.Compiler) (err error) {
 			case err != nil:
 			case r.HasPrefix(fileInfo):
 				err = unjudged("data.conftest.file is not available (%s)", position(r[0].Location)).
-					WithHint("a verdict must not depend on where a plan lies; pass what the policy needs with --data")
+					WithHint("a verdict cannot depend on the plan's location; pass the value with --data")
 			case (name == parseFileName || name == parseCombined) && !IsTest(file):
 				err = unjudged("%s is not allowed (%s)", name, position(r[0].Location)).
 					WithHint("only tests can read files; pass the file with --data")

@@ -68,7 +68,7 @@ func (r rule) findings(answer any) ([]api.Finding, error) {
 	}
 	if len(values) != 1 {
 		return nil, unjudged("%s is undefined for this plan (%s)", r.id(), position(r.at)).
-			WithHint("write %s contains msg if { ... }: a set is empty where nothing is wrong, not undefined", r.name)
+			WithHint("write %s contains msg if { ... }, which gives an empty set when there is no violation", r.name)
 	}
 	elements, ok := values[0].([]any)
 	if !ok {
@@ -125,7 +125,7 @@ func failure(err error) error {
 	case topdown.ConflictErr:
 		what, _, _ := strings.Cut(e.Message, ":") // the values themselves follow
 		return unjudged("%s (%s)", what, position(e.Location)).
-			WithHint("let at most one of the bodies hold, or join them with else")
+			WithHint("make the rule bodies mutually exclusive, or join them with else")
 	}
 	return unjudged("evaluating the policy failed: %s (%s)", e.Code, position(e.Location))
 }

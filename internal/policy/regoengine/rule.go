@@ -115,7 +115,7 @@ func match(present, asked []string) ([]string, error) {
 		for _, ns := range present {
 			ok, err := path.Match(pattern, ns)
 			if err != nil {
-				return nil, unjudged("namespace %q is no pattern", pattern)
+				return nil, unjudged("invalid namespace pattern %q", pattern)
 			}
 			if ok {
 				out = append(out, ns)
@@ -223,7 +223,7 @@ func wellFormed(r *ast.Rule, name string) error {
 		return unjudged("%s is a function, so it can never fire (%s)", name, at).
 			WithHint("rename it, or make it a rule: %s contains msg if { ... }", name)
 	case string(r.Head.Name) != name:
-		return unjudged("%s is no set of messages, so it can never fire (%s)", r.Head.Ref(), at).
+		return unjudged("%s is not a set of messages, so it can never fire (%s)", r.Head.Ref(), at).
 			WithHint("write %s contains msg if { ... }", name)
 	}
 	return nil
@@ -276,7 +276,7 @@ func leftOut(modules map[string]*ast.Module, chosen []rule) []string {
 			continue
 		}
 		if rules, err := rulesOf(modules, ns); err != nil || len(rules) > 0 {
-			out = append(out, fmt.Sprintf("package %s has rules that were not judged; name it with --namespace", ns))
+			out = append(out, fmt.Sprintf("package %s has rules that were not evaluated; select it with --namespace", ns))
 		}
 	}
 	return out

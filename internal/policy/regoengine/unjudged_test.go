@@ -48,59 +48,59 @@ func TestCouldNotJudge(t *testing.T) {
 		},
 		"package": {
 			policy: "package man\ndeny contains \"x\" if input.resource_changes",
-			want:   "could not judge: the policy has no package main",
+			want:   "could not evaluate: the policy has no package main",
 		},
 		"complete rule": {
 			policy: "package main\ndeny := true",
-			want:   "could not judge: deny is a boolean, not a set of messages, so it can never fire (policy.rego:2:1)",
+			want:   "could not evaluate: deny is a boolean, not a set of messages, so it can never fire (policy.rego:2:1)",
 		},
 		"complete rule with a condition": {
 			policy: "package main\ndefault deny := false\ndeny if input.resource_changes",
-			want:   "could not judge: deny is a boolean, not a set of messages, so it can never fire (policy.rego:2:1)",
+			want:   "could not evaluate: deny is a boolean, not a set of messages, so it can never fire (policy.rego:2:1)",
 		},
 		"complete rule of any value": {
 			policy: "package main\ndeny := input.resource_changes[0].address",
-			want:   "could not judge: deny is a string for this plan, not a set of messages (policy.rego:2:1)",
+			want:   "could not evaluate: deny is a string for this plan, not a set of messages (policy.rego:2:1)",
 		},
 		"partial object": {
 			policy: "package main\ndeny[k] := v if some k, v in input",
-			want:   "could not judge: deny is an object, not a set of messages, so it can never fire (policy.rego:2:1)",
+			want:   "could not evaluate: deny is an object, not a set of messages, so it can never fire (policy.rego:2:1)",
 		},
 		"nested name": {
 			policy: "package main\ndeny.sizes contains \"x\"\nwarn contains \"y\" if false",
-			want:   "could not judge: deny.sizes is no set of messages, so it can never fire (policy.rego:2:1)",
+			want:   "could not evaluate: deny.sizes is not a set of messages, so it can never fire (policy.rego:2:1)",
 		},
 		"undefined": {
 			policy: "package main\ndeny := [\"x\"] if input.resource_drift",
-			want:   "could not judge: deny is undefined for this plan (policy.rego:2:1)",
+			want:   "could not evaluate: deny is undefined for this plan (policy.rego:2:1)",
 		},
 		"deny__x": {
 			policy: "package main\ndeny__x contains \"x\"",
-			want:   "could not judge: rule deny__x can never fire (policy.rego:2:1)",
+			want:   "could not evaluate: rule deny__x can never fire (policy.rego:2:1)",
 		},
 		"deny_": {
 			policy: "package main\ndeny_ contains \"x\"\nwarn contains \"y\" if false",
-			want:   "could not judge: rule deny_ can never fire (policy.rego:2:1)",
+			want:   "could not evaluate: rule deny_ can never fire (policy.rego:2:1)",
 		},
 		"Deny": {
 			policy: "package main\nDeny contains \"x\"\nwarn contains \"y\" if false",
-			want:   "could not judge: rule Deny can never fire (policy.rego:2:1)",
+			want:   "could not evaluate: rule Deny can never fire (policy.rego:2:1)",
 		},
 		"denyAll": {
 			policy: "package main\ndenyAll contains \"x\"\nwarn contains \"y\" if false",
-			want:   "could not judge: nothing uses denyAll, so it can never fire (policy.rego:2:1)",
+			want:   "could not evaluate: nothing uses denyAll, so it can never fire (policy.rego:2:1)",
 		},
 		"built-in": {
 			policy: "package main\ndeny contains \"x\" if {\n\tsome rc in input.resource_changes\n\tto_number(rc.change.after.name) > 5\n}",
-			want:   "could not judge: to_number failed on a value of a.b (policy.rego:4:2)",
+			want:   "could not evaluate: to_number failed on a value of a.b (policy.rego:4:2)",
 		},
 		"built-in of another type": {
 			policy: "package main\ndeny contains \"x\" if startswith(input.resource_changes[0].change.after.size, \"9\")",
-			want:   "could not judge: startswith failed on a value of a.b (policy.rego:2:22)",
+			want:   "could not evaluate: startswith failed on a value of a.b (policy.rego:2:22)",
 		},
 		"look-ahead": {
 			policy: "package main\ndeny contains \"x\" if regex.match(`^(?!prod)`, input.resource_changes[0].address)",
-			want:   "could not judge: error parsing regexp: invalid or unsupported Perl syntax: `(?!` (policy.rego:2:22)",
+			want:   "could not evaluate: error parsing regexp: invalid or unsupported Perl syntax: `(?!` (policy.rego:2:22)",
 		},
 		"number": {
 			policy: "package main\ndeny contains \"big\" if input.resource_changes[0].change.after.size > 9007199254740992",
@@ -108,11 +108,11 @@ func TestCouldNotJudge(t *testing.T) {
 		},
 		"element": {
 			policy: "package main\ndeny contains 42 if input.resource_changes",
-			want:   "could not judge: deny holds a number where a message belongs (policy.rego:2:1)",
+			want:   "could not evaluate: deny holds a number instead of a message (policy.rego:2:1)",
 		},
 		"empty message": {
 			policy: "package main\ndeny contains \"\" if input.resource_changes",
-			want:   "could not judge: deny holds an empty message (policy.rego:2:1)",
+			want:   "could not evaluate: deny contains an empty message (policy.rego:2:1)",
 		},
 		"names that differ in case": {
 			policy: "package main\ndeny_a contains \"x\" if false\ndeny_A contains \"y\" if input.resource_changes",
@@ -164,7 +164,7 @@ func TestUnused(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const unused = "could not judge: nothing uses "
+	const unused = "could not evaluate: nothing uses "
 	for text, want := range map[string]string{
 		"violations[msg] { msg := \"x\" }\nwarn[msg] { msg := \"y\"; false }":                                 unused + "violations",
 		"denyAll contains \"x\" if denyAll\nwarn contains \"y\" if false":                                     "rule data.main.denyAll is recursive",
@@ -219,77 +219,77 @@ func TestRefusedPolicies(t *testing.T) {
 	}{
 		"no file": {
 			policy.Source{Language: api.Rego},
-			"could not judge: the policy holds no Rego file",
+			"could not evaluate: the policy contains no Rego file",
 		},
 		"no Rego file": {
 			policy.Source{Language: api.Rego, Files: []policy.File{{Name: "data.json", Data: []byte("{}")}}},
-			"could not judge: the policy holds no Rego file",
+			"could not evaluate: the policy contains no Rego file",
 		},
 		"tests only": {
 			policy.Source{Language: api.Rego, Files: []policy.File{{Name: "a_test.rego", Data: []byte("package main\ndeny contains 1")}}},
-			"could not judge: the policy holds tests only",
+			"could not evaluate: the policy contains only tests",
 		},
-		"empty file": {regoSource(""), "could not judge: empty module (policy.rego)"},
+		"empty file": {regoSource(""), "could not evaluate: empty module (policy.rego)"},
 		"no rule": {
 			regoSource("package main\ndenied contains \"x\""),
-			"could not judge: package main has no deny, violation or warn rule",
+			"could not evaluate: package main has no deny, violation or warn rule",
 		},
 		"one of two packages": {
 			policy.Source{Language: api.Rego, Files: regoSource(plansOnly).Files, Rego: policy.RegoOptions{Namespaces: []string{"main", "network"}}},
-			"could not judge: the policy has no package network",
+			"could not evaluate: the policy has no package network",
 		},
 		"no package of a pattern": {
 			policy.Source{Language: api.Rego, Files: regoSource(plansOnly).Files, Rego: policy.RegoOptions{Namespaces: []string{"team.*"}}},
-			`could not judge: no package matches "team.*"`,
+			`could not evaluate: no package matches "team.*"`,
 		},
 		"no rule in any package": {
 			policy.Source{Language: api.Rego, Files: regoSource("package a\nb := 1").Files, Rego: policy.RegoOptions{AllNamespaces: true}},
-			"could not judge: no package has a deny, violation or warn rule",
+			"could not evaluate: no package has a deny, violation or warn rule",
 		},
 		"function": {
 			regoSource("package main\ndeny_x(y) := y\ndeny contains \"x\" if false"),
-			"could not judge: deny_x is a function, so it can never fire (policy.rego:2:1)",
+			"could not evaluate: deny_x is a function, so it can never fire (policy.rego:2:1)",
 		},
 		"if without contains": {
 			regoSource("package main\ndeny[msg] if msg := \"x\""),
-			"could not judge: deny[msg] is no set of messages, so it can never fire (policy.rego:2:1)",
+			"could not evaluate: deny[msg] is not a set of messages, so it can never fire (policy.rego:2:1)",
 		},
 		"v1 syntax": {
 			regoSource("package main\n\ndeny contains msg if {\n\tmsg := \n}"),
-			"could not judge: unexpected } token (policy.rego:5:1)",
+			"could not evaluate: unexpected } token (policy.rego:5:1)",
 		},
 		"v0 syntax": {
 			regoSource("package main\ndeny[msg] {\n\tmsg := \n}"),
-			"could not judge: unexpected } token (policy.rego:4:1)",
+			"could not evaluate: unexpected } token (policy.rego:4:1)",
 		},
 		"unsafe variable": {
 			regoSource("package main\ndeny contains msg if x == 1"),
-			"could not judge: var msg is unsafe (policy.rego:2:15)",
+			"could not evaluate: var msg is unsafe (policy.rego:2:15)",
 		},
 		"conftest's file": {
 			regoSource("package main\ndeny contains \"x\" if data.conftest.file.name == \"plan.json\""),
-			"could not judge: data.conftest.file is not available (policy.rego:2:22)",
+			"could not evaluate: data.conftest.file is not available (policy.rego:2:22)",
 		},
 		"object without msg": {
 			regoSource("package main\ndeny contains {\"message\": \"x\"}"),
-			"could not judge: deny holds an object without a string msg (policy.rego:2:1)",
+			"could not evaluate: deny contains an object without a string msg (policy.rego:2:1)",
 		},
 		"conflict": {
 			regoSource("package main\nx := 1 if input.resource_changes\nx := 2 if input.resource_changes\ndeny contains \"x\" if x == 1"),
-			"could not judge: rule data.main.x produced conflicting values (policy.rego:3:1)",
+			"could not evaluate: rule data.main.x produced conflicting values (policy.rego:3:1)",
 		},
 		"shape": {
 			policy.Source{Language: api.Rego, Files: regoSource(plansOnly).Files, Rego: policy.RegoOptions{InputShape: "pulumi"}},
-			`could not judge: unknown input shape "pulumi"`,
+			`could not evaluate: unknown input shape "pulumi"`,
 		},
-		"data that is no object": {
+		"data that must be an object": {
 			policy.Source{Language: api.Rego, Files: regoSource(plansOnly).Files, Rego: policy.RegoOptions{Data: []policy.File{{Name: "a.json", Data: []byte("[]")}}}},
-			"could not judge: data file a.json holds no object",
+			"could not evaluate: data file a.json must contain an object",
 		},
 		"data twice": {
 			policy.Source{Language: api.Rego, Files: regoSource(plansOnly).Files, Rego: policy.RegoOptions{Data: []policy.File{
 				{Name: "a.json", Data: []byte(`{"x": {"y": 1}}`)}, {Name: "x/b.yaml", Data: []byte("y: 2")}}}},
-			"could not judge: data file x/b.yaml sets data.x.y, which another file sets too",
+			"could not evaluate: data file x/b.yaml sets data.x.y, which another file sets too",
 		},
 	}
 	p := decode(t, onePlan)

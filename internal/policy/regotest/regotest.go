@@ -1,6 +1,4 @@
-// Package regotest runs what tests a Rego policy, and says which of its lines
-// judged a plan. It is the engine of package regoengine with these two added;
-// what a policy may do is decided there.
+// Package regotest extends the Rego engine with unit tests and line coverage.
 package regotest
 
 import (

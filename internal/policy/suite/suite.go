@@ -31,12 +31,12 @@ func Unproved(wants []Want, onlyWarns bool) []string {
 	refused := slices.ContainsFunc(wants, Want.Refuses)
 	switch {
 	case onlyWarns && !slices.ContainsFunc(wants, Want.Warns):
-		out = append(out, "no plan that the policy warns of")
+		out = append(out, "no test plan that gets a warning")
 	case !onlyWarns && !refused:
-		out = append(out, "no plan that the policy refuses")
+		out = append(out, "no test plan that is denied")
 	}
 	if !slices.ContainsFunc(wants, Want.Passes) {
-		out = append(out, "no plan that the policy lets pass")
+		out = append(out, "no test plan that passes")
 	}
 	return out
 }
@@ -71,9 +71,9 @@ func Unready(t api.TestedPolicy) string {
 	case t.Error != "":
 		return "the policy could not be tested"
 	case slices.ContainsFunc(t.Plans, func(p api.TestedPlan) bool { return p.Outcome != api.Passed }):
-		return "not every plan is as wanted"
+		return "some plans have unexpected results"
 	case slices.ContainsFunc(t.Tests, func(r api.RegoTest) bool { return r.Outcome != api.Passed }):
-		return "not every test in Rego passes"
+		return "some Rego tests do not pass"
 	case len(t.Untested) > 0:
 		return "the policy is untested"
 	}

@@ -34,9 +34,9 @@ func TestUnready(t *testing.T) {
 	}{
 		"ready":    {api.TestedPolicy{Plans: plan(api.Passed)}, ""},
 		"an error": {api.TestedPolicy{Error: "x", Plans: plan(api.Failed)}, "the policy could not be tested"},
-		"a plan":   {api.TestedPolicy{Plans: plan(api.Failed), Untested: []string{"x"}}, "not every plan is as wanted"},
-		"no plan":  {api.TestedPolicy{Plans: plan(api.Errored)}, "not every plan is as wanted"},
-		"skipped":  {api.TestedPolicy{Plans: plan(api.Passed), Tests: []api.RegoTest{{Outcome: api.Skipped}}}, "not every test in Rego passes"},
+		"a plan":   {api.TestedPolicy{Plans: plan(api.Failed), Untested: []string{"x"}}, "some plans have unexpected results"},
+		"no plan":  {api.TestedPolicy{Plans: plan(api.Errored)}, "some plans have unexpected results"},
+		"skipped":  {api.TestedPolicy{Plans: plan(api.Passed), Tests: []api.RegoTest{{Outcome: api.Skipped}}}, "some Rego tests do not pass"},
 		"untested": {api.TestedPolicy{Plans: plan(api.Passed), Untested: []string{"x"}}, "the policy is untested"},
 	} {
 		got := suite.Unready(tt.policy)
@@ -55,7 +55,7 @@ func TestCompare(t *testing.T) {
 		outcome             api.Outcome
 		missing, unexpected []string
 	}{
-		"as wanted":        {"deny r a.b", verdict(api.Failed, deny), api.Passed, nil, nil},
+		"as expected":      {"deny r a.b", verdict(api.Failed, deny), api.Passed, nil, nil},
 		"in any order":     {"deny r a.c\n# why\n\ndeny r a.b", verdict(api.Failed, deny, api.Finding{Level: api.Deny, Rule: "r", Address: "a.c"}), api.Passed, nil, nil},
 		"twice":            {"deny r a.b", verdict(api.Failed, deny, deny), api.Failed, nil, []string{"deny r a.b"}},
 		"once too few":     {"deny r a.b\ndeny r a.b", verdict(api.Failed, deny), api.Failed, []string{"deny r a.b"}, nil},
@@ -122,15 +122,15 @@ func TestUnproved(t *testing.T) {
 		onlyWarns bool
 		want      []string
 	}{
-		{nil, false, []string{"no plan that the policy refuses", "no plan that the policy lets pass"}},
-		{[]string{refused}, false, []string{"no plan that the policy lets pass"}},
-		{[]string{passed}, false, []string{"no plan that the policy refuses"}},
+		{nil, false, []string{"no test plan that is denied", "no test plan that passes"}},
+		{[]string{refused}, false, []string{"no test plan that passes"}},
+		{[]string{passed}, false, []string{"no test plan that is denied"}},
 		{[]string{refused, passed}, false, []string{}},
 		{[]string{refused, warned}, false, []string{}},
-		{[]string{refused, unjudged}, false, []string{"no plan that the policy lets pass"}},
-		{[]string{warned, passed}, false, []string{"no plan that the policy refuses"}},
+		{[]string{refused, unjudged}, false, []string{"no test plan that passes"}},
+		{[]string{warned, passed}, false, []string{"no test plan that is denied"}},
 		{[]string{warned, passed}, true, []string{}},
-		{[]string{passed}, true, []string{"no plan that the policy warns of"}},
+		{[]string{passed}, true, []string{"no test plan that gets a warning"}},
 	} {
 		var wants []suite.Want
 		for _, text := range tt.wants {

@@ -1,7 +1,6 @@
-// Package suite decides whether a policy does what its author wants: it compares
-// what the policy says of plans with what was written down, and says what the
-// plans leave unproved (docs/testing.md). It reads no files, knows no language,
-// and must not know how a policy is judged.
+// Package suite compares a policy's findings with expected ones, and computes
+// coverage and replay differences (docs/testing.md). It reads no files and
+// evaluates nothing.
 package suite
 
 import (
@@ -83,15 +82,15 @@ func ParseWant(text string) (Want, error) {
 		level, rest, _ := strings.Cut(line, " ")
 		known := slices.Contains([]string{string(api.Deny), string(api.Warn), "excepted"}, level) && rest != ""
 		if !known && line != errored {
-			return Want{}, problem.New(api.Invalid, "%q is no line of a .want file", line).
+			return Want{}, problem.New(api.Invalid, "%q is not a valid .want line", line).
 				WithHint("write deny RULE ADDRESS, warn RULE ADDRESS, excepted RULE ADDRESS, or errored alone; or let --update write it")
 		}
 		w.lines = append(w.lines, line)
 	}
 	slices.Sort(w.lines)
 	if len(w.lines) > 1 && slices.Contains(w.lines, errored) {
-		return Want{}, problem.New(api.Invalid, "errored stands beside other lines").
-			WithHint("a plan that cannot be judged has no findings")
+		return Want{}, problem.New(api.Invalid, "errored must be the only line in a .want file").
+			WithHint("a plan that cannot be evaluated has no findings")
 	}
 	return w, nil
 }

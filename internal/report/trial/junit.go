@@ -92,7 +92,7 @@ func cases(t api.TestedPolicy) (out []testcase) {
 	}
 	if t.Mutation != nil {
 		for _, s := range t.Mutation.Survivors {
-			add(s.Position+": "+s.Change, api.Failed, strings.TrimSuffix("nothing tells the difference; add "+s.Tell, "; add "))
+			add(s.Position+": "+s.Change, api.Failed, strings.TrimSuffix("no test detects this change; add "+s.Tell, "; add "))
 		}
 	}
 	if t.Error != "" || len(out) == 0 {
@@ -106,7 +106,7 @@ func differences(p api.TestedPlan) (out []string) {
 		out = append(out, "missing: "+line)
 	}
 	for _, line := range p.Unexpected {
-		out = append(out, "not wanted: "+line)
+		out = append(out, "unexpected: "+line)
 	}
 	if p.Error != "" {
 		out = append(out, p.Error)

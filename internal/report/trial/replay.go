@@ -18,7 +18,7 @@ func Replay(w io.Writer, r api.Replay, o page.Options) error {
 	}
 	c := r.Counts
 	parts := []string{counted(c.NewlyRefused, "newly refused"), counted(c.NewlyErrored, "newly errored"), counted(c.NewlyPassed, "newly passing"),
-		counted(c.NewlyJudged, "newly judged"), counted(c.Unjudged, "not judged by either side"), counted(c.Findings, "with other findings"), counted(c.Unread, "unread"), counted(c.Same, "the same")}
+		counted(c.NewlyJudged, "newly evaluated"), counted(c.Unjudged, "not evaluated by either side"), counted(c.Findings, "with other findings"), counted(c.Unread, "unread"), counted(c.Same, "the same")}
 	color := page.Red
 	if r.Outcome == api.Passed {
 		color = page.Green

@@ -1,7 +1,4 @@
-// Package trial decides how trying out a policy looks: testing it by its
-// fixtures, and replaying stored plans. Like all reports, it shows text of
-// unknown origin and never interprets it (docs/report.md, rules 1 to 4). It
-// must not know how a policy is judged.
+// Package trial formats the results of `policy test` and `policy replay`.
 package trial
 
 import (
@@ -44,7 +41,7 @@ func (p writer) policy(t api.TestedPolicy) {
 	name := page.Visible(t.Path)
 	if t.Error != "" {
 		p.wrote(t.Plans)
-		p.because("Policy "+name+" could not be tested", strings.TrimPrefix(t.Error, "could not judge: "), t.Hint)
+		p.because("Policy "+name+" could not be tested", strings.TrimPrefix(t.Error, "could not evaluate: "), t.Hint)
 		return
 	}
 	for _, plan := range t.Plans {
@@ -85,7 +82,7 @@ func (p writer) wrote(plans []api.TestedPlan) {
 		p.Line(0, "wrote "+page.Visible(path))
 	}
 	if len(paths) > 0 {
-		p.Line(0, "This is what the policy finds, which may be wrong: read the diff.")
+		p.Line(0, "Review the diff: these files record the current findings, which may be wrong.")
 	}
 }
 
@@ -95,7 +92,7 @@ func (p writer) plan(t api.TestedPlan) {
 		p.Line(6, "missing: "+page.Visible(line))
 	}
 	for _, line := range t.Unexpected {
-		p.Line(6, "not wanted: "+page.Visible(line))
+		p.Line(6, "unexpected: "+page.Visible(line))
 	}
 	p.why(t.Error, t.Hint)
 }
@@ -134,7 +131,7 @@ func (p writer) mutation(m api.Mutation) {
 		if s.Rule != "" {
 			rule = s.Rule + ": "
 		}
-		p.Line(0, p.mark(api.Failed)+page.Visible(s.Position+": "+rule+s.Change)+": nothing tells the difference")
+		p.Line(0, p.mark(api.Failed)+page.Visible(s.Position+": "+rule+s.Change)+": no test detects this change")
 		if s.Tell != "" {
 			p.Line(6, "add "+page.Visible(s.Tell))
 		}
@@ -153,7 +150,7 @@ func summary(t api.TestedPolicy) string {
 			passed++
 		}
 	}
-	out := fmt.Sprintf("%s: %s%d of %s as wanted", t.Outcome, lacks(t), passed, page.Plural(len(t.Plans), "plan"))
+	out := fmt.Sprintf("%s: %s%d of %s as expected", t.Outcome, lacks(t), passed, page.Plural(len(t.Plans), "plan"))
 	if t.Engine != api.Rego {
 		return out
 	}

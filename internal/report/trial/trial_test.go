@@ -36,7 +36,7 @@ func theTest() api.PolicyTest {
 				{Name: "data.main.todo_test_b", Position: "a_test.rego:9", Outcome: api.Skipped},
 				{Name: "data.main.test_c", Position: "a_test.rego:12", Outcome: api.Failed, Error: "two"},
 			},
-			Untested: []string{"no plan that the policy refuses"},
+			Untested: []string{"no test plan that is denied"},
 			Mutation: &api.Mutation{Mutants: 4, Left: 2, Survivors: []api.Mutant{{Position: "policy/a.rego:5", Rule: "deny", Change: "dropped " + evil, Tell: "a plan " + evil}}},
 			Coverage: &api.Coverage{
 				Rules: []api.RuleCount{{Rule: "deny", Matched: 1}}, Idle: []string{"warn"},
@@ -44,7 +44,7 @@ func theTest() api.PolicyTest {
 			},
 		},
 		{
-			Path: "c.cue", Engine: api.CUE, Outcome: api.Failed, Untested: []string{"no plan that the policy refuses"}, Unmutated: "the policy is untested",
+			Path: "c.cue", Engine: api.CUE, Outcome: api.Failed, Untested: []string{"no test plan that is denied"}, Unmutated: "the policy is untested",
 			Plans: []api.TestedPlan{{Name: "create", Outcome: api.Passed, Judged: api.Passed, Missing: []string{}, Unexpected: []string{}}},
 			Tests: []api.RegoTest{},
 		},
