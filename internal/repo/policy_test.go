@@ -79,7 +79,7 @@ func TestReadPolicy(t *testing.T) {
 		"holds none of those":   {path: "rego", as: api.CUE, fails: "holds no cue file"},
 		"missing":               {path: "gone.cue", fails: "gone.cue does not exist"},
 		"empty":                 {path: "", fails: "empty path"},
-		"unknown extension":     {path: "none/README.md", fails: "does not say the language"},
+		"unknown extension":     {path: "none/README.md", fails: "unknown file extension"},
 		"extension of another":  {path: "rules.json", as: api.CUE, fails: "is no cue policy"},
 		"a file as a directory": {path: "rules.json/x.cue", fails: "rules.json/x.cue cannot be read"},
 	}

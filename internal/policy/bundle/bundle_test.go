@@ -174,16 +174,16 @@ func TestBuildRefuses(t *testing.T) {
 		change func(*policy.Source)
 		want   string
 	}{
-		"unchecked":         {func(s *policy.Source) { s.Bundle = nil }, "an engine has accepted"},
-		"empty":             {func(s *policy.Source) { s.Files = nil }, "an engine has accepted"},
-		"another language":  {func(s *policy.Source) { s.Files[0].Name = "a.cue" }, `cannot hold the file "a.cue"`},
-		"OPA wants .rego":   {func(s *policy.Source) { *s = rego(); s.Files[0].Name = "A.REGO" }, `cannot hold the file "A.REGO"`},
-		"kept for data":     {func(s *policy.Source) { *s = rego(); s.Files[0].Name = ".assize/data/0000.rego" }, "cannot hold the file"},
-		"escape":            {func(s *policy.Source) { s.Files[0].Name = "../a.json" }, "whose name has an empty step"},
-		"newline":           {func(s *policy.Source) { s.Files[0].Name = "a\n.json" }, "cannot be seen"},
+		"unchecked":         {func(s *policy.Source) { s.Bundle = nil }, "must be compiled before"},
+		"empty":             {func(s *policy.Source) { s.Files = nil }, "must be compiled before"},
+		"another language":  {func(s *policy.Source) { s.Files[0].Name = "a.cue" }, `cannot contain the file "a.cue"`},
+		"OPA wants .rego":   {func(s *policy.Source) { *s = rego(); s.Files[0].Name = "A.REGO" }, `cannot contain the file "A.REGO"`},
+		"kept for data":     {func(s *policy.Source) { *s = rego(); s.Files[0].Name = ".assize/data/0000.rego" }, "cannot contain the file"},
+		"escape":            {func(s *policy.Source) { s.Files[0].Name = "../a.json" }, "whose name has an empty, . or .."},
+		"newline":           {func(s *policy.Source) { s.Files[0].Name = "a\n.json" }, "non-printable character"},
 		"twice":             {func(s *policy.Source) { s.Files[0].Name = s.Files[1].Name }, `holds "sub/b.yaml" twice`},
 		"data without name": {func(s *policy.Source) { *s = rego(); s.Rego.Data[0].Name = "" }, "without a name"},
-		"options":           {func(s *policy.Source) { s.Rego.AllNamespaces = true }, "an engine has accepted"},
+		"options":           {func(s *policy.Source) { s.Rego.AllNamespaces = true }, "must be compiled before"},
 		"too many files":    {func(s *policy.Source) { *s = many }, "more than 5000 files"},
 		"too large":         {func(s *policy.Source) { s.Files[0].Data = make([]byte, 64<<20) }, "larger than 64 MiB"},
 	} {

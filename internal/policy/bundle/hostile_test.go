@@ -154,13 +154,13 @@ func TestHostile(t *testing.T) {
 		want string
 	}{
 		// Names.
-		"parent":          {named("../x.rego"), "empty step, or one of . and .."},
-		"parent inside":   {named("a/../../x.rego"), "empty step, or one of . and .."},
-		"rooted parent":   {named("/../x.rego"), "empty step, or one of . and .."},
-		"only parent":     {named(".."), "empty step, or one of . and .."},
-		"dot":             {named("."), "empty step, or one of . and .."},
-		"dot slash":       {named("./x.rego"), "empty step, or one of . and .."},
-		"empty step":      {named("a//x.rego"), "empty step, or one of . and .."},
+		"parent":          {named("../x.rego"), "empty, . or .. path segment"},
+		"parent inside":   {named("a/../../x.rego"), "empty, . or .. path segment"},
+		"rooted parent":   {named("/../x.rego"), "empty, . or .. path segment"},
+		"only parent":     {named(".."), "empty, . or .. path segment"},
+		"dot":             {named("."), "empty, . or .. path segment"},
+		"dot slash":       {named("./x.rego"), "empty, . or .. path segment"},
+		"empty step":      {named("a//x.rego"), "empty, . or .. path segment"},
 		"absolute":        {named("//etc/x.rego"), "is absolute"},
 		"absolute file":   {named("/etc/passwd"), `holds "etc/passwd", which is not a policy file`},
 		"backslash":       {named(`..\x.rego`), "contains a backslash"},
@@ -172,11 +172,11 @@ func TestHostile(t *testing.T) {
 		"empty":           {func(t testing.TB) []byte { return patched(t, "") }, "without a name"},
 		"slash":           {func(t testing.TB) []byte { return patched(t, "/") }, "without a name"},
 		"no UTF-8":        {func(t testing.TB) []byte { return patched(t, "\xff.rego") }, "is not UTF-8"},
-		"line break":      {named("a\n.rego"), "cannot be seen"},
-		"escape sequence": {named("\x1b[2J.rego"), "cannot be seen"},
-		"right to left":   {named("a\u202eoger.rego"), "cannot be seen"},
-		"zero width":      {named("a\u200b.rego"), "cannot be seen"},
-		"no-break space":  {named("a\u00a0.rego"), "cannot be seen"},
+		"line break":      {named("a\n.rego"), "non-printable character"},
+		"escape sequence": {named("\x1b[2J.rego"), "non-printable character"},
+		"right to left":   {named("a\u202eoger.rego"), "non-printable character"},
+		"zero width":      {named("a\u200b.rego"), "non-printable character"},
+		"no-break space":  {named("a\u00a0.rego"), "non-printable character"},
 		"long":            {named(strings.Repeat("a", 1020) + ".rego"), "name has 1025 bytes"},
 		"very long":       {named(strings.Repeat("a/", 200_000) + "x.rego"), "name has 400006 bytes"},
 		"twice":           {of(regular("/main.rego", module)), `holds "main.rego" twice`},
@@ -195,11 +195,11 @@ func TestHostile(t *testing.T) {
 		"pipe":               {typed(tar.TypeFifo, ""), "is a pipe"},
 		"contiguous":         {typed(tar.TypeCont, ""), "is no regular file"},
 		"global header":      {of(member{tar.Header{Typeflag: tar.TypeXGlobalHeader, Name: "g", PAXRecords: map[string]string{"path": "x.rego"}}, ""}), "is no regular file"},
-		"file with a target": {of(member{tar.Header{Typeflag: tar.TypeReg, Name: "x.rego", Linkname: "/etc/passwd"}, ""}), "a form of tar that is not read"},
+		"file with a target": {of(member{tar.Header{Typeflag: tar.TypeReg, Name: "x.rego", Linkname: "/etc/passwd"}, ""}), "an unsupported tar format"},
 		"extended attribute": {of(attributed()), `extended attribute "SCHILY.xattr.user.x"`},
 		"sparse":             {func(t testing.TB) []byte { return zip(t, paxed(t, "GNU.sparse.size", "1000000000")) }, `extended attribute "GNU.sparse.size"`},
 		"sparse, mapped":     {func(t testing.TB) []byte { return zip(t, paxed(t, "GNU.sparse.map", "0,1")) }, "is damaged"},
-		"GNU's form":         {of(member{tar.Header{Typeflag: tar.TypeReg, Name: "x.rego", Format: tar.FormatGNU}, ""}), "a form of tar that is not read"},
+		"GNU's form":         {of(member{tar.Header{Typeflag: tar.TypeReg, Name: "x.rego", Format: tar.FormatGNU}, ""}), "an unsupported tar format"},
 
 		// Archives.
 		"nothing":   {func(testing.TB) []byte { return nil }, "is damaged"},
@@ -219,7 +219,7 @@ func TestHostile(t *testing.T) {
 		"two members":    {func(t testing.TB) []byte { return append(named("x.rego")(t), named("y.rego")(t)...) }, "bytes follow"},
 		"two archives": {func(t testing.TB) []byte {
 			return zip(t, slices.Concat(tarball(t, regular("x.rego", module)), tarball(t, regular("y.rego", module))))
-		}, "follows the end of the bundle's archive"},
+		}, "after the end of the bundle's archive"},
 		"bomb":             {func(t testing.TB) []byte { return zip(t, make([]byte, 128<<20)) }, "larger than 64 MiB"},
 		"bomb of one file": {func(t testing.TB) []byte { return zip(t, tarball(t, regular("x.rego", strings.Repeat("#", 65<<20)))) }, "larger than 64 MiB"},
 		"packed large":     {func(testing.TB) []byte { return make([]byte, 64<<20+1) }, "larger than 64 MiB"},
@@ -248,18 +248,18 @@ func TestHostile(t *testing.T) {
 		"unknown field":     {of(regular("/.manifest", `{"revisions": ""}`)), "manifest cannot be read"},
 
 		// A bundle of Assize that was changed.
-		"packed again":       {changed(func(m []member) []member { return m }), "not how assize writes a bundle"},
-		"another order":      {changed(func(m []member) []member { slices.Reverse(m); return m }), "not how assize writes a bundle"},
+		"packed again":       {changed(func(m []member) []member { return m }), "repacked or modified"},
+		"another order":      {changed(func(m []member) []member { slices.Reverse(m); return m }), "repacked or modified"},
 		"another module":     {edited("package lib", "package lab"), `"lib/v0.rego" does not match its manifest entry`},
-		"another manifest":   {edited("1.22.3", "1.22.4"), "not how assize writes a bundle"},
-		"another option":     {edited("tfplan", "rfplan"), "says that its policy is"},
-		"another data name":  {edited("teams/b.yml", "xeams/b.yml"), "says that its policy is"},
+		"another manifest":   {edited("1.22.3", "1.22.4"), "repacked or modified"},
+		"another option":     {edited("tfplan", "rfplan"), "has the policy digest"},
+		"another data name":  {edited("teams/b.yml", "xeams/b.yml"), "has the policy digest"},
 		"another format":     {edited("bundle/v1", "bundle/v2"), `format "assize.policy.bundle/v2"`},
-		"another language":   {edited(`"language": "rego"`, `"language": "rexo"`), "says that its policy is"},
-		"CUE by its word":    {edited(`"language": "rego",`, `"language": "cue", `), "says that its policy is"},
+		"another language":   {edited(`"language": "rego"`, `"language": "rexo"`), "has the policy digest"},
+		"CUE by its word":    {edited(`"language": "rego",`, `"language": "cue", `), "has the policy digest"},
 		"another field":      {edited(`"evaluator"`, `"evaluated"`), "manifest cannot be read"},
-		"another case of it": {edited(`"evaluator"`, `"Evaluator"`), "not how assize writes a bundle"},
-		"another revision":   {edited(`"revision": "sha256:`, `"revision": "sha257:`), "says that its policy is"},
+		"another case of it": {edited(`"evaluator"`, `"Evaluator"`), "repacked or modified"},
+		"another revision":   {edited(`"revision": "sha256:`, `"revision": "sha257:`), "has the policy digest"},
 		"a file more":        {changed(func(m []member) []member { return append(m, regular("x.rego", module)) }), `holds "x.rego", which its manifest does not list`},
 		"a file less": {changed(func(m []member) []member {
 			return slices.DeleteFunc(m, func(m member) bool { return m.Name == "main.rego" })
@@ -271,7 +271,7 @@ func TestHostile(t *testing.T) {
 		"a list of another":    {listOf(func(s string) string { return strings.Replace(s, `"size": 13`, `"size": 14`, 1) }), "does not match its manifest entry"},
 		"without metadata":     {listOf(func(s string) string { return strings.Replace(s, `"assize"`, `"assise"`, 1) }), `holds ".assize/data/0000", which is not a policy file`},
 		"empty metadata":       {of(regular("/.manifest", `{"metadata": {"assize": null}}`)), `format ""`},
-		"no evaluator":         {of(regular("/.manifest", `{"metadata": {"assize": {"format": "assize.policy.bundle/v1"}}}`)), "does not say what checked"},
+		"no evaluator":         {of(regular("/.manifest", `{"metadata": {"assize": {"format": "assize.policy.bundle/v1"}}}`)), "has no evaluator"},
 		"list with duplicates": {listOf(doubled), "which is missing"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -101,7 +101,7 @@ func TestSeed000Contract(t *testing.T) {
 		{"JWT operations", finds(``) + ` if { io.jwt.decode("x") }`, "io.jwt.decode is not allowed", 0},
 		{"dynamic Rego parsing", finds(``) + ` if { rego.parse_module("x", "package x") }`, "rego.parse_module is not allowed", 0},
 		{"what the convention allows to v0", finds(``) + ` if { re_match("a", "a") }`, "re_match is not allowed", 0},
-		{"Rego v0", "decision = {\"findings\": []} { input.version }", "policy.rego is in Rego v0, but the contract assize is in v1", 0},
+		{"Rego v0", "decision = {\"findings\": []} { input.version }", "policy.rego is in Rego v0, but the contract assize requires v1", 0},
 
 		// "An undefined decision, schema error, forbidden capability, timeout, resource limit, or evaluator failure
 		// produces the error outcome": time-out and limits are in policy/confine.

@@ -86,10 +86,10 @@ func TestContradictions(t *testing.T) {
 		want   string // "" when it can be judged
 	}{
 		"capabilities": {func(s *policy.Source) { s.Bundle.OPA.Capabilities = "sha256:0123456789abcdef" }, "checked with the built-ins 0123456789ab"},
-		"roots":        {func(s *policy.Source) { s.Bundle.OPA.Roots = []string{""} }, "states other roots"},
-		"fewer roots":  {func(s *policy.Source) { s.Bundle.OPA.Roots = s.Bundle.OPA.Roots[1:] }, "states other roots"},
-		"version":      {func(s *policy.Source) { s.Bundle.OPA.RegoVersion = &zero }, "versions of Rego"},
-		"no version":   {func(s *policy.Source) { s.Bundle.OPA.FileRegoVersions = nil }, "versions of Rego"},
+		"roots":        {func(s *policy.Source) { s.Bundle.OPA.Roots = []string{""} }, "roots or Rego versions"},
+		"fewer roots":  {func(s *policy.Source) { s.Bundle.OPA.Roots = s.Bundle.OPA.Roots[1:] }, "roots or Rego versions"},
+		"version":      {func(s *policy.Source) { s.Bundle.OPA.RegoVersion = &zero }, "Rego versions"},
+		"no version":   {func(s *policy.Source) { s.Bundle.OPA.FileRegoVersions = nil }, "Rego versions"},
 		"documents":    {func(s *policy.Source) { s.Bundle.OPA.Data = []byte("{}\n") }, "data.json does not hold"},
 		"no documents": {func(s *policy.Source) { s.Bundle.OPA.Data = nil }, "data.json does not hold"},
 		"only data.json": {func(s *policy.Source) {
@@ -97,7 +97,7 @@ func TestContradictions(t *testing.T) {
 		}, "data.json does not hold"},
 		"a file more": {func(s *policy.Source) {
 			s.Files = append(s.Files, policy.File{Name: "z.rego", Data: []byte("package z\n\nx := 1\n")})
-		}, "states other roots"},
+		}, "roots or Rego versions"},
 
 		"OPA's, which says nothing":        {opaBuilt(policy.OPA{}), "lib [old].rego is Rego v0, but the manifest does not declare that"},
 		"OPA's, v0 and all roots":          {opaBuilt(policy.OPA{RegoVersion: &zero}), ""},
