@@ -73,9 +73,6 @@ func readAnswer(r io.Reader, limit int) (body []byte, size int, err error) {
 		return nil, n, err
 	}
 	n := binary.BigEndian.Uint64(head[:])
-	if n > maxFrame {
-		return nil, len(head), fmt.Errorf("invalid frame length")
-	}
 	if n > uint64(limit) {
 		return nil, limit + 1, fmt.Errorf("an answer of %d bytes", n)
 	}

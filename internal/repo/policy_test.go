@@ -76,11 +76,11 @@ func TestReadPolicy(t *testing.T) {
 		"mixed, language said":  {path: "mixed", as: api.Rego, lang: api.Rego, files: []string{"a.rego"}},
 		"mixed":                 {path: "mixed", fails: "several languages (rego, rules)"},
 		"holds none":            {path: "none", fails: "contains no policy"},
-		"holds none of those":   {path: "rego", as: api.CUE, fails: "holds no cue file"},
+		"holds none of those":   {path: "rego", as: api.CUE, fails: "contains no cue file"},
 		"missing":               {path: "gone.cue", fails: "gone.cue does not exist"},
 		"empty":                 {path: "", fails: "empty path"},
 		"unknown extension":     {path: "none/README.md", fails: "unknown file extension"},
-		"extension of another":  {path: "rules.json", as: api.CUE, fails: "is no cue policy"},
+		"extension of another":  {path: "rules.json", as: api.CUE, fails: "does not have a cue file extension"},
 		"a file as a directory": {path: "rules.json/x.cue", fails: "rules.json/x.cue cannot be read"},
 	}
 	for name, tt := range tests {

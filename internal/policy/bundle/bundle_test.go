@@ -181,7 +181,7 @@ func TestBuildRefuses(t *testing.T) {
 		"kept for data":     {func(s *policy.Source) { *s = rego(); s.Files[0].Name = ".assize/data/0000.rego" }, "cannot contain the file"},
 		"escape":            {func(s *policy.Source) { s.Files[0].Name = "../a.json" }, "whose name has an empty, . or .."},
 		"newline":           {func(s *policy.Source) { s.Files[0].Name = "a\n.json" }, "non-printable character"},
-		"twice":             {func(s *policy.Source) { s.Files[0].Name = s.Files[1].Name }, `holds "sub/b.yaml" twice`},
+		"twice":             {func(s *policy.Source) { s.Files[0].Name = s.Files[1].Name }, `contains "sub/b.yaml" twice`},
 		"data without name": {func(s *policy.Source) { *s = rego(); s.Rego.Data[0].Name = "" }, "without a name"},
 		"options":           {func(s *policy.Source) { s.Rego.AllNamespaces = true }, "must be compiled before"},
 		"too many files":    {func(s *policy.Source) { *s = many }, "more than 5000 files"},

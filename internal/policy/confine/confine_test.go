@@ -57,7 +57,7 @@ func TestErrored(t *testing.T) {
 		{"cpu", "could not evaluate: the policy needed more than 1s of processor time", api.Limited},
 		{"sleep", "could not evaluate: the policy took more than 2s", api.Limited},
 		{"exit", "could not evaluate: the evaluation process returned an invalid response", api.Internal},
-		{"garbage", "could not evaluate: the evaluation process returned an invalid response", api.Internal},
+		{"garbage", "could not evaluate: the verdict is larger than 8 MiB", api.TooLarge}, // read as a length
 		{"short", "could not evaluate: the evaluation process returned an invalid response", api.Internal},
 		{"unknown field", "could not evaluate: the evaluation process returned an invalid response", api.Internal},
 		{"no level", "could not evaluate: the evaluation process returned an invalid response", api.Internal},
