@@ -61,7 +61,7 @@ func TestReadPolicy(t *testing.T) {
 	dir := tree(t, map[string]string{
 		"rules.json": "[]", "limit.cue": "x: 1",
 		"rego/b.rego": "", "rego/sub/a.rego": "", "rego/README.md": "", "rego/.hidden.rego": "",
-		"mixed/a.rego": "", "mixed/b.json": "", "none/README.md": "",
+		"mixed/a.rego": "", "mixed/b.json": `[{"id": "a", "check": "no_delete"}]`, "none/README.md": "",
 	})
 	tests := map[string]struct {
 		path  string

@@ -207,7 +207,7 @@ func TestOptions(t *testing.T) {
 	kept := reflect.TypeFor[api.BundleOptions]()
 	for i := range options.NumField() {
 		name := options.Field(i).Name
-		if _, ok := kept.FieldByName(name); !ok && name != "Data" {
+		if _, ok := kept.FieldByName(name); !ok && name != "Data" && name != "RunOptions" { // given at evaluation
 			t.Errorf("a bundle does not keep RegoOptions.%s", name)
 		}
 	}
