@@ -1,4 +1,4 @@
-# What a person or a CI job types. Needs Go, git, make and bash; everything else is built from
+# Needs Go, git, make and bash; everything else is built from
 # pinned sources the first time and kept outside the checkout (tools/build). Only e2e and bench also need
 # micromamba (tools/install), and race a C compiler.
 
@@ -30,14 +30,14 @@ TEST_TOOLS := conftest opa gotest postgres go-tfe terraform cue terraform-provid
 # Packages that share memory between goroutines.
 RACE_PACKAGES := $(wildcard $(addprefix ./internal/,local rollout runner tofu preview redact report/board server/artifact))
 
-help: ## this list
+help: ## list the targets
 	@awk -F':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-12s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 build: go-version ## build .bin/assize
 	@mkdir -p .bin
 	go build -ldflags "-s -w -X main.version=$(VERSION)" -o .bin/assize ./cmd/assize
 
-demo: build ## plan, judge, refuse, fix and apply one stack, then twelve, then two in CUE (about a minute once the tools exist)
+demo: build ## run three plan, policy and apply demos (about a minute once the tools are built)
 	@tools/build $(RUN_TOOLS)
 	@tools/mirror
 	@demo/run.sh
@@ -48,7 +48,7 @@ tools: go-version ## build the pinned tools that demo, test and check run
 	@tools/build $(RUN_TOOLS) $(TEST_TOOLS) staticcheck
 	@tools/mirror
 
-test: go-version ## build what the tests need, then run all of them; a skipped test is a failure
+test: go-version ## build the test tools and run the tests; a skipped test fails
 	@tools/build $(RUN_TOOLS) $(TEST_TOOLS)
 	@tools/mirror
 	.bin/gotest -timeout 40m ./...
@@ -63,12 +63,12 @@ e2e: build ## test with the real AWS provider on moto, OpenTofu 1.9 and 1.12 and
 	@tools/build tofu gotest
 	.bin/gotest -tags e2e -count=1 -timeout 30m ./e2e
 
-chaos: go-version ## kill applies, and the server below applies, at random moments and check what is said: ROUNDS (200) of each; SEED repeats a run (about half an hour)
+chaos: go-version ## kill applies and the server at random, ROUNDS (200) times each; SEED repeats a run (about 30 minutes)
 	@tools/build $(RUN_TOOLS) $(TEST_TOOLS)
 	@tools/mirror
 	ROUNDS=$(ROUNDS) SEED=$(SEED) .bin/gotest -count=1 -timeout 60m -run '^Test(Server)?Chaos$$' ./cmd/assize
 
-conformance: go-version ## run the tests of go-tfe against the server, those too that are known to fail (docs/conformance.md)
+conformance: go-version ## run the go-tfe tests against the server, including known failures (docs/conformance.md)
 	@tools/build gotest postgres go-tfe
 	CONFORMANCE=all .bin/gotest -count=1 -parallel 6 -run '^TestConformance' ./internal/server/tfc
 
@@ -100,7 +100,7 @@ microbench: go-version ## run the Go benchmarks
 fuzz: go-version ## fuzz every input boundary for FUZZTIME (10s) each
 	@tools/fuzz $(FUZZTIME)
 
-clean: ## remove what was built here; the kept tools stay (see tools/build)
+clean: ## remove .bin; cached tools remain
 	rm -rf .bin
 
 # The highest "go" line of this module and of the tools decides, because GOTOOLCHAIN=local lets Go

@@ -147,7 +147,7 @@ func TestServer(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Log(states + stacks)
-	for _, want := range []string{"| assize, 3 clients |", "| pg, 1 client |", "| assize, an organisation each, 3 clients |", "| tofu state pull, backend pg |"} {
+	for _, want := range []string{"| assize, 3 clients |", "| pg, 1 client |", "| assize, one organisation per client, 3 clients |", "| tofu state pull, backend pg |"} {
 		if !strings.Contains(states, want) {
 			t.Errorf("the table lacks %q", want)
 		}

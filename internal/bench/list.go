@@ -40,7 +40,7 @@ func listed(dir, bin string, n int, while, rest time.Duration) (_ string, err er
 		fmt.Fprintf(&b, "| %s | %.0f | %.1f | %.1f |\n", l.name, cell.rate, milliseconds(cell.p50), milliseconds(cell.p99))
 	}
 	time.Sleep(rest)
-	fmt.Fprintf(&b, "\nAfter %v of rest the server has %.0f MB of resident memory, without its Postgres.\n", rest, float64(held(s.cmd.Process.Pid))/1e6)
+	fmt.Fprintf(&b, "\nAfter %v idle, the server has %.0f MB of resident memory, excluding PostgreSQL.\n", rest, float64(held(s.cmd.Process.Pid))/1e6)
 	return b.String(), nil
 }
 
@@ -136,9 +136,9 @@ func (s *server) lists(n int) []list {
 		}
 	}
 	return []list{
-		{"/api/v2, pages at random", v2("")},
-		{"/api/v2, a part of the name", v2("search[name]")},
-		{"/v1, one page after the other", v1(false)},
-		{"/v1, a part of the name", v1(true)},
+		{"/api/v2, random pages", v2("")},
+		{"/api/v2, name search", v2("search[name]")},
+		{"/v1, sequential pages", v1(false)},
+		{"/v1, name search", v1(true)},
 	}
 }

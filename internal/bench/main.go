@@ -29,9 +29,9 @@ type section struct {
 }
 
 func main() {
-	bin := flag.String("bin", ".bin", "`DIR` that holds assize and those it is compared with")
-	runs := flag.Int("runs", 3, "how often each program does each thing")
-	while := flag.Duration("while", 8*time.Second, "how long many clients do one thing")
+	bin := flag.String("bin", ".bin", "`DIR` containing assize and the other programs")
+	runs := flag.Int("runs", 3, "number of runs per measurement")
+	while := flag.Duration("while", 8*time.Second, "duration of each server load test")
 	page := flag.String("page", "", "write the tables into `FILE`, between its two marks")
 	path := flag.String("decode", "", "only decode `PLAN`: the baseline, in a process of its own")
 	only := flag.String("only", "", "run only these comma-separated `SECTIONS` (default all)")
@@ -123,7 +123,7 @@ func (s section) tables(dir, bin string, runs int) (string, error) {
 	for _, size := range strings.Split(*s.sizes, ",") {
 		n, err := strconv.Atoi(size)
 		if err != nil || n < s.least {
-			return "", fmt.Errorf("%s: %q is no number of at least %d", strings.ToLower(s.heading), size, s.least)
+			return "", fmt.Errorf("%s: invalid size %q: must be %d or greater", strings.ToLower(s.heading), size, s.least)
 		}
 		one, err := s.table(dir, bin, n, runs)
 		if err != nil {
@@ -166,7 +166,7 @@ func insert(page string, sections []section, made map[string]string) error {
 	head, rest, ok := strings.Cut(string(text), begin)
 	was, tail, also := strings.Cut(rest, end)
 	if !ok || !also {
-		return fmt.Errorf("%s has no two lines %q and %q", page, begin, end)
+		return fmt.Errorf("%s lacks the markers %q and %q", page, begin, end)
 	}
 	kept := map[string]string{}
 	for _, part := range strings.Split("\n"+was, "\n## ")[1:] {
@@ -196,7 +196,7 @@ func machine(runs int) string {
 	busy := ""
 	load, _ := os.ReadFile("/proc/loadavg")
 	if fields := strings.Fields(string(load)); len(fields) > 0 {
-		busy = fmt.Sprintf(" The load of the machine was %s when this began.", fields[0])
+		busy = fmt.Sprintf(" Load average at the start: %s.", fields[0])
 	}
 	samples := fmt.Sprintf("Medians of %d runs", runs)
 	if runs == 1 {
@@ -235,7 +235,7 @@ func compare(all []program, runs int) ([]cost, error) {
 				return nil, err
 			}
 			if !slices.Equal(found, p.want) {
-				return nil, fmt.Errorf("%s: it finds %d, and not the %d that it should: %.300q", p.name, len(found), len(p.want), found)
+				return nil, fmt.Errorf("%s: wrong results: got %d, want %d: %.300q", p.name, len(found), len(p.want), found)
 			}
 			each[i] = append(each[i], c)
 		}

@@ -109,7 +109,7 @@ func (s *server) keeper(text stateText, n int, apart bool) (keeper, error) {
 		all[i] = s.client()
 		home := organisation
 		if apart {
-			home, name = fmt.Sprintf("o-%d", i), "assize, an organisation each"
+			home, name = fmt.Sprintf("o-%d", i), "assize, one organisation per client"
 			if err := all[i].organise(home); err != nil {
 				return keeper{}, err
 			}

@@ -56,7 +56,7 @@ func startServer(bin, data string) (*server, error) {
 	for s.url == "" {
 		line, err := said.ReadString('\n')
 		if err != nil {
-			return nil, fmt.Errorf("the server does not start: %w\n%s", errors.Join(err, s.stop()), log.Bytes())
+			return nil, fmt.Errorf("the server did not start: %w\n%s", errors.Join(err, s.stop()), log.Bytes())
 		}
 		if address, ok := strings.CutPrefix(line, ready); ok {
 			s.url = strings.TrimSpace(address)

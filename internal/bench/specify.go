@@ -26,7 +26,7 @@ func specified(dir, bin string, n, runs int) (_ string, err error) {
 		env: []string{"XDG_CACHE_HOME=" + cache, "TF_CLI_CONFIG_FILE=" + filepath.Join(bin, "tofurc"), fmt.Sprintf("FORGE_BULK=%d", bulkTypes), "ASSIZE_TOFU_BIN=" + filepath.Join(bin, "tofu")},
 		found: func(stdout []byte) ([]string, error) {
 			if want := fmt.Sprintf("%d resources", n); !strings.Contains(string(stdout), "Success!") || !strings.Contains(string(stdout), want) {
-				return nil, fmt.Errorf("it says %q, which is not %q", stdout, want)
+				return nil, fmt.Errorf("got output %q, want %q", stdout, want)
 			}
 			return nil, nil
 		},

@@ -67,7 +67,7 @@ func (s stateText) text(serial int64) []byte {
 // check wants text to be the version with this serial.
 func (s stateText) check(text []byte, serial int64) error {
 	if end, ok := bytes.CutPrefix(text, s.head); !ok || string(end) != s.end(serial) {
-		return fmt.Errorf("what was read is not the version with the serial %d that was written, but has %d bytes and ends with %.100q", serial, len(text), text[max(0, len(text)-100):])
+		return fmt.Errorf("state differs from the written serial %d: got %d bytes ending with %.100q", serial, len(text), text[max(0, len(text)-100):])
 	}
 	return nil
 }

@@ -41,7 +41,7 @@ func main() {
 	}
 	if err := fetch(os.Args[1]); err != nil {
 		fmt.Fprintln(os.Stderr, "postgres:", err)
-		fmt.Fprintln(os.Stderr, "postgres: or install PostgreSQL 15 or later with the packages of this machine, or set ASSIZE_POSTGRES_BIN to the directory of its initdb")
+		fmt.Fprintln(os.Stderr, "postgres: or install PostgreSQL 15 or later with your package manager, or set ASSIZE_POSTGRES_BIN to the directory of its initdb")
 		os.Exit(1)
 	}
 }
@@ -58,7 +58,7 @@ func fetch(dir string) error {
 	}
 	sum := sha512.Sum512(data)
 	if got := base64.StdEncoding.EncodeToString(sum[:]); got != integrity[platform] {
-		return fmt.Errorf("what was fetched is not the pinned package: SHA-512 is %s, want %s", got, integrity[platform])
+		return fmt.Errorf("checksum mismatch in the downloaded package: SHA-512 is %s, want %s", got, integrity[platform])
 	}
 	if err := unpack(data, dir); err != nil {
 		return err
