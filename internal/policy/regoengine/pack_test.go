@@ -90,11 +90,11 @@ func TestContradictions(t *testing.T) {
 		"fewer roots":  {func(s *policy.Source) { s.Bundle.OPA.Roots = s.Bundle.OPA.Roots[1:] }, "roots or Rego versions"},
 		"version":      {func(s *policy.Source) { s.Bundle.OPA.RegoVersion = &zero }, "Rego versions"},
 		"no version":   {func(s *policy.Source) { s.Bundle.OPA.FileRegoVersions = nil }, "Rego versions"},
-		"documents":    {func(s *policy.Source) { s.Bundle.OPA.Data = []byte("{}\n") }, "data.json does not hold"},
-		"no documents": {func(s *policy.Source) { s.Bundle.OPA.Data = nil }, "data.json does not hold"},
+		"documents":    {func(s *policy.Source) { s.Bundle.OPA.Data = []byte("{}\n") }, "data.json does not match"},
+		"no documents": {func(s *policy.Source) { s.Bundle.OPA.Data = nil }, "data.json does not match"},
 		"only data.json": {func(s *policy.Source) {
 			s.Rego.Data = nil
-		}, "data.json does not hold"},
+		}, "data.json does not match"},
 		"a file more": {func(s *policy.Source) {
 			s.Files = append(s.Files, policy.File{Name: "z.rego", Data: []byte("package z\n\nx := 1\n")})
 		}, "roots or Rego versions"},

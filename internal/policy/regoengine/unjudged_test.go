@@ -108,7 +108,7 @@ func TestCouldNotJudge(t *testing.T) {
 		},
 		"element": {
 			policy: "package main\ndeny contains 42 if input.resource_changes",
-			want:   "could not evaluate: deny holds a number instead of a message (policy.rego:2:1)",
+			want:   "could not evaluate: deny contains a number instead of a message (policy.rego:2:1)",
 		},
 		"empty message": {
 			policy: "package main\ndeny contains \"\" if input.resource_changes",
