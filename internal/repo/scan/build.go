@@ -170,6 +170,9 @@ func (s *scanner) buildInstance(dir string, e settings.Effective, b *building) {
 		st.Calls = slices.Concat(st.Calls, d.spec.calls)
 		files = append(files, d.spec.files...)
 		b.packages = d.spec.uses
+		if len(d.spec.fileReaders) > 0 && len(e.Watch) == 0 {
+			b.warn(stack.UnknownFile, quote(d.spec.fileReaders[0])+": cannot determine which files the specification reads; list them under watch")
+		}
 	}
 	st.Reads = sortedStates(append(st.Reads, s.readsOf(d, st.Key, b)...))
 	st.WatchPaths = s.watched(d, modules, files)

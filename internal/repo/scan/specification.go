@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -25,7 +26,12 @@ type specification struct {
 	uses   map[string][]stack.Call // by the directory of a package: those that it imports
 	files  []file                  // of its packages, and of its module
 	passed []string                // links on the way to packages
+
+	fileReaders []string // files that call a file function
 }
+
+// fileFunction matches a file function of the tool in CUE, such as tofu.#templatefile.
+var fileFunction = regexp.MustCompile(`\.#(templatefile|file(set|exists|md5|sha\d+|base64\w*)?)\b`)
 
 // specify reads the specification in the directory.
 func (s *scanner) specify(d *directory) {
@@ -86,6 +92,9 @@ func (r *specReader) Read(name string) ([]byte, error) {
 	if err == nil && !r.seen[name] {
 		r.seen[name] = true
 		r.spec.files = append(r.spec.files, f)
+		if fileFunction.Match(data) {
+			r.spec.fileReaders = append(r.spec.fileReaders, name)
+		}
 	}
 	return data, err
 }
