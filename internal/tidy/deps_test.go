@@ -24,143 +24,104 @@ var imports = []struct {
 	pkg string
 	may string
 }{
+	// Shared vocabulary and input handling.
 	{"api", ""},
 	{"api/v1", "api"},
 	{"internal/problem", "api"},
-	{"internal/strict", "api problem"},
-	{"internal/redact", ""},
-	// Runs what somebody else wrote in a bounded process; knows nothing of what it runs.
 	{"internal/confine", "api problem"},
+	{"internal/redact", ""},
+	{"internal/textfile", ""},
+	{"internal/strict", "api problem textfile"},
 
-	// Nouns: no I/O, no clock, no randomness.
-	{"internal/spec/naming", ""},
-	{"internal/plan/planjson", "api problem"},
+	// Pure domain: plans, policies, stacks and the decisions about them.
 	{"internal/plan/mark", ""},
+	{"internal/plan/planjson", "api problem textfile"},
 	{"internal/plan/secret", "plan/mark plan/planjson"},
+	{"internal/spec/naming", ""},
 	{"internal/plan", "api plan/mark plan/planjson plan/secret problem spec/naming"},
-	{"internal/plan/compare", "api plan plan/mark"},
-	{"internal/policy/input", "api problem plan plan/mark plan/planjson"},
-	{"internal/policy", "api problem plan policy/input"},
-	{"internal/policy/decision", "api problem"},
-	{"internal/policy/except", "api problem plan policy strict"},
-	{"internal/policy/suite", "api policy problem"},
-	{"internal/gate", "api problem policy"},
+	{"internal/policy/input", "api plan plan/mark plan/planjson problem"},
+	{"internal/policy", "api plan policy/input problem"},
+	{"internal/gate", "api policy problem"},
 	{"internal/identity", "api problem"},
-	{"internal/state", "api problem"},
-	// How a request of the native API is a Go value: the server reads by it, the
-	// client writes by it.
-	{"internal/binding", "api problem strict"},
-	// Asks a server. Others may import it, so it stands beside the documents.
-	{"api/client", "api api/v1 binding problem"},
-	{"internal/credentials", "api problem"},
-	{"internal/state/document", "api plan/planjson plan/secret problem spec/naming"},
+	{"internal/plan/compare", "api plan plan/mark"},
+	{"internal/policy/decision", "api problem"},
+	{"internal/policy/except", "api plan policy problem strict"},
+	{"internal/policy/set", "api gate plan policy policy/except policy/input problem"},
+	{"internal/policy/suite", "api policy problem"},
 	{"internal/stack", "api problem"},
+	{"internal/rollout", "api policy problem stack"},
+	{"internal/run", "api gate plan plan/compare policy problem"},
 	{"internal/settings/template", "stack strict"},
-	{"internal/settings/shape", ""},
-	{"internal/settings", "api problem settings/shape settings/template stack strict"},
+	{"internal/settings", "api problem settings/template stack strict"},
+	{"internal/state", "api problem"},
+	{"internal/state/document", "api plan/planjson plan/secret problem spec/naming"},
 
-	// How a result looks: report joins the formats, show is the summary of one
-	// plan, contrast the difference of two, graph draws stacks, board a rollout of them, page is how text of unknown origin is made safe to
-	// print.
+	// Output formats.
 	{"internal/report/page", "api"},
 	{"internal/report/show", "plan report/page"},
-	{"internal/report/contrast", "api report/page"},
-	{"internal/report/trial", "api report/page"},
-	{"internal/report/inforce", "api report/page settings stack"},
-	{"internal/report/parcel", "api policy report/page"},
-	{"internal/report/graph", "api report/page"},
-	{"internal/report/board", "api report/page"},
 	{"internal/report", "api plan policy report/page report/show"},
+	{"internal/report/board", "api report/page"},
+	{"internal/report/graph", "api report/page"},
+	{"internal/report/inforce", "api report/page settings stack"},
+	{"internal/report/trial", "api report/page"},
 
-	// Policy engines: pure evaluators of one language each, and the process
-	// that confines them. The child decodes the plan again, so it needs plan.
-	{"internal/policy/rules", "api plan plan/planjson policy strict"},
-	{"internal/policy/regoengine/builtins", "api problem"},
-	{"internal/policy/regoengine/opabundle", "api problem policy"},
-	{"internal/policy/regoengine/reach", ""},
-	{"internal/policy/regoengine/document", "api problem plan policy policy/regoengine/reach"},
-	{"internal/policy/regoengine", "api problem plan policy policy/decision policy/input policy/regoengine/builtins policy/regoengine/document policy/regoengine/opabundle policy/regoengine/reach"},
-	{"internal/policy/regotest", "api plan policy policy/regoengine"},
-	{"internal/policy/cuefile", "api problem policy"},
-	{"internal/policy/cueengine", "api problem plan policy policy/cuefile"},
+	// Policy engines and tools for policies.
+	{"internal/policy/bundle", "api policy problem"},
 	{"internal/policy/confine", "api confine plan policy problem"},
-
-	// Says the rules in another language; what they mean is in rules.
-	{"internal/policy/translate", "api problem plan policy/rules"},
-
-	// Changes the text of policies; what they mean is for the engines.
+	{"internal/policy/cueengine", "api plan plan/planjson policy problem"},
+	{"internal/policy/rules", "api plan plan/planjson policy strict"},
 	{"internal/policy/mutate", "api plan policy policy/rules"},
+	{"internal/policy/regoengine/reach", ""},
+	{"internal/policy/regoengine", "api plan policy policy/decision policy/input policy/regoengine/reach problem textfile"},
+	{"internal/policy/regotest", "api plan policy policy/regoengine"},
+	{"internal/policy/translate", "api plan policy/rules problem"},
 
-	// What one file that holds a whole policy looks like, bytes in and out.
-	{"internal/policy/bundle", "api problem policy"},
-
-	// Time and goroutines, and nothing else of the machine: in which order stacks go.
-	{"internal/rollout", "api problem stack"},
-
-	// The machine around us: files, processes. What a checkout holds is found
-	// without running any of it: scan reads configuration of the tools, for which
-	// estate reads the text of specifications; git asks git. repo reads policies, so it
-	// needs the form in which they are handed to an engine, and what a bundle is;
-	// it tells scan what assize.yaml says.
-	{"internal/repo/estate", "api problem"},
-	{"internal/repo/scan", "api problem repo/estate settings stack"},
+	// Reading a checkout, without running it.
 	{"internal/repo/git", "api problem"},
-	{"internal/repo", "api problem policy policy/bundle repo/scan settings stack"},
-	{"internal/tofu", "api problem redact"},
+	{"internal/repo/estate", "api problem"},
+	{"internal/repo/scan/partial", ""},
+	{"internal/repo/scan", "api problem repo/estate repo/scan/partial settings stack"},
+	{"internal/repo", "api policy policy/bundle policy/except policy/set problem repo/git repo/scan settings stack"},
+	{"internal/repo/usage", ""},
+	{"internal/setup/starter", ""},
+	{"internal/setup", "api problem repo repo/scan settings setup/starter"},
 
-	// Specifications in CUE: what providers have, said in CUE, and what becomes of a
-	// specification. It evaluates and runs nothing; the runner hands it schemas.
+	// The run pipeline.
+	{"internal/tofu", "api problem redact"},
+	{"internal/preview", "api plan problem repo/scan stack tofu"},
 	{"internal/spec/schema", "api problem"},
 	{"internal/spec", "api confine problem spec/naming spec/schema"},
-
-	// Turns a plan in the tools' own language into a specification; its files tell what no plan prints.
 	{"internal/spec/convert/native", "api problem spec/schema"},
-	{"internal/spec/convert/cuetext", ""},
-	{"internal/spec/convert", "api problem spec/convert/cuetext spec/convert/native spec/naming spec/schema"},
-	{"internal/runner", "api identity plan problem redact settings spec spec/convert stack state/document tofu"},
+	{"internal/spec/convert", "api problem spec/convert/native spec/naming spec/schema"},
+	{"internal/runner", "api gate identity plan problem redact repo/scan repo/usage run settings spec spec/convert stack state/document tofu"},
+	{"internal/local", "api gate identity plan policy policy/input policy/set preview problem repo repo/scan rollout run runner settings spec stack tofu"},
 
-	// Bytes that are kept, and the one kind of place whose client is so large that
-	// only what serves may link it.
-	{"internal/artifact", "api problem"},
-	{"internal/artifact/s3", "api problem"},
+	// Clients. The server decodes requests with the same httpbind that encodes them.
+	{"internal/httpbind", "api problem strict"},
+	{"api/client", "api api/v1 httpbind problem"},
+	{"internal/credentials", "api problem"},
+	{"internal/s3", "api problem"},
+	{"internal/origin", "api problem s3"},
 
-	// Small secrets for a column of the database, with the keys that artifacts have.
-	{"internal/sealed", "api artifact problem"},
+	// The server.
+	{"internal/server/artifact", "api problem"},
+	{"internal/server/postgres", "api identity problem state"},
+	{"internal/server/sealed", "api problem server/artifact"},
+	{"internal/server/control", "api identity problem server/artifact server/postgres server/sealed state"},
+	{"internal/server/httpapi", "api api/v1 httpbind identity problem server/artifact server/control server/postgres state"},
+	{"internal/server/postgres/cluster", "api problem"},
+	{"internal/server/signin", "api problem server/control server/postgres"},
+	{"internal/server/tfc", "api identity problem server/control server/postgres state"},
+	{"internal/server/daemon", "api identity problem s3 server/artifact server/control server/httpapi server/postgres server/postgres/cluster server/signin server/tfc"},
 
-	// Makes a stack read what others will put out: it is handed plans, and what
-	// scan has found.
-	{"internal/preview", "api problem plan repo/scan stack"},
-
-	// A private Postgres as processes and files; all SQL, with who may do what asked
-	// beside it, so that no caller can forget to.
-	{"internal/postgres/cluster", "api problem"},
-	{"internal/postgres", "api identity problem state"},
-
-	// What a server does, and the protocols in which it is asked. control joins what is
-	// more than one guarded method; what is only stored a protocol asks of the store
-	// through it, because permission and audit are in there.
-	{"internal/control", "api artifact identity postgres problem sealed state"},
-	{"internal/tfc", "api control identity postgres problem state"},
-	{"internal/server", "api api/v1 artifact binding control identity postgres problem state"},
-
-	{"internal/signin", "api control postgres problem"},
-
-	// The process of a server: joins the protocols with what they stand on.
-	{"internal/serve", "api artifact artifact/s3 control identity postgres postgres/cluster problem server signin tfc"},
-
-	// Where states come from that are to be imported.
-	{"internal/origin", "api artifact/s3 problem"},
-
-	// Serves agents through commands of ours, in processes of their own.
+	// Entry points.
 	{"internal/mcp", "api problem"},
-
-	{"internal/cli", "api api/client api/v1 artifact binding credentials gate identity mcp origin plan plan/compare policy policy/bundle policy/except policy/input policy/mutate policy/rules policy/suite policy/translate preview problem repo repo/git repo/scan report report/board report/contrast report/graph report/inforce report/page report/parcel report/trial rollout runner serve settings spec stack state state/document strict tofu"},
-	// Where states come from that are to be imported.
-
+	{"internal/cli", "api api/client api/v1 credentials httpbind identity local mcp origin plan plan/compare policy policy/bundle policy/except policy/input policy/mutate policy/rules policy/set policy/suite policy/translate problem repo repo/scan report report/board report/graph report/inforce report/page report/trial rollout run runner server/artifact server/daemon settings setup spec stack state state/document strict tofu"},
 	{"cmd/assize", "*"},
 
-	// Runs the programs that people run, ours among them, and knows none of them.
-	{"internal/bench", ""},
+	// Benchmarks and test fixtures.
+	{"internal/moto", ""},
+	{"internal/bench", "moto"},
 }
 
 // impurePackages touch the machine, or join what does. All others are nouns and
@@ -222,32 +183,32 @@ func TestPure(t *testing.T) {
 // homes names, for each third-party module or sensitive standard package, the
 // only packages that may import it.
 var homes = map[string]string{
-	"github.com/open-policy-agent/opa/":     "internal/policy/regoengine internal/policy/regoengine/builtins internal/policy/regoengine/document internal/policy/regoengine/opabundle internal/policy/regoengine/reach internal/policy/regotest internal/policy/mutate",
-	"cuelang.org/go/":                       "internal/policy/cueengine internal/policy/cuefile internal/policy/mutate internal/repo/estate internal/spec internal/spec/convert internal/spec/convert/cuetext",
-	"github.com/go-json-experiment/":        "api/client internal/binding internal/plan/planjson internal/policy/input internal/policy/regoengine/document internal/server internal/state",
-	"go.yaml.in/yaml/":                      "internal/strict internal/policy/regoengine internal/server",
-	"github.com/bmatcuk/doublestar/":        "internal/repo internal/repo/scan internal/settings",
-	"github.com/hashicorp/hcl/":             "internal/repo/scan internal/spec/convert/native",
-	"github.com/zclconf/go-cty/":            "internal/repo/scan",
+	"github.com/open-policy-agent/opa/":     "internal/policy/mutate internal/policy/regoengine internal/policy/regoengine/reach internal/policy/regotest",
+	"cuelang.org/go/":                       "internal/policy/cueengine internal/policy/mutate internal/repo/estate internal/spec internal/spec/convert",
+	"github.com/go-json-experiment/":        "api/client internal/httpbind internal/plan/planjson internal/policy/input internal/policy/regoengine internal/server/httpapi internal/state",
+	"go.yaml.in/yaml/":                      "internal/policy/regoengine internal/server/httpapi internal/setup internal/strict",
+	"github.com/bmatcuk/doublestar/":        "internal/repo internal/repo/scan internal/runner internal/settings internal/setup internal/stack",
+	"github.com/hashicorp/hcl/":             "internal/repo/scan internal/repo/scan/partial internal/repo/usage internal/spec/convert/native",
+	"github.com/zclconf/go-cty/":            "internal/repo/scan internal/repo/scan/partial internal/repo/usage",
 	"github.com/robfig/cron/":               "internal/settings",
 	"github.com/gowebpki/jcs":               "internal/gate internal/identity",
 	"github.com/rivo/uniseg":                "internal/report/board",
-	"github.com/spf13/cobra":                "internal/cli cmd/assize",
-	"github.com/jackc/pgx/":                 "internal/postgres internal/postgres/postgrestest internal/bench",
-	"github.com/golang-migrate/":            "internal/postgres",
-	"github.com/riverqueue/":                "internal/postgres",
-	"github.com/hashicorp/jsonapi":          "internal/tfc",
-	"github.com/prometheus/":                "internal/serve",
-	"go.opentelemetry.io/":                  "internal/serve",
-	"github.com/coreos/go-oidc/":            "internal/signin",
-	"golang.org/x/oauth2":                   "internal/signin",
-	"golang.org/x/sys/":                     "internal/confine internal/tofu",
+	"github.com/spf13/cobra":                "internal/cli",
+	"github.com/jackc/pgx/":                 "internal/bench internal/server/postgres internal/server/postgres/postgrestest",
+	"github.com/golang-migrate/":            "internal/server/postgres",
+	"github.com/riverqueue/":                "internal/server/postgres",
+	"github.com/hashicorp/jsonapi":          "internal/server/tfc",
+	"github.com/prometheus/":                "internal/server/daemon",
+	"go.opentelemetry.io/":                  "internal/server/daemon",
+	"github.com/coreos/go-oidc/":            "internal/server/signin",
+	"golang.org/x/oauth2":                   "internal/server/signin",
+	"golang.org/x/sys/":                     "internal/confine",
 	"golang.org/x/term":                     "internal/cli",
-	"gocloud.dev/":                          "internal/artifact internal/artifact/s3 internal/origin",
-	"github.com/tink-crypto/":               "internal/artifact",
-	"github.com/aws/":                       "internal/artifact/s3",
+	"gocloud.dev/":                          "internal/origin internal/s3 internal/server/artifact",
+	"github.com/tink-crypto/":               "internal/server/artifact",
+	"github.com/aws/":                       "internal/s3",
 	"github.com/modelcontextprotocol/":      "internal/mcp",
-	"os/exec":                               "internal/mcp internal/repo/git internal/tofu internal/runner internal/confine internal/bench internal/postgres/cluster",
+	"os/exec":                               "internal/bench internal/confine internal/mcp internal/moto internal/repo/git internal/runner internal/server/postgres/cluster internal/tofu",
 	"google.golang.org/protobuf/":           "internal/preview",
 	"log":                                   "",
 	"github.com/hashicorp/go-retryablehttp": "internal/origin",
