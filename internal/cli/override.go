@@ -3,6 +3,7 @@ package cli
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -163,7 +164,7 @@ func (o overrideOptions) override(g *Globals, j *local.Job, saved run.Run) error
 
 // advise says what an apply has to be told so that the same policies judge.
 func (o overrideOptions) advise(g *Globals, j *local.Job, warrant api.Warrant) {
-	if !judgedAsConfigured(j.Stack.Dir(), warrant) {
+	if !g.judgedAsConfigured(j.Stack.Dir(), warrant) {
 		fmt.Fprintln(g.Out, "Add the flags of assize plan that configure policies, such as --data: without them the override does not match.")
 	}
 }
@@ -171,13 +172,14 @@ func (o overrideOptions) advise(g *Globals, j *local.Job, warrant api.Warrant) {
 // judgedAsConfigured reports whether assize.yaml alone names everybody who judged
 // the plan, each as it did. A warrant does not keep the flags of a plan: what
 // comes out of a file is not to be typed unseen.
-func judgedAsConfigured(dir string, w api.Warrant) bool {
+func (g *Globals) judgedAsConfigured(dir string, w api.Warrant) bool {
 	s, err := repo.LoadPolicies(dir, repo.PolicyOptions{})
 	if err != nil {
 		return false
 	}
 	configured := map[string]bool{}
-	for _, p := range s.Policies {
+	s.Engines = g.Engines
+	for _, p := range s.Link(context.Background()).Policies {
 		configured[p.Source.Path+" "+p.Source.Digest()] = true
 	}
 	for _, f := range s.Exceptions {

@@ -61,6 +61,8 @@ type evaluation struct {
 	now    time.Time
 	tracer topdown.QueryTracer // optional
 	cancel topdown.Cancel      // optional
+
+	unindexed bool // visit resources of every type, so that coverage sees each comparison
 }
 
 // run returns the query's answers, or nil if it is undefined, and the built-in
@@ -73,7 +75,7 @@ func (c *compiled) run(e evaluation) (answers []any, failures []topdown.Error, e
 		return nil, nil, failure(err)
 	}
 	defer e.store.Abort(ctx, txn)
-	builtins := map[string]*topdown.Builtin{parseConfig: configParsers(nil)[parseConfig], reach.Hint: typeLookup()}
+	builtins := map[string]*topdown.Builtin{parseConfig: configParsers(nil)[parseConfig], reach.Hint: typeLookup(e.unindexed)}
 	// OPA's rule index skips a rule whose startswith or glob.match would have failed,
 	// and has skipped rules that hold (OPA 1.21.0). It saves little on a plan.
 	q := topdown.NewQuery(c.compiledQuery).WithQueryCompiler(c.queryCompiler).WithCompiler(c.compiler).

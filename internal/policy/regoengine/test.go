@@ -87,7 +87,7 @@ func Trace(src policy.Source, p *plan.Plan, tracer topdown.QueryTracer) (map[str
 	if err != nil {
 		return nil, err
 	}
-	if _, _, err := c.run(evaluation{input: input, store: c.store, now: doc.Now, tracer: tracer}); err != nil {
+	if _, _, err := c.run(evaluation{input: input, store: c.store, now: doc.Now, tracer: tracer, unindexed: true}); err != nil {
 		return nil, err
 	}
 	caps, err := conventionCapabilities()

@@ -2,6 +2,7 @@ package regoengine
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/open-policy-agent/opa/v1/ast"
@@ -83,7 +84,7 @@ func (x *typeIndexer) lookup(loop ast.Ref, wanted *ast.Term, at *ast.Location) [
 	list, last := ast.VarTerm(fmt.Sprintf("$list%d", x.lookups)), len(loop)-1
 	return []*ast.Expr{
 		ast.Equality.Expr(list, ast.NewTerm(loop[:last:last])).SetLocation(at),
-		typeLookup().Decl.Expr(list, wanted, loop[last]).SetLocation(at),
+		typeLookup(false).Decl.Expr(list, wanted, loop[last]).SetLocation(at),
 	}
 }
 
@@ -123,7 +124,7 @@ func requiredType(element *ast.Term, rest ast.Body, bound []*ast.Term) *ast.Term
 
 // typeLookup returns the built-in behind the lookups, for one evaluation. It yields
 // the keys of the elements that may have a type.
-func typeLookup() *topdown.Builtin {
+func typeLookup(unindexed bool) *topdown.Builtin {
 	indexes := map[*ast.Array]map[ast.String][]*ast.Term{}
 	call := func(_ topdown.BuiltinContext, operands []*ast.Term, yield func(*ast.Term) error) error {
 		var keys []*ast.Term
@@ -134,6 +135,9 @@ func typeLookup() *topdown.Builtin {
 			}
 			wanted, _ := operands[1].Value.(ast.String)
 			keys = indexes[list][wanted]
+			if unindexed {
+				keys = slices.Concat(slices.Collect(maps.Values(indexes[list]))...)
+			}
 		case ast.Object:
 			keys = list.Keys()
 		case ast.Set:
