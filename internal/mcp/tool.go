@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync"
 
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 
@@ -205,7 +206,7 @@ func (at saved) there() error {
 }
 
 // planName is what a saved plan may be called: a name, and no path.
-var planName = regexp.MustCompile(`^[A-Za-z0-9_][A-Za-z0-9_-]{0,63}$`)
+var planName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Za-z0-9_][A-Za-z0-9_-]{0,63}$`) })
 
 // place is where a saved plan is, in the private directory of its stack and nowhere
 // else (docs/mcp.md, rule 5).
@@ -219,7 +220,7 @@ func (s *server) place(in Plan) (saved, error) {
 		}
 	}
 	for _, name := range []string{in.Name, instance} {
-		if name != "" && !planName.MatchString(name) {
+		if name != "" && !planName().MatchString(name) {
 			return saved{}, problem.New(api.Invalid, "invalid plan or instance name %.80q: must be 1 to 64 letters, digits, - or _, and not start with -", name).
 				WithHint("pass a name, not a path")
 		}

@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/assize-iac/assize/internal/repo/scan"
 )
@@ -27,7 +28,9 @@ var (
 	envDir      = regexp.MustCompile(`(^|/)(env|environment|workspace|stage)s?/`)
 	envName     = regexp.MustCompile(`(?i)(^|[-_.])(dev|develop|development|test|testing|qa|uat|int|integration|stg|stage|staging|` +
 		`preprod|preproduction|nonprod|prd|prod|production|sandbox|demo)\d*($|[-_.])`)
-	sampleName = regexp.MustCompile(`(?i)(^|[-_./])(example|sample|template|fixture)s?[-_./]|(^|/)tests/`)
+	sampleName = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`(?i)(^|[-_./])(example|sample|template|fixture)s?[-_./]|(^|/)tests/`)
+	})
 )
 
 // stateSettings returns the settings without which a backend cannot locate a state.
@@ -86,7 +89,7 @@ func (d *draft) classify(name, below string) (c candidate, ok bool) {
 	ext := path.Ext(name)
 	explicit := ext == ".tfbackend" || ext == ".backend"
 	named := strings.Contains(below, "backend") && (c.vars || slices.Contains([]string{".hcl", ".conf", ".config", ".cfg"}, ext))
-	if !c.vars && !explicit && !named || d.autoLoaded(name) || sampleName.MatchString(below) {
+	if !c.vars && !explicit && !named || d.autoLoaded(name) || sampleName().MatchString(below) {
 		return c, false
 	}
 	if data, err := d.read(name); err == nil {

@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/go-json-experiment/json/jsontext"
 )
@@ -90,7 +91,7 @@ func Read(r io.Reader) (Contents, error) {
 		c.Partial = true
 		_, err = io.Copy(io.Discard, r)
 	}
-	if !tool.MatchString(c.Tool) {
+	if !tool().MatchString(c.Tool) {
 		c.Tool = ""
 	}
 	if c.Format != int(int32(c.Format)) {
@@ -100,7 +101,7 @@ func Read(r io.Reader) (Contents, error) {
 }
 
 // tool matches what versions of tools look like. Other text is not worth keeping.
-var tool = regexp.MustCompile(`^[0-9A-Za-z.+_-]{1,100}$`)
+var tool = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[0-9A-Za-z.+_-]{1,100}$`) })
 
 // A skimmer hands bytes to a decoder, and stops when it wants to keep too many.
 type skimmer struct {

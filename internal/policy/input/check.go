@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"unicode/utf8"
 
 	"github.com/assize-iac/assize/api"
@@ -54,9 +55,9 @@ func invalid(at, format string, args ...any) error {
 // space, a control character or more than one line. An abbreviated commit is no
 // commit: two repositories, or one next year, may have several that begin so.
 var (
-	commit        = regexp.MustCompile(`^[0-9a-f]{40}$`)
-	configuration = regexp.MustCompile(`^cfg_[0-9A-Za-z]{1,124}$`)
-	identifier    = regexp.MustCompile(`^[!-~]{1,128}$`)
+	commit        = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[0-9a-f]{40}$`) })
+	configuration = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^cfg_[0-9A-Za-z]{1,124}$`) })
+	identifier    = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[!-~]{1,128}$`) })
 )
 
 // checkSource holds source and kind against each other: a policy that trusts
@@ -68,15 +69,15 @@ func checkSource(kind api.RunKind, s api.InputSource) error {
 		if s.CommitSHA != nil {
 			return invalid("source.commit_sha", "must be null for a manual run")
 		}
-		if !configuration.MatchString(s.RepositoryID) {
+		if !configuration().MatchString(s.RepositoryID) {
 			return invalid("source.repository_id", "must be a configuration id (cfg_...) for a manual run")
 		}
 	case api.TrackedRun, api.SpeculativeRun:
-		if s.CommitSHA == nil || !commit.MatchString(*s.CommitSHA) {
+		if s.CommitSHA == nil || !commit().MatchString(*s.CommitSHA) {
 			return invalid("source.commit_sha", "must be 40 lower-case hexadecimal digits for a %s run", kind)
 		}
 		// An upload may not pass for a repository, which policies may trust more.
-		if !identifier.MatchString(s.RepositoryID) || strings.HasPrefix(s.RepositoryID, "cfg_") {
+		if !identifier().MatchString(s.RepositoryID) || strings.HasPrefix(s.RepositoryID, "cfg_") {
 			return invalid("source.repository_id", "must be a repository id for a %s run", kind)
 		}
 	default:

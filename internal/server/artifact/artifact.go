@@ -12,6 +12,7 @@ import (
 	"hash"
 	"regexp"
 	"strings"
+	"sync"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
@@ -34,9 +35,9 @@ var ErrDamaged = errors.New("is damaged")
 const digestPrefix = "sha256:"
 
 var (
-	kinds   = regexp.MustCompile(`^[a-z][a-z0-9_]{0,31}$`)
-	owners  = regexp.MustCompile(`^[A-Za-z0-9_-]{1,64}$`)
-	digests = regexp.MustCompile(`^sha256:[0-9a-f]{64}$`)
+	kinds   = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[a-z][a-z0-9_]{0,31}$`) })
+	owners  = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Za-z0-9_-]{1,64}$`) })
+	digests = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^sha256:[0-9a-f]{64}$`) })
 )
 
 // check refuses a name that could mean a path, or be spelt in two ways
@@ -45,7 +46,7 @@ func (n Name) check() error {
 	if err := checkOwner(n.Kind, n.Owner); err != nil {
 		return err
 	}
-	if !digests.MatchString(n.Digest) {
+	if !digests().MatchString(n.Digest) {
 		return problem.New(api.Invalid, "invalid artifact digest %q", n.Digest).
 			WithHint("use sha256: followed by 64 lowercase hex digits")
 	}
@@ -53,10 +54,10 @@ func (n Name) check() error {
 }
 
 func checkOwner(kind, owner string) error {
-	if !kinds.MatchString(kind) {
+	if !kinds().MatchString(kind) {
 		return problem.New(api.Invalid, "invalid artifact kind %q: must be 1 to 32 lowercase letters, digits or _", kind)
 	}
-	if !owners.MatchString(owner) {
+	if !owners().MatchString(owner) {
 		return problem.New(api.Invalid, "invalid artifact owner ID %q: must be 1 to 64 letters, digits, _ or -", owner)
 	}
 	return nil

@@ -6,6 +6,7 @@ import (
 	"io"
 	"regexp"
 	"strings"
+	"sync"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
@@ -25,7 +26,9 @@ type Verified struct {
 func (v Verified) Whole() bool { return v.Damaged == 0 && v.Unread == 0 && v.Strangers == 0 }
 
 // bodies matches the key of a body.
-var bodies = regexp.MustCompile(`^body/[a-z][a-z0-9_]{0,31}/[A-Za-z0-9_-]{1,64}/[0-9a-f]{32}$`)
+var bodies = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^body/[a-z][a-z0-9_]{0,31}/[A-Za-z0-9_-]{1,64}/[0-9a-f]{32}$`)
+})
 
 // Verify reads every artifact to its end and calls found with what is wrong
 // with each that is not whole. It cannot know of artifacts that are gone
@@ -42,7 +45,7 @@ func (s *Store) Verify(ctx context.Context, found func(error)) (Verified, error)
 		switch {
 		case ok && strings.HasPrefix(o.key, headerPrefix):
 			s.verify(ctx, name, &v, litter, found)
-		case bodies.MatchString(o.key):
+		case bodies().MatchString(o.key):
 			litter[o.key] = true
 		default:
 			v.Strangers++

@@ -13,6 +13,7 @@ import (
 	"runtime"
 	"runtime/debug"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/assize-iac/assize/api"
@@ -152,11 +153,11 @@ func id(r *http.Request) string {
 	return text
 }
 
-var goodID = regexp.MustCompile(`^[0-9A-Za-z_.-]{8,64}$`)
+var goodID = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[0-9A-Za-z_.-]{8,64}$`) })
 
 // requestID is the one that a proxy has given, or a new one.
 func requestID(r *http.Request) string {
-	if given := r.Header.Get("X-Request-Id"); goodID.MatchString(given) {
+	if given := r.Header.Get("X-Request-Id"); goodID().MatchString(given) {
 		return given
 	}
 	return rand.Text()

@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"regexp"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/assize-iac/assize/internal/server/postgres"
@@ -88,7 +89,7 @@ func fitsModule(q url.Values, doc *moduleDoc) bool {
 		equal("filter[registry_name]", *doc.RegistryName) && equal("filter[organization_name]", doc.Organisation.ID)
 }
 
-var moduleWord = regexp.MustCompile(`^[0-9A-Za-z](?:[0-9A-Za-z_-]{0,62}[0-9A-Za-z])?$`)
+var moduleWord = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[0-9A-Za-z](?:[0-9A-Za-z_-]{0,62}[0-9A-Za-z])?$`) })
 
 func putModule(_ *request, d *postgres.Deposit, s *moduleSettings, was moduleSettings, sent *moduleDoc) error {
 	if d.Name != "" { // it stays
@@ -108,7 +109,7 @@ func putModule(_ *request, d *postgres.Deposit, s *moduleSettings, was moduleSet
 		return invalid("VCS-backed modules are not supported").WithHint("upload a version of the module")
 	case s.Registry != "private" && s.Registry != "public":
 		return invalid("invalid registry name").WithHint("use private or public")
-	case !moduleWord.MatchString(s.Name) || !moduleWord.MatchString(s.Provider) || s.Registry == "public" && !moduleWord.MatchString(s.Namespace):
+	case !moduleWord().MatchString(s.Name) || !moduleWord().MatchString(s.Provider) || s.Registry == "public" && !moduleWord().MatchString(s.Namespace):
 		return invalid("invalid module name, provider or namespace").
 			WithHint("1 to 64 letters and digits, with - and _ between them")
 	}
