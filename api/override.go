@@ -12,8 +12,8 @@ type Overrides struct {
 	Seal      string     `json:"seal"`      // digest of the RFC 8785 form of the rest
 }
 
-// An Override lets one soft-mandatory failure pass, once (seed 000, "Soft
-// overrides"). It is bound to exactly one run, plan, version of a policy and
+// An Override lets one soft-mandatory failure pass, once. It is bound to exactly one run,
+// plan, version of a policy and
 // result; where one of them is another, it is worth nothing.
 type Override struct {
 	Run           string `json:"run"`           // of the warrant

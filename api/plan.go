@@ -4,7 +4,7 @@ package api
 const DocumentFormat = 1
 
 // Document is the plan as CUE policies see it and as `assize plan --json`
-// prints it (seed 003, "The plan document"). It is not masked: a sensitive
+// prints it. It is not masked: a sensitive
 // value stands in it as it is.
 //
 // A value that is not known until apply is {"$unknown": true}.
@@ -109,7 +109,7 @@ type Change struct {
 }
 
 // A PlanDifference is how two plans of one stack differ in what they would do,
-// as `assize diff --format json` prints it (docs/report.md, rules 16 to 19). No
+// as `assize diff --format json` prints it (docs/report.md#compare-plans). No
 // list of it is ever null, and all are sorted.
 type PlanDifference struct {
 	Equal   bool               `json:"equal"`
@@ -155,7 +155,7 @@ type ValueDifference struct {
 const StateFormat = 1
 
 // StateDocument is the state of a stack as `assize state query` and `state show`
-// see it (docs/spec.md, rule 31). Every secret in it, by mark or by value, is
+// see it (docs/spec.md#query-state). Every secret in it, by mark or by value, is
 // {"$sensitive": true}.
 type StateDocument struct {
 	Format    int            `json:"format"`

@@ -96,8 +96,7 @@ type Verdict struct {
 }
 
 // A Contract is what a verdict by the decision contract is bound to beside
-// policy, plan and evaluator (docs/decision.md, rule 9; seed 000, "Security and
-// determinism").
+// policy, plan and evaluator (docs/decision.md#verdicts).
 type Contract struct {
 	Name               string `json:"name"`                   // assize or stackship
 	EntryPoint         string `json:"entry_point"`            // data.assize.v1.decision
@@ -141,7 +140,7 @@ type PlanCheck struct {
 }
 
 // A Standing is what a result means for an apply: an outcome, weighed by the
-// enforcement of its policy (seed 000, "Enforcement"). There is no zero value
+// enforcement of its policy. There is no zero value
 // among them; what is none of them blocks.
 type Standing string
 
@@ -163,8 +162,7 @@ type Result struct {
 	Digest       string      `json:"digest"` // of the verdict with all its findings, excepted ones too (RFC 8785)
 }
 
-// A Composition is what every result on one plan comes to together (seed 000,
-// "Result contract").
+// A Composition is what every result on one plan comes to together.
 type Composition struct {
 	Results []Result `json:"results"` // in the order of the policies
 	Outcome Standing `json:"outcome"` // that of the strongest result

@@ -1,7 +1,7 @@
 package api
 
-// A Graph is what depends on what in one repository (seed 004, "Identities and
-// names"). No list of it is ever null, and all are sorted by key: an edge by
+// A Graph is what depends on what in one repository. No list of it is ever null, and all are
+// sorted by key: an edge by
 // From, To and Kind.
 type Graph struct {
 	Repo     string        `json:"repo,omitempty"` // owner/repo, where it is known
@@ -86,8 +86,7 @@ const (
 	ReasonRequested  Reason = "requested"   // somebody named it
 )
 
-// Reasons lists every reason, in the order in which a stack has them (seed 004,
-// "Scan and graph").
+// Reasons lists every reason, in the order in which a stack has them.
 func Reasons() []Reason {
 	return []Reason{ReasonChanged, ReasonWatchPath, ReasonSettings, ReasonModule, ReasonReadsState, ReasonDependent, ReasonRequested}
 }
@@ -130,13 +129,12 @@ type RemovedStack struct {
 }
 
 // A Matrix is the output matrix of `assize affected` in GitHub Actions, in the
-// form that strategy.matrix takes (docs/stacks.md, rule 24).
+// form that strategy.matrix takes (docs/stacks.md#github-actions).
 type Matrix struct {
 	Include []MatrixEntry `json:"include"` // by wave, then by key; never null
 }
 
-// A MatrixEntry is one affected stack for the job that works on it (seed 004,
-// "Stack instances"). No field is ever left out.
+// A MatrixEntry is one affected stack for the job that works on it. No field is ever left out.
 type MatrixEntry struct {
 	Key         string `json:"key"`
 	Path        string `json:"path"`
@@ -150,7 +148,7 @@ type MatrixEntry struct {
 }
 
 // A Config is what `assize config --format json` prints: what is in force for
-// one stack, and where each value came from (docs/configuration.md, rule 21).
+// one stack, and where each value came from (docs/configuration.md#inspecting-settings).
 type Config struct {
 	Stack    string    `json:"stack"` // its key: path, or path:instance
 	Path     string    `json:"path"`  // of its directory, slash-separated, relative to the root

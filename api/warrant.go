@@ -68,7 +68,7 @@ type FileRead struct {
 }
 
 // A Provenance is where a plan comes from, as whoever had it judged vouches for
-// it (docs/decision.md, rule 4). Fields are as a [PolicyInput] has them, but for
+// it (docs/decision.md#run-details). Fields are as a [PolicyInput] has them, but for
 // RepositoryID, which is "" where a manual run names none.
 type Provenance struct {
 	Kind    RunKind      `json:"kind"` // manual or tracked, for nothing else is applied

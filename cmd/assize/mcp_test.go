@@ -155,7 +155,7 @@ func (a *agent) exists() string {
 }
 
 // TestAgent is a day in the life of an agent that is bound by a policy, and of one
-// that would rather not be (seed 003, "The server for agents"; docs/mcp.md).
+// that would rather not be (docs/mcp.md).
 func TestAgent(t *testing.T) {
 	t.Parallel()
 	a := hire(t)

@@ -29,7 +29,7 @@ func summarize(r api.Rollout) error {
 }
 
 // handOn gives what is affected to the other jobs of a workflow of GitHub
-// Actions, and to whoever reads its summary (docs/stacks.md, rules 24 and 25).
+// Actions, and to whoever reads its summary (docs/stacks.md#github-actions).
 // Elsewhere it writes nothing.
 func (g *Globals) handOn(e *repo.Repository, a api.Affected) error {
 	if os.Getenv("GITHUB_ACTIONS") != "true" {

@@ -59,7 +59,7 @@ func newArtifactVerifyCmd(g *Globals) *cobra.Command {
 }
 
 // runArtifactVerify takes no artifacts for no proof: a directory that was never
-// mounted must not look like one that is well (docs/artifacts.md, rule 13).
+// mounted must not look like one that is well (docs/artifacts.md#verification).
 func runArtifactVerify(ctx context.Context, g *Globals, place, keyFile string) error {
 	keys, err := artifactRing(keyFile)
 	if err != nil {

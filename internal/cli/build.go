@@ -118,7 +118,7 @@ func readForBundle(path string, opts policy.RegoOptions) (policy.Source, error) 
 
 // tested runs what tests the policy: the plans that lie beside it, and the tests
 // in Rego that are in it. A policy that has none is built, and said to have
-// none; one of which a single test does not pass is not (docs/bundle.md, rule 1).
+// none; one of which a single test does not pass is not (docs/bundle.md#building).
 func tested(g *Globals, o buildOptions, src policy.Source, how manner) error {
 	if repo.IsBundle(src.Path) {
 		return nil

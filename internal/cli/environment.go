@@ -29,8 +29,8 @@ var forHooks = []string{
 	"ASSIZE_INSTANCE", "ASSIZE_PLAN_FILE", "ASSIZE_PLAN_JSON", "ASSIZE_RUN_ID", "ASSIZE_STACK", "ASSIZE_STACK_PATH",
 }
 
-// warnUnknown says which variables of ours mean nothing (docs/configuration.md,
-// rule 20): whoever misspells ASSIZE_TOOL_VERSION believes that a version is
+// warnUnknown says which variables of ours mean nothing (docs/configuration.md#precedence):
+// whoever misspells ASSIZE_TOOL_VERSION believes that a version is
 // pinned. An empty one is as good as none. It shows no value.
 func (g *Globals) warnUnknown(environ []string) {
 	var unknown []string

@@ -9,7 +9,7 @@ import (
 
 // interruptible hands the user's signals to the commands of the tool: ctx is
 // done after the first, force is closed by the second. It is the only place
-// that listens, so that one Ctrl-C is one interrupt (docs/warrant.md, rule 9).
+// that listens, so that one Ctrl-C is one interrupt (docs/warrant.md#interrupts).
 //
 // A broken pipe is caught and dropped: `assize apply | head` must not end this
 // process while an apply goes on without it.

@@ -84,7 +84,7 @@ func done(e identity.Entry) string {
 }
 
 // registerLabels takes the caller's words about a plan: no rule over them binds
-// anything (seed 003, "What a policy does not guarantee").
+// anything.
 func registerLabels(cmd *cobra.Command, l *plan.Labels) {
 	cmd.Flags().StringVar(&l.Actor, "actor", "", "actor for the plan document and the log (default in the log: the current user)")
 	cmd.Flags().StringVar(&l.Reason, "reason", "", "reason for the plan document and the log")

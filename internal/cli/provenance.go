@@ -7,8 +7,8 @@ import (
 	"github.com/assize-iac/assize/internal/policy"
 )
 
-// provenanceFlags are what a plan cannot say of itself (docs/decision.md, rule
-// 4); a server knows it, and here somebody has to type it.
+// provenanceFlags are what a plan cannot say of itself (docs/decision.md#run-details); a
+// server knows it, and here somebody has to type it.
 type provenanceFlags struct{ local.Provenance }
 
 func (f *provenanceFlags) read(dir string) (policy.Run, error) { return f.Resolve(dir) }

@@ -85,7 +85,7 @@ func (r *rolloutCommand) Done(result api.StackResult, output []byte) {
 }
 
 // finish prints the summary and returns the worst stack's exit code
-// (docs/exit-codes.md, rule 5).
+// (docs/exit-codes.md#several-stacks).
 func (r *rolloutCommand) finish(result api.Rollout, err error) error {
 	if r.board != nil {
 		err = errors.Join(err, r.board.close(result), summarize(result))
@@ -117,7 +117,7 @@ func (r *rolloutCommand) nothing(message string) error {
 
 // worthReading reports whether what the tool and the policies have said of a
 // stack is: something changes, or somebody has something against it. To be quiet
-// is to tell only what went wrong (docs/rollouts.md, rule 35).
+// is to tell only what went wrong (docs/rollouts.md#output).
 func worthReading(r api.StackResult, quiet bool) bool {
 	if quiet {
 		return !r.Status.Good()

@@ -55,7 +55,7 @@ func (g *Globals) warnScan(e *repo.Repository) {
 }
 
 // finishScan ends a command whose result has been written: with what could not be
-// read the result is not complete, and that is an error (docs/scan.md, rule 9).
+// read the result is not complete, and that is an error (docs/scan.md#parsing-and-errors).
 func (g *Globals) finishScan(e *repo.Repository, err error) error {
 	if err != nil {
 		return problem.New(api.Internal, "cannot write the result: %w", err)

@@ -128,7 +128,7 @@ type manner struct {
 }
 
 // manner reads what flags say of it. Exceptions are those that are named and no
-// others, as the policies are (docs/exceptions.md, rule 7).
+// others, as the policies are (docs/exceptions.md#scope).
 func (g *Globals) manner(dir string, flags policyFlags, from provenanceFlags) (how manner, err error) {
 	if how.rego, err = flags.RegoOptions(dir); err != nil {
 		return how, err

@@ -14,7 +14,7 @@ import (
 func blocks(v api.Verdict) bool { return policy.Stand(v) != api.StandsPassed }
 
 // printVerdicts says what every policy came to. What blocks goes to why, in
-// the form of seed 003, after the rest; what granted lets pass is not among it.
+// the violation format, after the rest; what granted lets pass is not among it.
 func printVerdicts(out, why io.Writer, verdicts []api.Verdict, granted []api.Override, o report.Options) error {
 	var rest []api.Verdict
 	var against bytes.Buffer

@@ -128,7 +128,7 @@ func Still(was, now api.Binding) []api.Refusal {
 // Unsafe reports whether one of the refusals is about something without which
 // the tool must not even be started: it would be another program, install
 // other providers, be given another backend, or create another workspace
-// (docs/warrant.md, rule 4).
+// (docs/warrant.md#apply-steps).
 func Unsafe(refusals []api.Refusal) bool {
 	for _, r := range refusals {
 		switch r.What {
@@ -157,7 +157,7 @@ func compareTool(was, now api.Tool) []api.Refusal {
 
 // compareProvenance names what the applier says otherwise. Policies have seen
 // it, so a plan from elsewhere was not judged, whatever it would change
-// (docs/warrant.md, rule 15). Values of metadata are not shown.
+// (docs/warrant.md#bound-inputs). Values of metadata are not shown.
 func compareProvenance(was, now api.Provenance) []api.Refusal {
 	var refusals []api.Refusal
 	add := func(message string) {

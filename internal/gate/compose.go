@@ -12,8 +12,8 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// Compose joins the verdicts on one plan into its composition (docs/policy.md,
-// rule 37). The order is theirs, and part of the digest.
+// Compose joins the verdicts on one plan into its composition (docs/policy.md#digests). The
+// order is theirs, and part of the digest.
 func Compose(verdicts []api.Verdict) (api.Composition, error) {
 	c := api.Composition{Results: []api.Result{}, Outcome: policy.Strongest(verdicts)}
 	for _, v := range verdicts {

@@ -15,7 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// OverrideMax is how long an override may last (seed 000, "Soft overrides").
+// OverrideMax is how long an override may last.
 const OverrideMax = 24 * time.Hour
 
 const (
@@ -48,7 +48,7 @@ func Soft(w api.Warrant) []api.Result {
 }
 
 // Override makes the overrides that a grant stands for; now is when. It refuses
-// to override what needs no override (docs/warrant.md, rule 12).
+// to override what needs no override (docs/warrant.md#overrides).
 func Override(w api.Warrant, g Grant, now time.Time) (api.Overrides, error) {
 	soft, err := selected(Soft(w), g.Results)
 	if err != nil {
@@ -149,7 +149,7 @@ func exactly(data []byte, v any) bool {
 }
 
 // override finds the override of a verdict that failed softly, or says why
-// there is none (docs/warrant.md, rule 13).
+// there is none (docs/warrant.md#overrides).
 func (f Facts) override(v api.Verdict) (api.Override, []api.Refusal) {
 	digest, err := ResultDigest(v)
 	if err != nil {

@@ -31,7 +31,7 @@ const bodyMax = 1 << 20
 
 // Decode reads a request into the struct that to points to. What the struct does
 // not name is refused, and so is what is too long or no text; no message repeats a
-// value (docs/api.md, rule 3).
+// value (docs/api.md#requests).
 func Decode(from Source, to any) error {
 	v := reflect.ValueOf(to).Elem()
 	fields := Fields(v.Type())

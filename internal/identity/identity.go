@@ -27,7 +27,7 @@ type Principal struct {
 	Organisation string `json:"organisation,omitempty"` // id; "" for a person of several
 }
 
-// The prefixes of ids say what an id is of (docs/identity.md, rule 1).
+// The prefixes of ids say what an id is of (docs/identity.md#names-and-ids).
 const (
 	OrganisationID = "org_"
 	ProjectID      = "prj_"

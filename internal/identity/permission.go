@@ -25,14 +25,14 @@ const (
 	VariableWrite      Permission = "variable:write"
 	PolicyRead         Permission = "policy:read"
 	PolicyAdmin        Permission = "policy:admin"
-	PolicyOverrideSoft Permission = "policy:override_soft" // seed 000, "Soft overrides"
+	PolicyOverrideSoft Permission = "policy:override_soft"
 	TeamAdmin          Permission = "team:admin"
 	TokenAdmin         Permission = "token:admin"
 	AuditRead          Permission = "audit:read"
 )
 
 // SiteAdmin is what a site administrator may. It is of no organisation, so it
-// stands in no scope, and no role has it (docs/identity.md, rule 10).
+// stands in no scope, and no role has it (docs/identity.md#site-administrators).
 const SiteAdmin Permission = "site:admin"
 
 // A Role is a named set of permissions.
@@ -122,7 +122,7 @@ func (r Role) atLeast(least Role) bool {
 
 // Within is the greatest role that may nothing but what is in the set, where it is
 // granted at this level; "" if even the least may more. Whoever says piece by piece
-// what somebody may gets at most those pieces (docs/identity.md, rule 13).
+// what somebody may gets at most those pieces (docs/identity.md#terraform-cloud-team-access).
 func Within(set []Permission, at Level) Role {
 	if at == Nowhere {
 		return ""

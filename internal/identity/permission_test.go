@@ -68,7 +68,7 @@ func TestEachRoleMayMore(t *testing.T) {
 }
 
 // TestWithin: the greatest role that is contained is found, and never a greater
-// one than the set allows (docs/identity.md, rule 13).
+// one than the set allows (docs/identity.md#terraform-cloud-team-access).
 func TestWithin(t *testing.T) {
 	for _, at := range []Level{Organisation, Project, Stack} {
 		for _, r := range Roles() {

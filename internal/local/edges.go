@@ -13,7 +13,7 @@ import (
 
 // checkEdges compares the graph with the states that the plans really used. A missing
 // dependency is a warning, unless both stacks change and would be applied out of order:
-// then the one that must wait is refused (docs/rollouts.md, rule 39).
+// then the one that must wait is refused (docs/rollouts.md#planning).
 func (r *Rollout) checkEdges(observed map[stack.Key]stack.Observed, results []api.StackResult) {
 	byKey := map[string]*api.StackResult{}
 	for i := range results {

@@ -14,13 +14,13 @@ import (
 
 // replan plans a stack again after its dependencies were applied, and applies the new
 // plan if it matches the reviewed one. Otherwise the new plan stays saved for review
-// (docs/rollouts.md, rule 24).
+// (docs/rollouts.md#applying).
 func (j *Job) replan(ctx context.Context, reviewed *plan.Plan, inputs api.Binding, o ApplyOptions) (api.StackResult, error) {
 	options, err := o.planOptions(inputs)
 	if err != nil {
 		return j.record.find(j.Key), err
 	}
-	// Unknown values in the reviewed plan would hide an edit (docs/rollouts.md, rule 26).
+	// Unknown values in the reviewed plan would hide an edit (docs/rollouts.md#applying).
 	options.verify = func(p *runner.Planned) error {
 		return cmp.Or(j.Stack.Recheck(inputs, p.Binding), run.CompareVariables(reviewed, p.Plan, j.setPerMode))
 	}
@@ -46,7 +46,7 @@ func (j *Job) replan(ctx context.Context, reviewed *plan.Plan, inputs api.Bindin
 }
 
 // planDeferred makes a deferred stack's first plan. The plan has not been reviewed, so
-// it is left for the next apply (docs/preview.md, rule 16).
+// it is left for the next apply (docs/preview.md#deferred-stacks).
 func (j *Job) planDeferred(ctx context.Context, last api.StackResult, o ApplyOptions) (api.StackResult, error) {
 	options, err := o.planOptions(api.Binding{Flags: last.Deferred.Flags, Provenance: last.Deferred.Provenance})
 	if err != nil {

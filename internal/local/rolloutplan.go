@@ -23,7 +23,7 @@ import (
 
 // Plan starts a new rollout and plans its stacks. The previous rollout and the stacks'
 // saved plans are voided first, and every stack is recorded as skipped, so that a killed
-// plan cannot pass for a complete one (docs/rollouts.md, rules 20 and 29).
+// plan cannot pass for a complete one (docs/rollouts.md#planning).
 func (r *Rollout) Plan(ctx context.Context, keys []stack.Key, o PlanOptions) (api.Rollout, error) {
 	kind := api.RolloutPlan
 	if o.Flags.Destroy {
@@ -173,7 +173,7 @@ func (p *planner) stateReads(ctx context.Context, j *Job) (dir string, reading s
 }
 
 // checkOrder refuses a specification that, once evaluated, reads a stack of this rollout
-// that the graph does not place before it (docs/scan.md, rule 41).
+// that the graph does not place before it (docs/scan.md#cue-specifications).
 func (p *planner) checkOrder(k stack.Key, reading scan.Reading) error {
 	s, _ := p.stacks.Stack(k)
 	dependencies := p.stacks.Dependencies(k)

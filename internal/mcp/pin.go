@@ -17,7 +17,7 @@ import (
 
 // A pinned is the policies of a server as they were when it started: copies that
 // nobody else can write, under which everything is judged. What becomes of the files
-// themselves meanwhile changes nothing (docs/mcp.md, rule 2).
+// themselves meanwhile changes nothing (docs/mcp.md#policies).
 type pinned struct {
 	dir   string
 	files []policy
@@ -31,7 +31,7 @@ type policy struct {
 }
 
 // pin reads every policy. A relative path would mean whatever directory the server
-// happens to be started in (seed 003, "The server for agents").
+// happens to be started in.
 func pin(paths []string) (*pinned, error) {
 	if len(paths) == 0 {
 		return nil, problem.New(api.Invalid, "--policy is required").

@@ -32,7 +32,7 @@ func (o Outcome) failed() bool { return o.ExitCode != 0 }
 const outputMax = 256 << 10
 
 // safe refuses words of an agent that could be taken for anything but what they are.
-// Nothing has been started yet (docs/mcp.md, rule 4).
+// Nothing has been started yet (docs/mcp.md#arguments).
 func safe(words ...string) error {
 	for _, word := range words {
 		switch {

@@ -11,7 +11,7 @@ import (
 
 // A CopyFinder tells unmarked copies of secrets from values that merely equal one.
 // Masking too much in a message is harmless, but removing too much from a policy's
-// input changes its verdict (docs/policy-input.md, rule 4).
+// input changes its verdict (docs/policy-input.md#sensitive-values).
 type CopyFinder struct {
 	plan        *Plan
 	distinctive secret.Set

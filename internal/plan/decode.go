@@ -20,7 +20,7 @@ import (
 // UTF-8 text is walked once and never copied; Plan.Raw is a slice of saved. Of state
 // and configuration only secrets, module calls, provider names and variables
 // are kept. Keys may come in any order, and a key that only some versions
-// write does not matter (docs/policy.md, rule 3).
+// write does not matter (docs/plans.md#accepted-files).
 func Decode(saved []byte) (*Plan, error) {
 	raw, err := planjson.Extract(saved)
 	if err != nil {
@@ -139,7 +139,7 @@ func decodeOutputs(src *planjson.Plan, all map[string]planjson.Delta) (out []Out
 }
 
 // refuseTwins refuses a plan in which it is not clear what happens to an object
-// (docs/policy.md, rule 9).
+// (docs/plans.md#accepted-files).
 func (p *Plan) refuseTwins() error {
 	type identity struct{ address, deposed string }
 	known := map[identity]bool{}

@@ -117,7 +117,7 @@ func (p *Plan) entry(c *Change, see view) api.Change {
 		Importing: see(c.Importing, nil), ReplacePaths: c.ReplacePaths,
 	}
 	if c.Action == NoOp {
-		return out // a policy judges what a change does, not what is there (docs/policy.md, rule 29)
+		return out // a policy judges what a change does, not what is there (docs/policy.md#missing-and-unknown-values)
 	}
 	side, marks := c.After, c.AfterSensitive
 	if c.Action == Delete || c.Action == Forget {

@@ -4,7 +4,7 @@ import "unicode/utf8"
 
 // A Glob matches addresses: * is any run of characters, dots and newlines
 // included, and ? is exactly one; everything else, brackets and quotes
-// included, is literal (seed 002, step 3).
+// included, is literal.
 type Glob struct{ pattern string }
 
 // NewGlob returns the glob of pattern. Every text is one.

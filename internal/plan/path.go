@@ -25,7 +25,7 @@ type Step struct {
 type StepKind int
 
 // The three kinds. A bare number, as in disk.0.size, is a key that leads into
-// lists as well (seed 002, step 3).
+// lists as well.
 const (
 	Key   StepKind = iota
 	Index          // [0]
@@ -38,7 +38,7 @@ var stepForm = regexp.MustCompile(`^(?:\[(\*)\]|\[(0|[1-9][0-9]{0,8})\]|\[("(?:[
 
 // ParsePath parses tags.owner, tags["a.b/c"], disk[0].size and disk[*].size. A
 // path that could never match is an error, for a rule over it would pass
-// everything (docs/policy.md, rule 11).
+// everything (docs/rules.md#paths-and-shapes).
 func ParsePath(text string) (Path, error) {
 	var path Path
 	for rest := text; ; {

@@ -51,8 +51,7 @@ type Flags struct {
 	Replace     []string
 
 	// Specification says that the configuration comes from a specification in CUE:
-	// the document calls what the plan changes as the specification does (seed 003,
-	// "The plan document"; docs/spec.md, rule 19).
+	// the document calls what the plan changes as the specification does (docs/spec.md#resource-addresses).
 	Specification bool
 
 	Labels   Labels
@@ -107,7 +106,7 @@ type Change struct {
 func (c *Change) Has(word string) bool { return slices.Contains(c.Actions, word) }
 
 // Label names the action for people: it tells the two orders of a replacement
-// apart (seed 002, step 1).
+// apart.
 func (c *Change) Label() string {
 	if c.CreateBeforeDestroy() {
 		return "replace (create before destroy)"

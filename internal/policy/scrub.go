@@ -39,7 +39,7 @@ func StringLiterals(source []byte) (out []string) {
 	return out
 }
 
-// A scrubber removes a plan's secrets from verdicts (docs/policy.md, rule 4). It
+// A scrubber removes a plan's secrets from verdicts (docs/plans.md#sensitive-values). It
 // leaves text from the policy itself: masking that hides nothing, and shows the
 // secret to anyone who can read the policy.
 type scrubber struct {

@@ -89,7 +89,7 @@ func (p Pending) Annotate(err error, output string) error {
 var unknownExpansion = regexp.MustCompile(`^Invalid (for_each|count|enabled|import id) (set )?argument`)
 
 // Defers reports whether a preview failed only because instances depend on unknown
-// values, and p has such a value (docs/preview.md, rule 16).
+// values, and p has such a value (docs/preview.md#deferred-stacks).
 func (p Pending) Defers(diagnostics []tofu.Diagnostic) bool {
 	for _, d := range diagnostics {
 		if !unknownExpansion.MatchString(d.Summary) || !strings.Contains(d.Detail, "until apply") {

@@ -18,7 +18,7 @@ import (
 const wantExt = ".want"
 
 // A Fixture is a plan to test a policy with, and what the policy should say of
-// it (docs/testing.md, rules 1 and 2).
+// it (docs/testing.md#fixtures).
 type Fixture struct {
 	Name    string // NAME.json and NAME.want
 	Plan    []byte

@@ -16,7 +16,7 @@ import (
 )
 
 // TestGoneProperty changes a tree at random, and wants the directories that are
-// gone to be those that a scan of the whole base finds (docs/scan.md, rule 29).
+// gone to be those that a scan of the whole base finds (docs/scan.md#changed-settings-and-states).
 func TestGoneProperty(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(r *rapid.T) {
@@ -167,7 +167,7 @@ func changedPaths(t *testing.T, base, now string) (changed []string) {
 	return changed
 }
 
-// goneByAll is what rule 29 says, word for word.
+// goneByAll is the direct definition.
 func goneByAll(t *testing.T, base fs.FS, now scan.Result) (gone []string) {
 	t.Helper()
 	was, err := scan.Scan(base, scan.Options{Rules: scan.Rules{Modules: []string{"modules/**"}}})

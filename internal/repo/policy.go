@@ -37,8 +37,7 @@ var languages = map[string]api.Language{
 
 // ReadPolicy reads the policy at path, a file, a directory or a bundle; its
 // language follows from what it holds. A relative path is resolved in dir, and the
-// policy keeps the name it was given (seed 003, "Refusals of the policy
-// itself").
+// policy keeps the name it was given.
 func ReadPolicy(dir, path string) (policy.Source, error) {
 	return ReadPolicyAs(dir, path, "")
 }
@@ -214,7 +213,7 @@ func ReadFile(dir, path string) ([]byte, error) {
 
 // regularFiles lists the files below root by slash-separated relative name,
 // sorted, hidden ones included and links followed: a policy file that is
-// silently left out judges nothing (docs/policy.md, rule 38). Git's own
+// silently left out judges nothing (docs/policy.md#selecting-policies). Git's own
 // directory holds no policy.
 func regularFiles(root string) ([]string, error) {
 	w := walk{visiting: map[string]bool{}}

@@ -14,8 +14,8 @@ import (
 var specification = regexp.MustCompile(`(?m)^\s*package\s+estate\b`)
 
 // outsideSpecification refuses a CUE policy, in the directory home, among the
-// files of a specification: it would be part of what it judges (docs/policy.md,
-// rule 31). It does not matter whose stack is judged, nor who names the policy.
+// files of a specification: it would be part of what it judges
+// (docs/policy.md#unsupported-cue). It does not matter whose stack is judged, nor who names the policy.
 func outsideSpecification(src policy.Source, home string) error {
 	if src.Language != api.CUE {
 		return nil

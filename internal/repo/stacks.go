@@ -80,7 +80,7 @@ func (c Config) resolveInstances(dir string, d *settings.Directory, matched []st
 }
 
 // Ignores reports whether a change of the path affects nothing. A state is not
-// what a stack is made of (docs/scan.md, rule 27).
+// what a stack is made of (docs/scan.md#changed-paths).
 func (c Config) Ignores(name string) bool {
 	return stack.IsStateFile(name) || slices.ContainsFunc(c.Settings.Stacks.Ignore, func(glob string) bool {
 		return doublestar.MatchUnvalidated(glob, path.Clean(name))
@@ -89,7 +89,7 @@ func (c Config) Ignores(name string) bool {
 
 // KeyMatches reports whether a pattern such as infra/**:prod matches the key of a
 // stack. What stands behind its colon is for the instance alone: ** would be no
-// more than * beside a colon (docs/rollouts.md, rule 15).
+// more than * beside a colon (docs/rollouts.md#selecting-stacks).
 func KeyMatches(pattern, key string) (bool, error) {
 	ok, err := doublestar.Match(pattern, key)
 	if err != nil {

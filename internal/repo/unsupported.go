@@ -9,7 +9,7 @@ import (
 )
 
 // unplannedChanges warns about changes to infrastructure code that belongs to no
-// stack (docs/scan.md, rule 48).
+// stack (docs/scan.md#unsupported-code).
 func (r *Repository) unplannedChanges(paths []string) (warnings []string) {
 	var units, shared, stateless []string
 	for _, name := range paths {

@@ -18,7 +18,7 @@ const (
 )
 
 // Diff writes a difference: what only one plan does, what both do in another
-// way, and then the outputs and the rest (docs/report.md, rule 19).
+// way, and then the outputs and the rest (docs/report.md#compare-plans).
 func Diff(w io.Writer, d api.PlanDifference, o page.Options) error {
 	s := diffPage{page.New(o)}
 	if d.Equal {

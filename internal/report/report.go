@@ -40,15 +40,15 @@ func Formats() []Format {
 	}
 }
 
-// Show writes the summary of one plan that `assize show` prints (docs/report.md,
-// rules 13 to 15). It is here so that who prints needs to know one package.
+// Show writes the summary of one plan that `assize show` prints (docs/report.md#show-a-plan).
+// It is here so that who prints needs to know one package.
 func Show(w io.Writer, p *plan.Plan, o Options) error {
 	return show.Plan(w, p, o.page())
 }
 
 // Problem writes what went wrong, or a hint, after the name of the program. An
 // error may quote a file or an address of unknown origin, so it is shown and
-// never interpreted, like everything else here (docs/report.md, rules 2 to 4).
+// never interpreted, like everything else here (docs/report.md#every-format).
 func Problem(w io.Writer, kind, text string) {
 	lines := page.Paragraphs(text)
 	fmt.Fprintf(w, "assize: %s: %s\n", kind, page.Disarm([]byte(strings.Join(lines, "\n  "))))
@@ -58,7 +58,7 @@ func Problem(w io.Writer, kind, text string) {
 func (o Options) page() page.Options { return page.Options{Color: o.Color, Width: o.Width} }
 
 // JSON writes the result as it is: whoever reads it wants every byte of every
-// value, so nothing is shortened or made visible (docs/report.md, rule 7).
+// value, so nothing is shortened or made visible (docs/report.md#formats).
 func JSON(w io.Writer, c api.Check, _ Options) error {
 	return page.JSON(w, complete(c))
 }

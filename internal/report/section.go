@@ -27,14 +27,14 @@ type group struct {
 }
 
 // A failure is one thing that could not be judged; it closes the gate, so no
-// format may leave one out (docs/report.md, rule 1).
+// format may leave one out (docs/report.md#every-format).
 type failure struct {
 	plan, policy string // policy is "" when it is about the plan as a whole
 	why, hint    string
 }
 
 // sections sorts a result by plan. Nothing is lost: what names a plan that the
-// result does not list gets a section of its own (docs/report.md, rule 5).
+// result does not list gets a section of its own (docs/report.md#every-format).
 func sections(c api.Check) []section {
 	out := make([]section, 0, len(c.Plans))
 	at := map[string]int{}
@@ -176,7 +176,7 @@ func actionWords(f api.Finding) string {
 	return strings.TrimPrefix(page.Visible(words+", deposed "+f.Deposed), ", ")
 }
 
-// failures lists what could not be judged (docs/report.md, rule 1). It derives
+// failures lists what could not be judged (docs/report.md#every-format). It derives
 // from outcomes, not from error texts: an outcome that is neither passed nor failed is one, even where
 // nobody said why.
 func failures(c api.Check) []failure {
@@ -245,7 +245,7 @@ func (f failure) advice() string {
 
 // summary is the last word of a report, and the first of a comment. It follows
 // the outcome, not the counts: eight denies of an advisory policy are a pass,
-// and one policy that could not judge is none (seed 002, step 6).
+// and one policy that could not judge is none.
 func summary(c api.Check) string {
 	c.Outcome = outcome(c)
 	counted := counts(c)
@@ -286,7 +286,7 @@ func counts(c api.Check) string {
 	return strings.Join(parts, ", ")
 }
 
-// named is a policy with the digits that identify it (seed 003). A policy that
+// named is a policy with the digits that identify it. A policy that
 // could not be read has none.
 func named(v api.Verdict) string {
 	if v.Digest == "" {

@@ -18,7 +18,7 @@ func newWriter(o Options) writer {
 
 // Text writes a result for people: plan by plan, address by address, denies
 // first, then what each policy came to, then one line that says it all
-// (docs/report.md, rule 6).
+// (docs/report.md#formats).
 func Text(w io.Writer, c api.Check, o Options) error {
 	p := newWriter(o)
 	p.body(c)
@@ -47,7 +47,7 @@ func (p writer) body(c api.Check) {
 }
 
 // Violation writes why `assize plan` and `assize apply` stop at a policy, in
-// the form of seed 003, "Plan policy". It writes denies that no exception
+// the violation format. It writes denies that no exception
 // covers: a warning is not why they stop. It has no colours, for it goes where
 // errors go.
 func Violation(w io.Writer, v api.Verdict, findings []api.Finding) error {
@@ -110,7 +110,7 @@ func (p writer) violation(f api.Finding) {
 		lines[len(lines)-1] += ":"
 	}
 	for i, line := range lines {
-		p.Line(min(i, 1)*2, line) // (docs/report.md, rule 3)
+		p.Line(min(i, 1)*2, line) // (docs/report.md#every-format)
 	}
 	for _, at := range f.Positions {
 		p.Line(4, page.Visible(at))
@@ -140,7 +140,7 @@ func (p writer) section(s section) {
 	}
 }
 
-// finding has the look of seed 002, step 7: level, rule, symbol, address and
+// finding writes level, rule, symbol, address and
 // action in columns, and what to do about it below. A long rule pushes the
 // columns of its line alone: to be aligned is worth less than to be whole.
 func (p writer) finding(f api.Finding) {
@@ -158,7 +158,7 @@ func (p writer) finding(f api.Finding) {
 	}
 }
 
-// verdict writes the line of one policy (seed 003: with the first twelve digits
+// verdict writes the line of one policy (with the first twelve digits
 // of its digest), and below it what makes a green less green than it looks.
 func (p writer) verdict(v api.Verdict) {
 	head := introduced(v) + named(v) + " "
@@ -181,7 +181,7 @@ func (p writer) notes(v api.Verdict) {
 func once(why string) string { return strings.TrimPrefix(why, "could not evaluate: ") }
 
 // unexplained writes the failures that no plan and no policy has a line for,
-// such as a plan that no policy judged (docs/report.md, rule 1).
+// such as a plan that no policy judged (docs/report.md#every-format).
 func (p writer) unexplained(c api.Check) {
 	for _, f := range failures(c) {
 		if f.policy == "" && !stated(c, f) {

@@ -23,7 +23,7 @@ const (
 )
 
 // NextStep decides how to apply a stack, given the record and the warrant of its saved
-// plan, which is nil if there is none (docs/rollouts.md, rules 21 to 29).
+// plan, which is nil if there is none (docs/rollouts.md#applying).
 func NextStep(g stack.Graph, r *api.Rollout, k stack.Key, saved *api.Warrant) (Step, error) {
 	last := Find(r, k)
 	if last.Status == api.StackApplied && saved == nil {
@@ -65,7 +65,7 @@ func finished(r *api.Rollout, keys []string) bool {
 }
 
 // checkPredecessors refuses a stack if one that must go first did not succeed, in this
-// command or an earlier one (docs/rollouts.md, rule 28).
+// command or an earlier one (docs/rollouts.md#applying).
 func checkPredecessors(g stack.Graph, r *api.Rollout, k stack.Key) error {
 	predecessors, format := g.Dependencies(k), "it depends on %s, which is %s"
 	if r.Kind == api.RolloutDestroy {
@@ -83,7 +83,7 @@ func checkPredecessors(g stack.Graph, r *api.Rollout, k stack.Key) error {
 func Destroys(w api.Warrant) bool { return slices.Contains(w.Binding.Flags, "-destroy") }
 
 // checkDirection refuses a destroy plan in an ordinary rollout and the reverse, because
-// it would run in the wrong order (docs/rollouts.md, rule 22).
+// it would run in the wrong order (docs/rollouts.md#resuming).
 func checkDirection(r *api.Rollout, w api.Warrant) error {
 	switch destroy := r.Kind == api.RolloutDestroy; {
 	case Destroys(w) && !destroy:

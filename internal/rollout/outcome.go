@@ -20,7 +20,7 @@ const (
 func trouble() []int { return []int{exitError, exitPolicy, exitRefused} }
 
 // Exit returns the code that a rollout ends with: the worst of its stacks
-// (docs/exit-codes.md, rule 5). It knows nothing of --detailed-exitcode.
+// (docs/exit-codes.md#several-stacks). It knows nothing of --detailed-exitcode.
 func Exit(results []api.StackResult) int {
 	found := map[int]bool{}
 	for _, r := range results {

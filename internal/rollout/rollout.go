@@ -55,7 +55,7 @@ type Action struct {
 
 // Next returns an action for each unfinished stack of the earliest unfinished wave, or
 // nil when the rollout is complete. A stack is unfinished until it has a status, so one
-// that waits for approval holds back later waves (docs/rollouts.md, rules 1 and 2).
+// that waits for approval holds back later waves (docs/rollouts.md#order-and-status).
 func Next(s Schedule, results []api.StackResult) (actions []Action) {
 	status := make(map[string]api.StackStatus, len(results))
 	for _, r := range results {

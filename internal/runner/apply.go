@@ -92,7 +92,7 @@ func (s *Stack) Apply(ctx context.Context, v *Saved, d gate.Decision) (*api.Stat
 
 // thawed is the environment of an apply. OpenTofu refuses a variable that does
 // not have the value of the plan file, so the mode's own value reaches only those
-// that the file does not hold (docs/warrant.md, rule 18).
+// that the file does not hold (docs/warrant.md#bound-inputs).
 func (s *Stack) thawed(v *Saved) []string {
 	frozen := func(name string) bool { return slices.Contains(v.frozen, name) }
 	env := slices.DeleteFunc(slices.Clone(s.Session.Tool.Environ()), func(entry string) bool {

@@ -22,7 +22,7 @@ import (
 const initMarker = "assize-init"
 
 // initFingerprint hashes the inputs and results of init. While it is unchanged, another
-// init would do nothing (docs/warrant.md, rule 22).
+// init would do nothing (docs/warrant.md#tool-calls).
 func (s *Stack) initFingerprint(flags []string) (string, error) {
 	inputs, err := s.HashInputs(api.Binding{Mode: string(s.mode)})
 	if err != nil {

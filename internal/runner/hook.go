@@ -21,8 +21,7 @@ type HookRun struct {
 
 // Hook runs ROOT/.assize/hooks/NAME.sh, where there is one: name is pre-plan,
 // post-plan, pre-apply or post-apply. It runs in the stack's directory, and what
-// it prints goes where the tool prints. A hook that fails is an error (seed 004,
-// "Identities and names"; docs/configuration.md, rules 30 to 32).
+// it prints goes where the tool prints. A hook that fails is an error (docs/configuration.md#hooks).
 func (s *Stack) Hook(ctx context.Context, name string, h HookRun) error {
 	if s.root == "" {
 		return nil

@@ -66,7 +66,7 @@ func (s *Stack) runInit(ctx context.Context, session tofu.Session, flags []strin
 	return note(err)
 }
 
-// initFlags are those that the settings ask for (seed 004, "CLI"). Two
+// initFlags are those that the settings ask for. Two
 // instances may share a data directory of the user's, so the backend is taken as
 // it is configured now, and no state is moved.
 func (s *Stack) initFlags() ([]string, error) {

@@ -30,7 +30,7 @@ type Setup struct {
 }
 
 // Open returns a configured stack. It writes nothing, and [Stack.ResolveTool] must be
-// called before the tool can run (docs/configuration.md, rules 23 to 29).
+// called before the tool can run (docs/configuration.md#running-the-tool).
 func Open(o Setup) (*Stack, error) {
 	e := o.Settings
 	s := &Stack{root: o.Root, settings: e, mode: o.Mode, digests: o.Digests}
@@ -81,7 +81,7 @@ func (s *Stack) key() string {
 
 // selects is the workspace that the settings select, "" where they leave it to
 // the user. A backend that the settings configure may have been left on another
-// one (seed 004, "CLI").
+// one.
 func (s *Stack) selects() string {
 	if s.settings.Workspace != "" {
 		return s.settings.Workspace
@@ -94,7 +94,7 @@ func (s *Stack) selects() string {
 
 // environ is the environment of the tool and of the hooks in a mode: the
 // process's own, what the settings set, and last what is not for either to say
-// (docs/configuration.md, rule 24).
+// (docs/configuration.md#environment-variables).
 func (s *Stack) environ(mode settings.Mode) []string {
 	e := s.settings
 	env := slices.Clone(s.process)
@@ -119,7 +119,7 @@ func (s *Stack) environ(mode settings.Mode) []string {
 // asPlanned is the tool in the environment of the mode that a plan was made in.
 // The values of a plan are frozen in its file, so it is them that an apply
 // compares, while the tool runs with the apply's, which reach ephemeral variables
-// and providers alone (seed 004, "CLI"; docs/warrant.md, rule 18).
+// and providers alone (docs/warrant.md#bound-inputs).
 func (s *Stack) asPlanned(b api.Binding) tofu.Tool {
 	tool := s.Session.Tool
 	if s.process != nil {
@@ -131,7 +131,7 @@ func (s *Stack) asPlanned(b api.Binding) tofu.Tool {
 // secrets are the values that are kept out of what the tool prints: of
 // variables of the environment, of the settings in every mode, of settings of
 // the backend, and of the command line, whose names look like those of secrets
-// (seed 004, "CLI"; docs/warrant.md, rule 17).
+// (docs/warrant.md#secrets).
 func (s *Stack) secrets(vars []string) []string {
 	values := slices.AppendSeq(slices.Clone(s.ownSecrets), maps.Values(s.Session.Tool.Matching(settings.IsSecret)))
 	for name, v := range s.settings.Env {
@@ -156,7 +156,7 @@ func (s *Stack) secrets(vars []string) []string {
 }
 
 // varFiles are those of the settings, as the tool takes them. Each must be there
-// (docs/configuration.md, rule 26).
+// (docs/configuration.md#running-the-tool).
 func (s *Stack) varFiles() ([]string, error) {
 	var args []string
 	for _, file := range s.settings.VarFiles {

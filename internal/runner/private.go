@@ -17,7 +17,7 @@ import (
 
 // dirName is where plans are kept in a stack's directory. Plans hold secrets in
 // clear, so it is for its owner alone and git does not see it
-// (docs/warrant.md, rule 5).
+// (docs/warrant.md#files).
 const dirName = ".assize"
 
 const temporaryPrefix = "tmp-"

@@ -26,8 +26,8 @@ type refreshed struct {
 }
 
 // refreshes reports whether a plan has to look at everything that the state knows: a
-// specification says so, or says for how long it need not once it has (docs/spec.md,
-// rule 36). A plan that is made to look always does.
+// specification says so, or says for how long it need not once it has (docs/spec.md#refresh).
+// A plan that is made to look always does.
 func (s *Stack) refreshes(f plan.Flags, state api.State) bool {
 	if !s.Specified() || f.RefreshOnly || s.mode == settings.Drift || s.refresh == (spec.Refresh{}) {
 		return true

@@ -94,7 +94,7 @@ func (p *Planned) Close() { p.private.close() }
 
 // Plan makes a plan. What it was made from is observed before the tool reads
 // it and again afterwards: a plan of a moving target is refused, because no
-// digest would be that of what the tool has read (docs/warrant.md, rule 3).
+// digest would be that of what the tool has read (docs/warrant.md#bound-inputs).
 func (s *Stack) Plan(ctx context.Context, o Options) (_ *Planned, err error) {
 	if err := s.refuseErrored(); err != nil {
 		return nil, err

@@ -20,8 +20,8 @@ type Instance struct {
 }
 
 // Instances returns the instances of the directory dir, sorted unless the
-// directory's file lists them, which keeps its order (seed 004, "Configuration";
-// docs/configuration.md, rule 10). matched are the files that from_var_files
+// directory's file lists them, which keeps its order (docs/configuration.md#instances).
+// matched are the files that from_var_files
 // matches there, relative to the directory; without from_var_files they mean
 // nothing. Warnings name matched files that are not used.
 func Instances(root *Root, dir string, d *Directory, matched []string) (all []Instance, warnings []string, err error) {
@@ -112,8 +112,8 @@ func single(dir string, d *Directory) ([]Instance, error) {
 	return []Instance{{Name: name}}, c.Err(hint)
 }
 
-// Pick returns the instance that a key names (seed 004, "CLI";
-// docs/configuration.md, rule 11). In a directory without instances any valid
+// Pick returns the instance that a key names (docs/configuration.md#instances). In a directory
+// without instances any valid
 // name picks its only stack, in the workspace of that name: then adHoc.
 func Pick(all []Instance, d *Directory, key stack.Key) (in Instance, adHoc bool, err error) {
 	var names []string

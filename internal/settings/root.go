@@ -47,7 +47,7 @@ type ApplyPolicy struct {
 }
 
 // Unenforced are the keys with a value that only a server can enforce: it knows who
-// has approved what (docs/configuration.md, rule 34).
+// has approved what (docs/configuration.md#settings-not-enforced-yet).
 func (r *Root) Unenforced() (keys []string) {
 	for _, k := range []struct {
 		name string
@@ -200,7 +200,7 @@ func (r *reader) apply(layer *Layer) ApplyPolicy {
 	}
 }
 
-// policies reads what binds a stack (DESIGN 5.4). An entry is never left out:
+// policies reads what binds a stack. An entry is never left out:
 // one that cannot be understood must not count as none.
 func (r *reader) policies() []Policy {
 	var out []Policy

@@ -109,8 +109,8 @@ const instanceMax = 64
 
 var instanceName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]*$`)
 
-// WrongInstance says why a name is none for an instance, or "" (seed 004,
-// "Identity"; docs/configuration.md, rule 9). default is refused in any letter
+// WrongInstance says why a name is none for an instance, or ""
+// (docs/configuration.md#instances). default is refused in any letter
 // case, because environments are known by the name and ignore case.
 func WrongInstance(name string) string {
 	switch {

@@ -152,8 +152,7 @@ func (c *compiler) stray(t thing) error {
 }
 
 // configure makes the providers. The struct that is named like the package is the
-// default configuration of its provider; every other one is an alias (docs/spec.md,
-// rule 6).
+// default configuration of its provider; every other one is an alias (docs/spec.md#providers).
 func (c *compiler) configure(structs []thing) error {
 	sources := map[string]bool{}
 	for _, t := range structs {

@@ -48,8 +48,8 @@ func (c *compiler) outputs() error {
 // outputName matches what the tool may call an output.
 var outputName = regexp.MustCompile(`^[\pL_][\pL\pM\pN_-]*$`)
 
-// settings reads $settings, which takes state and refresh and nothing else (seed
-// 003, "The trust anchor"). Where nothing is said of the state, it is a file beside
+// settings reads $settings, which takes state and refresh and nothing else. Where nothing is
+// said of the state, it is a file beside
 // the specification.
 func (c *compiler) settings(s *Specification) error {
 	c.terraform("backend", map[string]any{"local": filed(map[string]any{})})

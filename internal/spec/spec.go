@@ -50,7 +50,7 @@ func (p Place) Is(path string) bool { return p.Path == path || p.Path == naming.
 // Counts are of what there is in a specification.
 type Counts struct{ Resources, Data, Ephemeral, Calls, Outputs, Providers int }
 
-// String is the line that seed 003 prints of a specification that evaluates.
+// String is the summary line of a specification that evaluates.
 func (c Counts) String() string {
 	return fmt.Sprintf("%d resources, %d data sources, %d ephemeral, %d function calls, %d outputs across %d providers",
 		c.Resources, c.Data, c.Ephemeral, c.Calls, c.Outputs, c.Providers)

@@ -15,7 +15,7 @@ const cycleHint = "remove one dependency from depends_on, or list one state read
 const cycleLengthMax = 20
 
 // Blocked returns the reason for each of the keys that is on a dependency cycle
-// or depends on one. Such stacks are in no wave (docs/stacks.md, rule 11).
+// or depends on one. Such stacks are in no wave (docs/stacks.md#cycles).
 func (g Graph) Blocked(keys ...Key) map[Key]error {
 	out := map[Key]error{}
 	for _, k := range keys {

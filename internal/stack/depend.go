@@ -7,7 +7,7 @@ import (
 	"github.com/assize-iac/assize/api"
 )
 
-// depend adds the edges that stack i declares (docs/stacks.md, rules 3 to 5).
+// depend adds the edges that stack i declares (docs/stacks.md#dependencies).
 func (b *builder) depend(i int) {
 	from := b.stacks[i]
 	for _, text := range from.DependsOn {
@@ -32,7 +32,7 @@ func (b *builder) depend(i int) {
 
 // resolve finds the stack of this repository that k names where from says so: a
 // directory alone is its instance of the same name, or the stack that is called
-// exactly so, or the only one there is (seed 004, "Scan and graph").
+// exactly so, or the only one there is.
 func (g Graph) resolve(from, k Key) (int, bool) {
 	in := g.byPath[k.Path]
 	called := func(instance string) int {
@@ -100,7 +100,7 @@ func (b *builder) need(from, to int, kind api.EdgeKind) bool {
 }
 
 // shareStates warns of stacks that would overwrite each other's state
-// (docs/stacks.md, rule 9).
+// (docs/stacks.md#dependencies).
 func (b *builder) shareStates() {
 	for state, in := range b.states {
 		if len(in) > 1 {
@@ -111,8 +111,7 @@ func (b *builder) shareStates() {
 	}
 }
 
-// read adds the edges that follow from what stack i reads (docs/stacks.md, rules
-// 6 to 8).
+// read adds the edges that follow from what stack i reads (docs/stacks.md#dependencies).
 func (b *builder) read(i int) {
 	ignored := b.ignored(i)
 	for _, r := range b.stacks[i].PartialReads {
@@ -141,7 +140,7 @@ func (b *builder) read(i int) {
 }
 
 // ignored are the stacks whose inferred edges stack i does without. An entry
-// that names none suppresses nothing (seed 004, "Scan and graph").
+// that names none suppresses nothing.
 func (g Graph) ignored(i int) []int {
 	var out []int
 	for _, text := range g.stacks[i].Ignore {

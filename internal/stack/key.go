@@ -11,8 +11,7 @@ import (
 // A Key names a stack: path, or path:instance. The path is slash-separated and
 // relative to the root, without ./ and without a slash at its end; the root
 // itself is ".". Repo is owner/repo for a stack of another repository, and the
-// key is then written owner/repo//path:instance (seed 004, "Identities and
-// names").
+// key is then written owner/repo//path:instance.
 type Key struct {
 	Repo, Path, Instance string
 }

@@ -6,7 +6,7 @@ import (
 )
 
 // TestKey is "paths are repository relative, slash separated, no ./, no trailing
-// /" and "qualified stack key: owner/repo//key" (seed 004, "Identities and names").
+// /" and "qualified stack key: owner/repo//key".
 func TestKey(t *testing.T) {
 	for _, tt := range []struct {
 		text string

@@ -24,7 +24,7 @@ type guess struct {
 }
 
 // addProbable adds an edge for each loose read that matches one stack
-// (docs/stacks.md, rule 26).
+// (docs/stacks.md#probable-edges).
 func (b *builder) addProbable() {
 	if len(b.loose) == 0 {
 		return

@@ -287,8 +287,7 @@ func TestSeed004Affected(t *testing.T) {
 	}
 }
 
-// TestSeed004Elsewhere is "git and registry modules never match changed paths"
-// (seed 004, "Identities and names"), however their keys are spelt.
+// TestSeed004Elsewhere is "git and registry modules never match changed paths", however their keys are spelt.
 func TestSeed004Elsewhere(t *testing.T) {
 	for _, kind := range []SourceKind{GitModule, RegistryModule, ArchiveModule} {
 		for _, key := range []string{"acme/infra//modules/vpc", "modules/vpc", "registry:acme/vpc/aws"} {

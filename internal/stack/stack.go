@@ -3,7 +3,7 @@
 package stack
 
 // A Stack is one directory of configuration plus one instance, with its own
-// state, and what the scan found out about it (seed 004, "Stack instances").
+// state, and what the scan found out about it.
 type Stack struct {
 	Key         Key
 	Workspace   string // the tool's workspace; "" for none

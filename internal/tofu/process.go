@@ -234,8 +234,8 @@ var harmlessInit = []string{"-reconfigure", "-lockfile=readonly"}
 var harmlessInitPrefixes = []string{"-backend-config=", "-plugin-dir="}
 
 // refuseHiddenFlags refuses flags that the environment would add to a command
-// behind the warrant's back, such as -target or -state (docs/warrant.md, rule
-// 10). A flag that is quoted, or parted from its value, is not recognised and
+// behind the warrant's back, such as -target or -state (docs/warrant.md#tool-calls). A flag
+// that is quoted, or parted from its value, is not recognised and
 // refused.
 func (s *Session) refuseHiddenFlags(args []string) error {
 	words := strings.ReplaceAll(strings.TrimPrefix(s.words(args), s.Tool.Name+" "), " ", "_")

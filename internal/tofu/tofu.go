@@ -1,6 +1,6 @@
 // Package tofu finds and runs OpenTofu or Terraform, streams its output and forwards
 // interrupts. Read-only commands end with this process. An apply does not, because
-// killing it would lose the state of new resources (docs/warrant.md, rule 9).
+// killing it would lose the state of new resources (docs/warrant.md#interrupts).
 package tofu
 
 import (
@@ -36,7 +36,7 @@ type Tool struct {
 // ASSIZE_TOFU_BIN or ASSIZE_TERRAFORM_BIN, else on the PATH. It must have the
 // version, unless that is "". Both are as they hold in the end: where ASSIZE_TOOL
 // or ASSIZE_TOOL_VERSION is set, it has replaced what the files say
-// (docs/configuration.md, rule 19). A choice that cannot be honoured is an error
+// (docs/configuration.md#precedence). A choice that cannot be honoured is an error
 // and never falls through to the next one.
 func Find(name, version string, getenv func(string) string) (Tool, error) {
 	names := []string{"tofu", "terraform"}

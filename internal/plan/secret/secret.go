@@ -23,7 +23,7 @@ const headLen = 4
 // quote them in. It never changes; the zero value is empty.
 //
 // They go by value, because the tools' maps leave computed copies unmarked: one
-// secret was found at 46 places of a plan of 90 kB (docs/policy.md, rule 8).
+// secret was found at 46 places of a plan of 90 kB (docs/plans.md#sensitive-values).
 type Set struct {
 	forms   map[string]bool
 	lengths map[string][]int // of those that begin with these headLen bytes, longest first

@@ -17,7 +17,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// Bounds of a bundle (docs/bundle.md, rule 7). They hold for building as well,
+// Bounds of a bundle (docs/bundle.md#verification). They hold for building as well,
 // so what was built can be opened.
 const (
 	MaxBytes   = 64 << 20 // of the archive, packed and unpacked

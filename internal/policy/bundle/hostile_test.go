@@ -145,7 +145,7 @@ func attributed() member {
 }
 
 // TestHostile is every archive that is refused, each with its message
-// (docs/bundle.md, rules 5 to 9 and 11).
+// (docs/bundle.md#verification).
 func TestHostile(t *testing.T) {
 	t.Parallel()
 	const manifest = `{"revision": "", "roots": ["main"], "rego_version": 1}`

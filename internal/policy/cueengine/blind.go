@@ -10,8 +10,7 @@ import (
 )
 
 // A Blind is a place that decides by an attribute without being a constraint on
-// it, so that a value that is known only after apply is let pass (docs/policy.md,
-// rule 32).
+// it, so that a value that is known only after apply is let pass (docs/policy.md#guards).
 type Blind struct {
 	Pos   token.Pos
 	What  string   // what the place is, for a note

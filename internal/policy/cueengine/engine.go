@@ -29,8 +29,7 @@ func (Engine) Language() api.Language { return api.CUE }
 // Evaluator is CUE's version.
 func (Engine) Evaluator() string { return "cue " + Version }
 
-// Check refuses a policy that cannot be used, before any plan is made (seed
-// 003, "Refusals of the policy itself").
+// Check refuses a policy that cannot be used, before any plan is made.
 func (Engine) Check(src policy.Source) error {
 	_, err := Load(src)
 	return err

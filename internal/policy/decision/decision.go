@@ -14,7 +14,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// The bounds of a decision. Texts are counted in characters. Seed 000 gives the
+// The bounds of a decision. Texts are counted in characters. The contract gives the
 // numbers of the first group, and says of details only that it is bounded.
 const (
 	MaxFindings = 500

@@ -9,7 +9,7 @@ import (
 )
 
 // Bounds say how large an input may be, each for itself; zero is the default
-// (docs/policy-input.md, rule 11). They can be raised, not lowered, for a
+// (docs/policy-input.md#limits). They can be raised, not lowered, for a
 // policy may rely on seeing every plan within them.
 type Bounds struct {
 	Bytes            int // of the text
@@ -22,7 +22,7 @@ type Bounds struct {
 	Depth            int // containers inside each other
 }
 
-// DefaultBounds are those of seed 000; it gives no numbers for the last four.
+// DefaultBounds are those of the v1 contract; it gives no numbers for the last four.
 func DefaultBounds() Bounds {
 	return Bounds{
 		Bytes: 2 << 20, Nodes: 50_000, Changes: 5_000, SensitivityNodes: 20_000,

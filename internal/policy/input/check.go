@@ -62,7 +62,7 @@ var (
 
 // checkSource holds source and kind against each other: a policy that trusts
 // the commit of a tracked run must never be shown one that somebody typed in
-// (docs/policy-input.md, rule 10).
+// (docs/policy-input.md#fields).
 func checkSource(kind api.RunKind, s api.InputSource) error {
 	switch kind {
 	case api.ManualRun:
@@ -142,7 +142,7 @@ func (c Contract) checkInvocations(all []api.InputInvocation) error {
 }
 
 // checkChanges refuses what would let a policy judge one object in place of
-// another (docs/policy-input.md, rule 7).
+// another (docs/policy-input.md#fields).
 func (c Contract) checkChanges(changes []api.InputChange) error {
 	type identity struct{ address, deposed string }
 	known := map[identity]bool{}
@@ -185,7 +185,7 @@ func (c Contract) checkChange(at string, ch *api.InputChange) error {
 	return c.checkDelta(at+".change", &ch.Change)
 }
 
-// isTuple knows what both tools do to an object (docs/policy-input.md, rule 8).
+// isTuple knows what both tools do to an object (docs/policy-input.md#fields).
 func isTuple(actions []string) bool {
 	switch strings.Join(actions, ",") {
 	case "no-op", "create", "read", "update", "delete", "forget":
@@ -244,7 +244,7 @@ func isMarks(m any) bool {
 }
 
 // hidden reports whether v shows nothing where marks say true. Marks that do
-// not fit the value could mean any of it (docs/policy-input.md, rule 3).
+// not fit the value could mean any of it (docs/policy-input.md#sensitive-values).
 func hidden(v, marks any) bool {
 	if v == nil || !mark.Any(marks) {
 		return true

@@ -10,14 +10,14 @@ import (
 )
 
 // A Contract is what a policy and its judge have agreed on: how the input looks
-// and where the decision stands (docs/policy-input.md, rule 1).
+// and where the decision stands (docs/policy-input.md#fields).
 type Contract struct {
 	Name         string // assize or stackship
 	InputVersion string
 	EntryPoint   string // the rule that gives the decision
 	Subject      string // the member that says what the plan is of: stack or workspace
 
-	// bare contracts have the fields of seed 000 and no others.
+	// bare contracts have the fields of the v1 contract and no others.
 	bare bool
 }
 
@@ -34,8 +34,7 @@ func Assize() Contract {
 	return Contract{Name: "assize", InputVersion: "assize.policy.input/v1", EntryPoint: "data.assize.v1.decision", Subject: "stack"}
 }
 
-// Stackship is the contract of bundles that were written for StackShip (seed
-// 000, "Policy input v1").
+// Stackship is the contract of bundles that were written for StackShip.
 func Stackship() Contract {
 	return Contract{Name: "stackship", InputVersion: "stackship.policy.input/v1", EntryPoint: "data.stackship.v1.decision", Subject: "workspace", bare: true}
 }
@@ -66,7 +65,7 @@ func contractOf(version string) (Contract, error) {
 }
 
 // expresses refuses a plan of which a policy under this contract would see
-// less than there is (docs/policy-input.md, rule 7).
+// less than there is (docs/policy-input.md#fields).
 func (c Contract) expresses(p *plan.Plan) error {
 	if c.bare && len(p.Deferred) > 0 {
 		return problem.New(api.Invalid, "the plan defers %d changes, which %s cannot represent", len(p.Deferred), c.InputVersion).

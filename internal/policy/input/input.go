@@ -22,7 +22,7 @@ import (
 type Input struct {
 	Contract Contract
 	Document api.PolicyInput
-	Text     []byte   // canonical: RFC 8785 with exact numbers (docs/policy-input.md, rule 14)
+	Text     []byte   // canonical: RFC 8785 with exact numbers (docs/policy-input.md#canonical-form)
 	Digest   string   // "sha256:..." of Text
 	Notes    []string // what a policy cannot see although the plan shows it; set by Build
 }
@@ -93,7 +93,7 @@ func Build(c Contract, p *plan.Plan, from Provenance, b Bounds) (*Input, error) 
 }
 
 // Read reads a document of either contract and refuses everything that this
-// build would not have written itself (docs/policy-input.md, rule 13).
+// build would not have written itself (docs/policy-input.md#canonical-form).
 func Read(raw []byte, b Bounds) (*Input, error) {
 	limits, err := b.limits()
 	if err != nil {

@@ -29,7 +29,7 @@ func example(t testing.TB) string {
 }
 
 // TestReadIsStrict changes one thing of the page's example, at every level
-// (docs/policy-input.md, rule 13).
+// (docs/policy-input.md#canonical-form).
 func TestReadIsStrict(t *testing.T) {
 	t.Parallel()
 	tests := []struct{ name, old, new, want string }{

@@ -91,8 +91,8 @@ func roots(paths [][]string) []string {
 }
 
 // verify compares what a bundle says with its files, so that OPA cannot read
-// another policy out of it than the one that is judged here (docs/bundle.md,
-// rules 9 and 10). Bundles of Assize say exactly what [bundleContents.describe] says; those of
+// another policy out of it than the one that is judged here (docs/bundle.md#verification).
+// Bundles of Assize say exactly what [bundleContents.describe] says; those of
 // OPA must hold to what they say. A policy of plain files has nothing to say.
 func (p bundleContents) verify(b *policy.Bundle) error {
 	if b == nil || b.OPA == nil {

@@ -291,7 +291,7 @@ func TestContractByName(t *testing.T) {
 }
 
 // TestContractOptions: what conftest's options do to a decision, which is
-// nothing, or no verdict at all (docs/decision.md, rules 2 and 3).
+// nothing, or no verdict at all (docs/decision.md#requirements).
 func TestContractOptions(t *testing.T) {
 	t.Parallel()
 	data := func(text string) policy.RegoOptions {

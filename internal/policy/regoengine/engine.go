@@ -73,7 +73,7 @@ func (Engine) Compile(src policy.Source) (policy.Program, error) {
 }
 
 // JudgeWith implements [policy.Compiler]. A decision that fails is an errored
-// verdict, so that it still names its contract (docs/decision.md, rules 7 and 9).
+// verdict, so that it still names its contract (docs/decision.md#result).
 func (Engine) JudgeWith(program policy.Program, src policy.Source, p *plan.Plan) (v api.Verdict, err error) {
 	contract := program.Contract()
 	doc, err := documentFor(contract, src.Run, p)
@@ -102,8 +102,8 @@ func (Engine) JudgeWith(program policy.Program, src policy.Source, p *plan.Plan)
 }
 
 // locate compares where findings say they are with what is in the plan. One
-// about a module call has the action that rules give it (docs/policy.md, rule
-// 14). An address that the plan lacks is text that the policy made up, perhaps
+// about a module call has the action that rules give it (docs/rules.md#checks). An address
+// that the plan lacks is text that the policy made up, perhaps
 // out of a secret; those of the plan must stay as they are, byte for byte.
 func locate(findings []api.Finding, p *plan.Plan) {
 	known := map[string]bool{}

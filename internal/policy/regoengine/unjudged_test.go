@@ -25,7 +25,7 @@ const plansOnly = `package main
 deny contains rc.address if { some rc in input.resource_changes; "delete" in rc.change.actions }`
 
 // TestCouldNotJudge has a case for each place where conftest passes what it
-// could not judge (docs/policy.md, rule 25): conftest must exit 0, so that the
+// could not judge (docs/policy.md#differences-from-conftest): conftest must exit 0, so that the
 // page stays true, and here the plan must not pass.
 func TestCouldNotJudge(t *testing.T) {
 	t.Parallel()

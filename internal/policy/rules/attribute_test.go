@@ -53,7 +53,7 @@ func messages(t testing.TB, rule string, p *plan.Plan) []string {
 	return out
 }
 
-// Every operator over a value in every state (seed 002, "The Concept"). The
+// Every operator over a value in every state. The
 // golden file is the table of docs: "-" is a rule that holds.
 func TestOperators(t *testing.T) {
 	t.Parallel()

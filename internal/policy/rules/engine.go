@@ -133,7 +133,7 @@ func (j *judgement) each(r *Rule, look func(*plan.Change)) int {
 }
 
 // add completes a finding: every message says what the author should do, then
-// what is wrong, as seed 002 prints it.
+// what is wrong.
 func (j *judgement) add(r *Rule, f api.Finding, problem string) {
 	f.Rule, f.Level, f.Positions = r.ID, r.Level, []string{r.Position}
 	f.Message = r.Message + ": " + problem

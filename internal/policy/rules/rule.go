@@ -9,7 +9,7 @@ import (
 )
 
 // A Rule is one statement of a rules file: what it selects, what must hold
-// there, and what to say when it does not (seed 002, "The Concept"). Rules come
+// there, and what to say when it does not. Rules come
 // from [Load], which fills in the defaults and compiles what Value holds, so
 // that judging parses nothing; exactly one of Op and Check is set.
 type Rule struct {
@@ -101,8 +101,8 @@ func actions() []plan.Action {
 }
 
 // widened completes the actions that a rule names. None are those after which
-// something stands at the address that the plan has put there (seed 002, "The
-// Concept"); reads are among them for the modes that know little else, or a
+// something stands at the address that the plan has put there; reads are among them for the
+// modes that know little else, or a
 // rule over those could never fire. Whoever says create means every creation,
 // also one that forgets what stood there before.
 func widened(named []plan.Action, modes []string) []plan.Action {
@@ -120,7 +120,7 @@ func widened(named []plan.Action, modes []string) []plan.Action {
 	return slices.Compact(out)
 }
 
-// selects reports whether a rule looks at a change (docs/policy.md, rule 16).
+// selects reports whether a rule looks at a change (docs/rules.md#select-resources).
 // Checks look at every action: that nothing is destroyed is true of a no-op
 // too, and the count then says that the rule has something to protect.
 func (r *Rule) selects(c *plan.Change) bool {
@@ -131,7 +131,7 @@ func (r *Rule) selects(c *plan.Change) bool {
 }
 
 // selectsAddress looks at the previous address too: a moved block must not
-// smuggle a protected resource out of a rule's sight (docs/policy.md, rule 10).
+// smuggle a protected resource out of a rule's sight (docs/rules.md#select-resources).
 func (r *Rule) selectsAddress(c *plan.Change) bool {
 	return matchesAny(r.Addresses, c.Address) ||
 		c.PreviousAddress != "" && matchesAny(r.Addresses, c.PreviousAddress)

@@ -122,7 +122,7 @@ func (r *ruleReader) expressions(v strict.Node, rule *Rule) bool {
 }
 
 // compiled compiles RE2, the dialect of Go and of Rego. What only other
-// dialects know is named, since it is the usual mistake (seed 002, step 4).
+// dialects know is named, since it is the usual mistake.
 func (r *ruleReader) compiled(v strict.Node) *regexp.Regexp {
 	var why string
 	re, err := regexp.Compile(v.Text)
@@ -162,7 +162,7 @@ func (r *ruleReader) some(v strict.Node) any {
 }
 
 // plain turns a strict.Node into a value as plans hold them, numbers in their one
-// spelling (docs/policy.md, rule 3).
+// spelling (docs/plans.md#accepted-files).
 func (r *ruleReader) plain(v strict.Node) any {
 	switch v.Kind {
 	case strict.Boolean:

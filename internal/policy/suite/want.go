@@ -18,7 +18,7 @@ import (
 const errored = "errored"
 
 // A Want is what a policy should say of one plan: a line for each finding, in
-// sorted order, or that it cannot judge (docs/testing.md, rule 2).
+// sorted order, or that it cannot judge (docs/testing.md#fixtures).
 type Want struct {
 	lines []string
 }

@@ -39,7 +39,7 @@ _known: null | bool | number | string | [..._known] | {"$unknown"?: _|_, [string
 `
 
 // CUE returns the rules as one file that the plan document must satisfy
-// (docs/policy.md, rule 28). Every rule that CUE cannot say is an error:
+// (docs/policy.md#cue). Every rule that CUE cannot say is an error:
 // docs/compile.md lists them.
 func CUE(loaded []rules.Rule) (string, error) {
 	var complaints, blocks []string
@@ -244,7 +244,7 @@ func alternatives(field string, texts []string) string {
 }
 
 // oneOfGlobs is one regular expression for all globs: * is any run of
-// characters, ? is one, and the rest is literal (docs/policy.md, rule 13).
+// characters, ? is one, and the rest is literal (docs/rules.md#select-resources).
 func oneOfGlobs(field string, globs []plan.Glob) string {
 	out := make([]string, len(globs))
 	for i, g := range globs {
@@ -254,7 +254,7 @@ func oneOfGlobs(field string, globs []plan.Glob) string {
 }
 
 // attribute refuses what stands at the rule's path after the change, and before
-// it where nothing will be left (docs/policy.md, rule 16). That a value conflicts
+// it where nothing will be left (docs/rules.md#select-resources). That a value conflicts
 // with what is allowed is a definite error, which a guard can see; what is only
 // incomplete is none, so no alternative may add a field that is not there.
 func attribute(r *rules.Rule, say func(string) string) (out []string) {
@@ -311,8 +311,7 @@ func violated(r *rules.Rule, base, body string) (out []string) {
 }
 
 // wanted says what a value that violates does not satisfy. Where that is to be
-// something else, the rule's value would say what the secret is (docs/policy.md,
-// rule 23).
+// something else, the rule's value would say what the secret is (docs/rules.md#operators).
 func wanted(r *rules.Rule) string {
 	what := fmt.Sprintf("%s does not satisfy %s", r.Path, r.Op)
 	value := plan.Quote(r.Value)

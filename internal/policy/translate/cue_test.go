@@ -2,7 +2,6 @@ package translate_test
 
 import (
 	"fmt"
-
 	"regexp"
 	"slices"
 	"strings"
@@ -101,7 +100,7 @@ func TestCUEEdges(t *testing.T) {
 }
 
 // TestCUEWithheld judges containers with a null that Terraform 0.14 wrote for a
-// secret: nobody knows what they are equal to (docs/policy.md, rule 7).
+// secret: nobody knows what they are equal to (docs/rules.md#unknown-values).
 func TestCUEWithheld(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct {

@@ -24,14 +24,14 @@ import (
 // Name is that of the package that a specification is.
 const Name = "estate"
 
-// ownModule is the module of a specification without a cue.mod (docs/spec.md, rule 2).
+// ownModule is the module of a specification without a cue.mod (docs/spec.md#files-and-imports).
 const ownModule = "estate.local"
 
-// toolFunctions is the import path of the tool's own functions (docs/spec.md, rule 16).
+// toolFunctions is the import path of the tool's own functions (docs/spec.md#unknown-values-and-functions).
 const toolFunctions = "terraform.io/builtin/functions"
 
 // Root is the way from where the tool works to the specification, and so what
-// #root of the tool's functions is (docs/spec.md, rule 26).
+// #root of the tool's functions is (docs/spec.md#working-directory).
 const Root = "../.."
 
 // Files is the tree that a specification is in. Paths are relative to its root, with

@@ -26,7 +26,7 @@ type Rename struct{ From, To string }
 
 // Changes compares the work tree with a base. Where there are several merge
 // bases, what differs from any of them counts; so does what git was told not to
-// look at (docs/scan.md, rules 27, 28 and 33).
+// look at (docs/scan.md#changed-paths).
 func (c *Checkout) Changes(ctx context.Context, base Base) (Changes, error) {
 	index, err := c.index(ctx)
 	if err != nil {

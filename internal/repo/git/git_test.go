@@ -274,7 +274,7 @@ func TestShallow(t *testing.T) {
 }
 
 // TestPullRequest is "default: PR base SHA, then the push's before, then the merge
-// base with origin/<default branch>" (seed 004, "CLI commands"), with TestPush and
+// base with origin/<default branch>", with TestPush and
 // TestDefaultBranch. The merge commit's first parent is the base, and not the one
 // of the payload, which may be older; a checkout of the head works as well.
 func TestPullRequest(t *testing.T) {
@@ -488,7 +488,7 @@ func TestOpenNowhere(t *testing.T) {
 }
 
 // TestGitHubEvent is "for pull_request events the run SHA is the PR head SHA from
-// the payload, not GITHUB_SHA" (seed 004, "CLI commands").
+// the payload, not GITHUB_SHA".
 func TestGitHubEvent(t *testing.T) {
 	sha := func(c string) string { return strings.Repeat(c, 40) }
 	for name, c := range map[string]struct {

@@ -29,8 +29,7 @@ const eventMax = 32 << 20
 
 // GitHubEvent reads the variables GITHUB_* and the payload of the event. Outside
 // of GitHub Actions it is the zero value. For a pull request, the head is that
-// of the payload and never GITHUB_SHA, which is a merge commit (seed 004, "CLI
-// commands").
+// of the payload and never GITHUB_SHA, which is a merge commit.
 func GitHubEvent(getenv func(string) string) (Event, error) {
 	if getenv("GITHUB_ACTIONS") != "true" {
 		return Event{}, nil

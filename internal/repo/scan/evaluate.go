@@ -13,7 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/settings"
 )
 
-// An evaluation is one pass over a stack and its modules (docs/scan.md, rule 15).
+// An evaluation is one pass over a stack and its modules (docs/scan.md#expressions).
 // In the zero value only constants are known.
 type evaluation struct {
 	budget    partial.Budget

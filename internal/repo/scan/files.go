@@ -31,7 +31,7 @@ type config struct {
 }
 
 // backendConfig reads the entries of backend_config: the files they name, and
-// what each lays over the backend, in order (seed 004, "Scan and graph").
+// what each lays over the backend, in order.
 func (s *scanner) backendConfig(e settings.Effective, b *building, dir string) (files []file, overlays []func(place)) {
 	for _, entry := range e.BackendConfig {
 		if name, value, ok := strings.Cut(entry, "="); ok {
@@ -97,8 +97,7 @@ func (s *scanner) varFiles(e settings.Effective, b *building, dir string) []file
 
 // watched are the files that a stack is made of and its own directory does not
 // own: a path belongs to the deepest stack around it. Files in the directories of
-// modules are theirs; links are watched wherever they are passed (docs/scan.md,
-// rules 20 and 21).
+// modules are theirs; links are watched wherever they are passed (docs/scan.md#watched-files).
 func (s *scanner) watched(d *directory, modules []*directory, files []file) []string {
 	seen, home := map[string]bool{}, map[string]bool{}
 	watch := func(name string) {

@@ -127,8 +127,7 @@ func TestNames(t *testing.T) {
 // TestTreeHash: the same for the same content in any order and place, another
 // for anything that a stack is made of: "TreeHash covers *.tfvars, *.tfvars.json
 // and *.tfbackend files, and every backend config file, var file and
-// from_var_files match the scan read, whatever its name" (seed 004, "Scan and
-// graph").
+// from_var_files match the scan read, whatever its name".
 func TestTreeHash(t *testing.T) {
 	base := func() fstest.MapFS {
 		files := fstest.MapFS{}

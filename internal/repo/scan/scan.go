@@ -96,7 +96,7 @@ func (c checkout) openDir(name string) (*os.Root, error) {
 }
 
 // Scan reads a tree. Its error is of the tree itself; what is wrong in a stack
-// is in the result, beside the stacks that are well (docs/scan.md, rule 8).
+// is in the result, beside the stacks that are well (docs/scan.md#parsing-and-errors).
 func Scan(files fs.FS, o Options) (Result, error) {
 	s, err := newScanner(files, o)
 	if err != nil {
@@ -192,7 +192,7 @@ func matches(patterns []string, dir string) bool {
 	return slices.ContainsFunc(patterns, func(p string) bool { return doublestar.MatchUnvalidated(p, dir) })
 }
 
-// choose decides which directories are stacks (docs/scan.md, rules 1 and 2).
+// choose decides which directories are stacks (docs/scan.md#stack-discovery).
 func (s *scanner) choose() {
 	circular := s.refuseCycles()
 	live := map[string]bool{}
@@ -264,8 +264,7 @@ func (s *scanner) candidate(d *directory) bool {
 }
 
 // loose reports whether a directory that is no stack holds resources all the
-// same, and is nobody's module: people may take it for a stack (docs/scan.md,
-// rule 38).
+// same, and is nobody's module: people may take it for a stack (docs/scan.md#unsupported-code).
 func (s *scanner) loose(d *directory) bool {
 	return d.resources && s.discovered(d.path) && !s.excluded(d.path) && len(s.called[d.path]) == 0 &&
 		!slices.Contains(strings.Split(d.path, "/"), "modules")

@@ -12,7 +12,7 @@ import (
 )
 
 // watchInputs adds the files that a stack reads and those that its settings
-// list (docs/scan.md, rules 43 to 45).
+// list (docs/scan.md#watched-files).
 func (s *scanner) watchInputs(st *stack.Stack, sc scope, watch []string, b *building) {
 	sc.visitSites()
 	w := watcher{s.tree, st, map[[2]string]bool{}}

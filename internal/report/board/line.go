@@ -12,7 +12,7 @@ import (
 
 // Line takes in the next event and writes what a log needs of it: a line when a
 // wave begins, and one for each stack that has ended, with what went wrong
-// (docs/rollouts.md, rule 10). Most events need none. After an interrupt there may
+// (docs/rollouts.md#output). Most events need none. After an interrupt there may
 // be thousands of stacks that were skipped; they are counted in the end.
 func (b *Board) Line(w io.Writer, e api.RolloutEvent, o Options) error {
 	b.Add(e)
@@ -92,8 +92,8 @@ func (r *row) advice() string {
 }
 
 // Closing writes the last words on a rollout: the warnings, then every stack that
-// did not end well but those that were only skipped, with why, then the counts in one line (docs/rollouts.md, rule
-// 11).
+// did not end well but those that were only skipped, with why, then the counts in one line
+// (docs/rollouts.md#output).
 func Closing(w io.Writer, rollout api.Rollout, o Options) error {
 	p, rows := page.New(o.Options), rowsOf(rollout.Stacks)
 	for _, r := range rows {

@@ -44,14 +44,14 @@ func Matrix(a api.Affected, stacks []api.Stack) api.Matrix {
 }
 
 // slug is a key for the name of a file: / and : are dashes, and the end tells a/b
-// from a-b (seed 004, "Identities and names").
+// from a-b.
 func slug(key string) string {
 	sum := sha256.Sum256([]byte(key))
 	return fmt.Sprintf("%s-%x", strings.NewReplacer("/", "-", ":", "-").Replace(key), sum[:4])
 }
 
 // Outputs writes matrix, waves, affected and count as the outputs of a step of
-// GitHub Actions (docs/stacks.md, rule 24). Each is JSON on one line of its own,
+// GitHub Actions (docs/stacks.md#github-actions). Each is JSON on one line of its own,
 // between lines of the delimiter: a random word, which begins with a letter as
 // no such value does, so that no name can end a value and begin another.
 func Outputs(w io.Writer, a api.Affected, stacks []api.Stack, delimiter string) error {
@@ -75,7 +75,7 @@ func Outputs(w io.Writer, a api.Affected, stacks []api.Stack, delimiter string) 
 
 // Summary writes what is affected as Markdown for the summary of a step of
 // GitHub Actions. Problems are what could not be read, and make the answer one
-// that is not complete (docs/scan.md, rule 9).
+// that is not complete (docs/scan.md#parsing-and-errors).
 //
 // The table and the lists are HTML. A cell of Markdown cannot hold every text,
 // and inside of <code> nothing is markup, a mention or a reference.

@@ -14,7 +14,7 @@ import (
 // Visible returns text on one line in which nothing is hidden and nothing acts
 // on a terminal: control characters, bidirectional overrides, zero-width and
 // other invisible characters and broken UTF-8 are written as Go would escape
-// them (docs/report.md, rule 2).
+// them (docs/report.md#every-format).
 func Visible(text string) string {
 	var b strings.Builder
 	for i := 0; i < len(text); {
@@ -62,7 +62,7 @@ func escaped(r rune) string {
 
 // Paragraphs is [Visible] for texts that may have lines of their own, such as a
 // compiler's message. A caller indents them, so that none looks like a line of
-// the report (docs/report.md, rule 3).
+// the report (docs/report.md#every-format).
 func Paragraphs(text string) []string {
 	text = strings.ReplaceAll(text, "\r\n", "\n")
 	var out []string
@@ -90,7 +90,7 @@ var bracketCommand = regexp.MustCompile(`##(\w*)\[`)
 
 // Disarm makes text safe for the log of a CI job: no line of it is a workflow
 // command. It is the last step, so that it sees lines as the runner does
-// (docs/report.md, rule 4).
+// (docs/report.md#every-format).
 func Disarm(text []byte) []byte {
 	text = lineCommand.ReplaceAll(text, []byte(`$1\::`))
 	return bracketCommand.ReplaceAll(text, []byte(`##$1\[`))

@@ -11,7 +11,7 @@ import (
 )
 
 // Limits of what is shown of one change; all of it is in what the tool itself
-// prints (docs/report.md, rule 14).
+// prints (docs/report.md#show-a-plan).
 const (
 	editsMax = 20 // lines of one change
 	valueMax = 60 // runes of one value
@@ -175,7 +175,7 @@ func (s sheet) found(all []plan.Found) string {
 
 // quote shows a value as JSON, shortened. A value that has a secret in it is not
 // shown with the secret cut out: what is left would say how long it is and what
-// stands around it (docs/report.md, rule 15).
+// stands around it (docs/report.md#show-a-plan).
 func (s sheet) quote(v any) string {
 	if s.plan.HasSecret(v) {
 		return sensitiveWord

@@ -18,7 +18,7 @@ type sheet struct {
 	plan *plan.Plan
 }
 
-// Plan writes the summary of a plan (docs/report.md, rules 13 to 15).
+// Plan writes the summary of a plan (docs/report.md#show-a-plan).
 func Plan(w io.Writer, p *plan.Plan, o page.Options) error {
 	s := sheet{page.New(o), p}
 	// The order is that of the questions a reader has: is this the plan I mean,
@@ -40,7 +40,7 @@ func Plan(w io.Writer, p *plan.Plan, o page.Options) error {
 func (s sheet) said(text string) string { return page.Visible(s.plan.Redact(text)) }
 
 // address is said for an address of the plan, of which a policy's finding shows
-// as much (docs/policy.md, rule 4).
+// as much (docs/plans.md#sensitive-values).
 func (s sheet) address(text string) string { return page.Visible(s.plan.RedactAddress(text)) }
 
 // addresses joins several.
@@ -179,7 +179,7 @@ func (s sheet) change(c *plan.Change, color page.Color) {
 	if more > 0 {
 		s.Line(8, fmt.Sprintf("and %s more", page.Plural(more, "value")))
 	}
-	// What nobody can review yet, in a number (seed 002, step 4).
+	// What nobody can review yet, in a number.
 	if n := marks(c.AfterUnknown); n > 0 && c.Action != plan.Delete {
 		s.Line(8, page.Plural(n, "value")+" known after apply")
 	}
@@ -195,7 +195,7 @@ func (s sheet) head(c *plan.Change, color page.Color) {
 	s.Line(2, s.Paint(color, fmt.Sprintf("%3s", page.Symbol(c.Label())))+" "+address)
 }
 
-// why gives the tool's reason (seed 002, step 5: it comes for free and is worth
+// why gives the tool's reason (it comes for free and is worth
 // printing). Words of ours are not searched for secrets.
 func (s sheet) why(c *plan.Change) {
 	words, known := reason(c.Reason)
@@ -268,7 +268,7 @@ func (s sheet) outputs() {
 	}
 }
 
-// modules lists where code comes from, one line a call (seed 002, step 2).
+// modules lists where code comes from, one line a call.
 func (s sheet) modules() {
 	if len(s.plan.Modules) == 0 {
 		return

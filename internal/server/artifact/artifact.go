@@ -41,7 +41,7 @@ var (
 )
 
 // check refuses a name that could mean a path, or be spelt in two ways
-// (docs/artifacts.md, rule 2).
+// (docs/artifacts.md#storage-format).
 func (n Name) check() error {
 	if err := checkOwner(n.Kind, n.Owner); err != nil {
 		return err

@@ -26,7 +26,7 @@ func (s *Store) within(keys Keys) *Store {
 // quietly is for who does not ask how far a rotation is.
 func quietly(int, int) {}
 
-// TestRotate changes keys as rule 9 says, and what a body says and when it was
+// TestRotate changes keys, and what a body says and when it was
 // written stays.
 func TestRotate(t *testing.T) {
 	everywhere(t, func(t *testing.T, s *Store) {

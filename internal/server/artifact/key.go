@@ -42,7 +42,7 @@ func NewKey() string {
 }
 
 // A Ring is Keys in memory. The first key wraps; the others only unwrap what
-// has not been rotated yet (docs/artifacts.md, rule 9).
+// has not been rotated yet (docs/secrets.md#key-rotation).
 type Ring struct {
 	current string
 	keys    map[string]cipher.AEAD

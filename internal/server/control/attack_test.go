@@ -49,7 +49,7 @@ func (w world) inline(t *testing.T, who identity.Principal, r control.StateReque
 }
 
 // TestRefused: what does not fit is refused with a code of its own, changes nothing,
-// and its bytes are kept for somebody to look at (docs/state.md, rules 4 and 12).
+// and its bytes are kept for somebody to look at (docs/state.md#writes).
 func TestRefused(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -124,7 +124,7 @@ func TestWithoutLock(t *testing.T) {
 }
 
 // TestForcedPush: "state push -force" of the cloud backend cannot be told from any
-// other write but by what was read before it (docs/state.md, rule 6).
+// other write but by what was read before it (docs/state.md#forced-writes).
 func TestForcedPush(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -267,7 +267,7 @@ func TestLateUpload(t *testing.T) {
 }
 
 // TestExpiredWriter: an address does not outlive the token that has asked for it. What
-// it brings then is refused as from anybody who may not write (docs/identity.md, rule 9).
+// it brings then is refused as from anybody who may not write (docs/identity.md#tokens).
 func TestExpiredWriter(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -439,7 +439,7 @@ func TestRecovery(t *testing.T) {
 }
 
 // TestEncrypted: of a state that OpenTofu has encrypted, nothing is kept that would
-// show what is in it, though its clients send that in clear (docs/state.md, rule 11).
+// show what is in it, though its clients send that in clear (docs/state.md#outputs).
 func TestEncrypted(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

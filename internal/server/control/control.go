@@ -29,13 +29,13 @@ func New(store *postgres.Store, artifacts *artifact.Store, keys artifact.Keys) *
 	return &Control{store: store, artifacts: artifacts, keys: keys, heavy: make(chan struct{}, heavyMax)}
 }
 
-// View runs fn with a view of the database (docs/database.md, rule 3).
+// View runs fn with a view of the database (docs/database.md#transactions).
 func (c *Control) View(ctx context.Context, fn func(*postgres.View) error) error {
 	return c.store.View(ctx, fn)
 }
 
 // Update runs fn in a transaction that is kept whole or not at all; it may run
-// several times (docs/database.md, rule 4).
+// several times (docs/database.md#transactions).
 func (c *Control) Update(ctx context.Context, fn func(*postgres.Update) error) error {
 	return c.store.Update(ctx, fn)
 }

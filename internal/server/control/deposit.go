@@ -42,7 +42,7 @@ func artifactOf(d postgres.Deposit) artifact.Name {
 }
 
 // Upload keeps the bytes of a deposit: the text of a policy as it is, or an
-// archive (docs/protocol.md, rule 24). What is refused was not referred to by
+// archive (docs/protocol.md#archives). What is refused was not referred to by
 // anything and is swept.
 func (c *Control) Upload(ctx context.Context, who identity.Principal, kind postgres.DepositKind, id string, body io.Reader) (postgres.Deposit, error) {
 	err := c.View(ctx, func(v *postgres.View) error {

@@ -10,7 +10,7 @@ import (
 
 // TestRotateAlone: while one process rotates, no other does, and none sweeps: what is
 // removed while its header is written would come back without a body
-// (docs/secrets.md, rule 13).
+// (docs/secrets.md#key-rotation).
 func TestRotateAlone(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

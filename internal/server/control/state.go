@@ -28,7 +28,7 @@ const (
 	// StateMax is the size of a state, in bytes.
 	StateMax = 512 << 20
 	// InlineMax is the size of a state that is sent in a document, in bytes: it is
-	// in memory as a whole (docs/state.md, rule 8).
+	// in memory as a whole (docs/state.md#limits).
 	InlineMax = 32 << 20
 	// uploadTime is how long the address of an upload is good for.
 	uploadTime = time.Hour
@@ -150,7 +150,7 @@ func (c *Control) readDetails(ctx context.Context, stack, digest string) (detail
 }
 
 // WriteState writes a version whose bytes are here. They are kept first, whatever
-// becomes of them: when they are refused, as evidence (docs/state.md, rule 12).
+// becomes of them: when they are refused, as evidence (docs/state.md#quarantine).
 func (c *Control) WriteState(ctx context.Context, who identity.Principal, stack string, r StateRequest, body io.Reader, most int64) (postgres.StateVersion, error) {
 	var v postgres.StateVersion
 	if err := c.mayWrite(ctx, who, stack); err != nil {
@@ -196,7 +196,7 @@ func (c *Control) keepJSON(ctx context.Context, stack string, text []byte) (stri
 
 // describe keeps what is known of a state beside its bytes. Outputs that a client
 // has sent come before those in the bytes, which may be encrypted; of those of an
-// encrypted state the values are not kept (docs/state.md, rule 11).
+// encrypted state the values are not kept (docs/state.md#outputs).
 func (c *Control) describe(ctx context.Context, stack string, got received, outputs []state.Output) (postgres.Kept, error) {
 	d := details{Outputs: outputs, Resources: got.Resources}
 	if len(outputs) == 0 {
@@ -293,7 +293,7 @@ func refusedFor(err error) state.Reason {
 }
 
 // PutState takes the bytes that are sent to the address with this secret, and
-// makes the version whole with them. When it returns, it is (docs/state.md, rule 7).
+// makes the version whole with them. When it returns, it is (docs/state.md#uploads).
 func (c *Control) PutState(ctx context.Context, secret string, body io.Reader) error {
 	var v postgres.StateVersion
 	var kind string
@@ -358,7 +358,7 @@ func (c *Control) putJSON(ctx context.Context, who identity.Principal, v postgre
 }
 
 // OpenState begins to read the bytes of a version. That who holds the lock has
-// read them is noted with it (docs/state.md, rule 6).
+// read them is noted with it (docs/state.md#forced-writes).
 func (c *Control) OpenState(ctx context.Context, who identity.Principal, id string) (postgres.StateVersion, *artifact.Reader, error) {
 	var v postgres.StateVersion
 	var lock *postgres.Lock

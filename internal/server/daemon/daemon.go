@@ -201,7 +201,7 @@ func (s *Server) Wait(ctx context.Context) error {
 	}
 }
 
-// Stop ends a server in order (docs/server.md, rule 12): it says that it is not
+// Stop ends a server in order (docs/server.md#shutdown): it says that it is not
 // ready, lets requests that are running end, then the jobs, then the database. When
 // ctx ends first, requests are cut off. A second call does nothing.
 func (s *Server) Stop(ctx context.Context) error {

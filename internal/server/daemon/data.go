@@ -128,7 +128,7 @@ const adminToken = "the administrator's, in the file admin-token"
 
 // administer sees to it that there is an administrator, with an organisation to
 // begin with; that the artifacts are those of this database; and that the data
-// directory holds a token of the administrator's (docs/server.md, rules 4 and 17).
+// directory holds a token of the administrator's (docs/server.md#data-directory).
 func (s *Server) administer(ctx context.Context) error {
 	who, made, err := s.store.Administrator(ctx, s.settings.Organisation)
 	if err != nil {

@@ -24,7 +24,7 @@ import (
 )
 
 // TestStop: a server that stops says so first, lets a request end that has begun, and
-// then takes no more (docs/server.md, rule 12).
+// then takes no more (docs/server.md#shutdown).
 func TestStop(t *testing.T) {
 	t.Parallel()
 	s := daemontest.Start(t, daemontest.Options{Settings: func(s *daemon.Settings) { s.Drain = 500 * time.Millisecond }})

@@ -74,7 +74,7 @@ func (s *Server) panicked(w *answer, r *http.Request, caught any) {
 }
 
 // written is the line about a request. It has no query, no header and no body, and
-// of the path nothing that could be a secret (docs/server.md, rule 9).
+// of the path nothing that could be a secret (docs/server.md#logs).
 func (s *Server) written(w *answer, r *http.Request, received int64, took time.Duration) {
 	host, _, err := net.SplitHostPort(r.RemoteAddr)
 	if err != nil {

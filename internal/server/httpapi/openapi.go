@@ -22,7 +22,7 @@ type openAPI struct {
 	Components map[string]any            `yaml:"components"`
 }
 
-// OpenAPI is the OpenAPI 3.1 document of the endpoints, as YAML (docs/api.md, rule 7).
+// OpenAPI is the OpenAPI 3.1 document of the endpoints, as YAML (docs/api.md#openapi).
 func OpenAPI() ([]byte, error) {
 	schemas := httpbind.Schemas{}
 	failure := map[string]any{"description": "Error", "content": content("application/json", schemas.Of(reflect.TypeFor[v1.Error]()))}

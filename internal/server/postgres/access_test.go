@@ -86,7 +86,7 @@ func TestOwnerOfAccess(t *testing.T) {
 var errUndo = errors.New("undo it")
 
 // TestSite: a site administrator makes organisations, appoints others and reads the
-// chain of what is of none, and nobody else does (docs/identity.md, rule 10).
+// chain of what is of none, and nobody else does (docs/identity.md#site-administrators).
 func TestSite(t *testing.T) {
 	t.Parallel()
 	store, _ := open(t)
@@ -152,7 +152,7 @@ func TestSite(t *testing.T) {
 }
 
 // TestInvitation: a membership waits for whoever proves the address, and is nobody's
-// until then (docs/identity.md, rules 11 and 12).
+// until then (docs/identity.md#members).
 func TestInvitation(t *testing.T) {
 	t.Parallel()
 	store, _ := open(t)
@@ -305,7 +305,7 @@ func TestFlagsWithoutRole(t *testing.T) {
 }
 
 // TestUsed: when a token was used is known to the minute and written as rarely, by
-// nothing that could disturb what it is used for (docs/identity.md, rule 16).
+// nothing that could disturb what it is used for (docs/identity.md#tokens).
 func TestUsed(t *testing.T) {
 	t.Parallel()
 	store, conn := open(t)
@@ -338,7 +338,7 @@ func TestUsed(t *testing.T) {
 }
 
 // TestOwnUser: users change themselves and nobody else, and take no name that is
-// somebody else's address (docs/identity.md, rule 12).
+// somebody else's address (docs/identity.md#invitations).
 func TestOwnUser(t *testing.T) {
 	t.Parallel()
 	store, _ := open(t)

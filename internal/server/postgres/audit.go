@@ -31,7 +31,7 @@ const sqlAppend = `
 // head is where a chain ends, with the lock of the chain until the transaction
 // does. Each organisation has a chain of its own, for an export of it must verify
 // without the entries of others; what somebody asked of an organisation that
-// there is not is in the server's chain, "" (docs/database.md, rule 8).
+// there is not is in the server's chain, "" (docs/database.md#audit-chains).
 func (u *Update) head(ctx context.Context, chain string) (string, *identity.Entry, error) {
 	if !identity.IsID(identity.OrganisationID, chain) {
 		chain = ""

@@ -158,7 +158,7 @@ func (w world) identityCalls(ctx context.Context, who identity.Principal) map[st
 
 // TestStranger: whatever somebody calls who has no role, they learn nothing, not
 // even that the thing exists; nothing changes; and it stands in the audit log
-// (docs/database.md, rule 7). That no method is missing here, reflection checks.
+// (docs/database.md#authorization). That no method is missing here, reflection checks.
 func TestStranger(t *testing.T) {
 	t.Parallel()
 	store, _ := open(t)
@@ -419,7 +419,7 @@ func TestHostileText(t *testing.T) {
 
 // TestNoWholeTable: no change reads a whole table, not even a small one. Postgres would
 // take it for a reader of every row of it, and have it fail with changes of other
-// organisations, by other replicas, again and again (docs/database.md, rule 4).
+// organisations, by other replicas, again and again (docs/database.md#transactions).
 func TestNoWholeTable(t *testing.T) {
 	t.Parallel()
 	store, _ := open(t)

@@ -58,7 +58,7 @@ func (w *expireWorker) Work(ctx context.Context, job *river.Job[expire]) error {
 }
 
 // later inserts a job in the transaction of the change: it is there if the change
-// is, and only then (docs/database.md, rule 9).
+// is, and only then (docs/database.md#transactions).
 func (u *Update) later(ctx context.Context, job river.JobArgs, at time.Time) error {
 	if err := u.tx.flush(ctx); err != nil {
 		return err

@@ -46,7 +46,7 @@ func (l Lock) ShownKey() string {
 }
 
 // held reports whether who may use l: it is theirs, and where the tool made the
-// lock itself they also show its key (docs/state.md, rule 2).
+// lock itself they also show its key (docs/state.md#locks).
 func (l *Lock) held(who identity.Principal, key string) bool {
 	return l != nil && l.Holder.Kind == who.Kind && l.Holder.ID == who.ID && l.Key() == key
 }
@@ -197,7 +197,7 @@ const sqlDeleteLock = `
 // UnlockStack gives back one's own lock; key is what the tool has called it, ""
 // for a lock without a key. A version whose bytes may still be on their way keeps
 // it for a moment, and not for ever: after the grace it is given up
-// (docs/state.md, rule 3).
+// (docs/state.md#locks).
 func (u *Update) UnlockStack(ctx context.Context, who identity.Principal, stack, key string) error {
 	d, err := u.desk(ctx, who, stack)
 	if err != nil {

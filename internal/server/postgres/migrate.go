@@ -35,7 +35,7 @@ const sqlLockSchema = `
 // Migrate brings a database to the schema of this build, step by step and only
 // forward. Of several processes that do it at once one does, and the others wait
 // and find it done. A schema that is newer than this build is refused
-// (docs/database.md, rule 6).
+// (docs/database.md#migrations).
 func Migrate(ctx context.Context, url string) error { return migrateWith(ctx, url, migrations) }
 
 // migrateWith is Migrate with these migrations.

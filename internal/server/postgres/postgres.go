@@ -44,7 +44,7 @@ func Open(ctx context.Context, url string) (*Store, error) {
 	config.ConnConfig.RuntimeParams["idle_in_transaction_session_timeout"] = "60000"
 	// These are for what changes something, which finds it by its key: to plan it anew each
 	// time would take longer than to do it, and who reads a small table as a whole is in the
-	// way of every change of it, also in other organisations (docs/database.md, rule 4).
+	// way of every change of it, also in other organisations (docs/database.md#transactions).
 	config.ConnConfig.RuntimeParams["plan_cache_mode"] = "force_generic_plan"
 	config.ConnConfig.RuntimeParams["enable_seqscan"] = "off"
 	// A statement that must read a whole table nevertheless is not worth a compiler.

@@ -88,7 +88,7 @@ const sqlSignedIn = `
 // SignIn is the user for whom a provider vouches. Who comes for the first time
 // becomes one if somebody has invited their address, or if open says that everybody
 // with such an address may; an address that the provider has not verified is nobody's
-// (docs/server.md, rule 15).
+// (docs/server.md#single-sign-on).
 func (s *Store) SignIn(ctx context.Context, v Vouched, open func(email string) bool) (who identity.Principal, err error) {
 	err = s.Update(ctx, func(u *Update) error {
 		who = identity.Principal{Kind: identity.Person}
@@ -155,7 +155,7 @@ func (u *Update) confirmAnew(ctx context.Context, who identity.Principal, email 
 	return u.ConfirmEmail(ctx, who, email)
 }
 
-// A LoginCode is what a browser takes to the command line (docs/server.md, rule 14).
+// A LoginCode is what a browser takes to the command line (docs/server.md#browser-login).
 type LoginCode struct {
 	Digest    string // of the code, as artifact.Digest has it
 	Client    string

@@ -20,7 +20,7 @@ const sqlSiteAdmin = `
 	SELECT EXISTS (SELECT FROM users WHERE id = @id AND site_admin)`
 
 // permitSite lets c happen when the principal administers the server, or is it. That
-// gives nothing in any organisation (docs/identity.md, rule 10).
+// gives nothing in any organisation (docs/identity.md#site-administrators).
 func (v *View) permitSite(ctx context.Context, c call) error {
 	c.needs = identity.SiteAdmin
 	switch c.who.Kind {

@@ -169,7 +169,7 @@ func TestSchema(t *testing.T) {
 }
 
 // TestEveryMethodIsGuarded: what is exported takes a principal and asks whether
-// they may (docs/database.md, rule 7).
+// they may (docs/database.md#authorization).
 func TestEveryMethodIsGuarded(t *testing.T) {
 	t.Parallel()
 	// Where principals come from; what only lists what somebody's roles reach.

@@ -80,7 +80,7 @@ const sqlUnassignSSHKey = `
 
 // DeleteSSHKey deletes a key. Stacks that it was assigned to have none then: a key
 // that became known must go at once, and where it is missing something fails with a
-// reason (docs/protocol.md, rule 33).
+// reason (docs/protocol.md#deletion).
 func (u *Update) DeleteSSHKey(ctx context.Context, who identity.Principal, id string) error {
 	k, err := u.sshKey(ctx, id)
 	if err != nil {

@@ -46,7 +46,7 @@ type Kept struct {
 	Encrypted bool
 
 	// Present asks whether the artifacts are there. It is called when nobody may
-	// remove them any more (docs/artifacts.md, rule 11).
+	// remove them any more (docs/artifacts.md#garbage-collection).
 	Present func(context.Context) error `json:"-"`
 }
 
@@ -236,7 +236,7 @@ const sqlSeen = `
 	UPDATE state_locks SET seen = @version WHERE stack = @stack AND id = @lock`
 
 // SeeState is ReadState for somebody who may hold the lock: that they have read
-// this version is noted with the lock (docs/state.md, rule 6). It is no change that
+// this version is noted with the lock (docs/state.md#forced-writes). It is no change that
 // anybody else sees, and stands in no audit log.
 func (u *Update) SeeState(ctx context.Context, who identity.Principal, id string) (StateVersion, error) {
 	version, s, err := u.state(ctx, id)

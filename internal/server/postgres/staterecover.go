@@ -16,7 +16,7 @@ import (
 
 // RollbackState makes an earlier version the current one again: a new version with
 // the same bytes, serial and lineage, for tools compare with those in the bytes
-// (docs/state.md, rule 14). Present asks whether the bytes are there.
+// (docs/state.md#versions). Present asks whether the bytes are there.
 func (u *Update) RollbackState(ctx context.Context, who identity.Principal, id, key string, present func(context.Context) error) (StateVersion, error) {
 	old, s, err := u.state(ctx, id)
 	if err != nil {
@@ -145,7 +145,7 @@ var ErrSweeping = errors.New("another process is sweeping artifacts")
 
 // Sweeping runs fn, which removes artifacts, with a function that says whether one
 // is referred to. From a no until the next question nobody can begin to refer to
-// that one (docs/artifacts.md, rule 11). What stacks had that were deleted since
+// that one (docs/artifacts.md#garbage-collection). What stacks had that were deleted since
 // the moment counts as referred to. Its error is [ErrSweeping] when somebody else
 // does this.
 func (s *Store) Sweeping(ctx context.Context, since time.Time, fn func(referenced func(ctx context.Context, kind, owner, digest string) (bool, error)) error) error {

@@ -85,7 +85,7 @@ func (v *View) MayWriteState(ctx context.Context, who identity.Principal, stack 
 }
 
 // WriteState begins a version, or makes it when its bytes are here already. What
-// is there already is answered as it is (docs/state.md, rule 5).
+// is there already is answered as it is (docs/state.md#writes).
 func (u *Update) WriteState(ctx context.Context, who identity.Principal, stack string, n NewState) (StateVersion, error) {
 	if n.Kept != nil {
 		u.hold(stack, *n.Kept)
@@ -265,7 +265,7 @@ const sqlSetStateJSON = `
 	UPDATE state_versions SET json = @json WHERE id = @id AND json IS NULL AND NOT encrypted AND status IN ('pending', 'finalized')`
 
 // SetStateJSON gives a version the tool's JSON for others, once. Of an encrypted
-// state none is kept (docs/state.md, rule 11).
+// state none is kept (docs/state.md#outputs).
 func (u *Update) SetStateJSON(ctx context.Context, who identity.Principal, id string, k Kept) error {
 	_, s, err := u.state(ctx, id)
 	if err != nil {
@@ -317,7 +317,7 @@ const sqlHoldArtifact = `
 	SELECT pg_advisory_xact_lock_shared(hashtextextended('assize artifact ' || name, 0)) FROM unnest(@names::text[]) AS name`
 
 // hold keeps the artifacts of a stack from being removed, from the next question on and
-// until the transaction has ended (docs/artifacts.md, rule 11).
+// until the transaction has ended (docs/artifacts.md#garbage-collection).
 func (u *Update) hold(stack string, k Kept) {
 	var names []string
 	for kind, digest := range map[string]string{"state": k.Artifact, "details": k.Details, "json": k.JSON} {

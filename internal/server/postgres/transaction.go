@@ -48,7 +48,7 @@ const (
 )
 
 // View runs fn with a view of the database. Nothing can be changed in it
-// (docs/database.md, rule 3).
+// (docs/database.md#transactions).
 func (s *Store) View(ctx context.Context, fn func(*View) error) error {
 	v := &View{at: now()}
 	err := s.read(ctx, v, fn)
@@ -74,8 +74,7 @@ func (s *Store) read(ctx context.Context, v *View, fn func(*View) error) error {
 
 // Update runs fn in a serialisable transaction and commits it when fn returns
 // nil. It may run fn several times: what came of an earlier time was not kept. An
-// error means that nothing was changed, unless it is [ErrNotKnown] (docs/database.md,
-// rules 4 and 5).
+// error means that nothing was changed, unless it is [ErrNotKnown] (docs/database.md#transactions).
 func (s *Store) Update(ctx context.Context, fn func(*Update) error) error {
 	u, err := s.update(ctx, nil, fn)
 	return s.ended(ctx, u, err)
@@ -158,7 +157,8 @@ func (s *Store) once(ctx context.Context, chains []string, locked bool, fn func(
 // inside does a try when there is room for it. In a small table serialisable
 // transactions get into each other's way that have nothing to do with each other,
 // because what they have read is remembered by the page. One that has failed for that
-// again and again goes alone (docs/database.md, rule 4). It comes before any lock of the database is taken, so
+// again and again goes alone (docs/database.md#transactions). It comes before any lock of the
+// database is taken, so
 // that nobody who is inside waits for one outside.
 func (s *Store) inside(try int, do func() error) error {
 	if try < lonely {
@@ -218,7 +218,7 @@ func commit(ctx context.Context, tx *pipeline) error {
 var ErrNotKnown = errors.New("the outcome of a commit is not known")
 
 // unknown is a commit that was sent and not answered. It is never tried again:
-// what was to happen once could happen twice (docs/database.md, rule 5).
+// what was to happen once could happen twice (docs/database.md#transactions).
 func unknown(err error) error {
 	return caused(problem.New(api.Unavailable, "the database connection was lost during commit; the change may or may not have been saved").
 		WithHint("check whether the change was saved before retrying"), errors.Join(ErrNotKnown, err))

@@ -22,7 +22,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres/postgrestest"
 )
 
-// TestViewCannotWrite: not even by mistake of a method (docs/database.md, rule 3).
+// TestViewCannotWrite: not even by mistake of a method (docs/database.md#transactions).
 func TestViewCannotWrite(t *testing.T) {
 	t.Parallel()
 	store, _ := open(t)
@@ -53,7 +53,7 @@ func TestViewIsOneMoment(t *testing.T) {
 }
 
 // TestRolledBack: of a change that fails neither it, nor its entry, nor its job is
-// left (docs/database.md, rules 4 and 9).
+// left (docs/database.md#transactions).
 func TestRolledBack(t *testing.T) {
 	t.Parallel()
 	store, conn := open(t)
@@ -142,7 +142,7 @@ func TestRetriesEnd(t *testing.T) {
 }
 
 // TestKilledInTheMiddle: the connection goes before the commit. Nothing is kept,
-// that is certain, and the store works on (docs/database.md, rule 4).
+// that is certain, and the store works on (docs/database.md#transactions).
 func TestKilledInTheMiddle(t *testing.T) {
 	t.Parallel()
 	store, conn := open(t)
@@ -170,7 +170,7 @@ func TestKilledInTheMiddle(t *testing.T) {
 }
 
 // TestKilledInCommit: the connection goes while the commit is on its way. Whether
-// it is kept is not known, so it is not tried again (docs/database.md, rule 5).
+// it is kept is not known, so it is not tried again (docs/database.md#transactions).
 func TestKilledInCommit(t *testing.T) {
 	t.Parallel()
 	store, conn := open(t)

@@ -230,7 +230,7 @@ const sqlEffectiveVariables = `
 	ORDER BY v.category, v.key, v.rank, lower(v.set_name), v.variable_set`
 
 // EffectiveVariables are those with which a stack is run: its own, and those of
-// sets that reach it (docs/secrets.md, rule 8).
+// sets that reach it (docs/secrets.md#variable-precedence).
 func (v *View) EffectiveVariables(ctx context.Context, who identity.Principal, stack string) ([]Variable, error) {
 	return v.variables(ctx, who, stack, sqlEffectiveVariables)
 }

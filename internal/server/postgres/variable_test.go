@@ -166,7 +166,7 @@ func order(name string) string {
 }
 
 // TestSealedColumns: no column of bytes takes a secret in the clear, and every one
-// is rotated (docs/secrets.md, rules 1 and 5).
+// is rotated (docs/secrets.md#encryption).
 func TestSealedColumns(t *testing.T) {
 	t.Parallel()
 	store, conn := open(t)
@@ -236,7 +236,7 @@ func TestRotateSecrets(t *testing.T) {
 }
 
 // TestEffectiveVariables: which of several variables with one key reaches a stack
-// (docs/secrets.md, rule 8).
+// (docs/secrets.md#variable-precedence).
 func TestEffectiveVariables(t *testing.T) {
 	t.Parallel()
 	store, _ := open(t)

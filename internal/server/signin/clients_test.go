@@ -160,7 +160,7 @@ func TestLoginWithProvider(t *testing.T) {
 }
 
 // TestLoginInvited: who was invited signs in with a real client, and may what the team
-// may that the invitation was for (docs/server.md, rule 19).
+// may that the invitation was for (docs/identity.md#members).
 func TestLoginInvited(t *testing.T) {
 	t.Parallel()
 	m, s := provider(t, "")

@@ -15,7 +15,7 @@ import (
 
 // The levels of access that the protocol has for a team at a workspace or a
 // project. Each is a role, but for the last, which says piece by piece what is
-// meant (docs/identity.md, rule 13).
+// meant (docs/identity.md#terraform-cloud-team-access).
 const (
 	readLevel     = "read"
 	planLevel     = "plan"
@@ -160,7 +160,7 @@ func errorsOf(errs ...error) error {
 
 // allow are the permissions that custom access to workspaces lets somebody use. A
 // lock is for who plans, and a state is written by who applies, so these take two
-// flags each (docs/identity.md, rule 13).
+// flags each (docs/identity.md#terraform-cloud-team-access).
 func (f workFlags) allow(locking bool) []identity.Permission {
 	allowed := []identity.Permission{identity.StackRead, identity.PolicyRead}
 	for permission, has := range map[identity.Permission]bool{

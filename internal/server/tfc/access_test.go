@@ -58,7 +58,7 @@ func attribute(doc map[string]any, name string) any {
 	return doc["data"].(map[string]any)["attributes"].(map[string]any)[name]
 }
 
-// TestCustomAccess: what flags come to (docs/identity.md, rule 13).
+// TestCustomAccess: what flags come to (docs/identity.md#terraform-cloud-team-access).
 func TestCustomAccess(t *testing.T) {
 	t.Parallel()
 	stack := func(runs, variables, state string, locking, overrides bool) stackFlags {
@@ -95,7 +95,7 @@ func TestCustomAccess(t *testing.T) {
 }
 
 // TestOrganisationAccess: what a team's flags for its whole organisation come to
-// (docs/identity.md, rule 14).
+// (docs/identity.md#terraform-cloud-team-access).
 func TestOrganisationAccess(t *testing.T) {
 	t.Parallel()
 	every, err := teamFlagsOf(postgres.Access{Holding: postgres.Holding{Grant: identity.Grant{Role: identity.Owner}}})
@@ -462,7 +462,7 @@ func (e *estate) keep(doc map[string]any) {
 
 // TestNobodyRaisesThemselves: two who are no owners do whatever they can think of,
 // each with all the tokens that they get hold of, and never can either of them do
-// what an owner has given to neither (docs/identity.md, rule 4).
+// what an owner has given to neither (docs/identity.md#scopes-and-grants).
 func TestNobodyRaisesThemselves(t *testing.T) {
 	t.Parallel()
 	s := start(t)

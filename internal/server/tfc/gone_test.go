@@ -8,7 +8,7 @@ import (
 
 // TestGoneKey: a key that is deleted is assigned to nothing any more, which go-tfe's
 // tests do as well: they delete a key that a workspace has, and want no error
-// (docs/protocol.md, rule 33).
+// (docs/protocol.md#deletion).
 func TestGoneKey(t *testing.T) {
 	t.Parallel()
 	s := start(t)
@@ -39,7 +39,7 @@ func TestGoneKey(t *testing.T) {
 }
 
 // TestPoolInUse: a pool whose agents run something stays: what named it would be run
-// by nobody, or elsewhere (docs/protocol.md, rule 33).
+// by nobody, or elsewhere (docs/protocol.md#deletion).
 func TestPoolInUse(t *testing.T) {
 	t.Parallel()
 	s := start(t)

@@ -12,7 +12,7 @@ import (
 )
 
 // TestWideDocument: a document of a state that holds millions of values takes little
-// more memory than its bytes (docs/state.md, rule 8). It does not run beside others,
+// more memory than its bytes (docs/state.md#limits). It does not run beside others,
 // whose memory it would count.
 func TestWideDocument(t *testing.T) {
 	s := start(t)
@@ -64,7 +64,7 @@ func TestWideDocuments(t *testing.T) {
 }
 
 // TestSerialIsExact: the serial that counts is the one that was sent, to the last
-// digit, and one that is no whole number is none (docs/state.md, rule 4).
+// digit, and one that is no whole number is none (docs/state.md#writes).
 func TestSerialIsExact(t *testing.T) {
 	t.Parallel()
 	s := start(t)

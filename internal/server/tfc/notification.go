@@ -24,7 +24,7 @@ func notifications() []route {
 }
 
 // A notificationDoc says who wants to be told of what. Nobody is, yet
-// (docs/protocol.md, rule 26).
+// (docs/protocol.md#features-with-no-effect).
 type notificationDoc struct {
 	ID                string               `jsonapi:"primary,notification-configurations"`
 	Token             *string              `jsonapi:"attr,token"` // sent, never shown

@@ -118,7 +118,7 @@ func newAgentPoolRef(id string) *agentPoolRef {
 	return &agentPoolRef{ID: id}
 }
 
-// Ways in which runs of a workspace are executed (docs/protocol.md, rule 9).
+// Ways in which runs of a workspace are executed (docs/protocol.md#execution-mode).
 const (
 	localExecution  = "local"
 	remoteExecution = "remote"
@@ -340,7 +340,7 @@ func deleteOrganisation(r *request) (answer, error) {
 
 // An entitlementDoc says what an organisation may use: everything that there is.
 // There are no operations: that the server runs nothing makes clients run plans
-// and applies where they are (docs/protocol.md, rule 9).
+// and applies where they are (docs/protocol.md#execution-mode).
 type entitlementDoc struct {
 	ID                    string `jsonapi:"primary,entitlement-sets"`
 	Agents                bool   `jsonapi:"attr,agents"`
@@ -383,7 +383,7 @@ func readCapacity(r *request) (answer, error) {
 	return ok(doc), err
 }
 
-// listQueue is empty: there are no runs yet (docs/protocol.md, rule 16).
+// listQueue is empty: there are no runs yet (docs/protocol.md#features-with-no-effect).
 func listQueue(r *request) (answer, error) {
 	err := r.view(func(v *postgres.View) error {
 		_, err := r.home(v)

@@ -22,7 +22,7 @@ func policies() []route {
 	}
 }
 
-// A policyDoc is a policy. Which kinds are ever judged says docs/protocol.md, rule 21.
+// A policyDoc is a policy. Which kinds are ever judged says docs/protocol.md#features-with-no-effect.
 type policyDoc struct {
 	ID             string           `jsonapi:"primary,policies"`
 	Name           *string          `jsonapi:"attr,name"`

@@ -45,7 +45,7 @@ func (s server) tofu(t *testing.T, dir, token string, args ...string) (string, e
 
 // TestTofuUsesAModule: the real tofu finds the newest version that fits, downloads
 // it without its token, and uses it; who may not see the module cannot
-// (docs/protocol.md, rule 28).
+// (docs/protocol.md#module-registry).
 func TestTofuUsesAModule(t *testing.T) {
 	t.Parallel()
 	s := start(t)
@@ -96,7 +96,7 @@ output "versions" {
 }
 
 // TestModuleVersions: a version is semantic, is there once, and is found by the name
-// that it was given, plus sign and all (docs/protocol.md, rule 27).
+// that it was given, plus sign and all (docs/protocol.md#module-registry).
 func TestModuleVersions(t *testing.T) {
 	t.Parallel()
 	s := start(t)

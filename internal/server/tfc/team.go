@@ -35,7 +35,7 @@ type teamDoc struct {
 }
 
 // teamSettings are what clients set about a team. Nothing acts on them
-// (docs/identity.md, rule 15).
+// (docs/identity.md#terraform-cloud-team-access).
 type teamSettings struct {
 	Visibility   string  `json:"visibility"`
 	SSOTeam      *string `json:"sso-team-id"`
@@ -71,7 +71,7 @@ type teamFlags struct {
 }
 
 // allow are the permissions that the flags let somebody use. None lets anybody
-// administer the organisation: that takes a role (docs/identity.md, rule 14).
+// administer the organisation: that takes a role (docs/identity.md#terraform-cloud-team-access).
 func (f teamFlags) allow() []identity.Permission {
 	var allowed []identity.Permission
 	if f.ReadWorkspaces || f.ManageWorkspaces {

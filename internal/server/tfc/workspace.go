@@ -46,7 +46,7 @@ func listWorkspaces(r *request) (answer, error) {
 			return err
 		}
 		if r.URL.Query().Get("filter[current-run][status]") != "" {
-			return nil // there are no runs yet (docs/protocol.md, rule 16)
+			return nil // there are no runs yet (docs/protocol.md#features-with-no-effect)
 		}
 		found, total, err := v.Stacks(r.Context(), r.who, r.stackQuery(o, p))
 		if err != nil {
@@ -102,7 +102,7 @@ func createWorkspace(r *request) (answer, error) {
 
 // newStack is the one that a client wants in an organisation. Where neither the
 // client nor the organisation says how runs are executed, they are where the
-// client is (docs/protocol.md, rule 9).
+// client is (docs/protocol.md#execution-mode).
 func (r *request) newStack(v *postgres.View, o postgres.Organisation, c workspaceChange) (postgres.Stack, error) {
 	above, err := organisationSettingsOf(o)
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 )
 
 // oldest is the first major version with all that the schema uses: NULLS NOT
-// DISTINCT (docs/database.md, rule 1).
+// DISTINCT (docs/database.md#private-postgres).
 const oldest = 15
 
 // Programs are those of one PostgreSQL.
@@ -26,8 +26,8 @@ type Programs struct {
 
 // Find is the first PostgreSQL that is new enough of: the directory that
 // ASSIZE_POSTGRES_BIN names, the one in PATH, the newest that Debian's packages
-// have installed, and the directories that the caller knows (docs/database.md,
-// rule 1). What ASSIZE_POSTGRES_BIN names is taken or refused, never passed over.
+// have installed, and the directories that the caller knows
+// (docs/database.md#private-postgres). What ASSIZE_POSTGRES_BIN names is taken or refused, never passed over.
 func Find(also ...string) (Programs, error) {
 	if dir := os.Getenv("ASSIZE_POSTGRES_BIN"); dir != "" {
 		programs, ok := look(dir)
