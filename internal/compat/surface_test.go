@@ -35,6 +35,9 @@ var flagLine = regexp.MustCompile(`^  (?:(-\w), |    )(--[\w-]+)( \S)?`)
 // addCommand records a command, its flags and its subcommands from their help.
 func addCommand(s *session, f facts, command string) {
 	_, usage, _ := strings.Cut(s.assize(command+" --help"), "\nUsage:\n")
+	if !strings.HasPrefix(usage, "  assize"+command) {
+		return // a help topic, or a word that is not a command and shows its parent's help
+	}
 	f.add("assize%s", command)
 	section := "Usage:"
 	for line := range strings.Lines(usage) {
