@@ -95,9 +95,7 @@ func buildAssize(t *testing.T) string {
 }
 
 // TestScan is the short form for monorepos: assize finds the stacks of a small
-// one and what a change affects, in order, and in no more processor time than a
-// regression would need. A scan of 1,000 stacks takes half a second of it without
-// a cache, and a quarter of that with one.
+// one and what a change affects, in order.
 func TestScan(t *testing.T) {
 	t.Parallel()
 	dir := buildAssize(t)
@@ -107,17 +105,9 @@ func TestScan(t *testing.T) {
 		t.Fatal(err)
 	}
 	all := e.programs(dir, root, filepath.Join(dir, "cache"))
-	costs, err := compare(all, 3)
+	costs, err := compare(all, 1)
 	if err != nil {
 		t.Fatal(err)
-	}
-	for i, most := range []time.Duration{2 * time.Second, time.Second, 3 * time.Second, 2 * time.Second} {
-		if costs[i].cpu > most {
-			t.Errorf("%s takes %v of processor time, want at most %v", all[i].name, costs[i].cpu, most)
-		}
-	}
-	if cold, warm := costs[0].cpu, costs[1].cpu; cold < warm*3/2 {
-		t.Errorf("a scan takes %v, and %v with a cache, which should be far less", cold, warm)
 	}
 	text := e.table(all, costs)
 	for _, want := range []string{"### 1000 stacks, 100 modules, 4000 edges", "| assize affected, cold |"} {

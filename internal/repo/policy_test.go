@@ -231,7 +231,7 @@ func TestDeadLink(t *testing.T) {
 		if err := os.Symlink("nowhere", filepath.Join(dir, "policy", link)); err != nil {
 			t.Fatal(err)
 		}
-		if src, err := repo.ReadPolicy(dir, "policy"); err == nil || !strings.Contains(err.Error(), link+" is a link that leads nowhere") {
+		if src, err := repo.ReadPolicy(dir, "policy"); err == nil || !strings.Contains(err.Error(), link+" is a broken symbolic link") {
 			t.Errorf("%s: %v, read %q", link, err, names(src))
 		}
 	}
