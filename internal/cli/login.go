@@ -77,7 +77,7 @@ func (g *Globals) login(ctx context.Context, r *remote, tokenFile string, tofu b
 	if !tofu {
 		return nil
 	}
-	return g.share(address, token.Reveal(), "tofu and terraform use the same token")
+	return g.share(address, token.Reveal(), "saved the token for tofu and terraform")
 }
 
 // kept is what is saved, the file that holds it, and the server that is meant.

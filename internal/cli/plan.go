@@ -13,6 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/local"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/runner"
 	"github.com/assize-iac/assize/internal/settings"
@@ -169,7 +170,7 @@ func planMany(cmd *cobra.Command, g *Globals, c choice, o planOptions) error {
 			return err
 		}
 		if !o.json {
-			g.printNext(planned.Counts, c.dir, o.apply)
+			g.printNext(planned, c.dir, o.apply)
 		}
 		if o.detailed && slices.ContainsFunc(planned.Stacks, rollout.Unfinished) {
 			return &Exit{Code: ExitUnknown}
@@ -186,11 +187,12 @@ func (r *rolloutCommand) plan(ctx context.Context, keys []stack.Key, o planOptio
 	case len(r.Repository.Keys()) == 0:
 		return planned, r.nothing("No stacks found.")
 	}
-	return planned, r.nothing("No stack is affected; there is nothing to plan.")
+	return planned, r.nothing("No stack is affected; there is nothing to plan.\nCompared with " + page.Visible(planned.Base) + "; use --base REF for another base, or --all.")
 }
 
 // printNext explains conditional stacks and prints the command that applies the rollout.
-func (g *Globals) printNext(n api.RolloutCounts, dir, flags string) {
+func (g *Globals) printNext(planned api.Rollout, dir, flags string) {
+	n := planned.Counts
 	if n.Conditional > 0 {
 		fmt.Fprintf(g.Out, "%s based on planned upstream outputs, and will be replanned during the apply.\n",
 			problem.Count(n.Conditional, "conditional stack is", "conditional stacks are"))
@@ -199,7 +201,9 @@ func (g *Globals) printNext(n api.RolloutCounts, dir, flags string) {
 		fmt.Fprintf(g.Out, "%s not been planned or checked against policy. assize apply does that after the upstream stacks, and stops for confirmation.\n",
 			problem.Count(n.Deferred, "deferred stack has", "deferred stacks have"))
 	}
-	if n.Planned+n.Conditional > 0 {
+	if slices.ContainsFunc(planned.Stacks, func(s api.StackResult) bool { return s.Behind != nil }) {
+		fmt.Fprintln(g.Out, "Next: merge or rebase onto the base branch, then plan again.")
+	} else if n.Planned+n.Conditional > 0 {
 		all := ""
 		if holdsConfiguration(dir) {
 			all = " --all"

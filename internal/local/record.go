@@ -114,7 +114,15 @@ func (r *record) update(change func(*api.Rollout)) error {
 }
 
 func (r *record) put(result api.StackResult) error {
-	return r.update(func(all *api.Rollout) { rollout.Put(all, result) })
+	return r.update(func(all *api.Rollout) { putInWave(all, result) })
+}
+
+// putInWave keeps the stack's wave, which a job does not know.
+func putInWave(all *api.Rollout, result api.StackResult) {
+	if k, err := stack.ParseKey(result.Stack); err == nil {
+		result.Wave = rollout.Find(all, k).Wave
+	}
+	rollout.Put(all, result)
 }
 
 // largeRecord is the number of stacks above which plan results are written in batches.
@@ -125,7 +133,7 @@ const largeRecord = 200
 func (r *record) putBatched(result api.StackResult) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	rollout.Put(&r.state, result)
+	putInWave(&r.state, result)
 	if len(r.state.Stacks) > largeRecord && time.Since(r.written) < time.Second {
 		return nil
 	}

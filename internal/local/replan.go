@@ -55,7 +55,7 @@ func (j *Job) planDeferred(ctx context.Context, last api.StackResult, o ApplyOpt
 	planned, err := j.plan(ctx, options)
 	if err == nil && planned.Changes {
 		err = problem.New(api.Refused, "this deferred stack is now planned and needs confirmation").
-			WithHint("review its plan, then run assize apply again")
+			WithHint("review it with assize show %s, then run assize apply again", j.Key)
 	}
 	return planned.stackResult(), err
 }
@@ -121,4 +121,13 @@ func (j *Job) savedPreview() (*plan.Plan, api.Warrant, error) {
 		err = problem.New(api.Stale, "the conditional plan does not match its warrant").WithHint("assize plan")
 	}
 	return p, r.Warrant, err
+}
+
+// SavedPlan returns the stack's preview or saved plan, for display.
+func (j *Job) SavedPlan(ctx context.Context) (*plan.Plan, error) {
+	if p, _, err := j.savedPreview(); problem.Code(err) != api.NotFound {
+		return p, err
+	}
+	p, _, err := j.reviewedPlan(ctx, rollout.ReplanSaved)
+	return p, err
 }

@@ -1,6 +1,7 @@
 package local
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"io/fs"
@@ -213,6 +214,9 @@ func (p *planner) overlay(j *Job, m preview.Mirroring) func(string) (*runner.Ove
 		m.Root, m.Into, m.Tool, m.DataDir = j.Config.Root, into, tool.Name, j.Stack.Session.DataDir()
 		dir, warnings, err := preview.Mirror(m)
 		j.Warnings = append(j.Warnings, warnings...)
-		return &runner.Overlay{Dir: dir, Environ: []string{environ}, Native: preview.Native}, err
+		native := func(raw []byte) ([]byte, error) { // abspath and path.cwd name the mirror
+			return preview.Native(bytes.ReplaceAll(raw, []byte(m.Into), []byte(m.Root)))
+		}
+		return &runner.Overlay{Dir: dir, Environ: []string{environ}, Native: native}, err
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -77,7 +78,7 @@ func (o PolicyOptions) readPolicies(dir string, exceptions []except.File) (out [
 			if err != nil {
 				src = policy.Source{Path: path, Language: group.lang}
 			}
-			out = append(out, set.Policy{Source: src, Err: err, Exceptions: exceptions})
+			out = append(out, set.Policy{Source: withoutFiles(src, dir, o.Exceptions...), Err: err, Exceptions: exceptions})
 		}
 	}
 	return out, nil
@@ -108,10 +109,22 @@ func loadConfigured(dir string, s *set.Set) error {
 			if err != nil {
 				return err
 			}
+			src = withoutFiles(src, cfg.Root, panel.Exceptions.Value)
 			s.Policies = append(s.Policies, set.Policy{Source: src, Exceptions: exceptions, Origin: origin})
 		}
 	}
 	return nil
+}
+
+// withoutFiles removes exception files from a policy directory that contains them.
+func withoutFiles(src policy.Source, dir string, paths ...string) policy.Source {
+	kept := slices.DeleteFunc(slices.Clone(src.Files), func(f policy.File) bool {
+		return slices.ContainsFunc(paths, func(p string) bool { return resolve(dir, p) == filepath.Join(resolve(dir, src.Path), f.Name) })
+	})
+	if len(kept) > 0 {
+		src.Files = kept
+	}
+	return src
 }
 
 // explainUnmatched warns about stack globs that match nothing, and sets the reason

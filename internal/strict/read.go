@@ -141,7 +141,9 @@ func (c *Complaints) Items(file string, root Node, name string, beside ...string
 func Near(word string, words []string) string {
 	best, distance := "", 3
 	for _, w := range words {
-		if d := levenshtein.ComputeDistance(strings.ToLower(word), strings.ToLower(w)); d < distance && d < len(w) {
+		d := levenshtein.ComputeDistance(strings.ToLower(word), strings.ToLower(w))
+		omitted := best != "" && d == distance && d == len(w)-len(word) && len(w) > len(best) // le means lte, not ne
+		if (d < distance || omitted) && d < len(w) {
 			best, distance = w, d
 		}
 	}
