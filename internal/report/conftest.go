@@ -204,7 +204,7 @@ func conftestText(w io.Writer, c api.Check, o Options) error {
 }
 
 func conftestTAP(w io.Writer, c api.Check, _ Options) error {
-	// An unescaped "# TODO" in a message would turn a failure into a pass.
+	// An unescaped # starts a TAP directive, which can turn a failure into a pass.
 	escape := strings.NewReplacer(`\`, `\\`, "#", `\#`)
 	var body []byte
 	tests := 0

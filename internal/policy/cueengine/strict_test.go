@@ -153,7 +153,7 @@ func TestStrict(t *testing.T) {
 
 		// JSON in strings.
 		{"a plain field of JSON", "create", "import \"encoding/json\"\nchanges: [...{addr: string, _j: json.Marshal({a: addr}) & json.Validate({b: \"x\"})}]", []string{
-			"note: policy/p.cue:2:74: a constraint on JSON or YAML also holds of a text without this field: write name!: where it must be there, and name?: where not"}},
+			"note: policy/p.cue:2:74: a constraint on JSON or YAML also accepts a document without this field: write name!: where it must be there, and name?: where not"}},
 		{"a required field of JSON", "create", "import \"encoding/json\"\n#P: {a!: string}\nchanges: [...{addr: string, _j: json.Marshal({a: addr}) & json.Validate(#P)}]", nil},
 
 		// Actions without an after.

@@ -18,8 +18,8 @@ import (
 func (r *Rule) checkMatchers() (bad *problem.Error) {
 	r.uses(func(x ast.Expr, name string) {
 		if bad == nil && slices.Contains([]string{"matchN", "matchIf", "__matchN", "__matchIf", "list.MatchN"}, name) {
-			bad = r.unusable(x.Pos(), "%s also holds of what the plan does not show", strings.TrimPrefix(name, "__")).
-				WithHint("write a disjunction or a guard instead, or for each element what is allowed")
+			bad = r.unusable(x.Pos(), "%s also accepts values that are absent from the plan", strings.TrimPrefix(name, "__")).
+				WithHint("write a disjunction or a guard instead, or constrain each element")
 		}
 	})
 	return bad
@@ -37,7 +37,7 @@ func (r *Rule) LooseFields() (out []string) {
 		}
 		for _, arg := range call.Args {
 			if f := r.plainField(arg, map[ast.Node]bool{}); f != nil {
-				out = append(out, fmt.Sprintf("%s: a constraint on JSON or YAML also holds of a text without this field: "+
+				out = append(out, fmt.Sprintf("%s: a constraint on JSON or YAML also accepts a document without this field: "+
 					"write name!: where it must be there, and name?: where not", Position(f.Pos())))
 			}
 		}

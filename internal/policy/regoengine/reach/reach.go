@@ -1,5 +1,5 @@
-// Package reach says what of its input a Rego policy can see, whatever the
-// input is. It follows values from the input through the rules of a compiled
+// Package reach finds the parts of the input that a Rego policy can read, for any
+// input. It follows values from the input through the rules of a compiled
 // policy, without evaluating them: a term of a policy may be what the input has
 // at some places, and every use of the term says more about what is seen there.
 //
