@@ -124,7 +124,7 @@ func TestTime(t *testing.T) {
 		}
 		var late func(string)
 		o.run(t.Context(), func(_ context.Context, k stack.Key, phase func(string)) api.StackResult {
-			if late != nil {
+			if k.Path == "c" || k.Path == "d" { // both start after a has finished
 				late("too late")
 			}
 			time.Sleep(map[string]time.Duration{"a": 1500 * time.Millisecond, "b": 2 * time.Second, "c": time.Second, "d": time.Second}[k.Path])
