@@ -2,6 +2,9 @@ package cli
 
 import (
 	"errors"
+	"fmt"
+
+	"github.com/spf13/cobra"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
@@ -91,4 +94,17 @@ func reported(err error) error {
 		return &Exit{Code: ExitPolicy}
 	}
 	return err
+}
+
+// newExitCodesCmd is runnable, because cobra lists a plain help topic in a different
+// format, which breaks scripts that walk the help.
+func newExitCodesCmd(g *Globals) *cobra.Command {
+	return &cobra.Command{
+		Use:     "exit-codes",
+		Short:   "List the exit codes of all commands",
+		Long:    exitHelp,
+		Example: "  assize help exit-codes",
+		Args:    cobra.NoArgs,
+		Run:     func(*cobra.Command, []string) { fmt.Fprintln(g.Out, exitHelp) },
+	}
 }

@@ -40,7 +40,7 @@ func TestCommandReference(t *testing.T) {
 	b.WriteString("# Command reference\n\n" + generated + "\nRun `assize completion --help` to set up shell completion. See also the [exit codes](exit-codes.md).\n")
 	var describe func(*cobra.Command)
 	describe = func(cmd *cobra.Command) {
-		if cmd.Example == "" || strings.Contains(cmd.Long, exitHelp) {
+		if cmd.Example == "" || cmd.Name() != "exit-codes" && strings.Contains(cmd.Long, exitHelp) {
 			t.Errorf("%s needs an example, and must not repeat the table of exit codes", cmd.CommandPath())
 		}
 		if f := cmd.Flags().Lookup("parallel"); f != nil {
