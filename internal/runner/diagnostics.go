@@ -73,9 +73,6 @@ func (h *diagnosticWriter) Write(p []byte) (int, error) {
 	return h.to.Write(p)
 }
 
-// paint is what colours text on a terminal.
-var paint = regexp.MustCompile("\x1b\\[[0-9;]*m")
-
 // heading is how the tool begins what it has to say, at the edge or in a frame.
 var heading = regexp.MustCompile(`^[│ ]*(Error|Warning): `)
 
@@ -92,7 +89,7 @@ var lost = regexp.MustCompile(`[Nn]o file exists|[Nn]o such file or directory`)
 //	on main.tf.json line 12, in resource.random_pet.web--front:
 //	Resource instance random_pet.web--front has prevent_destroy set, but
 func (h *diagnosticWriter) read(line []byte) {
-	text := paint.ReplaceAllString(string(line), "")
+	text := tofu.StripColor(string(line))
 	if m := heading.FindStringSubmatch(text); m != nil {
 		h.wrong = m[1] == "Error"
 	}

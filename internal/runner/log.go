@@ -79,17 +79,12 @@ func lastEntry(f *os.File) (identity.Entry, int64, error) {
 // Entries are those of the stack's log, verified from the first to the last.
 func (s *Stack) Entries() ([]identity.Entry, error) {
 	path := filepath.Join(s.home(), logName)
-	f, err := openRegular(path)
+	data, err := readRegular(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
 	if err != nil {
-		return nil, unreadable(path, err)
-	}
-	defer f.Close()
-	data, err := io.ReadAll(f)
-	if err != nil {
-		return nil, unreadable(path, err)
+		return nil, err
 	}
 	var all []identity.Entry
 	for line := range bytes.Lines(data) {

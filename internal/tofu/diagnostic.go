@@ -13,13 +13,16 @@ type Diagnostic struct {
 
 var colorCode = regexp.MustCompile("\x1b\\[[0-9;]*m")
 
+// StripColor removes terminal colour codes from the tool's output.
+func StripColor(text string) string { return colorCode.ReplaceAllString(text, "") }
+
 // Errors returns the errors in the tool's output, with or without colours.
 func Errors(output string) []Diagnostic {
 	var all []Diagnostic
 	var details [][]string
 	inError := false
 	for line := range strings.Lines(output) {
-		line = strings.TrimSpace(strings.TrimLeft(colorCode.ReplaceAllString(line, ""), "│ "))
+		line = strings.TrimSpace(strings.TrimLeft(StripColor(line), "│ "))
 		switch summary, ok := strings.CutPrefix(line, "Error: "); {
 		case ok:
 			all, details, inError = append(all, Diagnostic{Summary: summary}), append(details, nil), true
