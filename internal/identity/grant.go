@@ -78,6 +78,6 @@ func Sees(grants []Grant, s Scope) bool {
 // for one stack may know the organisation's name, and nothing else of it.
 func Member(grants []Grant, organisation string) bool {
 	return slices.ContainsFunc(grants, func(g Grant) bool {
-		return slices.Contains(roles, g.Role) && Scope{Organisation: organisation}.Contains(g.Scope)
+		return (g.Role.Grantable() || internalRoles[g.Role] != nil) && Scope{Organisation: organisation}.Contains(g.Scope)
 	})
 }

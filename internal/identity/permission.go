@@ -21,6 +21,10 @@ const (
 	StateForceUnlock   Permission = "state:force_unlock"
 	ConfigurationRead  Permission = "configuration:read"
 	ConfigurationWrite Permission = "configuration:write"
+	RunRead            Permission = "run:read"
+	RunPlan            Permission = "run:plan"
+	RunApply           Permission = "run:apply"
+	ModuleRead         Permission = "module:read"
 	VariableRead       Permission = "variable:read"
 	VariableWrite      Permission = "variable:write"
 	PolicyRead         Permission = "policy:read"
@@ -49,7 +53,25 @@ const (
 
 var roles = []Role{Reader, Planner, Applier, Maintainer, Owner}
 
-// Roles lists the roles, the least first.
+// Internal roles are outside the ladder. The server derives them; nobody can grant them.
+const (
+	RunPlanRole     Role = "run-plan"     // a run's token on its own stack, while planning
+	RunApplyRole    Role = "run-apply"    // the same, while applying
+	RunConsumerRole Role = "run-consumer" // on stacks that share their state with the run's stack
+	RunModulesRole  Role = "run-modules"  // on the run's organisation
+)
+
+var internalRoles = map[Role][]Permission{
+	RunPlanRole:     {StackRead, StateOutputs, StateRead},
+	RunApplyRole:    {StackRead, StateOutputs, StateRead, StateWrite},
+	RunConsumerRole: {StackRead, StateOutputs, StateRead},
+	RunModulesRole:  {ModuleRead},
+}
+
+// Grantable reports whether r can be granted to a user, team or token.
+func (r Role) Grantable() bool { return slices.Contains(roles, r) }
+
+// Roles lists the grantable roles, the least first.
 func Roles() []Role { return slices.Clone(roles) }
 
 // A Meaning is what a permission means: a line of the one table of them.
@@ -75,6 +97,10 @@ var permissions = []Meaning{
 	{StateForceUnlock, Stack, Maintainer, "break another user's lock"},
 	{ConfigurationRead, Stack, Planner, "download configurations"},
 	{ConfigurationWrite, Stack, Planner, "upload configurations"},
+	{RunRead, Stack, Reader, "view runs and their logs"},
+	{RunPlan, Stack, Planner, "start and comment on runs; cancel or discard your own"},
+	{RunApply, Stack, Applier, "approve, discard and cancel runs"},
+	{ModuleRead, Organisation, Reader, "download private registry modules"},
 	{VariableRead, Stack, Planner, "read variables, except sensitive values"},
 	{VariableWrite, Stack, Maintainer, "set and delete variables"},
 	{PolicyRead, Stack, Reader, "read policies and their results"},
@@ -112,7 +138,9 @@ func (r Role) At(level Level) []Permission {
 	return set
 }
 
-func (r Role) has(m Meaning) bool { return r.atLeast(m.Least) }
+func (r Role) has(m Meaning) bool {
+	return r.atLeast(m.Least) || slices.Contains(internalRoles[r], m.Permission)
+}
 
 // atLeast reports whether r is least or a role after it. Neither may be unknown.
 func (r Role) atLeast(least Role) bool {

@@ -94,3 +94,21 @@ func TestWithin(t *testing.T) {
 		}
 	})
 }
+
+func TestInternalRoles(t *testing.T) {
+	org := Scope{Organisation: NewID(OrganisationID, [16]byte{1})}
+	for role, set := range internalRoles {
+		grant := Grant{role, org}
+		if role.Grantable() || MayGrant([]Grant{{Owner, org}}, grant) {
+			t.Errorf("%s can be granted", role)
+		}
+		if !Sees([]Grant{grant}, org) {
+			t.Errorf("%s cannot see its organisation", role)
+		}
+		for _, m := range Permissions() {
+			if got := Allowed([]Grant{grant}, m.Permission, org); got != slices.Contains(set, m.Permission) {
+				t.Errorf("%s allows %s: %t", role, m.Permission, got)
+			}
+		}
+	}
+}

@@ -20,14 +20,15 @@ const (
 	UserToken         TokenKind = "user"
 	TeamToken         TokenKind = "team"
 	OrganisationToken TokenKind = "organisation"
-	AgentToken        TokenKind = "agent" // nothing can be done with it yet
+	AgentToken        TokenKind = "agent"
+	RunToken          TokenKind = "run"
 )
 
 // letters are how a kind stands in a token.
-var letters = map[TokenKind]string{UserToken: "u", TeamToken: "t", OrganisationToken: "o", AgentToken: "a"}
+var letters = map[TokenKind]string{UserToken: "u", TeamToken: "t", OrganisationToken: "o", AgentToken: "a", RunToken: "r"}
 
 // The parts of a token: assize_u_, the secret, the checksum. A scanner finds one
-// with assize_[utoa]_[0-9A-Za-z]{49} (docs/identity.md#token-format).
+// with assize_[utoar]_[0-9A-Za-z]{49} (docs/identity.md#token-format).
 const (
 	tokenPrefix    = "assize_"
 	secretDigits   = 43 // so many hold 256 bits in base 62
@@ -161,6 +162,8 @@ func whose(kind TokenKind) string {
 		return "an organisation"
 	case AgentToken:
 		return "an agent"
+	case RunToken:
+		return "a run"
 	}
 	return "nobody"
 }

@@ -17,7 +17,7 @@ import (
 var tokenKinds = []TokenKind{UserToken, TeamToken, OrganisationToken, AgentToken}
 
 // found is the expression of docs/identity.md for scanners.
-var found = regexp.MustCompile(`^assize_[utoa]_[0-9A-Za-z]{49}$`)
+var found = regexp.MustCompile(`^assize_[utoar]_[0-9A-Za-z]{49}$`)
 
 // reasons are all that is ever said of what is no token: none holds a part of it.
 var reasons = regexp.MustCompile(`^invalid token: (not an Assize token|unsupported token type|` +

@@ -60,9 +60,9 @@ func (k DepositKind) meaning() depositMeaning {
 		return depositMeaning{noun: "notification", read: identity.StackAdmin, change: identity.StackAdmin,
 			into: []string{identity.StackID, identity.ProjectID, identity.TeamID}, links: map[string][]string{"users": {identity.UserID, identity.MembershipID}}}
 	case Module:
-		return depositMeaning{noun: "module", read: identity.OrganisationRead, change: identity.OrganisationAdmin, into: organisation}
+		return depositMeaning{noun: "module", read: identity.ModuleRead, change: identity.OrganisationAdmin, into: organisation}
 	case ModuleVersion:
-		return depositMeaning{noun: "module_version", read: identity.OrganisationRead, change: identity.OrganisationAdmin, into: []string{string(Module)}}
+		return depositMeaning{noun: "module_version", read: identity.ModuleRead, change: identity.OrganisationAdmin, into: []string{string(Module)}}
 	}
 	return depositMeaning{noun: "deposit"}
 }

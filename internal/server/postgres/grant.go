@@ -58,7 +58,7 @@ func (u *Update) refuseMore(c call, role identity.Role) error {
 // Grant gives a user, a team or a token a role at a scope, in place of the one
 // that it had there.
 func (u *Update) Grant(ctx context.Context, who identity.Principal, holder string, g identity.Grant) error {
-	if len(g.Role.Permissions()) == 0 || holderArgs(holder) == nil {
+	if !g.Role.Grantable() || holderArgs(holder) == nil {
 		return problem.New(api.Invalid, "invalid grant: requires a valid role and a user, team or token ID").
 			WithHint("roles are reader, planner, applier, maintainer and owner")
 	}

@@ -125,9 +125,9 @@ func (u *Update) checkRequest(r TokenRequest, made identity.Credential) error {
 		return problem.New(api.Invalid, "invalid token expiry: must be in the future").WithHint("choose a future time, or omit the expiry")
 	case r.Single && (made.Kind == identity.UserToken || r.Description != ""):
 		return problem.New(api.Invalid, "invalid singleton token: must belong to a team or organisation and have no description")
-	case r.Role != "" && len(r.Role.Permissions()) == 0:
+	case r.Role != "" && !r.Role.Grantable():
 		return problem.New(api.Invalid, "invalid role").WithHint("a role is one of %v", identity.Roles())
-	case (made.Kind == identity.OrganisationToken) != (len(r.Role.Permissions()) > 0):
+	case (made.Kind == identity.OrganisationToken) != r.Role.Grantable():
 		return problem.New(api.Invalid, "a role is required for organisation tokens and not allowed for other tokens")
 	}
 	return nil

@@ -162,7 +162,7 @@ func errorsOf(errs ...error) error {
 // lock is for who plans, and a state is written by who applies, so these take two
 // flags each (docs/identity.md#terraform-cloud-team-access).
 func (f workFlags) allow(locking bool) []identity.Permission {
-	allowed := []identity.Permission{identity.StackRead, identity.PolicyRead}
+	allowed := []identity.Permission{identity.StackRead, identity.RunRead, identity.PolicyRead}
 	for permission, has := range map[identity.Permission]bool{
 		identity.StateOutputs:       reaches(stateWords, f.StateVersions, "read-outputs"),
 		identity.StateRead:          reaches(stateWords, f.StateVersions, "read"),
@@ -170,6 +170,8 @@ func (f workFlags) allow(locking bool) []identity.Permission {
 		identity.StateWrite:         reaches(stateWords, f.StateVersions, "write") && reaches(runsWords, f.Runs, "apply"),
 		identity.ConfigurationRead:  reaches(runsWords, f.Runs, "plan"),
 		identity.ConfigurationWrite: reaches(runsWords, f.Runs, "plan"),
+		identity.RunPlan:            reaches(runsWords, f.Runs, "plan"),
+		identity.RunApply:           reaches(runsWords, f.Runs, "apply"),
 		identity.VariableRead:       reaches(variablesWords, f.Variables, "read"),
 		identity.VariableWrite:      reaches(variablesWords, f.Variables, "write"),
 		identity.PolicyOverrideSoft: f.PolicyOverrides,

@@ -75,14 +75,16 @@ type teamFlags struct {
 func (f teamFlags) allow() []identity.Permission {
 	var allowed []identity.Permission
 	if f.ReadWorkspaces || f.ManageWorkspaces {
-		allowed = append(allowed, identity.OrganisationRead, identity.StackRead, identity.StateOutputs, identity.PolicyRead)
+		allowed = append(allowed, identity.OrganisationRead, identity.StackRead, identity.StateOutputs, identity.PolicyRead,
+			identity.RunRead, identity.ModuleRead)
 	}
 	if f.ReadProjects || f.ManageProjects {
 		allowed = append(allowed, identity.ProjectRead)
 	}
 	if f.ManageWorkspaces {
 		allowed = append(allowed, identity.StackAdmin, identity.StateRead, identity.StateLock, identity.StateWrite, identity.StateRecover,
-			identity.StateForceUnlock, identity.ConfigurationRead, identity.ConfigurationWrite, identity.VariableRead, identity.VariableWrite)
+			identity.StateForceUnlock, identity.ConfigurationRead, identity.ConfigurationWrite, identity.VariableRead, identity.VariableWrite,
+			identity.RunPlan, identity.RunApply)
 	}
 	if f.ManageProjects {
 		allowed = append(allowed, identity.ProjectAdmin)
