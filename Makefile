@@ -59,8 +59,8 @@ race: go-version ## run the tests of the concurrent packages with the race detec
 	CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 .bin/gotest -race -vet=off -timeout 20m $(RACE_PACKAGES)
 
 e2e: build ## test with the real AWS provider on moto, OpenTofu 1.9 and 1.12 and Terraform 1.15; needs micromamba
-	@tools/install providers moto tofu-1.9 terraform-1.15
-	@tools/build tofu gotest
+	@tools/install providers moto nginx pgbouncer tofu-1.9 terraform-1.15
+	@tools/build tofu gotest postgres
 	.bin/gotest -tags e2e -count=1 -timeout 30m ./e2e
 
 chaos: go-version ## kill applies and the server at random, ROUNDS (200) times each; SEED repeats a run (about 30 minutes)
