@@ -22,6 +22,10 @@ type Facts struct {
 
 	Overrides []api.Override // those at hand, whatever they are for
 	At        time.Time      // the moment of the decision
+
+	// Review is set on a server. Policies are not evaluated again there: Policies is the
+	// size of the run's snapshot, and Verdicts are those of Sealed.
+	Review *Review
 }
 
 // A Decision says whether a plan may be applied. Only [Decide] makes one that
@@ -81,6 +85,9 @@ func Decide(f Facts) Decision {
 	}
 	reasons, overrides := judged(f)
 	refusals = append(refusals, reasons...)
+	if f.Review != nil {
+		refusals = append(refusals, f.Review.refusals(f.Sealed)...)
+	}
 	return Decision{allowed: len(refusals) == 0, warrant: f.Sealed, refusals: refusals, overrides: overrides}
 }
 
@@ -92,11 +99,11 @@ func judged(f Facts) (refusals []api.Refusal, overrides []api.Override) {
 		refusals = append(refusals, refusal("policy",
 			fmt.Sprintf("%d policies were selected but %d evaluated", f.Policies, len(f.Verdicts)), "assize apply"))
 	}
-	for _, v := range f.Verdicts {
+	for i, v := range f.Verdicts {
 		if r, ok := against(v, f.Now.Document); ok {
 			refusals = append(refusals, r)
 		} else if policy.Stand(v) == api.StandsSoftFailed {
-			o, missing := f.override(v)
+			o, missing := f.override(i)
 			if refusals = append(refusals, missing...); len(missing) == 0 {
 				overrides = append(overrides, o)
 			}

@@ -150,10 +150,14 @@ func exactly(data []byte, v any) bool {
 
 // override finds the override of a verdict that failed softly, or says why
 // there is none (docs/warrant.md#overrides).
-func (f Facts) override(v api.Verdict) (api.Override, []api.Refusal) {
+func (f Facts) override(i int) (api.Override, []api.Refusal) {
+	v := f.Verdicts[i]
 	digest, err := ResultDigest(v)
 	if err != nil {
 		return api.Override{}, []api.Refusal{refusal("policy", err.Error(), planAgain)}
+	}
+	if c := f.Sealed.Composition; f.Review != nil && c != nil && i < len(c.Results) {
+		digest = c.Results[i].Digest // a stored warrant has no findings to hash
 	}
 	r := result(v, digest)
 	why := "there is none"

@@ -1,0 +1,108 @@
+// Package attempt defines the protocol between the server and a runner, which executes
+// one phase of one run. It contains only types (docs/architecture.md#runner-protocol).
+package attempt
+
+import (
+	"time"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/gate"
+	"github.com/assize-iac/assize/internal/run"
+)
+
+// Argument is the first command-line argument of a runner process.
+const Argument = "__runner"
+
+// Protocol is the version of these types. A server refuses a runner with another one.
+const Protocol = 1
+
+// The routes. All are idempotent, so a runner retries after network errors, 408, 429 and
+// 5xx. All but SessionRoute take the session token; 401 means that the attempt is over.
+const (
+	SessionRoute   = "POST /runner/session"       // Session -> Manifest, with the bootstrap token
+	HeartbeatRoute = "POST /runner/heartbeat"     // Heartbeat -> Heartbeat
+	DownloadRoute  = "GET /runner/files/{name}"   // a file in Manifest.Files
+	UploadRoute    = "PUT /runner/files/{name}"   // once per name
+	LogRoute       = "PUT /runner/log/{sequence}" // counted from 0; 413 once the log is full
+	GrantRoute     = "POST /runner/grant"         // -> Grant, or 409
+	ResultRoute    = "POST /runner/result"        // Result
+)
+
+// Size limits in bytes.
+const (
+	LogChunkMax = 256 << 10
+	LogMax      = 100_000_000 // per phase
+	FileMax     = 100_000_000
+)
+
+// Bootstrap is what an executor writes to a runner's standard input.
+type Bootstrap struct {
+	Server string `json:"server"` // URL
+	CA     string `json:"ca"`     // PEM certificates to trust in addition to the system's
+	Token  string `json:"token"`
+	Tool   string `json:"tool"` // path of the binary
+
+	ProviderMirror string `json:"provider_mirror"` // the operator's directory or URL, or ""
+	ProviderCache  string `json:"provider_cache"`  // read-only directory, or ""
+}
+
+// A Session exchanges the bootstrap token for two tokens that the runner generates, so
+// that a lost response loses nothing. The first use of the session token revokes the
+// bootstrap token, and with it access to the manifest's secrets.
+type Session struct {
+	Protocol   int    `json:"protocol"`
+	Digest     string `json:"digest"`      // of the session token, which user code must not see
+	ToolDigest string `json:"tool_digest"` // of the token for state and private modules
+}
+
+// A Manifest describes an attempt. In the policy phase it has no variables or secrets.
+type Manifest struct {
+	Attempt      string              `json:"attempt"`
+	Run          string              `json:"run"`
+	Phase        run.Phase           `json:"phase"`
+	Deadline     time.Time           `json:"deadline"`     // interrupt the tool; the sandbox is killed a minute later
+	Organisation string              `json:"organisation"` // name
+	Project      string              `json:"project"`      // name
+	Stack        string              `json:"stack"`        // name
+	StackID      string              `json:"stack_id"`
+	Directory    string              `json:"directory"` // in the configuration
+	Request      run.Request         `json:"request"`
+	Tool         api.Tool            `json:"tool"`
+	Files        map[run.File]string `json:"files"` // digests
+	Inputs       Inputs              `json:"inputs"`
+}
+
+// Inputs are the values that a run snapshots when it is created.
+type Inputs struct {
+	Salt      string     `json:"salt"` // keeps the snapshot's digest from revealing a short secret
+	Variables []Variable `json:"variables"`
+	SSHKey    string     `json:"ssh_key"`
+}
+
+// A Variable is an input variable or an environment variable, after precedence.
+type Variable struct {
+	Key       string `json:"key"`
+	Value     string `json:"value"`
+	Env       bool   `json:"env"`
+	HCL       bool   `json:"hcl"`
+	Sensitive bool   `json:"sensitive"`
+}
+
+// A Heartbeat request says whether the runner knows of a cancellation. The server
+// responds as soon as that is out of date, and otherwise after ten seconds.
+type Heartbeat struct {
+	Cancel bool `json:"cancel"`
+}
+
+// A Grant lets one attempt start the apply. The runner puts its own observations into
+// Facts.Now and asks the gate again.
+type Grant struct {
+	Facts gate.Facts `json:"facts"`
+}
+
+// A Result ends an attempt.
+type Result struct {
+	Outcome run.Outcome `json:"outcome"`
+	Error   string      `json:"error"`   // one redacted sentence with the next step
+	Changes bool        `json:"changes"` // the plan's detailed exit code was 2
+}

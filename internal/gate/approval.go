@@ -1,0 +1,88 @@
+package gate
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/problem"
+)
+
+// An ApprovalRule says whose approval a stack's runs need. Under the zero rule, one
+// confirmation by anyone who may apply is enough (docs/runs.md#approvals).
+type ApprovalRule struct {
+	Required       int      `json:"required"`
+	Teams          []string `json:"teams,omitempty"` // IDs; empty allows any team
+	NoSelfApproval bool     `json:"no_self_approval"`
+}
+
+// An Approval accepts one plan with one set of policy results.
+type Approval struct {
+	By          identity.Principal `json:"by"`
+	At          time.Time          `json:"at"`
+	Plan        string             `json:"plan"`
+	Composition string             `json:"composition"`         // "" if no policy applies
+	Automatic   bool               `json:"automatic,omitempty"` // from auto-apply
+}
+
+// A Review holds the facts that only a server can vouch for.
+type Review struct {
+	Rule      ApprovalRule `json:"rule"`
+	Authors   []string     `json:"authors"` // IDs of the run's creator and the configuration's uploader
+	Approvals []Approval   `json:"approvals"`
+	// Approvers maps the ID of each approver who may still apply to their current teams.
+	Approvers map[string][]string `json:"approvers"`
+}
+
+// CompositionDigest returns the digest of a warrant's policy results, or "".
+func CompositionDigest(w api.Warrant) string {
+	if w.Composition == nil {
+		return ""
+	}
+	return w.Composition.Digest
+}
+
+// Ineligible explains why who cannot give a required approval, or returns "".
+func (r Review) Ineligible(who identity.Principal) string {
+	allowed := func(team string) bool { return slices.Contains(r.Rule.Teams, team) }
+	switch {
+	case r.Rule.Required == 0:
+		return ""
+	case who.Kind != identity.Person:
+		return "required approvals must come from users, not team or organisation tokens"
+	case r.Rule.NoSelfApproval && slices.Contains(r.Authors, who.ID):
+		return "the stack does not allow approving your own run"
+	case len(r.Rule.Teams) > 0 && !slices.ContainsFunc(r.Approvers[who.ID], allowed):
+		return "you are not in a team that approves this stack's runs"
+	}
+	return ""
+}
+
+// Count returns the number of distinct eligible approvers of w, and whether anyone who
+// may apply has confirmed it.
+func (r Review) Count(w api.Warrant) (approvers int, confirmed bool) {
+	counted := map[string]bool{}
+	for _, a := range r.Approvals {
+		if _, may := r.Approvers[a.By.ID]; !may || moved(a.Plan, w.Binding.Plan) || a.Composition != CompositionDigest(w) {
+			continue
+		}
+		confirmed = true
+		if !a.Automatic && r.Ineligible(a.By) == "" {
+			counted[a.By.ID] = true
+		}
+	}
+	return len(counted), confirmed
+}
+
+func (r Review) refusals(w api.Warrant) []api.Refusal {
+	hint := "assize run approve " + w.Run
+	switch n, confirmed := r.Count(w); {
+	case n < r.Rule.Required:
+		return []api.Refusal{refusal("approval", fmt.Sprintf("the run needs %s and has %d", problem.Count(r.Rule.Required, "approval", "approvals"), n), hint)}
+	case !confirmed:
+		return []api.Refusal{refusal("approval", "the run is not confirmed", hint)}
+	}
+	return nil
+}

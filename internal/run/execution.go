@@ -1,0 +1,131 @@
+package run
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/gate"
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/problem"
+)
+
+// An Outcome is how an attempt ended.
+type Outcome string
+
+// The outcomes. After an apply has started, Failed and Canceled promise that the tool
+// exited by itself and saved its state.
+const (
+	OutcomeSucceeded Outcome = "succeeded"
+	OutcomeFailed    Outcome = "failed"
+	OutcomeCanceled  Outcome = "canceled"
+	OutcomeUncertain Outcome = "uncertain" // also a runner that disappeared
+)
+
+const retriesMax = 3
+
+// BeginPlan records the state that the plan starts from.
+func (r *Remote) BeginPlan(by Actor, before Snapshot) {
+	r.Before = before
+	r.enter(StagePlanning, by)
+}
+
+// EndPlan binds the stored plan to the server's own record of its inputs. Nothing that
+// the plan's sandbox says about them is used.
+func (r *Remote) EndPlan(by Actor) error {
+	if err := r.require("record the plan of", StagePlanning); err != nil {
+		return err
+	}
+	r.enter(StageChecking, by)
+	return r.RecordPlan(r.binding(r.Before), api.Summary{})
+}
+
+func (r *Remote) binding(state Snapshot) api.Binding {
+	return api.Binding{Plan: r.Files[FilePlan], Document: r.Files[FilePlanJSON], Configuration: r.Files[FileConfiguration],
+		LockFile: r.Files[FileDependencies], Variables: r.Files[FileInputs], Settings: r.Files[FileInputs],
+		Backend: r.Provenance.Subject.ID, Mode: "plan", Workspace: "default", Tool: r.Tool, Commit: r.Request.Commit,
+		State: state.State, StateDigest: state.Digest, Provenance: r.Provenance}
+}
+
+// EndChecks records one verdict per policy of the snapshot. A plan that can be applied
+// goes to review; url is where reviewers find it.
+func (r *Remote) EndChecks(by Actor, p *plan.Plan, verdicts []api.Verdict, now Conditions, url string) error {
+	if err := r.require("record policy results for", StageChecking); err != nil {
+		return err
+	}
+	if len(verdicts) != len(r.Policies) {
+		return problem.New(api.Invalid, "%d policies apply to the run, but %d were evaluated", len(r.Policies), len(verdicts))
+	}
+	r.summarise(p)
+	standing := api.StandsPassed
+	if len(verdicts) > 0 {
+		c, err := gate.Compose(verdicts)
+		if err != nil {
+			return err
+		}
+		r.Composition, standing = &c, c.Outcome
+	}
+	if r.Request.PlanOnly || !r.HasChanges && !r.Request.AllowEmptyApply {
+		r.Status, r.Warrant.Verdicts = Conditional, verdicts
+	} else if err := r.RecordVerdicts(".", verdicts); err != nil {
+		return err
+	}
+	switch {
+	case r.Status == Ready:
+		r.beginReview(by, now, url)
+	case standing == api.StandsPassed:
+		r.end(StageFinished, by, "")
+	default:
+		r.end(StageDenied, by, "")
+	}
+	return nil
+}
+
+func (r *Remote) summarise(p *plan.Plan) {
+	r.Warrant.Binding.Document, r.Warrant.Summary, r.Drifted = p.Digest, p.Summary(), len(p.OutsideChanges())
+	r.HasChanges = r.HasChanges || r.Warrant.Summary.BlastRadius > 0
+	// Updates, replacements and the repair of drift can leave the state as it was.
+	r.MustWriteState = len(p.Drifted) == 0 && slices.ContainsFunc(p.Changes, func(c plan.Change) bool {
+		return c.Mode == "managed" && (c.Action == plan.Create || c.Action == plan.Delete)
+	})
+}
+
+// EndAttempt handles every outcome of an apply, and every outcome but success before
+// it. A lost attempt is retried unless the apply had been granted.
+func (r *Remote) EndAttempt(by Actor, outcome Outcome, reason string) {
+	reason = cmp.Or(reason, "the runner gave no reason")
+	switch {
+	case r.Stage.Final():
+	case r.Status == Applying:
+		r.endApply(by, outcome, reason)
+	case r.CancelRequested():
+		r.end(StageCanceled, by, "")
+	case outcome == OutcomeUncertain && r.Retries < retriesMax:
+		r.Retries++
+		r.note("retried", by, reason)
+	default:
+		r.end(StageFailed, by, reason)
+	}
+}
+
+func (r *Remote) endApply(by Actor, outcome Outcome, reason string) {
+	switch {
+	case r.Quarantined != "":
+		outcome, reason = OutcomeUncertain, "the tool could not save its state"
+	case outcome == OutcomeSucceeded && r.MustWriteState && r.After.ID == r.Before.ID:
+		outcome, reason = OutcomeUncertain, "the tool reported success but saved no state"
+	}
+	switch {
+	case outcome == OutcomeSucceeded:
+		r.Status = Applied
+		r.end(StageApplied, by, "")
+	case outcome == OutcomeCanceled && r.CancelRequested():
+		r.Status = Failed
+		r.end(StageCanceled, by, "")
+	case outcome == OutcomeFailed || outcome == OutcomeCanceled:
+		r.Status = Failed
+		r.end(StageFailed, by, reason)
+	default:
+		r.end(StageUncertain, by, "the result of the apply is unknown: "+reason+". The stack stays locked; run: assize run recover "+r.ID)
+	}
+}

@@ -1,0 +1,241 @@
+package run
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/gate"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/problem"
+)
+
+// A Stage is the position of a remote run in its life cycle (docs/runs.md#statuses).
+type Stage string
+
+// The stages.
+const (
+	StageQueued        Stage = "queued"      // for the stack's lock
+	StagePlanQueued    Stage = "plan_queued" // for a sandbox
+	StagePlanning      Stage = "planning"
+	StageChecking      Stage = "checking"
+	StageNeedsOverride Stage = "needs_override"
+	StageNeedsApproval Stage = "needs_approval"
+	StageApplyQueued   Stage = "apply_queued"
+	StageApplying      Stage = "applying"
+	StageUncertain     Stage = "uncertain"
+
+	StageApplied   Stage = "applied"
+	StageFinished  Stage = "finished" // plan-only, or no changes
+	StageDenied    Stage = "denied"
+	StageFailed    Stage = "failed"
+	StageDiscarded Stage = "discarded"
+	StageCanceled  Stage = "canceled"
+)
+
+// Stages lists all stages, the final ones last.
+func Stages() []Stage {
+	return []Stage{StageQueued, StagePlanQueued, StagePlanning, StageChecking, StageNeedsOverride, StageNeedsApproval, StageApplyQueued,
+		StageApplying, StageUncertain, StageApplied, StageFinished, StageDenied, StageFailed, StageDiscarded, StageCanceled}
+}
+
+// In reports whether s is one of stages.
+func (s Stage) In(stages ...Stage) bool { return slices.Contains(stages, s) }
+
+// Final reports whether a run never leaves s.
+func (s Stage) Final() bool {
+	return s.In(StageApplied, StageFinished, StageDenied, StageFailed, StageDiscarded, StageCanceled)
+}
+
+// Reviewable reports whether a run in s waits for a person's decision.
+func (s Stage) Reviewable() bool { return s.In(StageNeedsOverride, StageNeedsApproval) }
+
+// A File names one of a run's artifacts.
+type File string
+
+// The files, by the step that stores them.
+const (
+	FileConfiguration File = "configuration" // creation
+	FileInputs        File = "inputs"
+	FileDependencies  File = "dependencies" // plan
+	FilePlan          File = "plan"
+	FileObserved      File = "observed"  // optional: what the plan's runner passes on to the apply's
+	FilePlanJSON      File = "plan-json" // policy
+	FileSchemas       File = "schemas"   // only with Request.SavePlan or GenerateConfig
+	FileResults       File = "results"
+	FileEmergency     File = "emergency-state" // apply; goes to the stack's quarantine
+)
+
+// A Snapshot identifies a state version. It is zero for a stack without state.
+type Snapshot struct {
+	api.State
+	ID     string `json:"id"`
+	Digest string `json:"digest"`
+}
+
+// An Event is an entry of a run's history.
+type Event struct {
+	// Action is the stage entered, or one of created, commented, approved, overridden,
+	// auto_overridden, retried, cancel_requested, force_canceled and recovered.
+	Action  string             `json:"action"`
+	At      time.Time          `json:"at"`
+	By      identity.Principal `json:"by"`
+	Comment string             `json:"comment,omitempty"`
+}
+
+// An Actor is who causes a transition, and when.
+type Actor struct {
+	identity.Principal
+	At time.Time
+}
+
+// A Remote is a [Run] on a server, where it also queues, waits for review and can lose
+// its runner. After each transition the driver provides what [Remote.NeedsLock] and
+// [Remote.NeedsAttempt] ask for.
+type Remote struct {
+	Run
+	ID      string  `json:"id"`
+	Stage   Stage   `json:"stage"`
+	Request Request `json:"request"`
+	Events  []Event `json:"events"`
+
+	// Fixed at creation.
+	Creator         identity.Principal `json:"creator"`
+	CreatorMayApply bool               `json:"creator_may_apply"`
+	Authors         []string           `json:"authors"`
+	AutoApply       bool               `json:"auto_apply"`
+	Provenance      api.Provenance     `json:"provenance"`
+	Policies        []Policy           `json:"policies"`
+
+	Tool        api.Tool        `json:"tool"` // the selection until Digest pins it
+	ToolArchive string          `json:"tool_archive,omitempty"`
+	Files       map[File]string `json:"files"` // digests
+	Lock        string          `json:"lock"`  // ID of the stack lock while the run holds it
+	Retries     int             `json:"retries"`
+
+	Before         Snapshot         `json:"before"`
+	After          Snapshot         `json:"after"`
+	HasChanges     bool             `json:"has_changes"`
+	Drifted        int              `json:"drifted"` // objects changed outside the configuration
+	MustWriteState bool             `json:"must_write_state"`
+	Composition    *api.Composition `json:"composition"` // nil until evaluated, and without policies
+
+	Overrides []api.Override  `json:"overrides"`
+	Approvals []gate.Approval `json:"approvals"`
+	Granted   *gate.Review    `json:"granted"` // as it was when the apply was granted
+
+	Error       string           `json:"error,omitempty"`
+	Quarantined string           `json:"quarantined,omitempty"` // ID of the emergency state
+	LogEnds     map[Phase]string `json:"log_ends"`              // the server's closing text of each complete log
+	Expired     bool             `json:"expired,omitempty"`     // retention has removed the plan and logs
+}
+
+// NewRemote returns a queued run.
+func NewRemote(id string, q Request, by Actor) Remote {
+	r := Remote{Run: New(id, by.At, nil), ID: id, Request: q, Creator: by.Principal, Authors: []string{by.ID},
+		Files: map[File]string{}, LogEnds: map[Phase]string{}}
+	r.note("created", by, "")
+	r.enter(StageQueued, by)
+	if !r.NeedsLock() {
+		r.enter(StagePlanQueued, by)
+	}
+	return r
+}
+
+// NeedsLock reports whether the run must hold the stack's lock. A saved plan takes it
+// only to apply.
+func (r *Remote) NeedsLock() bool {
+	if r.Request.SavePlan {
+		return r.Stage.In(StageApplyQueued, StageApplying, StageUncertain)
+	}
+	return !r.Request.PlanOnly && !r.Stage.Final()
+}
+
+// NeedsAttempt returns the phase that a runner should be executing, or "".
+func (r *Remote) NeedsAttempt() Phase {
+	if r.Stage.In(StagePlanQueued, StagePlanning, StageChecking) || r.Stage == StageApplyQueued && r.Lock != "" {
+		return r.Next()
+	}
+	return ""
+}
+
+// TakeLock records that the run has reached the front of the queue.
+func (r *Remote) TakeLock(id string, by Actor) {
+	if r.Lock = id; r.Stage == StageQueued {
+		r.enter(StagePlanQueued, by)
+	}
+}
+
+// Accepted reports whether unattended runs may reuse this run's configuration.
+func (r *Remote) Accepted() bool {
+	return r.Stage == StageApplied || r.Stage == StageFinished && !r.Request.PlanOnly && !r.Request.SavePlan && r.CreatorMayApply
+}
+
+// Time returns when an event first happened, or the zero time.
+func (r *Remote) Time(action string) time.Time {
+	for _, e := range r.Events {
+		if e.Action == action {
+			return e.At
+		}
+	}
+	return time.Time{}
+}
+
+const eventsMax = 500
+
+// Comment adds a comment to the history.
+func (r *Remote) Comment(by Actor, text string) error {
+	if strings.TrimSpace(text) == "" {
+		return problem.New(api.Invalid, "invalid comment: must not be empty")
+	}
+	return r.annotate("commented", by, text)
+}
+
+// annotate records an event that a user can repeat.
+func (r *Remote) annotate(action string, by Actor, comment string) error {
+	if len(r.Events) >= eventsMax {
+		return problem.New(api.Conflict, "run %s has reached its limit of %d events", r.ID, eventsMax).WithHint("start a new run")
+	}
+	if err := ValidateText("comment", comment); err != nil {
+		return err
+	}
+	r.note(action, by, comment)
+	return nil
+}
+
+func (r *Remote) note(action string, by Actor, comment string) {
+	r.Events = append(r.Events, Event{action, by.At, by.Principal, comment})
+}
+
+func (r *Remote) enter(s Stage, by Actor) {
+	if r.Stage != s {
+		r.Stage = s
+		r.note(string(s), by, "")
+	}
+}
+
+// end enters a final or uncertain stage and closes the logs with the reason.
+func (r *Remote) end(s Stage, by Actor, reason string) {
+	r.enter(s, by)
+	r.Error = reason
+	var text string
+	switch {
+	case reason != "":
+		text = "\nError: " + reason + "\n"
+	case s.In(StageCanceled, StageDiscarded):
+		text = "\nThe run was " + string(s) + ".\n"
+	}
+	if _, closed := r.LogEnds[PhasePlan]; !closed {
+		r.LogEnds[PhasePlan], text = text, ""
+	}
+	r.LogEnds[PhaseApply] = text
+}
+
+// require returns an error unless the run is in one of the stages.
+func (r *Remote) require(verb string, stages ...Stage) error {
+	if r.Stage.In(stages...) {
+		return nil
+	}
+	return problem.New(api.Conflict, "cannot %s run %s: its status is %s", verb, r.ID, r.Stage).WithHint("assize run show %s", r.ID)
+}

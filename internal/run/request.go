@@ -1,0 +1,111 @@
+package run
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/problem"
+)
+
+// A Source says what started a remote run.
+type Source string
+
+// The sources.
+const (
+	FromAPI     Source = "api"
+	FromCLI     Source = "cli" // tofu or terraform
+	FromUpload  Source = "upload"
+	FromTrigger Source = "trigger"
+	FromDrift   Source = "drift"
+)
+
+// A Request holds the options of a remote run.
+type Request struct {
+	Configuration string `json:"configuration"` // ID; "" selects the current one
+	Source        Source `json:"source"`
+	Message       string `json:"message,omitempty"`
+
+	// Commit and Repository make the run tracked, or speculative if it is PlanOnly.
+	Commit     string `json:"commit,omitempty"`
+	Repository string `json:"repository,omitempty"`
+
+	PlanOnly        bool     `json:"plan_only,omitempty"`
+	SavePlan        bool     `json:"save_plan,omitempty"`
+	Destroy         bool     `json:"destroy,omitempty"`
+	RefreshOnly     bool     `json:"refresh_only,omitempty"`
+	SkipRefresh     bool     `json:"skip_refresh,omitempty"`
+	AllowEmptyApply bool     `json:"allow_empty_apply,omitempty"`
+	GenerateConfig  bool     `json:"generate_config,omitempty"`
+	Targets         []string `json:"targets,omitempty"`
+	Replace         []string `json:"replace,omitempty"`
+
+	AutoApply   *bool  `json:"auto_apply,omitempty"`   // nil uses the stack's setting
+	ToolVersion string `json:"tool_version,omitempty"` // replaces the stack's in a PlanOnly run
+}
+
+const (
+	textMax      = 2_000 // characters in a message, comment or address
+	addressesMax = 500
+)
+
+var (
+	commitPattern     = regexp.MustCompile(`^[0-9a-f]{40}$`)
+	repositoryPattern = regexp.MustCompile(`^[\w./:@-]+$`)
+)
+
+// Validate rejects options that conflict or exceed a limit.
+func (q Request) Validate() error {
+	invalid := func(why string) error { return problem.New(api.Invalid, "invalid run: %s", why) }
+	addresses := slices.Concat(q.Targets, q.Replace)
+	switch {
+	case q.RefreshOnly && (q.Destroy || q.SkipRefresh):
+		return invalid("a refresh-only run cannot destroy or skip the refresh")
+	case q.PlanOnly && q.SavePlan:
+		return invalid("a speculative plan cannot be saved")
+	case q.ToolVersion != "" && !q.PlanOnly || len(q.ToolVersion) > 100:
+		return invalid("only a plan-only run can select a tool version, of at most 100 characters")
+	case q.Commit+q.Repository != "" && (!commitPattern.MatchString(q.Commit) || !repositoryPattern.MatchString(q.Repository) || len(q.Repository) > 128):
+		return invalid("a tracked run needs a 40-digit commit and a repository ID of at most 128 characters")
+	case len(addresses) > addressesMax:
+		return invalid("at most 500 addresses can be targeted or replaced")
+	case slices.Contains(addresses, ""):
+		return invalid("a target or replace address is empty")
+	}
+	for _, address := range addresses {
+		if err := ValidateText("address", address); err != nil {
+			return err
+		}
+	}
+	return ValidateText("message", q.Message)
+}
+
+// ValidateText rejects text that is too long or could control a terminal.
+func ValidateText(field, text string) error {
+	control := func(r rune) bool { return unicode.IsControl(r) && !strings.ContainsRune("\r\n\t", r) }
+	if !utf8.ValidString(text) || utf8.RuneCountInString(text) > textMax || strings.ContainsFunc(text, control) {
+		return problem.New(api.Invalid, "invalid %s: must be at most 2,000 printable characters", field)
+	}
+	return nil
+}
+
+// Flags returns the options that policies see.
+func (q Request) Flags() plan.Flags {
+	return plan.Flags{Destroy: q.Destroy, RefreshOnly: q.RefreshOnly, Targets: q.Targets, Replace: q.Replace}
+}
+
+// Provenance returns the run's origin in the terms of the policy input.
+func (q Request) Provenance(directory string, subject api.InputSubject) api.Provenance {
+	p := api.Provenance{Kind: api.ManualRun, Subject: subject, Source: api.InputSource{RepositoryID: q.Configuration, WorkingDirectory: directory}}
+	if q.Commit != "" {
+		p.Kind, p.Source.CommitSHA, p.Source.RepositoryID = api.TrackedRun, &q.Commit, q.Repository
+		if q.PlanOnly {
+			p.Kind = api.SpeculativeRun
+		}
+	}
+	return p
+}

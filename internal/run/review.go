@@ -1,0 +1,190 @@
+package run
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/gate"
+	"github.com/assize-iac/assize/internal/problem"
+)
+
+// Conditions are the gate's facts that can change while a run waits.
+type Conditions struct {
+	State     Snapshot
+	Rule      gate.ApprovalRule
+	Approvers map[string][]string // as in [gate.Review]
+}
+
+// Review returns the run's approvals with the rule that applies to them.
+func (r *Remote) Review(now Conditions) gate.Review {
+	if r.Granted != nil {
+		return *r.Granted
+	}
+	return gate.Review{Rule: now.Rule, Authors: r.Authors, Approvals: r.Approvals, Approvers: now.Approvers}
+}
+
+// Facts returns the gate's input. Once the apply is granted, it is that of the grant.
+func (r *Remote) Facts(now Conditions, at time.Time) gate.Facts {
+	if r.Granted != nil {
+		now.State, at = r.Before, r.Time(string(StageApplying))
+	}
+	return gate.Facts{Sealed: r.Warrant, Now: r.binding(now.State), Policies: len(r.Policies), Verdicts: r.Warrant.Verdicts,
+		Place: r.Warrant.Place, Overrides: r.Overrides, At: at, Review: new(r.Review(now))}
+}
+
+// Blockers returns the gate's reasons against a run that is in review.
+func (r *Remote) Blockers(now Conditions, at time.Time) []api.Refusal {
+	if !r.Stage.Reviewable() {
+		return nil
+	}
+	refusals := gate.Decide(r.Facts(now, at)).Refusals()
+	for i, refusal := range refusals {
+		if refusal.What == "override" {
+			refusals[i].Hint = "assize run override " + r.ID + " --justification TEXT"
+		} else if refusal.What != "approval" {
+			refusals[i].Hint = "start a new run"
+		}
+	}
+	return refusals
+}
+
+func (r *Remote) beginReview(by Actor, now Conditions, url string) {
+	if r.AutoApply {
+		a := r.approval(Actor{r.Creator, by.At})
+		a.Automatic = true
+		r.Approvals = append(r.Approvals, a)
+	}
+	r.decide(by, now)
+	if r.Stage.Final() {
+		return
+	}
+	r.LogEnds[PhasePlan] = ""
+	if n := now.Rule.Required; n > 0 {
+		r.LogEnds[PhasePlan] = fmt.Sprintf("\nThis run needs %s before it applies:\n  %s\n  assize run approve %s\n", problem.Count(n, "approval", "approvals"), url, r.ID)
+	}
+}
+
+// decide asks the gate and enters the stage that its decision implies.
+func (r *Remote) decide(by Actor, now Conditions) gate.Decision {
+	d := gate.Decide(r.Facts(now, by.At))
+	stage := StageApplyQueued
+	for _, refusal := range d.Refusals() {
+		switch {
+		case refusal.What == "override":
+			stage = StageNeedsOverride
+		case refusal.What != "approval":
+			r.end(StageDiscarded, by, "the plan is stale: "+refusal.Message+"; start a new run")
+			return d
+		case stage == StageApplyQueued:
+			stage = StageNeedsApproval
+		}
+	}
+	r.enter(stage, by)
+	return d
+}
+
+// Reconsider asks the gate again about a run in review, after its conditions changed.
+func (r *Remote) Reconsider(by Actor, now Conditions) {
+	if r.Stage.Reviewable() {
+		r.decide(by, now)
+	}
+}
+
+func (r *Remote) approval(by Actor) gate.Approval {
+	return gate.Approval{By: by.Principal, At: by.At, Plan: r.Warrant.Binding.Plan, Composition: gate.CompositionDigest(r.Warrant)}
+}
+
+// Approve is [Remote.Confirm] for an approval that must count towards the stack's rule.
+// planDigest is the plan that the approver reviewed, or "".
+func (r *Remote) Approve(by Actor, now Conditions, planDigest, comment string) error {
+	if err := r.require("approve", StageNeedsOverride, StageNeedsApproval); err != nil {
+		return err
+	}
+	if planDigest != "" && planDigest != r.Warrant.Binding.Plan {
+		return problem.New(api.Stale, "run %s has a different plan digest", r.ID).WithHint("assize run show %s", r.ID)
+	}
+	if why := r.Review(now).Ineligible(by.Principal); why != "" {
+		return problem.New(api.Refused, "cannot approve run %s: %s", r.ID, why).WithHint("ask an eligible reviewer to approve it")
+	}
+	return r.Confirm(by, now, comment)
+}
+
+// Confirm records a "yes", and queues the apply if the gate then allows it.
+func (r *Remote) Confirm(by Actor, now Conditions, comment string) error {
+	if slices.ContainsFunc(r.Approvals, func(a gate.Approval) bool { return a.By.ID == by.ID && !a.Automatic }) && !r.Stage.Final() {
+		r.Reconsider(by, now)
+		return nil // clients repeat the request after a lost response
+	}
+	if err := r.require("approve", StageNeedsOverride, StageNeedsApproval); err != nil {
+		return err
+	}
+	if err := r.annotate("approved", by, comment); err != nil {
+		return err
+	}
+	r.Approvals = append(r.Approvals, r.approval(by))
+	r.decide(by, now)
+	return nil
+}
+
+// Override waives soft failures: those with the given result digests, or all.
+func (r *Remote) Override(by Actor, now Conditions, results []string, justification string, expires time.Time) error {
+	return r.override("overridden", by, now, gate.Grant{Results: results, Justification: justification, Expires: expires})
+}
+
+// OverrideFromCLI waives all soft failures for tofu or terraform, which send no
+// justification. Only a cloud block says whether it prompts, so any other client is
+// assumed to be running with -auto-approve.
+func (r *Remote) OverrideFromCLI(by Actor, now Conditions) error {
+	action := "overridden"
+	if auto := r.Request.AutoApply; auto == nil || *auto {
+		action = "auto_overridden"
+		for _, soft := range r.SoftFailures() {
+			if slices.ContainsFunc(r.Policies, func(p Policy) bool { return p.Name == soft.Policy && p.ForbidAutoOverride }) {
+				return problem.New(api.Refused, "the policy %s forbids automatic overrides", soft.Policy).
+					WithHint("assize run override %s --justification TEXT", r.ID)
+			}
+		}
+	}
+	return r.override(action, by, now, gate.Grant{Justification: "OpenTofu CLI soft policy override", Expires: by.At.Add(15 * time.Minute)})
+}
+
+func (r *Remote) override(action string, by Actor, now Conditions, g gate.Grant) error {
+	if err := r.require("override a policy of", StageNeedsOverride, StageNeedsApproval); err != nil {
+		return err
+	}
+	if len(r.SoftFailures()) == 0 {
+		return problem.New(api.Refused, "run %s needs no override", r.ID).WithHint("assize run approve %s", r.ID)
+	}
+	g.Actor, g.Results = fmt.Sprintf("%.150s (%s)", cmp.Or(by.Name, by.ID), by.ID), slices.Compact(slices.Sorted(slices.Values(g.Results)))
+	made, err := gate.Override(r.Warrant, g, by.At)
+	if err != nil {
+		return err
+	}
+	if err := r.annotate(action, by, g.Justification); err != nil {
+		return err
+	}
+	r.Overrides = append(r.Overrides, made.Overrides...)
+	r.decide(by, now)
+	return nil
+}
+
+// GrantApply asks the gate for the last time. If it refuses, the run returns to review
+// or is discarded, and Granted stays nil.
+func (r *Remote) GrantApply(by Actor, now Conditions) error {
+	if err := r.require("apply", StageApplyQueued); err != nil {
+		return err
+	}
+	d := r.decide(by, now)
+	if !d.Allowed() {
+		return nil
+	}
+	if err := r.BeginApply(d); err != nil {
+		return err
+	}
+	r.Granted = new(r.Review(now))
+	r.enter(StageApplying, by)
+	return nil
+}
