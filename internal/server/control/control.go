@@ -21,6 +21,7 @@ type Control struct {
 	artifacts *artifact.Store
 	keys      artifact.Keys // of secrets in the database
 	heavy     chan struct{} // one for each large request that is in memory
+	runs      RunOptions
 }
 
 // New is a Control over a database, the artifacts that it refers to, and the keys
