@@ -115,9 +115,18 @@ func foreign(t *testing.T, elsewhere string) *server {
 	answer("GET /api/v2/workspaces/ws-1/current-state-version", fmt.Sprintf(`{"data":{"attributes":{"hosted-state-download-url":"%s/api/v2/state"}}}`, host.URL))
 	answer("GET /api/v2/workspaces/ws-2/current-state-version", fmt.Sprintf(`{"data":{"attributes":{"hosted-state-download-url":"%s/signed"}}}`, elsewhere))
 	answer("GET /api/v2/state", "one")
+	return connect(t, host)
+}
+
+// connect returns a client of host that has completed service discovery.
+func connect(t *testing.T, host *httptest.Server) *server {
+	t.Helper()
 	s := &server{host: strings.TrimPrefix(host.URL, "https://"), token: func() string { return "secret" }, http: patient()}
 	s.http.RetryWaitMin, s.http.RetryWaitMax = time.Millisecond, time.Millisecond
 	s.http.HTTPClient.Transport.(*http.Transport).TLSClientConfig = &tls.Config{InsecureSkipVerify: true} //nolint:gosec // both ends are this test
+	if err := s.discover(t.Context()); err != nil {
+		t.Fatal(err)
+	}
 	return s
 }
 
@@ -160,7 +169,7 @@ func TestServer(t *testing.T) {
 // are none, and a body that breaks off.
 func TestHostile(t *testing.T) {
 	t.Parallel()
-	for _, address := range []string{"", "http://127.0.0.1/state", "file:///etc/passwd", "https://", "//host/x", "%zz"} {
+	for _, address := range []string{"", "http://127.0.0.1/state", "file:///etc/passwd", "https://", "%zz"} {
 		s := foreign(t, "https://elsewhere")
 		if _, err := s.open(t.Context(), address); problem.Code(err) != api.Unavailable {
 			t.Errorf("%q: %v", address, err)
@@ -176,7 +185,7 @@ func TestHostile(t *testing.T) {
 		t.Fatal(err)
 	}
 	listener.Close()
-	s.host, s.http.RetryMax = listener.Addr().String(), 0
+	s.base.Host, s.http.RetryMax = listener.Addr().String(), 0
 	if err := s.get(t.Context(), "/api/v2/state", &doc); problem.Code(err) != api.Unavailable || strings.Contains(err.Error(), "/api/v2") {
 		t.Error(err)
 	}

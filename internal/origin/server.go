@@ -4,14 +4,11 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"net/http"
 	"net/url"
+	"strconv"
 	"strings"
-	"time"
-
-	"github.com/hashicorp/go-retryablehttp"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
@@ -19,13 +16,6 @@ import (
 
 // sourceToken is the variable with the token of the server that states come from.
 const sourceToken = "ASSIZE_IMPORT_TOKEN"
-
-// A server speaks the protocol of Terraform Cloud.
-type server struct {
-	host  string
-	token func() string // a function, so that no %v shows the token
-	http  *retryablehttp.Client
-}
 
 // onServer is one workspace, or all of an organisation.
 func onServer(ctx context.Context, u *url.URL, getenv func(string) string) ([]State, error) {
@@ -42,6 +32,9 @@ func onServer(ctx context.Context, u *url.URL, getenv func(string) string) ([]St
 			WithHint("set %s", sourceToken)
 	}
 	s := &server{host: u.Host, token: func() string { return token }, http: patient()}
+	if err := s.discover(ctx); err != nil {
+		return nil, err
+	}
 	if workspace != "" {
 		return s.workspace(ctx, organisation, workspace)
 	}
@@ -53,31 +46,37 @@ func tokenVariable(host string) string {
 	return "TF_TOKEN_" + strings.NewReplacer("-", "__", ".", "_").Replace(host)
 }
 
-// patient waits when a server says that there were too many requests, and asks
-// again when it does not answer. It keeps to itself what it does.
-func patient() *retryablehttp.Client {
-	c := retryablehttp.NewClient()
-	c.Logger, c.RetryMax, c.ErrorHandler = nil, 5, retryablehttp.PassthroughErrorHandler
-	c.HTTPClient.Timeout = 0 // a state may be large, and is read as a stream
-	c.HTTPClient.CheckRedirect = func(r *http.Request, via []*http.Request) error {
-		if r.URL.Scheme != "https" || len(via) > 5 {
-			return errors.New("redirect not allowed")
-		}
-		return nil // net/http takes the token out when the host is another
-	}
-	c.HTTPClient.Transport.(*http.Transport).ResponseHeaderTimeout = time.Minute
-	return c
-}
-
-// A workspace is all that is wanted of one.
+// A workspace holds the fields of a workspace document that an import needs.
 type workspace struct {
 	ID         string
-	Attributes struct{ Name string }
+	Attributes struct {
+		Name        string
+		Resources   int `json:"resource-count"`
+		Permissions struct {
+			ReadState *bool `json:"can-read-state-versions"`
+		}
+	}
+	Relationships struct {
+		State struct{ Data json.RawMessage } `json:"current-state-version"`
+	}
+}
+
+// stateless reports whether the workspace is known to have no state. A 404 for the state
+// does not show that: servers also return it when the token may not read the state.
+func (w workspace) stateless() bool {
+	link := string(w.Relationships.State.Data)
+	if w.Attributes.Resources > 0 || link != "" && link != "null" {
+		return false
+	}
+	if allowed := w.Attributes.Permissions.ReadState; allowed != nil {
+		return *allowed
+	}
+	return link == "null"
 }
 
 func (s *server) workspace(ctx context.Context, organisation, name string) ([]State, error) {
 	var doc struct{ Data workspace }
-	err := s.get(ctx, "/api/v2/organizations/"+url.PathEscape(organisation)+"/workspaces/"+url.PathEscape(name), &doc)
+	err := s.get(ctx, "organizations/"+url.PathEscape(organisation)+"/workspaces/"+url.PathEscape(name), &doc)
 	if err != nil {
 		return nil, err
 	}
@@ -89,23 +88,36 @@ const pagesMax = 10000
 
 func (s *server) workspaces(ctx context.Context, organisation string) ([]State, error) {
 	var all []State
-	for page := 1; page > 0 && page <= pagesMax; {
+	list := "organizations/" + url.PathEscape(organisation) + "/workspaces?page%5Bsize%5D=100&page%5Bnumber%5D="
+	seen := map[string]bool{}
+	for next := list + "1"; next != ""; {
+		if seen[next] || len(seen) == pagesMax {
+			return nil, problem.New(api.Unavailable, "the workspace list of %s repeats or exceeds %d pages", s.host, pagesMax).
+				WithHint("name the workspaces with --list")
+		}
+		seen[next] = true
 		var doc struct {
-			Data []workspace
-			Meta struct {
+			Data  []workspace
+			Links struct{ Next string }
+			Meta  struct {
 				Pagination struct {
 					Next int `json:"next-page"`
 				}
 			}
 		}
-		path := fmt.Sprintf("/api/v2/organizations/%s/workspaces?page%%5Bsize%%5D=100&page%%5Bnumber%%5D=%d", url.PathEscape(organisation), page)
-		if err := s.get(ctx, path, &doc); err != nil {
+		if err := s.get(ctx, next, &doc); err != nil {
 			return nil, err
+		}
+		if doc.Data == nil {
+			return nil, s.malformed()
 		}
 		for _, w := range doc.Data {
 			all = append(all, s.state(organisation, w))
 		}
-		page = doc.Meta.Pagination.Next
+		next = doc.Links.Next
+		if number := doc.Meta.Pagination.Next; number > 0 {
+			next = list + strconv.Itoa(number)
+		}
 	}
 	return all, nil
 }
@@ -113,91 +125,34 @@ func (s *server) workspaces(ctx context.Context, organisation string) ([]State, 
 // state is the current one of a workspace.
 func (s *server) state(organisation string, w workspace) State {
 	return State{Name: w.Attributes.Name, Source: "tfe://" + s.host + "/" + organisation + "/" + w.Attributes.Name,
-		Open: func(ctx context.Context) (io.ReadCloser, error) {
-			var doc struct {
-				Data struct {
-					Attributes struct {
-						Download string `json:"hosted-state-download-url"`
-					}
-				}
-			}
-			err := s.get(ctx, "/api/v2/workspaces/"+url.PathEscape(w.ID)+"/current-state-version", &doc)
-			if err != nil && problem.Code(err) == api.NotFound {
-				return nil, none(w.Attributes.Name)
-			}
-			if err != nil {
-				return nil, err
-			}
-			return s.open(ctx, doc.Data.Attributes.Download)
-		}}
+		Open: func(ctx context.Context) (io.ReadCloser, error) { return s.download(ctx, w) }}
 }
 
 // ErrNone is the cause of an error that says that there is no state yet.
 var ErrNone = errors.New("no state yet")
 
-func none(name string) error {
-	p := problem.New(api.NotFound, "%s has no state yet, or the token may not read it", name)
-	p.Cause = ErrNone
-	return p
-}
-
-// get reads a document.
-func (s *server) get(ctx context.Context, path string, doc any) error {
-	body, err := s.open(ctx, "https://"+s.host+path)
-	if err != nil {
-		return err
+func (s *server) download(ctx context.Context, w workspace) (io.ReadCloser, error) {
+	var doc struct {
+		Data struct {
+			Attributes struct {
+				Download string `json:"hosted-state-download-url"`
+			}
+		}
 	}
-	defer body.Close()
-	if err := json.NewDecoder(io.LimitReader(body, 32<<20)).Decode(doc); err != nil {
-		return problem.New(api.Unavailable, "%s did not return a Terraform Cloud API response", s.host).WithHint("is it the right host?")
+	err := s.get(ctx, "workspaces/"+url.PathEscape(w.ID)+"/current-state-version", &doc)
+	if problem.Code(err) == api.NotFound && w.stateless() {
+		return nil, problem.New(api.NotFound, "%s has %w", w.Attributes.Name, ErrNone)
 	}
-	return nil
-}
-
-// open begins to read what is at an address. The token goes to the server itself
-// alone: addresses of states may lead to another host, and hold secrets of their own.
-func (s *server) open(ctx context.Context, address string) (io.ReadCloser, error) {
-	u, err := url.Parse(address)
-	if err == nil && (u.Scheme != "https" || u.Host == "") {
-		err = errors.New("missing URL")
+	var res *http.Response
+	if err == nil {
+		res, err = s.open(ctx, doc.Data.Attributes.Download)
+	}
+	if problem.Code(err) == api.NotFound {
+		return nil, problem.New(api.NotFound, "cannot read the state of %s: the token lacks permission, or the state is missing", w.Attributes.Name).
+			WithHint("set %s to a token with permission to read state versions", sourceToken)
 	}
 	if err != nil {
-		return nil, problem.New(api.Unavailable, "%s returned no usable state download URL", s.host)
-	}
-	r, err := retryablehttp.NewRequestWithContext(ctx, http.MethodGet, address, nil)
-	if err != nil {
-		return nil, problem.New(api.Unavailable, "%s returned no usable state download URL", s.host)
-	}
-	if u.Host == s.host {
-		r.Header.Set("Authorization", "Bearer "+s.token())
-	}
-	res, err := s.http.Do(r)
-	if err != nil {
-		return nil, s.unreachable(err)
-	}
-	if res.StatusCode != http.StatusOK {
-		res.Body.Close()
-		return nil, s.failure(res.StatusCode)
+		return nil, err
 	}
 	return res.Body, nil
-}
-
-func (s *server) unreachable(err error) error {
-	var inner *url.Error
-	if errors.As(err, &inner) {
-		err = inner.Err // without the address
-	}
-	return problem.New(api.Unavailable, "%s cannot be reached: %w", s.host, err).
-		WithHint("for a private CA, set SSL_CERT_FILE to its certificate file")
-}
-
-// failure does not repeat what the server says.
-func (s *server) failure(status int) error {
-	switch status {
-	case http.StatusUnauthorized, http.StatusForbidden:
-		return problem.New(api.Unauthenticated, "%s does not accept the token", s.host).WithHint("set %s to a token with permission to read state", sourceToken)
-	case http.StatusNotFound, http.StatusNoContent:
-		return problem.New(api.NotFound, "organisation or workspace not found on %s, or the token does not have access", s.host).WithHint("tfe://%s/organisation/workspace", s.host)
-	}
-	return problem.New(api.Unavailable, "%s returned HTTP %d", s.host, status).WithHint("try again a little later")
 }

@@ -1,0 +1,172 @@
+package origin
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/hashicorp/go-retryablehttp"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+)
+
+// A server speaks the protocol of Terraform Cloud.
+type server struct {
+	host  string
+	base  *url.URL      // of the API, set by discover
+	token func() string // a function, so that no %v shows the token
+	http  *retryablehttp.Client
+}
+
+// patient returns a client that retries network and server errors. See send for rate limits.
+func patient() *retryablehttp.Client {
+	c := retryablehttp.NewClient()
+	c.Logger, c.RetryMax, c.ErrorHandler = nil, 5, retryablehttp.PassthroughErrorHandler
+	c.CheckRetry = func(ctx context.Context, res *http.Response, err error) (bool, error) {
+		if err == nil && res.StatusCode == http.StatusTooManyRequests {
+			return false, nil
+		}
+		return retryablehttp.DefaultRetryPolicy(ctx, res, err)
+	}
+	c.HTTPClient.Timeout = 0 // a state may be large, and is read as a stream
+	c.HTTPClient.CheckRedirect = func(r *http.Request, via []*http.Request) error {
+		if r.URL.Scheme != "https" || len(via) > 5 {
+			return errors.New("redirect not allowed")
+		}
+		return nil // net/http takes the token out when the host is another
+	}
+	c.HTTPClient.Transport.(*http.Transport).ResponseHeaderTimeout = time.Minute
+	return c
+}
+
+// discover finds the API through Terraform's service discovery. A host without a discovery
+// document is assumed to use the usual path.
+func (s *server) discover(ctx context.Context) error {
+	s.base = &url.URL{Scheme: "https", Host: s.host, Path: "/api/v2/"}
+	res, err := s.open(ctx, "/.well-known/terraform.json")
+	if problem.Code(err) == api.NotFound {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	var services map[string]any
+	if err := s.decode(res, &services); err != nil {
+		return err
+	}
+	for _, id := range []string{"tfe.v2", "tfe.v2.1", "tfe.v2.2", "state.v2"} {
+		address, ok := services[id].(string)
+		if base, err := res.Request.URL.Parse(address); ok && err == nil && base.Scheme == "https" {
+			s.base = base.JoinPath("/")
+			return nil
+		}
+	}
+	return problem.New(api.Unavailable, "%s does not advertise the tfe.v2 service over HTTPS", s.host).
+		WithHint("use the hostname from the configuration's cloud or backend block")
+}
+
+// get reads a JSON document.
+func (s *server) get(ctx context.Context, address string, doc any) error {
+	res, err := s.open(ctx, address)
+	if err != nil {
+		return err
+	}
+	return s.decode(res, doc)
+}
+
+func (s *server) decode(res *http.Response, doc any) error {
+	defer res.Body.Close()
+	if err := json.NewDecoder(io.LimitReader(res.Body, 32<<20)).Decode(doc); err != nil {
+		return s.malformed()
+	}
+	return nil
+}
+
+func (s *server) malformed() error {
+	return problem.New(api.Unavailable, "%s did not return a Terraform Cloud API response", s.host).WithHint("is it the right host?")
+}
+
+// open requests an address, resolved against the API's base URL as in go-tfe. Unlike go-tfe, it
+// sends the token only to the source and its API: download URLs on other hosts are signed.
+func (s *server) open(ctx context.Context, address string) (*http.Response, error) {
+	u, err := s.base.Parse(address)
+	if err != nil || address == "" || u.Scheme != "https" || u.Host == "" {
+		return nil, problem.New(api.Unavailable, "%s returned no usable HTTPS download URL", s.host)
+	}
+	r, err := retryablehttp.NewRequestWithContext(ctx, http.MethodGet, u.String(), nil)
+	if err != nil {
+		return nil, s.unreachable(err)
+	}
+	if sameHost(u.Host, s.host) || sameHost(u.Host, s.base.Host) {
+		r.Header.Set("Authorization", "Bearer "+s.token())
+	}
+	res, err := s.send(r)
+	if err != nil {
+		return nil, s.unreachable(err)
+	}
+	if res.StatusCode != http.StatusOK {
+		res.Body.Close()
+		return nil, s.failure(res.StatusCode)
+	}
+	return res, nil
+}
+
+func sameHost(a, b string) bool {
+	return strings.EqualFold(strings.TrimSuffix(a, ":443"), strings.TrimSuffix(b, ":443"))
+}
+
+// rateLimitMax is the longest that one request waits for a rate limit to end.
+const rateLimitMax = 15 * time.Minute
+
+// send repeats a request while the server returns 429. These do not count as failed attempts.
+func (s *server) send(r *retryablehttp.Request) (*http.Response, error) {
+	deadline := time.Now().Add(rateLimitMax)
+	for attempt := 0; ; attempt++ {
+		res, err := s.http.Do(r)
+		if err != nil || res.StatusCode != http.StatusTooManyRequests {
+			return res, err
+		}
+		// DefaultBackoff reads Retry-After. HCP Terraform sends fractional seconds in X-RateLimit-Reset.
+		wait := retryablehttp.DefaultBackoff(s.http.RetryWaitMin, s.http.RetryWaitMax, attempt, res)
+		if reset, err := time.ParseDuration(res.Header.Get("X-RateLimit-Reset") + "s"); err == nil && reset < rateLimitMax {
+			wait = max(wait, reset)
+		}
+		if wait > time.Until(deadline) {
+			return res, nil
+		}
+		res.Body.Close()
+		select {
+		case <-r.Context().Done():
+			return nil, r.Context().Err()
+		case <-time.After(max(wait, s.http.RetryWaitMin)):
+		}
+	}
+}
+
+func (s *server) unreachable(err error) error {
+	var inner *url.Error
+	if errors.As(err, &inner) {
+		err = inner.Err // without the address
+	}
+	return problem.New(api.Unavailable, "%s cannot be reached: %w", s.host, err).
+		WithHint("for a private CA, set SSL_CERT_FILE to its certificate file")
+}
+
+// failure does not repeat what the server says.
+func (s *server) failure(status int) error {
+	switch status {
+	case http.StatusUnauthorized, http.StatusForbidden:
+		return problem.New(api.Unauthenticated, "%s does not accept the token", s.host).WithHint("set %s to a token with permission to read state", sourceToken)
+	case http.StatusTooManyRequests:
+		return problem.New(api.Limited, "the rate limit of %s lasts longer than %s", s.host, rateLimitMax).WithHint("try again later with --parallel 1")
+	case http.StatusNotFound, http.StatusNoContent:
+		return problem.New(api.NotFound, "organisation or workspace not found on %s, or the token does not have access", s.host).WithHint("tfe://%s/organisation/workspace", s.host)
+	}
+	return problem.New(api.Unavailable, "%s returned HTTP %d", s.host, status).WithHint("try again a little later")
+}
