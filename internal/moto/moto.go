@@ -3,8 +3,10 @@ package moto
 
 import (
 	"bufio"
+	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"os"
 	"os/exec"
@@ -57,8 +59,11 @@ func (s *Server) Stop() {
 // Env returns the environment variables that point AWS clients at the emulator.
 // It is also their proxy, because some clients, such as S3 Control, prefix the endpoint's host name.
 func (s *Server) Env() []string {
-	return append(credentials(), "AWS_ENDPOINT_URL="+s.url, "HTTP_PROXY="+s.url)
+	return append(Env(s.url), "HTTP_PROXY="+s.url)
 }
+
+// Env returns the environment variables that point AWS clients at any test endpoint, with dummy keys.
+func Env(endpoint string) []string { return append(credentials(), "AWS_ENDPOINT_URL="+endpoint) }
 
 // credentials sets dummy keys and disables the other sources of credentials.
 func credentials() []string {
@@ -70,25 +75,34 @@ func credentials() []string {
 
 // CreateBucket creates an S3 bucket.
 func (s *Server) CreateBucket(name string) error {
-	_, err := s.send("s3", http.MethodPut, "/"+name, "")
+	_, err := s.send("s3", http.MethodPut, "/"+name, "", nil)
 	return err
 }
 
 // Query calls a service that uses the AWS query protocol, as in Query("ec2", "Action=DescribeVpcs").
 func (s *Server) Query(service, form string) (string, error) {
-	return s.send(service, http.MethodPost, "/", form)
+	return s.send(service, http.MethodPost, "/", form, http.Header{"Content-Type": {"application/x-www-form-urlencoded"}})
 }
 
-func (s *Server) send(service, method, path, form string) (string, error) {
-	req, err := http.NewRequest(method, s.url+path, strings.NewReader(form))
+// CreateKey creates a symmetric KMS key and returns its ID.
+func (s *Server) CreateKey() (string, error) {
+	body, err := s.send("kms", http.MethodPost, "/", "{}", http.Header{"Content-Type": {"application/x-amz-json-1.1"}, "X-Amz-Target": {"TrentService.CreateKey"}})
 	if err != nil {
 		return "", err
 	}
+	var created struct{ KeyMetadata struct{ KeyID string } }
+	err = json.Unmarshal([]byte(body), &created)
+	return created.KeyMetadata.KeyID, err
+}
+
+func (s *Server) send(service, method, path, payload string, header http.Header) (string, error) {
+	req, err := http.NewRequest(method, s.url+path, strings.NewReader(payload))
+	if err != nil {
+		return "", err
+	}
+	maps.Copy(req.Header, header)
 	// moto picks the service from the credential scope.
 	req.Header.Set("Authorization", "AWS4-HMAC-SHA256 Credential=dummyid/20260101/us-east-1/"+service+"/aws4_request, SignedHeaders=host, Signature=0")
-	if form != "" {
-		req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	}
 	res, err := (&http.Client{Timeout: timeout}).Do(req)
 	if err != nil {
 		return "", err

@@ -5,6 +5,7 @@ import (
 	"context"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/aws/retry"
 	"github.com/aws/aws-sdk-go-v2/config"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"gocloud.dev/blob"
@@ -40,12 +41,15 @@ func Open(ctx context.Context, p Place) (*blob.Bucket, error) {
 	}
 	client := s3.NewFromConfig(cfg, func(o *s3.Options) {
 		o.DisableLogOutputChecksumValidationSkipped = true // artifact checks more than it would
+		// S3 asks clients to retry these 409s of concurrent writes, but the SDK does not.
+		o.Retryer = retry.AddWithErrorCodes(o.Retryer, "ConditionalRequestConflict", "OperationAborted")
 		if p.Endpoint != "" {
 			o.BaseEndpoint = aws.String(p.Endpoint)
 			o.UsePathStyle = true // a server in one's own house has no name for each bucket
 		}
 	})
-	bucket, err := s3blob.OpenBucket(ctx, client, p.Bucket, nil)
+	// The uploader does not inherit this setting from the client.
+	bucket, err := s3blob.OpenBucket(ctx, client, p.Bucket, &s3blob.Options{RequestChecksumCalculation: cfg.RequestChecksumCalculation})
 	if err != nil {
 		return nil, problem.New(api.Invalid, "the bucket %s cannot be used: %w", p.Bucket, err)
 	}

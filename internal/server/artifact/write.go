@@ -1,0 +1,237 @@
+package artifact
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"io"
+	"time"
+
+	"gocloud.dev/blob"
+	"gocloud.dev/gcerrors"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+)
+
+// A draft is a body that no header names yet.
+type draft struct {
+	kind, owner string
+	header      header // not sealed
+	dataKey     []byte
+	digest      string
+	size        int64
+	written     time.Time // by the clock of the store
+}
+
+// write keeps what r reads as a body, encrypted, with a key of its own: in the draft
+// if it is small, else in an object.
+func (s *Store) write(ctx context.Context, kind, owner string, r io.Reader) (draft, error) {
+	d := draft{kind: kind, owner: owner, header: header{body: bodyID(draw(len(bodyID{})))}, dataKey: draw(dataKeySize)}
+	digest := sha256.New()
+	r = io.TeeReader(r, digest)
+	begin, err := io.ReadAll(io.LimitReader(r, s.small+1))
+	switch {
+	case err != nil:
+		return draft{}, unwritten(err)
+	case int64(len(begin)) <= s.small:
+		err = d.keepInside(begin)
+	default:
+		err = s.writeBody(ctx, &d, io.MultiReader(bytes.NewReader(begin), r))
+	}
+	if err != nil {
+		return draft{}, err
+	}
+	d.header.size, d.digest = d.size, digestOf(digest)
+	return d, nil
+}
+
+// keepInside encrypts a small body.
+func (d *draft) keepInside(data []byte) error {
+	c, err := newCipher(d.dataKey, smallSegment)
+	if err != nil {
+		return err
+	}
+	var body bytes.Buffer
+	if d.size, err = encrypt(c, &body, bodyKey(d.kind, d.owner, d.header.body), bytes.NewReader(data)); err != nil {
+		return unwritten(err)
+	}
+	d.header.inside, d.written = body.Bytes(), time.Now()
+	return nil
+}
+
+// writeBody keeps what r reads as an object. It leaves nothing behind when it fails,
+// even when r panics.
+func (s *Store) writeBody(ctx context.Context, d *draft, r io.Reader) error {
+	key := bodyKey(d.kind, d.owner, d.header.body)
+	c, err := newCipher(d.dataKey, segmentSize)
+	if err != nil {
+		return err
+	}
+	// The key is random, so no condition is needed. S3 could answer one with a 409 that
+	// requires the whole upload again, and a stream cannot be replayed.
+	w, err := s.create(ctx, key, false)
+	if err != nil {
+		return unwritten(err)
+	}
+	written := false
+	defer func() {
+		if !written {
+			w.abort()
+			s.drop(ctx, *d)
+		}
+	}()
+	if d.size, err = encrypt(c, w, key, r); err != nil {
+		return unwritten(err)
+	}
+	if err := w.Close(); err != nil {
+		return unwritten(err)
+	}
+	if d.written, err = s.measure(ctx, key, d.size); err != nil {
+		return err
+	}
+	written = true
+	return nil
+}
+
+// measure asks the store how much it has got of the body, and since when.
+func (s *Store) measure(ctx context.Context, key string, size int64) (time.Time, error) {
+	attrs, err := s.bucket.Attributes(ctx, key)
+	if err != nil {
+		return time.Time{}, unwritten(err)
+	}
+	if want := bodySize(size, segmentSize); attrs.Size != want {
+		return time.Time{}, problem.New(api.Unavailable, "cannot store the artifact: the store received %d of %d bytes", attrs.Size, want)
+	}
+	return attrs.ModTime, nil
+}
+
+// commit makes a draft the artifact of this name: the header appears at once or
+// not at all. When nobody can say whether it has, the body stays: without a
+// header it is litter, and a header without it would be damage.
+func (s *Store) commit(ctx context.Context, name Name, d draft) error {
+	h, err := d.header.seal(ctx, s.keys, name, d.dataKey)
+	if err != nil {
+		s.drop(ctx, d)
+		return err
+	}
+	err = s.replace(ctx, name, h, true)
+	if gcerrors.Code(err) == gcerrors.FailedPrecondition {
+		return s.join(ctx, name, d, h)
+	}
+	return unwritten(err)
+}
+
+// join ends a write of what is there already. Of several who write the same
+// bytes at the same time the first one's stay (docs/artifacts.md#writes). What
+// does not open, or is so old that a sweep may be looking at it, is replaced.
+//
+// A header is only ever replaced by one that names a body just written: to write
+// an old one anew could bring back one whose body is being removed.
+func (s *Store) join(ctx context.Context, name Name, d draft, h header) error {
+	there, since, err := s.look(ctx, name)
+	switch {
+	case err != nil:
+		return err
+	case there.body == h.body:
+		return nil // S3 was asked twice, because its first answer was lost
+	case d.written.Sub(since) < Grace/4:
+		s.drop(ctx, d)
+		return nil
+	}
+	return unwritten(s.replace(ctx, name, h, false))
+}
+
+// look returns the header of an artifact and since when it is there; never, when
+// it could not be read, as far as that can be seen without reading all of it.
+func (s *Store) look(ctx context.Context, name Name) (h header, since time.Time, err error) {
+	h, _, err = s.header(ctx, name)
+	if err == nil {
+		err = s.measured(ctx, name, h)
+	}
+	if err == nil {
+		since, err = s.modified(ctx, name)
+	}
+	if errors.Is(err, ErrDamaged) || problem.Code(err) == api.NotFound {
+		return h, time.Time{}, nil
+	}
+	return h, since, err
+}
+
+// modified is when the header of an artifact was written.
+func (s *Store) modified(ctx context.Context, name Name) (time.Time, error) {
+	attrs, err := s.bucket.Attributes(ctx, name.headerKey())
+	if gcerrors.Code(err) == gcerrors.NotFound {
+		return time.Time{}, missing(name)
+	}
+	if err != nil {
+		return time.Time{}, because(problem.New(api.Unavailable, "cannot read the metadata of artifact %s", name), err)
+	}
+	return attrs.ModTime, nil
+}
+
+func (s *Store) measured(ctx context.Context, name Name, h header) error {
+	if h.inside != nil {
+		return nil // it could not be decoded otherwise
+	}
+	attrs, err := s.bucket.Attributes(ctx, bodyKey(name.Kind, name.Owner, h.body))
+	if err != nil {
+		return unread(name, err)
+	}
+	if want := bodySize(h.size, segmentSize); attrs.Size != want {
+		return damaged(name, "its body has %d bytes instead of %d", attrs.Size, want)
+	}
+	return nil
+}
+
+// replace writes the header of an artifact in one step. Its error is gocloud's.
+func (s *Store) replace(ctx context.Context, name Name, h header, onlyNew bool) error {
+	w, err := s.create(ctx, name.headerKey(), onlyNew)
+	if err != nil {
+		return err
+	}
+	if _, err := w.Write(h.encode()); err != nil {
+		w.abort()
+		return err
+	}
+	return w.Close()
+}
+
+// partSize is the least that S3 takes as a part. It takes 10,000 of them, which
+// is 50 GB.
+const partSize = 5 << 20
+
+// create begins an object, which appears when the writer is closed.
+func (s *Store) create(ctx context.Context, key string, onlyNew bool) (*durable, error) {
+	if err := s.mounted(); err != nil {
+		return nil, err
+	}
+	d := &durable{dirs: s.dirs}
+	ctx, d.cancel = context.WithCancel(ctx)
+	w, err := s.bucket.NewWriter(ctx, key, &blob.WriterOptions{
+		ContentType:    "application/octet-stream", // or the first bytes would be guessed at
+		IfNotExist:     onlyNew,
+		BufferSize:     partSize, // of a bucket; the default takes four times the memory
+		MaxConcurrency: 2,
+		BeforeWrite: func(as func(any) bool) error {
+			as(&d.file)
+			return nil
+		},
+	})
+	if err != nil {
+		d.cancel()
+		return nil, err
+	}
+	d.Writer = w
+	return d, nil
+}
+
+// drop removes the body of a draft that came to nothing. It must happen even
+// when the caller has gone, and what it cannot do Sweep will.
+func (s *Store) drop(ctx context.Context, d draft) {
+	if d.header.inside != nil {
+		return
+	}
+	s.remove(context.WithoutCancel(ctx), bodyKey(d.kind, d.owner, d.header.body))
+}
