@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"net"
 	"net/http"
 	"regexp"
 	"runtime"
@@ -76,13 +75,9 @@ func (s *Server) panicked(w *answer, r *http.Request, caught any) {
 // written is the line about a request. It has no query, no header and no body, and
 // of the path nothing that could be a secret (docs/server.md#logs).
 func (s *Server) written(w *answer, r *http.Request, received int64, took time.Duration) {
-	host, _, err := net.SplitHostPort(r.RemoteAddr)
-	if err != nil {
-		host = r.RemoteAddr
-	}
 	attrs := []slog.Attr{
 		slog.String("id", id(r)), slog.String("method", method(r)), slog.String("path", shownPath(r)), slog.Int("status", w.code()),
-		slog.Int64("received", received), slog.Int64("sent", w.sent), slog.Duration("took", took), slog.String("from", host),
+		slog.Int64("received", received), slog.Int64("sent", w.sent), slog.Duration("took", took), slog.String("from", s.settings.clientIP(r).String()),
 	}
 	if w.cut {
 		attrs = append(attrs, slog.Bool("cut", true))

@@ -16,7 +16,11 @@ func (s *Server) handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /healthz", s.health.alive)
 	mux.HandleFunc("GET /readyz", s.health.ready)
-	mux.Handle("GET /metrics", s.metrics.handler(s.settings.MetricsToken))
+	if s.settings.MetricsToken != "" || !s.settings.proxied() {
+		mux.Handle("GET /metrics", s.metrics.handler(s.settings.MetricsToken))
+	} else {
+		s.log.Info("/metrics is disabled behind a proxy; set ASSIZE_METRICS_TOKEN to enable it")
+	}
 
 	protocol := s.public(tfc.Handler(s.control, s.failed))
 	mux.Handle("/api/v2/", protocol)
@@ -30,7 +34,7 @@ func (s *Server) handler() http.Handler {
 
 	mux.HandleFunc("/", nothing)
 
-	return usual().limit(s.observe(s.secure(mux)))
+	return usual().limit(s.observe(s.secure(s.settings.requireProxy(mux))))
 }
 
 // public has addresses in answers begin with the public URL, if there is one, and not with

@@ -3,13 +3,9 @@ package daemon
 import (
 	"fmt"
 	"log/slog"
-	"net"
-	"net/url"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -27,7 +23,8 @@ type Settings struct {
 
 	Certificate    string // PEM file of the server's certificate and those between it and its root
 	CertificateKey string // PEM file
-	InsecureHTTP   bool   // no TLS; on loopback only
+	InsecureHTTP   bool   // no TLS; on loopback, or behind TrustedProxies
+	TrustedProxies Networks
 
 	Database        string // how to connect to Postgres; empty: a private one in Data
 	Artifacts       string // directory, or "s3://bucket/prefix?region=R&endpoint=URL"
@@ -70,13 +67,6 @@ func defaultData(environment func(string) string, uid int) string {
 	return filepath.Join(environment("HOME"), ".local", "state", "assize")
 }
 
-// A Value is one of the settings as text, as a flag of the command line needs it.
-type Value interface {
-	String() string
-	Set(text string) error
-	Type() string // what stands for the value in help
-}
-
 // A Setting is how one field of [Settings] is set.
 type Setting struct {
 	Flag     string // empty for a secret: everybody on a machine sees its command lines; and for what is OpenTelemetry's
@@ -96,7 +86,8 @@ func (s *Settings) Table() []Setting {
 		{Flag: "public-url", Variable: "ASSIZE_PUBLIC_URL", Value: text(&s.PublicURL, "URL"), Meaning: "URL at which clients and browsers reach the server", Default: "https:// and the address of --listen"},
 		{Flag: "tls-cert", Variable: "ASSIZE_TLS_CERT", Value: text(&s.Certificate, "FILE"), Meaning: "TLS certificate (PEM), reloaded when it changes", Default: "issued by the local CA, DIR/ca.pem"},
 		{Flag: "tls-key", Variable: "ASSIZE_TLS_KEY", Value: text(&s.CertificateKey, "FILE"), Meaning: "TLS private key (PEM)"},
-		{Flag: "insecure-http", Variable: "ASSIZE_INSECURE_HTTP", Value: boolValue{&s.InsecureHTTP}, Meaning: "serve HTTP without TLS, for a local proxy (loopback only)"},
+		{Flag: "insecure-http", Variable: "ASSIZE_INSECURE_HTTP", Value: boolValue{&s.InsecureHTTP}, Meaning: "serve HTTP without TLS, on loopback or behind --trusted-proxies"},
+		{Flag: "trusted-proxies", Variable: "ASSIZE_TRUSTED_PROXIES", Value: &s.TrustedProxies, Meaning: "addresses or networks of the load balancers in front of the server"},
 		{Variable: "DATABASE_URL", Value: text(&s.Database, "URL"), secret: true, Meaning: "PostgreSQL connection URL", Default: "private instance in DIR/postgres"},
 		{Flag: "artifacts", Variable: "ASSIZE_ARTIFACTS", Value: text(&s.Artifacts, "LOCATION"), Meaning: "artifact store: a directory, or s3://BUCKET/PREFIX?region=R&endpoint=URL", Default: "DIR/artifacts"},
 		{Flag: "artifact-key-file", Variable: "ASSIZE_ARTIFACT_KEY_FILE", Value: text(&s.ArtifactKeyFile, "FILE"), Meaning: "file of encryption keys", Default: "DIR/artifact-key"},
@@ -107,7 +98,7 @@ func (s *Settings) Table() []Setting {
 		{Flag: "oidc-client-id", Variable: "ASSIZE_OIDC_CLIENT_ID", Value: text(&s.OIDCClient, "ID"), Meaning: "OpenID Connect client ID"},
 		{Variable: "ASSIZE_OIDC_CLIENT_SECRET", Value: text(&s.OIDCSecret, "SECRET"), secret: true, Meaning: "OpenID Connect client secret"},
 		{Flag: "oidc-domains", Variable: "ASSIZE_OIDC_DOMAINS", Value: text(&s.OIDCDomains, "DOMAIN,..."), Meaning: "email domains allowed to sign up without an invitation", Default: "invited users only"},
-		{Variable: "ASSIZE_METRICS_TOKEN", Value: text(&s.MetricsToken, "TOKEN"), secret: true, Meaning: "bearer token required by /metrics", Default: "local requests only"},
+		{Variable: "ASSIZE_METRICS_TOKEN", Value: text(&s.MetricsToken, "TOKEN"), secret: true, Meaning: "bearer token required by /metrics", Default: "local requests only; none behind a proxy"},
 		{Flag: "log-format", Variable: "ASSIZE_LOG_FORMAT", Value: text(&s.LogFormat, "FORMAT"), Meaning: "log format on standard error: text or json"},
 		{Variable: "OTEL_EXPORTER_OTLP_ENDPOINT", Value: text(&s.Traces, "URL"), Meaning: "OTLP/HTTP collector for traces; other OpenTelemetry variables also apply", Default: "no traces"},
 		{Flag: "drain", Variable: "ASSIZE_DRAIN", Value: durationValue{&s.Drain}, Meaning: "time that /readyz fails on shutdown before the listener closes"},
@@ -158,166 +149,6 @@ func (s Setting) Redacted() string {
 		return text
 	}
 	return "(set)"
-}
-
-// Check refuses settings that cannot work or that would be dangerous, and says
-// what to type instead.
-func (s *Settings) Check() error {
-	for _, check := range []func() error{s.checkAddress, s.checkTransport, s.checkDatabase, s.checkSignIn} {
-		if err := check(); err != nil {
-			return err
-		}
-	}
-	switch {
-	case s.LogFormat != "text" && s.LogFormat != "json":
-		return problem.New(api.Invalid, "invalid --log-format %q: must be text or json", s.LogFormat).WithHint("--log-format text, or --log-format json")
-	case s.Drain < 0 || s.Grace < 0:
-		return problem.New(api.Invalid, "invalid --drain %s or --grace %s: both must be 0 or greater", s.Drain, s.Grace).WithHint("--drain 10s --grace 60s")
-	case s.MetricsToken != "" && len(s.MetricsToken) < 16:
-		return problem.New(api.Invalid, "invalid ASSIZE_METRICS_TOKEN: must be at least 16 characters").WithHint("for example: ASSIZE_METRICS_TOKEN=$(head -c 24 /dev/urandom | base64)")
-	}
-	return identity.OrganisationName().Check(s.Organisation)
-}
-
-func (s *Settings) checkAddress() error {
-	if s.Data == "" || !filepath.IsAbs(s.Data) {
-		dir, err := filepath.Abs(s.Data)
-		if s.Data == "" || err != nil {
-			return problem.New(api.Invalid, "no data directory is set").WithHint("--data /var/lib/assize")
-		}
-		s.Data = dir
-	}
-	if _, _, err := net.SplitHostPort(s.Listen); err != nil {
-		return problem.New(api.Invalid, "invalid --listen %q: must be HOST:PORT", s.Listen).WithHint("--listen localhost:8443, or --listen 0.0.0.0:8443 for all addresses of this machine")
-	}
-	if s.PublicURL == "" {
-		return nil
-	}
-	u, err := url.Parse(s.PublicURL)
-	if err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http" || strings.Trim(u.Path, "/") != "" || u.RawQuery != "" || u.User != nil {
-		return problem.New(api.Invalid, "invalid --public-url: must have only a scheme, a host and an optional port").WithHint("--public-url https://assize.example.com")
-	}
-	s.PublicURL = u.Scheme + "://" + u.Host
-	return nil
-}
-
-func (s *Settings) checkTransport() error {
-	switch {
-	case (s.Certificate == "") != (s.CertificateKey == ""):
-		return problem.New(api.Invalid, "--tls-cert and --tls-key must be set together").WithHint("--tls-cert server.pem --tls-key server-key.pem")
-	case s.InsecureHTTP && s.Certificate != "":
-		return problem.New(api.Invalid, "--insecure-http cannot be combined with --tls-cert").WithHint("remove --insecure-http")
-	case s.InsecureHTTP && !loopback(s.Listen):
-		return problem.New(api.Invalid, "invalid --listen %q with --insecure-http: only loopback addresses may be served without TLS", s.Listen).
-			WithHint("--listen localhost:8080 --insecure-http behind a proxy on this machine, or --tls-cert and --tls-key")
-	case s.Certificate == "" && !s.InsecureHTTP && unspecified(s.Listen):
-		return problem.New(api.Invalid, "cannot issue a certificate for --listen %s: a host name is required", s.Listen).
-			WithHint("--tls-cert server.pem --tls-key server-key.pem, or name the host: --listen assize.example.com:8443")
-	}
-	return nil
-}
-
-// checkDatabase wants to be told where everything is as soon as one thing is shared
-// with other replicas: a key that each makes for itself opens nothing of the others'.
-func (s *Settings) checkDatabase() error {
-	if s.ArtifactKey != "" && s.ArtifactKeyFile != "" {
-		return problem.New(api.Invalid, "--artifact-key-file cannot be combined with ASSIZE_ARTIFACT_KEY").WithHint("unset ASSIZE_ARTIFACT_KEY")
-	}
-	if s.Database == "" {
-		return nil
-	}
-	if s.Artifacts == "" {
-		return problem.New(api.Invalid, "DATABASE_URL requires an artifact store that all replicas share").
-			WithHint("ASSIZE_ARTIFACTS=s3://bucket/prefix, or --artifacts /srv/assize/artifacts")
-	}
-	if s.ArtifactKey == "" && s.ArtifactKeyFile == "" {
-		return problem.New(api.Invalid, "DATABASE_URL requires an artifact key that all replicas share").
-			WithHint("--artifact-key-file artifacts.key; to generate a key, see docs/artifacts.md")
-	}
-	return nil
-}
-
-func (s *Settings) checkSignIn() error {
-	set := 0
-	for _, text := range []string{s.OIDCIssuer, s.OIDCClient, s.OIDCSecret} {
-		if text != "" {
-			set++
-		}
-	}
-	switch {
-	case set == 0 && s.OIDCDomains != "":
-		return problem.New(api.Invalid, "--oidc-domains requires --oidc-issuer").WithHint("--oidc-issuer https://accounts.example.com")
-	case set != 0 && set != 3:
-		return problem.New(api.Invalid, "OpenID Connect requires an issuer, a client ID and a client secret").
-			WithHint("set ASSIZE_OIDC_ISSUER, ASSIZE_OIDC_CLIENT_ID and ASSIZE_OIDC_CLIENT_SECRET")
-	case set == 0:
-		return nil
-	}
-	issuer, err := url.Parse(s.OIDCIssuer)
-	if err != nil || issuer.Host == "" || issuer.Scheme != "https" && (issuer.Scheme != "http" || !localName(issuer.Host)) {
-		return problem.New(api.Invalid, "invalid --oidc-issuer: must be an https:// URL").WithHint("--oidc-issuer https://accounts.example.com")
-	}
-	for _, d := range s.domains() {
-		if !domain.MatchString(d) {
-			return problem.New(api.Invalid, "invalid --oidc-domains %q: must be a comma-separated list of email domains", s.OIDCDomains).
-				WithHint("--oidc-domains example.com,example.org (exact matches; subdomains are not included)")
-		}
-	}
-	return nil
-}
-
-var domain = regexp.MustCompile(`^[0-9A-Za-z]([0-9A-Za-z-]*[0-9A-Za-z])?(\.[0-9A-Za-z]([0-9A-Za-z-]*[0-9A-Za-z])?)*$`)
-
-// domains are those of OIDCDomains.
-func (s *Settings) domains() []string {
-	return strings.FieldsFunc(s.OIDCDomains, func(r rune) bool { return r == ',' || r == ' ' })
-}
-
-// loopback reports whether an address is one of this machine alone.
-func loopback(address string) bool {
-	host, _, err := net.SplitHostPort(address)
-	if err != nil {
-		return false
-	}
-	ip := net.ParseIP(host)
-	return host == "localhost" || ip != nil && ip.IsLoopback()
-}
-
-// unspecified reports whether an address is all of this machine's.
-func unspecified(address string) bool {
-	host, _, err := net.SplitHostPort(address)
-	if err != nil {
-		return true
-	}
-	ip := net.ParseIP(host)
-	return host == "" || ip != nil && ip.IsUnspecified()
-}
-
-type textValue struct {
-	to    *string
-	shape string
-}
-
-func (v textValue) String() string        { return *v.to }
-func (v textValue) Set(text string) error { *v.to = text; return nil }
-func (v textValue) Type() string          { return v.shape }
-
-type boolValue struct{ to *bool }
-
-func (v boolValue) String() string { return strconv.FormatBool(*v.to) }
-func (v boolValue) Type() string   { return "bool" }
-func (v boolValue) Set(text string) (err error) {
-	*v.to, err = strconv.ParseBool(text)
-	return err
-}
-
-type durationValue struct{ to *time.Duration }
-
-func (v durationValue) String() string { return v.to.String() }
-func (v durationValue) Type() string   { return "TIME" }
-func (v durationValue) Set(text string) (err error) {
-	*v.to, err = time.ParseDuration(text)
-	return err
 }
 
 // LogValue is what a log shows: no secret.

@@ -1,0 +1,40 @@
+package daemon
+
+import (
+	"strconv"
+	"time"
+)
+
+// A Value is one of the settings as text, as a flag of the command line needs it.
+type Value interface {
+	String() string
+	Set(text string) error
+	Type() string // what stands for the value in help
+}
+
+type textValue struct {
+	to    *string
+	shape string
+}
+
+func (v textValue) String() string        { return *v.to }
+func (v textValue) Set(text string) error { *v.to = text; return nil }
+func (v textValue) Type() string          { return v.shape }
+
+type boolValue struct{ to *bool }
+
+func (v boolValue) String() string { return strconv.FormatBool(*v.to) }
+func (v boolValue) Type() string   { return "bool" }
+func (v boolValue) Set(text string) (err error) {
+	*v.to, err = strconv.ParseBool(text)
+	return err
+}
+
+type durationValue struct{ to *time.Duration }
+
+func (v durationValue) String() string { return v.to.String() }
+func (v durationValue) Type() string   { return "TIME" }
+func (v durationValue) Set(text string) (err error) {
+	*v.to, err = time.ParseDuration(text)
+	return err
+}
