@@ -2,7 +2,7 @@ package v1
 
 // A Grant is a role that somebody has somewhere, and in all that is below.
 type Grant struct {
-	Role        string   `json:"role" doc:"reader, planner, applier, maintainer or owner"`
+	Role        string   `json:"role" doc:"reader, state-reader, planner, applier, maintainer or owner"`
 	Holder      Holder   `json:"holder"`
 	Place       Place    `json:"place"`
 	Permissions []string `json:"permissions" doc:"permissions that the role grants in this scope and below"`
@@ -39,7 +39,7 @@ func (ListGrants) Route() string { return "GET /v1/organisations/{organisation}/
 // one that they had there.
 type GiveGrant struct {
 	Organisation string `path:"organisation" json:"-" doc:"name of the organisation"`
-	Role         string `json:"role" doc:"reader, planner, applier, maintainer or owner"`
+	Role         string `json:"role" doc:"reader, state-reader, planner, applier, maintainer or owner"`
 	Holder       string `json:"holder" doc:"id of a user or a team"`
 	Project      string `json:"project,omitempty" doc:"id of a project of the organisation"`
 	Stack        string `json:"stack,omitempty" doc:"id of a stack in the organisation"`

@@ -66,6 +66,7 @@ type Team struct {
 	Name    string       `json:"name"`
 	Role    string       `json:"role,omitempty" doc:"organisation-wide role; see grants for project and stack roles"`
 	Members []TeamMember `json:"members"`
+	Group   string       `json:"group,omitempty" doc:"identity provider group whose users join the team at sign-in"`
 }
 
 // A TeamMember is somebody in a team.
@@ -130,3 +131,12 @@ type RemoveFromTeam struct {
 
 // Route is where the request goes.
 func (RemoveFromTeam) Route() string { return "DELETE /v1/teams/{team}/members/{member}" }
+
+// MapTeam maps an identity provider group to a team.
+type MapTeam struct {
+	Team  string `path:"team" json:"-" doc:"id of the team"`
+	Group string `json:"group,omitempty" doc:"value in the groups claim, at most 255 bytes; omit to remove the mapping"`
+}
+
+// Route returns the request's method and path.
+func (MapTeam) Route() string { return "PUT /v1/teams/{team}/group" }

@@ -10,6 +10,7 @@ type Token struct {
 	Description string    `json:"description"`
 	Created     time.Time `json:"created"`
 	Expires     time.Time `json:"expires,omitzero" doc:"expiry time; omitted if the token never expires"`
+	CreatedBy   string    `json:"created_by,omitempty" doc:"id of the user, team or organisation that created the token"`
 	Token       string    `json:"token,omitempty" doc:"token value; returned only on creation"`
 }
 
@@ -17,6 +18,7 @@ type Token struct {
 type ListTokens struct {
 	Owner string `query:"owner" json:"-" doc:"id of a user, team or organisation; defaults to the caller"`
 	Paging
+	CreatedBy string `query:"created_by" json:"-" doc:"instead of owner: id of the user, team or organisation that created the tokens"`
 }
 
 // Route is where the request goes.
@@ -26,8 +28,8 @@ func (ListTokens) Route() string { return "GET /v1/tokens" }
 type CreateToken struct {
 	Owner       string    `json:"owner,omitempty" doc:"id of a user, team or organisation; defaults to the caller"`
 	Description string    `json:"description" doc:"purpose of the token"`
-	Expires     time.Time `json:"expires,omitzero" doc:"expiry time; omit for no expiry"`
-	Role        string    `json:"role,omitempty" doc:"role of an organisation token: reader, planner, applier, maintainer or owner"`
+	Expires     time.Time `json:"expires,omitzero" doc:"expiry time; omit for the maximum lifetime, or no expiry if there is none"`
+	Role        string    `json:"role,omitempty" doc:"role of an organisation token: reader, state-reader, planner, applier, maintainer or owner"`
 }
 
 // Route is where the request goes.
@@ -40,3 +42,23 @@ type RevokeToken struct {
 
 // Route is where the request goes.
 func (RevokeToken) Route() string { return "DELETE /v1/tokens/{token}" }
+
+// A TokenPolicy limits all API tokens of a server.
+type TokenPolicy struct {
+	MaxLifetimeSeconds int64 `json:"max_lifetime_seconds" doc:"0 means no limit"`
+	Shortened          int   `json:"shortened,omitempty" doc:"number of existing tokens that this change shortened"`
+}
+
+// ShowTokenPolicy requests the server's token policy.
+type ShowTokenPolicy struct{}
+
+// Route returns the request's method and path.
+func (ShowTokenPolicy) Route() string { return "GET /v1/token-policy" }
+
+// SetTokenPolicy replaces the server's token policy.
+type SetTokenPolicy struct {
+	MaxLifetimeSeconds int64 `json:"max_lifetime_seconds" doc:"one hour to ten years, or 0 for no limit"`
+}
+
+// Route returns the request's method and path.
+func (SetTokenPolicy) Route() string { return "PUT /v1/token-policy" }

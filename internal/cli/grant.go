@@ -103,7 +103,7 @@ docs/identity.md for each role's permissions.`,
 	return cmd
 }
 
-const givingHelp = `ROLE is reader, planner, applier, maintainer or owner. Each role includes the
+const givingHelp = `ROLE is reader, state-reader, planner, applier, maintainer or owner. Each role includes the
 previous role's permissions. GRANTEE is a team name, a member's name or email
 address, or a team or user ID.
 
@@ -116,7 +116,7 @@ func giving(g *Globals, a asking, example string, do func(ctx context.Context, r
 	a.args = both("a role", "a user or a team", example)
 	a.do = func(ctx context.Context, r *remote, args []string) error {
 		if !slices.Contains(identity.Roles(), identity.Role(args[0])) {
-			return problem.New(api.Invalid, "invalid role %s: must be reader, planner, applier, maintainer or owner", page.Visible(args[0])).
+			return problem.New(api.Invalid, "invalid role %s: must be reader, state-reader, planner, applier, maintainer or owner", page.Visible(args[0])).
 				WithHint("the role is the first argument: %s", example)
 		}
 		if !at.everywhere && at.stack == "" && at.project == "" {

@@ -152,8 +152,7 @@ func newMemberRemoveCmd(g *Globals) *cobra.Command {
 		use: "remove MEMBER", short: "Remove a member and their roles, or cancel an invitation",
 		args: exactlyOne("member", "assize member remove bob"),
 		long: `MEMBER is a name, email address or ID. Team and organisation tokens stay valid,
-even if this member created them. Find them with "assize token list --owner" and
-revoke any that the member knows.`,
+even if this member created them. Find them with "assize token list --created-by".`,
 		example: `  assize member remove bob`,
 		do: func(ctx context.Context, r *remote, args []string) error {
 			in, err := r.in(ctx)

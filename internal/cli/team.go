@@ -16,7 +16,7 @@ import (
 
 func newTeamCmd(g *Globals) *cobra.Command {
 	return group("team", "Manage teams and their members",
-		newTeamListCmd(g), newTeamShowCmd(g), newTeamCreateCmd(g), newTeamDeleteCmd(g), newTeamAddCmd(g), newTeamRemoveCmd(g))
+		newTeamListCmd(g), newTeamShowCmd(g), newTeamCreateCmd(g), newTeamDeleteCmd(g), newTeamAddCmd(g), newTeamRemoveCmd(g), newTeamMapCmd(g))
 }
 
 func newTeamListCmd(g *Globals) *cobra.Command {
@@ -72,6 +72,9 @@ func newTeamShowCmd(g *Globals) *cobra.Command {
 			p := page.New(g.pageOptions())
 			p.Line(0, page.Visible(t.Name))
 			p.Line(2, "id       "+t.ID)
+			if t.Group != "" {
+				p.Line(2, "group    "+page.Visible(t.Group))
+			}
 			for i, m := range t.Members {
 				p.Line(2, []string{"members  ", "         "}[min(i, 1)]+who(m.Name, m.Email, m.Invited))
 			}
@@ -186,6 +189,26 @@ func newTeamRemoveCmd(g *Globals) *cobra.Command {
 			}
 			return problem.New(api.NotFound, "%s is not a member of team %s", page.Visible(args[1]), page.Visible(t.Name)).
 				WithHint("assize team show %s", args[0])
+		}),
+	})
+}
+
+func newTeamMapCmd(g *Globals) *cobra.Command {
+	const example = "assize team map developers platform-engineers"
+	return g.command(asking{
+		use: "map TEAM GROUP", short: "Map a single sign-on group to a team", args: both("a team", "a group", example),
+		long: `Users join or leave the team when they next sign in. GROUP must equal a value in
+the identity provider's groups claim. Pass "" to remove the mapping.`,
+		example: "  " + example,
+		do: withTeam(func(ctx context.Context, r *remote, _ string, t v1.Team, args []string) error {
+			t.Group = args[1]
+			if err := r.Ask(ctx, v1.MapTeam{Team: t.ID, Group: t.Group}, nil); err != nil {
+				return err
+			}
+			if t.Group == "" {
+				return say(g, r, t, "No group is mapped to %s.", t.Name)
+			}
+			return say(g, r, t, "Users in %s join %s at their next sign-in.", t.Group, t.Name)
 		}),
 	})
 }

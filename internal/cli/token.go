@@ -18,40 +18,72 @@ import (
 
 func newTokenCmd(g *Globals) *cobra.Command {
 	return group("token", "Manage API tokens",
-		newTokenListCmd(g), newTokenCreateCmd(g), newTokenRevokeCmd(g))
+		newTokenListCmd(g), newTokenCreateCmd(g), newTokenRevokeCmd(g), newTokenLifetimeCmd(g))
 }
 
 func newTokenListCmd(g *Globals) *cobra.Command {
 	r := &remote{g: g}
-	var owner string
+	var owner, creator string
 	cmd := &cobra.Command{
 		Use:   "list",
 		Short: "List API tokens",
 		Long: `List your tokens, or those of a team or organisation. Token values are not
 shown.`,
 		Example: `  assize token list
-  assize token list --owner acme`,
+  assize token list --owner acme
+  assize token list --created-by bob`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			owner, err := r.owner(cmd.Context(), owner)
 			if err != nil {
 				return err
 			}
+			creator, err := r.creator(cmd.Context(), creator)
+			if err != nil {
+				return err
+			}
 			tokens, err := gather[v1.Token](cmd.Context(), r, 0, func(p v1.Paging) httpbind.Request {
-				return v1.ListTokens{Owner: owner, Paging: p}
+				return v1.ListTokens{Owner: owner, CreatedBy: creator, Paging: p}
 			})
 			if err != nil {
 				return err
 			}
-			return show(g, r, tokens, "ID,KIND,CREATED,EXPIRES,DESCRIPTION", func(t v1.Token) []string {
-				return []string{t.ID, t.Kind, moment(t.Created), moment(t.Expires), t.Description}
-			})
+			return showTokens(g, r, tokens)
 		},
 	}
 	r.flags(cmd)
 	r.printing(cmd)
 	cmd.Flags().StringVar(&owner, "owner", "", "name or ID of the team or organisation that is the token `OWNER` (default: you)")
+	cmd.Flags().StringVar(&creator, "created-by", "", "list the tokens that this `USER` created, for any owner")
 	return cmd
+}
+
+func showTokens(g *Globals, r *remote, tokens []v1.Token) error {
+	return show(g, r, tokens, "ID,KIND,CREATED,EXPIRES,DESCRIPTION", func(t v1.Token) []string {
+		return []string{t.ID, t.Kind, moment(t.Created), moment(t.Expires), t.Description}
+	})
+}
+
+// creator resolves a user's name to an ID. Only site administrators can list all users,
+// so other callers search the organisation's members.
+func (r *remote) creator(ctx context.Context, name string) (string, error) {
+	if name == "" || isOwnerID(name) {
+		return name, nil
+	}
+	u, err := r.findUser(ctx, name)
+	if problem.Code(err) != api.Forbidden {
+		return u.ID, err
+	}
+	in, err := r.in(ctx)
+	if err != nil {
+		return "", err
+	}
+	h, err := r.holder(ctx, in, name)
+	return h.id, err
+}
+
+func isOwnerID(text string) bool {
+	return identity.IsID(identity.UserID, text) || identity.IsID(identity.TeamID, text) || identity.IsID(identity.OrganisationID, text)
 }
 
 func newTokenCreateCmd(g *Globals) *cobra.Command {
@@ -81,8 +113,8 @@ A team or organisation token has its own identity in the audit log.`,
 	r.flags(cmd)
 	r.printing(cmd)
 	cmd.Flags().StringVar(&in.Owner, "owner", "", "name or ID of the team or organisation that is the token `OWNER` (default: you)")
-	cmd.Flags().StringVar(&in.Role, "role", "", "`ROLE` of an organisation token: reader, planner, applier, maintainer or owner")
-	cmd.Flags().DurationVar(&lasts, "expires-in", 0, "token lifetime, such as 720h (default: no expiry)")
+	cmd.Flags().StringVar(&in.Role, "role", "", "`ROLE` of an organisation token: reader, state-reader, planner, applier, maintainer or owner")
+	cmd.Flags().DurationVar(&lasts, "expires-in", 0, "token lifetime, such as 720h (default: the server's maximum, or no expiry)")
 	return cmd
 }
 
@@ -98,6 +130,9 @@ func (g *Globals) tokenCreate(ctx context.Context, r *remote, in v1.CreateToken)
 	if r.json {
 		return page.JSON(g.Out, made)
 	}
+	if in.Expires.IsZero() && !made.Expires.IsZero() {
+		fmt.Fprintf(g.Err, "The server limits token lifetime: this token expires at %s.\n", moment(made.Expires))
+	}
 	fmt.Fprintf(g.Err, "Created token %s. It is shown only once:\n", made.ID)
 	_, err = fmt.Fprintln(g.Out, made.Token)
 	return err
@@ -109,10 +144,8 @@ func (r *remote) owner(ctx context.Context, called string) (string, error) {
 	if err := r.connect(); err != nil {
 		return "", err
 	}
-	for _, prefix := range []string{identity.UserID, identity.TeamID, identity.OrganisationID} {
-		if called == "" || identity.IsID(prefix, called) {
-			return called, nil
-		}
+	if called == "" || isOwnerID(called) {
+		return called, nil
 	}
 	all, err := gather[v1.Organisation](ctx, r, 0, func(p v1.Paging) httpbind.Request { return v1.ListOrganisations{Paging: p} })
 	if err != nil {
@@ -169,4 +202,36 @@ func newTokenRevokeCmd(g *Globals) *cobra.Command {
 	}
 	r.flags(cmd)
 	return cmd
+}
+
+func newTokenLifetimeCmd(g *Globals) *cobra.Command {
+	return g.command(asking{
+		use: "max-lifetime [DURATION]", short: "Show or set the maximum lifetime of all tokens", args: cobra.MaximumNArgs(1), site: true,
+		long: `Requires a site administrator. DURATION is 1h to 87600h, or 0 for no limit.
+Existing tokens, including yours, expire at most DURATION from now. Raising the
+limit later does not extend them.`,
+		example: `  assize token max-lifetime 2160h`,
+		do: func(ctx context.Context, r *remote, args []string) error {
+			var request httpbind.Request = v1.ShowTokenPolicy{}
+			if len(args) == 1 {
+				limit, err := time.ParseDuration(args[0])
+				if err != nil || limit%time.Second != 0 {
+					return problem.New(api.Invalid, "invalid duration %q", args[0]).WithHint("use hours, such as 2160h for 90 days")
+				}
+				request = v1.SetTokenPolicy{MaxLifetimeSeconds: int64(limit / time.Second)}
+			}
+			var policy v1.TokenPolicy
+			if err := r.Ask(ctx, request, &policy); err != nil {
+				return err
+			}
+			limit := time.Duration(policy.MaxLifetimeSeconds) * time.Second
+			switch {
+			case limit == 0:
+				return say(g, r, policy, "Token lifetime is not limited.")
+			case policy.Shortened > 0:
+				return say(g, r, policy, "Maximum token lifetime: %s. Existing tokens shortened: %d.", limit, policy.Shortened)
+			}
+			return say(g, r, policy, "Maximum token lifetime: %s.", limit)
+		},
+	})
 }

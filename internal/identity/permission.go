@@ -44,14 +44,15 @@ type Role string
 
 // The roles. Each may what the one before it may, and more.
 const (
-	Reader     Role = "reader"
-	Planner    Role = "planner"
-	Applier    Role = "applier"
-	Maintainer Role = "maintainer"
-	Owner      Role = "owner"
+	Reader      Role = "reader"
+	StateReader Role = "state-reader"
+	Planner     Role = "planner"
+	Applier     Role = "applier"
+	Maintainer  Role = "maintainer"
+	Owner       Role = "owner"
 )
 
-var roles = []Role{Reader, Planner, Applier, Maintainer, Owner}
+var roles = []Role{Reader, StateReader, Planner, Applier, Maintainer, Owner}
 
 // Internal roles are outside the ladder. The server derives them; nobody can grant them.
 const (
@@ -90,7 +91,7 @@ var permissions = []Meaning{
 	{StackRead, Stack, Reader, "view a stack, its lock and state metadata"},
 	{StackAdmin, Stack, Maintainer, "manage a stack and its grants"},
 	{StateOutputs, Stack, Reader, "read non-sensitive outputs"},
-	{StateRead, Stack, Planner, "download state, including secrets"},
+	{StateRead, Stack, StateReader, "download state, including secrets"},
 	{StateLock, Stack, Planner, "acquire and release your own lock"},
 	{StateWrite, Stack, Applier, "write state while holding the lock"},
 	{StateRecover, Stack, Maintainer, "roll back, import or overwrite state; read quarantine"},

@@ -72,7 +72,7 @@ func (c *Control) Login(ctx context.Context, r LoginRequest, code, verifier stri
 	var made identity.Credential
 	err = c.Update(ctx, func(u *postgres.Update) (err error) {
 		token, made, err = u.CreateToken(ctx, who, postgres.TokenRequest{
-			Owner: who.ID, Description: "tofu login, " + time.Now().UTC().Format(time.DateOnly), Expires: time.Now().Add(tokenLife)})
+			Owner: who.ID, Description: "tofu login, " + time.Now().UTC().Format(time.DateOnly), Expires: time.Now().Add(tokenLife), DefaultExpiry: true})
 		return err
 	})
 	return token, made, err

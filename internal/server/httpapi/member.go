@@ -22,6 +22,10 @@ func (s *server) members() []endpoint {
 		answering("Delete a team with its roles and tokens", identity.TeamAdmin, s.deleteTeam),
 		answering("Add a user to a team", identity.TeamAdmin, s.addToTeam),
 		answering("Remove a user from a team", identity.TeamAdmin, s.removeFromTeam),
+		answering("Map an identity provider group to a team", identity.TeamAdmin, s.mapTeam),
+		answering("List all users of the server", identity.SiteAdmin, s.listUsers),
+		answering("Disable a user and revoke their tokens", identity.SiteAdmin, s.disableUser),
+		answering("Enable a disabled user", identity.SiteAdmin, s.enableUser),
 	}
 }
 
@@ -37,7 +41,7 @@ func member(m postgres.Membership, teams []postgres.Team) v1.Member {
 }
 
 func team(t postgres.Team) v1.Team {
-	doc := v1.Team{ID: t.ID, Name: t.Name, Role: string(t.Access.Role), Members: []v1.TeamMember{}}
+	doc := v1.Team{ID: t.ID, Name: t.Name, Role: string(t.Access.Role), Members: []v1.TeamMember{}, Group: t.Group()}
 	for _, m := range t.Members {
 		doc.Members = append(doc.Members, v1.TeamMember{ID: m.ID, User: m.User, Name: m.Name, Email: m.Email, Invited: m.Invited()})
 	}
@@ -168,4 +172,8 @@ func (s *server) removeFromTeam(ctx context.Context, who identity.Principal, in 
 		}
 		return u.RemoveMemberships(ctx, who, in.Team, []string{in.Member})
 	})
+}
+
+func (s *server) mapTeam(ctx context.Context, who identity.Principal, in v1.MapTeam) (nothing, error) {
+	return nothing{}, s.control.Update(ctx, func(u *postgres.Update) error { return u.MapTeam(ctx, who, in.Team, in.Group) })
 }

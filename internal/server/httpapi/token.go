@@ -16,11 +16,13 @@ func (s *server) tokens() []endpoint {
 		answering("List the tokens of a user, team or organisation, without their secret values", "", s.listTokens),
 		making("Create a token; its value is returned only in this response", "", s.createToken),
 		answering("Revoke a token", "", s.revokeToken),
+		answering("Get the maximum token lifetime", identity.SiteAdmin, s.showTokenPolicy),
+		answering("Set the maximum token lifetime and shorten existing tokens", identity.SiteAdmin, s.setTokenPolicy),
 	}
 }
 
 func token(c identity.Credential) v1.Token {
-	return v1.Token{ID: c.ID, Kind: string(c.Kind), Owner: c.Owner, Description: c.Description, Created: c.Created, Expires: c.Expires}
+	return v1.Token{ID: c.ID, Kind: string(c.Kind), Owner: c.Owner, Description: c.Description, Created: c.Created, Expires: c.Expires, CreatedBy: c.CreatedBy}
 }
 
 func (s *server) listTokens(ctx context.Context, who identity.Principal, in v1.ListTokens) (v1.Page[v1.Token], error) {
@@ -28,12 +30,19 @@ func (s *server) listTokens(ctx context.Context, who identity.Principal, in v1.L
 	if err != nil {
 		return v1.Page[v1.Token]{}, err
 	}
-	whose, err := owner(in.Owner, who)
-	if err != nil {
-		return v1.Page[v1.Token]{}, err
+	if in.Owner != "" && in.CreatedBy != "" {
+		return v1.Page[v1.Token]{}, problem.New(api.Invalid, "cannot list tokens by both owner and creator").WithHint("set only one of them")
 	}
 	var all []identity.Credential
 	err = s.control.View(ctx, func(v *postgres.View) (err error) {
+		if in.CreatedBy != "" {
+			all, err = v.TokensCreatedBy(ctx, who, in.CreatedBy)
+			return err
+		}
+		whose, err := owner(in.Owner, who)
+		if err != nil {
+			return err
+		}
 		all, err = v.Tokens(ctx, who, whose)
 		return err
 	})
@@ -77,4 +86,22 @@ func (s *server) createToken(ctx context.Context, who identity.Principal, in v1.
 
 func (s *server) revokeToken(ctx context.Context, who identity.Principal, in v1.RevokeToken) (nothing, error) {
 	return nothing{}, s.control.Update(ctx, func(u *postgres.Update) error { return u.RevokeToken(ctx, who, in.Token) })
+}
+
+func (s *server) showTokenPolicy(ctx context.Context, who identity.Principal, _ v1.ShowTokenPolicy) (v1.TokenPolicy, error) {
+	var doc v1.TokenPolicy
+	err := s.control.View(ctx, func(v *postgres.View) (err error) {
+		doc.MaxLifetimeSeconds, err = v.MaxTokenLifetime(ctx, who)
+		return err
+	})
+	return doc, err
+}
+
+func (s *server) setTokenPolicy(ctx context.Context, who identity.Principal, in v1.SetTokenPolicy) (v1.TokenPolicy, error) {
+	doc := v1.TokenPolicy{MaxLifetimeSeconds: in.MaxLifetimeSeconds}
+	err := s.control.Update(ctx, func(u *postgres.Update) (err error) {
+		doc.Shortened, err = u.SetMaxTokenLifetime(ctx, who, in.MaxLifetimeSeconds)
+		return err
+	})
+	return doc, err
 }

@@ -60,7 +60,7 @@ func (u *Update) refuseMore(c call, role identity.Role) error {
 func (u *Update) Grant(ctx context.Context, who identity.Principal, holder string, g identity.Grant) error {
 	if !g.Role.Grantable() || holderArgs(holder) == nil {
 		return problem.New(api.Invalid, "invalid grant: requires a valid role and a user, team or token ID").
-			WithHint("roles are reader, planner, applier, maintainer and owner")
+			WithHint("roles are reader, state-reader, planner, applier, maintainer and owner")
 	}
 	change := []identity.Grant{g}
 	if had, err := u.roleAt(ctx, holder, g.Scope); err != nil {

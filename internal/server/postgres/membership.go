@@ -159,10 +159,13 @@ func checkNewName(name string) error {
 
 // putFirstToken writes the token that a user begins with.
 func (u *Update) putFirstToken(ctx context.Context, who, user identity.Principal, expires time.Time) (identity.Token, error) {
-	r := TokenRequest{Owner: user.ID, Description: firstToken, Expires: expires}
+	r := TokenRequest{Owner: user.ID, Description: firstToken, Expires: expires, DefaultExpiry: true}
 	token, made := u.draw(r, identity.Credential{Kind: identity.UserToken, Owner: user.ID})
 	made.CreatedBy = who.ID
 	if err := u.checkRequest(r, made); err != nil {
+		return identity.Token{}, err
+	}
+	if err := u.limitExpiry(ctx, r, &made); err != nil {
 		return identity.Token{}, err
 	}
 	return token, u.putToken(ctx, made, "")

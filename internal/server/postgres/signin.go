@@ -80,26 +80,39 @@ type Vouched struct {
 	Subject  string // by which the issuer knows them, for ever
 	Email    string
 	Verified bool // the issuer has seen that the address is theirs
+
+	HostedDomain string // the Google Workspace domain that manages the account
+	Groups       []string
+	GroupsErr    error // why the groups are unknown
 }
 
 const sqlSignedIn = `
 	SELECT u.id, u.name FROM sign_ins s JOIN users u ON u.id = s.user_id WHERE s.issuer = @issuer AND s.subject = @subject`
 
-// SignIn is the user for whom a provider vouches. Who comes for the first time
-// becomes one if somebody has invited their address, or if open says that everybody
-// with such an address may; an address that the provider has not verified is nobody's
-// (docs/server.md#single-sign-on).
+// SignIn returns the user that a provider identified, and updates their teams from their
+// groups. A new user needs a verified address and an invitation, a mapped group or the
+// consent of open (docs/identity.md#single-sign-on).
 func (s *Store) SignIn(ctx context.Context, v Vouched, open func(email string) bool) (who identity.Principal, err error) {
 	err = s.Update(ctx, func(u *Update) error {
 		who = identity.Principal{Kind: identity.Person}
-		err := u.tx.QueryRow(ctx, sqlSignedIn, pgx.NamedArgs{"issuer": v.Issuer, "subject": v.Subject}).Scan(&who.ID, &who.Name)
-		if errors.Is(err, pgx.ErrNoRows) {
-			who, err = u.welcome(ctx, v, open)
-		}
-		if err != nil || !v.Verified {
+		teams, err := u.mappedTeams(ctx, v)
+		if err != nil {
 			return err
 		}
-		return u.confirmAnew(ctx, who, v.Email)
+		err = u.tx.QueryRow(ctx, sqlSignedIn, pgx.NamedArgs{"issuer": v.Issuer, "subject": v.Subject}).Scan(&who.ID, &who.Name)
+		if errors.Is(err, pgx.ErrNoRows) {
+			who, err = u.welcome(ctx, v, len(teams) > 0 || open(v.Email))
+		}
+		if err == nil {
+			err = u.refuseDisabled(ctx, who.ID)
+		}
+		if err == nil && v.Verified {
+			err = u.confirmAnew(ctx, who, v.Email)
+		}
+		if err != nil {
+			return err
+		}
+		return u.syncTeams(ctx, who.ID, teams)
 	})
 	if err != nil {
 		return identity.Principal{}, err
@@ -114,16 +127,16 @@ const sqlInsertSignIn = `
 	INSERT INTO sign_ins (issuer, subject, user_id, created_at) VALUES (@issuer, @subject, @user, @at)`
 
 // welcome makes a user of somebody who comes for the first time, if they may be one.
-func (u *Update) welcome(ctx context.Context, v Vouched, open func(email string) bool) (identity.Principal, error) {
+func (u *Update) welcome(ctx context.Context, v Vouched, admitted bool) (identity.Principal, error) {
 	if !v.Verified || v.Email == "" {
 		return identity.Principal{}, problem.New(api.Forbidden, "your identity provider has not verified your email address").
-			WithHint("verify the address with the provider, then sign in again")
+			WithHint("verify the address with the provider, then sign in again; Entra ID must send the optional claims email and xms_edov")
 	}
 	var invited bool
 	if err := u.tx.QueryRow(ctx, sqlInvited, pgx.NamedArgs{"email": v.Email}).Scan(&invited); err != nil {
 		return identity.Principal{}, err
 	}
-	if !invited && !open(v.Email) {
+	if !invited && !admitted {
 		return identity.Principal{}, problem.New(api.Forbidden, "this email address has not been invited").
 			WithHint("ask an owner of your organisation to invite it")
 	}

@@ -3,13 +3,16 @@ package postgres
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"slices"
 	"strconv"
 	"time"
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/problem"
 )
 
 // A Stack is what has a state of its own.
@@ -215,12 +218,42 @@ func (u *Update) DeleteStack(ctx context.Context, who identity.Principal, id str
 	c := stackCall(who, "stack:delete", identity.StackAdmin, s)
 	c.detail["force"] = strconv.FormatBool(force)
 	return u.guard(ctx, c, func() error {
-		if err := u.deletable(ctx, id); err != nil && !force {
+		err := u.deletable(ctx, id)
+		var unsafe *problem.Error
+		if force && errors.As(err, &unsafe) {
+			err = u.permitForceDelete(ctx, c)
+		}
+		if err != nil {
 			return err
 		}
-		_, err := u.tx.Exec(ctx, sqlDeleteStack, pgx.NamedArgs{"id": id})
+		_, err = u.tx.Exec(ctx, sqlDeleteStack, pgx.NamedArgs{"id": id})
 		return err
 	})
+}
+
+// MayForceDelete reports whether a stack administrator with these grants may delete a
+// stack of o that is locked or has resources. An organisation allows it unless set otherwise.
+func (o Organisation) MayForceDelete(grants []identity.Grant) bool {
+	settings := struct {
+		Allowed bool `json:"allow-force-delete-workspaces"`
+	}{true}
+	err := json.Unmarshal(o.Settings, &settings)
+	return err == nil && settings.Allowed || identity.Allowed(grants, identity.OrganisationAdmin, o.scope())
+}
+
+func (u *Update) permitForceDelete(ctx context.Context, c call) error {
+	o, err := u.HomeOf(ctx, c.who, c.at.Organisation)
+	if err != nil {
+		return err
+	}
+	grants, err := u.grantsOf(ctx, c.who)
+	if err != nil || o.MayForceDelete(grants) {
+		return err
+	}
+	c.needs = identity.OrganisationAdmin
+	u.entries = append(u.entries, c.entry(forbidden))
+	return problem.New(api.Forbidden, "only owners can delete a stack that is locked or has resources: allow-force-delete-workspaces is false").
+		WithHint("destroy its resources first, or ask an organisation owner")
 }
 
 // reach says for SQL which stacks of an organisation these grants let somebody see.

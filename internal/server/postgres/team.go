@@ -71,7 +71,7 @@ const sqlChangeTeam = `
 
 // ChangeTeam gives a team another name and other settings.
 func (u *Update) ChangeTeam(ctx context.Context, who identity.Principal, id, name string, settings json.RawMessage) error {
-	return u.changeTeam(ctx, who, "team:change", id, map[string]string{"now": name}, func(Team) error {
+	return u.changeTeam(ctx, who, "team:change", id, map[string]string{"now": name, "group": Team{Settings: settings}.Group()}, func(Team) error {
 		if err := identity.TeamName().Check(name); err != nil {
 			return err
 		}
@@ -145,7 +145,8 @@ func (u *Update) changeMemberships(ctx context.Context, who identity.Principal, 
 }
 
 const sqlPutInTeam = `
-	INSERT INTO team_memberships (organisation, team_id, membership) VALUES (@organisation, @team, @membership) ON CONFLICT DO NOTHING`
+	INSERT INTO team_memberships (organisation, team_id, membership) VALUES (@organisation, @team, @membership)
+	ON CONFLICT (team_id, membership) DO UPDATE SET from_group = false`
 
 func (u *Update) putInTeam(ctx context.Context, t Team, membership string) error {
 	_, err := u.tx.Exec(ctx, sqlPutInTeam, pgx.NamedArgs{"organisation": t.Organisation, "team": t.ID, "membership": membership})
@@ -219,15 +220,19 @@ func (v *View) Teams(ctx context.Context, who identity.Principal, organisation s
 	if err := v.permit(ctx, c); err != nil {
 		return nil, err
 	}
-	rows, err := v.tx.Query(ctx, sqlTeams, pgx.NamedArgs{"organisation": organisation})
-	if err != nil {
-		return nil, err
-	}
-	teams, err := pgx.CollectRows(rows, func(row pgx.CollectableRow) (Team, error) { return scanTeam(row) })
+	teams, err := v.collectTeams(ctx, sqlTeams, pgx.NamedArgs{"organisation": organisation})
 	if err != nil {
 		return nil, err
 	}
 	return v.whole(ctx, organisation, teams)
+}
+
+func (v *View) collectTeams(ctx context.Context, query string, args pgx.NamedArgs) ([]Team, error) {
+	rows, err := v.tx.Query(ctx, query, args)
+	if err != nil {
+		return nil, err
+	}
+	return pgx.CollectRows(rows, func(row pgx.CollectableRow) (Team, error) { return scanTeam(row) })
 }
 
 // whole adds to teams of one organisation who is in them and what they may in it.

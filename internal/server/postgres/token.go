@@ -20,6 +20,9 @@ type TokenRequest struct {
 	Expires     time.Time     // zero: it does not
 	Role        identity.Role // of an organisation's token, in all of it; a user's or a team's has those of its owner
 	Single      bool          // it has no name, and replaces the one of its team or organisation that has none either
+
+	// DefaultExpiry says that the user did not choose Expires, so the maximum lifetime may shorten it.
+	DefaultExpiry bool
 }
 
 // CreateToken makes a token and shows it, the one time that anybody can: only its
@@ -38,12 +41,18 @@ func (u *Update) CreateToken(ctx context.Context, who identity.Principal, r Toke
 	if r.Role != "" {
 		c.detail["role"] = string(r.Role)
 	}
-	if !made.Expires.IsZero() {
-		c.detail["expires"] = made.Expires.Format(time.RFC3339)
-	}
 	err = u.guardToken(ctx, c, made, func() error {
 		if err := u.checkRequest(r, made); err != nil {
 			return err
+		}
+		if err := u.refuseDisabled(ctx, who.ID); err != nil {
+			return err
+		}
+		if err := u.limitExpiry(ctx, r, &made); err != nil {
+			return err
+		}
+		if !made.Expires.IsZero() {
+			c.detail["expires"] = made.Expires.Format(time.RFC3339)
 		}
 		if err := u.mayGiveToken(ctx, who, r.Role, made); err != nil {
 			return err
@@ -237,7 +246,7 @@ const sqlTokenByID = `
 const sqlTokenByDigest = `
 	SELECT t.id, t.kind, coalesce(t.user_id, t.team_id, t.organisation), coalesce(t.organisation, ''), t.description,
 		t.created_at, t.expires_at, t.last_used_at, t.created_by, t.single, t.digest, coalesce(u.name, '')
-	FROM tokens t LEFT JOIN users u ON u.id = t.user_id WHERE t.digest = @digest`
+	FROM tokens t LEFT JOIN users u ON u.id = t.user_id WHERE t.digest = @digest AND u.disabled_at IS NULL`
 
 func (v *View) token(ctx context.Context, query string, args pgx.NamedArgs) (identity.Credential, error) {
 	return scanCredential(v.tx.QueryRow(ctx, query, args))

@@ -85,6 +85,7 @@ type User struct {
 	Email       string // which they have proved to be theirs; "" for none
 	Unconfirmed string // which they only say is theirs; nothing follows from it
 	SiteAdmin   bool
+	Disabled    bool
 }
 
 const sqlUser = `

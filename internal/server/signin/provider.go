@@ -59,7 +59,7 @@ func unavailable(cause error) *problem.Error {
 
 func (p *provider) oauth(known *oidc.Provider) oauth2.Config {
 	return oauth2.Config{ClientID: p.settings.Client, ClientSecret: p.settings.Secret, Endpoint: known.Endpoint(),
-		RedirectURL: p.settings.URL + "/oauth/callback", Scopes: []string{oidc.ScopeOpenID, "email"}}
+		RedirectURL: p.settings.URL + "/oauth/callback", Scopes: append([]string{oidc.ScopeOpenID, "email"}, p.settings.Scopes...)}
 }
 
 // A visit is one way to the provider and back. It is kept in a cookie of the browser
@@ -167,8 +167,7 @@ func (h *handler) arrive(r *http.Request) (l login, code, name string, err error
 	if err != nil {
 		return l, "", "", err
 	}
-	domains := h.provider.settings.Domains
-	who, err := h.control.SignIn(r.Context(), vouched, func(email string) bool { return inDomains(email, domains) })
+	who, err := h.control.SignIn(r.Context(), vouched, func(string) bool { return h.provider.settings.admits(vouched) })
 	if err != nil {
 		return l, "", "", err
 	}
@@ -204,20 +203,21 @@ func (p *provider) vouch(r *http.Request, v visit) (postgres.Vouched, error) {
 	if subtle.ConstantTimeCompare([]byte(token.Nonce), []byte(v.derive("nonce"))) != 1 {
 		return postgres.Vouched{}, problem.New(api.Invalid, "the identity provider's response does not match the sign-in request").WithHint("run tofu login again")
 	}
-	var claims struct {
-		Email    string `json:"email"`
-		Verified truth  `json:"email_verified"`
-	}
-	if err := token.Claims(&claims); err != nil {
+	var fromToken claims
+	if err := token.Claims(&fromToken); err != nil {
 		return postgres.Vouched{}, unavailable(err)
 	}
-	return postgres.Vouched{Issuer: token.Issuer, Subject: token.Subject, Email: claims.Email, Verified: bool(claims.Verified)}, nil
-}
-
-// A truth is true or "true", as some providers have it; everything else is not.
-type truth bool
-
-func (t *truth) UnmarshalJSON(text []byte) error {
-	*t = string(text) == "true" || string(text) == `"true"`
-	return nil
+	if known.UserInfoEndpoint() == "" {
+		return p.settings.identify(fromToken, nil)
+	}
+	return p.settings.identify(fromToken, func() (found claims, err error) {
+		info, err := known.UserInfo(ctx, oauth2.StaticTokenSource(answer))
+		if err == nil {
+			err = info.Claims(&found)
+		}
+		if err != nil {
+			return nil, unavailable(err)
+		}
+		return found, nil
+	})
 }

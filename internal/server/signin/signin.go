@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"net/url"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -33,6 +32,9 @@ type Settings struct {
 	Client  string
 	Secret  string
 	Domains []string // of the addresses that may become users without an invitation
+
+	Scopes      []string // requested in addition to openid and email
+	GroupsClaim string   // empty means "groups"
 }
 
 // A handler answers browsers, and the command lines that sent them.
@@ -187,11 +189,4 @@ func status(err error) int {
 		return http.StatusServiceUnavailable
 	}
 	return http.StatusInternalServerError
-}
-
-// inDomains reports whether an address is in one of these domains. Its last @ is the
-// one that counts.
-func inDomains(email string, domains []string) bool {
-	at := strings.LastIndexByte(email, '@')
-	return at > 0 && slices.ContainsFunc(domains, func(d string) bool { return strings.EqualFold(d, email[at+1:]) })
 }

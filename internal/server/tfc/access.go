@@ -1,6 +1,7 @@
 package tfc
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -41,6 +42,8 @@ func levelOf(levels []level, a postgres.Access) string {
 	switch {
 	case i >= 0:
 		return levels[i].name
+	case a.Role == identity.Reader:
+		return readLevel
 	case a.Role == identity.Owner:
 		return adminLevel
 	}
@@ -64,6 +67,20 @@ func grantAt(levels []level, name string, flags any, allowed []identity.Permissi
 	}
 	a.Role = levels[i].role
 	return a, nil
+}
+
+// warnWithheld warns about permissions that custom access requests and its role lacks.
+func (r *request) warnWithheld(requested []identity.Permission, role identity.Role) {
+	var withheld []string
+	for _, p := range requested {
+		if !slices.Contains(role.Permissions(), p) {
+			withheld = append(withheld, string(p))
+		}
+	}
+	if len(withheld) > 0 {
+		slices.Sort(withheld)
+		r.warn(fmt.Sprintf("custom access is rounded down to a role (%s) and does not grant %s", cmp.Or(role, "none"), strings.Join(withheld, ", ")))
+	}
 }
 
 func names(levels []level) string {
@@ -125,6 +142,14 @@ func workOf(level string) workFlags {
 		return workFlags{Runs: "apply", Variables: "write", StateVersions: "write", SentinelMocks: "read", RunTasks: true, PolicyOverrides: true}
 	}
 	return noWork()
+}
+
+// limitTo reports a reader's real access to state. Grants from before the state-reader
+// role asked for more, and must not get it from an update of another attribute.
+func (f *workFlags) limitTo(role identity.Role) {
+	if role == identity.Reader {
+		f.StateVersions = "read-outputs"
+	}
 }
 
 // The values of flags that are words, the least first.

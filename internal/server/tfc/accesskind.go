@@ -53,7 +53,7 @@ func (k accessKind[D, W, F]) doc(a postgres.Access) (*D, error) {
 
 // onto is the access that a team shall have in place of another. Flags that the
 // client does not name stay what they were.
-func (k accessKind[D, W, F]) onto(had postgres.Access, wish accessWish) (postgres.Access, error) {
+func (k accessKind[D, W, F]) onto(r *request, had postgres.Access, wish accessWish) (postgres.Access, error) {
 	level := levelOf(k.levels, had)
 	set(&level, wish.level)
 	flags, err := k.flags(had)
@@ -63,7 +63,17 @@ func (k accessKind[D, W, F]) onto(had postgres.Access, wish accessWish) (postgre
 	if err := errorsOf(wish.flags.refuseFlags(level, k.names), wish.flags.onto(&flags), k.check(flags)); err != nil {
 		return had, err
 	}
-	return grantAt(k.levels, level, flags, k.allow(flags), had.Holder, had.Scope)
+	if wish.level == nil && level != customLevel {
+		return had, nil
+	}
+	wanted, err := grantAt(k.levels, level, flags, k.allow(flags), had.Holder, had.Scope)
+	if level == customLevel {
+		r.warnWithheld(k.allow(flags), wanted.Role)
+	}
+	if had.Role == identity.Reader && wanted.Role == identity.StateReader {
+		r.warn("the team can now download state, including secrets")
+	}
+	return wanted, err
 }
 
 func (k accessKind[D, W, F]) list(r *request) (answer, error) {
@@ -96,7 +106,7 @@ func (k accessKind[D, W, F]) add(r *request) (answer, error) {
 			return err
 		}
 		nothing := postgres.Access{Level: customLevel, Holding: postgres.Holding{Holder: wish.team.ID, Grant: identity.Grant{Scope: at}}}
-		wanted, err := k.onto(nothing, wish)
+		wanted, err := k.onto(r, nothing, wish)
 		if err != nil {
 			return err
 		}
@@ -143,7 +153,7 @@ func (k accessKind[D, W, F]) update(r *request) (answer, error) {
 		if err != nil {
 			return err
 		}
-		wanted, err := k.onto(had, wish)
+		wanted, err := k.onto(r, had, wish)
 		if err != nil {
 			return err
 		}

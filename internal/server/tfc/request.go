@@ -67,6 +67,7 @@ func (r *request) decode(doc any) error {
 	if err != nil {
 		return err
 	}
+	r.warnDocument(typeOf(reflect.TypeOf(doc)), data)
 	return decode(data, doc)
 }
 
@@ -111,6 +112,7 @@ func (r *request) decodeChange(doc any) (change, error) {
 	if err := decode(data, doc); err != nil {
 		return change{}, err
 	}
+	r.warnDocument(typeOf(reflect.TypeOf(doc)), data)
 	var body struct {
 		Data struct {
 			Attributes    json.RawMessage

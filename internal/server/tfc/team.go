@@ -34,8 +34,7 @@ type teamDoc struct {
 	Memberships []*membershipDoc `jsonapi:"relation,organization-memberships"`
 }
 
-// teamSettings are what clients set about a team. Nothing acts on them
-// (docs/identity.md#terraform-cloud-team-access).
+// teamSettings are what clients set about a team. Only sso-team-id has an effect.
 type teamSettings struct {
 	Visibility   string  `json:"visibility"`
 	SSOTeam      *string `json:"sso-team-id"`
@@ -111,7 +110,7 @@ func teamFlagsOf(a postgres.Access) (teamFlags, error) {
 	case identity.Maintainer:
 		f.ManageWorkspaces, f.ManageProjects, f.ManagePolicyOverrides = true, true, true
 		fallthrough
-	case identity.Reader, identity.Planner, identity.Applier:
+	case identity.Reader, identity.StateReader, identity.Planner, identity.Applier:
 		f.ReadWorkspaces, f.ReadProjects = true, true
 	}
 	return f, nil
@@ -255,6 +254,7 @@ func (r *request) applyTeam(u *postgres.Update, t postgres.Team, c teamChange) (
 		if err != nil {
 			return nil, err
 		}
+		r.warnWithheld(wanted.Access.allow(), a.Role)
 		if _, err := u.PutAccess(r.Context(), r.who, a); err != nil {
 			return nil, err
 		}

@@ -19,7 +19,7 @@ func teamAccesses() []route {
 }
 
 // stackLevels are the levels of access to one workspace, as roles.
-var stackLevels = []level{{readLevel, identity.Reader}, {planLevel, identity.Planner}, {writeLevel, identity.Applier}, {adminLevel, identity.Maintainer}}
+var stackLevels = []level{{readLevel, identity.StateReader}, {planLevel, identity.Planner}, {writeLevel, identity.Applier}, {adminLevel, identity.Maintainer}}
 
 // A teamAccessDoc says what a team may at one workspace.
 type teamAccessDoc struct {
@@ -49,6 +49,7 @@ func stackFlagsOf(a postgres.Access) (stackFlags, error) {
 			return f, err
 		}
 	}
+	f.limitTo(a.Role)
 	return f, nil
 }
 

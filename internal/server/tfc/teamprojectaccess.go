@@ -21,7 +21,7 @@ func teamProjectAccesses() []route {
 // projectLevels are the levels of access to a project, as roles. To maintain one is
 // less than to administer it, and more than to write: there is no such role, so it
 // is the one below.
-var projectLevels = []level{{readLevel, identity.Reader}, {writeLevel, identity.Applier}, {maintainLevel, identity.Applier}, {adminLevel, identity.Maintainer}}
+var projectLevels = []level{{readLevel, identity.StateReader}, {writeLevel, identity.Applier}, {maintainLevel, identity.Applier}, {adminLevel, identity.Maintainer}}
 
 // A teamProjectAccessDoc says what a team may at a project and all workspaces of it.
 type teamProjectAccessDoc struct {
@@ -102,12 +102,15 @@ func customProjectOf(a postgres.Access) (customProject, error) {
 		f.Workspace.Create, f.Workspace.Locking, f.Workspace.Move, f.Workspace.Delete = true, true, true, true
 	case customLevel:
 		if len(a.Flags) > 0 {
-			return f, json.Unmarshal(a.Flags, &f)
+			if err := json.Unmarshal(a.Flags, &f); err != nil {
+				return f, err
+			}
 		}
 	}
 	if level == adminLevel {
 		f.Project.Settings, f.Project.Teams = "delete", "manage"
 	}
+	f.Workspace.limitTo(a.Role)
 	return f, nil
 }
 

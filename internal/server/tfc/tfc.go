@@ -44,6 +44,9 @@ func (h handler) ServeHTTP(w http.ResponseWriter, hr *http.Request) {
 	w.Header().Set("X-Terraform-Snapshot-Interval", snapshotSeconds)
 	r := &request{Request: hr, control: h.control}
 	a, err := h.answer(r)
+	if err == nil {
+		r.writeWarnings(w.Header())
+	}
 	if err == nil && a.stream != nil {
 		h.send(w, r, a.stream)
 		return
@@ -91,8 +94,9 @@ func bearer(r *http.Request) string {
 // A request is one that a client has sent, and who sent it.
 type request struct {
 	*http.Request
-	control *control.Control
-	who     identity.Principal
+	control  *control.Control
+	who      identity.Principal
+	warnings []string
 }
 
 // view reads, all of it at one moment.

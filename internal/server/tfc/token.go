@@ -129,7 +129,7 @@ func (r *request) tokenWish() (tokenWish, error) {
 
 // request is what is asked of the store.
 func (w tokenWish) request(owner string) postgres.TokenRequest {
-	asked := postgres.TokenRequest{Owner: owner, Expires: time.Now().UTC().AddDate(lifetime, 0, 0)}
+	asked := postgres.TokenRequest{Owner: owner, Expires: time.Now().UTC().AddDate(lifetime, 0, 0), DefaultExpiry: w.ExpiredAt == nil}
 	if w.ExpiredAt != nil {
 		asked.Expires = *w.ExpiredAt
 	}

@@ -1,0 +1,116 @@
+package postgres
+
+import (
+	"context"
+	"slices"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/problem"
+)
+
+const sqlUsers = `
+	SELECT id, name, coalesce(email, ''), site_admin, disabled_at IS NOT NULL FROM users`
+
+// Users lists all users of the server, for a site administrator.
+func (v *View) Users(ctx context.Context, who identity.Principal) ([]User, error) {
+	if err := v.permitSite(ctx, call{who: who, action: "site:read"}); err != nil {
+		return nil, err
+	}
+	rows, err := v.tx.Query(ctx, sqlUsers)
+	if err != nil {
+		return nil, err
+	}
+	return pgx.CollectRows(rows, func(row pgx.CollectableRow) (u User, err error) {
+		err = row.Scan(&u.ID, &u.Name, &u.Email, &u.SiteAdmin, &u.Disabled)
+		return u, err
+	})
+}
+
+const sqlTokensByCreator = `
+	SELECT id, kind, coalesce(user_id, team_id, organisation), coalesce(organisation, ''), description,
+		created_at, expires_at, last_used_at, created_by, single, digest
+	FROM tokens WHERE created_by = @creator ORDER BY created_at, id`
+
+// TokensCreatedBy lists the tokens that a user, team or organisation created. A site
+// administrator sees all of them; other callers see those that they could revoke.
+func (v *View) TokensCreatedBy(ctx context.Context, who identity.Principal, creator string) ([]identity.Credential, error) {
+	var siteAdmin bool
+	if err := v.tx.QueryRow(ctx, sqlSiteAdmin, pgx.NamedArgs{"id": who.ID}).Scan(&siteAdmin); err != nil {
+		return nil, err
+	}
+	grants, err := v.grantsOf(ctx, who)
+	if err != nil {
+		return nil, err
+	}
+	rows, err := v.tx.Query(ctx, sqlTokensByCreator, pgx.NamedArgs{"creator": creator})
+	if err != nil {
+		return nil, err
+	}
+	all, err := collectCredentials(rows)
+	return slices.DeleteFunc(all, func(t identity.Credential) bool {
+		return !siteAdmin && t.Owner != who.ID && !identity.Allowed(grants, identity.TokenAdmin, identity.Scope{Organisation: t.Organisation})
+	}), err
+}
+
+const sqlDisableUser = `
+	UPDATE users SET disabled_at = coalesce(disabled_at, @at), site_admin = false WHERE id = @id
+	RETURNING EXISTS (SELECT FROM installation WHERE administrator = @id)`
+
+const sqlRevokeUserTokens = `
+	DELETE FROM tokens WHERE user_id = @id OR (@created AND created_by = @id)
+	RETURNING id, kind, coalesce(user_id, team_id, organisation), coalesce(organisation, ''), description,
+		created_at, expires_at, last_used_at, created_by, single, digest`
+
+// DisableUser blocks a user's sign-in and revokes their tokens; with created, also the
+// tokens that they created for others. It returns the revoked tokens.
+func (u *Update) DisableUser(ctx context.Context, who identity.Principal, user string, created bool) (revoked []identity.Credential, err error) {
+	err = u.guardSite(ctx, call{who: who, action: "user:disable", object: user}, func() error {
+		args := pgx.NamedArgs{"id": user, "created": created, "at": u.at}
+		var builtIn bool
+		if err := u.tx.QueryRow(ctx, sqlDisableUser, args).Scan(&builtIn); err != nil {
+			return err
+		}
+		switch {
+		case user == who.ID:
+			return problem.New(api.Conflict, "cannot disable your own user").WithHint("ask another site administrator")
+		case builtIn:
+			return problem.New(api.Conflict, "cannot disable the built-in administrator, which is needed for recovery").
+				WithHint("replace its token with: assize server --new-admin-token")
+		}
+		rows, err := u.tx.Query(ctx, sqlRevokeUserTokens, args)
+		if err != nil {
+			return err
+		}
+		revoked, err = collectCredentials(rows)
+		for _, t := range revoked {
+			u.entries = append(u.entries, tokenCall(who, "token:revoke", t).entry(done))
+		}
+		return err
+	})
+	return revoked, err
+}
+
+const sqlEnableUser = `
+	UPDATE users SET disabled_at = NULL WHERE id = @id RETURNING id`
+
+// EnableUser lets a disabled user sign in again, with their previous roles.
+func (u *Update) EnableUser(ctx context.Context, who identity.Principal, user string) error {
+	return u.guardSite(ctx, call{who: who, action: "user:enable", object: user}, func() error {
+		return u.tx.QueryRow(ctx, sqlEnableUser, pgx.NamedArgs{"id": user}).Scan(&user)
+	})
+}
+
+const sqlUserDisabled = `
+	SELECT EXISTS (SELECT FROM users WHERE id = @id AND disabled_at IS NOT NULL)`
+
+// refuseDisabled returns an error if id is a disabled user.
+func (v *View) refuseDisabled(ctx context.Context, id string) error {
+	var disabled bool
+	if err := v.tx.QueryRow(ctx, sqlUserDisabled, pgx.NamedArgs{"id": id}).Scan(&disabled); err != nil || !disabled {
+		return err
+	}
+	return problem.New(api.Unauthenticated, "this user is disabled").WithHint("ask a site administrator to enable it")
+}
