@@ -37,12 +37,12 @@ func (c *Control) UploadConfiguration(ctx context.Context, id, secret string, ar
 	if err := gzipped(body); err != nil {
 		return err
 	}
-	name, size, err := c.artifacts.Add(ctx, configurationKind, version.Stack.ID, body)
+	name, size, err := c.addArtifact(ctx, configurationKind, version.Stack.ID, body)
 	if err != nil {
 		return err
 	}
-	kept := postgres.Archive{Digest: name.Digest, Size: size, Present: func(ctx context.Context) error { return c.still(ctx, name) }}
-	return c.Update(ctx, func(u *postgres.Update) error {
+	kept := postgres.Archive{Digest: name.Digest, Size: size}
+	return c.UpdateStack(ctx, version.Stack.ID, func(u *postgres.Update) error {
 		_, err := u.KeepConfiguration(ctx, who, id, kept)
 		return err
 	})

@@ -57,7 +57,7 @@ func (c *Control) Upload(ctx context.Context, who identity.Principal, kind postg
 		most = policyMax
 	}
 	tooLarge := problem.New(api.TooLarge, "upload exceeds %d bytes", most)
-	name, size, err := c.artifacts.Add(ctx, depositKind, id, &limit{from: body, left: most, over: tooLarge})
+	name, size, err := c.addArtifact(ctx, depositKind, id, &limit{from: body, left: most, over: tooLarge})
 	if err != nil {
 		return postgres.Deposit{}, err
 	}
@@ -66,7 +66,7 @@ func (c *Control) Upload(ctx context.Context, who identity.Principal, kind postg
 			return postgres.Deposit{}, err
 		}
 	}
-	kept := postgres.Archive{Digest: name.Digest, Size: size, Present: func(ctx context.Context) error { return c.still(ctx, name) }}
+	kept := postgres.Archive{Digest: name.Digest, Size: size}
 	var changed postgres.Deposit
 	err = c.Update(ctx, func(u *postgres.Update) (err error) {
 		changed, err = u.KeepUpload(ctx, who, kind, id, kept)

@@ -37,7 +37,7 @@ func (c *Control) ImportState(ctx context.Context, who identity.Principal, stack
 	if err != nil {
 		return v, err
 	}
-	err = c.Update(ctx, func(u *postgres.Update) (err error) {
+	err = c.UpdateStack(ctx, stack, func(u *postgres.Update) (err error) {
 		v, err = u.AdoptState(ctx, who, stack, im.Source, w, kept)
 		return err
 	})

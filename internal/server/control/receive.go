@@ -62,7 +62,7 @@ func (c *Control) receive(ctx context.Context, stack string, body io.Reader, mos
 		_, _ = io.Copy(io.Discard, read) // the writer must not wait for us
 		done <- skimmed{contents, err}
 	}()
-	name, size, err := c.artifacts.Add(ctx, stateKind, stack, io.TeeReader(&limit{from: body, left: most, over: TooLarge()}, io.MultiWriter(sum, write)))
+	name, size, err := c.addArtifact(ctx, stateKind, stack, io.TeeReader(&limit{from: body, left: most, over: TooLarge()}, io.MultiWriter(sum, write)))
 	write.Close()
 	s := <-done
 	if err != nil {

@@ -3,7 +3,6 @@ package control
 import (
 	"context"
 	"errors"
-	"time"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
@@ -25,7 +24,7 @@ type Rotated struct {
 // a body. It is the operator's, so nobody's permission is asked.
 func (c *Control) Rotate(ctx context.Context, progress func(looked, anew int)) (Rotated, error) {
 	var done Rotated
-	err := c.store.Sweeping(ctx, time.Now(), func(func(context.Context, string, string, string) (bool, error)) error {
+	err := c.store.Maintain(ctx, func(ctx context.Context, _ *postgres.Maintenance) error {
 		var errSecrets, errArtifacts error
 		done.Secrets, errSecrets = c.RotateSecrets(ctx)
 		done.Artifacts, errArtifacts = c.artifacts.Rotate(ctx, progress)

@@ -2,7 +2,6 @@ package postgres
 
 import (
 	"context"
-	"errors"
 	"iter"
 
 	"github.com/jackc/pgx/v5"
@@ -10,99 +9,56 @@ import (
 	"github.com/assize-iac/assize/internal/identity"
 )
 
-// errChainBusy is that of a try which somebody else's entry would make fail in the
-// end: it does not wait for that, and the next try has the lock before it begins.
-var errChainBusy = errors.New("the audit chain is locked by another transaction")
+// Entries about an organisation that never existed go to the server's chain.
+const sqlLockHead = `
+	SELECT pg_advisory_xact_lock(hashtextextended('assize append ' || coalesce((SELECT chain FROM audit_heads WHERE chain = @chain), ''), 0))`
 
-// A session that has the lock already gets it again. Where somebody else has it the row
-// is not waited for.
-const sqlHead = `
-	SELECT free, head.sequence, head.digest FROM pg_try_advisory_xact_lock(hashtextextended('assize audit ' || @chain, 0)) AS free
-	LEFT JOIN LATERAL (SELECT coalesce(sequence, 0) AS sequence, coalesce(digest, '') AS digest
-		FROM audit_heads WHERE chain = @chain AND free FOR UPDATE) AS head ON true`
-
+// The digest is computed here so that the append and the commit need one round trip. If the
+// head is missing, the insert fails on a NULL chain.
 const sqlAppend = `
-	WITH moved AS (UPDATE audit_heads SET sequence = @sequence, digest = @digest WHERE chain = @chain RETURNING chain)
+	WITH head AS (
+		SELECT chain, coalesce(sequence, 0) + 1 AS sequence, coalesce(digest, '') AS previous
+		FROM audit_heads WHERE chain IN (@chain, '') ORDER BY chain DESC LIMIT 1
+	), moved AS (
+		UPDATE audit_heads h SET sequence = head.sequence, digest = 'sha256:' || encode(sha256(
+			@before::bytea || convert_to(head.previous, 'UTF8') || @between::bytea || convert_to(head.sequence || '}', 'UTF8')), 'hex')
+		FROM head WHERE h.chain = head.chain RETURNING h.chain, h.sequence, head.previous, h.digest)
 	INSERT INTO audit_entries (chain, sequence, at, principal_kind, principal_id, principal_name, principal_organisation,
 		scope_organisation, scope_project, scope_stack, action, object, outcome, detail, previous, digest)
-	SELECT chain, @sequence, @at, @kind, @id, @name, @principal_organisation,
-		@organisation, @project, @stack, @action, @object, @outcome, @detail, @previous, @digest FROM moved`
+	SELECT chain, sequence, @at, @kind, @id, @name, @principal_organisation,
+		@organisation, @project, @stack, @action, @object, @outcome, @detail, previous, digest FROM (SELECT) AS one LEFT JOIN moved ON true`
 
-// head is where a chain ends, with the lock of the chain until the transaction
-// does. Each organisation has a chain of its own, for an export of it must verify
-// without the entries of others; what somebody asked of an organisation that
-// there is not is in the server's chain, "" (docs/database.md#audit-chains).
-func (u *Update) head(ctx context.Context, chain string) (string, *identity.Entry, error) {
-	if !identity.IsID(identity.OrganisationID, chain) {
-		chain = ""
-	}
-	if head := u.heads[chain]; head != nil {
-		return chain, head, nil
-	}
-	var b pgx.Batch
-	u.askHead(&b, chain)
-	if err := u.tx.ask(ctx, &b); err != nil {
-		return "", nil, err
-	}
-	if head := u.heads[chain]; head != nil {
-		return chain, head, nil
-	}
-	if chain == "" {
-		return "", nil, pgx.ErrNoRows
-	}
-	return u.head(ctx, "")
-}
-
-// askHead asks for the end of a chain with other things, so that head need not. There
-// is none afterwards if there is no such chain.
-func (u *Update) askHead(b *pgx.Batch, chain string) {
-	if u.heads[chain] != nil {
-		return
-	}
-	u.wants = append(u.wants, chain)
-	b.Queue(sqlHead, pgx.NamedArgs{"chain": chain}).QueryRow(func(row pgx.Row) error {
-		var free bool
-		var sequence *int64
-		var digest *string
-		if err := row.Scan(&free, &sequence, &digest); err != nil {
+// appendEntries queues the transaction's audit entries to be sent with its commit. Each
+// organisation has its own chain (docs/database.md#audit-chains).
+func (u *Update) appendEntries(ctx context.Context) error {
+	for _, e := range u.entries {
+		if err := u.lockOrganisation(ctx, e.Scope.Organisation); err != nil {
 			return err
 		}
-		if !free {
-			return errChainBusy
-		}
-		if sequence != nil {
-			u.heads[chain] = &identity.Entry{Sequence: *sequence, Digest: *digest}
-		}
-		return nil
-	})
-}
-
-// seal sends the entries of a transaction that were not sent yet, with the next question
-// or as the last thing before its commit.
-func (u *Update) seal(ctx context.Context) error {
-	for ; u.sealed < len(u.entries); u.sealed++ {
-		e := u.entries[u.sealed]
-		chain, head, err := u.head(ctx, e.Scope.Organisation)
+	}
+	for _, e := range u.entries {
+		e.At = u.at
+		template, err := e.Template()
 		if err != nil {
 			return err
 		}
-		e.At = u.at
-		*head = identity.Chain(*head, e)
-		u.tx.send(sqlAppend, entryArgs(chain, *head))
+		args := entryArgs(chainOf(e.Scope.Organisation), template)
+		u.tx.send(sqlLockHead, args)
+		u.tx.send(sqlAppend, args)
 	}
 	return nil
 }
 
-func entryArgs(chain string, e identity.Entry) pgx.NamedArgs {
+func entryArgs(chain string, e identity.Template) pgx.NamedArgs {
 	if e.Detail == nil {
 		e.Detail = map[string]string{} // the column is an object, also where there is nothing to say
 	}
 	return pgx.NamedArgs{
-		"chain": chain, "sequence": e.Sequence, "at": e.At,
+		"chain": chain, "at": e.At,
 		"kind": string(e.Principal.Kind), "id": e.Principal.ID, "name": e.Principal.Name, "principal_organisation": e.Principal.Organisation,
 		"organisation": e.Scope.Organisation, "project": e.Scope.Project, "stack": e.Scope.Stack,
 		"action": e.Action, "object": e.Object, "outcome": e.Outcome, "detail": e.Detail,
-		"previous": e.Previous, "digest": e.Digest,
+		"before": e.Before, "between": e.Between,
 	}
 }
 

@@ -123,16 +123,10 @@ func (c Configuration) uploadable(at time.Time) error {
 const sqlKeepConfiguration = `
 	UPDATE configurations SET status = 'uploaded', digest = @digest, size = @size, uploaded_at = @at WHERE id = @id`
 
-const sqlRefersToConfiguration = `
-	SELECT EXISTS (SELECT FROM configurations WHERE stack = @owner AND digest = @digest)`
-
 // An Archive is an artifact with the files of a configuration.
 type Archive struct {
 	Digest string
 	Size   int64 // bytes
-	// Present asks whether the artifact is there. It is called when nobody may
-	// remove it any more.
-	Present func(context.Context) error
 }
 
 // KeepConfiguration says which archive was uploaded.
@@ -145,12 +139,6 @@ func (u *Update) KeepConfiguration(ctx context.Context, who identity.Principal, 
 	c.Status, c.Digest, c.Size, c.Uploaded = ConfigurationUploaded, a.Digest, a.Size, u.at
 	err = u.guard(ctx, configurationCall(who, "configuration:upload", identity.ConfigurationWrite, c), func() error {
 		if err := before.uploadable(u.at); err != nil {
-			return err
-		}
-		if _, err := u.tx.Exec(ctx, sqlHoldArtifact, pgx.NamedArgs{"name": "configuration/" + c.Stack.ID + "/" + a.Digest}); err != nil {
-			return err
-		}
-		if err := a.Present(ctx); err != nil {
 			return err
 		}
 		_, err := u.tx.Exec(ctx, sqlKeepConfiguration, pgx.NamedArgs{"id": id, "digest": a.Digest, "size": a.Size, "at": u.at})

@@ -14,7 +14,7 @@ import (
 var aDigest = "sha256:" + strings.Repeat("0", 64)
 
 // anArchive is one that is there whenever somebody asks.
-var anArchive = postgres.Archive{Digest: aDigest, Size: 1, Present: func(context.Context) error { return nil }}
+var anArchive = postgres.Archive{Digest: aDigest, Size: 1}
 
 func (w world) configurationCalls(ctx context.Context, who identity.Principal) map[string]func(*postgres.Update) error {
 	return map[string]func(*postgres.Update) error{

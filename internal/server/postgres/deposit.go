@@ -134,9 +134,6 @@ func (u *Update) ChangeDeposit(ctx context.Context, who identity.Principal, kind
 const sqlKeepUpload = `
 	UPDATE deposits SET digest = @digest, size = @size, updated_at = @at WHERE id = @id`
 
-const sqlRefersToDeposit = `
-	SELECT EXISTS (SELECT FROM deposits WHERE id = @owner AND digest = @digest)`
-
 // KeepUpload says what was uploaded for a deposit, in place of what was before.
 func (u *Update) KeepUpload(ctx context.Context, who identity.Principal, kind DepositKind, id string, a Archive) (Deposit, error) {
 	d, at, err := u.deposit(ctx, kind, id)
@@ -147,12 +144,6 @@ func (u *Update) KeepUpload(ctx context.Context, who identity.Principal, kind De
 	c := depositCall(who, "upload", kind.change(), at, d)
 	c.detail["digest"] = a.Digest
 	err = u.guard(ctx, c, func() error {
-		if _, err := u.tx.Exec(ctx, sqlHoldArtifact, pgx.NamedArgs{"name": "deposit/" + id + "/" + a.Digest}); err != nil {
-			return err
-		}
-		if err := a.Present(ctx); err != nil {
-			return err
-		}
 		_, err := u.tx.Exec(ctx, sqlKeepUpload, pgx.NamedArgs{"id": id, "digest": a.Digest, "size": a.Size, "at": u.at})
 		return err
 	})

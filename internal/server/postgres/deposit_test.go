@@ -71,7 +71,7 @@ func (w world) depositCalls(ctx context.Context, who identity.Principal) map[str
 
 // someArchive is one that is there.
 func someArchive() postgres.Archive {
-	return postgres.Archive{Digest: "sha256:" + strings.Repeat("a", 64), Size: 7, Present: func(context.Context) error { return nil }}
+	return postgres.Archive{Digest: "sha256:" + strings.Repeat("a", 64), Size: 7}
 }
 
 // TestDeposit: every kind is kept, read, changed and deleted, and each change

@@ -9,7 +9,7 @@ import (
 
 // MigrateWith is Migrate with other migrations.
 func MigrateWith(ctx context.Context, url string, files fs.FS) error {
-	return migrateWith(ctx, url, files)
+	return migrateWith(ctx, url, files, 0, 0)
 }
 
 // Latest is the number of the last migration of this build.

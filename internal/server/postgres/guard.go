@@ -115,9 +115,8 @@ func (u *Update) guard(ctx context.Context, c call, do func() error) error {
 	if err := u.permit(ctx, c); err != nil {
 		return err
 	}
-	// The chain's lock comes before those of any rows, so that no transaction that
-	// has it waits for one that wants it; and a try that is bound to fail ends here.
-	if _, _, err := u.head(ctx, c.at.Organisation); err != nil {
+	// Taken before any row lock, and ends an attempt whose snapshot is already stale.
+	if err := u.lockOrganisation(ctx, c.at.Organisation); err != nil {
 		return err
 	}
 	return u.record(ctx, c, do)
@@ -155,7 +154,7 @@ func (u *Update) record(ctx context.Context, c call, do func() error) error {
 		return err
 	}
 	u.entries = append(u.entries, c.entry(done))
-	return u.seal(ctx)
+	return u.lockOrganisation(ctx, c.at.Organisation)
 }
 
 // forbidden are the entries that stay when the rest of a transaction does not.

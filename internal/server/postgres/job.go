@@ -10,21 +10,52 @@ import (
 	"github.com/riverqueue/river/riverdriver/riverpgxv5"
 )
 
-// client is one that inserts jobs, and does them when queues are given.
-func (s *Store) client(queues map[string]river.QueueConfig) (*river.Client[pgx.Tx], error) {
-	workers := river.NewWorkers()
-	river.AddWorker(workers, &expireWorker{store: s})
-	// River logs what fails; what it prints could quote a value, and its errors
-	// are with the jobs in the database anyway.
-	return river.NewClient(riverpgxv5.New(s.pool), &river.Config{
-		Queues: queues, Workers: workers, Logger: slog.New(slog.DiscardHandler),
+const (
+	jobWorkers = 8
+	jobTimeout = 4 * time.Minute
+	// jobRescue is when a running job counts as abandoned by a killed replica.
+	jobRescue = jobTimeout + time.Minute
+)
+
+// Handle registers the function that runs jobs of type T. Call it before [Store.Work].
+// A job is retried after an error or a crash, so do must be idempotent.
+func Handle[T river.JobArgs](s *Store, do func(context.Context, T) error) {
+	var args T
+	s.handlers.Store(args.Kind(), func(workers *river.Workers) {
+		river.AddWorker(workers, river.WorkFunc(func(ctx context.Context, job *river.Job[T]) error {
+			err := do(ctx, job.Args)
+			if err != nil {
+				s.log.Warn("job failed", "kind", job.Kind, "job", job.ID, "attempt", job.Attempt, "error", err)
+			}
+			return err
+		}))
 	})
+}
+
+// client returns a River client, which only inserts jobs unless queues are given.
+func (s *Store) client(queues map[string]river.QueueConfig, workers *river.Workers) (*river.Client[pgx.Tx], error) {
+	return river.NewClient(riverpgxv5.New(s.pool), &river.Config{
+		Queues: queues, Workers: workers, Logger: slog.New(warningsOnly{s.log.Handler()}),
+		JobTimeout: jobTimeout, RescueStuckJobsAfter: jobRescue,
+		PollOnly: s.pooled, FetchCooldown: 5 * time.Millisecond, FetchPollInterval: 500 * time.Millisecond,
+	})
+}
+
+// warningsOnly drops River's periodic statistics.
+type warningsOnly struct{ slog.Handler }
+
+func (h warningsOnly) Enabled(ctx context.Context, level slog.Level) bool {
+	return level >= slog.LevelWarn && h.Handler.Enabled(ctx, level)
 }
 
 // Work does the jobs that changes have left, until ctx ends; then it finishes
 // those that it has begun. Any number of processes may do this at once.
 func (s *Store) Work(ctx context.Context) error {
-	client, err := s.client(map[string]river.QueueConfig{river.QueueDefault: {MaxWorkers: 4}})
+	workers := river.NewWorkers()
+	for _, register := range s.handlers.Range {
+		register.(func(*river.Workers))(workers)
+	}
+	client, err := s.client(map[string]river.QueueConfig{river.QueueDefault: {MaxWorkers: jobWorkers}}, workers)
 	if err != nil {
 		return translate(err)
 	}
@@ -48,20 +79,14 @@ type expire struct {
 
 func (expire) Kind() string { return "token_expire" }
 
-type expireWorker struct {
-	river.WorkerDefaults[expire]
-	store *Store
-}
-
-func (w *expireWorker) Work(ctx context.Context, job *river.Job[expire]) error {
-	return w.store.Update(ctx, func(u *Update) error { return u.expireToken(ctx, job.Args.Token) })
-}
-
 // later inserts a job in the transaction of the change: it is there if the change
 // is, and only then (docs/database.md#transactions).
 func (u *Update) later(ctx context.Context, job river.JobArgs, at time.Time) error {
 	if err := u.tx.flush(ctx); err != nil {
 		return err
+	}
+	if !at.After(time.Now()) {
+		at = time.Time{} // a scheduled job would wait for River's next scheduler pass
 	}
 	_, err := u.jobs.InsertTx(ctx, u.tx.tx, job, &river.InsertOpts{ScheduledAt: at})
 	return err

@@ -1,24 +1,17 @@
 package postgres
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	"embed"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
-	"slices"
-	"strings"
+	"time"
 
-	"github.com/golang-migrate/migrate/v4"
-	"github.com/golang-migrate/migrate/v4/database"
-	migratepgx "github.com/golang-migrate/migrate/v4/database/pgx/v5"
-	"github.com/golang-migrate/migrate/v4/source/iofs"
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
-	"github.com/jackc/pgx/v5/stdlib"
 	"github.com/riverqueue/river/riverdriver/riverpgxv5"
 	"github.com/riverqueue/river/rivermigrate"
 
@@ -30,19 +23,23 @@ import (
 var migrations embed.FS
 
 const sqlLockSchema = `
-	SELECT pg_advisory_lock(hashtextextended('assize schema', 0))`
+	SELECT pg_try_advisory_xact_lock(hashtextextended('assize schema', 0))`
 
 // Migrate brings a database to the schema of this build, step by step and only
 // forward. Of several processes that do it at once one does, and the others wait
 // and find it done. A schema that is newer than this build is refused
 // (docs/database.md#migrations).
-func Migrate(ctx context.Context, url string) error { return migrateWith(ctx, url, migrations) }
+func Migrate(ctx context.Context, url string) error { return migrateTo(ctx, url, 0, 0) }
 
-// migrateWith is Migrate with these migrations.
-func migrateWith(ctx context.Context, url string, files fs.FS) error {
-	config, err := pgxpool.ParseConfig(url)
+// migrateTo stops at these versions of the schema and the job queue; 0 means the latest.
+func migrateTo(ctx context.Context, url string, schema uint, queue int) error {
+	return migrateWith(ctx, url, migrations, schema, queue)
+}
+
+func migrateWith(ctx context.Context, url string, files fs.FS, schema uint, queue int) error {
+	config, _, err := configure(ctx, url)
 	if err != nil {
-		return badURL()
+		return err
 	}
 	config.MaxConns = 4 // the lock needs one besides those that work, whatever the url says
 	pool, err := pgxpool.NewWithConfig(ctx, config)
@@ -50,103 +47,129 @@ func migrateWith(ctx context.Context, url string, files fs.FS) error {
 		return translate(err)
 	}
 	defer pool.Close()
-	// The lock of golang-migrate is that of one step. Ours is that of all: nobody
-	// else may mend what was left half done while it is being done.
-	lock, err := pool.Acquire(ctx)
+	lock, err := lockSchema(ctx, pool)
 	if err != nil {
 		return translate(err)
 	}
-	defer func() { _ = lock.Hijack().Close(context.WithoutCancel(ctx)) }() // gives back the lock
-	if _, err := lock.Exec(ctx, sqlLockSchema); err != nil {
-		return translate(err)
+	defer func() { _ = lock.Rollback(context.WithoutCancel(ctx)) }()
+	if err := checkSecondConnection(ctx, pool); err != nil {
+		return err
 	}
-	if err := steps(config.ConnConfig, files); err != nil {
+	if err := steps(ctx, pool, files, schema); err != nil {
 		return err
 	}
 	river, err := rivermigrate.New(riverpgxv5.New(pool), nil)
 	if err != nil {
 		return translate(err)
 	}
-	if _, err := river.Migrate(ctx, rivermigrate.DirectionUp, nil); err != nil {
+	if _, err := river.Migrate(ctx, rivermigrate.DirectionUp, &rivermigrate.MigrateOpts{TargetVersion: queue}); err != nil {
 		return failed("for the job queue", err)
 	}
 	return nil
 }
 
-// steps runs the migrations that are not in the database.
-func steps(config *pgx.ConnConfig, files fs.FS) error {
-	source, err := iofs.New(files, "migrations")
-	if err != nil {
-		return err
+const sqlNoIdleTimeout = `
+	SET LOCAL idle_in_transaction_session_timeout = 0`
+
+// lockSchema returns a transaction that holds the migration lock. It polls, because blocked
+// replicas could occupy all of a transaction pooler's connections.
+func lockSchema(ctx context.Context, pool *pgxpool.Pool) (pgx.Tx, error) {
+	for {
+		tx, err := pool.BeginTx(ctx, pgx.TxOptions{IsoLevel: pgx.ReadCommitted})
+		if err != nil {
+			return nil, err
+		}
+		var locked bool
+		if err = tx.QueryRow(ctx, sqlLockSchema).Scan(&locked); locked {
+			if _, err = tx.Exec(ctx, sqlNoIdleTimeout); err == nil {
+				return tx, nil
+			}
+		}
+		if err := cmp.Or(err, tx.Rollback(ctx), sleep(ctx, 100*time.Millisecond)); err != nil {
+			return nil, err
+		}
 	}
-	driver, err := migratepgx.WithInstance(stdlib.OpenDB(*config), &migratepgx.Config{})
-	if err != nil {
-		return translate(err)
+}
+
+// checkSecondConnection turns a hang behind an exhausted pooler into an error.
+func checkSecondConnection(ctx context.Context, pool *pgxpool.Pool) error {
+	limited, cancel := context.WithTimeout(ctx, pool.Config().ConnConfig.ConnectTimeout)
+	defer cancel()
+	err := pool.Ping(limited)
+	if err != nil && ctx.Err() == nil {
+		return caused(problem.New(api.Unavailable, "cannot open a second database connection, which migrations need").
+			WithHint("raise the pooler's pool size or the database's connection limit"), err)
 	}
-	m, err := migrate.NewWithInstance("iofs", source, "pgx5", whole{driver})
-	if err != nil {
-		return err
-	}
-	defer m.Close()
+	return translate(err)
+}
+
+const sqlCreateVersionTable = `
+	CREATE TABLE IF NOT EXISTS schema_migrations (version bigint NOT NULL PRIMARY KEY, dirty boolean NOT NULL)`
+
+// Also waits for a step that a killed replica's session is still committing.
+const sqlLockVersionTable = `
+	LOCK TABLE schema_migrations IN EXCLUSIVE MODE`
+
+const sqlClearVersion = `
+	DELETE FROM schema_migrations`
+
+const sqlSetVersion = `
+	INSERT INTO schema_migrations (version, dirty) VALUES (@version, false)`
+
+// steps applies the missing migrations, each in one transaction with its version number.
+func steps(ctx context.Context, pool *pgxpool.Pool, files fs.FS, target uint) error {
 	all, err := numbers(files)
 	if err != nil {
 		return err
 	}
-	latest := all[len(all)-1]
-	have, dirty, err := m.Version()
-	switch {
-	case errors.Is(err, migrate.ErrNilVersion):
-	case err != nil:
-		return translate(err)
-	case have > latest:
-		return newer(have, latest)
-	case dirty:
-		// Nothing of it was kept, see [whole]: as if it had not been begun.
-		if err := m.Force(before(have, all)); err != nil {
-			return translate(err)
-		}
+	entries, err := fs.ReadDir(files, "migrations")
+	if err != nil {
+		return err
 	}
-	if err := m.Up(); err != nil && !errors.Is(err, migrate.ErrNoChange) {
-		have, _, _ := m.Version() // of the migration that failed
-		return failed(fmt.Sprint(have), err)
+	have, err := schemaVersion(ctx, pool)
+	if err != nil {
+		return failed("check", err)
+	}
+	if latest := all[len(all)-1]; max(have, target) > latest {
+		return newer(max(have, target), latest)
+	}
+	for i, version := range all {
+		if version <= have || target != 0 && version > target {
+			continue
+		}
+		text, err := fs.ReadFile(files, "migrations/"+entries[i].Name())
+		if err != nil {
+			return err
+		}
+		if err := pgx.BeginFunc(ctx, pool, func(tx pgx.Tx) error { return applyMigration(ctx, tx, version, string(text)) }); err != nil {
+			return failed(fmt.Sprint(version), err)
+		}
 	}
 	return nil
 }
 
-// before is the migration that comes before this one.
-func before(have uint, all []uint) int {
-	i := slices.Index(all, have)
-	if i < 1 {
-		return database.NilVersion
+func applyMigration(ctx context.Context, tx pgx.Tx, version uint, text string) error {
+	for _, query := range []string{sqlCreateVersionTable, sqlLockVersionTable} {
+		if _, err := tx.Exec(ctx, query); err != nil {
+			return err
+		}
 	}
-	return int(all[i-1])
-}
-
-// whole runs a migration and says that it is done in one transaction, in which
-// Postgres takes all statements that come at once. What golang-migrate does by
-// itself says so afterwards: a process that is killed in between leaves a schema
-// of which nobody knows whether it is the old one or the new one. So a migration
-// cannot hold what Postgres does outside of a transaction only.
-type whole struct{ database.Driver }
-
-const markDone = "\n;\nUPDATE schema_migrations SET dirty = false;\n"
-
-func (w whole) Run(migration io.Reader) error {
-	text, err := io.ReadAll(migration)
-	if err != nil {
+	if have, err := schemaVersion(ctx, tx); err != nil || have >= version {
 		return err
 	}
-	return w.Driver.Run(io.MultiReader(bytes.NewReader(text), strings.NewReader(markDone)))
+	for _, query := range []string{text, sqlClearVersion} {
+		if _, err := tx.Exec(ctx, query); err != nil {
+			return err
+		}
+	}
+	_, err := tx.Exec(ctx, sqlSetVersion, pgx.NamedArgs{"version": version})
+	return err
 }
 
 // failed says what to do about a migration that did not run.
 func failed(which string, err error) error {
 	why := "the database could not be reached"
 	var refused *pgconn.PgError
-	var wrapped database.Error
-	if errors.As(err, &wrapped) {
-		err = wrapped.OrigErr
-	}
 	if errors.As(err, &refused) {
 		why = fmt.Sprintf("%s (SQLSTATE %s)", refused.Message, refused.Code)
 	}
@@ -185,8 +208,21 @@ func numbers(files fs.FS) ([]uint, error) {
 	return all, nil
 }
 
+// Earlier releases left a version marked dirty when its migration was rolled back.
 const sqlSchemaVersion = `
-	SELECT version, dirty FROM schema_migrations`
+	SELECT version - dirty::int FROM schema_migrations`
+
+// schemaVersion returns the last applied migration, or 0 for an empty database.
+func schemaVersion(ctx context.Context, db interface {
+	QueryRow(context.Context, string, ...any) pgx.Row
+}) (version uint, err error) {
+	err = db.QueryRow(ctx, sqlSchemaVersion).Scan(&version)
+	var refused *pgconn.PgError
+	if errors.Is(err, pgx.ErrNoRows) || errors.As(err, &refused) && refused.Code == codeUndefinedTable {
+		return 0, nil
+	}
+	return version, err
+}
 
 // current refuses a database whose schema is not the one of this build.
 func current(ctx context.Context, pool *pgxpool.Pool) error {
@@ -194,20 +230,14 @@ func current(ctx context.Context, pool *pgxpool.Pool) error {
 	if err != nil {
 		return err
 	}
-	var have uint
-	var dirty bool
-	err = pool.QueryRow(ctx, sqlSchemaVersion).Scan(&have, &dirty)
-	var refused *pgconn.PgError
-	switch {
-	case errors.Is(err, pgx.ErrNoRows), errors.As(err, &refused) && refused.Code == codeUndefinedTable:
-		have = 0
-	case err != nil:
+	have, err := schemaVersion(ctx, pool)
+	if err != nil {
 		return translate(err)
 	}
 	if have > latest {
 		return newer(have, latest)
 	}
-	if have < latest || dirty {
+	if have < latest {
 		return problem.New(api.Conflict, "the database has schema %d, and this version of Assize needs %d", have, latest).
 			WithHint("migrate the database first")
 	}

@@ -89,20 +89,21 @@ func TestFailedMigration(t *testing.T) {
 	}
 }
 
-// TestKilledAfterMigration: a migration says itself that it is done. If that came
-// later, a process that is killed in between would leave a schema that is new and
-// said to be broken.
-func TestKilledAfterMigration(t *testing.T) {
+// TestDirtyVersion resumes a migration that an earlier release began and rolled back.
+func TestDirtyVersion(t *testing.T) {
 	t.Parallel()
 	url := postgrestest.Empty(t)
-	files := fstest.MapFS{"migrations/000001_one.up.sql": {Data: []byte(
-		"CREATE FUNCTION done() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN CREATE TABLE IF NOT EXISTS seen AS SELECT OLD.dirty AS before, NEW.dirty AS after; RETURN NEW; END $$;\n" +
-			"CREATE TRIGGER done BEFORE UPDATE ON schema_migrations FOR EACH ROW EXECUTE FUNCTION done()")}}
+	conn := connect(t, url)
+	execute(t, conn, "CREATE TABLE one (); CREATE TABLE schema_migrations AS SELECT 2::bigint AS version, true AS dirty")
+	files := fstest.MapFS{
+		"migrations/000001_one.up.sql": {Data: []byte("CREATE TABLE one ()")},
+		"migrations/000002_two.up.sql": {Data: []byte("CREATE TABLE two AS SELECT 1 AS n")},
+	}
 	if err := postgres.MigrateWith(t.Context(), url, files); err != nil {
 		t.Fatal(err)
 	}
-	if n := count(t, connect(t, url), "SELECT count(*) FROM seen WHERE before AND NOT after"); n != 1 {
-		t.Error("the migration did not say in its own transaction that it was done")
+	if n := count(t, conn, "SELECT count(*) FROM two, schema_migrations m WHERE version = 2 AND NOT dirty AND two.xmin = m.xmin"); n != 1 {
+		t.Error("the migration and its version were not committed together")
 	}
 }
 

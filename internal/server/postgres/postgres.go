@@ -7,6 +7,7 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"log/slog"
 	"strings"
 	"sync"
 	"time"
@@ -23,32 +24,22 @@ import (
 
 // A Store is one database, which any number of processes may use at once.
 type Store struct {
-	pool  *pgxpool.Pool
-	jobs  *river.Client[pgx.Tx] // inserts only
-	turns turns
-	room  sync.RWMutex // held for writing by who needs all of it: see update
+	pool      *pgxpool.Pool
+	pooled    bool // behind a pooler such as PgBouncer, so session state is unavailable
+	log       *slog.Logger
+	jobs      *river.Client[pgx.Tx] // inserts only
+	handlers  sync.Map              // job kind to func(*river.Workers)
+	queues    waitQueues
+	listeners listeners
 }
 
-// Open connects to a database whose schema is the one that this build knows:
-// [Migrate] sees to that. The url is one of Postgres, or its keywords and values.
-// It must lead to Postgres itself or to a pooler that gives a whole session,
-// because locks and notifications belong to one.
+// Open connects to a database that [Migrate] has brought to this build's schema. The url
+// is a Postgres URL or keyword string, and may lead to a session or transaction pooler.
 func Open(ctx context.Context, url string) (*Store, error) {
-	config, err := pgxpool.ParseConfig(url)
+	config, pooled, err := configure(ctx, url)
 	if err != nil {
-		return nil, badURL()
+		return nil, err
 	}
-	config.ConnConfig.RuntimeParams["application_name"] = "assize"
-	config.ConnConfig.RuntimeParams["timezone"] = "UTC"
-	// A transaction of a process that hangs would keep its locks for ever.
-	config.ConnConfig.RuntimeParams["idle_in_transaction_session_timeout"] = "60000"
-	// These are for what changes something, which finds it by its key: to plan it anew each
-	// time would take longer than to do it, and who reads a small table as a whole is in the
-	// way of every change of it, also in other organisations (docs/database.md#transactions).
-	config.ConnConfig.RuntimeParams["plan_cache_mode"] = "force_generic_plan"
-	config.ConnConfig.RuntimeParams["enable_seqscan"] = "off"
-	// A statement that must read a whole table nevertheless is not worth a compiler.
-	config.ConnConfig.RuntimeParams["jit"] = "off"
 	pool, err := pgxpool.NewWithConfig(ctx, config)
 	if err != nil {
 		return nil, translate(err)
@@ -57,16 +48,26 @@ func Open(ctx context.Context, url string) (*Store, error) {
 		pool.Close()
 		return nil, err
 	}
-	s := &Store{pool: pool}
-	if s.jobs, err = s.client(nil); err != nil {
+	s := &Store{pool: pool, pooled: pooled, log: slog.New(slog.DiscardHandler)}
+	s.queues.byKey, s.listeners.byTopic = map[string]*waitQueue{}, map[string]map[chan struct{}]bool{}
+	if s.jobs, err = s.client(nil, nil); err != nil {
 		pool.Close()
 		return nil, err
 	}
+	Handle(s, func(ctx context.Context, job expire) error {
+		return s.Update(ctx, func(u *Update) error { return u.expireToken(ctx, job.Token) })
+	})
 	return s, nil
 }
 
+// SetLogger sets the log for job and notification failures. Call it before using the store.
+func (s *Store) SetLogger(log *slog.Logger) { s.log = log }
+
 // Close waits for running transactions and closes all connections.
-func (s *Store) Close() { s.pool.Close() }
+func (s *Store) Close() {
+	s.listeners.close()
+	s.pool.Close()
+}
 
 // badURL does not say what is wrong: a parser's error quotes the password.
 func badURL() error {
@@ -86,7 +87,7 @@ func translate(err error) error {
 		return err
 	case errors.Is(err, pgx.ErrNoRows):
 		return caused(notFound(), err)
-	case errors.Is(err, errChainBusy):
+	case errors.Is(err, errOrganisationBusy):
 		return crowded(err)
 	case errors.As(err, &connect):
 		return unreachable(err)

@@ -52,7 +52,7 @@ const sqlDropQuarantined = `
 
 // Quarantine keeps bytes that were refused. The same ones of the same writer are
 // kept once, so that nobody drives out the rest by trying again.
-func (u *Update) Quarantine(ctx context.Context, who identity.Principal, q Quarantined, present func(context.Context) error) (Quarantined, error) {
+func (u *Update) Quarantine(ctx context.Context, who identity.Principal, q Quarantined) (Quarantined, error) {
 	s, err := u.stack(ctx, q.Stack)
 	if err != nil {
 		return Quarantined{}, err
@@ -63,11 +63,6 @@ func (u *Update) Quarantine(ctx context.Context, who identity.Principal, q Quara
 	c := stackCall(who, "state:quarantine", identity.StateWrite, s)
 	c.detail["artifact"], c.detail["reason"], c.detail["quarantine"] = q.Artifact, string(q.Reason), q.ID
 	err = u.guard(ctx, c, func() error {
-		held := Kept{Artifact: q.Artifact, Present: present}
-		u.hold(q.Stack, held)
-		if err := u.present(ctx, held); err != nil {
-			return err
-		}
 		rows, err := u.tx.Query(ctx, sqlSameQuarantined, args)
 		if err != nil {
 			return err

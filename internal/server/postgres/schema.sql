@@ -44,6 +44,45 @@ TABLE agent_tokens
   CONSTRAINT agent_tokens_pkey PRIMARY KEY (id)
   CONSTRAINT agent_tokens_pool FOREIGN KEY (organisation, pool) REFERENCES agent_pools(organisation, id) ON DELETE CASCADE
   CREATE INDEX agent_tokens_by_pool ON public.agent_tokens USING btree (pool)
+TABLE artifact_deletions
+  kind text NOT NULL
+  owner text NOT NULL
+  digest text NOT NULL
+  holder text
+  marked_at timestamp with time zone NOT NULL
+  CONSTRAINT artifact_deletions_pkey PRIMARY KEY (kind, owner, digest)
+TABLE artifact_references
+  holder text NOT NULL
+  kind text NOT NULL
+  owner text NOT NULL
+  digest text NOT NULL
+  stack text GENERATED 
+CASE
+    WHEN starts_with(owner, 'stk_'::text) THEN owner
+    ELSE NULL::text
+END
+  organisation text GENERATED 
+CASE
+    WHEN starts_with(owner, 'org_'::text) THEN owner
+    ELSE NULL::text
+END
+  CONSTRAINT artifact_references_digest_check CHECK ((digest ~ '^sha256:[0-9a-f]{64}$'::text))
+  CONSTRAINT artifact_references_holder_check CHECK ((holder <> ''::text))
+  CONSTRAINT artifact_references_kind_check CHECK ((kind ~ '^[a-z][a-z0-9_]{0,31}$'::text))
+  CONSTRAINT artifact_references_organisation_fkey FOREIGN KEY (organisation) REFERENCES organisations(id) ON DELETE CASCADE
+  CONSTRAINT artifact_references_owner_check CHECK ((owner ~ '^(stk|org)_'::text))
+  CONSTRAINT artifact_references_pkey PRIMARY KEY (holder, kind, owner, digest)
+  CONSTRAINT artifact_references_stack_fkey FOREIGN KEY (stack) REFERENCES stacks(id) ON DELETE CASCADE
+  CREATE INDEX artifact_references_artifact ON public.artifact_references USING btree (owner, kind, digest)
+  CREATE INDEX artifact_references_organisation ON public.artifact_references USING btree (organisation) WHERE (organisation IS NOT NULL)
+  CREATE INDEX artifact_references_stack ON public.artifact_references USING btree (stack) WHERE (stack IS NOT NULL)
+  CREATE TRIGGER artifact_release AFTER DELETE ON public.artifact_references FOR EACH ROW EXECUTE FUNCTION artifact_release()
+TABLE artifact_releases
+  id bigint NOT NULL
+  kind text NOT NULL
+  owner text NOT NULL
+  digest text NOT NULL
+  CONSTRAINT artifact_releases_pkey PRIMARY KEY (id)
 TABLE audit_entries
   chain text NOT NULL
   sequence bigint NOT NULL
@@ -237,6 +276,12 @@ TABLE login_codes
   CONSTRAINT login_codes_user_id_fkey FOREIGN KEY (user_id) REFERENCES users(id) ON DELETE CASCADE
   CREATE INDEX login_codes_expires ON public.login_codes USING btree (expires_at)
   CREATE INDEX login_codes_user ON public.login_codes USING btree (user_id)
+TABLE maintenance_lease
+  single boolean NOT NULL DEFAULT true
+  holder text NOT NULL
+  expires_at timestamp with time zone NOT NULL
+  CONSTRAINT maintenance_lease_pkey PRIMARY KEY (single)
+  CONSTRAINT maintenance_lease_single_check CHECK (single)
 TABLE memberships
   id text NOT NULL
   organisation text NOT NULL
@@ -627,6 +672,15 @@ TABLE variables
   CONSTRAINT variables_version_check CHECK ((version >= 1))
   CREATE INDEX variables_by_either ON public.variables USING btree (COALESCE(stack, variable_set), created_at, id)
   CREATE INDEX variables_by_set ON public.variables USING btree (variable_set)
+CREATE OR REPLACE FUNCTION public.artifact_release()
+ RETURNS trigger
+ LANGUAGE plpgsql
+AS $function$
+BEGIN
+	INSERT INTO artifact_releases (kind, owner, digest) VALUES (OLD.kind, OLD.owner, OLD.digest);
+	RETURN NULL;
+END $function$
+
 CREATE OR REPLACE FUNCTION public.audit_append_only()
  RETURNS trigger
  LANGUAGE plpgsql

@@ -44,10 +44,6 @@ type Kept struct {
 	Format    int
 	Tool      string // version of the tool that wrote them
 	Encrypted bool
-
-	// Present asks whether the artifacts are there. It is called when nobody may
-	// remove them any more (docs/artifacts.md#garbage-collection).
-	Present func(context.Context) error `json:"-"`
 }
 
 func (v StateVersion) head() *state.Head {

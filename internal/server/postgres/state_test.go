@@ -46,13 +46,13 @@ func (w world) stateCalls(ctx context.Context, who identity.Principal) map[strin
 		"SetStateJSON": func(u *postgres.Update) error {
 			return u.SetStateJSON(ctx, who, w.version, postgres.Kept{JSON: kept.Artifact})
 		},
-		"RollbackState": func(u *postgres.Update) error { _, err := u.RollbackState(ctx, who, w.version, "", nil); return err },
+		"RollbackState": func(u *postgres.Update) error { _, err := u.RollbackState(ctx, who, w.version, ""); return err },
 		"ImportState": func(u *postgres.Update) error {
 			_, err := u.ImportState(ctx, who, w.refused, "", state.Write{MD5: strings.Repeat("7", 32)}, kept)
 			return err
 		},
 		"Quarantine": func(u *postgres.Update) error {
-			_, err := u.Quarantine(ctx, who, postgres.Quarantined{Stack: w.stack.ID, Artifact: kept.Artifact, Reason: state.Hash}, nil)
+			_, err := u.Quarantine(ctx, who, postgres.Quarantined{Stack: w.stack.ID, Artifact: kept.Artifact, Reason: state.Hash})
 			return err
 		},
 		"UnlockStack": func(u *postgres.Update) error { return u.UnlockStack(ctx, who, w.stack.ID, "") },
@@ -85,7 +85,7 @@ func (w *world) written(ctx context.Context, u *postgres.Update) error {
 			return err
 		}
 	}
-	q, err := u.Quarantine(ctx, w.owner, postgres.Quarantined{Stack: w.stack.ID, Artifact: kept.Artifact, Reason: state.Hash}, nil)
+	q, err := u.Quarantine(ctx, w.owner, postgres.Quarantined{Stack: w.stack.ID, Artifact: kept.Artifact, Reason: state.Hash})
 	w.refused = q.ID
 	if err != nil {
 		return err
@@ -140,7 +140,7 @@ func TestQuarantineIsBounded(t *testing.T) {
 	refuse := func(i int, size int64) {
 		t.Helper()
 		update(t, store, func(u *postgres.Update) error {
-			_, err := u.Quarantine(t.Context(), w.owner, postgres.Quarantined{Stack: w.stack.ID, Artifact: fmt.Sprintf("sha256:%064d", i), Size: size, Reason: state.Serial}, nil)
+			_, err := u.Quarantine(t.Context(), w.owner, postgres.Quarantined{Stack: w.stack.ID, Artifact: fmt.Sprintf("sha256:%064d", i), Size: size, Reason: state.Serial})
 			return err
 		})
 	}

@@ -2,7 +2,6 @@ package postgres
 
 import (
 	"context"
-	"errors"
 	"strconv"
 	"time"
 
@@ -16,14 +15,14 @@ import (
 
 // RollbackState makes an earlier version the current one again: a new version with
 // the same bytes, serial and lineage, for tools compare with those in the bytes
-// (docs/state.md#versions). Present asks whether the bytes are there.
-func (u *Update) RollbackState(ctx context.Context, who identity.Principal, id, key string, present func(context.Context) error) (StateVersion, error) {
+// (docs/state.md#versions).
+func (u *Update) RollbackState(ctx context.Context, who identity.Principal, id, key string) (StateVersion, error) {
 	old, s, err := u.state(ctx, id)
 	if err != nil {
 		return StateVersion{}, err
 	}
 	v := old
-	v.CopyOf, v.Present = old.ID, present
+	v.CopyOf = old.ID
 	c := stateCall(who, "state:rollback", identity.StateRecover, s, id)
 	return u.guardRecovery(ctx, c, key, v, func() error {
 		if old.Status != state.Finalized {
@@ -54,7 +53,6 @@ func (u *Update) ImportState(ctx context.Context, who identity.Principal, quaran
 // guardRecovery makes v the current version, whether or not it fits: that is what c is
 // permitted for. It needs one's own lock, like every write, with the key of it.
 func (u *Update) guardRecovery(ctx context.Context, c call, key string, v StateVersion, check func() error) (StateVersion, error) {
-	u.hold(v.Stack, v.Kept)
 	d, err := u.desk(ctx, c.who, v.Stack)
 	if err != nil {
 		return StateVersion{}, err
@@ -72,7 +70,8 @@ func (u *Update) guardRecovery(ctx context.Context, c call, key string, v StateV
 		w := state.Write{Serial: v.Serial, Lineage: v.Lineage, MD5: v.MD5}
 		v.Lineage = w.Next(d.head())
 		v.Lock, v.Forced = d.lock.ID, w.Over(d.head())
-		return u.insertState(ctx, d, &v, nil)
+		u.insertState(d, &v, nil)
+		return nil
 	})
 	return v, err
 }
@@ -130,75 +129,3 @@ func (u *Update) Exhume(ctx context.Context, who identity.Principal, stack strin
 		object: stack, detail: map[string]string{"name": g.Name, "artifact": g.Artifact}}
 	return g, u.guard(ctx, c, func() error { return nil })
 }
-
-const sqlTrySweep = `
-	SELECT pg_try_advisory_lock(hashtextextended('assize sweep', 0))`
-
-const sqlLockArtifact = `
-	SELECT pg_advisory_lock(hashtextextended('assize artifact ' || @name, 0))`
-
-const sqlUnlockArtifact = `
-	SELECT pg_advisory_unlock(hashtextextended('assize artifact ' || @name, 0))`
-
-// ErrSweeping says that another process sweeps already.
-var ErrSweeping = errors.New("another process is sweeping artifacts")
-
-// Sweeping runs fn, which removes artifacts, with a function that says whether one
-// is referred to. From a no until the next question nobody can begin to refer to
-// that one (docs/artifacts.md#garbage-collection). What stacks had that were deleted since
-// the moment counts as referred to. Its error is [ErrSweeping] when somebody else
-// does this.
-func (s *Store) Sweeping(ctx context.Context, since time.Time, fn func(referenced func(ctx context.Context, kind, owner, digest string) (bool, error)) error) error {
-	conn, err := s.pool.Acquire(ctx)
-	if err != nil {
-		return unreachable(err)
-	}
-	defer conn.Release()
-	var mine bool
-	if err := conn.QueryRow(ctx, sqlTrySweep).Scan(&mine); err != nil {
-		return translate(err)
-	}
-	if !mine {
-		return ErrSweeping
-	}
-	defer unlock(ctx, conn)
-	last := ""
-	return translate(fn(func(ctx context.Context, kind, owner, digest string) (bool, error) {
-		query, known := references()[kind]
-		if !known {
-			return true, nil // somebody else's, of a kind that nobody has told us of
-		}
-		if last != "" {
-			if _, err := conn.Exec(ctx, sqlUnlockArtifact, pgx.NamedArgs{"name": last}); err != nil {
-				return true, translate(err)
-			}
-		}
-		last = kind + "/" + owner + "/" + digest
-		if _, err := conn.Exec(ctx, sqlLockArtifact, pgx.NamedArgs{"name": last}); err != nil {
-			return true, translate(err)
-		}
-		var yes bool
-		err := conn.QueryRow(ctx, query, pgx.NamedArgs{"owner": owner, "digest": digest, "since": since}).Scan(&yes)
-		return yes || err != nil, translate(err)
-	}))
-}
-
-// references are the questions whether something refers to an artifact, by kind.
-// Artifacts of other kinds are never removed.
-func references() map[string]string {
-	return map[string]string{"state": sqlRefersToState, "details": sqlRefersToDetails, "json": sqlRefersToJSON, "configuration": sqlRefersToConfiguration,
-		"deposit": sqlRefersToDeposit}
-}
-
-const sqlRefersToState = `
-	SELECT EXISTS (SELECT FROM state_versions WHERE stack = @owner AND artifact = @digest)
-		OR EXISTS (SELECT FROM state_quarantine WHERE stack = @owner AND artifact = @digest)
-		OR EXISTS (SELECT FROM state_graves WHERE stack = @owner AND deleted_at > @since)`
-
-const sqlRefersToDetails = `
-	SELECT EXISTS (SELECT FROM state_versions WHERE stack = @owner AND details = @digest AND status <> 'discarded')
-		OR EXISTS (SELECT FROM state_graves WHERE stack = @owner AND deleted_at > @since)`
-
-const sqlRefersToJSON = `
-	SELECT EXISTS (SELECT FROM state_versions WHERE stack = @owner AND json = @digest AND status <> 'discarded')
-		OR EXISTS (SELECT FROM state_graves WHERE stack = @owner AND deleted_at > @since)`

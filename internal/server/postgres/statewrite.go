@@ -28,9 +28,6 @@ const sqlPendingSince = `
 // will want to know.
 func (u *Update) desk(ctx context.Context, who identity.Principal, stack string, more ...func(*pgx.Batch)) (d desk, err error) {
 	var b pgx.Batch
-	for _, chain := range u.likely {
-		u.askHead(&b, chain)
-	}
 	for _, ask := range more {
 		ask(&b)
 	}
@@ -87,9 +84,6 @@ func (v *View) MayWriteState(ctx context.Context, who identity.Principal, stack 
 // WriteState begins a version, or makes it when its bytes are here already. What
 // is there already is answered as it is (docs/state.md#writes).
 func (u *Update) WriteState(ctx context.Context, who identity.Principal, stack string, n NewState) (StateVersion, error) {
-	if n.Kept != nil {
-		u.hold(stack, *n.Kept)
-	}
 	d, err := u.desk(ctx, who, stack)
 	if err != nil {
 		return StateVersion{}, err
@@ -125,7 +119,8 @@ func (u *Update) WriteState(ctx context.Context, who identity.Principal, stack s
 		if n.Kept != nil {
 			v.Kept = *n.Kept
 		}
-		return u.insertState(ctx, d, &v, n.Uploads)
+		u.insertState(d, &v, n.Uploads)
+		return nil
 	})
 	return v, err
 }
@@ -153,12 +148,7 @@ const sqlInsertState = `
 
 // insertState takes the place of the version that was begun before, and is whole
 // at once when it has bytes.
-func (u *Update) insertState(ctx context.Context, d desk, v *StateVersion, uploads []Upload) error {
-	if v.Artifact != "" {
-		if err := u.present(ctx, v.Kept); err != nil {
-			return err
-		}
-	}
+func (u *Update) insertState(d desk, v *StateVersion, uploads []Upload) {
 	u.discardPending(d)
 	u.tx.send(sqlInsertState, pgx.NamedArgs{"id": v.ID, "stack": v.Stack, "serial": v.Serial, "lineage": v.Lineage,
 		"md5": v.MD5, "forced": string(v.Forced), "intermediate": v.Intermediate, "copy_of": v.CopyOf, "lock": v.Lock, "at": v.Created,
@@ -170,7 +160,6 @@ func (u *Update) insertState(ctx context.Context, d desk, v *StateVersion, uploa
 		u.allowUploads(v.Stack, v.ID, uploads)
 		u.tx.send(sqlSafeLater, nil)
 	}
-	return nil
 }
 
 const sqlInsertUploads = `
@@ -207,7 +196,7 @@ const sqlFinalize = `
 		outputs = @outputs, resources = @resources, format = @format, tool = @tool, encrypted = @encrypted
 	WHERE id = @id`
 
-// finalize makes a version the current one, whose artifacts are held and present. That
+// finalize makes a version the current one. That
 // it follows the one before it the table says too.
 func (u *Update) finalize(d desk, v *StateVersion) {
 	v.Status, v.Finalized, v.Sequence = state.Finalized, u.at, 1
@@ -225,7 +214,6 @@ func (u *Update) finalize(d desk, v *StateVersion) {
 // FinalizeState gives a version of a stack its bytes. Those of a version that has them
 // already are the same, for their md5 is; one that was given up gets none.
 func (u *Update) FinalizeState(ctx context.Context, who identity.Principal, stack, id string, k Kept) (StateVersion, error) {
-	u.hold(stack, k)
 	var v StateVersion
 	d, err := u.desk(ctx, who, stack, func(b *pgx.Batch) {
 		b.Queue(sqlState, pgx.NamedArgs{"id": id}).QueryRow(func(row pgx.Row) (err error) {
@@ -251,9 +239,6 @@ func (u *Update) FinalizeState(ctx context.Context, who identity.Principal, stac
 		if k.JSON == "" && !k.Encrypted {
 			k.JSON = v.JSON
 		}
-		if err := u.present(ctx, k); err != nil {
-			return err
-		}
 		v.Kept = k
 		u.finalize(d, &v)
 		return nil
@@ -272,10 +257,6 @@ func (u *Update) SetStateJSON(ctx context.Context, who identity.Principal, id st
 		return err
 	}
 	return u.guard(ctx, stateCall(who, "state:describe", identity.StateWrite, s, id), func() error {
-		u.hold(s.ID, k)
-		if err := u.present(ctx, k); err != nil {
-			return err
-		}
 		_, err := u.tx.Exec(ctx, sqlSetStateJSON, pgx.NamedArgs{"id": id, "json": k.JSON})
 		return err
 	})
@@ -311,27 +292,4 @@ func (v *View) AuthenticateUpload(ctx context.Context, digest string) (StateVers
 		err = state.Late.Refusal(nil, state.Write{})
 	}
 	return version, up.Body, err
-}
-
-const sqlHoldArtifact = `
-	SELECT pg_advisory_xact_lock_shared(hashtextextended('assize artifact ' || name, 0)) FROM unnest(@names::text[]) AS name`
-
-// hold keeps the artifacts of a stack from being removed, from the next question on and
-// until the transaction has ended (docs/artifacts.md#garbage-collection).
-func (u *Update) hold(stack string, k Kept) {
-	var names []string
-	for kind, digest := range map[string]string{"state": k.Artifact, "details": k.Details, "json": k.JSON} {
-		if digest != "" {
-			names = append(names, kind+"/"+stack+"/"+digest)
-		}
-	}
-	u.tx.send(sqlHoldArtifact, pgx.NamedArgs{"names": names})
-}
-
-// present asks whether the artifacts that are held are there.
-func (u *Update) present(ctx context.Context, k Kept) error {
-	if err := u.tx.flush(ctx); err != nil || k.Present == nil {
-		return err
-	}
-	return k.Present(ctx)
 }

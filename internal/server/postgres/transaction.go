@@ -3,6 +3,7 @@ package postgres
 import (
 	"context"
 	"errors"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -31,15 +32,12 @@ type View struct {
 type Update struct {
 	View
 	jobs   *river.Client[pgx.Tx]
-	likely []string                   // chains to which it will write, as far as that is known before it begins
-	heads  map[string]*identity.Entry // of the audit chains whose lock it has
-	wants  []string                   // chains whose lock it has or waits for
-	sealed int                        // how many of the entries were sent
+	locked map[string]bool // organisations whose exclusive lock it holds (true) or has tried to take
+	topics []string        // to notify on commit
 }
 
 const (
 	tries      = 10
-	lonely     = 5 // from this try on no other change of this process runs beside it
 	firstPause = 5 * time.Millisecond
 	lastPause  = 500 * time.Millisecond
 	// commitTime is how long an answer to a commit is waited for, even if nobody
@@ -55,10 +53,17 @@ func (s *Store) View(ctx context.Context, fn func(*View) error) error {
 	return errors.Join(translate(err), s.writeDown(ctx, v.forbidden()))
 }
 
-// Lists are asked for in so many ways that one plan does not suit all, and who only reads
-// is in nobody's way.
-const sqlPlanEach = `
-	SELECT set_config('plan_cache_mode', 'auto', true), set_config('enable_seqscan', 'on', true)`
+// Settings are per transaction, because poolers reject or drop them at start-up. The timeout
+// frees the locks and the snapshot of a process that hangs.
+const sqlViewSettings = `
+	SELECT set_config('idle_in_transaction_session_timeout', '60s', true), set_config('jit', 'off', true)`
+
+// Updates find rows by key, so planning each time costs more than execution. A serializable
+// table scan would conflict with every other organisation's writes. Disabling scans inflates
+// the cost of unavoidable ones, which would trigger JIT.
+const sqlUpdateSettings = `
+	SELECT set_config('idle_in_transaction_session_timeout', '60s', true), set_config('jit', 'off', true),
+		set_config('plan_cache_mode', 'force_generic_plan', true), set_config('enable_seqscan', 'off', true)`
 
 // read is View without what follows a refusal.
 func (s *Store) read(ctx context.Context, v *View, fn func(*View) error) error {
@@ -67,7 +72,7 @@ func (s *Store) read(ctx context.Context, v *View, fn func(*View) error) error {
 		return unreachable(err)
 	}
 	defer conn.Release()
-	v.tx = &pipeline{conn: conn, options: pgx.TxOptions{IsoLevel: pgx.RepeatableRead, AccessMode: pgx.ReadOnly}, first: sqlPlanEach}
+	v.tx = &pipeline{conn: conn, options: pgx.TxOptions{IsoLevel: pgx.RepeatableRead, AccessMode: pgx.ReadOnly}, first: sqlViewSettings}
 	defer v.tx.rollback(ctx) // there is nothing to commit
 	return broken(ctx, conn, fn(v))
 }
@@ -76,17 +81,18 @@ func (s *Store) read(ctx context.Context, v *View, fn func(*View) error) error {
 // nil. It may run fn several times: what came of an earlier time was not kept. An
 // error means that nothing was changed, unless it is [ErrNotKnown] (docs/database.md#transactions).
 func (s *Store) Update(ctx context.Context, fn func(*Update) error) error {
-	u, err := s.update(ctx, nil, fn)
+	u, err := s.update(ctx, pgx.Serializable, nil, fn)
 	return s.ended(ctx, u, err)
 }
 
-// UpdateStack is Update for a change of one stack. It begins when it is its turn among
-// those of the same organisation, where Update begins at once and is tried again.
+// UpdateStack is Update for a change confined to one stack. Before fn reads anything it
+// locks the stack's row and excludes the organisation's Updates. Other stacks change
+// concurrently, and fn sees their commits (READ COMMITTED).
 func (s *Store) UpdateStack(ctx context.Context, stack string, fn func(*Update) error) error {
-	u, err := s.update(ctx, s.turns.chainsOf(stack), fn)
-	if err == nil {
-		s.turns.learn(stack, u.wants)
-	}
+	u, err := s.update(ctx, pgx.ReadCommitted, []string{"stack " + stack}, func(u *Update) error {
+		u.lockStackRow(stack)
+		return fn(u)
+	})
 	return s.ended(ctx, u, err)
 }
 
@@ -108,67 +114,53 @@ func (s *Store) writeDown(ctx context.Context, forbidden []identity.Entry) error
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), commitTime)
 	defer cancel()
-	_, err := s.update(ctx, nil, func(u *Update) error {
+	_, err := s.update(ctx, pgx.ReadCommitted, nil, func(u *Update) error {
+		for _, e := range forbidden {
+			u.tx.send(sqlShareOrganisation, pgx.NamedArgs{"chain": chainOf(e.Scope.Organisation)})
+		}
 		u.entries = slices.Clone(forbidden)
 		return nil
 	})
 	return translate(err)
 }
 
-// update is Update without what follows a refusal. It returns the last try, if there
-// was one; of the chains that it will want it waits for its turn in those that are given.
-func (s *Store) update(ctx context.Context, chains []string, fn func(*Update) error) (last *Update, err error) {
+// update runs fn in the given queues until it commits, fails for good or runs out of
+// attempts. It returns the last attempt, if there was one.
+func (s *Store) update(ctx context.Context, level pgx.TxIsoLevel, queues []string, fn func(*Update) error) (last *Update, err error) {
+	var chains []string // whose locks earlier attempts needed
 	for try := 1; ; try++ {
-		err := s.turns.inTurn(ctx, chains, func() error {
-			return s.inside(try, func() (err error) {
-				last, err = s.once(ctx, chains, try > 1, fn)
-				return err
-			})
+		err := s.queues.run(ctx, slices.Concat(queues, chains), func() (err error) {
+			last, err = s.once(ctx, level, chains, fn)
+			return err
 		})
+		if err == nil {
+			s.listeners.wake(last.topics...)
+		}
 		if !again(err) || try == tries {
 			return last, err
 		}
-		chains = slices.Compact(slices.Sorted(slices.Values(append(chains, last.wants...))))
-		if errors.Is(err, errChainBusy) {
-			continue // to wait for its turn and its lock is pause enough
+		known := len(chains)
+		chains = slices.AppendSeq(chains, maps.Keys(last.locked))
+		slices.Sort(chains)
+		if chains = slices.Compact(chains); len(chains) > known {
+			continue // waiting for the lock replaces the backoff
 		}
-		if err := pause(ctx, try); err != nil {
+		if err := sleep(ctx, rand.N(min(firstPause<<try, lastPause))); err != nil {
 			return last, err
 		}
 	}
 }
 
-// once does one try, which is nil if there was no connection for it.
-func (s *Store) once(ctx context.Context, chains []string, locked bool, fn func(*Update) error) (*Update, error) {
+// once makes one attempt, which is nil if there was no connection for it.
+func (s *Store) once(ctx context.Context, level pgx.TxIsoLevel, chains []string, fn func(*Update) error) (*Update, error) {
 	conn, err := s.pool.Acquire(ctx)
 	if err != nil {
 		return nil, unreachable(err)
 	}
 	defer conn.Release()
-	u := &Update{View: View{at: now()}, jobs: s.jobs, likely: chains, heads: map[string]*identity.Entry{}}
-	if locked {
-		err = holding(ctx, conn, chains, func() error { return u.try(ctx, conn, fn) })
-	} else {
-		err = u.try(ctx, conn, fn)
-	}
-	return u, broken(ctx, conn, err)
-}
-
-// inside does a try when there is room for it. In a small table serialisable
-// transactions get into each other's way that have nothing to do with each other,
-// because what they have read is remembered by the page. One that has failed for that
-// again and again goes alone (docs/database.md#transactions). It comes before any lock of the
-// database is taken, so
-// that nobody who is inside waits for one outside.
-func (s *Store) inside(try int, do func() error) error {
-	if try < lonely {
-		s.room.RLock()
-		defer s.room.RUnlock()
-	} else {
-		s.room.Lock()
-		defer s.room.Unlock()
-	}
-	return do()
+	u := &Update{jobs: s.jobs, locked: map[string]bool{}}
+	u.tx = &pipeline{conn: conn, options: pgx.TxOptions{IsoLevel: level}, first: sqlUpdateSettings}
+	return u, broken(ctx, conn, u.try(ctx, chains, fn))
 }
 
 // broken is err, or that the connection broke if that is why.
@@ -181,13 +173,16 @@ func broken(ctx context.Context, conn *pgxpool.Conn, err error) error {
 }
 
 // try runs fn once, in a transaction of its own.
-func (u *Update) try(ctx context.Context, conn *pgxpool.Conn, fn func(*Update) error) error {
-	u.tx = &pipeline{conn: conn, options: pgx.TxOptions{IsoLevel: pgx.Serializable}}
+func (u *Update) try(ctx context.Context, chains []string, fn func(*Update) error) error {
 	defer u.tx.rollback(ctx)
+	if err := u.awaitOrganisations(ctx, chains); err != nil {
+		return err
+	}
+	u.at = now()
 	if err := fn(u); err != nil {
 		return err
 	}
-	if err := u.seal(ctx); err != nil {
+	if err := u.appendEntries(ctx); err != nil {
 		return err
 	}
 	if err := ctx.Err(); err != nil {
@@ -228,50 +223,15 @@ func unknown(err error) error {
 // the same time, and certainly left nothing.
 func again(err error) bool {
 	var refused *pgconn.PgError
-	return errors.Is(err, errChainBusy) || errors.As(err, &refused) && !errors.Is(err, ErrNotKnown) && (refused.Code == codeSerialization || refused.Code == codeDeadlock)
+	return errors.Is(err, errOrganisationBusy) || errors.As(err, &refused) && !errors.Is(err, ErrNotKnown) && (refused.Code == codeSerialization || refused.Code == codeDeadlock)
 }
 
-// pause waits before the next try, longer each time, and not as long as others do.
-func pause(ctx context.Context, try int) error {
-	most := min(firstPause<<try, lastPause)
+// sleep waits for d, or returns the context's error.
+func sleep(ctx context.Context, d time.Duration) error {
 	select {
 	case <-ctx.Done():
 		return ctx.Err()
-	case <-time.After(rand.N(most)):
+	case <-time.After(d):
 		return nil
-	}
-}
-
-const sqlLockChain = `
-	SELECT pg_advisory_lock(hashtextextended('assize audit ' || @chain, 0))`
-
-const sqlUnlock = `
-	SELECT pg_advisory_unlock_all()`
-
-// holding does one try while the session holds the locks of these chains of the
-// audit log. In its first try a transaction takes a chain's lock when it learns
-// which it needs, and fails if somebody has it, or has written to the chain since it
-// began. Holding the lock from before it begins makes that impossible: under load
-// each transaction is tried twice, and not without end. They are sorted, so that no two
-// wait for each other.
-func holding(ctx context.Context, conn *pgxpool.Conn, chains []string, try func() error) error {
-	if len(chains) == 0 {
-		return try()
-	}
-	defer unlock(ctx, conn)
-	for _, chain := range chains {
-		if _, err := conn.Exec(ctx, sqlLockChain, pgx.NamedArgs{"chain": chain}); err != nil {
-			return err
-		}
-	}
-	return try()
-}
-
-// unlock gives back the session's locks; where that fails, with the session.
-func unlock(ctx context.Context, conn *pgxpool.Conn) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), commitTime)
-	defer cancel()
-	if _, err := conn.Exec(ctx, sqlUnlock); err != nil {
-		_ = conn.Conn().Close(ctx)
 	}
 }

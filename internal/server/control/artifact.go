@@ -1,0 +1,102 @@
+package control
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"time"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/server/artifact"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+// addArtifact stores r and protects it from garbage collection for at least 45 minutes,
+// within which the caller must commit a reference. Never call it inside a transaction.
+func (c *Control) addArtifact(ctx context.Context, kind, owner string, r io.Reader) (artifact.Name, int64, error) {
+	name, size, err := c.artifacts.Add(ctx, kind, owner, r)
+	if err == nil {
+		err = c.checkNotCollected(ctx, name)
+	}
+	return name, size, err
+}
+
+// putArtifact is addArtifact for data in memory. It returns the digest.
+func (c *Control) putArtifact(ctx context.Context, kind, owner string, data []byte) (string, error) {
+	name, _, err := c.addArtifact(ctx, kind, owner, bytes.NewReader(data))
+	return name.Digest, err
+}
+
+// checkNotCollected detects an upload that raced with the deletion of an old, identical
+// artifact (docs/database.md#artifact-references).
+func (c *Control) checkNotCollected(ctx context.Context, name artifact.Name) error {
+	marked, active, err := c.store.Deletion(ctx, postgres.Reference(name))
+	if err != nil || !marked {
+		return err
+	}
+	if !active {
+		r, err := c.artifacts.Open(ctx, name)
+		if err == nil {
+			return r.Close()
+		}
+		if problem.Code(err) != api.NotFound {
+			return err
+		}
+	}
+	return problem.New(api.Unavailable, "the upload collided with garbage collection; nothing was changed").WithHint("retry the upload")
+}
+
+// open begins to read an artifact to which the database refers. That it is not there is
+// no answer to what a client has asked for: "not found" would be taken for "no state".
+func (c *Control) open(ctx context.Context, name artifact.Name) (*artifact.Reader, error) {
+	r, err := c.artifacts.Open(ctx, name)
+	if problem.Code(err) != api.NotFound {
+		return r, err
+	}
+	p := problem.New(api.Unavailable, "content is missing from the artifact store").
+		WithHint("ask the server operator to check that the artifact disk is mounted and intact")
+	p.Cause = err
+	return nil, p
+}
+
+// Sweep deletes released artifacts, and unreferenced ones older than grace. It does
+// nothing while another process holds the maintenance lease.
+func (c *Control) Sweep(ctx context.Context, grace time.Duration) (artifact.Swept, error) {
+	var swept artifact.Swept
+	now := time.Now()
+	err := c.store.Maintain(ctx, func(ctx context.Context, m *postgres.Maintenance) (err error) {
+		swept, err = c.artifacts.Sweep(ctx, now, grace, func(ctx context.Context, n artifact.Name) (bool, error) {
+			unreferenced, err := m.MarkUnreferenced(ctx, postgres.Reference(n), now.Add(-grace))
+			return !unreferenced, err
+		})
+		return err
+	})
+	if errors.Is(err, postgres.ErrSweeping) {
+		return swept, nil
+	}
+	released, errReleased := c.DeleteReleased(ctx)
+	swept.Artifacts += released
+	return swept, errors.Join(err, errReleased)
+}
+
+// DeleteReleased deletes artifacts that have lost their last row in artifact_references,
+// without waiting for [SweepGrace], and returns their number. Those written within
+// [artifact.Grace] are left for a later call, as are all during other maintenance.
+func (c *Control) DeleteReleased(ctx context.Context) (int, error) {
+	deleted := map[postgres.Reference]bool{}
+	err := c.store.Maintain(ctx, func(ctx context.Context, m *postgres.Maintenance) error {
+		return m.EachReleased(ctx, func(r postgres.Reference) (bool, error) {
+			gone, err := c.artifacts.Collect(ctx, time.Now(), artifact.Name(r))
+			if gone {
+				deleted[r] = true
+			}
+			return gone, err
+		})
+	})
+	if errors.Is(err, postgres.ErrSweeping) {
+		err = nil
+	}
+	return len(deleted), err
+}

@@ -1,0 +1,93 @@
+package control
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/server/artifact"
+	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/state"
+)
+
+// quarantine keeps the bytes of a write that was refused, and returns why it was.
+// When they cannot be kept it says so too.
+func (c *Control) quarantine(ctx context.Context, who identity.Principal, stack string, got received, w state.Write, refusal error) error {
+	reason := refusedFor(refusal)
+	if reason == state.Fits {
+		return refusal
+	}
+	// The client may have gone away by now; its bytes are kept all the same.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
+	defer cancel()
+	err := c.UpdateStack(ctx, stack, func(u *postgres.Update) error {
+		_, err := u.Quarantine(ctx, who, postgres.Quarantined{Stack: stack, Artifact: got.digest, Size: got.size,
+			Serial: &w.Serial, Lineage: w.Lineage, MD5: w.MD5, Reason: reason})
+		return err
+	})
+	return errors.Join(refusal, err)
+}
+
+// refusedFor is why a write was refused, or that it was not.
+func refusedFor(err error) state.Reason {
+	var r *state.Refused
+	switch {
+	case err == nil:
+		return state.Fits
+	case errors.As(err, &r):
+		return r.Reason
+	case problem.Code(err) == api.Forbidden:
+		return state.Denied // who may not write at all was turned away before
+	}
+	return state.Fits
+}
+
+// OpenQuarantined begins to read bytes that were refused.
+func (c *Control) OpenQuarantined(ctx context.Context, who identity.Principal, id string) (postgres.Quarantined, *artifact.Reader, error) {
+	var q postgres.Quarantined
+	err := c.View(ctx, func(view *postgres.View) (err error) {
+		q, err = view.Quarantined(ctx, who, id)
+		return err
+	})
+	if err != nil {
+		return q, nil, err
+	}
+	r, err := c.open(ctx, artifact.Name{Kind: stateKind, Owner: q.Stack, Digest: q.Artifact})
+	return q, r, err
+}
+
+// ImportQuarantined makes bytes that were refused the current version, on purpose.
+// They are kept once more on the way, which reads them to their end and makes them
+// young for a sweep.
+func (c *Control) ImportQuarantined(ctx context.Context, who identity.Principal, id, key string) (postgres.StateVersion, error) {
+	q, r, err := c.OpenQuarantined(ctx, who, id)
+	if err != nil {
+		return postgres.StateVersion{}, err
+	}
+	defer r.Close()
+	got, err := c.receive(ctx, q.Stack, r, StateMax)
+	if err != nil {
+		return postgres.StateVersion{}, err
+	}
+	if got.broken {
+		return postgres.StateVersion{}, problem.New(api.Refused, "cannot import the quarantined upload: it is not a valid state file").
+			WithHint("download it, repair it and push the result")
+	}
+	w := state.Write{Lineage: q.Lineage, MD5: got.md5}
+	if q.Serial != nil {
+		w.Serial = *q.Serial
+	}
+	kept, err := c.describe(ctx, q.Stack, got, nil)
+	if err != nil {
+		return postgres.StateVersion{}, err
+	}
+	var v postgres.StateVersion
+	err = c.UpdateStack(ctx, q.Stack, func(u *postgres.Update) (err error) {
+		v, err = u.ImportState(ctx, who, id, key, w, kept)
+		return err
+	})
+	return v, err
+}

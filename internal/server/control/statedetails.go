@@ -1,0 +1,99 @@
+package control
+
+import (
+	"context"
+	"encoding/json"
+	"io"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/server/artifact"
+	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/state"
+)
+
+// details are what is kept beside the bytes of a state, so that nobody has to read
+// them for it.
+type details struct {
+	Outputs   []state.Output   `json:"outputs"`
+	Resources []state.Resource `json:"resources"`
+}
+
+// keepOutputs keeps the outputs that a client sends ahead of a state: they hold
+// secrets, and an artifact is encrypted.
+func (c *Control) keepOutputs(ctx context.Context, stack string, text []byte) (digest string, count int, err error) {
+	outputs, err := state.ParseOutputs(text)
+	if err != nil {
+		return "", 0, problem.New(api.Invalid, "invalid state outputs: must be a JSON object of outputs within the size limit")
+	}
+	digest, err = c.keepDetails(ctx, stack, details{Outputs: outputs})
+	return digest, len(outputs), err
+}
+
+func (c *Control) keepDetails(ctx context.Context, stack string, d details) (string, error) {
+	if len(d.Outputs) == 0 && len(d.Resources) == 0 {
+		return "", nil
+	}
+	text, err := json.Marshal(d)
+	if err != nil {
+		return "", problem.New(api.Invalid, "cannot encode the state outputs")
+	}
+	return c.putArtifact(ctx, detailsKind, stack, text)
+}
+
+// detailsOf are what is known of a version beside its bytes. Of a small state that was
+// sent alone they are read out of them.
+func (c *Control) detailsOf(ctx context.Context, v postgres.StateVersion) (details, error) {
+	if v.Details != "" || v.Encrypted || v.Size > artifact.Small {
+		return c.readDetails(ctx, v.Stack, v.Details)
+	}
+	r, err := c.open(ctx, artifact.Name{Kind: stateKind, Owner: v.Stack, Digest: v.Artifact})
+	if err != nil {
+		return details{}, err
+	}
+	defer r.Close()
+	contents, err := state.Read(r)
+	return details{Outputs: contents.Outputs, Resources: contents.Resources}, err
+}
+
+// readDetails reads an artifact that keepDetails has kept.
+func (c *Control) readDetails(ctx context.Context, stack, digest string) (details, error) {
+	var d details
+	if digest == "" {
+		return d, nil
+	}
+	r, err := c.open(ctx, artifact.Name{Kind: detailsKind, Owner: stack, Digest: digest})
+	if err != nil {
+		return d, err
+	}
+	defer r.Close()
+	text, err := io.ReadAll(r)
+	if err != nil {
+		return d, err
+	}
+	if err := json.Unmarshal(text, &d); err != nil {
+		return d, problem.New(api.Internal, "cannot decode the stored state details")
+	}
+	return d, nil
+}
+
+// describe keeps what is known of a state beside its bytes. Outputs that a client
+// has sent come before those in the bytes, which may be encrypted; of those of an
+// encrypted state the values are not kept (docs/state.md#outputs).
+func (c *Control) describe(ctx context.Context, stack string, got received, outputs []state.Output) (postgres.Kept, error) {
+	d := details{Outputs: outputs, Resources: got.Resources}
+	if len(outputs) == 0 {
+		d.Outputs = got.Outputs
+	}
+	if got.Encrypted {
+		d.Outputs = state.Conceal(d.Outputs)
+	}
+	var digest string
+	var err error
+	if len(outputs) > 0 || got.size > artifact.Small {
+		digest, err = c.keepDetails(ctx, stack, d)
+	}
+	k := postgres.Kept{Artifact: got.digest, Size: got.size, Details: digest, Outputs: len(d.Outputs), Resources: got.Managed,
+		Format: got.Format, Tool: got.Tool, Encrypted: got.Encrypted}
+	return k, err
+}

@@ -1,0 +1,118 @@
+package control
+
+import (
+	"context"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/server/artifact"
+	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/state"
+)
+
+// OpenState begins to read the bytes of a version. That who holds the lock has
+// read them is noted with it (docs/state.md#forced-writes).
+func (c *Control) OpenState(ctx context.Context, who identity.Principal, id string) (postgres.StateVersion, *artifact.Reader, error) {
+	var v postgres.StateVersion
+	var lock *postgres.Lock
+	err := c.View(ctx, func(view *postgres.View) (err error) {
+		if v, err = view.ReadState(ctx, who, id); err != nil {
+			return err
+		}
+		lock, err = view.StackLock(ctx, who, v.Stack)
+		return err
+	})
+	if err != nil {
+		return v, nil, err
+	}
+	if v.Status != state.Finalized {
+		return v, nil, problem.New(api.NotFound, "the state version has no content")
+	}
+	if lock != nil && lock.Holder.Kind == who.Kind && lock.Holder.ID == who.ID && lock.Seen != v.ID {
+		err := c.UpdateStack(ctx, v.Stack, func(u *postgres.Update) error { _, err := u.SeeState(ctx, who, id); return err })
+		if err != nil {
+			return v, nil, err
+		}
+	}
+	r, err := c.open(ctx, artifact.Name{Kind: stateKind, Owner: v.Stack, Digest: v.Artifact})
+	return v, r, err
+}
+
+// OpenStateJSON begins to read the tool's JSON of a version.
+func (c *Control) OpenStateJSON(ctx context.Context, who identity.Principal, id string) (*artifact.Reader, error) {
+	var v postgres.StateVersion
+	err := c.View(ctx, func(view *postgres.View) (err error) {
+		v, err = view.ReadState(ctx, who, id)
+		return err
+	})
+	if err == nil && v.JSON == "" {
+		err = problem.New(api.NotFound, "the state version has no JSON representation")
+	}
+	if err != nil {
+		return nil, err
+	}
+	return c.open(ctx, artifact.Name{Kind: jsonKind, Owner: v.Stack, Digest: v.JSON})
+}
+
+// Outputs are those of a version, in the order of their names. Values that are
+// sensitive only who may read the state gets.
+func (c *Control) Outputs(ctx context.Context, who identity.Principal, id string) ([]state.Output, error) {
+	outputs, all, err := c.outputs(ctx, who, id)
+	for i := range outputs {
+		if outputs[i].Sensitive && !all {
+			outputs[i].Value = nil
+		}
+	}
+	return outputs, err
+}
+
+// outputs also says whether the principal may see those that are sensitive.
+func (c *Control) outputs(ctx context.Context, who identity.Principal, id string) (outputs []state.Output, all bool, err error) {
+	var v postgres.StateVersion
+	err = c.View(ctx, func(view *postgres.View) (err error) {
+		v, all, err = view.ReadOutputs(ctx, who, id)
+		return err
+	})
+	if err != nil || v.Status != state.Finalized {
+		return nil, false, err
+	}
+	d, err := c.detailsOf(ctx, v)
+	return d.Outputs, all, err
+}
+
+// Resources are what the current state of a stack has, as far as it could be read,
+// and the version that this is.
+func (c *Control) Resources(ctx context.Context, who identity.Principal, stack string) ([]state.Resource, postgres.StateVersion, error) {
+	var v postgres.StateVersion
+	err := c.View(ctx, func(view *postgres.View) (err error) {
+		if v, err = view.CurrentState(ctx, who, stack); err == nil {
+			v, err = view.ReadState(ctx, who, v.ID)
+		}
+		return err
+	})
+	if err != nil {
+		return nil, v, err
+	}
+	d, err := c.detailsOf(ctx, v)
+	return d.Resources, v, err
+}
+
+// Output is one output of a version, by its place in their order. Who may not see
+// it is refused: no value would be taken for its value.
+func (c *Control) Output(ctx context.Context, who identity.Principal, id string, place int) (state.Output, error) {
+	outputs, all, err := c.outputs(ctx, who, id)
+	if err != nil {
+		return state.Output{}, err
+	}
+	if place >= len(outputs) {
+		return state.Output{}, problem.New(api.NotFound, "output not found")
+	}
+	if outputs[place].Sensitive && !all {
+		err = c.View(ctx, func(view *postgres.View) error { _, err := view.ReadState(ctx, who, id); return err })
+	}
+	if err != nil {
+		return state.Output{}, err
+	}
+	return outputs[place], nil
+}

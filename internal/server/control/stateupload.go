@@ -1,0 +1,109 @@
+package control
+
+import (
+	"context"
+	"crypto/rand"
+	"io"
+	"time"
+
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/server/artifact"
+	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/state"
+)
+
+// Uploads are the secrets in the addresses to which the bytes of a version may
+// be sent. Only their digests are kept.
+type Uploads struct{ State, JSON string }
+
+// BeginState begins a version whose bytes will be uploaded. Of a version that is
+// there already it allows them to be sent once more.
+func (c *Control) BeginState(ctx context.Context, who identity.Principal, stack string, r StateRequest) (postgres.StateVersion, Uploads, error) {
+	n := postgres.NewState{Write: r.Write, Key: r.Key, Intermediate: r.Intermediate}
+	var err error
+	if len(r.Outputs) > 0 { // of somebody who may not write nothing is kept
+		if err = c.mayWrite(ctx, who, stack); err == nil {
+			n.Details, n.Outputs, err = c.keepOutputs(ctx, stack, r.Outputs)
+		}
+	}
+	if err != nil {
+		return postgres.StateVersion{}, Uploads{}, err
+	}
+	secrets := Uploads{State: rand.Text() + rand.Text(), JSON: rand.Text() + rand.Text()}
+	expires := time.Now().Add(uploadTime)
+	n.Uploads = []postgres.Upload{
+		{Digest: artifact.Digest([]byte(secrets.State)), Body: stateKind, Expires: expires},
+		{Digest: artifact.Digest([]byte(secrets.JSON)), Body: jsonKind, Expires: expires},
+	}
+	var v postgres.StateVersion
+	err = c.UpdateStack(ctx, stack, func(u *postgres.Update) (err error) {
+		v, err = u.WriteState(ctx, who, stack, n)
+		return err
+	})
+	return v, secrets, err
+}
+
+// PutState takes the bytes that are sent to the address with this secret, and
+// makes the version whole with them. When it returns, it is (docs/state.md#uploads).
+func (c *Control) PutState(ctx context.Context, secret string, body io.Reader) error {
+	var v postgres.StateVersion
+	var kind string
+	late := c.View(ctx, func(view *postgres.View) (err error) {
+		v, kind, err = view.AuthenticateUpload(ctx, artifact.Digest([]byte(secret)))
+		return err
+	})
+	if v.ID == "" {
+		return late
+	}
+	who := v.Writer
+	if kind == jsonKind {
+		if late != nil {
+			return late
+		}
+		return c.putJSON(ctx, who, v, body)
+	}
+	got, err := c.receive(ctx, v.Stack, body, StateMax)
+	if err != nil {
+		return err
+	}
+	w := state.Write{Serial: v.Serial, Lineage: v.Lineage, MD5: v.MD5}
+	if reason := got.check(v.MD5); reason != state.Fits {
+		late = reason.Refusal(nil, w)
+	}
+	if late == nil {
+		late = c.finalize(ctx, who, v, got)
+	}
+	return c.quarantine(ctx, who, v.Stack, got, w, late)
+}
+
+func (c *Control) finalize(ctx context.Context, who identity.Principal, v postgres.StateVersion, got received) error {
+	d, err := c.readDetails(ctx, v.Stack, v.Details)
+	if err != nil {
+		return err
+	}
+	kept, err := c.describe(ctx, v.Stack, got, d.Outputs)
+	if err != nil {
+		return err
+	}
+	return c.UpdateStack(ctx, v.Stack, func(u *postgres.Update) error {
+		_, err := u.FinalizeState(ctx, who, v.Stack, v.ID, kept)
+		return err
+	})
+}
+
+// putJSON takes the tool's JSON of a state. Of an encrypted state it is read and
+// thrown away: it holds in clear what was to be kept from us.
+func (c *Control) putJSON(ctx context.Context, who identity.Principal, v postgres.StateVersion, body io.Reader) error {
+	limited := &limit{from: body, left: StateMax, over: TooLarge()}
+	if v.Encrypted || v.Status == state.Discarded {
+		_, err := io.Copy(io.Discard, limited)
+		return err
+	}
+	name, _, err := c.addArtifact(ctx, jsonKind, v.Stack, limited)
+	if err != nil {
+		return err
+	}
+	return c.UpdateStack(ctx, v.Stack, func(u *postgres.Update) error {
+		return u.SetStateJSON(ctx, who, v.ID, postgres.Kept{JSON: name.Digest})
+	})
+}

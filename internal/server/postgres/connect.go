@@ -1,0 +1,90 @@
+package postgres
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+)
+
+const (
+	defaultPoolSize       = 16
+	defaultConnectTimeout = 15 * time.Second
+)
+
+const sqlBackendPID = `
+	SELECT pg_backend_pid()`
+
+// configure parses a database URL and connects once, to report the cause of a failure
+// and to detect a pooler. It sets only start-up parameters that PgBouncer accepts.
+func configure(ctx context.Context, url string) (config *pgxpool.Config, pooled bool, err error) {
+	given, err := pgconn.ParseConfig(url) // retains the options that pgx consumes
+	if err == nil {
+		config, err = pgxpool.ParseConfig(url)
+	}
+	if err != nil {
+		return nil, false, badURL()
+	}
+	if given.RuntimeParams["pool_max_conns"] == "" {
+		config.MaxConns = max(config.MaxConns, defaultPoolSize)
+	}
+	c := config.ConnConfig
+	c.ConnectTimeout = cmp.Or(c.ConnectTimeout, defaultConnectTimeout)
+	c.RuntimeParams["application_name"] = cmp.Or(c.RuntimeParams["application_name"], "assize")
+	c.RuntimeParams["timezone"] = "UTC"
+	if pooled, err = detectPooler(ctx, c); err != nil {
+		return nil, false, connectFailure(c, err)
+	}
+	if pooled && given.RuntimeParams["default_query_exec_mode"] == "" {
+		c.DefaultQueryExecMode = pgx.QueryExecModeCacheDescribe // no named prepared statements
+	}
+	return config, pooled, nil
+}
+
+// detectPooler relies on poolers inventing the process ID in their cancellation key.
+func detectPooler(ctx context.Context, config *pgx.ConnConfig) (bool, error) {
+	conn, err := pgx.ConnectConfig(ctx, config)
+	if err != nil {
+		return false, err
+	}
+	defer conn.Close(ctx)
+	// A pooler accepts clients even when it has no server connection for them.
+	ctx, cancel := context.WithTimeout(ctx, config.ConnectTimeout)
+	defer cancel()
+	var pid uint32
+	err = conn.QueryRow(ctx, sqlBackendPID, pgx.QueryExecModeExec).Scan(&pid)
+	return pid != conn.PgConn().PID(), err
+}
+
+// connectFailure explains a failed start-up connection to the operator.
+func connectFailure(config *pgx.ConnConfig, err error) error {
+	var connect *pgconn.ConnectError
+	if errors.As(err, &connect) {
+		err = connect.Unwrap()
+	}
+	// pgx reports one line per address and TLS mode.
+	cause := strings.Join(slices.Compact(strings.Split(err.Error(), "\n")), "; ")
+	hint := "check the host and port in DATABASE_URL, and that Postgres and any pooler are running"
+	var refused *pgconn.PgError
+	switch {
+	case errors.As(err, &refused):
+		cause = fmt.Sprintf("%s (SQLSTATE %s)", refused.Message, refused.Code)
+		hint = "check the user, password, database name and sslmode in DATABASE_URL, and the log of Postgres or its pooler"
+	case strings.Contains(strings.ToLower(cause), "tls"):
+		hint = "check sslmode and sslrootcert in DATABASE_URL, and the database server's certificate"
+	}
+	if config.Password != "" {
+		cause = strings.ReplaceAll(cause, config.Password, "***")
+	}
+	return caused(problem.New(api.Unavailable, "the database cannot be reached: %s", cause).WithHint("%s", hint), err)
+}

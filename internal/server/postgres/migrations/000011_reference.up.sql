@@ -1,0 +1,46 @@
+-- Artifact references and garbage collection without session locks (docs/database.md#artifact-references).
+
+CREATE TABLE artifact_references (
+	holder       text NOT NULL CHECK (holder <> ''), -- ID of the run, policy version or other user of the artifact
+	kind         text NOT NULL CHECK (kind ~ '^[a-z][a-z0-9_]{0,31}$'),
+	owner        text NOT NULL CHECK (owner ~ '^(stk|org)_'),
+	digest       text NOT NULL CHECK (digest ~ '^sha256:[0-9a-f]{64}$'),
+	stack        text GENERATED ALWAYS AS (CASE WHEN starts_with(owner, 'stk_') THEN owner END) STORED REFERENCES stacks ON DELETE CASCADE,
+	organisation text GENERATED ALWAYS AS (CASE WHEN starts_with(owner, 'org_') THEN owner END) STORED REFERENCES organisations ON DELETE CASCADE,
+	PRIMARY KEY (holder, kind, owner, digest)
+);
+CREATE INDEX artifact_references_artifact ON artifact_references (owner, kind, digest);
+CREATE INDEX artifact_references_stack ON artifact_references (stack) WHERE stack IS NOT NULL;
+CREATE INDEX artifact_references_organisation ON artifact_references (organisation) WHERE organisation IS NOT NULL;
+
+-- Queue of artifacts that lost a reference, so that retention need not list the bucket.
+CREATE TABLE artifact_releases (
+	id     bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
+	kind   text NOT NULL,
+	owner  text NOT NULL,
+	digest text NOT NULL
+);
+
+CREATE FUNCTION artifact_release() RETURNS trigger LANGUAGE plpgsql AS $$
+BEGIN
+	INSERT INTO artifact_releases (kind, owner, digest) VALUES (OLD.kind, OLD.owner, OLD.digest);
+	RETURN NULL;
+END $$;
+CREATE TRIGGER artifact_release AFTER DELETE ON artifact_references FOR EACH ROW EXECUTE FUNCTION artifact_release();
+
+-- At most one process sweeps, rotates keys or takes a backup.
+CREATE TABLE maintenance_lease (
+	single     boolean PRIMARY KEY DEFAULT true CHECK (single),
+	holder     text NOT NULL,
+	expires_at timestamptz NOT NULL
+);
+
+-- Written before an artifact is deleted, and read after one is uploaded.
+CREATE TABLE artifact_deletions (
+	kind      text NOT NULL,
+	owner     text NOT NULL,
+	digest    text NOT NULL,
+	holder    text, -- of the maintenance lease; NULL once the deletion has finished
+	marked_at timestamptz NOT NULL,
+	PRIMARY KEY (kind, owner, digest)
+);
