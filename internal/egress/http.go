@@ -1,0 +1,122 @@
+package egress
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"crypto/tls"
+	"encoding/base64"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+	"slices"
+	"testing/iotest"
+	"time"
+
+	"golang.org/x/net/http/httpproxy"
+)
+
+// Client returns an HTTP client that enforces the rules, on redirects too. It uses the
+// proxy in the environment, if any, and times out after 30 seconds.
+func (r Rules) Client() *http.Client {
+	return &http.Client{Transport: r, Timeout: timeout}
+}
+
+// RoundTrip sends one request to an allowed address, on a connection of its own.
+func (r Rules) RoundTrip(req *http.Request) (*http.Response, error) {
+	proxy, err := r.proxyFor(req.Context(), req.URL)
+	transport := &http.Transport{
+		Proxy:             func(*http.Request) (*url.URL, error) { return proxy, err },
+		DisableKeepAlives: true, DisableCompression: true,
+	}
+	if proxy == nil {
+		transport.DialContext = r.DialContext
+	}
+	return transport.RoundTrip(req)
+}
+
+// Tunnel connects to an allowed address, through HTTPS_PROXY if that applies to it.
+func (r Rules) Tunnel(ctx context.Context, address string) (net.Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	proxy, err := r.proxyFor(ctx, &url.URL{Scheme: "https", Host: address})
+	if err != nil {
+		return nil, err
+	}
+	var conn net.Conn
+	switch {
+	case proxy == nil:
+		return r.DialContext(ctx, "tcp", address)
+	case proxy.Scheme == "http":
+		conn, err = new(net.Dialer).DialContext(ctx, "tcp", hostPort(proxy))
+	case proxy.Scheme == "https":
+		conn, err = new(tls.Dialer).DialContext(ctx, "tcp", hostPort(proxy))
+	default:
+		err = fmt.Errorf("unsupported scheme %q: must be http or https", proxy.Scheme)
+	}
+	if err == nil {
+		if err = requestTunnel(conn, proxy.User, address); err == nil {
+			return conn, nil
+		}
+		conn.Close()
+	}
+	return nil, fmt.Errorf("upstream proxy: %w", err)
+}
+
+func requestTunnel(conn net.Conn, user *url.Userinfo, address string) error {
+	_ = conn.SetDeadline(time.Now().Add(timeout))
+	req := &http.Request{Method: http.MethodConnect, URL: &url.URL{Opaque: address}, Host: address, Header: http.Header{}}
+	if user != nil {
+		password, _ := user.Password()
+		req.Header.Set("Proxy-Authorization", "Basic "+base64.StdEncoding.EncodeToString([]byte(user.Username()+":"+password)))
+	}
+	if err := req.Write(conn); err != nil {
+		return err
+	}
+	// Reading ahead would lose the greeting of a server that speaks first.
+	resp, err := http.ReadResponse(bufio.NewReader(iotest.OneByteReader(io.LimitReader(conn, 64<<10))), req)
+	if err != nil {
+		return err
+	}
+	if resp.StatusCode != http.StatusOK {
+		return fmt.Errorf("CONNECT %s: status %d", address, resp.StatusCode)
+	}
+	return conn.SetDeadline(time.Time{})
+}
+
+// proxyFor returns the operator's proxy for u, or nil. A proxy may pick any address of
+// the host, so all of them must be allowed.
+func (r Rules) proxyFor(ctx context.Context, u *url.URL) (*url.URL, error) {
+	proxy, err := httpproxy.FromEnvironment().ProxyFunc()(u)
+	if proxy == nil {
+		return nil, err
+	}
+	target, err := ParseEndpoint(hostPort(u))
+	if err != nil {
+		return nil, err
+	}
+	if slices.Contains(r.Endpoints, target) {
+		return proxy, nil
+	}
+	addrs, err := net.DefaultResolver.LookupNetIP(ctx, "ip", target.Host)
+	if err != nil {
+		return nil, fmt.Errorf("%w; if only the proxy can resolve it, ask the operator to allow %s", err, target)
+	}
+	for _, addr := range addrs {
+		if err := r.check(ctx, target, addr); err != nil {
+			return nil, err
+		}
+	}
+	return proxy, nil
+}
+
+// hostPort returns the host:port of an HTTP or HTTPS URL.
+func hostPort(u *url.URL) string {
+	port := "443"
+	if u.Scheme == "http" {
+		port = "80"
+	}
+	return net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), port))
+}

@@ -1,0 +1,118 @@
+// Package egress restricts outbound connections that users control, such as those of
+// runs and notifications, to public addresses and the operator's exceptions.
+package egress
+
+import (
+	"fmt"
+	"net"
+	"net/netip"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+const maxRules = 200
+
+// Rules lists the non-public destinations that are allowed. The zero value allows none.
+type Rules struct {
+	Endpoints []Endpoint
+	Networks  []netip.Prefix
+}
+
+// An Endpoint is one port of a lower-case host name or canonical IP address.
+type Endpoint struct {
+	Host string
+	Port uint16
+}
+
+func (e Endpoint) String() string { return net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port))) }
+
+var hostName = regexp.MustCompile(`^[a-z0-9_][a-z0-9_.-]*$`)
+
+// ParseEndpoint parses host:port.
+func ParseEndpoint(text string) (Endpoint, error) {
+	host, portText, err := net.SplitHostPort(text)
+	port, portErr := strconv.ParseUint(portText, 10, 16)
+	if err != nil || portErr != nil || port == 0 {
+		return Endpoint{}, fmt.Errorf("invalid address %q: must be host:port with a port from 1 to 65535", text)
+	}
+	if addr, err := netip.ParseAddr(host); err == nil {
+		return Endpoint{addr.Unmap().String(), uint16(port)}, nil
+	}
+	host = strings.ToLower(strings.TrimSuffix(host, "."))
+	if len(host) > 253 || !hostName.MatchString(host) {
+		return Endpoint{}, fmt.Errorf("invalid host name in %q", text)
+	}
+	return Endpoint{host, uint16(port)}, nil
+}
+
+// Parse parses a comma-separated list of host:port pairs and CIDR ranges.
+func Parse(text string) (Rules, error) {
+	var r Rules
+	for item := range strings.SplitSeq(text, ",") {
+		if item = strings.TrimSpace(item); item == "" {
+			continue
+		}
+		if prefix, err := netip.ParsePrefix(item); err == nil && !prefix.Addr().Is4In6() {
+			r.Networks = append(r.Networks, prefix.Masked())
+		} else if endpoint, err := ParseEndpoint(item); err == nil {
+			r.Endpoints = append(r.Endpoints, endpoint)
+		} else {
+			return Rules{}, fmt.Errorf("invalid network rule %q: must be host:port (git.internal:22) or a CIDR range (10.1.0.0/16)", item)
+		}
+	}
+	if n := len(r.Networks) + len(r.Endpoints); n > maxRules {
+		return Rules{}, fmt.Errorf("%d network rules exceed the limit of %d: combine them into CIDR ranges", n, maxRules)
+	}
+	return r, nil
+}
+
+// AllowsAllPorts reports whether a CIDR rule covers addr.
+func (r Rules) AllowsAllPorts(addr netip.Addr) bool { return contains(r.Networks, addr) }
+
+func contains(prefixes []netip.Prefix, addr netip.Addr) bool {
+	return slices.ContainsFunc(prefixes, func(p netip.Prefix) bool { return p.Contains(addr) })
+}
+
+var (
+	globalIPv6 = netip.MustParsePrefix("2000::/3")
+	nat64      = netip.MustParsePrefix("64:ff9b::/96")
+	reserved   = []netip.Prefix{
+		netip.MustParsePrefix("0.0.0.0/8"),
+		netip.MustParsePrefix("100.64.0.0/10"),    // carrier-grade NAT, VPNs
+		netip.MustParsePrefix("168.63.129.16/32"), // Azure's host agent
+		netip.MustParsePrefix("192.0.0.0/24"),
+		netip.MustParsePrefix("192.0.2.0/24"),
+		netip.MustParsePrefix("192.88.99.0/24"),
+		netip.MustParsePrefix("198.18.0.0/15"),
+		netip.MustParsePrefix("198.51.100.0/24"),
+		netip.MustParsePrefix("203.0.113.0/24"),
+		netip.MustParsePrefix("224.0.0.0/3"),
+		netip.MustParsePrefix("2001::/23"), // includes Teredo, which embeds IPv4 addresses
+		netip.MustParsePrefix("2001:db8::/32"),
+		netip.MustParsePrefix("2002::/16"), // 6to4, likewise
+		netip.MustParsePrefix("3fff::/20"),
+	}
+)
+
+// classify names the non-public class of addr, or returns "" for a public address.
+func classify(addr netip.Addr, own []netip.Addr) string {
+	addr = addr.Unmap().WithZone("")
+	if nat64.Contains(addr) {
+		addr = netip.AddrFrom4([4]byte(addr.AsSlice()[12:]))
+	}
+	switch {
+	case addr.IsLoopback():
+		return "loopback"
+	case addr.IsLinkLocalUnicast():
+		return "link-local"
+	case addr.IsPrivate():
+		return "private"
+	case contains(reserved, addr), !addr.Is4() && !globalIPv6.Contains(addr):
+		return "reserved"
+	case slices.Contains(own, addr):
+		return "server host"
+	}
+	return ""
+}
