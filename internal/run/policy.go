@@ -2,6 +2,16 @@ package run
 
 import "github.com/assize-iac/assize/api"
 
+// A PolicyKind says how the artifact of a [Policy] is read.
+type PolicyKind string
+
+// The kinds. OPA and Sentinel policies are created through /api/v2.
+const (
+	PolicyPublished PolicyKind = "published"
+	PolicyOPA       PolicyKind = "opa"
+	PolicySentinel  PolicyKind = "sentinel"
+)
+
 // A Policy is one entry of a run's policy snapshot. It yields exactly one verdict.
 type Policy struct {
 	Name        string          `json:"name"`  // the verdict's path; unique in the snapshot
@@ -9,4 +19,14 @@ type Policy struct {
 	Enforcement api.Enforcement `json:"enforcement"`
 	// ForbidAutoOverride refuses the override that -auto-approve makes without asking.
 	ForbidAutoOverride bool `json:"forbid_auto_override,omitempty"`
+
+	Kind       PolicyKind `json:"kind"`
+	Set        string     `json:"set"` // ID
+	SetName    string     `json:"set_name"`
+	Attachment string     `json:"attachment,omitempty"`
+	Version    string     `json:"version"` // ID of the set's version, or of a single /api/v2 policy
+	Number     int        `json:"number,omitempty"`
+	Digest     string     `json:"digest"`          // of the artifact; "" if nothing was uploaded
+	Path       string     `json:"path,omitempty"`  // within the set; "" for a whole /api/v2 version
+	Query      string     `json:"query,omitempty"` // of a single OPA policy
 }

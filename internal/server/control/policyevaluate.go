@@ -1,0 +1,68 @@
+package control
+
+import (
+	"context"
+	"encoding/json"
+	"io"
+	"time"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/server/artifact"
+	"github.com/assize-iac/assize/internal/server/policyset"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+// evaluatePolicies returns one verdict per policy of the run's snapshot. An error
+// means that the evaluation should be retried.
+func (c *Control) evaluatePolicies(ctx context.Context, r *run.Remote, organisation postgres.Organisation, s postgres.Stack,
+	p *plan.Plan, secrets []string) ([]api.Verdict, error) {
+	if len(r.Policies) == 0 {
+		return nil, nil
+	}
+	facts, err := c.runFacts(ctx, r, organisation, s)
+	if err != nil {
+		return nil, err
+	}
+	read := func(p run.Policy) ([]byte, error) {
+		name := artifact.Name{Kind: depositKind, Owner: p.Version, Digest: p.Digest}
+		if p.Kind == run.PolicyPublished {
+			name.Kind, name.Owner = postgres.KindPolicyBundle, s.Organisation
+		}
+		return c.readPolicyArtifact(ctx, name)
+	}
+	e := policyset.Evaluation{Engines: c.runs.Engines, Plan: p, Provenance: r.Provenance, Facts: facts, Secrets: secrets, Now: time.Now(), Read: read}
+	return e.Verdicts(ctx, r.Policies)
+}
+
+func (c *Control) readPolicyArtifact(ctx context.Context, name artifact.Name) ([]byte, error) {
+	content, err := c.open(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	defer content.Close()
+	return io.ReadAll(content)
+}
+
+// runFacts returns input.run in HCP Terraform's schema.
+func (c *Control) runFacts(ctx context.Context, r *run.Remote, o postgres.Organisation, s postgres.Stack) ([]byte, error) {
+	type object = map[string]any
+	var settings object
+	if err := json.Unmarshal(s.Settings, &settings); err != nil {
+		return nil, err
+	}
+	tags := []string{}
+	for _, t := range s.Tags {
+		tags = append(tags, t.Key)
+	}
+	q := r.Request
+	return json.Marshal(object{"run": object{
+		"id": r.ID, "created_at": r.Time("created"), "created_by": r.Creator.Name, "message": q.Message, "commit_sha": r.Provenance.Source.CommitSHA,
+		"is_destroy": q.Destroy, "refresh": !q.SkipRefresh, "refresh_only": q.RefreshOnly, "speculative": q.PlanOnly,
+		"replace_addrs": append([]string{}, q.Replace...), "target_addrs": append([]string{}, q.Targets...),
+		"organization": object{"name": o.Name}, "project": object{"id": s.Project, "name": s.Above.Name},
+		"workspace": object{"id": s.ID, "name": s.Name, "created_at": s.Created, "description": settings["description"], "tags": tags,
+			"auto_apply": settings["auto-apply"] == true, "working_directory": settings["working-directory"], "vcs_repo": nil},
+	}})
+}

@@ -1,0 +1,128 @@
+package policyset
+
+import (
+	"context"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/policy"
+	"github.com/assize-iac/assize/internal/policy/except"
+	"github.com/assize-iac/assize/internal/policy/input"
+	"github.com/assize-iac/assize/internal/policy/set"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/run"
+)
+
+// An Evaluation checks the plan of one run.
+type Evaluation struct {
+	Engines    []policy.Engine
+	Plan       *plan.Plan
+	Provenance api.Provenance
+	Facts      []byte   // JSON object that supplies input.run
+	Secrets    []string // sensitive values that the plan may not mark
+	Now        time.Time
+
+	Read func(run.Policy) ([]byte, error) // returns a policy's artifact
+}
+
+// Verdicts returns one verdict per policy, in order. It fails only if Read fails or
+// ctx ends; every other failure is an errored verdict.
+func (e Evaluation) Verdicts(ctx context.Context, policies []run.Policy) (out []api.Verdict, err error) {
+	e.Plan = e.Plan.WithSecrets(e.Secrets)
+	var published []api.Verdict
+	for i, p := range policies {
+		sameBundle := i > 0 && p.Kind == run.PolicyPublished && p.Version == policies[i-1].Version
+		var content []byte
+		if p.Digest != "" && !sameBundle {
+			if content, err = e.Read(p); err != nil {
+				return nil, err
+			}
+		}
+		if p.Kind != run.PolicyPublished {
+			out = append(out, e.finish(p, e.uploaded(ctx, p, content)))
+			continue
+		}
+		if !sameBundle {
+			published = e.published(ctx, content)
+		}
+		v := errored(problem.New(api.Invalid, "cannot read the policy's bundle").WithHint("publish the policy set again"))
+		if at := slices.IndexFunc(published, func(v api.Verdict) bool { return v.Path == p.Path }); at >= 0 {
+			v = published[at]
+		}
+		out = append(out, e.finish(p, v))
+	}
+	return out, ctx.Err()
+}
+
+func errored(err error) api.Verdict { return policy.Errored(policy.Source{}, err) }
+
+// published evaluates all policies of a bundle. It returns nil for an unknown format.
+func (e Evaluation) published(ctx context.Context, content []byte) []api.Verdict {
+	b, ok := readBundle(content)
+	if !ok {
+		return nil
+	}
+	var s set.Set
+	for _, f := range b.Exceptions {
+		s.Exceptions = append(s.Exceptions, except.Load(f.Name, f.Data))
+	}
+	for i, m := range b.Policies {
+		src := m.source()
+		if m.Language == api.Rego && !m.Decision {
+			src = e.withFacts(src)
+		}
+		// The build has linked them already.
+		s.Policies = append(s.Policies, set.Policy{Source: src, Exceptions: s.Exceptions, Origin: i})
+	}
+	verdicts := e.evaluate(ctx, s)
+	for i, m := range b.Policies {
+		verdicts[i].Digest = m.source().Digest() // without the facts
+	}
+	for _, exceptions := range verdicts[len(b.Policies):] {
+		verdicts[0].Findings = append(verdicts[0].Findings, exceptions.Findings...) // warnings about expired entries
+	}
+	return verdicts[:len(b.Policies)]
+}
+
+var mentionsRun = regexp.MustCompile(`\.run\b|["\x60]run["\x60]`)
+
+// withFacts supplies input.run to a policy that mentions it. Other policies stay the
+// same from run to run, so that the engine can reuse their compiled form.
+func (e Evaluation) withFacts(src policy.Source) policy.Source {
+	if slices.ContainsFunc(src.Files, func(f policy.File) bool { return mentionsRun.Match(f.Data) }) {
+		src.Rego.Facts = []policy.File{{Name: "run.json", Data: e.Facts}}
+	}
+	return src
+}
+
+func (e Evaluation) evaluate(ctx context.Context, s set.Set) []api.Verdict {
+	s.Engines, s.Now = e.Engines, func() time.Time { return e.Now }
+	from := input.Provenance{Kind: e.Provenance.Kind, Source: e.Provenance.Source, Subject: e.Provenance.Subject}
+	return s.WithRun(policy.Run{From: from}).EvaluatePlan(ctx, e.Plan)
+}
+
+// finish binds a verdict to its snapshot entry. Secrets are masked even in the
+// policy's own text, and a verdict that holds an encoded one is withheld.
+func (e Evaluation) finish(p run.Policy, v api.Verdict) api.Verdict {
+	v.Path, v.Enforcement, v.Input, v.Bundle = p.Name, p.Enforcement, e.Plan.Digest, p.Digest
+	for i := range v.Findings {
+		v.Findings[i].Policy = p.Name
+	}
+	var canaries input.Canaries
+	for _, s := range e.Secrets {
+		// Short values and plain words would match ordinary text.
+		if n := len(strings.TrimSpace(s)); utf8.ValidString(s) && (n >= 16 || n >= 8 && strings.ContainsFunc(s, unicode.IsDigit)) {
+			canaries = append(canaries, input.Canary{Name: "of a sensitive variable", Value: s})
+		}
+	}
+	if len(canaries) == 0 {
+		return v
+	}
+	return policy.Withhold(policy.Scrub(v, e.Plan), canaries)
+}
