@@ -177,6 +177,9 @@ func (c *Client) Open(ctx context.Context, in httpbind.Request) (Download, error
 	if size, ok := size(sent.Body); ok {
 		r.ContentLength = size
 	}
+	for name, value := range sent.Header {
+		r.Header.Set(name, value)
+	}
 	if sent.Type != "" {
 		r.Header.Set("Content-Type", sent.Type)
 	}

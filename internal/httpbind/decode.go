@@ -3,6 +3,7 @@ package httpbind
 import (
 	"errors"
 	"io"
+	"net/textproto"
 	"net/url"
 	"reflect"
 	"slices"
@@ -20,9 +21,10 @@ import (
 
 // A Source is a request as it came.
 type Source struct {
-	Path  func(name string) string
-	Query string // as it stands in the URL
-	Body  io.Reader
+	Path   func(name string) string
+	Query  string // as it stands in the URL
+	Header map[string][]string
+	Body   io.Reader
 }
 
 // bodyMax is the size of a body that is a document, in bytes. One that is a stream
@@ -38,6 +40,13 @@ func Decode(from Source, to any) error {
 	for _, f := range in(fields, Path) {
 		if err := set(v, f, from.Path(f.Name)); err != nil {
 			return err
+		}
+	}
+	for _, f := range in(fields, Header) {
+		if text := textproto.MIMEHeader(from.Header).Get(f.Name); text != "" {
+			if err := set(v, f, text); err != nil {
+				return err
+			}
 		}
 	}
 	if err := decodeQuery(from.Query, in(fields, Query), v); err != nil {

@@ -16,6 +16,7 @@ type Sent struct {
 	Method string
 	Target string // path and query
 	Type   string // of the body; "" without one
+	Header map[string]string
 	Body   io.Reader
 }
 
@@ -34,7 +35,12 @@ func Encode(r Request) (Sent, error) {
 			query.Set(f.Name, fmt.Sprint(value))
 		}
 	}
-	sent := Sent{Method: method, Target: path}
+	sent := Sent{Method: method, Target: path, Header: map[string]string{}}
+	for _, f := range in(fields, Header) {
+		if value := v.FieldByIndex(f.Index); !value.IsZero() {
+			sent.Header[f.Name] = fmt.Sprint(value)
+		}
+	}
 	if len(query) > 0 {
 		sent.Target += "?" + query.Encode()
 	}

@@ -24,6 +24,7 @@ type Place string
 const (
 	Path   Place = "path"
 	Query  Place = "query"
+	Header Place = "header"
 	Body   Place = "json"
 	Stream Place = "stream" // the whole body, as bytes of the media type that is its name
 )
@@ -49,7 +50,7 @@ func Fields(t reflect.Type) []Field {
 		if f.Anonymous || !f.IsExported() {
 			continue
 		}
-		for _, place := range []Place{Path, Query, Stream, Body} {
+		for _, place := range []Place{Path, Query, Header, Stream, Body} {
 			tag, ok := f.Tag.Lookup(string(place))
 			if !ok || tag == "-" {
 				continue

@@ -65,7 +65,7 @@ func operation(e endpoint, schemas httpbind.Schemas) map[string]any {
 	var parameters []any
 	for _, f := range httpbind.Fields(e.in) {
 		switch f.Place {
-		case httpbind.Path, httpbind.Query:
+		case httpbind.Path, httpbind.Query, httpbind.Header:
 			parameters = append(parameters, map[string]any{"name": f.Name, "in": string(f.Place), "required": f.Required,
 				"description": f.Doc, "schema": schemas.Bounded(f)})
 		case httpbind.Stream:
