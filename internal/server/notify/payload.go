@@ -1,0 +1,128 @@
+// Package notify formats run notifications and posts them to generic and Slack
+// webhooks. See docs/notifications.md.
+package notify
+
+import (
+	"fmt"
+	"strings"
+	"time"
+)
+
+// A Trigger is a kind of event, named as in Terraform Cloud.
+type Trigger string
+
+// The triggers that the server sends.
+const (
+	RunCreated        Trigger = "run:created"
+	RunPlanning       Trigger = "run:planning"
+	RunNeedsAttention Trigger = "run:needs_attention"
+	RunApplying       Trigger = "run:applying"
+	RunCompleted      Trigger = "run:completed"
+	RunErrored        Trigger = "run:errored"
+	Drifted           Trigger = "assessment:drifted"
+	AssessmentFailed  Trigger = "assessment:failed"
+	Verification      Trigger = "verification"
+)
+
+// An Event is a run transition. It holds no plan content, variables or error text,
+// which could contain secrets.
+type Event struct {
+	Trigger          Trigger   `json:"trigger"`
+	Run              string    `json:"run"`
+	Message          string    `json:"message"` // the run's
+	Status           string    `json:"status"`  // as in /api/v2
+	Created          time.Time `json:"created"`
+	CreatedBy        string    `json:"created_by"`
+	UpdatedBy        string    `json:"updated_by"`
+	ResourcesDrifted int       `json:"resources_drifted"`
+
+	// The store sets these when it queues the event.
+	Updated      time.Time `json:"updated"`
+	Stack        string    `json:"stack"`
+	StackName    string    `json:"stack_name"`
+	Organisation string    `json:"organisation"` // name
+}
+
+type object = map[string]any
+
+func (e Event) title(d Destination) string {
+	switch {
+	case e.Trigger == Verification:
+		return "Verification of " + d.Name
+	case e.Status == "canceled" || e.Status == "force_canceled":
+		return "Run Canceled"
+	case e.Status == "discarded":
+		return "Run Discarded"
+	}
+	return map[Trigger]string{
+		RunCreated: "Run Created", RunPlanning: "Run Planning", RunNeedsAttention: "Run Needs Attention",
+		RunApplying: "Run Applying", RunCompleted: "Run Completed", RunErrored: "Run Errored",
+		Drifted: "Drift Detected", AssessmentFailed: "Health Assessment Failed",
+	}[e.Trigger]
+}
+
+func (s Sender) runURL(e Event) string {
+	if e.Run == "" {
+		return ""
+	}
+	return s.URL + "/api/v2/runs/" + e.Run
+}
+
+func (s Sender) payload(d Destination, e Event) object {
+	switch {
+	case d.Type == slack:
+		return slackPayload(d, e)
+	case e.Trigger == Drifted || e.Trigger == AssessmentFailed:
+		return s.assessmentPayload(d, e)
+	}
+	return object{
+		"payload_version": 1, "notification_configuration_id": d.ID,
+		"run_url": orNull(s.runURL(e)), "run_id": orNull(e.Run), "run_message": orNull(e.Message),
+		"run_created_at": timestamp(e.Created), "run_created_by": orNull(e.CreatedBy),
+		"workspace_id": orNull(e.Stack), "workspace_name": orNull(e.StackName), "organization_name": orNull(e.Organisation),
+		"notifications": []object{{
+			"message": e.title(d), "trigger": e.Trigger, "run_status": orNull(e.Status),
+			"run_updated_at": timestamp(e.Updated), "run_updated_by": orNull(e.UpdatedBy),
+		}},
+	}
+}
+
+func (s Sender) assessmentPayload(d Destination, e Event) object {
+	return object{
+		"payload_version": "2", "notification_configuration_id": d.ID,
+		"notification_configuration_url": s.URL + "/api/v2/notification-configurations/" + d.ID,
+		"trigger_scope":                  "assessment", "trigger": e.Trigger, "message": e.title(d),
+		"details": object{
+			"new_assessment_result": object{
+				"id": e.Run, "url": s.runURL(e), "succeeded": e.Trigger == Drifted, "drifted": e.Trigger == Drifted,
+				"resources_drifted": e.ResourcesDrifted, "created_at": timestamp(e.Updated),
+			},
+			"workspace_id": e.Stack, "workspace_name": e.StackName, "organization_name": e.Organisation,
+		},
+	}
+}
+
+// slackEscaper keeps a user's text from becoming a mention or a labelled link.
+var slackEscaper = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
+
+func slackPayload(d Destination, e Event) object {
+	text := e.title(d)
+	if e.Run != "" {
+		text += fmt.Sprintf(": %s/%s\n%s (%s), started by %s\n%.1000s", e.Organisation, e.StackName, e.Run, e.Status, e.CreatedBy, e.Message)
+	}
+	return object{"text": slackEscaper.Replace(strings.TrimSpace(text)), "mrkdwn": false}
+}
+
+func orNull(text string) any {
+	if text == "" {
+		return nil
+	}
+	return text
+}
+
+func timestamp(t time.Time) any {
+	if t.IsZero() {
+		return nil
+	}
+	return t.UTC().Format("2006-01-02T15:04:05.000Z")
+}

@@ -1,0 +1,119 @@
+package notify
+
+import (
+	"bytes"
+	"context"
+	"crypto/hmac"
+	"crypto/sha512"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"io"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+const (
+	generic = "generic"
+	slack   = "slack"
+
+	timeout     = 10 * time.Second
+	responseMax = 4 << 10 // bytes stored of a response's body, and of its headers
+)
+
+// A Destination is a notification configuration. The JSON names are those of its stored settings.
+type Destination struct {
+	ID       string    `json:"-"`
+	Token    []byte    `json:"-"`
+	Name     string    `json:"name"`
+	Enabled  bool      `json:"enabled"`
+	Type     string    `json:"destination-type"`
+	URL      string    `json:"url"`
+	Triggers []Trigger `json:"triggers"`
+}
+
+// Supported reports whether the server can send to this type of destination.
+func (d Destination) Supported() bool { return d.Type == generic || d.Type == slack }
+
+// Wants reports whether events with this trigger are sent to d.
+func (d Destination) Wants(t Trigger) bool {
+	return d.Enabled && d.Supported() && slices.Contains(d.Triggers, t)
+}
+
+// A Response is the result of one delivery attempt, in the form that /api/v2 returns.
+type Response struct {
+	Code       int                 `json:"code,string"` // 0 if there was no response; Body then has the reason
+	Body       string              `json:"body"`
+	Headers    map[string][]string `json:"headers"`
+	SentAt     time.Time           `json:"sent-at"`
+	Successful bool                `json:"successful,string"`
+	URL        string              `json:"url"`
+}
+
+// Retryable reports whether a later attempt could succeed.
+func (r Response) Retryable() bool {
+	return r.Code == 0 || r.Code == http.StatusRequestTimeout || r.Code == http.StatusTooManyRequests || r.Code >= 500
+}
+
+// Failure describes a failed attempt without the URL's path or query, which are often secret.
+func (r Response) Failure() string {
+	if r.Code == 0 {
+		return r.Body
+	}
+	return "HTTP status " + strconv.Itoa(r.Code)
+}
+
+// A Sender posts notifications.
+type Sender struct {
+	Transport http.RoundTripper // must apply the egress rules: users choose the URLs
+	URL       string            // of this server
+}
+
+// Send makes one delivery attempt. It follows no redirects.
+func (s Sender) Send(ctx context.Context, d Destination, e Event) Response {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	r := Response{URL: d.URL, SentAt: time.Now().UTC().Truncate(time.Second), Headers: map[string][]string{}}
+	res, err := s.post(ctx, d, e)
+	if err != nil {
+		r.Body = storable(err.Error())
+		return r
+	}
+	defer res.Body.Close()
+	body, _ := io.ReadAll(io.LimitReader(res.Body, responseMax)) // the status decides
+	r.Code, r.Body, r.Successful = res.StatusCode, storable(string(body)), res.StatusCode/100 == 2
+	left := responseMax
+	for name, values := range res.Header {
+		if size := len(name) + len(strings.Join(values, ",")); size <= left {
+			r.Headers[strings.ToLower(name)], left = values, left-size
+		}
+	}
+	return r
+}
+
+func (s Sender) post(ctx context.Context, d Destination, e Event) (*http.Response, error) {
+	body, err := json.Marshal(s.payload(d, e))
+	if err != nil {
+		return nil, err
+	}
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, d.URL, bytes.NewReader(body))
+	if err != nil {
+		return nil, errors.New("invalid URL") // the parser's error quotes it
+	}
+	req.Header.Set("Content-Type", "application/json")
+	req.Header.Set("User-Agent", "Assize")
+	if d.Type == generic && len(d.Token) > 0 {
+		mac := hmac.New(sha512.New, d.Token)
+		mac.Write(body)
+		req.Header.Set("X-TFE-Notification-Signature", hex.EncodeToString(mac.Sum(nil)))
+	}
+	return s.Transport.RoundTrip(req)
+}
+
+// storable truncates text and removes NUL, which Postgres refuses in JSON.
+func storable(text string) string {
+	return strings.ReplaceAll(text[:min(len(text), responseMax)], "\x00", "")
+}
