@@ -1,0 +1,29 @@
+package sandbox
+
+import (
+	"errors"
+	"net"
+	"os/exec"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+)
+
+// macOS supports only unconfined sandboxes.
+
+func addNamespaces(*syscall.SysProcAttr) {}
+
+func relayNetwork(config, *net.UnixConn) error { return nil }
+
+func startConfined(config, *exec.Cmd) error {
+	return errors.New("macOS has no namespaces: run the server on Linux, or see docs/sandbox.md#running-unconfined")
+}
+
+func listProcesses() []int {
+	processes, _ := unix.SysctlKinfoProcSlice("kern.proc.all")
+	var pids []int
+	for _, p := range processes {
+		pids = append(pids, int(p.Proc.P_pid))
+	}
+	return pids
+}

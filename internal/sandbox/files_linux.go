@@ -1,0 +1,245 @@
+package sandbox
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"golang.org/x/sys/unix"
+)
+
+// systemPaths are exposed read-only if they exist. The rest of /etc may hold secrets.
+var systemPaths = []string{
+	"/usr", "/bin", "/sbin", "/lib", "/lib64",
+	"/etc/alternatives", "/etc/ld.so.cache", "/etc/os-release", "/etc/protocols", "/etc/services",
+	"/etc/ssl/certs", "/etc/ssl/cert.pem", "/etc/ssl/ca-bundle.pem", "/etc/ssl/openssl.cnf", "/etc/ca-certificates",
+	"/etc/pki/ca-trust", "/etc/pki/tls/certs", "/etc/pki/tls/cert.pem", "/etc/crypto-policies", "/etc/ssh/ssh_known_hosts",
+	"/dev/null", "/dev/zero", "/dev/full", "/dev/random", "/dev/urandom",
+}
+
+// A bind is a host path, opened before the host's root is detached and mounted after
+// that, so that no symbolic link in a target can resolve to the host.
+type bind struct {
+	source, target string
+	tree           int    // the detached mount
+	content        []byte // replaces tree for a file that the command could not read
+	dir, writable  bool
+}
+
+// setUpFiles replaces the root file system, with this binary at the path executable.
+func setUpFiles(cfg config, executable string) error {
+	unix.Umask(0o022)
+	if err := unix.Mount("", "/", "", unix.MS_REC|unix.MS_PRIVATE, ""); err != nil {
+		return fmt.Errorf("make mounts private: %w. %s", err, setupHint)
+	}
+	binds, err := openBinds(cfg, executable)
+	if err != nil {
+		return err
+	}
+	var hidden []string
+	for _, path := range append(cfg.Hide, cfg.Dir) {
+		// A path that the server cannot resolve is out of the command's reach too.
+		if resolved, err := realPath(path); err == nil && path != "" {
+			hidden = append(hidden, resolved)
+		}
+	}
+	etc := etcFiles(cfg)
+	if err := enterEmptyRoot(filepath.Join(cfg.Path, "root")); err != nil {
+		return fmt.Errorf("mount the root and /proc: %w. %s", err, setupHint)
+	}
+	if err := populateRoot(etc); err != nil {
+		return err
+	}
+	for _, b := range binds {
+		if err := b.mount(); err != nil {
+			return fmt.Errorf("mount %s: %w", b.target, err)
+		}
+		if err := b.hide(hidden); err != nil {
+			return err
+		}
+	}
+	return sealMounts(binds)
+}
+
+func realPath(path string) (string, error) {
+	abs, err := filepath.Abs(path)
+	if err != nil {
+		return "", err
+	}
+	return filepath.EvalSymlinks(abs)
+}
+
+func openBinds(cfg config, executable string) ([]bind, error) {
+	var binds []bind
+	for _, path := range systemPaths {
+		if _, err := os.Stat(path); err == nil {
+			binds = append(binds, bind{source: path, target: path})
+		}
+	}
+	for target, dir := range map[string]string{WorkDir: "work", homeDir: "home", "/tmp": "tmp", "/var/tmp": "tmp", "/dev/shm": "tmp"} {
+		binds = append(binds, bind{source: filepath.Join(cfg.Path, dir), target: target, writable: true})
+	}
+	binds = append(binds, bind{source: cfg.Executable, target: executable})
+	for _, path := range cfg.ReadOnly {
+		target, err := filepath.Abs(path)
+		if err != nil || path == "" || target == "/" {
+			return nil, fmt.Errorf("invalid read-only path %q", path)
+		}
+		if i := slices.IndexFunc(binds, func(b bind) bool { return b.target == target }); i < 0 {
+			binds = append(binds, bind{source: target, target: target})
+		} else if binds[i].source != target {
+			return nil, fmt.Errorf("cannot expose %s: the sandbox has its own; use a subdirectory", target)
+		}
+	}
+	// Parents first. /dev/null, which hides files, also precedes the system directories.
+	slices.SortFunc(binds, func(a, b bind) int {
+		return cmp.Compare(strings.TrimPrefix(a.target, os.DevNull), strings.TrimPrefix(b.target, os.DevNull))
+	})
+	for i := range binds {
+		if err := binds[i].open(); err != nil {
+			return nil, fmt.Errorf("cannot expose %s: %w", binds[i].target, err)
+		}
+	}
+	return binds, nil
+}
+
+func (b *bind) open() (err error) {
+	if b.source, err = realPath(b.source); err != nil {
+		return err
+	}
+	info, err := os.Stat(b.source)
+	if err != nil {
+		return err
+	}
+	b.dir = info.IsDir()
+	// Others need the owner's read and execute permissions.
+	needed := info.Mode() >> 6 & 0o5
+	switch {
+	case b.writable:
+		if err := os.Chown(b.source, nobody, nobody); err != nil {
+			return err
+		}
+	case os.Geteuid() != 0 || info.Mode()&needed == needed:
+	case info.Mode().IsRegular():
+		b.content, err = os.ReadFile(b.source)
+		return err
+	default:
+		return errors.New("runs of a root server execute as nobody; make it readable with chmod -R o+rX")
+	}
+	b.tree, err = unix.OpenTree(unix.AT_FDCWD, b.source, unix.OPEN_TREE_CLONE|unix.OPEN_TREE_CLOEXEC|unix.AT_RECURSIVE)
+	return os.NewSyscallError("open_tree", err)
+}
+
+func enterEmptyRoot(root string) error {
+	if err := unix.Mount("tmpfs", root, "tmpfs", unix.MS_NODEV, "mode=755"); err != nil {
+		return err
+	}
+	// The kernel allows a new /proc only while the host's is still mounted.
+	proc := filepath.Join(root, "proc")
+	if err := cmp.Or(os.Mkdir(proc, 0o555), unix.Mount("proc", proc, "proc", unix.MS_NOSUID|unix.MS_NODEV|unix.MS_NOEXEC, ""), os.Chdir(root)); err != nil {
+		return err
+	}
+	if err := unix.PivotRoot(".", "."); err != nil {
+		return err
+	}
+	return cmp.Or(unix.Unmount(".", unix.MNT_DETACH), os.Chdir("/"))
+}
+
+func etcFiles(cfg config) map[string]string {
+	return map[string]string{
+		"passwd":        fmt.Sprintf("root:x:0:0::/root:/bin/sh\nassize:x:%d:%[1]d::%s:/bin/sh\n", nobody, homeDir),
+		"group":         fmt.Sprintf("root:x:0:\nassize:x:%d:\n", nobody),
+		"nsswitch.conf": "passwd: files\ngroup: files\nhosts: files dns\n",
+		"hosts":         hostsFile(cfg, readText("/etc/hosts")),
+		"resolv.conf":   resolverFile(readText("/etc/resolv.conf")),
+	}
+}
+
+func populateRoot(etc map[string]string) error {
+	err := cmp.Or(os.Mkdir("/etc", 0o755), os.Mkdir("/dev", 0o755), os.MkdirAll(binDir, 0o755))
+	for name, text := range etc {
+		err = cmp.Or(err, os.WriteFile("/etc/"+name, []byte(text), 0o644))
+	}
+	for name, target := range map[string]string{"fd": "", "stdin": "/0", "stdout": "/1", "stderr": "/2"} {
+		err = cmp.Or(err, os.Symlink("/proc/self/fd"+target, "/dev/"+name))
+	}
+	return err
+}
+
+func (b bind) mount() error {
+	if _, err := os.Lstat(b.target); errors.Is(err, fs.ErrNotExist) {
+		if b.dir {
+			err = os.MkdirAll(b.target, 0o755)
+		} else {
+			err = cmp.Or(os.MkdirAll(filepath.Dir(b.target), 0o755), unix.Mknod(b.target, unix.S_IFREG|0o444, 0))
+		}
+		if err != nil {
+			return err
+		}
+	} else if link, err := os.Readlink(b.target); err == nil {
+		// An exposed parent holds the link: make its destination exist.
+		if !filepath.IsAbs(link) {
+			link = filepath.Join(filepath.Dir(b.target), link)
+		}
+		b.target = link
+		return b.mount()
+	}
+	if b.content == nil {
+		defer unix.Close(b.tree)
+		return unix.MoveMount(b.tree, "", unix.AT_FDCWD, b.target, unix.MOVE_MOUNT_F_EMPTY_PATH)
+	}
+	f, err := os.CreateTemp(binDir, ".copy")
+	if err != nil {
+		return err
+	}
+	_, err = f.Write(b.content)
+	return cmp.Or(err, f.Chmod(0o555), f.Close(), unix.Mount(f.Name(), b.target, "", unix.MS_BIND, ""))
+}
+
+// hide covers the hidden host paths that b exposes. Later binds can expose parts again.
+func (b bind) hide(hidden []string) error {
+	for _, path := range hidden {
+		rel, err := filepath.Rel(b.source, path)
+		if err != nil || !filepath.IsLocal(rel) {
+			continue
+		}
+		target := filepath.Join(b.target, rel)
+		info, err := os.Stat(target)
+		switch {
+		case errors.Is(err, fs.ErrNotExist): // inside another hidden path
+			continue
+		case err != nil:
+		case info.IsDir():
+			err = unix.Mount("tmpfs", target, "tmpfs", unix.MS_NODEV, "mode=755")
+		default:
+			err = unix.Mount(os.DevNull, target, "", unix.MS_BIND, "")
+		}
+		if err != nil {
+			return fmt.Errorf("hide %s: %w", path, err)
+		}
+	}
+	return nil
+}
+
+// sealMounts makes everything read-only except /proc and the sandbox's own directories.
+func sealMounts(binds []bind) error {
+	writable := &unix.MountAttr{Attr_clr: unix.MOUNT_ATTR_RDONLY}
+	err := cmp.Or(
+		unix.MountSetattr(unix.AT_FDCWD, "/", unix.AT_RECURSIVE, &unix.MountAttr{Attr_set: unix.MOUNT_ATTR_RDONLY | unix.MOUNT_ATTR_NOSUID}),
+		unix.MountSetattr(unix.AT_FDCWD, "/proc", 0, writable),
+	)
+	for _, b := range binds {
+		if b.writable {
+			err = cmp.Or(err, unix.MountSetattr(unix.AT_FDCWD, b.target, 0, writable))
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("make mounts read-only: %w. %s", err, setupHint)
+	}
+	return nil
+}

@@ -1,0 +1,110 @@
+package sandbox
+
+import (
+	"encoding/gob"
+	"encoding/json"
+	"io"
+	"os"
+	"os/exec"
+	"os/signal"
+	"path/filepath"
+	"runtime"
+	"sync/atomic"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+)
+
+// result is init's report to the supervisor, on standard output.
+type result struct {
+	ExitCode    int
+	OutOfMemory bool
+}
+
+// runInit runs the command. When init exits, the kernel kills the rest of the namespace.
+func runInit() error {
+	// Privileges are dropped per thread, and the command inherits those of this one.
+	runtime.LockOSThread()
+	syscall.CloseOnExec(aliveFD)
+	syscall.CloseOnExec(controlFD)
+	control := os.NewFile(controlFD, "control")
+	var cfg config
+	if err := gob.NewDecoder(control).Decode(&cfg); err != nil {
+		return err
+	}
+	cmd := exec.Command(cfg.Executable, cfg.Args...)
+	cmd.Dir, cmd.Env, cmd.Stderr = filepath.Join(cfg.Path, "work"), cfg.Env, os.Stderr
+	stdin, err := cmd.StdinPipe()
+	if err != nil {
+		return err
+	}
+	terminate := make(chan os.Signal, 1)
+	signal.Notify(terminate, syscall.SIGTERM)
+	if cfg.Unconfined {
+		err = cmd.Start()
+	} else {
+		err = startConfined(cfg, cmd)
+	}
+	if err != nil {
+		return err
+	}
+	go func() {
+		_, _ = stdin.Write(cfg.Stdin) // the command need not read it
+		stdin.Close()
+	}()
+	go func() { _ = cmd.Process.Signal(<-terminate) }()
+	go func() {
+		_, _ = io.Copy(io.Discard, control) // returns when the supervisor dies
+		cfg.killSession(os.Getpid())
+		os.Exit(exitKilled)
+	}()
+	var outOfMemory atomic.Bool
+	if !cfg.Unconfined && cfg.Cgroup == "" {
+		go watchMemory(cfg.Memory, &outOfMemory)
+	}
+	code, err := reapUntil(cmd.Process.Pid)
+	if err != nil {
+		return err
+	}
+	cfg.killSession(os.Getpid())
+	return json.NewEncoder(os.Stdout).Encode(result{code, outOfMemory.Load()})
+}
+
+// reapUntil collects orphans until pid exits, and returns its exit code.
+func reapUntil(pid int) (int, error) {
+	for {
+		var status syscall.WaitStatus
+		exited, err := syscall.Wait4(-1, &status, 0, nil)
+		if exited == pid || err != nil && err != syscall.EINTR {
+			return exitCode(status), err
+		}
+	}
+}
+
+func exitCode(status syscall.WaitStatus) int {
+	if status.Signaled() {
+		return 128 + int(status.Signal())
+	}
+	return status.ExitStatus()
+}
+
+// killSession kills the other members of leader's session. An unconfined sandbox has no
+// PID namespace, and the tool runs in a process group of its own.
+func (c config) killSession(leader int) {
+	if !c.Unconfined {
+		return
+	}
+	killed := map[int]bool{leader: true}
+	for {
+		before := len(killed)
+		for _, pid := range listProcesses() {
+			if sid, err := unix.Getsid(pid); err == nil && sid == leader && pid > 0 && !killed[pid] {
+				killed[pid] = true
+				_ = syscall.Kill(pid, syscall.SIGKILL)
+			}
+		}
+		if len(killed) == before {
+			return
+		}
+	}
+}

@@ -1,0 +1,307 @@
+package sandbox
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/gob"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+)
+
+// Files in a sandbox's directory. The command cannot see them.
+const (
+	// aliveFile is a FIFO that the supervisor and init hold open. Unlike a PID, it cannot
+	// come to mean another process. Writing to it stops the sandbox.
+	aliveFile  = "alive"
+	pidFile    = "pid"
+	cgroupFile = "cgroup"
+	statusFile = "status.json"
+)
+
+const checkPrefix = "_check-"
+
+var validName = regexp.MustCompile(`^\w[\w.-]*$`)
+
+// Local manages sandboxes on this machine. All of its state is in Options.Dir.
+type Local struct {
+	opts         Options
+	cgroupParent string
+	nameservers  func() []string
+}
+
+// New returns a Local, which also manages the sandboxes already in opts.Dir.
+func New(opts Options) *Local {
+	opts.Memory = cmp.Or(opts.Memory, DefaultMemory)
+	opts.Processes = cmp.Or(opts.Processes, DefaultProcesses)
+	l := &Local{opts: opts, nameservers: hostNameservers}
+	if !opts.Unconfined {
+		l.cgroupParent = findCgroup("/proc/self/cgroup", "/sys/fs/cgroup")
+	}
+	return l
+}
+
+func (l *Local) path(name string) (string, error) {
+	if len(name) > 128 || !validName.MatchString(name) {
+		return "", fmt.Errorf("invalid sandbox name %q: must be 1 to 128 letters, digits, '_', '.' or '-'", name)
+	}
+	if l.opts.Dir == "" {
+		return "", errors.New("no sandbox directory is configured")
+	}
+	return filepath.Abs(filepath.Join(l.opts.Dir, name))
+}
+
+// Check runs an empty sandbox. Its error tells the operator how to enable sandboxes.
+func (l *Local) Check(ctx context.Context) error {
+	name := checkPrefix + rand.Text()
+	var status Status
+	err := l.Create(ctx, Spec{Name: name, Args: []string{argument, "check"}, Network: Public, Timeout: time.Minute})
+	if err == nil {
+		status, err = l.Wait(ctx, name)
+	}
+	if status.ExitCode != 0 {
+		err = errors.New(status.Reason)
+	}
+	return cmp.Or(err, l.Delete(context.WithoutCancel(ctx), name))
+}
+
+// Create starts a sandbox, unless one of that name exists in any state. It does not
+// wait for the command: Inspect reports a failed setup as an exit.
+func (l *Local) Create(ctx context.Context, spec Spec) error {
+	cfg, err := l.configure(spec)
+	if err = cmp.Or(err, ctx.Err()); err != nil {
+		return err
+	}
+	r, w, err := os.Pipe()
+	if err != nil {
+		return err
+	}
+	defer w.Close()
+	err = l.startSupervisor(cfg, r)
+	r.Close()
+	if errors.Is(err, fs.ErrExist) {
+		return nil
+	}
+	if err == nil {
+		// If this process dies first, the supervisor reads EOF and starts nothing.
+		err = gob.NewEncoder(w).Encode(cfg)
+	}
+	if err != nil {
+		return fmt.Errorf("create sandbox %s: %w", spec.Name, err)
+	}
+	return nil
+}
+
+func (l *Local) configure(spec Spec) (cfg config, err error) {
+	cfg = config{Spec: spec, Options: l.opts, Nameservers: l.nameservers()}
+	cfg.Timeout = cmp.Or(spec.Timeout, DefaultTimeout)
+	if cfg.Timeout < 0 || cfg.Memory < 0 || cfg.Processes < 0 {
+		return cfg, errors.New("invalid sandbox limits: time, memory and processes must be positive")
+	}
+	if cfg.Path, err = l.path(spec.Name); err != nil {
+		return cfg, err
+	}
+	if _, err = cfg.server(); err != nil {
+		return cfg, err
+	}
+	if l.cgroupParent != "" {
+		cfg.Cgroup = filepath.Join(l.cgroupParent, "assize-"+rand.Text())
+	}
+	cfg.inheritCertificates()
+	cfg.Executable, err = os.Executable()
+	return cfg, err
+}
+
+// lockDir makes the start of a sandbox atomic for other goroutines and processes.
+func (l *Local) lockDir(how int) (unlock func(), err error) {
+	dir, err := os.Open(l.opts.Dir)
+	if err != nil {
+		return nil, err
+	}
+	if err := syscall.Flock(int(dir.Fd()), how); err != nil {
+		dir.Close()
+		return nil, err
+	}
+	return func() { dir.Close() }, nil
+}
+
+func (l *Local) startSupervisor(cfg config, stdin *os.File) error {
+	if err := os.MkdirAll(l.opts.Dir, 0o700); err != nil {
+		return fmt.Errorf("%v", err) // not wrapped: ErrExist means that the name is taken
+	}
+	unlock, err := l.lockDir(syscall.LOCK_EX)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	if err := os.Mkdir(cfg.Path, 0o700); err != nil {
+		return err
+	}
+	fifo := filepath.Join(cfg.Path, aliveFile)
+	if err := cmp.Or(syscall.Mkfifo(fifo, 0o600), os.WriteFile(filepath.Join(cfg.Path, cgroupFile), []byte(cfg.Cgroup), 0o600)); err != nil {
+		return err
+	}
+	alive, err := os.OpenFile(fifo, os.O_RDWR, 0)
+	if err != nil {
+		return err
+	}
+	defer alive.Close()
+	cmd := exec.Command(cfg.Executable, argument, "supervise")
+	cmd.Env = append(inherit(hostVariables...), ownProcessEnv...)
+	cmd.Stdin, cmd.ExtraFiles = stdin, []*os.File{alive}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
+	if err := cmd.Start(); err != nil {
+		return err
+	}
+	pid := strconv.Itoa(cmd.Process.Pid)
+	go cmd.Wait()
+	return os.WriteFile(filepath.Join(cfg.Path, pidFile), []byte(pid), 0o600)
+}
+
+// Inspect returns the status of a sandbox.
+func (l *Local) Inspect(_ context.Context, name string) (Status, error) {
+	return l.inspect(name, false)
+}
+
+// inspect returns the status and, if stop is set, tells a running sandbox to stop.
+func (l *Local) inspect(name string, stop bool) (Status, error) {
+	path, err := l.path(name)
+	if err != nil {
+		return Status{}, err
+	}
+	unlock, err := l.lockDir(syscall.LOCK_SH)
+	if err == nil {
+		defer unlock()
+		_, err = os.Stat(path)
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		return Status{State: Absent}, nil
+	} else if err != nil {
+		return Status{}, err
+	}
+	alive, err := syscall.Open(filepath.Join(path, aliveFile), syscall.O_WRONLY|syscall.O_NONBLOCK|syscall.O_CLOEXEC, 0)
+	if err == nil {
+		defer syscall.Close(alive)
+		if stop {
+			_, _ = syscall.Write(alive, []byte{0}) // the caller repeats until the sandbox exits
+		}
+		pid, _ := strconv.Atoi(readText(path, pidFile))
+		return Status{State: Running, PID: pid}, nil
+	}
+	if err != syscall.ENXIO && err != syscall.ENOENT {
+		return Status{}, fmt.Errorf("inspect sandbox %s: %w", name, err)
+	}
+	var status Status
+	if json.Unmarshal([]byte(readText(path, statusFile)), &status) != nil {
+		status = Status{State: Exited, ExitCode: exitKilled, Reason: "the sandbox was killed, or its machine restarted"}
+	}
+	return status, nil
+}
+
+// readText returns the contents of a file, or "" if it cannot be read.
+func readText(path ...string) string {
+	data, _ := os.ReadFile(filepath.Join(path...))
+	return string(data)
+}
+
+// Wait returns the status of a sandbox once it is not running.
+func (l *Local) Wait(ctx context.Context, name string) (Status, error) {
+	return l.wait(ctx, name, false)
+}
+
+func (l *Local) wait(ctx context.Context, name string, stop bool) (status Status, err error) {
+	if !poll(ctx, func() bool { status, err = l.inspect(name, stop); return status.State != Running }) {
+		err = fmt.Errorf("sandbox %s is still running as process %d: %w", name, status.PID, ctx.Err())
+	}
+	return status, err
+}
+
+// poll reports whether done returned true before ctx ended.
+func poll(ctx context.Context, done func() bool) bool {
+	for delay := 2 * time.Millisecond; !done(); delay = min(delay+time.Millisecond, 200*time.Millisecond) {
+		select {
+		case <-ctx.Done():
+			return false
+		case <-time.After(delay):
+		}
+	}
+	return true
+}
+
+// Delete kills a sandbox. If it returns nil, the processes, cgroup and files are gone
+// and the name is free.
+func (l *Local) Delete(ctx context.Context, name string) error {
+	path, err := l.path(name)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
+	defer cancel()
+	if status, err := l.wait(ctx, name, true); err != nil || status.State == Absent {
+		return err
+	}
+	// After a killed supervisor, the kernel may still be ending the last processes.
+	if !poll(ctx, func() bool { err = removeSandbox(path); return err == nil }) {
+		return fmt.Errorf("delete sandbox %s: %w", name, err)
+	}
+	return nil
+}
+
+func removeSandbox(path string) error {
+	if cgroup := readText(path, cgroupFile); cgroup != "" {
+		if _, err := os.Stat(cgroup); err == nil {
+			if err := syscall.Rmdir(cgroup); err != nil {
+				return fmt.Errorf("remove cgroup %s: %w", cgroup, err)
+			}
+		}
+	}
+	if err := os.RemoveAll(path); !errors.Is(err, fs.ErrPermission) {
+		return err
+	}
+	if root, err := os.OpenRoot(path); err == nil {
+		makeWritable(root)
+	}
+	return os.RemoveAll(path)
+}
+
+// makeWritable restores access to the directories below dir, and closes it.
+func makeWritable(dir *os.Root) {
+	defer dir.Close()
+	entries, _ := fs.ReadDir(dir.FS(), ".")
+	for _, e := range entries {
+		if e.IsDir() && dir.Chmod(e.Name(), 0o700) == nil {
+			if sub, err := dir.OpenRoot(e.Name()); err == nil {
+				makeWritable(sub)
+			}
+		}
+	}
+}
+
+// List returns the sorted names of all sandboxes, running or exited.
+func (l *Local) List(context.Context) ([]string, error) {
+	entries, err := os.ReadDir(l.opts.Dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	var names []string
+	for _, e := range entries {
+		// Omit a Check in progress, so that the caller does not delete it as an orphan.
+		if info, err := e.Info(); err != nil || strings.HasPrefix(e.Name(), checkPrefix) && time.Since(info.ModTime()) < 2*time.Minute {
+			continue
+		}
+		if e.IsDir() && validName.MatchString(e.Name()) {
+			names = append(names, e.Name())
+		}
+	}
+	return names, err
+}

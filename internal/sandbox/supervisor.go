@@ -1,0 +1,154 @@
+package sandbox
+
+import (
+	"cmp"
+	"encoding/gob"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"time"
+)
+
+// Descriptors that the supervisor (the first) and init (both) inherit.
+const (
+	aliveFD   = 3
+	controlFD = 4
+)
+
+const (
+	maxGrace  = 30 * time.Second
+	maxStderr = 2048
+)
+
+const setupHint = "Sandboxes need Linux 5.14 or later with user namespaces: set the sysctl user.max_user_namespaces above 0, " +
+	"allow userns for assize in AppArmor (Ubuntu), or lift the container's seccomp and /proc restrictions. " +
+	"See docs/sandbox.md#requirements, which also explains how to run unconfined."
+
+func runSupervisor() error {
+	var cfg config
+	if err := gob.NewDecoder(os.Stdin).Decode(&cfg); err != nil {
+		return err
+	}
+	// A duplicate, so that no finalizer closes the original before the status is written.
+	syscall.CloseOnExec(aliveFD)
+	alive, err := os.OpenFile(filepath.Join(cfg.Path, aliveFile), os.O_RDWR, 0)
+	if err != nil {
+		return err
+	}
+	status, err := supervise(cfg, alive)
+	if err != nil {
+		status = Status{State: Exited, ExitCode: exitSetup, Reason: "cannot set up the sandbox: " + err.Error()}
+	}
+	data, _ := json.Marshal(status)
+	return os.WriteFile(filepath.Join(cfg.Path, statusFile), data, 0o600)
+}
+
+func supervise(cfg config, alive *os.File) (Status, error) {
+	for _, dir := range []string{"root", "work", "home", "tmp"} {
+		if err := os.Mkdir(filepath.Join(cfg.Path, dir), 0o700); err != nil {
+			return Status{}, err
+		}
+	}
+	var stdout, stderr tail
+	cmd := exec.Command(cfg.Executable, argument, "init")
+	cmd.Env, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = ownProcessEnv, &stdout, &stderr, time.Second
+	control, err := startInit(cmd, cfg, alive)
+	if err != nil {
+		return Status{}, err
+	}
+	defer control.Close()
+	if cfg.Cgroup != "" {
+		defer syscall.Rmdir(cfg.Cgroup)
+		if joinCgroup(cfg.Cgroup, cfg.Memory, cmd.Process.Pid) != nil {
+			cfg.Cgroup = ""
+		}
+	}
+	cfg.Env = cfg.commandEnv()
+	interrupted := make(chan string, 3)
+	interrupt := func(reason string, signal os.Signal) {
+		interrupted <- reason
+		_ = cmd.Process.Signal(signal)
+	}
+	go func() {
+		if gob.NewEncoder(control).Encode(cfg) != nil || cfg.Unconfined {
+			return
+		}
+		if err := relayNetwork(cfg, control); err != nil {
+			interrupt("cannot set up the sandbox's network: "+err.Error(), os.Kill)
+		}
+	}()
+	go func() {
+		_, _ = io.CopyN(io.Discard, alive, 1)
+		interrupt("the sandbox was deleted", os.Kill)
+	}()
+	time.AfterFunc(cfg.Timeout, func() {
+		interrupt(fmt.Sprintf("the run exceeded its time limit of %s", cfg.Timeout), syscall.SIGTERM)
+		time.Sleep(min(cfg.Timeout, maxGrace))
+		_ = cmd.Process.Kill()
+	})
+	if err := cmd.Wait(); cmd.ProcessState == nil {
+		return Status{}, err
+	}
+	cfg.killSession(cmd.Process.Pid)
+	var res result
+	if json.Unmarshal(stdout, &res) != nil {
+		res.ExitCode = cmp.Or(exitCode(cmd.ProcessState.Sys().(syscall.WaitStatus)), exitSetup)
+	}
+	if len(interrupted) > 0 {
+		return Status{State: Exited, ExitCode: cmp.Or(res.ExitCode, exitKilled), Reason: <-interrupted}, nil
+	}
+	return Status{State: Exited, ExitCode: res.ExitCode, Reason: explain(cfg, res, string(stderr))}, nil
+}
+
+// startInit starts cmd and returns a socket to it. Init exits when the socket closes.
+func startInit(cmd *exec.Cmd, cfg config, alive *os.File) (*net.UnixConn, error) {
+	pair, err := syscall.Socketpair(syscall.AF_UNIX, syscall.SOCK_STREAM, 0)
+	if err != nil {
+		return nil, err
+	}
+	syscall.CloseOnExec(pair[0])
+	syscall.CloseOnExec(pair[1])
+	ours, theirs := os.NewFile(uintptr(pair[0]), "control"), os.NewFile(uintptr(pair[1]), "control")
+	defer ours.Close()
+	defer theirs.Close()
+	conn, err := net.FileConn(ours)
+	if err != nil {
+		return nil, err
+	}
+	cmd.ExtraFiles = []*os.File{alive, theirs}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
+	if !cfg.Unconfined {
+		addNamespaces(cmd.SysProcAttr)
+	}
+	if err := cmd.Start(); err != nil {
+		return nil, fmt.Errorf("%w. %s", err, setupHint)
+	}
+	return conn.(*net.UnixConn), nil
+}
+
+func explain(cfg config, res result, stderr string) string {
+	if res.OutOfMemory || cfg.Cgroup != "" && cgroupKilled(cfg.Cgroup) {
+		return fmt.Sprintf("out of memory: the run exceeded its limit of %d MiB", cfg.Memory>>20)
+	}
+	if res.ExitCode == 0 {
+		return ""
+	}
+	// The reason is stored as text, and the tail may start inside a character.
+	stderr = strings.TrimSpace(strings.ToValidUTF8(strings.ReplaceAll(stderr, "\x00", ""), ""))
+	return cmp.Or(stderr, fmt.Sprintf("the runner exited with code %d", res.ExitCode))
+}
+
+// A tail holds the last maxStderr bytes written to it.
+type tail []byte
+
+func (t *tail) Write(p []byte) (int, error) {
+	all := append(*t, p...)
+	*t = append(all[:0], all[max(0, len(all)-maxStderr):]...)
+	return len(p), nil
+}
