@@ -68,12 +68,16 @@ func (s *Stack) Apply(ctx context.Context, v *Saved, d gate.Decision) (*api.Stat
 	if err := s.Session.Applicable(); err != nil { // before the warrant is used up for nothing
 		return nil, err
 	}
+	session := s.Session
+	session.Spool = v.private.path
+	if v.remote {
+		return nil, session.Apply(ctx, v.copy, "-lock=false")
+	}
 	if err := v.Claim(); err != nil {
 		return nil, err
 	}
 	s.step("applying")
-	session := s.Session
-	session.Spool, session.Relay = v.private.path, s.log.relay()
+	session.Relay = s.log.relay()
 	session.Tool.Env = s.thawed(v)
 	note := s.annotateDiagnostics(&session)
 	err := note(session.Apply(ctx, v.copy))

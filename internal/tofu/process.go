@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"os/exec"
@@ -86,7 +87,7 @@ func (s *Session) run(ctx context.Context, c call) (int, error) {
 		}
 	}
 	if ctx.Err() != nil {
-		return -1, s.interrupted(c, "was not started")
+		return -1, s.interrupted(c, "was not started", nil)
 	}
 	cmd := s.command(c)
 	cmd.SysProcAttr = attributes(c.survives)
@@ -193,15 +194,15 @@ func (s *Session) outcome(c call, asked bool, err error) (int, error) {
 	status, _ := exit.Sys().(syscall.WaitStatus)
 	switch {
 	case status.Signaled() && (c.script == "" || !asked):
-		return -1, &problem.Error{Code: api.Unavailable, Message: name + " was killed (" + status.Signal().String() + ")", Cause: ErrKilled}
+		return -1, &problem.Error{Code: api.Unavailable, Message: name + " was killed (" + status.Signal().String() + ")", Cause: errors.Join(ErrKilled, exit)}
 	case asked:
-		return exit.ExitCode(), s.interrupted(c, "was interrupted")
+		return exit.ExitCode(), s.interrupted(c, "was interrupted", exit)
 	}
-	return exit.ExitCode(), problem.New(api.Unavailable, "%s ended with exit code %d", name, exit.ExitCode())
+	return exit.ExitCode(), &problem.Error{Code: api.Unavailable, Message: fmt.Sprintf("%s ended with exit code %d", name, exit.ExitCode()), Cause: exit}
 }
 
-func (s *Session) interrupted(c call, what string) error {
-	return &problem.Error{Code: api.Unavailable, Message: s.called(c) + " " + what, Cause: ErrInterrupted}
+func (s *Session) interrupted(c call, what string, cause error) error {
+	return &problem.Error{Code: api.Unavailable, Message: s.called(c) + " " + what, Cause: errors.Join(ErrInterrupted, cause)}
 }
 
 func (s *Session) called(c call) string {

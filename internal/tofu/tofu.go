@@ -334,13 +334,16 @@ func (s *Session) Functions(ctx context.Context) ([]byte, error) {
 	return s.capture(ctx, s.color([]string{"metadata", "functions", "-json"})...)
 }
 
+// Plannable returns the error that would keep [Session.Plan] from starting.
+func (s *Session) Plannable() error { return s.refuseHiddenFlags([]string{"plan"}) }
+
 // Applicable reports what would keep [Session.Apply] from being started.
 func (s *Session) Applicable() error { return s.refuseHiddenFlags([]string{"apply"}) }
 
 // Apply applies a saved plan. It survives this process and the readers of its
 // output.
-func (s *Session) Apply(ctx context.Context, file string) error {
-	args := s.color([]string{"apply", "-input=false"})
+func (s *Session) Apply(ctx context.Context, file string, flags ...string) error {
+	args := s.color(append([]string{"apply", "-input=false"}, flags...))
 	out, errs, finish := s.streams()
 	defer finish() // after the spool has been shown
 	shown := newSpool()

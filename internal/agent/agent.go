@@ -1,0 +1,168 @@
+// Package agent is the runner process of a remote run. It executes one phase inside a
+// sandbox and talks to the server with the protocol of package attempt (docs/execution.md).
+package agent
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"strings"
+	"syscall"
+	"time"
+	"unicode"
+
+	"github.com/assize-iac/assize/internal/attempt"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/redact"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/tofu"
+)
+
+// The reasons for interrupting a phase.
+var (
+	errCanceled = errors.New("the run was canceled")
+	errTimeout  = errors.New("the phase exceeded its time limit; split the stack or ask the operator to raise the limit")
+	errStopped  = errors.New("the runner was stopped")
+)
+
+// An uncertainError makes the server retry the attempt or, once the apply was granted,
+// keep the stack locked.
+type uncertainError struct{ error }
+
+// A job is one attempt in progress.
+type job struct {
+	attempt.Manifest
+	boot    attempt.Bootstrap
+	server  *client
+	log     io.Writer // redacts
+	session tofu.Session
+
+	work    string   // the runner's own directory
+	tree    *os.Root // the configuration
+	module  *os.Root // its working directory
+	changes bool
+	granted bool
+}
+
+// Main executes the attempt on standard input in the current directory. It returns 0
+// if the server has received a result, whatever the outcome.
+func Main() int {
+	if err := serve(); err != nil {
+		fmt.Fprintln(os.Stderr, "assize runner:", err)
+		return 1
+	}
+	return 0
+}
+
+func serve() (err error) {
+	if err := protectProcess(); err != nil {
+		return fmt.Errorf("cannot protect the runner's memory: %w", err)
+	}
+	j := &job{}
+	if err := json.NewDecoder(io.LimitReader(os.Stdin, 4<<20)).Decode(&j.boot); err != nil {
+		return errors.New("invalid bootstrap document on standard input: only a server starts this command")
+	}
+	if j.work, err = syscall.Getwd(); err != nil {
+		return err
+	}
+	if j.server, j.Manifest, err = connect(j.boot); err != nil {
+		return err
+	}
+	log, err := newLog(j.work, j.server)
+	if err != nil {
+		return err
+	}
+	secrets := redact.New(append(j.Inputs.Secrets(), j.boot.Token, j.server.token, j.server.toolToken))
+	redacted := secrets.Writer(log)
+	j.log = redacted
+
+	ctx := j.watch()
+	err = j.execute(ctx)
+	// Nobody should approve a plan that they could not read.
+	if lost := cmp.Or(redacted.Close(), log.Close()); lost != nil && err == nil && !j.granted {
+		err = uncertainError{fmt.Errorf("cannot store the log: %w", lost)}
+	}
+	outcome, err := j.classify(err, context.Cause(ctx))
+	return j.server.call(attempt.ResultRoute, attempt.Result{Outcome: outcome, Error: describe(err, secrets), Changes: j.changes}, nil)
+}
+
+// watch sends heartbeats, and returns a context that ends when the tool must stop.
+func (j *job) watch() context.Context {
+	ctx, interrupt := context.WithCancelCause(context.Background())
+	time.AfterFunc(time.Until(j.Deadline), func() { interrupt(errTimeout) })
+	signals := make(chan os.Signal, 1)
+	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
+	go func() {
+		<-signals
+		interrupt(errStopped)
+	}()
+	go func() {
+		for beat := (attempt.Heartbeat{}); ; time.Sleep(100 * time.Millisecond) {
+			switch err := j.server.call(attempt.HeartbeatRoute, beat, &beat); {
+			case hasStatus(err, 401):
+				interrupt(errStopped)
+				return
+			case err != nil: // a proxy's error page must not stop an apply
+				time.Sleep(time.Second)
+			case beat.Cancel:
+				interrupt(errCanceled)
+			}
+		}
+	}()
+	return ctx
+}
+
+func (j *job) execute(ctx context.Context) error {
+	switch j.Phase {
+	case run.PhasePlan:
+		return j.plan(ctx)
+	case run.PhasePolicy:
+		return j.render(ctx)
+	case run.PhaseApply:
+		return j.apply(ctx)
+	}
+	return fmt.Errorf("unknown phase %q", j.Phase)
+}
+
+// classify returns the outcome of a phase and the error to report.
+func (j *job) classify(err, interruption error) (run.Outcome, error) {
+	switch {
+	case err == nil:
+		return run.OutcomeSucceeded, nil
+	case errors.As(err, new(uncertainError)):
+		return run.OutcomeUncertain, err
+	case interruption == errCanceled:
+		return run.OutcomeCanceled, interruption
+	case !j.granted && interruption == errStopped:
+		return run.OutcomeUncertain, interruption
+	case !j.granted && interruption == nil && j.server.outages.Load() > 0:
+		return run.OutcomeUncertain, err // the tool does not retry all of its own requests
+	case interruption == nil && errors.Is(err, tofu.ErrKilled):
+		return run.OutcomeFailed, fmt.Errorf("%w; it may have exceeded the sandbox's memory limit", err)
+	}
+	return run.OutcomeFailed, cmp.Or(interruption, err)
+}
+
+// describe returns an error and its hint as one redacted line.
+func describe(err error, secrets *redact.Set) string {
+	if err == nil {
+		return ""
+	}
+	text := err.Error()
+	if errors.As(err, new(*run.RefusedError)) {
+		text += "; start a new run" // the gate's hints name local commands
+	} else if hint := problem.Hint(err); hint != "" {
+		text += "; " + hint
+	}
+	var clean strings.Builder
+	w := secrets.Writer(&clean)
+	_, _ = io.WriteString(w, text)
+	_ = w.Close()
+	words := strings.FieldsFunc(strings.ToValidUTF8(clean.String(), "?"), func(r rune) bool { return r == ' ' || unicode.IsControl(r) })
+	return fmt.Sprintf("%.1000s", strings.Join(words, " "))
+}

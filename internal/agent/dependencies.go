@@ -1,0 +1,94 @@
+package agent
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/run"
+)
+
+// providersFile lists the providers in the dependency bundle.
+const providersFile = dataDir + "/assize-providers.json"
+
+// saveDependencies uploads everything that init produced, so that later phases need
+// neither init nor a registry (docs/execution.md#dependencies).
+func (j *job) saveDependencies() error {
+	providers, err := j.storeProviders()
+	if err != nil {
+		return err
+	}
+	if err := cmp.Or(j.writeJSON(providersFile, providers), j.normaliseInit()); err != nil {
+		return err
+	}
+	names := []string{providersFile}
+	for _, top := range []string{lockFile, backendFile, modulesDir} {
+		err := fs.WalkDir(j.module.FS(), top, func(name string, entry fs.DirEntry, err error) error {
+			if err != nil {
+				return err
+			}
+			if entry.IsDir() && entry.Name() == ".git" {
+				return fs.SkipDir
+			}
+			names = append(names, name)
+			return nil
+		})
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+	return j.uploadArchive(run.FileDependencies, j.module, names)
+}
+
+// normaliseInit removes the random parts of init's records: the backend's lineage and
+// the order of modules.
+func (j *job) normaliseInit() error {
+	var backend map[string]json.RawMessage
+	if j.readJSON(backendFile, &backend) == nil {
+		delete(backend, "lineage")
+		if err := j.writeJSON(backendFile, backend); err != nil {
+			return err
+		}
+	}
+	var manifest struct{ Modules []map[string]string }
+	if j.readJSON(modulesDir+"/modules.json", &manifest) != nil {
+		return nil
+	}
+	slices.SortFunc(manifest.Modules, func(a, b map[string]string) int { return strings.Compare(a["Key"], b["Key"]) })
+	return j.writeJSON(modulesDir+"/modules.json", manifest)
+}
+
+func (j *job) readJSON(name string, value any) error {
+	data, err := readFile(j.module, name)
+	return cmp.Or(err, json.Unmarshal(data, value))
+}
+
+// restorePlan installs the saved plan, its providers, and the files of the dependency
+// bundle that keep accepts.
+func (j *job) restorePlan(keep func(name string) bool) (providers []provider, err error) {
+	if err := j.extract(run.FileDependencies, j.module, keep); err != nil {
+		return nil, err
+	}
+	if err := j.readJSON(providersFile, &providers); err != nil {
+		return nil, err
+	}
+	for _, p := range providers {
+		if err := j.installProvider(p); err != nil {
+			return nil, fmt.Errorf("cannot install provider %s %s: %w", p.Source, p.Version, err)
+		}
+	}
+	saved, err := j.download(run.FilePlan)
+	if err != nil {
+		return nil, err
+	}
+	// The tools also accept a state, or a reference to another run, in place of a plan.
+	if !bytes.HasPrefix(saved, []byte("PK\x03\x04")) {
+		return nil, errors.New("the plan file is encrypted or damaged, so policies cannot read it; remove the plan block from the encryption settings (the server encrypts stored plans)")
+	}
+	return providers, j.module.WriteFile(planFile, saved, 0o600)
+}

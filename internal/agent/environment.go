@@ -1,0 +1,88 @@
+package agent
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/run"
+)
+
+// reserved matches the environment variables that would change the tool's backend,
+// providers or route to the server.
+var reserved = regexp.MustCompile(`^(HOME|TMPDIR|SSL_CERT_DIR|LD_(PRELOAD|AUDIT)|(?i:(https?|all|no)_proxy)|TERRAFORM_CONFIG|TFE_RUN_ID|` +
+	`TF_(CLI_CONFIG_FILE|CLI_ARGS_init|DATA_DIR|WORKSPACE|CLOUD_\w+|FORCE_LOCAL_BACKEND|REATTACH_PROVIDERS|PLUGIN_CACHE_\w+))$`)
+
+// setEnvironment combines the sandbox's environment, the run's and the runner's own.
+// The last entry of a name wins.
+func (j *job) setEnvironment() error {
+	tool := &j.session.Tool
+	tool.Env = tool.Environ()
+	for _, v := range j.Inputs.Variables {
+		switch {
+		case !v.Env:
+		case v.Key == "" || strings.ContainsAny(v.Key, "=\x00") || strings.Contains(v.Value, "\x00") || len(v.Key)+len(v.Value) > 128_000:
+			return fmt.Errorf("invalid environment variable %q: must be at most 128,000 bytes, without NUL or = in its name", v.Key)
+		case reserved.MatchString(v.Key):
+			fmt.Fprintf(j.log, "Warning: environment variable %s is reserved in remote runs and was ignored.\n", v.Key)
+		default:
+			tool.Env = append(tool.Env, v.Key+"="+v.Value)
+		}
+	}
+	home := filepath.Join(j.work, "home")
+	certificates, config := filepath.Join(home, "certs"), filepath.Join(home, ".terraformrc")
+	tool.Env = append(tool.Env, "HOME="+home, "TF_CLI_CONFIG_FILE="+config, "CHECKPOINT_DISABLE=1", "TF_INPUT=0", "GIT_TERMINAL_PROMPT=0")
+	if err := os.MkdirAll(certificates, 0o700); err != nil {
+		return err
+	}
+	if j.Phase == run.PhasePolicy {
+		return os.WriteFile(config, nil, 0o600)
+	}
+	host := j.server.url.Host
+	tool.Env = append(tool.Env,
+		"SSL_CERT_DIR="+strings.TrimSuffix(certificates+":"+os.Getenv("SSL_CERT_DIR"), ":"), // the system's bundle file still applies
+		"TF_TOKEN_"+strings.NewReplacer(".", "_", "-", "__").Replace(host)+"="+j.server.toolToken,
+		"TF_CLOUD_HOSTNAME="+host, "TF_WORKSPACE="+j.Stack, "TF_FORCE_LOCAL_BACKEND=1", "TFE_RUN_ID="+j.Run)
+	for _, entry := range []string{"RUN_ID=" + j.Run, "WORKSPACE_NAME=" + j.Stack, "WORKSPACE_ID=" + j.StackID, "PROJECT_NAME=" + j.Project,
+		"WORKSPACE_SLUG=" + j.Organisation + "/" + j.Stack, "CONFIGURATION_VERSION_GIT_COMMIT_SHA=" + j.Request.Commit} {
+		tool.Env = append(tool.Env, "TFC_"+entry, "TF_VAR_TFC_"+entry)
+	}
+	// With TFC_RUN_ID set, the tools reject import blocks below this version.
+	tool.Env = append(tool.Env, "TFC_AGENT_VERSION=1.10.0")
+	return cmp.Or(j.setFlags(), os.WriteFile(config, []byte(j.cliConfig()), 0o600),
+		os.WriteFile(filepath.Join(certificates, "server.pem"), []byte(j.boot.CA), 0o600))
+}
+
+// setFlags applies TFE_PARALLELISM and rejects flags that policies would not see.
+func (j *job) setFlags() error {
+	tool := &j.session.Tool
+	if value := tool.Getenv("TFE_PARALLELISM"); value != "" {
+		if n, err := strconv.Atoi(value); err != nil || n < 1 || n > 256 {
+			return fmt.Errorf("invalid TFE_PARALLELISM %q: must be between 1 and 256", value)
+		}
+		for _, name := range []string{"TF_CLI_ARGS_plan", "TF_CLI_ARGS_apply"} {
+			tool.Env = append(tool.Env, name+"=-parallelism="+value+" "+tool.Getenv(name))
+		}
+	}
+	if err := cmp.Or(j.session.Plannable(), j.session.Applicable()); err != nil {
+		return fmt.Errorf("%v; use the run's options and variables instead", err)
+	}
+	return nil
+}
+
+// cliConfig repeats the token because a shell drops a TF_TOKEN_ name that has a port.
+func (j *job) cliConfig() string {
+	config := fmt.Sprintf("credentials %q {\n  token = %q\n}\n", j.server.url.Host, j.server.toolToken)
+	const installation = "provider_installation {\n  %s {\n    %s = %q\n  }\n}\n"
+	switch mirror := j.boot.ProviderMirror; {
+	case strings.Contains(mirror, "://"):
+		config += fmt.Sprintf(installation, "network_mirror", "url", strings.TrimSuffix(mirror, "/")+"/")
+	case mirror != "":
+		config += fmt.Sprintf(installation, "filesystem_mirror", "path", mirror)
+	}
+	return config
+}

@@ -1,0 +1,75 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/runner"
+)
+
+const generatedConfig = "assize_generated.tf"
+
+func (j *job) plan(ctx context.Context) error {
+	if err := j.prepare(j.installConfiguration); err != nil {
+		return err
+	}
+	if err := j.initialise(ctx); err != nil {
+		return err
+	}
+	// Before any provider or data source can change them.
+	if err := j.saveDependencies(); err != nil {
+		return fmt.Errorf("cannot store the modules and providers: %w", err)
+	}
+	before, err := j.listFiles()
+	if err != nil {
+		return err
+	}
+	flags := append(runner.Arguments(j.Request.Flags()), "-lock=false")
+	if j.Request.SkipRefresh {
+		flags = append(flags, "-refresh=false")
+	}
+	if j.Request.GenerateConfig {
+		flags = append(flags, "-generate-config-out="+generatedConfig)
+	}
+	if j.changes, err = j.session.Plan(ctx, planFile, flags); err != nil {
+		// Generated configuration often needs editing, and a failed run has no plan to carry it.
+		if text, _ := readFile(j.module, generatedConfig); j.Request.GenerateConfig && len(text) > 0 {
+			fmt.Fprintf(j.log, "\nGenerated configuration:\n\n%s", text)
+		}
+		return err
+	}
+	saved, err := readFile(j.module, planFile)
+	if err != nil {
+		return err
+	}
+	if err := j.saveGenerated(before); err != nil {
+		return fmt.Errorf("cannot store the files that the plan generated: %w", err)
+	}
+	return j.upload(run.FilePlan, saved)
+}
+
+// initialise runs init, the only command that gets the SSH key.
+func (j *job) initialise(ctx context.Context) error {
+	if err := j.linkCachedProviders(); err != nil {
+		return err
+	}
+	session := j.session
+	if j.Inputs.SSHKey != "" {
+		key := filepath.Join(session.Tool.Getenv("HOME"), "ssh-key")
+		// OpenSSH rejects a key with CRLF or without a final newline.
+		if err := os.WriteFile(key, []byte(strings.ReplaceAll(strings.TrimSpace(j.Inputs.SSHKey), "\r", "")+"\n"), 0o600); err != nil {
+			return err
+		}
+		defer os.Remove(key)
+		command := cmp.Or(session.Tool.Getenv("GIT_SSH_COMMAND"), "ssh") + ` -i "$HOME/ssh-key" -o IdentitiesOnly=yes -o BatchMode=yes` +
+			` -o StrictHostKeyChecking=accept-new -o UserKnownHostsFile=/dev/null`
+		session.Tool.Env = append(slices.Clone(session.Tool.Env), "GIT_SSH_COMMAND="+command)
+	}
+	return session.Init(ctx)
+}

@@ -1,0 +1,9 @@
+//go:build !linux
+
+package agent
+
+// Other systems have no sandbox: their runs are unconfined and must be trusted.
+
+func protectProcess() error { return nil }
+
+func protectProgram(path string) (string, error) { return path, nil }

@@ -1,0 +1,166 @@
+package agent
+
+import (
+	"cmp"
+	"debug/buildinfo"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net/http"
+	"os"
+	"path"
+	"path/filepath"
+	"regexp"
+	"runtime"
+	"runtime/debug"
+	"slices"
+
+	"github.com/hashicorp/hcl/v2"
+	"github.com/hashicorp/hcl/v2/hclsimple"
+
+	"github.com/assize-iac/assize/internal/attempt"
+	"github.com/assize-iac/assize/internal/attempt/archive"
+)
+
+// A provider is an entry of the lock file, or of the dependency bundle.
+type provider struct {
+	Source  string   `json:"source" hcl:"source,label"`
+	Version string   `json:"version" hcl:"version"`
+	Digest  string   `json:"digest"` // of this platform's package
+	Hashes  []string `json:"-" hcl:"hashes,optional"`
+	Rest    hcl.Body `json:"-" hcl:",remain"`
+}
+
+var providerPattern = regexp.MustCompile(`^([\pL\d][\pL\w.:+-]*/){4}[0-9a-f]{64}$`)
+
+func (p provider) valid() bool {
+	return providerPattern.MatchString(p.Source + "/" + p.Version + "/" + p.Digest)
+}
+
+// dir returns where the tool expects the package.
+func (p provider) dir() string { return path.Join(dataDir, "providers", p.Source, p.Version, platform) }
+
+// digests returns those that the lock file allows, one per platform.
+func (p provider) digests() (all []string) {
+	for _, hash := range p.Hashes {
+		if digest := archive.ProviderDigest(hash); digest != "" {
+			all = append(all, digest)
+		}
+	}
+	return all
+}
+
+func (j *job) lockedProviders() ([]provider, error) {
+	var lock struct {
+		Providers []provider `hcl:"provider,block"`
+		Rest      hcl.Body   `hcl:",remain"`
+	}
+	data, err := readFile(j.tree, path.Join(".", j.Directory, lockFile)) // may link to a shared file
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err = cmp.Or(err, hclsimple.Decode(lockFile, data, nil, &lock)); err != nil {
+		return nil, fmt.Errorf("invalid lock file: %w", err)
+	}
+	return lock.Providers, nil
+}
+
+// cached returns the directory of a package in the shared cache, or "".
+func (j *job) cached(digest string) string {
+	dir := filepath.Join(j.boot.ProviderCache, digest)
+	if _, err := os.Stat(dir); err != nil || j.boot.ProviderCache == "" {
+		return ""
+	}
+	return dir
+}
+
+func (j *job) linkProvider(p provider, target string) error {
+	return cmp.Or(j.module.MkdirAll(path.Dir(p.dir()), 0o755), j.module.RemoveAll(p.dir()), j.module.Symlink(target, p.dir()))
+}
+
+// linkCachedProviders saves init from downloading the packages that the lock file names
+// by checksum. Names and versions select nothing, so no run can plant a package for another.
+func (j *job) linkCachedProviders() error {
+	providers, err := j.lockedProviders()
+	for _, p := range providers {
+		for _, p.Digest = range p.digests() {
+			if dir := j.cached(p.Digest); dir != "" && p.valid() && native(dir) {
+				err = cmp.Or(err, j.linkProvider(p, dir))
+			}
+		}
+	}
+	return err
+}
+
+// native reports whether a package is for this platform, which a checksum does not say.
+func native(dir string) bool {
+	names, _ := fs.Glob(os.DirFS(dir), "terraform-provider-*")
+	return slices.ContainsFunc(names, func(name string) bool {
+		info, err := buildinfo.ReadFile(filepath.Join(dir, name))
+		return err == nil && slices.Contains(info.Settings, debug.BuildSetting{Key: "GOOS", Value: runtime.GOOS}) &&
+			slices.Contains(info.Settings, debug.BuildSetting{Key: "GOARCH", Value: runtime.GOARCH})
+	})
+}
+
+// storeProviders makes sure that the server has every provider that init installed.
+func (j *job) storeProviders() ([]provider, error) {
+	providers, err := j.lockedProviders()
+	for i, p := range providers {
+		if providers[i].Digest, err = j.storeProvider(p); err != nil {
+			return nil, fmt.Errorf("provider %s %s: %w", p.Source, p.Version, err)
+		}
+	}
+	return providers, err
+}
+
+func (j *job) storeProvider(p provider) (digest string, err error) {
+	dir, err := filepath.EvalSymlinks(filepath.Join(j.session.Dir, p.dir()))
+	if err != nil {
+		return "", err
+	}
+	// Init has just hashed the package, so the lock file usually identifies it.
+	if allowed := p.digests(); len(allowed) == 1 {
+		digest = allowed[0]
+	} else if digest = filepath.Base(dir); dir != j.cached(digest) {
+		if digest, err = archive.HashProvider(dir); err != nil {
+			return "", err
+		}
+	}
+	if j.boot.ProviderCache == "" { // INTERIM
+		return digest, nil // INTERIM
+	} // INTERIM
+	if err := j.server.do(request{route: attempt.ProviderUseRoute, name: digest}); !hasStatus(err, http.StatusNotFound) {
+		return digest, err
+	}
+	fmt.Fprintf(j.log, "Storing provider %s %s for later runs...\n", p.Source, p.Version)
+	packed, err := unnamedFile(j.work)
+	if err != nil {
+		return "", err
+	}
+	defer packed.Close()
+	if err := archive.PackProvider(packed, dir); err != nil {
+		return "", err
+	}
+	size, err := packed.Seek(0, io.SeekCurrent)
+	if err != nil {
+		return "", err
+	}
+	return digest, j.server.do(request{route: attempt.ProviderUploadRoute, name: digest, body: io.NewSectionReader(packed, 0, size)})
+}
+
+// installProvider links a stored package, or downloads it if the cache lacks it.
+func (j *job) installProvider(p provider) error {
+	if !p.valid() {
+		return errors.New("invalid entry in the dependency bundle")
+	}
+	if j.boot.ProviderCache == "" { // INTERIM
+		return j.linkProvider(p, filepath.Join(j.boot.ProviderMirror, p.Source, p.Version, platform)) // INTERIM
+	} // INTERIM
+	if dir := j.cached(p.Digest); dir != "" {
+		return j.linkProvider(p, dir)
+	}
+	dir := filepath.Join(j.work, p.Digest)
+	unpack := func(r io.Reader) error { return archive.UnpackProvider(r, p.Digest, dir) }
+	return cmp.Or(j.server.do(request{route: attempt.ProviderDownloadRoute, name: p.Digest, receive: unpack}), j.linkProvider(p, dir))
+}

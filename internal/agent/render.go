@@ -1,0 +1,87 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+
+	"github.com/assize-iac/assize/internal/run"
+)
+
+// render is the policy phase: it converts the stored plan to JSON. The plan file holds
+// its own configuration, so providers are the only user code here.
+func (j *job) render(ctx context.Context) error {
+	var providers []provider
+	err := j.prepare(func() (err error) {
+		if providers, err = j.restorePlan(func(name string) bool { return name == providersFile }); err != nil || len(providers) == 0 {
+			return err
+		}
+		// The packages were verified when unpacked. Without checksums the tool does not hash them again.
+		var lock []byte
+		for _, p := range providers {
+			lock = fmt.Appendf(lock, "provider %q {\n  version = %q\n}\n", p.Source, p.Version)
+		}
+		if j.session.Tool.Path, err = protectProgram(j.boot.Tool); err != nil {
+			return fmt.Errorf("cannot isolate %s from its providers: %w", j.Tool.Name, err)
+		}
+		return j.module.WriteFile(lockFile, lock, 0o600)
+	})
+	if err != nil {
+		return err
+	}
+	document, err := j.session.Show(ctx, planFile)
+	if err != nil {
+		return err
+	}
+	if err := j.upload(run.FilePlanJSON, document); err != nil || !j.Request.SavePlan && !j.Request.GenerateConfig {
+		return err
+	}
+	required := object{"terraform": object{"source": "terraform.io/builtin/terraform"}}
+	for i, p := range providers {
+		required[fmt.Sprint("p", i)] = object{"source": p.Source}
+	}
+	if err := j.writeJSON("providers.tf.json", object{"terraform": object{"required_providers": required}}); err != nil {
+		return err
+	}
+	schemas, err := j.session.Schemas(ctx)
+	if err != nil {
+		return err
+	}
+	if schemas, err = trimSchemas(schemas, document); err != nil {
+		return fmt.Errorf("invalid provider schemas: %w", err)
+	}
+	return j.upload(run.FileSchemas, schemas)
+}
+
+// trimSchemas keeps the schemas that a client needs to display the plan.
+func trimSchemas(schemas, document []byte) ([]byte, error) {
+	var plan struct {
+		Changes []struct{ Type string } `json:"resource_changes"`
+		Drift   []struct{ Type string } `json:"resource_drift"`
+	}
+	var all struct {
+		Version   string `json:"format_version"`
+		Providers map[string]struct {
+			Provider  json.RawMessage            `json:"provider,omitempty"`
+			Resources map[string]json.RawMessage `json:"resource_schemas,omitempty"`
+			Data      map[string]json.RawMessage `json:"data_source_schemas,omitempty"`
+			Ephemeral map[string]json.RawMessage `json:"ephemeral_resource_schemas,omitempty"`
+			Identity  map[string]json.RawMessage `json:"resource_identity_schemas,omitempty"`
+		} `json:"provider_schemas"`
+	}
+	if err := cmp.Or(json.Unmarshal(document, &plan), json.Unmarshal(schemas, &all)); err != nil {
+		return nil, err
+	}
+	used := map[string]bool{}
+	for _, change := range append(plan.Changes, plan.Drift...) {
+		used[change.Type] = true
+	}
+	for _, p := range all.Providers {
+		for _, types := range []map[string]json.RawMessage{p.Resources, p.Data, p.Ephemeral, p.Identity} {
+			maps.DeleteFunc(types, func(name string, _ json.RawMessage) bool { return !used[name] })
+		}
+	}
+	return json.Marshal(all)
+}

@@ -1,0 +1,15 @@
+package attempt
+
+// The routes for provider packages, which an organisation stores once. {digest} is the
+// lock file's h1 checksum in hexadecimal (docs/execution.md#providers).
+const (
+	ProviderUseRoute      = "POST /runner/providers/{digest}" // keeps a stored package for the run, or 404
+	ProviderUploadRoute   = "PUT /runner/providers/{digest}"
+	ProviderDownloadRoute = "GET /runner/providers/{digest}"
+)
+
+// Limits on providers.
+const (
+	ProviderMax  = 4 << 30 // bytes in a package, unpacked
+	ProvidersMax = 100     // per run
+)
