@@ -444,7 +444,7 @@ paths:
                   maxLength: 255
                   type: string
                 role:
-                  description: reader, planner, applier, maintainer or owner
+                  description: reader, state-reader, planner, applier, maintainer or owner
                   maxLength: 255
                   type: string
                 stack:
@@ -1105,6 +1105,10 @@ paths:
                   description: reason for the lock, visible to other users
                   maxLength: 500
                   type: string
+                reserve:
+                  description: 'duration from 1s to 168h, such as 30m: take an expiring reservation, which only excludes other users'
+                  maxLength: 255
+                  type: string
               type: object
         required: false
       responses:
@@ -1405,6 +1409,36 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: Get a team by ID
+  /v1/teams/{team}/group:
+    put:
+      description: Needs the permission team:admin.
+      operationId: mapTeam
+      parameters:
+        - description: id of the team
+          in: path
+          name: team
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              additionalProperties: false
+              properties:
+                group:
+                  description: value in the groups claim, at most 255 bytes; omit to remove the mapping
+                  maxLength: 255
+                  type: string
+              type: object
+        required: false
+      responses:
+        "204":
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Map an identity provider group to a team
   /v1/teams/{team}/members/{member}:
     delete:
       description: Needs the permission team:admin.
@@ -1454,6 +1488,48 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: Add a user to a team
+  /v1/token-policy:
+    get:
+      description: Needs the permission site:admin.
+      operationId: showTokenPolicy
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/TokenPolicy'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Get the maximum token lifetime
+    put:
+      description: Needs the permission site:admin.
+      operationId: setTokenPolicy
+      requestBody:
+        content:
+          application/json:
+            schema:
+              additionalProperties: false
+              properties:
+                max_lifetime_seconds:
+                  description: one hour to ten years, or 0 for no limit
+                  maximum: 255
+                  minimum: 0
+                  type: integer
+              required:
+                - max_lifetime_seconds
+              type: object
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/TokenPolicy'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Set the maximum token lifetime and shorten existing tokens
   /v1/tokens:
     get:
       operationId: listTokens
@@ -1480,6 +1556,13 @@ paths:
             maximum: 500
             minimum: 0
             type: integer
+        - description: 'instead of owner: id of the user, team or organisation that created the tokens'
+          in: query
+          name: created_by
+          required: false
+          schema:
+            maxLength: 255
+            type: string
       responses:
         "200":
           content:
@@ -1503,7 +1586,7 @@ paths:
                   maxLength: 255
                   type: string
                 expires:
-                  description: expiry time; omit for no expiry
+                  description: expiry time; omit for the maximum lifetime, or no expiry if there is none
                   format: date-time
                   type: string
                 owner:
@@ -1511,7 +1594,7 @@ paths:
                   maxLength: 255
                   type: string
                 role:
-                  description: 'role of an organisation token: reader, planner, applier, maintainer or owner'
+                  description: 'role of an organisation token: reader, state-reader, planner, applier, maintainer or owner'
                   maxLength: 255
                   type: string
               required:
@@ -1545,6 +1628,87 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: Revoke a token
+  /v1/users:
+    get:
+      description: Needs the permission site:admin.
+      operationId: listUsers
+      parameters:
+        - description: next value from the previous page; omit for the first page
+          in: query
+          name: cursor
+          required: false
+          schema:
+            maxLength: 500
+            type: string
+        - description: page size, 50 by default
+          in: query
+          name: limit
+          required: false
+          schema:
+            maximum: 500
+            minimum: 0
+            type: integer
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/UserPage'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: List all users of the server
+  /v1/users/{user}/disable:
+    post:
+      description: Needs the permission site:admin.
+      operationId: disableUser
+      parameters:
+        - description: id of the user
+          in: path
+          name: user
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              additionalProperties: false
+              properties:
+                revoke_created:
+                  description: also revoke the tokens that the user created for teams, organisations and other users
+                  type: boolean
+              type: object
+        required: false
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/DisabledUser'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Disable a user and revoke their tokens
+  /v1/users/{user}/enable:
+    post:
+      description: Needs the permission site:admin.
+      operationId: enableUser
+      parameters:
+        - description: id of the user
+          in: path
+          name: user
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      responses:
+        "204":
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Enable a disabled user
   /v1/whoami:
     get:
       operationId: whoami
@@ -1713,6 +1877,22 @@ components:
       required:
         - items
       type: object
+    DisabledUser:
+      additionalProperties: false
+      properties:
+        remaining:
+          description: tokens that the user created for others and that are still valid
+          items:
+            $ref: '#/components/schemas/Token'
+          type: array
+        revoked:
+          items:
+            $ref: '#/components/schemas/Token'
+          type: array
+      required:
+        - remaining
+        - revoked
+      type: object
     Error:
       additionalProperties: false
       properties:
@@ -1741,7 +1921,7 @@ components:
         place:
           $ref: '#/components/schemas/Place'
         role:
-          description: reader, planner, applier, maintainer or owner
+          description: reader, state-reader, planner, applier, maintainer or owner
           type: string
       required:
         - holder
@@ -1781,6 +1961,10 @@ components:
     Lock:
       additionalProperties: false
       properties:
+        expires:
+          description: end of a reservation; omitted for other locks
+          format: date-time
+          type: string
         holder:
           $ref: '#/components/schemas/Principal'
         id:
@@ -2119,6 +2303,9 @@ components:
     Team:
       additionalProperties: false
       properties:
+        group:
+          description: identity provider group whose users join the team at sign-in
+          type: string
         id:
           type: string
         members:
@@ -2172,6 +2359,9 @@ components:
         created:
           format: date-time
           type: string
+        created_by:
+          description: id of the user, team or organisation that created the token
+          type: string
         description:
           type: string
         expires:
@@ -2202,6 +2392,51 @@ components:
         items:
           items:
             $ref: '#/components/schemas/Token'
+          type: array
+        next:
+          description: cursor for the next page; omitted on the last page
+          type: string
+      required:
+        - items
+      type: object
+    TokenPolicy:
+      additionalProperties: false
+      properties:
+        max_lifetime_seconds:
+          description: 0 means no limit
+          type: integer
+        shortened:
+          description: number of existing tokens that this change shortened
+          type: integer
+      required:
+        - max_lifetime_seconds
+      type: object
+    User:
+      additionalProperties: false
+      properties:
+        disabled:
+          type: boolean
+        email:
+          description: verified email address
+          type: string
+        id:
+          type: string
+        name:
+          type: string
+        site_admin:
+          type: boolean
+      required:
+        - disabled
+        - id
+        - name
+        - site_admin
+      type: object
+    UserPage:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: '#/components/schemas/User'
           type: array
         next:
           description: cursor for the next page; omitted on the last page

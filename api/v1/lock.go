@@ -4,10 +4,11 @@ import "time"
 
 // A Lock is who may write the state of a stack at this moment, and nobody else.
 type Lock struct {
-	ID     string    `json:"id"`
-	Holder Principal `json:"holder"`
-	Reason string    `json:"reason"`
-	Since  time.Time `json:"since"`
+	ID      string    `json:"id"`
+	Holder  Principal `json:"holder"`
+	Reason  string    `json:"reason"`
+	Since   time.Time `json:"since"`
+	Expires time.Time `json:"expires,omitzero" doc:"end of a reservation; omitted for other locks"`
 }
 
 // A Locking says whether a stack is locked.
@@ -25,9 +26,10 @@ func (ShowLock) Route() string { return "GET /v1/stacks/{stack}/lock" }
 
 // TakeLock asks for the lock of a stack.
 type TakeLock struct {
-	Stack  string `path:"stack" json:"-" doc:"id of the stack"`
-	Reason string `json:"reason,omitempty" max:"500" doc:"reason for the lock, visible to other users"`
-	Key    string `json:"key,omitempty" doc:"key required to use the lock; distinguishes processes of the same user"`
+	Stack   string `path:"stack" json:"-" doc:"id of the stack"`
+	Reason  string `json:"reason,omitempty" max:"500" doc:"reason for the lock, visible to other users"`
+	Key     string `json:"key,omitempty" doc:"key required to use the lock; distinguishes processes of the same user"`
+	Reserve string `json:"reserve,omitempty" doc:"duration from 1s to 168h, such as 30m: take an expiring reservation, which only excludes other users"`
 }
 
 // Route is where the request goes.

@@ -83,6 +83,9 @@ const (
 	Unheld  Reason = "lock"    // the writer had no lock, or has lost it
 	Late    Reason = "late"    // the version was given up before its bytes came, or is another's by now
 	Denied  Reason = "denied"  // the writer may not overwrite what does not fit
+
+	OtherProcess Reason = "process"  // another process with the same identity holds the lock
+	Doubtful     Reason = "doubtful" // the writer may be a job whose lock was broken
 )
 
 // Judge rules about a write on top of head, nil when there is no version yet.
@@ -139,6 +142,8 @@ func (r Reason) Refusal(head *Head, w Write) *problem.Error {
 
 func (r Reason) message(head *Head, w Write) *problem.Error {
 	const again = "plan and apply again from the current state; to overwrite it: state push --force"
+	const review = "compare it with the current state (assize state quarantine list, or errored.tfstate); " +
+		"to overwrite once the stack is unlocked: assize state push --force"
 	switch r {
 	case Serial:
 		if w.Serial == head.Serial {
@@ -156,6 +161,10 @@ func (r Reason) message(head *Head, w Write) *problem.Error {
 	case Unheld:
 		return problem.New(api.Conflict, "cannot write state: this stack is not locked by you").
 			WithHint("lock the stack first; remove -lock=false from the tofu or terraform command")
+	case OtherProcess:
+		return problem.New(api.Conflict, "cannot write state: the lock belongs to another process of the same user or token").WithHint(review)
+	case Doubtful:
+		return problem.New(api.Conflict, "cannot write state: it may come from a job whose lock was broken").WithHint(review)
 	case Late:
 		return problem.New(api.Conflict, "the upload has expired: the stack was unlocked, or a newer version was started").
 			WithHint("push the state again, with a new lock")

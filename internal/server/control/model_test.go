@@ -51,7 +51,8 @@ type model struct {
 	clients []identity.Principal
 	holder  int // -1: nobody
 	seen    bool
-	made    []made // in the order in which they became the current one
+	lost    map[int]int64 // by client, the lowest serial at which its lock was broken
+	made    []made        // in the order in which they became the current one
 	begun   []begun
 	texts   int
 }
@@ -110,7 +111,10 @@ func (m *model) want(s step, w made) (code api.Code, replay bool) {
 	fits := h == nil || w.lineage == h.lineage && w.serial > h.serial
 	replay = h != nil && w.lineage == h.lineage && w.serial == h.serial && sum(w.text) == sum(h.text)
 	over := !fits && !replay && (s.Force || m.seen)
+	serial, lost := m.lost[s.Client]
 	switch {
+	case over && !s.Force && lost && w.serial > serial:
+		return api.Conflict, false
 	case over && s.Client == 2:
 		return api.Forbidden, false
 	case fits || replay || over:
@@ -119,6 +123,21 @@ func (m *model) want(s step, w made) (code api.Code, replay bool) {
 		return api.Conflict, false
 	}
 	return api.Stale, false
+}
+
+func (m *model) loseLock() {
+	serial := int64(-1)
+	if h := m.head(); h != nil {
+		serial = h.serial
+	}
+	if m.lost == nil {
+		m.lost = map[int]int64{}
+	}
+	if earlier, ok := m.lost[m.holder]; !ok || serial < earlier {
+		m.lost[m.holder] = serial
+	}
+	m.holder = -1
+	m.close()
 }
 
 // close gives up what was begun.
@@ -168,8 +187,7 @@ func (m *model) do(t *testing.T, s step) {
 		case m.holder < 0:
 			code = api.Conflict
 		default:
-			m.holder = -1
-			m.close()
+			m.loseLock()
 		}
 	case "read":
 		if h := m.head(); h != nil {

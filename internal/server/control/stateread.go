@@ -29,7 +29,7 @@ func (c *Control) OpenState(ctx context.Context, who identity.Principal, id stri
 	if v.Status != state.Finalized {
 		return v, nil, problem.New(api.NotFound, "the state version has no content")
 	}
-	if lock != nil && lock.Holder.Kind == who.Kind && lock.Holder.ID == who.ID && lock.Seen != v.ID {
+	if lock.TracksRead(ctx, who, v.ID) {
 		err := c.UpdateStack(ctx, v.Stack, func(u *postgres.Update) error { _, err := u.SeeState(ctx, who, id); return err })
 		if err != nil {
 			return v, nil, err

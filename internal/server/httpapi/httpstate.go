@@ -12,6 +12,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/server/control"
@@ -156,10 +157,14 @@ func (s *server) deleteState(w http.ResponseWriter, r *http.Request, who identit
 // lockMax is the size of the document of a lock, in bytes.
 const lockMax = 64 << 10
 
-// lockOf reads the document of a lock and the id in it.
+// lockOf reads the document of a lock and the id in it. For an empty body the error
+// wraps [io.EOF].
 func lockOf(r *http.Request) (document []byte, id string, err error) {
 	document, err = io.ReadAll(http.MaxBytesReader(nil, r.Body, lockMax))
 	var lock struct{ ID, Operation, Info string }
+	if err == nil && len(document) == 0 {
+		return nil, "", problem.New(api.Invalid, "invalid lock: must be a JSON object with an ID, got %w", io.EOF)
+	}
 	if err == nil {
 		err = json.Unmarshal(document, &lock)
 	}
@@ -189,10 +194,13 @@ func (s *server) lockState(w http.ResponseWriter, r *http.Request, who identity.
 
 func (s *server) unlockState(w http.ResponseWriter, r *http.Request, who identity.Principal, stack string) error {
 	_, id, err := lockOf(r)
-	if err != nil {
-		return err
+	switch {
+	case errors.Is(err, io.EOF): // terraform force-unlock does not send the ID that it was given
+		_, err = s.breakLock(r.Context(), who, v1.BreakLock{Stack: stack})
+	case err == nil:
+		err = s.control.UnlockKey(r.Context(), who, stack, id)
 	}
-	if err := s.control.UnlockKey(r.Context(), who, stack, id); err != nil {
+	if err != nil {
 		return err
 	}
 	w.WriteHeader(http.StatusOK)

@@ -4,9 +4,12 @@ import (
 	"context"
 	"encoding/json"
 
+	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/state"
 )
 
 func (s *server) locks() []endpoint {
@@ -19,7 +22,7 @@ func (s *server) locks() []endpoint {
 }
 
 func lock(l postgres.Lock) v1.Lock {
-	return v1.Lock{ID: l.ID, Holder: principal(l.Holder), Reason: l.Reason, Since: l.Since}
+	return v1.Lock{ID: l.ID, Holder: principal(l.Holder), Reason: l.Reason, Since: l.Since, Expires: l.Expires}
 }
 
 func (s *server) showLock(ctx context.Context, who identity.Principal, in v1.ShowLock) (v1.Locking, error) {
@@ -37,14 +40,20 @@ func (s *server) showLock(ctx context.Context, who identity.Principal, in v1.Sho
 
 func (s *server) takeLock(ctx context.Context, who identity.Principal, in v1.TakeLock) (v1.Lock, error) {
 	wanted := postgres.LockRequest{Reason: in.Reason}
-	if in.Key != "" {
-		var err error
-		if wanted.Document, err = json.Marshal(map[string]string{"ID": in.Key}); err != nil {
-			return v1.Lock{}, err
-		}
+	var err error
+	switch {
+	case in.Key != "" && in.Reserve != "":
+		err = problem.New(api.Invalid, "a reservation cannot have a key").WithHint("omit key or reserve")
+	case in.Key != "":
+		wanted.Document, err = json.Marshal(map[string]string{"ID": in.Key})
+	case in.Reserve != "":
+		wanted.Reserve, err = state.ParseReservation(in.Reserve)
+	}
+	if err != nil {
+		return v1.Lock{}, err
 	}
 	var made postgres.Lock
-	err := s.control.UpdateStack(ctx, in.Stack, func(u *postgres.Update) (err error) {
+	err = s.control.UpdateStack(ctx, in.Stack, func(u *postgres.Update) (err error) {
 		made, err = u.LockStack(ctx, who, in.Stack, wanted)
 		return err
 	})

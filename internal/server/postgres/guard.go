@@ -166,7 +166,8 @@ const sqlGrantsOfUser = `
 	SELECT g.role, g.organisation, coalesce(g.project, ''), coalesce(g.stack, '')
 	FROM grants g JOIN organisations o ON o.id = g.organisation
 	WHERE o.user_tokens AND role IS NOT NULL AND (user_id = @id OR team_id IN (
-		SELECT t.team_id FROM team_memberships t JOIN memberships m ON m.id = t.membership WHERE m.user_id = @id))`
+		SELECT t.team_id FROM team_memberships t JOIN memberships m ON m.id = t.membership WHERE m.user_id = @id))
+		AND NOT EXISTS (SELECT FROM users WHERE id = @id AND disabled_at IS NOT NULL)`
 
 const sqlGrantsOfToken = `
 	SELECT role, organisation, coalesce(project, ''), coalesce(stack, '')

@@ -36,6 +36,7 @@ const sqlLockStackRow = `
 
 // lockStackRow queues the locks of a stack update ahead of its first read.
 func (u *Update) lockStackRow(stack string) {
+	u.lockedStack = stack
 	u.tx.send(sqlShareOrganisationOf, pgx.NamedArgs{"stack": stack})
 	u.tx.send(sqlLockStackRow, pgx.NamedArgs{"stack": stack})
 }

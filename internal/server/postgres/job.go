@@ -17,6 +17,9 @@ const (
 	jobRescue = jobTimeout + time.Minute
 )
 
+// outboundQueue runs jobs that call other servers, so that slow ones cannot delay runs.
+const outboundQueue = "outbound"
+
 // Handle registers the function that runs jobs of type T. Call it before [Store.Work].
 // A job is retried after an error or a crash, so do must be idempotent.
 func Handle[T river.JobArgs](s *Store, do func(context.Context, T) error) {
@@ -55,7 +58,7 @@ func (s *Store) Work(ctx context.Context) error {
 	for _, register := range s.handlers.Range {
 		register.(func(*river.Workers))(workers)
 	}
-	client, err := s.client(map[string]river.QueueConfig{river.QueueDefault: {MaxWorkers: jobWorkers}}, workers)
+	client, err := s.client(map[string]river.QueueConfig{river.QueueDefault: {MaxWorkers: jobWorkers}, outboundQueue: {MaxWorkers: jobWorkers}}, workers)
 	if err != nil {
 		return translate(err)
 	}

@@ -1,7 +1,6 @@
 package postgres
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"strconv"
@@ -25,8 +24,10 @@ type Lock struct {
 	Team     string // id of the team whose token the holder is, or ""
 	Reason   string
 	Document json.RawMessage // as the tool wrote it that made the lock; nil for others
-	Seen     string          // id of the version that the holder has read since then
+	Seen     string          // readMark of the version that the holder has read since then
+	Session  string          // the client process that took it, if known
 	Since    time.Time
+	Expires  time.Time // set only for a reservation
 }
 
 // Key is the id that the tool has given the lock, "" when it has given none.
@@ -48,22 +49,30 @@ func (l Lock) ShownKey() string {
 // held reports whether who may use l: it is theirs, and where the tool made the
 // lock itself they also show its key (docs/state.md#locks).
 func (l *Lock) held(who identity.Principal, key string) bool {
-	return l != nil && l.Holder.Kind == who.Kind && l.Holder.ID == who.ID && l.Key() == key
+	return l.belongsTo(who) && l.Key() == key && !l.isReservation()
+}
+
+func (l *Lock) belongsTo(who identity.Principal) bool {
+	return l != nil && l.Holder.Kind == who.Kind && l.Holder.ID == who.ID
 }
 
 // A LockRequest is what a lock shall be.
 type LockRequest struct {
 	Reason   string
 	Document json.RawMessage // an object with a member ID, from tools that make locks themselves
+	Reserve  time.Duration   // if set, take a reservation that expires after this time
 }
 
 const reasonMax = 500 // bytes
 
 const sqlLocks = `
-	SELECT l.id, l.stack, l.holder_kind, l.holder_id, l.holder_name, l.holder_organisation, coalesce(t.team_id, ''),
-		l.reason, l.document, coalesce(l.seen, ''), l.created_at
-	FROM state_locks l LEFT JOIN tokens t ON l.holder_kind = 'token' AND t.id = l.holder_id
-	WHERE l.stack = ANY(@stacks)`
+	SELECT id, stack, holder_kind, holder_id, holder_name, holder_organisation,
+		coalesce((SELECT team_id FROM tokens t WHERE holder_kind = 'token' AND t.id = holder_id), ''),
+		reason, document, coalesce(seen, ''), session, created_at, expires_at
+	FROM (SELECT id, stack, holder_kind, holder_id, holder_name, holder_organisation, reason, document, seen, session, created_at, NULL AS expires_at
+			FROM state_locks WHERE stack = ANY(@stacks)
+		UNION ALL SELECT id, stack, holder_kind, holder_id, holder_name, holder_organisation, reason, NULL, NULL, '', created_at, expires_at
+			FROM stack_reservations WHERE stack = ANY(@stacks) AND expires_at > now()) AS l`
 
 // locks are those of stacks by the ids of these.
 func (v *View) locks(ctx context.Context, stacks ...string) (map[string]*Lock, error) {
@@ -74,15 +83,21 @@ func (v *View) locks(ctx context.Context, stacks ...string) (map[string]*Lock, e
 	return collectLocks(rows)
 }
 
-// collectLocks reads locks, of which each stack has one.
+// collectLocks returns each stack's lock, or its reservation if it is not locked.
 func collectLocks(rows pgx.Rows) (map[string]*Lock, error) {
 	all := map[string]*Lock{}
 	var l Lock
+	var expires *time.Time
 	_, err := pgx.ForEachRow(rows, []any{&l.ID, &l.Stack, &l.Holder.Kind, &l.Holder.ID, &l.Holder.Name, &l.Holder.Organisation,
-		&l.Team, &l.Reason, &l.Document, &l.Seen, &l.Since}, func() error {
+		&l.Team, &l.Reason, &l.Document, &l.Seen, &l.Session, &l.Since, &expires}, func() error {
 		one := l
 		one.Since = l.Since.UTC()
-		all[l.Stack] = &one
+		if expires != nil {
+			one.Expires = expires.UTC()
+		}
+		if expires == nil || all[l.Stack] == nil {
+			all[l.Stack] = &one
+		}
 		return nil
 	})
 	return all, err
@@ -107,8 +122,8 @@ func (v *View) StackLock(ctx context.Context, who identity.Principal, stack stri
 }
 
 const sqlInsertLock = `
-	INSERT INTO state_locks (stack, id, holder_kind, holder_id, holder_name, holder_organisation, reason, document, created_at)
-	VALUES (@stack, @id, @kind, @holder, @name, @organisation, @reason, @document, @at)`
+	INSERT INTO state_locks (stack, id, holder_kind, holder_id, holder_name, holder_organisation, reason, document, session, created_at)
+	VALUES (@stack, @id, @kind, @holder, @name, @organisation, @reason, @document, coalesce(@session, ''), @at)`
 
 // LockStack takes the lock of a stack. Whoever holds it already is told that it is
 // locked too, unless it is the same lock by its key: two of their processes are two.
@@ -117,19 +132,22 @@ func (u *Update) LockStack(ctx context.Context, who identity.Principal, stack st
 	if err != nil {
 		return Lock{}, err
 	}
-	l := Lock{ID: newID(state.LockID), Stack: stack, Holder: who, Reason: clean(r.Reason), Document: r.Document, Since: u.at}
+	l := Lock{ID: newID(state.LockID), Stack: stack, Holder: who, Reason: clean(r.Reason), Document: r.Document, Session: ClientSession(ctx), Since: u.at}
 	c := stackCall(who, "state:lock", identity.StateLock, d.stack)
 	c.detail["lock"], c.detail["reason"] = l.ID, l.Reason
+	if r.Reserve > 0 {
+		l.Expires = u.at.Add(r.Reserve).Truncate(time.Microsecond)
+		c.detail["expires"] = l.Expires.Format(time.RFC3339)
+	}
 	err = u.guard(ctx, c, func() error {
 		if key := l.Key(); key != "" && d.lock.held(who, key) {
 			l = *d.lock // it was asked for twice, because the first answer was lost
 			return nil
 		}
-		if d.lock != nil {
+		if d.lock.blocks(who) {
 			return lockedBy(d.lock)
 		}
-		u.tx.send(sqlInsertLock, pgx.NamedArgs{"stack": stack, "id": l.ID, "kind": string(who.Kind), "holder": who.ID,
-			"name": who.Name, "organisation": who.Organisation, "reason": l.Reason, "document": nullable(r.Document), "at": u.at})
+		u.insertLock(l)
 		return nil
 	})
 	return l, err
@@ -158,8 +176,11 @@ func nullable(document json.RawMessage) any {
 // lockedBy is what is said of a lock that somebody else has. The clients look for
 // the words in the middle of it (tfe-api, 0.4).
 func lockedBy(l *Lock) *problem.Error {
-	p := problem.New(api.Locked, "the stack %s %q since %s%s", byWhom(l.Holder.Kind), l.Holder.Name,
-		l.Since.Format(time.RFC3339), because(l.Reason)).
+	period := l.Since.Format(time.RFC3339)
+	if l.isReservation() {
+		period += ", reserved until " + l.Expires.Format(time.RFC3339)
+	}
+	p := problem.New(api.Locked, "the stack %s %q since %s%s", byWhom(l.Holder.Kind), l.Holder.Name, period, because(l.Reason)).
 		WithHint("wait, or contact the lock holder; to break the lock, use assize stack unlock --force or tofu force-unlock")
 	p.Cause = &Held{Lock: *l}
 	return p
@@ -204,13 +225,17 @@ func (u *Update) UnlockStack(ctx context.Context, who identity.Principal, stack,
 		return err
 	}
 	return u.guard(ctx, stackCall(who, "state:unlock", identity.StateLock, d.stack), func() error {
-		switch {
+		switch session := ClientSession(ctx); {
 		case d.lock == nil:
 			return unlocked()
-		case !d.lock.held(who, key):
+		case !d.lock.belongsTo(who) || d.lock.Key() != key:
+			return lockedBy(d.lock)
+		case session != "" && session != d.lock.Session: // a tool releases only the lock that it took
 			return lockedBy(d.lock)
 		case !d.pending.IsZero() && u.at.Sub(d.pending) < pendingGrace:
 			return stillPending()
+		case session != d.lock.Session: // released by hand while the tool may be running
+			u.rememberBroken(d)
 		}
 		u.release(d)
 		return nil
@@ -227,6 +252,10 @@ func stillPending() error {
 
 // release removes the lock, and with it the version that was begun under it.
 func (u *Update) release(d desk) {
+	if d.lock.isReservation() {
+		u.tx.send(sqlDeleteReservation, pgx.NamedArgs{"stack": d.stack.ID})
+		return
+	}
 	u.discardPending(d)
 	u.tx.send(sqlDeleteLock, pgx.NamedArgs{"stack": d.stack.ID})
 }
@@ -245,7 +274,7 @@ func (u *Update) ForceUnlock(ctx context.Context, who identity.Principal, stack,
 		c.detail["why"] = clean(why)
 	}
 	if l != nil {
-		if l.held(who, l.Key()) {
+		if l.belongsTo(who) {
 			c.needs = identity.StateLock
 		}
 		c.detail["lock"], c.detail["holder"], c.detail["holder_name"] = l.ID, l.Holder.ID, l.Holder.Name
@@ -255,6 +284,7 @@ func (u *Update) ForceUnlock(ctx context.Context, who identity.Principal, stack,
 		if l == nil {
 			return unlocked()
 		}
+		u.rememberBroken(d)
 		u.release(d)
 		return nil
 	})
@@ -262,88 +292,4 @@ func (u *Update) ForceUnlock(ctx context.Context, who identity.Principal, stack,
 		return Lock{}, err
 	}
 	return *l, nil
-}
-
-// A Setting is a stack with what is around it, for whoever sees the stack.
-type Setting struct {
-	Stack         Stack
-	Organisation  Organisation
-	Configuration string   // id of the newest one, or ""
-	Variables     []string // ids, for who may read variables
-}
-
-const sqlOrganisationOf = `
-	SELECT o.id, o.name, o.project, o.settings, o.created_at, o.user_tokens FROM organisations o JOIN stacks s ON s.organisation = o.id
-	WHERE s.id = @stack`
-
-// Setting is the one of a stack, in two questions.
-func (v *View) Setting(ctx context.Context, who identity.Principal, stack string) (x Setting, err error) {
-	var b pgx.Batch
-	askPlace(&b, stack, &x.Stack)
-	b.Queue(sqlOrganisationOf, pgx.NamedArgs{"stack": stack}).Query(func(rows pgx.Rows) (err error) {
-		if rows.Next() {
-			x.Organisation, err = scanOrganisation(rows)
-		}
-		return err
-	})
-	b.Queue(sqlNewestConfiguration, pgx.NamedArgs{"stack": stack, "uploaded": false}).Query(func(rows pgx.Rows) error {
-		_, err := pgx.ForEachRow(rows, []any{&x.Configuration}, func() error { return nil })
-		return err
-	})
-	b.Queue(sqlVariableIDs, pgx.NamedArgs{"of": stack}).Query(into(&x.Variables, func(rows pgx.Rows) ([]string, error) {
-		return pgx.CollectRows(rows, pgx.RowTo[string])
-	}))
-	v.askGrants(&b, who)
-	if err := v.tx.ask(ctx, &b); err != nil || x.Stack.ID == "" {
-		return x, cmp.Or(err, pgx.ErrNoRows)
-	}
-	if err := v.permit(ctx, stackCall(who, "stack:read", identity.StackRead, x.Stack)); err != nil {
-		return Setting{}, err
-	}
-	grants, err := v.grantsOf(ctx, who)
-	if err != nil {
-		return Setting{}, err
-	}
-	if !identity.Allowed(grants, identity.VariableRead, x.Stack.scope()) {
-		x.Variables = nil
-	}
-	x.Stack, err = v.completed(ctx, x.Stack)
-	return x, err
-}
-
-// stackFor is a stack, asked for with what the principal may do.
-func (v *View) stackFor(ctx context.Context, who identity.Principal, id string) (Stack, error) {
-	var b pgx.Batch
-	var s Stack
-	askPlace(&b, id, &s)
-	v.askGrants(&b, who)
-	if err := v.tx.ask(ctx, &b); err != nil || s.ID == "" {
-		return s, cmp.Or(err, pgx.ErrNoRows)
-	}
-	return s, nil
-}
-
-// askPlace asks for a stack by its id, which stays "" when there is none.
-func askPlace(b *pgx.Batch, id string, s *Stack) {
-	b.Queue(sqlStack, pgx.NamedArgs{"id": id}).Query(func(rows pgx.Rows) (err error) {
-		if rows.Next() {
-			*s, err = scanStack(rows)
-		}
-		return err
-	})
-}
-
-// askStack asks for its lock and its current version too.
-func askStack(b *pgx.Batch, id string, s *Stack) {
-	askPlace(b, id, s)
-	b.Queue(sqlLocks, pgx.NamedArgs{"stacks": []string{id}}).Query(func(rows pgx.Rows) error {
-		all, err := collectLocks(rows)
-		s.Lock = all[id]
-		return err
-	})
-	b.Queue(sqlCurrentStates, pgx.NamedArgs{"stacks": []string{id}}).Query(func(rows pgx.Rows) error {
-		all, err := collectCurrents(rows)
-		s.State = all[id]
-		return err
-	})
 }

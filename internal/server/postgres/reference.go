@@ -79,12 +79,15 @@ func listReferences(ctx context.Context, tx pgx.Tx, since time.Time) ([]Referenc
 }
 
 const sqlRefer = `
-	INSERT INTO artifact_references (holder, kind, owner, digest) VALUES (@holder, @kind, @owner, @digest) ON CONFLICT DO NOTHING`
+	INSERT INTO artifact_references (holder, kind, owner, digest, scope)
+	VALUES (@holder, @kind, @owner, @digest, (SELECT coalesce(nullif(@stack, ''), organisation) FROM deposits WHERE id = @owner))
+	ON CONFLICT DO NOTHING`
 
 // refer retains an artifact until holder releases it or the owner, a stack or an
-// organisation, is deleted.
+// organisation, is deleted. A reference to a deposit's upload outlives the deposit, and ends
+// with the stack being updated, or otherwise the organisation.
 func (u *Update) refer(holder, kind, owner, digest string) {
-	u.tx.send(sqlRefer, pgx.NamedArgs{"holder": holder, "kind": kind, "owner": owner, "digest": digest})
+	u.tx.send(sqlRefer, pgx.NamedArgs{"holder": holder, "kind": kind, "owner": owner, "digest": digest, "stack": u.lockedStack})
 }
 
 const sqlUnrefer = `
@@ -116,7 +119,8 @@ const sqlConfigurationReferences = `
 	SELECT DISTINCT stack, digest FROM configurations WHERE digest IS NOT NULL ORDER BY 1, 2`
 
 const sqlDepositReferences = `
-	SELECT id, digest FROM deposits WHERE digest IS NOT NULL ORDER BY 1, 2`
+	SELECT id, digest FROM deposits WHERE digest IS NOT NULL
+	UNION SELECT owner, digest FROM artifact_references WHERE kind = @kind ORDER BY 1, 2`
 
 const sqlRefersToState = `
 	SELECT EXISTS (SELECT FROM state_versions WHERE stack = @owner AND artifact = @digest)
@@ -135,4 +139,5 @@ const sqlRefersToConfiguration = `
 	SELECT EXISTS (SELECT FROM configurations WHERE stack = @owner AND digest = @digest)`
 
 const sqlRefersToDeposit = `
-	SELECT EXISTS (SELECT FROM deposits WHERE id = @owner AND digest = @digest)`
+	SELECT EXISTS (SELECT FROM deposits WHERE id = @owner AND digest = @digest)
+		OR EXISTS (SELECT FROM artifact_references WHERE owner = @owner AND kind = @kind AND digest = @digest)`

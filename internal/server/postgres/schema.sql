@@ -55,22 +55,23 @@ TABLE artifact_references
   holder text NOT NULL
   kind text NOT NULL
   owner text NOT NULL
+  scope text
   digest text NOT NULL
   stack text GENERATED 
 CASE
-    WHEN starts_with(owner, 'stk_'::text) THEN owner
+    WHEN starts_with(COALESCE(scope, owner), 'stk_'::text) THEN COALESCE(scope, owner)
     ELSE NULL::text
 END
   organisation text GENERATED 
 CASE
-    WHEN starts_with(owner, 'org_'::text) THEN owner
+    WHEN starts_with(COALESCE(scope, owner), 'org_'::text) THEN COALESCE(scope, owner)
     ELSE NULL::text
 END
+  CONSTRAINT artifact_references_check CHECK ((COALESCE(scope, owner) ~ '^(stk|org)_'::text))
   CONSTRAINT artifact_references_digest_check CHECK ((digest ~ '^sha256:[0-9a-f]{64}$'::text))
   CONSTRAINT artifact_references_holder_check CHECK ((holder <> ''::text))
   CONSTRAINT artifact_references_kind_check CHECK ((kind ~ '^[a-z][a-z0-9_]{0,31}$'::text))
   CONSTRAINT artifact_references_organisation_fkey FOREIGN KEY (organisation) REFERENCES organisations(id) ON DELETE CASCADE
-  CONSTRAINT artifact_references_owner_check CHECK ((owner ~ '^(stk|org)_'::text))
   CONSTRAINT artifact_references_pkey PRIMARY KEY (holder, kind, owner, digest)
   CONSTRAINT artifact_references_stack_fkey FOREIGN KEY (stack) REFERENCES stacks(id) ON DELETE CASCADE
   CREATE INDEX artifact_references_artifact ON public.artifact_references USING btree (owner, kind, digest)
@@ -242,7 +243,7 @@ TABLE grants
   CONSTRAINT grants_organisation_fkey FOREIGN KEY (organisation) REFERENCES organisations(id)
   CONSTRAINT grants_pkey PRIMARY KEY (id)
   CONSTRAINT grants_project FOREIGN KEY (organisation, project) REFERENCES projects(organisation, id) ON DELETE CASCADE
-  CONSTRAINT grants_role_check CHECK ((role = ANY (ARRAY['reader'::text, 'planner'::text, 'applier'::text, 'maintainer'::text, 'owner'::text])))
+  CONSTRAINT grants_role_check CHECK ((role = ANY (ARRAY['reader'::text, 'state-reader'::text, 'planner'::text, 'applier'::text, 'maintainer'::text, 'owner'::text])))
   CONSTRAINT grants_scope CHECK (((stack IS NULL) OR (project IS NOT NULL)))
   CONSTRAINT grants_something CHECK (((role IS NOT NULL) OR (flags IS NOT NULL)))
   CONSTRAINT grants_stack FOREIGN KEY (organisation, project, stack) REFERENCES stacks(organisation, project, id) ON UPDATE CASCADE ON DELETE CASCADE
@@ -299,6 +300,12 @@ TABLE memberships
   CREATE INDEX memberships_address ON public.memberships USING btree (lower(email)) WHERE (user_id IS NULL)
   CREATE UNIQUE INDEX memberships_invited ON public.memberships USING btree (organisation, lower(email)) WHERE (user_id IS NULL)
   CREATE INDEX memberships_user ON public.memberships USING btree (user_id)
+TABLE notification_responses
+  notification text NOT NULL
+  response jsonb NOT NULL
+  CONSTRAINT notification_responses_notification_fkey FOREIGN KEY (notification) REFERENCES deposits(id) ON DELETE CASCADE
+  CONSTRAINT notification_responses_pkey PRIMARY KEY (notification)
+  CONSTRAINT notification_responses_response_check CHECK ((jsonb_typeof(response) = 'object'::text))
 TABLE organisations
   id text NOT NULL
   name text NOT NULL
@@ -313,6 +320,65 @@ TABLE organisations
   CONSTRAINT organisations_settings_check CHECK ((jsonb_typeof(settings) = 'object'::text))
   CREATE UNIQUE INDEX organisations_name ON public.organisations USING btree (lower(name))
   CREATE INDEX organisations_of_project ON public.organisations USING btree (project)
+TABLE policy_attachments
+  id text NOT NULL
+  organisation text NOT NULL
+  project text
+  stack text
+  target text NOT NULL GENERATED COALESCE(stack, project, organisation)
+  policy_set text NOT NULL
+  version text NOT NULL
+  enforcement text NOT NULL
+  forbid_auto_override boolean NOT NULL
+  created_at timestamp with time zone NOT NULL
+  CONSTRAINT policy_attachments_enforcement_check CHECK ((enforcement = ANY (ARRAY['advisory'::text, 'soft_mandatory'::text, 'hard_mandatory'::text])))
+  CONSTRAINT policy_attachments_id_check CHECK ((id ~ '^pla_[0-9A-Za-z]{22}$'::text))
+  CONSTRAINT policy_attachments_once UNIQUE (policy_set, target)
+  CONSTRAINT policy_attachments_one_scope CHECK ((num_nonnulls(project, stack) <= 1))
+  CONSTRAINT policy_attachments_pkey PRIMARY KEY (id)
+  CONSTRAINT policy_attachments_project FOREIGN KEY (organisation, project) REFERENCES projects(organisation, id) ON DELETE CASCADE
+  CONSTRAINT policy_attachments_set FOREIGN KEY (organisation, policy_set) REFERENCES policy_sets(organisation, id) ON DELETE CASCADE
+  CONSTRAINT policy_attachments_stack FOREIGN KEY (organisation, stack) REFERENCES stacks(organisation, id) ON DELETE CASCADE
+  CONSTRAINT policy_attachments_version FOREIGN KEY (policy_set, version) REFERENCES policy_versions(policy_set, id) ON DELETE CASCADE
+  CREATE INDEX policy_attachments_by_project ON public.policy_attachments USING btree (organisation, project)
+  CREATE INDEX policy_attachments_by_stack ON public.policy_attachments USING btree (organisation, stack)
+TABLE policy_requests
+  principal text NOT NULL
+  key text NOT NULL
+  fingerprint text NOT NULL
+  response json NOT NULL
+  created_at timestamp with time zone NOT NULL
+  CONSTRAINT policy_requests_pkey PRIMARY KEY (principal, key)
+  CREATE INDEX policy_requests_by_age ON public.policy_requests USING btree (created_at)
+TABLE policy_sets
+  id text NOT NULL
+  organisation text NOT NULL
+  name text NOT NULL
+  created_at timestamp with time zone NOT NULL
+  CONSTRAINT policy_sets_id_check CHECK ((id ~ '^pls_[0-9A-Za-z]{22}$'::text))
+  CONSTRAINT policy_sets_in_organisation UNIQUE (organisation, id)
+  CONSTRAINT policy_sets_organisation_fkey FOREIGN KEY (organisation) REFERENCES organisations(id) ON DELETE CASCADE
+  CONSTRAINT policy_sets_pkey PRIMARY KEY (id)
+  CREATE UNIQUE INDEX policy_sets_name ON public.policy_sets USING btree (organisation, lower(name))
+TABLE policy_versions
+  id text NOT NULL
+  policy_set text NOT NULL
+  number integer NOT NULL
+  status text NOT NULL
+  source_digest text NOT NULL
+  build jsonb NOT NULL DEFAULT '{}'::jsonb
+  created_by text NOT NULL
+  created_at timestamp with time zone NOT NULL
+  CONSTRAINT policy_versions_bundle CHECK (((status = 'published'::text) = (build ? 'bundle_digest'::text)))
+  CONSTRAINT policy_versions_id_check CHECK ((id ~ '^plv_[0-9A-Za-z]{22}$'::text))
+  CONSTRAINT policy_versions_in_set UNIQUE (policy_set, id)
+  CONSTRAINT policy_versions_number UNIQUE (policy_set, number)
+  CONSTRAINT policy_versions_number_check CHECK ((number > 0))
+  CONSTRAINT policy_versions_pkey PRIMARY KEY (id)
+  CONSTRAINT policy_versions_policy_set_fkey FOREIGN KEY (policy_set) REFERENCES policy_sets(id) ON DELETE CASCADE
+  CONSTRAINT policy_versions_source_digest_check CHECK ((source_digest ~ '^sha256:[0-9a-f]{64}$'::text))
+  CONSTRAINT policy_versions_status_check CHECK ((status = ANY (ARRAY['pending'::text, 'published'::text, 'failed'::text])))
+  CREATE TRIGGER policy_versions_immutable BEFORE UPDATE ON public.policy_versions FOR EACH ROW WHEN ((old.status <> 'pending'::text)) EXECUTE FUNCTION policy_version_is_immutable()
 TABLE projects
   id text NOT NULL
   organisation text NOT NULL
@@ -363,6 +429,19 @@ TABLE ssh_keys
   CONSTRAINT ssh_keys_pkey PRIMARY KEY (id)
   CONSTRAINT ssh_keys_value_check CHECK ((SUBSTRING(value FROM 1 FOR 7) = '\x5345414c454400'::bytea))
   CREATE UNIQUE INDEX ssh_keys_name ON public.ssh_keys USING btree (organisation, lower(name))
+TABLE stack_reservations
+  stack text NOT NULL
+  id text NOT NULL
+  holder_kind text NOT NULL
+  holder_id text NOT NULL
+  holder_name text NOT NULL
+  holder_organisation text NOT NULL
+  reason text NOT NULL
+  created_at timestamp with time zone NOT NULL
+  expires_at timestamp with time zone NOT NULL
+  CONSTRAINT stack_reservations_holder_id_check CHECK ((holder_id <> ''::text))
+  CONSTRAINT stack_reservations_pkey PRIMARY KEY (stack)
+  CONSTRAINT stack_reservations_stack_fkey FOREIGN KEY (stack) REFERENCES stacks(id) ON DELETE CASCADE
 TABLE stacks
   id text NOT NULL
   organisation text NOT NULL
@@ -384,6 +463,15 @@ TABLE stacks
   CREATE UNIQUE INDEX stacks_name ON public.stacks USING btree (organisation, lower(name)) INCLUDE (name, project, id)
   CREATE TRIGGER count_stacks AFTER INSERT OR DELETE OR UPDATE OF project ON public.stacks FOR EACH ROW EXECUTE FUNCTION count_stacks()
   CREATE TRIGGER state_bury BEFORE DELETE ON public.stacks FOR EACH ROW EXECUTE FUNCTION state_bury()
+TABLE state_broken_locks
+  stack text NOT NULL
+  id text NOT NULL
+  holder_id text NOT NULL
+  session text NOT NULL
+  serial bigint NOT NULL
+  broken_at timestamp with time zone NOT NULL
+  CONSTRAINT state_broken_locks_pkey PRIMARY KEY (stack, id)
+  CONSTRAINT state_broken_locks_stack_fkey FOREIGN KEY (stack) REFERENCES stacks(id) ON DELETE CASCADE
 TABLE state_consumers
   organisation text NOT NULL
   stack text NOT NULL
@@ -414,6 +502,7 @@ TABLE state_locks
   document jsonb
   seen text
   created_at timestamp with time zone NOT NULL
+  session text NOT NULL DEFAULT ''::text
   CONSTRAINT state_locks_document_check CHECK ((jsonb_typeof(document) = 'object'::text))
   CONSTRAINT state_locks_holder_id_check CHECK ((holder_id <> ''::text))
   CONSTRAINT state_locks_id_check CHECK ((id ~ '^lck_[0-9A-Za-z]{22}$'::text))
@@ -546,6 +635,7 @@ TABLE team_memberships
   organisation text NOT NULL
   team_id text NOT NULL
   membership text NOT NULL
+  from_group boolean NOT NULL DEFAULT false
   CONSTRAINT team_memberships_member FOREIGN KEY (organisation, membership) REFERENCES memberships(organisation, id) ON DELETE CASCADE
   CONSTRAINT team_memberships_pkey PRIMARY KEY (team_id, membership)
   CONSTRAINT team_memberships_team FOREIGN KEY (organisation, team_id) REFERENCES teams(organisation, id) ON DELETE CASCADE
@@ -563,6 +653,12 @@ TABLE teams
   CONSTRAINT teams_pkey PRIMARY KEY (id)
   CONSTRAINT teams_settings_check CHECK ((jsonb_typeof(settings) = 'object'::text))
   CREATE UNIQUE INDEX teams_name ON public.teams USING btree (organisation, lower(name))
+TABLE token_policy
+  single boolean NOT NULL DEFAULT true
+  max_seconds bigint NOT NULL
+  CONSTRAINT token_policy_max_seconds_check CHECK ((max_seconds >= 0))
+  CONSTRAINT token_policy_pkey PRIMARY KEY (single)
+  CONSTRAINT token_policy_single_check CHECK (single)
 TABLE tokens
   id text NOT NULL
   kind text NOT NULL
@@ -593,6 +689,7 @@ END)
   CONSTRAINT tokens_pkey PRIMARY KEY (id)
   CONSTRAINT tokens_team FOREIGN KEY (organisation, team_id) REFERENCES teams(organisation, id) ON DELETE CASCADE
   CONSTRAINT tokens_user_id_fkey FOREIGN KEY (user_id) REFERENCES users(id) ON DELETE CASCADE
+  CREATE INDEX tokens_creator ON public.tokens USING btree (created_by)
   CREATE UNIQUE INDEX tokens_described ON public.tokens USING btree (team_id, description) WHERE ((team_id IS NOT NULL) AND (description <> ''::text))
   CREATE INDEX tokens_of ON public.tokens USING btree (COALESCE(user_id, team_id, organisation))
   CREATE UNIQUE INDEX tokens_single ON public.tokens USING btree (COALESCE(team_id, organisation)) WHERE single
@@ -605,6 +702,7 @@ TABLE users
   email text
   unconfirmed_email text
   site_admin boolean NOT NULL DEFAULT false
+  disabled_at timestamp with time zone
   CONSTRAINT users_email_check CHECK ((email ~ '^[^@[:cntrl:][:space:]]{1,64}@[^@[:cntrl:][:space:]]{1,255}$'::text))
   CONSTRAINT users_id_check CHECK ((id ~ '^usr_[0-9A-Za-z]{22}$'::text))
   CONSTRAINT users_name_check CHECK ((name ~ '^[^[:cntrl:]]{1,255}$'::text))
@@ -704,6 +802,14 @@ BEGIN
 		UPDATE projects SET stacks = stacks + 1 WHERE id = NEW.project;
 	END IF;
 	RETURN NULL;
+END $function$
+
+CREATE OR REPLACE FUNCTION public.policy_version_is_immutable()
+ RETURNS trigger
+ LANGUAGE plpgsql
+AS $function$
+BEGIN
+	RAISE EXCEPTION 'a built policy version cannot be changed';
 END $function$
 
 CREATE OR REPLACE FUNCTION public.state_append_only()

@@ -243,10 +243,10 @@ func (u *Update) SeeState(ctx context.Context, who identity.Principal, id string
 		return StateVersion{}, err
 	}
 	l, err := u.lock(ctx, version.Stack)
-	if err != nil || l == nil || !l.held(who, l.Key()) || l.Seen == id {
+	if err != nil || !l.TracksRead(ctx, who, id) {
 		return version, err
 	}
-	_, err = u.tx.Exec(ctx, sqlSeen, pgx.NamedArgs{"version": id, "stack": version.Stack, "lock": l.ID})
+	_, err = u.tx.Exec(ctx, sqlSeen, pgx.NamedArgs{"version": readMark(ctx, id), "stack": version.Stack, "lock": l.ID})
 	return version, err
 }
 

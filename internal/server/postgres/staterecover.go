@@ -67,6 +67,9 @@ func (u *Update) guardRecovery(ctx context.Context, c call, key string, v StateV
 		if !d.lock.held(c.who, key) {
 			return unheld(d.lock, c.who)
 		}
+		if !d.lock.admits(ctx) {
+			return state.OtherProcess.Refusal(nil, state.Write{})
+		}
 		w := state.Write{Serial: v.Serial, Lineage: v.Lineage, MD5: v.MD5}
 		v.Lineage = w.Next(d.head())
 		v.Lock, v.Forced = d.lock.ID, w.Over(d.head())

@@ -51,11 +51,6 @@ func (d desk) head() *state.Head {
 	return d.current.head()
 }
 
-// seen reports whether the holder of the lock has read the current version.
-func (d desk) seen() bool {
-	return d.lock != nil && d.current != nil && d.lock.Seen == d.current.ID
-}
-
 // writeCall is a call that makes a version, or begins one.
 func (d desk) writeCall(who identity.Principal, action string, w state.Write, ruling state.Ruling, over state.Reason) call {
 	c := stackCall(who, action, identity.StateWrite, d.stack)
@@ -88,9 +83,9 @@ func (u *Update) WriteState(ctx context.Context, who identity.Principal, stack s
 	if err != nil {
 		return StateVersion{}, err
 	}
-	ruling, reason := state.Refuse, state.Unheld
-	if d.lock.held(who, n.Key) {
-		ruling, reason = state.Judge(d.head(), n.Write, d.seen())
+	ruling, reason, err := u.judgeWrite(ctx, who, d, n)
+	if err != nil {
+		return StateVersion{}, err
 	}
 	v := StateVersion{ID: newID(state.VersionID), Stack: stack, Status: state.Pending, Serial: n.Serial, Lineage: n.Next(d.head()),
 		MD5: n.MD5, Intermediate: n.Intermediate, Created: u.at, Writer: who}
@@ -127,7 +122,7 @@ func (u *Update) WriteState(ctx context.Context, who identity.Principal, stack s
 
 // unheld is the refusal of a write without one's own lock.
 func unheld(l *Lock, who identity.Principal) error {
-	if l != nil && (l.Holder.Kind != who.Kind || l.Holder.ID != who.ID) {
+	if l != nil && !l.belongsTo(who) {
 		p := lockedBy(l)
 		p.Cause = errors.Join(&state.Refused{Reason: state.Unheld}, p.Cause)
 		return p

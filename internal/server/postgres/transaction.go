@@ -31,9 +31,10 @@ type View struct {
 // An Update reads and changes, all of it or nothing.
 type Update struct {
 	View
-	jobs   *river.Client[pgx.Tx]
-	locked map[string]bool // organisations whose exclusive lock it holds (true) or has tried to take
-	topics []string        // to notify on commit
+	jobs        *river.Client[pgx.Tx]
+	locked      map[string]bool // organisations whose exclusive lock it holds (true) or has tried to take
+	lockedStack string          // ID, in UpdateStack
+	topics      []string        // to notify on commit
 }
 
 const (

@@ -114,7 +114,7 @@ func (r *request) changeLock(fn func(u *postgres.Update, stack string) error) (a
 	return ok(doc), err
 }
 
-// lockedDoc is the workspace, in few questions: others of the organisation wait.
+// lockedDoc is the workspace, in few questions: the stack's other updates wait.
 func (r *request) lockedDoc(v *postgres.View, stack string) (*workspaceDoc, error) {
 	x, err := v.Setting(r.Context(), r.who, stack)
 	if err != nil {

@@ -73,7 +73,7 @@ func (r *request) newStateVersionDoc(v postgres.StateVersion) *stateVersionDoc {
 		return d
 	}
 	d.Processed = true
-	d.Download = r.address("/api/v2/state-versions/" + v.ID + "/download")
+	d.Download = r.address(r.apiBase() + "state-versions/" + v.ID + "/download")
 	if v.JSON != "" {
 		d.JSONDownload = r.address("/api/v2/state-versions/" + v.ID + "/json-download")
 	}
@@ -182,10 +182,13 @@ func createStateVersion(r *request) (answer, error) {
 		return created(r.newStateVersionDoc(v)), err
 	}
 	v, secrets, err := r.control.BeginState(r.Context(), r.who, stack, q)
+	if err != nil {
+		return answer{}, r.requestInline(stack, err)
+	}
 	made := r.newStateVersionDoc(v)
 	made.Upload = r.address("/api/v2/state-uploads/" + secrets.State)
 	made.JSONUpload = r.address("/api/v2/state-uploads/" + secrets.JSON)
-	return created(made), err
+	return created(made), nil
 }
 
 // How fast a large document must come, while it keeps others waiting.

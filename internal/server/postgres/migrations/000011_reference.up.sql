@@ -3,10 +3,13 @@
 CREATE TABLE artifact_references (
 	holder       text NOT NULL CHECK (holder <> ''), -- ID of the run, policy version or other user of the artifact
 	kind         text NOT NULL CHECK (kind ~ '^[a-z][a-z0-9_]{0,31}$'),
-	owner        text NOT NULL CHECK (owner ~ '^(stk|org)_'),
+	owner        text NOT NULL,
+	scope        text CHECK (coalesce(scope, owner) ~ '^(stk|org)_'), -- whose deletion ends the reference; NULL for the owner
 	digest       text NOT NULL CHECK (digest ~ '^sha256:[0-9a-f]{64}$'),
-	stack        text GENERATED ALWAYS AS (CASE WHEN starts_with(owner, 'stk_') THEN owner END) STORED REFERENCES stacks ON DELETE CASCADE,
-	organisation text GENERATED ALWAYS AS (CASE WHEN starts_with(owner, 'org_') THEN owner END) STORED REFERENCES organisations ON DELETE CASCADE,
+	stack        text GENERATED ALWAYS AS (CASE WHEN starts_with(coalesce(scope, owner), 'stk_') THEN coalesce(scope, owner) END) STORED
+		REFERENCES stacks ON DELETE CASCADE,
+	organisation text GENERATED ALWAYS AS (CASE WHEN starts_with(coalesce(scope, owner), 'org_') THEN coalesce(scope, owner) END) STORED
+		REFERENCES organisations ON DELETE CASCADE,
 	PRIMARY KEY (holder, kind, owner, digest)
 );
 CREATE INDEX artifact_references_artifact ON artifact_references (owner, kind, digest);
@@ -43,4 +46,31 @@ CREATE TABLE artifact_deletions (
 	holder    text, -- of the maintenance lease; NULL once the deletion has finished
 	marked_at timestamptz NOT NULL,
 	PRIMARY KEY (kind, owner, digest)
+);
+
+-- Tells apart processes that share a token (docs/state.md#shared-tokens).
+ALTER TABLE state_locks ADD COLUMN session text NOT NULL DEFAULT '';
+
+-- Recently broken locks, whose holders may still be running.
+CREATE TABLE state_broken_locks (
+	stack     text NOT NULL REFERENCES stacks ON DELETE CASCADE,
+	id        text NOT NULL,
+	holder_id text NOT NULL,
+	session   text NOT NULL,
+	serial    bigint NOT NULL, -- current when the lock was broken; -1 without a state
+	broken_at timestamptz NOT NULL,
+	PRIMARY KEY (stack, id)
+);
+
+-- Expiring locks that exclude everyone but the holder (docs/state.md#reservations).
+CREATE TABLE stack_reservations (
+	stack               text PRIMARY KEY REFERENCES stacks ON DELETE CASCADE,
+	id                  text NOT NULL,
+	holder_kind         text NOT NULL,
+	holder_id           text NOT NULL CHECK (holder_id <> ''),
+	holder_name         text NOT NULL,
+	holder_organisation text NOT NULL,
+	reason              text NOT NULL,
+	created_at          timestamptz NOT NULL,
+	expires_at          timestamptz NOT NULL
 );

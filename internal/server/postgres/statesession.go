@@ -1,0 +1,101 @@
+package postgres
+
+import (
+	"context"
+	"encoding/json"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/state"
+)
+
+type clientSessionKey struct{}
+
+// WithClientSession attributes a request to one client process. Sessions tell apart jobs
+// that share a token; they grant nothing (docs/state.md#shared-tokens).
+func WithClientSession(ctx context.Context, session string) context.Context {
+	return context.WithValue(ctx, clientSessionKey{}, session)
+}
+
+// ClientSession returns the request's client process, or "" if it is unknown.
+func ClientSession(ctx context.Context) string {
+	session, _ := ctx.Value(clientSessionKey{}).(string)
+	return session
+}
+
+// readMark is the value of [Lock.Seen] once this client has downloaded the version.
+func readMark(ctx context.Context, version string) string { return version + ClientSession(ctx) }
+
+// admits reports whether the lock is open to the requesting process. A lock taken without
+// a session, as by assize stack lock, is open to all of its holder's processes.
+func (l *Lock) admits(ctx context.Context) bool {
+	return l.Session == "" || l.Session == ClientSession(ctx)
+}
+
+// TracksRead reports whether a download of the version must be recorded with [Update.SeeState].
+func (l *Lock) TracksRead(ctx context.Context, who identity.Principal, version string) bool {
+	return l != nil && l.held(who, l.Key()) && l.admits(ctx) && l.mayInferForce() && l.Seen != readMark(ctx, version)
+}
+
+// mayInferForce reports whether the lock's holder could be forcing a write without saying so.
+// Reads through the http backend carry no lock ID, but its locks name the command.
+func (l *Lock) mayInferForce() bool {
+	if l.Key() == "" {
+		return true
+	}
+	var d struct{ Operation string }
+	_ = json.Unmarshal(l.Document, &d)
+	return d.Operation == "state-push" || d.Operation == "migration destination state"
+}
+
+// brokenLockMemory is how long the holder of a broken lock is assumed to be running.
+const brokenLockMemory = 7 * 24 * time.Hour
+
+const sqlRememberBrokenLock = `
+	WITH pruned AS (DELETE FROM state_broken_locks WHERE stack = @stack AND broken_at <= @since)
+	INSERT INTO state_broken_locks (stack, id, holder_id, session, serial, broken_at) VALUES (@stack, @id, @holder, @session, @serial, @at)`
+
+// rememberBroken records a lock that is being broken, unless its key already fences its holder.
+func (u *Update) rememberBroken(d desk) {
+	if d.lock.Key() != "" || d.lock.isReservation() {
+		return
+	}
+	serial := int64(-1)
+	if d.current != nil {
+		serial = d.current.Serial
+	}
+	u.tx.send(sqlRememberBrokenLock, pgx.NamedArgs{"stack": d.stack.ID, "id": d.lock.ID, "holder": d.lock.Holder.ID,
+		"session": d.lock.Session, "serial": serial, "at": u.at, "since": u.at.Add(-brokenLockMemory)})
+}
+
+// A job counts up from the serial that it knew, so a lower one comes from someone else.
+const sqlLostLock = `
+	SELECT EXISTS (SELECT FROM state_broken_locks
+		WHERE stack = @stack AND holder_id = @holder AND session = @session AND (session <> '' OR serial < @serial) AND broken_at > @since)`
+
+// judgeWrite checks a write against the lock and the current version.
+func (u *Update) judgeWrite(ctx context.Context, who identity.Principal, d desk, n NewState) (state.Ruling, state.Reason, error) {
+	l, session := d.lock, ClientSession(ctx)
+	switch {
+	case !l.held(who, n.Key):
+		return state.Refuse, state.Unheld, nil
+	case !l.admits(ctx):
+		return state.Refuse, state.OtherProcess, nil
+	}
+	seen := d.current != nil && l.Seen == readMark(ctx, d.current.ID) && l.mayInferForce()
+	ruling, reason := state.Judge(d.head(), n.Write, seen)
+	identified := n.Key != "" || l.Session != ""
+	inferred := ruling == state.Override && !n.Force
+	if identified || session == "" && !inferred {
+		return ruling, reason, nil
+	}
+	var lost bool
+	err := u.tx.QueryRow(ctx, sqlLostLock, pgx.NamedArgs{"stack": d.stack.ID, "holder": who.ID, "session": session,
+		"serial": n.Serial, "since": u.at.Add(-brokenLockMemory)}).Scan(&lost)
+	if lost {
+		return state.Refuse, state.Doubtful, err
+	}
+	return ruling, reason, err
+}
