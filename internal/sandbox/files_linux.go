@@ -132,7 +132,14 @@ func (b *bind) open() (err error) {
 		return errors.New("runs of a root server execute as nobody; make it readable with chmod -R o+rX")
 	}
 	b.tree, err = unix.OpenTree(unix.AT_FDCWD, b.source, unix.OPEN_TREE_CLONE|unix.OPEN_TREE_CLOEXEC|unix.AT_RECURSIVE)
-	return os.NewSyscallError("open_tree", err)
+	if err == nil && !b.writable {
+		// At once, so that no mount point is ever created in a host directory.
+		err = unix.MountSetattr(b.tree, "", unix.AT_EMPTY_PATH|unix.AT_RECURSIVE, &unix.MountAttr{Attr_set: unix.MOUNT_ATTR_RDONLY})
+	}
+	if err != nil {
+		return fmt.Errorf("%w. %s", err, setupHint)
+	}
+	return nil
 }
 
 func enterEmptyRoot(root string) error {

@@ -55,8 +55,7 @@ func runInit() error {
 	go func() { _ = cmd.Process.Signal(<-terminate) }()
 	go func() {
 		_, _ = io.Copy(io.Discard, control) // returns when the supervisor dies
-		cfg.killSession(os.Getpid())
-		os.Exit(exitKilled)
+		_ = cmd.Process.Kill()
 	}()
 	var outOfMemory atomic.Bool
 	if !cfg.Unconfined && cfg.Cgroup == "" {
@@ -67,10 +66,15 @@ func runInit() error {
 		return err
 	}
 	cfg.killSession(os.Getpid())
+	if !cfg.Unconfined && os.Getpid() == 1 {
+		// Empty the namespace while aliveFile is still open, so that Exited means no process is left.
+		_ = syscall.Kill(-1, syscall.SIGKILL)
+		_, _ = reapUntil(0)
+	}
 	return json.NewEncoder(os.Stdout).Encode(result{code, outOfMemory.Load()})
 }
 
-// reapUntil collects orphans until pid exits, and returns its exit code.
+// reapUntil collects orphans until pid exits or no child is left, and returns the exit code.
 func reapUntil(pid int) (int, error) {
 	for {
 		var status syscall.WaitStatus

@@ -35,7 +35,7 @@ func runSupervisor() error {
 	if err := gob.NewDecoder(os.Stdin).Decode(&cfg); err != nil {
 		return err
 	}
-	// A duplicate, so that no finalizer closes the original before the status is written.
+	// The inherited descriptor stays open until the status is written.
 	syscall.CloseOnExec(aliveFD)
 	alive, err := os.OpenFile(filepath.Join(cfg.Path, aliveFile), os.O_RDWR, 0)
 	if err != nil {

@@ -11,7 +11,6 @@ import (
 	"io"
 	"maps"
 	"net/http"
-	"net/url"
 	"os"
 	"path"
 	"path/filepath"
@@ -21,6 +20,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-version"
+
+	"github.com/assize-iac/assize/internal/textfile"
 )
 
 const (
@@ -64,7 +65,7 @@ func fetch(ctx context.Context, dst io.Writer, address string, limit int64) (str
 	file := path.Base(req.URL.Path) + " from " + req.URL.Host
 	resp, err := http.DefaultClient.Do(req)
 	if err != nil {
-		return "", fmt.Errorf("%w: %s: %w", ErrUnavailable, file, err.(*url.Error).Err)
+		return "", fmt.Errorf("%w: %s: %w", ErrUnavailable, file, errors.Unwrap(err))
 	}
 	defer resp.Body.Close()
 	switch code := resp.StatusCode; {
@@ -82,6 +83,14 @@ func fetch(ctx context.Context, dst io.Writer, address string, limit int64) (str
 	return digest, nil
 }
 
+func fetchText(ctx context.Context, address string, limit int64) ([]byte, error) {
+	var body bytes.Buffer
+	if _, err := fetch(ctx, &body, address, limit); err != nil {
+		return nil, err
+	}
+	return textfile.ToUTF8(body.Bytes())
+}
+
 type index struct {
 	versions []string
 	fetched  time.Time
@@ -95,15 +104,15 @@ func (s *Store) listVersions(ctx context.Context, name string) ([]string, error)
 	if cached && time.Since(last.fetched) < indexLifetime {
 		return last.versions, nil
 	}
-	var body bytes.Buffer
-	if _, err := fetch(ctx, &body, s.indexURL(name), maxIndex); cached && errors.Is(err, ErrUnavailable) {
+	body, err := fetchText(ctx, s.indexURL(name), maxIndex)
+	if cached && errors.Is(err, ErrUnavailable) {
 		return last.versions, nil
 	} else if err != nil {
 		return nil, err
 	}
 	var keyed struct{ Versions map[string]struct{} }
 	var listed struct{ Versions []struct{ ID string } }
-	if json.Unmarshal(body.Bytes(), &keyed) != nil && json.Unmarshal(body.Bytes(), &listed) != nil {
+	if json.Unmarshal(body, &keyed) != nil && json.Unmarshal(body, &listed) != nil {
 		return nil, fmt.Errorf(`invalid release index for %s: must be a JSON object with "versions"`, name)
 	}
 	versions := slices.Collect(maps.Keys(keyed.Versions))
@@ -156,13 +165,13 @@ func (s *Store) fromRelease(ctx context.Context, name string, want selection) (P
 }
 
 func (s *Store) download(ctx context.Context, name, release string) (Pin, error) {
-	var sums strings.Builder
-	if _, err := fetch(ctx, &sums, s.releaseURL(name, release, "SHA256SUMS"), maxChecksums); err != nil {
+	sums, err := fetchText(ctx, s.releaseURL(name, release, "SHA256SUMS"), maxChecksums)
+	if err != nil {
 		return Pin{}, err
 	}
 	address := s.releaseURL(name, release, platform+".zip")
 	file := path.Base(address)
-	want := findChecksum(sums.String(), file)
+	want := findChecksum(string(sums), file)
 	if want == "" {
 		return Pin{}, fmt.Errorf("SHA256SUMS does not list %s", file)
 	}
@@ -187,7 +196,7 @@ func (s *Store) download(ctx context.Context, name, release string) (Pin, error)
 }
 
 func findChecksum(sums, file string) string {
-	for line := range strings.Lines(strings.TrimPrefix(sums, "\ufeff")) {
+	for line := range strings.Lines(sums) {
 		if f := strings.Fields(line); len(f) == 2 && path.Clean(strings.TrimPrefix(f[1], "*")) == file {
 			return "sha256:" + strings.ToLower(f[0])
 		}

@@ -1,0 +1,187 @@
+package toolchain
+
+import (
+	"archive/zip"
+	"bytes"
+	"cmp"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+)
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func program(version string) []byte {
+	return fmt.Appendf(nil, "#!/bin/sh\necho '{\"terraform_version\":%q}'\n", version)
+}
+
+type mirror struct {
+	files    map[string]string
+	requests atomic.Int32
+	down     atomic.Bool
+}
+
+func (m *mirror) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	m.requests.Add(1)
+	if _, password, _ := r.BasicAuth(); m.down.Load() || password != "secret" {
+		w.WriteHeader(http.StatusServiceUnavailable)
+	} else if text, ok := m.files[r.URL.Path]; ok {
+		fmt.Fprint(w, text)
+	} else {
+		http.NotFound(w, r)
+	}
+}
+
+// publish adds a release whose archive holds entry, and returns its files' common prefix.
+func (m *mirror) publish(name, version, entry string) string {
+	var data bytes.Buffer
+	archive := zip.NewWriter(&data)
+	w, _ := archive.Create(entry)
+	_, _ = w.Write(program(version))
+	archive.Close()
+	prefix := fmt.Sprintf("/%s/%s/%[1]s_%[2]s_", name, version)
+	m.files[prefix+platform+".zip"] = data.String()
+	m.files[prefix+"SHA256SUMS"] = fmt.Sprintf("00  other.zip\n%x  %s.zip\n", sha256.Sum256(data.Bytes()), filepath.Base(prefix)+platform)
+	return prefix
+}
+
+// newStore returns a Store with terraform 1.5.7 on its PATH, and its mirror.
+func newStore(t *testing.T) (*Store, *mirror) {
+	m := &mirror{files: map[string]string{
+		"/tofu/index.json":      `{"versions":[{"id":"1.9.1"},{"id":"1.11.0-rc1"},{"id":"1.10.0"},{"id":"../x"}]}`,
+		"/terraform/index.json": "\ufeff" + `{"versions":{"1.4.6":{"builds":[]},"1.4.7+ent":{}}}`,
+	}}
+	for _, version := range []string{"1.9.1", "1.10.0", "1.11.0-rc1"} {
+		m.publish("tofu", version, "tofu")
+	}
+	m.publish("terraform", "1.4.6", "terraform")
+	server := httptest.NewServer(m)
+	t.Cleanup(server.Close)
+	s := New(Options{Dir: t.TempDir(), Path: t.TempDir(), Mirror: "http://user:secret@" + server.Listener.Addr().String() + "/"})
+	must(t, os.WriteFile(s.opts.Path+"/terraform", program("1.5.7"), 0o755))
+	return s, m
+}
+
+func install(t *testing.T, s *Store, pin Pin) string {
+	t.Helper()
+	path, err := s.Install(t.Context(), pin)
+	must(t, err)
+	if got, _ := os.ReadFile(path); !bytes.Equal(got, program(pin.Version)) || pin.Digest != fmt.Sprintf("sha256:%x", sha256.Sum256(got)) {
+		t.Errorf("%+v: installed %q", pin, got)
+	}
+	return path
+}
+
+func TestResolve(t *testing.T) {
+	s, _ := newStore(t)
+	for _, c := range [][3]string{
+		{"", "", "terraform 1.5.7"}, {"", "latest", "terraform 1.5.7"}, {"terraform", ">= 1.4, < 2", "terraform 1.5.7"},
+		{"tofu", "", "tofu 1.10.0"}, {"", "~> 1.9.0", "tofu 1.9.1"}, {"tofu", "v1.11.0-rc1", "tofu 1.11.0-rc1"},
+		{"", "= 1.4.6", "terraform 1.4.6"}, {"", "~>1.4.0", "terraform 1.4.6"},
+	} {
+		pin, err := s.Resolve(t.Context(), c[0], c[1])
+		if err != nil || pin.Name+" "+pin.Version != c[2] {
+			t.Fatalf("%q: got %+v, %v", c, pin, err)
+		}
+		install(t, s, pin)
+	}
+}
+
+func TestRealTools(t *testing.T) {
+	s, m := newStore(t)
+	s.opts.Path, _ = filepath.Abs("../../.bin")
+	if pin, err := s.Resolve(t.Context(), "", ">= 1.6"); err != nil || pin.Name != "tofu" || m.requests.Load() != 0 {
+		t.Errorf("got %+v, %v; run `make tools`", pin, err)
+	}
+}
+
+func TestResolveErrors(t *testing.T) {
+	s, m := newStore(t)
+	m.files[m.publish("tofu", "2.0.0", "tofu")+platform+".zip"] += "x"
+	m.files[m.publish("tofu", "2.0.1", "tofu")+"SHA256SUMS"] = "<html>"
+	m.publish("tofu", "2.0.2", "README.md")
+	for selected, want := range map[string]string{
+		"2.0.0": "checksum mismatch", "2.0.1": "does not list", "2.0.2": "extract", "9.9.9": "no such release",
+		"> 9": "found there: terraform 1.5.7", "../1.9.1": "invalid tool version", strings.Repeat("1", 201): "200 characters",
+	} {
+		_, err := s.Resolve(t.Context(), "", selected)
+		if text := fmt.Sprint(err); !strings.Contains(text, want) || strings.Contains(text, "secret") || errors.Is(err, ErrUnavailable) {
+			t.Errorf("%s: got %v, want %q", selected, err, want)
+		}
+	}
+	must(t, os.Remove(s.opts.Dir+"/tmp"))
+	must(t, os.WriteFile(s.opts.Path+"/tofu", []byte("#!/bin/sh\nexit 1\n"), 0o755))
+	for name, want := range map[string]string{"tofu": "shim", "sh": "invalid tool"} {
+		if _, err := s.Resolve(t.Context(), name, ""); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%s: got %v, want %q", name, err, want)
+		}
+	}
+}
+
+func TestPinSurvivesUpgrade(t *testing.T) {
+	s, _ := newStore(t)
+	old, err := s.Resolve(t.Context(), "", "")
+	must(t, cmp.Or(err, os.WriteFile(s.opts.Path+"/terraform", program("1.11.4"), 0o755)))
+	if pin, err := s.Resolve(t.Context(), "", ""); pin.Version != "1.11.4" {
+		t.Errorf("after the upgrade: %+v, %v", pin, err)
+	}
+	install(t, New(s.opts), old)
+}
+
+func TestInstallVerifies(t *testing.T) {
+	s, _ := newStore(t)
+	replica, _ := newStore(t)
+	for _, name := range []string{"tofu", "terraform"} {
+		pin, err := s.Resolve(t.Context(), name, "")
+		must(t, err)
+		path := install(t, replica, pin)
+		must(t, cmp.Or(os.Chmod(path, 0o755), os.Truncate(path, 3)))
+		install(t, replica, pin)
+		for _, pin.Digest = range []string{"sha256:" + strings.Repeat("0", 64), "../x"} {
+			if _, err := replica.Install(t.Context(), pin); err == nil {
+				t.Errorf("installed %+v", pin)
+			}
+		}
+	}
+}
+
+func TestDownloadsOnce(t *testing.T) {
+	s, m := newStore(t)
+	var wg sync.WaitGroup
+	for range 8 {
+		wg.Go(func() {
+			if _, err := s.Resolve(t.Context(), "tofu", "1.9.1"); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	wg.Wait()
+	m.down.Store(true)
+	if _, err := New(s.opts).Resolve(t.Context(), "tofu", "1.9.1"); err != nil || m.requests.Load() != 2 {
+		t.Errorf("%d requests, %v", m.requests.Load(), err)
+	}
+	if _, err := s.Resolve(t.Context(), "tofu", "1.10.0"); !errors.Is(err, ErrUnavailable) {
+		t.Errorf("during an outage: %v", err)
+	}
+}
+
+func TestChecksumFormats(t *testing.T) {
+	for _, sums := range []string{"ab  a.zip", "AB *a.zip\r\n", "cd  a.zip.sig\n\nab\t./a.zip\n"} {
+		if got := findChecksum(sums, "a.zip"); got != "sha256:ab" {
+			t.Errorf("%q: got %q", sums, got)
+		}
+	}
+}
