@@ -55,6 +55,9 @@ type Options struct {
 	// Verified is, for a replan, the earlier binding that [Stack.Verify] has just accepted.
 	Verified *api.Binding
 
+	// BeforePlan, if set, is called after init with the selected workspace.
+	BeforePlan func(workspace string) error
+
 	// Overlay, if there is one, is called after init and after everything was
 	// observed, and the plan is made in what it returns. It may make the directory
 	// into, which is gone when the plan is closed. Such a plan is
@@ -123,6 +126,11 @@ func (s *Stack) Plan(ctx context.Context, o Options) (_ *Planned, err error) {
 	}()
 	if p.Binding, err = s.preparePlan(ctx, origin, o.Verified); err != nil {
 		return nil, err
+	}
+	if o.BeforePlan != nil {
+		if err := o.BeforePlan(p.Binding.Workspace); err != nil {
+			return nil, err
+		}
 	}
 	began, looks := time.Now(), s.refreshes(o.Flags, p.Binding.State)
 	at, err := s.stage(filepath.Join(p.private.path, "mirror"), o)
