@@ -14,7 +14,7 @@ func newPolicyCmd(g *Globals) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "policy",
 		Short: "Check plans against policies",
-		Long:  "Check plans against policies written as rules, Rego or CUE, and test and package those policies.",
+		Long:  "Check plans against policies written as rules, Rego or CUE. Test and package those policies,\nand publish them to a server.",
 		Example: `  assize policy check plan.json --policy policy/
   assize policy test policy/`,
 		Args: cobra.ArbitraryArgs,
@@ -26,6 +26,7 @@ func newPolicyCmd(g *Globals) *cobra.Command {
 		},
 	}
 	cmd.AddCommand(newPolicyBuildCmd(g), newPolicyCheckCmd(g), newPolicyCompileCmd(g), newPolicyInputCmd(g), newPolicyInspectCmd(g), newPolicyReplayCmd(g), newPolicySchemaCmd(g), newPolicyTestCmd(g))
+	cmd.AddCommand(newPolicyPublishCmd(g), newPolicyListCmd(g), newPolicyDeleteCmd(g), newPolicyAttachCmd(g), newPolicyDetachCmd(g), newPolicyAttachmentsCmd(g))
 	return cmd
 }
 

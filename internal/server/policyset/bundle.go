@@ -11,8 +11,8 @@ import (
 
 const bundleFormat = "assize.policy.set/v1"
 
-// A Bundle is the stored form of a published version: its policies without fixtures.
-type Bundle struct {
+// A bundle is the stored form of a published version: its policies without fixtures.
+type bundle struct {
 	Format     string   `json:"format"`
 	Policies   []member `json:"policies"`
 	Exceptions []file   `json:"exceptions,omitempty"`
@@ -55,7 +55,7 @@ func convertFiles[To, From file | policy.File](from []From) (to []To) {
 	return to
 }
 
-func readBundle(content []byte) (b Bundle, ok bool) {
+func readBundle(content []byte) (b bundle, ok bool) {
 	err := json.Unmarshal(content, &b)
 	return b, err == nil && b.Format == bundleFormat
 }

@@ -138,7 +138,7 @@ func readVersion(kind run.PolicyKind, archive []byte) (src policy.Source, declar
 		switch {
 		case name == stem+".hcl" || name == stem+".json":
 			to = &configs
-		case slices.Contains([]string{"data.json", "data.yaml", "data.yml"}, path.Base(name)):
+		case isOPAData(name):
 			to = &src.Rego.Data
 		case !strings.EqualFold(path.Ext(name), ".rego"):
 			return nil
