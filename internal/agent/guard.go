@@ -68,7 +68,7 @@ func (g *stateGuard) pass(p []byte) (n int) {
 func (g *stateGuard) release() {
 	o := g.object
 	g.object = nil
-	isState := o.keys["lineage"] && o.keys["serial"]
+	isState := o.keys["lineage"] && (o.keys["resources"] || o.keys["outputs"] || o.keys["terraform_version"] || o.keys["encrypted_data"])
 	switch {
 	case o.depth > 0 && (o.keys["lineage"] || o.keys["terraform_version"]), isState && g.state != nil:
 		g.withhold()

@@ -1,0 +1,79 @@
+package archive
+
+import (
+	"archive/tar"
+	"bytes"
+	"cmp"
+	"compress/gzip"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/fstest"
+
+	"github.com/klauspost/compress/zstd"
+)
+
+func writeHeaders(w io.WriteCloser, headers []tar.Header) {
+	out := tar.NewWriter(w)
+	for _, h := range headers {
+		out.WriteHeader(&h)
+	}
+	w.Close()
+}
+
+func TestUnsafeEntries(t *testing.T) {
+	link := func(to string) tar.Header { return tar.Header{Name: "link", Typeflag: tar.TypeSymlink, Linkname: to} }
+	dir := t.TempDir()
+	for name, headers := range map[string][]tar.Header{
+		"parent":       {{Name: "../a"}},
+		"absolute":     {{Name: filepath.Join(dir, "a")}},
+		"outward link": {link(".."), {Name: "link/a"}},
+		"inward link":  {link("."), {Name: "link/a"}},
+		"replaced":     {{Name: "link/"}, link(".")},
+		"hard link":    {{Name: "a"}, {Name: "b", Typeflag: tar.TypeLink, Linkname: "a"}},
+		"pipe":         {{Name: "a", Typeflag: tar.TypeFifo}},
+		"huge":         {{Name: "a", Size: 1 << 40}},
+	} {
+		var gz, zst bytes.Buffer
+		encoder, _ := zstd.NewWriter(&zst, zstd.WithWindowSize(window))
+		writeHeaders(encoder, headers)
+		writeHeaders(gzip.NewWriter(&gz), headers)
+		target := filepath.Join(dir, "target")
+		if err := UnpackProvider(&zst, "", target); err == nil || strings.Contains(err.Error(), "checksum") {
+			t.Errorf("%s in a provider: %v", name, err)
+		}
+		os.Mkdir(target, 0o700)
+		root, _ := os.OpenRoot(target)
+		if err := Unpack(&gz, root, nil); err == nil || strings.Contains(err.Error(), "EOF") {
+			t.Errorf("%s: %v", name, err)
+		}
+		root.Close()
+		os.RemoveAll(target)
+		if left, _ := os.ReadDir(dir); len(left) > 0 {
+			t.Fatalf("%s left %v", name, left)
+		}
+	}
+}
+
+func TestProviderIsVerified(t *testing.T) {
+	source, target := t.TempDir(), filepath.Join(t.TempDir(), "provider")
+	var packed bytes.Buffer
+	err := cmp.Or(os.CopyFS(source, fstest.MapFS{"a/b": {Data: []byte("1")}, "a.txt": {Data: []byte("2")}}),
+		os.Symlink("a.txt", filepath.Join(source, "link")), PackProvider(&packed, source))
+	digest, hashErr := HashProvider(source)
+	if err != nil || hashErr != nil {
+		t.Fatal(err, hashErr)
+	}
+	err = UnpackProvider(bytes.NewReader(packed.Bytes()), strings.Repeat("0", 64), target)
+	if _, absent := os.Stat(target); err == nil || absent == nil {
+		t.Fatal("a package with another digest was unpacked")
+	}
+	for range 2 {
+		err := UnpackProvider(bytes.NewReader(packed.Bytes()), digest, target)
+		if got, _ := HashProvider(target); err != nil || got != digest {
+			t.Errorf("got %s, %v; want %s", got, err, digest)
+		}
+	}
+}

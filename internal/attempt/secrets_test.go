@@ -1,0 +1,25 @@
+package attempt
+
+import (
+	"slices"
+	"testing"
+)
+
+func TestSecrets(t *testing.T) {
+	got := Inputs{SSHKey: "ssh", Variables: []Variable{
+		{Value: "public"},
+		{Value: "cafe\u0301", Sensitive: true},
+		{Value: `{"name": ["in\/json"]}`, Sensitive: true, Env: true},
+		{Value: `{ "name" = ["a$b\u002d$${c}", 12345] }`, Sensitive: true, HCL: true},
+		{Value: "<<EOT\none\n%%{two}\nEOT", Sensitive: true, HCL: true},
+		{Key: "TF_VAR_a", Value: `{ name = "in env" }`, Sensitive: true, Env: true},
+	}}.Secrets()
+	for _, want := range []string{"ssh", "caf\u00e9", "in/json", "a$b-${c}", "12345", "one\n%{two}\n", "in env"} {
+		if !slices.Contains(got, want) {
+			t.Errorf("no %q in %q", want, got)
+		}
+	}
+	if slices.Contains(got, "public") || slices.Contains(got, "name") {
+		t.Errorf("a public value or a key is in %q", got)
+	}
+}
