@@ -1,6 +1,6 @@
 # Needs Go, git, make and bash; everything else is built from
 # pinned sources the first time and kept outside the checkout (tools/build). Only e2e and bench also need
-# micromamba (tools/install), and race a C compiler.
+# micromamba (tools/install), e2e PgBouncer or apt, and race a C compiler.
 
 SHELL := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
@@ -58,10 +58,11 @@ race: go-version ## run the tests of the concurrent packages with the race detec
 	@tools/mirror
 	CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 .bin/gotest -race -vet=off -timeout 20m $(RACE_PACKAGES)
 
-e2e: build ## test with the real AWS provider on moto, OpenTofu 1.9 and 1.12 and Terraform 1.15; needs micromamba
+e2e: build ## test with the real AWS provider on moto, OpenTofu 1.9 and 1.12, Terraform 1.15, nginx and PgBouncer; needs micromamba
 	@tools/install providers moto nginx pgbouncer tofu-1.9 terraform-1.15
 	@tools/build tofu gotest postgres
 	.bin/gotest -tags e2e -count=1 -timeout 30m ./e2e
+	.bin/gotest -tags e2e -count=1 -run 'Pooler|PgBouncer' ./internal/server/postgres
 
 chaos: go-version ## kill applies and the server at random, ROUNDS (200) times each; SEED repeats a run (about 30 minutes)
 	@tools/build $(RUN_TOOLS) $(TEST_TOOLS)

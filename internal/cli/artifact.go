@@ -27,7 +27,8 @@ func newArtifactCmd(g *Globals) *cobra.Command {
 }
 
 const artifactVerifyHelp = `Read and decrypt every artifact, and report any that are damaged. The command is
-read-only and can run while the server does.
+read-only and can run while the server does. To find missing artifacts, use
+assize server verify.
 
 Keys come from --key-file, the ASSIZE_ARTIFACT_KEY environment variable or
 DIR/artifact-key. See docs/artifacts.md.`
@@ -61,7 +62,7 @@ func newArtifactVerifyCmd(g *Globals) *cobra.Command {
 // runArtifactVerify takes no artifacts for no proof: a directory that was never
 // mounted must not look like one that is well (docs/artifacts.md#verification).
 func runArtifactVerify(ctx context.Context, g *Globals, place, keyFile string) error {
-	keys, err := artifactRing(keyFile)
+	keys, err := artifactRing(ctx, keyFile)
 	if err != nil {
 		return err
 	}
@@ -130,16 +131,16 @@ func keysOf(data, named string) string {
 }
 
 // artifactRing reads the keys. What was typed is stronger than the environment.
-func artifactRing(file string) (*artifact.Ring, error) {
+func artifactRing(ctx context.Context, file string) (*artifact.Ring, error) {
 	if file != "" {
-		return artifact.ReadRing(file)
+		return daemon.ReadKeys(ctx, file)
 	}
 	text := os.Getenv(artifactKeys)
 	if text == "" {
 		return nil, problem.New(api.Invalid, "no artifact key found").
 			WithHint("use --key-file, or set %s", artifactKeys)
 	}
-	keys, err := artifact.ParseRing(text)
+	keys, err := daemon.ParseKeys(ctx, text)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", artifactKeys, err)
 	}

@@ -47,7 +47,7 @@ func newServerCmd(g *Globals) *cobra.Command {
 		},
 	}
 	settingFlags(cmd, &settings)
-	cmd.AddCommand(newServerRotateCmd(g))
+	cmd.AddCommand(newServerBackupCmd(g), newServerRestoreCmd(g), newServerVerifyCmd(g), newServerKeygenCmd(g), newServerRotateCmd(g))
 	return cmd
 }
 

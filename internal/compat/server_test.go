@@ -2,6 +2,7 @@ package compat
 
 import (
 	"fmt"
+	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -100,15 +101,36 @@ func serverValues(s *session) facts {
 }
 
 func verifyServer(t *testing.T, release string) {
-	s, database := newSession(t), postgrestest.Empty(t)
+	t.Run("upgraded", func(t *testing.T) {
+		s, database := loadServer(t, release)
+		checkServer(t, s, database, release)
+	})
+	t.Run("backed up before the upgrade and restored", func(t *testing.T) {
+		s, database := loadServer(t, release)
+		s.setenv("DATABASE_URL="+database, "ASSIZE_ARTIFACTS=data/artifacts", "ASSIZE_ARTIFACT_KEY="+artifactKey)
+		s.assize("server backup backup")
+		must(t, os.RemoveAll(filepath.Join(s.dir, "data/artifacts")))
+		database = postgrestest.Empty(t)
+		s.setenv("DATABASE_URL=" + database)
+		s.assize("server restore backup")
+		checkServer(t, s, database, release)
+	})
+}
+
+func loadServer(t *testing.T, release string) (s *session, database string) {
+	s, database = newSession(t), postgrestest.Empty(t)
 	s.unpack(filepath.Join(release, "server.zip"))
 	conn, err := pgx.Connect(t.Context(), database)
 	must(t, err)
 	defer conn.Close(t.Context())
 	_, err = conn.Exec(t.Context(), s.read("database.sql"))
 	must(t, err)
+	return s, database
+}
 
+func checkServer(t *testing.T, s *session, database, release string) {
 	stop := s.startServer(database)
+	s.assize("server verify")
 	s.setenv("ASSIZE_ORGANISATION=acme")
 	s.assize("artifact verify --data data")
 	serverValues(s).verify(t, filepath.Join(release, "server.txt"))

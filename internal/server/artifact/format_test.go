@@ -35,11 +35,11 @@ func TestFormat(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	keys, err := ReadRing(keyFile)
+	keys, err := os.ReadFile(keyFile)
 	if err != nil {
 		t.Fatal(err)
 	}
-	s, err := OpenTree(dir, keys)
+	s, err := OpenTree(dir, ring(t, string(keys)))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,7 +8,6 @@ import (
 	"encoding/base64"
 	"encoding/hex"
 	"errors"
-	"os"
 	"slices"
 	"strings"
 
@@ -16,8 +15,8 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// Keys wraps data keys with key-encryption keys, which it never hands out: a
-// Ring in this process, or a key management service.
+// Keys wraps data keys with key-encryption keys. It is called inside database transactions,
+// so it must not use the network: KMS-protected keys are decrypted into a [Ring] at startup.
 type Keys interface {
 	// Current is the id of the key that wraps from now on.
 	Current() string
@@ -37,9 +36,10 @@ const keyPrefix = "assize_key_"
 const keySize = 32
 
 // NewKey draws a key-encryption key, as it stands in a key file.
-func NewKey() string {
-	return keyPrefix + base64.RawURLEncoding.EncodeToString(draw(keySize))
-}
+func NewKey() string { return FormatKey(draw(keySize)) }
+
+// FormatKey returns the key file entry for a raw key.
+func FormatKey(key []byte) string { return keyPrefix + base64.RawURLEncoding.EncodeToString(key) }
 
 // A Ring is Keys in memory. The first key wraps; the others only unwrap what
 // has not been rotated yet (docs/secrets.md#key-rotation).
@@ -48,33 +48,26 @@ type Ring struct {
 	keys    map[string]cipher.AEAD
 }
 
-// ReadRing reads a key file: one key a line, the current one first; lines that
-// begin with # are comments.
-func ReadRing(path string) (*Ring, error) {
-	text, err := os.ReadFile(path)
-	if err != nil {
-		return nil, problem.New(api.Invalid, "cannot read the key file: %w", err).
-			WithHint("to generate a key, see docs/artifacts.md")
-	}
-	var lines []string
-	for line := range strings.Lines(string(text)) {
+// KeyEntries splits a key file or environment variable at whitespace, skipping # comment lines.
+func KeyEntries(text string) []string {
+	var entries []string
+	for line := range strings.Lines(text) {
 		if !strings.HasPrefix(strings.TrimSpace(line), "#") {
-			lines = append(lines, line)
+			entries = append(entries, strings.Fields(line)...)
 		}
 	}
-	return ParseRing(strings.Join(lines, ""))
+	return entries
 }
 
-// ParseRing reads keys with white space between them, as they stand in an
-// environment variable. No error shows any of the text.
+// ParseRing parses plaintext key entries, the current one first. No error shows any of the text.
 func ParseRing(text string) (*Ring, error) {
 	r := &Ring{keys: map[string]cipher.AEAD{}}
-	for i, word := range strings.Fields(text) {
+	for i, word := range KeyEntries(text) {
 		encoded, ok := strings.CutPrefix(word, keyPrefix)
 		key, err := base64.RawURLEncoding.Strict().DecodeString(encoded)
 		if !ok || err != nil || len(key) != keySize {
 			return nil, problem.New(api.Invalid, "invalid artifact key at position %d", i+1).
-				WithHint("a key is %s followed by 43 characters; to generate one, see docs/artifacts.md", keyPrefix)
+				WithHint("a key is %s followed by 43 characters; to generate one, run: assize server keygen", keyPrefix)
 		}
 		id, err := r.add(key)
 		if err != nil {
@@ -85,7 +78,7 @@ func ParseRing(text string) (*Ring, error) {
 		}
 	}
 	if r.current == "" {
-		return nil, problem.New(api.Invalid, "no artifact key found").WithHint("to generate a key, see docs/artifacts.md")
+		return nil, problem.New(api.Invalid, "no artifact key found").WithHint("to generate a key, run: assize server keygen")
 	}
 	return r, nil
 }
@@ -141,10 +134,13 @@ func (r *Ring) Unwrap(_ context.Context, id string, wrapped, context []byte) ([]
 	return dataKey, nil
 }
 
+// ErrNoKey is the cause of an error for a key that is not in the ring.
+var ErrNoKey = errors.New("missing key")
+
 func (r *Ring) key(id string) (cipher.AEAD, error) {
 	key, ok := r.keys[id]
 	if !ok {
-		return nil, problem.New(api.Unavailable, "missing key %q; available keys: %s", id, strings.Join(r.IDs(), ", ")).
+		return nil, problem.New(api.Unavailable, "%w %q; available keys: %s", ErrNoKey, id, strings.Join(r.IDs(), ", ")).
 			WithHint("add the key with this ID to the key file, below the current key")
 	}
 	return key, nil

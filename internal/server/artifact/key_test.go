@@ -9,8 +9,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
-	"os"
-	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -45,19 +43,9 @@ func TestParseRing(t *testing.T) {
 	}
 }
 
-func TestReadRing(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "keys")
-	if _, err := ReadRing(path); problem.Code(err) != api.Invalid {
-		t.Error(err)
-	}
+func TestKeyFile(t *testing.T) {
 	a, b := NewKey(), NewKey()
-	if err := os.WriteFile(path, []byte("# of today\n"+a+"\r\n\n  # of "+b+"\n"+b), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	r, err := ReadRing(path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	r := ring(t, "# of today\n"+a+"\r\n\n  # of "+b+"\n"+b)
 	if ids := r.IDs(); len(ids) != 2 || ids[0] != ring(t, a).Current() || ids[1] != ring(t, b).Current() {
 		t.Errorf("%q", ids)
 	}

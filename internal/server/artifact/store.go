@@ -91,6 +91,18 @@ func (s *Store) Open(ctx context.Context, name Name) (*Reader, error) {
 	return r, err
 }
 
+// Has reports whether an artifact exists. It returns an error if it exists but does not open.
+func (s *Store) Has(ctx context.Context, name Name) (bool, error) {
+	r, err := s.Open(ctx, name)
+	if problem.Code(err) == api.NotFound {
+		return false, nil
+	}
+	if err != nil {
+		return false, err
+	}
+	return true, r.Close()
+}
+
 func (s *Store) open(ctx context.Context, name Name) (*Reader, error) {
 	h, dataKey, err := s.header(ctx, name)
 	if err != nil {

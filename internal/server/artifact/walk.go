@@ -44,6 +44,14 @@ func (s *Store) List(ctx context.Context) iter.Seq2[Entry, error] {
 	}
 }
 
+// Empty reports whether the location holds no objects at all.
+func (s *Store) Empty(ctx context.Context) (bool, error) {
+	for _, err := range s.objects(ctx, "") {
+		return false, err
+	}
+	return true, nil
+}
+
 // unfinished matches what a writer to a file tree leaves when it is killed.
 var unfinished = regexp.MustCompile(`\.[0-9a-f]+\.tmp$`)
 

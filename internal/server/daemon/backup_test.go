@@ -137,7 +137,7 @@ func program(name string) string {
 
 // TestBackup makes a backup while states are written, in the order that the page
 // says, and restores it: every version that was acknowledged before the backup began
-// is there, and whatever is there is whole (docs/server.md#backup-and-restore).
+// is there, and whatever is there is whole (docs/backup.md#other-backup-tools).
 func TestBackup(t *testing.T) {
 	t.Parallel()
 	dump, restore := program("pg_dump"), program("pg_restore")
@@ -218,6 +218,9 @@ func TestMoved(t *testing.T) {
 	w.begin()
 	for serial := range 3 {
 		w.write(serial + 1)
+	}
+	if _, err := (daemon.Maintenance{Settings: settings}).Backup(t.Context(), t.TempDir()); err != nil {
+		t.Errorf("backing up a running private Postgres: %v", err)
 	}
 	if err := first.Stop(t.Context()); err != nil {
 		t.Fatal(err)

@@ -81,6 +81,9 @@ func (s *Server) open(ctx context.Context) error {
 	if err := postgres.Migrate(ctx, url); err != nil {
 		return err
 	}
+	if err := s.settings.ensureKey(); err != nil {
+		return err
+	}
 	return s.connect(ctx, url)
 }
 
@@ -97,10 +100,11 @@ func (s *Server) connect(ctx context.Context, url string) (err error) {
 	if s.store, err = postgres.Open(ctx, url); err != nil {
 		return err
 	}
-	if s.keys, err = s.settings.keys(); err != nil {
+	s.store.SetLogger(s.log)
+	if s.keys, err = s.settings.keys(ctx); err != nil {
 		return err
 	}
-	if s.artifacts, err = s.settings.openArtifacts(ctx, s.keys); err != nil {
+	if s.artifacts, err = createArtifacts(ctx, s.settings.artifactLocation(), s.keys); err != nil {
 		return err
 	}
 	s.control = control.New(s.store, s.artifacts, s.keys)

@@ -111,14 +111,4 @@ func TestOtherDatabase(t *testing.T) {
 	if _, err := daemon.Start(t.Context(), s, slog.New(slog.DiscardHandler)); problem.Code(err) != api.Refused || !strings.Contains(err.Error(), "another database") {
 		t.Errorf("%v", err)
 	}
-	s.Artifacts, s.Database = filepath.Join(s.Data, "empty"), one.Database
-	for range 2 { // an empty place can be the one of this database, be it one that was lost
-		again, err := daemon.Start(t.Context(), s, slog.New(slog.DiscardHandler))
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := again.Stop(t.Context()); err != nil {
-			t.Error(err)
-		}
-	}
 }

@@ -80,7 +80,7 @@ func (h *health) keeps(ctx context.Context) error {
 
 // probe keeps an artifact that nobody else has, reads it and removes it.
 func probe(ctx context.Context, artifacts *artifact.Store) error {
-	name, _, err := artifacts.Add(ctx, "probe", "server", strings.NewReader(rand.Text()))
+	name, _, err := artifacts.Add(ctx, artifact.KindProbe, "server", strings.NewReader(rand.Text()))
 	if err != nil {
 		return err
 	}

@@ -83,6 +83,9 @@ func (s *Server) written(w *answer, r *http.Request, received int64, took time.D
 		attrs = append(attrs, slog.Bool("cut", true))
 	}
 	s.log.LogAttrs(r.Context(), slog.LevelInfo, "request", attrs...)
+	for _, text := range w.Header().Values("Warning") {
+		s.log.WarnContext(r.Context(), "request warning", "id", id(r), "path", shownPath(r), "warning", strings.Trim(strings.TrimPrefix(text, "299 - "), `"`))
+	}
 }
 
 // route is the pattern that a request has matched, or "" if none.

@@ -2,11 +2,7 @@ package daemon
 
 import (
 	"context"
-	"errors"
-	"io/fs"
 	"log/slog"
-	"os"
-	"path/filepath"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
@@ -26,12 +22,8 @@ type Rotation struct {
 // Postgres, which one process uses at a time. It makes and migrates nothing, and refuses a
 // place that is not the server's: to find nothing there would prove nothing.
 func Rotate(ctx context.Context, settings Settings, progress func(looked, anew int)) (Rotation, error) {
-	if err := settings.Check(); err != nil {
+	if err := settings.checkExisting(); err != nil {
 		return Rotation{}, err
-	}
-	if _, err := os.Stat(filepath.Join(settings.Data, dirPostgres)); settings.Database == "" && errors.Is(err, fs.ErrNotExist) {
-		return Rotation{}, problem.New(api.NotFound, "no server data found in %s", settings.Data).
-			WithHint("use the server's settings: --data DIR, or DATABASE_URL with --artifacts and --artifact-key-file")
 	}
 	s := &Server{settings: settings, log: slog.New(slog.DiscardHandler)}
 	defer s.release()
@@ -55,11 +47,7 @@ func (s *Server) mine(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err = bound(ctx, s.artifacts, administrator); problem.Code(err) == api.NotFound {
-		return problem.New(api.Refused, "the artifact store does not belong to this database").
-			WithHint("check that DATABASE_URL and ASSIZE_ARTIFACTS match the server's settings")
-	}
-	return withCause(err)
+	return withCause(s.artifacts.CheckInstallation(ctx, administrator))
 }
 
 func (s *Server) rotation(done control.Rotated, err error) Rotation {

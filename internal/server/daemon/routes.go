@@ -54,7 +54,8 @@ func (s *Server) public(next http.Handler) http.Handler {
 
 // signIn is with what people sign in here.
 func (s *Server) signIn() signin.Settings {
-	return signin.Settings{URL: s.URL(), Issuer: s.settings.OIDCIssuer, Client: s.settings.OIDCClient, Secret: s.settings.OIDCSecret, Domains: s.settings.domains()}
+	return signin.Settings{URL: s.URL(), Issuer: s.settings.OIDCIssuer, Client: s.settings.OIDCClient, Secret: s.settings.OIDCSecret,
+		Domains: splitList(s.settings.OIDCDomains), Scopes: splitList(s.settings.OIDCScopes), GroupsClaim: s.settings.OIDCGroupsClaim}
 }
 
 // nothing answers what no protocol knows.

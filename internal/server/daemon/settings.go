@@ -31,13 +31,17 @@ type Settings struct {
 	ArtifactKeyFile string
 	ArtifactKey     string // the keys themselves
 
+	AllowMissingArtifacts bool
+
 	Organisation  string // to begin with, in a new database
 	NewAdminToken bool   // make Data/admin-token anew and revoke the one before
 
-	OIDCIssuer  string
-	OIDCClient  string
-	OIDCSecret  string
-	OIDCDomains string // of e-mail addresses, with commas; who has none of them must be invited
+	OIDCIssuer      string
+	OIDCClient      string
+	OIDCSecret      string
+	OIDCDomains     string // of e-mail addresses, with commas; who has none of them must be invited
+	OIDCScopes      string
+	OIDCGroupsClaim string
 
 	MetricsToken string
 	LogFormat    string // "text" or "json"
@@ -90,14 +94,17 @@ func (s *Settings) Table() []Setting {
 		{Flag: "trusted-proxies", Variable: "ASSIZE_TRUSTED_PROXIES", Value: &s.TrustedProxies, Meaning: "addresses or networks of the load balancers in front of the server"},
 		{Variable: "DATABASE_URL", Value: text(&s.Database, "URL"), secret: true, Meaning: "PostgreSQL connection URL", Default: "private instance in DIR/postgres"},
 		{Flag: "artifacts", Variable: "ASSIZE_ARTIFACTS", Value: text(&s.Artifacts, "LOCATION"), Meaning: "artifact store: a directory, or s3://BUCKET/PREFIX?region=R&endpoint=URL", Default: "DIR/artifacts"},
-		{Flag: "artifact-key-file", Variable: "ASSIZE_ARTIFACT_KEY_FILE", Value: text(&s.ArtifactKeyFile, "FILE"), Meaning: "file of encryption keys", Default: "DIR/artifact-key"},
+		{Flag: "artifact-key-file", Variable: "ASSIZE_ARTIFACT_KEY_FILE", Value: text(&s.ArtifactKeyFile, "FILE"), Meaning: "file of encryption keys, plain or protected by AWS KMS", Default: "DIR/artifact-key"},
 		{Variable: "ASSIZE_ARTIFACT_KEY", Value: text(&s.ArtifactKey, "KEYS"), secret: true, Meaning: "encryption keys, instead of a key file"},
+		{Flag: "allow-missing-artifacts", Variable: "ASSIZE_ALLOW_MISSING_ARTIFACTS", Value: boolValue{&s.AllowMissingArtifacts}, Meaning: "start, back up or restore although artifacts are lost"},
 		{Flag: "organisation", Variable: "ASSIZE_ORGANISATION", Value: text(&s.Organisation, "NAME"), Meaning: "organisation to create in a new database"},
 		{Flag: "new-admin-token", Variable: "ASSIZE_NEW_ADMIN_TOKEN", Value: boolValue{&s.NewAdminToken}, Meaning: "replace DIR/admin-token and revoke the old token"},
 		{Flag: "oidc-issuer", Variable: "ASSIZE_OIDC_ISSUER", Value: text(&s.OIDCIssuer, "URL"), Meaning: "OpenID Connect issuer for single sign-on", Default: "sign in with a token"},
 		{Flag: "oidc-client-id", Variable: "ASSIZE_OIDC_CLIENT_ID", Value: text(&s.OIDCClient, "ID"), Meaning: "OpenID Connect client ID"},
 		{Variable: "ASSIZE_OIDC_CLIENT_SECRET", Value: text(&s.OIDCSecret, "SECRET"), secret: true, Meaning: "OpenID Connect client secret"},
 		{Flag: "oidc-domains", Variable: "ASSIZE_OIDC_DOMAINS", Value: text(&s.OIDCDomains, "DOMAIN,..."), Meaning: "email domains allowed to sign up without an invitation", Default: "invited users only"},
+		{Flag: "oidc-scopes", Variable: "ASSIZE_OIDC_SCOPES", Value: text(&s.OIDCScopes, "SCOPE,..."), Meaning: "scopes to request in addition to openid and email"},
+		{Flag: "oidc-groups-claim", Variable: "ASSIZE_OIDC_GROUPS_CLAIM", Value: text(&s.OIDCGroupsClaim, "CLAIM"), Meaning: "claim that lists a user's groups", Default: "groups"},
 		{Variable: "ASSIZE_METRICS_TOKEN", Value: text(&s.MetricsToken, "TOKEN"), secret: true, Meaning: "bearer token required by /metrics", Default: "local requests only; none behind a proxy"},
 		{Flag: "log-format", Variable: "ASSIZE_LOG_FORMAT", Value: text(&s.LogFormat, "FORMAT"), Meaning: "log format on standard error: text or json"},
 		{Variable: "OTEL_EXPORTER_OTLP_ENDPOINT", Value: text(&s.Traces, "URL"), Meaning: "OTLP/HTTP collector for traces; other OpenTelemetry variables also apply", Default: "no traces"},

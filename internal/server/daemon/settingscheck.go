@@ -1,8 +1,11 @@
 package daemon
 
 import (
+	"errors"
+	"io/fs"
 	"net"
 	"net/url"
+	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -101,6 +104,8 @@ func (s *Settings) checkSignIn() error {
 	switch {
 	case set == 0 && s.OIDCDomains != "":
 		return problem.New(api.Invalid, "--oidc-domains requires --oidc-issuer").WithHint("--oidc-issuer https://accounts.example.com")
+	case set == 0 && s.OIDCScopes+s.OIDCGroupsClaim != "":
+		return problem.New(api.Invalid, "--oidc-scopes and --oidc-groups-claim require --oidc-issuer").WithHint("--oidc-issuer https://accounts.example.com")
 	case set != 0 && set != 3:
 		return problem.New(api.Invalid, "OpenID Connect requires an issuer, a client ID and a client secret").
 			WithHint("set ASSIZE_OIDC_ISSUER, ASSIZE_OIDC_CLIENT_ID and ASSIZE_OIDC_CLIENT_SECRET")
@@ -111,7 +116,7 @@ func (s *Settings) checkSignIn() error {
 	if err != nil || issuer.Host == "" || issuer.Scheme != "https" && (issuer.Scheme != "http" || !localName(issuer.Host)) {
 		return problem.New(api.Invalid, "invalid --oidc-issuer: must be an https:// URL").WithHint("--oidc-issuer https://accounts.example.com")
 	}
-	for _, d := range s.domains() {
+	for _, d := range splitList(s.OIDCDomains) {
 		if !domain.MatchString(d) {
 			return problem.New(api.Invalid, "invalid --oidc-domains %q: must be a comma-separated list of email domains", s.OIDCDomains).
 				WithHint("--oidc-domains example.com,example.org (exact matches; subdomains are not included)")
@@ -121,11 +126,6 @@ func (s *Settings) checkSignIn() error {
 }
 
 var domain = regexp.MustCompile(`^[0-9A-Za-z]([0-9A-Za-z-]*[0-9A-Za-z])?(\.[0-9A-Za-z]([0-9A-Za-z-]*[0-9A-Za-z])?)*$`)
-
-// domains are those of OIDCDomains.
-func (s *Settings) domains() []string {
-	return strings.FieldsFunc(s.OIDCDomains, func(r rune) bool { return r == ',' || r == ' ' })
-}
 
 // loopback reports whether an address is one of this machine alone.
 func loopback(address string) bool {
@@ -145,4 +145,16 @@ func unspecified(address string) bool {
 	}
 	ip := net.ParseIP(host)
 	return host == "" || ip != nil && ip.IsUnspecified()
+}
+
+// checkExisting is Check for commands that must not create a database.
+func (s *Settings) checkExisting() error {
+	if err := s.Check(); err != nil {
+		return err
+	}
+	if _, err := os.Stat(filepath.Join(s.Data, dirPostgres)); s.Database == "" && errors.Is(err, fs.ErrNotExist) {
+		return problem.New(api.NotFound, "no server data found in %s", s.Data).
+			WithHint("use the server's settings: --data DIR, or DATABASE_URL with --artifacts and --artifact-key-file")
+	}
+	return nil
 }

@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"strconv"
+	"strings"
 	"time"
 )
 
@@ -37,4 +38,9 @@ func (v durationValue) Type() string   { return "TIME" }
 func (v durationValue) Set(text string) (err error) {
 	*v.to, err = time.ParseDuration(text)
 	return err
+}
+
+// splitList splits a setting at commas and spaces.
+func splitList(text string) []string {
+	return strings.FieldsFunc(text, func(r rune) bool { return r == ',' || r == ' ' })
 }

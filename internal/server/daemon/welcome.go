@@ -18,6 +18,8 @@ func (s *Server) Welcome(w io.Writer) {
 	if s.settings.Database != "" {
 		if s.adminFile != "" {
 			fmt.Fprintf(w, "The administrator's token is in %s\n", s.adminFile)
+		} else {
+			fmt.Fprintln(w, "The administrator's token was issued earlier. If it is lost, restart with --new-admin-token.")
 		}
 		return
 	}

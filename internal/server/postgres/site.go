@@ -56,6 +56,9 @@ const sqlAppoint = `
 func (u *Update) Appoint(ctx context.Context, who identity.Principal, user string, admin bool) error {
 	action := map[bool]string{true: "site:appoint", false: "site:dismiss"}[admin]
 	return u.guardSite(ctx, call{who: who, action: action, object: user}, func() error {
+		if err := u.refuseDisabled(ctx, user); err != nil && admin {
+			return err
+		}
 		tag, err := u.tx.Exec(ctx, sqlAppoint, pgx.NamedArgs{"id": user, "admin": admin})
 		if err == nil && tag.RowsAffected() == 0 {
 			return notFound()

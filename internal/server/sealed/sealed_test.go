@@ -164,10 +164,11 @@ func TestAway(t *testing.T) {
 // TestFormat opens what an earlier assize has sealed.
 func TestFormat(t *testing.T) {
 	t.Parallel()
-	keys, err := artifact.ReadRing(filepath.Join("..", "..", "..", "testdata", "artifacts", "artifacts.key"))
+	keyFile, err := os.ReadFile(filepath.Join("..", "..", "..", "testdata", "artifacts", "artifacts.key"))
 	if err != nil {
 		t.Fatal(err)
 	}
+	keys := ring(t, string(keyFile))
 	at := Place{ID: "var_0000000000000000000000", Field: "variables.value"}
 	path := filepath.Join("testdata", "sealed.hex")
 	text, err := os.ReadFile(path)

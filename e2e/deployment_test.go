@@ -1,0 +1,218 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"bytes"
+	"crypto/x509"
+	"encoding/pem"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"os/user"
+	"path/filepath"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/assize-iac/assize/internal/server/postgres/postgrestest"
+)
+
+// A deployment is nginx, two replicas, PgBouncer and Postgres, with S3 and KMS on moto.
+type deployment struct {
+	t         *testing.T
+	dir       string
+	env       []string
+	host      string    // of nginx
+	addresses [2]string // of the replicas
+	kill      [2]func()
+	client    *http.Client
+	token     string // of the administrator
+}
+
+func (d *deployment) check(err error) {
+	d.t.Helper()
+	if err != nil {
+		d.t.Fatal(err)
+	}
+}
+
+func (d *deployment) write(name, content string) string {
+	path := filepath.Join(d.dir, name)
+	d.check(os.MkdirAll(filepath.Dir(path), 0o755))
+	d.check(os.WriteFile(path, []byte(content), 0o644))
+	return path
+}
+
+func (d *deployment) read(path string) string {
+	content, err := os.ReadFile(path)
+	d.check(err)
+	return string(content)
+}
+
+func (d *deployment) setenv(entries ...string) { d.env = append(d.env, entries...) }
+
+func (d *deployment) command(program string, args ...string) *exec.Cmd {
+	cmd := exec.Command(installed(d.t, program), args...)
+	cmd.Dir, cmd.Env = d.dir, d.env
+	return cmd
+}
+
+// run requires a program to succeed, and returns its output.
+func (d *deployment) run(program string, args ...string) string {
+	d.t.Helper()
+	out, err := d.command(program, args...).CombinedOutput()
+	if err != nil {
+		d.t.Fatalf("%s %s: %v\n%s", program, args, err, out)
+	}
+	return string(out)
+}
+
+// start runs a program until the test ends or kill is called.
+func (d *deployment) start(program string, args ...string) (kill func()) {
+	cmd := d.command(program, args...)
+	var log bytes.Buffer
+	cmd.Stdout, cmd.Stderr = &log, &log
+	d.check(cmd.Start())
+	kill = sync.OnceFunc(func() {
+		_ = cmd.Process.Kill()
+		_ = cmd.Wait()
+	})
+	d.t.Cleanup(func() {
+		if kill(); d.t.Failed() {
+			d.t.Logf("%s:\n%s", program, log.Bytes()[max(0, log.Len()-3000):])
+		}
+	})
+	return kill
+}
+
+func (d *deployment) await(what string, done func() bool) {
+	d.t.Helper()
+	for deadline := time.Now().Add(2 * time.Minute); !done(); time.Sleep(20 * time.Millisecond) {
+		if time.Now().After(deadline) || d.t.Failed() {
+			d.t.Fatalf("gave up waiting for %s", what)
+		}
+	}
+}
+
+func (d *deployment) awaitListener(address string) {
+	d.t.Helper()
+	d.await(address, func() bool {
+		conn, err := net.Dial("tcp", address)
+		return err == nil && conn.Close() == nil
+	})
+}
+
+func (d *deployment) freeAddress() string {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	d.check(err)
+	defer listener.Close()
+	return listener.Addr().String()
+}
+
+// newDatabase points DATABASE_URL at an empty database behind PgBouncer. As on a managed
+// service, its owner is not a superuser.
+func (d *deployment) newDatabase() {
+	conn, err := pgx.Connect(d.t.Context(), postgrestest.Empty(d.t))
+	d.check(err)
+	defer conn.Close(d.t.Context())
+	name, sockets, address := conn.Config().Database, conn.Config().Host, d.freeAddress()
+	_, err = conn.Exec(d.t.Context(), fmt.Sprintf("CREATE ROLE %[1]s LOGIN; ALTER DATABASE %[1]s OWNER TO %[1]s", name))
+	d.check(err)
+	_, port, _ := net.SplitHostPort(address)
+	args := []string{d.write(name+".ini", fmt.Sprintf(`[databases]
+assize = host=%s dbname=%s user=%[2]s
+[pgbouncer]
+listen_addr = 127.0.0.1
+listen_port = %s
+unix_socket_dir =
+auth_type = any
+default_pool_size = 5
+pool_mode = transaction
+`, sockets, name, port))}
+	if os.Geteuid() == 0 { // PgBouncer does not run as root; use Postgres's account
+		info, err := os.Stat(sockets)
+		d.check(err)
+		owner, err := user.LookupId(fmt.Sprint(info.Sys().(*syscall.Stat_t).Uid))
+		d.check(err)
+		args = append(args, "-u", owner.Username)
+	}
+	d.start("../.bin/e2e/pgbouncer", args...)
+	d.awaitListener(address)
+	d.setenv("DATABASE_URL=postgres://assize@" + address + "/assize?sslmode=disable")
+}
+
+// startReplicas starts two replicas at once, and nginx in front of them.
+func (d *deployment) startReplicas() {
+	d.host = d.freeAddress()
+	for i := range d.addresses {
+		d.addresses[i] = d.freeAddress()
+		d.kill[i] = d.start(*assize, "server", "--data", fmt.Sprint("replica", i), "--listen", d.addresses[i],
+			"--insecure-http", "--trusted-proxies", "127.0.0.1", "--public-url", "https://"+d.host)
+	}
+	d.startNginx()
+	for _, address := range append(d.addresses[:], d.host) {
+		d.awaitListener(address)
+	}
+	tokens, _ := filepath.Glob(filepath.Join(d.dir, "replica*", "admin-token"))
+	if len(tokens) != 1 {
+		d.t.Fatalf("got the admin token files %q, want one", tokens)
+	}
+	d.token = strings.TrimSpace(d.read(tokens[0]))
+	d.setenv("ASSIZE_SERVER_URL=https://"+d.host, "ASSIZE_API_KEY="+d.token, "TF_CLOUD_HOSTNAME="+d.host, "TF_TOKEN_"+d.host+"="+d.token)
+}
+
+// startNginx runs the documented configuration, changing only addresses and paths.
+func (d *deployment) startNginx() {
+	donor := httptest.NewTLSServer(nil) // of a certificate for 127.0.0.1
+	defer donor.Close()
+	key, err := x509.MarshalPKCS8PrivateKey(donor.TLS.Certificates[0].PrivateKey)
+	d.check(err)
+	d.write("server-key.pem", string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})))
+	d.setenv("SSL_CERT_FILE=" + d.write("server.pem", string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: donor.Certificate().Raw}))))
+	d.client = donor.Client()
+	d.client.Timeout = 2 * time.Minute
+
+	site := strings.NewReplacer("10.0.1.1:8080", d.addresses[0], "10.0.1.2:8080", d.addresses[1],
+		"listen 443", "listen "+d.host, "/etc/assize", d.dir).Replace(d.read("../examples/server/nginx.conf"))
+	d.check(os.MkdirAll(filepath.Join(d.dir, "var/tmp/nginx"), 0o755))
+	config := d.write("nginx.conf", "daemon off; master_process off; pid nginx.pid; error_log stderr; events {}\nhttp {\n"+site+"}\n")
+	d.start("../.bin/e2e/nginx", "-p", d.dir, "-e", "stderr", "-c", config)
+}
+
+// request returns the status and body of a response, or 0 and the error.
+func (d *deployment) request(method, address, token, body string) (int, string) {
+	req, err := http.NewRequest(method, address, strings.NewReader(body))
+	if err != nil {
+		return 0, err.Error()
+	}
+	req.Header.Set("Authorization", "Bearer "+token)
+	res, err := d.client.Do(req)
+	if err != nil {
+		return 0, err.Error()
+	}
+	defer res.Body.Close()
+	content, err := io.ReadAll(res.Body)
+	if err != nil {
+		return 0, err.Error()
+	}
+	return res.StatusCode, string(content)
+}
+
+// call requires an administrator's request through nginx to succeed.
+func (d *deployment) call(method, path, body string) string {
+	d.t.Helper()
+	status, content := d.request(method, "https://"+d.host+path, d.token, body)
+	if status != http.StatusOK {
+		d.t.Fatalf("%s %s: %d %s", method, path, status, content)
+	}
+	return content
+}

@@ -1,0 +1,146 @@
+// Package backup copies a server's database and artifacts to a backup, restores them, and
+// verifies one against the other. A backup is itself an artifact store, with the tables and a
+// manifest as additional artifacts, so all of it is encrypted and authenticated.
+// See docs/backup.md.
+package backup
+
+import (
+	"context"
+	"errors"
+	"io"
+	"sync"
+	"time"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/server/artifact"
+	"github.com/assize-iac/assize/internal/server/control"
+	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/server/unsupported"
+)
+
+// An Installation is a server's stored data.
+type Installation struct {
+	Database  string // URL
+	Artifacts *artifact.Store
+	Keys      *artifact.Ring
+
+	AllowMissing bool                  // back up or restore although some artifacts are unreadable
+	Progress     func(done, total int) // counts artifacts; may be nil
+}
+
+// A Report is the result of a backup, restore or verification.
+type Report struct {
+	Snapshot   time.Time `json:"snapshot"`  // writes acknowledged before this are included
+	Keys       []string  `json:"keys"`      // IDs of the keys in use
+	Artifacts  int       `json:"artifacts"` // read completely
+	Bytes      int64     `json:"bytes"`
+	References int       `json:"references"` // checked against the store
+	Secrets    int       `json:"secrets"`    // decrypted
+	Problems   []string  `json:"problems"`
+	Warnings   []string  `json:"warnings"`
+
+	Unsupported []unsupported.Use `json:"unsupported,omitempty"` // stored settings without effect
+}
+
+func (in Installation) newReport() *Report {
+	return &Report{Snapshot: time.Now().UTC().Truncate(time.Second), Keys: in.Keys.IDs(), Problems: []string{}, Warnings: []string{}}
+}
+
+// check returns an error if the report has problems that the operator has not accepted.
+func (in Installation) check(r *Report, outcome string) error {
+	if len(r.Problems) == 0 || in.AllowMissing {
+		return nil
+	}
+	return problem.New(api.Internal, "%s: %s", outcome, problem.Count(len(r.Problems), "problem", "problems")).
+		WithHint("see docs/backup.md#missing-artifacts")
+}
+
+// Backup writes a backup to an empty store. Servers can keep running.
+func (in Installation) Backup(ctx context.Context, to *artifact.Store) (*Report, error) {
+	if empty, err := to.Empty(ctx); err != nil {
+		return nil, err
+	} else if !empty {
+		return nil, problem.New(api.Refused, "the backup location is not empty").WithHint("use a new directory or S3 prefix for each backup")
+	}
+	r := in.newReport()
+	store, err := postgres.Open(ctx, in.Database)
+	if problem.Code(err) == api.Conflict {
+		return r, in.write(ctx, to, r) // an older schema, which may have no lease
+	}
+	if err != nil {
+		return nil, err
+	}
+	defer store.Close()
+	if err := in.openSecrets(ctx, store, r); err != nil {
+		return r, err
+	}
+	return r, withoutSweeps(ctx, store, func(ctx context.Context) error { return in.write(ctx, to, r) })
+}
+
+// leaseWait is how long a command waits for other maintenance to finish.
+const leaseWait = 10 * time.Minute
+
+// withoutSweeps runs fn under the maintenance lease, so that no artifact is deleted meanwhile.
+func withoutSweeps(ctx context.Context, store *postgres.Store, fn func(context.Context) error) error {
+	for deadline := time.Now().Add(leaseWait); time.Now().Before(deadline); time.Sleep(time.Second) {
+		err := store.Maintain(ctx, func(ctx context.Context, _ *postgres.Maintenance) error { return fn(ctx) })
+		if !errors.Is(err, postgres.ErrSweeping) {
+			return err
+		}
+	}
+	return problem.New(api.Conflict, "%w", postgres.ErrSweeping).WithHint("try again when it has finished")
+}
+
+// write copies the database first: every artifact that its snapshot refers to already exists.
+func (in Installation) write(ctx context.Context, to *artifact.Store, r *Report) error {
+	m := manifest{Version: manifestVersion, Snapshot: r.Snapshot}
+	var references []postgres.Reference
+	err := postgres.WithSnapshot(ctx, in.Database, func(s *postgres.Snapshot) (err error) {
+		if err := in.Artifacts.CheckInstallation(ctx, s.Installation); err != nil {
+			return err
+		}
+		m.Database = s.Dump
+		for i, table := range s.Tables {
+			if m.Database.Tables[i].Digest, err = writeTable(ctx, s, table, to); err != nil {
+				return err
+			}
+		}
+		if s.Outdated {
+			r.Warnings = append(r.Warnings, "the database has an older schema, so its references will only be checked by a restore")
+			return nil
+		}
+		references, err = s.References(ctx, time.Now().Add(-control.SweepGrace))
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	r.References = len(references)
+	names, err := inventory(ctx, in.Artifacts, references, r)
+	if err != nil {
+		return err
+	}
+	if references == nil { // without references, any artifact may be needed
+		for name := range names {
+			names[name] = true
+		}
+	}
+	if m.Artifacts, err = in.transfer(ctx, in.Artifacts, to, names, r); err != nil {
+		return err
+	}
+	if err := in.check(r, "the backup is incomplete and cannot be restored"); err != nil {
+		return err
+	}
+	return m.write(ctx, to)
+}
+
+func writeTable(ctx context.Context, s *postgres.Snapshot, table postgres.Table, to *artifact.Store) (digest string, err error) {
+	r, w := io.Pipe()
+	var copying sync.WaitGroup
+	defer copying.Wait()
+	defer r.Close()
+	copying.Go(func() { w.CloseWithError(s.Copy(ctx, table, w)) })
+	name, _, err := to.Add(ctx, kindBackup, ownerTable, r)
+	return name.Digest, err
+}

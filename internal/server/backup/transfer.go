@@ -1,0 +1,98 @@
+package backup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"sync"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/server/artifact"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+// parallel bounds memory: each upload to S3 can buffer 40 MB.
+const parallel = 8
+
+// inventory returns the stored and the referenced artifacts, and whether each must exist.
+// Unreferenced ones are included, because they hold the history of deleted stacks.
+func inventory(ctx context.Context, store *artifact.Store, references []postgres.Reference, r *Report) (map[artifact.Name]bool, error) {
+	required := map[artifact.Name]bool{}
+	for entry, err := range store.List(ctx) {
+		switch {
+		case problem.Code(err) == api.Unavailable:
+			return nil, err
+		case err != nil: // a stray file
+			r.Warnings = append(r.Warnings, err.Error())
+		case entry.Name.Kind != artifact.KindMarker && entry.Name.Kind != artifact.KindProbe:
+			required[entry.Name] = false
+		}
+	}
+	for _, reference := range references {
+		required[artifact.Name(reference)] = true
+	}
+	return required, nil
+}
+
+// transfer reads artifacts completely, and copies them unless to is nil. It returns the intact
+// ones and reports the missing and damaged ones. Any other error, such as an outage, stops it.
+func (in Installation) transfer(ctx context.Context, from, to *artifact.Store, required map[artifact.Name]bool, r *Report) ([]artifact.Name, error) {
+	var intact []artifact.Name
+	var mu sync.Mutex
+	group, running := errgroup.WithContext(ctx)
+	group.SetLimit(parallel)
+	for name := range required {
+		if running.Err() != nil {
+			break
+		}
+		group.Go(func() error {
+			size, err := copyArtifact(running, from, to, name)
+			mu.Lock()
+			defer mu.Unlock()
+			switch {
+			case err == nil:
+				intact, r.Bytes = append(intact, name), r.Bytes+size
+			case problem.Code(err) != api.NotFound && !errors.Is(err, artifact.ErrDamaged) && !errors.Is(err, artifact.ErrNoKey):
+				return err
+			case required[name]:
+				r.Problems = append(r.Problems, describe(name, err))
+			default:
+				r.Warnings = append(r.Warnings, describe(name, err))
+			}
+			if in.Progress != nil {
+				in.Progress(len(intact), len(required))
+			}
+			return nil
+		})
+	}
+	err := cmp.Or(group.Wait(), ctx.Err())
+	r.Artifacts = len(intact)
+	slices.Sort(r.Problems)
+	slices.Sort(r.Warnings)
+	return intact, err
+}
+
+func describe(name artifact.Name, err error) string {
+	if errors.Is(err, artifact.ErrNoKey) {
+		return fmt.Sprintf("artifact %s: %v", name, err)
+	}
+	return err.Error()
+}
+
+func copyArtifact(ctx context.Context, from, to *artifact.Store, name artifact.Name) (int64, error) {
+	r, err := from.Open(ctx, name)
+	if err != nil {
+		return 0, err
+	}
+	defer r.Close()
+	if to == nil {
+		return io.Copy(io.Discard, r)
+	}
+	return to.Put(ctx, name, r)
+}

@@ -1,0 +1,71 @@
+package backup
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/assize-iac/assize/internal/server/control"
+	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/server/sealed"
+)
+
+// Verify checks that every artifact the database refers to is intact, and that every secret
+// decrypts. Servers can keep running.
+func (in Installation) Verify(ctx context.Context) (*Report, error) {
+	r, err := in.inspect(ctx)
+	if err != nil {
+		return r, err
+	}
+	in.AllowMissing = false // it may be set in the server's environment
+	return r, in.check(r, "verification failed")
+}
+
+func (in Installation) inspect(ctx context.Context) (*Report, error) {
+	store, err := postgres.Open(ctx, in.Database)
+	if err != nil {
+		return nil, err
+	}
+	defer store.Close()
+	installation, err := store.Installed(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("reading the installation from the database: %w", err)
+	}
+	if err := in.Artifacts.CheckInstallation(ctx, installation); err != nil {
+		return nil, err
+	}
+	r := in.newReport()
+	if err := withoutSweeps(ctx, store, func(ctx context.Context) error { return in.readArtifacts(ctx, store, r) }); err != nil {
+		return r, err
+	}
+	if r.Unsupported, err = store.Unsupported(ctx); err != nil {
+		return r, err
+	}
+	return r, in.openSecrets(ctx, store, r)
+}
+
+func (in Installation) readArtifacts(ctx context.Context, store *postgres.Store, r *Report) error {
+	references, err := store.References(ctx, time.Now().Add(-control.SweepGrace))
+	if err != nil {
+		return err
+	}
+	r.References = len(references)
+	names, err := inventory(ctx, in.Artifacts, references, r)
+	if err == nil {
+		_, err = in.transfer(ctx, in.Artifacts, nil, names, r)
+	}
+	return err
+}
+
+// openSecrets visits every secret through a rotation that changes none.
+func (in Installation) openSecrets(ctx context.Context, store *postgres.Store, r *Report) error {
+	_, err := store.RotateSecrets(ctx, func(id, field string, text []byte) ([]byte, bool, error) {
+		if _, err := sealed.Open(ctx, in.Keys, sealed.Place{ID: id, Field: field}, text); err != nil {
+			r.Problems = append(r.Problems, fmt.Sprintf("cannot decrypt %s of %s: %v", field, id, err))
+		} else {
+			r.Secrets++
+		}
+		return nil, false, nil
+	})
+	return err
+}

@@ -1,0 +1,86 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+// adminToken is the stored description that identifies the token in the data directory.
+const adminToken = "the administrator's, in the file admin-token"
+
+// administer creates the administrator, checks the artifact store and provides the admin token
+// (docs/server.md#data-directory). Until the token is written, every start counts as the first.
+func (s *Server) administer(ctx context.Context) error {
+	who, _, err := s.store.Administrator(ctx, s.settings.Organisation)
+	if err != nil {
+		return err
+	}
+	if err := s.checkStore(ctx, who.ID); err != nil {
+		return withCause(err)
+	}
+	path := filepath.Join(s.settings.Data, fileAdminToken)
+	issue := func(u *postgres.Update) error { return replaceToken(ctx, u, who, path) }
+	first, err := s.store.Initialise(ctx, issue)
+	if err != nil {
+		return err
+	}
+	valid, err := s.holdsToken(ctx, path, who)
+	switch {
+	case err != nil:
+		return err
+	case first, valid && !s.settings.NewAdminToken:
+	case s.settings.Database != "" && !s.settings.NewAdminToken:
+		return nil // another replica has it
+	default:
+		err = s.store.Update(ctx, issue)
+	}
+	s.adminFile = path
+	return err
+}
+
+// holdsToken reports whether the file contains a valid token of who.
+func (s *Server) holdsToken(ctx context.Context, path string, who identity.Principal) (bool, error) {
+	text, err := os.ReadFile(path)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return false, problem.New(api.Invalid, "the administrator's token cannot be read: %w", err)
+	}
+	known, err := s.control.Authenticate(ctx, strings.TrimSpace(string(text)))
+	if problem.Code(err) == api.Unauthenticated {
+		return false, nil
+	}
+	return known == who, err
+}
+
+// replaceToken revokes earlier admin tokens and writes a new one to path. The file is
+// written before the commit, so that a failure cannot leave a token that nobody has.
+func replaceToken(ctx context.Context, u *postgres.Update, who identity.Principal, path string) error {
+	all, err := u.Tokens(ctx, who, who.ID)
+	if err != nil {
+		return err
+	}
+	for _, t := range all {
+		if t.Description != adminToken {
+			continue
+		}
+		if err := u.RevokeToken(ctx, who, t.ID); err != nil {
+			return err
+		}
+	}
+	token, _, err := u.CreateToken(ctx, who, postgres.TokenRequest{Owner: who.ID, Description: adminToken})
+	if err != nil {
+		return err
+	}
+	if err := writeNew(path, []byte(token.Reveal()+"\n")); err != nil {
+		return problem.New(api.Invalid, "cannot write the administrator's token: %w", err).WithHint("make the data directory writable, and start again")
+	}
+	return nil
+}

@@ -1,0 +1,45 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/server/artifact"
+)
+
+// checkStore refuses an artifact store that is not the database's, or is an outdated or
+// partial copy of it. New writes would split the data between two stores.
+func (s *Server) checkStore(ctx context.Context, installation string) error {
+	initialised, err := s.store.Initialised(ctx)
+	if err != nil {
+		return err
+	}
+	if s.settings.AllowMissingArtifacts {
+		s.log.Warn("--allow-missing-artifacts disables the check for an empty or outdated artifact store")
+	}
+	if !initialised || s.settings.AllowMissingArtifacts {
+		return s.artifacts.Bind(ctx, installation)
+	}
+	if err := s.artifacts.CheckInstallation(ctx, installation); err != nil {
+		return err
+	}
+	recent, err := s.store.RecentStates(ctx)
+	if err != nil {
+		return err
+	}
+	for _, reference := range recent {
+		name := artifact.Name(reference)
+		switch found, err := s.artifacts.Has(ctx, name); {
+		case errors.Is(err, artifact.ErrDamaged):
+			s.log.Error("damaged state; run assize server verify", "error", err)
+		case err != nil:
+			return err
+		case !found:
+			return problem.New(api.Refused, "the artifact store is incomplete or older than the database: %s is missing", name).
+				WithHint("check --artifacts, and run assize server verify; see docs/backup.md#missing-artifacts")
+		}
+	}
+	return nil
+}

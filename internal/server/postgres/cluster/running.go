@@ -1,0 +1,29 @@
+package cluster
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+)
+
+// RunningURL returns the URL of a database in the cluster that another process runs in dir,
+// or "" if there is none.
+func RunningURL(dir, database string) string {
+	status, err := os.ReadFile(filepath.Join(dir, "data", "postmaster.pid"))
+	lines := strings.Split(string(status), "\n")
+	if err != nil || len(lines) < 8 || !strings.HasPrefix(lines[7], "ready") {
+		return ""
+	}
+	// The file also survives a crash or a copy of the directory. The lock does not.
+	lock, err := os.Open(filepath.Join(dir, "lock"))
+	if err != nil {
+		return ""
+	}
+	defer lock.Close()
+	if !errors.Is(syscall.Flock(int(lock.Fd()), syscall.LOCK_SH|syscall.LOCK_NB), syscall.EWOULDBLOCK) {
+		return ""
+	}
+	return (&Cluster{sockets: lines[4]}).URL(database)
+}
