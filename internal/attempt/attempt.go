@@ -86,6 +86,7 @@ type Variable struct {
 	Env       bool   `json:"env"`
 	HCL       bool   `json:"hcl"`
 	Sensitive bool   `json:"sensitive"`
+	OfRun     bool   `json:"of_run"` // passed with the run, not stored on the stack
 }
 
 // A Heartbeat request says whether the runner knows of a cancellation. The server

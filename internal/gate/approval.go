@@ -18,6 +18,17 @@ type ApprovalRule struct {
 	NoSelfApproval bool     `json:"no_self_approval"`
 }
 
+// Validate rejects a rule that is out of range or whose restrictions would have no effect.
+func (r ApprovalRule) Validate() error {
+	switch {
+	case r.Required < 0 || r.Required > 10 || len(r.Teams) > 50:
+		return problem.New(api.Invalid, "invalid approval rule: it can require 0 to 10 approvals from at most 50 teams")
+	case r.Required == 0 && (r.NoSelfApproval || len(r.Teams) > 0):
+		return problem.New(api.Invalid, "invalid approval rule: restricting approvers needs at least one required approval")
+	}
+	return nil
+}
+
 // An Approval accepts one plan with one set of policy results.
 type Approval struct {
 	By          identity.Principal `json:"by"`

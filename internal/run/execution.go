@@ -2,7 +2,10 @@ package run
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
+	"strings"
+	"unicode"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/gate"
@@ -35,6 +38,9 @@ func (r *Remote) BeginPlan(by Actor, before Snapshot) {
 func (r *Remote) EndPlan(by Actor) error {
 	if err := r.require("record the plan of", StagePlanning); err != nil {
 		return err
+	}
+	if r.Files[FilePlan] == "" || r.Files[FileDependencies] == "" {
+		return problem.New(api.Invalid, "the runner did not upload the plan and its dependencies")
 	}
 	r.enter(StageChecking, by)
 	return r.RecordPlan(r.binding(r.Before), api.Summary{})
@@ -93,7 +99,8 @@ func (r *Remote) summarise(p *plan.Plan) {
 // EndAttempt handles every outcome of an apply, and every outcome but success before
 // it. A lost attempt is retried unless the apply had been granted.
 func (r *Remote) EndAttempt(by Actor, outcome Outcome, reason string) {
-	reason = cmp.Or(reason, "the runner gave no reason")
+	// The text can come from user code.
+	reason = fmt.Sprintf("%.2000s", strings.Join(strings.FieldsFunc(cmp.Or(reason, "the runner gave no reason"), unicode.IsControl), " "))
 	switch {
 	case r.Stage.Final():
 	case r.Status == Applying:

@@ -41,6 +41,7 @@ type Request struct {
 	SkipRefresh     bool     `json:"skip_refresh,omitempty"`
 	AllowEmptyApply bool     `json:"allow_empty_apply,omitempty"`
 	GenerateConfig  bool     `json:"generate_config,omitempty"`
+	HasVariables    bool     `json:"has_variables,omitempty"`
 	Targets         []string `json:"targets,omitempty"`
 	Replace         []string `json:"replace,omitempty"`
 
@@ -108,4 +109,21 @@ func (q Request) Provenance(directory string, subject api.InputSubject) api.Prov
 		}
 	}
 	return p
+}
+
+// Operation classifies the run for lists, with the names of the Terraform Cloud API.
+func (q Request) Operation() string {
+	switch {
+	case q.PlanOnly:
+		return "plan_only"
+	case q.SavePlan:
+		return "save_plan"
+	case q.Destroy:
+		return "destroy"
+	case q.RefreshOnly:
+		return "refresh_only"
+	case q.AllowEmptyApply:
+		return "empty_apply"
+	}
+	return "plan_and_apply"
 }

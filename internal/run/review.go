@@ -129,9 +129,9 @@ func (r *Remote) Confirm(by Actor, now Conditions, comment string) error {
 	return nil
 }
 
-// Override waives soft failures: those with the given result digests, or all.
-func (r *Remote) Override(by Actor, now Conditions, results []string, justification string, expires time.Time) error {
-	return r.override("overridden", by, now, gate.Grant{Results: results, Justification: justification, Expires: expires})
+// Override waives the soft failure with the given result digest.
+func (r *Remote) Override(by Actor, now Conditions, result, justification string, expires time.Time) error {
+	return r.override("overridden", by, now, gate.Grant{Results: []string{result}, Justification: justification, Expires: expires})
 }
 
 // OverrideFromCLI waives all soft failures for tofu or terraform, which send no
@@ -158,7 +158,7 @@ func (r *Remote) override(action string, by Actor, now Conditions, g gate.Grant)
 	if len(r.SoftFailures()) == 0 {
 		return problem.New(api.Refused, "run %s needs no override", r.ID).WithHint("assize run approve %s", r.ID)
 	}
-	g.Actor, g.Results = fmt.Sprintf("%.150s (%s)", cmp.Or(by.Name, by.ID), by.ID), slices.Compact(slices.Sorted(slices.Values(g.Results)))
+	g.Actor = fmt.Sprintf("%.150s (%s)", cmp.Or(by.Name, by.ID), by.ID)
 	made, err := gate.Override(r.Warrant, g, by.At)
 	if err != nil {
 		return err

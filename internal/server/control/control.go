@@ -7,6 +7,8 @@ package control
 import (
 	"context"
 
+	"golang.org/x/sync/singleflight"
+
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/problem"
@@ -22,6 +24,7 @@ type Control struct {
 	keys      artifact.Keys // of secrets in the database
 	heavy     chan struct{} // one for each large request that is in memory
 	runs      RunOptions
+	checks    singleflight.Group // policy evaluations, by attempt
 }
 
 // New is a Control over a database, the artifacts that it refers to, and the keys
@@ -56,6 +59,9 @@ func (c *Control) Authenticate(ctx context.Context, shown string) (identity.Prin
 	token, err := identity.ParseToken(shown)
 	if err != nil {
 		return identity.Principal{}, err
+	}
+	if token.Kind() == identity.RunToken {
+		return c.store.AuthenticateTool(ctx, token)
 	}
 	return c.store.Authenticate(ctx, token)
 }

@@ -1,15 +1,35 @@
 package control
 
-import "github.com/assize-iac/assize/internal/policy"
+import (
+	"cmp"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/policy"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
 
 // RunOptions configure remote runs.
 type RunOptions struct {
 	URL                  string // of the server, without a trailing slash
 	Engines              []policy.Engine
-	DefaultExecutionMode string // of new stacks that inherit none
+	DefaultExecutionMode string          // of new stacks that inherit none
+	Stopping             <-chan struct{} // closed at shutdown, to end long polls
 }
 
 // ConfigureRuns must be called before the first request or job.
 func (c *Control) ConfigureRuns(o RunOptions) {
 	c.runs = o
+	postgres.Handle(c.store, c.ArchiveLogs)
+	postgres.Handle(c.store, c.triggerRun)
+}
+
+// DefaultExecutionMode returns the mode for a new stack that has and inherits none.
+func (c *Control) DefaultExecutionMode() string {
+	return cmp.Or(c.runs.DefaultExecutionMode, run.ModeLocal)
+}
+
+// RunURL returns the address of a run as tofu and terraform print it.
+func (c *Control) RunURL(r *postgres.Run) string {
+	return c.runs.URL + "/app/" + r.Organisation.Name + "/" + r.Stack.Name + "/runs/" + strings.Replace(r.ID, "_", "-", 1)
 }

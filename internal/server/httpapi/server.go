@@ -95,6 +95,9 @@ func Handler(c *control.Control, failed func(*http.Request, error)) http.Handler
 	for method, do := range s.backend() {
 		mux.Handle(method+" /state/{organisation}/{stack}", backend{server: s, do: do, failed: failed})
 	}
+	for route, do := range s.runnerRoutes() {
+		mux.Handle(route, s.runnerHandler(do, failed))
+	}
 	return mux
 }
 

@@ -1,0 +1,166 @@
+package control
+
+import (
+	"context"
+	"errors"
+	"io"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/attempt"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/server/artifact"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+// phaseFiles returns the files that a phase may download and upload.
+func phaseFiles(phase run.Phase) (inputs, outputs []run.File) {
+	switch phase {
+	case run.PhasePlan:
+		return []run.File{run.FileConfiguration}, []run.File{run.FileDependencies, run.FilePlan, run.FileObserved}
+	case run.PhasePolicy:
+		return []run.File{run.FileConfiguration, run.FileDependencies, run.FilePlan}, []run.File{run.FilePlanJSON, run.FileSchemas}
+	}
+	return []run.File{run.FileConfiguration, run.FileDependencies, run.FilePlan, run.FileObserved, run.FilePlanJSON}, []run.File{run.FileEmergency}
+}
+
+// OpenSession redeems a bootstrap token for the attempt's manifest and secrets.
+func (c *Control) OpenSession(ctx context.Context, bootstrap identity.Token, s attempt.Session) (attempt.Manifest, error) {
+	if s.Protocol != attempt.Protocol || len(s.Digest) != len(bootstrap.Digest()) || len(s.ToolDigest) != len(s.Digest) {
+		return attempt.Manifest{}, problem.New(api.Invalid, "invalid session: the server needs runner protocol %d and two token digests", attempt.Protocol)
+	}
+	a, err := c.store.OpenSession(ctx, bootstrap, s)
+	if err != nil {
+		return attempt.Manifest{}, err
+	}
+	inputs, outputs := phaseFiles(a.Phase)
+	r, err := c.store.ChangeAttempt(ctx, a, func(r *postgres.Run, by run.Actor) error {
+		for _, f := range outputs {
+			delete(r.Files, f) // left by a lost attempt
+		}
+		if a.Phase == run.PhasePlan {
+			r.BeginPlan(by, r.Now.State)
+		}
+		return nil
+	})
+	if err != nil {
+		return attempt.Manifest{}, err
+	}
+	m := attempt.Manifest{Attempt: a.ID, Run: r.ID, Phase: a.Phase, Deadline: a.Deadline, Organisation: r.Organisation.Name, Project: r.Stack.Above.Name,
+		Stack: r.Stack.Name, StackID: r.Stack.ID, Directory: r.Provenance.Source.WorkingDirectory, Request: r.Request, Tool: r.Tool, Files: maps.Clone(r.Files)}
+	maps.DeleteFunc(m.Files, func(f run.File, _ string) bool { return !slices.Contains(inputs, f) })
+	if a.Phase != run.PhasePolicy {
+		m.Inputs, err = c.runInputs(ctx, r)
+	}
+	return m, err
+}
+
+// AuthenticateRunner returns the running attempt of a session token.
+func (c *Control) AuthenticateRunner(ctx context.Context, session identity.Token) (postgres.Attempt, error) {
+	return c.store.AuthenticateSession(ctx, session)
+}
+
+// Heartbeat waits up to ten seconds for a cancellation that the runner does not know of.
+func (c *Control) Heartbeat(ctx context.Context, session identity.Token, a postgres.Attempt, known attempt.Heartbeat) (attempt.Heartbeat, error) {
+	err := c.await(ctx, a.Run, a.ID, 10*time.Second, func() (_ bool, err error) {
+		a, err = c.AuthenticateRunner(ctx, session)
+		return a.Canceled && !known.Cancel, err
+	})
+	return attempt.Heartbeat{Cancel: a.Canceled}, err
+}
+
+// OpenAttemptFile opens one of an attempt's inputs.
+func (c *Control) OpenAttemptFile(ctx context.Context, a postgres.Attempt, f run.File) (*artifact.Reader, error) {
+	if inputs, _ := phaseFiles(a.Phase); !slices.Contains(inputs, f) {
+		return nil, problem.New(api.Forbidden, "the %s phase cannot read %.40q", a.Phase, f)
+	}
+	r, err := c.Run(ctx, postgres.Server(), a.Run)
+	if err != nil {
+		return nil, err
+	}
+	return c.openRunFile(ctx, r, f)
+}
+
+// StoreAttemptFile stores one of an attempt's outputs, which cannot be replaced.
+func (c *Control) StoreAttemptFile(ctx context.Context, a postgres.Attempt, f run.File, body io.Reader) error {
+	if _, outputs := phaseFiles(a.Phase); !slices.Contains(outputs, f) {
+		return problem.New(api.Forbidden, "the %s phase cannot write %.40q", a.Phase, f)
+	}
+	if f == run.FileEmergency {
+		return c.storeEmergencyState(ctx, a, body)
+	}
+	tooLarge := problem.New(api.TooLarge, "the run's %s file exceeds %d bytes", f, attempt.FileMax).WithHint("split the stack")
+	name, _, err := c.addArtifact(ctx, postgres.RunFileKind(f), a.Stack, &limit{from: body, left: attempt.FileMax, over: tooLarge})
+	if err != nil {
+		return err
+	}
+	_, err = c.store.ChangeAttempt(ctx, a, func(r *postgres.Run, _ run.Actor) error {
+		if stored := r.Files[f]; stored != "" && stored != name.Digest {
+			return problem.New(api.Conflict, "the run's %s file is already stored with other content", f)
+		}
+		r.Files[f] = name.Digest
+		return nil
+	})
+	return err
+}
+
+// GrantApply issues the run's only apply grant, if the gate still allows it.
+func (c *Control) GrantApply(ctx context.Context, a postgres.Attempt) (attempt.Grant, error) {
+	if a.Phase != run.PhaseApply {
+		return attempt.Grant{}, problem.New(api.Forbidden, "the %s phase cannot apply", a.Phase)
+	}
+	r, err := c.store.GrantApply(ctx, a)
+	if err != nil {
+		return attempt.Grant{}, err
+	}
+	if r.Granted == nil {
+		return attempt.Grant{}, problem.New(api.Refused, "the apply is refused; the run's status is now %s", r.Stage)
+	}
+	return attempt.Grant{Facts: r.Facts(r.Now, time.Time{})}, nil
+}
+
+// EndAttempt records a runner's result. For a policy attempt it evaluates the policies
+// first: the runner repeats its request until some replica has done that.
+func (c *Control) EndAttempt(ctx context.Context, a postgres.Attempt, result attempt.Result) (err error) {
+	switch {
+	case result.Outcome != run.OutcomeSucceeded || a.Phase == run.PhaseApply:
+		return c.store.EndAttempt(ctx, a, result.Outcome, result.Error)
+	case a.Phase == run.PhasePlan:
+		_, err = c.store.ChangeAttempt(ctx, a, func(r *postgres.Run, by run.Actor) error {
+			r.HasChanges = result.Changes
+			return r.EndPlan(by)
+		})
+	default:
+		// A proxy may cut a long request short. The retry joins the evaluation.
+		_, err, _ = c.checks.Do(a.ID, func() (any, error) {
+			ctx, cancel := context.WithDeadline(context.WithoutCancel(ctx), a.Deadline)
+			defer cancel()
+			return nil, c.checkPlan(ctx, a)
+		})
+	}
+	if err != nil && !Retryable(err) {
+		return c.store.EndAttempt(ctx, a, run.OutcomeFailed, Describe(err))
+	}
+	return err
+}
+
+// Retryable reports whether an operation that failed with err may succeed unchanged.
+func Retryable(err error) bool {
+	return slices.Contains([]api.Code{api.Unavailable, api.Limited, api.Internal}, problem.Code(err))
+}
+
+// Describe returns an error's message and hint for the users of a run.
+func Describe(err error) string {
+	p, ok := errors.AsType[*problem.Error](err)
+	switch {
+	case !ok:
+		return "internal server error; see the server log"
+	case p.Hint == "":
+		return p.Message
+	}
+	return p.Message + "; " + p.Hint
+}

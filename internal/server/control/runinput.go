@@ -1,0 +1,78 @@
+package control
+
+import (
+	"context"
+	"crypto/rand"
+	"maps"
+	"regexp"
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/attempt"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/server/sealed"
+)
+
+// collectInputs decrypts a stack's variables and merges the run's own into them. These
+// replace all but the variables of priority sets, as in Terraform Cloud.
+func (c *Control) collectInputs(ctx context.Context, who identity.Principal, stack string, own []attempt.Variable) (attempt.Inputs, error) {
+	inputs := attempt.Inputs{Salt: rand.Text()}
+	var stored postgres.RunInputs
+	err := c.View(ctx, func(v *postgres.View) (err error) {
+		stored, err = v.RunInputs(ctx, who, stack)
+		return err
+	})
+	if err != nil {
+		return inputs, err
+	}
+	remaining := map[string]attempt.Variable{}
+	for _, v := range own {
+		if !variableName.MatchString(v.Key) {
+			return inputs, problem.New(api.Invalid, "invalid run variable name %.100q", v.Key)
+		}
+		remaining[v.Key] = attempt.Variable{Key: v.Key, Value: v.Value, HCL: v.HCL, OfRun: true}
+	}
+	for _, x := range stored.Variables {
+		value, err := sealed.Open(ctx, c.keys, valueOf(x.ID), x.Value)
+		if err != nil {
+			return inputs, err
+		}
+		v := attempt.Variable{Key: x.Key, Value: string(value), Env: x.Category == "env", HCL: x.HCL}
+		if replacement, ok := remaining[x.Key]; ok && !v.Env {
+			if delete(remaining, x.Key); !slices.Contains(stored.PrioritySets, x.Set) {
+				v = replacement
+			}
+		}
+		v.Sensitive = x.Sensitive
+		inputs.Variables = append(inputs.Variables, v)
+	}
+	for _, key := range slices.Sorted(maps.Keys(remaining)) {
+		inputs.Variables = append(inputs.Variables, remaining[key])
+	}
+	if stored.SSHKey.ID == "" {
+		return inputs, nil
+	}
+	key, err := sealed.Open(ctx, c.keys, sealed.Place{ID: stored.SSHKey.ID, Field: postgres.SSHKeyValue}, stored.SSHKey.Value)
+	inputs.SSHKey = string(key)
+	return inputs, err
+}
+
+var variableName = regexp.MustCompile(`^[\pL_][\pL\pN_-]*$`)
+
+func (c *Control) runInputs(ctx context.Context, r *postgres.Run) (inputs attempt.Inputs, err error) {
+	err = c.decodeRunFile(ctx, r, run.FileInputs, &inputs)
+	return inputs, err
+}
+
+// RunVariables returns the variables that were passed to a run, without sensitive values.
+// Only its creator sees them, because -var often carries secrets that nothing marks.
+func (c *Control) RunVariables(ctx context.Context, who identity.Principal, r *postgres.Run) ([]attempt.Variable, error) {
+	if !r.Request.HasVariables || r.Expired || r.Creator.ID != who.ID {
+		return nil, nil
+	}
+	inputs, err := c.runInputs(ctx, r)
+	return slices.DeleteFunc(inputs.Variables, func(v attempt.Variable) bool { return !v.OfRun || v.Sensitive }), err
+}

@@ -1,0 +1,118 @@
+package control
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"io"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/server/artifact"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+func (c *Control) openRunFile(ctx context.Context, r *postgres.Run, f run.File) (*artifact.Reader, error) {
+	switch {
+	case r.Files[f] == "":
+		return nil, problem.New(api.NotFound, "run %s has no %s; its status is %s", r.ID, f, r.Stage)
+	case r.Expired && f != run.FileResults:
+		return nil, problem.New(api.NotFound, "the %s of run %s was deleted after the retention period", f, r.ID)
+	}
+	return c.open(ctx, artifact.Name{Kind: postgres.RunFileKind(f), Owner: r.Stack.ID, Digest: r.Files[f]})
+}
+
+func (c *Control) readRunFile(ctx context.Context, r *postgres.Run, f run.File) ([]byte, error) {
+	file, err := c.openRunFile(ctx, r, f)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	return io.ReadAll(file)
+}
+
+func (c *Control) decodeRunFile(ctx context.Context, r *postgres.Run, f run.File, into any) error {
+	text, err := c.readRunFile(ctx, r, f)
+	if err != nil {
+		return err
+	}
+	d := json.NewDecoder(bytes.NewReader(text))
+	d.UseNumber()
+	return d.Decode(into)
+}
+
+// runPlan returns a run's plan and the values of its sensitive variables, which the plan
+// need not mark.
+func (c *Control) runPlan(ctx context.Context, r *postgres.Run) (p *plan.Plan, secrets []string, err error) {
+	raw, err := c.readRunFile(ctx, r, run.FilePlanJSON)
+	if err != nil {
+		return nil, nil, err
+	}
+	if p, err = plan.Decode(raw); err != nil {
+		return nil, nil, err
+	}
+	p.Flags = r.Request.Flags()
+	p.Flags.Labels.Actor, p.Flags.Labels.Reason = r.Creator.Name, r.Request.Message
+	inputs, err := c.runInputs(ctx, r)
+	return p, inputs.Secrets(), err
+}
+
+// storedVerdict adds the findings, which a verdict's JSON omits.
+type storedVerdict struct {
+	api.Verdict
+	Findings []api.Finding `json:"findings"`
+}
+
+// RunResults returns the verdicts of a run that the caller has read, in the order of its
+// policies. It is empty until they have been evaluated.
+func (c *Control) RunResults(ctx context.Context, r *postgres.Run) (verdicts []api.Verdict, err error) {
+	if r.Composition == nil {
+		return nil, nil
+	}
+	var stored []storedVerdict
+	err = c.decodeRunFile(ctx, r, run.FileResults, &stored)
+	for _, s := range stored {
+		s.Verdict.Findings = s.Findings
+		verdicts = append(verdicts, s.Verdict)
+	}
+	return verdicts, err
+}
+
+// checkPlan evaluates the plan JSON that a policy attempt rendered, outside any sandbox.
+func (c *Control) checkPlan(ctx context.Context, a postgres.Attempt) error {
+	r, err := c.Run(ctx, postgres.Server(), a.Run)
+	if err != nil {
+		return err
+	}
+	p, secrets, err := c.runPlan(ctx, r)
+	if err != nil {
+		return err
+	}
+	verdicts, err := c.evaluatePolicies(ctx, &r.Remote, r.Organisation, r.Stack, p, secrets)
+	if err != nil {
+		return err
+	}
+	results, err := c.storeResults(ctx, a.Stack, verdicts)
+	if err != nil {
+		return err
+	}
+	_, err = c.store.ChangeAttempt(ctx, a, func(r *postgres.Run, by run.Actor) error {
+		r.Files[run.FileResults] = results
+		return r.EndChecks(by, p, verdicts, r.Now, c.RunURL(r))
+	})
+	return err
+}
+
+func (c *Control) storeResults(ctx context.Context, stack string, verdicts []api.Verdict) (string, error) {
+	var stored []storedVerdict
+	for _, v := range verdicts {
+		stored = append(stored, storedVerdict{v, v.Findings})
+	}
+	text, err := json.Marshal(stored)
+	if err != nil {
+		return "", err
+	}
+	return c.putArtifact(ctx, postgres.KindPolicyResult, stack, text)
+}

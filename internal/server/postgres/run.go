@@ -1,0 +1,173 @@
+package postgres
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/run"
+)
+
+// A Run is a remote run with its stack.
+type Run struct {
+	run.Remote
+	Position     int64 // orders runs by creation
+	Stack        Stack // without tags, lock and state
+	Organisation Organisation
+	Now          run.Conditions // zero once the run is final
+
+	grants []identity.Grant // of the principal that read it
+	saved  int              // events that are already audited
+}
+
+// May reports whether the principal that read the run has a permission on its stack.
+func (r *Run) May(p identity.Permission) bool { return identity.Allowed(r.grants, p, r.Stack.scope()) }
+
+// Runner returns the principal that holds the run's lock and writes its state.
+func (r *Run) Runner() identity.Principal { return runnerOf(r.ID, r.Stack.Organisation) }
+
+func runnerOf(id, organisation string) identity.Principal {
+	return identity.Principal{Kind: identity.Runner, ID: id, Name: id, Organisation: organisation}
+}
+
+func runCall(who identity.Principal, action string, needs identity.Permission, r *Run) call {
+	c := stackCall(who, action, needs, r.Stack)
+	c.object = r.ID
+	return c
+}
+
+// permitRun is permit, but also admits the server, which starts and advances runs.
+func (v *View) permitRun(ctx context.Context, c call) error {
+	if c.who.Kind == identity.Server {
+		return nil
+	}
+	return v.permit(ctx, c)
+}
+
+const sqlRunsByID = `
+	SELECT r.record, r.position, s.id, s.project, s.name, s.settings, s.created_at, s.updated_at, p.name, o.id, o.name
+	FROM runs r JOIN stacks s ON s.id = r.stack JOIN projects p ON p.id = s.project JOIN organisations o ON o.id = r.organisation
+	WHERE r.id = ANY (@ids) ORDER BY r.position DESC`
+
+// loadRuns reads runs, newest first, as who sees them. It checks no permission.
+func (v *View) loadRuns(ctx context.Context, who identity.Principal, ids ...string) ([]*Run, error) {
+	grants, err := v.grantsOf(ctx, who)
+	if err != nil {
+		return nil, err
+	}
+	rows, err := v.tx.Query(ctx, sqlRunsByID, pgx.NamedArgs{"ids": ids})
+	if err != nil {
+		return nil, err
+	}
+	runs, err := pgx.CollectRows(rows, func(row pgx.CollectableRow) (*Run, error) {
+		r := &Run{grants: grants}
+		s := &r.Stack
+		err := row.Scan(&r.Remote, &r.Position, &s.ID, &s.Project, &s.Name, &s.Settings, &s.Created, &s.Updated, &s.Above.Name, &r.Organisation.ID, &r.Organisation.Name)
+		s.Organisation, s.Above.ID, r.saved = r.Organisation.ID, s.Project, len(r.Events)
+		return r, err
+	})
+	for _, r := range runs {
+		if err == nil && !r.Stage.Final() {
+			r.Now, err = v.conditions(ctx, who, r)
+		}
+	}
+	return runs, err
+}
+
+func (v *View) loadRun(ctx context.Context, who identity.Principal, id string) (*Run, error) {
+	runs, err := v.loadRuns(ctx, who, id)
+	if err != nil || len(runs) == 0 {
+		return nil, cmp.Or(err, error(notFound()))
+	}
+	return runs[0], nil
+}
+
+// Run returns a run to a principal that has the given permission on its stack.
+func (v *View) Run(ctx context.Context, who identity.Principal, id string, needs identity.Permission) (*Run, error) {
+	r, err := v.loadRun(ctx, who, id)
+	if err != nil {
+		return nil, err
+	}
+	if err := v.permitRun(ctx, runCall(who, "run:read", needs, r)); err != nil {
+		return nil, err
+	}
+	return r, nil
+}
+
+// A RunQuery selects runs of one stack or organisation. Empty filters match every run.
+type RunQuery struct {
+	Stack, Organisation string // ID of one of them
+
+	Stages     []run.Stage
+	Sources    []run.Source
+	Operations []string // of [run.Request.Operation]
+	StackNames []string
+	Search     string // substring of the ID, message, commit or creator
+	Before     int64  // position
+
+	Offset, Limit int
+}
+
+const sqlFindRuns = `
+	WITH found AS (
+		SELECT r.id, r.position FROM runs r JOIN stacks s ON s.id = r.stack
+		WHERE r.organisation = @organisation AND (@stack = '' OR r.stack = @stack) AND (@before::bigint = 0 OR r.position < @before)
+			AND (@whole OR s.project = ANY (@projects) OR s.id = ANY (@stacks))
+			AND (coalesce(cardinality(@stages::text[]), 0) = 0 OR r.stage = ANY (@stages))
+			AND (coalesce(cardinality(@sources::text[]), 0) = 0 OR r.source = ANY (@sources))
+			AND (coalesce(cardinality(@operations::text[]), 0) = 0 OR r.operation = ANY (@operations))
+			AND (coalesce(cardinality(@names::text[]), 0) = 0 OR s.name = ANY (@names))
+			AND (@search = '' OR strpos(lower(concat_ws(' ', r.id, r.record #>> '{request,message}', r.record #>> '{request,commit}',
+				r.record #>> '{creator,name}')), lower(@search)) > 0))
+	SELECT array(SELECT id FROM found ORDER BY position DESC OFFSET @offset LIMIT @limit), (SELECT count(*) FROM found)`
+
+// Runs returns a page of the runs that who may see, newest first, and their total.
+func (v *View) Runs(ctx context.Context, who identity.Principal, q RunQuery) (runs []*Run, total int, err error) {
+	if q.Stack != "" {
+		s, err := v.stack(ctx, q.Stack)
+		if err != nil {
+			return nil, 0, err
+		}
+		if err := v.permit(ctx, stackCall(who, "run:list", identity.RunRead, s)); err != nil {
+			return nil, 0, err
+		}
+		q.Organisation = s.Organisation
+	}
+	grants, err := v.grantsOf(ctx, who)
+	if err != nil {
+		return nil, 0, err
+	}
+	args := pgx.NamedArgs{"organisation": q.Organisation, "stack": q.Stack, "before": q.Before, "stages": texts(q.Stages), "sources": texts(q.Sources),
+		"operations": q.Operations, "names": q.StackNames, "search": q.Search, "offset": q.Offset, "limit": q.Limit}
+	reach(slices.DeleteFunc(grants, func(g identity.Grant) bool { return !slices.Contains(g.Role.Permissions(), identity.RunRead) }), q.Organisation, args)
+	var ids []string
+	if err := v.tx.QueryRow(ctx, sqlFindRuns, args).Scan(&ids, &total); err != nil {
+		return nil, 0, err
+	}
+	runs, err = v.loadRuns(ctx, who, ids...)
+	return runs, total, err
+}
+
+func texts[T ~string](values []T) []string {
+	out := []string{}
+	for _, value := range values {
+		out = append(out, string(value))
+	}
+	return out
+}
+
+// sqlGrantsOfRun gives a run its roles for as long as it executes user code. It may write
+// state only after the apply is granted.
+const sqlGrantsOfRun = `
+	WITH own AS (
+		SELECT r.stage, s.organisation, s.project, s.id FROM runs r JOIN stacks s ON s.id = r.stack
+		WHERE r.id = @id AND EXISTS (SELECT FROM run_attempts WHERE run = @id AND status = 'running' AND phase <> 'policy'))
+	SELECT CASE WHEN stage IN ('applying', 'uncertain') THEN 'run-apply' ELSE 'run-plan' END, organisation, project, id FROM own
+	UNION ALL SELECT 'run-modules', organisation, '', '' FROM own
+	UNION ALL SELECT 'run-consumer', s.organisation, s.project, s.id
+		FROM own JOIN state_consumers c ON c.consumer = own.id JOIN stacks s ON s.id = c.stack
+	UNION ALL SELECT 'run-consumer', s.organisation, s.project, s.id FROM own JOIN stacks s ON s.organisation = own.organisation
+		WHERE s.settings @> '{"global-remote-state": true}' OR s.settings @> '{"project-remote-state": true}' AND s.project = own.project`

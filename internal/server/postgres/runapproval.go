@@ -1,0 +1,110 @@
+package postgres
+
+import (
+	"context"
+	"encoding/json"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/gate"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/run"
+)
+
+const sqlRunConditions = `
+	SELECT coalesce((SELECT rule FROM approval_rules WHERE stack = @stack), '{}'),
+		coalesce((SELECT jsonb_build_object('id', id, 'lineage', lineage, 'serial', serial, 'digest', artifact) FROM state_versions
+			WHERE stack = @stack AND sequence IS NOT NULL ORDER BY sequence DESC LIMIT 1), '{}')`
+
+const sqlApproverTeams = `
+	SELECT array(SELECT t.team_id FROM team_memberships t JOIN memberships m ON m.id = t.membership
+		WHERE m.user_id = @user AND m.organisation = @organisation ORDER BY 1)`
+
+// conditions reads the facts that the gate needs about a run, should who approve it.
+func (v *View) conditions(ctx context.Context, who identity.Principal, r *Run) (run.Conditions, error) {
+	now := run.Conditions{Approvers: map[string][]string{}}
+	err := v.tx.QueryRow(ctx, sqlRunConditions, pgx.NamedArgs{"stack": r.Stack.ID}).Scan(&now.Rule, &now.State)
+	if err != nil || r.Status != run.Planned && r.Status != run.Ready {
+		return now, err
+	}
+	candidates := map[string]identity.Principal{who.ID: who, r.Creator.ID: r.Creator}
+	for _, a := range r.Approvals {
+		candidates[a.By.ID] = a.By
+	}
+	for id, p := range candidates {
+		grants, err := v.grantsOf(ctx, p)
+		if err != nil {
+			return now, err
+		}
+		if p.Kind != identity.Server && !identity.Allowed(grants, identity.RunApply, r.Stack.scope()) {
+			continue
+		}
+		var teams []string
+		if len(now.Rule.Teams) > 0 {
+			if err := v.tx.QueryRow(ctx, sqlApproverTeams, pgx.NamedArgs{"user": id, "organisation": r.Stack.Organisation}).Scan(&teams); err != nil {
+				return now, err
+			}
+		}
+		now.Approvers[id] = teams
+	}
+	return now, nil
+}
+
+// ApprovalRule returns the rule of a stack.
+func (v *View) ApprovalRule(ctx context.Context, who identity.Principal, stack string) (rule gate.ApprovalRule, err error) {
+	if _, err := v.Stack(ctx, who, stack); err != nil {
+		return rule, err
+	}
+	err = v.tx.QueryRow(ctx, sqlRunConditions, pgx.NamedArgs{"stack": stack}).Scan(&rule, nil)
+	return rule, err
+}
+
+const sqlSetApprovalRule = `
+	INSERT INTO approval_rules (stack, rule) SELECT @stack, @rule
+	WHERE NOT EXISTS (SELECT unnest(@teams::text[]) EXCEPT SELECT id FROM teams WHERE organisation = @organisation)
+	ON CONFLICT (stack) DO UPDATE SET rule = excluded.rule`
+
+// SetApprovalRule replaces the rule of a stack, also for runs that are waiting.
+func (u *Update) SetApprovalRule(ctx context.Context, who identity.Principal, stack string, rule gate.ApprovalRule) error {
+	s, err := u.stack(ctx, stack)
+	if err != nil {
+		return err
+	}
+	text, err := json.Marshal(rule)
+	if err != nil {
+		return err
+	}
+	c := stackCall(who, "stack:approval_rule", identity.PolicyAdmin, s)
+	c.detail["rule"] = string(text)
+	err = u.guard(ctx, c, func() error {
+		if err := rule.Validate(); err != nil {
+			return err
+		}
+		tag, err := u.tx.Exec(ctx, sqlSetApprovalRule, pgx.NamedArgs{"stack": stack, "rule": json.RawMessage(text), "teams": rule.Teams, "organisation": s.Organisation})
+		if err == nil && tag.RowsAffected() == 0 {
+			return problem.New(api.Invalid, "invalid approval rule: a team is not in the stack's organisation").WithHint("assize team list")
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return u.reconsiderRuns(ctx, stack)
+}
+
+const sqlRunsInReview = `
+	SELECT array(SELECT id FROM runs WHERE stack = @stack AND ended_at IS NULL AND stage IN ('needs_override', 'needs_approval') ORDER BY position)`
+
+func (u *Update) reconsiderRuns(ctx context.Context, stack string) error {
+	var ids []string
+	err := u.tx.QueryRow(ctx, sqlRunsInReview, pgx.NamedArgs{"stack": stack}).Scan(&ids)
+	for i := 0; err == nil && i < len(ids); i++ {
+		_, err = u.ChangeRun(ctx, Server(), ids[i], "", "", func(r *Run, by run.Actor) error {
+			r.Reconsider(by, r.Now)
+			return nil
+		})
+	}
+	return err
+}

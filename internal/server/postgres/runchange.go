@@ -1,0 +1,172 @@
+package postgres
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/assize-iac/assize/internal/gate"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/state"
+)
+
+// AttemptsTopic is notified when an attempt is queued or ends. A run's ID is the topic
+// for its transitions.
+const AttemptsTopic = "attempts"
+
+// A RunChange is a transition of a run. It must have no other effect, as it can be repeated.
+type RunChange func(r *Run, by run.Actor) error
+
+// ChangeRun makes a transition that needs a permission. Like every change of a run, it
+// must be called in [Store.UpdateStack].
+func (u *Update) ChangeRun(ctx context.Context, who identity.Principal, id, action string, needs identity.Permission, change RunChange) (*Run, error) {
+	r, err := u.loadRun(ctx, who, id)
+	if err != nil {
+		return nil, err
+	}
+	if err := u.permitRun(ctx, runCall(who, action, needs, r)); err != nil {
+		return nil, err
+	}
+	if err := change(r, u.actor(who, r)); err != nil {
+		return nil, err
+	}
+	return r, u.saveRun(ctx, r)
+}
+
+// actor keeps a run's history in order when the clocks of replicas differ.
+func (u *Update) actor(who identity.Principal, r *Run) run.Actor {
+	return run.Actor{Principal: who, At: slices.MaxFunc([]time.Time{u.at, r.Events[len(r.Events)-1].At}, time.Time.Compare)}
+}
+
+// RunFileKind returns the artifact kind of a run's file. Its owner is the stack.
+func RunFileKind(f run.File) string {
+	return map[run.File]string{run.FileConfiguration: "configuration", run.FileInputs: KindRunInput, run.FileDependencies: KindDependencies,
+		run.FilePlan: KindPlan, run.FileObserved: KindPlan, run.FilePlanJSON: KindPlanJSON, run.FileSchemas: KindPlanJSON, run.FileResults: KindPolicyResult}[f]
+}
+
+const sqlSaveRun = `
+	INSERT INTO runs (id, organisation, stack, operation, source, stage, waiting, accepted, expired, record, created_at)
+	VALUES (@id, @organisation, @stack, @operation, @source, @stage, @waiting, @accepted, @expired, @record, @at)
+	ON CONFLICT (id) DO UPDATE SET stage = @stage, waiting = @waiting, accepted = @accepted, expired = @expired, record = @record,
+		reconsider_at = (SELECT min(e::timestamptz) FROM unnest(@expiries::text[]) e WHERE e::timestamptz > @at),
+		ended_at = coalesce(runs.ended_at, CASE WHEN @final THEN @at END)`
+
+// saveRun stores a run together with everything that its stage implies: the lock, the
+// attempt, audit entries, jobs, and the next run in the queue.
+func (u *Update) saveRun(ctx context.Context, r *Run) error {
+	release := r.Lock != "" && !r.NeedsLock()
+	if release {
+		d, err := u.desk(ctx, Server(), r.Stack.ID)
+		if err != nil {
+			return err
+		}
+		if d.lock != nil && d.lock.ID == r.Lock {
+			u.release(d)
+			u.auditRunLock(r, "state:unlock")
+		}
+		r.Lock = ""
+	}
+	record, err := json.Marshal(r.Remote)
+	if err != nil {
+		return err
+	}
+	var expiries []string
+	for _, o := range r.Overrides {
+		expiries = append(expiries, o.Expires)
+	}
+	waiting := r.NeedsLock() && r.Lock == ""
+	u.tx.send(sqlSaveRun, pgx.NamedArgs{"id": r.ID, "organisation": r.Stack.Organisation, "stack": r.Stack.ID, "operation": r.Request.Operation(),
+		"source": string(r.Request.Source), "stage": string(r.Stage), "waiting": waiting, "accepted": r.Accepted(), "expired": r.Expired,
+		"record": json.RawMessage(record), "at": u.at, "expiries": expiries, "final": r.Stage.Final()})
+	for file, digest := range r.Files {
+		if !r.Expired {
+			u.refer(r.ID, RunFileKind(file), r.Stack.ID, digest)
+		}
+	}
+	u.syncAttempts(r)
+	for _, e := range r.Events[r.saved:] {
+		if err := u.recordEvent(ctx, r, e); err != nil {
+			return err
+		}
+	}
+	r.saved = len(r.Events)
+	if release || waiting {
+		return u.advanceQueue(ctx, r.Stack.ID)
+	}
+	return nil
+}
+
+const sqlSyncAttempts = `
+	UPDATE run_attempts SET canceled = @canceled, status = CASE WHEN phase = @phase THEN status ELSE 'ended' END
+	WHERE run = @run AND status <> 'ended'`
+
+const sqlQueueAttempt = `
+	INSERT INTO run_attempts (id, run, organisation, stack, phase, log_size)
+	SELECT @id, @run, @organisation, @stack, @phase, coalesce(max(finish), 0) FROM run_logs WHERE run = @run AND phase = @log
+	ON CONFLICT DO NOTHING`
+
+// syncAttempts queues the attempt that a run needs and ends any other. An uncertain apply
+// keeps its attempt, so that a runner that was only cut off can still save its state.
+func (u *Update) syncAttempts(r *Run) {
+	needed := r.NeedsAttempt()
+	keep := needed
+	if r.Status == run.Applying && r.Time("force_canceled").IsZero() {
+		keep = run.PhaseApply
+	}
+	u.tx.send(sqlSyncAttempts, pgx.NamedArgs{"run": r.ID, "phase": string(keep), "canceled": r.CancelRequested()})
+	if needed != "" {
+		u.tx.send(sqlQueueAttempt, pgx.NamedArgs{"id": newID("att_"), "run": r.ID, "organisation": r.Stack.Organisation, "stack": r.Stack.ID,
+			"phase": string(needed), "log": string(logOf(needed))})
+	}
+	u.notify(AttemptsTopic)
+	u.notify(r.ID)
+}
+
+// recordEvent audits an event and queues the jobs that follow from it.
+func (u *Update) recordEvent(ctx context.Context, r *Run, e run.Event) error {
+	c := runCall(e.By, "run:"+e.Action, "", r)
+	c.detail["plan"], c.detail["composition"], c.detail["comment"] = r.Warrant.Binding.Plan, gate.CompositionDigest(r.Warrant), e.Comment
+	maps.DeleteFunc(c.detail, func(_, value string) bool { return value == "" })
+	u.entries = append(u.entries, c.entry(done))
+	if stage := run.Stage(e.Action); stage.Final() {
+		return u.queueFollowUps(ctx, r)
+	}
+	return nil
+}
+
+func (u *Update) auditRunLock(r *Run, action string) {
+	c := stackCall(r.Runner(), action, "", r.Stack)
+	c.detail["lock"] = r.Lock
+	u.entries = append(u.entries, c.entry(done))
+}
+
+const sqlNextRun = `
+	SELECT id FROM runs WHERE stack = @stack AND ended_at IS NULL AND waiting ORDER BY position LIMIT 1`
+
+// advanceQueue gives an unlocked stack to its oldest waiting run.
+func (u *Update) advanceQueue(ctx context.Context, stack string) error {
+	var id string
+	if err := u.tx.QueryRow(ctx, sqlNextRun, pgx.NamedArgs{"stack": stack}).Scan(&id); errors.Is(err, pgx.ErrNoRows) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	if d, err := u.desk(ctx, Server(), stack); err != nil || d.lock != nil {
+		return err
+	}
+	r, err := u.loadRun(ctx, Server(), id)
+	if err != nil {
+		return err
+	}
+	r.TakeLock(newID(state.LockID), u.actor(Server(), r))
+	u.tx.send(sqlInsertLock, pgx.NamedArgs{"stack": stack, "id": r.Lock, "kind": string(identity.Runner), "holder": id, "name": id,
+		"organisation": r.Stack.Organisation, "reason": "", "at": u.at})
+	u.auditRunLock(r, "state:lock")
+	return u.saveRun(ctx, r)
+}

@@ -1,0 +1,186 @@
+package postgres
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"slices"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/run"
+)
+
+// RunSettings returns the settings that remote runs use.
+func (s Stack) RunSettings() (run.Settings, error) {
+	settings := run.DefaultSettings()
+	err := json.Unmarshal(s.Settings, &settings)
+	return settings, err
+}
+
+const sqlStackMode = `
+	SELECT mode FROM stack_modes WHERE stack = @stack`
+
+// ExecutionMode returns a stack's own or inherited execution mode.
+func (v *View) ExecutionMode(ctx context.Context, who identity.Principal, stack string) (mode string, err error) {
+	if _, err := v.Stack(ctx, who, stack); err != nil {
+		return "", err
+	}
+	err = v.tx.QueryRow(ctx, sqlStackMode, pgx.NamedArgs{"stack": stack}).Scan(&mode)
+	return mode, err
+}
+
+const sqlStackSSHKey = `
+	SELECT k.id, k.value FROM stacks s JOIN ssh_keys k ON k.organisation = s.organisation AND k.id = s.settings->>'ssh-key-id'
+	WHERE s.id = @of`
+
+const sqlPrioritySets = `
+	SELECT array(SELECT id FROM variable_sets WHERE organisation = @organisation AND priority)`
+
+// RunInputs are a stack's effective variables and its SSH key, still encrypted.
+type RunInputs struct {
+	Variables    []Variable
+	PrioritySets []string // IDs
+	SSHKey       SSHKey
+}
+
+// RunInputs returns the inputs of a run that who is starting.
+func (v *View) RunInputs(ctx context.Context, who identity.Principal, stack string) (in RunInputs, err error) {
+	s, err := v.stack(ctx, stack)
+	if err == nil {
+		err = v.permitRun(ctx, stackCall(who, "run:create", identity.RunPlan, s))
+	}
+	if err != nil {
+		return in, err
+	}
+	args := pgx.NamedArgs{"of": stack, "organisation": s.Organisation}
+	if err := v.tx.QueryRow(ctx, sqlStackSSHKey, args).Scan(&in.SSHKey.ID, &in.SSHKey.Value); err != nil && !errors.Is(err, pgx.ErrNoRows) {
+		return in, err
+	}
+	if err := v.tx.QueryRow(ctx, sqlPrioritySets, args).Scan(&in.PrioritySets); err != nil {
+		return in, err
+	}
+	rows, err := v.tx.Query(ctx, sqlEffectiveVariables, args)
+	if err != nil {
+		return in, err
+	}
+	in.Variables, err = pgx.CollectRows(rows, pgx.RowToStructByPos[Variable])
+	return in, err
+}
+
+// CreateRun snapshots a stack's settings and policies and queues a run. inputs is the
+// digest of its stored variables. If the ID exists, it returns that run.
+func (u *Update) CreateRun(ctx context.Context, who identity.Principal, stack, id, inputs string, q run.Request) (*Run, error) {
+	s, err := u.stack(ctx, stack)
+	if err != nil {
+		return nil, err
+	}
+	needs := identity.RunPlan
+	if !q.PlanOnly && (q.Commit != "" || q.AutoApply != nil && *q.AutoApply) {
+		needs = identity.RunApply // policies may trust the commit of a tracked run
+	}
+	if err := u.permitRun(ctx, stackCall(who, "run:create", needs, s)); err != nil {
+		return nil, err
+	}
+	if r, err := u.loadRun(ctx, who, id); err == nil || problem.Code(err) != api.NotFound {
+		return r, err
+	}
+	if err := u.admitRun(ctx, s); err != nil {
+		return nil, err
+	}
+	if s, err = u.completed(ctx, s); err != nil {
+		return nil, err
+	}
+	r, err := u.newRun(ctx, who, s, id, q)
+	if err != nil {
+		return nil, err
+	}
+	r.Files[run.FileInputs] = inputs
+	if q.Source != run.FromDrift {
+		if r.Policies, err = u.snapshotPolicies(ctx, s, id); err != nil {
+			return nil, err
+		}
+	}
+	if err := u.saveRun(ctx, r); err != nil {
+		return nil, err
+	}
+	return u.loadRun(ctx, who, id)
+}
+
+func (u *Update) newRun(ctx context.Context, who identity.Principal, s Stack, id string, q run.Request) (*Run, error) {
+	settings, err := s.RunSettings()
+	if err != nil {
+		return nil, err
+	}
+	archive, uploader, err := u.selectConfiguration(ctx, s, &q)
+	if err := cmp.Or(err, settings.Admit(q)); err != nil {
+		return nil, err
+	}
+	r := &Run{Remote: run.NewRemote(id, q, run.Actor{Principal: who, At: u.at}), Stack: s}
+	if r.grants, err = u.grantsOf(ctx, who); err != nil {
+		return nil, err
+	}
+	// The server vouches only for a configuration that an earlier run has had accepted.
+	r.CreatorMayApply = r.May(identity.RunApply) || who.Kind == identity.Server && uploader == ""
+	r.AutoApply = r.CreatorMayApply && settings.AutoApplies(q)
+	r.Authors, r.Files[run.FileConfiguration] = append(r.Authors, uploader), archive
+	r.Tool = api.Tool{Name: settings.Tool, Version: cmp.Or(q.ToolVersion, settings.TerraformVersion)}
+	subject := api.InputSubject{ID: s.ID, Metadata: map[string]string{}}
+	for _, tag := range slices.Concat(s.Above.Tags, s.Tags) {
+		subject.Metadata[tag.Key] = tag.Value
+	}
+	r.Provenance = q.Provenance(settings.Directory(), subject)
+	return r, nil
+}
+
+const activeRunsMax = 200 // per stack
+
+const sqlRunAdmission = `
+	SELECT mode, (SELECT count(*) FROM runs WHERE stack = @stack AND ended_at IS NULL) FROM stack_modes WHERE stack = @stack`
+
+func (u *Update) admitRun(ctx context.Context, s Stack) error {
+	var mode string
+	var active int
+	switch err := u.tx.QueryRow(ctx, sqlRunAdmission, pgx.NamedArgs{"stack": s.ID}).Scan(&mode, &active); {
+	case err != nil:
+		return err
+	case mode != run.ModeRemote:
+		return problem.New(api.Invalid, "stack %s has execution mode %s; the server only runs stacks in remote mode", s.Name, mode).
+			WithHint("assize stack set %s --execution-mode remote", s.Name)
+	case active >= activeRunsMax:
+		return problem.New(api.Conflict, "stack %s has reached its limit of %d unfinished runs", s.Name, activeRunsMax).WithHint("assize run list %s", s.Name)
+	}
+	return u.checkLaunch(ctx, s, run.PhasePlan)
+}
+
+const sqlAcceptedConfiguration = `
+	SELECT record #>> '{request,configuration}', record #>> '{files,configuration}' FROM runs
+	WHERE stack = @stack AND accepted ORDER BY ended_at DESC LIMIT 1`
+
+const sqlRunConfiguration = `
+	SELECT id, coalesce(digest, ''), creator_id, speculative FROM configurations
+	WHERE stack = @stack AND (id = @id OR @id = '' AND status = 'uploaded' AND NOT speculative AND NOT provisional)
+	ORDER BY created_at DESC LIMIT 1`
+
+// selectConfiguration completes q and returns the archive's digest. Unattended runs
+// prefer the last accepted configuration to a newer upload that nobody has reviewed;
+// then uploader is "".
+func (u *Update) selectConfiguration(ctx context.Context, s Stack, q *run.Request) (archive, uploader string, err error) {
+	args := pgx.NamedArgs{"stack": s.ID, "id": q.Configuration}
+	if q.Source == run.FromTrigger || q.Source == run.FromDrift {
+		if err := u.tx.QueryRow(ctx, sqlAcceptedConfiguration, args).Scan(&q.Configuration, &archive); !errors.Is(err, pgx.ErrNoRows) {
+			return archive, "", err
+		}
+	}
+	var speculative bool
+	err = u.tx.QueryRow(ctx, sqlRunConfiguration, args).Scan(&q.Configuration, &archive, &uploader, &speculative)
+	if errors.Is(err, pgx.ErrNoRows) || err == nil && archive == "" {
+		err = problem.New(api.Invalid, "the run's configuration version has not been uploaded to stack %s", s.Name).WithHint("upload one, or run tofu apply")
+	}
+	q.PlanOnly = q.PlanOnly || speculative
+	return archive, uploader, err
+}
