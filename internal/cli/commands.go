@@ -24,7 +24,7 @@ func addCommands(root *cobra.Command, g *Globals) {
 	add("Policy and Review", newPolicyCmd(g), newOverrideCmd(g), newShowCmd(g), newDiffCmd(g))
 	add("State", newStateCmd(g), newImportCmd(g), newLogCmd(g))
 	add("Server", newServerCmd(g), newLoginCmd(g), newLogoutCmd(g), newStackCmd(g), newProjectCmd(g), newAuditCmd(g), newArtifactCmd(g))
-	add("Access", newWhoamiCmd(g), newOrganisationCmd(g), newTeamCmd(g), newMemberCmd(g), newGrantCmd(g), newTokenCmd(g), newAdministratorCmd(g))
+	add("Access", newWhoamiCmd(g), newOrganisationCmd(g), newTeamCmd(g), newMemberCmd(g), newUserCmd(g), newGrantCmd(g), newTokenCmd(g), newAdministratorCmd(g))
 	root.AddCommand(newMCPCmd(g), newVersionCmd(g), newExitCodesCmd(g))
 	root.SetGlobalNormalizationFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {
 		return pflag.NormalizedName(strings.ReplaceAll(name, "organization", "organisation"))

@@ -2,6 +2,7 @@ package control
 
 import (
 	"cmp"
+	"net/http"
 	"strings"
 
 	"github.com/assize-iac/assize/internal/policy"
@@ -13,8 +14,9 @@ import (
 type RunOptions struct {
 	URL                  string // of the server, without a trailing slash
 	Engines              []policy.Engine
-	DefaultExecutionMode string          // of new stacks that inherit none
-	Stopping             <-chan struct{} // closed at shutdown, to end long polls
+	DefaultExecutionMode string            // of new stacks that inherit none
+	Stopping             <-chan struct{}   // closed at shutdown, to end long polls
+	Outbound             http.RoundTripper // for URLs that users configure
 }
 
 // ConfigureRuns must be called before the first request or job.

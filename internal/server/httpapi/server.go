@@ -130,7 +130,7 @@ func (h handler) answer(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return h.do(r.Context(), who, httpbind.Source{Path: r.PathValue, Query: r.URL.RawQuery, Body: r.Body})
+	return h.do(r.Context(), who, httpbind.Source{Path: r.PathValue, Query: r.URL.RawQuery, Header: r.Header, Body: r.Body})
 }
 
 // bearer is the token of a request, "" without one.

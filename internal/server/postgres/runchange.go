@@ -157,16 +157,15 @@ func (u *Update) advanceQueue(ctx context.Context, stack string) error {
 	} else if err != nil {
 		return err
 	}
-	if d, err := u.desk(ctx, Server(), stack); err != nil || d.lock != nil {
-		return err
-	}
 	r, err := u.loadRun(ctx, Server(), id)
 	if err != nil {
 		return err
 	}
+	if d, err := u.desk(ctx, Server(), stack); err != nil || d.lock.blocks(r.Creator) {
+		return err
+	}
 	r.TakeLock(newID(state.LockID), u.actor(Server(), r))
-	u.tx.send(sqlInsertLock, pgx.NamedArgs{"stack": stack, "id": r.Lock, "kind": string(identity.Runner), "holder": id, "name": id,
-		"organisation": r.Stack.Organisation, "reason": "", "at": u.at})
+	u.insertLock(Lock{ID: r.Lock, Stack: stack, Holder: r.Runner(), Since: u.at})
 	u.auditRunLock(r, "state:lock")
 	return u.saveRun(ctx, r)
 }

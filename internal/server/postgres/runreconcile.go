@@ -119,18 +119,13 @@ func (s *Store) ExpireRuns(ctx context.Context, retention time.Duration) error {
 	return err
 }
 
-// A RunCount is the number of unfinished runs in one stage.
-type RunCount struct {
-	Stage run.Stage
-	Count int
-}
-
 const sqlRunCounts = `
-	SELECT stage, count(*) FROM runs WHERE ended_at IS NULL GROUP BY 1`
+	SELECT jsonb_object_agg(stage, count) FROM (SELECT stage, count(*) FROM runs WHERE ended_at IS NULL GROUP BY 1) counts`
 
-// RunCounts returns the counts of all replicas.
-func (s *Store) RunCounts(ctx context.Context) ([]RunCount, error) {
-	return queryRows(ctx, s, sqlRunCounts, nil, pgx.RowToStructByPos[RunCount])
+// RunCounts returns the number of unfinished runs in each stage.
+func (s *Store) RunCounts(ctx context.Context) (counts map[run.Stage]int, err error) {
+	err = s.pool.QueryRow(ctx, sqlRunCounts).Scan(&counts)
+	return counts, translate(err)
 }
 
 // A ModeChange is a stack that the upgrade to remote runs set to local execution.
