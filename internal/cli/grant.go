@@ -103,9 +103,9 @@ docs/identity.md for each role's permissions.`,
 	return cmd
 }
 
-const givingHelp = `ROLE is reader, state-reader, planner, applier, maintainer or owner. Each role includes the
-previous role's permissions. GRANTEE is a team name, a member's name or email
-address, or a team or user ID.
+const givingHelp = `ROLE is reader, state-reader, planner, applier, maintainer or owner. Each role
+includes the previous role's permissions. GRANTEE is a team name, a member's
+name or email address, or a team or user ID.
 
 Set the scope with --stack, --project or --everywhere. You cannot grant or
 revoke a role higher than your own in that scope.`

@@ -40,6 +40,11 @@ func (w world) access(role identity.Role) postgres.Access {
 func (w world) accessCalls(ctx context.Context, who identity.Principal) map[string]func(*postgres.Update) error {
 	org, reader := w.org.Organisation, w.access(identity.Reader)
 	return map[string]func(*postgres.Update) error{
+		"MapTeam": func(u *postgres.Update) error { return u.MapTeam(ctx, who, w.team, "group") },
+		"DeliveryResponses": func(u *postgres.Update) error {
+			_, err := u.DeliveryResponses(ctx, who, w.deposits[postgres.Notification].ID)
+			return err
+		},
 		"Team":        func(u *postgres.Update) error { _, err := u.Team(ctx, who, w.team); return err },
 		"ChangeTeam":  func(u *postgres.Update) error { return u.ChangeTeam(ctx, who, w.team, "new", json.RawMessage(`{}`)) },
 		"Memberships": func(u *postgres.Update) error { _, err := u.Memberships(ctx, who, org); return err },

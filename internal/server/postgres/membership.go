@@ -319,7 +319,7 @@ func (u *Update) ConfirmEmail(ctx context.Context, who identity.Principal, email
 // gets the teams of it.
 func (u *Update) takeOver(ctx context.Context, who identity.Principal, invitation Membership) error {
 	c := membershipCall(who, "membership:take_over", "", invitation)
-	if _, _, err := u.head(ctx, invitation.Organisation); err != nil {
+	if err := u.lockOrganisation(ctx, invitation.Organisation); err != nil {
 		return err
 	}
 	return u.record(ctx, c, func() error {

@@ -28,6 +28,9 @@ const sqlAllSettings = `
 			FROM access WHERE role = 'reader'
 		UNION ALL SELECT organisation, 'notification-configurations', id,
 			settings || jsonb_build_object('subscribable', CASE WHEN team IS NOT NULL THEN 'teams' END) FROM deposits WHERE kind = 'ntf'
+		UNION ALL SELECT organisation, 'policies', name, settings FROM deposits WHERE kind = 'pol'
+		UNION ALL SELECT organisation, 'policy-sets', name, settings FROM deposits WHERE kind = 'pset'
+		UNION ALL SELECT organisation, 'vars', id, '{"category": "policy-set"}' FROM deposits WHERE kind = 'par'
 		UNION ALL SELECT organisation, 'registry-modules', name, settings FROM deposits WHERE kind = 'mod'
 		UNION ALL SELECT organisation, 'oauth-clients', id, '{}' FROM deposits WHERE kind = 'oac'
 		UNION ALL SELECT organisation, 'agent-pools', name, '{}' FROM agent_pools

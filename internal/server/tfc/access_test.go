@@ -65,10 +65,11 @@ func TestCustomAccess(t *testing.T) {
 		return stackFlags{workFlags{Runs: runs, Variables: variables, StateVersions: state, SentinelMocks: "none", PolicyOverrides: overrides}, locking}
 	}
 	for want, flags := range map[identity.Role][]stackFlags{
-		"":               {stack("read", "write", "none", true, true), {workFlags: noWork()}},
-		identity.Reader:  {stack("read", "none", "read-outputs", false, false), stack("read", "write", "write", true, true), stack("apply", "none", "write", true, true), stack("apply", "write", "write", false, true)},
-		identity.Planner: {stack("plan", "read", "read", true, false), stack("plan", "write", "write", true, true), stack("apply", "write", "read", true, true)},
-		identity.Applier: {stack("apply", "read", "write", true, false), stack("apply", "write", "write", true, true)},
+		"":                   {stack("read", "write", "none", true, true), {workFlags: noWork()}},
+		identity.Reader:      {stack("read", "none", "read-outputs", false, false)},
+		identity.StateReader: {stack("read", "write", "write", true, true), stack("apply", "none", "write", true, true), stack("apply", "write", "write", false, true)},
+		identity.Planner:     {stack("plan", "read", "read", true, false), stack("plan", "write", "write", true, true), stack("apply", "write", "read", true, true)},
+		identity.Applier:     {stack("apply", "read", "write", true, false), stack("apply", "write", "write", true, true)},
 	} {
 		for _, f := range flags {
 			if got := identity.Within(f.allow(f.Locking), identity.Stack); got != want {

@@ -1,11 +1,13 @@
 package tfc
 
 import (
+	"net/http"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/server/notify"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
@@ -15,6 +17,7 @@ func notifications() []route {
 		{pattern: "GET /api/v2/notification-configurations/{id}", do: n.read},
 		{pattern: "PATCH /api/v2/notification-configurations/{id}", do: n.update},
 		{pattern: "DELETE /api/v2/notification-configurations/{id}", do: n.remove},
+		{pattern: "POST /api/v2/notification-configurations/{id}/actions/verify", do: verifyNotification},
 	}
 	for _, of := range []string{"workspaces", "projects", "teams"} {
 		path := "/api/v2/" + of + "/{in}/notification-configurations"
@@ -23,12 +26,23 @@ func notifications() []route {
 	return routes
 }
 
-// A notificationDoc says who wants to be told of what. Nobody is, yet
-// (docs/protocol.md#features-with-no-effect).
+func verifyNotification(r *request) (answer, error) {
+	response, err := r.control.VerifyNotification(r.Context(), r.who, r.PathValue("id"))
+	if err != nil {
+		return answer{}, err
+	}
+	if !response.Successful {
+		return answer{}, said{title: "verification failed", status: http.StatusBadRequest, problem: invalid("cannot deliver the notification: %s", response.Failure()).
+			WithHint("check the URL; delivery-responses has the response")}
+	}
+	return notificationNoun().read(r)
+}
+
+// A notificationDoc is a notification configuration (docs/notifications.md).
 type notificationDoc struct {
 	ID                string               `jsonapi:"primary,notification-configurations"`
 	Token             *string              `jsonapi:"attr,token"` // sent, never shown
-	DeliveryResponses []string             `jsonapi:"attr,delivery-responses"`
+	DeliveryResponses []notify.Response    `jsonapi:"attr,delivery-responses"`
 	CreatedAt         time.Time            `jsonapi:"attr,created-at,iso8601"`
 	UpdatedAt         time.Time            `jsonapi:"attr,updated-at,iso8601"`
 	Settings          notificationSettings `jsonapi:"attr,*"`
@@ -72,6 +86,9 @@ func putNotification(r *request, d *postgres.Deposit, s *notificationSettings, w
 			return err
 		}
 	}
+	if identity.IsID(identity.TeamID, d.Place) {
+		r.warnUnsupported("notification-configurations", map[string]any{"subscribable": "teams"})
+	}
 	return s.check()
 }
 
@@ -101,8 +118,12 @@ func isTrigger(text string) bool {
 	}[what], when)
 }
 
-func showNotification(_ *request, _ *postgres.View, d postgres.Deposit, s notificationSettings) (*notificationDoc, error) {
-	doc := &notificationDoc{ID: d.ID, DeliveryResponses: []string{}, CreatedAt: d.Created, UpdatedAt: d.Updated, Settings: s,
+func showNotification(r *request, v *postgres.View, d postgres.Deposit, s notificationSettings) (*notificationDoc, error) {
+	responses, err := v.DeliveryResponses(r.Context(), r.who, d.ID)
+	if err != nil {
+		return nil, err
+	}
+	doc := &notificationDoc{ID: d.ID, DeliveryResponses: responses, CreatedAt: d.Created, UpdatedAt: d.Updated, Settings: s,
 		Users: refs(d.Links["users"], func(id string) *userRef { return &userRef{ID: id} })}
 	switch {
 	case identity.IsID(identity.StackID, d.Place):

@@ -28,7 +28,7 @@ func Handler(c *control.Control, failed func(*http.Request, error)) http.Handler
 	}
 	nothing := route{do: func(*request) (answer, error) { return answer{}, noSuchThing() }}
 	mux.Handle("/api/v2/", handler{control: c, route: nothing, failed: failed})
-	return mux
+	return withSessions(mux)
 }
 
 // A handler answers the requests of one route.

@@ -6,12 +6,13 @@ import (
 )
 
 const (
-	noAgents      = "self-hosted agents are not supported"
-	noVCS         = "VCS integration is not supported"
-	noAutoDestroy = "nothing is destroyed automatically"
-	noSentinel    = "Sentinel is not supported"
-	noRunTasks    = "run tasks are not supported"
-	oldGrant      = "this grant predates the state-reader role; set the access again to allow terraform_remote_state"
+	noAgents       = "self-hosted agents are not supported"
+	noVCS          = "VCS integration is not supported"
+	noAutoDestroy  = "nothing is destroyed automatically"
+	noSentinel     = "Sentinel is not supported"
+	sentinelBlocks = "Sentinel is never evaluated, so a mandatory policy blocks remote runs"
+	noRunTasks     = "run tasks are not supported"
+	oldGrant       = "this grant predates the state-reader role; set the access again to allow terraform_remote_state"
 )
 
 var table = slices.Concat(
@@ -53,6 +54,12 @@ var table = slices.Concat(
 	rows("notification-configurations", "these events never occur",
 		"triggers=assessment:check_failure|workspace:auto_destroy_reminder|workspace:auto_destroy_run_results|change_request:created"),
 	rows("notification-configurations", "subscribe to a workspace or project", "subscribable=teams"),
+
+	rows("policies", sentinelBlocks, "kind=sentinel"),
+	rows("policy-sets", sentinelBlocks, "kind=sentinel"),
+	rows("policy-sets", "policies run on the built-in OPA", "policy-tool-version", "agent-enabled"),
+	rows("policy-sets", noVCS, "policy-update-patterns"),
+	rows("vars", noSentinel, "category=policy-set"),
 
 	rows("registry-modules", "only private modules are served", "registry-name=public"),
 	rows("registry-modules", "no-code provisioning is not supported", "no-code"),

@@ -1,0 +1,72 @@
+package control
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/server/notify"
+	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/server/sealed"
+)
+
+// deliver runs a delivery job. It reads the configuration on every attempt, so
+// retries use a corrected URL and stop when it is disabled or deleted.
+func (c *Control) deliver(ctx context.Context, job postgres.Delivery) error {
+	stored, err := c.store.Notification(ctx, job.Notification)
+	if problem.Code(err) == api.NotFound {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	to, err := c.destination(ctx, stored)
+	if err != nil || !to.Wants(job.Event.Trigger) {
+		return err
+	}
+	response, err := c.sendNotification(ctx, to, job.Event)
+	if err == nil && response.Retryable() {
+		return fmt.Errorf("cannot deliver notification %s: %s", to.ID, response.Failure())
+	}
+	return err
+}
+
+// VerifyNotification sends a test message to a configuration, even a disabled one.
+func (c *Control) VerifyNotification(ctx context.Context, who identity.Principal, id string) (notify.Response, error) {
+	var stored postgres.Deposit
+	err := c.View(ctx, func(v *postgres.View) (err error) {
+		stored, err = v.DepositToChange(ctx, who, postgres.Notification, id)
+		return err
+	})
+	if err != nil {
+		return notify.Response{}, err
+	}
+	to, err := c.destination(ctx, stored)
+	if err != nil {
+		return notify.Response{}, err
+	}
+	if !to.Supported() {
+		return notify.Response{}, problem.New(api.Invalid, "%s notifications are not supported", to.Type).WithHint("use a generic or slack destination")
+	}
+	return c.sendNotification(ctx, to, notify.Event{Trigger: notify.Verification})
+}
+
+func (c *Control) destination(ctx context.Context, d postgres.Deposit) (notify.Destination, error) {
+	to := notify.Destination{ID: d.ID}
+	err := json.Unmarshal(d.Settings, &to)
+	if token, ok := d.Secrets["token"]; ok && err == nil {
+		to.Token, err = sealed.Open(ctx, c.keys, sealed.Place{ID: d.SecretID("token"), Field: postgres.DepositSecretValue}, token)
+	}
+	return to, err
+}
+
+func (c *Control) sendNotification(ctx context.Context, to notify.Destination, e notify.Event) (notify.Response, error) {
+	if c.runs.Outbound == nil {
+		return notify.Response{}, problem.New(api.Refused, "this server is not configured to send notifications")
+	}
+	response := notify.Sender{Transport: c.runs.Outbound, URL: c.runs.URL}.Send(ctx, to, e)
+	return response, c.store.RecordResponse(ctx, to.ID, response)
+}

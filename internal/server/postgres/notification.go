@@ -1,0 +1,100 @@
+package postgres
+
+import (
+	"context"
+	"encoding/json"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/riverqueue/river"
+
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/server/notify"
+)
+
+// A Delivery is the job that sends one event to one notification configuration.
+type Delivery struct {
+	Notification string       `json:"notification"` // id
+	Event        notify.Event `json:"event"`
+}
+
+// Kind implements [river.JobArgs].
+func (Delivery) Kind() string { return "notification" }
+
+// InsertOpts allows ten attempts, which River's backoff spreads over about four hours.
+func (Delivery) InsertOpts() river.InsertOpts {
+	return river.InsertOpts{Queue: outboundQueue, MaxAttempts: 10}
+}
+
+const sqlSubscribers = `
+	SELECT d.id, d.settings, s.name, o.name
+	FROM stacks s JOIN organisations o ON o.id = s.organisation JOIN deposits d ON d.place IN (s.id, s.project) AND d.kind = 'ntf'
+	WHERE s.id = @stack`
+
+// queueNotifications queues an event for the configurations of a stack and its project.
+func (u *Update) queueNotifications(ctx context.Context, stack string, e notify.Event) error {
+	e.Stack, e.Updated = stack, u.at
+	rows, err := u.tx.Query(ctx, sqlSubscribers, pgx.NamedArgs{"stack": stack})
+	if err != nil {
+		return err
+	}
+	var jobs []Delivery
+	var id string
+	var to notify.Destination
+	_, err = pgx.ForEachRow(rows, []any{&id, &to, &e.StackName, &e.Organisation}, func() error {
+		if to.Wants(e.Trigger) {
+			jobs = append(jobs, Delivery{id, e})
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	for _, job := range jobs {
+		if err := u.later(ctx, job, time.Time{}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Notification returns a configuration for the delivery job, which has no principal.
+func (s *Store) Notification(ctx context.Context, id string) (d Deposit, err error) {
+	err = s.View(ctx, func(v *View) (err error) {
+		d, _, err = v.deposit(ctx, Notification, id)
+		return err
+	})
+	return d, err
+}
+
+const sqlRecordResponse = `
+	INSERT INTO notification_responses (notification, response) SELECT id, @response FROM deposits WHERE id = @id
+	ON CONFLICT (notification) DO UPDATE SET response = excluded.response`
+
+// RecordResponse stores a configuration's latest delivery response. It is not audited.
+func (s *Store) RecordResponse(ctx context.Context, id string, r notify.Response) error {
+	response, err := json.Marshal(r)
+	if err == nil {
+		_, err = s.pool.Exec(ctx, sqlRecordResponse, pgx.NamedArgs{"id": id, "response": string(response)})
+	}
+	return translate(err)
+}
+
+const sqlResponses = `
+	SELECT response FROM notification_responses WHERE notification = @id`
+
+// DeliveryResponses returns a configuration's latest response, if there is one.
+func (v *View) DeliveryResponses(ctx context.Context, who identity.Principal, id string) ([]notify.Response, error) {
+	d, at, err := v.deposit(ctx, Notification, id)
+	if err != nil {
+		return nil, err
+	}
+	if err := v.permit(ctx, depositCall(who, "read", Notification.read(), at, d)); err != nil {
+		return nil, err
+	}
+	rows, err := v.tx.Query(ctx, sqlResponses, pgx.NamedArgs{"id": id})
+	if err != nil {
+		return nil, err
+	}
+	return pgx.CollectRows(rows, pgx.RowTo[notify.Response])
+}

@@ -1,0 +1,65 @@
+package postgres_test
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+func TestGroupSync(t *testing.T) {
+	t.Parallel()
+	store, conn := open(t)
+	ctx := t.Context()
+	owner, org := found(t, store, "acme")
+	var kim identity.Principal
+	signIn := func(unknown error, groups ...string) (err error) {
+		kim, err = store.SignIn(ctx, postgres.Vouched{Issuer: "https://idp.test", Subject: "1", Email: "kim@example.com", Verified: true,
+			Groups: groups, GroupsErr: unknown}, func(string) bool { return true })
+		return err
+	}
+	expect := func(want string, groups ...string) {
+		t.Helper()
+		var got string
+		err := errors.Join(signIn(nil, groups...), conn.QueryRow(ctx, `SELECT coalesce(string_agg(t.name, ' ' ORDER BY t.name), '') FROM teams t
+			JOIN team_memberships x ON x.team_id = t.id JOIN memberships m ON m.id = x.membership WHERE m.user_id = $1`, kim.ID).Scan(&got))
+		if err != nil || got != want {
+			t.Fatalf("groups %q give teams %q (%v), want %q", groups, got, err, want)
+		}
+	}
+	overage := errors.New("too many groups")
+	if err := signIn(overage); err != nil {
+		t.Errorf("unknown groups without mappings: %v", err)
+	}
+	var ops postgres.Team
+	update(t, store, func(u *postgres.Update) (err error) {
+		ops, err = u.CreateTeam(ctx, owner, org.Organisation, "ops")
+		return errors.Join(err, u.MapTeam(ctx, owner, ops.ID, "/ops"), u.ChangeOrganisation(ctx, owner,
+			postgres.Organisation{ID: org.Organisation, Name: "acme", UserTokens: true, Settings: []byte(`{"owners-team-saml-role-id":"admins"}`)}))
+	})
+	if err := signIn(overage); !errors.Is(err, overage) {
+		t.Errorf("unknown groups with mappings: %v", err)
+	}
+	before := len(entries(t, store, owner, org.Organisation))
+	expect("", "", "ops", "owners")
+	expect("ops owners", "/ops", "admins")
+	expect("ops", "/ops")
+	log := entries(t, store, owner, org.Organisation)
+	var actions []string
+	for _, e := range log[before:] {
+		actions = append(actions, e.Action)
+	}
+	if err := identity.Verify(slices.Values(log)); err != nil || strings.Join(actions, " ") != "team:add_member team:add_member team:remove_member" {
+		t.Errorf("audit log: %v, %v", actions, err)
+	}
+
+	// A member who was added directly stays, and so does the last owner.
+	update(t, store, func(u *postgres.Update) error { return u.AddMember(ctx, owner, ops.ID, kim.ID) })
+	expect("ops owners", "admins")
+	owners := teamNamed(t, store, owner, org.Organisation, "owners")
+	update(t, store, func(u *postgres.Update) error { return u.RemoveMember(ctx, owner, owners.ID, owner.ID) })
+	expect("ops owners")
+}
