@@ -69,6 +69,7 @@ func settingFlags(cmd *cobra.Command, settings *daemon.Settings) {
 func runServer(parent context.Context, g *Globals, settings daemon.Settings) error {
 	ctx, force, stop := interruptible(parent)
 	defer stop()
+	settings.Runs.Engines = g.Engines
 	server, err := daemon.Start(ctx, settings, serverLog(g.Err, settings.LogFormat))
 	if err != nil {
 		return err

@@ -154,6 +154,9 @@ func (s *Server) listen(ctx context.Context) error {
 	}
 	working, stop := context.WithCancel(context.WithoutCancel(ctx))
 	s.stopWork = stop
+	if err := s.startRuns(working); err != nil {
+		return err
+	}
 	s.work(working)
 	go func() {
 		if tls == nil {
@@ -232,7 +235,8 @@ func (s *Server) release() {
 	if s.stopWork != nil {
 		s.stopWork()
 		s.working.Wait()
-	} else if s.listener != nil {
+	}
+	if s.listener != nil {
 		_ = s.listener.Close()
 	}
 	if s.tracer != nil {

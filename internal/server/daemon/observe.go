@@ -82,7 +82,11 @@ func (s *Server) written(w *answer, r *http.Request, received int64, took time.D
 	if w.cut {
 		attrs = append(attrs, slog.Bool("cut", true))
 	}
-	s.log.LogAttrs(r.Context(), slog.LevelInfo, "request", attrs...)
+	severity := slog.LevelInfo
+	if strings.HasPrefix(r.URL.Path, "/runner/") && w.code() < http.StatusBadRequest {
+		severity = slog.LevelDebug // heartbeats and log chunks would flood the log
+	}
+	s.log.LogAttrs(r.Context(), severity, "request", attrs...)
 	for _, text := range w.Header().Values("Warning") {
 		s.log.WarnContext(r.Context(), "request warning", "id", id(r), "path", shownPath(r), "warning", strings.Trim(strings.TrimPrefix(text, "299 - "), `"`))
 	}

@@ -29,6 +29,8 @@ func (s *Server) handler() http.Handler {
 	native := httpapi.Handler(s.control, s.failed)
 	mux.Handle("/v1/", native)
 	mux.Handle("/state/", native)
+	mux.Handle("/runner/", native)
+	mux.Handle("/app/", native)
 	mux.Handle("/openapi.yaml", native)
 	mux.Handle("/oauth/", signin.Handler(s.control, s.signIn(), s.failed))
 

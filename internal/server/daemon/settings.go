@@ -43,6 +43,8 @@ type Settings struct {
 	OIDCScopes      string
 	OIDCGroupsClaim string
 
+	Runs RunSettings
+
 	MetricsToken string
 	LogFormat    string // "text" or "json"
 	Traces       string // URL of an OTLP collector; empty: none
@@ -55,7 +57,7 @@ type Settings struct {
 func Defaults(environment func(string) string) Settings {
 	return Settings{
 		Data: defaultData(environment, os.Geteuid()), Listen: "localhost:8443", Organisation: "default",
-		LogFormat: "text", Grace: time.Minute,
+		LogFormat: "text", Grace: time.Minute, Runs: defaultRunSettings(),
 	}
 }
 
@@ -84,7 +86,7 @@ type Setting struct {
 // Table is all settings, in the order of the documentation.
 func (s *Settings) Table() []Setting {
 	text := func(p *string, shape string) Value { return textValue{p, shape} }
-	return []Setting{
+	return append([]Setting{
 		{Flag: "data", Variable: "ASSIZE_DATA", Value: text(&s.Data, "DIR"), Meaning: "server data directory", Default: "the user's state directory"},
 		{Flag: "listen", Variable: "ASSIZE_LISTEN", Value: text(&s.Listen, "HOST:PORT"), Meaning: "address to listen on"},
 		{Flag: "public-url", Variable: "ASSIZE_PUBLIC_URL", Value: text(&s.PublicURL, "URL"), Meaning: "URL at which clients and browsers reach the server", Default: "https:// and the address of --listen"},
@@ -110,7 +112,7 @@ func (s *Settings) Table() []Setting {
 		{Variable: "OTEL_EXPORTER_OTLP_ENDPOINT", Value: text(&s.Traces, "URL"), Meaning: "OTLP/HTTP collector for traces; other OpenTelemetry variables also apply", Default: "no traces"},
 		{Flag: "drain", Variable: "ASSIZE_DRAIN", Value: durationValue{&s.Drain}, Meaning: "time that /readyz fails on shutdown before the listener closes"},
 		{Flag: "grace", Variable: "ASSIZE_GRACE", Value: durationValue{&s.Grace}, Meaning: "time allowed on shutdown for requests to finish"},
-	}
+	}, s.Runs.table()...)
 }
 
 // ReadEnvironment sets what the variables say and chosen does not: flags are stronger.
@@ -145,7 +147,7 @@ func Variables() string {
 		if s.Flag == "" {
 			what = s.Meaning
 		}
-		fmt.Fprintf(&b, "  %-27s  %s\n", s.Variable, what)
+		fmt.Fprintf(&b, "  %-30s  %s\n", s.Variable, what)
 	}
 	return b.String()
 }

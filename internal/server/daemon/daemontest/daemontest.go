@@ -6,14 +6,17 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
 	"log/slog"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/assize-iac/assize/internal/sandbox"
 	"github.com/assize-iac/assize/internal/server/artifact"
 	"github.com/assize-iac/assize/internal/server/daemon"
 	"github.com/assize-iac/assize/internal/server/postgres/postgrestest"
@@ -46,6 +49,9 @@ func Start(t testing.TB, o Options) *Server {
 	s.Data, s.Listen, s.Database = data, "localhost:0", postgrestest.URL(t)
 	s.Artifacts, s.ArtifactKey = filepath.Join(data, "artifacts"), artifact.NewKey()
 	s.Grace = 10 * time.Second
+	mirror := httptest.NewServer(http.NotFoundHandler()) // tests must not download releases
+	t.Cleanup(mirror.Close)
+	s.Runs.ToolMirror = mirror.URL
 	if o.Settings != nil {
 		o.Settings(&s)
 	}
@@ -58,7 +64,7 @@ func Start(t testing.TB, o Options) *Server {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		if err := running.Stop(context.Background()); err != nil {
+		if err := errors.Join(running.Stop(context.Background()), deleteSandboxes(s.Data)); err != nil {
 			t.Error(err)
 		}
 	})
@@ -69,6 +75,16 @@ func Start(t testing.TB, o Options) *Server {
 	return &Server{Server: running, URL: running.URL(), Host: running.Address(), CA: filepath.Join(s.Data, "ca.pem"),
 		Token: strings.TrimSpace(string(token)), Organisation: s.Organisation, Data: s.Data,
 		Database: s.Database, ArtifactKey: s.ArtifactKey}
+}
+
+// deleteSandboxes ends a server's sandboxes, which outlive it.
+func deleteSandboxes(data string) error {
+	sandboxes := sandbox.New(sandbox.Options{Dir: daemon.SandboxDir(data)})
+	names, err := sandboxes.List(context.Background())
+	for _, name := range names {
+		err = errors.Join(err, sandboxes.Delete(context.Background(), name))
+	}
+	return err
 }
 
 // Client trusts the server's authority, and follows no redirect.
