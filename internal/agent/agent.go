@@ -45,6 +45,7 @@ type job struct {
 	work    string   // the runner's own directory
 	tree    *os.Root // the configuration
 	module  *os.Root // its working directory
+	pinned  []string // provider digests in the uploaded lock file
 	changes bool
 	granted bool
 }

@@ -13,8 +13,8 @@ import (
 )
 
 // reserved matches the environment variables that would change the tool's backend,
-// providers or route to the server.
-var reserved = regexp.MustCompile(`^(HOME|TMPDIR|SSL_CERT_DIR|LD_(PRELOAD|AUDIT)|(?i:(https?|all|no)_proxy)|TERRAFORM_CONFIG|TFE_RUN_ID|` +
+// providers or trust in the server.
+var reserved = regexp.MustCompile(`^(HOME|TMPDIR|SSL_CERT_DIR|LD_(PRELOAD|AUDIT)|TERRAFORM_CONFIG|TFE_RUN_ID|` +
 	`TF_(CLI_CONFIG_FILE|CLI_ARGS_init|DATA_DIR|WORKSPACE|CLOUD_\w+|FORCE_LOCAL_BACKEND|REATTACH_PROVIDERS|PLUGIN_CACHE_\w+))$`)
 
 // setEnvironment combines the sandbox's environment, the run's and the runner's own.
@@ -42,12 +42,12 @@ func (j *job) setEnvironment() error {
 	if j.Phase == run.PhasePolicy {
 		return os.WriteFile(config, nil, 0o600)
 	}
-	host := j.server.url.Host
+	host, id := j.server.url.Host, strings.Replace(j.Run, "_", "-", 1) // as /api/v2 writes it
 	tool.Env = append(tool.Env,
 		"SSL_CERT_DIR="+strings.TrimSuffix(certificates+":"+os.Getenv("SSL_CERT_DIR"), ":"), // the system's bundle file still applies
 		"TF_TOKEN_"+strings.NewReplacer(".", "_", "-", "__").Replace(host)+"="+j.server.toolToken,
-		"TF_CLOUD_HOSTNAME="+host, "TF_WORKSPACE="+j.Stack, "TF_FORCE_LOCAL_BACKEND=1", "TFE_RUN_ID="+j.Run)
-	for _, entry := range []string{"RUN_ID=" + j.Run, "WORKSPACE_NAME=" + j.Stack, "WORKSPACE_ID=" + j.StackID, "PROJECT_NAME=" + j.Project,
+		"TF_CLOUD_HOSTNAME="+host, "TF_WORKSPACE="+j.Stack, "TF_FORCE_LOCAL_BACKEND=1", "TFE_RUN_ID="+id)
+	for _, entry := range []string{"RUN_ID=" + id, "WORKSPACE_NAME=" + j.Stack, "WORKSPACE_ID=" + strings.Replace(j.StackID, "stk_", "ws-", 1), "PROJECT_NAME=" + j.Project,
 		"WORKSPACE_SLUG=" + j.Organisation + "/" + j.Stack, "CONFIGURATION_VERSION_GIT_COMMIT_SHA=" + j.Request.Commit} {
 		tool.Env = append(tool.Env, "TFC_"+entry, "TF_VAR_TFC_"+entry)
 	}

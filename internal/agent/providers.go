@@ -85,6 +85,7 @@ func (j *job) linkCachedProviders() error {
 	providers, err := j.lockedProviders()
 	for _, p := range providers {
 		for _, p.Digest = range p.digests() {
+			j.pinned = append(j.pinned, p.Digest)
 			if dir := j.cached(p.Digest); dir != "" && p.valid() && native(dir) {
 				err = cmp.Or(err, j.linkProvider(p, dir))
 			}
@@ -127,9 +128,9 @@ func (j *job) storeProvider(p provider) (digest string, err error) {
 			return "", err
 		}
 	}
-	if j.boot.ProviderCache == "" { // INTERIM
-		return digest, nil // INTERIM
-	} // INTERIM
+	if _, err := j.module.Readlink(p.dir()); err != nil && !slices.Contains(j.pinned, digest) {
+		fmt.Fprintf(j.log, "Note: every plan downloads %s. To use the server's cache, run: %s providers lock -platform=%s\n", p.Source, j.Tool.Name, platform)
+	}
 	if err := j.server.do(request{route: attempt.ProviderUseRoute, name: digest}); !hasStatus(err, http.StatusNotFound) {
 		return digest, err
 	}
@@ -154,9 +155,6 @@ func (j *job) installProvider(p provider) error {
 	if !p.valid() {
 		return errors.New("invalid entry in the dependency bundle")
 	}
-	if j.boot.ProviderCache == "" { // INTERIM
-		return j.linkProvider(p, filepath.Join(j.boot.ProviderMirror, p.Source, p.Version, platform)) // INTERIM
-	} // INTERIM
 	if dir := j.cached(p.Digest); dir != "" {
 		return j.linkProvider(p, dir)
 	}

@@ -66,7 +66,7 @@ func newServer(t *testing.T, tool string, files map[string]string) *fakeServer {
 	digest, err := tofu.Tool{Path: path, Digests: &toolDigests}.Digest()
 	must(t, err)
 	s := &fakeServer{t: t, stored: map[string][]byte{"configuration": pack(t, files)}, Manifest: attempt.Manifest{
-		Run: "run-1", Organisation: "acme", Stack: "app", Tool: api.Tool{Name: tool, Version: "1.0.0", Digest: digest}}}
+		Run: "run_1", Organisation: "acme", Stack: "app", Tool: api.Tool{Name: tool, Version: "1.0.0", Digest: digest}}}
 	mux := http.NewServeMux()
 	s.serveRunner(mux)
 	s.serveTool(mux)

@@ -88,6 +88,11 @@ func UnpackProvider(r io.Reader, digest, dir string) error {
 		if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
 			return err
 		}
+		for parent := filepath.Dir(name); parent != staging; parent = filepath.Dir(parent) {
+			if err := os.Chmod(parent, 0o755); err != nil { // whatever the umask: runs can have another user ID
+				return err
+			}
+		}
 		f, err := os.Create(name)
 		if err != nil {
 			return err
@@ -122,7 +127,7 @@ func readProvider(r io.Reader, digest string, consume func(name string, content 
 			return errors.New("the package does not match its checksum")
 		case err != nil:
 			return err
-		case h.Typeflag != tar.TypeReg || !fs.ValidPath(h.Name) || strings.Contains(h.Name, "\n") || h.Name <= previous:
+		case h.Typeflag != tar.TypeReg || !fs.ValidPath(h.Name) || h.Name == "." || strings.Contains(h.Name, "\n") || h.Name <= previous:
 			return errors.New("the package must contain only regular files with relative paths, in sorted order")
 		case h.Size > left || n >= providerFilesMax:
 			return errors.New("the package exceeds the limit of 10,000 files and 4 GiB")

@@ -43,6 +43,15 @@ func (s *server) runnerRoutes() map[string]func(context.Context, runnerCall) (an
 		attempt.UploadRoute: func(ctx context.Context, r runnerCall) (any, error) {
 			return nothing{}, c.StoreAttemptFile(ctx, r.attempt, run.File(r.PathValue("name")), r.Body)
 		},
+		attempt.ProviderUseRoute: func(ctx context.Context, r runnerCall) (any, error) {
+			return nothing{}, c.UseProvider(ctx, r.attempt, r.PathValue("digest"))
+		},
+		attempt.ProviderUploadRoute: func(ctx context.Context, r runnerCall) (any, error) {
+			return nothing{}, c.StoreProvider(ctx, r.attempt, r.PathValue("digest"), r.Body)
+		},
+		attempt.ProviderDownloadRoute: func(ctx context.Context, r runnerCall) (any, error) {
+			return c.OpenProvider(ctx, r.attempt, r.PathValue("digest"))
+		},
 		attempt.LogRoute: func(ctx context.Context, r runnerCall) (any, error) {
 			sequence, err := strconv.ParseInt(r.PathValue("sequence"), 10, 64)
 			if err != nil {

@@ -1,0 +1,67 @@
+package control
+
+import (
+	"context"
+	"io"
+	"regexp"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/attempt"
+	"github.com/assize-iac/assize/internal/attempt/archive"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/server/artifact"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+var providerDigest = regexp.MustCompile(`^[0-9a-f]{64}$`)
+
+// UseProvider retains one of the organisation's provider packages for a plan's run.
+func (c *Control) UseProvider(ctx context.Context, a postgres.Attempt, digest string) error {
+	switch {
+	case a.Phase != run.PhasePlan:
+		return problem.New(api.Forbidden, "the %s phase cannot add providers", a.Phase)
+	case !providerDigest.MatchString(digest):
+		return problem.New(api.Invalid, "invalid provider digest: must be 64 hexadecimal digits")
+	}
+	return c.store.UseProvider(ctx, a, postgres.ProviderPackage{Digest: digest})
+}
+
+// StoreProvider is UseProvider with the package. Other runs will execute it, so the
+// server computes its digest itself.
+func (c *Control) StoreProvider(ctx context.Context, a postgres.Attempt, digest string, body io.Reader) error {
+	if err := c.UseProvider(ctx, a, digest); err == nil || problem.Code(err) != api.NotFound {
+		return err
+	}
+	tooLarge := problem.New(api.TooLarge, "the provider package exceeds %d GiB", attempt.ProviderMax>>30)
+	name, _, err := c.addArtifact(ctx, postgres.KindProvider, a.Organisation, &limit{from: body, left: attempt.ProviderMax, over: tooLarge})
+	if err != nil {
+		return err
+	}
+	stored, err := c.open(ctx, name)
+	if err != nil {
+		return err
+	}
+	defer stored.Close()
+	if err := archive.VerifyProvider(stored, digest); err != nil {
+		if ctx.Err() != nil || problem.Code(err) == api.Unavailable {
+			return err
+		}
+		return problem.New(api.Invalid, "invalid provider package: %w", err)
+	}
+	return c.store.UseProvider(ctx, a, postgres.ProviderPackage{Digest: digest, Artifact: name.Digest})
+}
+
+// OpenProvider opens one of an attempt's provider packages.
+func (c *Control) OpenProvider(ctx context.Context, a postgres.Attempt, digest string) (*artifact.Reader, error) {
+	packages, err := c.store.AttemptProviders(ctx, a)
+	if err != nil {
+		return nil, err
+	}
+	for _, p := range packages {
+		if p.Digest == digest {
+			return c.open(ctx, artifact.Name{Kind: postgres.KindProvider, Owner: a.Organisation, Digest: p.Artifact})
+		}
+	}
+	return nil, problem.New(api.NotFound, "the run has no such provider package").WithHint("start a new run")
+}
