@@ -44,6 +44,11 @@ TABLE agent_tokens
   CONSTRAINT agent_tokens_pkey PRIMARY KEY (id)
   CONSTRAINT agent_tokens_pool FOREIGN KEY (organisation, pool) REFERENCES agent_pools(organisation, id) ON DELETE CASCADE
   CREATE INDEX agent_tokens_by_pool ON public.agent_tokens USING btree (pool)
+TABLE approval_rules
+  stack text NOT NULL
+  rule jsonb NOT NULL
+  CONSTRAINT approval_rules_pkey PRIMARY KEY (stack)
+  CONSTRAINT approval_rules_stack_fkey FOREIGN KEY (stack) REFERENCES stacks(id) ON DELETE CASCADE
 TABLE artifact_deletions
   kind text NOT NULL
   owner text NOT NULL
@@ -222,6 +227,13 @@ TABLE deposits
   CONSTRAINT deposits_team FOREIGN KEY (organisation, team) REFERENCES teams(organisation, id) ON DELETE CASCADE
   CREATE INDEX deposits_by_place ON public.deposits USING btree (place, kind, created_at)
   CREATE UNIQUE INDEX deposits_name ON public.deposits USING btree (place, kind, lower(name))
+TABLE execution_mode_changes
+  stack text NOT NULL
+  mode text NOT NULL
+  agent_pool text
+  logged boolean NOT NULL DEFAULT false
+  CONSTRAINT execution_mode_changes_pkey PRIMARY KEY (stack)
+  CONSTRAINT execution_mode_changes_stack_fkey FOREIGN KEY (stack) REFERENCES stacks(id) ON DELETE CASCADE
 TABLE grants
   user_id text
   team_id text
@@ -259,9 +271,19 @@ TABLE installation
   one boolean NOT NULL DEFAULT true
   administrator text NOT NULL
   created_at timestamp with time zone NOT NULL
+  initialised boolean NOT NULL DEFAULT false
   CONSTRAINT installation_administrator_fkey FOREIGN KEY (administrator) REFERENCES users(id)
   CONSTRAINT installation_one_check CHECK (one)
   CONSTRAINT installation_pkey PRIMARY KEY (one)
+TABLE launch_controls
+  singleton boolean NOT NULL
+  pause_runs boolean NOT NULL
+  pause_applies boolean NOT NULL
+  only_stacks text[] NOT NULL
+  suspended text[] NOT NULL
+  reason text NOT NULL
+  CONSTRAINT launch_controls_pkey PRIMARY KEY (singleton)
+  CONSTRAINT launch_controls_singleton_check CHECK (singleton)
 TABLE login_codes
   digest text NOT NULL
   user_id text NOT NULL
@@ -394,6 +416,66 @@ TABLE projects
   CONSTRAINT projects_settings_check CHECK ((jsonb_typeof(settings) = 'object'::text))
   CONSTRAINT projects_stacks_check CHECK ((stacks >= 0))
   CREATE UNIQUE INDEX projects_name ON public.projects USING btree (organisation, lower(name))
+TABLE run_attempts
+  id text NOT NULL
+  run text
+  organisation text NOT NULL
+  stack text NOT NULL
+  phase text NOT NULL
+  status text NOT NULL DEFAULT 'queued'::text
+  canceled boolean NOT NULL DEFAULT false
+  host text
+  slot integer
+  bootstrap_digest text
+  session_digest text
+  tool_digest text
+  log_sequence bigint NOT NULL DEFAULT 0
+  log_digest text NOT NULL DEFAULT ''::text
+  log_size bigint NOT NULL
+  created_at timestamp with time zone NOT NULL DEFAULT clock_timestamp()
+  started_at timestamp with time zone
+  seen_at timestamp with time zone
+  deadline timestamp with time zone
+  CONSTRAINT run_attempts_bootstrap_digest_key UNIQUE (bootstrap_digest)
+  CONSTRAINT run_attempts_id_check CHECK ((id ~ '^att_[0-9A-Za-z]{22}$'::text))
+  CONSTRAINT run_attempts_lease UNIQUE (host, slot)
+  CONSTRAINT run_attempts_phase_check CHECK ((phase = ANY (ARRAY['plan'::text, 'policy'::text, 'apply'::text])))
+  CONSTRAINT run_attempts_pkey PRIMARY KEY (id)
+  CONSTRAINT run_attempts_run_fkey FOREIGN KEY (run) REFERENCES runs(id) ON DELETE SET NULL
+  CONSTRAINT run_attempts_session_digest_key UNIQUE (session_digest)
+  CONSTRAINT run_attempts_status_check CHECK ((status = ANY (ARRAY['queued'::text, 'running'::text, 'ended'::text])))
+  CONSTRAINT run_attempts_tool_digest_key UNIQUE (tool_digest)
+  CREATE UNIQUE INDEX run_attempts_active ON public.run_attempts USING btree (run) WHERE (status <> 'ended'::text)
+  CREATE INDEX run_attempts_by_run ON public.run_attempts USING btree (run)
+TABLE run_logs
+  id text NOT NULL
+  run text NOT NULL
+  phase text NOT NULL
+  start bigint NOT NULL
+  finish bigint NOT NULL
+  value bytea
+  artifact text
+  CONSTRAINT run_logs_check CHECK ((finish > start))
+  CONSTRAINT run_logs_content CHECK ((num_nonnulls(value, artifact) = 1))
+  CONSTRAINT run_logs_order UNIQUE (run, phase, finish)
+  CONSTRAINT run_logs_phase_check CHECK ((phase = ANY (ARRAY['plan'::text, 'apply'::text])))
+  CONSTRAINT run_logs_pkey PRIMARY KEY (id)
+  CONSTRAINT run_logs_run_fkey FOREIGN KEY (run) REFERENCES runs(id) ON DELETE CASCADE
+  CONSTRAINT run_logs_start_check CHECK ((start >= 0))
+  CONSTRAINT run_logs_value_check CHECK ((SUBSTRING(value FROM 1 FOR 7) = '\x5345414c454400'::bytea))
+TABLE run_providers
+  run text NOT NULL
+  organisation text NOT NULL
+  digest text NOT NULL
+  kind text NOT NULL DEFAULT 'provider'::text
+  artifact text NOT NULL
+  CONSTRAINT run_providers_digest_check CHECK ((digest ~ '^[0-9a-f]{64}$'::text))
+  CONSTRAINT run_providers_kind_check CHECK ((kind = 'provider'::text))
+  CONSTRAINT run_providers_pkey PRIMARY KEY (run, digest)
+  CONSTRAINT run_providers_reference FOREIGN KEY (run, kind, organisation, artifact) REFERENCES artifact_references(holder, kind, owner, digest) ON DELETE CASCADE
+  CONSTRAINT run_providers_run_fkey FOREIGN KEY (run) REFERENCES runs(id) ON DELETE CASCADE
+  CREATE INDEX run_providers_by_digest ON public.run_providers USING btree (organisation, digest)
+  CREATE TRIGGER run_provider_release AFTER DELETE ON public.run_providers FOR EACH ROW EXECUTE FUNCTION run_provider_release()
 TABLE run_triggers
   id text NOT NULL
   organisation text NOT NULL
@@ -407,6 +489,29 @@ TABLE run_triggers
   CONSTRAINT run_triggers_source FOREIGN KEY (organisation, source) REFERENCES stacks(organisation, id) ON DELETE CASCADE
   CONSTRAINT run_triggers_stack FOREIGN KEY (organisation, stack) REFERENCES stacks(organisation, id) ON DELETE CASCADE
   CREATE INDEX run_triggers_by_source ON public.run_triggers USING btree (source)
+TABLE runs
+  id text NOT NULL
+  position bigint NOT NULL
+  organisation text NOT NULL
+  stack text NOT NULL
+  operation text NOT NULL
+  source text NOT NULL
+  stage text NOT NULL
+  waiting boolean NOT NULL
+  accepted boolean NOT NULL
+  expired boolean NOT NULL
+  record jsonb NOT NULL
+  created_at timestamp with time zone NOT NULL
+  reconsider_at timestamp with time zone
+  ended_at timestamp with time zone
+  CONSTRAINT runs_id_check CHECK ((id ~ '^run_[0-9a-f]{32}$'::text))
+  CONSTRAINT runs_pkey PRIMARY KEY (id)
+  CONSTRAINT runs_stack FOREIGN KEY (organisation, stack) REFERENCES stacks(organisation, id) ON DELETE CASCADE
+  CREATE INDEX runs_active ON public.runs USING btree (stack, "position") WHERE (ended_at IS NULL)
+  CREATE INDEX runs_by_organisation ON public.runs USING btree (organisation, "position")
+  CREATE INDEX runs_by_stack ON public.runs USING btree (stack, "position")
+  CREATE UNIQUE INDEX runs_one_apply ON public.runs USING btree (stack) WHERE (stage = ANY (ARRAY['applying'::text, 'uncertain'::text]))
+  CREATE INDEX runs_retained ON public.runs USING btree (ended_at) WHERE (NOT expired)
 TABLE sign_ins
   issuer text NOT NULL
   subject text NOT NULL
@@ -461,6 +566,7 @@ TABLE stacks
   CREATE INDEX stacks_by_part ON public.stacks USING gin (trigrams(name)) WITH (fastupdate=off)
   CREATE INDEX stacks_by_project ON public.stacks USING btree (project, lower(name)) INCLUDE (name, organisation, id)
   CREATE UNIQUE INDEX stacks_name ON public.stacks USING btree (organisation, lower(name)) INCLUDE (name, project, id)
+  CREATE INDEX stacks_sharing_state ON public.stacks USING btree (organisation) WHERE ((settings @> '{"global-remote-state": true}'::jsonb) OR (settings @> '{"project-remote-state": true}'::jsonb))
   CREATE TRIGGER count_stacks AFTER INSERT OR DELETE OR UPDATE OF project ON public.stacks FOR EACH ROW EXECUTE FUNCTION count_stacks()
   CREATE TRIGGER state_bury BEFORE DELETE ON public.stacks FOR EACH ROW EXECUTE FUNCTION state_bury()
 TABLE state_broken_locks
@@ -695,6 +801,10 @@ END)
   CREATE UNIQUE INDEX tokens_single ON public.tokens USING btree (COALESCE(team_id, organisation)) WHERE single
   CREATE INDEX tokens_team ON public.tokens USING btree (team_id)
   CREATE INDEX tokens_user ON public.tokens USING btree (user_id)
+TABLE tool_pins
+  release text NOT NULL
+  digest text NOT NULL
+  CONSTRAINT tool_pins_pkey PRIMARY KEY (release)
 TABLE users
   id text NOT NULL
   name text NOT NULL
@@ -804,12 +914,30 @@ BEGIN
 	RETURN NULL;
 END $function$
 
+CREATE OR REPLACE FUNCTION public.launch_blocked(organisation text, stack text, phase text)
+ RETURNS boolean
+ LANGUAGE sql
+ STABLE
+AS $function$
+	SELECT EXISTS (SELECT FROM launch_controls WHERE pause_runs AND phase = 'plan' OR pause_applies AND phase = 'apply'
+		OR organisation = ANY (suspended) OR cardinality(only_stacks) > 0 AND stack <> ALL (only_stacks))
+$function$
+
 CREATE OR REPLACE FUNCTION public.policy_version_is_immutable()
  RETURNS trigger
  LANGUAGE plpgsql
 AS $function$
 BEGIN
 	RAISE EXCEPTION 'a built policy version cannot be changed';
+END $function$
+
+CREATE OR REPLACE FUNCTION public.run_provider_release()
+ RETURNS trigger
+ LANGUAGE plpgsql
+AS $function$
+BEGIN
+	DELETE FROM artifact_references WHERE (holder, kind, owner, digest) = (OLD.run, OLD.kind, OLD.organisation, OLD.artifact);
+	RETURN NULL;
 END $function$
 
 CREATE OR REPLACE FUNCTION public.state_append_only()
