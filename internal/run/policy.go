@@ -1,6 +1,10 @@
 package run
 
-import "github.com/assize-iac/assize/api"
+import (
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+)
 
 // A PolicyKind says how the artifact of a [Policy] is read.
 type PolicyKind string
@@ -29,4 +33,33 @@ type Policy struct {
 	Digest     string     `json:"digest"`          // of the artifact; "" if nothing was uploaded
 	Path       string     `json:"path,omitempty"`  // within the set; "" for a whole /api/v2 version
 	Query      string     `json:"query,omitempty"` // of a single OPA policy
+}
+
+// The results of [Remote.PolicyStatus] that a composition cannot have.
+const (
+	PolicyNone       api.Standing = "none"
+	PolicyPending    api.Standing = "pending"
+	PolicyOverridden api.Standing = "overridden"
+)
+
+// PolicyStatus summarises the run's policy results for display. A run that ended
+// before its evaluation is errored, so that clients stop polling.
+func (r *Remote) PolicyStatus() api.Standing {
+	switch {
+	case len(r.Policies) == 0:
+		return PolicyNone
+	case r.Composition == nil && r.Stage.Final():
+		return api.StandsErrored
+	case r.Composition == nil:
+		return PolicyPending
+	case r.Composition.Outcome != api.StandsSoftFailed || r.Stage == StageNeedsOverride:
+		return r.Composition.Outcome
+	}
+	for _, result := range r.Composition.Results {
+		overridden := slices.ContainsFunc(r.Overrides, func(o api.Override) bool { return o.Result == result.Digest })
+		if result.Outcome == api.Failed && result.Enforcement == api.SoftMandatory && !overridden {
+			return api.StandsSoftFailed
+		}
+	}
+	return PolicyOverridden
 }

@@ -181,9 +181,13 @@ func parseDeclarations(f policy.File) (declared []hcpPolicy, err error) {
 	if diags.HasErrors() {
 		return invalid(diags)
 	}
-	body, _, diags := parsed.Body.PartialContent(&hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "policy", LabelNames: []string{"name"}}}})
+	body, rest, diags := parsed.Body.PartialContent(&hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "policy", LabelNames: []string{"name"}}}})
 	if diags.HasErrors() || len(body.Blocks) == 0 || len(body.Blocks) > policiesMax {
 		return invalid("it needs 1 to 256 named policy blocks")
+	}
+	// A misspelt block would drop a policy. Sentinel has many other blocks.
+	if _, diags := rest.Content(&hcl.BodySchema{}); diags.HasErrors() && !strings.HasPrefix(f.Name, "sentinel") {
+		return invalid(diags)
 	}
 	for _, block := range body.Blocks {
 		c, diags := block.Body.Content(&hcl.BodySchema{Attributes: []hcl.AttributeSchema{

@@ -22,7 +22,7 @@ func policies() []route {
 	}
 }
 
-// A policyDoc is a policy. Which kinds are ever judged says docs/protocol.md#features-with-no-effect.
+// A policyDoc is a policy (docs/policy-sets.md#hcp-terraform-policies).
 type policyDoc struct {
 	ID             string           `jsonapi:"primary,policies"`
 	Name           *string          `jsonapi:"attr,name"`
@@ -76,13 +76,14 @@ func kindOfPolicies(was, sent string) (string, error) {
 	return sent, nil
 }
 
-func putPolicy(_ *request, d *postgres.Deposit, s *policySettings, was policySettings, sent *policyDoc) (err error) {
+func putPolicy(r *request, d *postgres.Deposit, s *policySettings, was policySettings, sent *policyDoc) (err error) {
 	if s.Kind, err = kindOfPolicies(was.Kind, s.Kind); err != nil {
 		return err
 	}
 	set(&d.Name, sent.Name)
 	if s.Kind != "opa" {
 		s.Query = nil
+		r.warn(sentinelWarning)
 	}
 	if len(sent.Enforce) > 0 {
 		s.Path, s.Level = sent.Enforce[0].Path, sent.Enforce[0].Mode

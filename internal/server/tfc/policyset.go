@@ -8,6 +8,11 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
+const (
+	localModeWarning = "policy sets are not enforced on workspaces in local execution mode"
+	sentinelWarning  = "Sentinel is not supported: a mandatory Sentinel policy blocks every remote run that it covers"
+)
+
 func policySets() []route {
 	n := policySetNoun()
 	routes := []route{
@@ -25,7 +30,11 @@ func policySets() []route {
 		{"project-exclusions", "project_exclusions", "projects"},
 	} {
 		path := "/api/v2/policy-sets/{id}/relationships/" + each.path
-		routes = append(routes, route{pattern: "POST " + path, do: n.link(each.relation, each.kind)},
+		link := func(r *request) (answer, error) {
+			r.warn(localModeWarning)
+			return n.link(each.relation, each.kind)(r)
+		}
+		routes = append(routes, route{pattern: "POST " + path, do: link},
 			route{pattern: "DELETE " + path, do: n.unlink(each.relation, each.kind)})
 	}
 	return routes
@@ -77,12 +86,15 @@ func policySetNoun() noun[policySetDoc, policySetSettings] {
 		fits: func(q url.Values, doc *policySetDoc) bool { return fitsPolicies(q, *doc.Name, doc.Settings.Kind) }}
 }
 
-func putPolicySet(_ *request, d *postgres.Deposit, s *policySetSettings, was policySetSettings, sent *policySetDoc) (err error) {
+func putPolicySet(r *request, d *postgres.Deposit, s *policySetSettings, was policySetSettings, sent *policySetDoc) (err error) {
 	if sent.VCSRepo != nil {
 		return invalid("VCS-backed policy sets are not supported").WithHint("upload a version of the policy set")
 	}
 	if s.Kind, err = kindOfPolicies(was.Kind, s.Kind); err != nil {
 		return err
+	}
+	if r.warn(localModeWarning); s.Kind == "sentinel" {
+		r.warn(sentinelWarning)
 	}
 	set(&d.Name, sent.Name)
 	workspace, project := func(r *workspaceRef) string { return r.ID }, func(r *projectRef) string { return r.ID }
