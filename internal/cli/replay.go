@@ -28,6 +28,9 @@ PLANS are JSON plan files, directories or quoted globs. Without --policy, the
 current policies come from assize.yaml. The candidates replace all of them and
 get the same exceptions.
 
+With --server, the candidate is a published SET[@VERSION]. The server compares it
+with that set's results in recent remote runs.
+
 Exit codes: 0 no plan is newly denied, 1 a plan is newly denied, 2 a plan could
 not be read or evaluated.`
 
@@ -37,18 +40,20 @@ type replayOptions struct {
 	candidate []string
 	dir       string
 	format    string
+	server    serverReplay
 }
 
 func newPolicyReplayCmd(g *Globals) *cobra.Command {
-	var o replayOptions
+	o := replayOptions{server: serverReplay{remote: remote{g: g}}}
 	cmd := &cobra.Command{
 		Use:   "replay PLANS... --candidate POLICY",
 		Short: "Show what a candidate policy would change for stored plans",
 		Long:  replayHelp,
 		Example: `  assize policy replay plans/ --candidate policy/rules-new.json
-  assize policy replay 'plans/**/*.json' --candidate new/ --policy old/`,
-		RunE: func(_ *cobra.Command, args []string) error {
-			if err := runReplay(g, o, args); err != nil {
+  assize policy replay 'plans/**/*.json' --candidate new/ --policy old/
+  assize policy replay --server --candidate baseline@4`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := runReplay(cmd, g, o, args); err != nil {
 				return unknownUnlessSaid(err)
 			}
 			return nil
@@ -58,6 +63,7 @@ func newPolicyReplayCmd(g *Globals) *cobra.Command {
 	o.policies.registerRego(cmd)
 	o.policies.registerExceptions(cmd)
 	o.from.register(cmd)
+	o.server.register(cmd)
 	flags := cmd.Flags()
 	flags.StringArrayVar(&o.candidate, "candidate", nil, "candidate policy file or directory (repeatable)")
 	flags.StringArrayVar(&o.policies.Any, "policy", nil, "current policy to compare with, instead of those in assize.yaml (repeatable)")
@@ -75,23 +81,23 @@ func unknownUnlessSaid(err error) error {
 	return &Exit{ExitUnknown, err}
 }
 
-func runReplay(g *Globals, o replayOptions, args []string) error {
+func runReplay(cmd *cobra.Command, g *Globals, o replayOptions, args []string) error {
 	if o.format != "text" && o.format != "json" {
 		return problem.New(api.Invalid, "invalid --format %s", o.format).WithHint("use one of text, json")
 	}
-	if len(args) == 0 {
-		return problem.New(api.Invalid, "no plan was named").WithHint("assize policy replay plans/ --candidate policy/rules.json")
-	}
-	present, candidate, err := o.sides(g)
+	err := checkReplayFlags(cmd)
 	if err != nil {
 		return err
 	}
-	paths, err := repo.StoredPlans(o.dir, args)
+	var out api.Replay
+	if cmd.Flags().Changed("server") {
+		out, err = o.server.run(cmd, o.candidate, args)
+	} else {
+		out, err = replayFiles(g, o, args)
+	}
 	if err != nil {
 		return err
 	}
-	out := suite.Sum(g.replay(o.dir, paths, present, candidate))
-	out.Present, out.Candidate = replayed(present), replayed(candidate)
 	if o.format == "json" {
 		err = page.JSON(g.Out, out)
 	} else {
@@ -101,6 +107,23 @@ func runReplay(g *Globals, o replayOptions, args []string) error {
 		return problem.New(api.Internal, "the result could not be written: %w", err)
 	}
 	return checkExit(out.Outcome)
+}
+
+func replayFiles(g *Globals, o replayOptions, args []string) (out api.Replay, err error) {
+	if len(args) == 0 {
+		return out, problem.New(api.Invalid, "no plan was named").WithHint("assize policy replay plans/ --candidate policy/rules.json")
+	}
+	present, candidate, err := o.sides(g)
+	if err != nil {
+		return out, err
+	}
+	paths, err := repo.StoredPlans(o.dir, args)
+	if err != nil {
+		return out, err
+	}
+	out = suite.Sum(g.replay(o.dir, paths, present, candidate))
+	out.Present, out.Candidate = replayed(present), replayed(candidate)
+	return out, nil
 }
 
 // A side is the policies that judge together, each with what is excused of what it

@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/json"
 	"io"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/assize-iac/assize/api"
@@ -52,17 +54,30 @@ func (c *Control) runFacts(ctx context.Context, r *run.Remote, o postgres.Organi
 	if err := json.Unmarshal(s.Settings, &settings); err != nil {
 		return nil, err
 	}
-	tags := []string{}
-	for _, t := range s.Tags {
-		tags = append(tags, t.Key)
+	inputs, err := c.runInputs(ctx, &postgres.Run{Remote: *r, Stack: s})
+	if err != nil {
+		return nil, err
+	}
+	variables := object{}
+	for _, v := range inputs.Variables {
+		category := "terraform"
+		if v.Env {
+			category = "env"
+		}
+		variables[v.Key] = object{"category": category, "sensitive": v.Sensitive}
+	}
+	tags, bindings := []string{}, []object{}
+	for _, key := range slices.Sorted(maps.Keys(r.Provenance.Subject.Metadata)) {
+		tags, bindings = append(tags, key), append(bindings, object{"key": key, "value": r.Provenance.Subject.Metadata[key]})
 	}
 	q := r.Request
 	return json.Marshal(object{"run": object{
 		"id": r.ID, "created_at": r.Time("created"), "created_by": r.Creator.Name, "message": q.Message, "commit_sha": r.Provenance.Source.CommitSHA,
 		"is_destroy": q.Destroy, "refresh": !q.SkipRefresh, "refresh_only": q.RefreshOnly, "speculative": q.PlanOnly,
 		"replace_addrs": append([]string{}, q.Replace...), "target_addrs": append([]string{}, q.Targets...),
-		"organization": object{"name": o.Name}, "project": object{"id": s.Project, "name": s.Above.Name},
-		"workspace": object{"id": s.ID, "name": s.Name, "created_at": s.Created, "description": settings["description"], "tags": tags,
+		"organization": object{"name": o.Name}, "project": object{"id": s.Project, "name": s.Above.Name}, "variables": variables,
+		"workspace": object{"id": s.ID, "name": s.Name, "created_at": s.Created.UTC(), "description": settings["description"],
+			"tags": tags, "tag_bindings": bindings, "execution_mode": run.ModeRemote,
 			"auto_apply": settings["auto-apply"] == true, "working_directory": settings["working-directory"], "vcs_repo": nil},
 	}})
 }

@@ -32,6 +32,8 @@ func (s *server) policySets() []endpoint {
 		answering("List a stack's policy attachments, including inherited ones", identity.PolicyRead, s.listStackPolicyAttachments),
 		answering("Remove a policy attachment", identity.PolicyAdmin, s.detachPolicy),
 		answering("Get the policies that cover a stack, including those from /api/v2", identity.PolicyRead, s.showStackPolicies),
+		answering("Get a run's policy snapshot, results and overrides", identity.RunRead, s.showRunPolicy),
+		answering("Evaluate a policy version against stored plans; a page can be short or empty", identity.PolicyAdmin, s.replayPolicyVersion),
 	}
 }
 

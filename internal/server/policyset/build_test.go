@@ -18,13 +18,13 @@ import (
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/policy"
 	policybundle "github.com/assize-iac/assize/internal/policy/bundle"
-	"github.com/assize-iac/assize/internal/policy/regoengine"
+	"github.com/assize-iac/assize/internal/policy/regotest"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/run"
 )
 
 // The script server_policy_sets covers the other languages, and confinement.
-var engines = []policy.Engine{regoengine.New()}
+var engines = []policy.Engine{regotest.New()}
 
 const (
 	password = "hunter2-canary-77"

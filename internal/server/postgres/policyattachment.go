@@ -167,10 +167,8 @@ func (v *View) StackPolicies(ctx context.Context, who identity.Principal, id str
 }
 
 const sqlLocalStacks = `
-	SELECT s.id, s.project, s.name FROM stacks s JOIN projects p ON p.id = s.project JOIN organisations o ON o.id = s.organisation
-	WHERE s.organisation = @organisation AND @project IN ('', s.project) AND @stack IN ('', s.id)
-		AND coalesce(nullif(s.settings->>'execution-mode', ''), nullif(p.settings->>'default-execution-mode', ''),
-			o.settings->>'default-execution-mode', '') <> 'remote'
+	SELECT s.id, s.project, s.name FROM stacks s JOIN stack_modes m ON m.stack = s.id
+	WHERE s.organisation = @organisation AND @project IN ('', s.project) AND @stack IN ('', s.id) AND m.mode <> 'remote'
 	ORDER BY s.name`
 
 // localStacks returns the names of the stacks within a scope that are not in remote

@@ -11,7 +11,7 @@ import (
 
 func policies() []route {
 	n := policyNoun()
-	return []route{
+	return slices.Concat(policyChecks(), policyEvaluations(), []route{
 		{pattern: "GET /api/v2/organizations/{organisation}/policies", do: n.list(inOrganisation)},
 		{pattern: "POST /api/v2/organizations/{organisation}/policies", do: n.create(inOrganisation)},
 		{pattern: "GET /api/v2/policies/{id}", do: n.read},
@@ -19,7 +19,7 @@ func policies() []route {
 		{pattern: "DELETE /api/v2/policies/{id}", do: n.remove},
 		{pattern: "PUT /api/v2/policies/{id}/upload", do: uploadPolicy},
 		{pattern: "GET /api/v2/policies/{id}/download", do: downloadPolicy},
-	}
+	})
 }
 
 // A policyDoc is a policy (docs/policy-sets.md#hcp-terraform-policies).

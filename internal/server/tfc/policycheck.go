@@ -1,10 +1,94 @@
 package tfc
 
 import (
+	"fmt"
+	"io"
+	"net/http"
+	"regexp"
+	"slices"
 	"strings"
 
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/identity"
+	reportpage "github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/server/postgres"
 )
+
+func policyChecks() []route {
+	return []route{
+		{pattern: "GET /api/v2/runs/{id}/policy-checks", do: listOfPolicyRun("run", showPolicyCheck)},
+		{pattern: "GET /api/v2/policy-checks/{id}", do: readOfPolicyRun(policyCheckID, showPolicyCheck)},
+		{pattern: "GET /api/v2/policy-checks/{id}/output", do: readPolicyOutput},
+		{pattern: "POST /api/v2/policy-checks/{id}/actions/override", do: overridePolicyCheck},
+	}
+}
+
+// The views of a run's policy results have the run's ID with another prefix.
+const (
+	policyCheckID      = "polchk"
+	taskStageID        = "ts"
+	policyEvaluationID = "poleval"
+	policyOutcomeID    = "psout"
+)
+
+func policyViewID(prefix string, r *run.Remote) string {
+	return prefix + "-" + strings.TrimPrefix(r.ID, "run_")
+}
+
+var policyViewPattern = regexp.MustCompile(`^([a-z]+)[-_]([0-9a-f]{32})$`)
+
+// policyRun returns the run behind an ID. Without policies, only the run itself exists.
+func (r *request) policyRun(prefix, id string) (*postgres.Run, error) {
+	m := policyViewPattern.FindStringSubmatch(id)
+	if m == nil || m[1] != prefix {
+		return nil, noSuchThing()
+	}
+	found, err := r.control.Run(r.Context(), r.who, "run_"+m[2])
+	if err == nil && prefix != "run" && len(found.Policies) == 0 {
+		return nil, noSuchThing()
+	}
+	return found, err
+}
+
+func readOfPolicyRun[D any](prefix string, show func(*postgres.Run) *D) func(*request) (answer, error) {
+	return func(r *request) (answer, error) {
+		found, err := r.policyRun(prefix, r.PathValue("id"))
+		if err != nil {
+			return answer{}, err
+		}
+		return ok(show(found)), nil
+	}
+}
+
+func listOfPolicyRun[D any](prefix string, show func(*postgres.Run) *D) func(*request) (answer, error) {
+	return func(r *request) (answer, error) {
+		found, err := r.policyRun(prefix, r.PathValue("id"))
+		var docs []*D
+		if err == nil && len(found.Policies) > 0 {
+			docs = append(docs, show(found))
+		}
+		p := r.paging()
+		docs = part(docs, &p)
+		return listed(docs, p), err
+	}
+}
+
+func (r *request) overridePolicies(prefix string) (*postgres.Run, error) {
+	found, err := r.policyRun(prefix, r.PathValue("id"))
+	if err != nil {
+		return nil, err
+	}
+	return r.control.OverrideRunFromCLI(r.Context(), r.who, found.ID)
+}
+
+func overridePolicyCheck(r *request) (answer, error) {
+	found, err := r.overridePolicies(policyCheckID)
+	if err != nil {
+		return answer{}, err
+	}
+	return ok(showPolicyCheck(found)), nil
+}
 
 type policyCheckRef struct {
 	ID string `jsonapi:"primary,policy-checks"`
@@ -15,6 +99,128 @@ func policyCheckRefs(r *run.Remote) []*policyCheckRef {
 	if len(r.Policies) == 0 {
 		return []*policyCheckRef{}
 	}
-	_, suffix, _ := strings.Cut(r.ID, "_")
-	return []*policyCheckRef{{ID: "polchk_" + suffix}}
+	return []*policyCheckRef{{ID: policyViewID(policyCheckID, r)}}
+}
+
+type policyRunRef struct {
+	ID string `jsonapi:"primary,runs"`
+}
+
+type policyCheckDoc struct {
+	ID          string          `jsonapi:"primary,policy-checks"`
+	Status      string          `jsonapi:"attr,status"`
+	Scope       string          `jsonapi:"attr,scope"`
+	Actions     map[string]bool `jsonapi:"attr,actions"`
+	Permissions map[string]bool `jsonapi:"attr,permissions"`
+	Result      map[string]any  `jsonapi:"attr,result"`
+	Timestamps  map[string]any  `jsonapi:"attr,status-timestamps"`
+	Run         *policyRunRef   `jsonapi:"relation,run"`
+}
+
+func showPolicyCheck(r *postgres.Run) *policyCheckDoc {
+	n := countPolicyResults(r)
+	doc := &policyCheckDoc{ID: policyViewID(policyCheckID, &r.Remote), Status: string(r.PolicyStatus()), Scope: "organization",
+		Actions:     map[string]bool{"is-overridable": r.Stage == run.StageNeedsOverride},
+		Permissions: map[string]bool{"can-override": r.May(identity.PolicyOverrideSoft)},
+		Result: map[string]any{"result": r.PolicyStatus() == api.StandsPassed, "passed": n.passed, "advisory-failed": n.advisory,
+			"soft-failed": n.soft, "hard-failed": n.hard, "total-failed": n.advisory + n.soft + n.hard},
+		Timestamps: map[string]any{"queued-at": r.Time("created")}, Run: &policyRunRef{policyViewID("run", &r.Remote)}}
+	if slices.ContainsFunc(r.Policies, func(p run.Policy) bool { return p.Scope != "organisation" }) {
+		doc.Scope = "workspace"
+	}
+	return doc
+}
+
+type policyCounts struct{ passed, advisory, soft, hard, errored int }
+
+func (n *policyCounts) add(outcome api.Outcome, e api.Enforcement) {
+	switch {
+	case outcome == api.Passed:
+		n.passed++
+	case outcome != api.Failed:
+		n.errored++
+	case e == api.Advisory:
+		n.advisory++
+	case e == api.SoftMandatory:
+		n.soft++
+	default:
+		n.hard++
+	}
+}
+
+func countPolicyResults(r *postgres.Run) (n policyCounts) {
+	if r.Composition != nil {
+		for _, result := range r.Composition.Results {
+			n.add(result.Outcome, result.Enforcement)
+		}
+	}
+	return n
+}
+
+func readPolicyOutput(r *request) (answer, error) {
+	found, err := r.policyRun(policyCheckID, r.PathValue("id"))
+	if err != nil {
+		return answer{}, err
+	}
+	verdicts, err := r.control.RunResults(r.Context(), found)
+	return answer{stream: func(w http.ResponseWriter) error {
+		w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+		w.Header().Set("X-Content-Type-Options", "nosniff")
+		for i, v := range verdicts {
+			if err := writePolicyLines(w, verdictLines(found.ID, found.Policies[i], v)...); err != nil {
+				return err
+			}
+		}
+		switch {
+		case found.PolicyStatus() == run.PolicyPending:
+			return writePolicyLines(w, "The policies have not been evaluated yet.")
+		case found.Composition == nil:
+			return writePolicyLines(w, "The run ended before its policies were evaluated.")
+		case found.Stage == run.StageNeedsOverride:
+			return writePolicyLines(w, "", "To override with a justification: assize run override "+found.ID+" --justification TEXT")
+		}
+		return nil
+	}}, err
+}
+
+// verdictLines lists blocking findings first, so that the limit cannot hide them.
+func verdictLines(runID string, p run.Policy, v api.Verdict) []string {
+	const findingsMax = 100
+	version := ""
+	if p.Number > 0 {
+		version = fmt.Sprintf(", version %d", p.Number)
+	}
+	lines := []string{fmt.Sprintf("%s: %s (%s%s)", p.Name, v.Outcome, p.Enforcement, version)}
+	if v.Error != "" {
+		lines = append(lines, "  error: "+v.Error)
+	}
+	if v.Hint != "" {
+		lines = append(lines, "  hint: "+v.Hint)
+	}
+	byLabel := map[string][]string{}
+	for _, f := range v.Findings {
+		label := strings.ToUpper(string(f.Level))
+		if f.Excepted {
+			label = "EXCEPTED"
+		}
+		byLabel[label] = append(byLabel[label], fmt.Sprintf("  %s %s: %s", label, strings.TrimSpace(f.Rule+" "+f.Address), f.Message))
+	}
+	findings := slices.Concat(byLabel["DENY"], byLabel["WARN"], byLabel["EXCEPTED"])
+	if more := len(findings) - findingsMax; more > 0 {
+		findings = append(findings[:findingsMax], fmt.Sprintf("  and %d more; see GET /v1/runs/%s/policy", more, runID))
+	}
+	return append(lines, findings...)
+}
+
+// colourCode matches the words that tofu and terraform would replace with terminal codes.
+var colourCode = regexp.MustCompile(`\[(_?(light_|dark_)?(default|black|red|green|yellow|blue|magenta|cyan|gray|white)_?|` +
+	`bold|dim|underline|blink_slow|blink_fast|invert|hidden|reset|reset_bold)\]`)
+
+func writePolicyLines(w io.Writer, lines ...string) error {
+	var text []byte
+	for _, line := range lines {
+		text = fmt.Appendln(text, colourCode.ReplaceAllString(reportpage.Visible(reportpage.Clip(line, 5000)), "[ $1 ]"))
+	}
+	_, err := w.Write(reportpage.Disarm(text))
+	return err
 }
