@@ -23,7 +23,9 @@ func addCommands(root *cobra.Command, g *Globals) {
 	add("Repository", newStacksCmd(g), newGraphCmd(g), newAffectedCmd(g), newConfigCmd(g), newSpecCmd(g))
 	add("Policy and Review", newPolicyCmd(g), newOverrideCmd(g), newShowCmd(g), newDiffCmd(g))
 	add("State", newStateCmd(g), newImportCmd(g), newLogCmd(g))
-	add("Server", newServerCmd(g), newLoginCmd(g), newLogoutCmd(g), newStackCmd(g), newProjectCmd(g), newAuditCmd(g), newArtifactCmd(g))
+	stacks := newStackCmd(g)
+	stacks.AddCommand(newStackSetCmd(g))
+	add("Server", newServerCmd(g), newLoginCmd(g), newLogoutCmd(g), stacks, newRunCmd(g), newProjectCmd(g), newAuditCmd(g), newArtifactCmd(g))
 	add("Access", newWhoamiCmd(g), newOrganisationCmd(g), newTeamCmd(g), newMemberCmd(g), newUserCmd(g), newGrantCmd(g), newTokenCmd(g), newAdministratorCmd(g))
 	root.AddCommand(newMCPCmd(g), newVersionCmd(g), newExitCodesCmd(g))
 	root.SetGlobalNormalizationFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {

@@ -1,7 +1,10 @@
 package run
 
 import (
+	"cmp"
+	"encoding/json"
 	"path"
+	"regexp"
 	"strings"
 
 	"github.com/assize-iac/assize/api"
@@ -65,4 +68,38 @@ func (s Settings) AutoApplies(q Request) bool {
 		return s.AutoApplyRunTrigger
 	}
 	return s.AutoApply
+}
+
+var versionPattern = regexp.MustCompile(`^((=|!=|>|<|>=|<=|~>)? *\d+(\.\d+){0,2}(-[0-9A-Za-z.-]+)?(\+[0-9A-Za-z.-]+)? *(, *|$))+$`)
+
+// ValidateVersion accepts a tool version, a constraint or "latest".
+func ValidateVersion(version string) error {
+	if version != "latest" && (len(version) > 100 || !versionPattern.MatchString(version)) {
+		return problem.New(api.Invalid, "invalid terraform-version").WithHint("use a version or constraint, such as 1.11.4, ~> 1.11 or latest")
+	}
+	return nil
+}
+
+// EditSettings changes and validates the settings in a stack's JSON, and keeps its other keys.
+func EditSettings(stored []byte, edit func(*Settings)) ([]byte, error) {
+	s, all := DefaultSettings(), map[string]json.RawMessage{}
+	if err := cmp.Or(json.Unmarshal(stored, &s), json.Unmarshal(stored, &all)); err != nil {
+		return nil, err
+	}
+	was := s
+	switch edit(&s); {
+	case s.Tool != "" && s.Tool != "tofu" && s.Tool != "terraform":
+		return nil, problem.New(api.Invalid, "invalid tool %.40q: must be tofu or terraform", s.Tool)
+	case s.ExecutionMode == was.ExecutionMode:
+	case s.ExecutionMode != ModeLocal && s.ExecutionMode != ModeRemote:
+		return nil, problem.New(api.Invalid, "invalid execution mode %.40q: must be local or remote", s.ExecutionMode)
+	default:
+		delete(all, "agent-pool-id")
+	}
+	delete(all, "tool") // omitted when empty
+	text, err := json.Marshal(s)
+	if err := cmp.Or(err, ValidateVersion(s.TerraformVersion), ValidateText("working directory", s.WorkingDirectory), s.Admit(Request{}), json.Unmarshal(text, &all)); err != nil {
+		return nil, err
+	}
+	return json.Marshal(all)
 }

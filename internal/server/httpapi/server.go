@@ -32,6 +32,9 @@ func (s *server) endpoints() []endpoint {
 		s.deleted(),
 		s.tokens(),
 		s.audit(),
+		s.runs(),
+		s.runSettings(),
+		s.policySets(),
 	)
 }
 

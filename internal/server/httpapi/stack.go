@@ -3,10 +3,8 @@ package httpapi
 import (
 	"context"
 
-	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/identity"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
@@ -42,31 +40,8 @@ func (s *server) listStacks(ctx context.Context, who identity.Principal, in v1.L
 }
 
 func (s *server) createStack(ctx context.Context, who identity.Principal, in v1.CreateStack) (v1.Stack, error) {
-	var made postgres.Stack
-	err := s.control.Update(ctx, func(u *postgres.Update) error {
-		o, err := u.Home(ctx, who, in.Organisation)
-		if err != nil {
-			return err
-		}
-		if in.Project != "" {
-			if o.Project, err = projectOf(ctx, u, who, o.ID, in.Project); err != nil {
-				return err
-			}
-		}
-		made, err = u.CreateStack(ctx, who, postgres.Stack{Project: o.Project, Name: in.Name})
-		return err
-	})
+	made, err := s.control.CreateStack(ctx, who, in.Organisation, in.Project, in.Name)
 	return stack(made), err
-}
-
-// projectOf is the project that was named, which must be of the organisation.
-func projectOf(ctx context.Context, u *postgres.Update, who identity.Principal, organisation, named string) (string, error) {
-	p, err := u.Project(ctx, who, named)
-	if err == nil && p.Organisation != organisation {
-		err = problem.New(api.NotFound, "the project belongs to another organisation").
-			WithHint("GET /v1/organisations/ORGANISATION/projects lists those of this one")
-	}
-	return p.ID, err
 }
 
 func (s *server) findStack(ctx context.Context, who identity.Principal, in v1.FindStack) (v1.Stack, error) {

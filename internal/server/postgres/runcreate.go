@@ -34,6 +34,20 @@ func (v *View) ExecutionMode(ctx context.Context, who identity.Principal, stack 
 	return mode, err
 }
 
+const sqlDefaultMode = `
+	UPDATE stacks s SET settings = s.settings || jsonb_build_object('execution-mode', @mode::text) FROM projects p, organisations o
+	WHERE s.id = @stack AND p.id = s.project AND o.id = s.organisation
+		AND concat(s.settings->>'execution-mode', p.settings->>'default-execution-mode', o.settings->>'default-execution-mode') = ''`
+
+// DefaultExecutionMode sets the mode of a new stack, unless it has or inherits one.
+func (u *Update) DefaultExecutionMode(ctx context.Context, who identity.Principal, s Stack, mode string) error {
+	if err := u.permit(ctx, stackCall(who, "stack:change", identity.StackAdmin, s)); err != nil {
+		return err
+	}
+	u.tx.send(sqlDefaultMode, pgx.NamedArgs{"stack": s.ID, "mode": mode})
+	return nil
+}
+
 const sqlStackSSHKey = `
 	SELECT k.id, k.value FROM stacks s JOIN ssh_keys k ON k.organisation = s.organisation AND k.id = s.settings->>'ssh-key-id'
 	WHERE s.id = @of`

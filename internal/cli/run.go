@@ -1,0 +1,232 @@
+package cli
+
+import (
+	"context"
+	"encoding/base64"
+	"fmt"
+	"path"
+	"regexp"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/httpbind"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/report/page"
+	"github.com/assize-iac/assize/internal/run"
+)
+
+func newRunCmd(g *Globals) *cobra.Command {
+	return group("run", "Start, review and approve runs on a server",
+		newRunListCmd(g), newRunShowCmd(g), newRunLogsCmd(g), newRunStartCmd(g), newRunApproveCmd(g), newRunOverrideCmd(g),
+		newRunDiscardCmd(g), newRunCancelCmd(g), newRunCommentCmd(g), newRunRecoverCmd(g), newRunPauseCmd(g), newRunResumeCmd(g))
+}
+
+// runCommand builds a command whose one argument is a run's ID or URL.
+func (g *Globals) runCommand(a asking, do func(context.Context, *remote, v1.Run) error) *cobra.Command {
+	first, _, _ := strings.Cut(a.example, "\n")
+	a.site, a.args = true, exactlyOne("run", strings.TrimSpace(first))
+	a.do = func(ctx context.Context, r *remote, args []string) error {
+		var found v1.Run
+		err := r.Ask(ctx, v1.ShowRun{Run: strings.Replace(path.Base(args[0]), "run-", "run_", 1)}, &found)
+		switch {
+		case err == nil:
+			return do(ctx, r, found)
+		case problem.Code(err) == api.NotFound:
+			return problem.New(api.NotFound, "run %q not found, or you do not have access", args[0]).WithHint("assize run list")
+		}
+		return err
+	}
+	return g.command(a)
+}
+
+func newRunListCmd(g *Globals) *cobra.Command {
+	var status string
+	var limit uint16
+	cmd := g.command(asking{use: "list [STACK]", short: "List runs, newest first", args: cobra.MaximumNArgs(1),
+		example: "  assize run list --status needs_approval\n  assize run list network-prod",
+		do: func(ctx context.Context, r *remote, args []string) (err error) {
+			var s v1.Stack
+			var in string
+			if len(args) == 1 {
+				s, err = r.stack(ctx, args[0])
+			} else {
+				in, err = r.in(ctx)
+			}
+			if err != nil {
+				return err
+			}
+			runs, err := gather[v1.Run](ctx, r, int(limit), func(p v1.Paging) httpbind.Request {
+				if in != "" {
+					return v1.ListOrganisationRuns{Organisation: in, Status: status, Paging: p}
+				}
+				return v1.ListRuns{Stack: s.ID, Status: status, Paging: p}
+			})
+			if err != nil {
+				return err
+			}
+			return show(g, r, runs, "ID,STACK,STATUS,CHANGES,CREATED,BY", func(x v1.Run) []string {
+				return []string{x.ID, x.StackName, x.Status, runChanges(x), moment(x.Created), x.Creator.Name}
+			})
+		}})
+	cmd.Flags().StringVar(&status, "status", "", "list only runs with one of these comma-separated `STATUSES`")
+	cmd.Flags().Uint16Var(&limit, "limit", 20, "list at most `N` runs; 0 lists all")
+	return cmd
+}
+
+func runChanges(x v1.Run) string {
+	switch {
+	case x.Summary == nil:
+		return ""
+	case *x.Summary != api.Summary{}:
+		return page.Tally(*x.Summary)
+	case x.Drifted > 0:
+		return page.Plural(x.Drifted, "drifted object")
+	case x.HasChanges:
+		return "outputs or state only"
+	}
+	return "none"
+}
+
+func newRunShowCmd(g *Globals) *cobra.Command {
+	return g.runCommand(asking{use: "show RUN", short: "Show a run's status, policy results and blockers", long: "RUN is an ID, or the URL that tofu prints.",
+		example: "  assize run show RUN"}, g.showRun)
+}
+
+func (g *Globals) showRun(ctx context.Context, r *remote, x v1.Run) error {
+	if r.json {
+		return page.JSON(g.Out, x)
+	}
+	var checks v1.RunPolicy
+	if err := r.Ask(ctx, v1.ShowRunPolicy{Run: x.ID}, &checks); err != nil {
+		return err
+	}
+	p := page.New(g.pageOptions())
+	field := func(name, value string) {
+		if value != "" {
+			p.Line(2, fmt.Sprintf("%-9s %s", name, page.Visible(value)))
+		}
+	}
+	p.Line(0, page.Visible(x.ID+": "+x.Status))
+	field("stack", x.StackName)
+	field("started", moment(x.Created)+" by "+x.Creator.Name+" ("+x.Operation+")")
+	field("message", x.Message)
+	field("commit", x.Commit)
+	field("targets", strings.Join(x.Targets, ", "))
+	field("tool", strings.TrimSpace(x.Tool.Name+" "+x.Tool.Version))
+	field("changes", runChanges(x))
+	field("plan", x.PlanDigest)
+	field("url", x.URL)
+	for _, result := range checks.Results {
+		if v := result.Verdict; v != nil {
+			field("policy", fmt.Sprintf("%s (%s): %s", v.Path, v.Enforcement, v.Outcome))
+			field("", v.Error)
+		}
+		for _, f := range result.Findings {
+			field("", fmt.Sprintf("%s %s %s: %s", f.Level, f.Rule, f.Address, f.Message))
+		}
+	}
+	for _, e := range x.Events {
+		if e.Comment != "" || e.Action == "approved" {
+			field("history", strings.TrimSuffix(fmt.Sprintf("%s %s by %s: %s", moment(e.At), e.Action, e.By.Name, e.Comment), ": "))
+		}
+	}
+	field("error", x.Error)
+	for _, b := range x.Blockers {
+		field("blocked", b.Message)
+		field("next", b.Hint)
+	}
+	_, err := p.WriteTo(g.Out)
+	return err
+}
+
+func newRunLogsCmd(g *Globals) *cobra.Command {
+	var follow bool
+	var phases []string
+	cmd := g.runCommand(asking{use: "logs RUN", short: "Print a run's plan and apply logs", example: "  assize run logs RUN --follow",
+		long: "With --follow, wait until the run ends or needs review. The exit code is then 5\nif policy denied it, and 1 if it ended in another way than applied or finished."},
+		func(ctx context.Context, r *remote, x v1.Run) error {
+			if follow {
+				return g.followRun(ctx, r, x, phases)
+			}
+			for _, phase := range phases {
+				if err := g.printRunLog(ctx, r, v1.ReadRunLog{Run: x.ID, Phase: phase}); err != nil {
+					return err
+				}
+			}
+			return nil
+		})
+	cmd.Flags().BoolVarP(&follow, "follow", "f", false, "wait for new output")
+	cmd.Flags().StringSliceVar(&phases, "phase", []string{"plan", "apply"}, "print only the log of `PHASE`")
+	return cmd
+}
+
+var colourCodes = regexp.MustCompile(`\x1b\[[0-9;]*m`)
+
+// printRunLog prints whole lines without control codes, because user code writes the log.
+func (g *Globals) printRunLog(ctx context.Context, r *remote, q v1.ReadRunLog) error {
+	var pending string
+	for done := false; !done; {
+		var part v1.RunLog
+		if err := r.Ask(ctx, q, &part); err != nil {
+			return err
+		}
+		text, err := base64.StdEncoding.DecodeString(part.Base64)
+		if err != nil {
+			return err
+		}
+		q.Offset, done, pending = part.Next, part.Done || !q.Wait && len(text) == 0, pending+string(text)
+		end := strings.LastIndexByte(pending, '\n') + 1
+		if done {
+			end = len(pending)
+		}
+		var out []byte
+		for line := range strings.Lines(colourCodes.ReplaceAllString(pending[:end], "")) {
+			out = append(out, page.Visible(strings.ReplaceAll(strings.TrimRight(line, "\r\n"), "\t", "    "))+"\n"...)
+		}
+		if pending = pending[end:]; r.json {
+			err = page.JSONLine(g.Out, part)
+		} else {
+			_, err = g.Out.Write(page.Disarm(out))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// followRun prints logs until the run ends or waits for a person, then shows the run.
+func (g *Globals) followRun(ctx context.Context, r *remote, x v1.Run, phases []string) (err error) {
+	await := func(while ...run.Stage) {
+		for err == nil && run.Stage(x.Status).In(while...) {
+			q := v1.ShowRun{Run: x.ID, While: x.Status}
+			x = v1.Run{}
+			err = r.Ask(ctx, q, &x)
+		}
+	}
+	beforeApply := []run.Stage{run.StageQueued, run.StagePlanQueued, run.StagePlanning, run.StageChecking, run.StageApplyQueued}
+	for _, phase := range phases {
+		if phase == "apply" {
+			await(beforeApply...)
+		}
+		if err == nil {
+			err = g.printRunLog(ctx, r, v1.ReadRunLog{Run: x.ID, Phase: phase, Wait: !run.Stage(x.Status).Reviewable()})
+		}
+	}
+	if await(append(beforeApply, run.StageApplying)...); err != nil {
+		return err
+	}
+	if err := g.showRun(ctx, r, x); err != nil {
+		return err
+	}
+	switch stage := run.Stage(x.Status); {
+	case stage == run.StageDenied:
+		return &run.PolicyError{}
+	case stage.Reviewable() || stage.In(run.StageApplied, run.StageFinished):
+		return nil
+	}
+	return problem.New(api.Invalid, "run %s ended with status %s", x.ID, x.Status)
+}

@@ -1,0 +1,63 @@
+package httpapi
+
+import (
+	"context"
+
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/gate"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+func (s *server) runSettings() []endpoint {
+	return []endpoint{
+		answering("Get a stack's run settings and approval rule", identity.StackRead, s.showRunSettings),
+		answering("Change a stack's run settings or approval rule", identity.StackAdmin, s.changeRunSettings),
+		answering("Get the launch controls", identity.SiteAdmin, s.showLaunchControls),
+		answering("Pause or resume runs", identity.SiteAdmin, s.setLaunchControls),
+	}
+}
+
+func (s *server) showRunSettings(ctx context.Context, who identity.Principal, in v1.ShowRunSettings) (v1.RunSettings, error) {
+	x, rule, err := s.control.RunSettings(ctx, who, in.Stack)
+	return v1.RunSettings{ExecutionMode: &x.ExecutionMode, Tool: &x.Tool, ToolVersion: &x.TerraformVersion, WorkingDirectory: &x.WorkingDirectory,
+		AutoApply: &x.AutoApply, AllowDestroy: &x.AllowDestroyPlan, DriftChecks: &x.AssessmentsEnabled, Approvals: new(v1.ApprovalRule(rule))}, err
+}
+
+func (s *server) changeRunSettings(ctx context.Context, who identity.Principal, in v1.ChangeRunSettings) (v1.RunSettings, error) {
+	err := s.control.ChangeRunSettings(ctx, who, in.Stack, (*gate.ApprovalRule)(in.Approvals), func(x *run.Settings) {
+		assign(&x.ExecutionMode, in.ExecutionMode)
+		assign(&x.Tool, in.Tool)
+		assign(&x.TerraformVersion, in.ToolVersion)
+		assign(&x.WorkingDirectory, in.WorkingDirectory)
+		assign(&x.AutoApply, in.AutoApply)
+		assign(&x.AllowDestroyPlan, in.AllowDestroy)
+		assign(&x.AssessmentsEnabled, in.DriftChecks)
+	})
+	if err != nil {
+		return v1.RunSettings{}, err
+	}
+	return s.showRunSettings(ctx, who, v1.ShowRunSettings{Stack: in.Stack})
+}
+
+func assign[T any](to, from *T) {
+	if from != nil {
+		*to = *from
+	}
+}
+
+func (s *server) showLaunchControls(ctx context.Context, who identity.Principal, _ v1.ShowLaunchControls) (v1.LaunchControls, error) {
+	var l postgres.LaunchControls
+	err := s.control.View(ctx, func(v *postgres.View) (err error) {
+		l, err = v.LaunchControls(ctx, who)
+		return err
+	})
+	return v1.LaunchControls(l), err
+}
+
+func (s *server) setLaunchControls(ctx context.Context, who identity.Principal, in v1.SetLaunchControls) (v1.LaunchControls, error) {
+	return in.LaunchControls, s.control.Update(ctx, func(u *postgres.Update) error {
+		return u.SetLaunchControls(ctx, who, postgres.LaunchControls(in.LaunchControls))
+	})
+}
