@@ -247,7 +247,7 @@ func chosen(names []string, tool string) []string {
 }
 
 func (d *directory) load(data []byte, name string) {
-	body, diags := parse(data, name)
+	body, diags := parseRelevant(data, name)
 	d.note(diags)
 	if body != nil {
 		d.merge(body, isOverride(name))

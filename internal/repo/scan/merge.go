@@ -9,6 +9,7 @@ import (
 )
 
 // merge adds what a file says; what an override file says replaces it.
+// selectRelevant must keep everything that it reads.
 func (d *directory) merge(body hcl.Body, override bool) {
 	d.resources = d.resources || hasResources(body)
 	content, _, diags := body.PartialContent(rootSchema)
@@ -93,8 +94,10 @@ func (d *directory) mergeCall(block *hcl.Block, override bool) {
 	}
 }
 
+func readsState(kind string) bool { return kind == "terraform_remote_state" || kind == "tfe_outputs" }
+
 func (d *directory) mergeRead(block *hcl.Block, override bool) {
-	if block.Labels[0] != "terraform_remote_state" && block.Labels[0] != "tfe_outputs" {
+	if !readsState(block.Labels[0]) {
 		return
 	}
 	attrs := attributes(block.Body, readSchema)
@@ -137,9 +140,14 @@ func configBlock(body hcl.Body) hcl.Expression {
 }
 
 func attributes(body hcl.Body, schema *hcl.BodySchema) map[string]hcl.Expression {
-	content, _, _ := body.PartialContent(schema)
 	all := map[string]hcl.Expression{}
-	if content != nil {
+	if native, ok := body.(*hclsyntax.Body); ok { // PartialContent copies the body
+		for _, wanted := range schema.Attributes {
+			if attr := native.Attributes[wanted.Name]; attr != nil {
+				all[attr.Name] = attr.Expr
+			}
+		}
+	} else if content, _, _ := body.PartialContent(schema); content != nil {
 		for name, attr := range content.Attributes {
 			all[name] = attr.Expr
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/hcl/v2/json"
 
 	"github.com/assize-iac/assize/internal/repo/scan/partial"
+	"github.com/assize-iac/assize/internal/repo/scan/skim"
 )
 
 // parse reads one file of either syntax. The body is nil when nothing of it can
@@ -27,4 +28,37 @@ func parse(data []byte, name string) (hcl.Body, hcl.Diagnostics) {
 		return nil, diags
 	}
 	return file.Body, diags
+}
+
+// parseRelevant is parse, but may omit what neither merge nor findSites reads.
+func parseRelevant(data []byte, name string) (hcl.Body, hcl.Diagnostics) {
+	if _, deep := partial.TooDeep(data, name); !deep && !strings.HasSuffix(name, ".json") && !isOverride(name) {
+		if body, ok := skim.Parse(data, name, selectRelevant); ok {
+			return body, nil
+		}
+	}
+	return parse(data, name)
+}
+
+var blockFilters = map[string]skim.Filter{
+	"terraform": schemaFilter(terraformSchema), "variable": schemaFilter(variableSchema), "output": schemaFilter(outputSchema),
+	"provider": schemaFilter(cloudSchema), "locals": skim.All, "module": skim.All, "check": skim.All,
+}
+
+func selectRelevant(block *hclsyntax.Block, source []byte) skim.Filter {
+	if len(block.Labels) > 0 && readsState(block.Labels[0]) || mayHaveSites(source) {
+		return skim.All
+	}
+	return blockFilters[block.Type]
+}
+
+func schemaFilter(schema *hcl.BodySchema) skim.Filter {
+	var names []string
+	for _, attr := range schema.Attributes {
+		names = append(names, attr.Name)
+	}
+	for _, block := range schema.Blocks {
+		names = append(names, block.Type)
+	}
+	return skim.Only(names...)
 }

@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
+	"syscall"
 	"unicode/utf8"
 
 	"github.com/assize-iac/assize/api"
@@ -287,10 +289,13 @@ func (s standpoint) close() {
 // open opens a file, whose path has no links in it.
 func (s standpoint) open(files fs.FS, real string) (fs.File, error) {
 	if s.root != nil && path.Dir(real) == s.dir {
-		return s.root.Open(path.Base(real))
+		// O_NONBLOCK saves the four system calls with which Go sets and clears it.
+		return s.root.OpenFile(path.Base(real), os.O_RDONLY|syscall.O_NONBLOCK, 0)
 	}
 	return files.Open(real)
 }
+
+var readBuffers = sync.Pool{New: func() any { return new(bytes.Buffer) }}
 
 // readFrom is read for somebody who stands somewhere.
 func (t *tree) readFrom(from standpoint, name string) ([]byte, file, error) {
@@ -306,7 +311,9 @@ func (t *tree) readFrom(from standpoint, name string) ([]byte, file, error) {
 		return nil, file{}, unreadable(name, err)
 	}
 	defer f.Close()
-	data := bytes.NewBuffer(make([]byte, 0, 4<<10)) // few files are larger
+	data := readBuffers.Get().(*bytes.Buffer)
+	defer readBuffers.Put(data)
+	data.Reset()
 	_, err = data.ReadFrom(io.LimitReader(f, fileSizeMax+1))
 	switch {
 	case err != nil:
@@ -317,7 +324,7 @@ func (t *tree) readFrom(from standpoint, name string) ([]byte, file, error) {
 	if len(via) > 0 {
 		via = append(via, real)
 	}
-	return data.Bytes(), file{name, via, sha256.Sum256(data.Bytes())}, nil
+	return bytes.Clone(data.Bytes()), file{name, via, sha256.Sum256(data.Bytes())}, nil
 }
 
 // check refuses what must not even be opened, such as a pipe.
