@@ -46,8 +46,8 @@ func (r *Repository) Affected(ctx context.Context, ref string) (api.Affected, er
 		return api.Affected{}, err
 	}
 	a, err := stack.Affected(r.Graph, c)
-	a.Warnings = append(a.Warnings, slices.Concat(warnings, r.unplannedChanges(changes.Paths))...)
 	r.changed = c.CountedPaths()
+	a.Warnings = append(a.Warnings, slices.Concat(warnings, r.unplannedChanges(changes.Paths), r.opaqueReads(a))...)
 	general := r.Graph.Warnings(r.keysOf(a), r.changed)
 	r.Warnings = slices.DeleteFunc(slices.Clone(a.Warnings), func(w string) bool { return slices.Contains(general, w) })
 	return a, err

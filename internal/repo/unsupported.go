@@ -3,7 +3,9 @@ package repo
 import (
 	"path"
 	"slices"
+	"strings"
 
+	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/stack"
 )
@@ -48,4 +50,34 @@ func (r *Repository) unplannedChanges(paths []string) (warnings []string) {
 			"; list them under stacks.include, modules.paths or stacks.exclude")
 	}
 	return warnings
+}
+
+// opaqueReads warns if data files changed outside all stacks and modules while an
+// unaffected stack may read any file (docs/scan.md#indirect-reads).
+func (r *Repository) opaqueReads(a api.Affected) []string {
+	affected, owned := map[stack.Key]bool{}, map[string]bool{}
+	for _, key := range r.keysOf(a) {
+		affected[key] = true
+	}
+	for _, m := range r.Scan.Modules {
+		owned[m.Path] = true
+	}
+	var readers []string
+	for _, s := range r.Scan.Stacks {
+		if owned[s.Key.Path] = true; s.OpaqueRead != "" && !affected[s.Key] {
+			readers = append(readers, s.Key.Path+" ("+s.OpaqueRead+")")
+		}
+	}
+	files := slices.DeleteFunc(slices.Clone(r.changed), func(name string) bool {
+		dir := path.Dir(name)
+		for dir != "." && !owned[dir] {
+			dir = path.Dir(dir)
+		}
+		return dir != "." || scan.Matters(name) || name == "assize.yaml" || strings.HasPrefix(name, ".")
+	})
+	if len(readers) == 0 || len(files) == 0 {
+		return nil
+	}
+	return []string{"cannot determine whether the scripts or HTTP requests of " + stack.Abbreviate(sortedSet(readers), 3) +
+		" read " + abbreviate(files) + "; list their inputs under watch, or unrelated files under stacks.ignore"}
 }

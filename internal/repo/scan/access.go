@@ -33,6 +33,8 @@ type fileAccess struct {
 
 	inputs    map[input]bool
 	mentioned []mention
+	opaque    []hcl.Range // commands and requests that may read any file
+	scripts   [][2]string // already searched: path and working directory
 }
 
 // An input is a recorded read.
@@ -177,6 +179,11 @@ func (a *fileAccess) mention(text string, kind siteKind) {
 		words = []string{text}
 	}
 	for _, word := range words {
+		if known, _, partly := strings.Cut(word, partial.Hole); partly && kind == mentionSite {
+			if word, _ = path.Split(known); word == "" {
+				continue
+			}
+		}
 		name, ok := a.inTree(word)
 		if ok && (strings.Contains(word, "../") || path.IsAbs(word)) && name != "." && !strings.HasPrefix(a.run.dir+"/", name+"/") {
 			a.mentioned = append(a.mentioned, mention{name, kind})

@@ -9,7 +9,6 @@ import (
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
-	"github.com/zclconf/go-cty/cty"
 
 	"github.com/assize-iac/assize/internal/repo/scan/partial"
 )
@@ -18,8 +17,9 @@ import (
 type site struct {
 	expr    hcl.Expression
 	kind    siteKind
-	block   string        // such as data.archive_file.code
-	repeats []*repetition // of the enclosing blocks, outermost first
+	block   string         // such as data.archive_file.code
+	repeats []*repetition  // of the enclosing blocks, outermost first
+	workDir hcl.Expression // of a command; may be nil
 }
 
 type siteKind int
@@ -31,6 +31,8 @@ const (
 	mentionSite                   // its value may name a path that a provider or remote module reads
 	passedSite                    // likewise, but it may also be passed on to a file function
 	outputSite                    // its value is a path that is written, or a state
+	commandSite                   // its value is a command that runs locally
+	urlSite                       // its value is a URL that the provider requests
 )
 
 // pathArguments classifies the arguments that are known to hold paths.
@@ -40,6 +42,8 @@ var pathArguments = map[string]map[string]siteKind{
 	"ephemeral.archive_file":        archiveArguments,
 	"data.local_file":               {"filename": fileSite},
 	"data.local_sensitive_file":     {"filename": fileSite},
+	"data.external":                 {"program": commandSite, "query": commandSite},
+	"data.http":                     {"url": urlSite},
 	"data.sops_file":                {"source_file": fileSite},
 	"resource.local_file":           {"source": fileSite, "filename": outputSite},
 	"resource.local_sensitive_file": {"source": fileSite, "filename": outputSite},
@@ -84,7 +88,12 @@ func (d *directory) findSites(body hcl.Body, source []byte, override bool) {
 }
 
 func mayHaveSites(source []byte) bool {
-	return bytes.Contains(source, []byte("_file")) || bytes.Contains(source, []byte("../")) || partial.MayReadFiles(source)
+	for _, word := range []string{"_file", "../", "external", "local-exec", `"http"`, " http "} {
+		if bytes.Contains(source, []byte(word)) {
+			return true
+		}
+	}
+	return partial.MayReadFiles(source) || hasComputedPath(source)
 }
 
 type siteFinder struct {
@@ -107,15 +116,23 @@ func (f siteFinder) search(body hcl.Body, repeats []*repetition) {
 			f.d.written[f.block+"."+name] = attrs[name].Expr
 		}
 		switch {
-		case kind == fileSite || kind == directorySite:
+		case kind == fileSite || kind == directorySite || kind == commandSite || kind == urlSite:
+		case name == "provisioner" && bytes.Contains(text, []byte(`"local-exec"`)): // in JSON
+			kind = commandSite
 		case partial.MayReadFiles(text):
 			kind = callSite
 		case kind != outputSite && f.mentions != callSite && !isSource && bytes.Contains(text, []byte("../")):
 			kind = f.mentions
+		case kind != outputSite && f.mentions == mentionSite && !isSource && hasComputedPath(text):
+			kind = mentionSite
 		default:
 			continue
 		}
-		f.d.sites = append(f.d.sites, site{attrs[name].Expr, kind, f.block, repeats})
+		at := site{expr: attrs[name].Expr, kind: kind, block: f.block, repeats: repeats}
+		if dir := attrs["working_dir"]; dir != nil {
+			at.workDir = dir.Expr
+		}
+		f.d.sites = append(f.d.sites, at)
 	}
 	native, ok := body.(*hclsyntax.Body)
 	if !ok { // nested JSON blocks were searched as attributes
@@ -130,6 +147,8 @@ func (f siteFinder) search(body hcl.Body, repeats []*repetition) {
 				r.iterator = cmp.Or(hcl.ExprAsKeyword(attrs["iterator"]), r.iterator)
 			}
 			nested = append(slices.Clip(repeats), r)
+		case block.Type == "provisioner" && slices.Contains(block.Labels, "local-exec"):
+			inner.arguments = map[string]siteKind{"command": commandSite, "environment": commandSite}
 		case block.Type == "data" && len(block.Labels) == 2: // in a check
 			inner.arguments = pathArguments["data."+block.Labels[0]]
 		}
@@ -162,8 +181,11 @@ func (s scope) visitSite(at site, repeats []*repetition) {
 		}
 		return
 	}
-	if at.kind == callSite {
+	if at.kind == callSite || at.kind == commandSite || at.kind == urlSite {
 		s.Visit(at.expr)
+	}
+	// Only the graph uses indirect reads.
+	if at.kind == callSite || s.run.files.root == "" && at.kind != fileSite && at.kind != directorySite {
 		return
 	}
 	switch v := s.Eval(at.expr); at.kind {
@@ -174,10 +196,14 @@ func (s scope) visitSite(at site, repeats []*repetition) {
 			}
 		}
 	case mentionSite, passedSite:
-		for _, item := range cty.DeepValues(v) {
-			for _, text := range partial.Strings(item) {
-				s.run.files.mention(text, at.kind)
-			}
+		for _, text := range deepStrings(v) {
+			s.run.files.mention(text, at.kind)
+		}
+	case commandSite:
+		s.visitCommand(at, v)
+	case urlSite:
+		for _, url := range partial.Strings(v) {
+			s.run.files.request(url, at.expr.Range())
 		}
 	}
 }

@@ -27,6 +27,9 @@ func (s *scanner) watchInputs(st *stack.Stack, sc scope, watch []string, b *buil
 			w.add(name, in.Pattern)
 		}
 	}
+	if opaque := sc.run.files.opaque; len(opaque) > 0 && len(watch) == 0 {
+		st.OpaqueRead = position(opaque[0])
+	}
 	for _, glob := range watch {
 		w.add(stack.SplitGlob(glob))
 	}

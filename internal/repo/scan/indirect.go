@@ -1,0 +1,152 @@
+package scan
+
+import (
+	"bytes"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/hcl/v2"
+	"github.com/zclconf/go-cty/cty"
+
+	"github.com/assize-iac/assize/internal/repo/scan/partial"
+)
+
+// This file finds what scripts, remote modules and HTTP requests read
+// (docs/scan.md#indirect-reads).
+
+const (
+	maxScripts    = 64 // searched per stack
+	maxScriptSize = 256 << 10
+)
+
+// isPathName reports whether an argument's name suggests that it holds paths.
+func isPathName(name []byte) bool {
+	switch string(name[bytes.LastIndexAny(name, "_ \t\n\"{")+1:]) {
+	case "path", "paths", "dir", "dirs", "directory", "folder", "file", "files", "filename", "dockerfile", "source", "chart", "context":
+		return true
+	}
+	return false
+}
+
+// hasComputedPath reports whether source may set such an argument to anything but a
+// plain string.
+func hasComputedPath(source []byte) bool {
+	for _, separator := range []string{"=", `":`} {
+		for name, rest, found := bytes.Cut(source, []byte(separator)); found; name, rest, found = bytes.Cut(rest, []byte(separator)) {
+			if name = bytes.TrimRight(name, " \t\""); !isPathName(name) {
+				continue
+			}
+			value, quoted := bytes.CutPrefix(bytes.TrimLeft(rest, " \t"), []byte(`"`))
+			value, _, _ = bytes.Cut(value, []byte(`"`))
+			if bytes.HasSuffix(name, []byte("source")) && !(quoted && bytes.Contains(value, []byte("}/"))) {
+				continue // more often a network address
+			}
+			if !quoted || bytes.Contains(value, []byte("${")) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// deepStrings returns the possible strings anywhere in a value.
+func deepStrings(v cty.Value) (all []string) {
+	for _, item := range cty.DeepValues(v) {
+		all = append(all, partial.Strings(item)...)
+	}
+	return all
+}
+
+// visitCommand records a command and the paths that it and its scripts name.
+func (s scope) visitCommand(at site, command cty.Value) {
+	a, dirs := s.run.files, []string{"."}
+	a.opaque = append(a.opaque, at.expr.Range())
+	if at.workDir != nil {
+		dirs = partial.Strings(s.Eval(at.workDir))
+	}
+	for _, text := range deepStrings(command) {
+		a.mention(text, mentionSite)
+		for _, dir := range dirs {
+			a.searchScript(text, path.Clean(dir), path.Clean(dir))
+		}
+	}
+}
+
+// pathWord matches a word with a slash or a dot.
+var pathWord = regexp.MustCompile(`[\pL\d_$@+\x01-]*[./][\pL\d_$@+./\x01-]*`)
+
+// searchScript records the existing paths in text, and searches those that are scripts.
+func (a *fileAccess) searchScript(text, workDir, scriptDir string) {
+	for _, word := range sortedSet(pathWord.FindAllString(text, -1)) {
+		candidates := []string{word}
+		if !strings.HasPrefix(word, virtualRoot) {
+			bases := slices.Compact([]string{workDir, scriptDir})
+			if word[0] == '$' || word[0] == '/' { // as in $ROOT/a and $(dirname "$0")/a
+				_, word, _ = strings.Cut(word, "/")
+				bases = append(bases, a.root)
+			}
+			if before, _, varies := strings.Cut(word, "$"); varies {
+				word = path.Dir(before)
+			}
+			candidates = nil
+			for _, base := range bases {
+				candidates = append(candidates, base+"/"+word)
+			}
+		}
+		for _, candidate := range candidates {
+			if strings.Trim(word, "./") != "" && !a.run.budget.Exhausted() {
+				a.followPath(a.Abs(candidate), workDir)
+			}
+		}
+	}
+}
+
+func (a *fileAccess) followPath(abs, workDir string) {
+	a.run.budget.Spend(1)
+	name, ok := a.inTree(abs)
+	if _, walked := a.tree.dirs[path.Dir(name)]; !ok || !walked || a.tree.configured[name] || !a.Exists(abs) {
+		return
+	}
+	a.mentioned = append(a.mentioned, mention{name, mentionSite})
+	key := [2]string{name, workDir}
+	if len(a.scripts) >= maxScripts || slices.Contains(a.scripts, key) {
+		return
+	}
+	text, _ := a.Read(abs)
+	isScript := strings.HasPrefix(text, "#!") || slices.Contains([]string{".sh", ".bash", ".py", ".js", ".mjs", ".rb", ".pl", ".ps1"}, path.Ext(name))
+	if isScript && len(text) <= maxScriptSize {
+		a.scripts = append(a.scripts, key)
+		a.searchScript(commentLine.ReplaceAllString(text, ""), workDir, path.Dir(abs))
+	}
+}
+
+var commentLine = regexp.MustCompile(`(?m)^[ \t]*(#|//).*`)
+
+// request records the file that a URL ends in, as the raw URLs of Git hosts do. If the
+// file name is unknown, it records the request as opaque.
+func (a *fileAccess) request(url string, at hcl.Range) {
+	url, _, _ = strings.Cut(strings.ReplaceAll(url, "%2F", "/"), "?")
+	url = strings.TrimSuffix(url, "/raw") // GitLab's API
+	for _, rest, more := strings.Cut(url, "/"); more; _, rest, more = strings.Cut(rest, "/") {
+		_, inDir := a.tree.dirs[path.Dir(rest)]
+		switch {
+		case !inDir:
+		case strings.Contains(rest, partial.Hole):
+			a.opaque = append(a.opaque, at)
+			return
+		case path.Ext(rest) != "" && strings.Contains(rest, "/"), a.isFile(rest):
+			a.mentioned = append(a.mentioned, mention{path.Clean(rest), mentionSite})
+			return
+		}
+	}
+	if url == partial.Hole {
+		a.opaque = append(a.opaque, at)
+	}
+}
+
+func (a *fileAccess) isFile(name string) bool {
+	_, isDir := a.tree.dirs[path.Clean(name)]
+	return !isDir && a.Exists(a.root+"/"+name)
+}
