@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/plan/planjson"
 	"github.com/assize-iac/assize/internal/plan/secret"
 )
 
@@ -15,41 +14,19 @@ import (
 type CopyFinder struct {
 	plan        *Plan
 	distinctive secret.Set
-	blocks      map[string]block // by address without instance keys
-}
-
-// A block is the configuration of a resource.
-type block struct {
-	expressions []byte
-	public      map[string]bool // the module's variables that cannot hold a copy
+	blocks      Configuration
 }
 
 // CopyFinder indexes the plan's secrets and configuration.
 func (p *Plan) CopyFinder() *CopyFinder {
-	f := &CopyFinder{plan: p, distinctive: p.secrets.Distinctive(), blocks: map[string]block{}}
+	f := &CopyFinder{plan: p, distinctive: p.secrets.Distinctive()}
 	if !p.secrets.Empty() {
-		f.addModule("", &p.config, nil, nil)
+		f.blocks = p.Configuration()
 	}
 	return f
 }
 
-func (f *CopyFinder) addModule(prefix string, m *planjson.Module, arguments map[string]any, outer map[string]bool) {
-	public := map[string]bool{}
-	for name, v := range m.Variables {
-		public[name] = !v.Sensitive && !v.Ephemeral && isPublic(arguments[name], outer)
-	}
-	for _, r := range m.Resources {
-		f.blocks[prefix+r.Address] = block{r.Expressions, public}
-	}
-	for name, call := range m.Calls {
-		f.addModule(prefix+"module."+name+".", &call.Module, call.Arguments, public)
-	}
-}
-
-var (
-	instanceKeys = regexp.MustCompile(`\[("([^"\\]|\\.)*"|\d+)\]`)
-	variableName = regexp.MustCompile(`^var\.([^.\[]+)`)
-)
+var variableName = regexp.MustCompile(`^var\.([^.\[]+)`)
 
 // Matcher returns the test for copies of secrets within one attribute of c. The
 // test takes a scalar or a key.
@@ -61,20 +38,30 @@ func (f *CopyFinder) Matcher(c *Change, attribute string) func(any) bool {
 	if !f.plan.HasSecret([]any{before, after, marks}) {
 		return none
 	}
-	b := f.blocks[instanceKeys.ReplaceAllString(c.Address, "")]
-	expressions, _ := planjson.Parse(string(b.expressions)) // nil if the plan has no configuration
-	expression, configured := take(expressions, Step{Key: attribute})
+	b, _ := f.blocks.blockOf(c)
+	expression, configured := b.expression(attribute)
 	if !configured {
 		// Computed attributes mirror their resource's own secrets, even common ones.
-		collected := secret.Collector{}
-		collected.Marked(c.Before, c.BeforeSensitive)
-		collected.Marked(c.After, c.AfterSensitive)
-		own := collected.Index()
+		own := c.markedSecrets()
 		return func(v any) bool { return f.distinctive.In(v) || own.In(v) }
 	}
 	written := map[any]bool{}
 	collectWritten(written, expression, after, b.public)
 	return func(v any) bool { return !written[v] && f.distinctive.In(v) }
+}
+
+// Mirrors reports whether v, in a computed attribute, repeats a secret that c itself marks.
+func (f *CopyFinder) Mirrors(c *Change, attribute string, v any) bool {
+	set, _ := f.blocks.Sets(c, attribute)
+	own := c.markedSecrets()
+	return !set && own.In(v)
+}
+
+func (c *Change) markedSecrets() secret.Set {
+	collected := secret.Collector{}
+	collected.Marked(c.Before, c.BeforeSensitive)
+	collected.Marked(c.After, c.AfterSensitive)
+	return collected.Index()
 }
 
 // collectWritten adds the scalars and keys of value that the configuration sets from

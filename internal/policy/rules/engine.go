@@ -6,6 +6,7 @@ package rules
 import (
 	"fmt"
 	"strings"
+	"sync"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
@@ -70,7 +71,7 @@ func (Engine) Literals(src policy.Source) (out []string) {
 // A change counts once in Matched however many rules looked at it; module
 // calls and checks are no changes, and count for their rule only.
 func Judge(loaded []Rule, p *plan.Plan) api.Verdict {
-	j := judgement{plan: p, seen: make([]bool, len(p.Changes))}
+	j := judgement{plan: p, seen: make([]bool, len(p.Changes)), config: sync.OnceValue(p.Configuration)}
 	v := api.Verdict{Rules: make([]api.RuleCount, len(loaded))}
 	for i := range loaded {
 		v.Rules[i] = api.RuleCount{Rule: loaded[i].ID, Matched: j.run(&loaded[i])}
@@ -81,7 +82,7 @@ func Judge(loaded []Rule, p *plan.Plan) api.Verdict {
 			v.Matched++
 		}
 	}
-	v.Findings = j.findings
+	v.Findings, v.Notes = j.findings, append(v.Notes, j.skippedNote()...)
 	return v
 }
 
@@ -90,6 +91,8 @@ type judgement struct {
 	plan     *plan.Plan
 	seen     []bool // by change: a rule looked at it
 	findings []api.Finding
+	config   func() plan.Configuration
+	skipped  []string // see recordSkipped
 }
 
 // run judges by one rule and returns how many things it looked at. Nothing
@@ -112,6 +115,9 @@ func (j *judgement) run(r *Rule) int {
 		violations := r.lifecycle(c)
 		if r.Op != "" {
 			violations = distinct(j.plan, r.violations(j.plan, attributes(j.plan, c)))
+			if r.AllowUnknown && len(violations) == 0 {
+				j.recordSkipped(r, c)
+			}
 		}
 		for _, v := range violations {
 			j.add(r, api.Finding{Address: c.Address, Deposed: c.Deposed, Action: c.Label(), Path: v.path}, v.problem)

@@ -1,0 +1,55 @@
+package plan
+
+import (
+	"regexp"
+
+	"github.com/assize-iac/assize/internal/plan/planjson"
+)
+
+// A Configuration holds a plan's resource blocks by address without instance keys.
+type Configuration map[string]block
+
+// A block is the configuration of a resource.
+type block struct {
+	expressions []byte
+	public      map[string]bool // the module's variables that cannot hold a copy
+}
+
+// Configuration indexes the plan's configuration section.
+func (p *Plan) Configuration() Configuration {
+	blocks := Configuration{}
+	blocks.addModule("", &p.config, nil, nil)
+	return blocks
+}
+
+func (blocks Configuration) addModule(prefix string, m *planjson.Module, arguments map[string]any, outer map[string]bool) {
+	public := map[string]bool{}
+	for name, v := range m.Variables {
+		public[name] = !v.Sensitive && !v.Ephemeral && isPublic(arguments[name], outer)
+	}
+	for _, r := range m.Resources {
+		blocks[prefix+r.Address] = block{r.Expressions, public}
+	}
+	for name, call := range m.Calls {
+		blocks.addModule(prefix+"module."+name+".", &call.Module, call.Arguments, public)
+	}
+}
+
+var instanceKeys = regexp.MustCompile(`\[("([^"\\]|\\.)*"|\d+)\]`)
+
+func (blocks Configuration) blockOf(c *Change) (block, bool) {
+	b, found := blocks[instanceKeys.ReplaceAllString(c.Address, "")]
+	return b, found
+}
+
+func (b block) expression(attribute string) (any, bool) {
+	expressions, _ := planjson.Parse(string(b.expressions)) // nil if the plan has no configuration
+	return take(expressions, Step{Key: attribute})
+}
+
+// Sets reports whether the block of c sets an attribute, and whether that block was found.
+func (blocks Configuration) Sets(c *Change, attribute string) (set, found bool) {
+	b, found := blocks.blockOf(c)
+	_, set = b.expression(attribute)
+	return set, found
+}

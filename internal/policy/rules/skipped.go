@@ -1,0 +1,53 @@
+package rules
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/plan/mark"
+)
+
+// maxSkippedShown limits the arguments that the note names.
+const maxSkippedShown = 10
+
+// recordSkipped records the arguments of c with which it passes r only because of
+// unknown: allow. Providers also leave arguments unknown that are not set at all.
+func (j *judgement) recordSkipped(r *Rule, c *plan.Change) {
+	unknown, _ := c.AfterUnknown.(map[string]any)
+	denying := *r
+	denying.AllowUnknown = false
+	for _, test := range append(slices.Concat(r.When...), Condition{Path: r.Path}) {
+		name := test.Path[0].Key
+		if !mark.Any(unknown[name]) {
+			continue
+		}
+		// The configuration omits dynamic blocks, but a partly known value was set.
+		set, found := j.config().Sets(c, name)
+		if found && (set || unknown[name] != true) && len(denying.violations(j.plan, attributes(j.plan, c))) > 0 {
+			j.skipped = append(j.skipped, c.Address+"."+name)
+		}
+	}
+}
+
+// skippedNote names the skipped arguments that no finding reports.
+func (j *judgement) skippedNote() []string {
+	if len(j.skipped) == 0 {
+		return nil
+	}
+	reported := map[string]bool{}
+	for _, f := range j.findings {
+		reported[f.Address+"."+f.Path] = true
+	}
+	slices.Sort(j.skipped)
+	names := slices.DeleteFunc(slices.Compact(j.skipped), func(name string) bool { return reported[name] })
+	if len(names) == 0 {
+		return nil
+	}
+	text := strings.Join(names[:min(len(names), maxSkippedShown)], ", ")
+	if len(names) > maxSkippedShown {
+		text += fmt.Sprintf(" and %d more", len(names)-maxSkippedShown)
+	}
+	return []string{"these arguments are unknown until apply and were not checked (unknown: allow); review them in the configuration: " + text}
+}
