@@ -8,6 +8,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/policy/decision"
 	"github.com/assize-iac/assize/internal/policy/input"
 	"github.com/assize-iac/assize/internal/problem"
 )
@@ -128,6 +129,10 @@ func complete(v api.Verdict, src Source, digest string, e Engine, p *plan.Plan, 
 	}
 	if src.Language == api.CUE {
 		v.Findings = capFindings(v.Findings)
+	}
+	if err := decision.CheckCount(v.Findings); err != nil && v.Contract != nil {
+		v.Outcome, v.Error, v.Hint, v.Findings = api.Errored, err.Error(), problem.Hint(err), nil
+		return v
 	}
 	v.Outcome = Derive(v.Findings)
 	for _, r := range v.Rules {

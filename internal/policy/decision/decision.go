@@ -51,13 +51,24 @@ func Read(decision any) ([]api.Finding, error) {
 	if len(object) > 1 {
 		return nil, invalid("it has an unknown field other than findings")
 	}
-	if len(list) > MaxFindings {
-		return nil, tooLarge("it has more than %d findings", MaxFindings)
-	}
 	if size(decision) > MaxBytes {
 		return nil, tooLarge("it is larger than %d MiB", MaxBytes>>20)
 	}
 	return readAll(list)
+}
+
+// CheckCount returns an error if more than MaxFindings findings remain after exceptions.
+func CheckCount(findings []api.Finding) error {
+	remaining := 0
+	for _, f := range findings {
+		if !f.Excepted {
+			remaining++
+		}
+	}
+	if remaining > MaxFindings {
+		return tooLarge("it has more than %d findings without an exception", MaxFindings)
+	}
+	return nil
 }
 
 func readAll(list []any) ([]api.Finding, error) {

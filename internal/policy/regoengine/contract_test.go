@@ -380,3 +380,19 @@ func TestNoProvenanceNoDecision(t *testing.T) {
 		t.Errorf("%s %s", v.Outcome, v.Error)
 	}
 }
+
+func TestFindingLimitAppliesAfterExceptions(t *testing.T) {
+	t.Parallel()
+	for excepted, want := range map[int]api.Outcome{99: api.Errored, 100: api.Failed, 600: api.Passed} {
+		seen := 0
+		v := policy.Judge([]policy.Engine{regoengine.New()}, byContract(many(600, 1)), decode(t, secretPlan), func(api.Finding) *api.Exception {
+			if seen++; seen > excepted {
+				return nil
+			}
+			return &api.Exception{Reason: "legacy"}
+		})
+		if v.Outcome != want {
+			t.Errorf("%d excepted: got %s, want %s: %s", excepted, v.Outcome, want, v.Error)
+		}
+	}
+}
