@@ -7,6 +7,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/policy/input"
 )
 
 // A Compiler is an [Engine] that separates running a policy from the work that
@@ -29,10 +30,11 @@ type Program interface {
 
 // A Document is the input of one evaluation.
 type Document struct {
-	JSON            []byte    `json:"-"` // already validated
-	UniqueAddresses bool      // no two resource changes share an address
-	Now             time.Time // zero for the system clock
-	Notes           []string  `json:"-"` // what the policy cannot see in it
+	JSON            []byte       `json:"-"` // already validated
+	UniqueAddresses bool         // no two resource changes share an address
+	Now             time.Time    // zero for the system clock
+	Notes           []string     `json:"-"` // what the policy cannot see in it
+	Copies          input.Copies `json:"-"` // of a decision's input
 }
 
 // A Cancellable is an [Engine] whose work can be interrupted.

@@ -22,6 +22,7 @@ type literalLister interface {
 var (
 	stringLiteral = regexp.MustCompile(`"(?:[^"\\\n]|\\.)*"|` + "`[^`]*`")
 	placeholder   = regexp.MustCompile(`%[-+#0-9.]*[a-zA-Z]|\\\([^)]*\)+|\{[^{}"]*\}`)
+	outputLiteral = regexp.MustCompile(`(?:"(?:id|rule|title|msg|message)"\s*:|\bmsg\s*:=|\b(?:deny|warn|violation)\w*(?:\s+contains|\[))\s*"([^"\\\n]*)"`)
 	lineAndColumn = regexp.MustCompile(`(:\d+){0,2}$`)
 )
 
@@ -76,12 +77,30 @@ func (s scrubber) scrub(v *api.Verdict) {
 	}
 	// Most verdicts hold no secret, and then the policy need not be read.
 	redactor := sync.OnceValue(func() func(string) string { return s.plan.Redactor(s.literals(declared)) })
+	verbatim := sync.OnceValue(func() []string { return s.verbatim(v.Contract != nil) })
 	redactVerdict(v, s.plan, func(text string) string {
-		if !s.plan.HasSecret(text) {
+		if !s.plan.HasSecret(text) || slices.Contains(verbatim(), text) {
 			return text
 		}
 		return redactor()(text)
 	}, declared)
+}
+
+// verbatim returns the Rego literals that may be a whole field of a finding even if
+// they equal a secret. A decision sees no secrets, so all of its literals qualify. Other
+// policies may compare a secret with a literal and then print it, so only their ids,
+// titles and messages do.
+func (s scrubber) verbatim(isDecision bool) (out []string) {
+	for _, f := range s.src.Files {
+		if isDecision {
+			out = append(out, StringLiterals(f.Data)...)
+		} else if s.src.Language == api.Rego {
+			for _, match := range outputLiteral.FindAllSubmatch(f.Data, -1) {
+				out = append(out, string(match[1]))
+			}
+		}
+	}
+	return out
 }
 
 // declares reports whether the policy's files spell out a rule name, which an

@@ -69,7 +69,7 @@ func Build(c Contract, p *plan.Plan, from Provenance, b Bounds) (*Input, error) 
 	if err := c.expresses(p); err != nil {
 		return nil, err
 	}
-	d, removed := project(c, p, from)
+	d, removed := project(c, p, from, nil)
 	// The same rules as for what is read: there is no other way into an Input.
 	if err := c.check(&d); err != nil {
 		return nil, err

@@ -12,8 +12,9 @@ import (
 // project names what a policy may see. What it does not name, variables,
 // outputs, state and configuration among it, cannot get into the input.
 // It also returns the attributes from which an unmarked copy of a secret was removed.
-func project(c Contract, p *plan.Plan, from Provenance) (api.PolicyInput, []string) {
-	s := &sanitizer{plan: p, copies: p.CopyFinder()}
+// keep, if not nil, selects copies that stay.
+func project(c Contract, p *plan.Plan, from Provenance, keep copyFilter) (api.PolicyInput, []string) {
+	s := &sanitizer{plan: p, copies: p.CopyFinder(), keep: keep}
 	subject := api.InputSubject{ID: from.Subject.ID, Metadata: maps.Clone(from.Subject.Metadata)}
 	if subject.Metadata == nil {
 		subject.Metadata = map[string]string{}
@@ -100,14 +101,17 @@ func (r redactor) member(key string) redactor {
 type sanitizer struct {
 	plan    *plan.Plan
 	copies  *plan.CopyFinder
+	keep    copyFilter
 	removed []string
 }
+
+type copyFilter func(c *plan.Change, attribute string, v any) bool
 
 func (s *sanitizer) redactor(c *plan.Change) redactor {
 	return redactor{secret: s.plan.HasSecret, attribute: func(name string) redactor {
 		isCopy := s.copies.Matcher(c, name)
 		return redactor{secret: func(v any) bool {
-			found := isCopy(v)
+			found := isCopy(v) && (s.keep == nil || !s.keep(c, name, v))
 			if found {
 				s.removed = append(s.removed, c.Address+"."+name)
 			}

@@ -146,5 +146,6 @@ func documentFor(contract *api.Contract, run policy.Run, p *plan.Plan) (policy.D
 		return policy.Document{}, err
 	}
 	contract.PolicyInput = in.Digest
-	return policy.Document{JSON: in.Text, Notes: in.Notes}, nil
+	copies, err := in.WithCopies(p, run.Of(p))
+	return policy.Document{JSON: in.Text, Notes: in.Notes, Copies: copies}, err
 }

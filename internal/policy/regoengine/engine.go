@@ -87,6 +87,8 @@ func (Engine) JudgeWith(program policy.Program, src policy.Source, p *plan.Plan)
 		return api.Verdict{}, err
 	case contract == nil:
 		inferAddresses(v.Findings, p)
+	default:
+		v.Findings = append(v.Findings, hiddenFindings(program, doc, v.Findings)...)
 	}
 	locate(v.Findings, p)
 	v.Contract, v.Matched, v.Notes = contract, len(p.Changes), append(v.Notes, doc.Notes...)

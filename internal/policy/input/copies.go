@@ -1,0 +1,37 @@
+package input
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/assize-iac/assize/internal/plan"
+)
+
+// Copies is an input that keeps the values which may match a secret by coincidence.
+// It shows whether removing them changed a decision. Never print or store it.
+type Copies struct {
+	Text      []byte
+	Addresses []string // of the resources with such values, sorted
+}
+
+// WithCopies returns the [Copies] of an input that was built from p, or the zero value
+// if there are none. Marked and declared secrets stay hidden.
+func (in *Input) WithCopies(p *plan.Plan, from Provenance) (Copies, error) {
+	if len(in.Notes) == 0 { // every removal is noted
+		return Copies{}, nil
+	}
+	finder, addresses := p.CopyFinder(), map[string]bool{}
+	d, _ := project(in.Contract, p, from, func(c *plan.Change, attribute string, v any) bool {
+		if finder.Mirrors(c, attribute, v) || from.Secrets.Refuse("", []byte(plan.Quote(v))) != nil {
+			return false
+		}
+		addresses[c.Address] = true
+		return true
+	})
+	tree, err := treeOf(&d)
+	if err != nil || len(addresses) == 0 {
+		return Copies{}, err
+	}
+	text, err := canonical(tree)
+	return Copies{text, slices.Sorted(maps.Keys(addresses))}, err
+}
