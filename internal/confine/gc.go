@@ -1,12 +1,20 @@
 package confine
 
 import (
+	"os"
 	"runtime"
 	"runtime/debug"
 )
 
 // startupGCPercent puts the first collection at a heap of about 32 MB.
 const startupGCPercent = 800
+
+// Package initialization allocates enough to start a collection, so main would be too late.
+func init() {
+	if len(os.Args) > 1 && os.Args[1] == "policy" && os.Getenv("GOGC") == "" {
+		DelayFirstGC(200)
+	}
+}
 
 // DelayFirstGC lets a short process finish without collecting garbage. After the
 // first collection, the collector runs with the given percentage.

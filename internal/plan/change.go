@@ -3,11 +3,11 @@ package plan
 import (
 	"encoding/json"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/plan/planjson"
 	"github.com/assize-iac/assize/internal/problem"
 )
@@ -120,7 +120,7 @@ func action(tuple []string, mode, of string) (Action, error) {
 // addressForm takes an address apart: its module, its mode, its type and its
 // name. An instance key may hold dots, brackets and escaped quotes, which is
 // why splitting at dots would blame the wrong resource.
-var addressForm = regexp.MustCompile(`^((?:module\.[^.\[]+(?:\[(?:"(?:[^"\\]|\\.)*"|\d+)\])?\.)*)(?:(data|ephemeral)\.)?([^.\[]+)\.([^.\[]+)`)
+var addressForm = lazy.Regexp(`^((?:module\.[^.\[]+(?:\[(?:"(?:[^"\\]|\\.)*"|\d+)\])?\.)*)(?:(data|ephemeral)\.)?([^.\[]+)\.([^.\[]+)`)
 
 // fillIn derives from the address what old plans and redacted ones leave out: a
 // rule that selects by mode or type must not pass over a change for want of it.
@@ -128,7 +128,7 @@ func (c *Change) fillIn() {
 	if c.Mode != "" && c.Type != "" && c.Name != "" {
 		return
 	}
-	found := addressForm.FindStringSubmatch(c.Address)
+	found := addressForm().FindStringSubmatch(c.Address)
 	if found == nil {
 		found = make([]string, 5)
 	}

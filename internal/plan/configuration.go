@@ -1,8 +1,7 @@
 package plan
 
 import (
-	"regexp"
-
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/plan/planjson"
 )
 
@@ -35,10 +34,10 @@ func (blocks Configuration) addModule(prefix string, m *planjson.Module, argumen
 	}
 }
 
-var instanceKeys = regexp.MustCompile(`\[("([^"\\]|\\.)*"|\d+)\]`)
+var instanceKeys = lazy.Regexp(`\[("([^"\\]|\\.)*"|\d+)\]`)
 
 func (blocks Configuration) blockOf(c *Change) (block, bool) {
-	b, found := blocks[instanceKeys.ReplaceAllString(c.Address, "")]
+	b, found := blocks[instanceKeys().ReplaceAllString(c.Address, "")]
 	return b, found
 }
 

@@ -1,10 +1,10 @@
 package plan
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/plan/secret"
 )
 
@@ -26,7 +26,7 @@ func (p *Plan) CopyFinder() *CopyFinder {
 	return f
 }
 
-var variableName = regexp.MustCompile(`^var\.([^.\[]+)`)
+var variableName = lazy.Regexp(`^var\.([^.\[]+)`)
 
 // Matcher returns the test for copies of secrets within one attribute of c. The
 // test takes a scalar or a key.
@@ -107,7 +107,7 @@ func collectScalars(into map[any]bool, v any) {
 func isPublic(expression any, public map[string]bool) bool {
 	switch e := expression.(type) {
 	case string: // a reference
-		name := variableName.FindStringSubmatch(e)
+		name := variableName().FindStringSubmatch(e)
 		return name != nil && public[name[1]] || strings.HasPrefix(e, "count.")
 	case []any:
 		return !slices.ContainsFunc(e, func(inner any) bool { return !isPublic(inner, public) })

@@ -1,12 +1,12 @@
 package plan
 
 import (
-	"regexp"
 	"strconv"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/plan/planjson"
 	"github.com/assize-iac/assize/internal/problem"
 )
@@ -34,7 +34,7 @@ const (
 
 // stepForm is one step: [*], [0], ["key"], or a bare key, which ends at a dot
 // or a bracket.
-var stepForm = regexp.MustCompile(`^(?:\[(\*)\]|\[(0|[1-9][0-9]{0,8})\]|\[("(?:[^"\\]|\\.)*")\]|([^.\[\]"\\\x00-\x20\x7f]+))`)
+var stepForm = lazy.Regexp(`^(?:\[(\*)\]|\[(0|[1-9][0-9]{0,8})\]|\[("(?:[^"\\]|\\.)*")\]|([^.\[\]"\\\x00-\x20\x7f]+))`)
 
 // ParsePath parses tags.owner, tags["a.b/c"], disk[0].size and disk[*].size. A
 // path that could never match is an error, for a rule over it would pass
@@ -42,7 +42,7 @@ var stepForm = regexp.MustCompile(`^(?:\[(\*)\]|\[(0|[1-9][0-9]{0,8})\]|\[("(?:[
 func ParsePath(text string) (Path, error) {
 	var path Path
 	for rest := text; ; {
-		form := stepForm.FindStringSubmatch(rest)
+		form := stepForm().FindStringSubmatch(rest)
 		step, ok := stepOf(form)
 		if !ok {
 			return nil, malformed(text, rest)
@@ -112,7 +112,7 @@ func isBare(key string) bool {
 	if key != "" && strings.Trim(key, wordBytes) == "" {
 		return true // nearly every key; a policy looks up millions
 	}
-	form := stepForm.FindStringSubmatch(key)
+	form := stepForm().FindStringSubmatch(key)
 	return form != nil && form[4] == key && key != "*" && utf8.ValidString(key)
 }
 

@@ -5,11 +5,11 @@ import (
 	"cmp"
 	"encoding/json"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/plan/mark"
 	"github.com/assize-iac/assize/internal/problem"
 )
@@ -75,7 +75,7 @@ func StateReads(raw []byte) ([]StateRead, error) {
 }
 
 // moduleStep matches one module call at the start of an address.
-var moduleStep = regexp.MustCompile(`^module\.([^.\[]+)(?:\[(?:\d+|"(?:[^"\\]|\\.)*")\])?\.`)
+var moduleStep = lazy.Regexp(`^module\.([^.\[]+)(?:\[(?:\d+|"(?:[^"\\]|\\.)*")\])?\.`)
 
 func (r stateResource) stateRead() (StateRead, bool) {
 	values := decodeObject(r.Values)
@@ -83,8 +83,8 @@ func (r stateResource) stateRead() (StateRead, bool) {
 		values = decodeObject(r.Change.After)
 	}
 	var calls []string
-	for rest := r.Address; moduleStep.MatchString(rest); {
-		m := moduleStep.FindStringSubmatch(rest)
+	for rest := r.Address; moduleStep().MatchString(rest); {
+		m := moduleStep().FindStringSubmatch(rest)
 		calls, rest = append(calls, m[1]), rest[len(m[0]):]
 	}
 	read := StateRead{Address: r.Address, Module: strings.Join(calls, "."), Type: r.Type, Name: r.Name, Key: r.Index, Defaults: values["defaults"]}

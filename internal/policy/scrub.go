@@ -3,13 +3,13 @@ package policy
 import (
 	"fmt"
 	"path"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/plan"
 )
 
@@ -20,17 +20,17 @@ type literalLister interface {
 }
 
 var (
-	stringLiteral = regexp.MustCompile(`"(?:[^"\\\n]|\\.)*"|` + "`[^`]*`")
-	placeholder   = regexp.MustCompile(`%[-+#0-9.]*[a-zA-Z]|\\\([^)]*\)+|\{[^{}"]*\}`)
-	outputLiteral = regexp.MustCompile(`(?:"(?:id|rule|title|msg|message)"\s*:|\bmsg\s*:=|\b(?:deny|warn|violation)\w*(?:\s+contains|\[))\s*"([^"\\\n]*)"`)
-	lineAndColumn = regexp.MustCompile(`(:\d+){0,2}$`)
+	stringLiteral = lazy.Regexp(`"(?:[^"\\\n]|\\.)*"|` + "`[^`]*`")
+	placeholder   = lazy.Regexp(`%[-+#0-9.]*[a-zA-Z]|\\\([^)]*\)+|\{[^{}"]*\}`)
+	outputLiteral = lazy.Regexp(`(?:"(?:id|rule|title|msg|message)"\s*:|\bmsg\s*:=|\b(?:deny|warn|violation)\w*(?:\s+contains|\[))\s*"([^"\\\n]*)"`)
+	lineAndColumn = lazy.Regexp(`(:\d+){0,2}$`)
 )
 
 // StringLiterals returns the string literals of Rego or CUE source, split at format
 // verbs and interpolations. A literal that it misses is only masked needlessly.
 func StringLiterals(source []byte) (out []string) {
-	for _, literal := range stringLiteral.FindAll(source, -1) {
-		for _, part := range placeholder.Split(string(literal[1:len(literal)-1]), -1) {
+	for _, literal := range stringLiteral().FindAll(source, -1) {
+		for _, part := range placeholder().Split(string(literal[1:len(literal)-1]), -1) {
 			if text, err := strconv.Unquote(`"` + part + `"`); err == nil && literal[0] == '"' {
 				part = text
 			}
@@ -95,7 +95,7 @@ func (s scrubber) verbatim(isDecision bool) (out []string) {
 		if isDecision {
 			out = append(out, StringLiterals(f.Data)...)
 		} else if s.src.Language == api.Rego {
-			for _, match := range outputLiteral.FindAllSubmatch(f.Data, -1) {
+			for _, match := range outputLiteral().FindAllSubmatch(f.Data, -1) {
 				out = append(out, string(match[1]))
 			}
 		}
@@ -143,7 +143,7 @@ func redactVerdict(v *api.Verdict, p *plan.Plan, redact func(string) string, dec
 		f.Message, f.Path, f.Title = redact(f.Message), redact(f.Path), redact(f.Title)
 		for j, position := range f.Positions {
 			if p.HasSecret(position) {
-				suffix := lineAndColumn.FindString(position)
+				suffix := lineAndColumn().FindString(position)
 				f.Positions[j] = redact(strings.TrimSuffix(position, suffix)) + suffix
 			}
 		}

@@ -3,15 +3,15 @@ package repo
 import (
 	"os"
 	"path/filepath"
-	"regexp"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/problem"
 )
 
 // specification matches the clause of a CUE file that describes an estate.
-var specification = regexp.MustCompile(`(?m)^\s*package\s+estate\b`)
+var specification = lazy.Regexp(`(?m)^\s*package\s+estate\b`)
 
 // outsideSpecification refuses a CUE policy, in the directory home, among the
 // files of a specification: it would be part of what it judges
@@ -38,7 +38,7 @@ func specified(dir string) bool {
 		if filepath.Ext(e.Name()) != ".cue" {
 			continue
 		}
-		if data, err := readRegular(filepath.Join(dir, e.Name())); err == nil && specification.Match(data) {
+		if data, err := readRegular(filepath.Join(dir, e.Name())); err == nil && specification().Match(data) {
 			return true
 		}
 	}

@@ -112,7 +112,7 @@ func (r *reader) instances() []Override {
 	if r.shape != nil {
 		e := r.described("")
 		e.layer()
-		r.shape.Set("instances", e.shape.Names(instanceName.String(), instanceMax))
+		r.shape.Set("instances", e.shape.Names(instanceName().String(), instanceMax))
 	}
 	v, ok := r.Got["instances"]
 	var out []Override

@@ -2,9 +2,9 @@ package settings
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/strict"
 )
 
@@ -15,7 +15,7 @@ type Variable struct {
 	At                 Place
 }
 
-var variableName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
+var variableName = lazy.Regexp(`^[A-Za-z_][A-Za-z0-9_]*$`)
 
 // reserved are the beginnings of names that are not for files to set: they are
 // what Assize and the CI service say of themselves.
@@ -23,7 +23,7 @@ var reserved = []string{"ASSIZE_", "GITHUB_", "ACTIONS_", "RUNNER_"}
 
 // wrongVariable says why a name cannot be set (docs/configuration.md#environment-variables).
 func wrongVariable(name string) string {
-	if !variableName.MatchString(name) {
+	if !variableName().MatchString(name) {
 		return fmt.Sprintf("invalid environment variable name %q: use letters, digits and underscores, with no leading digit", strict.Cut(name))
 	}
 	upper := strings.ToUpper(name)
@@ -39,7 +39,7 @@ func wrongVariable(name string) string {
 }
 
 func (r *reader) env() map[string]Variable {
-	r.shape.Set("env", variablesSchema(variableName.String(), string(Plan), string(Apply), string(Drift)))
+	r.shape.Set("env", variablesSchema(variableName().String(), string(Plan), string(Apply), string(Drift)))
 	env := map[string]Variable{}
 	for _, m := range r.members("env") {
 		name := m.Key.Text

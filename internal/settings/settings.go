@@ -4,9 +4,9 @@ package settings
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/settings/template"
 )
 
@@ -107,7 +107,7 @@ type Text struct {
 // instanceMax bounds the name of an instance, in bytes.
 const instanceMax = 64
 
-var instanceName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]*$`)
+var instanceName = lazy.Regexp(`^[A-Za-z0-9][A-Za-z0-9._-]*$`)
 
 // WrongInstance says why a name is none for an instance, or ""
 // (docs/configuration.md#instances). default is refused in any letter
@@ -120,7 +120,7 @@ func WrongInstance(name string) string {
 		return fmt.Sprintf("instance name %q is reserved", name)
 	case len(name) > instanceMax:
 		return fmt.Sprintf("instance name has %d characters; the limit is %d", len(name), instanceMax)
-	case !instanceName.MatchString(name):
+	case !instanceName().MatchString(name):
 		return fmt.Sprintf("invalid instance name %q: must start with a letter or digit and contain only letters, digits, dots, dashes and underscores", name)
 	}
 	return ""
@@ -129,7 +129,7 @@ func WrongInstance(name string) string {
 // secretName matches the names of variables and of attributes whose value is
 // likely a secret. Too many are better than one too few: it hides from a report
 // and from what a tool prints, and changes nothing else.
-var secretName = regexp.MustCompile(`(?i)secret|token|passw|passphrase|api_?key|access_?key|private_?key|credential`)
+var secretName = lazy.Regexp(`(?i)secret|token|passw|passphrase|api_?key|access_?key|private_?key|credential`)
 
 // discreet keeps the text of a template that makes a secret out of a complaint
 // about it.
@@ -142,4 +142,4 @@ func discreet(name, text, why string) string {
 }
 
 // IsSecret reports whether a name looks like that of a secret.
-func IsSecret(name string) bool { return secretName.MatchString(name) }
+func IsSecret(name string) bool { return secretName().MatchString(name) }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/repo/scan"
 )
 
@@ -22,11 +23,11 @@ type candidate struct {
 
 var (
 	// genericWord matches parts of a path that say what a file is, not whom it is for.
-	genericWord = regexp.MustCompile(`^(?i:(env|environment|workspace|stage|conf|config|configuration|var|variable|value|input|setting|backend|` +
+	genericWord = lazy.Regexp(`^(?i:(env|environment|workspace|stage|conf|config|configuration|var|variable|value|input|setting|backend|` +
 		`global|tfvar|tfbackend)s?|common|defaults|terraform|tofu|tf|state|json|hcl|cfg|)$`)
-	backendWord = regexp.MustCompile(`^(s3|gcs|azurerm|consul|pg|http|remote)$|^backends?[-_](configs?$|vars$)?|[-_]backend$`)
-	envDir      = regexp.MustCompile(`(^|/)(env|environment|workspace|stage)s?/`)
-	envName     = regexp.MustCompile(`(?i)(^|[-_.])(dev|develop|development|test|testing|qa|uat|int|integration|stg|stage|staging|` +
+	backendWord = lazy.Regexp(`^(s3|gcs|azurerm|consul|pg|http|remote)$|^backends?[-_](configs?$|vars$)?|[-_]backend$`)
+	envDir      = lazy.Regexp(`(^|/)(env|environment|workspace|stage)s?/`)
+	envName     = lazy.Regexp(`(?i)(^|[-_.])(dev|develop|development|test|testing|qa|uat|int|integration|stg|stage|staging|` +
 		`preprod|preproduction|nonprod|prd|prod|production|sandbox|demo)\d*($|[-_.])`)
 	sampleName = sync.OnceValue(func() *regexp.Regexp {
 		return regexp.MustCompile(`(?i)(^|[-_./])(example|sample|template|fixture)s?[-_./]|(^|/)tests/`)
@@ -62,7 +63,7 @@ func (t *tree) autoLoaded(name string) bool {
 func (d *draft) findCandidates() {
 	scopes := map[string]bool{".": true}
 	for dir := range d.sources {
-		if _, isStack := slices.BinarySearch(d.stackDirs, dir); !isStack && genericWord.MatchString(path.Base(dir)) {
+		if _, isStack := slices.BinarySearch(d.stackDirs, dir); !isStack && genericWord().MatchString(path.Base(dir)) {
 			continue // such as variables/, with declarations that stacks link to
 		}
 		for _, above := range ancestors(dir) {
@@ -85,7 +86,7 @@ func (d *draft) findCandidates() {
 }
 
 func (d *draft) classify(name, below string) (c candidate, ok bool) {
-	c = candidate{path: name, vars: isVarFile(name), perEnv: envDir.MatchString(below)}
+	c = candidate{path: name, vars: isVarFile(name), perEnv: envDir().MatchString(below)}
 	ext := path.Ext(name)
 	explicit := ext == ".tfbackend" || ext == ".backend"
 	named := strings.Contains(below, "backend") && (c.vars || slices.Contains([]string{".hcl", ".conf", ".config", ".cfg"}, ext))
@@ -101,9 +102,9 @@ func (d *draft) classify(name, below string) (c candidate, ok bool) {
 	c.backend = explicit || named && slices.ContainsFunc(c.names, locatesState)
 	for word := range strings.FieldsFuncSeq(below, func(r rune) bool { return r == '/' || r == '.' }) {
 		if c.backend {
-			word = backendWord.ReplaceAllString(word, "")
+			word = backendWord().ReplaceAllString(word, "")
 		}
-		if word = strings.TrimPrefix(word, "terraform-"); !genericWord.MatchString(word) && !slices.Contains(c.words, word) {
+		if word = strings.TrimPrefix(word, "terraform-"); !genericWord().MatchString(word) && !slices.Contains(c.words, word) {
 			c.words = append(c.words, word)
 		}
 	}
@@ -133,7 +134,7 @@ func (d *draft) matches(dir string, below map[string]map[string]bool) []match {
 			switch {
 			case scope != dir && slices.ContainsFunc(rest, func(w string) bool { return below[scope][w] }):
 				// Named after another stack.
-			case env >= 0 && envName.MatchString(m.label) && !strings.Contains(m.label, own[env]):
+			case env >= 0 && envName().MatchString(m.label) && !strings.Contains(m.label, own[env]):
 				// For another environment than the directory's.
 			case m.specific:
 				specific = append(specific, m)
@@ -145,7 +146,7 @@ func (d *draft) matches(dir string, below map[string]map[string]bool) []match {
 	return append(general, specific...)
 }
 
-func isEnvName(word string) bool { return envName.FindString(word) == word }
+func isEnvName(word string) bool { return envName().FindString(word) == word }
 
 // noteUnusedFiles lists the candidates that no stack was given.
 func (d *draft) noteUnusedFiles() {

@@ -4,13 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/settings"
@@ -103,11 +103,11 @@ func (d *draft) copyKeys(name string, check func([]byte) error) (*yaml.Node, err
 	return kept, nil
 }
 
-var position = regexp.MustCompile(`(?m)^\S*:\d+:\d+: `)
+var position = lazy.Regexp(`(?m)^\S*:\d+:\d+: `)
 
 // reason returns a settings error without its positions, which refer to generated text.
 func reason(err error) string {
-	return strings.ReplaceAll(position.ReplaceAllString(err.Error(), ""), "\n", "; ")
+	return strings.ReplaceAll(position().ReplaceAllString(err.Error(), ""), "\n", "; ")
 }
 
 // convertConftest adds a policy entry for each policy path of conftest.toml.

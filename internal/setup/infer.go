@@ -3,11 +3,11 @@ package setup
 import (
 	"maps"
 	"path"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/settings"
 )
@@ -112,9 +112,9 @@ func (in *inference) alternative(m match) bool {
 	if m.label == "" {
 		return false
 	}
-	return m.perEnv || envName.MatchString(m.label) || slices.ContainsFunc(in.vars, func(other match) bool {
+	return m.perEnv || envName().MatchString(m.label) || slices.ContainsFunc(in.vars, func(other match) bool {
 		siblings := path.Dir(other.path) == path.Dir(m.path) || path.Base(other.path) == path.Base(m.path)
-		return siblings && other.label != "" && other.label != m.label && !envName.MatchString(other.label) &&
+		return siblings && other.label != "" && other.label != m.label && !envName().MatchString(other.label) &&
 			slices.ContainsFunc(other.names, func(name string) bool { return slices.Contains(m.names, name) })
 	})
 }
@@ -192,7 +192,7 @@ func (in *inference) addStacks(managed []scan.ManagedWorkspace) {
 func (in *inference) guessWorkspace(l *layer, instance, label string) {
 	switch {
 	case in.Backend == "cloud" && in.dir != ".": // names are unique in the whole organization
-		l.selectWorkspace(in.Backend, notInName.ReplaceAllString(path.Base(in.dir), "-")+"-"+instance)
+		l.selectWorkspace(in.Backend, notInName().ReplaceAllString(path.Base(in.dir), "-")+"-"+instance)
 	case label != "default":
 		l.selectWorkspace(in.Backend, instance)
 	}
@@ -268,7 +268,7 @@ func trimName(name, word string) string {
 	return name
 }
 
-var notInName = regexp.MustCompile(`[^A-Za-z0-9._-]+`)
+var notInName = lazy.Regexp(`[^A-Za-z0-9._-]+`)
 
 // instanceNames turns labels into distinct, valid instance names. The part
 // after a dot is dropped where the rest is unique, so that prod.blue and
@@ -281,10 +281,10 @@ func instanceNames(labels []string) []string {
 	}
 	var names []string
 	for _, label := range labels {
-		if head, _, _ := strings.Cut(label, "."); heads[head] == 1 && envName.MatchString(head) || len(heads) == len(labels) && len(labels) > 1 {
+		if head, _, _ := strings.Cut(label, "."); heads[head] == 1 && envName().MatchString(head) || len(heads) == len(labels) && len(labels) > 1 {
 			label = head
 		}
-		base := strings.TrimLeft(notInName.ReplaceAllString(label, "-"), "._-")
+		base := strings.TrimLeft(notInName().ReplaceAllString(label, "-"), "._-")
 		if base = base[:min(len(base), 58)]; settings.WrongInstance(base) != "" {
 			base = "main"
 		}

@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"os"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/settings"
 )
@@ -99,15 +99,15 @@ func (d *draft) addWorkspaceVarFile(p *project) {
 var (
 	// toolCommand matches one call of the tool that needs no shell beyond
 	// variables and double quotes around single words.
-	toolCommand = regexp.MustCompile(`^(?:terraform|tofu)(?:\$\{?ATLANTIS_TERRAFORM_VERSION\}?)? +(?:init|plan|apply)((?: +(?:[-\w=./:${}]|"[-\w=./:${}]*")+)*)$`)
+	toolCommand = lazy.Regexp(`^(?:terraform|tofu)(?:\$\{?ATLANTIS_TERRAFORM_VERSION\}?)? +(?:init|plan|apply)((?: +(?:[-\w=./:${}]|"[-\w=./:${}]*")+)*)$`)
 	// builtInCommand matches housekeeping that Assize does itself.
-	builtInCommand = regexp.MustCompile(`^rm -rf \.terraform/?$|^(terraform|tofu) workspace select \$\{?WORKSPACE\}?$`)
+	builtInCommand = lazy.Regexp(`^rm -rf \.terraform/?$|^(terraform|tofu) workspace select \$\{?WORKSPACE\}?$`)
 )
 
 func (c stepConverter) convertCommand(command string) {
-	if m := toolCommand.FindStringSubmatch(command); m != nil {
+	if m := toolCommand().FindStringSubmatch(command); m != nil {
 		c.convertArguments(strings.Fields(strings.ReplaceAll(m[1], `"`, "")))
-	} else if !builtInCommand.MatchString(command) {
+	} else if !builtInCommand().MatchString(command) {
 		c.skip("custom run step; move it to a hook in .assize/hooks")
 	}
 }

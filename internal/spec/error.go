@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -13,6 +12,7 @@ import (
 	"cuelang.org/go/cue/token"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/problem"
 )
 
@@ -35,7 +35,7 @@ func (s *source) refuse(err error) *Error {
 	var all []string
 	hint := ""
 	for _, e := range errors.Errors(errors.Sanitize(errors.Promote(err, ""))) {
-		message := short(carried.ReplaceAllString(errors.String(e), ""))
+		message := short(carried().ReplaceAllString(errors.String(e), ""))
 		hint = cmp.Or(hint, s.advice(e, message))
 		all = append(all, located(message, s.positions(e)))
 	}
@@ -54,7 +54,7 @@ func located(message string, positions []string) string {
 
 // carried matches the step in a path that leads into the parts of a text, which nobody
 // has written (docs/spec.md#references).
-var carried = regexp.MustCompile(`\.#(parts|call\.args)(\.\d+)*\b`)
+var carried = lazy.Regexp(`\.#(parts|call\.args)(\.\d+)*\b`)
 
 // unique is a list without what stands in it before.
 func unique(all []string) []string {
@@ -68,10 +68,10 @@ func unique(all []string) []string {
 }
 
 // addresses matches what a generated package keeps beside a value.
-var addresses = regexp.MustCompile(`#refs:\{[^{}]*\},?`)
+var addresses = lazy.Regexp(`#refs:\{[^{}]*\},?`)
 
 func short(message string) string {
-	message = addresses.ReplaceAllString(message, "")
+	message = addresses().ReplaceAllString(message, "")
 	if len(message) <= lineMax {
 		return message
 	}
@@ -156,7 +156,7 @@ func sources(v cue.Value) []token.Pos {
 
 // wrong refuses a value, and names it and where it is.
 func (s *source) wrong(v cue.Value, format string, args ...any) *Error {
-	message := short(cmp.Or(carried.ReplaceAllString(thing{path: v.Path().Selectors()}.String(), ""), `""`) + ": " + fmt.Sprintf(format, args...))
+	message := short(cmp.Or(carried().ReplaceAllString(thing{path: v.Path().Selectors()}.String(), ""), `""`) + ": " + fmt.Sprintf(format, args...))
 	var positions []string
 	if file, line := s.where(v); file != "" {
 		positions = append(positions, fmt.Sprintf("%s:%d", file, line))

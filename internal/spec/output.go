@@ -3,12 +3,12 @@ package spec
 import (
 	"path"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"time"
 
 	"cuelang.org/go/cue"
 
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/spec/schema"
 )
 
@@ -27,7 +27,7 @@ func (c *compiler) outputs() error {
 	c.out.Outputs = map[string]map[string]any{}
 	for it.Next() {
 		name := it.Selector().Unquoted()
-		if !outputName.MatchString(name) {
+		if !outputName().MatchString(name) {
 			return c.src.wrong(it.Value(), "invalid output name").
 				WithHint("use letters, digits, _ and -, starting with a letter or _")
 		}
@@ -46,7 +46,7 @@ func (c *compiler) outputs() error {
 }
 
 // outputName matches what the tool may call an output.
-var outputName = regexp.MustCompile(`^[\pL_][\pL\pM\pN_-]*$`)
+var outputName = lazy.Regexp(`^[\pL_][\pL\pM\pN_-]*$`)
 
 // settings reads $settings, which takes state and refresh and nothing else. Where nothing is
 // said of the state, it is a file beside

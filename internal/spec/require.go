@@ -3,17 +3,17 @@ package spec
 import (
 	"maps"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"cuelang.org/go/cue/cuecontext"
 
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/spec/schema"
 )
 
 // clause matches that of a file of a specification.
-var clause = regexp.MustCompile(`(?m)^\x{FEFF}?\s*package\s+` + Package + `\b`)
+var clause = lazy.Regexp(`(?m)^\x{FEFF}?\s*package\s+` + Package + `\b`)
 
 // In reports whether a directory holds a specification: a file of the package
 // estate. One that cannot be read is none.
@@ -21,7 +21,7 @@ func In(dir string) bool {
 	names, _ := filepath.Glob(filepath.Join(dir, "*.cue"))
 	return slices.ContainsFunc(names, func(name string) bool {
 		data, err := readFile(name, textMax)
-		return err == nil && clause.Match(data)
+		return err == nil && clause().Match(data)
 	})
 }
 

@@ -3,13 +3,13 @@ package spec
 import (
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"cuelang.org/go/cue"
 
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/spec/naming"
 	"github.com/assize-iac/assize/internal/spec/schema"
 )
@@ -206,7 +206,7 @@ func parts(v cue.Value, at string) string {
 	for err == nil && it.Next() {
 		name := it.Selector().Unquoted()
 		place := at + "." + name
-		if !identifier.MatchString(name) {
+		if !identifier().MatchString(name) {
 			place = addressOf(at, name)
 		}
 		inner := "_"
@@ -219,7 +219,7 @@ func parts(v cue.Value, at string) string {
 }
 
 // identifier matches a name that an address can have after a dot.
-var identifier = regexp.MustCompile(`^[a-zA-Z_][a-zA-Z0-9_-]*$`)
+var identifier = lazy.Regexp(`^[a-zA-Z_][a-zA-Z0-9_-]*$`)
 
 // objects are the addresses of one object, of those in a list, or of those under
 // keys, as further fields of a struct.

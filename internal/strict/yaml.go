@@ -5,10 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/assize-iac/assize/internal/lazy"
 )
 
 // readYAML reads a file that holds one YAML document. The library only parses:
@@ -154,8 +155,8 @@ func merge(n Node, sources []Node) (Node, error) {
 // what the core schema or YAML 1.1 reads as one too, and not always the same
 // one: 0777 is 777 to the former and 511 to the latter.
 var (
-	jsonNumber = regexp.MustCompile(`^-?(0|[1-9][0-9]*)(\.[0-9]+)?([eE][-+]?[0-9]+)?$`)
-	lookalike  = regexp.MustCompile(`^[-+]?(\.?[0-9][0-9_]*(\.[0-9_]*)?([eE][-+]?[0-9]+)?|0o[0-7_]+|0x[0-9a-fA-F_]+|0b[01_]+|\.(inf|Inf|INF))$|^\.(nan|NaN|NAN)$`)
+	jsonNumber = lazy.Regexp(`^-?(0|[1-9][0-9]*)(\.[0-9]+)?([eE][-+]?[0-9]+)?$`)
+	lookalike  = lazy.Regexp(`^[-+]?(\.?[0-9][0-9_]*(\.[0-9_]*)?([eE][-+]?[0-9]+)?|0o[0-7_]+|0x[0-9a-fA-F_]+|0b[01_]+|\.(inf|Inf|INF))$|^\.(nan|NaN|NAN)$`)
 )
 
 func fromScalar(y *yaml.Node) (Node, error) {
@@ -170,9 +171,9 @@ func fromScalar(y *yaml.Node) (Node, error) {
 		n.Kind, n.Truth = Boolean, true
 	case y.Value == "false", y.Value == "False", y.Value == "FALSE":
 		n.Kind = Boolean
-	case jsonNumber.MatchString(y.Value):
+	case jsonNumber().MatchString(y.Value):
 		n.Kind = Number
-	case lookalike.MatchString(y.Value):
+	case lookalike().MatchString(y.Value):
 		return Node{}, misreadAt(y, "%s is an ambiguous number; write a plain decimal number, or put it in quotes", y.Value)
 	}
 	return n, nil

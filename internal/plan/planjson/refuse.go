@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"io"
-	"regexp"
 	"strings"
 	"unicode/utf8"
 
@@ -12,6 +11,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/problem"
 )
 
@@ -19,8 +19,8 @@ import (
 const Hint = "create the plan JSON with: tofu plan -out=plan.out, then tofu show -json plan.out > plan.json"
 
 var (
-	hclText  = regexp.MustCompile(`(?m)^\s*(terraform|resource|data|variable|output|module|provider|locals|moved|removed|import|check|ephemeral)\b[^\n:]*\{|\A\s*[\w-]+\s*=`)
-	yamlText = regexp.MustCompile(`\A(#[^\n]*\n|\s)*(---|[\w.-]+:(\s|$)|- )`)
+	hclText  = lazy.Regexp(`(?m)^\s*(terraform|resource|data|variable|output|module|provider|locals|moved|removed|import|check|ephemeral)\b[^\n:]*\{|\A\s*[\w-]+\s*=`)
+	yamlText = lazy.Regexp(`\A(#[^\n]*\n|\s)*(---|[\w.-]+:(\s|$)|- )`)
 )
 
 // refuseText refuses what is no JSON object, and says what it is instead: each
@@ -45,9 +45,9 @@ func refuseText(raw []byte) error {
 	case bytes.Contains(text, []byte("\n{\"format_version\"")):
 		return refusal("the plan has other output before its JSON").
 			WithHint("see the first lines of the file: fix the warning that the tool printed, or redirect without 2>&1")
-	case hclText.Match(text):
+	case hclText().Match(text):
 		return refusal("this is HCL configuration, not a plan")
-	case yamlText.Match(text):
+	case yamlText().Match(text):
 		return refusal("this is YAML, not a plan")
 	default:
 		return refusal("invalid plan: the file is not JSON")

@@ -3,13 +3,14 @@ package secret
 import (
 	"maps"
 	"net/netip"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/assize-iac/assize/internal/lazy"
 )
 
 // commonForm matches a word, a number as short as a port, a date or an AWS region.
-var commonForm = regexp.MustCompile(`^([A-Za-z][a-z]{0,11}|\d{1,5}|\d{4}-\d\d-\d\d|[a-z]{2}(-gov)?-(north|south|east|west|central)+-\d[a-z]?)$`)
+var commonForm = lazy.Regexp(`^([A-Za-z][a-z]{0,11}|\d{1,5}|\d{4}-\d\d-\d\d|[a-z]{2}(-gov)?-(north|south|east|west|central)+-\d[a-z]?)$`)
 
 // isCommon reports whether text is likely to occur in a plan by coincidence.
 // Providers mark such values too: every SSM parameter is sensitive.
@@ -19,7 +20,7 @@ func isCommon(text string) bool {
 	if ip, err := netip.ParseAddr(host); err == nil && (host == text || notPrefix == nil) {
 		return ip.IsUnspecified() || ip.IsPrivate() || ip.IsLoopback()
 	}
-	return len(text) < headLen || commonForm.MatchString(text)
+	return len(text) < headLen || commonForm().MatchString(text)
 }
 
 // Distinctive returns the secrets that are neither short nor common.

@@ -1,8 +1,7 @@
 package secret
 
 import (
-	"regexp"
-
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/plan/mark"
 )
 
@@ -46,7 +45,7 @@ func (s *Set) Mask(v, marks any) any {
 }
 
 // instanceKey matches one instance key of an address, as the tools write it.
-var instanceKey = regexp.MustCompile(`\["(?:[^"\\]|\\.)*"\]`)
+var instanceKey = lazy.Regexp(`\["(?:[^"\\]|\\.)*"\]`)
 
 // Address is an address of the tools as it may be shown: an instance key with a
 // secret in it is replaced as a whole (docs/plans.md#sensitive-values). No tool lets a value
@@ -56,7 +55,7 @@ var instanceKey = regexp.MustCompile(`\["(?:[^"\\]|\\.)*"\]`)
 // has chosen in the configuration. And secrets that are plain words stay: a secret
 // such as prod would hide half of all addresses.
 func (s *Set) Address(address string) string {
-	return instanceKey.ReplaceAllStringFunc(address, func(key string) string {
+	return instanceKey().ReplaceAllStringFunc(address, func(key string) string {
 		if s.InKey(key[2 : len(key)-2]) {
 			return `["` + s.Marker() + `"]`
 		}

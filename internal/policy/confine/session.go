@@ -99,16 +99,34 @@ func (s *session) ask(next step, raw []byte) (answer, error) {
 	return a, err
 }
 
-func (s *session) send(next step, raw []byte) (_ answer, err error) {
-	if s.gone() {
-		if s.child, err = s.engine.task.Start(); err != nil {
-			return answer{}, err
+// start gives the session a new child.
+func (s *session) start() (err error) {
+	if s.engine.task.Limits == (Limits{}) {
+		// The early child may have timed out while a plan was read from a pipe.
+		if s.child = <-early; s.child != nil && s.sendPolicy() == nil {
+			return nil
 		}
-		s.number, s.used = 0, false
-		src := s.src
-		src.Run, src.Mocks = policy.Run{}, nil // the child outlives the run
-		if _, err := s.engine.exchange(s.child, request{Op: opSession, Source: src}, nil, opSession, 0); err != nil {
-			s.Close()
+	}
+	if s.child, err = s.engine.task.Start(); err != nil {
+		return err
+	}
+	return s.sendPolicy()
+}
+
+func (s *session) sendPolicy() error {
+	s.number, s.used = 0, false
+	src := s.src
+	src.Run, src.Mocks = policy.Run{}, nil // the child outlives the run
+	_, err := s.engine.exchange(s.child, request{Op: opSession, Source: src}, nil, opSession, 0)
+	if err != nil {
+		s.Close()
+	}
+	return err
+}
+
+func (s *session) send(next step, raw []byte) (answer, error) {
+	if s.gone() {
+		if err := s.start(); err != nil {
 			return answer{}, err
 		}
 	}

@@ -2,18 +2,18 @@ package cueengine
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 	"unicode/utf8"
 
 	"cuelang.org/go/cue/literal"
 
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/plan"
 )
 
 // quoted finds what may be a CUE string or bytes literal on one line, as the
 // evaluator writes values into its errors.
-var quoted = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'`)
+var quoted = lazy.Regexp(`"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'`)
 
 // safe is a message that may be shown. Secrets go before the text is cut, for
 // half a secret is one too that nobody would recognise.
@@ -71,7 +71,7 @@ func (d *document) lookup(path []string) []plan.Found {
 // Where the quotes do not pair up (an author's message may hold one), escapes
 // could hide a secret from it: then nothing after the path is shown.
 func (d *document) redact(message string) string {
-	text := quoted.ReplaceAllStringFunc(message, func(lit string) string {
+	text := quoted().ReplaceAllStringFunc(message, func(lit string) string {
 		value, err := literal.Unquote(lit)
 		if err != nil {
 			return lit

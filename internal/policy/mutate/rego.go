@@ -1,12 +1,12 @@
 package mutate
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/open-policy-agent/opa/v1/ast"
 
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/policy"
 )
 
@@ -47,7 +47,7 @@ func (r *regoReader) replace(loc *ast.Location, with, change string) {
 }
 
 // opening matches what stands before the first expression of a braced body.
-var opening = regexp.MustCompile(`\{\s*(#[^\n]*\n\s*)*$`)
+var opening = lazy.Regexp(`\{\s*(#[^\n]*\n\s*)*$`)
 
 // drop makes the body of a rule false. The rule itself stays: without it the
 // policy might not load, and a mutant that cannot judge shows nothing.
@@ -58,7 +58,7 @@ func (r *regoReader) drop(rule *ast.Rule) {
 	}
 	text := string(first.Location.Text)
 	with := "false; " + text
-	if !opening.MatchString(r.text[:first.Location.Offset]) {
+	if !opening().MatchString(r.text[:first.Location.Offset]) {
 		with = "{ " + with + " }"
 	}
 	r.edits = append(r.edits, edit{

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/go-json-experiment/json"
 	"github.com/open-policy-agent/opa/v1/ast"
@@ -38,9 +39,7 @@ const (
 )
 
 // manifestsDigest is the digest of both: what `cat capabilities.json capabilities-v0.json | sha256sum` prints.
-func manifestsDigest() string {
-	return digestOf(manifest + manifestV0)
-}
+var manifestsDigest = sync.OnceValue(func() string { return digestOf(manifest + manifestV0) })
 
 func digestOf(text string) string {
 	sum := sha256.Sum256([]byte(text))

@@ -3,7 +3,6 @@ package regoengine
 import (
 	"errors"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -11,6 +10,7 @@ import (
 	"github.com/open-policy-agent/opa/v1/bundle"
 	"github.com/open-policy-agent/opa/v1/storage"
 
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/policy/input"
 	"github.com/assize-iac/assize/internal/textfile"
@@ -251,8 +251,8 @@ func explain(err error, files ...policy.File) error {
 }
 
 var (
-	undefinedFunction = regexp.MustCompile(`^(?:undefined function|deprecated built-in function calls in expression:) (\S+)$`)
-	mention           = regexp.MustCompile(`\b(?:with|as)\s+([a-z_][\w.]*)`)
+	undefinedFunction = lazy.Regexp(`^(?:undefined function|deprecated built-in function calls in expression:) (\S+)$`)
+	mention           = lazy.Regexp(`\b(?:with|as)\s+([a-z_][\w.]*)`)
 )
 
 // forbidden returns the built-in that e is about, if e is about one, and where
@@ -266,7 +266,7 @@ func forbidden(e *ast.Error, files []policy.File) (name, at string) {
 	}
 	loc := *e.Location
 	line, start := sourceLine(&loc, files)
-	if m := undefinedFunction.FindStringSubmatch(e.Message); m != nil {
+	if m := undefinedFunction().FindStringSubmatch(e.Message); m != nil {
 		name = m[1]
 		if name == "internal.print" {
 			name = "print" // what a print statement becomes
@@ -277,7 +277,7 @@ func forbidden(e *ast.Error, files []policy.File) (name, at string) {
 	} else if e.Code == ast.UnsafeVarErr || strings.HasPrefix(e.Message, "with keyword") {
 		// "with f as http.send" makes OPA complain about a variable http, and a
 		// target of that name about something that does not exist.
-		for _, m := range mention.FindAllStringSubmatchIndex(line, -1) {
+		for _, m := range mention().FindAllStringSubmatchIndex(line, -1) {
 			if mentioned := line[m[2]:m[3]]; !inManifest(mentioned) && isBuiltin(mentioned) {
 				name, loc.Col = mentioned, m[2]+1
 			}

@@ -35,7 +35,7 @@ func withoutHelpers(modules map[string]*ast.Module, c *ast.Compiler) (filtered m
 	var named []*ast.Rule
 	for _, m := range c.Modules {
 		for _, r := range m.Rules {
-			if lookalike.MatchString(headName(r)) {
+			if lookalike().MatchString(headName(r)) {
 				named = append(named, r)
 			}
 		}
@@ -48,7 +48,7 @@ func withoutHelpers(modules map[string]*ast.Module, c *ast.Compiler) (filtered m
 	}
 	isHelper := func(r *ast.Rule) bool {
 		name := headName(r)
-		if !strings.Contains(name, "_") || !lookalike.MatchString(name) {
+		if !strings.Contains(name, "_") || !lookalike().MatchString(name) {
 			return false
 		}
 		t := c.TypeEnv.GetByRef(rulePath(r))

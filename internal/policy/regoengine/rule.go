@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"maps"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -12,6 +11,7 @@ import (
 	"github.com/open-policy-agent/opa/v1/types"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/problem"
 )
@@ -19,10 +19,10 @@ import (
 // The names that conftest evaluates, and those that an author may take for
 // one of them.
 var (
-	warnForm  = regexp.MustCompile(`^warn(_[a-zA-Z0-9]+)*$`)
-	denyForm  = regexp.MustCompile(`^(deny|violation)(_[a-zA-Z0-9]+)*$`)
-	lookalike = regexp.MustCompile(`(?i)^(deny|violation|warn)(_.*)?$`)
-	helper    = regexp.MustCompile(`(?i)^(deny|violation|warn)`) // unless something uses it
+	warnForm  = lazy.Regexp(`^warn(_[a-zA-Z0-9]+)*$`)
+	denyForm  = lazy.Regexp(`^(deny|violation)(_[a-zA-Z0-9]+)*$`)
+	lookalike = lazy.Regexp(`(?i)^(deny|violation|warn)(_.*)?$`)
+	helper    = lazy.Regexp(`(?i)^(deny|violation|warn)`) // unless something uses it
 )
 
 // A rule is everything of one name in one package: a policy may add to the same
@@ -177,7 +177,7 @@ func rulesOf(modules map[string]*ast.Module, ns string) ([]rule, error) {
 		}
 		for _, r := range m.Rules {
 			name := headName(r)
-			if !lookalike.MatchString(name) {
+			if !lookalike().MatchString(name) {
 				continue
 			}
 			if err := wellFormed(r, name); err != nil {
@@ -204,7 +204,7 @@ func headName(r *ast.Rule) string {
 
 // level is what a finding of the rule asks for; there are only two forms.
 func level(name string) api.Level {
-	if warnForm.MatchString(name) {
+	if warnForm().MatchString(name) {
 		return api.Warn
 	}
 	return api.Deny
@@ -216,7 +216,7 @@ func level(name string) api.Level {
 func wellFormed(r *ast.Rule, name string) error {
 	at := position(r.Location)
 	switch {
-	case !denyForm.MatchString(name) && !warnForm.MatchString(name):
+	case !denyForm().MatchString(name) && !warnForm().MatchString(name):
 		return unjudged("rule %s can never fire (%s)", name, at).
 			WithHint("names are deny, violation or warn, alone or followed by parts of letters and digits: deny_public_bucket")
 	case len(r.Head.Args) > 0:

@@ -27,7 +27,7 @@ func (c *compiled) unused() error {
 		for _, r := range m.Rules {
 			name := headName(r)
 			isAsked := slices.ContainsFunc(c.rules, func(a rule) bool { return a.namespace == namespace(m) && a.name == name })
-			if isAsked || !helper.MatchString(name) || r.Head.RuleKind() != ast.MultiValue || c.uses(r) {
+			if isAsked || !helper().MatchString(name) || r.Head.RuleKind() != ast.MultiValue || c.uses(r) {
 				continue
 			}
 			return unjudged("nothing uses %s, so it can never fire (%s)", name, position(r.Location)).

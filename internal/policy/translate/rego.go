@@ -4,12 +4,12 @@ import (
 	_ "embed" // for the helper rules
 	"encoding/json"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/policy/rules"
 	"github.com/assize-iac/assize/internal/problem"
@@ -59,12 +59,12 @@ const regoHeader = "# Compiled from rules by `assize policy compile`. Change the
 // the two documents that every policy can see.
 const regoWords = " as contains data default else every false if import in input not null package set some true with "
 
-var packageForm = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*(\.[A-Za-z_][A-Za-z0-9_]*)*$`)
+var packageForm = lazy.Regexp(`^[A-Za-z_][A-Za-z0-9_]*(\.[A-Za-z_][A-Za-z0-9_]*)*$`)
 
 // checkPackage holds a name to what Rego takes for one. It goes into the file
 // as it is, so anything else could write rules of its own there.
 func checkPackage(pkg string) error {
-	ok := packageForm.MatchString(pkg)
+	ok := packageForm().MatchString(pkg)
 	for name := range strings.SplitSeq(pkg, ".") {
 		ok = ok && !strings.Contains(regoWords, " "+name+" ")
 	}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -13,6 +12,7 @@ import (
 	"github.com/hashicorp/hcl/v2"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/stack"
 )
@@ -191,7 +191,7 @@ func (d *directory) loadAll(t *tree, from standpoint, names []string, tool strin
 }
 
 // clause matches that of a CUE file that is part of a specification.
-var clause = regexp.MustCompile(`(?m)^\s*package\s+estate\b`)
+var clause = lazy.Regexp(`(?m)^\s*package\s+estate\b`)
 
 // loadExtra notes a file that is no configuration but part of a stack.
 func (d *directory) loadExtra(t *tree, from standpoint, name string) {
@@ -206,7 +206,7 @@ func (d *directory) loadExtra(t *tree, from standpoint, name string) {
 		return
 	}
 	if path.Ext(name) == ".cue" {
-		if !clause.Match(data) {
+		if !clause().Match(data) {
 			return
 		}
 		d.estate = true

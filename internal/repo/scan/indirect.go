@@ -3,13 +3,13 @@ package scan
 import (
 	"bytes"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/zclconf/go-cty/cty"
 
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/repo/scan/partial"
 )
 
@@ -75,11 +75,11 @@ func (s scope) visitCommand(at site, command cty.Value) {
 }
 
 // pathWord matches a word with a slash or a dot.
-var pathWord = regexp.MustCompile(`[\pL\d_$@+\x01-]*[./][\pL\d_$@+./\x01-]*`)
+var pathWord = lazy.Regexp(`[\pL\d_$@+\x01-]*[./][\pL\d_$@+./\x01-]*`)
 
 // searchScript records the existing paths in text, and searches those that are scripts.
 func (a *fileAccess) searchScript(text, workDir, scriptDir string) {
-	for _, word := range sortedSet(pathWord.FindAllString(text, -1)) {
+	for _, word := range sortedSet(pathWord().FindAllString(text, -1)) {
 		candidates := []string{word}
 		if !strings.HasPrefix(word, virtualRoot) {
 			bases := slices.Compact([]string{workDir, scriptDir})
@@ -118,11 +118,11 @@ func (a *fileAccess) followPath(abs, workDir string) {
 	isScript := strings.HasPrefix(text, "#!") || slices.Contains([]string{".sh", ".bash", ".py", ".js", ".mjs", ".rb", ".pl", ".ps1"}, path.Ext(name))
 	if isScript && len(text) <= maxScriptSize {
 		a.scripts = append(a.scripts, key)
-		a.searchScript(commentLine.ReplaceAllString(text, ""), workDir, path.Dir(abs))
+		a.searchScript(commentLine().ReplaceAllString(text, ""), workDir, path.Dir(abs))
 	}
 }
 
-var commentLine = regexp.MustCompile(`(?m)^[ \t]*(#|//).*`)
+var commentLine = lazy.Regexp(`(?m)^[ \t]*(#|//).*`)
 
 // request records the file that a URL ends in, as the raw URLs of Git hosts do. If the
 // file name is unknown, it records the request as opaque.

@@ -3,17 +3,17 @@ package scan
 import (
 	"net/url"
 	"path"
-	"regexp"
 	"strings"
 
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
 // registry matches namespace/name/provider, with the host of a registry before it.
-var registry = regexp.MustCompile(`^(?:([0-9A-Za-z][0-9A-Za-z.-]*\.[0-9A-Za-z-]+(?::\d+)?)/)?([0-9A-Za-z][\w-]*)/([0-9A-Za-z][\w-]*)/([0-9a-z]+)$`)
+var registry = lazy.Regexp(`^(?:([0-9A-Za-z][0-9A-Za-z.-]*\.[0-9A-Za-z-]+(?::\d+)?)/)?([0-9A-Za-z][\w-]*)/([0-9A-Za-z][\w-]*)/([0-9a-z]+)$`)
 
 // scp matches the short form of an SSH address, user@host:path.
-var scp = regexp.MustCompile(`^(?:[\w.-]+@)([\w.-]+):(.+)$`)
+var scp = lazy.Regexp(`^(?:[\w.-]+@)([\w.-]+):(.+)$`)
 
 // registryHosts are those the tools take as the default.
 var registryHosts = []string{"registry.opentofu.org", "registry.terraform.io"}
@@ -31,7 +31,7 @@ func source(text, version string) stack.Call {
 	}
 	address, query, _ := strings.Cut(text, "?")
 	address, sub := cutSubdirectory(address)
-	if m := registry.FindStringSubmatch(address); m != nil && m[1] != "github.com" && m[1] != "bitbucket.org" && m[1] != "gitlab.com" {
+	if m := registry().FindStringSubmatch(address); m != nil && m[1] != "github.com" && m[1] != "bitbucket.org" && m[1] != "gitlab.com" {
 		host := strings.ToLower(m[1])
 		for _, usual := range registryHosts {
 			if host == usual {
@@ -79,7 +79,7 @@ func below(pkg, sub string) string {
 func gitRepository(address string) (string, bool) {
 	rest, forced := strings.CutPrefix(address, "git::")
 	host, repo := "", ""
-	if m := scp.FindStringSubmatch(rest); m != nil && !strings.Contains(rest, "://") {
+	if m := scp().FindStringSubmatch(rest); m != nil && !strings.Contains(rest, "://") {
 		host, repo = m[1], m[2]
 	} else if u, err := url.Parse(rest); err == nil && u.Host != "" {
 		if !forced && u.Scheme != "git" && u.Scheme != "ssh" && !strings.HasSuffix(u.Path, ".git") {
@@ -115,8 +115,8 @@ func hostOf(u *url.URL) string {
 // userinfo matches the credentials in an address, and secretQuery the values of
 // a query that may be some.
 var (
-	userinfo    = regexp.MustCompile(`://[^/@?#\s]*@`)
-	secretQuery = regexp.MustCompile(`(?i)([?&][^=&]*(?:token|secret|signature|sig|password|credential|access_?key|sshkey)[^=&]*=)[^&]*`)
+	userinfo    = lazy.Regexp(`://[^/@?#\s]*@`)
+	secretQuery = lazy.Regexp(`(?i)([?&][^=&]*(?:token|secret|signature|sig|password|credential|access_?key|sshkey)[^=&]*=)[^&]*`)
 )
 
 // withoutSecret is an address that may be shown.
@@ -124,11 +124,11 @@ func withoutSecret(address string) string {
 	if !strings.ContainsAny(address, "@?&") { // neither can match
 		return address
 	}
-	address = userinfo.ReplaceAllStringFunc(address, func(user string) string {
+	address = userinfo().ReplaceAllStringFunc(address, func(user string) string {
 		if user == "://git@" { // who everybody is to a Git host
 			return user
 		}
 		return "://"
 	})
-	return secretQuery.ReplaceAllString(address, "${1}(sensitive)")
+	return secretQuery().ReplaceAllString(address, "${1}(sensitive)")
 }

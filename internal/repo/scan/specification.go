@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/repo/estate"
 	"github.com/assize-iac/assize/internal/stack"
 )
@@ -31,7 +31,7 @@ type specification struct {
 }
 
 // fileFunction matches a file function of the tool in CUE, such as tofu.#templatefile.
-var fileFunction = regexp.MustCompile(`\.#(templatefile|file(set|exists|md5|sha\d+|base64\w*)?)\b`)
+var fileFunction = lazy.Regexp(`\.#(templatefile|file(set|exists|md5|sha\d+|base64\w*)?)\b`)
 
 // specify reads the specification in the directory.
 func (s *scanner) specify(d *directory) {
@@ -92,7 +92,7 @@ func (r *specReader) Read(name string) ([]byte, error) {
 	if err == nil && !r.seen[name] {
 		r.seen[name] = true
 		r.spec.files = append(r.spec.files, f)
-		if fileFunction.Match(data) {
+		if fileFunction().Match(data) {
 			r.spec.fileReaders = append(r.spec.fileReaders, name)
 		}
 	}

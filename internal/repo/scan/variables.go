@@ -3,7 +3,6 @@ package scan
 import (
 	"maps"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -13,6 +12,7 @@ import (
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 	"github.com/zclconf/go-cty/cty"
 
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/repo/scan/partial"
 	"github.com/assize-iac/assize/internal/settings"
 )
@@ -140,14 +140,14 @@ func typeOf(attrs map[string]hcl.Expression) (cty.Type, *typeexpr.Defaults) {
 	return cty.DynamicPseudoType, nil
 }
 
-var forKeyword = regexp.MustCompile(`\bfor\b`)
+var forKeyword = lazy.Regexp(`\bfor\b`)
 
 // hasLoop finds loops in a type's defaults, which HCL evaluates without a limit.
 func hasLoop(expr hcl.Expression) (found bool) {
 	node, native := expr.(hclsyntax.Expression)
 	if !native {
 		text, ok := partial.Text(literal(expr))
-		return !ok || forKeyword.MatchString(text)
+		return !ok || forKeyword().MatchString(text)
 	}
 	hclsyntax.VisitAll(node, func(n hclsyntax.Node) hcl.Diagnostics {
 		_, loop := n.(*hclsyntax.ForExpr)

@@ -5,12 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 	"text/template"
 	"text/template/parse"
 
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/strict"
 )
@@ -91,13 +91,13 @@ var builtins = []string{"and", "or", "not", "eq", "ne", "lt", "le", "gt", "ge"}
 
 // keyword finds the actions that would loop, or make a second template. Such an
 // action has the word first.
-var keyword = regexp.MustCompile(`\{\{(?:-\s)?\s*(range|define|template|block|break|continue)\b`)
+var keyword = lazy.Regexp(`\{\{(?:-\s)?\s*(range|define|template|block|break|continue)\b`)
 
 func parsed(text string) (*template.Template, error) {
 	if len(text) > Max {
 		return nil, fmt.Errorf("the template has %d bytes, at most %d are allowed", len(text), Max)
 	}
-	if m := keyword.FindStringSubmatch(text); m != nil {
+	if m := keyword().FindStringSubmatch(text); m != nil {
 		return nil, fmt.Errorf("{{%s}} is not allowed in a template", m[1])
 	}
 	t, err := template.New("it").Option("missingkey=error").Funcs(functions()).Parse(text)
@@ -179,7 +179,7 @@ func field(names []string) error {
 }
 
 // where is what text/template puts before its messages.
-var where = regexp.MustCompile(`^template: it:\d+(:\d+)?: (executing "it" )?`)
+var where = lazy.Regexp(`^template: it:\d+(:\d+)?: (executing "it" )?`)
 
 // plainly says what is wrong with a template without the library's own place,
 // which is not that of the file.
@@ -187,6 +187,6 @@ func plainly(err error) error {
 	if errors.Is(err, errTooLong) {
 		return errTooLong
 	}
-	text := where.ReplaceAllString(err.Error(), "")
+	text := where().ReplaceAllString(err.Error(), "")
 	return errors.New("invalid template: " + strict.Cut(strings.Join(strings.Fields(text), " ")))
 }

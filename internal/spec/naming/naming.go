@@ -3,9 +3,10 @@ package naming
 
 import (
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
+
+	"github.com/assize-iac/assize/internal/lazy"
 )
 
 // Tool is the name that something at a path in CUE has in the tool: web.front is
@@ -31,9 +32,9 @@ func Tool(path string) string {
 
 // Dotted is a path as it is printed where somebody may have written it as CUE does, with
 // the number of an element in brackets: servers[0].name is servers.0.name.
-func Dotted(path string) string { return element.ReplaceAllString(path, ".$1") }
+func Dotted(path string) string { return element().ReplaceAllString(path, ".$1") }
 
-var element = regexp.MustCompile(`\[(\d+)\]`)
+var element = lazy.Regexp(`\[(\d+)\]`)
 
 // plain reports whether a byte stands for itself.
 func plain(c byte) bool {

@@ -2,12 +2,13 @@ package partial
 
 import (
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 	"github.com/zclconf/go-cty/cty"
+
+	"github.com/assize-iac/assize/internal/lazy"
 )
 
 func (s Scope) call(e *hclsyntax.FunctionCallExpr) cty.Value {
@@ -188,7 +189,7 @@ func (s Scope) applyPartly(name string, args []cty.Value) cty.Value {
 	return unknown
 }
 
-var formatVerb = regexp.MustCompile(`%[^a-zA-Z%]*[a-zA-Z%]`)
+var formatVerb = lazy.Regexp(`%[^a-zA-Z%]*[a-zA-Z%]`)
 
 // format formats verb by verb, leaving a hole for each unknown argument.
 func (s Scope) format(layout cty.Value, args []cty.Value) cty.Value {
@@ -196,7 +197,7 @@ func (s Scope) format(layout cty.Value, args []cty.Value) cty.Value {
 	if strings.Contains(text, "[") { // explicit argument indexes
 		return unknown
 	}
-	return cty.StringVal(formatVerb.ReplaceAllStringFunc(text, func(verb string) string {
+	return cty.StringVal(formatVerb().ReplaceAllStringFunc(text, func(verb string) string {
 		if verb == "%%" {
 			return "%"
 		}

@@ -2,11 +2,12 @@ package partial
 
 import (
 	"bytes"
-	"regexp"
 	"strings"
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/zclconf/go-cty/cty"
+
+	"github.com/assize-iac/assize/internal/lazy"
 )
 
 // Files gives file functions their results and records their arguments. Paths
@@ -32,11 +33,11 @@ var fileFunctions = map[string]int{
 	"filesha1": 1, "filesha256": 1, "filesha512": 1, "fileset": 2, "templatefile": 2, "templatestring": 2,
 }
 
-var fileCall = regexp.MustCompile(`file(?:base64\w*|exists|md5|sha\d+|set)?\s*(?:\(|/[*/]|#)`)
+var fileCall = lazy.Regexp(`file(?:base64\w*|exists|md5|sha\d+|set)?\s*(?:\(|/[*/]|#)`)
 
 // MayReadFiles reports whether source text may call a file function.
 func MayReadFiles(source []byte) bool {
-	return fileCall.Match(source) || bytes.Contains(source, []byte("templatestring"))
+	return fileCall().Match(source) || bytes.Contains(source, []byte("templatestring"))
 }
 
 // templateMayReadFiles is MayReadFiles for the interpolations and directives of a

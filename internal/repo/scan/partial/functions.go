@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -17,6 +16,8 @@ import (
 	"github.com/zclconf/go-cty/cty/convert"
 	"github.com/zclconf/go-cty/cty/function"
 	"github.com/zclconf/go-cty/cty/function/stdlib"
+
+	"github.com/assize-iac/assize/internal/lazy"
 )
 
 // functions are called with completely known arguments only.
@@ -162,8 +163,8 @@ func (s Scope) invoke(f function.Function, args []cty.Value) cty.Value {
 }
 
 var (
-	wideVerb  = regexp.MustCompile(`%[^a-zA-Z%]*\d{3}`)
-	yamlAlias = regexp.MustCompile(`(?:^|[\s,:\[{])\*[\w-]`)
+	wideVerb  = lazy.Regexp(`%[^a-zA-Z%]*\d{3}`)
+	yamlAlias = lazy.Regexp(`(?:^|[\s,:\[{])\*[\w-]`)
 )
 
 // aliasesMax limits the aliases of a YAML document, which expand exponentially.
@@ -176,7 +177,7 @@ func tooCostly(name string, args []cty.Value) bool {
 	switch name {
 	case "jsondecode", "yamldecode":
 		_, deep := TooDeep([]byte(first), ".json")
-		return deep || name == "yamldecode" && strings.Contains(first, "&") && len(yamlAlias.FindAllString(first, aliasesMax+1)) > aliasesMax
+		return deep || name == "yamldecode" && strings.Contains(first, "&") && len(yamlAlias().FindAllString(first, aliasesMax+1)) > aliasesMax
 	case "replace", "regex", "regexall":
 		return len(first)*len(pattern(args[len(args)-1])) > 16*textMax
 	case "distinct": // quadratic
@@ -188,7 +189,7 @@ func tooCostly(name string, args []cty.Value) bool {
 				return true
 			}
 		}
-		return wideVerb.MatchString(first)
+		return wideVerb().MatchString(first)
 	}
 	return false
 }
