@@ -17,6 +17,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -82,10 +83,18 @@ func (d *deployment) start(program string, args ...string) (kill func()) {
 	var log bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &log, &log
 	d.check(cmd.Start())
-	kill = sync.OnceFunc(func() {
-		_ = cmd.Process.Kill()
-		_ = cmd.Wait()
+	var killed atomic.Bool
+	var running sync.WaitGroup
+	running.Go(func() {
+		if err := cmd.Wait(); !killed.Load() {
+			d.t.Errorf("%s exited: %v", program, err)
+		}
 	})
+	kill = func() {
+		killed.Store(true)
+		_ = cmd.Process.Kill()
+		running.Wait()
+	}
 	d.t.Cleanup(func() {
 		if kill(); d.t.Failed() {
 			d.t.Logf("%s:\n%s", program, log.Bytes()[max(0, log.Len()-3000):])
@@ -135,6 +144,8 @@ listen_addr = 127.0.0.1
 listen_port = %s
 unix_socket_dir =
 auth_type = any
+log_connections = 0
+log_disconnections = 0
 default_pool_size = 5
 pool_mode = transaction
 `, sockets, name, port))}
@@ -184,7 +195,8 @@ func (d *deployment) startNginx() {
 	site := strings.NewReplacer("10.0.1.1:8080", d.addresses[0], "10.0.1.2:8080", d.addresses[1],
 		"listen 443", "listen "+d.host, "/etc/assize", d.dir).Replace(d.read("../examples/server/nginx.conf"))
 	d.check(os.MkdirAll(filepath.Join(d.dir, "var/tmp/nginx"), 0o755))
-	config := d.write("nginx.conf", "daemon off; master_process off; pid nginx.pid; error_log stderr; events {}\nhttp {\n"+site+"}\n")
+	// A single process keeps its user, but as root nginx looks up a default group that Debian lacks.
+	config := d.write("nginx.conf", "user root; daemon off; master_process off; pid nginx.pid; error_log stderr; events {}\nhttp {\n"+site+"}\n")
 	d.start("../.bin/e2e/nginx", "-p", d.dir, "-e", "stderr", "-c", config)
 }
 

@@ -34,6 +34,8 @@ func TestProduction(t *testing.T) {
 	d.check(errors.Join(aws.CreateBucket("live"), aws.CreateBucket("backups"), aws.CreateBucket("restored")))
 	d.setenv(aws.Env()...)
 	d.setenv("PATH="+os.Getenv("PATH"), "HOME="+d.dir, "CHECKPOINT_DISABLE=1", "ASSIZE_METRICS_TOKEN="+metricsToken)
+	// moto omits the "-PARTS" suffix by which the SDK recognises a multipart checksum.
+	d.setenv("AWS_RESPONSE_CHECKSUM_VALIDATION=when_required")
 	key := d.kmsKey(aws)
 	d.setenv("ASSIZE_ARTIFACTS=s3://live/assize", "ASSIZE_ARTIFACT_KEY="+key)
 	d.newDatabase()
