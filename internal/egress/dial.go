@@ -57,7 +57,7 @@ func (r Rules) check(ctx context.Context, target Endpoint, addr netip.Addr) erro
 			return nil
 		}
 	}
-	return fmt.Errorf("%w: %s is a %s address; ask the operator to allow %s", ErrBlocked, addr, class, target)
+	return fmt.Errorf("%w: %s is a %s address; ask the operator to add %s to --allow-network", ErrBlocked, addr, class, target)
 }
 
 func ownAddresses() ([]netip.Addr, error) {

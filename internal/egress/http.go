@@ -102,7 +102,7 @@ func (r Rules) proxyFor(ctx context.Context, u *url.URL) (*url.URL, error) {
 	}
 	addrs, err := net.DefaultResolver.LookupNetIP(ctx, "ip", target.Host)
 	if err != nil {
-		return nil, fmt.Errorf("%w; if only the proxy can resolve it, ask the operator to allow %s", err, target)
+		return nil, fmt.Errorf("%w; if only the proxy can resolve it, ask the operator to add %s to --allow-network", err, target)
 	}
 	for _, addr := range addrs {
 		if err := r.check(ctx, target, addr); err != nil {

@@ -16,7 +16,7 @@ func addNamespaces(*syscall.SysProcAttr) {}
 func relayNetwork(config, *net.UnixConn) error { return nil }
 
 func startConfined(config, *exec.Cmd) error {
-	return errors.New("macOS has no namespaces: run the server on Linux, or see docs/sandbox.md#running-unconfined")
+	return errors.New("macOS has no namespaces: run the server on Linux, or pass --unconfined-runs, which lets runs read its data")
 }
 
 func listProcesses() []int {

@@ -50,8 +50,8 @@ func TestNetworkRules(t *testing.T) {
 		test "$($SELF get http://$OPEN proxy)" = open
 		test "$($SELF get https://$SECURE proxy)" = secure
 		not $SELF get http://$CLOSED
-		$SELF get http://$CLOSED proxy | grep "ask the operator to allow $CLOSED"
-		$SELF get https://$CLOSED proxy 2>&1 | grep "ask the operator to allow $CLOSED"`)
+		$SELF get http://$CLOSED proxy | grep "ask the operator to add $CLOSED to --allow-network"
+		$SELF get https://$CLOSED proxy 2>&1 | grep "ask the operator to add $CLOSED to --allow-network"`)
 	spec.Env = env
 	succeed(t, l, spec)
 

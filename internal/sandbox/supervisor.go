@@ -28,7 +28,7 @@ const (
 
 const setupHint = "Sandboxes need Linux 5.14 or later with user namespaces: set the sysctl user.max_user_namespaces above 0, " +
 	"allow userns for assize in AppArmor (Ubuntu), or lift the container's seccomp and /proc restrictions. " +
-	"See docs/sandbox.md#requirements, which also explains how to run unconfined."
+	"See docs/sandbox.md#requirements. --unconfined-runs works without them, but lets runs read the server's data."
 
 func runSupervisor() error {
 	var cfg config
