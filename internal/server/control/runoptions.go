@@ -24,6 +24,7 @@ func (c *Control) ConfigureRuns(o RunOptions) {
 	c.runs = o
 	postgres.Handle(c.store, c.ArchiveLogs)
 	postgres.Handle(c.store, c.triggerRun)
+	postgres.Handle(c.store, c.deliver)
 }
 
 // DefaultExecutionMode returns the mode for a new stack that has and inherits none.
@@ -33,5 +34,9 @@ func (c *Control) DefaultExecutionMode() string {
 
 // RunURL returns the address of a run as tofu and terraform print it.
 func (c *Control) RunURL(r *postgres.Run) string {
-	return c.runs.URL + "/app/" + r.Organisation.Name + "/" + r.Stack.Name + "/runs/" + strings.Replace(r.ID, "_", "-", 1)
+	return c.runURL(r.Organisation.Name, r.Stack.Name, r.ID)
+}
+
+func (c *Control) runURL(organisation, stack, id string) string {
+	return c.runs.URL + "/app/" + organisation + "/" + stack + "/runs/" + strings.Replace(id, "_", "-", 1)
 }

@@ -30,17 +30,16 @@ type Event struct {
 	Trigger          Trigger   `json:"trigger"`
 	Run              string    `json:"run"`
 	Message          string    `json:"message"` // the run's
-	Status           string    `json:"status"`  // as in /api/v2
+	Status           string    `json:"status"`  // in Terraform Cloud's terms
 	Created          time.Time `json:"created"`
 	CreatedBy        string    `json:"created_by"`
 	UpdatedBy        string    `json:"updated_by"`
 	ResourcesDrifted int       `json:"resources_drifted"`
-
-	// The store sets these when it queues the event.
-	Updated      time.Time `json:"updated"`
-	Stack        string    `json:"stack"`
-	StackName    string    `json:"stack_name"`
-	Organisation string    `json:"organisation"` // name
+	Updated          time.Time `json:"updated"`
+	URL              string    `json:"-"` // of the run
+	Stack            string    `json:"stack"`
+	StackName        string    `json:"stack_name"`
+	Organisation     string    `json:"organisation"` // name
 }
 
 type object = map[string]any
@@ -49,7 +48,7 @@ func (e Event) title(d Destination) string {
 	switch {
 	case e.Trigger == Verification:
 		return "Verification of " + d.Name
-	case e.Status == "canceled" || e.Status == "force_canceled":
+	case e.Status == "canceled":
 		return "Run Canceled"
 	case e.Status == "discarded":
 		return "Run Discarded"
@@ -61,13 +60,6 @@ func (e Event) title(d Destination) string {
 	}[e.Trigger]
 }
 
-func (s Sender) runURL(e Event) string {
-	if e.Run == "" {
-		return ""
-	}
-	return s.URL + "/api/v2/runs/" + e.Run
-}
-
 func (s Sender) payload(d Destination, e Event) object {
 	switch {
 	case d.Type == slack:
@@ -77,7 +69,7 @@ func (s Sender) payload(d Destination, e Event) object {
 	}
 	return object{
 		"payload_version": 1, "notification_configuration_id": d.ID,
-		"run_url": orNull(s.runURL(e)), "run_id": orNull(e.Run), "run_message": orNull(e.Message),
+		"run_url": orNull(e.URL), "run_id": orNull(e.Run), "run_message": orNull(e.Message),
 		"run_created_at": timestamp(e.Created), "run_created_by": orNull(e.CreatedBy),
 		"workspace_id": orNull(e.Stack), "workspace_name": orNull(e.StackName), "organization_name": orNull(e.Organisation),
 		"notifications": []object{{
@@ -94,7 +86,7 @@ func (s Sender) assessmentPayload(d Destination, e Event) object {
 		"trigger_scope":                  "assessment", "trigger": e.Trigger, "message": e.title(d),
 		"details": object{
 			"new_assessment_result": object{
-				"id": e.Run, "url": s.runURL(e), "succeeded": e.Trigger == Drifted, "drifted": e.Trigger == Drifted,
+				"id": e.Run, "url": e.URL, "succeeded": e.Trigger == Drifted, "drifted": e.Trigger == Drifted,
 				"resources_drifted": e.ResourcesDrifted, "created_at": timestamp(e.Updated),
 			},
 			"workspace_id": e.Stack, "workspace_name": e.StackName, "organization_name": e.Organisation,
@@ -108,7 +100,7 @@ var slackEscaper = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
 func slackPayload(d Destination, e Event) object {
 	text := e.title(d)
 	if e.Run != "" {
-		text += fmt.Sprintf(": %s/%s\n%s (%s), started by %s\n%.1000s", e.Organisation, e.StackName, e.Run, e.Status, e.CreatedBy, e.Message)
+		text += fmt.Sprintf(": %s/%s\n%s (%s), started by %s\n%s\n%.1000s", e.Organisation, e.StackName, e.Run, e.Status, e.CreatedBy, e.URL, e.Message)
 	}
 	return object{"text": slackEscaper.Replace(strings.TrimSpace(text)), "mrkdwn": false}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/riverqueue/river"
 
 	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/notify"
 )
 
@@ -27,35 +28,29 @@ func (Delivery) InsertOpts() river.InsertOpts {
 }
 
 const sqlSubscribers = `
-	SELECT d.id, d.settings, s.name, o.name
-	FROM stacks s JOIN organisations o ON o.id = s.organisation JOIN deposits d ON d.place IN (s.id, s.project) AND d.kind = 'ntf'
-	WHERE s.id = @stack`
+	SELECT id, settings FROM deposits WHERE place IN (@stack, @project) AND kind = 'ntf'`
 
-// queueNotifications queues an event for the configurations of a stack and its project.
-func (u *Update) queueNotifications(ctx context.Context, stack string, e notify.Event) error {
-	e.Stack, e.Updated = stack, u.at
-	rows, err := u.tx.Query(ctx, sqlSubscribers, pgx.NamedArgs{"stack": stack})
-	if err != nil {
-		return err
-	}
-	var jobs []Delivery
-	var id string
-	var to notify.Destination
-	_, err = pgx.ForEachRow(rows, []any{&id, &to, &e.StackName, &e.Organisation}, func() error {
-		if to.Wants(e.Trigger) {
-			jobs = append(jobs, Delivery{id, e})
-		}
+// notifyRunEvent queues a run's event for the configurations of its stack and project.
+func (u *Update) notifyRunEvent(ctx context.Context, r *Run, entry run.Event) error {
+	e, ok := notify.FromRun(&r.Remote, entry)
+	if !ok {
 		return nil
-	})
+	}
+	e.Stack, e.StackName, e.Organisation = r.Stack.ID, r.Stack.Name, r.Organisation.Name
+	rows, err := u.tx.Query(ctx, sqlSubscribers, pgx.NamedArgs{"stack": r.Stack.ID, "project": r.Stack.Project})
 	if err != nil {
 		return err
 	}
-	for _, job := range jobs {
-		if err := u.later(ctx, job, time.Time{}); err != nil {
-			return err
+	all, err := pgx.CollectRows(rows, pgx.RowToStructByPos[struct {
+		ID string
+		To notify.Destination
+	}])
+	for _, subscriber := range all {
+		if err == nil && subscriber.To.Wants(e.Trigger) {
+			err = u.later(ctx, Delivery{subscriber.ID, e}, time.Time{})
 		}
 	}
-	return nil
+	return err
 }
 
 // Notification returns a configuration for the delivery job, which has no principal.

@@ -1,0 +1,29 @@
+package httpapi
+
+import (
+	"context"
+	"encoding/json"
+
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/identity"
+)
+
+func (s *server) evidence() []endpoint {
+	return []endpoint{
+		answering("Export signed evidence for a run that has ended", identity.RunRead, s.showEvidence),
+		answering("Get the public key that verifies run evidence", "", s.showEvidenceKey),
+	}
+}
+
+func (s *server) showEvidence(ctx context.Context, who identity.Principal, in v1.ShowEvidence) (doc v1.Evidence, err error) {
+	data, err := s.control.Evidence(ctx, who, in.Run)
+	if err == nil {
+		err = json.Unmarshal(data, &doc)
+	}
+	return doc, err
+}
+
+func (s *server) showEvidenceKey(ctx context.Context, _ identity.Principal, _ v1.ShowEvidenceKey) (doc v1.EvidenceKey, err error) {
+	doc.PEM, doc.ID, err = s.control.EvidenceKey(ctx)
+	return doc, err
+}

@@ -1,0 +1,37 @@
+package notify
+
+import "github.com/assize-iac/assize/internal/run"
+
+// transitions maps the actions that notify to their trigger and Terraform Cloud status.
+var transitions = map[run.Stage]Event{
+	"created":              {Trigger: RunCreated, Status: "pending"},
+	run.StagePlanning:      {Trigger: RunPlanning, Status: "planning"},
+	run.StageNeedsOverride: {Trigger: RunNeedsAttention, Status: "policy_override"},
+	run.StageNeedsApproval: {Trigger: RunNeedsAttention, Status: "planned"},
+	run.StageApplying:      {Trigger: RunApplying, Status: "applying"},
+	run.StageApplied:       {Trigger: RunCompleted, Status: "applied"},
+	run.StageFinished:      {Trigger: RunCompleted, Status: "planned_and_finished"},
+	run.StageDiscarded:     {Trigger: RunErrored, Status: "discarded"},
+	run.StageUncertain:     {Trigger: RunErrored, Status: "errored"},
+	run.StageDenied:        {Trigger: RunErrored, Status: "errored"},
+	run.StageFailed:        {Trigger: RunErrored, Status: "errored"},
+	run.StageCanceled:      {Trigger: RunErrored, Status: "canceled"},
+}
+
+// FromRun returns the notification for an entry of a run's history, if it has one.
+// A drift run notifies only of drift or failure, and a speculative plan never does.
+func FromRun(r *run.Remote, entry run.Event) (Event, bool) {
+	stage := run.Stage(entry.Action)
+	e, ok := transitions[stage]
+	switch {
+	case r.Request.Source != run.FromDrift:
+		ok = ok && !r.Request.PlanOnly
+	case stage == run.StageFailed:
+		e.Trigger = AssessmentFailed
+	default:
+		e.Trigger, ok = Drifted, stage.In(run.StageFinished, run.StageDenied) && r.Drifted > 0
+	}
+	e.Run, e.Message, e.ResourcesDrifted = r.ID, r.Request.Message, r.Drifted
+	e.Created, e.CreatedBy, e.Updated, e.UpdatedBy = r.Time("created"), r.Creator.Name, entry.At, entry.By.Name
+	return e, ok
+}

@@ -1,0 +1,35 @@
+package postgres
+
+import (
+	"context"
+	"errors"
+
+	"github.com/jackc/pgx/v5"
+)
+
+// SigningKeyValue is the field for which signing keys are encrypted.
+const SigningKeyValue = "signing_keys.value"
+
+const sqlSigningKey = `
+	SELECT value FROM signing_keys WHERE id = @id`
+
+// The no-op update returns the key of a replica that inserted first.
+const sqlInsertSigningKey = `
+	INSERT INTO signing_keys (id, value) VALUES (@id, @value) ON CONFLICT (id) DO UPDATE SET id = excluded.id RETURNING value`
+
+// SigningKey returns an encrypted key. On first use it stores the result of generate.
+func (s *Store) SigningKey(ctx context.Context, id string, generate func() ([]byte, error)) (value []byte, err error) {
+	err = s.pool.QueryRow(ctx, sqlSigningKey, pgx.NamedArgs{"id": id}).Scan(&value)
+	if errors.Is(err, pgx.ErrNoRows) {
+		if value, err = generate(); err == nil {
+			err = s.pool.QueryRow(ctx, sqlInsertSigningKey, pgx.NamedArgs{"id": id, "value": value}).Scan(&value)
+		}
+	}
+	return value, translate(err)
+}
+
+const sqlSigningKeyValues = `
+	SELECT id, value FROM signing_keys WHERE id > @after ORDER BY id LIMIT 100`
+
+const sqlReplaceSigningKeyValue = `
+	UPDATE signing_keys SET value = @value WHERE id = @id AND value = @was`
