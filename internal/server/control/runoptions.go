@@ -25,6 +25,7 @@ func (c *Control) ConfigureRuns(o RunOptions) {
 	postgres.Handle(c.store, c.ArchiveLogs)
 	postgres.Handle(c.store, c.triggerRun)
 	postgres.Handle(c.store, c.deliver)
+	postgres.Handle(c.store, c.buildPolicyVersion)
 }
 
 // DefaultExecutionMode returns the mode for a new stack that has and inherits none.
