@@ -19,11 +19,15 @@ type Use string
 const (
 	ToUpload   Use = "upload"
 	ToDownload Use = "download"
+	ToReadLog  Use = "log"
 )
 
 // ticketTime is how long a ticket is good for. It is used by the program that has
 // asked for it, and then stands in logs of addresses.
 const ticketTime = time.Hour
+
+// logTicketTime covers a wait for approvals and a long apply: clients never renew a log URL.
+const logTicketTime = 72 * time.Hour
 
 // ticket is what a ticket says.
 type ticket struct {
@@ -36,7 +40,11 @@ type ticket struct {
 // (docs/protocol.md#archives). It is sealed for its use and thing: nobody can make
 // one, or use it for another.
 func (c *Control) Ticket(ctx context.Context, who identity.Principal, use Use, id string) (string, error) {
-	text, err := json.Marshal(ticket{Who: who, Expires: time.Now().Add(ticketTime).UTC()})
+	lifetime := ticketTime
+	if use == ToReadLog {
+		lifetime = logTicketTime
+	}
+	text, err := json.Marshal(ticket{Who: who, Expires: time.Now().Add(lifetime).UTC()})
 	if err != nil {
 		return "", err
 	}

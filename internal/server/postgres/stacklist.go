@@ -20,6 +20,7 @@ type StackQuery struct {
 	Wildcard     string   // the name, with * for anything
 	Tags         []Tag    // all of these, by their keys; a value that is not "" too
 	Without      []string // keys of tags, none of these
+	IDs          []string // only these, unless nil
 	Descending   bool
 	Offset       int
 	Limit        int
@@ -43,6 +44,7 @@ const sqlStacksFound = `
 	SELECT count(*), coalesce((array_agg(id))[@offset + 1 : @offset + @limit], '{}') FROM (SELECT id FROM stacks
 	WHERE organisation = @organisation AND (@whole OR project = ANY(@projects) OR id = ANY(@stacks))
 		AND (@project::text IS NULL OR project = @project)
+		AND (@ids::text[] IS NULL OR id = ANY(@ids))
 		AND (trigrams(@part) IS NULL OR trigrams(name) @> trigrams(@part))
 		AND (@name::text IS NULL OR strpos(lower(name), lower(@name)) > 0)
 		AND (@wildcard::text IS NULL OR lower(name) LIKE lower(@wildcard))
@@ -93,7 +95,7 @@ func (v *View) Stacks(ctx context.Context, who identity.Principal, q StackQuery)
 
 // picks reports whether stacks have to be looked at to know whether they are wanted.
 func (q StackQuery) picks() bool {
-	return q.Name != "" || q.Wildcard != "" || len(q.Tags)+len(q.Without) != 0
+	return q.IDs != nil || q.Name != "" || q.Wildcard != "" || len(q.Tags)+len(q.Without) != 0
 }
 
 // stackPlaces are the stacks of a page where all are wanted, and how many there are,
@@ -141,5 +143,5 @@ func (q StackQuery) args() pgx.NamedArgs {
 	}
 	return pgx.NamedArgs{"organisation": q.Organisation, "project": null(q.Project), "name": null(q.Name),
 		"wildcard": null(wildcard), "part": q.Name + "*" + q.Wildcard, "keys": keys, "values": values, "without": q.Without,
-		"descending": q.Descending, "limit": q.Limit, "offset": q.Offset}
+		"ids": q.IDs, "descending": q.Descending, "limit": q.Limit, "offset": q.Offset}
 }

@@ -141,7 +141,7 @@ func showModule(r *request, v *postgres.View, d postgres.Deposit, s moduleSettin
 // namedModules are those that the path names by what it holds: the provider and
 // the registry may be left out in an older form.
 func (r *request) namedModules(v *postgres.View) ([]*moduleDoc, error) {
-	o, err := r.organisation(v)
+	o, err := r.home(v)
 	if err != nil {
 		return nil, err
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
@@ -20,8 +21,6 @@ func organisations() []route {
 		{pattern: "PATCH /api/v2/organizations/{organisation}", do: updateOrganisation},
 		{pattern: "DELETE /api/v2/organizations/{organisation}", do: deleteOrganisation},
 		{pattern: "GET /api/v2/organizations/{organisation}/entitlement-set", do: readEntitlements},
-		{pattern: "GET /api/v2/organizations/{organisation}/runs/queue", do: listQueue},
-		{pattern: "GET /api/v2/organizations/{organisation}/capacity", do: readCapacity},
 	}
 }
 
@@ -65,7 +64,7 @@ type organisationSettings struct {
 // organisationSettingsOf are those that an organisation has; what nobody has set is
 // as it is for a new one.
 func organisationSettingsOf(o postgres.Organisation) (organisationSettings, error) {
-	s := organisationSettings{CollaboratorAuthPolicy: "password", SpeculativePlanManagementEnabled: true}
+	s := organisationSettings{CollaboratorAuthPolicy: "password", SpeculativePlanManagementEnabled: true, AllowForceDeleteWorkspaces: true}
 	err := json.Unmarshal(o.Settings, &s)
 	s.UserTokensEnabled = o.UserTokens
 	return s, err
@@ -118,13 +117,6 @@ func newAgentPoolRef(id string) *agentPoolRef {
 	return &agentPoolRef{ID: id}
 }
 
-// Ways in which runs of a workspace are executed (docs/protocol.md#execution-mode).
-const (
-	localExecution  = "local"
-	remoteExecution = "remote"
-	agentExecution  = "agent"
-)
-
 // newOrganisationDoc is an organisation as somebody with these roles sees it: who
 // has none for all of it knows its name.
 func newOrganisationDoc(o postgres.Organisation, grants []identity.Grant) (*organisationDoc, error) {
@@ -139,7 +131,7 @@ func newOrganisationDoc(o postgres.Organisation, grants []identity.Grant) (*orga
 		TestableCount: testableCount, Permissions: newOrganisationPermissions(grants, o), Settings: s,
 		DefaultProject: &projectDoc{ID: o.Project}, DefaultAgentPool: newAgentPoolRef(s.DefaultAgentPool)}
 	if d.DefaultExecutionMode == "" {
-		d.DefaultExecutionMode = remoteExecution // so clients expect of one that nobody has set
+		d.DefaultExecutionMode = run.ModeRemote // so clients expect of one that nobody has set
 	}
 	return d, nil
 }
@@ -238,7 +230,7 @@ type execution struct{ mode, pool string }
 
 // keep is e with the pool that there was, if it needs one and has no other.
 func (e execution) keep(had string) execution {
-	if e.mode == agentExecution && e.pool == "" {
+	if e.mode == run.ModeAgent && e.pool == "" {
 		e.pool = had
 	}
 	return e
@@ -247,11 +239,11 @@ func (e execution) keep(had string) execution {
 // checkExecution refuses an execution that there is not, or not in this organisation.
 func (r *request) checkExecution(v *postgres.View, organisation string, e execution) error {
 	switch {
-	case !slices.Contains([]string{"", localExecution, remoteExecution, agentExecution}, e.mode):
+	case !slices.Contains([]string{"", run.ModeLocal, run.ModeRemote, run.ModeAgent}, e.mode):
 		return problem.New(api.Invalid, "invalid execution mode").WithHint("use local, remote or agent")
-	case e.pool != "" && e.mode != agentExecution:
+	case e.pool != "" && e.mode != run.ModeAgent:
 		return problem.New(api.Invalid, "an agent pool must not be specified unless using 'agent' execution mode")
-	case e.pool == "" && e.mode == agentExecution:
+	case e.pool == "" && e.mode == run.ModeAgent:
 		return problem.New(api.Invalid, "an agent pool must be specified when using 'agent' execution mode")
 	case e.pool == "":
 		return nil
@@ -339,8 +331,6 @@ func deleteOrganisation(r *request) (answer, error) {
 }
 
 // An entitlementDoc says what an organisation may use: everything that there is.
-// There are no operations: that the server runs nothing makes clients run plans
-// and applies where they are (docs/protocol.md#execution-mode).
 type entitlementDoc struct {
 	ID                    string `jsonapi:"primary,entitlement-sets"`
 	Agents                bool   `jsonapi:"attr,agents"`
@@ -360,34 +350,8 @@ func readEntitlements(r *request) (answer, error) {
 	var doc *entitlementDoc
 	err := r.view(func(v *postgres.View) error {
 		o, err := r.home(v)
-		doc = &entitlementDoc{ID: o.ID, AuditLogging: true, PrivateModuleRegistry: true, SSO: true, StateStorage: true, Teams: true}
+		doc = &entitlementDoc{ID: o.ID, AuditLogging: true, Operations: true, PrivateModuleRegistry: true, SSO: true, StateStorage: true, Teams: true}
 		return err
 	})
 	return ok(doc), err
-}
-
-// A capacityDoc says how many runs an organisation has.
-type capacityDoc struct {
-	ID      string `jsonapi:"primary,organization-capacity"`
-	Pending int    `jsonapi:"attr,pending"`
-	Running int    `jsonapi:"attr,running"`
-}
-
-func readCapacity(r *request) (answer, error) {
-	var doc *capacityDoc
-	err := r.view(func(v *postgres.View) error {
-		o, err := r.home(v)
-		doc = &capacityDoc{ID: o.Name}
-		return err
-	})
-	return ok(doc), err
-}
-
-// listQueue is empty: there are no runs yet (docs/protocol.md#features-with-no-effect).
-func listQueue(r *request) (answer, error) {
-	err := r.view(func(v *postgres.View) error {
-		_, err := r.home(v)
-		return err
-	})
-	return listed([]*capacityDoc{}, r.paging()), err
 }

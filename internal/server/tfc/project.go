@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
@@ -64,7 +65,7 @@ func newProjectDoc(p postgres.Project, o postgres.Organisation) (*projectDoc, er
 	case above.DefaultExecutionMode != "":
 		d.DefaultExecutionMode, d.DefaultAgentPool = above.DefaultExecutionMode, newAgentPoolRef(above.DefaultAgentPool)
 	default:
-		d.DefaultExecutionMode = remoteExecution
+		d.DefaultExecutionMode = run.ModeRemote
 	}
 	return d, nil
 }

@@ -44,6 +44,7 @@ func routes() []route {
 		variables(),
 		variableSets(),
 		sshKeys(),
+		runs(), runLists(), runPhases(), runLogs(), runEvents(),
 		runTriggers(),
 		agentPools(),
 		agentTokens(),
@@ -58,10 +59,11 @@ func ping(*request) (answer, error) { return noContent(), nil }
 
 // discover says where the protocols of this host are; a client resolves the paths
 // against the address that it came by.
-func discover(*request) (answer, error) {
+func discover(r *request) (answer, error) {
+	base := r.apiBase()
 	return answer{stream: func(w http.ResponseWriter) error {
 		w.Header().Set("Content-Type", "application/json")
-		_, err := w.Write([]byte(`{"tfe.v2": "/api/v2/", "tfe.v2.1": "/api/v2/", "tfe.v2.2": "/api/v2/", "state.v2": "/api/v2/", ` +
+		_, err := w.Write([]byte(`{"tfe.v2": "` + base + `", "tfe.v2.1": "` + base + `", "tfe.v2.2": "` + base + `", "state.v2": "` + base + `", ` +
 			`"modules.v1": "` + modulesPath + `", "login.v1": {"client": "tofu", "grant_types": ["authz_code"], "authz": "/oauth/authorize", "token": "/oauth/token", "ports": [10000, 10010]}}` + "\n"))
 		return err
 	}}, nil

@@ -45,10 +45,11 @@ func listWorkspaces(r *request) (answer, error) {
 		if err != nil {
 			return err
 		}
-		if r.URL.Query().Get("filter[current-run][status]") != "" {
-			return nil // there are no runs yet (docs/protocol.md#features-with-no-effect)
+		q := r.stackQuery(o, p)
+		if q.IDs, err = r.stacksByRunStatus(v, o.ID); err != nil {
+			return err
 		}
-		found, total, err := v.Stacks(r.Context(), r.who, r.stackQuery(o, p))
+		found, total, err := v.Stacks(r.Context(), r.who, q)
 		if err != nil {
 			return err
 		}
@@ -87,11 +88,14 @@ func createWorkspace(r *request) (answer, error) {
 		if err != nil {
 			return err
 		}
-		s, err := r.newStack(&u.View, o, c)
-		if err != nil {
+		s := postgres.Stack{Organisation: o.ID, Project: o.Project, Settings: json.RawMessage(`{}`)}
+		if err := r.change(&u.View, &s, c); err != nil {
 			return err
 		}
 		if s, err = u.CreateStack(r.Context(), r.who, s); err != nil {
+			return err
+		}
+		if err := r.applyDefaultMode(u, o, s.ID); err != nil {
 			return err
 		}
 		doc, err = r.retag(u, s, c)
@@ -100,19 +104,25 @@ func createWorkspace(r *request) (answer, error) {
 	return created(doc), err
 }
 
-// newStack is the one that a client wants in an organisation. Where neither the
-// client nor the organisation says how runs are executed, they are where the
-// client is (docs/protocol.md#execution-mode).
-func (r *request) newStack(v *postgres.View, o postgres.Organisation, c workspaceChange) (postgres.Stack, error) {
-	above, err := organisationSettingsOf(o)
+// applyDefaultMode gives the server's default execution mode to a new stack that neither
+// sets nor inherits one (docs/protocol.md#execution-mode).
+func (r *request) applyDefaultMode(u *postgres.Update, o postgres.Organisation, id string) error {
+	s, err := u.Stack(r.Context(), r.who, id)
 	if err != nil {
-		return postgres.Stack{}, err
+		return err
 	}
-	s := postgres.Stack{Organisation: o.ID, Project: o.Project, Settings: json.RawMessage(`{}`)}
-	if above.DefaultExecutionMode == "" {
-		s.Settings = json.RawMessage(`{"execution-mode": "local"}`)
+	w, err := settingsOf(s)
+	if err != nil || w.ExecutionMode != "" {
+		return err
 	}
-	return s, r.change(v, &s, c)
+	if mode, err := inheritedMode(o, s.Above); err != nil || mode != "" {
+		return err
+	}
+	w.ExecutionMode = r.control.DefaultExecutionMode()
+	if s.Settings, err = json.Marshal(w); err == nil {
+		_, err = u.ChangeStack(r.Context(), r.who, s)
+	}
+	return err
 }
 
 // retag changes the tags of a stack with the rest of it.

@@ -1,12 +1,15 @@
 package tfc
 
 import (
+	"cmp"
+	"encoding/json"
 	"slices"
 	"time"
 
 	"github.com/hashicorp/jsonapi"
 
 	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
@@ -32,6 +35,7 @@ type workspaceDoc struct {
 	AgentPool         *agentPoolRef        `jsonapi:"relation,agent-pool"`
 	SSHKey            *sshKeyRef           `jsonapi:"relation,ssh-key"`
 	EffectiveTags     []*effectiveDoc      `jsonapi:"relation,effective-tag-bindings,omitempty"`
+	CurrentRun        *runDoc              `jsonapi:"relation,current-run"`
 	LockedBy          *lockedBy            `jsonapi:"polyrelation,locked-by"`
 	Variables         []*variableRef       `jsonapi:"relation,vars,omitempty"`
 	Configuration     *configurationRef    `jsonapi:"relation,current-configuration-version,omitempty"`
@@ -87,15 +91,15 @@ type workspacePermissions struct {
 	CanUpdateVariable    bool  `json:"can-update-variable"`
 }
 
-func newWorkspacePermissions(grants []identity.Grant, s postgres.Stack) workspacePermissions {
+func newWorkspacePermissions(grants []identity.Grant, o postgres.Organisation, s postgres.Stack) workspacePermissions {
 	may := func(p identity.Permission) bool {
 		return identity.Allowed(grants, p, identity.Scope{Organisation: s.Organisation, Project: s.Project, Stack: s.ID})
 	}
 	admin := may(identity.StackAdmin)
 	return workspacePermissions{
-		CanDestroy: admin, CanForceDelete: &admin, CanUpdate: admin, CanForceUnlock: may(identity.StateForceUnlock),
+		CanDestroy: admin, CanForceDelete: new(admin && o.MayForceDelete(grants)), CanUpdate: admin, CanForceUnlock: may(identity.StateForceUnlock),
 		CanLock: may(identity.StateLock), CanUnlock: may(identity.StateLock), CanManageRunTasks: admin,
-		CanQueueRun: may(identity.ConfigurationWrite), CanQueueApply: may(identity.StateWrite), CanQueueDestroy: may(identity.StateWrite),
+		CanQueueRun: may(identity.RunPlan), CanQueueApply: may(identity.RunApply), CanQueueDestroy: may(identity.RunApply),
 		CanReadSettings: may(identity.StackRead), CanReadStateVersions: may(identity.StateRead), CanReadStateOutputs: may(identity.StateOutputs),
 		CanReadVariable: may(identity.VariableRead), CanUpdateVariable: may(identity.VariableWrite),
 	}
@@ -158,9 +162,12 @@ func (r *request) workspaceDocs(v *postgres.View, o postgres.Organisation, stack
 		if slices.Contains(r.include(), "effective_tag_bindings") {
 			d.EffectiveTags = newEffectiveDocs(s.Tags, s.ID, s.Above)
 		}
+		if r.cliName() != "" {
+			d.Settings.StructuredRunOutputEnabled = false // the log already shows the plan
+		}
 		docs = append(docs, d)
 	}
-	return docs, nil
+	return docs, r.addCurrentRuns(v, o.ID, docs)
 }
 
 // workspaceDoc is a stack as far as it alone and the shelf say.
@@ -176,15 +183,28 @@ func (sh *shelf) workspaceDoc(s postgres.Stack) (*workspaceDoc, error) {
 	own := w.ExecutionMode != ""
 	d := &workspaceDoc{ID: s.ID, Name: s.Name, CreatedAt: s.Created, UpdatedAt: s.Updated, Source: "tfe-api",
 		ExecutionMode: w.ExecutionMode, AgentPool: newAgentPoolRef(w.AgentPool), SettingOverwrites: workspaceOverwrites{own, own},
-		Actions: workspaceActions{IsDestroyable: true}, Permissions: newWorkspacePermissions(sh.grants, s),
+		Actions: workspaceActions{IsDestroyable: w.AllowDestroyPlan}, Permissions: newWorkspacePermissions(sh.grants, sh.home, s),
 		TagNames: []string{}, Settings: w, Organisation: sh.organisation, Project: p,
 		SSHKey: newSSHKeyRef(w.SSHKey), Locked: s.Lock != nil, LockedBy: newLockedBy(s.Lock)}
 	for _, t := range s.Tags {
 		d.TagNames = append(d.TagNames, t.Key)
 	}
 	if !own {
-		d.ExecutionMode, d.AgentPool = p.DefaultExecutionMode, p.DefaultAgentPool
+		mode, err := inheritedMode(sh.home, s.Above)
+		if err != nil {
+			return nil, err
+		}
+		d.ExecutionMode, d.AgentPool = cmp.Or(mode, run.ModeLocal), p.DefaultAgentPool
 	}
-	d.Operations = d.ExecutionMode != localExecution
+	d.Operations = d.ExecutionMode != run.ModeLocal
 	return d, nil
+}
+
+// inheritedMode returns the execution mode that a project or its organisation sets, or "".
+// It must agree with the SQL view stack_modes.
+func inheritedMode(o postgres.Organisation, p postgres.Project) (string, error) {
+	var project projectSettings
+	organisation, err := organisationSettingsOf(o)
+	err = cmp.Or(err, json.Unmarshal(p.Settings, &project))
+	return cmp.Or(project.DefaultExecutionMode, organisation.DefaultExecutionMode), err
 }

@@ -8,31 +8,22 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
 // workspaceSettings are what clients set about a workspace: the settings of a
 // stack. Which of them are acted on, docs/protocol.md says.
 type workspaceSettings struct {
+	run.Settings
 	Description                string          `json:"description"`
-	TerraformVersion           string          `json:"terraform-version"`
-	WorkingDirectory           string          `json:"working-directory"`
-	ExecutionMode              string          `json:"execution-mode,omitempty"` // "": that of the project
 	AgentPool                  string          `json:"agent-pool-id,omitempty"`
-	SSHKey                     string          `json:"ssh-key-id,omitempty"`
-	AutoApply                  bool            `json:"auto-apply"`
-	AutoApplyRunTrigger        bool            `json:"auto-apply-run-trigger"`
 	AutoDestroyAt              *time.Time      `json:"auto-destroy-at"`
 	AutoDestroyActivity        *string         `json:"auto-destroy-activity-duration"`
 	InheritsProjectAutoDestroy bool            `json:"inherits-project-auto-destroy"`
-	AllowDestroyPlan           bool            `json:"allow-destroy-plan"`
-	AssessmentsEnabled         bool            `json:"assessments-enabled"`
 	FileTriggersEnabled        bool            `json:"file-triggers-enabled"`
-	GlobalRemoteState          bool            `json:"global-remote-state"`
-	ProjectRemoteState         bool            `json:"project-remote-state"`
 	MigrationEnvironment       string          `json:"migration-environment"`
 	QueueAllRuns               bool            `json:"queue-all-runs"`
-	SpeculativeEnabled         bool            `json:"speculative-enabled"`
 	SourceName                 string          `json:"source-name"`
 	SourceURL                  string          `json:"source-url"`
 	StructuredRunOutputEnabled bool            `json:"structured-run-output-enabled"`
@@ -43,8 +34,8 @@ type workspaceSettings struct {
 
 // settingsOf are those that a stack has; what nobody has set is as it is for a new one.
 func settingsOf(s postgres.Stack) (workspaceSettings, error) {
-	w := workspaceSettings{TerraformVersion: "latest", AllowDestroyPlan: true, FileTriggersEnabled: true,
-		SpeculativeEnabled: true, StructuredRunOutputEnabled: true, TriggerPrefixes: []string{}, TriggerPatterns: []string{}}
+	w := workspaceSettings{Settings: run.DefaultSettings(), FileTriggersEnabled: true,
+		StructuredRunOutputEnabled: true, TriggerPrefixes: []string{}, TriggerPatterns: []string{}}
 	err := json.Unmarshal(s.Settings, &w)
 	return w, err
 }
@@ -57,6 +48,7 @@ type workspaceChange struct {
 	Tags     []*tagDoc     `jsonapi:"relation,tags"`
 	Bindings []*bindingDoc `jsonapi:"relation,tag-bindings"`
 	settings change
+	cli      string // of [request.cliName]
 }
 
 // A projectRef points to a project.
@@ -65,7 +57,7 @@ type projectRef struct {
 }
 
 func (r *request) workspaceChange() (workspaceChange, error) {
-	var c workspaceChange
+	c := workspaceChange{cli: r.cliName()}
 	var err error
 	c.settings, err = r.decodeChange(&c)
 	return c, err
@@ -98,6 +90,12 @@ func (c workspaceChange) onto(s *postgres.Stack) (execution, error) {
 	}
 	e := execution{w.ExecutionMode, w.AgentPool}.keep(was.AgentPool)
 	w.AgentPool = e.pool
+	if w.Tool == "" && w.TerraformVersion != was.TerraformVersion {
+		w.Tool = c.cli // the version is the CLI's own, and both tools use the same numbers
+	}
+	if !slices.Contains([]string{"", "tofu", "terraform"}, w.Tool) {
+		return execution{}, problem.New(api.Invalid, "invalid tool: must be tofu or terraform")
+	}
 	if err := checkVersion(w.TerraformVersion); err != nil {
 		return execution{}, err
 	}
@@ -124,9 +122,9 @@ func (c workspaceChange) executionMode(mode string) (string, error) {
 	case wanted.SettingOverwrites.ExecutionMode != nil && !*wanted.SettingOverwrites.ExecutionMode:
 		return "", nil
 	case wanted.Operations != nil && *wanted.Operations:
-		return remoteExecution, nil
+		return run.ModeRemote, nil
 	case wanted.Operations != nil:
-		return localExecution, nil
+		return run.ModeLocal, nil
 	}
 	return mode, nil
 }

@@ -1,0 +1,146 @@
+package tfc
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+func runLists() []route {
+	return []route{
+		{pattern: "GET /api/v2/workspaces/{workspace}/runs", do: listRuns},
+		{pattern: "GET /api/v2/organizations/{organisation}/runs", do: listRuns},
+		{pattern: "GET /api/v2/organizations/{organisation}/runs/queue", do: listQueue},
+		{pattern: "GET /api/v2/organizations/{organisation}/capacity", do: readCapacity},
+	}
+}
+
+// runScanMax limits the runs that are read for a filter or order that the store does not have.
+const runScanMax = 1000
+
+var (
+	runningStages = []run.Stage{run.StagePlanning, run.StageChecking, run.StageApplying}
+	pendingStages = []run.Stage{run.StagePlanQueued, run.StageApplyQueued}
+)
+
+// findRuns runs q on the workspace or organisation that the path names.
+func (r *request) findRuns(q postgres.RunQuery) (found []*postgres.Run, total int, err error) {
+	err = r.view(func(v *postgres.View) error {
+		if q.Stack = r.PathValue("workspace"); q.Stack == "" {
+			o, err := r.home(v)
+			if err != nil {
+				return err
+			}
+			q.Organisation = o.ID
+		}
+		found, total, err = v.Runs(r.Context(), r.who, q)
+		return err
+	})
+	if q.Limit == runScanMax && total > runScanMax {
+		r.warn("only the newest " + strconv.Itoa(runScanMax) + " candidate runs were searched")
+	}
+	return found, total, err
+}
+
+// filterValues returns the comma-separated values of filter[name].
+func (r *request) filterValues(name string) []string {
+	return strings.FieldsFunc(r.URL.Query().Get("filter["+name+"]"), func(c rune) bool { return c == ',' })
+}
+
+// runQuery returns a query for at least the runs that matchesRun accepts, and whether it
+// finds only those.
+func (r *request) runQuery() (q postgres.RunQuery, exact bool) {
+	get := r.URL.Query().Get
+	q = postgres.RunQuery{Operations: r.filterValues("operation"), StackNames: r.filterValues("workspace_names"),
+		Stages: stagesWithStatus(r.filterValues("status")),
+		Search: cmp.Or(storedRunID("run", get("search[basic]")), get("search[basic]"), get("search[commit]"), get("search[user]"))}
+	if len(q.Operations) == 0 { // Terraform Cloud omits plan-only runs by default
+		q.Operations = []string{"plan_and_apply", "save_plan", "destroy", "refresh_only", "empty_apply"}
+	}
+	if len(q.Stages) == 0 {
+		q.Stages = statusGroup(get("filter[status_group]"))
+	}
+	for _, name := range r.filterValues("source") {
+		source := run.Source(name)
+		for stored, public := range runSources {
+			if public.name == name {
+				source = stored
+			}
+		}
+		q.Sources = append(q.Sources, source)
+	}
+	return q, len(q.Stages) > 0 && cmp.Or(get("filter[status]"), get("filter[timeframe]"), get("filter[agent_pool_names]"), get("search[commit]"), get("search[user]")) == ""
+}
+
+func statusGroup(name string) []run.Stage {
+	return slices.DeleteFunc(run.Stages(), func(s run.Stage) bool {
+		return !map[string]bool{"": true, "final": s.Final(), "non_final": !s.Final(), "discardable": s.Reviewable() || s == run.StageQueued}[name]
+	})
+}
+
+func (r *request) matchesRun(x *postgres.Run) bool {
+	get, created := r.URL.Query().Get, x.Time("created")
+	statuses, year := r.filterValues("status"), get("filter[timeframe]")
+	return (len(statuses) == 0 || slices.Contains(statuses, runStatus(x, x.Stage))) && x.Stage.In(statusGroup(get("filter[status_group]"))...) &&
+		(year == "" || year == strconv.Itoa(created.UTC().Year()) || year == "year" && created.AddDate(1, 0, 0).After(time.Now())) &&
+		contains(x.Creator.Name, get("search[user]")) && contains(x.Request.Commit, get("search[commit]")) &&
+		get("filter[agent_pool_names]") == "" // no run uses an agent pool
+}
+
+func listRuns(r *request) (answer, error) {
+	p := r.paging()
+	q, exact := r.runQuery()
+	if q.Limit = runScanMax; exact {
+		q.Offset, q.Limit = p.offset(), p.size
+	}
+	found, total, err := r.findRuns(q)
+	if err != nil {
+		return answer{}, err
+	}
+	if p.total = total; !exact {
+		found = part(slices.DeleteFunc(found, func(x *postgres.Run) bool { return !r.matchesRun(x) }), &p)
+	}
+	docs, err := each(found, r.runDoc)
+	return listed(docs, p), err
+}
+
+// listQueue lists the running runs and then those that wait for a sandbox, oldest first.
+func listQueue(r *request) (answer, error) {
+	found, _, err := r.findRuns(postgres.RunQuery{Stages: slices.Concat(runningStages, pendingStages), Limit: runScanMax})
+	if err != nil {
+		return answer{}, err
+	}
+	var queue []*postgres.Run
+	for _, stages := range [][]run.Stage{runningStages, pendingStages} {
+		for _, x := range slices.Backward(found) {
+			if x.Stage.In(stages...) {
+				queue = append(queue, x)
+			}
+		}
+	}
+	p := r.paging()
+	docs, err := each(part(queue, &p), r.runDoc)
+	for i, d := range docs {
+		d.Position = p.offset() + i + 1
+	}
+	return listed(docs, p), err
+}
+
+type capacityDoc struct {
+	ID      string `jsonapi:"primary,organization-capacity"`
+	Pending int    `jsonapi:"attr,pending"`
+	Running int    `jsonapi:"attr,running"`
+}
+
+func readCapacity(r *request) (_ answer, err error) {
+	d := &capacityDoc{ID: r.PathValue("organisation")}
+	if _, d.Pending, err = r.findRuns(postgres.RunQuery{Stages: pendingStages}); err == nil {
+		_, d.Running, err = r.findRuns(postgres.RunQuery{Stages: runningStages})
+	}
+	return ok(d), err
+}
