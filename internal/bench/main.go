@@ -35,6 +35,7 @@ func main() {
 	page := flag.String("page", "", "write the tables into `FILE`, between its two marks")
 	path := flag.String("decode", "", "only decode `PLAN`: the baseline, in a process of its own")
 	only := flag.String("only", "", "run only these comma-separated `SECTIONS` (default all)")
+	baseline := flag.String("baseline", "", "assize `BINARY` of commit "+baselineCommit+" (default: build it from Git history)")
 	sections := []section{
 		{"pipeline", "Plan and apply", flag.String("pipeline", "4", "numbers of AWS stacks"), 2, measurePipelines},
 		{"plans", "Plans", flag.String("sizes", "100,1000,10000,100000", "numbers of changes of plans"), len(resources), judged},
@@ -45,6 +46,10 @@ func main() {
 		{"states", "States on the server", flag.String("states", "10,10000", "sizes of states, in kilobytes"), 1,
 			func(dir, bin string, n, runs int) (string, error) {
 				return stored(dir, bin, n, runs, []int{1, 16, 64}, *while)
+			}},
+		{"writes", "Concurrent writes", flag.String("writes", "64", "numbers of clients writing in one organisation"), 1,
+			func(dir, bin string, n, runs int) (string, error) {
+				return measureWrites(dir, bin, *baseline, n, runs, *while)
 			}},
 		{"stacks", "Stacks on the server", flag.String("stacks", "50000", "numbers of stacks to list"), v2Page,
 			func(dir, bin string, n, _ int) (string, error) { return listed(dir, bin, n, *while, time.Minute) }},

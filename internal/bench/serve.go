@@ -59,7 +59,7 @@ func stored(dir, bin string, n, runs int, counts []int, while time.Duration) (_ 
 			if i == 2 && count < most {
 				continue
 			}
-			cell, err := k.measure(count, serials[k.name], while)
+			cell, err := k.measure(count, serials[k.name], while, while)
 			if err != nil {
 				return "", fmt.Errorf("%s, %d clients: %w", k.name, count, err)
 			}
@@ -86,7 +86,7 @@ func plural(n int, what string) string {
 
 // measure writes states, then reads them. The first time opens the connections,
 // and is not measured.
-func (k keeper) measure(count int, serials []int64, while time.Duration) (cell [2]load, err error) {
+func (k keeper) measure(count int, serials []int64, writing, reading time.Duration) (cell [2]load, err error) {
 	write := func(i int) error {
 		serials[i]++
 		return k.write(i, serials[i])
@@ -94,10 +94,10 @@ func (k keeper) measure(count int, serials []int64, while time.Duration) (cell [
 	if _, err := drive(count, 0, write); err != nil {
 		return cell, err
 	}
-	if cell[0], err = drive(count, while, write); err != nil {
+	if cell[0], err = drive(count, writing, write); err != nil {
 		return cell, err
 	}
-	cell[1], err = drive(count, while, func(i int) error { return k.read(i, serials[i]) })
+	cell[1], err = drive(count, reading, func(i int) error { return k.read(i, serials[i]) })
 	return cell, err
 }
 

@@ -39,10 +39,15 @@ const organisation = "default"
 
 // startServer returns once the server says that it is ready.
 func startServer(bin, data string) (*server, error) {
+	return startServerCommand(exec.Command(filepath.Join(bin, "assize"), "server"), data)
+}
+
+func startServerCommand(cmd *exec.Cmd, data string) (*server, error) {
 	if err := os.Mkdir(data, 0o755); err != nil { // root's Postgres runs as somebody else
 		return nil, err
 	}
-	s := &server{data: data, cmd: exec.Command(filepath.Join(bin, "assize"), "server", "--data", data, "--listen", "localhost:0")}
+	cmd.Args = append(cmd.Args, "--data", data, "--listen", "localhost:0")
+	s := &server{data: data, cmd: cmd}
 	var log bytes.Buffer
 	s.cmd.Stderr = &log
 	stdout, err := s.cmd.StdoutPipe()

@@ -9,20 +9,19 @@ import (
 	"github.com/assize-iac/assize/internal/identity"
 )
 
-// Entries about an organisation that never existed go to the server's chain.
+// The head's row lock would suffice, but this queue is fair and wakes one waiter at a time.
 const sqlLockHead = `
-	SELECT pg_advisory_xact_lock(hashtextextended('assize append ' || coalesce((SELECT chain FROM audit_heads WHERE chain = @chain), ''), 0))`
+	SELECT pg_advisory_xact_lock(hashtextextended('assize append ' || @chain, 0))`
 
-// The digest is computed here so that the append and the commit need one round trip. If the
-// head is missing, the insert fails on a NULL chain.
+// The digest is computed here so that the append and the commit need one round trip. Entries
+// about an organisation that never existed go to the server's chain. If even that is missing,
+// the insert fails on a NULL chain.
 const sqlAppend = `
-	WITH head AS (
-		SELECT chain, coalesce(sequence, 0) + 1 AS sequence, coalesce(digest, '') AS previous
-		FROM audit_heads WHERE chain IN (@chain, '') ORDER BY chain DESC LIMIT 1
-	), moved AS (
-		UPDATE audit_heads h SET sequence = head.sequence, digest = 'sha256:' || encode(sha256(
-			@before::bytea || convert_to(head.previous, 'UTF8') || @between::bytea || convert_to(head.sequence || '}', 'UTF8')), 'hex')
-		FROM head WHERE h.chain = head.chain RETURNING h.chain, h.sequence, head.previous, h.digest)
+	WITH moved AS (
+		UPDATE audit_heads SET sequence = coalesce(sequence, 0) + 1, previous = coalesce(digest, ''),
+			digest = 'sha256:' || encode(sha256(@before::bytea || convert_to(coalesce(digest, ''), 'UTF8')
+				|| @between::bytea || convert_to(coalesce(sequence, 0) + 1 || '}', 'UTF8')), 'hex')
+		WHERE chain = coalesce((SELECT chain FROM audit_heads WHERE chain = @chain), '') RETURNING chain, sequence, previous, digest)
 	INSERT INTO audit_entries (chain, sequence, at, principal_kind, principal_id, principal_name, principal_organisation,
 		scope_organisation, scope_project, scope_stack, action, object, outcome, detail, previous, digest)
 	SELECT chain, sequence, @at, @kind, @id, @name, @principal_organisation,

@@ -147,7 +147,7 @@ func (v *View) permitOwn(ctx context.Context, c call, user string) error {
 
 // record does what c is about and writes it down.
 func (u *Update) record(ctx context.Context, c call, do func() error) error {
-	u.grants, u.changing = nil, true
+	u.grants, u.unchanged, u.changing = nil, nil, true
 	err := do()
 	u.changing = false
 	if err != nil {

@@ -28,16 +28,14 @@ func chainOf(organisation string) string {
 const sqlShareOrganisation = `
 	SELECT pg_advisory_xact_lock_shared(hashtextextended('assize audit ' || @chain, 0))`
 
-const sqlShareOrganisationOf = `
-	SELECT pg_advisory_xact_lock_shared(hashtextextended('assize audit ' || organisation, 0)) FROM stacks WHERE id = @stack`
-
+// The lateral call runs before the row is locked.
 const sqlLockStackRow = `
-	SELECT FROM stacks WHERE id = @stack FOR NO KEY UPDATE`
+	SELECT FROM stacks s, pg_advisory_xact_lock_shared(hashtextextended('assize audit ' || s.organisation, 0))
+	WHERE s.id = @stack FOR NO KEY UPDATE OF s`
 
 // lockStackRow queues the locks of a stack update ahead of its first read.
 func (u *Update) lockStackRow(stack string) {
 	u.lockedStack = stack
-	u.tx.send(sqlShareOrganisationOf, pgx.NamedArgs{"stack": stack})
 	u.tx.send(sqlLockStackRow, pgx.NamedArgs{"stack": stack})
 }
 
@@ -93,7 +91,6 @@ func (u *Update) awaitOrganisations(ctx context.Context, chains []string) error 
 	u.tx.send(sqlRestart, nil)
 	u.tx.send(sqlAdoptOrganisations, pgx.NamedArgs{"chains": chains})
 	u.tx.send(sqlUnlockSession, nil)
-	u.tx.send(sqlUpdateSettings, nil)
 	err := u.tx.flush(ctx)
 	if err != nil {
 		_ = u.tx.conn.Conn().Close(ctx) // releases any session lock

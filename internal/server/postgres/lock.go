@@ -132,6 +132,7 @@ func (u *Update) LockStack(ctx context.Context, who identity.Principal, stack st
 	if err != nil {
 		return Lock{}, err
 	}
+	defer u.retainReads(d, u.grants)
 	l := Lock{ID: newID(state.LockID), Stack: stack, Holder: who, Reason: clean(r.Reason), Document: r.Document, Session: ClientSession(ctx), Since: u.at}
 	c := stackCall(who, "state:lock", identity.StateLock, d.stack)
 	c.detail["lock"], c.detail["reason"] = l.ID, l.Reason
@@ -224,6 +225,7 @@ func (u *Update) UnlockStack(ctx context.Context, who identity.Principal, stack,
 	if err != nil {
 		return err
 	}
+	defer u.retainReads(d, u.grants)
 	return u.guard(ctx, stackCall(who, "state:unlock", identity.StateLock, d.stack), func() error {
 		switch session := ClientSession(ctx); {
 		case d.lock == nil:

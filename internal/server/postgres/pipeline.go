@@ -14,7 +14,6 @@ import (
 type pipeline struct {
 	conn    *pgxpool.Conn
 	options pgx.TxOptions
-	first   string             // a statement without arguments, or ""
 	tx      pgx.Tx             // nil until it has begun
 	later   []*pgx.QueuedQuery // what goes with the next question
 	ended   bool               // it was committed
@@ -32,12 +31,12 @@ func (p *pipeline) ask(ctx context.Context, questions *pgx.Batch) error {
 	var b pgx.Batch
 	if p.tx == nil {
 		b.BeginTx(p.options)
-		if query := p.first; query != "" {
-			b.Queue(query)
-		}
 	}
 	b.QueuedQueries = append(append(b.QueuedQueries, p.later...), questions.QueuedQueries...)
 	p.later = nil
+	for _, q := range b.QueuedQueries {
+		q.Arguments = cacheNames(q.Arguments)
+	}
 	answers := p.conn.SendBatch(ctx, &b)
 	if p.tx == nil {
 		p.tx = answers.Tx()
@@ -57,21 +56,21 @@ func (p *pipeline) Query(ctx context.Context, query string, args ...any) (pgx.Ro
 	if err := p.flush(ctx); err != nil {
 		return nil, err
 	}
-	return p.tx.Query(ctx, query, args...)
+	return p.tx.Query(ctx, query, cacheNames(args)...)
 }
 
 func (p *pipeline) QueryRow(ctx context.Context, query string, args ...any) pgx.Row {
 	if err := p.flush(ctx); err != nil {
 		return failedRow{err}
 	}
-	return p.tx.QueryRow(ctx, query, args...)
+	return p.tx.QueryRow(ctx, query, cacheNames(args)...)
 }
 
 func (p *pipeline) Exec(ctx context.Context, query string, args ...any) (pgconn.CommandTag, error) {
 	if err := p.flush(ctx); err != nil {
 		return pgconn.CommandTag{}, err
 	}
-	return p.tx.Exec(ctx, query, args...)
+	return p.tx.Exec(ctx, query, cacheNames(args)...)
 }
 
 const sqlCommit = `

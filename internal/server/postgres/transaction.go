@@ -24,8 +24,9 @@ type View struct {
 	at      time.Time
 	entries []identity.Entry // what is to be written down
 
-	grants   map[[2]string][]identity.Grant // by kind and id of a principal: those that were asked for
-	changing bool                           // a change is being made: what is read now may be old in a moment
+	grants    map[[2]string][]identity.Grant // by kind and id of a principal: those that were asked for
+	unchanged *Stack                         // read by the latest change, which affected only its lock
+	changing  bool                           // a change is being made: what is read now may be old in a moment
 }
 
 // An Update reads and changes, all of it or nothing.
@@ -54,17 +55,19 @@ func (s *Store) View(ctx context.Context, fn func(*View) error) error {
 	return errors.Join(translate(err), s.writeDown(ctx, v.forbidden()))
 }
 
-// Settings are per transaction, because poolers reject or drop them at start-up. The timeout
-// frees the locks and the snapshot of a process that hangs.
+// Lists are filtered in too many ways for one plan. The timeout frees the locks and the
+// snapshot of a process that hangs.
 const sqlViewSettings = `
-	SELECT set_config('idle_in_transaction_session_timeout', '60s', true), set_config('jit', 'off', true)`
+	SELECT set_config('idle_in_transaction_session_timeout', '60s', true), set_config('jit', 'off', true),
+		set_config('plan_cache_mode', 'auto', true), set_config('enable_seqscan', 'on', true)`
 
 // Updates find rows by key, so planning each time costs more than execution. A serializable
 // table scan would conflict with every other organisation's writes. Disabling scans inflates
 // the cost of unavoidable ones, which would trigger JIT.
+// These are set once per connection, or per transaction behind a pooler.
 const sqlUpdateSettings = `
-	SELECT set_config('idle_in_transaction_session_timeout', '60s', true), set_config('jit', 'off', true),
-		set_config('plan_cache_mode', 'force_generic_plan', true), set_config('enable_seqscan', 'off', true)`
+	SELECT set_config('idle_in_transaction_session_timeout', '60s', @local), set_config('jit', 'off', @local),
+		set_config('plan_cache_mode', 'force_generic_plan', @local), set_config('enable_seqscan', 'off', @local)`
 
 // read is View without what follows a refusal.
 func (s *Store) read(ctx context.Context, v *View, fn func(*View) error) error {
@@ -73,7 +76,8 @@ func (s *Store) read(ctx context.Context, v *View, fn func(*View) error) error {
 		return unreachable(err)
 	}
 	defer conn.Release()
-	v.tx = &pipeline{conn: conn, options: pgx.TxOptions{IsoLevel: pgx.RepeatableRead, AccessMode: pgx.ReadOnly}, first: sqlViewSettings}
+	v.tx = &pipeline{conn: conn, options: pgx.TxOptions{IsoLevel: pgx.RepeatableRead, AccessMode: pgx.ReadOnly}}
+	v.tx.send(sqlViewSettings, nil)
 	defer v.tx.rollback(ctx) // there is nothing to commit
 	return broken(ctx, conn, fn(v))
 }
@@ -160,8 +164,8 @@ func (s *Store) once(ctx context.Context, level pgx.TxIsoLevel, chains []string,
 	}
 	defer conn.Release()
 	u := &Update{jobs: s.jobs, locked: map[string]bool{}}
-	u.tx = &pipeline{conn: conn, options: pgx.TxOptions{IsoLevel: level}, first: sqlUpdateSettings}
-	return u, broken(ctx, conn, u.try(ctx, chains, fn))
+	u.tx = &pipeline{conn: conn, options: pgx.TxOptions{IsoLevel: level}}
+	return u, broken(ctx, conn, u.try(ctx, chains, s.pooled, fn))
 }
 
 // broken is err, or that the connection broke if that is why.
@@ -174,10 +178,13 @@ func broken(ctx context.Context, conn *pgxpool.Conn, err error) error {
 }
 
 // try runs fn once, in a transaction of its own.
-func (u *Update) try(ctx context.Context, chains []string, fn func(*Update) error) error {
+func (u *Update) try(ctx context.Context, chains []string, pooled bool, fn func(*Update) error) error {
 	defer u.tx.rollback(ctx)
 	if err := u.awaitOrganisations(ctx, chains); err != nil {
 		return err
+	}
+	if pooled {
+		u.tx.send(sqlUpdateSettings, pgx.NamedArgs{"local": true})
 	}
 	u.at = now()
 	if err := fn(u); err != nil {

@@ -74,3 +74,9 @@ CREATE TABLE stack_reservations (
 	created_at          timestamptz NOT NULL,
 	expires_at          timestamptz NOT NULL
 );
+
+-- Lets one UPDATE both advance a chain and return the digest that it replaced.
+ALTER TABLE audit_heads ADD COLUMN previous text;
+
+-- Matches state_history.sequence, so that finding the current version does not read them all.
+CREATE INDEX state_versions_current ON state_versions (stack, coalesce(sequence, 0)) WHERE coalesce(sequence, 0) > 0;
