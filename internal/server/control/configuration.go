@@ -42,10 +42,14 @@ func (c *Control) UploadConfiguration(ctx context.Context, id, secret string, ar
 		return err
 	}
 	kept := postgres.Archive{Digest: name.Digest, Size: size}
-	return c.UpdateStack(ctx, version.Stack.ID, func(u *postgres.Update) error {
+	err = c.UpdateStack(ctx, version.Stack.ID, func(u *postgres.Update) error {
 		_, err := u.KeepConfiguration(ctx, who, id, kept)
 		return err
 	})
+	if err != nil {
+		return err
+	}
+	return c.queueUploadedConfiguration(ctx, who, version)
 }
 
 func archiveTooLarge() error {

@@ -202,6 +202,8 @@ func grantsQuery(who identity.Principal) string {
 		return sqlGrantsOfUser
 	case identity.Bearer:
 		return sqlGrantsOfToken
+	case identity.Runner:
+		return sqlGrantsOfRun
 	}
 	return ""
 }

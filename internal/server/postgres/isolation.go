@@ -97,8 +97,3 @@ func (u *Update) awaitOrganisations(ctx context.Context, chains []string) error 
 	}
 	return err
 }
-
-// head is the former name of lockOrganisation.
-func (u *Update) head(ctx context.Context, organisation string) (_, _ any, err error) {
-	return nil, nil, u.lockOrganisation(ctx, organisation)
-}

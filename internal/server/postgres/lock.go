@@ -123,7 +123,7 @@ func (v *View) StackLock(ctx context.Context, who identity.Principal, stack stri
 
 const sqlInsertLock = `
 	INSERT INTO state_locks (stack, id, holder_kind, holder_id, holder_name, holder_organisation, reason, document, session, created_at)
-	VALUES (@stack, @id, @kind, @holder, @name, @organisation, @reason, @document, coalesce(@session, ''), @at)`
+	VALUES (@stack, @id, @kind, @holder, @name, @organisation, @reason, @document, @session, @at)`
 
 // LockStack takes the lock of a stack. Whoever holds it already is told that it is
 // locked too, unless it is the same lock by its key: two of their processes are two.
@@ -183,6 +183,9 @@ func lockedBy(l *Lock) *problem.Error {
 	}
 	p := problem.New(api.Locked, "the stack %s %q since %s%s", byWhom(l.Holder.Kind), l.Holder.Name, period, because(l.Reason)).
 		WithHint("wait, or contact the lock holder; to break the lock, use assize stack unlock --force or tofu force-unlock")
+	if id := l.Holder.ID; l.Holder.Kind == identity.Runner {
+		p = p.WithHint("a run's lock cannot be broken; wait, or use assize run cancel %s, or assize run recover %s if it is uncertain", id, id)
+	}
 	p.Cause = &Held{Lock: *l}
 	return p
 }
@@ -285,6 +288,9 @@ func (u *Update) ForceUnlock(ctx context.Context, who identity.Principal, stack,
 	err = u.guard(ctx, c, func() error {
 		if l == nil {
 			return unlocked()
+		}
+		if l.Holder.Kind == identity.Runner {
+			return lockedBy(l)
 		}
 		u.rememberBroken(d)
 		u.release(d)

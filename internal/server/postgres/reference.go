@@ -116,7 +116,8 @@ const sqlJSONReferences = `
 	SELECT DISTINCT stack, json FROM state_versions WHERE json IS NOT NULL AND status <> 'discarded' ORDER BY 1, 2`
 
 const sqlConfigurationReferences = `
-	SELECT DISTINCT stack, digest FROM configurations WHERE digest IS NOT NULL ORDER BY 1, 2`
+	SELECT stack, digest FROM configurations WHERE digest IS NOT NULL
+	UNION SELECT owner, digest FROM artifact_references WHERE kind = @kind ORDER BY 1, 2`
 
 const sqlDepositReferences = `
 	SELECT id, digest FROM deposits WHERE digest IS NOT NULL
@@ -136,7 +137,8 @@ const sqlRefersToJSON = `
 		OR EXISTS (SELECT FROM state_graves WHERE stack = @owner AND deleted_at > @since)`
 
 const sqlRefersToConfiguration = `
-	SELECT EXISTS (SELECT FROM configurations WHERE stack = @owner AND digest = @digest)`
+	SELECT EXISTS (SELECT FROM configurations WHERE stack = @owner AND digest = @digest)
+		OR EXISTS (SELECT FROM artifact_references WHERE owner = @owner AND kind = @kind AND digest = @digest)`
 
 const sqlRefersToDeposit = `
 	SELECT EXISTS (SELECT FROM deposits WHERE id = @owner AND digest = @digest)

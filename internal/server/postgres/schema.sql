@@ -122,6 +122,7 @@ TABLE audit_heads
   chain text NOT NULL
   sequence bigint
   digest text
+  previous text
   CONSTRAINT audit_heads_both CHECK (((sequence IS NULL) = (digest IS NULL)))
   CONSTRAINT audit_heads_entry FOREIGN KEY (chain, sequence, digest) REFERENCES audit_entries(chain, sequence, digest)
   CONSTRAINT audit_heads_pkey PRIMARY KEY (chain)
@@ -707,6 +708,7 @@ TABLE state_versions
   CONSTRAINT state_versions_tool_check CHECK ((length(tool) <= 100))
   CONSTRAINT state_versions_writer_id_check CHECK ((writer_id <> ''::text))
   CREATE INDEX state_versions_artifact ON public.state_versions USING btree (stack, artifact)
+  CREATE INDEX state_versions_current ON public.state_versions USING btree (stack, COALESCE(sequence, (0)::bigint)) WHERE (COALESCE(sequence, (0)::bigint) > 0)
   CREATE INDEX state_versions_made ON public.state_versions USING btree (stack, created_at, id)
   CREATE UNIQUE INDEX state_versions_pending ON public.state_versions USING btree (stack) WHERE (status = 'pending'::text)
   CREATE TRIGGER state_append_only BEFORE DELETE OR UPDATE ON public.state_versions FOR EACH ROW EXECUTE FUNCTION state_append_only()

@@ -33,6 +33,7 @@ var secretColumns = []secretColumn{
 	{VariableValue, sqlVariableValues, sqlReplaceVariableValue},
 	{SSHKeyValue, sqlSSHKeyValues, sqlReplaceSSHKeyValue},
 	{DepositSecretValue, sqlDepositSecretValues, sqlReplaceDepositSecretValue},
+	{LogValue, sqlLogValues, sqlReplaceLogValue},
 }
 
 // RotateSecrets hands every sealed secret to rewrap, which is told where it stands,

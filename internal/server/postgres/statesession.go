@@ -43,7 +43,7 @@ func (l *Lock) TracksRead(ctx context.Context, who identity.Principal, version s
 // Reads through the http backend carry no lock ID, but its locks name the command.
 func (l *Lock) mayInferForce() bool {
 	if l.Key() == "" {
-		return true
+		return l.Holder.Kind != identity.Runner
 	}
 	var d struct{ Operation string }
 	_ = json.Unmarshal(l.Document, &d)
@@ -86,7 +86,7 @@ func (u *Update) judgeWrite(ctx context.Context, who identity.Principal, d desk,
 	}
 	seen := d.current != nil && l.Seen == readMark(ctx, d.current.ID) && l.mayInferForce()
 	ruling, reason := state.Judge(d.head(), n.Write, seen)
-	identified := n.Key != "" || l.Session != ""
+	identified := n.Key != "" || l.Session != "" || who.Kind == identity.Runner
 	inferred := ruling == state.Override && !n.Force
 	if identified || session == "" && !inferred {
 		return ruling, reason, nil

@@ -9,7 +9,9 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/state"
 )
 
@@ -94,6 +96,9 @@ func (u *Update) WriteState(ctx context.Context, who identity.Principal, stack s
 	if ruling == state.Replay {
 		c.detail["version"] = d.current.ID
 	}
+	if err := u.permitDirectWrite(ctx, c); err != nil {
+		return StateVersion{}, err
+	}
 	err = u.guard(ctx, c, func() error {
 		if err := n.Check(); err != nil {
 			return err
@@ -118,6 +123,28 @@ func (u *Update) WriteState(ctx context.Context, who identity.Principal, stack s
 		return nil
 	})
 	return v, err
+}
+
+const sqlRunsRemotely = `
+	SELECT mode = 'remote' FROM stack_modes WHERE stack = @stack`
+
+// permitDirectWrite requires state:recover for a write outside a run on a remote stack, where
+// it would bypass policies and approvals.
+func (u *Update) permitDirectWrite(ctx context.Context, c call) error {
+	if err := u.permit(ctx, c); err != nil || c.who.Kind == identity.Runner {
+		return err
+	}
+	c.needs = identity.StateRecover
+	if allowed, err := u.allowed(ctx, c.who, c.needs, c.at); err != nil || allowed {
+		return err
+	}
+	var remote bool
+	if err := u.tx.QueryRow(ctx, sqlRunsRemotely, pgx.NamedArgs{"stack": c.at.Stack}).Scan(&remote); err != nil || !remote {
+		return err
+	}
+	u.entries = append(u.entries, c.entry(forbidden))
+	return problem.New(api.Forbidden, "this stack runs remotely, so writing its state outside a run requires state:recover").
+		WithHint("use import, moved or removed blocks in a run, or ask a maintainer; use force-unlock to release your own lock")
 }
 
 // unheld is the refusal of a write without one's own lock.
@@ -151,8 +178,10 @@ func (u *Update) insertState(d desk, v *StateVersion, uploads []Upload) {
 		"details": v.Details, "outputs": v.Outputs})
 	if v.Artifact != "" {
 		u.finalize(d, v)
-	} else {
-		u.allowUploads(v.Stack, v.ID, uploads)
+		return
+	}
+	u.allowUploads(v.Stack, v.ID, uploads)
+	if v.Writer.Kind != identity.Runner { // losing it would make the run uncertain
 		u.tx.send(sqlSafeLater, nil)
 	}
 }
