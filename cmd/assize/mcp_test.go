@@ -14,8 +14,8 @@ import (
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 )
 
-// An agent is a client of "assize mcp", over the real SDK and a real process.
-type agent struct {
+// An assistant is a client of "assize mcp", over the real SDK and a real process.
+type assistant struct {
 	t       *testing.T
 	program string   // the assize that serves it
 	environ []string // of that
@@ -48,8 +48,8 @@ changes: [...{
 }]
 `
 
-// hire starts an agent with one policy.
-func hire(t *testing.T) *agent {
+// hire starts an assistant with one policy.
+func hire(t *testing.T) *assistant {
 	t.Helper()
 	bin := filepath.Join(t.TempDir(), "assize")
 	if out, err := exec.Command("go", "build", "-o", bin, ".").CombinedOutput(); err != nil {
@@ -59,7 +59,7 @@ func hire(t *testing.T) *agent {
 	if err != nil {
 		t.Fatal(err)
 	}
-	a := &agent{t: t, program: bin, dir: t.TempDir(), policy: filepath.Join(t.TempDir(), "no-delete.cue"), temp: t.TempDir()}
+	a := &assistant{t: t, program: bin, dir: t.TempDir(), policy: filepath.Join(t.TempDir(), "no-delete.cue"), temp: t.TempDir()}
 	a.write("estate.cue", agentSpecification)
 	if err := os.WriteFile(a.policy, []byte(noDelete), 0o600); err != nil {
 		t.Fatal(err)
@@ -68,7 +68,7 @@ func hire(t *testing.T) *agent {
 		"TF_CLI_CONFIG_FILE="+filepath.Join(tools, "tofurc"), "CHECKPOINT_DISABLE=1", "TMPDIR="+a.temp)
 	cmd := exec.Command(bin, "mcp", "--policy", a.policy)
 	cmd.Dir, cmd.Env, cmd.Stderr = a.dir, a.environ, &a.errors
-	client := mcp.NewClient(&mcp.Implementation{Name: "agent", Version: "1"}, &mcp.ClientOptions{
+	client := mcp.NewClient(&mcp.Implementation{Name: "assistant", Version: "1"}, &mcp.ClientOptions{
 		ProgressNotificationHandler: func(_ context.Context, r *mcp.ProgressNotificationClientRequest) {
 			a.mu.Lock()
 			defer a.mu.Unlock()
@@ -83,7 +83,7 @@ func hire(t *testing.T) *agent {
 	return a
 }
 
-func (a *agent) write(name, text string) {
+func (a *assistant) write(name, text string) {
 	a.t.Helper()
 	if err := os.WriteFile(filepath.Join(a.dir, name), []byte(text), 0o600); err != nil {
 		a.t.Fatal(err)
@@ -103,7 +103,7 @@ type reply struct {
 }
 
 // call calls a tool.
-func (a *agent) call(tool string, args map[string]any) reply {
+func (a *assistant) call(tool string, args map[string]any) reply {
 	a.t.Helper()
 	params := &mcp.CallToolParams{Name: tool, Arguments: args}
 	params.SetProgressToken("progress of " + tool)
@@ -135,7 +135,7 @@ func (a *agent) call(tool string, args map[string]any) reply {
 }
 
 // exists are the names of what was made, as the state has them.
-func (a *agent) exists() string {
+func (a *assistant) exists() string {
 	a.t.Helper()
 	data, err := os.ReadFile(filepath.Join(a.dir, "terraform.tfstate"))
 	if err != nil {
@@ -154,7 +154,7 @@ func (a *agent) exists() string {
 	return strings.Join(names, " ")
 }
 
-// TestAgent is a day in the life of an agent that is bound by a policy, and of one
+// TestAgent is a day in the life of an assistant that is bound by a policy, and of one
 // that would rather not be (docs/mcp.md).
 func TestAgent(t *testing.T) {
 	t.Parallel()
@@ -262,7 +262,7 @@ func TestAgent(t *testing.T) {
 	}
 }
 
-// TestAgentElsewhere: an agent works on any stack of the repository, and on nothing that
+// TestAgentElsewhere: an assistant works on any stack of the repository, and on nothing that
 // is none.
 func TestAgentElsewhere(t *testing.T) {
 	t.Parallel()
@@ -304,7 +304,7 @@ func TestAgentElsewhere(t *testing.T) {
 	}
 }
 
-// TestAgentOverwrites: what an agent applies may write files, and so the copies by which
+// TestAgentOverwrites: what an assistant applies may write files, and so the copies by which
 // the server judges. It goes on with none that was changed.
 func TestAgentOverwrites(t *testing.T) {
 	t.Parallel()
@@ -329,7 +329,7 @@ free: $local.#Resource.local_file & {filename: "`+copies[0]+`", content: "// any
 	a.write("estate.cue", strings.Replace(agentSpecification, "api:", "_api:", 1))
 	for _, tool := range []string{"plan", "apply", "policy_check"} {
 		if got := a.call(tool, nil); !got.Refused {
-			t.Errorf("%s by a policy of the agent's: %+v", tool, got)
+			t.Errorf("%s by a policy of the assistant's: %+v", tool, got)
 		}
 	}
 	if a.exists() != "free api web" {
