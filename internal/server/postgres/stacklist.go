@@ -21,6 +21,7 @@ type StackQuery struct {
 	Tags         []Tag    // all of these, by their keys; a value that is not "" too
 	Without      []string // keys of tags, none of these
 	IDs          []string // only these, unless nil
+	RunOrder     int      // by the latest run, before the name: 1 for oldest first, -1 for newest first
 	Descending   bool
 	Offset       int
 	Limit        int
@@ -55,7 +56,8 @@ const sqlStacksFound = `
 			GROUP BY g.stack HAVING count(*) = cardinality(@keys)))
 		AND (@without::text[] IS NULL OR NOT EXISTS (
 			SELECT FROM tagged g JOIN tags t ON t.id = g.tag WHERE g.stack = stacks.id AND t.key = ANY(@without)))
-	ORDER BY CASE WHEN @descending THEN NULL ELSE lower(name) END, CASE WHEN @descending THEN lower(name) END DESC) AS found`
+	ORDER BY CASE WHEN @run_order::int <> 0 THEN @run_order * (SELECT max(position) FROM runs WHERE stack = stacks.id AND operation <> 'plan_only') END,
+		CASE WHEN @descending THEN NULL ELSE lower(name) END, CASE WHEN @descending THEN lower(name) END DESC) AS found`
 
 const sqlStacksByID = `
 	SELECT id, organisation, project, name, settings, created_at, updated_at FROM stacks WHERE id = ANY(@ids)
@@ -95,7 +97,7 @@ func (v *View) Stacks(ctx context.Context, who identity.Principal, q StackQuery)
 
 // picks reports whether stacks have to be looked at to know whether they are wanted.
 func (q StackQuery) picks() bool {
-	return q.IDs != nil || q.Name != "" || q.Wildcard != "" || len(q.Tags)+len(q.Without) != 0
+	return q.IDs != nil || q.RunOrder != 0 || q.Name != "" || q.Wildcard != "" || len(q.Tags)+len(q.Without) != 0
 }
 
 // stackPlaces are the stacks of a page where all are wanted, and how many there are,
@@ -143,5 +145,5 @@ func (q StackQuery) args() pgx.NamedArgs {
 	}
 	return pgx.NamedArgs{"organisation": q.Organisation, "project": null(q.Project), "name": null(q.Name),
 		"wildcard": null(wildcard), "part": q.Name + "*" + q.Wildcard, "keys": keys, "values": values, "without": q.Without,
-		"ids": q.IDs, "descending": q.Descending, "limit": q.Limit, "offset": q.Offset}
+		"ids": q.IDs, "run_order": q.RunOrder, "descending": q.Descending, "limit": q.Limit, "offset": q.Offset}
 }

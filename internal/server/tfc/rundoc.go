@@ -1,6 +1,7 @@
 package tfc
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -77,7 +78,8 @@ func (r *request) newRunDoc(x *postgres.Run) *runDoc {
 		},
 		Permissions: runPermissions{Apply: x.May(identity.RunApply), Cancel: mayStop, Discard: mayStop, Comment: x.May(identity.RunPlan),
 			ForceCancel: x.May(identity.StateForceUnlock), ForceExecute: x.May(identity.StackAdmin), Override: x.May(identity.PolicyOverrideSoft)},
-		Options: runOptions{Message: q.Message, Destroy: q.Destroy, Refresh: !q.SkipRefresh, RefreshOnly: q.RefreshOnly, PlanOnly: q.PlanOnly,
+		Options: runOptions{Message: cmp.Or(q.Message, "Triggered via "+strings.ToUpper(string(q.Source))),
+			Destroy: q.Destroy, Refresh: !q.SkipRefresh, RefreshOnly: q.RefreshOnly, PlanOnly: q.PlanOnly,
 			SavePlan: q.SavePlan, AllowEmptyApply: q.AllowEmptyApply, GenerateConfig: q.GenerateConfig, AutoApply: &x.AutoApply,
 			Targets: q.Targets, Replace: q.Replace, ToolVersion: x.Tool.Version},
 		Plan: newPlanDoc(x), Apply: newApplyDoc(x), Configuration: &configurationDoc{ID: q.Configuration}, Workspace: &workspaceDoc{ID: x.Stack.ID},

@@ -88,8 +88,32 @@ func (r *request) matchesRun(x *postgres.Run) bool {
 	statuses, year := r.filterValues("status"), get("filter[timeframe]")
 	return (len(statuses) == 0 || slices.Contains(statuses, runStatus(x, x.Stage))) && x.Stage.In(statusGroup(get("filter[status_group]"))...) &&
 		(year == "" || year == strconv.Itoa(created.UTC().Year()) || year == "year" && created.AddDate(1, 0, 0).After(time.Now())) &&
-		contains(x.Creator.Name, get("search[user]")) && contains(x.Request.Commit, get("search[commit]")) &&
-		get("filter[agent_pool_names]") == "" // no run uses an agent pool
+		contains(x.Creator.Name, get("search[user]")) && contains(x.Request.Commit, get("search[commit]"))
+}
+
+// filterByAgentPool keeps the runs of workspaces that select one of the named pools.
+func (r *request) filterByAgentPool(found []*postgres.Run) (kept []*postgres.Run, err error) {
+	names := r.filterValues("agent_pool_names")
+	if len(names) == 0 {
+		return found, nil
+	}
+	err = r.view(func(v *postgres.View) error {
+		for _, x := range found {
+			var pool postgres.AgentPool
+			w, err := settingsOf(x.Stack)
+			if w.AgentPool != "" {
+				pool, err = v.AgentPool(r.Context(), r.who, w.AgentPool)
+			}
+			if err != nil {
+				return err
+			}
+			if slices.Contains(names, pool.Name) {
+				kept = append(kept, x)
+			}
+		}
+		return nil
+	})
+	return kept, err
 }
 
 func listRuns(r *request) (answer, error) {
@@ -103,6 +127,9 @@ func listRuns(r *request) (answer, error) {
 		return answer{}, err
 	}
 	if p.total = total; !exact {
+		if found, err = r.filterByAgentPool(found); err != nil {
+			return answer{}, err
+		}
 		found = part(slices.DeleteFunc(found, func(x *postgres.Run) bool { return !r.matchesRun(x) }), &p)
 	}
 	docs, err := each(found, r.runDoc)

@@ -1,9 +1,14 @@
 package tfc
 
 import (
+	"context"
+	"net/http"
+
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
@@ -11,6 +16,10 @@ func runPhases() []route {
 	return []route{
 		{pattern: "GET /api/v2/plans/{plan}", do: readPlan("plan")},
 		{pattern: "GET /api/v2/runs/{run}/plan", do: readPlan("run")},
+		{pattern: "GET /api/v2/plans/{plan}/json-output", do: readPlanJSON("plan", (*control.Control).PlanJSON)},
+		{pattern: "GET /api/v2/plans/{plan}/json-output-redacted", do: readPlanJSON("plan", (*control.Control).RedactedPlanJSON)},
+		{pattern: "GET /api/v2/runs/{run}/plan/json-output", do: readPlanJSON("run", (*control.Control).PlanJSON)},
+		{pattern: "GET /api/v2/runs/{run}/plan/json-output-redacted", do: readPlanJSON("run", (*control.Control).RedactedPlanJSON)},
 		{pattern: "GET /api/v2/applies/{apply}", do: readApply("apply")},
 		{pattern: "GET /api/v2/runs/{run}/apply", do: readApply("run")},
 	}
@@ -81,5 +90,17 @@ func readApply(kind string) func(*request) (answer, error) {
 		d := newApplyDoc(x)
 		d.Attributes.LogURL, err = r.logURL(x, run.PhaseApply)
 		return ok(d), err
+	}
+}
+
+func readPlanJSON(kind string, read func(*control.Control, context.Context, identity.Principal, string) ([]byte, error)) func(*request) (answer, error) {
+	return func(r *request) (answer, error) {
+		text, err := read(r.control, r.Context(), r.who, storedRunID(kind, r.PathValue(kind)))
+		return answer{stream: func(w http.ResponseWriter) error {
+			w.Header().Set("Content-Type", "application/json")
+			w.Header().Set("Cache-Control", "no-store")
+			_, err := w.Write(text)
+			return err
+		}}, err
 	}
 }

@@ -3,6 +3,7 @@ package tfc
 import (
 	"encoding/json"
 	"errors"
+	"reflect"
 	"slices"
 
 	"github.com/assize-iac/assize/api"
@@ -117,6 +118,7 @@ func (r *request) decodeRelations(doc any) (relations, error) {
 	if err := decode(data, doc); err != nil {
 		return nil, err
 	}
+	r.warnDocument(typeOf(reflect.TypeOf(doc)), data)
 	var body struct {
 		Data struct {
 			Relationships map[string]struct{ Data json.RawMessage }

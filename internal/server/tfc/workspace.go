@@ -46,7 +46,7 @@ func listWorkspaces(r *request) (answer, error) {
 			return err
 		}
 		q := r.stackQuery(o, p)
-		if q.IDs, err = r.stacksByRunStatus(v, o.ID); err != nil {
+		if err := r.selectByCurrentRun(v, &q); err != nil {
 			return err
 		}
 		found, total, err := v.Stacks(r.Context(), r.who, q)
@@ -95,34 +95,13 @@ func createWorkspace(r *request) (answer, error) {
 		if s, err = u.CreateStack(r.Context(), r.who, s); err != nil {
 			return err
 		}
-		if err := r.applyDefaultMode(u, o, s.ID); err != nil {
+		if err := u.DefaultExecutionMode(r.Context(), r.who, s, r.control.DefaultExecutionMode()); err != nil {
 			return err
 		}
 		doc, err = r.retag(u, s, c)
 		return err
 	})
 	return created(doc), err
-}
-
-// applyDefaultMode gives the server's default execution mode to a new stack that neither
-// sets nor inherits one (docs/protocol.md#execution-mode).
-func (r *request) applyDefaultMode(u *postgres.Update, o postgres.Organisation, id string) error {
-	s, err := u.Stack(r.Context(), r.who, id)
-	if err != nil {
-		return err
-	}
-	w, err := settingsOf(s)
-	if err != nil || w.ExecutionMode != "" {
-		return err
-	}
-	if mode, err := inheritedMode(o, s.Above); err != nil || mode != "" {
-		return err
-	}
-	w.ExecutionMode = r.control.DefaultExecutionMode()
-	if s.Settings, err = json.Marshal(w); err == nil {
-		_, err = u.ChangeStack(r.Context(), r.who, s)
-	}
-	return err
 }
 
 // retag changes the tags of a stack with the rest of it.

@@ -37,18 +37,24 @@ func (r *request) addCurrentRuns(v *postgres.View, organisation string, docs []*
 	return err
 }
 
-// stacksByRunStatus returns the IDs that filter[current-run][status] selects, or nil without it.
-func (r *request) stacksByRunStatus(v *postgres.View, organisation string) ([]string, error) {
-	statuses := r.filterValues("current-run][status")
-	if len(statuses) == 0 {
-		return nil, nil
+// selectByCurrentRun adds the filter and order that depend on current runs to q. A list that
+// includes current runs shows the newest first by default, as go-tfe expects.
+func (r *request) selectByCurrentRun(v *postgres.View, q *postgres.StackQuery) error {
+	statuses, sort := r.filterValues("current-run][status"), r.URL.Query().Get("sort")
+	if sort == "current-run.created-at" {
+		q.RunOrder = 1
+	} else if sort == "-current-run.created-at" || sort == "" && r.includes("current_run") {
+		q.RunOrder = -1
 	}
-	current, err := v.CurrentRuns(r.Context(), r.who, organisation, nil, stagesWithStatus(statuses))
-	ids := []string{}
+	if len(statuses) == 0 {
+		return nil
+	}
+	current, err := v.CurrentRuns(r.Context(), r.who, q.Organisation, nil, stagesWithStatus(statuses))
+	q.IDs = []string{}
 	for _, x := range current {
 		if slices.Contains(statuses, runStatus(x.Run, x.Stage)) {
-			ids = append(ids, x.Stack.ID)
+			q.IDs = append(q.IDs, x.Stack.ID)
 		}
 	}
-	return ids, err
+	return err
 }

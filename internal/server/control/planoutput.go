@@ -1,0 +1,223 @@
+package control
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/plan/mark"
+	"github.com/assize-iac/assize/internal/redact"
+	"github.com/assize-iac/assize/internal/run"
+)
+
+// PlanJSON returns a run's plan as show -json prints it, without the values of the
+// server's sensitive variables. It keeps the other values that the plan marks as sensitive.
+func (c *Control) PlanJSON(ctx context.Context, who identity.Principal, id string) ([]byte, error) {
+	r, err := c.readRun(ctx, who, id, identity.StackAdmin)
+	if err != nil {
+		return nil, err
+	}
+	release, err := c.Heavy(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer release()
+	var document map[string]any
+	if err := c.decodeRunFile(ctx, r, run.FilePlanJSON, &document); err != nil {
+		return nil, err
+	}
+	inputs, err := c.runInputs(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	variables, _ := document["variables"].(map[string]any)
+	for _, v := range inputs.Variables {
+		if name := strings.TrimPrefix(v.Key, "TF_VAR_"); v.Sensitive && variables[name] != nil {
+			variables[name] = map[string]any{"value": sensitiveText}
+		}
+	}
+	return json.Marshal(newPlanScrubber(inputs.Secrets()).document(document))
+}
+
+// RedactedPlanJSON returns what tofu and terraform need to display a plan, without any
+// sensitive value. It needs state:read because it includes unchanged resources.
+func (c *Control) RedactedPlanJSON(ctx context.Context, who identity.Principal, id string) ([]byte, error) {
+	if _, err := c.Run(ctx, who, id); err != nil { // a run's token can read state, but no plans
+		return nil, err
+	}
+	r, err := c.readRun(ctx, who, id, identity.StateRead)
+	if err != nil {
+		return nil, err
+	}
+	release, err := c.Heavy(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer release()
+	p, secrets, err := c.runPlan(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	var document map[string]any
+	schemas := map[string]any{"format_version": "1.0", "provider_schemas": map[string]any{}}
+	if r.Files[run.FileSchemas] != "" {
+		err = c.decodeRunFile(ctx, r, run.FileSchemas, &schemas)
+	}
+	if err := cmp.Or(err, c.decodeRunFile(ctx, r, run.FilePlanJSON, &document)); err != nil {
+		return nil, err
+	}
+	variables, marked := newPlanScrubber(secrets), p.DistinctiveRedactor()
+	out := planScrubber(func(text string) string { return marked(variables(text)) }).changes(document)
+	out["provider_format_version"], out["provider_schemas"] = schemas["format_version"], schemas["provider_schemas"]
+	return json.Marshal(out)
+}
+
+const sensitiveText = "(sensitive)"
+
+// A planScrubber removes secrets from a string. Its methods apply it to decoded plan JSON.
+type planScrubber func(string) string
+
+func newPlanScrubber(secrets []string) planScrubber {
+	set := redact.New(secrets)
+	return func(text string) string {
+		if text != "" && slices.Contains(secrets, text) { // the set ignores short secrets
+			return sensitiveText
+		}
+		var out strings.Builder
+		w := set.Writer(&out)
+		_, _ = w.Write([]byte(text)) // a Builder never fails
+		_ = w.Close()
+		return out.String()
+	}
+}
+
+var (
+	// Clients fail if these change, and no variable can reach them.
+	planKeywords = []string{"format_version", "terraform_version", "mode", "type", "name", "provider_name", "actions", "action_reason",
+		"schema_version", "identity_schema_version"}
+	// Below these, object keys are the user's data too.
+	planValues = []string{"before", "after", "value", "type", "constant_value", "default", "before_sensitive", "after_sensitive",
+		"after_unknown", "sensitive_values", "identity", "before_identity", "after_identity"}
+)
+
+// document scrubs v in place, and preserves the keys and keywords of the plan format.
+func (s planScrubber) document(v any) any {
+	switch v := v.(type) {
+	case map[string]any:
+		for key, e := range v {
+			_, object := e.(map[string]any)
+			_, list := e.([]any)
+			switch {
+			case slices.Contains(planKeywords, key) && !object && (!list || key == "actions"):
+			case slices.Contains(planValues, key) || key == "values" && v["address"] != nil:
+				v[key] = s.value(e)
+			default:
+				v[key] = s.document(e)
+			}
+		}
+		return v
+	case []any:
+		for i, e := range v {
+			v[i] = s.document(e)
+		}
+		return v
+	}
+	return s.value(v)
+}
+
+// value scrubs every string, number and key of v.
+func (s planScrubber) value(v any) any {
+	switch v := v.(type) {
+	case map[string]any:
+		out := make(map[string]any, len(v))
+		for key, e := range v {
+			out[s(key)] = s.value(e)
+		}
+		return out
+	case []any:
+		for i, e := range v {
+			v[i] = s.value(e)
+		}
+	case string:
+		return s(v)
+	case json.Number:
+		if s(string(v)) != string(v) {
+			return sensitiveText
+		}
+	}
+	return v
+}
+
+// changes returns the masked parts of a plan that clients display.
+func (s planScrubber) changes(document map[string]any) map[string]any {
+	out := map[string]any{"plan_format_version": document["format_version"], "relevant_attributes": s.document(document["relevant_attributes"])}
+	for _, key := range []string{"resource_changes", "resource_drift"} {
+		resources, _ := document[key].([]any)
+		for _, e := range resources {
+			resource, _ := e.(map[string]any)
+			s.maskChange(resource["change"])
+		}
+		out[key] = s.document(resources)
+	}
+	outputs, _ := document["output_changes"].(map[string]any)
+	for name, change := range outputs {
+		s.maskChange(change)
+		outputs[name] = s.document(change)
+	}
+	out["output_changes"] = outputs
+	return out
+}
+
+func (s planScrubber) maskChange(v any) {
+	if change, ok := v.(map[string]any); ok {
+		seen := map[any]string{}
+		for _, side := range []string{"before", "after"} {
+			change[side], change[side+"_sensitive"] = s.mask(change[side], change[side+"_sensitive"], seen)
+		}
+	}
+}
+
+// mask replaces the marked and secret leaves of v, and returns marks that cover them.
+// Equal values get equal placeholders, so that clients still see which attributes change.
+func (s planScrubber) mask(v, marks any, seen map[any]string) (masked, newMarks any) {
+	whole := mark.Fitted(marks, v) == true
+	child := func(e, m any) (any, any) {
+		if whole {
+			m = true
+		}
+		return s.mask(e, m, seen)
+	}
+	switch v := v.(type) {
+	case nil:
+	case map[string]any:
+		below, ok := marks.(map[string]any)
+		if !ok {
+			below = map[string]any{}
+		}
+		for key, e := range v {
+			v[key], below[key] = child(e, below[key])
+		}
+		marks = below
+	case []any:
+		below, _ := marks.([]any)
+		below = append(below, make([]any, max(0, len(v)-len(below)))...)
+		for i, e := range v {
+			v[i], below[i] = child(e, below[i])
+		}
+		marks = below
+	default:
+		if !whole && s.value(v) == v {
+			return v, false
+		}
+		seen[v] = cmp.Or(seen[v], fmt.Sprintf("(sensitive %d)", len(seen)+1))
+		return seen[v], true
+	}
+	if whole {
+		marks = true
+	}
+	return v, marks
+}
