@@ -28,7 +28,8 @@ func (Delivery) InsertOpts() river.InsertOpts {
 }
 
 const sqlSubscribers = `
-	SELECT id, settings FROM deposits WHERE place IN (@stack, @project) AND kind = 'ntf'`
+	SELECT d.id, o.name, d.settings FROM deposits d JOIN organisations o ON o.id = d.organisation
+	WHERE d.place IN (@stack, @project) AND d.kind = 'ntf'`
 
 // notifyRunEvent queues a run's event for the configurations of its stack and project.
 func (u *Update) notifyRunEvent(ctx context.Context, r *Run, entry run.Event) error {
@@ -36,17 +37,18 @@ func (u *Update) notifyRunEvent(ctx context.Context, r *Run, entry run.Event) er
 	if !ok {
 		return nil
 	}
-	e.Stack, e.StackName, e.Organisation = r.Stack.ID, r.Stack.Name, r.Organisation.Name
+	e.Stack, e.StackName = r.Stack.ID, r.Stack.Name
 	rows, err := u.tx.Query(ctx, sqlSubscribers, pgx.NamedArgs{"stack": r.Stack.ID, "project": r.Stack.Project})
 	if err != nil {
 		return err
 	}
 	all, err := pgx.CollectRows(rows, pgx.RowToStructByPos[struct {
-		ID string
-		To notify.Destination
+		ID, Organisation string // a new run does not have the name yet
+		To               notify.Destination
 	}])
 	for _, subscriber := range all {
 		if err == nil && subscriber.To.Wants(e.Trigger) {
+			e.Organisation = subscriber.Organisation
 			err = u.later(ctx, Delivery{subscriber.ID, e}, time.Time{})
 		}
 	}

@@ -29,10 +29,11 @@ var table = slices.Concat(
 	rows("projects", noAgents, "default-execution-mode=agent"),
 	rows("projects", noAutoDestroy, "auto-destroy-activity-duration"),
 
-	rows("workspaces", noAgents, "execution-mode=agent"),
+	rows("workspaces", noAgents+", so runs are refused", "execution-mode=agent"),
 	rows("workspaces", noVCS, "vcs-repo", "file-triggers-enabled=false", "trigger-prefixes", "trigger-patterns", "queue-all-runs"),
 	rows("workspaces", noAutoDestroy, "auto-destroy-at", "auto-destroy-activity-duration", "inherits-project-auto-destroy"),
 	rows("workspaces", "migrate with assize state import", "migration-environment"),
+	rows("runs", "set the TF_LOG environment variable on the stack", "debugging-mode"),
 
 	rows("teams", "organisation readers see every team", "visibility=secret", "organization-access.access-secret-teams"),
 	rows("teams", "this requires the owner role", "allow-member-token-management",

@@ -1,0 +1,131 @@
+package tfc
+
+import (
+	"bytes"
+	"compress/gzip"
+	"crypto/hmac"
+	"crypto/sha512"
+	"encoding/hex"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/assize-iac/assize/internal/egress"
+	"github.com/assize-iac/assize/internal/server/artifact"
+	"github.com/assize-iac/assize/internal/server/control"
+	"github.com/assize-iac/assize/internal/server/postgres/postgrestest"
+)
+
+// startNotifying starts a server that runs jobs and can reach only hook.
+func startNotifying(t *testing.T, hook *httptest.Server) (server, *control.Control) {
+	t.Helper()
+	rules, errRules := egress.Parse(hook.Listener.Addr().String())
+	keys, errKeys := artifact.ParseRing(artifact.NewKey())
+	artifacts, err := artifact.CreateTree(t.TempDir(), keys)
+	if err := errorsOf(errRules, errKeys, err); err != nil {
+		t.Fatal(err)
+	}
+	store := postgrestest.Open(t)
+	c := control.New(store, artifacts, keys)
+	c.ConfigureRuns(control.RunOptions{URL: "https://assize.test", Outbound: rules})
+	s := server{Server: httptest.NewServer(Handler(c, func(*http.Request, error) {})), store: store}
+	stopped := make(chan error)
+	go func() { stopped <- store.Work(t.Context()) }()
+	t.Cleanup(func() {
+		s.Close()
+		if err := errorsOf(<-stopped, artifacts.Close()); err != nil {
+			t.Error(err)
+		}
+	})
+	return s, c
+}
+
+// signedHook reports each request's path and body, after checking its signature.
+// It responds with 503 once whenever fail is set.
+func signedHook(t *testing.T, fail *atomic.Bool) (hook *httptest.Server, expect func(parts ...string)) {
+	received := make(chan string, 100)
+	hook = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		mac := hmac.New(sha512.New, []byte("signing secret"))
+		mac.Write(body)
+		if signed := r.Header.Get("X-TFE-Notification-Signature") == hex.EncodeToString(mac.Sum(nil)); signed != (r.URL.Path == "/generic") {
+			t.Errorf("%s has a valid signature: %t", r.URL.Path, signed)
+		}
+		if fail.Swap(false) {
+			w.WriteHeader(http.StatusServiceUnavailable)
+		}
+		_, _ = w.Write([]byte("reply\x00\xff"))
+		received <- r.URL.Path + " " + string(body)
+	}))
+	t.Cleanup(hook.Close)
+	return hook, func(parts ...string) {
+		t.Helper()
+		select {
+		case got := <-received:
+			for _, part := range parts {
+				if !strings.Contains(got, part) {
+					t.Errorf("received %s, want %s", got, part)
+				}
+			}
+		case <-time.After(time.Minute):
+			t.Fatalf("received nothing, want %s", parts)
+		}
+	}
+}
+
+func TestNotificationDelivery(t *testing.T) {
+	t.Parallel()
+	var fail atomic.Bool
+	hook, expect := signedHook(t, &fail)
+	s, c := startNotifying(t, hook)
+	ann := s.user(t, "ann")
+	s.warned(t, ann, "POST organizations", "organizations", `"name":"acme"`, nil)
+	project, _ := s.warned(t, ann, "POST organizations/acme/projects", "projects", `"name":"apps"`, nil)
+	stack, _ := s.warned(t, ann, "POST organizations/acme/workspaces", "workspaces", `"name":"net","execution-mode":"remote"`,
+		map[string][2]string{"project": {"projects", id(project)}})
+	subscribe := func(to, kind, trigger string, enabled bool) string {
+		return "/api/v2/notification-configurations/" + id(s.want(t, http.StatusCreated, ann, "POST", "/api/v2/"+to+"/notification-configurations",
+			document("notification-configurations", map[string]any{"name": "hook", "destination-type": kind, "url": hook.URL + "/" + kind,
+				"token": "signing secret", "enabled": enabled, "triggers": []string{trigger}}, nil)))
+	}
+	generic := subscribe("workspaces/"+id(stack), "generic", "run:created", true)
+	subscribe("workspaces/"+id(stack), "slack", "run:created", false)
+	subscribe("projects/"+id(project), "slack", "run:errored", true)
+	teams := subscribe("workspaces/"+id(stack), "microsoft-teams", "run:created", true)
+	s.want(t, http.StatusUnprocessableEntity, ann, "POST", teams+"/actions/verify", "")
+	s.want(t, http.StatusNotFound, s.user(t, "bob"), "POST", generic+"/actions/verify", "")
+
+	for status, stored := range map[int]string{http.StatusOK: `"successful":"true"`, http.StatusBadRequest: `"code":"503"`} {
+		fail.Store(status != http.StatusOK)
+		s.want(t, status, ann, "POST", generic+"/actions/verify", "")
+		expect(`"trigger":"verification"`, `"run_id":null`)
+		if got := string(s.do(t, ann, "GET", generic, "").body); !strings.Contains(got, stored) || strings.Contains(got, "signing secret") {
+			t.Errorf("after a verification with status %d: %s", status, got)
+		}
+	}
+
+	version, _ := s.warned(t, ann, "POST workspaces/"+id(stack)+"/configuration-versions", "configuration-versions", `"auto-queue-runs":false`, nil)
+	var archive bytes.Buffer
+	_ = gzip.NewWriter(&archive).Close()
+	s.want(t, http.StatusOK, "", "PUT", strings.TrimPrefix(attribute(version, "upload-url").(string), s.URL), archive.String())
+	who, err := c.Authenticate(t.Context(), ann)
+	if err != nil {
+		t.Fatal(err)
+	}
+	fail.Store(true)
+	r, err := c.CreateRun(t.Context(), who, id(stack), control.NewRun{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for range 2 { // the second is the retry
+		expect("/generic", `"trigger":"run:created"`, `"organization_name":"acme"`, `"run_created_by":"ann"`, c.RunURL(r))
+	}
+	if _, err := c.CancelRun(t.Context(), who, r.ID, ""); err != nil {
+		t.Fatal(err)
+	}
+	expect("/slack", "Run Canceled: acme/net")
+}
