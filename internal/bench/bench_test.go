@@ -136,6 +136,9 @@ func TestServer(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	if l, err := storages[2].driveWrites(filepath.Join(bin, "assize"), filepath.Join(dir, "writes"), 2, 0); err != nil || l.rate == 0 {
+		t.Errorf("writes to the bucket: %+v, %v", l, err)
+	}
 	t.Log(states + stacks)
 	for _, want := range []string{"| assize, 3 clients |", "| pg, 1 client |", "| assize, one organisation per client, 3 clients |", "| tofu state pull, backend pg |"} {
 		if !strings.Contains(states, want) {

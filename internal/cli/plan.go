@@ -45,18 +45,20 @@ type planOptions struct {
 	vars     []string // as the tool takes them, in their order
 	json     bool
 	detailed bool
+	reserve  local.Reserver
 
 	showSensitive bool
 	apply         string // the flags of an apply that judges the same, for the hint
 }
 
 func (o planOptions) local() local.PlanOptions {
-	return local.PlanOptions{Policies: o.policies.PolicyOptions, Provenance: o.from.Provenance, Flags: o.flags, Vars: o.vars, File: o.out}
+	return local.PlanOptions{Policies: o.policies.PolicyOptions, Provenance: o.from.Provenance, Flags: o.flags, Vars: o.vars, File: o.out, Reserve: o.reserve}
 }
 
 func newPlanCmd(g *Globals) *cobra.Command {
 	var o planOptions
 	var c choice
+	var reserve reserveFlag
 	cmd := &cobra.Command{
 		Use:   "plan [STACK...]",
 		Short: "Plan stacks and check the plans against policy",
@@ -67,7 +69,7 @@ func newPlanCmd(g *Globals) *cobra.Command {
   assize plan -C infra/prod --json --out review.tfplan >document.json`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			o.apply = chosen(cmd, append(judgingNames(), forgottenNames()...))
-			c.args, o.policies.BaseDir = args, c.dir
+			c.args, o.policies.BaseDir, o.reserve = args, c.dir, reserve.reserver(g)
 			if !c.one() {
 				return planMany(cmd, g, c, o)
 			}
@@ -91,6 +93,7 @@ func newPlanCmd(g *Globals) *cobra.Command {
 	flags.StringArrayVar(&o.flags.Replace, "replace", nil, "plan to replace `ADDRESS` (repeatable)")
 	flags.Var(toolFlag{&o.vars, "-var="}, "var", "set a variable, `NAME=VALUE` (repeatable)")
 	flags.Var(toolFlag{&o.vars, "-var-file="}, "var-file", "read variables from `FILE` (repeatable)")
+	flags.Var(&reserve, "reserve", "keep other users from locking each planned stack on the server for `DURATION`, such as 30m")
 	flags.BoolVar(&o.json, "json", false, "print only JSON on standard output: the plan document, or events for several stacks")
 	flags.BoolVar(&o.showSensitive, "show-sensitive", false, "with --json: do not mask sensitive values")
 	flags.BoolVar(&o.detailed, "detailed-exitcode", false, "exit 2 when there are changes")

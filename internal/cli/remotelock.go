@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -18,28 +19,37 @@ import (
 func newStackLockCmd(g *Globals) *cobra.Command {
 	r := &remote{g: g}
 	var reason string
+	var reserve reserveFlag
 	cmd := &cobra.Command{
 		Use:   "lock STACK",
 		Short: "Lock a stack's state",
 		Long: `Lock a stack so that other users cannot change its state until you unlock it.
-They can see the lock's holder, time and reason.`,
-		Example: `  assize stack lock network-prod --reason "the migration of tonight"`,
-		Args:    exactlyOne("stack", "assize stack lock network-prod"),
+They can see the lock's holder, time and reason.
+
+With --reserve, the lock expires, and your own plans and applies can still run.`,
+		Example: `  assize stack lock network-prod --reason "the migration of tonight"
+  assize stack lock network-prod --reserve 2h`,
+		Args: exactlyOne("stack", "assize stack lock network-prod"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			s, err := r.stack(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
 			var l v1.Lock
-			if err := r.Ask(cmd.Context(), v1.TakeLock{Stack: s.ID, Reason: reason}, &l); err != nil {
+			if err := r.Ask(cmd.Context(), v1.TakeLock{Stack: s.ID, Reason: reason, Reserve: string(reserve)}, &l); err != nil {
 				return lockedOut(err, s)
 			}
-			_, err = fmt.Fprintf(g.Out, "%s is locked by %s. To unlock it: assize stack unlock %s\n", s.Name, l.Holder.Name, s.Name)
+			status := "locked by " + l.Holder.Name
+			if !l.Expires.IsZero() {
+				status = "reserved by " + l.Holder.Name + " until " + moment(l.Expires)
+			}
+			_, err = fmt.Fprintf(g.Out, "%s is %s. To unlock it: assize stack unlock %s\n", s.Name, status, s.Name)
 			return err
 		},
 	}
 	r.flags(cmd)
 	cmd.Flags().StringVar(&reason, "reason", "", "`TEXT` that explains the lock to other users")
+	cmd.Flags().Var(&reserve, "reserve", "take a reservation that expires after `DURATION`, from 1s to 168h")
 	return cmd
 }
 
@@ -77,14 +87,14 @@ func (g *Globals) stackUnlock(ctx context.Context, r *remote, called string, for
 		if err := r.Ask(ctx, v1.ReleaseLock{Stack: s.ID}, nil); err != nil {
 			return lockedOut(err, s)
 		}
-		_, err = fmt.Fprintf(g.Out, "%s is unlocked.\n", s.Name)
+		_, err = fmt.Fprintf(g.Out, "%s is unlocked.\n%s", s.Name, r.reservationNote(ctx, s))
 		return err
 	}
 	var broken v1.Lock
 	if err := r.Ask(ctx, v1.BreakLock{Stack: s.ID, Reason: reason}, &broken); err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(g.Out, "%s is unlocked. %s had held the lock since %s.\n", s.Name, broken.Holder.Name, moment(broken.Since))
+	_, err = fmt.Fprintf(g.Out, "%s is unlocked. %s had held the lock since %s.\n%s", s.Name, broken.Holder.Name, moment(broken.Since), r.reservationNote(ctx, s))
 	return err
 }
 
@@ -116,7 +126,7 @@ func (r *remote) holding(ctx context.Context, s v1.Stack, doing string, fn func(
 // lockedOut is err with a hint that says what to do about a lock.
 func lockedOut(err error, s v1.Stack) error {
 	var p *problem.Error
-	if errors.As(err, &p) && p.Code == api.Locked {
+	if errors.As(err, &p) && p.Code == api.Locked && !strings.HasPrefix(p.Message, "the stack is locked by Run ") { // that lock cannot be broken
 		return problem.New(api.Locked, "%s", p.Message).
 			WithHint("wait, or contact the lock holder; to break a stale lock: assize stack unlock %s --force", s.Name)
 	}

@@ -151,8 +151,11 @@ func (s shown) text(g *Globals) error {
 		p.Line(2, "lock     not locked")
 	default:
 		why := ""
+		if !l.Expires.IsZero() {
+			why = ", reserved until " + moment(l.Expires)
+		}
 		if l.Reason != "" {
-			why = ": " + page.Visible(l.Reason)
+			why += ": " + page.Visible(l.Reason)
 		}
 		p.Line(2, fmt.Sprintf("lock     %s, since %s%s", page.Visible(l.Holder.Name), moment(l.Since), why))
 	}

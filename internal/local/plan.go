@@ -26,6 +26,7 @@ type PlanOptions struct {
 	Flags      plan.Flags
 	Vars       []string // -var and -var-file arguments, in order
 	File       string   // where to save the plan; "" for the default
+	Reserve    Reserver // nil to take no reservation
 
 	known    *api.Provenance             // of an earlier plan that this one replaces
 	verified *api.Binding                // see [runner.Options]
@@ -75,7 +76,8 @@ func (j *Job) plan(ctx context.Context, o PlanOptions) (r PlanResult, err error)
 	}
 	r.Run = run.New(newID("run_"), j.driver.Now(), o.upstream)
 	rolloutID, version := j.rolloutVersion() // before the tool reads any upstream state
-	planned, err := j.Stack.Plan(ctx, runner.Options{Flags: o.Flags, Vars: o.Vars, Provenance: recorded(source.From), Overlay: o.overlay, Verified: o.verified})
+	planned, err := j.Stack.Plan(ctx, runner.Options{Flags: o.Flags, Vars: o.Vars, Provenance: recorded(source.From), Overlay: o.overlay, Verified: o.verified,
+		BeforePlan: func(workspace string) error { return j.reserve(ctx, o.Reserve, workspace) }})
 	if err != nil {
 		return r, notSaved(err)
 	}

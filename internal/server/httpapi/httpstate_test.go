@@ -68,6 +68,9 @@ func TestHTTPBackend(t *testing.T) {
 		{"another's unlock", "UNLOCK", s.ann, "", second, 423, `"one"`},
 		{"unlocked", "UNLOCK", s.ann, "", first, 200, ""},
 		{"unlocked twice", "UNLOCK", s.ann, "", first, 409, "already unlocked"},
+		{"locked again", "LOCK", s.ann, "", first, 200, ""},
+		{"unlock without an ID", "UNLOCK", s.ann, "", "{}", 422, "invalid lock"},
+		{"terraform force-unlock", "UNLOCK", s.ann, "", "", 200, ""},
 	} {
 		status, body := s.backendOf(t, step.method, step.token, step.query, step.body)
 		if status != step.status || !strings.Contains(body, step.want) {

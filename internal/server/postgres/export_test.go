@@ -31,3 +31,8 @@ func SecretColumns() []string {
 	}
 	return fields
 }
+
+var (
+	Later          = (*Update).later
+	NotifyOnCommit = (*Update).notify
+)

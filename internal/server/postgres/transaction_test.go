@@ -301,7 +301,7 @@ func TestPanicGivesTurnBack(t *testing.T) {
 			return err
 		})
 	}
-	if err := lock(t.Context()); err != nil { // from now on it is known in which chain the stack is
+	if err := lock(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	func() {
