@@ -34,6 +34,7 @@ var secretColumns = []secretColumn{
 	{SSHKeyValue, sqlSSHKeyValues, sqlReplaceSSHKeyValue},
 	{DepositSecretValue, sqlDepositSecretValues, sqlReplaceDepositSecretValue},
 	{LogValue, sqlLogValues, sqlReplaceLogValue},
+	{SigningKeyValue, sqlSigningKeyValues, sqlReplaceSigningKeyValue},
 }
 
 // RotateSecrets hands every sealed secret to rewrap, which is told where it stands,
