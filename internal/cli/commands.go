@@ -21,7 +21,7 @@ func addCommands(root *cobra.Command, g *Globals) {
 	}
 	add("Workflow", newInitCmd(g), newPlanCmd(g), newApplyCmd(g), newDestroyCmd(g), newDriftCmd(g), newStatusCmd(g))
 	add("Repository", newStacksCmd(g), newGraphCmd(g), newAffectedCmd(g), newConfigCmd(g), newSpecCmd(g))
-	add("Policy and Review", newPolicyCmd(g), newOverrideCmd(g), newShowCmd(g), newDiffCmd(g))
+	add("Policy and Review", newPolicyCmd(g), newOverrideCmd(g), newShowCmd(g), newDiffCmd(g), newVerifyCmd(g))
 	add("State", newStateCmd(g), newImportCmd(g), newLogCmd(g))
 	stacks := newStackCmd(g)
 	stacks.AddCommand(newStackSetCmd(g))

@@ -21,7 +21,8 @@ import (
 func newRunCmd(g *Globals) *cobra.Command {
 	return group("run", "Start, review and approve runs on a server",
 		newRunListCmd(g), newRunShowCmd(g), newRunLogsCmd(g), newRunStartCmd(g), newRunApproveCmd(g), newRunOverrideCmd(g),
-		newRunDiscardCmd(g), newRunCancelCmd(g), newRunCommentCmd(g), newRunRecoverCmd(g), newRunPauseCmd(g), newRunResumeCmd(g))
+		newRunDiscardCmd(g), newRunCancelCmd(g), newRunCommentCmd(g), newRunRecoverCmd(g), newRunPauseCmd(g), newRunResumeCmd(g),
+		newRunEvidenceCmd(g), newRunPublicKeyCmd(g))
 }
 
 // runCommand builds a command whose one argument is a run's ID or URL.

@@ -51,11 +51,11 @@ func RunFileKind(f run.File) string {
 }
 
 const sqlSaveRun = `
-	INSERT INTO runs (id, organisation, stack, operation, source, stage, waiting, accepted, expired, record, created_at)
-	VALUES (@id, @organisation, @stack, @operation, @source, @stage, @waiting, @accepted, @expired, @record, @at)
+	INSERT INTO runs (id, organisation, stack, operation, source, stage, waiting, accepted, expired, record, created_at, ended_at)
+	VALUES (@id, @organisation, @stack, @operation, @source, @stage, @waiting, @accepted, @expired, @record, @at, CASE WHEN @final THEN @at::timestamptz END)
 	ON CONFLICT (id) DO UPDATE SET stage = @stage, waiting = @waiting, accepted = @accepted, expired = @expired, record = @record,
 		reconsider_at = (SELECT min(e::timestamptz) FROM unnest(@expiries::text[]) e WHERE e::timestamptz > @at),
-		ended_at = coalesce(runs.ended_at, CASE WHEN @final THEN @at END)`
+		ended_at = coalesce(runs.ended_at, excluded.ended_at)`
 
 // saveRun stores a run together with everything that its stage implies: the lock, the
 // attempt, audit entries, jobs, and the next run in the queue.
@@ -134,10 +134,10 @@ func (u *Update) recordEvent(ctx context.Context, r *Run, e run.Event) error {
 	c.detail["plan"], c.detail["composition"], c.detail["comment"] = r.Warrant.Binding.Plan, gate.CompositionDigest(r.Warrant), e.Comment
 	maps.DeleteFunc(c.detail, func(_, value string) bool { return value == "" })
 	u.entries = append(u.entries, c.entry(done))
-	if stage := run.Stage(e.Action); stage.Final() {
-		return u.queueFollowUps(ctx, r)
+	if err := u.notifyRunEvent(ctx, r, e); err != nil || !run.Stage(e.Action).Final() {
+		return err
 	}
-	return nil
+	return u.queueFollowUps(ctx, r)
 }
 
 func (u *Update) auditRunLock(r *Run, action string) {

@@ -103,7 +103,8 @@ func (u *Update) CreateRun(ctx context.Context, who identity.Principal, stack, i
 	if r, err := u.loadRun(ctx, who, id); err == nil || problem.Code(err) != api.NotFound {
 		return r, err
 	}
-	if err := u.admitRun(ctx, s); err != nil {
+	mode, err := u.admitRun(ctx, s)
+	if err != nil {
 		return nil, err
 	}
 	if s, err = u.completed(ctx, s); err != nil {
@@ -114,7 +115,9 @@ func (u *Update) CreateRun(ctx context.Context, who identity.Principal, stack, i
 		return nil, err
 	}
 	r.Files[run.FileInputs] = inputs
-	if q.Source != run.FromDrift {
+	if mode == run.ModeAgent {
+		r.EndAttempt(u.actor(Server(), r), run.OutcomeFailed, "self-hosted agents are not supported; run: assize stack set "+s.Name+" --execution-mode remote")
+	} else if q.Source != run.FromDrift {
 		if r.Policies, err = u.snapshotPolicies(ctx, s, id); err != nil {
 			return nil, err
 		}
@@ -156,19 +159,18 @@ const activeRunsMax = 200 // per stack
 const sqlRunAdmission = `
 	SELECT mode, (SELECT count(*) FROM runs WHERE stack = @stack AND ended_at IS NULL) FROM stack_modes WHERE stack = @stack`
 
-func (u *Update) admitRun(ctx context.Context, s Stack) error {
-	var mode string
+func (u *Update) admitRun(ctx context.Context, s Stack) (mode string, err error) {
 	var active int
 	switch err := u.tx.QueryRow(ctx, sqlRunAdmission, pgx.NamedArgs{"stack": s.ID}).Scan(&mode, &active); {
 	case err != nil:
-		return err
-	case mode != run.ModeRemote:
-		return problem.New(api.Invalid, "stack %s has execution mode %s; the server only runs stacks in remote mode", s.Name, mode).
+		return "", err
+	case mode != run.ModeRemote && mode != run.ModeAgent:
+		return "", problem.New(api.Invalid, "stack %s has execution mode %s; the server only runs stacks in remote mode", s.Name, mode).
 			WithHint("assize stack set %s --execution-mode remote", s.Name)
 	case active >= activeRunsMax:
-		return problem.New(api.Conflict, "stack %s has reached its limit of %d unfinished runs", s.Name, activeRunsMax).WithHint("assize run list %s", s.Name)
+		return "", problem.New(api.Conflict, "stack %s has reached its limit of %d unfinished runs", s.Name, activeRunsMax).WithHint("assize run list %s", s.Name)
 	}
-	return u.checkLaunch(ctx, s, run.PhasePlan)
+	return mode, u.checkLaunch(ctx, s, run.PhasePlan)
 }
 
 const sqlAcceptedConfiguration = `
