@@ -8,13 +8,13 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/policy/input"
@@ -162,7 +162,7 @@ func (b *builder) testPolicy(linked policy.Source, t *api.TestedPolicy) (err err
 	return err
 }
 
-var expectsException = regexp.MustCompile(`(?m)^\s*excepted `)
+var expectsException = lazy.Regexp(`(?m)^\s*excepted `)
 
 func (b *builder) testFixture(src policy.Source, f repo.Fixture) api.TestedPlan {
 	p, planErr := plan.Decode(f.Plan)
@@ -175,7 +175,7 @@ func (b *builder) testFixture(src policy.Source, f repo.Fixture) api.TestedPlan 
 	}
 	// `policy test` applies exceptions only on request.
 	var excuses []policy.Excuse
-	if expectsException.Match(f.Want) {
+	if expectsException().Match(f.Want) {
 		excuses = set.Excuses(b.set.Exceptions, time.Now())
 	}
 	return suite.Compare(f.Name, want, policy.Judge(b.engines, src, p, excuses...))

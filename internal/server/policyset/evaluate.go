@@ -2,7 +2,6 @@ package policyset
 
 import (
 	"context"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -10,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/policy/except"
@@ -90,12 +90,12 @@ func (e Evaluation) published(ctx context.Context, content []byte) []api.Verdict
 	return verdicts[:len(b.Policies)]
 }
 
-var mentionsRun = regexp.MustCompile(`\.run\b|["\x60]run["\x60]`)
+var mentionsRun = lazy.Regexp(`\.run\b|["\x60]run["\x60]`)
 
 // withFacts supplies input.run to a policy that mentions it. Other policies stay the
 // same from run to run, so that the engine can reuse their compiled form.
 func (e Evaluation) withFacts(src policy.Source) policy.Source {
-	if slices.ContainsFunc(src.Files, func(f policy.File) bool { return mentionsRun.Match(f.Data) }) {
+	if slices.ContainsFunc(src.Files, func(f policy.File) bool { return mentionsRun().Match(f.Data) }) {
 		src.Rego.Facts = []policy.File{{Name: "run.json", Data: e.Facts}}
 	}
 	return src

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -17,6 +16,7 @@ import (
 	"github.com/zclconf/go-cty/cty"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/policy/set"
 	"github.com/assize-iac/assize/internal/problem"
@@ -74,7 +74,7 @@ func sentinel(declared []hcpPolicy) api.Verdict {
 	return v
 }
 
-var queryPattern = regexp.MustCompile(`^[A-Za-z_]\w*(\.[A-Za-z_]\w*|\["[\w ./-]+"\])*$`)
+var queryPattern = lazy.Regexp(`^[A-Za-z_]\w*(\.[A-Za-z_]\w*|\["[\w ./-]+"\])*$`)
 
 // queryModule adapts a query to conftest's convention. HCP Terraform takes every element
 // of the result as a violation. Any other result leaves deny undefined, which is an error.
@@ -98,7 +98,7 @@ func (e Evaluation) opa(ctx context.Context, src policy.Source, declared []hcpPo
 	var s set.Set
 	for i, d := range declared {
 		query := strings.TrimPrefix(strings.TrimSpace(d.query), "data.")
-		if !queryPattern.MatchString(query) {
+		if !queryPattern().MatchString(query) {
 			return errored(problem.New(api.Invalid, "policy %s: invalid query %.100q", d.name, d.query).WithHint("name one rule, such as data.terraform.deny"))
 		}
 		one := src

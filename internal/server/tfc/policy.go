@@ -83,7 +83,7 @@ func putPolicy(r *request, d *postgres.Deposit, s *policySettings, was policySet
 	set(&d.Name, sent.Name)
 	if s.Kind != "opa" {
 		s.Query = nil
-		r.warn(sentinelWarning)
+		r.warnUnsupported("policies", map[string]any{"kind": s.Kind}) // also when it is the default
 	}
 	if len(sent.Enforce) > 0 {
 		s.Path, s.Level = sent.Enforce[0].Path, sent.Enforce[0].Mode

@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/lazy"
 	reportpage "github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/postgres"
@@ -32,19 +32,9 @@ const (
 	policyOutcomeID    = "psout"
 )
 
-func policyViewID(prefix string, r *run.Remote) string {
-	return prefix + "-" + strings.TrimPrefix(r.ID, "run_")
-}
-
-var policyViewPattern = regexp.MustCompile(`^([a-z]+)[-_]([0-9a-f]{32})$`)
-
 // policyRun returns the run behind an ID. Without policies, only the run itself exists.
 func (r *request) policyRun(prefix, id string) (*postgres.Run, error) {
-	m := policyViewPattern.FindStringSubmatch(id)
-	if m == nil || m[1] != prefix {
-		return nil, noSuchThing()
-	}
-	found, err := r.control.Run(r.Context(), r.who, "run_"+m[2])
+	found, err := r.control.Run(r.Context(), r.who, storedRunID(prefix, id))
 	if err == nil && prefix != "run" && len(found.Policies) == 0 {
 		return nil, noSuchThing()
 	}
@@ -99,7 +89,7 @@ func policyCheckRefs(r *run.Remote) []*policyCheckRef {
 	if len(r.Policies) == 0 {
 		return []*policyCheckRef{}
 	}
-	return []*policyCheckRef{{ID: policyViewID(policyCheckID, r)}}
+	return []*policyCheckRef{{ID: publicID(policyCheckID, r.ID)}}
 }
 
 type policyRunRef struct {
@@ -119,12 +109,12 @@ type policyCheckDoc struct {
 
 func showPolicyCheck(r *postgres.Run) *policyCheckDoc {
 	n := countPolicyResults(r)
-	doc := &policyCheckDoc{ID: policyViewID(policyCheckID, &r.Remote), Status: string(r.PolicyStatus()), Scope: "organization",
+	doc := &policyCheckDoc{ID: publicID(policyCheckID, r.ID), Status: string(r.PolicyStatus()), Scope: "organization",
 		Actions:     map[string]bool{"is-overridable": r.Stage == run.StageNeedsOverride},
 		Permissions: map[string]bool{"can-override": r.May(identity.PolicyOverrideSoft)},
 		Result: map[string]any{"result": r.PolicyStatus() == api.StandsPassed, "passed": n.passed, "advisory-failed": n.advisory,
 			"soft-failed": n.soft, "hard-failed": n.hard, "total-failed": n.advisory + n.soft + n.hard},
-		Timestamps: map[string]any{"queued-at": r.Time("created")}, Run: &policyRunRef{policyViewID("run", &r.Remote)}}
+		Timestamps: map[string]any{"queued-at": r.Time("created")}, Run: &policyRunRef{publicID("run", r.ID)}}
 	if slices.ContainsFunc(r.Policies, func(p run.Policy) bool { return p.Scope != "organisation" }) {
 		doc.Scope = "workspace"
 	}
@@ -213,13 +203,13 @@ func verdictLines(runID string, p run.Policy, v api.Verdict) []string {
 }
 
 // colourCode matches the words that tofu and terraform would replace with terminal codes.
-var colourCode = regexp.MustCompile(`\[(_?(light_|dark_)?(default|black|red|green|yellow|blue|magenta|cyan|gray|white)_?|` +
+var colourCode = lazy.Regexp(`\[(_?(light_|dark_)?(default|black|red|green|yellow|blue|magenta|cyan|gray|white)_?|` +
 	`bold|dim|underline|blink_slow|blink_fast|invert|hidden|reset|reset_bold)\]`)
 
 func writePolicyLines(w io.Writer, lines ...string) error {
 	var text []byte
 	for _, line := range lines {
-		text = fmt.Appendln(text, colourCode.ReplaceAllString(reportpage.Visible(reportpage.Clip(line, 5000)), "[ $1 ]"))
+		text = fmt.Appendln(text, colourCode().ReplaceAllString(reportpage.Visible(reportpage.Clip(line, 5000)), "[ $1 ]"))
 	}
 	_, err := w.Write(reportpage.Disarm(text))
 	return err

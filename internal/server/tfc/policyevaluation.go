@@ -40,7 +40,7 @@ type taskStageDoc struct {
 
 func showTaskStage(r *postgres.Run) *taskStageDoc {
 	check, evaluation := showPolicyCheck(r), showPolicyEvaluation(r)
-	doc := &taskStageDoc{ID: policyViewID(taskStageID, &r.Remote), Stage: "post_plan", Status: evaluation.Status, Actions: check.Actions,
+	doc := &taskStageDoc{ID: publicID(taskStageID, r.ID), Stage: "post_plan", Status: evaluation.Status, Actions: check.Actions,
 		Permissions: check.Permissions, CreatedAt: evaluation.CreatedAt, Run: check.Run, Evaluations: []*policyEvaluationDoc{evaluation}}
 	doc.Permissions["can-override-policy"] = doc.Permissions["can-override"]
 	if r.Stage == run.StageNeedsOverride {
@@ -87,7 +87,7 @@ func showPolicyEvaluation(r *postgres.Run) *policyEvaluationDoc {
 	if status == api.StandsSoftFailed || status == api.StandsHardFailed {
 		status = "failed"
 	}
-	return &policyEvaluationDoc{ID: policyViewID(policyEvaluationID, &r.Remote), Status: string(status), Kind: "opa",
+	return &policyEvaluationDoc{ID: publicID(policyEvaluationID, r.ID), Status: string(status), Kind: "opa",
 		ResultCount: countPolicyResults(r).resultCount(), CreatedAt: r.Time("created")}
 }
 
@@ -114,7 +114,7 @@ func (r *request) policySetOutcomes(prefix, id string) (docs []*policySetOutcome
 	for i, v := range verdicts {
 		p := found.Policies[i]
 		if i == 0 || p.Set != found.Policies[i-1].Set {
-			doc = &policySetOutcomeDoc{ID: policyViewID(policyOutcomeID, &found.Remote) + "." + p.Set, Name: p.SetName, Evaluation: showPolicyEvaluation(found)}
+			doc = &policySetOutcomeDoc{ID: publicID(policyOutcomeID, found.ID) + "." + p.Set, Name: p.SetName, Evaluation: showPolicyEvaluation(found)}
 			docs, n = append(docs, doc), policyCounts{}
 		}
 		n.add(v.Outcome, p.Enforcement)

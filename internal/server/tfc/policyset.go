@@ -8,10 +8,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
-const (
-	localModeWarning = "policy sets are not enforced on workspaces in local execution mode"
-	sentinelWarning  = "Sentinel is not supported: a mandatory Sentinel policy blocks every remote run that it covers"
-)
+const localModeWarning = "policy sets are not enforced on workspaces in local execution mode"
 
 func policySets() []route {
 	n := policySetNoun()
@@ -93,9 +90,8 @@ func putPolicySet(r *request, d *postgres.Deposit, s *policySetSettings, was pol
 	if s.Kind, err = kindOfPolicies(was.Kind, s.Kind); err != nil {
 		return err
 	}
-	if r.warn(localModeWarning); s.Kind == "sentinel" {
-		r.warn(sentinelWarning)
-	}
+	r.warn(localModeWarning)
+	r.warnUnsupported("policy-sets", map[string]any{"kind": s.Kind}) // also when it is the default
 	set(&d.Name, sent.Name)
 	workspace, project := func(r *workspaceRef) string { return r.ID }, func(r *projectRef) string { return r.ID }
 	d.Links["policies"] = ids(d.Links["policies"], sent.Policies, func(r *policyRef) string { return r.ID })
