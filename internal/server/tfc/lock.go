@@ -44,7 +44,7 @@ func newLockedBy(l *postgres.Lock) *lockedBy {
 	case l == nil:
 		return nil
 	case l.Holder.Kind == identity.Runner:
-		return &lockedBy{Run: &lockingRun{ID: l.Holder.ID}}
+		return &lockedBy{Run: &lockingRun{ID: publicID("run", l.Holder.ID)}}
 	case l.Team != "":
 		return &lockedBy{Team: &lockingTeam{ID: l.Team}}
 	}

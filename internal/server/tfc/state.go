@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
@@ -57,6 +58,7 @@ type stateVersionDoc struct {
 	TerraformVersion string       `jsonapi:"attr,terraform-version"`
 	RollbackOf       string       `jsonapi:"attr,rollback-of,omitempty"`
 	CreatedBy        *lockingUser `jsonapi:"relation,created-by"`
+	Run              *lockingRun  `jsonapi:"relation,run,omitempty"`
 	Outputs          []*outputDoc `jsonapi:"relation,outputs"`
 }
 
@@ -69,6 +71,9 @@ func (r *request) newStateVersionDoc(v postgres.StateVersion) *stateVersionDoc {
 	d := &stateVersionDoc{ID: v.ID, CreatedAt: v.Created, Status: string(v.Status), Serial: v.Serial, Lineage: v.Lineage, Size: v.Size,
 		Intermediate: v.Intermediate, Format: v.Format, TerraformVersion: v.Tool, RollbackOf: v.CopyOf,
 		CreatedBy: &lockingUser{ID: v.Writer.ID, Username: v.Writer.Name}}
+	if v.Writer.Kind == identity.Runner {
+		d.Run = &lockingRun{ID: publicID("run", v.Writer.ID)}
+	}
 	if v.Status != state.Finalized {
 		return d
 	}
