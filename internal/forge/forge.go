@@ -1,0 +1,142 @@
+// Package forge defines what pull request automation needs from a Git host. It contains
+// only types; each host has its own package.
+package forge
+
+import (
+	"context"
+	"errors"
+	"time"
+)
+
+// A Repository is a repository that is connected to a project.
+type Repository struct {
+	ID           string
+	Organisation string // ID
+	Project      string // ID of the project that gets its stacks
+	Connection   string // ID
+	Name         string // owner/name
+	URL          string // of its web page
+	Executor     string // Sandbox or Actions
+}
+
+// The executors of a repository's stacks.
+const (
+	Sandbox = "sandbox"
+	Actions = "actions"
+)
+
+// A Hint says what may have changed in a repository. The forge is always asked again, so
+// hints may be repeated, reordered or lost. The zero value stands for the default branch
+// and the list of open pull requests.
+type Hint struct {
+	PullRequest int    // its number
+	MergeGroup  string // or the full ref of a merge queue's temporary branch
+}
+
+// ErrNotFound is returned for a pull request, comment or issue that does not exist.
+var ErrNotFound = errors.New("not found on the forge")
+
+// A Client accesses one repository. Lists are complete: it follows pagination. It also
+// paces writes, and returns an error instead of waiting long for a rate limit.
+type Client interface {
+	// Remote returns the current default branch and read-only Git credentials.
+	Remote(ctx context.Context) (Remote, error)
+
+	PullRequest(ctx context.Context, number int) (PullRequest, error)
+	// OpenPullRequests may leave Mergeable nil.
+	OpenPullRequests(ctx context.Context) ([]PullRequest, error)
+	// Reviews returns the reviews with a [ReviewState], oldest first.
+	Reviews(ctx context.Context, number int) ([]Review, error)
+
+	// CanPush reports whether a user has write access. It is false for an unknown user.
+	CanPush(ctx context.Context, login string) (bool, error)
+	// InTeam reports active membership of "team" or "org/team", including nested teams.
+	InTeam(ctx context.Context, team, login string) (bool, error)
+
+	// Comments returns the conversation of a pull request, oldest first.
+	Comments(ctx context.Context, number int) ([]Comment, error)
+	CreateComment(ctx context.Context, number int, body string) (id int64, err error)
+	EditComment(ctx context.Context, id int64, body string) error
+
+	// SetCheck creates or replaces the check of that name on a commit.
+	SetCheck(ctx context.Context, commit string, check Check) error
+	// SaveIssue creates the issue if its number is 0, and otherwise updates it.
+	SaveIssue(ctx context.Context, issue Issue) (number int, err error)
+}
+
+// A Remote tells Git how to fetch a repository, including refs/pull/N/head.
+type Remote struct {
+	URL           string
+	Authorization string // value of the HTTP header
+	DefaultBranch string
+}
+
+// A PullRequest is the current state of a pull request. People are named by login.
+type PullRequest struct {
+	Number      int
+	Title, URL  string
+	Author      string
+	Head        string // commit
+	Base        string // branch
+	Open, Draft bool
+	Fork        bool  // the head is in another repository, or that repository is gone
+	Mergeable   *bool // false for a conflict; nil while the forge is computing it
+	Merged      bool
+	MergedBy    string
+	MergeCommit string
+	Updated     time.Time
+}
+
+// A ReviewState is a reviewer's decision.
+type ReviewState string
+
+// The review states.
+const (
+	Approved         ReviewState = "approved"
+	ChangesRequested ReviewState = "changes_requested"
+	Dismissed        ReviewState = "dismissed"
+)
+
+// A Review is one reviewer's decision about one commit.
+type Review struct {
+	Author, Commit string
+	State          ReviewState
+	Submitted      time.Time
+}
+
+// A Comment is a comment on a pull request. IDs increase with time.
+type Comment struct {
+	ID      int64
+	Author  string
+	Body    string
+	Own     bool // written with this client's credentials
+	Edited  bool // other people can edit a comment without changing its author
+	Created time.Time
+}
+
+// A CheckState is the result of a check. There is no neutral state, because GitHub
+// counts it as a pass.
+type CheckState string
+
+// The check states.
+const (
+	Pending CheckState = "pending"
+	Success CheckState = "success"
+	Failure CheckState = "failure"
+)
+
+// A Check is a check run, or a commit status on a forge that has none.
+type Check struct {
+	Name    string
+	State   CheckState
+	Title   string // one line of plain text, at most 140 characters
+	Summary string // Markdown, under 65,000 bytes
+	URL     string
+}
+
+// An Issue reports drift.
+type Issue struct {
+	Number      int
+	Title, Body string
+	Closed      bool
+}
