@@ -47,7 +47,7 @@ func (j *job) setEnvironment() error {
 		"SSL_CERT_DIR="+strings.TrimSuffix(certificates+":"+os.Getenv("SSL_CERT_DIR"), ":"), // the system's bundle file still applies
 		"TF_TOKEN_"+strings.NewReplacer(".", "_", "-", "__").Replace(host)+"="+j.server.toolToken,
 		"TF_CLOUD_HOSTNAME="+host, "TF_WORKSPACE="+j.Stack, "TF_FORCE_LOCAL_BACKEND=1", "TFE_RUN_ID="+id)
-	for _, entry := range []string{"RUN_ID=" + id, "WORKSPACE_NAME=" + j.Stack, "WORKSPACE_ID=" + strings.Replace(j.StackID, "stk_", "ws-", 1), "PROJECT_NAME=" + j.Project,
+	for _, entry := range []string{"RUN_ID=" + id, "WORKSPACE_NAME=" + j.Stack, "WORKSPACE_ID=" + j.StackID, "PROJECT_NAME=" + j.Project,
 		"WORKSPACE_SLUG=" + j.Organisation + "/" + j.Stack, "CONFIGURATION_VERSION_GIT_COMMIT_SHA=" + j.Request.Commit} {
 		tool.Env = append(tool.Env, "TFC_"+entry, "TF_VAR_TFC_"+entry)
 	}

@@ -43,7 +43,6 @@ type object = map[string]any
 // empty configuration directory.
 func (j *job) prepare(populate func() error) (err error) {
 	if j.Phase != run.PhasePolicy {
-		// The clients drop the first three lines of an apply's log.
 		product := map[string]string{"tofu": "OpenTofu", "terraform": "Terraform"}[j.Tool.Name]
 		fmt.Fprintf(j.log, "%s v%s\non %s\nInitializing plugins and modules...\n", product, j.Tool.Version, platform)
 	}

@@ -1,0 +1,90 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/assize-iac/assize/internal/moto"
+)
+
+// TestRemoteAWS applies examples/aws in remote runs on two replicas, under its policy.
+func TestRemoteAWS(t *testing.T) {
+	t.Parallel()
+	aws, err := moto.Start(installed(t, "../.bin/e2e/moto"))
+	d := &deployment{t: t, dir: t.TempDir(), env: environment(t, tofu)}
+	d.check(err)
+	t.Cleanup(aws.Stop)
+	endpoint := regexp.MustCompile(`AWS_ENDPOINT_URL=http://(\S+)`).FindStringSubmatch(strings.Join(aws.Env(), " "))[1]
+	artifacts := t.TempDir()
+	d.setenv(aws.Env()...)
+	d.setenv("HOME="+d.dir, "ASSIZE_ARTIFACTS="+artifacts, "ASSIZE_ARTIFACT_KEY="+d.run(*assize, "server", "keygen"),
+		"ASSIZE_PROVIDER_MIRROR="+installed(t, "../.bin/e2e/providers"), "ASSIZE_ALLOW_NETWORK="+endpoint)
+	d.newDatabase()
+	d.startReplicas()
+
+	configuration := d.packExample()
+	d.run(*assize, "policy", "publish", "example", "repo/policy/rules.yaml")
+	d.run(*assize, "policy", "attach", "example", "--everywhere")
+	var logs string
+	for _, name := range []string{"iam", "network", "security", "app"} {
+		id, _ := d.create("organizations/default/workspaces", fmt.Sprintf(
+			`"name": %q, "working-directory": "stacks/%[1]s", "execution-mode": "remote", "auto-apply": true, "global-remote-state": true`, name))
+		for _, entry := range aws.Env() {
+			key, value, _ := strings.Cut(entry, "=")
+			d.create("workspaces/"+id+"/vars", fmt.Sprintf(`"category": "env", "key": %q, "value": %q`, key, value))
+		}
+		_, upload := d.create("workspaces/"+id+"/configuration-versions", `"auto-queue-runs": false`)
+		d.call("PUT", strings.TrimPrefix(upload, "https://"+d.host), configuration)
+		logs += d.run(*assize, "run", "start", name)
+		t.Log(name, "applied")
+	}
+	if strings.Count(logs, "Apply complete!") != 4 || strings.Count(logs, "Storing provider") != 1 {
+		t.Errorf("want four applies and one provider upload:\n%s", logs)
+	}
+	instances, err := aws.Query("ec2", "Action=DescribeInstances")
+	if err != nil || !strings.Contains(instances, "<privateIpAddress>10.20.1.") || !strings.Contains(instances, "<groupName>shop-app<") {
+		t.Errorf("no instance in the example's subnet and group: %v\n%s", err, instances)
+	}
+}
+
+// packExample compiles the example's specification, points its remote state reads at
+// the server, and returns it as a tar.gz.
+func (d *deployment) packExample() string {
+	d.check(os.CopyFS(filepath.Join(d.dir, "repo"), os.DirFS("../examples/aws")))
+	d.run(*assize, "spec", "init", "-C", "repo", "stacks/network")
+	d.write("repo/stacks/network/main.tf.json", d.run(*assize, "spec", "show", "-C", "repo", "stacks/network"))
+	read := regexp.MustCompile(`"s3"\s+config .*"(\w+)\.tfstate".*`)
+	for _, name := range []string{"repo/stacks/security/main.tf", "repo/stacks/app/main.tf"} {
+		d.write(name, read.ReplaceAllString(d.read(filepath.Join(d.dir, name)),
+			"\"remote\"\n"+`config = { hostname = "`+d.host+`", organization = "default", workspaces = { name = "$1" } }`))
+	}
+	for _, name := range []string{"iam", "security", "app"} {
+		d.write("repo/stacks/"+name+"/.terraform.lock.hcl", d.read(filepath.Join(d.dir, "repo/stacks/network/.terraform.lock.hcl")))
+	}
+	return d.run("/bin/sh", "-c", "tar -cz -C repo --exclude .assize .")
+}
+
+// create posts a resource to /api/v2.
+func (d *deployment) create(path, attributes string) (id, uploadURL string) {
+	d.t.Helper()
+	status, body := d.request("POST", "https://"+d.host+"/api/v2/"+path, d.token, fmt.Sprintf(`{"data": {"type": %q, "attributes": {%s}}}`, filepath.Base(path), attributes))
+	var created struct {
+		Data struct {
+			ID         string
+			Attributes struct {
+				UploadURL string `json:"upload-url"`
+			}
+		}
+	}
+	if status != 201 || json.Unmarshal([]byte(body), &created) != nil {
+		d.t.Fatalf("POST %s: %d %s", path, status, body)
+	}
+	return created.Data.ID, created.Data.Attributes.UploadURL
+}
