@@ -5,16 +5,16 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strconv"
 	"strings"
 
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/run"
 )
 
 // reserved matches the environment variables that would change the tool's backend,
 // providers or trust in the server.
-var reserved = regexp.MustCompile(`^(HOME|TMPDIR|SSL_CERT_DIR|LD_(PRELOAD|AUDIT)|TERRAFORM_CONFIG|TFE_RUN_ID|` +
+var reserved = lazy.Regexp(`^(HOME|TMPDIR|SSL_CERT_DIR|LD_(PRELOAD|AUDIT)|TERRAFORM_CONFIG|TFE_RUN_ID|` +
 	`TF_(CLI_CONFIG_FILE|CLI_ARGS_init|DATA_DIR|WORKSPACE|CLOUD_\w+|FORCE_LOCAL_BACKEND|REATTACH_PROVIDERS|PLUGIN_CACHE_\w+))$`)
 
 // setEnvironment combines the sandbox's environment, the run's and the runner's own.
@@ -27,7 +27,7 @@ func (j *job) setEnvironment() error {
 		case !v.Env:
 		case v.Key == "" || strings.ContainsAny(v.Key, "=\x00") || strings.Contains(v.Value, "\x00") || len(v.Key)+len(v.Value) > 128_000:
 			return fmt.Errorf("invalid environment variable %q: must be at most 128,000 bytes, without NUL or = in its name", v.Key)
-		case reserved.MatchString(v.Key):
+		case reserved().MatchString(v.Key):
 			fmt.Fprintf(j.log, "Warning: environment variable %s is reserved in remote runs and was ignored.\n", v.Key)
 		default:
 			tool.Env = append(tool.Env, v.Key+"="+v.Value)

@@ -4,15 +4,15 @@ import (
 	"io/fs"
 	"maps"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/run"
 )
 
 // toolFile matches the files that control the tool.
-var toolFile = regexp.MustCompile(`\.(tf|tofu|tfvars)(\.json)?$|^(\.terraform\.lock\.hcl|errored\.tfstate)$`)
+var toolFile = lazy.Regexp(`\.(tf|tofu|tfvars)(\.json)?$|^(\.terraform\.lock\.hcl|errored\.tfstate)$`)
 
 // carried reports whether a file that the plan wrote may reach the apply.
 func carried(name string) bool {
@@ -23,7 +23,7 @@ func carried(name string) bool {
 			return false
 		}
 	}
-	return !toolFile.MatchString(path.Base(name))
+	return !toolFile().MatchString(path.Base(name))
 }
 
 type fileVersion struct {

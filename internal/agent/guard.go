@@ -2,15 +2,15 @@ package agent
 
 import (
 	"io"
-	"regexp"
 	"strings"
 
 	"github.com/assize-iac/assize/internal/attempt"
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
 // alarms matches the messages after which the state may lack changes that were made.
-var alarms = regexp.MustCompile(`^(?:│ )?(?:Error: )?(Failed to (?:save|persist|serialize) state|Plugin did not respond|The \S+ plugin crashed|Two interrupts received)`)
+var alarms = lazy.Regexp(`^(?:│ )?(?:Error: )?(Failed to (?:save|persist|serialize) state|Plugin did not respond|The \S+ plugin crashed|Two interrupts received)`)
 
 const headMax = 200
 
@@ -49,7 +49,7 @@ func (g *stateGuard) Write(p []byte) (int, error) {
 func (g *stateGuard) pass(p []byte) (n int) {
 	for ; n < len(p); n++ {
 		if c := p[n]; c == '\n' {
-			if match := alarms.FindStringSubmatch(tofu.StripColor(string(g.head))); match != nil {
+			if match := alarms().FindStringSubmatch(tofu.StripColor(string(g.head))); match != nil {
 				g.alarm = match[1]
 			}
 			g.head = g.head[:0]

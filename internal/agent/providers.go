@@ -11,7 +11,6 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"regexp"
 	"runtime"
 	"runtime/debug"
 	"slices"
@@ -21,6 +20,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/attempt"
 	"github.com/assize-iac/assize/internal/attempt/archive"
+	"github.com/assize-iac/assize/internal/lazy"
 )
 
 // A provider is an entry of the lock file, or of the dependency bundle.
@@ -32,10 +32,10 @@ type provider struct {
 	Rest    hcl.Body `json:"-" hcl:",remain"`
 }
 
-var providerPattern = regexp.MustCompile(`^([\pL\d][\pL\w.:+-]*/){4}[0-9a-f]{64}$`)
+var providerPattern = lazy.Regexp(`^([\pL\d][\pL\w.:+-]*/){4}[0-9a-f]{64}$`)
 
 func (p provider) valid() bool {
-	return providerPattern.MatchString(p.Source + "/" + p.Version + "/" + p.Digest)
+	return providerPattern().MatchString(p.Source + "/" + p.Version + "/" + p.Digest)
 }
 
 // dir returns where the tool expects the package.

@@ -8,7 +8,6 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"regexp"
 	"runtime"
 	"slices"
 	"strings"
@@ -19,6 +18,7 @@ import (
 	ctyjson "github.com/zclconf/go-cty/cty/json"
 
 	"github.com/assize-iac/assize/internal/attempt"
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/tofu"
 )
@@ -35,7 +35,7 @@ const (
 
 const platform = runtime.GOOS + "_" + runtime.GOARCH
 
-var configurationName = regexp.MustCompile(`^[^.].*\.(tf|tofu)(\.json)?$`)
+var configurationName = lazy.Regexp(`^[^.].*\.(tf|tofu)(\.json)?$`)
 
 type object = map[string]any
 
@@ -106,7 +106,7 @@ func (j *job) installConfiguration() (err error) {
 }
 
 func (j *job) isConfiguration(name string) bool {
-	match := configurationName.FindStringSubmatch(name)
+	match := configurationName().FindStringSubmatch(name)
 	return match != nil && (match[1] == "tf" || j.Tool.Name == "tofu")
 }
 

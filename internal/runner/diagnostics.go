@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/spec"
 	"github.com/assize-iac/assize/internal/tofu"
 )
@@ -74,13 +75,13 @@ func (h *diagnosticWriter) Write(p []byte) (int, error) {
 }
 
 // heading is how the tool begins what it has to say, at the edge or in a frame.
-var heading = regexp.MustCompile(`^[│ ]*(Error|Warning): `)
+var heading = lazy.Regexp(`^[│ ]*(Error|Warning): `)
 
 // dotted is what may be an address, with more behind it or not.
-var dotted = regexp.MustCompile(`[\pL\d_-]+(?:\.[\pL\d_-]+)+`)
+var dotted = lazy.Regexp(`[\pL\d_-]+(?:\.[\pL\d_-]+)+`)
 
 // lost is how the tool, or a provider, says that a file is not there.
-var lost = regexp.MustCompile(`[Nn]o file exists|[Nn]o such file or directory`)
+var lost = lazy.Regexp(`[Nn]o file exists|[Nn]o such file or directory`)
 
 // read remembers the things that a line of an error speaks of, each once. The tool
 // says it in several ways:
@@ -90,20 +91,20 @@ var lost = regexp.MustCompile(`[Nn]o file exists|[Nn]o such file or directory`)
 //	Resource instance random_pet.web--front has prevent_destroy set, but
 func (h *diagnosticWriter) read(line []byte) {
 	text := tofu.StripColor(string(line))
-	if m := heading.FindStringSubmatch(text); m != nil {
+	if m := heading().FindStringSubmatch(text); m != nil {
 		h.wrong = m[1] == "Error"
 	}
 	if !h.wrong {
 		return
 	}
-	h.lost = h.lost || lost.MatchString(text)
+	h.lost = h.lost || lost().MatchString(text)
 	for source := range h.imports {
 		_, short, _ := strings.Cut(source, "/")
 		if named(text, short) && !slices.Contains(h.seen, source) {
 			h.seen = append(h.seen, source)
 		}
 	}
-	for _, word := range dotted.FindAllString(text, -1) {
+	for _, word := range dotted().FindAllString(text, -1) {
 		address := h.known(strings.TrimPrefix(word, "resource."))
 		if address != "" && !slices.Contains(h.seen, address) {
 			h.seen = append(h.seen, address)

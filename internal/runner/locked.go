@@ -6,7 +6,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
+
+	"github.com/assize-iac/assize/internal/lazy"
 )
 
 // returnGained takes back what the tool has added to the lock file of a specification
@@ -33,25 +34,25 @@ func (s *Stack) returnGained(dir string) error {
 }
 
 // lockedProvider is the part of a lock file about one provider, as the tools write it.
-var lockedProvider = regexp.MustCompile(`(?ms)^provider "([^"]+)" \{$.*?^\}\n`)
+var lockedProvider = lazy.Regexp(`(?ms)^provider "([^"]+)" \{$.*?^\}\n`)
 
 // gained is the lock file was, if now says nothing else of any provider, or now with
 // what only was has. The tool puts them in order when it next writes the file.
 func gained(was, now []byte) []byte {
 	old, rest := map[string]string{}, [][]byte{now}
-	for _, m := range lockedProvider.FindAllSubmatch(was, -1) {
+	for _, m := range lockedProvider().FindAllSubmatch(was, -1) {
 		old[string(m[1])] = string(m[0])
 	}
 	news := false
 	kept := map[string]bool{}
-	for _, m := range lockedProvider.FindAllSubmatch(now, -1) {
+	for _, m := range lockedProvider().FindAllSubmatch(now, -1) {
 		kept[string(m[1])] = true
 		news = news || old[string(m[1])] != string(m[0])
 	}
 	if !news {
 		return was
 	}
-	for _, m := range lockedProvider.FindAllSubmatch(was, -1) {
+	for _, m := range lockedProvider().FindAllSubmatch(was, -1) {
 		if !kept[string(m[1])] {
 			rest = append(rest, m[0])
 		}

@@ -7,11 +7,11 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"syscall"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/problem"
 )
 
@@ -149,13 +149,13 @@ func keepFromGit(path string) error {
 const ignoreText = "*\n!/hooks/\n!/hooks/*\n"
 
 // claimedName is the name that [Saved.Claim] gives a warrant for a moment.
-var claimedName = regexp.MustCompile(`\.warrant\.json\.[A-Z2-7]{26}$`)
+var claimedName = lazy.Regexp(`\.warrant\.json\.[A-Z2-7]{26}$`)
 
 // sweep removes what processes that were killed have left behind in our own
 // directory, where every such name is ours.
 func sweep(home string) {
 	sweepNamed(home, func(name string) bool {
-		return strings.HasPrefix(name, temporaryPrefix) || strings.HasPrefix(name, placedPrefix) || claimedName.MatchString(name)
+		return strings.HasPrefix(name, temporaryPrefix) || strings.HasPrefix(name, placedPrefix) || claimedName().MatchString(name)
 	})
 }
 
@@ -164,7 +164,7 @@ func sweep(home string) {
 func sweepBeside(warrant string) {
 	base := filepath.Base(warrant)
 	sweepNamed(filepath.Dir(warrant), func(name string) bool {
-		return strings.HasPrefix(name, placedPrefix) || strings.HasPrefix(name, base+".") && claimedName.MatchString(name)
+		return strings.HasPrefix(name, placedPrefix) || strings.HasPrefix(name, base+".") && claimedName().MatchString(name)
 	})
 }
 

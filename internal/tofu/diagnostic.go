@@ -1,8 +1,9 @@
 package tofu
 
 import (
-	"regexp"
 	"strings"
+
+	"github.com/assize-iac/assize/internal/lazy"
 )
 
 // A Diagnostic is one error in the tool's human-readable output.
@@ -11,10 +12,10 @@ type Diagnostic struct {
 	Detail  string // on one line
 }
 
-var colorCode = regexp.MustCompile("\x1b\\[[0-9;]*m")
+var colorCode = lazy.Regexp("\x1b\\[[0-9;]*m")
 
 // StripColor removes terminal colour codes from the tool's output.
-func StripColor(text string) string { return colorCode.ReplaceAllString(text, "") }
+func StripColor(text string) string { return colorCode().ReplaceAllString(text, "") }
 
 // Errors returns the errors in the tool's output, with or without colours.
 func Errors(output string) []Diagnostic {

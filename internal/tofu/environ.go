@@ -1,13 +1,14 @@
 package tofu
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/assize-iac/assize/internal/lazy"
 )
 
 // ownSecret matches Assize's variables that hold a secret or the path of a key.
-var ownSecret = regexp.MustCompile(`^ASSIZE_(\w+_)?(KEY|TOKEN|SECRET|PASSWORD)(_FILE)?$`)
+var ownSecret = lazy.Regexp(`^ASSIZE_(\w+_)?(KEY|TOKEN|SECRET|PASSWORD)(_FILE)?$`)
 
 // StripSecrets returns environ without Assize's own secrets, and their values.
 // DATABASE_URL is a common name, so it counts only beside the artifact settings that
@@ -16,7 +17,7 @@ func StripSecrets(environ []string) (kept, secrets []string) {
 	server := slices.ContainsFunc(environ, func(entry string) bool { return strings.HasPrefix(entry, "ASSIZE_ARTIFACT") })
 	kept = []string{}
 	for _, entry := range environ {
-		if name, value, _ := strings.Cut(entry, "="); ownSecret.MatchString(name) || server && name == "DATABASE_URL" {
+		if name, value, _ := strings.Cut(entry, "="); ownSecret().MatchString(name) || server && name == "DATABASE_URL" {
 			secrets = append(secrets, value)
 		} else {
 			kept = append(kept, entry)

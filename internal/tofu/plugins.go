@@ -5,11 +5,12 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"regexp"
 	"runtime"
 	"slices"
 	"strings"
 	"syscall"
+
+	"github.com/assize-iac/assize/internal/lazy"
 )
 
 // This file shares the providers of many stacks. The tools have a cache for
@@ -39,7 +40,7 @@ func (t Tool) PluginCache() string {
 		if err != nil || !strings.Contains(string(text), "plugin_cache_dir") {
 			continue
 		}
-		if m := cacheSetting.FindSubmatch(text); m != nil {
+		if m := cacheSetting().FindSubmatch(text); m != nil {
 			return absoluteDir(os.Expand(string(m[1]), t.Getenv))
 		}
 		return ""
@@ -47,7 +48,7 @@ func (t Tool) PluginCache() string {
 	return CacheDir("plugins")
 }
 
-var cacheSetting = regexp.MustCompile(`(?m)^\s*plugin_cache_dir\s*=\s*"([^"\\]+)"`)
+var cacheSetting = lazy.Regexp(`(?m)^\s*plugin_cache_dir\s*=\s*"([^"\\]+)"`)
 
 // ConfigFiles are where the tools look for their own configuration.
 func (t Tool) ConfigFiles() []string {
@@ -216,7 +217,7 @@ func packagesIn(dir string) []string {
 	})
 }
 
-var lockedProvider = regexp.MustCompile(`(?m)^provider "([^"\\]+/[^"\\]+/[^"\\]+)" \{\n\s*version\s*=\s*"([^"\\/]+)"`)
+var lockedProvider = lazy.Regexp(`(?m)^provider "([^"\\]+/[^"\\]+/[^"\\]+)" \{\n\s*version\s*=\s*"([^"\\/]+)"`)
 
 // lockedPackages are the packages that the lock file names, as a cache has them.
 func (s *Session) lockedPackages() []string {
@@ -225,7 +226,7 @@ func (s *Session) lockedPackages() []string {
 		return nil
 	}
 	var packages []string
-	for _, m := range lockedProvider.FindAllSubmatch(text, -1) {
+	for _, m := range lockedProvider().FindAllSubmatch(text, -1) {
 		p := filepath.Join(filepath.FromSlash(string(m[1])), string(m[2]), runtime.GOOS+"_"+runtime.GOARCH)
 		if filepath.IsLocal(p) && strings.Count(p, string(filepath.Separator)) == 4 {
 			packages = append(packages, p)

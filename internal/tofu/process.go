@@ -68,7 +68,7 @@ func (s *Session) capture(ctx context.Context, args ...string) ([]byte, error) {
 // skipWarnings drops warnings that precede a command's JSON. OpenTofu prints those about
 // its CLI configuration on standard output.
 func skipWarnings(out []byte) []byte {
-	start := bytes.TrimLeft(colorCode.ReplaceAll(out[:min(len(out), 200)], nil), "\n ╷│")
+	start := bytes.TrimLeft(colorCode().ReplaceAll(out[:min(len(out), 200)], nil), "\n ╷│")
 	if !bytes.HasPrefix(start, []byte("Warning: ")) {
 		return out
 	}
