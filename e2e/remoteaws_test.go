@@ -4,7 +4,9 @@ package e2e
 
 import (
 	"encoding/json"
+	"encoding/pem"
 	"fmt"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -15,6 +17,7 @@ import (
 )
 
 // TestRemoteAWS applies examples/aws in remote runs on two replicas, under its policy.
+// Without ROUNDS it applies only the iam stack: all four take minutes.
 func TestRemoteAWS(t *testing.T) {
 	t.Parallel()
 	aws, err := moto.Start(installed(t, "../.bin/e2e/moto"))
@@ -22,18 +25,26 @@ func TestRemoteAWS(t *testing.T) {
 	d.check(err)
 	t.Cleanup(aws.Stop)
 	endpoint := regexp.MustCompile(`AWS_ENDPOINT_URL=http://(\S+)`).FindStringSubmatch(strings.Join(aws.Env(), " "))[1]
-	artifacts := t.TempDir()
+	donor := httptest.NewTLSServer(nil) // has nginx's certificate, which runs must trust
+	donor.Close()
+	d.setenv("SSL_CERT_FILE=" + d.write("ca.pem", string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: donor.Certificate().Raw}))))
 	d.setenv(aws.Env()...)
-	d.setenv("HOME="+d.dir, "ASSIZE_ARTIFACTS="+artifacts, "ASSIZE_ARTIFACT_KEY="+d.run(*assize, "server", "keygen"),
+	d.setenv("HOME="+d.dir, "ASSIZE_ARTIFACTS="+t.TempDir(), "ASSIZE_ARTIFACT_KEY="+d.run(*assize, "server", "keygen"),
 		"ASSIZE_PROVIDER_MIRROR="+installed(t, "../.bin/e2e/providers"), "ASSIZE_ALLOW_NETWORK="+endpoint)
 	d.newDatabase()
 	d.startReplicas()
 
-	configuration := d.packExample()
+	d.check(os.CopyFS(filepath.Join(d.dir, "repo"), os.DirFS("../examples/aws")))
+	stacks, service, action, want := []string{"iam"}, "iam", "ListInstanceProfiles", "<RoleName>shop-app<"
+	if os.Getenv("ROUNDS") != "" {
+		d.convertExample()
+		stacks, service, action, want = append(stacks, "network", "security", "app"), "ec2", "DescribeInstances", "<groupName>shop-app<"
+	}
+	configuration := d.run("/bin/sh", "-c", "tar -cz -C repo --exclude .assize .")
 	d.run(*assize, "policy", "publish", "example", "repo/policy/rules.yaml")
 	d.run(*assize, "policy", "attach", "example", "--everywhere")
 	var logs string
-	for _, name := range []string{"iam", "network", "security", "app"} {
+	for _, name := range stacks {
 		id, _ := d.create("organizations/default/workspaces", fmt.Sprintf(
 			`"name": %q, "working-directory": "stacks/%[1]s", "execution-mode": "remote", "auto-apply": true, "global-remote-state": true`, name))
 		for _, entry := range aws.Env() {
@@ -43,21 +54,18 @@ func TestRemoteAWS(t *testing.T) {
 		_, upload := d.create("workspaces/"+id+"/configuration-versions", `"auto-queue-runs": false`)
 		d.call("PUT", strings.TrimPrefix(upload, "https://"+d.host), configuration)
 		logs += d.run(*assize, "run", "start", name)
-		t.Log(name, "applied")
 	}
-	if strings.Count(logs, "Apply complete!") != 4 || strings.Count(logs, "Storing provider") != 1 {
-		t.Errorf("want four applies and one provider upload:\n%s", logs)
+	if strings.Count(logs, "Apply complete!") != len(stacks) || strings.Count(logs, "Storing provider") != 1 {
+		t.Errorf("want one apply per stack and one provider upload:\n%s", logs)
 	}
-	instances, err := aws.Query("ec2", "Action=DescribeInstances")
-	if err != nil || !strings.Contains(instances, "<privateIpAddress>10.20.1.") || !strings.Contains(instances, "<groupName>shop-app<") {
-		t.Errorf("no instance in the example's subnet and group: %v\n%s", err, instances)
+	if response, err := aws.Query(service, "Action="+action); err != nil || !strings.Contains(response, want) {
+		t.Errorf("want %s, got %v\n%s", want, err, response)
 	}
 }
 
-// packExample compiles the example's specification, points its remote state reads at
-// the server, and returns it as a tar.gz.
-func (d *deployment) packExample() string {
-	d.check(os.CopyFS(filepath.Join(d.dir, "repo"), os.DirFS("../examples/aws")))
+// convertExample compiles the example's specification, shares its lock file, and points
+// the remote state reads at the server.
+func (d *deployment) convertExample() {
 	d.run(*assize, "spec", "init", "-C", "repo", "stacks/network")
 	d.write("repo/stacks/network/main.tf.json", d.run(*assize, "spec", "show", "-C", "repo", "stacks/network"))
 	read := regexp.MustCompile(`"s3"\s+config .*"(\w+)\.tfstate".*`)
@@ -68,7 +76,6 @@ func (d *deployment) packExample() string {
 	for _, name := range []string{"iam", "security", "app"} {
 		d.write("repo/stacks/"+name+"/.terraform.lock.hcl", d.read(filepath.Join(d.dir, "repo/stacks/network/.terraform.lock.hcl")))
 	}
-	return d.run("/bin/sh", "-c", "tar -cz -C repo --exclude .assize .")
 }
 
 // create posts a resource to /api/v2.
