@@ -1,0 +1,140 @@
+package v1
+
+import (
+	"time"
+
+	"github.com/assize-iac/assize/api"
+)
+
+// The kinds of a [Rollout]. Only a pull request's is ever applied.
+const (
+	RolloutPullRequest = "pull_request"
+	RolloutMergeGroup  = "merge_group"
+	RolloutDrift       = "drift"
+	RolloutUpstream    = "upstream" // a dependency in another repository was applied
+)
+
+// The statuses of a [Rollout].
+const (
+	RolloutPlanning   = "planning"
+	RolloutPlanned    = "planned"
+	RolloutApplying   = "applying"
+	RolloutApplied    = "applied"
+	RolloutFailed     = "failed"
+	RolloutSuperseded = "superseded"
+	RolloutClosed     = "closed"
+)
+
+// The statuses that a [RolloutStack] can have in addition to those of a local rollout.
+const (
+	StackPending   api.StackStatus = "pending"
+	StackPlanning  api.StackStatus = "planning"
+	StackUncertain api.StackStatus = "uncertain"
+)
+
+// A Rollout is the runs of one commit over the affected stacks of a repository.
+type Rollout struct {
+	ID             string       `json:"id"`
+	Number         int64        `json:"number" doc:"increases with each rollout on the server"`
+	URL            string       `json:"url"`
+	Repository     string       `json:"repository" doc:"id"`
+	RepositoryName string       `json:"repository_name"`
+	Kind           string       `json:"kind" doc:"pull_request, merge_group, drift or upstream"`
+	Status         string       `json:"status" doc:"planning, planned, applying, applied, failed, superseded or closed"`
+	Verdict        string       `json:"verdict" doc:"one line"`
+	NextStep       string       `json:"next_step,omitempty"`
+	Commit         string       `json:"commit"`
+	BaseCommit     string       `json:"base_commit" doc:"of the default branch, which supplies gate settings and policies"`
+	PullRequest    *PullRequest `json:"pull_request,omitempty"`
+	Created        time.Time    `json:"created"`
+	AppliedBy      string       `json:"applied_by,omitempty" doc:"forge login"`
+	Error          string       `json:"error,omitempty" doc:"why no stack could be planned"`
+	Warnings       []string     `json:"warnings,omitempty"`
+
+	Blockers []api.Refusal      `json:"blockers" doc:"why the gate does not allow the apply; what names the layer"`
+	Stacks   []RolloutStack     `json:"stacks" doc:"by wave and key; empty in lists"`
+	Removed  []api.RemovedStack `json:"removed,omitempty" doc:"deleted stacks, whose resources still exist"`
+	Checks   []NamedCheck       `json:"checks,omitempty"`
+}
+
+// A PullRequest is the pull request of a rollout.
+type PullRequest struct {
+	Number int    `json:"number"`
+	Title  string `json:"title"`
+	URL    string `json:"url"`
+	Author string `json:"author"`
+	Merged bool   `json:"merged"`
+}
+
+// A RolloutStack is one stack of a rollout. Its texts contain no sensitive values.
+type RolloutStack struct {
+	Key         string          `json:"key"`
+	Stack       string          `json:"stack" doc:"id"`
+	StackName   string          `json:"stack_name"`
+	Wave        int             `json:"wave" doc:"from 0"`
+	Environment string          `json:"environment"`
+	Reasons     []api.Reason    `json:"reasons"`
+	After       []string        `json:"after,omitempty" doc:"keys of its nearest dependencies in the rollout"`
+	Status      api.StackStatus `json:"status" doc:"see docs/pull-requests.md#statuses"`
+	Run         string          `json:"run,omitempty" doc:"id of its latest run"`
+	RunURL      string          `json:"run_url,omitempty"`
+	Error       string          `json:"error,omitempty"`
+
+	Summary       *api.Summary    `json:"summary,omitempty"`
+	Changes       []PlannedChange `json:"changes,omitempty" doc:"at most 200, destructive ones first"`
+	Findings      []string        `json:"findings,omitempty" doc:"at most 20, denials first"`
+	Plan          string          `json:"plan,omitempty" doc:"shortened text; omitted with plan_output: summary"`
+	Difference    string          `json:"difference,omitempty" doc:"how the real plan exceeds the reviewed preview"`
+	SinceApproval string          `json:"since_approval,omitempty" doc:"how the plan differs from the last approved one"`
+
+	Behind   bool  `json:"behind,omitempty" doc:"the default branch has newer changes to the stack"`
+	LockedBy int   `json:"locked_by,omitempty" doc:"another pull request that holds the stack"`
+	Overlaps []int `json:"overlaps,omitempty" doc:"other open pull requests that change the same resources"`
+}
+
+// A PlannedChange is one resource that a plan changes, or that has drifted.
+type PlannedChange struct {
+	Address string `json:"address"`
+	Action  string `json:"action"`
+}
+
+// A NamedCheck is the result of an external tool for one stack at one commit.
+type NamedCheck struct {
+	Key     string `json:"key"`
+	Name    string `json:"name"`
+	Status  string `json:"status" doc:"pass, warn or fail"`
+	Summary string `json:"summary,omitempty"`
+	URL     string `json:"url,omitempty"`
+}
+
+// A RepositoryGraph is the dependency graph of a repository's default branch.
+type RepositoryGraph struct {
+	Commit string            `json:"commit" doc:"empty until the first scan"`
+	Error  string            `json:"error,omitempty" doc:"why the last synchronisation failed"`
+	Graph  api.Graph         `json:"graph"`
+	Stacks []RepositoryStack `json:"stacks"`
+}
+
+// A RepositoryStack links a stack key to a stack on the server.
+type RepositoryStack struct {
+	Key       string `json:"key"`
+	Stack     string `json:"stack" doc:"id"`
+	StackName string `json:"stack_name"`
+	LockedBy  int    `json:"locked_by,omitempty" doc:"number of the pull request that holds it"`
+	Drifted   bool   `json:"drifted"`
+}
+
+// A Module is a module with the stacks that use it on default branches.
+type Module struct {
+	Key       string           `json:"key" doc:"its source without a version; owner/repo//path for a local module"`
+	Kind      string           `json:"kind" doc:"local, git, registry or archive"`
+	Consumers []ModuleConsumer `json:"consumers"`
+}
+
+// A ModuleConsumer is a stack that uses a module, directly or through other modules.
+type ModuleConsumer struct {
+	Repository     string `json:"repository" doc:"id"`
+	RepositoryName string `json:"repository_name"`
+	Key            string `json:"key"`
+	Ref            string `json:"ref,omitempty" doc:"the version that it asks for"`
+}
