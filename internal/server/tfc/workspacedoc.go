@@ -55,7 +55,7 @@ type workspaceOutput struct {
 // JSONAPILinks are where the workspace is for clients and for people.
 func (d *workspaceDoc) JSONAPILinks() *jsonapi.Links {
 	if d.Organisation == nil {
-		return nil
+		return &jsonapi.Links{} // the encoder panics on nil
 	}
 	path := d.Organisation.ID + "/workspaces/" + d.Name
 	return &jsonapi.Links{"self": "/api/v2/organizations/" + path, "self-html": "/app/" + path}
