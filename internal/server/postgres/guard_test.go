@@ -29,6 +29,8 @@ type world struct {
 	grave         string // id of a stack that was deleted with a state
 	membership    string // an invitation
 	given         string // what the team may at the stack
+	run           string
+	policy        policyParts
 	parts
 	deposits map[postgres.DepositKind]postgres.Deposit // one of each kind
 }
@@ -79,6 +81,8 @@ func newWorld(t *testing.T, store *postgres.Store) world {
 		return w.deposit(t.Context(), u)
 	})
 	w.parts = newParts(t, store, w)
+	w.run = newRun(t, store, w)
+	w.policy = newPolicyParts(t, store, w)
 	return w
 }
 
@@ -98,6 +102,8 @@ func (w world) calls(ctx context.Context, who identity.Principal) map[string]fun
 	maps.Copy(all, w.accessCalls(ctx, who))
 	all["DeleteOrganisation"] = func(u *postgres.Update) error { return u.DeleteOrganisation(ctx, who, w.org.Organisation) }
 	maps.Copy(all, w.depositCalls(ctx, who))
+	maps.Copy(all, w.runCalls(ctx, who))
+	maps.Copy(all, w.policyCalls(ctx, who, w.policy))
 	return all
 }
 
@@ -169,7 +175,8 @@ func TestStranger(t *testing.T) {
 	// Where principals come from, what shows and changes only what is one's own, and
 	// what is of no organisation: TestSite, TestOwnUser.
 	free := []string{"AuthenticateUpload", "Uploader", "Organisations", "Projects", "Stacks", "StacksAfter", "OwnGrants", "Standing", "Administrators", "Register", "CreateOrganisation", "Tx",
-		"Appoint", "User", "ChangeUser", "ConfirmEmail", "PutLoginCode"}
+		"Appoint", "User", "ChangeUser", "ConfirmEmail", "PutLoginCode",
+		"Users", "DisableUser", "EnableUser", "MaxTokenLifetime", "SetMaxTokenLifetime", "TokensCreatedBy", "CurrentRuns", "LaunchControls", "SetLaunchControls"}
 	kind := reflect.TypeFor[*postgres.Update]()
 	for i := range kind.NumMethod() {
 		name := kind.Method(i).Name
