@@ -67,9 +67,11 @@ type client struct {
 
 func (c client) setup(e *testscript.Env) error {
 	env, err := c.environment(e.WorkDir)
+	underTest := filepath.SplitList(e.Getenv("PATH"))[0] // .bin can hold an older assize
 	for name, value := range env {
 		e.Setenv(name, value)
 	}
+	e.Setenv("PATH", underTest+string(os.PathListSeparator)+env["PATH"])
 	return err
 }
 

@@ -30,6 +30,8 @@ type site struct {
 	ca    string // the file with the certificate authority
 	http  *http.Client
 
+	flags   []string
+	env     []string
 	process *exec.Cmd
 	untie   func() // once it has ended
 	log     string // file
@@ -38,7 +40,7 @@ type site struct {
 
 // newSite starts a server, and ends it with the test. It must not have gone
 // wrong by itself meanwhile.
-func newSite(t *testing.T) *site {
+func newSite(t *testing.T, flags ...string) *site {
 	t.Helper()
 	// The user as whom Postgres runs must come to it; a directory of the test is closed.
 	data, err := os.MkdirTemp("", "assize-server-")
@@ -49,7 +51,7 @@ func newSite(t *testing.T) *site {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = os.RemoveAll(data) })
-	s := &site{data: data, host: "localhost:0", ca: filepath.Join(data, "ca.pem"), log: filepath.Join(t.TempDir(), "log")}
+	s := &site{data: data, flags: flags, host: "localhost:0", ca: filepath.Join(data, "ca.pem"), log: filepath.Join(t.TempDir(), "log")}
 	t.Cleanup(func() {
 		log, _ := os.ReadFile(s.log)
 		if t.Failed() {
@@ -124,8 +126,9 @@ func (s *site) start() error {
 	if err != nil {
 		return err
 	}
-	s.process = exec.Command("assize", "server", "--data", s.data, "--listen", s.host)
-	s.process.Env = append(os.Environ(), "ASSIZE_POSTGRES_BIN="+bin)
+	s.process = exec.Command("assize", append([]string{"server", "--data", s.data, "--listen", s.host}, s.flags...)...)
+	s.process.Env = append(os.Environ(), "ASSIZE_POSTGRES_BIN="+bin, "PATH="+filepath.Dir(bin)+string(os.PathListSeparator)+os.Getenv("PATH"))
+	s.process.Env = append(s.process.Env, s.env...)
 	s.process.Stderr = log
 	out, err := s.process.StdoutPipe()
 	if err != nil {
