@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"bytes"
+	"context"
 	"crypto/x509"
 	"encoding/pem"
 	"fmt"
@@ -17,15 +18,18 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/assize-iac/assize/internal/server/daemon/daemontest"
 	"github.com/assize-iac/assize/internal/server/postgres/postgrestest"
 )
+
+// patience bounds each step, so that a hang fails with logs.
+const patience = 2 * time.Minute
 
 // A deployment is nginx, two replicas, PgBouncer and Postgres, with S3 and KMS on moto.
 type deployment struct {
@@ -61,8 +65,8 @@ func (d *deployment) read(path string) string {
 
 func (d *deployment) setenv(entries ...string) { d.env = append(d.env, entries...) }
 
-func (d *deployment) command(program string, args ...string) *exec.Cmd {
-	cmd := exec.Command(installed(d.t, program), args...)
+func (d *deployment) command(ctx context.Context, program string, args ...string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, installed(d.t, program), args...)
 	cmd.Dir, cmd.Env = d.dir, d.env
 	return cmd
 }
@@ -70,7 +74,9 @@ func (d *deployment) command(program string, args ...string) *exec.Cmd {
 // run requires a program to succeed, and returns its output.
 func (d *deployment) run(program string, args ...string) string {
 	d.t.Helper()
-	out, err := d.command(program, args...).CombinedOutput()
+	ctx, cancel := context.WithTimeout(d.t.Context(), patience)
+	defer cancel()
+	out, err := d.command(ctx, program, args...).CombinedOutput()
 	if err != nil {
 		d.t.Fatalf("%s %s: %v\n%s", program, args, err, out)
 	}
@@ -79,20 +85,19 @@ func (d *deployment) run(program string, args ...string) string {
 
 // start runs a program until the test ends or kill is called.
 func (d *deployment) start(program string, args ...string) (kill func()) {
-	cmd := d.command(program, args...)
+	ctx, cancel := context.WithCancel(d.t.Context())
+	cmd := d.command(ctx, program, args...)
 	var log bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &log, &log
 	d.check(cmd.Start())
-	var killed atomic.Bool
 	var running sync.WaitGroup
 	running.Go(func() {
-		if err := cmd.Wait(); !killed.Load() {
+		if err := cmd.Wait(); ctx.Err() == nil {
 			d.t.Errorf("%s exited: %v", program, err)
 		}
 	})
 	kill = func() {
-		killed.Store(true)
-		_ = cmd.Process.Kill()
+		cancel() // sends SIGKILL
 		running.Wait()
 	}
 	d.t.Cleanup(func() {
@@ -105,7 +110,7 @@ func (d *deployment) start(program string, args ...string) (kill func()) {
 
 func (d *deployment) await(what string, done func() bool) {
 	d.t.Helper()
-	for deadline := time.Now().Add(2 * time.Minute); !done(); time.Sleep(20 * time.Millisecond) {
+	for deadline := time.Now().Add(patience); !done(); time.Sleep(20 * time.Millisecond) {
 		if time.Now().After(deadline) || d.t.Failed() {
 			d.t.Fatalf("gave up waiting for %s", what)
 		}
@@ -163,13 +168,14 @@ pool_mode = transaction
 
 // startReplicas starts two replicas at once, and nginx in front of them.
 func (d *deployment) startReplicas() {
-	d.host = d.freeAddress()
+	d.host, d.addresses = d.freeAddress(), [2]string{d.freeAddress(), d.freeAddress()}
+	d.startNginx()
 	for i := range d.addresses {
-		d.addresses[i] = d.freeAddress()
-		d.kill[i] = d.start(*assize, "server", "--data", fmt.Sprint("replica", i), "--listen", d.addresses[i],
+		data := filepath.Join(d.dir, fmt.Sprint("replica", i))
+		d.t.Cleanup(func() { d.check(daemontest.DeleteSandboxes(data)) })
+		d.kill[i] = d.start(*assize, "server", "--data", data, "--tool-mirror", "https://"+d.host, "--listen", d.addresses[i],
 			"--insecure-http", "--trusted-proxies", "127.0.0.1", "--public-url", "https://"+d.host)
 	}
-	d.startNginx()
 	for _, address := range append(d.addresses[:], d.host) {
 		d.awaitListener(address)
 	}
@@ -190,7 +196,7 @@ func (d *deployment) startNginx() {
 	d.write("server-key.pem", string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})))
 	d.setenv("SSL_CERT_FILE=" + d.write("server.pem", string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: donor.Certificate().Raw}))))
 	d.client = donor.Client()
-	d.client.Timeout = 2 * time.Minute
+	d.client.Timeout = patience
 
 	site := strings.NewReplacer("10.0.1.1:8080", d.addresses[0], "10.0.1.2:8080", d.addresses[1],
 		"listen 443", "listen "+d.host, "/etc/assize", d.dir).Replace(d.read("../examples/server/nginx.conf"))
@@ -207,6 +213,7 @@ func (d *deployment) request(method, address, token, body string) (int, string) 
 		return 0, err.Error()
 	}
 	req.Header.Set("Authorization", "Bearer "+token)
+	req.Header.Set("Content-Type", "application/vnd.api+json")
 	res, err := d.client.Do(req)
 	if err != nil {
 		return 0, err.Error()
@@ -223,7 +230,7 @@ func (d *deployment) request(method, address, token, body string) (int, string) 
 func (d *deployment) call(method, path, body string) string {
 	d.t.Helper()
 	status, content := d.request(method, "https://"+d.host+path, d.token, body)
-	if status != http.StatusOK {
+	if status/100 != 2 {
 		d.t.Fatalf("%s %s: %d %s", method, path, status, content)
 	}
 	return content

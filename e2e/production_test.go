@@ -33,7 +33,7 @@ func TestProduction(t *testing.T) {
 	t.Cleanup(aws.Stop)
 	d.check(errors.Join(aws.CreateBucket("live"), aws.CreateBucket("backups"), aws.CreateBucket("restored")))
 	d.setenv(aws.Env()...)
-	d.setenv("PATH="+os.Getenv("PATH"), "HOME="+d.dir, "CHECKPOINT_DISABLE=1", "ASSIZE_METRICS_TOKEN="+metricsToken)
+	d.setenv("PATH="+installed(t, "../.bin")+":"+os.Getenv("PATH"), "HOME="+d.dir, "CHECKPOINT_DISABLE=1", "ASSIZE_METRICS_TOKEN="+metricsToken)
 	// moto omits the "-PARTS" suffix by which the SDK recognises a multipart checksum.
 	d.setenv("AWS_RESPONSE_CHECKSUM_VALIDATION=when_required")
 	key := d.kmsKey(aws)
@@ -42,6 +42,8 @@ func TestProduction(t *testing.T) {
 	d.startReplicas()
 	d.checkProxy()
 
+	// OpenTofu runs on the replicas, and Terraform on the client.
+	d.call("POST", "/api/v2/organizations/default/workspaces", `{"data":{"type":"workspaces","attributes":{"name":"tofu","execution-mode":"remote"}}}`)
 	d.apply("first", "1 added, 0 changed")
 	large := stateFile(1, strings.Repeat("x", 17<<20)) // a multipart upload
 	d.run(*assize, "state", "import", "large", d.write("large.tfstate", large))
@@ -56,6 +58,11 @@ func TestProduction(t *testing.T) {
 	}
 	d.apply("second", "0 added, 1 changed")
 
+	var unconfirmed struct{ ID string }
+	d.check(json.Unmarshal([]byte(d.run(*assize, "run", "start", "tofu", "--destroy", "--detach", "--json")), &unconfirmed))
+	d.await("the plan", func() bool {
+		return strings.Contains(d.call("GET", "/api/v2/runs/"+unconfirmed.ID, ""), `"is-confirmable":true`)
+	})
 	busy := d.startWriter("busy")
 	d.awaitWrites([]*stateWriter{busy})
 	beforeBackup := busy.acknowledged.Load()
@@ -67,7 +74,9 @@ func TestProduction(t *testing.T) {
 	next := d.kmsKey(aws)
 	d.setenv("ASSIZE_ARTIFACTS=s3://restored", "ASSIZE_ARTIFACT_KEY="+next+key)
 	d.newDatabase()
-	d.run(*assize, "server", "restore", "s3://backups/first")
+	if out := d.run(*assize, "server", "restore", "s3://backups/first"); !strings.Contains(out, "runs are paused") {
+		t.Errorf("the restore ignored an unfinished run:\n%s", out)
+	}
 	d.run(*assize, "server", "rotate")
 	d.setenv("ASSIZE_ARTIFACT_KEY=" + next)
 	d.startReplicas()
@@ -78,6 +87,11 @@ func TestProduction(t *testing.T) {
 	if d.call("GET", "/state/default/large", "") != large {
 		t.Error("the large state changed")
 	}
+	d.run(*assize, "run", "discard", unconfirmed.ID)
+	if out, err := d.command(t.Context(), *assize, "run", "start", "tofu", "--detach").CombinedOutput(); !strings.Contains(string(out), "restored from a backup") {
+		t.Errorf("runs are not paused: %s, %v", out, err)
+	}
+	d.run(*assize, "run", "resume")
 	d.apply("third", `"second" -> "third"`)
 	d.run(*assize, "server", "verify")
 	d.run(*assize, "audit", "export", "-o", "audit")

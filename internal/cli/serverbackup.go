@@ -26,7 +26,7 @@ The backup does not contain the encryption keys, and cannot be restored without
 them. See docs/backup.md.`,
 		Example: `  assize server backup /backups/monday --data /srv/assize
   assize server backup 's3://backups/monday?region=eu-central-1'`,
-		Args: cobra.ExactArgs(1),
+		Args: exactlyOne("backup location", "assize server backup /backups/monday"),
 	}, "Backed up", daemon.Maintenance.Backup)
 }
 
@@ -40,7 +40,7 @@ with that server's settings and the original encryption keys.
 The database must be empty. The artifact store must be empty, or the original
 one if the original database is no longer used. See docs/backup.md.`,
 		Example: `  assize server restore /backups/monday --data /srv/restored --artifact-key-file artifacts.key`,
-		Args:    cobra.ExactArgs(1),
+		Args:    exactlyOne("backup location", "assize server restore /backups/monday"),
 	}, "Restored", daemon.Maintenance.Restore)
 }
 

@@ -48,13 +48,13 @@ func Generate(ctx context.Context, keyID string) (string, error) {
 	return Prefix + aws.ToString(out.KeyId) + ":" + base64.RawURLEncoding.EncodeToString(out.CiphertextBlob), nil
 }
 
-var entryFormat = regexp.MustCompile(`^` + Prefix + `(arn:[a-z-]+:kms:[a-z0-9-]+:\d+:key/[a-z0-9-]+):([\w-]+)$`)
+const entryFormat = `^` + Prefix + `(arn:[a-z-]+:kms:[a-z0-9-]+:\d+:key/[a-z0-9-]+):([\w-]+)$`
 
 // Decrypt returns the key in an entry.
 func Decrypt(ctx context.Context, entry string) ([]byte, error) {
 	invalid := problem.New(api.Invalid, "invalid KMS key entry: must be %sKEY-ARN:CIPHERTEXT", Prefix).
 		WithHint("use the whole line printed by: assize server keygen --kms-key KEY")
-	parts := entryFormat.FindStringSubmatch(entry)
+	parts := regexp.MustCompile(entryFormat).FindStringSubmatch(entry)
 	if parts == nil {
 		return nil, invalid
 	}

@@ -34,7 +34,7 @@ func (in Installation) Restore(ctx context.Context, from *artifact.Store) (*Repo
 	if err := in.check(r, "the backup is damaged, and the database was not restored"); err != nil {
 		return r, err
 	}
-	skipped, err := postgres.Restore(ctx, in.Database, m.Database, func(table postgres.Table) (io.ReadCloser, error) {
+	warnings, err := postgres.Restore(ctx, in.Database, m.Database, func(table postgres.Table) (io.ReadCloser, error) {
 		return from.Open(ctx, artifact.Name{Kind: kindBackup, Owner: ownerTable, Digest: table.Digest})
 	})
 	if err != nil {
@@ -43,9 +43,6 @@ func (in Installation) Restore(ctx context.Context, from *artifact.Store) (*Repo
 	if r, err = in.inspect(ctx); err != nil {
 		return r, fmt.Errorf("the backup was restored, but not verified: %w", err)
 	}
-	r.Snapshot = m.Snapshot
-	for _, table := range skipped {
-		r.Warnings = append(r.Warnings, fmt.Sprintf("table %q is not part of Assize and was not restored", table))
-	}
+	r.Snapshot, r.Warnings = m.Snapshot, append(r.Warnings, warnings...)
 	return r, in.check(r, "the backup was restored, but verification failed")
 }

@@ -3,6 +3,7 @@ package postgres
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"io"
 	"slices"
 
@@ -73,9 +74,15 @@ const sqlLoadStatements = `
 const sqlSetSequence = `
 	SELECT setval(to_regclass(@name), @value)`
 
+// Commits with the data, so that a replica that starts at once cannot repeat an apply.
+const sqlPauseRestoredRuns = `
+	INSERT INTO launch_controls (singleton, pause_runs, pause_applies, only_stacks, suspended, reason)
+	SELECT true, true, true, '{}', '{}', 'restored from a backup' WHERE EXISTS (SELECT FROM runs WHERE ended_at IS NULL)
+	ON CONFLICT (singleton) DO UPDATE SET pause_runs = true, pause_applies = true, reason = excluded.reason`
+
 // Restore creates the dump's schema, loads its tables in one transaction and migrates to this
-// build's schema. Call [CheckRestore] first. It skips, and returns, tables that no migration creates.
-func Restore(ctx context.Context, url string, dump Dump, open func(Table) (io.ReadCloser, error)) (skipped []string, err error) {
+// build's schema. Call [CheckRestore] first. It returns warnings for the operator.
+func Restore(ctx context.Context, url string, dump Dump, open func(Table) (io.ReadCloser, error)) (warnings []string, err error) {
 	if err := migrateTo(ctx, url, dump.Schema, dump.QueueSchema); err != nil {
 		return nil, err
 	}
@@ -97,15 +104,22 @@ func Restore(ctx context.Context, url string, dump Dump, open func(Table) (io.Re
 			if hasTable(existing, table.Name) {
 				dump.Tables = append(dump.Tables, table)
 			} else {
-				skipped = append(skipped, table.Name)
+				warnings = append(warnings, fmt.Sprintf("table %q is not part of Assize and was not restored", table.Name))
 			}
 		}
-		return loadDump(ctx, tx, dump, open)
+		if err := loadDump(ctx, tx, dump, open); err != nil || !hasTable(existing, "launch_controls") {
+			return err
+		}
+		tag, err := tx.Exec(ctx, sqlPauseRestoredRuns)
+		if tag.RowsAffected() > 0 {
+			warnings = append(warnings, "runs are paused, because unfinished ones may have been applied since the backup; review them, then run: assize run resume")
+		}
+		return err
 	})
 	if err != nil {
 		return nil, err
 	}
-	return skipped, Migrate(ctx, url)
+	return warnings, Migrate(ctx, url)
 }
 
 func loadDump(ctx context.Context, tx pgx.Tx, dump Dump, open func(Table) (io.ReadCloser, error)) error {

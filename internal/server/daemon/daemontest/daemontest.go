@@ -64,7 +64,7 @@ func Start(t testing.TB, o Options) *Server {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		if err := errors.Join(running.Stop(context.Background()), deleteSandboxes(s.Data)); err != nil {
+		if err := errors.Join(running.Stop(context.Background()), DeleteSandboxes(s.Data)); err != nil {
 			t.Error(err)
 		}
 	})
@@ -77,8 +77,8 @@ func Start(t testing.TB, o Options) *Server {
 		Database: s.Database, ArtifactKey: s.ArtifactKey}
 }
 
-// deleteSandboxes ends a server's sandboxes, which outlive it.
-func deleteSandboxes(data string) error {
+// DeleteSandboxes ends a server's sandboxes, which outlive it.
+func DeleteSandboxes(data string) error {
 	sandboxes := sandbox.New(sandbox.Options{Dir: daemon.SandboxDir(data)})
 	names, err := sandboxes.List(context.Background())
 	for _, name := range names {
