@@ -113,7 +113,8 @@ func (b *builder) test() (err error) {
 	var failures []string
 	for i, p := range b.linked {
 		built := &b.out.Policies[i]
-		t := api.TestedPolicy{Path: built.Path, Engine: built.Language, Evaluator: built.Evaluator, Digest: built.Digest}
+		t := api.TestedPolicy{Path: built.Path, Engine: built.Language, Evaluator: built.Evaluator, Digest: built.Digest,
+			Plans: []api.TestedPlan{}, Untested: []string{}}
 		if err := b.testPolicy(p.Source, &t); err != nil {
 			return set.FileError("policy", t.Path, err)
 		}
@@ -139,7 +140,7 @@ func (b *builder) test() (err error) {
 }
 
 // testPolicy runs the fixtures and Rego tests of every part of a linked policy.
-func (b *builder) testPolicy(linked policy.Source, t *api.TestedPolicy) (err error) {
+func (b *builder) testPolicy(linked policy.Source, t *api.TestedPolicy) error {
 	withTests := linked
 	for _, part := range b.set.Policies {
 		if !slices.Contains(strings.Split(linked.Path, ","), part.Source.Path) {
@@ -158,7 +159,8 @@ func (b *builder) testPolicy(linked policy.Source, t *api.TestedPolicy) (err err
 			t.Plans = append(t.Plans, result)
 		}
 	}
-	t.Tests, err = policy.Test(b.engines, withTests)
+	results, err := policy.Test(b.engines, withTests)
+	t.Tests = append([]api.RegoTest{}, results...)
 	return err
 }
 
