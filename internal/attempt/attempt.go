@@ -3,6 +3,7 @@
 package attempt
 
 import (
+	"encoding/json"
 	"time"
 
 	"github.com/assize-iac/assize/api"
@@ -70,6 +71,17 @@ type Manifest struct {
 	Tool         api.Tool            `json:"tool"`
 	Files        map[run.File]string `json:"files"` // digests
 	Inputs       Inputs              `json:"inputs"`
+	Repository   *Repository         `json:"repository,omitempty"`
+}
+
+// A Repository marks the configuration as a whole commit, in which the stack runs with
+// its assize.yaml settings (docs/execution.md#repository-stacks).
+type Repository struct {
+	Key  string `json:"key"`  // path[:instance]
+	Mode string `json:"mode"` // whose env values the plan phase gets: plan, apply or drift
+	// LocalStates names the server stack for each local state file that the stack reads,
+	// by its path in the commit.
+	LocalStates map[string]string `json:"local_states,omitempty"`
 }
 
 // Inputs are the values that a run snapshots when it is created.
@@ -77,6 +89,8 @@ type Inputs struct {
 	Salt      string     `json:"salt"` // keeps the snapshot's digest from revealing a short secret
 	Variables []Variable `json:"variables"`
 	SSHKey    string     `json:"ssh_key"`
+	// Upstream is a preview.Pending, for a plan-only run of a repository stack.
+	Upstream json.RawMessage `json:"upstream,omitempty"`
 }
 
 // A Variable is an input variable or an environment variable, after precedence.
@@ -106,4 +120,7 @@ type Result struct {
 	Outcome run.Outcome `json:"outcome"`
 	Error   string      `json:"error"`   // one redacted sentence with the next step
 	Changes bool        `json:"changes"` // the plan's detailed exit code was 2
+
+	OwnBackend bool `json:"own_backend,omitempty"` // the state is not on this server
+	Deferred   bool `json:"deferred,omitempty"`    // a preview failed only because of unknown upstream values
 }
