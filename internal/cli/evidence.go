@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -20,18 +19,16 @@ import (
 )
 
 func newRunEvidenceCmd(g *Globals) *cobra.Command {
-	const example = "assize run evidence run_5f0c... > evidence.json"
-	return g.command(asking{
-		use: "evidence RUN", short: "Export signed evidence for a run that has ended", site: true, args: exactlyOne("run", example),
+	return g.runCommand(asking{
+		use: "evidence RUN", short: "Export signed evidence for a run that has ended",
 		long:    `Prints an in-toto statement in a DSSE envelope. Check it with "assize verify".`,
-		example: "  " + example,
-		do: func(ctx context.Context, r *remote, args []string) error {
-			var doc v1.Evidence
-			if err := r.Ask(ctx, v1.ShowEvidence{Run: strings.Replace(args[0], "run-", "run_", 1)}, &doc); err != nil {
-				return err
-			}
-			return page.JSON(g.Out, doc)
-		},
+		example: `  assize run evidence RUN > evidence.json`,
+	}, func(ctx context.Context, r *remote, found v1.Run) error {
+		var doc v1.Evidence
+		if err := r.Ask(ctx, v1.ShowEvidence{Run: found.ID}, &doc); err != nil {
+			return err
+		}
+		return page.JSON(g.Out, doc)
 	})
 }
 
