@@ -11,6 +11,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -20,6 +21,8 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/redact"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
@@ -39,15 +42,24 @@ type job struct {
 	attempt.Manifest
 	boot    attempt.Bootstrap
 	server  *client
-	log     io.Writer // redacts
-	session tofu.Session
+	spool   *spooledLog
+	log     *redact.Writer // to spool
+	secrets *redact.Set
+	stack   *runner.Stack
+	session *tofu.Session // of stack
 
-	work    string   // the runner's own directory
-	tree    *os.Root // the configuration
-	module  *os.Root // its working directory
-	pinned  []string // provider digests in the uploaded lock file
-	changes bool
+	work   string   // the runner's own directory
+	tree   *os.Root // the configuration
+	module *os.Root // the tool's working directory
+	dir    string   // of module, in tree
+	values string   // name of the file with the run's variables
+	pinned []string // provider digests in the uploaded lock file
+
+	settings settings.Effective // of a repository stack
+	local    localState
+
 	granted bool
+	result  attempt.Result
 }
 
 // Main executes the attempt on standard input in the current directory. It returns 0
@@ -64,7 +76,8 @@ func serve() (err error) {
 	if err := protectProcess(); err != nil {
 		return fmt.Errorf("cannot protect the runner's memory: %w", err)
 	}
-	j := &job{}
+	j := &job{stack: &runner.Stack{}}
+	j.session = &j.stack.Session
 	if err := json.NewDecoder(io.LimitReader(os.Stdin, 4<<20)).Decode(&j.boot); err != nil {
 		return errors.New("invalid bootstrap document on standard input: only a server starts this command")
 	}
@@ -74,22 +87,29 @@ func serve() (err error) {
 	if j.server, j.Manifest, err = connect(j.boot); err != nil {
 		return err
 	}
-	log, err := newLog(j.work, j.server)
-	if err != nil {
+	if j.spool, err = newLog(j.work, j.server); err != nil {
 		return err
 	}
-	secrets := redact.New(append(j.Inputs.Secrets(), j.boot.Token, j.server.token, j.server.toolToken))
-	redacted := secrets.Writer(log)
-	j.log = redacted
-
+	j.redact(nil)
 	ctx := j.watch()
 	err = j.execute(ctx)
 	// Nobody should approve a plan that they could not read.
-	if lost := cmp.Or(redacted.Close(), log.Close()); lost != nil && err == nil && !j.granted {
+	if lost := cmp.Or(j.log.Close(), j.spool.Close()); lost != nil && err == nil && !j.granted {
 		err = uncertainError{fmt.Errorf("cannot store the log: %w", lost)}
 	}
-	outcome, err := j.classify(err, context.Cause(ctx))
-	return j.server.call(attempt.ResultRoute, attempt.Result{Outcome: outcome, Error: describe(err, secrets), Changes: j.changes}, nil)
+	j.result.Outcome, err = j.classify(err, context.Cause(ctx))
+	j.result.Error = describe(err, j.secrets)
+	return j.server.call(attempt.ResultRoute, j.result, nil)
+}
+
+// redact keeps the run's secrets and the extra ones out of further output.
+func (j *job) redact(extra []string) {
+	if j.log != nil {
+		_ = j.log.Close() // the spool never fails
+	}
+	j.secrets = redact.New(slices.Concat(extra, j.Inputs.Secrets(), []string{j.boot.Token, j.server.token, j.server.toolToken}))
+	j.log = j.secrets.Writer(j.spool)
+	j.session.Out, j.session.Err = j.log, j.log
 }
 
 // watch sends heartbeats, and returns a context that ends when the tool must stop.

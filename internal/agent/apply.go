@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/attempt"
 	"github.com/assize-iac/assize/internal/gate"
+	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner"
 )
@@ -32,8 +34,14 @@ func (j *job) apply(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	stack := &runner.Stack{Session: j.session}
-	saved, err := stack.TakeRemote(ctx, filepath.Join(j.session.Dir, planFile), document, j.Request.Flags())
+	if err := j.verifyState(ctx); err != nil {
+		return err
+	}
+	remote := runner.RemotePlan{File: filepath.Join(j.session.Dir, planFile), Document: document, Flags: j.Request.Flags(), Lock: j.result.OwnBackend}
+	if j.Repository != nil {
+		remote.Mode = j.Repository.Mode
+	}
+	saved, err := j.stack.TakeRemote(ctx, remote)
 	if err != nil {
 		return err
 	}
@@ -48,12 +56,26 @@ func (j *job) apply(ctx context.Context) error {
 	j.granted = true
 	now := &grant.Facts.Now // all of these were verified above
 	now.Plan, now.Tool, now.Configuration, now.LockFile = saved.Digest, j.Tool, j.Files[run.FileConfiguration], j.Files[run.FileDependencies]
+	decision := gate.Decide(grant.Facts)
+	if err := j.stack.PreApply(ctx, saved, &plan.Plan{Raw: document}, decision); err != nil {
+		return err
+	}
+	if err := j.runApply(ctx, saved, decision); err != nil {
+		return err
+	}
+	// A cancellation that came too late must not relabel a complete apply.
+	if err := j.stack.Hook(context.WithoutCancel(ctx), "post-apply", runner.HookRun{RunID: j.Run}); err != nil {
+		return fmt.Errorf("the plan was applied, but %w", err)
+	}
+	return nil
+}
 
-	guard := &stateGuard{to: j.log}
+func (j *job) runApply(ctx context.Context, saved *runner.Saved, decision gate.Decision) error {
+	guard, stack := &stateGuard{to: j.log}, *j.stack
 	stack.Session.Out, stack.Session.Err = guard, guard
-	_, err = stack.Apply(ctx, saved, gate.Decide(grant.Facts))
+	_, err := stack.Apply(ctx, saved, decision)
 	guard.finish()
-	if err := j.rescueState(guard); err != nil {
+	if err := cmp.Or(j.rescueState(guard), j.storeLocalState()); err != nil {
 		return uncertainError{err}
 	}
 	return checkExit(err, guard)

@@ -97,6 +97,7 @@ func section(data []byte) *io.SectionReader {
 type request struct {
 	route       string
 	name        string // replaces the route's wildcard
+	token       string // replaces the session token
 	contentType string
 	body        *io.SectionReader
 	receive     func(io.Reader) error // called again after a broken response
@@ -128,7 +129,7 @@ func (c *client) try(ctx context.Context, r request) (retry bool, err error) {
 		req.Body, req.ContentLength = io.NopCloser(io.NewSectionReader(r.body.Outer())), r.body.Size()
 		req.Header.Set("Content-Type", cmp.Or(r.contentType, "application/octet-stream"))
 	}
-	req.Header.Set("Authorization", "Bearer "+c.token)
+	req.Header.Set("Authorization", "Bearer "+cmp.Or(r.token, c.token))
 	res, err := c.http.Do(req)
 	if err != nil {
 		return !errors.As(err, new(*tls.CertificateVerificationError)), err

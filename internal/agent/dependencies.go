@@ -27,7 +27,13 @@ func (j *job) saveDependencies() error {
 		return err
 	}
 	names := []string{providersFile}
-	for _, top := range []string{lockFile, backendFile, modulesDir} {
+	if j.stack.Specified() {
+		names = append(names, specFile)
+	}
+	if _, err := j.module.Lstat(lockFile); err == nil { // may link out of the directory
+		names = append(names, lockFile)
+	}
+	for _, top := range []string{backendFile, dataDir + "/environment", stateFile, modulesDir} {
 		err := fs.WalkDir(j.module.FS(), top, func(name string, entry fs.DirEntry, err error) error {
 			if err != nil {
 				return err

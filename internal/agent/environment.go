@@ -15,7 +15,16 @@ import (
 // reserved matches the environment variables that would change the tool's backend,
 // providers or trust in the server.
 var reserved = lazy.Regexp(`^(HOME|TMPDIR|SSL_CERT_DIR|LD_(PRELOAD|AUDIT)|TERRAFORM_CONFIG|TFE_RUN_ID|` +
-	`TF_(CLI_CONFIG_FILE|CLI_ARGS_init|DATA_DIR|WORKSPACE|CLOUD_\w+|FORCE_LOCAL_BACKEND|REATTACH_PROVIDERS|PLUGIN_CACHE_\w+))$`)
+	`TF_(CLI_CONFIG_FILE|CLI_ARGS_init|DATA_DIR|FORCE_LOCAL_BACKEND|REATTACH_PROVIDERS|PLUGIN_CACHE_\w+))$`)
+
+// ignores reports whether a user's environment variable is reserved, and warns if so.
+func (j *job) ignores(name string) bool {
+	ignored := reserved().MatchString(name) || j.Repository == nil && (name == "TF_WORKSPACE" || strings.HasPrefix(name, "TF_CLOUD_"))
+	if ignored {
+		j.warn("environment variable " + name + " is reserved in remote runs and was ignored")
+	}
+	return ignored
+}
 
 // setEnvironment combines the sandbox's environment, the run's and the runner's own.
 // The last entry of a name wins.
@@ -27,9 +36,7 @@ func (j *job) setEnvironment() error {
 		case !v.Env:
 		case v.Key == "" || strings.ContainsAny(v.Key, "=\x00") || strings.Contains(v.Value, "\x00") || len(v.Key)+len(v.Value) > 128_000:
 			return fmt.Errorf("invalid environment variable %q: must be at most 128,000 bytes, without NUL or = in its name", v.Key)
-		case reserved().MatchString(v.Key):
-			fmt.Fprintf(j.log, "Warning: environment variable %s is reserved in remote runs and was ignored.\n", v.Key)
-		default:
+		case !j.ignores(v.Key):
 			tool.Env = append(tool.Env, v.Key+"="+v.Value)
 		}
 	}
@@ -46,14 +53,17 @@ func (j *job) setEnvironment() error {
 	tool.Env = append(tool.Env,
 		"SSL_CERT_DIR="+strings.TrimSuffix(certificates+":"+os.Getenv("SSL_CERT_DIR"), ":"), // the system's bundle file still applies
 		"TF_TOKEN_"+strings.NewReplacer(".", "_", "-", "__").Replace(host)+"="+j.server.toolToken,
-		"TF_CLOUD_HOSTNAME="+host, "TF_WORKSPACE="+j.Stack, "TF_FORCE_LOCAL_BACKEND=1", "TFE_RUN_ID="+id)
+		"TF_FORCE_LOCAL_BACKEND=1")
+	if j.Repository == nil {
+		tool.Env = append(tool.Env, "TF_CLOUD_HOSTNAME="+host, "TF_WORKSPACE="+j.Stack, "TFE_RUN_ID="+id)
+	}
 	for _, entry := range []string{"RUN_ID=" + id, "WORKSPACE_NAME=" + j.Stack, "WORKSPACE_ID=" + j.StackID, "PROJECT_NAME=" + j.Project,
 		"WORKSPACE_SLUG=" + j.Organisation + "/" + j.Stack, "CONFIGURATION_VERSION_GIT_COMMIT_SHA=" + j.Request.Commit} {
 		tool.Env = append(tool.Env, "TFC_"+entry, "TF_VAR_TFC_"+entry)
 	}
 	// With TFC_RUN_ID set, the tools reject import blocks below this version.
 	tool.Env = append(tool.Env, "TFC_AGENT_VERSION=1.10.0")
-	return cmp.Or(j.setFlags(), os.WriteFile(config, []byte(j.cliConfig()), 0o600),
+	return cmp.Or(os.WriteFile(config, []byte(j.cliConfig()), 0o600),
 		os.WriteFile(filepath.Join(certificates, "server.pem"), []byte(j.boot.CA), 0o600))
 }
 

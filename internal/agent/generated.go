@@ -3,27 +3,19 @@ package agent
 import (
 	"io/fs"
 	"maps"
-	"path"
 	"slices"
-	"strings"
 
 	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/run"
 )
 
-// toolFile matches the files that control the tool.
-var toolFile = lazy.Regexp(`\.(tf|tofu|tfvars)(\.json)?$|^(\.terraform\.lock\.hcl|errored\.tfstate)$`)
+// toolFile matches the paths that control the tool or the runner.
+var toolFile = lazy.Regexp(`\.(tf|tofu|tfvars)(\.json)?$|/(\.terraform\.lock\.hcl|errored\.tfstate|\.assize|\.terraform(/modules)?)$|` +
+	`/(\.assize/hooks|\.terraform/(providers|plugins|plugin_path|environment|terraform\.tfstate|run\.tfplan|assize-[^/]*|modules/modules\.json))(/|$)`)
 
 // carried reports whether a file that the plan wrote may reach the apply.
 func carried(name string) bool {
-	if _, below, ok := strings.Cut("/"+name+"/", "/"+dataDir+"/"); ok {
-		first, _, _ := strings.Cut(below, "/")
-		if below == "modules/" || below == "modules/modules.json/" ||
-			slices.Contains([]string{"", "providers", "plugins", "plugin_path", "environment", path.Base(backendFile), path.Base(planFile), path.Base(providersFile)}, first) {
-			return false
-		}
-	}
-	return !toolFile().MatchString(path.Base(name))
+	return !toolFile().MatchString("/" + name)
 }
 
 type fileVersion struct {
@@ -54,12 +46,17 @@ func (j *job) listFiles() (map[string]fileVersion, error) {
 // saveGenerated uploads the files that the plan created or changed, such as the output
 // of an archive_file data source.
 func (j *job) saveGenerated(before map[string]fileVersion) error {
-	files, err := j.listFiles()
-	maps.DeleteFunc(files, func(name string, now fileVersion) bool { return before[name] == now })
-	if err != nil || len(files) == 0 {
+	names, err := j.changedFiles(before)
+	if err != nil || len(names) == 0 {
 		return err
 	}
-	return j.uploadArchive(run.FileObserved, j.tree, slices.Sorted(maps.Keys(files)))
+	return j.uploadArchive(run.FileObserved, j.tree, names)
+}
+
+func (j *job) changedFiles(before map[string]fileVersion) ([]string, error) {
+	files, err := j.listFiles()
+	maps.DeleteFunc(files, func(name string, now fileVersion) bool { return before[name] == now })
+	return slices.Sorted(maps.Keys(files)), err
 }
 
 func (j *job) restoreGenerated() error {

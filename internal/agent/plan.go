@@ -19,6 +19,10 @@ func (j *job) plan(ctx context.Context) error {
 	if err := j.prepare(j.installConfiguration); err != nil {
 		return err
 	}
+	written, err := j.prePlan(ctx)
+	if err != nil {
+		return err
+	}
 	if err := j.initialise(ctx); err != nil {
 		return err
 	}
@@ -30,14 +34,10 @@ func (j *job) plan(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	flags := append(runner.Arguments(j.Request.Flags()), "-lock=false")
-	if j.Request.SkipRefresh {
-		flags = append(flags, "-refresh=false")
+	for _, name := range written {
+		delete(before, name)
 	}
-	if j.Request.GenerateConfig {
-		flags = append(flags, "-generate-config-out="+generatedConfig)
-	}
-	if j.changes, err = j.session.Plan(ctx, planFile, flags); err != nil {
+	if j.result.Changes, err = j.runPlan(ctx); err != nil {
 		// Generated configuration often needs editing, and a failed run has no plan to carry it.
 		if text, _ := readFile(j.module, generatedConfig); j.Request.GenerateConfig && len(text) > 0 {
 			fmt.Fprintf(j.log, "\nGenerated configuration:\n\n%s", text)
@@ -48,10 +48,35 @@ func (j *job) plan(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := j.postPlan(ctx); err != nil {
+		return err
+	}
 	if err := j.saveGenerated(before); err != nil {
 		return fmt.Errorf("cannot store the files that the plan generated: %w", err)
 	}
 	return j.upload(run.FilePlan, saved)
+}
+
+func (j *job) runPlan(ctx context.Context) (changes bool, err error) {
+	flags, err := j.stack.PlanArguments(j.Request.Flags())
+	if err != nil {
+		return false, err
+	}
+	if len(j.settings.VarFiles) > 0 {
+		flags = append(flags, "-var-file="+j.values) // keeps its precedence
+	}
+	flags = append(flags, fmt.Sprint("-lock=", j.result.OwnBackend && !j.Request.PlanOnly))
+	flags = append(flags, runner.Arguments(j.Request.Flags())...)
+	if j.Request.SkipRefresh {
+		flags = append(flags, "-refresh=false")
+	}
+	if j.Request.GenerateConfig {
+		flags = append(flags, "-generate-config-out="+generatedConfig)
+	}
+	if !slices.Contains([]string{"", "null", "{}"}, string(j.Inputs.Upstream)) {
+		return j.planPreview(ctx, flags)
+	}
+	return j.session.Plan(ctx, planFile, flags)
 }
 
 // initialise runs init, the only command that gets the SSH key.
@@ -69,7 +94,11 @@ func (j *job) initialise(ctx context.Context) error {
 		defer os.Remove(key)
 		command := cmp.Or(session.Tool.Getenv("GIT_SSH_COMMAND"), "ssh") + ` -i "$HOME/ssh-key" -o IdentitiesOnly=yes -o BatchMode=yes` +
 			` -o StrictHostKeyChecking=accept-new -o UserKnownHostsFile=/dev/null`
+		defer func(env []string) { session.Tool.Env = env }(session.Tool.Env)
 		session.Tool.Env = append(slices.Clone(session.Tool.Env), "GIT_SSH_COMMAND="+command)
+	}
+	if j.Repository != nil {
+		return j.initRepository(ctx)
 	}
 	return session.Init(ctx)
 }

@@ -16,7 +16,8 @@ import (
 	"slices"
 
 	"github.com/hashicorp/hcl/v2"
-	"github.com/hashicorp/hcl/v2/hclsimple"
+	"github.com/hashicorp/hcl/v2/hclsyntax"
+	"github.com/zclconf/go-cty/cty"
 
 	"github.com/assize-iac/assize/internal/attempt"
 	"github.com/assize-iac/assize/internal/attempt/archive"
@@ -25,11 +26,10 @@ import (
 
 // A provider is an entry of the lock file, or of the dependency bundle.
 type provider struct {
-	Source  string   `json:"source" hcl:"source,label"`
-	Version string   `json:"version" hcl:"version"`
+	Source  string   `json:"source"`
+	Version string   `json:"version"`
 	Digest  string   `json:"digest"` // of this platform's package
-	Hashes  []string `json:"-" hcl:"hashes,optional"`
-	Rest    hcl.Body `json:"-" hcl:",remain"`
+	allowed []string // the lock file's digests, one per platform
 }
 
 var providerPattern = lazy.Regexp(`^([\pL\d][\pL\w.:+-]*/){4}[0-9a-f]{64}$`)
@@ -41,29 +41,40 @@ func (p provider) valid() bool {
 // dir returns where the tool expects the package.
 func (p provider) dir() string { return path.Join(dataDir, "providers", p.Source, p.Version, platform) }
 
-// digests returns those that the lock file allows, one per platform.
-func (p provider) digests() (all []string) {
-	for _, hash := range p.Hashes {
-		if digest := archive.ProviderDigest(hash); digest != "" {
-			all = append(all, digest)
-		}
-	}
-	return all
-}
-
-func (j *job) lockedProviders() ([]provider, error) {
-	var lock struct {
-		Providers []provider `hcl:"provider,block"`
-		Rest      hcl.Body   `hcl:",remain"`
-	}
-	data, err := readFile(j.tree, path.Join(".", j.Directory, lockFile)) // may link to a shared file
+// lockedProviders reads the lock file in dir. The tool reports invalid entries.
+func (j *job) lockedProviders(dir string) (providers []provider, err error) {
+	data, err := readFile(j.tree, path.Join(".", dir, lockFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
-	if err = cmp.Or(err, hclsimple.Decode(lockFile, data, nil, &lock)); err != nil {
-		return nil, fmt.Errorf("invalid lock file: %w", err)
+	file, diags := hclsyntax.ParseConfig(data, lockFile, hcl.InitialPos)
+	if err != nil || diags.HasErrors() {
+		return nil, fmt.Errorf("invalid lock file: %w", cmp.Or[error](err, diags))
 	}
-	return lock.Providers, nil
+	for _, block := range file.Body.(*hclsyntax.Body).Blocks {
+		version, hashes := block.Body.Attributes["version"], block.Body.Attributes["hashes"]
+		if block.Type != "provider" || len(block.Labels) != 1 || version == nil {
+			continue
+		}
+		p := provider{Source: block.Labels[0], Version: literal(version.Expr)}
+		if hashes != nil {
+			list, _ := hcl.ExprList(hashes.Expr)
+			for _, hash := range list {
+				if digest := archive.ProviderDigest(literal(hash)); digest != "" {
+					p.allowed = append(p.allowed, digest)
+				}
+			}
+		}
+		providers = append(providers, p)
+	}
+	return providers, nil
+}
+
+func literal(e hcl.Expression) string {
+	if value, diags := e.Value(nil); !diags.HasErrors() && value.Type() == cty.String && !value.IsNull() {
+		return value.AsString()
+	}
+	return ""
 }
 
 // cached returns the directory of a package in the shared cache, or "".
@@ -82,9 +93,9 @@ func (j *job) linkProvider(p provider, target string) error {
 // linkCachedProviders saves init from downloading the packages that the lock file names
 // by checksum. Names and versions select nothing, so no run can plant a package for another.
 func (j *job) linkCachedProviders() error {
-	providers, err := j.lockedProviders()
+	providers, err := j.lockedProviders(j.Directory)
 	for _, p := range providers {
-		for _, p.Digest = range p.digests() {
+		for _, p.Digest = range p.allowed {
 			j.pinned = append(j.pinned, p.Digest)
 			if dir := j.cached(p.Digest); dir != "" && p.valid() && native(dir) {
 				err = cmp.Or(err, j.linkProvider(p, dir))
@@ -106,7 +117,7 @@ func native(dir string) bool {
 
 // storeProviders makes sure that the server has every provider that init installed.
 func (j *job) storeProviders() ([]provider, error) {
-	providers, err := j.lockedProviders()
+	providers, err := j.lockedProviders(j.dir)
 	for i, p := range providers {
 		if providers[i].Digest, err = j.storeProvider(p); err != nil {
 			return nil, fmt.Errorf("provider %s %s: %w", p.Source, p.Version, err)
@@ -121,8 +132,8 @@ func (j *job) storeProvider(p provider) (digest string, err error) {
 		return "", err
 	}
 	// Init has just hashed the package, so the lock file usually identifies it.
-	if allowed := p.digests(); len(allowed) == 1 {
-		digest = allowed[0]
+	if len(p.allowed) == 1 {
+		digest = p.allowed[0]
 	} else if digest = filepath.Base(dir); dir != j.cached(digest) {
 		if digest, err = archive.HashProvider(dir); err != nil {
 			return "", err

@@ -31,7 +31,7 @@ func (j *job) render(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	document, err := j.session.Show(ctx, planFile)
+	document, err := j.show(ctx)
 	if err != nil {
 		return err
 	}

@@ -26,15 +26,20 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/attempt"
 	"github.com/assize-iac/assize/internal/attempt/archive"
+	"github.com/assize-iac/assize/internal/confine"
 	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/sandbox"
+	"github.com/assize-iac/assize/internal/spec"
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
 func TestMain(m *testing.M) {
 	if code, ok := sandbox.Main(os.Args[1:]); ok {
 		os.Exit(code)
+	}
+	if len(os.Args) > 1 && os.Args[1] == confine.Argument {
+		os.Exit(confine.Child(map[string]confine.Work{spec.Work: spec.Evaluate}))
 	}
 	if len(os.Args) > 1 && os.Args[1] == attempt.Argument {
 		os.Exit(Main())
@@ -155,6 +160,8 @@ func (s *fakeServer) serveRunner(mux *http.ServeMux) {
 func (s *fakeServer) serveTool(mux *http.ServeMux) {
 	const state = `{"data":{"type":"state-versions","id":"NAME","attributes":{"hosted-state-download-url":"URL/blob/NAME",
 		"hosted-state-upload-url":"URL/blob/NAME","hosted-json-state-upload-url":"URL/blob/json"}}}`
+	mux.HandleFunc("POST /state/", s.put)
+	mux.HandleFunc("GET /state/", func(w http.ResponseWriter, r *http.Request) { w.Write(s.stored[filepath.Base(r.URL.Path)]) })
 	mux.HandleFunc("GET /blob/", s.get)
 	mux.HandleFunc("PUT /blob/", s.put)
 	for route, body := range map[string]string{

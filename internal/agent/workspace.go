@@ -46,7 +46,7 @@ func (j *job) prepare(populate func() error) (err error) {
 		product := map[string]string{"tofu": "OpenTofu", "terraform": "Terraform"}[j.Tool.Name]
 		fmt.Fprintf(j.log, "%s v%s\non %s\nInitializing plugins and modules...\n", product, j.Tool.Version, platform)
 	}
-	tool := tofu.Tool{Name: j.Tool.Name, Path: j.boot.Tool}
+	tool := tofu.Tool{Name: j.Tool.Name, Path: j.boot.Tool, Digests: new(tofu.Digests)}
 	verified := make(chan error, 1)
 	go func() {
 		digest, err := tool.Digest()
@@ -55,7 +55,7 @@ func (j *job) prepare(populate func() error) (err error) {
 		}
 		verified <- err
 	}()
-	j.session = tofu.Session{Tool: tool, Dir: filepath.Join(j.work, "config"), Out: j.log, Err: j.log, Terse: true}
+	j.session.Tool, j.session.Dir, j.session.Terse = tool, filepath.Join(j.work, "config"), true
 	if err := os.Mkdir(j.session.Dir, 0o755); err != nil {
 		return err
 	}
@@ -69,40 +69,45 @@ func (j *job) prepare(populate func() error) (err error) {
 	return cmp.Or(populate(), <-verified)
 }
 
-// installConfiguration extracts the configuration and points it at the run's stack.
+// installConfiguration extracts the configuration and adds the run's variables. An
+// uploaded one also gets the run's stack as its backend.
 func (j *job) installConfiguration() (err error) {
 	if err := j.extract(run.FileConfiguration, j.tree, nil); err != nil {
 		return err
 	}
-	dir := path.Clean(strings.Trim(j.Directory, "/"))
-	if j.module, err = j.tree.OpenRoot(dir); err != nil {
-		return fmt.Errorf("the configuration has no directory %q; correct the stack's working directory", j.Directory)
+	j.dir = path.Clean(strings.Trim(j.Directory, "/"))
+	stale := []string{dataDir, erroredFile} // uploaded modules need not match their sources
+	if j.Repository == nil {
+		stale = append(stale, "terraform.tfstate", "terraform.tfstate.d") // init would migrate them
+	} else if err := j.openRepository(); err != nil {
+		return err
 	}
-	j.session.Dir = filepath.Join(j.session.Dir, dir)
-	// Uploaded modules need not match their sources, and init would migrate a local state.
-	for _, name := range []string{dataDir, "terraform.tfstate", "terraform.tfstate.d", erroredFile} {
+	if j.module, err = j.tree.OpenRoot(j.dir); err != nil {
+		return fmt.Errorf("the configuration has no directory %q; correct the stack's working directory", j.dir)
+	}
+	j.session.Dir = filepath.Join(j.tree.Name(), j.dir)
+	for _, name := range stale {
 		if err := j.module.RemoveAll(name); err != nil {
 			return err
 		}
 	}
 	names, err := fs.Glob(j.module.FS(), "*")
-	if err != nil {
+	if err := cmp.Or(err, j.module.Mkdir(dataDir, 0o755), j.setFlags()); err != nil {
+		return err
+	}
+	last := slices.Max(append(names, "zzz")) + "_assize" // the file that sorts last wins
+	j.values = last + ".auto.tfvars.json"
+	values, err := variableValues(j.Inputs.Variables)
+	if err := cmp.Or(err, j.writeJSON(j.values, values)); err != nil || j.Repository != nil {
 		return err
 	}
 	// With only the override file, the tool would plan to destroy everything.
 	if !j.Request.Destroy && !slices.ContainsFunc(names, j.isConfiguration) {
-		return fmt.Errorf("directory %q has no configuration files for %s; check the upload and the stack's working directory", dir, j.Tool.Name)
+		return fmt.Errorf("directory %q has no configuration files for %s; check the upload and the stack's working directory", j.dir, j.Tool.Name)
 	}
-	values, err := variableValues(j.Inputs.Variables)
-	if err != nil {
-		return err
-	}
-	// The file that sorts last wins. The host comes from the environment, which keeps it
-	// out of the plan: another replica may apply that.
-	last := slices.Max(append(names, "zzz")) + "_assize"
+	// The host comes from the environment, which keeps it out of the plan: another replica may apply that.
 	cloud := object{"organization": j.Organisation, "workspaces": object{"name": j.Stack}}
-	return cmp.Or(j.writeJSON(last+"_override.tf.json", object{"terraform": object{"cloud": cloud}}),
-		j.writeJSON(last+".auto.tfvars.json", values))
+	return j.writeJSON(last+"_override.tf.json", object{"terraform": object{"cloud": cloud}})
 }
 
 func (j *job) isConfiguration(name string) bool {

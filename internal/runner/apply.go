@@ -49,10 +49,14 @@ func (s *Stack) Read(ctx context.Context, v *Saved, b api.Binding) (*plan.Plan, 
 		return nil, err
 	}
 	v.binding = b
+	v.freeze(p)
+	return p, nil
+}
+
+func (v *Saved) freeze(p *plan.Plan) {
 	for name := range p.Variables { // the tools leave ephemeral ones out
 		v.frozen = append(v.frozen, variablePrefix+name)
 	}
-	return p, nil
 }
 
 // Apply consumes the saved plan and applies it, if d allows that plan. The returned
@@ -69,16 +73,15 @@ func (s *Stack) Apply(ctx context.Context, v *Saved, d gate.Decision) (*api.Stat
 		return nil, err
 	}
 	session := s.Session
-	session.Spool = v.private.path
-	if v.remote {
-		return nil, session.Apply(ctx, v.copy, "-lock=false")
+	session.Spool, session.Tool.Env = v.private.path, s.thawed(v)
+	if v.remote != nil {
+		return nil, session.Apply(ctx, v.copy, fmt.Sprint("-lock=", v.remote.Lock))
 	}
 	if err := v.Claim(); err != nil {
 		return nil, err
 	}
 	s.step("applying")
 	session.Relay = s.log.relay()
-	session.Tool.Env = s.thawed(v)
 	note := s.annotateDiagnostics(&session)
 	err := note(session.Apply(ctx, v.copy))
 	if err == nil && s.SkipFinalState {

@@ -162,7 +162,7 @@ type Saved struct {
 	copy          string
 	binding       api.Binding // of the plan; [Stack.Read] fills it in
 	private       *private
-	remote        bool // from [Stack.TakeRemote]
+	remote        *RemotePlan // from [Stack.TakeRemote]
 }
 
 // Close removes the private copy.

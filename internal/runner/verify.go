@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/assize-iac/assize/api"
@@ -55,6 +56,10 @@ func (s *Stack) PreApply(ctx context.Context, v *Saved, p *plan.Plan, d gate.Dec
 	w := d.Warrant()
 	if err := s.Hook(ctx, "pre-apply", HookRun{RunID: w.Run, PlanJSON: p.Raw, PlanFile: v.copy}); err != nil {
 		return err
+	}
+	if v.remote != nil {
+		digest, err := fileDigest(v.copy)
+		return cmp.Or(err, run.Authorize(d, digest))
 	}
 	return s.Recheck(w.Binding, w.Binding) // the tool itself compares the state's serial
 }

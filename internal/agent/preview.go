@@ -1,0 +1,89 @@
+package agent
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"slices"
+
+	"github.com/assize-iac/assize/internal/preview"
+	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/tofu"
+)
+
+const previewDir = "assize-preview"
+
+// mayPreview reports whether the plan can use upstream outputs that are only planned.
+func (j *job) mayPreview() bool { return j.Repository != nil && j.Request.PlanOnly }
+
+// servePreview attaches the preview provider to a session.
+func servePreview(session *tofu.Session) (io.Closer, error) {
+	provider, err := preview.Serve()
+	if err != nil {
+		return nil, err
+	}
+	entry, err := provider.Environ(session.Tool.Name, session.Tool.Getenv)
+	if err != nil {
+		return nil, errors.Join(err, provider.Close())
+	}
+	session.Tool.Env = append(slices.Clone(session.Tool.Env), entry)
+	return provider, nil
+}
+
+// planPreview plans against the planned outputs of upstream stacks (docs/preview.md).
+func (j *job) planPreview(ctx context.Context, flags []string) (changes bool, err error) {
+	var pending preview.Pending
+	decoder := json.NewDecoder(bytes.NewReader(j.Inputs.Upstream))
+	decoder.UseNumber()
+	if decoder.Decode(&pending) != nil || !j.mayPreview() {
+		return false, errors.New("invalid upstream outputs: only a plan-only run of a repository stack can preview them")
+	}
+	effective, session := j.settings, *j.session
+	effective.Path = j.dir
+	reading, err := scan.Reads(j.tree.FS(), effective, j.Tool.Name)
+	if err != nil {
+		return false, err
+	}
+	dir, warnings, err := preview.Mirror(preview.Mirroring{Root: j.tree.Name(), Into: filepath.Join(j.work, previewDir), Path: j.dir,
+		Tool: j.Tool.Name, DataDir: session.DataDir(), Reading: reading, Upstreams: pending.Upstreams()})
+	if err != nil {
+		return false, err
+	}
+	j.warn(warnings...)
+	provider, err := servePreview(&session)
+	if err != nil {
+		return false, err
+	}
+	defer provider.Close()
+	var diagnostics fileBuffer
+	session.Dir, session.Err = dir, &diagnostics
+	changes, err = session.Plan(ctx, planFile, flags)
+	if pending = pending.ReadBy(reading); err != nil && pending.Defers(tofu.Errors(string(diagnostics))) {
+		j.result.Deferred = true // the tool's advice to use -target does not apply
+		return false, fmt.Errorf("deferred because for_each or count uses an unknown value; %s", pending.Explain())
+	}
+	_, _ = j.log.Write(diagnostics)
+	return changes, pending.Annotate(err, string(diagnostics))
+}
+
+// show returns the plan's JSON, without the traces of a preview.
+func (j *job) show(ctx context.Context) ([]byte, error) {
+	session := *j.session
+	if !j.mayPreview() {
+		return session.Show(ctx, planFile)
+	}
+	provider, err := servePreview(&session)
+	if err != nil {
+		return nil, err
+	}
+	defer provider.Close()
+	document, err := session.Show(ctx, planFile)
+	if err != nil {
+		return nil, err
+	}
+	return preview.Native(bytes.ReplaceAll(document, []byte(filepath.Join(j.work, previewDir)), []byte(j.tree.Name())))
+}
