@@ -92,7 +92,7 @@ func TestProduction(t *testing.T) {
 		t.Errorf("runs are not paused: %s, %v", out, err)
 	}
 	d.run(*assize, "run", "resume")
-	d.apply("third", `"second" -> "third"`)
+	d.apply("third", `input  = "second"`)
 	d.run(*assize, "server", "verify")
 	d.run(*assize, "audit", "export", "-o", "audit")
 	d.run(*assize, "audit", "verify", "audit")
