@@ -86,11 +86,17 @@ func (c *Control) showOne(ctx context.Context, x postgres.Variable, err error) (
 	return shown[0], nil
 }
 
+// SealVariable gives a new variable its ID and encrypted value.
+func (c *Control) SealVariable(ctx context.Context, x postgres.Variable, value string) (_ postgres.Variable, err error) {
+	x.ID = postgres.NewVariableID()
+	x.Value, err = c.sealValue(ctx, x.ID, value)
+	return x, err
+}
+
 // CreateVariable sets a variable of a stack or of a set.
 func (c *Control) CreateVariable(ctx context.Context, who identity.Principal, of string, x postgres.Variable, value string) (Variable, error) {
-	x.ID = postgres.NewVariableID()
-	var err error
-	if x.Value, err = c.sealValue(ctx, x.ID, value); err != nil {
+	x, err := c.SealVariable(ctx, x, value)
+	if err != nil {
 		return Variable{}, err
 	}
 	var made postgres.Variable

@@ -27,20 +27,14 @@ var update = flag.Bool("update", false, "rewrite docs/conformance.md, and with C
 type suite struct {
 	tiers   [2][]string         // names: what the clients need, and what teams need
 	failing map[string]string   // those that do not pass, and why
-	runs    map[string]string   // of them, those that need remote runs
+	runs    []string            // need sandboxes, so TestClientRuns in cmd/assize runs them
 	skipped map[string][]string // the subtests that a test leaves out here
 }
 
-// needsRuns is why a test of runs.txt fails.
-const needsRuns = "needs remote runs (next step)"
-
 func readSuite(t *testing.T) suite {
 	t.Helper()
-	s := suite{failing: map[string]string{}, runs: map[string]string{}, skipped: map[string][]string{}}
+	s := suite{failing: map[string]string{}, runs: lines(t, "runs.txt"), skipped: map[string][]string{}}
 	s.tiers = [2][]string{lines(t, "tier1.txt"), lines(t, "tier2.txt")}
-	for _, name := range lines(t, "runs.txt") {
-		s.runs[name], s.failing[name] = needsRuns, needsRuns
-	}
 	for _, line := range lines(t, "failing.txt") {
 		name, reason, _ := strings.Cut(line, ": ")
 		if (reason == "" || s.failing[name] != "") && !*update {
@@ -76,7 +70,7 @@ func (s suite) names() []string { return slices.Concat(s.tiers[0], s.tiers[1]) }
 // Cloud, has of its server, against ours: each name of the two tiers is a subtest,
 // which passes when that test passed.
 //
-// What stands in failing.txt or runs.txt is left out, but for two cases. `make
+// What stands in failing.txt is left out, but for two cases. `make
 // conformance` runs it too, and wants it to fail, so that the lists stay true; with
 // -update they become what is so. Who names a test, -run TestConformance/TestSSHKeys,
 // sees how it ends.
@@ -92,7 +86,7 @@ func TestConformance(t *testing.T) {
 	}
 	for _, name := range s.names() {
 		reason := s.failing[name]
-		if reason != "" && !all && !named {
+		if reason != "" && !all && !named || slices.Contains(s.runs, name) {
 			continue
 		}
 		t.Run(name, func(t *testing.T) {
@@ -127,20 +121,22 @@ func (s *seen) note(name string, o outcome) {
 // rewrite makes the lists say what was seen. Why a test fails that did not before is
 // for somebody to find out.
 func (s *seen) rewrite(t *testing.T, was suite) {
-	var failing, runs, skipped strings.Builder
+	var failing, skipped strings.Builder
 	for _, name := range was.names() {
-		switch o := s.outcomes[name]; {
+		o := s.outcomes[name]
+		if slices.Contains(was.runs, name) {
+			o = outcome{passed: true, skipped: was.skipped[name]}
+		}
+		switch {
 		case o.passed:
 			for _, sub := range o.skipped {
 				fmt.Fprintf(&skipped, "%s/%s\n", name, sub)
 			}
-		case was.runs[name] != "":
-			fmt.Fprintln(&runs, name)
 		default:
 			fmt.Fprintf(&failing, "%s: %s\n", name, cmp.Or(was.failing[name], "nobody knows yet"))
 		}
 	}
-	for file, text := range map[string]string{"failing.txt": failing.String(), "runs.txt": runs.String(), "skipped.txt": skipped.String()} {
+	for file, text := range map[string]string{"failing.txt": failing.String(), "skipped.txt": skipped.String()} {
 		if err := os.WriteFile(filepath.Join("testdata", "gotfe", file), []byte(text), 0o644); err != nil {
 			t.Error(err)
 		}
@@ -266,31 +262,32 @@ type conformance struct {
 
 // A tierCount is a row of the table.
 type tierCount struct {
-	Number, Tests, Passing, Failing, Runs int
+	Number, Tests, Working, Stored, Failing int
 }
 
 // A failure is a test and why it fails.
 type failure struct{ Name, Reason string }
 
+// storedOnly matches the tests of features that have no effect (docs/unsupported.md).
+var storedOnly = regexp.MustCompile(`^Test(AgentPools|AgentTokens|OAuthClients|PolicySetParameters|WorkspacesUpdateWithDefaultExecutionMode|` +
+	`TeamsUpdate(ManageManageMembership|ManageTeams|ManageOrganizationAccess|AccessSecretTeams|ManageAgentPools))`)
+
 func newConformance(s suite) conformance {
-	var c conformance
+	c := conformance{Runs: s.runs}
 	for i, names := range s.tiers {
 		row := tierCount{Number: i + 1, Tests: len(names)}
 		for _, name := range names {
 			reason := s.failing[name]
 			switch {
-			case s.runs[name] != "":
-				row.Runs++
-				c.Runs = append(c.Runs, name)
 			case reason != "":
 				row.Failing++
 				c.Failing = append(c.Failing, failure{name, reason})
+			case storedOnly.MatchString(name):
+				row.Stored++
 			default:
-				row.Passing++
-				for _, sub := range s.skipped[name] {
-					c.Skipped = append(c.Skipped, fmt.Sprintf("%s/%s", name, sub))
-				}
+				row.Working++
 			}
+			c.Skipped = append(c.Skipped, s.skipped[name]...)
 		}
 		c.Tiers = append(c.Tiers, row)
 	}

@@ -97,7 +97,7 @@ func (o runOptions) newRun() (control.NewRun, error) {
 	case len(o.PolicyPaths) > 0:
 		return n, problem.New(api.Invalid, "remote runs do not support policy-paths").WithHint("use assize policy attach")
 	case o.ToolVersion != "":
-		return n, checkVersion(o.ToolVersion)
+		return n, run.ValidateVersion(o.ToolVersion)
 	}
 	return n, nil
 }

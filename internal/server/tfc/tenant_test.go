@@ -58,6 +58,10 @@ func newTenant(t *testing.T, w *watched, name string) tenant {
 		map[string]any{"name": name + "-thing", "destination-type": "generic", "url": "https://example.com"}, nil)
 	make("registry-modules", org+"/registry-modules", "registry-modules", map[string]any{"name": "module", "provider": "aws"}, nil)
 	make("module version", org+"/registry-modules/private/"+name+"/module/aws/versions", "registry-module-versions", map[string]any{"version": "1.0.0"}, nil)
+	make("runs", "runs", "runs", nil, map[string][2]string{"workspace": {"workspaces", w.remoteWorkspace(t, n.token, name)}})
+	make("comments", "runs/"+n.ids["runs"]+"/comments", "comments", word("body"), nil)
+	digits := strings.TrimPrefix(n.ids["runs"], "run-")
+	n.ids["stored run"], n.ids["plans"], n.ids["applies"], n.ids["run-events"] = "run_"+digits, "plan-"+digits, "apply-"+digits, "event-"+digits+"-0"
 	n.writeState(t, w)
 	n.tag(t, w)
 	return n

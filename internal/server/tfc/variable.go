@@ -84,6 +84,10 @@ type variableChange struct {
 	Sensitive   *bool   `jsonapi:"attr,sensitive"`
 }
 
+func (c variableChange) variable() postgres.Variable {
+	return postgres.Variable{Key: value(c.Key), Description: value(c.Description), Category: value(c.Category), HCL: value(c.HCL), Sensitive: value(c.Sensitive)}
+}
+
 func listVariables(r *request) (answer, error) {
 	all, err := r.control.Variables(r.Context(), r.who, r.PathValue("of"))
 	return ok(newVariableDocs(all)), err // all at once: no client turns pages here
@@ -99,8 +103,7 @@ func createVariable(r *request) (answer, error) {
 	if err := r.decode(&c); err != nil {
 		return answer{}, err
 	}
-	x := postgres.Variable{Key: value(c.Key), Description: value(c.Description), Category: value(c.Category), HCL: value(c.HCL), Sensitive: value(c.Sensitive)}
-	made, err := r.control.CreateVariable(r.Context(), r.who, r.PathValue("of"), x, value(c.Value))
+	made, err := r.control.CreateVariable(r.Context(), r.who, r.PathValue("of"), c.variable(), value(c.Value))
 	return created(newVariableDoc(made)), err
 }
 

@@ -96,11 +96,12 @@ func (r *request) unfold(docs ...*variableSetDoc) error {
 
 // A variableSetChange is what a client wants of a set.
 type variableSetChange struct {
-	ID          string  `jsonapi:"primary,varsets"`
-	Name        *string `jsonapi:"attr,name"`
-	Description *string `jsonapi:"attr,description"`
-	Global      *bool   `jsonapi:"attr,global"`
-	Priority    *bool   `jsonapi:"attr,priority"`
+	ID          string            `jsonapi:"primary,varsets"`
+	Name        *string           `jsonapi:"attr,name"`
+	Description *string           `jsonapi:"attr,description"`
+	Global      *bool             `jsonapi:"attr,global"`
+	Priority    *bool             `jsonapi:"attr,priority"`
+	Variables   []*variableChange `jsonapi:"relation,vars"`
 }
 
 // relations are the identifiers in the relationships of a document, by their names.
@@ -227,9 +228,21 @@ func listVariableSetsOf(r *request) (answer, error) {
 	return listed(docs, p), err
 }
 
+// inlineVariables returns the variables that a request defines in its vars relationship.
+func (c variableSetChange) inlineVariables() []*variableChange {
+	return slices.DeleteFunc(slices.Clone(c.Variables), func(v *variableChange) bool { return v.Key == nil && v.Value == nil })
+}
+
 func createVariableSet(r *request) (answer, error) {
 	var c variableSetChange
 	relations, err := r.decodeRelations(&c)
+	if err != nil {
+		return answer{}, err
+	}
+	variables, err := each(c.inlineVariables(), func(v *variableChange) (*postgres.Variable, error) {
+		x, err := r.control.SealVariable(r.Context(), v.variable(), value(v.Value))
+		return &x, err
+	})
 	if err != nil {
 		return answer{}, err
 	}
@@ -245,9 +258,16 @@ func createVariableSet(r *request) (answer, error) {
 			s.Project = parent
 		}
 		s, err = u.CreateVariableSet(r.Context(), r.who, s)
+		for i := 0; err == nil && i < len(variables); i++ {
+			_, err = u.CreateVariable(r.Context(), r.who, s.ID, *variables[i])
+			s.Variables = append(s.Variables, variables[i].ID)
+		}
 		doc = newVariableSetDoc(s, o)
 		return err
 	})
+	if err == nil {
+		err = r.unfold(doc)
+	}
 	return created(doc), err
 }
 
@@ -277,6 +297,9 @@ func updateVariableSet(r *request) (answer, error) {
 	relations, err := r.decodeRelations(&c)
 	if err != nil {
 		return answer{}, err
+	}
+	if len(c.inlineVariables()) > 0 {
+		r.warn("varsets: vars has no effect in an update: use relationships/vars")
 	}
 	with := postgres.VariableSetChange{Name: c.Name, Description: c.Description, Global: c.Global, Priority: c.Priority,
 		Stacks: relations.many("workspaces"), Projects: relations.many("projects")}

@@ -2,7 +2,6 @@ package tfc
 
 import (
 	"encoding/json"
-	"regexp"
 	"slices"
 	"time"
 
@@ -96,7 +95,7 @@ func (c workspaceChange) onto(s *postgres.Stack) (execution, error) {
 	if !slices.Contains([]string{"", "tofu", "terraform"}, w.Tool) {
 		return execution{}, problem.New(api.Invalid, "invalid tool: must be tofu or terraform")
 	}
-	if err := checkVersion(w.TerraformVersion); err != nil {
+	if err := run.ValidateVersion(w.TerraformVersion); err != nil {
 		return execution{}, err
 	}
 	s.Settings, err = json.Marshal(w)
@@ -128,14 +127,3 @@ func (c workspaceChange) executionMode(mode string) (string, error) {
 	}
 	return mode, nil
 }
-
-// checkVersion refuses what is no version of Terraform or OpenTofu, nor a
-// constraint on one, nor "latest".
-func checkVersion(version string) error {
-	if version != "latest" && (len(version) > 100 || !versionForm.MatchString(version)) {
-		return problem.New(api.Invalid, "invalid terraform-version").WithHint("use a version or constraint, such as 1.11.4, ~> 1.11 or latest")
-	}
-	return nil
-}
-
-var versionForm = regexp.MustCompile(`^((=|!=|>|<|>=|<=|~>)? *\d+(\.\d+){0,2}(-[0-9A-Za-z.-]+)?(\+[0-9A-Za-z.-]+)? *(, *|$))+$`)

@@ -1,0 +1,34 @@
+package control
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+)
+
+func TestPlanScrubber(t *testing.T) {
+	s := newPlanScrubber([]string{"hunter2", "98765", "pw", "service_account", "create"})
+	masked := func(v any) any { s.maskChange(v); return v }
+	for name, c := range map[string]struct {
+		scrub    func(any) any
+		in, want string
+	}{
+		"keywords stay": {s.document, `{"actions":["create"],"type":"google_service_account"}`, `{"actions":["create"],"type":"google_service_account"}`},
+		"values": {s.document, `{"after":{"hunter2":[98765,"pw","aHVudGVyMg==",1],"name":"x-hunter2"}}`,
+			`{"after":{"(sensitive)":["(sensitive)","(sensitive)","(sensitive)",1],"name":"x-(sensitive)"}}`},
+		"state":  {s.document, `{"address":"a.b[\"hunter2\"]","values":{"name":"hunter2"}}`, `{"address":"a.b[\"(sensitive)\"]","values":{"name":"(sensitive)"}}`},
+		"output": {s.document, `{"name":{"type":["object",{"hunter2":"string"}]}}`, `{"name":{"type":["object",{"(sensitive)":"string"}]}}`},
+		"changes stay visible": {masked, `{"before":["a","b"],"before_sensitive":true,"after":["a","hunter2","c"],"after_sensitive":[true]}`,
+			`{"after":["(sensitive 1)","(sensitive 3)","c"],"after_sensitive":[true,true,false],"before":["(sensitive 1)","(sensitive 2)"],"before_sensitive":true}`},
+	} {
+		var in any
+		d := json.NewDecoder(strings.NewReader(c.in))
+		d.UseNumber()
+		if err := d.Decode(&in); err != nil {
+			t.Fatal(err)
+		}
+		if got, _ := json.Marshal(c.scrub(in)); string(got) != c.want {
+			t.Errorf("%s: got %s, want %s", name, got, c.want)
+		}
+	}
+}
