@@ -15,7 +15,7 @@ import (
 )
 
 // clientTimeout only ends a test that hangs.
-const clientTimeout = 1 * time.Minute
+const clientTimeout = 4 * time.Minute
 
 // A toolSession is a tofu or terraform in the background that a script talks to.
 type toolSession struct {

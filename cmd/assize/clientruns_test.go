@@ -26,6 +26,7 @@ func TestClientRuns(t *testing.T) {
 	s := newSite(t, "--listen", "127.0.0.1:0", "--default-execution-mode", "remote", "--run-capacity", "16",
 		"--tool-mirror", noReleases.URL, "--provider-mirror", filepath.Join("..", "..", ".bin", "mirror"),
 		"--allow-network", receiver.Listener.Addr().String())
+	s.http.Transport = retryingTransport{s.http.Transport.(*http.Transport)}
 	group := concurrentT{T: t, running: &sync.WaitGroup{}, slots: make(chan struct{}, 16)}
 	defer group.running.Wait()
 	deadline, _ := t.Deadline()
@@ -171,4 +172,21 @@ func (h *webhookRecorder) await(ts *testscript.TestScript, _ bool, args []string
 		defer h.mu.Unlock()
 		return h.text
 	}))
+}
+
+// A retryingTransport repeats a request after a 429, as go-tfe does.
+type retryingTransport struct{ *http.Transport }
+
+func (t retryingTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	for retries := 30; ; retries-- {
+		response, err := t.Transport.RoundTrip(r)
+		if err != nil || response.StatusCode != http.StatusTooManyRequests || r.GetBody == nil || retries == 0 {
+			return response, err
+		}
+		response.Body.Close()
+		r = r.Clone(r.Context())
+		if r.Body, err = r.GetBody(); err != nil {
+			return nil, err
+		}
+	}
 }

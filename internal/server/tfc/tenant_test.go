@@ -58,10 +58,15 @@ func newTenant(t *testing.T, w *watched, name string) tenant {
 		map[string]any{"name": name + "-thing", "destination-type": "generic", "url": "https://example.com"}, nil)
 	make("registry-modules", org+"/registry-modules", "registry-modules", map[string]any{"name": "module", "provider": "aws"}, nil)
 	make("module version", org+"/registry-modules/private/"+name+"/module/aws/versions", "registry-module-versions", map[string]any{"version": "1.0.0"}, nil)
+	make("global set", org+"/policy-sets", "policy-sets", map[string]any{"name": "global", "global": true}, nil)
+	w.expect(t, http.StatusNoContent, n.token, "POST", "/api/v2/policy-sets/"+n.ids["global set"]+"/relationships/policies", references("policies", n.ids["policies"]))
 	make("runs", "runs", "runs", nil, map[string][2]string{"workspace": {"workspaces", w.remoteWorkspace(t, n.token, name)}})
 	make("comments", "runs/"+n.ids["runs"]+"/comments", "comments", word("body"), nil)
 	digits := strings.TrimPrefix(n.ids["runs"], "run-")
-	n.ids["stored run"], n.ids["plans"], n.ids["applies"], n.ids["run-events"] = "run_"+digits, "plan-"+digits, "apply-"+digits, "event-"+digits+"-0"
+	for kind, form := range map[string]string{"stored run": "run_%s", "plans": "plan-%s", "applies": "apply-%s", "run-events": "event-%s-0",
+		"policy-checks": "polchk-%s", "task-stages": "ts-%s", "policy-evaluations": "poleval-%s", "policy-set-outcomes": "psout-%s-0"} {
+		n.ids[kind] = fmt.Sprintf(form, digits)
+	}
 	n.writeState(t, w)
 	n.tag(t, w)
 	return n

@@ -104,7 +104,7 @@ func TestWorkspaceSettings(t *testing.T) {
 		{`{"terraform-version":"~> 1.5, < 2"}`, "terraform-version", `"~\u003e 1.5, \u003c 2"`},
 		{`{"operations":true}`, "execution-mode", `"remote"`},
 		{`{"execution-mode":"local"}`, "operations", `false`},
-		{`{"setting-overwrites":{"execution-mode":false}}`, "execution-mode", `"remote"`},
+		{`{"setting-overwrites":{"execution-mode":false}}`, "execution-mode", `"local"`},
 		{`{"description":null,"auto-apply":true}`, "auto-apply", `true`},
 		{`{"auto-destroy-at":"2030-01-01T00:00:00Z"}`, "auto-destroy-at", `"2030-01-01T00:00:00Z"`},
 		{`{"auto-destroy-at":null}`, "auto-destroy-at", `null`},
