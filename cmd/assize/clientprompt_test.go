@@ -20,7 +20,7 @@ const clientTimeout = 4 * time.Minute
 // A toolSession is a tofu or terraform in the background that a script talks to.
 type toolSession struct {
 	cmd    *exec.Cmd
-	input  io.Writer
+	input  io.WriteCloser
 	output string // file
 	ended  context.Context
 }
@@ -71,7 +71,11 @@ func answerPrompt(ts *testscript.TestScript, _ bool, args []string) {
 	ts.Check(err)
 }
 
-func interruptTool(ts *testscript.TestScript, _ bool, _ []string) {
+// interruptTool sends Ctrl-C, with -eof after closing the input: interrupt [-eof].
+func interruptTool(ts *testscript.TestScript, _ bool, args []string) {
+	if len(args) > 0 {
+		ts.Check(currentTool(ts).input.Close())
+	}
 	ts.Check(currentTool(ts).cmd.Process.Signal(os.Interrupt))
 }
 

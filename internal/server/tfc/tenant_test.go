@@ -64,7 +64,7 @@ func newTenant(t *testing.T, w *watched, name string) tenant {
 	make("comments", "runs/"+n.ids["runs"]+"/comments", "comments", word("body"), nil)
 	digits := strings.TrimPrefix(n.ids["runs"], "run-")
 	for kind, form := range map[string]string{"stored run": "run_%s", "plans": "plan-%s", "applies": "apply-%s", "run-events": "event-%s-0",
-		"policy-checks": "polchk-%s", "task-stages": "ts-%s", "policy-evaluations": "poleval-%s", "policy-set-outcomes": "psout-%s-0"} {
+		"policy-checks": "polchk-%s", "task-stages": "ts-%s", "policy-evaluations": "poleval-%s", "policy-set-outcomes": "psout-%s." + n.ids["global set"]} {
 		n.ids[kind] = fmt.Sprintf(form, digits)
 	}
 	n.writeState(t, w)
