@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"cmp"
+	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -24,6 +25,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/attempt/archive"
 	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/tofu"
 )
 
 // Each apply reports its number to the test and waits for the response.
@@ -140,7 +142,7 @@ func (c *runChaos) runWithFaults(stacks []string, random *rand.Rand) map[string]
 		})
 	}
 	victims, killed := []string{"runner", "postgres", "server", "backend", "runner", "server", "both servers"}, map[string]int{}
-	every := min(1+len(c.runs)/20, 4)
+	every := min(1+len(c.runs)/50, 4)
 	for n := 2; n < len(c.runs) && !c.t.Failed(); n++ {
 		if numbers <- n; n%every == 0 {
 			time.Sleep(time.Duration(random.IntN(1000)) * time.Millisecond)
@@ -213,7 +215,7 @@ func (c *runChaos) checkRuns() {
 		case r.wasUncertain():
 			results["uncertain"]++
 		case r.Status == "failed":
-			results[fmt.Sprintf("failed (%.100s)", r.Error)]++
+			results[fmt.Sprintf("failed after %d applies (%.100s)", applies, c.failure(r.Run))]++
 		default:
 			results[r.Status]++
 		}
@@ -232,6 +234,16 @@ func (c *runChaos) checkRuns() {
 		successors[r.Stack+r.StateBefore] = n
 	}
 	c.t.Logf("results: %v", results)
+}
+
+// failure returns the tool's first error in a run's apply log, or else the run's own.
+func (c *runChaos) failure(r v1.Run) string {
+	var log v1.RunLog
+	_ = c.ask(v1.ReadRunLog{Run: r.ID, Phase: "apply"}, &log)
+	text, _ := base64.StdEncoding.DecodeString(log.Base64)
+	_, rest, _ := strings.Cut(tofu.StripColor(string(text)), "Error: ")
+	line, _, _ := strings.Cut(rest, "\n")
+	return cmp.Or(line, r.Error)
 }
 
 // checkAudit verifies the audit chain, and that only a lock's holder wrote state or released it.

@@ -31,7 +31,7 @@ func (c *Control) Rotate(ctx context.Context, progress func(looked, anew int)) (
 		return errors.Join(errSecrets, errArtifacts)
 	})
 	if errors.Is(err, postgres.ErrSweeping) {
-		return done, problem.New(api.Conflict, "another process is rotating keys or sweeping artifacts").WithHint("try again when it has finished")
+		return done, problem.New(api.Conflict, "another process is rotating keys, sweeping artifacts or taking a backup").WithHint("try again when it has finished")
 	}
 	return done, err
 }

@@ -111,7 +111,7 @@ TABLE audit_entries
   CONSTRAINT audit_entries_chain FOREIGN KEY (chain, follows, previous) REFERENCES audit_entries(chain, sequence, digest)
   CONSTRAINT audit_entries_detail_check CHECK ((jsonb_typeof(detail) = 'object'::text))
   CONSTRAINT audit_entries_digest UNIQUE (chain, sequence, digest)
-  CONSTRAINT audit_entries_digest_check CHECK ((digest ~ '^sha256:[0-9a-f]{64}$'::text))
+  CONSTRAINT audit_entries_digest_check CHECK (((length(digest) = 71) AND (digest ~ '^sha256:[0-9a-f]+$'::text))) NOT VALID
   CONSTRAINT audit_entries_first CHECK (((sequence = 1) = (previous = ''::text)))
   CONSTRAINT audit_entries_outcome_check CHECK ((outcome <> ''::text))
   CONSTRAINT audit_entries_pkey PRIMARY KEY (chain, sequence)
@@ -523,6 +523,11 @@ TABLE sign_ins
   CONSTRAINT sign_ins_subject_check CHECK ((subject ~ '^[^[:cntrl:]]{1,255}$'::text))
   CONSTRAINT sign_ins_user_id_fkey FOREIGN KEY (user_id) REFERENCES users(id) ON DELETE CASCADE
   CREATE INDEX sign_ins_user ON public.sign_ins USING btree (user_id)
+TABLE signing_keys
+  id text NOT NULL
+  value bytea NOT NULL
+  CONSTRAINT signing_keys_pkey PRIMARY KEY (id)
+  CONSTRAINT signing_keys_value_check CHECK ((SUBSTRING(value FROM 1 FOR 7) = '\x5345414c454400'::bytea))
 TABLE ssh_keys
   id text NOT NULL
   organisation text NOT NULL
@@ -646,7 +651,7 @@ TABLE state_uploads
   body text NOT NULL
   expires_at timestamp with time zone NOT NULL
   CONSTRAINT state_uploads_body_check CHECK ((body = ANY (ARRAY['state'::text, 'json'::text])))
-  CONSTRAINT state_uploads_digest_check CHECK ((digest ~ '^sha256:[0-9a-f]{64}$'::text))
+  CONSTRAINT state_uploads_digest_check CHECK (((length(digest) = 71) AND (digest ~ '^sha256:[0-9a-f]+$'::text))) NOT VALID
   CONSTRAINT state_uploads_pkey PRIMARY KEY (digest)
   CONSTRAINT state_uploads_stack_fkey FOREIGN KEY (stack) REFERENCES stacks(id) ON DELETE CASCADE
   CONSTRAINT state_uploads_version_fkey FOREIGN KEY (version) REFERENCES state_versions(id) ON DELETE CASCADE
@@ -682,7 +687,7 @@ TABLE state_versions
   previous bigint GENERATED NULLIF((sequence - 1), 0)
   previous_serial bigint
   previous_lineage text
-  CONSTRAINT state_versions_artifact_check CHECK ((artifact ~ '^sha256:[0-9a-f]{64}$'::text))
+  CONSTRAINT state_versions_artifact_check CHECK (((length(artifact) = 71) AND (artifact ~ '^sha256:[0-9a-f]+$'::text))) NOT VALID
   CONSTRAINT state_versions_details_check CHECK ((details ~ '^sha256:[0-9a-f]{64}$'::text))
   CONSTRAINT state_versions_final CHECK ((((status = 'finalized'::text) = (sequence IS NOT NULL)) AND ((status = 'finalized'::text) = (finalized_at IS NOT NULL)) AND ((status = 'finalized'::text) = (artifact IS NOT NULL)) AND ((status = 'finalized'::text) = (size IS NOT NULL))))
   CONSTRAINT state_versions_first CHECK ((((previous IS NULL) = (previous_serial IS NULL)) AND ((previous IS NULL) = (previous_lineage IS NULL))))

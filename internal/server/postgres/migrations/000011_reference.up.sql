@@ -80,3 +80,11 @@ ALTER TABLE audit_heads ADD COLUMN previous text;
 
 -- Matches state_history.sequence, so that finding the current version does not read them all.
 CREATE INDEX state_versions_current ON state_versions (stack, coalesce(sequence, 0)) WHERE coalesce(sequence, 0) > 0;
+
+-- The same checks without {64}, which is slow to match on every state write. Existing rows have passed them.
+ALTER TABLE audit_entries DROP CONSTRAINT audit_entries_digest_check,
+	ADD CONSTRAINT audit_entries_digest_check CHECK (length(digest) = 71 AND digest ~ '^sha256:[0-9a-f]+$') NOT VALID;
+ALTER TABLE state_uploads DROP CONSTRAINT state_uploads_digest_check,
+	ADD CONSTRAINT state_uploads_digest_check CHECK (length(digest) = 71 AND digest ~ '^sha256:[0-9a-f]+$') NOT VALID;
+ALTER TABLE state_versions DROP CONSTRAINT state_versions_artifact_check,
+	ADD CONSTRAINT state_versions_artifact_check CHECK (length(artifact) = 71 AND artifact ~ '^sha256:[0-9a-f]+$') NOT VALID;
