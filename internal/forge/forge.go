@@ -17,6 +17,9 @@ type Repository struct {
 	Name         string // owner/name
 	URL          string // of its web page
 	Executor     string // Sandbox or Actions
+	RemoteID     int64  // on the forge; it survives a rename
+	Installation int64  // of the GitHub App
+	Inaccessible bool   // the last sync did not find it
 }
 
 // The executors of a repository's stacks.

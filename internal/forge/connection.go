@@ -1,0 +1,55 @@
+package forge
+
+import (
+	"context"
+	"net/http"
+)
+
+// The kinds of forge.
+const (
+	GitHub = "github"
+	Gitea  = "gitea"
+)
+
+// A Connection is one organisation's GitHub App or Gitea account.
+type Connection struct {
+	ID           string
+	Organisation string // ID
+	Name         string
+	Kind         string
+	URL          string // of the web interface, without a trailing slash
+	AppID        int64
+	Account      string // the App's slug, or the Gitea login
+	SignIn       bool   // users of this server sign in with the App
+	Sealed       []byte // encrypted [Credentials]
+}
+
+// Credentials are a connection's secrets.
+type Credentials struct {
+	Token         string `json:"token,omitempty"`
+	PrivateKey    string `json:"private_key,omitempty"`
+	WebhookSecret string `json:"webhook_secret"`
+	ClientID      string `json:"client_id,omitempty"`
+	ClientSecret  string `json:"client_secret,omitempty"`
+}
+
+// A Host accesses a forge with one connection's credentials.
+type Host interface {
+	// Account verifies the credentials and returns [Connection.Account].
+	Account(ctx context.Context) (string, error)
+	// Repositories returns the Name, URL, RemoteID and Installation of every accessible
+	// repository. It never returns a partial list.
+	Repositories(ctx context.Context) ([]Repository, error)
+	// Subscribe makes sure that a repository sends webhooks to the server at that URL.
+	Subscribe(ctx context.Context, r Repository, server string) error
+	// Event interprets a webhook whose signature has been verified.
+	Event(header http.Header, body []byte) (Event, error)
+	Client(Repository) Client
+}
+
+// An Event is the relevant part of a webhook. The zero value is ignored.
+type Event struct {
+	Repository int64 // RemoteID; if it is not 0, Hint applies
+	Hint       Hint
+	Sync       bool // repositories were added, removed or renamed
+}

@@ -1,0 +1,115 @@
+package postgres
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/problem"
+)
+
+func connectedCall(who identity.Principal, action string, needs identity.Permission, r forge.Repository) call {
+	return call{who: who, action: "repository:" + action, needs: needs, at: identity.Scope{Organisation: r.Organisation, Project: r.Project},
+		object: r.ID, detail: map[string]string{"name": r.Name, "executor": r.Executor}}
+}
+
+const sqlRepository = `
+	SELECT id, organisation, project, connection, name, url, executor, remote_id, installation, inaccessible FROM repositories
+	WHERE id = @id OR organisation = @organisation AND lower(name) = lower(@name)`
+
+// Repository returns a connected repository.
+func (v *View) Repository(ctx context.Context, who identity.Principal, id string) (forge.Repository, error) {
+	return v.readRepository(ctx, who, id, "", "")
+}
+
+// RepositoryByName returns a connected repository by its owner/name.
+func (v *View) RepositoryByName(ctx context.Context, who identity.Principal, organisation, name string) (forge.Repository, error) {
+	return v.readRepository(ctx, who, "", organisation, name)
+}
+
+func (v *View) readRepository(ctx context.Context, who identity.Principal, id, organisation, name string) (forge.Repository, error) {
+	rows, err := v.tx.Query(ctx, sqlRepository, pgx.NamedArgs{"id": id, "organisation": organisation, "name": name})
+	if err != nil {
+		return forge.Repository{}, err
+	}
+	r, err := pgx.CollectOneRow(rows, pgx.RowToStructByPos[forge.Repository])
+	if errors.Is(err, pgx.ErrNoRows) {
+		return r, notFound()
+	}
+	if err == nil {
+		err = v.permitRun(ctx, connectedCall(who, "read", identity.RunRead, r))
+	}
+	if err != nil {
+		return forge.Repository{}, err
+	}
+	return r, nil
+}
+
+const sqlRepositories = `
+	SELECT id, organisation, project, connection, name, url, executor, remote_id, installation, inaccessible FROM repositories
+	WHERE organisation = @organisation ORDER BY lower(name)`
+
+// Repositories lists the repositories of the projects whose runs who can read.
+func (v *View) Repositories(ctx context.Context, who identity.Principal, organisation string) ([]forge.Repository, error) {
+	grants, err := v.grantsOf(ctx, who)
+	if err != nil {
+		return nil, err
+	}
+	if who.Kind != identity.Server && !identity.Member(grants, organisation) {
+		return nil, v.refuseStranger(ctx, connectedCall(who, "read", identity.RunRead, forge.Repository{Organisation: organisation}))
+	}
+	rows, err := v.tx.Query(ctx, sqlRepositories, pgx.NamedArgs{"organisation": organisation})
+	if err != nil {
+		return nil, err
+	}
+	all, err := pgx.CollectRows(rows, pgx.RowToStructByPos[forge.Repository])
+	return slices.DeleteFunc(all, func(r forge.Repository) bool {
+		return who.Kind != identity.Server && !identity.Allowed(grants, identity.RunRead, identity.Scope{Organisation: organisation, Project: r.Project})
+	}), err
+}
+
+const sqlConnectRepository = `
+	INSERT INTO repositories (id, organisation, project, connection, name, url, executor, remote_id, installation)
+	VALUES (@id, @organisation, @project, @connection, @name, @url, @executor, @remote, @installation) ON CONFLICT DO NOTHING`
+
+// ConnectRepository stores a repository and returns it with its ID.
+func (u *Update) ConnectRepository(ctx context.Context, who identity.Principal, r forge.Repository) (forge.Repository, error) {
+	r.ID = newID("rep_")
+	return r, u.guard(ctx, connectedCall(who, "connect", identity.OrganisationAdmin, r), func() error {
+		tag, err := u.tx.Exec(ctx, sqlConnectRepository, pgx.NamedArgs{"id": r.ID, "organisation": r.Organisation, "project": r.Project,
+			"connection": r.Connection, "name": r.Name, "url": r.URL, "executor": r.Executor, "remote": r.RemoteID, "installation": r.Installation})
+		if err == nil && tag.RowsAffected() == 0 {
+			return problem.New(api.Conflict, "repository %s is already connected", r.Name).WithHint("run: assize repo list")
+		}
+		return err
+	})
+}
+
+const sqlDisconnectRepository = `
+	DELETE FROM repositories WHERE id = @id`
+
+// DisconnectRepository deletes a repository and its rollouts. Its stacks and state remain.
+func (u *Update) DisconnectRepository(ctx context.Context, who identity.Principal, id string) error {
+	r, err := u.Repository(ctx, who, id)
+	if err != nil {
+		return err
+	}
+	return u.guard(ctx, connectedCall(who, "disconnect", identity.OrganisationAdmin, r), func() error {
+		_, err := u.tx.Exec(ctx, sqlDisconnectRepository, pgx.NamedArgs{"id": id})
+		return err
+	})
+}
+
+const sqlRefreshRepository = `
+	UPDATE repositories SET name = @name, url = @url, installation = @installation, inaccessible = @inaccessible WHERE id = @id`
+
+// RefreshRepository stores what a sync has learned from the forge.
+func (s *Store) RefreshRepository(ctx context.Context, r forge.Repository) error {
+	_, err := s.pool.Exec(ctx, sqlRefreshRepository, pgx.NamedArgs{"id": r.ID, "name": r.Name, "url": r.URL, "installation": r.Installation, "inaccessible": r.Inaccessible})
+	return translate(err)
+}
