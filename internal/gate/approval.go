@@ -45,6 +45,13 @@ type Review struct {
 	Approvals []Approval   `json:"approvals"`
 	// Approvers maps the ID of each approver who may still apply to their current teams.
 	Approvers map[string][]string `json:"approvers"`
+	// Held is set for a run of a pull request until that passes its own gate.
+	Held bool `json:"held,omitempty"`
+}
+
+// Held returns the refusal for [Review.Held].
+func Held() api.Refusal {
+	return refusal("approval", "the run belongs to a pull request", "apply it from the pull request")
 }
 
 // CompositionDigest returns the digest of a warrant's policy results, or "".
@@ -92,6 +99,8 @@ func (r Review) refusals(w api.Warrant) []api.Refusal {
 	switch n, confirmed := r.Count(w); {
 	case n < r.Rule.Required:
 		return []api.Refusal{refusal("approval", fmt.Sprintf("the run needs %s and has %d", problem.Count(r.Rule.Required, "approval", "approvals"), n), hint)}
+	case r.Held:
+		return []api.Refusal{Held()}
 	case !confirmed:
 		return []api.Refusal{refusal("approval", "the run is not confirmed", hint)}
 	}

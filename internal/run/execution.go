@@ -91,7 +91,7 @@ func (r *Remote) summarise(p *plan.Plan) {
 	r.Warrant.Binding.Document, r.Warrant.Summary, r.Drifted = p.Digest, p.Summary(), len(p.OutsideChanges())
 	r.HasChanges = r.HasChanges || r.Warrant.Summary.BlastRadius > 0
 	// Updates, replacements and the repair of drift can leave the state as it was.
-	r.MustWriteState = len(p.Drifted) == 0 && slices.ContainsFunc(p.Changes, func(c plan.Change) bool {
+	r.MustWriteState = len(p.Drifted) == 0 && !r.OwnBackend() && slices.ContainsFunc(p.Changes, func(c plan.Change) bool {
 		return c.Mode == "managed" && (c.Action == plan.Create || c.Action == plan.Delete)
 	})
 }

@@ -107,6 +107,7 @@ type Remote struct {
 	AutoApply       bool               `json:"auto_apply"`
 	Provenance      api.Provenance     `json:"provenance"`
 	Policies        []Policy           `json:"policies"`
+	Rollout         *Membership        `json:"rollout,omitempty"`
 
 	Tool        api.Tool        `json:"tool"` // the selection until Digest pins it
 	ToolArchive string          `json:"tool_archive,omitempty"`
@@ -169,7 +170,7 @@ func (r *Remote) TakeLock(id string, by Actor) {
 
 // Accepted reports whether unattended runs may reuse this run's configuration.
 func (r *Remote) Accepted() bool {
-	return r.Stage == StageApplied || r.Stage == StageFinished && !r.Request.PlanOnly && !r.Request.SavePlan && r.CreatorMayApply
+	return r.Stage == StageApplied && r.Rollout == nil || r.Stage == StageFinished && !r.Request.PlanOnly && !r.Request.SavePlan && r.CreatorMayApply
 }
 
 // Time returns when an event first happened, or the zero time.

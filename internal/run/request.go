@@ -22,6 +22,7 @@ const (
 	FromUpload  Source = "upload"
 	FromTrigger Source = "trigger"
 	FromDrift   Source = "drift"
+	FromRollout Source = "rollout"
 )
 
 // A Request holds the options of a remote run.

@@ -23,7 +23,7 @@ func (r *Remote) Review(now Conditions) gate.Review {
 	if r.Granted != nil {
 		return *r.Granted
 	}
-	return gate.Review{Rule: now.Rule, Authors: r.Authors, Approvals: r.Approvals, Approvers: now.Approvers}
+	return gate.Review{Rule: now.Rule, Authors: r.Authors, Approvals: r.Approvals, Approvers: now.Approvers, Held: r.Rollout != nil && !r.Rollout.Released}
 }
 
 // Facts returns the gate's input. Once the apply is granted, it is that of the grant.
@@ -114,6 +114,9 @@ func (r *Remote) Approve(by Actor, now Conditions, planDigest, comment string) e
 
 // Confirm records a "yes", and queues the apply if the gate then allows it.
 func (r *Remote) Confirm(by Actor, now Conditions, comment string) error {
+	if r.Rollout != nil && now.Rule.Required == 0 {
+		return problem.New(api.Refused, "cannot approve run %s: %s", r.ID, gate.Held().Message).WithHint("%s", gate.Held().Hint)
+	}
 	if slices.ContainsFunc(r.Approvals, func(a gate.Approval) bool { return a.By.ID == by.ID && !a.Automatic }) && !r.Stage.Final() {
 		r.Reconsider(by, now)
 		return nil // clients repeat the request after a lost response

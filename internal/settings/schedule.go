@@ -13,25 +13,30 @@ import (
 // schedule reads a cron expression; an empty one is never.
 func (r *reader) schedule(name string) Text {
 	t := r.optional(name)
-	if t.Value != "" && !isSchedule(t.Value) {
+	if t.Value != "" && parseSchedule(t.Value) == nil {
 		r.Fault(r.Got[name], "invalid %s %q: must be a five-field cron expression, such as 0 6 * * 1-5", name, strict.Cut(t.Value))
 	}
 	return t
 }
 
-// isSchedule takes the zone off first: the library knows a second spelling of
-// it, and panics where nothing follows it.
-func isSchedule(text string) bool {
+// parseSchedule returns nil for an invalid expression. It checks the zone first: the
+// library knows a second spelling of it, and panics where nothing follows it.
+func parseSchedule(text string) cron.Schedule {
+	zone := "UTC"
 	if rest, ok := strings.CutPrefix(text, "CRON_TZ="); ok {
-		zone, fields, _ := strings.Cut(rest, " ")
-		if _, err := time.LoadLocation(zone); err != nil || zone == "" || zone == "Local" {
-			return false
-		}
-		text = fields
+		zone, text, _ = strings.Cut(rest, " ")
 	}
-	if strings.Contains(text, "=") {
-		return false
+	if zone == "" || zone == "Local" || strings.Contains(text, "=") {
+		return nil
 	}
-	_, err := cron.NewParser(cron.Minute | cron.Hour | cron.Dom | cron.Month | cron.Dow).Parse(text)
-	return err == nil
+	s, _ := cron.NewParser(cron.Minute | cron.Hour | cron.Dom | cron.Month | cron.Dow).Parse("CRON_TZ=" + zone + " " + text)
+	return s
+}
+
+// NextDrift returns the first time of a drift.schedule after t, or the zero time.
+func NextDrift(schedule string, t time.Time) time.Time {
+	if s := parseSchedule(schedule); s != nil {
+		return s.Next(t)
+	}
+	return time.Time{}
 }

@@ -53,6 +53,14 @@ func (c *Control) OpenSession(ctx context.Context, bootstrap identity.Token, s a
 	m := attempt.Manifest{Attempt: a.ID, Run: r.ID, Phase: a.Phase, Deadline: a.Deadline, Organisation: r.Organisation.Name, Project: r.Stack.Above.Name,
 		Stack: r.Stack.Name, StackID: r.Stack.ID, Directory: r.Provenance.Source.WorkingDirectory, Request: r.Request, Tool: r.Tool, Files: maps.Clone(r.Files)}
 	maps.DeleteFunc(m.Files, func(f run.File, _ string) bool { return !slices.Contains(inputs, f) })
+	if r.Rollout != nil {
+		m.Repository = &attempt.Repository{Key: r.Rollout.Key, Mode: r.Rollout.Mode, LocalStates: map[string]string{}}
+		for _, u := range r.Rollout.Upstream {
+			if u.Path != "" {
+				m.Repository.LocalStates[u.Path] = u.Name
+			}
+		}
+	}
 	if a.Phase != run.PhasePolicy {
 		m.Inputs, err = c.runInputs(ctx, r)
 	}
@@ -127,11 +135,20 @@ func (c *Control) GrantApply(ctx context.Context, a postgres.Attempt) (attempt.G
 // first: the runner repeats its request until some replica has done that.
 func (c *Control) EndAttempt(ctx context.Context, a postgres.Attempt, result attempt.Result) (err error) {
 	switch {
+	case result.Deferred && a.Phase == run.PhasePlan:
+		_, err = c.store.ChangeAttempt(ctx, a, func(r *postgres.Run, by run.Actor) error {
+			if r.EndAttempt(by, run.OutcomeFailed, result.Error); r.Rollout != nil {
+				r.Rollout.Deferred = true
+			}
+			return nil
+		})
 	case result.Outcome != run.OutcomeSucceeded || a.Phase == run.PhaseApply:
 		return c.store.EndAttempt(ctx, a, result.Outcome, result.Error)
 	case a.Phase == run.PhasePlan:
 		_, err = c.store.ChangeAttempt(ctx, a, func(r *postgres.Run, by run.Actor) error {
-			r.HasChanges = result.Changes
+			if r.HasChanges = result.Changes; r.Rollout != nil {
+				r.Rollout.OwnBackend = result.OwnBackend
+			}
 			return r.EndPlan(by)
 		})
 	default:

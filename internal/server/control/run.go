@@ -23,6 +23,10 @@ type NewRun struct {
 	run.Request
 	Variables []attempt.Variable // from the command line
 	Key       string             // makes the request idempotent; may be ""
+
+	// Only for the server's own rollouts.
+	Rollout  *postgres.RolloutInputs
+	Upstream json.RawMessage // as in [attempt.Inputs]
 }
 
 const runInputsMax = 8 << 20 // bytes of all variables together
@@ -33,6 +37,7 @@ func (c *Control) CreateRun(ctx context.Context, who identity.Principal, stack s
 	if err != nil {
 		return nil, err
 	}
+	inputs.Upstream = n.Upstream
 	text, err := json.Marshal(inputs)
 	if err != nil {
 		return nil, err
@@ -46,8 +51,12 @@ func (c *Control) CreateRun(ctx context.Context, who identity.Principal, stack s
 	}
 	n.HasVariables = len(n.Variables) > 0
 	sum := sha256.Sum256([]byte(stack + "/" + who.ID + "/" + cmp.Or(n.Key, rand.Text())))
+	id := "run_" + hex.EncodeToString(sum[:16])
+	if n.Rollout != nil {
+		return c.store.CreateRolloutRun(ctx, stack, id, digest, n.Request, *n.Rollout)
+	}
 	err = c.UpdateStack(ctx, stack, func(u *postgres.Update) error {
-		r, err = u.CreateRun(ctx, who, stack, "run_"+hex.EncodeToString(sum[:16]), digest, n.Request)
+		r, err = u.CreateRun(ctx, who, stack, id, digest, n.Request)
 		return err
 	})
 	return r, err

@@ -163,10 +163,12 @@ func texts[T ~string](values []T) []string {
 // state only after the apply is granted.
 const sqlGrantsOfRun = `
 	WITH own AS (
-		SELECT r.stage, s.organisation, s.project, s.id FROM runs r JOIN stacks s ON s.id = r.stack
+		SELECT r.stage, s.organisation, s.project, s.id, r.record #> '{rollout,upstream}' AS upstream FROM runs r JOIN stacks s ON s.id = r.stack
 		WHERE r.id = @id AND EXISTS (SELECT FROM run_attempts WHERE run = @id AND status = 'running' AND phase <> 'policy'))
 	SELECT CASE WHEN stage IN ('applying', 'uncertain') THEN 'run-apply' ELSE 'run-plan' END, organisation, project, id FROM own
 	UNION ALL SELECT 'run-modules', organisation, '', '' FROM own
+	UNION ALL SELECT 'run-consumer', s.organisation, s.project, s.id
+		FROM own, jsonb_array_elements(upstream) u JOIN stacks s ON s.id = u->>'id' WHERE s.project = own.project
 	UNION ALL SELECT 'run-consumer', s.organisation, s.project, s.id
 		FROM own JOIN state_consumers c ON c.consumer = own.id JOIN stacks s ON s.id = c.stack
 	UNION ALL SELECT 'run-consumer', s.organisation, s.project, s.id FROM own JOIN stacks s ON s.organisation = own.organisation

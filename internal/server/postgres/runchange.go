@@ -44,7 +44,15 @@ func (u *Update) actor(who identity.Principal, r *Run) run.Actor {
 	return run.Actor{Principal: who, At: slices.MaxFunc([]time.Time{u.at, r.Events[len(r.Events)-1].At}, time.Time.Compare)}
 }
 
-// RunFileKind returns the artifact kind of a run's file. Its owner is the stack.
+// Artifact returns where a file is stored. The runs of a rollout share one configuration.
+func (r *Run) Artifact(f run.File) Reference {
+	if f == run.FileConfiguration && r.Rollout != nil {
+		return Reference{KindRunInput, r.Stack.Organisation, r.Files[f]}
+	}
+	return Reference{RunFileKind(f), r.Stack.ID, r.Files[f]}
+}
+
+// RunFileKind returns the artifact kind of a file that a run's stack owns.
 func RunFileKind(f run.File) string {
 	return map[run.File]string{run.FileConfiguration: "configuration", run.FileInputs: KindRunInput, run.FileDependencies: KindDependencies,
 		run.FilePlan: KindPlan, run.FileObserved: KindPlan, run.FilePlanJSON: KindPlanJSON, run.FileSchemas: KindPlanJSON, run.FileResults: KindPolicyResult}[f]
@@ -84,10 +92,13 @@ func (u *Update) saveRun(ctx context.Context, r *Run) error {
 	u.tx.send(sqlSaveRun, pgx.NamedArgs{"id": r.ID, "organisation": r.Stack.Organisation, "stack": r.Stack.ID, "operation": r.Request.Operation(),
 		"source": string(r.Request.Source), "stage": string(r.Stage), "waiting": waiting, "accepted": r.Accepted(), "expired": r.Expired,
 		"record": json.RawMessage(record), "at": u.at, "expiries": expiries, "final": r.Stage.Final()})
-	for file, digest := range r.Files {
-		if !r.Expired {
-			u.refer(r.ID, RunFileKind(file), r.Stack.ID, digest)
+	for file := range r.Files {
+		if a := r.Artifact(file); !r.Expired {
+			u.refer(r.ID, a.Kind, a.Owner, a.Digest)
 		}
+	}
+	if r.Rollout != nil && len(r.Events) > r.saved && r.NeedsAttempt() == "" {
+		u.wakeRollout(r.Rollout.ID)
 	}
 	u.syncAttempts(r)
 	for _, e := range r.Events[r.saved:] {

@@ -89,6 +89,42 @@ func (v *View) RunInputs(ctx context.Context, who identity.Principal, stack stri
 // CreateRun snapshots a stack's settings and policies and queues a run. inputs is the
 // digest of its stored variables. If the ID exists, it returns that run.
 func (u *Update) CreateRun(ctx context.Context, who identity.Principal, stack, id, inputs string, q run.Request) (*Run, error) {
+	return u.createRun(ctx, who, stack, id, inputs, q, nil)
+}
+
+// RolloutInputs replace a stack's configuration and tool, and add to its policies.
+type RolloutInputs struct {
+	run.Membership
+	Archive, Directory string
+	Tool               api.Tool
+	Policies           []run.Policy
+}
+
+// CreateRolloutRun is [Update.CreateRun] for a stack of a rollout.
+func (s *Store) CreateRolloutRun(ctx context.Context, stack, id, inputs string, q run.Request, from RolloutInputs) (r *Run, err error) {
+	err = s.UpdateStack(ctx, stack, func(u *Update) error {
+		r, err = u.createRun(ctx, Server(), stack, id, inputs, q, &from)
+		return err
+	})
+	return r, err
+}
+
+const sqlInRepository = `
+	SELECT EXISTS (SELECT FROM repository_stacks WHERE stack = @stack)`
+
+// permitBypass lets only administrators apply a repository's stack without a pull request.
+func (u *Update) permitBypass(ctx context.Context, who identity.Principal, s Stack) error {
+	var gated bool
+	if err := u.tx.QueryRow(ctx, sqlInRepository, pgx.NamedArgs{"stack": s.ID}).Scan(&gated); err != nil || !gated {
+		return err
+	}
+	if err := u.permit(ctx, stackCall(who, "run:create", identity.StackAdmin, s)); err != nil {
+		return caused(problem.New(api.Forbidden, "stack %s is applied from pull requests; other applies require %s", s.Name, identity.StackAdmin).WithHint("open a pull request"), err)
+	}
+	return nil
+}
+
+func (u *Update) createRun(ctx context.Context, who identity.Principal, stack, id, inputs string, q run.Request, from *RolloutInputs) (*Run, error) {
 	s, err := u.stack(ctx, stack)
 	if err != nil {
 		return nil, err
@@ -110,7 +146,10 @@ func (u *Update) CreateRun(ctx context.Context, who identity.Principal, stack, i
 	if s, err = u.completed(ctx, s); err != nil {
 		return nil, err
 	}
-	r, err := u.newRun(ctx, who, s, id, q)
+	r, err := u.newRun(ctx, who, s, id, q, from)
+	if err == nil && from == nil && !r.Request.PlanOnly {
+		err = u.permitBypass(ctx, who, s)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -122,22 +161,36 @@ func (u *Update) CreateRun(ctx context.Context, who identity.Principal, stack, i
 			return nil, err
 		}
 	}
+	if from != nil {
+		r.Policies = append(r.Policies, from.Policies...)
+		for _, p := range from.Policies {
+			u.refer(id, KindPolicyBundle, s.Organisation, p.Digest)
+		}
+	}
 	if err := u.saveRun(ctx, r); err != nil {
 		return nil, err
 	}
 	return u.loadRun(ctx, who, id)
 }
 
-func (u *Update) newRun(ctx context.Context, who identity.Principal, s Stack, id string, q run.Request) (*Run, error) {
+func (u *Update) newRun(ctx context.Context, who identity.Principal, s Stack, id string, q run.Request, from *RolloutInputs) (*Run, error) {
 	settings, err := s.RunSettings()
 	if err != nil {
 		return nil, err
 	}
-	archive, uploader, err := u.selectConfiguration(ctx, s, &q)
+	var archive, uploader string
+	var membership *run.Membership
+	if from == nil {
+		archive, uploader, err = u.selectConfiguration(ctx, s, &q)
+	} else {
+		archive, membership, settings.WorkingDirectory = from.Archive, &from.Membership, from.Directory
+		settings.Tool, settings.TerraformVersion = cmp.Or(from.Tool.Name, settings.Tool), cmp.Or(from.Tool.Version, settings.TerraformVersion)
+	}
 	if err := cmp.Or(err, settings.Admit(q)); err != nil {
 		return nil, err
 	}
 	r := &Run{Remote: run.NewRemote(id, q, run.Actor{Principal: who, At: u.at}), Stack: s}
+	r.Rollout = membership
 	if r.grants, err = u.grantsOf(ctx, who); err != nil {
 		return nil, err
 	}

@@ -42,6 +42,10 @@ func (u *Update) RecoverRun(ctx context.Context, who identity.Principal, id stri
 		if r.After = r.Now.State; x.Import == nil {
 			return nil
 		}
+		if r.OwnBackend() {
+			return problem.New(api.Refused, "the stack's state is in its own backend").
+				WithHint("download %s from the quarantine, upload it with tofu state push, then recover without importing it", r.Quarantined)
+		}
 		if r.After.ID != "" && (x.Import.Lineage != r.After.Lineage || x.Import.Serial < r.After.Serial) {
 			return problem.New(api.Refused, "the emergency state does not follow the current state: it has another lineage or a lower serial").
 				WithHint("recover without importing it; it stays in the quarantine as %s", r.Quarantined)

@@ -1,0 +1,177 @@
+package rollout
+
+import (
+	"reflect"
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// A Remote is a rollout on a server (docs/pull-requests.md).
+type Remote struct {
+	v1.Rollout
+	Members []*Member `json:"members"` // by wave and key; they replace Stacks
+	Head    string    `json:"head"`    // of the pull request; after a merge, Commit can differ
+	Tip     string    `json:"tip"`     // of the default branch when it was last compared
+	Archive string    `json:"archive"` // digest
+	Rules   Rules     `json:"rules"`
+
+	// Selected are the keys of the apply in progress, or nil.
+	Selected []string `json:"selected"`
+	Applies  int      `json:"applies"` // completed ones
+	// Stale means that a new rollout replaces this one once its applies have ended.
+	Stale   bool          `json:"stale"`
+	Reviews []api.Refusal `json:"reviews"` // the gate's second layer, as last read
+}
+
+// Rules are the settings of the default branch that govern a rollout.
+type Rules struct {
+	OnMerge     bool `json:"on_merge"`
+	Approvals   int  `json:"approvals"`
+	CodeOwners  bool `json:"code_owners"`
+	FourEyes    bool `json:"four_eyes"`
+	Replan      bool `json:"replan"` // apply.from_plan is false
+	MaxParallel int  `json:"max_parallel"`
+	CrossRepo   bool `json:"cross_repo"`
+	DriftIssues bool `json:"drift_issues"`
+}
+
+// A Member is one stack of a [Remote].
+type Member struct {
+	v1.RolloutStack
+
+	// From the commit.
+	Tool     api.Tool       `json:"tool"`
+	State    stack.State    `json:"state"`
+	Upstream []run.Upstream `json:"upstream"` // affected or not
+	Reads    []string       `json:"reads"`    // keys of the stacks whose state it reads
+	PerMode  []string       `json:"per_mode"` // variables that may differ between plan and apply
+
+	// From the default branch.
+	Policies    []run.Policy `json:"policies"`
+	Teams       []string     `json:"teams"`
+	Owners      [][]string   `json:"owners"` // one owner of each list must approve
+	SummaryOnly bool         `json:"summary_only"`
+
+	Plans       int           `json:"plans"`        // runs started
+	Events      int           `json:"events"`       // of Run, when it was last read
+	RunBlockers []api.Refusal `json:"run_blockers"` // such as a missing override
+	NewOutputs  bool          `json:"new_outputs"`  // dependents must be previewed
+	Replanned   bool          `json:"replanned"`
+	Reviewed    string        `json:"reviewed"`   // the run that a replan is compared with
+	PlannedAt   int           `json:"planned_at"` // Applies when Run was created
+	AppliedAt   int           `json:"applied_at"` // Applies after its own apply
+	Unlocks     int           `json:"unlocks"`    // of the stack, when the rollout was created
+}
+
+// Is reports whether the stack has one of the statuses.
+func (m *Member) Is(statuses ...api.StackStatus) bool { return slices.Contains(statuses, m.Status) }
+
+func (m *Member) running() bool { return m.Is(v1.StackPlanning, api.StackApplying) }
+
+func (m *Member) failed() bool {
+	return !m.Status.Good() && !m.running() && m.Status != v1.StackPending
+}
+
+// Document returns the public part of r.
+func (r *Remote) Document() v1.Rollout {
+	doc := r.Rollout
+	for _, m := range r.Members {
+		doc.Stacks = append(doc.Stacks, m.RolloutStack)
+	}
+	return doc
+}
+
+// Member returns the stack with a key, or nil.
+func (r *Remote) Member(key string) *Member {
+	if i := slices.IndexFunc(r.Members, func(m *Member) bool { return m.Key == key }); i >= 0 {
+		return r.Members[i]
+	}
+	return nil
+}
+
+// Keys returns the keys of the stacks with one of the statuses, or of all stacks.
+func (r *Remote) Keys(statuses ...api.StackStatus) []string {
+	return r.keys(func(m *Member) bool { return len(statuses) == 0 || m.Is(statuses...) })
+}
+
+func (r *Remote) keys(match func(*Member) bool) []string {
+	keys := []string{}
+	for _, m := range r.Members {
+		if match(m) {
+			keys = append(keys, m.Key)
+		}
+	}
+	return keys
+}
+
+// Retired reports whether the rollout has been superseded or closed.
+func (r *Remote) Retired() bool {
+	return r.Status == v1.RolloutSuperseded || r.Status == v1.RolloutClosed
+}
+
+// Busy reports whether the rollout has work in progress.
+func (r *Remote) Busy() bool { return r.Status == v1.RolloutPlanning || r.Status == v1.RolloutApplying }
+
+// Rebase takes over the gate settings of next, a newer resolution of the same change. It
+// marks r stale if its plans or policy results no longer hold.
+func (r *Remote) Rebase(next *Remote) {
+	same := func(a, b *Member) bool {
+		return a.Key == b.Key && a.Environment == b.Environment && a.SummaryOnly == b.SummaryOnly && reflect.DeepEqual(a.Policies, b.Policies)
+	}
+	if r.Commit != next.Commit || r.Error != next.Error || !slices.EqualFunc(r.Members, next.Members, same) {
+		r.Stale = true
+		return
+	}
+	r.Tip, r.BaseCommit, r.Rules = next.Tip, next.BaseCommit, next.Rules
+	for i, m := range next.Members {
+		r.Members[i].Behind, r.Members[i].Teams, r.Members[i].Owners = m.Behind, m.Teams, m.Owners
+	}
+}
+
+// Observe derives a stack's status from its run.
+func (r *Remote) Observe(m *Member, x *run.Remote) {
+	// Only a plan that can be applied can be overridden. A preview's replan will need that.
+	soft := x.Stage == run.StageDenied && x.PolicyStatus() == api.StandsSoftFailed
+	m.Events, m.Error = len(x.Events), x.Error
+	switch {
+	case x.Stage.Reviewable():
+		m.Status = api.StackPlanned
+	case x.Stage.In(run.StageApplyQueued, run.StageApplying):
+		m.Status = api.StackApplying
+	case x.Stage == run.StageUncertain:
+		m.Status = v1.StackUncertain
+	case x.Stage == run.StageApplied:
+		if m.Status != api.StackApplied {
+			r.Applies++
+			m.Status, m.AppliedAt = api.StackApplied, r.Applies
+		}
+	case !x.Stage.Final():
+		m.Status = v1.StackPlanning
+	case x.Stage == run.StageFinished || soft:
+		m.Status = r.finishedStatus(m, x)
+	case x.Stage == run.StageDenied:
+		m.Status = api.StackRefused
+	case x.Rollout.Deferred:
+		m.Status, m.Error = api.StackDeferred, ""
+	case x.Error == "":
+		m.Status, m.Error = api.StackFailed, "the run was "+string(x.Stage)
+	default:
+		m.Status = api.StackFailed
+	}
+}
+
+func (r *Remote) finishedStatus(m *Member, x *run.Remote) api.StackStatus {
+	switch {
+	case r.Kind == v1.RolloutDrift && len(m.Changes) > 0:
+		return api.StackDrifted
+	case r.Kind == v1.RolloutDrift || !x.HasChanges:
+		return api.StackUnchanged
+	case r.Kind == v1.RolloutPullRequest:
+		return api.StackConditional
+	}
+	return api.StackPlanned
+}

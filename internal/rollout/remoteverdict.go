@@ -1,0 +1,83 @@
+package rollout
+
+import (
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/problem"
+)
+
+func stacks(keys []string) string { return problem.Count(len(keys), "stack", "stacks") }
+
+// verdict summarises the rollout in words that contain no user text.
+func (r *Remote) verdict() (verdict, next string) {
+	retry := "Push a fix, or comment `assize plan` to try again."
+	if r.Kind != v1.RolloutPullRequest {
+		retry = ""
+	}
+	switch denied := r.Keys(api.StackRefused); {
+	case r.Status == v1.RolloutSuperseded:
+		return "Superseded", ""
+	case r.Status == v1.RolloutClosed:
+		return "Closed", ""
+	case r.Status == v1.RolloutPlanning:
+		return "Planning " + stacks(r.Keys()), ""
+	case r.Status == v1.RolloutApplying && r.Selected == nil:
+		return "Stopping after the running applies", ""
+	case r.Status == v1.RolloutApplying:
+		return "Applying " + stacks(r.Selected), ""
+	case r.Error != "":
+		return "Not planned", ""
+	case len(r.Keys(v1.StackUncertain)) > 0:
+		return "An apply was interrupted", "Run `assize run recover` for it, then comment `assize plan`."
+	case len(denied) > 0:
+		return "Policy denies " + stacks(denied), retry
+	case r.Status == v1.RolloutFailed:
+		return stacks(r.Keys(api.StackFailed)) + " failed", retry
+	case r.Kind == v1.RolloutDrift:
+		return stacks(r.Keys(api.StackDrifted)) + " drifted", ""
+	case len(r.Members) == 0:
+		return "No stacks to plan", ""
+	case r.Kind != v1.RolloutPullRequest:
+		return "Changes in " + stacks(r.Unapplied()), ""
+	}
+	return r.applyVerdict()
+}
+
+func (r *Remote) applyVerdict() (verdict, next string) {
+	apply, merge, todo := "comment `assize apply`.", "Merge this pull request.", r.Unapplied()
+	if r.PullRequest.Merged {
+		merge = ""
+	} else if r.Rules.OnMerge {
+		apply = "merge to apply them."
+	}
+	switch {
+	case slices.ContainsFunc(r.Members, func(m *Member) bool { return m.Difference != "" && m.Is(api.StackPlanned) }):
+		return "Stopped: a plan exceeds its preview", "Review the difference, then " + apply
+	case len(r.Blockers) > 0 && len(todo) == 0:
+		return "Not ready to merge", "Resolve the blockers below."
+	case len(r.Blockers) > 0:
+		return "Changes in " + stacks(todo) + ", not ready to apply", "Resolve the blockers below, then " + apply
+	case len(todo) > 0:
+		return "Ready to apply " + stacks(todo), "Review the plans, then " + apply
+	case r.Status == v1.RolloutApplied:
+		return "Applied " + stacks(r.Keys(api.StackApplied)), merge
+	}
+	return "No changes", merge
+}
+
+// CheckStates returns the results of assize/plan and assize/apply (docs/pull-requests.md#checks).
+func (r *Remote) CheckStates() (plan, apply forge.CheckState) {
+	mergeApplies := r.Kind != v1.RolloutPullRequest || r.Rules.OnMerge && !r.PullRequest.Merged
+	switch {
+	case r.Status == v1.RolloutFailed:
+		return forge.Failure, forge.Failure
+	case r.Status == v1.RolloutPlanning || r.Stale || r.Retired():
+		return forge.Pending, forge.Pending
+	case r.Busy() || len(r.Blockers) > 0 || len(r.Unapplied()) > 0 && !mergeApplies:
+		return forge.Success, forge.Pending
+	}
+	return forge.Success, forge.Success
+}

@@ -1,0 +1,66 @@
+package run
+
+import (
+	"slices"
+	"time"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/gate"
+)
+
+// A Membership ties a run to a rollout, which alone can release its apply.
+type Membership struct {
+	ID          string `json:"id"`
+	Key         string `json:"key"`  // of the stack in its repository
+	Mode        string `json:"mode"` // selects the plan's env values: plan, apply or drift
+	Executor    string `json:"executor"`
+	Environment string `json:"environment"`
+	Wave        int    `json:"wave"`
+	PullRequest int    `json:"pull_request,omitempty"`
+
+	Upstream []Upstream `json:"upstream,omitempty"` // stacks whose state the run may read
+
+	Released   bool `json:"released,omitempty"`
+	Deferred   bool `json:"deferred,omitempty"`    // the preview needs values that are still unknown
+	OwnBackend bool `json:"own_backend,omitempty"` // the server does not hold the state
+}
+
+// An Upstream is a dependency of a repository's stack.
+type Upstream struct {
+	ID   string `json:"id"`
+	Name string `json:"name"`
+	Path string `json:"path,omitempty"` // of its state file, with the local backend
+}
+
+// OwnBackend reports whether the run's state is stored outside the server.
+func (r *Remote) OwnBackend() bool { return r.Rollout != nil && r.Rollout.OwnBackend }
+
+// Release confirms the run for its rollout. The run's own gate still applies.
+func (r *Remote) Release(by Actor, now Conditions) {
+	if r.Stage.Reviewable() {
+		r.Rollout.Released, r.Approvals = true, append(r.Approvals, r.approval(by))
+		r.note("approved", by, "")
+		r.decide(by, now)
+	}
+}
+
+// Hold undoes [Remote.Release], unless the apply has been granted.
+func (r *Remote) Hold(by Actor, now Conditions) {
+	if r.Stage.Reviewable() || r.Stage == StageApplyQueued {
+		r.Rollout.Released = false
+		r.decide(by, now)
+	}
+}
+
+// Abandon ends a run that its rollout no longer needs, unless the apply has been granted.
+func (r *Remote) Abandon(by Actor, reason string) {
+	if !r.Stage.Final() && r.Granted == nil {
+		r.end(StageDiscarded, by, "")
+		r.Events[len(r.Events)-1].Comment = reason
+	}
+}
+
+// ReleaseBlockers returns the blockers that would remain after [Remote.Release].
+func (r *Remote) ReleaseBlockers(now Conditions, at time.Time) []api.Refusal {
+	return slices.DeleteFunc(r.Blockers(now, at), func(b api.Refusal) bool { return b == gate.Held() })
+}

@@ -1,0 +1,148 @@
+package control
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+// Hint schedules a reconciliation that rereads the forge.
+func (c *Control) Hint(ctx context.Context, repository string, h forge.Hint) error {
+	return c.store.Hint(ctx, repository, h)
+}
+
+// RolloutURL returns the address of a rollout's page.
+func (c *Control) RolloutURL(id string) string { return c.runs.URL + "/rollouts/" + id }
+
+// Rollout returns one rollout.
+func (c *Control) Rollout(ctx context.Context, who identity.Principal, id string) (doc v1.Rollout, err error) {
+	err = c.View(ctx, func(v *postgres.View) error {
+		r, _, err := v.Rollout(ctx, who, id)
+		if err == nil {
+			doc = r.Document()
+		}
+		return err
+	})
+	return doc, err
+}
+
+// Rollouts lists rollouts, newest first and without their stacks.
+func (c *Control) Rollouts(ctx context.Context, who identity.Principal, q postgres.RolloutQuery) (all []v1.Rollout, err error) {
+	statuses := []string{v1.RolloutPlanning, v1.RolloutPlanned, v1.RolloutApplying, v1.RolloutApplied, v1.RolloutFailed, v1.RolloutSuperseded, v1.RolloutClosed}
+	kinds := []string{v1.RolloutPullRequest, v1.RolloutMergeGroup, v1.RolloutDrift, v1.RolloutUpstream}
+	if q.Status != "" && !slices.Contains(statuses, q.Status) || q.Kind != "" && !slices.Contains(kinds, q.Kind) {
+		return nil, problem.New(api.Invalid, "invalid status or kind").WithHint("use a status of %v and a kind of %v", statuses, kinds)
+	}
+	err = c.View(ctx, func(v *postgres.View) error {
+		all, err = v.Rollouts(ctx, who, q)
+		return err
+	})
+	return all, err
+}
+
+// RerunRollout queues a new rollout that supersedes this one.
+func (c *Control) RerunRollout(ctx context.Context, who identity.Principal, id string) error {
+	return c.Update(ctx, func(u *postgres.Update) error {
+		return u.CommandRollout(ctx, who, id, rollout.Command{Verb: "plan"}, "")
+	})
+}
+
+// UnlockRollout queues the release of a pull request's locks, or of the named ones.
+func (c *Control) UnlockRollout(ctx context.Context, who identity.Principal, id string, keys []string, reason string) error {
+	if err := run.ValidateText("reason", reason); err != nil {
+		return err
+	}
+	return c.Update(ctx, func(u *postgres.Update) error {
+		return u.CommandRollout(ctx, who, id, rollout.Command{Verb: "unlock", Stacks: keys}, reason)
+	})
+}
+
+// StartDrift queues a drift rollout.
+func (c *Control) StartDrift(ctx context.Context, who identity.Principal, repository string) error {
+	return c.Update(ctx, func(u *postgres.Update) error { return u.StartDrift(ctx, who, repository) })
+}
+
+var (
+	checkName = lazy.Regexp(`^[a-z0-9][a-z0-9_-]{0,39}$`)
+	checkURL  = lazy.Regexp(`^(https?://[\w.~:/?#@!$&*+,;=%-]+)?$`)
+)
+
+// SetNamedCheck records an external tool's result for a stack of a rollout.
+func (c *Control) SetNamedCheck(ctx context.Context, who identity.Principal, id string, check v1.NamedCheck) error {
+	switch err := run.ValidateText("summary", check.Summary); {
+	case err != nil:
+		return err
+	case !checkName().MatchString(check.Name) || slices.Contains([]string{"resolve", "plan", "apply"}, check.Name):
+		return problem.New(api.Invalid, "invalid check name %.50q: must be 1 to 40 lowercase letters, digits, - or _, and not resolve, plan or apply", check.Name)
+	case !slices.Contains([]string{"pass", "warn", "fail"}, check.Status):
+		return problem.New(api.Invalid, "invalid check status %.20q: must be pass, warn or fail", check.Status)
+	case len(check.URL) > 500 || !checkURL().MatchString(check.URL):
+		return problem.New(api.Invalid, "invalid check URL: must be a percent-encoded HTTP or HTTPS URL of at most 500 bytes")
+	}
+	return c.Update(ctx, func(u *postgres.Update) error { return u.SetNamedCheck(ctx, who, id, check) })
+}
+
+// RepositoryGraph returns the graph and stacks of a repository's default branch.
+func (c *Control) RepositoryGraph(ctx context.Context, who identity.Principal, repository string) (g v1.RepositoryGraph, err error) {
+	err = c.View(ctx, func(v *postgres.View) error {
+		g, err = v.RepositoryGraph(ctx, who, repository)
+		return err
+	})
+	return g, err
+}
+
+// Modules returns the modules whose key contains search, with their consumers in the
+// repositories that who may see.
+func (c *Control) Modules(ctx context.Context, who identity.Principal, organisation, search string) ([]v1.Module, error) {
+	modules := map[string]v1.Module{}
+	err := c.View(ctx, func(v *postgres.View) error {
+		repositories, err := v.Repositories(ctx, who, organisation)
+		for i := 0; err == nil && i < len(repositories); i++ {
+			var g v1.RepositoryGraph
+			g, err = v.RepositoryGraph(ctx, who, repositories[i].ID)
+			addConsumers(modules, repositories[i], g.Graph)
+		}
+		return err
+	})
+	maps.DeleteFunc(modules, func(key string, _ v1.Module) bool {
+		return !strings.Contains(strings.ToLower(key), strings.ToLower(search))
+	})
+	return slices.SortedFunc(maps.Values(modules), func(a, b v1.Module) int { return cmp.Compare(a.Key, b.Key) }), err
+}
+
+func addConsumers(modules map[string]v1.Module, repository forge.Repository, g api.Graph) {
+	calls, byKey := map[string][]string{}, map[string]api.StackModule{}
+	for _, e := range g.Edges {
+		if e.Kind == api.UsesModule {
+			calls[e.From] = append(calls[e.From], e.To)
+		}
+	}
+	for _, m := range g.Modules {
+		if m.Kind == "local" {
+			m.Base = repository.Name + "//" + m.Key
+		}
+		byKey[m.Key] = m
+	}
+	for _, s := range g.Stacks {
+		seen := map[string]bool{}
+		for queue := slices.Clone(calls[s.Key]); len(queue) > 0; queue = queue[1:] {
+			if m := byKey[queue[0]]; !seen[m.Key] {
+				seen[m.Key], queue = true, append(queue, calls[m.Key]...)
+				consumer := v1.ModuleConsumer{Repository: repository.ID, RepositoryName: repository.Name, Key: s.Key, Ref: m.Ref}
+				modules[m.Base] = v1.Module{Key: m.Base, Kind: m.Kind, Consumers: append(modules[m.Base].Consumers, consumer)}
+			}
+		}
+	}
+}

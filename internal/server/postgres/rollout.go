@@ -1,0 +1,188 @@
+package postgres
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/rollout"
+)
+
+func rolloutCall(who identity.Principal, action string, needs identity.Permission, repository forge.Repository, object string) call {
+	return call{who: who, action: action, needs: needs, object: object, detail: map[string]string{"repository": repository.Name},
+		at: identity.Scope{Organisation: repository.Organisation, Project: repository.Project}}
+}
+
+const sqlRollout = `
+	SELECT record, members, number FROM rollouts WHERE id = @id`
+
+// Rollout returns a rollout and its repository.
+func (v *View) Rollout(ctx context.Context, who identity.Principal, id string) (*rollout.Remote, forge.Repository, error) {
+	r := &rollout.Remote{}
+	if err := v.tx.QueryRow(ctx, sqlRollout, pgx.NamedArgs{"id": id}).Scan(r, &r.Members, &r.Number); err != nil {
+		return nil, forge.Repository{}, err
+	}
+	repository, err := v.Repository(ctx, who, r.Repository)
+	if err != nil {
+		return nil, forge.Repository{}, err
+	}
+	return r, repository, nil
+}
+
+// A RolloutQuery selects rollouts of an organisation. Empty filters match all.
+type RolloutQuery struct {
+	Organisation, Repository string // IDs
+	Status, Kind, Commit     string
+	PullRequest              int
+	Before                   int64 // a rollout's number
+	Limit                    int
+}
+
+const sqlFindRollouts = `
+	SELECT record || jsonb_build_object('number', number) FROM rollouts
+	WHERE repository = ANY (@repositories) AND (@before::bigint = 0 OR number < @before)
+		AND @status IN ('', record->>'status') AND @kind IN ('', record->>'kind') AND @commit IN ('', record->>'commit')
+		AND @pull_request::bigint IN (0, (record #>> '{pull_request,number}')::bigint)
+	ORDER BY number DESC LIMIT @limit`
+
+// Rollouts returns the rollouts that who may see, newest first and without their stacks.
+func (v *View) Rollouts(ctx context.Context, who identity.Principal, q RolloutQuery) ([]v1.Rollout, error) {
+	ids := []string{q.Repository}
+	var visible []forge.Repository
+	var err error
+	if q.Repository != "" {
+		_, err = v.Repository(ctx, who, q.Repository)
+	} else {
+		visible, err = v.Repositories(ctx, who, q.Organisation)
+	}
+	if err != nil {
+		return nil, err
+	}
+	for _, repository := range visible {
+		ids = append(ids, repository.ID)
+	}
+	rows, err := v.tx.Query(ctx, sqlFindRollouts, pgx.NamedArgs{"repositories": ids, "before": q.Before, "status": q.Status, "kind": q.Kind,
+		"commit": q.Commit, "pull_request": q.PullRequest, "limit": q.Limit})
+	if err != nil {
+		return nil, err
+	}
+	return pgx.CollectRows(rows, pgx.RowTo[v1.Rollout])
+}
+
+const sqlRepositoryGraph = `
+	SELECT coalesce(commit, ''), coalesce(graph, '{}'), coalesce((SELECT error FROM rollout_subjects WHERE repository = @repository AND name = ''), '')
+	FROM (SELECT) AS one LEFT JOIN repository_graphs ON repository = @repository`
+
+// RepositoryGraph returns the graph and stacks of a repository's default branch.
+func (v *View) RepositoryGraph(ctx context.Context, who identity.Principal, repository string) (g v1.RepositoryGraph, err error) {
+	if _, err := v.Repository(ctx, who, repository); err != nil {
+		return g, err
+	}
+	args := pgx.NamedArgs{"repository": repository}
+	if err := v.tx.QueryRow(ctx, sqlRepositoryGraph, args).Scan(&g.Commit, &g.Graph, &g.Error); err != nil {
+		return g, err
+	}
+	rows, err := v.tx.Query(ctx, sqlRepositoryStacks, args)
+	if err != nil {
+		return g, err
+	}
+	all, err := pgx.CollectRows(rows, pgx.RowToStructByPos[RepositoryStack])
+	for _, s := range all {
+		g.Stacks = append(g.Stacks, s.RepositoryStack)
+	}
+	return g, err
+}
+
+// guardRollout is guard, but also admits the server.
+func (u *Update) guardRollout(ctx context.Context, c call, do func() error) error {
+	if c.who.Kind == identity.Server {
+		return u.record(ctx, c, do)
+	}
+	return u.guard(ctx, c, do)
+}
+
+const sqlSubjectOfRollout = `
+	SELECT name FROM rollout_subjects WHERE rollout = @rollout`
+
+// CommandRollout queues a plan or unlock command for a current rollout.
+func (u *Update) CommandRollout(ctx context.Context, who identity.Principal, id string, command rollout.Command, reason string) error {
+	r, repository, err := u.Rollout(ctx, who, id)
+	if err != nil {
+		return err
+	}
+	c := rolloutCall(who, "rollout:"+command.Verb, identity.RunApply, repository, id)
+	if c.detail["stacks"], c.detail["reason"] = strings.Join(command.Stacks, " "), reason; command.Verb == "plan" {
+		c.needs = identity.RunPlan
+	}
+	return u.guardRollout(ctx, c, func() error {
+		var subject string
+		switch err := u.tx.QueryRow(ctx, sqlSubjectOfRollout, pgx.NamedArgs{"rollout": id}).Scan(&subject); {
+		case errors.Is(err, pgx.ErrNoRows) || r.Retired() || r.Status == v1.RolloutApplying:
+			return problem.New(api.Conflict, "cannot %s rollout %s: it is applying, closed or no longer the latest", command.Verb, id).WithHint("assize rollout list")
+		case err != nil:
+			return err
+		}
+		u.tx.send(sqlHintSubject, hintArgs(repository.ID, subject, command))
+		u.notify(SubjectsTopic)
+		return requireMembers(r, command.Stacks...)
+	})
+}
+
+func requireMembers(r *rollout.Remote, keys ...string) error {
+	for _, key := range keys {
+		if r.Member(key) == nil {
+			return problem.New(api.Invalid, "rollout %s has no stack %.200q", r.ID, key).WithHint("assize rollout show %s", r.ID)
+		}
+	}
+	return nil
+}
+
+// StartDrift queues a drift rollout of a repository's default branch.
+func (u *Update) StartDrift(ctx context.Context, who identity.Principal, id string) error {
+	repository, err := u.Repository(ctx, who, id)
+	if err != nil {
+		return err
+	}
+	return u.guardRollout(ctx, rolloutCall(who, "rollout:drift", identity.RunPlan, repository, id), func() error {
+		u.tx.send(sqlHintSubject, hintArgs(id, v1.RolloutDrift, rollout.Command{Verb: "plan"}))
+		u.notify(SubjectsTopic)
+		return nil
+	})
+}
+
+const sqlSetNamedCheck = `
+	INSERT INTO named_checks (repository, commit, key, name, status, summary, url) SELECT @repository, @commit, @key, @name, @status, @summary, @url
+	WHERE (SELECT count(DISTINCT name) FROM named_checks WHERE repository = @repository AND commit = @commit AND name <> @name) < 20
+	ON CONFLICT (repository, commit, key, name) DO UPDATE SET status = excluded.status, summary = excluded.summary, url = excluded.url`
+
+// SetNamedCheck records a check for a rollout's head. It needs run:apply because it can
+// replace a failure.
+func (u *Update) SetNamedCheck(ctx context.Context, who identity.Principal, id string, check v1.NamedCheck) error {
+	r, repository, err := u.Rollout(ctx, who, id)
+	if err != nil {
+		return err
+	}
+	c := rolloutCall(who, "rollout:check", identity.RunApply, repository, id)
+	c.detail["stack"], c.detail["name"], c.detail["status"] = check.Key, check.Name, check.Status
+	return u.guardRollout(ctx, c, func() error {
+		if err := requireMembers(r, check.Key); err != nil {
+			return err
+		}
+		args := pgx.NamedArgs{"repository": repository.ID, "commit": r.Head, "key": check.Key, "keys": []string{check.Key}, "name": check.Name,
+			"status": check.Status, "summary": check.Summary, "url": check.URL}
+		u.tx.send(sqlWakeRivals, args) // a newer rollout may have the same head
+		u.wakeRollout(id)
+		tag, err := u.tx.Exec(ctx, sqlSetNamedCheck, args)
+		if err == nil && tag.RowsAffected() == 0 {
+			return problem.New(api.Conflict, "a commit can have at most 20 check names")
+		}
+		return err
+	})
+}

@@ -1,0 +1,204 @@
+package postgres
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/run"
+)
+
+// ForgeUser returns the principal under which the server acts for a forge user.
+func ForgeUser(login string) identity.Principal {
+	who := Server()
+	who.Name = login + " (pull request)"
+	return who
+}
+
+// An AuditedCommand is a comment command with its outcome.
+type AuditedCommand struct {
+	rollout.Command
+	Login    string
+	Accepted bool
+}
+
+// Progress is the result of reconciling a subject. It is saved atomically.
+type Progress struct {
+	Rollout  *rollout.Remote // may be nil
+	Touches  []string        // for [Store.WakeRollouts] and [Store.Overlaps]
+	Consumed int             // of the subject's commands
+	Commands []AuditedCommand
+}
+
+const sqlSaveSubject = `
+	UPDATE rollout_subjects SET record = @record, rollout = @rollout,
+		commands = (SELECT coalesce(jsonb_agg(c ORDER BY n), '[]') FROM jsonb_array_elements(commands) WITH ORDINALITY e (c, n) WHERE n > @consumed)
+	WHERE repository = @repository AND name = @name`
+
+const sqlSaveRollout = `
+	INSERT INTO rollouts AS r (id, repository, record, members, touches, updated_at)
+	VALUES (@id, @repository, @record::jsonb - 'members', @record::jsonb->'members', coalesce(@touches::text[], '{}'), @at)
+	ON CONFLICT (id) DO UPDATE SET record = excluded.record, members = excluded.members, touches = excluded.touches, updated_at = @at
+	WHERE (r.record, r.members, r.touches) <> (excluded.record, excluded.members, excluded.touches)`
+
+// SaveProgress stores a subject and its rollout, if the lease still holds.
+func (s *Store) SaveProgress(ctx context.Context, repository forge.Repository, subject Subject, p Progress) error {
+	record, err := json.Marshal(p.Rollout)
+	if err != nil {
+		return err
+	}
+	return s.inRepository(ctx, repository, func(u *Update) error {
+		if err := u.holdSubject(ctx, subject); err != nil {
+			return err
+		}
+		if r := p.Rollout; r != nil {
+			u.tx.send(sqlSaveRollout, pgx.NamedArgs{"id": r.ID, "repository": repository.ID, "record": withoutNUL(record), "touches": p.Touches, "at": u.at})
+			if u.notify(r.ID); subject.Rollout != r.ID {
+				u.referRollout(repository.Organisation, r)
+			}
+		}
+		u.tx.send(sqlSaveSubject, subject.args(pgx.NamedArgs{"record": withoutNUL(subject.Record), "rollout": cmp.Or(p.Rollout, &rollout.Remote{}).ID, "consumed": p.Consumed}))
+		for _, command := range p.Commands {
+			c := rolloutCall(ForgeUser(command.Login), "rollout:"+command.Verb, "", repository, subject.Rollout)
+			c.detail["subject"], c.detail["stacks"] = subject.Name, strings.Join(command.Stacks, " ")
+			u.entries = append(u.entries, c.entry(map[bool]string{true: done, false: forbidden}[command.Accepted]))
+		}
+		return nil
+	})
+}
+
+// withoutNUL replaces the one character that jsonb rejects.
+func withoutNUL(text []byte) json.RawMessage {
+	return json.RawMessage(strings.NewReplacer(`\\`, `\\`, `\u0000`, `\ufffd`).Replace(string(text)))
+}
+
+func (u *Update) referRollout(organisation string, r *rollout.Remote) {
+	kinds := map[string]string{}
+	for _, m := range r.Members {
+		kinds[r.Archive] = KindRunInput
+		for _, p := range m.Policies {
+			kinds[p.Digest] = KindPolicyBundle
+		}
+	}
+	for digest, kind := range kinds {
+		u.refer(r.ID, kind, organisation, digest)
+	}
+}
+
+// A RolloutRun says how far a run of a rollout has come.
+type RolloutRun struct {
+	ID, Stack string
+	Stage     run.Stage
+	Events    int
+	Released  bool
+}
+
+const sqlRolloutRuns = `
+	SELECT id, stack, stage, jsonb_array_length(record->'events'), record @> '{"rollout": {"released": true}}' FROM runs WHERE rollout = @rollout`
+
+// RolloutRuns returns all runs of a rollout, including any that it has not recorded yet.
+func (s *Store) RolloutRuns(ctx context.Context, id string) ([]RolloutRun, error) {
+	return queryRows(ctx, s, sqlRolloutRuns, pgx.NamedArgs{"rollout": id}, pgx.RowToStructByPos[RolloutRun])
+}
+
+const sqlMarkApplied = `
+	UPDATE repository_stacks SET applied = true, drifted = false WHERE stack = @stack AND locked_by = @holder AND locked_by <> 0`
+
+// ChangeRolloutRun makes a transition for the holder of a subject's lease. A run can be
+// released only while its pull request holds the stack.
+func (s *Store) ChangeRolloutRun(ctx context.Context, subject Subject, who identity.Principal, stack, id string, change func(*Run, run.Actor)) error {
+	return s.UpdateStack(ctx, stack, func(u *Update) error {
+		if err := u.holdSubject(ctx, subject); err != nil {
+			return err
+		}
+		_, err := u.ChangeRun(ctx, who, id, "", "", func(r *Run, by run.Actor) error {
+			was := r.Rollout.Released
+			if change(r, by); was || !r.Rollout.Released {
+				return nil
+			}
+			tag, err := u.tx.Exec(ctx, sqlMarkApplied, pgx.NamedArgs{"stack": stack, "holder": r.Rollout.PullRequest})
+			if err == nil && tag.RowsAffected() == 0 {
+				return errors.New("pull request " + strconv.Itoa(r.Rollout.PullRequest) + " does not hold " + r.Rollout.Key)
+			}
+			return err
+		})
+		return err
+	})
+}
+
+// An Overlap lists what another pull request touches too.
+type Overlap struct {
+	PullRequest int
+	Touches     []string
+}
+
+const sqlOverlaps = `
+	SELECT (record #>> '{pull_request,number}')::int, array(SELECT unnest(touches) INTERSECT SELECT unnest(@touches::text[]))
+	FROM rollouts WHERE repository = @repository AND touches <> '{}' AND id <> @id ORDER BY 1`
+
+// Overlaps compares touches with those of the repository's other unfinished pull requests.
+func (s *Store) Overlaps(ctx context.Context, r *rollout.Remote, touches []string) ([]Overlap, error) {
+	return queryRows(ctx, s, sqlOverlaps, pgx.NamedArgs{"repository": r.Repository, "id": r.ID, "touches": touches}, pgx.RowToStructByPos[Overlap])
+}
+
+const sqlNamedChecks = `
+	SELECT key, name, status, summary, url FROM named_checks WHERE repository = @repository AND commit = @commit ORDER BY name, key`
+
+// NamedChecks returns the named checks of a rollout's head.
+func (s *Store) NamedChecks(ctx context.Context, r *rollout.Remote) ([]v1.NamedCheck, error) {
+	return queryRows(ctx, s, sqlNamedChecks, pgx.NamedArgs{"repository": r.Repository, "commit": r.Head}, pgx.RowToStructByPos[v1.NamedCheck])
+}
+
+const sqlExpireRollouts = `
+	WITH old AS (
+		DELETE FROM rollouts r WHERE touches = '{}' AND updated_at < now() - make_interval(secs => @retention)
+			AND NOT EXISTS (SELECT FROM runs WHERE rollout = r.id AND (stage = 'applying' OR ended_at IS NULL AND operation = 'plan_only'))
+			AND NOT EXISTS (SELECT FROM rollout_subjects WHERE rollout = r.id AND (lease IS NOT NULL OR due_at IS NOT NULL))
+		RETURNING id),
+	subjects AS (UPDATE rollout_subjects SET rollout = '' WHERE rollout IN (SELECT id FROM old))
+	DELETE FROM named_checks c WHERE NOT EXISTS (SELECT FROM rollouts WHERE repository = c.repository AND record->>'head' = c.commit)`
+
+// ExpireRollouts deletes finished rollouts that are older than retention.
+func (s *Store) ExpireRollouts(ctx context.Context, retention time.Duration) error {
+	_, err := s.pool.Exec(ctx, sqlExpireRollouts, pgx.NamedArgs{"retention": retention.Seconds()})
+	return translate(err)
+}
+
+const sqlOrphanedRuns = `
+	SELECT id, stack FROM runs r WHERE ended_at IS NULL AND rollout IS NOT NULL AND stage NOT IN ('applying', 'uncertain')
+		AND NOT EXISTS (SELECT FROM rollout_subjects WHERE rollout = r.rollout) LIMIT 500`
+
+// AbandonOrphanedRuns ends the runs of deleted rollouts and disconnected repositories.
+func (s *Store) AbandonOrphanedRuns(ctx context.Context) error {
+	orphans, err := queryRows(ctx, s, sqlOrphanedRuns, nil, pgx.RowToStructByPos[struct{ ID, Stack string }])
+	for _, o := range orphans {
+		err = errors.Join(err, s.UpdateStack(ctx, o.Stack, func(u *Update) error {
+			_, err := u.ChangeRun(ctx, Server(), o.ID, "", "", func(r *Run, by run.Actor) error {
+				r.Abandon(by, "its rollout no longer exists")
+				return nil
+			})
+			return err
+		}))
+	}
+	return err
+}
+
+const sqlRolloutGauges = `
+	SELECT count(*) FILTER (WHERE locked_by <> 0), count(*) FILTER (WHERE drifted), (SELECT count(*) FROM rollout_subjects WHERE due_at <= now())
+	FROM repository_stacks`
+
+// RolloutGauges counts locked and drifted stacks, and subjects that wait for a replica.
+func (s *Store) RolloutGauges(ctx context.Context) (locked, drifted, due int, err error) {
+	err = s.pool.QueryRow(ctx, sqlRolloutGauges).Scan(&locked, &drifted, &due)
+	return locked, drifted, due, translate(err)
+}

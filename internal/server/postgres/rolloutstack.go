@@ -1,0 +1,188 @@
+package postgres
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/rollout"
+)
+
+// A RepositoryStack is a stack of a repository with its pull request lock.
+type RepositoryStack struct {
+	v1.RepositoryStack
+	Applied bool // by the lock's holder
+	Unlocks int
+}
+
+const sqlRepositoryStacks = `
+	SELECT key, stack, name, locked_by, drifted, applied, unlocks FROM repository_stacks JOIN stacks ON id = stack WHERE repository = @repository ORDER BY key`
+
+// RepositoryStacks returns a repository's stacks by key.
+func (s *Store) RepositoryStacks(ctx context.Context, repository string) (map[string]RepositoryStack, error) {
+	all, err := queryRows(ctx, s, sqlRepositoryStacks, pgx.NamedArgs{"repository": repository}, pgx.RowToStructByPos[RepositoryStack])
+	byKey := make(map[string]RepositoryStack, len(all))
+	for _, k := range all {
+		byKey[k.Key] = k
+	}
+	return byKey, err
+}
+
+// repositoryStackName is deterministic, so that a reconnected repository finds its state.
+func repositoryStackName(repository, key string) string {
+	words := strings.FieldsFunc(strings.ToLower(path.Base(repository)+"/"+key), func(r rune) bool { return (r < 'a' || r > 'z') && (r < '0' || r > '9') })
+	sum := sha256.Sum256([]byte(strings.ToLower(repository) + "//" + key))
+	return strings.TrimPrefix(fmt.Sprintf("%.75s-%x", strings.Join(words, "-"), sum[:4]), "-")
+}
+
+const sqlAddRepositoryStacks = `
+	INSERT INTO stacks (id, organisation, project, name, settings, created_at, updated_at)
+	SELECT id, @organisation, @project, name, '{"execution-mode": "remote"}', @at, @at FROM unnest(@ids::text[], @names::text[]) n (id, name)
+	ORDER BY name ON CONFLICT DO NOTHING`
+
+const sqlLinkRepositoryStacks = `
+	INSERT INTO repository_stacks (repository, key, stack)
+	SELECT @repository, n.key, s.id FROM unnest(@keys::text[], @names::text[]) n (key, name),
+		LATERAL (SELECT id, project FROM stacks WHERE organisation = @organisation AND lower(name) = lower(n.name) LIMIT 1) s
+	WHERE s.project = @project ORDER BY n.key ON CONFLICT DO NOTHING`
+
+// EnsureRepositoryStacks links each key to the stack that wanted names, or to one with a
+// generated name, and returns all of the repository's. It creates missing stacks. A key
+// stays absent if its stack belongs to another project or key.
+func (s *Store) EnsureRepositoryStacks(ctx context.Context, repository forge.Repository, wanted map[string]string) (map[string]RepositoryStack, error) {
+	known, err := s.RepositoryStacks(ctx, repository.ID)
+	keys := slices.DeleteFunc(slices.Sorted(maps.Keys(wanted)), func(key string) bool {
+		return known[key].Stack != "" || wanted[key] != "" && identity.StackName().Check(wanted[key]) != nil
+	})
+	if err != nil || len(keys) == 0 {
+		return known, err
+	}
+	var ids, names []string
+	for _, key := range keys {
+		ids, names = append(ids, newID(identity.StackID)), append(names, cmp.Or(wanted[key], repositoryStackName(repository.Name, key)))
+	}
+	err = s.inRepository(ctx, repository, func(u *Update) error {
+		args := pgx.NamedArgs{"repository": repository.ID, "organisation": repository.Organisation, "project": repository.Project,
+			"ids": ids, "names": names, "keys": keys, "at": u.at}
+		u.tx.send(sqlAddRepositoryStacks, args)
+		u.tx.send(sqlLinkRepositoryStacks, args)
+		u.auditStacks("repository:add_stacks", repository, "", keys)
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	return s.RepositoryStacks(ctx, repository.ID)
+}
+
+const sqlUnlinkRepositoryStacks = `
+	DELETE FROM repository_stacks l USING stacks s, jsonb_each_text(@wanted) w
+	WHERE l.repository = @repository AND s.id = l.stack AND locked_by = 0 AND w.value <> '' AND (l.key = w.key) <> (lower(s.name) = lower(w.value))`
+
+// UnlinkRepositoryStacks removes the links that contradict the default branch's stack names.
+func (s *Store) UnlinkRepositoryStacks(ctx context.Context, repository string, wanted map[string]string) error {
+	_, err := s.pool.Exec(ctx, sqlUnlinkRepositoryStacks, pgx.NamedArgs{"repository": repository, "wanted": wanted})
+	return translate(err)
+}
+
+func (u *Update) auditStacks(action string, repository forge.Repository, subject string, keys []string) {
+	c := rolloutCall(Server(), action, "", repository, repository.ID)
+	c.detail["subject"], c.detail["count"], c.detail["stacks"] = subject, strconv.Itoa(len(keys)), strings.Join(keys, " ")
+	u.entries = append(u.entries, c.entry(done))
+}
+
+const sqlLockRepositoryStacks = `
+	WITH free AS (
+		SELECT s.key FROM repository_stacks s JOIN unnest(@keys::text[], @unlocks::int[]) w (key, unlocks) USING (key, unlocks)
+		WHERE repository = @repository AND locked_by IN (0, @holder) ORDER BY 1 FOR UPDATE OF s)
+	UPDATE repository_stacks SET locked_by = @holder
+	WHERE repository = @repository AND key = ANY (@keys) AND (SELECT count(*) FROM free) = cardinality(@keys)`
+
+// LockStacks gives a pull request all stacks of its rollout, or none if another pull
+// request has held one of them since the rollout was created.
+func (s *Store) LockStacks(ctx context.Context, repository forge.Repository, subject Subject, r *rollout.Remote) (locked bool, err error) {
+	var unlocks []int
+	for _, m := range r.Members {
+		unlocks = append(unlocks, m.Unlocks)
+	}
+	err = s.inRepository(ctx, repository, func(u *Update) error {
+		if err := u.holdSubject(ctx, subject); err != nil {
+			return err
+		}
+		tag, err := u.tx.Exec(ctx, sqlLockRepositoryStacks, subject.args(pgx.NamedArgs{"keys": r.Keys(), "unlocks": unlocks, "holder": r.PullRequest.Number}))
+		if locked = tag.RowsAffected() > 0; locked {
+			u.auditStacks("repository:lock_stacks", repository, subject.Name, r.Keys())
+		}
+		return err
+	})
+	return locked, err
+}
+
+const sqlUnlockRepositoryStacks = `
+	UPDATE repository_stacks SET locked_by = 0, applied = false, unlocks = unlocks + 1 WHERE repository = @repository AND key = ANY (@keys) AND locked_by = @holder`
+
+// UnlockStacks releases stacks that a pull request holds, and wakes the waiting ones.
+func (s *Store) UnlockStacks(ctx context.Context, repository forge.Repository, subject Subject, holder int, keys []string) error {
+	return s.inRepository(ctx, repository, func(u *Update) error {
+		if err := u.holdSubject(ctx, subject); err != nil {
+			return err
+		}
+		args := subject.args(pgx.NamedArgs{"keys": keys, "holder": holder})
+		u.tx.send(sqlWakeRivals, args)
+		u.tx.send(sqlUnlockRepositoryStacks, args)
+		u.notify(SubjectsTopic)
+		u.auditStacks("repository:unlock_stacks", repository, subject.Name, keys)
+		return nil
+	})
+}
+
+const sqlMarkDrift = `
+	UPDATE repository_stacks SET drifted = key = ANY (@drifted) WHERE repository = @repository AND key <> ALL (@unknown) AND drifted <> (key = ANY (@drifted))`
+
+// MarkDrift records the result of a finished drift rollout.
+func (s *Store) MarkDrift(ctx context.Context, r *rollout.Remote) error {
+	_, err := s.pool.Exec(ctx, sqlMarkDrift, pgx.NamedArgs{"repository": r.Repository, "drifted": r.Keys(api.StackDrifted), "unknown": r.Keys(api.StackFailed)})
+	return translate(err)
+}
+
+const sqlSaveGraph = `
+	INSERT INTO repository_graphs (repository, commit, graph) VALUES (@repository, @commit, @graph)
+	ON CONFLICT (repository) DO UPDATE SET commit = excluded.commit, graph = excluded.graph`
+
+// SaveGraph stores the graph of a repository's default branch.
+func (s *Store) SaveGraph(ctx context.Context, repository, commit string, g api.Graph) error {
+	text, err := json.Marshal(g)
+	if err == nil {
+		_, err = s.pool.Exec(ctx, sqlSaveGraph, pgx.NamedArgs{"repository": repository, "commit": commit, "graph": withoutNUL(text)})
+	}
+	return translate(err)
+}
+
+// Dependents are the stacks of one repository that depend on another repository.
+type Dependents struct {
+	Repository string
+	Keys       []string
+}
+
+const sqlDependents = `
+	SELECT r.id, array_agg(DISTINCT e->>'from') FROM repositories r JOIN repository_graphs g ON g.repository = r.id, jsonb_array_elements(graph->'edges') e
+	WHERE r.organisation = @organisation AND e->>'kind' = 'depends_on'
+		AND lower(split_part(e->>'to', '//', 1)) = lower(@name) AND split_part(e->>'to', '//', 2) = ANY (@keys) GROUP BY 1`
+
+// Dependents returns the organisation's stacks that depend on the given ones from outside.
+func (s *Store) Dependents(ctx context.Context, repository forge.Repository, keys []string) ([]Dependents, error) {
+	return queryRows(ctx, s, sqlDependents, pgx.NamedArgs{"organisation": repository.Organisation, "name": repository.Name, "keys": keys}, pgx.RowToStructByPos[Dependents])
+}

@@ -1,0 +1,164 @@
+package postgres
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"strconv"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/rollout"
+)
+
+// SubjectsTopic is notified when a subject becomes due.
+const SubjectsTopic = "subjects"
+
+// A Subject is a leased unit of reconciliation. Its methods on [Store] are for the
+// server's own use.
+type Subject struct {
+	Repository string
+	Name       string // a rollout kind, optionally followed by a slash and an argument; "" is the repository
+	Record     json.RawMessage
+	Rollout    string
+	Commands   []rollout.Command // from the API, already authorised
+	Hinted     bool
+	Lease      string
+	Failures   int
+}
+
+// ErrLeaseLost means that another replica has taken over a subject.
+var ErrLeaseLost = errors.New("the subject's lease has expired")
+
+func (s Subject) args(more pgx.NamedArgs) pgx.NamedArgs {
+	more["repository"], more["name"], more["lease"] = s.Repository, s.Name, s.Lease
+	return more
+}
+
+const sqlHintSubject = `
+	INSERT INTO rollout_subjects AS s (repository, name, commands) VALUES (@repository, @name, @commands)
+	ON CONFLICT (repository, name) DO UPDATE SET hinted = true, due_at = least(s.due_at, now()),
+		commands = CASE WHEN jsonb_array_length(s.commands) < 100 THEN s.commands || excluded.commands ELSE s.commands END`
+
+func hintArgs(repository, name string, commands ...rollout.Command) pgx.NamedArgs {
+	text, _ := json.Marshal(append([]rollout.Command{}, commands...)) // only strings
+	return pgx.NamedArgs{"repository": repository, "name": name, "commands": json.RawMessage(text)}
+}
+
+// Hint durably schedules a reconciliation that rereads the forge.
+func (s *Store) Hint(ctx context.Context, repository string, h forge.Hint) error {
+	switch {
+	case h.PullRequest > 0:
+		return s.HintSubject(ctx, repository, "pull_request/"+strconv.Itoa(h.PullRequest))
+	case h.MergeGroup != "":
+		return s.HintSubject(ctx, repository, "merge_group/"+h.MergeGroup)
+	}
+	return s.HintSubject(ctx, repository, "")
+}
+
+// HintSubject is [Store.Hint] for any subject, with optional commands.
+func (s *Store) HintSubject(ctx context.Context, repository, name string, commands ...rollout.Command) error {
+	_, err := s.pool.Exec(ctx, sqlHintSubject, hintArgs(repository, name, commands...))
+	s.Notify(ctx, SubjectsTopic)
+	return translate(err)
+}
+
+const sqlWakeRollout = `
+	UPDATE rollout_subjects SET due_at = least(due_at, now()) WHERE rollout = @rollout AND failures = 0`
+
+func (u *Update) wakeRollout(id string) {
+	u.tx.send(sqlWakeRollout, pgx.NamedArgs{"rollout": id})
+	u.notify(SubjectsTopic)
+}
+
+const sqlWakeRivals = `
+	UPDATE rollout_subjects SET due_at = least(due_at, now()) WHERE repository = @repository AND name IN (
+		SELECT s.name FROM rollouts r JOIN rollout_subjects s ON s.rollout = r.id
+		WHERE r.repository = @repository AND touches <> '{}' AND touches && @keys ORDER BY 1 FOR UPDATE OF s)`
+
+// WakeRollouts schedules the unfinished pull requests that affect one of the stacks.
+func (s *Store) WakeRollouts(ctx context.Context, repository string, keys []string) error {
+	_, err := s.pool.Exec(ctx, sqlWakeRivals, pgx.NamedArgs{"repository": repository, "keys": keys})
+	s.Notify(ctx, SubjectsTopic)
+	return translate(err)
+}
+
+const sqlAddRepositorySubjects = `
+	INSERT INTO rollout_subjects (repository, name) SELECT id, '' FROM repositories ON CONFLICT DO NOTHING`
+
+// AddRepositorySubjects schedules the repositories that have never had a hint.
+func (s *Store) AddRepositorySubjects(ctx context.Context) error {
+	_, err := s.pool.Exec(ctx, sqlAddRepositorySubjects)
+	return translate(err)
+}
+
+const sqlClaimSubject = `
+	UPDATE rollout_subjects s SET lease = @lease, leased_until = now() + make_interval(secs => @seconds), due_at = NULL, hinted = false
+	FROM (SELECT repository, name, hinted OR lease IS NOT NULL AS hinted FROM rollout_subjects
+		WHERE coalesce(leased_until, due_at) <= now() ORDER BY coalesce(leased_until, due_at) LIMIT 1 FOR UPDATE SKIP LOCKED) due
+	WHERE s.repository = due.repository AND s.name = due.name
+	RETURNING s.repository, s.name, record, rollout, commands, due.hinted, lease, failures`
+
+// ClaimSubject leases a subject that is due or abandoned. Lease is "" if there is none.
+func (s *Store) ClaimSubject(ctx context.Context, lease time.Duration) (Subject, error) {
+	found, err := queryRows(ctx, s, sqlClaimSubject, pgx.NamedArgs{"lease": newID(""), "seconds": lease.Seconds()}, pgx.RowToStructByPos[Subject])
+	if err != nil || len(found) == 0 {
+		return Subject{}, err
+	}
+	return found[0], nil
+}
+
+const sqlRenewSubject = `
+	UPDATE rollout_subjects SET leased_until = now() + make_interval(secs => @seconds) WHERE repository = @repository AND name = @name AND lease = @lease`
+
+// RenewSubject extends a lease.
+func (s *Store) RenewSubject(ctx context.Context, subject Subject, lease time.Duration) error {
+	tag, err := s.pool.Exec(ctx, sqlRenewSubject, subject.args(pgx.NamedArgs{"seconds": lease.Seconds()}))
+	if err != nil || tag.RowsAffected() == 0 {
+		return cmp.Or(translate(err), ErrLeaseLost)
+	}
+	return nil
+}
+
+const sqlReleaseSubject = `
+	UPDATE rollout_subjects SET lease = NULL, leased_until = NULL, error = @error, hinted = hinted OR @error <> '',
+		failures = CASE WHEN @error = '' THEN 0 ELSE failures + 1 END, due_at = least(due_at, now() + make_interval(secs => nullif(@seconds::float8, 0)))
+	WHERE repository = @repository AND name = @name AND lease = @lease`
+
+// ReleaseSubject ends a lease. The subject is due again after next, unless that is 0.
+func (s *Store) ReleaseSubject(ctx context.Context, subject Subject, next time.Duration, failure string) error {
+	_, err := s.pool.Exec(ctx, sqlReleaseSubject, subject.args(pgx.NamedArgs{"seconds": next.Seconds(), "error": short(failure)}))
+	return translate(err)
+}
+
+const sqlHoldSubject = `
+	SELECT FROM rollout_subjects WHERE repository = @repository AND name = @name AND lease = @lease FOR UPDATE`
+
+// holdSubject fences a replica that has lost its lease.
+func (u *Update) holdSubject(ctx context.Context, subject Subject) error {
+	tag, err := u.tx.Exec(ctx, sqlHoldSubject, subject.args(pgx.NamedArgs{}))
+	if err != nil || tag.RowsAffected() == 0 {
+		return cmp.Or(err, ErrLeaseLost)
+	}
+	return nil
+}
+
+// inRepository runs a READ COMMITTED update that excludes only the organisation's Updates.
+func (s *Store) inRepository(ctx context.Context, repository forge.Repository, fn func(*Update) error) error {
+	u, err := s.update(ctx, pgx.ReadCommitted, nil, func(u *Update) error {
+		u.tx.send(sqlShareOrganisation, pgx.NamedArgs{"chain": chainOf(repository.Organisation)})
+		return fn(u)
+	})
+	return s.ended(ctx, u, err)
+}
+
+const sqlKnownPullRequests = `
+	SELECT record->'pull_request' FROM rollout_subjects WHERE repository = @repository AND record @> '{"pull_request": {"Open": true}}'`
+
+// KnownPullRequests returns the pull requests that were open when they were last read.
+func (s *Store) KnownPullRequests(ctx context.Context, repository string) ([]forge.PullRequest, error) {
+	return queryRows(ctx, s, sqlKnownPullRequests, pgx.NamedArgs{"repository": repository}, pgx.RowTo[forge.PullRequest])
+}
