@@ -46,7 +46,7 @@ func (r *Repository) Affected(ctx context.Context, ref string) (api.Affected, er
 		return api.Affected{}, err
 	}
 	a, err := stack.Affected(r.Graph, c)
-	r.changed = c.CountedPaths()
+	r.changed, r.paths = c.CountedPaths(), changes.Paths
 	a.Warnings = append(a.Warnings, slices.Concat(warnings, r.unplannedChanges(changes.Paths), r.opaqueReads(a))...)
 	general := r.Graph.Warnings(r.keysOf(a), r.changed)
 	r.Warnings = slices.DeleteFunc(slices.Clone(a.Warnings), func(w string) bool { return slices.Contains(general, w) })

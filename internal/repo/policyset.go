@@ -97,19 +97,24 @@ func loadConfigured(dir string, s *set.Set) error {
 		return err
 	}
 	cfg.explainUnmatched(s)
+	return cfg.AddPolicies(s)
+}
+
+// AddPolicies adds the configured policies for s.StackPath, which need not exist.
+func (c Config) AddPolicies(s *set.Set) error {
 	explicit := s.Exceptions
-	for origin, panel := range cfg.Panels(s.StackPath) {
+	for origin, panel := range c.Panels(s.StackPath) {
 		exceptions := explicit
 		if file := panel.Exceptions.Value; len(explicit) == 0 && file != "" {
-			exceptions = []except.File{readExceptions(cfg.Root, file).About(panel.Place)}
+			exceptions = []except.File{readExceptions(c.Root, file).About(panel.Place)}
 			s.Exceptions = append(s.Exceptions, exceptions...)
 		}
 		for _, p := range panel.Policies {
-			src, err := cfg.Policy(p)
+			src, err := c.Policy(p)
 			if err != nil {
 				return err
 			}
-			src = withoutFiles(src, cfg.Root, panel.Exceptions.Value)
+			src = withoutFiles(src, c.Root, panel.Exceptions.Value)
 			s.Policies = append(s.Policies, set.Policy{Source: src, Exceptions: exceptions, Origin: origin})
 		}
 	}

@@ -28,6 +28,7 @@ type Repository struct {
 	gitErr   error         // explains a nil checkout
 	event    git.Event
 	changed  []string // paths; nil before [Repository.Affected]
+	paths    []string // likewise, including ignored ones
 }
 
 // Open scans the repository that contains dir. Outside a Git checkout everything

@@ -109,7 +109,7 @@ func (r *Remote) Settle() {
 		r.Status = v1.RolloutPlanned
 	}
 	r.Blockers = nil
-	if r.Kind == v1.RolloutPullRequest && !r.Retired() && !r.Busy() {
+	if r.Kind == v1.RolloutPullRequest && !r.Stale && !r.Busy() {
 		r.Blockers = r.StackRefusals()
 		if len(r.Unapplied()) > 0 {
 			r.Blockers = slices.Concat(r.Reviews, r.Blockers)

@@ -1,6 +1,7 @@
 package rollout
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/assize-iac/assize/api"
@@ -10,6 +11,14 @@ import (
 )
 
 func stacks(keys []string) string { return problem.Count(len(keys), "stack", "stacks") }
+
+// Title names the rollout in the messages of its runs.
+func (r *Remote) Title() string {
+	if r.PullRequest != nil {
+		return fmt.Sprintf("Pull request %s#%d", r.RepositoryName, r.PullRequest.Number)
+	}
+	return fmt.Sprintf("Rollout of %s (%s)", r.RepositoryName, r.Kind)
+}
 
 // verdict summarises the rollout in words that contain no user text.
 func (r *Remote) verdict() (verdict, next string) {

@@ -105,6 +105,17 @@ func loadConfigured(root string) (s set.Set, err error) {
 	if err := checkEntries(cfg.Settings); err != nil {
 		return s, err
 	}
+	if err := checkPaths(cfg); err != nil {
+		return s, err
+	}
+	if s, err = repo.LoadPolicies(root, repo.PolicyOptions{}); err != nil {
+		return s, err
+	}
+	return s, set.ValidateExceptions(s.Exceptions)
+}
+
+// checkPaths keeps a configuration from reading too much, or outside its root.
+func checkPaths(cfg repo.Config) error {
 	paths := []string{cfg.Settings.Exceptions.Value}
 	for _, p := range cfg.Settings.Policies {
 		paths = slices.Concat(paths, []string{p.Path}, p.Data, p.Facts)
@@ -116,16 +127,13 @@ func loadConfigured(root string) (s set.Set, err error) {
 		}
 		// A comma would split the path into others.
 		if !filepath.IsLocal(name) || strings.Contains(name, ",") {
-			return s, problem.New(api.Invalid, "invalid path %.100q in %s: must be inside the archive and have no comma", name, repo.ConfigName)
+			return problem.New(api.Invalid, "invalid path %.100q in %s: must be inside the archive or repository and have no comma", name, repo.ConfigName)
 		}
-		if left -= treeSize(filepath.Join(root, name)); left < 0 {
-			return s, tooMuchPolicy()
+		if left -= treeSize(filepath.Join(cfg.Root, name)); left < 0 {
+			return tooMuchPolicy()
 		}
 	}
-	if s, err = repo.LoadPolicies(root, repo.PolicyOptions{}); err != nil {
-		return s, err
-	}
-	return s, set.ValidateExceptions(s.Exceptions)
+	return nil
 }
 
 // treeSize estimates the memory needed to read a file or directory.

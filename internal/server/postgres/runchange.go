@@ -158,9 +158,10 @@ func (u *Update) auditRunLock(r *Run, action string) {
 }
 
 const sqlNextRun = `
-	SELECT id FROM runs WHERE stack = @stack AND ended_at IS NULL AND waiting ORDER BY position LIMIT 1`
+	SELECT id FROM runs WHERE stack = @stack AND ended_at IS NULL AND waiting ORDER BY
+		EXISTS (SELECT FROM stack_reservations WHERE stack = @stack AND expires_at > now() AND holder_id = record #>> '{creator,id}') DESC, position LIMIT 1`
 
-// advanceQueue gives an unlocked stack to its oldest waiting run.
+// advanceQueue gives an unlocked stack to its oldest waiting run. A reservation's holder goes first.
 func (u *Update) advanceQueue(ctx context.Context, stack string) error {
 	var id string
 	if err := u.tx.QueryRow(ctx, sqlNextRun, pgx.NamedArgs{"stack": stack}).Scan(&id); errors.Is(err, pgx.ErrNoRows) {

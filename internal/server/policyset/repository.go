@@ -1,0 +1,53 @@
+package policyset
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/policy"
+	"github.com/assize-iac/assize/internal/policy/set"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/run"
+)
+
+// FromRepository compiles the policies and exceptions that cfg applies to a stack's
+// directory. The caller stores the bundle and sets each policy's Digest and Version.
+func FromRepository(ctx context.Context, engines []policy.Engine, cfg repo.Config, dir string) (bundle []byte, policies []run.Policy, err error) {
+	if len(cfg.Settings.Policies) > policiesMax {
+		return nil, nil, problem.New(api.Invalid, "%s lists more than %d policies", repo.ConfigName, policiesMax)
+	}
+	if err := checkPaths(cfg); err != nil {
+		return nil, nil, err
+	}
+	b := builder{engines: policy.WithContext(ctx, engines), root: cfg.Root}
+	b.set.StackPath = dir
+	if err := cfg.AddPolicies(&b.set); err != nil || len(b.set.Policies) == 0 {
+		return nil, nil, err
+	}
+	b.set.Policies = strongest(b.set.Policies)
+	if err := cmp.Or(set.ValidateExceptions(b.set.Exceptions), b.compile(ctx)); err != nil {
+		return nil, nil, err
+	}
+	for _, p := range b.linked {
+		policies = append(policies, run.Policy{Name: "./" + p.Source.Path, Scope: "stack", Enforcement: cmp.Or(p.Source.Enforcement, api.HardMandatory),
+			Kind: run.PolicyPublished, SetName: repo.ConfigName, Path: p.Source.Path})
+	}
+	return b.out.Bundle, policies, nil
+}
+
+// strongest keeps one entry of a policy that is listed with several enforcements.
+func strongest(all []set.Policy) (out []set.Policy) {
+	order := []api.Enforcement{api.Advisory, api.SoftMandatory, api.HardMandatory}
+	for _, p := range all {
+		i := slices.IndexFunc(out, func(q set.Policy) bool { return q.Source.Path == p.Source.Path && q.Source.Digest() == p.Source.Digest() })
+		if i < 0 {
+			out = append(out, p)
+		} else if slices.Index(order, p.Source.Enforcement) > slices.Index(order, out[i].Source.Enforcement) {
+			out[i] = p
+		}
+	}
+	return out
+}

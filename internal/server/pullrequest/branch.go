@@ -1,0 +1,144 @@
+package pullrequest
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/server/control"
+	"github.com/assize-iac/assize/internal/settings"
+)
+
+// reconcileRepository follows the default branch, makes up for lost events and starts
+// scheduled drift checks.
+func (p *pass) reconcileRepository(ctx context.Context) error {
+	p.after(p.Poll)
+	if _, err := p.fetch(ctx); err != nil {
+		return errors.Join(err, p.pollPullRequests(ctx))
+	}
+	var broken error
+	if p.Scanned != p.tip {
+		if broken = p.withMirror(ctx, func(m *mirror) error { return p.scanDefaultBranch(ctx, m) }); broken != nil && control.Retryable(broken) {
+			return broken
+		}
+	}
+	if err := p.pollPullRequests(ctx); err != nil {
+		return err
+	}
+	if now := time.Now(); !p.NextDrift.IsZero() && !now.Before(p.NextDrift) {
+		if err := p.Store.HintSubject(ctx, p.repository.ID, v1.RolloutDrift, rollout.Command{Verb: "plan"}); err != nil {
+			return err
+		}
+		p.NextDrift = settings.NextDrift(p.Schedule, now)
+	}
+	p.Tip = p.tip
+	return cmp.Or(p.save(ctx), broken)
+}
+
+func (p *pass) scanDefaultBranch(ctx context.Context, m *mirror) error {
+	base, err := m.scanBase(ctx, p.repository.Name, p.tip)
+	if err != nil {
+		return err
+	}
+	if schedule := base.Config.Settings.Drift.Schedule.Value; schedule != p.Schedule {
+		p.Schedule, p.NextDrift = schedule, settings.NextDrift(schedule, time.Now())
+	}
+	wanted := map[string]string{}
+	for _, s := range base.Scan.Stacks {
+		wanted[s.Key.String()] = p.workspaceName(s.State)
+	}
+	if err := p.Store.UnlinkRepositoryStacks(ctx, p.repository.ID, wanted); err != nil {
+		return err
+	}
+	_, err = p.Store.EnsureRepositoryStacks(ctx, p.repository, wanted)
+	_, errWarm := m.Checkout(ctx, "head", p.tip) // the next pull request then writes few files
+	if err := cmp.Or(err, errWarm, p.Store.SaveGraph(ctx, p.repository.ID, p.tip, base.Graph.Shape())); err != nil {
+		return err
+	}
+	p.Scanned = p.tip
+	return nil
+}
+
+// pollPullRequests schedules those that differ from what was last read, or all of them
+// if the default branch has moved.
+func (p *pass) pollPullRequests(ctx context.Context) error {
+	known, errKnown := p.Store.KnownPullRequests(ctx, p.repository.ID)
+	open, err := p.client.OpenPullRequests(ctx)
+	if err := cmp.Or(errKnown, err); err != nil {
+		return err
+	}
+	moved, changed := p.tip != "" && p.tip != p.Tip, map[int]bool{}
+	for _, pr := range known {
+		changed[pr.Number] = true
+	}
+	for _, pr := range open {
+		changed[pr.Number] = moved || !slices.ContainsFunc(known, func(k forge.PullRequest) bool {
+			return k.Number == pr.Number && k.Head == pr.Head && k.Updated.Equal(pr.Updated)
+		})
+	}
+	for number, yes := range changed {
+		if yes {
+			err = cmp.Or(err, p.Store.Hint(ctx, p.repository.ID, forge.Hint{PullRequest: number}))
+		}
+	}
+	return err
+}
+
+// reconcileBranch starts the rollouts that only plan: those of a merge group's ref, and
+// of the default branch.
+func (p *pass) reconcileBranch(ctx context.Context, ref string) error {
+	r, requested := p.rollout, false
+	for _, c := range p.subject.Commands {
+		if c.Verb == "plan" {
+			requested, p.Requested = true, append(p.Requested, c.Stacks...)
+		}
+	}
+	p.progress.Consumed = len(p.subject.Commands)
+	wanted := r == nil || r.Stale || requested && (p.kind != v1.RolloutDrift || !r.Busy())
+	var refs []string
+	if p.kind == v1.RolloutMergeGroup {
+		// The branch is deleted when its pull request leaves the queue.
+		if !p.subject.Hinted || p.subject.Failures >= attemptsMax || !strings.HasPrefix(ref, "refs/heads/") {
+			return nil
+		}
+		refs = []string{ref}
+	} else if !wanted {
+		return nil
+	}
+	commits, err := p.fetch(ctx, refs...)
+	if err != nil || !wanted && r.Commit == commits[0] {
+		return err
+	}
+	s := selection{commit: commits[0], trusted: p.tip, diff: refs != nil, named: p.Requested}
+	if p.kind == v1.RolloutDrift {
+		s.named = []string{"**"}
+	}
+	next, err := p.resolve(ctx, s)
+	if err != nil {
+		return err
+	}
+	if _, err := p.retire(ctx, v1.RolloutSuperseded); err != nil {
+		return err
+	}
+	return p.begin(ctx, next)
+}
+
+// propagate plans the dependents of newly applied stacks in other repositories.
+func (p *pass) propagate(ctx context.Context) error {
+	r := p.rollout
+	if !r.Rules.CrossRepo || p.Propagated == r.Applies {
+		return nil
+	}
+	dependents, err := p.Store.Dependents(ctx, p.repository, slices.DeleteFunc(r.Keys(), func(key string) bool { return r.Member(key).AppliedAt <= p.Propagated }))
+	for _, d := range dependents {
+		err = cmp.Or(err, p.Store.HintSubject(ctx, d.Repository, v1.RolloutUpstream+"/"+r.ID, rollout.Command{Verb: "plan", Stacks: d.Keys}))
+	}
+	p.Propagated = r.Applies
+	return err
+}

@@ -1,0 +1,130 @@
+// Package pullrequest drives the rollouts of connected repositories (docs/pull-requests.md).
+// Events only schedule a reconciliation, which rereads the forge and the database and is
+// safe to repeat. Package rollout makes the decisions.
+package pullrequest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"runtime/debug"
+	"sync"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/policy"
+	"github.com/assize-iac/assize/internal/server/control"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+// An Engine is one replica's share of the work. Set the exported fields, then call Run.
+type Engine struct {
+	Control  *control.Control
+	Store    *postgres.Store
+	Forge    func(context.Context, forge.Repository) (forge.Client, error)
+	Outbound http.RoundTripper // for Git
+	Policies []policy.Engine
+	Log      *slog.Logger
+	Metrics  prometheus.Registerer
+
+	Dir  string        // for mirrors
+	Host string        // of this server, as a cloud block names it
+	Poll time.Duration // between searches for lost events
+
+	mirrors sync.Map // by repository ID
+	metrics metrics
+}
+
+const (
+	workers     = 8
+	leaseTime   = 20 * time.Second
+	passTimeout = 15 * time.Minute
+)
+
+// Run reconciles subjects until ctx ends.
+func (e *Engine) Run(ctx context.Context) {
+	e.registerMetrics()
+	wake, stop := e.Store.Listen(postgres.SubjectsTopic)
+	defer stop()
+	busy, done := 0, make(chan struct{})
+	for ctx.Err() == nil {
+		for ; busy < workers; busy++ {
+			s, err := e.Store.ClaimSubject(ctx, leaseTime)
+			if err != nil && ctx.Err() == nil {
+				e.Log.Warn("cannot claim rollout work", "error", err)
+			}
+			if s.Lease == "" {
+				break
+			}
+			go func() {
+				e.work(ctx, s)
+				done <- struct{}{}
+			}()
+		}
+		select {
+		case <-done:
+			busy--
+		case <-wake:
+		case <-time.After(min(e.Poll, time.Second)):
+		case <-ctx.Done():
+		}
+	}
+	for ; busy > 0; busy-- {
+		<-done
+	}
+}
+
+// work reconciles a subject under its lease, and schedules the next time.
+func (e *Engine) work(running context.Context, s postgres.Subject) {
+	ctx, cancel := context.WithTimeout(running, passTimeout)
+	defer cancel()
+	go func() {
+		for {
+			select {
+			case <-ctx.Done():
+				return
+			case <-time.After(leaseTime / 4):
+			}
+			if errors.Is(e.Store.RenewSubject(ctx, s, leaseTime), postgres.ErrLeaseLost) {
+				cancel()
+			}
+		}
+	}()
+	p, started := &pass{Engine: e, subject: s}, time.Now()
+	failure, result := "", "ok"
+	if err := recovered(func() error { return p.reconcile(ctx) }); err != nil {
+		failure, result, p.next = control.Describe(err), "error", min(time.Second<<min(s.Failures, 8), 4*e.Poll)
+		if running.Err() == nil {
+			e.Log.Warn("cannot reconcile rollouts", "repository", p.repository.Name, "subject", s.Name, "error", err, "cause", errors.Unwrap(err))
+		}
+	}
+	e.metrics.passes.WithLabelValues(result).Observe(time.Since(started).Seconds())
+	release, stop := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
+	defer stop()
+	if err := e.Store.ReleaseSubject(release, s, p.next, failure); err != nil {
+		e.Log.Warn("cannot release rollout work; its lease will expire", "error", err)
+	}
+}
+
+// recovered keeps one bad commit from crashing every replica in turn.
+func recovered(fn func() error) (err error) {
+	defer func() {
+		if cause := recover(); cause != nil {
+			err = fmt.Errorf("panic: %v\n%s", cause, debug.Stack())
+		}
+	}()
+	return fn()
+}
+
+// Maintain schedules new repositories and deletes what is no longer needed. A retention
+// of 0 keeps all rollouts.
+func (e *Engine) Maintain(ctx context.Context, retention time.Duration) (err error) {
+	if retention > 0 {
+		err = e.Store.ExpireRollouts(ctx, retention)
+	}
+	return errors.Join(err, e.Store.AddRepositorySubjects(ctx), e.Store.AbandonOrphanedRuns(ctx), e.deleteMirrors(ctx))
+}

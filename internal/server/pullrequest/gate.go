@@ -1,0 +1,180 @@
+package pullrequest
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/rollout"
+)
+
+// people asks the forge each question once, and keeps the first error.
+type people struct {
+	ask   func(team, login string) (bool, error)
+	known map[[2]string]bool
+	err   error
+}
+
+func (p *pass) people(ctx context.Context) *people {
+	return &people{known: map[[2]string]bool{}, ask: func(team, login string) (bool, error) {
+		if team == "" {
+			return p.client.CanPush(ctx, login)
+		}
+		return p.client.InTeam(ctx, team, login)
+	}}
+}
+
+func (u *people) CanPush(login string) bool { return u.InTeam("", login) }
+
+func (u *people) InTeam(team, login string) bool {
+	key := [2]string{team, login}
+	if _, known := u.known[key]; !known {
+		yes, err := u.ask(team, login)
+		u.known[key], u.err = yes && err == nil, cmp.Or(u.err, err)
+	}
+	return u.known[key]
+}
+
+// readReviews returns the reviews that can count, and notes which plans were approved.
+func (p *pass) readReviews(ctx context.Context) ([]forge.Review, error) {
+	reviews, err := p.client.Reviews(ctx, p.PullRequest.Number)
+	if err != nil {
+		return nil, err
+	}
+	if p.Diverged {
+		p.VoidReviews = len(reviews)
+	}
+	users := p.people(ctx)
+	if planned := p.PullRequest; p.rollout != nil {
+		planned.Head = p.rollout.Head
+		if len(rollout.Approvers(users, planned, reviews[min(p.SeenReviews, len(reviews)):])) > 0 {
+			p.markApproved()
+		}
+	}
+	p.SeenReviews = len(reviews)
+	return reviews[min(p.VoidReviews, len(reviews)):], users.err
+}
+
+func (p *pass) markApproved() {
+	if p.rollout != nil {
+		p.Approved = p.rollout.ID
+		for _, m := range p.rollout.Members {
+			m.SinceApproval = ""
+		}
+	}
+}
+
+// evaluateGate checks an apply in progress again, and starts the requested ones.
+func (p *pass) evaluateGate(ctx context.Context, reviews []forge.Review, applies []command) error {
+	r, users := p.rollout, p.people(ctx)
+	if len(applies) > 0 {
+		p.awaitMergeable(ctx)
+	}
+	r.Reviews = r.ReviewRefusals(users, p.PullRequest, p.defaultBranch, rollout.Approvers(users, p.PullRequest, reviews))
+	var refusals []api.Refusal
+	if r.Selected != nil {
+		refusals = slices.Concat(r.RequesterRefusals(users, r.AppliedBy, r.Selected), r.Reviews, r.StackRefusals())
+	}
+	if users.err != nil {
+		return users.err
+	}
+	p.halt(refusals)
+	if p.MergeApply && !r.Busy() && !r.Stale && !slices.ContainsFunc(r.Members, func(m *rollout.Member) bool { return m.LockedBy != 0 }) {
+		if err := p.applyMerge(ctx, users); err != nil {
+			return err
+		}
+	}
+	for _, c := range applies {
+		if err := p.applyCommand(ctx, users, c); err != nil {
+			return err
+		}
+	}
+	p.Diverged = false
+	return nil
+}
+
+// awaitMergeable gives the forge three seconds to look for conflicts.
+func (p *pass) awaitMergeable(ctx context.Context) {
+	for i := 0; i < 3 && p.PullRequest.Open && p.PullRequest.Mergeable == nil; i++ {
+		time.Sleep(time.Second)
+		if pr, err := p.client.PullRequest(ctx, p.PullRequest.Number); err == nil && pr.Head == p.PullRequest.Head {
+			p.PullRequest.Mergeable = pr.Mergeable
+		}
+	}
+}
+
+// halt stops the apply in progress if there is a reason.
+func (p *pass) halt(refusals []api.Refusal) {
+	if len(refusals) > 0 && p.rollout.Selected != nil {
+		p.rollout.Selected = nil
+		p.reply("**Apply stopped.**\n\n" + report.GateRefusals(refusals))
+	}
+}
+
+func (p *pass) applyCommand(ctx context.Context, users *people, c command) error {
+	r, pr := p.rollout, p.PullRequest
+	selected, unknown := choose(r.Keys(), c.Stacks)
+	switch {
+	case r.Rules.OnMerge && !pr.Merged:
+		p.reply("**Apply refused:** this repository applies on merge (`apply.mode: on_merge`).")
+		return nil
+	case len(unknown) > 0:
+		p.reply("**Apply refused:** no planned stack matches " + report.StackList(unknown) + ".")
+		return nil
+	case !r.Busy() && len(r.StackRefusals()) == 0 && len(r.Unapplied()) == 0:
+		p.reply("There is nothing to apply.")
+		return nil
+	}
+	var refusals []api.Refusal
+	if pr.Open && pr.Mergeable == nil {
+		refusals = append(refusals, api.Refusal{What: rollout.LayerReview, Message: "the forge has not checked for conflicts yet", Hint: "comment again"})
+	}
+	if p.Diverged {
+		refusals = append(refusals, api.Refusal{What: rollout.LayerPlan, Message: "a plan has changed since the comment", Hint: "review the difference"})
+	}
+	raced, err := p.startApply(ctx, users, c.login, selected, refusals)
+	if raced {
+		p.reply("**Apply refused:** another pull request has just locked these stacks. This one is queued.")
+	}
+	return err
+}
+
+func (p *pass) applyMerge(ctx context.Context, users *people) error {
+	r := p.rollout
+	if len(r.StackRefusals())+len(r.Unapplied()) == 0 {
+		p.MergeApply = false
+		return nil
+	}
+	var refusals []api.Refusal
+	if p.Approved == "" || slices.ContainsFunc(r.Members, func(m *rollout.Member) bool { return m.SinceApproval != "" }) {
+		refusals = []api.Refusal{{What: rollout.LayerPlan, Message: "these plans differ from those before the merge", Hint: "review them, then comment `assize apply`"}}
+	}
+	raced, err := p.startApply(ctx, users, p.PullRequest.MergedBy, r.Keys(), refusals)
+	p.MergeApply = raced || err != nil
+	return err
+}
+
+// startApply asks all five layers and takes the locks. raced means that another pull
+// request got them first.
+func (p *pass) startApply(ctx context.Context, users *people, login string, selected []string, more []api.Refusal) (raced bool, err error) {
+	r := p.rollout
+	refusals := slices.Concat(r.RequesterRefusals(users, login, selected), r.Reviews, more, r.StartRefusals(selected), r.StackRefusals())
+	if users.err != nil {
+		return false, users.err
+	}
+	if len(refusals) > 0 {
+		p.reply("**Apply refused.**\n\n" + report.GateRefusals(refusals))
+		return false, nil
+	}
+	if locked, err := p.Store.LockStacks(ctx, p.repository, p.subject, r); err != nil || !locked {
+		p.after(time.Second)
+		return err == nil, err
+	}
+	r.Selected, r.AppliedBy = selected, login
+	r.Settle()
+	return false, nil
+}

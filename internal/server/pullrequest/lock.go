@@ -1,0 +1,55 @@
+package pullrequest
+
+import (
+	"context"
+	"slices"
+)
+
+// held returns the keys of the stacks that the pull request has locked.
+func (p *pass) held() (keys []string) {
+	for key, s := range p.stacks {
+		if s.LockedBy != 0 && s.LockedBy == p.PullRequest.Number {
+			keys = append(keys, key)
+		}
+	}
+	slices.Sort(keys)
+	return keys
+}
+
+// applied returns the held stacks whose infrastructure it may have changed.
+func (p *pass) applied() []string {
+	return slices.DeleteFunc(p.held(), func(key string) bool { return !p.stacks[key].Applied })
+}
+
+// observeLocks records other holders. Once they are gone, the plans are stale.
+func (p *pass) observeLocks() {
+	if p.rollout == nil {
+		return
+	}
+	var locked, released bool
+	for _, m := range p.rollout.Members {
+		s := p.stacks[m.Key]
+		if m.LockedBy = s.LockedBy; s.LockedBy == p.PullRequest.Number {
+			m.LockedBy = 0
+		}
+		locked, released = locked || m.LockedBy != 0, released || s.Unlocks != m.Unlocks || s.Stack != m.Stack
+	}
+	p.rollout.Stale = p.rollout.Stale || released && !locked
+}
+
+func (p *pass) unlock(ctx context.Context, keys []string) error {
+	if len(keys) == 0 {
+		return nil
+	}
+	if err := p.Store.UnlockStacks(ctx, p.repository, p.subject, p.PullRequest.Number, keys); err != nil {
+		return err
+	}
+	for _, key := range keys {
+		s := p.stacks[key]
+		s.LockedBy, s.Applied, s.Unlocks = 0, false, s.Unlocks+1
+		if p.stacks[key] = s; p.rollout != nil && p.rollout.Member(key) != nil {
+			p.rollout.Member(key).Unlocks = s.Unlocks // its own plans still hold
+		}
+	}
+	return nil
+}

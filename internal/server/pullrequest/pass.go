@@ -1,0 +1,184 @@
+package pullrequest
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+// A record is what a subject remembers across its rollouts.
+type record struct {
+	PullRequest forge.PullRequest `json:"pull_request,omitzero"`
+	Read        time.Time         `json:"read,omitzero"`
+	Requested   []string          `json:"requested,omitempty"`    // stacks that plan commands added
+	ForkScanned string            `json:"fork_scanned,omitempty"` // the fork's head that a maintainer asked for
+
+	LastComment int64       `json:"last_comment,omitempty"`
+	Recent      []time.Time `json:"recent,omitempty"` // of commands
+	Denied      []string    `json:"denied,omitempty"` // logins that were told that they lack access
+
+	Approved    string `json:"approved,omitempty"`     // the rollout that was last approved or merged
+	SeenReviews int    `json:"seen_reviews,omitempty"` // the first n have been considered for Approved
+	VoidReviews int    `json:"void_reviews,omitempty"` // the first n predate a plan that exceeded its preview
+	Diverged    bool   `json:"diverged,omitempty"`     // VoidReviews must be updated
+	MergeSeen   bool   `json:"merge_seen,omitempty"`
+	MergeApply  bool   `json:"merge_apply,omitempty"` // the merge's apply waits for plans or locks
+	Propagated  int    `json:"propagated,omitempty"`  // applies that other repositories know of
+
+	Published published `json:"published,omitzero"`
+
+	// Of the repository itself.
+	Tip       string    `json:"tip,omitempty"`
+	Scanned   string    `json:"scanned,omitempty"` // the commit of the stored graph
+	Schedule  string    `json:"schedule,omitempty"`
+	NextDrift time.Time `json:"next_drift,omitzero"`
+}
+
+// A pass is one reconciliation of a subject.
+type pass struct {
+	*Engine
+	record
+	subject    postgres.Subject
+	kind       string
+	repository forge.Repository
+	client     forge.Client
+	rollout    *rollout.Remote // nil before the first one
+	approved   *rollout.Remote // loaded on demand
+	stacks     map[string]postgres.RepositoryStack
+
+	defaultBranch, tip string // set by fetch
+
+	progress postgres.Progress // not saved yet
+	counted  string            // the rollout's status in the metrics
+	next     time.Duration     // until the next pass; 0 waits for an event
+}
+
+func (p *pass) reconcile(ctx context.Context) error {
+	err := p.Store.View(ctx, func(v *postgres.View) (err error) {
+		if p.subject.Rollout == "" {
+			p.repository, err = v.Repository(ctx, postgres.Server(), p.subject.Repository)
+		} else if p.rollout, p.repository, err = v.Rollout(ctx, postgres.Server(), p.subject.Rollout); err == nil {
+			p.counted = p.rollout.Status
+		}
+		return cmp.Or(err, json.Unmarshal(p.subject.Record, &p.record))
+	})
+	if err != nil {
+		return err
+	}
+	if p.client, err = p.Forge(ctx, p.repository); err != nil {
+		return err
+	}
+	var argument string
+	if p.kind, argument, _ = strings.Cut(p.subject.Name, "/"); p.kind == "" {
+		return p.reconcileRepository(ctx)
+	}
+	if err := p.observe(ctx); err != nil {
+		return err
+	}
+	if p.kind == v1.RolloutPullRequest {
+		err = p.reconcilePullRequest(ctx, argument)
+	} else {
+		err = p.reconcileBranch(ctx, argument)
+	}
+	if err != nil {
+		return err
+	}
+	if err := p.advance(ctx); err != nil {
+		return err
+	}
+	return p.publish(ctx)
+}
+
+// after schedules another pass within d.
+func (p *pass) after(d time.Duration) { p.next = min(cmp.Or(p.next, d), max(d, time.Millisecond)) }
+
+func (p *pass) save(ctx context.Context) (err error) {
+	if p.subject.Record, err = json.Marshal(p.record); err != nil {
+		return err
+	}
+	r := p.rollout
+	if p.progress.Rollout = r; r != nil {
+		r.Settle()
+		p.progress.Touches = p.touches()
+	}
+	if err := p.Store.SaveProgress(ctx, p.repository, p.subject, p.progress); err != nil {
+		return err
+	}
+	if p.progress = (postgres.Progress{}); r == nil || r.Status == p.counted {
+		return nil
+	}
+	p.subject.Rollout, p.counted = r.ID, r.Status
+	p.metrics.rollouts.WithLabelValues(r.Kind, r.Status).Inc()
+	if r.Status == v1.RolloutPlanning || p.kind != v1.RolloutPullRequest {
+		return nil
+	}
+	return p.Store.WakeRollouts(ctx, r.Repository, r.Keys()) // their overlaps and locks have changed
+}
+
+// touches lists the stacks and resources of a pull request that may still be applied.
+func (p *pass) touches() (all []string) {
+	if r := p.rollout; !r.Stale && !r.Retired() && (p.PullRequest.Open || p.MergeApply) {
+		for _, m := range r.Members {
+			all = append(all, m.Key)
+			for _, c := range m.Changes {
+				all = append(all, m.Key+"\n"+c.Address)
+			}
+		}
+	}
+	return all
+}
+
+// retire ends the current rollout. It reports false while one of its applies is running,
+// because interrupting that could lose state.
+func (p *pass) retire(ctx context.Context, status string) (ended bool, err error) {
+	r := p.rollout
+	if r == nil || r.Retired() {
+		return true, nil
+	}
+	if r.Selected != nil && len(r.Unapplied()) > 0 {
+		p.reply("**Apply stopped:** the rollout was " + status + ". Running applies finish, and no others start.")
+	}
+	r.Stale, r.Selected = true, nil
+	if err := p.save(ctx); err != nil {
+		return false, err
+	}
+	if err := p.stopRuns(ctx); err != nil || len(r.Keys(api.StackApplying)) > 0 {
+		return false, err
+	}
+	if r.Status != v1.RolloutApplied && (r.Busy() || r.Kind == v1.RolloutPullRequest) {
+		r.Status = status
+	}
+	for _, m := range r.Members {
+		if m.Is(v1.StackPending, v1.StackPlanning) {
+			m.Status = api.StackSkipped
+		}
+	}
+	return true, p.save(ctx)
+}
+
+// begin makes r the subject's rollout.
+func (p *pass) begin(ctx context.Context, r *rollout.Remote) error {
+	var id [16]byte
+	_, _ = rand.Read(id[:]) // never fails
+	r.ID, r.Kind, r.Created = fmt.Sprintf("rollout_%x", id), p.kind, time.Now().UTC()
+	r.Repository, r.RepositoryName, r.URL = p.repository.ID, p.repository.Name, p.Control.RolloutURL(r.ID)
+	for _, m := range r.Members {
+		m.Unlocks = p.stacks[m.Key].Unlocks
+	}
+	p.rollout, p.counted, p.Propagated = r, "", 0
+	if p.kind == v1.RolloutPullRequest {
+		r.Head = p.PullRequest.Head
+		p.describePullRequest()
+	}
+	return cmp.Or(p.observe(ctx), p.save(ctx))
+}

@@ -1,0 +1,164 @@
+package pullrequest
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/report/page"
+)
+
+// published records what the forge shows, so that only changes are written.
+type published struct {
+	Replies []string `json:"replies,omitempty"` // not sent yet
+
+	Comment  int64     `json:"comment,omitempty"`
+	Body     string    `json:"body,omitempty"` // digest
+	At       time.Time `json:"at,omitzero"`
+	Headline string    `json:"headline,omitempty"`
+	Since    time.Time `json:"since,omitzero"` // of the headline
+
+	Checks map[string]string `json:"checks,omitempty"` // digests by name
+	Issues map[string]issue  `json:"issues,omitempty"` // open ones, by stack key
+}
+
+type issue struct {
+	Number  int    `json:"number"`
+	Changes string `json:"changes"` // digest
+}
+
+func digest(parts ...any) string {
+	return fmt.Sprintf("%.12x", sha256.Sum256(fmt.Appendln(nil, parts...)))
+}
+
+func (p *pass) reply(text string) {
+	if replies := p.Published.Replies; len(replies) < 20 && !slices.Contains(replies, text) {
+		p.Published.Replies = append(replies, text)
+	}
+}
+
+// publish updates the forge, and saves whatever succeeded.
+func (p *pass) publish(ctx context.Context) (err error) {
+	switch r := p.rollout; {
+	case r == nil:
+	case r.Kind == v1.RolloutPullRequest:
+		err = errors.Join(p.publishComment(ctx), p.publishChecks(ctx))
+	case r.Kind == v1.RolloutMergeGroup:
+		err = p.publishChecks(ctx)
+	case r.Kind == v1.RolloutDrift && !r.Busy() && r.Error == "":
+		err = errors.Join(p.Store.MarkDrift(ctx, r), p.publishIssues(ctx))
+	}
+	if err = errors.Join(err, p.publishReplies(ctx)); errors.Is(err, forge.ErrNotFound) && p.subject.Failures >= attemptsMax {
+		err = nil
+	}
+	return errors.Join(err, p.save(ctx))
+}
+
+func (p *pass) publishReplies(ctx context.Context) error {
+	for s := &p.Published; len(s.Replies) > 0; s.Replies = s.Replies[1:] {
+		if _, err := p.client.CreateComment(ctx, p.PullRequest.Number, s.Replies[0]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// publishComment writes a new verdict at once. It writes progress at growing intervals:
+// about 25 times in an hour.
+func (p *pass) publishComment(ctx context.Context) (err error) {
+	r, s, now := p.rollout, &p.Published, time.Now()
+	if s.Comment == 0 && (r.Retired() || r.Error == "" && len(r.Members)+len(r.Removed) == 0) {
+		return nil
+	}
+	if wait := max(5*time.Second, s.At.Sub(s.Since)/3) - now.Sub(s.At); r.Busy() && s.Headline == r.ID+r.Verdict && wait > 0 {
+		p.after(wait)
+		return nil
+	}
+	body := report.RolloutComment(r.Document())
+	if s.Comment == 0 {
+		s.Comment, err = p.client.CreateComment(ctx, p.PullRequest.Number, body)
+	} else if digest(body) != s.Body {
+		err = p.client.EditComment(ctx, s.Comment, body)
+	} else {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	if s.Body, s.At = digest(body), now; s.Headline != r.ID+r.Verdict {
+		s.Headline, s.Since = r.ID+r.Verdict, now
+	}
+	return nil
+}
+
+func (p *pass) publishChecks(ctx context.Context) (err error) {
+	r := p.rollout
+	if r.Stale && !p.PullRequest.Open {
+		return nil
+	}
+	plan, apply := r.CheckStates()
+	checks := []forge.Check{{Name: "assize/plan", State: plan, Title: r.Verdict}, {Name: "assize/apply", State: apply, Title: r.Verdict}}
+	if plan == forge.Success {
+		checks[0].Title = "Planned " + page.Plural(len(r.Members), "stack")
+	}
+	for i, c := range r.Checks {
+		if i == 0 || c.Name != r.Checks[i-1].Name {
+			checks = append(checks, forge.Check{Name: "assize/" + c.Name, State: forge.Success, Title: "No reported stack failed"})
+		}
+		if last := &checks[len(checks)-1]; c.Status == "fail" {
+			last.State, last.Title = forge.Failure, "A stack failed"
+		}
+	}
+	written := map[string]string{}
+	for _, c := range checks {
+		c.URL, c.Summary = r.URL, report.RolloutHeading(r.Rollout)
+		if written[c.Name] = digest(r.ID, c.State, c.Title); written[c.Name] == p.Published.Checks[c.Name] {
+			continue
+		}
+		if failed := p.client.SetCheck(ctx, r.Head, c); failed != nil {
+			written[c.Name], err = "", cmp.Or(err, failed)
+		}
+	}
+	p.Published.Checks = written
+	return err
+}
+
+const issuesPerPoll = 5 // leaves most of the hourly limit to pull requests
+
+// publishIssues keeps one issue open for each drifted stack.
+func (p *pass) publishIssues(ctx context.Context) error {
+	r, issues, left := p.rollout, map[string]issue{}, issuesPerPoll
+	maps.Copy(issues, p.Published.Issues)
+	p.Published.Issues = issues
+	for _, m := range r.Members {
+		known, changes := issues[m.Key], digest(m.Changes)
+		resolved := m.Is(api.StackUnchanged) && known.Number != 0
+		if !resolved && (!m.Is(api.StackDrifted) || !r.Rules.DriftIssues || known.Changes == changes) {
+			continue
+		}
+		if left--; left < 0 {
+			p.after(p.Poll)
+			return nil
+		}
+		number, err := p.client.SaveIssue(ctx, forge.Issue{Number: known.Number, Title: "Drift in " + report.Code(page.Clip(m.Key, 150)),
+			Body: report.DriftIssue(r.Rollout, m.RolloutStack), Closed: resolved})
+		if errors.Is(err, forge.ErrNotFound) || err == nil && resolved {
+			delete(issues, m.Key)
+		} else if err == nil {
+			issues[m.Key] = issue{number, changes}
+		}
+		if err := cmp.Or(err, p.save(ctx)); err != nil {
+			return err
+		}
+	}
+	return nil
+}

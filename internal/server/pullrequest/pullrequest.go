@@ -1,0 +1,205 @@
+package pullrequest
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/rollout"
+)
+
+// Not every event changes a pull request's update time, so it is also read every so many polls.
+const rereadPolls = 15
+
+// attemptsMax ends the retries for something that the forge says does not exist.
+const attemptsMax = 5
+
+func (p *pass) reconcilePullRequest(ctx context.Context, argument string) error {
+	defer func() {
+		if p.PullRequest.Open || p.MergeApply {
+			p.after(rereadPolls * p.Poll)
+		}
+	}()
+	if !p.needsForge() {
+		return nil
+	}
+	number, _ := strconv.Atoi(argument)
+	pr, err := p.client.PullRequest(ctx, number)
+	if errors.Is(err, forge.ErrNotFound) && p.subject.Failures >= attemptsMax {
+		p.PullRequest.Open = false
+		return p.close(ctx)
+	} else if err != nil {
+		return err
+	}
+	p.PullRequest, p.Read = pr, time.Now()
+	p.describePullRequest()
+	// Comments are read after the head and before its plans start. An apply that was
+	// meant for an earlier commit is therefore refused.
+	commands, err := p.readCommands(ctx)
+	if err != nil {
+		return err
+	}
+	if err = p.sync(ctx, commands); err != nil && ctx.Err() == nil && slices.ContainsFunc(commands, func(c command) bool { return c.Verb == "apply" }) {
+		p.reply("**Apply refused:** the forge or the server could not be read, so the gate was not evaluated. Comment again later.")
+		return errors.Join(err, p.save(ctx), p.publishReplies(ctx), p.save(ctx))
+	}
+	return err
+}
+
+// needsForge is false for mere progress of plans, which would use up the rate limit.
+func (p *pass) needsForge() bool {
+	r := p.rollout
+	if r == nil || r.Stale || p.subject.Hinted || p.Diverged || time.Since(p.Read) >= rereadPolls*p.Poll {
+		return true
+	}
+	replan, apply := r.NextApplies()
+	return len(replan)+len(apply) > 0 || p.MergeApply && !r.Busy()
+}
+
+func (p *pass) describePullRequest() {
+	if pr := p.PullRequest; p.rollout != nil {
+		p.rollout.PullRequest = &v1.PullRequest{Number: pr.Number, Title: pr.Title, URL: pr.URL, Author: pr.Author, Merged: pr.Merged}
+	}
+}
+
+// sync brings the rollout up to date with the forge, and evaluates the gate.
+func (p *pass) sync(ctx context.Context, commands []command) error {
+	pr, r := p.PullRequest, p.rollout
+	if pr.Merged && !p.MergeSeen {
+		p.MergeSeen, p.MergeApply = true, r == nil || r.Error != "" || r.Rules.OnMerge
+		p.markApproved()
+	}
+	if !pr.Open && !p.MergeApply && (!pr.Merged || r == nil || !r.Rules.OnMerge || r.Status == v1.RolloutClosed) {
+		if len(commands) > 0 {
+			p.reply("This pull request is closed. Open another one to plan or apply.")
+		}
+		return p.close(ctx)
+	}
+	applies, err := p.runCommands(ctx, commands)
+	if err != nil {
+		return err
+	}
+	reviews, err := p.readReviews(ctx)
+	if err != nil {
+		return err
+	}
+	if err := p.fetchPullRequest(ctx); err != nil {
+		return err
+	}
+	// After the merge, a rollout changes only when someone asks for it.
+	if pr.Open || p.MergeApply || r.Stale || len(applies) > 0 && !r.Busy() {
+		if err := p.refresh(ctx); err != nil || p.rollout == nil || p.rollout.Retired() {
+			return err
+		}
+	}
+	return p.evaluateGate(ctx, reviews, applies)
+}
+
+func (p *pass) unscannedFork() bool {
+	return p.PullRequest.Fork && !p.PullRequest.Merged && p.ForkScanned != p.PullRequest.Head
+}
+
+func (p *pass) fetchPullRequest(ctx context.Context) error {
+	var refs []string
+	if !p.unscannedFork() {
+		refs = []string{fmt.Sprintf("refs/pull/%d/head", p.PullRequest.Number)}
+	}
+	if _, err := p.fetch(ctx, refs...); err != nil || p.rollout == nil || p.rollout.Tip == p.tip {
+		return err
+	}
+	// The new tip may be this pull request's own merge, which must not supply its settings.
+	now, err := p.client.PullRequest(ctx, p.PullRequest.Number)
+	if err == nil && now.Merged != p.PullRequest.Merged {
+		return errors.New("the pull request was merged while it was being read")
+	}
+	return err
+}
+
+// refresh supersedes the rollout if its head, stacks or policies have changed.
+func (p *pass) refresh(ctx context.Context) error {
+	pr, r := p.PullRequest, p.rollout
+	p.observeLocks()
+	current := r != nil && !r.Stale && r.Head == pr.Head
+	if current && r.Tip == p.tip && (pr.Open || pr.Base == p.defaultBranch) {
+		return nil
+	}
+	if !current {
+		if ended, err := p.retire(ctx, v1.RolloutSuperseded); !ended || err != nil {
+			return err
+		}
+	}
+	next, err := p.resolvePullRequest(ctx)
+	if err != nil {
+		return err
+	}
+	if pr.Merged && (!next.Rules.OnMerge || pr.Base != p.defaultBranch) {
+		return p.close(ctx)
+	}
+	if current {
+		if r.Rebase(next); !r.Stale {
+			return nil
+		}
+		if ended, err := p.retire(ctx, v1.RolloutSuperseded); !ended || err != nil {
+			return err
+		}
+	}
+	if err := p.unlock(ctx, slices.DeleteFunc(p.held(), func(key string) bool { return p.stacks[key].Applied })); err != nil {
+		return err
+	}
+	return p.begin(ctx, next)
+}
+
+func (p *pass) resolvePullRequest(ctx context.Context) (_ *rollout.Remote, err error) {
+	pr, r := p.PullRequest, p.rollout
+	// A stack that an earlier commit applied is planned even if the change was reverted.
+	s := selection{commit: pr.Head, trusted: p.tip, diff: true, named: slices.Concat(p.Requested, p.applied()), fork: pr.Fork && !pr.Merged}
+	switch {
+	case p.unscannedFork():
+		return &rollout.Remote{Tip: p.tip, Rollout: v1.Rollout{Commit: pr.Head, BaseCommit: p.tip, Error: forkMessage + "; " + forkHint}}, nil
+	case !pr.Merged || pr.Base != p.defaultBranch:
+		return p.resolve(ctx, s)
+	case r == nil:
+		err = p.withMirror(ctx, func(m *mirror) (err error) {
+			s.trusted, err = m.Parent(ctx, cmp.Or(pr.MergeCommit, pr.Head))
+			return err
+		})
+	case r.Head != pr.Head || r.Error != "":
+		s.trusted = r.BaseCommit
+	default:
+		if s.commit, s.diff, s.named = r.Commit, false, append(r.Keys(), p.Requested...); p.MergeApply || !r.Stale {
+			s.trusted = r.BaseCommit
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	next, err := p.resolve(ctx, s)
+	if err != nil || !slices.ContainsFunc(next.Members, func(m *rollout.Member) bool { return m.Behind }) {
+		return next, err
+	}
+	// A merged branch cannot catch up, so plan the default branch instead.
+	return p.resolve(ctx, selection{commit: p.tip, trusted: s.trusted, named: next.Keys()})
+}
+
+// close ends the rollout and releases the locks.
+func (p *pass) close(ctx context.Context) error {
+	p.MergeApply = false
+	r := p.rollout
+	if r != nil && !r.Stale && p.PullRequest.Merged && !r.Rules.OnMerge && len(r.Unapplied()) > 0 {
+		p.reply("**Merged without applying** " + report.StackList(r.Unapplied()) + ". Open another pull request and comment `assize plan STACK` to catch up.")
+	}
+	if ended, err := p.retire(ctx, v1.RolloutClosed); !ended || err != nil {
+		return err
+	}
+	if applied := p.applied(); len(applied) > 0 && !p.PullRequest.Merged {
+		p.reply("**Closed after applying** " + report.StackList(applied) + ". The locks are released, and the next apply of these stacks may revert the changes.")
+	}
+	return p.unlock(ctx, p.held())
+}

@@ -1,0 +1,156 @@
+package pullrequest
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/preview"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/server/control"
+	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// advance starts and stops runs. It acts only on what has been saved, and every action
+// can be repeated after a crash.
+func (p *pass) advance(ctx context.Context) error {
+	r := p.rollout
+	if r == nil || r.Retired() {
+		return p.save(ctx)
+	}
+	p.halt(r.StackRefusals())
+	replan, apply := r.NextApplies()
+	if len(replan)+len(apply) > 0 {
+		if err := p.save(ctx); err != nil {
+			return err
+		}
+	}
+	for _, m := range apply {
+		err := p.Store.ChangeRolloutRun(ctx, p.subject, postgres.ForgeUser(r.AppliedBy), m.Stack, m.Run, func(x *postgres.Run, by run.Actor) { x.Release(by, x.Now) })
+		if err != nil {
+			return err
+		}
+		m.Status, m.Events = api.StackApplying, 0
+	}
+	if err := p.startRuns(ctx, slices.Concat(replan, r.NextPlans())); err != nil {
+		return err
+	}
+	if err := p.observeOverlaps(ctx); err != nil {
+		return err
+	}
+	if err := p.save(ctx); err != nil {
+		return err
+	}
+	if err := p.stopRuns(ctx); err != nil || r.Busy() {
+		p.after(p.Poll) // a deleted stack's runs end without an event
+		return err
+	}
+	if p.PullRequest.Merged {
+		return cmp.Or(p.unlock(ctx, p.held()), p.propagate(ctx))
+	}
+	return p.propagate(ctx)
+}
+
+func (p *pass) startRuns(ctx context.Context, members []*rollout.Member) error {
+	outputs := preview.Pending{} // shared, because many stacks read the same few
+	for _, m := range members {
+		switch err := p.startRun(ctx, m, outputs); {
+		case err == nil:
+		case control.Retryable(err) || problem.Code(err) == api.Refused: // runs are paused
+			return err
+		default:
+			m.Status, m.Error, m.Run = api.StackFailed, control.Describe(err), ""
+			p.after(1) // its dependents are now blocked
+		}
+	}
+	return nil
+}
+
+// startRun plans a stack for the first time, or again during an apply.
+func (p *pass) startRun(ctx context.Context, m *rollout.Member, outputs preview.Pending) error {
+	r, again := p.rollout, m.Status != v1.StackPending
+	k, err := stack.ParseKey(m.Key)
+	if err != nil {
+		return err
+	}
+	n := control.NewRun{Key: fmt.Sprintf("%s/%d", r.ID, m.Plans),
+		Request: run.Request{Source: run.FromRollout, Commit: r.Commit, Repository: r.Repository, Message: r.Title()},
+		Rollout: &postgres.RolloutInputs{Archive: r.Archive, Directory: k.Path, Tool: m.Tool, Policies: m.Policies, Membership: run.Membership{
+			ID: r.ID, Key: m.Key, Mode: "plan", Executor: p.repository.Executor, Environment: m.Environment, Wave: m.Wave,
+			PullRequest: p.PullRequest.Number, Upstream: m.Upstream}}}
+	switch {
+	case again:
+		n.Rollout.Mode = "apply"
+	case r.Kind == v1.RolloutDrift:
+		n.Rollout.Mode, n.Source = "drift", run.FromDrift
+	default:
+		if n.Upstream, err = p.plannedOutputs(ctx, m, outputs); err != nil {
+			return err
+		}
+	}
+	n.SavePlan = r.Kind == v1.RolloutPullRequest && n.Upstream == nil
+	n.PlanOnly = !n.SavePlan
+	x, err := p.Control.CreateRun(ctx, postgres.Server(), m.Stack, n)
+	if err != nil {
+		return err
+	}
+	m.Reviewed, m.Replanned, m.PlannedAt, m.Plans = m.Run, again, r.Applies, m.Plans+1
+	m.Run, m.RunURL, m.Status, m.Events, m.RunBlockers = x.ID, p.Control.RunURL(x), v1.StackPlanning, 0, nil
+	if x.NeedsAttempt() == "" {
+		p.after(1) // an earlier pass created it
+	}
+	return nil
+}
+
+// plannedOutputs returns the unapplied outputs that a stack reads, or nil.
+func (p *pass) plannedOutputs(ctx context.Context, m *rollout.Member, cache preview.Pending) (json.RawMessage, error) {
+	pending := preview.Pending{}
+	for _, key := range m.Reads {
+		upstream := p.rollout.Member(key)
+		if upstream == nil || !upstream.NewOutputs {
+			continue
+		}
+		if _, cached := cache[key]; !cached {
+			planned, err := p.readPlan(ctx, upstream.Run)
+			if err != nil {
+				return nil, err
+			}
+			cache[key] = preview.PendingStack{State: upstream.State, Outputs: planned.OutputsAfter()}
+		}
+		pending[key] = cache[key]
+	}
+	if len(pending) == 0 {
+		return nil, nil
+	}
+	return json.Marshal(pending)
+}
+
+// stopRuns ends the runs that the rollout no longer needs, and takes back the queued
+// applies of one that has stopped. The grant of an apply wins or loses atomically.
+func (p *pass) stopRuns(ctx context.Context) error {
+	r, current := p.rollout, map[string]bool{}
+	for _, m := range r.Members {
+		current[m.Run] = !r.Stale
+	}
+	runs, err := p.Store.RolloutRuns(ctx, r.ID)
+	runs = slices.DeleteFunc(runs, func(x postgres.RolloutRun) bool {
+		return x.Stage.Final() || x.Stage.In(run.StageApplying, run.StageUncertain) || current[x.ID] && (!x.Released || r.Selected != nil)
+	})
+	for i := 0; err == nil && i < len(runs); i++ {
+		err = p.Store.ChangeRolloutRun(ctx, p.subject, postgres.Server(), runs[i].Stack, runs[i].ID, func(x *postgres.Run, by run.Actor) {
+			if current[x.ID] {
+				x.Hold(by, x.Now)
+			} else {
+				x.Abandon(by, "replaced by a newer plan, or its pull request was closed")
+			}
+		})
+	}
+	return err
+}
