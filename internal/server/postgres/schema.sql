@@ -235,6 +235,24 @@ TABLE execution_mode_changes
   logged boolean NOT NULL DEFAULT false
   CONSTRAINT execution_mode_changes_pkey PRIMARY KEY (stack)
   CONSTRAINT execution_mode_changes_stack_fkey FOREIGN KEY (stack) REFERENCES stacks(id) ON DELETE CASCADE
+TABLE forge_connections
+  id text NOT NULL
+  organisation text NOT NULL
+  name text NOT NULL
+  kind text NOT NULL
+  url text NOT NULL
+  app_id bigint NOT NULL
+  account text NOT NULL
+  sign_in boolean NOT NULL
+  value bytea NOT NULL
+  CONSTRAINT forge_connections_id_check CHECK ((id ~ '^frg_[0-9A-Za-z]{22}$'::text))
+  CONSTRAINT forge_connections_in_organisation UNIQUE (organisation, id)
+  CONSTRAINT forge_connections_kind_check CHECK ((kind = ANY (ARRAY['github'::text, 'gitea'::text])))
+  CONSTRAINT forge_connections_organisation_fkey FOREIGN KEY (organisation) REFERENCES organisations(id) ON DELETE CASCADE
+  CONSTRAINT forge_connections_pkey PRIMARY KEY (id)
+  CREATE INDEX forge_connections_by_app ON public.forge_connections USING btree (app_id)
+  CREATE UNIQUE INDEX forge_connections_name ON public.forge_connections USING btree (organisation, lower(name))
+  CREATE UNIQUE INDEX forge_connections_sign_in ON public.forge_connections USING btree (sign_in) WHERE sign_in
 TABLE grants
   user_id text
   team_id text
@@ -323,6 +341,17 @@ TABLE memberships
   CREATE INDEX memberships_address ON public.memberships USING btree (lower(email)) WHERE (user_id IS NULL)
   CREATE UNIQUE INDEX memberships_invited ON public.memberships USING btree (organisation, lower(email)) WHERE (user_id IS NULL)
   CREATE INDEX memberships_user ON public.memberships USING btree (user_id)
+TABLE named_checks
+  repository text NOT NULL
+  commit text NOT NULL
+  key text NOT NULL
+  name text NOT NULL
+  status text NOT NULL
+  summary text NOT NULL
+  url text NOT NULL
+  CONSTRAINT named_checks_pkey PRIMARY KEY (repository, commit, key, name)
+  CONSTRAINT named_checks_repository_fkey FOREIGN KEY (repository) REFERENCES repositories(id) ON DELETE CASCADE
+  CONSTRAINT named_checks_status_check CHECK ((status = ANY (ARRAY['pass'::text, 'warn'::text, 'fail'::text])))
 TABLE notification_responses
   notification text NOT NULL
   response jsonb NOT NULL
@@ -417,6 +446,74 @@ TABLE projects
   CONSTRAINT projects_settings_check CHECK ((jsonb_typeof(settings) = 'object'::text))
   CONSTRAINT projects_stacks_check CHECK ((stacks >= 0))
   CREATE UNIQUE INDEX projects_name ON public.projects USING btree (organisation, lower(name))
+TABLE repositories
+  id text NOT NULL
+  organisation text NOT NULL
+  project text NOT NULL
+  connection text NOT NULL
+  name text NOT NULL
+  url text NOT NULL
+  executor text NOT NULL
+  remote_id bigint NOT NULL
+  installation bigint NOT NULL
+  inaccessible boolean NOT NULL DEFAULT false
+  CONSTRAINT repositories_executor_check CHECK ((executor = ANY (ARRAY['sandbox'::text, 'actions'::text])))
+  CONSTRAINT repositories_id_check CHECK ((id ~ '^rep_[0-9A-Za-z]{22}$'::text))
+  CONSTRAINT repositories_on_forge UNIQUE (connection, remote_id)
+  CONSTRAINT repositories_organisation_connection_fkey FOREIGN KEY (organisation, connection) REFERENCES forge_connections(organisation, id)
+  CONSTRAINT repositories_organisation_fkey FOREIGN KEY (organisation) REFERENCES organisations(id) ON DELETE CASCADE
+  CONSTRAINT repositories_organisation_project_fkey FOREIGN KEY (organisation, project) REFERENCES projects(organisation, id)
+  CONSTRAINT repositories_pkey PRIMARY KEY (id)
+  CREATE INDEX repositories_by_connection ON public.repositories USING btree (organisation, connection)
+  CREATE INDEX repositories_by_project ON public.repositories USING btree (organisation, project)
+  CREATE UNIQUE INDEX repositories_name ON public.repositories USING btree (organisation, lower(name))
+TABLE repository_graphs
+  repository text NOT NULL
+  commit text NOT NULL
+  graph jsonb NOT NULL
+  CONSTRAINT repository_graphs_pkey PRIMARY KEY (repository)
+  CONSTRAINT repository_graphs_repository_fkey FOREIGN KEY (repository) REFERENCES repositories(id) ON DELETE CASCADE
+TABLE repository_stacks
+  repository text NOT NULL
+  key text NOT NULL
+  stack text NOT NULL
+  locked_by integer NOT NULL DEFAULT 0
+  applied boolean NOT NULL DEFAULT false
+  unlocks integer NOT NULL DEFAULT 0
+  drifted boolean NOT NULL DEFAULT false
+  CONSTRAINT repository_stacks_pkey PRIMARY KEY (repository, key)
+  CONSTRAINT repository_stacks_repository_fkey FOREIGN KEY (repository) REFERENCES repositories(id) ON DELETE CASCADE
+  CONSTRAINT repository_stacks_stack_fkey FOREIGN KEY (stack) REFERENCES stacks(id) ON DELETE CASCADE
+  CONSTRAINT repository_stacks_stack_key UNIQUE (stack)
+TABLE rollout_subjects
+  repository text NOT NULL
+  name text NOT NULL
+  record jsonb NOT NULL DEFAULT '{}'::jsonb
+  rollout text NOT NULL DEFAULT ''::text
+  commands jsonb NOT NULL DEFAULT '[]'::jsonb
+  hinted boolean NOT NULL DEFAULT true
+  due_at timestamp with time zone DEFAULT now()
+  lease text
+  leased_until timestamp with time zone
+  failures integer NOT NULL DEFAULT 0
+  error text NOT NULL DEFAULT ''::text
+  CONSTRAINT rollout_subjects_pkey PRIMARY KEY (repository, name)
+  CONSTRAINT rollout_subjects_repository_fkey FOREIGN KEY (repository) REFERENCES repositories(id) ON DELETE CASCADE
+  CREATE INDEX rollout_subjects_due ON public.rollout_subjects USING btree (COALESCE(leased_until, due_at))
+  CREATE INDEX rollout_subjects_rollout ON public.rollout_subjects USING btree (rollout)
+TABLE rollouts
+  id text NOT NULL
+  number bigint NOT NULL
+  repository text NOT NULL
+  record jsonb NOT NULL
+  members jsonb NOT NULL
+  touches text[] NOT NULL
+  updated_at timestamp with time zone NOT NULL
+  CONSTRAINT rollouts_pkey PRIMARY KEY (id)
+  CONSTRAINT rollouts_repository_fkey FOREIGN KEY (repository) REFERENCES repositories(id) ON DELETE CASCADE
+  CREATE INDEX rollouts_by_repository ON public.rollouts USING btree (repository, number)
+  CREATE INDEX rollouts_open ON public.rollouts USING btree (repository) WHERE (touches <> '{}'::text[])
+  CREATE TRIGGER rollout_release AFTER DELETE ON public.rollouts FOR EACH ROW EXECUTE FUNCTION rollout_release()
 TABLE run_attempts
   id text NOT NULL
   run text
@@ -505,11 +602,13 @@ TABLE runs
   created_at timestamp with time zone NOT NULL
   reconsider_at timestamp with time zone
   ended_at timestamp with time zone
+  rollout text GENERATED (record #>> '{rollout,id}'::text[])
   CONSTRAINT runs_id_check CHECK ((id ~ '^run_[0-9a-f]{32}$'::text))
   CONSTRAINT runs_pkey PRIMARY KEY (id)
   CONSTRAINT runs_stack FOREIGN KEY (organisation, stack) REFERENCES stacks(organisation, id) ON DELETE CASCADE
   CREATE INDEX runs_active ON public.runs USING btree (stack, "position") WHERE (ended_at IS NULL)
   CREATE INDEX runs_by_organisation ON public.runs USING btree (organisation, "position")
+  CREATE INDEX runs_by_rollout ON public.runs USING btree (rollout) WHERE (rollout IS NOT NULL)
   CREATE INDEX runs_by_stack ON public.runs USING btree (stack, "position")
   CREATE UNIQUE INDEX runs_one_apply ON public.runs USING btree (stack) WHERE (stage = ANY (ARRAY['applying'::text, 'uncertain'::text]))
   CREATE INDEX runs_retained ON public.runs USING btree (ended_at) WHERE (NOT expired)
@@ -887,6 +986,13 @@ TABLE variables
   CONSTRAINT variables_version_check CHECK ((version >= 1))
   CREATE INDEX variables_by_either ON public.variables USING btree (COALESCE(stack, variable_set), created_at, id)
   CREATE INDEX variables_by_set ON public.variables USING btree (variable_set)
+TABLE webhook_deliveries
+  connection text NOT NULL
+  id text NOT NULL
+  received_at timestamp with time zone NOT NULL DEFAULT now()
+  CONSTRAINT webhook_deliveries_connection_fkey FOREIGN KEY (connection) REFERENCES forge_connections(id) ON DELETE CASCADE
+  CONSTRAINT webhook_deliveries_pkey PRIMARY KEY (connection, id)
+  CREATE INDEX webhook_deliveries_by_age ON public.webhook_deliveries USING btree (received_at)
 CREATE OR REPLACE FUNCTION public.artifact_release()
  RETURNS trigger
  LANGUAGE plpgsql
@@ -936,6 +1042,15 @@ CREATE OR REPLACE FUNCTION public.policy_version_is_immutable()
 AS $function$
 BEGIN
 	RAISE EXCEPTION 'a built policy version cannot be changed';
+END $function$
+
+CREATE OR REPLACE FUNCTION public.rollout_release()
+ RETURNS trigger
+ LANGUAGE plpgsql
+AS $function$
+BEGIN
+	DELETE FROM artifact_references WHERE holder = OLD.id;
+	RETURN NULL;
 END $function$
 
 CREATE OR REPLACE FUNCTION public.run_provider_release()
