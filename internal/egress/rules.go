@@ -6,10 +6,11 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/assize-iac/assize/internal/lazy"
 )
 
 const maxRules = 200
@@ -28,7 +29,7 @@ type Endpoint struct {
 
 func (e Endpoint) String() string { return net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port))) }
 
-var hostName = regexp.MustCompile(`^[a-z0-9_][a-z0-9_.-]*$`)
+var hostName = lazy.Regexp(`^[a-z0-9_][a-z0-9_.-]*$`)
 
 // ParseEndpoint parses host:port.
 func ParseEndpoint(text string) (Endpoint, error) {
@@ -41,7 +42,7 @@ func ParseEndpoint(text string) (Endpoint, error) {
 		return Endpoint{addr.Unmap().String(), uint16(port)}, nil
 	}
 	host = strings.ToLower(strings.TrimSuffix(host, "."))
-	if len(host) > 253 || !hostName.MatchString(host) {
+	if len(host) > 253 || !hostName().MatchString(host) {
 		return Endpoint{}, fmt.Errorf("invalid host name in %q", text)
 	}
 	return Endpoint{host, uint16(port)}, nil

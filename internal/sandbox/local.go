@@ -12,11 +12,12 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strconv"
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/assize-iac/assize/internal/lazy"
 )
 
 // Files in a sandbox's directory. The command cannot see them.
@@ -31,7 +32,7 @@ const (
 
 const checkPrefix = "_check-"
 
-var validName = regexp.MustCompile(`^\w[\w.-]*$`)
+var validName = lazy.Regexp(`^\w[\w.-]*$`)
 
 // Local manages sandboxes on this machine. All of its state is in Options.Dir.
 type Local struct {
@@ -52,7 +53,7 @@ func New(opts Options) *Local {
 }
 
 func (l *Local) path(name string) (string, error) {
-	if len(name) > 128 || !validName.MatchString(name) {
+	if len(name) > 128 || !validName().MatchString(name) {
 		return "", fmt.Errorf("invalid sandbox name %q: must be 1 to 128 letters, digits, '_', '.' or '-'", name)
 	}
 	if l.opts.Dir == "" {
@@ -299,7 +300,7 @@ func (l *Local) List(context.Context) ([]string, error) {
 		if info, err := e.Info(); err != nil || strings.HasPrefix(e.Name(), checkPrefix) && time.Since(info.ModTime()) < 2*time.Minute {
 			continue
 		}
-		if e.IsDir() && validName.MatchString(e.Name()) {
+		if e.IsDir() && validName().MatchString(e.Name()) {
 			names = append(names, e.Name())
 		}
 	}

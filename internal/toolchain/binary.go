@@ -148,7 +148,7 @@ func (s *Store) addFile(ctx context.Context, name, path string) (Pin, error) {
 	var reported struct {
 		Version string `json:"terraform_version"` // both tools
 	}
-	if err = cmp.Or(err, json.Unmarshal(out, &reported)); err == nil && !exactVersion.MatchString(reported.Version) {
+	if err = cmp.Or(err, json.Unmarshal(out, &reported)); err == nil && !exactVersion().MatchString(reported.Version) {
 		err = fmt.Errorf("invalid version %q", reported.Version)
 	}
 	if err != nil {

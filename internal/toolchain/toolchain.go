@@ -9,11 +9,12 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"regexp"
 	"strings"
 	"sync"
 
 	"github.com/hashicorp/go-version"
+
+	"github.com/assize-iac/assize/internal/lazy"
 )
 
 // ErrUnavailable is wrapped by download errors that a retry may fix.
@@ -49,8 +50,8 @@ func New(opts Options) *Store {
 }
 
 var (
-	exactVersion = regexp.MustCompile(`^\d+\.\d+\.\d+(-[0-9A-Za-z.-]+)?(\+[0-9A-Za-z.-]+)?$`)
-	validDigest  = regexp.MustCompile(`^sha256:[0-9a-f]{64}$`)
+	exactVersion = lazy.Regexp(`^\d+\.\d+\.\d+(-[0-9A-Za-z.-]+)?(\+[0-9A-Za-z.-]+)?$`)
+	validDigest  = lazy.Regexp(`^sha256:[0-9a-f]{64}$`)
 )
 
 // A selection is an exact version, constraints, or neither for any version.
@@ -66,7 +67,7 @@ func parseSelection(text string) (selection, error) {
 	if text = strings.TrimSpace(text); text == "" || text == "latest" {
 		return selection{}, nil
 	}
-	if exact := strings.TrimLeft(text, "= v"); exactVersion.MatchString(exact) {
+	if exact := strings.TrimLeft(text, "= v"); exactVersion().MatchString(exact) {
 		return selection{exact: exact}, nil
 	}
 	constraints, err := version.NewConstraint(text)
@@ -151,7 +152,7 @@ func (s *Store) Install(ctx context.Context, pin Pin) (string, error) {
 }
 
 func (p Pin) valid() bool {
-	return checkName(p.Name) == nil && exactVersion.MatchString(p.Version) && validDigest.MatchString(p.Digest)
+	return checkName(p.Name) == nil && exactVersion().MatchString(p.Version) && validDigest().MatchString(p.Digest)
 }
 
 // lock keeps concurrent runs from copying or downloading the same tool.
