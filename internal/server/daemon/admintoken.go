@@ -28,10 +28,17 @@ func (s *Server) administer(ctx context.Context) error {
 		return withCause(err)
 	}
 	path := filepath.Join(s.settings.Data, fileAdminToken)
-	issue := func(u *postgres.Update) error { return replaceToken(ctx, u, who, path) }
+	var issued string
+	issue := func(u *postgres.Update) (err error) {
+		issued, err = replaceToken(ctx, u, who, path)
+		return err
+	}
 	first, err := s.store.Initialise(ctx, issue)
 	if err != nil {
 		return err
+	}
+	if !first {
+		issued = "" // by an attempt that was rolled back
 	}
 	valid, err := s.holdsToken(ctx, path, who)
 	switch {
@@ -44,6 +51,9 @@ func (s *Server) administer(ctx context.Context) error {
 		err = s.store.Update(ctx, issue)
 	}
 	s.adminFile = path
+	if err == nil && issued != "" {
+		s.signInLink, err = s.control.CreateSignInLink(ctx, issued)
+	}
 	return err
 }
 
@@ -62,25 +72,25 @@ func (s *Server) holdsToken(ctx context.Context, path string, who identity.Princ
 
 // replaceToken revokes earlier admin tokens and writes a new one to path. The file is
 // written before the commit, so that a failure cannot leave a token that nobody has.
-func replaceToken(ctx context.Context, u *postgres.Update, who identity.Principal, path string) error {
+func replaceToken(ctx context.Context, u *postgres.Update, who identity.Principal, path string) (string, error) {
 	all, err := u.Tokens(ctx, who, who.ID)
 	if err != nil {
-		return err
+		return "", err
 	}
 	for _, t := range all {
 		if t.Description != adminToken {
 			continue
 		}
 		if err := u.RevokeToken(ctx, who, t.ID); err != nil {
-			return err
+			return "", err
 		}
 	}
 	token, _, err := u.CreateToken(ctx, who, postgres.TokenRequest{Owner: who.ID, Description: adminToken})
 	if err != nil {
-		return err
+		return "", err
 	}
 	if err := writeNew(path, []byte(token.Reveal()+"\n")); err != nil {
-		return problem.New(api.Invalid, "cannot write the administrator's token: %w", err).WithHint("make the data directory writable, and start again")
+		return "", problem.New(api.Invalid, "cannot write the administrator's token: %w", err).WithHint("make the data directory writable, and start again")
 	}
-	return nil
+	return token.Reveal(), nil
 }

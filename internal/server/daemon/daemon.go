@@ -23,9 +23,10 @@ import (
 
 // A Server takes requests until it is stopped.
 type Server struct {
-	settings  Settings
-	log       *slog.Logger
-	adminFile string // "" when another replica has the token
+	settings   Settings
+	log        *slog.Logger
+	adminFile  string // "" when another replica has the token
+	signInLink string // secret of the one-time link; "" unless this start issued the token
 
 	cluster   *cluster.Cluster // nil with a database that was given
 	store     *postgres.Store

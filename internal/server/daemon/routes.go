@@ -5,10 +5,12 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/server/httpapi"
 	"github.com/assize-iac/assize/internal/server/signin"
 	"github.com/assize-iac/assize/internal/server/tfc"
+	"github.com/assize-iac/assize/internal/server/web"
 )
 
 // handler is everything that the server answers. Each protocol has its line here.
@@ -30,9 +32,9 @@ func (s *Server) handler() http.Handler {
 	mux.Handle("/v1/", native)
 	mux.Handle("/state/", native)
 	mux.Handle("/runner/", native)
-	mux.Handle("/app/", native)
 	mux.Handle("/openapi.yaml", native)
 	mux.Handle("/oauth/", signin.Handler(s.control, s.signIn(), s.failed))
+	web.Register(mux, s.control, web.Options{URL: s.URL(), OIDC: s.settings.OIDCIssuer != "", Failed: s.failed})
 
 	mux.HandleFunc("/", nothing)
 
@@ -57,7 +59,10 @@ func (s *Server) public(next http.Handler) http.Handler {
 // signIn is with what people sign in here.
 func (s *Server) signIn() signin.Settings {
 	return signin.Settings{URL: s.URL(), Issuer: s.settings.OIDCIssuer, Client: s.settings.OIDCClient, Secret: s.settings.OIDCSecret,
-		Domains: splitList(s.settings.OIDCDomains), Scopes: splitList(s.settings.OIDCScopes), GroupsClaim: s.settings.OIDCGroupsClaim}
+		Domains: splitList(s.settings.OIDCDomains), Scopes: splitList(s.settings.OIDCScopes), GroupsClaim: s.settings.OIDCGroupsClaim,
+		StartSession: func(w http.ResponseWriter, r *http.Request, who identity.Principal, next string) error {
+			return web.SignIn(s.control, w, r, who, "oidc", next)
+		}}
 }
 
 // nothing answers what no protocol knows.

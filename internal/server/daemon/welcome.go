@@ -15,6 +15,9 @@ func (s *Server) Welcome(w io.Writer) {
 		host = u.Host
 	}
 	fmt.Fprintf(w, "Assize is ready at %s\n", s.URL())
+	if s.signInLink != "" {
+		fmt.Fprintf(w, "Sign in with this link, which works once within an hour: %s/login/link/%s\n", s.URL(), s.signInLink)
+	}
 	if s.settings.Database != "" {
 		if s.adminFile != "" {
 			fmt.Fprintf(w, "The administrator's token is in %s\n", s.adminFile)

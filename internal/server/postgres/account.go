@@ -80,6 +80,9 @@ func (u *Update) DisableUser(ctx context.Context, who identity.Principal, user s
 			return problem.New(api.Conflict, "cannot disable the built-in administrator, which is needed for recovery").
 				WithHint("replace its token with: assize server --new-admin-token")
 		}
+		if _, err := u.tx.Exec(ctx, sqlDeleteUserBrowserSessions, args); err != nil {
+			return err
+		}
 		rows, err := u.tx.Query(ctx, sqlRevokeUserTokens, args)
 		if err != nil {
 			return err

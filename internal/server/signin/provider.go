@@ -67,6 +67,7 @@ func (p *provider) oauth(known *oidc.Provider) oauth2.Config {
 type visit struct {
 	Secret [32]byte
 	Query  string // of the login that it is for
+	Next   string // for a web UI sign-in instead, the page to return to
 }
 
 // derive is a value that only this visit has, for one purpose.
@@ -98,7 +99,7 @@ func (v *visit) cookie() *http.Cookie {
 
 // visitOf is the visit that a browser is on.
 func visitOf(r *http.Request) (visit, error) {
-	lost := problem.New(api.Invalid, "the sign-in session is missing or has expired").WithHint("run tofu login again, and allow cookies")
+	lost := problem.New(api.Invalid, "the sign-in session is missing or has expired").WithHint("sign in or run tofu login again, and allow cookies")
 	c, err := r.Cookie(cookieName)
 	if err != nil {
 		return visit{}, lost
@@ -116,7 +117,13 @@ func visitOf(r *http.Request) (visit, error) {
 
 // start sends a browser to the provider.
 func (h *handler) start(w http.ResponseWriter, r *http.Request) {
-	l, err := loginOf(r.URL.Query())
+	v := &visit{Next: r.URL.Query().Get("next")}
+	var err error
+	if v.Next == "" {
+		var l login
+		l, err = loginOf(r.URL.Query())
+		v.Query = l.query()
+	}
 	if err == nil && h.provider == nil {
 		err = problem.New(api.NotFound, "no identity provider is configured")
 	}
@@ -128,7 +135,6 @@ func (h *handler) start(w http.ResponseWriter, r *http.Request) {
 		h.refuse(w, r, err)
 		return
 	}
-	v := &visit{Query: l.query()}
 	_, _ = rand.Read(v.Secret[:]) // never fails
 	config := h.provider.oauth(known)
 	http.SetCookie(w, v.cookie())
@@ -139,40 +145,41 @@ func (h *handler) start(w http.ResponseWriter, r *http.Request) {
 // say: a page that sent them through all of this unseen gets nothing.
 func (h *handler) callback(w http.ResponseWriter, r *http.Request) {
 	http.SetCookie(w, (*visit)(nil).cookie())
-	l, code, name, err := h.arrive(r)
-	if err != nil {
+	if err := h.arrive(w, r); err != nil {
 		h.refuse(w, r, err)
-		return
 	}
-	h.show(w, http.StatusOK, view{Login: &l, Name: name, Back: l.back(code)})
 }
 
-// arrive finds out who has come, and makes a code for them.
-func (h *handler) arrive(r *http.Request) (l login, code, name string, err error) {
+// arrive identifies the user, then starts a web session or offers a code for the command line.
+func (h *handler) arrive(w http.ResponseWriter, r *http.Request) error {
 	if h.provider == nil {
-		return l, "", "", problem.New(api.NotFound, "no identity provider is configured")
+		return problem.New(api.NotFound, "no identity provider is configured")
 	}
 	v, err := visitOf(r)
 	if err != nil {
-		return l, "", "", err
+		return err
 	}
-	query, err := url.ParseQuery(v.Query)
-	if err != nil {
-		return l, "", "", problem.New(api.Invalid, "invalid login request: requires the authorization code flow with PKCE (S256)")
-	}
-	if l, err = loginOf(query); err != nil {
-		return l, "", "", err
+	query, _ := url.ParseQuery(v.Query) // loginOf rejects a request with missing parts
+	l, err := loginOf(query)
+	if err != nil && v.Next == "" {
+		return err
 	}
 	vouched, err := h.provider.vouch(r, v)
 	if err != nil {
-		return l, "", "", err
+		return err
 	}
 	who, err := h.control.SignIn(r.Context(), vouched, func(string) bool { return h.provider.settings.admits(vouched) })
 	if err != nil {
-		return l, "", "", err
+		return err
 	}
-	code, err = h.control.AllowLogin(r.Context(), who, l.LoginRequest)
-	return l, code, who.Name, err
+	if v.Next != "" {
+		return h.provider.settings.StartSession(w, r, who, v.Next)
+	}
+	code, err := h.control.AllowLogin(r.Context(), who, l.LoginRequest)
+	if err == nil {
+		h.show(w, http.StatusOK, view{Login: &l, Name: who.Name, Back: l.back(code)})
+	}
+	return err
 }
 
 // vouch is what the provider says of whoever it has sent here (OpenID Connect Core
@@ -180,7 +187,7 @@ func (h *handler) arrive(r *http.Request) (l login, code, name string, err error
 func (p *provider) vouch(r *http.Request, v visit) (postgres.Vouched, error) {
 	query := r.URL.Query()
 	if subtle.ConstantTimeCompare([]byte(query.Get("state")), []byte(v.derive("state"))) != 1 {
-		return postgres.Vouched{}, problem.New(api.Invalid, "the response does not match this browser's sign-in session").WithHint("run tofu login again")
+		return postgres.Vouched{}, problem.New(api.Invalid, "the response does not match this browser's sign-in session").WithHint("sign in or run tofu login again")
 	}
 	if query.Get("error") != "" {
 		return postgres.Vouched{}, problem.New(api.Forbidden, "the identity provider did not sign you in")
@@ -201,7 +208,7 @@ func (p *provider) vouch(r *http.Request, v visit) (postgres.Vouched, error) {
 		return postgres.Vouched{}, unavailable(err)
 	}
 	if subtle.ConstantTimeCompare([]byte(token.Nonce), []byte(v.derive("nonce"))) != 1 {
-		return postgres.Vouched{}, problem.New(api.Invalid, "the identity provider's response does not match the sign-in request").WithHint("run tofu login again")
+		return postgres.Vouched{}, problem.New(api.Invalid, "the identity provider's response does not match the sign-in request").WithHint("sign in or run tofu login again")
 	}
 	var fromToken claims
 	if err := token.Claims(&fromToken); err != nil {

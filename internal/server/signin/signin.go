@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/server/control"
 )
@@ -35,6 +36,9 @@ type Settings struct {
 
 	Scopes      []string // requested in addition to openid and email
 	GroupsClaim string   // empty means "groups"
+
+	// StartSession completes a web UI sign-in, which begins at /oauth/start?next=PATH.
+	StartSession func(w http.ResponseWriter, r *http.Request, who identity.Principal, next string) error
 }
 
 // A handler answers browsers, and the command lines that sent them.

@@ -1,0 +1,221 @@
+package web
+
+import (
+	"crypto/rand"
+	"crypto/sha256"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/attempt"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/policy"
+	"github.com/assize-iac/assize/internal/policy/regotest"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/server/artifact"
+	"github.com/assize-iac/assize/internal/server/control"
+	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/server/postgres/postgrestest"
+)
+
+// Every response is checked for both: markup must be escaped, and the canary absent.
+const (
+	markup = "<img src=x>"
+	canary = "canary-5f1c9e7b2a"
+)
+
+// A fixture is the UI over a real database, with the organisation acme and its remote
+// stack network. The test plays the runner.
+type fixture struct {
+	*control.Control
+	t        testing.TB
+	store    *postgres.Store
+	database string
+	mux      *http.ServeMux
+	org      postgres.Organisation
+	stack    postgres.Stack
+	owner    visitor // also a site administrator
+}
+
+func newFixture(t testing.TB) *fixture {
+	f := &fixture{t: t, mux: http.NewServeMux(), database: postgrestest.URL(t)}
+	keys, err := artifact.ParseRing(artifact.NewKey())
+	f.ok(err)
+	artifacts, err := artifact.CreateTree(t.TempDir(), keys)
+	f.ok(err)
+	t.Cleanup(func() { _ = artifacts.Close() })
+	f.store, err = postgres.Open(t.Context(), f.database)
+	f.ok(err)
+	t.Cleanup(f.store.Close)
+	f.Control = control.New(f.store, artifacts, keys)
+	f.ConfigureRuns(control.RunOptions{URL: "https://example.com", DefaultExecutionMode: run.ModeRemote, Engines: []policy.Engine{regotest.New()}})
+	Register(f.mux, f.Control, Options{URL: "https://example.com", Failed: func(r *http.Request, err error) {
+		if statusOf(err) == http.StatusInternalServerError {
+			t.Errorf("%s %s: %v", r.Method, r.URL, err)
+		}
+	}})
+	admin, _, err := f.store.Administrator(t.Context(), "acme")
+	f.ok(err)
+	f.owner = f.signIn(admin)
+	f.update(func(u *postgres.Update) (err error) {
+		f.org, err = u.Organisation(t.Context(), admin, "acme")
+		return err
+	})
+	f.stack = f.addStack("network")
+	return f
+}
+
+// ok fails the test if the last result is an error.
+func (f *fixture) ok(results ...any) {
+	f.t.Helper()
+	if err := results[len(results)-1]; err != nil {
+		f.t.Fatal(err)
+	}
+}
+
+func (f *fixture) update(fn func(*postgres.Update) error) {
+	f.t.Helper()
+	f.ok(f.Update(f.t.Context(), fn))
+}
+
+// addStack creates a remote stack with a configuration.
+func (f *fixture) addStack(name string) postgres.Stack {
+	ctx := f.t.Context()
+	stack, err := f.CreateStack(ctx, f.owner.who, f.org.Name, "", name)
+	f.ok(err)
+	var c postgres.Configuration
+	var secret string
+	f.update(func(u *postgres.Update) (err error) {
+		c, secret, err = u.CreateConfiguration(ctx, f.owner.who, stack.ID, postgres.Configuration{Source: "tfe-api"})
+		return err
+	})
+	f.ok(f.UploadConfiguration(ctx, c.ID, secret, strings.NewReader("\x1f\x8b\x08")))
+	return stack
+}
+
+// member signs in a new user with a role in the whole organisation.
+func (f *fixture) member(org postgres.Organisation, name string, role identity.Role) visitor {
+	ctx := f.t.Context()
+	var token identity.Token
+	f.update(func(u *postgres.Update) (err error) {
+		_, token, err = u.CreateMember(ctx, f.owner.who, org.ID, postgres.NewMember{Name: name})
+		return err
+	})
+	who, err := f.Authenticate(ctx, token.Reveal())
+	f.ok(err)
+	f.update(func(u *postgres.Update) error {
+		return u.Grant(ctx, f.owner.who, who.ID, identity.Grant{Role: role, Scope: identity.Scope{Organisation: org.ID}})
+	})
+	return f.signIn(who)
+}
+
+func (f *fixture) signIn(who identity.Principal) visitor {
+	secret, err := f.StartBrowserSession(f.t.Context(), who, "test")
+	f.ok(err)
+	return visitor{f, who, secret}
+}
+
+// claim opens the next attempt.
+func (f *fixture) claim() postgres.Attempt {
+	ctx := f.t.Context()
+	token := func() identity.Token { return identity.NewToken(identity.RunToken, sha256.Sum256([]byte(rand.Text()))) }
+	bootstrap := token()
+	a, err := f.store.ClaimAttempt(ctx, "host", 2, time.Hour, bootstrap)
+	f.ok(err)
+	f.ok(f.store.ChangeAttempt(ctx, a, func(r *postgres.Run, _ run.Actor) error {
+		r.Tool = api.Tool{Name: "tofu", Version: "1.10.0", Digest: "d"}
+		return nil
+	}))
+	f.ok(f.OpenSession(ctx, bootstrap, attempt.Session{Protocol: attempt.Protocol, Digest: token().Digest(), ToolDigest: token().Digest()}))
+	if a.Phase == run.PhaseApply {
+		f.ok(f.GrantApply(ctx, a))
+	}
+	return a
+}
+
+// succeed ends an attempt after storing content as each of the files.
+func (f *fixture) succeed(a postgres.Attempt, content string, files ...run.File) {
+	for _, file := range files {
+		f.ok(f.StoreAttemptFile(f.t.Context(), a, file, strings.NewReader(content)))
+	}
+	f.ok(f.EndAttempt(f.t.Context(), a, attempt.Result{Outcome: run.OutcomeSucceeded, Changes: true}))
+	f.ok(f.store.ReleaseAttempt(f.t.Context(), a))
+}
+
+// plan takes a run with this plan JSON through its policy checks.
+func (f *fixture) plan(stack postgres.Stack, q run.Request, planJSON string) *postgres.Run {
+	r, err := f.CreateRun(f.t.Context(), f.owner.who, stack.ID, control.NewRun{Request: q})
+	f.ok(err)
+	f.succeed(f.claim(), r.ID, run.FileDependencies, run.FilePlan)
+	f.succeed(f.claim(), planJSON, run.FilePlanJSON)
+	r, err = f.Run(f.t.Context(), f.owner.who, r.ID)
+	f.ok(err)
+	return r
+}
+
+// A visitor is a browser. Without a secret it is anonymous.
+type visitor struct {
+	f      *fixture
+	who    identity.Principal
+	secret string
+}
+
+func (v visitor) get(path string) response { return v.do(httptest.NewRequest("GET", path, nil)) }
+
+// post submits a form given as names and values.
+func (v visitor) post(path string, fields ...string) response {
+	values := url.Values{}
+	for i := 0; i < len(fields); i += 2 {
+		values.Add(fields[i], fields[i+1])
+	}
+	r := httptest.NewRequest("POST", path, strings.NewReader(values.Encode()))
+	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	return v.do(r)
+}
+
+func (v visitor) do(r *http.Request) response {
+	r.AddCookie(&http.Cookie{Name: sessionCookie, Value: v.secret})
+	got := response{httptest.NewRecorder(), v.f.t, r.Method + " " + r.URL.Path + " as " + v.who.Name}
+	v.f.mux.ServeHTTP(got.ResponseRecorder, r)
+	if got.Header().Get("Content-Disposition") == "" {
+		got.lacks(markup, canary, "ZgotmplZ")
+	}
+	return got
+}
+
+type response struct {
+	*httptest.ResponseRecorder
+	t       testing.TB
+	request string
+}
+
+// has requires a status and texts in the body.
+func (r response) has(status int, texts ...string) response {
+	r.t.Helper()
+	body := r.Body.String()
+	content := strings.Join(strings.Fields(body[max(0, strings.Index(body, "<main")):]), " ")
+	if r.Code != status {
+		r.t.Errorf("%s: status %d, want %d\n%.700s", r.request, r.Code, status, content)
+		return r
+	}
+	for _, text := range texts {
+		if !strings.Contains(body, text) {
+			r.t.Errorf("%s: missing %q\n%.2000s", r.request, text, content)
+		}
+	}
+	return r
+}
+
+func (r response) lacks(texts ...string) response {
+	r.t.Helper()
+	for _, text := range texts {
+		if before, _, found := strings.Cut(r.Body.String(), text); found {
+			r.t.Errorf("%s: unexpected %q after %q", r.request, text, before[max(0, len(before)-150):])
+		}
+	}
+	return r
+}

@@ -1,0 +1,74 @@
+package web
+
+import (
+	"fmt"
+	"html/template"
+	"net/url"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/assize-iac/assize/internal/problem"
+)
+
+func formatFuncs() template.FuncMap {
+	return template.FuncMap{
+		"asset": assetPath, "orgPath": orgPath, "stackPath": stackPath, "runPath": runPath,
+		"ago": ago, "label": label, "sentence": sentence, "tone": tone, "short": short,
+		"count": problem.Count, "join": strings.Join,
+	}
+}
+
+func orgPath(org string) string { return "/orgs/" + url.PathEscape(org) }
+
+func stackPath(org, stack string) string { return orgPath(org) + "/stacks/" + url.PathEscape(stack) }
+
+// runPath is the path that tofu and terraform print.
+func runPath(org, stack, id string) string {
+	return "/app/" + url.PathEscape(org) + "/" + url.PathEscape(stack) + "/runs/" + strings.Replace(id, "_", "-", 1)
+}
+
+func ago(t time.Time) string {
+	switch d := time.Since(t); {
+	case d < -time.Minute || d >= 30*24*time.Hour:
+		return t.UTC().Format("2 Jan 2006")
+	case d < time.Minute:
+		return "just now"
+	case d < time.Hour:
+		return fmt.Sprintf("%d min ago", int(d.Minutes()))
+	case d < 24*time.Hour:
+		return problem.Count(int(d.Hours()), "hour", "hours") + " ago"
+	default:
+		return problem.Count(int(d.Hours()/24), "day", "days") + " ago"
+	}
+}
+
+// label turns an identifier such as needs_approval into "Needs approval".
+func label(id any) string { return sentence(strings.ReplaceAll(fmt.Sprint(id), "_", " ")) }
+
+func sentence(text string) string {
+	first, size := utf8.DecodeRuneInString(text)
+	if size == 0 {
+		return ""
+	}
+	return string(unicode.ToUpper(first)) + text[size:]
+}
+
+// short abbreviates a digest or commit.
+func short(digest string) string { return fmt.Sprintf("%.10s", strings.TrimPrefix(digest, "sha256:")) }
+
+// tone returns the CSS class that colours a status or action.
+func tone(status any) string {
+	switch fmt.Sprint(status) {
+	case "applied", "finished", "pass", "passed", "ready", "active", "done", "succeeded", "create":
+		return "good"
+	case "failed", "fail", "denied", "deny", "error", "errored", "uncertain", "forbidden", "delete", "replace":
+		return "bad"
+	case "needs_approval", "needs_override", "warn", "drifted", "locked", "blocked", "overridden", "update":
+		return "warn"
+	case "planning", "checking", "applying", "running", "building":
+		return "busy"
+	}
+	return "neutral"
+}

@@ -1,0 +1,127 @@
+package web
+
+import (
+	"bytes"
+	"html/template"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+type link struct{ Text, URL string }
+
+// A section is an entry of the main navigation. Path is relative to the organisation.
+type section struct{ Name, Path, Icon string }
+
+// A page is a handler's input to a template.
+type page struct {
+	Title   string
+	Section string // name of the current section
+	Crumbs  []link // between the organisation and the title
+	Data    any
+}
+
+// A view is the dot of a page's template.
+type view struct {
+	page
+	postgres.BrowserSession
+	Org      postgres.Organisation
+	Base     string // the organisation's path
+	Path     string
+	Sections []section
+	Notice   string
+	Error    *problem.Error // of a rejected form
+	r        *request
+}
+
+// Can reports whether the user has a permission in the whole organisation.
+func (v view) Can(p identity.Permission) bool {
+	return v.r.can(p, identity.Scope{Organisation: v.Org.ID})
+}
+
+// Query returns a parameter of the page's URL.
+func (v view) Query(name string) string { return v.r.URL.Query().Get(name) }
+
+// Form returns the rejected input of the form whose action ends with suffix.
+func (v view) Form(suffix string) form {
+	if v.Error == nil || !strings.HasSuffix(v.Path, suffix) {
+		return form{}
+	}
+	return form{Rejected: true, values: v.r.PostForm}
+}
+
+type form struct {
+	Rejected bool
+	values   url.Values
+}
+
+// Value returns the user's input, or initial if the form was not submitted.
+func (f form) Value(name string, initial any) any {
+	if f.Rejected {
+		return f.values.Get(name)
+	}
+	return initial
+}
+
+// Has is Value for checkboxes and options.
+func (f form) Has(name, value string, initial bool) bool {
+	if f.Rejected {
+		return slices.Contains(f.values[name], value)
+	}
+	return initial
+}
+
+// templates caches each page's template, parsed on first use to keep start-up fast.
+var templates sync.Map
+
+func loadTemplate(name string) (*template.Template, error) {
+	if t, ok := templates.Load(name); ok {
+		return t.(*template.Template), nil
+	}
+	t, err := template.New(name).Funcs(formatFuncs()).Funcs(pageFuncs()).ParseFS(files, "templates/*.part.html", "templates/"+name+".html")
+	if err == nil {
+		templates.Store(name, t)
+	}
+	return t, err
+}
+
+// render writes templates/NAME.html, which defines "main" and optionally "head", in the layout.
+func (r *request) render(name string, p page) error {
+	if r.rejected != nil {
+		return r.write(statusOf(r.rejected), name, "layout", p)
+	}
+	return r.write(http.StatusOK, name, "layout", p)
+}
+
+// write executes one block of a page's template.
+func (r *request) write(status int, name, block string, p page) error {
+	t, err := loadTemplate(name)
+	if err != nil {
+		return err
+	}
+	v := view{page: p, BrowserSession: r.session, Org: r.org, Path: r.URL.Path, Sections: sections, r: r}
+	if v.Org.ID == "" && len(v.Organisations) > 0 {
+		v.Org = v.Organisations[0]
+	}
+	v.Base = orgPath(v.Org.Name)
+	if r.rejected != nil {
+		v.Error = explain(r.rejected)
+	}
+	if v.Notice = r.cookie(noticeCookie); v.Notice != "" && !r.background() {
+		setCookie(r.w, noticeCookie, "", -1)
+	}
+	var b bytes.Buffer
+	if err := t.ExecuteTemplate(&b, block, v); err != nil {
+		return err
+	}
+	r.w.Header().Set("Content-Type", "text/html; charset=utf-8")
+	r.w.WriteHeader(status)
+	_, _ = b.WriteTo(r.w) // fails only if the client is gone
+	return nil
+}

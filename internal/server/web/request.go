@@ -1,0 +1,166 @@
+package web
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+const (
+	formMax = 1 << 20
+
+	// form-action is last so that a page can append an origin.
+	contentSecurityPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; " +
+		"base-uri 'none'; frame-ancestors 'none'; form-action 'self'"
+)
+
+type request struct {
+	*http.Request
+	w        http.ResponseWriter
+	ctx      context.Context
+	who      identity.Principal
+	session  postgres.BrowserSession
+	org      postgres.Organisation // named by {org}
+	rejected error                 // why the submitted form is shown again
+}
+
+func (s *server) serve(rt route, w http.ResponseWriter, raw *http.Request) {
+	w.Header().Set("Content-Security-Policy", contentSecurityPolicy)
+	w.Header().Set("Referrer-Policy", "same-origin") // no-referrer would blank Origin, the CSRF check's fallback
+	w.Header().Set("Cache-Control", "no-store")
+	r := &request{Request: raw, w: w, ctx: raw.Context()}
+	err := s.dispatch(rt, r)
+	if err == nil {
+		return
+	}
+	s.Failed(raw, err)
+	if problem.Code(err) == api.Unauthenticated && r.who.ID == "" && !rt.public && !r.background() {
+		http.Redirect(w, raw, "/login?next="+url.QueryEscape(r.returnPath()), http.StatusSeeOther)
+		return
+	}
+	r.rejected = nil
+	status := statusOf(err)
+	if err := r.write(status, "error", "layout", page{Title: http.StatusText(status), Data: explain(err)}); err != nil {
+		http.Error(w, "cannot render the page", http.StatusInternalServerError)
+	}
+}
+
+func (s *server) dispatch(rt route, r *request) error {
+	if new(http.CrossOriginProtection).Check(r.Request) != nil {
+		return problem.New(api.Forbidden, "this form was sent from another site").WithHint("open Assize directly and try again")
+	}
+	if !rt.public {
+		if err := s.authenticate(r); err != nil {
+			return err
+		}
+	}
+	if err := r.parseForm(cmp.Or(rt.bodyMax, formMax)); err != nil {
+		return err
+	}
+	err := rt.handle(r)
+	if err == nil || rt.form == nil {
+		return err
+	}
+	s.Failed(r.Request, err)
+	r.rejected = err
+	return rt.form(r)
+}
+
+func (s *server) authenticate(r *request) (err error) {
+	if r.session, err = s.control.BrowserSession(r.ctx, r.cookie(sessionCookie), !r.background()); err != nil {
+		return err
+	}
+	r.who = r.session.Who
+	name := r.PathValue("org")
+	if name == "" {
+		return nil
+	}
+	for _, o := range r.session.Organisations {
+		if strings.EqualFold(o.Name, name) {
+			r.org = o
+			return nil
+		}
+	}
+	return notFound()
+}
+
+// parseForm keeps uploads in memory, because they may hold secrets.
+func (r *request) parseForm(limit int64) error {
+	r.Body = http.MaxBytesReader(r.w, r.Body, limit)
+	err := cmp.Or(r.ParseForm(), r.ParseMultipartForm(limit))
+	if err == nil || errors.Is(err, http.ErrNotMultipart) {
+		return nil
+	}
+	return problem.New(api.Invalid, "invalid form: malformed or larger than %d MiB", limit>>20).WithHint("go back and check your input")
+}
+
+// background reports whether a script sent the request.
+func (r *request) background() bool {
+	return r.Header.Get("X-Background") != "" || r.Header.Get("Accept") == "text/event-stream"
+}
+
+// returnPath is the page to show after signing in. For a form, that is the page it was on.
+func (r *request) returnPath() string {
+	if r.Method != http.MethodPost {
+		return r.URL.RequestURI()
+	}
+	if from, err := url.Parse(r.Referer()); err == nil {
+		return from.RequestURI()
+	}
+	return "/"
+}
+
+// field returns a form or query value without surrounding space.
+func (r *request) field(name string) string { return strings.TrimSpace(r.FormValue(name)) }
+
+// can decides which controls to show. Use cases enforce the permission.
+func (r *request) can(p identity.Permission, at identity.Scope) bool {
+	return identity.Allowed(r.session.Grants, p, at)
+}
+
+// redirect sends the browser to path, which shows notice once unless it is empty.
+func (r *request) redirect(path, notice string) error {
+	if notice != "" {
+		setCookie(r.w, noticeCookie, notice, 60)
+	}
+	http.Redirect(r.w, r.Request, path, http.StatusSeeOther)
+	return nil
+}
+
+func statusOf(err error) int {
+	switch problem.Code(err) {
+	case api.Invalid:
+		return http.StatusUnprocessableEntity
+	case api.Unauthenticated:
+		return http.StatusUnauthorized
+	case api.Forbidden:
+		return http.StatusForbidden
+	case api.NotFound:
+		return http.StatusNotFound
+	case api.TooLarge:
+		return http.StatusRequestEntityTooLarge
+	case api.Limited:
+		return http.StatusTooManyRequests
+	case api.Unavailable:
+		return http.StatusServiceUnavailable
+	case api.Internal:
+		return http.StatusInternalServerError
+	}
+	return http.StatusConflict
+}
+
+// explain returns the part of an error that a user may see.
+func explain(err error) *problem.Error {
+	if p, ok := errors.AsType[*problem.Error](err); ok && statusOf(err) != http.StatusInternalServerError {
+		return p
+	}
+	return problem.New(api.Internal, "internal server error").WithHint("see the server log")
+}

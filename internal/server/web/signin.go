@@ -1,0 +1,109 @@
+package web
+
+import (
+	"net/http"
+	"net/url"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/server/control"
+)
+
+// The __Host- prefix stops other hosts of the domain from setting these cookies.
+const (
+	sessionCookie = "__Host-assize-session"
+	noticeCookie  = "__Host-assize-notice"
+)
+
+func (s *server) signInRoutes() []route {
+	return []route{
+		get("/{$}", s.home),
+		public(get("/login", s.signInPage)),
+		public(post("/login", s.signInWithToken, s.signInPage)),
+		public(get("/login/link/{secret}", s.signInPage)), // a GET must not use up the link: chat programs fetch previews
+		public(post("/login/link/{secret}", s.signInWithLink, s.signInPage)),
+		public(post("/logout", s.signOut, nil)),
+	}
+}
+
+func (s *server) home(r *request) error {
+	if all := r.session.Organisations; len(all) > 0 {
+		return r.redirect(orgPath(all[0].Name), "")
+	}
+	return r.render("welcome", page{Title: "Welcome"})
+}
+
+func (s *server) signInPage(r *request) error {
+	next := localPath(r.field("next"))
+	var providers []link
+	if s.OIDC {
+		providers = append(providers, link{"Sign in with SSO", "/oauth/start?next=" + url.QueryEscape(next)})
+	}
+	return r.render("signin", page{Title: "Sign in", Data: struct {
+		Next      string
+		Providers []link
+		Link      bool
+	}{next, providers, r.PathValue("secret") != "" && r.rejected == nil}})
+}
+
+func (s *server) signInWithToken(r *request) error {
+	secret, err := s.control.StartTokenSession(r.ctx, strings.TrimSpace(r.PostFormValue("token")))
+	if err == nil {
+		enter(r.w, r.Request, secret, r.field("next"))
+	}
+	return err
+}
+
+func (s *server) signInWithLink(r *request) error {
+	secret, err := s.control.RedeemSignInLink(r.ctx, r.PathValue("secret"))
+	if err == nil {
+		enter(r.w, r.Request, secret, r.field("next"))
+	}
+	return err
+}
+
+// SignIn starts a session for a user whom an identity provider authenticated, and redirects to next.
+func SignIn(c *control.Control, w http.ResponseWriter, r *http.Request, who identity.Principal, method, next string) error {
+	secret, err := c.StartBrowserSession(r.Context(), who, method)
+	if err == nil {
+		enter(w, r, secret, next)
+	}
+	return err
+}
+
+func enter(w http.ResponseWriter, r *http.Request, secret, next string) {
+	setCookie(w, sessionCookie, secret, int(control.BrowserSessionLife.Seconds()))
+	http.Redirect(w, r, localPath(next), http.StatusSeeOther)
+}
+
+func (s *server) signOut(r *request) error {
+	if err := s.control.EndBrowserSession(r.ctx, r.cookie(sessionCookie)); err != nil {
+		return err
+	}
+	setCookie(r.w, sessionCookie, "", -1)
+	return r.redirect("/login", "You are signed out.")
+}
+
+// localPath returns path if it stays on this server, else "/". Browsers read \ as /.
+func localPath(path string) string {
+	_, err := url.Parse(path) // rejects control characters, which browsers drop
+	if err != nil || len(path) > 2000 || !strings.HasPrefix(path, "/") || strings.HasPrefix(path, "//") || strings.Contains(path, `\`) {
+		return "/"
+	}
+	return path
+}
+
+func setCookie(w http.ResponseWriter, name, value string, seconds int) {
+	http.SetCookie(w, &http.Cookie{Name: name, Value: url.QueryEscape(value), Path: "/", MaxAge: seconds,
+		Secure: true, HttpOnly: true, SameSite: http.SameSiteLaxMode})
+}
+
+// cookie returns "" for a missing or malformed cookie.
+func (r *request) cookie(name string) string {
+	c, err := r.Cookie(name)
+	if err != nil {
+		return ""
+	}
+	value, _ := url.QueryUnescape(c.Value)
+	return value
+}

@@ -1,0 +1,62 @@
+// Behaviour shared by all pages. Forms and links work without it.
+import { refresh } from "./live.js";
+
+const pollInterval = 3000;
+
+function switchTheme() {
+  const { dataset } = document.documentElement;
+  const dark = dataset.theme ? dataset.theme === "dark" : matchMedia("(prefers-color-scheme: dark)").matches;
+  dataset.theme = dark ? "light" : "dark";
+  localStorage.setItem("theme", dataset.theme);
+}
+
+/** @param {Element} button */
+async function copy(button) {
+  const text = button.previousElementSibling?.textContent ?? "";
+  button.textContent = await navigator.clipboard.writeText(text).then(() => "Copied", () => "Copy failed");
+  setTimeout(() => (button.textContent = "Copy"), 1500);
+}
+
+/** @param {Element | null} except */
+function closeMenus(except) {
+  for (const menu of document.querySelectorAll(".menu[open]")) {
+    if (menu.contains(except)) continue;
+    if (menu.contains(document.activeElement)) menu.querySelector("summary")?.focus();
+    menu.removeAttribute("open");
+  }
+}
+
+async function poll() {
+  const url = document.querySelector("[data-poll]")?.getAttribute("data-poll");
+  if (typeof url !== "string") return;
+  if (!document.hidden) await refresh(url || location.href);
+  setTimeout(poll, pollInterval);
+}
+
+document.addEventListener("click", ({ target }) => {
+  if (!(target instanceof Element)) return;
+  closeMenus(target);
+  if (target.matches("[data-switch-theme]")) switchTheme();
+  if (target.matches("[data-copy]")) copy(target);
+});
+
+document.addEventListener("submit", (event) => {
+  const question = event.submitter?.closest("[data-confirm]")?.getAttribute("data-confirm");
+  if (question && !confirm(question)) event.preventDefault();
+});
+
+document.addEventListener("keydown", (event) => {
+  if (event.key === "Escape") closeMenus(null);
+  const search = document.querySelector("input[type=search]");
+  if (event.key === "/" && search instanceof HTMLElement && !document.activeElement?.matches("input, textarea, select")) {
+    event.preventDefault();
+    search.focus();
+  }
+});
+
+// On a phone, the current entry may be outside its scrolling navigation bar.
+for (const current of document.querySelectorAll("nav > [aria-current]")) {
+  current.parentElement?.scrollBy(Math.max(0, current.getBoundingClientRect().right + 40 - innerWidth), 0);
+}
+
+setTimeout(poll, pollInterval);

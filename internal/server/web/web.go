@@ -1,0 +1,64 @@
+// Package web serves the browser UI: server-rendered pages, server-sent events and embedded
+// assets. Handlers call control use cases, which enforce permissions. See docs/web.md.
+package web
+
+import (
+	"net/http"
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/server/control"
+)
+
+// Options configure the UI.
+type Options struct {
+	URL    string                     // of the server, as browsers see it
+	OIDC   bool                       // /oauth/start can sign users in
+	Failed func(*http.Request, error) // logs an error with its causes
+}
+
+type server struct {
+	Options
+	control *control.Control
+}
+
+type handler func(*request) error
+
+// A route requires a session unless it is public. A pattern with {org} also requires a role there.
+type route struct {
+	pattern string
+	handle  handler
+	form    handler // renders the page again when handle rejects its form; may be nil
+	public  bool
+	bodyMax int64 // 0 means formMax
+}
+
+func get(path string, h handler) route { return route{pattern: "GET " + path, handle: h} }
+
+func post(path string, h, form handler) route {
+	return route{pattern: "POST " + path, handle: h, form: form}
+}
+
+func public(r route) route {
+	r.public = true
+	return r
+}
+
+func (s *server) routes() []route {
+	return slices.Concat(s.signInRoutes(), s.pageRoutes())
+}
+
+// Register adds the UI's routes to mux.
+func Register(mux *http.ServeMux, c *control.Control, o Options) {
+	s := &server{Options: o, control: c}
+	missing := func(*request) error { return notFound() }
+	for _, rt := range append(s.routes(), get("/app/", missing), get("/orgs/", missing)) {
+		mux.HandleFunc(rt.pattern, func(w http.ResponseWriter, r *http.Request) { s.serve(rt, w, r) })
+	}
+	mux.HandleFunc("GET /static/{version}/{name}", serveAsset)
+}
+
+func notFound() error {
+	return problem.New(api.NotFound, "resource not found, or you do not have access")
+}
