@@ -74,7 +74,7 @@ type runOptions struct {
 	ToolVersion     string        `json:"terraform-version"`
 	Variables       []runVariable `json:"variables"`
 
-	// Rejected, because ignoring them would plan something else than the client asked for.
+	// Rejected, because ignoring them would plan something other than what the client asked for.
 	Invoke      []string `json:"invoke-action-addrs,omitempty"`
 	PolicyPaths []string `json:"policy-paths,omitempty"`
 }

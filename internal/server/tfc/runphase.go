@@ -84,7 +84,7 @@ func readApply(kind string) func(*request) (answer, error) {
 			return answer{}, err
 		}
 		if r.cliName() != "" && x.Request.SavePlan && x.Stage.Reviewable() && !r.hasConfirmed(x) {
-			// With -auto-approve the CLIs skip the confirmation, and would wait forever.
+			// With -auto-approve tofu skips the confirmation, and would wait forever.
 			return answer{}, problem.New(api.Conflict, "the saved plan has not been confirmed").WithHint("apply it without -auto-approve")
 		}
 		d := newApplyDoc(x)
