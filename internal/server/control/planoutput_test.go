@@ -18,7 +18,7 @@ func TestPlanScrubber(t *testing.T) {
 			`{"after":{"(sensitive)":["(sensitive)","(sensitive)","(sensitive)",1],"name":"x-(sensitive)"}}`},
 		"state":  {s.document, `{"address":"a.b[\"hunter2\"]","values":{"name":"hunter2"}}`, `{"address":"a.b[\"(sensitive)\"]","values":{"name":"(sensitive)"}}`},
 		"output": {s.document, `{"name":{"type":["object",{"hunter2":"string"}]}}`, `{"name":{"type":["object",{"(sensitive)":"string"}]}}`},
-		"changes stay visible": {masked, `{"before":["a","b"],"before_sensitive":true,"after":["a","hunter2","c"],"after_sensitive":[true]}`,
+		"changes stay visible": {masked, `{"before":["a","b"],"before_sensitive":true,"after":["a","hunter2","c"],"after_sensitive":[true,false,false]}`,
 			`{"after":["(sensitive 1)","(sensitive 3)","c"],"after_sensitive":[true,true,false],"before":["(sensitive 1)","(sensitive 2)"],"before_sensitive":true}`},
 	} {
 		var in any

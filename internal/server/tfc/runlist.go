@@ -66,13 +66,12 @@ func (r *request) runQuery() (q postgres.RunQuery, exact bool) {
 		q.Stages = statusGroup(get("filter[status_group]"))
 	}
 	for _, name := range r.filterValues("source") {
-		source := run.Source(name)
+		q.Sources = append(q.Sources, run.Source(name)) // an unknown name matches nothing
 		for stored, public := range runSources {
 			if public.name == name {
-				source = stored
+				q.Sources = append(q.Sources, stored)
 			}
 		}
-		q.Sources = append(q.Sources, source)
 	}
 	return q, len(q.Stages) > 0 && cmp.Or(get("filter[status]"), get("filter[timeframe]"), get("filter[agent_pool_names]"), get("search[commit]"), get("search[user]")) == ""
 }
