@@ -53,6 +53,8 @@ func main() {
 			}},
 		{"stacks", "Stacks on the server", flag.String("stacks", "50000", "numbers of stacks to list"), v2Page,
 			func(dir, bin string, n, _ int) (string, error) { return listed(dir, bin, n, *while, time.Minute) }},
+		{"runs", "Remote runs", flag.String("runners", "200", "numbers of simulated runners"), 1,
+			func(dir, bin string, n, runs int) (string, error) { return measureRuns(dir, bin, n, runs, *while) }},
 	}
 	flag.Parse()
 	var err error
