@@ -53,3 +53,6 @@ type Event struct {
 	Hint       Hint
 	Sync       bool // repositories were added, removed or renamed
 }
+
+// GitHubURL is the default [Connection.URL] of a GitHub App.
+const GitHubURL = "https://github.com"

@@ -17,6 +17,7 @@ type RunOptions struct {
 	DefaultExecutionMode string            // of new stacks that inherit none
 	Stopping             <-chan struct{}   // closed at shutdown, to end long polls
 	Outbound             http.RoundTripper // for URLs that users configure
+	Forges               *Forges
 }
 
 // ConfigureRuns must be called before the first request or job.
@@ -25,6 +26,7 @@ func (c *Control) ConfigureRuns(o RunOptions) {
 	postgres.Handle(c.store, c.ArchiveLogs)
 	postgres.Handle(c.store, c.triggerRun)
 	postgres.Handle(c.store, c.deliver)
+	postgres.Handle(c.store, c.runForgeSync)
 	postgres.Handle(c.store, c.buildPolicyVersion)
 }
 

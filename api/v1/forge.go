@@ -1,0 +1,100 @@
+package v1
+
+// A Forge is an organisation's connection to GitHub or Gitea. Its credentials are never returned.
+type Forge struct {
+	ID      string `json:"id"`
+	Name    string `json:"name"`
+	Kind    string `json:"kind" doc:"github or gitea"`
+	URL     string `json:"url"`
+	Account string `json:"account" doc:"the GitHub App's slug, or the Gitea login"`
+	SignIn  bool   `json:"sign_in" doc:"whether users of the server sign in with this GitHub App"`
+}
+
+// SaveForge adds a forge, or replaces the credentials of the forge with that name.
+type SaveForge struct {
+	Organisation  string `path:"organisation" json:"-" doc:"name of the organisation"`
+	Name          string `json:"name" doc:"1 to 90 letters, digits, - and _"`
+	Kind          string `json:"kind" doc:"github or gitea"`
+	URL           string `json:"url,omitempty" doc:"of the web interface; for GitHub, https://github.com by default"`
+	Token         string `json:"token,omitempty" doc:"Gitea: access token"`
+	AppID         int64  `json:"app_id,omitempty" doc:"GitHub: App ID"`
+	PrivateKey    string `json:"private_key,omitempty" doc:"GitHub: in PEM format"`
+	WebhookSecret string `json:"webhook_secret,omitempty" doc:"GitHub: webhook secret"`
+	ClientID      string `json:"client_id,omitempty" doc:"GitHub: enables sign-in; only for site administrators"`
+	ClientSecret  string `json:"client_secret,omitempty" doc:"GitHub: required with client_id"`
+}
+
+// Route returns the method and path.
+func (SaveForge) Route() string { return "POST /v1/organisations/{organisation}/forges" }
+
+// ListForges lists forges by name.
+type ListForges struct {
+	Organisation string `path:"organisation" json:"-" doc:"name of the organisation"`
+	Paging
+}
+
+// Route returns the method and path.
+func (ListForges) Route() string { return "GET /v1/organisations/{organisation}/forges" }
+
+// DeleteForge deletes a forge that has no connected repositories.
+type DeleteForge struct {
+	Organisation string `path:"organisation" json:"-" doc:"name of the organisation"`
+	Forge        string `path:"forge" json:"-" doc:"name of the forge"`
+}
+
+// Route returns the method and path.
+func (DeleteForge) Route() string { return "DELETE /v1/organisations/{organisation}/forges/{forge}" }
+
+// SyncForge updates the names and installations of connected repositories.
+type SyncForge struct {
+	Organisation string `path:"organisation" json:"-" doc:"name of the organisation"`
+	Forge        string `json:"forge,omitempty" doc:"name of the forge; optional if there is only one"`
+}
+
+// Route returns the method and path.
+func (SyncForge) Route() string { return "POST /v1/organisations/{organisation}/forge-syncs" }
+
+// ForgeSync is the result of [SyncForge].
+type ForgeSync struct {
+	Repositories []string `json:"repositories" doc:"owner/name of each repository that the credentials can access"`
+}
+
+// A Repository is a repository whose pull requests the server plans and applies.
+type Repository struct {
+	ID           string `json:"id"`
+	Name         string `json:"name" doc:"owner/name"`
+	URL          string `json:"url"`
+	Forge        string `json:"forge" doc:"ID of the forge"`
+	Project      string `json:"project" doc:"ID of the project that gets its stacks"`
+	Executor     string `json:"executor" doc:"sandbox or actions"`
+	Inaccessible bool   `json:"inaccessible" doc:"the last sync did not find it on the forge"`
+}
+
+// ConnectRepository connects a repository to a project.
+type ConnectRepository struct {
+	Organisation string `path:"organisation" json:"-" doc:"name of the organisation"`
+	Name         string `json:"name" doc:"owner/name"`
+	Forge        string `json:"forge,omitempty" doc:"name of the forge; optional if there is only one"`
+	Project      string `json:"project,omitempty" doc:"ID of a project; the default project if omitted"`
+	Executor     string `json:"executor,omitempty" doc:"sandbox (the default) or actions"`
+}
+
+// Route returns the method and path.
+func (ConnectRepository) Route() string { return "POST /v1/organisations/{organisation}/repositories" }
+
+// ListRepositories lists connected repositories by name.
+type ListRepositories struct {
+	Organisation string `path:"organisation" json:"-" doc:"name of the organisation"`
+	Paging
+}
+
+// Route returns the method and path.
+func (ListRepositories) Route() string { return "GET /v1/organisations/{organisation}/repositories" }
+
+// DisconnectRepository deletes a repository's rollouts. Its stacks and state remain.
+type DisconnectRepository struct {
+	Repository string `path:"repository" json:"-" doc:"ID of the repository"`
+}
+
+// Route returns the method and path.
+func (DisconnectRepository) Route() string { return "DELETE /v1/repositories/{repository}" }

@@ -1,0 +1,133 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"io"
+	"os"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/httpbind"
+	"github.com/assize-iac/assize/internal/problem"
+)
+
+func newForgeCmd(g *Globals) *cobra.Command {
+	return group("forge", "Connect a server to GitHub or Gitea", newForgeAddCmd(g), newForgeListCmd(g), newForgeSyncCmd(g), newForgeRemoveCmd(g))
+}
+
+func newForgeAddCmd(g *Globals) *cobra.Command {
+	const example = "assize forge add gitea --url https://git.example.com --token-file token.txt"
+	var in v1.SaveForge
+	cmd := g.command(asking{
+		use: "add github|gitea", short: "Add a forge, or replace its credentials", args: exactlyOne("kind of forge", example),
+		long: `The server verifies the credentials and stores them encrypted. To create a new GitHub
+App instead, open /setup on the server. See docs/forges.md.`,
+		example: "  " + example + "\n  assize forge add github --app-id 1234 --private-key-file app.pem --webhook-secret-file secret.txt",
+		do: func(ctx context.Context, r *remote, args []string) (err error) {
+			for _, secret := range []*string{&in.Token, &in.PrivateKey, &in.WebhookSecret, &in.ClientSecret} {
+				if *secret, err = readCredential(*secret); err != nil {
+					return err
+				}
+			}
+			if in.Organisation, err = r.in(ctx); err != nil {
+				return err
+			}
+			in.Kind, in.Name = args[0], cmp.Or(in.Name, args[0])
+			var f v1.Forge
+			if err := r.Ask(ctx, in, &f); err != nil {
+				return err
+			}
+			return say(g, r, f, "Saved forge %s: %s at %s. Next: assize repo connect OWNER/NAME", f.Name, f.Account, f.URL)
+		},
+	})
+	flags := cmd.Flags()
+	flags.StringVar(&in.Name, "name", "", "`NAME` of the forge (default: its kind)")
+	flags.StringVar(&in.URL, "url", "", "`URL` of Gitea or GitHub Enterprise")
+	flags.StringVar(&in.Token, "token-file", "", "`FILE` with the Gitea access token")
+	flags.Int64Var(&in.AppID, "app-id", 0, "`ID` of the GitHub App")
+	flags.StringVar(&in.PrivateKey, "private-key-file", "", "`FILE` with the App's private key")
+	flags.StringVar(&in.WebhookSecret, "webhook-secret-file", "", "`FILE` with the App's webhook secret")
+	flags.StringVar(&in.ClientID, "client-id", "", "the App's client `ID`; without it, GitHub sign-in is off")
+	flags.StringVar(&in.ClientSecret, "client-secret-file", "", "`FILE` with the App's client secret")
+	return cmd
+}
+
+// readCredential returns the trimmed content of a file, or "" for no file.
+func readCredential(path string) (string, error) {
+	if path == "" {
+		return "", nil
+	}
+	var content []byte
+	file, err := os.Open(path)
+	if err == nil {
+		defer file.Close()
+		content, err = io.ReadAll(io.LimitReader(file, 32<<10)) // more than the server accepts
+	}
+	if err != nil {
+		return "", problem.New(api.Invalid, "cannot read the credentials: %w", err)
+	}
+	if text := strings.TrimSpace(string(content)); text != "" {
+		return text, nil
+	}
+	return "", problem.New(api.Invalid, "the credentials file %s is empty", path)
+}
+
+func newForgeListCmd(g *Globals) *cobra.Command {
+	return g.command(asking{
+		use: "list", short: "List the organisation's forges", args: cobra.NoArgs, example: "  assize forge list",
+		do: func(ctx context.Context, r *remote, _ []string) error {
+			in, err := r.in(ctx)
+			if err != nil {
+				return err
+			}
+			all, err := gather[v1.Forge](ctx, r, 0, func(p v1.Paging) httpbind.Request { return v1.ListForges{Organisation: in, Paging: p} })
+			if err != nil {
+				return err
+			}
+			return show(g, r, all, "NAME,KIND,URL,ACCOUNT,SIGN-IN", func(f v1.Forge) []string {
+				return []string{f.Name, f.Kind, f.URL, f.Account, strconv.FormatBool(f.SignIn)}
+			})
+		},
+	})
+}
+
+func newForgeSyncCmd(g *Globals) *cobra.Command {
+	var in v1.SyncForge
+	cmd := g.command(asking{
+		use: "sync", short: "Update connected repositories and list the accessible ones", args: cobra.NoArgs, example: "  assize forge sync",
+		do: func(ctx context.Context, r *remote, _ []string) (err error) {
+			if in.Organisation, err = r.in(ctx); err != nil {
+				return err
+			}
+			var out v1.ForgeSync
+			if err := r.Ask(ctx, in, &out); err != nil {
+				return err
+			}
+			return show(g, r, out.Repositories, "REPOSITORY", func(name string) []string { return []string{name} })
+		},
+	})
+	cmd.Flags().StringVar(&in.Forge, "forge", "", "`NAME` of the forge, if there are several")
+	return cmd
+}
+
+func newForgeRemoveCmd(g *Globals) *cobra.Command {
+	const example = "assize forge remove gitea"
+	return g.command(asking{
+		use: "remove NAME", short: "Delete a forge's credentials from the server", args: exactlyOne("forge", example), example: "  " + example,
+		do: func(ctx context.Context, r *remote, args []string) error {
+			in, err := r.in(ctx)
+			if err == nil {
+				err = r.Ask(ctx, v1.DeleteForge{Organisation: in, Forge: args[0]}, nil)
+			}
+			if err != nil {
+				return err
+			}
+			return say(g, r, map[string]string{"name": args[0]}, "Removed forge %s. Revoke its credentials on the forge too.", args[0])
+		},
+	})
+}

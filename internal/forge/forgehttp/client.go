@@ -1,0 +1,74 @@
+package forgehttp
+
+import (
+	"errors"
+	"net/http"
+	"time"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/egress"
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/problem"
+)
+
+// Client returns a client that follows no redirect, so credentials reach only the forge.
+func Client(transport http.RoundTripper) *http.Client {
+	return &http.Client{Transport: transport, Timeout: waitMax + 30*time.Second,
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+}
+
+// Unreachable describes a request without a usable response.
+func Unreachable(host string, err error) error {
+	if known, ok := errors.AsType[*problem.Error](err); ok {
+		return known
+	}
+	if errors.Is(err, egress.ErrBlocked) {
+		return problem.New(api.Invalid, "cannot reach %s: %w", host, err).WithHint("ask the server's operator to add its HOST:PORT to --allow-network")
+	}
+	return problem.New(api.Unavailable, "cannot reach %s: %w", host, err)
+}
+
+// Refusal describes an error response.
+func Refusal(host string, r *http.Request, status int, message string) error {
+	request := r.Method + " " + r.URL.Path
+	if status == http.StatusNotFound || status == http.StatusGone {
+		return problem.New(api.NotFound, "%s: %w", request, forge.ErrNotFound)
+	}
+	code, hint := api.Unavailable, "check the status of "+host
+	switch {
+	case status < http.StatusBadRequest:
+		code, hint = api.Refused, "check the forge's URL; after renaming a repository, run: assize forge sync"
+	case status < http.StatusInternalServerError:
+		code, hint = api.Refused, "check the forge's credentials and permissions; see docs/forges.md"
+	}
+	return problem.New(code, "%s responded to %s with %d: %.300q", host, request, status, message).WithHint("%s", hint)
+}
+
+const itemsMax = 50_000
+
+// List reads pages, numbered from 1, until page reports that there are no more.
+func List[T any](page func(number int) (items []T, more bool, err error)) (all []T, _ error) {
+	for number := 1; len(all) <= itemsMax; number++ {
+		items, more, err := page(number)
+		if err != nil {
+			return nil, err
+		}
+		if all = append(all, items...); !more || len(items) == 0 {
+			return all, nil
+		}
+	}
+	return nil, problem.New(api.TooLarge, "a list on the forge has more than %d items", itemsMax)
+}
+
+// IgnoreNotFound is for queries that the forge answers with 404 to say no.
+func IgnoreNotFound(err error) error {
+	if errors.Is(err, forge.ErrNotFound) {
+		return nil
+	}
+	return err
+}
+
+// Replaced is the error for a name that now belongs to a different repository.
+func Replaced(r forge.Repository) error {
+	return problem.New(api.Refused, "%s is no longer the repository that was connected", r.Name).WithHint("run: assize forge sync")
+}

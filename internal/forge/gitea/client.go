@@ -1,0 +1,193 @@
+package gitea
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/forge/forgehttp"
+)
+
+type client struct {
+	*host
+	repository forge.Repository
+}
+
+func (h *host) Client(r forge.Repository) forge.Client { return client{h, r} }
+
+func (c client) path(format string, args ...any) string {
+	return "/repos/" + c.repository.Name + fmt.Sprintf(format, args...)
+}
+
+func (c client) Remote(ctx context.Context) (forge.Remote, error) {
+	var r repository
+	if err := c.call(ctx, "GET", c.path(""), nil, &r); err != nil {
+		return forge.Remote{}, err
+	}
+	if r.ID != c.repository.RemoteID {
+		return forge.Remote{}, forgehttp.Replaced(c.repository)
+	}
+	return forge.Remote{URL: c.repository.URL + ".git", Authorization: "token " + c.secrets.Token, DefaultBranch: r.DefaultBranch}, nil
+}
+
+type pullRequest struct {
+	Number                   int
+	Title, State             string
+	Draft, Mergeable, Merged bool
+	User                     user
+	Head, Base               struct {
+		Label, Ref, SHA string
+		Repo            repository
+	}
+	MergedBy    user      `json:"merged_by"`
+	MergeCommit string    `json:"merge_commit_sha"`
+	Updated     time.Time `json:"updated_at"`
+}
+
+func (c client) convert(p pullRequest) forge.PullRequest {
+	// Any reader can open a pull request without a branch by pushing to refs/for/ (AGit).
+	fork := p.Head.Repo.ID != c.repository.RemoteID || p.Head.Label == ""
+	return forge.PullRequest{Number: p.Number, Title: p.Title, URL: fmt.Sprintf("%s/pulls/%d", c.repository.URL, p.Number), Author: p.User.Login,
+		Head: p.Head.SHA, Base: p.Base.Ref, Open: p.State == "open", Draft: p.Draft, Fork: fork, Mergeable: &p.Mergeable,
+		Merged: p.Merged, MergedBy: p.MergedBy.Login, MergeCommit: p.MergeCommit, Updated: p.Updated}
+}
+
+func (c client) PullRequest(ctx context.Context, number int) (forge.PullRequest, error) {
+	var p pullRequest
+	err := c.call(ctx, "GET", c.path("/pulls/%d", number), nil, &p)
+	return c.convert(p), err
+}
+
+func (c client) OpenPullRequests(ctx context.Context) (all []forge.PullRequest, _ error) {
+	found, err := list[pullRequest](ctx, c.host, c.path("/pulls?state=open&"))
+	for _, p := range found {
+		all = append(all, c.convert(p))
+	}
+	return all, err
+}
+
+func (c client) Reviews(ctx context.Context, number int) (all []forge.Review, _ error) {
+	found, err := list[struct {
+		User      user
+		State     string
+		Dismissed bool
+		Commit    string    `json:"commit_id"`
+		Submitted time.Time `json:"submitted_at"`
+	}](ctx, c.host, c.path("/pulls/%d/reviews?", number))
+	for _, r := range found {
+		state, ok := map[string]forge.ReviewState{"APPROVED": forge.Approved, "REQUEST_CHANGES": forge.ChangesRequested}[r.State]
+		if r.Dismissed { // it keeps its state
+			state = forge.Dismissed
+		}
+		if ok {
+			all = append(all, forge.Review{Author: r.User.Login, Commit: r.Commit, State: state, Submitted: r.Submitted})
+		}
+	}
+	return all, err
+}
+
+func (c client) CanPush(ctx context.Context, login string) (bool, error) {
+	if login == "" {
+		return false, nil
+	}
+	var access struct{ Permission string }
+	err := c.call(ctx, "GET", c.path("/collaborators/%s/permission", url.PathEscape(login)), nil, &access)
+	if writes(access.Permission) || err != nil {
+		return err == nil, forgehttp.IgnoreNotFound(err)
+	}
+	// That permission leaves out what teams are granted per unit.
+	var teams []team
+	if err := c.call(ctx, "GET", "/orgs/"+c.owner(), nil, nil); err != nil {
+		return false, forgehttp.IgnoreNotFound(err)
+	}
+	if err := c.call(ctx, "GET", c.path("/teams"), nil, &teams); err != nil {
+		return false, err
+	}
+	return c.inAny(ctx, slices.DeleteFunc(teams, func(t team) bool { return !writes(t.Units["repo.code"]) }), login)
+}
+
+func writes(access string) bool { return access == "write" || access == "admin" || access == "owner" }
+
+type team struct {
+	ID    int64
+	Name  string
+	Units map[string]string `json:"units_map"`
+}
+
+func (c client) InTeam(ctx context.Context, name, login string) (bool, error) {
+	org, short, ok := strings.Cut(name, "/")
+	if !ok {
+		org, short = c.owner(), name
+	}
+	teams, err := list[team](ctx, c.host, "/orgs/"+url.PathEscape(org)+"/teams?")
+	if err != nil || login == "" {
+		return false, forgehttp.IgnoreNotFound(err)
+	}
+	return c.inAny(ctx, slices.DeleteFunc(teams, func(t team) bool { return !strings.EqualFold(t.Name, short) }), login)
+}
+
+func (c client) owner() string {
+	owner, _, _ := strings.Cut(c.repository.Name, "/")
+	return owner
+}
+
+func (c client) inAny(ctx context.Context, teams []team, login string) (bool, error) {
+	for _, t := range teams {
+		err := c.call(ctx, "GET", fmt.Sprintf("/teams/%d/members/%s", t.ID, url.PathEscape(login)), nil, nil)
+		if !errors.Is(err, forge.ErrNotFound) {
+			return err == nil, err
+		}
+	}
+	return false, nil
+}
+
+type comment struct {
+	ID      int64
+	User    user
+	Body    string
+	Created time.Time `json:"created_at"`
+	Updated time.Time `json:"updated_at"`
+}
+
+func (c client) Comments(ctx context.Context, number int) (all []forge.Comment, _ error) {
+	var found []comment
+	err := c.call(ctx, "GET", c.path("/issues/%d/comments", number), nil, &found) // not paginated
+	for _, m := range found {
+		all = append(all, forge.Comment{ID: m.ID, Author: m.User.Login, Body: m.Body, Own: m.User.Login == c.connection.Account,
+			Edited: !m.Updated.Equal(m.Created), Created: m.Created})
+	}
+	return all, err
+}
+
+func (c client) CreateComment(ctx context.Context, number int, body string) (int64, error) {
+	var m comment
+	err := c.call(ctx, "POST", c.path("/issues/%d/comments", number), object{"body": body}, &m)
+	return m.ID, err
+}
+
+func (c client) EditComment(ctx context.Context, id int64, body string) error {
+	return c.call(ctx, "PATCH", c.path("/issues/comments/%d", id), object{"body": body}, nil)
+}
+
+// SetCheck sets a commit status, which has no summary.
+func (c client) SetCheck(ctx context.Context, commit string, check forge.Check) error {
+	return c.call(ctx, "POST", c.path("/statuses/%s", commit), object{"context": check.Name, "state": check.State, "description": check.Title, "target_url": check.URL}, nil)
+}
+
+func (c client) SaveIssue(ctx context.Context, issue forge.Issue) (int, error) {
+	in := object{"title": issue.Title, "body": issue.Body, "closed": issue.Closed, "state": "open"}
+	if issue.Closed {
+		in["state"] = "closed"
+	}
+	method, path := "POST", c.path("/issues")
+	if issue.Number != 0 {
+		method, path = "PATCH", c.path("/issues/%d", issue.Number)
+	}
+	err := c.call(ctx, method, path, in, &issue)
+	return issue.Number, err
+}

@@ -1,0 +1,127 @@
+// Package gitea implements the forge interfaces with a Gitea access token (docs/forges.md#gitea).
+package gitea
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/forge/forgehttp"
+)
+
+type host struct {
+	connection forge.Connection
+	secrets    forge.Credentials
+	http       *http.Client
+}
+
+// New returns the host of a connection without contacting it.
+func New(c forge.Connection, secrets forge.Credentials, transport http.RoundTripper) forge.Host {
+	return &host{c, secrets, forgehttp.Client(&forgehttp.Transport{Next: transport})}
+}
+
+type object = map[string]any
+
+type user struct{ Login string }
+
+type repository struct {
+	ID            int64
+	FullName      string `json:"full_name"`
+	DefaultBranch string `json:"default_branch"`
+}
+
+// call sends one request. Either of in and out may be nil.
+func (h *host) call(ctx context.Context, method, path string, in object, out any) error {
+	var body bytes.Buffer
+	if in != nil {
+		if err := json.NewEncoder(&body).Encode(in); err != nil {
+			return err
+		}
+	}
+	r, err := http.NewRequestWithContext(ctx, method, h.connection.URL+"/api/v1"+path, &body)
+	if err != nil {
+		return err
+	}
+	r.Header = http.Header{"Authorization": {"token " + h.secrets.Token}, "Content-Type": {"application/json"}, "User-Agent": {"assize"}}
+	res, err := h.http.Do(r)
+	if err != nil {
+		return forgehttp.Unreachable("Gitea", err)
+	}
+	defer res.Body.Close()
+	if res.StatusCode >= http.StatusMultipleChoices {
+		var failure struct{ Message string }
+		_ = json.NewDecoder(res.Body).Decode(&failure) // a proxy's error page is not JSON
+		return forgehttp.Refusal("Gitea", r, res.StatusCode, strings.ReplaceAll(failure.Message, h.secrets.Token, "(token)"))
+	}
+	if err := json.NewDecoder(res.Body).Decode(&out); err != nil {
+		return forgehttp.Unreachable("Gitea", fmt.Errorf("invalid response: %w", err))
+	}
+	return nil
+}
+
+// list reads until a page is empty, because the server's settings can shorten pages.
+func list[T any](ctx context.Context, h *host, path string) ([]T, error) {
+	return forgehttp.List(func(page int) (items []T, more bool, err error) {
+		err = h.call(ctx, "GET", fmt.Sprintf("%slimit=50&page=%d", path, page), nil, &items)
+		return items, true, err
+	})
+}
+
+func (h *host) Account(ctx context.Context) (string, error) {
+	var me user
+	err := h.call(ctx, "GET", "/user", nil, &me)
+	return me.Login, err
+}
+
+func (h *host) Repositories(ctx context.Context) (all []forge.Repository, _ error) {
+	found, err := list[repository](ctx, h, "/user/repos?")
+	for _, r := range found {
+		all = append(all, forge.Repository{Name: r.FullName, URL: h.connection.URL + "/" + r.FullName, RemoteID: r.ID})
+	}
+	return all, err
+}
+
+// Subscribe needs administrator access to the repository, as reading permissions does.
+func (h *host) Subscribe(ctx context.Context, r forge.Repository, server string) error {
+	path, target := "/repos/"+r.Name+"/hooks", server+"/webhooks/gitea/"+h.connection.ID
+	hooks, err := list[struct{ Config struct{ URL string } }](ctx, h, path+"?")
+	if err != nil {
+		return err
+	}
+	for _, hook := range hooks {
+		if hook.Config.URL == target {
+			return nil
+		}
+	}
+	return h.call(ctx, "POST", path, object{"type": "gitea", "active": true, "events": []string{"push", "pull_request"}, // includes comments and reviews
+		"config": object{"url": target, "content_type": "json", "secret": h.secrets.WebhookSecret}}, nil)
+}
+
+func (h *host) Event(header http.Header, body []byte) (forge.Event, error) {
+	var p struct {
+		Ref         string
+		Repository  repository
+		PullRequest struct{ Number int } `json:"pull_request"`
+		Issue       struct{ Number int }
+		Comment     struct{ User user }
+		IsPull      bool `json:"is_pull"`
+	}
+	if err := json.Unmarshal(body, &p); err != nil {
+		return forge.Event{}, err
+	}
+	e := forge.Event{Repository: p.Repository.ID}
+	switch name := header.Get("X-Gitea-Event"); {
+	case strings.HasPrefix(name, "pull_request"):
+		e.Hint.PullRequest = p.PullRequest.Number
+	case name == "issue_comment" && p.IsPull && p.Comment.User.Login != h.connection.Account:
+		e.Hint.PullRequest = p.Issue.Number
+	case name == "push" && p.Ref == "refs/heads/"+p.Repository.DefaultBranch:
+	default:
+		e = forge.Event{}
+	}
+	return e, nil
+}

@@ -1,0 +1,185 @@
+// Package github implements the forge interfaces as a GitHub App (docs/forges.md#github).
+package github
+
+import (
+	"context"
+	"crypto/rsa"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/golang-jwt/jwt/v5"
+	gh "github.com/google/go-github/v93/github"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/forge/forgehttp"
+	"github.com/assize-iac/assize/internal/problem"
+)
+
+// apiVersion is pinned because the next one has no merge_commit_sha.
+const apiVersion = "2022-11-28"
+
+// apiURL returns the API address for a web address, and whether GitHub hosts it.
+func apiURL(web string) (address string, hosted bool) {
+	if host, ok := strings.CutPrefix(web, "https://"); ok && (web == forge.GitHubURL || strings.HasSuffix(host, ".ghe.com")) {
+		return "https://api." + host + "/", true
+	}
+	return web + "/api/v3/", false
+}
+
+// An App is a [forge.Host].
+type App struct {
+	connection forge.Connection
+	key        *rsa.PrivateKey
+	transport  http.RoundTripper
+	self       *gh.Client // authenticated as the App
+	quotas     sync.Map   // *forgehttp.Transport by installation
+	tokens     sync.Map   // *gh.InstallationToken by installation and scope
+}
+
+// New returns the App of a connection without contacting GitHub.
+func New(c forge.Connection, secrets forge.Credentials, transport http.RoundTripper) (*App, error) {
+	key, err := jwt.ParseRSAPrivateKeyFromPEM([]byte(secrets.PrivateKey))
+	if err != nil {
+		return nil, problem.New(api.Invalid, "invalid private key: must be an RSA key in PEM format").WithHint("generate one on the App's settings page")
+	}
+	a := &App{connection: c, key: key, transport: transport}
+	a.self = newAPI(c.URL, bearer{next: &forgehttp.Transport{Next: transport}, token: a.signJWT})
+	return a, nil
+}
+
+func (a *App) signJWT(context.Context) (string, error) {
+	issued := time.Now().Add(-time.Minute) // allows for clock skew
+	return jwt.NewWithClaims(jwt.SigningMethodRS256, jwt.RegisteredClaims{Issuer: strconv.FormatInt(a.connection.AppID, 10),
+		IssuedAt: jwt.NewNumericDate(issued), ExpiresAt: jwt.NewNumericDate(issued.Add(9 * time.Minute))}).SignedString(a.key)
+}
+
+// A bearer authenticates requests. Both functions are optional.
+type bearer struct {
+	next     http.RoundTripper
+	token    func(context.Context) (string, error)
+	rejected func()
+}
+
+func (b bearer) RoundTrip(r *http.Request) (*http.Response, error) {
+	r = r.Clone(r.Context())
+	r.Header.Set("X-GitHub-Api-Version", apiVersion)
+	if b.token != nil {
+		token, err := b.token(r.Context())
+		if err != nil {
+			return nil, err
+		}
+		r.Header.Set("Authorization", "Bearer "+token)
+	}
+	res, err := b.next.RoundTrip(r)
+	if err == nil && res.StatusCode == http.StatusUnauthorized && b.rejected != nil {
+		b.rejected()
+	}
+	return res, err
+}
+
+func newAPI(web string, b bearer) *gh.Client {
+	address, _ := apiURL(web)
+	client, err := gh.NewClient(gh.WithHTTPClient(forgehttp.Client(b)), gh.WithURLs(&address, nil), gh.WithUserAgent("assize"), gh.WithDisableRateLimitCheck())
+	if err != nil {
+		panic(err) // the URL was validated before it was stored
+	}
+	return client
+}
+
+// token returns an installation token that is limited to scope.
+func (a *App) token(ctx context.Context, installation int64, scope gh.InstallationTokenOptions) (string, error) {
+	key, err := json.Marshal([]any{installation, scope})
+	if err != nil {
+		return "", err
+	}
+	stored, _ := a.tokens.Load(string(key))
+	if t, ok := stored.(*gh.InstallationToken); ok && time.Until(t.GetExpiresAt().Time) > 20*time.Minute {
+		return t.GetToken(), nil
+	}
+	t, _, err := a.self.Apps.CreateInstallationToken(ctx, installation, &scope)
+	if err = describe(err); errors.Is(err, forge.ErrNotFound) {
+		// Not ErrNotFound: callers would conclude that their pull request is gone.
+		err = problem.New(api.Refused, "the GitHub App %s is no longer installed", a.connection.Account).WithHint("install it, then run: assize forge sync")
+	}
+	if err != nil {
+		return "", err
+	}
+	a.tokens.Store(string(key), t)
+	return t.GetToken(), nil
+}
+
+func (a *App) installation(id int64, scope gh.InstallationTokenOptions) *gh.Client {
+	quota := &forgehttp.Transport{Next: a.transport}
+	if _, hosted := apiURL(a.connection.URL); hosted {
+		quota.Pace = time.Second // Enterprise Server has no rate limits by default
+	}
+	shared, _ := a.quotas.LoadOrStore(id, quota)
+	return newAPI(a.connection.URL, bearer{next: shared.(*forgehttp.Transport), rejected: a.tokens.Clear,
+		token: func(ctx context.Context) (string, error) { return a.token(ctx, id, scope) }})
+}
+
+// Account implements [forge.Host].
+func (a *App) Account(ctx context.Context) (string, error) {
+	app, _, err := a.self.Apps.Get(ctx, "")
+	return app.GetSlug(), describe(err)
+}
+
+// Repositories implements [forge.Host]. It omits suspended installations.
+func (a *App) Repositories(ctx context.Context) (all []forge.Repository, _ error) {
+	installations, err := list(func(o gh.ListOptions) ([]*gh.Installation, *gh.Response, error) {
+		return a.self.Apps.ListInstallations(ctx, &o)
+	})
+	for _, i := range installations {
+		if i.SuspendedAt != nil {
+			continue
+		}
+		client := a.installation(i.GetID(), gh.InstallationTokenOptions{Permissions: &gh.InstallationPermissions{Metadata: new("read")}})
+		found, err := list(func(o gh.ListOptions) ([]*gh.Repository, *gh.Response, error) {
+			page, res, err := client.Apps.ListRepos(ctx, &o)
+			return page.GetRepositories(), res, err
+		})
+		if err != nil {
+			return nil, err
+		}
+		for _, r := range found {
+			all = append(all, forge.Repository{Name: r.GetFullName(), URL: a.connection.URL + "/" + r.GetFullName(), RemoteID: r.GetID(), Installation: i.GetID()})
+		}
+	}
+	return all, err
+}
+
+// Subscribe does nothing: the App's one webhook covers all its repositories.
+func (*App) Subscribe(context.Context, forge.Repository, string) error { return nil }
+
+// list ignores Link headers: that of a cached, full page does not show a page added since.
+func list[T any](page func(gh.ListOptions) ([]T, *gh.Response, error)) ([]T, error) {
+	const size = 100
+	return forgehttp.List(func(number int) ([]T, bool, error) {
+		items, _, err := page(gh.ListOptions{Page: number, PerPage: size})
+		return items, len(items) == size, describe(err)
+	})
+}
+
+// describe converts an error of go-github to one for users.
+func describe(err error) error {
+	if err == nil {
+		return nil
+	}
+	if e, ok := errors.AsType[*gh.RedirectionError](err); ok {
+		return forgehttp.Refusal("GitHub", e.Response.Request, e.StatusCode, "moved")
+	}
+	if e, ok := errors.AsType[*gh.ErrorResponse](err); ok {
+		for _, detail := range e.Errors {
+			e.Message += fmt.Sprintf("; %s %s", detail.Field, detail.Message)
+		}
+		return forgehttp.Refusal("GitHub", e.Response.Request, e.Response.StatusCode, e.Message)
+	}
+	return forgehttp.Unreachable("GitHub", err)
+}

@@ -1,0 +1,185 @@
+package github
+
+import (
+	"context"
+	"encoding/base64"
+	"net/url"
+	"strings"
+
+	gh "github.com/google/go-github/v93/github"
+
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/forge/forgehttp"
+)
+
+// A Client is a [forge.Client].
+type Client struct {
+	app         *App
+	repository  forge.Repository
+	owner, name string
+	rest        *gh.Client // for pull requests, checks and issues
+}
+
+// Client implements [forge.Host].
+func (a *App) Client(r forge.Repository) forge.Client {
+	c := &Client{app: a, repository: r}
+	c.owner, c.name, _ = strings.Cut(r.Name, "/")
+	c.rest = c.api(gh.InstallationPermissions{Metadata: new("read"), PullRequests: new("write"), Checks: new("write"), Issues: new("write")})
+	return c
+}
+
+func (c *Client) scope(p gh.InstallationPermissions) gh.InstallationTokenOptions {
+	return gh.InstallationTokenOptions{RepositoryIDs: []int64{c.repository.RemoteID}, Permissions: &p}
+}
+
+// api returns a client whose token has only these permissions, on this repository.
+func (c *Client) api(p gh.InstallationPermissions) *gh.Client {
+	return c.app.installation(c.repository.Installation, c.scope(p))
+}
+
+// Remote implements [forge.Client].
+func (c *Client) Remote(ctx context.Context) (forge.Remote, error) {
+	r, _, err := c.rest.Repositories.Get(ctx, c.owner, c.name)
+	if err != nil {
+		return forge.Remote{}, describe(err)
+	}
+	if r.GetID() != c.repository.RemoteID {
+		return forge.Remote{}, forgehttp.Replaced(c.repository)
+	}
+	token, err := c.app.token(ctx, c.repository.Installation, c.scope(gh.InstallationPermissions{Contents: new("read")}))
+	return forge.Remote{URL: c.repository.URL + ".git", DefaultBranch: r.GetDefaultBranch(),
+		Authorization: "Basic " + base64.StdEncoding.EncodeToString([]byte("x-access-token:"+token))}, err
+}
+
+// PullRequest implements [forge.Client].
+func (c *Client) PullRequest(ctx context.Context, number int) (forge.PullRequest, error) {
+	p, _, err := c.rest.PullRequests.Get(ctx, c.owner, c.name, number)
+	if err != nil {
+		return forge.PullRequest{}, describe(err)
+	}
+	return c.convert(p), nil
+}
+
+func (c *Client) convert(p *gh.PullRequest) forge.PullRequest {
+	out := forge.PullRequest{Number: p.GetNumber(), Title: p.GetTitle(), URL: p.GetHTMLURL(), Author: p.GetUser().GetLogin(),
+		Head: p.GetHead().GetSHA(), Base: p.GetBase().GetRef(), Open: p.GetState() == "open", Draft: p.GetDraft(),
+		Fork: p.GetHead().GetRepo().GetID() != c.repository.RemoteID, Merged: p.GetMerged(), Updated: p.GetUpdatedAt().Time}
+	if p != nil {
+		out.Mergeable = p.Mergeable
+	}
+	if out.Merged { // until then, merge_commit_sha is a test merge
+		out.MergedBy, out.MergeCommit = p.GetMergedBy().GetLogin(), p.GetMergeCommitSHA()
+	}
+	return out
+}
+
+// OpenPullRequests implements [forge.Client].
+func (c *Client) OpenPullRequests(ctx context.Context) (all []forge.PullRequest, _ error) {
+	found, err := list(func(o gh.ListOptions) ([]*gh.PullRequest, *gh.Response, error) {
+		return c.rest.PullRequests.List(ctx, c.owner, c.name, &gh.PullRequestListOptions{State: "open", ListOptions: o})
+	})
+	for _, p := range found {
+		all = append(all, c.convert(p))
+	}
+	return all, err
+}
+
+// Reviews implements [forge.Client].
+func (c *Client) Reviews(ctx context.Context, number int) (all []forge.Review, _ error) {
+	found, err := list(func(o gh.ListOptions) ([]*gh.PullRequestReview, *gh.Response, error) {
+		return c.rest.PullRequests.ListReviews(ctx, c.owner, c.name, number, &o)
+	})
+	for _, r := range found {
+		switch state := forge.ReviewState(strings.ToLower(r.GetState())); state {
+		case forge.Approved, forge.ChangesRequested, forge.Dismissed:
+			all = append(all, forge.Review{Author: r.GetUser().GetLogin(), Commit: r.GetCommitID(), State: state, Submitted: r.GetSubmittedAt().Time})
+		}
+	}
+	return all, err
+}
+
+// CanPush implements [forge.Client]. GitHub reports maintain and custom roles by their base role.
+func (c *Client) CanPush(ctx context.Context, login string) (bool, error) {
+	if login == "" {
+		return false, nil
+	}
+	level, _, err := c.rest.Repositories.GetPermissionLevel(ctx, c.owner, c.name, url.PathEscape(login))
+	return level.GetPermission() == "write" || level.GetPermission() == "admin", forgehttp.IgnoreNotFound(describe(err))
+}
+
+// InTeam implements [forge.Client].
+func (c *Client) InTeam(ctx context.Context, team, login string) (bool, error) {
+	org, slug, ok := strings.Cut(team, "/")
+	if !ok {
+		org, slug = c.owner, team
+	}
+	// A separate token: installations on personal accounts lack this permission.
+	m, _, err := c.api(gh.InstallationPermissions{Members: new("read")}).Teams.GetTeamMembershipBySlug(ctx, url.PathEscape(org), url.PathEscape(slug), url.PathEscape(login))
+	return m.GetState() == "active", forgehttp.IgnoreNotFound(describe(err))
+}
+
+// Comments implements [forge.Client].
+func (c *Client) Comments(ctx context.Context, number int) (all []forge.Comment, _ error) {
+	found, err := list(func(o gh.ListOptions) ([]*gh.IssueComment, *gh.Response, error) {
+		return c.rest.Issues.ListComments(ctx, c.owner, c.name, number, &gh.IssueListCommentsOptions{ListOptions: o})
+	})
+	for _, m := range found {
+		all = append(all, forge.Comment{ID: m.GetID(), Author: m.GetUser().GetLogin(), Body: m.GetBody(), Own: c.app.wrote(m),
+			Edited: !m.GetUpdatedAt().Equal(m.GetCreatedAt()), Created: m.GetCreatedAt().Time})
+	}
+	return all, err
+}
+
+// wrote also compares the App's ID, because renaming it changes its login.
+func (a *App) wrote(m *gh.IssueComment) bool {
+	return m.GetUser().GetType() == "Bot" &&
+		(m.GetPerformedViaGithubApp().GetID() == a.connection.AppID || m.GetUser().GetLogin() == a.connection.Account+"[bot]")
+}
+
+// CreateComment implements [forge.Client].
+func (c *Client) CreateComment(ctx context.Context, number int, body string) (int64, error) {
+	m, _, err := c.rest.Issues.CreateComment(ctx, c.owner, c.name, number, gh.IssueCommentRequest{Body: body})
+	return m.GetID(), describe(err)
+}
+
+// EditComment implements [forge.Client].
+func (c *Client) EditComment(ctx context.Context, id int64, body string) error {
+	_, _, err := c.rest.Issues.UpdateComment(ctx, c.owner, c.name, id, gh.IssueCommentRequest{Body: body})
+	return describe(err)
+}
+
+// SetCheck implements [forge.Client]. A completed check run keeps its conclusion, so it
+// is superseded by a new one instead of being reopened.
+func (c *Client) SetCheck(ctx context.Context, commit string, check forge.Check) error {
+	o := gh.UpdateCheckRunOptions{Name: check.Name, Status: new("in_progress"), Output: &gh.CheckRunOutput{Title: &check.Title, Summary: &check.Summary}}
+	if check.State != forge.Pending {
+		o.Status, o.Conclusion = new("completed"), new(string(check.State))
+	}
+	if check.URL != "" {
+		o.DetailsURL = &check.URL
+	}
+	latest, _, err := c.rest.Checks.ListCheckRunsForRef(ctx, c.owner, c.name, commit, &gh.ListCheckRunsOptions{CheckName: &check.Name, AppID: &c.app.connection.AppID})
+	if runs := latest.GetCheckRuns(); len(runs) > 0 && runs[0].GetStatus() != "completed" {
+		_, _, err = c.rest.Checks.UpdateCheckRun(ctx, c.owner, c.name, runs[0].GetID(), o)
+	} else if err == nil {
+		_, _, err = c.rest.Checks.CreateCheckRun(ctx, c.owner, c.name, gh.CreateCheckRunOptions{Name: o.Name, HeadSHA: commit,
+			DetailsURL: o.DetailsURL, Status: o.Status, Conclusion: o.Conclusion, Output: o.Output})
+	}
+	return describe(err)
+}
+
+// SaveIssue implements [forge.Client].
+func (c *Client) SaveIssue(ctx context.Context, issue forge.Issue) (int, error) {
+	if issue.Number == 0 {
+		created, _, err := c.rest.Issues.Create(ctx, c.owner, c.name, gh.CreateIssueRequest{Title: issue.Title, Body: &issue.Body})
+		if issue.Number = created.GetNumber(); err != nil || !issue.Closed {
+			return issue.Number, describe(err)
+		}
+	}
+	state := "open"
+	if issue.Closed {
+		state = "closed"
+	}
+	_, _, err := c.rest.Issues.Update(ctx, c.owner, c.name, issue.Number, gh.UpdateIssueRequest{Title: &issue.Title, Body: &issue.Body, State: &state})
+	return issue.Number, describe(err)
+}

@@ -1,0 +1,41 @@
+package github
+
+import (
+	"encoding/json"
+	"net/http"
+
+	gh "github.com/google/go-github/v93/github"
+
+	"github.com/assize-iac/assize/internal/forge"
+)
+
+// Event implements [forge.Host].
+func (a *App) Event(header http.Header, body []byte) (forge.Event, error) {
+	var p struct {
+		Action, Ref string
+		Repository  struct {
+			ID            int64
+			DefaultBranch string `json:"default_branch"`
+		}
+		PullRequest struct{ Number int } `json:"pull_request"`
+		MergeGroup  gh.MergeGroup        `json:"merge_group"`
+		Issue       gh.Issue
+		Comment     gh.IssueComment
+	}
+	if err := json.Unmarshal(body, &p); err != nil {
+		return forge.Event{}, err
+	}
+	e := forge.Event{Repository: p.Repository.ID}
+	switch name := header.Get("X-GitHub-Event"); {
+	case name == "pull_request", name == "pull_request_review":
+		e.Hint.PullRequest = p.PullRequest.Number
+	case name == "issue_comment" && p.Issue.IsPullRequest() && !a.wrote(&p.Comment):
+		e.Hint.PullRequest = p.Issue.GetNumber()
+	case name == "merge_group" && p.Action == "checks_requested":
+		e.Hint.MergeGroup = p.MergeGroup.GetHeadRef()
+	case name == "push" && p.Ref == "refs/heads/"+p.Repository.DefaultBranch:
+	default:
+		e = forge.Event{Sync: name == "installation" || name == "installation_repositories" || name == "repository"}
+	}
+	return e, nil
+}

@@ -1,0 +1,161 @@
+package githubtest
+
+import (
+	"crypto/rand"
+	"crypto/rsa"
+	"crypto/x509"
+	"encoding/pem"
+	"fmt"
+	"maps"
+	"net/http"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/golang-jwt/jwt/v5"
+)
+
+// The identity of the App.
+const (
+	AppID = 4242
+	Slug  = "assize-test"
+	Bot   = Slug + "[bot]"
+)
+
+var appKey = sync.OnceValue(func() *rsa.PrivateKey {
+	key, err := rsa.GenerateKey(rand.Reader, 2048)
+	if err != nil {
+		panic(err)
+	}
+	return key
+})
+
+// PrivateKey returns the App's key in PEM format.
+func PrivateKey() string {
+	return string(pem.EncodeToMemory(&pem.Block{Type: "RSA PRIVATE KEY", Bytes: x509.MarshalPKCS1PrivateKey(appKey())}))
+}
+
+// granted returns the permissions that docs/forges.md asks for.
+func granted() object {
+	return object{"actions": "write", "checks": "write", "contents": "read", "issues": "write", "members": "read", "merge_queues": "read", "metadata": "read", "pull_requests": "write"}
+}
+
+func permits(have object, name string, level any) bool {
+	return have[name] == "write" || have[name] == level
+}
+
+type token struct {
+	installation int64
+	repositories []any // IDs; nil for all
+	permissions  object
+}
+
+func (t token) covers(r *Repository) bool {
+	return r != nil && t.installation != 0 && t.installation == r.server.installations[path.Dir(r.Name)] &&
+		(t.repositories == nil || slices.Contains(t.repositories, any(float64(r.ID))))
+}
+
+// authorize returns status 0 if the call may proceed.
+func (s *Server) authorize(c *Call, needs string) (int, any) {
+	shown := strings.TrimPrefix(c.Header.Get("Authorization"), "Bearer ")
+	if needs == "" || needs == "jwt" && validJWT(shown) {
+		return 0, nil
+	}
+	if c.token = s.tokens[shown]; c.token.installation == 0 || needs == "jwt" {
+		return failure(http.StatusUnauthorized, "Bad credentials")
+	}
+	if name := c.PathValue("repo"); name != "" {
+		if c.Repository = s.find(c.PathValue("owner") + "/" + name); !c.token.covers(c.Repository) {
+			return notFound()
+		}
+	}
+	if name, level, _ := strings.Cut(needs, ":"); name != "metadata" && !permits(c.token.permissions, name, level) {
+		return failure(http.StatusForbidden, "Resource not accessible by integration")
+	}
+	return 0, nil
+}
+
+func validJWT(shown string) bool {
+	var claims jwt.RegisteredClaims
+	_, err := jwt.ParseWithClaims(shown, &claims, func(*jwt.Token) (any, error) { return &appKey().PublicKey, nil },
+		jwt.WithValidMethods([]string{"RS256"}), jwt.WithIssuer(strconv.Itoa(AppID)), jwt.WithExpirationRequired(), jwt.WithIssuedAt())
+	return err == nil && claims.IssuedAt != nil && time.Until(claims.ExpiresAt.Time) <= 10*time.Minute
+}
+
+func (s *Server) appRoutes() {
+	s.Handle("GET /app", "jwt", func(*Call) (int, any) { return http.StatusOK, object{"id": AppID, "slug": Slug} })
+	s.Handle("GET /app/installations", "jwt", func(c *Call) (int, any) {
+		var all []object
+		for _, id := range slices.Sorted(maps.Values(s.installations)) {
+			all = append(all, object{"id": id, "suspended_at": nil})
+		}
+		return http.StatusOK, c.page(all)
+	})
+	s.Handle("POST /app/installations/{installation_id}/access_tokens", "jwt", s.createToken)
+	s.Handle("GET /installation/repositories", "metadata:read", func(c *Call) (int, any) {
+		var all []object
+		for _, r := range s.repositories {
+			if c.token.covers(r) {
+				all = append(all, r.document())
+			}
+		}
+		return http.StatusOK, object{"total_count": len(all), "repositories": c.page(all)}
+	})
+	s.Handle("GET /repos/{owner}/{repo}", "metadata:read", func(c *Call) (int, any) { return http.StatusOK, c.Repository.document() })
+	s.Handle("GET /repos/{owner}/{repo}/collaborators/{username}/permission", "metadata:read", func(c *Call) (int, any) {
+		role, ok := c.Repository.roles[c.PathValue("username")]
+		if !ok {
+			return notFound()
+		}
+		return http.StatusOK, object{"role_name": role, "permission": strings.NewReplacer("maintain", "write", "triage", "read").Replace(role)}
+	})
+	s.Handle("GET /orgs/{org}/teams/{team_slug}/memberships/{username}", "members:read", func(c *Call) (int, any) {
+		org := c.PathValue("org")
+		if s.installations[org] != c.token.installation || !slices.Contains(s.teams[org+"/"+c.PathValue("team_slug")], c.PathValue("username")) {
+			return notFound()
+		}
+		return http.StatusOK, object{"state": "active", "role": "member"}
+	})
+}
+
+func (s *Server) createToken(c *Call) (int, any) {
+	t := token{installation: c.number("installation_id"), permissions: granted()}
+	if !slices.Contains(slices.Collect(maps.Values(s.installations)), t.installation) {
+		return notFound()
+	}
+	if wanted, ok := c.Body["permissions"].(object); ok {
+		t.permissions = wanted
+	}
+	for name, level := range t.permissions {
+		if !permits(granted(), name, level) {
+			return failure(http.StatusUnprocessableEntity, "The permissions requested are not granted to this installation.")
+		}
+	}
+	if t.repositories, _ = c.Body["repository_ids"].([]any); t.repositories != nil && !slices.ContainsFunc(s.repositories, t.covers) {
+		return failure(http.StatusUnprocessableEntity, "There is at least one repository that is not accessible to the parent installation.")
+	}
+	secret := fmt.Sprintf("ghs_%d_%s.%s.%s", AppID, rand.Text(), strings.Repeat("x", 456), rand.Text())
+	s.tokens[secret] = t
+	return http.StatusCreated, object{"token": secret, "expires_at": timestamp(time.Now().Add(time.Hour)), "permissions": t.permissions}
+}
+
+// SetTeam sets the members of org/team.
+func (s *Server) SetTeam(team string, logins ...string) {
+	defer s.lock()()
+	s.teams[team] = logins
+}
+
+// SetInstalled installs the App on an account under a new ID, or uninstalls it.
+func (s *Server) SetInstalled(account string, installed bool) {
+	defer s.lock()()
+	id, action := s.installations[account], "deleted"
+	maps.DeleteFunc(s.tokens, func(_ string, t token) bool { return t.installation == id })
+	if delete(s.installations, account); installed {
+		id, action = s.newID(), "created"
+		s.installations[account] = id
+	}
+	s.emit("installation", object{"action": action, "installation": object{"id": id}})
+}

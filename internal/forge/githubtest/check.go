@@ -1,0 +1,77 @@
+package githubtest
+
+import (
+	"cmp"
+	"net/http"
+	"slices"
+)
+
+// A Check is a check run.
+type Check struct {
+	State          string // "pending" or its conclusion; "" if there is no such check
+	Title, Summary string
+
+	id           int64
+	name, commit string
+}
+
+// Check returns the latest check run of that name on a commit.
+func (r *Repository) Check(commit, name string) Check {
+	defer r.server.lock()()
+	return r.latestCheck(commit, name)
+}
+
+func (r *Repository) latestCheck(commit, name string) Check {
+	for _, k := range slices.Backward(r.checks) {
+		if k.commit == commit && k.name == name {
+			return *k
+		}
+	}
+	return Check{}
+}
+
+func (k Check) document() object {
+	if k.State == "pending" {
+		return object{"id": k.id, "status": "in_progress"}
+	}
+	return object{"id": k.id, "status": "completed", "conclusion": k.State}
+}
+
+// save never removes a conclusion.
+func (k *Check) save(c *Call, status int) (int, any) {
+	output, conclusion := c.Body["output"], text(c.Body, "conclusion")
+	if len(text(output, "summary")) > 65535 || len(text(output, "text")) > 65535 || c.Body["status"] == "completed" && conclusion == "" {
+		return failure(http.StatusUnprocessableEntity, "Validation Failed: the output is too long or the conclusion is missing")
+	}
+	k.State, k.Title, k.Summary = cmp.Or(conclusion, k.State, "pending"), text(output, "title"), text(output, "summary")
+	return status, k.document()
+}
+
+func (s *Server) checkRoutes() {
+	s.Handle("GET /repos/{owner}/{repo}/commits/{ref}/check-runs", "checks:read", func(c *Call) (int, any) {
+		found := []object{}
+		if k := c.Repository.latestCheck(c.PathValue("ref"), c.URL.Query().Get("check_name")); k.id != 0 {
+			found = append(found, k.document())
+		}
+		return http.StatusOK, object{"total_count": len(found), "check_runs": found}
+	})
+	s.Handle("POST /repos/{owner}/{repo}/check-runs", "checks:write", func(c *Call) (int, any) {
+		k := &Check{id: s.newID(), name: text(c.Body, "name"), commit: text(c.Body, "head_sha")}
+		if _, err := c.Repository.tryGit(nil, "cat-file", "-e", k.commit); err != nil {
+			return failure(http.StatusUnprocessableEntity, "No commit found for SHA: "+k.commit)
+		}
+		status, body := k.save(c, http.StatusCreated)
+		if status == http.StatusCreated {
+			c.Repository.checks = append(c.Repository.checks, k)
+		}
+		return status, body
+	})
+	s.Handle("PATCH /repos/{owner}/{repo}/check-runs/{check_run_id}", "checks:write", func(c *Call) (int, any) {
+		for _, k := range c.Repository.checks {
+			if k.id == c.number("check_run_id") {
+				return k.save(c, http.StatusOK)
+			}
+		}
+		return notFound()
+	})
+}

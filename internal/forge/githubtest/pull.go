@@ -1,0 +1,186 @@
+package githubtest
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
+
+// An Issue is an issue or, if it has a branch, a pull request.
+type Issue struct {
+	Number      int
+	Title, Body string
+	Closed      bool
+
+	author, branch, head  string
+	mergedBy, mergeCommit string
+	mergeable             *bool
+	visible               bool
+	updated               time.Time
+	comments              []Comment
+	reviews               []object
+}
+
+// A Comment is a comment on a pull request.
+type Comment struct {
+	ID               int64
+	Author, Body     string
+	created, updated time.Time
+}
+
+// Open opens a pull request against main. A branch under fork/ counts as a fork's.
+func (r *Repository) Open(author, branch string) int {
+	defer r.server.lock()()
+	p := &Issue{Number: len(r.issues) + 1, Title: "Merge " + branch, author: author, branch: branch, visible: !r.lagging}
+	r.issues = append(r.issues, p)
+	r.setHead(p, "opened")
+	return p.Number
+}
+
+// Lag makes the first read of each later pull request fail with 404.
+func (r *Repository) Lag() {
+	defer r.server.lock()()
+	r.lagging = true
+}
+
+func (r *Repository) setHead(p *Issue, action string) {
+	p.head, p.mergeable = r.git("rev-parse", p.branch), nil
+	r.git("update-ref", fmt.Sprintf("refs/pull/%d/head", p.Number), p.head)
+	r.changed(p, "pull_request", action)
+}
+
+func (r *Repository) changed(p *Issue, event, action string) {
+	p.updated = time.Now()
+	r.emit(event, object{"action": action, "pull_request": r.pullDocument(p)})
+}
+
+// Close closes a pull request without merging it.
+func (r *Repository) Close(number int) {
+	defer r.server.lock()()
+	r.issues[number-1].Closed = true
+	r.changed(r.issues[number-1], "pull_request", "closed")
+}
+
+// Protect makes merging require these checks and an approval.
+func (r *Repository) Protect(checks ...string) {
+	defer r.server.lock()()
+	r.required = checks
+}
+
+func (r *Repository) blocked(p *Issue) error {
+	for _, name := range r.required {
+		if !slices.Contains([]string{"success", "neutral", "skipped"}, r.latestCheck(p.head, name).State) {
+			return fmt.Errorf("required check %s has not passed", name)
+		}
+	}
+	if r.required != nil && !slices.ContainsFunc(p.reviews, func(o object) bool { return o["state"] == "APPROVED" }) {
+		return errors.New("an approval is required")
+	}
+	return nil
+}
+
+func (r *Repository) conflict(p *Issue) error {
+	_, err := r.tryGit(nil, "merge-tree", "--write-tree", "main", p.head)
+	return err
+}
+
+// Merge merges a pull request, unless it conflicts or branch protection refuses.
+func (r *Repository) Merge(number int, by string) error {
+	defer r.server.lock()()
+	p := r.issues[number-1]
+	if err := errors.Join(r.blocked(p), r.conflict(p)); err != nil {
+		return err
+	}
+	p.Closed, p.mergeable, p.mergedBy, p.mergeCommit = true, nil, by, r.mergeCommit("main", p.head)
+	r.push("main", p.mergeCommit)
+	r.changed(p, "pull_request", "closed")
+	return nil
+}
+
+// Enqueue adds a pull request to the merge queue and returns the commit to check.
+func (r *Repository) Enqueue(number int) string {
+	defer r.server.lock()()
+	branch := fmt.Sprintf("gh-readonly-queue/main/pr-%d-%s", number, r.git("rev-parse", "main"))
+	commit := r.push(branch, r.mergeCommit("main", r.issues[number-1].head))
+	r.emit("merge_group", object{"action": "checks_requested", "merge_group": object{"head_ref": "refs/heads/" + branch, "head_sha": commit}})
+	return commit
+}
+
+// Review reviews the head commit as APPROVED, CHANGES_REQUESTED or COMMENTED.
+func (r *Repository) Review(number int, by, state string) {
+	defer r.server.lock()()
+	p := r.issues[number-1]
+	if by == p.author && state != "COMMENTED" {
+		r.server.t.Fatalf("%s cannot review their own pull request", by)
+	}
+	p.reviews = append(p.reviews, object{"id": r.server.newID(), "user": user(by), "state": state, "commit_id": p.head, "submitted_at": timestamp(time.Now())})
+	r.changed(p, "pull_request_review", "submitted")
+}
+
+// Dismiss dismisses a user's reviews.
+func (r *Repository) Dismiss(number int, reviewer string) {
+	defer r.server.lock()()
+	for _, review := range r.issues[number-1].reviews {
+		if text(review["user"], "login") == reviewer {
+			review["state"] = "DISMISSED"
+		}
+	}
+	r.changed(r.issues[number-1], "pull_request_review", "dismissed")
+}
+
+// Comment adds a comment.
+func (r *Repository) Comment(number int, by, body string) {
+	defer r.server.lock()()
+	r.comment(r.issues[number-1], by, body)
+}
+
+func (r *Repository) comment(p *Issue, by, body string) object {
+	p.updated = time.Now()
+	m := Comment{r.server.newID(), by, body, p.updated, p.updated}
+	p.comments = append(p.comments, m)
+	r.emit("issue_comment", object{"action": "created", "comment": m.document(), "issue": object{"number": p.Number, "pull_request": object{}}})
+	return m.document()
+}
+
+// Comments returns a pull request's comments, oldest first.
+func (r *Repository) Comments(number int) []Comment {
+	defer r.server.lock()()
+	return slices.Clone(r.issues[number-1].comments)
+}
+
+// Issues returns the issues that are not pull requests.
+func (r *Repository) Issues() (all []Issue) {
+	defer r.server.lock()()
+	for _, issue := range r.issues {
+		if issue.branch == "" {
+			all = append(all, *issue)
+		}
+	}
+	return all
+}
+
+func user(login string) object {
+	if strings.HasSuffix(login, "[bot]") {
+		return object{"login": login, "type": "Bot"}
+	}
+	return object{"login": login, "type": "User"}
+}
+
+func (m Comment) document() object {
+	return object{"id": m.ID, "user": user(m.Author), "body": m.Body, "created_at": timestamp(m.created), "updated_at": timestamp(m.updated)}
+}
+
+func (r *Repository) pullDocument(p *Issue) object {
+	state, source := "open", r.document()
+	if p.Closed {
+		state = "closed"
+	}
+	if strings.HasPrefix(p.branch, "fork/") {
+		source = object{"id": 1, "full_name": p.author + "/fork"}
+	}
+	return object{"number": p.Number, "title": p.Title, "state": state, "draft": false, "user": user(p.author), "updated_at": timestamp(p.updated),
+		"html_url": fmt.Sprintf("%s/%s/pull/%d", r.server.URL, r.Name, p.Number),
+		"head":     object{"ref": p.branch, "sha": p.head, "repo": source}, "base": object{"ref": "main", "repo": r.document()}}
+}

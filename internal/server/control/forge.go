@@ -1,0 +1,220 @@
+package control
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"net/netip"
+	"net/url"
+	"strings"
+	"sync"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/server/sealed"
+)
+
+// Forges creates hosts and caches them, with their tokens and rate limits.
+type Forges struct {
+	New    func(forge.Connection, forge.Credentials) (forge.Host, error)
+	opened sync.Map // OpenForge by connection ID
+}
+
+// An OpenForge is a connection with its decrypted credentials.
+type OpenForge struct {
+	forge.Connection
+	Secrets forge.Credentials
+	Host    forge.Host
+}
+
+// OpenForges returns forges of any organisation, for work that has no principal.
+func (c *Control) OpenForges(ctx context.Context, filter postgres.ConnectionFilter) (all []OpenForge, _ error) {
+	found, err := c.store.FindConnections(ctx, filter)
+	for _, connection := range found {
+		f, err := c.openForge(ctx, connection)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, f)
+	}
+	return all, err
+}
+
+func (c *Control) openForge(ctx context.Context, connection forge.Connection) (OpenForge, error) {
+	stored, _ := c.runs.Forges.opened.Load(connection.ID)
+	if f, ok := stored.(OpenForge); ok && bytes.Equal(f.Sealed, connection.Sealed) {
+		return f, nil
+	}
+	f := OpenForge{Connection: connection}
+	plain, err := sealed.Open(ctx, c.keys, sealed.Place{ID: f.ID, Field: postgres.ConnectionValue}, f.Sealed)
+	if err == nil {
+		err = json.Unmarshal(plain, &f.Secrets)
+	}
+	if err == nil {
+		f.Host, err = c.runs.Forges.New(connection, f.Secrets)
+	}
+	if err == nil {
+		c.runs.Forges.opened.Store(f.ID, f)
+	}
+	return f, err
+}
+
+// SignInForge returns the GitHub App that users sign in with.
+func (c *Control) SignInForge(ctx context.Context) (OpenForge, error) {
+	found, err := c.OpenForges(ctx, postgres.ConnectionFilter{SignIn: true})
+	if len(found) == 0 {
+		return OpenForge{}, cmp.Or[error](err, problem.New(api.NotFound, "GitHub sign-in is not enabled"))
+	}
+	return found[0], nil
+}
+
+// GitHubSignIn reports whether users can sign in with GitHub.
+func (c *Control) GitHubSignIn(ctx context.Context) bool {
+	_, err := c.SignInForge(ctx)
+	return err == nil
+}
+
+// PrepareForge validates a connection and checks that who may save it, without contacting the forge.
+func (c *Control) PrepareForge(ctx context.Context, who identity.Principal, organisation string, in forge.Connection) (out forge.Connection, err error) {
+	if in.Kind == forge.GitHub {
+		in.URL = cmp.Or(in.URL, forge.GitHubURL)
+	}
+	var invalid error
+	in.URL, invalid = forgeURL(in.URL)
+	err = c.View(ctx, func(v *postgres.View) error {
+		o, err := v.Home(ctx, who, organisation)
+		if err = cmp.Or(err, invalid); err == nil {
+			in.Organisation = o.ID
+			out, err = v.PrepareConnection(ctx, who, in)
+		}
+		return err
+	})
+	return out, err
+}
+
+func forgeURL(text string) (string, error) {
+	u, err := url.Parse(strings.TrimRight(text, "/"))
+	if err == nil && u.Hostname() != "" && u.User == nil && !strings.ContainsAny(text, "?#;,'* ") && len(text) <= 255 {
+		u.Host = strings.ToLower(u.Host)
+		address, _ := netip.ParseAddr(u.Hostname())
+		if u.Scheme == "https" || u.Scheme == "http" && (address.IsLoopback() || u.Hostname() == "localhost") {
+			return u.String(), nil
+		}
+	}
+	return "", problem.New(api.Invalid, "invalid forge URL: must be https://HOST[/PATH], at most 255 characters, without credentials or a query").
+		WithHint("use the address of the forge's web interface; http is accepted only for localhost")
+}
+
+func checkCredentials(in v1.SaveForge, s forge.Credentials) error {
+	switch {
+	case in.Kind != forge.GitHub && in.Kind != forge.Gitea:
+		return problem.New(api.Invalid, "invalid forge kind %.40q: must be github or gitea", in.Kind)
+	case len(s.Token+s.PrivateKey+s.WebhookSecret+s.ClientID+s.ClientSecret) > 16<<10:
+		return problem.New(api.TooLarge, "the credentials are larger than 16 KiB")
+	case in.Kind == forge.Gitea && (s.Token == "" || in.AppID != 0 || s != forge.Credentials{Token: s.Token}):
+		return problem.New(api.Invalid, "Gitea requires an access token, and no other credentials").WithHint("see docs/forges.md#gitea")
+	case in.Kind == forge.GitHub && (in.AppID <= 0 || s.PrivateKey == "" || s.WebhookSecret == "" || s.Token != ""):
+		return problem.New(api.Invalid, "GitHub requires an App ID, a private key and a webhook secret, and no token").WithHint("to create an App, open /setup on the server")
+	case (s.ClientID == "") != (s.ClientSecret == ""):
+		return problem.New(api.Invalid, "GitHub sign-in requires both a client ID and a client secret")
+	}
+	return nil
+}
+
+// SaveForge verifies credentials with the forge and stores them encrypted. Secrets that
+// the request omits keep their stored values.
+func (c *Control) SaveForge(ctx context.Context, who identity.Principal, in v1.SaveForge) (forge.Connection, error) {
+	connection, err := c.PrepareForge(ctx, who, in.Organisation, forge.Connection{Name: in.Name, Kind: in.Kind, URL: in.URL, AppID: in.AppID, SignIn: in.ClientID != ""})
+	if err != nil {
+		return connection, err
+	}
+	previous, err := c.OpenForges(ctx, postgres.ConnectionFilter{ID: connection.ID})
+	var old forge.Credentials
+	if len(previous) > 0 {
+		old = previous[0].Secrets
+	}
+	s := forge.Credentials{Token: cmp.Or(in.Token, old.Token), PrivateKey: cmp.Or(in.PrivateKey, old.PrivateKey),
+		WebhookSecret: in.WebhookSecret, ClientID: in.ClientID, ClientSecret: in.ClientSecret}
+	if in.Kind == forge.GitHub {
+		s.WebhookSecret = cmp.Or(s.WebhookSecret, old.WebhookSecret)
+	}
+	if s.ClientID == old.ClientID {
+		s.ClientSecret = cmp.Or(s.ClientSecret, old.ClientSecret)
+	}
+	if err = cmp.Or(err, checkCredentials(in, s)); err != nil {
+		return connection, err
+	}
+	s.WebhookSecret = cmp.Or(s.WebhookSecret, old.WebhookSecret, rand.Text())
+	host, err := c.runs.Forges.New(connection, s)
+	if err == nil {
+		connection.Account, err = host.Account(ctx)
+	}
+	if errors.Is(err, forge.ErrNotFound) || err == nil && connection.Account == "" {
+		err = problem.New(api.Invalid, "found no %s account for these credentials at %s", in.Kind, connection.URL).WithHint("check the kind, the App ID, and that the URL is the forge's home page")
+	}
+	if err != nil {
+		return connection, err
+	}
+	return connection, c.StoreForge(ctx, who, connection, s)
+}
+
+// StoreForge encrypts and stores the credentials of a connection from [Control.PrepareForge].
+func (c *Control) StoreForge(ctx context.Context, who identity.Principal, connection forge.Connection, s forge.Credentials) error {
+	plain, err := json.Marshal(s)
+	if err == nil {
+		connection.Sealed, err = sealed.Seal(ctx, c.keys, sealed.Place{ID: connection.ID, Field: postgres.ConnectionValue}, plain)
+	}
+	if err != nil {
+		return err
+	}
+	return c.Update(ctx, func(u *postgres.Update) error { return u.SaveConnection(ctx, who, connection) })
+}
+
+// Connections lists the forges of the organisation with that name.
+func (c *Control) Connections(ctx context.Context, who identity.Principal, organisation string) (all []forge.Connection, err error) {
+	err = c.View(ctx, func(v *postgres.View) error {
+		o, err := v.Home(ctx, who, organisation)
+		if err == nil {
+			all, err = v.Connections(ctx, who, o.ID)
+		}
+		return err
+	})
+	return all, err
+}
+
+// namedForge returns a forge that who administers. An empty name selects the only one.
+func (c *Control) namedForge(ctx context.Context, who identity.Principal, organisation, name string) (OpenForge, error) {
+	all, err := c.Connections(ctx, who, organisation)
+	if err != nil {
+		return OpenForge{}, err
+	}
+	for _, f := range all {
+		if strings.EqualFold(f.Name, name) || name == "" && len(all) == 1 {
+			return c.openForge(ctx, f)
+		}
+	}
+	switch {
+	case len(all) == 0:
+		return OpenForge{}, problem.New(api.NotFound, "the organisation has no forge").WithHint("open %s/setup, or run: assize forge add --help", c.runs.URL)
+	case name == "":
+		return OpenForge{}, problem.New(api.Invalid, "the organisation has several forges").WithHint("choose one with --forge; see: assize forge list")
+	}
+	return OpenForge{}, problem.New(api.NotFound, "forge %.100q not found", name).WithHint("run: assize forge list")
+}
+
+// DeleteForge deletes a forge and its credentials.
+func (c *Control) DeleteForge(ctx context.Context, who identity.Principal, in v1.DeleteForge) error {
+	f, err := c.namedForge(ctx, who, in.Organisation, in.Forge)
+	if err != nil {
+		return err
+	}
+	defer c.runs.Forges.opened.Delete(f.ID)
+	return c.Update(ctx, func(u *postgres.Update) error { return u.DeleteConnection(ctx, who, f.Connection) })
+}

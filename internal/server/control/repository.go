@@ -1,0 +1,134 @@
+package control
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+// ForgeClient returns the client of a repository, without contacting the forge.
+func (c *Control) ForgeClient(ctx context.Context, r forge.Repository) (forge.Client, error) {
+	found, err := c.OpenForges(ctx, postgres.ConnectionFilter{ID: r.Connection})
+	if err != nil {
+		return nil, err
+	}
+	if len(found) == 0 || r.Inaccessible {
+		return nil, problem.New(api.Refused, "the forge no longer gives access to %s", r.Name).WithHint("restore the access, then run: assize forge sync")
+	}
+	return found[0].Host.Client(r), nil
+}
+
+// ConnectRepository connects a repository that the organisation's own credentials can
+// access. The caller never chooses the installation.
+func (c *Control) ConnectRepository(ctx context.Context, who identity.Principal, in v1.ConnectRepository) (r forge.Repository, _ error) {
+	f, err := c.namedForge(ctx, who, in.Organisation, in.Forge)
+	if err != nil {
+		return r, err
+	}
+	executor := cmp.Or(in.Executor, forge.Sandbox)
+	if executor != forge.Sandbox && (executor != forge.Actions || f.Kind != forge.GitHub) {
+		return r, problem.New(api.Invalid, "invalid executor %.40q: must be sandbox or, on GitHub, actions", executor)
+	}
+	listed, err := f.Host.Repositories(ctx)
+	if err != nil {
+		return r, err
+	}
+	i := slices.IndexFunc(listed, func(r forge.Repository) bool { return strings.EqualFold(r.Name, in.Name) })
+	if i < 0 {
+		return r, problem.New(api.NotFound, "%s cannot access a repository %.200q at %s", f.Account, in.Name, f.URL).
+			WithHint("use OWNER/NAME, and install the App on it or give the account access; assize forge sync lists the accessible repositories")
+	}
+	r = listed[i]
+	if err := f.Host.Subscribe(ctx, r, c.runs.URL); err != nil {
+		return r, err
+	}
+	err = c.Update(ctx, func(u *postgres.Update) error {
+		o, err := u.Home(ctx, who, in.Organisation)
+		r.Organisation, r.Project, r.Connection, r.Executor = o.ID, cmp.Or(in.Project, o.Project), f.ID, executor
+		if err == nil {
+			_, err = u.Project(ctx, who, r.Project)
+		}
+		if err == nil {
+			r, err = u.ConnectRepository(ctx, who, r)
+		}
+		return err
+	})
+	if err != nil {
+		return r, err
+	}
+	return r, c.Hint(ctx, r.ID, forge.Hint{})
+}
+
+// SyncForge syncs a forge now and lists the repositories that it can access.
+func (c *Control) SyncForge(ctx context.Context, who identity.Principal, in v1.SyncForge) (v1.ForgeSync, error) {
+	out := v1.ForgeSync{Repositories: []string{}}
+	f, err := c.namedForge(ctx, who, in.Organisation, in.Forge)
+	if err != nil {
+		return out, err
+	}
+	listed, err := c.syncRepositories(ctx, f)
+	for _, r := range listed {
+		out.Repositories = append(out.Repositories, r.Name)
+	}
+	slices.Sort(out.Repositories)
+	return out, err
+}
+
+func (c *Control) runForgeSync(ctx context.Context, job postgres.SyncForge) error {
+	found, err := c.OpenForges(ctx, postgres.ConnectionFilter{ID: job.Connection})
+	if len(found) > 0 {
+		_, err = c.syncRepositories(ctx, found[0])
+	}
+	return err
+}
+
+// syncRepositories follows renames and reinstallations. It deletes nothing, because a
+// repository's rollouts and locks must outlive a mistaken uninstall.
+func (c *Control) syncRepositories(ctx context.Context, f OpenForge) (listed []forge.Repository, err error) {
+	var connected []forge.Repository
+	err = c.View(ctx, func(v *postgres.View) error {
+		connected, err = v.Repositories(ctx, postgres.Server(), f.Organisation)
+		return err
+	})
+	if err == nil {
+		listed, err = f.Host.Repositories(ctx)
+	}
+	if err != nil {
+		return nil, err
+	}
+	for _, old := range connected {
+		r := old
+		i := slices.IndexFunc(listed, func(now forge.Repository) bool { return now.RemoteID == r.RemoteID && sameOwner(r, now) })
+		if r.Inaccessible = i < 0; i >= 0 {
+			r.Name, r.URL, r.Installation = listed[i].Name, listed[i].URL, listed[i].Installation
+		}
+		if r.Connection == f.ID && r != old {
+			err = errors.Join(err, c.store.RefreshRepository(ctx, r), c.Hint(ctx, r.ID, forge.Hint{}))
+		}
+	}
+	return listed, err
+}
+
+// sameOwner is false after a transfer, whose recipient must not get the project's variables.
+func sameOwner(a, b forge.Repository) bool {
+	return a.Installation != 0 && a.Installation == b.Installation || strings.EqualFold(path.Dir(a.Name), path.Dir(b.Name))
+}
+
+// MaintainForges queues a sync of every forge and forgets old webhook deliveries.
+func (c *Control) MaintainForges(ctx context.Context) error {
+	all, err := c.store.FindConnections(ctx, postgres.ConnectionFilter{All: true})
+	for _, f := range all {
+		err = errors.Join(err, c.store.QueueForgeSync(ctx, f.ID))
+	}
+	return errors.Join(err, c.store.ExpireWebhooks(ctx))
+}

@@ -1,0 +1,53 @@
+package daemon
+
+import (
+	"context"
+	"net/http"
+	"strconv"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promhttp"
+
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/forge/gitea"
+	"github.com/assize-iac/assize/internal/forge/github"
+	"github.com/assize-iac/assize/internal/server/control"
+	"github.com/assize-iac/assize/internal/server/webhook"
+)
+
+// startForges starts the periodic sync, and returns forges that are reached through outbound.
+func (s *Server) startForges(ctx context.Context, outbound http.RoundTripper) *control.Forges {
+	took := prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: "assize_forge_request_seconds", Help: "Duration of requests to forge APIs."}, []string{"method", "code"})
+	left := prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "assize_forge_rate_limit_remaining", Help: "Requests left, as last reported by a forge."}, []string{"forge"})
+	s.metrics.registry.MustRegister(took, left)
+	s.working.Go(func() {
+		for ; ctx.Err() == nil; wait(ctx, time.Hour) {
+			if err := s.control.MaintainForges(ctx); err != nil && ctx.Err() == nil {
+				s.log.Warn("cannot queue forge syncs", "error", err)
+			}
+		}
+	})
+	return &control.Forges{New: func(c forge.Connection, secrets forge.Credentials) (forge.Host, error) {
+		transport := promhttp.InstrumentRoundTripperDuration(took, promhttp.RoundTripperFunc(func(r *http.Request) (*http.Response, error) {
+			res, err := outbound.RoundTrip(r)
+			if err == nil && c.Sealed != nil { // a connection that is never stored gets no series
+				if n, err := strconv.Atoi(res.Header.Get("X-RateLimit-Remaining")); err == nil {
+					left.WithLabelValues(c.ID).Set(float64(n))
+				}
+			}
+			return res, err
+		}))
+		if c.Kind == forge.Gitea {
+			return gitea.New(c, secrets, transport), nil
+		}
+		return github.New(c, secrets, transport)
+	}}
+}
+
+func (s *Server) forgeRoutes(mux *http.ServeMux) {
+	received := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "assize_webhooks_total", Help: "Webhooks received from forges."}, []string{"result"})
+	s.metrics.registry.MustRegister(received)
+	receiver := &webhook.Receiver{Control: s.control, Store: s.store, Failed: s.failed, Count: func(result string) { received.WithLabelValues(result).Inc() }}
+	receiver.Register(mux)
+}

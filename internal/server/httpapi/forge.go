@@ -1,0 +1,75 @@
+package httpapi
+
+import (
+	"context"
+
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+func (s *server) forges() []endpoint {
+	return []endpoint{
+		answering("Add a forge, or replace its credentials", identity.OrganisationAdmin, s.saveForge),
+		answering("List forges by name", identity.OrganisationAdmin, s.listForges),
+		answering("Delete a forge that has no connected repositories", identity.OrganisationAdmin, s.deleteForge),
+		answering("Sync a forge and list the repositories that it can access", identity.OrganisationAdmin, s.control.SyncForge),
+		making("Connect a repository to a project", identity.OrganisationAdmin, s.connectRepository),
+		answering("List connected repositories by name", identity.RunRead, s.listRepositories),
+		answering("Disconnect a repository and delete its rollouts", identity.OrganisationAdmin, s.disconnectRepository),
+	}
+}
+
+func forgeDocument(c forge.Connection) v1.Forge {
+	return v1.Forge{ID: c.ID, Name: c.Name, Kind: c.Kind, URL: c.URL, Account: c.Account, SignIn: c.SignIn}
+}
+
+func repositoryDocument(r forge.Repository) v1.Repository {
+	return v1.Repository{ID: r.ID, Name: r.Name, URL: r.URL, Forge: r.Connection, Project: r.Project, Executor: r.Executor, Inaccessible: r.Inaccessible}
+}
+
+func (s *server) saveForge(ctx context.Context, who identity.Principal, in v1.SaveForge) (v1.Forge, error) {
+	c, err := s.control.SaveForge(ctx, who, in)
+	return forgeDocument(c), err
+}
+
+func (s *server) listForges(ctx context.Context, who identity.Principal, in v1.ListForges) (out v1.Page[v1.Forge], _ error) {
+	c, err := paging(in.Paging)
+	if err != nil {
+		return out, err
+	}
+	all, err := s.control.Connections(ctx, who, in.Organisation)
+	key := func(f forge.Connection) string { return f.Name }
+	return page(c, after(c, all, key), key, forgeDocument), err
+}
+
+func (s *server) deleteForge(ctx context.Context, who identity.Principal, in v1.DeleteForge) (nothing, error) {
+	return nothing{}, s.control.DeleteForge(ctx, who, in)
+}
+
+func (s *server) connectRepository(ctx context.Context, who identity.Principal, in v1.ConnectRepository) (v1.Repository, error) {
+	r, err := s.control.ConnectRepository(ctx, who, in)
+	return repositoryDocument(r), err
+}
+
+func (s *server) listRepositories(ctx context.Context, who identity.Principal, in v1.ListRepositories) (out v1.Page[v1.Repository], _ error) {
+	c, err := paging(in.Paging)
+	if err != nil {
+		return out, err
+	}
+	var all []forge.Repository
+	err = s.control.View(ctx, func(v *postgres.View) error {
+		o, err := v.Home(ctx, who, in.Organisation)
+		if err == nil {
+			all, err = v.Repositories(ctx, who, o.ID)
+		}
+		return err
+	})
+	key := func(r forge.Repository) string { return r.Name }
+	return page(c, after(c, all, key), key, repositoryDocument), err
+}
+
+func (s *server) disconnectRepository(ctx context.Context, who identity.Principal, in v1.DisconnectRepository) (nothing, error) {
+	return nothing{}, s.control.Update(ctx, func(u *postgres.Update) error { return u.DisconnectRepository(ctx, who, in.Repository) })
+}

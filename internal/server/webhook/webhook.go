@@ -1,0 +1,124 @@
+// Package webhook receives the events of forges (docs/forges.md#webhooks).
+package webhook
+
+import (
+	"cmp"
+	"context"
+	"crypto/hmac"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"strconv"
+	"sync/atomic"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/server/control"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+const (
+	bodyMax = 25 << 20 // GitHub drops larger events
+	// Bodies are buffered before they can be authenticated, so few may be large at once.
+	largeBody   = 1 << 20
+	largeBodies = 4
+)
+
+// A Receiver serves /webhooks/.
+type Receiver struct {
+	Control *control.Control
+	Store   *postgres.Store
+	Count   func(result string)
+	Failed  func(*http.Request, error)
+	large   atomic.Int32
+}
+
+// Register adds the routes to mux.
+func (h *Receiver) Register(mux *http.ServeMux) {
+	mux.HandleFunc("POST /webhooks/github", h.serve)
+	mux.HandleFunc("POST /webhooks/gitea/{forge}", h.serve)
+}
+
+func (h *Receiver) serve(w http.ResponseWriter, r *http.Request) {
+	result, err := h.receive(w, r)
+	if err == nil {
+		h.Count(result)
+		w.WriteHeader(http.StatusAccepted)
+		fmt.Fprintln(w, result)
+		return
+	}
+	h.Failed(r, err)
+	statuses := map[api.Code]int{api.Unauthenticated: http.StatusUnauthorized, api.Invalid: http.StatusBadRequest, api.TooLarge: http.StatusRequestEntityTooLarge}
+	if status, ok := statuses[problem.Code(err)]; ok {
+		h.Count("rejected")
+		http.Error(w, err.Error(), status)
+		return
+	}
+	h.Count("error")
+	http.Error(w, "cannot store the event; see the server log", http.StatusServiceUnavailable)
+}
+
+func (h *Receiver) receive(w http.ResponseWriter, r *http.Request) (result string, _ error) {
+	unsigned := problem.New(api.Unauthenticated, "unknown forge or invalid X-Hub-Signature-256; check the webhook's URL and secret")
+	app, _ := strconv.ParseInt(r.Header.Get("X-GitHub-Hook-Installation-Target-ID"), 10, 64) // 0 matches no App
+	forges, err := h.Control.OpenForges(r.Context(), postgres.ConnectionFilter{ID: r.PathValue("forge"), AppID: app})
+	if len(forges) == 0 {
+		return "", cmp.Or[error](err, unsigned)
+	}
+	if r.ContentLength < 0 || r.ContentLength > largeBody {
+		defer h.large.Add(-1)
+		if h.large.Add(1) > largeBodies {
+			return "", problem.New(api.Limited, "too many large webhooks at once")
+		}
+	}
+	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, bodyMax))
+	if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
+		return "", problem.New(api.TooLarge, "the event is larger than %d MiB", bodyMax>>20)
+	} else if err != nil {
+		return "", problem.New(api.Invalid, "cannot read the event")
+	}
+	for _, f := range forges { // App IDs are unique only within one GitHub server
+		mac := hmac.New(sha256.New, []byte(f.Secrets.WebhookSecret))
+		mac.Write(body)
+		if !hmac.Equal(fmt.Appendf(nil, "sha256=%x", mac.Sum(nil)), []byte(r.Header.Get("X-Hub-Signature-256"))) {
+			continue
+		}
+		if result, err = h.store(r.Context(), f, r.Header, body); err != nil {
+			return "", err
+		}
+	}
+	if result == "" {
+		return "", unsigned
+	}
+	return result, nil
+}
+
+// store queues the event's work before it records the delivery. A crash in between
+// repeats the work, which is idempotent, instead of losing it.
+func (h *Receiver) store(ctx context.Context, f control.OpenForge, header http.Header, body []byte) (string, error) {
+	delivery := header.Get("X-GitHub-Delivery") // Gitea sends it too
+	if delivery == "" || len(delivery) > 100 {
+		return "", problem.New(api.Invalid, "invalid X-GitHub-Delivery: must be 1 to 100 characters")
+	}
+	e, err := f.Host.Event(header, body)
+	if err != nil {
+		return "", problem.New(api.Invalid, "invalid event: the webhook's content type must be application/json")
+	}
+	repository, seen, err := h.Store.FindWebhook(ctx, f.ID, delivery, e.Repository)
+	switch {
+	case err != nil, seen:
+		return "duplicate", err
+	case e.Sync:
+		err = h.Store.QueueForgeSync(ctx, f.ID)
+	case repository != "":
+		err = h.Store.Hint(ctx, repository, e.Hint)
+	default:
+		return "ignored", nil
+	}
+	if err != nil {
+		return "", err
+	}
+	return "accepted", h.Store.RecordWebhook(ctx, f.ID, delivery)
+}
