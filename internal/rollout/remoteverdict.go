@@ -57,7 +57,7 @@ func (r *Remote) verdict() (verdict, next string) {
 
 func (r *Remote) applyVerdict() (verdict, next string) {
 	apply, merge, todo := "comment `assize apply`.", "Merge this pull request.", r.Unapplied()
-	if r.PullRequest.Merged {
+	if r.PullRequest.Merged || r.Stale {
 		merge = ""
 	} else if r.Rules.OnMerge {
 		apply = "merge to apply them."

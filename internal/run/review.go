@@ -3,6 +3,7 @@ package run
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -188,6 +189,10 @@ func (r *Remote) GrantApply(by Actor, now Conditions) error {
 		return err
 	}
 	r.Granted = new(r.Review(now))
+	r.Granted.Approvers = maps.Clone(now.Approvers)
+	maps.DeleteFunc(r.Granted.Approvers, func(id string, _ []string) bool {
+		return !slices.ContainsFunc(r.Approvals, func(a gate.Approval) bool { return a.By.ID == id })
+	})
 	r.enter(StageApplying, by)
 	return nil
 }

@@ -218,7 +218,9 @@ func TestRunCapacityAndPause(t *testing.T) {
 	id := w.start(run.Request{AutoApply: new(true)})
 	w.plan()
 	s := w.claim(run.PhaseApply)
-	w.ok(w.store.PauseRuns(ctx, "freeze"))
+	w.update(t, func(u *postgres.Update) error {
+		return u.SetLaunchControls(ctx, w.owner, postgres.LaunchControls{PauseRuns: true, PauseApplies: true, Reason: "freeze"})
+	})
 	w.fails(api.Refused)(w.CreateRun(ctx, w.owner, w.stack, control.NewRun{}))
 	w.fails(api.Refused)(w.GrantApply(ctx, s.Attempt))
 	w.expect(id, run.StageApplyQueued)

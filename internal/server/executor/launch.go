@@ -49,7 +49,7 @@ func (e *Executor) prepare(ctx context.Context, a postgres.Attempt, token identi
 	if b.Tool, err = e.installTool(ctx, a, r); err != nil {
 		return spec, err
 	}
-	mounts, err := e.mountProviders(ctx, a, r, &b)
+	mounts, err := e.mountProviders(ctx, a, &b)
 	if err != nil {
 		return spec, err
 	}

@@ -26,7 +26,7 @@ var unpacking singleflight.Group
 
 // mountProviders fills the organisation's cache, and returns the host paths from which
 // an attempt reads providers (docs/execution.md#providers).
-func (e *Executor) mountProviders(ctx context.Context, a postgres.Attempt, _ *postgres.Run, b *attempt.Bootstrap) ([]string, error) {
+func (e *Executor) mountProviders(ctx context.Context, a postgres.Attempt, b *attempt.Bootstrap) ([]string, error) {
 	b.ProviderCache = filepath.Join(e.Dir, "providers", a.Organisation)
 	packages, err := e.Store.AttemptProviders(ctx, a)
 	if err := cmp.Or(err, os.MkdirAll(b.ProviderCache, 0o700), os.Chmod(b.ProviderCache, 0o755)); err != nil {

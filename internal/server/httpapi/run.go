@@ -88,15 +88,11 @@ func (s *server) listRuns(ctx context.Context, who identity.Principal, in v1.Lis
 }
 
 func (s *server) listOrganisationRuns(ctx context.Context, who identity.Principal, in v1.ListOrganisationRuns) (v1.Page[v1.Run], error) {
-	var o postgres.Organisation
-	err := s.control.View(ctx, func(v *postgres.View) (err error) {
-		o, err = v.Home(ctx, who, in.Organisation)
-		return err
-	})
+	id, err := s.homeID(ctx, who, in.Organisation)
 	if err != nil {
 		return v1.Page[v1.Run]{}, err
 	}
-	return s.runPage(ctx, who, postgres.RunQuery{Organisation: o.ID}, in.Status, in.Paging)
+	return s.runPage(ctx, who, postgres.RunQuery{Organisation: id}, in.Status, in.Paging)
 }
 
 func (s *server) runPage(ctx context.Context, who identity.Principal, q postgres.RunQuery, statuses string, p v1.Paging) (none v1.Page[v1.Run], err error) {

@@ -63,17 +63,6 @@ func (u *Update) SetLaunchControls(ctx context.Context, who identity.Principal, 
 	})
 }
 
-// PauseRuns stops plans and applies if any run is unfinished. After a restore, such a
-// run may have been applied already.
-func (s *Store) PauseRuns(ctx context.Context, reason string) (paused bool, err error) {
-	if counts, err := s.RunCounts(ctx); err != nil || len(counts) == 0 {
-		return false, err
-	}
-	return true, s.Update(ctx, func(u *Update) error {
-		return u.SetLaunchControls(ctx, Server(), LaunchControls{PauseRuns: true, PauseApplies: true, Reason: reason})
-	})
-}
-
 const sqlLaunchBlocked = `
 	SELECT reason FROM launch_controls WHERE launch_blocked(@organisation, @stack, @phase)`
 

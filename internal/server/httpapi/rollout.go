@@ -1,0 +1,77 @@
+package httpapi
+
+import (
+	"cmp"
+	"context"
+	"strconv"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+func (s *server) rollouts() []endpoint {
+	c := s.control
+	return []endpoint{
+		answering("List rollouts", identity.RunRead, s.listRollouts),
+		answering("Get a rollout", identity.RunRead, func(ctx context.Context, who identity.Principal, in v1.ShowRollout) (v1.Rollout, error) {
+			return c.Rollout(ctx, who, in.Rollout)
+		}),
+		answering("Plan a rollout again", identity.RunPlan, func(ctx context.Context, who identity.Principal, in v1.RerunRollout) (nothing, error) {
+			return nothing{}, c.RerunRollout(ctx, who, in.Rollout)
+		}),
+		answering("Release a pull request's locks", identity.RunApply, func(ctx context.Context, who identity.Principal, in v1.UnlockRollout) (nothing, error) {
+			return nothing{}, c.UnlockRollout(ctx, who, in.Rollout, in.Stacks, in.Reason)
+		}),
+		answering("Report a named check", identity.RunApply, func(ctx context.Context, who identity.Principal, in v1.SetRolloutCheck) (nothing, error) {
+			return nothing{}, c.SetNamedCheck(ctx, who, in.Rollout, v1.NamedCheck{Key: in.Key, Name: in.Name, Status: in.Status, Summary: in.Summary, URL: in.URL})
+		}),
+		answering("Check a repository for drift", identity.RunPlan, func(ctx context.Context, who identity.Principal, in v1.StartDrift) (nothing, error) {
+			return nothing{}, c.StartDrift(ctx, who, in.Repository)
+		}),
+		answering("Get a repository's graph and stacks", identity.RunRead, func(ctx context.Context, who identity.Principal, in v1.ShowRepositoryGraph) (v1.RepositoryGraph, error) {
+			return c.RepositoryGraph(ctx, who, in.Repository)
+		}),
+		answering("List modules and their consumers", identity.RunRead, s.listModules),
+	}
+}
+
+func (s *server) homeID(ctx context.Context, who identity.Principal, name string) (id string, err error) {
+	err = s.control.View(ctx, func(v *postgres.View) error {
+		o, err := v.Home(ctx, who, name)
+		id = o.ID
+		return err
+	})
+	return id, err
+}
+
+func (s *server) listRollouts(ctx context.Context, who identity.Principal, in v1.ListRollouts) (none v1.Page[v1.Rollout], err error) {
+	c, err := paging(in.Paging)
+	if err != nil {
+		return none, err
+	}
+	q := postgres.RolloutQuery{Repository: in.Repository, Status: in.Status, Kind: in.Kind, Commit: in.Commit, PullRequest: in.PullRequest, Limit: c.more()}
+	if q.Before, err = strconv.ParseInt(cmp.Or(c.after, "0"), 10, 64); err != nil {
+		return none, problem.New(api.Invalid, "invalid cursor")
+	}
+	if in.Repository == "" {
+		if q.Organisation, err = s.homeID(ctx, who, in.Organisation); err != nil {
+			return none, err
+		}
+	}
+	found, err := s.control.Rollouts(ctx, who, q)
+	return page(c, found, func(r v1.Rollout) string { return strconv.FormatInt(r.Number, 10) }, func(r v1.Rollout) v1.Rollout { return r }), err
+}
+
+func (s *server) listModules(ctx context.Context, who identity.Principal, in v1.ListModules) (none v1.Page[v1.Module], err error) {
+	c, errPage := paging(in.Paging)
+	organisation, err := s.homeID(ctx, who, in.Organisation)
+	if err := cmp.Or(err, errPage); err != nil {
+		return none, err
+	}
+	all, err := s.control.Modules(ctx, who, organisation, in.Search)
+	key := func(m v1.Module) string { return m.Key }
+	return page(c, after(c, all, key), key, func(m v1.Module) v1.Module { return m }), err
+}

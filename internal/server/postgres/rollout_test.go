@@ -1,0 +1,126 @@
+package postgres_test
+
+import (
+	"cmp"
+	"context"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+func rolloutCalls(ctx context.Context, who identity.Principal, r *rollout.Remote) map[string]func(*postgres.Update) error {
+	return map[string]func(*postgres.Update) error{
+		"Rollout": func(u *postgres.Update) error { _, _, err := u.Rollout(ctx, who, r.ID); return err },
+		"Rollouts": func(u *postgres.Update) error {
+			_, err := u.Rollouts(ctx, who, postgres.RolloutQuery{Repository: r.Repository})
+			return err
+		},
+		"RepositoryGraph": func(u *postgres.Update) error { _, err := u.RepositoryGraph(ctx, who, r.Repository); return err },
+		"CommandRollout": func(u *postgres.Update) error {
+			return u.CommandRollout(ctx, who, r.ID, rollout.Command{Verb: "plan"}, "")
+		},
+		"StartDrift":    func(u *postgres.Update) error { return u.StartDrift(ctx, who, r.Repository) },
+		"SetNamedCheck": func(u *postgres.Update) error { return u.SetNamedCheck(ctx, who, r.ID, v1.NamedCheck{}) },
+	}
+}
+
+// newRollout connects a repository to the project of the world's stack, and stores an
+// empty rollout of it.
+func newRollout(t *testing.T, store *postgres.Store, w world) (*rollout.Remote, forge.Repository, postgres.Subject) {
+	t.Helper()
+	ctx, repository := t.Context(), forge.Repository{Organisation: w.org.Organisation, Project: w.stack.Project, Name: "acme/rollouts", Executor: forge.Sandbox}
+	update(t, store, func(u *postgres.Update) error {
+		c, err := u.PrepareConnection(ctx, w.owner, forge.Connection{Organisation: w.org.Organisation, Name: "rollouts", Kind: forge.Gitea, Sealed: []byte{1}})
+		if err = cmp.Or(err, u.SaveConnection(ctx, w.owner, c)); err == nil {
+			repository.Connection = c.ID
+			repository, err = u.ConnectRepository(ctx, w.owner, repository)
+		}
+		return err
+	})
+	r := &rollout.Remote{Rollout: v1.Rollout{ID: "rollout_1", Repository: repository.ID, Error: "NUL \x00 \\u0000"}}
+	errHint := store.Hint(ctx, repository.ID, forge.Hint{PullRequest: 1})
+	subject, err := store.ClaimSubject(ctx, time.Hour)
+	if err := cmp.Or(errHint, err, store.SaveProgress(ctx, repository, subject, postgres.Progress{Rollout: r})); err != nil {
+		t.Fatal(err)
+	}
+	return r, repository, subject
+}
+
+func TestRolloutPermissions(t *testing.T) {
+	t.Parallel()
+	store, _ := open(t)
+	w, ctx := newWorld(t, store), t.Context()
+	r, repository, _ := newRollout(t, store, w)
+	user := register(t, store, "user")
+	grant := func(role identity.Role) {
+		update(t, store, func(u *postgres.Update) error {
+			return u.Grant(ctx, w.owner, user.ID, identity.Grant{Role: role, Scope: w.org})
+		})
+	}
+	for name, call := range rolloutCalls(ctx, user, r) {
+		if err := store.Update(ctx, call); problem.Code(err) != api.NotFound {
+			t.Errorf("%s as a stranger: %v", name, err)
+		}
+	}
+	grant(identity.Reader)
+	for name, call := range rolloutCalls(ctx, user, r) {
+		if err, reads := store.Update(ctx, call), name[0] == 'R'; reads && err != nil || !reads && problem.Code(err) != api.Forbidden {
+			t.Errorf("%s as a reader: %v", name, err)
+		}
+	}
+	grant(identity.Applier)
+	digest := "sha256:" + strings.Repeat("b", 64)
+	apply := func(who identity.Principal, digit string) error {
+		return store.Update(ctx, func(u *postgres.Update) error {
+			c, _, err := u.CreateConfiguration(ctx, w.owner, w.stack.ID, postgres.Configuration{Source: "tfe-api"})
+			_, errUpload := u.KeepConfiguration(ctx, w.owner, c.ID, postgres.Archive{Digest: digest, Size: 1})
+			errMode := u.DefaultExecutionMode(ctx, w.owner, w.stack, run.ModeRemote)
+			_, errRun := u.CreateRun(ctx, who, w.stack.ID, "run_"+strings.Repeat(digit, 32), digest, run.Request{})
+			return cmp.Or(err, errUpload, errMode, errRun)
+		})
+	}
+	errBefore := apply(user, "1")
+	_, err := store.EnsureRepositoryStacks(ctx, repository, map[string]string{"net": w.stack.Name})
+	if err := cmp.Or(errBefore, err, apply(w.owner, "2")); err != nil {
+		t.Fatal(err)
+	}
+	if err := apply(user, "3"); problem.Code(err) != api.Forbidden {
+		t.Errorf("applying a repository's stack directly: %v", err)
+	}
+}
+
+func TestPullRequestLocksAreAllOrNothing(t *testing.T) {
+	t.Parallel()
+	store, _ := open(t)
+	_, repository, subject := newRollout(t, store, newWorld(t, store))
+	if _, err := store.EnsureRepositoryStacks(t.Context(), repository, map[string]string{"a/b": "", "a-b": "", ".": ""}); err != nil {
+		t.Fatal(err)
+	}
+	lock := func(number int, want bool, keys ...string) {
+		t.Helper()
+		r := &rollout.Remote{Rollout: v1.Rollout{PullRequest: &v1.PullRequest{Number: number}}}
+		for _, key := range keys {
+			r.Members = append(r.Members, &rollout.Member{RolloutStack: v1.RolloutStack{Key: key}})
+		}
+		if got, err := store.LockStacks(t.Context(), repository, subject, r); got != want || err != nil {
+			t.Fatalf("#%d locking %q: %t, %v", number, keys, got, err)
+		}
+	}
+	lock(1, true, "a/b")
+	lock(2, false, "a-b", "a/b")
+	lock(3, true, "a-b", ".")
+	if err := store.UnlockStacks(t.Context(), repository, subject, 1, []string{"a/b", "."}); err != nil {
+		t.Fatal(err)
+	}
+	lock(2, false, "a/b") // planned before the release
+	lock(3, true, ".")
+}
