@@ -83,7 +83,7 @@ func (r *Remote) ReviewRefusals(people People, pr forge.PullRequest, defaultBran
 	case pr.Draft:
 		out.add(LayerReview, "mark it as ready for review", "the pull request is a draft")
 	case pr.Mergeable != nil && !*pr.Mergeable:
-		out.add(LayerReview, "resolve them", "the pull request has conflicts")
+		out.add(LayerReview, "resolve any conflicts", "the pull request has conflicts, or is still being checked for them")
 	}
 	if len(approvers) < r.Rules.Approvals {
 		out.add(LayerReview, "request a review", "these plans need %s and have %d", problem.Count(r.Rules.Approvals, "approval", "approvals"), len(approvers))

@@ -47,7 +47,7 @@ type ApplyPolicy struct {
 }
 
 // Unenforced are the keys with a value that only a server can enforce: it knows who
-// has approved what (docs/configuration.md#settings-not-enforced-yet).
+// has approved what (docs/configuration.md#server-settings).
 func (r *Root) Unenforced() (keys []string) {
 	for _, k := range []struct {
 		name string

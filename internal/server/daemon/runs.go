@@ -37,7 +37,8 @@ func (s *Server) startRuns(ctx context.Context) error {
 	}
 	stopping := make(chan struct{})
 	s.http.RegisterOnShutdown(sync.OnceFunc(func() { close(stopping) }))
-	s.control.ConfigureRuns(control.RunOptions{URL: s.URL(), Engines: o.Engines, DefaultExecutionMode: o.DefaultMode, Stopping: stopping, Outbound: allow})
+	s.control.ConfigureRuns(control.RunOptions{URL: s.URL(), Engines: o.Engines, DefaultExecutionMode: o.DefaultMode, Stopping: stopping, Outbound: allow,
+		Forges: s.startForges(ctx, allow)})
 	changes, err := s.store.TakeModeChanges(ctx)
 	if err != nil {
 		return err
@@ -50,6 +51,7 @@ func (s *Server) startRuns(ctx context.Context) error {
 		return problem.New(api.Unavailable, "cannot prepare remote runs: %w", err).WithHint("check that %s is writable", s.settings.Data)
 	}
 	s.working.Go(func() { e.Run(ctx) })
+	s.startRollouts(ctx, allow)
 	s.repeat(ctx, "reconcile runs", time.Second, s.runReconciler())
 	s.repeat(ctx, "start drift runs", min(o.DriftInterval, time.Minute), func(ctx context.Context) error { return s.control.StartDriftRuns(ctx, o.DriftInterval) })
 	if o.Retention > 0 {

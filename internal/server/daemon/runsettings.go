@@ -30,11 +30,15 @@ type RunSettings struct {
 	ProviderMirror string
 	DriftInterval  time.Duration
 	Retention      time.Duration
+
+	Poll             time.Duration
+	RolloutRetention time.Duration
 }
 
 func defaultRunSettings() RunSettings {
 	return RunSettings{DefaultMode: run.ModeLocal, Capacity: 4, Timeout: 2 * time.Hour, Memory: sandbox.DefaultMemory >> 20,
-		Processes: sandbox.DefaultProcesses, DriftInterval: 24 * time.Hour, Retention: 90 * 24 * time.Hour}
+		Processes: sandbox.DefaultProcesses, DriftInterval: 24 * time.Hour, Retention: 90 * 24 * time.Hour,
+		Poll: time.Minute, RolloutRetention: 90 * 24 * time.Hour}
 }
 
 func (s *RunSettings) table() []Setting {
@@ -45,11 +49,13 @@ func (s *RunSettings) table() []Setting {
 		{Flag: "run-memory", Value: numberValue{&s.Memory}, Meaning: "memory limit of a sandbox, in MiB"},
 		{Flag: "run-processes", Value: numberValue{&s.Processes}, Meaning: "limit on a sandbox's processes and threads"},
 		{Flag: "run-retention", Value: durationValue{&s.Retention}, Meaning: "time to keep the plan and logs of a finished run; 0 keeps them"},
-		{Flag: "allow-network", Value: textValue{&s.AllowNetwork, "LIST"}, Meaning: "private HOST:PORT or CIDR destinations that runs and notifications may reach", Default: "public addresses only"},
+		{Flag: "allow-network", Value: textValue{&s.AllowNetwork, "LIST"}, Meaning: "private HOST:PORT or CIDR destinations that runs, notifications and forges may reach", Default: "public addresses only"},
 		{Flag: "unconfined-runs", Value: boolValue{&s.Unconfined}, Meaning: "execute runs without a sandbox; they can then read the server's keys and data"},
 		{Flag: "tool-mirror", Value: textValue{&s.ToolMirror, "URL"}, Meaning: "mirror of OpenTofu and Terraform releases", Default: "the official releases"},
 		{Flag: "provider-mirror", Value: textValue{&s.ProviderMirror, "LOCATION"}, Meaning: "provider mirror for runs: a directory or an https:// URL", Default: "the providers' registries"},
 		{Flag: "drift-interval", Value: durationValue{&s.DriftInterval}, Meaning: "time between drift runs of stacks that enable them"},
+		{Flag: "poll-interval", Value: durationValue{&s.Poll}, Meaning: "time between checks of connected repositories for lost webhooks"},
+		{Flag: "rollout-retention", Value: durationValue{&s.RolloutRetention}, Meaning: "time to keep a finished rollout and its plan text; 0 keeps them"},
 	}
 	for i := range all {
 		all[i].Variable = "ASSIZE_" + strings.ToUpper(strings.ReplaceAll(all[i].Flag, "-", "_"))
@@ -72,6 +78,8 @@ func (s *RunSettings) check() error {
 		return invalid("--run-memory %d or --run-processes %d: a sandbox needs 128 MiB to 16 TiB and at least 64 processes", s.Memory, s.Processes)
 	case s.Timeout < time.Second || s.DriftInterval < time.Second || s.Retention != 0 && s.Retention < time.Second:
 		return invalid("--run-timeout, --drift-interval or --run-retention: must be at least 1s")
+	case s.Poll < time.Second || s.Poll > 24*time.Hour || s.RolloutRetention != 0 && s.RolloutRetention < time.Second:
+		return invalid("--poll-interval or --rollout-retention: must be at least 1s, and the interval at most 24h")
 	case s.ToolMirror != "" && !mirrorURL(s.ToolMirror):
 		return invalid("--tool-mirror: must be an https:// URL without credentials")
 	case s.ProviderMirror == "" || mirrorURL(s.ProviderMirror):

@@ -15,7 +15,6 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
@@ -25,7 +24,6 @@ import (
 type Engine struct {
 	Control  *control.Control
 	Store    *postgres.Store
-	Forge    func(context.Context, forge.Repository) (forge.Client, error)
 	Outbound http.RoundTripper // for Git
 	Policies []policy.Engine
 	Log      *slog.Logger

@@ -105,6 +105,8 @@ func (p *pass) observePlan(ctx context.Context, m *rollout.Member, x *postgres.R
 	pending.Add(stack.Stack{State: m.State}, planned, prior)
 	if m.NewOutputs = len(pending) > 0; !m.Replanned {
 		m.SinceApproval, err = p.sinceApproval(ctx, m, planned)
+		// Planning the same commit again must not stretch its approvals.
+		p.Diverged = p.Diverged || m.SinceApproval != "" && (p.approved == nil || p.approved.Head == p.rollout.Head)
 		return err
 	}
 	if m.Difference, err = p.difference(ctx, m, m.Reviewed, planned); m.Difference != "" {

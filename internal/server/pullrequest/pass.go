@@ -75,7 +75,7 @@ func (p *pass) reconcile(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if p.client, err = p.Forge(ctx, p.repository); err != nil {
+	if p.client, err = p.Control.ForgeClient(ctx, p.repository); err != nil {
 		return err
 	}
 	var argument string

@@ -59,6 +59,9 @@ func (p *pass) needsForge() bool {
 	if r == nil || r.Stale || p.subject.Hinted || p.Diverged || time.Since(p.Read) >= rereadPolls*p.Poll {
 		return true
 	}
+	if !r.Busy() && p.counted != r.Status { // the verdict needs current reviews and conflicts
+		return true
+	}
 	replan, apply := r.NextApplies()
 	return len(replan)+len(apply) > 0 || p.MergeApply && !r.Busy()
 }
