@@ -35,6 +35,7 @@ var secretColumns = []secretColumn{
 	{DepositSecretValue, sqlDepositSecretValues, sqlReplaceDepositSecretValue},
 	{LogValue, sqlLogValues, sqlReplaceLogValue},
 	{SigningKeyValue, sqlSigningKeyValues, sqlReplaceSigningKeyValue},
+	{ConnectionValue, sqlConnectionValues, sqlReplaceConnectionValue},
 }
 
 // RotateSecrets hands every sealed secret to rewrap, which is told where it stands,
