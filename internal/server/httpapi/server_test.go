@@ -215,7 +215,10 @@ func (s running) target(e endpoint, word string) (method, path string) {
 		if f.Place != httpbind.Path {
 			continue
 		}
-		value := values[f.Name]
+		value, known := values[f.Name]
+		if !known {
+			value = "absent" // package postgres tests strangers against existing ones
+		}
 		if word != "" {
 			value = word
 		}
