@@ -69,10 +69,13 @@ func (s *server) measureLargeLog(out io.Writer) error {
 	if err := s.client().provision("large", script, func(text []byte) { got = append(got, text...) }); err != nil {
 		return err
 	}
-	if !bytes.Contains(got, want) || len(got) > len(want)+4096 {
+	took := time.Since(start)
+	// Every ten seconds the tool writes a progress line to the same stream.
+	got = regexp.MustCompile(`(\x1b\[\dm)*terraform_data.a: Still creating.*\n`).ReplaceAll(got, nil)
+	if !bytes.Contains(got, want) || !bytes.Contains(got, []byte("Apply complete!")) || len(got) > len(want)+4096 {
 		return fmt.Errorf("the log of %d bytes does not match the %d bytes written", len(got), len(want))
 	}
-	fmt.Fprintf(out, "| Run with a 50 MB log of 1 MB lines | byte-exact, %.1f s | byte-exact |\n", time.Since(start).Seconds())
+	fmt.Fprintf(out, "| Run with a 50 MB log of 1 MB lines | byte-exact, %.1f s | byte-exact |\n", took.Seconds())
 	return nil
 }
 

@@ -5,6 +5,8 @@ import (
 	"io"
 	"os"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // spoolTick is how long what the tool prints may wait to be shown.
@@ -56,7 +58,9 @@ func (p *spool) lasting(dir string, w io.Writer) (io.Writer, error) {
 	}
 	reader, err := os.Open(file.Name())
 	p.parts = append(p.parts, &spoolPart{file: file, reader: reader, to: w})
-	return file, errors.Join(err, os.Remove(file.Name()))
+	// Otherwise the tool overwrites what another process appends to its output.
+	_, errAppend := unix.FcntlInt(file.Fd(), unix.F_SETFL, unix.O_APPEND)
+	return file, errors.Join(err, errAppend, os.Remove(file.Name()))
 }
 
 // show passes on what comes, until close.
