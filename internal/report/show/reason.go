@@ -1,9 +1,9 @@
 package show
 
-// reason puts the word that a tool gives as the reason of a change into plain
+// Reason puts the word that a tool gives as the reason of a change into plain
 // words. Both tools may add to the list at any time: a word that is not known is
 // for the caller to show as it is.
-func reason(word string) (words string, known bool) {
+func Reason(word string) (words string, known bool) {
 	switch word {
 	// Why an object is replaced. What cannot be updated is the provider's
 	// schema; nothing in the configuration says so.

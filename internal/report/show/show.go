@@ -198,7 +198,7 @@ func (s sheet) head(c *plan.Change, color page.Color) {
 // why gives the tool's reason (it comes for free and is worth
 // printing). Words of ours are not searched for secrets.
 func (s sheet) why(c *plan.Change) {
-	words, known := reason(c.Reason)
+	words, known := Reason(c.Reason)
 	if !known {
 		words = s.said(c.Reason)
 	}

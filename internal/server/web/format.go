@@ -61,14 +61,17 @@ func short(digest string) string { return fmt.Sprintf("%.10s", strings.TrimPrefi
 // tone returns the CSS class that colours a status or action.
 func tone(status any) string {
 	switch fmt.Sprint(status) {
-	case "applied", "finished", "pass", "passed", "ready", "active", "done", "succeeded", "create":
+	case "applied", "finished", "pass", "passed", "ready", "active", "done", "succeeded", "published", "create", "added":
 		return "good"
-	case "failed", "fail", "denied", "deny", "error", "errored", "uncertain", "forbidden", "delete", "replace":
+	case "failed", "fail", "denied", "deny", "error", "errored", "uncertain", "forbidden", "refused", "newly_refused", "newly_errored",
+		"delete", "destroy", "replace", "check":
 		return "bad"
-	case "needs_approval", "needs_override", "warn", "drifted", "locked", "blocked", "overridden", "update":
+	case "needs_approval", "needs_override", "warn", "drifted", "locked", "blocked", "overridden", "newly_passed", "update", "forget", "drift", "changed":
 		return "warn"
-	case "planning", "checking", "applying", "running", "building":
+	case "planning", "checking", "applying", "running", "building", "pending":
 		return "busy"
+	case "import", "move", "action":
+		return "info"
 	}
 	return "neutral"
 }

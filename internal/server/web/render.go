@@ -84,7 +84,8 @@ func loadTemplate(name string) (*template.Template, error) {
 	if t, ok := templates.Load(name); ok {
 		return t.(*template.Template), nil
 	}
-	t, err := template.New(name).Funcs(formatFuncs()).Funcs(pageFuncs()).ParseFS(files, "templates/*.part.html", "templates/"+name+".html")
+	// The second pattern matches NAME.html and the page's own parts, NAME.PART.html.
+	t, err := template.New(name).Funcs(formatFuncs()).Funcs(pageFuncs()).ParseFS(files, "templates/*.part.html", "templates/"+name+".*")
 	if err == nil {
 		templates.Store(name, t)
 	}

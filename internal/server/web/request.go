@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"mime"
 	"net/http"
 	"net/url"
 	"strings"
@@ -120,6 +121,15 @@ func (r *request) returnPath() string {
 
 // field returns a form or query value without surrounding space.
 func (r *request) field(name string) string { return strings.TrimSpace(r.FormValue(name)) }
+
+// text is field for a textarea, whose line breaks browsers send as CRLF.
+func (r *request) text(name string) string { return strings.ReplaceAll(r.field(name), "\r\n", "\n") }
+
+// attachment makes the response a download.
+func (r *request) attachment(name, contentType string) {
+	r.w.Header().Set("Content-Type", contentType)
+	r.w.Header().Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": name}))
+}
 
 // can decides which controls to show. Use cases enforce the permission.
 func (r *request) can(p identity.Permission, at identity.Scope) bool {

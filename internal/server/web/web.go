@@ -21,6 +21,7 @@ type Options struct {
 type server struct {
 	Options
 	control *control.Control
+	reviews reviewCache
 }
 
 type handler func(*request) error
@@ -46,7 +47,7 @@ func public(r route) route {
 }
 
 func (s *server) routes() []route {
-	return slices.Concat(s.signInRoutes(), s.pageRoutes())
+	return slices.Concat(s.signInRoutes(), s.runRoutes(), s.pageRoutes())
 }
 
 // Register adds the UI's routes to mux.

@@ -1,0 +1,206 @@
+// Package review turns a plan into the diffs that a reviewer reads on the run page.
+// Its results contain no sensitive value.
+package review
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/report/page"
+	"github.com/assize-iac/assize/internal/report/show"
+)
+
+// Kinds lists the kinds of items in display order, the most dangerous first.
+var Kinds = []string{"destroy", "replace", "forget", "update", "create", "import", "move", "action", "read", "deferred", "unchanged", "drift", "check", "output"}
+
+// An Item is a resource change, action, drifted resource, failed check or output.
+type Item struct {
+	Address  string
+	Kinds    []string // the main one first; an update can also be a move or an import
+	Notes    []string
+	ForcedBy []string // attributes that force a replacement
+	Lines    []Line
+	Omitted  int           // lines beyond the limit
+	Findings []api.Finding // that belong to no line
+	Flagged  int           // all findings
+}
+
+// Kind returns the item's main kind.
+func (it Item) Kind() string { return it.Kinds[0] }
+
+// Contains reports whether the item shows a lower-case word.
+func (it Item) Contains(word string) bool {
+	has := func(text string) bool { return strings.Contains(strings.ToLower(text), word) }
+	return has(it.Address) || slices.ContainsFunc(it.Notes, has) ||
+		slices.ContainsFunc(it.Lines, func(l Line) bool { return has(l.Key) || has(l.Old.Text) || has(l.New.Text) })
+}
+
+// Options say what a reviewer may see.
+type Options struct {
+	State bool                // also show values that the plan does not change
+	Scrub func(string) string // removes secrets that the plan does not know of
+}
+
+type builder struct {
+	Options
+	plan     *plan.Plan
+	findings map[[2]string][]api.Finding // by address and deposed key
+}
+
+// Items describes a plan, in the order of [Kinds].
+func Items(p *plan.Plan, verdicts []api.Verdict, o Options) []Item {
+	b := builder{o, p, map[[2]string][]api.Finding{}}
+	for _, v := range verdicts {
+		for _, f := range v.Findings {
+			key := [2]string{f.Address, f.Deposed}
+			b.findings[key] = append(b.findings[key], f)
+		}
+	}
+	var items []Item
+	for i := range p.Changes {
+		c := &p.Changes[i]
+		if kinds := kindsOf(c); len(kinds) > 0 {
+			items = append(items, b.change(c, kinds...))
+		} else if len(b.findingsOf(c)) > 0 {
+			items = append(items, b.change(c, "unchanged"))
+		}
+	}
+	for i := range p.Invocations {
+		items = append(items, b.change(&p.Invocations[i].Change, "action"))
+	}
+	for i := range p.Deferred {
+		items = append(items, b.change(&p.Deferred[i], "deferred"))
+	}
+	items = slices.Concat(items, b.drift(), b.checks(), b.outputs())
+	slices.SortStableFunc(items, func(a, b Item) int { return slices.Index(Kinds, a.Kind()) - slices.Index(Kinds, b.Kind()) })
+	return items
+}
+
+func kindsOf(c *plan.Change) (kinds []string) {
+	switch c.Action {
+	case plan.NoOp:
+	case plan.Delete:
+		kinds = []string{"destroy"}
+	case plan.CreateForget, plan.ForgetCreate:
+		kinds = []string{"forget", "create"}
+	default:
+		kinds = []string{string(c.Action)}
+	}
+	if c.Importing != nil {
+		kinds = append(kinds, "import")
+	}
+	if c.PreviousAddress != "" && c.PreviousAddress != c.Address {
+		kinds = append(kinds, "move")
+	}
+	return kinds
+}
+
+func (b builder) text(s string) string    { return page.Visible(b.Scrub(b.plan.Redact(s))) }
+func (b builder) address(s string) string { return page.Visible(b.Scrub(b.plan.RedactAddress(s))) }
+
+func (b builder) findingsOf(c *plan.Change) []api.Finding {
+	return b.findings[[2]string{b.plan.RedactAddress(c.Address), c.Deposed}]
+}
+
+func (b builder) change(c *plan.Change, kinds ...string) Item {
+	findings := b.findingsOf(c)
+	it := Item{Address: b.address(c.Address), Kinds: kinds, Notes: b.notes(c, kinds), Flagged: len(findings)}
+	if c.Deposed != "" {
+		it.Address += " (deposed object " + b.text(c.Deposed) + ")"
+	}
+	for _, path := range b.plan.ShownReplacePaths(c) {
+		it.ForcedBy = append(it.ForcedBy, cmp.Or(b.text(path), "the whole resource"))
+	}
+	d := differ{builder: b, wanted: slices.Clone(c.ReplacePaths)}
+	for _, f := range findings {
+		d.wanted = append(d.wanted, f.Path)
+	}
+	if c.Action != plan.Forget { // its attributes would look deleted
+		d.resource(c)
+	}
+	for _, path := range c.ReplacePaths {
+		if l := d.nearest(path); l != nil {
+			l.Forces = true
+		}
+	}
+	for _, f := range findings {
+		if l := d.nearest(f.Path); l != nil {
+			l.Findings = append(l.Findings, f)
+		} else {
+			it.Findings = append(it.Findings, f)
+		}
+	}
+	it.Lines, it.Omitted = d.lines, d.omitted
+	return it
+}
+
+func (b builder) notes(c *plan.Change, kinds []string) (notes []string) {
+	if reason, _ := show.Reason(c.Reason); c.Reason != "" {
+		notes = append(notes, cmp.Or(reason, b.text(c.Reason)))
+	}
+	if c.CreateBeforeDestroy() {
+		notes = append(notes, "the new object is created first")
+	}
+	if c.Has("forget") {
+		notes = append(notes, "the object leaves the state but is not destroyed")
+	}
+	if slices.Contains(kinds, "move") {
+		notes = append(notes, "moved from "+b.address(c.PreviousAddress))
+	}
+	if from := c.Importing; from != nil {
+		object, _ := from.(map[string]any)
+		if id, ok := object["id"]; ok {
+			from = id
+		}
+		notes = append(notes, "imported from "+format(side{value: from, unknown: object["unknown"], exists: true}, b.secret(from)).Text)
+	}
+	return notes
+}
+
+func (b builder) drift() (items []Item) {
+	outside := map[string]api.Drift{}
+	for _, d := range b.plan.OutsideChanges() {
+		outside[d.Address] = d
+	}
+	for i := range b.plan.Drifted {
+		c := &b.plan.Drifted[i]
+		found, ok := outside[b.plan.RedactAddress(c.Address)]
+		if !ok {
+			continue
+		}
+		d, note := differ{builder: b}, "changed outside the configuration: "+b.text(strings.Join(found.Attributes, ", "))
+		if c.Action == plan.Delete {
+			note = "deleted outside the configuration"
+		} else if b.State {
+			d.resource(c)
+		}
+		items = append(items, Item{Address: b.address(c.Address), Kinds: []string{"drift"}, Notes: []string{note}, Lines: d.lines, Omitted: d.omitted})
+	}
+	return items
+}
+
+func (b builder) checks() (items []Item) {
+	for _, c := range b.plan.Checks {
+		if c.Status == "fail" || c.Status == "error" {
+			note := b.text(strings.Join(append([]string{"the check did not pass"}, c.Problems...), ": "))
+			items = append(items, Item{Address: b.address(c.Address), Kinds: []string{"check"}, Notes: []string{note}})
+		}
+	}
+	return items
+}
+
+func (b builder) outputs() (items []Item) {
+	for _, o := range b.plan.Outputs {
+		if o.Action == plan.NoOp {
+			continue
+		}
+		d := differ{builder: b}
+		d.value(position{key: "value"}, side{o.Before, nil, o.BeforeSensitive, o.Action != plan.Create},
+			side{o.After, o.AfterUnknown, o.AfterSensitive, o.Action != plan.Delete})
+		items = append(items, Item{Address: "output." + b.text(o.Name), Kinds: []string{"output"}, Lines: d.lines, Omitted: d.omitted})
+	}
+	return items
+}

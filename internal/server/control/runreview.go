@@ -1,0 +1,85 @@
+package control
+
+import (
+	"context"
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/gate"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/report/review"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+// reviewOptions lets a reader of runs see changed values, as in the log. Other values are state.
+func reviewOptions(r *postgres.Run, secrets []string) review.Options {
+	o := review.Options{State: r.May(identity.StateRead), Scrub: func(text string) string { return text }}
+	if len(secrets) > 0 {
+		o.Scrub = newPlanScrubber(secrets)
+	}
+	return o
+}
+
+// ReviewPlan returns the masked changes of a run that the caller has read.
+func (c *Control) ReviewPlan(ctx context.Context, r *postgres.Run, verdicts []api.Verdict) ([]review.Item, error) {
+	release, err := c.Heavy(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer release()
+	p, secrets, err := c.runPlan(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	return review.Items(p.WithSecrets(secrets), verdicts, reviewOptions(r, secrets)), nil
+}
+
+// ComparePlans returns the masked differences between two runs that the caller has read.
+func (c *Control) ComparePlans(ctx context.Context, earlier, r *postgres.Run) ([]review.Item, error) {
+	release, err := c.Heavy(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer release()
+	first, firstSecrets, err := c.runPlan(ctx, earlier)
+	if err != nil {
+		return nil, err
+	}
+	second, secrets, err := c.runPlan(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	secrets = append(secrets, firstSecrets...)
+	return review.Since(first.WithSecrets(secrets), second.WithSecrets(secrets), reviewOptions(r, secrets)), nil
+}
+
+// LastApprovedRun returns the latest of the stack's 50 runs before r that a person
+// approved or that began to apply, or nil.
+func (c *Control) LastApprovedRun(ctx context.Context, who identity.Principal, r *postgres.Run) (*postgres.Run, error) {
+	var earlier []*postgres.Run
+	err := c.View(ctx, func(v *postgres.View) (err error) {
+		earlier, _, err = v.Runs(ctx, who, postgres.RunQuery{Stack: r.Stack.ID, Before: r.Position, Limit: 50})
+		return err
+	})
+	for _, e := range earlier {
+		if e.Granted != nil || slices.ContainsFunc(e.Approvals, func(a gate.Approval) bool { return !a.Automatic }) {
+			return e, err
+		}
+	}
+	return nil, err
+}
+
+// ApproverTeams returns the names of the teams in a run's approval rule.
+func (c *Control) ApproverTeams(ctx context.Context, who identity.Principal, r *postgres.Run) (names []string, err error) {
+	var teams []postgres.Team
+	err = c.View(ctx, func(v *postgres.View) error {
+		teams, err = v.Teams(ctx, who, r.Organisation.ID)
+		return err
+	})
+	for _, t := range teams {
+		if slices.Contains(r.Now.Rule.Teams, t.ID) {
+			names = append(names, t.Name)
+		}
+	}
+	return names, err
+}

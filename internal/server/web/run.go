@@ -1,0 +1,151 @@
+package web
+
+import (
+	"cmp"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/report/review"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+const runPattern = "/app/{org}/{stack}/runs/{run}"
+
+func (s *server) runRoutes() []route {
+	toStack := func(r *request) error { return r.redirect(stackPath(r.org.Name, r.PathValue("stack")), "") }
+	return append(s.runActionRoutes(),
+		get(runPattern, s.runPage),
+		get(runPattern+"/events", s.withRun(s.streamRunStatus)),
+		get(runPattern+"/logs/{phase}", s.withRun(s.downloadLog)),
+		get(runPattern+"/logs/{phase}/events", s.withRun(s.streamLog)),
+		get(runPattern+"/evidence", s.withRun(s.downloadEvidence)),
+
+		// Other addresses that clients of the Terraform Cloud API print.
+		get("/app/{org}", func(r *request) error { return r.redirect(orgPath(r.org.Name), "") }),
+		get("/app/{org}/{stack}", toStack),
+		get("/app/{org}/{parent}/{stack}", func(r *request) error {
+			if r.PathValue("parent") != "workspaces" { // /app/ORG/STACK/runs
+				r.SetPathValue("stack", r.PathValue("parent"))
+			}
+			return toStack(r)
+		}),
+	)
+}
+
+// withRun ignores the stack's name in the path, so that links survive a rename.
+func (s *server) withRun(next func(*request, *postgres.Run) error) handler {
+	return func(r *request) error {
+		x, err := s.control.Run(r.ctx, r.who, strings.Replace(r.PathValue("run"), "-", "_", 1))
+		if err != nil {
+			return err
+		}
+		if x.Organisation.ID != r.org.ID {
+			return notFound()
+		}
+		return next(r, x)
+	}
+}
+
+// A runView is the data of the run page.
+type runView struct {
+	*postgres.Run
+	URL, Tab, Version string
+	Verdict           runVerdict
+	Results           []policyResult
+	HasPlan           bool
+	Destructive       excerpt[review.Item]
+	Total             int
+	Changes           changeList
+	Approved          *postgres.Run // the baseline of the "since" tab
+}
+
+// An excerpt is the start of a list.
+type excerpt[T any] struct {
+	Shown []T
+	More  int
+}
+
+func excerptOf[T any](all []T, n int) excerpt[T] {
+	n = min(n, len(all))
+	return excerpt[T]{all[:n], len(all) - n}
+}
+
+func (s *server) runPage(r *request) error { return s.withRun(s.renderRun)(r) }
+
+func (s *server) renderRun(r *request, x *postgres.Run) error {
+	verdicts, err := s.control.RunResults(r.ctx, x)
+	if err != nil {
+		return err
+	}
+	v := &runView{Run: x, URL: runPath(r.org.Name, x.Stack.Name, x.ID), Version: runVersion(x), Results: policyResults(x, verdicts),
+		HasPlan: x.Files[run.FileResults] != "" && !x.Expired}
+	if v.Tab = r.field("tab"); !slices.Contains([]string{"changes", "policies", "since", "plan", "apply"}, v.Tab) {
+		v.Tab = v.defaultTab()
+	}
+	if v.Verdict, err = s.runVerdict(r, x, v.Results); err != nil {
+		return err
+	}
+	if v.HasPlan {
+		if err := s.loadChanges(r, v, verdicts); err != nil {
+			return err
+		}
+	}
+	title, _, _ := strings.Cut(strings.TrimSpace(x.Request.Message), "\n")
+	return r.render("run", page{Title: cmp.Or(title, "Run of "+x.Stack.Name), Section: "Stacks", Data: v,
+		Crumbs: []link{{x.Stack.Name, stackPath(r.org.Name, x.Stack.Name)}}})
+}
+
+func (v *runView) defaultTab() string {
+	switch {
+	case v.Granted != nil && v.Stage.In(run.StageFailed, run.StageUncertain):
+		return "apply"
+	case v.HasPlan:
+		return "changes"
+	}
+	return "plan"
+}
+
+// Link returns the address of the current tab with the given query names and values.
+func (v *runView) Link(query ...string) string {
+	values := url.Values{"tab": {v.Tab}}
+	for pair := range slices.Chunk(query, 2) {
+		if pair[1] != "" {
+			values.Set(pair[0], pair[1])
+		}
+	}
+	return v.URL + "?" + values.Encode() + "#tabs"
+}
+
+// Additions counts replacements too, as the tools do.
+func (v *runView) Additions() int { return v.Warrant.Summary.Create + v.Warrant.Summary.Replace }
+
+// History omits the queueing steps.
+func (v *runView) History() []run.Event {
+	return slices.DeleteFunc(slices.Clone(v.Events), func(e run.Event) bool {
+		return run.Stage(e.Action).In(run.StageQueued, run.StagePlanQueued, run.StageChecking, run.StageApplyQueued)
+	})
+}
+
+// A policyResult is one policy's verdict on a run.
+type policyResult struct {
+	api.Verdict
+	Result   string // digest
+	Listed   excerpt[api.Finding]
+	Override *api.Override // the latest
+}
+
+func policyResults(x *postgres.Run, verdicts []api.Verdict) (results []policyResult) {
+	for i, v := range verdicts {
+		p := policyResult{Verdict: v, Result: x.Composition.Results[i].Digest, Listed: excerptOf(v.Findings, 200)}
+		for _, o := range x.Overrides {
+			if o.Result == p.Result {
+				p.Override = &o
+			}
+		}
+		results = append(results, p)
+	}
+	return results
+}

@@ -1,0 +1,128 @@
+package web
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/report/review"
+	"github.com/assize-iac/assize/internal/run"
+)
+
+const (
+	changesPerPage = 50
+	searchWordsMax = 10
+	cachedLinesMax = 400_000 // about 80 MB
+	cachedPlansMax = 32
+)
+
+func (s *server) loadChanges(r *request, v *runView, verdicts []api.Verdict) error {
+	key := fmt.Sprint(v.ID, v.Files[run.FilePlanJSON], v.May(identity.StateRead))
+	items, err := s.reviews.load(key, func() ([]review.Item, error) { return s.control.ReviewPlan(r.ctx, v.Run, verdicts) })
+	if err != nil {
+		return err
+	}
+	n := 0
+	for n < len(items) && (items[n].Kind() == "destroy" || items[n].Kind() == "replace") {
+		n++
+	}
+	v.Total, v.Destructive = len(items), excerptOf(items[:n], 10)
+	if v.Tab == "since" {
+		v.Approved, err = s.control.LastApprovedRun(r.ctx, r.who, v.Run)
+		if err != nil || v.Approved == nil || v.Approved.Expired || v.Approved.Stage == run.StageApplied {
+			return err
+		}
+		items, err = s.reviews.load(key+v.Approved.ID, func() ([]review.Item, error) { return s.control.ComparePlans(r.ctx, v.Approved, v.Run) })
+	}
+	v.Changes = selectChanges(items, r.field("q"), r.field("kind"), r.field("from"))
+	return err
+}
+
+// A changeList is one page of the items that match a search and a filter.
+type changeList struct {
+	Items                []review.Item
+	Search, Kind         string
+	Filters              []changeFilter
+	First, Last, Matched int
+	Previous, Next       string // offsets; "" if there is no such page
+}
+
+type changeFilter struct {
+	Kind  string
+	Count int
+}
+
+func selectChanges(items []review.Item, search, kind, from string) changeList {
+	list, counts := changeList{Search: search, Kind: kind}, map[string]int{}
+	words := excerptOf(strings.Fields(strings.ToLower(search)), searchWordsMax).Shown
+	var matched []review.Item
+	for _, it := range items {
+		if slices.ContainsFunc(words, func(word string) bool { return !it.Contains(word) }) {
+			continue
+		}
+		kinds := append([]string{""}, it.Kinds...)
+		if it.Flagged > 0 {
+			kinds = append(kinds, "findings")
+		}
+		for _, k := range kinds {
+			counts[k]++
+		}
+		if slices.Contains(kinds, kind) {
+			matched = append(matched, it)
+		}
+	}
+	for _, k := range slices.Concat([]string{"", "findings"}, review.Kinds) {
+		if counts[k] > 0 || k == kind || k == "" {
+			list.Filters = append(list.Filters, changeFilter{k, counts[k]})
+		}
+	}
+	start, err := strconv.Atoi(from)
+	if err != nil || start < 0 || start >= len(matched) {
+		start = 0
+	}
+	list.First, list.Last, list.Matched = start+1, min(start+changesPerPage, len(matched)), len(matched)
+	list.Items = matched[start:list.Last]
+	if start > 0 {
+		list.Previous = strconv.Itoa(max(0, start-changesPerPage))
+	}
+	if list.Last < list.Matched {
+		list.Next = strconv.Itoa(list.Last)
+	}
+	return list
+}
+
+// A reviewCache holds recent masked diffs, so that searches and live updates do not decode
+// the plan again. Callers check permissions first.
+type reviewCache struct {
+	mu    sync.Mutex
+	items map[string][]review.Item
+	lines int
+}
+
+func (c *reviewCache) load(key string, build func() ([]review.Item, error)) ([]review.Item, error) {
+	c.mu.Lock()
+	items, ok := c.items[key]
+	c.mu.Unlock()
+	if ok {
+		return items, nil
+	}
+	items, err := build()
+	if err != nil {
+		return nil, err
+	}
+	lines := len(items)
+	for _, it := range items {
+		lines += len(it.Lines)
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.lines += lines; c.items == nil || c.lines > cachedLinesMax || len(c.items) == cachedPlansMax {
+		c.items, c.lines = map[string][]review.Item{}, lines
+	}
+	c.items[key] = items
+	return items, nil
+}

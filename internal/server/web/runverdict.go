@@ -1,0 +1,147 @@
+package web
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/gate"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/server/control"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+// A runVerdict says where a run stands and what the viewer can do about it.
+type runVerdict struct {
+	Headline, Icon string
+	Blockers       []runBlocker
+	Approve        string // the button's label; "" if the viewer cannot approve
+	WhyNot         string
+	Stop           string // discard, cancel, force-cancel or ""
+}
+
+type runBlocker struct {
+	Title, Remedy string
+	Findings      excerpt[api.Finding]
+	Override      string // digest of the result that the viewer may override
+}
+
+func (s *server) runVerdict(r *request, x *postgres.Run, results []policyResult) (v runVerdict, err error) {
+	v.Headline, v.Stop = runHeadline(x), stopAction(r.who, x)
+	v.Icon = cmp.Or(map[string]string{"good": "check", "bad": "cross", "warn": "alert"}[tone(x.Stage)], "clock")
+	var teams []string
+	if len(x.Now.Rule.Teams) > 0 && r.can(identity.OrganisationRead, identity.Scope{Organisation: r.org.ID}) {
+		if teams, err = s.control.ApproverTeams(r.ctx, r.who, x); err != nil {
+			return v, err
+		}
+	}
+	for _, p := range results {
+		if !x.Stage.Reviewable() && x.Granted == nil && p.Override == nil && (p.Outcome == api.Errored || p.Outcome == api.Failed && p.Enforcement != api.Advisory) {
+			v.Blockers = append(v.Blockers, policyBlocker(x, p))
+		}
+	}
+	refusals := x.Blockers(x.Now, time.Now())
+	for _, refusal := range refusals {
+		b := runBlocker{Title: sentence(refusal.Message), Remedy: sentence(refusal.Hint) + "."}
+		i := slices.IndexFunc(results, func(p policyResult) bool { return strings.Contains(refusal.Message, "policy "+p.Path+" (") })
+		switch {
+		case refusal.What == "override" && i >= 0:
+			b = policyBlocker(x, results[i])
+		case refusal.What == "approval" && refusal != gate.Held():
+			b.Remedy = describeApprovers(x.Now.Rule, teams)
+			v.Approve, v.WhyNot = approveAction(r.who, x, len(refusals) == 1)
+		}
+		v.Blockers = append(v.Blockers, b)
+	}
+	return v, nil
+}
+
+func runHeadline(x *postgres.Run) string {
+	switch {
+	case x.Stage == run.StageFinished && x.Request.RefreshOnly && x.Drifted > 0:
+		return "Drift detected"
+	case x.Stage == run.StageFinished && !x.HasChanges:
+		return "No changes"
+	case x.Stage == run.StageApplying && x.CancelRequested():
+		return "Stopping the apply"
+	case x.Stage.In(run.StageFailed, run.StageCanceled) && x.Granted != nil:
+		return "The apply did not finish and may have made some changes"
+	}
+	return cmp.Or(map[run.Stage]string{
+		run.StageQueued:        "Waiting for the stack's lock",
+		run.StagePlanQueued:    "Waiting to plan",
+		run.StageChecking:      "Checking policies",
+		run.StageNeedsOverride: "Blocked until a policy is overridden",
+		run.StageNeedsApproval: "Waiting for approval",
+		run.StageApplyQueued:   "Approved and waiting to apply",
+		run.StageUncertain:     "The apply's result is unknown",
+		run.StageFinished:      "Planned; this run does not apply",
+		run.StageDenied:        "Denied by policy",
+	}[x.Stage], label(x.Stage))
+}
+
+func policyBlocker(x *postgres.Run, p policyResult) runBlocker {
+	denials := slices.DeleteFunc(slices.Clone(p.Findings), func(f api.Finding) bool { return f.Level != api.Deny || f.Excepted })
+	b := runBlocker{Title: "Policy " + p.Path + " failed", Findings: excerptOf(denials, 3)}
+	switch {
+	case p.Outcome == api.Errored:
+		b.Title, b.Remedy = "Policy "+p.Path+" could not be evaluated: "+p.Error, "An owner must fix or detach the policy. Then start a new run."
+	case p.Enforcement != api.SoftMandatory:
+		b.Remedy = "It cannot be overridden. Change the configuration and start a new run."
+	case !x.Stage.Reviewable():
+		b.Remedy = "Applying this change would need an override from a maintainer or owner."
+	default:
+		if b.Remedy = "A maintainer or owner of this stack can override it."; p.Override != nil {
+			b.Title += ", and its override has expired"
+		}
+		if x.May(identity.PolicyOverrideSoft) {
+			b.Override = p.Result
+		}
+	}
+	return b
+}
+
+func describeApprovers(rule gate.ApprovalRule, teams []string) string {
+	text := "An applier, maintainer or owner"
+	if len(rule.Teams) > 0 {
+		text += " in " + cmp.Or(strings.Join(teams, " or "), "one of the stack's approver teams")
+	}
+	if rule.NoSelfApproval {
+		text += ", other than the run's author,"
+	}
+	return text + " can approve."
+}
+
+// approveAction returns the button's label, which says whether it starts the apply, or why there is none.
+func approveAction(who identity.Principal, x *postgres.Run, onlyBlocker bool) (button, whyNot string) {
+	review := x.Review(x.Now)
+	approvals, _ := review.Count(x.Warrant)
+	switch {
+	case !x.May(identity.RunApply):
+		return "", "Your role cannot approve this run."
+	case review.Ineligible(who) != "":
+		return "", sentence(review.Ineligible(who)) + "."
+	case slices.ContainsFunc(x.Approvals, func(a gate.Approval) bool { return a.By.ID == who.ID && !a.Automatic }):
+		return "", "You have approved this plan."
+	case onlyBlocker && !review.Held && approvals+1 >= review.Rule.Required:
+		return "Approve and apply", ""
+	}
+	return "Approve", ""
+}
+
+func stopAction(who identity.Principal, x *postgres.Run) string {
+	switch {
+	case x.Stage.Final() || x.Stage == run.StageUncertain || !x.May(control.StopPermission(who, x)):
+		return ""
+	case x.Stage.Reviewable() || x.Stage == run.StageQueued:
+		return "discard"
+	case !x.CancelRequested():
+		return "cancel"
+	case x.May(identity.StateForceUnlock):
+		return "force-cancel"
+	}
+	return ""
+}
