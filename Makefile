@@ -6,7 +6,7 @@ SHELL := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
-.PHONY: help build tools demo test race e2e chaos conformance check fmt vet staticcheck bench microbench fuzz clean go-version
+.PHONY: help build tools demo demo-pr test race e2e chaos conformance check fmt vet staticcheck bench microbench fuzz clean go-version
 
 # One set of flags for build, vet and test: with different flags Go compiles every dependency again,
 # and OPA and CUE take minutes. The caller's own settings must not change what is built.
@@ -18,6 +18,7 @@ export GOTOOLCHAIN := local
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo devel)
 FUZZTIME ?= 10s
 ROUNDS ?= 200
+REMOTE_RUNS ?= 1000
 SEED ?= $(shell date +%s)
 RUNS ?= 3
 ONLY ?=
@@ -44,6 +45,13 @@ demo: build ## run three plan, policy and apply demos (about a minute once the t
 	@demo/estate.sh
 	@demo/spec.sh
 
+demo-pr: build ## take a pull request through a local Gitea, and leave it running to try; needs micromamba
+	@tools/install gitea
+	@tools/build $(RUN_TOOLS) postgres
+	@tools/mirror
+	@go test -tags e2e -c -o .bin/demo-pr ./e2e
+	@cd e2e && ../.bin/demo-pr -test.run '^TestPullRequestOnGitea$$' -demo
+
 tools: go-version ## build the pinned tools that demo, test and check run
 	@tools/build $(RUN_TOOLS) $(TEST_TOOLS) staticcheck
 	@tools/mirror
@@ -59,19 +67,23 @@ race: go-version ## run the tests of the concurrent packages with the race detec
 	CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 .bin/gotest -race -vet=off -timeout 20m $(RACE_PACKAGES)
 
 e2e: build ## test with the real AWS provider on moto, OpenTofu 1.9 and 1.12, Terraform 1.15, nginx and PgBouncer; needs micromamba
-	@tools/install providers moto nginx pgbouncer tofu-1.9 terraform-1.15
-	@tools/build tofu gotest postgres
+	@tools/install providers moto nginx pgbouncer tofu-1.9 terraform-1.15 act actionlint gitea github-openapi
+	@tools/build $(RUN_TOOLS) gotest postgres
+	@tools/mirror
 	.bin/gotest -tags e2e -count=1 -timeout 30m ./e2e
 	.bin/gotest -tags e2e -count=1 -run 'Pooler|PgBouncer' ./internal/server/postgres
 
-chaos: go-version ## kill applies and the server at random, ROUNDS (200) times each; SEED repeats a run (about 30 minutes)
+chaos: go-version ## kill applies and the server at random, ROUNDS (200) times each, and disrupt REMOTE_RUNS (1000) remote runs; SEED repeats a run (about 30 minutes)
 	@tools/build $(RUN_TOOLS) $(TEST_TOOLS)
 	@tools/mirror
 	ROUNDS=$(ROUNDS) SEED=$(SEED) .bin/gotest -count=1 -timeout 60m -run '^Test(Server)?Chaos$$' ./cmd/assize
+	ROUNDS=$(REMOTE_RUNS) SEED=$(SEED) .bin/gotest -count=1 -timeout 60m -run '^TestRunChaos$$' ./cmd/assize
 
 conformance: go-version ## run the go-tfe tests against the server, including known failures (docs/conformance.md)
-	@tools/build gotest postgres go-tfe
+	@tools/build $(RUN_TOOLS) $(TEST_TOOLS)
+	@tools/mirror
 	CONFORMANCE=all .bin/gotest -count=1 -parallel 6 -run '^TestConformance' ./internal/server/tfc
+	.bin/gotest -count=1 -run '^TestClientRuns/go-tfe' ./cmd/assize
 
 check: fmt vet staticcheck test ## linters and tests; CI also runs race and e2e
 

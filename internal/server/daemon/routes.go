@@ -34,6 +34,7 @@ func (s *Server) handler() http.Handler {
 	mux.Handle("/runner/", native)
 	mux.Handle("/openapi.yaml", native)
 	mux.Handle("/oauth/", signin.Handler(s.control, s.signIn(), s.failed))
+	s.forgeRoutes(mux)
 	web.Register(mux, s.control, web.Options{URL: s.URL(), OIDC: s.settings.OIDCIssuer != "", Failed: s.failed})
 
 	mux.HandleFunc("/", nothing)
