@@ -14,8 +14,12 @@ import (
 )
 
 func connectedCall(who identity.Principal, action string, needs identity.Permission, r forge.Repository) call {
-	return call{who: who, action: "repository:" + action, needs: needs, at: identity.Scope{Organisation: r.Organisation, Project: r.Project},
-		object: r.ID, detail: map[string]string{"name": r.Name, "executor": r.Executor}}
+	c := call{who: who, action: "repository:" + action, needs: needs, at: identity.Scope{Organisation: r.Organisation},
+		object: r.ID, detail: map[string]string{"name": r.Name, "project": r.Project, "executor": r.Executor}}
+	if needs != identity.OrganisationAdmin {
+		c.at.Project = r.Project
+	}
+	return c
 }
 
 const sqlRepository = `
