@@ -43,6 +43,7 @@ type Server struct {
 	codes         map[string]object // of the manifest and OAuth flows
 	teams         map[string][]string
 	outage        bool
+	visitor       object
 	counts        Counts
 	created       []time.Time // of content, for the secondary rate limit
 	traffic       []Exchange
@@ -66,6 +67,7 @@ func Start(t T) *Server {
 	s.appRoutes()
 	s.pullRoutes()
 	s.checkRoutes()
+	s.browserRoutes()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		s.mu.Lock()
 		outage := s.outage

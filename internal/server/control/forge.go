@@ -7,6 +7,7 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"errors"
+	"net/http"
 	"net/netip"
 	"net/url"
 	"strings"
@@ -218,3 +219,6 @@ func (c *Control) DeleteForge(ctx context.Context, who identity.Principal, in v1
 	defer c.runs.Forges.opened.Delete(f.ID)
 	return c.Update(ctx, func(u *postgres.Update) error { return u.DeleteConnection(ctx, who, f.Connection) })
 }
+
+// Outbound returns the transport for URLs that users configure.
+func (c *Control) Outbound() http.RoundTripper { return c.runs.Outbound }

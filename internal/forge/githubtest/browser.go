@@ -1,0 +1,91 @@
+package githubtest
+
+import (
+	"crypto/rand"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"golang.org/x/oauth2"
+)
+
+const clientID = "Iv1.test"
+
+// SetVisitor sets the user whom browsers are signed in as. The first address is the
+// primary one, and those that end in "?" are not verified.
+func (s *Server) SetVisitor(id int64, emails ...string) {
+	defer s.lock()()
+	var all []object
+	for i, email := range emails {
+		address, unverified := strings.CutSuffix(email, "?")
+		all = append(all, object{"email": address, "primary": i == 0, "verified": !unverified})
+	}
+	s.visitor = object{"id": id, "emails": all}
+}
+
+func (s *Server) browserRoutes() {
+	s.Mux.HandleFunc("POST /organizations/{org}/settings/apps/new", s.acceptManifest)
+	s.Handle("POST /app-manifests/{code}/conversions", "", func(c *Call) (int, any) {
+		if s.redeem(c.PathValue("code"))["redirect_url"] == nil {
+			return notFound()
+		}
+		return http.StatusCreated, object{"id": AppID, "slug": Slug, "html_url": s.URL + "/github-apps/" + Slug,
+			"pem": PrivateKey(), "webhook_secret": s.secret, "client_id": clientID, "client_secret": s.secret}
+	})
+	s.Mux.HandleFunc("GET /login/oauth/authorize", func(w http.ResponseWriter, r *http.Request) {
+		defer s.lock()()
+		s.sendBack(w, r, r.FormValue("redirect_uri"), object{"challenge": r.FormValue("code_challenge"), "user": s.visitor})
+	})
+	s.Mux.HandleFunc("POST /login/oauth/access_token", s.createUserToken)
+	asUser := func(route string, do func(c *Call, user object) any) {
+		s.Handle(route, "", func(c *Call) (int, any) {
+			if user := s.codes[c.Header.Get("Authorization")]; user != nil {
+				return http.StatusOK, do(c, user)
+			}
+			return failure(http.StatusUnauthorized, "Bad credentials")
+		})
+	}
+	asUser("GET /user", func(_ *Call, user object) any { return object{"id": user["id"]} })
+	asUser("GET /user/emails", func(c *Call, user object) any { return c.page(user["emails"].([]object)) })
+}
+
+func (s *Server) acceptManifest(w http.ResponseWriter, r *http.Request) {
+	defer s.lock()()
+	var manifest object
+	err := json.Unmarshal([]byte(r.PostFormValue("manifest")), &manifest)
+	permissions, _ := manifest["default_permissions"].(object)
+	delete(permissions, "emails") // users grant it, not installations
+	if err != nil || len(text(manifest, "name")) > 34 || text(manifest["hook_attributes"], "url") == "" || !maps.Equal(permissions, granted()) {
+		http.Error(w, "Invalid GitHub App configuration", http.StatusUnprocessableEntity)
+		return
+	}
+	s.sendBack(w, r, text(manifest, "redirect_url"), manifest)
+}
+
+func (s *Server) sendBack(w http.ResponseWriter, r *http.Request, to string, grant object) {
+	code := rand.Text()
+	s.codes[code] = grant
+	http.Redirect(w, r, to+"?"+url.Values{"code": {code}, "state": {r.FormValue("state")}}.Encode(), http.StatusFound)
+}
+
+func (s *Server) redeem(code string) object {
+	defer delete(s.codes, code)
+	return s.codes[code]
+}
+
+// createUserToken reports errors with status 200, like GitHub.
+func (s *Server) createUserToken(w http.ResponseWriter, r *http.Request) {
+	defer s.lock()()
+	w.Header().Set("Content-Type", "application/x-www-form-urlencoded")
+	grant := s.redeem(r.FormValue("code"))
+	if grant["challenge"] != oauth2.S256ChallengeFromVerifier(r.FormValue("code_verifier")) || r.FormValue("client_id") != clientID || r.FormValue("client_secret") != s.secret {
+		fmt.Fprint(w, "error=bad_verification_code")
+		return
+	}
+	token := "ghu_" + rand.Text()
+	s.codes["Bearer "+token] = grant["user"].(object)
+	fmt.Fprint(w, "token_type=bearer&access_token="+token)
+}

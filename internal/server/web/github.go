@@ -1,0 +1,170 @@
+package web
+
+import (
+	"cmp"
+	"crypto/rand"
+	"crypto/subtle"
+	"encoding/json"
+	"net/url"
+	"slices"
+	"strconv"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/forge/github"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+const (
+	setupCookie  = "__Host-assize-setup"
+	githubCookie = "__Host-assize-github"
+)
+
+func (s *server) githubRoutes() []route {
+	return []route{
+		get("/setup", s.setupPage),
+		post("/setup", s.showManifest, s.setupPage),
+		get("/setup/callback", s.saveApp),
+		get("/setup/installed", s.installedPage),
+		public(get("/auth/github", s.startGitHubSignIn)),
+		public(get("/auth/github/callback", s.finishGitHubSignIn)),
+	}
+}
+
+// startFlow keeps values in a cookie while the browser is at GitHub, and returns the state parameter.
+func (r *request) startFlow(cookie string, values url.Values) string {
+	values.Set("state", rand.Text())
+	setCookie(r.w, cookie, values.Encode(), 3600)
+	return values.Get("state")
+}
+
+// resumeFlow returns the values of the flow that this browser started.
+func (r *request) resumeFlow(cookie string) (url.Values, error) {
+	values, err := url.ParseQuery(r.cookie(cookie))
+	if state := r.field("state"); err != nil || state == "" || subtle.ConstantTimeCompare([]byte(state), []byte(values.Get("state"))) != 1 {
+		return nil, problem.New(api.Invalid, "GitHub's response does not match a request from this browser").WithHint("start again, and allow cookies")
+	}
+	return values, nil
+}
+
+type setupData struct {
+	Organisations    []postgres.Organisation
+	OfferSignIn      bool
+	Action, Manifest string // of the second step
+	Installed        bool
+}
+
+func (r *request) renderSetup(data setupData) error {
+	data.Organisations = slices.DeleteFunc(slices.Clone(r.session.Organisations), func(o postgres.Organisation) bool {
+		return !r.can(identity.OrganisationAdmin, identity.Scope{Organisation: o.ID})
+	})
+	if len(data.Organisations) == 0 {
+		return problem.New(api.Forbidden, "creating a GitHub App requires %s", identity.OrganisationAdmin).WithHint("ask an organisation owner")
+	}
+	return r.render("setup", page{Title: "Connect GitHub", Data: data})
+}
+
+func (s *server) setupPage(r *request) error {
+	var user postgres.User
+	err := s.control.View(r.ctx, func(v *postgres.View) (err error) {
+		if r.who.Kind == identity.Person {
+			user, err = v.User(r.ctx, r.who)
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return r.renderSetup(setupData{OfferSignIn: user.SiteAdmin && !s.control.GitHubSignIn(r.ctx)})
+}
+
+// installedPage ignores installation_id, which anyone can put in a link.
+func (s *server) installedPage(r *request) error { return r.renderSetup(setupData{Installed: true}) }
+
+func (s *server) prepareApp(r *request, form url.Values) (forge.Connection, error) {
+	return s.control.PrepareForge(r.ctx, r.who, form.Get("organisation"),
+		forge.Connection{Kind: forge.GitHub, Name: cmp.Or(form.Get("name"), forge.GitHub), URL: form.Get("url"), SignIn: form.Get("sign_in") != ""})
+}
+
+func (s *server) showManifest(r *request) error {
+	form := url.Values{}
+	for _, name := range []string{"organisation", "name", "url", "sign_in"} {
+		form.Set(name, r.field(name))
+	}
+	c, err := s.prepareApp(r, form)
+	if err != nil {
+		return err
+	}
+	manifest, err := json.Marshal(github.Manifest(s.URL, c.SignIn))
+	if err != nil {
+		return err
+	}
+	// form-action also covers redirects, and GitHub may redirect to a single sign-on provider.
+	r.w.Header().Set("Content-Security-Policy", contentSecurityPolicy+" https: "+c.URL+"/")
+	return r.renderSetup(setupData{Manifest: string(manifest), Action: github.ManifestURL(c.URL, r.field("owner"), r.startFlow(setupCookie, form))})
+}
+
+func (s *server) saveApp(r *request) error {
+	form, err := r.resumeFlow(setupCookie)
+	if err != nil {
+		return err
+	}
+	c, err := s.prepareApp(r, form)
+	if err != nil {
+		return err
+	}
+	secrets, install, err := github.ConvertManifest(r.ctx, s.control.Outbound(), &c, r.field("code"))
+	if err == nil {
+		err = s.control.StoreForge(r.ctx, r.who, c, secrets)
+	}
+	if err != nil {
+		return err
+	}
+	setCookie(r.w, setupCookie, "", -1)
+	return r.redirect(install, "")
+}
+
+func (s *server) githubSignIn(r *request, verifier string) (github.SignIn, error) {
+	f, err := s.control.SignInForge(r.ctx)
+	return github.SignIn{Web: f.URL, Server: s.URL, Secrets: f.Secrets, Verifier: verifier}, err
+}
+
+func (s *server) startGitHubSignIn(r *request) error {
+	flow, err := s.githubSignIn(r, rand.Text()+rand.Text())
+	if err != nil {
+		return err
+	}
+	return r.redirect(flow.URL(r.startFlow(githubCookie, url.Values{"next": {localPath(r.field("next"))}, "verifier": {flow.Verifier}})), "")
+}
+
+// finishGitHubSignIn admits only invited users: GitHub keeps an address verified after
+// its owner has left the company, so its domain proves nothing.
+func (s *server) finishGitHubSignIn(r *request) error {
+	values, err := r.resumeFlow(githubCookie)
+	if err != nil {
+		return err
+	}
+	setCookie(r.w, githubCookie, "", -1)
+	flow, err := s.githubSignIn(r, values.Get("verifier"))
+	if err != nil {
+		return err
+	}
+	id, emails, err := flow.User(r.ctx, s.control.Outbound(), r.field("code"))
+	if err != nil {
+		return err
+	}
+	err = problem.New(api.Forbidden, "your GitHub account has no verified email address").WithHint("verify the invited address in GitHub's settings")
+	for _, email := range emails[:min(len(emails), 20)] {
+		var who identity.Principal
+		user := postgres.Vouched{Issuer: flow.Web, Subject: strconv.FormatInt(id, 10), Email: email, Verified: true}
+		if who, err = s.control.SignIn(r.ctx, user, func(string) bool { return false }); err == nil {
+			return SignIn(s.control, r.w, r.Request, who, "github", values.Get("next"))
+		}
+		if problem.Code(err) != api.Forbidden {
+			break
+		}
+	}
+	return err
+}
