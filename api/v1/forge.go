@@ -18,10 +18,11 @@ type SaveForge struct {
 	URL           string `json:"url,omitempty" doc:"of the web interface; for GitHub, https://github.com by default"`
 	Token         string `json:"token,omitempty" doc:"Gitea: access token"`
 	AppID         int64  `json:"app_id,omitempty" doc:"GitHub: App ID"`
-	PrivateKey    string `json:"private_key,omitempty" doc:"GitHub: in PEM format"`
+	PrivateKey    string `json:"private_key,omitempty" max:"16000" doc:"GitHub: in PEM format"`
 	WebhookSecret string `json:"webhook_secret,omitempty" doc:"GitHub: webhook secret"`
 	ClientID      string `json:"client_id,omitempty" doc:"GitHub: enables sign-in; only for site administrators"`
 	ClientSecret  string `json:"client_secret,omitempty" doc:"GitHub: required with client_id"`
+	DisableSignIn bool   `json:"disable_sign_in,omitempty" doc:"GitHub: turns sign-in off"`
 }
 
 // Route returns the method and path.
@@ -70,7 +71,8 @@ type Repository struct {
 	Inaccessible bool   `json:"inaccessible" doc:"the last sync did not find it on the forge"`
 }
 
-// ConnectRepository connects a repository to a project.
+// ConnectRepository connects a repository to a project. Repeating it changes the executor
+// or accepts a transfer to another owner.
 type ConnectRepository struct {
 	Organisation string `path:"organisation" json:"-" doc:"name of the organisation"`
 	Name         string `json:"name" doc:"owner/name"`
@@ -94,6 +96,7 @@ func (ListRepositories) Route() string { return "GET /v1/organisations/{organisa
 // DisconnectRepository deletes a repository's rollouts. Its stacks and state remain.
 type DisconnectRepository struct {
 	Repository string `path:"repository" json:"-" doc:"ID of the repository"`
+	Force      bool   `query:"force" json:"-" doc:"also if pull requests hold locks"`
 }
 
 // Route returns the method and path.
