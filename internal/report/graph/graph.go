@@ -13,7 +13,7 @@ import (
 // A Picture is a graph, where each stack stands in it, and what is affected.
 type Picture struct {
 	Graph    api.Graph
-	Waves    [][]string    // of every stack of the repository, by key
+	Waves    [][]string    // of every stack, by key; if nil, HTML derives them from the edges
 	Affected *api.Affected // nil where nothing was compared
 }
 

@@ -305,7 +305,7 @@ func assertHarmless(t tb, p graph.Picture) {
 // element matches every tag that the page may have.
 var (
 	tag    = regexp.MustCompile(`<(/?\w+|!\w+)[^<>]*>`)
-	tags   = strings.Fields("!DOCTYPE html head meta title style body header h1 div label input output span button main svg aside noscript p h2 ul li script")
+	tags   = strings.Fields("!DOCTYPE html head meta title style body header h1 div label input output span button main svg noscript p h2 ul li script")
 	script = regexp.MustCompile(`(?s)<script( type="application/json" id="data")?>(.*?)</script>`)
 	data   = regexp.MustCompile(`(?s)<script type="application/json" id="data">(.*?)</script>`)
 	style  = regexp.MustCompile(`(?s)<style>.*?</style>`)

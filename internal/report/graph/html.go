@@ -27,17 +27,39 @@ var pageJS string
 // not use one: its policy lets only its own script run and nothing be fetched.
 // Without scripts it is a list of the waves.
 func HTML(w io.Writer, p Picture, _ page.Options) error {
+	out, err := p.execute("page")
+	if err == nil {
+		_, err = w.Write(page.DisarmXML(out))
+	}
+	return err
+}
+
+// Fragment returns the picture for a page that also loads [Script] and [Style]. That page
+// can annotate a stack with an element that has data-stack="KEY" and optionally data-status,
+// data-tone (a CSS class) and data-url. They are read again on each "refreshed" event.
+func Fragment(p Picture) (template.HTML, error) {
+	out, err := p.execute("graph")
+	return template.HTML(out), err
+}
+
+// Script returns the JavaScript of a [Fragment].
+func Script() string { return pageJS }
+
+// Style returns the CSS of a [Fragment].
+func Style() string { return pageCSS }
+
+func (p Picture) execute(name string) ([]byte, error) {
 	data := p.data()
 	text, err := json.Marshal(data) // escapes < and >, so no name can end the element that it stands in
 	if err != nil {
-		return fmt.Errorf("encoding the graph: %w", err)
+		return nil, fmt.Errorf("encoding the graph: %w", err)
 	}
 	t, err := template.New("page").Parse(pageHTML)
 	if err != nil {
-		return fmt.Errorf("parsing the page template: %w", err)
+		return nil, fmt.Errorf("parsing the page template: %w", err)
 	}
 	var b bytes.Buffer
-	err = t.Execute(&b, map[string]any{
+	err = t.ExecuteTemplate(&b, name, map[string]any{
 		"Title":    data.Title,
 		"Columns":  data.Columns,
 		"Nodes":    data.Nodes,
@@ -48,10 +70,9 @@ func HTML(w io.Writer, p Picture, _ page.Options) error {
 		"Policy":   "default-src 'none'; base-uri 'none'; form-action 'none'; style-src '" + hashOf(pageCSS) + "'; script-src '" + hashOf(pageJS) + "'",
 	})
 	if err != nil {
-		return fmt.Errorf("writing the page: %w", err)
+		return nil, fmt.Errorf("writing the page: %w", err)
 	}
-	_, err = w.Write(page.DisarmXML(b.Bytes()))
-	return err
+	return b.Bytes(), nil
 }
 
 // hashOf is how a policy names the one text that it lets in.
@@ -69,6 +90,7 @@ type (
 		Columns  []pageColumn `json:"columns"`
 		Nodes    []pageNode   `json:"nodes"`
 		Edges    [][3]int     `json:"edges"` // from, to, place in Kinds
+		Tracks   [][]int      `json:"tracks"`
 		Kinds    []string     `json:"kinds"`
 		Warnings []string     `json:"warnings"`
 	}
@@ -89,16 +111,13 @@ type (
 func (p Picture) data() pageData {
 	nodes, arrows := p.nodes()
 	d := pageData{
-		Title: "Stacks", Compared: p.Affected != nil, Columns: []pageColumn{}, Nodes: []pageNode{}, Edges: [][3]int{},
+		Title: "Stacks", Compared: p.Affected != nil, Columns: p.columns(nodes, arrows), Nodes: []pageNode{}, Edges: [][3]int{},
 		Kinds: []string{string(api.DependsOn), string(api.ReadsState), string(api.UsesModule), string(probable)}, Warnings: []string{},
 	}
 	if p.Graph.Repo != "" {
 		d.Title = "Stacks of " + page.Visible(p.Graph.Repo)
 	}
-	l := p.arrange(nodes, arrows)
-	for i, title := range l.titles {
-		d.Columns = append(d.Columns, pageColumn{title, l.columns[i]})
-	}
+	d.Tracks = layOut(d.Columns, len(nodes), arrows)
 	for _, n := range nodes {
 		d.Nodes = append(d.Nodes, n.data())
 	}

@@ -2,108 +2,107 @@ package graph
 
 import (
 	"cmp"
-	"fmt"
+	"math"
 	"slices"
-
-	"github.com/assize-iac/assize/api"
 )
 
-// A layout gives every node a column and a row: the modules, what is not here,
-// then the waves. So every edge goes to a column further left, but for those
-// between modules.
-type layout struct {
-	titles  []string
-	columns [][]int // nodes from top to bottom
+// Heights in pixels, including the space around a node or lane.
+const nodePitch, lanePitch = 60, 8
+
+// sweeps is the number of passes over the columns; more change little.
+const sweeps = 9
+
+// A slot is a node, or a lane: a gap in a column through which longer edges pass.
+type slot struct {
+	y, height float64    // y is the centre
+	links     [2][]*slot // in the previous and the next column
 }
 
-// arrange puts the nodes into their columns and next to what they are linked to.
-func (p Picture) arrange(nodes []node, arrows []arrow) layout {
-	wave := map[string]int{}
-	for i, keys := range p.Waves {
-		for _, key := range keys {
-			wave[key] = i
-		}
+// layOut is a layered (Sugiyama) layout. It returns each node's track: its own y, then
+// that of its lane in each following column. All edges from a node share its lanes,
+// which keeps a widely used module from filling the picture. It sorts the columns by y.
+//
+// Graphviz is not used because go-graphviz compiles its WebAssembly module during
+// package initialisation, which would delay every command.
+func layOut(columns []pageColumn, count int, arrows []arrow) [][]int {
+	layers, tracks, column := make([][]*slot, len(columns)), make([][]*slot, count), make([]int, count)
+	extend := func(i, c int, height float64) *slot {
+		s := &slot{height: height}
+		layers[c], tracks[i] = append(layers[c], s), append(tracks[i], s)
+		return s
 	}
-	var modules, absent, blocked []int
-	waves := make([][]int, len(p.Waves))
-	for i, n := range nodes {
-		if n.module != nil {
-			modules = append(modules, i)
-		} else if w, ok := wave[n.stack.Key]; ok {
-			waves[w] = append(waves[w], i)
-		} else if n.note() == "" {
-			blocked = append(blocked, i)
-		} else {
-			absent = append(absent, i)
-		}
-	}
-	var l layout
-	add := func(title string, nodes []int) {
-		if len(nodes) > 0 {
-			l.titles = append(l.titles, title)
-			l.columns = append(l.columns, nodes)
-		}
-	}
-	add("modules", modules)
-	add("external or unknown", absent)
-	for i := range waves {
-		add(fmt.Sprintf("wave %d", i+1), waves[i])
-	}
-	add("blocked by a cycle", blocked)
-	l.untangle(len(nodes), arrows)
-	return l
-}
-
-// sweeps is how often the columns are put in order; more changes little.
-const sweeps = 6
-
-// untangle orders each column by the mean height of what its nodes are linked
-// to in the columns on one side, from the left and from the right by turns.
-// It is what keeps lines short and few of them crossed; perfect would be NP-hard.
-func (l layout) untangle(n int, arrows []arrow) {
-	left, right := make([][]int, n), make([][]int, n)
-	column := make([]int, n)
-	for c, nodes := range l.columns {
-		for _, i := range nodes {
+	for c := range columns {
+		for _, i := range columns[c].Nodes {
 			column[i] = c
+			extend(i, c, nodePitch)
 		}
 	}
 	for _, a := range arrows {
-		if column[a.from] == column[a.to] || a.kind == api.UsesModule && column[a.from] == 0 {
-			continue
+		span := column[a.from] - column[a.to]
+		for n := len(tracks[a.to]); n < span; n++ {
+			lane := extend(a.to, column[a.to]+n, lanePitch)
+			connect(tracks[a.to][n-1], lane)
 		}
-		left[a.from] = append(left[a.from], a.to)
-		right[a.to] = append(right[a.to], a.from)
-	}
-	height := make([]float64, n)
-	settle := func(nodes []int) {
-		for row, i := range nodes {
-			height[i] = float64(row) - float64(len(nodes)-1)/2 // columns are centred
+		if span > 0 {
+			connect(tracks[a.to][span-1], tracks[a.from][0])
 		}
 	}
-	for _, nodes := range l.columns {
-		settle(nodes)
+	for pass := range sweeps {
+		for _, layer := range layers {
+			align(layer, pass%2)
+			separate(layer)
+		}
+		slices.Reverse(layers)
 	}
-	for s := range sweeps {
-		for at := range l.columns {
-			linked := left
-			if s%2 == 1 {
-				at, linked = len(l.columns)-1-at, right
+	ys := make([][]int, count)
+	for i, track := range tracks {
+		for _, s := range track {
+			ys[i] = append(ys[i], int(s.y))
+		}
+	}
+	for _, c := range columns {
+		slices.SortFunc(c.Nodes, func(a, b int) int { return ys[a][0] - ys[b][0] })
+	}
+	return ys
+}
+
+func connect(left, right *slot) {
+	left.links[1], right.links[0] = append(left.links[1], right), append(right.links[0], left)
+}
+
+// align moves each slot to the mean of its neighbours on one side, which reduces crossings.
+func align(layer []*slot, side int) {
+	for _, s := range layer {
+		if len(s.links[side]) > 0 {
+			sum := 0.0
+			for _, other := range s.links[side] {
+				sum += other.y
 			}
-			nodes := l.columns[at]
-			mean := map[int]float64{}
-			for _, i := range nodes {
-				mean[i] = height[i]
-				if len(linked[i]) > 0 {
-					sum := 0.0
-					for _, j := range linked[i] {
-						sum += height[j]
-					}
-					mean[i] = sum / float64(len(linked[i]))
-				}
-			}
-			slices.SortStableFunc(nodes, func(x, y int) int { return cmp.Compare(mean[x], mean[y]) })
-			settle(nodes)
+			s.y = sum / float64(len(s.links[side]))
 		}
+	}
+	slices.SortStableFunc(layer, func(a, b *slot) int { return cmp.Compare(a.y, b.y) })
+}
+
+// separate removes overlaps with the least movement, by merging colliding slots into
+// blocks that move together (pool adjacent violators).
+func separate(layer []*slot) {
+	type block struct{ sum, n float64 } // sum/n is its shift from a tightly packed layer
+	var blocks []block
+	top := 0.0
+	for _, s := range layer {
+		packed := top + s.height/2
+		b := block{s.y - packed, 1}
+		s.y, top = packed, top+s.height
+		for last := len(blocks) - 1; last >= 0 && blocks[last].sum/blocks[last].n > b.sum/b.n; last-- {
+			b, blocks = block{b.sum + blocks[last].sum, b.n + blocks[last].n}, blocks[:last]
+		}
+		blocks = append(blocks, b)
+	}
+	for _, b := range blocks {
+		for _, s := range layer[:int(b.n)] {
+			s.y += math.Round(b.sum / b.n)
+		}
+		layer = layer[int(b.n):]
 	}
 }

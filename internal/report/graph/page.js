@@ -4,10 +4,10 @@
 // text or compared, never as markup.
 (() => {
   const data = JSON.parse(document.getElementById('data').textContent);
-  const {nodes, edges, columns, kinds} = data;
+  const {nodes, edges, columns, tracks, kinds} = data;
   const byId = id => document.getElementById(id);
   const svg = byId('picture'), panel = byId('panel'), find = byId('find'), found = byId('found');
-  const WIDTH = 236, HEIGHT = 28, GAP_X = 96, GAP_Y = 10, LETTERS = 28;
+  const HEIGHT = 46, GAP = 64, ARROW = 9, MARGIN = 20, LETTERS = 44, LETTER_WIDTH = 7.9, READABLE = .85;
 
   // What each node is linked to: the numbers of edges.
   const needs = nodes.map(() => []), neededBy = nodes.map(() => []);
@@ -15,12 +15,17 @@
   const stackOf = new Map(), moduleOf = new Map();
   nodes.forEach((n, i) => (n.kind === 'module' ? moduleOf : stackOf).set(n.name, i));
 
-  const column = [], row = [], x = [], y = [];
-  columns.forEach((c, at) => c.nodes.forEach((i, r) => {
-    column[i] = at; row[i] = r;
-    x[i] = at * (WIDTH + GAP_X);
-    y[i] = (r - (c.nodes.length - 1) / 2) * (HEIGHT + GAP_Y);
-  }));
+  const column = [], row = [], x = [], y = tracks.map(track => track[0] - HEIGHT / 2);
+  let right = 0;
+  columns.forEach((c, at) => {
+    c.x = at && right + GAP + Math.min(160, 2 * c.nodes.length); // tall columns have steeper edges
+    c.width = 24 + Math.ceil(LETTER_WIDTH * Math.min(LETTERS, Math.max(14, ...c.nodes.map(i => nodes[i].name.length))));
+    c.top = y[c.nodes[0]];
+    right = c.x + c.width;
+    c.nodes.forEach((i, r) => { column[i] = at; row[i] = r; x[i] = c.x; });
+  });
+  tracks.forEach((track, i) => track.forEach((at, n) => { const c = columns[column[i] + n]; c.top = Math.min(c.top, at); }));
+  const width = i => columns[column[i]].width;
 
   const make = (name, attributes, text) => {
     const el = document.createElementNS('http://www.w3.org/2000/svg', name);
@@ -35,28 +40,29 @@
     return el;
   };
 
-  // Edges of one kind are one path: thousands of elements would be slow.
-  const curve = e => {
-    const [from, to] = edges[e];
-    const y1 = y[to] + HEIGHT / 2, y2 = y[from] + HEIGHT / 2;
-    if (column[from] === column[to]) {
-      return `M${x[to]} ${y1}C${x[to] - 50} ${y1} ${x[from] - 50} ${y2} ${x[from]} ${y2}`;
-    }
-    const x1 = x[to] + WIDTH, x2 = x[from], bend = GAP_X / 2;
-    return `M${x1} ${y1}C${x1 + bend} ${y1} ${x2 - bend} ${y2} ${x2} ${y2}`;
+  // An edge runs from a dependency, along its lanes, to the dependent. It bends only between columns.
+  const segments = e => {
+    const [from, to] = edges[e], span = column[from] - column[to], track = tracks[to], end = tracks[from][0];
+    if (span <= 0) return [`M${x[to]} ${track[0] + 10}C${x[to] - 50} ${track[0] + 10} ${x[from] - 50} ${end} ${x[from] - ARROW} ${end}`];
+    return track.slice(0, span).map((y1, n) => {
+      const c = columns[column[to] + n], next = columns[column[to] + n + 1], last = n === span - 1;
+      const x1 = c.x + c.width, x2 = next.x - ARROW, y2 = last ? end : track[n + 1], middle = (x1 + x2) / 2;
+      return `M${x1} ${y1}C${middle} ${y1} ${middle} ${y2} ${x2} ${y2}` + (last ? '' : `H${next.x + next.width}`);
+    });
   };
+  const arrowhead = e => `M${x[edges[e][0]]} ${tracks[edges[e][0]][0]}l${-ARROW} -5v10z`;
+  // A layer is two paths, lines and arrowheads: thousands of elements would be slow.
+  const drawEdges = (layer, list) => layer.replaceChildren(
+    ...[segments, arrowhead].map(part => make('path', {d: [...new Set(list.flatMap(part))].join('')})));
   const view = make('g', {}), lines = make('g', {class: 'edges', 'aria-hidden': 'true'});
   const layers = {};
-  kinds.forEach((kind, k) => {
-    const d = edges.map((e, i) => e[2] === k ? curve(i) : '').join('');
-    lines.append(make('path', {class: 'all ' + kind, d}));
-  });
-  for (const name of ['why', 'up', 'down']) lines.append(layers[name] = make('path', {class: name, d: ''}));
+  kinds.forEach((kind, k) => drawEdges(lines.appendChild(make('g', {class: 'all ' + kind})), edges.flatMap((e, i) => e[2] === k ? [i] : [])));
+  for (const name of ['why', 'up', 'down']) lines.append(layers[name] = make('g', {class: name}));
   view.append(lines);
 
-  columns.forEach((c, at) => view.append(make('text', {
+  columns.forEach(c => view.append(make('text', {
     class: 'title' + (c.title === 'modules' ? ' modules' : ''),
-    x: at * (WIDTH + GAP_X), y: -(c.nodes.length - 1) / 2 * (HEIGHT + GAP_Y) - 14,
+    x: c.x, y: c.top - 12,
   }, c.title + ' (' + c.nodes.length + ')')));
 
   const shorten = name => {
@@ -69,14 +75,31 @@
       class: 'node ' + n.kind + (n.reasons ? ' affected' : ''), role: 'button', tabindex: -1,
       transform: `translate(${x[i]},${y[i]})`, 'aria-label': words,
     });
-    g.append(make('title', {}, words), make('rect', {width: WIDTH, height: HEIGHT, rx: 5}),
-      make('text', {x: 10, y: 19}, shorten(n.name)));
-    g.addEventListener('click', () => { if (!moved) select(i); });
+    g.append(make('title', {}, words), make('rect', {width: width(i), height: HEIGHT, rx: n.kind === 'module' ? 16 : 6}),
+      make('text', {x: 12, y: 20}, shorten(n.name)), make('text', {x: 12, y: 36}, n.reasons ? 'affected' : n.note || n.kind));
+    g.addEventListener('click', () => { if (!moved) select(i === selected ? -1 : i); });
     g.addEventListener('focus', () => { current = i; reveal(i); });
     return g;
   });
   columns.forEach(c => c.nodes.forEach(i => view.append(drawn[i])));
   svg.append(view);
+
+  // The embedding page can give stacks a status and a link.
+  const annotate = () => {
+    for (const {dataset} of document.querySelectorAll('[data-stack]')) {
+      const i = stackOf.get(dataset.stack);
+      if (i === undefined) continue;
+      nodes[i].url = dataset.url;
+      if (!dataset.status) continue;
+      drawn[i].classList.remove(nodes[i].tone);
+      drawn[i].classList.add(nodes[i].tone = dataset.tone);
+      drawn[i].lastChild.textContent = dataset.status;
+    }
+  };
+  annotate();
+  document.addEventListener('refreshed', annotate);
+  const embedded = !document.body.classList.contains('graph-page');
+  const someUnaffected = data.compared && nodes.some(n => !n.reasons);
 
   // Pan and zoom.
   let scale = 1, left = 0, top = 0, moved = false, touched = false, current = -1, selected = -1;
@@ -88,17 +111,21 @@
     left = px - (px - left) * next / scale; top = py - (py - top) * next / scale;
     scale = next; touched = true; paint();
   };
-  const fit = () => {
+  // fit shows as much as it can without going below a scale.
+  const fit = (least = .03) => {
+    if (!nodes.length) return;
     const box = svg.getBoundingClientRect();
-    const tall = Math.max(1, ...columns.map(c => c.nodes.length)) * (HEIGHT + GAP_Y) + 60;
-    const wide = Math.max(1, columns.length) * (WIDTH + GAP_X);
-    scale = Math.min(1.2, Math.max(.03, Math.min(box.width / (wide + 20), box.height / (tall + 20))));
-    left = (box.width - (wide - GAP_X) * scale) / 2; top = (box.height + 10 * scale) / 2; paint();
+    const y1 = Math.min(...columns.map(c => c.top)) - 24, y2 = tracks.flat().reduce((a, b) => Math.max(a, b)) + HEIGHT / 2;
+    scale = Math.max(least, Math.min(1.1, (box.width - 2 * MARGIN) / right, (box.height - 2 * MARGIN) / (y2 - y1)));
+    const spare = box.width - right * scale;
+    left = spare >= 0 ? spare / 2 : Math.max(spare - MARGIN, MARGIN - x[first] * scale);
+    top = (y2 - y1) * scale <= box.height ? (box.height - (y1 + y2) * scale) / 2 : 3 * MARGIN - y[first] * scale;
+    paint();
   };
   const reveal = i => {
     const box = svg.getBoundingClientRect(), edge = 20;
     const x1 = left + x[i] * scale, y1 = top + y[i] * scale;
-    const x2 = x1 + WIDTH * scale, y2 = y1 + HEIGHT * scale;
+    const x2 = x1 + width(i) * scale, y2 = y1 + HEIGHT * scale;
     if (x1 < edge) left += edge - x1; else if (x2 > box.width - edge) left -= x2 - box.width + edge;
     if (y1 < edge) top += edge - y1; else if (y2 > box.height - edge) top -= y2 - box.height + edge;
     paint();
@@ -108,12 +135,13 @@
     select(i);
     if (scale < .5) {
       const box = svg.getBoundingClientRect();
-      scale = .8; touched = true;
-      left = box.width / 2 - (x[i] + WIDTH / 2) * scale; top = box.height / 2 - (y[i] + HEIGHT / 2) * scale;
+      scale = READABLE; touched = true;
+      left = box.width / 2 - (x[i] + width(i) / 2) * scale; top = box.height / 2 - (y[i] + HEIGHT / 2) * scale;
     }
     reveal(i);
   };
   svg.addEventListener('wheel', e => {
+    if (embedded && !e.ctrlKey && !e.metaKey) return; // the wheel scrolls the page
     e.preventDefault();
     const box = svg.getBoundingClientRect();
     zoom(Math.exp(-e.deltaY * .0015), e.clientX - box.left, e.clientY - box.top);
@@ -174,10 +202,9 @@
       g.classList.toggle('up', i >= 0 && up.seen.has(j));
       g.classList.toggle('down', i >= 0 && down.seen.has(j));
     });
-    const path = list => list.map(curve).join('');
-    layers.up.setAttribute('d', i < 0 ? '' : path(up.used));
-    layers.down.setAttribute('d', i < 0 ? '' : path(down.used));
-    layers.why.setAttribute('d', i < 0 ? '' : path(whyEdges(i)));
+    drawEdges(layers.up, i < 0 ? [] : up.used);
+    drawEdges(layers.down, i < 0 ? [] : down.used);
+    drawEdges(layers.why, i < 0 ? [] : whyEdges(i));
     if (i >= 0) { show(i, up.seen.size, down.seen.size); rove(i); } else overview();
   };
 
@@ -194,6 +221,8 @@
   const show = (i, up, down) => {
     const n = nodes[i];
     panel.replaceChildren(element('h2', n.name));
+    if (n.url) panel.append(element('p', undefined, [Object.assign(element('a', 'Open'), {href: n.url})]));
+    if (n.reasons && !n.why) list('Affected, because', [n.reasons]);
     if (n.note) panel.append(element('p', n.note));
     if (n.facts) panel.append(element('dl', undefined, n.facts.flatMap(([k, v]) => [element('dt', k), element('dd', v)])));
     list('Affected, because', (n.why || []).map(([reason, name]) => {
@@ -206,16 +235,18 @@
   };
   const overview = () => {
     const stacks = nodes.filter(n => n.kind === 'stack').length, affected = nodes.filter(n => n.reasons).length;
-    panel.replaceChildren(element('h2', stacks + ' stacks' + (data.compared ? ', ' + affected + ' affected' : '')));
-    const legend = [['', 'stack'], ['absent', 'not in this repository'], ['module', 'module'], ['up', 'dependencies of the selection'], ['down', 'dependents of the selection']];
-    if (data.compared) legend.splice(1, 0, ['affected', 'affected']);
+    panel.replaceChildren(element('h2', stacks + (stacks === 1 ? ' stack' : ' stacks') + (data.compared ? ', ' + affected + ' affected' : '')),
+      element('p', 'Arrows follow the apply order. Select a stack to trace it; drag to pan.'));
+    const legend = [['absent', 'not in this repository'], ['module', 'module']].filter(([kind]) => nodes.some(n => n.kind === kind));
+    legend.push(['up', 'upstream of the selection'], ['down', 'downstream of the selection']);
+    if (someUnaffected) legend.unshift(['affected', 'affected']);
     panel.append(element('ul', undefined, legend.map(([name, text]) => {
       const swatch = element('span');
       swatch.className = name;
       return element('li', undefined, [swatch, text]);
     })));
     panel.lastChild.className = 'legend';
-    list('Affected', nodes.flatMap((n, i) => n.reasons ? [[link(i), ' ' + n.reasons]] : []));
+    if (!embedded) list('Affected', nodes.flatMap((n, i) => n.reasons ? [[link(i), ' ' + n.reasons]] : []));
     list('Warnings', data.warnings.map(w => [w]));
   };
 
@@ -245,7 +276,7 @@
   });
   document.addEventListener('keydown', e => {
     if (e.key === 'Escape') { find.value = ''; search(); select(-1); return; }
-    if (e.target === find || e.ctrlKey || e.metaKey || e.altKey) return;
+    if (e.target.matches('input, textarea, select') || e.ctrlKey || e.metaKey || e.altKey) return;
     if (e.key === '/') { e.preventDefault(); find.focus(); }
     if (e.key === '+') zoom(1.25);
     if (e.key === '-') zoom(.8);
@@ -271,18 +302,18 @@
 
   byId('in').addEventListener('click', () => zoom(1.25));
   byId('out').addEventListener('click', () => zoom(.8));
-  byId('fit').addEventListener('click', fit);
+  byId('fit').addEventListener('click', () => fit());
   byId('modules').addEventListener('change', e => svg.classList.toggle('plain', !e.target.checked));
   byId('affected').addEventListener('change', e => svg.classList.toggle('narrow', e.target.checked));
   byId('modules-label').hidden = !moduleOf.size;
-  byId('affected-label').hidden = !data.compared;
+  byId('affected-label').hidden = !someUnaffected;
   svg.removeAttribute('hidden');
   byId('controls').hidden = false;
   const first = columns.flatMap(c => c.title === 'modules' ? [] : c.nodes)[0] ?? columns[0]?.nodes[0];
   if (first !== undefined) rove(first);
   overview();
-  fit();
-  window.addEventListener('resize', () => { if (!touched) fit(); });
+  fit(READABLE);
+  window.addEventListener('resize', () => { if (!touched) fit(READABLE); });
 
   // A link may name what to select: graph.html#infra/network
   const wanted = stackOf.get(decodeURIComponent(location.hash.slice(1)));
