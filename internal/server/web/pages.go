@@ -1,12 +1,94 @@
 package web
 
-import "html/template"
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"html/template"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/state/statediff"
+)
 
 // sections are the entries of the main navigation.
 var sections = []section{
 	{"Overview", "", "home"},
+	{"Stacks", "/stacks", "stack"},
+	{"Runs", "/runs", "list"},
+	{"Rollouts", "/rollouts", "rollout"},
+	{"Repositories", "/repositories", "branch"},
+	{"Modules", "/modules", "module"},
+	{"Policy sets", "/policy-sets", "shield"},
+	{"Administration", "/admin", "settings"},
 }
 
-func (s *server) pageRoutes() []route { return nil }
+const (
+	orgRoute   = "/orgs/{org}"
+	stackRoute = orgRoute + "/stacks/{stack}"
+)
 
-func pageFuncs() template.FuncMap { return nil }
+func (s *server) pageRoutes() []route {
+	return slices.Concat(s.overviewRoutes(), s.stackRoutes(), s.stateRoutes(), s.variableRoutes(), s.stackSettingsRoutes(),
+		s.policySetRoutes(), s.attachmentRoutes(), s.adminRoutes(), s.memberRoutes(), s.teamRoutes(), s.roleRoutes(),
+		s.tokenRoutes(), s.repositoryRoutes(), s.rolloutRoutes())
+}
+
+func pageFuncs() template.FuncMap {
+	return template.FuncMap{"roles": identity.Roles, "stages": run.Stages, "resourceAddress": statediff.Address,
+		"words": strings.Fields, "contains": slices.Contains[[]string], "ordinal": func(i int) int { return i + 1 },
+		"fileSize": fileSize, "indentJSON": indentJSON, "clip": clip,
+		"deletions": func(s api.Summary) int { return s.Destroy - s.Replace }}
+}
+
+func fileSize(n int64) string {
+	if n < 1<<20 {
+		return fmt.Sprintf("%.1f KiB", float64(n)/(1<<10))
+	}
+	return fmt.Sprintf("%.1f MiB", float64(n)/(1<<20))
+}
+
+func indentJSON(value json.RawMessage) string {
+	var b bytes.Buffer
+	if len(value) > clipMax || json.Indent(&b, value, "", "  ") != nil {
+		return string(value)
+	}
+	return b.String()
+}
+
+// clipMax is the longest value that a table shows, in characters.
+const clipMax = 4000
+
+func clip(text string) string {
+	if head := fmt.Sprintf("%.*s", clipMax, text); len(head) < len(text) {
+		return head + "… (truncated)"
+	}
+	return text
+}
+
+// With returns the view with other data, for a shared template.
+func (v view) With(data any) view {
+	v.Data = data
+	return v
+}
+
+// done redirects to a path within the organisation unless the form failed.
+func (r *request) done(err error, path, notice string) error {
+	if err != nil {
+		return err
+	}
+	return r.redirect(orgPath(r.org.Name)+path, notice)
+}
+
+// below returns a page one level under a section of the navigation.
+func (r *request) below(name, title string, data any) page {
+	i := slices.IndexFunc(sections, func(s section) bool { return s.Name == name })
+	return page{Title: title, Section: name, Crumbs: []link{{name, orgPath(r.org.Name) + sections[i].Path}}, Data: data}
+}
+
+func (r *request) orgScope() identity.Scope { return identity.Scope{Organisation: r.org.ID} }
+
+func (r *request) checked(name string) bool { return r.PostFormValue(name) != "" }

@@ -1,0 +1,48 @@
+package control
+
+import (
+	"context"
+
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+// Invite invites an email address to an organisation and its teams.
+func (c *Control) Invite(ctx context.Context, who identity.Principal, organisation, email string, teams []string) (postgres.Membership, error) {
+	return updateResult(ctx, c, func(u *postgres.Update) (postgres.Membership, error) {
+		return u.Invite(ctx, who, organisation, email, teams)
+	})
+}
+
+// CreateMember creates a user without single sign-on and returns their first token.
+func (c *Control) CreateMember(ctx context.Context, who identity.Principal, organisation string, n postgres.NewMember) (identity.Token, error) {
+	return updateResult(ctx, c, func(u *postgres.Update) (identity.Token, error) {
+		_, token, err := u.CreateMember(ctx, who, organisation, n)
+		return token, err
+	})
+}
+
+// CreateTeam creates a team without members or roles.
+func (c *Control) CreateTeam(ctx context.Context, who identity.Principal, organisation, name string) (postgres.Team, error) {
+	return updateResult(ctx, c, func(u *postgres.Update) (postgres.Team, error) { return u.CreateTeam(ctx, who, organisation, name) })
+}
+
+// CreateToken returns a new token, which cannot be read again.
+func (c *Control) CreateToken(ctx context.Context, who identity.Principal, r postgres.TokenRequest) (identity.Token, error) {
+	return updateResult(ctx, c, func(u *postgres.Update) (identity.Token, error) {
+		token, _, err := u.CreateToken(ctx, who, r)
+		return token, err
+	})
+}
+
+// AuditBefore returns the audit entries below a sequence number, newest first.
+func (c *Control) AuditBefore(ctx context.Context, who identity.Principal, organisation string, sequence int64, limit int) ([]identity.Entry, error) {
+	return viewResult(ctx, c, func(v *postgres.View) ([]identity.Entry, error) {
+		return v.AuditBefore(ctx, who, organisation, sequence, limit)
+	})
+}
+
+// User returns the caller's account.
+func (c *Control) User(ctx context.Context, who identity.Principal) (postgres.User, error) {
+	return viewResult(ctx, c, func(v *postgres.View) (postgres.User, error) { return v.User(ctx, who) })
+}

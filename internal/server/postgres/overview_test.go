@@ -1,0 +1,14 @@
+package postgres_test
+
+import (
+	"context"
+
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+func (w world) overviewCalls(ctx context.Context, who identity.Principal) map[string]func(*postgres.Update) error {
+	return map[string]func(*postgres.Update) error{
+		"Overview": func(u *postgres.Update) error { _, err := u.Overview(ctx, who, w.org.Organisation, 1); return err },
+	}
+}

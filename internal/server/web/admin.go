@@ -1,0 +1,44 @@
+package web
+
+import (
+	"slices"
+
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/server/control"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+func (s *server) adminRoutes() []route {
+	return []route{
+		get(orgRoute+"/admin", func(r *request) error { return r.done(nil, view{r: r}.AdminTabs()[0].Path, "") }),
+		get(orgRoute+"/agent-pools", s.listAgentPools),
+		get(orgRoute+"/audit", s.listAudit),
+	}
+}
+
+// AdminTabs returns the administration pages that the user may open.
+func (v view) AdminTabs() []tab {
+	all := []tab{{"Members", "/members", identity.OrganisationRead}, {"Teams", "/teams", identity.OrganisationRead}, {"Roles", "/roles", identity.OrganisationRead},
+		{"Tokens", "/tokens", ""}, {"Agent pools", "/agent-pools", identity.OrganisationRead}, {"Audit log", "/audit", identity.AuditRead}}
+	return slices.DeleteFunc(all, func(t tab) bool { return t.Needs != "" && !v.r.can(t.Needs, v.r.orgScope()) })
+}
+
+func adminPage(title string, data any) page {
+	return page{Title: title, Section: "Administration", Data: data}
+}
+
+func (s *server) listAgentPools(r *request) error {
+	pools, err := control.Read(r.ctx, s.control, r.who, (*postgres.View).AgentPools, r.org.ID)
+	if err != nil {
+		return err
+	}
+	return r.render("agentpools", adminPage("Agent pools", pools))
+}
+
+func (s *server) listAudit(r *request) error {
+	entries, err := s.control.AuditBefore(r.ctx, r.who, r.org.ID, r.descendingCursor(), rowsPerPage+1)
+	if err != nil {
+		return err
+	}
+	return r.render("audit", adminPage("Audit log", paginate(r, entries, func(e identity.Entry) any { return e.Sequence })))
+}

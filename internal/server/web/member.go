@@ -1,0 +1,62 @@
+package web
+
+import (
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/server/control"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+func (s *server) memberRoutes() []route {
+	return []route{
+		get(orgRoute+"/members", s.listMembers),
+		post(orgRoute+"/members/invite", s.inviteMember, s.listMembers),
+		post(orgRoute+"/members/create", s.createMember, s.listMembers),
+		post(orgRoute+"/members/{member}/remove", s.removeMember, s.listMembers),
+	}
+}
+
+func (s *server) members(r *request) ([]postgres.Membership, error) {
+	return control.Read(r.ctx, s.control, r.who, (*postgres.View).Memberships, r.org.ID)
+}
+
+func (s *server) listMembers(r *request) error {
+	all, err := s.members(r)
+	if err != nil {
+		return err
+	}
+	d := struct {
+		listing[postgres.Membership]
+		Teams []postgres.Team
+		User  postgres.User
+	}{listing: searchRows(r, all, func(m postgres.Membership) string { return m.Name + " " + m.Email })}
+	if d.Teams, err = s.teams(r); err != nil {
+		return err
+	}
+	if r.who.Kind == identity.Person {
+		if d.User, err = s.control.User(r.ctx, r.who); err != nil {
+			return err
+		}
+	}
+	return r.render("members", adminPage("Members", d))
+}
+
+func (s *server) inviteMember(r *request) error {
+	_, err := s.control.Invite(r.ctx, r.who, r.org.ID, r.field("email"), r.PostForm["teams"])
+	return r.done(err, "/members", "Invitation created. No email is sent: ask them to sign in with that address.")
+}
+
+func (s *server) createMember(r *request) error {
+	expires, err := r.tokenExpiry()
+	if err != nil {
+		return err
+	}
+	token, err := s.control.CreateMember(r.ctx, r.who, r.org.ID, postgres.NewMember{Name: r.field("name"), Teams: r.PostForm["teams"], Expires: expires})
+	if err != nil {
+		return err
+	}
+	return r.revealToken("User created", token, "/members")
+}
+
+func (s *server) removeMember(r *request) error {
+	return r.done(control.Delete(r.ctx, s.control, r.who, (*postgres.Update).RemoveMembership, r.PathValue("member")), "/members", "Member removed.")
+}

@@ -1,0 +1,119 @@
+package web
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/server/control"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+const policySetRoute = orgRoute + "/policy-sets/{set}"
+
+func (s *server) policySetRoutes() []route {
+	publish := post(policySetRoute+"/versions", s.publishPolicy, nil)
+	publish.bodyMax = 101 << 20 // above the limit that control enforces and explains
+	return []route{
+		get(orgRoute+"/policy-sets", s.listPolicySets),
+		post(orgRoute+"/policy-sets", s.createPolicySet, s.listPolicySets),
+		get(policySetRoute, s.showPolicySet),
+		post(policySetRoute+"/delete", s.deletePolicySet, s.showPolicySet),
+		publish,
+		get(policySetRoute+"/versions/{version}/replay", s.replayPolicy),
+	}
+}
+
+func (s *server) listPolicySets(r *request) error {
+	all, err := s.control.PolicySets(r.ctx, r.who, r.org.ID, 1)
+	if err != nil {
+		return err
+	}
+	return r.render("policysets", page{Title: "Policy sets", Section: "Policy sets", Data: searchRows(r, all, func(p control.PolicySetStatus) string { return p.Name })})
+}
+
+func (s *server) createPolicySet(r *request) error {
+	set, err := s.control.CreatePolicySet(r.ctx, r.who, r.org.ID, r.field("name"))
+	return r.done(err, "/policy-sets/"+set.ID, "Policy set created.")
+}
+
+func (s *server) deletePolicySet(r *request) error {
+	return r.done(control.Change(r.ctx, s.control, r.who, (*postgres.Update).DeletePolicySet, "", r.PathValue("set")), "/policy-sets", "Policy set deleted.")
+}
+
+func (s *server) showPolicySet(r *request) error {
+	sets, err := control.Read(r.ctx, s.control, r.who, (*postgres.View).PolicySets, r.org.ID)
+	i := slices.IndexFunc(sets, func(p v1.PolicySet) bool { return p.ID == r.PathValue("set") })
+	if err != nil || i < 0 {
+		return cmp.Or(err, notFound())
+	}
+	d := struct {
+		v1.PolicySet
+		Versions listing[postgres.PolicyVersion]
+		Panel    attachmentPanel
+		Stacks   listing[postgres.Stack]
+	}{PolicySet: sets[i]}
+	versions, err := s.control.PolicyVersions(r.ctx, r.who, d.ID, r.descendingCursor(), rowsPerPage+1)
+	if err != nil {
+		return err
+	}
+	d.Versions = paginate(r, versions, func(v postgres.PolicyVersion) any { return v.Number })
+	if d.Panel, err = s.setAttachments(r, d.ID, versions); err != nil {
+		return err
+	}
+	stacks, err := control.Read(r.ctx, s.control, r.who, (*postgres.View).StacksAfter, postgres.StackPage{Organisation: r.org.ID, Search: r.field("q"), Limit: rowsPerPage + 1})
+	if err != nil {
+		return err
+	}
+	d.Stacks = paginate(r, stacks, func(k postgres.Stack) any { return k.Name })
+	return r.render("policyset", r.below("Policy sets", d.Name, d))
+}
+
+// publishPolicy streams the archive that policy.js sends as the request body, and responds with the version's number.
+func (s *server) publishPolicy(r *request) error {
+	v, err := s.control.PublishPolicyVersion(r.ctx, r.who, v1.PublishPolicyVersion{Set: r.PathValue("set"),
+		IdempotencyKey: r.Header.Get("Idempotency-Key"), Size: r.ContentLength, Source: r.Body})
+	if err != nil {
+		return err
+	}
+	r.w.Header().Set("Content-Type", "text/plain")
+	r.w.WriteHeader(http.StatusAccepted)
+	fmt.Fprint(r.w, v.Number)
+	return nil
+}
+
+type replayRow struct {
+	api.ReplayedPlan
+	Stack, Run string
+}
+
+func (s *server) replayPolicy(r *request) error {
+	v, err := control.Read(r.ctx, s.control, r.who, (*postgres.View).PolicyVersion, r.PathValue("version"))
+	if err != nil || v.Organisation != r.org.ID || v.Set != r.PathValue("set") {
+		return cmp.Or(err, notFound())
+	}
+	plans, next, err := s.control.ReplayPolicyVersion(r.ctx, r.who, v.ID, postgres.RunQuery{Before: r.descendingCursor(), Limit: rowsPerPage})
+	if err != nil {
+		return err
+	}
+	d := struct {
+		listing[replayRow]
+		Version postgres.PolicyVersion
+		Totals  map[api.Difference]int
+	}{Version: v, Totals: map[api.Difference]int{api.NewlyRefused: 0, api.NewlyPassed: 0, api.Same: 0}}
+	for _, p := range plans {
+		stack, id, _ := strings.Cut(p.Path, "/")
+		d.Rows = append(d.Rows, replayRow{p, stack, id})
+		d.Totals[p.Difference]++
+	}
+	if next > 0 {
+		d.Next = fmt.Sprint("?after=", next)
+	}
+	p := r.below("Policy sets", fmt.Sprint("Replay of version ", v.Number), d)
+	p.Crumbs = append(p.Crumbs, link{v.SetName, p.Crumbs[0].URL + "/" + v.Set})
+	return r.render("policyreplay", p)
+}

@@ -1,0 +1,118 @@
+package web
+
+import (
+	"cmp"
+	"fmt"
+	"html/template"
+
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/report/graph"
+	"github.com/assize-iac/assize/internal/server/control"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+func (s *server) repositoryRoutes() []route {
+	const repository = orgRoute + "/repositories/{repository}"
+	return []route{
+		get(orgRoute+"/repositories", s.listRepositories),
+		post(orgRoute+"/repositories", s.connectRepository, s.listRepositories),
+		get(repository, s.showRepository),
+		post(repository+"/drift", s.startDrift, s.showRepository),
+		post(repository+"/disconnect", s.disconnectRepository, s.showRepository),
+		get(orgRoute+"/modules", s.listModules),
+		get(orgRoute+"/graph.js", serveText("text/javascript", graph.Script())),
+		get(orgRoute+"/graph.css", serveText("text/css", graph.Style())),
+	}
+}
+
+func serveText(media, text string) handler {
+	return func(r *request) error {
+		r.w.Header().Set("Content-Type", media+"; charset=utf-8")
+		fmt.Fprint(r.w, text)
+		return nil
+	}
+}
+
+func (s *server) listRepositories(r *request) error {
+	all, err := control.Read(r.ctx, s.control, r.who, (*postgres.View).Repositories, r.org.ID)
+	if err != nil {
+		return err
+	}
+	d := struct {
+		listing[forge.Repository]
+		Forges   []forge.Connection
+		Projects []postgres.Project
+	}{listing: searchRows(r, all, func(x forge.Repository) string { return x.Name })}
+	if d.Projects, err = s.projects(r); err != nil {
+		return err
+	}
+	if r.can(identity.OrganisationAdmin, r.orgScope()) {
+		if d.Forges, err = s.control.Connections(r.ctx, r.who, r.org.Name); err != nil {
+			return err
+		}
+	}
+	return r.render("repositories", page{Title: "Repositories", Section: "Repositories", Data: d})
+}
+
+func (s *server) connectRepository(r *request) error {
+	made, err := s.control.ConnectRepository(r.ctx, r.who, v1.ConnectRepository{Organisation: r.org.Name,
+		Name: r.field("name"), Forge: r.field("forge"), Project: r.field("project")})
+	return r.done(err, "/repositories/"+made.ID, "Repository connected.")
+}
+
+// A repositoryPage is the part of a page's data that concerns its repository.
+type repositoryPage struct {
+	Repo    forge.Repository
+	Picture template.HTML
+	r       *request
+}
+
+// Can reports whether the user has a permission in the repository's project.
+func (p repositoryPage) Can(needs identity.Permission) bool {
+	return p.r.can(needs, identity.Scope{Organisation: p.Repo.Organisation, Project: p.Repo.Project})
+}
+
+func (s *server) repositoryPage(r *request, id string, picture graph.Picture) (p repositoryPage, err error) {
+	p.r = r
+	if p.Repo, err = control.Read(r.ctx, s.control, r.who, (*postgres.View).Repository, id); err != nil || p.Repo.Organisation != r.org.ID {
+		return p, cmp.Or(err, notFound())
+	}
+	if len(picture.Graph.Stacks) > 0 && !r.background() {
+		p.Picture, err = graph.Fragment(picture)
+	}
+	return p, err
+}
+
+func (s *server) showRepository(r *request) error {
+	g, err := s.control.RepositoryGraph(r.ctx, r.who, r.PathValue("repository"))
+	if err != nil {
+		return err
+	}
+	p, err := s.repositoryPage(r, r.PathValue("repository"), graph.Picture{Graph: g.Graph})
+	if err != nil {
+		return err
+	}
+	return r.render("repository", r.below("Repositories", p.Repo.Name, struct {
+		repositoryPage
+		v1.RepositoryGraph
+	}{p, g}))
+}
+
+func (s *server) startDrift(r *request) error {
+	id := r.PathValue("repository")
+	return r.done(s.control.StartDrift(r.ctx, r.who, id), "/rollouts?repository="+id, "Drift check queued.")
+}
+
+func (s *server) disconnectRepository(r *request) error {
+	return r.done(control.Delete(r.ctx, s.control, r.who, (*postgres.Update).DisconnectRepository, r.PathValue("repository")), "/repositories", "Repository disconnected.")
+}
+
+func (s *server) listModules(r *request) error {
+	all, err := s.control.Modules(r.ctx, r.who, r.org.ID, "")
+	if err != nil {
+		return err
+	}
+	return r.render("modules", page{Title: "Modules", Section: "Modules", Data: searchRows(r, all, func(m v1.Module) string { return m.Key })})
+}

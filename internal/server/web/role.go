@@ -1,0 +1,101 @@
+package web
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/server/control"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+func (s *server) roleRoutes() []route {
+	return []route{
+		get(orgRoute+"/roles", s.listRoles),
+		post(orgRoute+"/roles/grant", s.grantRole, s.listRoles),
+		post(orgRoute+"/roles/revoke", s.revokeRole, s.listRoles),
+	}
+}
+
+type roleRow struct {
+	postgres.Standing
+	Kind      string
+	Revocable bool
+}
+
+func (s *server) listRoles(r *request) error {
+	all, err := control.Read(r.ctx, s.control, r.who, (*postgres.View).Grants, r.orgScope())
+	if err != nil {
+		return err
+	}
+	var rows []roleRow
+	for _, g := range all {
+		kind := holderKind(g.Holder)
+		rows = append(rows, roleRow{g, kind, kind != "token" && identity.MayGrant(r.session.Grants, g.Grant)})
+	}
+	text := func(g roleRow) string { return fmt.Sprintln(g.Project, g.Stack, g.Called, g.Role) }
+	slices.SortFunc(rows, func(a, b roleRow) int { return cmp.Compare(text(a), text(b)) })
+	d := struct {
+		listing[roleRow]
+		Teams       []postgres.Team
+		Members     []postgres.Membership
+		Projects    []postgres.Project
+		Permissions []identity.Meaning
+		MayGrant    bool
+	}{listing: searchRows(r, rows, text), Permissions: identity.Permissions()}
+	d.MayGrant = slices.ContainsFunc(r.session.Grants, func(g identity.Grant) bool {
+		return g.Scope.Organisation == r.org.ID && r.can(identity.StackAdmin, g.Scope)
+	})
+	if d.Teams, err = s.teams(r); err != nil {
+		return err
+	}
+	if d.Members, err = s.members(r); err != nil {
+		return err
+	}
+	if d.Projects, err = s.projects(r); err != nil {
+		return err
+	}
+	return r.render("roles", adminPage("Roles", d))
+}
+
+func holderKind(id string) string {
+	switch {
+	case identity.IsID(identity.UserID, id):
+		return "user"
+	case identity.IsID(identity.TeamID, id):
+		return "team"
+	}
+	return "token"
+}
+
+func (s *server) submittedGrant(r *request) (identity.Grant, error) {
+	g := identity.Grant{Role: identity.Role(r.field("role")), Scope: identity.Scope{Organisation: r.org.ID, Project: r.field("project")}}
+	if holderKind(r.field("holder")) == "token" {
+		return g, problem.New(api.Invalid, "select a user or a team")
+	}
+	if r.field("stack") == "" {
+		return g, nil
+	}
+	stack, err := s.control.StackByName(r.ctx, r.who, r.org.ID, r.field("stack"))
+	g.Scope.Project, g.Scope.Stack = stack.Project, stack.ID
+	return g, err
+}
+
+func (s *server) grantRole(r *request) error {
+	g, err := s.submittedGrant(r)
+	if err == nil {
+		err = control.Change(r.ctx, s.control, r.who, (*postgres.Update).Grant, r.field("holder"), g)
+	}
+	return r.done(err, "/roles", "Role granted.")
+}
+
+func (s *server) revokeRole(r *request) error {
+	g, err := s.submittedGrant(r)
+	if err == nil {
+		err = control.Change(r.ctx, s.control, r.who, (*postgres.Update).Revoke, r.field("holder"), g)
+	}
+	return r.done(err, "/roles", "Role revoked.")
+}

@@ -1,0 +1,135 @@
+package web
+
+import (
+	"fmt"
+	"net/url"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/server/control"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+func (s *server) stackRoutes() []route {
+	runs := s.onStack(s.stackRuns)
+	return []route{
+		get(orgRoute+"/stacks", s.listStacks),
+		post(orgRoute+"/stacks", s.createStack, s.listStacks),
+		get(stackRoute, runs),
+		post(stackRoute+"/start", s.onStack(s.startRun), runs),
+	}
+}
+
+// A stackPage is the stack named by {stack}, and the data of its templates.
+type stackPage struct {
+	postgres.Stack
+	URL, Mode, Tab string
+	Content        any
+	r              *request
+}
+
+func (s *server) onStack(h func(*request, stackPage) error) handler {
+	return func(r *request) error {
+		stack, err := s.control.StackByName(r.ctx, r.who, r.org.ID, r.PathValue("stack"))
+		if err != nil {
+			return err
+		}
+		mode, err := control.Read(r.ctx, s.control, r.who, (*postgres.View).ExecutionMode, stack.ID)
+		if err != nil {
+			return err
+		}
+		return h(r, stackPage{Stack: stack, URL: stackPath(r.org.Name, stack.Name), Mode: mode, r: r})
+	}
+}
+
+// Can reports whether the user has a permission on the stack.
+func (k stackPage) Can(p identity.Permission) bool {
+	return k.r.can(p, identity.Scope{Organisation: k.Organisation, Project: k.Project, Stack: k.ID})
+}
+
+// A tab is hidden from users who lack its permission.
+type tab struct {
+	Name, Path string
+	Needs      identity.Permission
+}
+
+// Tabs returns the stack's pages.
+func (stackPage) Tabs() []tab {
+	return []tab{{"Runs", "", identity.RunRead}, {"Resources", "/resources", identity.StateRead}, {"Outputs", "/outputs", identity.StateOutputs},
+		{"State", "/states", identity.StackRead}, {"Quarantine", "/quarantine", identity.StateRecover}, {"Variables", "/variables", identity.VariableRead},
+		{"Policies", "/policies", identity.PolicyRead}, {"Settings", "/settings", identity.StackRead}}
+}
+
+func (k stackPage) render(name, tab string, content any) error {
+	k.Tab, k.Content = tab, content
+	return k.r.render(name, k.r.below("Stacks", k.Name, k))
+}
+
+func (k stackPage) done(err error, path, notice string) error {
+	return k.r.done(err, "/stacks/"+url.PathEscape(k.Name)+path, notice)
+}
+
+func (s *server) listStacks(r *request) error {
+	stacks, err := s.control.StackStatuses(r.ctx, r.who, postgres.StackPage{Organisation: r.org.ID,
+		Project: r.URL.Query().Get("project"), Search: r.field("q"), After: r.field("after"), Limit: rowsPerPage + 1})
+	if err != nil {
+		return err
+	}
+	d := struct {
+		listing[control.StackStatus]
+		Projects, Managed []postgres.Project
+	}{listing: paginate(r, stacks, func(k control.StackStatus) any { return k.Name })}
+	if d.Projects, err = s.projects(r); err != nil {
+		return err
+	}
+	for _, p := range d.Projects {
+		if r.can(identity.StackAdmin, identity.Scope{Organisation: r.org.ID, Project: p.ID}) {
+			d.Managed = append(d.Managed, p)
+		}
+	}
+	return r.render("stacks", page{Title: "Stacks", Section: "Stacks", Data: d})
+}
+
+func (s *server) projects(r *request) ([]postgres.Project, error) {
+	return control.Read(r.ctx, s.control, r.who, (*postgres.View).Projects, r.org.ID)
+}
+
+func (s *server) createStack(r *request) error {
+	made, err := s.control.CreateStack(r.ctx, r.who, r.org.Name, r.field("project"), r.field("name"))
+	return r.done(err, "/stacks/"+made.Name, "Stack created.")
+}
+
+const cloudBlock = `terraform {
+  cloud {
+    hostname     = %q
+    organization = %q
+    workspaces { name = %q }
+  }
+}`
+
+func (s *server) stackRuns(r *request, k stackPage) (err error) {
+	var d struct {
+		listing[*postgres.Run]
+		Host, CloudBlock, Configuration string
+	}
+	if d.listing, err = s.findRuns(r, k.ID); err != nil {
+		return err
+	}
+	if d.Configuration, err = control.Read(r.ctx, s.control, r.who, (*postgres.View).CurrentConfiguration, k.ID); err != nil {
+		return err
+	}
+	_, d.Host, _ = strings.Cut(s.URL, "://")
+	d.CloudBlock = fmt.Sprintf(cloudBlock, d.Host, r.org.Name, k.Name)
+	return k.render("stack", "Runs", d)
+}
+
+// startRun never applies automatically: the user has not seen the plan yet.
+func (s *server) startRun(r *request, k stackPage) error {
+	started, err := s.control.CreateRun(r.ctx, r.who, k.ID, control.NewRun{Request: run.Request{Source: run.FromAPI,
+		Message: r.field("message"), PlanOnly: r.checked("plan_only"), RefreshOnly: r.checked("refresh_only"), AutoApply: new(false)}})
+	if err != nil {
+		return err
+	}
+	return r.redirect(runPath(r.org.Name, k.Name, started.ID), "")
+}

@@ -1,0 +1,80 @@
+package web
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/gate"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/server/control"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+func (s *server) stackSettingsRoutes() []route {
+	show := s.onStack(s.stackSettings)
+	return []route{
+		get(stackRoute+"/settings", show),
+		post(stackRoute+"/settings", s.onStack(s.saveStackSettings), show),
+		post(stackRoute+"/lock", s.onStack(s.lockStack), show),
+		post(stackRoute+"/unlock", s.onStack(s.unlockStack), show),
+		post(stackRoute+"/delete", s.onStack(s.deleteStack), show),
+	}
+}
+
+func (s *server) stackSettings(r *request, k stackPage) (err error) {
+	var d struct {
+		run.Settings
+		Rule  gate.ApprovalRule
+		Teams []postgres.Team
+	}
+	if d.Settings, d.Rule, err = s.control.RunSettings(r.ctx, r.who, k.ID); err != nil {
+		return err
+	}
+	if r.can(identity.OrganisationRead, r.orgScope()) {
+		if d.Teams, err = s.teams(r); err != nil {
+			return err
+		}
+	}
+	// Saving must not drop teams that the user cannot list.
+	for _, id := range d.Rule.Teams {
+		if !slices.ContainsFunc(d.Teams, func(t postgres.Team) bool { return t.ID == id }) {
+			d.Teams = append(d.Teams, postgres.Team{ID: id, Name: id})
+		}
+	}
+	return k.render("stacksettings", "Settings", d)
+}
+
+func (s *server) saveStackSettings(r *request, k stackPage) error {
+	required, err := strconv.Atoi(cmp.Or(r.field("required"), "0"))
+	if err != nil {
+		return problem.New(api.Invalid, "invalid number of approvals: must be a whole number")
+	}
+	rule := gate.ApprovalRule{Required: required, Teams: r.PostForm["teams"], NoSelfApproval: r.checked("no_self_approval")}
+	err = s.control.ChangeRunSettings(r.ctx, r.who, k.ID, &rule, func(x *run.Settings) {
+		if mode := r.field("mode"); mode != k.Mode { // an inherited mode stays inherited
+			x.ExecutionMode = mode
+		}
+		x.Tool, x.TerraformVersion, x.WorkingDirectory = r.field("tool"), r.field("version"), r.field("directory")
+		x.AutoApply, x.AllowDestroyPlan, x.AssessmentsEnabled = r.checked("auto_apply"), r.checked("allow_destroy"), r.checked("drift")
+	})
+	return k.done(err, "/settings", "Settings saved.")
+}
+
+func (s *server) lockStack(r *request, k stackPage) error {
+	return k.done(s.control.LockStack(r.ctx, r.who, k.ID, postgres.LockRequest{Reason: r.field("reason")}), "/settings", "Stack locked.")
+}
+
+func (s *server) unlockStack(r *request, k stackPage) error {
+	return k.done(s.control.BreakLock(r.ctx, r.who, k.ID, r.field("lock"), r.field("reason")), "/settings", "Stack unlocked.")
+}
+
+func (s *server) deleteStack(r *request, k stackPage) error {
+	if k.Can(identity.StackAdmin) && r.field("name") != k.Name {
+		return problem.New(api.Invalid, "the name does not match").WithHint("type %s to delete this stack", k.Name)
+	}
+	return r.done(control.Change(r.ctx, s.control, r.who, (*postgres.Update).DeleteStack, k.ID, r.checked("force")), "/stacks", "Stack deleted.")
+}

@@ -1,0 +1,80 @@
+package web
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/server/control"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+const tokenDaysMax = 3650
+
+func (s *server) tokenRoutes() []route {
+	return []route{
+		get(orgRoute+"/tokens", s.listTokens),
+		post(orgRoute+"/tokens", s.createToken, s.listTokens),
+		post(orgRoute+"/tokens/{token}/revoke", s.revokeToken, s.listTokens),
+	}
+}
+
+func (s *server) listTokens(r *request) (err error) {
+	var d struct {
+		listing[identity.Credential]
+		Teams []postgres.Team
+	}
+	var own, ofTeams, ofOrganisation []identity.Credential
+	if r.who.Kind == identity.Person {
+		if own, err = control.Read(r.ctx, s.control, r.who, (*postgres.View).Tokens, r.who.ID); err != nil {
+			return err
+		}
+	}
+	if r.can(identity.TokenAdmin, r.orgScope()) {
+		if ofTeams, err = control.Read(r.ctx, s.control, r.who, (*postgres.View).TeamTokens, r.org.ID); err != nil {
+			return err
+		}
+		if ofOrganisation, err = control.Read(r.ctx, s.control, r.who, (*postgres.View).Tokens, r.org.ID); err != nil {
+			return err
+		}
+		if d.Teams, err = s.teams(r); err != nil {
+			return err
+		}
+	}
+	d.listing = searchRows(r, slices.Concat(own, ofTeams, ofOrganisation), func(c identity.Credential) string { return c.Description + " " + c.ID })
+	return r.render("tokens", adminPage("Tokens", d))
+}
+
+func (r *request) tokenExpiry() (time.Time, error) {
+	days, err := strconv.Atoi(r.field("days"))
+	if err != nil || days < 1 || days > tokenDaysMax {
+		return time.Time{}, problem.New(api.Invalid, "invalid token lifetime: must be 1 to %d days", tokenDaysMax)
+	}
+	return time.Now().Add(time.Duration(days) * 24 * time.Hour).Truncate(time.Second), nil
+}
+
+func (s *server) createToken(r *request) error {
+	expires, err := r.tokenExpiry()
+	if err != nil {
+		return err
+	}
+	owner, role, _ := strings.Cut(r.field("owner"), ":") // only an organisation's token has its own role
+	token, err := s.control.CreateToken(r.ctx, r.who, postgres.TokenRequest{Owner: owner, Role: identity.Role(role), Description: r.field("description"), Expires: expires})
+	if err != nil {
+		return err
+	}
+	return r.revealToken("Token created", token, "/tokens")
+}
+
+// revealToken does not redirect, so that the token is never in a URL or cookie.
+func (r *request) revealToken(title string, token identity.Token, back string) error {
+	return r.render("token", adminPage(title, struct{ Token, Back string }{token.Reveal(), back}))
+}
+
+func (s *server) revokeToken(r *request) error {
+	return r.done(control.Delete(r.ctx, s.control, r.who, (*postgres.Update).RevokeToken, r.PathValue("token")), "/tokens", "Token revoked.")
+}

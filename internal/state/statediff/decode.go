@@ -1,0 +1,175 @@
+package statediff
+
+import (
+	"bytes"
+	"encoding/json"
+	"strconv"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/plan/secret"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/state"
+)
+
+// An object holds the leaf values of an instance or output by path.
+type object map[string]any
+
+// A sensitive value is one leaf, so that its keys and length stay hidden too.
+type sensitive struct{ Value any }
+
+// A step's value is an attribute name, or an index as {"value": ..., "type": ...}.
+type step struct{ Value any }
+
+type document struct {
+	Version int
+	Outputs map[string]struct {
+		Value     any
+		Sensitive bool
+	}
+	Resources []struct {
+		Module, Mode, Type, Name string
+		Instances                []instance
+	}
+}
+
+type instance struct {
+	Key             any `json:"index_key"`
+	Deposed, Status string
+	Attributes      any
+	Flat            any      `json:"attributes_flat"`
+	Sensitive       [][]step `json:"sensitive_attributes"`
+}
+
+// pathMax bounds the memory that paths take in a deeply nested state.
+const pathMax = 500
+
+var (
+	// Older tools leave out of sensitive_attributes what the provider's schema marks.
+	secretName = lazy.Regexp(`(?i)(password|passphrase|secret|token|credentials|(private|secret|access|api|client|primary|secondary)_key|connection_string|kube_?config)(_(pem|openssh|pem_pkcs8|string|binary|data|raw))?$`)
+	identifier = lazy.Regexp(`^[\pL_][\pL\pN_-]*$`)
+)
+
+func unmarshal(data []byte, into any) error {
+	d := json.NewDecoder(bytes.NewReader(data))
+	d.UseNumber()
+	return d.Decode(into)
+}
+
+// decode returns a state's objects by address, and adds its secrets to found.
+func decode(data []byte, found secret.Collector) (map[string]object, error) {
+	var doc document
+	if unmarshal(data, &doc) != nil || doc.Version != 4 {
+		return nil, problem.New(api.Invalid, "cannot compare state that is not in format version 4").WithHint("download both versions")
+	}
+	all := map[string]object{}
+	for name, o := range doc.Outputs {
+		if o.Sensitive {
+			o.Value = mark(o.Value, nil, found)
+		}
+		all["output."+name] = object{}
+		all["output."+name].add("value", o.Value, found)
+	}
+	for _, r := range doc.Resources {
+		for _, i := range r.Instances {
+			address := Address(state.Resource{Module: r.Module, Mode: r.Mode, Type: r.Type, Name: r.Name})
+			if i.Key != nil {
+				address += "[" + encode(i.Key) + "]"
+			}
+			if i.Deposed != "" {
+				address += " (deposed " + i.Deposed + ")"
+			}
+			if r.Type == "random_password" {
+				i.Sensitive = append(i.Sensitive, []step{{"result"}}, []step{{"bcrypt_hash"}})
+			}
+			all[address] = i.flatten(found)
+		}
+	}
+	return all, nil
+}
+
+func (i instance) flatten(found secret.Collector) object {
+	if i.Attributes == nil {
+		i.Attributes = i.Flat
+	}
+	for _, path := range i.Sensitive {
+		i.Attributes = mark(i.Attributes, path, found)
+	}
+	o := object{}
+	o.add("", i.Attributes, found)
+	if i.Status != "" {
+		o["(status)"] = i.Status
+	}
+	return o
+}
+
+// mark wraps the value at path. Where the path cannot be followed, as into a set, it
+// wraps all that remains.
+func mark(v any, path []step, found secret.Collector) any {
+	v = untyped(v)
+	if _, done := v.(sensitive); done || v == nil {
+		return v
+	}
+	if len(path) > 0 {
+		key := untyped(path[0].Value)
+		switch v := v.(type) {
+		case map[string]any:
+			if name, ok := key.(string); ok {
+				v[name] = mark(v[name], path[1:], found)
+				return v
+			}
+		case []any:
+			if i, err := strconv.Atoi(encode(key)); err == nil && i >= 0 && i < len(v) {
+				v[i] = mark(v[i], path[1:], found)
+				return v
+			}
+		}
+	}
+	found.All(v)
+	return sensitive{v}
+}
+
+// untyped unwraps {"value": ..., "type": ...}, the encoding of a dynamically typed value.
+func untyped(v any) any {
+	if m, ok := v.(map[string]any); ok && len(m) == 2 && m["value"] != nil {
+		if _, compound := m["type"].([]any); compound || m["type"] == "string" || m["type"] == "number" || m["type"] == "bool" {
+			return m["value"]
+		}
+	}
+	return v
+}
+
+func (o object) add(path string, v any, found secret.Collector) {
+	if len(path) > pathMax {
+		v = mark(v, nil, found)
+	}
+	switch v := untyped(v).(type) {
+	case map[string]any:
+		for key, e := range v {
+			if _, text := untyped(e).(string); text && secretName().MatchString(key) {
+				e = mark(e, nil, found)
+			}
+			if identifier().MatchString(key) {
+				o.add(strings.TrimPrefix(path+"."+key, "."), e, found)
+			} else {
+				o.add(path+"["+encode(key)+"]", e, found)
+			}
+		}
+	case []any:
+		for i, e := range v {
+			o.add(path+"["+strconv.Itoa(i)+"]", e, found)
+		}
+	default:
+		o[path] = v
+	}
+}
+
+// Address returns a resource's address without an instance key.
+func Address(r state.Resource) string {
+	address := r.Type + "." + r.Name
+	if r.Mode == "data" {
+		address = "data." + address
+	}
+	return strings.TrimPrefix(r.Module+"."+address, ".")
+}
