@@ -17,6 +17,7 @@ type Overview struct {
 	Locked  []Stack // other than by a run; by name
 }
 
+// Planned runs of pull requests come last, so that one large rollout cannot crowd out the rest.
 const sqlOverview = `
 	WITH visible AS NOT MATERIALIZED (
 		SELECT id FROM stacks WHERE organisation = @organisation AND (@whole OR project = ANY (@projects) OR id = ANY (@stacks))),
@@ -24,7 +25,7 @@ const sqlOverview = `
 		SELECT r.id, r.stack, r.position, r.stage, r.source, r.operation, r.record, r.ended_at
 		FROM runs r JOIN visible s ON s.id = r.stack WHERE r.organisation = @organisation)
 	SELECT array(SELECT id FROM candidates WHERE ended_at IS NULL AND stage IN ('needs_override', 'needs_approval', 'uncertain')
-			ORDER BY position DESC LIMIT @limit),
+			ORDER BY stage = 'needs_approval' AND record->>'rollout' IS NOT NULL, position DESC LIMIT @limit),
 		array(SELECT id FROM candidates r WHERE stage IN ('failed', 'denied') AND operation <> 'plan_only' AND NOT EXISTS (
 				SELECT FROM runs WHERE stack = r.stack AND position > r.position AND operation <> 'plan_only' AND stage NOT IN ('discarded', 'canceled'))
 			ORDER BY position DESC LIMIT @limit),

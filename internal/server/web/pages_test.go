@@ -14,7 +14,11 @@ const (
 
 	deletePlan = `{"format_version":"1.2","terraform_version":"1.10.0","resource_changes":[{"address":"aws_db_instance.main","mode":"managed",
 		"type":"aws_db_instance","name":"main","change":{"actions":["delete"],"before":{"id":"db"},"after":null}}]}`
-	noDeletes = `[{"id":"keep-data","level":"deny","check":"no_delete","message":"must not be deleted ` + markup + `"}]`
+	noDeletes = `package main
+deny contains {"rule": "keep-data", "address": c.address, "msg": "must not be deleted ` + markup + `"} if {
+	some c in input.resource_changes
+	"delete" in c.change.actions
+}`
 )
 
 // submit posts a form and returns the page that it redirects to.

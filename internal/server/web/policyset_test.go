@@ -24,7 +24,7 @@ func (v visitor) uploadPolicy(set, key, rules string) response {
 	var archive bytes.Buffer
 	compressed := gzip.NewWriter(&archive)
 	entries := tar.NewWriter(compressed)
-	v.f.ok(entries.WriteHeader(&tar.Header{Name: "./rules.json", Size: int64(len(rules)), Mode: 0o644}))
+	v.f.ok(entries.WriteHeader(&tar.Header{Name: "./main.rego", Size: int64(len(rules)), Mode: 0o644}))
 	v.f.ok(io.WriteString(entries, rules))
 	v.f.ok(cmp.Or(entries.Close(), compressed.Close()))
 	r := httptest.NewRequest("POST", acme+"/policy-sets/"+set+"/versions", &archive)
@@ -56,7 +56,7 @@ func TestPolicyWorkflow(t *testing.T) {
 	f.owner.get(acme+"/policy-sets?q=BASE").has(200, "Version 1", "Pending")
 	f.owner.get(policies).lacks("Attach policy")
 	version := f.buildPolicy(set)
-	f.owner.uploadPolicy(set, "second", `[{"id":"broken"}]`).has(202, "2")
+	f.owner.uploadPolicy(set, "second", "not rego").has(202, "2")
 	failed := f.buildPolicy(set)
 	f.owner.get(path).has(200, `id="version-2" data-status="failed"`, `id="version-1" data-status="published"`, "Bundle digest", policies+"?version="+version)
 

@@ -32,6 +32,7 @@ func TestStackSettingsAndRuns(t *testing.T) {
 	if runs, err := f.ListRuns(t.Context(), f.owner.who, postgres.RunQuery{Stack: f.stack.ID, Limit: 2}); len(runs) != 1 || runs[0].AutoApply {
 		t.Errorf("want one run that waits for approval, got %v, %v", runs, err)
 	}
+	f.member(f.org, "maintainer", identity.Maintainer).submit(network+"/settings", "mode", "remote", "version", "1.9.0").has(200, "1.9.0", team+`" checked`)
 	f.addStack("app")
 	f.owner.submit(acme+"/stacks/app/settings", "mode", "local", "version", "latest")
 	f.owner.get(acme+"/stacks/app/policies").has(200, "Policies are not enforced")

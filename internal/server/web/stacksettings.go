@@ -53,8 +53,11 @@ func (s *server) saveStackSettings(r *request, k stackPage) error {
 	if err != nil {
 		return problem.New(api.Invalid, "invalid number of approvals: must be a whole number")
 	}
-	rule := gate.ApprovalRule{Required: required, Teams: r.PostForm["teams"], NoSelfApproval: r.checked("no_self_approval")}
-	err = s.control.ChangeRunSettings(r.ctx, r.who, k.ID, &rule, func(x *run.Settings) {
+	rule := &gate.ApprovalRule{Required: required, Teams: r.PostForm["teams"], NoSelfApproval: r.checked("no_self_approval")}
+	if !k.Can(identity.PolicyAdmin) {
+		rule = nil // its fields are disabled
+	}
+	err = s.control.ChangeRunSettings(r.ctx, r.who, k.ID, rule, func(x *run.Settings) {
 		if mode := r.field("mode"); mode != k.Mode { // an inherited mode stays inherited
 			x.ExecutionMode = mode
 		}

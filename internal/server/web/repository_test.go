@@ -1,0 +1,23 @@
+package web
+
+import (
+	"net/http"
+	"testing"
+
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/forge/github"
+	"github.com/assize-iac/assize/internal/forge/githubtest"
+	"github.com/assize-iac/assize/internal/server/control"
+)
+
+func TestConnectRepository(t *testing.T) {
+	t.Parallel()
+	f, fake := newFixture(t), githubtest.Start(t)
+	f.ConfigureRuns(control.RunOptions{Forges: &control.Forges{New: func(c forge.Connection, secrets forge.Credentials) (forge.Host, error) {
+		return github.New(c, secrets, http.DefaultTransport)
+	}}})
+	fake.Repository("acme/infra")
+	f.ok(f.SaveForge(t.Context(), f.owner.who, fake.Forge("acme")))
+	f.owner.submit(acme+"/repositories", "name", "acme/infra", "project", f.org.Project).has(200, "Waiting for the first scan")
+	f.owner.get(acme+"/repositories").has(200, "acme/infra", "Connected")
+}
