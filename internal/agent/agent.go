@@ -41,6 +41,7 @@ type uncertainError struct{ error }
 type job struct {
 	attempt.Manifest
 	boot    attempt.Bootstrap
+	host    *Host // nil in a sandbox
 	server  *client
 	spool   *spooledLog
 	log     *redact.Writer // to spool
@@ -73,17 +74,23 @@ func Main() int {
 }
 
 func serve() (err error) {
-	if err := protectProcess(); err != nil {
-		return fmt.Errorf("cannot protect the runner's memory: %w", err)
-	}
-	j := &job{stack: &runner.Stack{}}
-	j.session = &j.stack.Session
+	j := &job{}
 	if err := json.NewDecoder(io.LimitReader(os.Stdin, 4<<20)).Decode(&j.boot); err != nil {
 		return errors.New("invalid bootstrap document on standard input: only a server starts this command")
 	}
 	if j.work, err = syscall.Getwd(); err != nil {
 		return err
 	}
+	return j.run()
+}
+
+// run executes the attempt and reports its result.
+func (j *job) run() (err error) {
+	if err := protectProcess(); err != nil {
+		return fmt.Errorf("cannot protect the runner's memory: %w", err)
+	}
+	j.stack = &runner.Stack{}
+	j.session = &j.stack.Session
 	if j.server, j.Manifest, err = connect(j.boot); err != nil {
 		return err
 	}
@@ -108,7 +115,11 @@ func (j *job) redact(extra []string) {
 		_ = j.log.Close() // the spool never fails
 	}
 	j.secrets = redact.New(slices.Concat(extra, j.Inputs.Secrets(), []string{j.boot.Token, j.server.token, j.server.toolToken}))
-	j.log = j.secrets.Writer(j.spool)
+	var to io.Writer = j.spool
+	if j.host != nil {
+		to = io.MultiWriter(to, j.host.Log)
+	}
+	j.log = j.secrets.Writer(to)
 	j.session.Out, j.session.Err = j.log, j.log
 }
 
@@ -139,6 +150,11 @@ func (j *job) watch() context.Context {
 }
 
 func (j *job) execute(ctx context.Context) error {
+	if j.host != nil {
+		if err := j.installTool(ctx); err != nil {
+			return err
+		}
+	}
 	switch j.Phase {
 	case run.PhasePlan:
 		return j.plan(ctx)
@@ -159,7 +175,7 @@ func (j *job) classify(err, interruption error) (run.Outcome, error) {
 		return run.OutcomeUncertain, err
 	case interruption == errCanceled:
 		return run.OutcomeCanceled, interruption
-	case !j.granted && interruption == errStopped:
+	case !j.granted && interruption == errStopped && j.host == nil: // a canceled workflow must not restart
 		return run.OutcomeUncertain, interruption
 	case !j.granted && interruption == nil && j.server.outages.Load() > 0:
 		return run.OutcomeUncertain, err // the tool does not retry all of its own requests

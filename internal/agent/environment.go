@@ -42,7 +42,10 @@ func (j *job) setEnvironment() error {
 	}
 	home := filepath.Join(j.work, "home")
 	certificates, config := filepath.Join(home, "certs"), filepath.Join(home, ".terraformrc")
-	tool.Env = append(tool.Env, "HOME="+home, "TF_CLI_CONFIG_FILE="+config, "CHECKPOINT_DISABLE=1", "TF_INPUT=0", "GIT_TERMINAL_PROMPT=0")
+	tool.Env = append(tool.Env, "TF_CLI_CONFIG_FILE="+config, "TF_DATA_DIR=", "CHECKPOINT_DISABLE=1", "TF_INPUT=0", "GIT_TERMINAL_PROMPT=0")
+	if j.host == nil {
+		tool.Env = append(tool.Env, "HOME="+home)
+	}
 	if err := os.MkdirAll(certificates, 0o700); err != nil {
 		return err
 	}
@@ -63,7 +66,8 @@ func (j *job) setEnvironment() error {
 	}
 	// With TFC_RUN_ID set, the tools reject import blocks below this version.
 	tool.Env = append(tool.Env, "TFC_AGENT_VERSION=1.10.0")
-	return cmp.Or(os.WriteFile(config, []byte(j.cliConfig()), 0o600),
+	own, err := j.hostCLIConfig()
+	return cmp.Or(err, os.WriteFile(config, []byte(own+j.cliConfig()), 0o600),
 		os.WriteFile(filepath.Join(certificates, "server.pem"), []byte(j.boot.CA), 0o600))
 }
 

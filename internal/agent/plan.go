@@ -86,16 +86,16 @@ func (j *job) initialise(ctx context.Context) error {
 	}
 	session := j.session
 	if j.Inputs.SSHKey != "" {
-		key := filepath.Join(session.Tool.Getenv("HOME"), "ssh-key")
+		key := filepath.Join(j.work, "home", "ssh-key")
 		// OpenSSH rejects a key with CRLF or without a final newline.
 		if err := os.WriteFile(key, []byte(strings.ReplaceAll(strings.TrimSpace(j.Inputs.SSHKey), "\r", "")+"\n"), 0o600); err != nil {
 			return err
 		}
 		defer os.Remove(key)
-		command := cmp.Or(session.Tool.Getenv("GIT_SSH_COMMAND"), "ssh") + ` -i "$HOME/ssh-key" -o IdentitiesOnly=yes -o BatchMode=yes` +
+		command := cmp.Or(session.Tool.Getenv("GIT_SSH_COMMAND"), "ssh") + ` -i "$ASSIZE_SSH_IDENTITY" -o IdentitiesOnly=yes -o BatchMode=yes` +
 			` -o StrictHostKeyChecking=accept-new -o UserKnownHostsFile=/dev/null`
 		defer func(env []string) { session.Tool.Env = env }(session.Tool.Env)
-		session.Tool.Env = append(slices.Clone(session.Tool.Env), "GIT_SSH_COMMAND="+command)
+		session.Tool.Env = append(slices.Clone(session.Tool.Env), "GIT_SSH_COMMAND="+command, "ASSIZE_SSH_IDENTITY="+key)
 	}
 	if j.Repository != nil {
 		return j.initRepository(ctx)

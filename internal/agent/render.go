@@ -23,8 +23,10 @@ func (j *job) render(ctx context.Context) error {
 		for _, p := range providers {
 			lock = fmt.Appendf(lock, "provider %q {\n  version = %q\n}\n", p.Source, p.Version)
 		}
-		if j.session.Tool.Path, err = protectProgram(j.boot.Tool); err != nil {
-			return fmt.Errorf("cannot isolate %s from its providers: %w", j.Tool.Name, err)
+		if j.host == nil { // on a host, the plan's code has already run unconfined
+			if j.session.Tool.Path, err = protectProgram(j.boot.Tool); err != nil {
+				return fmt.Errorf("cannot isolate %s from its providers: %w", j.Tool.Name, err)
+			}
 		}
 		return j.module.WriteFile(lockFile, lock, 0o600)
 	})

@@ -65,12 +65,13 @@ func (s *Store) runningAttempt(ctx context.Context, query string, args pgx.Named
 // Runs that have started go first, then the organisation with the fewest sandboxes.
 const sqlClaimAttempt = `
 	WITH free AS (SELECT n FROM generate_series(1, @capacity::int) n WHERE NOT EXISTS (SELECT FROM run_attempts WHERE host = @host AND slot = n) LIMIT 1),
-	busy AS (SELECT organisation, count(*) FROM run_attempts WHERE status = 'running' GROUP BY 1)
+	busy AS (SELECT organisation, count(*) FROM run_attempts WHERE status = 'running' AND host IS NOT NULL GROUP BY 1)
 	UPDATE run_attempts SET status = 'running', host = @host, slot = free.n, bootstrap_digest = @digest,
 		started_at = now(), seen_at = now(), deadline = now() + make_interval(secs => @timeout)
 	FROM free WHERE id = (
 		SELECT id FROM run_attempts a LEFT JOIN busy USING (organisation)
 		WHERE status = 'queued' AND run IS NOT NULL AND NOT launch_blocked(organisation, stack, phase) AND EXISTS (SELECT FROM free)
+			AND (SELECT record #>> '{rollout,executor}' FROM runs WHERE id = a.run) IS DISTINCT FROM 'actions'
 		ORDER BY phase = 'plan', coalesce(busy.count, 0), created_at LIMIT 1 FOR UPDATE OF a SKIP LOCKED)
 	RETURNING id, run, organisation, stack, phase, false, canceled, true, created_at, started_at, deadline, false`
 

@@ -1,0 +1,72 @@
+// Package actions is the job's side of the GitHub Actions executor (docs/github-actions.md).
+package actions
+
+import (
+	"context"
+	"encoding/json"
+	"io"
+	"net/http"
+	"net/url"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/api/client"
+	"github.com/assize-iac/assize/internal/httpbind"
+	"github.com/assize-iac/assize/internal/problem"
+)
+
+// A Client calls a server as the current job. The server's URL is the tokens' audience.
+type Client struct{ Server client.Server }
+
+// Call sends a request with a new OIDC token, and retries an outage for about a minute.
+func (c Client) Call(ctx context.Context, in httpbind.Request, out any) error {
+	for pause := time.Second; ; pause *= 2 {
+		err := c.try(ctx, in, out)
+		if err == nil || pause > time.Minute || !slices.Contains([]api.Code{api.Unavailable, api.Limited}, problem.Code(err)) {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+			return err
+		case <-time.After(pause):
+		}
+	}
+}
+
+func (c Client) try(ctx context.Context, in httpbind.Request, out any) (err error) {
+	if c.Server.Token, err = requestToken(ctx, c.Server.URL); err != nil {
+		return err
+	}
+	server, err := client.New(c.Server)
+	if err != nil {
+		return err
+	}
+	return server.Ask(ctx, in, out)
+}
+
+func requestToken(ctx context.Context, audience string) (string, error) {
+	address, err := url.Parse(os.Getenv("ACTIONS_ID_TOKEN_REQUEST_URL"))
+	if err != nil || address.Host == "" {
+		return "", problem.New(api.Invalid, "this command needs the OIDC token of a GitHub Actions job").WithHint("run it in a job with the permission id-token: write")
+	}
+	query := address.Query()
+	query.Set("audience", audience)
+	address.RawQuery = query.Encode()
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, address.String(), nil)
+	if err != nil {
+		return "", err
+	}
+	req.Header.Set("Authorization", "Bearer "+os.Getenv("ACTIONS_ID_TOKEN_REQUEST_TOKEN"))
+	res, err := (&http.Client{Timeout: 30 * time.Second}).Do(req)
+	if err != nil {
+		return "", problem.New(api.Unavailable, "cannot request an OIDC token: %w", err)
+	}
+	defer res.Body.Close()
+	var token struct{ Value string }
+	if json.NewDecoder(io.LimitReader(res.Body, 64<<10)).Decode(&token) != nil || token.Value == "" {
+		return "", problem.New(api.Unavailable, "GitHub returned no OIDC token (%s)", res.Status)
+	}
+	return token.Value, nil
+}

@@ -1,0 +1,66 @@
+package actions
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/agent"
+	"github.com/assize-iac/assize/internal/attempt"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/toolchain"
+)
+
+// Execute performs a run's queued apply, or its plan and policy phases.
+func (c Client) Execute(ctx context.Context, id, mode string, log io.Writer) (r attempt.JobRun, err error) {
+	for {
+		result, err := c.attempt(ctx, id, mode, log)
+		if err == nil {
+			err = c.Call(ctx, attempt.ShowRun{Run: id}, &r)
+		}
+		if err != nil || result.Outcome != run.OutcomeSucceeded || r.Stage != run.StageChecking {
+			r.Error = cmp.Or(r.Error, result.Error)
+			return r, err
+		}
+	}
+}
+
+func (c Client) attempt(ctx context.Context, id, mode string, log io.Writer) (result attempt.Result, err error) {
+	// A plan can contain absolute paths, so every job uses the same one.
+	temp := cmp.Or(os.Getenv("RUNNER_TEMP"), os.TempDir())
+	host := agent.Host{Dir: filepath.Join(temp, "assize-run"), Log: io.Discard,
+		Tools: toolchain.New(toolchain.Options{Dir: filepath.Join(temp, "assize-tools"), Mirror: os.Getenv("ASSIZE_TOOL_MIRROR")})}
+	if err := os.Mkdir(host.Dir, 0o700); err != nil {
+		return result, problem.New(api.Invalid, "cannot create the working directory: %w", err).WithHint("execute one run per job")
+	}
+	keep := false
+	defer func() {
+		if !keep {
+			_ = os.RemoveAll(host.Dir) // the runner also empties RUNNER_TEMP
+		}
+	}()
+	var secret [32]byte
+	rand.Read(secret[:])
+	token := identity.NewToken(identity.RunToken, secret)
+	var r attempt.JobRun
+	if err := c.Call(ctx, attempt.Claim{Run: id, Mode: mode, Digest: token.Digest()}, &r); err != nil {
+		return result, err
+	}
+	if r.ShowLog && r.Stage != run.StageChecking {
+		resume := rand.Text() // the tool's output must not be read as workflow commands
+		fmt.Fprintf(log, "::stop-commands::%s\n", resume)
+		defer fmt.Fprintf(log, "\n::%s::\n", resume)
+		host.Log = log
+	}
+	ca, _ := os.ReadFile(c.Server.CA) // optional, and the claim has checked it
+	result, err = host.Execute(attempt.Bootstrap{Server: c.Server.URL, CA: string(ca), Token: token.Reveal()})
+	keep = r.Stage == run.StageApplyQueued && result.Outcome == run.OutcomeUncertain // may hold an unsaved state
+	return result, err
+}

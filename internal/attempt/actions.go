@@ -1,0 +1,71 @@
+package attempt
+
+import (
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/run"
+)
+
+// The requests of a GitHub Actions job each take a new OIDC token
+// (docs/github-actions.md#job-identity), except for these two.
+const (
+	BinaryRoute = "GET /actions/dispatches/{dispatch}/assize" // the server's executable, without a token
+	ToolRoute   = "POST /actions/tool"                        // api.Tool, with the session token
+)
+
+// Resolve binds a workflow run to its dispatch and returns a [Job] for each stack.
+type Resolve struct {
+	Dispatch string `path:"dispatch" json:"-"`
+}
+
+// Route returns the method and path.
+func (Resolve) Route() string { return "POST /actions/dispatches/{dispatch}/resolve" }
+
+// A Job is an entry of a workflow's matrix.
+type Job struct {
+	Run         string `json:"run_id"`
+	Key         string `json:"key"`
+	Environment string `json:"environment"`
+}
+
+// Claim starts a run's queued attempt and returns a [JobRun]. The job generates the
+// bootstrap token, so it can repeat the request after a lost response.
+type Claim struct {
+	Run    string `path:"run" json:"-"`
+	Mode   string `json:"mode"`
+	Digest string `json:"digest" max:"100"` // of the bootstrap token
+}
+
+// Route returns the method and path.
+func (Claim) Route() string { return "POST /actions/runs/{run}/claim" }
+
+// ShowRun returns a [JobRun].
+type ShowRun struct {
+	Run string `path:"run" json:"-"`
+}
+
+// Route returns the method and path.
+func (ShowRun) Route() string { return "GET /actions/runs/{run}" }
+
+// A JobRun is a job's view of its run.
+type JobRun struct {
+	URL      string      `json:"url"`
+	Stage    run.Stage   `json:"stage"`
+	Error    string      `json:"error"`
+	Changes  bool        `json:"changes"`
+	Drifted  bool        `json:"drifted"`
+	Deferred bool        `json:"deferred"`
+	Summary  api.Summary `json:"summary"`
+	ShowLog  bool        `json:"show_log"` // false with plan_output: summary
+}
+
+// Check records a named check for a run's stack.
+type Check struct {
+	Run     string `path:"run" json:"-"`
+	Name    string `json:"name"`
+	Status  string `json:"status"`
+	Summary string `json:"summary,omitempty" max:"8000"`
+	URL     string `json:"url,omitempty" max:"500"`
+}
+
+// Route returns the method and path.
+func (Check) Route() string { return "POST /actions/runs/{run}/checks" }

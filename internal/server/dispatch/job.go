@@ -1,0 +1,147 @@
+package dispatch
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"runtime"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/attempt"
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+// Resolve returns a dispatch's matrix. If GitHub did not name the workflow run, the first
+// one to ask is bound.
+func (e *Executor) Resolve(ctx context.Context, token string, in attempt.Resolve) ([]attempt.Job, error) {
+	j, err := e.authenticate(ctx, token, in.Dispatch)
+	if err := cmp.Or(err, e.checkWorkflowRef(j)); err != nil {
+		return nil, err
+	}
+	if j.dispatch.ID != in.Dispatch {
+		return nil, e.invalidToken()
+	}
+	j.dispatch.Sent, j.dispatch.WorkflowRun = true, j.Run
+	if err := e.Store.SaveDispatch(ctx, j.dispatch); err != nil {
+		return nil, err
+	}
+	stored, err := e.Store.FindDispatches(ctx, in.Dispatch)
+	if err != nil || len(stored) == 0 {
+		return nil, cmp.Or(err, e.invalidToken())
+	}
+	j.dispatch = stored[0]
+	if err := j.checkWorkflowRun(); err != nil {
+		return nil, err
+	}
+	return e.Store.DispatchJobs(ctx, in.Dispatch)
+}
+
+// Claim gives a run's queued attempt to a job.
+func (e *Executor) Claim(ctx context.Context, token string, in attempt.Claim) (none attempt.JobRun, err error) {
+	j, err := e.authenticate(ctx, token, in.Run)
+	err = cmp.Or(err, j.checkWorkflowRun(), e.checkWorkflowRef(j),
+		expect("environment", strings.ToLower(j.Environment), strings.ToLower(j.dispatch.Environment))) // GitHub ignores case
+	if err != nil {
+		return none, err
+	}
+	if in.Mode != j.dispatch.Mode {
+		return none, problem.New(api.Refused, "the run was dispatched in %s mode", j.dispatch.Mode).WithHint("assize %s --run-id %s", j.dispatch.Mode, in.Run)
+	}
+	claimed, err := e.Store.ClaimForJob(ctx, j.dispatch.ID, j.CheckRun, in, e.Timeout)
+	if err != nil {
+		return none, err
+	}
+	r, err := e.describe(ctx, in.Run)
+	if err == nil && !claimed {
+		err = problem.New(api.Refused, "the run is not waiting for this job; its status is %s", r.Stage).WithHint("see %s", r.URL)
+	}
+	return r, err
+}
+
+// ShowRun describes a run to a job of its dispatch.
+func (e *Executor) ShowRun(ctx context.Context, token string, in attempt.ShowRun) (attempt.JobRun, error) {
+	j, err := e.authenticate(ctx, token, in.Run)
+	if err := cmp.Or(err, j.checkWorkflowRun()); err != nil {
+		return attempt.JobRun{}, err
+	}
+	return e.describe(ctx, in.Run)
+}
+
+func (e *Executor) describe(ctx context.Context, id string) (doc attempt.JobRun, err error) {
+	r, err := e.Control.Run(ctx, postgres.Server(), id)
+	if err != nil {
+		return doc, err
+	}
+	doc = attempt.JobRun{URL: e.Control.RunURL(r), Stage: r.Stage, Error: r.Error, Changes: r.HasChanges, Deferred: r.Rollout.Deferred, Summary: r.Warrant.Summary}
+	if r.Rollout.Mode == "drift" && (r.Stage == run.StageFinished || r.Stage == run.StageDenied) {
+		p, err := e.Control.RolloutPlan(ctx, r)
+		if err != nil {
+			return doc, err
+		}
+		doc.Drifted = len(p.Drift()) > 0
+	}
+	err = e.Store.View(ctx, func(v *postgres.View) error {
+		rollout, _, err := v.Rollout(ctx, postgres.Server(), r.Rollout.ID)
+		if err == nil {
+			m := rollout.Member(r.Rollout.Key)
+			doc.ShowLog = m != nil && !m.SummaryOnly
+		}
+		return err
+	})
+	return doc, err
+}
+
+// Check records a named check. Jobs with an environment execute the pull request's code,
+// which must not be able to replace a failure.
+func (e *Executor) Check(ctx context.Context, token string, in attempt.Check) error {
+	j, err := e.authenticate(ctx, token, in.Run)
+	if err := cmp.Or(err, j.checkWorkflowRun()); err != nil {
+		return err
+	}
+	if j.Environment != "" {
+		return problem.New(api.Forbidden, "a job with an environment cannot report checks").WithHint("report from a separate job in %s", workflowFile)
+	}
+	r, err := e.Control.Run(ctx, postgres.Server(), in.Run)
+	if err != nil {
+		return err
+	}
+	who := postgres.Server()
+	who.Name = fmt.Sprintf("%s/actions/runs/%d", j.Repository, j.Run)
+	return e.Control.SetNamedCheck(ctx, who, r.Rollout.ID, v1.NamedCheck{Key: r.Rollout.Key, Name: in.Name, Status: in.Status, Summary: in.Summary, URL: in.URL})
+}
+
+var pinPattern = lazy.Regexp(`^(tofu|terraform) \d[\w.+-]{4,60} sha256:[0-9a-f]{64}$`)
+
+// PinTool records the binary that a run's first job has selected.
+func (e *Executor) PinTool(ctx context.Context, a postgres.Attempt, tool api.Tool) error {
+	if !pinPattern().MatchString(tool.Name + " " + tool.Version + " " + tool.Digest) {
+		return problem.New(api.Invalid, "invalid tool: must have a name, a version and a digest")
+	}
+	_, err := e.Store.ChangeAttempt(ctx, a, func(r *postgres.Run, _ run.Actor) error {
+		if r.Rollout == nil || r.Rollout.Executor != forge.Actions || r.Tool.Digest != "" && r.Tool != tool {
+			return problem.New(api.Conflict, "the run's tool is already pinned")
+		}
+		r.Tool = tool
+		return nil
+	})
+	return err
+}
+
+// OpenBinary opens the server's executable for a job on a platform such as Linux-X64.
+// The file is no secret; the dispatch ID only keeps strangers from using the bandwidth.
+func (e *Executor) OpenBinary(ctx context.Context, dispatch, platform string) (*os.File, error) {
+	if found, err := e.Store.FindDispatches(ctx, dispatch); err != nil || len(found) == 0 {
+		return nil, cmp.Or[error](err, problem.New(api.NotFound, "dispatch not found"))
+	}
+	if own := runtime.GOOS + "-" + strings.Replace(runtime.GOARCH, "amd64", "x64", 1); !strings.EqualFold(platform, own) {
+		return nil, problem.New(api.Invalid, "the server's binary is for %s, not %.40q", own, platform).WithHint("install assize on the runner's PATH")
+	}
+	return os.Open("/proc/self/exe") // an upgrade may have replaced the file
+}
