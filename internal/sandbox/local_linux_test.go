@@ -88,6 +88,18 @@ func TestOutlivesItsCreator(t *testing.T) {
 	succeed(t, l, shell("false"))
 }
 
+func TestEndsWithItsDirectory(t *testing.T) {
+	l := newLocal(t, Options{})
+	must(t, l.Create(t.Context(), shell(`flock lock sh -c 'echo >ready; sleep 600'`)))
+	path := filepath.Join(l.opts.Dir, "run")
+	eventually(t, func() bool { return readText(path, "work/ready") != "" })
+	lock, err := os.Open(path + "/work/lock")
+	must(t, err)
+	defer lock.Close()
+	must(t, os.RemoveAll(path))
+	eventually(t, func() bool { return syscall.Flock(int(lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) == nil })
+}
+
 func TestNothingSurvives(t *testing.T) {
 	for _, c := range []struct{ unconfined, crash bool }{{false, false}, {false, true}, {true, false}, {true, true}} {
 		l := newLocal(t, Options{Unconfined: c.unconfined})

@@ -70,7 +70,7 @@ func supervise(cfg config, alive *os.File) (Status, error) {
 		}
 	}
 	cfg.Env = cfg.commandEnv()
-	interrupted := make(chan string, 3)
+	interrupted := make(chan string, 4)
 	interrupt := func(reason string, signal os.Signal) {
 		interrupted <- reason
 		_ = cmd.Process.Signal(signal)
@@ -86,6 +86,10 @@ func supervise(cfg config, alive *os.File) (Status, error) {
 	go func() {
 		_, _ = io.CopyN(io.Discard, alive, 1)
 		interrupt("the sandbox was deleted", os.Kill)
+	}()
+	go func() {
+		awaitRemoval(cfg.Path)
+		interrupt("the sandbox's directory was removed", os.Kill)
 	}()
 	time.AfterFunc(cfg.Timeout, func() {
 		interrupt(fmt.Sprintf("the run exceeded its time limit of %s", cfg.Timeout), syscall.SIGTERM)
@@ -104,6 +108,15 @@ func supervise(cfg config, alive *os.File) (Status, error) {
 		return Status{State: Exited, ExitCode: cmp.Or(res.ExitCode, exitKilled), Reason: <-interrupted}, nil
 	}
 	return Status{State: Exited, ExitCode: res.ExitCode, Reason: explain(cfg, res, string(stderr))}, nil
+}
+
+// awaitRemoval returns once dir is gone. Nothing could find or stop the sandbox after that.
+func awaitRemoval(dir string) {
+	for range time.Tick(time.Second) {
+		if _, err := os.Stat(dir); os.IsNotExist(err) {
+			return
+		}
+	}
 }
 
 // startInit starts cmd and returns a socket to it. Init exits when the socket closes.
