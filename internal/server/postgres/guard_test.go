@@ -176,7 +176,9 @@ func TestStranger(t *testing.T) {
 	// what is of no organisation: TestSite, TestOwnUser.
 	free := []string{"AuthenticateUpload", "Uploader", "Organisations", "Projects", "Stacks", "StacksAfter", "OwnGrants", "Standing", "Administrators", "Register", "CreateOrganisation", "Tx",
 		"Appoint", "User", "ChangeUser", "ConfirmEmail", "PutLoginCode",
-		"Users", "DisableUser", "EnableUser", "MaxTokenLifetime", "SetMaxTokenLifetime", "TokensCreatedBy", "CurrentRuns", "LaunchControls", "SetLaunchControls"}
+		"Users", "DisableUser", "EnableUser", "MaxTokenLifetime", "SetMaxTokenLifetime", "TokensCreatedBy", "CurrentRuns", "LaunchControls", "SetLaunchControls",
+		// TestRolloutPermissions covers these.
+		"Rollout", "Rollouts", "RepositoryGraph", "CommandRollout", "StartDrift", "SetNamedCheck"}
 	kind := reflect.TypeFor[*postgres.Update]()
 	for i := range kind.NumMethod() {
 		name := kind.Method(i).Name
