@@ -51,6 +51,7 @@ func main() {
 			func(dir, bin string, n, runs int) (string, error) {
 				return measureWrites(dir, bin, *baseline, n, runs, *while)
 			}},
+		{"pull-requests", "Pull requests", flag.String("pull-requests", "1000", "numbers of stacks of a connected repository"), 20, measurePullRequests},
 		{"stacks", "Stacks on the server", flag.String("stacks", "50000", "numbers of stacks to list"), v2Page,
 			func(dir, bin string, n, _ int) (string, error) { return listed(dir, bin, n, *while, time.Minute) }},
 		{"runs", "Remote runs", flag.String("runners", "200", "numbers of simulated runners"), 1,

@@ -171,6 +171,15 @@ func (s *Store) SaveGraph(ctx context.Context, repository, commit string, g api.
 	return translate(err)
 }
 
+const sqlGraphCommit = `
+	SELECT coalesce((SELECT commit FROM repository_graphs WHERE repository = @repository), '')`
+
+// GraphCommit returns the commit of the stored graph, or "".
+func (s *Store) GraphCommit(ctx context.Context, repository string) (commit string, err error) {
+	err = s.pool.QueryRow(ctx, sqlGraphCommit, pgx.NamedArgs{"repository": repository}).Scan(&commit)
+	return commit, translate(err)
+}
+
 // Dependents are the stacks of one repository that depend on another repository.
 type Dependents struct {
 	Repository string

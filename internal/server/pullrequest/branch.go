@@ -23,7 +23,9 @@ func (p *pass) reconcileRepository(ctx context.Context) error {
 		return errors.Join(err, p.pollPullRequests(ctx))
 	}
 	var broken error
-	if p.Scanned != p.tip {
+	if scanned, err := p.Store.GraphCommit(ctx, p.repository.ID); err != nil {
+		return err
+	} else if scanned != p.tip {
 		if broken = p.withMirror(ctx, func(m *mirror) error { return p.scanDefaultBranch(ctx, m) }); broken != nil && control.Retryable(broken) {
 			return broken
 		}
@@ -58,11 +60,10 @@ func (p *pass) scanDefaultBranch(ctx context.Context, m *mirror) error {
 	}
 	_, err = p.Store.EnsureRepositoryStacks(ctx, p.repository, wanted)
 	_, errWarm := m.Checkout(ctx, "head", p.tip) // the next pull request then writes few files
-	if err := cmp.Or(err, errWarm, p.Store.SaveGraph(ctx, p.repository.ID, p.tip, base.Graph.Shape())); err != nil {
+	if err := cmp.Or(err, errWarm, p.save(ctx)); err != nil {
 		return err
 	}
-	p.Scanned = p.tip
-	return nil
+	return p.Store.SaveGraph(ctx, p.repository.ID, p.tip, base.Graph.Shape())
 }
 
 // pollPullRequests schedules those that differ from what was last read, or all of them

@@ -74,7 +74,7 @@ func (p *pass) evaluateGate(ctx context.Context, reviews []forge.Review, applies
 	if len(applies) > 0 {
 		p.awaitMergeable(ctx)
 	}
-	r.Reviews = r.ReviewRefusals(users, p.PullRequest, p.defaultBranch, rollout.Approvers(users, p.PullRequest, reviews))
+	r.Reviews = r.ReviewRefusals(users, p.PullRequest, p.DefaultBranch, rollout.Approvers(users, p.PullRequest, reviews))
 	var refusals []api.Refusal
 	if r.Selected != nil {
 		refusals = slices.Concat(r.RequesterRefusals(users, r.AppliedBy, r.Selected), r.Reviews, r.StackRefusals())

@@ -85,7 +85,7 @@ func (p *pass) fetch(ctx context.Context, refs ...string) (commits []string, err
 	if err != nil {
 		return nil, problem.New(api.Unavailable, "%s", strings.ReplaceAll(err.Error(), address, remote.URL))
 	}
-	p.defaultBranch, p.tip = remote.DefaultBranch, commits[len(refs)]
+	p.DefaultBranch, p.tip = remote.DefaultBranch, commits[len(refs)]
 	return commits, nil
 }
 

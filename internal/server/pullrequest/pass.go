@@ -18,6 +18,8 @@ import (
 
 // A record is what a subject remembers across its rollouts.
 type record struct {
+	DefaultBranch string `json:"default_branch,omitempty"`
+
 	PullRequest forge.PullRequest `json:"pull_request,omitzero"`
 	Read        time.Time         `json:"read,omitzero"`
 	Requested   []string          `json:"requested,omitempty"`    // stacks that plan commands added
@@ -39,7 +41,6 @@ type record struct {
 
 	// Of the repository itself.
 	Tip       string    `json:"tip,omitempty"`
-	Scanned   string    `json:"scanned,omitempty"` // the commit of the stored graph
 	Schedule  string    `json:"schedule,omitempty"`
 	NextDrift time.Time `json:"next_drift,omitzero"`
 }
@@ -56,7 +57,7 @@ type pass struct {
 	approved   *rollout.Remote // loaded on demand
 	stacks     map[string]postgres.RepositoryStack
 
-	defaultBranch, tip string // set by fetch
+	tip string // of the default branch; set by fetch
 
 	progress postgres.Progress // not saved yet
 	counted  string            // the rollout's status in the metrics

@@ -93,7 +93,7 @@ func (p *pass) sync(ctx context.Context, commands []command) error {
 	if err != nil {
 		return err
 	}
-	if err := p.fetchPullRequest(ctx); err != nil {
+	if err := p.fetchPullRequest(ctx, applies); err != nil {
 		return err
 	}
 	// After the merge, a rollout changes only when someone asks for it.
@@ -109,12 +109,19 @@ func (p *pass) unscannedFork() bool {
 	return p.PullRequest.Fork && !p.PullRequest.Merged && p.ForkScanned != p.PullRequest.Head
 }
 
-func (p *pass) fetchPullRequest(ctx context.Context) error {
+func (p *pass) fetchPullRequest(ctx context.Context, applies []command) (err error) {
+	// For display, the tip that the repository's own pass saw is recent enough.
+	pr, r := p.PullRequest, p.rollout
+	if r != nil && !r.Stale && r.Head == pr.Head && r.Selected == nil && len(applies) == 0 && pr.Open && pr.Base == p.DefaultBranch {
+		if p.tip, err = p.Store.GraphCommit(ctx, p.repository.ID); err != nil || p.tip == r.Tip {
+			return err
+		}
+	}
 	var refs []string
 	if !p.unscannedFork() {
 		refs = []string{fmt.Sprintf("refs/pull/%d/head", p.PullRequest.Number)}
 	}
-	if _, err := p.fetch(ctx, refs...); err != nil || p.rollout == nil || p.rollout.Tip == p.tip {
+	if _, err := p.fetch(ctx, refs...); err != nil || r == nil || r.Tip == p.tip {
 		return err
 	}
 	// The new tip may be this pull request's own merge, which must not supply its settings.
@@ -130,7 +137,7 @@ func (p *pass) refresh(ctx context.Context) error {
 	pr, r := p.PullRequest, p.rollout
 	p.observeLocks()
 	current := r != nil && !r.Stale && r.Head == pr.Head
-	if current && r.Tip == p.tip && (pr.Open || pr.Base == p.defaultBranch) {
+	if current && r.Tip == p.tip && (pr.Open || pr.Base == p.DefaultBranch) {
 		return nil
 	}
 	if !current {
@@ -142,7 +149,7 @@ func (p *pass) refresh(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if pr.Merged && (!next.Rules.OnMerge || pr.Base != p.defaultBranch) {
+	if pr.Merged && (!next.Rules.OnMerge || pr.Base != p.DefaultBranch) {
 		return p.close(ctx)
 	}
 	if current {
@@ -166,7 +173,7 @@ func (p *pass) resolvePullRequest(ctx context.Context) (_ *rollout.Remote, err e
 	switch {
 	case p.unscannedFork():
 		return &rollout.Remote{Tip: p.tip, Rollout: v1.Rollout{Commit: pr.Head, BaseCommit: p.tip, Error: forkMessage + "; " + forkHint}}, nil
-	case !pr.Merged || pr.Base != p.defaultBranch:
+	case !pr.Merged || pr.Base != p.DefaultBranch:
 		return p.resolve(ctx, s)
 	case r == nil:
 		err = p.withMirror(ctx, func(m *mirror) (err error) {

@@ -1,0 +1,169 @@
+package pullrequest_test
+
+import (
+	"archive/tar"
+	"cmp"
+	"compress/gzip"
+	"context"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"regexp"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/attempt"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/preview"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+func runToken() identity.Token {
+	return identity.NewToken(identity.RunToken, sha256.Sum256([]byte(rand.Text())))
+}
+
+// execute plays executor, runner and tool for the stacks of [stackFile].
+func (w *world) execute(ctx context.Context, runners *sync.WaitGroup) {
+	for ctx.Err() == nil {
+		token := runToken()
+		a, _ := w.store.ClaimAttempt(ctx, "test", 8, time.Hour, token)
+		if a.ID == "" {
+			time.Sleep(20 * time.Millisecond)
+			continue
+		}
+		runners.Go(func() {
+			result := attempt.Result{Outcome: run.OutcomeSucceeded, OwnBackend: true}
+			if err := w.attempt(ctx, a, token, &result); err != nil {
+				result.Outcome, result.Error = run.OutcomeFailed, err.Error()
+			}
+			_, _ = w.control.EndAttempt(ctx, a, result), w.store.ReleaseAttempt(ctx, a) // fails if it was superseded
+		})
+	}
+}
+
+// pause stops the next runner at a point such as "plan net", "grant net" or "apply net".
+// The first call of the result waits for that, and the second lets the runner continue.
+func (w *world) pause(point string) (step func()) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	gate := make(chan struct{})
+	w.pauses[point] = gate
+	return func() {
+		w.t.Helper()
+		select {
+		case gate <- struct{}{}:
+		case <-time.After(time.Minute):
+			w.t.Fatalf("no runner reached %s", point)
+		}
+	}
+}
+
+func (w *world) reach(ctx context.Context, point string) {
+	w.mu.Lock()
+	gate := w.pauses[point]
+	delete(w.pauses, point)
+	w.mu.Unlock()
+	for i := 0; gate != nil && i < 2; i++ {
+		select {
+		case <-gate:
+		case <-ctx.Done():
+		}
+	}
+}
+
+func (w *world) setCloud(key, value string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.cloud[key] = value
+}
+
+func (w *world) attempt(ctx context.Context, a postgres.Attempt, token identity.Token, result *attempt.Result) error {
+	_, errTool := w.store.ChangeAttempt(ctx, a, func(r *postgres.Run, _ run.Actor) error {
+		r.Tool = api.Tool{Name: "tofu", Version: "1", Digest: "d"}
+		return nil
+	})
+	m, err := w.control.OpenSession(ctx, token, attempt.Session{Protocol: attempt.Protocol, Digest: runToken().Digest(), ToolDigest: runToken().Digest()})
+	if err := cmp.Or(errTool, err); err != nil {
+		return err
+	}
+	key, input := m.Repository.Key, run.FilePlan
+	if a.Phase == run.PhasePlan {
+		input = run.FileConfiguration
+	}
+	file, err := w.control.OpenAttemptFile(ctx, a, input)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	upload := func(f run.File, text string) error {
+		return w.control.StoreAttemptFile(ctx, a, f, strings.NewReader(text))
+	}
+	if a.Phase == run.PhasePlan {
+		w.reach(ctx, "plan "+key)
+		before, after, err := w.plan(m, file)
+		result.Changes, result.Deferred = before != after, errors.Is(err, errUnknown)
+		return cmp.Or(err, upload(run.FileDependencies, "none"), upload(run.FilePlan, before+">"+after))
+	}
+	saved, _ := io.ReadAll(file)
+	before, after, _ := strings.Cut(string(saved), ">")
+	if a.Phase == run.PhasePolicy {
+		return upload(run.FilePlanJSON, planJSON(before, after))
+	}
+	w.reach(ctx, "grant "+key)
+	if _, err := w.control.GrantApply(ctx, a); err != nil {
+		return err
+	}
+	if w.reach(ctx, "apply "+key); after == "broken" {
+		return errors.New("the provider failed")
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.cloud[key] != before {
+		w.t.Errorf("%s: applied a plan from %s to %s", key, before, w.cloud[key])
+	}
+	w.cloud[key], w.applies = after, append(w.applies, key+"="+after)
+	return nil
+}
+
+var errUnknown = errors.New("for_each is unknown")
+
+func (w *world) plan(m attempt.Manifest, archive io.Reader) (before, after string, err error) {
+	plain, err := gzip.NewReader(archive)
+	entries := tar.NewReader(plain)
+	for h := (&tar.Header{}); err == nil && h.Name != m.Directory+"/main.tf"; {
+		h, err = entries.Next()
+	}
+	if err != nil {
+		return "", "", err
+	}
+	text, err := io.ReadAll(entries)
+	after = string(regexp.MustCompile(`input = "(\w*)`).FindSubmatch(text)[1])
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	var pending preview.Pending
+	_ = json.Unmarshal(m.Inputs.Upstream, &pending) // absent without a preview
+	for path := range m.Repository.LocalStates {
+		upstream := strings.TrimSuffix(path, "/terraform.tfstate")
+		previewed, _ := pending[upstream].Outputs["value"].After.(string)
+		if after += cmp.Or(previewed, w.cloud[upstream]); previewed == "unknown" {
+			err = errUnknown
+		}
+	}
+	return w.cloud[m.Repository.Key], after, err
+}
+
+func planJSON(before, after string) string {
+	action := "update"
+	if before == after {
+		action = "no-op"
+	}
+	return fmt.Sprintf(`{"format_version":"1.2","planned_values":{},"output_changes":{"value":{"actions":[%[1]q],"before":%[2]q,"after":%[3]q}},
+		"resource_changes":[{"address":"terraform_data.x","mode":"managed","type":"terraform_data","name":"x",
+		"change":{"actions":[%[1]q],"before":{"input":%[2]q},"after":{"input":%[3]q}}}]}`, action, before, after)
+}

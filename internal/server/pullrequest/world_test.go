@@ -1,0 +1,269 @@
+package pullrequest_test
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"log/slog"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/assize-iac/assize/api/client"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/agent"
+	"github.com/assize-iac/assize/internal/attempt"
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/forge/githubtest"
+	"github.com/assize-iac/assize/internal/httpbind"
+	"github.com/assize-iac/assize/internal/policy"
+	"github.com/assize-iac/assize/internal/policy/rules"
+	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/sandbox"
+	"github.com/assize-iac/assize/internal/server/artifact"
+	"github.com/assize-iac/assize/internal/server/control"
+	"github.com/assize-iac/assize/internal/server/daemon"
+	"github.com/assize-iac/assize/internal/server/daemon/daemontest"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+func TestMain(m *testing.M) {
+	if code, handled := sandbox.Main(os.Args[1:]); handled {
+		os.Exit(code)
+	}
+	if len(os.Args) > 1 && os.Args[1] == attempt.Argument {
+		os.Exit(agent.Main())
+	}
+	if len(os.Args) > 1 && os.Args[1] == replicaArgument {
+		serveReplica()
+	}
+	bin, _ := filepath.Abs("../../../.bin")
+	os.Setenv("PATH", bin+string(os.PathListSeparator)+os.Getenv("PATH"))
+	m.Run()
+}
+
+type files = map[string]string
+
+// stackFile defines one resource, whose input is value followed by the output of upstream.
+func stackFile(value, upstream string) string {
+	var read, suffix string
+	if upstream != "" {
+		read = fmt.Sprintf("data \"terraform_remote_state\" \"up\" {\n  backend = \"local\"\n  config = { path = \"../%s/terraform.tfstate\" }\n}\n", upstream)
+		suffix = "${data.terraform_remote_state.up.outputs.value}"
+	}
+	return "terraform {\n  backend \"local\" {}\n}\n" + read + `resource "terraform_data" "x" { input = "` + value + suffix + "\" }\n" +
+		"output \"value\" { value = terraform_data.x.input }\n"
+}
+
+func setNet(value string) files { return files{"net/main.tf": stackFile(value, "")} }
+func setDNS(value string) files { return files{"dns/main.tf": stackFile(value, "")} }
+
+const (
+	policies = "policies:\n  - path: rules.yaml\n"
+	noBad    = "- {id: no-bad, level: deny, type: terraform_data, path: input, op: not_matches, value: bad, message: 'ask @everyone'}\n"
+)
+
+// A world is a server with one repository on a fake GitHub. Its stack app reads net, and
+// dns stands alone. ann and bob can push.
+type world struct {
+	*githubtest.Repository
+	t          *testing.T
+	gh         *githubtest.Server
+	server     *daemontest.Server
+	settings   daemon.Settings
+	api        *client.Client
+	store      *postgres.Store
+	control    *control.Control
+	repository string
+
+	mu      sync.Mutex
+	cloud   map[string]string // applied values by stack
+	applies []string
+	pauses  map[string]chan struct{}
+}
+
+func newWorld(t *testing.T, extra files, options ...func(*daemon.Settings)) *world {
+	t.Parallel()
+	w := &world{t: t, gh: githubtest.Start(t), cloud: files{"net": "n1", "app": "a1n1", "dns": "d1"}, pauses: map[string]chan struct{}{}}
+	engines := []policy.Engine{rules.Engine{}}
+	log := slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelWarn}))
+	w.server = daemontest.Start(t, daemontest.Options{Log: log, Settings: func(s *daemon.Settings) {
+		s.Runs.Capacity, s.Runs.AllowNetwork, s.Runs.Engines, s.Runs.ProviderMirror = 0, w.gh.Host, engines, t.TempDir()
+		for _, option := range options {
+			option(s)
+		}
+		w.settings = *s
+	}})
+	keys, errKeys := artifact.ParseRing(w.server.ArtifactKey)
+	artifacts, errTree := artifact.CreateTree(w.settings.Artifacts, keys)
+	store, errStore := postgres.Open(t.Context(), w.server.Database)
+	api, errAPI := client.New(client.Server{URL: w.server.URL, Token: w.server.Token, CA: w.server.CA})
+	w.ok(cmp.Or(errKeys, errTree, errStore, errAPI))
+	t.Cleanup(func() { store.Close(); _ = artifacts.Close() })
+	w.api, w.store, w.control = api, store, control.New(store, artifacts, keys)
+	w.control.ConfigureRuns(control.RunOptions{Engines: engines})
+	all := files{"assize.yaml": policies, "rules.yaml": noBad, "net/main.tf": stackFile("n1", ""), "app/main.tf": stackFile("a1", "net"), "dns/main.tf": stackFile("d1", "")}
+	maps.Copy(all, extra)
+	w.Repository, w.repository = w.connect("acme/infra", all)
+	if w.settings.Runs.Capacity == 0 {
+		var runners sync.WaitGroup
+		runners.Go(func() { w.execute(t.Context(), &runners) })
+		t.Cleanup(runners.Wait)
+	}
+	return w
+}
+
+func polling(s *daemon.Settings) { s.Runs.Poll = time.Second }
+
+func (w *world) connect(name string, content files) (*githubtest.Repository, string) {
+	r := w.gh.Repository(name)
+	r.Commit("main", content)
+	r.SetRole("ann", "write")
+	r.SetRole("bob", "write")
+	id := w.gh.Connect(w.api, w.server.Client(w.t), w.server.URL, w.server.Organisation, name, forge.Sandbox).ID
+	w.until("the first scan", func() (any, bool) {
+		g := ask[v1.RepositoryGraph](w, v1.ShowRepositoryGraph{Repository: id})
+		return g.Error, g.Commit != ""
+	})
+	return r, id
+}
+
+func (w *world) ok(err error) {
+	w.t.Helper()
+	if err != nil {
+		w.t.Fatal(err)
+	}
+}
+
+func ask[T any](w *world, request httpbind.Request) (out T) {
+	w.t.Helper()
+	w.ok(w.api.Ask(w.t.Context(), request, &out))
+	return out
+}
+
+func (w *world) send(request httpbind.Request) error { return w.api.Ask(w.t.Context(), request, nil) }
+
+func (w *world) until(what string, check func() (got any, done bool)) {
+	w.t.Helper()
+	// Shorter than the default poll interval, so that a missing wake-up fails the test.
+	for deadline := time.Now().Add(20 * time.Second); ; time.Sleep(25 * time.Millisecond) {
+		if got, done := check(); done {
+			return
+		} else if time.Now().After(deadline) {
+			w.t.Fatalf("waiting for %s, got:\n%+v", what, got)
+		}
+	}
+}
+
+// A pull is a pull request by ann.
+type pull struct {
+	*world
+	number       int
+	branch, head string
+	replies      int // that the test has read
+}
+
+func (w *world) open(branch string, changes files) *pull {
+	p := &pull{world: w, branch: branch}
+	p.push(changes)
+	p.number = w.Open("ann", branch)
+	return p
+}
+
+func (p *pull) push(changes files) { p.head = p.Commit(p.branch, changes) }
+
+func (p *pull) forcePush(changes files) {
+	p.head = p.Commit(p.branch+"-"+p.head, changes)
+	p.Reset(p.branch, p.head)
+}
+
+// written returns the sticky comments and the replies.
+func (p *pull) written() (sticky, replies []string) {
+	for _, c := range p.Comments(p.number) {
+		if strings.HasPrefix(c.Body, report.StickyMarker) {
+			sticky = append(sticky, c.Body)
+		} else if c.Author == githubtest.Bot {
+			replies = append(replies, c.Body)
+		}
+	}
+	return sticky, replies
+}
+
+func containsAll(text string, parts []string) bool {
+	return !slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(text, part) })
+}
+
+// shows waits until the one sticky comment is about the head and has all parts.
+func (p *pull) shows(parts ...string) (body string) {
+	p.t.Helper()
+	parts = append(parts, fmt.Sprintf("%.8s", p.head))
+	p.until(fmt.Sprintf("a comment with %q", parts), func() (any, bool) {
+		sticky, replies := p.written()
+		body = strings.Join(sticky, "\n")
+		return append(sticky, replies...), len(sticky) == 1 && containsAll(body, parts)
+	})
+	return body
+}
+
+// replied checks the next reply.
+func (p *pull) replied(parts ...string) {
+	p.t.Helper()
+	p.until(fmt.Sprintf("reply %d with %q", p.replies, parts), func() (any, bool) {
+		sticky, replies := p.written()
+		return append(sticky, replies...), len(replies) > p.replies
+	})
+	if _, replies := p.written(); !containsAll(replies[p.replies], parts) {
+		p.t.Fatalf("got the reply %q, want %q", replies[p.replies], parts)
+	}
+	p.replies++
+}
+
+// say comments, and checks the reply if one is given.
+func (p *pull) say(login, body string, reply ...string) {
+	p.t.Helper()
+	if p.Comment(p.number, login, body); len(reply) > 0 {
+		p.replied(reply...)
+	}
+}
+
+func (p *pull) checks(plan, apply forge.CheckState) {
+	p.t.Helper()
+	p.until(fmt.Sprint("checks ", plan, " ", apply), func() (any, bool) {
+		got := []githubtest.Check{p.Check(p.head, "assize/plan"), p.Check(p.head, "assize/apply")}
+		return got, got[0].State == string(plan) && got[1].State == string(apply)
+	})
+}
+
+func (p *pull) rollouts() []v1.Rollout {
+	return ask[v1.Page[v1.Rollout]](p.world, v1.ListRollouts{Repository: p.repository, PullRequest: p.number}).Items
+}
+
+func (p *pull) rollout() v1.Rollout {
+	return ask[v1.Rollout](p.world, v1.ShowRollout{Rollout: p.rollouts()[0].ID})
+}
+
+// applied checks every apply so far, in order.
+func (w *world) applied(want ...string) {
+	w.t.Helper()
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if !slices.Equal(w.applies, want) {
+		w.t.Fatalf("applied %q, want %q", w.applies, want)
+	}
+}
+
+// idle waits until no lock is held and no run is left.
+func (w *world) idle() {
+	w.t.Helper()
+	w.until("no locks and no runs", func() (any, bool) {
+		locks, _, _, err := w.store.RolloutGauges(context.Background())
+		runs, errRuns := w.store.RunCounts(context.Background())
+		w.ok(cmp.Or(err, errRuns))
+		return []any{locks, runs}, locks+len(runs) == 0
+	})
+}
