@@ -53,7 +53,8 @@ type Member struct {
 	// From the default branch.
 	Policies    []run.Policy `json:"policies"`
 	Teams       []string     `json:"teams"`
-	Owners      [][]string   `json:"owners"` // one owner of each list must approve
+	Owners      [][]string   `json:"owners"`     // one owner of each list must approve
+	MovedFrom   string       `json:"moved_from"` // the other key that has its state there
 	SummaryOnly bool         `json:"summary_only"`
 
 	Plans       int           `json:"plans"`        // runs started
@@ -120,7 +121,7 @@ func (r *Remote) Busy() bool { return r.Status == v1.RolloutPlanning || r.Status
 // marks r stale if its plans or policy results no longer hold.
 func (r *Remote) Rebase(next *Remote) {
 	same := func(a, b *Member) bool {
-		return a.Key == b.Key && a.Environment == b.Environment && a.SummaryOnly == b.SummaryOnly && reflect.DeepEqual(a.Policies, b.Policies)
+		return a.Key == b.Key && a.MovedFrom == b.MovedFrom && a.Environment == b.Environment && a.SummaryOnly == b.SummaryOnly && reflect.DeepEqual(a.Policies, b.Policies)
 	}
 	if r.Commit != next.Commit || r.Error != next.Error || !slices.EqualFunc(r.Members, next.Members, same) {
 		r.Stale = true
@@ -155,6 +156,8 @@ func (r *Remote) Observe(m *Member, x *run.Remote) {
 		m.Status = r.finishedStatus(m, x)
 	case x.Stage == run.StageDenied:
 		m.Status = api.StackRefused
+	case x.Stage == run.StageDiscarded && m.LockedBy != 0: // the holder changed the state; its release replans
+		m.Status, m.Error = api.StackPlanned, ""
 	case x.Rollout.Deferred:
 		m.Status, m.Error = api.StackDeferred, ""
 	case x.Error == "":

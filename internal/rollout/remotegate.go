@@ -113,6 +113,10 @@ func (r *Remote) StackRefusals() []api.Refusal {
 	}
 	out.about(r.Keys(api.StackFailed, v1.StackUncertain), LayerPlan, "failed", "plan again")
 	out.about(r.keys(func(m *Member) bool { return m.Behind }), LayerPlan, "the branch is behind its base for", "merge or rebase onto the default branch")
+	if len(r.Unapplied()) > 0 { // requirements and locks go by key
+		out.about(r.keys(func(m *Member) bool { return m.MovedFrom != "" }), LayerPlan, "another stack of the default branch has the state of",
+			"give it its own state, or move it in a pull request that changes nothing else")
+	}
 	out.about(r.Keys(api.StackRefused), LayerCheck, "policy denies", "fix the findings, or add an exception on the default branch")
 	var holders []int
 	for _, m := range r.Members {

@@ -1,6 +1,7 @@
 package run
 
 import (
+	"cmp"
 	"maps"
 	"reflect"
 	"slices"
@@ -44,4 +45,20 @@ func CompareKnownOutputs(reviewed, replanned api.Binding) error {
 		refusals[i].Hint = "review the new plan; assize apply applies it"
 	}
 	return Refuse(refusals)
+}
+
+// CompareStateReads is [CompareKnownOutputs] for a server, which has only the plans and
+// so compares all outputs that they read.
+func CompareStateReads(reviewed, replanned *plan.Plan) error {
+	before, errBefore := plan.StateReads(reviewed.Raw)
+	after, errAfter := plan.StateReads(replanned.Raw)
+	for _, was := range before {
+		i := slices.IndexFunc(after, func(now plan.StateRead) bool { return now.Address == was.Address })
+		for _, name := range slices.Sorted(maps.Keys(was.Outputs)) {
+			if i < 0 || !reflect.DeepEqual(was.Outputs[name], after[i].Outputs[name]) {
+				return problem.New(api.Stale, "the output %s of %s has a different value than in the reviewed plan", name, reviewed.RedactAddress(was.Address))
+			}
+		}
+	}
+	return cmp.Or(errBefore, errAfter)
 }

@@ -98,6 +98,19 @@ func (s *Store) UnlinkRepositoryStacks(ctx context.Context, repository string, w
 	return translate(err)
 }
 
+const sqlUnlinkUnusedStacks = `
+	DELETE FROM repository_stacks l WHERE repository = @repository AND locked_by = 0 AND unlocks = 0 AND key IN (
+		SELECT unnest(@keys::text[]) FROM repository_graphs WHERE repository = @repository
+		EXCEPT SELECT s->>'key' FROM repository_graphs, jsonb_array_elements(graph->'stacks') s WHERE repository = @repository
+		EXCEPT SELECT unnest(touches) FROM rollouts WHERE repository = @repository AND touches <> '{}')`
+
+// UnlinkUnusedStacks removes the links of those keys that were never applied, and that
+// neither the default branch nor a pull request has.
+func (s *Store) UnlinkUnusedStacks(ctx context.Context, repository string, keys []string) error {
+	_, err := s.pool.Exec(ctx, sqlUnlinkUnusedStacks, pgx.NamedArgs{"repository": repository, "keys": keys})
+	return translate(err)
+}
+
 func (u *Update) auditStacks(action string, repository forge.Repository, subject string, keys []string) {
 	c := rolloutCall(Server(), action, "", repository, repository.ID)
 	c.detail["subject"], c.detail["count"], c.detail["stacks"] = subject, strconv.Itoa(len(keys)), strings.Join(keys, " ")

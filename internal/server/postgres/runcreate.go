@@ -147,7 +147,9 @@ func (u *Update) createRun(ctx context.Context, who identity.Principal, stack, i
 		return nil, err
 	}
 	r, err := u.newRun(ctx, who, s, id, q, from)
-	if err == nil && from == nil && !r.Request.PlanOnly {
+	if err == nil && from != nil {
+		err = u.requireRecovered(ctx, stack)
+	} else if err == nil && !r.Request.PlanOnly {
 		err = u.permitBypass(ctx, who, s)
 	}
 	if err != nil {

@@ -27,6 +27,18 @@ const sqlRunnerAlive = `
 const sqlHandOverLock = `
 	UPDATE state_locks SET holder_kind = @kind, holder_id = @holder WHERE id = @id`
 
+const sqlUncertainRun = `
+	SELECT coalesce((SELECT id FROM runs WHERE stack = @stack AND stage = 'uncertain'), '')`
+
+// requireRecovered refuses a stack whose state may lack what an interrupted apply did.
+func (u *Update) requireRecovered(ctx context.Context, stack string) error {
+	var id string
+	if err := u.tx.QueryRow(ctx, sqlUncertainRun, pgx.NamedArgs{"stack": stack}).Scan(&id); err != nil || id == "" {
+		return err
+	}
+	return problem.New(api.Conflict, "an earlier apply of the stack was interrupted").WithHint("run: assize run recover %s", id)
+}
+
 // RecoverRun ends an uncertain run and releases its lock.
 func (u *Update) RecoverRun(ctx context.Context, who identity.Principal, id string, x Recovery) (*Run, error) {
 	return u.ChangeRun(ctx, who, id, "run:recover", identity.StateRecover, func(r *Run, by run.Actor) error {

@@ -95,7 +95,9 @@ func (p *pass) runCommands(ctx context.Context, commands []command) (applies []c
 			if err := p.unlock(ctx, keys); err != nil {
 				return nil, err
 			}
-			p.reply("Unlocked " + report.StackList(keys) + ".")
+			if p.reply("Unlocked " + report.StackList(keys) + "."); r != nil && r.Error != "" {
+				r.Stale = true // the lock may have been the cause
+			}
 		case len(c.Stacks) > requestedMax:
 			p.reply("**Command refused:** name at most 100 stacks, or use a glob.")
 		default:

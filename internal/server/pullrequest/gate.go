@@ -54,8 +54,10 @@ func (p *pass) readReviews(ctx context.Context) ([]forge.Review, error) {
 		if len(rollout.Approvers(users, planned, reviews[min(p.SeenReviews, len(reviews)):])) > 0 {
 			p.markApproved()
 		}
+		if planned.Head == p.PullRequest.Head && users.err == nil {
+			p.SeenReviews = len(reviews)
+		}
 	}
-	p.SeenReviews = len(reviews)
 	return reviews[min(p.VoidReviews, len(reviews)):], users.err
 }
 

@@ -150,3 +150,42 @@ func TestForksAreNeverPlanned(t *testing.T) {
 		t.Errorf("%d runs", n)
 	}
 }
+
+func TestStacksThatMoveOrDisappear(t *testing.T) {
+	shared := func(value string) string {
+		return strings.Replace(stackFile(value, ""), `"local" {}`, `"local" { path = "../shared.tfstate" }`, 1)
+	}
+	w := newWorld(t, files{"dns/main.tf": shared("d1"), "modules/m/main.tf": "# one"})
+	w.setCloud("tmp", "d1")
+	p := w.open("change", files{"dns": "", "tmp/main.tf": shared("d1")})
+	p.checks(forge.Success, forge.Success)
+	p.push(files{"tmp/main.tf": shared("d2")})
+	p.shows("not ready", "another stack of the default branch has the state of: tmp")
+
+	p.forcePush(files{"new/main.tf": stackFile("x", "")})
+	p.shows("Ready")
+	p.say("ann", "assize apply")
+	p.shows("Applied")
+	p.forcePush(files{"modules/m/main.tf": "# two"})
+	p.shows("applied new, but no longer contains it")
+	p.say("ann", "assize unlock new", "Unlocked")
+	p.checks(forge.Success, forge.Success)
+
+	w.Commit("main", files{"user/main.tf": stackFile("u", "") + `module "m" { source = "../modules/m" }`})
+	p.shows("behind its base for user")
+	p.checks(forge.Failure, forge.Failure)
+}
+
+func TestInterruptedApplyMustBeRecovered(t *testing.T) {
+	w := newWorld(t, nil)
+	p := w.open("change", setDNS("killed"))
+	p.shows("Ready")
+	p.say("ann", "assize apply", "Apply stopped")
+	p.shows("An apply was interrupted")
+	id := p.rollout().Stacks[0].Run
+	p.push(setDNS("d1"))
+	p.shows("1 stack failed", "assize run recover "+id)
+	ask[v1.Run](w, v1.RecoverRun{Run: id, Reason: "nothing was created"})
+	p.say("ann", "assize plan")
+	p.shows("No changes")
+}

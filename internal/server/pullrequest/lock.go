@@ -32,7 +32,7 @@ func (p *pass) observeLocks() {
 		if m.LockedBy = s.LockedBy; s.LockedBy == p.PullRequest.Number {
 			m.LockedBy = 0
 		}
-		locked, released = locked || m.LockedBy != 0, released || s.Unlocks != m.Unlocks || s.Stack != m.Stack
+		locked, released = locked || m.LockedBy != 0, released || s.Unlocks != m.Unlocks || s.Stack != m.Stack && m.MovedFrom == ""
 	}
 	p.rollout.Stale = p.rollout.Stale || released && !locked
 }
@@ -52,4 +52,12 @@ func (p *pass) unlock(ctx context.Context, keys []string) error {
 		}
 	}
 	return nil
+}
+
+// dropLinks frees the server stacks that only a retired rollout had a directory for.
+func (p *pass) dropLinks(ctx context.Context) error {
+	if p.rollout == nil || p.PullRequest.Merged {
+		return nil
+	}
+	return p.Store.UnlinkUnusedStacks(ctx, p.repository.ID, p.rollout.Keys())
 }

@@ -34,6 +34,9 @@ func (p *pass) observe(ctx context.Context) (err error) {
 	if p.stacks, err = p.Store.RepositoryStacks(ctx, p.repository.ID); err != nil || r == nil || r.Retired() {
 		return err
 	}
+	if p.PullRequest.Open || p.MergeApply {
+		p.observeLocks()
+	}
 	runs, err := p.Store.RolloutRuns(ctx, r.ID)
 	events := map[string]int{}
 	for _, x := range runs {
@@ -50,9 +53,6 @@ func (p *pass) observe(ctx context.Context) (err error) {
 	}
 	if err != nil {
 		return err
-	}
-	if p.PullRequest.Open || p.MergeApply {
-		p.observeLocks()
 	}
 	if r.Checks, err = p.Store.NamedChecks(ctx, r); !r.Stale {
 		p.halt(r.StackRefusals())
@@ -179,7 +179,8 @@ func (p *pass) difference(ctx context.Context, m *rollout.Member, reviewedRun st
 		return page.Clip(text.String(), 4000), err
 	}
 	if differs == nil && m.Replanned { // unknown values in the preview could hide this
-		differs = run.CompareVariables(reviewed, planned, func(name string) bool { return slices.Contains(m.PerMode, name) })
+		differs = cmp.Or(run.CompareStateReads(reviewed, planned),
+			run.CompareVariables(reviewed, planned, func(name string) bool { return slices.Contains(m.PerMode, name) }))
 	}
 	if differs != nil {
 		return differs.Error(), nil

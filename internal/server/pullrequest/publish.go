@@ -105,6 +105,12 @@ func (p *pass) publishChecks(ctx context.Context) (err error) {
 	if r.Stale && !p.PullRequest.Open {
 		return nil
 	}
+	if p.PullRequest.Fork { // checks belong to a commit, and anyone can fork one
+		open, err := p.Store.KnownPullRequests(ctx, r.Repository)
+		if err != nil || slices.ContainsFunc(open, func(pr forge.PullRequest) bool { return !pr.Fork && pr.Head == r.Head }) {
+			return err
+		}
+	}
 	plan, apply := r.CheckStates()
 	checks := []forge.Check{{Name: "assize/plan", State: plan, Title: r.Verdict}, {Name: "assize/apply", State: apply, Title: r.Verdict}}
 	if plan == forge.Success {

@@ -144,6 +144,9 @@ func (p *pass) refresh(ctx context.Context) error {
 		if ended, err := p.retire(ctx, v1.RolloutSuperseded); !ended || err != nil {
 			return err
 		}
+		if err := p.dropLinks(ctx); err != nil {
+			return err
+		}
 	}
 	next, err := p.resolvePullRequest(ctx)
 	if err != nil {
@@ -183,18 +186,21 @@ func (p *pass) resolvePullRequest(ctx context.Context) (_ *rollout.Remote, err e
 	case r.Head != pr.Head || r.Error != "":
 		s.trusted = r.BaseCommit
 	default:
-		if s.commit, s.diff, s.named = r.Commit, false, append(r.Keys(), p.Requested...); p.MergeApply || !r.Stale {
-			s.trusted = r.BaseCommit
-		}
+		s = selection{commit: r.Commit, trusted: r.BaseCommit, named: append(r.Keys(), p.Requested...)}
 	}
 	if err != nil {
 		return nil, err
 	}
 	next, err := p.resolve(ctx, s)
-	if err != nil || !slices.ContainsFunc(next.Members, func(m *rollout.Member) bool { return m.Behind }) {
+	switch {
+	case err != nil || next.Error != "" || !next.Rules.OnMerge:
 		return next, err
+	case !p.MergeApply || r == nil:
+		s.trusted = p.tip
+	case !slices.ContainsFunc(next.Members, func(m *rollout.Member) bool { return m.Behind }):
+		return next, nil
 	}
-	// A merged branch cannot catch up, so plan the default branch instead.
+	// A merged branch cannot catch up and may have been reverted, so plan the default branch.
 	return p.resolve(ctx, selection{commit: p.tip, trusted: s.trusted, named: next.Keys()})
 }
 
@@ -211,5 +217,5 @@ func (p *pass) close(ctx context.Context) error {
 	if applied := p.applied(); len(applied) > 0 && !p.PullRequest.Merged {
 		p.reply("**Closed after applying** " + report.StackList(applied) + ". The locks are released, and the next apply of these stacks may revert the changes.")
 	}
-	return p.unlock(ctx, p.held())
+	return cmp.Or(p.unlock(ctx, p.held()), p.dropLinks(ctx))
 }

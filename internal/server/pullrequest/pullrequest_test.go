@@ -158,6 +158,10 @@ func TestApplyOnMerge(t *testing.T) {
 		t.Error("applied the outdated head")
 	}
 	w.idle()
+
+	a.head = w.Commit("main", setNet("n1")) // reverts a
+	a.say("ann", "assize plan")
+	a.shows("Ready", `"n2" → "n1"`)
 }
 
 func TestDeletedStackAmongManyFiles(t *testing.T) {

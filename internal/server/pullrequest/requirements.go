@@ -29,11 +29,7 @@ func rulesOf(s *settings.Root) rollout.Rules {
 }
 
 // addRequirements gives each stack what the default branch demands of it.
-func (r *resolver) addRequirements(ctx context.Context) error {
-	behind, err := r.head.BehindKeys(ctx, r.base, r.tip)
-	if err != nil {
-		return err
-	}
+func (r *resolver) addRequirements(ctx context.Context) (err error) {
 	var owners codeowners.Ruleset
 	if r.out.Rules.CodeOwners {
 		owners = readCodeOwners(r.base.Config.Root)
@@ -48,7 +44,7 @@ func (r *resolver) addRequirements(ctx context.Context) error {
 		}
 		m.Tool, m.Environment, m.Teams = api.Tool{Name: own.Tool, Version: own.ToolVersion}, trusted.Environment, trusted.AllowedTeams
 		m.SummaryOnly = trusted.PlanOutput == "summary" || own.PlanOutput == "summary"
-		m.Behind, m.Owners = slices.Contains(behind, k), r.ownersOf(owners, k)
+		m.Behind, m.Owners = slices.Contains(r.behind, k), r.ownersOf(owners, k)
 		for name := range own.Env {
 			if variable, ok := strings.CutPrefix(name, "TF_VAR_"); ok {
 				m.PerMode = append(m.PerMode, variable)

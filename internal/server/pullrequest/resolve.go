@@ -40,6 +40,7 @@ type resolver struct {
 	selection
 	out        *rollout.Remote
 	base, head *repo.Repository
+	behind     []stack.Key
 	via        map[string][]api.Via // by selected key
 }
 
@@ -75,7 +76,13 @@ func (r *resolver) build(ctx context.Context, m *mirror) (err error) {
 		return err
 	}
 	keys, err := r.selectStacks(ctx)
-	if err != nil || len(keys) == 0 {
+	if err != nil {
+		return err
+	}
+	if r.behind, err = r.head.BehindKeys(ctx, r.base, r.tip); err != nil {
+		return err
+	}
+	if err := r.checkAbsent(); err != nil || len(keys) == 0 {
 		return err
 	}
 	if err := r.addMembers(ctx, keys); err != nil {
@@ -140,6 +147,37 @@ func (r *resolver) selectStacks(ctx context.Context) ([]stack.Key, error) {
 	return keys, nil
 }
 
+// checkAbsent refuses an open pull request that affects a stack which it does not have.
+func (r *resolver) checkAbsent() error {
+	if !r.PullRequest.Open {
+		return nil
+	}
+	for _, k := range r.behind {
+		if _, has := r.head.Graph.Stack(k); !has && r.via[k.String()] != nil {
+			return problem.New(api.Stale, "the branch is behind its base for %s", k).WithHint("merge or rebase onto the default branch")
+		}
+	}
+	for _, key := range r.applied() {
+		if r.via[key] == nil {
+			return problem.New(api.Conflict, "this pull request applied %s, but no longer contains it", key).
+				WithHint("restore it, or leave its resources behind with the comment: assize unlock %s", key)
+		}
+	}
+	return nil
+}
+
+// formerKey returns the other stack that has a stack's state on the default branch, or "".
+func (r *resolver) formerKey(s stack.Stack) string {
+	if own, _ := r.base.Graph.Stack(s.Key); own.State != s.State && s.State != (stack.State{}) {
+		for _, other := range r.base.Scan.Stacks {
+			if other.State == s.State {
+				return other.Key.String()
+			}
+		}
+	}
+	return ""
+}
+
 // matches reports whether a key, a directory or a glob selects a stack.
 func matches(pattern, key string) bool {
 	if rest, ok := strings.CutPrefix(key, pattern); ok && (rest == "" || rest[0] == ':') {
@@ -174,13 +212,16 @@ func (r *resolver) addMembers(ctx context.Context, keys []stack.Key) (err error)
 	for wave, inWave := range stack.Waves(g, keys) {
 		for _, k := range inWave {
 			s, _ := g.Stack(k)
-			linked := r.stacks[k.String()]
+			linked, moved := r.stacks[k.String()], r.formerKey(s)
+			if linked.Stack == "" {
+				linked = r.stacks[moved]
+			}
 			if linked.Stack == "" {
 				return problem.New(api.Conflict, "the server stack %s for %s has an invalid name, or belongs to another project or directory", wanted[k.String()], k).
 					WithHint("move it to the repository's project, or name another workspace")
 			}
-			m := &rollout.Member{State: s.State, RolloutStack: v1.RolloutStack{
-				Key: linked.Key, Stack: linked.Stack, StackName: linked.StackName, Wave: wave, Status: v1.StackPending, After: r.nearest(edges, linked.Key)}}
+			m := &rollout.Member{State: s.State, MovedFrom: moved, RolloutStack: v1.RolloutStack{
+				Key: k.String(), Stack: linked.Stack, StackName: linked.StackName, Wave: wave, Status: v1.StackPending, After: r.nearest(edges, k.String())}}
 			m.Reasons = slices.DeleteFunc(api.Reasons(), func(reason api.Reason) bool {
 				return !slices.ContainsFunc(r.via[m.Key], func(v api.Via) bool { return v.Reason == reason })
 			})

@@ -42,6 +42,9 @@ func (w *world) execute(ctx context.Context, runners *sync.WaitGroup) {
 			if err := w.attempt(ctx, a, token, &result); err != nil {
 				result.Outcome, result.Error = run.OutcomeFailed, err.Error()
 			}
+			if strings.HasSuffix(result.Error, "killed") {
+				result.Outcome = run.OutcomeUncertain
+			}
 			_, _ = w.control.EndAttempt(ctx, a, result), w.store.ReleaseAttempt(ctx, a) // fails if it was superseded
 		})
 	}
@@ -119,8 +122,8 @@ func (w *world) attempt(ctx context.Context, a postgres.Attempt, token identity.
 	if _, err := w.control.GrantApply(ctx, a); err != nil {
 		return err
 	}
-	if w.reach(ctx, "apply "+key); after == "broken" {
-		return errors.New("the provider failed")
+	if w.reach(ctx, "apply "+key); after == "broken" || after == "killed" {
+		return errors.New("the provider failed: " + after)
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()

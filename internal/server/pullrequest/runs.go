@@ -63,7 +63,10 @@ func (p *pass) startRuns(ctx context.Context, members []*rollout.Member) error {
 	for _, m := range members {
 		switch err := p.startRun(ctx, m, outputs); {
 		case err == nil:
-		case control.Retryable(err) || problem.Code(err) == api.Refused: // runs are paused
+			m.Error = ""
+		case problem.Code(err) == api.Refused: // runs are paused; a later pass tries again
+			m.Error = control.Describe(err)
+		case control.Retryable(err):
 			return err
 		default:
 			m.Status, m.Error, m.Run = api.StackFailed, control.Describe(err), ""
@@ -118,8 +121,12 @@ func (p *pass) plannedOutputs(ctx context.Context, m *rollout.Member, cache prev
 			continue
 		}
 		if _, cached := cache[key]; !cached {
-			planned, err := p.readPlan(ctx, upstream.Run)
+			release, err := p.Control.Heavy(ctx)
 			if err != nil {
+				return nil, err
+			}
+			planned, err := p.readPlan(ctx, upstream.Run)
+			if release(); err != nil {
 				return nil, err
 			}
 			cache[key] = preview.PendingStack{State: upstream.State, Outputs: planned.OutputsAfter()}
