@@ -32,6 +32,7 @@ func (s *Server) handler() http.Handler {
 	mux.Handle("/v1/", native)
 	mux.Handle("/state/", native)
 	mux.Handle("/runner/", native)
+	mux.Handle("/actions/", s.actionsHandler())
 	mux.Handle("/openapi.yaml", native)
 	mux.Handle("/oauth/", signin.Handler(s.control, s.signIn(), s.failed))
 	s.forgeRoutes(mux)
