@@ -19,7 +19,7 @@ func addCommands(root *cobra.Command, g *Globals) {
 			root.AddCommand(cmd)
 		}
 	}
-	add("Workflow", newInitCmd(g), newPlanCmd(g), newApplyCmd(g), newDestroyCmd(g), newDriftCmd(g), newStatusCmd(g))
+	add("Workflow", newInitCmd(g), withRunID(g, newPlanCmd(g)), withRunID(g, newApplyCmd(g)), newDestroyCmd(g), withRunID(g, newDriftCmd(g)), newStatusCmd(g))
 	add("Repository", newStacksCmd(g), newGraphCmd(g), newAffectedCmd(g), newConfigCmd(g), newSpecCmd(g))
 	add("Policy and Review", newPolicyCmd(g), newOverrideCmd(g), newShowCmd(g), newDiffCmd(g), newVerifyCmd(g))
 	add("State", newStateCmd(g), newImportCmd(g), newLogCmd(g))
@@ -27,6 +27,7 @@ func addCommands(root *cobra.Command, g *Globals) {
 	stacks.AddCommand(newStackSetCmd(g))
 	add("Server", newServerCmd(g), newLoginCmd(g), newLogoutCmd(g), stacks, newRunCmd(g), newRolloutCmd(g), newForgeCmd(g), newRepoCmd(g),
 		newProjectCmd(g), newAuditCmd(g), newArtifactCmd(g))
+	add("GitHub Actions", newResolveCmd(g), newJobCheckCmd(g), newUnlockKeysCmd(g))
 	add("Access", newWhoamiCmd(g), newOrganisationCmd(g), newTeamCmd(g), newMemberCmd(g), newUserCmd(g), newGrantCmd(g), newTokenCmd(g), newAdministratorCmd(g))
 	root.AddCommand(newMCPCmd(g), newVersionCmd(g), newExitCodesCmd(g))
 	root.SetGlobalNormalizationFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {

@@ -52,6 +52,7 @@ func (s *Server) startRuns(ctx context.Context) error {
 	}
 	s.working.Go(func() { e.Run(ctx) })
 	s.startRollouts(ctx, allow)
+	s.startActions(ctx)
 	s.repeat(ctx, "reconcile runs", time.Second, s.runReconciler())
 	s.repeat(ctx, "start drift runs", min(o.DriftInterval, time.Minute), func(ctx context.Context) error { return s.control.StartDriftRuns(ctx, o.DriftInterval) })
 	if o.Retention > 0 {

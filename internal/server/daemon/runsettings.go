@@ -33,12 +33,13 @@ type RunSettings struct {
 
 	Poll             time.Duration
 	RolloutRetention time.Duration
+	Actions          ActionsSettings
 }
 
 func defaultRunSettings() RunSettings {
 	return RunSettings{DefaultMode: run.ModeLocal, Capacity: 4, Timeout: 2 * time.Hour, Memory: sandbox.DefaultMemory >> 20,
 		Processes: sandbox.DefaultProcesses, DriftInterval: 24 * time.Hour, Retention: 90 * 24 * time.Hour,
-		Poll: time.Minute, RolloutRetention: 90 * 24 * time.Hour}
+		Actions: ActionsSettings{StartTimeout: 24 * time.Hour}, Poll: time.Minute, RolloutRetention: 90 * 24 * time.Hour}
 }
 
 func (s *RunSettings) table() []Setting {
@@ -57,6 +58,7 @@ func (s *RunSettings) table() []Setting {
 		{Flag: "poll-interval", Value: durationValue{&s.Poll}, Meaning: "time between checks of connected repositories for lost webhooks"},
 		{Flag: "rollout-retention", Value: durationValue{&s.RolloutRetention}, Meaning: "time to keep a finished rollout and its plan text; 0 keeps them"},
 	}
+	all = append(all, s.Actions.table()...)
 	for i := range all {
 		all[i].Variable = "ASSIZE_" + strings.ToUpper(strings.ReplaceAll(all[i].Flag, "-", "_"))
 	}
@@ -64,6 +66,9 @@ func (s *RunSettings) table() []Setting {
 }
 
 func (s *RunSettings) check() error {
+	if err := s.Actions.check(); err != nil {
+		return err
+	}
 	invalid := func(format string, args ...any) error {
 		return problem.New(api.Invalid, "invalid "+format, args...).WithHint("assize server --help")
 	}
