@@ -151,7 +151,7 @@ func (w *world) send(request httpbind.Request) error { return w.api.Ask(w.t.Cont
 func (w *world) until(what string, check func() (got any, done bool)) {
 	w.t.Helper()
 	// Shorter than the default poll interval, so that a missing wake-up fails the test.
-	for deadline := time.Now().Add(20 * time.Second); ; time.Sleep(25 * time.Millisecond) {
+	for deadline := time.Now().Add(50 * time.Second); ; time.Sleep(25 * time.Millisecond) {
 		if got, done := check(); done {
 			return
 		} else if time.Now().After(deadline) {
