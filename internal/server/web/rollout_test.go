@@ -35,7 +35,7 @@ func (f *fixture) addRollout() (string, string) {
 		Status: v1.RolloutPlanned, Verdict: "2 stacks to apply", Commit: "fedcba9876543210", Created: time.Now(),
 		PullRequest: &v1.PullRequest{Number: 7, Title: markup, Author: "author", URL: repository.URL + "/pull/7"},
 		Blockers:    []api.Refusal{{Message: "needs an approval", Hint: "request a review"}},
-	}, Members: []*rollout.Member{
+	}, Archive: "sha256:" + strings.Repeat("0", 64), Members: []*rollout.Member{
 		{RolloutStack: v1.RolloutStack{Key: "infra/vpc", Status: api.StackPlanned, Reasons: []api.Reason{api.ReasonChanged}, Summary: &api.Summary{Create: 3}}},
 		{RolloutStack: v1.RolloutStack{Key: markup, Wave: 1, Status: api.StackRefused, Reasons: []api.Reason{api.ReasonReadsState}, After: []string{"infra/vpc"}, Findings: []string{markup}}},
 	}}

@@ -1,7 +1,6 @@
 package web
 
 import (
-	"fmt"
 	"io"
 	"net/http"
 	"slices"
@@ -133,8 +132,7 @@ func (s *server) sendState(k stackPage, stack, id string, body io.ReadCloser) er
 	if stack != k.ID {
 		return notFound()
 	}
-	k.r.w.Header().Set("Content-Type", "application/octet-stream")
-	k.r.w.Header().Set("Content-Disposition", fmt.Sprintf(`attachment; filename="%s-%s.tfstate"`, k.Name, id))
+	k.r.attachment(k.Name+"-"+id+".tfstate", "application/octet-stream")
 	if _, err := io.Copy(k.r.w, body); err != nil {
 		s.Failed(k.r.Request, err)
 		panic(http.ErrAbortHandler) // a truncated file must not look complete
