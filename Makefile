@@ -1,12 +1,13 @@
 # Needs Go, git, make and bash; everything else is built from
 # pinned sources the first time and kept outside the checkout (tools/build). Only e2e and bench also need
-# micromamba (tools/install), e2e PgBouncer or apt, and race a C compiler.
+# micromamba (tools/install), and apt unless PgBouncer and Chromium are in PATH. They and check need Node.js;
+# race needs a C compiler.
 
 SHELL := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
-.PHONY: help build tools demo demo-pr test race e2e chaos conformance check fmt vet staticcheck bench microbench fuzz clean go-version
+.PHONY: help build tools demo demo-ui screenshot demo-pr test race e2e chaos conformance check fmt vet staticcheck lint-js bench microbench fuzz clean go-version
 
 # One set of flags for build, vet and test: with different flags Go compiles every dependency again,
 # and OPA and CUE take minutes. The caller's own settings must not change what is built.
@@ -38,12 +39,24 @@ build: go-version ## build .bin/assize
 	@mkdir -p .bin
 	go build -ldflags "-s -w -X main.version=$(VERSION)" -o .bin/assize ./cmd/assize
 
-demo: build ## run three plan, policy and apply demos (about a minute once the tools are built)
-	@tools/build $(RUN_TOOLS)
+demo: build ## run four plan, policy and apply demos (about a minute once the tools are built)
+	@tools/build $(RUN_TOOLS) postgres
 	@tools/mirror
 	@demo/run.sh
 	@demo/estate.sh
 	@demo/spec.sh
+	@demo/remote.sh
+
+demo-ui: build ## start a server with real runs and print a link to its web UI
+	@tools/build $(RUN_TOOLS) postgres
+	@tools/mirror
+	@demo/ui.sh
+
+screenshot: build ## regenerate docs/images/run.png; needs Node.js
+	@tools/install chromium node_modules
+	@tools/build $(RUN_TOOLS) postgres
+	@tools/mirror
+	demo/ui.sh node e2e/browser/screenshot.mjs docs/images/run.png
 
 demo-pr: build ## take a pull request through a local Gitea, and leave it running to try; needs micromamba
 	@tools/install gitea
@@ -66,12 +79,13 @@ race: go-version ## run the tests of the concurrent packages with the race detec
 	@tools/mirror
 	CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 .bin/gotest -race -vet=off -timeout 20m $(RACE_PACKAGES)
 
-e2e: build ## test with the real AWS provider on moto, OpenTofu 1.9 and 1.12, Terraform 1.15, nginx and PgBouncer; needs micromamba
-	@tools/install providers moto nginx pgbouncer tofu-1.9 terraform-1.15 act actionlint gitea github-openapi
+e2e: build ## test with the real AWS provider on moto, OpenTofu 1.9 and 1.12, Terraform 1.15, nginx, PgBouncer, Gitea and Chromium; needs micromamba and Node.js
+	@tools/install providers moto nginx pgbouncer tofu-1.9 terraform-1.15 act actionlint gitea github-openapi chromium node_modules
 	@tools/build $(RUN_TOOLS) gotest postgres
 	@tools/mirror
 	.bin/gotest -tags e2e -count=1 -timeout 30m ./e2e
 	.bin/gotest -tags e2e -count=1 -run 'Pooler|PgBouncer' ./internal/server/postgres
+	demo/ui.sh node e2e/browser/journey.mjs
 
 chaos: go-version ## kill applies and the server at random, ROUNDS (200) times each, and disrupt REMOTE_RUNS (1000) remote runs; SEED repeats a run (about 30 minutes)
 	@tools/build $(RUN_TOOLS) $(TEST_TOOLS)
@@ -85,7 +99,7 @@ conformance: go-version ## run the go-tfe tests against the server, including kn
 	CONFORMANCE=all .bin/gotest -count=1 -parallel 6 -run '^TestConformance' ./internal/server/tfc
 	.bin/gotest -count=1 -run '^TestClientRuns/go-tfe' ./cmd/assize
 
-check: fmt vet staticcheck test ## linters and tests; CI also runs race and e2e
+check: fmt vet staticcheck lint-js test ## linters and tests; CI also runs race and e2e
 
 fmt: go-version
 	@files=$$(gofmt -l $$(git ls-files --cached --others --exclude-standard '*.go')); \
@@ -98,11 +112,17 @@ staticcheck: go-version
 	@tools/build staticcheck
 	.bin/staticcheck -tags e2e ./...
 
+lint-js:
+	@tools/install node_modules
+	.bin/e2e/node_modules/.bin/eslint --max-warnings 0 --config tools/web/eslint.config.mjs internal e2e tools
+	.bin/e2e/node_modules/.bin/tsc --project tools/web
+
 # $(call benched,SECTION) is not empty if that section will run.
 benched = $(findstring $1,$(or $(ONLY),$1))
 
 bench: build ## compare with other tools and rewrite docs/benchmarks.md (about an hour); ONLY=SECTION,... and RUNS (3) shorten it
 	@$(if $(call benched,pipeline)$(call benched,aws-plans),tools/install providers moto terragrunt-1.0)
+	@$(if $(call benched,web),tools/install chromium node_modules)
 	@tools/build conftest opa postgres $(RUN_TOOLS) $(if $(call benched,monorepos),terramate terragrunt)
 	@tools/mirror
 	go run ./internal/bench -only '$(ONLY)' -runs $(RUNS) -page docs/benchmarks.md

@@ -10,6 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/mark"
 	"github.com/assize-iac/assize/internal/plan/planjson"
+	"github.com/assize-iac/assize/internal/report/page"
 )
 
 const (
@@ -118,7 +119,11 @@ func (d *differ) value(at position, before, after side) {
 	}
 	switch op {
 	case "change":
-		d.add(at, op, format(before, hidden), format(after, hidden))
+		old := format(before, hidden)
+		if after.unknown == true { // nothing to compare it with, and often a whole computed block
+			old.Text = page.Clip(old.Text, 60)
+		}
+		d.add(at, op, old, format(after, hidden))
 	case "remove":
 		d.add(at, op, Value{}, format(before, hidden))
 	default:

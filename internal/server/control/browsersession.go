@@ -36,16 +36,17 @@ func (c *Control) StartBrowserSession(ctx context.Context, who identity.Principa
 }
 
 // StartTokenSession returns the secret of a session that ends no later than the user's token.
-func (c *Control) StartTokenSession(ctx context.Context, token string) (string, error) {
-	return c.createTokenSession(ctx, token, postgres.NewBrowserSession{Method: "token", Life: BrowserSessionLife})
+// With single sign-on, only the built-in administrator may bypass the identity provider.
+func (c *Control) StartTokenSession(ctx context.Context, token string, sso bool) (string, error) {
+	return c.createTokenSession(ctx, token, sso, postgres.NewBrowserSession{Method: "token", Life: BrowserSessionLife})
 }
 
-// CreateSignInLink returns a secret that starts one session for the token's user within an hour.
+// CreateSignInLink returns a secret that starts one session for the administrator within an hour.
 func (c *Control) CreateSignInLink(ctx context.Context, token string) (string, error) {
-	return c.createTokenSession(ctx, token, postgres.NewBrowserSession{Link: true, Life: signInLinkLife})
+	return c.createTokenSession(ctx, token, true, postgres.NewBrowserSession{Link: true, Life: signInLinkLife})
 }
 
-func (c *Control) createTokenSession(ctx context.Context, text string, n postgres.NewBrowserSession) (secret string, err error) {
+func (c *Control) createTokenSession(ctx context.Context, text string, adminOnly bool, n postgres.NewBrowserSession) (secret string, err error) {
 	token, err := identity.ParseToken(text)
 	if err != nil {
 		return "", err
@@ -56,6 +57,11 @@ func (c *Control) createTokenSession(ctx context.Context, text string, n postgre
 	who, err := c.store.Authenticate(ctx, token)
 	if err != nil {
 		return "", err
+	}
+	if adminOnly {
+		if admin, err := c.store.Installed(ctx); err != nil || admin != who.ID {
+			return "", cmp.Or[error](err, problem.New(api.Forbidden, "only the built-in administrator can sign in with a token").WithHint("sign in with SSO"))
+		}
 	}
 	secret, n.Digest = newSessionSecret()
 	n.TokenDigest = token.Digest()

@@ -4,8 +4,11 @@ import (
 	"fmt"
 	"io"
 	"net/url"
+	"os"
 	"path/filepath"
 	"strings"
+
+	"golang.org/x/term"
 )
 
 // Welcome says what to export and to type next.
@@ -15,7 +18,8 @@ func (s *Server) Welcome(w io.Writer) {
 		host = u.Host
 	}
 	fmt.Fprintf(w, "Assize is ready at %s\n", s.URL())
-	if s.signInLink != "" {
+	// A production server's output usually goes to a log collector, which must not get the link.
+	if file, ok := w.(*os.File); s.signInLink != "" && (s.settings.Database == "" || ok && term.IsTerminal(int(file.Fd()))) {
 		fmt.Fprintf(w, "Sign in with this link, which works once within an hour: %s/login/link/%s\n", s.URL(), s.signInLink)
 	}
 	if s.settings.Database != "" {

@@ -73,7 +73,7 @@ func TestUnsupportedSettings(t *testing.T) {
 	const in = "POST organizations/acme/"
 	send(0, "POST organizations", "organizations", `"name":"acme","session-timeout":null,"enforce-hyok":false,"collaborator-auth-policy":"password"`)
 	stack := send(0, in+"workspaces", "workspaces", `"name":"net","auto-apply":true,"trigger-prefixes":[],"vcs-repo":null,"file-triggers-enabled":true`)
-	send(2, "PATCH organizations/acme", "organizations", `"session-timeout":20,"max-ttl-enabled":true`)
+	send(2, "PATCH organizations/acme", "organizations", `"session-timeout":20,"stacks-enabled":true,"max-ttl-enabled":true`)
 	pool := send(1, in+"agent-pools", "agent-pools", `"name":"pool"`)
 	send(1, "POST agent-pools/"+pool+"/authentication-tokens", "agent-tokens", `"description":"agent"`)
 	send(3, "PATCH workspaces/"+stack, "workspaces", `"execution-mode":"agent","agent-pool-id":"`+pool+`","vcs-repo":{"identifier":"a/b"},"trigger-patterns":["*"]`)

@@ -19,7 +19,6 @@ var table = slices.Concat(
 	rows("organizations", noAgents, "default-execution-mode=agent"),
 	rows("organizations", noVCS, "aggregated-commit-status-enabled", "send-passing-statuses-for-untriggered-speculative-plans",
 		"speculative-plan-management-enabled=false", "registry-monorepo-support-enabled"),
-	rows("organizations", "there are no browser sessions", "session-timeout", "session-remember"),
 	rows("organizations", "require a second factor at your identity provider", "collaborator-auth-policy=two_factor_mandatory"),
 	rows("organizations", "set a server-wide maximum with assize token max-lifetime", "max-ttl-enabled"),
 	rows("organizations", "all organisations use the server's encryption keys", "enforce-hyok"),

@@ -56,6 +56,7 @@ type runView struct {
 	Verdict           runVerdict
 	Results           []policyResult
 	HasPlan           bool
+	PlanError         string
 	Destructive       excerpt[review.Item]
 	Total             int
 	Changes           changeList
@@ -89,8 +90,12 @@ func (s *server) renderRun(r *request, x *postgres.Run) error {
 		return err
 	}
 	if v.HasPlan {
-		if err := s.loadChanges(r, v, verdicts); err != nil {
-			return err
+		if err := s.loadChanges(r, v, verdicts); err != nil { // the logs, cancel and recover must still work
+			s.Failed(r.Request, err)
+			v.HasPlan, v.PlanError, v.Verdict.Approve = false, explain(err).Message, ""
+			for i := range v.Verdict.Blockers {
+				v.Verdict.Blockers[i].Override = ""
+			}
 		}
 	}
 	title, _, _ := strings.Cut(strings.TrimSpace(x.Request.Message), "\n")

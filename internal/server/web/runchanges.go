@@ -16,7 +16,8 @@ import (
 const (
 	changesPerPage = 50
 	searchWordsMax = 10
-	cachedLinesMax = 400_000 // about 80 MB
+	cachedBytesMax = 96 << 20
+	lineOverhead   = 200 // bytes, roughly
 	cachedPlansMax = 32
 )
 
@@ -100,7 +101,7 @@ func selectChanges(items []review.Item, search, kind, from string) changeList {
 type reviewCache struct {
 	mu    sync.Mutex
 	items map[string][]review.Item
-	lines int
+	bytes int
 }
 
 func (c *reviewCache) load(key string, build func() ([]review.Item, error)) ([]review.Item, error) {
@@ -114,14 +115,20 @@ func (c *reviewCache) load(key string, build func() ([]review.Item, error)) ([]r
 	if err != nil {
 		return nil, err
 	}
-	lines := len(items)
+	size := 0
 	for _, it := range items {
-		lines += len(it.Lines)
+		size += lineOverhead*(1+it.Flagged) + len(it.Address)
+		for _, l := range it.Lines {
+			size += lineOverhead + len(l.Key) + len(l.Old.Text) + len(l.New.Text)
+		}
+	}
+	if size > cachedBytesMax {
+		return items, nil
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.lines += lines; c.items == nil || c.lines > cachedLinesMax || len(c.items) == cachedPlansMax {
-		c.items, c.lines = map[string][]review.Item{}, lines
+	if c.bytes += size; c.items == nil || c.bytes > cachedBytesMax || len(c.items) == cachedPlansMax {
+		c.items, c.bytes = map[string][]review.Item{}, size
 	}
 	c.items[key] = items
 	return items, nil

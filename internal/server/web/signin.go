@@ -36,6 +36,9 @@ func (s *server) home(r *request) error {
 func (s *server) signInPage(r *request) error {
 	next := localPath(r.field("next"))
 	var providers []link
+	if s.control.GitHubSignIn(r.ctx) {
+		providers = append(providers, link{"Sign in with GitHub", "/auth/github?next=" + url.QueryEscape(next)})
+	}
 	if s.OIDC {
 		providers = append(providers, link{"Sign in with SSO", "/oauth/start?next=" + url.QueryEscape(next)})
 	}
@@ -47,7 +50,7 @@ func (s *server) signInPage(r *request) error {
 }
 
 func (s *server) signInWithToken(r *request) error {
-	secret, err := s.control.StartTokenSession(r.ctx, strings.TrimSpace(r.PostFormValue("token")))
+	secret, err := s.control.StartTokenSession(r.ctx, strings.TrimSpace(r.PostFormValue("token")), s.OIDC)
 	if err == nil {
 		enter(r.w, r.Request, secret, r.field("next"))
 	}

@@ -1,0 +1,31 @@
+# The demo applies this stack, then plans it with next = true.
+variable "next" {
+  default = false
+}
+
+resource "random_password" "database" {
+  length = var.next ? 32 : 16
+}
+
+resource "terraform_data" "api_role" {
+  input = {
+    policy = jsonencode({
+      Version = "2012-10-17"
+      Statement = [{
+        Effect   = "Allow"
+        Action   = var.next ? ["s3:GetObject", "s3:*"] : ["s3:GetObject"]
+        Resource = "arn:aws:s3:::receipts/*"
+      }]
+    })
+  }
+}
+
+resource "terraform_data" "queue" {
+  for_each = toset(var.next ? ["charges", "refunds"] : ["charges", "legacy"])
+  input    = { name = each.key, retention_days = var.next ? 14 : 4 }
+}
+
+output "database_password" {
+  value     = random_password.database.result
+  sensitive = true
+}

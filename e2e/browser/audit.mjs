@@ -1,0 +1,50 @@
+// Checks pages for accessibility and overflow. SCREENSHOTS=DIR also saves each in both sizes and themes.
+import { readFileSync } from "node:fs";
+import { require } from "../../tools/web/require.mjs";
+import { desktop, phone, problems, server } from "./browser.mjs";
+
+const axeSource = readFileSync(require.resolve("axe-core/axe.min.js"), "utf8");
+const screenshots = process.env.SCREENSHOTS;
+const looks = [[desktop, "light"], [phone, "dark"], ...(screenshots ? [[desktop, "dark"], [phone, "light"]] : [])];
+
+/** Runs in the page. */
+async function findViolations(options) {
+  const { violations } = await window.axe.run({ ...options, resultTypes: ["violations"], preload: false });
+  const found = violations.filter((v) => ["serious", "critical"].includes(v.impact)).map((v) => `${v.id} at ${v.nodes[0].html.slice(0, 150)}`);
+  return document.documentElement.scrollWidth > innerWidth ? [...found, "wider than the screen"] : found;
+}
+
+export async function audit(page, name) {
+  const original = page.viewportSize();
+  await page.evaluate(axeSource);
+  for (const [i, [viewport, colorScheme]] of looks.entries()) {
+    await page.setViewportSize(viewport);
+    await page.emulateMedia({ colorScheme });
+    const label = `${name}-${viewport.width}-${colorScheme}`;
+    // Only these rules depend on size and theme.
+    const options = i === 0 ? {} : { runOnly: ["color-contrast", "link-in-text-block", "scrollable-region-focusable"] };
+    problems.push(...(await page.evaluate(findViolations, options)).map((text) => `${label}: ${text}`));
+    if (screenshots) await page.screenshot({ path: `${screenshots}/${label}.png`, fullPage: true });
+  }
+  await page.setViewportSize(original);
+}
+
+/** Names the kind of page at a URL, without its names and IDs. */
+function kindOf(url) {
+  const path = url.pathname.replace(/^\/app\/.*/, "run").replace(/^\/orgs\/[^/]+/, "org").replace(/stacks\/[^/]+/, "stack");
+  return `${path.replace(/[a-z]+[_-]\w{16,}/g, "id")} ${url.searchParams.get("tab") ?? ""}`.match(/\w+/g)?.join("-") ?? "org";
+}
+
+/** Audits one page of each kind that links lead to, and returns the kinds. */
+export async function crawl(page, start) {
+  const pages = new Map([[kindOf(new URL(start, server)), start]]);
+  for (const [kind, address] of pages) {
+    await page.goto(address);
+    await audit(page, kind);
+    for (const href of await page.$$eval("a[href]:not([download])", (links) => links.map((a) => a.getAttribute("href")))) {
+      const url = new URL(href, page.url());
+      if (url.origin === server && !url.pathname.endsWith("/download") && !pages.has(kindOf(url))) pages.set(kindOf(url), url.href);
+    }
+  }
+  return [...pages.keys()];
+}

@@ -1,0 +1,42 @@
+// Drives Chromium against the server in ASSIZE_SERVER_URL.
+import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
+import { require } from "../../tools/web/require.mjs";
+
+export const server = process.env.ASSIZE_SERVER_URL;
+export const desktop = { width: 1440, height: 900 };
+export const phone = { width: 390, height: 844 };
+
+/** Console errors and accessibility violations so far. */
+export const problems = [];
+
+const browser = await require("playwright-core").chromium.launch({
+  executablePath: fileURLToPath(new URL("../../.bin/e2e/chromium", import.meta.url)),
+  args: ["--disable-gpu", "--disable-quic", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE localhost, EXCLUDE 127.0.0.1"],
+});
+
+/** Opens a page with its own cookies. */
+export async function newPage(viewport = desktop) {
+  const page = await browser.newPage({ baseURL: server, ignoreHTTPSErrors: true, reducedMotion: "reduce", viewport });
+  page.setDefaultTimeout(120_000);
+  page.on("pageerror", (error) => problems.push(`${page.url()}: ${error}`));
+  page.on("console", (message) => {
+    if (message.type() === "error") problems.push(`${page.url()}: ${message.text()} (${message.location().url})`);
+  });
+  return page;
+}
+
+/** Visits a page while signed out, and signs in with the keyboard. */
+export async function signIn(page, path = "/", token = process.env.ASSIZE_API_KEY) {
+  await page.goto(path);
+  await page.getByLabel("API token").fill(token);
+  await page.keyboard.press("Enter");
+  await page.waitForURL((url) => url.pathname !== "/login");
+  return page;
+}
+
+/** Closes the browser, and fails if there were problems. */
+export async function finish() {
+  await browser.close();
+  assert.ok(problems.length === 0, problems.join("\n"));
+}
