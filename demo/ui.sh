@@ -44,7 +44,7 @@ start() {
 	start 0 payments-prod payments "Create the payments service"
 	assize stack set payments-prod --approvals 1 --approver-teams platform --no-self-approval
 	echo 'next = true' >payments/terraform.tfvars
-	ASSIZE_API_KEY=$developer start 0 payments-prod payments "Add refunds and rotate the database password"
+	ASSIZE_API_KEY=$developer start 0 payments-prod payments "Add refunds and upgrade the database"
 } >/dev/null
 
 if [ $# -gt 0 ]; then

@@ -56,6 +56,8 @@ func main() {
 			func(dir, bin string, n, _ int) (string, error) { return listed(dir, bin, n, *while, time.Minute) }},
 		{"runs", "Remote runs", flag.String("runners", "200", "numbers of simulated runners"), 1,
 			func(dir, bin string, n, runs int) (string, error) { return measureRuns(dir, bin, n, runs, *while) }},
+		{"web", "Web UI", flag.String("web", "5000", "numbers of changes on the run page"), 1000,
+			func(dir, bin string, n, runs int) (string, error) { return measureWeb(dir, bin, n, runs, *while) }},
 	}
 	flag.Parse()
 	var err error

@@ -102,16 +102,22 @@ func (c *client) startRunner(store *postgres.Store, i int) (*simulatedRunner, er
 	if err != nil {
 		return nil, err
 	}
+	r, _, err := c.claimRunner(store, i+1)
+	return r, err
+}
+
+// claimRunner opens a session for the next attempt.
+func (c *client) claimRunner(store *postgres.Store, capacity int) (*simulatedRunner, postgres.Attempt, error) {
 	bootstrap, session := newRunToken(), newRunToken()
-	a, err := store.ClaimAttempt(context.Background(), "bench", i+1, time.Hour, bootstrap)
+	a, err := store.ClaimAttempt(context.Background(), "bench", capacity, time.Hour, bootstrap)
 	if err != nil || a.ID == "" {
-		return nil, cmp.Or(err, errors.New("no attempt is queued"))
+		return nil, a, cmp.Or(err, errors.New("no attempt is queued"))
 	}
 	view := &server{url: c.server.url, roots: c.server.roots, token: bootstrap.Reveal()}
 	r := &simulatedRunner{client: view.client(), run: a.Run}
 	body, _ := json.Marshal(attempt.Session{Protocol: attempt.Protocol, Digest: session.Digest(), ToolDigest: newRunToken().Digest()})
 	if _, err := r.post("/runner/session", string(body)); err != nil {
-		return nil, err
+		return nil, a, err
 	}
 	view.token = session.Reveal()
 	go func() {
@@ -120,7 +126,7 @@ func (c *client) startRunner(store *postgres.Store, i int) (*simulatedRunner, er
 			_, err = heartbeats.post("/runner/heartbeat", "{}")
 		}
 	}()
-	return r, nil
+	return r, a, nil
 }
 
 // log sends a 4 KB chunk, then pauses as a real runner does.

@@ -3,8 +3,8 @@ variable "next" {
   default = false
 }
 
-resource "random_password" "database" {
-  length = var.next ? 32 : 16
+resource "terraform_data" "database" {
+  triggers_replace = var.next ? "postgres-17" : "postgres-15"
 }
 
 resource "terraform_data" "api_role" {
@@ -25,7 +25,7 @@ resource "terraform_data" "queue" {
   input    = { name = each.key, retention_days = var.next ? 14 : 4 }
 }
 
-output "database_password" {
-  value     = random_password.database.result
+output "database_url" {
+  value     = "postgres://payments@${terraform_data.database.triggers_replace}.internal"
   sensitive = true
 }

@@ -47,10 +47,12 @@ func ago(t time.Time) string {
 // label turns an identifier such as needs_approval into "Needs approval".
 func label(id any) string { return sentence(strings.ReplaceAll(fmt.Sprint(id), "_", " ")) }
 
+// sentence capitalises text, unless it starts with a command or an identifier.
 func sentence(text string) string {
 	first, size := utf8.DecodeRuneInString(text)
-	if size == 0 {
-		return ""
+	word, _, _ := strings.Cut(text, " ")
+	if size == 0 || word == "assize" || word == "tofu" || word == "terraform" || strings.ContainsAny(word, "._/") {
+		return text
 	}
 	return string(unicode.ToUpper(first)) + text[size:]
 }

@@ -93,11 +93,9 @@ func (s *server) authenticate(r *request) (err error) {
 	return notFound()
 }
 
-// parseForm keeps uploads in memory, because they may hold secrets.
 func (r *request) parseForm(limit int64) error {
 	r.Body = http.MaxBytesReader(r.w, r.Body, limit)
-	err := cmp.Or(r.ParseForm(), r.ParseMultipartForm(limit))
-	if err == nil || errors.Is(err, http.ErrNotMultipart) {
+	if r.ParseForm() == nil {
 		return nil
 	}
 	return problem.New(api.Invalid, "invalid form: malformed or larger than %d MiB", limit>>20).WithHint("go back and check your input")

@@ -106,8 +106,10 @@ func policyBlocker(x *postgres.Run, p policyResult) runBlocker {
 
 func describeApprovers(rule gate.ApprovalRule, teams []string) string {
 	text := "An applier, maintainer or owner"
-	if len(rule.Teams) > 0 {
-		text += " in " + cmp.Or(strings.Join(teams, " or "), "one of the stack's approver teams")
+	if len(teams) > 0 {
+		text += " in the " + strings.Join(teams, " or ") + " team"
+	} else if len(rule.Teams) > 0 {
+		text += " in one of the stack's approver teams"
 	}
 	if rule.NoSelfApproval {
 		text += ", other than the run's author,"

@@ -1,0 +1,106 @@
+package web
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+var publicRoutes = []string{"GET /login", "POST /login", "GET /login/link/{secret}", "POST /login/link/{secret}", "POST /logout",
+	"GET /auth/github", "GET /auth/github/callback"}
+
+// readerStatus lists the exceptions to the rule that a reader gets 200 for a GET and 403 for a POST.
+var readerStatus = map[string]int{
+	"GET /{$}": 303, "GET /app/{org}": 303, "GET /app/{org}/{stack}": 303, "GET /app/{org}/{parent}/{stack}": 303,
+	"GET /rollouts/{rollout}": 303, "GET " + orgRoute + "/admin": 303,
+}
+
+func TestEveryRoute(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	finished := f.planForReview()
+	f.ok(f.DiscardRun(t.Context(), f.owner.who, finished.ID, markup))
+	ids := f.seedPages()
+	ids["org"], ids["stack"], ids["run"], ids["phase"], ids["parent"], ids["secret"] = "acme", "network", finished.ID, "plan", "workspaces", "unknown"
+	var other postgres.Organisation
+	f.update(func(u *postgres.Update) (err error) {
+		other, err = u.CreateOrganisation(t.Context(), f.owner.who, "other")
+		return err
+	})
+	anonymous, reader, foreigner := visitor{f: f}, f.member(f.org, "reader", identity.Reader), f.member(other, "foreigner", identity.Owner)
+	// Valid input for every form, so that only the permission can refuse it.
+	form := []string{"name", "network", "plan", finished.Warrant.Binding.Plan, "duration", "1h", "reason", "r", "comment", "c", "email", "a@example.com",
+		"days", "1", "role", "reader", "holder", ids["team"], "owner", ids["team"], "version", ids["version"], "enforcement", "advisory",
+		"key", "k", "category", "env", "mode", "remote", "member", ids["member"]}
+	changes, wildcard := f.auditedChanges(), regexp.MustCompile(`\{.*?\}`)
+
+	for _, rt := range new(server).routes() {
+		method, path, _ := strings.Cut(rt.pattern, " ")
+		path = wildcard.ReplaceAllStringFunc(strings.TrimSuffix(path, "{$}"), func(name string) string {
+			value := ids[strings.Trim(name, "{}")]
+			if value == "" {
+				t.Fatalf("%s: no test value for %s", rt.pattern, name)
+			}
+			return value
+		})
+		send, next, want := visitor.get, path, http.StatusOK
+		if method == "POST" {
+			send, next, want = func(v visitor, path string) response { return v.post(path, form...) }, "/", http.StatusForbidden
+			f.checkCrossSite(path)
+		}
+		if slices.Contains(publicRoutes, rt.pattern) {
+			status := send(anonymous, path).lacks("acme").Code
+			send(f.signIn(reader.who), path).has(status)
+			send(f.signIn(foreigner.who), path).has(status).lacks("acme")
+			continue
+		}
+		send(anonymous, path).redirects("/login?next=" + url.QueryEscape(next))
+		if status, ok := readerStatus[rt.pattern]; ok {
+			want = status
+		}
+		if got := send(reader, path).has(want).Header().Get("Content-Security-Policy"); got != contentSecurityPolicy {
+			t.Errorf("%s: Content-Security-Policy %q", rt.pattern, got)
+		}
+		objects := len(wildcard.FindAllString(strings.TrimSuffix(rt.pattern, "{$}"), -1))
+		if objects > 0 {
+			want = http.StatusNotFound
+		}
+		send(foreigner, path).has(want).lacks("acme")
+		if objects > 1 && readerStatus[rt.pattern] != http.StatusSeeOther { // acme's objects under the foreigner's own organisation
+			send(foreigner, strings.Replace(path, "acme", "other", 1)).has(http.StatusNotFound)
+		}
+		if method == "GET" && objects > 0 && readerStatus[rt.pattern] != http.StatusSeeOther {
+			f.owner.get(path).has(http.StatusOK)
+		}
+	}
+	if got := f.auditedChanges(); !slices.Equal(got, changes) {
+		t.Errorf("refused requests made changes: %v", got[len(changes):])
+	}
+}
+
+// checkCrossSite submits a form as the owner from another site, in new and old browsers.
+func (f *fixture) checkCrossSite(path string) {
+	for _, header := range [][2]string{{"Sec-Fetch-Site", "cross-site"}, {"Sec-Fetch-Site", "same-site"}, {"Origin", "https://example.org"}} {
+		r := httptest.NewRequest("POST", path, nil)
+		r.Header.Set(header[0], header[1])
+		f.owner.do(r).has(http.StatusForbidden, "another site")
+	}
+}
+
+func (f *fixture) auditedChanges() (actions []string) {
+	conn, err := pgx.Connect(f.t.Context(), f.database)
+	f.ok(err)
+	defer conn.Close(f.t.Context())
+	f.ok(conn.QueryRow(f.t.Context(), `SELECT array(SELECT action FROM audit_entries
+		WHERE chain = $1 AND outcome = 'done' AND principal_name <> 'admin' ORDER BY sequence)`, f.org.ID).Scan(&actions))
+	return actions
+}
