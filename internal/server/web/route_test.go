@@ -22,6 +22,17 @@ var publicRoutes = []string{"GET /login", "POST /login", "GET /login/link/{secre
 var readerStatus = map[string]int{
 	"GET /{$}": 303, "GET /app/{org}": 303, "GET /app/{org}/{stack}": 303, "GET /app/{org}/{parent}/{stack}": 303,
 	"GET /rollouts/{rollout}": 303, "GET " + orgRoute + "/admin": 303,
+
+	"GET " + orgRoute + "/audit":                               403,
+	"GET " + stackRoute + "/resources":                         403,
+	"GET " + stackRoute + "/states":                            403,
+	"GET " + stackRoute + "/states/{state}":                    403,
+	"GET " + stackRoute + "/states/{state}/download":           403,
+	"GET " + stackRoute + "/quarantine":                        403,
+	"GET " + stackRoute + "/quarantine/{quarantined}/download": 403,
+	"GET " + stackRoute + "/variables":                         403,
+	"GET " + stackRoute + "/variables/{variable}":              403,
+	"GET " + policySetRoute + "/versions/{version}/replay":     403,
 }
 
 func TestEveryRoute(t *testing.T) {
@@ -37,10 +48,11 @@ func TestEveryRoute(t *testing.T) {
 		return err
 	})
 	anonymous, reader, foreigner := visitor{f: f}, f.member(f.org, "reader", identity.Reader), f.member(other, "foreigner", identity.Owner)
+	attachment := f.owner.submit(network+"/policies/attach", "version", ids["version"], "enforcement", "advisory").find(`detach=(\w+)`)
 	// Valid input for every form, so that only the permission can refuse it.
 	form := []string{"name", "network", "plan", finished.Warrant.Binding.Plan, "duration", "1h", "reason", "r", "comment", "c", "email", "a@example.com",
 		"days", "1", "role", "reader", "holder", ids["team"], "owner", ids["team"], "version", ids["version"], "enforcement", "advisory",
-		"key", "k", "category", "env", "mode", "remote", "member", ids["member"]}
+		"key", "k", "category", "env", "mode", "remote", "member", ids["member"], "attachment", attachment}
 	changes, wildcard := f.auditedChanges(), regexp.MustCompile(`\{.*?\}`)
 
 	for _, rt := range new(server).routes() {
