@@ -2,20 +2,28 @@
 'use strict';
 // Every text of the data was written by somebody else. It is only ever set as
 // text or compared, never as markup.
+/**
+ * @typedef {{name: string, kind: string, note?: string, reasons?: string, why?: string[][], facts?: string[][], url?: string, tone?: string}} GraphNode
+ * @typedef {{title: string, nodes: number[], x: number, width: number, top: number}} Column
+ */
 (() => {
-  const data = JSON.parse(document.getElementById('data').textContent);
+  /** @param {string} id */
+  const byId = id => /** @type {HTMLElement} */ (document.getElementById(id));
+  /** @param {string} id */
+  const input = id => /** @type {HTMLInputElement} */ (byId(id));
+  /** @type {{nodes: GraphNode[], edges: number[][], columns: Column[], tracks: number[][], kinds: string[], warnings: string[], compared: boolean}} */
+  const data = JSON.parse(byId('data').textContent ?? '');
   const {nodes, edges, columns, tracks, kinds} = data;
-  const byId = id => document.getElementById(id);
-  const svg = byId('picture'), panel = byId('panel'), find = byId('find'), found = byId('found');
+  const svg = byId('picture'), panel = byId('panel'), find = input('find'), found = byId('found');
   const HEIGHT = 46, GAP = 64, ARROW = 9, MARGIN = 20, LETTERS = 44, LETTER_WIDTH = 7.9, READABLE = .85;
 
   // What each node is linked to: the numbers of edges.
-  const needs = nodes.map(() => []), neededBy = nodes.map(() => []);
+  const needs = nodes.map(() => /** @type {number[]} */ ([])), neededBy = nodes.map(() => /** @type {number[]} */ ([]));
   edges.forEach(([from, to], e) => { needs[from].push(e); neededBy[to].push(e); });
   const stackOf = new Map(), moduleOf = new Map();
   nodes.forEach((n, i) => (n.kind === 'module' ? moduleOf : stackOf).set(n.name, i));
 
-  const column = [], row = [], x = [], y = tracks.map(track => track[0] - HEIGHT / 2);
+  const column = nodes.map(() => 0), row = [...column], x = [...column], y = tracks.map(track => track[0] - HEIGHT / 2);
   let right = 0;
   columns.forEach((c, at) => {
     c.x = at && right + GAP + Math.min(160, 2 * c.nodes.length); // tall columns have steeper edges
@@ -25,14 +33,17 @@
     c.nodes.forEach((i, r) => { column[i] = at; row[i] = r; x[i] = c.x; });
   });
   tracks.forEach((track, i) => track.forEach((at, n) => { const c = columns[column[i] + n]; c.top = Math.min(c.top, at); }));
+  /** @param {number} i */
   const width = i => columns[column[i]].width;
 
+  /** @type {(name: string, attributes: Record<string, string | number>, text?: string) => SVGElement} */
   const make = (name, attributes, text) => {
     const el = document.createElementNS('http://www.w3.org/2000/svg', name);
-    for (const key in attributes) el.setAttribute(key, attributes[key]);
+    for (const key in attributes) el.setAttribute(key, String(attributes[key]));
     if (text !== undefined) el.textContent = text;
     return el;
   };
+  /** @type {(name: string, text?: string, children?: (Node | string)[]) => HTMLElement} */
   const element = (name, text, children) => {
     const el = document.createElement(name);
     if (text !== undefined) el.textContent = text;
@@ -41,6 +52,7 @@
   };
 
   // An edge runs from a dependency, along its lanes, to the dependent. It bends only between columns.
+  /** @param {number} e */
   const segments = e => {
     const [from, to] = edges[e], span = column[from] - column[to], track = tracks[to], end = tracks[from][0];
     if (span <= 0) return [`M${x[to]} ${track[0] + 10}C${x[to] - 50} ${track[0] + 10} ${x[from] - 50} ${end} ${x[from] - ARROW} ${end}`];
@@ -50,11 +62,14 @@
       return `M${x1} ${y1}C${middle} ${y1} ${middle} ${y2} ${x2} ${y2}` + (last ? '' : `H${next.x + next.width}`);
     });
   };
+  /** @param {number} e */
   const arrowhead = e => `M${x[edges[e][0]]} ${tracks[edges[e][0]][0]}l${-ARROW} -5v10z`;
   // A layer is two paths, lines and arrowheads: thousands of elements would be slow.
+  /** @type {(layer: Element, list: number[]) => void} */
   const drawEdges = (layer, list) => layer.replaceChildren(
-    ...[segments, arrowhead].map(part => make('path', {d: [...new Set(list.flatMap(part))].join('')})));
+    ...[segments, arrowhead].map(part => make('path', {d: [...new Set(list.flatMap(e => part(e)))].join('')})));
   const view = make('g', {}), lines = make('g', {class: 'edges', 'aria-hidden': 'true'});
+  /** @type {Record<string, Element>} */
   const layers = {};
   kinds.forEach((kind, k) => drawEdges(lines.appendChild(make('g', {class: 'all ' + kind})), edges.flatMap((e, i) => e[2] === k ? [i] : [])));
   for (const name of ['why', 'up', 'down']) lines.append(layers[name] = make('g', {class: name}));
@@ -65,6 +80,7 @@
     x: c.x, y: c.top - 12,
   }, c.title + ' (' + c.nodes.length + ')')));
 
+  /** @param {string} name */
   const shorten = name => {
     const letters = Array.from(name);
     return letters.length <= LETTERS ? name : '…' + letters.slice(1 - LETTERS).join('');
@@ -86,14 +102,14 @@
 
   // The embedding page can give stacks a status and a link.
   const annotate = () => {
-    for (const {dataset} of document.querySelectorAll('[data-stack]')) {
+    for (const {dataset} of /** @type {NodeListOf<HTMLElement>} */ (document.querySelectorAll('[data-stack]'))) {
       const i = stackOf.get(dataset.stack);
       if (i === undefined) continue;
       nodes[i].url = dataset.url;
-      if (!dataset.status) continue;
-      drawn[i].classList.remove(nodes[i].tone);
+      if (!dataset.status || !dataset.tone) continue;
+      drawn[i].classList.remove(nodes[i].tone ?? dataset.tone);
       drawn[i].classList.add(nodes[i].tone = dataset.tone);
-      drawn[i].lastChild.textContent = dataset.status;
+      drawn[i].lastElementChild?.replaceChildren(dataset.status);
     }
   };
   annotate();
@@ -104,6 +120,7 @@
   // Pan and zoom.
   let scale = 1, left = 0, top = 0, moved = false, touched = false, current = -1, selected = -1;
   const paint = () => view.setAttribute('transform', `translate(${left},${top}) scale(${scale})`);
+  /** @type {(factor: number, px?: number, py?: number) => void} */
   const zoom = (factor, px, py) => {
     const box = svg.getBoundingClientRect();
     px = px ?? box.width / 2; py = py ?? box.height / 2;
@@ -122,6 +139,7 @@
     top = (y2 - y1) * scale <= box.height ? (box.height - (y1 + y2) * scale) / 2 : 3 * MARGIN - y[first] * scale;
     paint();
   };
+  /** @param {number} i */
   const reveal = i => {
     const box = svg.getBoundingClientRect(), edge = 20;
     const x1 = left + x[i] * scale, y1 = top + y[i] * scale;
@@ -131,6 +149,7 @@
     paint();
   };
   // visit selects what may be far away, and goes there in a size that can be read.
+  /** @param {number} i */
   const visit = i => {
     select(i);
     if (scale < .5) {
@@ -161,68 +180,71 @@
       zoom(Math.hypot(e.clientX - ox, e.clientY - oy) / Math.max(1, Math.hypot(was[0] - ox, was[1] - oy)), ox - box.left, oy - box.top);
     } else { left += dx; top += dy; paint(); }
   });
-  for (const name of ['pointerup', 'pointercancel']) {
+  for (const name of /** @type {const} */ (['pointerup', 'pointercancel'])) {
     window.addEventListener(name, e => { fingers.delete(e.pointerId); svg.classList.remove('dragged'); });
   }
 
   // What a node leads to, along the edges that next gives.
+  /** @type {(start: number, next: number[][], end: number) => {seen: Set<number>, used: number[]}} */
   const reach = (start, next, end) => {
-    const seen = new Set([start]), used = [], work = [start];
-    while (work.length) {
-      for (const e of next[work.pop()]) {
+    const seen = new Set([start]), used = [];
+    for (const i of seen) {
+      for (const e of next[i] ?? []) {
         used.push(e);
-        const j = edges[e][end];
-        if (!seen.has(j)) { seen.add(j); work.push(j); }
+        seen.add(edges[e][end]);
       }
     }
     seen.delete(start);
     return {seen, used};
   };
   // The edges along which a change came to a node.
+  /** @param {number} start */
   const whyEdges = start => {
-    const seen = new Set([start]), used = [], work = [start];
-    while (work.length) {
-      const i = work.pop();
+    const seen = new Set([start]), used = [];
+    for (const i of seen) {
       const from = new Set((nodes[i].why || []).map(([reason, name]) => (reason === 'module' ? moduleOf : stackOf).get(name)));
       for (const e of needs[i]) {
         const j = edges[e][1];
         if (!from.has(j)) continue;
         used.push(e);
-        if (!seen.has(j)) { seen.add(j); work.push(j); }
+        seen.add(j);
       }
     }
     return used;
   };
+  /** @param {number} i */
   const select = i => {
     selected = i;
-    const up = i < 0 ? null : reach(i, needs, 1), down = i < 0 ? null : reach(i, neededBy, 0);
+    const up = reach(i, needs, 1), down = reach(i, neededBy, 0);
     svg.classList.toggle('focus', i >= 0);
     drawn.forEach((g, j) => {
       g.classList.toggle('selected', j === i);
-      g.classList.toggle('up', i >= 0 && up.seen.has(j));
-      g.classList.toggle('down', i >= 0 && down.seen.has(j));
+      g.classList.toggle('up', up.seen.has(j));
+      g.classList.toggle('down', down.seen.has(j));
     });
-    drawEdges(layers.up, i < 0 ? [] : up.used);
-    drawEdges(layers.down, i < 0 ? [] : down.used);
+    drawEdges(layers.up, up.used);
+    drawEdges(layers.down, down.used);
     drawEdges(layers.why, i < 0 ? [] : whyEdges(i));
     if (i >= 0) { show(i, up.seen.size, down.seen.size); rove(i); } else overview();
   };
 
   // The panel.
+  /** @param {number} i */
   const link = i => {
     const b = element('button', nodes[i].name);
-    b.type = 'button';
     b.addEventListener('click', () => visit(i));
     return b;
   };
+  /** @type {(title: string, items: (Node | string)[][]) => void} */
   const list = (title, items) => {
-    if (items.length) panel.append(element('h3', title), element('ul', undefined, items.map(item => element('li', undefined, [].concat(item)))));
+    if (items.length) panel.append(element('h3', title), element('ul', undefined, items.map(item => element('li', undefined, item))));
   };
+  /** @type {(i: number, up: number, down: number) => void} */
   const show = (i, up, down) => {
     const n = nodes[i];
     panel.replaceChildren(element('h2', n.name));
     if (n.url) panel.append(element('p', undefined, [Object.assign(element('a', 'Open'), {href: n.url})]));
-    if (n.reasons && !n.why) list('Affected, because', [n.reasons]);
+    if (n.reasons && !n.why) list('Affected, because', [[n.reasons]]);
     if (n.note) panel.append(element('p', n.note));
     if (n.facts) panel.append(element('dl', undefined, n.facts.flatMap(([k, v]) => [element('dt', k), element('dd', v)])));
     list('Affected, because', (n.why || []).map(([reason, name]) => {
@@ -245,18 +267,21 @@
       swatch.className = name;
       return element('li', undefined, [swatch, text]);
     })));
-    panel.lastChild.className = 'legend';
+    panel.lastElementChild?.classList.add('legend');
     if (!embedded) list('Affected', nodes.flatMap((n, i) => n.reasons ? [[link(i), ' ' + n.reasons]] : []));
     list('Warnings', data.warnings.map(w => [w]));
   };
 
   // Keys: one node is in the order of tabs, arrows go on from there.
+  /** @param {number} i */
   const rove = i => {
-    if (current >= 0) drawn[current].setAttribute('tabindex', -1);
+    if (current >= 0) drawn[current].setAttribute('tabindex', '-1');
     current = i;
-    drawn[i].setAttribute('tabindex', 0);
+    drawn[i].setAttribute('tabindex', '0');
   };
+  /** @param {number} c */
   const shown = c => c >= 0 && c < columns.length && !(columns[c].title === 'modules' && svg.classList.contains('plain'));
+  /** @param {string} key */
   const step = key => {
     const nodesHere = columns[column[current]].nodes;
     if (key === 'ArrowUp') return nodesHere[row[current] - 1];
@@ -276,7 +301,7 @@
   });
   document.addEventListener('keydown', e => {
     if (e.key === 'Escape') { find.value = ''; search(); select(-1); return; }
-    if (e.target.matches('input, textarea, select') || e.ctrlKey || e.metaKey || e.altKey) return;
+    if (document.activeElement?.matches('input, textarea, select') || e.ctrlKey || e.metaKey || e.altKey) return;
     if (e.key === '/') { e.preventDefault(); find.focus(); }
     if (e.key === '+') zoom(1.25);
     if (e.key === '-') zoom(.8);
@@ -284,14 +309,14 @@
   });
 
   // Search.
-  let matches = [], at = -1;
+  let matches = /** @type {number[]} */ ([]), at = -1;
   const search = () => {
     const text = find.value.toLowerCase();
     matches = text ? columns.flatMap(c => c.nodes).filter(i => nodes[i].name.toLowerCase().includes(text)) : [];
     at = -1;
     const marked = new Set(matches);
     drawn.forEach((g, i) => g.classList.toggle('match', marked.has(i)));
-    found.value = text ? matches.length + ' found' : '';
+    found.textContent = text ? matches.length + ' found' : '';
   };
   find.addEventListener('input', search);
   find.addEventListener('keydown', e => {
@@ -303,8 +328,8 @@
   byId('in').addEventListener('click', () => zoom(1.25));
   byId('out').addEventListener('click', () => zoom(.8));
   byId('fit').addEventListener('click', () => fit());
-  byId('modules').addEventListener('change', e => svg.classList.toggle('plain', !e.target.checked));
-  byId('affected').addEventListener('change', e => svg.classList.toggle('narrow', e.target.checked));
+  byId('modules').addEventListener('change', () => svg.classList.toggle('plain', !input('modules').checked));
+  byId('affected').addEventListener('change', () => svg.classList.toggle('narrow', input('affected').checked));
   byId('modules-label').hidden = !moduleOf.size;
   byId('affected-label').hidden = !someUnaffected;
   svg.removeAttribute('hidden');

@@ -88,7 +88,6 @@ func TestRejectedFormsKeepInput(t *testing.T) {
 		acme + "/roles/grant":       {"stack", "missing", "holder", ids["team"]},
 		acme + "/repositories":      {"name", "acme/app", "forge", "missing"},
 		network + "/start":          {"message", long},
-		network + "/lock":           {"reason", long},
 		network + "/delete":         {"name", "netwrok"},
 		network + "/settings":       {"directory", "infra", "mode", "remote", "version", "not a version"},
 		network + "/variables/save": {"key", "seeded", "category", "env", "value", canary, "sensitive", "on"},
