@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -22,11 +23,10 @@ var publicRoutes = []string{"GET /login", "POST /login", "GET /login/link/{secre
 var readerStatus = map[string]int{
 	"GET /{$}": 303, "GET /app/{org}": 303, "GET /app/{org}/{stack}": 303, "GET /app/{org}/{parent}/{stack}": 303,
 	"GET /rollouts/{rollout}": 303, "GET " + orgRoute + "/admin": 303,
+	"GET /setup": 403, "GET /setup/installed": 403, "GET /setup/callback": 422,
 
 	"GET " + orgRoute + "/audit":                               403,
 	"GET " + stackRoute + "/resources":                         403,
-	"GET " + stackRoute + "/states":                            403,
-	"GET " + stackRoute + "/states/{state}":                    403,
 	"GET " + stackRoute + "/states/{state}/download":           403,
 	"GET " + stackRoute + "/quarantine":                        403,
 	"GET " + stackRoute + "/quarantine/{quarantined}/download": 403,
@@ -34,6 +34,9 @@ var readerStatus = map[string]int{
 	"GET " + stackRoute + "/variables/{variable}":              403,
 	"GET " + policySetRoute + "/versions/{version}/replay":     403,
 }
+
+// foreignerStatus lists the exceptions to the rule that the owner of another organisation gets 404.
+var foreignerStatus = map[string]int{"GET /{$}": 303, "GET /setup": 200, "GET /setup/installed": 200, "GET /setup/callback": 422}
 
 func TestEveryRoute(t *testing.T) {
 	t.Parallel()
@@ -64,6 +67,10 @@ func TestEveryRoute(t *testing.T) {
 			}
 			return value
 		})
+		form := form
+		if strings.HasSuffix(path, "/settings") { // there, version is the tool's
+			form = []string{"mode", "remote", "version", "1.10.0"}
+		}
 		send, next, want := visitor.get, path, http.StatusOK
 		if method == "POST" {
 			send, next, want = func(v visitor, path string) response { return v.post(path, form...) }, "/", http.StatusForbidden
@@ -76,17 +83,12 @@ func TestEveryRoute(t *testing.T) {
 			continue
 		}
 		send(anonymous, path).redirects("/login?next=" + url.QueryEscape(next))
-		if status, ok := readerStatus[rt.pattern]; ok {
-			want = status
-		}
+		want = cmp.Or(readerStatus[rt.pattern], want)
 		if got := send(reader, path).has(want).Header().Get("Content-Security-Policy"); got != contentSecurityPolicy {
 			t.Errorf("%s: Content-Security-Policy %q", rt.pattern, got)
 		}
 		objects := len(wildcard.FindAllString(strings.TrimSuffix(rt.pattern, "{$}"), -1))
-		if objects > 0 {
-			want = http.StatusNotFound
-		}
-		send(foreigner, path).has(want).lacks("acme")
+		send(foreigner, path).has(cmp.Or(foreignerStatus[rt.pattern], http.StatusNotFound)).lacks("acme")
 		if objects > 1 && readerStatus[rt.pattern] != http.StatusSeeOther { // acme's objects under the foreigner's own organisation
 			send(foreigner, strings.Replace(path, "acme", "other", 1)).has(http.StatusNotFound)
 		}

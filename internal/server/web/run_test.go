@@ -27,9 +27,9 @@ func (f *fixture) planForReview() *postgres.Run {
 	return f.plan(f.stack, run.Request{Message: markup}, reviewPlan)
 }
 
-func (f *fixture) attachEngineRule(enforcement string) {
-	set := f.createPolicySet("engines")
-	f.owner.uploadPolicy(set, "first", `[{"id":"engine","level":"deny","type":"aws_db_instance","path":"engine","op":"in","value":["mysql"],"message":"`+markup+`"}]`)
+func (f *fixture) attachNoDeletes(enforcement string) {
+	set := f.createPolicySet("baseline")
+	f.owner.uploadPolicy(set, "first", noDeletes)
 	f.owner.submit(network+"/policies/attach", "version", f.buildPolicy(set), "enforcement", enforcement)
 }
 
@@ -38,13 +38,13 @@ func pathOfRun(r *postgres.Run) string { return runPath("acme", r.Stack.Name, r.
 func TestRunReview(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	f.attachEngineRule("soft_mandatory")
+	f.attachNoDeletes("soft_mandatory")
 	f.ok(f.ChangeRunSettings(t.Context(), f.owner.who, f.stack.ID, &gate.ApprovalRule{Required: 1, NoSelfApproval: true}, func(*run.Settings) {}))
 	r := f.planForReview()
 	path, plan, result := pathOfRun(r), r.Warrant.Binding.Plan, r.Composition.Results[0].Digest
 	reviewer := f.member(f.org, "reviewer", identity.Maintainer)
 
-	f.owner.get(path).has(200, "Blocked until", "approving your own run", `forced by <code class="forced">engine`, "Deny · engine", "unchanged-name").lacks(`id="approve"`)
+	f.owner.get(path).has(200, "Blocked until", "approving your own run", `forced by <code class="forced">engine`, "Deny · keep-data", "unchanged-name").lacks(`id="approve"`)
 	f.member(f.org, "reader", identity.Reader).get(path).has(200, "postgres", "Your role cannot approve").lacks("unchanged-name", "Override…", "Discard run")
 	reviewer.get(path+"?tab=policies").has(200, "Soft mandatory", html.EscapeString(markup), ">Approve<", plan, result)
 	reviewer.get(path+"?kind=import").has(200, "aws_s3_bucket").lacks("forces replacement")
@@ -69,7 +69,7 @@ func TestRunReview(t *testing.T) {
 func TestDeniedRun(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	f.attachEngineRule("hard_mandatory")
+	f.attachNoDeletes("hard_mandatory")
 	f.owner.get(pathOfRun(f.planForReview())).has(200, "Denied by policy", "cannot be overridden", "forces replacement").lacks(`id="approve"`, "Override…")
 }
 
