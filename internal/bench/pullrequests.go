@@ -30,7 +30,7 @@ func (h *forgeHost) Fatalf(format string, args ...any) { panic(fmt.Sprintf(forma
 
 // pullRequestFiles returns n stacks of four files. A quarter use modules/m0, in chains of five.
 func pullRequestFiles(n int) map[string]string {
-	files := map[string]string{"assize.yaml": "tool: tofu\npolicies:\n  - path: rules.yaml\n", "rules.yaml": "- {id: keep, level: deny, check: no_delete}\n",
+	files := map[string]string{"assize.yaml": "tool: tofu\npolicies:\n  - path: rules.yaml\n", "rules.yaml": "- {id: keep, level: deny, check: no_delete, message: keep it}\n",
 		".assize/hooks/pre-plan.sh": "#!/bin/sh\ndate '+time=%s%N;'\n"}
 	for i := range n {
 		dir := fmt.Sprintf("live/s%04d/", i)
@@ -126,5 +126,5 @@ func (b pullRequestBench) awaitPlans(number int, head string) (v1.Rollout, error
 		}
 		return parseJSON[v1.Rollout](b.get("/v1/rollouts/" + page.Items[0].ID))
 	}
-	return v1.Rollout{}, fmt.Errorf("pull request %d was not planned: %.3000v", number, b.Comments(number))
+	return v1.Rollout{}, fmt.Errorf("pull request %d was not planned: %.3000s", number, fmt.Sprint(b.Comments(number)))
 }

@@ -18,7 +18,7 @@ func TestJourneyWithTofu(t *testing.T) {
 	p.shows("Policy denies 1 stack", "DENY no-bad", "`app` | blocked")
 	p.checks(forge.Failure, forge.Failure)
 	p.push(setNet("n2"))
-	t.Log(p.shows("not ready to apply", "`app` | [previewed]", "1 to create"))
+	p.shows("not ready to apply", "`app` | [previewed]", "1 to create")
 	p.Review(p.number, "bob", "APPROVED")
 	p.shows("Ready to apply 2 stacks")
 	p.checks(forge.Success, forge.Pending)

@@ -18,6 +18,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/agent"
 	"github.com/assize-iac/assize/internal/attempt"
+	"github.com/assize-iac/assize/internal/cli"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/forge/githubtest"
 	"github.com/assize-iac/assize/internal/httpbind"
@@ -41,6 +42,9 @@ func TestMain(m *testing.M) {
 	}
 	if len(os.Args) > 1 && os.Args[1] == replicaArgument {
 		serveReplica()
+	}
+	if len(os.Args) > 1 && os.Args[1] == "rollout" {
+		os.Exit(cli.Run(context.Background(), &cli.Globals{Out: os.Stdout, Err: os.Stderr, Now: time.Now}, os.Args[1:]))
 	}
 	bin, _ := filepath.Abs("../../../.bin")
 	os.Setenv("PATH", bin+string(os.PathListSeparator)+os.Getenv("PATH"))
