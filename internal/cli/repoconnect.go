@@ -22,7 +22,7 @@ func newRepoConnectCmd(g *Globals) *cobra.Command {
 	var at spot
 	cmd := g.command(asking{
 		use: "connect OWNER/NAME", short: "Plan and apply a repository's pull requests", args: exactlyOne("repository", example),
-		long:    "Everyone who can push to the repository can then run code with the project's variables.",
+		long:    "Everyone who can push to the repository can then run code with the project's variables.\nRepeat the command to change the executor, or after a transfer to another owner.",
 		example: "  " + example + "\n  " + example + " --project networks --forge gitea",
 		do: func(ctx context.Context, r *remote, args []string) (err error) {
 			if in.Organisation, in.Project, _, err = at.find(ctx, r); err != nil {
@@ -38,7 +38,7 @@ func newRepoConnectCmd(g *Globals) *cobra.Command {
 	})
 	cmd.Flags().StringVar(&at.project, "project", "", "`PROJECT` for its stacks (default: the default project)")
 	cmd.Flags().StringVar(&in.Forge, "forge", "", "`NAME` of the forge, if there are several")
-	cmd.Flags().StringVar(&in.Executor, "executor", "sandbox", "`EXECUTOR` of its stacks: sandbox or actions")
+	cmd.Flags().StringVar(&in.Executor, "executor", "", "`EXECUTOR` of its stacks: sandbox (default) or actions")
 	return cmd
 }
 
@@ -85,13 +85,14 @@ func newRepoListCmd(g *Globals) *cobra.Command {
 
 func newRepoDisconnectCmd(g *Globals) *cobra.Command {
 	const example = "assize repo disconnect acme/infra"
-	return g.command(asking{
+	var force bool
+	cmd := g.command(asking{
 		use: "disconnect OWNER/NAME", short: "Stop automating a repository and delete its rollouts", args: exactlyOne("repository", example),
 		long: "Its stacks, runs and state remain.", example: "  " + example,
 		do: func(ctx context.Context, r *remote, args []string) error {
 			found, err := r.repository(ctx, args[0])
 			if err == nil {
-				err = r.Ask(ctx, v1.DisconnectRepository{Repository: found.ID}, nil)
+				err = r.Ask(ctx, v1.DisconnectRepository{Repository: found.ID, Force: force}, nil)
 			}
 			if err != nil {
 				return err
@@ -99,4 +100,6 @@ func newRepoDisconnectCmd(g *Globals) *cobra.Command {
 			return say(g, r, found, "Disconnected %s.", found.Name)
 		},
 	})
+	cmd.Flags().BoolVar(&force, "force", false, "disconnect even if pull requests hold locks")
+	return cmd
 }

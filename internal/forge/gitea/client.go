@@ -9,8 +9,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/forge/forgehttp"
+	"github.com/assize-iac/assize/internal/problem"
 )
 
 type client struct {
@@ -57,10 +59,19 @@ func (c client) convert(p pullRequest) forge.PullRequest {
 		Merged: p.Merged, MergedBy: p.MergedBy.Login, MergeCommit: p.MergeCommit, Updated: p.Updated}
 }
 
+// PullRequest rereads an apparent conflict: Gitea reports one while it is still checking.
 func (c client) PullRequest(ctx context.Context, number int) (forge.PullRequest, error) {
-	var p pullRequest
-	err := c.call(ctx, "GET", c.path("/pulls/%d", number), nil, &p)
-	return c.convert(p), err
+	for pause := 250 * time.Millisecond; ; pause *= 2 {
+		var p pullRequest
+		err := c.call(ctx, "GET", c.path("/pulls/%d", number), nil, &p)
+		if err != nil || p.Mergeable || p.Draft || p.State != "open" || pause > 2*time.Second {
+			return c.convert(p), err
+		}
+		select {
+		case <-time.After(pause):
+		case <-ctx.Done():
+		}
+	}
 }
 
 func (c client) OpenPullRequests(ctx context.Context) (all []forge.PullRequest, _ error) {
@@ -108,15 +119,17 @@ func (c client) CanPush(ctx context.Context, login string) (bool, error) {
 	if err := c.call(ctx, "GET", c.path("/teams"), nil, &teams); err != nil {
 		return false, err
 	}
-	return c.inAny(ctx, slices.DeleteFunc(teams, func(t team) bool { return !writes(t.Units["repo.code"]) }), login)
+	return c.inAny(ctx, slices.DeleteFunc(teams, func(t team) bool {
+		return t.Permission == "owner" || t.Permission == "admin" || !writes(t.Units["repo.code"])
+	}), login)
 }
 
 func writes(access string) bool { return access == "write" || access == "admin" || access == "owner" }
 
 type team struct {
-	ID    int64
-	Name  string
-	Units map[string]string `json:"units_map"`
+	ID               int64
+	Name, Permission string
+	Units            map[string]string `json:"units_map"`
 }
 
 func (c client) InTeam(ctx context.Context, name, login string) (bool, error) {
@@ -136,14 +149,21 @@ func (c client) owner() string {
 	return owner
 }
 
-func (c client) inAny(ctx context.Context, teams []team, login string) (bool, error) {
+// inAny fails if the result depends on a team that is hidden from the account: Gitea shows
+// a team's members only to each other and to the organization's owners.
+func (c client) inAny(ctx context.Context, teams []team, login string) (_ bool, unknown error) {
 	for _, t := range teams {
 		err := c.call(ctx, "GET", fmt.Sprintf("/teams/%d/members/%s", t.ID, url.PathEscape(login)), nil, nil)
-		if !errors.Is(err, forge.ErrNotFound) {
-			return err == nil, err
+		switch {
+		case err == nil:
+			return true, nil
+		case problem.Code(err) == api.Refused:
+			unknown = problem.New(api.Refused, "cannot read the team %s: %w", t.Name, err).WithHint("add %s to that team or to Owners", c.connection.Account)
+		case !errors.Is(err, forge.ErrNotFound):
+			return false, err
 		}
 	}
-	return false, nil
+	return false, unknown
 }
 
 type comment struct {

@@ -82,6 +82,19 @@ func (c *Control) GitHubSignIn(ctx context.Context) bool {
 	return err == nil
 }
 
+// SignInGitHubUser admits only invited users: GitHub keeps an address verified after its
+// owner has left the company, so its domain proves nothing.
+func (c *Control) SignInGitHubUser(ctx context.Context, web, id string, verified []string) (who identity.Principal, err error) {
+	if len(verified) == 0 {
+		return who, problem.New(api.Forbidden, "your GitHub account has no verified email address").WithHint("verify the invited address in GitHub's settings")
+	}
+	user := postgres.Vouched{Issuer: web, Subject: id, Verified: true}
+	if user.Email, err = c.store.PreferredEmail(ctx, user, verified); err != nil {
+		return who, err
+	}
+	return c.SignIn(ctx, user, func(string) bool { return false })
+}
+
 // PrepareForge validates a connection and checks that who may save it, without contacting the forge.
 func (c *Control) PrepareForge(ctx context.Context, who identity.Principal, organisation string, in forge.Connection) (out forge.Connection, err error) {
 	if in.Kind == forge.GitHub {
@@ -117,8 +130,6 @@ func checkCredentials(in v1.SaveForge, s forge.Credentials) error {
 	switch {
 	case in.Kind != forge.GitHub && in.Kind != forge.Gitea:
 		return problem.New(api.Invalid, "invalid forge kind %.40q: must be github or gitea", in.Kind)
-	case len(s.Token+s.PrivateKey+s.WebhookSecret+s.ClientID+s.ClientSecret) > 16<<10:
-		return problem.New(api.TooLarge, "the credentials are larger than 16 KiB")
 	case in.Kind == forge.Gitea && (s.Token == "" || in.AppID != 0 || s != forge.Credentials{Token: s.Token}):
 		return problem.New(api.Invalid, "Gitea requires an access token, and no other credentials").WithHint("see docs/forges.md#gitea")
 	case in.Kind == forge.GitHub && (in.AppID <= 0 || s.PrivateKey == "" || s.WebhookSecret == "" || s.Token != ""):
@@ -140,14 +151,13 @@ func (c *Control) SaveForge(ctx context.Context, who identity.Principal, in v1.S
 	var old forge.Credentials
 	if len(previous) > 0 {
 		old = previous[0].Secrets
+		connection.SignIn = connection.SignIn || previous[0].SignIn
 	}
+	connection.SignIn = connection.SignIn && !in.DisableSignIn
 	s := forge.Credentials{Token: cmp.Or(in.Token, old.Token), PrivateKey: cmp.Or(in.PrivateKey, old.PrivateKey),
-		WebhookSecret: in.WebhookSecret, ClientID: in.ClientID, ClientSecret: in.ClientSecret}
+		WebhookSecret: in.WebhookSecret, ClientID: cmp.Or(in.ClientID, old.ClientID), ClientSecret: cmp.Or(in.ClientSecret, old.ClientSecret)}
 	if in.Kind == forge.GitHub {
 		s.WebhookSecret = cmp.Or(s.WebhookSecret, old.WebhookSecret)
-	}
-	if s.ClientID == old.ClientID {
-		s.ClientSecret = cmp.Or(s.ClientSecret, old.ClientSecret)
 	}
 	if err = cmp.Or(err, checkCredentials(in, s)); err != nil {
 		return connection, err

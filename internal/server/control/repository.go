@@ -23,7 +23,7 @@ func (c *Control) ForgeClient(ctx context.Context, r forge.Repository) (forge.Cl
 		return nil, err
 	}
 	if len(found) == 0 || r.Inaccessible {
-		return nil, problem.New(api.Refused, "the forge no longer gives access to %s", r.Name).WithHint("restore the access, then run: assize forge sync")
+		return nil, problem.New(api.Refused, "the forge no longer gives access to %s", r.Name).WithHint("restore the access, then run: assize repo connect OWNER/NAME")
 	}
 	return found[0].Host.Client(r), nil
 }
@@ -54,11 +54,20 @@ func (c *Control) ConnectRepository(ctx context.Context, who identity.Principal,
 	}
 	err = c.Update(ctx, func(u *postgres.Update) error {
 		o, err := u.Home(ctx, who, in.Organisation)
-		r.Organisation, r.Project, r.Connection, r.Executor = o.ID, cmp.Or(in.Project, o.Project), f.ID, executor
-		if err == nil {
-			_, err = u.Project(ctx, who, r.Project)
+		if err != nil {
+			return err
 		}
-		if err == nil {
+		all, err := u.Repositories(ctx, who, o.ID)
+		if err != nil {
+			return err
+		}
+		old := forge.Repository{Project: o.Project, Executor: forge.Sandbox}
+		if i := slices.IndexFunc(all, func(other forge.Repository) bool { return other.Connection == f.ID && other.RemoteID == r.RemoteID }); i >= 0 {
+			old = all[i]
+		}
+		r.ID, r.Organisation, r.Connection = old.ID, o.ID, f.ID
+		r.Project, r.Executor = cmp.Or(in.Project, old.Project), cmp.Or(in.Executor, old.Executor)
+		if _, err = u.Project(ctx, who, r.Project); err == nil {
 			r, err = u.ConnectRepository(ctx, who, r)
 		}
 		return err

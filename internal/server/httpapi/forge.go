@@ -71,5 +71,10 @@ func (s *server) listRepositories(ctx context.Context, who identity.Principal, i
 }
 
 func (s *server) disconnectRepository(ctx context.Context, who identity.Principal, in v1.DisconnectRepository) (nothing, error) {
-	return nothing{}, s.control.Update(ctx, func(u *postgres.Update) error { return u.DisconnectRepository(ctx, who, in.Repository) })
+	return nothing{}, s.control.Update(ctx, func(u *postgres.Update) error {
+		if in.Force {
+			return u.ForceDisconnectRepository(ctx, who, in.Repository)
+		}
+		return u.DisconnectRepository(ctx, who, in.Repository)
+	})
 }

@@ -144,3 +144,16 @@ func (s *Store) FindConnections(ctx context.Context, f ConnectionFilter) ([]forg
 	found, err := collectConnections(s.pool.Query(ctx, sqlFindConnections, f.args()))
 	return found, translate(err)
 }
+
+const sqlPreferredEmail = `
+	SELECT address FROM unnest(@emails::text[]) WITH ORDINALITY AS given (address, position)
+	ORDER BY EXISTS (SELECT FROM memberships WHERE lower(email) = lower(address) AND user_id IS NULL) DESC,
+		EXISTS (SELECT FROM sign_ins s JOIN users u ON u.id = s.user_id WHERE issuer = @issuer AND subject = @subject AND lower(email) = lower(address)) DESC, position
+	LIMIT 1`
+
+// PreferredEmail chooses among a user's verified addresses: an invited one, else the one
+// on record, else the first.
+func (s *Store) PreferredEmail(ctx context.Context, v Vouched, emails []string) (email string, err error) {
+	err = s.pool.QueryRow(ctx, sqlPreferredEmail, pgx.NamedArgs{"emails": emails, "issuer": v.Issuer, "subject": v.Subject}).Scan(&email)
+	return email, translate(err)
+}

@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -23,21 +24,11 @@ func connectedCall(who identity.Principal, action string, needs identity.Permiss
 }
 
 const sqlRepository = `
-	SELECT id, organisation, project, connection, name, url, executor, remote_id, installation, inaccessible FROM repositories
-	WHERE id = @id OR organisation = @organisation AND lower(name) = lower(@name)`
+	SELECT id, organisation, project, connection, name, url, executor, remote_id, installation, inaccessible FROM repositories WHERE id = @id`
 
 // Repository returns a connected repository.
 func (v *View) Repository(ctx context.Context, who identity.Principal, id string) (forge.Repository, error) {
-	return v.readRepository(ctx, who, id, "", "")
-}
-
-// RepositoryByName returns a connected repository by its owner/name.
-func (v *View) RepositoryByName(ctx context.Context, who identity.Principal, organisation, name string) (forge.Repository, error) {
-	return v.readRepository(ctx, who, "", organisation, name)
-}
-
-func (v *View) readRepository(ctx context.Context, who identity.Principal, id, organisation, name string) (forge.Repository, error) {
-	rows, err := v.tx.Query(ctx, sqlRepository, pgx.NamedArgs{"id": id, "organisation": organisation, "name": name})
+	rows, err := v.tx.Query(ctx, sqlRepository, pgx.NamedArgs{"id": id})
 	if err != nil {
 		return forge.Repository{}, err
 	}
@@ -79,32 +70,46 @@ func (v *View) Repositories(ctx context.Context, who identity.Principal, organis
 
 const sqlConnectRepository = `
 	INSERT INTO repositories (id, organisation, project, connection, name, url, executor, remote_id, installation)
-	VALUES (@id, @organisation, @project, @connection, @name, @url, @executor, @remote, @installation) ON CONFLICT DO NOTHING`
+	VALUES (@id, @organisation, @project, @connection, @name, @url, @executor, @remote, @installation)
+	ON CONFLICT (id) DO UPDATE SET name = excluded.name, url = excluded.url, executor = excluded.executor, installation = excluded.installation, inaccessible = false
+	WHERE repositories.organisation = excluded.organisation AND repositories.project = excluded.project`
 
-// ConnectRepository stores a repository and returns it with its ID.
+// ConnectRepository stores a repository, or updates it if it has an ID.
 func (u *Update) ConnectRepository(ctx context.Context, who identity.Principal, r forge.Repository) (forge.Repository, error) {
-	r.ID = newID("rep_")
+	r.ID = cmp.Or(r.ID, newID("rep_"))
 	return r, u.guard(ctx, connectedCall(who, "connect", identity.OrganisationAdmin, r), func() error {
 		tag, err := u.tx.Exec(ctx, sqlConnectRepository, pgx.NamedArgs{"id": r.ID, "organisation": r.Organisation, "project": r.Project,
 			"connection": r.Connection, "name": r.Name, "url": r.URL, "executor": r.Executor, "remote": r.RemoteID, "installation": r.Installation})
 		if err == nil && tag.RowsAffected() == 0 {
-			return problem.New(api.Conflict, "repository %s is already connected", r.Name).WithHint("run: assize repo list")
+			return problem.New(api.Conflict, "repository %s is already connected to another project", r.Name).WithHint("omit --project, or disconnect it first")
 		}
 		return err
 	})
 }
 
 const sqlDisconnectRepository = `
-	DELETE FROM repositories WHERE id = @id`
+	DELETE FROM repositories WHERE id = @id AND (@force OR NOT EXISTS (SELECT FROM repository_stacks WHERE repository = @id AND locked_by <> 0))`
 
 // DisconnectRepository deletes a repository and its rollouts. Its stacks and state remain.
 func (u *Update) DisconnectRepository(ctx context.Context, who identity.Principal, id string) error {
+	return u.disconnectRepository(ctx, who, id, false)
+}
+
+// ForceDisconnectRepository also drops the locks of pull requests.
+func (u *Update) ForceDisconnectRepository(ctx context.Context, who identity.Principal, id string) error {
+	return u.disconnectRepository(ctx, who, id, true)
+}
+
+func (u *Update) disconnectRepository(ctx context.Context, who identity.Principal, id string, force bool) error {
 	r, err := u.Repository(ctx, who, id)
 	if err != nil {
 		return err
 	}
 	return u.guard(ctx, connectedCall(who, "disconnect", identity.OrganisationAdmin, r), func() error {
-		_, err := u.tx.Exec(ctx, sqlDisconnectRepository, pgx.NamedArgs{"id": id})
+		tag, err := u.tx.Exec(ctx, sqlDisconnectRepository, pgx.NamedArgs{"id": id, "force": force})
+		if err == nil && tag.RowsAffected() == 0 {
+			return problem.New(api.Conflict, "pull requests of %s hold locks", r.Name).WithHint("merge, close or unlock them, or run: assize repo disconnect --force")
+		}
 		return err
 	})
 }

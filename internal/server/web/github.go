@@ -67,13 +67,7 @@ func (r *request) renderSetup(data setupData) error {
 }
 
 func (s *server) setupPage(r *request) error {
-	var user postgres.User
-	err := s.control.View(r.ctx, func(v *postgres.View) (err error) {
-		if r.who.Kind == identity.Person {
-			user, err = v.User(r.ctx, r.who)
-		}
-		return err
-	})
+	user, err := s.control.User(r.ctx, r.who)
 	if err != nil {
 		return err
 	}
@@ -139,8 +133,6 @@ func (s *server) startGitHubSignIn(r *request) error {
 	return r.redirect(flow.URL(r.startFlow(githubCookie, url.Values{"next": {localPath(r.field("next"))}, "verifier": {flow.Verifier}})), "")
 }
 
-// finishGitHubSignIn admits only invited users: GitHub keeps an address verified after
-// its owner has left the company, so its domain proves nothing.
 func (s *server) finishGitHubSignIn(r *request) error {
 	values, err := r.resumeFlow(githubCookie)
 	if err != nil {
@@ -155,16 +147,9 @@ func (s *server) finishGitHubSignIn(r *request) error {
 	if err != nil {
 		return err
 	}
-	err = problem.New(api.Forbidden, "your GitHub account has no verified email address").WithHint("verify the invited address in GitHub's settings")
-	for _, email := range emails[:min(len(emails), 20)] {
-		var who identity.Principal
-		user := postgres.Vouched{Issuer: flow.Web, Subject: strconv.FormatInt(id, 10), Email: email, Verified: true}
-		if who, err = s.control.SignIn(r.ctx, user, func(string) bool { return false }); err == nil {
-			return SignIn(s.control, r.w, r.Request, who, "github", values.Get("next"))
-		}
-		if problem.Code(err) != api.Forbidden {
-			break
-		}
+	who, err := s.control.SignInGitHubUser(r.ctx, flow.Web, strconv.FormatInt(id, 10), emails)
+	if err != nil {
+		return err
 	}
-	return err
+	return SignIn(s.control, r.w, r.Request, who, "github", values.Get("next"))
 }

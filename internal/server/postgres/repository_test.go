@@ -1,0 +1,40 @@
+package postgres_test
+
+import (
+	"context"
+	"testing"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+func forgeCalls(ctx context.Context, who identity.Principal, r forge.Repository) map[string]func(*postgres.Update) error {
+	c := forge.Connection{ID: r.Connection, Organisation: r.Organisation, Name: "rollouts", Kind: forge.Gitea, Sealed: []byte{1}}
+	errOf := func(_ any, err error) error { return err }
+	return map[string]func(*postgres.Update) error{
+		"Connections":               func(u *postgres.Update) error { return errOf(u.Connections(ctx, who, r.Organisation)) },
+		"PrepareConnection":         func(u *postgres.Update) error { return errOf(u.PrepareConnection(ctx, who, c)) },
+		"SaveConnection":            func(u *postgres.Update) error { return u.SaveConnection(ctx, who, c) },
+		"DeleteConnection":          func(u *postgres.Update) error { return u.DeleteConnection(ctx, who, c) },
+		"Repository":                func(u *postgres.Update) error { return errOf(u.Repository(ctx, who, r.ID)) },
+		"Repositories":              func(u *postgres.Update) error { return errOf(u.Repositories(ctx, who, r.Organisation)) },
+		"ConnectRepository":         func(u *postgres.Update) error { return errOf(u.ConnectRepository(ctx, who, r)) },
+		"DisconnectRepository":      func(u *postgres.Update) error { return u.DisconnectRepository(ctx, who, r.ID) },
+		"ForceDisconnectRepository": func(u *postgres.Update) error { return u.ForceDisconnectRepository(ctx, who, r.ID) },
+	}
+}
+
+func TestForgesAreHiddenFromStrangers(t *testing.T) {
+	t.Parallel()
+	store, w := policyWorld(t)
+	_, repository, _ := newRollout(t, store, w)
+	stranger, _ := found(t, store, "other")
+	for name, call := range forgeCalls(t.Context(), stranger, repository) {
+		if err := store.Update(t.Context(), call); problem.Code(err) != api.NotFound {
+			t.Errorf("%s: got %v, want not found", name, err)
+		}
+	}
+}
