@@ -81,7 +81,8 @@ var (
 
 // SetNamedCheck records an external tool's result for a stack of a rollout.
 func (c *Control) SetNamedCheck(ctx context.Context, who identity.Principal, id string, check v1.NamedCheck) error {
-	switch err := run.ValidateText("summary", check.Summary); {
+	_, unreadable := c.Rollout(ctx, who, id)
+	switch err := cmp.Or(unreadable, run.ValidateText("summary", check.Summary)); {
 	case err != nil:
 		return err
 	case !checkName().MatchString(check.Name) || slices.Contains([]string{"resolve", "plan", "apply"}, check.Name):

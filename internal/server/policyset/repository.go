@@ -42,7 +42,9 @@ func FromRepository(ctx context.Context, engines []policy.Engine, cfg repo.Confi
 func strongest(all []set.Policy) (out []set.Policy) {
 	order := []api.Enforcement{api.Advisory, api.SoftMandatory, api.HardMandatory}
 	for _, p := range all {
-		i := slices.IndexFunc(out, func(q set.Policy) bool { return q.Source.Path == p.Source.Path && q.Source.Digest() == p.Source.Digest() })
+		i := slices.IndexFunc(out, func(q set.Policy) bool {
+			return q.Source.Path == p.Source.Path && q.Source.Digest() == p.Source.Digest()
+		})
 		if i < 0 {
 			out = append(out, p)
 		} else if slices.Index(order, p.Source.Enforcement) > slices.Index(order, out[i].Source.Enforcement) {
