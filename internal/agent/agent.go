@@ -152,7 +152,7 @@ func (j *job) watch() context.Context {
 func (j *job) execute(ctx context.Context) error {
 	if j.host != nil {
 		if err := j.installTool(ctx); err != nil {
-			return err
+			return errors.New(strings.ReplaceAll(err.Error(), "the server's PATH", "the job's PATH"))
 		}
 	}
 	switch j.Phase {

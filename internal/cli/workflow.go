@@ -88,7 +88,7 @@ func newJobCheckCmd(g *Globals) *cobra.Command {
 		Example: `  assize check --run-id "$RUN_ID" --name lint --status pass`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 || check.Run == "" || check.Name == "" || check.Status == "" {
-				return problem.New(api.Invalid, "check needs --run-id, --name and --status, and takes no arguments").WithHint("to check a plan against policies: assize policy check PLAN.json")
+				return problem.New(api.Invalid, "check needs --run-id, --name and --status, and takes no arguments").WithHint("did you mean `assize policy check` or `assize spec check`?")
 			}
 			c, err := g.jobClient()
 			if err != nil {
