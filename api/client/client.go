@@ -164,7 +164,8 @@ type Download struct {
 	Size   int64 // -1: not known
 }
 
-// Open sends a request whose answer is bytes. Close the answer.
+// Open sends a request whose answer is bytes. Close the answer. After HTTP 429 it
+// retries for a few seconds, unless the body is a stream.
 func (c *Client) Open(ctx context.Context, in httpbind.Request) (Download, error) {
 	sent, err := httpbind.Encode(in)
 	if err != nil {
@@ -186,7 +187,7 @@ func (c *Client) Open(ctx context.Context, in httpbind.Request) (Download, error
 	if token := c.token(); token != "" {
 		r.Header.Set("Authorization", "Bearer "+token)
 	}
-	res, err := c.http.Do(r)
+	res, err := c.send(r)
 	if err != nil {
 		return Download{}, c.unreachable(err)
 	}
