@@ -43,7 +43,7 @@ type StateRequest struct {
 }
 
 func (c *Control) mayWrite(ctx context.Context, who identity.Principal, stack string) error {
-	return c.View(ctx, func(v *postgres.View) error { return v.MayWriteState(ctx, who, stack) })
+	return c.store.Lookup(ctx, func(v *postgres.View) error { return v.MayWriteState(ctx, who, stack) })
 }
 
 // WriteState writes a version whose bytes are here. They are kept first, whatever

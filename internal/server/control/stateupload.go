@@ -48,7 +48,7 @@ func (c *Control) BeginState(ctx context.Context, who identity.Principal, stack 
 func (c *Control) PutState(ctx context.Context, secret string, body io.Reader) error {
 	var v postgres.StateVersion
 	var kind string
-	late := c.View(ctx, func(view *postgres.View) (err error) {
+	late := c.store.Lookup(ctx, func(view *postgres.View) (err error) {
 		v, kind, err = view.AuthenticateUpload(ctx, artifact.Digest([]byte(secret)))
 		return err
 	})

@@ -28,9 +28,10 @@ func chainOf(organisation string) string {
 const sqlShareOrganisation = `
 	SELECT pg_advisory_xact_lock_shared(hashtextextended('assize audit ' || @chain, 0))`
 
-// The lateral call runs before the row is locked.
+// The lateral call runs before the row is locked. The columns are those of sqlStack.
 const sqlLockStackRow = `
-	SELECT FROM stacks s, pg_advisory_xact_lock_shared(hashtextextended('assize audit ' || s.organisation, 0))
+	SELECT s.id, s.organisation, s.project, s.name, s.settings, s.created_at, s.updated_at
+	FROM stacks s, pg_advisory_xact_lock_shared(hashtextextended('assize audit ' || s.organisation, 0))
 	WHERE s.id = @stack FOR NO KEY UPDATE OF s`
 
 // lockStackRow queues the locks of a stack update ahead of its first read.

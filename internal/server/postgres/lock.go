@@ -86,6 +86,14 @@ func (v *View) locks(ctx context.Context, stacks ...string) (map[string]*Lock, e
 // collectLocks returns each stack's lock, or its reservation if it is not locked.
 func collectLocks(rows pgx.Rows) (map[string]*Lock, error) {
 	all := map[string]*Lock{}
+	return all, scanLocks(rows, func(l *Lock) {
+		if !l.isReservation() || all[l.Stack] == nil {
+			all[l.Stack] = l
+		}
+	})
+}
+
+func scanLocks(rows pgx.Rows, each func(*Lock)) error {
 	var l Lock
 	var expires *time.Time
 	_, err := pgx.ForEachRow(rows, []any{&l.ID, &l.Stack, &l.Holder.Kind, &l.Holder.ID, &l.Holder.Name, &l.Holder.Organisation,
@@ -95,12 +103,10 @@ func collectLocks(rows pgx.Rows) (map[string]*Lock, error) {
 		if expires != nil {
 			one.Expires = expires.UTC()
 		}
-		if expires == nil || all[l.Stack] == nil {
-			all[l.Stack] = &one
-		}
+		each(&one)
 		return nil
 	})
-	return all, err
+	return err
 }
 
 // lock is that of a stack, nil when it is not locked.
@@ -125,14 +131,24 @@ const sqlInsertLock = `
 	INSERT INTO state_locks (stack, id, holder_kind, holder_id, holder_name, holder_organisation, reason, document, session, created_at)
 	VALUES (@stack, @id, @kind, @holder, @name, @organisation, @reason, @document, @session, @at)`
 
+const sqlHolderTeam = `
+	SELECT coalesce(team_id, '') FROM tokens WHERE id = @id`
+
 // LockStack takes the lock of a stack. Whoever holds it already is told that it is
 // locked too, unless it is the same lock by its key: two of their processes are two.
 func (u *Update) LockStack(ctx context.Context, who identity.Principal, stack string, r LockRequest) (Lock, error) {
-	d, err := u.desk(ctx, who, stack)
+	var setting partialSetting
+	var team string
+	d, err := u.readDesk(ctx, who, stack, func(b *pgx.Batch, _ *desk) {
+		setting.ask(b, stack)
+		if who.Kind == identity.Bearer {
+			b.Queue(sqlHolderTeam, pgx.NamedArgs{"id": who.ID}).Query(intoOptional(&team))
+		}
+	})
 	if err != nil {
 		return Lock{}, err
 	}
-	defer u.retainReads(d, u.grants)
+	grants := u.grants
 	l := Lock{ID: newID(state.LockID), Stack: stack, Holder: who, Reason: clean(r.Reason), Document: r.Document, Session: ClientSession(ctx), Since: u.at}
 	c := stackCall(who, "state:lock", identity.StateLock, d.stack)
 	c.detail["lock"], c.detail["reason"] = l.ID, l.Reason
@@ -151,6 +167,11 @@ func (u *Update) LockStack(ctx context.Context, who identity.Principal, stack st
 		u.insertLock(l)
 		return nil
 	})
+	if err == nil && !l.isReservation() {
+		stored := l
+		stored.Team, d.stack.Lock = team, &stored
+		u.retainReads(setting, d.stack, grants)
+	}
 	return l, err
 }
 
@@ -224,12 +245,16 @@ const sqlDeleteLock = `
 // it for a moment, and not for ever: after the grace it is given up
 // (docs/state.md#locks).
 func (u *Update) UnlockStack(ctx context.Context, who identity.Principal, stack, key string) error {
-	d, err := u.desk(ctx, who, stack)
+	var setting partialSetting
+	d, err := u.readDesk(ctx, who, stack, func(b *pgx.Batch, d *desk) {
+		d.askPending(b, stack)
+		setting.ask(b, stack)
+	})
 	if err != nil {
 		return err
 	}
-	defer u.retainReads(d, u.grants)
-	return u.guard(ctx, stackCall(who, "state:unlock", identity.StateLock, d.stack), func() error {
+	grants := u.grants
+	err = u.guard(ctx, stackCall(who, "state:unlock", identity.StateLock, d.stack), func() error {
 		switch session := ClientSession(ctx); {
 		case d.lock == nil:
 			return unlocked()
@@ -245,6 +270,11 @@ func (u *Update) UnlockStack(ctx context.Context, who identity.Principal, stack,
 		u.release(d)
 		return nil
 	})
+	if err == nil && !d.lock.isReservation() {
+		d.stack.Lock = d.reservation
+		u.retainReads(setting, d.stack, grants)
+	}
+	return err
 }
 
 // pendingGrace is for how long a version without bytes keeps its lock.

@@ -129,7 +129,7 @@ func (s *Store) Deletion(ctx context.Context, r Reference) (marked, active bool,
 		return false, false, translate(unreachable(err))
 	}
 	defer conn.Release()
-	err = conn.QueryRow(ctx, sqlDeletion, r.args()).Scan(&active)
+	err = conn.QueryRow(ctx, sqlDeletion, cachedArgs(r.args())).Scan(&active)
 	if errors.Is(err, pgx.ErrNoRows) {
 		return false, false, nil
 	}

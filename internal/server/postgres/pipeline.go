@@ -17,6 +17,8 @@ type pipeline struct {
 	tx      pgx.Tx             // nil until it has begun
 	later   []*pgx.QueuedQuery // what goes with the next question
 	ended   bool               // it was committed
+
+	autocommit bool // never begins a transaction; for reads only
 }
 
 // send keeps a statement until the next question, or the end of the transaction. That it
@@ -26,10 +28,20 @@ func (p *pipeline) send(query string, args pgx.NamedArgs) {
 	p.later = append(p.later, b.Queue(query, args))
 }
 
+// lastUnsent returns the last statement that waits to be sent, or nil.
+func (p *pipeline) lastUnsent() *pgx.QueuedQuery {
+	if len(p.later) == 0 {
+		return nil
+	}
+	return p.later[len(p.later)-1]
+}
+
+func (p *pipeline) mustBegin() bool { return p.tx == nil && !p.autocommit }
+
 // ask sends what was kept, then the questions, and reads all answers.
 func (p *pipeline) ask(ctx context.Context, questions *pgx.Batch) error {
 	var b pgx.Batch
-	if p.tx == nil {
+	if p.mustBegin() {
 		b.BeginTx(p.options)
 	}
 	b.QueuedQueries = append(append(b.QueuedQueries, p.later...), questions.QueuedQueries...)
@@ -38,7 +50,7 @@ func (p *pipeline) ask(ctx context.Context, questions *pgx.Batch) error {
 		q.Arguments = cacheNames(q.Arguments)
 	}
 	answers := p.conn.SendBatch(ctx, &b)
-	if p.tx == nil {
+	if p.mustBegin() {
 		p.tx = answers.Tx()
 	}
 	return answers.Close()
@@ -46,7 +58,7 @@ func (p *pipeline) ask(ctx context.Context, questions *pgx.Batch) error {
 
 // flush begins the transaction if it has not, and sends what was kept.
 func (p *pipeline) flush(ctx context.Context) error {
-	if p.tx != nil && len(p.later) == 0 {
+	if !p.mustBegin() && len(p.later) == 0 {
 		return nil
 	}
 	return p.ask(ctx, &pgx.Batch{})
@@ -56,12 +68,18 @@ func (p *pipeline) Query(ctx context.Context, query string, args ...any) (pgx.Ro
 	if err := p.flush(ctx); err != nil {
 		return nil, err
 	}
+	if p.autocommit {
+		return p.conn.Query(ctx, query, cacheNames(args)...)
+	}
 	return p.tx.Query(ctx, query, cacheNames(args)...)
 }
 
 func (p *pipeline) QueryRow(ctx context.Context, query string, args ...any) pgx.Row {
 	if err := p.flush(ctx); err != nil {
 		return failedRow{err}
+	}
+	if p.autocommit {
+		return p.conn.QueryRow(ctx, query, cacheNames(args)...)
 	}
 	return p.tx.QueryRow(ctx, query, cacheNames(args)...)
 }

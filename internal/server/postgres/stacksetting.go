@@ -17,54 +17,71 @@ type Setting struct {
 	Variables     []string // ids, for who may read variables
 }
 
+// A partialSetting is a Setting without tags, not yet filtered by permission.
+type partialSetting struct {
+	Setting
+	project Project
+	tagged  bool // the stack or its project has tags
+}
+
+const sqlStackSetting = `
+	SELECT o.id, o.name, o.project, o.settings, o.created_at, o.user_tokens, p.id, p.organisation, p.name, p.settings,
+		coalesce((SELECT id FROM configurations WHERE stack = @stack AND NOT speculative AND NOT provisional
+			AND status IN ('uploaded', 'pending') ORDER BY created_at DESC, id DESC LIMIT 1), ''),
+		ARRAY(SELECT id FROM variables WHERE coalesce(stack, variable_set) = @stack ORDER BY created_at, id),
+		EXISTS (SELECT FROM tagged WHERE stack = @stack OR project = p.id)
+	FROM projects p JOIN organisations o ON o.id = p.organisation WHERE p.id = (SELECT project FROM stacks WHERE id = @stack)`
+
+// ask queues the query for everything but x.Stack.
+func (x *partialSetting) ask(b *pgx.Batch, stack string) {
+	o, p := &x.Organisation, &x.project
+	b.Queue(sqlStackSetting, pgx.NamedArgs{"stack": stack}).Query(intoOptional(
+		&o.ID, &o.Name, &o.Project, (*[]byte)(&o.Settings), &o.Created, &o.UserTokens,
+		&p.ID, &p.Organisation, &p.Name, (*[]byte)(&p.Settings), &x.Configuration, &x.Variables, &x.tagged))
+}
+
 // retainReads lets [View.Setting] reuse what was read for a change of the lock alone.
-func (u *Update) retainReads(d desk, grants map[[2]string][]identity.Grant) {
+func (u *Update) retainReads(x partialSetting, s Stack, grants map[[2]string][]identity.Grant) {
 	if !u.changing {
-		u.unchanged, u.grants = &d.stack, grants
+		x.Stack = s
+		u.unchanged, u.grants = &x, grants
 	}
 }
 
-const sqlStackParents = `
-	SELECT o.id, o.name, o.project, o.settings, o.created_at, o.user_tokens, p.id, p.organisation, p.name, p.settings
-	FROM organisations o, projects p WHERE o.id = @organisation AND p.id = @project`
-
-// Setting returns a stack's setting. After locking or unlocking, it takes one round trip.
-func (v *View) Setting(ctx context.Context, who identity.Principal, stack string) (x Setting, err error) {
-	s, o, p := &x.Stack, &x.Organisation, &x.Stack.Above
-	var b pgx.Batch
-	if v.unchanged != nil && v.unchanged.ID == stack {
-		*s = *v.unchanged
+// Setting returns a stack's setting. After locking or unlocking, only tags need a query.
+func (v *View) Setting(ctx context.Context, who identity.Principal, stack string) (Setting, error) {
+	var x partialSetting
+	s := &x.Stack
+	if v.unchanged != nil && v.unchanged.Stack.ID == stack {
+		x = *v.unchanged
 	} else {
-		if *s, err = v.stackFor(ctx, who, stack); err != nil {
-			return Setting{}, err
+		var b pgx.Batch
+		askStack(&b, stack, s)
+		x.ask(&b, stack)
+		v.askGrants(&b, who)
+		if err := v.tx.ask(ctx, &b); err != nil || s.ID == "" {
+			return Setting{}, cmp.Or(err, pgx.ErrNoRows)
 		}
-		askCurrent(&b, stack, s)
 	}
 	if err := v.permit(ctx, stackCall(who, "stack:read", identity.StackRead, *s)); err != nil {
 		return Setting{}, err
 	}
-	askLock(&b, stack, s)
-	b.Queue(sqlStackParents, pgx.NamedArgs{"organisation": s.Organisation, "project": s.Project}).QueryRow(func(row pgx.Row) error {
-		return row.Scan(&o.ID, &o.Name, &o.Project, (*[]byte)(&o.Settings), &o.Created, &o.UserTokens, &p.ID, &p.Organisation, &p.Name, (*[]byte)(&p.Settings))
-	})
-	var tags map[string][]Tag
-	b.Queue(sqlTagsOf, pgx.NamedArgs{"ids": []string{stack, s.Project}}).Query(into(&tags, collectTags))
-	b.Queue(sqlNewestConfiguration, pgx.NamedArgs{"stack": stack, "uploaded": false}).Query(func(rows pgx.Rows) error {
-		_, err := pgx.ForEachRow(rows, []any{&x.Configuration}, func() error { return nil })
-		return err
-	})
 	readable, err := v.allowed(ctx, who, identity.VariableRead, s.scope())
 	if err != nil {
 		return Setting{}, err
 	}
-	if readable {
-		b.Queue(sqlVariableIDs, pgx.NamedArgs{"of": stack}).Query(into(&x.Variables, func(rows pgx.Rows) ([]string, error) {
-			return pgx.CollectRows(rows, pgx.RowTo[string])
-		}))
+	if !readable {
+		x.Variables = nil
 	}
-	err = v.tx.ask(ctx, &b)
-	s.Tags, p.Tags, o.Created = tags[stack], tags[s.Project], o.Created.UTC()
-	return x, err
+	s.Above, x.Organisation.Created = x.project, x.Organisation.Created.UTC()
+	if x.tagged {
+		var tags map[string][]Tag
+		var b pgx.Batch
+		b.Queue(sqlTagsOf, pgx.NamedArgs{"ids": []string{stack, s.Project}}).Query(into(&tags, collectTags))
+		err = v.tx.ask(ctx, &b)
+		s.Tags, s.Above.Tags = tags[stack], tags[s.Project]
+	}
+	return x.Setting, err
 }
 
 // stackFor is a stack, asked for with what the principal may do.
@@ -81,12 +98,16 @@ func (v *View) stackFor(ctx context.Context, who identity.Principal, id string) 
 
 // askPlace asks for a stack by its id, which stays "" when there is none.
 func askPlace(b *pgx.Batch, id string, s *Stack) {
-	b.Queue(sqlStack, pgx.NamedArgs{"id": id}).Query(func(rows pgx.Rows) (err error) {
+	b.Queue(sqlStack, pgx.NamedArgs{"id": id}).Query(intoStack(s))
+}
+
+func intoStack(s *Stack) func(pgx.Rows) error {
+	return func(rows pgx.Rows) (err error) {
 		if rows.Next() {
 			*s, err = scanStack(rows)
 		}
 		return err
-	})
+	}
 }
 
 // askStack asks for its lock and its current version too.

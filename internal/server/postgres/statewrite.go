@@ -15,37 +15,6 @@ import (
 	"github.com/assize-iac/assize/internal/state"
 )
 
-// A desk is what a write must fit to.
-type desk struct {
-	stack   Stack
-	lock    *Lock
-	current *StateVersion
-	pending time.Time // when the version was begun that has no bytes yet, zero for none
-}
-
-const sqlPendingSince = `
-	SELECT created_at FROM state_versions WHERE stack = @stack AND status = 'pending'`
-
-// desk asks for all of it at once, and with it for what the principal may do: the guard
-// will want to know.
-func (u *Update) desk(ctx context.Context, who identity.Principal, stack string, more ...func(*pgx.Batch)) (d desk, err error) {
-	var b pgx.Batch
-	for _, ask := range more {
-		ask(&b)
-	}
-	askStack(&b, stack, &d.stack)
-	b.Queue(sqlPendingSince, pgx.NamedArgs{"stack": stack}).Query(func(rows pgx.Rows) error {
-		_, err := pgx.ForEachRow(rows, []any{&d.pending}, func() error { return nil })
-		return err
-	})
-	u.askGrants(&b, who)
-	if err := u.tx.ask(ctx, &b); err != nil || d.stack.ID == "" {
-		return d, cmp.Or(err, pgx.ErrNoRows)
-	}
-	d.lock, d.current = d.stack.Lock, d.stack.State
-	return d, nil
-}
-
 func (d desk) head() *state.Head {
 	if d.current == nil {
 		return nil
@@ -187,21 +156,19 @@ func (u *Update) insertState(d desk, v *StateVersion, uploads []Upload) {
 }
 
 const sqlInsertUploads = `
+	WITH pruned AS (DELETE FROM state_uploads WHERE stack = @stack AND expires_at < @before)
 	INSERT INTO state_uploads (digest, stack, version, body, expires_at)
 	SELECT digest, @stack, @version, body, expires FROM unnest(@digests::text[], @bodies::text[], @expire::timestamptz[]) AS u (digest, body, expires)`
 
-const sqlDeleteUploads = `
-	DELETE FROM state_uploads WHERE stack = @stack AND expires_at < @before`
-
 // allowUploads lets bytes come for a version, and forgets what has expired long ago.
 func (u *Update) allowUploads(stack, version string, uploads []Upload) {
-	u.tx.send(sqlDeleteUploads, pgx.NamedArgs{"stack": stack, "before": u.at.Add(-24 * time.Hour)})
 	var digests, bodies []string
 	var expire []time.Time
 	for _, up := range uploads {
 		digests, bodies, expire = append(digests, up.Digest), append(bodies, up.Body), append(expire, up.Expires)
 	}
-	u.tx.send(sqlInsertUploads, pgx.NamedArgs{"stack": stack, "version": version, "digests": digests, "bodies": bodies, "expire": expire})
+	u.tx.send(sqlInsertUploads, pgx.NamedArgs{"stack": stack, "version": version, "digests": digests, "bodies": bodies, "expire": expire,
+		"before": u.at.Add(-24 * time.Hour)})
 }
 
 const sqlDiscardPending = `
@@ -239,7 +206,7 @@ func (u *Update) finalize(d desk, v *StateVersion) {
 // already are the same, for their md5 is; one that was given up gets none.
 func (u *Update) FinalizeState(ctx context.Context, who identity.Principal, stack, id string, k Kept) (StateVersion, error) {
 	var v StateVersion
-	d, err := u.desk(ctx, who, stack, func(b *pgx.Batch) {
+	d, err := u.readDesk(ctx, who, stack, func(b *pgx.Batch, _ *desk) {
 		b.Queue(sqlState, pgx.NamedArgs{"id": id}).QueryRow(func(row pgx.Row) (err error) {
 			v, err = scanState(row)
 			return err

@@ -277,7 +277,7 @@ func (s *Store) Authenticate(ctx context.Context, shown identity.Token) (identit
 	}
 	var name string
 	at := now()
-	kept, err := scanCredential(conn.QueryRow(ctx, sqlTokenByDigest, pgx.NamedArgs{"digest": shown.Digest()}), &name)
+	kept, err := scanCredential(conn.QueryRow(ctx, sqlTokenByDigest, cachedArgs{"digest": shown.Digest()}), &name)
 	err = broken(ctx, conn, err)
 	conn.Release()
 	if err != nil && !errors.Is(err, pgx.ErrNoRows) {

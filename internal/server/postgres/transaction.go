@@ -25,7 +25,7 @@ type View struct {
 	entries []identity.Entry // what is to be written down
 
 	grants    map[[2]string][]identity.Grant // by kind and id of a principal: those that were asked for
-	unchanged *Stack                         // read by the latest change, which affected only its lock
+	unchanged *partialSetting                // read by the latest change, which affected only its lock
 	changing  bool                           // a change is being made: what is read now may be old in a moment
 }
 
@@ -53,6 +53,17 @@ func (s *Store) View(ctx context.Context, fn func(*View) error) error {
 	v := &View{at: now()}
 	err := s.read(ctx, v, fn)
 	return errors.Join(translate(err), s.writeDown(ctx, v.forbidden()))
+}
+
+// Lookup is View for a few reads by key that need no common snapshot. It saves the cost of
+// a transaction, except behind a pooler, where the planner settings need one.
+func (s *Store) Lookup(ctx context.Context, fn func(*View) error) error {
+	return s.View(ctx, func(v *View) error {
+		if !s.pooled {
+			v.tx = &pipeline{conn: v.tx.conn, autocommit: true} // the view has sent nothing yet
+		}
+		return fn(v)
+	})
 }
 
 // Lists are filtered in too many ways for one plan. The timeout frees the locks and the

@@ -35,19 +35,19 @@ func TestCostOfWrite(t *testing.T) {
 		answers int64 // that are waited for
 		do      func(serial int)
 	}{
-		{"lock", 4, func(int) { s.must(t, 200, token, "POST", place+"/actions/lock", `{"reason":"a test"}`) }},
+		{"lock", 3, func(int) { s.must(t, 200, token, "POST", place+"/actions/lock", `{"reason":"a test"}`) }},
 		{"begin", 3, func(serial int) {
 			made := s.must(t, 201, token, "POST", place+"/state-versions", versionOf(serial, stateOf(serial), ""))
 			upload = field[string](t, made, "data", "attributes", "hosted-state-upload-url")
 		}},
-		{"put", 6, func(serial int) {
+		{"put", 5, func(serial int) {
 			to, err := url.Parse(upload)
 			if err != nil {
 				t.Fatal(err)
 			}
 			s.must(t, 200, "", "PUT", to.Path, stateOf(serial))
 		}},
-		{"unlock", 4, func(int) { s.must(t, 200, token, "POST", place+"/actions/unlock", "") }},
+		{"unlock", 3, func(int) { s.must(t, 200, token, "POST", place+"/actions/unlock", "") }},
 	}
 	for serial := 1; serial <= 3; serial++ {
 		for _, step := range steps {
