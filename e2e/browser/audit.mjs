@@ -1,7 +1,7 @@
 // Checks pages for accessibility and overflow. SCREENSHOTS=DIR also saves each in both sizes and themes.
 import { readFileSync } from "node:fs";
 import { require } from "../../tools/web/require.mjs";
-import { desktop, phone, problems, server } from "./browser.mjs";
+import { desktop, phone, report, server } from "./browser.mjs";
 
 const axeSource = readFileSync(require.resolve("axe-core/axe.min.js"), "utf8");
 const screenshots = process.env.SCREENSHOTS;
@@ -23,7 +23,7 @@ export async function audit(page, name) {
     const label = `${name}-${viewport.width}-${colorScheme}`;
     // Only these rules depend on size and theme.
     const options = i === 0 ? {} : { runOnly: ["color-contrast", "link-in-text-block", "scrollable-region-focusable"] };
-    problems.push(...(await page.evaluate(findViolations, options)).map((text) => `${label}: ${text}`));
+    for (const text of await page.evaluate(findViolations, options)) report(`${label}: ${text}`);
     if (screenshots) await page.screenshot({ path: `${screenshots}/${label}.png`, fullPage: true });
   }
   await page.setViewportSize(original);

@@ -8,7 +8,13 @@ export const desktop = { width: 1440, height: 900 };
 export const phone = { width: 390, height: 844 };
 
 /** Console errors and accessibility violations so far. */
-export const problems = [];
+const problems = [];
+
+/** Prints a problem at once, and makes finish fail. */
+export function report(problem) {
+  problems.push(problem);
+  console.error(problem);
+}
 
 const browser = await require("playwright-core").chromium.launch({
   executablePath: fileURLToPath(new URL("../../.bin/e2e/chromium", import.meta.url)),
@@ -19,9 +25,9 @@ const browser = await require("playwright-core").chromium.launch({
 export async function newPage(viewport = desktop) {
   const page = await browser.newPage({ baseURL: server, ignoreHTTPSErrors: true, reducedMotion: "reduce", viewport });
   page.setDefaultTimeout(120_000);
-  page.on("pageerror", (error) => problems.push(`${page.url()}: ${error}`));
+  page.on("pageerror", (error) => report(`${page.url()}: ${error}`));
   page.on("console", (message) => {
-    if (message.type() === "error") problems.push(`${page.url()}: ${message.text()} (${message.location().url})`);
+    if (message.type() === "error") report(`${page.url()}: ${message.text()} (${message.location().url})`);
   });
   return page;
 }
@@ -38,5 +44,5 @@ export async function signIn(page, path = "/", token = process.env.ASSIZE_API_KE
 /** Closes the browser, and fails if there were problems. */
 export async function finish() {
   await browser.close();
-  assert.ok(problems.length === 0, problems.join("\n"));
+  assert.ok(problems.length === 0, "see the problems above");
 }

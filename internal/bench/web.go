@@ -32,9 +32,11 @@ func measureWeb(dir, bin string, n, runs int, while time.Duration) (_ string, er
 	if err := cmp.Or(writePlan(&plan, n), newEstate(n/10).checkOut(repository)); err != nil {
 		return "", err
 	}
+	// Most of that plan's resources are unchanged, and the page would skip them.
+	changes := strings.ReplaceAll(plan.String(), `["no-op"],"before":{`, `["update"],"before":{"revision":1,`)
 	browser := exec.Command("node", "e2e/browser/bench.mjs", filepath.Join(bin, "assize"), repository)
 	for i := range runs { // a new run each time, so that the server has not cached its diff
-		path, err := s.simulatePlan(i, plan.String())
+		path, err := s.simulatePlan(i, changes)
 		if err != nil {
 			return "", err
 		}

@@ -91,12 +91,13 @@ func TestLargePlanIsPaged(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	var changes []string
-	for i := range 120 {
+	for i := range 119 {
 		changes = append(changes, fmt.Sprintf(`{"address":"a.b[%d]","change":{"actions":["delete"],"before":{}}}`, i))
 	}
+	changes = append(changes, `{"address":"a.database","change":{"actions":["delete","create"]}}`)
 	path := pathOfRun(f.plan(f.stack, run.Request{}, `{"format_version":"1.2","planned_values":{},"resource_changes":[`+strings.Join(changes, ",")+`]}`))
-	f.owner.get(path+"?from=-1").has(200, "and 110 more", "1–50 of 120", "from=50").lacks("a.b[50]")
-	f.owner.get(path+"?from=100").has(200, "101–120 of 120", "a.b[119]").lacks(">Next<")
+	f.owner.get(path+"?from=-1").has(200, "a.database", "and 110 more", "1–50 of 120", "from=50").lacks("a.b[50]")
+	f.owner.get(path+"?from=100").has(200, "101–120 of 120", "a.b[118]").lacks(">Next<")
 	f.owner.get(path+"?q=[77]").has(200, "a.b[77]")
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/report/review"
 	"github.com/assize-iac/assize/internal/run"
 )
@@ -27,11 +28,7 @@ func (s *server) loadChanges(r *request, v *runView, verdicts []api.Verdict) err
 	if err != nil {
 		return err
 	}
-	n := 0
-	for n < len(items) && (items[n].Kind() == "destroy" || items[n].Kind() == "replace") {
-		n++
-	}
-	v.Total, v.Destructive = len(items), excerptOf(items[:n], 10)
+	v.Total, v.Destructive = len(items), excerptOf(destructive(items), 10)
 	if v.Tab == "since" {
 		v.Approved, err = s.control.LastApprovedRun(r.ctx, r.who, v.Run)
 		if err != nil || v.Approved == nil || v.Approved.Expired || v.Approved.Stage == run.StageApplied {
@@ -42,6 +39,26 @@ func (s *server) loadChanges(r *request, v *runView, verdicts []api.Verdict) err
 	v.Changes = selectChanges(items, r.field("q"), r.field("kind"), r.field("from"))
 	return err
 }
+
+// destructive returns the destroys and replacements, starting with one instance of each
+// resource, so that a large count cannot hide a database.
+func destructive(items []review.Item) []review.Item {
+	var first, repeats []review.Item
+	seen := map[string]bool{}
+	for _, it := range items {
+		if it.Kind() != "destroy" && it.Kind() != "replace" {
+			continue
+		}
+		if resource := it.Kind() + instanceKeys().ReplaceAllString(it.Address, ""); seen[resource] {
+			repeats = append(repeats, it)
+		} else {
+			seen[resource], first = true, append(first, it)
+		}
+	}
+	return append(first, repeats...)
+}
+
+var instanceKeys = lazy.Regexp(`\[.*?\]`)
 
 // A changeList is one page of the items that match a search and a filter.
 type changeList struct {
