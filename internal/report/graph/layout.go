@@ -9,8 +9,8 @@ import (
 // Heights in pixels, including the space around a node or lane.
 const nodePitch, lanePitch = 60, 8
 
-// sweeps is the number of passes over the columns; more change little.
-const sweeps = 9
+// sweeps is the number of round trips over the columns; more change little.
+const sweeps = 4
 
 // A slot is a node, or a lane: a gap in a column through which longer edges pass.
 type slot struct {
@@ -47,13 +47,7 @@ func layOut(columns []pageColumn, count int, arrows []arrow) [][]int {
 			connect(tracks[a.to][span-1], tracks[a.from][0])
 		}
 	}
-	for pass := range sweeps {
-		for _, layer := range layers {
-			align(layer, pass%2)
-			separate(layer)
-		}
-		slices.Reverse(layers)
-	}
+	position(layers)
 	ys := make([][]int, count)
 	for i, track := range tracks {
 		for _, s := range track {
@@ -66,6 +60,28 @@ func layOut(columns []pageColumn, count int, arrows []arrow) [][]int {
 	return ys
 }
 
+// position ends with a pass back from the fullest layer, which spreads the others to its height.
+func position(layers [][]*slot) {
+	sweep := func(from, side int) {
+		for c := from; c >= 0 && c < len(layers); c += 1 - 2*side {
+			align(layers[c], side)
+			separate(layers[c])
+		}
+	}
+	for range sweeps {
+		sweep(0, 0)
+		sweep(len(layers)-1, 1)
+	}
+	fullest := 0
+	for c, layer := range layers {
+		if len(layer) > len(layers[fullest]) {
+			fullest = c
+		}
+	}
+	sweep(0, 0)
+	sweep(fullest-1, 1)
+}
+
 func connect(left, right *slot) {
 	left.links[1], right.links[0] = append(left.links[1], right), append(right.links[0], left)
 }
@@ -74,11 +90,12 @@ func connect(left, right *slot) {
 func align(layer []*slot, side int) {
 	for _, s := range layer {
 		if len(s.links[side]) > 0 {
-			sum := 0.0
+			sum, weight := 0.0, 0.0
 			for _, other := range s.links[side] {
-				sum += other.y
+				degree := float64(len(other.links[1-side])) // a hub must not pull everything to itself
+				sum, weight = sum+other.y/degree, weight+1/degree
 			}
-			s.y = sum / float64(len(s.links[side]))
+			s.y = sum / weight
 		}
 	}
 	slices.SortStableFunc(layer, func(a, b *slot) int { return cmp.Compare(a.y, b.y) })

@@ -68,7 +68,7 @@
   /** @type {(layer: Element, list: number[]) => void} */
   const drawEdges = (layer, list) => layer.replaceChildren(
     ...[segments, arrowhead].map(part => make('path', {d: [...new Set(list.flatMap(e => part(e)))].join('')})));
-  const view = make('g', {}), lines = make('g', {class: 'edges', 'aria-hidden': 'true'});
+  const view = make('g', {}), lines = make('g', {class: edges.length > 300 ? 'edges dense' : 'edges', 'aria-hidden': 'true'});
   /** @type {Record<string, Element>} */
   const layers = {};
   kinds.forEach((kind, k) => drawEdges(lines.appendChild(make('g', {class: 'all ' + kind})), edges.flatMap((e, i) => e[2] === k ? [i] : [])));
