@@ -89,7 +89,7 @@
     const words = [n.name, n.note, n.reasons && 'affected: ' + n.reasons].filter(Boolean).join(', ');
     const g = make('g', {
       class: 'node ' + n.kind + (n.reasons ? ' affected' : ''), role: 'button', tabindex: -1,
-      transform: `translate(${x[i]},${y[i]})`, 'aria-label': words,
+      transform: `translate(${x[i]},${y[i]})`,
     });
     g.append(make('title', {}, words), make('rect', {width: width(i), height: HEIGHT, rx: n.kind === 'module' ? 16 : 6}),
       make('text', {x: 12, y: 20}, shorten(n.name)), make('text', {x: 12, y: 36}, n.reasons ? 'affected' : n.note || n.kind));
