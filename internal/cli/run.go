@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"path"
 	"regexp"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -122,7 +124,13 @@ func (g *Globals) showRun(ctx context.Context, r *remote, x v1.Run) error {
 	field("url", x.URL)
 	for _, result := range checks.Results {
 		if v := result.Verdict; v != nil {
-			field("policy", fmt.Sprintf("%s (%s): %s", v.Path, v.Enforcement, v.Outcome))
+			outcome := string(v.Outcome)
+			for _, o := range checks.Overrides {
+				if o.Result == result.ResultDigest {
+					outcome = "failed, overridden until " + o.Expires
+				}
+			}
+			field("policy", fmt.Sprintf("%s (%s): %s", v.Path, v.Enforcement, outcome))
 			field("", v.Error)
 		}
 		for _, f := range result.Findings {
@@ -130,7 +138,7 @@ func (g *Globals) showRun(ctx context.Context, r *remote, x v1.Run) error {
 		}
 	}
 	for _, e := range x.Events {
-		if e.Comment != "" || e.Action == "approved" {
+		if e.Comment != "" || slices.Contains([]string{"approved", "cancel_requested", "force_canceled", "discarded"}, e.Action) {
 			field("history", strings.TrimSuffix(fmt.Sprintf("%s %s by %s: %s", moment(e.At), e.Action, e.By.Name, e.Comment), ": "))
 		}
 	}
@@ -171,7 +179,7 @@ func (g *Globals) printRunLog(ctx context.Context, r *remote, q v1.ReadRunLog) e
 	var pending string
 	for done := false; !done; {
 		var part v1.RunLog
-		if err := r.Ask(ctx, q, &part); err != nil {
+		if err := r.poll(ctx, q, &part); err != nil {
 			return err
 		}
 		text, err := base64.StdEncoding.DecodeString(part.Base64)
@@ -199,13 +207,27 @@ func (g *Globals) printRunLog(ctx context.Context, r *remote, q v1.ReadRunLog) e
 	return nil
 }
 
+// poll repeats a read for up to ten minutes while the server is down, as runs continue.
+func (r *remote) poll(ctx context.Context, in httpbind.Request, out any) error {
+	for try, start := 0, time.Now(); ; try++ {
+		err := r.Ask(ctx, in, out)
+		if err == nil || problem.Code(err) != api.Unavailable || ctx.Err() != nil || time.Since(start) > 10*time.Minute {
+			return err
+		}
+		if try == 0 {
+			fmt.Fprintln(r.g.Err, "assize: warning: the server is unavailable; the run continues. Retrying.")
+		}
+		time.Sleep(time.Second)
+	}
+}
+
 // followRun prints logs until the run ends or waits for a person, then shows the run.
 func (g *Globals) followRun(ctx context.Context, r *remote, x v1.Run, phases []string) (err error) {
 	await := func(while ...run.Stage) {
 		for err == nil && run.Stage(x.Status).In(while...) {
 			q := v1.ShowRun{Run: x.ID, While: x.Status}
 			x = v1.Run{}
-			err = r.Ask(ctx, q, &x)
+			err = r.poll(ctx, q, &x)
 		}
 	}
 	beforeApply := []run.Stage{run.StageQueued, run.StagePlanQueued, run.StagePlanning, run.StageChecking, run.StageApplyQueued}
@@ -225,7 +247,7 @@ func (g *Globals) followRun(ctx context.Context, r *remote, x v1.Run, phases []s
 	}
 	switch stage := run.Stage(x.Status); {
 	case stage == run.StageDenied:
-		return &run.PolicyError{}
+		return &Exit{Code: ExitPolicy}
 	case stage.Reviewable() || stage.In(run.StageApplied, run.StageFinished):
 		return nil
 	}

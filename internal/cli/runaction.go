@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -42,6 +43,9 @@ func newRunStartCmd(g *Globals) *cobra.Command {
 			}
 			if archive != "" {
 				file, err := os.Open(archive)
+				if info, _ := file.Stat(); info != nil && info.IsDir() {
+					err = errors.Join(errors.New("it is a directory, not a .tar.gz file"), file.Close())
+				}
 				if err != nil {
 					return problem.New(api.Invalid, "cannot read --archive: %w", err).WithHint("git archive -o config.tar.gz HEAD")
 				}

@@ -75,7 +75,7 @@ var versionPattern = regexp.MustCompile(`^((=|!=|>|<|>=|<=|~>)? *\d+(\.\d+){0,2}
 // ValidateVersion accepts a tool version, a constraint or "latest".
 func ValidateVersion(version string) error {
 	if version != "latest" && (len(version) > 100 || !versionPattern.MatchString(version)) {
-		return problem.New(api.Invalid, "invalid terraform-version").WithHint("use a version or constraint, such as 1.11.4, ~> 1.11 or latest")
+		return problem.New(api.Invalid, "invalid tool version (terraform-version) %.40q", version).WithHint("use a version or constraint, such as 1.11.4, ~> 1.11 or latest")
 	}
 	return nil
 }

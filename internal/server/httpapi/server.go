@@ -33,6 +33,7 @@ func (s *server) endpoints() []endpoint {
 		s.tokens(),
 		s.audit(),
 		s.runs(),
+		s.variables(),
 		s.forges(),
 		s.rollouts(),
 		s.evidence(),
