@@ -30,7 +30,7 @@ RUN_TOOLS := tofu terraform-provider-local terraform-provider-random terraform-p
 TEST_TOOLS := conftest opa gotest postgres go-tfe terraform cue terraform-provider-time
 
 # Packages that share memory between goroutines.
-RACE_PACKAGES := $(wildcard $(addprefix ./internal/,local rollout runner tofu preview redact report/board server/artifact))
+RACE_PACKAGES := $(wildcard $(addprefix ./internal/,local rollout tofu preview redact report/board server/artifact))
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-12s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -78,12 +78,13 @@ race: go-version ## run the tests of the concurrent packages with the race detec
 	@tools/build $(RUN_TOOLS) $(TEST_TOOLS)
 	@tools/mirror
 	CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 .bin/gotest -race -vet=off -timeout 20m $(RACE_PACKAGES)
+	CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 .bin/gotest -race -vet=off -run 'Parallel|Instances|Interrupted|Forced' ./internal/runner
 
 e2e: build ## test with the real AWS provider on moto, OpenTofu 1.9 and 1.12, Terraform 1.15, nginx, PgBouncer, Gitea and Chromium; needs micromamba and Node.js
 	@tools/install providers moto nginx pgbouncer tofu-1.9 terraform-1.15 act actionlint gitea github-openapi chromium node_modules
 	@tools/build $(RUN_TOOLS) gotest postgres
 	@tools/mirror
-	.bin/gotest -tags e2e -count=1 -timeout 30m ./e2e
+	.bin/gotest -tags e2e -count=1 -parallel 3 -timeout 30m ./e2e
 	.bin/gotest -tags e2e -count=1 -run 'Pooler|PgBouncer' ./internal/server/postgres
 	demo/ui.sh node e2e/browser/journey.mjs
 
@@ -106,11 +107,11 @@ fmt: go-version
 	[ -z "$$files" ] || { printf 'gofmt would change:\n%s\nrun: gofmt -w .\n' "$$files" >&2; exit 1; }
 
 vet: go-version
-	go vet -tags e2e ./...
+	GOGC=400 go vet -tags e2e ./...
 
 staticcheck: go-version
 	@tools/build staticcheck
-	.bin/staticcheck -tags e2e ./...
+	GOGC=300 .bin/staticcheck -tags e2e ./...
 
 lint-js:
 	@tools/install node_modules

@@ -75,6 +75,7 @@ func environment(t *testing.T, tool tool) []string {
 	env := []string{
 		"PATH=" + bin + string(os.PathListSeparator) + os.Getenv("PATH"),
 		"TOOL=" + tool.name, "ASSIZE_TOOL=" + tool.name, "CHECKPOINT_DISABLE=1", "AWS_EC2_METADATA_DISABLED=true",
+		"GOGC=400", // loading the AWS schema is mostly garbage collection
 		"TF_CLI_CONFIG_FILE=" + installed(t, "../.bin/e2e/providers/tofurc"),
 		"EXAMPLES=" + installed(t, "../examples"), "MOTO=" + installed(t, "../.bin/e2e/moto"),
 	}

@@ -187,6 +187,8 @@ var impurePackages = []string{
 	"internal/server/pullrequest",
 	"internal/server/webhook",
 	"internal/server/web",
+	"internal/server/dispatch",
+	"internal/actions",
 	"internal/agent",
 	"internal/attempt/archive",
 	"internal/egress",

@@ -86,6 +86,11 @@ func (c *Control) checkPlan(ctx context.Context, a postgres.Attempt) error {
 	if err != nil {
 		return err
 	}
+	release, err := c.admitPlan(ctx, r)
+	if err != nil {
+		return err
+	}
+	defer release()
 	p, secrets, err := c.runPlan(ctx, r)
 	if err != nil {
 		return err
@@ -103,6 +108,19 @@ func (c *Control) checkPlan(ctx context.Context, a postgres.Attempt) error {
 		return r.EndChecks(by, p, verdicts, r.Now, c.RunURL(r))
 	})
 	return err
+}
+
+// admitPlan limits how many large plans are evaluated in memory at once.
+func (c *Control) admitPlan(ctx context.Context, r *postgres.Run) (release func(), err error) {
+	file, err := c.openRunFile(ctx, r, run.FilePlanJSON)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	if file.Size() < 8<<20 {
+		return func() {}, nil
+	}
+	return c.Heavy(ctx)
 }
 
 func (c *Control) storeResults(ctx context.Context, stack string, verdicts []api.Verdict) (string, error) {

@@ -7,9 +7,11 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
@@ -210,7 +212,7 @@ func file(serial int, text string) string {
 func (s running) target(e endpoint, word string) (method, path string) {
 	method, path, _ = strings.Cut(e.route, " ")
 	values := map[string]string{"organisation": "acme", "stack": s.stack.ID, "name": "network", "token": s.token, "version": s.version, "quarantined": s.refused, "deleted": s.deleted,
-		"project": s.project.ID, "team": s.team, "member": s.member, "user": s.who.ID}
+		"project": s.project.ID, "team": s.team, "member": s.member, "user": s.who.ID, "phase": "plan"}
 	for _, f := range httpbind.Fields(e.in) {
 		if f.Place != httpbind.Path {
 			continue
@@ -273,6 +275,9 @@ func validBody(e endpoint) io.Reader {
 	for _, f := range httpbind.Fields(e.in) {
 		if f.Place == httpbind.Body && f.Required {
 			body[f.Name] = "something"
+			if f.Type == reflect.TypeFor[time.Time]() {
+				body[f.Name] = time.Now()
+			}
 		}
 	}
 	if len(body) == 0 {

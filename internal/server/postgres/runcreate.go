@@ -250,7 +250,7 @@ func (u *Update) selectConfiguration(ctx context.Context, s Stack, q *run.Reques
 	var speculative bool
 	err = u.tx.QueryRow(ctx, sqlRunConfiguration, args).Scan(&q.Configuration, &archive, &uploader, &speculative)
 	if errors.Is(err, pgx.ErrNoRows) || err == nil && archive == "" {
-		err = problem.New(api.Invalid, "the run's configuration version has not been uploaded to stack %s", s.Name).WithHint("upload one, or run tofu apply")
+		err = problem.New(api.Invalid, "the run's configuration version has not been uploaded to stack %s", s.Name).WithHint("run tofu apply, or pass --archive to assize run start")
 	}
 	q.PlanOnly = q.PlanOnly || speculative
 	return archive, uploader, err
