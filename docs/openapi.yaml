@@ -92,6 +92,73 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: Download a deleted stack's last state
+  /v1/evidence-key:
+    get:
+      operationId: showEvidenceKey
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/EvidenceKey'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Get the public key that verifies run evidence
+  /v1/launch-controls:
+    get:
+      description: Needs the permission site:admin.
+      operationId: showLaunchControls
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/LaunchControls'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Get the launch controls
+    put:
+      description: Needs the permission site:admin.
+      operationId: setLaunchControls
+      requestBody:
+        content:
+          application/json:
+            schema:
+              additionalProperties: false
+              properties:
+                only_stacks:
+                  description: ids; pauses every other stack
+                  items:
+                    type: string
+                  type: array
+                pause_applies:
+                  description: keep approved runs in the queue
+                  type: boolean
+                pause_runs:
+                  description: refuse new runs
+                  type: boolean
+                reason:
+                  maxLength: 255
+                  type: string
+                suspended:
+                  description: ids of paused organisations
+                  items:
+                    type: string
+                  type: array
+              type: object
+        required: false
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/LaunchControls'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Pause or resume runs
   /v1/members/{member}:
     delete:
       description: Needs the permission organisation:admin.
@@ -322,6 +389,174 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: List deleted stacks that had state, newest first
+  /v1/organisations/{organisation}/forge-syncs:
+    post:
+      description: Needs the permission organisation:admin.
+      operationId: syncForge
+      parameters:
+        - description: name of the organisation
+          in: path
+          name: organisation
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              additionalProperties: false
+              properties:
+                forge:
+                  description: name of the forge; optional if there is only one
+                  maxLength: 255
+                  type: string
+              type: object
+        required: false
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ForgeSync'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Sync a forge and list the repositories that it can access
+  /v1/organisations/{organisation}/forges:
+    get:
+      description: Needs the permission organisation:admin.
+      operationId: listForges
+      parameters:
+        - description: name of the organisation
+          in: path
+          name: organisation
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+        - description: next value from the previous page; omit for the first page
+          in: query
+          name: cursor
+          required: false
+          schema:
+            maxLength: 500
+            type: string
+        - description: page size, 50 by default
+          in: query
+          name: limit
+          required: false
+          schema:
+            maximum: 500
+            minimum: 0
+            type: integer
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ForgePage'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: List forges by name
+    post:
+      description: Needs the permission organisation:admin.
+      operationId: saveForge
+      parameters:
+        - description: name of the organisation
+          in: path
+          name: organisation
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              additionalProperties: false
+              properties:
+                app_id:
+                  description: 'GitHub: App ID'
+                  maximum: 255
+                  minimum: 0
+                  type: integer
+                client_id:
+                  description: 'GitHub: enables sign-in; only for site administrators'
+                  maxLength: 255
+                  type: string
+                client_secret:
+                  description: 'GitHub: required with client_id'
+                  maxLength: 255
+                  type: string
+                disable_sign_in:
+                  description: 'GitHub: turns sign-in off'
+                  type: boolean
+                kind:
+                  description: github or gitea
+                  maxLength: 255
+                  type: string
+                name:
+                  description: 1 to 90 letters, digits, - and _
+                  maxLength: 255
+                  type: string
+                private_key:
+                  description: 'GitHub: in PEM format'
+                  maxLength: 16000
+                  type: string
+                token:
+                  description: 'Gitea: access token'
+                  maxLength: 255
+                  type: string
+                url:
+                  description: of the web interface; for GitHub, https://github.com by default
+                  maxLength: 255
+                  type: string
+                webhook_secret:
+                  description: 'GitHub: webhook secret'
+                  maxLength: 255
+                  type: string
+              required:
+                - kind
+                - name
+              type: object
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Forge'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Add a forge, or replace its credentials
+  /v1/organisations/{organisation}/forges/{forge}:
+    delete:
+      description: Needs the permission organisation:admin.
+      operationId: deleteForge
+      parameters:
+        - description: name of the organisation
+          in: path
+          name: organisation
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+        - description: name of the forge
+          in: path
+          name: forge
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      responses:
+        "204":
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Delete a forge that has no connected repositories
   /v1/organisations/{organisation}/grants:
     delete:
       description: Needs the permission stack:admin.
@@ -543,6 +778,233 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: Invite a user by email address
+  /v1/organisations/{organisation}/modules:
+    get:
+      description: Needs the permission run:read.
+      operationId: listModules
+      parameters:
+        - description: name of the organisation
+          in: path
+          name: organisation
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+        - description: part of the module's key
+          in: query
+          name: q
+          required: false
+          schema:
+            maxLength: 255
+            type: string
+        - description: next value from the previous page; omit for the first page
+          in: query
+          name: cursor
+          required: false
+          schema:
+            maxLength: 500
+            type: string
+        - description: page size, 50 by default
+          in: query
+          name: limit
+          required: false
+          schema:
+            maximum: 500
+            minimum: 0
+            type: integer
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ModulePage'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: List modules and their consumers
+  /v1/organisations/{organisation}/policy-attachments:
+    get:
+      description: Needs the permission policy:read.
+      operationId: listPolicyAttachments
+      parameters:
+        - description: name of the organisation
+          in: path
+          name: organisation
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+        - description: only those that cover this project or one of its stacks
+          in: query
+          name: project
+          required: false
+          schema:
+            maxLength: 255
+            type: string
+        - description: next value from the previous page; omit for the first page
+          in: query
+          name: cursor
+          required: false
+          schema:
+            maxLength: 500
+            type: string
+        - description: page size, 50 by default
+          in: query
+          name: limit
+          required: false
+          schema:
+            maximum: 500
+            minimum: 0
+            type: integer
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/PolicyAttachmentPage'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: List the policy attachments in an organisation
+    post:
+      description: Needs the permission policy:admin.
+      operationId: attachPolicy
+      parameters:
+        - description: name of the organisation
+          in: path
+          name: organisation
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+        - description: makes the request safe to repeat for 24 hours
+          in: header
+          name: Idempotency-Key
+          required: false
+          schema:
+            maxLength: 255
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              additionalProperties: false
+              properties:
+                enforcement_mode:
+                  description: advisory, soft_mandatory or hard_mandatory
+                  maxLength: 255
+                  type: string
+                forbid_auto_override:
+                  description: refuse the override that -auto-approve makes
+                  type: boolean
+                policy_set_id:
+                  description: if given, must be the version's set
+                  maxLength: 255
+                  type: string
+                policy_version_id:
+                  maxLength: 255
+                  type: string
+                project:
+                  description: id of a project; omit for the whole organisation
+                  maxLength: 255
+                  type: string
+                replace:
+                  description: atomically replace the set's attachment to the same target
+                  type: boolean
+              required:
+                - enforcement_mode
+                - policy_version_id
+              type: object
+        required: true
+      responses:
+        "201":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/PolicyAttachment'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Attach a policy version to an organisation or project
+  /v1/organisations/{organisation}/policy-sets:
+    get:
+      description: Needs the permission policy:read.
+      operationId: listPolicySets
+      parameters:
+        - description: name of the organisation
+          in: path
+          name: organisation
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+        - description: next value from the previous page; omit for the first page
+          in: query
+          name: cursor
+          required: false
+          schema:
+            maxLength: 500
+            type: string
+        - description: page size, 50 by default
+          in: query
+          name: limit
+          required: false
+          schema:
+            maximum: 500
+            minimum: 0
+            type: integer
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/PolicySetPage'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: List policy sets by name
+    post:
+      description: Needs the permission policy:admin.
+      operationId: createPolicySet
+      parameters:
+        - description: name of the organisation
+          in: path
+          name: organisation
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+        - description: makes the request safe to repeat for 24 hours
+          in: header
+          name: Idempotency-Key
+          required: false
+          schema:
+            maxLength: 255
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              additionalProperties: false
+              properties:
+                name:
+                  description: 1 to 90 letters, digits, - and _
+                  maxLength: 255
+                  type: string
+              required:
+                - name
+              type: object
+        required: true
+      responses:
+        "201":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/PolicySet'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Create a policy set
   /v1/organisations/{organisation}/projects:
     get:
       description: Needs the permission project:read.
@@ -615,6 +1077,134 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: Create a project
+  /v1/organisations/{organisation}/repositories:
+    get:
+      description: Needs the permission run:read.
+      operationId: listRepositories
+      parameters:
+        - description: name of the organisation
+          in: path
+          name: organisation
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+        - description: next value from the previous page; omit for the first page
+          in: query
+          name: cursor
+          required: false
+          schema:
+            maxLength: 500
+            type: string
+        - description: page size, 50 by default
+          in: query
+          name: limit
+          required: false
+          schema:
+            maximum: 500
+            minimum: 0
+            type: integer
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/RepositoryPage'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: List connected repositories by name
+    post:
+      description: Needs the permission organisation:admin.
+      operationId: connectRepository
+      parameters:
+        - description: name of the organisation
+          in: path
+          name: organisation
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              additionalProperties: false
+              properties:
+                executor:
+                  description: sandbox (the default) or actions
+                  maxLength: 255
+                  type: string
+                forge:
+                  description: name of the forge; optional if there is only one
+                  maxLength: 255
+                  type: string
+                name:
+                  description: owner/name
+                  maxLength: 255
+                  type: string
+                project:
+                  description: ID of a project; the default project if omitted
+                  maxLength: 255
+                  type: string
+              required:
+                - name
+              type: object
+        required: true
+      responses:
+        "201":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Repository'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Connect a repository to a project
+  /v1/organisations/{organisation}/runs:
+    get:
+      description: Needs the permission run:read.
+      operationId: listOrganisationRuns
+      parameters:
+        - description: name of the organisation
+          in: path
+          name: organisation
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+        - description: comma-separated statuses
+          in: query
+          name: status
+          required: false
+          schema:
+            maxLength: 255
+            type: string
+        - description: next value from the previous page; omit for the first page
+          in: query
+          name: cursor
+          required: false
+          schema:
+            maxLength: 500
+            type: string
+        - description: page size, 50 by default
+          in: query
+          name: limit
+          required: false
+          schema:
+            maximum: 500
+            minimum: 0
+            type: integer
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/RunPage'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: List an organisation's runs
   /v1/organisations/{organisation}/stacks:
     get:
       description: Needs the permission stack:read.
@@ -851,6 +1441,229 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: Create a user without single sign-on; also requires site:admin, and returns the first token once
+  /v1/policy-attachments/{attachment}:
+    delete:
+      description: Needs the permission policy:admin.
+      operationId: detachPolicy
+      parameters:
+        - description: id of the attachment
+          in: path
+          name: attachment
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+        - description: makes the request safe to repeat for 24 hours
+          in: header
+          name: Idempotency-Key
+          required: false
+          schema:
+            maxLength: 255
+            type: string
+      responses:
+        "204":
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Remove a policy attachment
+  /v1/policy-sets/{set}:
+    delete:
+      description: Needs the permission policy:admin.
+      operationId: deletePolicySet
+      parameters:
+        - description: id of the policy set
+          in: path
+          name: set
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+        - description: makes the request safe to repeat for 24 hours
+          in: header
+          name: Idempotency-Key
+          required: false
+          schema:
+            maxLength: 255
+            type: string
+      responses:
+        "204":
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Delete a policy set that is not attached
+  /v1/policy-sets/{set}/versions:
+    get:
+      description: Needs the permission policy:read.
+      operationId: listPolicyVersions
+      parameters:
+        - description: id of the policy set
+          in: path
+          name: set
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+        - description: next value from the previous page; omit for the first page
+          in: query
+          name: cursor
+          required: false
+          schema:
+            maxLength: 500
+            type: string
+        - description: page size, 50 by default
+          in: query
+          name: limit
+          required: false
+          schema:
+            maximum: 500
+            minimum: 0
+            type: integer
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/PolicyVersionPage'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: List a policy set's versions, newest first
+    post:
+      description: Needs the permission policy:admin.
+      operationId: publishPolicyVersion
+      parameters:
+        - description: id of the policy set
+          in: path
+          name: set
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+        - description: makes the request safe to repeat for 24 hours
+          in: header
+          name: Idempotency-Key
+          required: false
+          schema:
+            maxLength: 255
+            type: string
+        - description: set by the HTTP client
+          in: header
+          name: Content-Length
+          required: false
+          schema:
+            maximum: 9007199254740991
+            minimum: 0
+            type: integer
+      requestBody:
+        content:
+          application/gzip:
+            schema: {}
+        description: a .tar.gz of at most 100 MiB; see docs/policy-sets.md
+        required: true
+      responses:
+        "202":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/PolicyVersion'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Upload a new version of a policy set and queue its build
+  /v1/policy-versions/{version}:
+    get:
+      description: Needs the permission policy:read.
+      operationId: showPolicyVersion
+      parameters:
+        - description: id of the policy version
+          in: path
+          name: version
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/PolicyVersion'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Get a policy version and the result of its build
+  /v1/policy-versions/{version}/artifacts/{name}:
+    get:
+      description: Needs the permission policy:admin.
+      operationId: downloadPolicyArtifact
+      parameters:
+        - description: id of the policy version
+          in: path
+          name: version
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+        - description: source or tests
+          in: path
+          name: name
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      responses:
+        "200":
+          content:
+            application/octet-stream:
+              schema: {}
+          description: bytes
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Download a policy version's source archive or test results
+  /v1/policy-versions/{version}/replay:
+    get:
+      description: Needs the permission policy:admin.
+      operationId: replayPolicyVersion
+      parameters:
+        - description: id of the policy version
+          in: path
+          name: version
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+        - description: id of a stack; omit for the whole organisation
+          in: query
+          name: stack
+          required: false
+          schema:
+            maxLength: 255
+            type: string
+        - description: next value from the previous page; omit for the first page
+          in: query
+          name: cursor
+          required: false
+          schema:
+            maxLength: 500
+            type: string
+        - description: page size, 50 by default
+          in: query
+          name: limit
+          required: false
+          schema:
+            maximum: 500
+            minimum: 0
+            type: integer
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ReplayedPlanPage'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Evaluate a policy version against stored plans; a page can be short or empty
   /v1/projects/{project}:
     delete:
       description: Needs the permission project:admin.
@@ -941,6 +1754,608 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: Download a quarantined upload
+  /v1/repositories/{repository}:
+    delete:
+      description: Needs the permission organisation:admin.
+      operationId: disconnectRepository
+      parameters:
+        - description: ID of the repository
+          in: path
+          name: repository
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+        - description: also if pull requests hold locks
+          in: query
+          name: force
+          required: false
+          schema:
+            type: boolean
+      responses:
+        "204":
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Disconnect a repository and delete its rollouts
+  /v1/repositories/{repository}/drift:
+    post:
+      description: Needs the permission run:plan.
+      operationId: startDrift
+      parameters:
+        - description: id of the repository
+          in: path
+          name: repository
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      responses:
+        "204":
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Check a repository for drift
+  /v1/repositories/{repository}/graph:
+    get:
+      description: Needs the permission run:read.
+      operationId: showRepositoryGraph
+      parameters:
+        - description: id of the repository
+          in: path
+          name: repository
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/RepositoryGraph'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Get a repository's graph and stacks
+  /v1/rollouts:
+    get:
+      description: Needs the permission run:read.
+      operationId: listRollouts
+      parameters:
+        - description: name of the organisation; required without repository
+          in: query
+          name: organisation
+          required: false
+          schema:
+            maxLength: 255
+            type: string
+        - description: id of a repository
+          in: query
+          name: repository
+          required: false
+          schema:
+            maxLength: 255
+            type: string
+        - description: ""
+          in: query
+          name: pull_request
+          required: false
+          schema:
+            maximum: 2000000000
+            minimum: 0
+            type: integer
+        - description: ""
+          in: query
+          name: status
+          required: false
+          schema:
+            maxLength: 255
+            type: string
+        - description: ""
+          in: query
+          name: kind
+          required: false
+          schema:
+            maxLength: 255
+            type: string
+        - description: ""
+          in: query
+          name: commit
+          required: false
+          schema:
+            maxLength: 255
+            type: string
+        - description: next value from the previous page; omit for the first page
+          in: query
+          name: cursor
+          required: false
+          schema:
+            maxLength: 500
+            type: string
+        - description: page size, 50 by default
+          in: query
+          name: limit
+          required: false
+          schema:
+            maximum: 500
+            minimum: 0
+            type: integer
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/RolloutPage'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: List rollouts
+  /v1/rollouts/{rollout}:
+    get:
+      description: Needs the permission run:read.
+      operationId: showRollout
+      parameters:
+        - description: id of the rollout
+          in: path
+          name: rollout
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Rollout'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Get a rollout
+  /v1/rollouts/{rollout}/checks:
+    post:
+      description: Needs the permission run:apply.
+      operationId: setRolloutCheck
+      parameters:
+        - description: id of the rollout
+          in: path
+          name: rollout
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              additionalProperties: false
+              properties:
+                key:
+                  description: of the stack
+                  maxLength: 4096
+                  type: string
+                name:
+                  maxLength: 255
+                  type: string
+                status:
+                  description: pass, warn or fail
+                  maxLength: 255
+                  type: string
+                summary:
+                  maxLength: 8000
+                  type: string
+                url:
+                  maxLength: 500
+                  type: string
+              required:
+                - key
+                - name
+                - status
+              type: object
+        required: true
+      responses:
+        "204":
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Report a named check
+  /v1/rollouts/{rollout}/rerun:
+    post:
+      description: Needs the permission run:plan.
+      operationId: rerunRollout
+      parameters:
+        - description: id of the rollout
+          in: path
+          name: rollout
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      responses:
+        "204":
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Plan a rollout again
+  /v1/rollouts/{rollout}/unlock:
+    post:
+      description: Needs the permission run:apply.
+      operationId: unlockRollout
+      parameters:
+        - description: id of the pull request's latest rollout
+          in: path
+          name: rollout
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              additionalProperties: false
+              properties:
+                reason:
+                  maxLength: 8000
+                  type: string
+                stacks:
+                  description: keys; omit for all
+                  items:
+                    type: string
+                  type: array
+              type: object
+        required: false
+      responses:
+        "204":
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Release a pull request's locks
+  /v1/runs/{run}:
+    get:
+      description: Needs the permission run:read.
+      operationId: showRun
+      parameters:
+        - description: id of the run
+          in: path
+          name: run
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+        - description: wait up to 10 seconds for the run to leave this status
+          in: query
+          name: while
+          required: false
+          schema:
+            maxLength: 255
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Run'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Get a run
+  /v1/runs/{run}/approvals:
+    post:
+      description: Needs the permission run:apply.
+      operationId: approveRun
+      parameters:
+        - description: id of the run
+          in: path
+          name: run
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              additionalProperties: false
+              properties:
+                comment:
+                  maxLength: 8000
+                  type: string
+                plan_digest:
+                  description: refuse unless the run has this plan
+                  maxLength: 255
+                  type: string
+              type: object
+        required: false
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Run'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Approve a run
+  /v1/runs/{run}/cancel:
+    post:
+      description: Needs the permission run:apply.
+      operationId: cancelRun
+      parameters:
+        - description: id of the run
+          in: path
+          name: run
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              additionalProperties: false
+              properties:
+                comment:
+                  maxLength: 8000
+                  type: string
+                force:
+                  description: kill an apply that ignored an earlier cancel
+                  type: boolean
+              type: object
+        required: false
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Run'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Cancel a run; force requires state:force_unlock
+  /v1/runs/{run}/comments:
+    post:
+      description: Needs the permission run:plan.
+      operationId: commentOnRun
+      parameters:
+        - description: id of the run
+          in: path
+          name: run
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              additionalProperties: false
+              properties:
+                comment:
+                  maxLength: 8000
+                  type: string
+              required:
+                - comment
+              type: object
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Run'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Comment on a run
+  /v1/runs/{run}/discard:
+    post:
+      description: Needs the permission run:apply.
+      operationId: discardRun
+      parameters:
+        - description: id of the run
+          in: path
+          name: run
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              additionalProperties: false
+              properties:
+                comment:
+                  maxLength: 8000
+                  type: string
+              type: object
+        required: false
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Run'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Discard a run; your own requires only run:plan
+  /v1/runs/{run}/evidence:
+    get:
+      description: Needs the permission run:read.
+      operationId: showEvidence
+      parameters:
+        - description: id of the run
+          in: path
+          name: run
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Evidence'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Export signed evidence for a run that has ended
+  /v1/runs/{run}/logs/{phase}:
+    get:
+      description: Needs the permission run:read.
+      operationId: readRunLog
+      parameters:
+        - description: id of the run
+          in: path
+          name: run
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+        - description: plan or apply
+          in: path
+          name: phase
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+        - description: ""
+          in: query
+          name: offset
+          required: false
+          schema:
+            maximum: 200000000
+            minimum: 0
+            type: integer
+        - description: wait up to 10 seconds for output
+          in: query
+          name: wait
+          required: false
+          schema:
+            type: boolean
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/RunLog'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Read a run's plan or apply log
+  /v1/runs/{run}/policy:
+    get:
+      description: Needs the permission run:read.
+      operationId: showRunPolicy
+      parameters:
+        - description: id of the run
+          in: path
+          name: run
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/RunPolicy'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Get a run's policy snapshot, results and overrides
+  /v1/runs/{run}/policy-overrides:
+    post:
+      description: Needs the permission policy:override_soft.
+      operationId: overrideRun
+      parameters:
+        - description: id of the run
+          in: path
+          name: run
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              additionalProperties: false
+              properties:
+                expires_at:
+                  description: at most 24 hours away
+                  format: date-time
+                  type: string
+                justification:
+                  description: 1 to 2,000 characters
+                  maxLength: 8000
+                  type: string
+                policy_result_digest:
+                  maxLength: 255
+                  type: string
+              required:
+                - expires_at
+                - justification
+                - policy_result_digest
+              type: object
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Run'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Override a soft-mandatory policy failure
+  /v1/runs/{run}/recover:
+    post:
+      description: Needs the permission state:recover.
+      operationId: recoverRun
+      parameters:
+        - description: id of the run
+          in: path
+          name: run
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              additionalProperties: false
+              properties:
+                import_emergency_state:
+                  type: boolean
+                reason:
+                  maxLength: 8000
+                  type: string
+                state_version:
+                  description: id of the current state version, which you have checked; empty if there is none
+                  maxLength: 255
+                  type: string
+              required:
+                - reason
+                - state_version
+              type: object
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Run'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Recover an uncertain run
   /v1/stacks/{stack}:
     delete:
       description: Needs the permission stack:admin.
@@ -986,6 +2401,40 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: Get a stack by ID
+  /v1/stacks/{stack}/configurations:
+    post:
+      description: Needs the permission configuration:write.
+      operationId: uploadConfiguration
+      parameters:
+        - description: id of the stack
+          in: path
+          name: stack
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+        - description: allow only plan-only runs
+          in: query
+          name: speculative
+          required: false
+          schema:
+            type: boolean
+      requestBody:
+        content:
+          application/gzip:
+            schema: {}
+        description: ""
+        required: true
+      responses:
+        "201":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Configuration'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Upload a configuration archive
   /v1/stacks/{stack}/import:
     post:
       description: Needs the permission state:recover.
@@ -1155,6 +2604,121 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: Force-unlock a stack; the caller's own lock requires only state:lock
+  /v1/stacks/{stack}/policies:
+    get:
+      description: Needs the permission policy:read.
+      operationId: showStackPolicies
+      parameters:
+        - description: id of the stack
+          in: path
+          name: stack
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/StackPolicies'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Get the policies that cover a stack, including those from /api/v2
+  /v1/stacks/{stack}/policy-attachments:
+    get:
+      description: Needs the permission policy:read.
+      operationId: listStackPolicyAttachments
+      parameters:
+        - description: id of the stack
+          in: path
+          name: stack
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+        - description: next value from the previous page; omit for the first page
+          in: query
+          name: cursor
+          required: false
+          schema:
+            maxLength: 500
+            type: string
+        - description: page size, 50 by default
+          in: query
+          name: limit
+          required: false
+          schema:
+            maximum: 500
+            minimum: 0
+            type: integer
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/PolicyAttachmentPage'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: List a stack's policy attachments, including inherited ones
+    post:
+      description: Needs the permission policy:admin.
+      operationId: attachStackPolicy
+      parameters:
+        - description: id of the stack
+          in: path
+          name: stack
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+        - description: makes the request safe to repeat for 24 hours
+          in: header
+          name: Idempotency-Key
+          required: false
+          schema:
+            maxLength: 255
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              additionalProperties: false
+              properties:
+                enforcement_mode:
+                  description: advisory, soft_mandatory or hard_mandatory
+                  maxLength: 255
+                  type: string
+                forbid_auto_override:
+                  description: refuse the override that -auto-approve makes
+                  type: boolean
+                policy_set_id:
+                  description: if given, must be the version's set
+                  maxLength: 255
+                  type: string
+                policy_version_id:
+                  maxLength: 255
+                  type: string
+                replace:
+                  description: atomically replace the set's attachment to the same target
+                  type: boolean
+              required:
+                - enforcement_mode
+                - policy_version_id
+              type: object
+        required: true
+      responses:
+        "201":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/PolicyAttachment'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Attach a policy version to a stack
   /v1/stacks/{stack}/quarantine:
     get:
       description: Needs the permission state:recover.
@@ -1192,6 +2756,196 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: List a stack's quarantined state uploads, newest first
+  /v1/stacks/{stack}/run-settings:
+    get:
+      description: Needs the permission stack:read.
+      operationId: showRunSettings
+      parameters:
+        - description: id of the stack
+          in: path
+          name: stack
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/RunSettings'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Get a stack's run settings and approval rule
+    patch:
+      description: Needs the permission stack:admin.
+      operationId: changeRunSettings
+      parameters:
+        - description: id of the stack
+          in: path
+          name: stack
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              additionalProperties: false
+              properties:
+                allow_destroy:
+                  type: boolean
+                approvals:
+                  $ref: '#/components/schemas/ApprovalRule'
+                  description: changing it requires policy:admin
+                auto_apply:
+                  type: boolean
+                drift_checks:
+                  type: boolean
+                execution_mode:
+                  description: local or remote
+                  type: string
+                tool:
+                  description: tofu, terraform, or empty for either
+                  type: string
+                tool_version:
+                  description: a version, a constraint or latest
+                  type: string
+                working_directory:
+                  type: string
+              type: object
+        required: false
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/RunSettings'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Change a stack's run settings or approval rule
+  /v1/stacks/{stack}/runs:
+    get:
+      description: Needs the permission run:read.
+      operationId: listRuns
+      parameters:
+        - description: id of the stack
+          in: path
+          name: stack
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+        - description: comma-separated statuses
+          in: query
+          name: status
+          required: false
+          schema:
+            maxLength: 255
+            type: string
+        - description: next value from the previous page; omit for the first page
+          in: query
+          name: cursor
+          required: false
+          schema:
+            maxLength: 500
+            type: string
+        - description: page size, 50 by default
+          in: query
+          name: limit
+          required: false
+          schema:
+            maximum: 500
+            minimum: 0
+            type: integer
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/RunPage'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: List a stack's runs
+    post:
+      description: Needs the permission run:plan.
+      operationId: createRun
+      parameters:
+        - description: id of the stack
+          in: path
+          name: stack
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+        - description: a repeated key returns the first run
+          in: header
+          name: Idempotency-Key
+          required: false
+          schema:
+            maxLength: 255
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              additionalProperties: false
+              properties:
+                auto_apply:
+                  description: omit for the stack's setting
+                  type: boolean
+                commit:
+                  description: with repository, makes the run tracked or speculative
+                  maxLength: 255
+                  type: string
+                configuration:
+                  description: id; omit for the latest upload
+                  maxLength: 255
+                  type: string
+                destroy:
+                  type: boolean
+                message:
+                  maxLength: 8000
+                  type: string
+                plan_only:
+                  type: boolean
+                refresh_only:
+                  type: boolean
+                replace:
+                  items:
+                    type: string
+                  type: array
+                repository:
+                  maxLength: 255
+                  type: string
+                save_plan:
+                  description: plan without taking the lock, and apply later
+                  type: boolean
+                targets:
+                  items:
+                    type: string
+                  type: array
+                variables:
+                  additionalProperties:
+                    type: string
+                  description: HCL expressions by name
+                  type: object
+              type: object
+        required: false
+      responses:
+        "201":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Run'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Start a run; auto_apply and tracked runs require run:apply
   /v1/stacks/{stack}/state-versions:
     get:
       description: Needs the permission stack:read.
@@ -1298,6 +3052,126 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: Get the current state version's metadata
+  /v1/stacks/{stack}/variables:
+    get:
+      description: Needs the permission variable:read.
+      operationId: listVariables
+      parameters:
+        - description: id of the stack
+          in: path
+          name: stack
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+        - description: next value from the previous page; omit for the first page
+          in: query
+          name: cursor
+          required: false
+          schema:
+            maxLength: 500
+            type: string
+        - description: page size, 50 by default
+          in: query
+          name: limit
+          required: false
+          schema:
+            maximum: 500
+            minimum: 0
+            type: integer
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/VariablePage'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: List a stack's variables, including those of variable sets
+  /v1/stacks/{stack}/variables/{key}:
+    delete:
+      description: Needs the permission variable:write.
+      operationId: deleteVariable
+      parameters:
+        - description: id of the stack
+          in: path
+          name: stack
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+        - description: name of the variable
+          in: path
+          name: key
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+        - description: an environment variable, not an input variable
+          in: query
+          name: env
+          required: false
+          schema:
+            type: boolean
+      responses:
+        "204":
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Delete a stack's variable
+    put:
+      description: Needs the permission variable:write.
+      operationId: setVariable
+      parameters:
+        - description: id of the stack
+          in: path
+          name: stack
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+        - description: name of the variable
+          in: path
+          name: key
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+        - description: an environment variable, not an input variable
+          in: query
+          name: env
+          required: false
+          schema:
+            type: boolean
+      requestBody:
+        content:
+          application/json:
+            schema:
+              additionalProperties: false
+              properties:
+                hcl:
+                  type: boolean
+                sensitive:
+                  description: a sensitive variable stays sensitive
+                  type: boolean
+                value:
+                  maxLength: 262144
+                  type: string
+              required:
+                - value
+              type: object
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Variable'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Set a stack's variable
   /v1/state-versions/{version}:
     get:
       description: Needs the permission stack:read.
@@ -1731,6 +3605,56 @@ components:
             $ref: '#/components/schemas/Error'
       description: Error
   schemas:
+    AppliedPolicy:
+      additionalProperties: false
+      properties:
+        attachment_id:
+          type: string
+        bundle_digest:
+          type: string
+        enforcement_mode:
+          type: string
+        forbid_auto_override:
+          type: boolean
+        kind:
+          description: published, or opa or sentinel for a policy from /api/v2
+          type: string
+        name:
+          type: string
+        number:
+          type: integer
+        policy_set_id:
+          type: string
+        policy_version_id:
+          type: string
+        scope:
+          type: string
+      required:
+        - bundle_digest
+        - enforcement_mode
+        - forbid_auto_override
+        - kind
+        - name
+        - policy_set_id
+        - policy_version_id
+        - scope
+      type: object
+    ApprovalRule:
+      additionalProperties: false
+      properties:
+        no_self_approval:
+          type: boolean
+        required:
+          description: 0 to 10; with 0, one confirmation is enough
+          type: integer
+        teams:
+          description: ids of the teams that may approve; omit for any
+          items:
+            type: string
+          type: array
+      required:
+        - required
+      type: object
     AuditEntry:
       additionalProperties: false
       properties:
@@ -1807,6 +3731,29 @@ components:
         stack:
           type: string
       type: object
+    BuiltPolicy:
+      additionalProperties: false
+      properties:
+        contract:
+          $ref: '#/components/schemas/Contract'
+        digest:
+          type: string
+        evaluator:
+          type: string
+        language:
+          type: string
+        path:
+          type: string
+        tests:
+          description: number of fixtures and Rego tests that passed
+          type: integer
+      required:
+        - digest
+        - evaluator
+        - language
+        - path
+        - tests
+      type: object
     Caller:
       additionalProperties: false
       properties:
@@ -1835,6 +3782,52 @@ components:
         - grants
         - id
         - kind
+        - name
+      type: object
+    Composition:
+      additionalProperties: false
+      properties:
+        digest:
+          type: string
+        outcome:
+          type: string
+        results:
+          items:
+            $ref: '#/components/schemas/Result'
+          type: array
+      required:
+        - digest
+        - outcome
+        - results
+      type: object
+    Configuration:
+      additionalProperties: false
+      properties:
+        id:
+          type: string
+      required:
+        - id
+      type: object
+    Contract:
+      additionalProperties: false
+      properties:
+        capabilities:
+          type: string
+        capabilities_digest:
+          type: string
+        entry_point:
+          type: string
+        input_version:
+          type: string
+        name:
+          type: string
+        policy_input:
+          type: string
+      required:
+        - capabilities
+        - capabilities_digest
+        - entry_point
+        - input_version
         - name
       type: object
     DeletedStack:
@@ -1893,6 +3886,32 @@ components:
         - remaining
         - revoked
       type: object
+    Edge:
+      additionalProperties: false
+      properties:
+        from:
+          type: string
+        inferred:
+          type: boolean
+        kind:
+          type: string
+        probable:
+          type: boolean
+        ref:
+          type: string
+        source:
+          type: string
+        state:
+          $ref: '#/components/schemas/StateRef'
+        through:
+          type: string
+        to:
+          type: string
+      required:
+        - from
+        - kind
+        - to
+      type: object
     Error:
       additionalProperties: false
       properties:
@@ -1907,6 +3926,160 @@ components:
       required:
         - code
         - message
+      type: object
+    Evidence:
+      additionalProperties: false
+      properties:
+        payload:
+          description: the statement, in base64
+          type: string
+        payloadType:
+          type: string
+        signatures:
+          items:
+            $ref: '#/components/schemas/EvidenceSignature'
+          type: array
+      required:
+        - payload
+        - payloadType
+        - signatures
+      type: object
+    EvidenceKey:
+      additionalProperties: false
+      properties:
+        id:
+          description: the keyid of its signatures
+          type: string
+        pem:
+          description: Ed25519 public key
+          type: string
+      required:
+        - id
+        - pem
+      type: object
+    EvidenceSignature:
+      additionalProperties: false
+      properties:
+        keyid:
+          type: string
+        sig:
+          description: Ed25519 signature, in base64
+          type: string
+      required:
+        - keyid
+        - sig
+      type: object
+    Exception:
+      additionalProperties: false
+      properties:
+        at:
+          type: string
+        expires:
+          type: string
+        owner:
+          type: string
+        reason:
+          type: string
+      required:
+        - at
+        - expires
+        - owner
+        - reason
+      type: object
+    Finding:
+      additionalProperties: false
+      properties:
+        action:
+          type: string
+        address:
+          type: string
+        deposed:
+          type: string
+        details:
+          additionalProperties: {}
+          type: object
+        engine:
+          type: string
+        excepted:
+          type: boolean
+        exception:
+          $ref: '#/components/schemas/Exception'
+        level:
+          type: string
+        message:
+          type: string
+        path:
+          type: string
+        plan:
+          type: string
+        policy:
+          type: string
+        positions:
+          items:
+            type: string
+          type: array
+        rule:
+          type: string
+        title:
+          type: string
+      required:
+        - action
+        - address
+        - engine
+        - level
+        - message
+        - policy
+        - rule
+      type: object
+    Forge:
+      additionalProperties: false
+      properties:
+        account:
+          description: the GitHub App's slug, or the Gitea login
+          type: string
+        id:
+          type: string
+        kind:
+          description: github or gitea
+          type: string
+        name:
+          type: string
+        sign_in:
+          description: whether users of the server sign in with this GitHub App
+          type: boolean
+        url:
+          type: string
+      required:
+        - account
+        - id
+        - kind
+        - name
+        - sign_in
+        - url
+      type: object
+    ForgePage:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: '#/components/schemas/Forge'
+          type: array
+        next:
+          description: cursor for the next page; omitted on the last page
+          type: string
+      required:
+        - items
+      type: object
+    ForgeSync:
+      additionalProperties: false
+      properties:
+        repositories:
+          description: owner/name of each repository that the credentials can access
+          items:
+            type: string
+          type: array
+      required:
+        - repositories
       type: object
     Grant:
       additionalProperties: false
@@ -1942,6 +4115,37 @@ components:
       required:
         - items
       type: object
+    Graph:
+      additionalProperties: false
+      properties:
+        all_warnings:
+          items:
+            type: string
+          type: array
+        edges:
+          items:
+            $ref: '#/components/schemas/Edge'
+          type: array
+        modules:
+          items:
+            $ref: '#/components/schemas/StackModule'
+          type: array
+        repo:
+          type: string
+        stacks:
+          items:
+            $ref: '#/components/schemas/Stack'
+          type: array
+        warnings:
+          items:
+            type: string
+          type: array
+      required:
+        - edges
+        - modules
+        - stacks
+        - warnings
+      type: object
     Holder:
       additionalProperties: false
       properties:
@@ -1957,6 +4161,28 @@ components:
         - id
         - kind
         - name
+      type: object
+    LaunchControls:
+      additionalProperties: false
+      properties:
+        only_stacks:
+          description: ids; pauses every other stack
+          items:
+            type: string
+          type: array
+        pause_applies:
+          description: keep approved runs in the queue
+          type: boolean
+        pause_runs:
+          description: refuse new runs
+          type: boolean
+        reason:
+          type: string
+        suspended:
+          description: ids of paused organisations
+          items:
+            type: string
+          type: array
       type: object
     Lock:
       additionalProperties: false
@@ -2032,6 +4258,55 @@ components:
       required:
         - items
       type: object
+    Module:
+      additionalProperties: false
+      properties:
+        consumers:
+          items:
+            $ref: '#/components/schemas/ModuleConsumer'
+          type: array
+        key:
+          description: its source without a version; owner/repo//path for a local module
+          type: string
+        kind:
+          description: local, git, registry or archive
+          type: string
+      required:
+        - consumers
+        - key
+        - kind
+      type: object
+    ModuleConsumer:
+      additionalProperties: false
+      properties:
+        key:
+          type: string
+        ref:
+          description: the version that it asks for
+          type: string
+        repository:
+          description: id
+          type: string
+        repository_name:
+          type: string
+      required:
+        - key
+        - repository
+        - repository_name
+      type: object
+    ModulePage:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: '#/components/schemas/Module'
+          type: array
+        next:
+          description: cursor for the next page; omitted on the last page
+          type: string
+      required:
+        - items
+      type: object
     Named:
       additionalProperties: false
       properties:
@@ -2042,6 +4317,25 @@ components:
       required:
         - id
         - name
+      type: object
+    NamedCheck:
+      additionalProperties: false
+      properties:
+        key:
+          type: string
+        name:
+          type: string
+        status:
+          description: pass, warn or fail
+          type: string
+        summary:
+          type: string
+        url:
+          type: string
+      required:
+        - key
+        - name
+        - status
       type: object
     Organisation:
       additionalProperties: false
@@ -2075,6 +4369,38 @@ components:
       required:
         - items
       type: object
+    Override:
+      additionalProperties: false
+      properties:
+        actor:
+          type: string
+        created:
+          type: string
+        expires:
+          type: string
+        justification:
+          type: string
+        plan:
+          type: string
+        policy:
+          type: string
+        policy_digest:
+          type: string
+        result:
+          type: string
+        run:
+          type: string
+      required:
+        - actor
+        - created
+        - expires
+        - justification
+        - plan
+        - policy
+        - policy_digest
+        - result
+        - run
+      type: object
     Place:
       additionalProperties: false
       properties:
@@ -2088,6 +4414,211 @@ components:
           description: omitted for an organisation or project scope
       required:
         - organisation
+      type: object
+    PlannedChange:
+      additionalProperties: false
+      properties:
+        action:
+          type: string
+        address:
+          type: string
+      required:
+        - action
+        - address
+      type: object
+    PolicyAttachment:
+      additionalProperties: false
+      properties:
+        created:
+          format: date-time
+          type: string
+        enforcement_mode:
+          type: string
+        forbid_auto_override:
+          type: boolean
+        id:
+          type: string
+        number:
+          description: of the version
+          type: integer
+        policy_set:
+          type: string
+        policy_set_id:
+          type: string
+        policy_version_id:
+          type: string
+        scope:
+          description: organisation, project or stack
+          type: string
+        target:
+          type: string
+        target_id:
+          type: string
+        warning:
+          description: names covered stacks that are not in remote mode, where nothing is enforced
+          type: string
+      required:
+        - created
+        - enforcement_mode
+        - forbid_auto_override
+        - id
+        - number
+        - policy_set
+        - policy_set_id
+        - policy_version_id
+        - scope
+        - target
+        - target_id
+      type: object
+    PolicyAttachmentPage:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: '#/components/schemas/PolicyAttachment'
+          type: array
+        next:
+          description: cursor for the next page; omitted on the last page
+          type: string
+      required:
+        - items
+      type: object
+    PolicyResult:
+      additionalProperties: false
+      properties:
+        attachment_id:
+          type: string
+        bundle_digest:
+          type: string
+        enforcement_mode:
+          type: string
+        findings:
+          items:
+            $ref: '#/components/schemas/Finding'
+          type: array
+        forbid_auto_override:
+          type: boolean
+        kind:
+          description: published, or opa or sentinel for a policy from /api/v2
+          type: string
+        name:
+          type: string
+        number:
+          type: integer
+        policy_result_digest:
+          type: string
+        policy_set_id:
+          type: string
+        policy_version_id:
+          type: string
+        scope:
+          type: string
+        verdict:
+          $ref: '#/components/schemas/Verdict'
+      required:
+        - bundle_digest
+        - enforcement_mode
+        - findings
+        - forbid_auto_override
+        - kind
+        - name
+        - policy_set_id
+        - policy_version_id
+        - scope
+      type: object
+    PolicySet:
+      additionalProperties: false
+      properties:
+        attachments:
+          type: integer
+        created:
+          format: date-time
+          type: string
+        id:
+          type: string
+        latest:
+          description: number of the newest published version, or 0
+          type: integer
+        name:
+          type: string
+      required:
+        - attachments
+        - created
+        - id
+        - latest
+        - name
+      type: object
+    PolicySetPage:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: '#/components/schemas/PolicySet'
+          type: array
+        next:
+          description: cursor for the next page; omitted on the last page
+          type: string
+      required:
+        - items
+      type: object
+    PolicyVersion:
+      additionalProperties: false
+      properties:
+        bundle_digest:
+          type: string
+        created:
+          format: date-time
+          type: string
+        created_by:
+          type: string
+        error:
+          type: string
+        failure_code:
+          description: invalid_source, compile_failed, tests_failed or timeout
+          type: string
+        hint:
+          type: string
+        id:
+          type: string
+        number:
+          type: integer
+        policies:
+          items:
+            $ref: '#/components/schemas/BuiltPolicy'
+          type: array
+        policy_set:
+          type: string
+        policy_set_id:
+          type: string
+        source_digest:
+          type: string
+        status:
+          description: pending, published or failed
+          type: string
+        tests_digest:
+          type: string
+      required:
+        - created
+        - created_by
+        - id
+        - number
+        - policy_set
+        - policy_set_id
+        - source_digest
+        - status
+      type: object
+    PolicyVersionPage:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: '#/components/schemas/PolicyVersion'
+          type: array
+        next:
+          description: cursor for the next page; omitted on the last page
+          type: string
+      required:
+        - items
       type: object
     Principal:
       additionalProperties: false
@@ -2144,6 +4675,26 @@ components:
       required:
         - items
       type: object
+    PullRequest:
+      additionalProperties: false
+      properties:
+        author:
+          type: string
+        merged:
+          type: boolean
+        number:
+          type: integer
+        title:
+          type: string
+        url:
+          type: string
+      required:
+        - author
+        - merged
+        - number
+        - title
+        - url
+      type: object
     Quarantined:
       additionalProperties: false
       properties:
@@ -2191,6 +4742,576 @@ components:
       required:
         - items
       type: object
+    Refusal:
+      additionalProperties: false
+      properties:
+        hint:
+          type: string
+        message:
+          type: string
+        what:
+          type: string
+      required:
+        - hint
+        - message
+        - what
+      type: object
+    RemovedStack:
+      additionalProperties: false
+      properties:
+        key:
+          type: string
+        renamed_to:
+          type: string
+      required:
+        - key
+      type: object
+    ReplayedError:
+      additionalProperties: false
+      properties:
+        error:
+          type: string
+        hint:
+          type: string
+        policy:
+          type: string
+        side:
+          type: string
+      required:
+        - error
+        - policy
+        - side
+      type: object
+    ReplayedPlan:
+      additionalProperties: false
+      properties:
+        added:
+          items:
+            $ref: '#/components/schemas/Finding'
+          type: array
+        candidate:
+          type: string
+        difference:
+          type: string
+        digest:
+          type: string
+        error:
+          type: string
+        errors:
+          items:
+            $ref: '#/components/schemas/ReplayedError'
+          type: array
+        hint:
+          type: string
+        more_added:
+          type: integer
+        more_removed:
+          type: integer
+        path:
+          type: string
+        present:
+          type: string
+        removed:
+          items:
+            $ref: '#/components/schemas/Finding'
+          type: array
+      required:
+        - added
+        - candidate
+        - difference
+        - digest
+        - path
+        - present
+        - removed
+      type: object
+    ReplayedPlanPage:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: '#/components/schemas/ReplayedPlan'
+          type: array
+        next:
+          description: cursor for the next page; omitted on the last page
+          type: string
+      required:
+        - items
+      type: object
+    Repository:
+      additionalProperties: false
+      properties:
+        executor:
+          description: sandbox or actions
+          type: string
+        forge:
+          description: ID of the forge
+          type: string
+        id:
+          type: string
+        inaccessible:
+          description: the last sync did not find it on the forge
+          type: boolean
+        name:
+          description: owner/name
+          type: string
+        project:
+          description: ID of the project that gets its stacks
+          type: string
+        url:
+          type: string
+      required:
+        - executor
+        - forge
+        - id
+        - inaccessible
+        - name
+        - project
+        - url
+      type: object
+    RepositoryGraph:
+      additionalProperties: false
+      properties:
+        commit:
+          description: empty until the first scan
+          type: string
+        error:
+          description: why the last synchronisation failed
+          type: string
+        graph:
+          $ref: '#/components/schemas/Graph'
+        stacks:
+          items:
+            $ref: '#/components/schemas/RepositoryStack'
+          type: array
+      required:
+        - commit
+        - graph
+        - stacks
+      type: object
+    RepositoryPage:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: '#/components/schemas/Repository'
+          type: array
+        next:
+          description: cursor for the next page; omitted on the last page
+          type: string
+      required:
+        - items
+      type: object
+    RepositoryStack:
+      additionalProperties: false
+      properties:
+        drifted:
+          type: boolean
+        key:
+          type: string
+        locked_by:
+          description: number of the pull request that holds it
+          type: integer
+        stack:
+          description: id
+          type: string
+        stack_name:
+          type: string
+      required:
+        - drifted
+        - key
+        - stack
+        - stack_name
+      type: object
+    Result:
+      additionalProperties: false
+      properties:
+        digest:
+          type: string
+        enforcement:
+          type: string
+        engine:
+          type: string
+        outcome:
+          type: string
+        policy:
+          type: string
+        policy_digest:
+          type: string
+      required:
+        - digest
+        - enforcement
+        - engine
+        - outcome
+        - policy
+        - policy_digest
+      type: object
+    Rollout:
+      additionalProperties: false
+      properties:
+        applied_by:
+          description: forge login
+          type: string
+        base_commit:
+          description: of the default branch, which supplies gate settings and policies
+          type: string
+        blockers:
+          description: why the gate does not allow the apply; what names the layer
+          items:
+            $ref: '#/components/schemas/Refusal'
+          type: array
+        checks:
+          items:
+            $ref: '#/components/schemas/NamedCheck'
+          type: array
+        commit:
+          type: string
+        created:
+          format: date-time
+          type: string
+        error:
+          description: why no stack could be planned
+          type: string
+        id:
+          type: string
+        kind:
+          description: pull_request, merge_group, drift or upstream
+          type: string
+        next_step:
+          type: string
+        number:
+          description: increases with each rollout on the server
+          type: integer
+        pull_request:
+          $ref: '#/components/schemas/PullRequest'
+        removed:
+          description: deleted stacks, whose resources still exist
+          items:
+            $ref: '#/components/schemas/RemovedStack'
+          type: array
+        repository:
+          description: id
+          type: string
+        repository_name:
+          type: string
+        stacks:
+          description: by wave and key; empty in lists
+          items:
+            $ref: '#/components/schemas/RolloutStack'
+          type: array
+        status:
+          description: planning, planned, applying, applied, failed, superseded or closed
+          type: string
+        url:
+          type: string
+        verdict:
+          description: one line
+          type: string
+        warnings:
+          items:
+            type: string
+          type: array
+      required:
+        - base_commit
+        - blockers
+        - commit
+        - created
+        - id
+        - kind
+        - number
+        - repository
+        - repository_name
+        - stacks
+        - status
+        - url
+        - verdict
+      type: object
+    RolloutPage:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: '#/components/schemas/Rollout'
+          type: array
+        next:
+          description: cursor for the next page; omitted on the last page
+          type: string
+      required:
+        - items
+      type: object
+    RolloutStack:
+      additionalProperties: false
+      properties:
+        after:
+          description: keys of its nearest dependencies in the rollout
+          items:
+            type: string
+          type: array
+        behind:
+          description: the default branch has newer changes to the stack
+          type: boolean
+        changes:
+          description: at most 200, destructive ones first
+          items:
+            $ref: '#/components/schemas/PlannedChange'
+          type: array
+        difference:
+          description: how the real plan exceeds the reviewed preview
+          type: string
+        environment:
+          type: string
+        error:
+          type: string
+        findings:
+          description: at most 20, denials first
+          items:
+            type: string
+          type: array
+        key:
+          type: string
+        locked_by:
+          description: another pull request that holds the stack
+          type: integer
+        overlaps:
+          description: other open pull requests that change the same resources
+          items:
+            type: integer
+          type: array
+        plan:
+          description: 'shortened text; omitted with plan_output: summary'
+          type: string
+        reasons:
+          items:
+            type: string
+          type: array
+        run:
+          description: id of its latest run
+          type: string
+        run_url:
+          type: string
+        since_approval:
+          description: how the plan differs from the last approved one
+          type: string
+        stack:
+          description: id
+          type: string
+        stack_name:
+          type: string
+        status:
+          description: see docs/pull-requests.md#statuses
+          type: string
+        summary:
+          $ref: '#/components/schemas/Summary'
+        wave:
+          description: from 0
+          type: integer
+      required:
+        - environment
+        - key
+        - reasons
+        - stack
+        - stack_name
+        - status
+        - wave
+      type: object
+    RuleCount:
+      additionalProperties: false
+      properties:
+        matched:
+          type: integer
+        rule:
+          type: string
+      required:
+        - matched
+        - rule
+      type: object
+    Run:
+      additionalProperties: false
+      properties:
+        blockers:
+          description: why the gate does not allow the apply yet
+          items:
+            $ref: '#/components/schemas/Refusal'
+          type: array
+        commit:
+          type: string
+        created:
+          format: date-time
+          type: string
+        creator:
+          $ref: '#/components/schemas/Principal'
+        drifted:
+          description: objects changed outside the configuration
+          type: integer
+        emergency_state:
+          description: quarantine id of state that the apply could not save
+          type: string
+        error:
+          type: string
+        events:
+          items:
+            $ref: '#/components/schemas/RunEvent'
+          type: array
+        final:
+          description: the status will not change
+          type: boolean
+        has_changes:
+          type: boolean
+        id:
+          type: string
+        kind:
+          description: manual, tracked or speculative
+          type: string
+        message:
+          type: string
+        operation:
+          description: plan_and_apply, plan_only, save_plan, destroy, refresh_only or empty_apply
+          type: string
+        plan_digest:
+          type: string
+        policy:
+          $ref: '#/components/schemas/Composition'
+        source:
+          description: what started the run
+          type: string
+        stack:
+          description: id of the stack
+          type: string
+        stack_name:
+          type: string
+        state_after:
+          description: id of the state version after the apply
+          type: string
+        state_before:
+          description: id of the state version that was planned from
+          type: string
+        status:
+          description: see docs/runs.md#statuses
+          type: string
+        summary:
+          $ref: '#/components/schemas/Summary'
+          description: omitted until the plan has been checked
+        targets:
+          items:
+            type: string
+          type: array
+        tool:
+          $ref: '#/components/schemas/Tool'
+        url:
+          type: string
+      required:
+        - blockers
+        - created
+        - creator
+        - drifted
+        - events
+        - final
+        - has_changes
+        - id
+        - kind
+        - message
+        - operation
+        - source
+        - stack
+        - stack_name
+        - status
+        - tool
+        - url
+      type: object
+    RunEvent:
+      additionalProperties: false
+      properties:
+        action:
+          description: a status, or an action such as approved or commented
+          type: string
+        at:
+          format: date-time
+          type: string
+        by:
+          $ref: '#/components/schemas/Principal'
+        comment:
+          type: string
+      required:
+        - action
+        - at
+        - by
+      type: object
+    RunLog:
+      additionalProperties: false
+      properties:
+        base64:
+          description: at most 1 MiB of output
+          type: string
+        done:
+          description: nothing follows
+          type: boolean
+        next:
+          description: offset of the next request
+          type: integer
+      required:
+        - base64
+        - done
+        - next
+      type: object
+    RunPage:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: '#/components/schemas/Run'
+          type: array
+        next:
+          description: cursor for the next page; omitted on the last page
+          type: string
+      required:
+        - items
+      type: object
+    RunPolicy:
+      additionalProperties: false
+      properties:
+        composition_digest:
+          type: string
+        overrides:
+          items:
+            $ref: '#/components/schemas/Override'
+          type: array
+        plan_digest:
+          type: string
+        results:
+          items:
+            $ref: '#/components/schemas/PolicyResult'
+          type: array
+        status:
+          description: none, pending, passed, soft_failed, overridden, hard_failed or errored
+          type: string
+      required:
+        - overrides
+        - results
+        - status
+      type: object
+    RunSettings:
+      additionalProperties: false
+      properties:
+        allow_destroy:
+          type: boolean
+        approvals:
+          $ref: '#/components/schemas/ApprovalRule'
+          description: changing it requires policy:admin
+        auto_apply:
+          type: boolean
+        drift_checks:
+          type: boolean
+        execution_mode:
+          description: local or remote
+          type: string
+        tool:
+          description: tofu, terraform, or empty for either
+          type: string
+        tool_version:
+          description: a version, a constraint or latest
+          type: string
+        working_directory:
+          type: string
+      type: object
     Stack:
       additionalProperties: false
       properties:
@@ -2214,6 +5335,22 @@ components:
         - project
         - updated
       type: object
+    StackModule:
+      additionalProperties: false
+      properties:
+        base:
+          type: string
+        key:
+          type: string
+        kind:
+          type: string
+        ref:
+          type: string
+      required:
+        - base
+        - key
+        - kind
+      type: object
     StackPage:
       additionalProperties: false
       properties:
@@ -2226,6 +5363,30 @@ components:
           type: string
       required:
         - items
+      type: object
+    StackPolicies:
+      additionalProperties: false
+      properties:
+        policies:
+          items:
+            $ref: '#/components/schemas/AppliedPolicy'
+          type: array
+        warning:
+          description: set if the stack is not in remote mode, so that they are not enforced
+          type: string
+      required:
+        - policies
+      type: object
+    StateRef:
+      additionalProperties: false
+      properties:
+        id:
+          type: string
+        type:
+          type: string
+      required:
+        - id
+        - type
       type: object
     StateVersion:
       additionalProperties: false
@@ -2299,6 +5460,40 @@ components:
           type: string
       required:
         - items
+      type: object
+    Summary:
+      additionalProperties: false
+      properties:
+        blast_radius:
+          type: integer
+        create:
+          type: integer
+        destroy:
+          type: integer
+        forget:
+          type: integer
+        import:
+          type: integer
+        invoke:
+          type: integer
+        move:
+          type: integer
+        read:
+          type: integer
+        replace:
+          type: integer
+        update:
+          type: integer
+      required:
+        - blast_radius
+        - create
+        - destroy
+        - forget
+        - import
+        - move
+        - read
+        - replace
+        - update
       type: object
     Team:
       additionalProperties: false
@@ -2411,6 +5606,20 @@ components:
       required:
         - max_lifetime_seconds
       type: object
+    Tool:
+      additionalProperties: false
+      properties:
+        digest:
+          type: string
+        name:
+          type: string
+        version:
+          type: string
+      required:
+        - digest
+        - name
+        - version
+      type: object
     User:
       additionalProperties: false
       properties:
@@ -2443,6 +5652,93 @@ components:
           type: string
       required:
         - items
+      type: object
+    Variable:
+      additionalProperties: false
+      properties:
+        category:
+          description: terraform or env
+          type: string
+        hcl:
+          type: boolean
+        key:
+          type: string
+        sensitive:
+          type: boolean
+        set:
+          description: id of the variable set that supplies it
+          type: string
+        value:
+          description: empty if sensitive
+          type: string
+      required:
+        - category
+        - hcl
+        - key
+        - sensitive
+        - value
+      type: object
+    VariablePage:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: '#/components/schemas/Variable'
+          type: array
+        next:
+          description: cursor for the next page; omitted on the last page
+          type: string
+      required:
+        - items
+      type: object
+    Verdict:
+      additionalProperties: false
+      properties:
+        bundle:
+          type: string
+        contract:
+          $ref: '#/components/schemas/Contract'
+        digest:
+          type: string
+        enforcement:
+          type: string
+        engine:
+          type: string
+        error:
+          type: string
+        evaluator:
+          type: string
+        hint:
+          type: string
+        input:
+          type: string
+        matched:
+          type: integer
+        notes:
+          items:
+            type: string
+          type: array
+        outcome:
+          type: string
+        path:
+          type: string
+        plan:
+          type: string
+        rules:
+          items:
+            $ref: '#/components/schemas/RuleCount'
+          type: array
+      required:
+        - digest
+        - enforcement
+        - engine
+        - evaluator
+        - input
+        - matched
+        - notes
+        - outcome
+        - path
+        - rules
       type: object
   securitySchemes:
     token:

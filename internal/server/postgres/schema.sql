@@ -126,6 +126,21 @@ TABLE audit_heads
   CONSTRAINT audit_heads_both CHECK (((sequence IS NULL) = (digest IS NULL)))
   CONSTRAINT audit_heads_entry FOREIGN KEY (chain, sequence, digest) REFERENCES audit_entries(chain, sequence, digest)
   CONSTRAINT audit_heads_pkey PRIMARY KEY (chain)
+TABLE browser_sessions
+  digest text NOT NULL
+  user_id text NOT NULL
+  token_id text
+  link boolean NOT NULL
+  created_at timestamp with time zone NOT NULL
+  active_at timestamp with time zone NOT NULL
+  expires_at timestamp with time zone NOT NULL
+  CONSTRAINT browser_sessions_digest_check CHECK ((digest ~ '^sha256:[0-9a-f]{64}$'::text))
+  CONSTRAINT browser_sessions_pkey PRIMARY KEY (digest)
+  CONSTRAINT browser_sessions_token_id_fkey FOREIGN KEY (token_id) REFERENCES tokens(id) ON DELETE CASCADE
+  CONSTRAINT browser_sessions_user_id_fkey FOREIGN KEY (user_id) REFERENCES users(id) ON DELETE CASCADE
+  CREATE INDEX browser_sessions_expires ON public.browser_sessions USING btree (expires_at)
+  CREATE INDEX browser_sessions_token ON public.browser_sessions USING btree (token_id)
+  CREATE INDEX browser_sessions_user ON public.browser_sessions USING btree (user_id)
 TABLE configurations
   id text NOT NULL
   organisation text NOT NULL
@@ -228,6 +243,22 @@ TABLE deposits
   CONSTRAINT deposits_team FOREIGN KEY (organisation, team) REFERENCES teams(organisation, id) ON DELETE CASCADE
   CREATE INDEX deposits_by_place ON public.deposits USING btree (place, kind, created_at)
   CREATE UNIQUE INDEX deposits_name ON public.deposits USING btree (place, kind, lower(name))
+TABLE dispatches
+  id text NOT NULL
+  repository text NOT NULL
+  commit text NOT NULL
+  mode text NOT NULL
+  wave integer NOT NULL
+  environment text NOT NULL
+  ref text NOT NULL DEFAULT ''::text
+  sent boolean NOT NULL DEFAULT false
+  workflow_run bigint
+  created_at timestamp with time zone NOT NULL DEFAULT now()
+  due_at timestamp with time zone NOT NULL DEFAULT now()
+  CONSTRAINT dispatches_mode_check CHECK ((mode = ANY (ARRAY['plan'::text, 'apply'::text, 'drift'::text])))
+  CONSTRAINT dispatches_pkey PRIMARY KEY (id)
+  CONSTRAINT dispatches_workflow_run UNIQUE (repository, workflow_run)
+  CREATE INDEX dispatches_by_age ON public.dispatches USING btree (created_at)
 TABLE execution_mode_changes
   stack text NOT NULL
   mode text NOT NULL
@@ -534,7 +565,10 @@ TABLE run_attempts
   started_at timestamp with time zone
   seen_at timestamp with time zone
   deadline timestamp with time zone
+  dispatch text
+  check_run text
   CONSTRAINT run_attempts_bootstrap_digest_key UNIQUE (bootstrap_digest)
+  CONSTRAINT run_attempts_dispatch_fkey FOREIGN KEY (dispatch) REFERENCES dispatches(id) ON DELETE SET NULL
   CONSTRAINT run_attempts_id_check CHECK ((id ~ '^att_[0-9A-Za-z]{22}$'::text))
   CONSTRAINT run_attempts_lease UNIQUE (host, slot)
   CONSTRAINT run_attempts_phase_check CHECK ((phase = ANY (ARRAY['plan'::text, 'policy'::text, 'apply'::text])))
@@ -544,6 +578,7 @@ TABLE run_attempts
   CONSTRAINT run_attempts_status_check CHECK ((status = ANY (ARRAY['queued'::text, 'running'::text, 'ended'::text])))
   CONSTRAINT run_attempts_tool_digest_key UNIQUE (tool_digest)
   CREATE UNIQUE INDEX run_attempts_active ON public.run_attempts USING btree (run) WHERE (status <> 'ended'::text)
+  CREATE INDEX run_attempts_by_dispatch ON public.run_attempts USING btree (dispatch) WHERE (dispatch IS NOT NULL)
   CREATE INDEX run_attempts_by_run ON public.run_attempts USING btree (run)
 TABLE run_logs
   id text NOT NULL
@@ -911,6 +946,11 @@ TABLE tool_pins
   release text NOT NULL
   digest text NOT NULL
   CONSTRAINT tool_pins_pkey PRIMARY KEY (release)
+TABLE used_job_tokens
+  id text NOT NULL
+  used_at timestamp with time zone NOT NULL DEFAULT now()
+  CONSTRAINT used_job_tokens_pkey PRIMARY KEY (id)
+  CREATE INDEX used_job_tokens_by_age ON public.used_job_tokens USING btree (used_at)
 TABLE users
   id text NOT NULL
   name text NOT NULL
