@@ -5,7 +5,6 @@ import (
 	"encoding/base64"
 	"fmt"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -15,6 +14,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/httpbind"
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/run"
@@ -172,7 +172,7 @@ func newRunLogsCmd(g *Globals) *cobra.Command {
 	return cmd
 }
 
-var colourCodes = regexp.MustCompile(`\x1b\[[0-9;]*m`)
+var colourCodes = lazy.Regexp(`\x1b\[[0-9;]*m`)
 
 // printRunLog prints whole lines without control codes, because user code writes the log.
 func (g *Globals) printRunLog(ctx context.Context, r *remote, q v1.ReadRunLog) error {
@@ -192,7 +192,7 @@ func (g *Globals) printRunLog(ctx context.Context, r *remote, q v1.ReadRunLog) e
 			end = len(pending)
 		}
 		var out []byte
-		for line := range strings.Lines(colourCodes.ReplaceAllString(pending[:end], "")) {
+		for line := range strings.Lines(colourCodes().ReplaceAllString(pending[:end], "")) {
 			out = append(out, page.Visible(strings.ReplaceAll(strings.TrimRight(line, "\r\n"), "\t", "    "))+"\n"...)
 		}
 		if pending = pending[end:]; r.json {

@@ -5,11 +5,11 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
-	"regexp"
 	"strings"
 	"time"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/problem"
 )
@@ -130,13 +130,13 @@ func sound(w api.Warrant) error {
 			return damaged("the warrant has a verdict for a different plan")
 		}
 	}
-	if !runID.MatchString(w.Run) {
+	if !runID().MatchString(w.Run) {
 		return damaged("the warrant has an invalid run ID")
 	}
 	return recorded(w)
 }
 
-var runID = regexp.MustCompile(`^run_[0-9a-f]{32}$`)
+var runID = lazy.Regexp(`^run_[0-9a-f]{32}$`)
 
 // recorded refuses verdicts and a composition that do not say the same, or that
 // no override could let pass.

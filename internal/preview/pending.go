@@ -2,11 +2,11 @@ package preview
 
 import (
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo/scan"
@@ -72,27 +72,27 @@ func (p Pending) Explain() string {
 }
 
 // unavailableValue matches the tools' diagnostics about unknown or sensitive values.
-var unavailableValue = regexp.MustCompile(`until apply|after apply|not yet known|[Ss]ensitive`)
+var unavailableValue = lazy.Regexp(`until apply|after apply|not yet known|[Ss]ensitive`)
 
 // Annotate adds [Pending.Explain] as a hint to a failed preview's error, if the tool's
 // output blames such a value.
 func (p Pending) Annotate(err error, output string) error {
 	_, diagnostics, _ := strings.Cut(output, "Error: ")
 	hint := p.Explain()
-	if hint == "" || err == nil || problem.Hint(err) != "" || !unavailableValue.MatchString(diagnostics) {
+	if hint == "" || err == nil || problem.Hint(err) != "" || !unavailableValue().MatchString(diagnostics) {
 		return err
 	}
 	return problem.New(problem.Code(err), "%w", err).WithHint("%s", hint)
 }
 
 // unknownExpansion matches the summaries of errors about a resource's instances.
-var unknownExpansion = regexp.MustCompile(`^Invalid (for_each|count|enabled|import id) (set )?argument`)
+var unknownExpansion = lazy.Regexp(`^Invalid (for_each|count|enabled|import id) (set )?argument`)
 
 // Defers reports whether a preview failed only because instances depend on unknown
 // values, and p has such a value (docs/preview.md#deferred-stacks).
 func (p Pending) Defers(diagnostics []tofu.Diagnostic) bool {
 	for _, d := range diagnostics {
-		if !unknownExpansion.MatchString(d.Summary) || !strings.Contains(d.Detail, "until apply") {
+		if !unknownExpansion().MatchString(d.Summary) || !strings.Contains(d.Detail, "until apply") {
 			return false
 		}
 	}

@@ -6,11 +6,12 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/url"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf16"
+
+	"github.com/assize-iac/assize/internal/lazy"
 )
 
 // formsOf lists the ways in which s may be written: as it is; escaped as in
@@ -86,7 +87,7 @@ func ascii(s string) string {
 }
 
 // escape is one byte as URLs escape it.
-var escape = regexp.MustCompile(`%[0-9A-F]{2}`)
+var escape = lazy.Regexp(`%[0-9A-F]{2}`)
 
 // urlForms are s in a query, in a path, before a host, and as encodeURIComponent
 // of JavaScript has it, each with capital and with small digits.
@@ -97,7 +98,7 @@ func urlForms(s string) []string {
 	user := strings.TrimPrefix(url.UserPassword("", s).String(), ":")
 	forms := []string{query, url.PathEscape(s), component, script, user}
 	for _, form := range forms {
-		forms = append(forms, escape.ReplaceAllStringFunc(form, strings.ToLower))
+		forms = append(forms, escape().ReplaceAllStringFunc(form, strings.ToLower))
 	}
 	return forms
 }

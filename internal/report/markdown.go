@@ -4,11 +4,11 @@ import (
 	"bytes"
 	"fmt"
 	"io"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/report/page"
 )
 
@@ -302,7 +302,7 @@ func shut(b *bytes.Buffer, open []*header) {
 	}
 }
 
-var backticks = regexp.MustCompile("`+")
+var backticks = lazy.Regexp("`+")
 
 // code is a text of somebody else in a comment. In a code span nothing is
 // markup: no HTML, link, image, mention, reference or emphasis. Its fence is
@@ -311,7 +311,7 @@ var backticks = regexp.MustCompile("`+")
 func code(text string, limit int) string {
 	text = string(page.Disarm([]byte(page.Clip(page.Visible(text), limit))))
 	fence := 1
-	text = backticks.ReplaceAllStringFunc(text, func(run string) string {
+	text = backticks().ReplaceAllStringFunc(text, func(run string) string {
 		if len(run) > 16 { // GitHub's parser ignores a fence of more than 80
 			return strings.Repeat(`\x60`, len(run))
 		}

@@ -1,13 +1,13 @@
 package run
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/problem"
 )
@@ -56,8 +56,8 @@ const (
 )
 
 var (
-	commitPattern     = regexp.MustCompile(`^[0-9a-f]{40}$`)
-	repositoryPattern = regexp.MustCompile(`^[\w./:@-]+$`)
+	commitPattern     = lazy.Regexp(`^[0-9a-f]{40}$`)
+	repositoryPattern = lazy.Regexp(`^[\w./:@-]+$`)
 )
 
 // Validate rejects options that conflict or exceed a limit.
@@ -71,7 +71,7 @@ func (q Request) Validate() error {
 		return invalid("a speculative plan cannot be saved")
 	case q.ToolVersion != "" && !q.PlanOnly || len(q.ToolVersion) > 100:
 		return invalid("only a plan-only run can select a tool version, of at most 100 characters")
-	case q.Commit+q.Repository != "" && (!commitPattern.MatchString(q.Commit) || !repositoryPattern.MatchString(q.Repository) || len(q.Repository) > 128):
+	case q.Commit+q.Repository != "" && (!commitPattern().MatchString(q.Commit) || !repositoryPattern().MatchString(q.Repository) || len(q.Repository) > 128):
 		return invalid("a tracked run needs a 40-digit commit and a repository ID of at most 128 characters")
 	case len(addresses) > addressesMax:
 		return invalid("at most 500 addresses can be targeted or replaced")

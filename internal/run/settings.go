@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"encoding/json"
 	"path"
-	"regexp"
 	"strings"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/problem"
 )
 
@@ -70,11 +70,11 @@ func (s Settings) AutoApplies(q Request) bool {
 	return s.AutoApply
 }
 
-var versionPattern = regexp.MustCompile(`^((=|!=|>|<|>=|<=|~>)? *\d+(\.\d+){0,2}(-[0-9A-Za-z.-]+)?(\+[0-9A-Za-z.-]+)? *(, *|$))+$`)
+var versionPattern = lazy.Regexp(`^((=|!=|>|<|>=|<=|~>)? *\d+(\.\d+){0,2}(-[0-9A-Za-z.-]+)?(\+[0-9A-Za-z.-]+)? *(, *|$))+$`)
 
 // ValidateVersion accepts a tool version, a constraint or "latest".
 func ValidateVersion(version string) error {
-	if version != "latest" && (len(version) > 100 || !versionPattern.MatchString(version)) {
+	if version != "latest" && (len(version) > 100 || !versionPattern().MatchString(version)) {
 		return problem.New(api.Invalid, "invalid tool version (terraform-version) %.40q", version).WithHint("use a version or constraint, such as 1.11.4, ~> 1.11 or latest")
 	}
 	return nil

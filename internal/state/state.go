@@ -3,10 +3,10 @@
 package state
 
 import (
-	"regexp"
 	"strings"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/problem"
 )
 
@@ -44,14 +44,14 @@ type Head struct {
 
 const lineageMax = 255
 
-var hash = regexp.MustCompile(`^[0-9a-f]{32}$`)
+var hash = lazy.Regexp(`^[0-9a-f]{32}$`)
 
 // Check refuses a write that could be no version at all.
 func (w Write) Check() error {
 	switch {
 	case w.Serial < 0:
 		return problem.New(api.Invalid, "invalid state serial: must be 0 or greater")
-	case !hash.MatchString(w.MD5):
+	case !hash().MatchString(w.MD5):
 		return problem.New(api.Invalid, "invalid state md5: must be 32 lowercase hex digits")
 	case len(w.Lineage) > lineageMax || strings.ContainsFunc(w.Lineage, func(r rune) bool { return r < ' ' || r == 0x7f || r == 0xfffd }):
 		return problem.New(api.Invalid, "invalid state lineage: must be at most %d printable characters", lineageMax)

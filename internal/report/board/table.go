@@ -3,7 +3,6 @@ package board
 import (
 	"fmt"
 	"io"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,6 +11,7 @@ import (
 	"github.com/rivo/uniseg"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/report/page"
 )
 
@@ -212,7 +212,7 @@ func tail(text string, width int) string {
 }
 
 // sgr matches what [page.Page.Paint] adds.
-var sgr = regexp.MustCompile(`\x1b\[[0-9;]*m`)
+var sgr = lazy.Regexp(`\x1b\[[0-9;]*m`)
 
 // Width is how many columns of a terminal a line of a table takes.
-func Width(line string) int { return uniseg.StringWidth(sgr.ReplaceAllString(line, "")) }
+func Width(line string) int { return uniseg.StringWidth(sgr().ReplaceAllString(line, "")) }

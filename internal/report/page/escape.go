@@ -3,12 +3,13 @@ package page
 import (
 	"bytes"
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf16"
 	"unicode/utf8"
+
+	"github.com/assize-iac/assize/internal/lazy"
 )
 
 // Visible returns text on one line in which nothing is hidden and nothing acts
@@ -82,30 +83,30 @@ func Clip(text string, n int) string {
 
 // lineCommand is what GitHub's runner takes for a command at the start of a
 // line, after white space; colours must not hide it from us.
-var lineCommand = regexp.MustCompile(`(?m)^((?:[ \t]|\x1b\[[0-9;]*m)*)::`)
+var lineCommand = lazy.Regexp(`(?m)^((?:[ \t]|\x1b\[[0-9;]*m)*)::`)
 
 // bracketCommand is the older form of GitHub's runner, and those of Azure
 // Pipelines and TeamCity. They act anywhere in a line.
-var bracketCommand = regexp.MustCompile(`##(\w*)\[`)
+var bracketCommand = lazy.Regexp(`##(\w*)\[`)
 
 // Disarm makes text safe for the log of a CI job: no line of it is a workflow
 // command. It is the last step, so that it sees lines as the runner does
 // (docs/report.md#every-format).
 func Disarm(text []byte) []byte {
-	text = lineCommand.ReplaceAll(text, []byte(`$1\::`))
-	return bracketCommand.ReplaceAll(text, []byte(`##$1\[`))
+	text = lineCommand().ReplaceAll(text, []byte(`$1\::`))
+	return bracketCommand().ReplaceAll(text, []byte(`##$1\[`))
 }
 
 // DisarmXML does to XML what [Disarm] does to text, without changing what it
 // says. An encoder that escapes line breaks leaves no line to begin a command.
 func DisarmXML(text []byte) []byte {
-	return bracketCommand.ReplaceAll(text, []byte(`##$1&#91;`))
+	return bracketCommand().ReplaceAll(text, []byte(`##$1&#91;`))
 }
 
 // Inert does to JSON what [Visible] and [Disarm] do to text, without changing what
 // it says: only strings hold such characters, and there they can be escaped.
 func Inert(text []byte) []byte {
-	text = bracketCommand.ReplaceAll(text, []byte(`##$1\u005b`))
+	text = bracketCommand().ReplaceAll(text, []byte(`##$1\u005b`))
 	var b bytes.Buffer
 	for _, r := range string(text) {
 		if r == '\n' || printable(r) {

@@ -96,7 +96,7 @@ func (s *Store) oldBodies(ctx context.Context, before time.Time) (map[string]boo
 		if err != nil {
 			return nil, err
 		}
-		half := s.dir != "" && unfinished.MatchString(o.key)
+		half := s.dir != "" && unfinished().MatchString(o.key)
 		if o.written.Before(before) && (half || strings.HasPrefix(o.key, bodyPrefix)) {
 			old[o.key] = true
 		}

@@ -7,13 +7,13 @@ import (
 	"io/fs"
 	"iter"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"time"
 
 	"gocloud.dev/blob"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/problem"
 )
 
@@ -53,7 +53,7 @@ func (s *Store) Empty(ctx context.Context) (bool, error) {
 }
 
 // unfinished matches what a writer to a file tree leaves when it is killed.
-var unfinished = regexp.MustCompile(`\.[0-9a-f]+\.tmp$`)
+var unfinished = lazy.Regexp(`\.[0-9a-f]+\.tmp$`)
 
 // An object is a header, a body, or something that is neither.
 type object struct {
@@ -65,7 +65,7 @@ type object struct {
 func (s *Store) walk(ctx context.Context, prefix string) iter.Seq2[object, error] {
 	return func(yield func(object, error) bool) {
 		for o, err := range s.objects(ctx, prefix) {
-			if err == nil && s.dir != "" && unfinished.MatchString(o.key) {
+			if err == nil && s.dir != "" && unfinished().MatchString(o.key) {
 				continue
 			}
 			if !yield(o, err) {

@@ -95,7 +95,7 @@ func TestKilled(t *testing.T) {
 		t.Fatal(err)
 	}
 	after, err := s.Verify(t.Context(), func(err error) { t.Error(err) })
-	if err != nil || after.Artifacts != v.Artifacts || after.Litter != 0 || slices.ContainsFunc(keys(t, s), unfinished.MatchString) {
+	if err != nil || after.Artifacts != v.Artifacts || after.Litter != 0 || slices.ContainsFunc(keys(t, s), unfinished().MatchString) {
 		t.Errorf("%+v, %v; there were %d artifacts, and now there is %q", after, err, v.Artifacts, keys(t, s))
 	}
 }

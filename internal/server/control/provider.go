@@ -3,25 +3,25 @@ package control
 import (
 	"context"
 	"io"
-	"regexp"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/attempt"
 	"github.com/assize-iac/assize/internal/attempt/archive"
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/artifact"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
-var providerDigest = regexp.MustCompile(`^[0-9a-f]{64}$`)
+var providerDigest = lazy.Regexp(`^[0-9a-f]{64}$`)
 
 // UseProvider retains one of the organisation's provider packages for a plan's run.
 func (c *Control) UseProvider(ctx context.Context, a postgres.Attempt, digest string) error {
 	switch {
 	case a.Phase != run.PhasePlan:
 		return problem.New(api.Forbidden, "the %s phase cannot add providers", a.Phase)
-	case !providerDigest.MatchString(digest):
+	case !providerDigest().MatchString(digest):
 		return problem.New(api.Invalid, "invalid provider digest: must be 64 hexadecimal digits")
 	}
 	return c.store.UseProvider(ctx, a, postgres.ProviderPackage{Digest: digest})

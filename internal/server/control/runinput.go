@@ -4,12 +4,12 @@ import (
 	"context"
 	"crypto/rand"
 	"maps"
-	"regexp"
 	"slices"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/attempt"
 	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/postgres"
@@ -30,7 +30,7 @@ func (c *Control) collectInputs(ctx context.Context, who identity.Principal, sta
 	}
 	remaining := map[string]attempt.Variable{}
 	for _, v := range own {
-		if !variableName.MatchString(v.Key) {
+		if !variableName().MatchString(v.Key) {
 			return inputs, problem.New(api.Invalid, "invalid run variable name %.100q", v.Key)
 		}
 		remaining[v.Key] = attempt.Variable{Key: v.Key, Value: v.Value, HCL: v.HCL, OfRun: true}
@@ -60,7 +60,7 @@ func (c *Control) collectInputs(ctx context.Context, who identity.Principal, sta
 	return inputs, err
 }
 
-var variableName = regexp.MustCompile(`^[\pL_][\pL\pN_-]*$`)
+var variableName = lazy.Regexp(`^[\pL_][\pL\pN_-]*$`)
 
 func (c *Control) runInputs(ctx context.Context, r *postgres.Run) (inputs attempt.Inputs, err error) {
 	err = c.decodeRunFile(ctx, r, run.FileInputs, &inputs)

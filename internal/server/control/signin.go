@@ -6,11 +6,11 @@ import (
 	"crypto/sha256"
 	"crypto/subtle"
 	"encoding/base64"
-	"regexp"
 	"time"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/server/artifact"
 	"github.com/assize-iac/assize/internal/server/postgres"
@@ -34,7 +34,7 @@ type LoginRequest struct {
 	Challenge string // S256 of a verifier that only the command line knows
 }
 
-var challenge = regexp.MustCompile(`^[0-9A-Za-z_-]{43}$`)
+var challenge = lazy.Regexp(`^[0-9A-Za-z_-]{43}$`)
 
 // AllowLogin is a code with which the one who knows the verifier gets a token of
 // the user's, once and soon (docs/server.md#browser-login).
@@ -43,7 +43,7 @@ func (c *Control) AllowLogin(ctx context.Context, who identity.Principal, r Logi
 	case who.Kind != identity.Person:
 		return "", problem.New(api.Forbidden, "login requires a user token, not a team or organisation token").
 			WithHint("paste a user token; team and organisation tokens work without a login")
-	case !challenge.MatchString(r.Challenge):
+	case !challenge().MatchString(r.Challenge):
 		return "", problem.New(api.Invalid, "invalid login request: a PKCE challenge is required")
 	}
 	code = rand.Text() + rand.Text()

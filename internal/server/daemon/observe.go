@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/problem"
 )
 
@@ -111,7 +112,7 @@ func method(r *http.Request) string {
 }
 
 // secretName matches a name in a pattern whose value opens something by itself.
-var secretName = regexp.MustCompile(`\{(secret|ticket)(\.\.\.)?\}`)
+var secretName = lazy.Regexp(`\{(secret|ticket)(\.\.\.)?\}`)
 
 // shownPath is a path without secrets. Of a path that no route matched, nobody
 // knows what is in it.
@@ -120,7 +121,7 @@ func shownPath(r *http.Request) string {
 	switch {
 	case pattern == "" || strings.HasSuffix(pattern, "/") && pattern != r.URL.Path:
 		return pattern + "?"
-	case secretName.MatchString(pattern):
+	case secretName().MatchString(pattern):
 		return pattern
 	}
 	return r.URL.Path

@@ -7,11 +7,11 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/problem"
 )
 
@@ -117,7 +117,7 @@ func (s *Settings) checkSignIn() error {
 		return problem.New(api.Invalid, "invalid --oidc-issuer: must be an https:// URL").WithHint("--oidc-issuer https://accounts.example.com")
 	}
 	for _, d := range splitList(s.OIDCDomains) {
-		if !domain.MatchString(d) {
+		if !domain().MatchString(d) {
 			return problem.New(api.Invalid, "invalid --oidc-domains %q: must be a comma-separated list of email domains", s.OIDCDomains).
 				WithHint("--oidc-domains example.com,example.org (exact matches; subdomains are not included)")
 		}
@@ -125,7 +125,7 @@ func (s *Settings) checkSignIn() error {
 	return nil
 }
 
-var domain = regexp.MustCompile(`^[0-9A-Za-z]([0-9A-Za-z-]*[0-9A-Za-z])?(\.[0-9A-Za-z]([0-9A-Za-z-]*[0-9A-Za-z])?)*$`)
+var domain = lazy.Regexp(`^[0-9A-Za-z]([0-9A-Za-z-]*[0-9A-Za-z])?(\.[0-9A-Za-z]([0-9A-Za-z-]*[0-9A-Za-z])?)*$`)
 
 // loopback reports whether an address is one of this machine alone.
 func loopback(address string) bool {

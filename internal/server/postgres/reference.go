@@ -20,7 +20,6 @@ const (
 	KindProvider     = "provider"
 	KindPolicySource = "policy_source"
 	KindPolicyBundle = "policy_bundle"
-	KindEvidence     = "evidence"
 )
 
 // A Reference names an artifact. It converts to and from artifact.Name.
@@ -47,7 +46,6 @@ var referenceQueries = map[string]struct{ exists, list string }{
 	KindProvider:     {sqlRefersTo, sqlReferences},
 	KindPolicySource: {sqlRefersTo, sqlReferences},
 	KindPolicyBundle: {sqlRefersTo, sqlReferences},
-	KindEvidence:     {sqlRefersTo, sqlReferences},
 }
 
 // References lists every artifact that the database needs, from one snapshot. It includes

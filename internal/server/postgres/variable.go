@@ -2,13 +2,13 @@ package postgres
 
 import (
 	"context"
-	"regexp"
 	"unicode/utf8"
 
 	"github.com/jackc/pgx/v5"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/problem"
 )
 
@@ -58,12 +58,12 @@ func variableCall(who identity.Principal, action string, needs identity.Permissi
 
 // Lengths are counted elsewhere: a pattern that repeats a large class hundreds of times
 // is compiled at every start, for longer than a small plan is judged.
-var variableKey = regexp.MustCompile(`^[^\pC\s=]+$`)
+var variableKey = lazy.Regexp(`^[^\pC\s=]+$`)
 
 // check refuses what the table would refuse less politely.
 func (x Variable) check() error {
 	switch {
-	case !utf8.ValidString(x.Key) || utf8.RuneCountInString(x.Key) > 255 || !variableKey.MatchString(x.Key):
+	case !utf8.ValidString(x.Key) || utf8.RuneCountInString(x.Key) > 255 || !variableKey().MatchString(x.Key):
 		return problem.New(api.Invalid, "invalid variable key").
 			WithHint("use 1 to 255 characters, without whitespace or =")
 	case x.Category != "terraform" && x.Category != "env":
@@ -280,11 +280,11 @@ func checkDescription(text string) error {
 	return nil
 }
 
-var label = regexp.MustCompile(`^[^\pC]+$`)
+var label = lazy.Regexp(`^[^\pC]+$`)
 
 // checkLabel refuses what cannot name a thing that is never in a path.
 func checkLabel(what, name string) error {
-	if !utf8.ValidString(name) || utf8.RuneCountInString(name) > 90 || !label.MatchString(name) {
+	if !utf8.ValidString(name) || utf8.RuneCountInString(name) > 90 || !label().MatchString(name) {
 		return problem.New(api.Invalid, "invalid %s name", what).WithHint("1 to 90 characters, on one line")
 	}
 	return nil

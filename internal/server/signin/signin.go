@@ -7,13 +7,13 @@ import (
 	"encoding/json"
 	"net/http"
 	"net/url"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/server/control"
 )
@@ -70,8 +70,8 @@ type login struct {
 }
 
 var (
-	redirect = regexp.MustCompile(`^http://localhost:([0-9]{5})/login$`)
-	visible  = regexp.MustCompile(`^[ -~]*$`)
+	redirect = lazy.Regexp(`^http://localhost:([0-9]{5})/login$`)
+	visible  = lazy.Regexp(`^[ -~]*$`)
 )
 
 // loginOf reads a request. A code goes nowhere but to a program on the browser's own
@@ -80,7 +80,7 @@ func loginOf(query url.Values) (login, error) {
 	l := login{State: query.Get("state"), LoginRequest: control.LoginRequest{
 		Client: query.Get("client_id"), Redirect: query.Get("redirect_uri"), Challenge: query.Get("code_challenge")}}
 	port := 0
-	if found := redirect.FindStringSubmatch(l.Redirect); found != nil {
+	if found := redirect().FindStringSubmatch(l.Redirect); found != nil {
 		port, _ = strconv.Atoi(found[1]) // 0 is none of ours
 	}
 	switch {
@@ -88,7 +88,7 @@ func loginOf(query url.Values) (login, error) {
 		return login{}, problem.New(api.Invalid, "invalid OAuth client ID")
 	case port < FirstPort || port > LastPort:
 		return login{}, problem.New(api.Invalid, "invalid redirect URI: must be the local login address of tofu or terraform")
-	case query.Get("response_type") != "code" || query.Get("code_challenge_method") != "S256" || len(l.Challenge) != 43 || len(l.State) > 512 || !visible.MatchString(l.State):
+	case query.Get("response_type") != "code" || query.Get("code_challenge_method") != "S256" || len(l.Challenge) != 43 || len(l.State) > 512 || !visible().MatchString(l.State):
 		return login{}, problem.New(api.Invalid, "invalid login request: requires the authorization code flow with PKCE (S256)")
 	}
 	return l, nil

@@ -1,12 +1,12 @@
 package tfc
 
 import (
-	"regexp"
 	"strings"
 	"time"
 
 	"github.com/hashicorp/jsonapi"
 
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
@@ -46,10 +46,10 @@ func moduleVersionNoun() noun[moduleVersionDoc, moduleVersionSettings] {
 }
 
 // semantic is a version as https://semver.org says it.
-var semantic = regexp.MustCompile(`^(0|[1-9]\d*)\.(0|[1-9]\d*)\.(0|[1-9]\d*)(-[0-9A-Za-z-]+(\.[0-9A-Za-z-]+)*)?(\+[0-9A-Za-z-]+(\.[0-9A-Za-z-]+)*)?$`)
+var semantic = lazy.Regexp(`^(0|[1-9]\d*)\.(0|[1-9]\d*)\.(0|[1-9]\d*)(-[0-9A-Za-z-]+(\.[0-9A-Za-z-]+)*)?(\+[0-9A-Za-z-]+(\.[0-9A-Za-z-]+)*)?$`)
 
 func putModuleVersion(_ *request, d *postgres.Deposit, _ *moduleVersionSettings, _ moduleVersionSettings, sent *moduleVersionDoc) error {
-	if sent.Version == nil || !semantic.MatchString(*sent.Version) || len(*sent.Version) > 128 {
+	if sent.Version == nil || !semantic().MatchString(*sent.Version) || len(*sent.Version) > 128 {
 		return invalid("invalid module version").WithHint("use a semantic version such as 1.2.3; see docs/protocol.md")
 	}
 	d.Name = *sent.Version

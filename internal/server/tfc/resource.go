@@ -3,11 +3,11 @@ package tfc
 import (
 	"encoding/json"
 	"fmt"
-	"regexp"
 	"strings"
 	"time"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/state"
@@ -76,11 +76,11 @@ func newResourceDoc(v postgres.StateVersion, place int, o state.Resource, key js
 	return d
 }
 
-var providerAddress = regexp.MustCompile(`provider\["[^"/]+/([^"]+)"\]`)
+var providerAddress = lazy.Regexp(`provider\["[^"/]+/([^"]+)"\]`)
 
 // providerName is the address of a provider in a state without its host.
 func providerName(address string) string {
-	if m := providerAddress.FindStringSubmatch(address); m != nil {
+	if m := providerAddress().FindStringSubmatch(address); m != nil {
 		return m[1]
 	}
 	return address

@@ -4,12 +4,12 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/problem"
 )
 
@@ -64,7 +64,7 @@ func installed() []string {
 	return dirs
 }
 
-var versionNumber = regexp.MustCompile(`^postgres \(PostgreSQL\) (\d+)\S*`)
+var versionNumber = lazy.Regexp(`^postgres \(PostgreSQL\) (\d+)\S*`)
 
 // look is the PostgreSQL in dir, where links are followed: the programs find
 // their files beside where they really are.
@@ -78,7 +78,7 @@ func look(dir string) (Programs, bool) {
 		return Programs{}, false
 	}
 	said, err := exec.Command(p.path("postgres"), "--version").Output()
-	found := versionNumber.FindSubmatch(said)
+	found := versionNumber().FindSubmatch(said)
 	if err != nil || found == nil {
 		return Programs{}, false
 	}
