@@ -1,0 +1,83 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"encoding/json"
+	"errors"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/forge/github"
+	"github.com/assize-iac/assize/internal/forge/githubtest"
+)
+
+// checkClient tests the parts of the forge interface that the journey does not reach.
+func (j *journey) checkClient(host forge.Host) forge.Client {
+	t, ctx := j.t, j.t.Context()
+	all, err := host.Repositories(ctx)
+	j.check(err)
+	c := host.Client(all[0])
+	for login, want := range map[string]bool{"author": true, "reviewer": true, "reader": false, "nobody": false} {
+		push, err := c.CanPush(ctx, login)
+		member, errTeam := c.InTeam(ctx, "shop", login)
+		if push != want || member != want || err != nil || errTeam != nil {
+			t.Errorf("%s: can push: %t, %v; in team: %t, %v", login, push, err, member, errTeam)
+		}
+	}
+	if p, err := c.PullRequest(ctx, 1); !p.Merged || p.Open || p.Fork || p.MergedBy != "author" || len(p.MergeCommit) != 40 {
+		t.Errorf("merged pull request: %+v, %v", p, err)
+	}
+	_, err = c.PullRequest(ctx, 999)
+	if errEdit := c.EditComment(ctx, 999, "x"); !errors.Is(err, forge.ErrNotFound) || !errors.Is(errEdit, forge.ErrNotFound) {
+		t.Errorf("got %v and %v, want ErrNotFound", err, errEdit)
+	}
+	if comments, err := c.Comments(ctx, 1); err != nil || !comments[0].Own || !comments[0].Edited || comments[1].Own || comments[1].Edited {
+		t.Errorf("want the edited sticky comment, then a command: %+v, %v", comments, err)
+	}
+
+	head := j.repo.Commit("notes", map[string]string{"NOTES": "notes"})
+	n := j.repo.Open("author", "notes")
+	j.repo.Review(n, "reviewer", "APPROVED")
+	j.repo.Dismiss(n, "reviewer")
+	if reviews, err := c.Reviews(ctx, n); len(reviews) != 1 || reviews[0].State != forge.Dismissed || reviews[0].Commit != head {
+		t.Errorf("dismissed review: %+v, %v", reviews, err)
+	}
+	for _, state := range []forge.CheckState{forge.Success, forge.Pending, forge.Failure} {
+		j.check(c.SetCheck(ctx, head, forge.Check{Name: "test", Title: "Test", State: state}))
+		if got := j.repo.checkState(head, "test"); got != string(state) {
+			t.Errorf("got the check state %q, want %s", got, state)
+		}
+	}
+	issue := forge.Issue{Title: "Reopened"}
+	for _, issue.Closed = range []bool{false, true, false} {
+		issue.Number, err = c.SaveIssue(ctx, issue)
+		if err != nil || strings.Contains(j.repo.openIssues(), issue.Title) == issue.Closed {
+			t.Errorf("%+v: %v", issue, err)
+		}
+	}
+	return c
+}
+
+// useBrowserFlows adds the API calls of App creation and sign-in to the fake's traffic.
+func (j *journey) useBrowserFlows(fake *githubtest.Server) {
+	browser := http.Client{CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	code := func(res *http.Response, err error) string {
+		j.check(err)
+		defer res.Body.Close()
+		back, err := res.Location()
+		j.check(err)
+		return back.Query().Get("code")
+	}
+	flow := github.SignIn{Web: fake.URL, Server: "https://" + j.host, Verifier: "verifier"}
+	manifest, err := json.Marshal(github.Manifest(flow.Server, true))
+	j.check(err)
+	created := code(browser.PostForm(github.ManifestURL(fake.URL, "teahouse", "state"), url.Values{"manifest": {string(manifest)}}))
+	flow.Secrets, _, err = github.ConvertManifest(j.t.Context(), http.DefaultTransport, &forge.Connection{URL: fake.URL}, created)
+	j.check(err)
+	fake.SetVisitor(1, "author@example.test")
+	_, _, err = flow.User(j.t.Context(), http.DefaultTransport, code(browser.Get(flow.URL("state"))))
+	j.check(err)
+}
