@@ -12,8 +12,10 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
@@ -104,6 +106,7 @@ func (w world) calls(ctx context.Context, who identity.Principal) map[string]fun
 	maps.Copy(all, w.depositCalls(ctx, who))
 	maps.Copy(all, w.runCalls(ctx, who))
 	maps.Copy(all, w.policyCalls(ctx, who, w.policy))
+	maps.Copy(all, w.overviewCalls(ctx, who))
 	return all
 }
 
@@ -176,9 +179,10 @@ func TestStranger(t *testing.T) {
 	// what is of no organisation: TestSite, TestOwnUser.
 	free := []string{"AuthenticateUpload", "Uploader", "Organisations", "Projects", "Stacks", "StacksAfter", "OwnGrants", "Standing", "Administrators", "Register", "CreateOrganisation", "Tx",
 		"Appoint", "User", "ChangeUser", "ConfirmEmail", "PutLoginCode",
-		"Users", "DisableUser", "EnableUser", "MaxTokenLifetime", "SetMaxTokenLifetime", "TokensCreatedBy", "CurrentRuns", "LaunchControls", "SetLaunchControls",
-		// TestRolloutPermissions covers these.
-		"Rollout", "Rollouts", "RepositoryGraph", "CommandRollout", "StartDrift", "SetNamedCheck"}
+		"Users", "DisableUser", "EnableUser", "MaxTokenLifetime", "SetMaxTokenLifetime", "TokensCreatedBy", "CurrentRuns", "LaunchControls", "SetLaunchControls"}
+	// These need a repository, and have their own tests with strangers.
+	free = slices.AppendSeq(free, maps.Keys(forgeCalls(t.Context(), stranger, forge.Repository{})))
+	free = slices.AppendSeq(free, maps.Keys(rolloutCalls(t.Context(), stranger, &rollout.Remote{})))
 	kind := reflect.TypeFor[*postgres.Update]()
 	for i := range kind.NumMethod() {
 		name := kind.Method(i).Name
