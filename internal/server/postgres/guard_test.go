@@ -438,7 +438,9 @@ func TestNoWholeTable(t *testing.T) {
 	store, _ := open(t)
 	w := newWorld(t, store)
 	undone := errors.New("it is enough to have seen it")
-	for name, do := range w.calls(t.Context(), w.owner) {
+	calls := w.calls(t.Context(), w.owner)
+	delete(calls, "Overview") // runs only in views, which take no predicate locks
+	for name, do := range calls {
 		err := store.Update(t.Context(), func(u *postgres.Update) error {
 			_ = do(u) // some want that another one was before
 			rows, err := u.Tx().Query(t.Context(), `
