@@ -55,7 +55,8 @@ func TestProxied(t *testing.T) {
 	}{
 		"default":          {nil, false},
 		"direct TLS":       {func(s *Settings) { s.Listen, s.PublicURL = ":443", "https://assize.example.com" }, false},
-		"local HTTP proxy": {func(s *Settings) { s.InsecureHTTP = true }, true},
+		"direct HTTP":      {func(s *Settings) { s.InsecureHTTP = true }, false},
+		"local HTTP proxy": {func(s *Settings) { s.InsecureHTTP, s.PublicURL = true, "https://assize.example.com" }, true},
 		"local TLS proxy":  {func(s *Settings) { s.PublicURL = "https://assize.example.com" }, true},
 		"TLS balancer":     {func(s *Settings) { behindBalancer(s); s.InsecureHTTP = false }, true},
 	} {
