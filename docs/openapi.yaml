@@ -822,6 +822,28 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: List modules and their consumers
+  /v1/organisations/{organisation}/overview:
+    get:
+      description: Needs the permission run:read.
+      operationId: showOverview
+      parameters:
+        - description: name of the organisation
+          in: path
+          name: organisation
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Overview'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: List waiting, failed and drifted runs and locked stacks
   /v1/organisations/{organisation}/policy-attachments:
     get:
       description: Needs the permission policy:read.
@@ -1805,6 +1827,13 @@ paths:
           in: path
           name: repository
           required: true
+          schema:
+            maxLength: 255
+            type: string
+        - description: 7 to 40 digits of one of the last 100 planned commits; omit for the default branch
+          in: query
+          name: ref
+          required: false
           schema:
             maxLength: 255
             type: string
@@ -4400,6 +4429,34 @@ components:
         - policy_digest
         - result
         - run
+      type: object
+    Overview:
+      additionalProperties: false
+      properties:
+        drifted:
+          items:
+            $ref: '#/components/schemas/Run'
+          type: array
+        failed:
+          description: each is its stack's last attempt at a change
+          items:
+            $ref: '#/components/schemas/Run'
+          type: array
+        locked:
+          description: other than by a run
+          items:
+            $ref: '#/components/schemas/Stack'
+          type: array
+        waiting:
+          description: for an override, an approval or a recovery
+          items:
+            $ref: '#/components/schemas/Run'
+          type: array
+      required:
+        - drifted
+        - failed
+        - locked
+        - waiting
       type: object
     Place:
       additionalProperties: false

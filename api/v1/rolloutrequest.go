@@ -64,6 +64,7 @@ func (StartDrift) Route() string { return "POST /v1/repositories/{repository}/dr
 // ShowRepositoryGraph gets the graph and stacks of a repository's default branch.
 type ShowRepositoryGraph struct {
 	Repository string `path:"repository" json:"-" doc:"id of the repository"`
+	Ref        string `query:"ref" json:"-" doc:"7 to 40 digits of one of the last 100 planned commits; omit for the default branch"`
 }
 
 // Route returns the method and path.

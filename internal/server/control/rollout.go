@@ -95,10 +95,10 @@ func (c *Control) SetNamedCheck(ctx context.Context, who identity.Principal, id 
 	return c.Update(ctx, func(u *postgres.Update) error { return u.SetNamedCheck(ctx, who, id, check) })
 }
 
-// RepositoryGraph returns the graph and stacks of a repository's default branch.
-func (c *Control) RepositoryGraph(ctx context.Context, who identity.Principal, repository string) (g v1.RepositoryGraph, err error) {
+// RepositoryGraph returns the graph of a planned commit, or of the default branch if ref is "".
+func (c *Control) RepositoryGraph(ctx context.Context, who identity.Principal, repository, ref string) (g v1.RepositoryGraph, err error) {
 	err = c.View(ctx, func(v *postgres.View) error {
-		g, err = v.RepositoryGraph(ctx, who, repository)
+		g, err = v.RepositoryGraphAt(ctx, who, repository, ref)
 		return err
 	})
 	return g, err

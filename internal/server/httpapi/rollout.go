@@ -32,7 +32,7 @@ func (s *server) rollouts() []endpoint {
 			return nothing{}, c.StartDrift(ctx, who, in.Repository)
 		}),
 		answering("Get a repository's graph and stacks", identity.RunRead, func(ctx context.Context, who identity.Principal, in v1.ShowRepositoryGraph) (v1.RepositoryGraph, error) {
-			return c.RepositoryGraph(ctx, who, in.Repository)
+			return c.RepositoryGraph(ctx, who, in.Repository, in.Ref)
 		}),
 		answering("List modules and their consumers", identity.RunRead, s.listModules),
 	}

@@ -27,6 +27,7 @@ func (s *server) runs() []endpoint {
 		making("Start a run; auto_apply and tracked runs require run:apply", identity.RunPlan, s.createRun),
 		answering("List a stack's runs", identity.RunRead, s.listRuns),
 		answering("List an organisation's runs", identity.RunRead, s.listOrganisationRuns),
+		answering("List waiting, failed and drifted runs and locked stacks", identity.RunRead, s.showOverview),
 		answering("Get a run", identity.RunRead, s.showRun),
 		answering("Read a run's plan or apply log", identity.RunRead, s.readRunLog),
 		answering("Approve a run", identity.RunApply, s.approveRun),
@@ -116,6 +117,23 @@ func (s *server) runPage(ctx context.Context, who identity.Principal, q postgres
 		return err
 	})
 	return page(c, found, func(r *postgres.Run) string { return strconv.FormatInt(r.Position, 10) }, s.runDocument), err
+}
+
+func (s *server) showOverview(ctx context.Context, who identity.Principal, in v1.ShowOverview) (doc v1.Overview, err error) {
+	id, err := s.homeID(ctx, who, in.Organisation)
+	if err != nil {
+		return doc, err
+	}
+	o, err := s.control.Overview(ctx, who, id, 200)
+	for to, runs := range map[*[]v1.Run][]*postgres.Run{&doc.Waiting: o.Waiting, &doc.Failed: o.Failed, &doc.Drifted: o.Drifted} {
+		for _, r := range runs {
+			*to = append(*to, s.runDocument(r))
+		}
+	}
+	for _, locked := range o.Locked {
+		doc.Locked = append(doc.Locked, stack(locked))
+	}
+	return doc, err
 }
 
 func (s *server) showRun(ctx context.Context, who identity.Principal, in v1.ShowRun) (v1.Run, error) {

@@ -141,6 +141,13 @@ TABLE browser_sessions
   CREATE INDEX browser_sessions_expires ON public.browser_sessions USING btree (expires_at)
   CREATE INDEX browser_sessions_token ON public.browser_sessions USING btree (token_id)
   CREATE INDEX browser_sessions_user ON public.browser_sessions USING btree (user_id)
+TABLE commit_graphs
+  repository text NOT NULL
+  commit text NOT NULL
+  graph json NOT NULL
+  created_at timestamp with time zone NOT NULL DEFAULT now()
+  CONSTRAINT commit_graphs_pkey PRIMARY KEY (repository, commit)
+  CONSTRAINT commit_graphs_repository_fkey FOREIGN KEY (repository) REFERENCES repositories(id) ON DELETE CASCADE
 TABLE configurations
   id text NOT NULL
   organisation text NOT NULL

@@ -176,7 +176,7 @@ func TestEveryMethodIsGuarded(t *testing.T) {
 	free := []string{"Authenticate", "AuthenticateUpload", "Uploader", "Organisations", "Projects", "Stacks", "StacksAfter", "OwnGrants", "Standing", "TokensCreatedBy", "CurrentRuns"}
 	guards := []string{"guard", "guardOwn", "guardToken", "guardRecovery", "permit", "permitOwn", "changeTeam", "guardGrants", "refuse", "home", "Stack",
 		"changeMemberships", "changeAccess", "guardSite", "permitSite", "permitAudit", "changeTags", "variables", "permitRun", "ChangeRun", "createRun", "Repository", "guardRollout",
-		"Connections", "HomeOf", "refuseStranger", "disconnectRepository"}
+		"RepositoryGraph", "Connections", "HomeOf", "refuseStranger", "disconnectRepository"}
 	methods := 0
 	for _, f := range sources(t) {
 		for _, d := range f.Decls {

@@ -18,6 +18,9 @@ func TestGateReportsEveryFailure(t *testing.T) {
 	w.SetRole("ray", "read")
 	p := w.open("change", files{"dns/main.tf": stackFile("d2", ""), "dns/.assize.yaml": "", ".github/CODEOWNERS": "* @ray\n"})
 	p.shows("not ready")
+	if g := ask[v1.RepositoryGraph](w, v1.ShowRepositoryGraph{Repository: w.repository, Ref: p.head[:7]}); g.Commit != p.head || len(g.Graph.Stacks) == 0 {
+		t.Errorf("graph of the head: %+v", g)
+	}
 	check := v1.SetRolloutCheck{Rollout: p.rollout().ID, Key: "dns", Name: "cost", Status: "fail"}
 	w.ok(w.send(check))
 	w.ok(w.send(v1.RerunRollout{Rollout: check.Rollout}))

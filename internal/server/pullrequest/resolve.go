@@ -79,6 +79,9 @@ func (r *resolver) build(ctx context.Context, m *mirror) (err error) {
 	if err != nil {
 		return err
 	}
+	if err := r.Store.SaveCommitGraph(ctx, r.repository.ID, r.commit, r.head.Graph.Shape()); err != nil {
+		return err
+	}
 	if r.behind, err = r.head.BehindKeys(ctx, r.base, r.tip); err != nil {
 		return err
 	}

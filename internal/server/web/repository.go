@@ -86,7 +86,7 @@ func (s *server) repositoryPage(r *request, id string, picture graph.Picture) (p
 }
 
 func (s *server) showRepository(r *request) error {
-	g, err := s.control.RepositoryGraph(r.ctx, r.who, r.PathValue("repository"))
+	g, err := s.control.RepositoryGraph(r.ctx, r.who, r.PathValue("repository"), "")
 	if err != nil {
 		return err
 	}

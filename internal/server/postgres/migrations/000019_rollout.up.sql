@@ -53,6 +53,14 @@ CREATE TABLE repository_stacks (
 	PRIMARY KEY (repository, key)
 );
 
+CREATE TABLE commit_graphs (
+	repository text NOT NULL REFERENCES repositories ON DELETE CASCADE,
+	commit     text NOT NULL,
+	graph      json NOT NULL,
+	created_at timestamptz NOT NULL DEFAULT now(),
+	PRIMARY KEY (repository, commit)
+);
+
 CREATE TABLE repository_graphs (
 	repository text PRIMARY KEY REFERENCES repositories ON DELETE CASCADE,
 	commit     text NOT NULL,
