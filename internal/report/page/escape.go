@@ -3,6 +3,7 @@ package page
 import (
 	"bytes"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode"
@@ -106,6 +107,9 @@ func DisarmXML(text []byte) []byte {
 // Inert does to JSON what [Visible] and [Disarm] do to text, without changing what
 // it says: only strings hold such characters, and there they can be escaped.
 func Inert(text []byte) []byte {
+	if !bytes.Contains(text, []byte("##")) && !slices.ContainsFunc(text, func(c byte) bool { return c > '~' || c < ' ' && c != '\n' }) {
+		return text // spares a large report two copies
+	}
 	text = bracketCommand().ReplaceAll(text, []byte(`##$1\u005b`))
 	var b bytes.Buffer
 	for _, r := range string(text) {

@@ -1,18 +1,44 @@
 package skim
 
 import (
+	"bytes"
+
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 	"github.com/zclconf/go-cty/cty"
 )
 
-// simpleValue builds the two most frequent expressions, "text" and a.b.c, as
+// simpleValue builds the most frequent expressions, a.b.c, "text" and "${a.b}-text", as
 // hclsyntax would. It returns nil for others.
 func (p *parser) simpleValue(from, to int) hclsyntax.Expression {
-	if to-from > 2 && plainString(p.src[from:to]) == to-from {
-		text := &hclsyntax.LiteralValueExpr{Val: cty.StringVal(string(p.src[from+1 : to-1])), SrcRange: p.span(from+1, to-1)}
-		return &hclsyntax.TemplateExpr{Parts: []hclsyntax.Expression{text}, SrcRange: p.span(from, to)}
+	if to-from <= 2 || p.src[from] != '"' || p.src[to-1] != '"' {
+		return p.simpleTraversal(from, to)
 	}
+	var parts []hclsyntax.Expression
+	for at, end := from+1, to-1; at < end; {
+		start := at
+		for at < end && isPlain(p.src[at]) {
+			at++
+		}
+		if at > start {
+			parts = append(parts, &hclsyntax.LiteralValueExpr{Val: cty.StringVal(string(p.src[start:at])), SrcRange: p.span(start, at)})
+			continue
+		}
+		brace := at + bytes.IndexByte(p.src[at:end], '}')
+		// A lone interpolation is not a template: it keeps its type.
+		if brace < at || !bytes.HasPrefix(p.src[at:], []byte("${")) || !isLetter(p.src[at+2]) || parts == nil && brace+1 == end {
+			return nil
+		}
+		part := p.simpleTraversal(at+2, brace)
+		if part == nil {
+			return nil
+		}
+		parts, at = append(parts, part), brace+1
+	}
+	return &hclsyntax.TemplateExpr{Parts: parts, SrcRange: p.span(from, to)}
+}
+
+func (p *parser) simpleTraversal(from, to int) hclsyntax.Expression {
 	c := checker{src: p.src[:to], at: from}
 	root := string(c.identifier(false))
 	if root == "" || root == "true" || root == "false" || root == "null" {
@@ -36,11 +62,15 @@ func (p *parser) simpleValue(from, to int) hclsyntax.Expression {
 func plainString(src []byte) int {
 	for i, c := range src {
 		switch {
-		case i == 0 && c != '"', c < ' ', c > '~', c == '\\', c == '$', c == '%':
+		case i == 0 && c != '"', c != '"' && !isPlain(c):
 			return 0
 		case i > 0 && c == '"':
 			return i + 1
 		}
 	}
 	return 0
+}
+
+func isPlain(c byte) bool {
+	return ' ' <= c && c <= '~' && c != '"' && c != '\\' && c != '$' && c != '%'
 }

@@ -99,3 +99,14 @@ func TestMutationsAgreeWithHCL(t *testing.T) {
 		t.Errorf("only %d mutations were compared", accepted)
 	}
 }
+
+func TestSimpleTemplatesAgreeWithHCL(t *testing.T) {
+	pieces := []string{"", "a-", " ", "{}", "${a}", "${a.b}", "${ a }", "${a~}", "${null}", "${a.0}", "${}", "$${a}", "${a", `" == "`, `\n`}
+	for _, a := range pieces {
+		for _, b := range pieces {
+			for _, c := range pieces {
+				compare(t, wrap(`v = "`+a+b+c+`"`))
+			}
+		}
+	}
+}
