@@ -44,6 +44,8 @@ func TestMain(m *testing.M) {
 	if len(os.Args) > 1 && os.Args[1] == attempt.Argument {
 		os.Exit(Main())
 	}
+	bin, _ := filepath.Abs("../../.bin")
+	os.Setenv("PATH", bin+string(os.PathListSeparator)+os.Getenv("PATH"))
 	m.Run()
 }
 

@@ -210,6 +210,9 @@ func TestNoFactIsIgnored(t *testing.T) {
 	for i := range reflect.TypeFor[gate.Facts]().NumField() {
 		f := overriddenFacts(t)
 		reflect.ValueOf(&f).Elem().Field(i).SetZero()
+		if reflect.TypeFor[gate.Facts]().Field(i).Name == "Review" {
+			f.Review = &gate.Review{} // nil is a local run, which has no reviewers
+		}
 		if gate.Decide(f).Allowed() {
 			t.Errorf("allowed without %s", reflect.TypeFor[gate.Facts]().Field(i).Name)
 		}
