@@ -14,8 +14,8 @@ import (
 	"github.com/assize-iac/assize/internal/server/daemon"
 )
 
-const serverHelp = `Run a state backend for OpenTofu and Terraform, with access control and an audit
-log.
+const serverHelp = `Store state, execute remote runs and pull requests, and serve the web UI, with
+access control and an audit log.
 
 By default the server starts a private Postgres, listens on localhost, and
 creates a certificate authority, an encryption key and an admin token in its
@@ -29,7 +29,7 @@ func newServerCmd(g *Globals) *cobra.Command {
 	settings := daemon.Defaults(os.Getenv)
 	cmd := &cobra.Command{
 		Use:   "server",
-		Short: "Run a state server for OpenTofu and Terraform",
+		Short: "Run the server for state, remote runs and pull requests",
 		Long:  serverHelp + daemon.Variables(),
 		Example: `  assize server
   assize server --data /srv/assize --listen localhost:9443

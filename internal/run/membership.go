@@ -39,7 +39,7 @@ func (r *Remote) OwnBackend() bool { return r.Rollout != nil && r.Rollout.OwnBac
 func (r *Remote) Release(by Actor, now Conditions) {
 	if r.Stage.Reviewable() {
 		r.Rollout.Released, r.Approvals = true, append(r.Approvals, r.approval(by))
-		r.note("approved", by, "")
+		r.note("apply_requested", by, "") // the reviews are on the pull request
 		r.decide(by, now)
 	}
 }

@@ -192,3 +192,8 @@ func TestInterruptedApplyMustBeRecovered(t *testing.T) {
 	p.say("ann", "assize plan")
 	p.shows("No changes")
 }
+
+func TestUnplannedConfigurationIsReported(t *testing.T) {
+	w := newWorld(t, files{})
+	w.open("new", files{"cache/main.tf": `resource "terraform_data" "a" {}`}).shows("No stacks to plan", "without a backend", "cache")
+}

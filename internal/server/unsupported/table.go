@@ -7,7 +7,7 @@ import (
 
 const (
 	noAgents       = "self-hosted agents are not supported"
-	noVCS          = "VCS integration is not supported"
+	noVCS          = "use assize repo connect for VCS integration"
 	noAutoDestroy  = "nothing is destroyed automatically"
 	noSentinel     = "Sentinel is not supported"
 	sentinelBlocks = "Sentinel is never evaluated, so a mandatory policy blocks remote runs"

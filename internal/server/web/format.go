@@ -16,6 +16,7 @@ func formatFuncs() template.FuncMap {
 	return template.FuncMap{
 		"asset": assetPath, "orgPath": orgPath, "stackPath": stackPath, "runPath": runPath,
 		"ago": ago, "label": label, "sentence": sentence, "tone": tone, "short": short,
+		"split": strings.Split, "odd": func(n int) bool { return n%2 == 1 },
 		"count": problem.Count, "join": strings.Join,
 	}
 }

@@ -54,6 +54,10 @@ document.addEventListener("keydown", (event) => {
   }
 });
 
+// Reloading a new token's page would post the form again and create another token.
+const afterToken = document.getElementById("after-token");
+if (afterToken instanceof HTMLAnchorElement) history.replaceState(null, "", afterToken.href);
+
 // On a phone, the current entry may be outside its scrolling navigation bar.
 for (const current of document.querySelectorAll("nav > [aria-current]")) {
   current.parentElement?.scrollBy(Math.max(0, current.getBoundingClientRect().right + 40 - innerWidth), 0);
