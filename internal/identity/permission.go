@@ -98,10 +98,6 @@ var permissions = []Meaning{
 	{StateForceUnlock, Stack, Maintainer, "break another user's lock"},
 	{ConfigurationRead, Stack, Planner, "download configurations"},
 	{ConfigurationWrite, Stack, Planner, "upload configurations"},
-	{RunRead, Stack, Reader, "view runs and their logs"},
-	{RunPlan, Stack, Planner, "start and comment on runs; cancel or discard your own"},
-	{RunApply, Stack, Applier, "approve, discard and cancel runs"},
-	{ModuleRead, Organisation, Reader, "download private registry modules"},
 	{VariableRead, Stack, Planner, "read variables, except sensitive values"},
 	{VariableWrite, Stack, Maintainer, "set and delete variables"},
 	{PolicyRead, Stack, Reader, "read policies and their results"},
@@ -110,6 +106,11 @@ var permissions = []Meaning{
 	{TeamAdmin, Organisation, Owner, "manage teams and their members"},
 	{TokenAdmin, Organisation, Owner, "manage team and organisation tokens"},
 	{AuditRead, Organisation, Owner, "read and export the audit log"},
+	// New permissions go last: the API lists them in this order.
+	{RunRead, Stack, Reader, "view runs and their logs"},
+	{RunPlan, Stack, Planner, "start and comment on runs; cancel or discard your own"},
+	{RunApply, Stack, Applier, "approve, discard and cancel runs"},
+	{ModuleRead, Organisation, Reader, "download private registry modules"},
 }
 
 // Permissions is the table of all permissions, which docs/identity.md repeats. A
