@@ -9,7 +9,6 @@ import (
 	"errors"
 	"io"
 	"iter"
-	"net"
 	"net/http"
 	"net/url"
 	"os"
@@ -21,6 +20,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/httpbind"
+	"github.com/assize-iac/assize/internal/loopback"
 	"github.com/assize-iac/assize/internal/problem"
 )
 
@@ -54,7 +54,7 @@ func Address(text string) (string, error) {
 	switch {
 	case u.Scheme == "https" && port == "443", u.Scheme == "http" && port == "80":
 		port = ""
-	case u.Scheme == "http" && !local(host), u.Scheme != "https" && u.Scheme != "http":
+	case u.Scheme == "http" && !loopback.Host(host), u.Scheme != "https" && u.Scheme != "http":
 		return "", problem.New(api.Invalid, "refusing to send the token to %s without TLS", host).WithHint("use https://%s", u.Host)
 	}
 	if strings.Contains(host, ":") {
@@ -64,12 +64,6 @@ func Address(text string) (string, error) {
 		host += ":" + port
 	}
 	return u.Scheme + "://" + host, nil
-}
-
-// local reports whether a host is this machine, by any name that cannot be another.
-func local(host string) bool {
-	ip := net.ParseIP(host)
-	return host == "localhost" || ip != nil && ip.IsLoopback()
 }
 
 // New is a client of a server. It asks the server nothing yet.

@@ -30,6 +30,7 @@ var imports = []struct {
 	{"internal/problem", "api"},
 	{"internal/confine", "api problem"},
 	{"internal/lazy", ""},
+	{"internal/loopback", ""},
 	{"internal/filelock", ""},
 	{"internal/executable", ""},
 	{"internal/redact", "lazy"},
@@ -109,7 +110,7 @@ var imports = []struct {
 
 	// Clients. The server decodes requests with the same httpbind that encodes them.
 	{"internal/httpbind", "api problem strict"},
-	{"api/client", "api api/v1 httpbind problem"},
+	{"api/client", "api api/v1 httpbind loopback problem"},
 	{"internal/identity/mint", "identity"},
 	{"internal/credentials", "api problem"},
 	{"internal/kms", "api problem"},
@@ -128,7 +129,7 @@ var imports = []struct {
 	{"internal/sandbox", "egress lazy"},
 	{"internal/executor", "api api/client attempt attempt/archive executable httpbind identity identity/mint problem run sandbox toolchain"},
 	{"internal/executor/executortest", "api/client api/v1 httpbind"},
-	{"internal/executor/daytona", "api attempt executable executor lazy problem"},
+	{"internal/executor/daytona", "api attempt executable executor lazy loopback problem"},
 	{"internal/canary", "api api/v1 executor/daytona forge forge/gitea forge/github httpbind problem run"},
 	{"internal/executor/kubernetes", "api attempt executor problem run"},
 
@@ -140,7 +141,7 @@ var imports = []struct {
 	{"internal/server/unsupported", ""},
 	{"internal/server/postgres", "api api/v1 attempt executable forge gate identity identity/mint lazy problem rollout run server/notify server/unsupported state workload"},
 	{"internal/server/sealed", "api problem server/artifact"},
-	{"internal/server/control", "api api/v1 attempt attempt/archive evidence executable forge gate identity lazy plan plan/mark policy policy/suite problem redact report/review rollout run server/artifact server/federation server/notify server/policyset server/postgres server/sealed state state/statediff tarwalk workload"},
+	{"internal/server/control", "api api/v1 attempt attempt/archive evidence executable forge gate identity lazy loopback plan plan/mark policy policy/suite problem redact report/review rollout run server/artifact server/federation server/notify server/policyset server/postgres server/sealed state state/statediff tarwalk workload"},
 	{"internal/server/backup", "api problem server/artifact server/control server/postgres server/sealed server/unsupported"},
 	{"internal/server/dispatch", "api api/v1 attempt executable forge problem run server/control server/postgres"},
 	{"internal/server/httpapi", "api api/v1 attempt forge gate httpbind identity problem run server/artifact server/control server/dispatch server/postgres state workload"},
@@ -150,7 +151,7 @@ var imports = []struct {
 	{"internal/server/tfc", "api api/v1 attempt gate identity lazy problem report/page run server/control server/notify server/postgres server/unsupported state"},
 	{"internal/server/web", "api api/v1 forge forge/github gate identity lazy problem report report/graph report/review run server/control server/postgres state state/statediff"},
 	{"internal/server/webhook", "api api/v1 forge problem rollout server/control server/postgres"},
-	{"internal/server/daemon", "api api/client attempt egress executable executor executor/daytona executor/kubernetes filelock forge forge/gitea forge/github identity kms lazy policy problem run s3 sandbox server/artifact server/backup server/control server/dispatch server/federation server/httpapi server/postgres server/postgres/cluster server/pullrequest server/signin server/tfc server/web server/webhook toolchain"},
+	{"internal/server/daemon", "api api/client attempt egress executable executor executor/daytona executor/kubernetes filelock forge forge/gitea forge/github identity kms lazy loopback policy problem run s3 sandbox server/artifact server/backup server/control server/dispatch server/federation server/httpapi server/postgres server/postgres/cluster server/pullrequest server/signin server/tfc server/web server/webhook toolchain"},
 
 	// Entry points.
 	{"internal/doctor", "api problem repo sandbox server/postgres server/postgres/cluster tofu"},

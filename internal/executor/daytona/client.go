@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
-	"net"
 	"net/http"
 	"net/url"
 	"slices"
@@ -15,6 +14,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/executor"
+	"github.com/assize-iac/assize/internal/loopback"
 	"github.com/assize-iac/assize/internal/problem"
 )
 
@@ -41,8 +41,7 @@ func hasStatus(err error, statuses ...int) bool {
 // secureURL reports whether the API key may be sent to an address.
 func secureURL(address string) bool {
 	u, err := url.Parse(address)
-	return err == nil && u.Host != "" && u.User == nil && !strings.ContainsAny(address, "?#") &&
-		(u.Scheme == "https" || u.Scheme == "http" && (u.Hostname() == "localhost" || net.ParseIP(u.Hostname()).IsLoopback()))
+	return err == nil && u.User == nil && !strings.ContainsAny(address, "?#") && loopback.Secure(u)
 }
 
 // call exchanges JSON documents. Either of in and out may be nil.

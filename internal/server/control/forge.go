@@ -8,7 +8,6 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
-	"net/netip"
 	"net/url"
 	"strings"
 	"sync"
@@ -17,6 +16,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/loopback"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/server/sealed"
@@ -117,8 +117,7 @@ func forgeURL(text string) (string, error) {
 	u, err := url.Parse(strings.TrimRight(text, "/"))
 	if err == nil && u.Hostname() != "" && u.User == nil && !strings.ContainsAny(text, "?#;,'* ") && len(text) <= 255 {
 		u.Host = strings.ToLower(u.Host)
-		address, _ := netip.ParseAddr(u.Hostname())
-		if u.Scheme == "https" || u.Scheme == "http" && (address.IsLoopback() || u.Hostname() == "localhost") {
+		if loopback.Secure(u) {
 			return u.String(), nil
 		}
 	}

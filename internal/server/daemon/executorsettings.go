@@ -13,6 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/egress"
 	"github.com/assize-iac/assize/internal/executor/daytona"
 	"github.com/assize-iac/assize/internal/executor/kubernetes"
+	"github.com/assize-iac/assize/internal/loopback"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/sandbox"
 )
@@ -111,5 +112,5 @@ func (s *ExecutorSettings) check(command string) error {
 
 func mirrorURL(text string) bool {
 	u, err := url.Parse(text)
-	return err == nil && u.User == nil && u.Host != "" && (u.Scheme == "https" || u.Scheme == "http" && localName(u.Host))
+	return err == nil && u.User == nil && loopback.Secure(u)
 }

@@ -3,7 +3,6 @@ package daemon
 import (
 	"context"
 	"crypto/subtle"
-	"net"
 	"net/http"
 	"strconv"
 	"strings"
@@ -79,14 +78,7 @@ func mayWatch(r *http.Request, token string) bool {
 			return false
 		}
 	}
-	host, _, err := net.SplitHostPort(r.RemoteAddr)
-	ip := net.ParseIP(host)
-	return err == nil && ip != nil && ip.IsLoopback() && localName(r.Host)
-}
-
-// localName reports whether a client called this machine by a name that means itself.
-func localName(address string) bool {
-	return loopback(address) || loopback(net.JoinHostPort(strings.Trim(address, "[]"), "0"))
+	return localName(r.RemoteAddr) && localName(r.Host)
 }
 
 // database gives the figures of the store when somebody asks for them.

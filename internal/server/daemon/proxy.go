@@ -55,7 +55,7 @@ func parseIP(address string) netip.Addr {
 // Headers cannot tell: a proxy need not add any.
 func (s *Settings) proxied() bool {
 	_, host, public := strings.Cut(s.PublicURL, "://")
-	return len(s.TrustedProxies) > 0 || public && !localName(host) && loopback(s.Listen)
+	return len(s.TrustedProxies) > 0 || public && !localName(host) && localName(s.Listen)
 }
 
 // clientIP returns the nearest hop that is not a trusted proxy. Earlier entries of

@@ -96,7 +96,7 @@ func (s *Server) failed(r *http.Request, err error) {
 // name means HTTPS for ever is said of no localhost: other programs speak HTTP there,
 // the one that waits for a login among them.
 func (s *Server) secure(next http.Handler) http.Handler {
-	strict := s.settings.Certificate != "" && !loopback(s.settings.Listen)
+	strict := s.settings.Certificate != "" && !localName(s.settings.Listen)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		h := w.Header()
 		h.Set("X-Content-Type-Options", "nosniff")

@@ -12,6 +12,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/loopback"
 	"github.com/assize-iac/assize/internal/problem"
 )
 
@@ -64,7 +65,7 @@ func (s *Settings) checkTransport() error {
 		return problem.New(api.Invalid, "--insecure-http cannot be combined with --tls-cert").WithHint("remove --insecure-http")
 	case len(s.TrustedProxies) > 0 && !strings.HasPrefix(s.PublicURL, "https://"):
 		return problem.New(api.Invalid, "--trusted-proxies requires an https:// --public-url").WithHint("--public-url https://assize.example.com")
-	case s.InsecureHTTP && !loopback(s.Listen) && len(s.TrustedProxies) == 0:
+	case s.InsecureHTTP && !localName(s.Listen) && len(s.TrustedProxies) == 0:
 		return problem.New(api.Invalid, "invalid --listen %q with --insecure-http: only loopback addresses may be served without TLS", s.Listen).
 			WithHint("use --listen localhost:8080 behind a local proxy, --trusted-proxies CIDR behind a load balancer, or --tls-cert and --tls-key")
 	case s.Certificate == "" && !s.InsecureHTTP && unspecified(s.Listen) && s.PublicURL == "":
@@ -113,7 +114,7 @@ func (s *Settings) checkSignIn() error {
 		return nil
 	}
 	issuer, err := url.Parse(s.OIDCIssuer)
-	if err != nil || issuer.Host == "" || issuer.Scheme != "https" && (issuer.Scheme != "http" || !localName(issuer.Host)) {
+	if err != nil || !loopback.Secure(issuer) {
 		return problem.New(api.Invalid, "invalid --oidc-issuer: must be an https:// URL").WithHint("--oidc-issuer https://accounts.example.com")
 	}
 	for _, d := range splitList(s.OIDCDomains) {
@@ -127,14 +128,13 @@ func (s *Settings) checkSignIn() error {
 
 var domain = lazy.Regexp(`^[0-9A-Za-z]([0-9A-Za-z-]*[0-9A-Za-z])?(\.[0-9A-Za-z]([0-9A-Za-z-]*[0-9A-Za-z])?)*$`)
 
-// loopback reports whether an address is one of this machine alone.
-func loopback(address string) bool {
+// localName reports whether an address, with or without a port, names only this machine.
+func localName(address string) bool {
 	host, _, err := net.SplitHostPort(address)
 	if err != nil {
-		return false
+		host = strings.Trim(address, "[]")
 	}
-	ip := net.ParseIP(host)
-	return host == "localhost" || ip != nil && ip.IsLoopback()
+	return loopback.Host(host)
 }
 
 // unspecified reports whether an address is all of this machine's.
