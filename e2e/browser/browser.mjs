@@ -1,5 +1,8 @@
 // Drives Chromium against the server in ASSIZE_SERVER_URL.
 import assert from "node:assert/strict";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { require } from "../../tools/web/require.mjs";
 
@@ -16,8 +19,13 @@ export function report(problem) {
   console.error(problem);
 }
 
+// Chromium writes its certificate store and crash reports outside the profile.
+const home = mkdtempSync(join(tmpdir(), "assize-browser-"));
+process.on("exit", () => rmSync(home, { recursive: true, force: true, maxRetries: 5 }));
+
 const browser = await require("playwright-core").chromium.launch({
   executablePath: fileURLToPath(new URL("../../.bin/e2e/chromium", import.meta.url)),
+  env: { ...process.env, HOME: home, XDG_CONFIG_HOME: home, XDG_DATA_HOME: home },
   // In tests, pages live too briefly for optimising compilers to pay off.
   args: ["--disable-gpu", ...(process.argv[1].endsWith("bench.mjs") ? [] : ["--js-flags=--max-opt=1"]), "--disable-quic", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE localhost, EXCLUDE 127.0.0.1"],
 });
