@@ -205,15 +205,25 @@ func machine(runs int) string {
 		}
 	}
 	busy := ""
-	load, _ := os.ReadFile("/proc/loadavg")
-	if fields := strings.Fields(string(load)); len(fields) > 0 {
-		busy = fmt.Sprintf(" Load average at the start: %s.", fields[0])
+	idle, total := cpuTicks()
+	time.Sleep(time.Second)
+	if idleAfter, totalAfter := cpuTicks(); totalAfter > total {
+		busy = fmt.Sprintf(" The machine was %d%% idle at the start.", 100*(idleAfter-idle)/(totalAfter-total))
 	}
 	samples := fmt.Sprintf("Medians of %d runs", runs)
 	if runs == 1 {
 		samples = "One run"
 	}
 	return fmt.Sprintf("%s; %d processors (%s), %s/%s, %s.%s\n", samples, runtime.NumCPU(), model, runtime.GOOS, runtime.GOARCH, runtime.Version(), busy)
+}
+
+// cpuTicks returns the idle and total processor time since boot, or zeros outside Linux.
+// The load average would still show the previous section's work.
+func cpuTicks() (idle, total int64) {
+	stat, _ := os.ReadFile("/proc/stat")
+	var user, nice, system, iowait, irq, softirq, steal int64
+	_, _ = fmt.Sscanf(string(stat), "cpu %d %d %d %d %d %d %d %d", &user, &nice, &system, &idle, &iowait, &irq, &softirq, &steal)
+	return idle, user + nice + system + idle + iowait + irq + softirq + steal
 }
 
 func makePlan(path string, n int) (bytes int64, err error) {
