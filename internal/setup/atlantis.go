@@ -240,26 +240,27 @@ func (d *draft) convertOrder(projects []*project) {
 	}
 }
 
-// convertRequirements sets the apply requirements that all projects share;
-// Assize has them only for the whole repository.
+// convertRequirements sets every apply requirement that any project has. Assize has them
+// only for the whole repository, and dropping one would leave a project unprotected.
 func (d *draft) convertRequirements(projects []*project) error {
-	count := map[string]int{}
-	for _, p := range projects {
-		for _, name := range slices.Compact(slices.Sorted(slices.Values(p.Requirements))) {
-			count[name]++
-		}
-	}
 	apply := map[string]any{}
 	for _, p := range projects {
 		for _, name := range p.Requirements {
-			switch shared := count[name] == len(projects); {
-			case shared && name == "approved":
+			switch name {
+			case "approved":
 				apply["require_approvals"] = 1
-				d.review.add("not enforced by a local `assize apply`; require reviews with branch protection", "apply.require_approvals")
-			case shared && name == "undiverged":
+				d.review.add("enforced in pull requests on a server, not by a local `assize apply`", "apply.require_approvals")
+			case "undiverged":
 				apply["require_up_to_date"] = true
 			default:
-				d.unconverted.add("the apply requirement "+name+" has no per-stack equivalent; use branch protection", p.key)
+				d.unconverted.add("the apply requirement "+name+" has no equivalent, and branch protection does not block an apply; use apply.require_codeowner_review and named checks", p.key)
+			}
+		}
+	}
+	for _, p := range projects {
+		for name, key := range map[string]string{"approved": "require_approvals", "undiverged": "require_up_to_date"} {
+			if apply[key] != nil && !slices.Contains(p.Requirements, name) {
+				d.review.add("did not require "+name+", but apply."+key+" applies to the whole repository", p.key)
 			}
 		}
 	}
