@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/redact"
 )
@@ -286,6 +287,11 @@ func (s *Session) init(ctx context.Context, quiet bool, flags ...string) error {
 	if quiet || s.Terse {
 		c.out, c.err = &said, &said
 	}
+	var diagnostics buffer
+	same := SameStream(c.out, c.err)
+	if c.err = io.MultiWriter(c.err, &diagnostics); same { // two writers would change the order
+		c.out = c.err
+	}
 	shelf, err := s.shelve(ctx)
 	if err != nil {
 		return err
@@ -301,8 +307,14 @@ func (s *Session) init(ctx context.Context, quiet bool, flags ...string) error {
 	} else if shelf != nil {
 		err = shelf.keep(ctx)
 	}
+	if e, ok := errors.AsType[*problem.Error](err); ok && migrationPrompt().Match(diagnostics.held.Bytes()) {
+		e.Hint = "Assize does not migrate state: run " + s.Tool.Name + ` init -migrate-state yourself, or for workspaces with backend "local", ` +
+			"remove that block and .assize/instances/*/terraform, and list the directory in stacks.include"
+	}
 	return err
 }
+
+var migrationPrompt = lazy.Regexp(`asking for state migration action|ask approval for state migration`)
 
 func exists(path string) bool {
 	_, err := os.Stat(path)
