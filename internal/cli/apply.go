@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"io"
 	"slices"
 
@@ -12,6 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/local"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/settings"
@@ -148,9 +150,15 @@ func applyMany(cmd *cobra.Command, g *Globals, c choice, o applyOptions) error {
 			return err
 		}
 		keys, err := r.Resume(c.args)
-		switch {
-		case err != nil:
+		if err != nil {
 			return err
+		}
+		if len(c.args) == 0 {
+			for _, k := range r.PlannedSince() {
+				report.Problem(g.Err, "warning", fmt.Sprintf("%s has a saved plan that is not part of the last rollout; run assize apply%s", k, where{c.dir, k.String()}.words()))
+			}
+		}
+		switch {
 		case len(keys) == 0:
 			return r.nothing("The last rollout has no stacks; there is nothing to apply.")
 		case !slices.ContainsFunc(keys, r.Unfinished):

@@ -39,6 +39,10 @@ func newLogCmd(g *Globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			if len(entries) == 0 && !holdsConfiguration(j.Stack.Dir()) {
+				fmt.Fprintln(g.Err, "This directory is not a stack. Name one: assize log STACK")
+				return nil
+			}
 			return printLog(g, entries, json)
 		},
 	}

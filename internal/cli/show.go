@@ -2,11 +2,16 @@ package cli
 
 import (
 	"context"
+	"errors"
+	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/local"
+	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/settings"
 )
 
@@ -46,6 +51,13 @@ func (g *Globals) showSaved(ctx context.Context, j *local.Job) error {
 	ctx, _, stop := g.attach(ctx, j, true)
 	p, err := j.SavedPlan(ctx)
 	stop()
+	if refused, ok := errors.AsType[*run.RefusedError](err); ok {
+		var reasons []string
+		for _, r := range refused.Refusals {
+			reasons = append(reasons, r.Message)
+		}
+		err = problem.New(api.Stale, "the saved plan is out of date: %s", strings.Join(reasons, "; ")).WithHint("%s", problem.Hint(err))
+	}
 	if err != nil {
 		return retyped(quoteAll(j.Key.String()), err)
 	}

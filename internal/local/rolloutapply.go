@@ -3,12 +3,16 @@ package local
 import (
 	"cmp"
 	"context"
+	"os"
 	"path/filepath"
+	"slices"
+	"time"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/runner"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 )
@@ -37,6 +41,24 @@ func (r *Rollout) Resume(patterns []string) (keys []stack.Key, err error) {
 		keys = append(keys, k)
 	}
 	return keys, nil
+}
+
+// PlannedSince returns the stacks outside the resumed rollout whose saved plan is newer than it.
+func (r *Rollout) PlannedSince() []stack.Key {
+	// Created has whole seconds. Until the record is rewritten, its file is more precise.
+	since, _ := time.Parse(time.RFC3339, r.record.state.Created)
+	since = since.Add(time.Second)
+	if info, err := os.Stat(r.record.file); err == nil && info.ModTime().Before(since) {
+		since = info.ModTime()
+	}
+	included := map[string]bool{}
+	for _, result := range r.record.state.Stacks {
+		included[result.Stack] = true
+	}
+	return slices.DeleteFunc(r.Repository.Keys(), func(k stack.Key) bool {
+		info, err := os.Stat(filepath.Join(r.Repository.Config.Root, k.Path, runner.InstanceFile(k.Instance)))
+		return included[k.String()] || err != nil || !info.ModTime().After(since)
+	})
 }
 
 // Unfinished reports whether a stack has work left, including a plan that was made

@@ -28,9 +28,12 @@ const planName = "plan.tfplan"
 
 // DefaultFile is where a plan of this stack is saved when nothing else is said,
 // relative to its directory.
-func (s *Stack) DefaultFile() string {
-	if name := s.settings.Instance; name != "" {
-		return path.Join(dirName, instancesName, name, planName)
+func (s *Stack) DefaultFile() string { return InstanceFile(s.settings.Instance) }
+
+// InstanceFile is [Stack.DefaultFile] for an instance name, which may be empty.
+func InstanceFile(instance string) string {
+	if instance != "" {
+		return path.Join(dirName, instancesName, instance, planName)
 	}
 	return DefaultFile
 }
