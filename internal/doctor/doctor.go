@@ -112,8 +112,8 @@ func Postgres(ctx context.Context) Result {
 		return Result{Status: OK, Detail: "connected to DATABASE_URL"}
 	case problem.Code(err) == api.Conflict:
 		return Result{Status: OK, Detail: "connected to DATABASE_URL; the server will migrate the schema when it starts"}
-	case problem.Code(err) == api.Unavailable, ctx.Err() != nil:
-		return Result{Status: Warning, Detail: "cannot connect to DATABASE_URL", Fix: "check its host, port, user, password and sslmode, and that Postgres is running"}
+	case ctx.Err() != nil:
+		return Result{Status: Warning, Detail: "timed out connecting to DATABASE_URL", Fix: "check its host and port, and that no firewall blocks the connection"}
 	}
 	return FromError(Warning, err, "check DATABASE_URL")
 }

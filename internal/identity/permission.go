@@ -117,6 +117,14 @@ var permissions = []Meaning{
 // word that is not in it is never allowed.
 func Permissions() []Meaning { return slices.Clone(permissions) }
 
+// LeastRole returns the lowest grantable role that has p, or "" if p is unknown.
+func (p Permission) LeastRole() Role {
+	if i := slices.IndexFunc(permissions, func(m Meaning) bool { return m.Permission == p }); i >= 0 {
+		return permissions[i].Least
+	}
+	return ""
+}
+
 // Permissions is the set that r names; that of an unknown role is empty.
 func (r Role) Permissions() []Permission {
 	var set []Permission

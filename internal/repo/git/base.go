@@ -148,6 +148,9 @@ func (c *Checkout) absent(ctx context.Context, ref, name string) error {
 	case isCommit(ref):
 		return err.WithHint("fetch it: git fetch origin %s; if the branch was rewritten, name another base with --base", ref)
 	}
+	if _, noOrigin := c.git(ctx, "config", "--get", "remote.origin.url"); exitCode(noOrigin) == 1 {
+		return err.WithHint("name an existing branch with --base; list them with git branch --all")
+	}
 	return err.WithHint("fetch it: git fetch origin %s:refs/remotes/origin/%s", ref, ref)
 }
 

@@ -168,7 +168,7 @@ func TestMergeBase(t *testing.T) {
 	r.want("main", git.Event{}, "b")
 	r.git("checkout", "-q", "main")
 	r.want("", git.Event{})
-	r.fails("none", git.Event{}, "none is not in this clone", "git fetch origin none:refs/remotes/origin/none")
+	r.fails("none", git.Event{}, "none is not in this clone", "name an existing branch")
 	r.fails("--output=x", git.Event{}, "is not in this clone", "name a branch")
 	r.fails("HEAD~99", git.Event{}, "HEAD~99 is not in this clone", "name a branch")
 	r.git("checkout", "-q", "--orphan", "other")

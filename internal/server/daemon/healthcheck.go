@@ -47,6 +47,9 @@ func CheckHealth(ctx context.Context, settings Settings, path string) error {
 		return nil
 	}
 	body, _ := io.ReadAll(io.LimitReader(res.Body, 200)) // only explains the status
-	return problem.New(api.Unavailable, "%s returned status %d: %#q", &target, res.StatusCode, strings.TrimSpace(string(body))).
-		WithHint("see the server's log")
+	hint := "see the server's log"
+	if settings.InsecureHTTP && res.StatusCode == http.StatusBadRequest {
+		hint = "if the server uses TLS, remove --insecure-http"
+	}
+	return problem.New(api.Unavailable, "%s returned status %d: %#q", &target, res.StatusCode, strings.TrimSpace(string(body))).WithHint("%s", hint)
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/server/daemon"
 )
 
@@ -36,11 +37,12 @@ func TestCheckHealth(t *testing.T) {
 		{plain, true, "/readyz", `"database":"unavailable"`},
 		{plain, true, "/moved", "status 302"},
 		{plain, false, "/healthz", "cannot reach https://127.0.0.1"},
+		{secure, true, "/healthz", "remove --insecure-http"},
 		{"localhost", false, "/healthz", "invalid --listen"},
 		{"localhost:port", false, "/healthz", "invalid --listen"},
 	} {
 		err := daemon.CheckHealth(t.Context(), daemon.Settings{Data: ".", Listen: c.listen, InsecureHTTP: c.insecure}, c.path)
-		if (err == nil) != (c.failure == "") || err != nil && !strings.Contains(err.Error(), c.failure) {
+		if (err == nil) != (c.failure == "") || err != nil && !strings.Contains(err.Error()+problem.Hint(err), c.failure) {
 			t.Errorf("%+v: got %v", c, err)
 		}
 	}

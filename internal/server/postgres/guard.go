@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -102,7 +103,7 @@ func (v *View) refuse(c call, sees bool) error {
 		return notFound()
 	}
 	return problem.New(api.Forbidden, "permission denied for %s: requires %s", c.action, c.needs).
-		WithHint("ask an organisation owner for a role with this permission; see docs/identity.md")
+		WithHint("ask an organisation owner for the %s role or a higher one (assize grant give)", cmp.Or(c.needs.LeastRole(), identity.Owner))
 }
 
 func notFound() *problem.Error {

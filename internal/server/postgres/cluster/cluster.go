@@ -204,7 +204,7 @@ func hold(ctx context.Context, path string) (*os.File, error) {
 		}
 		if !errors.Is(err, filelock.ErrLocked) || ctx.Err() != nil || time.Now().After(until) {
 			return nil, errors.Join(problem.New(api.Conflict, "another process is using the database in %s", filepath.Dir(path)).
-				WithHint("stop it, or choose another data directory"), file.Close())
+				WithHint("stop the server that uses it; a second server needs its own --data"), file.Close())
 		}
 		time.Sleep(20 * time.Millisecond)
 	}
