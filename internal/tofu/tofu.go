@@ -326,7 +326,13 @@ func (s *Session) Plan(ctx context.Context, file string, flags []string) (change
 	args := append([]string{"plan", "-input=false", "-detailed-exitcode", "-out=" + file}, flags...)
 	out, errs, finish := s.streams()
 	defer finish()
-	exit, err := s.run(ctx, call{args: s.color(args), out: out, err: errs, ok: []int{2}})
+	c := call{args: s.color(args), out: out, err: errs, ok: []int{2}}
+	exit, err := s.run(ctx, c)
+	// After a late interrupt the tool can still succeed. But it has tried to save the state,
+	// which can give the plan a lineage that the stored state does not have.
+	if err == nil && ctx.Err() != nil {
+		return false, s.interrupted(c, "was interrupted", ctx.Err())
+	}
 	return exit == 2, err
 }
 

@@ -299,6 +299,19 @@ func TestOneInterrupt(t *testing.T) {
 	}
 }
 
+func TestInterruptedPlanIsNotASuccess(t *testing.T) {
+	t.Parallel()
+	st := newStage(t, tofutest.Script{Faults: map[string]tofutest.Fault{"plan": {Hang: true, Exit: 2}}})
+	ctx, cancel := context.WithCancel(t.Context())
+	ended := make(chan error, 1)
+	go func() { _, err := st.Plan(ctx, "p", nil); ended <- err }()
+	st.fake.Await(t, "(hangs)")
+	cancel()
+	if err := <-ended; !errors.Is(err, tofu.ErrInterrupted) {
+		t.Errorf("got %v", err)
+	}
+}
+
 // The second Ctrl-C is the tool's own word for "exit at once"; a tool that is
 // deaf to it is killed in the end.
 func TestForce(t *testing.T) {
