@@ -47,6 +47,7 @@ func (j *job) openRepository() error {
 		return err
 	}
 	opened.Session = *j.session
+	opened.Revision = &runner.Revision{Commit: j.Request.Commit, Branch: j.Repository.Branch}
 	*j.stack = *opened
 	j.redact(opened.Secrets())
 	return j.tree.MkdirAll(j.dir, 0o700)

@@ -84,6 +84,8 @@ type Manifest struct {
 type Repository struct {
 	Key  string `json:"key"`  // path[:instance]
 	Mode string `json:"mode"` // whose env values the plan phase gets: plan, apply or drift
+	// Branch is the one that the commit was read from.
+	Branch string `json:"branch,omitempty"`
 	// LocalStates names the server stack for each local state file that the stack reads,
 	// by its path in the commit.
 	LocalStates map[string]string `json:"local_states,omitempty"`

@@ -86,6 +86,7 @@ type PullRequest struct {
 	Title, URL  string
 	Author      string
 	Head        string // commit
+	Branch      string // of the head
 	Base        string // branch
 	Open, Draft bool
 	Fork        bool  // the head is in another repository, or that repository is gone

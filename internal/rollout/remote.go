@@ -13,10 +13,11 @@ import (
 // A Remote is a rollout on a server (docs/pull-requests.md).
 type Remote struct {
 	v1.Rollout
-	Members []*Member `json:"members"` // by wave and key; they replace Stacks
-	Head    string    `json:"head"`    // of the pull request; after a merge, Commit can differ
-	Tip     string    `json:"tip"`     // of the default branch when it was last compared
-	Archive string    `json:"archive"` // digest
+	Members []*Member `json:"members"`          // by wave and key; they replace Stacks
+	Head    string    `json:"head"`             // of the pull request; after a merge, Commit can differ
+	Branch  string    `json:"branch,omitempty"` // that Commit was read from
+	Tip     string    `json:"tip"`              // of the default branch when it was last compared
+	Archive string    `json:"archive"`          // digest
 	Rules   Rules     `json:"rules"`
 
 	// Selected are the keys of the apply in progress, or nil.

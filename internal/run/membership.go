@@ -17,6 +17,7 @@ type Membership struct {
 	Environment string `json:"environment"`
 	Wave        int    `json:"wave"`
 	PullRequest int    `json:"pull_request,omitempty"`
+	Branch      string `json:"branch,omitempty"`
 
 	Upstream []Upstream `json:"upstream,omitempty"` // stacks whose state the run may read
 

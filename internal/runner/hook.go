@@ -38,6 +38,7 @@ func (s *Stack) Hook(ctx context.Context, name string, h HookRun) error {
 	defer p.close()
 	env := slices.Clone(s.Session.Tool.Env)
 	env = append(env, "ASSIZE_RUN_ID="+h.RunID)
+	env = append(env, s.revisionEnv(ctx)...)
 	// A hook gets copies: what was judged is not for it to change.
 	shown, planned := "", ""
 	if h.PlanJSON != nil {

@@ -31,6 +31,8 @@ type Stack struct {
 
 	SkipFinalState bool // do not read the state after a successful apply
 
+	Revision *Revision // for hooks; nil asks the checkout
+
 	specified string                // its own directory, where that holds a specification; then the tool works in another one
 	refresh   spec.Refresh          // of a specification: when its state is refreshed
 	places    map[string]spec.Place // of a specification: where things are, by the tool's addresses

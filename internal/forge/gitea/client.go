@@ -55,7 +55,7 @@ func (c client) convert(p pullRequest) forge.PullRequest {
 	// Any reader can open a pull request without a branch by pushing to refs/for/ (AGit).
 	fork := p.Head.Repo.ID != c.repository.RemoteID || p.Head.Label == ""
 	return forge.PullRequest{Number: p.Number, Title: p.Title, URL: fmt.Sprintf("%s/pulls/%d", c.repository.URL, p.Number), Author: p.User.Login,
-		Head: p.Head.SHA, Base: p.Base.Ref, Open: p.State == "open", Draft: p.Draft, Fork: fork, Mergeable: &p.Mergeable,
+		Head: p.Head.SHA, Branch: p.Head.Label, Base: p.Base.Ref, Open: p.State == "open", Draft: p.Draft, Fork: fork, Mergeable: &p.Mergeable,
 		Merged: p.Merged, MergedBy: p.MergedBy.Login, MergeCommit: p.MergeCommit, Updated: p.Updated}
 }
 

@@ -62,7 +62,7 @@ func (c *Client) PullRequest(ctx context.Context, number int) (forge.PullRequest
 
 func (c *Client) convert(p *gh.PullRequest) forge.PullRequest {
 	out := forge.PullRequest{Number: p.GetNumber(), Title: p.GetTitle(), URL: p.GetHTMLURL(), Author: p.GetUser().GetLogin(),
-		Head: p.GetHead().GetSHA(), Base: p.GetBase().GetRef(), Open: p.GetState() == "open", Draft: p.GetDraft(),
+		Head: p.GetHead().GetSHA(), Branch: p.GetHead().GetRef(), Base: p.GetBase().GetRef(), Open: p.GetState() == "open", Draft: p.GetDraft(),
 		Fork: p.GetHead().GetRepo().GetID() != c.repository.RemoteID, Merged: p.GetMerged(), Updated: p.GetUpdatedAt().Time}
 	if p != nil {
 		out.Mergeable = p.Mergeable

@@ -49,6 +49,24 @@ func (c *Checkout) Head(ctx context.Context) (string, error) {
 	return head, nil
 }
 
+// Branch returns the branch that is checked out, or "". GitHub Actions detaches HEAD, so
+// there the job's variables name it.
+func (c *Checkout) Branch(ctx context.Context, getenv func(string) string) string {
+	if ref, err := c.line(ctx, "symbolic-ref", "--quiet", "HEAD"); err == nil {
+		return strings.TrimPrefix(ref, "refs/heads/")
+	}
+	if getenv("GITHUB_ACTIONS") != "true" {
+		return ""
+	}
+	if head := getenv("GITHUB_HEAD_REF"); head != "" {
+		return head
+	}
+	if branch, ok := strings.CutPrefix(getenv("GITHUB_REF"), "refs/heads/"); ok {
+		return branch
+	}
+	return ""
+}
+
 // Repo is owner/repo of the remote origin, "" when there is none or it has
 // another form.
 func (c *Checkout) Repo(ctx context.Context) string {

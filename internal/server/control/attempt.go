@@ -47,7 +47,7 @@ func (c *Control) OpenSession(ctx context.Context, bootstrap identity.Token, s a
 		Stack: r.Stack.Name, StackID: r.Stack.ID, Directory: r.Provenance.Source.WorkingDirectory, Request: r.Request, Tool: r.Tool, Files: maps.Clone(r.Files)}
 	maps.DeleteFunc(m.Files, func(f run.File, _ string) bool { return !slices.Contains(inputs, f) })
 	if r.Rollout != nil {
-		m.Repository = &attempt.Repository{Key: r.Rollout.Key, Mode: r.Rollout.Mode, LocalStates: map[string]string{}}
+		m.Repository = &attempt.Repository{Key: r.Rollout.Key, Mode: r.Rollout.Mode, Branch: r.Rollout.Branch, LocalStates: map[string]string{}}
 		for _, u := range r.Rollout.Upstream {
 			if u.Path != "" {
 				m.Repository.LocalStates[u.Path] = u.Name

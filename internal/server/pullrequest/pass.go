@@ -178,10 +178,22 @@ func (p *pass) begin(ctx context.Context, r *rollout.Remote) error {
 	for _, m := range r.Members {
 		m.Unlocks = p.stacks[m.Key].Unlocks
 	}
+	r.Branch = p.branchOf(r.Commit)
 	p.rollout, p.counted, p.Propagated = r, "", 0
 	if p.kind == v1.RolloutPullRequest {
 		r.Head = p.PullRequest.Head
 		p.describePullRequest()
 	}
 	return cmp.Or(p.observe(ctx), p.save(ctx))
+}
+
+// branchOf returns the branch that the subject's commit was read from.
+func (p *pass) branchOf(commit string) string {
+	switch {
+	case p.kind == v1.RolloutMergeGroup:
+		return strings.TrimPrefix(p.subject.Name, v1.RolloutMergeGroup+"/refs/heads/")
+	case p.kind == v1.RolloutPullRequest && commit == p.PullRequest.Head:
+		return p.PullRequest.Branch
+	}
+	return p.DefaultBranch
 }
