@@ -82,7 +82,7 @@ demo-pr: build ## take a pull request through a local Gitea, and leave it runnin
 	@tools/install gitea
 	@tools/build $(RUN_TOOLS) postgres
 	@tools/mirror
-	@go test -tags e2e -c -o .bin/demo-pr ./e2e
+	@go test -tags integration,e2e -c -o .bin/demo-pr ./e2e
 	@cd e2e && ../.bin/demo-pr -test.run '^TestPullRequestOnGitea$$' -demo
 
 tools: go-version ## build the pinned tools that demo, test and check run
@@ -90,24 +90,24 @@ tools: go-version ## build the pinned tools that demo, test and check run
 	@tools/mirror
 
 # Certificates for provider connections are half the cost of a small plan. make e2e keeps them.
-test: go-version ## build the test tools and run the tests; a skipped test fails
+test: go-version ## build the test tools and run the fast and integration tests; a skipped test fails
 	@tools/build $(RUN_TOOLS) $(TEST_TOOLS)
 	@tools/mirror
-	GOGC=400 TF_DISABLE_PLUGIN_TLS=1 .bin/gotest -vet=off -p 3 -parallel 3 -timeout 40m ./...
+	GOGC=400 TF_DISABLE_PLUGIN_TLS=1 .bin/gotest -tags integration -vet=off -p 3 -parallel 3 -timeout 40m ./...
 
 race: go-version ## run the tests of the concurrent packages with the race detector; needs a C compiler
 	@tools/build $(RUN_TOOLS) $(TEST_TOOLS)
 	@tools/mirror
-	CGO_ENABLED=1 GOGC=400 GORACE=atexit_sleep_ms=0 .bin/gotest -race -vet=off -timeout 20m $(RACE_PACKAGES)
-	CGO_ENABLED=1 GOGC=400 GORACE=atexit_sleep_ms=0 .bin/gotest -race -vet=off -run 'Parallel|Instances|Interrupted|Forced' ./internal/runner
+	CGO_ENABLED=1 GOGC=400 GORACE=atexit_sleep_ms=0 .bin/gotest -tags integration -race -vet=off -timeout 20m $(RACE_PACKAGES)
+	CGO_ENABLED=1 GOGC=400 GORACE=atexit_sleep_ms=0 .bin/gotest -tags integration -race -vet=off -run 'Parallel|Instances|Interrupted|Forced' ./internal/runner
 
 e2e: build ## test with the real AWS provider on moto, OpenTofu 1.9 and 1.12, Terraform 1.15, nginx, PgBouncer, Gitea and Chromium; needs micromamba and Node.js
 	@tools/install providers moto nginx pgbouncer tofu-1.9 terraform-1.15 act actionlint docker-compose gitea github-openapi chromium node_modules
 	@tools/build $(RUN_TOOLS) gotest postgres
 	@tools/mirror
-	.bin/gotest -tags e2e -count=1 -vet=off -parallel 4 -timeout 30m ./e2e
-	.bin/gotest -tags e2e -count=1 -run 'Pooler|PgBouncer' ./internal/server/postgres
-	.bin/gotest -tags e2e -count=1 -run PublishedClients ./internal/executor/daytona
+	.bin/gotest -tags integration,e2e -count=1 -vet=off -parallel 4 -timeout 30m ./e2e
+	.bin/gotest -tags integration,e2e -count=1 -run 'Pooler|PgBouncer' ./internal/server/postgres
+	.bin/gotest -tags integration,e2e -count=1 -run PublishedClients ./internal/executor/daytona
 	.bin/e2e/actionlint .github/workflows/*.yml
 	demo/run.sh >/dev/null
 	demo/ui.sh node e2e/browser/journey.mjs
@@ -115,7 +115,7 @@ e2e: build ## test with the real AWS provider on moto, OpenTofu 1.9 and 1.12, Te
 e2e-fargate: build ## apply deploy/terraform on moto and start a server from its task definition (about 4 minutes); needs micromamba
 	@tools/install providers moto nginx
 	@tools/build tofu postgres
-	go test -tags e2e -count=1 -timeout 20m ./e2e -run '^TestFargateModule$$' -apply-module
+	go test -tags integration,e2e -count=1 -timeout 20m ./e2e -run '^TestFargateModule$$' -apply-module
 
 docs: ## check the manual's links and build its site in .bin/site; needs Node.js
 	go test -run '^Test(Links|ManualIndex)$$' ./internal/tidy
@@ -128,21 +128,21 @@ e2e-k8s: build ## test the chart and the executor on a one-node Kubernetes; skip
 	tools/build tofu postgres; \
 	work=$$(mktemp -d); trap 'rm -rf "$$work"' EXIT; \
 	tools/image --with .bin/tofu .bin/assize "$$work/image.tar"; \
-	go test -tags e2e,k8s -vet=off -ldflags '-s -w' -c -o "$$work/test" ./e2e; \
+	go test -tags integration,e2e,k8s -vet=off -ldflags '-s -w' -c -o "$$work/test" ./e2e; \
 	cd e2e; ../tools/kubernetes-node "$$work/image.tar" "$$work/test" -test.v -test.timeout 15m -test.run '^TestKubernetes$$'
 
 chaos: go-version ## kill applies and the server at random, ROUNDS (200) times each, and disrupt REMOTE_RUNS (1000) remote runs; SEED repeats a run (about 30 minutes)
 	@tools/build $(RUN_TOOLS) $(TEST_TOOLS)
 	@tools/mirror
-	ROUNDS=$(ROUNDS) SEED=$(SEED) .bin/gotest -count=1 -timeout 60m -run '^Test(Server)?Chaos$$' ./cmd/assize
-	ROUNDS=$(REMOTE_RUNS) SEED=$(SEED) .bin/gotest -count=1 -timeout 60m -run '^TestRunChaos$$' ./cmd/assize
-	.bin/gotest -run '^TestSeenIsEnough$$' ./internal/policy/regoengine -all-plans
+	ROUNDS=$(ROUNDS) SEED=$(SEED) .bin/gotest -tags integration -count=1 -timeout 60m -run '^Test(Server)?Chaos$$' ./cmd/assize
+	ROUNDS=$(REMOTE_RUNS) SEED=$(SEED) .bin/gotest -tags integration -count=1 -timeout 60m -run '^TestRunChaos$$' ./cmd/assize
+	.bin/gotest -tags integration -run '^TestSeenIsEnough$$' ./internal/policy/regoengine -all-plans
 
 conformance: go-version ## run the go-tfe tests against the server, including known failures (docs/conformance.md)
 	@tools/build $(RUN_TOOLS) $(TEST_TOOLS)
 	@tools/mirror
-	CONFORMANCE=all .bin/gotest -count=1 -parallel 6 -run '^TestConformance' ./internal/server/tfc
-	.bin/gotest -count=1 -run '^TestClientRuns/go-tfe' ./cmd/assize
+	CONFORMANCE=all .bin/gotest -tags integration -count=1 -parallel 6 -run '^TestConformance' ./internal/server/tfc
+	.bin/gotest -tags integration -count=1 -run '^TestClientRuns/go-tfe' ./cmd/assize
 
 check: fmt vet staticcheck lint-js test ## linters and tests; CI also runs cross, race, e2e and e2e-k8s
 
@@ -151,11 +151,11 @@ fmt: go-version
 	[ -z "$$files" ] || { printf 'gofmt would change:\n%s\nrun: gofmt -w .\n' "$$files" >&2; exit 1; }
 
 vet: go-version
-	GOGC=400 go vet -tags e2e,k8s ./...
+	GOGC=400 go vet -tags integration,e2e,k8s ./...
 
 staticcheck: go-version
 	@tools/build staticcheck
-	GOGC=300 .bin/staticcheck -tags e2e,k8s ./...
+	GOGC=300 .bin/staticcheck -tags integration,e2e,k8s ./...
 
 lint-js:
 	@tools/install node_modules
@@ -174,7 +174,7 @@ bench: build ## compare with other tools and rewrite docs/benchmarks.md (about a
 	go run ./internal/bench -only '$(ONLY)' -runs $(RUNS) -page docs/benchmarks.md
 
 microbench: go-version ## run the Go benchmarks
-	go test -run '^$$' -bench . -benchmem ./...
+	go test -tags integration -run '^$$' -bench . -benchmem ./...
 
 fuzz: go-version ## fuzz every input boundary for FUZZTIME (10s) each
 	@tools/fuzz $(FUZZTIME)

@@ -17,6 +17,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/confine"
 	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/tooltest"
 )
 
 var update = flag.Bool("update", false, "rewrite what the scripts expect")
@@ -54,28 +55,50 @@ func clock() time.Time {
 	return at
 }
 
+// toolFreeScripts match the scripts that run without the integration tag.
+var toolFreeScripts = []string{
+	"affected*", "artifact_verify", "audit", "config", "estate_scan", "graph", "graph_states", "graph_variables", "help",
+	"policy_check", "policy_input", "policy_plan_folder", "policy_stackship", "policy_usage", "stacks_without_state",
+}
+
+func isToolFree(script string) bool {
+	return slices.ContainsFunc(toolFreeScripts, func(pattern string) bool {
+		matched, _ := filepath.Match(pattern, script)
+		return matched
+	})
+}
+
 // TestScript runs the specification of the command line: every script is a
 // session that a person could type, with the real tools.
 func TestScript(t *testing.T) {
 	t.Parallel()
-	root, err := filepath.Abs(filepath.Join("..", ".."))
-	if err != nil {
+	data, errData := filepath.Abs(filepath.Join("..", "..", "testdata"))
+	scripts, errScripts := filepath.Glob(filepath.Join("testdata", "script", "*.txtar"))
+	if err := errors.Join(errData, errScripts); err != nil {
 		t.Fatal(err)
 	}
-	bin := filepath.Join(root, ".bin")
-	if _, err := os.Stat(filepath.Join(bin, "tofu")); err != nil {
-		t.Fatalf("the scripts need the pinned tools; run `make tools` (%v)", err)
+	var tools string
+	if tooltest.Enabled {
+		tools = filepath.Dir(tooltest.Path(t, "tofu"))
+	} else {
+		scripts = slices.DeleteFunc(scripts, func(path string) bool {
+			return !isToolFree(strings.TrimSuffix(filepath.Base(path), ".txtar"))
+		})
 	}
 	testscript.Run(t, testscript.Params{
-		Dir:                 filepath.Join("testdata", "script"),
+		Files:               scripts,
 		RequireExplicitExec: true,
 		RequireUniqueNames:  true,
 		UpdateScripts:       *update,
 		Cmds:                map[string]func(*testscript.TestScript, bool, []string){"exits": exits, "quiet": quiet, "page": page, "server": server, "fetch": fetch},
 		Setup: func(e *testscript.Env) error {
-			e.Setenv("PATH", e.Getenv("PATH")+string(os.PathListSeparator)+bin)
-			e.Setenv("DATA", filepath.Join(root, "testdata"))
-			e.Setenv("TF_CLI_CONFIG_FILE", filepath.Join(bin, "tofurc"))
+			if name := strings.TrimPrefix(filepath.Base(e.WorkDir), "script-"); isToolFree(name) {
+				e.Setenv("PATH", tooltest.Forbid(t, "script "+name)+string(os.PathListSeparator)+e.Getenv("PATH"))
+			} else {
+				e.Setenv("PATH", e.Getenv("PATH")+string(os.PathListSeparator)+tools)
+				e.Setenv("TF_CLI_CONFIG_FILE", filepath.Join(tools, "tofurc"))
+			}
+			e.Setenv("DATA", data)
 			e.Setenv("CHECKPOINT_DISABLE", "1")
 			e.Setenv("TF_DISABLE_PLUGIN_TLS", "1") // see the Makefile
 			e.Setenv("GOGC", "800")                // short processes spend a third of their time collecting

@@ -18,6 +18,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/assize-iac/assize/internal/server/daemon"
+	"github.com/assize-iac/assize/internal/tooltest"
 )
 
 // A background is a server that a script has started.
@@ -138,7 +139,8 @@ func serverEnv(ts *testscript.TestScript) []string {
 		names = append(names, s.Variable)
 	}
 	var env []string
-	if linked, err := filepath.Abs(filepath.Join("..", "..", ".bin", "postgres")); err == nil {
+	if bin, err := tooltest.Dir(); err == nil {
+		linked := filepath.Join(bin, "postgres")
 		if _, err := os.Stat(linked); err == nil {
 			env = append(env, "ASSIZE_POSTGRES_BIN="+linked) // what a script sets is stronger: it comes later
 		}

@@ -1,3 +1,5 @@
+//go:build integration
+
 // Package compat tests that the interfaces and stored data of released versions still work.
 // It runs the assize binary against fixtures that tools/record-release wrote with each release.
 package compat

@@ -1,3 +1,5 @@
+//go:build integration
+
 package forge_test
 
 import (

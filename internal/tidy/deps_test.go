@@ -181,6 +181,7 @@ var impurePackages = []string{
 	"internal/repo/git",
 	"internal/tofu",
 	"internal/tofu/tofutest",
+	"internal/tooltest",
 	"internal/runner",
 	"internal/spec",
 	"internal/server/artifact",

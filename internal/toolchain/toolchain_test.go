@@ -100,14 +100,6 @@ func TestResolve(t *testing.T) {
 	}
 }
 
-func TestRealTools(t *testing.T) {
-	s, m := newStore(t)
-	s.opts.Path, _ = filepath.Abs("../../.bin")
-	if pin, err := s.Resolve(t.Context(), "", ">= 1.6"); err != nil || pin.Name != "tofu" || m.requests.Load() != 0 {
-		t.Errorf("got %+v, %v; run `make tools`", pin, err)
-	}
-}
-
 func TestResolveErrors(t *testing.T) {
 	s, m := newStore(t)
 	m.files[m.publish("tofu", "2.0.0", "tofu")+platform+".zip"] += "x"

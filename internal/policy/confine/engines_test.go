@@ -1,3 +1,5 @@
+//go:build integration
+
 package confine_test
 
 import (
@@ -123,15 +125,6 @@ func TestBombs(t *testing.T) {
 				t.Errorf("%s: %s %v", v.Outcome, v.Error, v.Findings)
 			}
 		})
-	}
-}
-
-func bombOf(language api.Language, text string) policy.Source {
-	return policy.Source{
-		Path: "p", Language: language, Files: []policy.File{{Name: "p." + string(language), Data: []byte(text)}},
-		Run: policy.Run{From: input.Provenance{
-			Kind: api.ManualRun, Source: api.InputSource{WorkingDirectory: "."}, Subject: api.InputSubject{ID: "."},
-		}},
 	}
 }
 

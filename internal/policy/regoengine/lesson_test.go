@@ -1,3 +1,5 @@
+//go:build integration
+
 package regoengine_test
 
 import (
@@ -60,17 +62,4 @@ func triples(v api.Verdict) []string {
 	}
 	slices.Sort(out)
 	return out
-}
-
-func readPlan(t *testing.T, path string) *plan.Plan {
-	t.Helper()
-	raw, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	p, err := plan.Decode(raw)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return p
 }

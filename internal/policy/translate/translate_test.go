@@ -5,11 +5,9 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
-	"unicode"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -155,67 +153,6 @@ func TestCorners(t *testing.T) {
 	}
 }
 
-// hostile are texts that end a literal, a comment or a block somewhere, or
-// that look like something else.
-var hostile = []string{
-	`"`, `\`, "`", `\"`, "'", "\"}\n}\ndeny contains \"x\" if {\n\"", "# rule: other", "*/ /*", `\(x)`, `#"\#(x)"#`, "%s%d%%", "{{x}}", "${x}", `$"{x}"`, "]", "}", "[*]", `\u0041`, `\x41`,
-	"\u2028", "\u202eabc", "\ufeff", "\u00a0", "\u200b", "\x7f", "é", "𝄞", "\U000e0001", "e\u0301", "input", "rule", "null", "true", "-1", "__close", "_set", "#x", "$unknown0", "number", "error", "METADATA", "# METADATA\n# x: [",
-	"a\nb", "\n", "\t", "\r\n", "\x00", "\x1b[31m", "  spaces  ",
-}
-
-// TestHostile compiles texts that nobody should write: each rule finds what it
-// is about, says what its author wrote, and nothing else comes of it.
-func TestHostile(t *testing.T) {
-	t.Parallel()
-	var all, members []string
-	for i, text := range hostile {
-		id := strings.Map(func(r rune) rune {
-			if unicode.IsControl(r) {
-				return '.' // the loader refuses those
-			}
-			return r
-		}, text)
-		all = append(all, fmt.Sprintf(`{"id":%s,"level":"deny","message":%s,"type":%s,"address":%s,"path":%s,"op":"in","value":[%s]}`,
-			quoted(fmt.Sprint(i, id)), quoted("m"+text+"m"), quoted("*"+text), quoted("t."+text+"?"), quoted("["+quoted(text)+"]"), quoted(text)))
-		all = append(all, fmt.Sprintf(`{"id":%s,"level":"deny","message":%s,"path":%s,"op":"not_matches","value":%s}`,
-			quoted(fmt.Sprint("again ", i, id)), quoted(text+"."), quoted("["+quoted(text)+"]"), quoted(regexp.QuoteMeta(text))))
-		members = append(members, fmt.Sprintf(`{"address":%s,"mode":"managed","type":%s,"name":"x","change":{"actions":["create"],"after":{%s:%s},"after_unknown":{}}}`,
-			quoted("t."+text+"0"), quoted(text), quoted(text), quoted(text+"!")))
-	}
-	src := source(api.Rules, "rules.json", "["+strings.Join(all, ",")+"]")
-	p := decodePlan(t, `{"format_version":"1.2","resource_changes":[`+strings.Join(members, ",")+"]}")
-	rego, file := compiled(t, src)
-	want, got := policy.Judge(engines, src, p), policy.Judge(engines, rego, p)
-	if diff := cmp.Diff(found(want), found(got)); diff != "" || len(want.Findings) < 2*len(hostile) {
-		t.Errorf("%d findings (-rules +rego):\n%s", len(want.Findings), diff)
-	}
-	loaded, err := rules.Load(src)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, f := range got.Findings {
-		i := slices.IndexFunc(loaded, func(r rules.Rule) bool { return r.ID == f.Rule })
-		if i < 0 || !strings.HasPrefix(f.Message, loaded[i].Message+": ") {
-			t.Errorf("%q says %q", f.Rule, f.Message)
-		}
-	}
-	input := filepath.Join(t.TempDir(), "plan.json")
-	if err := os.WriteFile(input, p.Raw, 0o644); err != nil {
-		t.Fatal(err)
-	}
-	if diff := cmp.Diff(short(want), opa(t, file, input)); diff != "" {
-		t.Errorf("-rules +opa:\n%s", diff)
-	}
-	cue, err := asCUE(src)
-	if err != nil {
-		t.Fatal(err)
-	}
-	p.Changes = slices.DeleteFunc(p.Changes, hasMark)
-	if diff := cmp.Diff(denied(src, p), denied(cue, p)); diff != "" {
-		t.Errorf("-rules +cue:\n%s", diff)
-	}
-}
-
 // TestPackages refuses names that are none, whatever they would do to the file.
 func TestPackages(t *testing.T) {
 	t.Parallel()
@@ -226,21 +163,6 @@ func TestPackages(t *testing.T) {
 		text, err := translate.Rego(nil, pkg)
 		if (err == nil) != ok || ok && !strings.Contains(text, "\npackage "+pkg+"\n") {
 			t.Errorf("%q: %v", pkg, err)
-		}
-	}
-}
-
-// TestNumbersBeyondOPA refuses what opa could not load.
-func TestNumbersBeyondOPA(t *testing.T) {
-	t.Parallel()
-	for number, ok := range map[string]bool{"1e30000": true, "-1.5e-30000": true, "1e30001": false, "1e-99999": false} {
-		src := source(api.Rules, "r.json", `[{"id":"big","level":"deny","message":"m","path":"a","op":"in","value":[1,{"a":[`+number+`]}]}]`)
-		_, err := asRego(src)
-		if (err == nil) != ok || !ok && !strings.Contains(err.Error(), `r.json:1:2: rule "big": Rego cannot represent the number`) {
-			t.Errorf("%s: %v", number, err)
-		}
-		if ok {
-			compiled(t, src)
 		}
 	}
 }

@@ -1,3 +1,5 @@
+//go:build integration
+
 package httpapi
 
 import (
@@ -145,12 +147,6 @@ func (s running) user(t *testing.T, name string) (identity.Principal, string) {
 		return err
 	})
 	return who, token.Reveal()
-}
-
-// A reply is what a client got.
-type reply struct {
-	status int
-	body   []byte
 }
 
 // raw sends a request as it is.

@@ -1,4 +1,4 @@
--- What the migrations come to, as Postgres says it. Written by: go test ./internal/server/postgres -run TestSchema -update
+-- What the migrations come to, as Postgres says it. Written by: go test -tags integration ./internal/server/postgres -run TestSchema -update
 
 TABLE agent_pool_projects
   organisation text NOT NULL

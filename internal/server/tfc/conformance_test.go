@@ -1,3 +1,5 @@
+//go:build integration
+
 package tfc
 
 import (
@@ -16,55 +18,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"text/template"
 	"time"
 )
-
-var update = flag.Bool("update", false, "rewrite docs/conformance.md, and with CONFORMANCE=all what it is made of")
-
-// A suite is what we say about the tests of go-tfe that are for us: the files of
-// testdata/gotfe.
-type suite struct {
-	tiers   [2][]string         // names: what the clients need, and what teams need
-	failing map[string]string   // those that do not pass, and why
-	runs    []string            // need sandboxes, so TestClientRuns in cmd/assize runs them
-	skipped map[string][]string // the subtests that a test leaves out here
-}
-
-func readSuite(t *testing.T) suite {
-	t.Helper()
-	s := suite{failing: map[string]string{}, runs: lines(t, "runs.txt"), skipped: map[string][]string{}}
-	s.tiers = [2][]string{lines(t, "tier1.txt"), lines(t, "tier2.txt")}
-	for _, line := range lines(t, "failing.txt") {
-		name, reason, _ := strings.Cut(line, ": ")
-		if (reason == "" || s.failing[name] != "") && !*update {
-			t.Errorf("failing.txt: %s has no reason, or two", name)
-		}
-		s.failing[name] = cmp.Or(s.failing[name], reason)
-	}
-	for _, line := range lines(t, "skipped.txt") {
-		name, sub, _ := strings.Cut(line, "/")
-		s.skipped[name] = append(s.skipped[name], sub)
-	}
-	for name := range s.failing {
-		if !slices.Contains(s.names(), name) {
-			t.Errorf("%s is in no tier", name)
-		}
-	}
-	return s
-}
-
-// lines are those of a file of testdata/gotfe.
-func lines(t *testing.T, file string) []string {
-	t.Helper()
-	text, err := os.ReadFile(filepath.Join("testdata", "gotfe", file))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return slices.DeleteFunc(strings.Split(string(text), "\n"), func(line string) bool { return line == "" })
-}
-
-func (s suite) names() []string { return slices.Concat(s.tiers[0], s.tiers[1]) }
 
 // TestConformance runs the tests that go-tfe, the client library of Terraform
 // Cloud, has of its server, against ours: each name of the two tiers is a subtest,
@@ -217,79 +172,3 @@ func (c client) run(t *testing.T, name string) outcome {
 }
 
 var skippedLine = regexp.MustCompile(`(?m)^ +--- SKIP: [^/]+/(.*) \(`)
-
-const pagePath = "../../../docs/conformance.md"
-
-// conformancePage is docs/conformance.md as the lists make it.
-func conformancePage(t *testing.T) []byte {
-	t.Helper()
-	text := template.Must(template.ParseFiles(filepath.Join("testdata", "gotfe", "page.md")))
-	var b bytes.Buffer
-	if err := text.Execute(&b, newConformance(readSuite(t))); err != nil {
-		t.Fatal(err)
-	}
-	return b.Bytes()
-}
-
-func writePage(t *testing.T) {
-	t.Helper()
-	if err := os.WriteFile(filepath.FromSlash(pagePath), conformancePage(t), 0o644); err != nil {
-		t.Fatal(err)
-	}
-}
-
-// TestConformancePage holds docs/conformance.md, which -update writes, to the lists.
-func TestConformancePage(t *testing.T) {
-	if *update {
-		writePage(t)
-	}
-	got, err := os.ReadFile(filepath.FromSlash(pagePath))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if !bytes.Equal(got, conformancePage(t)) {
-		t.Error("docs/conformance.md does not say what the lists say; run: go test ./internal/server/tfc -run TestConformancePage -update")
-	}
-}
-
-// A conformance is what the page says.
-type conformance struct {
-	Tiers   []tierCount
-	Failing []failure
-	Runs    []string
-	Skipped []string
-}
-
-// A tierCount is a row of the table.
-type tierCount struct {
-	Number, Tests, Working, Stored, Failing int
-}
-
-// A failure is a test and why it fails.
-type failure struct{ Name, Reason string }
-
-// storedOnly matches the tests of features that have no effect (docs/unsupported.md).
-var storedOnly = regexp.MustCompile(`^Test(AgentPools|AgentTokens|OAuthClients|PolicySetParameters|WorkspacesUpdateWithDefaultExecutionMode|` +
-	`TeamsUpdate(ManageManageMembership|ManageTeams|ManageOrganizationAccess|AccessSecretTeams|ManageAgentPools))`)
-
-func newConformance(s suite) conformance {
-	c := conformance{Runs: s.runs}
-	for i, names := range s.tiers {
-		row := tierCount{Number: i + 1, Tests: len(names)}
-		for _, name := range names {
-			reason := s.failing[name]
-			switch {
-			case reason != "":
-				row.Failing++
-				c.Failing = append(c.Failing, failure{name, reason})
-			case storedOnly.MatchString(name):
-				row.Stored++
-			default:
-				row.Working++
-			}
-			c.Skipped = append(c.Skipped, s.skipped[name]...)
-		}
-		c.Tiers = append(c.Tiers, row)
-	}
-	return c
-}

@@ -5,7 +5,6 @@ package postgrestest
 import (
 	"context"
 	"fmt"
-	"os"
 	"path/filepath"
 	"sync"
 	"sync/atomic"
@@ -16,6 +15,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/server/postgres/cluster"
+	"github.com/assize-iac/assize/internal/tooltest"
 )
 
 // A shared cluster serves the tests of one process.
@@ -28,7 +28,11 @@ type shared struct {
 var start = sync.OnceValues(func() (*shared, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
 	defer cancel()
-	programs, err := cluster.Find(linked())
+	bin, err := tooltest.Dir()
+	if err != nil {
+		return nil, err
+	}
+	programs, err := cluster.Find(filepath.Join(bin, "postgres"))
 	if err != nil {
 		return nil, err
 	}
@@ -42,21 +46,6 @@ var start = sync.OnceValues(func() (*shared, error) {
 	}
 	return s, postgres.Migrate(ctx, s.URL("migrated"))
 })
-
-// linked is where tools/build postgres has put a link: in the checkout that the
-// test runs in.
-func linked() string {
-	dir, err := os.Getwd()
-	if err != nil {
-		return ""
-	}
-	for ; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
-		if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
-			break
-		}
-	}
-	return filepath.Join(dir, ".bin", "postgres")
-}
 
 func (s *shared) execute(ctx context.Context, sql string) error {
 	conn, err := pgx.Connect(ctx, s.URL("postgres"))
@@ -83,6 +72,7 @@ func Empty(t testing.TB) string {
 // database is a copy of another one, and goes when the test ends.
 func database(t testing.TB, template string) string {
 	t.Helper()
+	tooltest.Require(t, "PostgreSQL")
 	s, err := start()
 	if err != nil {
 		t.Fatalf("no Postgres for this test: %v", err)

@@ -1,0 +1,108 @@
+package postgres_test
+
+import (
+	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// sources parses the files of the package.
+func sources(t *testing.T) []*ast.File {
+	t.Helper()
+	paths, err := filepath.Glob("*.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var files []*ast.File
+	for _, path := range paths {
+		if strings.HasSuffix(path, "_test.go") {
+			continue
+		}
+		f, err := parser.ParseFile(token.NewFileSet(), path, nil, 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		files = append(files, f)
+	}
+	return files
+}
+
+// TestNoOtherSQL: what is sent to the database is a constant, never text that was
+// put together.
+func TestNoOtherSQL(t *testing.T) {
+	t.Parallel()
+	passed := 0
+	for _, f := range sources(t) {
+		ast.Inspect(f, func(n ast.Node) bool {
+			c, ok := n.(*ast.CallExpr)
+			if !ok {
+				return true
+			}
+			s, ok := c.Fun.(*ast.SelectorExpr)
+			if !ok {
+				return true
+			}
+			place, sends := map[string]int{"Exec": 1, "Query": 1, "QueryRow": 1, "Queue": 0, "send": 0}[s.Sel.Name]
+			if !sends || len(c.Args) < 2 {
+				return true
+			}
+			passed++
+			name, ok := c.Args[place].(*ast.Ident)
+			if !ok || !strings.HasPrefix(name.Name, "sql") && name.Name != "query" {
+				t.Errorf("%s: a call of %s has %T for a statement, want a sql constant", f.Name.Name, s.Sel.Name, c.Args[place])
+			}
+			return true
+		})
+	}
+	if passed < 30 {
+		t.Errorf("only %d calls were found", passed)
+	}
+}
+
+// TestEveryMethodIsGuarded: what is exported takes a principal and asks whether
+// they may (docs/database.md#authorization).
+func TestEveryMethodIsGuarded(t *testing.T) {
+	t.Parallel()
+	// Where principals come from; what only lists what somebody's roles reach.
+	free := []string{"Authenticate", "AuthenticateUpload", "Uploader", "Organisations", "Projects", "Stacks", "StacksAfter", "OwnGrants", "Standing", "TokensCreatedBy", "CurrentRuns"}
+	guards := []string{"guard", "guardOwn", "guardToken", "guardRecovery", "permit", "permitOwn", "changeTeam", "guardGrants", "refuse", "home", "Stack",
+		"changeMemberships", "changeAccess", "guardSite", "permitSite", "permitAudit", "changeTags", "variables", "permitRun", "ChangeRun", "createRun", "Repository", "guardRollout",
+		"RepositoryGraph", "Connections", "HomeOf", "refuseStranger", "disconnectRepository"}
+	methods := 0
+	for _, f := range sources(t) {
+		for _, d := range f.Decls {
+			fn, ok := d.(*ast.FuncDecl)
+			if !ok || fn.Recv == nil || !fn.Name.IsExported() || slices.Contains(free, fn.Name.Name) {
+				continue
+			}
+			if on := fmt.Sprint(fn.Recv.List[0].Type); !strings.HasSuffix(on, " View}") && !strings.HasSuffix(on, " Update}") {
+				continue
+			}
+			methods++
+			principal, guarded := false, false
+			for _, p := range fn.Type.Params.List {
+				s, ok := p.Type.(*ast.SelectorExpr)
+				principal = principal || ok && s.Sel.Name == "Principal"
+			}
+			ast.Inspect(fn, func(n ast.Node) bool {
+				if c, ok := n.(*ast.CallExpr); ok {
+					if s, ok := c.Fun.(*ast.SelectorExpr); ok && slices.Contains(guards, s.Sel.Name) {
+						guarded = true
+					}
+				}
+				return true
+			})
+			if !principal || !guarded {
+				t.Errorf("%s takes a principal: %v; asks whether they may: %v", fn.Name.Name, principal, guarded)
+			}
+		}
+	}
+	if methods < 15 {
+		t.Errorf("only %d methods were found", methods)
+	}
+}
