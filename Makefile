@@ -105,7 +105,7 @@ e2e: build ## test with the real AWS provider on moto, OpenTofu 1.9 and 1.12, Te
 	@tools/install providers moto nginx pgbouncer tofu-1.9 terraform-1.15 act actionlint docker-compose gitea github-openapi chromium node_modules
 	@tools/build $(RUN_TOOLS) gotest postgres
 	@tools/mirror
-	.bin/gotest -tags integration,e2e -count=1 -vet=off -parallel 4 -timeout 30m ./e2e
+	SEED=$(SEED) .bin/gotest -tags integration,e2e -count=1 -vet=off -parallel 4 -timeout 30m ./e2e
 	.bin/gotest -tags integration,e2e -count=1 -run 'Pooler|PgBouncer' ./internal/server/postgres
 	.bin/gotest -tags integration,e2e -count=1 -run PublishedClients ./internal/executor/daytona
 	.bin/e2e/actionlint .github/workflows/*.yml
@@ -138,11 +138,13 @@ chaos: go-version ## kill applies and the server at random, ROUNDS (200) times e
 	ROUNDS=$(REMOTE_RUNS) SEED=$(SEED) .bin/gotest -tags integration -count=1 -timeout 60m -run '^TestRunChaos$$' ./cmd/assize
 	.bin/gotest -tags integration -run '^TestSeenIsEnough$$' ./internal/policy/regoengine -all-plans
 
-conformance: go-version ## run the go-tfe tests against the server, including known failures (docs/conformance.md)
+conformance: build ## run the go-tfe tests (docs/conformance.md) and compare every configuration with the bare tools (docs/differences.md); needs micromamba
+	@tools/install providers tofu-1.9 terraform-1.15
 	@tools/build $(RUN_TOOLS) $(TEST_TOOLS)
 	@tools/mirror
 	CONFORMANCE=all .bin/gotest -tags integration -count=1 -parallel 6 -run '^TestConformance' ./internal/server/tfc
 	.bin/gotest -tags integration -count=1 -run '^TestClientRuns/go-tfe' ./cmd/assize
+	CONFORMANCE=all .bin/gotest -tags integration,e2e -count=1 -vet=off -parallel 6 -timeout 60m -run '^TestDifferen' ./e2e
 
 check: fmt vet staticcheck lint-js test ## linters and tests; CI also runs cross, race, e2e and e2e-k8s
 

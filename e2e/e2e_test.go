@@ -24,6 +24,8 @@ var assize = flag.String("assize", "../.bin/assize", "the binary to test")
 
 type tool struct{ name, version, path string }
 
+func (t tool) String() string { return t.name + "-" + t.version }
+
 var (
 	tofu      = tool{"tofu", "1.12", "../.bin/tofu"}
 	oldTofu   = tool{"tofu", "1.9", "../.bin/e2e/tofu-1.9"}
@@ -40,7 +42,7 @@ func TestProviders(t *testing.T) { runScripts(t, "providers", tofu, oldTofu, ter
 func runScripts(t *testing.T, dir string, tools ...tool) {
 	t.Parallel()
 	for _, tool := range tools {
-		t.Run(tool.name+"-"+tool.version, func(t *testing.T) {
+		t.Run(tool.String(), func(t *testing.T) {
 			t.Parallel()
 			env := environment(t, tool)
 			testscript.Run(t, testscript.Params{
