@@ -24,3 +24,19 @@ func (c *Control) UnlockKey(ctx context.Context, who identity.Principal, stack, 
 		return err
 	})
 }
+
+// UnlockSession releases a stack's lock if the requesting process took it.
+func (c *Control) UnlockSession(ctx context.Context, who identity.Principal, stack string) error {
+	session := postgres.ClientSession(ctx)
+	if session == "" {
+		return nil
+	}
+	ctx = context.WithoutCancel(ctx)
+	return c.UpdateStack(ctx, stack, func(u *postgres.Update) error {
+		l, err := u.StackLock(ctx, who, stack)
+		if err != nil || l == nil || l.Session != session {
+			return err
+		}
+		return u.UnlockStack(ctx, who, stack, "")
+	})
+}

@@ -183,13 +183,25 @@ func (s *server) lockState(w http.ResponseWriter, r *http.Request, who identity.
 	var lock struct{ Operation, Info string }
 	_ = json.Unmarshal(document, &lock) // it was read a moment ago
 	err = s.control.UpdateStack(r.Context(), stack, func(u *postgres.Update) error {
-		_, err := u.LockStack(r.Context(), who, stack, postgres.LockRequest{Reason: lock.Operation, Document: document})
+		_, err := u.LockStack(r.Context(), who, stack, postgres.LockRequest{Reason: lock.Operation, Document: document, Purpose: lockPurpose(lock.Operation)})
 		return err
 	})
 	if err == nil {
 		w.WriteHeader(http.StatusOK)
 	}
 	return err
+}
+
+// lockPurpose classifies the operation that a tool names in its lock.
+func lockPurpose(operation string) postgres.LockPurpose {
+	switch operation {
+	case "OperationTypeApply", "OperationTypeRefresh", "taint", "untaint", "state-mv", "state-rm", "state-push", "state-replace-provider",
+		"migration destination state":
+		return postgres.LockToWrite
+	case "OperationTypeInvalid": // import, but also console
+		return postgres.LockForAnyCommand
+	}
+	return postgres.LockToHold
 }
 
 func (s *server) unlockState(w http.ResponseWriter, r *http.Request, who identity.Principal, stack string) error {

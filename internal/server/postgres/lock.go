@@ -61,6 +61,30 @@ type LockRequest struct {
 	Reason   string
 	Document json.RawMessage // an object with a member ID, from tools that make locks themselves
 	Reserve  time.Duration   // if set, take a reservation that expires after this time
+	Purpose  LockPurpose
+}
+
+// A LockPurpose is what a client's request shows about the command that wants a lock.
+type LockPurpose int
+
+// The purposes.
+const (
+	LockToHold        LockPurpose = iota // a manual lock, or a command that only reads
+	LockForAnyCommand                    // a tool's command that may write
+	LockToWrite
+)
+
+// permitPurpose refuses a lock to a command whose write would be refused, before it changes
+// anything (docs/state.md#refused-writes). Where plans run locally, an unknown command can be
+// a planner's plan.
+func (u *Update) permitPurpose(ctx context.Context, c call, purpose LockPurpose) error {
+	if purpose == LockToHold {
+		return nil
+	}
+	if purpose == LockToWrite {
+		c.needs = identity.StateWrite
+	}
+	return u.permitDirectWrite(ctx, c)
 }
 
 const reasonMax = 500 // bytes
@@ -155,6 +179,9 @@ func (u *Update) LockStack(ctx context.Context, who identity.Principal, stack st
 	if r.Reserve > 0 {
 		l.Expires = u.at.Add(r.Reserve).Truncate(time.Microsecond)
 		c.detail["expires"] = l.Expires.Format(time.RFC3339)
+	}
+	if err := u.permitPurpose(ctx, c, r.Purpose); err != nil {
+		return Lock{}, err
 	}
 	err = u.guard(ctx, c, func() error {
 		if key := l.Key(); key != "" && d.lock.held(who, key) {

@@ -113,7 +113,7 @@ func (u *Update) permitDirectWrite(ctx context.Context, c call) error {
 	}
 	u.entries = append(u.entries, c.entry(forbidden))
 	return problem.New(api.Forbidden, "this stack runs remotely, so writing its state outside a run requires state:recover").
-		WithHint("use import, moved or removed blocks in a run, or ask a maintainer; use force-unlock to release your own lock")
+		WithHint("use import, moved or removed blocks in a run, or ask a maintainer; a command that only reads needs -lock=false")
 }
 
 // unheld is the refusal of a write without one's own lock.

@@ -3,9 +3,13 @@ package tfc
 import (
 	"encoding/json"
 	"errors"
+	"strings"
 
+	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/state"
 )
 
 func locks() []route {
@@ -80,10 +84,25 @@ func lockWorkspace(r *request) (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
+	wanted := postgres.LockRequest{Reason: reason}
+	// The cloud and remote backends do not name their command.
+	if postgres.ClientSession(r.Context()) != "" || r.Header.Get("Terraform-Version") != "" {
+		wanted.Purpose = postgres.LockForAnyCommand
+	}
 	return r.changeLock(func(u *postgres.Update, stack string) error {
-		_, err := u.LockStack(r.Context(), r.who, stack, postgres.LockRequest{Reason: reason})
+		_, err := u.LockStack(r.Context(), r.who, stack, wanted)
 		return err
 	})
+}
+
+// unlockIfRefused releases the lock of a tool whose write has been refused for good. After
+// a failed write, the cloud and remote backends exit without unlocking.
+func (r *request) unlockIfRefused(stack string, err error) error {
+	_, refused := errors.AsType[*state.Refused](err)
+	if refused && !strings.Contains(problem.Hint(err), inlineMarker) || err != nil && problem.Code(err) == api.Forbidden {
+		return errors.Join(err, r.control.UnlockSession(r.Context(), r.who, stack))
+	}
+	return err
 }
 
 func unlockWorkspace(r *request) (answer, error) {

@@ -61,6 +61,8 @@ func (r *request) apiBase() string {
 	return apiPath
 }
 
+const inlineMarker = " (param is missing or the value is empty: state)"
+
 // requestInline makes a tool repeat a rejected write with the state inline, so that it can be
 // quarantined: go-tfe does that when it finds this phrase. Larger states would get a
 // misleading 413, so they stay only in the tool's errored.tfstate.
@@ -78,6 +80,6 @@ func (r *request) requestInline(stack string, rejection error) error {
 		return rejection
 	}
 	marked := *p
-	marked.Hint += " (param is missing or the value is empty: state)"
+	marked.Hint += inlineMarker
 	return &marked
 }

@@ -157,6 +157,11 @@ func unbase64(what, text string) ([]byte, error) {
 
 func createStateVersion(r *request) (answer, error) {
 	stack := r.PathValue("workspace")
+	made, err := r.writeStateVersion(stack)
+	return made, r.unlockIfRefused(stack, err)
+}
+
+func (r *request) writeStateVersion(stack string) (answer, error) {
 	if r.ContentLength < 0 || r.ContentLength > lightMax {
 		// Who may not write must not keep those waiting who may.
 		err := r.view(func(v *postgres.View) error { return v.MayWriteState(r.Context(), r.who, stack) })
