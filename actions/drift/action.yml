@@ -19,5 +19,7 @@ runs:
       env:
         RUN_ID: ${{ inputs.run-id }}
       run: |
+        assize drift --run-id "$RUN_ID" &
+        trap 'kill -TERM $!; wait $!; exit 1' INT TERM # lets a cancellation reach the tool
         # Drift exits 2, but so does a crash, which writes no outputs.
-        assize drift --run-id "$RUN_ID" || { [ $? = 2 ] && grep -qx drifted=true "$GITHUB_OUTPUT"; }
+        wait $! || { [ $? = 2 ] && grep -qx drifted=true "$GITHUB_OUTPUT"; }

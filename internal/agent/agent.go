@@ -10,11 +10,9 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/signal"
 	"slices"
 	"strings"
 	"syscall"
-	"time"
 	"unicode"
 
 	"github.com/assize-iac/assize/internal/attempt"
@@ -135,32 +133,6 @@ func (j *job) redact(extra []string) {
 	j.session.Out, j.session.Err = j.log, j.log
 }
 
-// watch sends heartbeats, and returns a context that ends when the tool must stop.
-func (j *job) watch() context.Context {
-	ctx, interrupt := context.WithCancelCause(context.Background())
-	time.AfterFunc(time.Until(j.Deadline), func() { interrupt(errTimeout) })
-	signals := make(chan os.Signal, 1)
-	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
-	go func() {
-		<-signals
-		interrupt(errStopped)
-	}()
-	go func() {
-		for beat := (attempt.Heartbeat{}); ; time.Sleep(100 * time.Millisecond) {
-			switch err := j.server.call(attempt.HeartbeatRoute, beat, &beat); {
-			case hasStatus(err, 401):
-				interrupt(errStopped)
-				return
-			case err != nil: // a proxy's error page must not stop an apply
-				time.Sleep(time.Second)
-			case beat.Cancel:
-				interrupt(errCanceled)
-			}
-		}
-	}()
-	return ctx
-}
-
 func (j *job) execute(ctx context.Context) error {
 	if j.boot.Tool == "" {
 		if err := j.installTool(ctx); errors.Is(err, toolchain.ErrUnavailable) && j.host == nil {
@@ -187,6 +159,8 @@ func (j *job) classify(err, interruption error) (run.Outcome, error) {
 		return run.OutcomeSucceeded, nil
 	case errors.As(err, new(uncertainError)):
 		return run.OutcomeUncertain, err
+	case interruption != nil && j.Repository != nil && errors.Is(err, tofu.ErrLockLeft): // a retry would run into the lock
+		return run.OutcomeFailed, fmt.Errorf("%v, and then %w", interruption, err)
 	case interruption == errCanceled:
 		return run.OutcomeCanceled, interruption
 	case !j.granted && interruption == errStopped && j.host == nil: // a canceled workflow must not restart

@@ -63,7 +63,7 @@ func connect(boot attempt.Bootstrap) (c *client, m attempt.Manifest, err error) 
 	}
 	session, tool := mint.RunToken(), mint.RunToken()
 	err = c.call(attempt.SessionRoute, attempt.Session{Protocol: attempt.Protocol, Version: executable.Build(), Digest: session.Digest(), ToolDigest: tool.Digest()}, &m)
-	c.token, c.toolToken, c.deadline = session.Reveal(), tool.Reveal(), m.Deadline.Add(time.Minute)
+	c.token, c.toolToken, c.deadline = session.Reveal(), tool.Reveal(), m.Deadline.Add(attempt.KillDelay)
 	return c, m, err
 }
 

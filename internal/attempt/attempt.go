@@ -30,6 +30,15 @@ const (
 	ResultRoute    = "POST /runner/result"        // Result
 )
 
+// The time limits for stopping (docs/runs.md#stopping-a-run).
+const (
+	// StopTime is how long an interrupted tool has to save its state and release its lock
+	// before the runner kills it. For an apply it counts from the attempt's deadline.
+	StopTime = 5 * time.Minute
+	// KillDelay adds the time for the runner to report. Then its sandbox is killed.
+	KillDelay = StopTime + time.Minute
+)
+
 // Size limits in bytes.
 const (
 	LogChunkMax = 256 << 10
@@ -66,7 +75,7 @@ type Manifest struct {
 	Attempt      string              `json:"attempt"`
 	Run          string              `json:"run"`
 	Phase        run.Phase           `json:"phase"`
-	Deadline     time.Time           `json:"deadline"`     // interrupt the tool; the sandbox is killed a minute later
+	Deadline     time.Time           `json:"deadline"`     // interrupt the tool; the sandbox is killed after KillDelay
 	Organisation string              `json:"organisation"` // name
 	Project      string              `json:"project"`      // name
 	Stack        string              `json:"stack"`        // name

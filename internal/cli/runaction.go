@@ -136,13 +136,13 @@ func newRunDiscardCmd(g *Globals) *cobra.Command {
 func newRunCancelCmd(g *Globals) *cobra.Command {
 	var q v1.CancelRun
 	cmd := g.runCommand(asking{use: "cancel RUN", short: "Stop a run", example: "  assize run cancel RUN",
-		long: "An apply is interrupted and saves its state. If it does not stop, --force kills\nit, and the stack stays locked until \"assize run recover\"."},
+		long: "A plan or apply is interrupted, saves its state and releases its lock. If it does\nnot stop, --force kills it. After a killed apply, the stack stays locked until\n\"assize run recover\"."},
 		func(ctx context.Context, r *remote, x v1.Run) error {
 			q.Run = x.ID
 			return g.changeRun(ctx, r, q)
 		})
 	cmd.Flags().StringVarP(&q.Comment, "message", "m", "", "add a comment with `TEXT`")
-	cmd.Flags().BoolVar(&q.Force, "force", false, "kill an apply that was already canceled")
+	cmd.Flags().BoolVar(&q.Force, "force", false, "kill a plan or apply that was already canceled")
 	return cmd
 }
 

@@ -30,13 +30,20 @@ type Backend interface {
 	Delete(ctx context.Context, s Sandbox) error
 }
 
+// An Interrupter is a [Backend] whose sandboxes no other process can adopt, so that their
+// runners must stop when the executor does.
+type Interrupter interface {
+	// Interrupt asks the runner to stop its tool, and returns nil once the runner has exited.
+	Interrupt(ctx context.Context, s Sandbox) error
+}
+
 // A Sandbox identifies the sandbox of one attempt.
 type Sandbox struct {
 	Attempt      string    `json:"attempt"`
 	Run          string    `json:"run"` // "" once the run is deleted
 	Organisation string    `json:"organisation"`
 	Phase        run.Phase `json:"phase"`
-	Deadline     time.Time `json:"deadline"`     // the backend kills the runner a minute later
+	Deadline     time.Time `json:"deadline"`     // the backend kills the runner after attempt.KillDelay
 	ID           string    `json:"id,omitempty"` // as recorded by Create
 }
 

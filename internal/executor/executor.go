@@ -5,7 +5,6 @@ package executor
 import (
 	"context"
 	"crypto/rand"
-	"errors"
 	"log/slog"
 	"slices"
 	"sync"
@@ -17,7 +16,6 @@ import (
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/identity/mint"
 	"github.com/assize-iac/assize/internal/problem"
-	"github.com/assize-iac/assize/internal/run"
 )
 
 // A Queue assigns attempts to workers: directly in a server, over HTTP in an agent.
@@ -37,23 +35,28 @@ type Executor struct {
 	Bootstrap attempt.Bootstrap // the fields that all attempts share
 	Log       *slog.Logger
 
+	// At shutdown, interrupted runners have Grace to exit, or until Abort is closed.
+	Grace time.Duration
+	Abort <-chan struct{}
+	// EndsSandboxes means that sandboxes die with this process, so applies are interrupted too.
+	EndsSandboxes bool
+
 	token             identity.Token // for the next claim
 	known             []attempt.Progress
 	tasks             map[string]*task // by attempt
 	working, creating sync.WaitGroup
 }
 
-// shutdownTime limits each step of a shutdown.
-const shutdownTime = 10 * time.Second
-
 // Run claims attempts until claiming ends, and then returns once they have finished. If
-// ctx ends first, shared sandboxes and applies keep running, and other attempts return to
-// the queue. An error means that the server rejects the agent.
+// ctx ends first, shared sandboxes and applies keep running, and other attempts are
+// interrupted and return to the queue. An error means that the server rejects the agent.
 func (e *Executor) Run(ctx, claiming context.Context) error {
 	// A host of one process needs no handover after a crash.
 	e.Worker.Protocol, e.Worker.Version, e.Worker.Process = attempt.Protocol, executable.Build(), e.Worker.Host
 	if e.Shared {
 		e.Worker.Process = rand.Text()
+	} else {
+		e.Bootstrap.StopReason = e.stopReason()
 	}
 	e.token, e.tasks = mint.RunToken(), map[string]*task{}
 	if err := e.serve(ctx, claiming); err != nil {
@@ -141,43 +144,6 @@ func (e *Executor) stopTasks() (stopped map[string]*task) {
 	e.working.Wait()
 	stopped, e.tasks, e.known = e.tasks, nil, nil
 	return stopped
-}
-
-func (e *Executor) shutdown(ctx context.Context) (err error) {
-	if e.Shared { // a half-created sandbox would cost its run a retry
-		waiting, done := context.WithTimeout(ctx, shutdownTime)
-		_ = e.poll(waiting, attempt.Poll{Draining: true, NoWait: true}) // finds an interrupted claim
-		go func() { e.creating.Wait(); done() }()
-		<-waiting.Done()
-	}
-	e.stopTasks()
-	ctx, cancel := context.WithTimeout(ctx, shutdownTime)
-	defer cancel()
-	if !e.Shared {
-		err = e.requeue(ctx)
-	}
-	return errors.Join(err, e.Queue.Leave(ctx, attempt.Leave{Worker: e.Worker}))
-}
-
-// requeue deletes all sandboxes except those of running and uncertain applies.
-func (e *Executor) requeue(ctx context.Context) error {
-	reason := "the server was stopped"
-	if e.Worker.Name != "" {
-		reason = "agent " + e.Worker.Name + " was stopped"
-	}
-	assigned, err := e.Queue.Poll(ctx, attempt.Poll{Worker: e.Worker, Digest: e.token.Digest(), Draining: true, NoWait: true})
-	for _, a := range assigned.Items {
-		if !a.Ended && (a.Phase != run.PhaseApply || a.New) {
-			a.Ended = e.report(ctx, sandboxOf(a), attempt.Lost, reason) == nil
-		}
-		if !a.Ended && a.Phase == run.PhaseApply {
-			e.Log.Warn("an apply is still running; keep this machine on until it ends", "run", a.Run)
-		}
-		if a.Ended && !a.Preserve {
-			err = errors.Join(err, e.delete(ctx, sandboxOf(a)))
-		}
-	}
-	return err
 }
 
 // Sleep waits for d, and returns false if ctx ends first.

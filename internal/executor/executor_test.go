@@ -106,3 +106,19 @@ func TestStoppedAgentRequeuesPlans(t *testing.T) {
 	}
 	r.Await("a reason for waiting", func() bool { return strings.Contains(r.Waiting, "no agent of pool pool is online") })
 }
+
+func TestDeletedRunStopsBeforeItsSandboxIsDeleted(t *testing.T) {
+	f, b := newFixture(t), &backend{proceed: make(chan struct{})}
+	close(b.proceed)
+	f.run(f.control.Queue(), b, true)
+	r := created(f.start())
+	var exits any
+	r.Await("a runner", func() (ok bool) { exits, ok = b.exits.Load("box-" + r.ID); return ok })
+	f.sql("DELETE FROM runs WHERE id = $1", r.ID)
+	created(f.start()) // by now the executor knows of the deletion
+	select {
+	case exits.(chan executor.Exit) <- executor.Exit{}:
+	case <-time.After(time.Minute):
+		t.Error("the executor did not wait for the runner to exit")
+	}
+}

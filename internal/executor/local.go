@@ -71,7 +71,7 @@ func (l *Local) Create(ctx context.Context, s Sandbox, boot attempt.Bootstrap, _
 	if err != nil {
 		return err
 	}
-	spec := sandbox.Spec{Name: s.Attempt, Args: []string{attempt.Argument}, ReadOnly: append(mounts, boot.Tool), Timeout: max(0, time.Until(s.Deadline)) + time.Minute}
+	spec := sandbox.Spec{Name: s.Attempt, Args: []string{attempt.Argument}, ReadOnly: append(mounts, boot.Tool), Timeout: max(0, time.Until(s.Deadline)) + attempt.KillDelay}
 	if s.Phase != run.PhasePolicy {
 		spec.Network = sandbox.Public
 	}
@@ -101,6 +101,12 @@ func (l *Local) installTool(ctx context.Context, s Sandbox, pin toolchain.Pin) (
 func (l *Local) Wait(ctx context.Context, s Sandbox) (Exit, error) {
 	status, err := l.Sandboxes.Wait(ctx, s.Attempt)
 	return Exit{Reason: status.Reason, Permanent: status.OutOfMemory}, err
+}
+
+// Interrupt implements [Interrupter].
+func (l *Local) Interrupt(ctx context.Context, s Sandbox) error {
+	_, err := l.Sandboxes.Interrupt(ctx, s.Attempt)
+	return err
 }
 
 // Delete kills the sandbox and removes its files.

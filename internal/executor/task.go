@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/assize-iac/assize/api"
@@ -19,13 +20,14 @@ import (
 // sandbox delays no other.
 type task struct {
 	Sandbox
-	end     func() // the attempt has ended
-	discard func() // and its sandbox is not needed
-	cancel  func() // the worker no longer supervises it
+	orphaned atomic.Bool // its run was deleted
+	end      func()      // the attempt has ended
+	discard  func()      // and its sandbox is not needed
+	cancel   func()      // the worker no longer supervises it
 }
 
 func (t *task) update(p attempt.Progress) {
-	if p.Ended && p.Preserve {
+	if t.orphaned.Store(p.Run == ""); p.Ended && p.Preserve {
 		t.end()
 	} else if p.Ended {
 		t.discard()
@@ -40,7 +42,7 @@ func (e *Executor) start(ctx context.Context, a attempt.Assignment) *task {
 	owned, cancel := context.WithCancel(ctx)
 	needed, discard := context.WithCancel(owned)
 	running, end := context.WithCancel(needed)
-	t, token := &task{sandboxOf(a), end, discard, cancel}, e.token
+	t, token := &task{Sandbox: sandboxOf(a), end: end, discard: discard, cancel: cancel}, e.token
 	if t.update(a.Progress); a.New {
 		e.token = mint.RunToken()
 		e.creating.Add(1)
@@ -52,7 +54,9 @@ func (e *Executor) start(ctx context.Context, a attempt.Assignment) *task {
 		if <-running.Done(); !a.Stopped {
 			e.retry(needed, t.Sandbox, e.preserve)
 		}
-		<-needed.Done()
+		if <-needed.Done(); t.orphaned.Load() {
+			e.awaitOrphan(owned, t.Sandbox)
+		}
 		e.retry(owned, t.Sandbox, e.delete)
 	})
 	return t
@@ -116,7 +120,7 @@ func describe(err error) string {
 // watch ends an attempt whose runner stops, or was never started, without a result.
 func (e *Executor) watch(ctx context.Context, s Sandbox) error {
 	// The worker's polls keep an attempt alive, so an unobservable one needs a limit.
-	waiting, cancel := context.WithDeadline(ctx, s.Deadline.Add(5*time.Minute))
+	waiting, cancel := context.WithDeadline(ctx, s.Deadline.Add(attempt.KillDelay+4*time.Minute))
 	defer cancel()
 	exit, err := e.Backend.Wait(waiting, s)
 	if err != nil {
@@ -145,6 +149,18 @@ func (e *Executor) preserve(ctx context.Context, s Sandbox) error {
 		return e.report(ctx, s, attempt.Stopped, "")
 	}
 	return e.report(ctx, s, attempt.Vacated, "")
+}
+
+// awaitOrphan gives the tool of a deleted run the time to release its lock. The runner
+// interrupts it as soon as the server rejects a heartbeat.
+func (e *Executor) awaitOrphan(ctx context.Context, s Sandbox) {
+	ctx, cancel := context.WithTimeout(ctx, attempt.KillDelay)
+	defer cancel()
+	if b, ok := e.Backend.(Interrupter); ok {
+		_ = b.Interrupt(ctx, s) // the sandbox is deleted in any case
+	} else {
+		_, _ = e.Backend.Wait(ctx, s)
+	}
 }
 
 func (e *Executor) delete(ctx context.Context, s Sandbox) error {

@@ -21,8 +21,13 @@ func (r *Remote) Discard(by Actor, comment string) error {
 // CancelRequested reports whether [Remote.Cancel] has been called.
 func (r *Remote) CancelRequested() bool { return !r.Time("cancel_requested").IsZero() }
 
-// Cancel ends the run at once, unless it is applying: then the tool is interrupted and
-// gets time to save its state.
+// Stopping reports whether a canceled run is waiting for its tool to exit.
+func (r *Remote) Stopping() bool {
+	return r.CancelRequested() && r.Stage.In(StagePlanning, StageApplying)
+}
+
+// Cancel ends the run at once, unless it is planning or applying: then the tool is
+// interrupted and gets time to save its state and release its lock.
 func (r *Remote) Cancel(by Actor, comment string) error {
 	if r.Stage.Final() || r.Stage == StageUncertain {
 		return r.require("cancel")
@@ -31,22 +36,38 @@ func (r *Remote) Cancel(by Actor, comment string) error {
 		return err
 	}
 	r.note("cancel_requested", by, comment)
-	if r.Stage != StageApplying {
-		r.end(StageCanceled, by, "")
+	if r.Stage != StageApplying && !r.PlanRunning {
+		r.endStopped(by, "")
 	}
 	return nil
 }
 
-// ForceCancel gives up on an apply that ignores [Remote.Cancel]. The driver kills it.
+// endStopped ends a run that was canceled or abandoned before its apply.
+func (r *Remote) endStopped(by Actor, reason string) {
+	if r.PlanRunning = false; r.Abandoned == "" {
+		r.end(StageCanceled, by, reason)
+		return
+	}
+	r.end(StageDiscarded, by, reason)
+	r.Events[len(r.Events)-1].Comment = r.Abandoned
+}
+
+// backendLockAdvice follows the reason why a tool ended without cleaning up.
+func (r *Remote) backendLockAdvice() string {
+	return ". If the stack has its own backend, its state may still be locked; release a lock that the next run reports with: " +
+		cmp.Or(r.Tool.Name, "tofu") + " force-unlock LOCK_ID"
+}
+
+// ForceCancel gives up on a plan or apply that ignores [Remote.Cancel]. The driver kills it.
 func (r *Remote) ForceCancel(by Actor, comment string) error {
 	if !r.CancelRequested() {
 		return problem.New(api.Conflict, "cannot force-cancel run %s before it is canceled", r.ID).WithHint("assize run cancel %s", r.ID)
 	}
-	if err := cmp.Or(r.require("force-cancel", StageApplying), ValidateText("comment", comment)); err != nil {
+	if err := cmp.Or(r.require("force-cancel", StagePlanning, StageApplying), ValidateText("comment", comment)); err != nil {
 		return err
 	}
 	r.note("force_canceled", by, comment)
-	r.endApply(by, OutcomeUncertain, "it was force-canceled")
+	r.LoseAttempt(by, OutcomeUncertain, "it was force-canceled")
 	return nil
 }
 

@@ -29,7 +29,7 @@ const retriesMax = 3
 
 // BeginPlan records the state that the plan starts from.
 func (r *Remote) BeginPlan(by Actor, before Snapshot) {
-	r.Before = before
+	r.Before, r.PlanRunning = before, true
 	r.enter(StagePlanning, by)
 }
 
@@ -39,9 +39,14 @@ func (r *Remote) EndPlan(by Actor) error {
 	if err := r.require("record the plan of", StagePlanning); err != nil {
 		return err
 	}
+	if r.CancelRequested() { // the interrupt came too late
+		r.endStopped(by, "")
+		return nil
+	}
 	if r.Files[FilePlan] == "" || r.Files[FileDependencies] == "" {
 		return problem.New(api.Invalid, "the runner did not upload the plan and its dependencies")
 	}
+	r.PlanRunning = false
 	r.enter(StageChecking, by)
 	return r.RecordPlan(r.binding(r.Before), api.Summary{})
 }
@@ -99,14 +104,32 @@ func (r *Remote) summarise(p *plan.Plan) {
 // EndAttempt handles every outcome of an apply, and every outcome but success before
 // it. A lost attempt is retried unless the apply had been granted.
 func (r *Remote) EndAttempt(by Actor, outcome Outcome, reason string) {
-	// The text can come from user code.
-	reason = fmt.Sprintf("%.2000s", strings.Join(strings.FieldsFunc(cmp.Or(reason, "the runner gave no reason"), unicode.IsControl), " "))
+	r.endAttempt(by, outcome, cleanReason(reason))
+}
+
+// LoseAttempt is [Remote.EndAttempt] for a runner that was killed or has disappeared.
+func (r *Remote) LoseAttempt(by Actor, outcome Outcome, reason string) {
+	if reason = cleanReason(reason); r.PlanRunning && r.Rollout != nil {
+		reason += r.backendLockAdvice()
+	}
+	r.endAttempt(by, outcome, reason)
+}
+
+// cleanReason makes one line of a text that can come from user code.
+func cleanReason(reason string) string {
+	return fmt.Sprintf("%.2000s", strings.Join(strings.FieldsFunc(cmp.Or(reason, "the runner gave no reason"), unicode.IsControl), " "))
+}
+
+func (r *Remote) endAttempt(by Actor, outcome Outcome, reason string) {
+	r.PlanRunning = false
 	switch {
 	case r.Stage.Final():
 	case r.Status == Applying:
 		r.endApply(by, outcome, reason)
-	case r.CancelRequested():
-		r.end(StageCanceled, by, "")
+	case r.CancelRequested() && (outcome == OutcomeCanceled || r.Rollout == nil):
+		r.endStopped(by, "")
+	case r.CancelRequested(): // the reason may warn of a lock in the stack's own backend
+		r.endStopped(by, reason)
 	case outcome == OutcomeUncertain && r.Retries < retriesMax:
 		r.Retries++
 		r.note("retried", by, reason)
@@ -133,6 +156,9 @@ func (r *Remote) endApply(by Actor, outcome Outcome, reason string) {
 		r.Status = Failed
 		r.end(StageFailed, by, reason)
 	default:
+		if r.OwnBackend() {
+			reason += r.backendLockAdvice()
+		}
 		r.end(StageUncertain, by, "the result of the apply is unknown: "+reason+". The stack stays locked; run: assize run recover "+r.ID)
 	}
 }

@@ -54,10 +54,15 @@ func (r *Remote) Hold(by Actor, now Conditions) {
 }
 
 // Abandon ends a run that its rollout no longer needs, unless the apply has been granted.
+// A running plan is interrupted first, as by [Remote.Cancel].
 func (r *Remote) Abandon(by Actor, reason string) {
-	if !r.Stage.Final() && r.Granted == nil {
-		r.end(StageDiscarded, by, "")
-		r.Events[len(r.Events)-1].Comment = reason
+	if r.Stage.Final() || r.Granted != nil || r.Stopping() {
+		return
+	}
+	if r.Abandoned = reason; r.PlanRunning {
+		r.note("cancel_requested", by, reason)
+	} else {
+		r.endStopped(by, "")
 	}
 }
 

@@ -116,6 +116,9 @@ type Remote struct {
 	Lock        string          `json:"lock"`  // ID of the stack lock while the run holds it
 	Retries     int             `json:"retries"`
 
+	PlanRunning bool   `json:"plan_running,omitempty"` // a runner has begun the plan and not ended it
+	Abandoned   string `json:"abandoned,omitempty"`    // why its rollout no longer needs the run
+
 	Before         Snapshot         `json:"before"`
 	After          Snapshot         `json:"after"`
 	HasChanges     bool             `json:"has_changes"`

@@ -146,8 +146,11 @@ func ended(err error, was api.State, after *api.State) *problem.Error {
 	default:
 		known = fmt.Sprintf("the state has changed from serial %d to %d: part of the plan has been applied", was.Serial, after.Serial)
 	}
-	return problem.New(api.Unavailable, "%w; %s", err, known).
-		WithHint("assize plan shows the remaining changes; the saved plan cannot be applied again")
+	hint := "assize plan shows the remaining changes; the saved plan cannot be applied again"
+	if errors.Is(err, tofu.ErrLockLeft) {
+		hint += "; " + problem.Hint(err)
+	}
+	return problem.New(api.Unavailable, "%w; %s", err, known).WithHint("%s", hint)
 }
 
 // erroredName is where the tool leaves a state that it could not write.

@@ -25,11 +25,17 @@ import (
 // Files in a sandbox's directory. The command cannot see them.
 const (
 	// aliveFile is a FIFO that the supervisor and init hold open. Unlike a PID, it cannot
-	// come to mean another process. Writing to it stops the sandbox.
+	// come to mean another process. Writing a request to it stops the sandbox.
 	aliveFile  = "alive"
 	pidFile    = "pid"
 	cgroupFile = "cgroup"
 	statusFile = "status.json"
+)
+
+// The requests that a supervisor reads from aliveFile.
+const (
+	requestKill      = "\x00"
+	requestInterrupt = "i"
 )
 
 const checkPrefix = "_check-"
@@ -173,11 +179,11 @@ func (l *Local) startSupervisor(cfg config, stdin *os.File) error {
 
 // Inspect returns the status of a sandbox.
 func (l *Local) Inspect(_ context.Context, name string) (Status, error) {
-	return l.inspect(name, false)
+	return l.inspect(name, "")
 }
 
-// inspect returns the status and, if stop is set, tells a running sandbox to stop.
-func (l *Local) inspect(name string, stop bool) (Status, error) {
+// inspect returns the status and sends a running sandbox the request, if any.
+func (l *Local) inspect(name, request string) (Status, error) {
 	path, err := l.path(name)
 	if err != nil {
 		return Status{}, err
@@ -195,8 +201,8 @@ func (l *Local) inspect(name string, stop bool) (Status, error) {
 	alive, err := syscall.Open(filepath.Join(path, aliveFile), syscall.O_WRONLY|syscall.O_NONBLOCK|syscall.O_CLOEXEC, 0)
 	if err == nil {
 		defer syscall.Close(alive)
-		if stop {
-			_, _ = syscall.Write(alive, []byte{0}) // the caller repeats until the sandbox exits
+		if request != "" {
+			_, _ = syscall.Write(alive, []byte(request)) // the caller repeats until the sandbox exits
 		}
 		pid, _ := strconv.Atoi(readText(path, pidFile))
 		return Status{State: Running, PID: pid}, nil
@@ -219,11 +225,16 @@ func readText(path ...string) string {
 
 // Wait returns the status of a sandbox once it is not running.
 func (l *Local) Wait(ctx context.Context, name string) (Status, error) {
-	return l.wait(ctx, name, false)
+	return l.wait(ctx, name, "")
 }
 
-func (l *Local) wait(ctx context.Context, name string, stop bool) (status Status, err error) {
-	if !poll(ctx, func() bool { status, err = l.inspect(name, stop); return status.State != Running }) {
+// Interrupt sends the command one SIGTERM, and waits as Wait does. It kills nothing.
+func (l *Local) Interrupt(ctx context.Context, name string) (Status, error) {
+	return l.wait(ctx, name, requestInterrupt)
+}
+
+func (l *Local) wait(ctx context.Context, name, request string) (status Status, err error) {
+	if !poll(ctx, func() bool { status, err = l.inspect(name, request); return status.State != Running }) {
 		err = fmt.Errorf("sandbox %s is still running as process %d: %w", name, status.PID, ctx.Err())
 	}
 	return status, err
@@ -250,7 +261,7 @@ func (l *Local) Delete(ctx context.Context, name string) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
-	if status, err := l.wait(ctx, name, true); err != nil || status.State == Absent {
+	if status, err := l.wait(ctx, name, requestKill); err != nil || status.State == Absent {
 		return err
 	}
 	// After a killed supervisor, the kernel may still be ending the last processes.

@@ -134,3 +134,12 @@ func TestInvalidNames(t *testing.T) {
 		}
 	}
 }
+
+func TestInterruptSignalsOnceAndWaits(t *testing.T) {
+	l := newLocal(t, Options{})
+	must(t, l.Create(t.Context(), shell(`n=0; trap 'n=$((n+1))' TERM; echo >ready; until [ $n != 0 ]; do sleep 0.02; done; sleep 0.3; exit $n`)))
+	eventually(t, func() bool { return readText(l.opts.Dir, "run/work/ready") != "" })
+	if status, err := l.Interrupt(t.Context(), "run"); err != nil || status.ExitCode != 1 {
+		t.Errorf("got %+v, %v; want the exit code of one signal", status, err)
+	}
+}

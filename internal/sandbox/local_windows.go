@@ -12,12 +12,13 @@ type Local struct{}
 
 func New(Options) *Local { return &Local{} }
 
-func (*Local) Check(context.Context) error                     { return errUnsupported }
-func (*Local) Create(context.Context, Spec) error              { return errUnsupported }
-func (*Local) Inspect(context.Context, string) (Status, error) { return Status{}, errUnsupported }
-func (*Local) Wait(context.Context, string) (Status, error)    { return Status{}, errUnsupported }
-func (*Local) Delete(context.Context, string) error            { return errUnsupported }
-func (*Local) List(context.Context) ([]string, error)          { return nil, errUnsupported }
+func (*Local) Check(context.Context) error                       { return errUnsupported }
+func (*Local) Create(context.Context, Spec) error                { return errUnsupported }
+func (*Local) Inspect(context.Context, string) (Status, error)   { return Status{}, errUnsupported }
+func (*Local) Wait(context.Context, string) (Status, error)      { return Status{}, errUnsupported }
+func (*Local) Interrupt(context.Context, string) (Status, error) { return Status{}, errUnsupported }
+func (*Local) Delete(context.Context, string) error              { return errUnsupported }
+func (*Local) List(context.Context) ([]string, error)            { return nil, errUnsupported }
 
 func runSupervisor() error { return errUnsupported }
 func runInit() error       { return errUnsupported }

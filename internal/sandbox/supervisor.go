@@ -7,7 +7,6 @@ import (
 	"encoding/gob"
 	"encoding/json"
 	"fmt"
-	"io"
 	"net"
 	"os"
 	"os/exec"
@@ -86,7 +85,7 @@ func supervise(cfg config, alive *os.File) (Status, error) {
 		}
 	}()
 	go func() {
-		_, _ = io.CopyN(io.Discard, alive, 1)
+		awaitKillRequest(alive, cmd.Process)
 		interrupt("the sandbox was deleted", os.Kill)
 	}()
 	go func() {
@@ -111,6 +110,17 @@ func supervise(cfg config, alive *os.File) (Status, error) {
 	}
 	res.OutOfMemory = res.OutOfMemory || cfg.Cgroup != "" && cgroupKilled(cfg.Cgroup)
 	return Status{State: Exited, ExitCode: res.ExitCode, Reason: explain(cfg, res, string(stderr)), OutOfMemory: res.OutOfMemory}, nil
+}
+
+// awaitKillRequest passes interrupts on until it reads another request. Init misses those
+// that arrive while it starts, and forwards only the first of the others.
+func awaitKillRequest(alive *os.File, init *os.Process) {
+	for request := make([]byte, 1); ; {
+		if _, err := alive.Read(request); err != nil || string(request) != requestInterrupt {
+			return
+		}
+		_ = init.Signal(syscall.SIGTERM)
+	}
 }
 
 // awaitRemoval returns once dir is gone. Nothing could find or stop the sandbox after that.

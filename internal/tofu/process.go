@@ -2,7 +2,6 @@ package tofu
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -113,8 +112,12 @@ func (s *Session) run(ctx context.Context, c call) (int, error) {
 	if c.started != nil {
 		c.started(cmd.Process.Pid)
 	}
-	asked, err := s.wait(ctx, group, ended, c)
-	return s.outcome(c, asked, err)
+	interrupts, err := s.wait(ctx, group, ended, c)
+	exit, err := s.outcome(c, interrupts > 0, err)
+	if interrupts > 1 || errors.Is(err, ErrKilled) {
+		s.warnOfLock(c, err)
+	}
+	return exit, err
 }
 
 func (s *Session) command(c call) *exec.Cmd {
@@ -122,7 +125,8 @@ func (s *Session) command(c call) *exec.Cmd {
 	if c.script != "" {
 		cmd, env = scriptCommand(c.script), c.env
 	}
-	cmd.Dir, cmd.Stdout, cmd.Stderr = s.Dir, c.out, c.err
+	cmd.Dir = s.Dir
+	cmd.Stdout, cmd.Stderr = c.unbreakableStreams()
 	cmd.Env = append(slices.Clone(env), "TF_IN_AUTOMATION=1")
 	return cmd
 }
@@ -135,40 +139,6 @@ func (s *Session) Script(ctx context.Context, called, path string, env []string)
 	defer finish()
 	_, err := s.run(ctx, call{args: []string{called}, script: path, env: env, out: out, err: errs, quick: true})
 	return err
-}
-
-// wait returns when the process has ended, and whether it was asked to end.
-//
-// The process leads a group of its own, so a Ctrl-C at the terminal does not
-// reach it by itself: exactly one interrupt goes to it, and none to its
-// providers, which it stops in its own order. A plan or an apply that takes its
-// time to stop is killed only when the user insists; what merely reads is killed
-// after the grace, so that a time-out is one.
-func (s *Session) wait(ctx context.Context, group processGroup, ended <-chan error, c call) (asked bool, err error) {
-	done, force := ctx.Done(), s.Force
-	var kill <-chan time.Time
-	for {
-		select {
-		case err := <-ended:
-			if asked && c.script != "" { // a shell starts what is in its background deaf to interrupts
-				group.kill()
-			}
-			return asked, err
-		case <-done:
-			done, asked = nil, true
-			group.interrupt(c)
-			if c.quick {
-				kill = time.After(cmp.Or(s.Grace, graceDefault))
-			}
-		case <-force:
-			force, asked = nil, true
-			group.interrupt(c)
-			kill = time.After(cmp.Or(s.Grace, graceDefault))
-		case <-kill:
-			kill = nil
-			group.kill()
-		}
-	}
 }
 
 func (s *Session) outcome(c call, asked bool, err error) (int, error) {

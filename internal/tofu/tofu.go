@@ -184,6 +184,9 @@ type Session struct {
 	// Grace is how long the tool has after the second interrupt, which tells
 	// it to exit at once, before it is killed; 0 is ten seconds.
 	Grace time.Duration
+	// Kill is set where no user can send a second interrupt. Closing it kills an interrupted
+	// command. One that holds no lock and writes no state has only Grace.
+	Kill <-chan struct{}
 }
 
 // DataDir is where the tool keeps modules and the chosen workspace.

@@ -149,7 +149,7 @@ func (b *Backend) exitReason(ctx context.Context, s executor.Sandbox, box sandbo
 	}
 }
 
-func killTime(s executor.Sandbox) time.Time { return s.Deadline.Add(time.Minute) }
+func killTime(s executor.Sandbox) time.Time { return s.Deadline.Add(attempt.KillDelay) }
 
 // Delete implements [executor.Backend].
 func (b *Backend) Delete(ctx context.Context, s executor.Sandbox) error {

@@ -11,6 +11,7 @@ import (
 	"path"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/attempt"
@@ -50,6 +51,14 @@ func runCommand(s executor.Sandbox) string {
 	return shellCommand(runScript, name(s), strconv.FormatInt(killTime(s).Unix(), 10))
 }
 
+// isRunCommand also accepts the command of earlier versions, which killed the runner a minute
+// after the deadline, so that their sandboxes survive an upgrade.
+func isRunCommand(s executor.Sandbox, text string) bool {
+	earlier := s
+	earlier.Deadline = s.Deadline.Add(time.Minute - attempt.KillDelay)
+	return text == runCommand(s) || text == runCommand(earlier)
+}
+
 func (box sandbox) toolbox(path string) string {
 	return strings.TrimRight(box.ToolboxProxyURL, "/") + "/" + box.ID + path
 }
@@ -77,7 +86,7 @@ func (b *Backend) readSession(ctx context.Context, s executor.Sandbox, box sandb
 	case session.SessionID != name(s):
 	case len(session.Commands) == 0:
 		return nil, true, nil
-	case len(session.Commands) == 1 && session.Commands[0].Command == runCommand(s):
+	case len(session.Commands) == 1 && isRunCommand(s, session.Commands[0].Command):
 		return &session.Commands[0], true, nil
 	}
 	return nil, true, problem.New(api.Unavailable, "the runner's state is unknown: its Daytona session has unexpected commands")

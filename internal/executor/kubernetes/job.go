@@ -35,8 +35,8 @@ const (
 	bootstrapKey    = "bootstrap.json"
 	templateMax     = 256 << 10
 
-	killDelay    = time.Minute      // after the attempt's deadline
-	applyGrace   = 10 * time.Minute // for an evicted apply to finish its operations and save the state
+	killDelay    = attempt.KillDelay // after the attempt's deadline
+	applyGrace   = 10 * time.Minute  // for an evicted apply to finish its operations and save the state
 	jobRetention = 7 * 24 * time.Hour
 )
 
@@ -55,6 +55,9 @@ func (b *Backend) job(s executor.Sandbox) batchv1.Job {
 	pod.Labels = labels.Merge(pod.Labels, meta.Labels)
 	pod.Spec.Volumes = append(pod.Spec.Volumes, corev1.Volume{Name: bootstrapVolume,
 		VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: meta.Name}}})
+	if s.Phase == run.PhasePlan { // an evicted plan must release its lock
+		setDefault(&pod.Spec.TerminationGracePeriodSeconds, int64(killDelay.Seconds()))
+	}
 	if s.Phase == run.PhaseApply {
 		setDefault(&pod.Spec.TerminationGracePeriodSeconds, int64(applyGrace.Seconds()))
 		pod.Annotations = labels.Merge(labels.Set{"cluster-autoscaler.kubernetes.io/safe-to-evict": "false", "karpenter.sh/do-not-disrupt": "true"}, pod.Annotations)
@@ -67,7 +70,7 @@ func (b *Backend) job(s executor.Sandbox) batchv1.Job {
 		PodFailurePolicy: &batchv1.PodFailurePolicy{Rules: []batchv1.PodFailurePolicyRule{{Action: batchv1.PodFailurePolicyActionFailJob,
 			OnPodConditions: []batchv1.PodFailurePolicyOnPodConditionsPattern{{Type: corev1.DisruptionTarget, Status: corev1.ConditionTrue}}}}},
 		// These two take effect if no executor is left to kill and delete the Job.
-		ActiveDeadlineSeconds:   new(int64((max(0, time.Until(s.Deadline)) + 2*killDelay).Seconds())),
+		ActiveDeadlineSeconds:   new(int64((max(0, time.Until(s.Deadline)) + killDelay + time.Minute).Seconds())),
 		TTLSecondsAfterFinished: new(int32(jobRetention.Seconds())),
 	}}
 }

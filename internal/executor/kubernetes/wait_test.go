@@ -28,7 +28,7 @@ func TestExit(t *testing.T) {
 		{warning: "admission webhook denied the request:\n\x1bno", want: "request: no)", permanent: true},
 		{job: "conditions: [{reason: PodFailurePolicy}]", want: "evicted"},
 		{job: "uncountedTerminatedPods: {failed: [a]}", want: "deleted"},
-		{job: "failed: 1", minutes: 62, want: "exceeded the time limit", permanent: true},
+		{job: "failed: 1", minutes: 67, want: "exceeded the time limit", permanent: true},
 		{pod: unschedulable, minutes: 9},
 		{pod: unschedulable, minutes: 11, want: "unschedulable", permanent: true},
 		{pod: runner("waiting: {reason: ErrImagePull}")},

@@ -150,12 +150,12 @@ func (c *Control) DiscardRun(ctx context.Context, who identity.Principal, id, co
 	return c.stopRun(ctx, who, id, "run:discard", func(r *postgres.Run, by run.Actor) error { return r.Discard(by, comment) })
 }
 
-// CancelRun stops a run; an apply is interrupted gracefully.
+// CancelRun stops a run; a plan or apply is interrupted gracefully.
 func (c *Control) CancelRun(ctx context.Context, who identity.Principal, id, comment string) (*postgres.Run, error) {
 	return c.stopRun(ctx, who, id, "run:cancel", func(r *postgres.Run, by run.Actor) error { return r.Cancel(by, comment) })
 }
 
-// ForceCancelRun kills a canceled apply, which leaves the run uncertain.
+// ForceCancelRun kills a canceled plan or apply. An apply becomes uncertain.
 func (c *Control) ForceCancelRun(ctx context.Context, who identity.Principal, id, comment string) (*postgres.Run, error) {
 	return c.changeRun(ctx, who, id, "run:force_cancel", identity.StateForceUnlock, func(r *postgres.Run, by run.Actor) error { return r.ForceCancel(by, comment) })
 }

@@ -288,6 +288,7 @@ func TestRunLogsAndRetention(t *testing.T) {
 		w.fails(api.Conflict)(w.AppendLog(ctx, s.Attempt, i+2, strings.NewReader("gap")))
 	}
 	w.ok(w.CancelRun(ctx, w.owner, id, ""))
+	w.ok(w.EndAttempt(ctx, s.Attempt, attempt.Result{Outcome: run.OutcomeCanceled}))
 	read := func() (text string) {
 		for {
 			log, err := w.ReadLog(ctx, w.owner, id, control.LogQuery{Phase: run.PhasePlan, Offset: int64(len(text)), Limit: 100_003})

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
-	"time"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/attempt"
@@ -69,8 +68,8 @@ func (c *Control) IssueCredentials(ctx context.Context, a postgres.Attempt) (cre
 	for _, s := range sources {
 		credential := c.issuer.Credential(s, holder.Phase)
 		if _, entitled := s.Identities[holder.Phase]; entitled {
-			// The tool has a minute after the deadline to save its state.
-			if credential.Token, err = signer.Sign(s.Claims(holder), a.Deadline.Add(time.Minute)); err != nil {
+			// The tool needs it after the deadline to save its state and unlock.
+			if credential.Token, err = signer.Sign(s.Claims(holder), a.Deadline.Add(attempt.KillDelay)); err != nil {
 				return nil, err
 			}
 			detail := map[string]string{"phase": string(holder.Phase), "cloud": s.Cloud, "alias": s.Alias}

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/api/client"
@@ -115,6 +116,6 @@ func RunAgent(ctx, claiming context.Context, s AgentSettings, log *slog.Logger) 
 		}
 	}
 	defer context.AfterFunc(claiming, func() { log.Info("draining; a second signal stops the agent") })()
-	e.Worker.Name = s.Name
+	e.Worker.Name, e.Grace = s.Name, time.Minute
 	return e.Run(ctx, claiming)
 }

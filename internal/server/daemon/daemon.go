@@ -41,6 +41,8 @@ type Server struct {
 	ended    chan error // why the listener ended by itself
 	stopWork func()     // no new jobs are begun
 	working  sync.WaitGroup
+
+	stopExecutor func(context.Context) // interrupts runs and waits for them
 }
 
 // Start starts a server. Once it returns, requests are answered. When it returns an
@@ -206,7 +208,7 @@ func (s *Server) Wait(ctx context.Context) error {
 }
 
 // Stop ends a server in order (docs/server.md#shutdown): it says that it is not
-// ready, lets requests that are running end, then the jobs, then the database. When
+// ready, interrupts runs, lets requests that are running end, then the jobs, then the database. When
 // ctx ends first, requests are cut off. A second call does nothing.
 func (s *Server) Stop(ctx context.Context) error {
 	if !s.health.stop() {
@@ -216,7 +218,13 @@ func (s *Server) Stop(ctx context.Context) error {
 	case <-ctx.Done():
 	case <-time.After(s.settings.Drain):
 	}
-	ending, cancel := context.WithTimeout(ctx, s.settings.Grace)
+	// Runs stop first, because their tools need the API to save state and unlock. They share
+	// the grace with requests, which keep a little of it.
+	deadline := time.Now().Add(s.settings.Grace)
+	runs, cancel := context.WithDeadline(ctx, deadline.Add(-min(s.settings.Grace/4, 5*time.Second)))
+	defer cancel()
+	s.stopExecutor(runs)
+	ending, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
 	err := s.http.Shutdown(ending)
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/assize-iac/assize/internal/attempt"
@@ -33,7 +34,7 @@ type executorProcess struct {
 }
 
 func (s *ExecutorSettings) newExecutor(ctx context.Context, p executorProcess) (e *executor.Executor, err error) {
-	e = &executor.Executor{Queue: p.queue, Log: p.log, Shared: s.Executor != executorLocal, HoldSlots: s.Executor == executorDaytona,
+	e = &executor.Executor{Queue: p.queue, Log: p.log, Shared: s.Executor != executorLocal, HoldSlots: s.Executor == executorDaytona, EndsSandboxes: endsContainer(),
 		Worker:    attempt.Worker{Placement: executor.Platform, Capacity: s.Capacity, Timeout: int(s.Timeout.Seconds())},
 		Bootstrap: attempt.Bootstrap{Server: p.url, CA: p.ca, ToolMirror: s.ToolMirror, ProviderMirror: s.ProviderMirror}}
 	switch s.Executor {
@@ -51,6 +52,14 @@ func (s *ExecutorSettings) newExecutor(ctx context.Context, p executorProcess) (
 		e.Worker.Placement = e.Worker.Host // a run stays in its region
 	}
 	return e, err
+}
+
+// endsContainer reports whether this is the main process of a container, whose exit kills
+// all others: process 1, or the child of one of the usual minimal init programs.
+func endsContainer() bool {
+	parent, _ := os.ReadFile("/proc/1/comm") // absent outside Linux
+	return os.Getpid() == 1 ||
+		os.Getppid() == 1 && slices.Contains([]string{"tini", "docker-init", "dumb-init", "catatonit", "podman-init"}, strings.TrimSpace(string(parent)))
 }
 
 func (s *ExecutorSettings) localBackend(p executorProcess) (*executor.Local, error) {

@@ -36,7 +36,7 @@ func (s *Server) startRuns(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.working.Go(func() { _ = e.Run(ctx, ctx) }) // only an agent can be rejected
+	s.startExecutor(ctx, e)
 	s.repeat(ctx, "prune agents", 10*time.Minute, s.store.PruneAgents)
 	s.startRollouts(ctx, allow)
 	s.startActions(ctx)
@@ -50,6 +50,24 @@ func (s *Server) startRuns(ctx context.Context) error {
 		})
 	}
 	return nil
+}
+
+// startExecutor runs e until ctx ends or s.stopExecutor is called.
+func (s *Server) startExecutor(ctx context.Context, e *executor.Executor) {
+	e.Grace, e.Abort = s.settings.Grace, ctx.Done()
+	ctx, stop := context.WithCancel(ctx)
+	stopped := make(chan struct{})
+	s.working.Go(func() {
+		defer close(stopped)
+		_ = e.Run(ctx, ctx) // only an agent can be rejected
+	})
+	s.stopExecutor = func(ctx context.Context) {
+		stop()
+		select {
+		case <-stopped:
+		case <-ctx.Done():
+		}
+	}
 }
 
 func (s *Server) repeat(ctx context.Context, task string, every time.Duration, do func(context.Context) error) {

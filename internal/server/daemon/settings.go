@@ -114,7 +114,7 @@ func (s *Settings) Table() []Setting {
 		{Flag: "log-level", Variable: "ASSIZE_LOG_LEVEL", Value: levelValue{&s.LogLevel}, Meaning: "lowest level to log: debug, info, warn or error"},
 		{Variable: "OTEL_EXPORTER_OTLP_ENDPOINT", Value: text(&s.Traces, "URL"), Meaning: "OTLP/HTTP collector for traces; other OpenTelemetry variables also apply", Default: "no traces"},
 		{Flag: "drain", Variable: "ASSIZE_DRAIN", Value: durationValue{&s.Drain}, Meaning: "time that /readyz fails on shutdown before the listener closes"},
-		{Flag: "grace", Variable: "ASSIZE_GRACE", Value: durationValue{&s.Grace}, Meaning: "time allowed on shutdown for requests to finish"},
+		{Flag: "grace", Variable: "ASSIZE_GRACE", Value: durationValue{&s.Grace}, Meaning: "time allowed on shutdown for interrupted runs and requests to finish"},
 	}, slices.Concat(s.Runs.table(), s.Workload.table())...)
 }
 

@@ -226,7 +226,7 @@ func (s *Store) LoseAttempt(ctx context.Context, a Attempt, permanent bool, reas
 		} else if permanent {
 			outcome = run.OutcomeFailed
 		}
-		r.EndAttempt(by, outcome, reason)
+		r.LoseAttempt(by, outcome, reason)
 		return nil
 	})
 	return err

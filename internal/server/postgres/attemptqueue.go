@@ -54,6 +54,7 @@ func (s *Store) PollInterval() time.Duration {
 
 // The organisation with the fewest sandboxes goes first, and within it the runs that have
 // started. The recursion reads one index entry per organisation, however long the queue is.
+// A stack waits while a run of a rollout is stopping, as that may hold a backend's lock.
 const sqlClaimAttempt = `
 	WITH RECURSIVE waiting (id) AS (
 		(SELECT organisation FROM run_attempts WHERE status = 'queued' AND queue = @queue ORDER BY 1 LIMIT 1)
@@ -70,6 +71,8 @@ const sqlClaimAttempt = `
 			SELECT id FROM run_attempts a WHERE status = 'queued' AND queue = @queue AND organisation = ranked.id
 				AND coalesce(run, '') <> '' AND placement IN ('', @placement)
 				AND (NOT EXISTS (SELECT FROM launch_controls) OR NOT launch_blocked(organisation, stack, phase))
+				AND (phase = 'policy' OR stack <> ALL (array(SELECT stack FROM run_attempts s WHERE status = 'running' AND queue = @queue AND canceled
+					AND (SELECT rollout IS NOT NULL AND stage <> 'uncertain' FROM runs WHERE id = s.run))))
 				AND (@queue = '' OR (SELECT true FROM agent_pool_access WHERE pool = @queue AND stack = a.stack))
 			ORDER BY phase = 'plan', created_at LIMIT 1 FOR UPDATE SKIP LOCKED) next LIMIT 1)
 	RETURNING id, run, organisation, stack, phase, false, canceled, true, created_at, started_at, deadline`

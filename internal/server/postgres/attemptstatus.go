@@ -33,17 +33,21 @@ func (v *View) RunAttempts(ctx context.Context, who identity.Principal, id strin
 const sqlQueuedAttempt = `
 	SELECT coalesce((SELECT name FROM agent_pools WHERE id = a.queue), ''), placement, created_at < now() - interval '30 seconds',
 		(SELECT true FROM agent_pool_access WHERE pool = a.queue AND stack = a.stack) IS NOT NULL,
-		EXISTS (SELECT FROM agents WHERE pool = a.queue AND status = 'active' AND seen_at > now() - interval '1 minute' AND a.placement IN ('', placement))
+		EXISTS (SELECT FROM agents WHERE pool = a.queue AND status = 'active' AND seen_at > now() - interval '1 minute' AND a.placement IN ('', placement)),
+		coalesce((SELECT run FROM run_attempts s WHERE status = 'running' AND queue = a.queue AND stack = a.stack AND canceled
+			AND (SELECT rollout IS NOT NULL AND stage <> 'uncertain' FROM runs WHERE id = s.run) LIMIT 1), '')
 	FROM (SELECT * FROM run_attempts WHERE run = @run OFFSET 0) a WHERE status = 'queued'`
 
 // explainWait says why no executor can take a run's queued attempt, or returns "".
 func (v *View) explainWait(ctx context.Context, r *Run) (string, error) {
-	var pool, placement string
+	var pool, placement, stopping string
 	var late, allowed, online bool
-	switch err := v.tx.QueryRow(ctx, sqlQueuedAttempt, pgx.NamedArgs{"run": r.ID}).Scan(&pool, &placement, &late, &allowed, &online); {
+	switch err := v.tx.QueryRow(ctx, sqlQueuedAttempt, pgx.NamedArgs{"run": r.ID}).Scan(&pool, &placement, &late, &allowed, &online, &stopping); {
 	case errors.Is(err, pgx.ErrNoRows):
 	case err != nil:
 		return "", err
+	case stopping != "":
+		return "run " + stopping + " of this stack is still stopping", nil
 	case pool == "" && late && placement != "":
 		return "the run needs a free sandbox on " + placement + ", where it was planned", nil
 	case pool == "":

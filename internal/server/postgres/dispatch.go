@@ -34,6 +34,7 @@ func (s *Store) execute(ctx context.Context, query string, args pgx.NamedArgs) (
 
 // A group waits until no attempt has joined it for a second. A policy attempt belongs to
 // the job that planned, unless that job does not claim it. A matrix holds 256 jobs.
+// As in sqlClaimAttempt, a stack waits for its run that is stopping.
 const sqlCreateDispatch = `
 	WITH queued AS (
 		SELECT a.id, a.created_at, r.rollout, record #>> '{request,repository}' AS repository, record #>> '{request,commit}' AS commit, mode,
@@ -43,6 +44,8 @@ const sqlCreateDispatch = `
 			LATERAL (SELECT CASE WHEN phase = 'apply' THEN 'apply' ELSE record #>> '{rollout,mode}' END AS mode) m
 		WHERE status = 'queued' AND dispatch IS NULL AND queue = 'actions'
 			AND NOT launch_blocked(a.organisation, a.stack, phase) AND (phase <> 'policy' OR a.created_at < now() - interval '1 minute')
+			AND (phase = 'policy' OR a.stack <> ALL (array(SELECT stack FROM run_attempts s WHERE status = 'running' AND queue = 'actions' AND canceled
+				AND (SELECT stage <> 'uncertain' FROM runs WHERE id = s.run))))
 		FOR UPDATE OF a SKIP LOCKED),
 	chosen AS (
 		SELECT repository, commit, mode, wave, environment, (array_agg(id ORDER BY created_at))[1:256] AS attempts
@@ -138,9 +141,9 @@ func (s *Store) FailDispatch(ctx context.Context, id string, running bool, reaso
 		_, failed := s.inAttempt(ctx, a, func(u *Update, r *Run, by run.Actor) error {
 			u.tx.send(sqlEndAttempt, pgx.NamedArgs{"id": a.ID})
 			if r.Granted == nil {
-				r.EndAttempt(by, run.OutcomeFailed, reason)
+				r.LoseAttempt(by, run.OutcomeFailed, reason)
 			} else if r.Stage != run.StageUncertain {
-				r.EndAttempt(by, run.OutcomeUncertain, reason)
+				r.LoseAttempt(by, run.OutcomeUncertain, reason)
 			}
 			return nil
 		})

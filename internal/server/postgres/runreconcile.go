@@ -7,6 +7,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/assize-iac/assize/internal/attempt"
 	"github.com/assize-iac/assize/internal/run"
 )
 
@@ -34,17 +35,20 @@ func (s *Store) AdvanceRuns(ctx context.Context) error {
 const sqlSilentAttempts = `
 	SELECT a.id, run, a.organisation, a.stack, phase, false, canceled, true, a.created_at, started_at, deadline
 	FROM run_attempts a JOIN runs r ON r.id = a.run
-	WHERE status = 'running' AND r.stage <> 'uncertain' AND seen_at < now() - make_interval(secs => @silence) LIMIT 32`
+	WHERE status = 'running' AND r.stage <> 'uncertain' AND (seen_at < now() - make_interval(secs => @silence)
+		OR canceled AND phase = 'plan' AND EXISTS (SELECT FROM jsonb_array_elements(r.record->'events') e
+			WHERE e->>'action' = 'cancel_requested' AND (e->>'at')::timestamptz < now() - make_interval(secs => @stop))) LIMIT 32`
 
-// AbandonSilentAttempts gives up on attempts whose runner and host have both been silent.
+// AbandonSilentAttempts gives up on attempts whose runner and host have both been silent,
+// and on canceled plans that have not ended within [attempt.KillDelay].
 func (s *Store) AbandonSilentAttempts(ctx context.Context, silence time.Duration) error {
-	silent, err := s.attempts(ctx, sqlSilentAttempts, pgx.NamedArgs{"silence": silence.Seconds()})
+	silent, err := s.attempts(ctx, sqlSilentAttempts, pgx.NamedArgs{"silence": silence.Seconds(), "stop": attempt.KillDelay.Seconds()})
 	for _, a := range silent {
 		_, failed := s.inAttempt(ctx, a, func(u *Update, r *Run, by run.Actor) error {
 			if r.Granted == nil {
 				u.endAttempt(r, a)
 			}
-			r.EndAttempt(by, run.OutcomeUncertain, "the runner stopped responding")
+			r.LoseAttempt(by, run.OutcomeUncertain, "the runner stopped responding")
 			return nil
 		})
 		if !errors.Is(failed, ErrAttemptOver) {

@@ -75,7 +75,7 @@ func (r *request) newRunDoc(x *postgres.Run) *runDoc {
 			Cancelable:      !x.Stage.Final() && x.Stage != run.StageUncertain && !x.CancelRequested(),
 			Confirmable:     x.Stage == run.StageNeedsApproval,
 			Discardable:     x.Stage.Reviewable() || x.Stage == run.StageQueued,
-			ForceCancelable: x.Stage == run.StageApplying && x.CancelRequested(),
+			ForceCancelable: x.Stopping(),
 		},
 		Permissions: runPermissions{Apply: x.May(identity.RunApply), Cancel: mayStop, Discard: mayStop, Comment: x.May(identity.RunPlan),
 			ForceCancel: x.May(identity.StateForceUnlock), ForceExecute: x.May(identity.StackAdmin), Override: x.May(identity.PolicyOverrideSoft)},

@@ -31,7 +31,7 @@ func (s *server) runActionRoutes() []route {
 		action("recover", "Run recovered and its lock released.", s.recoverRun),
 		action("discard", "Run discarded.", commented(s.control.DiscardRun)),
 		action("cancel", "Cancellation requested.", commented(s.control.CancelRun)),
-		action("force-cancel", "Apply killed.", commented(s.control.ForceCancelRun)),
+		action("force-cancel", "Run killed.", commented(s.control.ForceCancelRun)),
 		action("comment", "Comment added.", commented(s.control.CommentOnRun)),
 	}
 }

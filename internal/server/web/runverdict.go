@@ -81,6 +81,8 @@ func runHeadline(x *postgres.Run) string {
 		return "No changes"
 	case x.Stage == run.StageApplying && x.CancelRequested():
 		return "Stopping the apply"
+	case x.Stopping():
+		return "Stopping the plan"
 	case x.Stage.In(run.StageFailed, run.StageCanceled) && x.Granted != nil:
 		return "The apply did not finish and may have made some changes"
 	}

@@ -1,0 +1,99 @@
+package tofu
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/assize-iac/assize/internal/problem"
+)
+
+// ErrLockLeft is in the tree of an error about a command that may have ended without
+// releasing its state lock.
+var ErrLockLeft = errors.New("the state may still be locked")
+
+// mayLock reports whether the command can hold a backend's state lock.
+func (c call) mayLock() bool {
+	locks := true
+	for _, arg := range c.args {
+		if value, ok := strings.CutPrefix(arg, "-lock="); ok {
+			locks = value != "false"
+		}
+	}
+	return locks && !c.quick
+}
+
+// wait returns when the process has ended, with the number of interrupts that it was sent.
+//
+// The process leads its own group, so a Ctrl-C at the terminal does not reach it directly.
+// It gets exactly one interrupt, and its providers none. A command that can lose state or
+// a lock is killed only on [Session.Force] or [Session.Kill].
+func (s *Session) wait(ctx context.Context, group processGroup, ended <-chan error, c call) (interrupts int, err error) {
+	done, force, grace := ctx.Done(), s.Force, cmp.Or(s.Grace, graceDefault)
+	var graceOver <-chan time.Time
+	var kill <-chan struct{}
+	for {
+		select {
+		case err := <-ended:
+			if interrupts > 0 && c.script != "" { // a shell's background jobs ignore interrupts
+				group.kill()
+			}
+			return interrupts, err
+		case <-done:
+			done, kill = nil, s.Kill
+			interrupts++
+			group.interrupt(c)
+			if c.quick || s.Kill != nil && !c.survives && !c.mayLock() {
+				graceOver = time.After(grace)
+			}
+		case <-force:
+			force, graceOver = nil, time.After(grace)
+			interrupts++
+			group.interrupt(c)
+		case <-graceOver:
+			group.kill()
+		case <-kill:
+			kill = nil
+			group.kill()
+		}
+	}
+}
+
+// warnOfLock adds to the error of a command that had no time to clean up.
+func (s *Session) warnOfLock(c call, err error) {
+	if e, ok := errors.AsType[*problem.Error](err); ok && c.mayLock() {
+		e.Cause = errors.Join(e.Cause, ErrLockLeft)
+		e.Hint = "the state may still be locked; if the next run reports a lock, release it with: " + s.Tool.Name + " force-unlock LOCK_ID"
+	}
+}
+
+// unbreakableStreams keeps a closed pipe or terminal from reaching the tool. Ctrl-C also
+// ends the tee in "assize plan | tee", and SIGPIPE would kill the tool before it unlocks.
+func (c call) unbreakableStreams() (out, err io.Writer) {
+	if c.quick {
+		return c.out, c.err
+	}
+	out = unbreakable(c.out)
+	if out != c.out && SameStream(c.out, c.err) { // two writers would change the order
+		return out, out
+	}
+	return out, unbreakable(c.err)
+}
+
+func unbreakable(w io.Writer) io.Writer {
+	if w == nil || lasts(w) {
+		return w
+	}
+	return &unbreakableWriter{w}
+}
+
+// An unbreakableWriter drops the output that it cannot pass on.
+type unbreakableWriter struct{ to io.Writer }
+
+func (w *unbreakableWriter) Write(p []byte) (int, error) {
+	_, _ = w.to.Write(p)
+	return len(p), nil
+}
