@@ -90,6 +90,9 @@ func (r *Rollout) execute(ctx context.Context, t task) (api.Rollout, error) {
 	}
 	s := scheduler{Schedule: rollout.NewSchedule(r.Repository.Graph, t.kind, t.keys), parallel: r.Parallel, watch: watch, now: r.Driver.Now}
 	out.Stacks = s.run(ctx, func(ctx context.Context, k stack.Key, phase func(string)) api.StackResult {
+		if err := s.Cyclic[k]; err != nil {
+			return r.store(t.kind, r.Driver.conclude(api.StackResult{Stack: k.String()}, err))
+		}
 		return r.store(t.kind, r.executeStack(ctx, t, k, phase))
 	})
 	if t.review != nil {
@@ -104,7 +107,7 @@ func (r *Rollout) execute(ctx context.Context, t task) (api.Rollout, error) {
 
 func (r *Rollout) executeStack(ctx context.Context, t task, k stack.Key, phase func(string)) api.StackResult {
 	j, err := r.Driver.Open(r.Repository.Config, k, t.mode)
-	if err := cmp.Or(r.Repository.Graph.Blocked(k)[k], err); err != nil {
+	if err != nil {
 		return r.Driver.conclude(api.StackResult{Stack: k.String()}, err)
 	}
 	j.record, j.freshness = r.record, t.freshness

@@ -67,7 +67,7 @@ func (r *Repository) AffectedUnder(ctx context.Context, base *Repository, commit
 		a.Warnings = append(a.Warnings, ConfigName+" differs from the default branch, whose gate settings, policies and stack selection still apply")
 	}
 	for _, g := range graphs {
-		more, err := stack.Affected(g, changes)
+		more, err := stack.Affected(g.IgnoringCycles(), changes) // only the cycles of r can block
 		if err != nil {
 			return a, err
 		}

@@ -20,13 +20,18 @@ type Schedule struct {
 	// Blocks returns the stacks that must not start, directly or transitively, if the
 	// given one does not succeed.
 	Blocks func(stack.Key) []stack.Key
+	// Cyclic holds the errors of the stacks that a dependency cycle leaves without an order.
+	Cyclic map[stack.Key]error
 }
 
 // NewSchedule orders keys by their dependencies, in reverse for a destroy.
 func NewSchedule(g stack.Graph, kind api.RolloutKind, keys []stack.Key) Schedule {
-	s := Schedule{stack.Waves(g, keys), func(k stack.Key) []stack.Key { return g.Dependents(k) }}
-	if cyclic := g.Blocked(keys...); len(cyclic) > 0 { // they have no order, and fail in a wave of their own
-		s.Waves = append(s.Waves, slices.Collect(maps.Keys(cyclic)))
+	if kind == api.RolloutDrift {
+		g = g.IgnoringCycles()
+	}
+	s := Schedule{Waves: stack.Waves(g, keys), Blocks: func(k stack.Key) []stack.Key { return g.Dependents(k) }, Cyclic: g.Blocked(keys...)}
+	if len(s.Cyclic) > 0 { // they fail in a wave of their own
+		s.Waves = append(s.Waves, slices.Collect(maps.Keys(s.Cyclic)))
 	}
 	if kind == api.RolloutDestroy {
 		slices.Reverse(s.Waves)

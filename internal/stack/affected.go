@@ -265,13 +265,13 @@ func (s *search) result() api.Affected {
 	for i := range s.g.stacks {
 		in[i] = len(s.via[i]) > 0
 	}
-	wave := s.g.waves(in)
+	wave, blocked := s.g.waves(in), s.g.blocked(in)
 	out := api.Affected{Stacks: []api.AffectedStack{}, Waves: s.g.waveKeys(wave, in)}
 	for i := range s.g.stacks {
 		if !in[i] {
 			continue
 		}
-		if cycle := s.g.blocked[i]; cycle != "" {
+		if cycle := blocked[i]; cycle != "" {
 			out.Blocked = append(out.Blocked, api.BlockedStack{Key: s.g.keys[i], Reason: cycle})
 			continue
 		}

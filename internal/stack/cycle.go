@@ -14,54 +14,69 @@ const cycleHint = "remove one dependency from depends_on, or list one state read
 // cycleLengthMax is how many stacks of a cycle a message names.
 const cycleLengthMax = 20
 
-// Blocked returns the reason for each of the keys that is on a dependency cycle
-// or depends on one. Such stacks are in no wave (docs/stacks.md#cycles).
-func (g Graph) Blocked(keys ...Key) map[Key]error {
-	out := map[Key]error{}
-	for _, k := range keys {
-		if i, ok := g.byKey[k.String()]; ok && g.blocked[i] != "" {
-			out[k] = problem.New(api.Invalid, "%s is blocked by the %s", k, g.blocked[i]).WithHint(cycleHint)
+// Blocked returns the reason for each of the selected stacks that cannot be ordered:
+// it shares a dependency cycle with another selected stack, or depends on one that
+// does. Such stacks are in no wave (docs/stacks.md#cycles).
+func (g Graph) Blocked(selected ...Key) map[Key]error {
+	in, out := g.selection(selected), map[Key]error{}
+	for i, cycle := range g.blocked(in) {
+		if in[i] {
+			k := g.stacks[i].Key
+			out[k] = problem.New(api.Invalid, "%s is blocked by the %s", k, cycle).WithHint("run one stack of the cycle at a time, or %s", cycleHint)
 		}
 	}
 	return out
 }
 
-// arrange puts every node after all that it depends on, and blocks those for
-// which that is impossible.
-func (b *builder) arrange() {
-	waits := make([]int, len(b.keys))
-	for i, needs := range b.needs {
-		waits[i] = len(needs)
-		if waits[i] == 0 {
-			b.order = append(b.order, i)
-		}
-	}
-	for next := 0; next < len(b.order); next++ {
-		for _, i := range b.neededBy[b.order[next]] {
-			if waits[i]--; waits[i] == 0 {
-				b.order = append(b.order, i)
-			}
-		}
-	}
-	if len(b.order) < len(b.keys) {
-		b.block()
-	}
+// IgnoringCycles returns the graph for work that needs no order, such as a drift
+// check: the stacks of a cycle share a wave and block nothing.
+func (g Graph) IgnoringCycles() Graph {
+	g.cycles = nil
+	return g
 }
 
-// block assigns a cycle to every member of one and to their dependents.
-func (b *builder) block() {
+// CycleWarnings returns one warning for each cycle, sorted.
+func (g Graph) CycleWarnings() []string {
+	return Texts(slices.DeleteFunc(slices.Clone(g.warnings), func(w Warning) bool { return w.Cause != dependencyCycle }))
+}
+
+// blocked returns the cycle that blocks each node, given the selected nodes.
+func (g Graph) blocked(in []bool) map[int]string {
+	if len(g.cycles) == 0 {
+		return nil
+	}
+	blocked := map[int]string{}
 	var work []int
-	mark := func(nodes []int, cycle string) {
-		for _, i := range nodes {
-			if b.blocked[i] == "" {
-				b.blocked[i], work = cycle, append(work, i)
-				b.warn(dependencyCycle, i, "%s blocks these stacks and their dependents; %s", cycle, cycleHint)
+	for _, component := range g.components {
+		selected := 0
+		for _, i := range component {
+			if in[i] {
+				selected++
+			}
+		}
+		if selected < 2 {
+			continue
+		}
+		for _, i := range component {
+			blocked[i], work = g.cycles[i], append(work, i)
+		}
+	}
+	for next := 0; next < len(work); next++ {
+		for _, i := range g.neededBy[work[next]] {
+			if blocked[i] == "" {
+				blocked[i], work = blocked[work[next]], append(work, i)
 			}
 		}
 	}
-	knots := b.knots()
+	return blocked
+}
+
+// arrange orders the components, and names a cycle for every stack that is on one.
+func (b *builder) arrange() {
+	var knots []int
+	knots, b.components = b.knots()
 	for i := range b.stacks {
-		if knots[i] == none || b.blocked[i] != "" {
+		if knots[i] == none || b.cycles[i] != "" {
 			continue
 		}
 		path := b.shortestCycle(i, knots)[1:]
@@ -70,10 +85,16 @@ func (b *builder) block() {
 		if len(path) > cycleLengthMax {
 			names = append(names[:cycleLengthMax], "...", names[0])
 		}
-		mark(path, "dependency cycle "+strings.Join(names, " -> "))
-	}
-	for next := 0; next < len(work); next++ {
-		mark(b.neededBy[work[next]], b.blocked[work[next]])
+		cycle, effect := "dependency cycle "+strings.Join(names, " -> "), "blocks changes that affect several of its stacks"
+		if len(path) == 1 {
+			effect = "makes a stack depend on itself"
+		}
+		for _, member := range path {
+			if b.cycles[member] == "" {
+				b.cycles[member] = cycle
+				b.warn(dependencyCycle, member, "%s %s; %s", cycle, effect, cycleHint)
+			}
+		}
 	}
 }
 
@@ -104,9 +125,10 @@ func (b *builder) shortestCycle(start int, knots []int) []int {
 }
 
 // knots returns for every node the number of the strongly connected component
-// that it is in, or -1 where it is on no cycle. It is Tarjan's algorithm with a
-// stack of its own, for a cycle may be as long as there are stacks.
-func (b *builder) knots() []int {
+// that it is in, or -1 where it is on no cycle, and all components, each after
+// those that it depends on. It is Tarjan's algorithm with a stack of its own, for a
+// cycle may be as long as there are stacks.
+func (b *builder) knots() (knot []int, components [][]int) {
 	n := len(b.keys)
 	index, low, knot, next := make([]int, n), make([]int, n), make([]int, n), make([]int, n)
 	for i := range knot {
@@ -148,11 +170,11 @@ func (b *builder) knots() []int {
 				}
 				isOpen[i] = false
 				b.tie(open[at:], knot)
-				open = open[:at]
+				components, open = append(components, slices.Clone(open[at:])), open[:at]
 			}
 		}
 	}
-	return knot
+	return knot, components
 }
 
 // tie numbers the nodes of one component, if there is a cycle in it.

@@ -25,10 +25,11 @@ type Graph struct {
 	byPath   map[string][]int // directory: its stacks
 	needs    [][]need         // node: what it depends on
 	neededBy [][]int          // node: what depends on it
-	order    []int            // every node that is not blocked, after all that it depends on
 	modules  modules
 
-	blocked   map[int]string // node: the cycle that it is on or depends on
+	components [][]int        // strongly connected, each after all that it depends on
+	cycles     map[int]string // node: a cycle that it is on
+
 	loose     []looseRead
 	unordered map[int][]int // node: probable readers whose edge would close a cycle
 	possible  map[int][]int // node: readers that a change affects although they have no edge
@@ -204,7 +205,7 @@ const none = -1
 
 func newBuilder(s Scanned) (*builder, error) {
 	b := &builder{states: map[State][]int{}}
-	b.warnings, b.blocked, b.unordered = slices.Clone(s.Notes), map[int]string{}, map[int][]int{}
+	b.warnings, b.cycles, b.unordered = slices.Clone(s.Notes), map[int]string{}, map[int][]int{}
 	b.possible = map[int][]int{}
 	for _, text := range s.Warnings {
 		b.warnings = append(b.warnings, Warning{Text: text})

@@ -51,7 +51,7 @@ func (b *builder) addProbable() {
 	}
 	// Only an edge inside a strongly connected component can close a cycle. Those
 	// are taken out and added back one by one.
-	knots := b.knots()
+	knots, _ := b.knots()
 	inKnot := func(from, to int) bool { return knots[from] != none && knots[from] == knots[to] }
 	for i := range b.needs {
 		b.needs[i] = slices.DeleteFunc(b.needs[i], func(n need) bool { return n.probable && inKnot(i, n.to) })

@@ -45,7 +45,7 @@ func TestProbableEdges(t *testing.T) {
 			}
 		}
 		warnings := strings.Join(g.Shape().Warnings, "\n")
-		if edges != c.edges || !strings.Contains(warnings, c.warning) || c.warning == "" && warnings != "" || len(g.blocked) > 0 {
+		if edges != c.edges || !strings.Contains(warnings, c.warning) || c.warning == "" && warnings != "" || len(g.cycles) > 0 {
 			t.Errorf("%s: edges %q, warnings %q", name, edges, warnings)
 		}
 	}

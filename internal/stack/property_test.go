@@ -219,8 +219,8 @@ func TestRemovingAnEdgeNeverAddsStacks(t *testing.T) {
 	})
 }
 
-// TestCyclesAreCycles checks that exactly the stacks that reach a cycle are
-// blocked, by a real cycle, and that all others are in a wave.
+// TestCyclesAreCycles checks that exactly the selected stacks that reach two selected
+// stacks of one cycle are blocked, by a real cycle, and that all others are in order.
 func TestCyclesAreCycles(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var s Scanned
@@ -242,11 +242,28 @@ func TestCyclesAreCycles(t *testing.T) {
 				}
 			}
 		}
-		for _, name := range letters {
-			want := slices.ContainsFunc(letters, func(to string) bool { return reaches[name+to] && reaches[to+to] })
-			err := g.Blocked(mustKey(name))[mustKey(name)]
-			if (err != nil) != want || slices.Contains(slices.Concat(AllWaves(g)...), name) == want {
-				t.Fatalf("%s: %v in waves %v, want blocked: %v", name, err, AllWaves(g), want)
+		selected := rapid.SliceOfDistinct(rapid.SampledFrom(letters), rapid.ID).Draw(t, "selected")
+		unclear := func(a string) bool {
+			return slices.ContainsFunc(selected, func(b string) bool { return a != b && reaches[a+b] && reaches[b+a] })
+		}
+		chosen := keys(strings.Join(selected, " "))
+		waves := Waves(g, chosen)
+		waveOf := func(name string) int {
+			return slices.IndexFunc(waves, func(wave []Key) bool { return slices.Contains(wave, mustKey(name)) })
+		}
+		if all := slices.Concat(Waves(g.IgnoringCycles(), chosen)...); len(all) != len(selected) {
+			t.Fatalf("ignoring cycles gives %v, want all of %v", all, selected)
+		}
+		for _, name := range selected {
+			want := slices.ContainsFunc(selected, func(to string) bool { return reaches[name+to] && unclear(to) })
+			err := g.Blocked(chosen...)[mustKey(name)]
+			if (err != nil) != want || (waveOf(name) < 0) != want {
+				t.Fatalf("%s: %v in waves %v, want blocked: %v", name, err, waves, want)
+			}
+			for _, to := range selected {
+				if !want && to != name && reaches[name+to] && waveOf(to) >= waveOf(name) {
+					t.Fatalf("%s is not after %s in %v", name, to, waves)
+				}
 			}
 			_, cycle, _ := strings.Cut(fmt.Sprint(err), "cycle ")
 			p := strings.Split(cycle, " -> ")

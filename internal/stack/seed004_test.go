@@ -374,6 +374,7 @@ func TestCycles(t *testing.T) {
 			var got []string
 			for _, text := range Texts(build(t, tt.scanned).warnings) {
 				cycle, _, _ := strings.Cut(strings.TrimPrefix(text, "dependency cycle "), " blocks")
+				cycle, _, _ = strings.Cut(cycle, " makes")
 				got = append(got, cycle)
 			}
 			if diff := cmp.Diff(tt.want, strings.Join(got, "\n")); diff != "" {

@@ -41,7 +41,7 @@ var (
 	ownState          = Cause{"stacks read their own state", "check their backend_config and var_files"}
 	ignoredRead       = Cause{"state reads are left out of the order", "remove them from ignore_inferred to restore it"}
 	droppedEdge       = Cause{"probable dependencies would close a cycle and order nothing", "choose the order with depends_on and ignore_inferred"}
-	dependencyCycle   = Cause{"dependency cycles block their stacks", cycleHint}
+	dependencyCycle   = Cause{"dependency cycles block changes that affect several of their stacks", cycleHint}
 	movedState        = Cause{"state reads use an address that was changed or deleted", "update the data sources"}
 )
 

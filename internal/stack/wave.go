@@ -8,14 +8,9 @@ import "slices"
 // graph, or is blocked by a cycle, is in no wave.
 // Within a wave, stacks are sorted by key.
 func Waves(g Graph, keys []Key) [][]Key {
-	in := make([]bool, len(g.keys))
-	for _, k := range keys {
-		if i, ok := g.byKey[k.String()]; ok {
-			in[i] = true
-		}
-	}
+	in := g.selection(keys)
 	var out [][]Key
-	for _, wave := range g.layers(g.waves(in), in[:len(g.stacks)]) {
+	for _, wave := range g.layers(g.waves(in), in) {
 		keys := make([]Key, len(wave))
 		for j, i := range wave {
 			keys[j] = g.stacks[i].Key
@@ -25,24 +20,42 @@ func Waves(g Graph, keys []Key) [][]Key {
 	return out
 }
 
+// selection marks the nodes of those keys that are stacks of this repository.
+func (g Graph) selection(keys []Key) []bool {
+	in := make([]bool, len(g.keys))
+	for _, k := range keys {
+		if i, ok := g.byKey[k.String()]; ok && i < len(g.stacks) {
+			in[i] = true
+		}
+	}
+	return in
+}
+
 // AllWaves puts every stack into its wave, by their keys; never nil.
 func AllWaves(g Graph) [][]string {
-	all := slices.Repeat([]bool{true}, len(g.stacks))
-	return g.waveKeys(g.waves(slices.Concat(all, make([]bool, len(g.keys)-len(g.stacks)))), all)
+	all := slices.Concat(slices.Repeat([]bool{true}, len(g.stacks)), make([]bool, len(g.keys)-len(g.stacks)))
+	return g.waveKeys(g.waves(all), all)
 }
 
 // waves returns for every node the wave it is in, or would be in: the length of
 // the longest path to it, counting the stacks that are in. A path through a
-// stack that is out still orders, for what it made does stand in between.
+// stack that is out still orders, for what it made does stand in between. The
+// stacks of a cycle count as one.
 func (g Graph) waves(in []bool) []int {
 	wave := make([]int, len(g.keys))
-	for _, i := range g.order {
-		for _, n := range g.needs[i] {
-			w := wave[n.to]
-			if in[n.to] {
-				w++
+	after := make([]int, len(g.keys)) // the first wave for the node's dependents
+	for _, component := range g.components {
+		first, length := 0, 0
+		for _, i := range component {
+			for _, n := range g.needs[i] {
+				first = max(first, after[n.to])
 			}
-			wave[i] = max(wave[i], w)
+			if in[i] {
+				length = 1
+			}
+		}
+		for _, i := range component {
+			wave[i], after[i] = first, first+length
 		}
 	}
 	return wave
@@ -51,8 +64,9 @@ func (g Graph) waves(in []bool) []int {
 // layers groups the stacks that are in by their wave.
 func (g Graph) layers(wave []int, in []bool) [][]int {
 	var out [][]int
+	blocked := g.blocked(in)
 	for i, is := range in {
-		if !is || g.blocked[i] != "" {
+		if !is || blocked[i] != "" {
 			continue
 		}
 		for len(out) <= wave[i] {

@@ -55,7 +55,7 @@ func (p *pass) build(ctx context.Context, m *mirror, s selection, r *rollout.Rem
 	} else {
 		go archive() // during the scan
 	}
-	q := scanRequest{selection: s, HeadDir: head.Dir(), Tip: p.tip, Open: p.PullRequest.Open, Applied: p.applied()}
+	q := scanRequest{selection: s, HeadDir: head.Dir(), Tip: p.tip, Open: p.PullRequest.Open, Drift: p.kind == v1.RolloutDrift, Applied: p.applied()}
 	for key, linked := range p.stacks {
 		// A stack that a pull request has applied is expected to differ from the default branch.
 		if p.kind == v1.RolloutDrift && linked.LockedBy != 0 {

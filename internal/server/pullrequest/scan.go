@@ -35,6 +35,7 @@ type scanRequest struct {
 	BaseDir, HeadDir string // work trees at Trusted and Commit
 	Tip              string
 	Open             bool     // it is for an open pull request
+	Drift            bool     // it is for a drift check, which needs no order and no policies
 	Applied, Skip    []string // keys that must exist, and keys to leave out
 }
 

@@ -34,6 +34,9 @@ func (r *selector) scanHead(ctx context.Context) (err error) {
 	if r.head, err = repo.OpenCheckout(git.MirrorCheckout(r.HeadDir), r.Repository); err != nil {
 		return err
 	}
+	if r.Drift {
+		r.head.Graph = r.head.Graph.IgnoringCycles()
+	}
 	keys, err := r.selectStacks(ctx)
 	if err != nil {
 		return err
@@ -59,7 +62,8 @@ func (r *selector) selectStacks(ctx context.Context) ([]stack.Key, error) {
 			return nil, problems[0]
 		}
 		if len(a.Blocked) > 0 {
-			return nil, problem.New(api.Invalid, "%s: %s", a.Blocked[0].Key, a.Blocked[0].Reason)
+			return nil, problem.New(api.Invalid, "%s: %s", a.Blocked[0].Key, a.Blocked[0].Reason).
+				WithHint("break the cycle with depends_on or ignore_inferred in .assize.yaml")
 		}
 		r.out.Warnings, r.out.Removed = a.Warnings, a.Removed
 		for _, s := range a.Stacks {
@@ -192,5 +196,6 @@ func (r *selector) nearest(edges map[string][]api.Edge, key string) []string {
 			}
 		}
 	}
+	delete(seen, key) // a cycle through unselected stacks leads back to it
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(seen)), func(key string) bool { return r.via[key] == nil })
 }
