@@ -109,6 +109,7 @@ func printProposal(g *Globals, p setup.Proposal, o setup.Options) error {
 	section("Created:", created)
 	section("Kept unchanged:", kept)
 	section("Not converted:", p.Unconverted)
+	section("Left out:", p.LeftOut)
 	section("To review:", p.Review)
 	section("Next:", next)
 	_, err := out.WriteTo(g.Out)

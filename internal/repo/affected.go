@@ -46,8 +46,12 @@ func (r *Repository) Affected(ctx context.Context, ref string) (api.Affected, er
 		return api.Affected{}, err
 	}
 	a, err := stack.Affected(r.Graph, c)
+	if err != nil {
+		return a, err
+	}
 	r.changed, r.paths = c.CountedPaths(), changes.Paths
-	a.Warnings = append(a.Warnings, slices.Concat(warnings, r.unplannedChanges(changes.Paths), r.opaqueReads(a))...)
+	leftOut, err := r.leftOutChanges()
+	a.Warnings = append(a.Warnings, slices.Concat(warnings, leftOut, r.unplannedChanges(changes.Paths), r.opaqueReads(a))...)
 	general := r.Graph.Warnings(r.keysOf(a), r.changed)
 	r.Warnings = slices.DeleteFunc(slices.Clone(a.Warnings), func(w string) bool { return slices.Contains(general, w) })
 	return a, err

@@ -61,14 +61,22 @@ func (d *draft) infer() error {
 // managedWorkspaces returns the HCP Terraform workspaces that the repository
 // creates for its own directories.
 func (d *draft) managedWorkspaces() map[string][]scan.ManagedWorkspace {
-	managed := map[string][]scan.ManagedWorkspace{}
+	var all []scan.ManagedWorkspace
 	for _, dir := range d.stackDirs {
-		for _, w := range d.layout(dir).Managed {
-			target := path.Join(".", w.Directory)
-			managed[target] = append(managed[target], w)
-			if d.sources[target] != nil && d.layout(target).Backend == "" {
-				d.review.add("runs in HCP Terraform but has no cloud block; add one, or local runs will not find its state", target)
-			}
+		all = append(all, d.layout(dir).Managed...)
+	}
+	for _, w := range d.workspaces { // the scan evaluates expressions, but not triggers
+		all = append(all, scan.ManagedWorkspace{Name: w.Name, Directory: w.Directory})
+	}
+	managed := map[string][]scan.ManagedWorkspace{}
+	for _, w := range all {
+		target := path.Join(".", w.Directory)
+		if w.Name == "" || slices.ContainsFunc(managed[target], func(other scan.ManagedWorkspace) bool { return other.Name == w.Name }) {
+			continue
+		}
+		managed[target] = append(managed[target], w)
+		if d.sources[target] != nil && d.layout(target).Backend == "" {
+			d.review.add("runs in HCP Terraform but has no cloud block; add one, or local runs will not find its state", target)
 		}
 	}
 	return managed

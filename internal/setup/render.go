@@ -180,7 +180,7 @@ func (d *draft) renderRoot() string {
 		}{d.include, d.exclude}, "stacks:\n  exclude: [\"examples/**\"]")
 	section("policies", "Every plan is checked against these policies. With `enforcement: advisory`, an entry reports without blocking.",
 		d.policies, "policies:\n  - path: "+StarterDir+"  # written by `assize init --starter-pack`")
-	return text + noteList("Not converted:", d.unconverted) + noteList("To review:", d.review)
+	return text + noteList("Not converted:", d.unconverted) + noteList("Left out:", d.leftOut) + noteList("To review:", d.review)
 }
 
 // maxNoteBytes keeps assize.yaml well below its size limit.

@@ -6,6 +6,7 @@ package setup
 import (
 	"fmt"
 	"maps"
+	"math"
 	"path"
 	"slices"
 	"strings"
@@ -13,6 +14,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/setup/starter"
 )
@@ -30,6 +32,7 @@ type Options struct {
 type Proposal struct {
 	Files       []File   // assize.yaml first
 	Unconverted []string // settings of other tools that the files do not carry
+	LeftOut     []string // directories that may hold infrastructure and are not stacks
 	Review      []string // assumptions, and gaps that the repository does not fill
 }
 
@@ -44,6 +47,7 @@ type File struct {
 type draft struct {
 	*tree
 	stackDirs   []string
+	workspaces  []scan.Workspace
 	candidates  map[string][]candidate // by scope
 	directories map[string]*directoryFile
 	copied      map[string][]byte // .assize.yaml converted from .stackorder.yaml, by directory
@@ -53,6 +57,7 @@ type draft struct {
 	policies    []policyEntry
 	converted   []string
 	unconverted notes
+	leftOut     notes
 	review      notes
 }
 
@@ -71,7 +76,7 @@ func Propose(root string, o Options) (Proposal, error) {
 	case t.exists(repo.AtlantisFile):
 		d.unconverted.add("stackorder.yaml describes the stacks and takes precedence", repo.AtlantisFile)
 	}
-	for _, step := range steps {
+	for _, step := range append(steps, d.checkResult) {
 		if err := step(); err != nil {
 			return Proposal{}, err
 		}
@@ -91,7 +96,7 @@ func Propose(root string, o Options) (Proposal, error) {
 	for i := range files {
 		files[i].Exists = t.exists(files[i].Path)
 	}
-	return Proposal{Files: files, Unconverted: d.unconverted.lines(5), Review: d.review.lines(5)}, nil
+	return Proposal{Files: files, Unconverted: d.unconverted.lines(5), LeftOut: d.leftOut.lines(math.MaxInt), Review: d.review.lines(5)}, nil
 }
 
 // discover finds the stack directories with the default settings.
@@ -104,6 +109,7 @@ func (d *draft) discover() error {
 	if err != nil {
 		return err
 	}
+	d.workspaces = found.Workspaces
 	for _, s := range found.Stacks {
 		d.stackDirs = append(d.stackDirs, s.Key.Path)
 	}

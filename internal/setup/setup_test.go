@@ -41,6 +41,9 @@ func describe(p Proposal) string {
 	for _, line := range p.Unconverted {
 		fmt.Fprintln(&b, "unconverted:", line)
 	}
+	for _, line := range p.LeftOut {
+		fmt.Fprintln(&b, "left out:", line)
+	}
 	for _, line := range p.Review {
 		fmt.Fprintln(&b, "review:", line)
 	}

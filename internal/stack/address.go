@@ -10,6 +10,9 @@ import (
 // Wildcard stands for an unknown part of a state's ID in a pattern.
 const Wildcard = "\x00"
 
+// WorkspaceWildcard stands for an unknown part of a workspace name, which has no slash.
+const WorkspaceWildcard = "\x02"
+
 // A PartialRead is a state read whose address is not completely known.
 type PartialRead struct {
 	Patterns []State // it reads a state that matches one of them; nil if the backend is unknown
@@ -24,6 +27,7 @@ type address struct {
 	backend   string
 	container []pattern // such as the bucket, or the host and organization
 	name      pattern
+	text      string // of name, with both kinds of wildcard
 }
 
 // containerParts is the number of leading segments of an ID that are not its name.
@@ -39,7 +43,7 @@ func addressesOf(states ...State) (all []address) {
 			id = "./" + id // so that */net matches net at the root
 		}
 		parts := strings.SplitN(id, "/", containerParts[s.Type]+1)
-		a := address{backend: s.Type, name: newPattern(parts[len(parts)-1])}
+		a := address{backend: s.Type, name: newPattern(parts[len(parts)-1]), text: parts[len(parts)-1]}
 		for _, part := range parts[:len(parts)-1] {
 			a.container = append(a.container, newPattern(part))
 		}
@@ -64,7 +68,9 @@ func (s State) canonical() State {
 // A pattern is the known parts of a string, with a wildcard between each two.
 type pattern []string
 
-func newPattern(text string) pattern { return strings.Split(text, Wildcard) }
+func newPattern(text string) pattern {
+	return strings.Split(strings.ReplaceAll(text, WorkspaceWildcard, Wildcard), Wildcard)
+}
 
 func (p pattern) exact() bool { return len(p) == 1 }
 
@@ -102,7 +108,36 @@ func (p pattern) words() []string {
 
 // compatible reports whether two addresses can name the same state.
 func compatible(a, b *address) bool {
-	return a.name.overlaps(b.name) && a.backend == b.backend && slices.EqualFunc(a.container, b.container, pattern.overlaps)
+	return a.name.overlaps(b.name) && a.backend == b.backend && slices.EqualFunc(a.container, b.container, pattern.overlaps) &&
+		(!a.anyWorkspace() && !b.anyWorkspace() || intersect(a.text, b.text))
+}
+
+func (a address) anyWorkspace() bool { return strings.Contains(a.text, WorkspaceWildcard) }
+
+// intersect reports whether some string matches both texts. Unlike [pattern.overlaps],
+// it knows that a workspace has no slash, and takes quadratic time.
+func intersect(p, q string) bool {
+	wild := func(c byte) bool { return c == Wildcard[0] || c == WorkspaceWildcard[0] }
+	covers := func(w, c byte) bool { return w == Wildcard[0] || w == WorkspaceWildcard[0] && c != '/' }
+	// row[j] says whether p[:i] and q[:j] can be used up by one string.
+	row := make([]bool, len(q)+1)
+	row[0] = true
+	for i := 0; ; i++ {
+		for j := range len(q) {
+			row[j+1] = row[j+1] || row[j] && (wild(q[j]) || i < len(p) && covers(p[i], q[j]))
+		}
+		if i == len(p) {
+			return row[len(q)]
+		}
+		next := make([]bool, len(q)+1)
+		for j, reached := range row {
+			next[j] = next[j] || reached && (wild(p[i]) || j < len(q) && covers(q[j], p[i]))
+			if reached && j < len(q) && p[i] == q[j] {
+				next[j+1] = true
+			}
+		}
+		row = next
+	}
 }
 
 // likely reports whether two addresses are compatible because of their known

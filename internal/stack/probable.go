@@ -3,6 +3,7 @@ package stack
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/assize-iac/assize/api"
 )
@@ -32,7 +33,7 @@ func (b *builder) addProbable() {
 	index := indexAddresses(b.stacks)
 	var guesses []guess
 	for i, r := range b.loose {
-		owners := index.owners(r.patterns)
+		owners := b.narrowToWorkspace(r.patterns, index.owners(r.patterns))
 		to := b.choose(r.from, owners)
 		switch {
 		case len(owners) == 0 && r.fallback != nil: // too weak for an edge, but not to be missed
@@ -69,6 +70,32 @@ func (b *builder) addProbable() {
 		b.edges = append(b.edges, api.Edge{From: b.keys[g.from], To: b.keys[g.to], Kind: api.ReadsState,
 			Inferred: true, Probable: true, State: g.state.ref(), Through: g.through})
 	}
+}
+
+// narrowToWorkspace chooses among stacks with nested workspace prefixes. A read of
+// net/*/state could reach into net/cluster, but means a workspace of net.
+func (g Graph) narrowToWorkspace(read []address, owners []int) []int {
+	if len(owners) < 2 {
+		return owners
+	}
+	oneSegment := slices.Clone(read)
+	for i := range oneSegment {
+		oneSegment[i].text = strings.ReplaceAll(oneSegment[i].text, Wildcard, WorkspaceWildcard)
+	}
+	var narrowed []int
+	for _, i := range owners {
+		own := g.stacks[i].addresses()
+		if anyPair(read, own, func(r, a *address) bool { return !a.anyWorkspace() && likely(r, a) }) {
+			return owners
+		}
+		if anyPair(oneSegment, own, likely) {
+			narrowed = append(narrowed, i)
+		}
+	}
+	if len(narrowed) == 0 {
+		return owners
+	}
+	return narrowed
 }
 
 func (g Graph) hasEdge(from, to int) bool {

@@ -8,7 +8,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func like(id string) []State { return []State{{"s3", strings.ReplaceAll(id, "*", Wildcard)}} }
+func like(id string) []State {
+	return []State{{"s3", strings.NewReplacer("*", Wildcard, "%", WorkspaceWildcard).Replace(id)}}
+}
 
 func (s Stack) readingLike(id string) Stack {
 	s.PartialReads = append(s.PartialReads, PartialRead{Patterns: like(id), Block: s.Position})
@@ -18,6 +20,9 @@ func (s Stack) readingLike(id string) Stack {
 func (s Stack) atLike(id string) Stack { s.State, s.StatePatterns = State{}, like(id); return s }
 
 func TestProbableEdges(t *testing.T) {
+	nested := func(reader Stack) []Stack {
+		return []Stack{st("net").atLike("states/net/%/k"), st("eks").atLike("states/net/eks/%/k"), st("dns").atLike("states/net/eks/dns/%/k"), reader}
+	}
 	for name, c := range map[string]struct {
 		stacks         []Stack
 		edges, warning string
@@ -35,6 +40,13 @@ func TestProbableEdges(t *testing.T) {
 		"ignored":           {[]Stack{st("net"), st("app").readingLike("*/net").ignoring("net")}, "", ""},
 		"instances":         {[]Stack{st("net:a"), st("net:b"), st("app:b").readingLike("*/net*")}, "app:b>net:b", ""},
 		"missing instance":  {[]Stack{st("net:a"), st("app:a"), st("app:b").readingLike("*/net*")}, "", "candidates: net:a"},
+		"inner prefix":      {nested(st("app").reading(s3("net/eks/prod/k"))), "app>eks", ""},
+		"outer prefix":      {nested(st("app").reading(s3("net/eks/k"))), "app>net", ""},
+		"below all":         {nested(st("app").reading(s3("net/other/prod/k"))), "", ""},
+		"any workspace":     {nested(st("app").readingLike("states/net/eks/%/k")), "app>eks", ""},
+		"any segment":       {nested(st("app").readingLike("*/net/*/k")), "app>net", ""},
+		"part of a segment": {nested(st("app").readingLike("states/net/eks/eu-*/k")), "app>eks", ""},
+		"prefix or key":     {append(nested(st("app").readingLike("states/net/*/k")), st("net/a/b/k")), "", "candidates"},
 		"cycle":             {[]Stack{st("a").readingLike("*/b"), st("b").readingLike("*/a")}, "a>b", "would close a cycle"},
 		"declared cycle":    {[]Stack{st("a").readingLike("*/b"), st("b", "a")}, "", "would close a cycle"},
 	} {

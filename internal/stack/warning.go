@@ -30,7 +30,8 @@ var (
 	InvalidVarFile = Cause{"var files do not parse", "correct them, or remove them from var_files"}
 	UnusedVarFile  = Cause{"var files match no instance", "add them to instances"}
 	UnusedSettings = Cause{".assize.yaml files are not in a stack", "list their directories under stacks.include"}
-	CalledStack    = Cause{"directories with a backend are called as modules", "list them under stacks.include or modules.paths"}
+	CalledStack    = Cause{"directories with a backend are called as modules", "list them under stacks.include or stacks.exclude"}
+	LeftOut        = Cause{"directories with a backend match modules.paths and are not stacks", "list them under stacks.include or stacks.exclude"}
 	NestedRoot     = Cause{"directories have their own assize.yaml", "run the command there with -C"}
 	MissingInclude = Cause{"included directories do not exist", "correct stacks.include"}
 	Terragrunt     = Cause{"Terragrunt units are not supported", "plan them with terragrunt"}
@@ -72,9 +73,12 @@ func group(warnings []Warning) []string {
 			out = append(out, texts...)
 			continue
 		}
-		where := ""
+		where, limit := "", 5
+		if cause == LeftOut || cause == CalledStack { // each may be infrastructure that is never planned
+			limit = len(members)
+		}
 		if len(dirs[cause]) > 0 {
-			where = " (in " + Abbreviate(sortedTexts(dirs[cause]), 5) + ")"
+			where = " (in " + Abbreviate(sortedTexts(dirs[cause]), limit) + ")"
 		}
 		first, _, _ := strings.Cut(texts[0], "; ")
 		out = append(out, fmt.Sprintf("%d %s%s; %s. First: %s", len(texts), cause.plural, where, cause.fix, first))
@@ -116,6 +120,8 @@ func (g Graph) Warnings(keys []Key, changed []string) []string {
 			return changed != nil || len(keys) < len(g.stacks) && !dirs[w.Dir]
 		case dirs[w.Dir], w.Cause == Unreadable:
 			return false
+		case w.Cause == LeftOut: // it may use the changed code, or read a changed state
+			return !code && len(keys) < len(g.stacks)
 		case w.Cause == UnknownState:
 			return len(keys) == 0 || w.patterns != nil && !anyPair(w.patterns, states, compatible)
 		case w.Cause == unknownDependency: // it may be a typo for one of the stacks

@@ -96,7 +96,7 @@ var imports = []struct {
 	{"internal/repo", "api lazy policy policy/bundle policy/except policy/set problem repo/git repo/scan settings stack"},
 	{"internal/repo/usage", ""},
 	{"internal/setup/starter", ""},
-	{"internal/setup", "api lazy problem repo repo/scan settings setup/starter"},
+	{"internal/setup", "api lazy problem repo repo/scan settings setup/starter stack"},
 
 	// The run pipeline.
 	{"internal/tofu", "api filelock lazy problem redact"},

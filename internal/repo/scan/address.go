@@ -15,16 +15,10 @@ func hasReads(d *directory) bool { return len(d.reads) > 0 }
 // address returns the state that one instance of a data source reads. If that is
 // not completely known, it returns patterns of the states that it may be.
 func (s scope) address(r *read) (stack.State, []stack.State) {
-	p, workspaces := newPlace("remote"), []string{""}
+	var p place
+	workspaces := []string{""}
 	if r.kind == "tfe_outputs" {
-		p.overlay(said{attrs: s.d.cloud}, s)
-		for outer := s.caller; outer != nil && len(p.values) == 0; outer = outer.caller { // providers are inherited
-			p.overlay(said{attrs: outer.d.cloud}, *outer)
-		}
-		if v := s.Eval(r.organization); !v.IsNull() {
-			p.setValue("organization", v)
-		}
-		p.setValue("workspaces.name", s.Eval(r.workspace))
+		p = s.hcpWorkspace(r.organization, r.workspace)
 	} else {
 		kind, _ := s.text(r.backend)
 		p, workspaces = newPlace(kind), partial.Strings(s.Eval(r.workspace))

@@ -183,7 +183,8 @@ func (p place) patterns(workspaces []string, dir string) (all []stack.State) {
 		workspaces = append(slices.Clip(workspaces), "default")
 	}
 	for _, workspace := range workspaces {
-		expand(cmp.Or(machineParts.Replace(workspace), "default"), map[string]string{})
+		name := strings.ReplaceAll(machineParts.Replace(workspace), partial.Hole, stack.WorkspaceWildcard)
+		expand(cmp.Or(name, "default"), map[string]string{})
 	}
 	return sortedStates(all)
 }

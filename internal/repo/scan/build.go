@@ -70,14 +70,15 @@ func (d *directory) callees() []string {
 
 // A building is what becomes of one directory.
 type building struct {
-	stacks    []stack.Stack
-	modules   map[string]bool
-	packages  map[string][]stack.Call // of CUE, by directory: what they import
-	warnings  []stack.Warning
-	problems  []*problem.Error // of the directory: it is broken
-	elsewhere []*problem.Error // of modules that only its tool reads so
-	claimed   []claim          // the states in the repository that it reads
-	vague     bool             // its state may be anywhere in the repository
+	stacks     []stack.Stack
+	modules    map[string]bool
+	packages   map[string][]stack.Call // of CUE, by directory: what they import
+	warnings   []stack.Warning
+	problems   []*problem.Error // of the directory: it is broken
+	elsewhere  []*problem.Error // of modules that only its tool reads so
+	claimed    []claim          // the states in the repository that it reads
+	workspaces []Workspace      // of HCP Terraform, which it creates
+	vague      bool             // its state may be anywhere in the repository
 }
 
 // build makes the stacks of one directory, one for each instance.
@@ -160,6 +161,9 @@ func (s *scanner) buildInstance(dir string, e settings.Effective, b *building) {
 		}
 	}
 	own.addReads(&st, b)
+	if createsWorkspaces(d) || slices.ContainsFunc(modules, createsWorkspaces) {
+		b.workspaces = append(b.workspaces, own.workspaces()...)
+	}
 	if given.incomplete && len(st.PartialReads) > 0 {
 		// The var file that is evidently missing may also override defaults.
 		strict := *given

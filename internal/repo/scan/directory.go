@@ -20,24 +20,25 @@ import (
 // A directory is what the configuration in one directory says that matters for
 // the graph, read as one tool reads it.
 type directory struct {
-	path      string
-	files     []file // what the tool reads, sorted, overrides last
-	backend   *backend
-	locked    bool           // a lock file is there
-	estate    bool           // CUE files of package estate are there
-	spec      *specification // what those say; nil without any, or if they cannot be read
-	resources bool           // it declares some
-	calls     []*moduleCall
-	reads     []*read
-	locals    map[string]hcl.Expression
-	variables map[string]variable
-	cloud     map[string]hcl.Expression // attributes of provider "tfe"
-	problems  []*problem.Error
-	warnings  []stack.Warning
-	outputs   map[string]hcl.Expression
-	written   map[string]hcl.Expression // paths that resources write, by reference
-	sites     []site
-	reparse   func() *directory // set if only a fact of the directory is in memory
+	path       string
+	files      []file // what the tool reads, sorted, overrides last
+	backend    *backend
+	locked     bool           // a lock file is there
+	estate     bool           // CUE files of package estate are there
+	spec       *specification // what those say; nil without any, or if they cannot be read
+	resources  bool           // it declares some
+	calls      []*moduleCall
+	reads      []*read
+	workspaces []workspaceBlock
+	locals     map[string]hcl.Expression
+	variables  map[string]variable
+	cloud      map[string]hcl.Expression // attributes of provider "tfe"
+	problems   []*problem.Error
+	warnings   []stack.Warning
+	outputs    map[string]hcl.Expression
+	written    map[string]hcl.Expression // paths that resources write, by reference
+	sites      []site
+	reparse    func() *directory // set if only a fact of the directory is in memory
 
 	known   []stack.Call // calls, with what their source means; keys of local ones are paths from the root
 	through []string     // paths of modules that are called through links

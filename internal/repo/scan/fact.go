@@ -93,7 +93,7 @@ type noter struct {
 
 // fact is what d says; ok is false where only its syntax tree says all of it.
 func (d *directory) fact(data map[string][]byte) (f fact, ok bool) {
-	if len(d.problems)+len(d.sites) > 0 {
+	if len(d.problems)+len(d.sites)+len(d.workspaces) > 0 {
 		return f, false
 	}
 	n := &noter{d.constants(), data, true, map[string]bool{}}

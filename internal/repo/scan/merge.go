@@ -12,6 +12,9 @@ import (
 // selectRelevant must keep everything that it reads.
 func (d *directory) merge(body hcl.Body, override bool) {
 	d.resources = d.resources || hasResources(body)
+	for _, block := range workspaceResources(body) {
+		d.mergeWorkspace("", attributes(block, workspaceSchema))
+	}
 	content, _, diags := body.PartialContent(rootSchema)
 	d.note(diags)
 	for _, block := range content.Blocks {
@@ -35,6 +38,7 @@ func (d *directory) merge(body hcl.Body, override bool) {
 			}
 		case "module":
 			d.mergeCall(block, override)
+			d.mergeWorkspace(block.Labels[0], attributes(block.Body, workspaceSchema))
 		case "provider":
 			if block.Labels[0] == "tfe" {
 				attrs := attributes(block.Body, cloudSchema)

@@ -46,7 +46,7 @@ var blockFilters = map[string]skim.Filter{
 }
 
 func selectRelevant(block *hclsyntax.Block, source []byte) skim.Filter {
-	if len(block.Labels) > 0 && readsState(block.Labels[0]) || mayHaveSites(source) {
+	if len(block.Labels) > 0 && readsState(block.Labels[0]) || isWorkspace(block) || mayHaveSites(source) {
 		return skim.All
 	}
 	return blockFilters[block.Type]

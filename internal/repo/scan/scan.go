@@ -54,6 +54,7 @@ type Result struct {
 	Stateless  []string         // directories that hold resources and are no stacks, for they have neither backend nor lock file; no modules; sorted
 	Foreign    []string         // directories that another assize.yaml governs, which were not looked into
 	Terragrunt []string         // directories of Terragrunt units, sorted
+	Workspaces []Workspace      // of HCP Terraform, which the repository creates
 	Problems   []*problem.Error // with file, line and column where there are some; sorted
 }
 
@@ -104,6 +105,7 @@ func Scan(files fs.FS, o Options) (Result, error) {
 	}
 	s.readAll()
 	s.choose()
+	s.checkPatterns()
 	return s.result(), nil
 }
 
@@ -206,6 +208,9 @@ func (s *scanner) choose() {
 			s.broken = append(s.broken, dir)
 		case !included && !s.candidate(d):
 			s.warnIdle(d)
+			if d.backend != nil && matches(s.Modules, dir) && !s.excluded(dir) {
+				s.warn(stack.LeftOut, dir, LeftOutWarning(dir, reasonModulePath))
+			}
 			if s.loose(d) {
 				s.stateless = append(s.stateless, dir)
 			}
@@ -371,6 +376,7 @@ func (s *scanner) result() Result {
 		m.Calls = slices.Concat(m.Calls, packages[dir])
 		r.Modules = append(r.Modules, m)
 	}
+	s.assignWorkspaces(built, &r)
 	r.Notes = append(r.Notes, s.unkept(built, r)...)
 	slices.Sort(r.Broken)
 	r.Terragrunt = sortedSet(s.terragrunt)

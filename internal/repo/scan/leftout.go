@@ -1,0 +1,88 @@
+package scan
+
+import (
+	"io/fs"
+	"path"
+	"slices"
+)
+
+// Why a directory with a backend is not a stack (docs/scan.md#directories-that-are-left-out).
+const (
+	reasonModulePath   = "it matches modules.paths; list it under stacks.include, or under stacks.exclude"
+	reasonCalled       = "it is called as a module; list it under stacks.include to make it a stack"
+	reasonExcluded     = "it matches stacks.exclude"
+	reasonHidden       = "hidden directories and node_modules are not scanned; list it under stacks.include to make it a stack"
+	reasonUndiscovered = "it does not match stacks.discover"
+)
+
+// LeftOutWarning returns the warning about a directory with a backend that is not a stack.
+func LeftOutWarning(dir, reason string) string {
+	return quote(dir) + " has a backend but is not a stack: " + reason
+}
+
+// LeftOut returns the reason for each of dirs that has a backend or cloud block and is
+// not a stack of r. It reads directories that the scan has skipped.
+func (r Result) LeftOut(files fs.FS, o Options, dirs []string) map[string]string {
+	stacks := map[string]bool{}
+	for _, s := range r.Stacks {
+		stacks[s.Key.Path] = true
+	}
+	reasons := map[string]string{}
+	for _, dir := range dirs {
+		if stacks[dir] || slices.Contains(r.Broken, dir) {
+			continue
+		}
+		reason := o.skipReason(dir)
+		if slices.Contains(r.Called, dir) {
+			reason = reasonCalled
+		}
+		if reason != "" && Inspect(files, dir, o.Tool).Backend {
+			reasons[dir] = reason
+		}
+	}
+	return reasons
+}
+
+// skipReason returns why the rules keep dir from being a stack, or "".
+func (r Rules) skipReason(dir string) string {
+	hidden := false
+	for at := dir; at != "."; at = path.Dir(at) {
+		if Generated(path.Base(at)) {
+			return ""
+		}
+		hidden = hidden || !r.enters(at)
+	}
+	switch {
+	case matches(r.Exclude, dir):
+		return reasonExcluded
+	case hidden:
+		return reasonHidden
+	case matches(r.Modules, dir):
+		return reasonModulePath
+	case len(r.Discover) > 0 && !matches(r.Discover, dir):
+		return reasonUndiscovered
+	}
+	return ""
+}
+
+// Generated reports whether a directory of that name holds only what tools put there.
+func Generated(name string) bool {
+	return slices.Contains([]string{".git", ".terraform", ".assize", ".terragrunt-cache"}, name)
+}
+
+// Contents summarizes the configuration in one directory.
+type Contents struct {
+	Configuration bool
+	Backend       bool // a backend or cloud block
+	Deployable    bool // it can be planned by itself, or is too broken to tell
+}
+
+// Inspect reads one directory without scanning the rest of the tree.
+func Inspect(files fs.FS, dir, tool string) Contents {
+	d := (&tree{files: files}).readDirectory(dir, tool, nil)
+	return Contents{
+		Configuration: len(d.files) > 0 || d.estate,
+		Backend:       d.backend != nil,
+		Deployable:    d.backend != nil || d.estate || d.resources || d.locked && len(d.files) > 0 || len(d.problems) > 0,
+	}
+}

@@ -1,0 +1,144 @@
+package scan
+
+import (
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/hcl/v2"
+	"github.com/hashicorp/hcl/v2/hclsyntax"
+
+	"github.com/assize-iac/assize/internal/repo/scan/partial"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+const workspaceType = "tfe_workspace"
+
+// A workspaceBlock is a tfe_workspace resource, or a module call with the same arguments.
+type workspaceBlock struct {
+	call  string // the name of the module call; "" for a resource
+	attrs map[string]hcl.Expression
+}
+
+// A Workspace is an HCP Terraform workspace that the repository creates for one of
+// its directories (docs/scan.md#hcp-terraform-workspaces).
+type Workspace struct {
+	Directory string
+	Name      string // "" if it is not completely known
+
+	states []stack.State // with wildcards
+}
+
+// workspaceResources returns the bodies of a file's tfe_workspace resources.
+func workspaceResources(body hcl.Body) (bodies []hcl.Body) {
+	if native, ok := body.(*hclsyntax.Body); ok { // PartialContent copies the body
+		for _, b := range native.Blocks {
+			if isWorkspace(b) {
+				bodies = append(bodies, b.Body)
+			}
+		}
+		return bodies
+	}
+	for _, b := range layoutBlocks(body, "resource", "type", "name") {
+		if b.Labels[0] == workspaceType {
+			bodies = append(bodies, b.Body)
+		}
+	}
+	return bodies
+}
+
+func isWorkspace(b *hclsyntax.Block) bool {
+	return b.Type == "resource" && len(b.Labels) > 0 && b.Labels[0] == workspaceType
+}
+
+// mergeWorkspace records a block that sets a working directory.
+func (d *directory) mergeWorkspace(call string, attrs map[string]hcl.Expression) {
+	if attrs["workspace_name"] != nil {
+		attrs["name"] = attrs["workspace_name"]
+	}
+	if attrs["name"] != nil && attrs["working_directory"] != nil {
+		d.workspaces = append(d.workspaces, workspaceBlock{call, attrs})
+	}
+}
+
+var workspaceSchema = optional("name", "workspace_name", "organization", "working_directory", "count", "for_each")
+
+func createsWorkspaces(d *directory) bool { return len(d.workspaces) > 0 }
+
+// workspaces returns those that a stack creates, itself or through local modules.
+func (s scope) workspaces() (all []Workspace) {
+	s.walk(createsWorkspaces, func(module scope) {
+		for _, block := range module.d.workspaces {
+			if module.d.callNamed(block.call).target != "" {
+				continue // the walk reads a local module's own resources
+			}
+			for instance := range module.instances(repetition{count: block.attrs["count"], forEach: block.attrs["for_each"]}) {
+				dir, known := instance.text(block.attrs["working_directory"])
+				if !known {
+					continue
+				}
+				p := instance.hcpWorkspace(block.attrs["organization"], block.attrs["name"])
+				all = append(all, Workspace{Directory: path.Join(".", dir), Name: p.values["workspaces.name"], states: p.patterns([]string{""}, "")})
+			}
+		}
+	})
+	return all
+}
+
+// hcpWorkspace returns the location of a workspace for the tfe provider of this scope.
+func (s scope) hcpWorkspace(organization, name hcl.Expression) place {
+	p := newPlace("remote")
+	p.overlay(said{attrs: s.d.cloud}, s)
+	for outer := s.caller; outer != nil && len(p.values) == 0; outer = outer.caller { // providers are inherited
+		p.overlay(said{attrs: outer.d.cloud}, *outer)
+	}
+	if v := s.Eval(organization); !v.IsNull() {
+		p.setValue("organization", v)
+	}
+	p.setValue("workspaces.name", s.Eval(name))
+	return p
+}
+
+// assignWorkspaces gives stacks the states of the workspaces that run their directory.
+func (s *scanner) assignWorkspaces(built []building, r *Result) {
+	for _, b := range built {
+		r.Workspaces = append(r.Workspaces, b.workspaces...)
+	}
+	for _, dir := range s.stateless { // run by HCP Terraform, it needs no backend itself
+		r.Workspaces = append(r.Workspaces, s.evaluateWorkspaces(dir)...)
+	}
+	states := map[string][]stack.State{}
+	for _, w := range r.Workspaces {
+		states[w.Directory] = append(states[w.Directory], w.states...)
+	}
+	for i, st := range r.Stacks {
+		if st.State.Type == "remote" { // it names its workspace itself
+			continue
+		}
+		if own := states[st.Key.Path]; len(own) > 0 {
+			r.Stacks[i].StatePatterns = sortedStates(slices.Concat(st.StatePatterns, ofInstance(own, st.Key.Instance)))
+		}
+	}
+}
+
+// evaluateWorkspaces returns the workspaces of a directory that is not a stack.
+func (s *scanner) evaluateWorkspaces(dir string) []Workspace {
+	d := s.as(dir, s.Tool)
+	if !createsWorkspaces(d) && !slices.ContainsFunc(s.reached(d, s.Tool), createsWorkspaces) {
+		return nil
+	}
+	return s.build(dir).workspaces
+}
+
+// ofInstance returns the states whose workspace name has the instance as a word, or
+// all if none has.
+func ofInstance(states []stack.State, instance string) []stack.State {
+	words := strings.NewReplacer("_", "-", partial.Hole, "-")
+	named := slices.DeleteFunc(slices.Clone(states), func(s stack.State) bool {
+		return !strings.Contains("-"+words.Replace(path.Base(s.ID))+"-", "-"+words.Replace(instance)+"-")
+	})
+	if instance == "" || len(named) == 0 {
+		return states
+	}
+	return named
+}

@@ -1,0 +1,62 @@
+package setup
+
+import (
+	"io/fs"
+	"maps"
+	"os"
+	"path"
+	"slices"
+
+	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// checkResult scans the repository with the proposed assize.yaml, and notes the
+// directories with a backend that it leaves out and the dependency cycles.
+func (d *draft) checkResult() error {
+	proposed, err := settings.ParseRoot(repo.ConfigName, []byte(d.renderRoot()))
+	if err != nil {
+		return invalidResult(err)
+	}
+	cfg := repo.Config{Root: d.root.Name(), Settings: proposed}
+	found, err := cfg.Stacks("")
+	if err != nil {
+		return err
+	}
+	reasons, err := cfg.LeftOut(found, configurationDirs(os.DirFS(cfg.Root)))
+	if err != nil {
+		return err
+	}
+	for dir, reason := range reasons {
+		d.leftOut.add("has a backend, but "+reason, dir)
+	}
+	for _, dir := range found.Foreign {
+		d.leftOut.add("has its own "+repo.ConfigName+"; run commands there with -C", dir)
+	}
+	graph, err := stack.Build(found.Scanned)
+	if err != nil {
+		return err
+	}
+	for _, cycle := range graph.CycleWarnings() {
+		d.review.add(cycle, "the graph")
+	}
+	return nil
+}
+
+// configurationDirs lists the directories with configuration, including hidden ones.
+func configurationDirs(files fs.FS) []string {
+	dirs := map[string]bool{}
+	_ = fs.WalkDir(files, ".", func(name string, e fs.DirEntry, err error) error {
+		switch {
+		case err != nil: // the scan reports unreadable directories
+		case e.IsDir() && (scan.Generated(e.Name()) || e.Name() == "node_modules"):
+			return fs.SkipDir
+		case !e.IsDir() && scan.Configures(e.Name()):
+			dirs[path.Dir(name)] = true
+		}
+		return nil
+	})
+	return slices.Sorted(maps.Keys(dirs))
+}
