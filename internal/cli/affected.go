@@ -46,6 +46,9 @@ func newAffectedCmd(g *Globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			if e.PatternErr != nil {
+				return e.PatternErr
+			}
 			a, err := e.Affected(cmd.Context(), base)
 			if err != nil {
 				return err

@@ -146,7 +146,7 @@ func applyMany(cmd *cobra.Command, g *Globals, c choice, o applyOptions) error {
 		return err
 	}
 	return g.withRollout(cmd.Context(), c, o.json, func(ctx context.Context, r *rolloutCommand) error {
-		if err := r.Lock(); err != nil {
+		if err := r.lockForPolicies(o.policies); err != nil {
 			return err
 		}
 		keys, err := r.Resume(c.args)

@@ -66,7 +66,7 @@ func destroy(ctx context.Context, g *Globals, c choice, o destroyOptions) error 
 
 func (r *rolloutCommand) destroy(ctx context.Context, o destroyOptions) error {
 	g := r.g
-	if err := r.Lock(); err != nil {
+	if err := r.lockForPolicies(o.plan.policies); err != nil {
 		return err
 	}
 	keys, err := r.choice.toDestroy(r.Repository)

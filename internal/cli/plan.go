@@ -161,7 +161,7 @@ func planMany(cmd *cobra.Command, g *Globals, c choice, o planOptions) error {
 		return err
 	}
 	return g.withRollout(cmd.Context(), c, o.json, func(ctx context.Context, r *rolloutCommand) error {
-		if err := r.Lock(); err != nil {
+		if err := r.lockForPolicies(o.policies); err != nil {
 			return err
 		}
 		keys, err := c.toPlan(ctx, r.Repository)

@@ -51,6 +51,15 @@ func (g *Globals) withRollout(ctx context.Context, c choice, json bool, do func(
 	return do(ctx, r)
 }
 
+// lockForPolicies takes the rollout record for a command that evaluates policies. It
+// refuses first if their patterns miss stacks.
+func (r *rolloutCommand) lockForPolicies(policies policyFlags) error {
+	if err := r.Repository.PatternErr; err != nil && !policies.Explicit() {
+		return &Exit{ExitPolicy, err}
+	}
+	return r.Lock()
+}
+
 func (r *rolloutCommand) Progress(e api.RolloutEvent) {
 	if e.Event == "begin" {
 		r.board, r.kind = r.g.newBoard(r.json), e.Rollout.Kind

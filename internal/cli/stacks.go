@@ -36,6 +36,9 @@ func newStacksCmd(g *Globals) *cobra.Command {
 				return err
 			}
 			g.warnScan(e)
+			if e.PatternErr != nil { // the list helps to correct it
+				report.Problem(g.Err, "warning", e.PatternErr.Error())
+			}
 			if format == "json" {
 				return g.finishScan(e, page.JSON(g.Out, e.Stacks()))
 			}

@@ -51,6 +51,7 @@ type Job struct {
 	settings   settings.Effective
 	record     *record // nil outside a rollout
 	standalone bool
+	shared     []string        // warnings that the rollout reports once for all its stacks
 	snapshot   *policySnapshot // nil to load policies when they are needed
 	freshness  repo.Freshness
 	output     bytes.Buffer // in a rollout, everything printed about the stack
@@ -133,7 +134,9 @@ func (j *Job) loadPolicies(ctx context.Context, o repo.PolicyOptions) (set.Set, 
 	} else {
 		s.policies, s.err = repo.LoadPolicies(j.Stack.Dir(), o)
 		for _, warning := range s.policies.Warnings {
-			j.notify(Warning(warning))
+			if !slices.Contains(j.shared, warning) {
+				j.notify(Warning(warning))
+			}
 		}
 	}
 	s.policies.Engines, s.policies.Now = j.driver.Engines, j.driver.Now

@@ -110,7 +110,7 @@ func (r *Rollout) executeStack(ctx context.Context, t task, k stack.Key, phase f
 	if err != nil {
 		return r.Driver.conclude(api.StackResult{Stack: k.String()}, err)
 	}
-	j.record, j.freshness = r.record, t.freshness
+	j.record, j.freshness, j.shared = r.record, t.freshness, r.Repository.Scan.Warnings
 	j.warn(j.freshness.Warning(k.String()))
 	j.Stack.Step = func(doing string) {
 		if doing != "" {

@@ -1,71 +1,238 @@
 package repo
 
 import (
-	"errors"
+	"cmp"
+	"fmt"
 	"io/fs"
-	"os"
 	"path"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/bmatcuk/doublestar/v4"
+
+	"github.com/assize-iac/assize/internal/policy/except"
+	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/stack"
 )
 
-// A Misfit is a glob of a policy's stacks that matches no directory, so that it
-// binds nothing: most likely it is misspelt.
+// A Misfit is a stacks pattern of a policy or exception that misses the stacks it was
+// probably written for (docs/configuration.md#stack-patterns).
 type Misfit struct {
-	File   string // the assize.yaml, from the root of the one that governs
-	Policy string // its path, as the file has it
-	Glob   string
+	Setting string // where it is written
+	Pattern string
+	Below   string // a missed stack below a folder that it matches; "" if it matches nothing
+	Partial bool   // it also matches a stack
 }
 
-// Misfits are the globs that match no directory below the root that they are
-// relative to. What cannot be looked into might hold one, so nothing is said of a
-// glob that leads there.
-func (c Config) Misfits() []Misfit {
-	var out []Misfit
+// Fixed returns the pattern that includes everything below the matched folders.
+func (m Misfit) Fixed() string {
+	dir, instance, named := strings.Cut(m.Pattern, ":")
+	if named {
+		return withDescendants(dir) + ":" + instance
+	}
+	return withDescendants(dir)
+}
+
+// Err returns the error for a pattern that matches only folders above stacks, or nil.
+func (m Misfit) Err() error {
+	if m.Below == "" || m.Partial {
+		return nil
+	}
+	return scan.FolderPatternError(m.Setting, m.Pattern, m.Fixed(), m.Below)
+}
+
+func (m Misfit) String() string {
+	switch {
+	case m.Below == "":
+		return fmt.Sprintf("%s: %q matches no stack", m.Setting, m.Pattern)
+	case m.Partial:
+		return fmt.Sprintf("%s: %q matches a folder above %s but not that stack; %q would", m.Setting, m.Pattern, m.Below, m.Fixed())
+	}
+	return m.Err().Error()
+}
+
+// CheckPatterns returns the first error among misfits, and the others as warnings.
+func CheckPatterns(misfits []Misfit) (warnings []string, err error) {
+	for _, m := range misfits {
+		if err = cmp.Or(err, m.Err()); m.Err() == nil {
+			warnings = append(warnings, m.String())
+		}
+	}
+	return warnings, err
+}
+
+// Misfits checks the patterns of the configured policies and exceptions for a command
+// about the directory current, which counts as a stack whatever it holds.
+func (c Config) Misfits(current string) []Misfit {
+	return slices.Concat(c.policyMisfits(current, nil), c.exceptionMisfits(current, nil))
+}
+
+// Misfits checks the patterns of the configured policies and exceptions against all stacks.
+func (r *Repository) Misfits() []Misfit {
+	return slices.Concat(r.Config.policyMisfits("", r.Scan.Stacks), r.Config.exceptionMisfits("", r.Scan.Stacks))
+}
+
+// MisfitsUnder checks the policy patterns of other settings against the stacks of r.
+func (r *Repository) MisfitsUnder(other *settings.Root) []Misfit {
+	return Config{Root: r.Config.Root, Settings: other}.policyMisfits("", r.Scan.Stacks)
+}
+
+func (c Config) policyMisfits(current string, known []stack.Stack) (out []Misfit) {
 	for _, file := range c.files() {
+		check := c.patternCheck(file, current, known)
 		for _, p := range file.Settings.Policies {
-			for _, glob := range p.Stacks {
-				if !matchesDirectory(file.Root, glob) {
-					out = append(out, Misfit{path.Join(file.from(c), ConfigName), p.Path, glob})
-				}
-			}
+			out = append(out, check.misfits(path.Join(file.from(c), ConfigName)+": policy "+p.Path+": stacks", p.Stacks, false)...)
 		}
 	}
 	return out
 }
 
-// notStacks are directories that tools and git fill; no stack is in there, and
-// much else is.
-var notStacks = []string{".git", ".terraform", ".assize"}
-
-// matchesDirectory looks where the glob leads and no further than the first
-// match, so that only one that is misspelt costs a walk.
-func matchesDirectory(root, glob string) bool {
-	base, _ := doublestar.SplitPattern(glob)
-	err := filepath.WalkDir(filepath.Join(root, filepath.FromSlash(base)), func(path string, d fs.DirEntry, err error) error {
-		if err != nil {
-			return err
+func (c Config) exceptionMisfits(current string, known []stack.Stack) (out []Misfit) {
+	for _, file := range c.files() {
+		name := file.Settings.Panel(file.from(c), ".").Exceptions.Value
+		// A server checks pull requests, which must not make it read outside their checkout.
+		if _, err := below(file.Root, resolve(c.Root, name)); name != "" && err == nil {
+			out = append(out, c.patternCheck(file, current, known).exceptionMisfits(readExceptions(c.Root, name))...)
 		}
-		if !d.IsDir() {
+	}
+	return out
+}
+
+// explicitMisfits checks exceptions that a flag names. Their patterns start at the
+// root of the Git checkout that contains dir.
+func explicitMisfits(dir string, files []except.File) (out []Misfit) {
+	abs, _ := filepath.Abs(dir)
+	real, err := filepath.EvalSymlinks(abs)
+	if len(files) == 0 || err != nil || checkout(real) == "" {
+		return nil
+	}
+	for _, f := range files {
+		out = append(out, patternCheck{root: checkout(real), current: Place(dir)}.exceptionMisfits(f)...)
+	}
+	return out
+}
+
+// A patternCheck matches patterns against the directories below one root. It reads only
+// where a pattern leads, because commands for a single stack do not scan the repository.
+type patternCheck struct {
+	root    string
+	rules   scan.Rules
+	tool    string
+	current string          // "" for the whole repository
+	known   map[string]bool // stack directories, which need not be read again
+}
+
+func (c Config) patternCheck(file Config, current string, known []stack.Stack) patternCheck {
+	p := patternCheck{root: file.Root, rules: file.rules(), tool: file.Settings.Tool.Value, known: map[string]bool{}}
+	prefix := c.from(file)
+	if current != "" {
+		p.current = path.Join(prefix, current)
+	}
+	for _, s := range known {
+		p.known[path.Join(prefix, s.Key.Path)] = true
+	}
+	return p
+}
+
+func (p patternCheck) exceptionMisfits(f except.File) (out []Misfit) {
+	for _, e := range f.Entries {
+		out = append(out, p.misfits(e.At+": stacks", e.Stacks, true)...)
+	}
+	return out
+}
+
+// misfits checks one list of patterns. A stack that any of them matches is not missed.
+func (p patternCheck) misfits(setting string, patterns []string, instances bool) (out []Misfit) {
+	if len(patterns) == 0 {
+		return nil
+	}
+	files, err := scan.Checkout(p.root)
+	if err != nil {
+		return nil // reading the policies fails too
+	}
+	globs := slices.Clone(patterns)
+	for i := range globs {
+		if instances {
+			globs[i], _, _ = strings.Cut(globs[i], ":")
+		}
+	}
+	for i, glob := range globs {
+		if m, ok := p.misfit(files, glob, globs); ok {
+			m.Setting, m.Pattern = setting, patterns[i]
+			out = append(out, m)
+		}
+	}
+	return out
+}
+
+// misfit checks one of the globs in all.
+func (p patternCheck) misfit(files fs.FS, glob string, all []string) (m Misfit, ok bool) {
+	recursive := withDescendants(glob)
+	if p.current != "" && doublestar.MatchUnvalidated(recursive, p.current) {
+		for dir := p.current; ; dir = path.Dir(dir) {
+			if doublestar.MatchUnvalidated(glob, dir) && p.inspect(files, dir).Deployable {
+				return m, false
+			}
+			if dir == "." {
+				break
+			}
+		}
+		if !matchesAny(all, p.current) {
+			m.Below = p.current
+		}
+	}
+	missesCurrent, configured := m.Below != "", false
+	base, _ := doublestar.SplitPattern(recursive)
+	if info, err := fs.Lstat(files, base); err != nil || !info.IsDir() { // no stack's path has a link in it
+		return m, true
+	}
+	err := fs.WalkDir(files, base, func(dir string, e fs.DirEntry, err error) error {
+		switch {
+		case err != nil || !e.IsDir():
+			return err
+		case scan.Generated(e.Name()):
+			return fs.SkipDir
+		case m.Partial && (p.current != "" || m.Below != ""):
+			return fs.SkipAll
+		}
+		matched := doublestar.MatchUnvalidated(glob, dir)
+		if !matched && (m.Below != "" || !doublestar.MatchUnvalidated(recursive, dir)) {
 			return nil
 		}
-		rel, err := filepath.Rel(root, path)
-		if err != nil {
-			return err
+		contents := p.inspect(files, dir)
+		configured = configured || contents.Deployable || contents.Configuration && matched
+		if contents.Deployable && matched {
+			m.Partial = true
+			return fs.SkipDir // stacks nested in a matched one are left out on purpose
 		}
-		if doublestar.MatchUnvalidated(glob, filepath.ToSlash(rel)) {
-			return errMatched
-		}
-		if slices.Contains(notStacks, d.Name()) {
-			return fs.SkipDir
+		if contents.Deployable && !matchesAny(all, dir) && !matchesAny(p.rules.Modules, dir) && !matchesAny(p.rules.Exclude, dir) {
+			m.Below = dir
 		}
 		return nil
 	})
-	return err != nil && !errors.Is(err, os.ErrNotExist)
+	if err != nil || m.Partial && p.current != "" && !missesCurrent { // what cannot be read may hold a match
+		return m, false
+	}
+	return m, m.Below != "" || !configured
 }
 
-// errMatched ends a walk; like any other error but absence, it says that there
-// may well be such a directory.
-var errMatched = errors.New("it matches")
+func (p patternCheck) inspect(files fs.FS, dir string) scan.Contents {
+	if dir == p.current || p.known[dir] || matchesAny(p.rules.Include, dir) {
+		return scan.Contents{Configuration: true, Deployable: true}
+	}
+	return scan.Inspect(files, dir, p.tool)
+}
+
+// withDescendants extends a glob to everything below what it matches.
+func withDescendants(glob string) string {
+	if path.Base(glob) == "**" {
+		return glob
+	}
+	return path.Join(glob, "**")
+}
+
+func matchesAny(globs []string, dir string) bool {
+	return slices.ContainsFunc(globs, func(glob string) bool { return doublestar.MatchUnvalidated(glob, dir) })
+}

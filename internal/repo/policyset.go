@@ -47,6 +47,9 @@ func LoadPolicies(dir string, o PolicyOptions) (set.Set, error) {
 	if err != nil {
 		return s, err
 	}
+	if s.Warnings, err = CheckPatterns(explicitMisfits(dir, s.Exceptions)); err != nil {
+		return s, err
+	}
 	if o.Explicit() {
 		s.Policies, err = o.readPolicies(base, s.Exceptions)
 	} else {
@@ -100,6 +103,10 @@ func loadConfigured(dir string, s *set.Set) error {
 		return err
 	}
 	cfg.explainUnmatched(s)
+	warnings, err := CheckPatterns(cfg.Misfits(s.StackPath))
+	if s.Warnings = append(s.Warnings, warnings...); err != nil {
+		return err
+	}
 	return cfg.AddPolicies(s)
 }
 
@@ -136,15 +143,11 @@ func withoutFiles(src policy.Source, dir string, paths ...string) policy.Source 
 	return src
 }
 
-// explainUnmatched warns about stack globs that match nothing, and sets the reason
-// to show if no listed policy applies.
+// explainUnmatched sets the reason to show if no listed policy applies.
 func (c Config) explainUnmatched(s *set.Set) {
 	n := c.Listed()
 	if n == 0 {
 		return
-	}
-	for _, m := range c.Misfits() {
-		s.Warnings = append(s.Warnings, fmt.Sprintf("%s: policy %s: stacks: %q matches no directory", m.File, m.Policy, m.Glob))
 	}
 	lists := ConfigName + " lists"
 	if len(c.Outer) > 0 {

@@ -24,6 +24,9 @@ type Repository struct {
 	Base     git.Base // set by [Repository.Affected]
 	Warnings []string // from selecting stacks; the graph has its own
 
+	// PatternErr is set by [Load] if a policy or exception misses the stacks below a folder.
+	PatternErr error
+
 	checkout *git.Checkout // nil outside a Git checkout
 	gitErr   error         // explains a nil checkout
 	event    git.Event
@@ -55,6 +58,8 @@ func Load(ctx context.Context, cfg Config) (*Repository, error) {
 	if r.Scan, err = r.Config.Stacks(name); err != nil {
 		return nil, err
 	}
+	warnings, patternErr := CheckPatterns(r.Misfits())
+	r.Scan.Warnings, r.PatternErr = append(r.Scan.Warnings, warnings...), patternErr
 	r.Graph, err = stack.Build(r.Scan.Scanned)
 	return r, err
 }

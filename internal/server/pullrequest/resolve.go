@@ -73,7 +73,7 @@ func (p *pass) build(ctx context.Context, m *mirror, s selection, r *rollout.Rem
 	if err := p.linkStacks(ctx, r, found); err != nil {
 		return err
 	}
-	if err := p.addPolicies(ctx, r, m.base); err != nil || r.Archive != "" {
+	if err := p.addPolicies(ctx, r, widen(m.base, found.Widened)); err != nil || r.Archive != "" {
 		return err
 	}
 	data, err := archive()

@@ -39,7 +39,7 @@ type scanRequest struct {
 	Applied, Skip    []string // keys that must exist, and keys to leave out
 }
 
-// A scanResult holds what was found before any Error. Its maps are by stack key.
+// A scanResult holds what was found before any Error. Most maps are by stack key.
 type scanResult struct {
 	Graph    *api.Graph
 	Warnings []string
@@ -48,6 +48,7 @@ type scanResult struct {
 	States   map[string]stack.State // of the keys that need a stack on the server
 	Upstream map[string][]keyedState
 	Renamed  map[string]string // former keys of stacks with local state
+	Widened  map[string]string // policy patterns of the default branch, with their correction
 	Error    *problem.Error
 }
 
@@ -80,7 +81,7 @@ func Scan() confine.Answerer {
 	}
 	return func(request, _ []byte) ([]byte, bool) {
 		r := &selector{via: map[string][]api.Via{},
-			out: scanResult{States: map[string]stack.State{}, Upstream: map[string][]keyedState{}, Renamed: map[string]string{}}}
+			out: scanResult{States: map[string]stack.State{}, Upstream: map[string][]keyedState{}, Renamed: map[string]string{}, Widened: map[string]string{}}}
 		if confine.Decode(request, &r.scanRequest) != nil {
 			return nil, false
 		}

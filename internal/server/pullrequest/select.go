@@ -1,6 +1,7 @@
 package pullrequest
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -45,7 +46,7 @@ func (r *selector) scanHead(ctx context.Context) (err error) {
 	if r.behind, err = r.head.BehindKeys(ctx, r.base, r.Tip); err != nil {
 		return err
 	}
-	if err := r.checkAbsent(); err != nil {
+	if err := cmp.Or(r.checkAbsent(), r.checkPatterns()); err != nil {
 		return err
 	}
 	r.addMembers(keys)
