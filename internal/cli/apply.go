@@ -73,6 +73,7 @@ func newApplyCmd(g *Globals) *cobra.Command {
 			if !c.one() {
 				return applyMany(cmd, g, c, o)
 			}
+			defer g.warn(c.unappliedWarning(cmd.Context()))
 			o.quiet = c.quiet
 			o.at, o.file = savedPlan(c.dir, args)
 			if key, ok := o.planAgain(g); ok {

@@ -22,6 +22,7 @@ type choice struct {
 	args     []string // keys of stacks, and patterns of keys
 	all      bool
 	base     string
+	changed  bool // --affected
 	parallel int
 	quiet    bool // of what the tool and the policies say, only that of stacks that have failed or were refused
 }
@@ -36,6 +37,7 @@ func (c *choice) register(cmd *cobra.Command) {
 // affected are the flags that choose stacks without naming them.
 func (c *choice) affected(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&c.all, "all", false, "select every stack in the repository")
+	cmd.Flags().BoolVar(&c.changed, "affected", false, "select the affected stacks, even from a stack's directory")
 	cmd.Flags().StringVar(&c.base, "base", "", "select the stacks affected by changes since the merge base with `REF`")
 }
 
@@ -43,7 +45,7 @@ func (c *choice) affected(cmd *cobra.Command) {
 // in. Then nothing else of the repository is looked at.
 func (c choice) one() bool {
 	switch {
-	case c.all || c.base != "" || len(c.args) > 1:
+	case c.all || c.changed || c.base != "" || len(c.args) > 1:
 		return false
 	case len(c.args) == 1:
 		return c.args[0] != "" && !repo.IsPattern(c.args[0])
@@ -70,6 +72,9 @@ func (c choice) where() where {
 func (c choice) valid() error {
 	if slices.Contains(c.args, "") { // a variable of a script that is not set, which must not mean the stack here
 		return problem.New(api.Invalid, "a stack argument is empty").WithHint("leave the argument out, or name a stack: assize stacks lists them")
+	}
+	if c.changed && (len(c.args) > 0 || c.all) {
+		return problem.New(api.Invalid, "--affected cannot be combined with stack arguments or --all").WithHint("give their keys, or --all, or --affected")
 	}
 	named := 0
 	for _, is := range []bool{len(c.args) > 0, c.all, c.base != ""} {

@@ -73,6 +73,7 @@ func (r *rolloutCommand) destroy(ctx context.Context, o destroyOptions) error {
 	if err != nil {
 		return err
 	}
+	r.warnRootOnly("not destroyed", "assize destroy --all")
 	if !o.yes && !g.asks() {
 		return problem.New(api.Invalid, "cannot ask for confirmation: standard input is not a terminal").
 			WithHint("--yes, or in two steps: assize plan --destroy, then assize apply")

@@ -47,6 +47,7 @@ func drift(ctx context.Context, g *Globals, c choice, json bool) error {
 		if len(keys) == 0 {
 			return r.nothing(noStacksFound)
 		}
+		defer r.warnRootOnly("not checked", "assize drift --all")
 		result, err := r.Drift(ctx, keys)
 		if err := r.finish(result, err); err != nil || result.Counts.Drifted == 0 {
 			return err

@@ -23,9 +23,9 @@ import (
 const planHelp = `Plan stacks, check each plan against policy, and save it with a warrant that records
 its inputs. A new plan replaces the saved one.
 
-In a stack's directory, plans that stack. Elsewhere, plans the stacks affected by
-changes since the default branch, in dependency order. STACK is path or
-path:instance from the directory of assize.yaml, or a glob.
+In a stack's directory, plans that stack. Elsewhere, or with --affected, plans the
+stacks affected by changes since the default branch, in dependency order. STACK is
+path or path:instance from the directory of assize.yaml, or a glob.
 
 A stack that reads the outputs of a changing stack is previewed against the planned
 outputs (conditional), or postponed if its for_each or count needs them (deferred).
@@ -74,6 +74,7 @@ func newPlanCmd(g *Globals) *cobra.Command {
 			if !c.one() {
 				return planMany(cmd, g, c, o)
 			}
+			defer g.warn(c.unplannedWarnings(cmd.Context(), o.flags.Destroy)...)
 			o.quiet = c.quiet
 			o.at = c.where()
 			return retyped(hintFlags(cmd, o.at, o.out), runPlan(cmd.Context(), g, o))

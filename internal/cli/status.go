@@ -130,11 +130,15 @@ func proceed(r api.Rollout, dir string) string {
 	ready := func(s api.StackResult) bool {
 		return s.Status == api.StackPlanned || s.Status == api.StackConditional || s.Status == api.StackDeferred
 	}
+	apply, plan := "assize apply", "assize plan"
+	if holdsConfiguration(dir) { // the root is a stack
+		apply, plan = apply+" --all", plan+" --affected"
+	}
 	switch {
 	case !slices.ContainsFunc(r.Stacks, rollout.Unfinished):
 		return "There is nothing left to do."
 	case slices.ContainsFunc(r.Stacks, ready):
-		return "Next: assize apply" + inDir(dir)
+		return "Next: " + apply + inDir(dir)
 	}
-	return "Next: follow the hints, or start again with assize plan" + inDir(dir)
+	return "Next: follow the hints, or start again with " + plan + inDir(dir)
 }

@@ -61,6 +61,26 @@ func (r *Rollout) PlannedSince() []stack.Key {
 	})
 }
 
+// Unapplied returns the stacks with work left in the last rollout, and the other stacks
+// that have a saved plan.
+func Unapplied(r *repo.Repository) (inRollout, alone []stack.Key) {
+	last, _ := LastRollout(r.Config.Root) // without one, only saved plans count
+	for _, k := range r.Keys() {
+		if result := rollout.Find(&last, k); result.Status != "" && rollout.Unfinished(result) {
+			inRollout = append(inRollout, k)
+		} else if info, err := os.Stat(filepath.Join(r.Config.Root, k.Path, runner.InstanceFile(k.Instance))); err == nil && !unchangedSince(result, info) {
+			alone = append(alone, k)
+		}
+	}
+	return inRollout, alone
+}
+
+// unchangedSince reports whether a rollout found no changes and the saved plan is not newer.
+func unchangedSince(result api.StackResult, saved os.FileInfo) bool {
+	at, err := time.Parse(time.RFC3339, result.At) // in whole seconds
+	return result.Status == api.StackUnchanged && err == nil && saved.ModTime().Before(at.Add(time.Second))
+}
+
 // Unfinished reports whether a stack has work left, including a plan that was made
 // separately since (docs/rollouts.md#resuming).
 func (r *Rollout) Unfinished(k stack.Key) bool {

@@ -1,0 +1,99 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/assize-iac/assize/internal/local"
+	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// At a root that is itself a stack, a command without arguments runs that stack alone.
+// This file names the stacks that it leaves out (docs/rollouts.md#a-stack-at-the-root).
+
+// implicitRoot reports whether only the working directory selects the root stack.
+func (c choice) implicitRoot(cfg repo.Config) bool {
+	place, err := cfg.Place(c.dir)
+	return len(c.args) == 0 && c.one() && err == nil && place == "."
+}
+
+// rootRepository returns the repository if c selects its root stack implicitly, or
+// else nil. Errors in its settings are left for the command to report.
+func (c choice) rootRepository(ctx context.Context) (*repo.Repository, error) {
+	cfg, err := repo.Settings(c.dir)
+	if err != nil || !c.implicitRoot(cfg) {
+		return nil, nil
+	}
+	return repo.Load(ctx, cfg)
+}
+
+// belowRoot returns the names of the stacks other than the root's.
+func belowRoot(keys []stack.Key) []string {
+	return names(slices.DeleteFunc(slices.Clone(keys), func(k stack.Key) bool { return k.Path == "." }))
+}
+
+// rootWarning returns the warning about the other stacks, or "" if there are none.
+func (c choice) rootWarning(others []string, state, command string) string {
+	if len(others) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("only the root stack is selected; %s: %s; run %s%s", state, stack.Abbreviate(others, 100), command, inDir(c.dir))
+}
+
+// unplannedWarnings names the stacks that a plan of the root stack leaves out.
+func (c choice) unplannedWarnings(ctx context.Context, destroy bool) []string {
+	r, err := c.rootRepository(ctx)
+	if err != nil {
+		return []string{"only the root stack is selected; cannot look for other stacks: " + err.Error()}
+	}
+	if r == nil {
+		return nil
+	}
+	broken := slices.DeleteFunc(slices.Clone(r.Scan.Broken), func(dir string) bool { return dir == "." })
+	warnings := []string{c.rootWarning(broken, "unreadable and not planned", "assize stacks")}
+	others := belowRoot(r.Keys())
+	if destroy || len(others) == 0 {
+		return append(warnings, c.rootWarning(others, "not planned", "assize plan --destroy --all"))
+	}
+	affected, err := r.AffectedKeys(ctx, "")
+	if err != nil { // there is no base to compare with
+		return append(warnings, c.rootWarning(others, "possibly affected but not planned", "assize plan --all"))
+	}
+	return append(warnings, c.rootWarning(belowRoot(affected), "affected but not planned", "assize plan --affected"))
+}
+
+// unappliedWarning names the planned stacks that an apply of the root stack leaves out.
+func (c choice) unappliedWarning(ctx context.Context) string {
+	r, err := c.rootRepository(ctx)
+	if err != nil {
+		return "only the root stack is selected; cannot look for other stacks: " + err.Error()
+	}
+	if r == nil {
+		return ""
+	}
+	inRollout, alone := local.Unapplied(r)
+	command := "assize apply --all"
+	if len(belowRoot(alone)) > 0 {
+		command = "assize apply" + quoteAll(belowRoot(slices.Concat(inRollout, alone))...)
+	}
+	return c.rootWarning(belowRoot(slices.Concat(inRollout, alone)), "planned but not applied", command)
+}
+
+// warnRootOnly names the stacks that a drift check or destroy of the root stack leaves out.
+func (r *rolloutCommand) warnRootOnly(state, command string) {
+	if r.choice.implicitRoot(r.Repository.Config) && len(r.Repository.Graph.In(".")) > 0 {
+		r.g.warn(r.choice.rootWarning(belowRoot(r.Repository.Keys()), state, command))
+	}
+}
+
+// warn prints the warnings that are not empty.
+func (g *Globals) warn(warnings ...string) {
+	for _, warning := range warnings {
+		if warning != "" {
+			report.Problem(g.Err, "warning", warning)
+		}
+	}
+}
