@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"errors"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/plan/planfile"
 	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/policy/set"
 	"github.com/assize-iac/assize/internal/problem"
@@ -176,7 +176,7 @@ func decode(path string, raw []byte, err error) set.Input {
 
 func (g *Globals) readPlan(path string) ([]byte, error) {
 	if path == "-" {
-		return io.ReadAll(g.In)
+		return planfile.Read("standard input", g.In)
 	}
 	// A pipe is read like a file: that is what the shell's <(...) hands over.
 	info, err := os.Stat(path)
@@ -188,14 +188,24 @@ func (g *Globals) readPlan(path string) ([]byte, error) {
 		return nil, problem.New(api.Invalid, "%s is a directory, not a plan", path).
 			WithHint("name the file that `tofu show -json plan.out` printed, or the saved plan: --show%s", quoteAll(filepath.Join(path, "plan.out")))
 	}
-	raw, err := os.ReadFile(path)
+	f, err := os.Open(path)
 	if err != nil {
 		return nil, problem.New(api.Invalid, "%s cannot be read: %w", path, errors.Unwrap(err)).WithHint("check the file's permissions")
 	}
-	return raw, nil
+	defer f.Close()
+	raw, err := planfile.Read(path, f)
+	if err != nil && problem.Code(err) != api.TooLarge {
+		return nil, problem.New(api.Invalid, "%s cannot be read: %w", path, err)
+	}
+	return raw, err
 }
 
 func (g *Globals) showPlan(ctx context.Context, planFile string) ([]byte, error) {
+	if info, err := os.Stat(planFile); err == nil { // the tool reports a missing file
+		if err := planfile.CheckSize(planFile, info.Size()); err != nil {
+			return nil, err
+		}
+	}
 	tool, err := tofu.Find(os.Getenv("ASSIZE_TOOL"), os.Getenv("ASSIZE_TOOL_VERSION"), os.Getenv)
 	if err != nil {
 		return nil, err

@@ -93,10 +93,10 @@ func ReadFixtures(dir, path string, must bool) ([]Fixture, error) {
 
 func readFixture(root, path, stem string) (f Fixture, err error) {
 	f.Name = stem
-	if f.Plan, err = readRegular(filepath.Join(root, stem+".json")); err != nil {
-		return f, unreadable(filepath.Join(path, stem+".json"), err)
+	if f.Plan, err = readPlan(filepath.Join(root, stem+".json"), filepath.Join(path, stem+".json")); err != nil {
+		return f, err
 	}
-	f.Want, err = readRegular(filepath.Join(root, stem+wantExt))
+	f.Want, err = readAtMost(filepath.Join(root, stem+wantExt), maxPolicyBytes)
 	if errors.Is(err, fs.ErrNotExist) {
 		return f, nil
 	}

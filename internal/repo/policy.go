@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -293,9 +292,6 @@ func readFiles(path, root string, names []string) ([]policy.File, error) {
 	}
 	return files, nil
 }
-
-// readRegular reads a file of any size.
-func readRegular(path string) ([]byte, error) { return readAtMost(path, math.MaxInt-1) }
 
 var (
 	errLarge     = errors.New("it is too large")

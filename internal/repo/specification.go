@@ -38,7 +38,7 @@ func specified(dir string) bool {
 		if filepath.Ext(e.Name()) != ".cue" {
 			continue
 		}
-		if data, err := readRegular(filepath.Join(dir, e.Name())); err == nil && specification().Match(data) {
+		if data, err := readAtMost(filepath.Join(dir, e.Name()), maxPolicyBytes); err == nil && specification().Match(data) {
 			return true
 		}
 	}

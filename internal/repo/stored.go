@@ -1,6 +1,7 @@
 package repo
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -9,6 +10,7 @@ import (
 	"github.com/bmatcuk/doublestar/v4"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/plan/planfile"
 	"github.com/assize-iac/assize/internal/problem"
 )
 
@@ -70,9 +72,17 @@ func storedPlans(dir, arg string) ([]string, error) {
 
 // ReadStored reads one stored plan.
 func ReadStored(dir, path string) ([]byte, error) {
-	raw, err := readRegular(resolve(dir, path))
+	return readPlan(resolve(dir, path), path)
+}
+
+// readPlan reads the plan in a regular file; name is how errors call it.
+func readPlan(file, name string) ([]byte, error) {
+	raw, err := readAtMost(file, planfile.SizeMax)
+	if errors.Is(err, errLarge) {
+		return nil, planfile.TooLarge(name)
+	}
 	if err != nil {
-		return nil, unreadable(path, err)
+		return nil, unreadable(name, err)
 	}
 	return raw, nil
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/filelock"
+	"github.com/assize-iac/assize/internal/plan/planfile"
 	"github.com/assize-iac/assize/internal/problem"
 )
 
@@ -183,6 +184,9 @@ func (s *Stack) Take(file string) (*Saved, error) {
 		return nil, unreadable(v.plan, err)
 	case !info.Mode().IsRegular():
 		return nil, problem.New(api.Invalid, "%s is not a plan file", v.plan).WithHint("assize plan")
+	}
+	if err := planfile.CheckSize(v.plan, info.Size()); err != nil {
+		return nil, err
 	}
 	if v.Warrant, err = readWarrant(v.warrant); err != nil {
 		return nil, err

@@ -41,6 +41,7 @@ var imports = []struct {
 	// Pure domain: plans, policies, stacks and the decisions about them.
 	{"internal/identity", "api problem"},
 	{"internal/plan/mark", ""},
+	{"internal/plan/planfile", "api problem"},
 	{"internal/plan/planjson", "api lazy problem textfile"},
 	{"internal/plan/secret", "lazy plan/mark plan/planjson"},
 	{"internal/spec/naming", "lazy"},
@@ -93,7 +94,7 @@ var imports = []struct {
 	{"internal/repo/scan/partial", "lazy"},
 	{"internal/repo/scan/skim", ""},
 	{"internal/repo/scan", "api lazy problem repo/estate repo/scan/partial repo/scan/skim settings stack"},
-	{"internal/repo", "api lazy policy policy/bundle policy/except policy/set problem repo/git repo/scan settings stack"},
+	{"internal/repo", "api lazy plan/planfile policy policy/bundle policy/except policy/set problem repo/git repo/scan settings stack"},
 	{"internal/repo/usage", ""},
 	{"internal/setup/starter", ""},
 	{"internal/setup", "api lazy problem repo repo/scan settings setup/starter stack"},
@@ -105,7 +106,7 @@ var imports = []struct {
 	{"internal/spec", "api confine lazy problem spec/naming spec/schema"},
 	{"internal/spec/convert/native", "api problem spec/schema"},
 	{"internal/spec/convert", "api problem spec/convert/native spec/naming spec/schema"},
-	{"internal/runner", "api filelock gate identity lazy plan problem redact repo/git repo/scan repo/usage run settings spec spec/convert stack state/document tofu"},
+	{"internal/runner", "api filelock gate identity lazy plan plan/planfile problem redact repo/git repo/scan repo/usage run settings spec spec/convert stack state/document tofu"},
 	{"internal/local", "api gate identity plan policy policy/input policy/set preview problem repo repo/scan rollout run runner settings spec stack tofu"},
 
 	// Clients. The server decodes requests with the same httpbind that encodes them.
@@ -156,7 +157,7 @@ var imports = []struct {
 	// Entry points.
 	{"internal/doctor", "api problem repo sandbox server/postgres server/postgres/cluster tofu"},
 	{"internal/mcp", "api problem"},
-	{"internal/cli", "actions agent api api/client api/v1 attempt canary credentials doctor evidence executable executor/daytona httpbind identity kms local mcp origin plan plan/compare policy policy/bundle policy/except policy/input policy/mutate policy/rules policy/set policy/suite policy/translate problem repo repo/scan report report/board report/graph report/inforce report/page report/trial rollout run runner server/artifact server/backup server/daemon server/policyset settings setup spec stack state state/document strict textfile tofu"},
+	{"internal/cli", "actions agent api api/client api/v1 attempt canary credentials doctor evidence executable executor/daytona httpbind identity kms local mcp origin plan plan/compare plan/planfile policy policy/bundle policy/except policy/input policy/mutate policy/rules policy/set policy/suite policy/translate problem repo repo/scan report report/board report/graph report/inforce report/page report/trial rollout run runner server/artifact server/backup server/daemon server/policyset settings setup spec stack state state/document strict textfile tofu"},
 	{"cmd/assize", "*"},
 	{"internal/mangen", "cli"},
 
@@ -176,6 +177,7 @@ var impurePackages = []string{
 	"internal/origin",
 	"internal/confine",
 	"internal/filelock",
+	"internal/plan/planfile",
 	"internal/repo",
 	"internal/repo/scan",
 	"internal/repo/git",

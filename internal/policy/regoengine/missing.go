@@ -20,19 +20,23 @@ type gap struct {
 	at        *ast.Location
 	defaulted bool // the policy expects that it may be absent
 	constant  bool // object.get has a default that is not another document
+	foreign   bool // it belongs to another kind of input, such as a state
 }
 
 // An effect describes how gaps influence a rule or an expression.
 type effect struct {
 	needs     *gap // it may fail, or lack elements, because of this gap
 	assumes   *gap // it may hold only because of this gap
+	never     *gap // it is undefined for every plan, because of this foreign gap
 	readsPlan bool
+	sensitive bool    // it depends on the input in some way
 	alias     docPath // the document that is its value, if known
 }
 
 func (e *effect) add(other effect) {
 	e.needs, e.assumes = cmp.Or(e.needs, other.needs), cmp.Or(e.assumes, other.assumes)
-	e.readsPlan = e.readsPlan || other.readsPlan
+	e.never = cmp.Or(e.never, other.never)
+	e.readsPlan, e.sensitive = e.readsPlan || other.readsPlan, e.sensitive || other.sensitive
 }
 
 // A frame is the state of one rule body.
@@ -40,6 +44,8 @@ type frame struct {
 	effect
 	vars map[ast.Var]docPath
 	at   *ast.Location // of the current expression
+
+	onlyPlans bool // the body itself reads a key that only plans have
 }
 
 type analysis struct {
@@ -65,8 +71,15 @@ func (c *compiled) analyse(l layout) *analysis {
 	if c.contract != nil {
 		a.blocker = visit(ast.MustParseRef(c.contract.EntryPoint)).needs
 	}
+	sensitive := false
 	for _, r := range c.rules {
-		a.blocker = cmp.Or(a.blocker, visit(r.ref).needs, visit(r.exceptionRef()).assumes)
+		e := visit(r.ref)
+		a.blocker = cmp.Or(a.blocker, e.needs, visit(r.exceptionRef()).assumes)
+		sensitive = sensitive || e.sensitive
+	}
+	// Rules for other inputs are harmless only beside one that can see the plan.
+	if i := slices.IndexFunc(a.gaps, func(g *gap) bool { return g.foreign }); i >= 0 && !sensitive {
+		a.blocker = cmp.Or(a.blocker, a.gaps[i])
 	}
 	return a
 }
@@ -77,7 +90,7 @@ func (a *analysis) notes() (notes []string) {
 	for _, g := range a.gaps {
 		_, inPlan := a.layout.inPlan(g.path)
 		quiet := g.defaulted
-		if g.path.isPlanLocation() && !inPlan {
+		if g.path.isPlanLocation() && !inPlan && !g.foreign {
 			quiet = a.readsPlan
 		}
 		if path := g.path.String(); !quiet && !noted[path] {
@@ -110,6 +123,10 @@ func (a *analysis) rules(node *ast.TreeNode, args []docPath) effect {
 	}
 	var sum effect
 	var aliases []docPath
+	if !slices.ContainsFunc(branches, func(b branch) bool { return b.never == nil }) && len(branches) > 0 {
+		sum.never = branches[0].never
+	}
+	branches = slices.DeleteFunc(branches, func(b branch) bool { return b.never != nil })
 	for _, b := range branches {
 		e := b.effect
 		if e.needs == nil && !b.rule.Default {
@@ -172,7 +189,7 @@ func (a *analysis) rule(r *ast.Rule, args []docPath) effect {
 			f.alias = alias
 		}
 	}
-	return f.effect
+	return f.result()
 }
 
 func (f *frame) bind(t *ast.Term, p docPath) {
@@ -195,8 +212,10 @@ func (a *analysis) body(body ast.Body, f *frame) {
 		a.replaced = outer
 		if e.Negated {
 			inner.needs, inner.assumes = inner.assumes, inner.needs
+			inner.never, inner.onlyPlans = nil, false
 		}
 		f.add(inner.effect)
+		f.onlyPlans = f.onlyPlans || inner.onlyPlans
 	}
 }
 
@@ -207,9 +226,12 @@ func (a *analysis) expr(e *ast.Expr, f *frame) {
 		if a.term(terms, f); f.needs != nil && f.needs.path.isStateKey() {
 			f.needs.defaulted, f.needs = true, nil
 		}
+		if f.never != nil && f.never.path.isStateKey() {
+			f.never.defaulted = true
+		}
 	case *ast.Every:
 		f.bind(terms.Value, extend(a.term(terms.Domain, f), terms.Value))
-		a.body(terms.Body, f)
+		a.nested(terms.Body, f)
 	case []*ast.Term:
 		a.call(e.Operator(), terms[1:], f)
 	}
@@ -235,6 +257,8 @@ func (a *analysis) call(operator ast.Ref, operands []*ast.Term, f *frame) {
 		f.bind(operands[1], args[0])
 	case name == ast.ObjectGet.Name && len(operands) == 4 && args[0] != nil:
 		f.bind(operands[3], a.objectGet(args[0], operands[1], args[2], f))
+	default: // a built-in such as walk can find the plan in the whole input
+		f.sensitive = f.sensitive || slices.ContainsFunc(args, func(p docPath) bool { return slices.Equal(p, docPath{"input"}) })
 	}
 }
 
@@ -250,8 +274,8 @@ func (a *analysis) objectGet(object docPath, key *ast.Term, fallback docPath, f 
 	}
 	probe := &frame{at: f.at}
 	found := a.resolve(object, probe)
-	if probe.needs != nil && slices.Equal(probe.needs.path, object) {
-		probe.needs.defaulted, probe.needs.constant = true, fallback == nil
+	if g := cmp.Or(probe.needs, probe.never); g != nil && slices.Equal(g.path, object) {
+		g.defaulted, g.constant = true, fallback == nil
 		return fallback
 	}
 	f.add(probe.effect)
@@ -279,11 +303,11 @@ func (a *analysis) term(t *ast.Term, f *frame) docPath {
 	case ast.Object:
 		v.Foreach(func(key, value *ast.Term) { visit(key); visit(value) })
 	case *ast.ArrayComprehension:
-		a.body(v.Body, f) // the compiler has moved the head's references into the body
+		a.nested(v.Body, f) // the compiler has moved the head's references into the body
 	case *ast.SetComprehension:
-		a.body(v.Body, f)
+		a.nested(v.Body, f)
 	case *ast.ObjectComprehension:
-		a.body(v.Body, f)
+		a.nested(v.Body, f)
 	}
 	return nil
 }
@@ -318,8 +342,10 @@ func (a *analysis) resolve(p docPath, f *frame) docPath {
 			return p
 		}
 	} else if a.layout.supplies(p) {
+		f.sensitive = f.sensitive || len(p) > 1 && p[1] == anyKey && (len(p) == 2 || p[2] == anyKey)
 		if rest, ok := a.layout.inPlan(p); ok {
-			a.readsPlan, f.readsPlan = true, true
+			a.readsPlan, f.readsPlan, f.sensitive = true, true, true
+			f.onlyPlans = f.onlyPlans || isPlanOnly(rest)
 			// Only a note: a newer tool may write the field.
 			if a.policy.contract == nil && unknownField(rest) {
 				a.gaps = append(a.gaps, &gap{path: p, at: f.at})
@@ -327,8 +353,12 @@ func (a *analysis) resolve(p docPath, f *frame) docPath {
 		}
 		return p
 	}
-	g := &gap{path: p, at: f.at}
-	a.gaps, f.needs = append(a.gaps, g), cmp.Or(f.needs, g)
+	g := &gap{path: p, at: f.at, foreign: a.policy.contract == nil && a.layout.isForeign(p)}
+	if a.gaps = append(a.gaps, g); g.foreign {
+		f.never = cmp.Or(f.never, g)
+	} else {
+		f.needs = cmp.Or(f.needs, g)
+	}
 	return nil
 }
 
@@ -340,6 +370,9 @@ func (a *analysis) virtual(node *ast.TreeNode, p docPath, i int, f *frame) (alia
 		return nil, false
 	case len(node.Values) > 0:
 		e := a.rules(node, nil)
+		if i == len(p) && isCollection(node.Values[0]) {
+			e.never = nil // it is empty, but defined
+		}
 		f.add(e)
 		if e.alias == nil {
 			return nil, true

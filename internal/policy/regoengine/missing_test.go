@@ -108,3 +108,53 @@ func TestFactsCannotReplaceThePlan(t *testing.T) {
 		}
 	}
 }
+
+// Each library also handles another input. Each must pass one plan and deny another.
+func TestOtherInputs(t *testing.T) {
+	t.Parallel()
+	const (
+		planned = "things contains r.type if some r in input.resource_changes\n"
+		deny    = "\n" + `deny contains "x" if "a" in things`
+	)
+	for name, rules := range map[string]string{
+		"state body":       planned + `things contains r.type if some r in input.values.root_module.resources` + deny,
+		"guarded state":    planned + `things contains r.type if { not input.resource_changes; input.format_version; some r in input.resources }` + deny,
+		"HCL body":         planned + `things contains type if input.resource[type]` + deny,
+		"HCL rule":         planned + `deny_hcl contains name if input.module[name].source == data.banned` + deny,
+		"terraform block":  planned + `deny contains "old" if input.terraform[_].required_version` + deny,
+		"Kubernetes":       planned + "is_pod if input.kind == \"Pod\"\n" + `deny contains input.metadata.name if is_pod` + deny,
+		"union":            "p contains r.type if some r in input.resource_changes\ns contains r.type if some r in input.resources\nthings := p | s" + deny,
+		"comprehensions":   `things := array.concat([r.type | some r in input.resource_changes], [t | input.resource[t]])` + deny,
+		"else":             `things := object.keys(input.resource) if { true } else := {r.type | some r in input.resource_changes}` + deny,
+		"function":         "of(d) := d.values.root_module.resources\nof(d) := d.resource_changes\nthings := {r.type | some r in of(input)}" + deny,
+		"wrapped plan":     `things contains r.type if some r in input.tfplan.resource_changes` + "\n" + `things contains type if input.resource[type]` + deny,
+		"walk":             `things contains v.type if walk(input, [_, v])` + "\n" + `things contains type if input.resource[type]` + deny,
+		"separate package": `things := data.lib.things` + deny + "\n---\npackage lib\n" + planned + `things contains r.Type if some r in input.Resources`,
+	} {
+		denied := evaluate(t, rules, onePlan, policy.RegoOptions{})
+		passed := evaluate(t, strings.Replace(rules, `"a" in`, `"other" in`, 1), onePlan, policy.RegoOptions{})
+		if denied.Outcome != api.Failed || passed.Outcome != api.Passed || len(passed.Notes) == 0 {
+			t.Errorf("%s: %s %s, and %s with notes %q", name, denied.Outcome, denied.Error, passed.Outcome, passed.Notes)
+		}
+	}
+}
+
+func TestPolicyOnlyForOtherInputs(t *testing.T) {
+	t.Parallel()
+	const live = "\n" + `deny contains "y" if input.resource_changes[_].type == "b"`
+	for name, rules := range map[string]string{
+		"state":           `deny contains r.address if some r in input.values.root_module.resources`,
+		"HCL":             `deny contains name if input.resource.aws_s3_bucket[name].acl`,
+		"terraform block": `deny contains "x" if input.terraform[_].backend`,
+		"comprehension":   `deny contains "x" if count([r | some r in input.resources]) > 0`,
+		"object.get":      `deny contains name if object.get(input, "resource", {})[name]`,
+		"default":         "default pod := false\npod if input.kind == \"Pod\"\n" + `deny contains "x" if pod`,
+		"guarded library": "things contains r if some r in input.resource_changes\n" + `deny contains "x" if { input.resource; things[_] }`,
+		"mixed body":      `deny contains "x" if { some r in input.resource_changes; r.type in input.resources }` + live,
+		"missing fact":    `deny contains "x" if input.metadata.production` + live,
+	} {
+		if v := evaluate(t, rules, onePlan, policy.RegoOptions{}); !strings.Contains(v.Error, "which is not supplied") {
+			t.Errorf("%s: %s %q", name, v.Outcome, v.Error)
+		}
+	}
+}

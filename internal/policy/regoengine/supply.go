@@ -197,7 +197,7 @@ func (c *compiled) bind(keys []string) *binding {
 // there was one. A policy that has a fallback and finds the plan needs no copy.
 func (l *layout) widen(a *analysis) bool {
 	for _, g := range a.gaps {
-		if g.path[0] != "input" || a.readsPlan && g != a.blocker && !g.constant {
+		if g.path[0] != "input" || g.foreign || a.readsPlan && g != a.blocker && !g.constant {
 			continue
 		}
 		if key := g.path[1]; slices.Contains(planWrappers, key) && !slices.Contains(l.wrappers, key) {
@@ -225,6 +225,9 @@ func (c *compiled) fix(p docPath, l layout) string {
 			"if it is optional, set it to null or read it in a rule that has a default"
 	case c.contract != nil:
 		return "`assize policy input PLAN.json` prints the input of a decision"
+	case l.isForeign(p):
+		return "that key belongs to another kind of input, such as a state or HCL, so the rule can never fire on a plan; " +
+			"read input.resource_changes, or supply the key with --facts FILE"
 	case inPlan:
 		return fmt.Sprintf("plans have no key %q%s", rest[0], suggestion(rest[0]))
 	case l.combined:
