@@ -2,44 +2,56 @@ package repo_test
 
 import (
 	"os"
-	"path/filepath"
+	"strings"
 	"testing"
-
-	"github.com/google/go-cmp/cmp"
+	"testing/fstest"
 
 	"github.com/assize-iac/assize/internal/repo"
 )
 
-// A glob that binds no directory is told from one that does, whatever its form.
 func TestMisfits(t *testing.T) {
 	t.Parallel()
-	root := t.TempDir()
-	for _, dir := range []string{"infra/prod/db", "infra/dev", ".terraform/modules/net"} {
-		if err := os.MkdirAll(filepath.Join(root, dir), 0o700); err != nil {
+	stack := &fstest.MapFile{Data: []byte("terraform {\n  backend \"local\" {}\n}\n")}
+	files := fstest.MapFS{
+		"infra/dev/main.tf": stack, "infra/dev/nested/main.tf": stack, "infra/prod/db/main.tf": stack, "infra/prod/web/main.tf": stack,
+		"infra/prod/shared.tf":           {Data: []byte(`variable "region" {}`)},
+		"outputs/main.tf":                {Data: []byte(`output "a" { value = 1 }`)},
+		"docs/a.md":                      {},
+		".terraform/modules/net/main.tf": stack,
+	}
+	for patterns, want := range map[string]string{
+		`infra/dev, "infra/**", "**/db", "infra/*/db", "{infra,other}/dev", "infra/*/**", outputs`: "",
+		`infra/prod, "infra/prod/*"`: "",
+		`infra/prod`:                 `such as infra/prod/db; write "infra/prod/**"`,
+		`infra/prod, infra/prod/db`:  `such as infra/prod/web; write "infra/prod/**"`,
+		`"**/prod"`:                  `write "**/prod/**"`,
+		`"*/p{rod,rd}"`:              `write "*/p{rod,rd}/**"`,
+		`.`:                          `write "**"`,
+		`"infra/*"`:                  `matches a folder above infra/prod/db but not that stack`,
+		`infra/prdo`:                 "matches no stack",
+		`docs`:                       "matches no stack",
+		`"**/net"`:                   "matches no stack",
+		`"infra/*/db/*"`:             "matches no stack",
+		`infra/dev/main.tf`:          "matches no stack",
+		`"infra/dev:eu"`:             "matches no stack",
+	} {
+		root := t.TempDir()
+		files["assize.yaml"] = &fstest.MapFile{Data: []byte("policies: [{path: p.json, stacks: [" + patterns + "]}]")}
+		if err := os.CopyFS(root, files); err != nil {
 			t.Fatal(err)
 		}
-	}
-	const config = `policies:
-  - path: p.json
-    stacks: [., infra/prod, infra/**, "**/db", "infra/*/db", "{infra,other}/dev"]
-  - path: q.json
-    stacks: [infra/prdo, "prod/**", "**/net", "infra/*/db/*", infra/main.tf, "infra/dev/*"]
-  - path: r.json
-`
-	for name, text := range map[string]string{"assize.yaml": config, "infra/main.tf": ""} {
-		if err := os.WriteFile(filepath.Join(root, name), []byte(text), 0o600); err != nil {
+		r, err := repo.Open(t.Context(), root)
+		if err != nil {
 			t.Fatal(err)
 		}
-	}
-	cfg, ok, err := repo.FindConfig(root)
-	if err != nil || !ok {
-		t.Fatalf("ok %t: %v", ok, err)
-	}
-	var want []repo.Misfit
-	for _, glob := range []string{"infra/prdo", "prod/**", "**/net", "infra/*/db/*", "infra/main.tf", "infra/dev/*"} {
-		want = append(want, repo.Misfit{File: "assize.yaml", Policy: "q.json", Glob: glob})
-	}
-	if diff := cmp.Diff(want, cfg.Misfits()); diff != "" {
-		t.Error(diff)
+		// A command for one stack, which does not scan, must agree with the whole repository.
+		for _, got := range [][]repo.Misfit{r.Misfits(), r.Config.Misfits("infra/prod/db")} {
+			if want == "" && len(got) > 0 || want != "" && (len(got) != 1 || !strings.Contains(got[0].String(), want)) {
+				t.Errorf("%s: got %q, want %q", patterns, got, want)
+			}
+		}
+		if (r.PatternErr != nil) != strings.Contains(want, "write") {
+			t.Errorf("%s: error %v", patterns, r.PatternErr)
+		}
 	}
 }

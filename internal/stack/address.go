@@ -114,9 +114,15 @@ func compatible(a, b *address) bool {
 
 func (a address) anyWorkspace() bool { return strings.Contains(a.text, WorkspaceWildcard) }
 
+// keyLengthMax is that of S3 and GCS. Longer names are compared only by their ends.
+const keyLengthMax = 1024
+
 // intersect reports whether some string matches both texts. Unlike [pattern.overlaps],
 // it knows that a workspace has no slash, and takes quadratic time.
 func intersect(p, q string) bool {
+	if len(p) > keyLengthMax || len(q) > keyLengthMax {
+		return true
+	}
 	wild := func(c byte) bool { return c == Wildcard[0] || c == WorkspaceWildcard[0] }
 	covers := func(w, c byte) bool { return w == Wildcard[0] || w == WorkspaceWildcard[0] && c != '/' }
 	// row[j] says whether p[:i] and q[:j] can be used up by one string.
