@@ -62,7 +62,7 @@ func (c choice) unplannedWarnings(ctx context.Context, destroy bool) []string {
 	if err != nil { // there is no base to compare with
 		return append(warnings, c.rootWarning(others, "possibly affected but not planned", "assize plan --all"))
 	}
-	return append(warnings, c.rootWarning(belowRoot(affected), "affected but not planned", "assize plan --affected"))
+	return append(append(warnings, r.Warnings...), c.rootWarning(belowRoot(affected), "affected but not planned", "assize plan --affected"))
 }
 
 // unappliedWarning names the planned stacks that an apply of the root stack leaves out.
