@@ -31,6 +31,9 @@ type checkout struct {
 // Every path adds this file, so that fileset sees the same names. A remote run puts its cloud block there.
 const backendFile = "backend.tf"
 
+// encryptionFile holds a configuration's encryption block and the variables that it uses.
+const encryptionFile = "encryption.tf"
+
 func newCheckout(t *testing.T, server *differentialServer, c *configuration) *checkout {
 	scratch, err := filepath.EvalSymlinks(t.TempDir())
 	w := &checkout{deployment: &deployment{t: t, dir: filepath.Join(scratch, "repository")}, server: server, config: c, scratch: scratch}
@@ -148,11 +151,11 @@ func (w *checkout) withLockFile() *configuration {
 	return &c
 }
 
-// decrypt reads an encrypted state with the configuration's encryption.tf, which must be self-contained.
+// decrypt reads an encrypted state with the configuration's encryptionFile.
 func (w *checkout) decrypt(state []byte, s step) []byte {
 	dir := &deployment{t: w.t, dir: w.t.TempDir()}
 	dir.write("terraform.tfstate", string(state))
-	for _, name := range append([]string{"encryption.tf"}, s.VarFiles...) {
+	for _, name := range append([]string{encryptionFile}, s.VarFiles...) {
 		dir.write(name, w.read(w.stackPath(name)))
 	}
 	return w.query(dir.dir, s.Env, append([]string{"state", "pull"}, s.variableFlags()...)...)

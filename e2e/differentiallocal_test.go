@@ -26,7 +26,7 @@ func (d bareDriver) planAndApply(s step) (r result) {
 	if r.planExit = run([]string{"plan", "-detailed-exitcode", "-out", planFile}, planFlags); r.planExit == 1 {
 		return r
 	}
-	r.plan = d.query(d.stackPath("."), s.Env, slices.Concat([]string{"show", "-json"}, d.showFlags(s), []string{planFile})...)
+	r.plan = d.query(d.stackPath("."), s.Env, slices.Concat([]string{"show", "-json"}, variables, []string{planFile})...)
 	if d.server.tool == oldTofu && len(variables) > 0 { // it takes no variables with a saved plan
 		r.applyExit = run([]string{"apply", "-auto-approve"}, planFlags)
 	} else {
@@ -34,8 +34,6 @@ func (d bareDriver) planAndApply(s step) (r result) {
 	}
 	return r
 }
-
-func (d bareDriver) showFlags(s step) []string { return s.variableFlags() }
 
 // A localDriver runs assize plan and assize apply.
 type localDriver struct {

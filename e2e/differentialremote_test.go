@@ -48,9 +48,13 @@ func (d *remoteDriver) planAndApply(s step) (r result) {
 	defer func() { r.state = d.state() }()
 	s.StoredVars = nil
 	flags := append([]string{"-input=false", "-no-color"}, s.variableFlags()...)
-	exit := d.execute(&r, nil, d.server.tool.path, append([]string{"init"}, flags...)...)
+	var clientEnv map[string]string
+	if _, encrypts := d.config.First.files[encryptionFile]; encrypts { // the client also reads the state
+		clientEnv = s.Env
+	}
+	exit := d.execute(&r, clientEnv, d.server.tool.path, append([]string{"init"}, flags...)...)
 	if exit == 0 {
-		exit = d.execute(&r, nil, d.server.tool.path, slices.Concat([]string{"apply", "-auto-approve"}, flags, s.Args)...)
+		exit = d.execute(&r, clientEnv, d.server.tool.path, slices.Concat([]string{"apply", "-auto-approve"}, flags, s.Args)...)
 	}
 	if id := d.newRun(); id != "" {
 		d.readRun(&r, id)
