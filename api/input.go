@@ -67,6 +67,10 @@ type InputPlan struct {
 	RefreshOnly bool     `json:"refresh_only"` // made with -refresh-only, as far as the caller knows
 	Targets     []string `json:"targets"`      // given with -target, as far as the caller knows
 	Replace     []string `json:"replace"`      // given with -replace, as far as the caller knows
+
+	Exclude     []string `json:"exclude,omitempty"`      // given with -exclude
+	SkipRefresh bool     `json:"skip_refresh,omitempty"` // made with -refresh=false
+	Options     []string `json:"options,omitempty"`      // other options of the tool, such as -lock=false
 }
 
 // InputChange is one resource instance. What identifies it is (Address,

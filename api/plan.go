@@ -28,6 +28,9 @@ type Document struct {
 	RefreshOnly bool      `json:"refresh_only,omitempty"` // made with -refresh-only
 	Targets     []string  `json:"targets,omitempty"`      // given with -target: the plan is not the whole change
 	Replace     []string  `json:"replace,omitempty"`      // given with -replace
+	Exclude     []string  `json:"exclude,omitempty"`      // given with -exclude: the plan is not the whole change
+	SkipRefresh bool      `json:"skip_refresh,omitempty"` // made with -refresh=false
+	Options     []string  `json:"options,omitempty"`      // other options of the tool, such as -lock=false
 	Modules     []Module  `json:"modules,omitempty"`      // every module block, nested ones too
 	Checks      []Checked `json:"checks,omitempty"`       // check blocks and conditions
 	Deferred    []Change  `json:"deferred,omitempty"`     // changes that the tool leaves for a later plan

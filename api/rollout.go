@@ -89,6 +89,8 @@ type StackResult struct {
 type DeferredPlan struct {
 	Flags      []string   `json:"flags"`
 	Provenance Provenance `json:"provenance"`
+	VarFiles   []string   `json:"var_files,omitempty"` // as in [Binding]
+	Vars       []string   `json:"vars,omitempty"`      // names of the variables set with -var, which the apply must set again
 }
 
 // Behind lists the commits on the base branch that change a stack and are missing from

@@ -55,11 +55,33 @@ type Binding struct {
 	Modules     map[string]string `json:"modules,omitempty"`   // of remote module packages, by module key
 	Generated   []string          `json:"generated,omitempty"` // files that planning wrote into those packages
 
+	// Values describes each declared variable that was set, by name. It is nil in the
+	// warrants of earlier releases, where Variables covers whole files and all of TF_VAR_*.
+	Values map[string]BoundVariable `json:"values,omitzero"`
+	// Options are those that do not change what is planned, such as -lock=false.
+	Options []string `json:"options,omitempty"`
+
 	// Rollout and RolloutVersion are the ID and [Rollout.Version] of the checkout's last
 	// rollout when planning began. They order the plan against that rollout's applies.
 	Rollout        string `json:"rollout,omitempty"`
 	RolloutVersion int    `json:"rollout_version,omitempty"`
 }
+
+// A BoundVariable is an input variable that a plan was made with.
+type BoundVariable struct {
+	Source VariableSource `json:"source"`
+	Digest string         `json:"digest,omitempty"` // salted; "" for an ephemeral variable, whose value is not bound
+}
+
+// A VariableSource says where a variable's value came from.
+type VariableSource string
+
+// The sources of values.
+const (
+	FromEnvironment VariableSource = "environment" // TF_VAR_NAME, or a prompt
+	FromFile        VariableSource = "file"
+	FromArgument    VariableSource = "argument" // -var
+)
 
 // A FileRead is a file, or a set of files, that a configuration reads.
 type FileRead struct {

@@ -40,6 +40,12 @@
 	targets?: [string, ...string]
 	// Addresses passed to -replace.
 	replace?: [string, ...string]
+	// Addresses passed to -exclude. The plan may omit changes to them.
+	exclude?: [string, ...string]
+	// The plan was created with -refresh=false.
+	skip_refresh?: true
+	// Other options of the tool, such as -lock=false.
+	options?: [string, ...string]
 	modules?: [#Module, ...#Module]
 	checks?: [#Checked, ...#Checked]
 	// Changes deferred to a later plan.

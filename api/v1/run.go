@@ -21,6 +21,7 @@ type Run struct {
 	Message   string      `json:"message"`
 	Commit    string      `json:"commit,omitempty"`
 	Targets   []string    `json:"targets,omitempty"`
+	Exclude   []string    `json:"exclude,omitempty"`
 	Creator   Principal   `json:"creator"`
 	Created   time.Time   `json:"created"`
 	Tool      api.Tool    `json:"tool"`

@@ -16,6 +16,7 @@ import (
 	"unicode"
 
 	"github.com/assize-iac/assize/internal/attempt"
+	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/redact"
 	"github.com/assize-iac/assize/internal/run"
@@ -52,11 +53,14 @@ type job struct {
 	tree   *os.Root // the configuration
 	module *os.Root // the tool's working directory
 	dir    string   // of module, in tree
-	values string   // name of the file with the run's variables
 	pinned []string // provider digests in the uploaded lock file
 
+	flags    plan.Flags         // of the plan phase, from every source
+	planKey  string             // see [job.encryptPlan]
 	settings settings.Effective // of a repository stack
 	local    localState
+
+	plannedState string // the digest of an own backend's state when the plan was made
 
 	redacted []string // secrets besides the run's inputs
 	granted  bool

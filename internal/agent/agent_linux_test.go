@@ -115,7 +115,7 @@ func TestInvalidInput(t *testing.T) {
 		`no directory ".."`:         func(s *fakeServer) { s.Directory = ".." },
 		"no configuration files":    func(s *fakeServer) { s.Directory = "docs" },
 		`invalid HCL in variable`:   variable(attempt.Variable{Key: "a", Value: "1\nb = 2", HCL: true}),
-		"TF_CLI_ARGS_apply adds":    variable(attempt.Variable{Key: "TF_CLI_ARGS_apply", Value: "-json", Env: true}),
+		"TF_CLI_ARGS_apply has":     variable(attempt.Variable{Key: "TF_CLI_ARGS_apply", Value: "-json", Env: true}),
 	} {
 		s := newServer(t, "tofu", map[string]string{"main.tf": "", "docs/README": ""})
 		change(s)

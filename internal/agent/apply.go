@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os/exec"
-	"path/filepath"
 	"syscall"
 
 	"github.com/assize-iac/assize/internal/attempt"
@@ -34,10 +33,13 @@ func (j *job) apply(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := j.configureApply(document); err != nil {
+		return err
+	}
 	if err := j.verifyState(ctx); err != nil {
 		return err
 	}
-	remote := runner.RemotePlan{File: filepath.Join(j.session.Dir, planFile), Document: document, Flags: j.Request.Flags(), Lock: j.result.OwnBackend}
+	remote := runner.RemotePlan{File: j.planFile(), Document: document, Flags: j.Request.Flags(), Arguments: j.lockArguments()}
 	if j.Repository != nil {
 		remote.Mode = j.Repository.Mode
 	}
@@ -62,6 +64,11 @@ func (j *job) apply(ctx context.Context) error {
 	decision := gate.Decide(grant.Facts)
 	if err := j.stack.PreApply(ctx, saved, &plan.Plan{Raw: document}, decision); err != nil {
 		return err
+	}
+	if j.stack.HasHook("pre-apply") { // it may have written a variable file
+		if err := j.configureApply(document); err != nil {
+			return err
+		}
 	}
 	if err := j.runApply(ctx, saved, decision); err != nil {
 		return err

@@ -17,9 +17,6 @@ import (
 	"github.com/assize-iac/assize/internal/run"
 )
 
-// stateFile holds the digest of an own backend's state in the dependency bundle.
-const stateFile = dataDir + "/assize-state.json"
-
 // A localState is the file of a local backend, which the server stores between runs.
 type localState struct {
 	path   string
@@ -124,9 +121,8 @@ func (j *job) verifyState(ctx context.Context) error {
 	if err := j.attachState(); err != nil || !j.result.OwnBackend {
 		return err
 	}
-	var planned string
 	state, err := j.session.Snapshot(ctx)
-	if err = cmp.Or(err, j.readJSON(stateFile, &planned)); err == nil && state.Digest != planned {
+	if err == nil && state.Digest != j.plannedState {
 		return errors.New("the state has changed since the plan was made; start a new run")
 	}
 	return err

@@ -1,20 +1,31 @@
 package agent
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"slices"
 	"strings"
 
 	"github.com/assize-iac/assize/internal/run"
 )
 
-// providersFile lists the providers in the dependency bundle.
-const providersFile = dataDir + "/assize-providers.json"
+// The runner's records in the dependency bundle. They are in the working directory only
+// while the bundle is packed or unpacked.
+const (
+	providersFile = dataDir + "/assize-providers.json"
+	stateFile     = dataDir + "/assize-state.json"    // the digest of an own backend's state
+	planKeyFile   = dataDir + "/assize-plan-key.json" // the passphrase of an encrypted plan
+)
+
+func (j *job) removeRecords() {
+	for _, name := range []string{providersFile, stateFile, planKeyFile} {
+		_ = j.module.Remove(name) // most runs lack some
+	}
+}
 
 // saveDependencies uploads everything that init produced, so that later phases need
 // neither init nor a registry (docs/execution.md#dependencies).
@@ -23,7 +34,11 @@ func (j *job) saveDependencies() error {
 	if err != nil {
 		return err
 	}
-	if err := cmp.Or(j.writeJSON(providersFile, providers), j.normaliseInit()); err != nil {
+	defer j.removeRecords()
+	if j.planKey != "" {
+		err = j.writeJSON(planKeyFile, j.planKey)
+	}
+	if err := cmp.Or(err, j.writeJSON(providersFile, providers), j.normaliseInit()); err != nil {
 		return err
 	}
 	names := []string{providersFile}
@@ -33,7 +48,7 @@ func (j *job) saveDependencies() error {
 	if _, err := j.module.Lstat(lockFile); err == nil { // may link out of the directory
 		names = append(names, lockFile)
 	}
-	for _, top := range []string{backendFile, dataDir + "/environment", stateFile, modulesDir} {
+	for _, top := range []string{backendFile, dataDir + "/environment", stateFile, planKeyFile, modulesDir} {
 		err := fs.WalkDir(j.module.FS(), top, func(name string, entry fs.DirEntry, err error) error {
 			if err != nil {
 				return err
@@ -80,8 +95,14 @@ func (j *job) restorePlan(keep func(name string) bool) (providers []provider, er
 	if err := j.extract(run.FileDependencies, j.module, keep); err != nil {
 		return nil, err
 	}
+	defer j.removeRecords()
 	if err := j.readJSON(providersFile, &providers); err != nil {
 		return nil, err
+	}
+	for name, value := range map[string]*string{stateFile: &j.plannedState, planKeyFile: &j.planKey} {
+		if err := j.readJSON(name, value); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return nil, err
+		}
 	}
 	for _, p := range providers {
 		if err := j.installProvider(p); err != nil {
@@ -92,9 +113,9 @@ func (j *job) restorePlan(keep func(name string) bool) (providers []provider, er
 	if err != nil {
 		return nil, err
 	}
-	// The tools also accept a state, or a reference to another run, in place of a plan.
-	if !bytes.HasPrefix(saved, []byte("PK\x03\x04")) {
-		return nil, errors.New("the plan file is encrypted or damaged, so policies cannot read it; remove the plan block from the encryption settings (the server encrypts stored plans)")
+	if err := j.checkPlanFile(saved); err != nil {
+		return nil, err
 	}
-	return providers, j.module.WriteFile(planFile, saved, 0o600)
+	j.usePlanKey()
+	return providers, os.WriteFile(j.planFile(), saved, 0o600)
 }

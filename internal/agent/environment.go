@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strconv"
 	"strings"
 
 	"github.com/assize-iac/assize/internal/lazy"
@@ -15,7 +14,7 @@ import (
 // reserved matches the environment variables that would change the tool's backend,
 // providers or trust in the server.
 var reserved = lazy.Regexp(`^(HOME|TMPDIR|SSL_CERT_DIR|LD_(PRELOAD|AUDIT)|TERRAFORM_CONFIG|TFE_RUN_ID|` +
-	`TF_(CLI_CONFIG_FILE|CLI_ARGS_init|DATA_DIR|FORCE_LOCAL_BACKEND|REATTACH_PROVIDERS|PLUGIN_CACHE_\w+))$`)
+	`TF_(CLI_CONFIG_FILE|DATA_DIR|FORCE_LOCAL_BACKEND|REATTACH_PROVIDERS|PLUGIN_CACHE_\w+))$`)
 
 // ignores reports whether a user's environment variable is reserved, and warns if so.
 func (j *job) ignores(name string) bool {
@@ -69,23 +68,6 @@ func (j *job) setEnvironment() error {
 	own, err := j.hostCLIConfig()
 	return cmp.Or(err, os.WriteFile(config, []byte(own+j.cliConfig()), 0o600),
 		os.WriteFile(filepath.Join(certificates, "server.pem"), []byte(j.boot.CA), 0o600))
-}
-
-// setFlags applies TFE_PARALLELISM and rejects flags that policies would not see.
-func (j *job) setFlags() error {
-	tool := &j.session.Tool
-	if value := tool.Getenv("TFE_PARALLELISM"); value != "" {
-		if n, err := strconv.Atoi(value); err != nil || n < 1 || n > 256 {
-			return fmt.Errorf("invalid TFE_PARALLELISM %q: must be between 1 and 256", value)
-		}
-		for _, name := range []string{"TF_CLI_ARGS_plan", "TF_CLI_ARGS_apply"} {
-			tool.Env = append(tool.Env, name+"=-parallelism="+value+" "+tool.Getenv(name))
-		}
-	}
-	if err := cmp.Or(j.session.Plannable(), j.session.Applicable()); err != nil {
-		return fmt.Errorf("%v; use the run's options and variables instead", err)
-	}
-	return nil
 }
 
 // cliConfig repeats the token because a shell drops a TF_TOKEN_ name that has a port.

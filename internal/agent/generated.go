@@ -11,7 +11,7 @@ import (
 
 // toolFile matches the paths that control the tool or the runner.
 var toolFile = lazy.Regexp(`\.(tf|tofu|tfvars)(\.json)?$|/(\.terraform\.lock\.hcl|errored\.tfstate|\.assize|\.terraform(/modules)?)$|` +
-	`/(\.assize/hooks|\.terraform/(providers|plugins|plugin_path|environment|terraform\.tfstate|run\.tfplan|assize-[^/]*|modules/modules\.json))(/|$)`)
+	`/(\.assize/hooks|\.terraform/(providers|plugins|plugin_path|environment|terraform\.tfstate|assize-[^/]*|modules/modules\.json))(/|$)`)
 
 // carried reports whether a file that the plan wrote may reach the apply.
 func carried(name string) bool {

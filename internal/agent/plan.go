@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/internal/run"
-	"github.com/assize-iac/assize/internal/runner"
 )
 
 const generatedConfig = "assize_generated.tf"
@@ -21,6 +20,9 @@ func (j *job) plan(ctx context.Context) error {
 	}
 	written, err := j.prePlan(ctx)
 	if err != nil {
+		return err
+	}
+	if err := j.configurePlan(ctx); err != nil {
 		return err
 	}
 	if err := j.initialise(ctx); err != nil {
@@ -44,7 +46,7 @@ func (j *job) plan(ctx context.Context) error {
 		}
 		return err
 	}
-	saved, err := readFile(j.module, planFile)
+	saved, err := j.readPlanFile()
 	if err != nil {
 		return err
 	}
@@ -58,25 +60,24 @@ func (j *job) plan(ctx context.Context) error {
 }
 
 func (j *job) runPlan(ctx context.Context) (changes bool, err error) {
-	flags, err := j.stack.PlanArguments(j.Request.Flags())
-	if err != nil {
-		return false, err
-	}
-	if len(j.settings.VarFiles) > 0 {
-		flags = append(flags, "-var-file="+j.values) // keeps its precedence
-	}
-	flags = append(flags, fmt.Sprint("-lock=", j.result.OwnBackend && !j.Request.PlanOnly))
-	flags = append(flags, runner.Arguments(j.Request.Flags())...)
-	if j.Request.SkipRefresh {
-		flags = append(flags, "-refresh=false")
-	}
+	flags := append(j.stack.PlanArguments(j.flags), j.lockArguments()...)
+	j.result.Flags = &j.flags
 	if j.Request.GenerateConfig {
 		flags = append(flags, "-generate-config-out="+generatedConfig)
 	}
 	if !slices.Contains([]string{"", "null", "{}"}, string(j.Inputs.Upstream)) {
 		return j.planPreview(ctx, flags)
 	}
-	return j.session.Plan(ctx, planFile, flags)
+	return j.session.Plan(ctx, j.planFile(), flags)
+}
+
+func (j *job) readPlanFile() ([]byte, error) {
+	dir, err := os.OpenRoot(j.private())
+	if err != nil {
+		return nil, err
+	}
+	defer dir.Close()
+	return readFile(dir, filepath.Base(j.planFile()))
 }
 
 // initialise runs init, the only command that gets the SSH key.
@@ -100,5 +101,9 @@ func (j *job) initialise(ctx context.Context) error {
 	if j.Repository != nil {
 		return j.initRepository(ctx)
 	}
-	return session.Init(ctx)
+	var flags []string
+	if slices.Contains(j.flags.Options, "-upgrade") {
+		flags = []string{"-upgrade"}
+	}
+	return session.Init(ctx, flags...)
 }

@@ -61,7 +61,7 @@ func (j *job) planPreview(ctx context.Context, flags []string) (changes bool, er
 	defer provider.Close()
 	var diagnostics fileBuffer
 	session.Dir, session.Err = dir, &diagnostics
-	changes, err = session.Plan(ctx, planFile, flags)
+	changes, err = session.Plan(ctx, j.planFile(), flags)
 	if pending = pending.ReadBy(reading); err != nil && pending.Defers(tofu.Errors(string(diagnostics))) {
 		j.result.Deferred = true // the tool's advice to use -target does not apply
 		return false, fmt.Errorf("deferred because for_each or count uses an unknown value; %s", pending.Explain())
@@ -74,14 +74,14 @@ func (j *job) planPreview(ctx context.Context, flags []string) (changes bool, er
 func (j *job) show(ctx context.Context) ([]byte, error) {
 	session := *j.session
 	if !j.mayPreview() {
-		return session.Show(ctx, planFile)
+		return session.Show(ctx, j.planFile())
 	}
 	provider, err := servePreview(&session)
 	if err != nil {
 		return nil, err
 	}
 	defer provider.Close()
-	document, err := session.Show(ctx, planFile)
+	document, err := session.Show(ctx, j.planFile())
 	if err != nil {
 		return nil, err
 	}

@@ -15,7 +15,7 @@ import (
 func (j *job) render(ctx context.Context) error {
 	var providers []provider
 	err := j.prepare(func() (err error) {
-		if providers, err = j.restorePlan(func(name string) bool { return name == providersFile }); err != nil || len(providers) == 0 {
+		if providers, err = j.restorePlan(func(name string) bool { return name == providersFile || name == planKeyFile }); err != nil || len(providers) == 0 {
 			return err
 		}
 		// The packages were verified when unpacked. Without checksums the tool does not hash them again.
@@ -33,6 +33,9 @@ func (j *job) render(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := j.configureShow(ctx); err != nil {
+		return err
+	}
 	document, err := j.show(ctx)
 	if err != nil {
 		return err
@@ -47,6 +50,7 @@ func (j *job) render(ctx context.Context) error {
 	if err := j.writeJSON("providers.tf.json", object{"terraform": object{"required_providers": required}}); err != nil {
 		return err
 	}
+	j.session.Variables = nil // that configuration declares none
 	schemas, err := j.session.Schemas(ctx)
 	if err != nil {
 		return err

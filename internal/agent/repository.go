@@ -37,7 +37,7 @@ func (j *job) openRepository() error {
 	if j.Phase == run.PhaseApply {
 		mode = settings.Apply
 	}
-	opened, err := runner.Open(runner.Setup{Root: j.tree.Name(), Settings: j.settings, Mode: mode, Environ: j.session.Tool.Env})
+	opened, err := runner.Open(runner.Setup{Root: j.tree.Name(), Settings: j.settings, Mode: mode, Environ: j.session.Tool.Env, Private: j.private()})
 	if err != nil {
 		return err
 	}
@@ -46,6 +46,7 @@ func (j *job) openRepository() error {
 	if j.dir, err = filepath.Rel(j.tree.Name(), opened.Session.Dir); err != nil {
 		return err
 	}
+	j.session.Defaults = opened.Session.Defaults
 	opened.Session = *j.session
 	opened.Revision = &runner.Revision{Commit: j.Request.Commit, Branch: j.Repository.Branch}
 	*j.stack = *opened
@@ -83,5 +84,5 @@ func (j *job) postPlan(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return j.stack.Hook(ctx, "post-plan", runner.HookRun{RunID: j.Run, PlanJSON: document, PlanFile: filepath.Join(j.session.Dir, planFile)})
+	return j.stack.Hook(ctx, "post-plan", runner.HookRun{RunID: j.Run, PlanJSON: document, PlanFile: j.planFile()})
 }

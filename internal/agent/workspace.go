@@ -9,16 +9,9 @@ import (
 	"path"
 	"path/filepath"
 	"runtime"
-	"slices"
 	"strings"
 
-	"github.com/hashicorp/hcl/v2"
-	"github.com/hashicorp/hcl/v2/hclsyntax"
-	"github.com/zclconf/go-cty/cty"
-	ctyjson "github.com/zclconf/go-cty/cty/json"
-
-	"github.com/assize-iac/assize/internal/attempt"
-	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/tofu"
 )
@@ -28,14 +21,11 @@ const (
 	dataDir     = ".terraform"
 	modulesDir  = dataDir + "/modules"
 	backendFile = dataDir + "/terraform.tfstate"
-	planFile    = dataDir + "/run.tfplan"
 	lockFile    = ".terraform.lock.hcl"
 	erroredFile = "errored.tfstate"
 )
 
 const platform = runtime.GOOS + "_" + runtime.GOARCH
-
-var configurationName = lazy.Regexp(`^[^.].*\.(tf|tofu)(\.json)?$`)
 
 type object = map[string]any
 
@@ -56,7 +46,8 @@ func (j *job) prepare(populate func() error) (err error) {
 		verified <- err
 	}()
 	j.session.Tool, j.session.Dir, j.session.Terse = tool, filepath.Join(j.work, "config"), true
-	if err := os.Mkdir(j.session.Dir, 0o755); err != nil {
+	j.session.Release = j.Tool.Version
+	if err := cmp.Or(os.Mkdir(j.session.Dir, 0o755), os.Mkdir(j.private(), 0o700)); err != nil {
 		return err
 	}
 	if j.tree, err = os.OpenRoot(j.session.Dir); err != nil {
@@ -69,8 +60,16 @@ func (j *job) prepare(populate func() error) (err error) {
 	return cmp.Or(populate(), <-verified)
 }
 
-// installConfiguration extracts the configuration and adds the run's variables. An
-// uploaded one also gets the run's stack as its backend.
+// private returns a path among the runner's own files. They are outside the
+// configuration, where fileset and archive_file would find them.
+func (j *job) private(name ...string) string {
+	return filepath.Join(append([]string{j.work, "private"}, name...)...)
+}
+
+func (j *job) planFile() string { return j.private("run.tfplan") }
+
+// installConfiguration extracts the configuration. An uploaded one gets the run's stack
+// as its backend.
 func (j *job) installConfiguration() (err error) {
 	if err := j.extract(run.FileConfiguration, j.tree, nil); err != nil {
 		return err
@@ -94,28 +93,34 @@ func (j *job) installConfiguration() (err error) {
 	if err := j.installCredentials(); err != nil {
 		return err
 	}
-	names, err := fs.Glob(j.module.FS(), "*")
-	if err := cmp.Or(err, j.module.Mkdir(dataDir, 0o755), j.setFlags()); err != nil {
+	if err := cmp.Or(j.module.Mkdir(dataDir, 0o755), j.setOptions()); err != nil || j.Repository != nil {
 		return err
 	}
-	last := slices.Max(append(names, "zzz")) + "_assize" // the file that sorts last wins
-	j.values = last + ".auto.tfvars.json"
-	values, err := variableValues(j.Inputs.Variables)
-	if err := cmp.Or(err, j.writeJSON(j.values, values)); err != nil || j.Repository != nil {
-		return err
-	}
-	// With only the override file, the tool would plan to destroy everything.
-	if !j.Request.Destroy && !slices.ContainsFunc(names, j.isConfiguration) {
-		return fmt.Errorf("directory %q has no configuration files for %s; check the upload and the stack's working directory", j.dir, j.Tool.Name)
-	}
-	// The host comes from the environment, which keeps it out of the plan: another replica may apply that.
-	cloud := object{"organization": j.Organisation, "workspaces": object{"name": j.Stack}}
-	return j.writeJSON(last+"_override.tf.json", object{"terraform": object{"cloud": cloud}})
+	return j.replaceBackend()
 }
 
-func (j *job) isConfiguration(name string) bool {
-	match := configurationName().FindStringSubmatch(name)
-	return match != nil && (match[1] == "tf" || j.Tool.Name == "tofu")
+// replaceBackend makes an uploaded configuration keep its state in the run's stack. The
+// host comes from the environment, which keeps it out of the plan: another replica may apply that.
+func (j *job) replaceBackend() error {
+	dir, err := fs.Sub(j.tree.FS(), j.dir) // a file may link to another directory
+	if err != nil {
+		return err
+	}
+	files, err := rootmodule.UseCloud(dir, j.Tool.Name, j.Organisation, j.Stack)
+	if err == nil && len(files) == 0 {
+		// With only a backend, the tool would plan to destroy everything.
+		if !j.Request.Destroy {
+			return fmt.Errorf("directory %q has no configuration files for %s; check the upload and the stack's working directory", j.dir, j.Tool.Name)
+		}
+		if err := j.module.WriteFile("main.tf", nil, 0o600); err != nil {
+			return err
+		}
+		return j.replaceBackend()
+	}
+	for name, content := range files {
+		err = cmp.Or(err, j.module.Remove(name), j.module.WriteFile(name, content, 0o644))
+	}
+	return err
 }
 
 // writeJSON indents, because the tool's diagnostics quote whole lines.
@@ -125,26 +130,4 @@ func (j *job) writeJSON(name string, value any) error {
 		return err
 	}
 	return j.module.WriteFile(name, data, 0o600)
-}
-
-// variableValues returns the content of a .tfvars.json file.
-func variableValues(variables []attempt.Variable) (object, error) {
-	values := object{}
-	for _, v := range variables {
-		if v.Env {
-			continue
-		}
-		value := cty.StringVal(v.Value)
-		if v.HCL {
-			expression, diags := hclsyntax.ParseExpression([]byte(v.Value+"\n"), v.Key, hcl.InitialPos)
-			if !diags.HasErrors() {
-				value, diags = expression.Value(nil)
-			}
-			if diags.HasErrors() { // the detail can quote a secret
-				return nil, fmt.Errorf("invalid HCL in variable %q: %s; use a literal value and quote its strings", v.Key, diags[0].Summary)
-			}
-		}
-		values[v.Key] = ctyjson.SimpleJSONValue{Value: value}
-	}
-	return values, nil
 }

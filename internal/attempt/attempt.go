@@ -8,6 +8,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/gate"
+	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/run"
 )
 
@@ -138,6 +139,9 @@ type Result struct {
 	Outcome run.Outcome `json:"outcome"`
 	Error   string      `json:"error"`   // one redacted sentence with the next step
 	Changes bool        `json:"changes"` // the plan's detailed exit code was 2
+
+	// Flags are those that the plan was made with; nil from a runner of an earlier release.
+	Flags *plan.Flags `json:"flags,omitempty"`
 
 	OwnBackend bool `json:"own_backend,omitempty"` // the state is not on this server
 	Deferred   bool `json:"deferred,omitempty"`    // a preview failed only because of unknown upstream values

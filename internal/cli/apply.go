@@ -90,6 +90,7 @@ func newApplyCmd(g *Globals) *cobra.Command {
 	o.policies.register(cmd)
 	o.from.register(cmd)
 	registerLabels(cmd, &o.labels)
+	g.addToolFlags(cmd, append(runningFlags, "auto-approve")...)
 	cmd.Flags().StringArrayVar(&o.override, "override", nil, "read overrides from `FILE` (repeatable; default: the file beside the warrant)")
 	cmd.Flags().BoolVar(&o.json, "json", false, "print only JSON on standard output: the result, or events for several stacks")
 	return cmd

@@ -91,6 +91,15 @@ func (b *board) draw() {
 	b.wrote(b.screen.draw(table.String()))
 }
 
+// pause takes the table away and holds all output until resume is called.
+func (b *board) pause() (resume func()) {
+	b.mu.Lock()
+	if b.screen != nil {
+		b.wrote(b.screen.draw(""))
+	}
+	return b.mu.Unlock
+}
+
 // tableMin is how many lines a table has at least. A terminal that is lower gets
 // one in the end.
 const tableMin = 3

@@ -214,5 +214,5 @@ func (g *Globals) showPlan(ctx context.Context, planFile string) ([]byte, error)
 	if abs, err := filepath.Abs(planFile); err == nil && dir != "." {
 		planFile = abs
 	}
-	return tool.Show(ctx, dir, planFile, g.Err, !colored(g.Err))
+	return tool.Show(ctx, dir, planFile, g.Err, !colored(g.Err), g.tool.Of(tofu.Variables)...)
 }

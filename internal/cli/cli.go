@@ -17,6 +17,7 @@ import (
 	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/tofu"
 )
 
 // Globals is what every command works with; main fills it in.
@@ -27,13 +28,16 @@ type Globals struct {
 	Engines []policy.Engine
 	Version string
 	Now     func() time.Time // the clock of warrants, exceptions and overrides
+
+	tool    tofu.Options      // from the command line, in its order
+	answers map[string]string // to prompts, by stack and variable
 }
 
 // Run executes one command line and returns the exit code. It is the only
 // place that prints an error.
 func Run(ctx context.Context, g *Globals, args []string) int {
 	root := newRootCmd(g)
-	root.SetArgs(args)
+	root.SetArgs(expandSingleDashes(root, args))
 	root.SetIn(g.In)
 	root.SetOut(g.Out)
 	root.SetErr(g.Err)

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
@@ -41,6 +40,11 @@ func newDestroyCmd(g *Globals) *cobra.Command {
   assize destroy --all --yes`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c.args, o.plan.policies.BaseDir = args, c.dir
+			if !c.one() {
+				if err := refuseFlags(cmd, "target", "exclude"); err != nil {
+					return err
+				}
+			}
 			return destroy(cmd.Context(), g, c, o)
 		},
 	}
@@ -50,6 +54,10 @@ func newDestroyCmd(g *Globals) *cobra.Command {
 	flags := cmd.Flags()
 	flags.BoolVar(&c.all, "all", false, "select every stack in the repository")
 	flags.BoolVar(&o.yes, "yes", false, "skip confirmation; required without a terminal")
+	flags.BoolVar(&o.yes, "auto-approve", false, "same as --yes")
+	flags.StringArrayVar(&o.plan.flags.Targets, "target", nil, "destroy only `ADDRESS` and its dependents (repeatable)")
+	flags.StringArrayVar(&o.plan.flags.Exclude, "exclude", nil, "keep `ADDRESS` and its dependencies (repeatable; OpenTofu only)")
+	g.addToolFlags(cmd, planningFlags...)
 	flags.BoolVar(&o.plan.json, "json", false, "print only JSON events on standard output")
 	return cmd
 }
@@ -133,15 +141,6 @@ func (g *Globals) asks() bool {
 // confirmed asks, and takes nothing but yes for one. An interrupt is a no.
 func (g *Globals) confirmed(ctx context.Context, keys []stack.Key) bool {
 	fmt.Fprintf(g.Err, "\nDestroy the planned resources in %s? Enter yes to confirm: ", problem.Count(len(keys), "stack", "stacks"))
-	answer := make(chan string, 1)
-	go func() {
-		line, _ := bufio.NewReader(g.In).ReadString('\n')
-		answer <- strings.TrimSpace(line)
-	}()
-	select {
-	case said := <-answer:
-		return said == "yes"
-	case <-ctx.Done():
-		return false
-	}
+	answer, err := g.readLine(ctx, false)
+	return err == nil && strings.TrimSpace(answer) == "yes"
 }

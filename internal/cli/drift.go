@@ -27,6 +27,7 @@ func newDriftCmd(g *Globals) *cobra.Command {
 		},
 	}
 	c.register(cmd)
+	g.addToolFlags(cmd, append(runningFlags, "upgrade")...)
 	cmd.Flags().BoolVar(&c.all, "all", false, "select every stack in the repository")
 	cmd.Flags().BoolVar(&json, "json", false, "print only JSON events on standard output")
 	return cmd

@@ -23,7 +23,6 @@ existing saved plans stale. The ID may be a secret, so it is not logged.`
 
 func newImportCmd(g *Globals) *cobra.Command {
 	e := edit{action: "import"}
-	var vars []string
 	cmd := &cobra.Command{
 		Use:   "import ADDRESS ID [STACK]",
 		Short: "Import an existing resource into a stack's state",
@@ -36,13 +35,12 @@ func newImportCmd(g *Globals) *cobra.Command {
 			return e.run(cmd.Context(), g, func(s *document.State) (runner.Edit, error) {
 				address, err := e.planned(args[0])
 				e.words = []string{s.Shown(args[0])}
-				return e.stack.Import(address, args[1], vars), err
+				return e.stack.Import(address, args[1]), err
 			}, e.imported)
 		},
 	}
-	e.flags(cmd)
-	cmd.Flags().Var(toolFlag{&vars, "-var="}, "var", "set a variable, `NAME=VALUE` (repeatable)")
-	cmd.Flags().Var(toolFlag{&vars, "-var-file="}, "var-file", "read variables from `FILE` (repeatable)")
+	e.flags(g, cmd)
+	g.addToolFlags(cmd, "parallelism")
 	return cmd
 }
 

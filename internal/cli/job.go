@@ -18,7 +18,7 @@ import (
 )
 
 func (g *Globals) driver() *local.Driver {
-	return &local.Driver{Engines: g.Engines, Now: g.Now, Environ: os.Environ(), ExitCode: exitCode}
+	return &local.Driver{Engines: g.Engines, Now: g.Now, Environ: os.Environ(), Options: g.tool, ExitCode: exitCode}
 }
 
 // A jobPrinter prints a job's events to the streams that its tool writes to.
@@ -41,7 +41,8 @@ func (g *Globals) attach(ctx context.Context, j *local.Job, json bool) (context.
 	}
 	session := &j.Stack.Session
 	session.Out, session.Err = p.progress.around(out), p.progress.around(g.Err)
-	session.Plain, session.Force = !colored(out), force
+	session.Plain, session.Force = g.plain(out), force
+	j.Stack.Ask = g.asker(ctx, j, p.progress.pause)
 	j.Stack.Step, j.Emit = p.progress.step, p.print
 	return ctx, p, func() {
 		p.progress.stop()

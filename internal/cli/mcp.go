@@ -10,6 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/mcp"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/runner"
 )
 
 const mcpHelp = `Run a Model Context Protocol server on standard input and output. An AI assistant can
@@ -39,7 +40,7 @@ func newMCPCmd(g *Globals) *cobra.Command {
 			if err != nil {
 				return problem.New(api.Invalid, "%w", err)
 			}
-			err = mcp.Serve(cmd.Context(), mcp.Options{Program: program, Dir: at, Policies: policies, Version: g.Version,
+			err = mcp.Serve(cmd.Context(), mcp.Options{Program: program, Dir: at, Policies: policies, Version: g.Version, PrivateDir: runner.PrivateDir,
 				Usable: func(paths []string) error {
 					policies, err := g.loadPolicies(at, policyFlags{repo.PolicyOptions{Any: paths}})
 					if err != nil {

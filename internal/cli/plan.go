@@ -42,7 +42,6 @@ type planOptions struct {
 	at       where
 	out      string
 	flags    plan.Flags
-	vars     []string // as the tool takes them, in their order
 	json     bool
 	quiet    bool
 	detailed bool
@@ -53,7 +52,7 @@ type planOptions struct {
 }
 
 func (o planOptions) local() local.PlanOptions {
-	return local.PlanOptions{Policies: o.policies.PolicyOptions, Provenance: o.from.Provenance, Flags: o.flags, Vars: o.vars, File: o.out, Reserve: o.reserve}
+	return local.PlanOptions{Policies: o.policies.PolicyOptions, Provenance: o.from.Provenance, Flags: o.flags, File: o.out, Reserve: o.reserve}
 }
 
 func newPlanCmd(g *Globals) *cobra.Command {
@@ -91,33 +90,14 @@ func newPlanCmd(g *Globals) *cobra.Command {
 	flags.BoolVar(&o.flags.RefreshOnly, "refresh-only", false, "plan only to update the state")
 	flags.StringArrayVar(&o.flags.Targets, "target", nil, "plan only `ADDRESS` and its dependencies (repeatable)")
 	flags.StringArrayVar(&o.flags.Replace, "replace", nil, "plan to replace `ADDRESS` (repeatable)")
-	flags.Var(toolFlag{&o.vars, "-var="}, "var", "set a variable, `NAME=VALUE` (repeatable)")
-	flags.Var(toolFlag{&o.vars, "-var-file="}, "var-file", "read variables from `FILE` (repeatable)")
+	flags.StringArrayVar(&o.flags.Exclude, "exclude", nil, "leave out `ADDRESS` and its dependents (repeatable; OpenTofu only)")
+	g.addToolFlags(cmd, planningFlags...)
 	flags.Var(&reserve, "reserve", "keep other users from locking each planned stack on the server for `DURATION`, such as 30m")
 	flags.BoolVar(&o.json, "json", false, "print only JSON on standard output: the plan document, or events for several stacks")
 	flags.BoolVar(&o.showSensitive, "show-sensitive", false, "with --json: do not mask sensitive values")
 	flags.BoolVar(&o.detailed, "detailed-exitcode", false, "exit 2 when there are changes")
 	return cmd
 }
-
-// A toolFlag collects flags for the tool in the order of the command line: of
-// two values for one variable the tool takes the last.
-type toolFlag struct {
-	args   *[]string
-	prefix string
-}
-
-func (f toolFlag) Set(value string) error {
-	if value == "" {
-		return errors.New("must not be empty")
-	}
-	*f.args = append(*f.args, f.prefix+value)
-	return nil
-}
-
-func (f toolFlag) String() string { return "" }
-
-func (f toolFlag) Type() string { return "string" }
 
 // runPlan plans one stack and prints the next step.
 func runPlan(ctx context.Context, g *Globals, o planOptions) error {
@@ -158,7 +138,7 @@ func runPlan(ctx context.Context, g *Globals, o planOptions) error {
 
 // planMany plans several stacks as a rollout.
 func planMany(cmd *cobra.Command, g *Globals, c choice, o planOptions) error {
-	if err := cmp.Or(c.valid(), refuseFlags(cmd, "out", "target", "replace", "var", "var-file", "show-sensitive")); err != nil {
+	if err := cmp.Or(c.valid(), refuseFlags(cmd, "out", "target", "exclude", "replace", "show-sensitive")); err != nil {
 		return err
 	}
 	return g.withRollout(cmd.Context(), c, o.json, func(ctx context.Context, r *rolloutCommand) error {

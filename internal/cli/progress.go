@@ -77,6 +77,13 @@ func (p *progress) count(doing string) {
 	p.doing = doing
 }
 
+// pause takes the line away until resume is called.
+func (p *progress) pause() (resume func()) {
+	p.mu.Lock()
+	p.erase()
+	return p.mu.Unlock
+}
+
 // stop erases the line for good.
 func (p *progress) stop() {
 	p.step("")

@@ -23,11 +23,12 @@ import (
 // A rolloutCommand presents a command over several stacks. It is the [local.Observer].
 type rolloutCommand struct {
 	local.Rollout
-	g      *Globals
-	choice choice
-	json   bool
-	force  <-chan struct{} // closed by the second Ctrl-C
-	hints  applyOptions    // for the commands that hints suggest
+	g           *Globals
+	choice      choice
+	json        bool
+	force       <-chan struct{} // closed by the second Ctrl-C
+	interrupted context.Context // ends with the first, for prompts
+	hints       applyOptions    // for the commands that hints suggest
 
 	board *board // nil unless stacks are running
 	kind  api.RolloutKind
@@ -45,7 +46,7 @@ func (g *Globals) withRollout(ctx context.Context, c choice, json bool, do func(
 	if err != nil {
 		return err
 	}
-	r := &rolloutCommand{g: g, choice: c, json: json, force: force}
+	r := &rolloutCommand{g: g, choice: c, json: json, force: force, interrupted: ctx}
 	r.Rollout = local.Rollout{Driver: g.driver(), Repository: repository, BaseRef: c.base, Parallel: c.parallel, Observer: r}
 	defer r.Close()
 	return do(ctx, r)
@@ -70,7 +71,8 @@ func (r *rolloutCommand) Progress(e api.RolloutEvent) {
 func (r *rolloutCommand) Attach(j *local.Job, output io.Writer) {
 	session := &j.Stack.Session
 	session.Out, session.Err = output, output
-	session.Plain, session.Terse, session.Force = !colored(r.g.Out), true, r.force
+	session.Plain, session.Terse, session.Force = r.g.plain(r.g.Out), true, r.force
+	j.Stack.Ask = r.g.asker(r.interrupted, j, r.board.pause)
 	j.Emit = (&jobPrinter{job: j, look: r.g.reportOptions()}).print
 }
 

@@ -118,6 +118,7 @@ func (g *Globals) showRun(ctx context.Context, r *remote, x v1.Run) error {
 	field("message", x.Message)
 	field("commit", x.Commit)
 	field("targets", strings.Join(x.Targets, ", "))
+	field("excluded", strings.Join(x.Exclude, ", "))
 	field("tool", strings.TrimSpace(x.Tool.Name+" "+x.Tool.Version))
 	field("changes", runChanges(x))
 	field("plan", x.PlanDigest)

@@ -44,6 +44,7 @@ func newShowCmd(g *Globals) *cobra.Command {
 		},
 	}
 	cmd.Flags().StringArrayVar(&planFiles, "show", nil, "read the saved plan `PLANFILE` by running the tool's show -json")
+	g.addToolFlags(cmd, "var", "var-file")
 	return cmd
 }
 

@@ -48,7 +48,7 @@ existing saved plans stale.`,
 			return e.run(cmd.Context(), g, func(s *document.State) (runner.Edit, error) { return e.move(s, args[0], args[1]) }, e.moved)
 		},
 	}
-	e.flags(cmd)
+	e.flags(g, cmd)
 	return cmd
 }
 
@@ -104,7 +104,7 @@ existing saved plans stale.`,
 			}, e.removed)
 		},
 	}
-	e.flags(cmd)
+	e.flags(g, cmd)
 	return cmd
 }
 
@@ -117,7 +117,8 @@ func (e *edit) removed(g *Globals, now string) {
 	report.Problem(g.Err, "hint", fmt.Sprintf("also remove %s from the %s, or the next plan will create it again", e.words[0], where))
 }
 
-func (e *edit) flags(cmd *cobra.Command) {
+func (e *edit) flags(g *Globals, cmd *cobra.Command) {
+	g.addToolFlags(cmd, "var", "var-file", "lock", "lock-timeout", "input", "no-color")
 	cmd.Flags().StringVarP(&e.at.dir, "chdir", "C", ".", "work in `DIR`")
 	registerLabels(cmd, &e.labels)
 }

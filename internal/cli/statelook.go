@@ -43,6 +43,7 @@ func newStateListCmd(g *Globals) *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVarP(&at.dir, "chdir", "C", ".", "work in `DIR`")
+	g.addToolFlags(cmd, "var", "var-file")
 	return cmd
 }
 
@@ -72,6 +73,7 @@ In a specification, ADDRESS is a CUE path.`,
 		},
 	}
 	cmd.Flags().StringVarP(&at.dir, "chdir", "C", ".", "work in `DIR`")
+	g.addToolFlags(cmd, "var", "var-file")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print the resource as JSON")
 	return cmd
 }
@@ -127,6 +129,7 @@ func newStateQueryCmd(g *Globals) *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVarP(&at.dir, "chdir", "C", ".", "work in `DIR`")
+	g.addToolFlags(cmd, "var", "var-file")
 	cmd.Flags().BoolVar(&asJSON, "json", true, "print JSON (the only output format)")
 	return cmd
 }

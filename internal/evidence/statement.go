@@ -81,6 +81,7 @@ type Plan struct {
 	Summary  api.Summary `json:"summary"`
 	Targets  []string    `json:"targets,omitempty"`
 	Replace  []string    `json:"replace,omitempty"`
+	Exclude  []string    `json:"exclude,omitempty"`
 }
 
 // Describe returns the statement for a run that has ended.
@@ -99,7 +100,7 @@ func Describe(r *run.Remote, at Location) (Statement, error) {
 	}
 	bound := r.Warrant.Binding
 	if bound.Plan != "" {
-		p.Plan = &Plan{bound.Plan, bound.Document, r.Warrant.Summary, r.Request.Targets, r.Request.Replace}
+		p.Plan = &Plan{bound.Plan, bound.Document, r.Warrant.Summary, r.Request.Targets, r.Request.Replace, r.Request.Exclude}
 	}
 	if r.Granted != nil {
 		p.Approvers, _ = r.Granted.Count(r.Warrant)

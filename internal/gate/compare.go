@@ -1,6 +1,7 @@
 package gate
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -110,7 +111,8 @@ func Still(was, now api.Binding) []api.Refusal {
 		add("lock_file", "the lock file .terraform.lock.hcl "+change(was.LockFile, now.LockFile)+" since the plan was made", planAgain)
 	}
 	if moved(was.Variables, now.Variables) {
-		add("variables", "the variables have changed since the plan was made (in their files, or TF_VAR_* in the environment)", planAgain)
+		which := cmp.Or(differences(valueDigests(was), valueDigests(now)), "a variable file or TF_VAR_* differs")
+		add("variables", "the variables have changed since the plan was made: "+which, planAgain)
 	}
 	if changed := differences(was.Inputs, now.Inputs); changed != "" {
 		add("file", "a file that the configuration reads has changed since the plan was made: "+changed, planAgain)
@@ -123,6 +125,17 @@ func Still(was, now api.Binding) []api.Refusal {
 			fmt.Sprintf("select the workspace %s (TF_WORKSPACE=%s), or run assize plan", was.Workspace, was.Workspace))
 	}
 	return append(refusals, compareProvenance(was.Provenance, now.Provenance)...)
+}
+
+// valueDigests returns the digests of a binding's variables, without the ephemeral ones.
+func valueDigests(b api.Binding) map[string]string {
+	digests := map[string]string{}
+	for name, v := range b.Values {
+		if v.Digest != "" {
+			digests[name] = v.Digest
+		}
+	}
+	return digests
 }
 
 // Unsafe reports whether one of the refusals is about something without which

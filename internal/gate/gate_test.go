@@ -93,7 +93,7 @@ func TestCompare(t *testing.T) {
 		{"lock_file", func(b *api.Binding) { b.LockFile = digest("f") }, "the lock file .terraform.lock.hcl has changed since the plan was made"},
 		{"lock_file", func(b *api.Binding) { b.LockFile = "" }, "the lock file .terraform.lock.hcl has been removed since the plan was made"},
 		{"variables", func(b *api.Binding) { b.Variables = digest("f") },
-			"the variables have changed since the plan was made (in their files, or TF_VAR_* in the environment)"},
+			"the variables have changed since the plan was made: a variable file or TF_VAR_* differs"},
 		{"tool", func(b *api.Binding) { b.Tool.Name = "terraform" }, "the plan was made with tofu 1.12.6, but the current tool is terraform"},
 		{"tool", func(b *api.Binding) { b.Tool.Version = "1.12.7" }, "the plan was made with tofu 1.12.6, but the current tool is 1.12.7"},
 		{"tool", func(b *api.Binding) { b.Tool.Digest = digest("f") },
@@ -165,7 +165,7 @@ func TestNothingMoved(t *testing.T) {
 func TestEveryFieldIsCompared(t *testing.T) {
 	t.Parallel()
 	not := map[string]bool{"Mode": true, "Salt": true, "VarFiles": true, "Files": true, "Flags": true, "Commit": true,
-		"Reads": true, "Generated": true, "Rollout": true, "RolloutVersion": true}
+		"Reads": true, "Generated": true, "Rollout": true, "RolloutVersion": true, "Values": true, "Options": true} // Variables is the digest of Values
 	for i := range reflect.TypeFor[api.Binding]().NumField() {
 		name := reflect.TypeFor[api.Binding]().Field(i).Name
 		now := binding()

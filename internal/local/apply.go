@@ -15,6 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner"
 )
@@ -126,13 +127,13 @@ func (a *attempt) decide(ctx context.Context) (refused gate.Decision, err error)
 		return refused, err
 	}
 	var facts gate.Facts
-	if facts.Now, err = a.verify(ctx, a.current.Warrant, a.saved.Digest, recorded(source.From)); err != nil {
+	if facts.Now, err = a.verify(ctx, a.current.Warrant, a.saved.Digest, recorded(source.From), a.saved.Variables()); err != nil {
 		return refused, err
 	}
 	if err := o.Provenance.validate(source); err != nil {
 		return refused, err
 	}
-	p, err := a.Stack.Read(ctx, a.saved, planned)
+	p, err := a.readForApply(ctx, a.saved, planned)
 	if err != nil {
 		return refused, err
 	}
@@ -169,7 +170,7 @@ func (a *attempt) decide(ctx context.Context) (refused gate.Decision, err error)
 }
 
 // verify refuses a warrant that is outdated or whose inputs have changed.
-func (j *Job) verify(ctx context.Context, w api.Warrant, planDigest string, from api.Provenance) (api.Binding, error) {
+func (j *Job) verify(ctx context.Context, w api.Warrant, planDigest string, from api.Provenance, stored rootmodule.Values) (api.Binding, error) {
 	if err := run.Refuse(append(gate.CheckFormat(w), j.freshness.Refusals(j.Key.String())...)); err != nil {
 		return api.Binding{}, err
 	}
@@ -177,7 +178,19 @@ func (j *Job) verify(ctx context.Context, w api.Warrant, planDigest string, from
 	if err := j.Stack.ResolveTool(ctx); err != nil {
 		return api.Binding{}, err
 	}
+	if err := j.Stack.RestoreVariables(w.Binding, stored); err != nil {
+		return api.Binding{}, err
+	}
 	return j.Stack.Verify(ctx, w.Binding, planDigest, from)
+}
+
+// readForApply reads a verified plan and completes the variables for its apply.
+func (j *Job) readForApply(ctx context.Context, saved *runner.Saved, b api.Binding) (*plan.Plan, error) {
+	p, err := j.Stack.Read(ctx, saved, b)
+	if err != nil {
+		return nil, err
+	}
+	return p, j.Stack.CompleteVariables(b, p)
 }
 
 // execute applies a plan that the gate allowed.

@@ -32,6 +32,7 @@ type Driver struct {
 	Engines  []policy.Engine
 	Now      func() time.Time
 	Environ  []string
+	Options  tofu.Options    // for the tool, from the command line
 	ExitCode func(error) int // for [api.StackResult.Exit]
 
 	tools tofu.Digests
@@ -63,7 +64,7 @@ func (d *Driver) Open(cfg repo.Config, key stack.Key, mode settings.Mode) (*Job,
 	if err != nil {
 		return nil, err
 	}
-	s, err := runner.Open(runner.Setup{Root: cfg.Root, Settings: effective, Mode: mode, Environ: d.Environ, Digests: &d.tools})
+	s, err := runner.Open(runner.Setup{Root: cfg.Root, Settings: effective, Mode: mode, Environ: d.Environ, Options: d.Options, Digests: &d.tools})
 	if err != nil {
 		return nil, err
 	}
@@ -105,7 +106,13 @@ func (j *Job) runAlone(ctx context.Context, work func() error) error {
 		last.BaseRef = ""
 	}
 	j.standalone, j.freshness = true, j.Config.Freshness(ctx, last.BaseRef)
-	_, err := j.logged(work)
+	warnings, err := j.Stack.HidePrivate()
+	for _, warning := range warnings {
+		j.warn(warning)
+	}
+	if err == nil {
+		_, err = j.logged(work)
+	}
 	return err
 }
 

@@ -24,12 +24,12 @@ type PlanOptions struct {
 	Policies   repo.PolicyOptions
 	Provenance Provenance
 	Flags      plan.Flags
-	Vars       []string // -var and -var-file arguments, in order
 	File       string   // where to save the plan; "" for the default
 	Reserve    Reserver // nil to take no reservation
 
 	known    *api.Provenance             // of an earlier plan that this one replaces
 	verified *api.Binding                // see [runner.Options]
+	deferred *api.DeferredPlan           // likewise
 	verify   func(*runner.Planned) error // the last check before the plan is saved
 	upstream []string                    // for a preview: the stacks whose planned outputs it reads
 	overlay  func(into string) (*runner.Overlay, error)
@@ -76,7 +76,7 @@ func (j *Job) plan(ctx context.Context, o PlanOptions) (r PlanResult, err error)
 	}
 	r.Run = run.New(newID("run_"), j.driver.Now(), o.upstream)
 	rolloutID, version := j.rolloutVersion() // before the tool reads any upstream state
-	planned, err := j.Stack.Plan(ctx, runner.Options{Flags: o.Flags, Vars: o.Vars, Provenance: recorded(source.From), Overlay: o.overlay, Verified: o.verified,
+	planned, err := j.Stack.Plan(ctx, runner.Options{Flags: o.Flags, Provenance: recorded(source.From), Overlay: o.overlay, Verified: o.verified, Deferred: o.deferred,
 		BeforePlan: func(workspace string) error { return j.reserve(ctx, o.Reserve, workspace) }})
 	if err != nil {
 		return r, notSaved(err)

@@ -24,7 +24,7 @@ const (
 
 // A record is the stored state of the last rollout. One process holds it at a time.
 type record struct {
-	file string
+	root string
 	lock *os.File
 
 	mu      sync.Mutex
@@ -42,8 +42,11 @@ func lockRecord(root string) (*record, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &record{file: filepath.Join(filepath.Dir(lock.Name()), recordName), lock: lock}, nil
+	return &record{root: root, lock: lock}, nil
 }
+
+// file is looked up for each use, because the private directory can be relocated.
+func (r *record) file() string { return filepath.Join(runner.PrivateDir(r.root), recordName) }
 
 func (r *record) close() { r.lock.Close() }
 
@@ -147,5 +150,5 @@ func (r *record) write() error {
 	if err != nil {
 		return problem.New(api.Internal, "cannot encode the rollout record: %w", err)
 	}
-	return runner.WriteFile(r.file, append(text, '\n'))
+	return runner.WriteFile(r.file(), append(text, '\n'))
 }

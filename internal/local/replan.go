@@ -8,6 +8,7 @@ import (
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner"
 )
@@ -18,6 +19,9 @@ import (
 func (j *Job) replan(ctx context.Context, reviewed *plan.Plan, inputs api.Binding, o ApplyOptions) (api.StackResult, error) {
 	options, err := o.planOptions(inputs)
 	if err != nil {
+		return j.record.find(j.Key), err
+	}
+	if err := j.Stack.CompleteVariables(inputs, reviewed); err != nil {
 		return j.record.find(j.Key), err
 	}
 	// Unknown values in the reviewed plan would hide an edit (docs/rollouts.md#applying).
@@ -52,6 +56,7 @@ func (j *Job) planDeferred(ctx context.Context, last api.StackResult, o ApplyOpt
 	if err != nil {
 		return last, err
 	}
+	options.deferred = last.Deferred
 	planned, err := j.plan(ctx, options)
 	if err == nil && planned.Changes {
 		err = problem.New(api.Refused, "this deferred stack is now planned and needs confirmation").
@@ -78,7 +83,7 @@ func (j *Job) reviewedPlan(ctx context.Context, step rollout.Step) (*plan.Plan, 
 	if step == rollout.ReplanPreview {
 		p, w, err := j.savedPreview()
 		if err == nil {
-			err = j.verifyInputs(ctx, w)
+			err = j.verifyInputs(ctx, w, runner.PlanVariables(p))
 		}
 		return p, w.Binding, err
 	}
@@ -89,7 +94,7 @@ func (j *Job) reviewedPlan(ctx context.Context, step rollout.Step) (*plan.Plan, 
 	defer saved.Close()
 	r, err := resume(saved)
 	if err == nil {
-		err = j.verifyInputs(ctx, r.Warrant)
+		err = j.verifyInputs(ctx, r.Warrant, saved.Variables())
 	}
 	if err != nil {
 		return nil, api.Binding{}, err
@@ -101,8 +106,8 @@ func (j *Job) reviewedPlan(ctx context.Context, step rollout.Step) (*plan.Plan, 
 	return p, r.Warrant.Binding, err
 }
 
-func (j *Job) verifyInputs(ctx context.Context, w api.Warrant) error {
-	_, err := j.verify(ctx, w, w.Binding.Plan, w.Binding.Provenance)
+func (j *Job) verifyInputs(ctx context.Context, w api.Warrant, stored rootmodule.Values) error {
+	_, err := j.verify(ctx, w, w.Binding.Plan, w.Binding.Provenance, stored)
 	return err
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"io"
+	"path/filepath"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/repo"
@@ -80,6 +81,9 @@ func (r *Rollout) execute(ctx context.Context, t task) (api.Rollout, error) {
 		out.Kind = t.kind
 	}
 	t.freshness = r.Repository.Freshness(ctx, out.BaseRef)
+	if err := r.hidePrivate(t); err != nil {
+		return out, err
+	}
 	watch := func(e api.RolloutEvent) {
 		if e.Rollout != nil {
 			begun := out
@@ -103,6 +107,27 @@ func (r *Rollout) execute(ctx context.Context, t task) (api.Rollout, error) {
 		return out, nil
 	}
 	return out, r.record.update(func(all *api.Rollout) { rollout.Merge(all, out.Stacks...) })
+}
+
+// hidePrivate relocates the private directories that any of the stacks would read, before
+// the first one starts to use its own.
+func (r *Rollout) hidePrivate(t task) error {
+	root := r.Repository.Config.Root
+	dirs := []string{root}
+	for _, k := range t.keys {
+		dirs = append(dirs, filepath.Join(root, filepath.FromSlash(k.Path)))
+	}
+	for _, k := range t.keys {
+		j, err := r.Driver.Open(r.Repository.Config, k, t.mode)
+		if err != nil {
+			continue // reported as the stack's result
+		}
+		warnings, err := j.Stack.HidePrivate(dirs...)
+		if r.Repository.Warnings = append(r.Repository.Warnings, warnings...); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (r *Rollout) executeStack(ctx context.Context, t task, k stack.Key, phase func(string)) api.StackResult {

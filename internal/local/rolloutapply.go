@@ -48,7 +48,7 @@ func (r *Rollout) PlannedSince() []stack.Key {
 	// Created has whole seconds. Until the record is rewritten, its file is more precise.
 	since, _ := time.Parse(time.RFC3339, r.record.state.Created)
 	since = since.Add(time.Second)
-	if info, err := os.Stat(r.record.file); err == nil && info.ModTime().Before(since) {
+	if info, err := os.Stat(r.record.file()); err == nil && info.ModTime().Before(since) {
 		since = info.ModTime()
 	}
 	included := map[string]bool{}
@@ -56,7 +56,7 @@ func (r *Rollout) PlannedSince() []stack.Key {
 		included[result.Stack] = true
 	}
 	return slices.DeleteFunc(r.Repository.Keys(), func(k stack.Key) bool {
-		info, err := os.Stat(filepath.Join(r.Repository.Config.Root, k.Path, runner.InstanceFile(k.Instance)))
+		info, err := os.Stat(runner.PlanFile(filepath.Join(r.Repository.Config.Root, k.Path), k.Instance))
 		return included[k.String()] || err != nil || !info.ModTime().After(since)
 	})
 }
@@ -68,7 +68,7 @@ func Unapplied(r *repo.Repository) (inRollout, alone []stack.Key) {
 	for _, k := range r.Keys() {
 		if result := rollout.Find(&last, k); result.Status != "" && rollout.Unfinished(result) {
 			inRollout = append(inRollout, k)
-		} else if info, err := os.Stat(filepath.Join(r.Config.Root, k.Path, runner.InstanceFile(k.Instance))); err == nil && !unchangedSince(result, info) {
+		} else if info, err := os.Stat(runner.PlanFile(filepath.Join(r.Config.Root, k.Path), k.Instance)); err == nil && !unchangedSince(result, info) {
 			alone = append(alone, k)
 		}
 	}

@@ -129,11 +129,15 @@ func (p *planner) deferStack(j *Job, upstream []string) (api.StackResult, error)
 	if err != nil {
 		return api.StackResult{}, err
 	}
+	options, err := j.Stack.Defer(p.options.Flags)
+	if err != nil {
+		return api.StackResult{}, err
+	}
+	options.Provenance = recorded(source.From)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.deferred[j.Key.String()], p.changed[j.Key.String()] = true, true
-	options := &api.DeferredPlan{Flags: runner.Arguments(p.options.Flags), Provenance: recorded(source.From)}
-	return api.StackResult{Status: api.StackDeferred, Upstream: upstream, Deferred: options}, nil
+	return api.StackResult{Status: api.StackDeferred, Upstream: upstream, Deferred: &options}, nil
 }
 
 // deferredInputs returns the deferred stacks whose state a stack reads.

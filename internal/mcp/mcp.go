@@ -19,6 +19,9 @@ type Options struct {
 	Policies []string // absolute paths; each is read once, when the server starts
 	Version  string   // of assize
 
+	// PrivateDir returns where Assize keeps its files for a stack's directory.
+	PrivateDir func(dir string) string
+
 	// Usable refuses policies that could not be used, before any agent relies on
 	// them. It is given the copies by which everything will be judged.
 	Usable func(paths []string) error

@@ -229,15 +229,16 @@ func (s *server) place(in Plan) (saved, error) {
 	if err != nil {
 		return saved{}, err
 	}
-	home := ".assize"
+	home := s.options.PrivateDir(dir)
+	relative := func(name string) string { return strings.TrimPrefix(name, dir+string(filepath.Separator)) }
+	if in.Name != "" {
+		file := filepath.Join(home, in.Name+".saved")
+		return saved{dir: dir, file: relative(file), warrant: file + ".warrant.json"}, nil
+	}
 	if instance != "" {
 		home = filepath.Join(home, "instances", instance)
 	}
-	at := saved{dir: dir, file: filepath.Join(home, "plan.tfplan"), warrant: filepath.Join(dir, home, "plan.warrant.json")}
-	if in.Name != "" {
-		at.file = filepath.Join(".assize", in.Name+".saved")
-		at.warrant = filepath.Join(dir, at.file+".warrant.json")
-	}
+	at := saved{dir: dir, file: relative(filepath.Join(home, "plan.tfplan")), warrant: filepath.Join(home, "plan.warrant.json")}
 	return at, nil
 }
 

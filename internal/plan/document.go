@@ -26,6 +26,7 @@ func (p *Plan) MaskedJSON(labels Labels) []byte {
 	p.maskNames(d.Changes, p.Changes)
 	p.maskNames(d.Deferred, p.Deferred)
 	d.Targets, d.Replace = mapped(d.Targets, p.RedactAddress), mapped(d.Replace, p.RedactAddress)
+	d.Exclude = mapped(d.Exclude, p.RedactAddress)
 	for i := range d.Invocations {
 		in := &d.Invocations[i]
 		in.Addr, in.Trigger = p.RedactAddress(in.Addr), p.RedactAddress(in.Trigger)
@@ -80,6 +81,7 @@ func (p *Plan) document(labels Labels, see view) api.Document {
 		Destroy: p.Flags.Destroy, Summary: p.Summary(), Stats: p.stats(),
 		Changes: p.entries(p.Changes, see), Outputs: map[string]any{}, Hints: p.hints(), Providers: p.providerTable(),
 		Complete: p.Complete, RefreshOnly: p.Flags.RefreshOnly, Targets: p.Flags.Targets, Replace: p.Flags.Replace,
+		Exclude: p.Flags.Exclude, SkipRefresh: p.Flags.SkipRefresh, Options: p.Flags.Options,
 		Deferred: p.entries(p.Deferred, see), Invocations: p.invocationEntries(see),
 	}
 	for _, o := range p.Outputs {
@@ -251,6 +253,8 @@ func (p *Plan) hints() []string {
 		}
 	}
 	add(len(p.Flags.Targets) > 0, "made with -target: this is not the whole change")
+	add(len(p.Flags.Exclude) > 0, "made with -exclude: this is not the whole change")
+	add(p.Flags.SkipRefresh, "made with -refresh=false: changes made outside the configuration are not seen")
 	add(p.Flags.RefreshOnly, "made with -refresh-only: it changes records, not objects")
 	add(p.Complete != nil && !*p.Complete, "the tool says that the plan is not complete: applying it leaves something to do")
 	add(len(p.Deferred) > 0, "changes that are left for a later plan: %d", len(p.Deferred))

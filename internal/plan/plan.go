@@ -49,6 +49,9 @@ type Flags struct {
 	RefreshOnly bool
 	Targets     []string
 	Replace     []string
+	Exclude     []string
+	SkipRefresh bool
+	Options     []string // that do not change what is planned, such as -lock=false
 
 	// Specification says that the configuration comes from a specification in CUE:
 	// the document calls what the plan changes as the specification does (docs/spec.md#resource-addresses).

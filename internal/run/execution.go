@@ -33,6 +33,24 @@ func (r *Remote) BeginPlan(by Actor, before Snapshot) {
 	r.enter(StagePlanning, by)
 }
 
+// RecordFlags replaces the request's options with those that the plan was made with,
+// which the stack's settings and TF_CLI_ARGS can extend. stack must admit them too.
+func (r *Remote) RecordFlags(f plan.Flags, stack Settings) error {
+	q := r.Request
+	if f.Destroy && !q.Destroy {
+		if err := stack.Admit(Request{Destroy: true}); err != nil {
+			return err
+		}
+		q.Destroy = true
+	}
+	q.RefreshOnly, q.SkipRefresh, q.Targets, q.Replace, q.Exclude, q.Options = f.RefreshOnly, f.SkipRefresh, f.Targets, f.Replace, f.Exclude, f.Options
+	if err := q.Validate(); err != nil {
+		return err
+	}
+	r.Request = q
+	return nil
+}
+
 // EndPlan binds the stored plan to the server's own record of its inputs. Nothing that
 // the plan's sandbox says about them is used.
 func (r *Remote) EndPlan(by Actor) error {
@@ -55,7 +73,7 @@ func (r *Remote) binding(state Snapshot) api.Binding {
 	return api.Binding{Plan: r.Files[FilePlan], Document: r.Files[FilePlanJSON], Configuration: r.Files[FileConfiguration],
 		LockFile: r.Files[FileDependencies], Variables: r.Files[FileInputs], Settings: r.Files[FileInputs],
 		Backend: r.Provenance.Subject.ID, Mode: "plan", Workspace: "default", Tool: r.Tool, Commit: r.Request.Commit,
-		State: state.State, StateDigest: state.Digest, Provenance: r.Provenance}
+		Options: r.Request.Options, State: state.State, StateDigest: state.Digest, Provenance: r.Provenance}
 }
 
 // EndChecks records one verdict per policy of the snapshot. A plan that can be applied

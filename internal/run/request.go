@@ -46,6 +46,10 @@ type Request struct {
 	Targets         []string `json:"targets,omitempty"`
 	Replace         []string `json:"replace,omitempty"`
 
+	// These are set by [Remote.RecordFlags].
+	Exclude []string `json:"exclude,omitempty"`
+	Options []string `json:"options,omitempty"`
+
 	AutoApply   *bool  `json:"auto_apply,omitempty"`   // nil uses the stack's setting
 	ToolVersion string `json:"tool_version,omitempty"` // replaces the stack's in a PlanOnly run
 }
@@ -63,7 +67,7 @@ var (
 // Validate rejects options that conflict or exceed a limit.
 func (q Request) Validate() error {
 	invalid := func(why string) error { return problem.New(api.Invalid, "invalid run: %s", why) }
-	addresses := slices.Concat(q.Targets, q.Replace)
+	addresses := slices.Concat(q.Targets, q.Replace, q.Exclude, q.Options)
 	switch {
 	case q.RefreshOnly && (q.Destroy || q.SkipRefresh):
 		return invalid("a refresh-only run cannot destroy or skip the refresh")
@@ -74,7 +78,7 @@ func (q Request) Validate() error {
 	case q.Commit+q.Repository != "" && (!commitPattern().MatchString(q.Commit) || !repositoryPattern().MatchString(q.Repository) || len(q.Repository) > 128):
 		return invalid("a tracked run needs a 40-digit commit and a repository ID of at most 128 characters")
 	case len(addresses) > addressesMax:
-		return invalid("at most 500 addresses can be targeted or replaced")
+		return invalid("at most 500 addresses can be targeted, excluded or replaced")
 	case slices.Contains(addresses, ""):
 		return invalid("a target or replace address is empty")
 	}
@@ -97,7 +101,8 @@ func ValidateText(field, text string) error {
 
 // Flags returns the options that policies see.
 func (q Request) Flags() plan.Flags {
-	return plan.Flags{Destroy: q.Destroy, RefreshOnly: q.RefreshOnly, Targets: q.Targets, Replace: q.Replace}
+	return plan.Flags{Destroy: q.Destroy, RefreshOnly: q.RefreshOnly, Targets: q.Targets, Replace: q.Replace,
+		Exclude: q.Exclude, SkipRefresh: q.SkipRefresh, Options: q.Options}
 }
 
 // Provenance returns the run's origin in the terms of the policy input.

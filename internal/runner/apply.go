@@ -1,19 +1,19 @@
 package runner
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/tofu"
 )
@@ -41,21 +41,21 @@ func (s *Stack) Read(ctx context.Context, v *Saved, b api.Binding) (*plan.Plan, 
 	raw := s.loadRendered(v, b)
 	if raw == nil {
 		if raw, err = s.Session.Show(ctx, v.copy); err != nil {
-			return nil, err
+			return nil, s.explainEncrypted(err)
 		}
 	}
 	p, err := s.decode(raw, flags)
 	if err != nil {
 		return nil, err
 	}
-	v.binding = b
+	v.binding, v.flags = b, flags
 	v.freeze(p)
 	return p, nil
 }
 
 func (v *Saved) freeze(p *plan.Plan) {
 	for name := range p.Variables { // the tools leave ephemeral ones out
-		v.frozen = append(v.frozen, variablePrefix+name)
+		v.frozen = append(v.frozen, rootmodule.EnvPrefix+name)
 	}
 }
 
@@ -69,13 +69,14 @@ func (s *Stack) Apply(ctx context.Context, v *Saved, d gate.Decision) (*api.Stat
 	if ctx.Err() != nil {
 		return nil, &problem.Error{Code: api.Unavailable, Message: "interrupted; nothing was applied", Cause: tofu.ErrInterrupted}
 	}
-	if err := s.Session.Applicable(); err != nil { // before the warrant is used up for nothing
+	env, err := s.applyEnviron(ctx, v)
+	if err := cmp.Or(err, s.CheckApplyOptions(v.flags)); err != nil { // before the warrant is used up for nothing
 		return nil, err
 	}
 	session := s.Session
-	session.Spool, session.Tool.Env = v.private.path, s.thawed(v)
+	session.Spool, session.Tool.Env = v.private.path, env
 	if v.remote != nil {
-		return nil, session.Apply(ctx, v.copy, fmt.Sprint("-lock=", v.remote.Lock))
+		return nil, session.Apply(ctx, v.copy, v.remote.Arguments...)
 	}
 	if err := v.Claim(); err != nil {
 		return nil, err
@@ -83,7 +84,7 @@ func (s *Stack) Apply(ctx context.Context, v *Saved, d gate.Decision) (*api.Stat
 	s.step("applying")
 	session.Relay = s.log.relay()
 	note := s.annotateDiagnostics(&session)
-	err := note(session.Apply(ctx, v.copy))
+	err = note(session.Apply(ctx, v.copy))
 	if err == nil && s.SkipFinalState {
 		return nil, nil
 	}
@@ -96,24 +97,6 @@ func (s *Stack) Apply(ctx context.Context, v *Saved, d gate.Decision) (*api.Stat
 	}
 	return after, nil
 }
-
-// thawed is the environment of an apply. OpenTofu refuses a variable that does
-// not have the value of the plan file, so the mode's own value reaches only those
-// that the file does not hold (docs/warrant.md#bound-inputs).
-func (s *Stack) thawed(v *Saved) []string {
-	frozen := func(name string) bool { return slices.Contains(v.frozen, name) }
-	env := slices.DeleteFunc(slices.Clone(s.Session.Tool.Environ()), func(entry string) bool {
-		name, _, _ := strings.Cut(entry, "=")
-		return frozen(name)
-	})
-	for name, value := range s.asPlanned(v.binding).Matching(frozen) {
-		env = append(env, name+"="+value)
-	}
-	return env
-}
-
-// variablePrefix is that of the variables of the environment that set variables.
-const variablePrefix = "TF_VAR_"
 
 // stateAfter reads the state even when the apply was interrupted.
 func (s *Stack) stateAfter(ctx context.Context) (*api.State, error) {

@@ -71,7 +71,7 @@ func TestHiddenApplyFlags(t *testing.T) {
 	saved := st.take()
 	st.Session.Tool.Env = append(slices.Clone(st.Session.Tool.Env), "TF_CLI_ARGS_apply=-state=x")
 	_, err := st.Apply(context.Background(), saved, allow(t, b))
-	if problem.Code(err) != api.Invalid || !strings.Contains(problem.Hint(err), "unset TF_CLI_ARGS_apply") {
+	if problem.Code(err) != api.Invalid || !strings.Contains(err.Error(), "TF_CLI_ARGS_apply has the option -state") {
 		t.Errorf("got %v, hint %q", err, problem.Hint(err))
 	}
 	saved.Close()

@@ -15,16 +15,21 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
-// initMarker holds the fingerprint of the last successful init, in the data directory.
+// initMarker holds the fingerprint of the last successful init, in the stack's home.
 const initMarker = "assize-init"
 
 // initFingerprint hashes the inputs and results of init. While it is unchanged, another
 // init would do nothing (docs/warrant.md#tool-calls).
 func (s *Stack) initFingerprint(flags []string) (string, error) {
-	inputs, err := s.HashInputs(api.Binding{Mode: string(s.mode)})
+	inputs, err := s.HashInputs(api.Binding{Mode: string(s.mode), Values: map[string]api.BoundVariable{}})
+	if err != nil {
+		return "", err
+	}
+	options, err := s.Session.Effective("init")
 	if err != nil {
 		return "", err
 	}
@@ -34,9 +39,10 @@ func (s *Stack) initFingerprint(flags []string) (string, error) {
 	}
 	data, tool := s.Session.DataDir(), s.Session.Tool
 	files := append(tool.ConfigFiles(), filepath.Join(data, "terraform.tfstate"), filepath.Join(data, "environment"))
-	for _, flag := range slices.Concat(flags, strings.Fields(tool.Getenv("TF_CLI_ARGS_init"))) {
-		if file, ok := strings.CutPrefix(flag, "-backend-config="); ok && !strings.Contains(file, "=") {
-			files = append(files, strings.Trim(file, `"'`))
+	options = slices.Concat(options.Of(tofu.Setup), options.Except(s.Session.Options).Of(tofu.Variables), flags)
+	for _, file := range append(options.Values("-backend-config"), options.Values("-var-file")...) {
+		if !strings.Contains(file, "=") {
+			files = append(files, file)
 		}
 	}
 	contents := map[string]string{}
@@ -48,13 +54,15 @@ func (s *Stack) initFingerprint(flags []string) (string, error) {
 		names, _ := s.list(m.Dir, isConfiguration)
 		installed = append(installed, names...)
 	}
-	env := tool.Matching(func(name string) bool { return strings.HasPrefix(name, "TF_") })
-	inputs.Mode = ""
-	return hashValue(s.Session.Dir, flags, env, inputs, contents, modules, installed), nil
+	env := tool.Matching(func(name string) bool {
+		return strings.HasPrefix(name, "TF_") && !strings.HasPrefix(name, rootmodule.EnvPrefix) && !strings.HasPrefix(name, "TF_CLI_ARGS")
+	})
+	inputs.Mode, inputs.Values = "", nil
+	return hashValue(s.Session.Dir, options, env, inputs, contents, modules, installed, exists(data)), nil
 }
 
 func (s *Stack) initialised(flags []string) bool {
-	stored, err := readRegular(filepath.Join(s.Session.DataDir(), initMarker))
+	stored, err := readRegular(filepath.Join(s.home(), initMarker))
 	if err != nil {
 		return false
 	}
@@ -64,12 +72,15 @@ func (s *Stack) initialised(flags []string) bool {
 
 // markInitialised ignores errors: without the marker, init runs again.
 func (s *Stack) markInitialised(flags []string) {
-	if current, err := s.initFingerprint(flags); err == nil && os.MkdirAll(s.Session.DataDir(), 0o755) == nil {
-		_ = WriteFile(filepath.Join(s.Session.DataDir(), initMarker), []byte(current))
+	if _, err := s.prepare(); err != nil || os.MkdirAll(s.Session.DataDir(), 0o755) != nil {
+		return
+	}
+	if current, err := s.initFingerprint(flags); err == nil {
+		_ = WriteFile(filepath.Join(s.home(), initMarker), []byte(current))
 	}
 }
 
-func (s *Stack) forgetInit() { _ = os.Remove(filepath.Join(s.Session.DataDir(), initMarker)) }
+func (s *Stack) forgetInit() { _ = os.Remove(filepath.Join(s.home(), initMarker)) }
 
 // renderedName caches the JSON of the saved plan, after a line with its MAC. Rendering
 // loads every provider and costs almost as much as planning.

@@ -8,7 +8,6 @@ import (
 	"hash"
 	"io"
 	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -78,37 +77,6 @@ func isConfiguration(name string) bool {
 	return slices.ContainsFunc(configurationSuffixes, func(suffix string) bool { return strings.HasSuffix(name, suffix) })
 }
 
-// variables is the digest of everything a variable's value comes from but the
-// command line, which the plan file holds. It is salted: a variable may be a
-// short secret, and equal digests in two warrants would say that it is unchanged.
-func (s *Stack) variables(b api.Binding) (string, error) {
-	auto, err := s.list(".", isVariables)
-	if err != nil {
-		return "", err
-	}
-	h := sha256.New()
-	fmt.Fprintf(h, "assize.variables/v1\n%q\n", b.Salt)
-	for _, group := range [][]string{auto, b.VarFiles} {
-		fmt.Fprintf(h, "%d\n", len(group))
-		for _, name := range group {
-			if err := s.add(h, name); err != nil {
-				return "", err
-			}
-		}
-	}
-	vars := s.asPlanned(b).Variables()
-	for _, name := range slices.Sorted(maps.Keys(vars)) {
-		fmt.Fprintf(h, "%q=%q\n", name, vars[name])
-	}
-	return sum(h), nil
-}
-
-// isVariables tells the files that both tools read without being told to.
-func isVariables(name string) bool {
-	return name == "terraform.tfvars" || name == "terraform.tfvars.json" ||
-		strings.HasSuffix(name, ".auto.tfvars") || strings.HasSuffix(name, ".auto.tfvars.json")
-}
-
 // lockFile is the digest of the lock file, "" where there is none.
 func (s *Stack) lockFile() (string, error) {
 	path := s.resolve(lockFileName)
@@ -162,6 +130,9 @@ func (s *Stack) named(name string) string {
 	if filepath.IsAbs(name) {
 		return name
 	}
+	if below, ok := strings.CutPrefix(filepath.Clean(name), dirName+string(filepath.Separator)); ok {
+		return filepath.Join(s.PrivateDir(), below)
+	}
 	return filepath.Join(s.Dir(), name)
 }
 
@@ -207,7 +178,8 @@ func (s *Stack) refusePipes(varFiles []string) error {
 	}
 	for _, name := range files {
 		if info, err := os.Stat(s.resolve(name)); err == nil && !info.Mode().IsRegular() {
-			return unreadable(name, errIrregular)
+			return problem.New(api.Unavailable, "%s cannot be read: %w", name, errIrregular).
+				WithHint("write its content to a file that Git ignores; several commands of the tool read it")
 		}
 	}
 	return nil

@@ -11,6 +11,10 @@ import (
 
 // State reads the current state, in a directory that is ready for the tool.
 func (s *Stack) State(ctx context.Context) (*document.State, error) {
+	if err := s.SetVariables(); err != nil {
+		return nil, err
+	}
+	s.maskSecrets()
 	s.forgetInit() // the state may need providers that the configuration does not
 	if err := s.initialise(ctx, false); err != nil {
 		return nil, err
@@ -26,7 +30,7 @@ func (s *Stack) readState(ctx context.Context) (*document.State, error) {
 	if err != nil {
 		return nil, err
 	}
-	from := document.Source{At: before, Specification: s.Specified(), Secrets: s.secrets(nil)}
+	from := document.Source{At: before, Specification: s.Specified(), Secrets: s.Secrets()}
 	if before == (api.State{}) {
 		return document.Read(nil, from)
 	}
@@ -57,20 +61,17 @@ func (s *Stack) Forget(address string) Edit {
 	return func(ctx context.Context) error { return s.Session.ForgetState(ctx, address) }
 }
 
-// Import is that the state adopts an object under an address of the tool. vars are
-// flags, in the order of the command line. The id may be a secret itself, so it is
-// kept out of what the tool prints.
-func (s *Stack) Import(address, id string, vars []string) Edit {
+// Import adopts an object under an address of the tool. The ID may be a secret, so it is
+// kept out of the tool's output.
+func (s *Stack) Import(address, id string) Edit {
 	return func(ctx context.Context) error {
-		files, err := s.varFiles()
-		if err != nil {
+		if err := s.collectVariables(); err != nil {
 			return err
 		}
-		vars := append(files, vars...) // what is typed wins
 		session := s.Session
-		session.Secrets = redact.New(append(s.secrets(vars), id))
+		session.Secrets = redact.New(append(s.Secrets(), id))
 		note := s.annotateDiagnostics(&session)
-		return note(session.Import(ctx, address, id, vars))
+		return note(session.Import(ctx, address, id))
 	}
 }
 

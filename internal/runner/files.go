@@ -37,6 +37,7 @@ func (s *Stack) bindFiles(p *Planned, started time.Time) error {
 	for _, in := range inputs {
 		switch {
 		case within(s.modulesDir(), in.Path) && s.Session.DataDir() != s.Session.Dir: // bound as a module
+		case in.Mentioned && !s.isCommandInput(in):
 		case !in.Guessed:
 			reads[api.FileRead{Path: s.portable(in.Path), Pattern: in.Pattern}] = true
 		case !within(s.checkout(), in.Path):
@@ -57,18 +58,40 @@ func (s *Stack) bindFiles(p *Planned, started time.Time) error {
 	return nil
 }
 
-func (s *Stack) fileInputs(p *Planned) ([]scan.FileInput, error) {
+// isCommandInput reports whether a file that a local command names is its input. Commands
+// also name their outputs, so only scripts and files that Git tracks count.
+func (s *Stack) isCommandInput(in scan.FileInput) bool {
+	if !within(s.checkout(), in.Path) || isWorkingFile(filepath.Dir(in.Path), filepath.Base(in.Path)) {
+		return false
+	}
+	if in.Script {
+		return true
+	}
+	tracked, _ := gitFiles(filepath.Dir(in.Path), "--cached")
+	return slices.Contains(tracked, filepath.Base(in.Path))
+}
+
+// scanInputs returns the files that the configuration reads, and the directories of its modules.
+func (s *Stack) scanInputs(workspace string, variables map[string]any) (inputs []scan.FileInput, dirs map[string]string, err error) {
 	modules, err := s.modules()
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	dirs := map[string]string{}
+	dirs = map[string]string{}
 	for _, m := range modules {
 		dirs[m.Key] = s.resolve(m.Dir)
 	}
-	inputs, err := scan.FileInputs(scan.InputOptions{
-		Dir: s.Session.Dir, Tool: s.Session.Tool.Name, Workspace: p.Binding.Workspace, Variables: p.Plan.Variables, Modules: dirs,
+	inputs, err = scan.FileInputs(scan.InputOptions{
+		Dir: s.Session.Dir, Tool: s.Session.Tool.Name, Workspace: workspace, Variables: variables, Modules: dirs,
 	})
+	return inputs, dirs, err
+}
+
+func (s *Stack) fileInputs(p *Planned) ([]scan.FileInput, error) {
+	inputs, dirs, err := s.scanInputs(p.Binding.Workspace, p.Plan.Variables)
+	if dirs == nil {
+		return nil, err
+	}
 	if err != nil { // the tool accepted syntax that the scanner does not know
 		p.Warnings = append(p.Warnings, "cannot find the files that the configuration reads, so the plan is bound to its module directories: "+err.Error())
 		for _, dir := range dirs {
@@ -222,13 +245,7 @@ func (s *Stack) inputPath(name string) string {
 
 // checkout returns the top of the Git checkout, or else the directory of assize.yaml.
 func (s *Stack) checkout() string {
-	root := cmp.Or(s.root, s.Dir())
-	for dir := root; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
-		if _, err := os.Lstat(filepath.Join(dir, ".git")); err == nil {
-			return dir
-		}
-	}
-	return root
+	return gitTop(cmp.Or(s.root, s.Dir()))
 }
 
 func within(dir, file string) bool {

@@ -23,6 +23,12 @@ func Arguments(f plan.Flags) []string {
 	for _, address := range f.Targets {
 		args = append(args, "-target="+address)
 	}
+	for _, address := range f.Exclude {
+		args = append(args, "-exclude="+address)
+	}
+	if f.SkipRefresh {
+		args = append(args, "-refresh=false")
+	}
 	for _, address := range f.Replace {
 		args = append(args, "-replace="+address)
 	}
@@ -32,7 +38,7 @@ func Arguments(f plan.Flags) []string {
 // FlagsOf reads the flags of a binding back. One that is not known is refused,
 // for it may be what makes the plan less than the whole change.
 func FlagsOf(b api.Binding) (plan.Flags, error) {
-	var f plan.Flags
+	f := plan.Flags{Options: b.Options}
 	for _, arg := range b.Flags {
 		name, value, _ := strings.Cut(arg, "=")
 		switch name {
@@ -42,6 +48,10 @@ func FlagsOf(b api.Binding) (plan.Flags, error) {
 			f.RefreshOnly = true
 		case "-target":
 			f.Targets = append(f.Targets, value)
+		case "-exclude":
+			f.Exclude = append(f.Exclude, value)
+		case "-refresh":
+			f.SkipRefresh = value == "false"
 		case "-replace":
 			f.Replace = append(f.Replace, value)
 		default:
@@ -74,7 +84,7 @@ func (s *Stack) savable(file string) error {
 		}
 	}
 	dir := filepath.Dir(plan)
-	if dir == s.home() || dir == filepath.Join(s.Dir(), dirName) { // made when it is needed
+	if dir == s.home() || dir == s.PrivateDir() { // made when it is needed
 		return nil
 	}
 	if info, err := os.Stat(dir); err != nil || !info.IsDir() {

@@ -36,7 +36,7 @@ func (s *Stack) initialise(ctx context.Context, locked bool) error {
 	if err := s.lendLock(session.Dir); err != nil {
 		return err
 	}
-	current := s.initialised(flags)
+	current := !s.upgrade && s.initialised(flags)
 	if workspace != "" { // so that init and select both notice a deleted workspace
 		err = s.unselect()
 	}
@@ -58,6 +58,9 @@ func (s *Stack) runInit(ctx context.Context, session tofu.Session, flags []strin
 	if locked {
 		err = session.InitLocked(ctx, flags...)
 	} else {
+		if s.upgrade {
+			flags, s.upgrade = append(slices.Clip(flags), "-upgrade"), false
+		}
 		err = errors.Join(session.Init(ctx, flags...), s.returnLock())
 	}
 	if err == nil {
@@ -95,7 +98,7 @@ func (s *Stack) initFlags() ([]string, error) {
 // a lock file of providers in common. Where a file system knows no locks,
 // nobody can wait.
 func (s *Stack) alone(ctx context.Context) (unlock func(), err error) {
-	home, err := Private(s.Dir())
+	home, err := s.makePrivateDir()
 	if err != nil {
 		return nil, err
 	}

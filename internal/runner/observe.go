@@ -33,12 +33,24 @@ func (s *Stack) observe(ctx context.Context, b api.Binding) (now api.Binding, st
 	return now, state, nil
 }
 
-// preparePlan initialises the directory and returns the inputs of a new plan. If
-// verified is set, its salt, version and state are reused.
-func (s *Stack) preparePlan(ctx context.Context, b api.Binding, verified *api.Binding) (api.Binding, error) {
+// initialiseForPlan runs init. The modules that it downloads may list Assize's files.
+func (s *Stack) initialiseForPlan(ctx context.Context) (warnings []string, err error) {
 	if err := s.initialise(ctx, false); err != nil {
-		return b, err
+		return nil, err
 	}
+	if modules, _ := s.modules(); !slices.ContainsFunc(modules, func(m module) bool { return m.downloaded }) {
+		return nil, nil
+	}
+	data := s.Session.DataDir()
+	if warnings, err = s.HidePrivate(); err == nil && s.Session.DataDir() != data {
+		err = s.initialise(ctx, false)
+	}
+	return warnings, err
+}
+
+// observeForPlan returns the inputs of a new plan. If verified is set, its salt, version
+// and state are reused.
+func (s *Stack) observeForPlan(ctx context.Context, b api.Binding, verified *api.Binding) (api.Binding, error) {
 	if verified != nil {
 		b.Salt = verified.Salt
 		now, err := s.HashInputs(b)
@@ -53,14 +65,17 @@ func (s *Stack) preparePlan(ctx context.Context, b api.Binding, verified *api.Bi
 	}
 	// Since the last init, the state has gained a provider that the configuration lacks.
 	s.forgetInit()
-	return s.preparePlan(ctx, b, &now)
+	if err := s.initialise(ctx, false); err != nil {
+		return b, err
+	}
+	return s.observeForPlan(ctx, b, &now)
 }
 
 // HashInputs returns the current inputs that can be read without running the tool. b
 // supplies the salt, the identity of the plan, and the files and modules to hash.
 func (s *Stack) HashInputs(b api.Binding) (api.Binding, error) {
 	now := api.Binding{
-		Plan: b.Plan, Document: b.Document, Mode: b.Mode, Salt: b.Salt, VarFiles: b.VarFiles, Flags: b.Flags, Provenance: b.Provenance,
+		Plan: b.Plan, Document: b.Document, Mode: b.Mode, Salt: b.Salt, VarFiles: b.VarFiles, Flags: b.Flags, Options: b.Options, Provenance: b.Provenance,
 		Tool: api.Tool{Name: s.Session.Tool.Name}, Reads: b.Reads, Generated: b.Generated,
 	}
 	var err error
@@ -79,7 +94,7 @@ func (s *Stack) HashInputs(b api.Binding) (api.Binding, error) {
 	if now.LockFile, err = s.lockFile(); err != nil {
 		return api.Binding{}, err
 	}
-	if now.Variables, err = s.variables(b); err != nil {
+	if now.Variables, now.Values, err = s.hashVariables(b); err != nil {
 		return api.Binding{}, err
 	}
 	if now.Backend, err = s.backend(b); err != nil {

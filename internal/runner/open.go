@@ -14,7 +14,6 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
-	"github.com/assize-iac/assize/internal/redact"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/tofu"
@@ -26,6 +25,8 @@ type Setup struct {
 	Settings settings.Effective // merged, rendered, after Override
 	Mode     settings.Mode      // what the tool is run for
 	Environ  []string           // of this process, all of it
+	Options  tofu.Options       // from the command line
+	Private  string             // an existing directory to use instead of the stack's .assize; may be ""
 	Digests  *tofu.Digests      // shared by the stacks of a command; may be nil
 }
 
@@ -34,6 +35,7 @@ type Setup struct {
 func Open(o Setup) (*Stack, error) {
 	e := o.Settings
 	s := &Stack{root: o.Root, settings: e, mode: o.Mode, digests: o.Digests}
+	s.Session.Defaults, s.Session.Options = defaultOptions(e, o.Mode), o.Options
 	s.process, s.ownSecrets = tofu.StripSecrets(o.Environ)
 	s.Session.Dir = filepath.Join(o.Root, filepath.FromSlash(e.Path))
 	if info, err := os.Stat(s.Session.Dir); err != nil || !info.IsDir() {
@@ -41,6 +43,9 @@ func Open(o Setup) (*Stack, error) {
 	}
 	if err := s.place(); err != nil {
 		return nil, err
+	}
+	if !s.Specified() {
+		s.privateDir = o.Private
 	}
 	if _, twice := e.Env[workspaceVariable]; twice && e.Workspace != "" {
 		return nil, problem.New(api.Invalid, "%s: workspace is %q, and env sets %s as well", s.key(), e.Workspace, workspaceVariable).
@@ -67,7 +72,7 @@ func (s *Stack) find() error {
 	tool.Env, tool.Digests = s.Session.Tool.Env, s.digests
 	s.Session.Tool = tool
 	s.Session.Plugins = tool.PluginCache()
-	s.Session.Secrets = redact.New(s.secrets(nil))
+	s.maskSecrets()
 	return nil
 }
 
@@ -128,11 +133,10 @@ func (s *Stack) asPlanned(b api.Binding) tofu.Tool {
 	return tool
 }
 
-// secrets are the values that are kept out of what the tool prints: of
-// variables of the environment, of the settings in every mode, of settings of
-// the backend, and of the command line, whose names look like those of secrets
-// (docs/warrant.md#secrets).
-func (s *Stack) secrets(vars []string) []string {
+// Secrets returns the values to keep out of the tool's output: those of environment
+// variables, env settings of every mode, backend settings and -var options with
+// secret-like names (docs/warrant.md#secrets).
+func (s *Stack) Secrets() []string {
 	values := slices.AppendSeq(slices.Clone(s.ownSecrets), maps.Values(s.Session.Tool.Matching(settings.IsSecret)))
 	for name, v := range s.settings.Env {
 		for _, value := range []*string{v.Plan, v.Apply, v.Drift} {
@@ -141,36 +145,18 @@ func (s *Stack) secrets(vars []string) []string {
 			}
 		}
 	}
-	pairs := slices.Concat(s.settings.BackendConfig, s.settings.ExtraBackendConfig)
-	for _, arg := range vars {
-		if pair, ok := strings.CutPrefix(arg, "-var="); ok {
-			pairs = append(pairs, pair)
-		}
+	options := slices.Concat(s.Session.Variables, s.Session.Options)
+	for _, command := range []string{"init", "plan", "apply"} {
+		fromEnvironment, _ := s.Session.Tool.EnvironmentOptions(command) // invalid ones never reach the tool
+		options = append(options, fromEnvironment...)
 	}
+	pairs := slices.Concat(s.settings.BackendConfig, s.settings.ExtraBackendConfig, options.Values("-var"), options.Values("-backend-config"))
 	for _, pair := range pairs {
 		if name, value, ok := strings.Cut(pair, "="); ok && settings.IsSecret(name) {
 			values = append(values, value)
 		}
 	}
 	return values
-}
-
-// varFiles are those of the settings, as the tool takes them. Each must be there
-// (docs/configuration.md#running-the-tool).
-func (s *Stack) varFiles() ([]string, error) {
-	var args []string
-	for _, file := range s.settings.VarFiles {
-		if s.Specified() {
-			return nil, problem.New(api.Conflict, "%s: a specification has no variables, so the var file %s cannot be used", s.key(), file).
-				WithHint("remove it from var_files, and set the values in the specification")
-		}
-		if _, err := os.Stat(s.resolve(file)); err != nil {
-			return nil, problem.New(api.NotFound, "%s: the var file %s does not exist", s.key(), file).
-				WithHint("create it in %s, or take it out of var_files", s.Session.Dir)
-		}
-		args = append(args, "-var-file="+file)
-	}
-	return args, nil
 }
 
 // settingsDigest is that of what assize.yaml says of the stack, in every mode.
@@ -182,7 +168,8 @@ func (s *Stack) settingsDigest(salt string) (string, error) {
 		Path, Instance, Workspace string
 		BackendConfig, VarFiles   []string
 		Env                       map[string]settings.PerMode
-	}{e.Path, e.Instance, e.Workspace, e.BackendConfig, e.VarFiles, e.Env})
+		Scope                     []string `json:",omitempty"`
+	}{e.Path, e.Instance, e.Workspace, e.BackendConfig, e.VarFiles, e.Env, tofu.Options(e.ToolOptions).Of(tofu.Scope)})
 	if err != nil {
 		return "", problem.New(api.Internal, "cannot encode the settings: %w", err)
 	}

@@ -109,7 +109,10 @@ func (o *opened) apply(was api.Binding) []api.Refusal {
 		o.t.Fatal(err)
 	}
 	defer saved.Close()
-	now, err := o.HashInputs(api.Binding{Plan: saved.Digest, Mode: was.Mode, Salt: was.Salt, VarFiles: was.VarFiles, Flags: was.Flags})
+	if err := o.RestoreVariables(was, saved.Variables()); err != nil {
+		o.t.Fatal(err)
+	}
+	now, err := o.HashInputs(api.Binding{Plan: saved.Digest, Mode: was.Mode, Salt: was.Salt, VarFiles: was.VarFiles, Values: was.Values, Flags: was.Flags})
 	if err != nil {
 		o.t.Fatal(err)
 	}
@@ -422,7 +425,8 @@ output "both" { value = "${var.api_token} ${var.db_password}" }
 `})
 	s := settings.Effective{Path: "s", Env: map[string]settings.PerMode{"TF_VAR_api_token": {Plan: text("canary-plan"), Apply: text("canary-apply")}}}
 	st := e.open(settings.Plan, s)
-	st.save(runner.Options{Vars: []string{"-var=db_password=canary-var"}})
+	st.Session.Options = []string{"-var=db_password=canary-var"}
+	st.save(runner.Options{})
 	if said := st.said.String(); strings.Contains(said, "canary") || !strings.Contains(said, "both") {
 		t.Error(said)
 	}

@@ -80,8 +80,20 @@ func (l *OutputLog) create() error {
 	if l.file, err = os.OpenFile(filepath.Join(dir, name), os.O_CREATE|os.O_EXCL|os.O_WRONLY|os.O_APPEND, 0o600); err != nil {
 		return err
 	}
-	l.clean = redact.New(l.stack.secrets(nil)).Writer(l.file)
+	l.clean = redact.New(l.stack.Secrets()).Writer(l.file)
 	return nil
+}
+
+// release closes the file before its directory moves. The next write starts a new one.
+func (l *OutputLog) release() {
+	if l == nil {
+		return
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.file != nil {
+		l.err, l.file = cmp.Or(l.err, l.clean.Close(), l.file.Close()), nil
+	}
 }
 
 // relay returns the settings for continuing the log if this process is killed.
@@ -92,7 +104,7 @@ func (l *OutputLog) relay() *tofu.Relay {
 	if l.write(nil); l.err != nil {
 		return nil
 	}
-	return &tofu.Relay{Log: l.file, Secrets: l.stack.secrets(nil)}
+	return &tofu.Relay{Log: l.file, Secrets: l.stack.Secrets()}
 }
 
 // Close appends the job's error, if any, and returns the path of the file, or "" if

@@ -89,7 +89,8 @@ func TestPipeIsNotInitialised(t *testing.T) {
 			}
 			ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 			defer cancel()
-			_, err := st.Plan(ctx, runner.Options{Vars: []string{"-var-file=prod.tfvars"}})
+			st.Session.Options = []string{"-var-file=prod.tfvars"}
+			_, err := st.Plan(ctx, runner.Options{})
 			if err == nil || !strings.Contains(err.Error(), "not a regular file") {
 				t.Errorf("got %v", err)
 			}

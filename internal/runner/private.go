@@ -62,11 +62,26 @@ func (p *private) close() {
 // home is where what belongs to this stack is kept: instances share a directory,
 // and nothing else.
 func (s *Stack) home() string {
-	home := filepath.Join(s.Dir(), dirName)
+	home := s.PrivateDir()
 	if name := s.settings.Instance; name != "" {
 		home = filepath.Join(home, instancesName, name)
 	}
 	return home
+}
+
+// PrivateDir returns the private directory that the stack's instances share.
+func (s *Stack) PrivateDir() string {
+	if s.privateDir != "" {
+		return s.privateDir
+	}
+	return PrivateDir(s.Dir())
+}
+
+func (s *Stack) makePrivateDir() (string, error) {
+	if s.privateDir != "" {
+		return s.privateDir, nil
+	}
+	return Private(s.Dir())
 }
 
 // instancesName is where each instance has its home, called like it.
@@ -74,7 +89,7 @@ const instancesName = "instances"
 
 // prepare makes the stack's home, private.
 func (s *Stack) prepare() (string, error) {
-	home, err := Private(s.Dir())
+	home, err := s.makePrivateDir()
 	if err != nil || s.settings.Instance == "" {
 		return home, err
 	}
@@ -89,7 +104,7 @@ func (s *Stack) prepare() (string, error) {
 // Private makes the private directory of dir, which is that of a stack or the
 // root, and returns it.
 func Private(dir string) (string, error) {
-	home := filepath.Join(dir, dirName)
+	home := PrivateDir(dir)
 	if err := makePrivate(home); err != nil {
 		return "", err
 	}
@@ -220,7 +235,7 @@ func LockPrivate(dir, name string) (*os.File, error) {
 
 // PrivateLocked reports whether a process holds the lock of [LockPrivate].
 func PrivateLocked(dir, name string) bool {
-	f, err := os.Open(filepath.Join(dir, dirName, name))
+	f, err := os.Open(filepath.Join(PrivateDir(dir), name))
 	if err != nil {
 		return false
 	}
@@ -230,10 +245,10 @@ func PrivateLocked(dir, name string) bool {
 
 // ReadPrivate reads a file in the private directory of dir.
 func ReadPrivate(dir, name string) ([]byte, error) {
-	if err := refuseLink(filepath.Join(dir, dirName)); err != nil {
+	if err := refuseLink(PrivateDir(dir)); err != nil {
 		return nil, err
 	}
-	return readRegular(filepath.Join(dir, dirName, name))
+	return readRegular(filepath.Join(PrivateDir(dir), name))
 }
 
 // readRegular reads a file, and refuses a pipe or device.

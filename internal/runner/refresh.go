@@ -65,7 +65,7 @@ func (s *Stack) noteRefreshed(p *Planned, began time.Time) {
 		_ = os.Remove(s.refreshedFile())
 		return
 	}
-	if s.refresh.Age == 0 || len(p.Plan.Flags.Targets) > 0 {
+	if s.refresh.Age == 0 || len(p.Plan.Flags.Targets)+len(p.Plan.Flags.Exclude) > 0 {
 		return
 	}
 	data, err := json.Marshal(refreshed{p.Binding.State, began})

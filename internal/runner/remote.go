@@ -1,9 +1,11 @@
 package runner
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
@@ -11,9 +13,6 @@ import (
 
 // A remote run spreads the steps of [Stack.Plan] over sandboxes, and its server binds
 // the inputs. This file exposes those steps.
-
-// Secrets returns the values that the stack's settings keep out of logs.
-func (s *Stack) Secrets() []string { return s.secrets(nil) }
 
 // Compile writes the configuration of a specification, using the session's tool.
 func (s *Stack) Compile(ctx context.Context) error {
@@ -23,16 +22,29 @@ func (s *Stack) Compile(ctx context.Context) error {
 	return s.specify(ctx)
 }
 
+// Configure sets the variables of a plan and returns all its flags. base is as in
+// [Stack.SetVariables]. Unless the plan is speculative, options and variables that would
+// keep it from being applied are refused now.
+func (s *Stack) Configure(ctx context.Context, given plan.Flags, speculative bool, base ...string) (plan.Flags, error) {
+	flags, err := s.PlanFlags(given)
+	if err := cmp.Or(err, s.SetVariables(base...)); err != nil {
+		return flags, err
+	}
+	if s.upgrade = slices.Contains(flags.Options, "-upgrade"); speculative {
+		return flags, nil
+	}
+	_, errVariables := s.CheckApplyVariables()
+	_, errEncryption := s.encryptionEnviron(ctx)
+	return flags, cmp.Or(s.CheckApplyOptions(flags), errVariables, errEncryption)
+}
+
 // Init initialises the directory with the stack's backend settings and workspace.
 func (s *Stack) Init(ctx context.Context) error { return s.initialise(ctx, false) }
 
-// PlanArguments returns the flags that the stack's settings add to a plan.
-func (s *Stack) PlanArguments(f plan.Flags) ([]string, error) {
-	args, err := s.varFiles()
-	if !s.refreshes(f, api.State{}) {
-		args = append(args, "-refresh=false")
-	}
-	return args, err
+// PlanArguments returns the tool's arguments for the flags that [Stack.Configure] returned.
+func (s *Stack) PlanArguments(f plan.Flags) []string {
+	f.SkipRefresh = f.SkipRefresh || !s.refreshes(f, api.State{})
+	return Arguments(f)
 }
 
 // HasHook reports whether [Stack.Hook] would do anything.
@@ -46,11 +58,11 @@ func (s *Stack) Backend() (kind string, config map[string]any, err error) { retu
 
 // A RemotePlan is a saved plan for which a server grants the apply, once.
 type RemotePlan struct {
-	File     string
-	Document []byte // its JSON
-	Flags    plan.Flags
-	Mode     string // of the settings that it was planned with
-	Lock     bool   // false if the server holds the state's lock
+	File      string
+	Document  []byte // its JSON
+	Flags     plan.Flags
+	Mode      string   // of the settings that it was planned with
+	Arguments []string // override the session's options
 }
 
 // TakeRemote prepares a plan for [Stack.Apply], which then returns no state. It refuses
@@ -60,8 +72,8 @@ func (s *Stack) TakeRemote(ctx context.Context, p RemotePlan) (*Saved, error) {
 	if err != nil {
 		return nil, unwritable(filepath.Dir(p.File), err)
 	}
-	v := &Saved{remote: &p, copy: p.File, private: &private{path: dir},
-		binding: api.Binding{Flags: Arguments(p.Flags), Mode: p.Mode, VarFiles: s.settings.VarFiles}}
+	v := &Saved{remote: &p, copy: p.File, flags: p.Flags, private: &private{path: dir},
+		binding: api.Binding{Flags: Arguments(p.Flags), Mode: p.Mode}}
 	if err = s.readRemote(ctx, v); err == nil {
 		v.Digest, err = fileDigest(p.File) // last, because reading outputs can run providers
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/problem"
-	"github.com/assize-iac/assize/internal/redact"
+	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/spec"
 	"github.com/assize-iac/assize/internal/tofu"
@@ -28,6 +28,9 @@ import (
 type Stack struct {
 	Session tofu.Session
 	Step    func(doing string) // told what is being done, for a progress line; may be nil
+
+	// Ask, if set, returns the value of a required variable that has none.
+	Ask func(rootmodule.Variable) (string, error)
 
 	SkipFinalState bool // do not read the state after a successful apply
 
@@ -43,6 +46,10 @@ type Stack struct {
 	digests   *tofu.Digests
 	process   []string // the environment that this process has; nil where the mode makes no difference
 
+	privateDir string   // replaces the stack's .assize directory; see [Setup]
+	inherited  []string // variables that keep the value in the saved plan
+	upgrade    bool     // the next init upgrades modules and providers
+
 	ownSecrets []string // removed from that environment
 	log        *OutputLog
 }
@@ -50,12 +57,14 @@ type Stack struct {
 // Options say what to plan.
 type Options struct {
 	Flags plan.Flags
-	Vars  []string // -var=... and -var-file=..., in the order of the command line, for the last one counts
 
 	Provenance api.Provenance // what the caller vouches for; it is kept in the binding, and not looked at
 
 	// Verified is, for a replan, the earlier binding that [Stack.Verify] has just accepted.
+	// The plan keeps the variables that were restored for it.
 	Verified *api.Binding
+	// Deferred is, for a deferred stack's first plan, the result of [Stack.Defer].
+	Deferred *api.DeferredPlan
 
 	// BeforePlan, if set, is called after init with the selected workspace.
 	BeforePlan func(workspace string) error
@@ -95,7 +104,11 @@ type Planned struct {
 }
 
 // Close removes the plan from the private directory.
-func (p *Planned) Close() { p.private.close() }
+func (p *Planned) Close() {
+	if p.private != nil {
+		p.private.close()
+	}
+}
 
 // Plan makes a plan. What it was made from is observed before the tool reads
 // it and again afterwards: a plan of a moving target is refused, because no
@@ -104,20 +117,14 @@ func (s *Stack) Plan(ctx context.Context, o Options) (_ *Planned, err error) {
 	if err := s.refuseErrored(); err != nil {
 		return nil, err
 	}
-	files, err := s.varFiles()
-	if err != nil {
+	if o.Flags, err = s.configure(ctx, o); err != nil {
 		return nil, err
 	}
-	o.Vars = append(files, o.Vars...) // what is typed wins
 	origin := s.origin(o)
 	if err := s.refusePipes(origin.VarFiles); err != nil {
 		return nil, err
 	}
-	s.Session.Secrets = redact.New(s.secrets(o.Vars))
 	p := &Planned{Conditional: o.Overlay != nil}
-	if p.private, err = s.newPrivate(); err != nil {
-		return nil, err
-	}
 	defer func() {
 		if err != nil { // whichever way it went wrong, no working copy stays
 			p.Close()
@@ -126,7 +133,13 @@ func (s *Stack) Plan(ctx context.Context, o Options) (_ *Planned, err error) {
 			}
 		}
 	}()
-	if p.Binding, err = s.preparePlan(ctx, origin, o.Verified); err != nil {
+	if p.Warnings, err = s.initialiseForPlan(ctx); err != nil {
+		return nil, err
+	}
+	if p.private, err = s.newPrivate(); err != nil {
+		return nil, err
+	}
+	if p.Binding, err = s.observeForPlan(ctx, origin, o.Verified); err != nil {
 		return nil, err
 	}
 	if o.BeforePlan != nil {
@@ -157,10 +170,30 @@ func (s *Stack) Plan(ctx context.Context, o Options) (_ *Planned, err error) {
 	if err := s.bind(p, began); err != nil {
 		return nil, err
 	}
-	if looks {
+	if looks && !o.Flags.SkipRefresh {
 		s.noteRefreshed(p, began)
 	}
 	return p, nil
+}
+
+// configure sets the variables of a plan and returns all its flags.
+func (s *Stack) configure(ctx context.Context, o Options) (flags plan.Flags, err error) {
+	switch {
+	case o.Verified != nil:
+		return s.repeatedFlags(o.Flags)
+	case o.Deferred != nil:
+		if flags, err = s.repeatedFlags(o.Flags); err == nil {
+			err = s.resumeVariables(o.Deferred)
+		}
+	default:
+		if flags, err = s.PlanFlags(o.Flags); err == nil {
+			err = s.collectVariables()
+		}
+	}
+	if s.upgrade = slices.Contains(flags.Options, "-upgrade"); err == nil && s.mode != settings.Drift {
+		_, err = s.encryptionEnviron(ctx) // refuses a plan that could not be applied
+	}
+	return flags, err
 }
 
 // A stage is where the tool works, with which flags, and how what it shows is
@@ -175,7 +208,7 @@ type stage struct {
 // the providers and modules of the real directory, holds no lock, for nothing
 // will come of it, and finds variable files where they really are.
 func (s *Stack) stage(into string, o Options) (stage, error) {
-	at := stage{session: s.Session, args: append(Arguments(o.Flags), o.Vars...)}
+	at := stage{session: s.Session, args: Arguments(o.Flags)}
 	if o.Overlay == nil {
 		return at, nil
 	}
@@ -185,9 +218,10 @@ func (s *Stack) stage(into string, o Options) (stage, error) {
 	}
 	at.native, at.session.Dir = over.Native, over.Dir
 	at.session.Tool.Env = slices.Concat(at.session.Tool.Environ(), over.Environ, []string{"TF_DATA_DIR=" + s.Session.DataDir()})
-	for i, arg := range at.args {
-		if file, ok := strings.CutPrefix(arg, "-var-file="); ok {
-			at.args[i] = "-var-file=" + s.resolve(file)
+	at.session.Variables = slices.Clone(at.session.Variables)
+	for i, option := range at.session.Variables {
+		if file, ok := strings.CutPrefix(option, varFileOption); ok {
+			at.session.Variables[i] = varFileOption + s.resolve(file)
 		}
 	}
 	at.args = append(at.args, "-lock=false")
@@ -246,21 +280,10 @@ func (s *Stack) decode(raw []byte, flags plan.Flags) (*plan.Plan, error) {
 
 // origin is what the caller chose: it identifies what [Stack.Observe] looks at.
 func (s *Stack) origin(o Options) api.Binding {
-	b := api.Binding{Mode: string(s.mode), Salt: rand.Text(), VarFiles: []string{}, Flags: Arguments(o.Flags), Provenance: o.Provenance}
-	for _, arg := range o.Vars {
-		file, ok := strings.CutPrefix(arg, "-var-file=")
-		if !ok {
-			continue
-		}
-		// Relative where it can be, so that the warrant holds in another checkout.
-		if filepath.IsAbs(file) {
-			if rel, err := filepath.Rel(s.Session.Dir, file); err == nil {
-				file = rel
-			}
-		}
-		b.VarFiles = append(b.VarFiles, filepath.ToSlash(file))
+	return api.Binding{
+		Mode: string(s.mode), Salt: rand.Text(), VarFiles: s.VarFiles(), Values: map[string]api.BoundVariable{},
+		Flags: Arguments(o.Flags), Options: o.Flags.Options, Provenance: o.Provenance,
 	}
-	return b
 }
 
 // settled refuses a plan that something changed under.

@@ -81,7 +81,7 @@ func (st *stage) saved() api.Binding {
 	return p.Binding
 }
 
-// kept lists what is in the private directory.
+// kept lists what is in the private directory, apart from the record of init.
 func (st *stage) kept() []string {
 	st.t.Helper()
 	entries, err := os.ReadDir(filepath.Join(st.dir, ".assize"))
@@ -90,7 +90,9 @@ func (st *stage) kept() []string {
 	}
 	names := []string{}
 	for _, e := range entries {
-		names = append(names, e.Name())
+		if e.Name() != "assize-init" {
+			names = append(names, e.Name())
+		}
 	}
 	return names
 }
@@ -101,7 +103,8 @@ func TestPlan(t *testing.T) {
 	var steps []string
 	st.Step = func(doing string) { steps = append(steps, doing) }
 	flags := plan.Flags{Destroy: true, RefreshOnly: true, Targets: []string{`a.b["x=y"]`}, Replace: []string{"c.d"}}
-	p, err := st.Plan(context.Background(), runner.Options{Flags: flags, Vars: []string{"-var=token=hunter2", "-var-file=prod.tfvars"}})
+	st.Session.Options = []string{"-var=token=hunter2", "-var-file=prod.tfvars"}
+	p, err := st.Plan(context.Background(), runner.Options{Flags: flags})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -231,7 +234,7 @@ func TestPlanLeavesNothing(t *testing.T) {
 			"the configuration changed while the plan was being made"},
 		{"a file is added under it", map[string]tofutest.Fault{"show": {Files: map[string]string{"more.tofu": ""}}}, api.Stale,
 			"the configuration changed while the plan was being made"},
-		{"a variable changes under it", map[string]tofutest.Fault{"plan": {Files: map[string]string{"x.auto.tfvars": "a = 1"}}}, api.Stale,
+		{"a variable changes under it", map[string]tofutest.Fault{"plan": {Files: map[string]string{"x.auto.tfvars": "a = "}}}, api.Stale,
 			"a variable file changed while the plan was being made"},
 		{"the lock file changes under it", map[string]tofutest.Fault{"plan": {Files: map[string]string{".terraform.lock.hcl": "other"}}}, api.Stale,
 			"the lock file changed while the plan was being made"},

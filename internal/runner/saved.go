@@ -8,12 +8,12 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"path"
 	"path/filepath"
 	"strings"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/filelock"
+	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/planfile"
 	"github.com/assize-iac/assize/internal/problem"
 )
@@ -27,16 +27,22 @@ const DefaultFile = dirName + "/" + planName
 
 const planName = "plan.tfplan"
 
-// DefaultFile is where a plan of this stack is saved when nothing else is said,
-// relative to its directory.
-func (s *Stack) DefaultFile() string { return InstanceFile(s.settings.Instance) }
-
-// InstanceFile is [Stack.DefaultFile] for an instance name, which may be empty.
-func InstanceFile(instance string) string {
-	if instance != "" {
-		return path.Join(dirName, instancesName, instance, planName)
+// DefaultFile is where a plan of this stack is saved when nothing else is said. It is
+// relative to the stack's directory, unless the private directory was relocated.
+func (s *Stack) DefaultFile() string {
+	file := PlanFile(s.Dir(), s.settings.Instance)
+	if rel, err := filepath.Rel(s.Dir(), file); err == nil && filepath.IsLocal(rel) {
+		return filepath.ToSlash(rel)
 	}
-	return DefaultFile
+	return file
+}
+
+// PlanFile returns the default plan file of the stack in dir, for an instance that may be "".
+func PlanFile(dir, instance string) string {
+	if instance != "" {
+		return filepath.Join(PrivateDir(dir), instancesName, instance, planName)
+	}
+	return filepath.Join(PrivateDir(dir), planName)
 }
 
 // Files are the two files of a saved plan; file is relative to the stack, "" for the
@@ -162,7 +168,8 @@ type Saved struct {
 
 	plan, warrant string // where they are
 	beside        []string
-	frozen        []string // the variables whose values it holds, known once it was read
+	flags         plan.Flags // of the plan, known once it was read
+	frozen        []string   // the variables whose values it holds, known once it was read
 	copy          string
 	binding       api.Binding // of the plan; [Stack.Read] fills it in
 	private       *private

@@ -290,7 +290,7 @@ func (s *Stack) ask(ctx context.Context, required spec.Required) (printed spec.T
 	}
 	defer unlock()
 	session := s.Session
-	session.Dir = s.askedIn()
+	session.Dir, session.Variables = s.askedIn(), nil
 	if err := cmp.Or(makePrivate(session.Dir), s.refuseOthers(session.Dir)); err != nil {
 		return printed, err
 	}

@@ -118,6 +118,7 @@ func (s *Stack) readDirectly(ctx context.Context, v *Saved, reads []plan.StateRe
 		"data":     map[string]any{"terraform_remote_state": blocks},
 	})
 	session := s.Session
+	session.Variables = nil
 	session.Dir, session.Err = filepath.Join(v.private.path, "upstream"), io.Discard
 	session.Tool.Env = slices.Concat(session.Tool.Environ(), []string{"TF_DATA_DIR=", workspaceVariable + "="})
 	if err := cmp.Or(err, os.MkdirAll(session.Dir, 0o700), os.WriteFile(filepath.Join(session.Dir, configName), config, 0o600)); err != nil {
@@ -156,9 +157,6 @@ func (s *Stack) readByPlanning(ctx context.Context, v *Saved, p *plan.Plan) ([]p
 	args := slices.Clone(v.binding.Flags)
 	if len(args) == 0 || !s.refreshes(p.Flags, v.binding.State) {
 		args = append(args, "-refresh=false")
-	}
-	for _, file := range v.binding.VarFiles { // for ephemeral variables
-		args = append(args, "-var-file="+file)
 	}
 	if len(p.Variables) > 0 {
 		file := filepath.Join(v.private.path, "planned.tfvars.json")

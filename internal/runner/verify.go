@@ -34,7 +34,7 @@ func (s *Stack) Verify(ctx context.Context, planned api.Binding, planDigest stri
 	if early = append(early, gate.Configuration(planned, now)...); len(early) > 0 && ctx.Err() == nil {
 		return now, run.Refuse(early)
 	}
-	return now, err
+	return now, s.explainEncrypted(err)
 }
 
 // Recheck compares the inputs again without running the tool. The tool's version and

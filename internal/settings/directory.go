@@ -18,6 +18,7 @@ type Layer struct {
 	BackendConfig  []Text
 	VarFiles       []Text
 	Watch          []Text
+	ToolOptions    []Text // as the tool takes them
 	Env            map[string]Variable
 	PlanOutput     Text
 	AllowedTeams   []Text
@@ -42,7 +43,7 @@ type Override struct {
 // layerKeys are what a directory and an override have in common.
 func layerKeys(more ...string) []string {
 	return append([]string{
-		"environment", "workspace", "backend_config", "var_files", "env", "plan_output", "apply", "depends_on", "ignore_inferred", "watch",
+		"environment", "workspace", "backend_config", "var_files", "env", "plan_output", "apply", "depends_on", "ignore_inferred", "watch", "tool_options",
 	}, more...)
 }
 
@@ -92,6 +93,7 @@ func (r *reader) shared(layer *Layer) {
 	layer.VarFiles = r.texts("var_files", nil)
 	layer.Watch = r.texts("watch", wrongWatch)
 	layer.Env = r.env()
+	layer.ToolOptions = r.toolOptions()
 }
 
 func (r *reader) layer() Layer {

@@ -50,6 +50,7 @@ func Resolve(root *Root, dir string, d *Directory, instance, varFile string) (Ef
 	r.environment(root.environmentFor(dir, instance))
 	r.lists(root, varFile)
 	r.watch()
+	r.toolOptions()
 	r.env()
 	if err := c.Err(hint); err != nil {
 		return Effective{}, err // and not half of what should hold

@@ -116,7 +116,7 @@ func ParseRoot(file string, data []byte) (*Root, error) {
 		if r.IsObject() {
 			r.Fields([]string{
 				"version", "stacks", "modules", "tool", "tool_version", "environments", "backend_config", "var_files", "env",
-				"plan_output", "apply", "propagate", "drift", "policies", "exceptions", "watch",
+				"plan_output", "apply", "propagate", "drift", "policies", "exceptions", "watch", "tool_options",
 			})
 			root = r.root()
 		}

@@ -29,6 +29,7 @@ type Effective struct {
 	BackendConfig  []string // name=value, or a file relative to the root
 	VarFiles       []string // relative to the stack's directory
 	Watch          []string // globs relative to the root
+	ToolOptions    []string // such as -lock=false; a later one overrides an earlier one
 	Env            map[string]PerMode
 	DependsOn      []string
 	IgnoreInferred []string

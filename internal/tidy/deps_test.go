@@ -52,7 +52,7 @@ var imports = []struct {
 	{"internal/gate", "api identity lazy policy problem"},
 	{"internal/plan/compare", "api plan plan/mark"},
 	{"internal/run", "api gate identity lazy plan plan/compare policy problem"},
-	{"internal/attempt", "api gate run"},
+	{"internal/attempt", "api gate plan run"},
 	{"internal/workload", "api api/v1 attempt identity lazy problem run"},
 	{"internal/evidence", "api gate identity problem run"},
 	{"internal/policy/except", "api lazy plan policy problem strict"},
@@ -96,6 +96,7 @@ var imports = []struct {
 	{"internal/repo/scan", "api lazy problem repo/estate repo/scan/partial repo/scan/skim settings stack"},
 	{"internal/repo", "api lazy plan/planfile policy policy/bundle policy/except policy/set problem repo/git repo/scan settings stack"},
 	{"internal/repo/usage", ""},
+	{"internal/rootmodule", "api repo/scan"},
 	{"internal/setup/starter", ""},
 	{"internal/setup", "api lazy problem repo repo/scan settings setup/starter stack"},
 
@@ -106,8 +107,8 @@ var imports = []struct {
 	{"internal/spec", "api confine lazy problem spec/naming spec/schema"},
 	{"internal/spec/convert/native", "api problem spec/schema"},
 	{"internal/spec/convert", "api problem spec/convert/native spec/naming spec/schema"},
-	{"internal/runner", "api filelock gate identity lazy plan plan/planfile problem redact repo/git repo/scan repo/usage run settings spec spec/convert stack state/document tofu"},
-	{"internal/local", "api gate identity plan policy policy/input policy/set preview problem repo repo/scan rollout run runner settings spec stack tofu"},
+	{"internal/runner", "api filelock gate identity lazy plan plan/planfile problem redact repo/git repo/scan repo/usage rootmodule run settings spec spec/convert stack state/document tofu"},
+	{"internal/local", "api gate identity plan policy policy/input policy/set preview problem repo repo/scan rollout rootmodule run runner settings spec stack tofu"},
 
 	// Clients. The server decodes requests with the same httpbind that encodes them.
 	{"internal/httpbind", "api problem strict"},
@@ -121,7 +122,7 @@ var imports = []struct {
 	// Remote execution and forges.
 	{"internal/attempt/archive", "attempt tarwalk"},
 	{"internal/toolchain", "filelock lazy textfile"},
-	{"internal/agent", "api api/v1 attempt attempt/archive executable gate identity/mint lazy plan preview problem redact repo repo/scan run runner settings stack tofu toolchain workload"},
+	{"internal/agent", "api api/v1 attempt attempt/archive executable gate identity/mint lazy plan preview problem redact repo repo/scan rootmodule run runner settings stack tofu toolchain workload"},
 	{"internal/actions", "api api/client agent attempt httpbind identity/mint problem run toolchain"},
 	{"internal/egress", "lazy"},
 	{"internal/forge/forgehttp", "api egress forge problem"},
@@ -157,7 +158,7 @@ var imports = []struct {
 	// Entry points.
 	{"internal/doctor", "api problem repo sandbox server/postgres server/postgres/cluster tofu"},
 	{"internal/mcp", "api problem"},
-	{"internal/cli", "actions agent api api/client api/v1 attempt canary credentials doctor evidence executable executor/daytona httpbind identity kms local mcp origin plan plan/compare plan/planfile policy policy/bundle policy/except policy/input policy/mutate policy/rules policy/set policy/suite policy/translate problem repo repo/scan report report/board report/graph report/inforce report/page report/trial rollout run runner server/artifact server/backup server/daemon server/policyset settings setup spec stack state state/document strict textfile tofu"},
+	{"internal/cli", "actions agent api api/client api/v1 attempt canary credentials doctor evidence executable executor/daytona httpbind identity kms local mcp origin plan plan/compare plan/planfile policy policy/bundle policy/except policy/input policy/mutate policy/rules policy/set policy/suite policy/translate problem repo repo/scan report report/board report/graph report/inforce report/page report/trial rollout rootmodule run runner server/artifact server/backup server/daemon server/policyset settings setup spec stack state state/document strict textfile tofu"},
 	{"cmd/assize", "*"},
 	{"internal/mangen", "cli"},
 
@@ -184,6 +185,7 @@ var impurePackages = []string{
 	"internal/tofu",
 	"internal/tofu/tofutest",
 	"internal/tooltest",
+	"internal/rootmodule",
 	"internal/runner",
 	"internal/spec",
 	"internal/server/artifact",
@@ -267,8 +269,8 @@ var homes = map[string]string{
 	"github.com/go-json-experiment/":        "api/client internal/httpbind internal/plan/planjson internal/policy/input internal/policy/regoengine internal/server/httpapi internal/state",
 	"go.yaml.in/yaml/":                      "internal/executor/kubernetes internal/policy/regoengine internal/server/httpapi internal/server/policyset internal/setup internal/strict",
 	"github.com/bmatcuk/doublestar/":        "internal/policy/except internal/repo internal/repo/scan internal/runner internal/settings internal/setup internal/stack",
-	"github.com/hashicorp/hcl/":             "internal/agent internal/attempt internal/repo/scan internal/repo/scan/partial internal/repo/scan/skim internal/repo/usage internal/server/policyset internal/spec/convert/native",
-	"github.com/zclconf/go-cty/":            "internal/agent internal/attempt internal/repo/scan internal/repo/scan/partial internal/repo/scan/skim internal/repo/usage internal/server/policyset",
+	"github.com/hashicorp/hcl/":             "internal/agent internal/attempt internal/repo/scan internal/repo/scan/partial internal/repo/scan/skim internal/repo/usage internal/rootmodule internal/server/policyset internal/spec/convert/native",
+	"github.com/zclconf/go-cty/":            "internal/agent internal/attempt internal/repo/scan internal/repo/scan/partial internal/repo/scan/skim internal/repo/usage internal/rootmodule internal/server/policyset",
 	"github.com/robfig/cron/":               "internal/settings",
 	"github.com/gowebpki/jcs":               "internal/gate internal/identity",
 	"github.com/rivo/uniseg":                "internal/report/board",
@@ -296,7 +298,8 @@ var homes = map[string]string{
 	"github.com/aws/":                       "internal/kms internal/s3",
 	"github.com/modelcontextprotocol/":      "internal/mcp",
 	"os/exec":                               "internal/agent internal/bench internal/confine internal/doctor internal/executor/daytona/daytonatest internal/forge/githubtest internal/mcp internal/moto internal/repo/git internal/runner internal/sandbox internal/server/postgres/cluster internal/tofu internal/toolchain",
-	"google.golang.org/protobuf/":           "internal/preview",
+	"google.golang.org/protobuf/":           "internal/preview internal/rootmodule",
+	"github.com/mattn/go-shellwords":        "internal/tofu",
 	"log":                                   "",
 	"github.com/hashicorp/go-retryablehttp": "internal/origin",
 }

@@ -9,7 +9,6 @@ import (
 	"os/exec"
 	"runtime"
 	"slices"
-	"strings"
 	"syscall"
 	"time"
 
@@ -80,11 +79,6 @@ func skipWarnings(out []byte) []byte {
 // run starts the tool and waits for its end. It asks the tool to stop once
 // when ctx is done, and again when the user insists.
 func (s *Session) run(ctx context.Context, c call) (int, error) {
-	if c.script == "" {
-		if err := s.refuseHiddenFlags(c.args); err != nil {
-			return -1, err
-		}
-	}
 	if ctx.Err() != nil {
 		return -1, s.interrupted(c, "was not started", nil)
 	}
@@ -121,7 +115,7 @@ func (s *Session) run(ctx context.Context, c call) (int, error) {
 }
 
 func (s *Session) command(c call) *exec.Cmd {
-	cmd, env := exec.Command(s.Tool.Path, c.args...), s.Tool.Environ()
+	cmd, env := exec.Command(s.Tool.Path, c.args...), s.Tool.commandEnviron()
 	if c.script != "" {
 		cmd, env = scriptCommand(c.script), c.env
 	}
@@ -181,41 +175,6 @@ func (s *Session) words(args []string) string {
 		name += " " + args[1]
 	}
 	return name
-}
-
-// harmless are the flags that may come from TF_CLI_ARGS*: none of them changes
-// what is planned, where, or from which state.
-var harmless = []string{"-no-color", "-compact-warnings", "-concise", "-input=false"}
-
-var harmlessPrefixes = []string{"-parallelism=", "-lock-timeout="}
-
-// harmlessInit may stand in TF_CLI_ARGS_init besides: the backend that they
-// select is bound, and so is the lock file that says which providers they find.
-// What moves a state to another backend is not among them.
-var harmlessInit = []string{"-reconfigure", "-lockfile=readonly"}
-
-var harmlessInitPrefixes = []string{"-backend-config=", "-plugin-dir="}
-
-// refuseHiddenFlags refuses flags that the environment would add to a command
-// behind the warrant's back, such as -target or -state (docs/warrant.md#tool-calls). A flag
-// that is quoted, or parted from its value, is not recognised and
-// refused.
-func (s *Session) refuseHiddenFlags(args []string) error {
-	words := strings.ReplaceAll(strings.TrimPrefix(s.words(args), s.Tool.Name+" "), " ", "_")
-	for _, name := range []string{"TF_CLI_ARGS", "TF_CLI_ARGS_" + words} {
-		exact, prefixes, hint := harmless, harmlessPrefixes, "pass --target, --var, --destroy and similar flags to `assize plan`"
-		if name == "TF_CLI_ARGS_init" {
-			exact, prefixes = slices.Concat(exact, harmlessInit), slices.Concat(prefixes, harmlessInitPrefixes)
-			hint = "run `" + s.Tool.Name + " init` with these flags yourself, before `assize plan`"
-		}
-		for _, flag := range strings.Fields(s.Tool.Getenv(name)) {
-			if !slices.Contains(exact, flag) && !slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(flag, p) }) {
-				return problem.New(api.Invalid, "%s adds flags to %s that change its behaviour", name, s.words(args)).
-					WithHint("unset %s; %s", name, hint)
-			}
-		}
-	}
-	return nil
 }
 
 // A buffer holds output up to a bound and swallows the rest, so that a tool

@@ -26,7 +26,7 @@ func (s *Session) State(ctx context.Context) (api.State, error) {
 
 // Snapshot pulls the current state.
 func (s *Session) Snapshot(ctx context.Context) (Snapshot, error) {
-	out, err := s.capture(ctx, "state", "pull")
+	out, err := s.query(ctx, "state pull")
 	if err != nil || len(bytes.TrimSpace(out)) == 0 {
 		return Snapshot{}, err
 	}

@@ -101,7 +101,7 @@ func (t Tool) Digest() (string, error) {
 
 // Show prints a saved plan as JSON, in which secrets stand in clear. What the
 // tool complains about goes to complaints, without colours if plain.
-func (t Tool) Show(ctx context.Context, dir, planFile string, complaints io.Writer, plain bool) ([]byte, error) {
+func (t Tool) Show(ctx context.Context, dir, planFile string, complaints io.Writer, plain bool, variables ...string) ([]byte, error) {
 	path := planFile
 	if !filepath.IsAbs(path) {
 		path = filepath.Join(dir, path)
@@ -114,7 +114,7 @@ func (t Tool) Show(ctx context.Context, dir, planFile string, complaints io.Writ
 		return nil, problem.New(api.Invalid, "%s is a directory, not a plan", planFile).
 			WithHint("name the file that `%s plan -out=FILE` wrote", t.Name)
 	}
-	s := Session{Tool: t, Dir: dir, Out: io.Discard, Err: complaints, Plain: plain}
+	s := Session{Tool: t, Dir: dir, Out: io.Discard, Err: complaints, Plain: plain, Variables: variables}
 	raw, err := s.Show(ctx, planFile)
 	if err == nil || errors.Is(err, ErrInterrupted) {
 		return raw, err
@@ -173,6 +173,15 @@ type Session struct {
 	Plain bool            // no colours
 	Terse bool            // what init says is shown only when it goes wrong
 	Spool string          // directory for the output of an apply on its way; "" is the system's own
+
+	// Defaults and Options go to every command that accepts them; see [Session.Effective].
+	Defaults, Options Options
+	// Withheld names options that no command gets.
+	Withheld []string
+	// Variables go to every command that evaluates variables.
+	Variables Options
+	// Release is the tool's version, if known. Otherwise it is asked for when needed.
+	Release string
 
 	// Plugins is a directory of providers that stacks share (see
 	// [Tool.PluginCache]); "" leaves that to the tool.
@@ -267,12 +276,16 @@ func (s *Session) InitLocked(ctx context.Context, flags ...string) error {
 // Select selects a workspace, which it makes first if it may and there is none.
 // What it says is shown only when it goes wrong.
 func (s *Session) Select(ctx context.Context, name string, create bool) error {
-	args := s.color([]string{"workspace", "select"})
+	operands := []string{name}
 	if create {
-		args = append(args, "-or-create")
+		operands = []string{"-or-create", name}
+	}
+	args, err := s.arguments(ctx, "workspace select", operands...)
+	if err != nil {
+		return err
 	}
 	var said buffer
-	_, err := s.run(ctx, call{args: append(args, name), out: &said, err: &said})
+	_, err = s.run(ctx, call{args: args, out: &said, err: &said})
 	if err != nil {
 		s.complain(said.held.Bytes())
 	}
@@ -283,10 +296,14 @@ func (s *Session) Select(ctx context.Context, name string, create bool) error {
 const lockFileName = ".terraform.lock.hcl"
 
 func (s *Session) init(ctx context.Context, quiet bool, flags ...string) error {
+	args, err := s.arguments(ctx, "init", append([]string{"-input=false"}, flags...)...)
+	if err != nil {
+		return err
+	}
 	out, errs, finish := s.streams()
 	defer finish()
 	var said buffer
-	c := call{args: s.color(append([]string{"init", "-input=false"}, flags...)), out: out, err: errs}
+	c := call{args: args, out: out, err: errs}
 	if quiet || s.Terse {
 		c.out, c.err = &said, &said
 	}
@@ -326,10 +343,13 @@ func exists(path string) bool {
 
 // Plan makes a plan and saves it in file; it reports whether anything changes.
 func (s *Session) Plan(ctx context.Context, file string, flags []string) (changes bool, err error) {
-	args := append([]string{"plan", "-input=false", "-detailed-exitcode", "-out=" + file}, flags...)
+	args, err := s.arguments(ctx, "plan", append([]string{"-input=false", "-detailed-exitcode", "-out=" + file}, flags...)...)
+	if err != nil {
+		return false, err
+	}
 	out, errs, finish := s.streams()
 	defer finish()
-	c := call{args: s.color(args), out: out, err: errs, ok: []int{2}}
+	c := call{args: args, out: out, err: errs, ok: []int{2}}
 	exit, err := s.run(ctx, c)
 	// After a late interrupt the tool can still succeed. But it has tried to save the state,
 	// which can give the plan a lineage that the stored state does not have.
@@ -342,29 +362,26 @@ func (s *Session) Plan(ctx context.Context, file string, flags []string) (change
 // Show prints a saved plan as JSON, in which secrets stand in clear: it goes
 // to the caller alone.
 func (s *Session) Show(ctx context.Context, file string) ([]byte, error) {
-	return s.capture(ctx, append(s.color([]string{"show", "-json"}), file)...)
+	return s.query(ctx, "show", "-json", file)
 }
 
 // Schemas prints what the providers of the directory say of themselves, as JSON.
 func (s *Session) Schemas(ctx context.Context) ([]byte, error) {
-	return s.capture(ctx, s.color([]string{"providers", "schema", "-json"})...)
+	return s.query(ctx, "providers schema", "-json")
 }
 
 // Functions prints the signatures of the tool's functions, as JSON.
 func (s *Session) Functions(ctx context.Context) ([]byte, error) {
-	return s.capture(ctx, s.color([]string{"metadata", "functions", "-json"})...)
+	return s.query(ctx, "metadata functions", "-json")
 }
-
-// Plannable returns the error that would keep [Session.Plan] from starting.
-func (s *Session) Plannable() error { return s.refuseHiddenFlags([]string{"plan"}) }
-
-// Applicable reports what would keep [Session.Apply] from being started.
-func (s *Session) Applicable() error { return s.refuseHiddenFlags([]string{"apply"}) }
 
 // Apply applies a saved plan. It survives this process and the readers of its
 // output.
 func (s *Session) Apply(ctx context.Context, file string, flags ...string) error {
-	args := s.color(append([]string{"apply", "-input=false"}, flags...))
+	args, err := s.arguments(ctx, "apply", append([]string{"-input=false"}, flags...)...)
+	if err != nil {
+		return err
+	}
 	out, errs, finish := s.streams()
 	defer finish() // after the spool has been shown
 	shown := newSpool()
@@ -377,11 +394,4 @@ func (s *Session) Apply(ctx context.Context, file string, flags ...string) error
 	defer shown.close()
 	_, err = s.run(ctx, c)
 	return err
-}
-
-func (s *Session) color(args []string) []string {
-	if s.Plain {
-		return append(args, "-no-color")
-	}
-	return args
 }

@@ -244,19 +244,6 @@ func TestInterruptWakes(t *testing.T) {
 	}
 }
 
-func TestHiddenInitFlags(t *testing.T) {
-	t.Parallel()
-	for flags, refused := range map[string]bool{
-		"-backend-config=x -reconfigure -no-color": false, "-plugin-dir=/opt/mirror": false, "-lockfile=readonly": false,
-		"-force-copy": true, "-migrate-state": true, "-backend=false": true, "-upgrade": true, "-backend-config x": true,
-	} {
-		st := newStage(t, tofutest.Script{}, "TF_CLI_ARGS_init="+flags)
-		if err := st.Init(context.Background()); (err != nil) != refused {
-			t.Errorf("%s: got %v", flags, err)
-		}
-	}
-}
-
 func TestPin(t *testing.T) {
 	t.Parallel()
 	st := newStage(t, tofutest.Script{Version: "1.11.0"})
@@ -356,41 +343,6 @@ func TestTimeOut(t *testing.T) {
 	cancel()
 	if err := <-ended; !errors.Is(err, tofu.ErrKilled) {
 		t.Errorf("got %v", err)
-	}
-}
-
-func TestHiddenFlags(t *testing.T) {
-	t.Parallel()
-	for _, tc := range []struct {
-		env  string
-		want string
-	}{
-		{"TF_CLI_ARGS_plan=-target=terraform_data.a", "TF_CLI_ARGS_plan adds flags to tofu plan that change its behaviour"},
-		{"TF_CLI_ARGS_plan=-parallelism=3 -lock=false", "TF_CLI_ARGS_plan adds flags to tofu plan that change its behaviour"},
-		{"TF_CLI_ARGS=-destroy", "TF_CLI_ARGS adds flags to tofu plan that change its behaviour"},
-		{"TF_CLI_ARGS_plan=-parallelism=30 -no-color", ""},
-		{"TF_CLI_ARGS_init=-backend-config=x", ""},
-		{"TF_CLI_ARGS_apply=-state=other", ""}, // refused when it applies
-	} {
-		t.Run(tc.env, func(t *testing.T) {
-			t.Parallel()
-			st := newStage(t, tofutest.Script{}, tc.env)
-			_, err := st.Plan(context.Background(), filepath.Join(st.Dir, "p"), nil)
-			got := ""
-			if err != nil {
-				got = err.Error()
-			}
-			if got != tc.want {
-				t.Errorf("got %q, want %q", got, tc.want)
-			}
-			if err != nil && slices.ContainsFunc(st.fake.Calls(t), func(c string) bool { return c != "" }) {
-				t.Error("the tool was run")
-			}
-		})
-	}
-	st := newStage(t, tofutest.Script{}, "TF_CLI_ARGS_state_pull=-x")
-	if _, err := st.State(context.Background()); err == nil {
-		t.Error("TF_CLI_ARGS_state_pull was let through")
 	}
 }
 

@@ -118,7 +118,7 @@ func checkPlan(p *api.InputPlan) error {
 		return nil
 	case p.Deferred < 0 || p.Targets == nil || p.Replace == nil:
 		return invalid("plan", "has a negative number, or null for a list")
-	case !utf8.ValidString(strings.Join(slices.Concat(p.Targets, p.Replace), "\n")):
+	case !utf8.ValidString(strings.Join(slices.Concat(p.Targets, p.Replace, p.Exclude, p.Options), "\n")):
 		return invalid("plan", "has an address with invalid UTF-8")
 	}
 	return nil

@@ -44,6 +44,7 @@ func facts(p *plan.Plan) *api.InputPlan {
 	return &api.InputPlan{
 		Complete: p.Complete, Deferred: len(p.Deferred), Destroy: p.Flags.Destroy, RefreshOnly: p.Flags.RefreshOnly,
 		Targets: append([]string{}, p.Flags.Targets...), Replace: append([]string{}, p.Flags.Replace...),
+		Exclude: slices.Clone(p.Flags.Exclude), SkipRefresh: p.Flags.SkipRefresh, Options: slices.Clone(p.Flags.Options),
 	}
 }
 

@@ -136,6 +136,9 @@ func (j *judgement) completePlan(r *Rule) int {
 	if t := j.plan.Flags.Targets; len(t) > 0 {
 		why = append(why, "it was made with -target="+strings.Join(t, " -target="))
 	}
+	if e := j.plan.Flags.Exclude; len(e) > 0 {
+		why = append(why, "it was made with -exclude="+strings.Join(e, " -exclude="))
+	}
 	if len(why) > 0 {
 		j.add(r, api.Finding{}, "the plan is not the whole change: "+strings.Join(why, "; "))
 	}

@@ -59,17 +59,21 @@ type moduleFiles struct {
 func (m moduleFiles) Use(name, glob string, at hcl.Range) {
 	in := input{FileInput: m.locate(name, glob)}
 	in.Position = fmt.Sprintf("%s:%d", quote(at.Filename), at.Start.Line)
-	if m.inputs == nil {
-		m.inputs = map[input]bool{}
-	}
 	_, inside := m.inTree(in.Path)
 	in.outside = !inside && (!path.IsAbs(name) && !strings.HasPrefix(name, "~") || strings.HasPrefix(name, "/"+machinePath+"/"))
 	in.unknown = strings.HasPrefix(name, partial.Hole)
-	m.inputs[in] = true
+	m.record(in)
 	if in.unknown {
 		in.Path = path.Join("/", m.root, m.dir)
-		m.inputs[in] = true
+		m.record(in)
 	}
+}
+
+func (a *fileAccess) record(in input) {
+	if a.inputs == nil {
+		a.inputs = map[input]bool{}
+	}
+	a.inputs[in] = true
 }
 
 // locate splits a path and an optional glob into a known absolute path and a

@@ -2,6 +2,7 @@ package scan
 
 import (
 	"bytes"
+	"io/fs"
 	"path"
 	"slices"
 	"strings"
@@ -85,7 +86,7 @@ func (a *fileAccess) searchScript(text, workDir, scriptDir string) {
 			bases := slices.Compact([]string{workDir, scriptDir})
 			if word[0] == '$' || word[0] == '/' { // as in $ROOT/a and $(dirname "$0")/a
 				_, word, _ = strings.Cut(word, "/")
-				bases = append(bases, a.root)
+				bases = append(bases, a.root) // also an absolute path, where the tree is the file system
 			}
 			if before, _, varies := strings.Cut(word, "$"); varies {
 				word = path.Dir(before)
@@ -103,20 +104,30 @@ func (a *fileAccess) searchScript(text, workDir, scriptDir string) {
 	}
 }
 
+var scriptExtensions = []string{".sh", ".bash", ".py", ".js", ".mjs", ".rb", ".pl", ".ps1"}
+
 func (a *fileAccess) followPath(abs, workDir string) {
 	a.run.budget.Spend(1)
 	name, ok := a.inTree(abs)
-	if _, walked := a.tree.dirs[path.Dir(name)]; !ok || !walked || a.tree.configured[name] || !a.Exists(abs) {
+	if _, walked := a.tree.dirs[path.Dir(name)]; !ok || !walked && a.root != "" || a.tree.configured[name] {
 		return
 	}
-	a.mentioned = append(a.mentioned, mention{name, mentionSite})
+	info, err := fs.Stat(a.tree.files, name)
+	if err != nil {
+		return
+	}
+	var text string
+	if info.Mode().IsRegular() && info.Size() <= maxScriptSize {
+		text, _ = a.Read(abs)
+	}
+	isScript := strings.HasPrefix(text, "#!") || slices.Contains(scriptExtensions, path.Ext(name))
+	if a.root != "" {
+		a.mentioned = append(a.mentioned, mention{name, mentionSite})
+	} else if info.Mode().IsRegular() {
+		a.record(input{FileInput: FileInput{Path: abs, Mentioned: true, Script: isScript || info.Mode()&0o111 != 0}})
+	}
 	key := [2]string{name, workDir}
-	if len(a.scripts) >= maxScripts || slices.Contains(a.scripts, key) {
-		return
-	}
-	text, _ := a.Read(abs)
-	isScript := strings.HasPrefix(text, "#!") || slices.Contains([]string{".sh", ".bash", ".py", ".js", ".mjs", ".rb", ".pl", ".ps1"}, path.Ext(name))
-	if isScript && len(text) <= maxScriptSize {
+	if isScript && len(a.scripts) < maxScripts && !slices.Contains(a.scripts, key) {
 		a.scripts = append(a.scripts, key)
 		a.searchScript(commentLine().ReplaceAllString(text, ""), workDir, path.Dir(abs))
 	}
@@ -136,7 +147,7 @@ func (a *fileAccess) request(url string, at hcl.Range) {
 		case strings.Contains(rest, partial.Hole):
 			a.opaque = append(a.opaque, at)
 			return
-		case path.Ext(rest) != "" && strings.Contains(rest, "/"), a.isFile(rest):
+		case path.Ext(rest) != "" && strings.Contains(rest, "/"), a.isFile(a.root + "/" + rest):
 			a.mentioned = append(a.mentioned, mention{path.Clean(rest), mentionSite})
 			return
 		}
@@ -147,6 +158,7 @@ func (a *fileAccess) request(url string, at hcl.Range) {
 }
 
 func (a *fileAccess) isFile(name string) bool {
-	_, isDir := a.tree.dirs[path.Clean(name)]
-	return !isDir && a.Exists(a.root+"/"+name)
+	name, ok := a.inTree(name)
+	info, err := fs.Stat(a.tree.files, name)
+	return ok && err == nil && !info.IsDir()
 }

@@ -27,10 +27,12 @@ type InputOptions struct {
 
 // A FileInput is a file, or a set of files, that a configuration reads.
 type FileInput struct {
-	Path     string // absolute file or directory; may be outside the repository or not exist
-	Pattern  string // doublestar glob below Path; "" for a single file
-	Guessed  bool   // the path is partly or wholly unknown; Path is its known directory
-	Position string // file:line of the call, relative to the stack's directory
+	Path      string // absolute file or directory; may be outside the repository or not exist
+	Pattern   string // doublestar glob below Path; "" for a single file
+	Guessed   bool   // the path is partly or wholly unknown; Path is its known directory
+	Mentioned bool   // a local command names the file, which exists; it may also write it
+	Script    bool   // such a file is a script or program
+	Position  string // file:line of the call, relative to the stack's directory
 }
 
 // FileInputs returns the files that a stack and its modules read, sorted. For a

@@ -28,6 +28,7 @@ const (
 	callSite      siteKind = iota // calls a file function
 	fileSite                      // its value is a file that the provider reads
 	directorySite                 // its value is a directory that the provider reads
+	uploadSite                    // its value names files or directories that a provisioner copies
 	mentionSite                   // its value may name a path that a provider or remote module reads
 	passedSite                    // likewise, but it may also be passed on to a file function
 	outputSite                    // its value is a path that is written, or a state
@@ -88,7 +89,7 @@ func (d *directory) findSites(body hcl.Body, source []byte, override bool) {
 }
 
 func mayHaveSites(source []byte) bool {
-	for _, word := range []string{"_file", "../", "external", "local-exec", `"http"`, " http "} {
+	for _, word := range []string{"_file", "../", "external", "provisioner", `"http"`, " http "} {
 		if bytes.Contains(source, []byte(word)) {
 			return true
 		}
@@ -116,7 +117,7 @@ func (f siteFinder) search(body hcl.Body, repeats []*repetition) {
 			f.d.written[f.block+"."+name] = attrs[name].Expr
 		}
 		switch {
-		case kind == fileSite || kind == directorySite || kind == commandSite || kind == urlSite:
+		case kind == fileSite || kind == directorySite || kind == uploadSite || kind == commandSite || kind == urlSite:
 		case name == "provisioner" && bytes.Contains(text, []byte(`"local-exec"`)): // in JSON
 			kind = commandSite
 		case partial.MayReadFiles(text):
@@ -148,7 +149,11 @@ func (f siteFinder) search(body hcl.Body, repeats []*repetition) {
 			}
 			nested = append(slices.Clip(repeats), r)
 		case block.Type == "provisioner" && slices.Contains(block.Labels, "local-exec"):
-			inner.arguments = map[string]siteKind{"command": commandSite, "environment": commandSite}
+			inner.arguments = map[string]siteKind{"command": commandSite, "environment": commandSite, "interpreter": commandSite}
+		case block.Type == "provisioner" && slices.Contains(block.Labels, "remote-exec"):
+			inner.arguments = map[string]siteKind{"script": fileSite, "scripts": uploadSite}
+		case block.Type == "provisioner" && slices.Contains(block.Labels, "file"):
+			inner.arguments = map[string]siteKind{"source": uploadSite}
 		case block.Type == "data" && len(block.Labels) == 2: // in a check
 			inner.arguments = pathArguments["data."+block.Labels[0]]
 		}
@@ -184,8 +189,8 @@ func (s scope) visitSite(at site, repeats []*repetition) {
 	if at.kind == callSite || at.kind == commandSite || at.kind == urlSite {
 		s.Visit(at.expr)
 	}
-	// Only the graph uses indirect reads.
-	if at.kind == callSite || s.run.files.root == "" && at.kind != fileSite && at.kind != directorySite {
+	// Only the graph uses mentions and URLs.
+	if at.kind == callSite || s.run.files.root == "" && !slices.Contains([]siteKind{fileSite, directorySite, uploadSite, commandSite}, at.kind) {
 		return
 	}
 	switch v := s.Eval(at.expr); at.kind {
@@ -193,6 +198,14 @@ func (s scope) visitSite(at site, repeats []*repetition) {
 		for _, name := range partial.Strings(v) {
 			if name != "" {
 				s.Files.Use(name, map[siteKind]string{directorySite: "**"}[at.kind], at.expr.Range())
+			}
+		}
+	case uploadSite:
+		for _, name := range deepStrings(v) {
+			if name != "" && s.run.files.isFile(name) {
+				s.Files.Use(name, "", at.expr.Range())
+			} else if name != "" {
+				s.Files.Use(name, "**", at.expr.Range())
 			}
 		}
 	case mentionSite, passedSite:

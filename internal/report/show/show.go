@@ -71,6 +71,12 @@ func (s sheet) origin() {
 	if len(f.Targets) > 0 {
 		s.Line(0, "Made with -target: it is not the whole change. Targets: "+s.addresses(f.Targets))
 	}
+	if len(f.Exclude) > 0 {
+		s.Line(0, "Made with -exclude: it is not the whole change. Excluded: "+s.addresses(f.Exclude))
+	}
+	if f.SkipRefresh {
+		s.Line(0, "Made with -refresh=false: changes made outside the configuration are not seen.")
+	}
 	if len(f.Replace) > 0 {
 		s.Line(0, "Made with -replace: "+s.addresses(f.Replace))
 	}

@@ -12,6 +12,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/attempt"
 	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/artifact"
@@ -170,6 +171,9 @@ func (c *Control) EndAttempt(ctx context.Context, a postgres.Attempt, result att
 			if r.HasChanges = result.Changes; r.Rollout != nil {
 				r.Rollout.OwnBackend = result.OwnBackend
 			}
+			if err := recordFlags(r, result.Flags); err != nil {
+				return err
+			}
 			return r.EndPlan(by)
 		})
 	default:
@@ -184,6 +188,17 @@ func (c *Control) EndAttempt(ctx context.Context, a postgres.Attempt, result att
 		return c.store.EndAttempt(ctx, a, run.OutcomeFailed, Describe(err))
 	}
 	return err
+}
+
+func recordFlags(r *postgres.Run, flags *plan.Flags) error {
+	if flags == nil {
+		return nil
+	}
+	settings, err := r.Stack.RunSettings()
+	if err != nil {
+		return err
+	}
+	return r.RecordFlags(*flags, settings)
 }
 
 // Retryable reports whether an operation that failed with err may succeed unchanged.

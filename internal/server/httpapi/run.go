@@ -43,7 +43,7 @@ func (s *server) runs() []endpoint {
 func (s *server) runDocument(r *postgres.Run) v1.Run {
 	doc := v1.Run{ID: r.ID, URL: s.control.RunURL(r), Stack: r.Stack.ID, StackName: r.Stack.Name, Status: string(r.Stage), Final: r.Stage.Final(),
 		Kind: r.Provenance.Kind, Operation: r.Request.Operation(), Source: string(r.Request.Source), Message: r.Request.Message,
-		Commit: r.Request.Commit, Targets: r.Request.Targets, Creator: principal(r.Creator), Created: r.Time("created"), Tool: r.Tool, Error: r.Error,
+		Commit: r.Request.Commit, Targets: r.Request.Targets, Exclude: r.Request.Exclude, Creator: principal(r.Creator), Created: r.Time("created"), Tool: r.Tool, Error: r.Error,
 		PlanDigest: r.Warrant.Binding.Plan, HasChanges: r.HasChanges, Drifted: r.Drifted, Policy: r.Composition, Blockers: r.Blockers(r.Now, time.Now()),
 		StateBefore: r.Before.ID, StateAfter: r.After.ID, EmergencyState: r.Quarantined, AgentPool: r.AgentPool, Waiting: r.Waiting}
 	if r.Warrant.Binding.Document != "" {

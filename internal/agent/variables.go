@@ -1,0 +1,120 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"slices"
+
+	"github.com/hashicorp/hcl/v2"
+	"github.com/hashicorp/hcl/v2/hclsyntax"
+	"github.com/zclconf/go-cty/cty"
+	ctyjson "github.com/zclconf/go-cty/cty/json"
+
+	"github.com/assize-iac/assize/internal/attempt"
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/rootmodule"
+	"github.com/assize-iac/assize/internal/runner"
+)
+
+// plannedValues names the private file with the variables that the saved plan stores.
+const plannedValues = "planned.tfvars.json"
+
+// configurePlan sets the variables, flags and encryption of the plan phase.
+func (j *job) configurePlan(ctx context.Context) error {
+	base, err := j.installVariables()
+	if err != nil {
+		return err
+	}
+	if j.flags, err = j.stack.Configure(ctx, j.Request.Flags(), j.Request.PlanOnly, base...); err != nil {
+		return err
+	}
+	j.redact(j.stack.Secrets())
+	j.encryptPlan()
+	return nil
+}
+
+// configureApply sets the variables of the apply phase. document is the plan's JSON.
+func (j *job) configureApply(document []byte) error {
+	base, err := j.installVariables()
+	if err != nil {
+		return err
+	}
+	stored, readable := rootmodule.PlanFileValues(j.planFile())
+	if !readable {
+		p, err := plan.Decode(document)
+		if err != nil {
+			return err
+		}
+		stored = runner.PlanVariables(p)
+	}
+	err = j.stack.SetRemoteVariables(stored, j.private(plannedValues), base...)
+	j.redact(j.stack.Secrets())
+	return err
+}
+
+// configureShow gives Terraform the const variables that it needs to load the plan's
+// configuration. They come from the plan, because the policy phase has no variables.
+func (j *job) configureShow(ctx context.Context) error {
+	if accepted, err := j.session.TakesVariables(ctx, "show"); !accepted || j.Tool.Name != "terraform" {
+		return err
+	}
+	stored, _ := rootmodule.PlanFileValues(j.planFile())
+	option, err := writeValues(j.private(plannedValues), stored)
+	j.session.Variables = option
+	return err
+}
+
+// installVariables writes the run's input variables to files. It returns the options for
+// those that TF_CLI_ARGS_plan overrides, as in HCP Terraform, and adds the others to the session.
+func (j *job) installVariables() (base []string, err error) {
+	stored, overriding := object{}, object{}
+	for _, v := range j.Inputs.Variables {
+		if v.Env {
+			continue
+		}
+		value, err := variableValue(v)
+		if err != nil {
+			return nil, err
+		}
+		if v.OfRun || j.Repository != nil {
+			overriding[v.Key] = value
+		} else {
+			stored[v.Key] = value
+		}
+	}
+	base, err = writeValues(j.private("stack.tfvars.json"), stored)
+	last, errLast := writeValues(j.private("run.tfvars.json"), overriding)
+	j.session.Options = slices.Concat(j.session.Options.Except(last), last)
+	return base, cmp.Or(err, errLast)
+}
+
+// writeValues writes a variable file and returns the option that loads it, if there are
+// values. It indents, because the tool's diagnostics quote whole lines.
+func writeValues[V any](file string, values map[string]V) ([]string, error) {
+	if len(values) == 0 {
+		return nil, nil
+	}
+	data, err := json.MarshalIndent(values, "", "  ")
+	if err != nil {
+		return nil, err
+	}
+	return []string{"-var-file=" + file}, os.WriteFile(file, data, 0o600)
+}
+
+func variableValue(v attempt.Variable) (ctyjson.SimpleJSONValue, error) {
+	value := ctyjson.SimpleJSONValue{Value: cty.StringVal(v.Value)}
+	if !v.HCL {
+		return value, nil
+	}
+	expression, diags := hclsyntax.ParseExpression([]byte(v.Value+"\n"), v.Key, hcl.InitialPos)
+	if !diags.HasErrors() {
+		value.Value, diags = expression.Value(nil)
+	}
+	if diags.HasErrors() { // the detail can quote a secret
+		return value, fmt.Errorf("invalid HCL in variable %q: %s; use a literal value and quote its strings", v.Key, diags[0].Summary)
+	}
+	return value, nil
+}

@@ -1,0 +1,131 @@
+package rootmodule
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"io/fs"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/hcl/v2"
+	"github.com/hashicorp/hcl/v2/hclsyntax"
+	"github.com/hashicorp/hcl/v2/hclwrite"
+	"github.com/zclconf/go-cty/cty"
+
+	"github.com/assize-iac/assize/internal/repo/scan"
+)
+
+// stateBlocks are the blocks inside a terraform block that say where the state is.
+var stateBlocks = []string{"backend", "cloud", "state_store"}
+
+// UseCloud returns the new content of the files to change so that the module in dir keeps
+// its state in a cloud workspace, on the host that TF_CLOUD_HOSTNAME names. It edits
+// existing files, because fileset and archive_file would see an added override file.
+// Line numbers in HCL files stay the same. The result is empty if there is no configuration.
+func UseCloud(dir fs.FS, tool, organisation, workspace string) (map[string][]byte, error) {
+	entries, err := fs.ReadDir(dir, ".")
+	if err != nil {
+		return nil, err
+	}
+	edited, target := map[string][]byte{}, ""
+	var content []byte
+	for _, name := range scan.ConfigurationFiles(entries, tool) {
+		data, err := fs.ReadFile(dir, name)
+		if err != nil {
+			return nil, err
+		}
+		without, removed := removeStateBlocks(name, data)
+		if removed {
+			edited[name] = without
+		}
+		if target == "" || removed {
+			target, content = name, without
+		}
+	}
+	if target != "" {
+		edited[target], err = addCloud(target, content, organisation, workspace)
+	}
+	return edited, err
+}
+
+// removeStateBlocks leaves a file with invalid syntax as it is, for the tool to report.
+func removeStateBlocks(name string, data []byte) (_ []byte, removed bool) {
+	if strings.HasSuffix(name, ".json") {
+		return removeJSONStateBlocks(data)
+	}
+	parsed, diags := scan.Parse(data, name)
+	if diags.HasErrors() {
+		return data, false
+	}
+	data = slices.Clone(data)
+	for _, terraform := range parsed.(*hclsyntax.Body).Blocks {
+		for _, block := range terraform.Body.Blocks {
+			if terraform.Type == "terraform" && slices.Contains(stateBlocks, block.Type) {
+				blank(data, block.Range())
+				removed = true
+			}
+		}
+	}
+	return data, removed
+}
+
+// blank replaces a range with spaces and keeps its line breaks.
+func blank(data []byte, r hcl.Range) {
+	for i := r.Start.Byte; i < r.End.Byte; i++ {
+		if data[i] != '\n' && data[i] != '\r' {
+			data[i] = ' '
+		}
+	}
+}
+
+// removeJSONStateBlocks renames the blocks to "//", which marks a comment. Decoding and
+// encoding the file would lose duplicate keys and the order of provisioners.
+func removeJSONStateBlocks(data []byte) (_ []byte, removed bool) {
+	body, diags := scan.Parse(data, "configuration.json")
+	if diags.HasErrors() {
+		return data, false
+	}
+	schema := &hcl.BodySchema{}
+	for _, name := range stateBlocks {
+		schema.Blocks = append(schema.Blocks, hcl.BlockHeaderSchema{Type: name})
+	}
+	data = slices.Clone(data)
+	for _, terraform := range blocks(body, &hcl.BodySchema{Blocks: fileSchema.Blocks[:1]}) {
+		for _, block := range blocks(terraform.Body, schema) {
+			blank(data, block.TypeRange)
+			copy(data[block.TypeRange.Start.Byte:], `"//"`)
+			removed = true
+		}
+	}
+	return data, removed
+}
+
+func addCloud(name string, data []byte, organisation, workspace string) ([]byte, error) {
+	if !strings.HasSuffix(name, ".json") {
+		quote := func(text string) []byte { return hclwrite.TokensForValue(cty.StringVal(text)).Bytes() }
+		const block = "\nterraform {\n  cloud {\n    organization = %s\n    workspaces {\n      name = %s\n    }\n  }\n}\n"
+		return fmt.Appendf(slices.Clip(data), block, quote(organisation), quote(workspace)), nil
+	}
+	type object = map[string]any
+	block, err := json.Marshal(object{"terraform": object{"cloud": object{"organization": organisation, "workspaces": object{"name": workspace}}}})
+	return appendJSONBody(data, block), err
+}
+
+// appendJSONBody adds the members of an object to a body in JSON syntax, which may be an
+// object or an array of objects and may repeat a block's key.
+func appendJSONBody(body, object []byte) []byte {
+	body = bytes.TrimRight(body, " \t\r\n")
+	if len(body) < 2 {
+		return body // invalid, and reported by the tool
+	}
+	start, end := bytes.TrimRight(body[:len(body)-1], " \t\r\n"), body[len(body)-1]
+	if end == '}' {
+		object = object[1 : len(object)-1]
+	}
+	separator := ","
+	if len(bytes.TrimSpace(start)) <= 1 {
+		separator = ""
+	}
+	return fmt.Appendf(nil, "%s%s\n%s\n%c\n", start, separator, object, end)
+}

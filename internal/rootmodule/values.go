@@ -1,0 +1,166 @@
+package rootmodule
+
+import (
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/hcl/v2"
+	"github.com/hashicorp/hcl/v2/hclsyntax"
+	"github.com/hashicorp/hcl/v2/hclwrite"
+	"github.com/zclconf/go-cty/cty"
+	ctyjson "github.com/zclconf/go-cty/cty/json"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/repo/scan"
+)
+
+// EnvPrefix starts the names of the environment variables that set input variables.
+const EnvPrefix = "TF_VAR_"
+
+// A Value is the value of an input variable before conversion to its type, which is how
+// saved plans store it.
+type Value struct {
+	Source api.VariableSource
+	value  cty.Value
+}
+
+// Values are values by variable name.
+type Values map[string]Value
+
+// Resolve returns the values that the tool gives to declared variables, from the
+// environment, the automatic variable files and args, which are -var and -var-file
+// options. A variable that keeps its default has no value.
+func (m *Module) Resolve(env map[string]string, args []string) Values {
+	values := Values{}
+	for name, text := range env {
+		if name, ok := strings.CutPrefix(name, EnvPrefix); ok {
+			values[name] = m.parse(name, text, api.FromEnvironment)
+		}
+	}
+	for _, name := range scan.AutomaticVarFiles(m.entries) {
+		m.readValues(name, values)
+	}
+	maps.Copy(values, m.Arguments(args))
+	return m.declared(values)
+}
+
+// Arguments returns the values that args alone give to declared variables.
+func (m *Module) Arguments(args []string) Values {
+	values := Values{}
+	for _, arg := range args {
+		if file, ok := strings.CutPrefix(arg, "-var-file="); ok {
+			m.readValues(file, values)
+		} else if name, text, ok := strings.Cut(strings.TrimPrefix(arg, "-var="), "="); ok {
+			values[name] = m.parse(name, text, api.FromArgument)
+		}
+	}
+	return m.declared(values)
+}
+
+// declared removes the values of undeclared variables, unless a declaration may have been missed.
+func (m *Module) declared(values Values) Values {
+	maps.DeleteFunc(values, func(name string, _ Value) bool {
+		_, ok := m.Variables[name]
+		return !ok && !m.Partial && !strings.HasPrefix(name, invalidFile)
+	})
+	return values
+}
+
+// Missing returns the required variables that have no value, sorted by name.
+func (m *Module) Missing(values Values) (missing []Variable) {
+	for _, name := range slices.Sorted(maps.Keys(m.Variables)) {
+		if _, set := values[name]; !set && m.Variables[name].Required {
+			missing = append(missing, m.Variables[name])
+		}
+	}
+	return missing
+}
+
+// WithDefaults returns values and the defaults of the other variables, ready to be encoded as JSON.
+func (m *Module) WithDefaults(values Values) map[string]any {
+	all := map[string]any{}
+	for name, v := range m.Variables {
+		if value, set := values[name]; set {
+			all[name] = value
+		} else if !v.Required {
+			all[name] = Value{value: v.fallback}
+		}
+	}
+	return all
+}
+
+// invalidFile starts the name under which the content of an invalid variable file stands
+// in for its values.
+const invalidFile = "values of "
+
+func (m *Module) readValues(name string, into Values) {
+	path := name
+	if !filepath.IsAbs(path) {
+		path = filepath.Join(m.Dir, name)
+	}
+	data, err := readFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return
+	}
+	if strings.HasPrefix(strings.TrimSpace(string(data)), "{") {
+		name += ".json" // OpenTofu recognises JSON by its content too
+	}
+	body, diags := scan.Parse(data, name)
+	if body != nil {
+		attrs, more := body.JustAttributes()
+		diags = diags.Extend(more)
+		for variable, attr := range attrs {
+			value, more := attr.Expr.Value(nil)
+			if diags = diags.Extend(more); !more.HasErrors() {
+				into[variable] = Value{api.FromFile, value}
+			}
+		}
+	}
+	if err != nil || diags.HasErrors() {
+		into[invalidFile+filepath.Base(path)] = Value{api.FromFile, cty.StringVal(string(data))}
+	}
+}
+
+func (m *Module) parse(name, text string, source api.VariableSource) Value {
+	if m.Variables[name].parsed {
+		expression, diags := hclsyntax.ParseExpression([]byte(text), name, hcl.InitialPos)
+		if !diags.HasErrors() {
+			if value, diags := expression.Value(nil); !diags.HasErrors() {
+				return Value{source, value}
+			}
+		}
+	}
+	return Value{source, cty.StringVal(text)}
+}
+
+// MarshalJSON returns a form that is the same for equal values.
+func (v Value) MarshalJSON() ([]byte, error) {
+	if data, err := (ctyjson.SimpleJSONValue{Value: v.value}).MarshalJSON(); err == nil {
+		return data, nil
+	}
+	return json.Marshal(v.value.GoString()) // infinity has no JSON form
+}
+
+// Equal reports whether two values are the same, wherever they come from.
+func (v Value) Equal(other Value) bool { return v.value.RawEquals(other.value) }
+
+// Text returns a value in the form that -var and TF_VAR_ take for a variable. It reports
+// false if there is none, as for a list in a variable without a type.
+func (m *Module) Text(name string, v Value) (string, bool) {
+	switch {
+	case !v.value.IsWhollyKnown():
+		return "", false
+	case m.Variables[name].parsed:
+		return string(hclwrite.TokensForValue(v.value).Bytes()), true
+	case v.value.IsNull() || !v.value.Type().IsPrimitiveType():
+		return "", false
+	case v.value.Type() == cty.String:
+		return v.value.AsString(), true
+	}
+	return string(hclwrite.TokensForValue(v.value).Bytes()), true
+}

@@ -1,0 +1,116 @@
+package runner
+
+import (
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/tofu"
+)
+
+// PlanFlags returns the flags of a new plan: those given, plus those of the settings,
+// TF_CLI_ARGS and the session (docs/tool-options.md).
+func (s *Stack) PlanFlags(given plan.Flags) (plan.Flags, error) {
+	options, err := s.Session.Effective("plan")
+	if err != nil {
+		return given, err
+	}
+	added, err := s.scope(options)
+	if err != nil {
+		return given, err
+	}
+	f := given
+	f.Targets, f.Exclude = union(added.Targets, f.Targets), union(added.Exclude, f.Exclude)
+	if s.mode != settings.Drift { // which compares the configuration with the real objects
+		f.Destroy, f.RefreshOnly, f.Replace = f.Destroy || added.Destroy, f.RefreshOnly || added.RefreshOnly, union(added.Replace, f.Replace)
+		f.SkipRefresh = (f.SkipRefresh || added.SkipRefresh) && !f.RefreshOnly
+	}
+	if len(f.Exclude) > 0 && s.Session.Tool.Name == "terraform" {
+		return f, problem.New(api.Invalid, "Terraform has no -exclude option").WithHint("use --target instead, or OpenTofu 1.9 or later")
+	}
+	forInit, err := s.Session.Effective("init")
+	if f.Options = options.Of(tofu.Execution).Without("-upgrade"); forInit.Enabled("-upgrade", false) {
+		f.Options = append(f.Options, "-upgrade")
+	}
+	return f, err
+}
+
+// repeatedFlags returns the flags for repeating a plan, which must cover the same objects
+// whatever the environment says now.
+func (s *Stack) repeatedFlags(earlier plan.Flags) (plan.Flags, error) {
+	options, err := s.Session.Effective("plan")
+	earlier.Options = options.Of(tofu.Execution).Without("-upgrade")
+	return earlier, err
+}
+
+// scope returns what options say about the objects that a plan covers.
+func (s *Stack) scope(options tofu.Options) (f plan.Flags, err error) {
+	f = plan.Flags{
+		Destroy: options.Enabled("-destroy", false), RefreshOnly: options.Enabled("-refresh-only", false),
+		SkipRefresh: !options.Enabled("-refresh", true), Replace: options.Values("-replace"),
+	}
+	if f.Targets, err = s.addresses(options, "-target"); err == nil {
+		f.Exclude, err = s.addresses(options, "-exclude")
+	}
+	return f, err
+}
+
+// addresses returns the values of an option, and the lines of the files that its -file form names.
+func (s *Stack) addresses(options tofu.Options, name string) ([]string, error) {
+	addresses := options.Values(name)
+	for _, file := range options.Values(name + "-file") {
+		data, err := readRegular(s.resolve(file))
+		if err != nil {
+			return nil, err
+		}
+		for line := range strings.Lines(string(data)) {
+			if line = strings.TrimSpace(line); line != "" && !strings.HasPrefix(line, "#") {
+				addresses = append(addresses, line)
+			}
+		}
+	}
+	return addresses, nil
+}
+
+func union(lists ...[]string) (all []string) {
+	for _, item := range slices.Concat(lists...) {
+		if !slices.Contains(all, item) {
+			all = append(all, item)
+		}
+	}
+	return all
+}
+
+// CheckApplyOptions refuses options in TF_CLI_ARGS_apply that ask for another plan than
+// the one made with planned. The tools would ignore them for a saved plan.
+func (s *Stack) CheckApplyOptions(planned plan.Flags) error {
+	options, err := s.Session.Tool.EnvironmentOptions("apply")
+	if err != nil {
+		return err
+	}
+	asked, err := s.scope(options.Compact())
+	asked.SkipRefresh = false // an apply of a saved plan never refreshes
+	if extra := tofu.Options(Arguments(asked)).Except(Arguments(planned)); len(extra) > 0 {
+		return problem.New(api.Invalid, "TF_CLI_ARGS_apply has %s, but the plan is made without it", extra[0]).
+			WithHint("add it to TF_CLI_ARGS_plan too, or remove it")
+	}
+	return err
+}
+
+// defaultOptions returns the options that a stack's commands get unless TF_CLI_ARGS or the
+// caller overrides them. A drift check writes nothing, so it does not compete for the lock.
+func defaultOptions(e settings.Effective, mode settings.Mode) tofu.Options {
+	if mode == settings.Drift {
+		return append(tofu.Options{"-lock=false"}, e.ToolOptions...)
+	}
+	return slices.Clone(e.ToolOptions)
+}
+
+func exists(path string) bool {
+	_, err := os.Lstat(path)
+	return err == nil
+}

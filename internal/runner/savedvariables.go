@@ -1,0 +1,214 @@
+package runner
+
+import (
+	"cmp"
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/rootmodule"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/tofu"
+)
+
+// This file gives the commands that follow a plan the variables that it was made with.
+
+// Variables returns the values in the saved plan, or nil if it is encrypted.
+func (v *Saved) Variables() rootmodule.Values {
+	values, _ := rootmodule.PlanFileValues(v.copy)
+	return values
+}
+
+// PlanVariables returns the values in a plan's JSON.
+func PlanVariables(p *plan.Plan) rootmodule.Values { return rootmodule.JSONValues(p.Variables) }
+
+// RestoreVariables gives later commands the variables of an earlier plan. Files are read
+// again, so that an edit is noticed. A value that came from -var or the environment and
+// is not given again is taken from stored, which is nil until an encrypted plan is readable.
+func (s *Stack) RestoreVariables(b api.Binding, stored rootmodule.Values) error {
+	defer s.maskSecrets()
+	given, err := s.reuseVarFiles(b.VarFiles)
+	if err != nil {
+		return err
+	}
+	m := s.Module()
+	current, repeated := m.Resolve(s.asPlanned(b).Variables(), s.Session.Variables), m.Arguments(given)
+	for _, name := range slices.Sorted(maps.Keys(m.Variables)) {
+		now, set := current[name]
+		planned, known := stored[name]
+		source := b.Values[name].Source
+		if b.Values == nil && known && set && now.Source == api.FromFile && !now.Equal(planned) {
+			source = api.FromArgument // such a warrant does not say, but it binds the files
+		}
+		if _, again := repeated[name]; again || m.Variables[name].Ephemeral {
+			continue
+		}
+		if source == api.FromArgument && now.Source != api.FromArgument || source == api.FromEnvironment && !set {
+			s.inherited = append(s.inherited, name)
+			if text, ok := m.Text(name, planned); known && ok && source == api.FromArgument {
+				s.Session.Variables = append(s.Session.Variables, "-var="+name+"="+text)
+			} else if known && ok {
+				s.exportVariable(name, text)
+			}
+		}
+	}
+	if stored == nil && s.Ask != nil { // any of them may hold the key
+		return s.prompt(m.Missing(m.Resolve(s.Session.Tool.Variables(), s.Session.Variables)))
+	}
+	return nil
+}
+
+// reuseVarFiles sets the variables to those of TF_CLI_ARGS_plan, an earlier plan's files,
+// and those given for the apply, which it also returns.
+func (s *Stack) reuseVarFiles(files []string) (given tofu.Options, err error) {
+	earlier, err := s.Session.Tool.EnvironmentOptions("plan")
+	if err != nil {
+		return nil, err
+	}
+	earlier = earlier.Of(tofu.Variables)
+	var reused tofu.Options
+	for _, file := range files {
+		if exists(s.resolve(file)) { // otherwise the refusal names its variables
+			reused = append(reused, varFileOption+file)
+		}
+	}
+	earlier = append(earlier, reused.Except(earlier)...)
+	given, err = s.applyVariables(earlier)
+	given = append(given, s.Session.Options.Of(tofu.Variables)...)
+	s.Session.Variables, s.inherited = slices.Concat(earlier, given), nil
+	return given, err
+}
+
+// applyVariables returns the variable options of TF_CLI_ARGS_apply. Those that the plan had
+// too keep their place in the plan's order.
+func (s *Stack) applyVariables(ofPlan tofu.Options) (tofu.Options, error) {
+	options, err := s.Session.Tool.EnvironmentOptions("apply")
+	return options.Of(tofu.Variables).Except(ofPlan), err
+}
+
+// SetRemoteVariables is [Stack.RestoreVariables] for a remote run, whose sources cannot
+// have changed. base is as in [Stack.SetVariables]. The plan's values are written to
+// file and come last, because variable files that a hook generated are not stored.
+// TF_CLI_ARGS_apply may change only ephemeral variables.
+func (s *Stack) SetRemoteVariables(stored rootmodule.Values, file string, base ...string) error {
+	if err := s.setVariables(base); err != nil {
+		return err
+	}
+	s.Session.Variables = slices.DeleteFunc(s.Session.Variables, func(option string) bool {
+		name, ok := strings.CutPrefix(option, varFileOption)
+		return ok && !exists(s.resolve(name))
+	})
+	m := s.Module()
+	stored = maps.Clone(stored)
+	maps.DeleteFunc(stored, func(name string, _ rootmodule.Value) bool { return m.Variables[name].Ephemeral })
+	if len(stored) > 0 {
+		data, err := json.Marshal(stored)
+		if err := cmp.Or(err, WriteFile(file, data)); err != nil {
+			return err
+		}
+		s.Session.Variables = append(s.Session.Variables, varFileOption+file)
+	}
+	given, err := s.CheckApplyVariables()
+	s.Session.Variables = append(s.Session.Variables, given...)
+	return err
+}
+
+// CheckApplyVariables returns the variables that TF_CLI_ARGS_apply adds to the session's,
+// or an error if they change one that a plan stores.
+func (s *Stack) CheckApplyVariables() (tofu.Options, error) {
+	given, err := s.applyVariables(s.Session.Variables)
+	if err != nil || len(given) == 0 {
+		return nil, err
+	}
+	m := s.Module()
+	planned, changed := m.Resolve(s.Session.Tool.Variables(), s.Session.Variables), m.Arguments(given)
+	for _, name := range slices.Sorted(maps.Keys(changed)) {
+		if was, set := planned[name]; !m.Variables[name].Ephemeral && (!set || !was.Equal(changed[name])) {
+			return nil, problem.New(api.Invalid, "TF_CLI_ARGS_apply gives the variable %s another value than the plan has", name).
+				WithHint("set it in TF_CLI_ARGS_plan too")
+		}
+	}
+	return given, nil
+}
+
+// CompleteVariables follows [Stack.RestoreVariables] once the plan has been read. It asks
+// for the ephemeral variables that the plan had and that have no value now, or refuses
+// the apply before it uses up the warrant.
+func (s *Stack) CompleteVariables(b api.Binding, p *plan.Plan) error {
+	if err := s.RestoreVariables(b, PlanVariables(p)); err != nil {
+		return err
+	}
+	m := s.Module()
+	current := m.Resolve(s.Session.Tool.Variables(), s.Session.Variables)
+	var missing []rootmodule.Variable
+	var names []string
+	for _, name := range slices.Sorted(maps.Keys(b.Values)) {
+		v := m.Variables[name]
+		_, set := current[name]
+		// OpenTofu falls back to the default, which a per-mode env setting may rely on.
+		if v.Ephemeral && !set && (v.Required || s.Session.Tool.Name == "terraform" || b.Values[name].Source != api.FromEnvironment) {
+			missing, names = append(missing, v), append(names, name)
+		}
+	}
+	if len(missing) == 0 || s.Ask != nil {
+		defer s.maskSecrets()
+		return s.prompt(missing)
+	}
+	return run.Refuse([]api.Refusal{{
+		What: "variables", Message: "a plan does not store ephemeral variables, and these have no value now: " + strings.Join(names, ", "),
+		Hint: "set TF_VAR_" + names[0] + ", or pass --var or --var-file to assize apply",
+	}})
+}
+
+// explainEncrypted adds a hint to the failure of a command that may have lacked a value
+// which only the encrypted plan stores.
+func (s *Stack) explainEncrypted(err error) error {
+	m := s.Module()
+	current := m.Resolve(s.Session.Tool.Variables(), s.Session.Variables)
+	missing := slices.DeleteFunc(slices.Clone(s.inherited), func(name string) bool { _, set := current[name]; return set })
+	if len(missing) == 0 {
+		return err
+	}
+	hint := "the plan is encrypted, so pass the variables of its key and backend again with --var or TF_VAR_; without a value: " + strings.Join(missing, ", ")
+	return &problem.Error{Code: problem.Code(err), Message: err.Error(), Hint: cmp.Or(problem.Hint(err), hint), Cause: err}
+}
+
+// Defer returns the options with which a stack is planned later.
+func (s *Stack) Defer(given plan.Flags) (d api.DeferredPlan, err error) {
+	flags, err := s.PlanFlags(given)
+	if err := cmp.Or(err, s.SetVariables()); err != nil {
+		return d, err
+	}
+	d = api.DeferredPlan{Flags: Arguments(flags), VarFiles: s.VarFiles()}
+	for name, value := range s.Module().Arguments(s.Session.Variables) {
+		if value.Source == api.FromArgument {
+			d.Vars = append(d.Vars, name)
+		}
+	}
+	slices.Sort(d.Vars)
+	return d, nil
+}
+
+// resumeVariables gives a deferred stack's plan the variables that were chosen for it.
+func (s *Stack) resumeVariables(d *api.DeferredPlan) error {
+	defer s.maskSecrets()
+	files := union(d.VarFiles, s.settings.VarFiles)
+	if _, err := s.reuseVarFiles(files); err != nil {
+		return err
+	}
+	if err := s.checkVarFiles(files); err != nil {
+		return err
+	}
+	given := s.Module().Arguments(s.Session.Variables)
+	for _, name := range d.Vars {
+		if given[name].Source != api.FromArgument {
+			return problem.New(api.Refused, "the deferred stack has no plan yet that stores the value of --var %s", name).
+				WithHint("pass --var %s=VALUE to assize apply", name)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,217 @@
+package runner
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/redact"
+	"github.com/assize-iac/assize/internal/rootmodule"
+	"github.com/assize-iac/assize/internal/tofu"
+)
+
+// This file decides which variables the tool's commands get, and which of them bind a
+// plan (docs/tool-options.md#variables).
+
+const varFileOption = "-var-file="
+
+// Module reads the stack's root module.
+func (s *Stack) Module() *rootmodule.Module {
+	return rootmodule.Load(s.Session.Dir, s.Session.Tool.Name)
+}
+
+// SetVariables gives later commands the variables of a new plan. In rising precedence
+// they are base, those of TF_CLI_ARGS_plan, var_files, and the session's options.
+func (s *Stack) SetVariables(base ...string) error {
+	return cmp.Or(s.setVariables(base), s.checkVarFiles(s.settings.VarFiles))
+}
+
+func (s *Stack) setVariables(base []string) error {
+	fromEnvironment, err := s.Session.Tool.EnvironmentOptions("plan")
+	options := slices.Concat(base, fromEnvironment.Of(tofu.Variables))
+	for _, file := range s.settings.VarFiles {
+		options = append(options, varFileOption+file)
+	}
+	s.Session.Variables, s.inherited = append(options, s.Session.Options.Of(tofu.Variables)...), nil
+	return err
+}
+
+func (s *Stack) checkVarFiles(files []string) error {
+	for _, file := range files {
+		if s.Specified() {
+			return problem.New(api.Conflict, "%s: a specification has no variables, so the var file %s cannot be used", s.key(), file).
+				WithHint("remove it from var_files, and set the values in the specification")
+		}
+		if _, err := os.Stat(s.resolve(file)); err != nil {
+			return problem.New(api.NotFound, "%s: the var file %s does not exist", s.key(), file).
+				WithHint("create it in %s, or take it out of var_files", s.Session.Dir)
+		}
+	}
+	return nil
+}
+
+// collectVariables is [Stack.SetVariables] for a local command, which can ask for the
+// required variables that have no value.
+func (s *Stack) collectVariables() error {
+	if err := s.SetVariables(); err != nil {
+		return err
+	}
+	defer s.maskSecrets()
+	if s.Ask == nil {
+		return nil
+	}
+	m := s.Module()
+	return s.prompt(m.Missing(m.Resolve(s.Session.Tool.Variables(), s.Session.Variables)))
+}
+
+func (s *Stack) maskSecrets() { s.Session.Secrets = redact.New(s.Secrets()) }
+
+// prompt asks for variables and puts the answers into the environment, which keeps them
+// out of the process list.
+func (s *Stack) prompt(missing []rootmodule.Variable) error {
+	for _, v := range missing {
+		text, err := s.Ask(v)
+		if err != nil {
+			return err
+		}
+		if s.exportVariable(v.Name, text); v.Sensitive || v.Ephemeral {
+			s.ownSecrets = append(s.ownSecrets, text)
+		}
+	}
+	return nil
+}
+
+func (s *Stack) exportVariable(name, text string) {
+	entry := rootmodule.EnvPrefix + name + "=" + text
+	if s.process != nil {
+		s.process = append(slices.Clip(s.process), entry)
+	}
+	s.Session.Tool.Env = append(slices.Clip(s.Session.Tool.Environ()), entry)
+}
+
+// VarFiles returns the variable files that later commands get, relative to the stack where
+// possible, so that a warrant holds in another checkout.
+func (s *Stack) VarFiles() []string {
+	files := []string{}
+	for _, file := range s.Session.Variables.Values("-var-file") {
+		if rel, err := filepath.Rel(s.Session.Dir, file); filepath.IsAbs(file) && err == nil {
+			file = rel
+		}
+		files = append(files, filepath.ToSlash(file))
+	}
+	return files
+}
+
+// hashVariables returns the current variables in the form of a binding. Digests are
+// salted, because a value may be a short secret.
+func (s *Stack) hashVariables(b api.Binding) (digest string, bound map[string]api.BoundVariable, err error) {
+	if b.Values == nil {
+		digest, err = s.hashVariableSources(b)
+		return digest, nil, err
+	}
+	m := s.Module()
+	bound, digests := map[string]api.BoundVariable{}, map[string]string{}
+	for name, value := range m.Resolve(s.asPlanned(b).Variables(), s.Session.Variables) {
+		v := api.BoundVariable{Source: value.Source}
+		if !m.Variables[name].Ephemeral {
+			v.Digest = hashValue(b.Salt, name, value)
+		}
+		bound[name] = v
+	}
+	for _, name := range s.inherited {
+		if planned, ok := b.Values[name]; ok {
+			bound[name] = planned
+		}
+	}
+	for name, v := range bound {
+		if v.Digest != "" {
+			digests[name] = v.Digest
+		}
+	}
+	return hashValue(b.Salt, digests), bound, nil
+}
+
+// hashVariableSources returns the digest of all variable files and TF_VAR_* entries, which
+// is what warrants without Values bind.
+func (s *Stack) hashVariableSources(b api.Binding) (string, error) {
+	auto, err := s.list(".", isVariables)
+	if err != nil {
+		return "", err
+	}
+	h := sha256.New()
+	fmt.Fprintf(h, "assize.variables/v1\n%q\n", b.Salt)
+	for _, group := range [][]string{auto, b.VarFiles} {
+		fmt.Fprintf(h, "%d\n", len(group))
+		for _, name := range group {
+			if err := s.add(h, name); err != nil {
+				return "", err
+			}
+		}
+	}
+	vars := s.asPlanned(b).Variables()
+	for _, name := range slices.Sorted(maps.Keys(vars)) {
+		fmt.Fprintf(h, "%q=%q\n", name, vars[name])
+	}
+	return sum(h), nil
+}
+
+// isVariables reports whether both tools read a file without being told to.
+func isVariables(name string) bool {
+	return name == "terraform.tfvars" || name == "terraform.tfvars.json" ||
+		strings.HasSuffix(name, ".auto.tfvars") || strings.HasSuffix(name, ".auto.tfvars.json")
+}
+
+// applyEnviron returns the environment of an apply.
+//
+// OpenTofu refuses a TF_VAR_ entry that differs from the plan's value, so the apply mode's
+// entries reach only the variables that the plan does not store. Before 1.11 it also
+// rejects -var and -var-file with a saved plan, but needs the variables of its encryption block.
+func (s *Stack) applyEnviron(ctx context.Context, v *Saved) ([]string, error) {
+	frozen := func(name string) bool { return slices.Contains(v.frozen, name) }
+	env := slices.DeleteFunc(slices.Clone(s.Session.Tool.Environ()), func(entry string) bool {
+		name, _, _ := strings.Cut(entry, "=")
+		return frozen(name)
+	})
+	for name, value := range s.asPlanned(v.binding).Matching(frozen) {
+		env = append(env, name+"="+value)
+	}
+	exported, err := s.encryptionEnviron(ctx)
+	return append(env, exported...), err
+}
+
+// exportMax is a little less than Linux allows for one environment variable.
+const exportMax = 120 << 10
+
+// encryptionEnviron returns the variables that the apply of an encrypted stack can get only
+// from the environment. It fails if an automatic file would override one of them.
+func (s *Stack) encryptionEnviron(ctx context.Context) (env []string, err error) {
+	if len(s.Session.Variables) == 0 || s.Session.Tool.Name != "tofu" {
+		return nil, nil
+	}
+	m := s.Module()
+	if !m.Encrypted {
+		return nil, nil
+	}
+	if accepted, err := s.Session.TakesVariables(ctx, "apply"); accepted || err != nil {
+		return nil, err
+	}
+	automatic := m.Resolve(nil, nil)
+	for name, value := range m.Arguments(s.Session.Variables) {
+		if other, set := automatic[name]; set && !other.Equal(value) && m.EncryptsWith(name) {
+			return nil, problem.New(api.Invalid, "OpenTofu %s cannot override the encryption variable %s when it applies a saved plan", s.Session.Release, name).
+				WithHint("remove the variable from terraform.tfvars and *.auto.tfvars, or use OpenTofu 1.11 or later")
+		}
+		if text, ok := m.Text(name, value); ok && len(text) < exportMax {
+			env = append(env, rootmodule.EnvPrefix+name+"="+text)
+		}
+	}
+	return env, nil
+}

@@ -1,0 +1,104 @@
+package tofu
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// This file builds the arguments and environment of every command of the tools.
+
+// A release is the major and minor number of a version.
+type release struct{ major, minor int }
+
+// variablesSince holds the first release of each tool in which a command accepts -var
+// and -var-file. Earlier ones reject the options, or evaluate no variables there. A
+// command that is not listed for a tool never gets them.
+var variablesSince = map[string]map[string]release{
+	"tofu": {
+		"plan": {}, "import": {}, "apply": {1, 11},
+		"init": {1, 8}, "show": {1, 8}, "providers schema": {1, 8}, "workspace select": {1, 8},
+		"state pull": {1, 8}, "state mv": {1, 8}, "state rm": {1, 8},
+	},
+	"terraform": {
+		"plan": {}, "import": {}, "apply": {1, 10},
+		"init": {1, 15}, "show": {1, 15}, "providers schema": {1, 15},
+		"state pull": {1, 15}, "state mv": {1, 15}, "state rm": {1, 15},
+	},
+}
+
+// TakesVariables reports whether the session's tool accepts variables for a command.
+// For apply, that is with a saved plan.
+func (s *Session) TakesVariables(ctx context.Context, command string) (bool, error) {
+	since, ok := variablesSince[s.Tool.Name][command]
+	if !ok || since == (release{}) {
+		return ok, nil
+	}
+	if s.Release == "" {
+		version, err := s.Version(ctx)
+		if err != nil {
+			return false, err
+		}
+		s.Release = version
+	}
+	var have release
+	_, _ = fmt.Sscanf(s.Release, "%d.%d", &have.major, &have.minor) // an unknown form counts as old
+	return have.major > since.major || have.major == since.major && have.minor >= since.minor, nil
+}
+
+// Effective returns the options for a command from every source: the session's defaults,
+// then TF_CLI_ARGS, then the session's options.
+func (s *Session) Effective(command string) (Options, error) {
+	var fromEnvironment Options
+	if slices.Contains(strings.Split("init,"+writers, ","), command) { // the others print only for Assize
+		var err error
+		if fromEnvironment, err = s.Tool.EnvironmentOptions(command); err != nil {
+			return nil, err
+		}
+	}
+	return slices.Concat(s.Defaults, fromEnvironment, s.Options).Without(s.Withheld...).Compact(), nil
+}
+
+// arguments returns a command's words, the options and variables that it accepts, and then own.
+func (s *Session) arguments(ctx context.Context, command string, own ...string) ([]string, error) {
+	effective, err := s.Effective(command)
+	if err != nil {
+		return nil, err
+	}
+	options := effective.filter(func(name string) bool {
+		return slices.Contains(strings.Split(knownOptions[name].commands, ","), command)
+	})
+	if s.Plain && command != "state pull" && !slices.Contains(options, "-no-color") {
+		options = append(options, "-no-color")
+	}
+	variables := s.Variables
+	if command != "plan" && command != "apply" { // as in TF_CLI_ARGS_init=-var-file=backend.tfvars
+		variables = slices.Concat(effective.Of(Variables).Except(s.Options).Except(variables), variables)
+	}
+	if len(variables) > 0 {
+		if ok, err := s.TakesVariables(ctx, command); err != nil {
+			return nil, err
+		} else if ok {
+			options = append(options, variables...)
+		}
+	}
+	return slices.Concat(strings.Fields(command), options, own), nil
+}
+
+// query runs a command whose output is for Assize alone.
+func (s *Session) query(ctx context.Context, command string, own ...string) ([]byte, error) {
+	args, err := s.arguments(ctx, command, own...)
+	if err != nil {
+		return nil, err
+	}
+	return s.capture(ctx, args...)
+}
+
+// commandEnviron returns the tool's environment without TF_CLI_ARGS, whose options are
+// already among the arguments.
+func (t Tool) commandEnviron() []string {
+	return slices.DeleteFunc(slices.Clone(t.Environ()), func(entry string) bool {
+		return strings.HasPrefix(variableName(entry), argsVariable)
+	})
+}
