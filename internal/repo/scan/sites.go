@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
+	"github.com/zclconf/go-cty/cty"
 
 	"github.com/assize-iac/assize/internal/repo/scan/partial"
 )
@@ -201,13 +202,7 @@ func (s scope) visitSite(at site, repeats []*repetition) {
 			}
 		}
 	case uploadSite:
-		for _, name := range deepStrings(v) {
-			if name != "" && s.run.files.isFile(name) {
-				s.Files.Use(name, "", at.expr.Range())
-			} else if name != "" {
-				s.Files.Use(name, "**", at.expr.Range())
-			}
-		}
+		s.visitUpload(at, v)
 	case mentionSite, passedSite:
 		for _, text := range deepStrings(v) {
 			s.run.files.mention(text, at.kind)
@@ -217,6 +212,22 @@ func (s scope) visitSite(at site, repeats []*repetition) {
 	case urlSite:
 		for _, url := range partial.Strings(v) {
 			s.run.files.request(url, at.expr.Range())
+		}
+	}
+}
+
+// visitUpload records the files or directories in a path, or in a list of paths.
+func (s scope) visitUpload(at site, paths cty.Value) {
+	for _, v := range cty.DeepValues(paths) {
+		if v.IsKnown() && v.CanIterateElements() {
+			continue
+		}
+		for _, name := range partial.Strings(v) {
+			if s.run.files.isFile(name) {
+				s.Files.Use(name, "", at.expr.Range())
+			} else if name != "" {
+				s.Files.Use(name, "**", at.expr.Range())
+			}
 		}
 	}
 }
