@@ -2404,6 +2404,67 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: Get a repository's graph and stacks
+  /v1/repositories/{repository}/sources:
+    get:
+      description: Needs the permission run:read.
+      operationId: showRepositorySources
+      parameters:
+        - description: ID of the repository
+          in: path
+          name: repository
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/RepositorySources'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: List the allowed sources of a repository's submodules and LFS files
+    patch:
+      description: Needs the permission organisation:admin.
+      operationId: changeRepositorySources
+      parameters:
+        - description: ID of the repository
+          in: path
+          name: repository
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              additionalProperties: false
+              properties:
+                allow:
+                  description: each is OWNER/NAME or OWNER/* on the repository's forge, or a URL
+                  items:
+                    type: string
+                  type: array
+                disallow:
+                  description: entries to remove, in the same forms
+                  items:
+                    type: string
+                  type: array
+              type: object
+        required: false
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/RepositorySources'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Allow or disallow sources of a repository's submodules and LFS files
   /v1/rollouts:
     get:
       description: Needs the permission run:read.
@@ -5832,6 +5893,17 @@ components:
           type: string
       required:
         - items
+      type: object
+    RepositorySources:
+      additionalProperties: false
+      properties:
+        sources:
+          description: sorted URLs; a final * matches any one name
+          items:
+            type: string
+          type: array
+      required:
+        - sources
       type: object
     RepositoryStack:
       additionalProperties: false

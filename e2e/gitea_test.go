@@ -34,6 +34,7 @@ HTTP_ADDR=127.0.0.1
 HTTP_PORT=%s
 ROOT_URL=%s
 DISABLE_SSH=true
+LFS_START_SERVER=true
 OFFLINE_MODE=true
 [database]
 DB_TYPE=sqlite3

@@ -101,3 +101,26 @@ type DisconnectRepository struct {
 
 // Route returns the method and path.
 func (DisconnectRepository) Route() string { return "DELETE /v1/repositories/{repository}" }
+
+// RepositorySources lists where a repository's submodules and Git LFS files may come from.
+type RepositorySources struct {
+	Sources []string `json:"sources" doc:"sorted URLs; a final * matches any one name"`
+}
+
+// ShowRepositorySources returns a repository's [RepositorySources].
+type ShowRepositorySources struct {
+	Repository string `path:"repository" json:"-" doc:"ID of the repository"`
+}
+
+// Route returns the method and path.
+func (ShowRepositorySources) Route() string { return "GET /v1/repositories/{repository}/sources" }
+
+// ChangeRepositorySources adds to and removes from a repository's [RepositorySources].
+type ChangeRepositorySources struct {
+	Repository string   `path:"repository" json:"-" doc:"ID of the repository"`
+	Allow      []string `json:"allow,omitempty" doc:"each is OWNER/NAME or OWNER/* on the repository's forge, or a URL"`
+	Disallow   []string `json:"disallow,omitempty" doc:"entries to remove, in the same forms"`
+}
+
+// Route returns the method and path.
+func (ChangeRepositorySources) Route() string { return "PATCH /v1/repositories/{repository}/sources" }

@@ -13,7 +13,8 @@ import (
 )
 
 func newRepoCmd(g *Globals) *cobra.Command {
-	return group("repo", "Connect repositories for pull request automation", newRepoConnectCmd(g), newRepoListCmd(g), newRepoDisconnectCmd(g))
+	return group("repo", "Connect repositories for pull request automation", newRepoConnectCmd(g), newRepoListCmd(g), newRepoDisconnectCmd(g),
+		newRepoAllowCmd(g), newRepoDisallowCmd(g), newRepoAllowedCmd(g))
 }
 
 func newRepoConnectCmd(g *Globals) *cobra.Command {

@@ -36,11 +36,7 @@ func (r *Repository) Affected(ctx context.Context, ref string) (api.Affected, er
 	for _, rename := range changes.Renamed {
 		c.Renamed = append(c.Renamed, stack.Rename(rename))
 	}
-	for _, name := range changes.Paths {
-		if info, err := os.Stat(filepath.Join(r.Config.Root, name)); err == nil && info.IsDir() {
-			c.Directories = append(c.Directories, name)
-		}
-	}
+	c.Directories = r.directories(changes.Paths)
 	warnings, err := r.compareBase(ctx, &c)
 	if err != nil {
 		return api.Affected{}, err
@@ -55,6 +51,16 @@ func (r *Repository) Affected(ctx context.Context, ref string) (api.Affected, er
 	general := r.Graph.Warnings(r.keysOf(a), r.changed)
 	r.Warnings = slices.DeleteFunc(slices.Clone(a.Warnings), func(w string) bool { return slices.Contains(general, w) })
 	return a, err
+}
+
+// directories returns the paths that are directories, such as submodules.
+func (r *Repository) directories(paths []string) (dirs []string) {
+	for _, name := range paths {
+		if info, err := os.Stat(filepath.Join(r.Config.Root, name)); err == nil && info.IsDir() {
+			dirs = append(dirs, name)
+		}
+	}
+	return dirs
 }
 
 // AffectedKeys returns the sorted keys of [Repository.Affected], including those
@@ -95,7 +101,7 @@ func (r *Repository) reportAbsent(changes git.Changes) {
 	for _, name := range changes.Empty {
 		if !r.Config.Ignores(name) {
 			r.Scan.Problems = append(r.Scan.Problems, problem.New(api.Invalid, "the submodule %s has changed and is not checked out; stacks in it may be affected",
-				strconv.Quote(name)).WithHint("git submodule update --init, or with actions/checkout submodules: true; or name it in stacks.ignore"))
+				strconv.Quote(name)).WithHint("git submodule update --init --recursive, or with actions/checkout submodules: recursive; or name it in stacks.ignore"))
 		}
 	}
 }

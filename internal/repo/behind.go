@@ -94,7 +94,7 @@ func (r *Repository) touchedBy(paths []string) ([]stack.Key, error) {
 	case slices.Contains(paths, ConfigName):
 		return r.Keys(), nil
 	}
-	a, err := stack.Affected(r.Graph, stack.Changes{Paths: paths, Ignore: r.Config.Ignores, Only: true})
+	a, err := stack.Affected(r.Graph, stack.Changes{Paths: paths, Directories: r.directories(paths), Ignore: r.Config.Ignores, Only: true})
 	return r.keysOf(a), err
 }
 

@@ -4,6 +4,7 @@ package repo
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -18,6 +19,7 @@ import (
 	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/policy/bundle"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/repo/git"
 )
 
 // Bounds of what is read as one policy: more is a mistake, such as naming the
@@ -244,6 +246,9 @@ func (w *walk) dir(root, rel string) error {
 	entries, err := os.ReadDir(real)
 	if err != nil {
 		return err
+	}
+	if len(entries) == 0 && git.IsSubmodule(context.Background(), real) {
+		return fmt.Errorf("the submodule %s is not checked out; run git submodule update --init --recursive", filepath.Base(real))
 	}
 	// A Kubernetes volume keeps its files in "..TIMESTAMP" and links to them through
 	// "..data". Reading those too would load every file three times.

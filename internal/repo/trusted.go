@@ -43,7 +43,7 @@ func (r *Repository) AffectedUnder(ctx context.Context, base *Repository, commit
 	if err != nil {
 		return a, err
 	}
-	changes := stack.Changes{Paths: r.paths, Ignore: base.Config.Ignores, Only: !base.Config.Settings.Propagate.Dependents.Value}
+	changes := stack.Changes{Paths: r.paths, Directories: r.directories(r.paths), Ignore: base.Config.Ignores, Only: !base.Config.Settings.Propagate.Dependents.Value}
 	graphs := []stack.Graph{base.Graph}
 	if !sameFile(r.Config.Root, base.Config.Root, ConfigName) {
 		trusted, err := scanCheckout(Config{Root: r.Config.Root, Settings: base.Config.Settings}, r.checkout, r.Scan.Repo)

@@ -20,6 +20,9 @@ type Remote struct {
 	Archive string    `json:"archive"`          // digest
 	Rules   Rules     `json:"rules"`
 
+	// FullArchive is false for the archives of older releases, which lack submodules and LFS files.
+	FullArchive bool `json:"full_archive,omitempty"`
+
 	// Selected are the keys of the apply in progress, or nil.
 	Selected []string `json:"selected"`
 	Applies  int      `json:"applies"` // completed ones

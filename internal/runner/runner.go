@@ -117,6 +117,10 @@ func (s *Stack) Plan(ctx context.Context, o Options) (_ *Planned, err error) {
 	if err := s.refuseErrored(); err != nil {
 		return nil, err
 	}
+	missing, err := s.checkFetched(ctx)
+	if err != nil {
+		return nil, err
+	}
 	if o.Flags, err = s.configure(ctx, o); err != nil {
 		return nil, err
 	}
@@ -168,6 +172,9 @@ func (s *Stack) Plan(ctx context.Context, o Options) (_ *Planned, err error) {
 		return nil, err
 	}
 	if err := s.bind(p, began); err != nil {
+		return nil, err
+	}
+	if err := missing.checkPlan(p); err != nil {
 		return nil, err
 	}
 	if looks && !o.Flags.SkipRefresh {

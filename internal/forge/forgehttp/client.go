@@ -72,3 +72,15 @@ func IgnoreNotFound(err error) error {
 func Replaced(r forge.Repository) error {
 	return problem.New(api.Refused, "%s is no longer the repository that was connected", r.Name).WithHint("run: assize forge sync")
 }
+
+// FetchError describes an error response of a Git or LFS server.
+func FetchError(url string, status int) error {
+	code, hint := api.Refused, "check the URL; a private repository must be on a forge whose App or account can read it"
+	switch {
+	case status >= http.StatusInternalServerError || status == http.StatusTooManyRequests:
+		code, hint = api.Unavailable, "try again later"
+	case status < http.StatusBadRequest:
+		hint = "redirects are not followed, so use the repository's current URL"
+	}
+	return problem.New(code, "%s responded with %d %s", url, status, http.StatusText(status)).WithHint("%s", hint)
+}

@@ -2,6 +2,7 @@ package gitea
 
 import (
 	"context"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"net/url"
@@ -34,7 +35,9 @@ func (c client) Remote(ctx context.Context) (forge.Remote, error) {
 	if r.ID != c.repository.RemoteID {
 		return forge.Remote{}, forgehttp.Replaced(c.repository)
 	}
-	return forge.Remote{URL: c.repository.URL + ".git", Authorization: "token " + c.secrets.Token, DefaultBranch: r.DefaultBranch}, nil
+	// Gitea's LFS routes accept an access token only as a password.
+	basic := base64.StdEncoding.EncodeToString([]byte(c.connection.Account + ":" + c.secrets.Token))
+	return forge.Remote{URL: c.repository.URL + ".git", Authorization: "Basic " + basic, DefaultBranch: r.DefaultBranch}, nil
 }
 
 type pullRequest struct {

@@ -88,6 +88,11 @@ func (r *Repository) git(args ...string) string {
 	return out
 }
 
+const submodulePrefix = "Subproject commit "
+
+// Submodule returns the content for which [Repository.Commit] adds a submodule.
+func Submodule(commit string) string { return submodulePrefix + commit }
+
 // Commit pushes a commit and returns its ID. A new branch starts from main. Empty content
 // deletes a file or directory, and a file that starts with #! is executable.
 func (r *Repository) Commit(branch string, files map[string]string) string {
@@ -107,6 +112,8 @@ func (r *Repository) Commit(branch string, files map[string]string) string {
 		}
 		if content == "" {
 			fmt.Fprintln(&in, "D", name)
+		} else if commit, ok := strings.CutPrefix(content, submodulePrefix); ok {
+			fmt.Fprintln(&in, "M 160000", commit, name)
 		} else {
 			fmt.Fprintf(&in, "M %d inline %s\ndata %d\n%s\n", mode, name, len(content), content)
 		}

@@ -40,7 +40,7 @@ func (c *Checkout) Missing(ctx context.Context, ref string, event Event) (m Miss
 	if err != nil || slices.Contains(base.Commits, m.Tip) {
 		return m, err
 	}
-	names := []string{"-z", "--name-only", "--relative", "--no-renames", "--no-ext-diff"}
+	names := []string{"-z", "--name-only", "--relative", "--no-renames", "--no-ext-diff", "--ignore-submodules=none"}
 	seen := map[string]bool{}
 	for _, from := range []string{base.Commits[0], "HEAD"} { // a cherry-picked change differs only from the first
 		out, err := c.git(ctx, slices.Concat([]string{"diff"}, names, []string{from, m.Tip, "--"})...)

@@ -28,6 +28,10 @@ type Rename struct{ From, To string }
 // bases, what differs from any of them counts; so does what git was told not to
 // look at (docs/scan.md#changed-paths).
 func (c *Checkout) Changes(ctx context.Context, base Base) (Changes, error) {
+	if c.mirrored {
+		d, err := c.diff(ctx, base, "HEAD")
+		return d.changes(), err
+	}
 	index, err := c.index(ctx)
 	if err != nil {
 		return Changes{}, err
@@ -36,46 +40,63 @@ func (c *Checkout) Changes(ctx context.Context, base Base) (Changes, error) {
 	if err != nil {
 		return Changes{}, err
 	}
-	unfiltered := &Checkout{c.dir, env}
-	paths, deleted, renamed := map[string]bool{}, map[string]bool{}, map[Rename]bool{}
-	for _, commit := range base.Commits {
-		if !isCommit(commit) {
-			return Changes{}, problem.New(api.Invalid, "invalid commit ID %q", commit)
-		}
-		// What .gitmodules and the configuration say of submodules is overruled:
-		// a change must not be able to hide one.
-		out, err := unfiltered.git(ctx, "diff", "--raw", "-z", "--no-abbrev", "--find-renames", "--no-ext-diff", "--no-textconv",
-			"--ignore-submodules=none", "--relative", commit, "--")
-		if err != nil {
-			return Changes{}, err
-		}
-		if err := readRaw(out, paths, deleted, renamed); err != nil {
-			return Changes{}, err
-		}
-	}
-	out, err := c.git(ctx, "ls-files", "-z", "--others", "--exclude-standard")
+	d, err := (&Checkout{dir: c.dir, env: env}).diff(ctx, base)
 	if err != nil {
 		return Changes{}, err
 	}
-	for name := range strings.SplitSeq(out, "\x00") {
-		if name = strings.TrimSuffix(name, "/"); name != "" {
-			paths[name] = true
-			delete(deleted, name) // removed from the index only
-		}
+	untracked, err := c.Files(ctx, "--others", "--exclude-standard")
+	if err != nil {
+		return Changes{}, err
+	}
+	for _, name := range untracked {
+		name = strings.TrimSuffix(name, "/")
+		d.paths[name] = true
+		delete(d.deleted, name) // removed from the index only
 	}
 	for _, name := range index.hidden {
-		paths[name] = true
+		d.paths[name] = true
 	}
-	changes := Changes{Paths: slices.Sorted(maps.Keys(paths)), Deleted: slices.Sorted(maps.Keys(deleted)), Absent: index.absent}
+	changes := d.changes()
+	changes.Absent = index.absent
 	for _, name := range index.submodules {
-		if paths[name] && !c.populated(name) {
+		if d.paths[name] && !c.populated(name) {
 			changes.Empty = append(changes.Empty, name)
 		}
 	}
-	changes.Renamed = slices.SortedFunc(maps.Keys(renamed), func(a, b Rename) int {
+	return changes, nil
+}
+
+type difference struct {
+	paths, deleted map[string]bool
+	renamed        map[Rename]bool
+}
+
+// diff compares each commit of a base with a revision, or with the work tree if none is given.
+func (c *Checkout) diff(ctx context.Context, base Base, revision ...string) (difference, error) {
+	d := difference{map[string]bool{}, map[string]bool{}, map[Rename]bool{}}
+	for _, commit := range base.Commits {
+		if !isCommit(commit) {
+			return d, problem.New(api.Invalid, "invalid commit ID %q", commit)
+		}
+		// What .gitmodules and the configuration say of submodules is overruled:
+		// a change must not be able to hide one.
+		args := []string{"diff", "--raw", "-z", "--no-abbrev", "--find-renames", "--no-ext-diff", "--no-textconv", "--ignore-submodules=none", "--relative", commit}
+		out, err := c.git(ctx, slices.Concat(args, revision, []string{"--"})...)
+		if err != nil {
+			return d, err
+		}
+		if err := readRaw(out, d.paths, d.deleted, d.renamed); err != nil {
+			return d, err
+		}
+	}
+	return d, nil
+}
+
+func (d difference) changes() Changes {
+	renamed := slices.SortedFunc(maps.Keys(d.renamed), func(a, b Rename) int {
 		return strings.Compare(a.From+"\x00"+a.To, b.From+"\x00"+b.To)
 	})
-	return changes, nil
+	return Changes{Paths: slices.Sorted(maps.Keys(d.paths)), Deleted: slices.Sorted(maps.Keys(d.deleted)), Renamed: renamed}
 }
 
 // readRaw reads the output of git diff --raw -z: for each change a field with

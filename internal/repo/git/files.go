@@ -3,7 +3,6 @@ package git
 import (
 	"context"
 	"path/filepath"
-	"strings"
 )
 
 // At returns the checkout of dir without checking that there is one.
@@ -12,7 +11,7 @@ func At(dir string) *Checkout { return &Checkout{dir: dir} }
 // Files returns the output of git ls-files with the given flags.
 func (c *Checkout) Files(ctx context.Context, flags ...string) ([]string, error) {
 	out, err := c.git(ctx, append([]string{"ls-files", "-z"}, flags...)...)
-	return strings.FieldsFunc(out, func(r rune) bool { return r == 0 }), err
+	return splitNUL(out), err
 }
 
 // Ignored reports whether a file is in a checkout, untracked and ignored.

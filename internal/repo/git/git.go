@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"io"
 	"os"
 	"os/exec"
 	"slices"
@@ -20,6 +21,8 @@ import (
 type Checkout struct {
 	dir string
 	env []string // added to git's environment
+
+	mirrored bool // it has the files of HEAD, but Git does not know of its submodules and LFS files
 }
 
 // Open finds the checkout that dir is in.
@@ -101,9 +104,13 @@ var safe = []string{
 
 // git runs one command that only reads, and returns what it prints.
 func (c *Checkout) git(ctx context.Context, args ...string) (string, error) {
+	return c.gitWithInput(ctx, nil, args...)
+}
+
+func (c *Checkout) gitWithInput(ctx context.Context, input io.Reader, args ...string) (string, error) {
 	cmd := c.command(ctx, args...)
 	var out, errs bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &out, &errs
+	cmd.Stdin, cmd.Stdout, cmd.Stderr = input, &out, &errs
 	err := cmd.Run()
 	var exit *exec.ExitError
 	switch {

@@ -37,7 +37,7 @@ func (c *Checkout) index(ctx context.Context) (index, error) {
 			return all, problem.New(api.Internal, "unexpected git ls-files output: %q", line)
 		}
 		tag, mode := words[0], words[1]
-		if mode == "160000" {
+		if mode == modeSubmodule {
 			all.submodules = append(all.submodules, name)
 		}
 		skipped := strings.EqualFold(tag, "S")

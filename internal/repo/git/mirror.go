@@ -1,40 +1,32 @@
 package git
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
-	"strconv"
 	"strings"
-
-	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
-)
-
-// Limits of one commit in a [Mirror].
-const (
-	treeEntriesMax = 200_000
-	treeBytesMax   = 1 << 30
-	archiveMax     = 100_000_000
+	"time"
 )
 
 // A Mirror is a server's copy of a repository with untrusted commits. It ignores the
-// machine's Git configuration and the commits' attributes. Its user serialises changes.
+// machine's Git configuration. Its user serialises changes.
 type Mirror struct {
-	dir  string
-	bare Checkout
+	dir        string
+	bare       Checkout            // its work trees ignore the commits' attributes
+	own        store               // shares the objects of bare
+	submodules map[string][]string // the directories that were populated, by work tree
+	pruned     time.Time
 }
 
 func isolated() []string {
-	return []string{"GIT_CONFIG_GLOBAL=" + os.DevNull, "GIT_CONFIG_NOSYSTEM=1", "GIT_ALLOW_PROTOCOL=http:file", "GIT_ASKPASS=", "no_proxy=*", "NO_PROXY=*",
-		"GIT_CONFIG_COUNT=0", "GIT_CONFIG_PARAMETERS='http.followRedirects=false' 'gc.autoDetach=false' 'maintenance.autoDetach=false' 'core.logAllRefUpdates=false'"}
+	return []string{"GIT_CONFIG_GLOBAL=" + os.DevNull, "GIT_CONFIG_NOSYSTEM=1", "GIT_ATTR_NOSYSTEM=1", "GIT_ALLOW_PROTOCOL=http:file", "GIT_ASKPASS=",
+		"no_proxy=*", "NO_PROXY=*", "GIT_CONFIG_COUNT=0",
+		"GIT_CONFIG_PARAMETERS='http.followRedirects=false' 'gc.autoDetach=false' 'maintenance.autoDetach=false' 'core.logAllRefUpdates=false' " +
+			"'core.attributesFile=" + os.DevNull + "'"}
 }
 
 // OpenMirror creates a mirror in dir, or takes over that of an earlier process.
@@ -45,16 +37,16 @@ func OpenMirror(ctx context.Context, dir string) (*Mirror, error) {
 		return nil, err
 	}
 	// A killed process can leave locks and half a checkout.
-	for _, pattern := range []string{"git/*.lock", "git/refs/fetched/*.lock", "git/worktrees", "trees"} {
-		names, _ := fs.Glob(os.DirFS(dir), pattern)
-		for _, name := range names {
-			err = errors.Join(err, os.RemoveAll(filepath.Join(dir, name)))
-		}
+	if err := removeMatches(dir, "git/*.lock", "git/refs/fetched/*.lock", "git/worktrees", "trees"); err != nil {
+		return nil, err
 	}
-	m := &Mirror{dir, Checkout{dir, append(isolated(), "GIT_DIR="+data)}}
-	_, errInit := m.bare.git(ctx, "init", "--bare", "--quiet", "--template=")
-	const attributes = "* -text -filter -ident -export-ignore -export-subst !eol !working-tree-encoding\n"
-	return m, cmp.Or(err, errInit, os.WriteFile(filepath.Join(data, "info", "attributes"), []byte(attributes), 0o600))
+	m := &Mirror{dir: dir, bare: Checkout{dir: dir, env: append(isolated(), "GIT_DIR="+data)}, submodules: map[string][]string{}}
+	if _, err := m.bare.git(ctx, "init", "--bare", "--quiet", "--template="); err != nil {
+		return nil, err
+	}
+	m.own, err = openStore(ctx, filepath.Join(dir, "export"), "GIT_OBJECT_DIRECTORY="+filepath.Join(data, "objects"))
+	const attributes = "* -text -filter -ident !eol !working-tree-encoding\n"
+	return m, cmp.Or(err, os.WriteFile(filepath.Join(data, "info", "attributes"), []byte(attributes), 0o600))
 }
 
 // Fetch gets full refs with one fetch, and returns their commits.
@@ -87,84 +79,54 @@ func (m *Mirror) Parent(ctx context.Context, commit string) (string, error) {
 	return m.bare.line(ctx, "rev-parse", "--verify", "--end-of-options", commit+"^")
 }
 
-// Checkout puts a commit into the named work tree. Links that leave it become loops, so
-// that reading through them fails.
-func (m *Mirror) Checkout(ctx context.Context, name, commit string) (*Checkout, error) {
-	links, err := m.checkTree(ctx, commit)
-	if err != nil {
-		return nil, err
-	}
+// Checkout puts a snapshot into the named work tree, for scanning. Links that leave it
+// become loops.
+func (m *Mirror) Checkout(ctx context.Context, name string, s *Snapshot) (*Checkout, error) {
 	c := MirrorCheckout(filepath.Join(m.dir, "trees", name))
-	if _, err = os.Stat(c.dir); err == nil {
-		_, err = c.git(ctx, "checkout", "--quiet", "--force", "--detach", commit)
-	} else {
-		_, err = m.bare.git(ctx, "worktree", "add", "--quiet", "--force", "--force", "--detach", c.dir, commit)
-	}
-	if err != nil {
+	if err := m.checkout(ctx, c, s); err != nil {
 		return nil, errors.Join(err, os.RemoveAll(c.dir))
+	}
+	return c, nil
+}
+
+func (m *Mirror) checkout(ctx context.Context, c *Checkout, s *Snapshot) error {
+	commit := s.parts[0].commit
+	_, absent := os.Stat(c.dir)
+	if absent != nil {
+		delete(m.submodules, c.dir)
+		if _, err := m.bare.git(ctx, "worktree", "add", "--quiet", "--force", "--force", "--detach", c.dir, commit); err != nil {
+			return err
+		}
 	}
 	root, err := os.OpenRoot(c.dir)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer root.Close()
-	for _, link := range links {
-		if _, escapes := root.Stat(link); escapes != nil && !errors.Is(escapes, fs.ErrNotExist) {
-			err = cmp.Or(err, root.Remove(link), root.Symlink(filepath.Base(link), link))
+	for _, dir := range m.submodules[c.dir] { // Git leaves their files behind
+		if err := root.RemoveAll(dir); err != nil {
+			return err
 		}
 	}
-	return c, err
+	delete(m.submodules, c.dir)
+	for _, p := range s.parts[1:] {
+		m.submodules[c.dir] = append(m.submodules[c.dir], p.dir)
+	}
+	if absent == nil {
+		if _, err := c.git(ctx, "checkout", "--quiet", "--force", "--detach", commit); err != nil {
+			return err
+		}
+	}
+	if err := s.populate(ctx, root); err != nil {
+		return err
+	}
+	return s.breakEscapingLinks(root)
 }
 
 // MirrorCheckout returns the work tree of a [Mirror] in dir.
-func MirrorCheckout(dir string) *Checkout { return &Checkout{dir, isolated()} }
+func MirrorCheckout(dir string) *Checkout {
+	return &Checkout{dir: dir, env: isolated(), mirrored: true}
+}
 
 // Dir returns the checkout's directory.
 func (c *Checkout) Dir() string { return c.dir }
-
-// checkTree enforces the limits before anything is written, and returns the links.
-func (m *Mirror) checkTree(ctx context.Context, commit string) (links []string, err error) {
-	out, err := m.limited(ctx, commit, treeEntriesMax*250, "ls-tree", "-r", "-t", "-z", "-l")
-	var entries, total int64
-	for line := range bytes.SplitSeq(out, []byte{0}) {
-		head, name, _ := strings.Cut(string(line), "\t")
-		size, _ := strconv.ParseInt(head[strings.LastIndex(head, " ")+1:], 10, 64) // "-" for a directory
-		if entries, total = entries+1, total+size; entries > treeEntriesMax || total > treeBytesMax {
-			return nil, commitTooLarge()
-		}
-		if strings.HasPrefix(head, "120000") {
-			links = append(links, name)
-		}
-	}
-	return links, err
-}
-
-func commitTooLarge() error {
-	return problem.New(api.TooLarge, "the commit exceeds 200,000 files, 1 GiB, or 100 MB compressed").WithHint("move large files out of the repository")
-}
-
-// Archive returns a commit that [Mirror.Checkout] has accepted as a tar.gz.
-func (m *Mirror) Archive(ctx context.Context, commit string) ([]byte, error) {
-	return m.limited(ctx, commit, archiveMax, "archive", "--format=tar.gz", "-1")
-}
-
-// limited runs a command on a commit, and stops it when its output exceeds limit.
-func (m *Mirror) limited(ctx context.Context, commit string, limit int, args ...string) ([]byte, error) {
-	if !isCommit(commit) {
-		return nil, problem.New(api.Invalid, "invalid commit ID %.70q", commit)
-	}
-	cmd := m.bare.command(ctx, append(args, commit)...)
-	pipe, err := cmd.StdoutPipe()
-	if err := cmp.Or(err, cmd.Start()); err != nil {
-		return nil, err
-	}
-	out, err := io.ReadAll(io.LimitReader(pipe, int64(limit)+1))
-	if len(out) > limit {
-		_, _ = cmd.Process.Kill(), cmd.Wait()
-		return nil, commitTooLarge()
-	}
-	if err := cmp.Or(err, cmd.Wait()); err != nil {
-		return nil, problem.New(api.Unavailable, "cannot read commit %s; the forge may not have published it yet: %w", short(commit), err)
-	}
-	return out, nil
-}

@@ -41,21 +41,23 @@ func TestMirrorOfUntrustedCommits(t *testing.T) {
 		must(err)
 		commits, err := m.Fetch(ctx, filepath.Join(dir, "origin"), "refs/heads/main", "refs/heads/huge")
 		must(err)
-		if _, err := m.Checkout(ctx, "head", commits[1]); problem.Code(err) != api.TooLarge {
+		if _, err := m.Snapshot(ctx, "origin", commits[1], nil); problem.Code(err) != api.TooLarge {
 			t.Errorf("huge commit: %v", err)
 		}
-		c, err := m.Checkout(ctx, "head", commits[0])
+		snapshot, err := m.Snapshot(ctx, "origin", commits[0], nil)
+		must(err)
+		c, err := m.Checkout(ctx, "head", snapshot)
 		must(err)
 		for name, want := range map[string]string{"inside": "kept $Id$\n", "absolute": "", "up/secret": "", "chained": ""} {
 			if got, _ := os.ReadFile(filepath.Join(c.Dir(), name)); string(got) != want {
 				t.Errorf("%s: got %q, want %q", name, got, want)
 			}
 		}
-		archive, err := m.Archive(ctx, commits[0])
+		archive, err := snapshot.Archive(ctx)
 		plain, errZip := gzip.NewReader(bytes.NewReader(archive))
 		must(cmp.Or(err, errZip, os.WriteFile(filepath.Join(dir, "mirror/git/worktrees/head/index.lock"), nil, 0o600)))
-		if text, _ := io.ReadAll(plain); !bytes.Contains(text, []byte("kept $Id$\n")) {
-			t.Error("attributes changed the archive")
+		if text, _ := io.ReadAll(plain); !bytes.Contains(text, []byte("kept $Id: ")) {
+			t.Error("export-ignore or the machine's filter changed the archive")
 		}
 	}
 }

@@ -94,9 +94,9 @@ func (t *Tree) add(line string) error {
 	}
 	e := &entry{name: path.Base(name), mode: 0o644, object: words[2]}
 	switch words[0] {
-	case "120000":
+	case modeLink:
 		e.mode = fs.ModeSymlink | 0o777
-	case "160000":
+	case modeSubmodule:
 		e.mode = fs.ModeDir | 0o755
 		t.dirs[name] = nil
 	}

@@ -71,6 +71,24 @@ func FileInputs(o InputOptions) ([]FileInput, error) {
 	return slices.Compact(all), l.err
 }
 
+// LocalModules returns the directories that the configuration in dir calls by relative
+// path, directly or through other modules. They need not exist.
+func LocalModules(dir, tool string) (dirs []string) {
+	l := moduleLoader{tree: &tree{files: hostFS{}, verbatim: true}, options: InputOptions{Tool: tool}, loaded: map[string]*directory{}}
+	for queue := []string{dir}; len(queue) > 0; queue = queue[1:] {
+		d := l.load(queue[0])
+		if d == nil {
+			continue
+		}
+		for _, call := range d.calls {
+			if call.target != "" && !slices.Contains(dirs, call.target) {
+				dirs, queue = append(dirs, call.target), append(queue, call.target)
+			}
+		}
+	}
+	return dirs
+}
+
 // A moduleLoader reads installed modules and keeps the first error.
 type moduleLoader struct {
 	tree    *tree

@@ -6,6 +6,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
@@ -18,6 +19,8 @@ func (s *server) forges() []endpoint {
 		making("Connect a repository to a project", identity.OrganisationAdmin, s.connectRepository),
 		answering("List connected repositories by name", identity.RunRead, s.listRepositories),
 		answering("Disconnect a repository and delete its rollouts", identity.OrganisationAdmin, s.disconnectRepository),
+		answering("List the allowed sources of a repository's submodules and LFS files", identity.RunRead, s.showRepositorySources),
+		answering("Allow or disallow sources of a repository's submodules and LFS files", identity.OrganisationAdmin, s.changeRepositorySources),
 	}
 }
 
@@ -77,4 +80,14 @@ func (s *server) disconnectRepository(ctx context.Context, who identity.Principa
 		}
 		return u.DisconnectRepository(ctx, who, in.Repository)
 	})
+}
+
+func (s *server) showRepositorySources(ctx context.Context, who identity.Principal, in v1.ShowRepositorySources) (v1.RepositorySources, error) {
+	sources, err := control.Read(ctx, s.control, who, (*postgres.View).RepositorySources, in.Repository)
+	return v1.RepositorySources{Sources: sources}, err
+}
+
+func (s *server) changeRepositorySources(ctx context.Context, who identity.Principal, in v1.ChangeRepositorySources) (v1.RepositorySources, error) {
+	sources, err := s.control.ChangeRepositorySources(ctx, who, in)
+	return v1.RepositorySources{Sources: sources}, err
 }

@@ -126,17 +126,19 @@ func (u *Update) DeleteConnection(ctx context.Context, who identity.Principal, c
 
 // A ConnectionFilter selects the connections that match any of its fields.
 type ConnectionFilter struct {
-	ID          string
-	AppID       int64
-	SignIn, All bool
+	ID           string
+	Organisation string // ID
+	AppID        int64
+	SignIn, All  bool
 }
 
 func (f ConnectionFilter) args() pgx.NamedArgs {
-	return pgx.NamedArgs{"id": f.ID, "app": f.AppID, "sign_in": f.SignIn, "all": f.All}
+	return pgx.NamedArgs{"id": f.ID, "organisation": f.Organisation, "app": f.AppID, "sign_in": f.SignIn, "all": f.All}
 }
 
 const sqlFindConnections = `
-	SELECT id, organisation, name, kind, url, app_id, account, sign_in, value FROM forge_connections WHERE id = @id OR app_id = @app AND app_id <> 0 OR sign_in AND @sign_in
+	SELECT id, organisation, name, kind, url, app_id, account, sign_in, value FROM forge_connections
+	WHERE id = @id OR organisation = @organisation OR app_id = @app AND app_id <> 0 OR sign_in AND @sign_in
 	UNION SELECT id, organisation, name, kind, url, app_id, account, sign_in, value FROM forge_connections WHERE @all AND id > ''`
 
 // FindConnections searches all organisations, for work that has no principal.

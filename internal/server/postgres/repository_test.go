@@ -17,13 +17,17 @@ func forgeCalls(ctx context.Context, who identity.Principal, r forge.Repository)
 	c := forge.Connection{ID: r.Connection, Organisation: r.Organisation, Name: "rollouts", Kind: forge.Gitea, Sealed: []byte{1}}
 	errOf := func(_ any, err error) error { return err }
 	return map[string]func(*postgres.Update) error{
-		"Connections":               func(u *postgres.Update) error { return errOf(u.Connections(ctx, who, r.Organisation)) },
-		"PrepareConnection":         func(u *postgres.Update) error { return errOf(u.PrepareConnection(ctx, who, c)) },
-		"SaveConnection":            func(u *postgres.Update) error { return u.SaveConnection(ctx, who, c) },
-		"DeleteConnection":          func(u *postgres.Update) error { return u.DeleteConnection(ctx, who, c) },
-		"Repository":                func(u *postgres.Update) error { return errOf(u.Repository(ctx, who, r.ID)) },
-		"Repositories":              func(u *postgres.Update) error { return errOf(u.Repositories(ctx, who, r.Organisation)) },
-		"ConnectRepository":         func(u *postgres.Update) error { return errOf(u.ConnectRepository(ctx, who, r)) },
+		"Connections":       func(u *postgres.Update) error { return errOf(u.Connections(ctx, who, r.Organisation)) },
+		"PrepareConnection": func(u *postgres.Update) error { return errOf(u.PrepareConnection(ctx, who, c)) },
+		"SaveConnection":    func(u *postgres.Update) error { return u.SaveConnection(ctx, who, c) },
+		"DeleteConnection":  func(u *postgres.Update) error { return u.DeleteConnection(ctx, who, c) },
+		"Repository":        func(u *postgres.Update) error { return errOf(u.Repository(ctx, who, r.ID)) },
+		"Repositories":      func(u *postgres.Update) error { return errOf(u.Repositories(ctx, who, r.Organisation)) },
+		"ConnectRepository": func(u *postgres.Update) error { return errOf(u.ConnectRepository(ctx, who, r)) },
+		"RepositorySources": func(u *postgres.Update) error { return errOf(u.RepositorySources(ctx, who, r.ID)) },
+		"ChangeRepositorySources": func(u *postgres.Update) error {
+			return errOf(u.ChangeRepositorySources(ctx, who, r.ID, []string{"https://git.test/a/b"}, nil))
+		},
 		"DisconnectRepository":      func(u *postgres.Update) error { return u.DisconnectRepository(ctx, who, r.ID) },
 		"ForceDisconnectRepository": func(u *postgres.Update) error { return u.ForceDisconnectRepository(ctx, who, r.ID) },
 	}

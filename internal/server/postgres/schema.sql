@@ -532,6 +532,7 @@ TABLE repositories
   remote_id bigint NOT NULL
   installation bigint NOT NULL
   inaccessible boolean NOT NULL DEFAULT false
+  sources text[] NOT NULL DEFAULT '{}'::text[]
   CONSTRAINT repositories_executor_check CHECK ((executor = ANY (ARRAY['sandbox'::text, 'actions'::text])))
   CONSTRAINT repositories_id_check CHECK ((id ~ '^rep_[0-9A-Za-z]{22}$'::text))
   CONSTRAINT repositories_on_forge UNIQUE (connection, remote_id)

@@ -45,7 +45,7 @@ func (p *pass) reconcileRepository(ctx context.Context) error {
 }
 
 func (p *pass) scanDefaultBranch(ctx context.Context, m *mirror) error {
-	if err := m.checkoutBase(ctx, p.tip); err != nil {
+	if err := p.checkoutBase(ctx, m, p.tip); err != nil {
 		return err
 	}
 	base, err := p.scan(ctx, m, scanRequest{selection: selection{Trusted: p.tip}})
@@ -56,15 +56,27 @@ func (p *pass) scanDefaultBranch(ctx context.Context, m *mirror) error {
 		p.Schedule, p.NextDrift = schedule, settings.NextDrift(schedule, time.Now())
 	}
 	wanted := p.workspaceNames(base.States)
+	if m.baseMissing != nil { // the graph is incomplete, so the next pass scans again
+		_, err = p.Store.EnsureRepositoryStacks(ctx, p.repository, wanted)
+		return cmp.Or(err, m.baseMissing)
+	}
 	if err := p.Store.UnlinkRepositoryStacks(ctx, p.repository.ID, wanted); err != nil {
 		return err
 	}
 	_, err = p.Store.EnsureRepositoryStacks(ctx, p.repository, wanted)
-	_, errWarm := m.Checkout(ctx, "head", p.tip) // the next pull request then writes few files
-	if err := cmp.Or(err, errWarm, p.save(ctx)); err != nil {
+	if err := cmp.Or(err, p.warmHead(ctx, m), p.save(ctx)); err != nil {
 		return err
 	}
 	return p.Store.SaveGraph(ctx, p.repository.ID, p.tip, *base.Graph)
+}
+
+// warmHead checks out the default branch, so that the next pull request writes few files.
+func (p *pass) warmHead(ctx context.Context, m *mirror) error {
+	snapshot, _, err := p.snapshot(ctx, m, p.tip)
+	if err == nil {
+		_, err = m.Checkout(ctx, "head", snapshot)
+	}
+	return err
 }
 
 // pollPullRequests schedules those that differ from what was last read, or all of them

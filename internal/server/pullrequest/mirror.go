@@ -2,21 +2,13 @@ package pullrequest
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
-	"log/slog"
-	"net"
-	"net/http"
-	"net/http/httputil"
-	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/repo/git"
@@ -30,6 +22,10 @@ type mirror struct {
 	base       repo.Config
 	baseDir    string
 	baseCommit string
+	// baseMissing explains the submodules and LFS files that base lacks. They do not fail
+	// every pull request, because it takes one to repair the default branch.
+	baseMissing error
+	baseVersion int // counts checkouts
 }
 
 func (p *pass) withMirror(ctx context.Context, fn func(*mirror) error) error {
@@ -48,12 +44,20 @@ func (p *pass) withMirror(ctx context.Context, fn func(*mirror) error) error {
 }
 
 // checkoutBase puts a commit into the base work tree and reads its settings.
-func (m *mirror) checkoutBase(ctx context.Context, commit string) error {
-	if m.baseCommit == commit {
+func (p *pass) checkoutBase(ctx context.Context, m *mirror, commit string) error {
+	if m.baseCommit == commit && m.baseMissing == nil {
 		return nil
 	}
 	m.baseCommit = ""
-	checkout, err := m.Checkout(ctx, "base", commit)
+	m.baseVersion++
+	snapshot, missing, err := p.snapshot(ctx, m, commit)
+	if err != nil {
+		return onDefaultBranch(err)
+	}
+	if m.baseMissing = nil; missing != nil {
+		m.baseMissing = onDefaultBranch(missing)
+	}
+	checkout, err := m.Checkout(ctx, "base", snapshot)
 	if err == nil {
 		m.base, err = repo.Settings(checkout.Dir())
 	}
@@ -74,13 +78,13 @@ func (p *pass) withRemote(ctx context.Context, fn func(m *mirror, address, branc
 	if err != nil {
 		return err
 	}
-	address, stop, err := p.relay(remote)
+	relay, err := p.startRelay(ctx, remote)
 	if err != nil {
 		return err
 	}
-	defer stop()
-	if err := p.withMirror(ctx, func(m *mirror) error { return fn(m, address, remote.DefaultBranch) }); err != nil {
-		return problem.New(api.Unavailable, "%s", strings.ReplaceAll(err.Error(), address, remote.URL))
+	defer relay.stop()
+	if err := p.withMirror(ctx, func(m *mirror) error { return fn(m, relay.address, remote.DefaultBranch) }); err != nil {
+		return problem.New(api.Unavailable, "%s", strings.ReplaceAll(err.Error(), relay.address, remote.URL))
 	}
 	return nil
 }
@@ -94,36 +98,6 @@ func (p *pass) fetch(ctx context.Context, refs ...string) (commits []string, err
 		return err
 	})
 	return commits, err
-}
-
-const fetchMax = 4 << 30 // bytes
-
-// relay serves a remote at a secret loopback address. Git thus follows the server's
-// network rules, and never sees the credentials.
-func (e *Engine) relay(remote forge.Remote) (address string, stop func(), err error) {
-	target, err := url.Parse(remote.URL)
-	if err != nil {
-		return "", nil, err
-	}
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		return "", nil, err
-	}
-	secret := "/" + rand.Text()
-	server := &http.Server{ReadHeaderTimeout: 10 * time.Second, Handler: http.StripPrefix(secret, &httputil.ReverseProxy{
-		Transport: e.Outbound,
-		ErrorLog:  slog.NewLogLogger(e.Log.Handler(), slog.LevelWarn),
-		Rewrite: func(r *httputil.ProxyRequest) {
-			r.SetURL(target)
-			r.Out.Header.Set("Authorization", remote.Authorization)
-		},
-		ModifyResponse: func(r *http.Response) error {
-			r.Body = http.MaxBytesReader(nil, r.Body, fetchMax)
-			return nil
-		},
-	})}
-	go func() { _ = server.Serve(listener) }() // Git reports a failure
-	return "http://" + listener.Addr().String() + secret, func() { _ = server.Close() }, nil
 }
 
 // deleteMirrors removes the copies of disconnected repositories.

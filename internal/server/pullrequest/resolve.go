@@ -28,7 +28,7 @@ type selection struct {
 
 // resolve returns a rollout that has not started. A fault of the commit is its Error.
 func (p *pass) resolve(ctx context.Context, s selection) (*rollout.Remote, error) {
-	r := &rollout.Remote{Head: s.Commit, Tip: p.tip}
+	r := &rollout.Remote{Head: s.Commit, Tip: p.tip, FullArchive: true}
 	r.Commit, r.BaseCommit = s.Commit, s.Trusted
 	err := p.withMirror(ctx, func(m *mirror) error { return p.build(ctx, m, s, r) })
 	if err != nil && ctx.Err() == nil && !control.Retryable(err) {
@@ -41,21 +41,26 @@ func (p *pass) resolve(ctx context.Context, s selection) (*rollout.Remote, error
 
 // build fills in r from the two work trees of a locked mirror.
 func (p *pass) build(ctx context.Context, m *mirror, s selection, r *rollout.Remote) error {
-	if err := m.checkoutBase(ctx, s.Trusted); err != nil {
+	if err := p.checkoutBase(ctx, m, s.Trusted); err != nil {
 		return err
 	}
 	r.Rules = rulesOf(m.base.Settings)
-	head, err := m.Checkout(ctx, "head", s.Commit)
+	snapshot, missing, err := p.snapshot(ctx, m, s.Commit)
+	if err := cmp.Or(err, missing); err != nil {
+		return err
+	}
+	head, err := m.Checkout(ctx, "head", snapshot)
 	if err != nil {
 		return err
 	}
-	archive := sync.OnceValues(func() ([]byte, error) { return m.Archive(ctx, s.Commit) })
-	if p.rollout != nil && p.rollout.Commit == s.Commit {
+	archive := sync.OnceValues(func() ([]byte, error) { return snapshot.Archive(ctx) })
+	if p.rollout != nil && p.rollout.Commit == s.Commit && p.rollout.FullArchive {
 		r.Archive = p.rollout.Archive
 	} else {
 		go archive() // during the scan
 	}
-	q := scanRequest{selection: s, HeadDir: head.Dir(), Tip: p.tip, Open: p.PullRequest.Open, Drift: p.kind == v1.RolloutDrift, Applied: p.applied()}
+	q := scanRequest{selection: s, HeadDir: head.Dir(), Skipped: snapshot.Skipped, Tip: p.tip,
+		Open: p.PullRequest.Open, Drift: p.kind == v1.RolloutDrift, Applied: p.applied()}
 	for key, linked := range p.stacks {
 		// A stack that a pull request has applied is expected to differ from the default branch.
 		if p.kind == v1.RolloutDrift && linked.LockedBy != 0 {
@@ -69,6 +74,9 @@ func (p *pass) build(ctx context.Context, m *mirror, s selection, r *rollout.Rem
 	}
 	if err != nil || len(r.Members) == 0 {
 		return err
+	}
+	if m.baseMissing != nil && len(m.base.Settings.Policies) > 0 { // some of them may be missing
+		return m.baseMissing
 	}
 	if err := p.linkStacks(ctx, r, found); err != nil {
 		return err

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"hash/crc32"
+	"strconv"
 	"sync"
 	"time"
 
@@ -31,8 +32,10 @@ const scanHint = "reproduce it with assize graph, and list generated directories
 // A scanRequest without HeadDir asks only for the graph and states of the base.
 type scanRequest struct {
 	selection
-	Repository       string // owner/name
-	BaseDir, HeadDir string // work trees at Trusted and Commit
+	Repository       string   // owner/name
+	BaseDir, HeadDir string   // work trees at Trusted and Commit
+	BaseVersion      int      // changes when BaseDir is written
+	Skipped          []string // submodules and LFS files that HeadDir lacks on purpose
 	Tip              string
 	Open             bool     // it is for an open pull request
 	Drift            bool     // it is for a drift check, which needs no order and no policies
@@ -61,10 +64,10 @@ type keyedState struct {
 // pull requests of a repository share.
 func Scan() confine.Answerer {
 	var base *repo.Repository
-	var cached [3]string
+	var cached [4]string
 	scan := func(r *selector) (err error) {
-		if id := [3]string{r.Repository, r.BaseDir, r.Trusted}; id != cached {
-			cached = [3]string{}
+		if id := [4]string{r.Repository, r.BaseDir, r.Trusted, strconv.Itoa(r.BaseVersion)}; id != cached {
+			cached = [4]string{}
 			if base, err = repo.OpenCheckout(git.MirrorCheckout(r.BaseDir), r.Repository); err != nil {
 				return onDefaultBranch(err)
 			}
@@ -101,7 +104,7 @@ type scanner struct {
 
 // scan always uses the same scanner for a repository, to find its base cached.
 func (p *pass) scan(ctx context.Context, m *mirror, q scanRequest) (scanResult, error) {
-	q.Repository, q.BaseDir = p.repository.Name, m.baseDir
+	q.Repository, q.BaseDir, q.BaseVersion = p.repository.Name, m.baseDir, m.baseVersion
 	return p.scanners[crc32.ChecksumIEEE([]byte(p.repository.ID))%scannersMax].scan(ctx, scanTask, q)
 }
 

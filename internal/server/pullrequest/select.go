@@ -49,6 +49,9 @@ func (r *selector) scanHead(ctx context.Context) (err error) {
 	if err := cmp.Or(r.checkAbsent(), r.checkPatterns()); err != nil {
 		return err
 	}
+	if err := r.head.CheckSkipped(keys, r.Skipped); err != nil {
+		return err
+	}
 	r.addMembers(keys)
 	return r.addRequirements()
 }

@@ -1,0 +1,144 @@
+package runner
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/bmatcuk/doublestar/v4"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/repo/git"
+	"github.com/assize-iac/assize/internal/repo/scan"
+)
+
+// unfetched is what the checkout lacks. The tool takes a submodule that is not checked out
+// for an empty module, and an LFS pointer for the file's content (docs/checkout.md#local-checkouts).
+type unfetched struct {
+	git.Unfetched
+	stack *Stack
+}
+
+// checkFetched refuses a stack that calls a module in a submodule that is not checked out.
+// The result checks the plan for what only that can show.
+func (s *Stack) checkFetched(ctx context.Context) (u unfetched, err error) {
+	u.stack = s
+	root := realPath(s.checkout())
+	if _, err := os.Lstat(filepath.Join(root, ".git")); err != nil {
+		return u, nil
+	}
+	if u.Unfetched, err = git.At(root).Unfetched(ctx); err != nil {
+		// Git may be absent, or distrust the directory's owner. That matters only with submodules or LFS.
+		attributes, _ := readRegular(filepath.Join(root, ".gitattributes"))
+		if _, absent := os.Lstat(filepath.Join(root, ".gitmodules")); absent != nil && !strings.Contains(string(attributes), "filter=lfs") {
+			return u, nil
+		}
+		return u, problem.New(problem.Code(err), "cannot check that submodules and LFS files are fetched: %w", err).WithHint("make git status work in %s", root)
+	}
+	if len(u.Submodules) == 0 {
+		return u, nil
+	}
+	return u, u.checkModules(scan.LocalModules(s.Session.Dir, s.Session.Tool.Name))
+}
+
+func (u unfetched) checkModules(dirs []string) error {
+	for _, submodule := range u.Submodules {
+		if slices.ContainsFunc(dirs, func(dir string) bool { return within(submodule, resolveExisting(dir)) }) {
+			return u.missingSubmodule("calls a module in", submodule)
+		}
+	}
+	return nil
+}
+
+// checkPlan refuses a plan that was made from missing content.
+func (u unfetched) checkPlan(p *Planned) error {
+	if len(u.Submodules)+len(u.Pointers) == 0 {
+		return nil
+	}
+	s := u.stack
+	dirs, err := s.localModules() // with sources that depend on variables
+	for i, dir := range dirs {
+		dirs[i] = s.resolve(dir)
+	}
+	if err := cmp.Or(err, u.checkModules(dirs)); err != nil {
+		return err
+	}
+	warnings := p.Warnings
+	inputs, err := s.fileInputs(p)
+	if p.Warnings = warnings; err != nil { // binding the plan has added the same ones
+		return err
+	}
+	for _, submodule := range u.Submodules {
+		if slices.ContainsFunc(inputs, func(in scan.FileInput) bool { return readsDirectory(in, submodule) }) {
+			return u.missingSubmodule("reads files in", submodule)
+		}
+	}
+	read := map[string]bool{}
+	for name := range p.Binding.Inputs {
+		read[realPath(s.inputPath(name))] = true
+	}
+	for _, file := range u.Pointers {
+		if read[file] || namesFile(p.Plan.Raw, filepath.Base(file)) {
+			return problem.New(api.Invalid, "%s uses %q, which is a Git LFS pointer instead of the file's content", s.key(), u.relative(file)).
+				WithHint("run: git lfs install; git lfs pull; git submodule foreach --recursive git lfs pull; with actions/checkout, set lfs: true")
+		}
+	}
+	return nil
+}
+
+// readsDirectory reports whether an input can include a file below dir. A wholly computed
+// path counts only inside dir, or a root stack could not have an unrelated submodule.
+func readsDirectory(in scan.FileInput, dir string) bool {
+	base := resolveExisting(in.Path)
+	if within(dir, base) {
+		return true
+	}
+	rel, err := filepath.Rel(base, dir)
+	if err != nil || !filepath.IsLocal(rel) || in.Pattern == "" || in.Guessed && in.Pattern == "**" {
+		return false
+	}
+	patterns := strings.Split(in.Pattern, "/")
+	for i, name := range strings.Split(filepath.ToSlash(rel), "/") {
+		if patterns[i] == "**" || strings.Contains(patterns[i], "{") {
+			return true
+		}
+		if i == len(patterns)-1 || !doublestar.MatchUnvalidated(patterns[i], name) {
+			return false
+		}
+	}
+	return true
+}
+
+// namesFile reports whether a string in a plan's JSON has a file name. Providers and
+// provisioners read such files themselves.
+func namesFile(document []byte, name string) bool {
+	name = strings.ToValidUTF8(name, "?")
+	if !bytes.Contains(document, []byte(name)) {
+		return false
+	}
+	return regexp.MustCompile(`["/\\ '=]` + regexp.QuoteMeta(name) + `("[^:]|[\\ ';])`).Match(document)
+}
+
+// resolveExisting resolves the links in the part of a path that exists.
+func resolveExisting(name string) string {
+	if real, err := filepath.EvalSymlinks(name); err == nil || filepath.Dir(name) == name {
+		return cmp.Or(real, name)
+	}
+	return filepath.Join(resolveExisting(filepath.Dir(name)), filepath.Base(name))
+}
+
+func (u unfetched) missingSubmodule(use, dir string) error {
+	return problem.New(api.Invalid, "%s %s the submodule %q, which is not checked out", u.stack.key(), use, u.relative(dir)).
+		WithHint("run: git submodule update --init --recursive --checkout; with actions/checkout, set submodules: recursive")
+}
+
+func (u unfetched) relative(name string) string {
+	rel, _ := filepath.Rel(realPath(u.stack.checkout()), name) // both are absolute
+	return filepath.ToSlash(rel)
+}

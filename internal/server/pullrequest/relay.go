@@ -1,0 +1,68 @@
+package pullrequest
+
+import (
+	"context"
+	"crypto/rand"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/http/httputil"
+	"net/url"
+	"sync/atomic"
+	"time"
+
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/forge/forgehttp"
+)
+
+const fetchMax = 4 << 30 // bytes
+
+// A relay serves a remote at a secret loopback address. Git thus follows the server's
+// network rules, and never sees the credentials.
+type relay struct {
+	address string
+	server  *http.Server
+	failure atomic.Pointer[error] // of the last failed request; clearer than what Git makes of it
+}
+
+// startRelay returns a relay whose requests end with ctx.
+func (e *Engine) startRelay(ctx context.Context, remote forge.Remote) (*relay, error) {
+	target, err := url.Parse(remote.URL)
+	if err != nil {
+		return nil, err
+	}
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		return nil, err
+	}
+	secret := "/" + rand.Text()
+	r := &relay{address: "http://" + listener.Addr().String() + secret}
+	proxy := &httputil.ReverseProxy{
+		Transport: e.Outbound,
+		ErrorLog:  slog.NewLogLogger(e.Log.Handler(), slog.LevelWarn),
+		Rewrite: func(request *httputil.ProxyRequest) {
+			request.SetURL(target)
+			if remote.Authorization != "" {
+				request.Out.Header.Set("Authorization", remote.Authorization)
+			}
+		},
+		ModifyResponse: func(response *http.Response) error {
+			if response.StatusCode != http.StatusOK {
+				r.failure.Store(new(forgehttp.FetchError(remote.URL, response.StatusCode)))
+			}
+			response.Body = http.MaxBytesReader(nil, response.Body, fetchMax)
+			return nil
+		},
+		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, err error) {
+			e.Log.Warn("cannot reach a Git server", "url", remote.URL, "error", err)
+			r.failure.Store(new(forgehttp.Unreachable(target.Host, err)))
+			w.WriteHeader(http.StatusBadGateway)
+		},
+	}
+	r.server = &http.Server{ReadHeaderTimeout: 10 * time.Second, Handler: http.StripPrefix(secret, proxy),
+		BaseContext: func(net.Listener) context.Context { return ctx }}
+	go func() { _ = r.server.Serve(listener) }() // Git reports a failure
+	return r, nil
+}
+
+func (r *relay) stop() { _ = r.server.Close() }

@@ -1,0 +1,130 @@
+package pullrequest
+
+import (
+	"context"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/forge/lfs"
+	"github.com/assize-iac/assize/internal/forge/source"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/repo/git"
+	"github.com/assize-iac/assize/internal/server/control"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+const (
+	submoduleTimeout = 5 * time.Minute
+	// fetchRetries is how often a temporary failure is retried before it fails the plan.
+	fetchRetries = 3
+)
+
+// remotes implements [git.Remotes] with a repository's allow list and its organisation's forges.
+type remotes struct {
+	pass    *pass
+	allowed []string
+	forges  []control.OpenForge
+	urls    source.Forges
+	refused []string // what to pass to assize repo allow
+}
+
+// snapshot fetches the submodules and LFS files of a commit. missing explains an
+// incomplete snapshot.
+func (p *pass) snapshot(ctx context.Context, m *mirror, commit string) (s *git.Snapshot, missing, err error) {
+	r := &remotes{pass: p}
+	err = p.Store.View(ctx, func(v *postgres.View) (err error) {
+		r.allowed, err = v.RepositorySources(ctx, postgres.Server(), p.repository.ID)
+		return err
+	})
+	if err != nil {
+		return nil, nil, err
+	}
+	if r.forges, r.urls, err = p.Control.RepositoryForges(ctx, p.repository); err != nil {
+		return nil, nil, err
+	}
+	if s, err = m.Snapshot(ctx, p.repository.URL+".git", commit, r); err != nil || len(s.Missing) == 0 {
+		return s, nil, err
+	}
+	return s, r.explain(s.Missing), nil
+}
+
+// explain chooses one of a snapshot's errors. If repositories were refused, its hint allows them all.
+func (r *remotes) explain(missing []error) error {
+	if i := slices.IndexFunc(missing, func(err error) bool { return problem.Code(err) == api.Forbidden }); i >= 0 {
+		return problem.New(api.Refused, "%w", missing[i]).
+			WithHint("an organisation administrator can allow it with: assize repo allow %s %s", r.pass.repository.Name, strings.Join(r.refused, " "))
+	}
+	err := missing[0]
+	if control.Retryable(err) && r.pass.subject.Failures >= fetchRetries {
+		return problem.New(api.Refused, "%s", control.Describe(err))
+	}
+	return err
+}
+
+func (r *remotes) Resolve(parent, reference string) (string, error) {
+	url, err := r.urls.Resolve(parent, reference)
+	if err != nil || source.Same(url, r.pass.repository.URL) || source.Allowed(r.allowed, url) {
+		return url, err
+	}
+	name := r.urls.Name(url)
+	if !slices.Contains(r.refused, name) {
+		r.refused = append(r.refused, name)
+	}
+	return "", problem.New(api.Forbidden, "%s is not allowed to read %s", r.pass.repository.Name, name)
+}
+
+// remote returns credentials only for a repository that a forge lists, and with the
+// forge's own URL for it. Any other is read anonymously.
+func (r *remotes) remote(ctx context.Context, url string) (forge.Remote, error) {
+	if source.Same(url, r.pass.repository.URL) {
+		return r.pass.client.Remote(ctx)
+	}
+	for _, f := range r.forges {
+		if !strings.HasPrefix(strings.ToLower(url), strings.ToLower(f.URL)+"/") {
+			continue
+		}
+		listed, err := f.Host.Repositories(ctx)
+		if err != nil {
+			return forge.Remote{}, err
+		}
+		if i := slices.IndexFunc(listed, func(other forge.Repository) bool { return source.Same(other.URL, url) }); i >= 0 {
+			return f.Host.Client(listed[i]).Remote(ctx)
+		}
+	}
+	return forge.Remote{URL: url}, nil
+}
+
+func (r *remotes) Fetch(ctx context.Context, url string, fetch func(address string) error) error {
+	remote, err := r.remote(ctx, url)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, submoduleTimeout)
+	defer cancel()
+	relay, err := r.pass.startRelay(ctx, remote)
+	if err != nil {
+		return err
+	}
+	defer relay.stop()
+	err = fetch(relay.address)
+	if failure := relay.failure.Load(); failure != nil && problem.Code(err) == api.Unavailable {
+		return *failure
+	}
+	return err
+}
+
+func (r *remotes) Download(ctx context.Context, endpoint string, sizes map[string]int64, save func(string, io.Reader) error) error {
+	client := lfs.Client{Transport: r.pass.Outbound, Endpoint: endpoint}
+	if repository, ok := strings.CutSuffix(endpoint, "/info/lfs"); ok {
+		remote, err := r.remote(ctx, repository)
+		if err != nil {
+			return err
+		}
+		client.Endpoint, client.Authorization = remote.URL+"/info/lfs", remote.Authorization
+	}
+	return client.Download(ctx, sizes, save)
+}
