@@ -36,6 +36,7 @@ type step struct {
 	VarFiles      []string          `yaml:"var_files"`
 	Vars          map[string]string `yaml:"vars"`
 	StoredVars    map[string]string `yaml:"stored_vars"`
+	RepeatVars    bool              `yaml:"repeat_vars"`
 	BackendConfig []string          `yaml:"backend_config"`
 	ToolOptions   map[string]any    `yaml:"tool_options"`
 	Env           map[string]string

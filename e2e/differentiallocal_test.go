@@ -58,6 +58,10 @@ func (d localDriver) planAndApply(s step) (r result) {
 		return r
 	}
 	r.plan = []byte(d.read(d.planJSON))
-	r.applyExit = d.execute(&r, s.Env, *assize, "apply")
+	apply := []string{"apply"}
+	if s.RepeatVars {
+		apply = append(apply, variables...)
+	}
+	r.applyExit = d.execute(&r, s.Env, *assize, apply...)
 	return r
 }
