@@ -140,10 +140,14 @@ func (c runClient) post(ts *testscript.TestScript, neg bool, args []string) {
 }
 
 // await waits until the newest run of $WS that is not plan-only has a status, and sets
-// $RUN to its ID: await STATUS.
+// $RUN to its ID: await STATUS. To wait for another run: await STATUS RUN.
 func (c runClient) await(ts *testscript.TestScript, _ bool, args []string) {
+	path := "/api/v2/workspaces/" + ts.Getenv("WS") + "/runs?page[size]=1"
+	if len(args) > 1 {
+		path = "/api/v2/runs/" + args[1]
+	}
 	text := pollFor(ts, `"status":"`+args[0]+`"`, func() string {
-		response, err := c.do("GET", "/api/v2/workspaces/"+ts.Getenv("WS")+"/runs?page[size]=1", "")
+		response, err := c.do("GET", path, "")
 		ts.Check(err)
 		return string(response)
 	})

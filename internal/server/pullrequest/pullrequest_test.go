@@ -39,8 +39,9 @@ func TestForcePushDuringPlan(t *testing.T) {
 	planning()
 	p.say("ann", "assize apply", "has no plan yet")
 	p.forcePush(setDNS("d3"))
+	w.until("a second rollout", func() (any, bool) { return nil, len(p.rollouts()) == 2 })
+	planning() // the superseded plan succeeds, and the new one starts after it
 	p.shows("Ready to apply")
-	planning()
 	p.say("ann", "assize apply")
 	p.shows("Applied 1 stack")
 	w.applied("dns=d3")

@@ -49,7 +49,7 @@ func newLockingBackend(t *testing.T) *lockingBackend {
 func stoppablePlan(t *testing.T) (p *pull, b *lockingBackend, id string) {
 	b = newLockingBackend(t)
 	backend := fmt.Sprintf("terraform {\n backend \"http\" {\n  address = %[1]q\n  lock_address = %[1]q\n  unlock_address = %[1]q\n }\n}\n", b.URL)
-	w := newWorld(t, files{"own/main.tf": backend}, func(s *daemon.Settings) {
+	w := newWorld(t, files{"own/main.tf": backend, "own/.assize.yaml": "tool_options: {lock: true}\n"}, func(s *daemon.Settings) {
 		s.Grace = time.Minute
 		s.Runs.Capacity, s.Runs.AllowNetwork = 2, s.Runs.AllowNetwork+","+b.Listener.Addr().String()
 	})
