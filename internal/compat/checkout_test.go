@@ -75,8 +75,8 @@ func verifyCheckout(t *testing.T, release string) {
 	s.expect(0, "show --show a/.assize/plan.tfplan", "terraform_data.r")
 	s.expect(0, "override b --justification upgraded -o upgraded.json", "bundle.tar.gz")
 
-	// An older warrant does not bind every input, so it opens but cannot be applied.
-	if warrantFormat(s) < currentWarrantFormat(t) {
+	// Warrant 3 does not bind every input, so it opens but cannot be applied. TestSavedPlans applies later ones.
+	if warrantFormat(s) == 3 {
 		s.expect(3, "apply -C a", "assize plan")
 		s.expect(3, "apply", "assize plan")
 		if strings.Contains(s.read("a/terraform.tfstate"), `"two"`) {
@@ -102,13 +102,6 @@ func verifyCheckout(t *testing.T, release string) {
 
 func warrantFormat(s *session) float64 {
 	return decodeAll(s.t, s.read("a/.assize/plan.warrant.json"))[0].(map[string]any)["format"].(float64)
-}
-
-func currentWarrantFormat(t *testing.T) float64 {
-	s := newSession(t)
-	s.writeStack("a", "one")
-	s.assize("plan -C a")
-	return warrantFormat(s)
 }
 
 // TestOutput covers the exit codes and JSON fields of local commands, and the variables that hooks receive.

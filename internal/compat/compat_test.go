@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"testing"
 )
 
@@ -17,6 +18,9 @@ var (
 	source = flag.String("source", "../..", "the source tree to build and test")
 	record = flag.String("record", "", "first record the fixtures of -source as the release `NAME`")
 )
+
+// firstRelease has no remote runs or backups, and its saved plans cannot be applied.
+const firstRelease = "8b3c132"
 
 // binary is the assize built from -source.
 var binary string
@@ -45,12 +49,16 @@ func buildAndRun(m *testing.M) (int, error) {
 }
 
 // eachRelease runs verify on the fixture directory of every release. With -record it writes one
-// release's fixtures and verifies only those.
-func eachRelease(t *testing.T, write, verify func(t *testing.T, release string)) {
+// release's fixtures and verifies only those. without names the releases that lack the feature.
+func eachRelease(t *testing.T, write, verify func(t *testing.T, release string), without ...string) {
 	t.Parallel()
 	root := abs(t, "testdata/releases")
 	releases, err := filepath.Glob(filepath.Join(root, "*"))
 	must(t, err)
+	releases = slices.DeleteFunc(releases, func(path string) bool { return slices.Contains(without, filepath.Base(path)) })
+	if slices.Contains(without, *record) {
+		return
+	}
 	if *record != "" {
 		releases = []string{filepath.Join(root, *record)}
 		write(t, releases[0])

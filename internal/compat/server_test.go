@@ -48,7 +48,7 @@ func TestServerData(t *testing.T) { eachRelease(t, recordServer, verifyServer) }
 
 func recordServer(t *testing.T, release string) {
 	s, database := newSession(t), postgrestest.Empty(t)
-	stop := s.startServer(database)
+	stop := s.startServer(database, "--insecure-http")
 	s.assize("organisation create acme")
 	s.setenv("ASSIZE_ORGANISATION=acme")
 	vars := "/api/v2/workspaces/" + firstID(t, s.assize("stack create net --json")) + "/vars"
@@ -75,10 +75,14 @@ func recordServer(t *testing.T, release string) {
 	s.assize("audit export -o audit")
 	stop()
 
+	s.dumpDatabase(database)
+	s.pack(filepath.Join(release, "server.zip"))
+}
+
+func (s *session) dumpDatabase(database string) {
 	dump, _ := s.exec(0, "pg_dump", "--inserts", "--no-owner", "--no-privileges", database)
 	// Without psql commands and version-specific timeouts, any supported PostgreSQL restores the dump.
 	s.write("database.sql", regexp.MustCompile(`(?m)^(\\(un)?restrict |SET \w+_timeout ).*\n`).ReplaceAllString(dump, ""))
-	s.pack(filepath.Join(release, "server.zip"))
 }
 
 func serverValues(s *session) facts {
@@ -104,11 +108,11 @@ func serverValues(s *session) facts {
 
 func verifyServer(t *testing.T, release string) {
 	t.Run("upgraded", func(t *testing.T) {
-		s, database := loadServer(t, release)
+		s, database := loadServer(t, filepath.Join(release, "server.zip"))
 		checkServer(t, s, database, release)
 	})
 	t.Run("backed up before the upgrade and restored", func(t *testing.T) {
-		s, database := loadServer(t, release)
+		s, database := loadServer(t, filepath.Join(release, "server.zip"))
 		s.setenv("DATABASE_URL="+database, "ASSIZE_ARTIFACTS=data/artifacts", "ASSIZE_ARTIFACT_KEY="+artifactKey)
 		s.assize("server backup backup")
 		must(t, os.RemoveAll(filepath.Join(s.dir, "data/artifacts")))
@@ -119,9 +123,9 @@ func verifyServer(t *testing.T, release string) {
 	})
 }
 
-func loadServer(t *testing.T, release string) (s *session, database string) {
+func loadServer(t *testing.T, archive string) (s *session, database string) {
 	s, database = newSession(t), postgrestest.Empty(t)
-	s.unpack(filepath.Join(release, "server.zip"))
+	s.unpack(archive)
 	conn, err := pgx.Connect(t.Context(), database)
 	must(t, err)
 	defer conn.Close(t.Context())
@@ -131,7 +135,7 @@ func loadServer(t *testing.T, release string) (s *session, database string) {
 }
 
 func checkServer(t *testing.T, s *session, database, release string) {
-	stop := s.startServer(database)
+	stop := s.startServer(database, "--insecure-http")
 	s.assize("server verify")
 	s.setenv("ASSIZE_ORGANISATION=acme")
 	s.assize("artifact verify --data data")

@@ -5,6 +5,8 @@ package compat
 import (
 	"archive/zip"
 	"bufio"
+	"crypto/tls"
+	"crypto/x509"
 	"io"
 	"net/http"
 	"os"
@@ -20,7 +22,10 @@ type session struct {
 	t   *testing.T
 	dir string
 	env []string
-	url string // of the server, once started
+
+	// Set once a server has started.
+	url  string
+	http *http.Client
 }
 
 func newSession(t *testing.T) *session {
@@ -68,29 +73,62 @@ func (s *session) expect(code int, line, want string) {
 }
 
 // startServer starts a server on a database and the directory data, and logs in as its administrator.
-func (s *session) startServer(database string) (stop func()) {
+func (s *session) startServer(database string, flags ...string) (stop func()) {
 	s.t.Helper()
 	s.setenv("DATABASE_URL="+database, "ASSIZE_ARTIFACTS="+filepath.Join(s.dir, "data/artifacts"), "ASSIZE_ARTIFACT_KEY="+artifactKey)
-	cmd := s.command(binary, "server", "--data", "data", "--listen", "127.0.0.1:0", "--insecure-http")
+	cmd := s.command(binary, append([]string{"server", "--data", "data", "--listen", "127.0.0.1:0", "--log-level", "warn"}, flags...)...)
 	var log strings.Builder
 	cmd.Stderr = &log
 	out, err := cmd.StdoutPipe()
 	must(s.t, err)
 	must(s.t, cmd.Start())
-	stop = func() {
-		_ = cmd.Process.Signal(syscall.SIGTERM) // fails if already stopped
-		_ = cmd.Wait()
-	}
-	s.t.Cleanup(stop)
+	stop = s.stopper(cmd, &log)
 	line, _ := bufio.NewReader(out).ReadString('\n')
 	url, ready := strings.CutPrefix(strings.TrimSpace(line), "Assize is ready at ")
 	if !ready {
 		stop()
 		s.t.Fatalf("the server did not start: %s%s", line, &log)
 	}
-	s.url = url
+	s.url, s.http = url, http.DefaultClient
+	if strings.HasPrefix(url, "https:") {
+		roots := x509.NewCertPool()
+		roots.AppendCertsFromPEM([]byte(s.read("data/ca.pem")))
+		s.http = &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}}
+		s.setenv("ASSIZE_CA=" + filepath.Join(s.dir, "data/ca.pem"))
+	}
 	s.setenv("ASSIZE_SERVER_URL="+url, "ASSIZE_API_KEY="+s.token("data/admin-token"))
 	return stop
+}
+
+// stopper returns a function that stops a started process. The end of the test calls it too.
+func (s *session) stopper(cmd *exec.Cmd, log *strings.Builder) func() {
+	stop := func() {
+		_ = cmd.Process.Signal(syscall.SIGTERM) // fails if already stopped
+		_ = cmd.Wait()
+	}
+	s.t.Cleanup(func() {
+		stop()
+		if s.t.Failed() {
+			s.t.Logf("%s:\n%s", cmd, log)
+		}
+	})
+	return stop
+}
+
+// toolWrapper runs the nearest pinned-tofu above itself. Its text must not change: recorded plans bind its digest.
+const toolWrapper = `#!/bin/sh
+dir=$(cd "${0%/*}" && pwd)
+while [ -n "$dir" ] && [ ! -e "$dir/pinned-tofu" ]; do dir=${dir%/*}; done
+exec "$dir/pinned-tofu" "$@"
+`
+
+// wrapTool puts toolWrapper first in PATH as tofu. A plan binds the digest of its tool, and the digest of
+// the pinned OpenTofu depends on where it was built.
+func (s *session) wrapTool() {
+	dir := s.t.TempDir()
+	must(s.t, os.WriteFile(filepath.Join(dir, "tofu"), []byte(toolWrapper), 0o755))
+	must(s.t, os.Symlink(abs(s.t, "../../.bin/tofu"), filepath.Join(filepath.Dir(dir), "pinned-tofu")))
+	s.setenv("PATH=" + dir + string(os.PathListSeparator) + os.Getenv("PATH"))
 }
 
 func (s *session) token(file string) string { return strings.TrimSpace(s.read(file)) }
@@ -105,7 +143,7 @@ func (s *session) request(status int, method, path, body string) string {
 	if strings.HasPrefix(path, "/state/") {
 		req.SetBasicAuth("token", s.token("data/admin-token"))
 	}
-	res, err := http.DefaultClient.Do(req)
+	res, err := s.http.Do(req)
 	must(s.t, err)
 	defer res.Body.Close()
 	data, err := io.ReadAll(res.Body)

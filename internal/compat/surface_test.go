@@ -83,7 +83,7 @@ func TestConfiguration(t *testing.T) {
 // TestRoutes covers the native API. Package tfc tests the Terraform Cloud routes.
 func TestRoutes(t *testing.T) {
 	verifySurface(t, "routes.txt", func(s *session, f facts) {
-		s.startServer(postgrestest.Empty(s.t))
+		s.startServer(postgrestest.Empty(s.t), "--insecure-http")
 		for _, path := range []string{"/healthz", "/readyz", "/metrics"} {
 			s.request(200, "GET", path, "")
 		}

@@ -1,0 +1,85 @@
+//go:build integration
+
+package compat
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// TestSavedPlans applies local plans that a release saved, with variables from every source.
+func TestSavedPlans(t *testing.T) { eachRelease(t, recordPlans, verifyPlans, firstRelease) }
+
+const variablesStack = `terraform {
+  backend "local" {}
+}
+variable "environment" {}
+variable "tfvars" {}
+variable "automatic" {}
+variable "settings" {}
+variable "file" { default = "none" }
+variable "flag" { default = "none" }
+module "label" {
+  source = "../label"
+  parts  = [var.environment, var.tfvars, var.automatic, var.settings, var.file, var.flag, file("name.txt")]
+}
+resource "terraform_data" "r" { input = module.label.text }
+`
+
+func newPlanSession(t *testing.T) *session {
+	s := newSession(t)
+	s.wrapTool()
+	s.setenv("TF_VAR_environment=e", "TF_VAR_undeclared=u")
+	return s
+}
+
+// recordPlans leaves a rollout of the stacks first and second, and a separate plan of the stack flags.
+func recordPlans(t *testing.T, release string) {
+	s := newPlanSession(t)
+	s.write("rego/p.rego", policyText)
+	s.write("assize.yaml", "tool: tofu\nvar_files: [settings.tfvars]\npolicies:\n  - path: rego\n")
+	s.write("label/main.tf", "variable \"parts\" {}\noutput \"text\" { value = join(\"-\", var.parts) }\n")
+	s.write("second/.assize.yaml", "depends_on: [first]\n")
+	for _, stack := range []string{"first", "second", "flags"} {
+		s.write(stack+"/main.tf", variablesStack)
+		s.write(stack+"/name.txt", stack)
+		s.write(stack+"/terraform.tfvars", `tfvars = "t"`)
+		s.write(stack+"/more.auto.tfvars", `automatic = "a"`)
+		s.write(stack+"/settings.tfvars", `settings = "s"`)
+	}
+	s.write("flags/named.tfvars", `file = "f"`)
+	s.assize("plan -C flags --var-file named.tfvars --var flag=old")
+	s.assize("apply -C flags")
+	s.assize("plan -C flags --var-file named.tfvars --var flag=v")
+	s.assize("plan first second")
+	s.pack(filepath.Join(release, "plans.zip"))
+}
+
+func verifyPlans(t *testing.T, release string) {
+	s := newPlanSession(t)
+	s.unpack(filepath.Join(release, "plans.zip"))
+
+	// The released warrant still binds its inputs.
+	s.setenv("TF_VAR_environment=changed")
+	s.expect(3, "apply -C flags", "variable")
+	s.setenv("TF_VAR_environment=e")
+	for name, changed := range map[string]string{"flags/named.tfvars": `file = "changed"`, "flags/name.txt": "changed"} {
+		released := s.read(name)
+		s.write(name, changed)
+		s.expect(3, "apply -C flags", "changed")
+		s.write(name, released)
+	}
+
+	s.assize("apply -C flags")
+	s.expect(0, "apply", "2 applied")
+	for stack, want := range map[string]string{"flags": "e-t-a-s-f-v-flags", "first": "e-t-a-s-none-none-first", "second": "e-t-a-s-none-none-second"} {
+		if state := s.read(stack + "/terraform.tfstate"); !strings.Contains(state, `"`+want+`"`) {
+			t.Errorf("the state of %s lacks %q:\n%s", stack, want, state)
+		}
+		if _, err := os.Stat(filepath.Join(s.dir, stack, ".assize/plan.warrant.json")); err == nil {
+			t.Errorf("the plan of %s can be applied again", stack)
+		}
+	}
+}
