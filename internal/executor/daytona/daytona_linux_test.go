@@ -126,7 +126,7 @@ func TestLifecycleRecordsNoSecret(t *testing.T) {
 			t.Errorf("secret in %s", text)
 		}
 	}
-	const want = `{"autoDeleteInterval":-1,"autoStopInterval":65,"labels":{"assize-attempt":"att_1","assize-organisation":"org_1","assize-phase":"apply","assize-run":"run_1"},` +
+	const want = `{"autoDeleteInterval":-1,"autoStopInterval":70,"labels":{"assize-attempt":"att_1","assize-organisation":"org_1","assize-phase":"apply","assize-run":"run_1"},` +
 		`"name":"assize-att-1","public":false,"snapshot":"daytona-medium","target":"eu"}`
 	if got := f.Traffic()[0].Request; got != want {
 		t.Errorf("created %s", got)
