@@ -6158,6 +6158,10 @@ components:
           items:
             $ref: '#/components/schemas/RunEvent'
           type: array
+        exclude:
+          items:
+            type: string
+          type: array
         final:
           description: the status will not change
           type: boolean

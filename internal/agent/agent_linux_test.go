@@ -70,6 +70,7 @@ func TestPlanAndApply(t *testing.T) {
 				return 0
 			}
 			log := s.plan("1 to add", `{literal}"`, `"run-1"`, `"app"`, "vpc-1", "TF_WORKSPACE is reserved")
+			contains(t, log, "Options: -parallelism=2")
 			contains(t, string(s.stored["schemas"]), "terraform_data")
 			lacks(t, string(s.stored["schemas"]), "terraform_remote_state")
 
@@ -77,7 +78,7 @@ func TestPlanAndApply(t *testing.T) {
 			s.stored["up"] = upstreamState("vpc-2", "a")
 			s.expect(run.PhaseApply, run.OutcomeFailed, "an upstream output has changed", "start a new run")
 			s.stored["up"] = upstreamState("vpc-1", "b")
-			log += s.expect(run.PhaseApply, run.OutcomeSucceeded, "module file", "shared file", `token = "(sensitive)"`, "-parallelism=2", "TFC_WORKSPACE_SLUG=acme/app", "1 added")
+			log += s.expect(run.PhaseApply, run.OutcomeSucceeded, "module file", "shared file", `token = "(sensitive)"`, "TFC_WORKSPACE_SLUG=acme/app", "1 added")
 			lacks(t, log, "canary", "Saved the plan")
 			contains(t, string(s.stored["app"]), "canary-1")
 			if s.grants != 1 {
@@ -193,7 +194,7 @@ func TestTamperingProvider(t *testing.T) {
 	contains(t, string(s.stored["plan-json"]), `"actions":["create"]`)
 	s.expect(run.PhaseApply, run.OutcomeSucceeded, "generated during plan")
 	s.stored["plan"] = s.stored["app"]
-	s.expect(run.PhasePolicy, run.OutcomeFailed, "encrypted or damaged")
+	s.expect(run.PhasePolicy, run.OutcomeFailed, "damaged or was replaced")
 }
 
 func TestCachedProviderIsNotDownloaded(t *testing.T) {

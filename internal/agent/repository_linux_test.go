@@ -105,7 +105,7 @@ func TestRepositoryBackends(t *testing.T) {
 	s.plan()
 	s.expect(run.PhaseApply, run.OutcomeSucceeded)
 	s.expect(run.PhaseApply, run.OutcomeFailed, "the state has changed")
-	if !s.result.OwnBackend || s.grants != 1 || locks != 2 || s.stored["app"] != nil {
+	if !s.result.OwnBackend || s.grants != 1 || locks != 1 || s.stored["app"] != nil { // only the apply locks
 		t.Errorf("%+v, %d grants, %d locks, server state %q", s.result, s.grants, locks, s.stored["app"])
 	}
 

@@ -74,8 +74,10 @@ func newServer(t *testing.T, tool string, files map[string]string) *fakeServer {
 	must(t, err)
 	digest, err := tofu.Tool{Path: path, Digests: &toolDigests}.Digest()
 	must(t, err)
+	version, err := (&tofu.Session{Tool: tofu.Tool{Name: tool, Path: path, Digests: &toolDigests}, Err: io.Discard}).Version(t.Context())
+	must(t, err)
 	s := &fakeServer{t: t, stored: map[string][]byte{"configuration": pack(t, files)}, Manifest: attempt.Manifest{
-		Run: "run_1", Organisation: "acme", Stack: "app", Tool: api.Tool{Name: tool, Version: "1.0.0", Digest: digest}}}
+		Run: "run_1", Organisation: "acme", Stack: "app", Tool: api.Tool{Name: tool, Version: version, Digest: digest}}}
 	mux := http.NewServeMux()
 	s.serveRunner(mux)
 	s.serveTool(mux)
@@ -226,6 +228,9 @@ func (s *fakeServer) expect(phase run.Phase, outcome run.Outcome, texts ...strin
 func (s *fakeServer) plan(texts ...string) string {
 	s.t.Helper()
 	output := s.expect(run.PhasePlan, run.OutcomeSucceeded, texts...)
+	if flags := s.result.Flags; flags != nil {
+		output += "Options: " + strings.Join(flags.Options, " ")
+	}
 	if log := s.expect(run.PhasePolicy, run.OutcomeSucceeded); log != "" {
 		s.t.Errorf("the policy phase printed %q", log)
 	}

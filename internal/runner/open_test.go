@@ -244,10 +244,10 @@ resource "terraform_data" "x" {
 	if got := e.read("s/seen"); got != "d two\n" {
 		t.Errorf("the apply ran with %q", got)
 	}
-	// The environment of the command is compared as ever, also under settings.
-	for _, variable := range []string{"TF_VAR_other=1", "AWS_REGION=elsewhere"} {
+	// The command's own environment is compared too, except for undeclared variables.
+	for variable, refusals := range map[string]int{"AWS_REGION=elsewhere": 1, "TF_VAR_other=1": 0} {
 		was = e.open(settings.Plan, s).save(runner.Options{}).Binding
-		if moved := e.open(settings.Apply, s, variable).apply(was); len(moved) != 1 {
+		if moved := e.open(settings.Apply, s, variable).apply(was); len(moved) != refusals {
 			t.Errorf("%s: %+v", variable, moved)
 		}
 	}
