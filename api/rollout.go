@@ -91,6 +91,7 @@ type DeferredPlan struct {
 	Provenance Provenance `json:"provenance"`
 	VarFiles   []string   `json:"var_files,omitempty"` // as in [Binding]
 	Vars       []string   `json:"vars,omitempty"`      // names of the variables set with -var, which the apply must set again
+	EnvVars    []string   `json:"env_vars,omitempty"`  // likewise for TF_VAR_NAME
 }
 
 // Behind lists the commits on the base branch that change a stack and are missing from

@@ -184,12 +184,16 @@ func (s *Stack) Defer(given plan.Flags) (d api.DeferredPlan, err error) {
 		return d, err
 	}
 	d = api.DeferredPlan{Flags: Arguments(flags), VarFiles: s.VarFiles()}
-	for name, value := range s.Module().Arguments(s.Session.Variables) {
-		if value.Source == api.FromArgument {
+	values := s.Module().Resolve(s.Session.Tool.Variables(), s.Session.Variables)
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		_, configured := s.settings.Env[rootmodule.EnvPrefix+name]
+		switch source := values[name].Source; {
+		case source == api.FromArgument:
 			d.Vars = append(d.Vars, name)
+		case source == api.FromEnvironment && !configured:
+			d.EnvVars = append(d.EnvVars, name)
 		}
 	}
-	slices.Sort(d.Vars)
 	return d, nil
 }
 
@@ -203,12 +207,16 @@ func (s *Stack) resumeVariables(d *api.DeferredPlan) error {
 	if err := s.checkVarFiles(files); err != nil {
 		return err
 	}
-	given := s.Module().Arguments(s.Session.Variables)
-	for _, name := range d.Vars {
-		if given[name].Source != api.FromArgument {
-			return problem.New(api.Refused, "the deferred stack has no plan yet that stores the value of --var %s", name).
-				WithHint("pass --var %s=VALUE to assize apply", name)
+	m := s.Module()
+	current := m.Resolve(s.Session.Tool.Variables(), s.Session.Variables)
+	for _, name := range slices.Concat(d.Vars, d.EnvVars) {
+		if now, set := current[name]; !set || slices.Contains(d.Vars, name) && now.Source != api.FromArgument {
+			return problem.New(api.Refused, "the variable %s was set for assize plan, but this deferred stack has no plan yet that stores it", name).
+				WithHint("set it again: assize apply --var %s=VALUE", name)
 		}
 	}
-	return nil
+	if s.Ask == nil {
+		return nil
+	}
+	return s.prompt(m.Missing(current))
 }
