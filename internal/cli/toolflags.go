@@ -5,6 +5,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/spf13/cobra"
 
@@ -96,13 +97,14 @@ func expandSingleDashes(root *cobra.Command, args []string) []string {
 		if len(name) == 2 {
 			flag = cmd.Flags().ShorthandLookup(name[1:])
 		}
-		if !strings.HasPrefix(name, "-") || flag == nil {
+		if !strings.HasPrefix(name, "-") {
 			continue
 		}
-		if len(name) > 2 && name[1] != '-' {
+		// An unknown word is reported whole, unless it starts with a shorthand, as in -Cdir.
+		if len(name) > 2 && unicode.IsLetter(rune(name[1])) && (flag != nil || cmd.Flags().ShorthandLookup(name[1:2]) == nil) {
 			args[i] = "-" + args[i]
 		}
-		if !hasValue && flag.NoOptDefVal == "" {
+		if flag != nil && !hasValue && flag.NoOptDefVal == "" {
 			i++ // its value, which may start with a dash
 		}
 	}

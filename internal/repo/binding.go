@@ -45,6 +45,10 @@ func (m Misfit) Err() error {
 
 func (m Misfit) String() string {
 	switch {
+	case m.Below == "" && strings.Contains(m.Pattern, ":"):
+		return fmt.Sprintf("%s: %q matches no stack; only exceptions can name an instance, policies take directories", m.Setting, m.Pattern)
+	case m.Below == "" && strings.HasSuffix(m.Pattern, "/*"):
+		return fmt.Sprintf("%s: %q matches no stack; %q also matches that directory itself and deeper ones", m.Setting, m.Pattern, m.Pattern+"*")
 	case m.Below == "":
 		return fmt.Sprintf("%s: %q matches no stack", m.Setting, m.Pattern)
 	case m.Partial:
