@@ -3,8 +3,11 @@ package cli
 import (
 	"context"
 	"os"
+	"path"
+	"path/filepath"
 	"runtime"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -24,6 +27,7 @@ type choice struct {
 	base     string
 	changed  bool // --affected
 	parallel int
+	deployed bool // also consider a directory that only its local state makes a stack
 	quiet    bool // of what the tool and the policies say, only that of stacks that have failed or were refused
 }
 
@@ -58,6 +62,24 @@ func (c choice) one() bool {
 func holdsConfiguration(dir string) bool {
 	entries, err := os.ReadDir(dir)
 	return err != nil || spec.In(dir) || slices.ContainsFunc(entries, func(e os.DirEntry) bool { return !e.IsDir() && scan.Configures(e.Name()) })
+}
+
+// includeDeployed makes a stack of the current or named directory if it has a local state.
+// plan and apply work there without a backend block, so drift and destroy must too.
+func (c choice) includeDeployed(cfg repo.Config) {
+	place, err := cfg.Place(c.dir)
+	if len(c.args) == 1 {
+		place, _, _ = strings.Cut(path.Clean(c.args[0]), ":")
+	}
+	if err != nil || !filepath.IsLocal(place) || !holdsConfiguration(filepath.Join(cfg.Root, place)) {
+		return
+	}
+	for _, name := range []string{"terraform.tfstate", "terraform.tfstate.d"} {
+		if _, err := os.Stat(filepath.Join(cfg.Root, place, name)); err == nil {
+			cfg.Settings.Stacks.Include = append(cfg.Settings.Stacks.Include, place)
+			return
+		}
+	}
 }
 
 // where is the one stack.

@@ -30,7 +30,7 @@ type destroyOptions struct {
 }
 
 func newDestroyCmd(g *Globals) *cobra.Command {
-	var c choice
+	c := choice{deployed: true}
 	var o destroyOptions
 	cmd := &cobra.Command{
 		Use:   "destroy [STACK...]",

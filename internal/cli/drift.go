@@ -13,7 +13,7 @@ In a stack's directory, checks that stack; elsewhere, all stacks.
 Exit code: 2 if a stack has drifted.`
 
 func newDriftCmd(g *Globals) *cobra.Command {
-	var c choice
+	c := choice{deployed: true}
 	var json bool
 	cmd := &cobra.Command{
 		Use:   "drift [STACK...]",

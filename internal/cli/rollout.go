@@ -42,6 +42,9 @@ func (g *Globals) withRollout(ctx context.Context, c choice, json bool, do func(
 	if err != nil {
 		return &Exit{ExitPolicy, err}
 	}
+	if c.deployed {
+		c.includeDeployed(cfg)
+	}
 	repository, err := repo.Load(ctx, cfg)
 	if err != nil {
 		return err
