@@ -70,6 +70,7 @@ type Binding struct {
 // A BoundVariable is an input variable that a plan was made with.
 type BoundVariable struct {
 	Source VariableSource `json:"source"`
+	File   string         `json:"file,omitempty"`   // that set it, relative to the stack
 	Digest string         `json:"digest,omitempty"` // salted; "" for an ephemeral variable, whose value is not bound
 }
 

@@ -43,7 +43,7 @@ func newStateListCmd(g *Globals) *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVarP(&at.dir, "chdir", "C", ".", "work in `DIR`")
-	g.addToolFlags(cmd, "var", "var-file")
+	g.addToolFlags(cmd, "var", "var-file", "no-color")
 	return cmd
 }
 
@@ -73,7 +73,7 @@ In a specification, ADDRESS is a CUE path.`,
 		},
 	}
 	cmd.Flags().StringVarP(&at.dir, "chdir", "C", ".", "work in `DIR`")
-	g.addToolFlags(cmd, "var", "var-file")
+	g.addToolFlags(cmd, "var", "var-file", "no-color")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print the resource as JSON")
 	return cmd
 }
@@ -129,7 +129,7 @@ func newStateQueryCmd(g *Globals) *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVarP(&at.dir, "chdir", "C", ".", "work in `DIR`")
-	g.addToolFlags(cmd, "var", "var-file")
+	g.addToolFlags(cmd, "var", "var-file", "no-color")
 	cmd.Flags().BoolVar(&asJSON, "json", true, "print JSON (the only output format)")
 	return cmd
 }

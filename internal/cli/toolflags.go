@@ -25,12 +25,17 @@ var toolFlagUsage = map[string]string{
 	"input":            "on a terminal, ask for missing variables; --input=false never asks",
 	"no-color":         "turn off colours in the tool's output",
 	"compact-warnings": "show only a summary of the tool's warnings",
+	"concise":          "leave progress messages out of OpenTofu's output",
+	"target-file":      "read --target addresses from `FILE`, one per line",
+	"exclude-file":     "read --exclude addresses from `FILE`, one per line",
+	"backend-config":   "pass `SETTING`, NAME=VALUE or a file, to init (repeatable)",
+	"reconfigure":      "let init accept changed backend settings, without migrating the state",
 	"auto-approve":     "accepted for the tool's sake; an apply of a saved plan never asks",
 }
 
 var (
-	runningFlags  = []string{"var", "var-file", "lock", "lock-timeout", "parallelism", "input", "no-color", "compact-warnings"}
-	planningFlags = slices.Concat(runningFlags, []string{"refresh", "upgrade"})
+	runningFlags  = []string{"var", "var-file", "lock", "lock-timeout", "parallelism", "input", "no-color", "compact-warnings", "concise", "backend-config", "reconfigure"}
+	planningFlags = slices.Concat(runningFlags, []string{"refresh", "upgrade", "target-file", "exclude-file"})
 )
 
 // addToolFlags adds flags that are collected in the order of the command line, because the

@@ -112,7 +112,7 @@ func Still(was, now api.Binding) []api.Refusal {
 	}
 	if moved(was.Variables, now.Variables) {
 		which := cmp.Or(differences(valueDigests(was), valueDigests(now)), "a variable file or TF_VAR_* differs")
-		add("variables", "the variables have changed since the plan was made: "+which, planAgain)
+		add("variables", "the variables have changed since the plan was made: "+which, variablesHint(was, now))
 	}
 	if changed := differences(was.Inputs, now.Inputs); changed != "" {
 		add("file", "a file that the configuration reads has changed since the plan was made: "+changed, planAgain)
@@ -125,6 +125,16 @@ func Still(was, now api.Binding) []api.Refusal {
 			fmt.Sprintf("select the workspace %s (TF_WORKSPACE=%s), or run assize plan", was.Workspace, was.Workspace))
 	}
 	return append(refusals, compareProvenance(was.Provenance, now.Provenance)...)
+}
+
+// variablesHint names the file of a variable that has lost its value. A job may have generated it.
+func variablesHint(was, now api.Binding) string {
+	for _, name := range slices.Sorted(maps.Keys(was.Values)) {
+		if _, set := now.Values[name]; !set && was.Values[name].File != "" {
+			return fmt.Sprintf("restore %q as it was for the plan, or run assize plan", was.Values[name].File)
+		}
+	}
+	return planAgain
 }
 
 // valueDigests returns the digests of a binding's variables, without the ephemeral ones.

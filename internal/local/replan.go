@@ -58,6 +58,9 @@ func (j *Job) planDeferred(ctx context.Context, last api.StackResult, o ApplyOpt
 	}
 	options.deferred = last.Deferred
 	planned, err := j.plan(ctx, options)
+	if planned.Plan == nil && problem.Code(err) == api.Refused {
+		return last, err // still deferred, so that the next apply can supply a missing variable
+	}
 	if err == nil && planned.Changes {
 		err = problem.New(api.Refused, "this deferred stack is now planned and needs confirmation").
 			WithHint("review it with assize show %s, then run assize apply again", j.Key)

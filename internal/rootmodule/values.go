@@ -26,6 +26,7 @@ const EnvPrefix = "TF_VAR_"
 // saved plans store it.
 type Value struct {
 	Source api.VariableSource
+	File   string // as it was named, if Source is a file
 	value  cty.Value
 }
 
@@ -107,22 +108,23 @@ func (m *Module) readValues(name string, into Values) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return
 	}
+	syntax := name
 	if strings.HasPrefix(strings.TrimSpace(string(data)), "{") {
-		name += ".json" // OpenTofu recognises JSON by its content too
+		syntax += ".json" // OpenTofu recognises JSON by its content too
 	}
-	body, diags := scan.Parse(data, name)
+	body, diags := scan.Parse(data, syntax)
 	if body != nil {
 		attrs, more := body.JustAttributes()
 		diags = diags.Extend(more)
 		for variable, attr := range attrs {
 			value, more := attr.Expr.Value(nil)
 			if diags = diags.Extend(more); !more.HasErrors() {
-				into[variable] = Value{api.FromFile, value}
+				into[variable] = Value{api.FromFile, name, value}
 			}
 		}
 	}
 	if err != nil || diags.HasErrors() {
-		into[invalidFile+filepath.Base(path)] = Value{api.FromFile, cty.StringVal(string(data))}
+		into[invalidFile+filepath.Base(path)] = Value{api.FromFile, name, cty.StringVal(string(data))}
 	}
 }
 
@@ -131,11 +133,11 @@ func (m *Module) parse(name, text string, source api.VariableSource) Value {
 		expression, diags := hclsyntax.ParseExpression([]byte(text), name, hcl.InitialPos)
 		if !diags.HasErrors() {
 			if value, diags := expression.Value(nil); !diags.HasErrors() {
-				return Value{source, value}
+				return Value{Source: source, value: value}
 			}
 		}
 	}
-	return Value{source, cty.StringVal(text)}
+	return Value{Source: source, value: cty.StringVal(text)}
 }
 
 // MarshalJSON returns a form that is the same for equal values.

@@ -41,6 +41,9 @@ func (s *Stack) RestoreVariables(b api.Binding, stored rootmodule.Values) error 
 		now, set := current[name]
 		planned, known := stored[name]
 		source := b.Values[name].Source
+		if s.wasTemporary(b, b.Values[name].File) {
+			source = api.FromArgument
+		}
 		if b.Values == nil && known && set && now.Source == api.FromFile && !now.Equal(planned) {
 			source = api.FromArgument // such a warrant does not say, but it binds the files
 		}
@@ -62,6 +65,11 @@ func (s *Stack) RestoreVariables(b api.Binding, stored rootmodule.Values) error 
 	return nil
 }
 
+// wasTemporary reports whether a plan's variable file was named on its command line and is gone.
+func (s *Stack) wasTemporary(b api.Binding, file string) bool {
+	return slices.Contains(b.VarFiles, file) && !slices.Contains(s.settings.VarFiles, file) && !exists(s.resolve(file))
+}
+
 // reuseVarFiles sets the variables to those of TF_CLI_ARGS_plan, an earlier plan's files,
 // and those given for the apply, which it also returns.
 func (s *Stack) reuseVarFiles(files []string) (given tofu.Options, err error) {
@@ -69,18 +77,22 @@ func (s *Stack) reuseVarFiles(files []string) (given tofu.Options, err error) {
 	if err != nil {
 		return nil, err
 	}
-	earlier = earlier.Of(tofu.Variables)
 	var reused tofu.Options
 	for _, file := range files {
-		if exists(s.resolve(file)) { // otherwise the refusal names its variables
-			reused = append(reused, varFileOption+file)
-		}
+		reused = append(reused, varFileOption+file)
 	}
-	earlier = append(earlier, reused.Except(earlier)...)
+	earlier = s.withoutAbsentFiles(append(earlier.Of(tofu.Variables), reused.Except(earlier)...))
 	given, err = s.applyVariables(earlier)
 	given = append(given, s.Session.Options.Of(tofu.Variables)...)
 	s.Session.Variables, s.inherited = slices.Concat(earlier, given), nil
 	return given, err
+}
+
+func (s *Stack) withoutAbsentFiles(options tofu.Options) tofu.Options {
+	return slices.DeleteFunc(options, func(option string) bool {
+		file, ok := strings.CutPrefix(option, varFileOption)
+		return ok && !exists(s.resolve(file))
+	})
 }
 
 // applyVariables returns the variable options of TF_CLI_ARGS_apply. Those that the plan had
@@ -98,10 +110,7 @@ func (s *Stack) SetRemoteVariables(stored rootmodule.Values, file string, base .
 	if err := s.setVariables(base); err != nil {
 		return err
 	}
-	s.Session.Variables = slices.DeleteFunc(s.Session.Variables, func(option string) bool {
-		name, ok := strings.CutPrefix(option, varFileOption)
-		return ok && !exists(s.resolve(name))
-	})
+	s.Session.Variables = s.withoutAbsentFiles(s.Session.Variables)
 	m := s.Module()
 	stored = maps.Clone(stored)
 	maps.DeleteFunc(stored, func(name string, _ rootmodule.Value) bool { return m.Variables[name].Ephemeral })

@@ -102,12 +102,16 @@ func (s *Stack) exportVariable(name, text string) {
 func (s *Stack) VarFiles() []string {
 	files := []string{}
 	for _, file := range s.Session.Variables.Values("-var-file") {
-		if rel, err := filepath.Rel(s.Session.Dir, file); filepath.IsAbs(file) && err == nil {
-			file = rel
-		}
-		files = append(files, filepath.ToSlash(file))
+		files = append(files, s.relative(file))
 	}
 	return files
+}
+
+func (s *Stack) relative(file string) string {
+	if rel, err := filepath.Rel(s.Session.Dir, file); filepath.IsAbs(file) && err == nil {
+		file = rel
+	}
+	return filepath.ToSlash(file)
 }
 
 // hashVariables returns the current variables in the form of a binding. Digests are
@@ -120,7 +124,7 @@ func (s *Stack) hashVariables(b api.Binding) (digest string, bound map[string]ap
 	m := s.Module()
 	bound, digests := map[string]api.BoundVariable{}, map[string]string{}
 	for name, value := range m.Resolve(s.asPlanned(b).Variables(), s.Session.Variables) {
-		v := api.BoundVariable{Source: value.Source}
+		v := api.BoundVariable{Source: value.Source, File: s.relative(value.File)}
 		if !m.Variables[name].Ephemeral {
 			v.Digest = hashValue(b.Salt, name, value)
 		}

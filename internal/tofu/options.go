@@ -131,6 +131,9 @@ func ParseOptions(source string, words []string) (all Options, err error) {
 		}
 		name = "-" + strings.TrimLeft(name, "-")
 		known, ok := knownOptions[name]
+		if name == "-backend" && (value == "true" || !hasValue) {
+			continue // the default
+		}
 		if !ok {
 			return nil, unsupportedOption(source, name)
 		}

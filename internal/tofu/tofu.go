@@ -330,6 +330,8 @@ func (s *Session) init(ctx context.Context, quiet bool, flags ...string) error {
 	if e, ok := errors.AsType[*problem.Error](err); ok && migrationPrompt().Match(diagnostics.held.Bytes()) {
 		e.Hint = "Assize does not migrate state: run " + s.Tool.Name + ` init -migrate-state yourself, or for workspaces with backend "local", ` +
 			"remove that block and .assize/instances/*/terraform, and list the directory in stacks.include"
+	} else if ok && bytes.Contains(diagnostics.held.Bytes(), []byte("Backend configuration changed")) {
+		e.Hint = "add --reconfigure to use the new backend as it is, or move the state with " + s.Tool.Name + " init -migrate-state"
 	}
 	return err
 }
