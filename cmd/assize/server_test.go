@@ -138,7 +138,7 @@ func serverEnv(ts *testscript.TestScript) []string {
 	for _, s := range (&daemon.Settings{}).Table() {
 		names = append(names, s.Variable)
 	}
-	var env []string
+	env := []string{"ASSIZE_TOOL_MIRROR=http://localhost:0"} // tests must not download releases
 	if bin, err := tooltest.Dir(); err == nil {
 		linked := filepath.Join(bin, "postgres")
 		if _, err := os.Stat(linked); err == nil {

@@ -130,6 +130,7 @@ func (s *site) start() error {
 	}
 	s.process = exec.Command("assize", append([]string{"server", "--data", s.data, "--listen", s.host}, s.flags...)...)
 	s.process.Env = append(os.Environ(), "ASSIZE_POSTGRES_BIN="+bin, "PATH="+filepath.Dir(bin)+string(os.PathListSeparator)+os.Getenv("PATH"))
+	s.process.Env = append(s.process.Env, "ASSIZE_TOOL_MIRROR=http://localhost:0") // tests must not download releases
 	s.process.Env = append(s.process.Env, s.env...)
 	s.process.Stderr = log
 	out, err := s.process.StdoutPipe()

@@ -35,8 +35,13 @@ func (c Client) Execute(ctx context.Context, id, mode string, log io.Writer) (r 
 func (c Client) attempt(ctx context.Context, id, mode string, log io.Writer) (result attempt.Result, err error) {
 	// A plan can contain absolute paths, so every job uses the same one.
 	temp := cmp.Or(os.Getenv("RUNNER_TEMP"), os.TempDir())
-	host := agent.Host{Dir: filepath.Join(temp, "assize-run"), Log: io.Discard,
-		Tools: toolchain.New(toolchain.Options{Dir: filepath.Join(temp, "assize-tools"), Mirror: os.Getenv("ASSIZE_TOOL_MIRROR")})}
+	key, err := toolchain.ReadKeyring(os.Getenv("ASSIZE_TOOL_KEYRING"))
+	if err != nil {
+		return result, problem.New(api.Invalid, "invalid ASSIZE_TOOL_KEYRING: %w", err)
+	}
+	tools := toolchain.Options{Dir: filepath.Join(temp, "assize-tools"), Mirror: os.Getenv("ASSIZE_TOOL_MIRROR"), Keyring: key,
+		Warn: func(text string) { fmt.Fprintf(log, "Warning: %s\n", text) }}
+	host := agent.Host{Dir: filepath.Join(temp, "assize-run"), Log: io.Discard, Tools: toolchain.New(tools)}
 	if err := os.Mkdir(host.Dir, 0o700); err != nil {
 		return result, problem.New(api.Invalid, "cannot create the working directory: %w", err).WithHint("execute one run per job")
 	}

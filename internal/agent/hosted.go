@@ -11,6 +11,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/attempt"
 	"github.com/assize-iac/assize/internal/toolchain"
+	"github.com/assize-iac/assize/internal/toolchain/selection"
 )
 
 // A Host is a CI job that executes attempts without a sandbox. The tool gets its
@@ -30,13 +31,14 @@ func (h Host) Execute(boot attempt.Bootstrap) (attempt.Result, error) {
 
 // installTool installs the run's tool where no executor has. The first attempt pins it.
 func (j *job) installTool(ctx context.Context) (err error) {
-	tools := toolchain.New(toolchain.Options{Dir: filepath.Join(j.work, "tools"), Mirror: j.boot.ToolMirror})
+	tools := toolchain.New(toolchain.Options{Dir: filepath.Join(j.work, "tools"), Mirror: j.boot.ToolMirror, Keyring: j.boot.ToolKeyring,
+		Warn: func(text string) { j.warn(text) }})
 	if j.host != nil {
 		tools = j.host.Tools
 	}
 	pin := toolchain.Pin{Name: j.Tool.Name, Version: j.Tool.Version, Digest: j.Tool.Digest}
 	if pin.Digest == "" {
-		if pin, err = tools.Resolve(ctx, pin.Name, pin.Version); err != nil {
+		if pin, err = tools.ResolveRun(ctx, pin, j.ToolChoice); err != nil {
 			return err
 		}
 		j.Tool = api.Tool{Name: pin.Name, Version: pin.Version, Digest: pin.Digest}
@@ -46,6 +48,29 @@ func (j *job) installTool(ctx context.Context) (err error) {
 	}
 	j.boot.Tool, err = tools.Install(ctx, pin)
 	return err
+}
+
+// explainTool logs why the run's tool was selected.
+func (j *job) explainTool() {
+	if j.ToolChoice == nil {
+		return
+	}
+	if reason := j.ToolChoice.Explain(j.Tool.Name); reason != "" {
+		fmt.Fprintf(j.log, "Using %s %s: %s\n", j.Tool.Name, j.Tool.Version, reason)
+	}
+}
+
+// checkStateTool refuses a state that the other tool wrote to the stack's own backend,
+// which the server could not read when it selected the tool.
+func (j *job) checkStateTool(ctx context.Context) error {
+	if !j.result.OwnBackend || j.ToolChoice == nil || j.ToolChoice.Explicit {
+		return nil
+	}
+	snapshot, err := j.session.Snapshot(ctx)
+	if err != nil {
+		return err
+	}
+	return j.ToolChoice.CheckState(j.Tool.Name, selection.State{Providers: snapshot.Providers})
 }
 
 // hostCLIConfig returns the CLI configuration that the tool would read on a host.

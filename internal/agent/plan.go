@@ -28,6 +28,9 @@ func (j *job) plan(ctx context.Context) error {
 	if err := j.initialise(ctx); err != nil {
 		return err
 	}
+	if err := j.checkStateTool(ctx); err != nil {
+		return err
+	}
 	// Before any provider or data source can change them.
 	if err := j.saveDependencies(); err != nil {
 		return fmt.Errorf("cannot store the modules and providers: %w", err)

@@ -35,6 +35,7 @@ func (j *job) prepare(populate func() error) (err error) {
 	if j.Phase != run.PhasePolicy {
 		product := map[string]string{"tofu": "OpenTofu", "terraform": "Terraform"}[j.Tool.Name]
 		fmt.Fprintf(j.log, "%s v%s\non %s\nInitializing plugins and modules...\n", product, j.Tool.Version, platform)
+		j.explainTool()
 	}
 	tool := tofu.Tool{Name: j.Tool.Name, Path: j.boot.Tool, Digests: new(tofu.Digests)}
 	verified := make(chan error, 1)

@@ -10,6 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/toolchain/selection"
 )
 
 // Argument is the first command-line argument of a runner process.
@@ -55,7 +56,8 @@ type Bootstrap struct {
 	Token  string `json:"token"`
 	Tool   string `json:"tool"` // path of the binary; if "", the runner installs it
 
-	ToolMirror     string `json:"tool_mirror"`     // URL, or ""
+	ToolMirror     string `json:"tool_mirror"` // URL, or ""
+	ToolKeyring    string `json:"tool_keyring,omitempty"`
 	ProviderMirror string `json:"provider_mirror"` // the operator's directory or URL, or ""
 	ProviderCache  string `json:"provider_cache"`  // read-only directory, or ""
 	StopReason     string `json:"stop_reason"`     // explains a SIGTERM, or ""
@@ -87,6 +89,7 @@ type Manifest struct {
 	Files        map[run.File]string `json:"files"` // digests
 	Inputs       Inputs              `json:"inputs"`
 	Repository   *Repository         `json:"repository,omitempty"`
+	ToolChoice   *selection.Choice   `json:"tool_choice,omitempty"`
 }
 
 // A Repository marks the configuration as a whole commit, in which the stack runs with

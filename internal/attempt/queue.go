@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/toolchain/selection"
 )
 
 // OwnershipTime is how long a worker's attempts stay its own after its last poll.
@@ -115,6 +116,8 @@ func (PinTool) Route() string { return "POST /agent/tool" }
 type Requirements struct {
 	Tool      Pin      `json:"tool"`
 	Providers []string `json:"providers"` // digests
+
+	Choice *selection.Choice `json:"choice,omitempty"` // what Tool may be, until it has a digest
 }
 
 // ShowRequirements gets an attempt's [Requirements].

@@ -56,7 +56,7 @@ func (g *Globals) handOn(e *repo.Repository, a api.Affected) error {
 		report.Problem(g.Err, "warning", "the matrix has "+page.Plural(n, "job")+", but GitHub Actions allows at most "+strconv.Itoa(graph.MatrixMax)+"; split it by wave")
 	}
 	var outputs bytes.Buffer
-	if err := graph.Outputs(&outputs, a, e.Stacks(), "assize-"+rand.Text()); err != nil {
+	if err := graph.Outputs(&outputs, a, withSelectedTools(e, a), "assize-"+rand.Text()); err != nil {
 		return err
 	}
 	return repo.AppendFile(path, outputs.Bytes())

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/local"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/planfile"
 	"github.com/assize-iac/assize/internal/policy"
@@ -206,13 +207,17 @@ func (g *Globals) showPlan(ctx context.Context, planFile string) ([]byte, error)
 			return nil, err
 		}
 	}
-	tool, err := tofu.Find(os.Getenv("ASSIZE_TOOL"), os.Getenv("ASSIZE_TOOL_VERSION"), os.Getenv)
+	s, err := local.OpenDirectory(os.Environ())
 	if err != nil {
+		return nil, err
+	}
+	s.Session.Err = g.Err
+	if err := s.FindTool(ctx); err != nil {
 		return nil, err
 	}
 	dir := runner.WorkingDir(".")
 	if abs, err := filepath.Abs(planFile); err == nil && dir != "." {
 		planFile = abs
 	}
-	return tool.Show(ctx, dir, planFile, g.Err, !colored(g.Err), g.tool.Of(tofu.Variables)...)
+	return s.Session.Tool.Show(ctx, dir, planFile, g.Err, !colored(g.Err), g.tool.Of(tofu.Variables)...)
 }

@@ -108,5 +108,6 @@ func inForce(cfg repo.Config, key stack.Key) (api.Config, error) {
 	if err != nil {
 		return api.Config{}, err
 	}
+	warnings = append(warnings, addSelectedTool(cfg.Root, &e)...)
 	return inforce.List(cfg.Settings, cfg.Panels(key.Path), e, warnings), nil
 }

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/local"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/sandbox"
@@ -44,23 +45,23 @@ func FromError(status Status, err error, fix string) Result {
 	return Result{Status: status, Detail: err.Error(), Fix: cmp.Or(problem.Hint(err), fix)}
 }
 
-// Tool runs the OpenTofu or Terraform that the repository's settings and the environment select.
+// Tool runs the OpenTofu or Terraform that the working directory selects. It downloads nothing.
 func Tool(ctx context.Context) Result {
 	const fix = "install OpenTofu or Terraform, and check ASSIZE_TOOL, ASSIZE_TOFU_BIN and ASSIZE_TERRAFORM_BIN"
-	cfg, err := repo.Settings(".")
+	s, err := local.OpenDirectory(append(os.Environ(), "ASSIZE_TOOL_DOWNLOAD=false"))
 	if err != nil {
 		return FromError(Failed, err, "correct "+repo.ConfigName)
 	}
-	tool, err := tofu.Find(cmp.Or(os.Getenv("ASSIZE_TOOL"), cfg.Settings.Tool.Value), cmp.Or(os.Getenv("ASSIZE_TOOL_VERSION"), cfg.Settings.ToolVersion.Value), os.Getenv)
-	if err != nil {
+	if err := s.FindTool(ctx); err != nil {
 		return FromError(Failed, err, fix)
 	}
+	tool := s.Session.Tool
 	session := tofu.Session{Tool: tool, Out: io.Discard, Err: io.Discard}
 	version, err := session.Version(ctx)
 	if err != nil {
 		return FromError(Failed, err, fix)
 	}
-	return Result{Status: OK, Detail: fmt.Sprintf("%s %s (%s)", tool.Name, version, tool.Path)}
+	return Result{Status: OK, Detail: strings.TrimSuffix(fmt.Sprintf("%s %s (%s): %s", tool.Name, version, tool.Path, s.ToolReason()), ": ")}
 }
 
 // Git requires version 2.32, which added GIT_CONFIG_GLOBAL.

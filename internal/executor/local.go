@@ -62,7 +62,7 @@ func (l *Local) Create(ctx context.Context, s Sandbox, boot attempt.Bootstrap, _
 	if err != nil {
 		return problem.New(api.Unavailable, "cannot read the run: %w", err)
 	}
-	if boot.Tool, err = l.installTool(ctx, s, toolchain.Pin(needs.Tool)); errors.Is(err, toolchain.ErrUnavailable) {
+	if boot.Tool, err = l.installTool(ctx, s, needs); errors.Is(err, toolchain.ErrUnavailable) {
 		return problem.New(api.Unavailable, "%w", err)
 	} else if err != nil {
 		return err
@@ -85,9 +85,10 @@ func (l *Local) Create(ctx context.Context, s Sandbox, boot attempt.Bootstrap, _
 }
 
 // installTool returns the path of a run's tool. The first attempt pins it.
-func (l *Local) installTool(ctx context.Context, s Sandbox, pin toolchain.Pin) (path string, err error) {
+func (l *Local) installTool(ctx context.Context, s Sandbox, needs attempt.Requirements) (path string, err error) {
+	pin := toolchain.Pin(needs.Tool)
 	if pin.Digest == "" {
-		if pin, err = l.Tools.Resolve(ctx, pin.Name, pin.Version); err != nil {
+		if pin, err = l.Tools.ResolveRun(ctx, pin, needs.Choice); err != nil {
 			return "", err
 		}
 		if err := l.Source.PinTool(ctx, attempt.PinTool{Attempt: s.Attempt, Pin: attempt.Pin(pin), Platform: Platform}); err != nil {

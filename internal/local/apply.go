@@ -175,7 +175,7 @@ func (j *Job) verify(ctx context.Context, w api.Warrant, planDigest string, from
 		return api.Binding{}, err
 	}
 	j.warn(j.freshness.Warning(j.Key.String()))
-	if err := j.Stack.ResolveTool(ctx); err != nil {
+	if err := j.Stack.ResolvePlannedTool(ctx, w.Binding.Tool); err != nil {
 		return api.Binding{}, err
 	}
 	if err := j.Stack.RestoreVariables(w.Binding, stored); err != nil {

@@ -19,12 +19,13 @@ const (
 )
 
 // Settings are the stored settings of a stack that remote runs use. The keys are those
-// of the Terraform Cloud API, except for "tool".
+// of the Terraform Cloud API, except for "tool" and "terraform-release".
 type Settings struct {
 	ExecutionMode       string `json:"execution-mode,omitempty"` // "" inherits
 	AgentPool           string `json:"agent-pool-id,omitempty"`
 	Tool                string `json:"tool,omitempty"` // tofu, terraform, or "" for either
 	TerraformVersion    string `json:"terraform-version"`
+	TerraformRelease    bool   `json:"terraform-release,omitempty"` // the version was set as a Terraform release, through that API
 	WorkingDirectory    string `json:"working-directory"`
 	SSHKey              string `json:"ssh-key-id,omitempty"`
 	AutoApply           bool   `json:"auto-apply"`
@@ -102,7 +103,9 @@ func EditSettings(stored []byte, edit func(*Settings)) ([]byte, error) {
 	default:
 		s.AgentPool = ""
 	}
+	s.TerraformRelease = s.TerraformRelease && s.TerraformVersion == was.TerraformVersion
 	// These are omitted when empty.
+	delete(all, "terraform-release")
 	delete(all, "tool")
 	delete(all, "agent-pool-id")
 	text, err := json.Marshal(s)

@@ -26,10 +26,16 @@ func (s *Stack) State(ctx context.Context) (*document.State, error) {
 // before and after: they must be of the same state.
 func (s *Stack) readState(ctx context.Context) (*document.State, error) {
 	s.step("reading the state")
-	before, err := s.Session.State(ctx)
+	snapshot, err := s.Session.Snapshot(ctx)
 	if err != nil {
 		return nil, err
 	}
+	if changed, err := s.followState(ctx, snapshot); err != nil {
+		return nil, err
+	} else if changed {
+		return s.State(ctx)
+	}
+	before := snapshot.State
 	from := document.Source{At: before, Specification: s.Specified(), Secrets: s.Secrets()}
 	if before == (api.State{}) {
 		return document.Read(nil, from)

@@ -59,6 +59,14 @@ func (s *Stack) observeForPlan(ctx context.Context, b api.Binding, verified *api
 	}
 	s.step("reading the state")
 	now, state, err := s.observe(ctx, b)
+	if changed, err := s.followState(ctx, state); err != nil {
+		return b, err
+	} else if changed {
+		if err := s.initialise(ctx, false); err != nil {
+			return b, err
+		}
+		return s.observeForPlan(ctx, b, nil)
+	}
 	locked, _ := readRegular(s.resolve(lockFileName))
 	if err != nil || !slices.ContainsFunc(state.Providers, func(source string) bool { return !bytes.Contains(locked, []byte(`"`+source+`"`)) }) {
 		return now, err

@@ -2,7 +2,6 @@ package runner
 
 import (
 	"cmp"
-	"context"
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
@@ -53,27 +52,6 @@ func Open(o Setup) (*Stack, error) {
 	}
 	s.Session.Tool.Env = s.environ(o.Mode)
 	return s, nil
-}
-
-// ResolveTool finds the tool of the stack, and makes configuration of a specification.
-func (s *Stack) ResolveTool(ctx context.Context) error {
-	if err := s.find(); err != nil || !s.Specified() {
-		return err
-	}
-	return s.specify(ctx)
-}
-
-// find finds the tool of the stack.
-func (s *Stack) find() error {
-	tool, err := tofu.Find(s.settings.Tool, s.settings.ToolVersion, tofu.Tool{Env: s.process}.Getenv)
-	if err != nil {
-		return err
-	}
-	tool.Env, tool.Digests = s.Session.Tool.Env, s.digests
-	s.Session.Tool = tool
-	s.Session.Plugins = tool.PluginCache()
-	s.maskSecrets()
-	return nil
 }
 
 // workspaceVariable is the tools' own, which beats what was selected.

@@ -52,6 +52,7 @@ type Stack struct {
 
 	ownSecrets []string // removed from that environment
 	log        *OutputLog
+	tool       toolSelection
 }
 
 // Options say what to plan.

@@ -79,7 +79,7 @@ func (s *Stack) Specification(ctx context.Context) (*spec.Specification, error) 
 		return nil, problem.New(api.Invalid, "%s is not a specification: it has no CUE files in package %s", s.key(), spec.Package).
 			WithHint("start each specification file with: package %s", spec.Package)
 	}
-	if err := s.find(); err != nil {
+	if err := s.FindTool(ctx); err != nil {
 		return nil, err
 	}
 	return s.compile(ctx)

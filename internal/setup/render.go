@@ -172,7 +172,7 @@ func (d *draft) renderRoot() string {
 			text += encode(map[string]any{key: value})
 		}
 	}
-	section("tool", "tofu or terraform. Without this key, the installed one is used, tofu first.", d.detectTool(), "tool: terraform")
+	section("tool", "tofu or terraform. Without this key, each stack's version file, lock file and state decide.", d.detectTool(), "tool: terraform")
 	section("stacks", "Every directory with a backend block, a cloud block or a lock file is a stack. These lists add and remove directories.",
 		struct {
 			Include []string `yaml:"include,omitempty"`

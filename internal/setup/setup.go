@@ -5,7 +5,6 @@ package setup
 
 import (
 	"fmt"
-	"maps"
 	"math"
 	"path"
 	"slices"
@@ -134,31 +133,6 @@ func (d *draft) discover() error {
 
 func isSampleDir(name string) bool {
 	return slices.Contains([]string{"template", "example", "fixture", "testdata", "skeleton"}, strings.TrimSuffix(strings.Trim(name, "_"), "s"))
-}
-
-// detectTool returns the tool that all lock files and version files point to,
-// or "" if they disagree or there are none.
-func (d *draft) detectTool() string {
-	seen := map[string]bool{}
-	for _, name := range d.files {
-		switch base := path.Base(name); {
-		case base == ".opentofu-version", path.Ext(base) == ".tofu":
-			seen["tofu"] = true
-		case base == ".terraform-version":
-			seen["terraform"] = true
-		case base == ".terraform.lock.hcl":
-			data, _ := d.read(name) // an unreadable lock file is no evidence
-			for _, tool := range []string{"tofu", "terraform"} {
-				if strings.Contains(string(data), `"`+tool+` init"`) {
-					seen[tool] = true
-				}
-			}
-		}
-	}
-	if len(seen) != 1 {
-		return ""
-	}
-	return slices.Collect(maps.Keys(seen))[0]
 }
 
 // notes groups subjects (directories, files, keys) by the message about them.

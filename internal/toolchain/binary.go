@@ -10,17 +10,26 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"time"
 
 	"github.com/assize-iac/assize/internal/filelock"
+	"github.com/assize-iac/assize/internal/toolchain/selection"
 )
 
 // maxBinary limits both a release archive and the binary in it.
 const maxBinary = 512 << 20
 
 func (s *Store) binaryPath(pin Pin) string {
-	return filepath.Join(s.opts.Dir, strings.TrimPrefix(pin.Digest, "sha256:"), pin.Name)
+	return filepath.Join(s.opts.Dir, strings.TrimPrefix(pin.Digest, "sha256:"), programName(pin.Name))
+}
+
+func programName(tool string) string {
+	if runtime.GOOS == "windows" {
+		return tool + ".exe"
+	}
+	return tool
 }
 
 // installed reports whether the store holds an intact copy of pin.
@@ -149,7 +158,7 @@ func (s *Store) addFile(ctx context.Context, name, path string) (Pin, error) {
 	var reported struct {
 		Version string `json:"terraform_version"` // both tools
 	}
-	if err = cmp.Or(err, json.Unmarshal(out, &reported)); err == nil && !exactVersion().MatchString(reported.Version) {
+	if err = cmp.Or(err, json.Unmarshal(out, &reported)); err == nil && !selection.IsExact(reported.Version) {
 		err = fmt.Errorf("invalid version %q", reported.Version)
 	}
 	if err != nil {

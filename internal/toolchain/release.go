@@ -13,15 +13,13 @@ import (
 	"net/http"
 	"os"
 	"path"
-	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/hashicorp/go-version"
-
 	"github.com/assize-iac/assize/internal/textfile"
+	"github.com/assize-iac/assize/internal/toolchain/selection"
 )
 
 const (
@@ -32,7 +30,10 @@ const (
 	platform        = runtime.GOOS + "_" + runtime.GOARCH
 )
 
-var errNotFound = errors.New("no such release for " + platform)
+var (
+	errNotFound  = errors.New("no such release for " + platform)
+	errForbidden = errors.New("status 403")
+)
 
 func (s *Store) baseURL(name string) string {
 	return strings.TrimRight(cmp.Or(s.opts.Mirror, "https://releases.hashicorp.com"), "/") + "/" + name
@@ -71,6 +72,8 @@ func fetch(ctx context.Context, dst io.Writer, address string, limit int64) (str
 	switch code := resp.StatusCode; {
 	case code == http.StatusNotFound:
 		return "", fmt.Errorf("%w (%s: status 404)", errNotFound, file)
+	case code == http.StatusForbidden:
+		return "", fmt.Errorf("download %s: %w", file, errForbidden)
 	case code >= 500, code == http.StatusTooManyRequests:
 		return "", fmt.Errorf("%w: %s: status %d", ErrUnavailable, file, code)
 	case code != http.StatusOK:
@@ -123,52 +126,51 @@ func (s *Store) listVersions(ctx context.Context, name string) ([]string, error)
 	return versions, nil
 }
 
-// newest returns the exact version, or else the newest stable release that matches.
-func (s *Store) newest(ctx context.Context, name string, want selection) (string, error) {
-	if want.exact != "" {
-		return want.exact, nil
-	}
-	versions, err := s.listVersions(ctx, name)
-	var matching []*version.Version
-	for _, text := range versions {
-		if v, err := version.NewVersion(text); err == nil && v.Core().String() == text && want.matches(text) {
-			matching = append(matching, v)
+// fromRelease pins and installs a candidate's exact version, or else its newest release.
+func (s *Store) fromRelease(ctx context.Context, candidate selection.Candidate) (Pin, error) {
+	release := candidate.Exact()
+	if release == "" {
+		versions, err := s.listVersions(ctx, candidate.Tool)
+		if release = candidate.Newest(versions); release == "" {
+			return Pin{}, cmp.Or(err, errNotFound)
 		}
 	}
-	if len(matching) == 0 {
-		return "", cmp.Or(err, errNotFound)
-	}
-	return slices.MaxFunc(matching, (*version.Version).Compare).String(), nil
+	return s.installRelease(ctx, candidate.Tool, release)
 }
 
-// fromRelease pins and installs a release. A record on disk avoids later downloads.
-func (s *Store) fromRelease(ctx context.Context, name string, want selection) (Pin, error) {
-	release, err := s.newest(ctx, name, want)
+func (s *Store) installRelease(ctx context.Context, name, release string) (Pin, error) {
+	lock, err := s.lockRelease(ctx, name, release)
 	if err != nil {
 		return Pin{}, err
 	}
-	record := filepath.Join(s.opts.Dir, name+"_"+release+"_"+platform+".json")
-	unlock, err := s.lock(ctx, record)
-	if err != nil {
-		return Pin{}, err
-	}
-	defer unlock()
-	var pin Pin
-	if data, err := os.ReadFile(record); err == nil && json.Unmarshal(data, &pin) == nil && pin.valid() && s.installed(pin) {
+	defer lock.Close()
+	if pin, ok := s.readRecord(name, release); ok && s.installed(pin) {
 		return pin, nil
 	}
-	if pin, err = s.download(ctx, name, release); err != nil {
+	if s.opts.Downloading != nil {
+		s.opts.Downloading(selection.Product(name) + " " + release)
+	}
+	var raw bytes.Buffer // the signature covers the bytes as they are
+	if _, err := fetch(ctx, &raw, s.releaseURL(name, release, "SHA256SUMS"), maxChecksums); err != nil {
 		return Pin{}, err
 	}
-	data, _ := json.Marshal(pin)
-	return pin, os.WriteFile(record, data, 0o644)
-}
-
-func (s *Store) download(ctx context.Context, name, release string) (Pin, error) {
-	sums, err := fetchText(ctx, s.releaseURL(name, release, "SHA256SUMS"), maxChecksums)
+	signed, err := s.verifyChecksums(ctx, name, release, raw.Bytes())
 	if err != nil {
 		return Pin{}, err
 	}
+	sums, err := textfile.ToUTF8(raw.Bytes())
+	if err != nil {
+		return Pin{}, err
+	}
+	pin, err := s.download(ctx, name, release, sums)
+	if err != nil {
+		return Pin{}, err
+	}
+	return pin, s.writeRecord(record{pin, signed})
+}
+
+// download installs a release's binary if its archive has the listed checksum.
+func (s *Store) download(ctx context.Context, name, release string, sums []byte) (Pin, error) {
 	address := s.releaseURL(name, release, platform+".zip")
 	file := path.Base(address)
 	want := findChecksum(string(sums), file)
@@ -210,7 +212,7 @@ func (s *Store) extract(name, zipPath string) (Pin, error) {
 		return Pin{}, err
 	}
 	defer archive.Close()
-	binary, err := archive.Open(name)
+	binary, err := archive.Open(programName(name))
 	if err != nil {
 		return Pin{}, err
 	}

@@ -12,9 +12,8 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/hashicorp/go-version"
-
 	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/toolchain/selection"
 )
 
 // ErrUnavailable is wrapped by download errors that a retry may fix.
@@ -33,6 +32,13 @@ type Options struct {
 	Dir    string // holds the installed binaries
 	Mirror string // base URL that replaces the official release hosts
 	Path   string // directories to search; empty means $PATH
+
+	// Keyring makes signatures mandatory on the mirror, and is trusted there beside the
+	// vendors' keys. See [ReadKeyring].
+	Keyring string
+
+	Downloading func(release string) // may be nil
+	Warn        func(string)         // may be nil
 }
 
 // A Store resolves and installs pins. Goroutines and processes may share its directory.
@@ -46,44 +52,13 @@ type Store struct {
 // New returns a Store. It does no I/O.
 func New(opts Options) *Store {
 	opts.Path = cmp.Or(opts.Path, os.Getenv("PATH"))
+	if opts.Warn == nil {
+		opts.Warn = func(string) {}
+	}
 	return &Store{opts: opts}
 }
 
-var (
-	exactVersion = lazy.Regexp(`^\d+\.\d+\.\d+(-[0-9A-Za-z.-]+)?(\+[0-9A-Za-z.-]+)?$`)
-	validDigest  = lazy.Regexp(`^sha256:[0-9a-f]{64}$`)
-)
-
-// A selection is an exact version, constraints, or neither for any version.
-type selection struct {
-	exact       string
-	constraints version.Constraints
-}
-
-func parseSelection(text string) (selection, error) {
-	if len(text) > 200 {
-		return selection{}, errors.New("invalid tool version: must be at most 200 characters")
-	}
-	if text = strings.TrimSpace(text); text == "" || text == "latest" {
-		return selection{}, nil
-	}
-	if exact := strings.TrimLeft(text, "= v"); exactVersion().MatchString(exact) {
-		return selection{exact: exact}, nil
-	}
-	constraints, err := version.NewConstraint(text)
-	if err != nil {
-		return selection{}, fmt.Errorf("invalid tool version %q: must be latest, a version (1.9.0) or a constraint (~> 1.9.0)", text)
-	}
-	return selection{constraints: constraints}, nil
-}
-
-func (s selection) matches(text string) bool {
-	if s.exact != "" {
-		return s.exact == text
-	}
-	v, err := version.NewVersion(text)
-	return err == nil && s.constraints.Check(v)
-}
+var validDigest = lazy.Regexp(`^sha256:[0-9a-f]{64}$`)
 
 func checkName(name string) error {
 	if name != "tofu" && name != "terraform" {
@@ -92,40 +67,69 @@ func checkName(name string) error {
 	return nil
 }
 
-// Resolve pins and installs a tool. A match on PATH wins over the newest matching
-// release. An empty name tries tofu, then terraform; "" and "latest" match any version.
-func (s *Store) Resolve(ctx context.Context, name, selected string) (Pin, error) {
-	names := []string{"tofu", "terraform"}
-	if name != "" {
-		names = []string{name}
-	}
-	want, err := parseSelection(selected)
-	if err = cmp.Or(checkName(names[0]), err); err != nil {
+// Resolve pins and installs a tool by its name and version alone. An empty name tries
+// tofu, then terraform; "" and "latest" match any version.
+func (s *Store) Resolve(ctx context.Context, name, version string) (Pin, error) {
+	choice, err := selection.Select(selection.Input{Tool: selection.Claim{Value: name}, Version: selection.Claim{Value: version, Source: "the stack's settings"}})
+	if err != nil {
 		return Pin{}, err
 	}
-	var installed []string
-	for _, name := range names {
-		pin, err := s.fromPath(ctx, name)
+	return s.ResolveChoice(ctx, choice)
+}
+
+// ResolveRun pins and installs the tool of a run. An older server sends no choice.
+func (s *Store) ResolveRun(ctx context.Context, tool Pin, choice *selection.Choice) (Pin, error) {
+	if choice == nil {
+		return s.Resolve(ctx, tool.Name, tool.Version)
+	}
+	return s.ResolveChoice(ctx, *choice)
+}
+
+// ResolveChoice pins and installs a tool. A match on PATH wins over the newest matching release.
+func (s *Store) ResolveChoice(ctx context.Context, choice selection.Choice) (Pin, error) {
+	if len(choice.Candidates) == 0 {
+		return Pin{}, errors.New(cmp.Or(choice.Refusal, "no tool is selected"))
+	}
+	var pins []Pin
+	var programs []selection.Program
+	var found []string
+	for _, candidate := range choice.Candidates {
+		if err := checkName(candidate.Tool); err != nil {
+			return Pin{}, err
+		}
+		pin, err := s.fromPath(ctx, candidate.Tool)
 		switch {
 		case errors.Is(err, errNotFound):
-		case err != nil:
+		case err != nil && len(pins) == 0 && len(candidate.Requirements) == 0: // the newest release would be a guess
 			return Pin{}, err
-		case want.matches(pin.Version):
+		case err != nil:
+			found = append(found, err.Error())
+		case len(pins) == 0 && len(candidate.Requirements) == 0 && choice.StateVersion == "":
 			return pin, nil
 		default:
-			installed = append(installed, name+" "+pin.Version)
+			pins, programs = append(pins, pin), append(programs, selection.Program{Tool: pin.Name, Version: pin.Version})
+			found = append(found, pin.Name+" "+pin.Version)
 		}
 	}
-	for _, name := range names {
+	choice = choice.Narrow(programs)
+	if i := choice.Pick(programs); i >= 0 {
+		return pins[i], nil
+	}
+	var err error
+	for _, candidate := range choice.Candidates {
 		var pin Pin
-		if pin, err = s.fromRelease(ctx, name, want); err == nil {
+		if pin, err = s.fromRelease(ctx, candidate); err == nil {
 			return pin, nil
 		} else if !errors.Is(err, errNotFound) {
 			break
 		}
 	}
-	return Pin{}, fmt.Errorf("cannot install %s version %q: %w; select another version or install it on the executor's PATH (found there: %s)",
-		strings.Join(names, " or "), cmp.Or(selected, "latest"), err, cmp.Or(strings.Join(installed, ", "), "none"))
+	first, why := choice.Candidates[0], ""
+	if reason := choice.Explain(first.Tool); reason != "" {
+		why = " (" + reason + ")"
+	}
+	return Pin{}, fmt.Errorf("cannot install %s version %q%s: %w; select another version or install it on the executor's PATH (found there: %s)",
+		cmp.Or(choice.Tool(), "tofu or terraform"), first.Wanted(), why, err, cmp.Or(strings.Join(found, ", "), "none"))
 }
 
 // Install returns the path of a read-only binary with the pin's digest. It restores a
@@ -139,7 +143,7 @@ func (s *Store) Install(ctx context.Context, pin Pin) (string, error) {
 	}
 	got, err := s.fromPath(ctx, pin.Name)
 	if err != nil || got.Digest != pin.Digest {
-		got, err = s.fromRelease(ctx, pin.Name, selection{exact: pin.Version})
+		got, err = s.installRelease(ctx, pin.Name, pin.Version)
 	}
 	if err == nil && got.Digest != pin.Digest {
 		err = fmt.Errorf("the release has digest %s", got.Digest)
@@ -152,10 +156,10 @@ func (s *Store) Install(ctx context.Context, pin Pin) (string, error) {
 }
 
 func (p Pin) valid() bool {
-	return checkName(p.Name) == nil && exactVersion().MatchString(p.Version) && validDigest().MatchString(p.Digest)
+	return checkName(p.Name) == nil && selection.IsExact(p.Version) && validDigest().MatchString(p.Digest)
 }
 
-// lock keeps concurrent runs from copying or downloading the same tool.
+// lock keeps concurrent runs from copying the same tool.
 func (s *Store) lock(ctx context.Context, key string) (unlock func(), err error) {
 	value, _ := s.locks.LoadOrStore(key, make(chan struct{}, 1))
 	slot := value.(chan struct{})

@@ -162,7 +162,7 @@ func TestDownloadsOnce(t *testing.T) {
 	}
 	wg.Wait()
 	m.down.Store(true)
-	if _, err := New(s.opts).Resolve(t.Context(), "tofu", "1.9.1"); err != nil || m.requests.Load() != 2 {
+	if _, err := New(s.opts).Resolve(t.Context(), "tofu", "1.9.1"); err != nil || m.requests.Load() != 3 {
 		t.Errorf("%d requests, %v", m.requests.Load(), err)
 	}
 	if _, err := s.Resolve(t.Context(), "tofu", "1.10.0"); !errors.Is(err, ErrUnavailable) {

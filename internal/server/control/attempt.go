@@ -41,11 +41,15 @@ func (c *Control) OpenSession(ctx context.Context, bootstrap identity.Token, s a
 	}
 	inputs, outputs := phaseFiles(a.Phase)
 	r, err := c.beginAttempt(ctx, a, outputs)
+	if err == nil {
+		r, err = c.selectTool(ctx, a, r)
+	}
 	if err != nil {
 		return attempt.Manifest{}, err
 	}
 	m := attempt.Manifest{Attempt: a.ID, Run: r.ID, Phase: a.Phase, Deadline: a.Deadline, Organisation: r.Organisation.Name, Project: r.Stack.Above.Name,
-		Stack: r.Stack.Name, StackID: r.Stack.ID, Directory: r.Provenance.Source.WorkingDirectory, Request: r.Request, Tool: r.Tool, Files: maps.Clone(r.Files)}
+		Stack: r.Stack.Name, StackID: r.Stack.ID, Directory: r.Provenance.Source.WorkingDirectory, Request: r.Request, Tool: executorTool(r), Files: maps.Clone(r.Files)}
+	m.ToolChoice = r.ToolChoice
 	maps.DeleteFunc(m.Files, func(f run.File, _ string) bool { return !slices.Contains(inputs, f) })
 	if r.Rollout != nil {
 		m.Repository = &attempt.Repository{Key: r.Rollout.Key, Mode: r.Rollout.Mode, Branch: r.Rollout.Branch, LocalStates: map[string]string{}}

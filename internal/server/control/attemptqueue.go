@@ -171,10 +171,14 @@ func (q Queue) Requirements(ctx context.Context, in attempt.ShowRequirements) (o
 		return out, err
 	}
 	r, err := q.c.store.AttemptRun(ctx, a)
+	if err == nil {
+		r, err = q.c.selectTool(ctx, a, r)
+	}
 	if err != nil {
 		return out, err
 	}
-	out.Tool = attempt.Pin{Name: r.Tool.Name, Version: r.Tool.Version, Digest: r.Tool.Digest, Archive: r.ToolArchive}
+	tool := executorTool(r)
+	out.Tool, out.Choice = attempt.Pin{Name: tool.Name, Version: tool.Version, Digest: tool.Digest, Archive: r.ToolArchive}, r.ToolChoice
 	packages, err := q.c.store.AttemptProviders(ctx, a)
 	for _, p := range packages {
 		out.Providers = append(out.Providers, p.Digest)

@@ -36,7 +36,7 @@ type executorProcess struct {
 func (s *ExecutorSettings) newExecutor(ctx context.Context, p executorProcess) (e *executor.Executor, err error) {
 	e = &executor.Executor{Queue: p.queue, Log: p.log, Shared: s.Executor != executorLocal, HoldSlots: s.Executor == executorDaytona, EndsSandboxes: endsContainer(),
 		Worker:    attempt.Worker{Placement: executor.Platform, Capacity: s.Capacity, Timeout: int(s.Timeout.Seconds())},
-		Bootstrap: attempt.Bootstrap{Server: p.url, CA: p.ca, ToolMirror: s.ToolMirror, ProviderMirror: s.ProviderMirror}}
+		Bootstrap: attempt.Bootstrap{Server: p.url, CA: p.ca, ToolMirror: s.ToolMirror, ToolKeyring: s.ToolKeyring, ProviderMirror: s.ProviderMirror}}
 	switch s.Executor {
 	case executorLocal:
 		e.Backend, err = s.localBackend(p)
@@ -77,7 +77,8 @@ func (s *ExecutorSettings) localBackend(p executorProcess) (*executor.Local, err
 	}
 	dir := filepath.Dir(box.Dir)
 	return &executor.Local{Source: p.queue, Sandboxes: sandbox.New(box), Dir: dir, Log: p.log,
-		Tools: toolchain.New(toolchain.Options{Dir: filepath.Join(dir, "tools"), Mirror: s.ToolMirror})}, nil
+		Tools: toolchain.New(toolchain.Options{Dir: filepath.Join(dir, "tools"), Mirror: s.ToolMirror, Keyring: s.ToolKeyring,
+			Warn: func(text string) { p.log.Warn(text) }})}, nil
 }
 
 // runnerCertificates returns the certificates that a runner may need to trust the server

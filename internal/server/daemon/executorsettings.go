@@ -16,6 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/loopback"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/sandbox"
+	"github.com/assize-iac/assize/internal/toolchain"
 )
 
 // ExecutorSettings configure the sandboxes of a server or an agent.
@@ -28,6 +29,7 @@ type ExecutorSettings struct {
 	AllowNetwork   string
 	Unconfined     bool
 	ToolMirror     string
+	ToolKeyring    string // after check, the key itself
 	ProviderMirror string
 	Kubernetes     kubernetes.Options
 	Daytona        daytona.Options
@@ -55,6 +57,7 @@ func (s *ExecutorSettings) table() []Setting {
 		{Flag: "allow-network", Value: textValue{&s.AllowNetwork, "LIST"}, Meaning: "private HOST:PORT or CIDR destinations that runs, notifications and forges may reach", Default: "public addresses only"},
 		{Flag: "unconfined-runs", Value: boolValue{&s.Unconfined}, Meaning: "execute runs without a sandbox; they can then read the server's keys and data"},
 		{Flag: "tool-mirror", Value: textValue{&s.ToolMirror, "URL"}, Meaning: "mirror of OpenTofu and Terraform releases", Default: "the official releases"},
+		{Flag: "tool-keyring", Value: textValue{&s.ToolKeyring, "FILE"}, Meaning: "require signatures on --tool-mirror: by this OpenPGP public key or the vendors', or with \"official\" only the vendors'", Default: "check those that exist"},
 		{Flag: "provider-mirror", Value: textValue{&s.ProviderMirror, "LOCATION"}, Meaning: "provider mirror for runs: a directory or an https:// URL", Default: "the providers' registries"},
 	}
 	return slices.Concat(all, kubernetesSettings(&s.Kubernetes), s.daytonaTable())
@@ -75,6 +78,11 @@ func (s *ExecutorSettings) check(command string) error {
 	invalid := func(format string, args ...any) error {
 		return problem.New(api.Invalid, "invalid "+format, args...).WithHint("assize %s --help", command)
 	}
+	key, err := toolchain.ReadKeyring(s.ToolKeyring)
+	if err != nil {
+		return invalid("--tool-keyring: %w", err)
+	}
+	s.ToolKeyring = key
 	switch _, err := egress.Parse(s.AllowNetwork); {
 	case err != nil:
 		return invalid("--allow-network: %w", err)

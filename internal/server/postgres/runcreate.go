@@ -193,6 +193,9 @@ func (u *Update) newRun(ctx context.Context, who identity.Principal, s Stack, id
 		archive, uploader, err = u.selectConfiguration(ctx, s, &q)
 	} else {
 		archive, membership, settings.WorkingDirectory = from.Archive, &from.Membership, from.Directory
+		if settings.Tool != "" && from.Tool.Name != "" && settings.Tool != from.Tool.Name {
+			settings.TerraformVersion = "latest" // the stored version is the other tool's
+		}
 		settings.Tool, settings.TerraformVersion = cmp.Or(from.Tool.Name, settings.Tool), cmp.Or(from.Tool.Version, settings.TerraformVersion)
 	}
 	if err := cmp.Or(err, settings.Admit(q)); err != nil {

@@ -126,7 +126,7 @@ func createRun(r *request) (answer, error) {
 	if wanted.Configuration != nil {
 		n.Configuration = wanted.Configuration.ID
 	}
-	if r.cliName() != "" {
+	if n.CLI = r.cliName(); n.CLI != "" {
 		// The CLIs upload a configuration for each run, and repeat a request whose response is lost.
 		n.Source, n.Key = run.FromCLI, n.Configuration
 	}

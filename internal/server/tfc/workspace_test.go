@@ -102,6 +102,8 @@ func TestWorkspaceSettings(t *testing.T) {
 		{`{}`, "operations", `false`},
 		{`{}`, "terraform-version", `"latest"`},
 		{`{"terraform-version":"1.12.6-dev"}`, "terraform-version", `"1.12.6-dev"`},
+		{`{}`, "terraform-release", `true`},
+		{`{"terraform-version":"latest"}`, "terraform-release", `null`},
 		{`{"terraform-version":"0.11.0"}`, "terraform-version", `"0.11.0"`},
 		{`{"terraform-version":"~> 1.5, < 2"}`, "terraform-version", `"~\u003e 1.5, \u003c 2"`},
 		{`{"operations":true}`, "execution-mode", `"remote"`},

@@ -90,6 +90,7 @@ func (c workspaceChange) onto(s *postgres.Stack) (execution, error) {
 	w.AgentPool = e.pool
 	if w.Tool == "" && w.TerraformVersion != was.TerraformVersion {
 		w.Tool = c.cli // the version is the CLI's own, and both tools use the same numbers
+		w.TerraformRelease = c.cli == "" && w.TerraformVersion != "latest"
 	}
 	if !slices.Contains([]string{"", "tofu", "terraform"}, w.Tool) {
 		return execution{}, problem.New(api.Invalid, "invalid tool: must be tofu or terraform")

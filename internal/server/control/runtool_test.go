@@ -1,0 +1,65 @@
+//go:build integration
+
+package control_test
+
+import (
+	"bytes"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+	"testing/fstest"
+	"time"
+
+	"github.com/assize-iac/assize/internal/attempt"
+	"github.com/assize-iac/assize/internal/attempt/archive"
+	"github.com/assize-iac/assize/internal/identity/mint"
+	"github.com/assize-iac/assize/internal/run"
+)
+
+// selected starts a run of the files, and returns the manifest of its plan.
+func (w runWorld) selected(cli string, files map[string]string) attempt.Manifest {
+	w.t.Helper()
+	tree := fstest.MapFS{}
+	for name, text := range files {
+		tree[name] = &fstest.MapFile{Data: []byte(text)}
+	}
+	var packed bytes.Buffer
+	w.ok(archive.Pack(&packed, tree, slices.Sorted(maps.Keys(files))))
+	w.start(run.Request{Configuration: w.version(w.t, packed.String()), CLI: cli, PlanOnly: true})
+	ctx, s := w.t.Context(), session{bootstrap: mint.RunToken(), token: mint.RunToken(), tool: mint.RunToken()}
+	a, err := w.store.ClaimAttempt(ctx, "host", 2, time.Hour, s.bootstrap)
+	w.ok(err)
+	m, err := w.OpenSession(ctx, s.bootstrap, s.request())
+	w.ok(err)
+	w.ok(w.EndAttempt(ctx, a, attempt.Result{Outcome: run.OutcomeFailed, Error: "not executed"}))
+	w.ok(w.store.ReleaseAttempt(ctx, a))
+	return m
+}
+
+func TestRunToolSelection(t *testing.T) {
+	w := newRunWorld(t)
+	expect := func(m attempt.Manifest, tool, why string) {
+		t.Helper()
+		said := m.ToolChoice.Explain(m.Tool.Name) + m.ToolChoice.Refusal
+		if got := m.Tool.Name + " " + m.Tool.Version; got != tool || !strings.Contains(said, why) {
+			t.Errorf("got %s (%s), want %s (%s)", got, said, tool, why)
+		}
+	}
+	change := func(edit func(*run.Settings)) { w.ok(w.ChangeRunSettings(t.Context(), w.owner, w.stack, nil, edit)) }
+	expect(w.selected("", nil), " latest", "")
+	expect(w.selected("terraform", nil), "terraform latest", "the CLI")
+	change(func(s *run.Settings) { s.TerraformRelease, s.WorkingDirectory = true, "app" })
+	expect(w.selected("", nil), "terraform latest", "terraform-version")
+	pinned := map[string]string{".opentofu-version": "min-required", "app/main.tf": `terraform { required_version = ">= 1.9" }`}
+	expect(w.selected("", pinned), "tofu 1.9.0", "version 1.9.0 from .opentofu-version")
+
+	// The state has only built-in resources, so only the record of the run names its tool.
+	s := w.applying()
+	w.ok(w.writeState(s, 1))
+	w.succeed(s)
+	expect(w.selected("", nil), "tofu latest", "the run that wrote the state")
+	expect(w.selected("terraform", nil), "none latest", "--tool tofu|terraform")
+	change(func(s *run.Settings) { s.Tool = "terraform" })
+	expect(w.selected("tofu", pinned), "terraform latest", "the stack's settings")
+}

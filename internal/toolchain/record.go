@@ -1,0 +1,73 @@
+package toolchain
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/assize-iac/assize/internal/filelock"
+)
+
+// A record names the binary of a downloaded release, which avoids later downloads.
+type record struct {
+	Pin
+	Signed bool `json:"signed,omitempty"`
+}
+
+const recordSuffix = "_" + platform + ".json"
+
+func (s *Store) recordPath(name, release string) string {
+	return filepath.Join(s.opts.Dir, name+"_"+release+recordSuffix)
+}
+
+// readRecord ignores an unsigned download once signatures are required.
+func (s *Store) readRecord(name, release string) (Pin, bool) {
+	var r record
+	data, err := os.ReadFile(s.recordPath(name, release))
+	ok := err == nil && json.Unmarshal(data, &r) == nil && r.valid() && (r.Signed || !s.needsSignature())
+	return r.Pin, ok
+}
+
+func (s *Store) writeRecord(r record) error {
+	data, err := json.Marshal(r)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(s.recordPath(r.Name, r.Version), data, 0o644)
+}
+
+func (s *Store) recordedVersions(name string) (versions []string) {
+	entries, _ := os.ReadDir(s.opts.Dir)
+	for _, e := range entries {
+		release := strings.TrimSuffix(strings.TrimPrefix(e.Name(), name+"_"), recordSuffix)
+		if _, ok := s.readRecord(name, release); ok {
+			versions = append(versions, release)
+		}
+	}
+	return versions
+}
+
+// lockRelease makes other goroutines and processes wait for one download of a release.
+func (s *Store) lockRelease(ctx context.Context, name, release string) (*os.File, error) {
+	if err := os.MkdirAll(s.opts.Dir, 0o755); err != nil {
+		return nil, err
+	}
+	f, err := filelock.Create(s.recordPath(name, release)+".lock", 0)
+	if err != nil {
+		return nil, err
+	}
+	// Any other error leaves the file unlocked, which at worst repeats a download.
+	for errors.Is(filelock.TryLock(f, filelock.Exclusive), filelock.ErrLocked) {
+		select {
+		case <-ctx.Done():
+			f.Close()
+			return nil, ctx.Err()
+		case <-time.After(50 * time.Millisecond):
+		}
+	}
+	return f, nil
+}

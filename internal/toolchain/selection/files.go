@@ -1,0 +1,104 @@
+package selection
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"path"
+	"strconv"
+	"strings"
+	"syscall"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/textfile"
+)
+
+const fileMax = 1 << 20
+
+var errTooLarge = fmt.Errorf("it exceeds the limit of %d MiB", fileMax>>20)
+
+// Files is a checkout or an uploaded configuration. Links are followed.
+type Files interface {
+	// Names lists a directory in order. It is empty if the directory cannot be read.
+	Names(dir string) []string
+	Read(name string) ([]byte, error)
+}
+
+// FS returns the [Files] of a file system.
+func FS(files fs.FS) Files { return fileSystem{files} }
+
+type fileSystem struct{ fs.FS }
+
+func (f fileSystem) Names(dir string) (names []string) {
+	entries, _ := fs.ReadDir(f.FS, dir)
+	for _, e := range entries {
+		if !e.IsDir() {
+			names = append(names, e.Name())
+		}
+	}
+	return names
+}
+
+func (f fileSystem) Read(name string) ([]byte, error) {
+	switch info, err := fs.Stat(f.FS, name); {
+	case errors.Is(err, syscall.ENOTDIR), err == nil && !info.Mode().IsRegular(): // opening a pipe would block
+		return nil, fs.ErrNotExist
+	case err != nil:
+		return nil, err
+	}
+	file, err := f.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	return io.ReadAll(io.LimitReader(file, fileMax+1))
+}
+
+// A reader reads the files of one stack.
+type reader struct {
+	files  Files // may be nil
+	dir    string
+	listed map[string][]string
+	parsed map[string]*configFile
+}
+
+func newReader(files Files, dir string) *reader {
+	return &reader{files: files, dir: path.Clean(dir), listed: map[string][]string{}, parsed: map[string]*configFile{}}
+}
+
+func (r *reader) names(dir string) []string {
+	if _, ok := r.listed[dir]; !ok && r.files != nil {
+		r.listed[dir] = r.files.Names(dir)
+	}
+	return r.listed[dir]
+}
+
+// text returns a file as UTF-8, or "" if it does not exist.
+func (r *reader) text(name string) (string, error) {
+	if r.files == nil {
+		return "", nil
+	}
+	data, err := r.files.Read(name)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return "", nil
+	case len(data) > fileMax:
+		err = errTooLarge
+	case err == nil:
+		data, err = textfile.ToUTF8(data)
+	}
+	if err != nil {
+		return "", problem.New(api.Invalid, "cannot read %s: %w", displayName(name), err).WithHint("correct or remove the file")
+	}
+	return string(data), nil
+}
+
+// displayName keeps a file name on one line of a message.
+func displayName(name string) string {
+	if len(name) > 200 || strings.ContainsFunc(name, func(r rune) bool { return !strconv.IsPrint(r) }) {
+		return fmt.Sprintf("%.200q", name)
+	}
+	return name
+}

@@ -1,0 +1,180 @@
+// Package selection decides whether a stack runs with OpenTofu or Terraform, and with
+// which versions. Local commands, remote runs and CI jobs all call [Select]
+// (docs/tools.md#precedence). It runs no program.
+package selection
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+)
+
+// The names of the tools.
+const (
+	Tofu      = "tofu"
+	Terraform = "terraform"
+)
+
+// Product returns the name under which a tool is published.
+func Product(tool string) string {
+	if tool == Tofu {
+		return "OpenTofu"
+	}
+	return "Terraform"
+}
+
+// A Claim is a tool or a version, and the setting or file that names it.
+type Claim struct {
+	Value  string `json:"value,omitempty"`
+	Source string `json:"source,omitempty"`
+}
+
+// Input is everything that can select a stack's tool. All fields are optional.
+type Input struct {
+	Files Files
+	Dir   string // of the stack in Files, slash-separated
+
+	Tool    Claim // a setting, which overrides all evidence
+	Version Claim // a setting, which overrides version files
+
+	CLI      string // the tool that started a remote run
+	State    State
+	Fallback Claim // the tool if there is no evidence
+
+	// SetTool tells the user how to set the tool, with %s for its name. The default
+	// names .assize.yaml.
+	SetTool string
+}
+
+// A Choice lists the tools that may run a stack.
+type Choice struct {
+	Candidates []Candidate `json:"candidates"`       // both tools if nothing names one
+	Reason     string      `json:"reason,omitempty"` // why there is only one
+	Explicit   bool        `json:"explicit,omitempty"`
+	SetTool    string      `json:"set_tool,omitempty"`
+	Refusal    string      `json:"refusal,omitempty"` // the error of [Select], on its way to an executor
+
+	StateVersion string `json:"state_version,omitempty"` // of the tool that wrote the state
+	// Qualified lists the provider addresses that the stack spells out with their
+	// registry. Either tool records these unchanged, so they identify neither.
+	Qualified []string `json:"qualified,omitempty"`
+}
+
+// Select returns the tool and the version requirements of a stack. Without a setting,
+// all evidence must name the same tool.
+func Select(in Input) (Choice, error) {
+	if in.Tool.Value != "" && in.Tool.Value != Tofu && in.Tool.Value != Terraform {
+		return Choice{}, problem.New(api.Invalid, "invalid %s %.40q: must be tofu or terraform", cmp.Or(in.Tool.Source, "tool"), in.Tool.Value)
+	}
+	r := newReader(in.Files, in.Dir)
+	c := Choice{Reason: in.Tool.Source, Explicit: in.Tool.Value != "", SetTool: in.SetTool, StateVersion: in.State.Version}
+	tool := in.Tool.Value
+	if tool == "" {
+		claim, err := c.weighEvidence(r, in)
+		if err != nil {
+			return Choice{}, err
+		}
+		tool, c.Reason = claim.Value, claim.Source
+	}
+	tools := []string{Tofu, Terraform}
+	if tool != "" {
+		tools = []string{tool}
+	}
+	var failure error
+	for _, tool := range tools {
+		switch candidate, err := r.candidate(tool, in.Version); {
+		case err == nil:
+			c.Candidates = append(c.Candidates, candidate)
+		case problem.Code(err) == api.Conflict: // the other tool may fit
+			failure = cmp.Or(failure, err)
+		default:
+			return Choice{}, err
+		}
+	}
+	if len(c.Candidates) == 0 {
+		return Choice{}, failure
+	}
+	return c, nil
+}
+
+// weighEvidence returns the tool that the stack's files, state and CLI agree on.
+func (c *Choice) weighEvidence(r *reader, in Input) (Claim, error) {
+	versionFile, err := r.versionFileTool()
+	if err != nil {
+		return Claim{}, err
+	}
+	lock, foreign, err := r.lockFileTool()
+	if err != nil {
+		return Claim{}, err
+	}
+	c.Qualified = append(foreign, r.qualifiedProviders()...)
+	evidence := []Claim{{in.CLI, "the CLI that started the run"}, versionFile, r.tofuFile(), lock, c.stateTool(in.State)}
+	evidence = slices.DeleteFunc(evidence, func(e Claim) bool { return e.Value == "" })
+	if len(evidence) == 0 {
+		return in.Fallback, nil
+	}
+	for _, other := range evidence[1:] {
+		if other.Value != evidence[0].Value {
+			return Claim{}, c.conflict(evidence[0], other)
+		}
+	}
+	return evidence[0], nil
+}
+
+func (c Choice) conflict(a, b Claim) error {
+	return problem.New(api.Conflict, "cannot select the tool: %s indicates %s, but %s indicates %s", a.Source, Product(a.Value), b.Source, Product(b.Value)).
+		WithHint("choose one: %s", c.HowToSet("tofu|terraform"))
+}
+
+// HowToSet tells the user how to ask for a tool.
+func (c Choice) HowToSet(tool string) string {
+	return strings.Replace(cmp.Or(c.SetTool, "set `tool: %s` in the stack's .assize.yaml"), "%s", tool, 1)
+}
+
+// Tool returns the selected tool, or "" if either may run the stack.
+func (c Choice) Tool() string {
+	if len(c.Candidates) != 1 {
+		return ""
+	}
+	return c.Candidates[0].Tool
+}
+
+// Explain says why a tool and its version were selected. It returns "" if the stack
+// asks for nothing.
+func (c Choice) Explain(tool string) string {
+	var parts []string
+	if c.Reason != "" {
+		parts = append(parts, "tool from "+c.Reason)
+	}
+	for _, candidate := range c.Candidates {
+		if r := candidate.Requirements; candidate.Tool == tool && len(r) > 0 {
+			parts = append(parts, fmt.Sprintf("version %s from %s", r[0].Text, r[0].Source))
+		}
+	}
+	return strings.Join(parts, ", ")
+}
+
+// candidate returns the version requirements that hold for one tool.
+func (r *reader) candidate(tool string, setting Claim) (Candidate, error) {
+	required := r.requiredVersions(tool)
+	pin, err := parseSetting(setting)
+	if err == nil && pin.Text == "" {
+		pin, err = r.versionFileRequirement(tool, required)
+	}
+	if err != nil || pin.Text == "" {
+		return Candidate{tool, required}, err
+	}
+	c := Candidate{tool, append([]Requirement{pin}, required...)}
+	if !IsExact(pin.Text) {
+		return c, nil
+	}
+	if unmet, ok := c.Unmet(pin.Text); ok {
+		return Candidate{}, problem.New(api.Conflict, "%s asks for %s %s, but %s requires %s", pin.Source, Product(tool), pin.Text, unmet.Source, unmet.Text).
+			WithHint("change one of them")
+	}
+	return c, nil
+}

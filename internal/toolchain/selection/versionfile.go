@@ -1,0 +1,148 @@
+package selection
+
+import (
+	"path"
+	"regexp"
+	"strings"
+
+	"github.com/hashicorp/go-version"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/problem"
+)
+
+// The files of tfenv, tofuenv and tenv, and of asdf and mise.
+const (
+	terraformVersionFile = ".terraform-version"
+	tofuVersionFile      = ".opentofu-version"
+	toolVersionsFile     = ".tool-versions"
+)
+
+// versionIn returns the version that the files of one directory name for a tool.
+func (r *reader) versionIn(dir, tool string) (Claim, error) {
+	own, plugin := terraformVersionFile, "terraform"
+	if tool == Tofu {
+		own, plugin = tofuVersionFile, "opentofu"
+	}
+	for _, name := range []string{own, toolVersionsFile} {
+		file := path.Join(dir, name)
+		text, err := r.text(file)
+		if err != nil {
+			return Claim{}, err
+		}
+		for line := range strings.Lines(text) {
+			line, _, _ = strings.Cut(line, "#")
+			switch fields := strings.Fields(line); {
+			case name == own && len(fields) > 0:
+				return Claim{strings.Join(fields, " "), displayName(file)}, nil
+			case len(fields) > 1 && (fields[0] == plugin || fields[0] == tool):
+				return Claim{asdfVersion(fields[1]), displayName(file)}, nil // further versions are fallbacks
+			}
+		}
+	}
+	return Claim{}, nil
+}
+
+// asdfVersion translates a version of .tool-versions to the syntax of tfenv.
+func asdfVersion(text string) string {
+	if text == "system" {
+		return "latest"
+	}
+	return strings.TrimPrefix(strings.TrimPrefix(text, "latest:"), "prefix:")
+}
+
+// ancestors lists the stack's directory and those above it, nearest first.
+func (r *reader) ancestors() []string {
+	dirs := []string{r.dir}
+	for dir := r.dir; dir != path.Dir(dir); dir = path.Dir(dir) {
+		dirs = append(dirs, path.Dir(dir))
+	}
+	return dirs
+}
+
+// versionFileTool returns the tool of the nearest directory with a version file. A
+// directory that has versions for both tools names neither.
+func (r *reader) versionFileTool() (Claim, error) {
+	for _, dir := range r.ancestors() {
+		var found []Claim
+		for _, tool := range []string{Tofu, Terraform} {
+			if v, err := r.versionIn(dir, tool); err != nil {
+				return Claim{}, err
+			} else if v.Value != "" {
+				found = append(found, Claim{tool, v.Source})
+			}
+		}
+		if len(found) == 1 {
+			return found[0], nil
+		} else if len(found) > 1 {
+			break
+		}
+	}
+	return Claim{}, nil
+}
+
+// versionFileRequirement returns the requirement of the nearest version file for a tool.
+func (r *reader) versionFileRequirement(tool string, required []Requirement) (Requirement, error) {
+	for _, dir := range r.ancestors() {
+		v, err := r.versionIn(dir, tool)
+		if err != nil {
+			return Requirement{}, err
+		}
+		if v.Value != "" {
+			text, err := expandKeyword(v, Candidate{tool, required})
+			return Requirement{text, v.Source, FromVersionFile}, err
+		}
+	}
+	return Requirement{}, nil
+}
+
+var partialVersion = lazy.Regexp(`^v?\d+(\.\d+)?$`)
+
+// expandKeyword returns the text of a version file's requirement, or "" for any version.
+func expandKeyword(v Claim, required Candidate) (string, error) {
+	switch text := v.Value; {
+	case text == "latest", text == "latest-stable", text == "latest-allowed":
+		return "", nil
+	case text == "min-required":
+		if lowest := required.lowest(); lowest != "" {
+			return lowest, nil
+		}
+		return "", problem.New(api.Invalid, "%s says min-required, but no required_version gives a lowest version", v.Source).
+			WithHint(`add one, such as required_version = ">= 1.9.0", or name a version in the file`)
+	case strings.HasPrefix(text, patternPrefix):
+		text = strings.ReplaceAll(text, `\+`, "+") // tfenv uses grep's basic syntax
+		if _, err := regexp.Compile(strings.TrimPrefix(text, patternPrefix)); err == nil && len(text) <= requirementMax {
+			return text, nil
+		}
+	case partialVersion().MatchString(text) && len(text) <= requirementMax:
+		return "~> " + strings.TrimPrefix(text, "v") + ".0", nil
+	default:
+		if text, ok := normalize(text); ok {
+			return text, nil
+		}
+	}
+	return "", problem.New(api.Invalid, "invalid version %.40q in %s", v.Value, v.Source).
+		WithHint("use a version, a constraint, latest, latest:REGEX, latest-allowed or min-required, of at most %d characters", requirementMax)
+}
+
+var lowerBound = lazy.Regexp(`(?:^|,)\s*(?:>=|~>|=)?\s*v?(\d+(?:\.\d+){0,2})`)
+
+// lowest returns the greatest inclusive lower bound of the requirements, or "".
+func (c Candidate) lowest() string {
+	var lowest *version.Version
+	for _, r := range c.Requirements {
+		for _, match := range lowerBound().FindAllStringSubmatch(r.Text, -1) {
+			if v, err := version.NewVersion(match[1]); err == nil && (lowest == nil || v.GreaterThan(lowest)) {
+				lowest = v
+			}
+		}
+	}
+	switch {
+	case lowest == nil:
+		return ""
+	case c.Tool == Tofu && satisfies(lowest.String(), "< "+firstTofuRelease):
+		return firstTofuRelease
+	}
+	return lowest.String()
+}
