@@ -126,7 +126,7 @@ func makePrivate(home string) error {
 
 // refuseLinks looks at every directory down to the stack's home.
 func (s *Stack) refuseLinks() error {
-	for _, dir := range []string{filepath.Join(s.Dir(), dirName), filepath.Dir(s.home()), s.home()} {
+	for _, dir := range []string{s.PrivateDir(), filepath.Dir(s.home()), s.home()} {
 		if dir == s.Dir() {
 			continue // it may well be a link
 		}

@@ -1,7 +1,6 @@
 package runner
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -41,7 +40,7 @@ func (s *Stack) ResolvePlannedTool(ctx context.Context, planned api.Tool) error 
 // SelectTool returns the tool and versions that the stack asks for. It runs nothing.
 func (s *Stack) SelectTool() (selection.Choice, error) {
 	in := selection.Input{Tool: s.toolSetting(s.settings.Tool, "ASSIZE_TOOL", "the tool setting"), Version: s.toolSetting(s.settings.ToolVersion, "ASSIZE_TOOL_VERSION", "tool_version")}
-	top := checkoutRoot(cmp.Or(s.root, s.Dir()))
+	top := s.checkout() // version files above it are personal, and a pull request would not see them
 	if dir, err := filepath.Rel(top, s.Dir()); err == nil {
 		in.Files, in.Dir = selection.FS(os.DirFS(top)), filepath.ToSlash(dir)
 	}
@@ -68,19 +67,6 @@ func (s *Stack) toolSetting(value, variable, key string) selection.Claim {
 		key = variable
 	}
 	return selection.Claim{Value: value, Source: key}
-}
-
-// checkoutRoot returns the top of the Git checkout around dir, or else dir. Version files
-// above it are personal, and a pull request would not see them.
-func checkoutRoot(dir string) string {
-	for at := dir; ; at = filepath.Dir(at) {
-		if _, err := os.Lstat(filepath.Join(at, ".git")); err == nil {
-			return at
-		}
-		if at == filepath.Dir(at) {
-			return dir
-		}
-	}
 }
 
 // localState describes the state file in the stack's directory, if that is in use.
@@ -123,7 +109,7 @@ func (s *Stack) FindTool(ctx context.Context) error {
 	}
 	_, err = os.Lstat(s.resolve(lockFileName))
 	s.tool.choice, s.tool.unlocked = choice, os.IsNotExist(err)
-	s.Session.Tool = tool
+	s.Session.Tool, s.Session.Release = tool, ""
 	s.Session.Plugins = tool.PluginCache()
 	s.maskSecrets()
 	return nil
