@@ -442,7 +442,7 @@ output "both" { value = "${var.api_token} ${var.db_password}" }
 func TestToolVersionIsHeld(t *testing.T) {
 	t.Parallel()
 	e := newEstate(t, map[string]string{"s/main.tf": ""})
-	_, err := e.open(settings.Plan, settings.Effective{Path: "s", Tool: "tofu", ToolVersion: "1.0.0"}).Plan(context.Background(), runner.Options{})
+	_, err := equipped(runner.Setup{Root: e.root, Settings: settings.Effective{Path: "s", Tool: "tofu", ToolVersion: "1.0.0"}, Mode: settings.Plan, Environ: e.environ})
 	if err == nil || !strings.Contains(err.Error(), "and tool_version asks for 1.0.0") || problem.Hint(err) == "" {
 		t.Errorf("got %v", err)
 	}
