@@ -146,7 +146,7 @@ func killAndRestart(servers ...*site) (err error) {
 		_ = s.wait()
 	}
 	for _, s := range servers {
-		err = errors.Join(err, retryFor(time.Minute, s.start)) // Postgres may be recovering
+		err = errors.Join(err, retryFor(stuckAfter, s.start)) // Postgres may be recovering
 	}
 	return err
 }

@@ -104,7 +104,7 @@ func TestRunChaos(t *testing.T) {
 		}
 	}
 	t.Logf("killed: %v", c.runWithFaults(stacks, random))
-	if err := retryFor(time.Minute, c.checkIdle); err != nil {
+	if err := retryFor(stuckAfter, c.checkIdle); err != nil {
 		t.Error(err)
 	}
 	c.checkRuns()
@@ -226,7 +226,7 @@ func (c *runChaos) checkRuns() {
 			continue
 		}
 		var saved json.RawMessage
-		err := retryFor(10*time.Second, func() error { return c.ask(v1.DownloadState{Version: r.StateAfter}, &saved) })
+		err := retryFor(time.Minute, func() error { return c.ask(v1.DownloadState{Version: r.StateAfter}, &saved) })
 		if err != nil || !bytes.Contains(saved, fmt.Appendf(nil, "number-%d.", n)) {
 			c.t.Errorf("run %d lost its state (%v): %+v", n, err, r.Run)
 		}

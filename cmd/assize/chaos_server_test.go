@@ -41,16 +41,18 @@ func TestServerChaos(t *testing.T) {
 		}
 	}
 	var working sync.WaitGroup
+	started := make(chan struct{}, rounds+len(all))
 	for _, c := range all {
 		working.Go(func() {
 			for range (rounds + len(all) - 1) / len(all) {
+				started <- struct{}{}
 				c.apply()
 			}
 		})
 	}
 	done := make(chan struct{})
 	go func() { working.Wait(); close(done) }()
-	killed := torment(t, all, rand.New(rand.NewPCG(uint64(seed), 0)), done)
+	killed := torment(t, all, rand.New(rand.NewPCG(uint64(seed), 0)), started, done)
 	t.Logf("killed: %v", killed)
 	for _, c := range all {
 		c.recover()
@@ -86,9 +88,15 @@ func (s *site) verify(t *testing.T, organisation string) {
 
 // torment kills something of the server, or a client, again and again until done, and
 // starts the server anew where that is needed. It returns how often what was killed.
-func torment(t *testing.T, all []*chaosStack, lots *rand.Rand, done <-chan struct{}) map[string]int {
+// It kills at most once for each apply that has started, or a slow machine would never recover.
+func torment(t *testing.T, all []*chaosStack, lots *rand.Rand, started, done <-chan struct{}) map[string]int {
 	s, killed := all[0].site, map[string]int{}
 	for {
+		select {
+		case <-done:
+			return killed
+		case <-started:
+		}
 		select {
 		case <-done:
 			return killed
@@ -140,7 +148,15 @@ func (s *site) strike(victim string, lots *rand.Rand) {
 		_ = s.process.Process.Kill()
 	case "backend":
 		if backends := children(postmaster); len(backends) > 0 {
-			_ = syscall.Kill(backends[lots.IntN(len(backends))], syscall.SIGKILL)
+			backend := backends[lots.IntN(len(backends))]
+			_ = syscall.Kill(backend, syscall.SIGKILL)
+			// Postgres drops the other connections only once it has reaped this process.
+			_ = retryFor(time.Minute, func() error {
+				if slices.Contains(children(postmaster), backend) {
+					return errors.New("not reaped")
+				}
+				return nil
+			})
 		}
 	}
 }
@@ -184,6 +200,7 @@ type chaosStack struct {
 
 	number int
 	told   map[int]string // what became of each number, as the client put it
+	pushes map[int]int    // attempts to push each number's errored.tfstate
 }
 
 // What a client has said of a number.
@@ -202,7 +219,7 @@ resource "terraform_data" "a" {
 
 func newChaosStack(t *testing.T, c client) *chaosStack {
 	t.Helper()
-	k := &chaosStack{T: t, client: c, name: c.tool + "-" + c.block, dir: t.TempDir(), told: map[int]string{}}
+	k := &chaosStack{T: t, client: c, name: c.tool + "-" + c.block, dir: t.TempDir(), told: map[int]string{}, pushes: map[int]int{}}
 	env, err := c.environment(k.dir)
 	k.env = os.Environ()
 	for name, value := range env {
@@ -221,7 +238,10 @@ func newChaosStack(t *testing.T, c client) *chaosStack {
 }
 
 // run runs the client and reports whether it said that it succeeded.
-func (k *chaosStack) run(args ...string) bool {
+func (k *chaosStack) run(args ...string) bool { return k.exitCode(args...) == 0 }
+
+// exitCode runs the client. It returns -1 if that was killed or did not start.
+func (k *chaosStack) exitCode(args ...string) int {
 	cmd := exec.Command(filepath.Join("..", "..", ".bin", k.tool), args...)
 	cmd.Path, _ = filepath.Abs(cmd.Path)
 	cmd.Dir, cmd.Env = k.dir, k.env
@@ -234,7 +254,7 @@ func (k *chaosStack) run(args ...string) bool {
 		k.running.Store(nil)
 	}
 	fmt.Fprintf(&k.said, "%s $ %s %s\n%s[%v]\n", time.Now().Format("15:04:05.000"), k.tool, strings.Join(args, " "), out.String(), err)
-	return err == nil
+	return cmd.ProcessState.ExitCode()
 }
 
 // apply applies the next number, and tidies up as a person would.
@@ -252,19 +272,25 @@ func (k *chaosStack) apply() {
 // state that the client could not save. It goes on until that worked.
 func (k *chaosStack) recover() {
 	kept := filepath.Join(k.dir, "errored.tfstate")
-	for range 100 {
+	for deadline := time.Now().Add(5 * time.Minute); time.Now().Before(deadline) && !k.Failed(); {
 		locked, err := k.locked()
-		switch _, errKept := os.Stat(kept); {
+		switch state, errKept := os.ReadFile(kept); {
 		case err != nil: // the server is down
 		case locked:
 			k.run("force-unlock", "-force", k.organisation+"/"+k.name)
 			continue
 		case errors.Is(errKept, fs.ErrNotExist):
 			return
-		case k.run("state", "push", "-force", kept):
-			k.told[k.number] = pushed
+		case !json.Valid(state): // the client was killed while it wrote the file
 			_ = os.Remove(kept)
 			return
+		default:
+			k.pushes[k.number]++
+			if k.run("state", "push", "-force", kept) {
+				k.told[k.number] = pushed
+				_ = os.Remove(kept)
+				return
+			}
 		}
 		time.Sleep(200 * time.Millisecond)
 	}
@@ -307,12 +333,21 @@ type chaosVersion struct {
 	Download string `json:"hosted-state-download-url"`
 }
 
+// get retries while the server replaces the database connections that the last fault broke.
+func (k *chaosStack) get(path string) (body []byte, err error) {
+	err = retryFor(time.Minute, func() (err error) {
+		body, err = k.do("GET", path, "")
+		return err
+	})
+	return body, err
+}
+
 // versions are those that are whole, the oldest first.
 func (k *chaosStack) versions() (all []chaosVersion) {
 	k.Helper()
 	for page := 1; ; page++ {
-		answer, err := k.do("GET", fmt.Sprintf("/api/v2/state-versions?filter[organization][name]=%s&filter[workspace][name]=%s&page[size]=100&page[number]=%d",
-			k.organisation, k.name, page), "")
+		answer, err := k.get(fmt.Sprintf("/api/v2/state-versions?filter[organization][name]=%s&filter[workspace][name]=%s&page[size]=100&page[number]=%d",
+			k.organisation, k.name, page))
 		var list struct {
 			Data []struct{ Attributes chaosVersion }
 		}
@@ -351,8 +386,9 @@ type contents struct {
 func (k *chaosStack) check() {
 	k.Helper()
 	times, serial, lineage, latest := map[int]int{}, -1, "", 0
-	for _, v := range k.versions() {
-		text, err := k.do("GET", v.Download, "")
+	versions := k.versions()
+	for _, v := range versions {
+		text, err := k.get(v.Download)
 		var c contents
 		if err == nil {
 			err = json.Unmarshal(text, &c)
@@ -370,16 +406,21 @@ func (k *chaosStack) check() {
 	}
 	for number, told := range k.told {
 		n := times[number]
-		if told == applied && n != 1 || told == pushed && n < 1 || n > 2 {
+		// A push that was cut short may have arrived as well.
+		if told == applied && n != 1 || told == pushed && n < 1 || n > 1+max(k.pushes[number], 1) {
 			k.Errorf("%s: the client says of %d that it is %s, and it is there %d times", k.name, number, told, n)
 		}
 	}
 	// And it goes on, with what is there.
-	if !k.run("plan", "-detailed-exitcode", "-var", fmt.Sprintf("number=%d", latest)) {
-		k.Errorf("%s is not as the last version says", k.name)
+	want := 0
+	if len(versions) == 0 { // every apply ended before its first state
+		want = 2
+	}
+	if got := k.exitCode("plan", "-detailed-exitcode", "-var", fmt.Sprintf("number=%d", latest)); got != want {
+		k.Errorf("%s: plan exits with %d after %d state versions, want %d", k.name, got, len(versions), want)
 	}
 	k.number++
-	if !k.run("apply", "-auto-approve", "-var", fmt.Sprintf("number=%d", k.number)) {
+	if !k.run("apply", "-auto-approve", "-var", fmt.Sprintf("number=%d", k.number)) || len(k.versions()) <= len(versions) {
 		k.Errorf("%s does not go on", k.name)
 	}
 }

@@ -279,7 +279,7 @@ func (r *round) processes() (alive []process) {
 func (r *round) settle() {
 	r.Helper()
 	provider := func(p process) bool { return p.name == "terraform-provi" } // as far as a kernel remembers
-	for range 3000 {
+	for range 15_000 {
 		alive := r.processes()
 		if len(alive) == 0 {
 			return

@@ -256,7 +256,7 @@ func (f *fakeTerminal) gone(t *testing.T, text string) {
 
 func (f *fakeTerminal) until(t *testing.T, want string, done func(string) bool) {
 	t.Helper()
-	late := time.After(10 * time.Second)
+	late := time.After(time.Minute)
 	for {
 		var got strings.Builder
 		for _, line := range f.lines[:len(f.lines)-1] { // the last is the cursor's

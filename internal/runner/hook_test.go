@@ -129,18 +129,19 @@ sleep 60
 `)
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
+	interrupted := make(chan time.Time, 1)
 	go func() {
 		for e.read("s/started") == "absent" {
 			time.Sleep(10 * time.Millisecond)
 		}
+		interrupted <- time.Now()
 		cancel()
 	}()
-	begun := time.Now()
 	err := e.open(settings.Plan, settings.Effective{Path: "s"}).Hook(ctx, "pre-plan", runner.HookRun{})
 	if !errors.Is(err, tofu.ErrInterrupted) || err.Error() != "the hook pre-plan was interrupted" {
-		t.Errorf("got %v", err)
+		t.Fatalf("got %v", err)
 	}
-	if took := time.Since(begun); took > 8*time.Second {
+	if took := time.Since(<-interrupted); took > 8*time.Second {
 		t.Errorf("it took %s", took)
 	}
 	last := e.read("s/alive")

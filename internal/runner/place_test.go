@@ -87,7 +87,7 @@ func TestPipeIsNotInitialised(t *testing.T) {
 			if err := syscall.Mkfifo(filepath.Join(st.dir, name), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+			ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 			defer cancel()
 			st.Session.Options = []string{"-var-file=prod.tfvars"}
 			_, err := st.Plan(ctx, runner.Options{})

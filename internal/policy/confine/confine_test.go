@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -21,7 +22,7 @@ import (
 )
 
 // small are limits that a test can wait for, also on a busy machine.
-var small = confine.Limits{Memory: 256 << 20, CPU: 20 * time.Second, Wall: 30 * time.Second}
+var small = confine.Limits{Memory: 256 << 20, CPU: 20 * time.Second, Wall: 3 * time.Minute}
 
 func bombSource(what string) policy.Source {
 	return policy.Source{Path: "bomb", Language: "bomb", Files: []policy.File{{Name: "bomb", Data: []byte(what)}}}
@@ -78,7 +79,7 @@ func TestErrored(t *testing.T) {
 			e := confine.New(bomb{}, limits)
 			start := time.Now()
 			_, err := e.Judge(bombSource(tt.what), p)
-			if took := time.Since(start); took > limits.Wall+5*time.Second {
+			if took := time.Since(start); took > limits.Wall+time.Minute {
 				t.Errorf("took %v", took)
 			}
 			if err == nil || err.Error() != tt.want || problem.Code(err) != tt.code {
@@ -187,19 +188,21 @@ func TestServe(t *testing.T) {
 	}
 }
 
-// TestStart keeps the price of a child in sight. The bound is for a busy
-// machine with a test binary; a quiet one needs a tenth.
+// TestStart bounds the processor time of a child, which does not depend on the machine's load.
+// It is not parallel, so no other child ends meanwhile.
 func TestStart(t *testing.T) {
-	e, best := confine.New(bomb{}, small), time.Hour
-	for range 5 {
-		start := time.Now()
-		if _, err := e.Judge(bombSource("echo"), thePlan(t)); err != nil {
+	used := func() time.Duration {
+		var usage syscall.Rusage
+		if err := syscall.Getrusage(syscall.RUSAGE_CHILDREN, &usage); err != nil {
 			t.Fatal(err)
 		}
-		best = min(best, time.Since(start))
+		return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 	}
-	t.Logf("a child takes %v", best)
-	if best > time.Second {
-		t.Errorf("a child takes %v", best)
+	before := used()
+	if _, err := confine.New(bomb{}, small).Judge(bombSource("echo"), thePlan(t)); err != nil {
+		t.Fatal(err)
+	}
+	if took := used() - before; took == 0 || took > time.Second {
+		t.Errorf("a child uses %v of processor time", took)
 	}
 }

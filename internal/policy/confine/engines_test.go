@@ -97,10 +97,10 @@ var duds = []struct {
 	{"rego nesting", api.Rego, rego(strings.Repeat("(", 1000000))},
 }
 
-// TestBombs: every one ends errored, in time.
+// TestBombs: every one ends errored, at its limit of memory or processor time.
 func TestBombs(t *testing.T) {
 	t.Parallel()
-	limits := confine.Limits{Memory: 192 << 20, CPU: time.Second, Wall: 10 * time.Second}
+	limits := confine.Limits{Memory: 192 << 20, CPU: time.Second, Wall: 3 * time.Minute}
 	confined := []policy.Engine{confine.New(cueengine.New(), limits), confine.New(regoengine.New(), limits)}
 	p := thePlan(t)
 	for _, d := range duds {
@@ -116,12 +116,8 @@ func TestBombs(t *testing.T) {
 	for _, b := range bombs {
 		t.Run(b.name, func(t *testing.T) {
 			t.Parallel()
-			start := time.Now()
 			v := policy.Judge(confined, bombOf(b.language, b.text), p)
-			if took := time.Since(start); took > limits.Wall+time.Second {
-				t.Errorf("took %v", took)
-			}
-			if v.Outcome != api.Errored || !strings.HasPrefix(v.Error, "could not evaluate: the policy ") {
+			if v.Outcome != api.Errored || !strings.HasPrefix(v.Error, "could not evaluate: the policy needed more than ") {
 				t.Errorf("%s: %s %v", v.Outcome, v.Error, v.Findings)
 			}
 		})

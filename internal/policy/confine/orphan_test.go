@@ -38,7 +38,7 @@ func TestOrphan(t *testing.T) {
 		t.Fatal(err)
 	}
 	child := ""
-	for deadline := time.Now().Add(20 * time.Second); child == ""; time.Sleep(20 * time.Millisecond) {
+	for deadline := time.Now().Add(time.Minute); child == ""; time.Sleep(20 * time.Millisecond) {
 		if child = childOf(parent.Process.Pid); time.Now().After(deadline) {
 			t.Fatal("no child was started")
 		}
@@ -47,7 +47,7 @@ func TestOrphan(t *testing.T) {
 		t.Fatal(err)
 	}
 	_ = parent.Wait()
-	for deadline := time.Now().Add(10 * time.Second); isRunning(child); time.Sleep(20 * time.Millisecond) {
+	for deadline := time.Now().Add(time.Minute); isRunning(child); time.Sleep(20 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatalf("process %s is still there", child)
 		}

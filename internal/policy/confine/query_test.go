@@ -35,7 +35,7 @@ func TestQuery(t *testing.T) {
 // TestQueryBombs: every one ends, in time, and none answers.
 func TestQueryBombs(t *testing.T) {
 	t.Parallel()
-	limits := confine.Limits{Memory: 192 << 20, CPU: time.Second, Wall: 10 * time.Second}
+	limits := confine.Limits{Memory: 192 << 20, CPU: time.Second, Wall: 3 * time.Minute}
 	engines := []policy.Engine{confine.New(cueengine.New(), limits)}
 	for name, query := range map[string]string{
 		"loops":   `len([for a in list.Range(0, 100000, 1) for b in list.Range(0, 100000, 1) {a * b}])`,

@@ -18,7 +18,7 @@ import (
 // language without tests has none.
 func TestTests(t *testing.T) {
 	t.Parallel()
-	limits := confine.Limits{Memory: 192 << 20, CPU: time.Second, Wall: 10 * time.Second}
+	limits := confine.Limits{Memory: 192 << 20, CPU: time.Second, Wall: 3 * time.Minute}
 	engines := []policy.Engine{confine.New(cueengine.New(), limits), confine.New(regotest.New(), limits)}
 	src := bombOf(api.Rego, "package main\nimport rego.v1\ndeny contains \"no\" if input.x\n")
 	with := func(test string) policy.Source {

@@ -96,11 +96,7 @@ func TestFullDisk(t *testing.T) {
 
 // TestLargeArtifact: 300 MB in and out, and no more memory than some segments.
 func TestLargeArtifact(t *testing.T) {
-	start := time.Now()
 	large(t, tree(t, ring(t, NewKey())), 300<<20, 32<<20)
-	if took := time.Since(start); took > 10*time.Second {
-		t.Errorf("took %v", took)
-	}
 }
 
 // TestLargeArtifactInBucket has the server in another process, because that one

@@ -275,8 +275,9 @@ func TestExpiredWriter(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	var token identity.Token
+	expires := time.Now().Add(8 * time.Second) // a busy machine must finish the setup first
 	w.update(t, func(u *postgres.Update) (err error) {
-		token, _, err = u.CreateToken(t.Context(), w.owner, postgres.TokenRequest{Owner: w.org, Role: identity.Owner, Expires: time.Now().Add(2 * time.Second)})
+		token, _, err = u.CreateToken(t.Context(), w.owner, postgres.TokenRequest{Owner: w.org, Role: identity.Owner, Expires: expires})
 		return err
 	})
 	who, err := w.Authenticate(t.Context(), token.Reveal())
@@ -293,7 +294,7 @@ func TestExpiredWriter(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	time.Sleep(2 * time.Second)
+	time.Sleep(time.Until(expires))
 	if err := w.PutState(t.Context(), up.State, strings.NewReader(text)); problem.Code(err) != api.NotFound {
 		t.Errorf("an expired token's upload: %v", err)
 	}

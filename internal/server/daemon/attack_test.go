@@ -464,11 +464,12 @@ func (s *safeBuffer) String() string {
 func TestStrangers(t *testing.T) {
 	t.Parallel()
 	base := newAttacked(t)
-	_, expired := base.newTeam("default", "expired", time.Now().Add(time.Second).UTC().Format(time.RFC3339))
+	expires := time.Now().Add(6 * time.Second) // the server refuses a token that has already expired
+	_, expired := base.newTeam("default", "expired", expires.UTC().Format(time.RFC3339))
 	v := newVictim(t, base, "network")
 	version := v.made(v.owner, "GET", v.workspace+"/current-state-version", "", "data", "id")
 	id := strings.TrimPrefix(v.workspace, "/api/v2/workspaces/")
-	time.Sleep(2 * time.Second)
+	time.Sleep(time.Until(expires))
 	for _, path := range []string{
 		"GET " + v.workspace, "PATCH " + v.workspace, "DELETE " + v.workspace,
 		"GET /api/v2/organizations/default", "GET /api/v2/organizations/default/workspaces", "GET /api/v2/organizations/default/workspaces/network",

@@ -29,7 +29,7 @@ import (
 // then takes no more (docs/server.md#shutdown).
 func TestStop(t *testing.T) {
 	t.Parallel()
-	s := daemontest.Start(t, daemontest.Options{Settings: func(s *daemon.Settings) { s.Drain = 500 * time.Millisecond }})
+	s := daemontest.Start(t, daemontest.Options{Settings: func(s *daemon.Settings) { s.Drain = 5 * time.Second }})
 	body, sender := io.Pipe()
 	req, err := http.NewRequestWithContext(t.Context(), "POST", s.URL+"/api/v2/organizations", body)
 	if err != nil {
@@ -59,9 +59,15 @@ func TestStop(t *testing.T) {
 			t.Errorf("%s", body)
 		}
 	}
-	time.Sleep(time.Second) // no connection is taken any more
-	if _, err := s.Client(t).Get(s.URL + "/healthz"); err == nil {
-		t.Error("a new connection was taken")
+	for deadline := time.Now().Add(20 * time.Second); ; time.Sleep(200 * time.Millisecond) {
+		res, err := s.Client(t).Get(s.URL + "/healthz")
+		if err != nil {
+			break
+		}
+		res.Body.Close()
+		if time.Now().After(deadline) {
+			t.Fatal("the server still takes new connections")
+		}
 	}
 	if _, err := io.WriteString(sender, `"attributes":{"name":"later","email":"a@example.com"}}}`); err != nil {
 		t.Fatal(err)
@@ -86,7 +92,11 @@ func TestStopNow(t *testing.T) {
 		t.Fatal(err)
 	}
 	req.Header.Set("Authorization", "Bearer "+s.Token)
+	// The client then reads the body only once the handler asks for it.
+	req.Header.Set("Expect", "100-continue")
+	req.ContentLength = 100
 	client := s.Client(t)
+	client.Transport.(*http.Transport).ExpectContinueTimeout = time.Minute
 	cut := make(chan error, 1)
 	go func() {
 		res, err := client.Do(req)
@@ -98,7 +108,6 @@ func TestStopNow(t *testing.T) {
 	if _, err := io.WriteString(sender, "{"); err != nil {
 		t.Fatal(err)
 	}
-	time.Sleep(200 * time.Millisecond) // until it is in the handler
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
 	if err := s.Stop(ctx); problem.Code(err) != api.Limited {

@@ -107,7 +107,7 @@ func TestExpired(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	worked := make(chan error)
 	go func() { worked <- store.Work(ctx) }()
-	for until := time.Now().Add(25 * time.Second); count(t, conn, "SELECT count(*) FROM tokens WHERE id = $1", made.ID) != 0; time.Sleep(50 * time.Millisecond) {
+	for until := time.Now().Add(2 * time.Minute); count(t, conn, "SELECT count(*) FROM tokens WHERE id = $1", made.ID) != 0; time.Sleep(50 * time.Millisecond) {
 		if time.Now().After(until) {
 			t.Fatal("the token is still there")
 		}

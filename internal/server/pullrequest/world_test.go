@@ -100,6 +100,7 @@ func newWorld(t *testing.T, extra files, options ...func(*daemon.Settings)) *wor
 	log := slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelWarn}))
 	w.server = daemontest.Start(t, daemontest.Options{Log: log, Settings: func(s *daemon.Settings) {
 		s.Runs.Capacity, s.Runs.AllowNetwork, s.Runs.Engines, s.Runs.ProviderMirror = 0, w.gh.Host, engines, t.TempDir()
+		s.Runs.Poll = 10 * time.Minute
 		for _, option := range options {
 			option(s)
 		}
@@ -156,8 +157,8 @@ func (w *world) send(request httpbind.Request) error { return w.api.Ask(w.t.Cont
 
 func (w *world) until(what string, check func() (got any, done bool)) {
 	w.t.Helper()
-	// Shorter than the default poll interval, so that a missing wake-up fails the test.
-	for deadline := time.Now().Add(50 * time.Second); ; time.Sleep(25 * time.Millisecond) {
+	// Shorter than the poll interval, so that a missing wake-up fails the test.
+	for deadline := time.Now().Add(4 * time.Minute); ; time.Sleep(25 * time.Millisecond) {
 		if got, done := check(); done {
 			return
 		} else if time.Now().After(deadline) {

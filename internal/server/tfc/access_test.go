@@ -70,12 +70,23 @@ func TestTokens(t *testing.T) {
 	s.want(t, http.StatusCreated, bob, "POST", "/api/v2/organizations", document("organizations", map[string]any{"name": "other"}, nil))
 	team := id(s.want(t, http.StatusCreated, ann, "POST", "/api/v2/organizations/acme/teams", document("teams", map[string]any{"name": "ops"}, nil)))
 	me := id(s.want(t, http.StatusOK, ann, "GET", "/api/v2/account/details", ""))
-	for name, path := range map[string]string{
+	paths := map[string]string{
 		"user": "/api/v2/users/" + me + "/authentication-tokens", "organisation": "/api/v2/organizations/acme/authentication-token",
 		"team": "/api/v2/teams/" + team + "/authentication-token", "named": "/api/v2/teams/" + team + "/authentication-tokens",
-	} {
-		soon := time.Now().Add(1500 * time.Millisecond)
-		body := document("authentication-tokens", map[string]any{"expired-at": soon, "description": name}, nil)
+	}
+	soon, expiring := time.Now().Add(6*time.Second), map[string]string{}
+	for name, path := range paths {
+		body := document("authentication-tokens", map[string]any{"expired-at": soon, "description": "expiring"}, nil)
+		expiring[name] = attribute(s.want(t, http.StatusCreated, ann, "POST", path, body), "token").(string)
+	}
+	time.Sleep(time.Until(soon))
+	for name, token := range expiring {
+		if got := s.do(t, token, "GET", "/api/v2/account/details", ""); got.status != http.StatusUnauthorized {
+			t.Errorf("%s: an expired token: %d %s", name, got.status, got.body)
+		}
+	}
+	for name, path := range paths {
+		body := document("authentication-tokens", map[string]any{"expired-at": time.Now().Add(time.Hour), "description": name}, nil)
 		if got := s.do(t, bob, "POST", path, body); got.status != http.StatusNotFound {
 			t.Errorf("%s: somebody else made one: %d %s", name, got.status, got.body)
 		}
@@ -92,10 +103,6 @@ func TestTokens(t *testing.T) {
 			}
 		}
 		s.want(t, http.StatusOK, token, "GET", "/api/v2/account/details", "")
-		time.Sleep(time.Until(soon))
-		if got := s.do(t, token, "GET", "/api/v2/account/details", ""); got.status != http.StatusUnauthorized {
-			t.Errorf("%s: an expired token: %d %s", name, got.status, got.body)
-		}
 		made = s.want(t, http.StatusCreated, ann, "POST", path, document("authentication-tokens", map[string]any{"description": "2"}, nil))
 		s.want(t, http.StatusNoContent, ann, "DELETE", "/api/v2/authentication-tokens/"+id(made), "")
 		if got := s.do(t, attribute(made, "token").(string), "GET", "/api/v2/account/details", ""); got.status != http.StatusUnauthorized {

@@ -146,7 +146,7 @@ type outcome struct {
 
 // patience is how long one test may take. The library tries again and again when a
 // server does not answer as it should.
-const patience = time.Minute
+const patience = 3 * time.Minute
 
 // run runs one test, as a user of its own.
 func (c client) run(t *testing.T, name string) outcome {

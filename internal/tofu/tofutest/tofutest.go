@@ -83,7 +83,7 @@ func (f *Fake) Calls(t testing.TB) []string {
 // Await waits until the fake has been called with a line that begins so.
 func (f *Fake) Await(t testing.TB, prefix string) {
 	t.Helper()
-	for deadline := time.Now().Add(30 * time.Second); time.Now().Before(deadline); time.Sleep(10 * time.Millisecond) {
+	for deadline := time.Now().Add(2 * time.Minute); time.Now().Before(deadline); time.Sleep(10 * time.Millisecond) {
 		for _, call := range f.Calls(t) {
 			if strings.HasPrefix(call, prefix) {
 				return

@@ -165,7 +165,7 @@ func TestKilled(t *testing.T) {
 	}
 	for _, path := range []string{process, dir} {
 		gone := func() bool { _, err := os.Stat(path); return errors.Is(err, fs.ErrNotExist) }
-		for until := time.Now().Add(20 * time.Second); !gone(); time.Sleep(20 * time.Millisecond) {
+		for until := time.Now().Add(2 * time.Minute); !gone(); time.Sleep(20 * time.Millisecond) {
 			if time.Now().After(until) {
 				t.Fatalf("%s is still there", path)
 			}
