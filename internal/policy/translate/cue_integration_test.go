@@ -1,0 +1,109 @@
+//go:build integration
+
+package translate_test
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"cuelang.org/go/cue/format"
+	"github.com/google/go-cmp/cmp"
+	"pgregory.net/rapid"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/plan"
+)
+
+// looksLikeJSON finds texts that CUE cannot look into, so that it must deny.
+var looksLikeJSON = regexp.MustCompile(`"(?:[\s\p{Z}\x{85}\x{feff}]|\\[tnrf]|\\u000b)*[\[{]`)
+
+// TestCUEDeniesAsMuch judges random plans by random rules that CUE can say: it
+// denies what the rules deny, and nothing else where no text holds JSON.
+func TestCUEDeniesAsMuch(t *testing.T) {
+	t.Parallel()
+	rapid.Check(t, func(t *rapid.T) {
+		r := rapid.Custom(randomRound).Draw(t, "round")
+		p := decodePlan(t, r.Plans[0])
+		p.Changes = slices.DeleteFunc(p.Changes, func(c plan.Change) bool {
+			return !fits(c.After, c.AfterUnknown) || hasMark(c)
+		})
+		p.Deferred = slices.DeleteFunc(p.Deferred, hasMark)
+		plain := *p
+		plain.Changes = slices.DeleteFunc(slices.Clone(p.Changes), func(c plan.Change) bool {
+			return looksLikeJSON.MatchString(plan.Quote([]any{c.Before, c.After}))
+		})
+		for _, rule := range r.Rules[:15] {
+			src := source(api.Rules, "rules.json", "["+strings.Replace(rule, `"level":"warn"`, `"level":"deny"`, 1)+"]")
+			cue, err := asCUE(src)
+			if err != nil || strings.Contains(rule, "max_deletes") {
+				continue // refused; and random plans delete data sources, which no tool does
+			}
+			if p.FormatVersion == "0.1" && strings.Contains(rule, `"unknown":"allow"`) {
+				continue // a secret that became null cannot be told from what is unknown
+			}
+			if diff := cmp.Diff(denied(src, &plain), denied(cue, &plain)); diff != "" {
+				t.Fatalf("-rules +cue:\n%s\nrule: %s\nplan: %s", diff, rule, r.Plans[0])
+			}
+			want, got := denied(src, p), denied(cue, p)
+			if slices.ContainsFunc(want, func(address string) bool { return !slices.Contains(got, address) }) {
+				t.Fatalf("rules deny %q, CUE only %q\nrule: %s\nplan: %s", want, got, rule, r.Plans[0])
+			}
+		}
+	})
+}
+
+// hasMark finds a byte-order mark, which CUE's parser accepts nowhere: the plan
+// could not be judged at all.
+func hasMark(c plan.Change) bool {
+	return strings.Contains(c.Address+plan.Quote([]any{c.Before, c.After}), "\ufeff")
+}
+
+// fits reports whether a map of marks has the shape of the value, as tools
+// write it. The plan document has no place for marks that have none.
+func fits(v, marks any) bool {
+	switch m := marks.(type) {
+	case []any:
+		list, ok := v.([]any)
+		for i := range m {
+			ok = ok && i < len(list) && fits(list[i], m[i])
+		}
+		return ok
+	case map[string]any:
+		object, ok := v.(map[string]any)
+		for k := range m {
+			ok = ok && (fits(object[k], m[k]) || object[k] == nil && m[k] == true)
+		}
+		return ok
+	}
+	return true
+}
+
+// TestCUERealPlans judges every real plan by the lesson, and by one rule at a
+// time, because a CUE policy tells 100 violations at most.
+func TestCUERealPlans(t *testing.T) {
+	t.Parallel()
+	plans := realPlans(t)
+	all := []string{strings.Replace(string(readFile(t, root, "lesson", "rules.json")), `"warn"`, `"deny"`, 1)}
+	for rule := range strings.Lines(broad) {
+		if rule = strings.TrimRight(strings.TrimSpace(rule), ","); rule[0] == '{' {
+			all = append(all, "["+rule+"]")
+		}
+	}
+	for _, text := range all {
+		src := source(api.Rules, "rules.json", text)
+		cue, err := asCUE(src)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if formatted, err := format.Source(cue.Files[0].Data); err != nil || string(formatted) != string(cue.Files[0].Data) {
+			t.Errorf("cue fmt would change it: %v\n%s", err, cmp.Diff(string(cue.Files[0].Data), string(formatted)))
+		}
+		for path, p := range plans {
+			if diff := cmp.Diff(denied(src, p), denied(cue, p)); diff != "" {
+				t.Errorf("%s by %s (-rules +cue):\n%s", path, text, diff)
+			}
+		}
+	}
+}
