@@ -48,9 +48,10 @@ func (d *remoteDriver) planAndApply(s step) (r result) {
 	defer func() { r.state = d.state() }()
 	s.StoredVars = nil
 	flags := append([]string{"-input=false", "-no-color"}, s.variableFlags()...)
-	var clientEnv map[string]string
+	// The client's init writes the lock file that is uploaded, so it needs its options too.
+	clientEnv := map[string]string{"TF_CLI_ARGS_init": env["TF_CLI_ARGS_init"]}
 	if _, encrypts := d.config.First.files[encryptionFile]; encrypts { // the client also reads the state
-		clientEnv = s.Env
+		clientEnv = merged(s.Env, clientEnv)
 	}
 	exit := d.execute(&r, clientEnv, d.server.tool.path, append([]string{"init"}, flags...)...)
 	if exit == 0 {
