@@ -145,6 +145,7 @@ type scanner struct {
 	configs   sync.Map // files of backend_config, by path
 	others    sync.Map // directories as a tool other than the default reads them
 	values    sync.Map // var files that were asked for a variable, by path
+	versions  sync.Map // version files by directory
 }
 
 // A reading is a directory as one tool reads it.

@@ -1,11 +1,13 @@
 package scan
 
 import (
+	"io/fs"
 	"path"
 	"slices"
 	"strings"
 
 	"github.com/bmatcuk/doublestar/v4"
+	"github.com/mattn/go-shellwords"
 
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
@@ -13,7 +15,7 @@ import (
 
 // watchInputs adds the files that a stack reads and those that its settings
 // list (docs/scan.md#watched-files).
-func (s *scanner) watchInputs(st *stack.Stack, sc scope, watch []string, b *building) {
+func (s *scanner) watchInputs(st *stack.Stack, sc scope, e settings.Effective, b *building) {
 	sc.visitSites()
 	w := watcher{s.tree, st, map[[2]string]bool{}}
 	for in := range sc.run.files.inputs {
@@ -27,11 +29,21 @@ func (s *scanner) watchInputs(st *stack.Stack, sc scope, watch []string, b *buil
 			w.add(name, in.Pattern)
 		}
 	}
-	if opaque := sc.run.files.opaque; len(opaque) > 0 && len(watch) == 0 {
+	if opaque := sc.run.files.opaque; len(opaque) > 0 && len(e.Watch) == 0 {
 		st.OpaqueRead = position(opaque[0])
 	}
-	for _, glob := range watch {
+	for _, glob := range e.Watch {
 		w.add(stack.SplitGlob(glob))
+	}
+	for _, file := range optionFiles(e.Env) {
+		if name, inside := sc.run.files.inTree(file); inside {
+			w.add(name, "")
+		}
+	}
+	for _, name := range s.versionFiles(st.Key.Path) {
+		if path.Dir(name) != st.Key.Path {
+			w.add(name, "")
+		}
 	}
 	for _, m := range sc.run.files.mentioned {
 		real, via, err := s.resolve(m.name)
@@ -42,6 +54,51 @@ func (s *scanner) watchInputs(st *stack.Stack, sc scope, watch []string, b *buil
 	}
 	st.WatchPaths, st.WatchGlobs = sortedSet(st.WatchPaths), sortedSet(st.WatchGlobs)
 	st.Inputs = slices.DeleteFunc(sortedSet(st.Inputs), func(name string) bool { return matches(st.WatchGlobs, name) })
+}
+
+// optionFiles returns the files that the TF_CLI_ARGS entries of env name, in any mode.
+func optionFiles(env map[string]settings.PerMode) (files []string) {
+	for name, modes := range env {
+		for _, text := range []*string{modes.Plan, modes.Apply, modes.Drift} {
+			if text == nil || !strings.HasPrefix(name, "TF_CLI_ARGS") {
+				continue
+			}
+			words, _ := shellwords.Parse(*text) // the run reports invalid quoting
+			for i, word := range words {
+				option, file, joined := strings.Cut(strings.TrimLeft(word, "-"), "=")
+				if !joined && i+1 < len(words) {
+					file = words[i+1]
+				}
+				if strings.HasSuffix(option, "-file") || option == "backend-config" && !strings.Contains(file, "=") {
+					files = append(files, file)
+				}
+			}
+		}
+	}
+	return files
+}
+
+// versionFiles returns the files in and above a directory that can select the tool's
+// version (docs/tools.md#versions). A nearer file hides those of the same name.
+func (s *scanner) versionFiles(dir string) []string {
+	if known, ok := s.versions.Load(dir); ok {
+		return known.([]string)
+	}
+	var files []string
+	if dir != "." {
+		files = slices.Clone(s.versionFiles(path.Dir(dir)))
+	}
+	for _, name := range []string{".opentofu-version", ".terraform-version", ".tool-versions"} {
+		if _, err := fs.Stat(s.tree.files, path.Join(dir, name)); err != nil {
+			continue
+		}
+		if name != ".tool-versions" { // which may name only other tools
+			files = slices.DeleteFunc(files, func(file string) bool { return path.Base(file) == name })
+		}
+		files = append(files, path.Join(dir, name))
+	}
+	s.versions.Store(dir, files)
+	return files
 }
 
 type watcher struct {
