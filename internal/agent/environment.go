@@ -51,6 +51,11 @@ func (j *job) setEnvironment() error {
 	if j.Phase == run.PhasePolicy {
 		return os.WriteFile(config, nil, 0o600)
 	}
+	search, err := tool.OnPath(j.private("bin")) // for provisioners and external data sources
+	if err != nil {
+		return err
+	}
+	tool.Env = append(tool.Env, search)
 	host, id := j.server.url.Host, strings.Replace(j.Run, "_", "-", 1) // as /api/v2 writes it
 	tool.Env = append(tool.Env,
 		"SSL_CERT_DIR="+strings.TrimSuffix(certificates+":"+os.Getenv("SSL_CERT_DIR"), ":"), // the system's bundle file still applies

@@ -36,8 +36,12 @@ func (s *Stack) Hook(ctx context.Context, name string, h HookRun) error {
 		return err
 	}
 	defer p.close()
+	search, err := s.Session.Tool.OnPath(filepath.Join(p.path, "bin"))
+	if err != nil {
+		return unwritable(p.path, err)
+	}
 	env := slices.Clone(s.Session.Tool.Env)
-	env = append(env, "ASSIZE_RUN_ID="+h.RunID)
+	env = append(env, search, "ASSIZE_RUN_ID="+h.RunID)
 	env = append(env, s.revisionEnv(ctx)...)
 	// A hook gets copies: what was judged is not for it to change.
 	shown, planned := "", ""

@@ -1,6 +1,9 @@
 package tofu
 
 import (
+	"errors"
+	"os"
+	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
@@ -33,4 +36,20 @@ func StripSecrets(environ []string) (kept, secrets []string) {
 		}
 	}
 	return kept, secrets
+}
+
+// OnPath returns a PATH entry under which scripts find this program by the tool's name.
+// It may create the directory bin, for a link.
+func (t Tool) OnPath(bin string) (string, error) {
+	dir := filepath.Dir(t.Path)
+	if found, _ := lookPath("", t.Name); found == t.Path || t.Path == "" {
+		return "PATH=" + t.Getenv("PATH"), nil
+	}
+	if runtime.GOOS != "windows" { // where links need a privilege
+		dir = bin
+		if err := errors.Join(os.MkdirAll(bin, 0o700), os.Symlink(t.Path, filepath.Join(bin, t.Name))); err != nil {
+			return "", err
+		}
+	}
+	return "PATH=" + dir + string(filepath.ListSeparator) + t.Getenv("PATH"), nil
 }
