@@ -70,7 +70,11 @@ func (j *job) checkStateTool(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return j.ToolChoice.CheckState(j.Tool.Name, selection.State{Providers: snapshot.Providers})
+	written := selection.State{Providers: snapshot.Providers}
+	if warning := j.ToolChoice.StateWarning(j.Tool.Name, written); warning != "" && snapshot.Lineage != "" && j.result.OwnBackend {
+		j.warn(warning)
+	}
+	return j.ToolChoice.CheckState(j.Tool.Name, written)
 }
 
 // hostCLIConfig returns the CLI configuration that the tool would read on a host.

@@ -135,6 +135,7 @@ func (s *Stack) followState(ctx context.Context, snapshot tofu.Snapshot) (change
 	written := selection.State{Providers: snapshot.Providers}
 	conflict := s.tool.choice.CheckState(s.Session.Tool.Name, written)
 	if conflict == nil {
+		s.warnOfGuess(snapshot)
 		return false, nil
 	}
 	s.forgetInit()
@@ -146,4 +147,15 @@ func (s *Stack) followState(ctx context.Context, snapshot tofu.Snapshot) (change
 	}
 	s.tool.backend = &written
 	return true, s.FindTool(ctx)
+}
+
+// warnOfGuess warns if both tools are installed and nothing tells which wrote a backend's state.
+func (s *Stack) warnOfGuess(snapshot tofu.Snapshot) {
+	warning := s.tool.choice.StateWarning(s.Session.Tool.Name, selection.State{Providers: snapshot.Providers})
+	if kind, _, _ := s.recordedBackend(); warning == "" || kind == "local" || snapshot.Lineage == "" || s.Session.Tool.Name != selection.Tofu {
+		return
+	}
+	if _, err := tofu.Find(selection.Terraform, "", s.Session.Tool.Getenv); err == nil {
+		fmt.Fprintln(s.Session.Err, "Warning: "+warning)
+	}
 }

@@ -50,7 +50,7 @@ func (l Local) Find(ctx context.Context, choice selection.Choice) (tofu.Tool, er
 	}
 	choice = choice.Narrow(programs)
 	if i := choice.Pick(programs); i >= 0 {
-		return tools[i], nil
+		return l.prefer(ctx, choice, tools[i], programs[i]), nil
 	}
 	// Without evidence, the installed tool decides which one is downloaded.
 	candidate := choice.Candidates[0]
@@ -62,6 +62,23 @@ func (l Local) Find(ctx context.Context, choice selection.Choice) (tofu.Tool, er
 		missing = problem.New(api.Unavailable, "%s is version %s, and %s asks for %s", tools[i].Path, programs[i].Version, unmet.Source, unmet.Text)
 	}
 	return l.fromReleases(ctx, choice, missing)
+}
+
+// prefer returns a release that meets the required_version which an installed OpenTofu
+// would ignore, or else the installed one.
+func (l Local) prefer(ctx context.Context, choice selection.Choice, installed tofu.Tool, p selection.Program) tofu.Tool {
+	preferred, ok := choice.Preferred(p)
+	if !ok {
+		return installed
+	}
+	choice.Candidates = []selection.Candidate{preferred}
+	if tool, err := l.fromReleases(ctx, choice, problem.New(api.NotFound, "no matching release")); err == nil {
+		return tool
+	}
+	if unmet, _ := preferred.Unmet(p.Version); l.Notify != nil {
+		l.Notify(fmt.Sprintf("Warning: %s asks for version %s, which OpenTofu %s ignores; set tool_version to choose another", unmet.Source, unmet.Text, p.Version))
+	}
+	return installed
 }
 
 // installedTools looks up the candidates' programs, and drops the candidates that have

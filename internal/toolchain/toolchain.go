@@ -113,6 +113,11 @@ func (s *Store) ResolveChoice(ctx context.Context, choice selection.Choice) (Pin
 	}
 	choice = choice.Narrow(programs)
 	if i := choice.Pick(programs); i >= 0 {
+		if preferred, ok := choice.Preferred(programs[i]); ok {
+			if pin, err := s.fromRelease(ctx, preferred); err == nil {
+				return pin, nil
+			}
+		}
 		return pins[i], nil
 	}
 	var err error

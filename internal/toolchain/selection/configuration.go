@@ -34,11 +34,12 @@ type configFile struct {
 	compatible []Requirement     // OpenTofu's language.compatible_with
 	modules    map[string]string // sources by module name
 	qualified  []string
+	encrypts   bool
 }
 
 // mayMatter avoids parsing most files.
 func mayMatter(src []byte) bool {
-	return slices.ContainsFunc([]string{"required_version", "compatible_with", `"./`, `"../`, `"registry.`}, func(word string) bool {
+	return slices.ContainsFunc([]string{"required_version", "compatible_with", "encryption", `"./`, `"../`, `"registry.`}, func(word string) bool {
 		return bytes.Contains(src, []byte(word))
 	})
 }
@@ -65,6 +66,7 @@ func (r *reader) configuration(name string) *configFile {
 	}
 	for _, block := range blocks(body, "terraform") {
 		f.required = append(f.required, constraint(block.Body, "required_version")...)
+		f.encrypts = f.encrypts || len(blocks(block.Body, "encryption")) > 0
 	}
 	for _, language := range blocks(body, "language") {
 		for _, block := range blocks(language.Body, "compatible_with") {
@@ -226,6 +228,30 @@ func (r *reader) tofuFile() Claim {
 		match := configurationName().FindStringSubmatch(name)
 		if match != nil && match[2] == "tofu" && !slices.Contains(names, match[1]+".tf"+match[3]) {
 			return Claim{Tofu, displayName(path.Join(r.dir, name))}
+		}
+	}
+	return Claim{}
+}
+
+// encryptionBlock returns a file of the stack that Terraform would reject for its encryption block.
+func (r *reader) encryptionBlock() Claim {
+	for _, name := range r.moduleFiles(r.dir, Terraform) {
+		if r.configuration(name).encrypts {
+			return Claim{Tofu, "the encryption block in " + displayName(name)}
+		}
+	}
+	return Claim{}
+}
+
+var versionNumber = lazy.Regexp(`\d+(\.\d+){0,2}`)
+
+// predatesTofu returns a required_version that no release of OpenTofu meets. It is weaker
+// than other evidence, because OpenTofu 1.12 lets a team that has moved keep it.
+func (r *reader) predatesTofu() Claim {
+	for _, required := range r.requiredVersions(Tofu) {
+		later := slices.ContainsFunc(versionNumber().FindAllString(required.Text, -1), func(v string) bool { return satisfies(v, "> "+firstTofuRelease) })
+		if required.Kind == FromTerraformFile && !later && !required.matches(firstTofuRelease) && !required.matches("1.6.1") {
+			return Claim{Terraform, required.Source}
 		}
 	}
 	return Claim{}

@@ -112,10 +112,10 @@ func (c *Choice) weighEvidence(r *reader, in Input) (Claim, error) {
 		return Claim{}, err
 	}
 	c.Qualified = append(foreign, r.qualifiedProviders()...)
-	evidence := []Claim{{in.CLI, "the CLI that started the run"}, versionFile, r.tofuFile(), lock, c.stateTool(in.State)}
+	evidence := []Claim{{in.CLI, "the CLI that started the run"}, versionFile, r.tofuFile(), r.encryptionBlock(), lock, c.stateTool(in.State)}
 	evidence = slices.DeleteFunc(evidence, func(e Claim) bool { return e.Value == "" })
 	if len(evidence) == 0 {
-		return in.Fallback, nil
+		return cmp.Or(in.Fallback, r.predatesTofu()), nil
 	}
 	for _, other := range evidence[1:] {
 		if other.Value != evidence[0].Value {
@@ -152,7 +152,11 @@ func (c Choice) Explain(tool string) string {
 	}
 	for _, candidate := range c.Candidates {
 		if r := candidate.Requirements; candidate.Tool == tool && len(r) > 0 {
-			parts = append(parts, fmt.Sprintf("version %s from %s", r[0].Text, r[0].Source))
+			kind := "version"
+			if r[0].Kind == FromTerraformFile {
+				kind = "preferred version"
+			}
+			parts = append(parts, fmt.Sprintf("%s %s from %s", kind, r[0].Text, r[0].Source))
 		}
 	}
 	return strings.Join(parts, ", ")

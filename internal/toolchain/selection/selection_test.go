@@ -232,3 +232,37 @@ func TestCheckState(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestEncryptionBlockSelectsOpenTofu(t *testing.T) {
+	t.Parallel()
+	files := fstest.MapFS{"main.tf": {Data: []byte("terraform {\n  encryption {}\n  required_version = \">= 1.13\"\n}\n")}}
+	if c, err := Select(Input{Files: FS(files), Dir: "."}); err != nil || c.Tool() != Tofu {
+		t.Errorf("got %+v, %v", c, err)
+	}
+}
+
+func TestPreferred(t *testing.T) {
+	t.Parallel()
+	ignored := Requirement{Text: "1.9.1", Kind: FromTerraformFile}
+	c := Choice{Candidates: []Candidate{{Tofu, []Requirement{ignored}}}}
+	if preferred, ok := c.Preferred(Program{Tofu, "1.12.6"}); !ok || preferred.Exact() != "1.9.1" {
+		t.Errorf("got %+v, %t", preferred, ok)
+	}
+	if _, ok := c.Preferred(Program{Tofu, "1.9.1"}); ok {
+		t.Error("a matching version would be replaced")
+	}
+	c.Candidates[0].Requirements = []Requirement{{Text: "1.12.6", Kind: FromVersionFile}, ignored}
+	if _, ok := c.Preferred(Program{Tofu, "1.12.6"}); ok {
+		t.Error("the version file's choice would be replaced")
+	}
+}
+
+func TestRequiredVersionBeforeOpenTofu(t *testing.T) {
+	t.Parallel()
+	for constraint, want := range map[string]string{"~> 1.5.0": Terraform, ">= 0.13, < 1.6": Terraform, "~> 1.5": "", "> 1.6.0": "", "1.9.1": ""} {
+		files := fstest.MapFS{"main.tf": {Data: fmt.Appendf(nil, "terraform {\n  required_version = %q\n}\n", constraint)}}
+		if c, err := Select(Input{Files: FS(files), Dir: "."}); err != nil || c.Tool() != want {
+			t.Errorf("%s: got %+v, %v", constraint, c, err)
+		}
+	}
+}

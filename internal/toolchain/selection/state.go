@@ -67,3 +67,12 @@ func (c Choice) CheckState(tool string, s State) error {
 	return problem.New(api.Conflict, "the state was written by %s, and %s would rewrite it", Product(writer), Product(tool)).
 		WithHint("%s; to migrate, name %s instead", c.HowToSet(writer), tool)
 }
+
+// StateWarning returns a warning if tool is only a guess for an existing state in a backend,
+// or "". The tools print such a state with their own version, so its writer is unknown.
+func (c Choice) StateWarning(tool string, s State) string {
+	if len(c.Candidates) < 2 || c.stateTool(s).Value != "" {
+		return ""
+	}
+	return "nothing shows whether OpenTofu or Terraform wrote the state, so " + Product(tool) + " is used; " + c.HowToSet("tofu|terraform")
+}

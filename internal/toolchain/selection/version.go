@@ -184,3 +184,23 @@ func (c Choice) Pick(installed []Program) int {
 	}
 	return -1
 }
+
+// Preferred returns the requirements that a program would ignore, as binding ones. It
+// reports false if the program meets them, or if a setting or version file chose it.
+func (c Choice) Preferred(p Program) (Candidate, bool) {
+	for _, candidate := range c.Candidates {
+		if candidate.Tool != p.Tool || candidate.prefers(p.Version) {
+			continue
+		}
+		strict := Candidate{Tool: p.Tool}
+		for _, r := range candidate.Requirements {
+			if r.Kind == FromSetting || r.Kind == FromVersionFile {
+				return Candidate{}, false
+			}
+			r.Kind = FromConfiguration
+			strict.Requirements = append(strict.Requirements, r)
+		}
+		return strict, true
+	}
+	return Candidate{}, false
+}
