@@ -25,10 +25,6 @@ func TestVersionCache(t *testing.T) {
 	if second, err := s.Version(t.Context()); err != nil || second != first {
 		t.Errorf("cached version %q, error %v, want %q", second, err, first)
 	}
-	s.Tool.Pin = "0.1.0"
-	if _, err := s.Version(t.Context()); err == nil {
-		t.Error("a cached version bypassed the pin")
-	}
 	if file := (Tool{Path: os.Args[0]}).versionCache(); file != "" {
 		t.Errorf("another program, which may be a shim, is cached in %s", file)
 	}

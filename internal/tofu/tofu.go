@@ -27,19 +27,14 @@ type Tool struct {
 	Name string   // tofu or terraform
 	Path string   // absolute
 	Env  []string // as in exec.Cmd: nil is this process's own
-	Pin  string   // the version it must have; "" for any
 
 	Digests *Digests // of programs that were read before; may be nil
-	Asks    string   // who asks for that version: tool_version, or ASSIZE_TOOL_VERSION
 }
 
-// Find finds the tool that name asks for, else tofu, else terraform; at
-// ASSIZE_TOFU_BIN or ASSIZE_TERRAFORM_BIN, else on the PATH. It must have the
-// version, unless that is "". Both are as they hold in the end: where ASSIZE_TOOL
-// or ASSIZE_TOOL_VERSION is set, it has replaced what the files say
-// (docs/configuration.md#precedence). A choice that cannot be honoured is an error
-// and never falls through to the next one.
-func Find(name, version string, getenv func(string) string) (Tool, error) {
+// Find returns the program of the named tool, else of tofu, else of terraform: the one in
+// ASSIZE_TOFU_BIN or ASSIZE_TERRAFORM_BIN, else on the PATH. A variable that names no
+// program is an error.
+func Find(name string, getenv func(string) string) (Tool, error) {
 	names := []string{"tofu", "terraform"}
 	switch name {
 	case "":
@@ -53,7 +48,7 @@ func Find(name, version string, getenv func(string) string) (Tool, error) {
 		bin := getenv(variable)
 		path, err := lookPath(bin, name)
 		if err == nil {
-			return Tool{Name: name, Path: path, Pin: version, Asks: asks("tool_version", getenv)}, nil
+			return Tool{Name: name, Path: path}, nil
 		}
 		if bin != "" {
 			return Tool{}, problem.New(api.NotFound, "%s names %s, which is not an executable file", variable, bin)
@@ -241,10 +236,6 @@ func (s *Session) Version(ctx context.Context) (string, error) {
 	// It is shown to people, and a program that can be chosen can say anything.
 	if strings.ContainsFunc(v.Version, func(r rune) bool { return r <= ' ' || r > '~' }) {
 		return "", problem.New(api.Unavailable, "%s reported an invalid version: %q", s.Tool.Path, v.Version)
-	}
-	if pin := s.Tool.Pin; pin != "" && pin != v.Version {
-		return "", problem.New(api.Unavailable, "%s is version %s, and %s asks for %s", s.Tool.Path, v.Version, s.Tool.Asks, pin).
-			WithHint("install %s %s, or set %s to a program of that version", s.Tool.Name, pin, binVariable(s.Tool.Name))
 	}
 	return v.Version, nil
 }

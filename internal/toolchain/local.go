@@ -88,7 +88,7 @@ func (l Local) installedTools(choice selection.Choice) (selection.Choice, []tofu
 	var candidates []selection.Candidate
 	for _, candidate := range choice.Candidates {
 		named := l.getenv(binVariable(candidate.Tool)) != ""
-		tool, err := tofu.Find(candidate.Tool, "", l.getenv)
+		tool, err := tofu.Find(candidate.Tool, l.getenv)
 		if err != nil && named && len(tools) == 0 {
 			return choice, nil, err
 		} else if err != nil {
