@@ -155,7 +155,7 @@ func (s *Stack) warnOfGuess(snapshot tofu.Snapshot) {
 	if kind, _, _ := s.recordedBackend(); warning == "" || kind == "local" || snapshot.Lineage == "" || s.Session.Tool.Name != selection.Tofu {
 		return
 	}
-	if _, err := tofu.Find(selection.Terraform, "", s.Session.Tool.Getenv); err == nil {
+	if _, err := tofu.Find(selection.Terraform, s.Session.Tool.Getenv); err == nil {
 		fmt.Fprintln(s.Session.Err, "Warning: "+warning)
 	}
 }
