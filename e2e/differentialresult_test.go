@@ -100,20 +100,30 @@ func decodeDocument(t *testing.T, data []byte) (document object) {
 	if err := decoder.Decode(&document); err != nil {
 		t.Fatalf("%v: %.200s", err, data)
 	}
-	// The tools write these lists in the order of a Go map.
-	for _, name := range []string{"relevant_attributes", "checks", "check_results"} {
-		sortUnordered(document[name])
-	}
+	sortUnordered(document)
 	return document
 }
 
-// sortUnordered sorts a list, after the lists of check instances in its elements.
-func sortUnordered(value any) {
+// sortUnordered sorts the lists that the tools write in the order of a Go map.
+func sortUnordered(document object) {
+	for _, name := range []string{"relevant_attributes", "checks", "check_results"} {
+		sortList(document[name], "instances", "objects")
+	}
+	priorState, _ := document["prior_state"].(object)
+	for _, values := range []any{document["planned_values"], priorState["values"]} {
+		fields, _ := values.(object)
+		root, _ := fields["root_module"].(object)
+		sortList(root["child_modules"], "child_modules")
+	}
+}
+
+// sortList sorts a list, and recursively the named lists in its elements. Those print with their address first.
+func sortList(value any, nested ...string) {
 	list, _ := value.([]any)
 	for _, element := range list {
-		if fields, ok := element.(object); ok {
-			sortUnordered(fields["objects"])
-			sortUnordered(fields["instances"])
+		fields, _ := element.(object)
+		for _, name := range nested {
+			sortList(fields[name], nested...)
 		}
 	}
 	slices.SortFunc(list, func(a, b any) int { return strings.Compare(fmt.Sprint(a), fmt.Sprint(b)) })
