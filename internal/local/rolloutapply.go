@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/assize-iac/assize/api"
@@ -109,8 +110,15 @@ func (r *Rollout) Apply(ctx context.Context, keys []stack.Key, o ApplyOptions) (
 		policies, err := repo.LoadPolicies(filepath.Join(r.Repository.Config.Root, filepath.FromSlash(k.Path)), o.Policies)
 		snapshots[k] = &policySnapshot{policies, err}
 	}
+	var states sync.Map
 	return r.execute(ctx, task{kind: kind, mode: settings.Apply, keys: keys, work: func(ctx context.Context, j *Job) (api.StackResult, error) {
 		j.snapshot, j.Stack.SkipFinalState = snapshots[j.Key], true
+		// Stacks that share a state go one at a time, so the later plan is refused as stale.
+		if s, _ := r.Repository.Graph.Stack(j.Key); s.State.ID != "" {
+			turn, _ := states.LoadOrStore(s.State, new(sync.Mutex))
+			turn.(*sync.Mutex).Lock()
+			defer turn.(*sync.Mutex).Unlock()
+		}
 		return r.applyStack(ctx, j, o)
 	}})
 }

@@ -74,7 +74,11 @@ func (r *Remote) NextApplies() (replan, apply []*Member) {
 		if free <= 0 || wave >= 0 && m.Wave > wave {
 			break
 		}
-		if wave = m.Wave; step == ApplySaved {
+		wave = m.Wave
+		if r.sharesState(m, slices.Concat(replan, apply)) {
+			continue
+		}
+		if step == ApplySaved {
 			apply, free = append(apply, m), free-1
 		} else if step != Skip {
 			replan, free = append(replan, m), free-1
@@ -116,4 +120,12 @@ func (r *Remote) Settle() {
 		}
 	}
 	r.Verdict, r.NextStep = r.verdict()
+}
+
+// sharesState reports whether a running or starting stack has the same state as m. Such
+// stacks go one at a time, so the later plan is refused as stale even without a state lock.
+func (r *Remote) sharesState(m *Member, starting []*Member) bool {
+	return m.State.ID != "" && slices.ContainsFunc(r.Members, func(other *Member) bool {
+		return other != m && other.State == m.State && (other.running() || slices.Contains(starting, other))
+	})
 }
