@@ -98,6 +98,9 @@ func (j *Job) apply(ctx context.Context, o ApplyOptions) (result api.Applied, er
 	if err := o.Provenance.refuseSpeculative(); err != nil {
 		return result, err
 	}
+	if names := j.Stack.DropUndeclared(); len(names) > 0 { // before the tool's error uses up the plan
+		return result, undeclaredVariable(names[0])
+	}
 	a := attempt{Job: j, options: o, result: &result}
 	if a.saved, err = j.Stack.Take(o.File); err != nil {
 		return result, j.explainMissingPlan(err, o)

@@ -5,8 +5,10 @@ import (
 	"context"
 	"io"
 	"path/filepath"
+	"slices"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/runner"
@@ -81,7 +83,7 @@ func (r *Rollout) execute(ctx context.Context, t task) (api.Rollout, error) {
 		out.Kind = t.kind
 	}
 	t.freshness = r.Repository.Freshness(ctx, out.BaseRef)
-	if err := r.hidePrivate(t); err != nil {
+	if err := r.prepare(t); err != nil {
 		return out, err
 	}
 	watch := func(e api.RolloutEvent) {
@@ -109,9 +111,10 @@ func (r *Rollout) execute(ctx context.Context, t task) (api.Rollout, error) {
 	return out, r.record.update(func(all *api.Rollout) { rollout.Merge(all, out.Stacks...) })
 }
 
-// hidePrivate relocates the private directories that any of the stacks would read, before
-// the first one starts to use its own.
-func (r *Rollout) hidePrivate(t task) error {
+// prepare relocates the private directories that any of the stacks would read, before the
+// first one starts to use its own. It refuses a --var that none of the stacks declares.
+func (r *Rollout) prepare(t task) error {
+	undeclared := map[string]int{}
 	root := r.Repository.Config.Root
 	dirs := []string{root}
 	for _, k := range t.keys {
@@ -122,6 +125,11 @@ func (r *Rollout) hidePrivate(t task) error {
 		if err != nil {
 			continue // reported as the stack's result
 		}
+		for _, name := range slices.Compact(slices.Sorted(slices.Values(j.Stack.DropUndeclared()))) {
+			if undeclared[name]++; undeclared[name] == len(t.keys) {
+				return undeclaredVariable(name)
+			}
+		}
 		warnings, err := j.Stack.HidePrivate(dirs...)
 		if r.Repository.Warnings = append(r.Repository.Warnings, warnings...); err != nil {
 			return err
@@ -130,12 +138,17 @@ func (r *Rollout) hidePrivate(t task) error {
 	return nil
 }
 
+func undeclaredVariable(name string) error {
+	return problem.New(api.Invalid, "--var sets %.100q, which is not a declared variable", name).WithHint("check its spelling")
+}
+
 func (r *Rollout) executeStack(ctx context.Context, t task, k stack.Key, phase func(string)) api.StackResult {
 	j, err := r.Driver.Open(r.Repository.Config, k, t.mode)
 	if err != nil {
 		return r.Driver.conclude(api.StackResult{Stack: k.String()}, err)
 	}
 	j.record, j.freshness, j.shared = r.record, t.freshness, r.Repository.Scan.Warnings
+	j.Stack.DropUndeclared() // they are for other stacks
 	j.warn(j.freshness.Warning(k.String()))
 	j.Stack.Step = func(doing string) {
 		if doing != "" {

@@ -83,9 +83,10 @@ func (s *Stack) reuseVarFiles(files []string) (given tofu.Options, err error) {
 	}
 	earlier = s.withoutAbsentFiles(append(earlier.Of(tofu.Variables), reused.Except(earlier)...))
 	given, err = s.applyVariables(earlier)
+	given = s.withoutAbsentFiles(given) // any value that it held is then reported as missing
 	given = append(given, s.Session.Options.Of(tofu.Variables)...)
 	s.Session.Variables, s.inherited = slices.Concat(earlier, given), nil
-	return given, err
+	return given, cmp.Or(err, s.checkGivenFiles())
 }
 
 func (s *Stack) withoutAbsentFiles(options tofu.Options) tofu.Options {

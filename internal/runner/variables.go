@@ -31,7 +31,7 @@ func (s *Stack) Module() *rootmodule.Module {
 // SetVariables gives later commands the variables of a new plan. In rising precedence
 // they are base, those of TF_CLI_ARGS_plan, var_files, and the session's options.
 func (s *Stack) SetVariables(base ...string) error {
-	return cmp.Or(s.setVariables(base), s.checkVarFiles(s.settings.VarFiles))
+	return cmp.Or(s.setVariables(base), s.checkVarFiles(s.settings.VarFiles), s.checkGivenFiles())
 }
 
 func (s *Stack) setVariables(base []string) error {
@@ -53,6 +53,17 @@ func (s *Stack) checkVarFiles(files []string) error {
 		if _, err := os.Stat(s.resolve(file)); err != nil {
 			return problem.New(api.NotFound, "%s: the var file %s does not exist", s.key(), file).
 				WithHint("create it in %s, or take it out of var_files", s.Session.Dir)
+		}
+	}
+	return nil
+}
+
+// checkGivenFiles requires the files that the command line names.
+func (s *Stack) checkGivenFiles() error {
+	for _, file := range s.Session.Options.Values("-var-file") {
+		if !exists(s.resolve(file)) {
+			return problem.New(api.NotFound, "%s: --var-file %s does not exist", s.key(), file).
+				WithHint("name it relative to the stack's directory, %s, or by an absolute path", s.Dir())
 		}
 	}
 	return nil
@@ -95,6 +106,24 @@ func (s *Stack) exportVariable(name, text string) {
 		s.process = append(slices.Clip(s.process), entry)
 	}
 	s.Session.Tool.Env = append(slices.Clip(s.Session.Tool.Environ()), entry)
+}
+
+// DropUndeclared removes the command line's -var options for variables that the stack does
+// not declare, and returns their names. The tool would fail on them.
+func (s *Stack) DropUndeclared() (names []string) {
+	assignments := s.Session.Options.Values("-var")
+	if len(assignments) == 0 {
+		return nil
+	}
+	m := s.Module()
+	for _, assignment := range assignments {
+		name, _, _ := strings.Cut(assignment, "=")
+		if _, declared := m.Variables[name]; !declared && (!m.Partial || s.Specified()) {
+			names = append(names, name)
+			s.Session.Options = s.Session.Options.Except(tofu.Options{"-var=" + assignment})
+		}
+	}
+	return names
 }
 
 // VarFiles returns the variable files that later commands get, relative to the stack where
