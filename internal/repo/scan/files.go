@@ -33,7 +33,10 @@ type config struct {
 // backendConfig reads the entries of backend_config: the files they name, and
 // what each lays over the backend, in order.
 func (s *scanner) backendConfig(e settings.Effective, b *building, dir string) (files []file, overlays []func(place)) {
-	for _, entry := range e.BackendConfig {
+	fromOptions := slices.DeleteFunc(backendOptions(e.Env, dir), func(entry string) bool {
+		return !strings.Contains(entry, "=") && s.config(entry).err != nil // a hook may generate the file
+	})
+	for _, entry := range append(fromOptions, e.BackendConfig...) {
 		if name, value, ok := strings.Cut(entry, "="); ok {
 			overlays = append(overlays, func(p place) { p.set(name, value, true) })
 			continue

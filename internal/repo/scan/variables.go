@@ -74,12 +74,25 @@ type assignment struct {
 func (s *scanner) assign(d *directory, e settings.Effective) *assignment {
 	a := &assignment{env: e.Env}
 	a.read = sync.OnceValue(func() (files []varFile) {
-		for _, name := range slices.Concat(found(d.extra), e.VarFiles) {
+		add := func(name string) {
 			f := s.varFile(path.Join(d.path, name))
 			files = append(files, f)
 			if f.wrong != "" {
 				a.warnings = append(a.warnings, f.wrong)
 			}
+		}
+		for _, name := range found(d.extra) {
+			add(name)
+		}
+		for _, o := range commandOptions(e.Env, "plan") {
+			if name, text, ok := strings.Cut(o.value, "="); o.name == "var" && ok {
+				files = append(files, varFile{texts: map[string]string{name: text}})
+			} else if o.name == "var-file" {
+				add(o.value)
+			}
+		}
+		for _, name := range e.VarFiles {
+			add(name)
 		}
 		return files
 	})
@@ -169,6 +182,9 @@ func (a *assignment) value(name string, attrs map[string]hcl.Expression) cty.Val
 		if expr := f.values[name]; expr != nil {
 			return literal(expr)
 		}
+		if text, ok := f.texts[name]; ok {
+			return fromText(text, attrs)
+		}
 	}
 	switch set := a.env["TF_VAR_"+name].For(settings.Plan); {
 	case set == nil && (a.noDefaults || attrs["default"] == nil):
@@ -176,11 +192,17 @@ func (a *assignment) value(name string, attrs map[string]hcl.Expression) cty.Val
 		return cty.DynamicVal
 	case set == nil:
 		return literal(attrs["default"])
-	case takesText(attrs):
-		return cty.StringVal(*set)
 	default:
-		return parseValue(*set)
+		return fromText(*set, attrs)
 	}
+}
+
+// fromText returns the value that -var or TF_VAR_name gives to a variable.
+func fromText(text string, attrs map[string]hcl.Expression) cty.Value {
+	if takesText(attrs) {
+		return cty.StringVal(text)
+	}
+	return parseValue(text)
 }
 
 func parseValue(text string) cty.Value {
@@ -197,7 +219,8 @@ func parseValue(text string) cty.Value {
 // A varFile is one as it was written.
 type varFile struct {
 	values map[string]hcl.Expression
-	wrong  string // a warning; "" for one that parses, or that cannot be read, which is told of elsewhere
+	texts  map[string]string // of a -var option, which stands in for a file
+	wrong  string            // a warning; "" for one that parses, or that cannot be read, which is told of elsewhere
 }
 
 // varFile reads the one of that path, once.

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/bmatcuk/doublestar/v4"
-	"github.com/mattn/go-shellwords"
 
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
@@ -54,28 +53,6 @@ func (s *scanner) watchInputs(st *stack.Stack, sc scope, e settings.Effective, b
 	}
 	st.WatchPaths, st.WatchGlobs = sortedSet(st.WatchPaths), sortedSet(st.WatchGlobs)
 	st.Inputs = slices.DeleteFunc(sortedSet(st.Inputs), func(name string) bool { return matches(st.WatchGlobs, name) })
-}
-
-// optionFiles returns the files that the TF_CLI_ARGS entries of env name, in any mode.
-func optionFiles(env map[string]settings.PerMode) (files []string) {
-	for name, modes := range env {
-		for _, text := range []*string{modes.Plan, modes.Apply, modes.Drift} {
-			if text == nil || !strings.HasPrefix(name, "TF_CLI_ARGS") {
-				continue
-			}
-			words, _ := shellwords.Parse(*text) // the run reports invalid quoting
-			for i, word := range words {
-				option, file, joined := strings.Cut(strings.TrimLeft(word, "-"), "=")
-				if !joined && i+1 < len(words) {
-					file = words[i+1]
-				}
-				if strings.HasSuffix(option, "-file") || option == "backend-config" && !strings.Contains(file, "=") {
-					files = append(files, file)
-				}
-			}
-		}
-	}
-	return files
 }
 
 // versionFiles returns the files in and above a directory that can select the tool's
