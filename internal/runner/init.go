@@ -36,6 +36,12 @@ func (s *Stack) initialise(ctx context.Context, locked bool) error {
 	if err := s.lendLock(session.Dir); err != nil {
 		return err
 	}
+	// Only the settings select a workspace in an instance's own data directory.
+	if workspace == "" && s.settings.Instance != "" && within(s.home(), realPath(s.Session.DataDir())) {
+		if err := s.unselect(); err != nil {
+			return err
+		}
+	}
 	current := !s.upgrade && s.initialised(flags)
 	if workspace != "" { // so that init and select both notice a deleted workspace
 		err = s.unselect()
