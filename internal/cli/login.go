@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -102,6 +103,9 @@ func (g *Globals) share(address, token, done string) error {
 	}
 	if os.Getenv("TF_CLI_CONFIG_FILE") != "" {
 		report.Problem(g.Err, "warning", "TF_CLI_CONFIG_FILE is set, so tofu and terraform do not read "+path)
+	}
+	if filepath.Base(filepath.Dir(path)) == "opentofu" && token != "" {
+		report.Problem(g.Err, "warning", "terraform does not read "+path+"; to use it too, create ~/.terraform.d and log in again")
 	}
 	_, err = fmt.Fprintf(g.Out, "%s: %s\n", path, done)
 	return err
