@@ -84,6 +84,9 @@ func TestPipeIsNotInitialised(t *testing.T) {
 			st := newStage(t, map[string]tofutest.Fault{"init": {Hang: true}})
 			st.write(".terraform/modules/modules.json", `{"Modules":[{"Key":"m","Source":"./mod","Dir":"mod"}]}`)
 			st.write("mod/main.tf", "")
+			if name != "prod.tfvars" {
+				st.write("prod.tfvars", "")
+			}
 			if err := syscall.Mkfifo(filepath.Join(st.dir, name), 0o600); err != nil {
 				t.Fatal(err)
 			}

@@ -103,6 +103,7 @@ func TestPlan(t *testing.T) {
 	var steps []string
 	st.Step = func(doing string) { steps = append(steps, doing) }
 	flags := plan.Flags{Destroy: true, RefreshOnly: true, Targets: []string{`a.b["x=y"]`}, Replace: []string{"c.d"}}
+	st.write("prod.tfvars", "")
 	st.Session.Options = []string{"-var=token=hunter2", "-var-file=prod.tfvars"}
 	p, err := st.Plan(context.Background(), runner.Options{Flags: flags})
 	if err != nil {
