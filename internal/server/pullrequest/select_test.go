@@ -3,7 +3,7 @@
 package pullrequest_test
 
 import (
-	"strings"
+	"slices"
 	"testing"
 
 	v1 "github.com/assize-iac/assize/api/v1"
@@ -36,8 +36,13 @@ func TestCycleBlocksOnlyAnUnclearOrder(t *testing.T) {
 
 	w.setCloud("dns", "edited")
 	w.ok(w.send(v1.StartDrift{Repository: w.repository}))
-	w.until("an issue", func() (any, bool) {
-		all := w.Issues()
-		return all, len(all) == 1 && strings.Contains(all[0].Title, "dns")
+	// Each stack reads the other, so both have drifted.
+	w.until("an issue for each stack", func() (any, bool) {
+		var titles []string
+		for _, issue := range w.Issues() {
+			titles = append(titles, issue.Title)
+		}
+		slices.Sort(titles)
+		return titles, slices.Equal(titles, []string{"Drift in `dns`", "Drift in `net`"})
 	})
 }
