@@ -87,6 +87,10 @@ type RolloutStack struct {
 	Difference    string          `json:"difference,omitempty" doc:"how the real plan exceeds the reviewed preview"`
 	SinceApproval string          `json:"since_approval,omitempty" doc:"how the plan differs from the last approved one"`
 
+	Diagnostics        []api.Diagnostic `json:"diagnostics,omitempty" doc:"errors first"`
+	DiagnosticsOmitted int              `json:"diagnostics_omitted,omitempty" doc:"beyond the limit; the log has all"`
+	Apply              *api.ApplyResult `json:"apply,omitempty" doc:"set once an apply has ended"`
+
 	Behind   bool  `json:"behind,omitempty" doc:"the default branch has newer changes to the stack"`
 	LockedBy int   `json:"locked_by,omitempty" doc:"another pull request that holds the stack"`
 	Overlaps []int `json:"overlaps,omitempty" doc:"other open pull requests that change the same resources"`

@@ -36,6 +36,10 @@ type Run struct {
 	Policy     *api.Composition `json:"policy,omitempty"`
 	Blockers   []api.Refusal    `json:"blockers" doc:"why the gate does not allow the apply yet"`
 
+	Diagnostics        []api.Diagnostic `json:"diagnostics,omitempty" doc:"errors first"`
+	DiagnosticsOmitted int              `json:"diagnostics_omitted,omitempty" doc:"beyond the limit; the log has all"`
+	Apply              *api.ApplyResult `json:"apply,omitempty" doc:"set once an apply has ended"`
+
 	StateBefore    string     `json:"state_before,omitempty" doc:"id of the state version that was planned from"`
 	StateAfter     string     `json:"state_after,omitempty" doc:"id of the state version after the apply"`
 	EmergencyState string     `json:"emergency_state,omitempty" doc:"quarantine id of state that the apply could not save"`
