@@ -36,4 +36,8 @@ type Applied struct {
 	Hint  string `json:"hint,omitempty"`
 
 	Warnings []string `json:"warnings,omitempty"`
+
+	Diagnostics        []Diagnostic `json:"diagnostics,omitempty"` // errors first
+	DiagnosticsOmitted int          `json:"diagnostics_omitted,omitempty"`
+	Apply              *ApplyResult `json:"apply,omitempty"` // set once an apply has ended
 }

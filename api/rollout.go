@@ -83,6 +83,10 @@ type StackResult struct {
 	Behind   *Behind       `json:"behind,omitempty"`
 	Drift    []Drift       `json:"drift,omitempty"`
 	Deferred *DeferredPlan `json:"deferred,omitempty"`
+
+	Diagnostics        []Diagnostic `json:"diagnostics,omitempty"` // errors first
+	DiagnosticsOmitted int          `json:"diagnostics_omitted,omitempty"`
+	Apply              *ApplyResult `json:"apply,omitempty"` // set once an apply has ended
 }
 
 // A DeferredPlan holds the options with which a deferred stack will be planned.

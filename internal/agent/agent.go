@@ -16,6 +16,7 @@ import (
 	"unicode"
 
 	"github.com/assize-iac/assize/internal/attempt"
+	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/redact"
@@ -101,6 +102,7 @@ func (j *job) run() (err error) {
 	}
 	j.stack = &runner.Stack{}
 	j.session = &j.stack.Session
+	j.session.Recorder = &diagnostic.Recorder{Secrets: func() *redact.Set { return j.secrets }, Locate: j.locate}
 	if j.server, j.Manifest, err = connect(j.boot); err != nil {
 		return err
 	}
@@ -119,6 +121,7 @@ func (j *job) run() (err error) {
 		err = errors.New(j.boot.StopReason)
 	}
 	j.result.Error = describe(err, j.secrets)
+	j.result.Report = j.stack.Report()
 	return j.server.call(attempt.ResultRoute, j.result, nil)
 }
 

@@ -70,7 +70,8 @@ func (j *job) apply(ctx context.Context) error {
 			return err
 		}
 	}
-	if err := j.runApply(ctx, saved, decision); err != nil {
+	err = j.runApply(ctx, saved, decision)
+	if j.recordApply(ctx, saved, document, err); err != nil {
 		return err
 	}
 	// A cancellation that came too late must not relabel a complete apply.

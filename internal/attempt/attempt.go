@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/run"
@@ -148,4 +149,6 @@ type Result struct {
 
 	OwnBackend bool `json:"own_backend,omitempty"` // the state is not on this server
 	Deferred   bool `json:"deferred,omitempty"`    // a preview failed only because of unknown upstream values
+
+	Report diagnostic.Report `json:"report,omitzero"`
 }

@@ -41,6 +41,7 @@ func (j *Job) Apply(ctx context.Context, o ApplyOptions) (result api.Applied, er
 		return err
 	})
 	result.Warnings = j.Warnings
+	result.Diagnostics, result.DiagnosticsOmitted, result.Apply = j.report.Diagnostics, j.report.Omitted, j.report.Apply
 	return result, err
 }
 
@@ -87,6 +88,7 @@ type attempt struct {
 	*Job
 	options ApplyOptions
 	saved   *runner.Saved
+	plan    *plan.Plan
 	current run.Run
 	result  *api.Applied
 }
@@ -140,6 +142,7 @@ func (a *attempt) decide(ctx context.Context) (refused gate.Decision, err error)
 	if err != nil {
 		return refused, err
 	}
+	a.plan = p
 	if facts.Now.Outputs, err = a.Stack.VerifyUpstream(ctx, a.saved, p); err != nil {
 		return refused, err
 	}
@@ -211,6 +214,7 @@ func (a *attempt) execute(ctx context.Context, decision gate.Decision) error {
 	err := a.Audit(identity.Entry{Action: "apply", Object: w.Run, Detail: detail}, a.options.Labels, func() (err error) {
 		a.notify(Applying{})
 		a.result.State, err = a.Stack.Apply(ctx, a.saved, decision)
+		a.Stack.RecordApply(ctx, a.saved, a.plan, err, true)
 		return err
 	})
 	if err := a.current.EndApply(err); err != nil {

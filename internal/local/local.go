@@ -8,12 +8,14 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/hex"
+	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/policy/set"
@@ -56,6 +58,7 @@ type Job struct {
 	snapshot   *policySnapshot // nil to load policies when they are needed
 	freshness  repo.Freshness
 	output     bytes.Buffer // in a rollout, everything printed about the stack
+	report     diagnostic.Report
 }
 
 // Open resolves a stack's settings. It runs nothing and writes nothing.
@@ -68,6 +71,7 @@ func (d *Driver) Open(cfg repo.Config, key stack.Key, mode settings.Mode) (*Job,
 	if err != nil {
 		return nil, err
 	}
+	s.Record()
 	key.Instance = effective.Instance
 	return &Job{Config: cfg, Key: key, Stack: s, Warnings: warnings, Emit: func(Event) error { return nil }, driver: d, settings: effective}, nil
 }
@@ -116,11 +120,17 @@ func (j *Job) runAlone(ctx context.Context, work func() error) error {
 	return err
 }
 
-// logged runs work with an output log, and returns the log's path from the root.
+// logged runs work with an output log, and returns the log's path from the root. The error
+// quotes the tool's first one.
 func (j *Job) logged(work func() error) (string, error) {
 	log := j.Stack.OpenLog()
 	err := work()
 	file, failed := log.Close(err)
+	if j.report = j.Stack.Report(); err == nil { // such as the errors of a deferred preview
+		j.report = j.report.WithoutErrors()
+	} else if quote := j.report.Quote(); quote != "" {
+		err = fmt.Errorf("%w: %s", err, quote)
+	}
 	if failed != nil {
 		j.warn("cannot write the output log: " + failed.Error())
 	}

@@ -14,8 +14,10 @@ import (
 	"github.com/assize-iac/assize/internal/runner"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
-	"github.com/assize-iac/assize/internal/tofu"
 )
+
+// reportBytes limits the diagnostics and the apply result of each stack in a rollout.
+const reportBytes = 10 << 10
 
 // A Rollout runs one command over several stacks of a repository. Call [Rollout.Lock]
 // before planning or applying.
@@ -165,11 +167,8 @@ func (r *Rollout) executeStack(ctx context.Context, t task, k stack.Key, phase f
 	result.Log, result.Behind = cmp.Or(log, result.Log), j.freshness.Behind[k.String()]
 	err = r.Observer.Explain(j, &result, err)
 	result = r.Driver.conclude(result, err)
-	if result.Status == api.StackFailed {
-		if diagnostics := tofu.Errors(j.output.String()); len(diagnostics) > 0 {
-			result.Error += ": " + diagnostics[0].Summary
-		}
-	}
+	report := j.report.Limit(reportBytes)
+	result.Diagnostics, result.DiagnosticsOmitted, result.Apply = report.Diagnostics, report.Omitted, report.Apply
 	r.Observer.Done(result, j.output.Bytes())
 	return result
 }

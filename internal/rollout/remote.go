@@ -137,11 +137,20 @@ func (r *Remote) Rebase(next *Remote) {
 	}
 }
 
+// A rollout is one stored document, so its stacks share the room for diagnostics and apply results.
+const (
+	reportsBytes   = 500 << 10
+	reportBytesMin = 1 << 10 // per stack
+	reportBytesMax = 20 << 10
+)
+
 // Observe derives a stack's status from its run.
 func (r *Remote) Observe(m *Member, x *run.Remote) {
 	// Only a plan that can be applied can be overridden. A preview's replan will need that.
 	soft := x.Stage == run.StageDenied && x.PolicyStatus() == api.StandsSoftFailed
-	m.Events, m.Error = len(x.Events), x.Error
+	reason, report := x.Published(m.SummaryOnly, min(max(reportsBytes/max(len(r.Members), 1), reportBytesMin), reportBytesMax))
+	m.Events, m.Error = len(x.Events), reason
+	m.Diagnostics, m.DiagnosticsOmitted, m.Apply = report.Diagnostics, report.Omitted, report.Apply
 	switch {
 	case x.Stage.Reviewable():
 		m.Status = api.StackPlanned

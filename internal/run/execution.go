@@ -86,6 +86,7 @@ func (r *Remote) EndChecks(by Actor, p *plan.Plan, verdicts []api.Verdict, now C
 		return problem.New(api.Invalid, "%d policies apply to the run, but %d were evaluated", len(r.Policies), len(verdicts))
 	}
 	r.summarise(p)
+	r.Report = r.Report.Redact(p.Redact) // the tool quotes unmarked copies of secrets
 	standing := api.StandsPassed
 	if len(verdicts) > 0 {
 		c, err := gate.Compose(verdicts)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/problem"
@@ -132,7 +133,9 @@ type Remote struct {
 	Approvals []gate.Approval `json:"approvals"`
 	Granted   *gate.Review    `json:"granted"` // as it was when the apply was granted
 
-	Error       string           `json:"error,omitempty"`
+	Report diagnostic.Report `json:"report,omitzero"`
+
+	Error       string           `json:"error,omitempty"`       // see [Remote.QuotedError]
 	Quarantined string           `json:"quarantined,omitempty"` // ID of the emergency state
 	LogEnds     map[Phase]string `json:"log_ends"`              // the server's closing text of each complete log
 	Expired     bool             `json:"expired,omitempty"`     // retention has removed the plan and logs

@@ -15,6 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/state/statediff"
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
@@ -76,19 +77,21 @@ func (s *Stack) Apply(ctx context.Context, v *Saved, d gate.Decision) (*api.Stat
 	session := s.Session
 	session.Spool, session.Tool.Env = v.private.path, env
 	if v.remote != nil {
+		v.started = true
 		return nil, session.Apply(ctx, v.copy, v.remote.Arguments...)
 	}
 	if err := v.Claim(); err != nil {
 		return nil, err
 	}
 	s.step("applying")
+	v.started = true
 	session.Relay = s.log.relay()
 	note := s.annotateDiagnostics(&session)
 	err = note(session.Apply(ctx, v.copy))
 	if err == nil && s.SkipFinalState {
 		return nil, nil
 	}
-	after, stateErr := s.stateAfter(ctx)
+	after, stateErr := s.stateAfterApply(ctx, v)
 	if err != nil {
 		return after, s.unwritten(ended(err, was, after))
 	}
@@ -98,18 +101,27 @@ func (s *Stack) Apply(ctx context.Context, v *Saved, d gate.Decision) (*api.Stat
 	return after, nil
 }
 
-// stateAfter reads the state even when the apply was interrupted.
-func (s *Stack) stateAfter(ctx context.Context) (*api.State, error) {
+// stateAfterApply is [Stack.stateAfter], and keeps the contents for [Stack.RecordApply].
+func (s *Stack) stateAfterApply(ctx context.Context, v *Saved) (*api.State, error) {
+	state, raw, err := s.stateAfter(ctx)
+	if v.stateRead = true; err == nil && s.Session.Recorder != nil {
+		v.state, _ = statediff.Read(raw) // nil if its format is unknown
+	}
+	return state, err
+}
+
+// stateAfter reads the state even when the command before was interrupted.
+func (s *Stack) stateAfter(ctx context.Context) (*api.State, []byte, error) {
 	s.step("reading the state")
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), afterwards)
 	defer cancel()
 	session := s.Session
 	session.Force = nil // a user who insisted has already had that
-	state, err := session.State(ctx)
+	snapshot, raw, err := session.Pull(ctx)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	return &state, nil
+	return &snapshot.State, raw, nil
 }
 
 // ended says what is known. It never says that nothing was done, for the tool

@@ -91,7 +91,7 @@ func (s *Stack) Edit(ctx context.Context, edit Edit) (*api.State, error) {
 	if err := edit(ctx); err != nil {
 		return nil, s.unwritten(err)
 	}
-	state, err := s.stateAfter(ctx)
+	state, _, err := s.stateAfter(ctx)
 	if err != nil {
 		return nil, nil // it was changed; that the new serial is not known changes nothing
 	}

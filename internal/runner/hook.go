@@ -59,7 +59,7 @@ func (s *Stack) Hook(ctx context.Context, name string, h HookRun) error {
 	}
 	env = append(env, "ASSIZE_PLAN_JSON="+shown, "ASSIZE_PLAN_FILE="+planned)
 	s.step("running the hook " + name)
-	return s.Session.Script(ctx, "the hook "+name, script, env)
+	return s.Session.Hook(ctx, name, script, env)
 }
 
 // hookScript is the hook's program, "" where there is none. A link may lead to

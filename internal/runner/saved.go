@@ -16,6 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/planfile"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/state/statediff"
 )
 
 // warrantMax bounds what is read as a warrant.
@@ -174,6 +175,9 @@ type Saved struct {
 	binding       api.Binding // of the plan; [Stack.Read] fills it in
 	private       *private
 	remote        *RemotePlan // from [Stack.TakeRemote]
+
+	started, stateRead bool                // by [Stack.Apply]
+	state              *statediff.Contents // after the apply; nil if unknown
 }
 
 // Close removes the private copy.

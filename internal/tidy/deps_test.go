@@ -34,6 +34,7 @@ var imports = []struct {
 	{"internal/filelock", ""},
 	{"internal/executable", ""},
 	{"internal/redact", "lazy"},
+	{"internal/diagnostic", "api lazy redact"},
 	{"internal/tarwalk", ""},
 	{"internal/textfile", ""},
 	{"internal/strict", "api lazy problem textfile"},
@@ -54,8 +55,8 @@ var imports = []struct {
 	{"internal/state", "api lazy problem"},
 	{"internal/repo/scan/partial", "lazy"},
 	{"internal/toolchain/selection", "api lazy problem repo/scan/partial state tarwalk textfile"},
-	{"internal/run", "api gate identity lazy plan plan/compare policy problem toolchain/selection"},
-	{"internal/attempt", "api gate plan run toolchain/selection"},
+	{"internal/run", "api diagnostic gate identity lazy plan plan/compare policy problem toolchain/selection"},
+	{"internal/attempt", "api diagnostic gate plan run toolchain/selection"},
 	{"internal/workload", "api api/v1 attempt identity lazy problem run"},
 	{"internal/evidence", "api gate identity problem run"},
 	{"internal/policy/except", "api lazy plan policy problem strict"},
@@ -102,15 +103,15 @@ var imports = []struct {
 	{"internal/setup", "api lazy problem repo repo/scan settings setup/starter stack toolchain/selection"},
 
 	// The run pipeline.
-	{"internal/tofu", "api filelock lazy problem redact"},
+	{"internal/tofu", "api diagnostic filelock lazy problem redact"},
 	{"internal/toolchain", "api filelock lazy problem textfile tofu toolchain/selection"},
 	{"internal/preview", "api lazy plan problem repo/scan stack tofu"},
 	{"internal/spec/schema", "api problem"},
 	{"internal/spec", "api confine lazy problem spec/naming spec/schema"},
 	{"internal/spec/convert/native", "api problem spec/schema"},
 	{"internal/spec/convert", "api problem spec/convert/native spec/naming spec/schema"},
-	{"internal/runner", "api filelock gate identity lazy plan plan/planfile problem redact repo/git repo/scan repo/usage rootmodule run settings spec spec/convert stack state state/document tofu toolchain toolchain/selection"},
-	{"internal/local", "api gate identity plan policy policy/input policy/set preview problem repo repo/scan rollout rootmodule run runner settings spec stack tofu"},
+	{"internal/runner", "api diagnostic filelock gate identity lazy plan plan/mark plan/planfile problem redact repo/git repo/scan repo/usage rootmodule run settings spec spec/convert stack state state/document state/statediff tofu toolchain toolchain/selection"},
+	{"internal/local", "api diagnostic gate identity plan policy policy/input policy/set preview problem repo repo/scan rollout rootmodule run runner settings spec stack tofu"},
 
 	// Clients. The server decodes requests with the same httpbind that encodes them.
 	{"internal/httpbind", "api problem strict"},
@@ -123,7 +124,7 @@ var imports = []struct {
 
 	// Remote execution and forges.
 	{"internal/attempt/archive", "attempt tarwalk"},
-	{"internal/agent", "api api/v1 attempt attempt/archive executable gate identity/mint lazy plan preview problem redact repo repo/scan rootmodule run runner settings stack tofu toolchain toolchain/selection workload"},
+	{"internal/agent", "api api/v1 attempt attempt/archive diagnostic executable gate identity/mint lazy plan preview problem redact repo repo/scan rootmodule run runner settings stack tofu toolchain toolchain/selection workload"},
 	{"internal/actions", "api api/client agent attempt httpbind identity/mint problem run toolchain"},
 	{"internal/egress", "lazy"},
 	{"internal/forge/forgehttp", "api egress forge problem"},
@@ -144,9 +145,9 @@ var imports = []struct {
 	{"internal/server/notify", "run"},
 	{"internal/server/policyset", "api api/v1 lazy plan policy policy/except policy/input policy/set policy/suite problem repo run settings tarwalk"},
 	{"internal/server/unsupported", ""},
-	{"internal/server/postgres", "api api/v1 attempt executable forge gate identity identity/mint lazy problem rollout run server/notify server/unsupported state workload"},
+	{"internal/server/postgres", "api api/v1 attempt diagnostic executable forge gate identity identity/mint lazy problem rollout run server/notify server/unsupported state workload"},
 	{"internal/server/sealed", "api problem server/artifact"},
-	{"internal/server/control", "api api/v1 attempt attempt/archive evidence executable forge forge/source gate identity lazy loopback plan plan/mark policy policy/suite problem redact report/review rollout run server/artifact server/federation server/notify server/policyset server/postgres server/sealed state state/statediff tarwalk toolchain/selection workload"},
+	{"internal/server/control", "api api/v1 attempt attempt/archive diagnostic evidence executable forge forge/source gate identity lazy loopback plan plan/mark policy policy/suite problem redact report/review rollout run server/artifact server/federation server/notify server/policyset server/postgres server/sealed state state/statediff tarwalk toolchain/selection workload"},
 	{"internal/server/backup", "api problem server/artifact server/control server/postgres server/sealed server/unsupported"},
 	{"internal/server/dispatch", "api api/v1 attempt executable forge problem run server/control server/postgres"},
 	{"internal/server/httpapi", "api api/v1 attempt forge gate httpbind identity problem run server/artifact server/control server/dispatch server/postgres state workload"},

@@ -54,6 +54,7 @@ func (s *Session) capture(ctx context.Context, args ...string) ([]byte, error) {
 	var out, complaints buffer
 	_, err := s.run(ctx, call{args: args, out: &out, err: &complaints, quick: true})
 	if err != nil {
+		s.recordFailure(args, complaints.held.Bytes())
 		s.complain(complaints.held.Bytes())
 		return nil, err
 	}
@@ -125,13 +126,15 @@ func (s *Session) command(c call) *exec.Cmd {
 	return cmd
 }
 
-// Script runs a program that is not the tool, in the directory and with the
-// streams of the session; what it is called is for messages. It is interrupted
-// as what merely reads, its children with it.
-func (s *Session) Script(ctx context.Context, called, path string, env []string) error {
+// Hook runs a hook's script in the directory and with the streams of the session. It is
+// interrupted like a read-only command, together with its children.
+func (s *Session) Hook(ctx context.Context, name, path string, env []string) error {
 	out, errs, finish := s.streams()
 	defer finish()
-	_, err := s.run(ctx, call{args: []string{called}, script: path, env: env, out: out, err: errs, quick: true})
+	c := call{args: []string{"the hook " + name}, script: path, env: env, out: out, err: errs, quick: true}
+	end := s.record(name, &c)
+	_, err := s.run(ctx, c)
+	end(err)
 	return err
 }
 

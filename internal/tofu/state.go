@@ -26,10 +26,21 @@ func (s *Session) State(ctx context.Context) (api.State, error) {
 
 // Snapshot pulls the current state.
 func (s *Session) Snapshot(ctx context.Context) (Snapshot, error) {
+	snapshot, _, err := s.Pull(ctx)
+	return snapshot, err
+}
+
+// Pull is [Session.Snapshot] with the state itself, whose secrets are in clear.
+func (s *Session) Pull(ctx context.Context) (Snapshot, []byte, error) {
 	out, err := s.query(ctx, "state pull")
-	if err != nil || len(bytes.TrimSpace(out)) == 0 {
-		return Snapshot{}, err
+	if out = bytes.TrimSpace(out); err != nil || len(out) == 0 {
+		return Snapshot{}, nil, err
 	}
+	snapshot, err := s.describeState(out)
+	return snapshot, out, err
+}
+
+func (s *Session) describeState(out []byte) (Snapshot, error) {
 	var state struct { // check_results is left out: the tools print it in random order
 		Lineage   string
 		Serial    *int64

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/redact"
@@ -185,6 +186,8 @@ type Session struct {
 	Secrets *redact.Set // kept out of what the tool prints through this process; nil for none
 	Relay   *Relay      // continues the log of an apply; may be nil
 
+	Recorder *diagnostic.Recorder // collects errors and warnings; may be nil
+
 	// Grace is how long the tool has after the second interrupt, which tells
 	// it to exit at once, before it is killed; 0 is ten seconds.
 	Grace time.Duration
@@ -278,6 +281,7 @@ func (s *Session) Select(ctx context.Context, name string, create bool) error {
 	var said buffer
 	_, err = s.run(ctx, call{args: args, out: &said, err: &said})
 	if err != nil {
+		s.recordFailure(args, said.held.Bytes())
 		s.complain(said.held.Bytes())
 	}
 	return err
@@ -312,8 +316,9 @@ func (s *Session) init(ctx context.Context, quiet bool, flags ...string) error {
 		defer shelf.close()
 		at.Tool.Env = append(slices.Clone(s.Tool.Environ()), cacheVariable+"="+shelf.path)
 	}
+	end := s.record(diagnostic.StepInit, &c)
 	_, err = at.run(ctx, c)
-	if err != nil {
+	if end(err); err != nil {
 		s.complain(said.held.Bytes())
 	} else if shelf != nil {
 		err = shelf.keep(ctx)
@@ -343,7 +348,9 @@ func (s *Session) Plan(ctx context.Context, file string, flags []string) (change
 	out, errs, finish := s.streams()
 	defer finish()
 	c := call{args: args, out: out, err: errs, ok: []int{2}}
+	end := s.record(diagnostic.StepPlan, &c)
 	exit, err := s.run(ctx, c)
+	end(err)
 	// After a late interrupt the tool can still succeed. But it has tried to save the state,
 	// which can give the plan a lineage that the stored state does not have.
 	if err == nil && ctx.Err() != nil {
@@ -370,16 +377,18 @@ func (s *Session) Functions(ctx context.Context) ([]byte, error) {
 
 // Apply applies a saved plan. It survives this process and the readers of its
 // output.
-func (s *Session) Apply(ctx context.Context, file string, flags ...string) error {
+func (s *Session) Apply(ctx context.Context, file string, flags ...string) (err error) {
 	args, err := s.arguments(ctx, "apply", append([]string{"-input=false"}, flags...)...)
 	if err != nil {
 		return err
 	}
 	out, errs, finish := s.streams()
 	defer finish() // after the spool has been shown
+	c := call{args: append(args, file), out: out, err: errs, survives: true}
+	end := s.record(diagnostic.StepApply, &c)
+	defer func() { end(err) }()
 	shown := newSpool()
-	c, err := shown.take(s.Spool, call{args: append(args, file), out: out, err: errs, survives: true})
-	if err != nil {
+	if c, err = shown.take(s.Spool, c); err != nil {
 		return problem.New(api.Unavailable, "cannot create a temporary file for the output of %s, which was not started: %w", s.words(args), err)
 	}
 	go shown.show()

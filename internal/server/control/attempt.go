@@ -159,7 +159,11 @@ func (c *Control) GrantApply(ctx context.Context, a postgres.Attempt) (attempt.G
 
 // EndAttempt records a runner's result. For a policy attempt it evaluates the policies
 // first: the runner repeats its request until some replica has done that.
-func (c *Control) EndAttempt(ctx context.Context, a postgres.Attempt, result attempt.Result) (err error) {
+func (c *Control) EndAttempt(ctx context.Context, a postgres.Attempt, result attempt.Result) error {
+	report, err := c.cleanReport(ctx, a, result)
+	if err != nil {
+		return err
+	}
 	switch a.Outcome = result.Outcome; {
 	case result.Deferred && a.Phase == run.PhasePlan:
 		_, err = c.store.ChangeAttempt(ctx, a, func(r *postgres.Run, by run.Actor) error {
@@ -169,12 +173,13 @@ func (c *Control) EndAttempt(ctx context.Context, a postgres.Attempt, result att
 			return nil
 		})
 	case result.Outcome != run.OutcomeSucceeded || a.Phase == run.PhaseApply:
-		return c.store.EndAttempt(ctx, a, result.Outcome, result.Error)
+		return c.store.EndAttempt(ctx, a, result.Outcome, result.Error, report)
 	case a.Phase == run.PhasePlan:
 		_, err = c.store.ChangeAttempt(ctx, a, func(r *postgres.Run, by run.Actor) error {
 			if r.HasChanges = result.Changes; r.Rollout != nil {
 				r.Rollout.OwnBackend = result.OwnBackend
 			}
+			r.RecordReport(report)
 			if err := recordFlags(r, result.Flags); err != nil {
 				return err
 			}
@@ -189,7 +194,7 @@ func (c *Control) EndAttempt(ctx context.Context, a postgres.Attempt, result att
 		})
 	}
 	if err != nil && !Retryable(err) {
-		return c.store.EndAttempt(ctx, a, run.OutcomeFailed, Describe(err))
+		return c.store.EndAttempt(ctx, a, run.OutcomeFailed, Describe(err), report)
 	}
 	return err
 }

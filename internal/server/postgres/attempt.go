@@ -11,6 +11,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/attempt"
+	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/executable"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/problem"
@@ -199,9 +200,10 @@ func (s *Store) GrantApply(ctx context.Context, a Attempt) (*Run, error) {
 }
 
 // EndAttempt records an outcome as [run.Remote.EndAttempt] does.
-func (s *Store) EndAttempt(ctx context.Context, a Attempt, outcome run.Outcome, reason string) error {
+func (s *Store) EndAttempt(ctx context.Context, a Attempt, outcome run.Outcome, reason string, report diagnostic.Report) error {
 	_, err := s.inAttempt(ctx, a, func(u *Update, r *Run, by run.Actor) error {
 		u.endAttempt(r, a)
+		r.RecordReport(report)
 		if r.Granted != nil {
 			r.After = r.Now.State
 			if d, err := u.desk(ctx, Server(), a.Stack); err != nil || !d.pending.IsZero() {

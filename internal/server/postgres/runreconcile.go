@@ -112,7 +112,7 @@ func (s *Store) ExpireRuns(ctx context.Context, retention time.Duration) error {
 	for _, o := range old {
 		err = errors.Join(err, s.UpdateStack(ctx, o.Stack, func(u *Update) error {
 			_, err := u.ChangeRun(ctx, Server(), o.ID, "", "", func(r *Run, _ run.Actor) error {
-				r.Expired = true
+				r.Expired, r.Report = true, r.Report.WithoutValues()
 				u.unrefer(r.ID, KindRunInput, KindPlan, KindPlanJSON, KindDependencies, KindProvider, KindLog)
 				u.tx.send(sqlExpireRun, pgx.NamedArgs{"run": r.ID})
 				return nil

@@ -1,0 +1,125 @@
+package diagnostic
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/lazy"
+)
+
+var (
+	withLine   = lazy.Regexp(`^  with (.+),$`)
+	onLine     = lazy.Regexp(`^  on (.+?) line (\d{1,9})(?:, in (.+):|:| (\(and \d+ more\))|)$`)
+	sourceLine = lazy.Regexp(`^(?: *\d+:(?: |$)|    [├│]|  \(source code not available\))`)
+	blockName  = lazy.Regexp(`^(resource|data|check|output|module|variable) "([^"]+)"(?: "([^"]+)")?$`)
+	listItem   = lazy.Regexp(`^(?:[-*] |\d+\. )`)
+)
+
+// diagnostic splits a block into its fields. File is as the tool printed it.
+func (b *block) diagnostic() api.Diagnostic {
+	d := api.Diagnostic{Severity: b.severity, Summary: b.summary}
+	lines := b.lines
+	if !b.compact { // a provider's summary can have several lines
+		end := slices.Index(lines, "")
+		if end < 0 {
+			end = len(lines)
+		}
+		d.Summary, lines = strings.Join(append([]string{b.summary}, lines[:end]...), " "), lines[end:]
+	}
+	for len(lines) > 0 && lines[0] == "" {
+		lines = lines[1:]
+	}
+	lines = readPosition(&d, lines)
+	width := wrapWidth
+	if b.framed {
+		width -= 2
+	}
+	if detail := strings.Trim(unwrap(lines, width), "\n"); detail != "" {
+		d.Detail = detail
+	}
+	if b.dropped > 0 {
+		d.Detail = markOmitted(d.Detail, b.dropped)
+	}
+	return d
+}
+
+// readPosition takes the address, position and source from the start of lines, and returns the rest.
+func readPosition(d *api.Diagnostic, lines []string) []string {
+	next := func(match func(string) []string) (m []string) {
+		if len(lines) > 0 {
+			if m = match(lines[0]); m != nil {
+				lines = lines[1:]
+			}
+		}
+		return m
+	}
+	if m := next(withLine().FindStringSubmatch); m != nil {
+		d.Address = m[1]
+	}
+	m := next(onLine().FindStringSubmatch)
+	if m == nil {
+		return lines
+	}
+	d.File, d.Detail = m[1], m[4]
+	d.Line, _ = strconv.Atoi(m[2]) // at most nine digits
+	var snippet []string
+	if d.Address == "" && m[3] != "" {
+		// The address of a block in a child module is unknown. A check is named anyway.
+		if address := blockAddress(m[3]); address != "" && (!strings.ContainsAny(d.File, `/\`) || strings.HasPrefix(address, "check.")) {
+			d.Address = address
+		} else {
+			snippet = append(snippet, "in "+m[3]+":")
+		}
+	}
+	for len(lines) > 0 && sourceLine().MatchString(lines[0]) {
+		if !strings.HasPrefix(lines[0], "  (") {
+			snippet = append(snippet, lines[0])
+		}
+		lines = lines[1:]
+	}
+	d.Snippet = strings.Join(snippet, "\n")
+	return lines
+}
+
+// blockAddress converts `resource "a" "b"` to a.b. It returns "" for a block without an address.
+func blockAddress(header string) string {
+	m := blockName().FindStringSubmatch(header)
+	switch {
+	case m == nil:
+		return ""
+	case m[1] == "resource":
+		return m[2] + "." + m[3]
+	case m[1] == "variable":
+		return "var." + m[2]
+	}
+	return strings.TrimSuffix(m[1]+"."+m[2]+"."+m[3], ".")
+}
+
+// wrapWidth is the column at which the tools wrap prose that does not go to a terminal.
+const wrapWidth = 77
+
+// unwrap joins a line to the one before if its first word could not have fitted there.
+// The tools do not wrap indented lines.
+func unwrap(lines []string, width int) string {
+	var b strings.Builder
+	for i, line := range lines {
+		if i > 0 && wrapped(lines[i-1], line, width) {
+			b.WriteByte(' ')
+		} else if i > 0 {
+			b.WriteByte('\n')
+		}
+		b.WriteString(line)
+	}
+	return b.String()
+}
+
+func wrapped(before, line string, width int) bool {
+	if before == "" || line == "" || before[0] == ' ' || line[0] == ' ' || line[0] == '\t' || listItem().MatchString(line) {
+		return false
+	}
+	word, _, _ := strings.Cut(line, " ")
+	return utf8.RuneCountInString(before)+1+utf8.RuneCountInString(word) > width
+}

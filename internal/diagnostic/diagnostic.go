@@ -1,0 +1,102 @@
+// Package diagnostic reads errors, warnings and an apply's progress from the human-readable
+// output of OpenTofu, Terraform and hooks, and limits what is stored of them
+// (docs/runs.md#errors-and-warnings). It does no I/O.
+package diagnostic
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+)
+
+// The steps of the tool. Any other step is the name of a hook.
+const (
+	StepInit  = "init"
+	StepPlan  = "plan"
+	StepApply = "apply"
+)
+
+// A Report holds the diagnostics of a run and the result of its apply.
+type Report struct {
+	Diagnostics []api.Diagnostic `json:"diagnostics,omitempty"` // errors first
+	Omitted     int              `json:"omitted,omitempty"`
+	Apply       *api.ApplyResult `json:"apply,omitempty"`
+}
+
+// IsZero reports whether r holds nothing.
+func (r Report) IsZero() bool { return len(r.Diagnostics) == 0 && r.Omitted == 0 && r.Apply == nil }
+
+// Merge returns r followed by a later report. Call [Report.Limit] on the result.
+func (r Report) Merge(later Report) Report {
+	return Report{slices.Concat(r.Diagnostics, later.Diagnostics), r.Omitted + later.Omitted, cmp.Or(later.Apply, r.Apply)}
+}
+
+// Errors returns the diagnostics that are not warnings.
+func (r Report) Errors() []api.Diagnostic {
+	return slices.DeleteFunc(slices.Clone(r.Diagnostics), func(d api.Diagnostic) bool { return !isError(d) })
+}
+
+// WithoutErrors returns r without the errors of a command whose failure does not count.
+func (r Report) WithoutErrors() Report {
+	r.Diagnostics = slices.DeleteFunc(slices.Clone(r.Diagnostics), isError)
+	return r
+}
+
+// Redact returns r with redact applied to every text that can contain a value.
+func (r Report) Redact(redact func(string) string) Report {
+	r.Diagnostics = slices.Clone(r.Diagnostics)
+	for i, d := range r.Diagnostics {
+		r.Diagnostics[i] = redacted(d, redact)
+	}
+	if r.Apply != nil {
+		a := *r.Apply
+		for _, list := range []*api.AddressList{&a.Done, &a.Failed, &a.NotStarted} {
+			list.Addresses = slices.Clone(list.Addresses)
+			for i, address := range list.Addresses {
+				list.Addresses[i] = redactKeys(address, redact)
+			}
+		}
+		a.Outputs = slices.Clone(a.Outputs)
+		for i, o := range a.Outputs {
+			a.Outputs[i].Value = redact(o.Value)
+		}
+		r.Apply = &a
+	}
+	return r
+}
+
+func redacted(d api.Diagnostic, redact func(string) string) api.Diagnostic {
+	d.Summary, d.Detail, d.Snippet, d.Address = redact(d.Summary), redact(d.Detail), redact(d.Snippet), redactKeys(d.Address, redact)
+	return d
+}
+
+// redactKeys redacts the instance keys of an address. Its other parts are names.
+func redactKeys(address string, redact func(string) string) string {
+	return instanceKey().ReplaceAllStringFunc(address, func(key string) string { return "[" + redact(key[1:len(key)-1]) + "]" })
+}
+
+func isError(d api.Diagnostic) bool { return d.Severity == api.SeverityError }
+
+func isHook(step string) bool { return step != StepInit && step != StepPlan && step != StepApply }
+
+// quoteMax is the length of the summary in a [Report.Quote], in bytes.
+const quoteMax = 200
+
+// Quote returns the first error on one line, or "" if there is none.
+func (r Report) Quote() string {
+	if len(r.Diagnostics) == 0 || !isError(r.Diagnostics[0]) {
+		return ""
+	}
+	d := r.Diagnostics[0]
+	if isHook(d.Step) { // the run's error already names it
+		return clip(strings.TrimSpace(d.Detail[strings.LastIndexByte(d.Detail, '\n')+1:]), quoteMax)
+	}
+	text := clip(d.Summary, quoteMax)
+	if d.File != "" {
+		text += fmt.Sprintf(" (%s:%d)", d.File, d.Line)
+	}
+	return text
+}

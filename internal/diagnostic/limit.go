@@ -1,0 +1,187 @@
+package diagnostic
+
+import (
+	"encoding/json"
+	"fmt"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/lazy"
+)
+
+// RunBytes is the size of a run's report. It leaves room in a runner's 64 KiB result.
+const RunBytes = 40 << 10
+
+const (
+	diagnosticsMax = 50
+	addressMax     = 300 // bytes, also of a path or a name
+	countMax       = 1 << 30
+)
+
+// Limit returns r with about size bytes of JSON at most, errors first and repeats merged.
+// It counts what it drops, and always keeps the first diagnostic. It trusts nothing in r:
+// control characters and paths outside the repository are removed.
+func (r Report) Limit(size int) Report {
+	out := Report{Omitted: count(r.Omitted)}
+	room := size * 3 / 5
+	seen := map[api.Diagnostic]bool{}
+	for _, errors := range []bool{true, false} {
+		for _, d := range r.Diagnostics {
+			key := d
+			if key.Step = ""; isError(d) != errors || seen[key] { // a plan and its apply repeat warnings
+				continue
+			}
+			seen[key] = true
+			d = scrub(d, size/10)
+			if room -= jsonSize(d); len(out.Diagnostics) == 0 || room >= 0 && len(out.Diagnostics) < diagnosticsMax {
+				out.Diagnostics = append(out.Diagnostics, d)
+			} else {
+				out.Omitted++
+			}
+		}
+	}
+	if r.Apply != nil {
+		out.Apply = limitApply(*r.Apply, size*2/5)
+	}
+	return out
+}
+
+// scrub makes a diagnostic safe to store, with a detail of at most size bytes.
+func scrub(d api.Diagnostic, size int) api.Diagnostic {
+	if !isError(d) {
+		d.Severity = api.SeverityWarning
+	}
+	if isHook(d.Step) && !hookName().MatchString(d.Step) {
+		d.Step = StepPlan
+	}
+	size = max(size, 200)
+	d.Summary, d.Address = fit(oneLine(d.Summary), min(size, 1000)), fit(oneLine(d.Address), addressMax)
+	d.Snippet = fit(printable(d.Snippet), size/2)
+	if d.Detail = printable(d.Detail); isHook(d.Step) {
+		d.Detail = lastLines(d.Detail, size)
+	}
+	d.Detail = fit(d.Detail, size)
+	if d.Line = count(d.Line); !isLocal(d.File) || len(d.File) > addressMax || d.File != oneLine(d.File) {
+		d.File, d.Line = "", 0
+	}
+	return d
+}
+
+var hookName = lazy.Regexp(`^(?:pre|post)-(?:plan|apply)$`)
+
+// isLocal reports whether file is a clean path below the root.
+func isLocal(file string) bool {
+	return file == path.Clean(file) && !path.IsAbs(file) && file != "." && file != ".." && !strings.HasPrefix(file, "../")
+}
+
+// limitApply spends size bytes on failed resources, outputs, and then the other resources.
+func limitApply(a api.ApplyResult, size int) *api.ApplyResult {
+	room := size
+	limit := func(list api.AddressList, share int) api.AddressList {
+		out := api.AddressList{Count: max(count(list.Count), len(list.Addresses))}
+		for _, address := range list.Addresses {
+			address = fit(oneLine(address), addressMax)
+			cost := jsonSize(address) + 1
+			if share -= cost; share < 0 {
+				break
+			}
+			out.Addresses, room = append(out.Addresses, address), room-cost
+		}
+		return out
+	}
+	out := api.ApplyResult{Failed: limit(a.Failed, room/2), OutputsOmitted: count(a.OutputsOmitted)}
+	share := room * 2 / 3
+	for _, o := range a.Outputs {
+		o = api.OutputResult{Name: fit(oneLine(o.Name), addressMax), Value: fit(oneLine(o.Value), max(size/10, 100))}
+		if cost := jsonSize(o) + 1; cost <= share {
+			out.Outputs, share, room = append(out.Outputs, o), share-cost, room-cost
+		} else {
+			out.OutputsOmitted++
+		}
+	}
+	out.NotStarted = limit(a.NotStarted, room*2/3)
+	out.Done = limit(a.Done, room)
+	return &out
+}
+
+func count(n int) int { return min(max(n, 0), countMax) }
+
+func jsonSize(v any) int {
+	text, _ := json.Marshal(v) // strings and numbers
+	return len(text)
+}
+
+// printable replaces control characters other than line breaks and tabs.
+func printable(text string) string {
+	return strings.Map(func(r rune) rune {
+		if unicode.IsControl(r) && r != '\n' && r != '\t' {
+			return utf8.RuneError
+		}
+		return r
+	}, text)
+}
+
+func oneLine(text string) string {
+	return strings.TrimSpace(strings.NewReplacer("\n", " ", "\t", " ").Replace(printable(text)))
+}
+
+// fit is [clip] for a text that JSON's escapes could make several times as long.
+func fit(text string, size int) string {
+	for limit := size; ; limit /= 2 {
+		if clipped := clip(text, limit); limit == 0 || jsonSize(clipped) <= size*3/2+50 {
+			return clipped
+		}
+	}
+}
+
+var (
+	omission     = lazy.Regexp(` ?\[… (\d{1,9}) more bytes in the log\]$`)
+	earlierLines = lazy.Regexp(`^\[… (\d{1,9}) earlier lines in the log\]$`)
+)
+
+// clip shortens text to size bytes and a note of the number dropped, which includes those
+// of an earlier note. It cuts between words: part of a secret could not be redacted later.
+func clip(text string, size int) string {
+	kept, dropped := text, 0
+	if m := omission().FindStringSubmatch(text); m != nil {
+		kept = strings.TrimSuffix(text, m[0])
+		dropped, _ = strconv.Atoi(m[1])
+	}
+	if len(kept) <= size {
+		return text
+	}
+	end := max(strings.LastIndexAny(kept[:size+1], " \t\n\",'"), 0)
+	return markOmitted(kept[:end], dropped+len(kept)-end)
+}
+
+func markOmitted(text string, dropped int) string {
+	return strings.TrimPrefix(fmt.Sprintf("%s [… %d more bytes in the log]", text, min(dropped, 999_999_999)), " ")
+}
+
+// lastLines drops lines from the start of a hook's output until size bytes or one line remain.
+func lastLines(text string, size int) string {
+	if len(text) <= size {
+		return text
+	}
+	lines, dropped := strings.Split(text, "\n"), 0
+	if m := earlierLines().FindStringSubmatch(lines[0]); m != nil && len(lines) > 1 {
+		lines = lines[1:]
+		dropped, _ = strconv.Atoi(m[1])
+	}
+	for total := len(text) + 50; total > size && len(lines) > 1; dropped++ {
+		total, lines = total-len(lines[0])-1, lines[1:]
+	}
+	return joinLast(lines, dropped)
+}
+
+func joinLast(lines []string, dropped int) string {
+	if dropped > 0 {
+		lines = slices.Insert(slices.Clone(lines), 0, fmt.Sprintf("[… %d earlier lines in the log]", min(dropped, 999_999_999)))
+	}
+	return strings.Join(lines, "\n")
+}

@@ -1,0 +1,153 @@
+package diagnostic
+
+import (
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/lazy"
+)
+
+// blockMax is how many bytes of one diagnostic are read.
+const blockMax = 32 << 10
+
+var (
+	heading = lazy.Regexp(`^(Error|Warning): (.*)`)
+	// resumed matches the tools' ordinary output, which ends a diagnostic that has no frame.
+	resumed = lazy.Regexp(`^(?:─{8}|(?:Apply|Destroy) complete!|(?:Changes to )?Outputs:$|No changes\. |Planning failed\. |Saved the plan to: |` +
+		`(?:Releasing|Acquiring) state lock\. |Initializing .*\.\.\.$|Stack trace from the |To see the full warning notes|` +
+		`(?:OpenTofu|Terraform|HCP Terraform) (?:has been successfully|used the selected|planned the following|has created a lock|has made some))`)
+	// stateStart matches the start of a state, which the tools print when they cannot save it.
+	stateStart = lazy.Regexp(`"(?:terraform_version|lineage)": ?"`)
+	crashStart = lazy.Regexp(`^(?:Stack trace from the (\S+) plugin:|!+ (\w+) CRASH !+)$`)
+	crashError = lazy.Regexp(`^The \S+ plugin crashed!$`)
+	compactAt  = lazy.Regexp(`^  (?:on .+ line \d+|\(\d+ occurrences)`)
+)
+
+// A block is the text of one diagnostic.
+type block struct {
+	severity, summary string
+	lines             []string
+	size, dropped     int
+	trusted           bool // the configuration could not have printed its heading
+	framed, compact   bool
+}
+
+// A parser finds the diagnostics in one stream. Only text in the first column counts,
+// because the tools indent values and prefix the output of provisioners. With colours they
+// also frame each diagnostic, so that no text inside one can start another.
+type parser struct {
+	plain bool // the command has -no-color
+	emit  func(*block)
+
+	open      *block
+	frameNext bool
+	compact   bool   // inside the list of -compact-warnings
+	crashed   string // the program whose stack trace is being read
+}
+
+func (p *parser) read(line string) {
+	if p.readFramed(line) || p.readCrash(line) || p.readCompact(line) {
+		return
+	}
+	switch m := heading().FindStringSubmatch(line); {
+	case m != nil && crashError().MatchString(m[2]): // reported with its panic
+		p.close()
+	case m != nil:
+		p.start(&block{severity: strings.ToLower(m[1]), summary: m[2], trusted: p.plain})
+	case p.open == nil:
+	case resumed().MatchString(line) || stateStart().MatchString(line) || progressLine().MatchString(line):
+		p.close()
+	default:
+		p.open.add(line)
+	}
+}
+
+func (p *parser) readFramed(line string) bool {
+	inner, ruled := strings.CutPrefix(line, "│")
+	inner = strings.TrimPrefix(inner, " ")
+	first := p.frameNext
+	p.frameNext = false
+	switch {
+	case p.open != nil && p.open.framed:
+		// Another stream or a log message can interrupt a frame.
+		if ruled {
+			p.open.add(inner)
+		} else if line == "╵" || line == "╷" {
+			p.close()
+			p.frameNext = line == "╷"
+		}
+		return true
+	case line == "╷" && (p.open == nil || !p.plain):
+		p.close()
+		p.frameNext = true
+		return true
+	case first && ruled:
+		if m := heading().FindStringSubmatch(inner); m != nil {
+			p.start(&block{severity: strings.ToLower(m[1]), summary: m[2], trusted: true, framed: true})
+		}
+		return true
+	}
+	return false
+}
+
+// readCrash reports a panic without its stack trace.
+func (p *parser) readCrash(line string) bool {
+	if m := crashStart().FindStringSubmatch(line); m != nil {
+		p.close()
+		p.crashed = "The " + m[1] + " plugin crashed"
+		if m[1] == "" {
+			p.crashed = "The tool crashed"
+		}
+		return true
+	}
+	if p.crashed == "" || line == "" || p.crashed == "The tool crashed" && !strings.HasPrefix(line, "panic: ") {
+		return false
+	}
+	p.emit(&block{severity: api.SeverityError, summary: p.crashed, lines: []string{"", line}, trusted: true})
+	p.crashed = ""
+	return true
+}
+
+func (p *parser) readCompact(line string) bool {
+	switch summary, item := strings.CutPrefix(line, "- "); {
+	case line == "Warnings:" && p.open == nil:
+		p.compact = true
+	case !p.compact:
+		return false
+	case item:
+		p.start(&block{severity: api.SeverityWarning, summary: summary, compact: true})
+	case p.open != nil && compactAt().MatchString(line):
+		p.open.add(line)
+	case line != "":
+		p.close()
+		p.compact = false
+	}
+	return p.compact
+}
+
+func (p *parser) start(b *block) {
+	p.close()
+	p.open = b
+}
+
+func (p *parser) close() {
+	if p.open != nil {
+		p.emit(p.open)
+	}
+	p.open = nil
+}
+
+// end handles the end of the stream, which can be inside a diagnostic if the tool was killed.
+func (p *parser) end() {
+	if p.close(); p.crashed != "" {
+		p.emit(&block{severity: api.SeverityError, summary: p.crashed, trusted: true})
+	}
+}
+
+func (b *block) add(line string) {
+	if b.size += len(line) + 1; b.size > blockMax {
+		b.dropped += len(line) + 1
+		return
+	}
+	b.lines = append(b.lines, line)
+}

@@ -1,0 +1,70 @@
+package diagnostic
+
+import (
+	"crypto/sha256"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/lazy"
+)
+
+// operationsMax bounds the memory of a [Progress].
+const operationsMax = 500_000
+
+var progressLine = lazy.Regexp(`^((?:[^\s"]|"(?:[^"\\]|\\.)*")+)(?: \(deposed object (\w+)\))?: ` +
+	`(?:(Creating|Modifying|Destroying|Reading)\.\.\.|(Creation|Modifications|Destruction|Read) complete after )`)
+
+var verbs = map[string]string{"Creating": "create", "Creation": "create", "Modifying": "update", "Modifications": "update",
+	"Destroying": "delete", "Destruction": "delete", "Reading": "read", "Read": "read"}
+
+// An Operation is one call to a provider that an apply has started.
+type Operation struct {
+	Verb    string // create, update, delete or read
+	Deposed string // the key of a deposed object
+	Done    bool
+}
+
+// A Progress holds the operations that an apply has printed. It keeps no text of the
+// output, so it can read it before redaction, which could alter an address.
+type Progress struct {
+	operations map[[sha256.Size]byte][]Operation
+	count      int
+}
+
+// Empty reports whether the tool printed no progress, as with -concise.
+func (p *Progress) Empty() bool { return p.count == 0 }
+
+// Of returns the operations on an address.
+func (p *Progress) Of(address string) []Operation {
+	return p.operations[sha256.Sum256([]byte(address))]
+}
+
+func (p *Progress) read(line string) {
+	if line == "" || line[0] == ' ' {
+		return
+	}
+	m := progressLine().FindStringSubmatch(line)
+	if m == nil {
+		return
+	}
+	key, deposed := sha256.Sum256([]byte(m[1])), m[2]
+	all := p.operations[key]
+	if m[3] != "" {
+		if p.operations == nil {
+			p.operations = map[[sha256.Size]byte][]Operation{}
+		}
+		if p.count < operationsMax && len(deposed) <= 16 {
+			p.operations[key] = append(all, Operation{Verb: verbs[m[3]], Deposed: strings.Clone(deposed)})
+			p.count++
+		}
+		return
+	}
+	open := Operation{Verb: verbs[m[4]], Deposed: deposed}
+	i := slices.Index(all, open)
+	if i < 0 && deposed == "" { // most releases name a deposed object only when they start
+		i = slices.IndexFunc(all, func(o Operation) bool { return o.Verb == open.Verb && !o.Done })
+	}
+	if i >= 0 {
+		all[i].Done = true
+	}
+}

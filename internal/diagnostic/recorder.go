@@ -1,0 +1,160 @@
+package diagnostic
+
+import (
+	"fmt"
+	"io"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/redact"
+)
+
+// hookLines is how many of a failed hook's last lines are kept.
+const hookLines = 20
+
+// A Recorder collects the report of one stack from its commands, which run one at a time.
+type Recorder struct {
+	// Secrets returns the values to redact. It is called for each command.
+	Secrets func() *redact.Set
+	// Locate converts a path in the tool's output to one from the repository's root.
+	Locate func(file string) string
+
+	Report   Report
+	Progress Progress // of the apply
+}
+
+// Relative returns a [Recorder.Locate] for a tool that runs in dir, below root.
+func Relative(root, dir string) func(string) string {
+	return func(file string) string {
+		if !filepath.IsAbs(file) {
+			file = filepath.Join(dir, file)
+		}
+		relative, err := filepath.Rel(root, file)
+		if err != nil {
+			return ".."
+		}
+		return filepath.ToSlash(relative)
+	}
+}
+
+// A Command reads the output of one run of the tool or a hook.
+type Command struct {
+	recorder *Recorder
+	step     string
+	plain    bool
+	secrets  *redact.Set
+	flushes  []func()
+
+	mu               sync.Mutex // two streams can write at once
+	trusted, doubted Report
+	tail             []string
+	earlier          int
+}
+
+// Begin starts recording a command. plain says that it runs with -no-color.
+func (r *Recorder) Begin(step string, plain bool) *Command {
+	c := &Command{recorder: r, step: step, plain: plain, secrets: redact.New(nil)}
+	if r.Secrets != nil {
+		c.secrets = r.Secrets()
+	}
+	return c
+}
+
+// Stream returns a writer for one of the command's streams. It never fails.
+func (c *Command) Stream() io.Writer {
+	p := &parser{plain: c.plain, emit: c.add}
+	lines := &lineWriter{read: p.read}
+	if isHook(c.step) {
+		lines.read = c.addHookLine
+	}
+	clean := c.secrets.Writer(lines) // before a long line is cut
+	c.flushes = append(c.flushes, func() { _ = clean.Close() }, lines.flush, p.end)
+	if c.step != StepApply {
+		return clean
+	}
+	progress := &lineWriter{read: func(line string) {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.recorder.Progress.read(line)
+	}}
+	c.flushes = append(c.flushes, progress.flush)
+	return io.MultiWriter(progress, clean)
+}
+
+func (c *Command) add(b *block) {
+	// Redact again: wrapping or colour codes may have split a secret.
+	d := redacted(b.diagnostic(), c.redact)
+	if d.Step = c.step; d.File != "" {
+		c.locate(&d)
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	to := &c.trusted
+	if !b.trusted && isError(d) {
+		to = &c.doubted
+	}
+	if to.Diagnostics = append(to.Diagnostics, d); len(to.Diagnostics) > 4*diagnosticsMax {
+		*to = to.Limit(RunBytes)
+	}
+}
+
+// locate sets the path from the root. Any other position moves to the snippet.
+func (c *Command) locate(d *api.Diagnostic) {
+	file := path.Clean(filepath.ToSlash(d.File))
+	if c.recorder.Locate != nil {
+		file = c.recorder.Locate(d.File)
+	}
+	if isLocal(file) && !strings.HasPrefix(d.File, "<") { // as in <value for var.name>
+		d.File = file
+		return
+	}
+	d.Snippet = strings.TrimSuffix(fmt.Sprintf("on %s line %d:\n%s", path.Base(d.File), d.Line, d.Snippet), "\n")
+	d.File, d.Line = "", 0
+}
+
+func (c *Command) redact(text string) string { return Redactor(c.secrets)(text) }
+
+// Redactor returns a function that removes secrets from a text.
+func Redactor(secrets *redact.Set) func(string) string {
+	return func(text string) string {
+		var b strings.Builder
+		w := secrets.Writer(&b)
+		_, _ = io.WriteString(w, text) // a Builder never fails
+		_ = w.Close()
+		return b.String()
+	}
+}
+
+func (c *Command) addHookLine(line string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if strings.TrimSpace(line) == "" {
+		return
+	}
+	if c.tail = append(c.tail, line); len(c.tail) > hookLines {
+		c.tail, c.earlier = slices.Delete(c.tail, 0, 1), c.earlier+1
+	}
+}
+
+// End adds the command's diagnostics to the report, once its streams have ended. Errors
+// count only if it failed, and those outside a frame only if there is no other.
+func (c *Command) End(failed bool) {
+	for _, flush := range c.flushes {
+		flush()
+	}
+	found := c.trusted
+	switch {
+	case !failed:
+		found = found.WithoutErrors()
+	case isHook(c.step):
+		found.Diagnostics = []api.Diagnostic{{Severity: api.SeverityError, Step: c.step, Summary: "The " + c.step + " hook failed",
+			Detail: c.redact(joinLast(c.tail, c.earlier))}}
+	case !slices.ContainsFunc(found.Diagnostics, isError):
+		found = found.Merge(c.doubted)
+	}
+	c.recorder.Report = c.recorder.Report.Merge(found).Limit(RunBytes)
+}

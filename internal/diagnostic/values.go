@@ -1,0 +1,58 @@
+package diagnostic
+
+import (
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/assize-iac/assize/internal/lazy"
+)
+
+// Withheld replaces a summary that could contain a value.
+const Withheld = "Message withheld because it may contain values; see the run"
+
+var instanceKey = lazy.Regexp(`\["(?:[^"\\]|\\.)*"\]`)
+
+// vocabulary holds the words of the tools' fixed summaries. Any other word could be a
+// value: providers quote names, IDs and whole API responses.
+var vocabulary = sync.OnceValue(func() map[string]bool {
+	words := map[string]bool{}
+	for _, word := range strings.Fields(`a access accessing acquiring after already an and applied apply applying argument arguments assertion
+		attribute attributes available backend be block blocks call cannot changed changes character check checksums cli closing collection
+		combination condition conditional configuration configure conflicting count crashed creation credential current cycle data declared
+		definition dependency deprecated destroyed did directory do does download duplicate dynamic effect element elements enabled ephemeral
+		error errors evaluation exist existing expected expression extra extraneous failed file final for for_each found from function hook
+		id import in incompatible incomplete inconsistent incorrect index initialization input install installed instance insufficient
+		interpolation invalid is item key known label list load loading local local-exec lock locking managed many map match may missing module
+		move moved multi-line name newline no non-existent not null object of on open opentofu operand operation operator or output
+		package packages parse persist plan plugin post-apply post-plan postcondition pre-apply pre-plan precondition produced provider providers
+		provisioner query quoted read reference refers releasing remote remote-exec request required requirements resolve resource respond result root
+		save saved schemas self-referential sensitive separator set source sources stale state string syntax targeting template terraform the to too
+		tool type types unable unclosed undeclared undefined unexpected unknown unreadable unresolved unsuitable unsupported unterminated
+		valid validation value values variable variables version warning with core cancelled canceled`) {
+		words[word] = true
+	}
+	return words
+})
+
+// WithoutValues returns what plan_output: summary allows outside the server: positions,
+// addresses, the names of outputs, and summaries that consist of the tools' own words.
+func (r Report) WithoutValues() Report {
+	r.Diagnostics = slices.Clone(r.Diagnostics)
+	for i, d := range r.Diagnostics {
+		d.Detail, d.Snippet, d.Address = "", "", instanceKey().ReplaceAllString(d.Address, "[…]")
+		if slices.ContainsFunc(strings.Fields(d.Summary), func(word string) bool { return !vocabulary()[strings.ToLower(strings.Trim(word, `".,`))] }) {
+			d.Summary = Withheld
+		}
+		r.Diagnostics[i] = d
+	}
+	if r.Apply != nil {
+		a := *r.Apply
+		a.Outputs = slices.Clone(a.Outputs)
+		for i := range a.Outputs {
+			a.Outputs[i].Value = ""
+		}
+		r.Apply = &a
+	}
+	return r
+}

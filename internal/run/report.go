@@ -1,0 +1,41 @@
+package run
+
+import (
+	"strings"
+
+	"github.com/assize-iac/assize/internal/diagnostic"
+)
+
+// RecordReport adds a runner's report, which user code could have written. A retried
+// attempt replaces the errors of the one before.
+func (r *Remote) RecordReport(report diagnostic.Report) {
+	if r.Granted == nil {
+		report.Apply = nil
+	}
+	r.Report = r.Report.WithoutErrors().Merge(report).Limit(diagnostic.RunBytes)
+}
+
+// QuotedError returns Error with the tool's first error, which can contain values.
+func (r *Remote) QuotedError() string { return r.quote(r.Report) }
+
+// Published returns the error and the report for a forge or a job's log, in about size
+// bytes. summaryOnly is the setting plan_output: summary.
+func (r *Remote) Published(summaryOnly bool, size int) (string, diagnostic.Report) {
+	report := r.Report
+	if summaryOnly {
+		report = report.WithoutValues()
+	}
+	return r.quote(report), report.Limit(size)
+}
+
+// quote puts the first error between the cause and the hint.
+func (r *Remote) quote(report diagnostic.Report) string {
+	quote := report.Quote()
+	if quote == "" || r.Stage != StageFailed {
+		return r.Error
+	}
+	if cause, hint, ok := strings.Cut(r.Error, "; "); ok {
+		return cause + ": " + quote + "; " + hint
+	}
+	return r.Error + ": " + quote
+}

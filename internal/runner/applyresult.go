@@ -1,0 +1,144 @@
+package runner
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/diagnostic"
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/plan/mark"
+	"github.com/assize-iac/assize/internal/state/statediff"
+)
+
+// An applyResult compares a plan with what its apply printed and stored (docs/runs.md#apply-results).
+type applyResult struct {
+	plan     *plan.Plan
+	progress *diagnostic.Progress
+	state    *statediff.Contents // nil if it was not read
+	failed   bool
+	blamed   map[string]bool // addresses in errors
+}
+
+type outcome int
+
+const (
+	notStarted outcome = iota
+	failed
+	done
+)
+
+func (a applyResult) summarise() *api.ApplyResult {
+	r := &api.ApplyResult{Outputs: a.outputs()}
+	lists := map[outcome]*api.AddressList{notStarted: &r.NotStarted, failed: &r.Failed, done: &r.Done}
+	deposed := map[string][]string{}
+	for _, c := range a.plan.Changes {
+		if c.Deposed != "" {
+			deposed[c.Address] = append(deposed[c.Address], c.Deposed)
+		}
+	}
+	for i := range a.plan.Changes {
+		c := &a.plan.Changes[i]
+		o, note := done, ""
+		if a.failed {
+			o, note = a.outcomeOf(c, deposed[c.Address])
+		}
+		if o != failed && (c.Mode != "managed" || c.Action == plan.NoOp && c.Importing == nil && c.PreviousAddress == "") {
+			continue
+		}
+		if c.Deposed != "" {
+			note = " (deposed object " + c.Deposed + ")"
+		}
+		lists[o].Count++
+		lists[o].Addresses = append(lists[o].Addresses, a.plan.RedactAddress(c.Address)+note)
+	}
+	return r
+}
+
+// outcomeOf returns how far a failed apply got with a change, and a note about half a
+// replacement. deposed are the keys that the plan has under the same address.
+func (a applyResult) outcomeOf(c *plan.Change, deposed []string) (outcome, string) {
+	operations := slices.DeleteFunc(slices.Clone(a.progress.Of(c.Address)), func(o diagnostic.Operation) bool {
+		// Creating before destroying deposes the old object under a new key.
+		return o.Deposed != c.Deposed && (c.Deposed != "" || slices.Contains(deposed, o.Deposed))
+	})
+	completed := func(verb string) bool {
+		return slices.ContainsFunc(operations, func(o diagnostic.Operation) bool { return o.Verb == verb && o.Done })
+	}
+	calls := slices.DeleteFunc(slices.Clone(c.Actions), func(verb string) bool { return verb == "no-op" || verb == "forget" })
+	complete := !slices.ContainsFunc(calls, func(verb string) bool { return !completed(verb) })
+	if len(calls) == 0 || a.progress.Empty() {
+		complete = a.stored(c)
+	}
+	// A condition fails before or after the provider is called. With deposed objects, the
+	// error could be about any of them.
+	blamed := a.blamed[c.Address] && (len(deposed) == 0 || a.progress.Empty() && !complete)
+	switch {
+	case complete && !blamed:
+		return done, ""
+	case !complete && c.Action == plan.Replace && completed("delete"):
+		return failed, " (destroyed; its replacement is not complete)"
+	case !complete && c.Action == plan.Replace && completed("create"):
+		return failed, " (created; the old object is not destroyed)"
+	case blamed || len(operations) > 0:
+		return failed, ""
+	}
+	return notStarted, ""
+}
+
+// stored reports whether the state shows a change. The tools print no progress for moves
+// and forgotten objects, and none at all with -concise.
+func (a applyResult) stored(c *plan.Change) bool {
+	switch {
+	case a.state == nil:
+		return false
+	case c.Action == plan.NoOp:
+		return a.state.Has(c.Address, c.Deposed)
+	case c.Action == plan.Delete || c.Action == plan.Forget:
+		return !a.state.Has(c.Address, c.Deposed)
+	}
+	return a.state.Matches(c.Address, c.After) && (c.Before == nil || !a.state.Matches(c.Address, c.Before))
+}
+
+// needsOutputs reports whether a successful apply has outputs that only the state knows.
+func (a applyResult) needsOutputs() bool {
+	return slices.ContainsFunc(a.plan.Outputs, func(o plan.Output) bool {
+		return o.Action != plan.NoOp && mark.Any(o.AfterUnknown) && !mark.Any(o.AfterSensitive)
+	})
+}
+
+// outputs returns the root outputs that the apply changed.
+func (a applyResult) outputs() (changed []api.OutputResult) {
+	for _, o := range a.plan.Outputs {
+		if o.Action == plan.NoOp || a.failed && a.state == nil {
+			continue
+		}
+		value, mask := o.After, false
+		if a.state != nil {
+			value, mask = a.state.Output(o.Name)
+			if (a.failed || mark.Any(o.AfterUnknown)) && encodeValue(value) == encodeValue(o.Before) {
+				continue
+			}
+		}
+		text := encodeValue(value)
+		switch {
+		case o.Action == plan.Delete:
+			text = "(removed)"
+		case mask || mark.Any(o.AfterSensitive) || a.plan.HasSecret(value):
+			text = "(sensitive)"
+		case a.state == nil && mark.Any(o.AfterUnknown):
+			text = "(unknown: the state could not be read)"
+		}
+		changed = append(changed, api.OutputResult{Name: o.Name, Value: text})
+	}
+	return changed
+}
+
+func encodeValue(v any) string {
+	var b strings.Builder
+	e := json.NewEncoder(&b)
+	e.SetEscapeHTML(false)
+	_ = e.Encode(v) // it was decoded from JSON
+	return strings.TrimSpace(b.String())
+}

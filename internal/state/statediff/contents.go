@@ -1,0 +1,73 @@
+package statediff
+
+import "github.com/assize-iac/assize/internal/plan/secret"
+
+// Contents are the objects and outputs of one state.
+type Contents struct {
+	objects map[string]object
+	outputs map[string]any
+	secrets secret.Set
+}
+
+// Read decodes a state. Empty data is a state without contents.
+func Read(data []byte) (*Contents, error) {
+	c, found := &Contents{outputs: map[string]any{}}, secret.Collector{}
+	if len(data) == 0 {
+		return c, nil
+	}
+	var err error
+	if c.objects, err = decode(data, found); err != nil {
+		return nil, err
+	}
+	var doc struct {
+		Outputs map[string]struct {
+			Value     any
+			Sensitive bool
+		}
+	}
+	err = unmarshal(data, &doc)
+	for name, o := range doc.Outputs {
+		if c.outputs[name] = o.Value; o.Sensitive {
+			c.outputs[name] = sensitive{o.Value}
+		}
+	}
+	c.secrets = found.Index()
+	return c, err
+}
+
+// Output returns the value of a root output, or nil, and whether it must be masked.
+func (c *Contents) Output(name string) (value any, mask bool) {
+	if s, ok := c.outputs[name].(sensitive); ok {
+		return s.Value, true
+	}
+	return c.outputs[name], c.secrets.In(c.outputs[name])
+}
+
+// Redactor returns a function that removes the state's distinctive secrets from a text.
+func (c *Contents) Redactor() func(string) string {
+	distinctive := c.secrets.Distinctive()
+	return distinctive.Redact
+}
+
+// Has reports whether the state has an instance, or one of its deposed objects.
+func (c *Contents) Has(address, deposed string) bool {
+	if deposed != "" {
+		address += " (deposed " + deposed + ")"
+	}
+	return c.objects[address] != nil
+}
+
+// Matches reports whether an instance is untainted and has every value in attributes.
+func (c *Contents) Matches(address string, attributes any) bool {
+	have, want := c.objects[address], object{}
+	if have == nil || have["(status)"] != nil {
+		return false
+	}
+	want.add("", attributes, secret.Collector{})
+	for path, value := range want {
+		if stored, ok := have[path]; ok && encode(stored) != encode(value) {
+			return false
+		}
+	}
+	return true
+}

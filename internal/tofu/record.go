@@ -1,0 +1,38 @@
+package tofu
+
+import (
+	"io"
+	"slices"
+
+	"github.com/assize-iac/assize/internal/diagnostic"
+)
+
+// record copies a call's output to the session's recorder. Call end with the call's
+// error once all output has been written.
+func (s *Session) record(step string, c *call) (end func(error)) {
+	if s.Recorder == nil {
+		return func(error) {}
+	}
+	command := s.Recorder.Begin(step, slices.Contains(c.args, "-no-color"))
+	same := SameStream(c.out, c.err)
+	if c.err = io.MultiWriter(command.Stream(), unbreakable(c.err)); same { // two writers would change the order
+		c.out = c.err
+	} else {
+		c.out = io.MultiWriter(command.Stream(), unbreakable(c.out))
+	}
+	return func(err error) { command.End(err != nil) }
+}
+
+// recordFailure records the output of a failed auxiliary command, such as state pull.
+func (s *Session) recordFailure(args []string, output []byte) {
+	if s.Recorder == nil {
+		return
+	}
+	step := diagnostic.StepInit
+	if args[0] == "show" {
+		step = diagnostic.StepPlan
+	}
+	command := s.Recorder.Begin(step, slices.Contains(args, "-no-color"))
+	_, _ = command.Stream().Write(output)
+	command.End(true)
+}
