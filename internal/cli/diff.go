@@ -9,8 +9,8 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan/compare"
 	"github.com/assize-iac/assize/internal/problem"
-	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/page"
+	reportshow "github.com/assize-iac/assize/internal/report/show"
 )
 
 const diffHelp = `Compare the changes, actions, outputs and checks of two plans of one stack.
@@ -24,7 +24,7 @@ With --detailed-exitcode, exits with 2 if the plans differ.`
 func newDiffCmd(g *Globals) *cobra.Command {
 	var planFiles []string
 	var format string
-	var detailed bool
+	var detailed, full bool
 	cmd := &cobra.Command{
 		Use:   "diff [PLAN.json PLAN.json]",
 		Short: "Show how two plans of one stack differ",
@@ -32,7 +32,7 @@ func newDiffCmd(g *Globals) *cobra.Command {
 		Example: `  assize diff old.json new.json
   assize diff --show old.out --show new.out --detailed-exitcode`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			equal, err := runDiff(cmd.Context(), g, format, args, planFiles)
+			equal, err := runDiff(cmd.Context(), g, format, full, args, planFiles)
 			if err == nil && !equal && detailed {
 				return &Exit{Code: ExitUnknown}
 			}
@@ -42,16 +42,17 @@ func newDiffCmd(g *Globals) *cobra.Command {
 	flags := cmd.Flags()
 	flags.StringArrayVar(&planFiles, "show", nil, "read the saved plan `PLANFILE` by running the tool's show -json")
 	flags.StringVar(&format, "format", "text", "output format: text or json")
+	flags.BoolVar(&full, "full", false, "also print unchanged values")
 	flags.BoolVar(&detailed, "detailed-exitcode", false, "exit with 2 when the plans differ")
 	return cmd
 }
 
-func runDiff(ctx context.Context, g *Globals, format string, paths, planFiles []string) (equal bool, err error) {
-	write := report.Diff
+func runDiff(ctx context.Context, g *Globals, format string, full bool, paths, planFiles []string) (equal bool, err error) {
+	write := reportshow.Diff
 	switch format {
 	case "text":
 	case "json":
-		write = func(w io.Writer, d api.PlanDifference, _ page.Options) error { return page.JSON(w, d) }
+		write = func(w io.Writer, d compare.Result, _ reportshow.Options) error { return page.JSON(w, d.PlanDifference) }
 	default:
 		return false, problem.New(api.Invalid, "invalid --format %s: must be text or json", format).WithHint("use text or json")
 	}
@@ -72,7 +73,7 @@ func runDiff(ctx context.Context, g *Globals, format string, paths, planFiles []
 		}
 	}
 	d := compare.Plans(in[0].Plan, in[1].Plan)
-	if err := write(g.Out, d, g.pageOptions()); err != nil {
+	if err := write(g.Out, d, reportshow.Options{Options: g.pageOptions(), Full: full, FullCommand: "add --full"}); err != nil {
 		return false, problem.New(api.Internal, "the result could not be written: %w", err)
 	}
 	return d.Equal, nil

@@ -13,7 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report"
-	"github.com/assize-iac/assize/internal/report/page"
+	reportshow "github.com/assize-iac/assize/internal/report/show"
 	"github.com/assize-iac/assize/internal/run"
 )
 
@@ -100,7 +100,7 @@ func (p *jobPrinter) print(event local.Event) error {
 	case local.Compared:
 		if !e.Difference.Equal {
 			fmt.Fprint(out, "\nDifferences between the reviewed plan (first) and the new plan (second):\n")
-			return report.Diff(out, e.Difference, page.Options{})
+			return reportshow.Diff(out, e.Difference, reportshow.Options{})
 		}
 		fmt.Fprint(out, "\nPlanned again: the new plan matches the reviewed plan.\n")
 	case local.Applying:

@@ -10,7 +10,8 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/local"
 	"github.com/assize-iac/assize/internal/problem"
-	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/report/page"
+	reportshow "github.com/assize-iac/assize/internal/report/show"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/settings"
 )
@@ -19,10 +20,13 @@ const showHelp = `Summarise a plan's changes and their reasons, with sensitive v
 
 PLAN.json is the output of "tofu show -json" or "terraform show -json", or - for
 standard input. Use --show for a saved plan file. With STACK, shows the plan or
-preview that assize plan saved for it.`
+preview that assize plan saved for it.
+
+Every changed value is printed. Unchanged values are counted; --full prints them.`
 
 func newShowCmd(g *Globals) *cobra.Command {
 	var planFiles []string
+	var full, raw bool
 	cmd := &cobra.Command{
 		Use:   "show [PLAN.json | STACK]",
 		Short: "Print a readable summary of a plan",
@@ -31,26 +35,40 @@ func newShowCmd(g *Globals) *cobra.Command {
   assize show infra/network:prod
   assize show --show plan.out`,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			o := reportshow.Options{Options: g.pageOptions(), Full: full, FullCommand: "add --full"}
 			if at, _ := savedPlan(".", args); len(args) == 1 && len(planFiles) == 0 && at.key != "" {
 				if j, err := at.open(g, settings.Plan); err == nil {
-					return g.showSaved(cmd.Context(), j)
+					return g.showSaved(cmd.Context(), j, o, raw)
 				}
+			}
+			if raw {
+				return problem.New(api.Invalid, "--raw needs the name of a stack with a saved plan").WithHint("for a plan file, run: tofu show FILE")
 			}
 			in, err := g.onePlan(cmd.Context(), cmd, args, planFiles)
 			if err != nil {
 				return err
 			}
-			return report.Show(g.Out, in.Plan, g.reportOptions())
+			if len(planFiles) == 1 {
+				o.ToolCommand = "tofu show" + quoteAll(planFiles[0]) + " (or terraform show)"
+			}
+			return reportshow.Plan(g.Out, in.Plan, o)
 		},
 	}
 	cmd.Flags().StringArrayVar(&planFiles, "show", nil, "read the saved plan `PLANFILE` by running the tool's show -json")
+	cmd.Flags().BoolVar(&full, "full", false, "also print unchanged values")
+	cmd.Flags().BoolVar(&raw, "raw", false, "print the tool's own text of a stack's saved plan")
+	cmd.MarkFlagsMutuallyExclusive("full", "raw")
 	g.addToolFlags(cmd, "var", "var-file")
 	return cmd
 }
 
-func (g *Globals) showSaved(ctx context.Context, j *local.Job) error {
+func (g *Globals) showSaved(ctx context.Context, j *local.Job, o reportshow.Options, raw bool) error {
 	ctx, _, stop := g.attach(ctx, j, true)
-	p, err := j.SavedPlan(ctx)
+	p, preview, err := j.SavedPlan(ctx)
+	var text []byte
+	if err == nil && raw {
+		text, err = j.SavedPlanText(ctx, preview, o.Color)
+	}
 	stop()
 	if refused, ok := errors.AsType[*run.RefusedError](err); ok {
 		var reasons []string
@@ -62,5 +80,12 @@ func (g *Globals) showSaved(ctx context.Context, j *local.Job) error {
 	if err != nil {
 		return retyped(quoteAll(j.Key.String()), err)
 	}
-	return report.Show(g.Out, p, g.reportOptions())
+	if raw {
+		_, err = g.Out.Write(page.Disarm(text))
+		return err
+	}
+	if !preview {
+		o.ToolCommand = "assize show --raw" + quoteAll(j.Key.String())
+	}
+	return reportshow.Plan(g.Out, p, o)
 }

@@ -3,6 +3,7 @@ package local
 import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/plan/compare"
 	"github.com/assize-iac/assize/internal/run"
 )
 
@@ -27,7 +28,7 @@ type (
 	NotEvaluated struct{ Reason string }
 
 	// Compared carries the difference between a reviewed plan and its replan.
-	Compared struct{ Difference api.PlanDifference }
+	Compared struct{ Difference compare.Result }
 
 	// Applying precedes the tool's apply command.
 	Applying struct{}

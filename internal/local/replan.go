@@ -132,10 +132,24 @@ func (j *Job) savedPreview() (*plan.Plan, api.Warrant, error) {
 }
 
 // SavedPlan returns the stack's preview or saved plan, for display.
-func (j *Job) SavedPlan(ctx context.Context) (*plan.Plan, error) {
+func (j *Job) SavedPlan(ctx context.Context) (p *plan.Plan, preview bool, err error) {
 	if p, _, err := j.savedPreview(); problem.Code(err) != api.NotFound {
-		return p, err
+		return p, true, err
 	}
-	p, _, err := j.reviewedPlan(ctx, rollout.ReplanSaved)
-	return p, err
+	p, _, err = j.reviewedPlan(ctx, rollout.ReplanSaved)
+	return p, false, err
+}
+
+// SavedPlanText returns the tool's own text of the plan that [Job.SavedPlan] has verified.
+func (j *Job) SavedPlanText(ctx context.Context, preview, color bool) ([]byte, error) {
+	if preview {
+		return nil, problem.New(api.Invalid, "%s has only a preview, which has no plan file", j.Key).
+			WithHint("assize show --full %s; the tool's text is in the output of assize plan", j.Key)
+	}
+	saved, err := j.Stack.Take("")
+	if err != nil {
+		return nil, err
+	}
+	defer saved.Close()
+	return j.Stack.Text(ctx, saved, color)
 }

@@ -9,9 +9,7 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/report/page"
-	"github.com/assize-iac/assize/internal/report/show"
 )
 
 // Options say what the reader can show. The zero value suits a file.
@@ -38,12 +36,6 @@ func Formats() []Format {
 		{"junit", JUnit},
 		{"github", GitHub},
 	}
-}
-
-// Show writes the summary of one plan that `assize show` prints (docs/report.md#show-a-plan).
-// It is here so that who prints needs to know one package.
-func Show(w io.Writer, p *plan.Plan, o Options) error {
-	return show.Plan(w, p, o.page())
 }
 
 // Problem writes what went wrong, or a hint, after the name of the program. An

@@ -10,7 +10,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/report"
 )
 
@@ -75,18 +74,5 @@ func golden(t *testing.T, name, got string) {
 	}
 	if diff := cmp.Diff(string(want), got); diff != "" {
 		t.Errorf("%s (-want +got):\n%s", name, diff)
-	}
-}
-
-// TestShow pins that the options reach the page; what is shown is the business
-// of package show.
-func TestShow(t *testing.T) {
-	t.Parallel()
-	var b bytes.Buffer
-	if err := report.Show(&b, &plan.Plan{ToolVersion: "1.12.6"}, report.Options{Color: true}); err != nil {
-		t.Fatal(err)
-	}
-	if want := "\x1b[1mPlan by OpenTofu or Terraform 1.12.6\x1b[0m\nNo changes.\n"; b.String() != want {
-		t.Errorf("got %q, want %q", b.String(), want)
 	}
 }

@@ -54,6 +54,15 @@ func (s *Stack) Read(ctx context.Context, v *Saved, b api.Binding) (*plan.Plan, 
 	return p, nil
 }
 
+// Text returns the tool's own text of a saved plan.
+func (s *Stack) Text(ctx context.Context, v *Saved, color bool) ([]byte, error) {
+	text, err := s.Session.ShowText(ctx, v.copy, color)
+	if err != nil {
+		return nil, s.explainEncrypted(err)
+	}
+	return text, nil
+}
+
 func (v *Saved) freeze(p *plan.Plan) {
 	for name := range p.Variables { // the tools leave ephemeral ones out
 		v.frozen = append(v.frozen, rootmodule.EnvPrefix+name)

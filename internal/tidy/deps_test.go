@@ -72,12 +72,12 @@ var imports = []struct {
 
 	// Output formats.
 	{"internal/report/page", "api lazy"},
-	{"internal/report/show", "plan plan/mark report/page"},
-	{"internal/report", "api api/v1 lazy plan policy report/page report/show"},
+	{"internal/report/review", "api plan plan/compare plan/mark plan/planjson report/page"},
+	{"internal/report/show", "plan plan/compare report/page report/review"},
+	{"internal/report", "api api/v1 lazy policy report/page"},
 	{"internal/report/board", "api report/page"},
 	{"internal/report/graph", "api report/page"},
 	{"internal/report/inforce", "api report/page settings stack"},
-	{"internal/report/review", "api plan plan/compare plan/mark plan/planjson report/page report/show"},
 	{"internal/report/trial", "api report/page"},
 
 	// Policy engines and tools for policies.
@@ -111,7 +111,7 @@ var imports = []struct {
 	{"internal/spec/convert/native", "api problem spec/schema"},
 	{"internal/spec/convert", "api problem spec/convert/native spec/naming spec/schema"},
 	{"internal/runner", "api diagnostic filelock gate identity lazy plan plan/mark plan/planfile problem redact repo/git repo/scan repo/usage rootmodule run settings spec spec/convert stack state state/document state/statediff tofu toolchain toolchain/selection"},
-	{"internal/local", "api diagnostic gate identity plan policy policy/input policy/set preview problem repo repo/scan rollout rootmodule run runner settings spec stack tofu"},
+	{"internal/local", "api diagnostic gate identity plan plan/compare policy policy/input policy/set preview problem repo repo/scan rollout rootmodule run runner settings spec stack tofu"},
 
 	// Clients. The server decodes requests with the same httpbind that encodes them.
 	{"internal/httpbind", "api problem strict"},
@@ -162,7 +162,7 @@ var imports = []struct {
 	// Entry points.
 	{"internal/doctor", "api local problem repo sandbox server/postgres server/postgres/cluster tofu"},
 	{"internal/mcp", "api problem"},
-	{"internal/cli", "actions agent api api/client api/v1 attempt canary credentials doctor evidence executable executor/daytona httpbind identity kms local mcp origin plan plan/compare plan/planfile policy policy/bundle policy/except policy/input policy/mutate policy/rules policy/set policy/suite policy/translate problem repo repo/scan report report/board report/graph report/inforce report/page report/trial rollout rootmodule run runner server/artifact server/backup server/daemon server/policyset settings setup spec stack state state/document strict textfile tofu toolchain/selection"},
+	{"internal/cli", "actions agent api api/client api/v1 attempt canary credentials doctor evidence executable executor/daytona httpbind identity kms local mcp origin plan plan/compare plan/planfile policy policy/bundle policy/except policy/input policy/mutate policy/rules policy/set policy/suite policy/translate problem repo repo/scan report report/board report/graph report/inforce report/page report/show report/trial rollout rootmodule run runner server/artifact server/backup server/daemon server/policyset settings setup spec stack state state/document strict textfile tofu toolchain/selection"},
 	{"cmd/assize", "*"},
 	{"internal/mangen", "cli"},
 
@@ -271,13 +271,14 @@ func TestPure(t *testing.T) {
 var homes = map[string]string{
 	"github.com/open-policy-agent/opa/":     "internal/policy/mutate internal/policy/regoengine internal/policy/regoengine/reach internal/policy/regotest",
 	"cuelang.org/go/":                       "internal/policy/cueengine internal/policy/mutate internal/repo/estate internal/spec internal/spec/convert",
-	"github.com/go-json-experiment/":        "api/client internal/httpbind internal/plan/planjson internal/policy/input internal/policy/regoengine internal/server/httpapi internal/state",
-	"go.yaml.in/yaml/":                      "internal/executor/kubernetes internal/policy/regoengine internal/server/httpapi internal/server/policyset internal/setup internal/strict",
+	"github.com/go-json-experiment/":        "api/client internal/httpbind internal/plan/planjson internal/policy/input internal/policy/regoengine internal/report/review internal/server/httpapi internal/state",
+	"go.yaml.in/yaml/":                      "internal/executor/kubernetes internal/policy/regoengine internal/report/review internal/server/httpapi internal/server/policyset internal/setup internal/strict",
 	"github.com/bmatcuk/doublestar/":        "internal/policy/except internal/repo internal/repo/scan internal/runner internal/settings internal/setup internal/stack",
 	"github.com/hashicorp/hcl/":             "internal/agent internal/attempt internal/repo/scan internal/repo/scan/partial internal/repo/scan/skim internal/repo/usage internal/rootmodule internal/server/policyset internal/spec/convert/native internal/toolchain/selection",
 	"github.com/zclconf/go-cty/":            "internal/agent internal/attempt internal/repo/scan internal/repo/scan/partial internal/repo/scan/skim internal/repo/usage internal/rootmodule internal/server/policyset internal/toolchain/selection",
 	"github.com/robfig/cron/":               "internal/settings",
 	"github.com/gowebpki/jcs":               "internal/gate internal/identity",
+	"github.com/aymanbagabas/go-udiff":      "internal/report/review",
 	"github.com/rivo/uniseg":                "internal/report/board",
 	"github.com/spf13/cobra":                "internal/cli internal/mangen",
 	"github.com/jackc/pgx/":                 "internal/bench internal/server/postgres internal/server/postgres/postgrestest",

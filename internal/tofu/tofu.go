@@ -365,6 +365,20 @@ func (s *Session) Show(ctx context.Context, file string) ([]byte, error) {
 	return s.query(ctx, "show", "-json", file)
 }
 
+// ShowText returns a saved plan as the tool prints it, without the session's secrets.
+func (s *Session) ShowText(ctx context.Context, file string, color bool) ([]byte, error) {
+	args := []string{"-no-color", file}
+	if color {
+		args = args[1:]
+	}
+	text, err := s.query(ctx, "show", args...)
+	var clean bytes.Buffer
+	w, finish := redacted(s.Secrets, &clean)
+	_, _ = w.Write(text) // a buffer does not fail
+	finish()
+	return clean.Bytes(), err
+}
+
 // Schemas prints what the providers of the directory say of themselves, as JSON.
 func (s *Session) Schemas(ctx context.Context) ([]byte, error) {
 	return s.query(ctx, "providers schema", "-json")

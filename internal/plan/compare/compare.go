@@ -1,5 +1,5 @@
-// Package compare finds the differences between two plans of one stack. Its results
-// contain no sensitive value of either plan.
+// Package compare decides whether two plans of one stack differ, and lists the differences
+// without a sensitive value of either plan.
 package compare
 
 import (
@@ -14,11 +14,28 @@ import (
 	"github.com/assize-iac/assize/internal/plan/mark"
 )
 
+// A Result is a masked difference, and the unmasked changes behind it, from which package
+// review builds a diff.
+type Result struct {
+	api.PlanDifference
+	Plans       [2]*plan.Plan `json:"-"`
+	ChangePairs []Pair        `json:"-"` // one for each of Changes
+	OutputPairs []Pair        `json:"-"` // one for each of Outputs
+}
+
+// A Pair is one object's change in the first and the second plan. Either may be nil.
+type Pair [2]*plan.Change
+
+type changeDifference struct {
+	api.ChangeDifference
+	pair Pair
+}
+
 // Plans compares what two plans would do, and what a policy is told of that: the
 // changes with both of their sides, what is deferred, what drifted and is recorded
 // by an apply, outputs, checks, modules. It leaves out what they were made from:
 // variables, versions, times (docs/report.md#compare-plans).
-func Plans(first, second *plan.Plan) api.PlanDifference {
+func Plans(first, second *plan.Plan) Result {
 	c := comparison{first: first, second: second}
 	return c.difference(c.changes(first.Drifted, second.Drifted, "drift"))
 }
@@ -27,26 +44,28 @@ func Plans(first, second *plan.Plan) api.PlanDifference {
 // repetition. What was known after apply may have become known, or have turned
 // out to change nothing; reading is no change; and what drifted says nothing of
 // what would be done (docs/rollouts.md#applying).
-func Again(judged, again *plan.Plan) api.PlanDifference {
+func Again(judged, again *plan.Plan) Result {
 	return comparison{first: judged, second: again, again: true}.difference(nil)
 }
 
-func (c comparison) difference(drift []api.ChangeDifference) api.PlanDifference {
-	d := api.PlanDifference{
-		Changes: append([]api.ChangeDifference{}, slices.Concat(
-			c.changes(c.first.Changes, c.second.Changes, ""),
-			c.changes(c.first.Deferred, c.second.Deferred, "deferred"),
-			c.changes(invocations(c.first), invocations(c.second), ""),
-			drift,
-		)...),
-		Outputs: c.outputs(),
-		Facts:   c.facts(),
-	}
-	slices.SortStableFunc(d.Changes, func(a, b api.ChangeDifference) int {
+func (c comparison) difference(drift []changeDifference) Result {
+	changes := slices.Concat(
+		c.changes(c.first.Changes, c.second.Changes, ""),
+		c.changes(c.first.Deferred, c.second.Deferred, "deferred"),
+		c.changes(invocations(c.first), invocations(c.second), ""),
+		drift,
+	)
+	slices.SortStableFunc(changes, func(a, b changeDifference) int {
 		return cmp.Or(strings.Compare(a.Addr, b.Addr), strings.Compare(a.Deposed, b.Deposed))
 	})
-	d.Equal = len(d.Changes)+len(d.Outputs)+len(d.Facts) == 0
-	return d
+	r := Result{Plans: [2]*plan.Plan{c.first, c.second}}
+	r.Changes, r.Facts = []api.ChangeDifference{}, c.facts()
+	for _, d := range changes {
+		r.Changes, r.ChangePairs = append(r.Changes, d.ChangeDifference), append(r.ChangePairs, d.pair)
+	}
+	r.Outputs, r.OutputPairs = c.outputs()
+	r.Equal = len(r.Changes)+len(r.Outputs)+len(r.Facts) == 0
+	return r
 }
 
 // invocations returns a plan's action invocations sorted by trigger, so that runs
@@ -76,8 +95,8 @@ func (a id) compare(b id) int {
 }
 
 // changes pairs those of two plans.
-func (c comparison) changes(first, second []plan.Change, part string) (out []api.ChangeDifference) {
-	pairs := map[id][2]*plan.Change{}
+func (c comparison) changes(first, second []plan.Change, part string) (out []changeDifference) {
+	pairs := map[id]Pair{}
 	for i, all := range [][]plan.Change{first, second} {
 		for j := range all {
 			ch := &all[j]
@@ -113,7 +132,7 @@ func (c comparison) changes(first, second []plan.Change, part string) (out []api
 			continue
 		}
 		if d.First != d.Second || len(d.Facts)+len(d.Attributes) > 0 {
-			out = append(out, d)
+			out = append(out, changeDifference{d, pair})
 		}
 	}
 	return out
@@ -176,7 +195,7 @@ func (c comparison) attributes(a, b *plan.Change) (out []api.ValueDifference) {
 
 // outputs compares the root outputs that either plan changes. One mark in an
 // output hides all of it: it is declared sensitive as a whole.
-func (c comparison) outputs() []api.OutputDifference {
+func (c comparison) outputs() (out []api.OutputDifference, changes []Pair) {
 	pairs := map[string][2]plan.Output{}
 	for i, p := range []*plan.Plan{c.first, c.second} {
 		for _, o := range p.Outputs {
@@ -187,25 +206,31 @@ func (c comparison) outputs() []api.OutputDifference {
 			}
 		}
 	}
-	out := []api.OutputDifference{}
+	out = []api.OutputDifference{}
 	for _, name := range slices.Sorted(maps.Keys(pairs)) {
 		a, b := pairs[name][0], pairs[name][1]
 		d := api.OutputDifference{Name: c.text(name), First: string(a.Action), Second: string(b.Action), Values: []api.ValueDifference{}}
-		if a.Action != "" && b.Action != "" {
-			marks := []any{mark.Any(a.BeforeSensitive), mark.Any(a.AfterSensitive), mark.Any(b.BeforeSensitive), mark.Any(b.AfterSensitive)}
-			d.Values = append(d.Values, c.attributes(
-				&plan.Change{Action: a.Action, Before: a.Before, After: a.After, AfterUnknown: a.AfterUnknown, BeforeSensitive: marks[0], AfterSensitive: marks[1]},
-				&plan.Change{Action: b.Action, Before: b.Before, After: b.After, AfterUnknown: b.AfterUnknown, BeforeSensitive: marks[2], AfterSensitive: marks[3]},
-			)...)
+		pair := Pair{outputChange(a), outputChange(b)}
+		if pair[0] != nil && pair[1] != nil {
+			d.Values = append(d.Values, c.attributes(pair[0], pair[1])...)
 		}
 		if b.Action == "" && c.settled(a.Action, a.AfterUnknown) {
 			continue
 		}
 		if d.First != d.Second || len(d.Values) > 0 {
-			out = append(out, d)
+			out, changes = append(out, d), append(changes, pair)
 		}
 	}
-	return out
+	return out, changes
+}
+
+// outputChange returns nil for the zero output.
+func outputChange(o plan.Output) *plan.Change {
+	if o.Action == "" {
+		return nil
+	}
+	return &plan.Change{Action: o.Action, Before: o.Before, After: o.After, AfterUnknown: o.AfterUnknown,
+		BeforeSensitive: mark.Any(o.BeforeSensitive), AfterSensitive: mark.Any(o.AfterSensitive)}
 }
 
 // facts are what policies are told of the plan as a whole.

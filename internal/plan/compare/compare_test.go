@@ -12,11 +12,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
-	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/compare"
-	"github.com/assize-iac/assize/internal/report"
-	"github.com/assize-iac/assize/internal/report/page"
+	"github.com/assize-iac/assize/internal/report/show"
 )
 
 func decode(t tb, changes, rest string) *plan.Plan {
@@ -33,10 +31,10 @@ func update(fields string) string {
 	return `{"address": "a.b", "mode": "managed", "type": "a", "name": "b", "change": {"actions": ["update"], ` + fields + `}}`
 }
 
-func lines(t tb, d api.PlanDifference) string {
+func lines(t tb, d compare.Result) string {
 	t.Helper()
 	var b bytes.Buffer
-	if err := report.Diff(&b, d, page.Options{}); err != nil {
+	if err := show.Diff(&b, d, show.Options{}); err != nil {
 		t.Fatal(err)
 	}
 	return b.String()
@@ -47,56 +45,56 @@ func TestValues(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct{ first, second, want string }{
 		"same":                {`"before": {"x": 1}, "after": {"x": 2.0}`, `"before": {"x": 1}, "after": {"x": 2}`, ""},
-		"planned":             {`"before": {"x": 1}, "after": {"x": 2}`, `"before": {"x": 1}, "after": {"x": 3}`, "x: 2 → 3"},
-		"now":                 {`"before": {"x": 1}, "after": {"x": 2}`, `"before": {"x": 0}, "after": {"x": 2}`, "x (current value): 1 → 0"},
-		"null is not missing": {`"before": {}, "after": {"x": null}`, `"before": {}, "after": {}`, "x: null → (none)"},
+		"planned":             {`"before": {"x": 1}, "after": {"x": 2}`, `"before": {"x": 1}, "after": {"x": 3}`, "~ x = 2 → 3"},
+		"now":                 {`"before": {"x": 1}, "after": {"x": 2}`, `"before": {"x": 0}, "after": {"x": 2}`, "~ x (in the state) = 1 → 0"},
+		"null is not missing": {`"before": {}, "after": {"x": null}`, `"before": {}, "after": {}`, "x = null → absent"},
 		"both unknown":        {`"before": {}, "after": {}, "after_unknown": {"x": true}`, `"before": {}, "after": {"x": 1}, "after_unknown": {"x": true}`, ""},
-		"one unknown":         {`"before": {}, "after": {}, "after_unknown": {"x": true}`, `"before": {}, "after": {"x": null}`, "x: (known after apply) → null"},
-		"unknown below":       {`"before": {}, "after": {"x": {"y": 1}}, "after_unknown": {"x": {"z": true}}`, `"before": {}, "after": {"x": {"y": 1}}`, "x.z: (known after apply) → (none)"},
-		"list grows":          {`"before": {}, "after": {"x": [1]}`, `"before": {}, "after": {"x": [1, 2]}`, "x: [1] → [1,2]"},
-		"unknown in a list":   {`"before": {}, "after": {"x": [1, null]}, "after_unknown": {"x": [false, true]}`, `"before": {}, "after": {"x": [1, 2]}`, "x[1]: (known after apply) → 2"},
+		"one unknown":         {`"before": {}, "after": {}, "after_unknown": {"x": true}`, `"before": {}, "after": {"x": null}`, "~ x = (known after apply) → null"},
+		"unknown below":       {`"before": {}, "after": {"x": {"y": 1}}, "after_unknown": {"x": {"z": true}}`, `"before": {}, "after": {"x": {"y": 1}}`, "x = { y = 1 - z = (known after apply) }"},
+		"list grows":          {`"before": {}, "after": {"x": [1]}`, `"before": {}, "after": {"x": [1, 2]}`, "x = [ 1 + 2 ]"},
+		"unknown in a list":   {`"before": {}, "after": {"x": [1, null]}, "after_unknown": {"x": [false, true]}`, `"before": {}, "after": {"x": [1, 2]}`, "x = [ 1 - (known after apply) + 2 ]"},
 		"false marks nothing": {`"before": {}, "after": {"x": [1]}, "after_unknown": {"x": [false]}`, `"before": {}, "after": {"x": [1]}, "after_unknown": {"x": []}`, ""},
 		"secret": {
 			`"before": {}, "after": {"x": "canary-1"}, "after_sensitive": {"x": true}`, `"before": {}, "after": {"x": "canary-2"}, "after_sensitive": {"x": true}`,
-			"x: (sensitive) → (sensitive), values differ",
+			"~ x = (sensitive) # the value changes",
 		},
 		"secret in one": {
 			`"before": {}, "after": {"x": "canary-1"}, "after_sensitive": {"x": true}`, `"before": {}, "after": {"x": "canary-2"}`,
-			"x: (sensitive) → (sensitive), marked as sensitive in the first plan only",
+			"~ x = (sensitive) # the value changes; it is no longer sensitive, so it will be shown in clear",
 		},
 		"only the mark differs": {
 			`"before": {}, "after": {"x": "plain"}`, `"before": {}, "after": {"x": "plain"}, "after_sensitive": {"x": true}`,
-			"x: (sensitive) → (sensitive), marked as sensitive in the second plan only",
+			"~ x = (sensitive) # the value is unchanged; it becomes sensitive",
 		},
 		"marked as it is now": {
 			`"before": {"x": "canary-1"}, "before_sensitive": {"x": true}, "after": {"x": "canary-2"}`, `"before": {"x": "canary-1"}, "before_sensitive": {"x": true}, "after": {"x": "canary-3"}`,
-			"x: (sensitive) → (sensitive), values differ",
+			"~ x = (sensitive) # the value changes",
 		},
 		"a secret of the other plan": {
 			`"before": {}, "after": {"x": "canary-1", "y": 1}, "after_sensitive": {"x": true}`, `"before": {}, "after": {"x": "canary-1", "y": "at canary-1"}, "after_sensitive": {"x": true}`,
-			"y: 1 → (sensitive)",
+			"~ y = (sensitive) # the value changes # (1 unchanged attribute)",
 		},
 		"keys of a secret": {
 			`"before": {}, "after": {"x": {"canary-1": 1}}, "after_sensitive": {"x": true}`, `"before": {}, "after": {"x": {"canary-1": 2}}, "after_sensitive": {"x": true}`,
-			"x: (sensitive) → (sensitive), values differ",
+			"~ x = (sensitive) # the value changes",
 		},
 		"a secret set": {
 			`"before": {}, "after": {"x": ["canary-1", "b"]}, "after_sensitive": {"x": [true]}`, `"before": {}, "after": {"x": ["canary-1", "c"]}, "after_sensitive": {"x": [true]}`,
-			"x: (sensitive) → (sensitive), values differ",
+			"~ x = (sensitive) # the value changes",
 		},
 		"long": {
 			`"before": {}, "after": {"x": "` + strings.Repeat("a", 99) + `1"}`, `"before": {}, "after": {"x": "` + strings.Repeat("a", 99) + `2"}`,
-			`x: "` + strings.Repeat("a", 58) + `… → "` + strings.Repeat("a", 58) + `…, values differ`,
+			`- x = "` + strings.Repeat("a", 99) + `1" + x = "` + strings.Repeat("a", 99) + `2"`,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			d := compare.Plans(decode(t, update(tt.first), ""), decode(t, update(tt.second), ""))
-			want := "The two plans are equivalent.\n"
+			want := "The two plans are equivalent."
 			if tt.want != "" {
-				want = "The two plans differ.\n\nDifferent in the two plans (1)\n    ~ a.b\n        " + tt.want + "\n"
+				want = "The two plans differ. Different in the two plans (1) ~ a.b " + tt.want
 			}
-			if diff := cmp.Diff(want, lines(t, d)); diff != "" {
+			if diff := cmp.Diff(want, strings.Join(strings.Fields(lines(t, d)), " ")); diff != "" {
 				t.Errorf("(-want +got):\n%s", diff)
 			}
 			text, err := json.Marshal(d)
@@ -145,26 +143,30 @@ func TestChanges(t *testing.T) {
 
 Only in the first plan (2)
       a.deposed (deposed object 0123abcd)
-    - a.twice (changed outside of the configuration)
+        # first plan: no-op; second plan: no change
+    - a.twice
+        # first plan: delete; second plan: no change
+        # changed outside the configuration
 
 Only in the second plan (1)
-    ~ a.action (deferred)
+    ~ a.action
+        # first plan: no change; second plan: update
+        # deferred to another plan
 
-Different in the two plans (4)
+Different in the two plans (5)
   -/+ a.action
-        update → replace
+        # first plan: update; second plan: replace
       a.moved
-        previous_addr: "a.old" → "a.older"
+      ~ previous_addr = "a.old" → "a.older"
   +/- a.order
-        replace → replace (create before destroy)
+        # first plan: replace; second plan: replace (create before destroy)
   -/+ a.tainted
-        provider: "" → "p"
-        reason: "replace_because_tainted" → "replace_by_request"
-        replace_paths: ["x"] → []
-
-Plan-level differences (2)
-  check check.up: "pass" → "fail"
-  complete: "yes" → "no"
+      ~ provider = "" → "p"
+      ~ reason = "replace_because_tainted" → "replace_by_request"
+      ~ replace_paths = ["x"] → []
+      modules and checks
+      ~ check check.up = "pass" → "fail"
+      ~ complete = "yes" → "no"
 `
 	if diff := cmp.Diff(want, lines(t, compare.Plans(first, second))); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)

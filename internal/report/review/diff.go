@@ -2,68 +2,71 @@ package review
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/mark"
-	"github.com/assize-iac/assize/internal/plan/planjson"
 	"github.com/assize-iac/assize/internal/report/page"
 )
 
 const (
-	linesMax   = 2000 // of one item
-	depthMax   = 32   // deeper values take one line
-	contextMax = 8    // collections up to this size show their unchanged members
+	linesMax = 2000 // of one item, and of one fold
+	depthMax = 32   // deeper values take one line
 )
-
-// A Line is one row of a diff.
-type Line struct {
-	Op       string // add, remove, change, or "" for context
-	Indent   string
-	Key      string
-	Old, New Value // Old is set only when one value replaces another
-	Forces   bool  // a replacement
-	Findings []api.Finding
-}
 
 // A differ collects the lines of one item.
 type differ struct {
 	builder
-	wanted  []string // paths that get an annotation
-	lines   []Line
-	paths   []string // of the lines, if any are wanted
-	omitted int
+	wanted    []string // paths that get an annotation
+	lines     []Line
+	paths     []string // of the lines, if any are wanted
+	omitted   int
+	specific  bool // the lines being written are context for this object only
+	inContext bool // they belong to an unchanged value that is shown whole
+	inFold    bool // nothing more is left out
 }
 
 type position struct {
-	path   plan.Path
-	key    string
-	depth  int
-	inJSON bool // where null differs from absent
+	path       plan.Path
+	key        string
+	note       string // for the value's first line
+	depth      int
+	inDocument bool // where null differs from absent
 }
 
 func (at position) below(step plan.Step, key string) position {
-	return position{append(slices.Clip(at.path), step), key, at.depth + 1, at.inJSON}
+	return position{path: append(slices.Clip(at.path), step), key: key, depth: at.depth + 1, inDocument: at.inDocument}
 }
 
-// A pair is one member of a collection.
-type pair struct {
-	at            position
-	before, after side
-}
+// inner is the position of a line that belongs to the value at this position.
+func (at position) inner() position { return position{depth: at.depth + 1} }
 
-func (d *differ) add(at position, op string, old, next Value) {
-	if len(d.lines) == linesMax {
+func (d *differ) add(at position, l Line) {
+	if len(d.lines) >= linesMax && !d.Unlimited {
 		d.omitted++
 		return
 	}
-	d.lines = append(d.lines, Line{Op: op, Indent: strings.Repeat(" ", 2*at.depth), Key: at.key, Old: old, New: next})
+	l.Indent, l.Key, l.specific = indent(at.depth), at.key, l.specific || d.specific
+	l.addNote(at.note)
+	d.lines = append(d.lines, l)
 	if len(d.wanted) > 0 {
 		d.paths = append(d.paths, at.path.String())
 	}
+}
+
+// omit writes a line that counts what is left out. If allowed is set and the reader can
+// open folds, write supplies the content.
+func (d *differ) omit(at position, l Line, allowed bool, write func(*differ)) {
+	l.Omission, l.New.Mark = true, "note"
+	if allowed && d.Folds && (len(d.lines) < linesMax || d.Unlimited) {
+		fold := differ{builder: d.builder, inFold: true}
+		write(&fold)
+		if l.Folded = fold.lines; fold.omitted > 0 {
+			l.Folded = append(l.Folded, Line{Indent: indent(at.depth), New: note(page.Plural(fold.omitted, "more line") + " not shown")})
+		}
+	}
+	d.add(at, l)
 }
 
 func within(path, parent string) bool {
@@ -75,204 +78,186 @@ func within(path, parent string) bool {
 func (d *differ) nearest(path string) (best *Line) {
 	length := 0
 	for i, at := range d.paths {
-		if within(path, at) && (len(at) > length || len(at) == length && best.Op == "remove") {
+		if within(path, at) && (len(at) > length || len(at) == length && best.Op == OpRemove) {
 			best, length = &d.lines[i], len(at)
 		}
 	}
 	return best
 }
 
+// resource writes the attributes of an object. Their names are never secret.
 func (d *differ) resource(c *plan.Change) {
 	at := position{depth: -1}
-	d.members(at, d.fields(at, side{c.Before, nil, c.BeforeSensitive, true}, side{c.After, c.AfterUnknown, c.AfterSensitive, true}))
+	d.objectMembers(at, d.fields(at, side{c.Before, nil, c.BeforeSensitive, true}, side{c.After, c.AfterUnknown, c.AfterSensitive, true}))
 }
 
-func operation(before, after side) string {
-	switch {
-	case !before.exists:
-		return "add"
-	case !after.exists:
-		return "remove"
-	case same(before, after):
-		return ""
-	}
-	return "change"
-}
-
-// both reports whether each side is absent or a known, unmarked T.
-func both[T any](before, after side) bool {
-	fits := func(s side) bool {
-		_, ok := s.value.(T)
-		return (ok || !s.exists) && s.unknown != true && !s.marked()
-	}
-	return fits(before) && fits(after)
-}
-
-func (d *differ) value(at position, before, after side) {
-	op := operation(before, after)
+// value writes one value. op is "" for context, which is written in full.
+func (d *differ) value(at position, op string, before, after side) {
 	if at.depth < depthMax && d.collection(at, op, "", before, after) {
 		return
 	}
-	hidden := d.hides(before, after)
-	if at.depth < depthMax && !hidden && both[string](before, after) && !mark.Any(after.unknown) && d.document(at, op, before, after) {
-		return
-	}
-	switch op {
-	case "change":
-		old := format(before, hidden)
-		if after.unknown == true { // nothing to compare it with, and often a whole computed block
-			old.Text = page.Clip(old.Text, 60)
-		}
-		d.add(at, op, old, format(after, hidden))
-	case "remove":
-		d.add(at, op, Value{}, format(before, hidden))
+	switch {
+	case d.hides(before, after):
+		d.masked(at, op, before, after)
+	case at.depth < depthMax && both[string](before, after) && d.document(at, op, before, after):
+	case op == OpChange && at.depth < depthMax && after.unknown != true && (isStructured(before) || isStructured(after)):
+		// The type changes, so the two sides have no members in common.
+		d.value(at, OpRemove, before, side{})
+		d.value(at, OpAdd, side{}, after)
+	case op == OpChange:
+		d.changedScalar(at, before, after)
+	case op == OpRemove:
+		d.single(at, Line{Op: op, New: format(before)})
 	default:
-		d.add(at, op, Value{}, format(after, hidden))
+		d.single(at, Line{Op: op, New: format(after)})
 	}
+}
+
+// isStructured reports whether a value takes several lines.
+func isStructured(s side) bool {
+	if text, ok := s.value.(string); ok {
+		_, isJSON := decodeJSON(text)
+		return isJSON || strings.Contains(text, "\n")
+	}
+	return isComposite(s.value) && (!isEmpty(s.value) || mark.Any(s.unknown))
+}
+
+// format returns a value that is not secret on one line.
+func format(s side) Value {
+	if s.unknown == true {
+		return unknownValue
+	}
+	if raw, ok := s.value.(rawScalar); ok {
+		return literal(string(raw))
+	}
+	v := literal(plan.Quote(s.value))
+	if mark.Any(s.unknown) {
+		v.Text += " (partly known after apply)"
+	}
+	return v
 }
 
 // collection writes two objects or two lists member by member, and reports whether it did.
 func (d *differ) collection(at position, op, prefix string, before, after side) bool {
-	var pairs []pair
-	brackets := "{}"
 	switch {
 	case both[map[string]any](before, after):
-		pairs = d.fields(at, before, after)
+		members := d.fields(at, before, after)
+		if len(members) > 0 {
+			d.block(at, op, prefix+"{", "}", func() { d.objectMembers(at, members) })
+		}
+		return len(members) > 0
 	case both[[]any](before, after):
-		pairs, brackets = d.entries(at, before, after), "[]"
+		members := d.entries(at, op, before, after)
+		if len(members) > 0 && (op != "" || prefix != "" || !d.inlineList(at, after)) {
+			d.block(at, op, prefix+"[", "]", func() { d.listMembers(at, members) })
+		}
+		return len(members) > 0
 	}
-	if len(pairs) > 0 {
-		d.block(at, op, prefix+brackets[:1], brackets[1:], func() { d.members(at, pairs) })
+	return false
+}
+
+// inlineList writes a short unchanged list of scalars on one line, and reports whether it did.
+func (d *differ) inlineList(at position, s side) bool {
+	list, _ := s.value.([]any)
+	if len(list) > contextMax || slices.ContainsFunc(list, isComposite) || mark.Any(s.unknown) || d.hides(s, s) {
+		return false
 	}
-	return len(pairs) > 0
+	var texts []string
+	for _, e := range s.elements() {
+		texts = append(texts, format(e).Text)
+	}
+	d.add(at, Line{New: Value{Text: "[" + strings.Join(texts, ", ") + "]"}})
+	return true
 }
 
 func (d *differ) block(at position, op, opening, closing string, body func()) {
-	if op == "change" {
+	if op == OpChange {
 		op = "" // the members show what changes
 	}
-	d.add(at, op, Value{}, Value{opening, "note"})
+	d.add(at, Line{Op: op, New: note(opening)})
 	body()
-	d.add(position{depth: at.depth}, op, Value{}, Value{closing, "note"})
+	d.add(position{depth: at.depth}, Line{Op: op, New: note(closing)})
 }
 
-func (d *differ) fields(at position, before, after side) (pairs []pair) {
-	var keys []string
-	for _, v := range []any{before.value, after.value, after.unknown} {
-		object, _ := v.(map[string]any)
-		keys = slices.AppendSeq(keys, maps.Keys(object))
-	}
-	slices.Sort(keys)
-	for _, key := range slices.Compact(keys) {
-		step := plan.Step{Key: key}
-		field := func(s side) side {
-			c := s.child(step)
-			c.exists = c.exists && (at.inJSON || c.value != nil || c.unknown == true)
-			return c
-		}
-		if b, a := field(before), field(after); b.exists || a.exists {
-			pairs = append(pairs, pair{at.below(step, d.text(key)), b, a})
-		}
-	}
-	return pairs
+// A member is one field or element of a collection.
+type member struct {
+	at            position
+	name          string // of a field
+	before, after side
+	difference    difference
+	moved         bool
 }
 
-// entries aligns two lists. A list with secrets is paired by position, so that a mark
-// covers both sides and the alignment reveals nothing.
-func (d *differ) entries(at position, before, after side) (pairs []pair) {
+func (m member) op() string {
+	switch {
+	case m.difference != different:
+		return ""
+	case !m.before.exists:
+		return OpAdd
+	case !m.after.exists:
+		return OpRemove
+	}
+	return OpChange
+}
+
+func (d *differ) fields(at position, before, after side) (members []member) {
+	for _, name := range fieldNames(before, after) {
+		m := member{at: at.below(plan.Step{Key: name}, d.key(name)), name: name, before: before.field(name), after: after.field(name)}
+		m.difference = compareFields(m.before, m.after, at.inDocument)
+		if m.difference == normalised && (before.value == nil || after.value == nil) {
+			continue // an unset attribute of a new or removed object
+		}
+		if !at.inDocument && m.difference != normalised {
+			m.before.exists = m.before.value != nil || m.before.unknown == true
+			m.after.exists = m.after.value != nil || m.after.unknown == true || m.after.exists && m.before.unknown == true
+		}
+		if m.before.exists || m.after.exists {
+			members = append(members, m)
+		}
+	}
+	return members
+}
+
+// key returns a field's name, quoted if it could be misread.
+func (d *differ) key(name string) string {
+	if name == "" || strings.ContainsAny(name, " =\"\\#") || page.Visible(name) != name {
+		if d.secret(name) {
+			return d.text(name)
+		}
+		return page.Visible(plan.Quote(name))
+	}
+	return d.text(name)
+}
+
+func (d *differ) entries(at position, op string, before, after side) (members []member) {
 	old, next := before.elements(), after.elements()
-	keys := func(all []side) (out []string) {
-		for _, e := range all {
-			out = append(out, plan.Quote(e.value))
+	var matches []match
+	if op == "" && len(old) == len(next) { // context, whose elements correspond
+		for i := range old {
+			matches = append(matches, match{old: i, next: i})
 		}
-		return out
+	} else {
+		matches = d.matchElements(old, next)
 	}
-	matches := zip(nil, 0, len(old), 0, len(next))
-	if len(old) > 0 && len(next) > 0 && !d.hides(before, after) {
-		matches = align(keys(old), keys(next))
-	}
-	for _, m := range matches {
-		var p pair
-		step := plan.Step{Kind: plan.Index}
-		if m.old >= 0 {
-			p.before, step.Index = old[m.old], m.old
+	for _, found := range matches {
+		m, step := member{moved: found.moved}, plan.Step{Kind: plan.Index}
+		if found.old >= 0 {
+			m.before, step.Index = old[found.old], found.old
 		}
-		if m.next >= 0 {
-			p.after, step.Index = next[m.next], m.next
+		if found.next >= 0 {
+			m.after, step.Index = next[found.next], found.next
 		}
-		p.at = at.below(step, "")
-		pairs = append(pairs, p)
+		m.at, m.difference = at.below(step, ""), compareSides(m.before, m.after, at.inDocument)
+		if m.moved {
+			m.at.note = fmt.Sprintf("moved from index %d to %d", found.old, found.next)
+		} else if m.op() == OpChange && len(next) > 1 && !hasIdentity(m.after) && isComposite(m.after.value) {
+			m.at.note = fmt.Sprintf("index %d", found.next)
+		}
+		members = append(members, m)
 	}
-	return pairs
+	return members
 }
 
-func (d *differ) members(at position, pairs []pair) {
-	skipped := 0
-	for _, p := range pairs {
-		if !same(p.before, p.after) || d.State && d.isContext(p, len(pairs)) {
-			d.value(p.at, p.before, p.after)
-		} else {
-			skipped++
-		}
-	}
-	d.skip(at, skipped)
-}
-
-// isContext reports whether an unchanged member helps to understand the change.
-func (d *differ) isContext(p pair, siblings int) bool {
-	_, object := p.after.value.(map[string]any)
-	return p.at.key == "id" || p.at.key == "name" || p.at.depth > 0 && siblings <= contextMax && !object ||
-		slices.ContainsFunc(d.wanted, func(path string) bool { return within(path, p.at.path.String()) })
-}
-
-func (d *differ) skip(parent position, n int) {
-	if n > 0 {
-		d.add(position{depth: parent.depth + 1}, "", Value{}, Value{fmt.Sprintf("… %d unchanged", n), "note"})
-	}
-}
-
-// document writes strings that hold JSON or several lines, and reports whether it did.
-func (d *differ) document(at position, op string, before, after side) bool {
-	decode := func(s side) (decoded side, lines []string) {
-		text, ok := s.value.(string)
-		if !ok {
-			return s, nil
-		}
-		if v, holds, err := planjson.Inner(text); holds && err == nil {
-			s.value = v
-		}
-		return s, strings.Split(text, "\n")
-	}
-	oldJSON, old := decode(before)
-	nextJSON, next := decode(after)
-	prefix := "JSON "
-	if op == "change" && same(oldJSON, nextJSON) {
-		prefix = "JSON, only reformatted "
-	}
-	at.inJSON = true
-	if d.collection(at, op, prefix, oldJSON, nextJSON) {
-		return true
-	}
-	if len(old) < 2 && len(next) < 2 {
-		return false
-	}
-	if ends := func(lines []string) bool { return len(lines) == 0 || lines[len(lines)-1] == "" }; ends(old) && ends(next) {
-		old, next = old[:max(0, len(old)-1)], next[:max(0, len(next)-1)] // a heredoc implies the final newline
-	}
-	d.block(at, op, "<<EOT", "EOT", func() {
-		inner := position{depth: at.depth + 1}
-		for _, m := range align(old, next) {
-			if m.old >= 0 && m.next >= 0 && old[m.old] == next[m.next] {
-				d.add(inner, "", Value{}, literal(old[m.old]))
-				continue
-			}
-			if m.old >= 0 {
-				d.add(inner, "remove", Value{}, literal(old[m.old]))
-			}
-			if m.next >= 0 {
-				d.add(inner, "add", Value{}, literal(next[m.next]))
-			}
-		}
-	})
-	return true
+func hasIdentity(s side) bool {
+	return slices.ContainsFunc(fieldNames(s), func(name string) bool { return roleOf(name) != roleNone && !isEmpty(s.field(name).value) })
 }

@@ -16,10 +16,10 @@ type Folding struct{ Main, Folded []Line }
 // instance has about fifty. Updates are not folded, because every line is the change.
 func (it Item) Fold() (f Folding) {
 	blank := func(v Value) bool {
-		return v == unknownValue || slices.Contains([]string{"", `""`, "[]", "{}"}, v.Text)
+		return v.Mark == unknownValue.Mark || slices.Contains([]string{"", `""`, "[]", "{}"}, v.Text)
 	}
 	for _, l := range it.Lines {
-		if l.Indent == "" && blank(l.Old) && blank(l.New) && !l.Forces && len(l.Findings) == 0 {
+		if l.Indent == "" && !l.Omission && l.Note == "" && blank(l.Old) && blank(l.New) && !l.Forces && len(l.Findings) == 0 {
 			f.Folded = append(f.Folded, l)
 		} else {
 			f.Main = append(f.Main, l)

@@ -1,5 +1,6 @@
-// Package review turns a plan into the diffs that a reviewer reads on the run page.
-// Its results contain no sensitive value.
+// Package review is the diff model behind every view of a plan: the terminal, comments,
+// job summaries and web pages. Its results contain no sensitive value and no control
+// character, and count whatever they leave out (docs/review.md).
 package review
 
 import (
@@ -9,8 +10,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
-	"github.com/assize-iac/assize/internal/report/page"
-	"github.com/assize-iac/assize/internal/report/show"
+	"github.com/assize-iac/assize/internal/plan/mark"
 )
 
 // Kinds lists the kinds of items in display order, the most dangerous first.
@@ -19,6 +19,7 @@ var Kinds = []string{"destroy", "replace", "forget", "update", "create", "import
 // An Item is a resource change, action, drifted resource, failed check or output.
 type Item struct {
 	Address  string
+	Label    string   // of a resource's action, as in [plan.Change.Label]
 	Kinds    []string // the main one first; an update can also be a move or an import
 	Notes    []string
 	ForcedBy []string // attributes that force a replacement
@@ -38,21 +39,24 @@ func (it Item) Contains(word string) bool {
 		slices.ContainsFunc(it.Lines, func(l Line) bool { return has(l.Key) || has(l.Old.Text) || has(l.New.Text) })
 }
 
-// Options say what a reviewer may see.
+// Options say what a reviewer may see, and how much their view can hold.
 type Options struct {
-	State bool                // also show values that the plan does not change
-	Scrub func(string) string // removes secrets that the plan does not know of
+	State     bool                // also show values that the plan does not change
+	Scrub     func(string) string // removes secrets that the plan does not know of; may be nil
+	Folds     bool                // fill in [Line.Folded]
+	Unlimited bool                // do not limit the lines of an item or the length of a value
 }
 
 type builder struct {
 	Options
 	plan     *plan.Plan
+	plans    []*plan.Plan                // whose secrets are masked
 	findings map[[2]string][]api.Finding // by address and deposed key
 }
 
 // Items describes a plan, in the order of [Kinds].
 func Items(p *plan.Plan, verdicts []api.Verdict, o Options) []Item {
-	b := builder{o, p, map[[2]string][]api.Finding{}}
+	b := builder{o, p, []*plan.Plan{p}, map[[2]string][]api.Finding{}}
 	for _, v := range verdicts {
 		for _, f := range v.Findings {
 			key := [2]string{f.Address, f.Deposed}
@@ -98,8 +102,13 @@ func kindsOf(c *plan.Change) (kinds []string) {
 	return kinds
 }
 
-func (b builder) text(s string) string    { return page.Visible(b.Scrub(b.plan.Redact(s))) }
-func (b builder) address(s string) string { return page.Visible(b.Scrub(b.plan.RedactAddress(s))) }
+// objectName tells a deposed object from the current one, whose address it shares.
+func (b builder) objectName(address, deposed string) string {
+	if deposed == "" {
+		return b.address(address)
+	}
+	return b.address(address) + " (deposed object " + b.text(deposed) + ")"
+}
 
 func (b builder) findingsOf(c *plan.Change) []api.Finding {
 	return b.findings[[2]string{b.plan.RedactAddress(c.Address), c.Deposed}]
@@ -107,10 +116,7 @@ func (b builder) findingsOf(c *plan.Change) []api.Finding {
 
 func (b builder) change(c *plan.Change, kinds ...string) Item {
 	findings := b.findingsOf(c)
-	it := Item{Address: b.address(c.Address), Kinds: kinds, Notes: b.notes(c, kinds), Flagged: len(findings)}
-	if c.Deposed != "" {
-		it.Address += " (deposed object " + b.text(c.Deposed) + ")"
-	}
+	it := Item{Address: b.objectName(c.Address, c.Deposed), Label: c.Label(), Kinds: kinds, Notes: b.notes(c, kinds), Flagged: len(findings)}
 	for _, path := range b.plan.ShownReplacePaths(c) {
 		it.ForcedBy = append(it.ForcedBy, cmp.Or(b.text(path), "the whole resource"))
 	}
@@ -138,7 +144,7 @@ func (b builder) change(c *plan.Change, kinds ...string) Item {
 }
 
 func (b builder) notes(c *plan.Change, kinds []string) (notes []string) {
-	if reason, _ := show.Reason(c.Reason); c.Reason != "" {
+	if reason, _ := Reason(c.Reason); c.Reason != "" {
 		notes = append(notes, cmp.Or(reason, b.text(c.Reason)))
 	}
 	if c.CreateBeforeDestroy() {
@@ -155,7 +161,11 @@ func (b builder) notes(c *plan.Change, kinds []string) (notes []string) {
 		if id, ok := object["id"]; ok {
 			from = id
 		}
-		notes = append(notes, "imported from "+format(side{value: from, unknown: object["unknown"], exists: true}, b.secret(from)).Text)
+		id := format(side{value: from, unknown: object["unknown"], exists: true})
+		if b.secret(from) {
+			id = sensitiveValue
+		}
+		notes = append(notes, "imported from "+id.String())
 	}
 	return notes
 }
@@ -177,7 +187,7 @@ func (b builder) drift() (items []Item) {
 		} else if b.State {
 			d.resource(c)
 		}
-		items = append(items, Item{Address: b.address(c.Address), Kinds: []string{"drift"}, Notes: []string{note}, Lines: d.lines, Omitted: d.omitted})
+		items = append(items, Item{Address: b.address(c.Address), Label: c.Label(), Kinds: []string{"drift"}, Notes: []string{note}, Lines: d.lines, Omitted: d.omitted})
 	}
 	return items
 }
@@ -198,9 +208,11 @@ func (b builder) outputs() (items []Item) {
 			continue
 		}
 		d := differ{builder: b}
-		d.value(position{key: "value"}, side{o.Before, nil, o.BeforeSensitive, o.Action != plan.Create},
-			side{o.After, o.AfterUnknown, o.AfterSensitive, o.Action != plan.Delete})
-		items = append(items, Item{Address: "output." + b.text(o.Name), Kinds: []string{"output"}, Lines: d.lines, Omitted: d.omitted})
+		// An output is declared sensitive as a whole.
+		m := member{before: side{o.Before, nil, mark.Any(o.BeforeSensitive), o.Action != plan.Create},
+			after: side{o.After, o.AfterUnknown, mark.Any(o.AfterSensitive), o.Action != plan.Delete}, difference: different}
+		d.value(position{key: "value"}, m.op(), m.before, m.after)
+		items = append(items, Item{Address: "output." + b.text(o.Name), Label: string(o.Action), Kinds: []string{"output"}, Lines: d.lines, Omitted: d.omitted})
 	}
 	return items
 }

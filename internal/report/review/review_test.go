@@ -1,6 +1,9 @@
 package review
 
 import (
+	"bytes"
+	"compress/gzip"
+	"encoding/base64"
 	"fmt"
 	"strings"
 	"testing"
@@ -26,44 +29,139 @@ func update(t *testing.T, change string) *plan.Plan {
 	return decode(t, `"resource_changes":[{"address":"a.b","change":{"actions":["update"],`+change+`}}]`)
 }
 
-func render(it Item) string {
+func renderWith(it Item, o TextOptions) string {
 	var out []string
-	for _, l := range it.Lines {
-		words := []string{map[string]string{"add": "+", "remove": "-", "change": "~"}[l.Op], l.Key, l.Old.Text, l.New.Text}
-		if l.Forces {
-			words = append(words, "FORCES")
-		}
-		for _, f := range l.Findings {
-			words = append(words, f.Rule)
-		}
-		out = append(out, strings.Join(strings.Fields(strings.Join(words, " ")), " "))
+	for _, row := range it.Rows(o) {
+		out = append(out, strings.Join(strings.Fields(string(row.Op)+" "+row.Text), " "))
 	}
 	return strings.Join(out, "; ")
 }
 
-func TestDiff(t *testing.T) {
-	for name, c := range map[string]struct{ change, want string }{
-		"scalars": {`"before":{"a":1,"b":true,"c":null,"id":"i","z":0},"after":{"a":2,"c":"x","id":"i","z":0},"replace_paths":[["a"]]`,
-			`~ a 1 2 FORCES; - b true; + c "x"; id "i"; … 1 unchanged`},
-		"unknown": {`"before":{"a":{"k":1},"l":[]},"after":{"l":[null]},"after_unknown":{"a":true,"l":[true]}`,
-			`~ a {"k":1} known after apply; l [; + known after apply; ]`},
-		"insertion":   {`"before":{"l":[1,2,3]},"after":{"l":[0,1,3]}`, `l [; + 0; 1; - 2; 3; ]`},
-		"JSON":        {`"before":{"p":"{\"E\":1,\"A\":[2]}"},"after":{"p":"{\"A\":[2,3],\"E\":1,\"N\":null}"}`, `p JSON {; A [; 2; + 3; ]; E 1; + N null; }`},
-		"reformatted": {`"before":{"p":"[1]"},"after":{"p":"[ 1 ]"}`, `p JSON, only reformatted [; 1; ]`},
-		"lines":       {`"before":{"s":"a\nb"},"after":{"s":"a\nc"}`, `s <<EOT; a; - b; + c; EOT`},
-		"invisible":   {`"before":{},"after":{"s":"a\u202eb"}`, `+ s "a\u202eb"`},
+func render(it Item) string { return renderWith(it, TextOptions{}) }
 
-		"marked on one side": {`"before":{"m":{"k":1}},"after":{"m":{"j":2}},"after_sensitive":{"m":true},"replace_paths":[["m","k"]]`, `~ m sensitive sensitive FORCES`},
-		"mark removed":       {`"before":{"a":1},"after":{"a":1},"before_sensitive":{"a":true}`, `~ a sensitive sensitive`},
-		"all marked":         {`"before":{"a":1},"after":{"a":2},"before_sensitive":true`, `~ a sensitive sensitive`},
-		"coarse marks":       {`"before":{},"after":{"l":[1,2]},"after_sensitive":{"l":[true]}`, `+ l sensitive`},
-		"marked element":     {`"before":{"l":[1,2]},"after":{"l":[3,2]},"after_sensitive":{"l":[true,false]}`, `l [; ~ sensitive sensitive; 2; ]`},
-		"unmarked copy":      {`"before":{},"after":{"a":"s3cr3t-value","b":"x\ns3cr3t-value"},"after_sensitive":{"a":true}`, `+ a sensitive; + b sensitive`},
-		"server's secret": {`"before":{"a":"older"},"after":{"a":"hunter2","m":{"hunter2":1},"p":"[\"\\u0068unter2\"]"}`,
-			`~ a sensitive sensitive; + m {; + *** 1; + }; + p JSON [; + sensitive; + ]`},
-	} {
-		if got := render(Items(update(t, c.change), nil, options(true))[0]); got != c.want {
+type diffCase struct{ change, want string }
+
+func checkDiffs(t *testing.T, o Options, cases map[string]diffCase) {
+	t.Helper()
+	for name, c := range cases {
+		if got := render(Items(update(t, c.change), nil, o)[0]); got != c.want {
 			t.Errorf("%s:\n got %s\nwant %s", name, got, c.want)
+		}
+	}
+}
+
+// attribute is the change of one attribute, v.
+func attribute(before, after string) string {
+	return `"before":{"v":` + before + `},"after":{"v":` + after + `}`
+}
+
+func texts(before, after string) string { return attribute(plan.Quote(before), plan.Quote(after)) }
+
+func TestValues(t *testing.T) {
+	checkDiffs(t, options(true), map[string]diffCase{
+		"scalars": {`"before":{"a":1,"b":true,"c":null,"id":"i","z":0},"after":{"a":2,"b":null,"c":"x","id":"i","z":0},"replace_paths":[["a"]]`,
+			`! a = 1 → 2 # forces replacement; - b = true; + c = "x"; id = "i"; # (1 unchanged attribute)`},
+		"unknown": {`"before":{"a":{"k":1},"l":[]},"after":{"l":[null]},"after_unknown":{"a":true,"l":[true]}`,
+			`! a = {"k":1} → (known after apply); l = [; + (known after apply); ]`},
+		"type":        {attribute(`1`, `"1"`), `! v = 1 → "1"`},
+		"new type":    {attribute(`"x"`, `{"k":1}`) + `,"after_unknown":{"v":{"u":true}}`, `- v = "x"; + v = {; + k = 1; + u = (known after apply); + }`},
+		"invisible":   {`"before":{},"after":{"s":"a\u202eb"}`, `+ s = "a\u202eb"`},
+		"odd key":     {attribute(`{}`, `{"a = b":1,"":2}`), `v = {; + "" = 2; + "a = b" = 1; }`},
+		"empty entry": {attribute(`{"a":1}`, `{"a":1,"b":""}`), `v = {; a = 1; + b = ""; }`},
+		"normalised": {`"before":{"a":1,"d":""},"after":{"a":2,"d":null}`,
+			`! a = 1 → 2; # (1 unchanged attribute, except for empty versus null in 1)`},
+		"only normalised": {attribute(`[{"d":""}]`, `[{"d":null}]`), `v = [; {; d = "" → null; }; ]`},
+	})
+}
+
+func rule(port int, description string, cidrs ...string) string {
+	return fmt.Sprintf(`{"from_port":%d,"description":%s,"self":false,"groups":[],"cidr_blocks":%s}`, port, description, plan.Quote(cidrs))
+}
+
+func list(elements ...string) string { return "[" + strings.Join(elements, ",") + "]" }
+
+func TestLists(t *testing.T) {
+	checkDiffs(t, options(false), map[string]diffCase{
+		"scalars":  {attribute(`[1,2,3,4,5,6]`, `[0,1,3,4,5,6]`), `v = [; + 0; 1; - 2; 3; # (3 unchanged elements); ]`},
+		"reorder":  {attribute(`["a","b","c"]`, `["b","c","a"]`), `v = [; # (1 unchanged element); "c"; ! "a" # moved from index 0 to 2; ]`},
+		"repeated": {attribute(`["-v","a","-v","b"]`, `["-v","b"]`), `v = [; - "-v"; - "a"; "-v"; # (1 unchanged element); ]`},
+		"inserted rule": {attribute(list(rule(443, `""`, "a"), rule(80, `""`, "a")), list(rule(22, `""`, "a"), rule(80, "null", "a"), rule(443, "null", "a"))),
+			`v = [; + {; + cidr_blocks = [; + "a"; + ]; + description = ""; + from_port = 22; + groups = []; + self = false; + }; ` +
+				`# (2 unchanged elements, except for empty versus null in 2 and the position of 1); ]`},
+		"opened rule": {attribute(list(rule(5432, `""`, "a"), rule(6379, `""`, "a")), list(rule(5432, `""`, "a", "all"), rule(6379, `""`, "a"))),
+			`v = [; {; cidr_blocks = [; "a"; + "all"; ]; from_port = 5432; # (3 unchanged attributes); }; # (1 unchanged element); ]`},
+		"a port outweighs addresses": {attribute(list(rule(1, `""`, "a", "b")), list(rule(1, `""`, "a", "c"), rule(2, `""`, "a", "b"))),
+			`v = [; {; cidr_blocks = [; "a"; - "b"; + "c"; ]; from_port = 1; # (3 unchanged attributes); }; ` +
+				`+ {; + cidr_blocks = [; + "a"; + "b"; + ]; + description = ""; + from_port = 2; + groups = []; + self = false; + }; ]`},
+		"names": {attribute(`[{"name":"A","value":"1"},{"name":"B","value":"2"}]`, `[{"name":"C","value":"1"},{"name":"B","value":"1"}]`),
+			`v = [; - {; - name = "A"; - value = "1"; - }; + {; + name = "C"; + value = "1"; + }; {; name = "B"; ! value = "2" → "1"; }; ]`},
+		"no identity": {attribute(`[{"a":1,"b":1},{"a":2,"b":2}]`, `[{"a":1,"b":1},{"a":2,"b":3}]`),
+			`v = [; # (1 unchanged element); { # index 1; ! b = 2 → 3; # (1 unchanged attribute); }; ]`},
+		"standalone rule": {`"before":{"cidr_ipv4":"a","from_port":22,"token":"t"},"after":{"cidr_ipv4":"b","from_port":22,"token":"t"}`,
+			`! cidr_ipv4 = "a" → "b"; from_port = 22; # (1 unchanged attribute)`},
+	})
+}
+
+func TestTexts(t *testing.T) {
+	encode := func(text string) string {
+		var b bytes.Buffer
+		w := gzip.NewWriter(&b)
+		w.Write([]byte(text))
+		w.Close()
+		return base64.StdEncoding.EncodeToString(b.Bytes())
+	}
+	long, numbers := strings.Repeat("word ", 60), "1\n2\n3\n4\n5\n6\n"
+	checkDiffs(t, options(false), map[string]diffCase{
+		"JSON": {texts(`{"Effect":"Allow","Action":["a"],"X":1}`, `{"Action":["a","b"],"Effect":"Allow","N":null,"X":1}`),
+			`v = JSON {; Action = [; "a"; + "b"; ]; Effect = "Allow"; + N = null; # (1 unchanged attribute); }`},
+		"reformatted":   {texts(`[1]`, `[ 1 ]`), `! v = JSON # only its formatting or key order changes; # (2 equivalent texts)`},
+		"repeated key":  {texts(`{"a":1}`, `{"a":2,"a":1}`), `- v = JSON {; - a = 1; - }; + v = "{\"a\":2,\"a\":1}"`},
+		"YAML":          {texts("a: 1\nb: [x]\n", "b:\n  - x\n  - z\na: 1\n"), `v = YAML {; b = [; "x"; + "z"; ]; # (1 unchanged attribute); }`},
+		"YAML quoting":  {texts("a: no\n", "a: 'no'\n"), `v = YAML {; ! a = no → "no"; }`},
+		"YAML comment":  {texts("#cloud-config\na: 1\n", "a: 2\n"), `v = <<EOT; - #cloud-config; - a: 1; + a: 2; EOT`},
+		"YAML alias":    {texts("a: &x 1\nb: *x\n", "a: &x 2\nb: *x\n"), `v = <<EOT; - a: &x 1; + a: &x 2; b: *x; EOT`},
+		"lines":         {texts(numbers+"a\n"+numbers, numbers+"b\n"+numbers), `v = <<EOT; # (3 unchanged lines); 4; 5; 6; - a; + b; 1; 2; 3; # (3 unchanged lines); EOT`},
+		"final newline": {texts("a\nb", "a\nb\n"), `v = <<EOT # a final newline is added; # (2 unchanged lines); EOT`},
+		"trailing space": {texts("a\nb\n", "a \nb\n"),
+			`v = <<EOT; - "a" # quoted to show its white space; + "a " # quoted to show its white space; b; EOT`},
+		"base64": {texts(encode("#!/bin/sh\nrun a\n"), encode("#!/bin/sh\nrun b\n")), `v = base64 <<EOT; #!/bin/sh; - run a; + run b; EOT`},
+		"long line": {texts(long+"v1", long+"v2"),
+			`! v = "…` + long[:40] + `v1" → "…` + long[:40] + `v2"; # (260 unchanged characters)`},
+	})
+}
+
+func TestSecrets(t *testing.T) {
+	encoded := base64.StdEncoding.EncodeToString([]byte("#!/bin/sh\nlogin hunter2\n"))
+	checkDiffs(t, options(true), map[string]diffCase{
+		"marked on one side": {attribute(`{"k":1}`, `{"j":2}`) + `,"after_sensitive":{"v":true},"replace_paths":[["v","k"]]`,
+			`! v = (sensitive) # the value changes; it becomes sensitive; forces replacement`},
+		"mark removed": {attribute(`1`, `1`) + `,"before_sensitive":{"v":true}`,
+			`! v = (sensitive) # the value is unchanged; it is no longer sensitive, so it will be shown in clear`},
+		"all marked":   {attribute(`1`, `2`) + `,"before_sensitive":true,"after_sensitive":true`, `! v = (sensitive) # the value changes`},
+		"coarse marks": {`"before":{},"after":{"l":[1,2]},"after_sensitive":{"l":[true]}`, `+ l = (sensitive)`},
+		"marked element": {attribute(`[1,2]`, `[3,2]`) + `,"after_sensitive":{"v":[true,false]}`,
+			`v = [; ! (sensitive) # the value changes; it becomes sensitive; 2; ]`},
+		"unmarked copy": {`"before":{},"after":{"a":"s3cr3t-value","b":"x\ns3cr3t-value"},"after_sensitive":{"a":true}`, `+ a = (sensitive); + b = (sensitive)`},
+		"server's secret": {`"before":{"a":"older"},"after":{"a":"hunter2","m":{"hunter2":1},"p":"[\"\\u0068unter2\"]"}`,
+			`! a = (sensitive) # the value changes; + m = {; + *** = 1; + }; + p = JSON [; + (sensitive); + ]`},
+		"encoded": {`"before":{},"after":{"v":"` + encoded + `"}`, `+ v = (sensitive)`},
+	})
+}
+
+func TestFoldsNeedStateAccess(t *testing.T) {
+	p := update(t, `"before":{"a":1,"z":{"k":"kept"}},"after":{"a":2,"z":{"k":"kept"}}`)
+	for state, want := range map[bool]string{true: `! a = 1 → 2; z = {; k = "kept"; }`, false: `! a = 1 → 2; # (1 unchanged attribute)`} {
+		if got := renderWith(Items(p, nil, Options{State: state, Folds: true})[0], TextOptions{Unfold: true}); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
+
+func TestSharedRowsLeaveOutTheObject(t *testing.T) {
+	p := update(t, `"before":{"id":"i","port":1,"x":1,"tags":{"Name":"n"}},"after":{"id":"i","port":1,"x":1,"tags":{"Name":"n","Team":"t"}}`)
+	for _, state := range []bool{true, false} {
+		if got, want := renderWith(Items(p, nil, options(state))[0], TextOptions{Shared: true}), `tags = {; + Team = "t"; }`; got != want {
+			t.Errorf("got %s, want %s", got, want)
 		}
 	}
 }
@@ -72,9 +170,14 @@ func TestFindingsAndStateAccess(t *testing.T) {
 	p := update(t, `"before":{"acl":"public","tags":{"a":1}},"after":{"acl":"public","tags":{"a":2}}`)
 	verdicts := []api.Verdict{{Findings: []api.Finding{{Address: "a.b", Path: "acl", Rule: "R1"}, {Address: "a.b", Path: "tags.owner", Rule: "R2"},
 		{Address: "a.b", Path: "acl2", Rule: "R3"}}}}
-	for state, want := range map[bool]string{true: `1 of 3: acl "public" R1; tags { R2; ~ a 1 2; }`, false: `2 of 3: tags { R2; ~ a 1 2; }; … 1 unchanged`} {
-		it := Items(p, verdicts, options(state))[0]
-		if got := fmt.Sprintf("%d of %d: %s", len(it.Findings), it.Flagged, render(it)); got != want {
+	for state, want := range map[bool]string{true: "acl R1, tags R2, 1 of 3 apart", false: "tags R2, 2 of 3 apart"} {
+		it, got := Items(p, verdicts, options(state))[0], ""
+		for _, l := range it.Lines {
+			for _, f := range l.Findings {
+				got += l.Key + " " + f.Rule + ", "
+			}
+		}
+		if got += fmt.Sprintf("%d of %d apart", len(it.Findings), it.Flagged); got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}
@@ -88,7 +191,8 @@ func TestKinds(t *testing.T) {
 		{"address":"a.out","deposed":"01","change":{"actions":["delete"]}}],
 		"action_invocations":[{"address":"action.a.b","type":"a"}],
 		"resource_drift":[{"address":"a.gone","change":{"actions":["delete"],"before":{}}}],
-		"output_changes":{"o":{"actions":["create"],"after":1,"after_sensitive":true}}`)
+		"output_changes":{"o":{"actions":["create"],"after":1,"after_sensitive":true},
+			"p":{"actions":["update"],"before":1,"before_sensitive":true,"after_unknown":true}}`)
 	var got string
 	for _, it := range Items(p, nil, options(true)) {
 		got += fmt.Sprintf("\n%s %s %s%s", it.Kinds, it.Address, it.Notes, render(it))
@@ -99,27 +203,62 @@ func TestKinds(t *testing.T) {
 [move] a.new [moved from a.old]
 [action] action.a.b [requested with -invoke]
 [drift] a.gone [deleted outside the configuration]
-[output] output.o []+ value sensitive`; got != want {
+[output] output.o []+ value = (sensitive)
+[output] output.p []! value = (sensitive) → (known after apply) # it is no longer sensitive, so it will be shown in clear`; got != want {
 		t.Errorf("got %s\nwant %s", got, want)
 	}
 }
 
 func TestLongDiffCountsOmittedLines(t *testing.T) {
-	it := Items(update(t, `"before":{},"after":{"l":[`+strings.Repeat("1,", linesMax)+`1]}`), nil, options(true))[0]
-	if len(it.Lines) != linesMax || it.Omitted != 3 {
+	p := update(t, `"before":{},"after":{"l":[`+strings.Repeat("1,", linesMax)+`1]}`)
+	if it := Items(p, nil, Options{})[0]; len(it.Lines) != linesMax || it.Omitted != 3 {
 		t.Errorf("%d lines, %d omitted", len(it.Lines), it.Omitted)
+	}
+	if it := Items(p, nil, Options{Unlimited: true})[0]; len(it.Lines) != linesMax+3 || it.Omitted != 0 {
+		t.Errorf("unlimited: %d lines, %d omitted", len(it.Lines), it.Omitted)
+	}
+}
+
+// The library's search stops after 100 edits, which must not turn kept lines into changes.
+func TestManyScatteredEdits(t *testing.T) {
+	var before, after []string
+	for i := range 3000 {
+		before, after = append(before, fmt.Sprint("line ", i), "}"), append(after, fmt.Sprint("line ", i), "}")
+		if i%10 == 0 {
+			after = append(after, fmt.Sprint("new ", i), "}")
+		}
+	}
+	for _, l := range Items(update(t, texts(strings.Join(before, "\n"), strings.Join(after, "\n"))), nil, Options{Unlimited: true})[0].Lines {
+		if l.Op == OpRemove {
+			t.Fatalf("%s is shown as removed", l.New.Text)
+		}
 	}
 }
 
 func TestSince(t *testing.T) {
-	approved := update(t, `"before":{},"after":{"a":1,"s":"x"},"after_sensitive":{"s":true},"after_unknown":{"u":true}`)
-	current := update(t, `"before":{},"after":{"a":2,"s":"y","u":3},"after_sensitive":{"s":true}`)
-	for state, want := range map[bool]string{true: `~ a 1 2; ~ s sensitive sensitive; ~ u known after apply 3`, false: `~ a differs; ~ s differs; ~ u differs`} {
+	approved := update(t, `"before":{"k":1},"after":{"a":1,"k":1,"l":[2],"s":"x"},"after_sensitive":{"s":true},"after_unknown":{"u":true}`)
+	current := update(t, `"before":{"k":2},"after":{"a":2,"k":2,"l":[1,2],"s":"y","u":3},"after_sensitive":{"s":true}`)
+	const planned = `! a = 1 → 2; l = [; + 1; 2; ]; ! s = (sensitive) # the value changes; ! u = (known after apply) → 3; ! k (in the state) = `
+	for state, want := range map[bool]string{true: planned + "1 → 2", false: planned + "differs"} {
 		if got := render(Since(approved, current, options(state))[0]); got != want {
-			t.Errorf("got %s, want %s", got, want)
+			t.Errorf("got %s\nwant %s", got, want)
 		}
 	}
 	if got := Since(current, current, options(true)); got != nil {
 		t.Errorf("equal plans differ: %v", got)
+	}
+}
+
+func BenchmarkChangedList(b *testing.B) {
+	var before, after []string
+	for i := range 5000 {
+		before, after = append(before, rule(i, `""`, "a")), append(after, rule(4999-i, "null", "a", "b"))
+	}
+	p, err := plan.Decode([]byte(`{"resource_changes":[{"address":"a.b","change":{"actions":["update"],` + attribute(list(before...), list(after...)) + `}}]}`))
+	if err != nil {
+		b.Fatal(err)
+	}
+	for b.Loop() {
+		Items(p, nil, Options{State: true, Folds: true})
 	}
 }

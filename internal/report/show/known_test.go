@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/assize-iac/assize/internal/plan"
-	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/report/show"
 )
 
@@ -21,9 +20,9 @@ func TestKnownValuesBesideUnknownOnes(t *testing.T) {
 		"change":{"actions":["delete","create"],"before":{"size":1},"after":{"size":2},"after_unknown":{` + strings.Join(unknown, ",") + `}}}]}`))
 	var out strings.Builder
 	if err == nil {
-		err = show.Plan(&out, p, page.Options{})
+		err = show.Plan(&out, p, show.Options{})
 	}
-	for _, want := range []string{"size: 1 → 2", `"core"} (partly known after apply)`} {
+	for _, want := range []string{"size = 1 → 2", `name = "core"`, "id = (known after apply)"} {
 		if err != nil || !strings.Contains(out.String(), want) {
 			t.Errorf("want %q, got %v:\n%s", want, err, &out)
 		}

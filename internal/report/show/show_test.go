@@ -201,7 +201,7 @@ func TestHostile(t *testing.T) {
 	})
 }
 
-// TestManyEdits pins that what forces a replacement is never cut.
+// TestManyEdits pins that the terminal cuts no change.
 func TestManyEdits(t *testing.T) {
 	t.Parallel()
 	before, after := map[string]any{"zz": "a"}, map[string]any{"zz": "b"}
@@ -212,7 +212,7 @@ func TestManyEdits(t *testing.T) {
 		Address: "x.y", Action: plan.Replace, Actions: []string{"create", "delete"}, ReplacePaths: []string{"zz"}, Before: before, After: after,
 	}}}
 	got := render(t, p, page.Options{})
-	for _, want := range []string{`zz: "a" → "b" (forces the replacement)`, "and 31 values more", "+/- x.y"} {
+	for _, want := range []string{`zz = "a" → "b" # forces replacement`, `a49 = "x" → "y"`, "+/- x.y"} {
 		if !strings.Contains(got, want) {
 			t.Errorf("want %q in\n%s", want, got)
 		}
@@ -235,7 +235,7 @@ func TestSecretKeys(t *testing.T) {
 			t.Fatal(err)
 		}
 		got := render(t, p, page.Options{})
-		if !strings.Contains(got, "keys: ") || !strings.Contains(got, "(sensitive)") || strings.Contains(got, "tok") {
+		if !strings.Contains(got, "keys = ") || !strings.Contains(got, "(sensitive)") || strings.Contains(got, "tok") {
 			t.Errorf("%s: got\n%s", marks, got)
 		}
 	}
@@ -267,7 +267,7 @@ func FuzzPlan(f *testing.F) {
 func render(t rapid.TB, p *plan.Plan, o page.Options) string {
 	t.Helper()
 	var b bytes.Buffer
-	if err := show.Plan(&b, p, o); err != nil {
+	if err := show.Plan(&b, p, show.Options{Options: o}); err != nil {
 		t.Fatal(err)
 	}
 	return b.String()

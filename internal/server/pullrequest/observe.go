@@ -95,7 +95,7 @@ func (p *pass) observePlan(ctx context.Context, m *rollout.Member, x *postgres.R
 		return nil
 	}
 	var text strings.Builder
-	if room := planTextsMax / len(p.rollout.Members); !m.SummaryOnly && room >= 500 && show.Plan(&text, planned, page.Options{}) == nil {
+	if room := planTextsMax / len(p.rollout.Members); !m.SummaryOnly && room >= 500 && show.Plan(&text, planned, show.Options{}) == nil {
 		m.Plan = page.Clip(text.String(), room)
 	}
 	prior, pending := x.Before.State, preview.Pending{}
@@ -175,7 +175,7 @@ func (p *pass) difference(ctx context.Context, m *rollout.Member, reviewedRun st
 	d, differs := run.CompareReplan(reviewed, planned)
 	if differs != nil && !m.SummaryOnly {
 		var text strings.Builder
-		err := report.Diff(&text, d, page.Options{})
+		err := show.Diff(&text, d, show.Options{})
 		return page.Clip(text.String(), 4000), err
 	}
 	if differs == nil && m.Replanned { // unknown values in the preview could hide this

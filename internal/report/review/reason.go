@@ -1,4 +1,4 @@
-package show
+package review
 
 // Reason puts the word that a tool gives as the reason of a change into plain
 // words. Both tools may add to the list at any time: a word that is not known is

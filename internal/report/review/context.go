@@ -1,0 +1,176 @@
+package review
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/plan"
+)
+
+const (
+	contextMax = 8  // members; small collections are shown whole to readers of the state
+	leavesMax  = 12 // of an unchanged field that identifies its element
+)
+
+// A visibility says whether an unchanged member is shown.
+type visibility int
+
+const (
+	folded      visibility = iota
+	incidental             // helps with this object, and is left out when objects are grouped
+	identifying            // is needed to understand the change
+)
+
+// objectMembers writes an object's changed fields and their context, and counts the rest.
+func (d *differ) objectMembers(at position, members []member) {
+	changed := func(m member) bool { return m.difference == different }
+	onlyLabels := !slices.ContainsFunc(members, func(m member) bool { return changed(m) && !isLabelField(m.name) })
+	least := leastShown(members)
+	var skipped []member
+	for _, m := range members {
+		shown := identifying
+		if m.difference < least && !d.inFold {
+			shown = d.fieldVisibility(at, m, len(members))
+		}
+		if shown == identifying && !changed(m) && at.depth < 0 && onlyLabels {
+			shown = incidental
+		}
+		if shown == folded {
+			skipped = append(skipped, m)
+		} else {
+			d.member(m, shown)
+		}
+	}
+	d.skip(at, skipped, "attribute")
+}
+
+// leastShown returns the smallest difference that is shown. Normalisation is only counted,
+// unless nothing else changes.
+func leastShown(members []member) difference {
+	if slices.ContainsFunc(members, func(m member) bool { return m.difference == different || m.moved && m.difference == equal }) {
+		return different
+	}
+	return normalised
+}
+
+func (d *differ) fieldVisibility(parent position, m member, siblings int) visibility {
+	role := roleOf(m.name)
+	isElement := len(parent.path) > 0 && parent.path[len(parent.path)-1].Kind == plan.Index
+	switch {
+	case d.inContext:
+		return identifying
+	case d.isWanted(m) && (d.State || m.difference == normalised):
+		return incidental
+	case isEmpty(m.after.value) || len(leavesOf(m.after.value)) > leavesMax:
+		return folded
+	case parent.depth < 0 && (m.name == "id" || m.name == "name"):
+		return incidental
+	case parent.depth < 0 && role == roleScope, isElement && role != roleNone:
+		return identifying
+	case parent.inDocument && role == roleScope:
+		return identifying // such as the only statement of a policy
+	case d.State && parent.depth >= 0 && !isComposite(m.after.value) && (isElement || siblings <= contextMax):
+		return incidental
+	}
+	return folded
+}
+
+func (d *differ) isWanted(m member) bool {
+	if len(d.wanted) == 0 {
+		return false
+	}
+	own := m.at.path.String()
+	return slices.ContainsFunc(d.wanted, func(path string) bool { return within(path, own) })
+}
+
+// listMembers writes a list's changed elements and their neighbours, and counts each gap.
+func (d *differ) listMembers(at position, members []member) {
+	// An element that moves while it is normalised is almost always in a set.
+	least := leastShown(members)
+	changed := func(i int) bool {
+		return 0 <= i && i < len(members) && (members[i].difference >= least || members[i].moved && members[i].difference == equal)
+	}
+	var skipped []member
+	for i, m := range members {
+		shown := folded
+		switch {
+		case changed(i) || d.inFold || d.inContext:
+			shown = identifying
+		case d.isWanted(m) && d.State:
+			shown = incidental
+		case isComposite(m.after.value):
+		case changed(i-1) || changed(i+1) || d.State && len(members) <= contextMax:
+			shown = incidental
+		}
+		if shown == folded {
+			skipped = append(skipped, m)
+			continue
+		}
+		d.skip(at, skipped, "element")
+		skipped = nil
+		d.member(m, shown)
+	}
+	d.skip(at, skipped, "element")
+}
+
+func (d *differ) member(m member, shown visibility) {
+	specific, inContext := d.specific, d.inContext
+	defer func() { d.specific, d.inContext = specific, inContext }()
+	d.specific = specific || shown == incidental
+	switch {
+	case m.difference == normalised && !isComposite(m.after.value) && !d.hides(m.before, m.after):
+		d.add(m.at, Line{New: note(describeBlank(m.before) + " → " + describeBlank(m.after))})
+	case m.moved && m.difference == equal:
+		first := len(d.lines)
+		d.value(m.at, "", m.before, m.after)
+		if first < len(d.lines) {
+			d.lines[first].Op = OpChange
+		}
+	default:
+		d.inContext = inContext || m.difference == equal && !d.isWanted(m)
+		d.value(m.at, m.op(), m.before, m.after)
+	}
+}
+
+func describeBlank(s side) string {
+	if !s.exists {
+		return "absent"
+	}
+	return format(s).Text
+}
+
+// skip counts members that are not shown. Their values are state, which not every reader may see.
+func (d *differ) skip(parent position, skipped []member, noun string) {
+	if len(skipped) == 0 {
+		return
+	}
+	var normalisedCount, movedCount int
+	for _, m := range skipped {
+		if m.difference == normalised {
+			normalisedCount++
+		}
+		if m.moved {
+			movedCount++
+		}
+	}
+	if len(skipped) > 1 {
+		noun += "s"
+	}
+	var except []string
+	if normalisedCount > 0 {
+		except = append(except, fmt.Sprintf("empty versus null in %d", normalisedCount))
+	}
+	if movedCount > 0 {
+		except = append(except, fmt.Sprintf("the position of %d", movedCount))
+	}
+	text := fmt.Sprintf("%d unchanged %s", len(skipped), noun)
+	if len(except) > 0 {
+		text += ", except for " + strings.Join(except, " and ")
+	}
+	d.omit(parent.inner(), Line{New: note(text), specific: len(except) == 0}, d.State, func(fold *differ) {
+		for _, m := range skipped {
+			fold.member(m, identifying)
+		}
+	})
+}

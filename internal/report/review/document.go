@@ -1,0 +1,197 @@
+package review
+
+import (
+	"bytes"
+	"compress/gzip"
+	"encoding/base64"
+	"errors"
+	"io"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/assize-iac/assize/internal/plan/planjson"
+)
+
+const (
+	base64Min  = 24      // characters; shorter words are often valid base64 by chance
+	decodedMax = 1 << 20 // bytes of base64 or YAML; longer values are compared as text
+)
+
+// document writes strings that hold JSON, YAML, base64 or several lines, and reports whether it did.
+func (d *differ) document(at position, op string, before, after side) bool {
+	prefix := ""
+	if old, next, ok := decodeBoth(decodeBase64, before, after); ok {
+		if d.hides(old, next) {
+			d.masked(at, op, before, after)
+			return true
+		}
+		if op == OpChange && old.value == next.value {
+			return false // only the encoding differs
+		}
+		prefix, before, after = "base64 ", old, next
+	}
+	inside := at
+	inside.inDocument = true
+	if old, next, ok := decodeBoth(decodeJSON, before, after); ok {
+		if op == OpChange && compareSides(old, next, true) == equal {
+			d.add(at, Line{Op: op, New: note(prefix + "JSON"), Note: "only its formatting or key order changes"})
+			d.omit(at.inner(), Line{New: note("2 equivalent texts")}, !d.secret(old.value), func(fold *differ) {
+				fold.textLines(at.inner(), op, prefix, before, after)
+			})
+			return true
+		}
+		if d.collection(inside, op, prefix+"JSON ", old, next) {
+			return true
+		}
+		if d.hides(old, next) {
+			d.masked(at, op, old, next)
+			return true
+		}
+	}
+	if op == OpChange {
+		if old, next, ok := decodeYAMLChange(before, after); ok && d.collection(inside, op, prefix+"YAML ", old, next) {
+			return true
+		}
+	}
+	multiline := func(s side) bool { return s.exists && strings.Contains(s.value.(string), "\n") }
+	if prefix == "" && !multiline(before) && !multiline(after) {
+		return false
+	}
+	d.textLines(at, op, prefix, before, after)
+	return true
+}
+
+// decodeBoth decodes each side that exists.
+func decodeBoth(decode func(string) (any, bool), before, after side) (old, next side, ok bool) {
+	sides := [2]side{before, after}
+	for i, s := range sides {
+		if !s.exists {
+			continue
+		}
+		if sides[i].value, ok = decode(s.value.(string)); !ok {
+			return before, after, false
+		}
+	}
+	return sides[0], sides[1], true
+}
+
+func decodeJSON(text string) (any, bool) {
+	v, ok, _ := planjson.Inner(text)
+	return v, ok
+}
+
+// decodeBase64 accepts only text of several lines or JSON, which may be compressed with
+// gzip: user data, but not a token or a hash.
+func decodeBase64(text string) (any, bool) {
+	if len(text) < base64Min || len(text) > decodedMax {
+		return nil, false
+	}
+	data, err := base64.StdEncoding.DecodeString(text)
+	if err == nil && bytes.HasPrefix(data, []byte("\x1f\x8b")) {
+		var plain io.Reader
+		if plain, err = gzip.NewReader(bytes.NewReader(data)); err == nil {
+			data, err = io.ReadAll(io.LimitReader(plain, decodedMax+1))
+		}
+	}
+	binary := func(r rune) bool { return unicode.IsControl(r) && !unicode.IsSpace(r) }
+	if err != nil || len(data) > decodedMax || !utf8.Valid(data) || bytes.ContainsFunc(data, binary) {
+		return nil, false
+	}
+	_, isJSON := decodeJSON(string(data))
+	return string(data), isJSON || bytes.Contains(data, []byte("\n"))
+}
+
+// decodeYAMLChange decodes two YAML texts if their structure shows all that differs in
+// meaning. Comments count, because cloud-init and others act on them.
+func decodeYAMLChange(before, after side) (old, next side, ok bool) {
+	var comments [][]string
+	old, next, ok = decodeBoth(func(text string) (any, bool) {
+		var r yamlReader
+		v, ok := r.read(text)
+		comments = append(comments, r.comments)
+		return v, ok
+	}, before, after)
+	return old, next, ok && slices.Equal(comments[0], comments[1]) && compareSides(old, next, true) != equal
+}
+
+// A rawScalar is an unquoted YAML scalar whose type depends on the YAML version.
+type rawScalar string
+
+// A yamlReader converts YAML to plan values. It rejects aliases, tags and repeated keys.
+type yamlReader struct {
+	comments    []string
+	unsupported bool
+}
+
+func (r *yamlReader) read(text string) (any, bool) {
+	if len(text) > decodedMax || !strings.Contains(text, "\n") {
+		return nil, false
+	}
+	var documents []any
+	for decoder := yaml.NewDecoder(strings.NewReader(text)); ; {
+		var node yaml.Node
+		if err := decoder.Decode(&node); errors.Is(err, io.EOF) {
+			break
+		} else if err != nil {
+			return nil, false
+		}
+		documents = append(documents, r.convert(&node))
+	}
+	for _, v := range documents {
+		switch v.(type) {
+		case map[string]any, []any:
+		default:
+			return nil, false // any script is a valid YAML scalar
+		}
+	}
+	if len(documents) == 1 {
+		return documents[0], !r.unsupported
+	}
+	r.comments = append(r.comments, "---") // several documents are not one list
+	return documents, len(documents) > 0 && !r.unsupported
+}
+
+func (r *yamlReader) convert(n *yaml.Node) any {
+	for _, comment := range []string{n.HeadComment, n.LineComment, n.FootComment} {
+		if comment != "" {
+			r.comments = append(r.comments, comment)
+		}
+	}
+	r.unsupported = r.unsupported || n.Anchor != "" || n.Kind == yaml.AliasNode || n.Style&yaml.TaggedStyle != 0
+	children := make([]any, len(n.Content))
+	for i, child := range n.Content {
+		children[i] = r.convert(child)
+	}
+	switch n.Kind {
+	case yaml.DocumentNode:
+		return children[0]
+	case yaml.SequenceNode:
+		return children
+	case yaml.MappingNode:
+		object := map[string]any{}
+		for i := 0; i < len(children); i += 2 {
+			key := n.Content[i]
+			_, repeated := object[key.Value]
+			r.unsupported = r.unsupported || repeated || key.Kind != yaml.ScalarNode
+			object[key.Value] = children[i+1]
+		}
+		return object
+	}
+	return yamlScalar(n)
+}
+
+func yamlScalar(n *yaml.Node) any {
+	switch {
+	case n.Style != 0:
+		return n.Value
+	case n.Value == "":
+		return nil
+	case n.Tag != "!!str", slices.Contains([]string{"y", "n", "yes", "no", "on", "off"}, strings.ToLower(n.Value)):
+		return rawScalar(n.Value)
+	}
+	return n.Value
+}

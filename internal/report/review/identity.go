@@ -1,0 +1,43 @@
+package review
+
+import "strings"
+
+// A role is what a field tells a reviewer about the object that has it. Plans carry no
+// schema, so roles come from the names that providers and policy languages commonly use.
+type role int
+
+const (
+	roleNone  role = iota
+	roleName       // tells the object from its siblings
+	roleScope      // says what the object applies to, such as a rule's port
+)
+
+// roles is keyed by lower-case names without underscores.
+var roles = func() map[string]role {
+	all := map[string]role{}
+	for name := range strings.FieldsSeq(`id name key sid devicename ruleno rulenumber originid pathpattern
+		attributename mountpath containername indexname`) {
+		all[name] = roleName
+	}
+	for name := range strings.FieldsSeq(`port fromport toport containerport hostport ports portrange protocol ipprotocol
+		destinationportrange destinationportranges sourceaddressprefix cidrblock cidrblocks ipv6cidrblock ipv6cidrblocks
+		cidripv4 cidripv6 destinationcidrblock securitygroups sourceranges direction access priority
+		effect action actions notaction resource resources notresource principal principals notprincipal condition
+		role member type kind namespace path host prefix variable test`) {
+		all[name] = roleScope
+	}
+	return all
+}()
+
+func roleOf(field string) role {
+	return roles[strings.ToLower(strings.ReplaceAll(field, "_", ""))]
+}
+
+// isLabelField reports whether a resource's attribute holds only its tags.
+func isLabelField(name string) bool {
+	switch name {
+	case "tags", "tags_all", "labels", "effective_labels", "terraform_labels":
+		return true
+	}
+	return false
+}

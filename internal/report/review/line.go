@@ -1,0 +1,77 @@
+package review
+
+import (
+	"iter"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/report/page"
+)
+
+// The operations of a [Line]. A line without one is context.
+const (
+	OpAdd    = "add"
+	OpRemove = "remove"
+	OpChange = "change"
+)
+
+// A Line is one row of a diff.
+type Line struct {
+	Op       string
+	Indent   string
+	Key      string
+	Old, New Value // Old is set only when one value replaces another
+	Note     string
+	Forces   bool // a replacement
+	Findings []api.Finding
+
+	// Omission marks a line that counts what is left out at its place. Folded holds those
+	// lines if [Options.Folds] is set and the reader may see them.
+	Omission bool
+	Folded   []Line
+
+	specific bool // context that would keep the same change to two objects from reading alike
+}
+
+func (l *Line) addNote(note string) {
+	if l.Note != "" && note != "" {
+		l.Note += "; "
+	}
+	l.Note += note
+}
+
+// A Value is text to display. Mark is "unknown", "sensitive", "note" or, for a literal, "".
+type Value struct {
+	Text, Mark string
+	Changed    [][2]int // the byte ranges of Text that differ from the other side, if only some do
+}
+
+var (
+	unknownValue   = Value{Text: "known after apply", Mark: "unknown"}
+	sensitiveValue = Value{Text: "sensitive", Mark: "sensitive"}
+)
+
+func literal(text string) Value { return Value{Text: page.Visible(text)} }
+func note(text string) Value    { return Value{Text: text, Mark: "note"} }
+
+// A Segment is a part of a value's text.
+type Segment struct {
+	Text    string
+	Changed bool
+}
+
+// Segments divides the text at the changed ranges.
+func (v Value) Segments() iter.Seq[Segment] {
+	return func(yield func(Segment) bool) {
+		at := 0
+		for _, r := range v.Changed {
+			if !yield(Segment{v.Text[at:r[0]], false}) || !yield(Segment{v.Text[r[0]:r[1]], true}) {
+				return
+			}
+			at = r[1]
+		}
+		yield(Segment{v.Text[at:], false})
+	}
+}
+
+func indent(depth int) string { return strings.Repeat("  ", depth) }

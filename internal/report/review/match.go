@@ -1,0 +1,273 @@
+package review
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+)
+
+// Settings of the search for similar elements.
+const (
+	similarityMin = 0.35
+	candidatesMax = 24 // old elements that one new element is scored against
+	identityBoost = 3  // weight of a field that identifies its element
+)
+
+// A matcher pairs the elements of two lists. A plan does not say whether a list is a
+// set, so an element's position never decides alone.
+type matcher struct {
+	old, next           []side
+	oldTaken, nextTaken []bool
+	matches             []match
+}
+
+// matchElements returns every element of two lists in reading order.
+func (b builder) matchElements(old, next []side) []match {
+	m := matcher{old: old, next: next, oldTaken: make([]bool, len(old)), nextTaken: make([]bool, len(next))}
+	switch {
+	case len(old) == 0 || len(next) == 0:
+	case len(old) == 1 && len(next) == 1 && isComposite(old[0].value) && isComposite(next[0].value):
+		m.pair(0, 0) // usually a nested block
+	default:
+		oldKeys, nextKeys := fingerprints(old, false), fingerprints(next, false)
+		anchors := map[int]bool{}
+		for _, found := range commonSubsequence(oldKeys, nextKeys) {
+			m.pair(found.old, found.next)
+			anchors[found.old] = true
+		}
+		m.pairEqual(oldKeys, nextKeys)
+		if len(m.matches) < min(len(old), len(next)) {
+			m.pairEqual(fingerprints(old, true), fingerprints(next, true))
+			m.pairSimilar()
+			m.pairRest(b.hides)
+		}
+		slices.SortFunc(m.matches, func(a, b match) int { return a.next - b.next })
+		markMoves(m.matches, func(found match) bool { return anchors[found.old] })
+	}
+	return interleave(m.matches, len(old), len(next))
+}
+
+// isComposite reports whether a value has parts that a diff can show separately.
+func isComposite(v any) bool {
+	switch v := v.(type) {
+	case map[string]any, []any:
+		return true
+	case string:
+		return len(v) > longText || strings.Contains(v, "\n") || strings.HasPrefix(v, "{")
+	}
+	return false
+}
+
+func (m *matcher) pair(i, j int) {
+	m.oldTaken[i], m.nextTaken[j] = true, true
+	m.matches = append(m.matches, match{old: i, next: j})
+}
+
+// unmatched returns the indices that are not taken.
+func unmatched(taken []bool) (indices []int) {
+	for i, is := range taken {
+		if !is {
+			indices = append(indices, i)
+		}
+	}
+	return indices
+}
+
+func (m *matcher) pairEqual(oldKeys, nextKeys []string) {
+	waiting := map[string][]int{}
+	for _, i := range unmatched(m.oldTaken) {
+		waiting[oldKeys[i]] = append(waiting[oldKeys[i]], i)
+	}
+	for _, j := range unmatched(m.nextTaken) {
+		if queue := waiting[nextKeys[j]]; len(queue) > 0 {
+			m.pair(queue[0], j)
+			waiting[nextKeys[j]] = queue[1:]
+		}
+	}
+}
+
+// pairRest pairs the remaining elements in order where either is secret, so that one
+// side's mark also hides the other side's version of the secret.
+func (m *matcher) pairRest(secret func(before, after side) bool) {
+	old, next := unmatched(m.oldTaken), unmatched(m.nextTaken)
+	for k := range min(len(old), len(next)) {
+		if secret(m.old[old[k]], m.next[next[k]]) {
+			m.pair(old[k], next[k])
+		}
+	}
+}
+
+// pairSimilar pairs the most similar elements first.
+func (m *matcher) pairSimilar() {
+	type scored struct {
+		old, next int
+		score     float64
+	}
+	profiles, holders := map[int]profile{}, map[feature][]int{}
+	for _, i := range unmatched(m.oldTaken) {
+		profiles[i] = profileOf(m.old[i])
+		for _, f := range profiles[i].features() {
+			holders[f] = append(holders[f], i)
+		}
+	}
+	var all []scored
+	for _, j := range unmatched(m.nextTaken) {
+		p := profileOf(m.next[j])
+		for _, i := range candidates(p, holders, j) {
+			if score := similarity(profiles[i], p); score >= similarityMin {
+				all = append(all, scored{i, j, score})
+			}
+		}
+	}
+	distance := func(s scored) int { return max(s.old-s.next, s.next-s.old) }
+	slices.SortFunc(all, func(a, b scored) int {
+		return cmp.Or(cmp.Compare(b.score, a.score), distance(a)-distance(b), a.next-b.next, a.old-b.old)
+	})
+	for _, s := range all {
+		if !m.oldTaken[s.old] && !m.nextTaken[s.next] {
+			m.pair(s.old, s.next)
+		}
+	}
+}
+
+// candidates returns the old elements that share the rarest features with p. Among the
+// holders of a common feature it prefers those near the given index.
+func candidates(p profile, holders map[feature][]int, index int) (found []int) {
+	features := p.features()
+	slices.SortStableFunc(features, func(a, b feature) int { return len(holders[a]) - len(holders[b]) })
+	for _, f := range features {
+		near, _ := slices.BinarySearch(holders[f], index)
+		for _, i := range holders[f][max(0, min(near-candidatesMax/2, len(holders[f])-candidatesMax)):] {
+			if len(found) == candidatesMax {
+				return found
+			}
+			if !slices.Contains(found, i) {
+				found = append(found, i)
+			}
+		}
+	}
+	return found
+}
+
+// A profile lists the fields of an element that are set, sorted by name. A list or a
+// long text is one field without a name.
+type profile []profileField
+
+type profileField struct {
+	name   string
+	role   role
+	leaves []string // sorted; nil if the field is unknown
+}
+
+// A feature is one leaf of one field.
+type feature struct{ field, leaf string }
+
+func profileOf(s side) (p profile) {
+	switch v := s.value.(type) {
+	case map[string]any:
+		for _, name := range fieldNames(s) {
+			if child := s.field(name); child.unknown == true || !isEmpty(child.value) {
+				p = append(p, profileField{name, roleOf(name), leavesOf(child.value)})
+			}
+		}
+	case []any:
+		p = profile{{leaves: leavesOf(v)}}
+	case string:
+		if isComposite(v) {
+			words := slices.DeleteFunc(splitWords(v), func(word string) bool { return !isWord(word) })
+			slices.Sort(words)
+			p = profile{{leaves: slices.Compact(words)}}
+		}
+	}
+	return p
+}
+
+// leavesOf returns each scalar in v with the keys that lead to it, sorted and without duplicates.
+func leavesOf(v any) (leaves []string) {
+	var collect func(prefix string, v any)
+	collect = func(prefix string, v any) {
+		switch v := v.(type) {
+		case map[string]any:
+			for key, e := range v {
+				collect(prefix+key+"\x00", e)
+			}
+		case []any:
+			for _, e := range v {
+				collect(prefix, e)
+			}
+		default:
+			if !isEmpty(v) {
+				leaves = append(leaves, prefix+scalarKey(v))
+			}
+		}
+	}
+	collect("", v)
+	slices.Sort(leaves)
+	return slices.Compact(leaves)
+}
+
+func (p profile) features() (all []feature) {
+	for _, f := range p {
+		for _, leaf := range f.leaves {
+			all = append(all, feature{f.name, leaf})
+		}
+	}
+	return all
+}
+
+// similarity is the weighted share of fields that agree, from 0 to 1. A name counts for
+// more than all other fields: equal names pair two elements, and different ones rarely do.
+func similarity(a, b profile) float64 {
+	var agreed, total, named float64
+	for len(a) > 0 || len(b) > 0 {
+		var f profileField
+		var share float64
+		switch {
+		case len(b) == 0 || len(a) > 0 && a[0].name < b[0].name:
+			f, a = a[0], a[1:]
+		case len(a) == 0 || b[0].name < a[0].name:
+			f, b = b[0], b[1:]
+		default:
+			other := a[0].leaves
+			f, a, b = b[0], a[1:], b[1:]
+			share = overlap(other, f.leaves)
+			if f.role == roleName && f.leaves != nil && other != nil {
+				named += 2*share - 1
+			}
+		}
+		weight := 1.0
+		if f.role != roleNone {
+			weight = identityBoost
+		}
+		if f.leaves != nil {
+			agreed, total = agreed+weight*share, total+weight
+		}
+	}
+	switch {
+	case total == 0:
+		return 0
+	case named > 0:
+		return 0.5 + agreed/total/2
+	case named < 0:
+		return agreed / total / 2
+	}
+	return agreed / total
+}
+
+// overlap returns the share of two sorted sets that is in both.
+func overlap(a, b []string) float64 {
+	size, shared := len(a)+len(b), 0
+	for len(a) > 0 && len(b) > 0 {
+		order := strings.Compare(a[0], b[0])
+		if order == 0 {
+			shared++
+		}
+		if order <= 0 {
+			a = a[1:]
+		}
+		if order >= 0 {
+			b = b[1:]
+		}
+	}
+	return float64(2*shared) / float64(max(1, size))
+}

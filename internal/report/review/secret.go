@@ -1,0 +1,132 @@
+package review
+
+import (
+	"encoding/json"
+	"slices"
+
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/plan/mark"
+	"github.com/assize-iac/assize/internal/report/page"
+)
+
+// text masks and escapes a text of the plan. Masking comes first, because an escaped
+// secret is no longer found.
+func (b builder) text(s string) string {
+	for _, p := range b.plans {
+		s = p.Redact(s)
+	}
+	return page.Visible(b.scrub(s))
+}
+
+func (b builder) address(s string) string {
+	for _, p := range b.plans {
+		s = p.RedactAddress(s)
+	}
+	return page.Visible(b.scrub(s))
+}
+
+func (o Options) scrub(s string) string {
+	if o.Scrub == nil {
+		return s
+	}
+	return o.Scrub(s)
+}
+
+// secret reports whether v holds a copy of a secret.
+func (b builder) secret(v any) bool {
+	return slices.ContainsFunc(b.plans, func(p *plan.Plan) bool { return p.HasSecret(v) }) || b.Scrub != nil && b.scrubs(v)
+}
+
+func (o Options) scrubs(v any) bool {
+	switch v := v.(type) {
+	case string:
+		return o.Scrub(v) != v
+	case json.Number:
+		return o.scrubs(string(v))
+	case rawScalar:
+		return o.scrubs(string(v))
+	case []any:
+		return slices.ContainsFunc(v, o.scrubs)
+	case map[string]any:
+		for key, e := range v {
+			if o.scrubs(key) || o.scrubs(e) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// hides reports whether any part of either side is sensitive. Both sides are then masked,
+// because the other one is probably an earlier or later version of the secret.
+func (b builder) hides(before, after side) bool {
+	return mark.Any(before.sensitive) || mark.Any(after.sensitive) || b.secret(before.value) || b.secret(after.value)
+}
+
+// masked writes a value of which nothing may be shown, and says what happens to it.
+func (d *differ) masked(at position, op string, before, after side) {
+	l := Line{Op: op, New: sensitiveValue}
+	was, is := mark.Any(before.sensitive), mark.Any(after.sensitive)
+	if after.unknown == true {
+		l.New = unknownValue
+	}
+	switch {
+	case op != OpChange:
+	case before.unknown == true:
+		l.Old = unknownValue
+	case after.unknown == true:
+		l.Old = sensitiveValue
+	case compareSides(before.unmarked(), after.unmarked(), at.inDocument) == equal:
+		l.addNote("the value is unchanged")
+	default:
+		l.addNote("the value changes")
+	}
+	switch {
+	case op != OpChange || after.unknown == true && len(at.path) > 0: // providers mark a computed value once it is known
+	case was && !is:
+		l.addNote("it is no longer sensitive, so it will be shown in clear")
+	case is && !was:
+		l.addNote("it becomes sensitive")
+	}
+	d.add(at, l)
+}
+
+func (s side) unmarked() side {
+	s.sensitive = nil
+	return s
+}
+
+// unionMarks returns marks that cover both a and b.
+func unionMarks(a, b any) any {
+	if !mark.Any(a) {
+		return b
+	}
+	if !mark.Any(b) {
+		return a
+	}
+	first, isObject := a.(map[string]any)
+	second, alsoObject := b.(map[string]any)
+	if !isObject || !alsoObject {
+		return unionListMarks(a, b)
+	}
+	union := map[string]any{}
+	for _, marks := range []map[string]any{first, second} {
+		for key := range marks {
+			union[key] = unionMarks(first[key], second[key])
+		}
+	}
+	return union
+}
+
+func unionListMarks(a, b any) any {
+	first, _ := a.([]any)
+	second, _ := b.([]any)
+	if len(first) == 0 || len(first) != len(second) {
+		return true
+	}
+	union := make([]any, len(first))
+	for i := range union {
+		union[i] = unionMarks(first[i], second[i])
+	}
+	return union
+}

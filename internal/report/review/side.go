@@ -1,0 +1,210 @@
+package review
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/plan/mark"
+)
+
+// A side is a value before or after a change, with the plan's marks for it.
+type side struct {
+	value, unknown, sensitive any
+	exists                    bool
+}
+
+func (s side) marked() bool { return mark.Fitted(s.sensitive, s.value) == true }
+
+func (s side) child(step plan.Step) side {
+	take := func(v any) (any, bool) {
+		if step.Kind != plan.Index {
+			object, _ := v.(map[string]any)
+			e, ok := object[step.Key]
+			return e, ok
+		}
+		if list, _ := v.([]any); step.Index < len(list) {
+			return list[step.Index], true
+		}
+		return nil, false
+	}
+	var c side
+	c.value, c.exists = take(s.value)
+	if c.unknown, _ = take(s.unknown); s.unknown == true || c.value == nil && mark.Any(c.unknown) {
+		c.unknown, c.exists = true, true
+	}
+	if c.sensitive, _ = take(s.sensitive); s.marked() {
+		c.sensitive = true
+	}
+	return c
+}
+
+func (s side) field(name string) side { return s.child(plan.Step{Key: name}) }
+
+// elements includes unknown elements beyond the end of the known list.
+func (s side) elements() (all []side) {
+	s.sensitive = mark.Fitted(s.sensitive, s.value) // once, instead of for each element
+	for i := 0; s.unknown != true; i++ {
+		e := s.child(plan.Step{Kind: plan.Index, Index: i})
+		if !e.exists {
+			break
+		}
+		all = append(all, e)
+	}
+	return all
+}
+
+// fieldNames returns the sorted keys of objects, including those of unknown values.
+func fieldNames(sides ...side) (names []string) {
+	for _, s := range sides {
+		object, _ := s.value.(map[string]any)
+		names = slices.AppendSeq(names, maps.Keys(object))
+		unknown, _ := s.unknown.(map[string]any)
+		for name, marks := range unknown {
+			if mark.Any(marks) {
+				names = append(names, name)
+			}
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// both reports whether each side is absent or a known, unmarked T.
+func both[T any](before, after side) bool {
+	fits := func(s side) bool {
+		_, ok := s.value.(T)
+		return (ok || !s.exists) && s.unknown != true && !s.marked()
+	}
+	return fits(before) && fits(after)
+}
+
+func isEmpty(v any) bool {
+	switch v := v.(type) {
+	case string:
+		return v == ""
+	case []any:
+		return len(v) == 0
+	case map[string]any:
+		return len(v) == 0
+	}
+	return v == nil
+}
+
+// A difference says how much two values differ.
+type difference int
+
+const (
+	equal      difference = iota
+	normalised            // only between "" and null, which providers exchange freely
+	different
+)
+
+// compareSides compares two values and their marks. In a document, null is an ordinary value.
+func compareSides(before, after side, inDocument bool) difference {
+	if before.unknown == true || after.unknown == true {
+		return differentUnless(before.unknown == true && after.unknown == true) // both only between two plans
+	}
+	if before.exists != after.exists {
+		return different
+	}
+	if before.value == nil && after.value == nil {
+		return equal
+	}
+	if before.marked() != after.marked() {
+		return different
+	}
+	_, oldObject := before.value.(map[string]any)
+	_, nextObject := after.value.(map[string]any)
+	_, oldList := before.value.([]any)
+	_, nextList := after.value.([]any)
+	worst := equal
+	switch {
+	case oldObject && nextObject:
+		for _, name := range fieldNames(before, after) {
+			if worst = max(worst, compareFields(before.field(name), after.field(name), inDocument)); worst == different {
+				break
+			}
+		}
+	case oldList && nextList:
+		old, next := before.elements(), after.elements()
+		worst = differentUnless(len(old) == len(next))
+		for i := 0; i < len(old) && worst != different; i++ {
+			worst = max(worst, compareSides(old[i], next[i], inDocument))
+		}
+	default:
+		worst = differentUnless(!oldObject && !oldList && before.value == after.value)
+	}
+	return worst
+}
+
+// compareFields is compareSides for a member of an object. An absent key that becomes ""
+// is a new map entry, not normalisation.
+func compareFields(before, after side, inDocument bool) difference {
+	blank := func(s side) bool { return s.unknown != true && (s.value == nil || s.value == "") }
+	switch {
+	case inDocument || !blank(before) || !blank(after):
+	case before.exists && after.exists && before.value != after.value, before.exists != after.exists && before.value == after.value:
+		return normalised
+	}
+	return compareSides(before, after, inDocument)
+}
+
+func differentUnless(same bool) difference {
+	if same {
+		return equal
+	}
+	return different
+}
+
+// fingerprints returns texts that are equal for equal elements. Loose ones ignore empty fields.
+func fingerprints(elements []side, loose bool) []string {
+	keys := make([]string, len(elements))
+	for i, e := range elements {
+		var b strings.Builder
+		writeFingerprint(&b, e, loose)
+		keys[i] = b.String()
+	}
+	return keys
+}
+
+func writeFingerprint(b *strings.Builder, s side, loose bool) {
+	if s.unknown == true {
+		b.WriteByte('?')
+		return
+	}
+	switch s.value.(type) {
+	case map[string]any:
+		b.WriteByte('{')
+		for _, name := range fieldNames(s) {
+			if child := s.field(name); !loose || child.unknown == true || !isEmpty(child.value) {
+				b.WriteString(scalarKey(name))
+				writeFingerprint(b, child, loose)
+			}
+		}
+		b.WriteByte('}')
+	case []any:
+		b.WriteByte('[')
+		for _, e := range s.elements() {
+			writeFingerprint(b, e, loose)
+		}
+		b.WriteByte(']')
+	default:
+		b.WriteString(scalarKey(s.value))
+	}
+}
+
+// scalarKey returns a text that identifies a scalar and shows where it ends.
+func scalarKey(v any) string {
+	switch v := v.(type) {
+	case string:
+		return strconv.Itoa(len(v)) + `"` + v
+	case json.Number:
+		return "#" + string(v) + ";"
+	}
+	return fmt.Sprintf("%T(%[1]v)", v)
+}

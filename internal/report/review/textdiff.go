@@ -1,0 +1,291 @@
+package review
+
+import (
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/report/page"
+)
+
+// Limits in bytes, except for contextLines.
+const (
+	longText     = 160     // a longer changed value is cut down to the parts that differ
+	contextText  = 40      // kept on each side of such a part
+	valueMax     = 4000    // of any other value
+	foldedMax    = 100_000 // of a value in a fold
+	contextLines = 3
+)
+
+// textLines writes two texts line by line, with a few unchanged lines around each change.
+func (d *differ) textLines(at position, op, prefix string, before, after side) {
+	old, next := splitLines(before), splitLines(after)
+	ends := func(lines []string) bool { return len(lines) == 0 || lines[len(lines)-1] == "" }
+	switch oldEnds, nextEnds := ends(old), ends(next); {
+	case op == OpChange && before.value != "" && after.value != "" && oldEnds && !nextEnds:
+		at.note = strings.TrimPrefix(at.note+"; the final newline is removed", "; ")
+	case op == OpChange && before.value != "" && after.value != "" && !oldEnds && nextEnds:
+		at.note = strings.TrimPrefix(at.note+"; a final newline is added", "; ")
+	}
+	trim := func(lines []string) []string {
+		if len(lines) > 0 && ends(lines) {
+			return lines[:len(lines)-1]
+		}
+		return lines
+	}
+	old, next = trim(old), trim(next)
+	matches := interleave(commonSubsequence(old, next), len(old), len(next))
+	d.block(at, op, prefix+"<<EOT", "EOT", func() {
+		for start := 0; start < len(matches); {
+			var kept, removed, added []string
+			end := start
+			for ; end < len(matches) && matches[end].old >= 0 && matches[end].next >= 0; end++ {
+				kept = append(kept, old[matches[end].old])
+			}
+			d.unchangedLines(at.inner(), kept, start == 0, end == len(matches))
+			for ; end < len(matches) && matches[end].next < 0; end++ {
+				removed = append(removed, old[matches[end].old])
+			}
+			for ; end < len(matches) && matches[end].old < 0; end++ {
+				added = append(added, next[matches[end].next])
+			}
+			d.changedLines(at.inner(), removed, added)
+			start = end
+		}
+	})
+}
+
+func splitLines(s side) []string {
+	if text, ok := s.value.(string); ok {
+		return strings.Split(text, "\n")
+	}
+	return nil
+}
+
+// unchangedLines folds the lines that are not near a change.
+func (d *differ) unchangedLines(at position, lines []string, first, last bool) {
+	write := func(d *differ, lines []string) {
+		for _, line := range lines {
+			d.single(at, Line{New: literal(line)})
+		}
+	}
+	head, tail := contextLines, contextLines
+	if first {
+		head = 0
+	}
+	if last {
+		tail = 0
+	}
+	if d.inFold || d.inContext || len(lines) <= head+tail+1 {
+		write(d, lines)
+		return
+	}
+	write(d, lines[:head])
+	rest := lines[head : len(lines)-tail]
+	d.omit(at, Line{New: note(page.Plural(len(rest), "unchanged line")), specific: true}, true, func(fold *differ) { write(fold, rest) })
+	write(d, lines[len(lines)-tail:])
+}
+
+// changedLines writes one hunk. If it replaces line for line, the words that differ stand out.
+func (d *differ) changedLines(at position, removed, added []string) {
+	old, next := displayLines(removed, added), displayLines(added, removed)
+	var full []Line
+	cut := 0
+	for i := 0; len(old) == len(next) && i < len(old); i++ {
+		oldLine, nextLine := old[i], next[i]
+		var n int
+		if old[i].New, next[i].New, n = d.contrast(oldLine.New.Text, nextLine.New.Text); n > 0 {
+			oldLine.Op, nextLine.Op = OpRemove, OpAdd
+			cut, full = cut+n, append(full, oldLine, nextLine)
+		}
+	}
+	for _, l := range old {
+		l.Op = OpRemove
+		d.single(at, l)
+	}
+	for _, l := range next {
+		l.Op = OpAdd
+		d.single(at, l)
+	}
+	d.omitText(at, cut, "unchanged character", full...)
+}
+
+// displayLines quotes the lines that would look like a different one among others.
+func displayLines(lines, others []string) (out []Line) {
+	look := func(line string) string { return strings.TrimRight(page.Visible(line), " ") }
+	alike := map[string]string{}
+	for _, line := range others {
+		alike[look(line)] = line
+	}
+	for _, line := range lines {
+		if other, ok := alike[look(line)]; ok && other != line {
+			out = append(out, Line{New: literal(plan.Quote(line)), Note: "quoted to show its white space"})
+		} else {
+			out = append(out, Line{New: literal(line)})
+		}
+	}
+	return out
+}
+
+// changedScalar writes a value that another one replaces.
+func (d *differ) changedScalar(at position, before, after side) {
+	l := Line{Op: OpChange, Old: format(before), New: format(after)}
+	full := []Line{{Op: OpRemove, New: l.Old}, {Op: OpAdd, New: l.New}}
+	cut, noun := 0, "unchanged character"
+	switch {
+	case after.unknown == true && !d.inFold:
+		// There is nothing to compare it with, and it is often a whole computed block.
+		if len(l.Old.Text) > longText+contextText {
+			l.Old, cut = clip(l.Old, longText)
+		}
+		full, noun = full[:1], "more character"
+	case l.Old.Mark == "" && l.New.Mark == "":
+		l.Old, l.New, cut = d.contrast(l.Old.Text, l.New.Text)
+	}
+	d.single(at, l)
+	d.omitText(at.inner(), cut, noun, full...)
+}
+
+// single writes a line, and folds the end of a very long value.
+func (d *differ) single(at position, l Line) {
+	limit := valueMax
+	if d.inFold {
+		limit = foldedMax
+	}
+	if d.Unlimited || len(l.Old.Text) <= limit && len(l.New.Text) <= limit {
+		d.add(at, l)
+		return
+	}
+	full := l
+	var oldCut, newCut int
+	l.Old, oldCut = clip(l.Old, limit)
+	l.New, newCut = clip(l.New, limit)
+	d.add(at, l)
+	d.omitText(at.inner(), oldCut+newCut, "more character", full)
+}
+
+// omitText counts n characters that the previous lines leave out.
+func (d *differ) omitText(at position, n int, noun string, full ...Line) {
+	if n == 0 {
+		return
+	}
+	l := Line{New: note(page.Plural(n, noun)), specific: strings.HasPrefix(noun, "unchanged")}
+	d.omit(at, l, !d.inFold, func(fold *differ) {
+		for _, l := range full {
+			fold.single(at, l)
+		}
+	})
+}
+
+// clip shortens a value to about limit bytes, and returns the number of characters cut.
+func clip(v Value, limit int) (Value, int) {
+	if len(v.Text) <= limit {
+		return v, 0
+	}
+	limit = runeStart(v.Text, limit)
+	out := Value{Text: v.Text[:limit] + "…", Mark: v.Mark}
+	for _, r := range v.Changed {
+		if r[0] < limit {
+			out.Changed = append(out.Changed, [2]int{r[0], min(r[1], limit)})
+		}
+	}
+	return out, utf8.RuneCountInString(v.Text[limit:])
+}
+
+// runeStart returns the start of the character at offset i.
+func runeStart(text string, i int) int {
+	for i > 0 && !utf8.RuneStart(text[i]) {
+		i--
+	}
+	return i
+}
+
+// contrast marks the words in which two texts differ. In long texts it replaces the
+// common parts that are far from a difference with "…", and counts their characters.
+func (d *differ) contrast(oldText, newText string) (old, next Value, cut int) {
+	parts := diffWords(oldText, newText)
+	shorten := !d.inFold && max(len(oldText), len(newText)) > longText
+	var oldOut, newOut strings.Builder
+	common := 0
+	for i, p := range parts {
+		text := p.common
+		common += len(text)
+		head, tail := contextText, contextText
+		if i == 0 {
+			head = 1 // the opening quote
+		}
+		if p.removed == "" && p.added == "" {
+			tail = 1
+		}
+		if shorten && len(text) > head+tail+contextText {
+			from, to := runeStart(text, head), runeStart(text, len(text)-tail)
+			cut, text = cut+utf8.RuneCountInString(text[from:to]), text[:from]+"…"+text[to:]
+		}
+		appendPart(&oldOut, &old, text, p.removed)
+		appendPart(&newOut, &next, text, p.added)
+	}
+	if old.Text, next.Text = oldOut.String(), newOut.String(); common <= 2 || 4*common < min(len(oldText), len(newText)) {
+		old.Changed, next.Changed = nil, nil // nearly everything differs
+	}
+	return old, next, cut
+}
+
+func appendPart(text *strings.Builder, v *Value, common, changed string) {
+	text.WriteString(common)
+	if changed != "" {
+		v.Changed = append(v.Changed, [2]int{text.Len(), text.Len() + len(changed)})
+		text.WriteString(changed)
+	}
+}
+
+// A textPart is a common text and the difference that follows it.
+type textPart struct{ common, removed, added string }
+
+func diffWords(oldText, newText string) (parts []textPart) {
+	old, next := splitWords(oldText), splitWords(newText)
+	var common, removed, added strings.Builder
+	flush := func() {
+		parts = append(parts, textPart{common.String(), removed.String(), added.String()})
+		common, removed, added = strings.Builder{}, strings.Builder{}, strings.Builder{}
+	}
+	for _, m := range interleave(commonSubsequence(old, next), len(old), len(next)) {
+		switch {
+		case m.next < 0:
+			removed.WriteString(old[m.old])
+		case m.old < 0:
+			added.WriteString(next[m.next])
+		default:
+			if removed.Len()+added.Len() > 0 {
+				flush()
+			}
+			common.WriteString(old[m.old])
+		}
+	}
+	flush()
+	return parts
+}
+
+// wordMax divides long words, such as encoded data, so that their common start is found.
+const wordMax = 32
+
+// splitWords divides a text into words and single other characters.
+func splitWords(text string) (words []string) {
+	for text != "" {
+		_, end := utf8.DecodeRuneInString(text)
+		if isWord(text) {
+			for end < min(len(text), wordMax) && isWord(text[end:]) {
+				_, size := utf8.DecodeRuneInString(text[end:])
+				end += size
+			}
+		}
+		words, text = append(words, text[:end]), text[end:]
+	}
+	return words
+}
+
+// isWord reports whether a text starts with a letter or a digit.
+func isWord(text string) bool {
+	r, _ := utf8.DecodeRuneInString(text)
+	return unicode.IsLetter(r) || unicode.IsDigit(r)
+}
