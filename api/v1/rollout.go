@@ -55,6 +55,35 @@ type Rollout struct {
 	Stacks   []RolloutStack     `json:"stacks" doc:"by wave and key; empty in lists"`
 	Removed  []api.RemovedStack `json:"removed,omitempty" doc:"deleted stacks, whose resources still exist"`
 	Checks   []NamedCheck       `json:"checks,omitempty"`
+
+	Diffs map[string]Diff `json:"diffs,omitempty" doc:"the distinct changes of all stacks, by id; empty in lists"`
+}
+
+// A Diff is one distinct change, which any number of resources and stacks can share.
+type Diff struct {
+	Kinds       []string `json:"kinds" doc:"such as destroy, replace, update, create, import, move, drift, check or output; the main one first"`
+	Rows        []string `json:"rows,omitempty" doc:"each starts with +, -, ! for a changed value, # for a note, or a space"`
+	RowsOmitted int      `json:"rows_omitted,omitempty" doc:"beyond the limit; the run has all"`
+}
+
+// A StackReview is what a reviewer reads of one stack's plan.
+type StackReview struct {
+	Changes       ChangeList `json:"changes"`
+	Difference    ChangeList `json:"difference,omitzero" doc:"from the reviewed preview"`
+	SinceApproval ChangeList `json:"since_approval,omitzero"`
+	ToolText      string     `json:"tool_text,omitempty" doc:"the plan as the tool printed it, if it is short; otherwise see the run's log"`
+}
+
+// A ChangeList names the resources of one stack that have each [Diff].
+type ChangeList struct {
+	Listed  []DiffUse      `json:"listed,omitempty"`
+	Omitted map[string]int `json:"omitted,omitempty" doc:"changes beyond the limit, by kind; the run has all"`
+}
+
+// A DiffUse names the resources that have one [Diff].
+type DiffUse struct {
+	Diff      string   `json:"diff" doc:"key in the rollout's diffs"`
+	Addresses []string `json:"addresses"`
 }
 
 // A PullRequest is the pull request of a rollout.
@@ -82,10 +111,14 @@ type RolloutStack struct {
 
 	Summary       *api.Summary    `json:"summary,omitempty"`
 	Changes       []PlannedChange `json:"changes,omitempty" doc:"at most 200, destructive ones first"`
-	Findings      []string        `json:"findings,omitempty" doc:"at most 20, denials first"`
+	Findings      []string        `json:"findings,omitempty" doc:"denials first"`
 	Plan          string          `json:"plan,omitempty" doc:"shortened text; omitted with plan_output: summary"`
 	Difference    string          `json:"difference,omitempty" doc:"how the real plan exceeds the reviewed preview"`
 	SinceApproval string          `json:"since_approval,omitempty" doc:"how the plan differs from the last approved one"`
+
+	Review          *StackReview `json:"review,omitempty"`
+	ChangesOmitted  int          `json:"changes_omitted,omitempty" doc:"beyond the limit of changes"`
+	FindingsOmitted int          `json:"findings_omitted,omitempty" doc:"beyond the limit; the run has all"`
 
 	Diagnostics        []api.Diagnostic `json:"diagnostics,omitempty" doc:"errors first"`
 	DiagnosticsOmitted int              `json:"diagnostics_omitted,omitempty" doc:"beyond the limit; the log has all"`

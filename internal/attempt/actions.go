@@ -55,6 +55,8 @@ type JobRun struct {
 	Deferred bool        `json:"deferred"`
 	Summary  api.Summary `json:"summary"`
 	ShowLog  bool        `json:"show_log"` // false with plan_output: summary
+
+	Report string `json:"report,omitempty"` // Markdown for the job summary
 }
 
 // Check records a named check for a run's stack.

@@ -63,6 +63,13 @@ func TestCompare(t *testing.T) {
 	}
 }
 
+func TestReview(t *testing.T) {
+	t.Parallel()
+	if text, err := measureReview("", "", 10, 1); err != nil || !strings.Contains(text, "List of 100 strings, all changed") {
+		t.Errorf("%v\n%s", err, text)
+	}
+}
+
 func TestOnlyRewritesItsSection(t *testing.T) {
 	t.Parallel()
 	page := filepath.Join(t.TempDir(), "page.md")

@@ -52,6 +52,7 @@ func main() {
 				return measureWrites(dir, bin, *baseline, n, runs, *while)
 			}},
 		{"pull-requests", "Pull requests", flag.String("pull-requests", "1000", "numbers of stacks of a connected repository"), 20, measurePullRequests},
+		{"review", "Review", flag.String("review", "500", "numbers of stacks in a comment; lists have ten times as many elements"), 2, measureReview},
 		{"stacks", "Stacks on the server", flag.String("stacks", "50000", "numbers of stacks to list"), v2Page,
 			func(dir, bin string, n, _ int) (string, error) { return listed(dir, bin, n, *while, time.Minute) }},
 		{"runs", "Remote runs", flag.String("runners", "200", "numbers of simulated runners"), 1,

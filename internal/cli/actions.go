@@ -14,11 +14,20 @@ import (
 	"github.com/assize-iac/assize/internal/report/page"
 )
 
-// summarize adds what a rollout has come to to the summary of a step of GitHub
-// Actions. Elsewhere it writes nothing.
+const summaryVariable = "GITHUB_STEP_SUMMARY"
+
+// summaryPath returns the file of a GitHub Actions step's summary, or "" elsewhere.
+func summaryPath() string {
+	if os.Getenv("GITHUB_ACTIONS") != "true" {
+		return ""
+	}
+	return os.Getenv(summaryVariable)
+}
+
+// summarize adds the status of a rollout's stacks to the job summary, if there is one.
 func summarize(r api.Rollout) error {
-	path := os.Getenv("GITHUB_STEP_SUMMARY")
-	if os.Getenv("GITHUB_ACTIONS") != "true" || path == "" {
+	path := summaryPath()
+	if path == "" {
 		return nil
 	}
 	var summary bytes.Buffer
@@ -39,7 +48,7 @@ func (g *Globals) handOn(e *repo.Repository, a api.Affected) error {
 	for _, p := range e.Scan.Problems {
 		problems = append(problems, p.Message)
 	}
-	if path := os.Getenv("GITHUB_STEP_SUMMARY"); path != "" {
+	if path := summaryPath(); path != "" {
 		var summary bytes.Buffer
 		if err := graph.Summary(&summary, a, problems); err != nil {
 			return err

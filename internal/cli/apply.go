@@ -137,7 +137,9 @@ func applyAlone(ctx context.Context, g *Globals, o applyOptions) (api.Applied, e
 	if o.quiet {
 		printer.hold()
 	}
+	summarize := g.watchAlone(j, api.StackApplied)
 	result, err := j.Apply(ctx, o.local())
+	summarize(err)
 	printer.release(err)
 	return result, reported(o.explainOverrides(typed("assize apply", o.command, err)))
 }

@@ -116,7 +116,9 @@ func runPlan(ctx context.Context, g *Globals, o planOptions) error {
 	if o.quiet {
 		printer.hold()
 	}
+	summarize := g.watchAlone(j, api.StackPlanned)
 	r, err := j.Plan(ctx, o.local())
+	summarize(err)
 	printer.release(err)
 	printer.progress.step("")
 	if !r.Saved {
@@ -169,6 +171,7 @@ func planMany(cmd *cobra.Command, g *Globals, c choice, o planOptions) error {
 const noStacksFound = "No stacks found.\nA stack needs a backend block, a cloud block or a lock file, or an entry in stacks.include of assize.yaml."
 
 func (r *rolloutCommand) plan(ctx context.Context, keys []stack.Key, o planOptions) (api.Rollout, error) {
+	r.planning = true
 	planned, err := r.Plan(ctx, keys, o.local())
 	switch {
 	case err != nil || len(keys) > 0:

@@ -13,6 +13,8 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/httpbind"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/report/comment"
+	grouping "github.com/assize-iac/assize/internal/report/group"
 	"github.com/assize-iac/assize/internal/report/page"
 )
 
@@ -100,7 +102,7 @@ func rolloutSubject(x v1.Rollout) string {
 
 func newRolloutShowCmd(g *Globals) *cobra.Command {
 	const example = "assize rollout show acme/infra#12"
-	return g.command(asking{use: "show ROLLOUT", short: "Show a rollout's verdict, blockers and stacks", long: rolloutArgument,
+	return g.command(asking{use: "show ROLLOUT", short: "Show a rollout's verdict, stacks and changes", long: rolloutArgument,
 		args: exactlyOne("rollout", example), example: "  " + example,
 		do: func(ctx context.Context, r *remote, args []string) error {
 			var x v1.Rollout
@@ -125,10 +127,19 @@ func newRolloutShowCmd(g *Globals) *cobra.Command {
 			if _, err := p.WriteTo(g.Out); err != nil || len(x.Stacks) == 0 {
 				return err
 			}
-			return show(g, r, x.Stacks, "WAVE,STACK,STATUS,CHANGES,RUN,ERROR", func(s v1.RolloutStack) []string {
+			err = show(g, r, x.Stacks, "WAVE,STACK,STATUS,CHANGES,RUN,ERROR", func(s v1.RolloutStack) []string {
 				changes := runChanges(v1.Run{Summary: s.Summary, HasChanges: s.Status != api.StackUnchanged})
 				return []string{strconv.Itoa(s.Wave + 1), s.Key, string(s.Status), changes, s.Run, s.Error}
 			})
+			if err != nil {
+				return err
+			}
+			return comment.Terminal(g.Out, grouping.Rollout(x), comment.TerminalOptions{Options: g.pageOptions(), Elsewhere: func(s *v1.RolloutStack) string {
+				if s == nil || s.RunURL == "" {
+					return x.URL
+				}
+				return s.RunURL
+			}})
 		}})
 }
 

@@ -32,6 +32,9 @@ type rolloutCommand struct {
 
 	board *board // nil unless stacks are running
 	kind  api.RolloutKind
+
+	planning bool // an apply plans only some stacks again, so their changes are no overview
+	overview overview
 }
 
 // withRollout scans the repository and calls do with an interruptible context.
@@ -77,6 +80,13 @@ func (r *rolloutCommand) Attach(j *local.Job, output io.Writer) {
 	session.Plain, session.Terse, session.Force = r.g.plain(r.g.Out), true, r.force
 	j.Stack.Ask = r.g.asker(r.interrupted, j, r.board.pause)
 	j.Emit = (&jobPrinter{job: j, look: r.g.reportOptions()}).print
+	if r.printsOverview() || summaryPath() != "" {
+		r.overview.watch(j, r.planning)
+	}
+}
+
+func (r *rolloutCommand) printsOverview() bool {
+	return r.planning && !r.json && !r.choice.quiet
 }
 
 func (r *rolloutCommand) Explain(j *local.Job, result *api.StackResult, err error) error {
@@ -102,8 +112,11 @@ func (r *rolloutCommand) Done(result api.StackResult, output []byte) {
 // (docs/exit-codes.md#several-stacks).
 func (r *rolloutCommand) finish(result api.Rollout, err error) error {
 	if r.board != nil {
-		err = errors.Join(err, r.board.close(result), summarize(result))
-		r.board = nil
+		if r.printsOverview() {
+			err = errors.Join(err, r.overview.print(r.board.writer(), r.g.pageOptions(), result.Stacks, r.choice.dir))
+		}
+		err = errors.Join(err, r.board.close(result), summarize(result), r.overview.summarize(result.Stacks))
+		r.board, r.planning, r.overview = nil, false, overview{}
 	}
 	if err != nil {
 		return err

@@ -138,7 +138,7 @@ func (g *Globals) executeRun(ctx context.Context, id, mode string) error {
 	}
 	fmt.Fprintf(g.Out, "Run status: %s. See %s\n", status, r.URL)
 	summary, err := json.Marshal(r.Summary)
-	err = cmp.Or(err, appendStepFile("GITHUB_STEP_SUMMARY", "[Assize run](%s): `%s`\n", r.URL, status),
+	err = cmp.Or(err, appendStepFile(summaryVariable, "[Assize run](%s): `%s`\n%s", r.URL, status, r.Report),
 		appendStepFile("GITHUB_OUTPUT", "has-changes=%t\ndrifted=%t\nsummary=%s\n", r.Changes, r.Drifted, summary))
 	switch {
 	case err != nil || r.Deferred:

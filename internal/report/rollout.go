@@ -3,8 +3,8 @@ package report
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
@@ -17,8 +17,20 @@ const StickyMarker = "<!-- assize:sticky -->"
 // stickyMax leaves room below 65,000 bytes for headings and notes about omissions.
 const stickyMax = 63_000
 
+// spanMax is the number of characters from which a finding or a code span is shortened.
+const spanMax = 1500
+
 // Code returns a user's text as a Markdown code span, in which mentions and links are inert.
-func Code(text string) string { return code(text, 500) }
+func Code(text string) string { return code(shorten(page.Visible(text), spanMax+100), 2*spanMax) }
+
+// shorten cuts text after limit characters and counts the rest.
+func shorten(text string, limit int) string {
+	rest := utf8.RuneCountInString(text) - limit
+	if rest <= 0 {
+		return text
+	}
+	return string([]rune(text)[:limit]) + "… (" + page.Plural(rest, "more character") + " on the server)"
+}
 
 // StackList returns the first ten keys in Markdown.
 func StackList(keys []string) string {
@@ -27,7 +39,7 @@ func StackList(keys []string) string {
 		shown = append(shown, Code(key))
 	}
 	if len(keys) > len(shown) {
-		shown = append(shown, fmt.Sprintf("and %d more", len(keys)-len(shown)))
+		shown = append(shown, fmt.Sprintf("and %d more (see `assize rollout show`)", len(keys)-len(shown)))
 	}
 	return cmp.Or(strings.Join(shown, ", "), "no stacks")
 }
@@ -43,11 +55,11 @@ func FindingLines(verdicts []api.Verdict) (lines []string) {
 			findings = append(findings, f)
 		}
 		if v.Error != "" {
-			lines = append(lines, page.Clip("ERROR "+v.Path+": "+v.Error, 500))
+			lines = append(lines, shorten("ERROR "+v.Path+": "+v.Error, spanMax))
 		}
 	}
 	for _, f := range ranked(findings) {
-		lines = append(lines, page.Clip(strings.TrimSpace(level(f)+" "+f.Rule+") "+f.Address)+": "+f.Message, 500))
+		lines = append(lines, shorten(strings.TrimSpace(level(f)+" "+f.Rule+") "+f.Address)+": "+f.Message, spanMax))
 	}
 	return lines
 }
@@ -97,76 +109,12 @@ func RolloutHeading(r v1.Rollout) string {
 	return c.String()
 }
 
-// RolloutComment returns the sticky comment of a pull request (docs/pull-requests.md#the-comment).
-func RolloutComment(r v1.Rollout) string {
-	var c comment
-	c.WriteString(StickyMarker + "\n" + RolloutHeading(r))
-	var destroys, findings, errors, differences, since, plans []string
-	for _, s := range r.Stacks {
-		key := Code(s.Key)
-		for _, change := range s.Changes {
-			if verb := map[string]string{"delete": "destroy", "replace": "replace"}[change.Action]; verb != "" {
-				destroys = append(destroys, "- **"+verb+"** "+Code(change.Address)+" in "+key)
-			}
-		}
-		if s.Summary != nil && s.Summary.Destroy > len(s.Changes) {
-			destroys = append(destroys, fmt.Sprintf("- %d more in %s", s.Summary.Destroy-len(s.Changes), key))
-		}
-		for _, f := range s.Findings {
-			findings = append(findings, "- "+key+": "+Code(f))
-		}
-		if s.Error != "" && s.Status != api.StackBlocked {
-			errors = append(errors, "- "+key+": "+code(s.Error, 1000))
-		}
-		differences, since, plans = addBlock(differences, key, s.Difference), addBlock(since, key, s.SinceApproval), addBlock(plans, key, s.Plan)
-	}
-	c.section("#### Destroys and replacements", 8000, destroys)
-	c.section("#### Errors", 5000, errors)
-	c.section("#### Policy findings", 8000, findings)
-	c.section("#### Differences from the preview", 8000, differences)
-	c.section("#### Changes since the last approval", 8000, since)
-	c.section("#### Notes", 4000, rolloutNotes(r))
-	c.section("#### Stacks\n\n| Wave | Stack | Status | Changes |\n|--:|---|---|---|", stickyMax, stackRows(r.Stacks))
-	if c.section("<details><summary>Plans</summary>", stickyMax, plans); len(plans) > 0 {
-		c.WriteString("\n</details>\n")
-	}
-	return c.String()
-}
-
 // addBlock adds an indented code block, which no content can close.
 func addBlock(items []string, key, text string) []string {
 	if text == "" {
 		return items
 	}
 	return append(items, "\n"+key+"\n\n    "+strings.Join(page.Paragraphs(text), "\n    "))
-}
-
-func rolloutNotes(r v1.Rollout) (items []string) {
-	for _, s := range r.Removed {
-		items = append(items, "- "+Code(s.Key)+" is removed from the repository. **Its resources are not destroyed.**")
-	}
-	var others []int
-	keys := map[int][]string{}
-	for _, s := range r.Stacks {
-		for _, n := range s.Overlaps {
-			others, keys[n] = append(others, n), append(keys[n], s.Key)
-		}
-	}
-	slices.Sort(others)
-	for _, n := range slices.Compact(others) {
-		items = append(items, fmt.Sprintf("- #%d changes the same resources in %s.", n, StackList(keys[n])))
-	}
-	for _, c := range r.Checks {
-		item := "- Check " + Code(strings.TrimSpace(c.Name+": "+c.Status+" "+c.Summary)) + " for " + Code(c.Key)
-		if c.URL != "" {
-			item += " ([details](" + c.URL + "))"
-		}
-		items = append(items, item)
-	}
-	for _, w := range r.Warnings {
-		items = append(items, "- "+Code(w))
-	}
-	return items
 }
 
 // StatusName returns the word that comments and web pages use for a stack's status.
@@ -180,23 +128,6 @@ func StatusName(s api.StackStatus) string {
 	return string(s)
 }
 
-func stackRows(stacks []v1.RolloutStack) (rows []string) {
-	for _, s := range stacks {
-		status, changes := StatusName(s.Status), ""
-		if s.RunURL != "" && len(stacks) <= 50 {
-			status = "[" + status + "](" + s.RunURL + ")"
-		}
-		if s.Summary != nil {
-			if changes = page.Tally(*s.Summary); *s.Summary == (api.Summary{}) && s.Status != api.StackUnchanged {
-				changes = "no resource changes"
-			}
-		}
-		// A pipe ends a table cell even inside a code span.
-		rows = append(rows, fmt.Sprintf("| %d | %s | %s | %s |", s.Wave+1, code(strings.ReplaceAll(s.Key, "|", `\x7c`), 200), status, changes))
-	}
-	return rows
-}
-
 // DriftIssue returns the body of the issue about a stack. It contains no values.
 func DriftIssue(r v1.Rollout, s v1.RolloutStack) string {
 	if s.Status != api.StackDrifted {
@@ -208,6 +139,9 @@ func DriftIssue(r v1.Rollout, s v1.RolloutStack) string {
 	var items []string
 	for _, change := range s.Changes {
 		items = append(items, "- "+Code(change.Address)+": "+change.Action)
+	}
+	if s.ChangesOmitted > 0 {
+		items = append(items, fmt.Sprintf("- %d more in [the run](%s)", s.ChangesOmitted, s.RunURL))
 	}
 	c.section("#### Differences", stickyMax, items)
 	return c.String()

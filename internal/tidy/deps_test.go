@@ -78,6 +78,9 @@ var imports = []struct {
 	{"internal/report/board", "api report/page"},
 	{"internal/report/graph", "api report/page"},
 	{"internal/report/inforce", "api report/page settings stack"},
+	{"internal/report/budget", ""},
+	{"internal/report/group", "api api/v1 diagnostic report report/budget report/page report/review"},
+	{"internal/report/comment", "api api/v1 lazy report report/budget report/group report/page"},
 	{"internal/report/trial", "api report/page"},
 
 	// Policy engines and tools for policies.
@@ -147,29 +150,29 @@ var imports = []struct {
 	{"internal/server/unsupported", ""},
 	{"internal/server/postgres", "api api/v1 attempt diagnostic executable forge gate identity identity/mint lazy problem rollout run server/notify server/unsupported state workload"},
 	{"internal/server/sealed", "api problem server/artifact"},
-	{"internal/server/control", "api api/v1 attempt attempt/archive diagnostic evidence executable forge forge/source gate identity lazy loopback plan plan/mark policy policy/suite problem redact report/review rollout run server/artifact server/federation server/notify server/policyset server/postgres server/sealed state state/statediff tarwalk toolchain/selection workload"},
+	{"internal/server/control", "api api/v1 attempt attempt/archive diagnostic evidence executable forge forge/source gate identity lazy loopback plan plan/mark policy policy/suite problem redact report/comment report/group report/review rollout run server/artifact server/federation server/notify server/policyset server/postgres server/sealed state state/statediff tarwalk toolchain/selection workload"},
 	{"internal/server/backup", "api problem server/artifact server/control server/postgres server/sealed server/unsupported"},
-	{"internal/server/dispatch", "api api/v1 attempt executable forge problem run server/control server/postgres"},
+	{"internal/server/dispatch", "api api/v1 attempt executable forge problem report report/comment report/group run server/control server/postgres"},
 	{"internal/server/httpapi", "api api/v1 attempt forge gate httpbind identity problem run server/artifact server/control server/dispatch server/postgres state workload"},
 	{"internal/server/postgres/cluster", "api filelock lazy problem"},
-	{"internal/server/pullrequest", "api api/v1 confine forge forge/forgehttp forge/lfs forge/source plan policy preview problem repo repo/git report report/page report/show rollout run server/control server/policyset server/postgres settings stack"},
+	{"internal/server/pullrequest", "api api/v1 confine forge forge/forgehttp forge/lfs forge/source plan policy preview problem repo repo/git report report/comment report/group report/page rollout run server/control server/policyset server/postgres settings stack"},
 	{"internal/server/signin", "api identity lazy problem server/control server/postgres"},
 	{"internal/server/tfc", "api api/v1 attempt gate identity lazy problem report/page run server/control server/notify server/postgres server/unsupported state"},
-	{"internal/server/web", "api api/v1 forge forge/github gate identity lazy problem report report/graph report/review run server/control server/postgres state state/statediff"},
+	{"internal/server/web", "api api/v1 forge forge/github gate identity lazy problem report report/graph report/group report/review run server/control server/postgres state state/statediff"},
 	{"internal/server/webhook", "api api/v1 forge problem rollout server/control server/postgres"},
 	{"internal/server/daemon", "api api/client attempt egress executable executor executor/daytona executor/kubernetes filelock forge forge/gitea forge/github identity kms lazy loopback policy problem run s3 sandbox server/artifact server/backup server/control server/dispatch server/federation server/httpapi server/postgres server/postgres/cluster server/pullrequest server/signin server/tfc server/web server/webhook toolchain"},
 
 	// Entry points.
 	{"internal/doctor", "api local problem repo sandbox server/postgres server/postgres/cluster tofu"},
 	{"internal/mcp", "api problem"},
-	{"internal/cli", "actions agent api api/client api/v1 attempt canary credentials doctor evidence executable executor/daytona httpbind identity kms local mcp origin plan plan/compare plan/planfile policy policy/bundle policy/except policy/input policy/mutate policy/rules policy/set policy/suite policy/translate problem repo repo/scan report report/board report/graph report/inforce report/page report/show report/trial rollout rootmodule run runner server/artifact server/backup server/daemon server/policyset settings setup spec stack state state/document strict textfile tofu toolchain/selection"},
+	{"internal/cli", "actions agent api api/client api/v1 attempt canary credentials diagnostic doctor evidence executable executor/daytona httpbind identity kms local mcp origin plan plan/compare plan/planfile policy policy/bundle policy/except policy/input policy/mutate policy/rules policy/set policy/suite policy/translate problem redact repo repo/scan report report/board report/comment report/graph report/group report/inforce report/page report/review report/show report/trial rollout rootmodule run runner server/artifact server/backup server/daemon server/policyset settings setup spec stack state state/document strict textfile tofu toolchain/selection"},
 	{"cmd/assize", "*"},
 	{"internal/mangen", "cli"},
 
 	// Benchmarks and test fixtures.
 	{"internal/forge/githubtest", "api/client api/v1"},
 	{"internal/moto", ""},
-	{"internal/bench", "api api/client api/v1 attempt executor forge forge/githubtest identity identity/mint moto run server/postgres"},
+	{"internal/bench", "api api/client api/v1 attempt executor forge forge/githubtest identity identity/mint moto plan report/comment report/group report/review run server/postgres"},
 }
 
 // impurePackages touch the machine, or join what does. All others are nouns and

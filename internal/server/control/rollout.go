@@ -14,6 +14,7 @@ import (
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/report/group"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/postgres"
@@ -36,6 +37,7 @@ func (c *Control) Rollout(ctx context.Context, who identity.Principal, id string
 		}
 		return err
 	})
+	group.FillTexts(&doc)
 	return doc, err
 }
 

@@ -2,8 +2,13 @@ package control
 
 import (
 	"context"
+	"slices"
 
+	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/report/comment"
+	"github.com/assize-iac/assize/internal/report/review"
+	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
@@ -21,4 +26,46 @@ func (c *Control) RolloutPlan(ctx context.Context, r *postgres.Run) (*plan.Plan,
 		return nil, err
 	}
 	return p.WithSecrets(secrets), nil
+}
+
+// A ForgePlan is a run's plan for readers who may have no account on the server. They see
+// changed values, but no other state.
+type ForgePlan struct {
+	*plan.Plan
+	secrets []string
+}
+
+// ForgePlan reads the plan of a rollout's run.
+func (c *Control) ForgePlan(ctx context.Context, r *postgres.Run) (ForgePlan, error) {
+	p, secrets, err := c.runPlan(ctx, r)
+	if err != nil {
+		return ForgePlan{}, err
+	}
+	return ForgePlan{p.WithSecrets(secrets), secrets}, nil
+}
+
+// Items returns the plan's masked changes.
+func (p ForgePlan) Items(verdicts []api.Verdict) []review.Item {
+	return review.Items(p.Plan, verdicts, review.Options{Scrub: newPlanScrubber(p.secrets)})
+}
+
+// Since returns the masked differences from an earlier plan.
+func (p ForgePlan) Since(earlier ForgePlan) []review.Item {
+	secrets := slices.Concat(p.secrets, earlier.secrets)
+	return review.Since(earlier.WithSecrets(secrets), p.WithSecrets(secrets), review.Options{Scrub: newPlanScrubber(secrets)})
+}
+
+// ToolText returns a run's plan as the tool printed it, or "" if that has more than limit bytes.
+func (c *Control) ToolText(ctx context.Context, id string, limit int) (string, error) {
+	if limit <= 0 {
+		return "", nil
+	}
+	log, err := c.ReadLog(ctx, postgres.Server(), id, LogQuery{Phase: run.PhasePlan})
+	if err != nil || int64(len(log.Text)) < log.Size {
+		return "", err
+	}
+	if text := comment.ToolText(string(log.Text)); len(text) <= limit {
+		return text, nil
+	}
+	return "", nil
 }

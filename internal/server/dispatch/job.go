@@ -70,7 +70,14 @@ func (e *Executor) ShowRun(ctx context.Context, token string, in attempt.ShowRun
 	if err := cmp.Or(err, j.checkWorkflowRun()); err != nil {
 		return attempt.JobRun{}, err
 	}
-	return e.describe(ctx, in.Run)
+	doc, err := e.describe(ctx, in.Run)
+	if err != nil || doc.Stage == run.StageChecking { // the job asks again after the policy phase
+		return doc, err
+	}
+	if doc.Report, err = e.jobSummary(ctx, in.Run, !doc.ShowLog); err != nil { // no reason to fail the job
+		doc.Report = "\nThe server could not read the plan for this summary. See the run.\n"
+	}
+	return doc, nil
 }
 
 func (e *Executor) describe(ctx context.Context, id string) (doc attempt.JobRun, err error) {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/rollout"
@@ -65,7 +66,9 @@ func (p *pass) markApproved() {
 	if p.rollout != nil {
 		p.Approved = p.rollout.ID
 		for _, m := range p.rollout.Members {
-			m.SinceApproval = ""
+			if m.SinceApproval = ""; m.Review != nil {
+				m.Review.SinceApproval = v1.ChangeList{}
+			}
 		}
 	}
 }

@@ -203,5 +203,5 @@ func TestUnplannedConfigurationIsReported(t *testing.T) {
 func TestExceptionForOneStack(t *testing.T) {
 	w := newWorld(t, files{"assize.yaml": policies + "exceptions: except.yaml\n",
 		"except.yaml": "- {rule: no-bad, address: '*', reason: r, owner: o, expires: 2999-01-01, stacks: [app]}\n"})
-	w.open("change", files{"app/main.tf": stackFile("bad", "net"), "dns/main.tf": stackFile("bad", "")}).shows("`app`: `EXCEPTED", "policy denies: dns")
+	w.open("change", files{"app/main.tf": stackFile("bad", "net"), "dns/main.tf": stackFile("bad", "")}).shows("- `EXCEPTED", "policy denies: dns")
 }

@@ -14,6 +14,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/report/comment"
 	"github.com/assize-iac/assize/internal/report/page"
 )
 
@@ -86,7 +87,7 @@ func (p *pass) publishComment(ctx context.Context) (err error) {
 		p.after(wait)
 		return nil
 	}
-	body := report.RolloutComment(r.Document())
+	body := comment.PullRequest(r.Document())
 	if s.Comment == 0 {
 		s.Comment, err = p.client.CreateComment(ctx, p.PullRequest.Number, body)
 	} else if digest(body) != s.Body {

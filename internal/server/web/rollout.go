@@ -10,6 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report/graph"
+	"github.com/assize-iac/assize/internal/report/group"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
@@ -62,15 +63,30 @@ func (s *server) listRollouts(r *request) error {
 type rolloutView struct {
 	repositoryPage
 	v1.Rollout
+	Report *group.Report
 	Waves  map[int][]v1.RolloutStack
 	Total  api.Summary
 	Latest v1.Rollout // set if this one is superseded
 	Locks  []string   // keys of the stacks that its pull request holds
 }
 
-// Listed returns the changes of a stack that the page shows. Destructive ones come first.
-func (rolloutView) Listed(k v1.RolloutStack) excerpt[v1.PlannedChange] {
-	return excerptOf(k.Changes, 5)
+// Link returns the path of a stack's run, or else of the stack, or "".
+func (rolloutView) Link(org string, k v1.RolloutStack) string {
+	switch {
+	case k.Run != "":
+		return runPath(org, k.StackName, k.Run)
+	case k.StackName != "":
+		return stackPath(org, k.StackName)
+	}
+	return ""
+}
+
+// IsFindings reports whether a part holds sentences rather than diffs.
+func (v rolloutView) IsFindings(p *group.Part) bool { return p == &v.Report.Findings }
+
+// StartsOpen reports whether a change is unfolded at first. Long ones and most creations are not.
+func (rolloutView) StartsOpen(s group.Section, e group.Entry) bool {
+	return len(e.Rows) > 0 && len(e.Rows) <= 40 && (len(s.Entries) <= 3 || group.RankOf(e.Kinds) != group.Creation)
 }
 
 func (s *server) showRollout(r *request) error {
@@ -82,7 +98,7 @@ func (s *server) showRollout(r *request) error {
 	if err != nil {
 		return err
 	}
-	v := rolloutView{repositoryPage: p, Rollout: x, Waves: map[int][]v1.RolloutStack{}}
+	v := rolloutView{repositoryPage: p, Rollout: x, Report: group.Rollout(x), Waves: map[int][]v1.RolloutStack{}}
 	for _, k := range x.Stacks {
 		v.Waves[k.Wave] = append(v.Waves[k.Wave], k)
 		if n := k.Summary; n != nil {

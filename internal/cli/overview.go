@@ -1,0 +1,136 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"os"
+	"sync"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/diagnostic"
+	"github.com/assize-iac/assize/internal/local"
+	"github.com/assize-iac/assize/internal/redact"
+	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/report/comment"
+	grouping "github.com/assize-iac/assize/internal/report/group"
+	"github.com/assize-iac/assize/internal/report/page"
+	"github.com/assize-iac/assize/internal/report/review"
+)
+
+// overviewMax limits the terminal's overview, in bytes. Each stack's whole plan is above it.
+const overviewMax = 64 << 10
+
+// An overview collects the plans of local jobs, to show them grouped in the terminal and
+// in a job summary (docs/rollouts.md#output). Its zero value is empty.
+type overview struct {
+	mu     sync.Mutex
+	diffs  grouping.Diffs
+	stacks map[string]*overviewStack
+}
+
+type overviewStack struct {
+	summaryOnly bool
+	changes     v1.ChangeList
+	findings    []string
+}
+
+// watch records the findings of a job, and with changes its plan. Call it after setting j.Emit.
+func (o *overview) watch(j *local.Job, changes bool) {
+	// A job summary has the same readers as a pull request.
+	published, s := summaryPath() != "", &overviewStack{}
+	if effective, _, err := j.Config.Effective(j.Key); published {
+		s.summaryOnly = err != nil || effective.PlanOutput == "summary"
+	}
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.stacks == nil {
+		o.diffs, o.stacks = grouping.Diffs{}, map[string]*overviewStack{}
+	}
+	o.stacks[j.Key.String()] = s
+	next := j.Emit
+	j.Emit = func(event local.Event) error {
+		if e, ok := event.(local.Planned); ok && changes {
+			secrets := j.Stack.Secrets()
+			items := review.Items(e.Plan.WithSecrets(secrets), nil, review.Options{State: !published, Scrub: diagnostic.Redactor(redact.New(secrets))})
+			o.mu.Lock()
+			s.changes = o.diffs.Add(items, s.summaryOnly)
+			o.mu.Unlock()
+		} else if e, ok := event.(local.Evaluated); ok {
+			s.findings = report.FindingLines(e.Verdicts)
+		}
+		return next(event)
+	}
+}
+
+// rollout returns what was recorded of finished stacks. With messages, it includes their
+// findings, diagnostics and apply results.
+func (o *overview) rollout(results []api.StackResult, messages bool) v1.Rollout {
+	r := v1.Rollout{Diffs: o.diffs}
+	for _, result := range results {
+		recorded := cmp.Or(o.stacks[result.Stack], &overviewStack{})
+		s := v1.RolloutStack{Key: result.Stack, Status: result.Status, Summary: result.Summary, Review: &v1.StackReview{Changes: recorded.changes}}
+		if messages {
+			output := diagnostic.Report{Diagnostics: result.Diagnostics, Omitted: result.DiagnosticsOmitted, Apply: result.Apply}
+			if recorded.summaryOnly {
+				output = output.WithoutValues()
+			}
+			s.Findings, s.Diagnostics, s.DiagnosticsOmitted, s.Apply = recorded.findings, output.Diagnostics, output.Omitted, output.Apply
+		}
+		r.Stacks = append(r.Stacks, s)
+	}
+	return r
+}
+
+// print shows the changes of all stacks, if grouping them tells more than their plans did.
+func (o *overview) print(w io.Writer, look page.Options, results []api.StackResult, dir string) error {
+	grouped := grouping.Rollout(o.rollout(results, false))
+	if !grouped.Shared() {
+		return nil
+	}
+	err := comment.Terminal(w, grouped, comment.TerminalOptions{Options: look, Limit: overviewMax, Elsewhere: func(s *v1.RolloutStack) string {
+		if s == nil || dir != "." {
+			return "the plans above"
+		}
+		return "assize show" + quoteAll(s.Key)
+	}})
+	fmt.Fprintln(w)
+	return err
+}
+
+// summarize adds the recorded stacks to the job summary, if there is one.
+func (o *overview) summarize(results []api.StackResult) error {
+	const least = 4000 // bytes that the counts of omissions need
+	path, room := summaryPath(), comment.JobSummaryMax
+	if info, err := os.Stat(path); err == nil {
+		room -= int(info.Size())
+	}
+	if path == "" || room < least {
+		return nil
+	}
+	return appendStepFile(summaryVariable, "%s\n", comment.JobSummary(o.rollout(results, true), "this step's log", room))
+}
+
+// watchAlone records the job of a single-stack command if there is a job summary. The
+// returned function writes it, with the status that success means.
+func (g *Globals) watchAlone(j *local.Job, success api.StackStatus) func(failure error) {
+	if summaryPath() == "" {
+		return func(error) {}
+	}
+	var o overview
+	o.watch(j, true)
+	return func(failure error) {
+		output, status := j.Stack.Report(), success
+		if failure == nil {
+			output = output.WithoutErrors()
+		} else if status = api.StackFailed; exitCode(failure) == ExitPolicy {
+			status = api.StackRefused
+		}
+		result := api.StackResult{Stack: j.Key.String(), Status: status, Diagnostics: output.Diagnostics, DiagnosticsOmitted: output.Omitted, Apply: output.Apply}
+		err := appendStepFile(summaryVariable, "### Assize: %s %s\n\nThe tool's own output is in this step's log.\n", report.Code(result.Stack), report.StatusName(status))
+		if err = cmp.Or(err, o.summarize([]api.StackResult{result})); err != nil {
+			report.Problem(g.Err, "warning", "cannot write the job summary: "+err.Error())
+		}
+	}
+}

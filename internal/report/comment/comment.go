@@ -1,0 +1,160 @@
+// Package comment renders a grouped rollout within a size limit: as a pull request comment,
+// as a job summary and for a terminal (docs/pull-requests.md#the-comment).
+package comment
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/report/budget"
+	"github.com/assize-iac/assize/internal/report/group"
+	"github.com/assize-iac/assize/internal/report/page"
+)
+
+// Size limits in bytes. GitHub accepts 65,536 characters in a comment and 1 MiB in a step's summary.
+const (
+	PullRequestMax = 64_900
+	JobSummaryMax  = 1_000_000
+)
+
+const (
+	foldedStacks = 20 // rows from which the table of stacks is folded
+	linkedStacks = 50 // rows up to which it links to the runs
+)
+
+// PullRequest returns the sticky comment of a pull request.
+func PullRequest(r v1.Rollout) string {
+	l := newLayout(group.Rollout(r))
+	l.notes.Lines, l.table.Lines = notes(r), stackRows(r.Stacks)
+	l.addPlans(r.Stacks)
+	heading := report.StickyMarker + "\n" + report.RolloutHeading(r)
+	return l.fit(PullRequestMax, func() string {
+		m := &markdown{layout: l, elsewhere: "[the rollout's page](" + r.URL + ")"}
+		m.WriteString(heading)
+		for _, p := range l.Parts() {
+			m.part(p)
+		}
+		if len(l.notes.Lines) > 0 {
+			m.paragraph("#### Notes\n\n%s", strings.Join(l.notes.Visible(), "\n"))
+			m.remainder(l.notes, "note")
+		}
+		m.stackTable()
+		m.toolPlans(r.Stacks)
+		return m.String()
+	})
+}
+
+// JobSummary returns the changes and messages of r's stacks in at most limit bytes of
+// Markdown, provided that limit is at least 4,000. elsewhere names the place that has the rest.
+func JobSummary(r v1.Rollout, elsewhere string, limit int) string {
+	l := newLayout(group.Rollout(r))
+	l.addPlans(r.Stacks)
+	return l.fit(limit, func() string {
+		m := &markdown{layout: l, elsewhere: elsewhere}
+		for _, p := range l.Parts() {
+			m.part(p)
+		}
+		m.toolPlans(r.Stacks)
+		return m.String()
+	})
+}
+
+// addPlans adds one list for each stack, which is empty if it has no plan text.
+func (l *layout) addPlans(stacks []v1.RolloutStack) {
+	for _, s := range stacks {
+		var lines []string
+		switch {
+		case s.Review != nil && s.Review.ToolText != "":
+			lines = markersFirst(page.Paragraphs(s.Review.ToolText))
+		case s.Review == nil && s.Plan != "": // stored by an earlier release
+			lines = markersFirst(page.Paragraphs(s.Plan))
+		}
+		l.plans = append(l.plans, &budget.List{Lines: lines, Whole: true, Overhead: 30 + len(s.Key)})
+	}
+}
+
+func (m *markdown) toolPlans(stacks []v1.RolloutStack) {
+	var shown []int
+	missing := 0
+	for i, s := range stacks {
+		if m.plans[i].Shown > 0 {
+			shown = append(shown, i)
+		} else if s.Summary != nil && s.Status != api.StackUnchanged {
+			missing++
+		}
+	}
+	if len(shown) > 0 {
+		m.fold("Plan text of "+page.Plural(len(shown), "stack"), func() {
+			for _, i := range shown {
+				m.paragraph("%s", report.Code(stacks[i].Key))
+				m.diff(m.plans[i].Lines)
+			}
+		})
+	}
+	if missing > 0 {
+		m.paragraph("For the tool's own plan text of %s, see %s.", page.Plural(missing, "stack"), m.elsewhere)
+	}
+}
+
+func (m *markdown) stackTable() {
+	write := func() {
+		m.paragraph("| Wave | Stack | Status | Changes |\n|--:|---|---|---|\n%s", strings.Join(m.table.Visible(), "\n"))
+		m.remainder(m.table, "stack")
+	}
+	switch n := len(m.table.Lines); {
+	case n > foldedStacks:
+		m.paragraph("#### Stacks")
+		m.fold("Status of "+page.Plural(n, "stack"), write)
+	case n > 0:
+		m.paragraph("#### Stacks")
+		write()
+	}
+}
+
+func stackRows(stacks []v1.RolloutStack) (rows []string) {
+	for _, s := range stacks {
+		status, changes := report.StatusName(s.Status), ""
+		if s.RunURL != "" && len(stacks) <= linkedStacks {
+			status = "[" + status + "](" + s.RunURL + ")"
+		}
+		if s.Summary != nil {
+			if changes = page.Tally(*s.Summary); *s.Summary == (api.Summary{}) && s.Status != api.StackUnchanged {
+				changes = "no resource changes"
+			}
+		}
+		// A pipe ends a table cell even inside a code span.
+		rows = append(rows, fmt.Sprintf("| %d | %s | %s | %s |", s.Wave+1, report.Code(strings.ReplaceAll(s.Key, "|", `\x7c`)), status, changes))
+	}
+	return rows
+}
+
+func notes(r v1.Rollout) (items []string) {
+	for _, s := range r.Removed {
+		items = append(items, "- "+report.Code(s.Key)+" is removed from the repository. **Its resources are not destroyed.**")
+	}
+	keys := map[int][]string{}
+	for _, s := range r.Stacks {
+		for _, n := range s.Overlaps {
+			keys[n] = append(keys[n], s.Key)
+		}
+	}
+	for _, n := range slices.Sorted(maps.Keys(keys)) {
+		items = append(items, fmt.Sprintf("- #%d changes the same resources in %s.", n, report.StackList(keys[n])))
+	}
+	for _, w := range r.Warnings {
+		items = append(items, "- "+report.Code(w))
+	}
+	for _, c := range r.Checks {
+		item := "- Check " + report.Code(strings.TrimSpace(c.Name+": "+c.Status+" "+c.Summary)) + " for " + report.Code(c.Key)
+		if c.URL != "" {
+			item += " ([details](" + c.URL + "))"
+		}
+		items = append(items, item)
+	}
+	return items
+}

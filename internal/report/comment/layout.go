@@ -1,0 +1,237 @@
+package comment
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/report/budget"
+	"github.com/assize-iac/assize/internal/report/group"
+	"github.com/assize-iac/assize/internal/report/page"
+)
+
+// Up to these sizes, stacks and addresses are named in place instead of in a fold.
+const (
+	inlineCount = 8
+	inlineBytes = 1000
+)
+
+// A layout is a grouped report with the share of each piece that is shown.
+type layout struct {
+	*group.Report
+	parts map[*group.Part][]*section
+
+	notes, table *budget.List
+	plans        []*budget.List // the tool's own text, by stack
+}
+
+type section struct {
+	group.Section
+	heading *budget.List
+	stacks  *budget.List // their keys; empty if the heading names them
+	entries []*entry
+}
+
+type entry struct {
+	group.Entry
+	head      *budget.List // its addresses, or the first line of a message
+	addresses *budget.List // empty if the head names them
+	rows      *budget.List
+}
+
+func newLayout(g *group.Report) *layout {
+	l := &layout{Report: g, parts: map[*group.Part][]*section{}, notes: &budget.List{}, table: &budget.List{}}
+	for _, p := range g.Parts() {
+		for _, s := range p.Sections {
+			l.parts[p] = append(l.parts[p], newSection(s))
+		}
+	}
+	return l
+}
+
+func newSection(from group.Section) *section {
+	s := &section{Section: from, heading: &budget.List{Overhead: 60 + 2*len(from.Stacks[0].RunURL)}}
+	for _, stack := range from.Stacks {
+		s.heading.Lines = append(s.heading.Lines, page.Visible(stack.Key))
+	}
+	s.stacks = &budget.List{Needs: s.heading, Overhead: 60}
+	if !inline(s.heading.Lines) {
+		s.stacks.Lines, s.heading.Lines = s.heading.Lines, []string{page.Plural(len(from.Stacks), "stack")}
+	}
+	for _, e := range from.Entries {
+		s.entries = append(s.entries, newEntry(e, s.heading))
+	}
+	return s
+}
+
+func newEntry(from group.Entry, heading *budget.List) *entry {
+	e := &entry{Entry: from, head: &budget.List{Whole: true, Heading: heading}}
+	e.addresses, e.rows = &budget.List{Needs: e.head, Overhead: 80}, &budget.List{Needs: e.head, Lines: from.Rows}
+	var addresses []string
+	for _, r := range from.Resources {
+		addresses = append(addresses, r.String())
+	}
+	switch {
+	case len(addresses) == 0:
+		first := min(1, len(from.Rows))
+		e.head.Lines, e.rows.Lines = from.Rows[:first], from.Rows[first:]
+	case inline(addresses):
+		for _, address := range addresses {
+			e.head.Lines = append(e.head.Lines, e.Heading(address))
+		}
+	default:
+		e.head.Lines, e.addresses.Lines = []string{e.Heading(page.Plural(e.Count, "resource") + ", each with this change")}, addresses
+	}
+	return e
+}
+
+func inline(names []string) bool {
+	return len(names) <= 1 || len(names) <= inlineCount && len(strings.Join(names, " ")) <= inlineBytes
+}
+
+// omitted counts the section's entries and lines that are not shown.
+func (s *section) omitted() (entries, lines int) {
+	entries = s.Unlisted
+	for _, e := range s.entries {
+		if e.head.Shown == 0 {
+			entries += e.Count
+		} else {
+			lines += e.hiddenRows()
+		}
+	}
+	return entries, lines
+}
+
+func (e *entry) hiddenRows() int { return e.rows.Hidden() + e.RowsOmitted }
+
+// lines returns the shown rows of an entry, with a count of the others.
+func (e *entry) lines() []string {
+	lines := slices.Concat(e.head.Visible(), e.rows.Visible())
+	if n := e.hiddenRows(); n > 0 {
+		lines = append(lines, "#   … "+page.Plural(n, "more line"))
+	}
+	return lines
+}
+
+// A topic holds the lists of entries that have the same priority.
+type topic struct {
+	heads []*budget.List
+	names []*budget.List // long lists of stacks and addresses
+	rows  []*budget.List
+}
+
+func (t topic) all() []*budget.List { return slices.Concat(t.heads, t.rows, t.names) }
+
+// topic collects the entries of parts; with a filter, only those that match.
+func (l *layout) topic(match func(*entry) bool, parts ...*group.Part) (t topic) {
+	var bySection [][]*entry
+	for _, p := range parts {
+		for _, s := range l.parts[p] {
+			entries := slices.DeleteFunc(slices.Clone(s.entries), func(e *entry) bool { return match != nil && !match(e) })
+			if len(entries) > 0 {
+				bySection, t.names = append(bySection, entries), append(t.names, s.stacks)
+			}
+		}
+	}
+	for _, e := range budget.Interleave(bySection) {
+		t.heads, t.names, t.rows = append(t.heads, e.head), append(t.names, e.addresses), append(t.rows, e.rows)
+	}
+	return t
+}
+
+// priorities returns the order in which space is spent (docs/pull-requests.md#size-limit).
+func (l *layout) priorities() []budget.Step {
+	const short, long = 2 << 10, 8 << 10
+	creation := func(e *entry) bool { return group.RankOf(e.Kinds) == group.Creation }
+	failed := func(e *entry) bool { return strings.HasPrefix(e.Rows[0], "-") }
+	errors, partial := l.topic(nil, &l.Errors), l.topic(failed, &l.Results)
+	destroys, since := l.topic(nil, &l.Destroys), l.topic(nil, &l.Differences, &l.SinceApproval)
+	findings, warnings := l.topic(nil, &l.Checks, &l.Findings), l.topic(nil, &l.Warnings)
+	updates, creations := l.topic(func(e *entry) bool { return !creation(e) }, &l.Changes), l.topic(creation, &l.Changes)
+	results, notes, table := l.topic(nil, &l.Results), []*budget.List{l.notes}, []*budget.List{l.table}
+	return []budget.Step{
+		// Each urgent topic gets a share before any takes the rest.
+		{Lists: errors.all(), Percent: 35, Each: long},
+		{Lists: partial.all(), Percent: 10, Each: short},
+		{Lists: destroys.heads, Percent: 25},
+		{Lists: since.all(), Percent: 10, Each: short},
+		{Lists: findings.all(), Percent: 10, Each: short},
+		{Lists: notes, Percent: 4},
+		{Lists: table, Percent: 4},
+		{Lists: errors.all(), Each: long},
+		{Lists: slices.Concat(destroys.heads, destroys.names)},
+		{Lists: slices.Concat(since.all(), findings.all(), partial.all()), Each: long},
+		{Lists: destroys.rows, Percent: 25, Each: long},
+		{Lists: results.all(), Percent: 10, Each: short},
+		{Lists: updates.heads, Percent: 40},
+		{Lists: updates.rows, Percent: 40, Each: long},
+		{Lists: warnings.all(), Percent: 4, Each: short},
+		// Every name comes before long diffs and the attributes of creations.
+		{Lists: slices.Concat(updates.heads, updates.names)},
+		{Lists: slices.Concat(creations.heads, creations.names)},
+		{Lists: destroys.rows, Each: long},
+		{Lists: updates.rows, Each: long},
+		{Lists: slices.Concat(notes, results.all(), warnings.all()), Each: long},
+		{Lists: creations.rows, Percent: 25, Each: short},
+		{Lists: errors.all()},
+		{Lists: slices.Concat(destroys.rows, since.all(), findings.all())},
+		{Lists: updates.rows},
+		{Lists: slices.Concat(notes, table, results.all(), warnings.all())},
+		{Lists: creations.rows},
+		{Lists: l.plans},
+	}
+}
+
+// fit returns the fullest text that render makes of the layout within limit bytes. The
+// budget only estimates the markup, so it is searched for by measuring the result.
+func (l *layout) fit(limit int, render func() string) string {
+	steps := l.priorities()
+	attempt := func(total int) string {
+		budget.Spend(total, steps)
+		return render()
+	}
+	low, high := 0, 4*limit
+	if text := attempt(high); len(text) <= limit {
+		return text
+	}
+	best := attempt(low)
+	for high-low > limit/1000+1 {
+		middle := (low + high) / 2
+		if text := attempt(middle); len(text) <= limit {
+			best, low = text, middle
+		} else {
+			high = middle
+		}
+	}
+	return best
+}
+
+// omission describes what a section or a part leaves out, or returns "".
+func omission(noun string, entries, lines int) string {
+	var counts []string
+	if entries > 0 {
+		counts = append(counts, page.Plural(entries, noun))
+	}
+	if lines > 0 {
+		counts = append(counts, page.Plural(lines, "line"))
+	}
+	return strings.Join(counts, " and ")
+}
+
+// hiddenSections describes the sections of a part of which nothing is shown, or returns "".
+func (l *layout) hiddenSections(p *group.Part) string {
+	total, stacks := 0, map[string]bool{}
+	for _, s := range l.parts[p] {
+		if s.heading.Shown > 0 {
+			continue
+		}
+		entries, _ := s.omitted()
+		total += entries
+		for _, stack := range s.Stacks {
+			stacks[stack.Key] = true
+		}
+	}
+	if total == 0 {
+		return ""
+	}
+	return page.Plural(total, p.Noun) + " in " + page.Plural(len(stacks), "stack")
+}

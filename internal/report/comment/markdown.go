@@ -1,0 +1,168 @@
+package comment
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/report/budget"
+	"github.com/assize-iac/assize/internal/report/group"
+	"github.com/assize-iac/assize/internal/report/page"
+)
+
+// foldedLines is the length from which a section's creations are folded.
+const foldedLines = 40
+
+// markdown writes a layout for GitHub and Gitea.
+type markdown struct {
+	strings.Builder
+	*layout
+	elsewhere string // Markdown that names the place that has everything
+}
+
+func (m *markdown) paragraph(format string, args ...any) {
+	fmt.Fprintf(m, "\n"+format+"\n", args...)
+}
+
+func (m *markdown) fold(summary string, content func()) {
+	m.paragraph("<details><summary>%s</summary>", summary)
+	content()
+	m.paragraph("</details>")
+}
+
+var backticks = lazy.Regexp("`{3,}")
+
+// diff writes a coloured code block that its lines cannot close.
+func (m *markdown) diff(lines []string) {
+	if len(lines) == 0 {
+		return
+	}
+	text, length := strings.Join(lines, "\n"), 3
+	if strings.Contains(text, "```") {
+		text = backticks().ReplaceAllStringFunc(text, func(run string) string {
+			if len(run) > 64 { // parsers limit the length of a fence
+				return strings.Repeat(`\x60`, len(run))
+			}
+			length = max(length, len(run)+1)
+			return run
+		})
+	}
+	if strings.Contains(text, " ::") || strings.Contains(text, "\n::") || strings.HasPrefix(text, "::") || strings.Contains(text, "##") {
+		text = string(page.Disarm([]byte(text)))
+	}
+	fence := strings.Repeat("`", length)
+	m.WriteString("\n" + fence + "diff\n" + text + "\n" + fence + "\n")
+}
+
+func (m *markdown) part(p *group.Part) {
+	if len(p.Sections) == 0 {
+		return
+	}
+	m.paragraph("#### %s", p.Title)
+	for _, s := range m.parts[p] {
+		if s.heading.Shown > 0 {
+			m.section(p, s)
+		}
+	}
+	if hidden := m.hiddenSections(p); hidden != "" {
+		m.paragraph("Not shown: %s. See %s.", hidden, m.elsewhere)
+	}
+}
+
+func (m *markdown) section(p *group.Part, s *section) {
+	elsewhere := m.elsewhere
+	if len(s.Stacks) == 1 && s.Stacks[0].RunURL != "" {
+		elsewhere = "[the run](" + s.Stacks[0].RunURL + ")"
+	}
+	m.sectionHeading(s)
+	shown := slices.DeleteFunc(slices.Clone(s.entries), func(e *entry) bool { return e.head.Shown == 0 })
+	if p == &m.Findings { // sentences, which a code block would not wrap
+		m.WriteString("\n")
+		for _, e := range shown {
+			m.WriteString("- " + report.Code(e.head.Lines[0]) + "\n")
+		}
+	} else {
+		m.entries(shown)
+	}
+	entries, lines := s.omitted()
+	if omitted := omission(p.Noun, entries, lines); omitted != "" {
+		m.paragraph("Not shown: %s. See %s.", omitted, elsewhere)
+	}
+}
+
+func (m *markdown) sectionHeading(s *section) {
+	in := "In"
+	if s.Further {
+		in = "Also in"
+	}
+	switch url := s.Stacks[0].RunURL; {
+	case len(s.Stacks) == 1 && url != "":
+		m.paragraph("**%s** %s · [run](%s)", in, codes(s.heading.Lines), url)
+	case len(s.Stacks) == 1:
+		m.paragraph("**%s** %s", in, codes(s.heading.Lines))
+	case len(s.stacks.Lines) == 0:
+		m.paragraph("**%s each of %d stacks:** %s", in, len(s.Stacks), codes(s.heading.Lines))
+	default:
+		m.fold(fmt.Sprintf("<b>%s each of %d stacks</b>", in, len(s.Stacks)), func() {
+			if s.stacks.Shown > 0 {
+				m.paragraph("%s", codes(s.stacks.Visible()))
+			}
+			m.remainder(s.stacks, "stack name")
+		})
+	}
+}
+
+func codes(texts []string) string {
+	spans := make([]string, len(texts))
+	for i, text := range texts {
+		spans[i] = report.Code(text)
+	}
+	return strings.Join(spans, ", ")
+}
+
+// remainder counts the lines of a list that are not shown.
+func (m *markdown) remainder(l *budget.List, noun string) {
+	if l.Hidden() > 0 {
+		m.paragraph("Not shown: %s. See %s.", page.Plural(l.Hidden(), noun), m.elsewhere)
+	}
+}
+
+// entries writes a section's entries, and folds a long run of creations.
+func (m *markdown) entries(all []*entry) {
+	isCreation := func(e *entry) bool { return slices.Equal(e.Kinds, []string{"create"}) }
+	var creations []*entry
+	lines := 0
+	for _, e := range all {
+		if isCreation(e) {
+			creations, lines = append(creations, e), lines+e.head.Shown+e.rows.Shown
+		}
+	}
+	if lines < foldedLines {
+		m.blocks(all)
+		return
+	}
+	m.blocks(slices.DeleteFunc(all, isCreation))
+	m.fold(page.Plural(len(creations), "new resource"), func() { m.blocks(creations) })
+}
+
+// blocks writes entries as one code block, interrupted by the folds of long address lists.
+func (m *markdown) blocks(entries []*entry) {
+	var lines []string
+	for i, e := range entries {
+		if len(lines) > 0 && entries[i-1].rows.Shown > 0 {
+			lines = append(lines, "")
+		}
+		if lines = append(lines, e.lines()...); len(e.addresses.Lines) == 0 {
+			continue
+		}
+		m.diff(lines)
+		lines = nil
+		m.fold("Addresses of these "+page.Plural(e.Count, "resource"), func() {
+			m.diff(e.addresses.Visible())
+			m.remainder(e.addresses, "resource name")
+		})
+	}
+	m.diff(lines)
+}

@@ -1,0 +1,167 @@
+package comment_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/report/comment"
+	"github.com/assize-iac/assize/internal/report/group"
+)
+
+// prose returns Markdown without its code blocks, and requires balanced fences and folds.
+func prose(t *testing.T, markdown string) string {
+	t.Helper()
+	var outside strings.Builder
+	fence, folds := "", 0
+	for line := range strings.Lines(markdown) {
+		switch trimmed := strings.TrimSpace(line); {
+		case fence != "":
+			if strings.HasPrefix(trimmed, fence) && strings.Trim(trimmed, "`") == "" {
+				fence = ""
+			}
+			continue
+		case strings.HasPrefix(line, "```") && strings.TrimLeft(trimmed, "`") == "diff":
+			fence = strings.TrimSuffix(trimmed, "diff")
+			continue
+		case strings.HasPrefix(line, "<details>"):
+			folds++
+		case trimmed == "</details>":
+			folds--
+		}
+		if outside.WriteString(line); folds < 0 {
+			break
+		}
+	}
+	if fence != "" || folds != 0 {
+		t.Fatalf("open fence %q, %d open folds:\n%.6000s", fence, folds, markdown)
+	}
+	return outside.String()
+}
+
+// randomRollout also returns its changes as "STACK ADDRESS ID".
+func randomRollout(random *rand.Rand) (r v1.Rollout, all map[string]bool) {
+	size := func(limit int) int { return random.IntN(1 + random.IntN(1+random.IntN(limit))) }
+	awkward := []string{"plain", "```", "````` </details>", "@all <details>", strings.Repeat("`", 300), strings.Repeat("𝒳", 400)}
+	pool := make([]change, 1+size(400))
+	for i := range pool {
+		pool[i] = change{id: fmt.Sprint(i), kind: []string{"destroy", "replace", "update", "update", "create", "create"}[random.IntN(6)]}
+		pool[i].rows = numbered("+   row%d "+awkward[size(len(awkward)+4)%len(awkward)], size(200))
+	}
+	all = map[string]bool{}
+	for s := range 1 + size(600) {
+		var changes []change
+		key := fmt.Sprint("stack", s)
+		for range size(60) {
+			c := pool[size(len(pool))]
+			if c.address = "a.r" + c.id; c.kind == "update" {
+				c.address += fmt.Sprint("_", size(40))
+			}
+			if fact := key + " " + c.address + " " + c.id; !all[fact] {
+				all[fact], changes = true, append(changes, c)
+			}
+		}
+		addStack(&r, key, changes...)
+	}
+	return r, all
+}
+
+func TestGroupingStatesExactlyTheChanges(t *testing.T) {
+	for seed := range uint64(40) {
+		r, want := randomRollout(rand.New(rand.NewPCG(seed, 1)))
+		for _, p := range group.Rollout(r).Parts() {
+			for _, s := range p.Sections {
+				for _, fact := range factsOf(s) {
+					if !want[fact] {
+						t.Fatalf("seed %d: %q is false or repeated", seed, fact)
+					}
+					delete(want, fact)
+				}
+			}
+		}
+		if len(want) > 0 {
+			t.Fatalf("seed %d: %d changes are missing", seed, len(want))
+		}
+	}
+}
+
+func factsOf(s group.Section) (facts []string) {
+	for _, e := range s.Entries {
+		for _, resource := range e.Resources {
+			keys := resource.Stacks
+			for i := 0; resource.Stacks == nil && i < len(s.Stacks); i++ {
+				keys = append(keys, s.Stacks[i].Key)
+			}
+			for _, key := range keys {
+				facts = append(facts, key+" "+resource.Address+" "+e.ID)
+			}
+		}
+	}
+	return facts
+}
+
+var (
+	sectionHeading = regexp.MustCompile(`^(?:\*\*|<details><summary><b>)(?:In|Also in)(?: each of (\d+) stacks)?`)
+	entryHeading   = regexp.MustCompile(`^[-+!] (?:destroy|replace|update|create) (?:(\d+) resources|\S+(?: \(in (.*)\))?)`)
+	changesOmitted = regexp.MustCompile(`^Not shown: (\d+) (?:destructive )?change.* See \[.*\]\(https:`)
+	stacksOmitted  = regexp.MustCompile(`^Not shown: (\d+) stacks?\. See \[`)
+)
+
+// count returns how many changes and stacks a reader finds shown or counted.
+func count(body string) (changes, stacks int) {
+	number := func(text string) int { n, _ := strconv.Atoi(text); return n }
+	inSection := 0
+	for line := range strings.Lines(body) {
+		if m := sectionHeading.FindStringSubmatch(line); m != nil {
+			inSection = max(1, number(m[1]))
+		} else if m := changesOmitted.FindStringSubmatch(line); m != nil {
+			changes += number(m[1])
+		} else if m := stacksOmitted.FindStringSubmatch(line); m != nil {
+			stacks += number(m[1])
+		} else if strings.HasPrefix(line, "| 1 | `stack") {
+			stacks++
+		}
+		switch m := entryHeading.FindStringSubmatch(line); {
+		case m == nil:
+		case m[1] != "":
+			changes += number(m[1])
+		case m[2] != "":
+			changes += 1 + strings.Count(m[2], ",")
+		default:
+			changes += inSection
+		}
+	}
+	return changes, stacks
+}
+
+func TestEverythingIsShownOrCounted(t *testing.T) {
+	full := 0
+	for seed := range uint64(25) {
+		random := rand.New(rand.NewPCG(seed, 2))
+		r, all := randomRollout(random)
+		limit := 4000 + random.IntN(20_000)
+		body, summary := comment.PullRequest(r), comment.JobSummary(r, "[the log](https://assize.test)", limit)
+		if len(body) > comment.PullRequestMax || len(summary) > limit {
+			t.Fatalf("seed %d: the comment has %d bytes, the summary %d of %d", seed, len(body), len(summary), limit)
+		}
+		if strings.Contains(prose(t, body)+prose(t, summary), "@all") {
+			t.Fatalf("seed %d: a value left its code block", seed)
+		}
+		changes, stacks := count(body)
+		if summarised, _ := count(summary); changes != len(all) || summarised != len(all) || stacks != len(r.Stacks) {
+			t.Fatalf("seed %d: found %d and %d of %d changes, and %d of %d stacks", seed, changes, summarised, len(all), stacks, len(r.Stacks))
+		}
+		if strings.Contains(body, "Not shown") {
+			if full++; len(body) < comment.PullRequestMax*95/100 {
+				t.Errorf("seed %d: the comment omits something with only %d bytes", seed, len(body))
+			}
+		}
+	}
+	if full == 0 {
+		t.Error("no comment reached the limit")
+	}
+}

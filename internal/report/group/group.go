@@ -1,0 +1,255 @@
+// Package group merges the identical changes and messages of a rollout's stacks, for the
+// pull request comment, job summaries, the rollout page and the terminal
+// (docs/pull-requests.md#grouping).
+package group
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/report/page"
+	"github.com/assize-iac/assize/internal/report/review"
+)
+
+// A Report is the grouped content of a rollout.
+type Report struct {
+	Errors, Results, Destroys, Differences, SinceApproval, Checks, Findings, Changes, Warnings Part
+}
+
+// Parts returns the parts in display order.
+func (r *Report) Parts() []*Part {
+	return []*Part{&r.Errors, &r.Results, &r.Destroys, &r.Differences, &r.SinceApproval, &r.Checks, &r.Findings, &r.Changes, &r.Warnings}
+}
+
+// A Part is one topic of a report.
+type Part struct {
+	Title    string
+	Noun     string    // for counting its entries
+	Sections []Section // those of more stacks first
+
+	entries  []*collected
+	byID     map[string]*collected
+	unlisted map[int]int // by stack index
+}
+
+// A Section holds the entries that exactly the same stacks have. A stack can be in
+// several sections.
+type Section struct {
+	Stacks   []*v1.RolloutStack
+	Entries  []Entry
+	Unlisted int  // entries of its only stack that the rollout does not store
+	Further  bool // its stacks are all in earlier sections of the part too
+}
+
+// An Entry is a change or a message that every stack of its section has.
+type Entry struct {
+	v1.Diff              // a message has rows but no kinds
+	ID        string     // unique in its part
+	Resources []Resource // empty for a message
+	Count     int        // occurrences in all stacks
+}
+
+// A Resource is an address that has a change.
+type Resource struct {
+	Address string
+	Stacks  []string // the keys of those that have the change at this address; nil means the whole section
+}
+
+// String returns the address, with its stacks unless all have it.
+func (r Resource) String() string {
+	if r.Stacks == nil {
+		return r.Address
+	}
+	return r.Address + " (in " + page.Visible(strings.Join(r.Stacks, ", ")) + ")"
+}
+
+// Op returns the character that starts the entry's heading in a diff.
+func (e Entry) Op() string {
+	switch mainKind(e.Kinds) {
+	case "create", "added":
+		return "+"
+	case "destroy", "replace", "dropped", "check":
+		return "-"
+	}
+	return "!"
+}
+
+// Heading returns the row that names a change to subject.
+func (e Entry) Heading(subject string) string {
+	if mainKind(e.Kinds) == "output" { // its address says so
+		return "! " + subject
+	}
+	return e.Op() + " " + strings.Join(e.Kinds, ", ") + " " + subject
+}
+
+// collected is an entry with the indexes of its stacks, in ascending order.
+type collected struct {
+	Entry
+	stacks    []int
+	byAddress map[string][]int
+}
+
+// Rollout groups the changes and messages of a rollout's stacks.
+func Rollout(r v1.Rollout) *Report {
+	g := &Report{
+		Errors:        Part{Title: "Errors", Noun: "diagnostic"},
+		Results:       Part{Title: "Apply results", Noun: "result"},
+		Destroys:      Part{Title: "Destroys and replacements", Noun: "destructive change"},
+		Differences:   Part{Title: "Differences from the preview", Noun: "difference"},
+		SinceApproval: Part{Title: "Changes since the last approval", Noun: "difference"},
+		Checks:        Part{Title: "Failed checks", Noun: "failed check"},
+		Findings:      Part{Title: "Policy findings", Noun: "finding"},
+		Changes:       Part{Title: "Changes", Noun: "change"},
+		Warnings:      Part{Title: "Warnings", Noun: "warning"},
+	}
+	for i := range r.Stacks {
+		s := &r.Stacks[i]
+		g.addMessages(i, s)
+		stored, diffs := s.Review, r.Diffs
+		if stored == nil {
+			stored, diffs = namesOnly(s)
+		}
+		addChanges(i, stored.Changes, diffs, g.partFor)
+		g.Differences.addComparison(i, s.Difference, stored.Difference, diffs)
+		g.SinceApproval.addComparison(i, s.SinceApproval, stored.SinceApproval, diffs)
+	}
+	for _, p := range g.Parts() {
+		p.arrange(r.Stacks)
+	}
+	return g
+}
+
+// Shared reports whether two stacks have a change in common.
+func (r *Report) Shared() bool {
+	return slices.ContainsFunc(slices.Concat(r.Destroys.Sections, r.Changes.Sections), func(s Section) bool { return len(s.Stacks) > 1 })
+}
+
+func (r *Report) partFor(kinds []string) *Part {
+	switch RankOf(kinds) {
+	case Destructive:
+		return &r.Destroys
+	case FailedCheck:
+		return &r.Checks
+	}
+	return &r.Changes
+}
+
+func addChanges(stack int, list v1.ChangeList, diffs Diffs, partFor func(kinds []string) *Part) {
+	for _, use := range list.Listed {
+		diff := diffs[use.Diff]
+		c := partFor(diff.Kinds).add(stack, use.Diff, diff)
+		c.Count += len(use.Addresses)
+		for _, address := range use.Addresses {
+			if c.byAddress[address] == nil {
+				c.Resources = append(c.Resources, Resource{Address: address})
+			}
+			c.byAddress[address] = appendNew(c.byAddress[address], stack)
+		}
+	}
+	for kind, n := range list.Omitted {
+		partFor([]string{kind}).addUnlisted(stack, n)
+	}
+}
+
+// addComparison adds how a plan differs from a reviewed one. Without a reason it does not.
+func (p *Part) addComparison(stack int, reason string, list v1.ChangeList, diffs Diffs) {
+	switch {
+	case reason == "":
+	case len(list.Listed)+len(list.Omitted) == 0:
+		p.addMessage(stack, messageRows("!", page.Paragraphs(reason)))
+	default:
+		addChanges(stack, list, diffs, func([]string) *Part { return p })
+	}
+}
+
+func (p *Part) add(stack int, id string, diff v1.Diff) *collected {
+	c := p.byID[id]
+	if c == nil {
+		if p.byID == nil {
+			p.byID = map[string]*collected{}
+		}
+		c = &collected{Entry: Entry{Diff: diff, ID: id}, byAddress: map[string][]int{}}
+		p.byID[id], p.entries = c, append(p.entries, c)
+	}
+	c.stacks = appendNew(c.stacks, stack)
+	return c
+}
+
+func (p *Part) addUnlisted(stack, n int) {
+	if p.unlisted == nil {
+		p.unlisted = map[int]int{}
+	}
+	p.unlisted[stack] += n
+}
+
+func appendNew(stacks []int, stack int) []int {
+	if len(stacks) > 0 && stacks[len(stacks)-1] == stack {
+		return stacks
+	}
+	return append(stacks, stack)
+}
+
+// arrange builds the sections from the collected entries.
+func (p *Part) arrange(all []v1.RolloutStack) {
+	var sets [][]int
+	sections := map[string]*Section{}
+	sectionOf := func(stacks []int) *Section {
+		key := fmt.Sprint(stacks)
+		if sections[key] == nil {
+			sections[key], sets = &Section{}, append(sets, stacks)
+		}
+		return sections[key]
+	}
+	for _, c := range p.entries {
+		for i, r := range c.Resources {
+			if stacks := c.byAddress[r.Address]; len(stacks) < len(c.stacks) {
+				for _, stack := range stacks {
+					c.Resources[i].Stacks = append(c.Resources[i].Stacks, all[stack].Key)
+				}
+			}
+		}
+		s := sectionOf(c.stacks)
+		s.Entries = append(s.Entries, c.Entry)
+	}
+	for stack, n := range p.unlisted {
+		if n > 0 {
+			sectionOf([]int{stack}).Unlisted = n
+		}
+	}
+	slices.SortFunc(sets, func(a, b []int) int { return cmp.Or(len(b)-len(a), slices.Compare(a, b)) })
+	seen := map[int]bool{}
+	for _, stacks := range sets {
+		s := sectionOf(stacks)
+		s.Further = true
+		for _, stack := range stacks {
+			s.Stacks, s.Further = append(s.Stacks, &all[stack]), s.Further && seen[stack]
+			seen[stack] = true
+		}
+		slices.SortStableFunc(s.Entries, func(a, b Entry) int {
+			return slices.Index(review.Kinds, mainKind(a.Kinds)) - slices.Index(review.Kinds, mainKind(b.Kinds))
+		})
+		p.Sections = append(p.Sections, *s)
+	}
+	p.entries, p.byID, p.unlisted = nil, nil, nil
+}
+
+// namesOnly describes a stack that an earlier release stored without diffs. Its changes
+// are not merged with those of other stacks, because their values could differ.
+func namesOnly(s *v1.RolloutStack) (*v1.StackReview, Diffs) {
+	var list v1.ChangeList
+	diffs, destructive := Diffs{}, 0
+	for i, c := range s.Changes {
+		id, kinds := digest(fmt.Sprint(i, " ", s.Key)), []string{strings.Replace(c.Action, "delete", "destroy", 1)}
+		diffs[id], list.Listed = v1.Diff{Kinds: kinds}, append(list.Listed, v1.DiffUse{Diff: id, Addresses: []string{page.Visible(c.Address)}})
+		if RankOf(kinds) == Destructive {
+			destructive++
+		}
+	}
+	if n := s.Summary; n != nil {
+		list.Omitted = map[string]int{"destroy": max(0, n.Destroy-destructive), "update": max(0, n.BlastRadius-n.Destroy-(len(s.Changes)-destructive))}
+	}
+	return &v1.StackReview{Changes: list}, diffs
+}

@@ -1,0 +1,98 @@
+package group
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/diagnostic"
+	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/report/page"
+)
+
+// addMessages adds a stack's errors, warnings, findings and apply result.
+func (r *Report) addMessages(stack int, s *v1.RolloutStack) {
+	last := &r.Warnings
+	for _, d := range s.Diagnostics {
+		op := "!"
+		if last = &r.Warnings; d.Severity == api.SeverityError {
+			op, last = "-", &r.Errors
+		}
+		last.addMessage(stack, messageRows(op, report.DiagnosticLines(d)))
+	}
+	if len(s.Diagnostics) == 0 && s.Error != "" {
+		last = &r.Errors
+	}
+	last.addUnlisted(stack, s.DiagnosticsOmitted) // errors come first, so after a warning only warnings are missing
+	if reason := ownError(s); reason != "" {
+		r.Errors.addMessage(stack, messageRows("-", page.Paragraphs(reason)))
+	}
+	for _, f := range s.Findings {
+		r.Findings.addMessage(stack, []string{page.Visible(f)})
+	}
+	r.Findings.addUnlisted(stack, s.FindingsOmitted)
+	if s.Apply != nil {
+		r.Results.addMessage(stack, resultRows(*s.Apply, s.Status == api.StackApplied))
+	}
+}
+
+// ownError returns what a stack's error adds to its diagnostics, such as a hint.
+func ownError(s *v1.RolloutStack) string {
+	quote := diagnostic.Report{Diagnostics: s.Diagnostics}.Quote()
+	switch {
+	case s.Status == api.StackBlocked:
+		return ""
+	case quote == "":
+		return s.Error
+	}
+	reason := strings.Replace(s.Error, ": "+quote, "", 1)
+	if strings.HasSuffix(reason, "ended with exit code 1") {
+		return ""
+	}
+	return reason
+}
+
+func (p *Part) addMessage(stack int, rows []string) {
+	p.add(stack, digest(strings.Join(rows, "\n")), v1.Diff{Rows: rows}).Count++
+}
+
+// messageRows marks the first line with op and indents the others.
+func messageRows(op string, lines []string) (rows []string) {
+	for _, line := range lines {
+		rows, op = append(rows, strings.TrimRight(op+" "+page.Visible(line), " ")), " "
+	}
+	return rows
+}
+
+func resultRows(a api.ApplyResult, succeeded bool) (rows []string) {
+	if succeeded {
+		rows = []string{"+ Applied: " + page.Plural(a.Done.Count, "resource") + " done"}
+	} else {
+		rows = []string{fmt.Sprintf("- The apply did not complete: %d done, %d failed, %d never started", a.Done.Count, a.Failed.Count, a.NotStarted.Count)}
+		rows = appendAddresses(rows, "-", "failed", a.Failed)
+		rows = appendAddresses(rows, "!", "never started", a.NotStarted)
+		rows = appendAddresses(rows, "+", "done", a.Done)
+	}
+	for _, o := range a.Outputs {
+		if o.Value == "" {
+			rows = append(rows, page.Visible("!   output."+o.Name+" changed"))
+		} else {
+			rows = append(rows, page.Visible("!   output."+o.Name+" = "+o.Value))
+		}
+	}
+	if a.OutputsOmitted > 0 {
+		rows = append(rows, "#   "+page.Plural(a.OutputsOmitted, "more output")+" changed; see the run")
+	}
+	return rows
+}
+
+func appendAddresses(rows []string, op, label string, l api.AddressList) []string {
+	for _, address := range l.Addresses {
+		rows = append(rows, op+"   "+label+": "+page.Visible(address))
+	}
+	if more := l.Count - len(l.Addresses); more > 0 {
+		rows = append(rows, fmt.Sprintf("#   %d more %s; see the run", more, label))
+	}
+	return rows
+}

@@ -1,0 +1,190 @@
+package group
+
+import (
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/hex"
+	"maps"
+	"slices"
+	"strings"
+
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/report/budget"
+	"github.com/assize-iac/assize/internal/report/review"
+)
+
+// Diffs holds each distinct change of a rollout once, by a digest of its content.
+type Diffs map[string]v1.Diff
+
+// valuesHidden replaces the rows of a stack that has plan_output: summary.
+const valuesHidden = "#   values are not shown (plan_output: summary)"
+
+// Add stores the changes of one stack and returns the references to them. With
+// summaryOnly it stores no value.
+func (d Diffs) Add(items []review.Item, summaryOnly bool) (list v1.ChangeList) {
+	position := map[string]int{}
+	for _, it := range items {
+		diff := newDiff(it, review.TextOptions{Shared: true}, summaryOnly)
+		id := identify(it, diff, summaryOnly)
+		if _, repeated := d[id]; !repeated { // its context is true of one object only
+			diff = newDiff(it, review.TextOptions{}, summaryOnly)
+		}
+		d[id] = diff
+		i, listed := position[id]
+		if !listed {
+			i, position[id] = len(list.Listed), len(list.Listed)
+			list.Listed = append(list.Listed, v1.DiffUse{Diff: id})
+		}
+		list.Listed[i].Addresses = append(list.Listed[i].Addresses, it.Address)
+	}
+	return list
+}
+
+func newDiff(it review.Item, o review.TextOptions, summaryOnly bool) v1.Diff {
+	diff := v1.Diff{Kinds: it.Kinds}
+	// Import IDs and the messages of checks are values.
+	if !summaryOnly || !slices.Contains(it.Kinds, "import") && it.Kind() != "check" {
+		for _, note := range it.Notes {
+			diff.Rows = append(diff.Rows, "#   "+note)
+		}
+	}
+	if len(it.ForcedBy) > 0 && !summaryOnly { // a path can contain a map's keys
+		diff.Rows = append(diff.Rows, "#   replacement forced by "+strings.Join(it.ForcedBy, ", "))
+	}
+	if summaryOnly {
+		diff.Rows = append(diff.Rows, valuesHidden)
+		return diff
+	}
+	for _, row := range it.Rows(o) {
+		diff.Rows = append(diff.Rows, string(row.Op)+"   "+row.Text)
+	}
+	diff.RowsOmitted = it.Omitted
+	return diff
+}
+
+// identify returns the same ID for changes that a reviewer can read as one. Only updates
+// are the same at different addresses: creating or destroying another resource is another change.
+func identify(it review.Item, shared v1.Diff, summaryOnly bool) string {
+	var scope string
+	switch kind := it.Kind(); {
+	case shared.RowsOmitted > 0: // the rest could differ
+		scope = rand.Text()
+	case kind != "update" && kind != "changed" || summaryOnly || len(shared.Rows) == 0:
+		scope = it.Address
+	}
+	return digest(strings.Join(shared.Kinds, ",") + "\n" + scope + "\n" + strings.Join(shared.Rows, "\n"))
+}
+
+func digest(text string) string {
+	sum := sha256.Sum256([]byte(text))
+	return hex.EncodeToString(sum[:16])
+}
+
+// Limits of what a rollout stores, in bytes.
+const (
+	addressesMax = 1 << 20
+	rowsMax      = 512 << 10
+	useOverhead  = 120 // the JSON around a use and its diff
+)
+
+// Trim removes the diffs that no stack uses. It then shortens what remains to the limits,
+// the least important changes first, and counts what it removes. Reviews may be nil.
+func (d Diffs) Trim(reviews []*v1.StackReview) {
+	var lists []*v1.ChangeList
+	for _, r := range reviews {
+		if r != nil {
+			lists = append(lists, &r.Changes, &r.Difference, &r.SinceApproval)
+		}
+	}
+	d.trimAddresses(lists)
+	rows := map[string]*budget.List{}
+	var byRank [ranks][]*budget.List
+	for _, use := range budget.Interleave(usesOf(lists)) {
+		if diff := d[use.Diff]; rows[use.Diff] == nil {
+			rows[use.Diff] = &budget.List{Lines: diff.Rows}
+			byRank[RankOf(diff.Kinds)] = append(byRank[RankOf(diff.Kinds)], rows[use.Diff])
+		}
+	}
+	maps.DeleteFunc(d, func(id string, _ v1.Diff) bool { return rows[id] == nil })
+	var steps []budget.Step
+	for _, each := range []int{8 << 10, 0} {
+		for _, lists := range byRank {
+			steps = append(steps, budget.Step{Lists: lists, Each: each})
+		}
+	}
+	budget.Spend(rowsMax, steps)
+	for id, l := range rows {
+		d[id] = v1.Diff{Kinds: d[id].Kinds, Rows: l.Visible(), RowsOmitted: d[id].RowsOmitted + l.Hidden()}
+	}
+}
+
+func usesOf(lists []*v1.ChangeList) (uses [][]v1.DiffUse) {
+	for _, l := range lists {
+		uses = append(uses, l.Listed)
+	}
+	return uses
+}
+
+func (d Diffs) trimAddresses(lists []*v1.ChangeList) {
+	addresses := make([][]*budget.List, len(lists))
+	rankOf := map[*budget.List]Rank{}
+	for i, list := range lists {
+		for _, use := range list.Listed {
+			l := &budget.List{Lines: use.Addresses, Overhead: useOverhead}
+			addresses[i], rankOf[l] = append(addresses[i], l), RankOf(d[use.Diff].Kinds)
+		}
+	}
+	steps := make([]budget.Step, ranks)
+	for _, l := range budget.Interleave(addresses) {
+		steps[rankOf[l]].Lists = append(steps[rankOf[l]].Lists, l)
+	}
+	budget.Spend(addressesMax, steps)
+	for i, list := range lists {
+		var kept []v1.DiffUse
+		for j, use := range list.Listed {
+			l := addresses[i][j]
+			if l.Shown > 0 {
+				kept = append(kept, v1.DiffUse{Diff: use.Diff, Addresses: l.Visible()})
+			}
+			if l.Hidden() > 0 {
+				if list.Omitted == nil {
+					list.Omitted = map[string]int{}
+				}
+				list.Omitted[mainKind(d[use.Diff].Kinds)] += l.Hidden()
+			}
+		}
+		list.Listed = kept
+	}
+}
+
+// A Rank orders changes by their claim to space.
+type Rank int
+
+// The ranks, the most important first.
+const (
+	Destructive Rank = iota
+	FailedCheck
+	Update // and everything else that touches an existing object
+	Creation
+	ranks
+)
+
+// RankOf returns the rank of a change with the given kinds.
+func RankOf(kinds []string) Rank {
+	switch mainKind(kinds) {
+	case "destroy", "replace":
+		return Destructive
+	case "check":
+		return FailedCheck
+	case "create", "read":
+		return Creation
+	}
+	return Update
+}
+
+func mainKind(kinds []string) string {
+	if len(kinds) == 0 {
+		return "change"
+	}
+	return kinds[0]
+}

@@ -1,0 +1,95 @@
+package group_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/report/group"
+	"github.com/assize-iac/assize/internal/report/review"
+)
+
+// resource returns the JSON of a resource change. before and after are JSON.
+func resource(name, action, before, after string) string {
+	return fmt.Sprintf(`{"address":"a_b.%s","mode":"managed","type":"a_b","name":%[1]q,"provider_name":"example.test/a/a","change":{"actions":[%q],
+		"before":%s,"after":%s,"after_unknown":{},"before_sensitive":{},"after_sensitive":{}}}`, name, action, before, after)
+}
+
+func update(name, size string) string {
+	return resource(name, "update", `{"id":"id-`+name+`","size":"small"}`, `{"id":"id-`+name+`","size":"`+size+`"}`)
+}
+
+func rolloutOf(t *testing.T, summaryOnly bool, stacks ...[]string) v1.Rollout {
+	t.Helper()
+	r := v1.Rollout{Diffs: group.Diffs{}}
+	for i, changes := range stacks {
+		p, err := plan.Decode([]byte(`{"format_version":"1.2","terraform_version":"1.9.0","planned_values":{},"resource_changes":[` + strings.Join(changes, ",") + `]}`))
+		if err != nil {
+			t.Fatal(err)
+		}
+		items := review.Items(p, nil, review.Options{State: true, Scrub: func(s string) string { return s }})
+		r.Stacks = append(r.Stacks, v1.RolloutStack{Key: fmt.Sprint("s", i), Review: &v1.StackReview{Changes: group.Diffs(r.Diffs).Add(items, summaryOnly)}})
+	}
+	return r
+}
+
+func TestOnlyIdenticalChangesMerge(t *testing.T) {
+	create := func(name string) string { return resource(name, "create", "null", `{"size":"small"}`) }
+	r := rolloutOf(t, false, []string{update("one", "large"), create("x")}, []string{update("two", "large"), update("three", "huge"), create("y")})
+	sections := group.Rollout(r).Changes.Sections
+	if len(r.Diffs) != 4 || len(sections) != 3 || len(sections[0].Stacks) != 2 || fmt.Sprint(sections[0].Entries[0].Resources) != "[a_b.one (in s0) a_b.two (in s1)]" {
+		t.Fatalf("%+v", sections)
+	}
+	if shared, single := fmt.Sprint(sections[0].Entries[0].Rows), fmt.Sprint(sections[2].Entries[0].Rows); strings.Contains(shared, "id-") || !strings.Contains(single, "id-three") {
+		t.Errorf("want an ID only in a change that occurs once: %s, %s", shared, single)
+	}
+	if group.FillTexts(&r); !strings.Contains(r.Stacks[1].Plan, "! update a_b.three\n") || !strings.Contains(r.Stacks[1].Plan, "huge") {
+		t.Errorf("plan text: %s", r.Stacks[1].Plan)
+	}
+}
+
+func TestSummaryOnlyStoresNoValue(t *testing.T) {
+	imported := strings.Replace(update("two", "large"), `"actions"`, `"importing":{"id":"id-two"},"actions"`, 1)
+	r := rolloutOf(t, true, []string{update("one", "large"), imported, update("three", "huge")})
+	group.FillTexts(&r)
+	stored, err := json.Marshal(r)
+	if text := string(stored); err != nil || len(r.Diffs) != 3 || r.Stacks[0].Plan != "" || strings.Contains(text, "large") || strings.Contains(text, "id-") {
+		t.Errorf("%s, %v", stored, err)
+	}
+}
+
+func TestTrimCountsWhatItRemoves(t *testing.T) {
+	const stacks, creations = 40, 500
+	diffs, rows := group.Diffs{"unused": {}}, strings.Split(strings.Repeat("+   attribute = 12345678\n", 9)+"+   last = 1", "\n")
+	var reviews []*v1.StackReview
+	for s := range stacks {
+		var list v1.ChangeList
+		for i := range creations + 1 {
+			id, kind := fmt.Sprint(s, "/", i), "create"
+			if i == creations {
+				kind = "replace"
+			}
+			diffs[id], list.Listed = v1.Diff{Kinds: []string{kind}, Rows: rows}, append(list.Listed, v1.DiffUse{Diff: id, Addresses: []string{"a_b.r" + id}})
+		}
+		reviews = append(reviews, &v1.StackReview{Changes: list})
+	}
+	for range 2 { // the server trims on every pass
+		diffs.Trim(append(reviews, nil))
+	}
+	for s, r := range reviews {
+		if list := r.Changes; len(list.Listed) < 100 || len(list.Listed)+list.Omitted["create"] != creations+1 || len(diffs[fmt.Sprint(s, "/", creations)].Rows) != len(rows) {
+			t.Fatalf("stack %d: %d listed, %v omitted", s, len(list.Listed), list.Omitted)
+		}
+	}
+	for id, d := range diffs {
+		if len(d.Rows)+d.RowsOmitted != len(rows) {
+			t.Fatalf("%s: %+v", id, d)
+		}
+	}
+	if stored, err := json.Marshal([]any{diffs, reviews}); err != nil || len(stored) > 2<<20 {
+		t.Errorf("%d bytes, %v", len(stored), err)
+	}
+}

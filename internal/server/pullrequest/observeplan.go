@@ -1,0 +1,176 @@
+package pullrequest
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/preview"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/report/comment"
+	"github.com/assize-iac/assize/internal/report/group"
+	"github.com/assize-iac/assize/internal/report/page"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/server/control"
+	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// Limits of what a rollout stores of its plans, apart from the diffs.
+const (
+	changesMax  = 200 // per stack
+	findingsMin = 20  // per stack
+	findingsMax = 600 // shared by all stacks; more than a comment holds
+)
+
+// observePlan summarises a new plan and compares it with the reviewed one.
+func (p *pass) observePlan(ctx context.Context, m *rollout.Member, x *postgres.Run) error {
+	release, err := p.Control.Heavy(ctx)
+	if err != nil {
+		return err
+	}
+	defer release()
+	planned, err := p.Control.ForgePlan(ctx, x)
+	verdicts, errResults := p.Control.RunResults(ctx, x)
+	if err := cmp.Or(err, errResults); err != nil {
+		return err
+	}
+	m.Summary, m.Plan, m.Difference = &x.Warrant.Summary, "", ""
+	if err := p.storeReview(ctx, m, planned, verdicts); err != nil || !x.HasChanges {
+		return err
+	}
+	prior, pending := x.Before.State, preview.Pending{}
+	if x.OwnBackend() && slices.ContainsFunc(planned.Changes, func(c plan.Change) bool { return c.Before != nil }) {
+		prior.Lineage = "external"
+	}
+	pending.Add(stack.Stack{State: m.State}, planned.Plan, prior)
+	if m.NewOutputs = len(pending) > 0; !m.Replanned {
+		m.SinceApproval, m.Review.SinceApproval, err = p.sinceApproval(ctx, m, planned)
+		// Planning the same commit again must not stretch its approvals.
+		p.Diverged = p.Diverged || m.SinceApproval != "" && (p.approved == nil || p.approved.Head == p.rollout.Head)
+		return err
+	}
+	if m.Difference, m.Review.Difference, err = p.difference(ctx, m, m.Reviewed, planned); m.Difference != "" {
+		p.Diverged = true
+		p.halt([]api.Refusal{{What: rollout.LayerPlan, Message: "the plan of " + m.Key + " exceeds its preview", Hint: "review the difference; earlier approvals no longer count"}})
+	}
+	return err
+}
+
+// storeReview replaces a stack's changes, findings and plan text.
+func (p *pass) storeReview(ctx context.Context, m *rollout.Member, planned control.ForgePlan, verdicts []api.Verdict) (err error) {
+	r := p.rollout
+	m.Changes, m.ChangesOmitted = limited(p.changesOf(planned.Plan), changesMax)
+	m.Findings, m.FindingsOmitted = limited(report.FindingLines(verdicts), max(findingsMin, findingsMax/len(r.Members)))
+	if m.Review == nil {
+		m.Review = &v1.StackReview{}
+	} else {
+		m.Review = &v1.StackReview{SinceApproval: m.Review.SinceApproval}
+		p.trimDiffs() // or its earlier changes would count as repeated
+	}
+	if r.Diffs == nil {
+		r.Diffs = group.Diffs{}
+	}
+	if m.Review.Changes = group.Diffs(r.Diffs).Add(planned.Items(verdicts), m.SummaryOnly); m.SummaryOnly || r.Kind != v1.RolloutPullRequest {
+		return nil
+	}
+	room := comment.PullRequestMax
+	for _, other := range r.Members {
+		if other.Review != nil {
+			room -= len(other.Review.ToolText)
+		}
+	}
+	if m.Review.ToolText, err = p.Control.ToolText(ctx, m.Run, room); err != nil && control.Retryable(err) {
+		return err
+	}
+	return nil // without the text, the comment links to it
+}
+
+// limited returns at most limit elements and the number of the others.
+func limited[T any](all []T, limit int) ([]T, int) {
+	return all[:min(len(all), limit)], max(0, len(all)-limit)
+}
+
+// trimDiffs keeps the stored diffs within their limits.
+func (p *pass) trimDiffs() {
+	var reviews []*v1.StackReview
+	for _, m := range p.rollout.Members {
+		reviews = append(reviews, m.Review)
+	}
+	group.Diffs(p.rollout.Diffs).Trim(reviews)
+}
+
+func (p *pass) changesOf(planned *plan.Plan) (changes []v1.PlannedChange) {
+	add := func(address, action string) {
+		changes = append(changes, v1.PlannedChange{Address: page.Clip(page.Visible(address), 300), Action: action})
+	}
+	if p.kind == v1.RolloutDrift {
+		for _, d := range planned.Drift() {
+			add(d.Address, d.Action+" ("+string(d.Cause)+")")
+		}
+		return changes
+	}
+	for _, destructive := range []bool{true, false} {
+		for _, c := range planned.Changes {
+			if c.Mode == "managed" && c.Action != plan.NoOp && destructive == (c.Action == plan.Delete || c.Action == plan.Replace) {
+				add(planned.RedactAddress(c.Address), string(c.Action))
+			}
+		}
+	}
+	return changes
+}
+
+func (p *pass) readPlan(ctx context.Context, id string) (control.ForgePlan, error) {
+	x, err := p.Control.Run(ctx, postgres.Server(), id)
+	if err != nil {
+		return control.ForgePlan{}, err
+	}
+	return p.Control.ForgePlan(ctx, x)
+}
+
+func (p *pass) sinceApproval(ctx context.Context, m *rollout.Member, planned control.ForgePlan) (reason string, changes v1.ChangeList, err error) {
+	if p.Approved == "" || p.Approved == p.rollout.ID {
+		return "", changes, nil
+	}
+	if p.approved == nil {
+		err := p.Store.View(ctx, func(v *postgres.View) (err error) {
+			p.approved, _, err = v.Rollout(ctx, postgres.Server(), p.Approved)
+			return err
+		})
+		if err != nil && problem.Code(err) != api.NotFound {
+			return "", changes, err
+		}
+	}
+	var reviewed string
+	if p.approved != nil && p.approved.Member(m.Key) != nil {
+		reviewed = p.approved.Member(m.Key).Run
+	}
+	return p.difference(ctx, m, reviewed, planned)
+}
+
+// difference says why and where a plan exceeds that of the reviewed run. If it does not,
+// the reason is "".
+func (p *pass) difference(ctx context.Context, m *rollout.Member, reviewedRun string, planned control.ForgePlan) (reason string, changes v1.ChangeList, err error) {
+	reviewed, err := p.readPlan(ctx, reviewedRun)
+	if err != nil && problem.Code(err) == api.NotFound {
+		return "No plan of this stack was reviewed.", changes, nil
+	} else if err != nil {
+		return "", changes, err
+	}
+	_, differs := run.CompareReplan(reviewed.Plan, planned.Plan)
+	if differs != nil {
+		changes = group.Diffs(p.rollout.Diffs).Add(planned.Since(reviewed), m.SummaryOnly)
+	} else if m.Replanned { // unknown values in the preview could hide this
+		differs = cmp.Or(run.CompareStateReads(reviewed.Plan, planned.Plan),
+			run.CompareVariables(reviewed.Plan, planned.Plan, func(name string) bool { return slices.Contains(m.PerMode, name) }))
+	}
+	if differs != nil {
+		return differs.Error(), changes, nil
+	}
+	return "", changes, nil
+}
