@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"slices"
 	"strings"
 	"syscall"
 	"unicode"
@@ -131,7 +130,7 @@ func (j *job) redact(extra []string) {
 		_ = j.log.Close() // the spool never fails
 	}
 	j.redacted = append(j.redacted, extra...)
-	j.secrets = redact.New(slices.Concat(j.redacted, j.Inputs.Secrets(), []string{j.boot.Token, j.server.token, j.server.toolToken}))
+	j.secrets = j.secretSet()
 	var to io.Writer = j.spool
 	if j.host != nil {
 		to = io.MultiWriter(to, j.host.Log)

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/assize-iac/assize/internal/redact/hclmask"
 	"github.com/assize-iac/assize/internal/run"
 )
 
@@ -28,6 +29,7 @@ func (j *job) plan(ctx context.Context) error {
 	if err := j.initialise(ctx); err != nil {
 		return err
 	}
+	j.redact(nil) // with the text of the modules that init installed
 	if err := j.checkStateTool(ctx); err != nil {
 		return err
 	}
@@ -45,7 +47,7 @@ func (j *job) plan(ctx context.Context) error {
 	if j.result.Changes, err = j.runPlan(ctx); err != nil {
 		// Generated configuration often needs editing, and a failed run has no plan to carry it.
 		if text, _ := readFile(j.module, generatedConfig); j.Request.GenerateConfig && len(text) > 0 {
-			fmt.Fprintf(j.log, "\nGenerated configuration:\n\n%s", text)
+			fmt.Fprintf(j.log, "\nGenerated configuration:\n\n%s", hclmask.Apply(string(text), j.secrets.Text))
 		}
 		return err
 	}

@@ -2,75 +2,113 @@ package attempt
 
 import (
 	"encoding/json"
+	"slices"
 	"strings"
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 	"github.com/zclconf/go-cty/cty"
+
+	"github.com/assize-iac/assize/internal/plan/secret"
 )
 
 // Secrets returns the values to redact: the SSH key, every sensitive variable, and the
 // strings and numbers inside those that are HCL or JSON.
-func (i Inputs) Secrets() []string {
-	var secrets []string
+func (i Inputs) Secrets() (secrets []string) {
+	i.visitSecrets(func(_ []string, text string) { secrets = append(secrets, text) })
+	return secrets
+}
+
+// CollectSecrets returns the [Inputs.Secrets], classified by the keys they stand under.
+func (i Inputs) CollectSecrets() secret.Collector {
+	collected := secret.Collector{}
+	i.visitSecrets(collected.Part)
+	return collected
+}
+
+// SensitiveNames returns the names of the input variables that sensitive variables set.
+func (i Inputs) SensitiveNames() (names []string) {
+	for _, v := range i.Variables {
+		if name, prefixed := strings.CutPrefix(v.Key, "TF_VAR_"); v.Sensitive && v.Env && prefixed {
+			names = append(names, name)
+		} else if v.Sensitive && !v.Env {
+			names = append(names, v.Key)
+		}
+	}
+	return names
+}
+
+// A visitor receives a secret with its variable's name and the object keys that lead to it.
+type visitor func(path []string, text string)
+
+func (i Inputs) visitSecrets(visit visitor) {
 	if i.SSHKey != "" {
-		secrets = append(secrets, i.SSHKey)
+		visit(nil, i.SSHKey)
 	}
 	for _, v := range i.Variables {
 		if !v.Sensitive {
 			continue
 		}
 		// The tools normalise Unicode, as cty does.
-		secrets = append(secrets, v.Value, cty.NormalizeString(v.Value))
+		path := []string{v.Key}
+		visit(path, v.Value)
+		visit(path, cty.NormalizeString(v.Value))
 		var document any
 		if json.Unmarshal([]byte(v.Value), &document) == nil {
-			secrets = appendStrings(secrets, document)
+			visitStrings(path, document, visit)
 		}
 		if v.HCL || v.Env && strings.HasPrefix(v.Key, "TF_VAR_") {
-			secrets = append(secrets, literals(v.Value)...)
+			visitLiterals(v.Key, v.Value, visit)
 		}
 	}
-	return secrets
 }
 
-func appendStrings(all []string, value any) []string {
+func visitStrings(path []string, value any, visit visitor) {
 	switch value := value.(type) {
 	case string:
-		return append(all, value)
+		visit(path, value)
 	case []any:
 		for _, element := range value {
-			all = appendStrings(all, element)
+			visitStrings(path, element, visit)
 		}
 	case map[string]any:
-		for _, element := range value {
-			all = appendStrings(all, element)
+		for key, element := range value {
+			visitStrings(append(slices.Clip(path), key), element, visit)
 		}
 	}
-	return all
 }
 
-// literals returns the strings and numbers in an HCL value, without object keys. It
+// visitLiterals visits the strings and numbers in an HCL value, without object keys. It
 // only scans tokens: the server must not evaluate a user's expression.
-func literals(source string) (all []string) {
+func visitLiterals(name, source string, visit visitor) {
 	tokens, _ := hclsyntax.LexExpression([]byte(source+"\n"), "", hcl.InitialPos)
 	unescape := strings.NewReplacer("$${", "${", "%%{", "%{")
+	path := []string{name}
 	var text []byte
 	for i, token := range tokens {
+		next := tokens[min(i+1, len(tokens)-1)].Type
+		isKey := next == hclsyntax.TokenEqual || next == hclsyntax.TokenColon
 		switch token.Type {
 		case hclsyntax.TokenNumberLit:
-			all = append(all, string(token.Bytes))
+			visit(path, string(token.Bytes))
 		case hclsyntax.TokenQuotedLit:
 			part, _ := hclsyntax.ParseStringLiteralToken(token)
 			text = append(text, part...)
+			continue
 		case hclsyntax.TokenStringLit:
 			text = append(text, unescape.Replace(string(token.Bytes))...)
-		default:
-			next := tokens[min(i+1, len(tokens)-1)].Type
-			if len(text) > 0 && next != hclsyntax.TokenEqual && next != hclsyntax.TokenColon {
-				all = append(all, cty.NormalizeString(string(text)))
-			}
-			text = nil
+			continue
 		}
+		switch {
+		case isKey && len(path) > 1:
+			path[len(path)-1] = string(text) + strings.Trim(string(token.Bytes), `"`)
+		case !isKey && len(text) > 0:
+			visit(path, cty.NormalizeString(string(text)))
+		case token.Type == hclsyntax.TokenOBrace:
+			path = append(path, "")
+		case token.Type == hclsyntax.TokenCBrace && len(path) > 1:
+			path = path[:len(path)-1]
+		}
+		text = nil
 	}
-	return all
 }

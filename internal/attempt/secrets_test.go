@@ -1,6 +1,7 @@
 package attempt
 
 import (
+	"maps"
 	"slices"
 	"testing"
 )
@@ -21,5 +22,19 @@ func TestSecrets(t *testing.T) {
 	}
 	if slices.Contains(got, "public") || slices.Contains(got, "name") {
 		t.Errorf("a public value or a key is in %q", got)
+	}
+}
+
+func TestCollectSecrets(t *testing.T) {
+	search := Inputs{Variables: []Variable{
+		{Key: "db", Sensitive: true, HCL: true,
+			Value: `{ user = "postgres", "password" : "plum", tokens = { ci = "pear" }, pin = 4711, port = 5432, zones = ["west"] }`},
+		{Key: "CONFIG", Sensitive: true, Env: true, Value: `{"host": "primary", "api_key": "lime"}`},
+		{Key: "whole", Sensitive: true, Value: "mango"},
+		{Key: "list", Sensitive: true, HCL: true, Value: `["melon"]`},
+	}}.CollectSecrets().ClearText()
+	search.Literal("postgres plum pear 4711 5432 west primary lime mango melon")
+	if got, want := slices.Sorted(maps.Keys(search.Found)), []string{"5432", "postgres", "primary", "west"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -36,7 +36,7 @@ func TestRedactAddress(t *testing.T) {
 		p.Changes[3].Address:          `a.b["z9"]`,
 		`check.c["hunter2"]`:          `check.c["(sensitive)"]`,
 		"":                            "",
-		"made up of hunter2 and prod": "made up of (sensitive) and (sensitive)",
+		"made up of hunter2 and prod": "made up of (sensitive) and prod", // a resource is named prod
 	} {
 		if got := p.RedactAddress(address); got != want {
 			t.Errorf("%s: got %s, want %s", address, got, want)

@@ -18,7 +18,7 @@ func Combine(paths []string, plans []*Plan) *Plan {
 	}
 	slices.SortStableFunc(order, func(a, b int) int { return strings.Compare(paths[a], paths[b]) })
 	all := &Plan{Raw: []byte("[")}
-	var secrets []secret.Set
+	var secrets, allSecrets []secret.Set
 	for n, i := range order {
 		p := plans[i]
 		if n > 0 {
@@ -31,10 +31,10 @@ func Combine(paths []string, plans []*Plan) *Plan {
 		all.Modules = append(all.Modules, p.Modules...)
 		all.Checks = append(all.Checks, p.Checks...)
 		all.Outputs = append(all.Outputs, p.Outputs...)
-		secrets = append(secrets, p.secrets)
+		secrets, allSecrets = append(secrets, p.secrets), append(allSecrets, p.allSecrets)
 	}
 	all.Raw = append(all.Raw, ']')
 	all.Digest = fmt.Sprintf("sha256:%x", sha256.Sum256(all.Raw))
-	all.secrets, all.addresses = secret.Union(secrets), all.named()
+	all.secrets, all.allSecrets, all.addresses = secret.Union(secrets), secret.Union(allSecrets), all.named()
 	return all
 }

@@ -12,25 +12,26 @@ type Configuration map[string]block
 type block struct {
 	expressions []byte
 	public      map[string]bool // the module's variables that cannot hold a copy
+	publicKeys  bool            // no instance key of it or its modules can hold one
 }
 
 // Configuration indexes the plan's configuration section.
 func (p *Plan) Configuration() Configuration {
 	blocks := Configuration{}
-	blocks.addModule("", &p.config, nil, nil)
+	blocks.addModule("", &p.config, nil, nil, true)
 	return blocks
 }
 
-func (blocks Configuration) addModule(prefix string, m *planjson.Module, arguments map[string]any, outer map[string]bool) {
+func (blocks Configuration) addModule(prefix string, m *planjson.Module, arguments map[string]any, outer map[string]bool, publicKeys bool) {
 	public := map[string]bool{}
 	for name, v := range m.Variables {
 		public[name] = !v.Sensitive && !v.Ephemeral && isPublic(arguments[name], outer)
 	}
 	for _, r := range m.Resources {
-		blocks[prefix+r.Address] = block{r.Expressions, public}
+		blocks[prefix+r.Address] = block{r.Expressions, public, publicKeys && isPublic(r.ForEach, public)}
 	}
 	for name, call := range m.Calls {
-		blocks.addModule(prefix+"module."+name+".", &call.Module, call.Arguments, public)
+		blocks.addModule(prefix+"module."+name+".", &call.Module, call.Arguments, public, publicKeys && isPublic(call.ForEach, public))
 	}
 }
 

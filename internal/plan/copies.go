@@ -19,8 +19,8 @@ type CopyFinder struct {
 
 // CopyFinder indexes the plan's secrets and configuration.
 func (p *Plan) CopyFinder() *CopyFinder {
-	f := &CopyFinder{plan: p, distinctive: p.secrets.Distinctive()}
-	if !p.secrets.Empty() {
+	f := &CopyFinder{plan: p, distinctive: p.allSecrets.Distinctive()}
+	if !p.allSecrets.Empty() {
 		f.blocks = p.Configuration()
 	}
 	return f
@@ -35,7 +35,7 @@ func (f *CopyFinder) Matcher(c *Change, attribute string) func(any) bool {
 	before, _ := take(c.Before, Step{Key: attribute})
 	after, _ := take(c.After, Step{Key: attribute})
 	marks := []any{below(c.AfterUnknown, Step{Key: attribute}), below(c.BeforeSensitive, Step{Key: attribute}), below(c.AfterSensitive, Step{Key: attribute})}
-	if !f.plan.HasSecret([]any{before, after, marks}) {
+	if !f.plan.allSecrets.In([]any{before, after, marks}) {
 		return none
 	}
 	b, _ := f.blocks.blockOf(c)

@@ -43,11 +43,13 @@ func Decode(saved []byte) (*Plan, error) {
 	}
 	declared(secrets, p.Variables, &src.Configuration.Root)
 	marked(secrets, src)
-	p.secrets = secrets.Index()
+	p.collected, p.allSecrets = secrets, secrets.Index()
+	p.secrets = p.allSecrets
 	if err := p.decodeChanges(src); err != nil {
 		return nil, p.harmless(err)
 	}
 	p.addresses = p.named()
+	p.exemptClearText(secrets, false)
 	return p, nil
 }
 
@@ -68,8 +70,9 @@ func marked(secrets secret.Collector, src *planjson.Plan) {
 	for _, in := range src.Invocations {
 		secrets.Marked(in.Config, in.Sensitive)
 	}
-	for _, d := range src.Outputs {
-		take(&d)
+	for name, d := range src.Outputs {
+		secrets.MarkedAs(name, d.Before, d.BeforeSensitive)
+		secrets.MarkedAs(name, d.After, d.AfterSensitive)
 	}
 }
 

@@ -43,13 +43,13 @@ func providers(all map[string]planjson.Provider) map[string]string {
 func declared(c secret.Collector, values map[string]any, m *planjson.Module) {
 	for name, v := range m.Variables {
 		if v.Sensitive || v.Ephemeral {
-			c.All(values[name])
-			c.All(v.Default)
+			c.Variable(name, values[name])
+			c.Variable(name, v.Default)
 		}
 	}
-	for _, o := range m.Outputs {
+	for name, o := range m.Outputs {
 		if o.Sensitive || o.Ephemeral {
-			c.All(literal(o.Expression))
+			c.Variable(name, literal(o.Expression))
 		}
 	}
 	for _, call := range m.Calls {

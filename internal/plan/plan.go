@@ -38,8 +38,12 @@ type Plan struct {
 	untouched []Output          // of the state, which the plan says nothing of
 	providers map[string]string // full name to version constraint, "" where there is none
 	config    planjson.Module
-	secrets   secret.Set
 	addresses map[string]bool // every one that stands in the plan
+
+	collected  secret.Collector
+	allSecrets secret.Set      // of collected; a policy's input is sanitised with these
+	clear      map[string]bool // the collected texts that also stand in clear in the configuration
+	secrets    secret.Set      // the others, which output masks
 }
 
 // Flags are those a plan was made with, as far as the caller knows. OpenTofu's

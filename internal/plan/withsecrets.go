@@ -8,13 +8,18 @@ import (
 
 // WithSecrets returns a copy of p that also treats the given values as sensitive, and
 // the variables that hold them: a [CopyFinder] keeps whatever a public variable sets.
+// Output does not mask a value that [Plan.WithVariables] found in clear.
 func (p *Plan) WithSecrets(values []string) *Plan {
 	collected := secret.Collector{}
 	for _, v := range values {
 		collected.All(v)
 	}
 	out, extra := *p, collected.Index()
-	out.secrets = secret.Union([]secret.Set{p.secrets, extra})
+	out.allSecrets = secret.Union([]secret.Set{p.allSecrets, extra})
+	out.secrets = secret.Union([]secret.Set{p.secrets, collected.Without(p.clear).Index()})
+	if len(values) > 0 {
+		out.secrets = out.secrets.Keeping(p.Names())
+	}
 	out.config.Variables = maps.Clone(p.config.Variables)
 	for name, v := range p.config.Variables {
 		v.Sensitive = v.Sensitive || extra.In(p.Variables[name])
@@ -22,3 +27,26 @@ func (p *Plan) WithSecrets(values []string) *Plan {
 	}
 	return &out
 }
+
+// WithVariables returns a copy of p that knows a server's sensitive variables, by their
+// names and collected values, when it decides which texts stand in clear. The
+// configuration need not declare them sensitive. [Plan.WithSecrets] masks their values.
+func (p *Plan) WithVariables(names []string, values secret.Collector) *Plan {
+	if len(values) == 0 {
+		return p
+	}
+	out, unmarked := *p, false
+	out.config.Variables = maps.Clone(p.config.Variables)
+	for _, name := range names {
+		if v, declared := p.config.Variables[name]; declared && !v.Sensitive && !v.Ephemeral {
+			v.Sensitive, unmarked = true, true
+			out.config.Variables[name] = v
+		}
+	}
+	out.exemptClearText(p.collected.With(values), unmarked)
+	return &out
+}
+
+// StandsInClear reports whether a part of a sensitive value needs no masking, because the
+// configuration shows the same text (docs/plans.md#sensitive-values).
+func (p *Plan) StandsInClear(text string) bool { return p.clear[text] }

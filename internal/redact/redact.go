@@ -6,6 +6,8 @@ package redact
 import (
 	"slices"
 	"strings"
+
+	"github.com/assize-iac/assize/internal/lazy"
 )
 
 // secretMin is the length in bytes from which on a secret is looked for. What
@@ -22,7 +24,10 @@ type Set struct {
 // New returns the set of these secrets. Ignored are those of fewer than four
 // bytes without the white space around them, and true, false and null: they
 // are found everywhere and tell nothing.
-func New(secrets []string) *Set {
+//
+// A secret is left alone inside one of the names, such as the address of a resource:
+// masking it there would garble the name and reveal the secret.
+func New(secrets []string, names ...string) *Set {
 	var all []string
 	for _, s := range secrets {
 		for _, part := range parts(s) {
@@ -31,7 +36,47 @@ func New(secrets []string) *Set {
 	}
 	slices.Sort(all)
 	all = slices.Compact(all)
-	return &Set{tree: grow(all), mask: maskFor(all)}
+	s := &Set{tree: grow(all, nil), mask: maskFor(all)}
+	names = slices.DeleteFunc(slices.Clone(names), func(name string) bool {
+		_, isSecret := slices.BinarySearch(all, name)
+		return isSecret || s.Text(name) == name
+	})
+	if len(names) > 0 {
+		s.tree = grow(all, names)
+	}
+	return s
+}
+
+// setting matches a line of HCL or JSON that gives one key a simple value.
+var setting = lazy.Regexp(`^\s*"?[\w.-]+"?\s*[=:]\s*"?([^"\\]*?)"?,?\s*$`)
+
+// Except returns the secrets without the public ones. Of a secret with several lines, each
+// of which is looked for, it also omits the lines that only assign a public value.
+func Except(secrets []string, public func(string) bool) (hidden []string) {
+	for _, s := range secrets {
+		lines := slices.Collect(strings.Lines(s))
+		rest := slices.DeleteFunc(slices.Clone(lines), func(line string) bool {
+			match := setting().FindStringSubmatch(line)
+			return match != nil && public(match[1])
+		})
+		switch {
+		case public(s):
+		case len(lines) > 1 && len(rest) < len(lines):
+			hidden = append(hidden, rest...)
+		default:
+			hidden = append(hidden, s)
+		}
+	}
+	return hidden
+}
+
+// Text returns text without the secrets.
+func (s *Set) Text(text string) string {
+	var out strings.Builder
+	w := s.Writer(&out)
+	_, _ = w.Write([]byte(text)) // a Builder never fails
+	_ = w.Close()
+	return out.String()
 }
 
 // Empty reports whether the set has nothing to look for, as that of nil.

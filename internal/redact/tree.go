@@ -14,6 +14,7 @@ type node struct {
 	fail           int32 // the longest other node that this one ends with
 	depth          int32 // its length
 	match          int32 // the length of the longest form that it ends with; 0 for none
+	name           int32 // likewise, of the longest name
 	row            int32 // in rows; -1 for none
 	letter         byte  // its last
 }
@@ -21,24 +22,33 @@ type node struct {
 // crowd is the number of children from which on a node has a row.
 const crowd = 8
 
-// grow makes the tree of the forms, none of which is empty.
-func grow(forms []string) tree {
+// grow makes the tree of the forms and names, none of which is empty.
+func grow(forms, names []string) tree {
 	t := tree{nodes: []node{{row: -1}}}
 	for _, form := range forms {
-		at := int32(0)
-		for i := range len(form) {
-			next := t.child(at, form[i])
-			if next == 0 {
-				next = int32(len(t.nodes))
-				t.nodes = append(t.nodes, node{letter: form[i], depth: int32(i + 1), sibling: t.nodes[at].child, row: -1})
-				t.nodes[at].child = next
-			}
-			at = next
-		}
-		t.nodes[at].match = int32(len(form))
+		end := t.insert(form)
+		t.nodes[end].match = int32(len(form))
+	}
+	for _, name := range names {
+		end := t.insert(name)
+		t.nodes[end].name = int32(len(name))
 	}
 	t.link()
 	return t
+}
+
+// insert adds a text and returns its last node.
+func (t *tree) insert(text string) (at int32) {
+	for i := range len(text) {
+		next := t.child(at, text[i])
+		if next == 0 {
+			next = int32(len(t.nodes))
+			t.nodes = append(t.nodes, node{letter: text[i], depth: int32(i + 1), sibling: t.nodes[at].child, row: -1})
+			t.nodes[at].child = next
+		}
+		at = next
+	}
+	return at
 }
 
 // child is the one that a letter leads to, 0 for none.
@@ -62,6 +72,9 @@ func (t *tree) link() {
 			}
 			if t.nodes[c].match == 0 {
 				t.nodes[c].match = t.nodes[t.nodes[c].fail].match
+			}
+			if t.nodes[c].name == 0 {
+				t.nodes[c].name = t.nodes[t.nodes[c].fail].name
 			}
 			t.crowded(c)
 			queue = append(queue, c)

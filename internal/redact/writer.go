@@ -68,6 +68,16 @@ func (w *Writer) search(piece []byte) {
 		if n := int(w.set.tree.nodes[w.at].match); n > 0 {
 			w.cover(span{start + i + 1 - n, start + i + 1})
 		}
+		if n := int(w.set.tree.nodes[w.at].name); n > 0 {
+			w.uncover(start + i + 1 - n)
+		}
+	}
+}
+
+// uncover forgets the secrets that lie wholly inside a name, which has just ended.
+func (w *Writer) uncover(from int) {
+	for len(w.found) > 0 && w.found[len(w.found)-1].from >= from {
+		w.found = w.found[:len(w.found)-1]
 	}
 }
 

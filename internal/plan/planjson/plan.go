@@ -137,6 +137,7 @@ type Module struct {
 type Resource struct {
 	Address     string `json:"address"`     // relative to its module, without an instance key
 	Expressions span   `json:"expressions"` // JSON text, since it is rarely needed
+	ForEach     any    `json:"for_each_expression"`
 }
 
 // A Variable is one variable block.
@@ -158,6 +159,7 @@ type Call struct {
 	Source    string         `json:"source"`
 	Version   string         `json:"version_constraint"`
 	Arguments map[string]any `json:"expressions"`
+	ForEach   any            `json:"for_each_expression"`
 	Module    Module         `json:"module"`
 }
 

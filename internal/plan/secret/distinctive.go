@@ -27,7 +27,7 @@ func isCommon(text string) bool {
 func (s *Set) Distinctive() Set {
 	forms := maps.Clone(s.forms)
 	maps.DeleteFunc(forms, func(form string, _ bool) bool { return isCommon(form) })
-	return index(forms)
+	return index(forms).Keeping(s.names)
 }
 
 // isComponent reports whether text[from:to] is a number that is only a part of an IP

@@ -11,7 +11,6 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/assize-iac/assize/internal/plan/mark"
 	"github.com/assize-iac/assize/internal/plan/planjson"
 )
 
@@ -29,79 +28,7 @@ type Set struct {
 	lengths map[string][]int // of those that begin with these headLen bytes, longest first
 	short   bool             // some are shorter than headLen
 	marker  string
-}
-
-// A Collector gathers secret values while a plan is read. It takes too much
-// rather than too little: a plan that marks an object as a whole makes secrets
-// of all that is in it.
-type Collector map[string]bool
-
-// Marked takes what marks mark as sensitive in v. Where they do not have the
-// shape of v (sets have coarser marks), all of v is taken.
-func (c Collector) Marked(v, marks any) {
-	if !mark.Any(marks) {
-		return
-	}
-	switch m := mark.Fitted(marks, v).(type) {
-	case map[string]any:
-		object, _ := v.(map[string]any)
-		for k, e := range object {
-			c.Marked(e, m[k])
-		}
-	case []any:
-		list, _ := v.([]any)
-		for i, e := range list {
-			c.Marked(e, m[i])
-		}
-	case bool:
-		c.All(v)
-	}
-}
-
-// All takes every text and every number of at least three digits in v, and
-// those keys that are no plain word: user names and tokens are keys, too.
-// Words such as "password", booleans, null and blank texts are no secrets: to
-// remove them would leave nothing readable and hide nothing.
-func (c Collector) All(v any) {
-	switch v := v.(type) {
-	case map[string]any:
-		for k, e := range v {
-			if len(k) >= headLen && !isPlainWord(k) {
-				c.text(k)
-			}
-			c.All(e)
-		}
-	case []any:
-		for _, e := range v {
-			c.All(e)
-		}
-	case string:
-		c.text(v)
-	case json.Number:
-		if len(strings.Trim(string(v), "-.")) >= 3 {
-			for _, text := range planjson.Spellings(v) {
-				c[text] = true
-			}
-		}
-	}
-}
-
-// text takes a secret text, and those parts of it that would give it away: the
-// lines of one that has several, the values of one that is JSON.
-func (c Collector) text(s string) {
-	if strings.TrimSpace(s) == "" {
-		return
-	}
-	c[s] = true
-	c[strings.TrimSpace(s)] = true
-	for line := range strings.Lines(s) {
-		if line = strings.TrimSpace(line); len(line) >= headLen {
-			c[line] = true
-		}
-	}
-	if inner, holds, _ := planjson.Inner(s); holds {
-		c.All(inner)
-	}
+	names   []string // that contain a secret and stay readable; see [Set.Keeping]
 }
 
 // Index prepares the search for what was collected.
@@ -121,10 +48,12 @@ func (c Collector) Index() Set {
 // Union returns the secrets of all sets.
 func Union(sets []Set) Set {
 	forms := map[string]bool{}
+	var names []string
 	for _, s := range sets {
 		maps.Copy(forms, s.forms)
+		names = append(names, s.names...)
 	}
-	return index(forms)
+	return index(forms).Keeping(names)
 }
 
 func index(forms map[string]bool) Set {
@@ -220,7 +149,7 @@ func (s *Set) redact(text string, public []string) string {
 	done := 0 // text up to here is written, or removed
 	for i := 0; i < len(text); i++ {
 		end := i + s.longest(text, i)
-		if end == i || covered(text, i, end, public) {
+		if end == i || covered(text, i, end, public) || covered(text, i, end, s.names) {
 			continue
 		}
 		// Secrets may overlap: what belongs to any of them goes.
@@ -262,7 +191,7 @@ func (s *Set) In(v any) bool {
 
 func (s *Set) in(text string) bool {
 	for i := range len(text) {
-		if s.longest(text, i) > 0 {
+		if n := s.longest(text, i); n > 0 && !covered(text, i, i+n, s.names) {
 			return true
 		}
 	}

@@ -9,8 +9,10 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/mark"
 	"github.com/assize-iac/assize/internal/redact"
+	"github.com/assize-iac/assize/internal/redact/hclmask"
 	"github.com/assize-iac/assize/internal/run"
 )
 
@@ -34,13 +36,19 @@ func (c *Control) PlanJSON(ctx context.Context, who identity.Principal, id strin
 	if err != nil {
 		return nil, err
 	}
+	var plans []*plan.Plan
+	if len(inputs.Secrets()) > 0 {
+		if p, _, err := c.runPlan(ctx, r); err == nil { // without it, no text counts as clear
+			plans = append(plans, p)
+		}
+	}
 	variables, _ := document["variables"].(map[string]any)
 	for _, v := range inputs.Variables {
 		if name := strings.TrimPrefix(v.Key, "TF_VAR_"); v.Sensitive && variables[name] != nil {
 			variables[name] = map[string]any{"value": sensitiveText}
 		}
 	}
-	return json.Marshal(newPlanScrubber(inputs.Secrets()).document(document))
+	return json.Marshal(newPlanScrubber(inputs.Secrets(), plans...).document(document))
 }
 
 // RedactedPlanJSON returns what tofu and terraform need to display a plan, without any
@@ -70,7 +78,7 @@ func (c *Control) RedactedPlanJSON(ctx context.Context, who identity.Principal, 
 	if err := cmp.Or(err, c.decodeRunFile(ctx, r, run.FilePlanJSON, &document)); err != nil {
 		return nil, err
 	}
-	variables, marked := newPlanScrubber(secrets), p.DistinctiveRedactor()
+	variables, marked := newPlanScrubber(secrets, p), p.DistinctiveRedactor()
 	out := planScrubber(func(text string) string { return marked(variables(text)) }).changes(document)
 	out["provider_format_version"], out["provider_schemas"] = schemas["format_version"], schemas["provider_schemas"]
 	return json.Marshal(out)
@@ -81,17 +89,23 @@ const sensitiveText = "(sensitive)"
 // A planScrubber removes secrets from a string. Its methods apply it to decoded plan JSON.
 type planScrubber func(string) string
 
-func newPlanScrubber(secrets []string) planScrubber {
-	set := redact.New(secrets)
+// newPlanScrubber spares the plans' names, and the secrets that stand in clear in all of them.
+func newPlanScrubber(secrets []string, plans ...*plan.Plan) planScrubber {
+	var names []string
+	if len(plans) > 0 && len(secrets) > 0 {
+		secrets = redact.Except(secrets, func(text string) bool {
+			return !slices.ContainsFunc(plans, func(p *plan.Plan) bool { return !p.StandsInClear(text) })
+		})
+		for _, p := range plans {
+			names = append(names, p.Names()...)
+		}
+	}
+	set := redact.New(secrets, names...)
 	return func(text string) string {
 		if text != "" && slices.Contains(secrets, text) { // the set ignores short secrets
 			return sensitiveText
 		}
-		var out strings.Builder
-		w := set.Writer(&out)
-		_, _ = w.Write([]byte(text)) // a Builder never fails
-		_ = w.Close()
-		return out.String()
+		return set.Text(text)
 	}
 }
 
@@ -111,7 +125,11 @@ func (s planScrubber) document(v any) any {
 		for key, e := range v {
 			_, object := e.(map[string]any)
 			_, list := e.([]any)
+			text, isText := e.(string)
 			switch {
+			case key == "generated_config" && isText:
+				v[key] = hclmask.Apply(text, s)
+			case key == "index" && !isText && !object && !list: // a count index must stay a number
 			case slices.Contains(planKeywords, key) && !object && (!list || key == "actions"):
 			case slices.Contains(planValues, key) || key == "values" && v["address"] != nil:
 				v[key] = s.value(e)

@@ -18,6 +18,8 @@ func TestPlanScrubber(t *testing.T) {
 			`{"after":{"(sensitive)":["(sensitive)","(sensitive)","(sensitive)",1],"name":"x-(sensitive)"}}`},
 		"state":  {s.document, `{"address":"a.b[\"hunter2\"]","values":{"name":"hunter2"}}`, `{"address":"a.b[\"(sensitive)\"]","values":{"name":"(sensitive)"}}`},
 		"output": {s.document, `{"name":{"type":["object",{"hunter2":"string"}]}}`, `{"name":{"type":["object",{"(sensitive)":"string"}]}}`},
+		"generated configuration": {s.document, `{"generated_config":"a = 98765\nb = \"hunter2\"","index":98765}`,
+			`{"generated_config":"a = null /* sensitive */\nb = \"(sensitive)\"","index":98765}`},
 		"changes stay visible": {masked, `{"before":["a","b"],"before_sensitive":true,"after":["a","hunter2","c"],"after_sensitive":[true,false,false]}`,
 			`{"after":["(sensitive 1)","(sensitive 3)","c"],"after_sensitive":[true,true,false],"before":["(sensitive 1)","(sensitive 2)"],"before_sensitive":true}`},
 	} {

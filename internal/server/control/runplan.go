@@ -56,7 +56,7 @@ func (c *Control) runPlan(ctx context.Context, r *postgres.Run) (p *plan.Plan, s
 	p.Flags = r.Request.Flags()
 	p.Flags.Labels.Actor, p.Flags.Labels.Reason = r.Creator.Name, r.Request.Message
 	inputs, err := c.runInputs(ctx, r)
-	return p, inputs.Secrets(), err
+	return p.WithVariables(inputs.SensitiveNames(), inputs.CollectSecrets()), inputs.Secrets(), err
 }
 
 // storedVerdict adds the findings, which a verdict's JSON omits.

@@ -7,15 +7,16 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/report/review"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
 // reviewOptions lets a reader of runs see changed values, as in the log. Other values are state.
-func reviewOptions(r *postgres.Run, secrets []string) review.Options {
+func reviewOptions(r *postgres.Run, secrets []string, plans ...*plan.Plan) review.Options {
 	o := review.Options{State: r.May(identity.StateRead), Scrub: func(text string) string { return text }}
 	if len(secrets) > 0 {
-		o.Scrub = newPlanScrubber(secrets)
+		o.Scrub = newPlanScrubber(secrets, plans...)
 	}
 	return o
 }
@@ -31,7 +32,7 @@ func (c *Control) ReviewPlan(ctx context.Context, r *postgres.Run, verdicts []ap
 	if err != nil {
 		return nil, err
 	}
-	return review.Items(p.WithSecrets(secrets), verdicts, reviewOptions(r, secrets)), nil
+	return review.Items(p.WithSecrets(secrets), verdicts, reviewOptions(r, secrets, p)), nil
 }
 
 // ComparePlans returns the masked differences between two runs that the caller has read.
@@ -50,7 +51,7 @@ func (c *Control) ComparePlans(ctx context.Context, earlier, r *postgres.Run) ([
 		return nil, err
 	}
 	secrets = append(secrets, firstSecrets...)
-	return review.Since(first.WithSecrets(secrets), second.WithSecrets(secrets), reviewOptions(r, secrets)), nil
+	return review.Since(first.WithSecrets(secrets), second.WithSecrets(secrets), reviewOptions(r, secrets, first, second)), nil
 }
 
 // LastApprovedRun returns the latest of the stack's 50 runs before r that a person

@@ -1,0 +1,56 @@
+package secret
+
+import "slices"
+
+// A ClearText finds the parts of sensitive values that a configuration also has in
+// clear, such as the port in an object of database settings. Masking those hides nothing
+// and garbles the plan. It never finds a credential (docs/plans.md#sensitive-values).
+type ClearText struct {
+	Found      map[string]bool
+	candidates Set
+}
+
+// ClearText starts a search. It returns nil if none of the texts could be shown.
+func (c Collector) ClearText() *ClearText {
+	candidates := map[string]bool{}
+	for text, class := range c {
+		if class == member || class == scalar && isCommon(text) {
+			candidates[text] = true
+		}
+	}
+	if len(candidates) == 0 {
+		return nil
+	}
+	return &ClearText{Found: map[string]bool{}, candidates: index(candidates)}
+}
+
+// Mentions reports whether v contains a text that the search looks for.
+func (t *ClearText) Mentions(v any) bool { return t.candidates.In(v) }
+
+// Literal notes a name or value that is written in the configuration and not sensitive there.
+func (t *ClearText) Literal(text string) { t.search(text, func(string) bool { return true }) }
+
+// Derived notes a text that probably comes from the configuration, but could be an unmarked
+// copy of a secret. Only common values are taken from it.
+func (t *ClearText) Derived(text string) { t.search(text, isCommon) }
+
+func (t *ClearText) search(text string, accept func(string) bool) {
+	for i := range len(text) {
+		for n := t.candidates.longest(text, i); n > 0; n = t.candidates.longest(text[:i+n-1], i) {
+			if found := text[i : i+n]; !t.Found[found] && accept(found) {
+				t.Found[found] = true
+			}
+		}
+	}
+}
+
+// Keeping returns a set that leaves secrets alone inside the names, such as the address of
+// a resource. Masking one there would garble the name and reveal the secret.
+func (s Set) Keeping(names []string) Set {
+	all := slices.Concat(s.names, names)
+	s.names = nil
+	all = slices.DeleteFunc(all, func(name string) bool { return s.forms[name] || !s.in(name) })
+	slices.Sort(all)
+	s.names = slices.Compact(all)
+	return s
+}

@@ -1,0 +1,169 @@
+package secret
+
+import (
+	"encoding/json"
+	"maps"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/plan/mark"
+	"github.com/assize-iac/assize/internal/plan/planjson"
+)
+
+// A Collector gathers secret values while a plan is read. It takes too much
+// rather than too little: a plan that marks an object as a whole makes secrets
+// of all that is in it.
+type Collector map[string]class
+
+// A class says whether a text may be shown if the configuration has it in clear. Of
+// several classes for one text, the highest counts.
+type class uint8
+
+const (
+	scalar     class = iota + 1 // marked by itself: only if it is a common value
+	member                      // a setting in a sensitive object: yes
+	credential                  // a whole variable, or named like a password: never
+)
+
+var (
+	credentialName = lazy.Regexp(`(?i)pass|pwd|secret|token|key|credential|auth|cert|private|salt|seed|hash|signature|` +
+		`(^|[^a-z])(pw|pin|psk|otp|code|result)s?([^a-z]|$)`)
+	// An object called "secret" or "credentials" also holds users and ports. These do not.
+	credentialGroup = lazy.Regexp(`(?i)passw|passphrase|pwd|token|keys?$|(^|[^a-z])(pw|pin)s?$`)
+)
+
+// IsCredentialName reports whether an attribute or key is named like a password.
+func IsCredentialName(name string) bool { return credentialName().MatchString(name) }
+
+// A position is where a value stands.
+type position struct {
+	name    string // its nearest key, attribute or variable
+	class   class  // unless the name makes it a credential
+	grouped bool   // below a name such as "passwords"
+}
+
+// below returns the position of an object's member.
+func (p position) below(key string) position {
+	return position{key, member, p.grouped || key == "" || credentialGroup().MatchString(p.name)}
+}
+
+func (p position) classify() class {
+	if p.grouped || IsCredentialName(p.name) {
+		return credential
+	}
+	return p.class
+}
+
+// Marked takes what marks mark as sensitive in v. Where they do not have the
+// shape of v (sets have coarser marks), all of v is taken.
+func (c Collector) Marked(v, marks any) { c.MarkedAs("", v, marks) }
+
+// MarkedAs is [Collector.Marked] for a value that has a name.
+func (c Collector) MarkedAs(name string, v, marks any) {
+	c.marked(position{name: name, class: scalar}, v, marks)
+}
+
+func (c Collector) marked(at position, v, marks any) {
+	if !mark.Any(marks) {
+		return
+	}
+	switch m := mark.Fitted(marks, v).(type) {
+	case map[string]any:
+		object, _ := v.(map[string]any)
+		inner := at.below("attribute")
+		for k, e := range object {
+			c.marked(position{k, scalar, inner.grouped}, e, m[k])
+		}
+	case []any:
+		list, _ := v.([]any)
+		for i, e := range list {
+			c.marked(at, e, m[i])
+		}
+	case bool:
+		c.all(at, v)
+	}
+}
+
+// All takes every text and every number of at least three digits in v, and
+// those keys that are no plain word: user names and tokens are keys, too.
+// Words such as "password", booleans, null and blank texts are no secrets: to
+// remove them would leave nothing readable and hide nothing.
+func (c Collector) All(v any) { c.Variable("", v) }
+
+// Variable is [Collector.All] for the value of a sensitive variable or output.
+func (c Collector) Variable(name string, v any) { c.all(position{name: name, class: credential}, v) }
+
+// Part takes one text of a sensitive variable. path is the variable's name and the keys below it.
+func (c Collector) Part(path []string, text string) {
+	at := position{class: credential}
+	for i, key := range path {
+		if i == 0 {
+			at.name = key
+		} else {
+			at = at.below(key)
+		}
+	}
+	c.text(at, text)
+}
+
+func (c Collector) all(at position, v any) {
+	switch v := v.(type) {
+	case map[string]any:
+		for k, e := range v {
+			if len(k) >= headLen && !isPlainWord(k) {
+				c.text(at.below("name"), k)
+			}
+			c.all(at.below(k), e)
+		}
+	case []any:
+		for _, e := range v {
+			c.all(at, e)
+		}
+	case string:
+		c.text(at, v)
+	case json.Number:
+		if len(strings.Trim(string(v), "-.")) >= 3 {
+			for _, text := range planjson.Spellings(v) {
+				c.add(text, at.classify())
+			}
+		}
+	}
+}
+
+// text takes a secret text, and those parts of it that would give it away: the
+// lines of one that has several, the values of one that is JSON.
+func (c Collector) text(at position, s string) {
+	if strings.TrimSpace(s) == "" {
+		return
+	}
+	class := at.classify()
+	c.add(s, class)
+	c.add(strings.TrimSpace(s), class)
+	for line := range strings.Lines(s) {
+		if line = strings.TrimSpace(line); len(line) >= headLen {
+			c.add(line, class)
+		}
+	}
+	if inner, holds, _ := planjson.Inner(s); holds {
+		c.all(at, inner)
+	}
+}
+
+func (c Collector) add(text string, class class) { c[text] = max(c[text], class) }
+
+// With returns the texts of both collectors.
+func (c Collector) With(other Collector) Collector {
+	both := Collector{}
+	maps.Copy(both, c)
+	for text, class := range other {
+		both.add(text, class)
+	}
+	return both
+}
+
+// Without returns the texts that are not among the given ones.
+func (c Collector) Without(texts map[string]bool) Collector {
+	rest := maps.Clone(c)
+	maps.DeleteFunc(rest, func(text string, _ class) bool { return texts[text] })
+	return rest
+}

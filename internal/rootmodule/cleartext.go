@@ -1,0 +1,208 @@
+package rootmodule
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/hashicorp/hcl/v2"
+	"github.com/hashicorp/hcl/v2/hclsyntax"
+	"github.com/zclconf/go-cty/cty"
+
+	"github.com/assize-iac/assize/internal/plan/secret"
+	"github.com/assize-iac/assize/internal/repo/scan"
+)
+
+// clearModulesMax limits the modules that are read. The text of further ones stays masked.
+const clearModulesMax = 1000
+
+// ClearText is the text that a configuration shows to anyone who can read it.
+type ClearText struct {
+	Names    []string // of resources and modules, as the tools print them
+	Literals []string // labels, attribute names, strings and numbers
+}
+
+// ReadClearText reads the module in dir, its local modules and those that init has
+// installed. It omits the values that the configuration marks as sensitive or names like
+// a credential (docs/plans.md#sensitive-values).
+func ReadClearText(dir, tool string) ClearText {
+	r := clearReader{tool: tool, modules: map[string]*Module{}, installed: installedModules(dir)}
+	r.module(dir, "")
+	return r.ClearText
+}
+
+type clearReader struct {
+	ClearText
+	tool      string
+	modules   map[string]*Module // by directory
+	installed map[string]string  // directories by module key, such as "network.subnets"
+}
+
+func installedModules(dir string) map[string]string {
+	var manifest struct{ Modules []struct{ Key, Dir string } }
+	data, _ := readFile(filepath.Join(dir, ".terraform", "modules", "modules.json"))
+	_ = json.Unmarshal(data, &manifest) // there is none before init
+	dirs := map[string]string{}
+	for _, m := range manifest.Modules {
+		dirs[m.Key] = filepath.Join(dir, m.Dir)
+	}
+	return dirs
+}
+
+func (r *clearReader) module(dir, key string) *Module {
+	if m, read := r.modules[dir]; read || len(r.modules) >= clearModulesMax {
+		return m
+	}
+	m := Load(dir, r.tool)
+	r.modules[dir] = m
+	entries, _ := os.ReadDir(dir)
+	for _, name := range scan.ConfigurationFiles(entries, r.tool) {
+		data, _ := readFile(filepath.Join(dir, name))
+		body, _ := scan.Parse(data, name)
+		for _, block := range blocks(body, clearSchema) {
+			r.block(m, key, block)
+		}
+	}
+	for name, value := range m.Resolve(nil, nil) { // the tool ignores those of other modules
+		if key == "" && isPublicVariable(m, name) {
+			r.value(value.value)
+		}
+	}
+	return m
+}
+
+// clearSchema has the blocks whose text can appear in a plan.
+var clearSchema = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{
+	{Type: "resource", LabelNames: []string{"type", "name"}}, {Type: "data", LabelNames: []string{"type", "name"}},
+	{Type: "module", LabelNames: []string{"name"}}, {Type: "variable", LabelNames: []string{"name"}},
+	{Type: "output", LabelNames: []string{"name"}}, {Type: "locals"},
+}}
+
+func isPublicVariable(m *Module, name string) bool {
+	if m == nil || m.Partial {
+		return false
+	}
+	v, declared := m.Variables[name]
+	return declared && !v.Sensitive && !v.Ephemeral && !secret.IsCredentialName(name)
+}
+
+func (r *clearReader) block(m *Module, key string, block *hcl.Block) {
+	r.Literals = append(r.Literals, block.Labels...)
+	attributes := attributesOf(block.Body)
+	switch block.Type {
+	case "variable":
+		if name := block.Labels[0]; isPublicVariable(m, name) {
+			r.value(m.Variables[name].fallback)
+		}
+	case "output":
+		if !isTrue(attributes["sensitive"]) && !isTrue(attributes["ephemeral"]) && !secret.IsCredentialName(block.Labels[0]) {
+			r.body(block.Body)
+		}
+	case "module":
+		r.call(m, strings.TrimPrefix(key+"."+block.Labels[0], "."), attributes)
+		r.Names = append(r.Names, "module."+block.Labels[0])
+	case "locals":
+		r.body(block.Body)
+	default:
+		r.body(block.Body)
+		r.Names = append(r.Names, strings.Join(block.Labels, "."), fmt.Sprintf("%q %q", block.Labels[0], block.Labels[1]))
+	}
+}
+
+// call reads a module block, and the module itself to learn which arguments are sensitive.
+func (r *clearReader) call(parent *Module, key string, arguments hcl.Attributes) {
+	dir := r.installed[key]
+	if source := constant(arguments["source"], cty.String); !source.IsNull() {
+		if text := source.AsString(); strings.HasPrefix(text, "./") || strings.HasPrefix(text, "../") {
+			dir = filepath.Join(parent.Dir, text)
+		}
+	}
+	var called *Module
+	if dir != "" {
+		called = r.module(dir, key)
+	}
+	for name, argument := range arguments {
+		if name == "for_each" || isPublicVariable(called, name) {
+			r.expression(argument.Expr)
+		}
+	}
+}
+
+// attributesOf ignores the error that nested blocks cause.
+func attributesOf(body hcl.Body) hcl.Attributes {
+	attributes, _ := body.JustAttributes()
+	return attributes
+}
+
+func (r *clearReader) body(body hcl.Body) {
+	for name, attribute := range attributesOf(body) {
+		if r.Literals = append(r.Literals, name); !secret.IsCredentialName(name) {
+			r.expression(attribute.Expr)
+		}
+	}
+	if native, ok := body.(*hclsyntax.Body); ok {
+		for _, block := range native.Blocks {
+			if r.Literals = append(r.Literals, block.Type); !secret.IsCredentialName(block.Type) {
+				r.body(block.Body)
+			}
+		}
+	}
+}
+
+func (r *clearReader) expression(e hcl.Expression) {
+	native, ok := e.(hclsyntax.Expression)
+	if !ok { // JSON, in which a template stays a string
+		value, _ := e.Value(nil)
+		r.value(value)
+		return
+	}
+	var hidden []hcl.Range // a node is visited before its children
+	_ = hclsyntax.VisitAll(native, func(node hclsyntax.Node) hcl.Diagnostics {
+		for _, h := range hidden {
+			if h.ContainsOffset(node.Range().Start.Byte) {
+				return nil
+			}
+		}
+		switch node := node.(type) {
+		case *hclsyntax.FunctionCallExpr:
+			if strings.TrimPrefix(node.Name, "core::") == "sensitive" {
+				hidden = append(hidden, node.Range())
+			}
+		case *hclsyntax.ObjectConsExpr:
+			for _, item := range node.Items {
+				key, _ := item.KeyExpr.Value(nil)
+				if r.value(key); isText(key) && secret.IsCredentialName(key.AsString()) {
+					hidden = append(hidden, item.ValueExpr.Range())
+				}
+			}
+		case *hclsyntax.LiteralValueExpr:
+			r.value(node.Val)
+		}
+		return nil
+	})
+}
+
+func isText(v cty.Value) bool { return v.IsKnown() && !v.IsNull() && v.Type() == cty.String }
+
+func (r *clearReader) value(v cty.Value) {
+	switch {
+	case v.IsNull() || !v.IsKnown():
+	case isText(v):
+		if !strings.Contains(v.AsString(), "sensitive(") {
+			r.Literals = append(r.Literals, v.AsString())
+		}
+	case v.Type() == cty.Number:
+		r.Literals = append(r.Literals, v.AsBigFloat().Text('g', 21))
+	case v.CanIterateElements():
+		for key, element := range v.Elements() {
+			if isText(key) {
+				r.value(key)
+			}
+			if !isText(key) || !secret.IsCredentialName(key.AsString()) {
+				r.value(element)
+			}
+		}
+	}
+}
