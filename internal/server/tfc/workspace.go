@@ -1,9 +1,13 @@
 package tfc
 
 import (
+	"cmp"
 	"encoding/json"
 	"slices"
 
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
@@ -133,10 +137,21 @@ func readWorkspace(r *request) (answer, error) {
 		doc, err = r.workspaceDoc(v, s)
 		return err
 	})
+	if r.who.Kind == identity.Runner && problem.Code(err) == api.NotFound {
+		return answer{}, stateNotShared(cmp.Or(r.PathValue("name"), r.PathValue("workspace")))
+	}
 	if err == nil && slices.Contains(r.include(), "outputs") {
 		err = r.includeOutputs(doc)
 	}
 	return ok(doc), err
+}
+
+// stateNotShared answers a run that asks for a stack it cannot see, whether or not that
+// exists. It is not a 404: clients drop the text of those, and then try to create the stack.
+func stateNotShared(name string) error {
+	return problem.New(api.Forbidden, "stack %.100q does not share its state with this run's stack, or does not exist", name).
+		WithHint("check the name, then ask an admin of that stack to add this run's stack to its remote state consumers, " +
+			"for example with remote_state_consumer_ids in tfe_workspace_settings (docs/runs.md#sharing-state)")
 }
 
 // includeOutputs adds the outputs of the current state, if the client may read them.
