@@ -136,7 +136,7 @@ func reviewItems(data []byte) ([]review.Item, error) {
 	if err != nil {
 		return nil, err
 	}
-	return review.Items(p, nil, review.Options{Scrub: func(text string) string { return text }}), nil
+	return review.Items(p, nil, review.Options{Folds: true}), nil
 }
 
 func renderRows(plans [][]byte) (string, error) {

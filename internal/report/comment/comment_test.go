@@ -98,7 +98,7 @@ func TestMessagesAndResults(t *testing.T) {
 	for _, key := range []string{"a", "b"} {
 		s := addStack(&r, key)
 		s.Status, s.Error, s.DiagnosticsOmitted = api.StackFailed, "the apply failed: Quota exceeded; plan again", 3
-		s.Diagnostics = []api.Diagnostic{{Severity: api.SeverityError, Summary: "Quota exceeded"}, {Severity: api.SeverityWarning, Summary: "Deprecated"}}
+		s.Diagnostics = []api.Diagnostic{{Severity: api.SeverityError, Step: "apply", Summary: "Quota exceeded"}, {Severity: api.SeverityWarning, Summary: "Deprecated"}}
 	}
 	r.Stacks[0].Apply = &api.ApplyResult{Done: api.AddressList{Count: 3, Addresses: []string{"a.done"}},
 		Failed: api.AddressList{Count: 1, Addresses: []string{"a.bad"}}, NotStarted: api.AddressList{Count: 1, Addresses: []string{"a.later"}}}

@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	v1 "github.com/assize-iac/assize/api/v1"
@@ -20,7 +21,8 @@ type Diffs map[string]v1.Diff
 const valuesHidden = "#   values are not shown (plan_output: summary)"
 
 // Add stores the changes of one stack and returns the references to them. With
-// summaryOnly it stores no value.
+// summaryOnly it stores no value. Changes to long values merge only if the items were
+// made with [review.Options.Folds].
 func (d Diffs) Add(items []review.Item, summaryOnly bool) (list v1.ChangeList) {
 	position := map[string]int{}
 	for _, it := range items {
@@ -55,6 +57,10 @@ func newDiff(it review.Item, o review.TextOptions, summaryOnly bool) v1.Diff {
 		diff.Rows = append(diff.Rows, valuesHidden)
 		return diff
 	}
+	if o.Shared && it.Kind() == "destroy" { // the old values are those of one object
+		diff.RowsOmitted = len(it.Rows(review.TextOptions{})) + it.Omitted
+		return diff
+	}
 	for _, row := range it.Rows(o) {
 		diff.Rows = append(diff.Rows, string(row.Op)+"   "+row.Text)
 	}
@@ -67,12 +73,36 @@ func newDiff(it review.Item, o review.TextOptions, summaryOnly bool) v1.Diff {
 func identify(it review.Item, shared v1.Diff, summaryOnly bool) string {
 	var scope string
 	switch kind := it.Kind(); {
+	case kind == "destroy":
+		scope = it.Address + "\n" + strconv.Itoa(shared.RowsOmitted)
 	case shared.RowsOmitted > 0: // the rest could differ
 		scope = rand.Text()
 	case kind != "update" && kind != "changed" || summaryOnly || len(shared.Rows) == 0:
 		scope = it.Address
 	}
+	if slices.ContainsFunc(shared.Rows, cutsValue) {
+		scope += wholeValues(it)
+	}
 	return digest(strings.Join(shared.Kinds, ",") + "\n" + scope + "\n" + strings.Join(shared.Rows, "\n"))
+}
+
+// cutsValue reports whether a row counts a part of a changed value that is not shown.
+func cutsValue(row string) bool {
+	return strings.HasPrefix(row, "#") && strings.Contains(row, " more ")
+}
+
+// wholeValues returns an item's rows with the content of their folds. If even those cut
+// a value, it returns a text that equals no other.
+func wholeValues(it review.Item) string {
+	var b strings.Builder
+	for _, r := range it.Rows(review.TextOptions{Shared: true, Unfold: true}) {
+		row := string(r.Op) + r.Text
+		if cutsValue(row) {
+			return rand.Text()
+		}
+		b.WriteString("\n" + row)
+	}
+	return b.String()
 }
 
 func digest(text string) string {

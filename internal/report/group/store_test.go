@@ -30,7 +30,7 @@ func rolloutOf(t *testing.T, summaryOnly bool, stacks ...[]string) v1.Rollout {
 		if err != nil {
 			t.Fatal(err)
 		}
-		items := review.Items(p, nil, review.Options{State: true, Scrub: func(s string) string { return s }})
+		items := review.Items(p, nil, review.Options{State: true, Folds: true})
 		r.Stacks = append(r.Stacks, v1.RolloutStack{Key: fmt.Sprint("s", i), Review: &v1.StackReview{Changes: group.Diffs(r.Diffs).Add(items, summaryOnly)}})
 	}
 	return r
@@ -48,6 +48,29 @@ func TestOnlyIdenticalChangesMerge(t *testing.T) {
 	}
 	if group.FillTexts(&r); !strings.Contains(r.Stacks[1].Plan, "! update a_b.three\n") || !strings.Contains(r.Stacks[1].Plan, "huge") {
 		t.Errorf("plan text: %s", r.Stacks[1].Plan)
+	}
+}
+
+func TestDestroysMergeWithoutTheirValues(t *testing.T) {
+	destroy := func(name, id string) string { return resource(name, "delete", `{"id":"`+id+`"}`, "null") }
+	r := rolloutOf(t, false, []string{destroy("x", "id-1")}, []string{destroy("x", "id-2"), destroy("y", "id-3")})
+	sections := group.Rollout(r).Destroys.Sections
+	if len(sections) != 2 || len(sections[0].Entries[0].Rows) != 0 || sections[0].Entries[0].RowsOmitted != 1 || !strings.Contains(fmt.Sprint(sections[1].Entries), "id-3") {
+		t.Errorf("%+v", sections)
+	}
+}
+
+func TestLongValuesMergeOnlyIfEqual(t *testing.T) {
+	long := func(length int, end string) []string {
+		return []string{resource("x", "create", "null", `{"text":"`+strings.Repeat("x", length)+end+`"}`)}
+	}
+	for _, length := range []int{5000, 500_000} {
+		if r := rolloutOf(t, false, long(length, "1"), long(length, "2")); group.Rollout(r).Shared() {
+			t.Errorf("values that differ after %d characters were merged", length)
+		}
+	}
+	if r := rolloutOf(t, false, long(5000, "1"), long(5000, "1")); !group.Rollout(r).Shared() {
+		t.Error("equal values were not merged")
 	}
 }
 

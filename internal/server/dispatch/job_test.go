@@ -93,4 +93,9 @@ func TestDuplicateDispatch(t *testing.T) {
 	w.refused(first.call(claims{"environment": "default", "check_run_id": "2"}, first.claimRequest(job, mint.RunToken()), nil), "not waiting for this job")
 	first.render(job)
 	w.shows(`"status":"planned","verdict"`)
+	var r attempt.JobRun
+	w.ok(first.call(nil, attempt.ShowRun{Run: job.Run}, &r))
+	if !strings.Contains(r.Report, "```diff\n+ create ") || !strings.Contains(r.Report, "plan_output: summary") {
+		t.Errorf("job summary:\n%s", r.Report)
+	}
 }
