@@ -57,8 +57,9 @@ type Member struct {
 	// From the default branch.
 	Policies    []run.Policy `json:"policies"`
 	Teams       []string     `json:"teams"`
-	Owners      [][]string   `json:"owners"`     // one owner of each list must approve
-	MovedFrom   string       `json:"moved_from"` // the other key that has its state there
+	Owners      [][]string   `json:"owners"`               // one owner of each list must approve
+	MovedFrom   string       `json:"moved_from"`           // the other key that has its state there
+	StateFile   string       `json:"state_file,omitempty"` // there, with the local backend
 	SummaryOnly bool         `json:"summary_only"`
 
 	Plans       int           `json:"plans"`        // runs started

@@ -18,6 +18,7 @@ type Membership struct {
 	Wave        int    `json:"wave"`
 	PullRequest int    `json:"pull_request,omitempty"`
 	Branch      string `json:"branch,omitempty"`
+	StateFile   string `json:"state_file,omitempty"` // with the local backend
 
 	Upstream []Upstream `json:"upstream,omitempty"` // stacks whose state the run may read
 

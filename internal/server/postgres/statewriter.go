@@ -26,3 +26,19 @@ func (s *Store) StateWriter(ctx context.Context, stack string) (version *StateVe
 	})
 	return version, tool, err
 }
+
+const sqlLocalStateFile = `
+	SELECT EXISTS (SELECT FROM state_versions WHERE stack = @stack AND status = 'finalized'), coalesce((
+		SELECT CASE WHEN record #>> '{rollout,key}' = @key THEN record #>> '{rollout,state_file}' END FROM runs
+		WHERE stack = @stack AND rollout IS NOT NULL AND record #>> '{after,id}' NOT IN ('', coalesce(record #>> '{before,id}', ''))
+		ORDER BY position DESC LIMIT 1), '')`
+
+// LocalStateFile reports whether a repository's stack has state, and returns the local
+// backend's file in the last rollout that wrote it. The file is "" if it is not known, or
+// if the stack had another key then.
+func (s *Store) LocalStateFile(ctx context.Context, stack, key string) (held bool, file string, err error) {
+	err = s.Lookup(ctx, func(v *View) error {
+		return v.tx.QueryRow(ctx, sqlLocalStateFile, pgx.NamedArgs{"stack": stack, "key": key}).Scan(&held, &file)
+	})
+	return held, file, err
+}

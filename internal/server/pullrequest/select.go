@@ -172,6 +172,9 @@ func (r *selector) addMembers(keys []stack.Key) {
 			}
 			m := &rollout.Member{State: s.State, MovedFrom: r.formerKey(s), RolloutStack: v1.RolloutStack{
 				Key: k.String(), Wave: wave, Status: v1.StackPending, After: r.nearest(edges, k.String())}}
+			if former, ok := r.base.Graph.Stack(k); ok {
+				m.StateFile = stateFile(former.State)
+			}
 			m.Reasons = slices.DeleteFunc(api.Reasons(), func(reason api.Reason) bool {
 				return !slices.ContainsFunc(r.via[m.Key], func(v api.Via) bool { return v.Reason == reason })
 			})

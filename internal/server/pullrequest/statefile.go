@@ -1,0 +1,35 @@
+package pullrequest
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// stateFile returns the path of a local backend's state, or "".
+func stateFile(s stack.State) string {
+	if s.Type != "local" {
+		return ""
+	}
+	return s.ID
+}
+
+// checkStateFile refuses a stack whose workspace or backend path no longer names the local
+// state that the server holds for its key. The tool would start from an empty state.
+func (p *pass) checkStateFile(ctx context.Context, m *rollout.Member) error {
+	wanted := stateFile(m.State)
+	if wanted == "" {
+		return nil
+	}
+	held, written, err := p.Store.LocalStateFile(ctx, m.Stack, m.Key)
+	// No run has written an imported state, so the default branch names its file.
+	if written = cmp.Or(written, m.StateFile); err != nil || !held || written == "" || written == wanted {
+		return err
+	}
+	return problem.New(api.Conflict, "the local state of %s would change from %s to %s, but the server holds one state for each stack", m.Key, written, wanted).
+		WithHint("restore the workspace and the backend's path, or give the new state a new instance name; to keep the resources, copy the state to that instance with assize state pull and assize state push")
+}
