@@ -112,12 +112,14 @@ type Remote struct {
 	Rollout         *Membership        `json:"rollout,omitempty"`
 	AgentPool       string             `json:"agent_pool,omitempty"` // ID
 
-	Tool        api.Tool          `json:"tool"`                  // the selection until Digest pins it
-	ToolChoice  *selection.Choice `json:"tool_choice,omitempty"` // made when the first attempt starts
-	ToolArchive string            `json:"tool_archive,omitempty"`
-	Files       map[File]string   `json:"files"` // digests
-	Lock        string            `json:"lock"`  // ID of the stack lock while the run holds it
-	Retries     int               `json:"retries"`
+	Tool api.Tool `json:"tool"` // the selection until Digest pins it
+	// ToolVersionIsDefault lets a version file override Tool.Version.
+	ToolVersionIsDefault bool              `json:"tool_version_is_default,omitempty"`
+	ToolChoice           *selection.Choice `json:"tool_choice,omitempty"` // made when the first attempt starts
+	ToolArchive          string            `json:"tool_archive,omitempty"`
+	Files                map[File]string   `json:"files"` // digests
+	Lock                 string            `json:"lock"`  // ID of the stack lock while the run holds it
+	Retries              int               `json:"retries"`
 
 	PlanRunning bool   `json:"plan_running,omitempty"` // a runner has begun the plan and not ended it
 	Abandoned   string `json:"abandoned,omitempty"`    // why its rollout no longer needs the run

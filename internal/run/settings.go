@@ -26,6 +26,7 @@ type Settings struct {
 	Tool                string `json:"tool,omitempty"` // tofu, terraform, or "" for either
 	TerraformVersion    string `json:"terraform-version"`
 	TerraformRelease    bool   `json:"terraform-release,omitempty"` // the version was set as a Terraform release, through that API
+	VersionFromInit     bool   `json:"version-from-init,omitempty"` // the version is that of the CLI that created the stack
 	WorkingDirectory    string `json:"working-directory"`
 	SSHKey              string `json:"ssh-key-id,omitempty"`
 	AutoApply           bool   `json:"auto-apply"`
@@ -104,7 +105,9 @@ func EditSettings(stored []byte, edit func(*Settings)) ([]byte, error) {
 		s.AgentPool = ""
 	}
 	s.TerraformRelease = s.TerraformRelease && s.TerraformVersion == was.TerraformVersion
+	s.VersionFromInit = s.VersionFromInit && s.TerraformVersion == was.TerraformVersion
 	// These are omitted when empty.
+	delete(all, "version-from-init")
 	delete(all, "terraform-release")
 	delete(all, "tool")
 	delete(all, "agent-pool-id")

@@ -44,6 +44,9 @@ func (c *Control) toolInput(ctx context.Context, r *postgres.Run) (in selection.
 	if r.Request.ToolVersion != "" {
 		in.Version.Source = "the run's options"
 	}
+	if r.ToolVersionIsDefault {
+		in.Version, in.DefaultVersion = selection.Claim{}, in.Version
+	}
 	if r.Rollout == nil {
 		in.SetTool = "run `assize stack set " + r.Stack.Name + " --tool %s`"
 	}

@@ -63,3 +63,22 @@ func TestRunToolSelection(t *testing.T) {
 	change(func(s *run.Settings) { s.Tool = "terraform" })
 	expect(w.selected("tofu", pinned), "terraform latest", "the stack's settings")
 }
+
+func TestVersionFileOverridesTheVersionFromInit(t *testing.T) {
+	w := newRunWorld(t)
+	change := func(edit func(*run.Settings)) { w.ok(w.ChangeRunSettings(t.Context(), w.owner, w.stack, nil, edit)) }
+	expect := func(files map[string]string, version, why string) {
+		t.Helper()
+		m := w.selected("tofu", files)
+		if said := m.ToolChoice.Explain("tofu"); m.Tool.Version != version || !strings.HasSuffix(said, why) {
+			t.Errorf("got %s (%s), want %s (%s)", m.Tool.Version, said, version, why)
+		}
+	}
+	pinned := map[string]string{".opentofu-version": "1.9.1"}
+	change(func(s *run.Settings) { s.Tool, s.TerraformVersion = "tofu", "1.12.6" })
+	change(func(s *run.Settings) { s.VersionFromInit = true })
+	expect(nil, "1.12.6", "from the stack's settings")
+	expect(pinned, "1.9.1", "from .opentofu-version")
+	change(func(s *run.Settings) { s.TerraformVersion = "1.11.0" })
+	expect(pinned, "1.11.0", "from the stack's settings, which overrides .opentofu-version")
+}

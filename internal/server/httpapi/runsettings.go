@@ -31,6 +31,7 @@ func (s *server) changeRunSettings(ctx context.Context, who identity.Principal, 
 		assign(&x.AgentPool, in.AgentPool)
 		assign(&x.Tool, in.Tool)
 		assign(&x.TerraformVersion, in.ToolVersion)
+		x.VersionFromInit = x.VersionFromInit && in.ToolVersion == nil
 		assign(&x.WorkingDirectory, in.WorkingDirectory)
 		assign(&x.AutoApply, in.AutoApply)
 		assign(&x.AllowDestroyPlan, in.AllowDestroy)

@@ -196,6 +196,7 @@ func (u *Update) newRun(ctx context.Context, who identity.Principal, s Stack, id
 		if settings.Tool != "" && from.Tool.Name != "" && settings.Tool != from.Tool.Name {
 			settings.TerraformVersion = "latest" // the stored version is the other tool's
 		}
+		settings.VersionFromInit = settings.VersionFromInit && from.Tool.Version == ""
 		settings.Tool, settings.TerraformVersion = cmp.Or(from.Tool.Name, settings.Tool), cmp.Or(from.Tool.Version, settings.TerraformVersion)
 	}
 	if err := cmp.Or(err, settings.Admit(q)); err != nil {
@@ -211,6 +212,7 @@ func (u *Update) newRun(ctx context.Context, who identity.Principal, s Stack, id
 	r.AutoApply = r.CreatorMayApply && settings.AutoApplies(q)
 	r.Authors, r.Files[run.FileConfiguration] = append(r.Authors, uploader), archive
 	r.Tool = api.Tool{Name: settings.Tool, Version: cmp.Or(q.ToolVersion, settings.TerraformVersion)}
+	r.ToolVersionIsDefault = settings.VersionFromInit && q.ToolVersion == ""
 	subject := api.InputSubject{ID: s.ID, Metadata: map[string]string{}}
 	for _, tag := range slices.Concat(s.Above.Tags, s.Tags) {
 		subject.Metadata[tag.Key] = tag.Value

@@ -88,6 +88,9 @@ func (c workspaceChange) onto(s *postgres.Stack) (execution, error) {
 	}
 	e := execution{w.ExecutionMode, w.AgentPool}.keep(was.AgentPool)
 	w.AgentPool = e.pool
+	if w.VersionFromInit = was.VersionFromInit; w.TerraformVersion != was.TerraformVersion {
+		w.VersionFromInit = c.cli != ""
+	}
 	if w.Tool == "" && w.TerraformVersion != was.TerraformVersion {
 		w.Tool = c.cli // the version is the CLI's own, and both tools use the same numbers
 		w.TerraformRelease = c.cli == "" && w.TerraformVersion != "latest"

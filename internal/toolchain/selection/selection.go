@@ -41,6 +41,8 @@ type Input struct {
 	Tool    Claim // a setting, which overrides all evidence
 	Version Claim // a setting, which overrides version files
 
+	DefaultVersion Claim // applies if no setting or version file restricts the version
+
 	CLI      string // the tool that started a remote run
 	State    State
 	Fallback Claim // the tool if there is no evidence
@@ -56,7 +58,8 @@ type Choice struct {
 	Reason     string      `json:"reason,omitempty"` // why there is only one
 	Explicit   bool        `json:"explicit,omitempty"`
 	SetTool    string      `json:"set_tool,omitempty"`
-	Refusal    string      `json:"refusal,omitempty"` // the error of [Select], on its way to an executor
+	Refusal    string      `json:"refusal,omitempty"`    // the error of [Select], on its way to an executor
+	Overridden string      `json:"overridden,omitempty"` // a version file that differs from the setting
 
 	StateVersion string `json:"state_version,omitempty"` // of the tool that wrote the state
 	// Qualified lists the provider addresses that the stack spells out with their
@@ -86,7 +89,7 @@ func Select(in Input) (Choice, error) {
 	}
 	var failure error
 	for _, tool := range tools {
-		switch candidate, err := r.candidate(tool, in.Version); {
+		switch candidate, err := r.candidate(tool, in); {
 		case err == nil:
 			c.Candidates = append(c.Candidates, candidate)
 		case problem.Code(err) == api.Conflict: // the other tool may fit
@@ -98,6 +101,7 @@ func Select(in Input) (Choice, error) {
 	if len(c.Candidates) == 0 {
 		return Choice{}, failure
 	}
+	c.Overridden = r.overriddenFile(c.Candidates[0])
 	return c, nil
 }
 
@@ -159,15 +163,34 @@ func (c Choice) Explain(tool string) string {
 			parts = append(parts, fmt.Sprintf("%s %s from %s", kind, r[0].Text, r[0].Source))
 		}
 	}
+	if c.Overridden != "" && c.Candidates[0].Tool == tool {
+		parts = append(parts, "which overrides "+c.Overridden)
+	}
 	return strings.Join(parts, ", ")
 }
 
+// overriddenFile returns the version file that asks for something other than a candidate's setting, or "".
+func (r *reader) overriddenFile(c Candidate) string {
+	if len(c.Requirements) == 0 || c.Requirements[0].Kind != FromSetting {
+		return ""
+	}
+	setting := c.Requirements[0].Text
+	file, err := r.versionFileRequirement(c.Tool, c.Requirements[1:])
+	if err != nil || file.Text == "" || file.Text == setting || file.matches(setting) { // a setting is also the way around an invalid file
+		return ""
+	}
+	return file.Source
+}
+
 // candidate returns the version requirements that hold for one tool.
-func (r *reader) candidate(tool string, setting Claim) (Candidate, error) {
+func (r *reader) candidate(tool string, in Input) (Candidate, error) {
 	required := r.requiredVersions(tool)
-	pin, err := parseSetting(setting)
+	pin, err := parseSetting(in.Version)
 	if err == nil && pin.Text == "" {
 		pin, err = r.versionFileRequirement(tool, required)
+	}
+	if err == nil && pin.Text == "" {
+		pin, err = parseSetting(in.DefaultVersion)
 	}
 	if err != nil || pin.Text == "" {
 		return Candidate{tool, required}, err
