@@ -37,7 +37,7 @@ func ReadArchive(r io.Reader, dir string) (Files, error) {
 		name := path.Clean(h.Name)
 		base := path.Base(name)
 		isConfiguration := configurationName().MatchString(base)
-		named := isConfiguration || slices.Contains([]string{lockFile, terraformVersionFile, tofuVersionFile, toolVersionsFile}, base)
+		named := isConfiguration || base == lockFile || slices.ContainsFunc(VersionFiles(), func(f VersionFile) bool { return f.Name == base })
 		if h.Typeflag != tar.TypeSymlink && (h.Typeflag != tar.TypeReg || !named && h.Size > smallFile) {
 			return nil
 		}

@@ -266,3 +266,17 @@ func TestRequiredVersionBeforeOpenTofu(t *testing.T) {
 		}
 	}
 }
+
+func TestMiseAndTfswitch(t *testing.T) {
+	padding := strings.Repeat("# comment\n", 100)
+	check(t, []selectCase{
+		{name: "tfswitch", files: files{"a/.tfswitchrc": "1.5.7\n"}, want: "terraform 1.5.7"},
+		{name: "string", files: files{"mise.toml": padding + "[tools]\nnode = '22'\nterraform = '1.5.7'"}, want: "terraform 1.5.7"},
+		{name: "list", files: files{"a/b/.mise.toml": "tools.opentofu = ['1.9', '1.8']"}, want: "tofu ~> 1.9.0"},
+		{name: "table", files: files{"mise.toml": "[tools]\n'aqua:opentofu/opentofu' = { version = '1.9.1' }"}, want: "tofu 1.9.1"},
+		{name: "over asdf", files: files{"mise.toml": "tools.opentofu = '1.9.1'", ".tool-versions": "opentofu 1.8.0"}, want: "tofu 1.9.1"},
+		{name: "other tools", files: files{"mise.toml": "[tools]\nterraform-docs = '0.19'\n[tasks.x]\nrun = 'tofu fmt'"}, want: either},
+		{name: "number", files: files{"mise.toml": "tools.terraform = 1.5"}, want: "error: must be a string"},
+		{name: "syntax", files: files{"mise.toml": "[tools\nterraform = '1.5.7'"}, want: "error: mise.toml: invalid TOML"},
+	})
+}

@@ -1,47 +1,113 @@
 package selection
 
 import (
+	"errors"
+	"fmt"
+	"maps"
 	"path"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/hashicorp/go-version"
+	"github.com/pelletier/go-toml/v2"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// The files of tfenv, tofuenv and tenv, and of asdf and mise.
-const (
-	terraformVersionFile = ".terraform-version"
-	tofuVersionFile      = ".opentofu-version"
-	toolVersionsFile     = ".tool-versions"
-)
+// A VersionFile is a file of a version manager.
+type VersionFile struct {
+	Name string
+	Tool string // "" if it lists versions by tool
+
+	parse func(text, tool string) (string, error)
+}
+
+// VersionFiles returns the files of tfenv, tofuenv, tenv, tfswitch, mise and asdf, in order of precedence.
+func VersionFiles() []VersionFile {
+	return []VersionFile{
+		{".opentofu-version", Tofu, parseSingleVersion},
+		{".terraform-version", Terraform, parseSingleVersion},
+		{".tfswitchrc", Terraform, parseSingleVersion},
+		{".mise.toml", "", parseMise},
+		{"mise.toml", "", parseMise},
+		{".tool-versions", "", parseToolVersions},
+	}
+}
 
 // versionIn returns the version that the files of one directory name for a tool.
 func (r *reader) versionIn(dir, tool string) (Claim, error) {
-	own, plugin := terraformVersionFile, "terraform"
-	if tool == Tofu {
-		own, plugin = tofuVersionFile, "opentofu"
-	}
-	for _, name := range []string{own, toolVersionsFile} {
-		file := path.Join(dir, name)
+	for _, kind := range VersionFiles() {
+		if kind.Tool != "" && kind.Tool != tool {
+			continue
+		}
+		file := path.Join(dir, kind.Name)
 		text, err := r.text(file)
 		if err != nil {
 			return Claim{}, err
 		}
-		for line := range strings.Lines(text) {
-			line, _, _ = strings.Cut(line, "#")
-			switch fields := strings.Fields(line); {
-			case name == own && len(fields) > 0:
-				return Claim{strings.Join(fields, " "), displayName(file)}, nil
-			case len(fields) > 1 && (fields[0] == plugin || fields[0] == tool):
-				return Claim{asdfVersion(fields[1]), displayName(file)}, nil // further versions are fallbacks
-			}
+		switch v, err := kind.parse(text, tool); {
+		case err != nil:
+			return Claim{}, problem.New(api.Invalid, "cannot read %s: %w", displayName(file), err).WithHint("correct or remove the file")
+		case v != "":
+			return Claim{v, displayName(file)}, nil
 		}
 	}
 	return Claim{}, nil
+}
+
+func parseSingleVersion(text, _ string) (string, error) {
+	for line := range strings.Lines(text) {
+		line, _, _ = strings.Cut(line, "#")
+		if fields := strings.Fields(line); len(fields) > 0 {
+			return strings.Join(fields, " "), nil
+		}
+	}
+	return "", nil
+}
+
+// pluginName returns a tool's name in asdf and mise.
+func pluginName(tool string) string { return strings.ToLower(Product(tool)) }
+
+func parseToolVersions(text, tool string) (string, error) {
+	for line := range strings.Lines(text) {
+		line, _, _ = strings.Cut(line, "#")
+		if fields := strings.Fields(line); len(fields) > 1 && (fields[0] == pluginName(tool) || fields[0] == tool) {
+			return asdfVersion(fields[1]), nil // further versions are fallbacks
+		}
+	}
+	return "", nil
+}
+
+// parseMise reads an entry of [tools]: a version, a table with one, or a list of either.
+func parseMise(text, tool string) (string, error) {
+	if !strings.Contains(text, tool) {
+		return "", nil
+	}
+	var config struct{ Tools map[string]any }
+	if toml.Unmarshal([]byte(text), &config) != nil {
+		return "", errors.New("invalid TOML") // the parser's message can quote secrets in [env]
+	}
+	for _, name := range slices.Sorted(maps.Keys(config.Tools)) {
+		// A name can start with a backend, as in aqua:hashicorp/terraform.
+		if short := name[strings.LastIndexAny(name, ":/")+1:]; short != pluginName(tool) && short != tool {
+			continue
+		}
+		entry := config.Tools[name]
+		if list, ok := entry.([]any); ok && len(list) > 0 {
+			entry = list[0]
+		}
+		if table, ok := entry.(map[string]any); ok {
+			entry = table["version"]
+		}
+		if v, ok := entry.(string); ok {
+			return asdfVersion(v), nil
+		}
+		return "", fmt.Errorf("the version of %s must be a string", pluginName(tool))
+	}
+	return "", nil
 }
 
 // asdfVersion translates a version of .tool-versions to the syntax of tfenv.
