@@ -131,7 +131,7 @@ func (c Config) settingsOf(stacks []stack.Stack) map[stack.Key]map[string]any {
 			all[stack.Key{Path: e.Path, Instance: e.Instance}] = map[string]any{
 				"tool": e.Tool, "tool_version": e.ToolVersion, "workspace": e.Workspace, "environment": e.Environment,
 				"backend_config": e.BackendConfig, "var_files": e.VarFiles, "env": e.Env, "watch": e.Watch,
-				"plan_output": e.PlanOutput, "apply.allowed_teams": e.AllowedTeams,
+				"tool_options": e.ToolOptions, "plan_output": e.PlanOutput, "apply.allowed_teams": e.AllowedTeams,
 				"policies": panel.Policies, "exceptions": panel.Exceptions.Value,
 			}
 		}

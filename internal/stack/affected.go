@@ -126,6 +126,12 @@ func (s *search) changed(paths []string) {
 		for _, dir := range moduleDirs.of(p) {
 			modules[s.g.modules.byKey[dir]] = true
 		}
+		if dir, ok := attributesScope(p); ok {
+			for _, module := range moduleDirs.under(dir) {
+				modules[s.g.modules.byKey[module]] = true
+			}
+			s.readBelow(dir, p)
+		}
 		for _, w := range append(watched.under(p), around(p)...) {
 			for _, i := range watchers[w] {
 				s.bring(i, api.ReasonWatchPath, p)

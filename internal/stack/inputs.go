@@ -38,7 +38,7 @@ func (s *search) readInputs(c Changes) {
 	}
 	owned := map[api.Via][]int{}
 	for i, st := range s.g.stacks {
-		for _, name := range st.Inputs {
+		for _, name := range slices.Concat(st.Inputs, st.Implied) {
 			add(name, "", i)
 		}
 		for _, glob := range st.WatchGlobs {
@@ -80,4 +80,25 @@ func (s Stack) watchPaths() []string {
 	}
 	slices.Sort(all)
 	return slices.Compact(all)
+}
+
+// attributesScope returns the directory of a .gitattributes file, which decides the line
+// endings and filters of every file below it.
+func attributesScope(name string) (dir string, ok bool) {
+	return path.Dir(name), path.Base(name) == ".gitattributes"
+}
+
+// readBelow brings in the stacks that are in dir or read files there, because of a changed path.
+func (s *search) readBelow(dir, changed string) {
+	below := func(name string) bool { return dir == "." || strings.HasPrefix(name+"/", dir+"/") }
+	overlaps := func(glob string) bool {
+		name, _ := SplitGlob(glob)
+		return below(name) || name == "." || strings.HasPrefix(dir, name+"/")
+	}
+	for i, st := range s.g.stacks {
+		reads := below(st.Key.Path) || slices.ContainsFunc(slices.Concat(st.WatchPaths, st.Inputs, st.WatchGlobs), overlaps)
+		if reads && !slices.Contains(s.via[i], api.Via{Reason: api.ReasonChanged, From: changed}) {
+			s.bring(i, api.ReasonWatchPath, changed)
+		}
+	}
 }

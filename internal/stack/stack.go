@@ -25,6 +25,7 @@ type Stack struct {
 	Through       map[State]string // the module of each of Reads that the stack does not read itself
 	Inputs        []string         // files and directories that it reads or watches, ignored or not; relative to the root
 	WatchGlobs    []string         // likewise, as doublestar patterns
+	Implied       []string         // like Inputs, but not listed as watched: hooks, and version files that would apply if they existed
 	OpaqueRead    string           // position of a script or request with unknown inputs; "" if watch is set
 }
 

@@ -99,7 +99,7 @@ var imports = []struct {
 	{"internal/repo/git", "api problem"},
 	{"internal/repo/estate", "api problem"},
 	{"internal/repo/scan/skim", ""},
-	{"internal/repo/scan", "api lazy problem repo/estate repo/scan/partial repo/scan/skim settings stack"},
+	{"internal/repo/scan", "api lazy problem repo/estate repo/scan/partial repo/scan/skim settings stack toolchain/selection"},
 	{"internal/repo", "api lazy plan/planfile policy policy/bundle policy/except policy/set problem repo/git repo/scan settings stack"},
 	{"internal/repo/usage", ""},
 	{"internal/rootmodule", "api plan/secret repo/scan"},

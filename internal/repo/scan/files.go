@@ -83,7 +83,9 @@ func (s *scanner) varFiles(e settings.Effective, b *building, dir string) []file
 		_, f, err := s.tree.read(name)
 		switch {
 		case errors.Is(err, fs.ErrNotExist):
-			b.warn(stack.MissingVarFile, fmt.Sprintf("%s: var_files: %s does not exist", quote(dir), quote(name)))
+			if warning := s.missingVarFileWarning(dir, name); warning != "" {
+				b.warn(stack.MissingVarFile, warning)
+			}
 			missing := file{name: name}
 			if real, via, _ := s.resolve(name); len(via) > 0 {
 				missing.also = append(via, real)

@@ -146,6 +146,8 @@ type scanner struct {
 	others    sync.Map // directories as a tool other than the default reads them
 	values    sync.Map // var files that were asked for a variable, by path
 	versions  sync.Map // version files by directory
+	hookOnce  sync.Once
+	hookFiles []string
 }
 
 // A reading is a directory as one tool reads it.

@@ -1,7 +1,6 @@
 package scan
 
 import (
-	"io/fs"
 	"path"
 	"slices"
 	"strings"
@@ -39,11 +38,7 @@ func (s *scanner) watchInputs(st *stack.Stack, sc scope, e settings.Effective, b
 			w.add(name, "")
 		}
 	}
-	for _, name := range s.versionFiles(st.Key.Path) {
-		if path.Dir(name) != st.Key.Path {
-			w.add(name, "")
-		}
-	}
+	s.watchImplied(w)
 	for _, m := range sc.run.files.mentioned {
 		real, via, err := s.resolve(m.name)
 		if err != nil || s.owner(real) == st.Key.Path || stack.IsStateFile(real) || m.kind == passedSite && w.explains(m.name) {
@@ -53,29 +48,6 @@ func (s *scanner) watchInputs(st *stack.Stack, sc scope, e settings.Effective, b
 	}
 	st.WatchPaths, st.WatchGlobs = sortedSet(st.WatchPaths), sortedSet(st.WatchGlobs)
 	st.Inputs = slices.DeleteFunc(sortedSet(st.Inputs), func(name string) bool { return matches(st.WatchGlobs, name) })
-}
-
-// versionFiles returns the files in and above a directory that can select the tool's
-// version (docs/tools.md#versions). A nearer file hides those of the same name.
-func (s *scanner) versionFiles(dir string) []string {
-	if known, ok := s.versions.Load(dir); ok {
-		return known.([]string)
-	}
-	var files []string
-	if dir != "." {
-		files = slices.Clone(s.versionFiles(path.Dir(dir)))
-	}
-	for _, name := range []string{".opentofu-version", ".terraform-version", ".tool-versions"} {
-		if _, err := fs.Stat(s.tree.files, path.Join(dir, name)); err != nil {
-			continue
-		}
-		if name != ".tool-versions" { // which may name only other tools
-			files = slices.DeleteFunc(files, func(file string) bool { return path.Base(file) == name })
-		}
-		files = append(files, path.Join(dir, name))
-	}
-	s.versions.Store(dir, files)
-	return files
 }
 
 type watcher struct {

@@ -2,6 +2,7 @@ package partial
 
 import (
 	"bytes"
+	"slices"
 	"strings"
 
 	"github.com/hashicorp/hcl/v2"
@@ -102,10 +103,19 @@ func (s Scope) fileset(dir, glob string, at hcl.Range) cty.Value {
 		dir = "."
 	}
 	s.Files.Use(dir, glob, at)
+	// OpenTofu reads [!x] as a negation, and Terraform as "!" or "x".
+	literal := strings.ReplaceAll(glob, "[!", `[\!`)
+	if literal != glob {
+		s.Files.Use(dir, literal, at)
+	}
 	if strings.Contains(dir+glob, Hole) {
 		return unknown
 	}
 	names, ok := s.Files.Glob(dir, glob)
+	if ok && literal != glob {
+		others, listed := s.Files.Glob(dir, literal)
+		ok = listed && slices.Equal(names, others)
+	}
 	if !ok {
 		return unknown
 	}

@@ -1,0 +1,94 @@
+package scan
+
+import (
+	"bytes"
+	"fmt"
+	"io/fs"
+	"path"
+	"slices"
+
+	"github.com/assize-iac/assize/internal/toolchain/selection"
+)
+
+const (
+	hooksDir    = ".assize/hooks"
+	prePlanHook = hooksDir + "/pre-plan.sh"
+)
+
+// watchImplied adds the files that change a plan although nothing in the stack names them.
+// Absent ones count too, because the change may have deleted them.
+func (s *scanner) watchImplied(w watcher) {
+	w.st.Implied = slices.Clone(s.prePlanFiles())
+	for _, file := range s.versionFiles(w.st.Key.Path) {
+		switch {
+		case path.Dir(file.name) == w.st.Key.Path:
+		case file.exists:
+			w.add(file.name, "")
+		default:
+			w.st.Implied = append(w.st.Implied, file.name)
+		}
+	}
+}
+
+// prePlanFiles returns the pre-plan hook, the files beside it that it may call, and their
+// link targets. The other hooks run too late to change a plan.
+func (s *scanner) prePlanFiles() []string {
+	s.hookOnce.Do(func() {
+		names := []string{prePlanHook}
+		if _, err := fs.Stat(s.tree.files, prePlanHook); err == nil {
+			entries, _ := fs.ReadDir(s.tree.files, hooksDir) // the runner reports unreadable hooks
+			for _, e := range entries {
+				if !slices.Contains([]string{"post-plan.sh", "pre-apply.sh", "post-apply.sh"}, e.Name()) {
+					names = append(names, path.Join(hooksDir, e.Name()))
+				}
+			}
+		}
+		for _, name := range names {
+			s.hookFiles = append(s.hookFiles, name)
+			if real, via, err := s.resolve(name); err == nil {
+				s.hookFiles = append(append(s.hookFiles, via...), real)
+			}
+		}
+		s.hookFiles = sortedSet(s.hookFiles)
+	})
+	return s.hookFiles
+}
+
+// missingVarFileWarning returns the warning for a var file that does not exist, or "" if
+// the pre-plan hook names the file and so presumably writes it.
+func (s *scanner) missingVarFileWarning(dir, name string) string {
+	switch hook, _, err := s.tree.read(prePlanHook); {
+	case err != nil:
+		return fmt.Sprintf("%s: var_files: %s does not exist", quote(dir), quote(name))
+	case bytes.Contains(hook, []byte(path.Base(name))):
+		return ""
+	}
+	return fmt.Sprintf("%s: var_files: %s is not in the repository, so the pre-plan hook must create it", quote(dir), quote(name))
+}
+
+type versionFile struct {
+	name   string
+	exists bool
+}
+
+// versionFiles returns the files in and above a directory that can select the tool's
+// version (docs/tools.md#versions). A nearer file for one tool hides those of the same name.
+func (s *scanner) versionFiles(dir string) []versionFile {
+	if known, ok := s.versions.Load(dir); ok {
+		return known.([]versionFile)
+	}
+	var files []versionFile
+	if dir != "." {
+		files = slices.Clone(s.versionFiles(path.Dir(dir)))
+	}
+	for _, kind := range selection.VersionFiles() {
+		name := path.Join(dir, kind.Name)
+		_, err := fs.Stat(s.tree.files, name)
+		if err == nil && kind.Tool != "" {
+			files = slices.DeleteFunc(files, func(file versionFile) bool { return path.Base(file.name) == kind.Name })
+		}
+		files = append(files, versionFile{name, err == nil})
+	}
+	s.versions.Store(dir, files)
+	return files
+}
