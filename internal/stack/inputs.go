@@ -26,6 +26,14 @@ func IsStateFile(name string) bool {
 	return strings.HasSuffix(name, ".tfstate") || strings.HasSuffix(name, ".tfstate.backup") || strings.HasSuffix(name, ".tfstate.lock.info")
 }
 
+// HooksDir holds the hooks of every stack.
+const HooksDir = ".assize/hooks"
+
+// RunsAfterPlan reports whether a file is a hook that runs too late to change a plan.
+func RunsAfterPlan(name string) bool {
+	return path.Dir(name) == HooksDir && slices.Contains([]string{"post-plan.sh", "pre-apply.sh", "post-apply.sh"}, path.Base(name))
+}
+
 // readInputs brings in the stacks that read a changed path. Ignore patterns do
 // not apply: a Markdown template is as much an input as any other file.
 func (s *search) readInputs(c Changes) {
@@ -54,6 +62,9 @@ func (s *search) readInputs(c Changes) {
 	for _, p := range c.CountedPaths() {
 		parents := around(p)
 		for _, name := range slices.Concat(names.under(p), parents, []string{"."}) {
+			if name == HooksDir && RunsAfterPlan(p) {
+				continue
+			}
 			for glob, stacks := range readers[name] {
 				matches := func(p string) bool { return doublestar.MatchUnvalidated(glob, p) }
 				// A submodule or link that contains the whole pattern changes as one path.

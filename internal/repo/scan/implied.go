@@ -7,13 +7,11 @@ import (
 	"path"
 	"slices"
 
+	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/toolchain/selection"
 )
 
-const (
-	hooksDir    = ".assize/hooks"
-	prePlanHook = hooksDir + "/pre-plan.sh"
-)
+const prePlanHook = stack.HooksDir + "/pre-plan.sh"
 
 // watchImplied adds the files that change a plan although nothing in the stack names them.
 // Absent ones count too, because the change may have deleted them.
@@ -31,15 +29,16 @@ func (s *scanner) watchImplied(w watcher) {
 }
 
 // prePlanFiles returns the pre-plan hook, the files beside it that it may call, and their
-// link targets. The other hooks run too late to change a plan.
+// link targets.
 func (s *scanner) prePlanFiles() []string {
 	s.hookOnce.Do(func() {
 		names := []string{prePlanHook}
 		if _, err := fs.Stat(s.tree.files, prePlanHook); err == nil {
-			entries, _ := fs.ReadDir(s.tree.files, hooksDir) // the runner reports unreadable hooks
+			names = append(names, stack.HooksDir)
+			entries, _ := fs.ReadDir(s.tree.files, stack.HooksDir) // the runner reports unreadable hooks
 			for _, e := range entries {
-				if !slices.Contains([]string{"post-plan.sh", "pre-apply.sh", "post-apply.sh"}, e.Name()) {
-					names = append(names, path.Join(hooksDir, e.Name()))
+				if name := path.Join(stack.HooksDir, e.Name()); !stack.RunsAfterPlan(name) {
+					names = append(names, name)
 				}
 			}
 		}

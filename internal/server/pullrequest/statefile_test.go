@@ -12,7 +12,7 @@ import (
 )
 
 func TestChangedLocalStateFileIsRefused(t *testing.T) {
-	w := newWorld(t, files{"assize.yaml": "tool: tofu\n"}, func(s *daemon.Settings) { s.Runs.Capacity = 2 })
+	w := newWorld(t, files{"assize.yaml": "tool: tofu\n", "dns/.assize.yaml": "instances: [prod]\n"}, func(s *daemon.Settings) { s.Runs.Capacity = 2 })
 	atPath := func(path string) files {
 		return files{"dns/main.tf": strings.Replace(stackFile("d2", ""), `"local" {}`, `"local" { path = "`+path+`" }`, 1)}
 	}
@@ -33,7 +33,7 @@ func TestChangedLocalStateFileIsRefused(t *testing.T) {
 	w.idle()
 
 	refused(w.open("path", atPath("b.tfstate")), "from dns/a.tfstate to dns/b.tfstate")
-	refused(w.open("workspace", files{"dns/.assize.yaml": "workspace: blue\n"}), "to dns/terraform.tfstate.d/blue/terraform.tfstate")
+	refused(w.open("workspace", files{"dns/.assize.yaml": "instances: [prod]\nworkspace: blue\n"}), "to dns/terraform.tfstate.d/blue/terraform.tfstate")
 
 	// The last apply counts even if the default branch has the change already.
 	w.Commit("main", atPath("c.tfstate"))
