@@ -1,6 +1,7 @@
 package tfc
 
 import (
+	"bytes"
 	"encoding/json"
 	"slices"
 	"strconv"
@@ -80,9 +81,37 @@ func (r *request) outputDocs(version string, hide bool) ([]*outputDoc, error) {
 	found, err := r.control.Outputs(r.Context(), r.who, version)
 	docs := []*outputDoc{}
 	for i, o := range found {
-		docs = append(docs, newOutputDoc(version, i, o, hide && o.Sensitive))
+		doc := newOutputDoc(version, i, o, hide && o.Sensitive)
+		// The CLIs decode values as float64, but read the state itself if a type is missing.
+		if r.cliName() != "" && exceedsFloat64(o.Value) && r.mayReadState(version) {
+			doc.DetailedType = nil
+		}
+		docs = append(docs, doc)
 	}
 	return docs, err
+}
+
+func (r *request) mayReadState(version string) (allowed bool) {
+	err := r.view(func(v *postgres.View) (err error) {
+		_, allowed, err = v.ReadOutputs(r.Context(), r.who, version)
+		return err
+	})
+	return err == nil && allowed
+}
+
+// exceedsFloat64 reports whether a JSON value has a number that a float64 would change.
+// The tools write numbers without an exponent.
+func exceedsFloat64(value json.RawMessage) bool {
+	decoder := json.NewDecoder(bytes.NewReader(value))
+	decoder.UseNumber()
+	for token, err := decoder.Token(); err == nil; token, err = decoder.Token() {
+		if n, ok := token.(json.Number); ok {
+			if f, err := n.Float64(); err != nil || strconv.FormatFloat(f, 'f', -1, 64) != n.String() {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 func listOutputs(r *request) (answer, error) {
