@@ -11,6 +11,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/redact/hclmask"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/toolchain/selection"
 )
 
 const generatedConfig = "assize_generated.tf"
@@ -110,5 +111,12 @@ func (j *job) initialise(ctx context.Context) error {
 	if slices.Contains(j.flags.Options, "-upgrade") {
 		flags = []string{"-upgrade"}
 	}
-	return session.Init(ctx, flags...)
+	err := session.Init(ctx, flags...)
+	if err == nil {
+		return nil
+	}
+	if source := selection.OutsideModule(selection.FS(j.tree.FS()), j.dir, j.Tool.Name); source != "" {
+		return fmt.Errorf("%w; the module %.200q is outside the upload, so give the stack's path from a directory that contains both: assize stack set %s --working-directory DIR", err, source, j.Stack)
+	}
+	return err
 }

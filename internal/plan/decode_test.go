@@ -129,6 +129,7 @@ func TestRefusals(t *testing.T) {
 		{"show without a state", `{"format_version":"1.0"}`, "invalid plan", "tofu show -json"},
 		{"state", `{"format_version":"1.0","terraform_version":"1.12.6","values":{"root_module":{}}}`, "this is state from", "tofu show -json plan.out"},
 		{"state with more", `{"format_version":"1.0","values":{},"prior_state":{},"configuration":{}}`, "this is state from", "tofu plan -out"},
+		{"encrypted plan", `{"meta":{"key_provider.pbkdf2.k":"e30="},"encrypted_data":"AAAA","encryption_version":"v0"}`, "is encrypted", "tofu show -json"},
 		{"state file", `{"version":4,"terraform_version":"1.12.6","serial":1,"lineage":"x","outputs":{},"resources":[]}`, "state file", "tofu show -json"},
 		{"log", `{"@level":"info","@message":"OpenTofu 1.12.6","type":"version"}` + "\n" + `{"@level":"info"}`, "the log", "tofu show -json"},
 		{"errored", `{"format_version":"1.2","resource_changes":[],"errored":true}`, "errored", "fix the reported errors"},

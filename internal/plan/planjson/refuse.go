@@ -84,6 +84,9 @@ func refuseKind(seen map[string]bool, errored bool) error {
 		return nil
 	case seen["lineage"], seen["serial"]:
 		return problem.New(api.Invalid, "this is a state file, not a plan").WithHint(Hint)
+	case seen["encrypted_data"]:
+		return problem.New(api.Invalid, "the plan is encrypted").
+			WithHint("convert it in its directory, with the key's variables set: tofu show -json FILE > plan.json; for a plan that Assize saved, name the stack instead")
 	case seen["values"]:
 		return problem.New(api.Invalid, "this is state from show -json without a plan file, not a plan").WithHint(Hint)
 	default:

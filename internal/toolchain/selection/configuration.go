@@ -256,3 +256,16 @@ func (r *reader) predatesTofu() Claim {
 	}
 	return Claim{}
 }
+
+// OutsideModule returns the source of a module that the stack in dir calls from outside files, or "".
+func OutsideModule(files Files, dir, tool string) string {
+	r := newReader(files, dir)
+	for _, name := range r.moduleFiles(r.dir, tool) {
+		for _, source := range slices.Sorted(maps.Values(r.configuration(name).modules)) {
+			if strings.HasPrefix(path.Join(r.dir, source)+"/", "../") {
+				return source
+			}
+		}
+	}
+	return ""
+}
