@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -54,7 +55,7 @@ existing saved plans stale.`,
 
 // move finds what is to be moved, and what the tool would call it then.
 func (e *edit) move(s *document.State, from, to string) (runner.Edit, error) {
-	address, err := e.find(s, from)
+	address, err := findAddress(s, from)
 	if err != nil {
 		return nil, err
 	}
@@ -84,8 +85,9 @@ func (e *edit) moved(g *Globals, now string) {
 
 func newStateRmCmd(g *Globals) *cobra.Command {
 	e := edit{action: "state rm"}
+	var dryRun bool
 	cmd := &cobra.Command{
-		Use:   "rm ADDRESS [STACK]",
+		Use:   "rm ADDRESS... [STACK]",
 		Short: "Remove a resource from the state without destroying it",
 		Long: `Remove a resource from a stack's state. The resource still exists but is no longer
 managed. In a specification, ADDRESS is a CUE path.
@@ -94,42 +96,43 @@ The change is not checked against policies. It is recorded in "assize log" and m
 existing saved plans stale.`,
 		Example: `  assize state rm web.front
   assize state rm module.old infra/network:prod --reason 'handed over to the data team'`,
-		Args: words("an address", 1, "assize state rm web.front"),
+		Args: addressArgs(1, "assize state rm web.front"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			e.at.key = word(args, 1)
+			names := e.at.takeStack(args, 1)
+			if dryRun {
+				return g.look(cmd.Context(), e.at, func(s *document.State) error { return listObjects(g.Out, s, names, "Would remove ") })
+			}
 			return e.run(cmd.Context(), g, func(s *document.State) (runner.Edit, error) {
-				address, err := e.find(s, args[0])
-				e.words = []string{s.Shown(args[0])}
-				return e.stack.Forget(address), err
+				addresses, err := findAddresses(s, names)
+				for _, name := range names {
+					e.words = append(e.words, s.Shown(name))
+				}
+				return e.stack.Forget(addresses...), err
 			}, e.removed)
 		},
 	}
 	e.flags(g, cmd)
+	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "list the resources instead of removing them")
 	return cmd
 }
 
 func (e *edit) removed(g *Globals, now string) {
-	fmt.Fprintf(g.Out, "Removed %s from the state%s. The resource was not destroyed.\n", page.Visible(e.words[0]), now)
+	names, kept, them := strings.Join(e.words, ", "), "The resource was", "it"
+	if len(e.words) > 1 {
+		kept, them = "The resources were", "them"
+	}
+	fmt.Fprintf(g.Out, "Removed %s from the state%s. %s not destroyed.\n", page.Visible(names), now, kept)
 	where := "configuration"
 	if e.stack.Specified() {
 		where = "specification"
 	}
-	report.Problem(g.Err, "hint", fmt.Sprintf("also remove %s from the %s, or the next plan will create it again", e.words[0], where))
+	report.Problem(g.Err, "hint", fmt.Sprintf("also remove %s from the %s, or the next plan will create %s again", names, where, them))
 }
 
 func (e *edit) flags(g *Globals, cmd *cobra.Command) {
 	g.addToolFlags(cmd, "var", "var-file", "lock", "lock-timeout", "input", "no-color")
 	cmd.Flags().StringVarP(&e.at.dir, "chdir", "C", ".", "work in `DIR`")
 	registerLabels(cmd, &e.labels)
-}
-
-// find is what the tool calls something that is in the state.
-func (e *edit) find(s *document.State, name string) (string, error) {
-	if e.stack.Specified() || !s.Holds(name) {
-		found, err := s.Find(name)
-		return found.Address, err
-	}
-	return name, nil
 }
 
 // run changes the state of a stack: prepare says how, and said tells the person what
@@ -180,5 +183,9 @@ func serialOf(s *api.State) string {
 func (e *edit) entry() identity.Entry {
 	detail := map[string]string{"command": "assize " + e.action + quoteAll(e.words...) + quoteAll(e.at.key) + inDir(e.at.dir)}
 	detail["commit"], detail["to"] = runner.Commit(e.stack.Dir()), e.to
-	return identity.Entry{Action: e.action, Object: e.words[0], Detail: detail}
+	object := e.words[0]
+	if e.action == "state rm" {
+		object = strings.Join(e.words, ", ")
+	}
+	return identity.Entry{Action: e.action, Object: object, Detail: detail}
 }

@@ -22,24 +22,16 @@ import (
 func newStateListCmd(g *Globals) *cobra.Command {
 	var at where
 	cmd := &cobra.Command{
-		Use:   "list [STACK]",
+		Use:   "list [ADDRESS...] [STACK]",
 		Short: "List the resources in a stack's state",
-		Long:  `List the resource addresses in a stack's state, or the CUE paths for a specification.`,
+		Long: `List the resource addresses in a stack's state, or the CUE paths for a specification.
+An ADDRESS limits the list to that resource or module.`,
 		Example: `  assize state list
-  assize state list infra/network:prod`,
-		Args: cobra.MaximumNArgs(1),
+  assize state list module.web infra/network:prod`,
+		Args: addressArgs(0, "assize state list module.web"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			at.key = word(args, 0)
-			return g.look(cmd.Context(), at, func(s *document.State) error {
-				for _, r := range s.Document.Resources {
-					left := ""
-					if r.Deposed != "" {
-						left = " (deposed " + r.Deposed + ")"
-					}
-					fmt.Fprintf(g.Out, "%s\n", page.Visible(r.Addr+left))
-				}
-				return nil
-			})
+			names := at.takeStack(args, 0)
+			return g.look(cmd.Context(), at, func(s *document.State) error { return listObjects(g.Out, s, names, "") })
 		},
 	}
 	cmd.Flags().StringVarP(&at.dir, "chdir", "C", ".", "work in `DIR`")

@@ -62,9 +62,9 @@ func (s *Stack) Move(from, to string) Edit {
 	return func(ctx context.Context) error { return s.Session.MoveState(ctx, from, to) }
 }
 
-// Forget is that the state does not know what has this address of the tool.
-func (s *Stack) Forget(address string) Edit {
-	return func(ctx context.Context) error { return s.Session.ForgetState(ctx, address) }
+// Forget removes addresses of the tool from the state.
+func (s *Stack) Forget(addresses ...string) Edit {
+	return func(ctx context.Context) error { return s.Session.ForgetState(ctx, addresses...) }
 }
 
 // Import adopts an object under an address of the tool. The ID may be a secret, so it is

@@ -13,9 +13,9 @@ func (s *Session) MoveState(ctx context.Context, from, to string) error {
 	return s.edit(ctx, "state mv", "--", from, to)
 }
 
-// ForgetState takes what has an address out of the state. The object stays.
-func (s *Session) ForgetState(ctx context.Context, address string) error {
-	return s.edit(ctx, "state rm", "--", address)
+// ForgetState removes addresses from the state in one write. The objects stay.
+func (s *Session) ForgetState(ctx context.Context, addresses ...string) error {
+	return s.edit(ctx, "state rm", append([]string{"--"}, addresses...)...)
 }
 
 // Import adopts an object under an address.

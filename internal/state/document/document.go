@@ -20,6 +20,7 @@ import (
 // A State is one state, to be looked at. It holds secrets where nobody sees them.
 type State struct {
 	Document  api.StateDocument
+	specified bool
 	addresses []string // the tool's, of the resources of the document
 	secrets   secret.Set
 }
@@ -93,7 +94,7 @@ func Read(raw []byte, from Source) (*State, error) {
 	for _, text := range from.Secrets {
 		hidden.All(text)
 	}
-	s := &State{secrets: hidden.Index()}
+	s := &State{specified: from.Specification, secrets: hidden.Index()}
 	s.fill(from, resources, outputs)
 	return s, nil
 }
@@ -232,11 +233,27 @@ func (f Found) Renamed(path string) (string, error) {
 // Holds reports whether an address of the tool is that of an object, of a resource
 // with instances, or of a module that is in the state.
 func (s *State) Holds(address string) bool {
-	return slices.ContainsFunc(s.addresses, func(a string) bool {
-		rest, ok := strings.CutPrefix(a, address)
-		return ok && (rest == "" || rest[0] == '[' || rest[0] == '.')
-	})
+	return slices.ContainsFunc(s.addresses, func(a string) bool { return within(a, address) })
 }
+
+// within reports whether address is outer, or an instance or resource of it.
+func within(address, outer string) bool {
+	rest, ok := strings.CutPrefix(address, outer)
+	return ok && (rest == "" || rest[0] == '[' || rest[0] == '.')
+}
+
+// Select returns the objects at or below any of the tool's addresses, in the state's order.
+func (s *State) Select(addresses []string) (objects []api.Held) {
+	for i, r := range s.Document.Resources {
+		if slices.ContainsFunc(addresses, func(outer string) bool { return within(s.addresses[i], outer) }) {
+			objects = append(objects, r)
+		}
+	}
+	return objects
+}
+
+// Specified reports whether the state is a specification's, whose objects have CUE paths.
+func (s *State) Specified() bool { return s.specified }
 
 // Shown is an address of the tool as it may be shown.
 func (s *State) Shown(address string) string { return s.secrets.Address(address) }

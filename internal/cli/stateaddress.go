@@ -1,0 +1,92 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/report/page"
+	"github.com/assize-iac/assize/internal/state/document"
+)
+
+const addressSyntax = `^[\pL_][\pL\w-]*\.[\pL\w.-]+(\[.*)?$`
+
+// addressArgs accepts the arguments ADDRESS... [STACK], with at least minimum addresses.
+func addressArgs(minimum int, example string) cobra.PositionalArgs {
+	return func(_ *cobra.Command, args []string) error {
+		switch {
+		case len(args) < minimum:
+			return problem.New(api.Invalid, "missing arguments: expected an address").WithHint("%s", example)
+		case minimum > 0 && slices.Contains(args, ""):
+			return problem.New(api.Invalid, "an argument is empty").WithHint("%s", example)
+		}
+		return nil
+	}
+}
+
+// takeStack returns the addresses among ADDRESS... [STACK] and selects the stack. The last
+// argument is an address only if it looks like one and is not a directory.
+func (w *where) takeStack(args []string, minimum int) (addresses []string) {
+	if len(args) <= minimum {
+		return args
+	}
+	last := args[len(args)-1]
+	cfg, _ := repo.Settings(w.dir) // opening the stack reports the error
+	isDirectory := func(base string) bool {
+		info, err := os.Stat(filepath.Join(base, last))
+		return err == nil && info.IsDir()
+	}
+	if regexp.MustCompile(addressSyntax).MatchString(last) && !isDirectory(w.dir) && !isDirectory(cfg.Root) {
+		return args
+	}
+	w.key = last
+	return args[:len(args)-1]
+}
+
+// findAddress returns the tool's address for a CUE path, resource or module in the state.
+func findAddress(s *document.State, name string) (string, error) {
+	if s.Specified() || !s.Holds(name) {
+		found, err := s.Find(name)
+		return found.Address, err
+	}
+	return name, nil
+}
+
+func findAddresses(s *document.State, names []string) (addresses []string, err error) {
+	for _, name := range names {
+		address, err := findAddress(s, name)
+		if err != nil {
+			return nil, err
+		}
+		addresses = append(addresses, address)
+	}
+	return addresses, nil
+}
+
+// listObjects prints the objects that names select, or all without names, each after prefix.
+func listObjects(w io.Writer, s *document.State, names []string, prefix string) error {
+	objects := s.Document.Resources
+	if len(names) > 0 {
+		addresses, err := findAddresses(s, names)
+		if err != nil {
+			return err
+		}
+		objects = s.Select(addresses)
+	}
+	for _, r := range objects {
+		deposed := ""
+		if r.Deposed != "" {
+			deposed = " (deposed " + r.Deposed + ")"
+		}
+		fmt.Fprintln(w, prefix+page.Visible(r.Addr+deposed))
+	}
+	return nil
+}
