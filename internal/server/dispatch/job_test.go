@@ -95,7 +95,7 @@ func TestDuplicateDispatch(t *testing.T) {
 	w.shows(`"status":"planned","verdict"`)
 	var r attempt.JobRun
 	w.ok(first.call(nil, attempt.ShowRun{Run: job.Run}, &r))
-	if !strings.Contains(r.Report, "```diff\n+ create ") || !strings.Contains(r.Report, "plan_output: summary") {
+	if !strings.Contains(r.Report, "```diff\n! update terraform_data.x") || !strings.Contains(r.Report, "plan_output: summary") {
 		t.Errorf("job summary:\n%s", r.Report)
 	}
 }

@@ -143,3 +143,22 @@ func TestPullRequestRuns(t *testing.T) {
 		reader.get(path).has(200).lacks("acme/infra")
 	}
 }
+
+func TestRolloutGroupsChanges(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	_, id := f.addRollout()
+	f.exec(`UPDATE rollouts SET
+		record = record || '{"diffs": {
+			"tag": {"kinds": ["update"], "rows": ["    tags = {", "+     team = \"core\"", "    }"]},
+			"size": {"kinds": ["replace"], "rows": ["#   replacement forced by size", "!   size = 1 → 2"], "rows_omitted": 3}}}',
+		members = '[
+			{"key": "a", "status": "planned", "stack_name": "a", "run": "run_1", "review": {"changes": {"listed": [{"diff": "tag", "addresses": ["x.one", "x.both"]}]}}},
+			{"key": "b", "status": "planned", "stack_name": "b", "run": "run_2", "review": {"changes": {"omitted": {"create": 7},
+				"listed": [{"diff": "size", "addresses": ["x.db"]}, {"diff": "tag", "addresses": ["x.both"]}]}}},
+			{"key": "c", "status": "failed", "diagnostics": [{"severity": "error", "step": "plan", "summary": "Unknown <b>variable", "file": "c/main.tf", "line": 4}]}]'`)
+	got := f.owner.get(acme + "/rollouts/" + id)
+	got.has(200, "In each of 2 stacks", "x.one (in a)", "<div>x.both</div>", "3 more lines are in", `runs/run-2">7 more changes in the run`).lacks("<b>variable")
+	got.find(`(?s)(Unknown &lt;b&gt;variable.*c/main.tf:4.*Destroys and replacements.*x\.db.*team =)`)
+	f.owner.get(acme + "/rollouts").has(200, "2 stacks to apply")
+}
