@@ -19,6 +19,7 @@ type Source string
 const (
 	FromAPI     Source = "api"
 	FromCLI     Source = "cli" // tofu or terraform
+	FromUI      Source = "ui"
 	FromUpload  Source = "upload"
 	FromTrigger Source = "trigger"
 	FromDrift   Source = "drift"

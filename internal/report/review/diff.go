@@ -101,7 +101,7 @@ func (d *differ) value(at position, op string, before, after side) {
 		d.masked(at, op, before, after)
 	case at.depth < depthMax && both[string](before, after) && d.document(at, op, before, after):
 	case op == OpChange && at.depth < depthMax && after.unknown != true && (isStructured(before) || isStructured(after)):
-		// The type changes, so the two sides have no members in common.
+		// The type or format changes, so the two sides have no members in common.
 		d.value(at, OpRemove, before, side{})
 		d.value(at, OpAdd, side{}, after)
 	case op == OpChange:
@@ -117,7 +117,7 @@ func (d *differ) value(at position, op string, before, after side) {
 func isStructured(s side) bool {
 	if text, ok := s.value.(string); ok {
 		_, isJSON := decodeJSON(text)
-		return isJSON || strings.Contains(text, "\n")
+		return isJSON || isBase64(s) || strings.Contains(text, "\n")
 	}
 	return isComposite(s.value) && (!isEmpty(s.value) || mark.Any(s.unknown))
 }

@@ -25,14 +25,14 @@ const (
 func (d *differ) document(at position, op string, before, after side) bool {
 	prefix := ""
 	if old, next, ok := decodeBoth(decodeBase64, before, after); ok {
-		if d.hides(old, next) {
-			d.masked(at, op, before, after)
+		if op == OpChange && old.value == next.value {
+			at.note = joinNotes(at.note, "only its encoding changes")
+			d.changedScalar(at, before, after)
 			return true
 		}
-		if op == OpChange && old.value == next.value {
-			return false // only the encoding differs
-		}
 		prefix, before, after = "base64 ", old, next
+	} else if isBase64(before) || isBase64(after) {
+		return false // the other side is not, so each is written by itself
 	}
 	inside := at
 	inside.inDocument = true
@@ -103,6 +103,12 @@ func decodeBase64(text string) (any, bool) {
 	}
 	_, isJSON := decodeJSON(string(data))
 	return string(data), isJSON || bytes.Contains(data, []byte("\n"))
+}
+
+func isBase64(s side) bool {
+	text, _ := s.value.(string)
+	_, ok := decodeBase64(text)
+	return ok
 }
 
 // decodeYAMLChange decodes two YAML texts if their structure shows all that differs in

@@ -33,11 +33,13 @@ type Line struct {
 	specific bool // context that would keep the same change to two objects from reading alike
 }
 
-func (l *Line) addNote(note string) {
-	if l.Note != "" && note != "" {
-		l.Note += "; "
+func (l *Line) addNote(note string) { l.Note = joinNotes(l.Note, note) }
+
+func joinNotes(first, second string) string {
+	if first == "" || second == "" {
+		return first + second
 	}
-	l.Note += note
+	return first + "; " + second
 }
 
 // A Value is text to display. Mark is "unknown", "sensitive", "note" or, for a literal, "".

@@ -86,10 +86,11 @@ func (m *matcher) pairEqual(oldKeys, nextKeys []string) {
 	}
 }
 
-// pairRest pairs the remaining elements in order where either is secret, so that one
+// pairRest pairs the remaining scalars in order where either is secret, so that one
 // side's mark also hides the other side's version of the secret.
 func (m *matcher) pairRest(secret func(before, after side) bool) {
-	old, next := unmatched(m.oldTaken), unmatched(m.nextTaken)
+	old := slices.DeleteFunc(unmatched(m.oldTaken), func(i int) bool { return m.old[i].isCollection() })
+	next := slices.DeleteFunc(unmatched(m.nextTaken), func(j int) bool { return m.next[j].isCollection() })
 	for k := range min(len(old), len(next)) {
 		if secret(m.old[old[k]], m.next[next[k]]) {
 			m.pair(old[k], next[k])

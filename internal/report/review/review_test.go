@@ -121,7 +121,7 @@ func TestTexts(t *testing.T) {
 		"YAML comment":  {texts("#cloud-config\na: 1\n", "a: 2\n"), `v = <<EOT; - #cloud-config; - a: 1; + a: 2; EOT`},
 		"YAML alias":    {texts("a: &x 1\nb: *x\n", "a: &x 2\nb: *x\n"), `v = <<EOT; - a: &x 1; + a: &x 2; b: *x; EOT`},
 		"lines":         {texts(numbers+"a\n"+numbers, numbers+"b\n"+numbers), `v = <<EOT; # (3 unchanged lines); 4; 5; 6; - a; + b; 1; 2; 3; # (3 unchanged lines); EOT`},
-		"final newline": {texts("a\nb", "a\nb\n"), `v = <<EOT # a final newline is added; # (2 unchanged lines); EOT`},
+		"final newline": {texts("a\nb", "a\nb\n"), `v = <<EOT; # (2 unchanged lines); ! (a final newline is added); EOT`},
 		"trailing space": {texts("a\nb\n", "a \nb\n"),
 			`v = <<EOT; - "a" # quoted to show its white space; + "a " # quoted to show its white space; b; EOT`},
 		"base64": {texts(encode("#!/bin/sh\nrun a\n"), encode("#!/bin/sh\nrun b\n")), `v = base64 <<EOT; #!/bin/sh; - run a; + run b; EOT`},

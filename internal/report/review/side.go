@@ -20,6 +20,11 @@ type side struct {
 
 func (s side) marked() bool { return mark.Fitted(s.sensitive, s.value) == true }
 
+// isCollection reports whether the value is an object or a list whose members can be shown.
+func (s side) isCollection() bool {
+	return s.exists && (both[map[string]any](s, s) || both[[]any](s, s))
+}
+
 func (s side) child(step plan.Step) side {
 	take := func(v any) (any, bool) {
 		if step.Kind != plan.Index {

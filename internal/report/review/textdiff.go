@@ -20,21 +20,8 @@ const (
 
 // textLines writes two texts line by line, with a few unchanged lines around each change.
 func (d *differ) textLines(at position, op, prefix string, before, after side) {
-	old, next := splitLines(before), splitLines(after)
-	ends := func(lines []string) bool { return len(lines) == 0 || lines[len(lines)-1] == "" }
-	switch oldEnds, nextEnds := ends(old), ends(next); {
-	case op == OpChange && before.value != "" && after.value != "" && oldEnds && !nextEnds:
-		at.note = strings.TrimPrefix(at.note+"; the final newline is removed", "; ")
-	case op == OpChange && before.value != "" && after.value != "" && !oldEnds && nextEnds:
-		at.note = strings.TrimPrefix(at.note+"; a final newline is added", "; ")
-	}
-	trim := func(lines []string) []string {
-		if len(lines) > 0 && ends(lines) {
-			return lines[:len(lines)-1]
-		}
-		return lines
-	}
-	old, next = trim(old), trim(next)
+	old, oldEnds := splitLines(before)
+	next, nextEnds := splitLines(after)
 	matches := interleave(commonSubsequence(old, next), len(old), len(next))
 	d.block(at, op, prefix+"<<EOT", "EOT", func() {
 		for start := 0; start < len(matches); {
@@ -53,14 +40,20 @@ func (d *differ) textLines(at position, op, prefix string, before, after side) {
 			d.changedLines(at.inner(), removed, added)
 			start = end
 		}
+		if len(old) > 0 && len(next) > 0 && oldEnds != nextEnds {
+			what := map[bool]string{true: "a final newline is added", false: "the final newline is removed"}[nextEnds]
+			d.add(at.inner(), Line{Op: OpChange, New: note("(" + what + ")")})
+		}
 	})
 }
 
-func splitLines(s side) []string {
-	if text, ok := s.value.(string); ok {
-		return strings.Split(text, "\n")
+func splitLines(s side) (lines []string, finalNewline bool) {
+	text, _ := s.value.(string)
+	if text == "" {
+		return nil, false
 	}
-	return nil
+	text, finalNewline = strings.CutSuffix(text, "\n")
+	return strings.Split(text, "\n"), finalNewline
 }
 
 // unchangedLines folds the lines that are not near a change.

@@ -5,7 +5,10 @@ import (
 	"strings"
 	"testing"
 
+	"pgregory.net/rapid"
+
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/report/review/reviewtest"
 	"github.com/assize-iac/assize/internal/report/show"
 )
 
@@ -27,4 +30,15 @@ func TestKnownValuesBesideUnknownOnes(t *testing.T) {
 			t.Errorf("want %q, got %v:\n%s", want, err, &out)
 		}
 	}
+}
+
+func TestEveryChangeIsPrinted(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		c := reviewtest.Generate(t)
+		var out strings.Builder
+		if err := show.Plan(&out, c.Plan, show.Options{Full: rapid.Bool().Draw(t, "full")}); err != nil {
+			t.Fatal(err)
+		}
+		c.Check(t, "the terminal", out.String())
+	})
 }

@@ -14,7 +14,7 @@ import (
 
 // reviewOptions lets a reader of runs see changed values, as in the log. Other values are state.
 func reviewOptions(r *postgres.Run, secrets []string, plans ...*plan.Plan) review.Options {
-	o := review.Options{State: r.May(identity.StateRead), Scrub: func(text string) string { return text }}
+	o := review.Options{State: r.May(identity.StateRead), Folds: true}
 	if len(secrets) > 0 {
 		o.Scrub = newPlanScrubber(secrets, plans...)
 	}

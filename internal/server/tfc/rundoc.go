@@ -55,6 +55,7 @@ type runPermissions struct {
 }
 
 var runSources = map[run.Source]struct{ name, reason string }{
+	run.FromUI:      {"tfe-ui", "manual"},
 	run.FromAPI:     {"tfe-api", "manual"},
 	run.FromCLI:     {"terraform", "manual"},
 	run.FromUpload:  {"tfe-configuration-version", "manual"},

@@ -112,6 +112,9 @@ func (s *server) renderRun(r *request, x *postgres.Run) error {
 	if v.Latest.PullRequest != nil {
 		title = v.Latest.PullRequest.Title
 	}
+	if x.Request.Destroy {
+		title = strings.TrimSuffix("Destroy "+x.Stack.Name+": "+title, ": ")
+	}
 	return r.render("run", page{Title: cmp.Or(title, "Run of "+x.Stack.Name), Section: "Stacks", Data: v,
 		Crumbs: []link{{stackLabel(x), stackPath(r.org.Name, x.Stack.Name)}}})
 }

@@ -19,7 +19,7 @@ import (
 // reviewPlan does not mark the canary: only the server knows that it is sensitive.
 const reviewPlan = `{"format_version":"1.2","planned_values":{},"resource_changes":[
 	{"address":"aws_db_instance.main[\"` + markup + `\"]","change":{"actions":["delete","create"],"replace_paths":[["engine"]],
-		"before":{"engine":"mysql","name":"unchanged-name"},"after":{"engine":"postgres","name":"unchanged-name","url":"db://` + canary + `"}}},
+		"before":{"engine":"mysql","name":"unchanged-name","size":"unchanged-size"},"after":{"engine":"postgres","name":"unchanged-name","size":"unchanged-size","url":"db://` + canary + `"}}},
 	{"address":"aws_s3_bucket.logs[\"` + canary + `\"]","change":{"actions":["create"],"importing":{"id":"` + canary + `"},
 		"after":{"tags":{"` + markup + `":"` + markup + `","` + canary + `":1}}}}],
 	"output_changes":{"url":{"actions":["create"],"after":"` + canary + `"}}}`
@@ -47,7 +47,7 @@ func TestRunReview(t *testing.T) {
 	reviewer := f.member(f.org, "reviewer", identity.Maintainer)
 
 	f.owner.get(path).has(200, "Blocked until", "approving your own run", `forced by <code class="forced">engine`, "Deny · keep-data", "unchanged-name").lacks(`id="approve"`)
-	f.member(f.org, "reader", identity.Reader).get(path).has(200, "postgres", "Your role cannot approve").lacks("unchanged-name", "Override…", "Discard run")
+	f.member(f.org, "reader", identity.Reader).get(path).has(200, "postgres", "Your role cannot approve").lacks("Override…", "Discard run")
 	reviewer.get(path+"?tab=policies").has(200, "Soft mandatory", html.EscapeString(markup), ">Approve<", plan, result)
 	reviewer.get(path+"?kind=import").has(200, "aws_s3_bucket").lacks("forces replacement")
 	reviewer.get(path+"?q=POSTGRES+engine").has(200, "forces replacement").lacks("aws_s3_bucket")
@@ -61,11 +61,35 @@ func TestRunReview(t *testing.T) {
 	reviewer.submit(path+"/approve", "plan", plan).has(200, "Approved and waiting")
 
 	a := f.claim()
+	reviewer.submit(path+"/approve", "plan", plan).has(200, "Approval recorded")
+	f.member(f.org, "late", identity.Maintainer).post(path+"/approve", "plan", plan).has(409)
 	reviewer.submit(path+"/cancel").has(200, "Stopping the apply", "Force-cancel run")
 	reviewer.submit(path+"/force-cancel").has(200, "result is unknown", "Recover and unlock").lacks("result of the apply", "assize run recover")
 	f.ok(f.store.ReleaseAttempt(t.Context(), a))
 	reviewer.submit(path+"/recover", "reason", "nothing was created").has(200, "may have made some changes", "nothing was created")
 	reviewer.get(path+"/evidence").has(200, "signatures")
+}
+
+func TestDestroyRunAsksForTheName(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	f.attachNoDeletes("soft_mandatory")
+	r := f.plan(f.stack, run.Request{Destroy: true, Message: "clean up"}, deletePlan)
+	path, name := pathOfRun(r), r.Stack.Name
+	override := []string{"result", r.Composition.Results[0].Digest, "duration", "1h", "justification", "retired"}
+	f.owner.get(path).has(200, "<h1>Destroy "+name+": clean up</h1>", `name="stack_name"`)
+	f.owner.post(path+"/override", override...).has(422, "destroys the resources of "+name)
+	f.owner.submit(path+"/override", append(override, "stack_name", name)...).has(200, "Approve and destroy")
+	f.owner.post(path+"/approve", "plan", r.Warrant.Binding.Plan, "stack_name", "other").has(422, "Waiting for approval")
+	f.owner.submit(path+"/approve", "plan", r.Warrant.Binding.Plan, "stack_name", name).has(200, "Approved and waiting")
+}
+
+func TestUnchangedValuesOpenForReadersOfState(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	path := pathOfRun(f.planForReview())
+	f.owner.get(path).has(200, `<details class="gap">`, "1 unchanged attribute", "unchanged-size")
+	f.member(f.org, "reader", identity.Reader).get(path).has(200, "1 unchanged attribute", "your role cannot read").lacks("unchanged-size")
 }
 
 func TestDeniedRun(t *testing.T) {
@@ -83,6 +107,8 @@ func TestChangesSinceApproval(t *testing.T) {
 	f.owner.get(pathOfRun(first)+"?tab=since").has(200, "no approved plan", ">Approve<")
 	f.owner.submit(pathOfRun(first)+"/approve", "plan", first.Warrant.Binding.Plan).has(200, "You have approved", "needs 2 approvals and has 1")
 	f.owner.submit(pathOfRun(first)+"/discard").has(200, "Discarded")
+	f.owner.submit(pathOfRun(first)+"/discard").has(200, "Run discarded")
+	f.owner.post(pathOfRun(first)+"/approve", "plan", first.Warrant.Binding.Plan).has(409)
 	same := f.plan(f.stack, run.Request{PlanOnly: true}, reviewPlan)
 	f.owner.get(pathOfRun(same)+"?tab=since").has(200, "makes the same changes", pathOfRun(first))
 	changed := f.plan(f.stack, run.Request{}, strings.NewReplacer("postgres", "oracle", "db://", "tcp://").Replace(reviewPlan))

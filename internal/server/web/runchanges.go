@@ -134,10 +134,7 @@ func (c *reviewCache) load(key string, build func() ([]review.Item, error)) ([]r
 	}
 	size := 0
 	for _, it := range items {
-		size += lineOverhead*(1+it.Flagged) + len(it.Address)
-		for _, l := range it.Lines {
-			size += lineOverhead + len(l.Key) + len(l.Old.Text) + len(l.New.Text)
-		}
+		size += lineOverhead*(1+it.Flagged) + len(it.Address) + sizeOfLines(it.Lines)
 	}
 	if size > cachedBytesMax {
 		return items, nil
@@ -149,4 +146,11 @@ func (c *reviewCache) load(key string, build func() ([]review.Item, error)) ([]r
 	}
 	c.items[key] = items
 	return items, nil
+}
+
+func sizeOfLines(lines []review.Line) (size int) {
+	for _, l := range lines {
+		size += lineOverhead + len(l.Key) + len(l.Old.Text) + len(l.New.Text) + sizeOfLines(l.Folded)
+	}
+	return size
 }

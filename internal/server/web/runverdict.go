@@ -158,6 +158,9 @@ func approveAction(who identity.Principal, x *postgres.Run, onlyBlocker bool) (b
 	case slices.ContainsFunc(x.Approvals, func(a gate.Approval) bool { return a.By.ID == who.ID && !a.Automatic }):
 		return "", "You have approved this plan."
 	case onlyBlocker && !review.Held && approvals+1 >= review.Rule.Required:
+		if x.Request.Destroy {
+			return "Approve and destroy", ""
+		}
 		return "Approve and apply", ""
 	}
 	return "Approve", ""

@@ -148,7 +148,7 @@ func (s *server) stackRuns(r *request, k stackPage) (err error) {
 
 // startRun never applies automatically: the user has not seen the plan yet.
 func (s *server) startRun(r *request, k stackPage) error {
-	started, err := s.control.CreateRun(r.ctx, r.who, k.ID, control.NewRun{Request: run.Request{Source: run.FromAPI,
+	started, err := s.control.CreateRun(r.ctx, r.who, k.ID, control.NewRun{Request: run.Request{Source: run.FromUI,
 		Message: r.field("message"), PlanOnly: r.checked("plan_only"), RefreshOnly: r.field("mode") == "refresh_only", Destroy: r.field("mode") == "destroy",
 		Targets: r.lines("targets"), Replace: r.lines("replace"), AutoApply: new(false)}})
 	if err != nil {

@@ -2,6 +2,10 @@
 import { refresh } from "./live.js";
 
 const pollInterval = 3000;
+const doubleClickTime = 1000;
+
+/** @type {{form: EventTarget | null, at: number}} */
+let submitted = { form: null, at: 0 };
 
 function switchTheme() {
   const { dataset } = document.documentElement;
@@ -43,7 +47,9 @@ document.addEventListener("click", ({ target }) => {
 
 document.addEventListener("submit", (event) => {
   const question = event.submitter?.closest("[data-confirm]")?.getAttribute("data-confirm");
-  if (question && !confirm(question)) event.preventDefault();
+  const repeated = event.target === submitted.form && event.timeStamp - submitted.at < doubleClickTime;
+  if (repeated || (question && !confirm(question))) event.preventDefault();
+  else submitted = { form: event.target, at: performance.now() };
 });
 
 document.addEventListener("keydown", (event) => {

@@ -31,6 +31,13 @@ async function followApply() {
   progress.render(true);
 }
 
+/** Leaves the log for the diff, unless the reader chose the log or is writing. */
+function showPlanWhenReady() {
+  const chosen = new URLSearchParams(location.search).has("tab");
+  const writing = [...document.querySelectorAll("textarea")].some((field) => field.value);
+  if (tab === "plan" && !chosen && !writing && document.querySelector("#run[data-planned]")) location.replace(url);
+}
+
 document.getElementById("search")?.addEventListener("input", ({ target }) => {
   if (!(target instanceof HTMLInputElement)) return;
   query.set("q", target.value);
@@ -49,6 +56,7 @@ expand?.addEventListener("click", () => {
 // After a rejected form, the address is that of its action.
 history.replaceState(null, "", url + location.search + location.hash);
 document.addEventListener("refreshed", followApply);
+document.addEventListener("refreshed", showPlanWhenReady);
 followApply();
 if (tab === "plan") follow(`${url}/logs/plan/events`, "0", (text) => log?.append(text));
 if (final === undefined) {

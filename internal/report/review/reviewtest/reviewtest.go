@@ -1,0 +1,213 @@
+// Package reviewtest generates plans for property tests of the views of a diff.
+package reviewtest
+
+import (
+	"encoding/base64"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"pgregory.net/rapid"
+
+	"github.com/assize-iac/assize/internal/plan"
+)
+
+// A Case is a plan that updates one resource. Each of its leaves is a word that occurs once
+// on a side, so a word on only one side is a changed leaf.
+type Case struct {
+	Plan           *plan.Plan
+	JSON           []byte
+	Removed, Added []string
+}
+
+var moreOfAValue = regexp.MustCompile(`\d+ more characters?`)
+
+// Check fails unless a view's text shows each changed leaf and no secret. Only the old
+// version of a value that becomes unknown may be counted instead.
+func (c Case) Check(t *rapid.T, view, text string) {
+	t.Helper()
+	if strings.Contains(text, "secret-") {
+		t.Fatalf("%s shows a sensitive value:\n%s\n%s", view, text, c.JSON)
+	}
+	wanted := c.Added
+	if !moreOfAValue.MatchString(text) {
+		wanted = slices.Concat(c.Added, c.Removed)
+	}
+	for _, leaf := range wanted {
+		if !strings.Contains(text, leaf) {
+			t.Fatalf("%s hides %s:\n%s\n%s", view, leaf, text, c.JSON)
+		}
+	}
+}
+
+// A kind is the type of a generated value, or the way in which a text encodes its leaves.
+type kind int
+
+const (
+	leaf kind = iota
+	secret
+	unknown
+	object
+	list
+	jsonText
+	yamlText
+	lines
+	longLine
+	base64Lines
+)
+
+type node struct {
+	kind     kind
+	text     string // of a leaf or a secret
+	key      string // in its parent
+	children []node
+}
+
+type generator struct {
+	*rapid.T
+	count int
+}
+
+// Generate draws a value, and a second one from it by random edits.
+func Generate(t *rapid.T) Case {
+	g := &generator{T: t}
+	before := node{kind: object}
+	for range g.number(1, 4) {
+		before.children = append(before.children, g.child(before, 3, false))
+	}
+	after := g.edit(before, 3, false)
+	is := func(k kind) func(node) bool { return func(n node) bool { return n.kind == k } }
+	c := Case{JSON: []byte(plan.Quote(map[string]any{"format_version": "1.2", "planned_values": map[string]any{}, "resource_changes": []any{
+		map[string]any{"address": "a.b", "mode": "managed", "type": "a", "name": "b", "change": map[string]any{
+			"actions": []string{"update"}, "before": before.value(), "after": after.value(), "after_unknown": after.marks(is(unknown)),
+			"before_sensitive": before.marks(is(secret)), "after_sensitive": after.marks(is(secret))}}}}))}
+	var err error
+	if c.Plan, err = plan.Decode(c.JSON); err != nil {
+		t.Fatal(err)
+	}
+	old, next := before.leaves(), after.leaves()
+	c.Removed = slices.DeleteFunc(slices.Clone(old), func(w string) bool { return slices.Contains(next, w) })
+	c.Added = slices.DeleteFunc(next, func(w string) bool { return slices.Contains(old, w) })
+	return c
+}
+
+func (g *generator) number(low, high int) int { return rapid.IntRange(low, high).Draw(g.T, "n") }
+
+// child draws a member of parent. Inside a text there are no marks.
+func (g *generator) child(parent node, depth int, inText bool) node {
+	g.count++
+	n := node{text: fmt.Sprintf("leaf%dx", g.count), key: fmt.Sprintf("key%d", g.count)}
+	common := []string{"name", "port", "value"}[g.number(0, 2)]
+	if !slices.ContainsFunc(parent.children, func(sibling node) bool { return sibling.key == common }) {
+		n.key = common
+	}
+	switch draw := kind(g.number(0, int(base64Lines))); {
+	case draw == secret && !inText && parent.kind == object:
+		// With a key of its own, because a mark also hides the other side of its attribute.
+		n.kind, n.text, n.key = secret, fmt.Sprintf("secret-%d-Zq8", g.count), fmt.Sprintf("key%d", g.count)
+	case draw == base64Lines && inText:
+	case draw >= object && depth > 0 && parent.kind < lines:
+		n.kind = draw
+		for range g.number(0, 4) {
+			n.children = append(n.children, g.child(n, depth-1, inText || draw > list))
+		}
+	}
+	if n.has(secret) {
+		n.key = fmt.Sprintf("key%d-%s", g.count, n.key)
+	}
+	return n
+}
+
+func (g *generator) edit(n node, depth int, inText bool) node {
+	inText = inText || n.kind > list
+	old := n.children
+	n.children = nil
+	for _, child := range old {
+		switch draw := g.number(0, 7); {
+		case draw == 0: // removed
+			continue
+		case draw == 1 && child.kind == secret:
+			child.text += "-new"
+		case draw == 1 && !child.has(secret):
+			key := child.key
+			child = g.child(node{kind: n.kind}, depth, true)
+			child.key = key
+		case draw == 2 && !inText && !child.has(secret) && !child.has(base64Lines): // which would stay encoded
+			child = node{kind: unknown, key: child.key}
+		case draw > 3:
+			child = g.edit(child, depth-1, inText)
+		}
+		n.children = append(n.children, child)
+	}
+	if n.kind >= object && g.number(0, 2) == 0 {
+		added := g.child(node{kind: n.kind, children: old}, depth, inText)
+		n.children = slices.Insert(n.children, g.number(0, len(n.children)), added)
+	}
+	if g.number(0, 5) == 0 {
+		slices.Reverse(n.children)
+	}
+	return n
+}
+
+func (n node) has(k kind) bool {
+	return n.kind == k || slices.ContainsFunc(n.children, func(child node) bool { return child.has(k) })
+}
+
+func (n node) leaves() (all []string) {
+	if n.kind == leaf {
+		return []string{n.text}
+	}
+	for _, child := range n.children {
+		all = append(all, child.leaves()...)
+	}
+	return all
+}
+
+func (n node) value() any {
+	fields, elements := map[string]any{}, []any{}
+	for _, child := range n.children {
+		if elements = append(elements, child.value()); child.kind != unknown {
+			fields[child.key] = child.value()
+		}
+	}
+	join := func(separator string) string { return separator + strings.Join(n.leaves(), separator) + separator }
+	switch n.kind {
+	case unknown:
+		return nil
+	case object:
+		return fields
+	case list:
+		return elements
+	case jsonText:
+		return plan.Quote(fields)
+	case yamlText:
+		text := "kind: test\n"
+		for _, key := range slices.Sorted(maps.Keys(fields)) {
+			text += key + ": " + plan.Quote(fields[key]) + "\n"
+		}
+		return text
+	case lines:
+		return join(strings.Repeat("\nsame", 5) + "\n")
+	case longLine:
+		return join(strings.Repeat(" same", 30) + " ")
+	case base64Lines:
+		return base64.StdEncoding.EncodeToString([]byte(join("\nrun the same command again\n")))
+	}
+	return n.text
+}
+
+func (n node) marks(marked func(node) bool) any {
+	fields, elements := map[string]any{}, []any{}
+	for _, child := range n.children {
+		fields[child.key], elements = child.marks(marked), append(elements, child.marks(marked))
+	}
+	switch n.kind {
+	case object:
+		return fields
+	case list:
+		return elements
+	}
+	return marked(n)
+}
