@@ -96,12 +96,13 @@ func (d *differ) value(at position, op string, before, after side) {
 	if at.depth < depthMax && d.collection(at, op, "", before, after) {
 		return
 	}
+	// If the type or format changes, the two sides have no members in common.
+	split := op == OpChange && at.depth < depthMax && after.unknown != true && (isStructured(before) || isStructured(after))
 	switch {
-	case d.hides(before, after):
+	case (!split || !before.isCollection() || !after.isCollection()) && d.hides(before, after):
 		d.masked(at, op, before, after)
 	case at.depth < depthMax && both[string](before, after) && d.document(at, op, before, after):
-	case op == OpChange && at.depth < depthMax && after.unknown != true && (isStructured(before) || isStructured(after)):
-		// The type or format changes, so the two sides have no members in common.
+	case split:
 		d.value(at, OpRemove, before, side{})
 		d.value(at, OpAdd, side{}, after)
 	case op == OpChange:

@@ -2,6 +2,7 @@ package review
 
 import (
 	"cmp"
+	"reflect"
 	"slices"
 	"strings"
 )
@@ -26,7 +27,7 @@ func (b builder) matchElements(old, next []side) []match {
 	m := matcher{old: old, next: next, oldTaken: make([]bool, len(old)), nextTaken: make([]bool, len(next))}
 	switch {
 	case len(old) == 0 || len(next) == 0:
-	case len(old) == 1 && len(next) == 1 && isComposite(old[0].value) && isComposite(next[0].value):
+	case len(old) == 1 && len(next) == 1 && isComposite(old[0].value) && reflect.TypeOf(old[0].value) == reflect.TypeOf(next[0].value) && isComposite(next[0].value):
 		m.pair(0, 0) // usually a nested block
 	default:
 		oldKeys, nextKeys := fingerprints(old, false), fingerprints(next, false)
