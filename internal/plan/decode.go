@@ -133,7 +133,8 @@ func decodeOutputs(src *planjson.Plan, all map[string]planjson.Delta) (out []Out
 		if err != nil {
 			return nil, err
 		}
-		o.Type = src.OutputType(name)
+		block, declared := src.Configuration.Root.Outputs[name]
+		o.Type, o.Public = src.OutputType(name), declared && !block.Sensitive
 		out = append(out, o)
 	}
 	// They come from an object, whose order means nothing.

@@ -136,6 +136,10 @@ type Output struct {
 	AfterUnknown    any
 	BeforeSensitive any
 	AfterSensitive  any
+
+	// Public says that the configuration has the output and does not declare it sensitive.
+	// The marks cannot tell, because the tools set both if either side is sensitive.
+	Public bool
 }
 
 // A Check is a check block, or the conditions of one object, and its status:

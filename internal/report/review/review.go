@@ -211,6 +211,13 @@ func (b builder) outputs() (items []Item) {
 		// An output is declared sensitive as a whole.
 		m := member{before: side{o.Before, nil, mark.Any(o.BeforeSensitive), o.Action != plan.Create},
 			after: side{o.After, o.AfterUnknown, mark.Any(o.AfterSensitive), o.Action != plan.Delete}, difference: different}
+		if o.Action == plan.Update && m.before.marked() && m.after.marked() {
+			if o.Public {
+				m.after.sensitive = false
+			} else if compareSides(m.before, m.after, false) == equal {
+				m.before.sensitive = false // there is no other reason for the update
+			}
+		}
 		d.value(position{key: "value"}, m.op(), m.before, m.after)
 		items = append(items, Item{Address: "output." + b.text(o.Name), Label: string(o.Action), Kinds: []string{"output"}, Lines: d.lines, Omitted: d.omitted})
 	}

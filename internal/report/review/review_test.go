@@ -209,6 +209,18 @@ func TestKinds(t *testing.T) {
 	}
 }
 
+// The tools mark both sides of an output if either is sensitive.
+func TestOutputSensitivity(t *testing.T) {
+	const marks = `"actions":["update"],"before_sensitive":true,"after_sensitive":true,"before":"old",`
+	p := decode(t, `"output_changes":{"a":{`+marks+`"after":"new"},"b":{`+marks+`"after":"old"},"c":{`+marks+`"after":"new"}},
+		"configuration":{"root_module":{"outputs":{"a":{},"b":{"sensitive":true},"c":{"sensitive":true}}}}`)
+	for i, want := range []string{"changes; it is no longer sensitive, so it will be shown in clear", "is unchanged; it becomes sensitive", "changes"} {
+		if got := render(Items(p, nil, Options{})[i]); got != "! value = (sensitive) # the value "+want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
+
 func TestLongDiffCountsOmittedLines(t *testing.T) {
 	p := update(t, `"before":{},"after":{"l":[`+strings.Repeat("1,", linesMax)+`1]}`)
 	if it := Items(p, nil, Options{})[0]; len(it.Lines) != linesMax || it.Omitted != 3 {

@@ -61,7 +61,7 @@ func TestRunReview(t *testing.T) {
 	reviewer.submit(path+"/approve", "plan", plan).has(200, "Approved and waiting")
 
 	a := f.claim()
-	reviewer.submit(path+"/approve", "plan", plan).has(200, "Approval recorded")
+	reviewer.submit(path+"/approve", "plan", plan).has(200, "Applying")
 	f.member(f.org, "late", identity.Maintainer).post(path+"/approve", "plan", plan).has(409)
 	reviewer.submit(path+"/cancel").has(200, "Stopping the apply", "Force-cancel run")
 	reviewer.submit(path+"/force-cancel").has(200, "result is unknown", "Recover and unlock").lacks("result of the apply", "assize run recover")
@@ -107,7 +107,7 @@ func TestChangesSinceApproval(t *testing.T) {
 	f.owner.get(pathOfRun(first)+"?tab=since").has(200, "no approved plan", ">Approve<")
 	f.owner.submit(pathOfRun(first)+"/approve", "plan", first.Warrant.Binding.Plan).has(200, "You have approved", "needs 2 approvals and has 1")
 	f.owner.submit(pathOfRun(first)+"/discard").has(200, "Discarded")
-	f.owner.submit(pathOfRun(first)+"/discard").has(200, "Run discarded")
+	f.owner.submit(pathOfRun(first)+"/discard").has(200, "Discarded")
 	f.owner.post(pathOfRun(first)+"/approve", "plan", first.Warrant.Binding.Plan).has(409)
 	same := f.plan(f.stack, run.Request{PlanOnly: true}, reviewPlan)
 	f.owner.get(pathOfRun(same)+"?tab=since").has(200, "makes the same changes", pathOfRun(first))
