@@ -5,13 +5,15 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"unicode"
 )
 
 // Settings of the search for similar elements.
 const (
 	similarityMin = 0.35
-	candidatesMax = 24 // old elements that one new element is scored against
-	identityBoost = 3  // weight of a field that identifies its element
+	tieBreak      = 0.01 // weight of shared words, which tell "iam:*" from "sts:*" as a successor of "iam:GetRole"
+	candidatesMax = 24   // old elements that one new element is scored against
+	identityBoost = 3    // weight of a field that identifies its element
 )
 
 // A matcher pairs the elements of two lists. A plan does not say whether a list is a
@@ -105,9 +107,10 @@ func (m *matcher) pairSimilar() {
 		old, next int
 		score     float64
 	}
-	profiles, holders := map[int]profile{}, map[feature][]int{}
+	profiles, words, holders := map[int]profile{}, map[int][]string{}, map[feature][]int{}
 	for _, i := range unmatched(m.oldTaken) {
 		profiles[i] = profileOf(m.old[i])
+		words[i] = profiles[i].words()
 		for _, f := range profiles[i].features() {
 			holders[f] = append(holders[f], i)
 		}
@@ -115,9 +118,10 @@ func (m *matcher) pairSimilar() {
 	var all []scored
 	for _, j := range unmatched(m.nextTaken) {
 		p := profileOf(m.next[j])
+		own := p.words()
 		for _, i := range candidates(p, holders, j) {
 			if score := similarity(profiles[i], p); score >= similarityMin {
-				all = append(all, scored{i, j, score})
+				all = append(all, scored{i, j, score + tieBreak*overlap(words[i], own)})
 			}
 		}
 	}
@@ -176,9 +180,7 @@ func profileOf(s side) (p profile) {
 		p = profile{{leaves: leavesOf(v)}}
 	case string:
 		if isComposite(v) {
-			words := slices.DeleteFunc(splitWords(v), func(word string) bool { return !isWord(word) })
-			slices.Sort(words)
-			p = profile{{leaves: slices.Compact(words)}}
+			p = profile{{leaves: distinctWords(v)}}
 		}
 	}
 	return p
@@ -206,6 +208,20 @@ func leavesOf(v any) (leaves []string) {
 	collect("", v)
 	slices.Sort(leaves)
 	return slices.Compact(leaves)
+}
+
+func distinctWords(text string) []string {
+	words := strings.FieldsFunc(text, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
+	slices.Sort(words)
+	return slices.Compact(words)
+}
+
+func (p profile) words() []string {
+	var all []string
+	for _, f := range p {
+		all = append(all, f.leaves...)
+	}
+	return distinctWords(strings.Join(all, " "))
 }
 
 func (p profile) features() (all []feature) {

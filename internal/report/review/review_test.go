@@ -95,6 +95,8 @@ func TestLists(t *testing.T) {
 				`+ {; + cidr_blocks = [; + "a"; + "b"; + ]; + description = ""; + from_port = 2; + groups = []; + self = false; + }; ]`},
 		"names": {attribute(`[{"name":"A","value":"1"},{"name":"B","value":"2"}]`, `[{"name":"C","value":"1"},{"name":"B","value":"1"}]`),
 			`v = [; - {; - name = "A"; - value = "1"; - }; + {; + name = "C"; + value = "1"; + }; {; name = "B"; ! value = "2" → "1"; }; ]`},
+		"shared words": {attribute(`[{"Effect":"Allow","Action":"iam:GetRole"}]`, `[{"Effect":"Allow","Action":"sts:*"},{"Effect":"Allow","Action":"iam:*"}]`),
+			`v = [; + {; + Action = "sts:*"; + Effect = "Allow"; + }; {; ! Action = "iam:GetRole" → "iam:*"; Effect = "Allow"; }; ]`},
 		"no identity": {attribute(`[{"a":1,"b":1},{"a":2,"b":2}]`, `[{"a":1,"b":1},{"a":2,"b":3}]`),
 			`v = [; # (1 unchanged element); { # index 1; ! b = 2 → 3; # (1 unchanged attribute); }; ]`},
 		"standalone rule": {`"before":{"cidr_ipv4":"a","from_port":22,"token":"t"},"after":{"cidr_ipv4":"b","from_port":22,"token":"t"}`,
