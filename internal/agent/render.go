@@ -5,8 +5,10 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"io"
 	"maps"
 
+	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/run"
 )
 
@@ -40,9 +42,31 @@ func (j *job) render(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := j.upload(run.FilePlanJSON, document); err != nil || !j.Request.SavePlan && !j.Request.GenerateConfig {
+	if err := j.upload(run.FilePlanJSON, document); err != nil {
 		return err
 	}
+	switch {
+	case j.Request.SavePlan || j.Request.GenerateConfig:
+		return j.uploadSchemas(ctx, providers, document)
+	case j.Request.RendersPlan(j.Tool) && changesResources(document):
+		j.session.Err = io.Discard
+		_ = j.uploadSchemas(ctx, providers, document) // without them, the client reads the plan in the log
+	}
+	return nil
+}
+
+// changesResources reports whether a plan is worth starting the providers again for their schemas.
+func changesResources(document []byte) bool {
+	p, err := plan.Decode(document)
+	if err != nil {
+		return false
+	}
+	s := p.Summary()
+	return s.Create+s.Update+s.Destroy+s.Import > 0
+}
+
+// uploadSchemas stores the schemas with which a client displays the plan.
+func (j *job) uploadSchemas(ctx context.Context, providers []provider, document []byte) error {
 	required := object{"terraform": object{"source": "terraform.io/builtin/terraform"}}
 	for i, p := range providers {
 		required[fmt.Sprint("p", i)] = object{"source": p.Source}

@@ -64,7 +64,7 @@ const (
 	FilePlan          File = "plan"
 	FileObserved      File = "observed"  // optional: what the plan's runner passes on to the apply's
 	FilePlanJSON      File = "plan-json" // policy
-	FileSchemas       File = "schemas"   // only with Request.SavePlan or GenerateConfig
+	FileSchemas       File = "schemas"   // only with Request.SavePlan, GenerateConfig or Renderer
 	FileResults       File = "results"
 	FileEmergency     File = "emergency-state" // apply; goes to the stack's quarantine
 )

@@ -54,6 +54,7 @@ type Request struct {
 	AutoApply   *bool  `json:"auto_apply,omitempty"`   // nil uses the stack's setting
 	ToolVersion string `json:"tool_version,omitempty"` // replaces the stack's in a PlanOnly run
 	CLI         string `json:"cli,omitempty"`          // tofu or terraform, if one of them started the run
+	Renderer    string `json:"renderer,omitempty"`     // that CLI's version, if it asks to display the plan itself
 }
 
 const (

@@ -19,7 +19,7 @@ const sqlAllSettings = `
 	), resources (organisation, type, name, attributes) AS (
 		SELECT id, 'organizations', NULL, settings FROM organisations
 		UNION ALL SELECT organisation, 'projects', name, settings FROM projects
-		UNION ALL SELECT organisation, 'workspaces', name, settings - 'structured-run-output-enabled' FROM stacks
+		UNION ALL SELECT organisation, 'workspaces', name, settings FROM stacks
 		UNION ALL SELECT t.organisation, 'teams', t.name, t.settings || jsonb_build_object('organization-access', g.flags)
 			FROM teams t LEFT JOIN grants g ON g.team_id = t.id AND g.project IS NULL
 		UNION ALL SELECT organisation, CASE WHEN stack IS NULL THEN 'team-projects' ELSE 'team-workspaces' END, name, flags

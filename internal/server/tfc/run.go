@@ -130,6 +130,9 @@ func createRun(r *request) (answer, error) {
 		// The CLIs upload a configuration for each run, and repeat a request whose response is lost.
 		n.Source, n.Key = run.FromCLI, n.Configuration
 	}
+	if n.Renderer, err = r.planRenderer(wanted.Workspace.ID, n.Request); err != nil {
+		return answer{}, err
+	}
 	x, err := r.control.CreateRun(r.Context(), r.who, wanted.Workspace.ID, n)
 	if err != nil {
 		return answer{}, err

@@ -119,6 +119,10 @@ func (r *request) runDoc(x *postgres.Run) (d *runDoc, err error) {
 			return err
 		})
 	}
+	if err == nil && r.includes("workspace") && r.cliName() != "" {
+		// With this attribute the CLIs render the plan, which the log must then omit.
+		d.Workspace.Settings.StructuredRunOutputEnabled = r.usesCloudBlock() && clientRendersPlan(x)
+	}
 	if err == nil && r.includes("configuration_version") {
 		d.Workspace.Configuration = nil // the encoder could include this reference instead of the document
 		err = r.view(func(v *postgres.View) error { return r.includeConfiguration(v, d) })

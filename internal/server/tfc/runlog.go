@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net/http"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/assize-iac/assize/api"
@@ -15,7 +16,9 @@ import (
 
 // Clients send no token to a log URL and replace its query, so the ticket is in the path.
 func runLogs() []route {
-	return []route{{pattern: "GET /api/v2/runs/{run}/logs/{view}/{ticket}", do: readRunLog, open: true}}
+	cursors := &logCursors{}
+	read := func(r *request) (answer, error) { return readRunLog(r, cursors) }
+	return []route{{pattern: "GET /api/v2/runs/{run}/logs/{view}/{ticket}", do: read, open: true}}
 }
 
 const (
@@ -43,18 +46,23 @@ func (r *request) logURL(x *postgres.Run, phase run.Phase) (string, error) {
 	if phase == run.PhaseApply && x.Stage.Reviewable() && r.cliName() != "" {
 		view = "apply-waiting"
 	}
+	if format := r.logFormat(x, phase); format != formatText {
+		view += "." + string(format)
+	}
 	ticket, err := r.control.Ticket(r.Context(), r.who, control.ToReadLog, x.ID)
 	return r.address("/api/v2/runs/" + publicID("run", x.ID) + "/logs/" + view + "/" + ticket), err
 }
 
 // readRunLog serves a byte range of a framed log. Without a limit it sends all that exists.
-func readRunLog(r *request) (_ answer, err error) {
+func readRunLog(r *request, cursors *logCursors) (_ answer, err error) {
 	id, query := storedRunID("run", r.PathValue("run")), r.URL.Query()
 	if r.who, err = r.control.Redeem(r.Context(), control.ToReadLog, id, r.PathValue("ticket")); err != nil {
 		return answer{}, err
 	}
-	view, known := logViews[r.PathValue("view")]
-	if !known {
+	name, format, _ := strings.Cut(r.PathValue("view"), ".")
+	view, known := logViews[name]
+	source := r.logSource(id, logFormat(format), cursors)
+	if !known || source == nil {
 		return answer{}, noSuchThing()
 	}
 	offset, badOffset := strconv.ParseUint(cmp.Or(query.Get("offset"), "0"), 10, 62)
@@ -66,7 +74,7 @@ func readRunLog(r *request) (_ answer, err error) {
 	if limit > 0 && (view.prefix == startOfText || q.Offset >= int64(len(view.prefix))) {
 		q.Wait = logWait
 	}
-	text, err := r.framedLog(id, view.prefix, q)
+	text, err := framedLog(source, view.prefix, q)
 	return answer{stream: func(w http.ResponseWriter) error {
 		w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 		w.Header().Set("X-Content-Type-Options", "nosniff")
@@ -80,17 +88,33 @@ func readRunLog(r *request) (_ answer, err error) {
 				break
 			}
 			q.Offset += int64(len(text))
-			text, err = r.framedLog(id, view.prefix, q)
+			text, err = framedLog(source, view.prefix, q)
 		}
 		return err
 	}}, err
 }
 
+// logSource returns the reader of a run's logs in a format, or nil if the format is unknown.
+func (r *request) logSource(id string, format logFormat, cursors *logCursors) logSource {
+	stored := func(q control.LogQuery) (control.Log, error) { return r.control.ReadLog(r.Context(), r.who, id, q) }
+	switch format {
+	case formatText:
+		return stored
+	case formatTags, formatJSON, formatRendered:
+		key := id + "/" + r.PathValue("view") + "/" + r.who.ID
+		return convertedLog{format: format, stored: stored, cursors: cursors, key: key, rendersPlan: func() (bool, error) {
+			x, err := r.control.Run(r.Context(), r.who, id)
+			return err == nil && clientRendersPlan(x), err
+		}}.read
+	}
+	return nil
+}
+
 // framedLog returns part of prefix + log + ETX. The offset in q counts the prefix.
-func (r *request) framedLog(id, prefix string, q control.LogQuery) ([]byte, error) {
+func framedLog(source logSource, prefix string, q control.LogQuery) ([]byte, error) {
 	inPrefix := min(q.Offset, int64(len(prefix)))
 	q.Offset -= inPrefix
-	log, err := r.control.ReadLog(r.Context(), r.who, id, q)
+	log, err := source(q)
 	if err != nil {
 		return nil, err
 	}

@@ -75,8 +75,8 @@ func TestUnsupportedSettings(t *testing.T) {
 	const in = "POST organizations/acme/"
 	send(0, "POST organizations", "organizations", `"name":"acme","session-timeout":null,"enforce-hyok":false,"collaborator-auth-policy":"password"`)
 	stack := send(0, in+"workspaces", "workspaces", `"name":"net","auto-apply":true,"trigger-prefixes":[],"vcs-repo":null,"file-triggers-enabled":true`)
-	if _, got := s.warned(t, ann, "PATCH workspaces/"+stack, "workspaces", `"structured-run-output-enabled":true`, nil); len(got) != 1 {
-		t.Errorf("structured output: got %q, want one warning", got)
+	if _, got := s.warned(t, ann, "PATCH workspaces/"+stack, "workspaces", `"structured-run-output-enabled":true`, nil); len(got) != 0 {
+		t.Errorf("structured output: got %q, want no warning", got)
 	}
 	send(2, "PATCH organizations/acme", "organizations", `"session-timeout":20,"stacks-enabled":true,"max-ttl-enabled":true`)
 	pool := send(0, in+"agent-pools", "agent-pools", `"name":"pool"`)

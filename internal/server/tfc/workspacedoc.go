@@ -162,9 +162,6 @@ func (r *request) workspaceDocs(v *postgres.View, o postgres.Organisation, stack
 		if slices.Contains(r.include(), "effective_tag_bindings") {
 			d.EffectiveTags = newEffectiveDocs(s.Tags, s.ID, s.Above)
 		}
-		if r.cliName() != "" {
-			d.Settings.StructuredRunOutputEnabled = false // the log already shows the plan
-		}
 		docs = append(docs, d)
 	}
 	return docs, r.addCurrentRuns(v, o.ID, docs)

@@ -28,7 +28,6 @@ var table = slices.Concat(
 	rows("workspaces", noVCS, "vcs-repo", "file-triggers-enabled=false", "trigger-prefixes", "trigger-patterns", "queue-all-runs"),
 	rows("workspaces", noAutoDestroy, "auto-destroy-at", "auto-destroy-activity-duration", "inherits-project-auto-destroy"),
 	rows("workspaces", "migrate with assize state import", "migration-environment"),
-	rows("workspaces", "run logs are plain text", "structured-run-output-enabled"),
 	rows("runs", "set the TF_LOG environment variable on the stack", "debugging-mode"),
 
 	rows("teams", "organisation readers see every team", "visibility=secret", "organization-access.access-secret-teams"),
