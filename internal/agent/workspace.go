@@ -9,6 +9,7 @@ import (
 	"path"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 
 	"github.com/assize-iac/assize/internal/rootmodule"
@@ -97,7 +98,18 @@ func (j *job) installConfiguration() (err error) {
 	if err := cmp.Or(j.module.Mkdir(dataDir, 0o755), j.setOptions()); err != nil || j.Repository != nil {
 		return err
 	}
-	return j.replaceBackend()
+	return cmp.Or(j.replaceBackend(), j.allowCloudRemoteState())
+}
+
+// allowCloudRemoteState selects the run's workspace by file instead of TF_WORKSPACE if the
+// configuration may read a state with backend = "cloud", which would reject that variable.
+func (j *job) allowCloudRemoteState() error {
+	text := rootmodule.ReadClearText(j.session.Dir, j.Tool.Name)
+	if !slices.Contains(text.Literals, "terraform_remote_state") || !slices.Contains(text.Literals, "cloud") {
+		return nil
+	}
+	j.session.Tool.Env = slices.DeleteFunc(j.session.Tool.Env, func(entry string) bool { return strings.HasPrefix(entry, "TF_WORKSPACE=") })
+	return j.module.WriteFile(path.Join(dataDir, "environment"), []byte(j.Stack), 0o644)
 }
 
 // replaceBackend makes an uploaded configuration keep its state in the run's stack. The
