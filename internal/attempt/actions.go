@@ -56,7 +56,8 @@ type JobRun struct {
 	Summary  api.Summary `json:"summary"`
 	ShowLog  bool        `json:"show_log"` // false with plan_output: summary
 
-	Report string `json:"report,omitempty"` // Markdown for the job summary
+	Report      string           `json:"report,omitempty"` // Markdown for the job summary
+	Diagnostics []api.Diagnostic `json:"diagnostics,omitempty"`
 }
 
 // Check records a named check for a run's stack.

@@ -53,7 +53,7 @@ func (o *overview) watch(j *local.Job, changes bool) {
 	j.Emit = func(event local.Event) error {
 		if e, ok := event.(local.Planned); ok && changes {
 			secrets := j.Stack.Secrets()
-			items := review.Items(e.Plan.WithSecrets(secrets), nil, review.Options{State: !published, Folds: true, Scrub: diagnostic.Redactor(redact.New(secrets))})
+			items := review.Items(e.Plan.WithSecrets(secrets), nil, review.Options{State: !published, Folds: true, Scrub: redact.New(secrets).Text})
 			o.mu.Lock()
 			s.changes = o.diffs.Add(items, s.summaryOnly)
 			o.mu.Unlock()

@@ -16,6 +16,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/httpbind"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/run"
 )
@@ -145,12 +146,29 @@ func (g *Globals) showRun(ctx context.Context, r *remote, x v1.Run) error {
 	}
 	field("waiting", x.Waiting)
 	field("error", x.Error)
+	if x.Apply != nil {
+		field("resources", report.ApplyTally(*x.Apply))
+	}
 	for _, b := range x.Blockers {
 		field("blocked", b.Message)
 		field("next", b.Hint)
 	}
+	writeResult(p, "", report.ResultLines(x.Diagnostics, x.DiagnosticsOmitted, x.Apply))
 	_, err := p.WriteTo(g.Out)
 	return err
+}
+
+// writeResult adds the tool's diagnostics and an apply's result as a paragraph.
+func writeResult(p *page.Page, title string, lines []string) {
+	if len(lines) == 0 {
+		return
+	}
+	if p.Line(0, ""); title != "" {
+		p.Line(0, page.Visible(title))
+	}
+	for _, line := range lines {
+		p.Line(2, line)
+	}
 }
 
 func newRunAttemptsCmd(g *Globals) *cobra.Command {

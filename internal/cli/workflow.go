@@ -16,6 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/attempt"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/run"
 )
@@ -136,6 +137,7 @@ func (g *Globals) executeRun(ctx context.Context, id, mode string) error {
 	if r.Deferred {
 		status = string(api.StackDeferred)
 	}
+	fmt.Fprint(g.Out, report.DiagnosticAnnotations(r.Diagnostics))
 	fmt.Fprintf(g.Out, "Run status: %s. See %s\n", status, r.URL)
 	summary, err := json.Marshal(r.Summary)
 	err = cmp.Or(err, appendStepFile(summaryVariable, "[Assize run](%s): `%s`\n%s", r.URL, status, r.Report),

@@ -26,8 +26,11 @@ var (
 // A block is the text of one diagnostic.
 type block struct {
 	severity, summary string
+	heading           string // the line with both
+	after             *block // the provisioner's error whose output this may be
 	lines             []string
 	size, dropped     int
+	lastEmpty         bool
 	trusted           bool // the configuration could not have printed its heading
 	framed, compact   bool
 }
@@ -52,8 +55,8 @@ func (p *parser) read(line string) {
 	switch m := heading().FindStringSubmatch(line); {
 	case m != nil && crashError().MatchString(m[2]): // reported with its panic
 		p.close()
-	case m != nil:
-		p.start(&block{severity: strings.ToLower(m[1]), summary: m[2], trusted: p.plain})
+	case m != nil && (p.open == nil || p.open.lastEmpty): // the tools print an empty line first
+		p.startUnframed(&block{severity: strings.ToLower(m[1]), summary: m[2], heading: line, trusted: p.plain})
 	case p.open == nil:
 	case resumed().MatchString(line) || stateStart().MatchString(line) || progressLine().MatchString(line):
 		p.close()
@@ -130,8 +133,35 @@ func (p *parser) start(b *block) {
 	p.open = b
 }
 
+// startUnframed keeps a provisioner's error open, because it quotes output that often has
+// errors of its own. [parser.settle] decides.
+func (p *parser) startUnframed(b *block) {
+	if p.settle(); p.open != nil && strings.HasSuffix(p.open.summary, " provisioner error") {
+		b.after, p.open = p.open, nil
+	}
+	p.start(b)
+}
+
+// settle returns the open block to the provisioner's error before it, unless it has a position.
+func (p *parser) settle() {
+	b := p.open
+	if b == nil || b.after == nil {
+		return
+	}
+	before := b.after
+	if b.after = nil; b.diagnostic().File != "" {
+		p.emit(before)
+		return
+	}
+	for _, line := range append([]string{b.heading}, b.lines...) {
+		before.add(line)
+	}
+	before.dropped += b.dropped
+	p.open = before
+}
+
 func (p *parser) close() {
-	if p.open != nil {
+	if p.settle(); p.open != nil {
 		p.emit(p.open)
 	}
 	p.open = nil
@@ -145,6 +175,7 @@ func (p *parser) end() {
 }
 
 func (b *block) add(line string) {
+	b.lastEmpty = line == ""
 	if b.size += len(line) + 1; b.size > blockMax {
 		b.dropped += len(line) + 1
 		return

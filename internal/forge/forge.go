@@ -142,6 +142,20 @@ type Check struct {
 	Title   string // one line of plain text, at most 140 characters
 	Summary string // Markdown, under 65,000 bytes
 	URL     string
+
+	Annotations []Annotation // at most [AnnotationsMax]; only GitHub shows them
+}
+
+// AnnotationsMax is how many annotations GitHub accepts in one request.
+const AnnotationsMax = 50
+
+// An Annotation is an error or a warning at a line of the repository.
+type Annotation struct {
+	File    string
+	Line    int
+	Error   bool
+	Title   string // at most 255 characters
+	Message string // plain text, under 64 KB
 }
 
 // An Issue reports drift.

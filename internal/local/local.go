@@ -126,7 +126,10 @@ func (j *Job) logged(work func() error) (string, error) {
 	log := j.Stack.OpenLog()
 	err := work()
 	file, failed := log.Close(err)
-	if j.report = j.Stack.Report(); err == nil { // such as the errors of a deferred preview
+	if j.report = j.Stack.Report(); j.settings.PlanOutput == "summary" && slices.Contains(j.driver.Environ, "GITHUB_ACTIONS=true") {
+		j.report = j.report.WithoutValues() // it becomes annotations and a job summary
+	}
+	if err == nil { // such as the errors of a deferred preview
 		j.report = j.report.WithoutErrors()
 	} else if quote := j.report.Quote(); quote != "" {
 		err = fmt.Errorf("%w: %s", err, quote)

@@ -15,11 +15,31 @@ func DiagnosticLines(d api.Diagnostic) []string {
 	if where := DiagnosticPosition(d); where != "" {
 		lines = append(lines, "  "+where)
 	}
-	for _, text := range []string{d.Snippet, d.Detail} {
-		for line := range strings.Lines(text) {
-			line = page.Visible(strings.ReplaceAll(strings.TrimSuffix(line, "\n"), "\t", "  "))
-			lines = append(lines, strings.TrimRight("  "+line, " "))
-		}
+	for line := range strings.Lines(DiagnosticBody(d)) {
+		lines = append(lines, strings.TrimRight("  "+line, " \n"))
+	}
+	return lines
+}
+
+// DiagnosticBody returns the snippet and the detail as visible lines.
+func DiagnosticBody(d api.Diagnostic) string {
+	lines := strings.Split(strings.Trim(d.Snippet+"\n"+d.Detail, "\n"), "\n")
+	for i, line := range lines {
+		lines[i] = page.Visible(strings.ReplaceAll(line, "\t", "  "))
+	}
+	return strings.Join(lines, "\n")
+}
+
+// ResultLines returns diagnostics, the number omitted and an apply's result as visible plain text.
+func ResultLines(diagnostics []api.Diagnostic, omitted int, apply *api.ApplyResult) (lines []string) {
+	for _, d := range diagnostics {
+		lines = append(lines, DiagnosticLines(d)...)
+	}
+	if omitted > 0 {
+		lines = append(lines, "… "+page.Plural(omitted, "more diagnostic")+"; see the log")
+	}
+	if apply != nil {
+		lines = append(lines, ApplyLines(*apply)...)
 	}
 	return lines
 }

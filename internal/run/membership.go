@@ -22,6 +22,7 @@ type Membership struct {
 
 	Upstream []Upstream `json:"upstream,omitempty"` // stacks whose state the run may read
 
+	ShowValues bool `json:"show_values,omitempty"` // false with plan_output: summary
 	Released   bool `json:"released,omitempty"`
 	Deferred   bool `json:"deferred,omitempty"`    // the preview needs values that are still unknown
 	OwnBackend bool `json:"own_backend,omitempty"` // the server does not hold the state

@@ -77,7 +77,7 @@ var imports = []struct {
 	{"internal/report/review/reviewtest", "plan"},
 	{"internal/report/show", "plan plan/compare report/page report/review"},
 	{"internal/report", "api api/v1 lazy policy report/page"},
-	{"internal/report/board", "api report/page"},
+	{"internal/report/board", "api report report/page"},
 	{"internal/report/graph", "api report/page"},
 	{"internal/report/inforce", "api report/page settings stack"},
 	{"internal/report/budget", ""},
@@ -147,7 +147,7 @@ var imports = []struct {
 	// The server.
 	{"internal/server/artifact", "api lazy problem"},
 	{"internal/server/federation", "api attempt problem workload"},
-	{"internal/server/notify", "run"},
+	{"internal/server/notify", "diagnostic report run"},
 	{"internal/server/policyset", "api api/v1 lazy plan policy policy/except policy/input policy/set policy/suite problem repo run settings tarwalk"},
 	{"internal/server/unsupported", ""},
 	{"internal/server/postgres", "api api/v1 attempt diagnostic executable forge gate identity identity/mint lazy problem rollout run server/notify server/unsupported state workload"},

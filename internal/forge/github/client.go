@@ -154,6 +154,7 @@ func (c *Client) SetCheck(ctx context.Context, commit string, check forge.Check)
 	o := gh.UpdateCheckRunOptions{Name: check.Name, Status: new("in_progress"), Output: &gh.CheckRunOutput{Title: &check.Title, Summary: &check.Summary}}
 	if check.State != forge.Pending {
 		o.Status, o.Conclusion = new("completed"), new(string(check.State))
+		o.Output.Annotations = annotations(check.Annotations) // only now, because every update appends them
 	}
 	if check.URL != "" {
 		o.DetailsURL = &check.URL
@@ -166,6 +167,18 @@ func (c *Client) SetCheck(ctx context.Context, commit string, check forge.Check)
 			DetailsURL: o.DetailsURL, Status: o.Status, Conclusion: o.Conclusion, Output: o.Output})
 	}
 	return describe(err)
+}
+
+func annotations(all []forge.Annotation) (converted []*gh.CheckRunAnnotation) {
+	for _, a := range all {
+		level := "warning"
+		if a.Error {
+			level = "failure"
+		}
+		converted = append(converted, &gh.CheckRunAnnotation{Path: &a.File, StartLine: &a.Line, EndLine: &a.Line,
+			AnnotationLevel: &level, Title: &a.Title, Message: &a.Message})
+	}
+	return converted
 }
 
 // SaveIssue implements [forge.Client].

@@ -2,14 +2,17 @@ package githubtest
 
 import (
 	"cmp"
+	"fmt"
 	"net/http"
 	"slices"
+	"unicode/utf8"
 )
 
 // A Check is a check run.
 type Check struct {
 	State          string // "pending" or its conclusion; "" if there is no such check
 	Title, Summary string
+	Annotations    string // a line for each: "LEVEL PATH:LINE: QUOTED MESSAGE"
 
 	id           int64
 	name, commit string
@@ -50,6 +53,19 @@ func (k *Check) save(c *Call, status int) (int, any) {
 	if len(text(output, "summary")) > 65535 || len(text(output, "text")) > 65535 || c.Body["status"] == "completed" && conclusion == "" {
 		return failure(http.StatusUnprocessableEntity, "Validation Failed: the output is too long or the conclusion is missing")
 	}
+	fields, _ := output.(map[string]any)
+	annotations, _ := fields["annotations"].([]any)
+	added := ""
+	for _, a := range annotations {
+		level, path, message := text(a, "annotation_level"), text(a, "path"), text(a, "message")
+		lines, _ := a.(map[string]any)
+		if len(annotations) > 50 || !slices.Contains([]string{"notice", "warning", "failure"}, level) || path == "" || message == "" ||
+			len(message) > 64<<10 || utf8.RuneCountInString(text(a, "title")) > 255 || lines["start_line"] == nil || lines["end_line"] == nil {
+			return failure(http.StatusUnprocessableEntity, "Validation Failed: invalid annotations")
+		}
+		added += fmt.Sprintf("%s %s:%v: %q\n", level, path, lines["start_line"], message)
+	}
+	k.Annotations += added
 	k.State, k.Title, k.Summary = cmp.Or(conclusion, k.State, "pending"), text(output, "title"), text(output, "summary")
 	k.url = text(c.Body, "details_url")
 	return status, k.document()

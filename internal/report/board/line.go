@@ -3,10 +3,12 @@ package board
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/page"
 )
 
@@ -33,6 +35,9 @@ func (b *Board) Line(w io.Writer, e api.RolloutEvent, o Options) error {
 	annotated := ""
 	if lookOf(r.Status).urgency == bad && o.Annotate {
 		annotated = page.Annotation("error", r.Stack, r.advice())
+	}
+	if o.Annotate { // the annotation above covers errors without a position
+		annotated += report.DiagnosticAnnotations(slices.DeleteFunc(slices.Clone(r.Diagnostics), func(d api.Diagnostic) bool { return !report.InRepository(d) }))
 	}
 	if r.Behind != nil && o.Annotate {
 		annotated += page.Annotation("warning", r.Stack, strings.Join(r.Warnings, "\n"))
@@ -104,6 +109,8 @@ func Closing(w io.Writer, rollout api.Rollout, o Options) error {
 			p.Prose(0, 2, page.Yellow, "warning: "+page.Visible(r.Stack)+": "+warning)
 		}
 	}
+	writeToolWarnings(p, rows)
+	writeOutputs(p, rows)
 	color := page.Green
 	for _, r := range rows {
 		if r.Status.Good() {
@@ -115,6 +122,7 @@ func Closing(w io.Writer, rollout api.Rollout, o Options) error {
 		}
 		p.Line(0, r.line(p))
 		r.explain(p)
+		r.writeFailure(p)
 	}
 	text := page.Plural(len(rows), "stack")
 	if len(rows) > 0 {

@@ -10,10 +10,17 @@ import (
 // the first "::", and reads a command wherever a line begins with one, so all four
 // are escaped as it expects (docs/report.md#every-format). Texts are disarmed first:
 // other services read this log too.
-func Annotation(kind, title, text string) string {
+func Annotation(kind, title, text string) string { return FileAnnotation(kind, "", 0, title, text) }
+
+// FileAnnotation is [Annotation] at a line of a file, unless file is "".
+func FileAnnotation(kind, file string, line int, title, text string) string {
 	data := strings.NewReplacer("%", "%25", "\r", "%0D", "\n", "%0A")
 	property := strings.NewReplacer("%", "%25", "\r", "%0D", "\n", "%0A", ":", "%3A", ",", "%2C")
-	return fmt.Sprintf("::%s title=%s::%s\n", kind,
+	position := ""
+	if file != "" {
+		position = fmt.Sprintf("file=%s,line=%d,", property.Replace(disarmed(Visible(file))), line)
+	}
+	return fmt.Sprintf("::%s %stitle=%s::%s\n", kind, position,
 		property.Replace(disarmed(Visible(title))), data.Replace(disarmed(strings.Join(Paragraphs(text), "\n"))))
 }
 

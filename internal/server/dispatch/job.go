@@ -17,6 +17,9 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
+// jobReportBytes limits the diagnostics that a job turns into annotations.
+const jobReportBytes = 20 << 10
+
 // Resolve returns a dispatch's matrix. If GitHub did not name the workflow run, the first
 // one to ask is bound.
 func (e *Executor) Resolve(ctx context.Context, token string, in attempt.Resolve) ([]attempt.Job, error) {
@@ -98,6 +101,8 @@ func (e *Executor) describe(ctx context.Context, id string) (doc attempt.JobRun,
 		if err == nil {
 			m := rollout.Member(r.Rollout.Key)
 			doc.ShowLog = m != nil && !m.SummaryOnly
+			reason, report := r.Published(!doc.ShowLog, jobReportBytes)
+			doc.Error, doc.Diagnostics = reason, report.Diagnostics
 		}
 		return err
 	})

@@ -1,6 +1,12 @@
 package notify
 
-import "github.com/assize-iac/assize/internal/run"
+import (
+	"github.com/assize-iac/assize/internal/diagnostic"
+	"github.com/assize-iac/assize/internal/run"
+)
+
+// reportBytes limits the errors and resources in a notification.
+const reportBytes = 4 << 10
 
 // transitions maps the actions that notify to their trigger and Terraform Cloud status.
 var transitions = map[run.Stage]Event{
@@ -33,5 +39,13 @@ func FromRun(r *run.Remote, entry run.Event) (Event, bool) {
 	}
 	e.Run, e.Message, e.ResourcesDrifted = r.ID, r.Request.Message, r.Drifted
 	e.Created, e.CreatedBy, e.Updated, e.UpdatedBy = r.Time("created"), r.Creator.Name, entry.At, entry.By.Name
+	if stage.In(run.StageFailed, run.StageUncertain) {
+		reason, report := r.Published(r.Rollout != nil && !r.Rollout.ShowValues, reportBytes)
+		report = diagnostic.Report{Diagnostics: report.Errors(), Omitted: report.Omitted, Apply: report.Apply}
+		if report.Apply != nil { // a copy; a destination has no need for outputs
+			report.Apply.Outputs, report.Apply.OutputsOmitted = nil, 0
+		}
+		e.Error, e.Report = reason, report
+	}
 	return e, ok
 }

@@ -1,9 +1,12 @@
 package notify
 
 import (
+	"encoding/json"
 	"strings"
 	"testing"
 
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/run"
 )
 
@@ -30,6 +33,27 @@ func TestTriggersOfRun(t *testing.T) {
 		}
 		if strings.Join(got, " ") != c.want {
 			t.Errorf("%s: got %q, want %q", c.history, got, c.want)
+		}
+	}
+}
+
+func TestFailureInPayloads(t *testing.T) {
+	report := diagnostic.Report{
+		Diagnostics: []api.Diagnostic{{Severity: "error", Step: "apply", Summary: "creating <!here> private", File: "main.tf", Line: 2}, {Severity: "warning", Summary: "Deprecated"}},
+		Apply:       &api.ApplyResult{NotStarted: api.AddressList{Count: 1, Addresses: []string{"a.b"}}, Outputs: []api.OutputResult{{Name: "url", Value: "1"}}}}
+	for _, member := range []*run.Membership{nil, {ShowValues: true}, {}} {
+		r := run.Remote{ID: "run_1", Stage: run.StageFailed, Error: "tofu apply ended with exit code 1", Report: report, Rollout: member}
+		e, _ := FromRun(&r, run.Event{Action: "failed"})
+		for _, kind := range []Destination{{Type: slack}, {Type: "generic"}} {
+			body, err := json.Marshal(Sender{}.payload(kind, e))
+			has := func(text string) bool { return strings.Contains(string(body), text) }
+			if err != nil || has("private") != (member == nil || member.ShowValues) || !has("(main.tf:2)") || !has("a.b") || has("Deprecated") || has("url =") || has(`"outputs"`) ||
+				kind.Type == slack && has(`\u003c!here`) {
+				t.Errorf("member %+v: got %s, %v", member, body, err)
+			}
+		}
+		if len(r.Report.Apply.Outputs) != 1 {
+			t.Error("the run's report was changed")
 		}
 	}
 }

@@ -6,6 +6,9 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/assize-iac/assize/internal/diagnostic"
+	"github.com/assize-iac/assize/internal/report"
 )
 
 // A Trigger is a kind of event, named as in Terraform Cloud.
@@ -24,8 +27,7 @@ const (
 	Verification      Trigger = "verification"
 )
 
-// An Event is a run transition. It holds no plan content, variables or error text,
-// which could contain secrets.
+// An Event is a run transition. It holds no plan content or variables.
 type Event struct {
 	Trigger          Trigger   `json:"trigger"`
 	Run              string    `json:"run"`
@@ -40,6 +42,9 @@ type Event struct {
 	Stack            string    `json:"stack"`
 	StackName        string    `json:"stack_name"`
 	Organisation     string    `json:"organisation"` // name
+
+	Error  string            `json:"error,omitempty"`
+	Report diagnostic.Report `json:"report,omitzero"`
 }
 
 type object = map[string]any
@@ -65,9 +70,9 @@ func (s Sender) payload(d Destination, e Event) object {
 	case d.Type == slack:
 		return slackPayload(d, e)
 	case e.Trigger == Drifted || e.Trigger == AssessmentFailed:
-		return s.assessmentPayload(d, e)
+		return withFailure(s.assessmentPayload(d, e), e)
 	}
-	return object{
+	return withFailure(object{
 		"payload_version": 1, "notification_configuration_id": d.ID,
 		"run_url": orNull(e.URL), "run_id": orNull(e.Run), "run_message": orNull(e.Message),
 		"run_created_at": timestamp(e.Created), "run_created_by": orNull(e.CreatedBy),
@@ -76,7 +81,21 @@ func (s Sender) payload(d Destination, e Event) object {
 			"message": e.title(d), "trigger": e.Trigger, "run_status": orNull(e.Status),
 			"run_updated_at": timestamp(e.Updated), "run_updated_by": orNull(e.UpdatedBy),
 		}},
+	}, e)
+}
+
+// withFailure adds the fields that Terraform Cloud's payloads do not have.
+func withFailure(payload object, e Event) object {
+	if e.Error != "" {
+		payload["run_error"] = e.Error
 	}
+	if r := e.Report; len(r.Diagnostics) > 0 {
+		payload["run_diagnostics"], payload["run_diagnostics_omitted"] = r.Diagnostics, r.Omitted
+	}
+	if e.Report.Apply != nil {
+		payload["run_apply"] = e.Report.Apply
+	}
+	return payload
 }
 
 func (s Sender) assessmentPayload(d Destination, e Event) object {
@@ -101,6 +120,10 @@ func slackPayload(d Destination, e Event) object {
 	text := e.title(d)
 	if e.Run != "" {
 		text += fmt.Sprintf(": %s/%s\n%s (%s), started by %s\n%s\n%.1000s", e.Organisation, e.StackName, e.Run, e.Status, e.CreatedBy, e.URL, e.Message)
+	}
+	if e.Error != "" {
+		lines := report.ResultLines(e.Report.Diagnostics, e.Report.Omitted, e.Report.Apply)
+		text = strings.TrimSpace(text) + "\n\n" + e.Error + "\n" + strings.Join(lines, "\n")
 	}
 	return object{"text": slackEscaper.Replace(strings.TrimSpace(text)), "mrkdwn": false}
 }

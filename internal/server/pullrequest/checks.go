@@ -12,6 +12,8 @@ import (
 	"github.com/assize-iac/assize/internal/report/page"
 )
 
+const planCheck = "assize/plan"
+
 func (p *pass) publishChecks(ctx context.Context) (err error) {
 	r := p.rollout
 	if r.Stale && !p.PullRequest.Open {
@@ -24,14 +26,18 @@ func (p *pass) publishChecks(ctx context.Context) (err error) {
 		}
 	}
 	plan, apply := r.CheckStates()
-	checks := []forge.Check{{Name: "assize/plan", State: plan, Title: r.Verdict}, {Name: "assize/apply", State: apply, Title: r.Verdict}}
+	checks := []forge.Check{{Name: planCheck, State: plan, Title: r.Verdict}, {Name: "assize/apply", State: apply, Title: r.Verdict}}
 	if plan == forge.Success {
 		checks[0].Title = "Planned " + page.Plural(len(r.Members), "stack")
+	}
+	if plan != forge.Pending { // assize/apply can stay pending, and then shows no annotations
+		checks[0].Summary = report.RolloutHeading(r.Rollout)
+		annotate(&checks[0], r.Members)
 	}
 	checks = slices.Concat(checks, namedChecks(r.Checks), p.stackChecks())
 	written := map[string]string{}
 	for _, c := range checks {
-		if written[c.Name] = digest(r.ID, c.State, c.Title, c.Summary); written[c.Name] == p.Published.Checks[c.Name] {
+		if written[c.Name] = checkDigest(r.ID, c); written[c.Name] == p.Published.Checks[c.Name] {
 			continue
 		}
 		c.URL, c.Summary = cmp.Or(c.URL, r.URL), cmp.Or(c.Summary, report.RolloutHeading(r.Rollout))
@@ -41,6 +47,18 @@ func (p *pass) publishChecks(ctx context.Context) (err error) {
 	}
 	p.Published.Checks = written
 	return err
+}
+
+// checkDigest identifies what a check says. The heading in the summary of assize/plan
+// follows the verdict, which is no reason to write it again.
+func checkDigest(rollout string, c forge.Check) string {
+	if c.Name == planCheck {
+		c.Summary = ""
+	}
+	if len(c.Annotations) > 0 {
+		return digest(rollout, c.State, c.Title, c.Annotations)
+	}
+	return digest(rollout, c.State, c.Title, c.Summary)
 }
 
 // namedChecks returns one check per name. all is sorted by name.
@@ -86,6 +104,8 @@ func (p *pass) stackChecks() (checks []forge.Check) {
 			c.State, c.Title = forge.Success, "Planned"
 		case m.Is(api.StackRefused):
 			c.Title = "Denied by policy"
+		default:
+			explainFailure(&c, m)
 		}
 		if m != nil {
 			c.URL = m.RunURL

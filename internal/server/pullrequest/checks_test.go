@@ -3,9 +3,12 @@
 package pullrequest_test
 
 import (
+	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
+	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 )
 
@@ -35,4 +38,46 @@ func TestRerunAndStackChecks(t *testing.T) {
 	if n, dns := len(p.rollouts()), p.Check(p.head, "assize/plan: dns"); n != 3 || dns.State != "" {
 		t.Errorf("got %d rollouts and the check %+v, want 3 and none", n, dns)
 	}
+}
+
+func TestFailureInChecks(t *testing.T) {
+	w := newWorld(t, nil)
+	p := w.open("change", setDNS("broken"))
+	p.shows("Ready")
+	p.say("ann", "assize apply", "Apply stopped")
+	p.check("assize/plan: dns", forge.Failure, "Failed: dns/main.tf:3: creating bucket private-1")
+	p.check("assize/plan: dns", forge.Failure, "    Failed (1):\n      terraform_data.x")
+	p.checks(forge.Failure, forge.Failure)
+	want := `failure dns/main.tf:3: "Error: creating bucket private-1\n  dns/main.tf:3, in terraform_data.x\n  private-2`
+	if got := p.Check(p.head, "assize/plan").Annotations; !strings.HasPrefix(got, want) || strings.Count(got, "\n") != 1 {
+		t.Errorf("got the annotations %s, want one that starts with %s", got, want)
+	}
+	s := p.stack("dns")
+	if !strings.HasSuffix(s.Error, ": creating bucket private-1 (dns/main.tf:3)") || len(s.Diagnostics) != 3 || s.Diagnostics[1].File != "" || s.Apply.Outputs[0].Value != `"private-4"` {
+		t.Errorf("got the stack %+v", s)
+	}
+}
+
+func TestSummaryKeepsValuesOutOfFailures(t *testing.T) {
+	w := newWorld(t, files{"assize.yaml": policies + "plan_output: summary\n"})
+	p := w.open("change", setDNS("broken"))
+	p.shows("Ready")
+	p.say("ann", "assize apply", "Apply stopped")
+	p.check("assize/plan: dns", forge.Failure, "Error: Invalid index")
+	p.checks(forge.Failure, forge.Failure)
+	p.shows("dns/main.tf:3")
+	comments, replies := p.written()
+	s, plan := p.stack("dns"), p.Check(p.head, "assize/plan")
+	published := fmt.Sprint(comments, replies, plan, p.Check(p.head, "assize/plan: dns"), s, *s.Apply)
+	if strings.Contains(published, "private") || !strings.HasPrefix(plan.Annotations, "failure dns/main.tf:3") {
+		t.Errorf("got %s", published)
+	}
+	if x := ask[v1.Run](w, v1.ShowRun{Run: s.Run}); !strings.Contains(x.Error, "private-1") {
+		t.Errorf("the run's own error is %q", x.Error)
+	}
+}
+
+func (p *pull) stack(key string) v1.RolloutStack {
+	stacks := p.rollout().Stacks
+	return stacks[slices.IndexFunc(stacks, func(s v1.RolloutStack) bool { return s.Key == key })]
 }

@@ -18,6 +18,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/attempt"
+	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/identity/mint"
 	"github.com/assize-iac/assize/internal/preview"
@@ -120,6 +121,7 @@ func (w *world) attempt(ctx context.Context, a postgres.Attempt, token identity.
 		return err
 	}
 	if w.reach(ctx, "apply "+key); after == "broken" || after == "killed" {
+		result.Report = failureReport(key)
 		return errors.New("the provider failed: " + after)
 	}
 	w.mu.Lock()
@@ -166,4 +168,15 @@ func planJSON(before, after string) string {
 	return fmt.Sprintf(`{"format_version":"1.2","planned_values":{},"output_changes":{"value":{"actions":[%[1]q],"before":%[2]q,"after":%[3]q}},
 		"resource_changes":[{"address":"terraform_data.x","mode":"managed","type":"terraform_data","name":"x",
 		"change":{"actions":[%[1]q],"before":{"input":%[2]q},"after":{"input":%[3]q}}}]}`, action, before, after)
+}
+
+// failureReport is what a runner reports about the value "broken". Its values contain "private".
+func failureReport(key string) diagnostic.Report {
+	return diagnostic.Report{
+		Diagnostics: []api.Diagnostic{
+			{Severity: "warning", Step: "apply", Summary: "Deprecated attribute", File: key + "/.terraform/modules/m/main.tf", Line: 1},
+			{Severity: "error", Step: "apply", Summary: "creating bucket private-1", Detail: "private-2\x00", File: key + "/main.tf", Line: 3, Address: "terraform_data.x"},
+			{Severity: "error", Step: "apply", Summary: "Invalid index", Snippet: "private-3", File: "../outside.tf", Line: 1}},
+		Apply: &api.ApplyResult{Failed: api.AddressList{Count: 1, Addresses: []string{"terraform_data.x"}},
+			Outputs: []api.OutputResult{{Name: "value", Value: `"private-4"`}}}}
 }

@@ -60,6 +60,7 @@ type runView struct {
 	HasPlan           bool
 	PlanError         string
 	Destructive       excerpt[review.Item]
+	FailedChecks      excerpt[review.Item]
 	Total             int
 	Changes           changeList
 	Approved          *postgres.Run // the baseline of the "since" tab

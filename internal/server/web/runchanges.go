@@ -29,6 +29,7 @@ func (s *server) loadChanges(r *request, v *runView, verdicts []api.Verdict) err
 		return err
 	}
 	v.Total, v.Destructive = len(items), excerptOf(destructive(items), 10)
+	v.FailedChecks = excerptOf(failedChecks(items), 5)
 	if v.Tab == "since" {
 		v.Approved, err = s.control.LastApprovedRun(r.ctx, r.who, v.Run)
 		if err != nil || v.Approved == nil || v.Approved.Expired || v.Approved.Stage == run.StageApplied {

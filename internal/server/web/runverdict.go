@@ -19,6 +19,7 @@ type runVerdict struct {
 	Status         string
 	Headline, Icon string
 	Error          string
+	Report         runReport
 	Blockers       []runBlocker
 	Approve        string // the button's label; "" if the viewer cannot approve
 	WhyNot         string
@@ -33,7 +34,7 @@ type runBlocker struct {
 
 func (s *server) runVerdict(r *request, x *postgres.Run, results []policyResult) (v runVerdict, err error) {
 	v.Status, v.Headline, v.Stop = runStatus(x), runHeadline(x), stopAction(r.who, x)
-	v.Error = runError(x)
+	v.Error, v.Report = runError(x), reportOf(x)
 	v.Icon = cmp.Or(map[string]string{"good": "check", "bad": "cross", "warn": "alert"}[tone(v.Status)], "clock")
 	if v.Status == "unchanged" {
 		v.Icon = "check"
