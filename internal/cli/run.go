@@ -153,22 +153,14 @@ func (g *Globals) showRun(ctx context.Context, r *remote, x v1.Run) error {
 		field("blocked", b.Message)
 		field("next", b.Hint)
 	}
-	writeResult(p, "", report.ResultLines(x.Diagnostics, x.DiagnosticsOmitted, x.Apply))
-	_, err := p.WriteTo(g.Out)
-	return err
-}
-
-// writeResult adds the tool's diagnostics and an apply's result as a paragraph.
-func writeResult(p *page.Page, title string, lines []string) {
-	if len(lines) == 0 {
-		return
-	}
-	if p.Line(0, ""); title != "" {
-		p.Line(0, page.Visible(title))
-	}
-	for _, line := range lines {
+	for i, line := range report.ResultLines(x.Diagnostics, x.DiagnosticsOmitted, x.Apply) {
+		if i == 0 {
+			p.Line(0, "")
+		}
 		p.Line(2, line)
 	}
+	_, err := p.WriteTo(g.Out)
+	return err
 }
 
 func newRunAttemptsCmd(g *Globals) *cobra.Command {

@@ -87,7 +87,7 @@ func (c *Command) Stream() io.Writer {
 
 func (c *Command) add(b *block) {
 	// Redact again: wrapping or colour codes may have split a secret.
-	d := redacted(b.diagnostic(), c.redact)
+	d := redacted(b.diagnostic(), c.secrets.Text)
 	if d.Step = c.step; d.File != "" {
 		c.locate(&d)
 	}
@@ -116,19 +116,6 @@ func (c *Command) locate(d *api.Diagnostic) {
 	d.File, d.Line = "", 0
 }
 
-func (c *Command) redact(text string) string { return Redactor(c.secrets)(text) }
-
-// Redactor returns a function that removes secrets from a text.
-func Redactor(secrets *redact.Set) func(string) string {
-	return func(text string) string {
-		var b strings.Builder
-		w := secrets.Writer(&b)
-		_, _ = io.WriteString(w, text) // a Builder never fails
-		_ = w.Close()
-		return b.String()
-	}
-}
-
 func (c *Command) addHookLine(line string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -152,7 +139,7 @@ func (c *Command) End(failed bool) {
 		found = found.WithoutErrors()
 	case isHook(c.step):
 		found.Diagnostics = []api.Diagnostic{{Severity: api.SeverityError, Step: c.step, Summary: "The " + c.step + " hook failed",
-			Detail: c.redact(joinLast(c.tail, c.earlier))}}
+			Detail: c.secrets.Text(joinLast(c.tail, c.earlier))}}
 	case !slices.ContainsFunc(found.Diagnostics, isError):
 		found = found.Merge(c.doubted)
 	}

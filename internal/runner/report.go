@@ -57,5 +57,5 @@ func (s *Stack) RecordApply(ctx context.Context, v *Saved, p *plan.Plan, applyEr
 		r.Report = r.Report.Redact(result.state.Redactor())
 	}
 	r.Report.Apply = result.summarise()
-	r.Report = r.Report.Redact(diagnostic.Redactor(r.Secrets())).Limit(diagnostic.RunBytes)
+	r.Report = r.Report.Redact(r.Secrets().Text).Limit(diagnostic.RunBytes)
 }
