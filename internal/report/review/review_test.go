@@ -5,6 +5,7 @@ import (
 	"compress/gzip"
 	"encoding/base64"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -130,6 +131,16 @@ func TestTexts(t *testing.T) {
 		"long line": {texts(long+"v1", long+"v2"),
 			`! v = "…` + long[:40] + `v1" → "…` + long[:40] + `v2"; # (260 unchanged characters)`},
 	})
+}
+
+func TestChangedWordsStandOut(t *testing.T) {
+	var got []Segment
+	for s := range Items(update(t, texts("registry/app:1.4.2-arm", "registry/app:7.0.0-arm")), nil, Options{})[0].Lines[0].New.Segments() {
+		got = append(got, s)
+	}
+	if want := []Segment{{`"registry/app:`, false}, {"7.0.0", true}, {`-arm"`, false}}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
 }
 
 func TestSecrets(t *testing.T) {

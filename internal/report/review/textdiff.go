@@ -226,9 +226,14 @@ func (d *differ) contrast(oldText, newText string) (old, next Value, cut int) {
 
 func appendPart(text *strings.Builder, v *Value, common, changed string) {
 	text.WriteString(common)
-	if changed != "" {
-		v.Changed = append(v.Changed, [2]int{text.Len(), text.Len() + len(changed)})
-		text.WriteString(changed)
+	start := text.Len()
+	text.WriteString(changed)
+	switch last := len(v.Changed) - 1; {
+	case changed == "":
+	case last >= 0 && start-v.Changed[last][1] <= 1: // such as the parts of a version
+		v.Changed[last][1] = text.Len()
+	default:
+		v.Changed = append(v.Changed, [2]int{start, text.Len()})
 	}
 }
 
