@@ -46,13 +46,13 @@ func (c *Control) ForgePlan(ctx context.Context, r *postgres.Run) (ForgePlan, er
 
 // Items returns the plan's masked changes.
 func (p ForgePlan) Items(verdicts []api.Verdict) []review.Item {
-	return review.Items(p.Plan, verdicts, review.Options{Folds: true, Scrub: newPlanScrubber(p.secrets)})
+	return review.Items(p.Plan, verdicts, review.Options{Folds: true, Scrub: newPlanScrubber(p.secrets, p.Plan)})
 }
 
 // Since returns the masked differences from an earlier plan.
 func (p ForgePlan) Since(earlier ForgePlan) []review.Item {
 	secrets := slices.Concat(p.secrets, earlier.secrets)
-	return review.Since(earlier.WithSecrets(secrets), p.WithSecrets(secrets), review.Options{Folds: true, Scrub: newPlanScrubber(secrets)})
+	return review.Since(earlier.WithSecrets(secrets), p.WithSecrets(secrets), review.Options{Folds: true, Scrub: newPlanScrubber(secrets, earlier.Plan, p.Plan)})
 }
 
 // ToolText returns a run's plan as the tool printed it, or "" if that has more than limit bytes.
