@@ -4281,6 +4281,18 @@ components:
             $ref: '#/components/schemas/Error'
       description: Error
   schemas:
+    AddressList:
+      additionalProperties: false
+      properties:
+        addresses:
+          items:
+            type: string
+          type: array
+        count:
+          type: integer
+      required:
+        - count
+      type: object
     Agent:
       additionalProperties: false
       properties:
@@ -4435,6 +4447,28 @@ components:
         - policy_set_id
         - policy_version_id
         - scope
+      type: object
+    ApplyResult:
+      additionalProperties: false
+      properties:
+        done:
+          $ref: '#/components/schemas/AddressList'
+        failed:
+          $ref: '#/components/schemas/AddressList'
+          description: started and not completed
+        not_started:
+          $ref: '#/components/schemas/AddressList'
+        outputs:
+          description: root outputs that the apply changed
+          items:
+            $ref: '#/components/schemas/OutputResult'
+          type: array
+        outputs_omitted:
+          type: integer
+      required:
+        - done
+        - failed
+        - not_started
       type: object
     ApprovalRule:
       additionalProperties: false
@@ -4644,6 +4678,19 @@ components:
         - kind
         - name
       type: object
+    ChangeList:
+      additionalProperties: false
+      properties:
+        listed:
+          items:
+            $ref: '#/components/schemas/DiffUse'
+          type: array
+        omitted:
+          additionalProperties:
+            type: integer
+          description: changes beyond the limit, by kind; the run has all
+          type: object
+      type: object
     Composition:
       additionalProperties: false
       properties:
@@ -4800,6 +4847,69 @@ components:
           type: string
       required:
         - items
+      type: object
+    Diagnostic:
+      additionalProperties: false
+      properties:
+        address:
+          description: of the resource
+          type: string
+        detail:
+          description: 'may have several lines; omitted with plan_output: summary'
+          type: string
+        file:
+          description: relative to the root of the repository or the upload
+          type: string
+        line:
+          type: integer
+        severity:
+          description: error or warning
+          type: string
+        snippet:
+          description: 'the source lines and values that the tool quotes; omitted with plan_output: summary'
+          type: string
+        step:
+          description: init, plan, apply or the name of a hook
+          type: string
+        summary:
+          type: string
+      required:
+        - severity
+        - step
+        - summary
+      type: object
+    Diff:
+      additionalProperties: false
+      properties:
+        kinds:
+          description: such as destroy, replace, update, create, import, move, drift, check or output; the main one first
+          items:
+            type: string
+          type: array
+        rows:
+          description: 'each starts with +, -, ! for a changed value, # for a note, or a space'
+          items:
+            type: string
+          type: array
+        rows_omitted:
+          description: beyond the limit; the run has all
+          type: integer
+      required:
+        - kinds
+      type: object
+    DiffUse:
+      additionalProperties: false
+      properties:
+        addresses:
+          items:
+            type: string
+          type: array
+        diff:
+          description: key in the rollout's diffs
+          type: string
+      required:
+        - addresses
+        - diff
       type: object
     DisabledUser:
       additionalProperties: false
@@ -5333,6 +5443,17 @@ components:
           type: string
       required:
         - items
+      type: object
+    OutputResult:
+      additionalProperties: false
+      properties:
+        name:
+          type: string
+        value:
+          description: 'JSON, or a note in parentheses; omitted with plan_output: summary'
+          type: string
+      required:
+        - name
       type: object
     Override:
       additionalProperties: false
@@ -5972,6 +6093,11 @@ components:
         created:
           format: date-time
           type: string
+        diffs:
+          additionalProperties:
+            $ref: '#/components/schemas/Diff'
+          description: the distinct changes of all stacks, by id; empty in lists
+          type: object
         error:
           description: why no stack could be planned
           type: string
@@ -6050,6 +6176,9 @@ components:
           items:
             type: string
           type: array
+        apply:
+          $ref: '#/components/schemas/ApplyResult'
+          description: set once an apply has ended
         behind:
           description: the default branch has newer changes to the stack
           type: boolean
@@ -6058,6 +6187,17 @@ components:
           items:
             $ref: '#/components/schemas/PlannedChange'
           type: array
+        changes_omitted:
+          description: beyond the limit of changes
+          type: integer
+        diagnostics:
+          description: errors first
+          items:
+            $ref: '#/components/schemas/Diagnostic'
+          type: array
+        diagnostics_omitted:
+          description: beyond the limit; the log has all
+          type: integer
         difference:
           description: how the real plan exceeds the reviewed preview
           type: string
@@ -6066,10 +6206,13 @@ components:
         error:
           type: string
         findings:
-          description: at most 20, denials first
+          description: denials first
           items:
             type: string
           type: array
+        findings_omitted:
+          description: beyond the limit; the run has all
+          type: integer
         key:
           type: string
         locked_by:
@@ -6087,6 +6230,8 @@ components:
           items:
             type: string
           type: array
+        review:
+          $ref: '#/components/schemas/StackReview'
         run:
           description: id of its latest run
           type: string
@@ -6134,6 +6279,9 @@ components:
         agent_pool:
           description: id of the pool that executes the run
           type: string
+        apply:
+          $ref: '#/components/schemas/ApplyResult'
+          description: set once an apply has ended
         blockers:
           description: why the gate does not allow the apply yet
           items:
@@ -6146,6 +6294,14 @@ components:
           type: string
         creator:
           $ref: '#/components/schemas/Principal'
+        diagnostics:
+          description: errors first
+          items:
+            $ref: '#/components/schemas/Diagnostic'
+          type: array
+        diagnostics_omitted:
+          description: beyond the limit; the log has all
+          type: integer
         drifted:
           description: objects changed outside the configuration
           type: integer
@@ -6393,6 +6549,22 @@ components:
           type: string
       required:
         - policies
+      type: object
+    StackReview:
+      additionalProperties: false
+      properties:
+        changes:
+          $ref: '#/components/schemas/ChangeList'
+        difference:
+          $ref: '#/components/schemas/ChangeList'
+          description: from the reviewed preview
+        since_approval:
+          $ref: '#/components/schemas/ChangeList'
+        tool_text:
+          description: the plan as the tool printed it, if it is short; otherwise see the run's log
+          type: string
+      required:
+        - changes
       type: object
     StateRef:
       additionalProperties: false

@@ -106,8 +106,11 @@ func (o *overview) summarize(results []api.StackResult) error {
 	if info, err := os.Stat(path); err == nil {
 		room -= int(info.Size())
 	}
-	if path == "" || room < least {
+	if path == "" {
 		return nil
+	}
+	if room < least {
+		return appendStepFile(summaryVariable, "\nThere is no room for the changes; all are in this step's log.\n")
 	}
 	return appendStepFile(summaryVariable, "%s\n", comment.JobSummary(o.rollout(results, true), "this step's log", room))
 }

@@ -75,7 +75,7 @@ func (c *comment) section(heading string, room int, items []string) {
 	end := min(c.Len()+room, stickyMax)
 	for i, item := range items {
 		if c.Len()+len(item) > end {
-			fmt.Fprintf(c, "\n%d more on the rollout's page.\n", len(items)-i)
+			fmt.Fprintf(c, "\n%d more on the rollout's page (`assize rollout show`).\n", len(items)-i)
 			return
 		}
 		c.WriteString(item + "\n")

@@ -46,8 +46,11 @@ func Summary(w io.Writer, rollout api.Rollout) error {
 	}
 	if len(wrong) > 0 {
 		b.WriteString("\n<ul>\n")
-		page.Fit(&b, wrong, summaryMax)
+		left := page.Fit(&b, wrong, summaryMax)
 		b.WriteString("</ul>\n")
+		if left > 0 {
+			fmt.Fprintf(&b, "\nThere is no room for %s; all are in the log.\n", page.Plural(left, "more message"))
+		}
 	}
 	_, err := w.Write(page.DisarmXML([]byte(b.String())))
 	return err

@@ -1,7 +1,6 @@
 package group
 
 import (
-	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
 	"maps"
@@ -27,7 +26,7 @@ func (d Diffs) Add(items []review.Item, summaryOnly bool) (list v1.ChangeList) {
 	position := map[string]int{}
 	for _, it := range items {
 		diff := newDiff(it, review.TextOptions{Shared: true}, summaryOnly)
-		id := identify(it, diff, summaryOnly)
+		id := d.identify(it, diff, summaryOnly)
 		if _, repeated := d[id]; !repeated { // its context is true of one object only
 			diff = newDiff(it, review.TextOptions{}, summaryOnly)
 		}
@@ -70,18 +69,22 @@ func newDiff(it review.Item, o review.TextOptions, summaryOnly bool) v1.Diff {
 
 // identify returns the same ID for changes that a reviewer can read as one. Only updates
 // are the same at different addresses: creating or destroying another resource is another change.
-func identify(it review.Item, shared v1.Diff, summaryOnly bool) string {
+func (d Diffs) identify(it review.Item, shared v1.Diff, summaryOnly bool) string {
 	var scope string
 	switch kind := it.Kind(); {
 	case kind == "destroy":
 		scope = it.Address + "\n" + strconv.Itoa(shared.RowsOmitted)
 	case shared.RowsOmitted > 0: // the rest could differ
-		scope = rand.Text()
+		return d.unusedID()
 	case kind != "update" && kind != "changed" || summaryOnly || len(shared.Rows) == 0:
 		scope = it.Address
 	}
 	if slices.ContainsFunc(shared.Rows, cutsValue) {
-		scope += wholeValues(it)
+		values, whole := unfoldedValues(it)
+		if !whole {
+			return d.unusedID()
+		}
+		scope += values
 	}
 	return digest(strings.Join(shared.Kinds, ",") + "\n" + scope + "\n" + strings.Join(shared.Rows, "\n"))
 }
@@ -91,18 +94,27 @@ func cutsValue(row string) bool {
 	return strings.HasPrefix(row, "#") && strings.Contains(row, " more ")
 }
 
-// wholeValues returns an item's rows with the content of their folds. If even those cut
-// a value, it returns a text that equals no other.
-func wholeValues(it review.Item) string {
+// unusedID returns the ID for a change that cannot be compared with others.
+func (d Diffs) unusedID() string {
+	for n := len(d); ; n++ {
+		id := digest(strconv.Itoa(n))
+		if _, used := d[id]; !used {
+			return id
+		}
+	}
+}
+
+// unfoldedValues returns an item's rows with the content of their folds, unless even those cut a value.
+func unfoldedValues(it review.Item) (values string, whole bool) {
 	var b strings.Builder
 	for _, r := range it.Rows(review.TextOptions{Shared: true, Unfold: true}) {
 		row := string(r.Op) + r.Text
 		if cutsValue(row) {
-			return rand.Text()
+			return "", false
 		}
 		b.WriteString("\n" + row)
 	}
-	return b.String()
+	return b.String(), true
 }
 
 func digest(text string) string {

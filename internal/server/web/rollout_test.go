@@ -160,5 +160,5 @@ func TestRolloutGroupsChanges(t *testing.T) {
 	got := f.owner.get(acme + "/rollouts/" + id)
 	got.has(200, "In each of 2 stacks", "x.one (in a)", "<div>x.both</div>", "3 more lines are in", `runs/run-2">7 more changes in the run`).lacks("<b>variable")
 	got.find(`(?s)(Unknown &lt;b&gt;variable.*c/main.tf:4.*Destroys and replacements.*x\.db.*team =)`)
-	f.owner.get(acme + "/rollouts").has(200, "2 stacks to apply")
+	f.owner.get(acme+"/rollouts").has(200, "2 stacks to apply")
 }
