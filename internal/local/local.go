@@ -8,6 +8,7 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -131,7 +132,7 @@ func (j *Job) logged(work func() error) (string, error) {
 	}
 	if err == nil { // such as the errors of a deferred preview
 		j.report = j.report.WithoutErrors()
-	} else if quote := j.report.Quote(); quote != "" {
+	} else if quote := j.report.Quote(); quote != "" && !errors.Is(err, tofu.ErrInterrupted) {
 		err = fmt.Errorf("%w: %s", err, quote)
 	}
 	if failed != nil {
