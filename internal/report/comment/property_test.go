@@ -8,9 +8,13 @@ import (
 	"strings"
 	"testing"
 
+	"pgregory.net/rapid"
+
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/report/comment"
 	"github.com/assize-iac/assize/internal/report/group"
+	"github.com/assize-iac/assize/internal/report/review"
+	"github.com/assize-iac/assize/internal/report/review/reviewtest"
 )
 
 // prose returns Markdown without its code blocks, and requires balanced fences and folds.
@@ -41,6 +45,26 @@ func prose(t *testing.T, markdown string) string {
 		t.Fatalf("open fence %q, %d open folds:\n%.6000s", fence, folds, markdown)
 	}
 	return outside.String()
+}
+
+func TestEveryViewShowsEveryChangedLeaf(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		r := v1.Rollout{Diffs: group.Diffs{}}
+		cases := []reviewtest.Case{reviewtest.Generate(t), reviewtest.Generate(t)}
+		for i := range rapid.IntRange(2, 4).Draw(t, "stacks") {
+			changes := group.Diffs(r.Diffs).Add(review.Items(cases[i%2].Plan, nil, review.Options{Folds: true}), false)
+			r.Stacks = append(r.Stacks, v1.RolloutStack{Key: fmt.Sprint("stack", i), Review: &v1.StackReview{Changes: changes}})
+		}
+		var terminal strings.Builder
+		if err := comment.Terminal(&terminal, group.Rollout(r), comment.TerminalOptions{}); err != nil {
+			t.Fatal(err)
+		}
+		for _, c := range cases {
+			c.Check(t, "the comment", comment.PullRequest(r))
+			c.Check(t, "the job summary", comment.JobSummary(r, "the log", 1<<20))
+			c.Check(t, "the terminal's overview", terminal.String())
+		}
+	})
 }
 
 // randomRollout also returns its changes as "STACK ADDRESS ID".

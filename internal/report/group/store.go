@@ -79,7 +79,7 @@ func (d Diffs) identify(it review.Item, shared v1.Diff, summaryOnly bool) string
 	case kind != "update" && kind != "changed" || summaryOnly || len(shared.Rows) == 0:
 		scope = it.Address
 	}
-	if slices.ContainsFunc(shared.Rows, cutsValue) {
+	if it.Kind() != "destroy" && !summaryOnly && it.CutsValue() {
 		values, whole := unfoldedValues(it)
 		if !whole {
 			return d.unusedID()
@@ -87,11 +87,6 @@ func (d Diffs) identify(it review.Item, shared v1.Diff, summaryOnly bool) string
 		scope += values
 	}
 	return digest(strings.Join(shared.Kinds, ",") + "\n" + scope + "\n" + strings.Join(shared.Rows, "\n"))
-}
-
-// cutsValue reports whether a row counts a part of a changed value that is not shown.
-func cutsValue(row string) bool {
-	return strings.HasPrefix(row, "#") && strings.Contains(row, " more ")
 }
 
 // unusedID returns the ID for a change that cannot be compared with others.
@@ -108,11 +103,10 @@ func (d Diffs) unusedID() string {
 func unfoldedValues(it review.Item) (values string, whole bool) {
 	var b strings.Builder
 	for _, r := range it.Rows(review.TextOptions{Shared: true, Unfold: true}) {
-		row := string(r.Op) + r.Text
-		if cutsValue(row) {
+		if r.Cut {
 			return "", false
 		}
-		b.WriteString("\n" + row)
+		b.WriteString("\n" + string(r.Op) + r.Text)
 	}
 	return b.String(), true
 }

@@ -62,7 +62,7 @@ func (d *differ) fieldVisibility(parent position, m member, siblings int) visibi
 		return identifying
 	case d.isWanted(m) && (d.State || m.difference == normalised):
 		return incidental
-	case isEmpty(m.after.value) || len(leavesOf(m.after.value)) > leavesMax:
+	case isEmpty(m.after.value) || role != roleNone && isComposite(m.after.value) && len(leavesOf(m.after.value)) > leavesMax:
 		return folded
 	case parent.depth < 0 && (m.name == "id" || m.name == "name"):
 		return incidental

@@ -63,7 +63,7 @@ func (d *differ) omit(at position, l Line, allowed bool, write func(*differ)) {
 		fold := differ{builder: d.builder, inFold: true}
 		write(&fold)
 		if l.Folded = fold.lines; fold.omitted > 0 {
-			l.Folded = append(l.Folded, Line{Indent: indent(at.depth), New: note(page.Plural(fold.omitted, "more line") + " not shown")})
+			l.Folded = append(l.Folded, Line{Indent: indent(at.depth), New: note(page.Plural(fold.omitted, "more line")), Omission: true, cut: true})
 		}
 	}
 	d.add(at, l)
@@ -202,7 +202,9 @@ func (m member) op() string {
 }
 
 func (d *differ) fields(at position, before, after side) (members []member) {
-	for _, name := range fieldNames(before, after) {
+	names := fieldNames(before, after)
+	members = make([]member, 0, len(names))
+	for _, name := range names {
 		m := member{at: at.below(plan.Step{Key: name}, d.key(name)), name: name, before: before.field(name), after: after.field(name)}
 		m.difference = compareFields(m.before, m.after, at.inDocument)
 		if m.difference == normalised && (before.value == nil || after.value == nil) {

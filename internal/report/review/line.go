@@ -30,6 +30,7 @@ type Line struct {
 	Omission bool
 	Folded   []Line
 
+	cut      bool // the omission is a part of a changed value
 	specific bool // context that would keep the same change to two objects from reading alike
 }
 

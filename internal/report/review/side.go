@@ -123,6 +123,9 @@ func compareSides(before, after side, inDocument bool) difference {
 	if before.marked() != after.marked() {
 		return different
 	}
+	if !before.hasMarks() && !after.hasMarks() && sameValue(before.value, after.value) {
+		return equal // the usual case, without allocations
+	}
 	_, oldObject := before.value.(map[string]any)
 	_, nextObject := after.value.(map[string]any)
 	_, oldList := before.value.([]any)
@@ -145,6 +148,20 @@ func compareSides(before, after side, inDocument bool) difference {
 		worst = differentUnless(!oldObject && !oldList && before.value == after.value)
 	}
 	return worst
+}
+
+func (s side) hasMarks() bool { return mark.Any(s.unknown) || mark.Any(s.sensitive) }
+
+func sameValue(a, b any) bool {
+	switch a := a.(type) {
+	case map[string]any:
+		b, ok := b.(map[string]any)
+		return ok && maps.EqualFunc(a, b, sameValue)
+	case []any:
+		b, ok := b.([]any)
+		return ok && slices.EqualFunc(a, b, sameValue)
+	}
+	return a == b
 }
 
 // compareFields is compareSides for a member of an object. An absent key that becomes ""

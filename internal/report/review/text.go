@@ -2,6 +2,7 @@ package review
 
 import (
 	"fmt"
+	"slices"
 	"unicode/utf8"
 )
 
@@ -13,6 +14,7 @@ type Row struct {
 	// Op is '+', '-', '!' for a value that changes within the row, ' ' for context or '#' for a note.
 	Op   byte
 	Text string // indented, without control characters
+	Cut  bool   // the row counts a part of a changed value that is left out
 }
 
 // TextOptions select what [Item.Rows] includes.
@@ -33,7 +35,7 @@ func (it Item) Rows(o TextOptions) []Row {
 	lines := it.Fold()
 	rows := o.appendRows(nil, lines.Main)
 	if n := len(lines.Folded); n > 0 {
-		rows = append(rows, Row{'#', fmt.Sprintf("(%d attributes that are empty or known after apply)", n)})
+		rows = append(rows, Row{Op: '#', Text: fmt.Sprintf("(%d attributes that are empty or known after apply)", n)})
 	}
 	return rows
 }
@@ -45,7 +47,7 @@ func (o TextOptions) appendRows(rows []Row, lines []Line) []Row {
 		case o.Unfold && len(l.Folded) > 0:
 			rows = o.appendRows(rows, l.Folded)
 		case l.Omission:
-			rows = append(rows, Row{'#', l.Indent + "(" + l.New.Text + ")"})
+			rows = append(rows, Row{Op: '#', Text: l.Indent + "(" + l.New.Text + ")", Cut: l.cut})
 		default:
 			rows = append(rows, l.rows()...)
 		}
@@ -67,17 +69,17 @@ func (l Line) rows() []Row {
 	old, next := l.Old.String(), l.New.String()
 	switch {
 	case l.Op == OpAdd:
-		return []Row{{'+', start + next + end}}
+		return []Row{{Op: '+', Text: start + next + end}}
 	case l.Op == OpRemove:
-		return []Row{{'-', start + next + end}}
+		return []Row{{Op: '-', Text: start + next + end}}
 	case l.Op == "":
-		return []Row{{' ', start + next + end}}
+		return []Row{{Op: ' ', Text: start + next + end}}
 	case old == "":
-		return []Row{{'!', start + next + end}}
+		return []Row{{Op: '!', Text: start + next + end}}
 	case utf8.RuneCountInString(start+old+next) > rowWidth && l.New.Mark == "":
-		return []Row{{'-', start + old}, {'+', start + next + end}}
+		return []Row{{Op: '-', Text: start + old}, {Op: '+', Text: start + next + end}}
 	}
-	return []Row{{'!', start + old + " → " + next + end}}
+	return []Row{{Op: '!', Text: start + old + " → " + next + end}}
 }
 
 // String returns the value as plain text, in which parentheses set a placeholder apart.
@@ -86,4 +88,9 @@ func (v Value) String() string {
 		return "(" + v.Text + ")"
 	}
 	return v.Text
+}
+
+// CutsValue reports whether the item's rows leave out a part of a changed value.
+func (it Item) CutsValue() bool {
+	return slices.ContainsFunc(it.Lines, func(l Line) bool { return l.cut && !l.specific })
 }

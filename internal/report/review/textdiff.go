@@ -18,6 +18,12 @@ const (
 	contextLines = 3
 )
 
+// The nouns that count the omitted parts of a value.
+const (
+	unchangedText = "unchanged character"
+	cutText       = "more character"
+)
+
 // textLines writes two texts line by line, with a few unchanged lines around each change.
 func (d *differ) textLines(at position, op, prefix string, before, after side) {
 	old, oldEnds := splitLines(before)
@@ -101,7 +107,7 @@ func (d *differ) changedLines(at position, removed, added []string) {
 		l.Op = OpAdd
 		d.single(at, l)
 	}
-	d.omitText(at, cut, "unchanged character", full...)
+	d.omitText(at, cut, unchangedText, full...)
 }
 
 // displayLines quotes the lines that would look like a different one among others.
@@ -125,14 +131,14 @@ func displayLines(lines, others []string) (out []Line) {
 func (d *differ) changedScalar(at position, before, after side) {
 	l := Line{Op: OpChange, Old: format(before), New: format(after)}
 	full := []Line{{Op: OpRemove, New: l.Old}, {Op: OpAdd, New: l.New}}
-	cut, noun := 0, "unchanged character"
+	cut, noun := 0, unchangedText
 	switch {
 	case after.unknown == true && !d.inFold:
 		// There is nothing to compare it with, and it is often a whole computed block.
 		if len(l.Old.Text) > longText+contextText {
 			l.Old, cut = clip(l.Old, longText)
 		}
-		full, noun = full[:1], "more character"
+		full, noun = full[:1], cutText
 	case l.Old.Mark == "" && l.New.Mark == "":
 		l.Old, l.New, cut = d.contrast(l.Old.Text, l.New.Text)
 	}
@@ -155,7 +161,7 @@ func (d *differ) single(at position, l Line) {
 	l.Old, oldCut = clip(l.Old, limit)
 	l.New, newCut = clip(l.New, limit)
 	d.add(at, l)
-	d.omitText(at.inner(), oldCut+newCut, "more character", full)
+	d.omitText(at.inner(), oldCut+newCut, cutText, full)
 }
 
 // omitText counts n characters that the previous lines leave out.
@@ -163,7 +169,7 @@ func (d *differ) omitText(at position, n int, noun string, full ...Line) {
 	if n == 0 {
 		return
 	}
-	l := Line{New: note(page.Plural(n, noun)), specific: strings.HasPrefix(noun, "unchanged")}
+	l := Line{New: note(page.Plural(n, noun)), specific: noun == unchangedText, cut: noun == cutText}
 	d.omit(at, l, !d.inFold, func(fold *differ) {
 		for _, l := range full {
 			fold.single(at, l)

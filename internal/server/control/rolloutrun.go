@@ -49,10 +49,11 @@ func (p ForgePlan) Items(verdicts []api.Verdict) []review.Item {
 	return review.Items(p.Plan, verdicts, review.Options{Folds: true, Scrub: newPlanScrubber(p.secrets, p.Plan)})
 }
 
-// Since returns the masked differences from an earlier plan.
+// Since returns the masked changes by which the plan exceeds an earlier one.
 func (p ForgePlan) Since(earlier ForgePlan) []review.Item {
 	secrets := slices.Concat(p.secrets, earlier.secrets)
-	return review.Since(earlier.WithSecrets(secrets), p.WithSecrets(secrets), review.Options{Folds: true, Scrub: newPlanScrubber(secrets, earlier.Plan, p.Plan)})
+	found, _ := run.CompareReplan(earlier.WithSecrets(secrets), p.WithSecrets(secrets)) // the error only says that they differ
+	return review.Compare(found, "reviewed", "now", review.Options{Folds: true, Scrub: newPlanScrubber(secrets, earlier.Plan, p.Plan)})
 }
 
 // ToolText returns a run's plan as the tool printed it, or "" if that has more than limit bytes.
