@@ -211,7 +211,7 @@ func TestCanary(t *testing.T) {
 			continue
 		}
 		document := string(p.DocumentJSON(plan.Labels{}))
-		for _, text := range []string{string(raw), document, fmt.Sprintf("%+v", p.Changes), fmt.Sprintf("%q", p.Outputs), fmt.Sprintf("%#v", p.Variables)} {
+		for _, text := range []string{string(raw), document, fmt.Sprintf("%+v", p.Changes), fmt.Sprintf("%#v", p.Outputs), fmt.Sprintf("%#v", p.Variables)} {
 			if got := p.Redact(text); strings.Contains(got, "CANARY") {
 				i := strings.Index(got, "CANARY")
 				t.Errorf("%s: still there: %s", name, got[max(0, i-60):min(len(got), i+60)])
