@@ -22,6 +22,7 @@ type differ struct {
 	lines     []Line
 	paths     []string // of the lines, if any are wanted
 	omitted   int
+	masksCopy bool
 	specific  bool // the lines being written are context for this object only
 	inContext bool // they belong to an unchanged value that is shown whole
 	inFold    bool // nothing more is left out
@@ -100,7 +101,7 @@ func (d *differ) value(at position, op string, before, after side) {
 	split := op == OpChange && at.depth < depthMax && after.unknown != true && (isStructured(before) || isStructured(after))
 	switch {
 	case (!split || !before.isCollection() || !after.isCollection()) && d.hides(before, after):
-		d.masked(at, op, before, after)
+		d.hidden(at, op, before, after)
 	case at.depth < depthMax && both[string](before, after) && d.document(at, op, before, after):
 	case split:
 		d.value(at, OpRemove, before, side{})

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"compress/gzip"
 	"encoding/base64"
+	"encoding/json"
 	"errors"
 	"io"
 	"slices"
@@ -17,6 +18,7 @@ import (
 )
 
 const (
+	ordersMax  = 32      // key orders that are compared at one path of a YAML text
 	base64Min  = 24      // characters; shorter words are often valid base64 by chance
 	decodedMax = 1 << 20 // bytes of base64 or YAML; longer values are compared as text
 )
@@ -40,7 +42,7 @@ func (d *differ) document(at position, op string, before, after side) bool {
 		if op == OpChange && compareSides(old, next, true) == equal {
 			d.add(at, Line{Op: op, New: note(prefix + "JSON"), Note: "only its formatting or key order changes"})
 			d.omit(at.inner(), Line{New: note("2 equivalent texts")}, !d.secret(old.value), func(fold *differ) {
-				fold.textLines(at.inner(), op, prefix, before, after)
+				fold.textLines(at.inner(), op, prefix, before, after, nil)
 			})
 			return true
 		}
@@ -48,7 +50,7 @@ func (d *differ) document(at position, op string, before, after side) bool {
 			return true
 		}
 		if d.hides(old, next) {
-			d.masked(at, op, old, next)
+			d.hidden(at, op, old, next)
 			return true
 		}
 	}
@@ -61,7 +63,7 @@ func (d *differ) document(at position, op string, before, after side) bool {
 	if prefix == "" && !multiline(before) && !multiline(after) {
 		return false
 	}
-	d.textLines(at, op, prefix, before, after)
+	d.textLines(at, op, prefix, before, after, nil)
 	return true
 }
 
@@ -81,7 +83,16 @@ func decodeBoth(decode func(string) (any, bool), before, after side) (old, next 
 
 func decodeJSON(text string) (any, bool) {
 	v, ok, _ := planjson.Inner(text)
-	return v, ok
+	if !ok {
+		return nil, false
+	}
+	// Inner rejects repeated keys, but respells numbers, and 1.0 may differ from 1 for the reader.
+	var exact any
+	decoder := json.NewDecoder(strings.NewReader(text))
+	if decoder.UseNumber(); decoder.Decode(&exact) == nil {
+		return exact, true
+	}
+	return v, true
 }
 
 // decodeBase64 accepts only text of several lines or JSON, which may be compressed with
@@ -112,16 +123,37 @@ func isBase64(s side) bool {
 }
 
 // decodeYAMLChange decodes two YAML texts if their structure shows all that differs in
-// meaning. Comments count, because cloud-init and others act on them.
+// meaning. Comments and the order of keys count, because cloud-init and others act on them.
 func decodeYAMLChange(before, after side) (old, next side, ok bool) {
-	var comments [][]string
+	var readers []yamlReader
 	old, next, ok = decodeBoth(func(text string) (any, bool) {
-		var r yamlReader
+		r := yamlReader{orders: map[string][]string{}}
 		v, ok := r.read(text)
-		comments = append(comments, r.comments)
+		readers = append(readers, r)
 		return v, ok
 	}, before, after)
-	return old, next, ok && slices.Equal(comments[0], comments[1]) && compareSides(old, next, true) != equal
+	return old, next, ok && slices.Equal(readers[0].comments, readers[1].comments) && !reordersKeys(readers[0], readers[1]) &&
+		compareSides(old, next, true) != equal
+}
+
+// reordersKeys reports whether a mapping has its keys in an order that no mapping at the same path had.
+func reordersKeys(old, next yamlReader) bool {
+	for path, orders := range next.orders {
+		for _, order := range orders {
+			if len(old.orders[path]) > 0 && !slices.ContainsFunc(old.orders[path], func(was string) bool { return sameOrder(was, order) }) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// sameOrder reports whether the keys that two lists share are in the same order in both.
+func sameOrder(a, b string) bool {
+	first, second := strings.Split(a, "\x00"), strings.Split(b, "\x00")
+	first, _ = keepCommon(first, second)
+	second, _ = keepCommon(second, first)
+	return slices.Equal(first, second)
 }
 
 // A rawScalar is an unquoted YAML scalar whose type depends on the YAML version.
@@ -130,6 +162,7 @@ type rawScalar string
 // A yamlReader converts YAML to plan values. It rejects aliases, tags and repeated keys.
 type yamlReader struct {
 	comments    []string
+	orders      map[string][]string // the distinct key lists of the mappings at each path
 	unsupported bool
 }
 
@@ -145,7 +178,7 @@ func (r *yamlReader) read(text string) (any, bool) {
 		} else if err != nil {
 			return nil, false
 		}
-		documents = append(documents, r.convert(&node))
+		documents = append(documents, r.convert(&node, ""))
 	}
 	for _, v := range documents {
 		switch v.(type) {
@@ -161,7 +194,7 @@ func (r *yamlReader) read(text string) (any, bool) {
 	return documents, len(documents) > 0 && !r.unsupported
 }
 
-func (r *yamlReader) convert(n *yaml.Node) any {
+func (r *yamlReader) convert(n *yaml.Node, path string) any {
 	for _, comment := range []string{n.HeadComment, n.LineComment, n.FootComment} {
 		if comment != "" {
 			r.comments = append(r.comments, comment)
@@ -170,7 +203,11 @@ func (r *yamlReader) convert(n *yaml.Node) any {
 	r.unsupported = r.unsupported || n.Anchor != "" || n.Kind == yaml.AliasNode || n.Style&yaml.TaggedStyle != 0
 	children := make([]any, len(n.Content))
 	for i, child := range n.Content {
-		children[i] = r.convert(child)
+		if n.Kind == yaml.MappingNode && i%2 == 1 {
+			children[i] = r.convert(child, path+"\x00"+n.Content[i-1].Value)
+		} else {
+			children[i] = r.convert(child, path)
+		}
 	}
 	switch n.Kind {
 	case yaml.DocumentNode:
@@ -178,12 +215,15 @@ func (r *yamlReader) convert(n *yaml.Node) any {
 	case yaml.SequenceNode:
 		return children
 	case yaml.MappingNode:
-		object := map[string]any{}
+		object, keys := map[string]any{}, []string{}
 		for i := 0; i < len(children); i += 2 {
 			key := n.Content[i]
 			_, repeated := object[key.Value]
 			r.unsupported = r.unsupported || repeated || key.Kind != yaml.ScalarNode
-			object[key.Value] = children[i+1]
+			object[key.Value], keys = children[i+1], append(keys, key.Value)
+		}
+		if order := strings.Join(keys, "\x00"); len(r.orders[path]) < ordersMax && !slices.Contains(r.orders[path], order) {
+			r.orders[path] = append(r.orders[path], order)
 		}
 		return object
 	}

@@ -26,7 +26,9 @@ type Item struct {
 	Lines    []Line
 	Omitted  int           // lines beyond the limit
 	Findings []api.Finding // that belong to no line
-	Flagged  int           // all findings
+	// MasksCopy says that a secret is masked where the plan does not mark it, so the tool's text shows it.
+	MasksCopy bool
+	Flagged   int // all findings
 }
 
 // Kind returns the item's main kind.
@@ -57,6 +59,7 @@ type builder struct {
 // Items describes a plan, in the order of [Kinds].
 func Items(p *plan.Plan, verdicts []api.Verdict, o Options) []Item {
 	b := builder{o, p, []*plan.Plan{p}, map[[2]string][]api.Finding{}}
+	b = b.withFormerSecrets()
 	for _, v := range verdicts {
 		for _, f := range v.Findings {
 			key := [2]string{f.Address, f.Deposed}
@@ -139,7 +142,7 @@ func (b builder) change(c *plan.Change, kinds ...string) Item {
 			it.Findings = append(it.Findings, f)
 		}
 	}
-	it.Lines, it.Omitted = d.lines, d.omitted
+	it.Lines, it.Omitted, it.MasksCopy = d.lines, d.omitted, d.masksCopy
 	return it
 }
 
@@ -219,7 +222,12 @@ func (b builder) outputs() (items []Item) {
 			}
 		}
 		d.value(position{key: "value"}, m.op(), m.before, m.after)
-		items = append(items, Item{Address: "output." + b.text(o.Name), Label: string(o.Action), Kinds: []string{"output"}, Lines: d.lines, Omitted: d.omitted})
+		items = append(items, Item{Address: "output." + b.text(o.Name), Label: string(o.Action), Kinds: []string{"output"}, Lines: d.lines, Omitted: d.omitted, MasksCopy: d.masksCopy})
 	}
 	return items
+}
+
+// MasksCopies reports whether the tool's own text of the plan would show a secret that the items mask.
+func MasksCopies(items []Item) bool {
+	return slices.ContainsFunc(items, func(it Item) bool { return it.MasksCopy })
 }

@@ -119,7 +119,9 @@ func TestTexts(t *testing.T) {
 			`v = JSON {; Action = [; "a"; + "b"; ]; Effect = "Allow"; + N = null; # (1 unchanged attribute); }`},
 		"reformatted":   {texts(`[1]`, `[ 1 ]`), `! v = JSON # only its formatting or key order changes; # (2 equivalent texts)`},
 		"repeated key":  {texts(`{"a":1}`, `{"a":2,"a":1}`), `- v = JSON {; - a = 1; - }; + v = "{\"a\":2,\"a\":1}"`},
-		"YAML":          {texts("a: 1\nb: [x]\n", "b:\n  - x\n  - z\na: 1\n"), `v = YAML {; b = [; "x"; + "z"; ]; # (1 unchanged attribute); }`},
+		"YAML":          {texts("a: 1\nb: [x]\n", "a: 1\nb:\n  - x\n  - z\n"), `v = YAML {; b = [; "x"; + "z"; ]; # (1 unchanged attribute); }`},
+		"YAML order":    {texts("m:\n  a: 1\n  b: 1\nr: 1\n", "m:\n  b: 1\n  a: 1\nr: 2\n"), `v = <<EOT; m:; + b: 1; a: 1; - b: 1; - r: 1; + r: 2; EOT`},
+		"JSON number":   {texts(`[1.0]`, `[1]`), `v = JSON [; - 1.0; + 1; ]`},
 		"YAML quoting":  {texts("a: no\n", "a: 'no'\n"), `v = YAML {; ! a = no → "no"; }`},
 		"YAML comment":  {texts("#cloud-config\na: 1\n", "a: 2\n"), `v = <<EOT; - #cloud-config; - a: 1; + a: 2; EOT`},
 		"YAML alias":    {texts("a: &x 1\nb: *x\n", "a: &x 2\nb: *x\n"), `v = <<EOT; - a: &x 1; + a: &x 2; b: *x; EOT`},
@@ -154,11 +156,29 @@ func TestSecrets(t *testing.T) {
 		"coarse marks": {`"before":{},"after":{"l":[1,2]},"after_sensitive":{"l":[true]}`, `+ l = (sensitive)`},
 		"marked element": {attribute(`[1,2]`, `[3,2]`) + `,"after_sensitive":{"v":[true,false]}`,
 			`v = [; ! (sensitive) # the value changes; it becomes sensitive; 2; ]`},
-		"unmarked copy": {`"before":{},"after":{"a":"s3cr3t-value","b":"x\ns3cr3t-value"},"after_sensitive":{"a":true}`, `+ a = (sensitive); + b = (sensitive)`},
+		"unmarked copy":       {`"before":{},"after":{"a":"s3cr3t-value","b":"x\ns3cr3t-value"},"after_sensitive":{"a":true}`, `+ a = (sensitive); + b = <<EOT; + x; + (sensitive) # this line holds a secret; + EOT`},
+		"script with a copy":  {texts("login hunter2\necho ok\n", "login hunter2\nrm -rf /\n"), `v = <<EOT; (sensitive); - echo ok; + rm -rf /; EOT`},
+		"rotated in a script": {texts("a\nlogin older\n", "a\nlogin hunter2\n"), `v = <<EOT; a; - (sensitive); + (sensitive) # this line holds a secret; EOT`},
+		"JSON with a copy":    {texts(`{"p":"older","n":1}`, `{"p":"hunter2","n":2}`), `v = JSON {; ! n = 1 → 2; ! p = (sensitive) # the value changes; }`},
+		"line with a copy": {`"before":{"a":"s3cr3t-value","v":"s3cr3t-value@one"},"after":{"a":"s3cr3t-value","v":"s3cr3t-value@two"},"before_sensitive":{"a":true},"after_sensitive":{"a":true}`,
+			`! v = "(sensitive)@one" → "(sensitive)@two" # the sensitive part may change too; # (1 unchanged attribute)`},
+		"secret of several lines": {`"before":{},"after":{"a":"first-half\nsecond-half","b":"x\nfirst-half\nsecond-half\n"},"after_sensitive":{"a":true}`,
+			`+ a = (sensitive); + b = <<EOT; + x; + (sensitive) # this line holds a secret; + (sensitive) # this line holds a secret; + EOT`},
+		"secret JSON in JSON": {`"before":{},"after":{"a":"{\"k\":\"first-half\"}","b":"[{\"k\":\"first-half\"}]"},"after_sensitive":{"a":true}`, `+ a = (sensitive); + b = (sensitive)`},
+		"earlier version": {`"before":{"a":"older-token","o":{"a":"older-token"}},"after":{"a":"hunter2"},"after_unknown":{"o":true}`,
+			`! a = (sensitive) # the value changes; ! o = (sensitive) → (known after apply)`},
 		"server's secret": {`"before":{"a":"older"},"after":{"a":"hunter2","m":{"hunter2":1},"p":"[\"\\u0068unter2\"]"}`,
 			`! a = (sensitive) # the value changes; + m = {; + *** = 1; + }; + p = JSON [; + (sensitive); + ]`},
-		"encoded": {`"before":{},"after":{"v":"` + encoded + `"}`, `+ v = (sensitive)`},
+		"encoded": {`"before":{},"after":{"v":"` + encoded + `"}`, `+ v = base64 <<EOT; + #!/bin/sh; + (sensitive) # this line holds a secret; + EOT`},
 	})
+}
+
+func TestMasksCopies(t *testing.T) {
+	for change, want := range map[string]bool{texts("a", "b"): false, texts("a", "b") + `,"after_sensitive":{"v":true}`: false, texts("a", "hunter2"): true} {
+		if got := MasksCopies(Items(update(t, change), nil, options(false))); got != want {
+			t.Errorf("%s: got %v", change, got)
+		}
+	}
 }
 
 func TestFoldsNeedStateAccess(t *testing.T) {

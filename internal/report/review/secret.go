@@ -11,11 +11,13 @@ import (
 
 // text masks and escapes a text of the plan. Masking comes first, because an escaped
 // secret is no longer found.
-func (b builder) text(s string) string {
+func (b builder) text(s string) string { return page.Visible(b.redact(s)) }
+
+func (b builder) redact(s string) string {
 	for _, p := range b.plans {
 		s = p.Redact(s)
 	}
-	return page.Visible(b.scrub(s))
+	return b.scrub(s)
 }
 
 func (b builder) address(s string) string {
@@ -70,6 +72,14 @@ func (o Options) scrubs(v any) bool {
 // because the other one is probably an earlier or later version of the secret.
 func (b builder) hides(before, after side) bool {
 	return mark.Any(before.sensitive) || mark.Any(after.sensitive) || b.secret(before.value) || b.secret(after.value)
+}
+
+// hidden writes a value that is sensitive or holds a secret.
+func (d *differ) hidden(at position, op string, before, after side) {
+	d.masksCopy = d.masksCopy || !mark.Any(before.sensitive) && !mark.Any(after.sensitive)
+	if !d.textWithCopy(at, op, before, after) {
+		d.masked(at, op, before, after)
+	}
 }
 
 // masked writes a value of which nothing may be shown, and says what happens to it.

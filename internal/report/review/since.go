@@ -18,7 +18,7 @@ func Since(approved, current *plan.Plan, o Options) []Item {
 
 // Compare describes the differences between two plans, which its notes call by the given names.
 func Compare(found compare.Result, first, second string, o Options) (items []Item) {
-	b := builder{Options: o, plans: found.Plans[:]}
+	b := builder{Options: o, plans: found.Plans[:]}.withFormerSecrets()
 	add := func(address, firstAction, secondAction string, pair compare.Pair, facts []api.ValueDifference) *Item {
 		it := Item{Address: address, Label: cmp.Or(secondAction, firstAction), Kinds: []string{"changed"}}
 		if firstAction != secondAction {

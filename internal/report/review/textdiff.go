@@ -1,6 +1,7 @@
 package review
 
 import (
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -25,7 +26,8 @@ const (
 )
 
 // textLines writes two texts line by line, with a few unchanged lines around each change.
-func (d *differ) textLines(at position, op, prefix string, before, after side) {
+// It masks the lines that secrets marks.
+func (d *differ) textLines(at position, op, prefix string, before, after side, secrets map[string]bool) {
 	old, oldEnds := splitLines(before)
 	next, nextEnds := splitLines(after)
 	matches := interleave(commonSubsequence(old, next), len(old), len(next))
@@ -36,14 +38,18 @@ func (d *differ) textLines(at position, op, prefix string, before, after side) {
 			for ; end < len(matches) && matches[end].old >= 0 && matches[end].next >= 0; end++ {
 				kept = append(kept, old[matches[end].old])
 			}
-			d.unchangedLines(at.inner(), kept, start == 0, end == len(matches))
+			d.unchangedLines(at.inner(), kept, secrets, start == 0, end == len(matches))
 			for ; end < len(matches) && matches[end].next < 0; end++ {
 				removed = append(removed, old[matches[end].old])
 			}
 			for ; end < len(matches) && matches[end].old < 0; end++ {
 				added = append(added, next[matches[end].next])
 			}
-			d.changedLines(at.inner(), removed, added)
+			if slices.ContainsFunc(slices.Concat(removed, added), func(line string) bool { return secrets[line] }) {
+				d.secretLines(at.inner(), removed, added, secrets)
+			} else {
+				d.changedLines(at.inner(), removed, added)
+			}
 			start = end
 		}
 		if len(old) > 0 && len(next) > 0 && oldEnds != nextEnds {
@@ -63,10 +69,10 @@ func splitLines(s side) (lines []string, finalNewline bool) {
 }
 
 // unchangedLines folds the lines that are not near a change.
-func (d *differ) unchangedLines(at position, lines []string, first, last bool) {
+func (d *differ) unchangedLines(at position, lines []string, secrets map[string]bool, first, last bool) {
 	write := func(d *differ, lines []string) {
 		for _, line := range lines {
-			d.single(at, Line{New: literal(line)})
+			d.single(at, Line{New: lineValue(line, secrets[line])})
 		}
 	}
 	head, tail := contextLines, contextLines
@@ -84,6 +90,29 @@ func (d *differ) unchangedLines(at position, lines []string, first, last bool) {
 	rest := lines[head : len(lines)-tail]
 	d.omit(at, Line{New: note(page.Plural(len(rest), "unchanged line")), specific: true}, true, func(fold *differ) { write(fold, rest) })
 	write(d, lines[len(lines)-tail:])
+}
+
+func lineValue(line string, secret bool) Value {
+	if secret {
+		return sensitiveValue
+	}
+	return literal(line)
+}
+
+// secretLines writes a hunk that has a secret. If a new line has one, any old line could
+// hold its earlier version.
+func (d *differ) secretLines(at position, removed, added []string, secrets map[string]bool) {
+	replaced := slices.ContainsFunc(added, func(line string) bool { return secrets[line] })
+	for _, line := range removed {
+		d.single(at, Line{Op: OpRemove, New: lineValue(line, replaced || secrets[line])})
+	}
+	for _, line := range added {
+		l := Line{Op: OpAdd, New: lineValue(line, secrets[line])}
+		if secrets[line] {
+			l.Note = "this line holds a secret"
+		}
+		d.single(at, l)
+	}
 }
 
 // changedLines writes one hunk. If it replaces line for line, the words that differ stand out.

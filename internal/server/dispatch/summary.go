@@ -8,6 +8,7 @@ import (
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/comment"
 	"github.com/assize-iac/assize/internal/report/group"
+	"github.com/assize-iac/assize/internal/report/review"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
@@ -50,11 +51,12 @@ func (e *Executor) addPlan(ctx context.Context, r *postgres.Run, s *v1.RolloutSt
 	if err != nil {
 		return err
 	}
-	s.Findings, s.Review.Changes = report.FindingLines(verdicts), diffs.Add(planned.Items(verdicts), summaryOnly)
+	items := planned.Items(verdicts)
+	s.Findings, s.Review.Changes = report.FindingLines(verdicts), diffs.Add(items, summaryOnly)
 	if r.HasChanges {
 		s.Summary = &r.Warrant.Summary
 	}
-	if !summaryOnly {
+	if !summaryOnly && !review.MasksCopies(items) {
 		s.Review.ToolText, err = e.Control.ToolText(ctx, r.ID, comment.JobSummaryMax)
 	}
 	return err

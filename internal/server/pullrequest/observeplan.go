@@ -13,6 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/comment"
 	"github.com/assize-iac/assize/internal/report/group"
+	"github.com/assize-iac/assize/internal/report/review"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/run"
@@ -76,7 +77,9 @@ func (p *pass) storeReview(ctx context.Context, m *rollout.Member, planned contr
 	if r.Diffs == nil {
 		r.Diffs = group.Diffs{}
 	}
-	if m.Review.Changes = group.Diffs(r.Diffs).Add(planned.Items(verdicts), m.SummaryOnly); m.SummaryOnly || r.Kind != v1.RolloutPullRequest {
+	items := planned.Items(verdicts)
+	m.Review.Changes = group.Diffs(r.Diffs).Add(items, m.SummaryOnly)
+	if m.SummaryOnly || r.Kind != v1.RolloutPullRequest || review.MasksCopies(items) {
 		return nil
 	}
 	room := comment.PullRequestMax

@@ -1,0 +1,125 @@
+package review
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/plan/mark"
+)
+
+// This file handles secrets that the plan does not mark: copies, and earlier versions.
+
+// formerMin is the shortest replaced value that is masked elsewhere. Shorter ones are
+// usually placeholders, and too common to search for.
+const formerMin = 8
+
+// withFormerSecrets also masks the values that a secret replaces, because a rotated secret
+// is in use until the apply.
+func (b builder) withFormerSecrets() builder {
+	var former []string
+	var collect func(before, after side)
+	collect = func(before, after side) {
+		if !before.exists || !after.exists || before.marked() || sameValue(before.value, after.value) {
+			return
+		}
+		switch old := before.value.(type) {
+		case string:
+			if len(old) >= formerMin && !isStructured(before) && !b.secret(old) && (after.marked() || b.secret(after.value)) {
+				former = append(former, old)
+			}
+		case map[string]any:
+			for name := range old {
+				collect(before.field(name), after.field(name))
+			}
+		case []any:
+			if len(old) == 1 { // a nested block; other elements may have shifted
+				first := plan.Step{Kind: plan.Index}
+				collect(before.child(first), after.child(first))
+			}
+		}
+	}
+	for _, p := range b.plans {
+		for _, c := range p.Changes {
+			collect(side{c.Before, nil, c.BeforeSensitive, true}, side{c.After, c.AfterUnknown, c.AfterSensitive, true})
+		}
+	}
+	if len(former) > 0 {
+		b.plans = append(slices.Clip(b.plans), b.plans[0].WithSecrets(former))
+	}
+	return b
+}
+
+// textWithCopy writes an unmarked text that holds a secret, with only the affected lines or
+// leaves masked, and reports whether it did. Otherwise one copy would hide a whole script.
+func (d *differ) textWithCopy(at position, op string, before, after side) bool {
+	if at.depth >= depthMax || mark.Any(before.sensitive) || mark.Any(after.sensitive) || !both[string](before, after) {
+		return false
+	}
+	prefix := ""
+	if old, next, ok := decodeBoth(decodeBase64, before, after); ok {
+		prefix, before, after = "base64 ", old, next
+	} else if isBase64(before) || isBase64(after) {
+		return false
+	}
+	if old, next, ok := decodeBoth(d.decodeSeparableJSON, before, after); ok && (op != OpChange || compareSides(old, next, true) != equal) {
+		at.inDocument = true
+		return d.collection(at, op, prefix+"JSON ", old, next)
+	}
+	secrets, public := map[string]bool{}, false
+	for _, s := range []side{before, after} {
+		text, _ := s.value.(string)
+		lines, _ := splitLines(s)
+		kept := map[string]bool{}
+		for line := range strings.SplitSeq(d.redact(text), "\n") {
+			kept[line] = true
+		}
+		for _, line := range lines {
+			secrets[line] = secrets[line] || !kept[line] || d.secret(line)
+			public = public || len(lines) > 1 && !secrets[line]
+		}
+		if d.secret(text) && !slices.ContainsFunc(lines, func(line string) bool { return secrets[line] }) {
+			return false // it is not known where the secret is
+		}
+	}
+	if public {
+		d.textLines(at, op, prefix, before, after, secrets)
+		return true
+	}
+	return op == OpChange && prefix == "" && d.lineWithCopy(at, before, after)
+}
+
+// decodeSeparableJSON decodes JSON unless a secret spans several of its leaves.
+func (b builder) decodeSeparableJSON(text string) (any, bool) {
+	v, ok := decodeJSON(text)
+	redacted, stillJSON := decodeJSON(b.redact(text))
+	return v, ok && stillJSON && countNodes(v) == countNodes(redacted)
+}
+
+func countNodes(v any) (n int) {
+	object, _ := v.(map[string]any)
+	list, _ := v.([]any)
+	for _, e := range object {
+		n += countNodes(e)
+	}
+	for _, e := range list {
+		n += countNodes(e)
+	}
+	return n + 1
+}
+
+// lineWithCopy writes the change of a line around its secrets, and reports whether it did.
+// Each side must have as many, or one could show another version of a secret.
+func (d *differ) lineWithCopy(at position, before, after side) bool {
+	const mask = "(sensitive)"
+	oldText, newText := before.value.(string), after.value.(string)
+	old, next := d.redact(oldText), d.redact(newText)
+	masks := strings.Count(old, mask)
+	if old == next || masks == 0 || masks != strings.Count(next, mask) || strings.Contains(oldText+newText, mask) ||
+		d.secret(strings.ReplaceAll(old+next, mask, "\x00")) {
+		return false
+	}
+	at.note = joinNotes(at.note, "the sensitive part may change too")
+	d.changedScalar(at, side{value: old, exists: true}, side{value: next, exists: true})
+	return true
+}
