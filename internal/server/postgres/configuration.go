@@ -7,6 +7,7 @@ import (
 	"crypto/subtle"
 	"encoding/base64"
 	"encoding/hex"
+	"slices"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -14,6 +15,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/run"
 )
 
 const configurationID = "cfg_"
@@ -31,7 +33,7 @@ type Configuration struct {
 	ID            string
 	Stack         Stack
 	Speculative   bool // for a plan that is never applied
-	Provisional   bool // not the stack's current one
+	Provisional   bool // not the stack's current one until it is applied
 	AutoQueueRuns bool
 	Source        string // "tfe-api", or "terraform" for a command line
 	Status        string
@@ -174,11 +176,25 @@ func (u *Update) ArchiveConfiguration(ctx context.Context, who identity.Principa
 // sqlNewestConfiguration leaves out what is only for a speculative plan.
 const sqlNewestConfiguration = `
 	SELECT id FROM configurations
-	WHERE stack = @stack AND NOT speculative AND NOT provisional AND status IN ('uploaded', CASE WHEN @uploaded THEN 'uploaded' ELSE 'pending' END)
-	ORDER BY created_at DESC, id DESC LIMIT 1`
+	WHERE stack = @stack AND (promoted_at IS NOT NULL
+		OR NOT speculative AND NOT provisional AND status IN ('uploaded', CASE WHEN @uploaded THEN 'uploaded' ELSE 'pending' END))
+	ORDER BY coalesce(promoted_at, created_at) DESC, id DESC LIMIT 1`
 
-// CurrentConfiguration is the id of the version of a stack that was made last; "" if
-// there is none.
+// sqlPromoteConfiguration also restores an ordinary version that a saved plan overtook.
+const sqlPromoteConfiguration = `
+	UPDATE configurations c SET promoted_at = @at WHERE id = @id AND (provisional
+		OR EXISTS (SELECT FROM configurations p WHERE p.stack = c.stack AND p.provisional AND p.promoted_at > c.created_at))`
+
+// promoteConfiguration makes a saved plan's configuration current when its apply starts.
+// Even a failed apply can create resources, which the previous configuration would destroy.
+func (u *Update) promoteConfiguration(r *Run) {
+	starts := slices.ContainsFunc(r.Events[r.saved:], func(e run.Event) bool { return e.Action == string(run.StageApplying) })
+	if starts && r.Request.Configuration != "" && !r.Request.RefreshOnly {
+		u.tx.send(sqlPromoteConfiguration, pgx.NamedArgs{"id": r.Request.Configuration, "at": u.at})
+	}
+}
+
+// CurrentConfiguration returns the ID of a stack's current version, or "".
 func (v *View) CurrentConfiguration(ctx context.Context, who identity.Principal, stack string) (string, error) {
 	k, err := v.stack(ctx, stack)
 	if err != nil {

@@ -107,6 +107,7 @@ func (u *Update) saveRun(ctx context.Context, r *Run) error {
 		u.wakeRollout(r.Rollout.ID)
 	}
 	u.syncAttempts(r)
+	u.promoteConfiguration(r)
 	for _, e := range r.Events[r.saved:] {
 		u.notify(r.ID)
 		if err := u.recordEvent(ctx, r, e); err != nil {

@@ -245,14 +245,18 @@ func (u *Update) admitRun(ctx context.Context, s Stack) (pool string, err error)
 	return pool, u.checkLaunch(ctx, s, run.PhasePlan)
 }
 
+// sqlAcceptedConfiguration also reports whether other files have been applied since, or are being applied.
 const sqlAcceptedConfiguration = `
-	SELECT record #>> '{request,configuration}', record #>> '{files,configuration}' FROM runs
-	WHERE stack = @stack AND accepted ORDER BY ended_at DESC LIMIT 1`
+	SELECT a.record #>> '{request,configuration}', a.record #>> '{files,configuration}',
+		EXISTS (SELECT FROM runs r WHERE r.stack = @stack AND (r.ended_at > a.ended_at OR r.ended_at IS NULL)
+			AND r.record @> '{"events": [{"action": "applying"}]}' AND r.record #> '{request,refresh_only}' IS DISTINCT FROM 'true'
+			AND r.record #> '{files,configuration}' <> a.record #> '{files,configuration}')
+	FROM (SELECT record, ended_at FROM runs WHERE stack = @stack AND accepted ORDER BY ended_at DESC LIMIT 1) a`
 
 const sqlRunConfiguration = `
 	SELECT id, coalesce(digest, ''), creator_id, speculative FROM configurations
-	WHERE stack = @stack AND (id = @id OR @id = '' AND status = 'uploaded' AND NOT speculative AND NOT provisional)
-	ORDER BY created_at DESC LIMIT 1`
+	WHERE stack = @stack AND (id = @id OR @id = '' AND (promoted_at IS NOT NULL OR status = 'uploaded' AND NOT speculative AND NOT provisional))
+	ORDER BY coalesce(promoted_at, created_at) DESC LIMIT 1`
 
 // selectConfiguration completes q and returns the archive's digest. Unattended runs
 // prefer the last accepted configuration to a newer upload that nobody has reviewed;
@@ -260,7 +264,11 @@ const sqlRunConfiguration = `
 func (u *Update) selectConfiguration(ctx context.Context, s Stack, q *run.Request) (archive, uploader string, err error) {
 	args := pgx.NamedArgs{"stack": s.ID, "id": q.Configuration}
 	if q.Source == run.FromTrigger || q.Source == run.FromDrift {
-		if err := u.tx.QueryRow(ctx, sqlAcceptedConfiguration, args).Scan(&q.Configuration, &archive); !errors.Is(err, pgx.ErrNoRows) {
+		var outdated bool
+		if err := u.tx.QueryRow(ctx, sqlAcceptedConfiguration, args).Scan(&q.Configuration, &archive, &outdated); !errors.Is(err, pgx.ErrNoRows) {
+			if outdated && q.Source == run.FromTrigger { // it could destroy what a partial apply created
+				q.AutoApply = new(false)
+			}
 			return archive, "", err
 		}
 	}

@@ -182,6 +182,7 @@ TABLE configurations
   created_at timestamp with time zone NOT NULL
   uploaded_at timestamp with time zone
   archived_at timestamp with time zone
+  promoted_at timestamp with time zone
   CONSTRAINT configurations_digest_check CHECK ((digest ~ '^sha256:[0-9a-f]{64}$'::text))
   CONSTRAINT configurations_id_check CHECK ((id ~ '^cfg_[0-9A-Za-z]{22}$'::text))
   CONSTRAINT configurations_pkey PRIMARY KEY (id)
@@ -199,6 +200,7 @@ END)
   CONSTRAINT configurations_upload_digest_key UNIQUE (upload_digest)
   CREATE INDEX configurations_by_digest ON public.configurations USING btree (stack, digest)
   CREATE INDEX configurations_by_stack ON public.configurations USING btree (stack, created_at DESC)
+  CREATE INDEX configurations_current ON public.configurations USING btree (stack, COALESCE(promoted_at, created_at) DESC)
 TABLE credential_profiles
   id text NOT NULL
   organisation text NOT NULL

@@ -26,8 +26,8 @@ type partialSetting struct {
 
 const sqlStackSetting = `
 	SELECT o.id, o.name, o.project, o.settings, o.created_at, o.user_tokens, p.id, p.organisation, p.name, p.settings,
-		coalesce((SELECT id FROM configurations WHERE stack = @stack AND NOT speculative AND NOT provisional
-			AND status IN ('uploaded', 'pending') ORDER BY created_at DESC, id DESC LIMIT 1), ''),
+		coalesce((SELECT id FROM configurations WHERE stack = @stack AND (promoted_at IS NOT NULL
+			OR NOT speculative AND NOT provisional AND status IN ('uploaded', 'pending')) ORDER BY coalesce(promoted_at, created_at) DESC, id DESC LIMIT 1), ''),
 		ARRAY(SELECT id FROM variables WHERE coalesce(stack, variable_set) = @stack ORDER BY created_at, id),
 		EXISTS (SELECT FROM tagged WHERE stack = @stack OR project = p.id)
 	FROM projects p JOIN organisations o ON o.id = p.organisation WHERE p.id = (SELECT project FROM stacks WHERE id = @stack)`
