@@ -32,12 +32,18 @@ type archive struct {
 func ReadArchive(r io.Reader, dir string) (Files, error) {
 	a := &archive{data: map[string][]byte{}, links: map[string]string{}, dirs: map[string][]string{}}
 	ancestors := newReader(nil, dir).ancestors()
+	var versionFiles []string
+	for _, ancestor := range ancestors {
+		for _, f := range VersionFiles() {
+			versionFiles = append(versionFiles, path.Join(ancestor, f.Name))
+		}
+	}
 	own, others := archiveBudget, archiveBudget
 	err := tarwalk.Limits{Entries: 200_000, Bytes: 2 << 30}.WalkGzip(r, func(h *tar.Header, content io.Reader) error {
 		name := path.Clean(h.Name)
 		base := path.Base(name)
 		isConfiguration := configurationName().MatchString(base)
-		named := isConfiguration || base == lockFile || slices.ContainsFunc(VersionFiles(), func(f VersionFile) bool { return f.Name == base })
+		named := isConfiguration || base == lockFile || slices.ContainsFunc(VersionFiles(), func(f VersionFile) bool { return path.Base(f.Name) == base })
 		if h.Typeflag != tar.TypeSymlink && (h.Typeflag != tar.TypeReg || !named && h.Size > smallFile) {
 			return nil
 		}
@@ -49,7 +55,7 @@ func ReadArchive(r io.Reader, dir string) (Files, error) {
 			data = nil
 		}
 		budget := &others
-		if named && slices.Contains(ancestors, path.Dir(name)) {
+		if named && (slices.Contains(ancestors, path.Dir(name)) || slices.Contains(versionFiles, name)) {
 			budget = &own
 		}
 		if *budget -= 2*len(name) + len(h.Linkname) + len(data); own < 0 {

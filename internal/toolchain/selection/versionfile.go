@@ -1,6 +1,7 @@
 package selection
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -19,7 +20,7 @@ import (
 
 // A VersionFile is a file of a version manager.
 type VersionFile struct {
-	Name string
+	Name string // relative to the directory that it applies to
 	Tool string // "" if it lists versions by tool
 
 	parse func(text, tool string) (string, error)
@@ -31,8 +32,14 @@ func VersionFiles() []VersionFile {
 		{".opentofu-version", Tofu, parseSingleVersion},
 		{".terraform-version", Terraform, parseSingleVersion},
 		{".tfswitchrc", Terraform, parseSingleVersion},
+		{".tfswitch.toml", "", parseTfswitch},
 		{".mise.toml", "", parseMise},
 		{"mise.toml", "", parseMise},
+		{"mise/config.toml", "", parseMise},
+		{".mise/config.toml", "", parseMise},
+		{".config/mise.toml", "", parseMise},
+		{".config/mise/mise.toml", "", parseMise},
+		{".config/mise/config.toml", "", parseMise},
 		{".tool-versions", "", parseToolVersions},
 	}
 }
@@ -66,6 +73,18 @@ func parseSingleVersion(text, _ string) (string, error) {
 		}
 	}
 	return "", nil
+}
+
+// parseTfswitch reads a version, which is Terraform's unless product says otherwise.
+func parseTfswitch(text, tool string) (string, error) {
+	var config struct{ Version, Product string }
+	if text != "" && toml.Unmarshal([]byte(text), &config) != nil {
+		return "", errors.New("invalid TOML, or version or product is not a string")
+	}
+	if !strings.EqualFold(cmp.Or(config.Product, Terraform), pluginName(tool)) {
+		return "", nil
+	}
+	return config.Version, nil
 }
 
 // pluginName returns a tool's name in asdf and mise.
