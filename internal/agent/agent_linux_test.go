@@ -227,3 +227,66 @@ func TestSSHKey(t *testing.T) {
 	s.Inputs = attempt.Inputs{SSHKey: "canary-1\r\ncanary-2", Variables: []attempt.Variable{{Key: "GIT_SSH_COMMAND", Value: "/work/config/ssh", Env: true}}}
 	lacks(t, s.expect(run.PhasePlan, run.OutcomeFailed, "-i:600:18:(sensitive)"), "canary")
 }
+
+func TestGitCredentials(t *testing.T) {
+	t.Parallel()
+	// The stand-in for git asks the real one for credentials and connects to nothing.
+	s := newServer(t, "tofu", map[string]string{"main.tf": `module "m" { source = "git::https://localhost:1/m.git" }`, "bin/git": `#!/bin/sh
+found=$(echo url=https://localhost:1/m.git | /usr/bin/git credential fill) || exit 128
+echo "$found" | grep -qx 'password=canary/1' && echo "accepted:$ASSIZE_GIT_CREDENTIALS:" $found >&2
+exit 1`})
+	set := func(value string) {
+		s.Inputs.Variables = []attempt.Variable{{Key: "PATH", Value: "/work/config/bin:/usr/bin:/bin", Env: true}, {Key: gitCredentialsVariable, Value: value, Env: true}}
+	}
+	set("https://ci:canary@localhost:2")
+	s.expect(run.PhasePlan, run.OutcomeFailed, "assize variable set app ASSIZE_GIT_CREDENTIALS --env --sensitive")
+	set("https://ci:canary@localhost:2\r\nhttps://ci:canary%2F1@localhost:1/\n")
+	lacks(t, s.expect(run.PhasePlan, run.OutcomeFailed, "accepted::"), "canary", "needs valid credentials")
+	set("canary")
+	lacks(t, s.expect(run.PhasePlan, run.OutcomeFailed, "invalid ASSIZE_GIT_CREDENTIALS"), "canary")
+}
+
+func TestReadsOutsideUpload(t *testing.T) {
+	t.Parallel()
+	s := newServer(t, "tofu", nil)
+	s.Directory, s.Inputs.Variables = "app", []attempt.Variable{{Key: "dir", Value: "../../users"}}
+	for expression, refused := range map[string]bool{
+		`fileset("${path.module}/../../users", "*.yaml")`: true,
+		`fileset(path.module, "../../users/*.yaml")`:      true,
+		`fileset(var.dir, "*")`:                           true,
+		`fileexists(abspath("../../../x"))`:               true,
+		`fileexists("${path.cwd}/../../x")`:               true,
+		`try(file("../../x"), "")`:                        true,
+		`[fileset("../users", "*"), fileexists("/etc/absent"), fileexists("~/absent"), fileexists(abspath("x"))]`: false,
+	} {
+		s.stored["configuration"] = pack(t, map[string]string{"app/main.tf": "variable \"dir\" {}\noutput \"o\" { value = " + expression + " }"})
+		if refused {
+			s.expect(run.PhasePlan, run.OutcomeFailed, "main.tf:2 reads", "outside the upload", "--working-directory")
+		} else {
+			lacks(t, s.expect(run.PhasePlan, run.OutcomeSucceeded), "cannot check")
+		}
+	}
+}
+
+func TestUploadedToolSettings(t *testing.T) {
+	t.Parallel()
+	s := newServer(t, "tofu", nil)
+	s.Directory = "app"
+	for _, c := range []struct {
+		root, own string
+		outcome   run.Outcome
+		want      string
+	}{
+		{"", "tool: terraform", run.OutcomeFailed, "assize stack set app --tool terraform"},
+		{"tool: terraform", "", run.OutcomeFailed, "assize stack set app --tool terraform"},
+		{"", `tool_version: "~> 1.6.0"`, run.OutcomeFailed, "--tool-version '~> 1.6.0'"},
+		{"tool: terraform", "tool: tofu\ntool_version: \">= 1.6\"", run.OutcomeSucceeded, "No changes"},
+	} {
+		files := map[string]string{"app/main.tf": "", "app/.assize.yaml": c.own}
+		if c.root != "" {
+			files["assize.yaml"] = c.root
+		}
+		s.stored["configuration"] = pack(t, files)
+		s.expect(run.PhasePlan, c.outcome, c.want)
+	}
+}

@@ -20,6 +20,9 @@ func (j *job) plan(ctx context.Context) error {
 	if err := j.prepare(j.installConfiguration); err != nil {
 		return err
 	}
+	if err := j.checkUploadedTool(); err != nil {
+		return err
+	}
 	written, err := j.prePlan(ctx)
 	if err != nil {
 		return err
@@ -27,11 +30,11 @@ func (j *job) plan(ctx context.Context) error {
 	if err := j.configurePlan(ctx); err != nil {
 		return err
 	}
-	if err := j.initialise(ctx); err != nil {
+	if err := j.withGitCredentials(func() error { return j.initialise(ctx) }); err != nil {
 		return err
 	}
 	j.redact(nil) // with the text of the modules that init installed
-	if err := j.checkStateTool(ctx); err != nil {
+	if err := cmp.Or(j.checkStateTool(ctx), j.checkUploadedReads()); err != nil {
 		return err
 	}
 	// Before any provider or data source can change them.

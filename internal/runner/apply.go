@@ -97,6 +97,12 @@ func (s *Stack) Apply(ctx context.Context, v *Saved, d gate.Decision) (*api.Stat
 	session.Relay = s.log.relay()
 	note := s.annotateDiagnostics(&session)
 	err = note(session.Apply(ctx, v.copy))
+	if err != nil && ctx.Err() != nil {
+		if id := cloudRunID(v.copy); id != "" {
+			v.detached = true
+			return nil, cloudRunContinues(id)
+		}
+	}
 	if err == nil && s.SkipFinalState {
 		return nil, nil
 	}

@@ -42,7 +42,7 @@ func (s *Stack) redactReport(p *plan.Plan) {
 // It reads the state if it needs to and may, and if [Stack.Apply] has not done so.
 func (s *Stack) RecordApply(ctx context.Context, v *Saved, p *plan.Plan, applyErr error, mayReadState bool) {
 	r := s.Session.Recorder
-	if r == nil || !v.started {
+	if r == nil || !v.started || v.detached {
 		return
 	}
 	result := applyResult{plan: p, progress: &r.Progress, failed: applyErr != nil, blamed: map[string]bool{}}

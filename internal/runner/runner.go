@@ -161,13 +161,8 @@ func (s *Stack) Plan(ctx context.Context, o Options) (_ *Planned, err error) {
 		at.args = append(at.args, "-refresh=false")
 	}
 	p.file = filepath.Join(p.private.path, "plan.tfplan")
-	s.step("planning")
-	note := s.annotateDiagnostics(&at.session)
-	if p.Changes, err = at.session.Plan(ctx, p.file, at.args); err != nil {
-		return nil, note(err)
-	}
-	if err := os.Chmod(p.file, 0o600); err != nil {
-		return nil, problem.New(api.Internal, "%s saved no plan: %w", s.Session.Tool.Name, err)
+	if err := s.runPlan(ctx, at, p); err != nil {
+		return nil, err
 	}
 	if err := s.render(ctx, at, p, o.Flags); err != nil {
 		return nil, err
@@ -182,6 +177,20 @@ func (s *Stack) Plan(ctx context.Context, o Options) (_ *Planned, err error) {
 		s.noteRefreshed(p, began)
 	}
 	return p, nil
+}
+
+// runPlan has the tool write p's file.
+func (s *Stack) runPlan(ctx context.Context, at stage, p *Planned) (err error) {
+	s.step("planning")
+	note := s.annotateDiagnostics(&at.session)
+	output := s.watchCloudRun(&at.session)
+	if p.Changes, err = at.session.Plan(ctx, p.file, at.args); err != nil {
+		return note(err)
+	}
+	if err := os.Chmod(p.file, 0o600); err != nil {
+		return problem.New(api.Internal, "%s saved no plan: %w", s.Session.Tool.Name, err)
+	}
+	return s.checkCloudTool(p.file, output.String(), p.Binding.Workspace)
 }
 
 // configure sets the variables of a plan and returns all its flags.

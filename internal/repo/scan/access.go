@@ -32,6 +32,7 @@ type fileAccess struct {
 	root, home string // absolute; root is "" if the tree is the whole file system
 
 	inputs    map[input]bool
+	anchors   map[string]bool // results of abspath for relative paths
 	mentioned []mention
 	opaque    []hcl.Range // commands and requests that may read any file
 	scripts   [][2]string // already searched: path and working directory
@@ -62,11 +63,37 @@ func (m moduleFiles) Use(name, glob string, at hcl.Range) {
 	_, inside := m.inTree(in.Path)
 	in.outside = !inside && (!path.IsAbs(name) && !strings.HasPrefix(name, "~") || strings.HasPrefix(name, "/"+machinePath+"/"))
 	in.unknown = strings.HasPrefix(name, partial.Hole)
+	in.Relative = m.isRelative(name)
 	m.record(in)
 	if in.unknown {
 		in.Path = path.Join("/", m.root, m.dir)
 		m.record(in)
 	}
+}
+
+// Abs remembers which absolute paths depend on the stack's location.
+func (m moduleFiles) Abs(name string) string {
+	abs := m.fileAccess.Abs(name)
+	if m.isRelative(name) {
+		if m.anchors == nil {
+			m.anchors = map[string]bool{}
+		}
+		m.anchors[abs] = true
+	}
+	return abs
+}
+
+// isRelative reports whether a path starts from the stack's directory, also through abspath or path.cwd.
+func (a *fileAccess) isRelative(name string) bool {
+	if name = slashPath(name); !path.IsAbs(name) {
+		return !strings.HasPrefix(name, "~")
+	}
+	for i := range len(name) + 1 {
+		if (i == len(name) || name[i] == '/') && (a.anchors[name[:i]] || name[:i] == a.root+"/"+a.run.dir) {
+			return true
+		}
+	}
+	return strings.HasPrefix(name, "//") && a.anchors["/"]
 }
 
 func (a *fileAccess) record(in input) {

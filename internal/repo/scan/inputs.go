@@ -30,6 +30,7 @@ type FileInput struct {
 	Path      string // absolute file or directory; may be outside the repository or not exist
 	Pattern   string // doublestar glob below Path; "" for a single file
 	Guessed   bool   // the path is partly or wholly unknown; Path is its known directory
+	Relative  bool   // the configuration gives the path from the stack's directory
 	Mentioned bool   // a local command names the file, which exists; it may also write it
 	Script    bool   // such a file is a script or program
 	Position  string // file:line of the call, relative to the stack's directory

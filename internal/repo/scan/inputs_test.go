@@ -39,11 +39,11 @@ output "b" { value = file(a.b.id) }
 	got, err := scan.FileInputs(o)
 	must(t, err)
 	want := []scan.FileInput{
-		{Path: root + "/app", Pattern: "**", Guessed: true, Position: "../cache/main.tf:3"},
-		{Path: root + "/cache", Pattern: "**", Guessed: true, Position: "../cache/main.tf:3"},
-		{Path: root + "/conf", Pattern: "*.json", Position: "main.tf:7"},
-		{Path: root + "/keys", Pattern: "**/*.pem", Guessed: true, Position: "main.tf:8"},
-		{Path: root + "/x7.txt", Position: "../cache/main.tf:2"},
+		{Path: root + "/app", Pattern: "**", Guessed: true, Relative: true, Position: "../cache/main.tf:3"},
+		{Path: root + "/cache", Pattern: "**", Guessed: true, Relative: true, Position: "../cache/main.tf:3"},
+		{Path: root + "/conf", Pattern: "*.json", Relative: true, Position: "main.tf:7"},
+		{Path: root + "/keys", Pattern: "**/*.pem", Guessed: true, Relative: true, Position: "main.tf:8"},
+		{Path: root + "/x7.txt", Relative: true, Position: "../cache/main.tf:2"},
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)

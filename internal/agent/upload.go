@@ -1,0 +1,64 @@
+package agent
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/toolchain/selection"
+)
+
+// checkUploadedReads refuses a configuration that reads above its upload. fileset and
+// fileexists would find nothing there, and the plan would destroy what depends on them.
+func (j *job) checkUploadedReads() error {
+	if j.Repository != nil || j.Request.Destroy {
+		return nil
+	}
+	read, err := j.stack.ReadOutside(j.tree.Name())
+	if read != nil {
+		return fmt.Errorf("%s reads %.200q, which is outside the upload, so give the stack's path from a directory that contains both: assize stack set %s --working-directory DIR",
+			read.Position, read.Path, j.Stack)
+	}
+	if err != nil { // the tool reports invalid syntax, and may know syntax that the scanner does not
+		j.warn("cannot check that the files that the configuration reads are in the upload: " + err.Error())
+	}
+	return nil
+}
+
+// checkUploadedTool refuses a run whose tool differs from the settings in its upload. The
+// server's settings select the tool, so that an upload cannot move a state to the other one.
+func (j *job) checkUploadedTool() error {
+	if j.Repository != nil {
+		return nil
+	}
+	tool, version, err := j.uploadedToolSettings()
+	if err != nil {
+		return err
+	}
+	if tool != "" && tool != j.Tool.Name {
+		return fmt.Errorf("the uploaded settings say `tool: %s`, but the server selected %s; remove that setting, or run: assize stack set %s --tool %s --tool-version latest",
+			tool, selection.Product(j.Tool.Name), j.Stack, tool)
+	}
+	choice, err := selection.Select(selection.Input{Tool: selection.Claim{Value: j.Tool.Name}, Version: selection.Claim{Value: version, Source: "tool_version"}})
+	if err == nil && !choice.Candidates[0].Allows(j.Tool.Version) {
+		return fmt.Errorf("the uploaded settings say `tool_version: %s`, but the server selected %s; remove that setting, or run: assize stack set %s --tool-version '%s'",
+			version, j.Tool.Version, j.Stack, version)
+	}
+	return err
+}
+
+func (j *job) uploadedToolSettings() (tool, version string, err error) {
+	config := repo.Config{Root: j.tree.Name(), Settings: &settings.Root{}}
+	if _, absent := j.tree.Stat(repo.ConfigName); absent == nil { // otherwise the search would leave the upload
+		if config, err = repo.Settings(j.tree.Name()); err != nil {
+			return "", "", err
+		}
+	}
+	own, err := config.Directory(j.dir)
+	if err != nil {
+		return "", "", err
+	}
+	own = cmp.Or(own, &settings.Directory{})
+	return cmp.Or(own.Tool.Value, config.Settings.Tool.Value), cmp.Or(own.ToolVersion.Value, config.Settings.ToolVersion.Value), nil
+}

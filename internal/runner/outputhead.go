@@ -1,0 +1,47 @@
+package runner
+
+import (
+	"io"
+	"sync"
+
+	"github.com/assize-iac/assize/internal/tofu"
+)
+
+const outputHeadMax = 1 << 20
+
+// An OutputHead keeps the first MiB of what a tool prints.
+type OutputHead struct {
+	mu   sync.Mutex
+	text []byte
+}
+
+// Watch copies a session's output to h.
+func (h *OutputHead) Watch(session *tofu.Session) {
+	shared := session.Out == session.Err // two writers would change the order
+	if session.Out = h.tee(session.Out); shared {
+		session.Err = session.Out
+	} else {
+		session.Err = h.tee(session.Err)
+	}
+}
+
+func (h *OutputHead) tee(w io.Writer) io.Writer {
+	if w == nil {
+		return h
+	}
+	return io.MultiWriter(w, h)
+}
+
+func (h *OutputHead) Write(p []byte) (int, error) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.text = append(h.text, p[:min(len(p), outputHeadMax-len(h.text))]...)
+	return len(p), nil
+}
+
+// String returns the text without colours.
+func (h *OutputHead) String() string {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return tofu.StripColor(string(h.text))
+}
