@@ -89,6 +89,11 @@ func (p *jobPrinter) print(event local.Event) error {
 		if err := printVerdicts(out, errs, e.Verdicts, e.Overrides, p.look); err != nil {
 			return err
 		}
+		if p.held != nil && e.Blocked == "" {
+			for _, note := range report.CoverageNotes(e.Verdicts) {
+				report.Problem(p.held.errs, "note", note)
+			}
+		}
 		switch e.Blocked {
 		case run.PhasePlan:
 			fmt.Fprint(errs, "\nno plan file was written\n")

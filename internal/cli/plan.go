@@ -105,6 +105,7 @@ func runPlan(ctx context.Context, g *Globals, o planOptions) error {
 	if err != nil {
 		return err
 	}
+	g.warn(j.Config.IgnoredSettings(j.Key.Path)...)
 	ctx, printer, stop := g.attach(ctx, j, o.json)
 	defer stop()
 	if o.json {

@@ -35,6 +35,7 @@ type rolloutCommand struct {
 
 	planning bool // an apply plans only some stacks again, so their changes are no overview
 	overview overview
+	notes    quietNotes
 }
 
 // withRollout scans the repository and calls do with an interruptible context.
@@ -48,6 +49,7 @@ func (g *Globals) withRollout(ctx context.Context, c choice, json bool, do func(
 	if c.deployed {
 		c.includeDeployed(cfg)
 	}
+	cfg.External.AddOptions(cfg.Root, g.tool)
 	repository, err := repo.Load(ctx, cfg)
 	if err != nil {
 		return err
@@ -80,6 +82,9 @@ func (r *rolloutCommand) Attach(j *local.Job, output io.Writer) {
 	session.Plain, session.Terse, session.Force = r.g.plain(r.g.Out), true, r.force
 	j.Stack.Ask = r.g.asker(r.interrupted, j, r.board.pause)
 	j.Emit = (&jobPrinter{job: j, look: r.g.reportOptions()}).print
+	if r.choice.quiet && !r.json {
+		r.notes.watch(j)
+	}
 	if r.printsOverview() || summaryPath() != "" {
 		r.overview.watch(j, r.planning)
 	}
@@ -115,6 +120,7 @@ func (r *rolloutCommand) finish(result api.Rollout, err error) error {
 		if r.printsOverview() {
 			err = errors.Join(err, r.overview.print(r.board.writer(), r.g.pageOptions(), result.Stacks, r.choice.dir))
 		}
+		r.notes.flush(r.board.writer())
 		err = errors.Join(err, r.board.close(result), summarize(result), r.overview.summarize(result.Stacks))
 		r.board, r.planning, r.overview = nil, false, overview{}
 	}

@@ -53,6 +53,10 @@ func (r *Repository) Affected(ctx context.Context, ref string) (api.Affected, er
 	return a, err
 }
 
+// Changed reports whether the last call of [Repository.Affected] found a change to a
+// path, even an ignored one.
+func (r *Repository) Changed(name string) bool { return slices.Contains(r.paths, name) }
+
 // directories returns the paths that are directories, such as submodules.
 func (r *Repository) directories(paths []string) (dirs []string) {
 	for _, name := range paths {

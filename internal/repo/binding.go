@@ -11,7 +11,9 @@ import (
 
 	"github.com/bmatcuk/doublestar/v4"
 
+	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/policy/except"
+	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
@@ -24,10 +26,16 @@ type Misfit struct {
 	Pattern string
 	Below   string // a missed stack below a folder that it matches; "" if it matches nothing
 	Partial bool   // it also matches a stack
+
+	// Replacement is set if the pattern's syntax turns a policy off. It covers the stacks meant.
+	Replacement string
 }
 
 // Fixed returns the pattern that includes everything below the matched folders.
 func (m Misfit) Fixed() string {
+	if m.Replacement != "" {
+		return m.Replacement
+	}
 	dir, instance, named := strings.Cut(m.Pattern, ":")
 	if named {
 		return withDescendants(dir) + ":" + instance
@@ -35,8 +43,15 @@ func (m Misfit) Fixed() string {
 	return withDescendants(dir)
 }
 
-// Err returns the error for a pattern that matches only folders above stacks, or nil.
+// Err returns the error for a pattern that matches only folders above stacks or can
+// never match, or nil.
 func (m Misfit) Err() error {
+	if m.Replacement != "" && strings.HasPrefix(m.Pattern, "!") {
+		return problem.New(api.Invalid, "%s: %q matches no stack, because patterns cannot be negated; list the stacks that the policy applies to", m.Setting, m.Pattern)
+	}
+	if m.Replacement != "" {
+		return problem.New(api.Invalid, "%s: %q matches no stack, because policies take directories, not instances; write %q", m.Setting, m.Pattern, m.Replacement)
+	}
 	if m.Below == "" || m.Partial {
 		return nil
 	}
@@ -45,6 +60,9 @@ func (m Misfit) Err() error {
 
 func (m Misfit) String() string {
 	switch {
+	case m.Replacement != "":
+	case m.Below == "" && strings.HasPrefix(m.Pattern, "!"):
+		return fmt.Sprintf("%s: %q matches no stack and excludes none; patterns cannot be negated", m.Setting, m.Pattern)
 	case m.Below == "" && strings.Contains(m.Pattern, ":"):
 		return fmt.Sprintf("%s: %q matches no stack; only exceptions can name an instance, policies take directories", m.Setting, m.Pattern)
 	case m.Below == "" && strings.HasSuffix(m.Pattern, "/*"):
@@ -165,10 +183,32 @@ func (p patternCheck) misfits(setting string, patterns []string, instances bool)
 	for i, glob := range globs {
 		if m, ok := p.misfit(files, glob, globs); ok {
 			m.Setting, m.Pattern = setting, patterns[i]
+			if !instances && m.Below == "" {
+				m.Replacement = p.replacement(files, glob, globs)
+			}
 			out = append(out, m)
 		}
 	}
 	return out
+}
+
+// replacement returns a pattern for the stacks that a policy misses because glob is negated
+// or names an instance. It returns "" if other patterns in all may cover them.
+func (p patternCheck) replacement(files fs.FS, glob string, all []string) string {
+	if !slices.ContainsFunc(all, func(other string) bool { return !strings.HasPrefix(other, "!") }) {
+		return "**"
+	}
+	dir, _, named := cutInstance(glob)
+	if !named || dir == "" || matchesAny(all, dir) {
+		return ""
+	}
+	switch m, misfit := p.misfit(files, dir, all); {
+	case !misfit:
+		return dir
+	case m.Below != "":
+		return withDescendants(dir)
+	}
+	return ""
 }
 
 // misfit checks one of the globs in all.

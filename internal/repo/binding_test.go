@@ -33,7 +33,10 @@ func TestMisfits(t *testing.T) {
 		`"**/net"`:                   "matches no stack",
 		`"infra/*/db/*"`:             "matches no stack",
 		`infra/dev/main.tf`:          "matches no stack",
-		`"infra/dev:eu"`:             "matches no stack",
+		`"infra/dev:eu"`:             `write "infra/dev"`,
+		`"infra/prod:eu"`:            `write "infra/prod/**"`,
+		`"infra/dev:eu", "infra/**"`: "matches no stack",
+		`"!infra/dev", "infra/**"`:   "excludes none",
 	} {
 		root := t.TempDir()
 		files["assize.yaml"] = &fstest.MapFile{Data: []byte("policies: [{path: p.json, stacks: [" + patterns + "]}]")}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/settings"
 )
 
@@ -21,10 +22,14 @@ const ConfigName = "assize.yaml"
 // misnamed is what people call it who call their other files so.
 const misnamed = "assize.yml"
 
+// External describes the inputs of plans that come from outside the repository.
+type External = scan.External
+
 // A Config is what assize.yaml says, with the directory it was found in.
 type Config struct {
 	Root     string // absolute
 	Settings *settings.Root
+	External External // inputs of plans that no settings file shows
 	Outer    []Config // those above it in the checkout, the outermost first: their policies bind as well; none has an Outer
 }
 

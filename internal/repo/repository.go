@@ -46,6 +46,10 @@ func Open(ctx context.Context, dir string) (*Repository, error) {
 
 // Load scans the stacks that cfg governs.
 func Load(ctx context.Context, cfg Config) (*Repository, error) {
+	for _, entry := range os.Environ() {
+		name, value, _ := strings.Cut(entry, "=")
+		cfg.External.AddEnvironment(cfg.Root, name, value)
+	}
 	r := &Repository{Config: cfg}
 	var err error
 	if r.event, err = git.GitHubEvent(os.Getenv); err != nil {
@@ -130,7 +134,7 @@ func (r *Repository) find(arg string) ([]stack.Key, error) {
 // Effective returns the settings of a stack, including environment variable overrides.
 func (c Config) Effective(key stack.Key) (out settings.Effective, warnings []string, err error) {
 	directory, err := c.Directory(key.Path)
-	if err != nil {
+	if err := cmp.Or(err, c.checkSettingsName(key.Path)); err != nil {
 		return out, nil, err
 	}
 	matched, err := c.MatchVarFiles(key.Path)

@@ -16,6 +16,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/settings"
 )
 
@@ -61,6 +62,31 @@ func (c Config) directory(dir string) (*settings.Directory, error) {
 		return nil, unreadable(name, err)
 	}
 	return settings.ParseDirectory(name, data)
+}
+
+// checkSettingsName refuses a stack whose settings are in a file that is not read.
+func (c Config) checkSettingsName(dir string) error {
+	full := filepath.Join(c.Root, filepath.FromSlash(dir))
+	proper, _ := os.Stat(filepath.Join(full, DirectoryConfigName)) // it may be a link to the other
+	for _, name := range []string{"." + misnamed, misnamed} {
+		if info, err := os.Stat(filepath.Join(full, name)); err == nil && !os.SameFile(info, proper) {
+			return problem.New(api.Invalid, "unsupported file name %s: its settings would be ignored", path.Join(dir, name)).
+				WithHint("rename it to %s, or remove it", DirectoryConfigName)
+		}
+	}
+	return nil
+}
+
+// IgnoredSettings returns a warning for each .assize.yaml above a stack that belongs to no
+// stack. It is for commands that do not scan the repository.
+func (c Config) IgnoredSettings(dir string) (warnings []string) {
+	for files := os.DirFS(c.Root); fs.ValidPath(dir) && dir != "."; {
+		dir = path.Dir(dir)
+		if _, err := fs.Stat(files, path.Join(dir, DirectoryConfigName)); err == nil && !scan.Inspect(files, dir, c.Settings.Tool.Value).Configuration {
+			warnings = append(warnings, scan.IgnoredSettingsWarning(dir))
+		}
+	}
+	return warnings
 }
 
 // MatchVarFiles lists the files of the directory dir that

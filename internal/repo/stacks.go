@@ -1,6 +1,7 @@
 package repo
 
 import (
+	"cmp"
 	"path"
 	"slices"
 	"strings"
@@ -27,7 +28,7 @@ func (c Config) Stacks(repo string) (scan.Result, error) {
 	}
 	cache := scan.OpenCache(c.Root)
 	r, err := scan.Scan(files, scan.Options{
-		Rules: c.rules(), Repo: repo, Tool: c.Settings.Tool.Value, Instances: c.instances, Cache: cache,
+		Rules: c.rules(), Repo: repo, Tool: c.Settings.Tool.Value, Instances: c.instances, External: c.External, Cache: cache,
 	})
 	if err == nil && len(r.Stacks) >= keptMin {
 		_ = cache.Save() // without it the next scan is slower, and no less right
@@ -55,7 +56,7 @@ func (c Config) rules() scan.Rules {
 // without a link.
 func (c Config) instances(dir string) ([]settings.Effective, []string, error) {
 	d, err := c.directory(dir)
-	if err != nil {
+	if err := cmp.Or(err, c.checkSettingsName(dir)); err != nil {
 		return nil, nil, err
 	}
 	matched, err := c.MatchVarFiles(dir)

@@ -19,11 +19,12 @@ import (
 )
 
 // OpenCheckout scans a work tree of a server's mirror. name is owner/repo.
-func OpenCheckout(checkout *git.Checkout, name string) (*Repository, error) {
+func OpenCheckout(checkout *git.Checkout, name string, external External) (*Repository, error) {
 	cfg, err := Settings(checkout.Dir())
 	if err != nil {
 		return nil, err
 	}
+	cfg.External = external
 	return scanCheckout(cfg, checkout, name)
 }
 
@@ -46,7 +47,7 @@ func (r *Repository) AffectedUnder(ctx context.Context, base *Repository, commit
 	changes := stack.Changes{Paths: r.paths, Directories: r.directories(r.paths), Ignore: base.Config.Ignores, Only: !base.Config.Settings.Propagate.Dependents.Value}
 	graphs := []stack.Graph{base.Graph}
 	if !sameFile(r.Config.Root, base.Config.Root, ConfigName) {
-		trusted, err := scanCheckout(Config{Root: r.Config.Root, Settings: base.Config.Settings}, r.checkout, r.Scan.Repo)
+		trusted, err := scanCheckout(Config{Root: r.Config.Root, Settings: base.Config.Settings, External: r.Config.External}, r.checkout, r.Scan.Repo)
 		if err != nil {
 			return a, err
 		}

@@ -44,7 +44,7 @@ func StackList(keys []string) string {
 	return cmp.Or(strings.Join(shown, ", "), "no stacks")
 }
 
-// FindingLines returns a line of plain text for each error and finding, the worst first.
+// FindingLines returns a line of plain text for each error, finding and note, the worst first.
 func FindingLines(verdicts []api.Verdict) (lines []string) {
 	var findings []api.Finding
 	for _, v := range verdicts {
@@ -60,6 +60,9 @@ func FindingLines(verdicts []api.Verdict) (lines []string) {
 	}
 	for _, f := range ranked(findings) {
 		lines = append(lines, shorten(strings.TrimSpace(level(f)+" "+f.Rule+") "+f.Address)+": "+f.Message, spanMax))
+	}
+	for _, note := range CoverageNotes(verdicts) {
+		lines = append(lines, shorten("NOTE "+note, spanMax))
 	}
 	return lines
 }

@@ -104,6 +104,35 @@ func briefNotes(v api.Verdict) []string {
 	return v.Notes
 }
 
+// CoverageNotes returns the notes on what policies left unchecked, for output that omits
+// their verdicts. A policy's idle rules share one line, which has no count so that
+// stacks can be grouped by it.
+func CoverageNotes(verdicts []api.Verdict) (lines []string) {
+	for _, v := range verdicts {
+		var idle []string
+		notes := slices.DeleteFunc(slices.Clone(v.Notes), func(note string) bool { return strings.HasPrefix(note, "strict Rego: ") })
+		for _, r := range v.Rules {
+			if i := slices.Index(notes, policy.IdleNote(r.Rule)); i >= 0 {
+				idle, notes = append(idle, r.Rule), slices.Delete(notes, i, i+1)
+			}
+		}
+		switch {
+		case len(idle) == 1:
+			notes = append(notes, policy.IdleNote(idle[0]))
+		case len(idle) > 1 && len(idle) == len(v.Rules):
+			notes = append(notes, "all rules looked at nothing in this plan")
+		case len(idle) > maxIdleNotes:
+			notes = append(notes, "several rules looked at nothing in this plan")
+		case len(idle) > 1:
+			notes = append(notes, "rules "+strings.Join(idle, ", ")+" looked at nothing in this plan")
+		}
+		for _, note := range notes {
+			lines = append(lines, strings.TrimPrefix(v.Path, "./")+": "+note)
+		}
+	}
+	return lines
+}
+
 // noteLines returns the notes of a verdict, one a line.
 func noteLines(v api.Verdict) string {
 	if len(v.Notes) == 0 {

@@ -54,6 +54,8 @@ type Member struct {
 	Reads    []string       `json:"reads"`    // keys of the stacks whose state it reads
 	PerMode  []string       `json:"per_mode"` // variables that may differ between plan and apply
 
+	CommitsState bool `json:"commits_state,omitempty"` // the change adds or edits its local state file
+
 	// From the default branch.
 	Policies    []run.Policy `json:"policies"`
 	Teams       []string     `json:"teams"`

@@ -34,6 +34,9 @@ func RunsAfterPlan(name string) bool {
 	return path.Dir(name) == HooksDir && slices.Contains([]string{"post-plan.sh", "pre-apply.sh", "post-apply.sh"}, path.Base(name))
 }
 
+// documents matches the files that stacks.ignore hides by default.
+const documents = "**/{*.md,README,README.adoc,README.rst,README.txt}"
+
 // readInputs brings in the stacks that read a changed path. Ignore patterns do
 // not apply: a Markdown template is as much an input as any other file.
 func (s *search) readInputs(c Changes) {
@@ -53,6 +56,9 @@ func (s *search) readInputs(c Changes) {
 			name, _ := SplitGlob(glob)
 			add(name, glob, i)
 		}
+		for _, name := range st.Mentioned {
+			add(name, documents, i)
+		}
 		for _, via := range s.via[i] {
 			owned[via] = append(owned[via], i)
 		}
@@ -67,6 +73,9 @@ func (s *search) readInputs(c Changes) {
 			}
 			for glob, stacks := range readers[name] {
 				matches := func(p string) bool { return doublestar.MatchUnvalidated(glob, p) }
+				if glob == documents && !matches(p) {
+					continue
+				}
 				// A submodule or link that contains the whole pattern changes as one path.
 				if glob != "" && !strings.HasPrefix(name+"/", p+"/") && !slices.ContainsFunc(parents, matches) && !slices.Contains(c.Directories, p) {
 					continue

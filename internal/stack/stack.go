@@ -26,6 +26,7 @@ type Stack struct {
 	Inputs        []string         // files and directories that it reads or watches, ignored or not; relative to the root
 	WatchGlobs    []string         // likewise, as doublestar patterns
 	Implied       []string         // like Inputs, but not listed as watched: hooks, and version files that would apply if they existed
+	Mentioned     []string         // paths that providers, remote modules or programs are given; Markdown and README files there count, ignored or not
 	OpaqueRead    string           // position of a script or request with unknown inputs; "" if watch is set
 }
 

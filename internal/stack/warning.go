@@ -120,6 +120,9 @@ func (g Graph) Warnings(keys []Key, changed []string) []string {
 			return changed != nil || len(keys) < len(g.stacks) && !dirs[w.Dir]
 		case dirs[w.Dir], w.Cause == Unreadable:
 			return false
+		case w.Cause == UnusedSettings: // it was probably meant for the stacks below it
+			below := func(k Key) bool { return w.Dir == "." || strings.HasPrefix(k.Path, w.Dir+"/") }
+			return !slices.ContainsFunc(keys, below) && (changed != nil || len(keys) < len(g.stacks))
 		case w.Cause == LeftOut: // it may use the changed code, or read a changed state
 			return !code && len(keys) < len(g.stacks)
 		case w.Cause == UnknownState:

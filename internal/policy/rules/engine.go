@@ -76,6 +76,7 @@ func Judge(loaded []Rule, p *plan.Plan) api.Verdict {
 	for i := range loaded {
 		v.Rules[i] = api.RuleCount{Rule: loaded[i].ID, Matched: j.run(&loaded[i])}
 		v.Notes = append(v.Notes, loaded[i].unmatchedPaths(p)...)
+		v.Notes = append(v.Notes, loaded[i].missedInstances(p)...)
 	}
 	for _, seen := range j.seen {
 		if seen {

@@ -49,6 +49,20 @@ func (r *Rule) unmatchedPaths(p *plan.Plan) (notes []string) {
 	return notes
 }
 
+// missedInstances returns a note for each address of the rule that names a resource whose
+// instances it does not select.
+func (r *Rule) missedInstances(p *plan.Plan) (notes []string) {
+	for _, glob := range r.Addresses {
+		missed := func(c plan.Change) bool {
+			return strings.HasPrefix(c.Address, glob.String()+"[") && strings.HasSuffix(c.Address, "]") && !r.selectsAddress(&c)
+		}
+		if slices.ContainsFunc(p.Changes, missed) {
+			notes = append(notes, fmt.Sprintf("rule %s: address %s does not match its instances; add \"%s[*]\"", r.ID, glob, glob))
+		}
+	}
+	return notes
+}
+
 // unmatchedStep returns the first step of path that no selected resource has, and the
 // keys found in its place. keys is nil if the path exists, or if it only ends at
 // null, unknown or empty values, which say nothing about its spelling. If conditional,

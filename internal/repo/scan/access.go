@@ -212,6 +212,7 @@ func (a *fileAccess) mention(text string, kind siteKind) {
 		words = []string{text}
 	}
 	for _, word := range words {
+		a.mentionNearby(word, len(words) == 1)
 		if known, _, partly := strings.Cut(word, partial.Hole); partly && kind == mentionSite {
 			if word, _ = path.Split(known); word == "" {
 				continue
@@ -221,6 +222,22 @@ func (a *fileAccess) mention(text string, kind siteKind) {
 		if ok && (strings.Contains(word, "../") || path.IsAbs(word)) && name != "." && !strings.HasPrefix(a.run.dir+"/", name+"/") {
 			a.mentioned = append(a.mentioned, mention{name, kind})
 		}
+	}
+}
+
+// mentionNearby records a word that may name a path in the stack's own directory. That
+// directory itself counts only if the word is the whole value.
+func (a *fileAccess) mentionNearby(word string, whole bool) {
+	if known, _, partly := strings.Cut(word, partial.Hole); partly {
+		dir, _ := path.Split(known)
+		if dir == "" && !strings.HasSuffix(word, ".md") {
+			return
+		}
+		word = dir
+	}
+	name, ok := a.inTree(word)
+	if ok && (name == a.run.dir && whole || name != a.run.dir && (a.run.dir == "." || strings.HasPrefix(name, a.run.dir+"/"))) {
+		a.mentioned = append(a.mentioned, mention{name, nearbySite})
 	}
 }
 

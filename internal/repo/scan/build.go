@@ -181,7 +181,7 @@ func (s *scanner) buildInstance(dir string, e settings.Effective, b *building) {
 	st.Reads = sortedStates(append(st.Reads, s.readsOf(d, st.Key, b)...))
 	st.WatchPaths = s.watched(d, modules, files)
 	// An unconfigured workspace may be selected outside Assize, so paths must not assume the default.
-	s.watchInputs(&st, s.evaluate(d, tool, workspace, given), e, b)
+	s.watchInputs(&st, func() scope { return s.evaluate(d, tool, workspace, given) }, given, e, b)
 	b.warn(stack.InvalidVarFile, given.warnings...)
 	st.TreeHash = treeHash(e, tool, files)
 	b.stacks = append(b.stacks, st)

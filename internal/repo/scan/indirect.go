@@ -31,8 +31,15 @@ func isPathName(name []byte) bool {
 	return false
 }
 
+// isDirectoryName reports whether an argument's name suggests that it holds a local directory.
+func isDirectoryName(name []byte) bool {
+	return slices.ContainsFunc([]string{"dir", "directory", "folder", "source_path", "chart", "context"}, func(suffix string) bool {
+		return bytes.HasSuffix(name, []byte(suffix))
+	})
+}
+
 // hasComputedPath reports whether source may set such an argument to anything but a
-// plain string.
+// plain string, or names a relative directory.
 func hasComputedPath(source []byte) bool {
 	for _, separator := range []string{"=", `":`} {
 		for name, rest, found := bytes.Cut(source, []byte(separator)); found; name, rest, found = bytes.Cut(rest, []byte(separator)) {
@@ -44,7 +51,7 @@ func hasComputedPath(source []byte) bool {
 			if bytes.HasSuffix(name, []byte("source")) && !(quoted && bytes.Contains(value, []byte("}/"))) {
 				continue // more often a network address
 			}
-			if !quoted || bytes.Contains(value, []byte("${")) {
+			if !quoted || bytes.Contains(value, []byte("${")) || isDirectoryName(name) && !bytes.HasPrefix(value, []byte("/")) {
 				return true
 			}
 		}

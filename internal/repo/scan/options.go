@@ -17,6 +17,10 @@ const argsVariable = "TF_CLI_ARGS"
 // An option is a word that starts with a dash, and its value or else the next word.
 type option struct{ name, value string }
 
+func (o option) namesFile() bool {
+	return strings.HasSuffix(o.name, "-file") || o.name == "backend-config" && !strings.Contains(o.value, "=")
+}
+
 func parseOptions(text *string) (options []option) {
 	if text == nil {
 		return nil
@@ -61,7 +65,7 @@ func optionFiles(env map[string]settings.PerMode) (files []string) {
 			continue
 		}
 		for _, o := range slices.Concat(parseOptions(modes.Plan), parseOptions(modes.Apply), parseOptions(modes.Drift)) {
-			if strings.HasSuffix(o.name, "-file") || o.name == "backend-config" && !strings.Contains(o.value, "=") {
+			if o.namesFile() {
 				files = append(files, o.value)
 			}
 		}

@@ -42,6 +42,8 @@ type Options struct {
 	// called from several goroutines. nil is one stack a directory.
 	Instances func(dir string) (all []settings.Effective, warnings []string, err error)
 
+	External External
+
 	Cache *Cache // what earlier scans know; nil is nothing
 }
 
@@ -206,6 +208,9 @@ func (s *scanner) choose() {
 		included := matches(s.Include, dir) && !s.excluded(dir)
 		switch {
 		case d == nil:
+			if names := s.dirs[dir]; slices.Contains(names, settingsName) && !slices.ContainsFunc(names, isConfiguration) && !s.excluded(dir) {
+				s.warn(stack.UnusedSettings, dir, IgnoredSettingsWarning(dir))
+			}
 		case included && len(d.files) == 0 && !d.estate && len(d.problems) == 0:
 			d.problems = append(d.problems, problem.New(api.Invalid, "stacks.include names %s, which contains no configuration", quote(dir)))
 			s.broken = append(s.broken, dir)
@@ -257,9 +262,14 @@ func (s *scanner) warnMissing() {
 func (s *scanner) warnIdle(d *directory) {
 	for _, f := range d.extra {
 		if path.Base(f.name) == settingsName {
-			s.warn(stack.UnusedSettings, d.path, quote(f.name)+" is ignored: its directory is not a stack")
+			s.warn(stack.UnusedSettings, d.path, IgnoredSettingsWarning(d.path))
 		}
 	}
+}
+
+// IgnoredSettingsWarning returns the warning about the .assize.yaml in dir, which is no stack.
+func IgnoredSettingsWarning(dir string) string {
+	return quote(path.Join(dir, settingsName)) + " is ignored: its directory is not a stack"
 }
 
 // candidate reports whether a directory is a stack if nobody calls it. One that

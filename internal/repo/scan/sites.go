@@ -35,6 +35,7 @@ const (
 	outputSite                    // its value is a path that is written, or a state
 	commandSite                   // its value is a command that runs locally
 	urlSite                       // its value is a URL that the provider requests
+	nearbySite                    // only of a mention: a word that may be a path in the stack's own directory
 )
 
 // pathArguments classifies the arguments that are known to hold paths.
@@ -89,13 +90,18 @@ func (d *directory) findSites(body hcl.Body, source []byte, override bool) {
 	}
 }
 
+// namesDocument reports whether source may name a file that stacks.ignore hides by default.
+func namesDocument(source []byte) bool {
+	return bytes.Contains(source, []byte(`.md"`)) || bytes.Contains(source, []byte("README"))
+}
+
 func mayHaveSites(source []byte) bool {
 	for _, word := range []string{"_file", "../", "external", "provisioner", `"http"`, " http "} {
 		if bytes.Contains(source, []byte(word)) {
 			return true
 		}
 	}
-	return partial.MayReadFiles(source) || hasComputedPath(source)
+	return partial.MayReadFiles(source) || hasComputedPath(source) || namesDocument(source)
 }
 
 type siteFinder struct {
@@ -123,7 +129,8 @@ func (f siteFinder) search(body hcl.Body, repeats []*repetition) {
 			kind = commandSite
 		case partial.MayReadFiles(text):
 			kind = callSite
-		case kind != outputSite && f.mentions != callSite && !isSource && bytes.Contains(text, []byte("../")):
+		case kind != outputSite && f.mentions != callSite && !isSource && name != "description" && namesDocument(text),
+			kind != outputSite && f.mentions != callSite && !isSource && bytes.Contains(text, []byte("../")):
 			kind = f.mentions
 		case kind != outputSite && f.mentions == mentionSite && !isSource && hasComputedPath(text):
 			kind = mentionSite

@@ -65,8 +65,9 @@ type assignment struct {
 	read     func() []varFile // in the order in which the tool merges them
 	warnings []string
 
-	incomplete bool // a required variable had no value
-	noDefaults bool // treat defaults as unknown
+	usedDefault bool // a variable had its default
+	incomplete  bool // a required variable had no value
+	noDefaults  bool // treat defaults as unknown
 }
 
 // assign says what the variables of the stack of directory d are. It reads var
@@ -191,6 +192,7 @@ func (a *assignment) value(name string, attrs map[string]hcl.Expression) cty.Val
 		a.incomplete = true
 		return cty.DynamicVal
 	case set == nil:
+		a.usedDefault = true
 		return literal(attrs["default"])
 	default:
 		return fromText(*set, attrs)

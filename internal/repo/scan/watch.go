@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"github.com/bmatcuk/doublestar/v4"
+	"github.com/hashicorp/hcl/v2"
+	"github.com/zclconf/go-cty/cty"
 
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
@@ -13,12 +15,73 @@ import (
 
 // watchInputs adds the files that a stack reads and those that its settings
 // list (docs/scan.md#watched-files).
-func (s *scanner) watchInputs(st *stack.Stack, sc scope, e settings.Effective, b *building) {
-	sc.visitSites()
+func (s *scanner) watchInputs(st *stack.Stack, evaluate func() scope, given *assignment, e settings.Effective, b *building) {
 	w := watcher{s.tree, st, map[[2]string]bool{}}
-	for in := range sc.run.files.inputs {
-		name, inside := sc.run.files.inTree(in.Path)
+	passes := s.visitInputs(evaluate, given)
+	for _, p := range passes {
+		w.addReads(p, b)
+	}
+	files := passes[0].files
+	if len(files.opaque) > 0 && len(e.Watch) == 0 {
+		st.OpaqueRead = position(files.opaque[0])
+	}
+	for _, glob := range e.Watch {
+		w.add(stack.SplitGlob(glob))
+	}
+	for _, file := range slices.Concat(optionFiles(e.Env), s.External.VarFiles, s.External.Files) {
+		if name, inside := files.inTree(file); inside {
+			w.add(name, "")
+		}
+	}
+	s.watchImplied(w)
+	for _, p := range passes {
+		s.watchMentions(w, p.files.mentioned)
+	}
+	st.WatchPaths, st.WatchGlobs, st.Mentioned = sortedSet(st.WatchPaths), sortedSet(st.WatchGlobs), sortedSet(st.Mentioned)
+	st.Inputs = slices.DeleteFunc(sortedSet(st.Inputs), func(name string) bool { return matches(st.WatchGlobs, name) })
+}
+
+// An inputPass holds the reads of a stack for one choice of variable values.
+type inputPass struct {
+	files       *fileAccess
+	speculative bool // nothing shows that these values are used, so it causes no warnings
+}
+
+// visitInputs evaluates a stack's reads with the values in the repository. If it matters, it
+// does so again without the values that are replaced from outside, and without the defaults:
+// the command that selects stacks may not see the variables of the one that plans them.
+func (s *scanner) visitInputs(evaluate func() scope, given *assignment) []inputPass {
+	replaced := false
+	visit := func(hideReplaced bool) *fileAccess {
+		sc := evaluate()
+		sc.run.variable = func(name string, declaration map[string]hcl.Expression) cty.Value {
+			external := s.setExternally(sc.run.files, name)
+			if replaced = replaced || external; external && hideReplaced {
+				return cty.DynamicVal
+			}
+			return given.value(name, declaration)
+		}
+		sc.visitSites()
+		return sc.run.files
+	}
+	given.usedDefault = false
+	passes := []inputPass{{files: visit(false)}}
+	if replaced {
+		passes = append(passes, inputPass{files: visit(true)})
+	}
+	if given.usedDefault {
+		given.noDefaults = true
+		passes = append(passes, inputPass{files: visit(true), speculative: true})
+		given.noDefaults = false
+	}
+	return passes
+}
+
+func (w watcher) addReads(p inputPass, b *building) {
+	for in := range p.files.inputs {
+		name, inside := p.files.inTree(in.Path)
 		switch {
+		case p.speculative && (in.unknown || in.outside):
 		case in.unknown:
 			b.warn(stack.UnknownFile, in.Position+": cannot determine which file is read; list it under watch")
 		case in.outside:
@@ -27,27 +90,20 @@ func (s *scanner) watchInputs(st *stack.Stack, sc scope, e settings.Effective, b
 			w.add(name, in.Pattern)
 		}
 	}
-	if opaque := sc.run.files.opaque; len(opaque) > 0 && len(e.Watch) == 0 {
-		st.OpaqueRead = position(opaque[0])
-	}
-	for _, glob := range e.Watch {
-		w.add(stack.SplitGlob(glob))
-	}
-	for _, file := range optionFiles(e.Env) {
-		if name, inside := sc.run.files.inTree(file); inside {
-			w.add(name, "")
-		}
-	}
-	s.watchImplied(w)
-	for _, m := range sc.run.files.mentioned {
+}
+
+// watchMentions adds the paths that arguments name (docs/scan.md#indirect-reads).
+func (s *scanner) watchMentions(w watcher, mentions []mention) {
+	for _, m := range mentions {
 		real, via, err := s.resolve(m.name)
-		if err != nil || s.owner(real) == st.Key.Path || stack.IsStateFile(real) || m.kind == passedSite && w.explains(m.name) {
+		if err != nil || stack.IsStateFile(real) || m.kind == passedSite && w.explains(m.name) {
 			continue
 		}
-		st.WatchPaths = append(append(st.WatchPaths, via...), real)
+		w.st.Mentioned = append(w.st.Mentioned, real)
+		if m.kind != nearbySite && s.owner(real) != w.st.Key.Path {
+			w.st.WatchPaths = append(append(w.st.WatchPaths, via...), real)
+		}
 	}
-	st.WatchPaths, st.WatchGlobs = sortedSet(st.WatchPaths), sortedSet(st.WatchGlobs)
-	st.Inputs = slices.DeleteFunc(sortedSet(st.Inputs), func(name string) bool { return matches(st.WatchGlobs, name) })
 }
 
 type watcher struct {

@@ -1,9 +1,12 @@
 package pullrequest
 
 import (
+	"reflect"
 	"slices"
 
 	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/stack"
 )
 
 // checkPatterns refuses a commit whose policies or exceptions miss the stacks below a
@@ -27,17 +30,47 @@ func (r *selector) checkPatterns() error {
 	return nil
 }
 
-// widen returns a copy of cfg whose policies also have the fixed form of each pattern.
-func widen(cfg repo.Config, fixed map[string]string) repo.Config {
-	settings := *cfg.Settings
-	settings.Policies = slices.Clone(settings.Policies)
-	for i, p := range settings.Policies {
+// extendPolicies applies a policy of the default branch to the stacks that the commit adds
+// to its patterns, which can only add checks. It names the policies that the commit lists
+// and that cannot be applied, because only the default branch supplies policies.
+func (r *selector) extendPolicies(keys []stack.Key) {
+	trusted := r.base.Config.Settings.Policies
+	for _, own := range r.head.Config.Settings.Policies {
+		same := func(p settings.Policy) bool {
+			p.Stacks, p.At = own.Stacks, own.At
+			return reflect.DeepEqual(p, own)
+		}
+		var unchecked []string
+		for _, k := range keys {
+			covers := func(p settings.Policy) bool { return same(p) && p.Binds(k.Path) }
+			switch i := slices.IndexFunc(trusted, same); {
+			case !own.Binds(k.Path) || slices.ContainsFunc(trusted, covers):
+			case i >= 0:
+				r.out.Extended[i] = append(r.out.Extended[i], settings.QuoteGlob(k.Path))
+			default:
+				unchecked = append(unchecked, k.String())
+			}
+		}
+		if len(unchecked) > 0 && !r.Drift {
+			r.out.Warnings = append(r.out.Warnings, "the new or changed entry for policy "+own.Path+" has not checked "+
+				stack.Abbreviate(unchecked, 10)+"; it takes effect when it is on the default branch")
+		}
+	}
+}
+
+// widen returns a copy of cfg whose policies also have the fixed form of each pattern,
+// and the extra patterns for their index.
+func widen(cfg repo.Config, fixed map[string]string, extra map[int][]string) repo.Config {
+	root := *cfg.Settings
+	root.Policies = slices.Clone(root.Policies)
+	for i, p := range root.Policies {
+		root.Policies[i].Stacks = slices.Concat(p.Stacks, extra[i])
 		for _, pattern := range p.Stacks {
 			if wider, ok := fixed[pattern]; ok {
-				settings.Policies[i].Stacks = append(slices.Clip(settings.Policies[i].Stacks), wider)
+				root.Policies[i].Stacks = append(slices.Clip(root.Policies[i].Stacks), wider)
 			}
 		}
 	}
-	cfg.Settings = &settings
+	cfg.Settings = &root
 	return cfg
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/control"
@@ -67,6 +68,9 @@ func (p *pass) build(ctx context.Context, m *mirror, s selection, r *rollout.Rem
 			q.Skip = append(q.Skip, key)
 		}
 	}
+	if q.External, err = p.externalInputs(ctx); err != nil {
+		return err
+	}
 	found, err := p.scan(ctx, m, q)
 	r.Warnings, r.Removed, r.Members = found.Warnings, found.Removed, found.Members
 	if found.Graph != nil {
@@ -81,7 +85,7 @@ func (p *pass) build(ctx context.Context, m *mirror, s selection, r *rollout.Rem
 	if err := p.linkStacks(ctx, r, found); err != nil {
 		return err
 	}
-	if err := p.addPolicies(ctx, r, widen(m.base, found.Widened)); err != nil || r.Archive != "" {
+	if err := p.addPolicies(ctx, r, widen(m.base, found.Widened, found.Extended)); err != nil || r.Archive != "" {
 		return err
 	}
 	data, err := archive()
@@ -89,6 +93,16 @@ func (p *pass) build(ctx context.Context, m *mirror, s selection, r *rollout.Rem
 		r.Archive, err = p.Control.StoreRolloutInput(ctx, p.repository.Organisation, postgres.KindRunInput, data)
 	}
 	return err
+}
+
+// externalInputs returns the input variables that the server may set. The scan gets no values.
+func (p *pass) externalInputs(ctx context.Context) (x repo.External, err error) {
+	names, err := p.Store.RepositoryVariableNames(ctx, p.repository.Organisation, p.repository.ID)
+	for _, name := range names {
+		x.AddEnvironment("", name, "")
+		x.Unknown = x.Unknown || name == "TF_CLI_ARGS" || name == "TF_CLI_ARGS_plan"
+	}
+	return x, err
 }
 
 // linkStacks gives the members and their dependencies stacks on the server.

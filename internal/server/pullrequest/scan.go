@@ -32,10 +32,11 @@ const scanHint = "reproduce it with assize graph, and list generated directories
 // A scanRequest without HeadDir asks only for the graph and states of the base.
 type scanRequest struct {
 	selection
-	Repository       string   // owner/name
-	BaseDir, HeadDir string   // work trees at Trusted and Commit
-	BaseVersion      int      // changes when BaseDir is written
-	Skipped          []string // submodules and LFS files that HeadDir lacks on purpose
+	Repository       string        // owner/name
+	BaseDir, HeadDir string        // work trees at Trusted and Commit
+	BaseVersion      int           // changes when BaseDir is written
+	Skipped          []string      // submodules and LFS files that HeadDir lacks on purpose
+	External         repo.External // what the server's variables give to plans
 	Tip              string
 	Open             bool     // it is for an open pull request
 	Drift            bool     // it is for a drift check, which needs no order and no policies
@@ -52,6 +53,7 @@ type scanResult struct {
 	Upstream map[string][]keyedState
 	Renamed  map[string]string // former keys of stacks with local state
 	Widened  map[string]string // policy patterns of the default branch, with their correction
+	Extended map[int][]string  // further patterns, by index of the default branch's policy
 	Error    *problem.Error
 }
 
@@ -68,7 +70,7 @@ func Scan() confine.Answerer {
 	scan := func(r *selector) (err error) {
 		if id := [4]string{r.Repository, r.BaseDir, r.Trusted, strconv.Itoa(r.BaseVersion)}; id != cached {
 			cached = [4]string{}
-			if base, err = repo.OpenCheckout(git.MirrorCheckout(r.BaseDir), r.Repository); err != nil {
+			if base, err = repo.OpenCheckout(git.MirrorCheckout(r.BaseDir), r.Repository, repo.External{}); err != nil {
 				return onDefaultBranch(err)
 			}
 			cached = id
@@ -84,7 +86,7 @@ func Scan() confine.Answerer {
 	}
 	return func(request, _ []byte) ([]byte, bool) {
 		r := &selector{via: map[string][]api.Via{},
-			out: scanResult{States: map[string]stack.State{}, Upstream: map[string][]keyedState{}, Renamed: map[string]string{}, Widened: map[string]string{}}}
+			out: scanResult{States: map[string]stack.State{}, Upstream: map[string][]keyedState{}, Renamed: map[string]string{}, Widened: map[string]string{}, Extended: map[int][]string{}}}
 		if confine.Decode(request, &r.scanRequest) != nil {
 			return nil, false
 		}

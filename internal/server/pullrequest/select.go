@@ -32,7 +32,7 @@ type selector struct {
 }
 
 func (r *selector) scanHead(ctx context.Context) (err error) {
-	if r.head, err = repo.OpenCheckout(git.MirrorCheckout(r.HeadDir), r.Repository); err != nil {
+	if r.head, err = repo.OpenCheckout(git.MirrorCheckout(r.HeadDir), r.Repository, r.External); err != nil {
 		return err
 	}
 	if r.Drift {
@@ -46,13 +46,15 @@ func (r *selector) scanHead(ctx context.Context) (err error) {
 	if r.behind, err = r.head.BehindKeys(ctx, r.base, r.Tip); err != nil {
 		return err
 	}
-	if err := cmp.Or(r.checkAbsent(), r.checkPatterns()); err != nil {
+	if err := cmp.Or(r.checkAbsent(), r.checkPatterns(), r.checkNames(keys)); err != nil {
 		return err
 	}
 	if err := r.head.CheckSkipped(keys, r.Skipped); err != nil {
 		return err
 	}
 	r.addMembers(keys)
+	r.extendPolicies(keys)
+	r.noteCommittedStates()
 	return r.addRequirements()
 }
 
@@ -119,6 +121,18 @@ func (r *selector) checkAbsent() error {
 		if r.via[key] == nil {
 			return problem.New(api.Conflict, "this pull request applied %s, but no longer contains it", key).
 				WithHint("restore it, or leave its resources behind with the comment: assize unlock %s", key)
+		}
+	}
+	return nil
+}
+
+// checkNames refuses a directory whose key would be read as an instance of another one.
+// In a drift check, only that stack fails.
+func (r *selector) checkNames(keys []stack.Key) error {
+	for _, k := range keys {
+		if strings.Contains(k.Path, ":") && !r.Drift {
+			return problem.New(api.Invalid, "the directory %s has a colon in its path, which separates the instance in a stack's key", k.Path).
+				WithHint("rename the directory, or list it in stacks.exclude on the default branch")
 		}
 	}
 	return nil

@@ -8,6 +8,7 @@ import (
 
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/server/daemon"
 )
 
 func TestPolicyPatternAboveStacks(t *testing.T) {
@@ -45,4 +46,28 @@ func TestCycleBlocksOnlyAnUnclearOrder(t *testing.T) {
 		slices.Sort(titles)
 		return titles, slices.Equal(titles, []string{"Drift in `dns`", "Drift in `net`"})
 	})
+}
+
+func TestPolicyExtendedToNewStack(t *testing.T) {
+	w := newWorld(t, files{"assize.yaml": policies + "    stacks: [dns]\n"})
+	p := w.open("add", files{"eu/main.tf": stackFile("bad", ""), "new.yaml": noBad,
+		"assize.yaml": policies + "    stacks: [dns, eu]\n  - path: new.yaml\n    stacks: [eu]\n"})
+	p.shows("Policy denies", "policy new.yaml has not checked eu")
+
+	p.push(files{"a:b/main.tf": stackFile("x", "")})
+	p.shows("Not planned", "a:b has a colon")
+}
+
+func TestCommentShowsPolicyNotes(t *testing.T) {
+	w := newWorld(t, files{"assize.yaml": policies, "rules.yaml": "- {id: kept, level: deny, type: aws_vpc, check: no_delete, message: m}\n"})
+	w.open("change", setDNS("d2")).shows("Ready", "NOTE rules.yaml: rule kept looked at nothing")
+}
+
+func TestServerVariableSelectsFile(t *testing.T) {
+	w := newWorld(t, files{"cfg/dev.yaml": "dev", "cfg/prod.yaml": "prod", "dns/terraform.tfvars": `stage = "dev"`,
+		"dns/main.tf": stackFile(`${file("../cfg/${var.stage}.yaml")}`, "") + "variable \"stage\" {}\n"}, func(s *daemon.Settings) { s.Runs.Capacity = 2 })
+	first := w.open("first", files{"dns/notes.txt": "x"})
+	first.shows("Ready")
+	w.ok(w.send(v1.SetVariable{Stack: first.rollout().Stacks[0].Stack, Key: "stage", Value: "prod"}))
+	w.open("second", files{"cfg/prod.yaml": "edited-file"}).shows("Ready", "edited-file")
 }

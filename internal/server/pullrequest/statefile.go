@@ -3,6 +3,8 @@ package pullrequest
 import (
 	"cmp"
 	"context"
+	"os"
+	"path/filepath"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
@@ -18,14 +20,37 @@ func stateFile(s stack.State) string {
 	return s.ID
 }
 
+// noteCommittedStates warns about local states in Git, which the server never updates.
+func (r *selector) noteCommittedStates() {
+	var files []string
+	for _, m := range r.out.Members {
+		name := stateFile(m.State)
+		if !filepath.IsLocal(name) {
+			continue
+		}
+		if info, err := os.Lstat(filepath.Join(r.head.Config.Root, name)); err == nil && info.Size() > 0 {
+			files, m.CommitsState = append(files, name), r.Open && r.head.Changed(name)
+		}
+	}
+	if len(files) > 0 {
+		r.out.Warnings = append(r.out.Warnings, "committed state is used only until the stack's first apply here, and is never updated: "+
+			stack.Abbreviate(files, 10)+"; after that apply, remove it from Git and read the state with assize state pull")
+	}
+}
+
 // checkStateFile refuses a stack whose workspace or backend path no longer names the local
 // state that the server holds for its key. The tool would start from an empty state.
+// It also refuses a change to a committed state that the server's has replaced.
 func (p *pass) checkStateFile(ctx context.Context, m *rollout.Member) error {
 	wanted := stateFile(m.State)
 	if wanted == "" {
 		return nil
 	}
 	held, written, err := p.Store.LocalStateFile(ctx, m.Stack, m.Key)
+	if err == nil && held && m.CommitsState {
+		return problem.New(api.Conflict, "this pull request changes %s, but the server holds the state of %s and would ignore that file", wanted, m.Key).
+			WithHint("remove the file from Git; if it is newer than the server's state, first upload it with assize state push")
+	}
 	// No run has written an imported state, so the default branch names its file.
 	if written = cmp.Or(written, m.StateFile); err != nil || !held || written == "" || written == wanted {
 		return err

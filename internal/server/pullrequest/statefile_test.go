@@ -40,3 +40,18 @@ func TestChangedLocalStateFileIsRefused(t *testing.T) {
 	refused(w.open("later", files{"dns/notes.txt": "x"}), "from dns/a.tfstate to dns/c.tfstate")
 	w.open("restore", atPath("a.tfstate")).checks(forge.Success, forge.Success)
 }
+
+func TestCommittedStateIsNotIgnoredSilently(t *testing.T) {
+	committed := func(value, serial string) files {
+		return files{"dns/main.tf": stackFile(value, ""),
+			"dns/terraform.tfstate": `{"version":4,"terraform_version":"1.9.0","lineage":"l","resources":[],"serial":` + serial + "}"}
+	}
+	w := newWorld(t, committed("d1", "1"), func(s *daemon.Settings) { s.Runs.Capacity = 2 })
+	p := w.open("first", setDNS("d2"))
+	p.shows("Ready", "committed state is used only until")
+	p.say("ann", "assize apply")
+	p.shows("Applied 1")
+	w.ok(w.Merge(p.number, "ann"))
+	w.idle()
+	w.open("second", committed("d3", "2")).shows("would ignore that file")
+}
