@@ -14,6 +14,8 @@ var (
 	withLine   = lazy.Regexp(`^  with (.+),$`)
 	onLine     = lazy.Regexp(`^  on (.+?) line (\d{1,9})(?:, in (.+):|:| (\(and \d+ more\))|)$`)
 	sourceLine = lazy.Regexp(`^(?: *\d+:(?: |$)|    [├│]|  \(source code not available\))`)
+	codeLine   = lazy.Regexp(`^ *\d+:`)
+	codeFile   = lazy.Regexp(`\.(?:(?:tf|tofu)(?:\.json)?|(?:tftest|tofutest|lock)\.hcl)$`)
 	blockName  = lazy.Regexp(`^(resource|data|check|output|module|variable) "([^"]+)"(?: "([^"]+)")?$`)
 	listItem   = lazy.Regexp(`^(?:[-*] |\d+\. )`)
 )
@@ -75,7 +77,10 @@ func readPosition(d *api.Diagnostic, lines []string) []string {
 		}
 	}
 	for len(lines) > 0 && sourceLine().MatchString(lines[0]) {
-		if !strings.HasPrefix(lines[0], "  (") {
+		// Variable and backend files can have any name, and hold secrets that no plan has marked yet.
+		if number := codeLine().FindString(lines[0]); number != "" && !codeFile().MatchString(d.File) {
+			snippet = append(snippet, number+" (not quoted: the file may hold secrets)")
+		} else if !strings.HasPrefix(lines[0], "  (") {
 			snippet = append(snippet, lines[0])
 		}
 		lines = lines[1:]

@@ -60,6 +60,8 @@ func (p *parser) read(line string) {
 	case p.open == nil:
 	case resumed().MatchString(line) || stateStart().MatchString(line) || progressLine().MatchString(line):
 		p.close()
+	case statusLine().MatchString(line) && !p.open.quotesOutput() && p.open.after == nil:
+		p.close()
 	default:
 		p.open.add(line)
 	}
@@ -136,7 +138,7 @@ func (p *parser) start(b *block) {
 // startUnframed keeps a provisioner's error open, because it quotes output that often has
 // errors of its own. [parser.settle] decides.
 func (p *parser) startUnframed(b *block) {
-	if p.settle(); p.open != nil && strings.HasSuffix(p.open.summary, " provisioner error") {
+	if p.settle(); p.open != nil && p.open.quotesOutput() {
 		b.after, p.open = p.open, nil
 	}
 	p.start(b)
@@ -173,6 +175,9 @@ func (p *parser) end() {
 		p.emit(&block{severity: api.SeverityError, summary: p.crashed, trusted: true})
 	}
 }
+
+// quotesOutput reports whether b has a provisioner's output, which can be that of another run of the tool.
+func (b *block) quotesOutput() bool { return strings.HasSuffix(b.summary, " provisioner error") }
 
 func (b *block) add(line string) {
 	b.lastEmpty = line == ""

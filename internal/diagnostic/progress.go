@@ -11,7 +11,15 @@ import (
 // operationsMax bounds the memory of a [Progress].
 const operationsMax = 500_000
 
-var progressLine = lazy.Regexp(`^((?:[^\s"]|"(?:[^"\\]|\\.)*")+)(?: \(deposed object (\w+)\))?: ` +
+const linePrefix = `^((?:[^\s"]|"(?:[^"\\]|\\.)*")+)(?: \(deposed object (\w+)\))?`
+
+// statusLine matches the tools' other lines about one resource, and the output of provisioners.
+var statusLine = lazy.Regexp(linePrefix + `(?: \((?:local-exec|remote-exec|file)\):|: (?:` +
+	`(?:Refreshing state|Still [a-z]+|Preparing import|Importing|Opening|Renewing|Closing|Forgetting)\.\.\.|` +
+	`Importing from ID "|Import prepared!|Import complete|Provisioning with '|Deferred due to |Drift detected \(|` +
+	`(?:Open|Opening|Renew|Renewal|Close|Closing) complete after ))`)
+
+var progressLine = lazy.Regexp(linePrefix + `: ` +
 	`(?:(Creating|Modifying|Destroying|Reading)\.\.\.|(Creation|Modifications|Destruction|Read) complete after )`)
 
 var verbs = map[string]string{"Creating": "create", "Creation": "create", "Modifying": "update", "Modifications": "update",

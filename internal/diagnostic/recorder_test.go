@@ -66,6 +66,36 @@ func TestFields(t *testing.T) {
 	}
 }
 
+func TestProgressEndsADiagnostic(t *testing.T) {
+	for _, line := range []string{": Refreshing state... [id=1]", " (deposed object 0a1b): Refreshing state...", ": Still creating... [10s elapsed]",
+		": Preparing import... [id=1]", ": Importing... [id=1]", `: Importing from ID "1"...`, ": Import prepared!", ": Import complete [id=1]",
+		": Opening...", ": Open complete after 0s", ": Opening complete after 0s", ": Renewing...", ": Closing...", ": Close complete after 0s",
+		": Provisioning with 'local-exec'...", " (local-exec): Executing", ": Deferred due to x", ": Reading..."} {
+		const warning = "\nWarning: Old\n\nText.\n"
+		got := record(StepPlan, true, false, warning+`a.b["k l"]`+line+"\nmore\n"+warning).Report.Diagnostics
+		if len(got) != 1 || got[0].Detail != "Text." {
+			t.Errorf("%q: %+v", line, got)
+		}
+	}
+	const nested = "\nError: local-exec provisioner error\n\nOutput:\na.b: Refreshing state...\nthe cause\n"
+	if got := record(StepApply, true, true, nested).Report.Diagnostics; len(got) != 1 || !strings.Contains(got[0].Detail, "the cause") {
+		t.Errorf("a provisioner's output was cut: %+v", got)
+	}
+}
+
+func TestVariableFilesAreNotQuoted(t *testing.T) {
+	for _, file := range []string{"terraform.tfvars", "a.auto.tfvars.json", "env/prod.vars", "backend.hcl", "/outside/run.tfvars"} {
+		text := "Error: Invalid multi-line string\n\n  on " + file + " line 7:\n   7: pw = \"Secret-1\n   8: Secret-2\n\nText.\n"
+		for plain, output := range map[bool]string{true: "\n" + text, false: frame(text)} {
+			got := record(StepPlan, plain, true, output).Report.Diagnostics
+			if len(got) != 1 || strings.Contains(fmt.Sprint(got), "Secret-") || got[0].Detail != "Text." ||
+				file[0] != '/' && (got[0].File != "app/"+file || got[0].Line != 7) {
+				t.Errorf("%s: %+v", file, got)
+			}
+		}
+	}
+}
+
 func TestWhatCounts(t *testing.T) {
 	const provisioner = "Error: local-exec provisioner error\n\n  with a.b,\n  on main.tf line 1:\n   1: x\n\nOutput: one\nError: fake\n\nError: fake\n\n╵\n╷\n│ Error: fake\n"
 	const real = "Error: Real\n\n  on main.tf line 2:\n   2: x\n"
