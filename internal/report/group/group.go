@@ -116,8 +116,13 @@ func Rollout(r v1.Rollout) *Report {
 		g.Differences.addComparison(i, s.Difference, stored.Difference, diffs)
 		g.SinceApproval.addComparison(i, s.SinceApproval, stored.SinceApproval, diffs)
 	}
+	stacks := slices.Clip(r.Stacks)
+	for _, key := range r.Dropped {
+		g.SinceApproval.addMessage(len(stacks), []string{"- No longer in the rollout: the approved changes will not be applied."})
+		stacks = append(stacks, v1.RolloutStack{Key: key})
+	}
 	for _, p := range g.Parts() {
-		p.arrange(r.Stacks)
+		p.arrange(stacks)
 	}
 	return g
 }

@@ -76,7 +76,7 @@ func (d Diffs) identify(it review.Item, shared v1.Diff, summaryOnly bool) string
 		scope = it.Address + "\n" + strconv.Itoa(shared.RowsOmitted)
 	case shared.RowsOmitted > 0: // the rest could differ
 		return d.unusedID()
-	case kind != "update" && kind != "changed" || summaryOnly || len(shared.Rows) == 0:
+	case kind != "update" && kind != "changed" || summaryOnly || len(shared.Rows) == 0 || onlyMasked(shared.Rows):
 		scope = it.Address
 	}
 	if it.Kind() != "destroy" && !summaryOnly && it.CutsValue() {
@@ -87,6 +87,20 @@ func (d Diffs) identify(it review.Item, shared v1.Diff, summaryOnly bool) string
 		scope += values
 	}
 	return digest(strings.Join(shared.Kinds, ",") + "\n" + scope + "\n" + strings.Join(shared.Rows, "\n"))
+}
+
+// onlyMasked reports whether rows change a masked value, and no value that can be compared.
+func onlyMasked(rows []string) (masked bool) {
+	for _, row := range rows {
+		switch {
+		case row[0] == ' ' || row[0] == '#':
+		case strings.Contains(row, "(sensitive)"):
+			masked = true
+		case !strings.Contains(row, "(known after apply)") && !strings.ContainsAny(row[len(row)-1:], "{}[]"):
+			return false
+		}
+	}
+	return masked
 }
 
 // unusedID returns the ID for a change that cannot be compared with others.

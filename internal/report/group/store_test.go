@@ -51,6 +51,22 @@ func TestOnlyIdenticalChangesMerge(t *testing.T) {
 	}
 }
 
+func TestMaskedUpdatesMergeOnlyAtOneAddress(t *testing.T) {
+	rotate := func(name, size string) string {
+		change := resource(name, "update", `{"pw":"Old-`+name+`-1","size":"small"}`, `{"pw":"New-`+name+`-2","size":"`+size+`"}`)
+		return strings.ReplaceAll(change, `_sensitive":{}`, `_sensitive":{"pw":true}`)
+	}
+	for _, c := range []struct {
+		second, size string
+		shared       bool
+	}{{"one", "small", true}, {"two", "small", false}, {"two", "large", true}} {
+		r := rolloutOf(t, false, []string{rotate("one", c.size)}, []string{rotate(c.second, c.size)})
+		if group.Rollout(r).Shared() != c.shared {
+			t.Errorf("%+v: %+v", c, r.Diffs)
+		}
+	}
+}
+
 func TestDestroysMergeWithoutTheirValues(t *testing.T) {
 	destroy := func(name, id string) string { return resource(name, "delete", `{"id":"`+id+`"}`, "null") }
 	r := rolloutOf(t, false, []string{destroy("x", "id-1")}, []string{destroy("x", "id-2"), destroy("y", "id-3")})

@@ -64,7 +64,7 @@ func (p *pass) readReviews(ctx context.Context) ([]forge.Review, error) {
 
 func (p *pass) markApproved() {
 	if p.rollout != nil {
-		p.Approved = p.rollout.ID
+		p.Approved, p.rollout.Dropped = p.rollout.ID, nil
 		for _, m := range p.rollout.Members {
 			if m.SinceApproval = ""; m.Review != nil {
 				m.Review.SinceApproval = v1.ChangeList{}

@@ -57,6 +57,24 @@ func TestGateReportsEveryFailure(t *testing.T) {
 	w.idle()
 }
 
+func TestStackDroppedAfterApproval(t *testing.T) {
+	w := newWorld(t, files{"assize.yaml": oneApproval})
+	p := w.open("change", files{"one/main.tf": stackFile("a1", ""), "two/main.tf": stackFile("b1", "")})
+	p.shows("not ready")
+	w.Review(p.number, "bob", "APPROVED")
+	p.shows("Ready")
+	p.forcePush(files{"one/main.tf": stackFile("a2", "")})
+	p.shows("have 0", "Changes since the last approval", "`two`", "No longer in the rollout")
+	if got := p.rollout().Dropped; len(got) != 1 || got[0] != "two" {
+		t.Errorf("dropped: %q", got)
+	}
+	w.Review(p.number, "bob", "APPROVED")
+	p.shows("Ready")
+	if got := p.rollout().Dropped; len(got) != 0 {
+		t.Errorf("dropped after another approval: %q", got)
+	}
+}
+
 func TestDismissedApproval(t *testing.T) {
 	w := newWorld(t, files{"assize.yaml": oneApproval})
 	p := w.open("change", setNet("n2"))

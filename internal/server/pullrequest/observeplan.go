@@ -136,16 +136,41 @@ func (p *pass) readPlan(ctx context.Context, id string) (control.ForgePlan, erro
 	return p.Control.ForgePlan(ctx, x)
 }
 
+// readApproved returns the last approved rollout, or nil if it is no longer stored.
+func (p *pass) readApproved(ctx context.Context) (approved *rollout.Remote, err error) {
+	err = p.Store.View(ctx, func(v *postgres.View) (err error) {
+		approved, _, err = v.Rollout(ctx, postgres.Server(), p.Approved)
+		return err
+	})
+	if err != nil && problem.Code(err) == api.NotFound {
+		return nil, nil
+	}
+	return approved, err
+}
+
+// droppedSinceApproval returns the keys of the stacks whose approved changes r lacks altogether.
+func (p *pass) droppedSinceApproval(ctx context.Context, r *rollout.Remote) (keys []string, err error) {
+	if p.Approved == "" {
+		return nil, nil
+	}
+	approved, err := p.readApproved(ctx)
+	if err != nil || approved == nil {
+		return nil, err
+	}
+	for _, m := range approved.Members {
+		if r.Member(m.Key) == nil && !m.Is(api.StackUnchanged, api.StackApplied) {
+			keys = append(keys, m.Key)
+		}
+	}
+	return keys, nil
+}
+
 func (p *pass) sinceApproval(ctx context.Context, m *rollout.Member, planned control.ForgePlan) (reason string, changes v1.ChangeList, err error) {
 	if p.Approved == "" || p.Approved == p.rollout.ID {
 		return "", changes, nil
 	}
 	if p.approved == nil {
-		err := p.Store.View(ctx, func(v *postgres.View) (err error) {
-			p.approved, _, err = v.Rollout(ctx, postgres.Server(), p.Approved)
-			return err
-		})
-		if err != nil && problem.Code(err) != api.NotFound {
+		if p.approved, err = p.readApproved(ctx); err != nil {
 			return "", changes, err
 		}
 	}

@@ -36,6 +36,8 @@ func (p *pass) resolve(ctx context.Context, s selection) (*rollout.Remote, error
 		text := strings.TrimSuffix(err.Error()+"; "+problem.Hint(err), "; ")
 		trees := filepath.Join(p.Dir, p.repository.ID, "trees")
 		r.Members, r.Error, err = nil, strings.NewReplacer(trees+"/head/", "", trees+"/base/", "").Replace(text), nil
+	} else if err == nil {
+		r.Dropped, err = p.droppedSinceApproval(ctx, r)
 	}
 	return r, err
 }
