@@ -126,6 +126,20 @@ type ShowRun struct {
 // Route returns the method and path.
 func (ShowRun) Route() string { return "GET /v1/runs/{run}" }
 
+// RunChanges names what a run's plan changes.
+type RunChanges struct {
+	Destroy bool            `json:"destroy" doc:"the run destroys the stack's resources"`
+	Changes []PlannedChange `json:"changes" doc:"destroys and replacements first; an action is a kind of diff, or several joined by commas"`
+}
+
+// ShowRunChanges gets the addresses that a run's plan changes.
+type ShowRunChanges struct {
+	Run string `path:"run" json:"-" doc:"id of the run"`
+}
+
+// Route returns the method and path.
+func (ShowRunChanges) Route() string { return "GET /v1/runs/{run}/changes" }
+
 // ReadRunLog gets part of a log.
 type ReadRunLog struct {
 	Run    string `path:"run" json:"-" doc:"id of the run"`

@@ -153,6 +153,11 @@ func (g *Globals) showRun(ctx context.Context, r *remote, x v1.Run) error {
 		field("blocked", b.Message)
 		field("next", b.Hint)
 	}
+	if run.Stage(x.Status).Reviewable() {
+		var planned v1.RunChanges
+		err := r.Ask(ctx, v1.ShowRunChanges{Run: x.ID}, &planned)
+		listRunChanges(p, x.ID, planned.Changes, err)
+	}
 	for i, line := range report.ResultLines(x.Diagnostics, x.DiagnosticsOmitted, x.Apply) {
 		if i == 0 {
 			p.Line(0, "")

@@ -88,8 +88,11 @@ func newRunStartCmd(g *Globals) *cobra.Command {
 func newRunApproveCmd(g *Globals) *cobra.Command {
 	var q v1.ApproveRun
 	cmd := g.runCommand(asking{use: "approve RUN", short: "Approve a run's plan and policy results",
-		long: "The apply starts once the run has every override and approval that it needs.", example: "  assize run approve RUN"},
+		long: "The apply starts once the run has every override and approval that it needs.\nOn a terminal, a destroy run lists its resources and asks for the stack's name.", example: "  assize run approve RUN"},
 		func(ctx context.Context, r *remote, x v1.Run) error {
+			if err := g.confirmDestroyRun(ctx, r, x); err != nil {
+				return err
+			}
 			q.Run = x.ID
 			return g.changeRun(ctx, r, q)
 		})

@@ -3,8 +3,10 @@ package control
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/plan"
@@ -33,6 +35,22 @@ func (c *Control) ReviewPlan(ctx context.Context, r *postgres.Run, verdicts []ap
 		return nil, err
 	}
 	return review.Items(p.WithSecrets(secrets), verdicts, reviewOptions(r, secrets, p)), nil
+}
+
+// RunChanges returns the masked addresses of a run's changes, destroys and replacements first.
+func (c *Control) RunChanges(ctx context.Context, who identity.Principal, id string) (v1.RunChanges, error) {
+	r, err := c.Run(ctx, who, id)
+	if err != nil {
+		return v1.RunChanges{}, err
+	}
+	items, err := c.ReviewPlan(ctx, r, nil)
+	out := v1.RunChanges{Destroy: r.Request.Destroy}
+	for _, it := range items {
+		if it.Kind() != "unchanged" {
+			out.Changes = append(out.Changes, v1.PlannedChange{Address: it.Address, Action: strings.Join(it.Kinds, ",")})
+		}
+	}
+	return out, err
 }
 
 // ComparePlans returns the masked differences between two runs that the caller has read.

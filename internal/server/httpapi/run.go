@@ -29,6 +29,7 @@ func (s *server) runs() []endpoint {
 		answering("List an organisation's runs", identity.RunRead, s.listOrganisationRuns),
 		answering("List waiting, failed and drifted runs and locked stacks", identity.RunRead, s.showOverview),
 		answering("Get a run", identity.RunRead, s.showRun),
+		answering("List the addresses that a run's plan changes", identity.RunRead, s.showRunChanges),
 		answering("List a run's attempts", identity.RunRead, s.listAttempts),
 		answering("Read a run's plan or apply log", identity.RunRead, s.readRunLog),
 		answering("Approve a run", identity.RunApply, s.approveRun),
@@ -177,4 +178,8 @@ func (s *server) commentOnRun(ctx context.Context, who identity.Principal, in v1
 
 func (s *server) recoverRun(ctx context.Context, who identity.Principal, in v1.RecoverRun) (v1.Run, error) {
 	return s.runResponse(s.control.RecoverRun(ctx, who, in.Run, control.Recovery{Reason: in.Reason, State: in.StateVersion, ImportEmergency: in.ImportEmergencyState}))
+}
+
+func (s *server) showRunChanges(ctx context.Context, who identity.Principal, in v1.ShowRunChanges) (v1.RunChanges, error) {
+	return s.control.RunChanges(ctx, who, in.Run)
 }
