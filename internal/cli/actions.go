@@ -18,7 +18,7 @@ const summaryVariable = "GITHUB_STEP_SUMMARY"
 
 // summaryPath returns the file of a GitHub Actions step's summary, or "" elsewhere.
 func summaryPath() string {
-	if os.Getenv("GITHUB_ACTIONS") != "true" {
+	if !inActions() {
 		return ""
 	}
 	return os.Getenv(summaryVariable)
@@ -41,7 +41,7 @@ func summarize(r api.Rollout) error {
 // Actions, and to whoever reads its summary (docs/stacks.md#github-actions).
 // Elsewhere it writes nothing.
 func (g *Globals) handOn(e *repo.Repository, a api.Affected) error {
-	if os.Getenv("GITHUB_ACTIONS") != "true" {
+	if !inActions() {
 		return nil
 	}
 	var problems []string

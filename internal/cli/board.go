@@ -41,7 +41,7 @@ func (g *Globals) newBoard(json bool) *board {
 	b := &board{out: g.Out, err: g.Err, json: json, now: g.Now, done: make(chan struct{})}
 	b.look = drawing.Options{
 		Options:  page.Options{Color: o.Color, Width: o.Width},
-		Annotate: os.Getenv("GITHUB_ACTIONS") == "true",
+		Annotate: inActions(),
 	}
 	if tty, ok := g.Out.(*os.File); ok && !json && onTerminal(g.Err) && isTerminal(tty) && os.Getenv("TERM") != "dumb" {
 		b.screen = &screen{w: tty, size: func() (int, int) { return size(tty) }}

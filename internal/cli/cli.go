@@ -31,6 +31,8 @@ type Globals struct {
 
 	tool    tofu.Options      // from the command line, in its order
 	answers map[string]string // to prompts, by stack and variable
+
+	annotated bool // failures have their own annotations in GitHub Actions
 }
 
 // Run executes one command line and returns the exit code. It is the only
@@ -42,8 +44,9 @@ func Run(ctx context.Context, g *Globals, args []string) int {
 	root.SetOut(g.Out)
 	root.SetErr(g.Err)
 	g.warnUnknown(os.Environ())
-	err := root.ExecuteContext(ctx)
+	cmd, err := root.ExecuteContextC(ctx)
 	g.printError(err)
+	g.reportFailure(cmd, err)
 	return exitCode(err)
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"sync"
 
 	"github.com/assize-iac/assize/api"
@@ -17,6 +18,7 @@ import (
 	grouping "github.com/assize-iac/assize/internal/report/group"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/report/review"
+	"github.com/assize-iac/assize/internal/settings"
 )
 
 // overviewMax limits the terminal's overview, in bytes. Each stack's whole plan is above it.
@@ -52,8 +54,9 @@ func (o *overview) watch(j *local.Job, changes bool) {
 	next := j.Emit
 	j.Emit = func(event local.Event) error {
 		if e, ok := event.(local.Planned); ok && changes {
-			secrets := j.Stack.Secrets()
-			items := review.Items(e.Plan.WithSecrets(secrets), nil, review.Options{State: !published, Folds: true, Scrub: redact.New(secrets).Text})
+			secrets := slices.DeleteFunc(j.Stack.Secrets(), func(s string) bool { return redact.New([]string{s}).Empty() }) // too short to mask
+			secrets = e.Plan.ExceptClearText(secrets, settings.IsSecret)
+			items := review.Items(e.Plan.WithSecrets(secrets), nil, review.Options{State: !published, Folds: true, Scrub: redact.New(secrets, e.Plan.Names()...).Text})
 			o.mu.Lock()
 			s.changes = o.diffs.Add(items, s.summaryOnly)
 			o.mu.Unlock()
@@ -131,6 +134,7 @@ func (g *Globals) watchAlone(j *local.Job, success api.StackStatus) func(failure
 			status = api.StackRefused
 		}
 		result := api.StackResult{Stack: j.Key.String(), Status: status, Diagnostics: output.Diagnostics, DiagnosticsOmitted: output.Omitted, Apply: output.Apply}
+		fmt.Fprint(g.Err, report.DiagnosticAnnotations(o.rollout([]api.StackResult{result}, true).Stacks[0].Diagnostics))
 		err := appendStepFile(summaryVariable, "### Assize: %s %s\n\nThe tool's own output is in this step's log.\n", report.Code(result.Stack), report.StatusName(status))
 		if err = cmp.Or(err, o.summarize([]api.StackResult{result})); err != nil {
 			report.Problem(g.Err, "warning", "cannot write the job summary: "+err.Error())

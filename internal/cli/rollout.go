@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -116,7 +115,9 @@ func (r *rolloutCommand) Done(result api.StackResult, output []byte) {
 // finish prints the summary and returns the worst stack's exit code
 // (docs/exit-codes.md#several-stacks).
 func (r *rolloutCommand) finish(result api.Rollout, err error) error {
+	r.g.summarizeScanProblems(r.Repository.Scan.Problems)
 	if r.board != nil {
+		r.g.annotated = !r.json // by the board
 		if r.printsOverview() {
 			err = errors.Join(err, r.overview.print(r.board.writer(), r.g.pageOptions(), result.Stacks, r.choice.dir))
 		}
@@ -166,7 +167,7 @@ func tell(w io.Writer, key string, said []byte) {
 		return
 	}
 	begin, end := "── "+key+" ──", ""
-	if os.Getenv("GITHUB_ACTIONS") == "true" {
+	if inActions() {
 		begin, end = "::group::"+key, "::endgroup::"
 	}
 	fmt.Fprintf(w, "%s\n%s\n%s\n", begin, said, end)

@@ -68,6 +68,7 @@ func (g *Globals) finishScan(e *repo.Repository, err error) error {
 		if p.Hint != "" {
 			report.Problem(g.Err, "hint", p.Hint)
 		}
+		g.annotateError("Cannot read the configuration", p)
 	}
 	if len(e.Scan.Problems) > 0 {
 		return &Exit{Code: ExitError}

@@ -38,6 +38,29 @@ func (p *Plan) exemptClearText(collected secret.Collector, unmarked bool) {
 	p.secrets = p.secrets.Keeping(names)
 }
 
+// ExceptClearText returns the values that were guessed to be secrets from their names, without
+// the common ones that stand in clear. It keeps those in a sensitive or secret-like variable.
+func (p *Plan) ExceptClearText(values []string, secretName func(string) bool) []string {
+	text := secret.CommonText(values)
+	if text == nil {
+		return values
+	}
+	s, held := clearSearch{ClearText: text, blocks: p.Configuration(), variables: map[any]bool{}}, secret.CommonText(values)
+	for name, value := range p.Variables {
+		if v := p.config.Variables[name]; v.Sensitive || v.Ephemeral || secretName(name) {
+			scalars := map[any]bool{}
+			collectScalars(scalars, value)
+			for scalar := range scalars {
+				held.Literal(scalarText(scalar))
+			}
+		} else {
+			collectScalars(s.variables, value)
+		}
+	}
+	s.search(p)
+	return slices.DeleteFunc(slices.Clone(values), func(v string) bool { return text.Found[v] && !held.Found[v] })
+}
+
 // Names returns the names of the plan's resources and modules as the tools print them,
 // without instance keys. Nothing but the configuration can choose them.
 func (p *Plan) Names() []string {

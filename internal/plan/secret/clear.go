@@ -24,6 +24,16 @@ func (c Collector) ClearText() *ClearText {
 	return &ClearText{Found: map[string]bool{}, candidates: index(candidates)}
 }
 
+// CommonText starts a search for those of the values that are common, such as a plain word.
+// It returns nil if there are none.
+func CommonText(values []string) *ClearText {
+	c := Collector{}
+	for _, v := range values {
+		c[v] = scalar
+	}
+	return c.ClearText()
+}
+
 // Mentions reports whether v contains a text that the search looks for.
 func (t *ClearText) Mentions(v any) bool { return t.candidates.In(v) }
 

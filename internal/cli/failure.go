@@ -1,0 +1,88 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/report/page"
+)
+
+// This file reports the failures that belong to no stack's result to GitHub Actions
+// (docs/rollouts.md#output).
+
+func inActions() bool { return os.Getenv("GITHUB_ACTIONS") == "true" }
+
+// reportFailure annotates and summarizes the error that ends a command with a job summary.
+func (g *Globals) reportFailure(cmd *cobra.Command, err error) {
+	code := exitCode(err)
+	if !inActions() || code == ExitDone || code == ExitUnknown || cmd.Parent() != cmd.Root() ||
+		!slices.Contains([]string{"plan", "apply", "destroy", "drift", "affected"}, cmd.Name()) {
+		return
+	}
+	title := cmd.CommandPath() + " failed"
+	if err.Error() != "" {
+		g.annotateError(title, err)
+		g.summarizeErrors(title, []error{err})
+	} else if !g.annotated {
+		g.annotateError(title, fmt.Errorf("exit code %d; the reasons are in the job summary and this step's log", code))
+	}
+}
+
+var errorPosition = lazy.Regexp(`^([^:\n]+):(\d{1,9})[:,]`)
+
+// annotateError writes to standard error, because standard output may be JSON. The runner reads both.
+func (g *Globals) annotateError(title string, err error) {
+	if !inActions() {
+		return
+	}
+	file, line := "", 0
+	if m := errorPosition().FindStringSubmatch(err.Error()); m != nil && !strings.Contains(m[1], " ") {
+		file = m[1]
+		line, _ = strconv.Atoi(m[2]) // at most nine digits
+	}
+	fmt.Fprint(g.Err, page.FileAnnotation("error", file, line, title, withHint(err)))
+	g.annotated = true
+}
+
+func withHint(err error) string {
+	return strings.TrimSuffix(err.Error()+"; "+problem.Hint(err), "; ")
+}
+
+// summarizeScanProblems says that stacks are missing from the results that follow.
+func (g *Globals) summarizeScanProblems(problems []*problem.Error) {
+	var errs []error
+	for _, p := range problems {
+		errs = append(errs, p)
+	}
+	g.summarizeErrors("assize failed: "+page.Plural(len(errs), "error")+" in the repository; stacks that cannot be read are left out", errs)
+}
+
+// summarizeErrors adds a list of errors to the job summary, if there is one.
+func (g *Globals) summarizeErrors(title string, errs []error) {
+	const room, each = 32 << 10, 2000 // bytes, characters
+	if summaryPath() == "" || len(errs) == 0 {
+		return
+	}
+	var items []string
+	for _, err := range errs {
+		items = append(items, "<li>"+page.Code(strings.Join(page.Paragraphs(withHint(err)), " "), each)+"</li>\n")
+	}
+	var list strings.Builder
+	left := page.Fit(&list, items, room)
+	err := appendStepFile(summaryVariable, "\n### %s\n\n<ul>\n%s</ul>\n\n", title, list.String())
+	if left > 0 {
+		err = cmp.Or(err, appendStepFile(summaryVariable, "There is no room for %s; all are in this step's log.\n\n", page.Plural(left, "more error")))
+	}
+	if err != nil {
+		report.Problem(g.Err, "warning", "cannot write the job summary: "+err.Error())
+	}
+}
