@@ -2787,6 +2787,28 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: Cancel a run; force requires state:force_unlock
+  /v1/runs/{run}/changes:
+    get:
+      description: Needs the permission run:read.
+      operationId: showRunChanges
+      parameters:
+        - description: id of the run
+          in: path
+          name: run
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/RunChanges'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: List the addresses that a run's plan changes
   /v1/runs/{run}/comments:
     post:
       description: Needs the permission run:plan.
@@ -6098,6 +6120,11 @@ components:
             $ref: '#/components/schemas/Diff'
           description: the distinct changes of all stacks, by id; empty in lists
           type: object
+        dropped:
+          description: keys of the stacks that had changes at the last approval and are no longer in the rollout
+          items:
+            type: string
+          type: array
         error:
           description: why no stack could be planned
           type: string
@@ -6386,6 +6413,21 @@ components:
         - status
         - tool
         - url
+      type: object
+    RunChanges:
+      additionalProperties: false
+      properties:
+        changes:
+          description: destroys and replacements first; an action is a kind of diff, or several joined by commas
+          items:
+            $ref: '#/components/schemas/PlannedChange'
+          type: array
+        destroy:
+          description: the run destroys the stack's resources
+          type: boolean
+      required:
+        - changes
+        - destroy
       type: object
     RunEvent:
       additionalProperties: false

@@ -167,7 +167,7 @@ var imports = []struct {
 	// Entry points.
 	{"internal/doctor", "api local problem repo sandbox server/postgres server/postgres/cluster tofu"},
 	{"internal/mcp", "api problem"},
-	{"internal/cli", "actions agent api api/client api/v1 attempt canary credentials diagnostic doctor evidence executable executor/daytona httpbind identity kms local mcp origin plan plan/compare plan/planfile policy policy/bundle policy/except policy/input policy/mutate policy/rules policy/set policy/suite policy/translate problem redact repo repo/scan report report/board report/comment report/graph report/group report/inforce report/page report/review report/show report/trial rollout rootmodule run runner server/artifact server/backup server/daemon server/policyset settings setup spec stack state state/document strict textfile tofu toolchain/selection"},
+	{"internal/cli", "actions agent api api/client api/v1 attempt canary credentials diagnostic doctor evidence executable executor/daytona httpbind identity kms lazy local mcp origin plan plan/compare plan/planfile policy policy/bundle policy/except policy/input policy/mutate policy/rules policy/set policy/suite policy/translate problem redact repo repo/scan report report/board report/comment report/graph report/group report/inforce report/page report/review report/show report/trial rollout rootmodule run runner server/artifact server/backup server/daemon server/policyset settings setup spec stack state state/document strict textfile tofu toolchain/selection"},
 	{"cmd/assize", "*"},
 	{"internal/mangen", "cli"},
 
