@@ -29,7 +29,7 @@ func addCommands(root *cobra.Command, g *Globals) {
 		newProjectCmd(g), newAuditCmd(g), newArtifactCmd(g), newSigningKeyCmd(g))
 	add("GitHub Actions", newResolveCmd(g), newJobCheckCmd(g), newUnlockKeysCmd(g))
 	add("Access", newWhoamiCmd(g), newOrganisationCmd(g), newTeamCmd(g), newMemberCmd(g), newUserCmd(g), newGrantCmd(g), newTokenCmd(g), newAdministratorCmd(g))
-	root.AddCommand(newMCPCmd(g), newDoctorCmd(g), newVersionCmd(g), newExitCodesCmd(g))
+	root.AddCommand(newMCPCmd(g), newCacheCmd(g), newDoctorCmd(g), newVersionCmd(g), newExitCodesCmd(g))
 	root.SetGlobalNormalizationFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {
 		return pflag.NormalizedName(strings.ReplaceAll(name, "organization", "organisation"))
 	})

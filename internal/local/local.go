@@ -68,7 +68,7 @@ func (d *Driver) Open(cfg repo.Config, key stack.Key, mode settings.Mode) (*Job,
 	if err != nil {
 		return nil, err
 	}
-	s, err := runner.Open(runner.Setup{Root: cfg.Root, Settings: effective, Mode: mode, Environ: d.Environ, Options: d.Options, Digests: &d.tools})
+	s, err := runner.Open(runner.Setup{Root: cfg.Root, Settings: effective, Mode: mode, Environ: d.Environ, Options: d.Options, Digests: &d.tools, HostProviders: true})
 	if err != nil {
 		return nil, err
 	}

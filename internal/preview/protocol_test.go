@@ -3,42 +3,43 @@ package preview
 import (
 	"bytes"
 	"encoding/json"
-	"net/http"
-	"net/http/httptest"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/assize-iac/assize/internal/providerrpc"
 )
 
-// TestAnswer checks what no tool asks: it is refused, and nothing breaks.
-func TestAnswer(t *testing.T) {
+// TestRespond includes requests that no tool sends.
+func TestRespond(t *testing.T) {
 	t.Parallel()
-	config := append([]byte{0, 0, 0, 0, 5}, field(nil, 2, []byte("abc"))...)
-	for _, c := range []struct{ path, body, status, want string }{
-		{"/tfplugin6.Provider/ReadDataSource", string(config), "0", "\x00\x00\x00\x00\x05" + string(field(nil, 1, []byte("abc")))},
-		{"/tfplugin6.Provider/ReadDataSource", "", "3", ""},
-		{"/tfplugin6.Provider/ReadDataSource", "\x01\x00\x00\x00\x00", "3", ""},
-		{"/tfplugin6.Provider/ReadDataSource", "\x00\xff\xff\xff\xff", "3", ""},
-		{"/tfplugin6.Provider/ReadDataSource", "\x00\x00\x00\x00\x05abc", "3", ""},
-		{"/tfplugin6.Provider/ReadDataSource", "\x00\x00\x00\x00\x00", "3", ""},
-		{"/tfplugin6.Provider/ApplyResourceChange", "", "12", ""},
-		{"/plugin.GRPCController/Shutdown", "", "12", ""},
-		{"/tfplugin6.Provider/StopProvider", "", "0", "\x00\x00\x00\x00\x00"},
+	for _, c := range []struct {
+		method, request string
+		code            codes.Code
+		want            string
+	}{
+		{"/tfplugin6.Provider/ReadDataSource", "\x12\x03abc", codes.OK, "\x0a\x03abc"},
+		{"/tfplugin6.Provider/ReadDataSource", "", codes.InvalidArgument, ""},
+		{"/tfplugin6.Provider/ReadDataSource", "\x12\x05abc", codes.InvalidArgument, ""},
+		{"/tfplugin6.Provider/ApplyResourceChange", "", codes.Unimplemented, ""},
+		{"/plugin.GRPCController/Shutdown", "", codes.Unimplemented, ""},
+		{"/tfplugin6.Provider/StopProvider", "", codes.OK, ""},
 	} {
-		w := httptest.NewRecorder()
-		answer(w, httptest.NewRequest(http.MethodPost, c.path, strings.NewReader(c.body)))
-		r := w.Result()
-		if status := r.Trailer.Get("Grpc-Status"); status != c.status || w.Body.String() != c.want {
-			t.Errorf("%s %q: status %q and %q, want %q and %q", c.path, c.body, status, w.Body, c.status, c.want)
+		got, err := respond(c.method, []byte(c.request))
+		if status.Code(err) != c.code || string(got) != c.want {
+			t.Errorf("%s %q: got %q and %v, want %q and %v", c.method, c.request, got, err, c.want, c.code)
 		}
 	}
 }
 
 // FuzzReadDataSource reads requests that no tool sends.
 func FuzzReadDataSource(f *testing.F) {
-	f.Add(field(field(nil, 1, []byte("terraform_remote_state")), 2, []byte("config")))
+	f.Add(providerrpc.AppendField(providerrpc.AppendField(nil, 1, []byte("terraform_remote_state")), 2, []byte("config")))
 	f.Add(protowire.AppendTag(nil, 2, protowire.StartGroupType))
 	f.Add([]byte{0xff})
 	f.Fuzz(func(t *testing.T, request []byte) {
@@ -56,7 +57,8 @@ func TestEnviron(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if info, err := os.Stat(p.dir); err != nil || info.Mode().Perm() != 0o700 {
+	dir := filepath.Dir(p.server.Socket)
+	if info, err := os.Stat(dir); err != nil || info.Mode().Perm() != 0o700 {
 		t.Errorf("the socket is in %v, %v", info, err)
 	}
 	entry, err := p.Environ("terraform", func(string) string { return `{"registry.terraform.io/x/y":{"Pid":7}}` })
@@ -73,7 +75,7 @@ func TestEnviron(t *testing.T) {
 	if err := p.Close(); err != nil {
 		t.Error(err)
 	}
-	if _, err := os.Stat(p.dir); !os.IsNotExist(err) {
-		t.Errorf("%s is left: %v", p.dir, err)
+	if _, err := os.Stat(dir); !os.IsNotExist(err) {
+		t.Errorf("%s is left: %v", dir, err)
 	}
 }

@@ -27,6 +27,10 @@ type Setup struct {
 	Options  tofu.Options       // from the command line
 	Private  string             // an existing directory to use instead of the stack's .assize; may be ""
 	Digests  *tofu.Digests      // shared by the stacks of a command; may be nil
+
+	// HostProviders allows the provider host. A remote run must not set it: its code could
+	// write the schemas that other runs read.
+	HostProviders bool
 }
 
 // Open returns a configured stack. It writes nothing, and [Stack.ResolveTool] must be
@@ -51,6 +55,9 @@ func Open(o Setup) (*Stack, error) {
 			WithHint("set only one of them")
 	}
 	s.Session.Tool.Env = s.environ(o.Mode)
+	if o.HostProviders {
+		s.Session.Host = tofu.NewHosting(e.ProviderHost, s.Session.Tool)
+	}
 	return s, nil
 }
 

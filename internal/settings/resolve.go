@@ -45,6 +45,7 @@ func Resolve(root *Root, dir string, d *Directory, instance, varFile string) (Ef
 	r.e = Effective{Path: dir, Instance: instance, Origins: map[string][]string{}}
 	r.e.Tool = r.chosen("tool", root.Tool, d.Tool)
 	r.e.ToolVersion = r.chosen("tool_version", root.ToolVersion, d.ToolVersion)
+	r.e.ProviderHost = r.chosen("provider_host", root.ProviderHost)
 	r.e.PlanOutput = r.chosen("plan_output", root.PlanOutput, d.PlanOutput, override.PlanOutput)
 	r.e.Workspace = r.selected(d, override, varFile)
 	r.environment(root.environmentFor(dir, instance))
@@ -222,7 +223,7 @@ func (r *resolver) env() {
 // Override puts the variables of the caller's environment over what the files
 // say (docs/configuration.md#precedence).
 func (e *Effective) Override(getenv func(string) string) error {
-	for variable, field := range map[string]*string{"ASSIZE_TOOL": &e.Tool, "ASSIZE_TOOL_VERSION": &e.ToolVersion} {
+	for variable, field := range map[string]*string{"ASSIZE_TOOL": &e.Tool, "ASSIZE_TOOL_VERSION": &e.ToolVersion, "ASSIZE_PROVIDER_HOST": &e.ProviderHost} {
 		if value := getenv(variable); value != "" {
 			*field = value
 			e.Origins[strings.ToLower(strings.TrimPrefix(variable, "ASSIZE_"))] = []string{variable}
@@ -230,6 +231,9 @@ func (e *Effective) Override(getenv func(string) string) error {
 	}
 	if e.Tool != "" && !slices.Contains(tools, e.Tool) {
 		return problem.New(api.Invalid, "invalid ASSIZE_TOOL %q: must be tofu or terraform", e.Tool)
+	}
+	if e.ProviderHost != "" && !slices.Contains(providerHostModes, e.ProviderHost) {
+		return problem.New(api.Invalid, "invalid ASSIZE_PROVIDER_HOST %q: must be auto, on or off", e.ProviderHost)
 	}
 	for _, entry := range strings.Split(getenv("ASSIZE_BACKEND_CONFIG"), ",") {
 		if entry = strings.TrimSpace(entry); entry != "" {

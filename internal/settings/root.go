@@ -15,6 +15,7 @@ type Root struct {
 	Layer             // backend_config, var_files, env, plan_output and apply.allowed_teams
 	Tool         Text // "" is the one that is found
 	ToolVersion  Text
+	ProviderHost Text // auto, on or off
 	Stacks       Stacks
 	ModulePaths  []string // globs of directories that are never stacks
 	Environments []Environment
@@ -100,6 +101,8 @@ func (p Policy) Binds(path string) bool {
 	})
 }
 
+var providerHostModes = []string{"auto", "on", "off"}
+
 // lockfiles is what stacks.ignore_lockfile adds to stacks.ignore.
 const lockfiles = "**/.terraform.lock.hcl"
 
@@ -116,7 +119,7 @@ func ParseRoot(file string, data []byte) (*Root, error) {
 		if r.IsObject() {
 			r.Fields([]string{
 				"version", "stacks", "modules", "tool", "tool_version", "environments", "backend_config", "var_files", "env",
-				"plan_output", "apply", "propagate", "drift", "policies", "exceptions", "watch", "tool_options",
+				"plan_output", "apply", "propagate", "drift", "policies", "exceptions", "watch", "tool_options", "provider_host",
 			})
 			root = r.root()
 		}
@@ -141,6 +144,7 @@ func (r *reader) root() *Root {
 	r.version()
 	root.Tool = r.word("tool", "", tools...)
 	root.ToolVersion = r.optional("tool_version")
+	root.ProviderHost = r.word("provider_host", "auto", providerHostModes...)
 	root.PlanOutput = r.word("plan_output", "full", planOutputs...)
 	r.shared(&root.Layer)
 	root.Stacks = r.stacks()

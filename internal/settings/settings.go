@@ -26,6 +26,7 @@ type Effective struct {
 	Environment    string // never empty
 	Tool           string // tofu or terraform; "" is the one that is found
 	ToolVersion    string
+	ProviderHost   string   // auto, on or off
 	BackendConfig  []string // name=value, or a file relative to the root
 	VarFiles       []string // relative to the stack's directory
 	Watch          []string // globs relative to the root

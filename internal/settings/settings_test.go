@@ -41,7 +41,8 @@ func TestDefaults(t *testing.T) {
 		Stacks: settings.Stacks{
 			Ignore: []string{"**/*.md", "**/README", "**/README.{adoc,rst,txt}"},
 		},
-		ModulePaths: []string{"modules/**"},
+		ModulePaths:  []string{"modules/**"},
+		ProviderHost: settings.Text{Value: "auto"},
 		Apply: settings.ApplyPolicy{
 			Mode: settings.Text{Value: "before_merge"}, FromPlan: settings.Placed[bool]{Value: true}, MaxParallel: settings.Placed[int]{Value: 6},
 		},

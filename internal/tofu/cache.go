@@ -37,11 +37,16 @@ func (s *Session) versionJSON(ctx context.Context) ([]byte, error) {
 	return out, err
 }
 
+// isOriginal reports whether the program is the tool itself, and not a wrapper or a shim.
+func (t Tool) isOriginal() bool {
+	info, err := buildinfo.ReadFile(t.Path)
+	return err == nil && (info.Path == "github.com/opentofu/opentofu/cmd/tofu" || info.Path == "github.com/hashicorp/terraform")
+}
+
 // versionCache returns the cache file for the tool's version, or "". A wrapper or a
 // version manager's shim has none, because the same bytes can start any version.
 func (t Tool) versionCache() string {
-	info, err := buildinfo.ReadFile(t.Path)
-	if err != nil || info.Path != "github.com/opentofu/opentofu/cmd/tofu" && info.Path != "github.com/hashicorp/terraform" {
+	if !t.isOriginal() {
 		return ""
 	}
 	digest, err := t.Digest()

@@ -19,12 +19,12 @@ var variablesSince = map[string]map[string]release{
 	"tofu": {
 		"plan": {}, "import": {}, "apply": {1, 11},
 		"init": {1, 8}, "show": {1, 8}, "providers schema": {1, 8}, "workspace select": {1, 8},
-		"state pull": {1, 8}, "state mv": {1, 8}, "state rm": {1, 8},
+		"providers": {1, 8}, "state pull": {1, 8}, "state mv": {1, 8}, "state rm": {1, 8},
 	},
 	"terraform": {
 		"plan": {}, "import": {}, "apply": {1, 10},
 		"init": {1, 15}, "show": {1, 15}, "providers schema": {1, 15},
-		"state pull": {1, 15}, "state mv": {1, 15}, "state rm": {1, 15},
+		"providers": {1, 15}, "state pull": {1, 15}, "state mv": {1, 15}, "state rm": {1, 15},
 	},
 }
 

@@ -44,7 +44,7 @@ type call struct {
 	started  func(pid int) // may be nil
 
 	script string   // a program to be run instead of the tool; args say what it is
-	env    []string // of the script
+	env    []string // all of a script's environment, or additions to the tool's
 }
 
 // capture runs a command whose output is for the program alone: it may hold
@@ -77,9 +77,9 @@ func skipWarnings(out []byte) []byte {
 	return nil
 }
 
-// run starts the tool and waits for its end. It asks the tool to stop once
+// execute starts the tool and waits for its end. It asks the tool to stop once
 // when ctx is done, and again when the user insists.
-func (s *Session) run(ctx context.Context, c call) (int, error) {
+func (s *Session) execute(ctx context.Context, c call) (int, error) {
 	if ctx.Err() != nil {
 		return -1, s.interrupted(c, "was not started", nil)
 	}
@@ -116,14 +116,20 @@ func (s *Session) run(ctx context.Context, c call) (int, error) {
 }
 
 func (s *Session) command(c call) *exec.Cmd {
-	cmd, env := exec.Command(s.Tool.Path, c.args...), s.Tool.commandEnviron()
+	cmd := exec.Command(s.Tool.Path, c.args...)
 	if c.script != "" {
-		cmd, env = scriptCommand(c.script), c.env
+		cmd = scriptCommand(c.script)
 	}
-	cmd.Dir = s.Dir
+	cmd.Dir, cmd.Env = s.Dir, s.environ(c)
 	cmd.Stdout, cmd.Stderr = c.unbreakableStreams()
-	cmd.Env = append(slices.Clone(env), "TF_IN_AUTOMATION=1")
 	return cmd
+}
+
+func (s *Session) environ(c call) (env []string) {
+	if c.script == "" {
+		env = s.Tool.commandEnviron()
+	}
+	return slices.Concat(env, c.env, []string{"TF_IN_AUTOMATION=1"})
 }
 
 // Hook runs a hook's script in the directory and with the streams of the session. It is

@@ -16,6 +16,8 @@ type Snapshot struct {
 	api.State
 	Digest    string   // a serial can repeat after a rollback
 	Providers []string // source addresses, without the built-in provider
+
+	types []string // of its resources
 }
 
 // State returns the lineage and serial of the current state.
@@ -33,10 +35,16 @@ func (s *Session) Snapshot(ctx context.Context) (Snapshot, error) {
 // Pull is [Session.Snapshot] with the state itself, whose secrets are in clear.
 func (s *Session) Pull(ctx context.Context) (Snapshot, []byte, error) {
 	out, err := s.query(ctx, "state pull")
-	if out = bytes.TrimSpace(out); err != nil || len(out) == 0 {
+	if err != nil {
 		return Snapshot{}, nil, err
 	}
-	snapshot, err := s.describeState(out)
+	var snapshot Snapshot
+	if out = bytes.TrimSpace(out); len(out) > 0 {
+		snapshot, err = s.describeState(out)
+	}
+	if s.Host != nil {
+		s.Host.stateRead, s.Host.stateTypes = err == nil, snapshot.types
+	}
 	return snapshot, out, err
 }
 
@@ -59,6 +67,9 @@ func (s *Session) describeState(out []byte) (Snapshot, error) {
 	}
 	snapshot := Snapshot{State: api.State{Lineage: state.Lineage, Serial: *state.Serial}}
 	for _, r := range state.Resources {
+		if name, _ := r["type"].(string); !slices.Contains(snapshot.types, name) {
+			snapshot.types = append(snapshot.types, name)
+		}
 		provider, _ := r["provider"].(string)
 		_, source, _ := strings.Cut(provider, `provider["`)
 		source, _, _ = strings.Cut(source, `"`)

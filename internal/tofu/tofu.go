@@ -182,6 +182,8 @@ type Session struct {
 	// Plugins is a directory of providers that stacks share (see
 	// [Tool.PluginCache]); "" leaves that to the tool.
 	Plugins string
+	// Host lets commands use the provider host; nil runs them without it.
+	Host *Hosting
 
 	Secrets *redact.Set // kept out of what the tool prints through this process; nil for none
 	Relay   *Relay      // continues the log of an apply; may be nil

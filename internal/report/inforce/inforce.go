@@ -40,6 +40,9 @@ func List(root *settings.Root, panels []settings.Panel, e settings.Effective, wa
 	l.list("var_files", e.VarFiles)
 	l.list("watch", e.Watch)
 	l.list("tool_options", e.ToolOptions)
+	if len(e.Origins["provider_host"]) > 0 {
+		l.one("provider_host", e.ProviderHost)
+	}
 	l.env()
 	l.list("depends_on", e.DependsOn)
 	l.list("ignore_inferred", e.IgnoreInferred)

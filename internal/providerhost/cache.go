@@ -1,0 +1,98 @@
+package providerhost
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+)
+
+const (
+	// CacheAge is how long an unused entry is kept.
+	CacheAge = 30 * 24 * time.Hour
+	// cacheSize bounds the cache, in bytes. An AWS schema has about 7 MB.
+	cacheSize = 256 << 20
+)
+
+// A Cache is a directory of schemas and package checksums. An entry starts with a digest
+// of its key and content, so a damaged or misplaced one counts as absent.
+type Cache string
+
+func cacheKey(kind string, parts ...string) string {
+	return fmt.Sprintf("%s-v1-%x", kind, sha256.Sum256(fmt.Appendf(nil, "%q", parts)))
+}
+
+func entryDigest(key string, content []byte) []byte {
+	h := sha256.New()
+	h.Write([]byte(key))
+	h.Write(content)
+	return h.Sum(nil)
+}
+
+func (c Cache) path(key string) string { return filepath.Join(string(c), key) }
+
+// read returns an entry, or nil.
+func (c Cache) read(key string) []byte {
+	data, err := os.ReadFile(c.path(key))
+	if err != nil || len(data) < sha256.Size || !bytes.Equal(data[:sha256.Size], entryDigest(key, data[sha256.Size:])) {
+		return nil
+	}
+	_ = os.Chtimes(c.path(key), time.Time{}, time.Now()) // the time of last use
+	return data[sha256.Size:]
+}
+
+// write ignores errors: without the entry, the work is done again.
+func (c Cache) write(key string, content []byte) {
+	f, err := os.CreateTemp(string(c), "partial-")
+	if err != nil {
+		return
+	}
+	_, err = f.Write(append(entryDigest(key, content), content...))
+	if errors.Join(err, f.Close()) != nil || os.Rename(f.Name(), c.path(key)) != nil {
+		_ = os.Remove(f.Name())
+	}
+	_, _ = c.Prune(CacheAge)
+}
+
+// ForgetSchemas removes the schemas that a host with this environment would serve.
+func (c Cache) ForgetSchemas(packages []Package, environ []string) {
+	for _, pkg := range packages {
+		_ = os.Remove(c.path(schemaKey(pkg, environ)))
+	}
+}
+
+// Pruned counts the entries that [Cache.Prune] removed and kept.
+type Pruned struct {
+	Removed      int   `json:"removed"`
+	RemovedBytes int64 `json:"removed_bytes"`
+	Kept         int   `json:"kept"`
+	KeptBytes    int64 `json:"kept_bytes"`
+}
+
+// Prune removes the entries that were not used within age, and the least recently used
+// ones beyond the size limit. It is safe while hosts run.
+func (c Cache) Prune(age time.Duration) (p Pruned, err error) {
+	entries, err := os.ReadDir(string(c))
+	var files []fs.FileInfo
+	for _, entry := range entries {
+		if info, err := entry.Info(); err == nil && info.Mode().IsRegular() {
+			files = append(files, info)
+		}
+	}
+	slices.SortFunc(files, func(a, b fs.FileInfo) int { return b.ModTime().Compare(a.ModTime()) })
+	for _, f := range files {
+		if age > 0 && time.Since(f.ModTime()) < age && p.KeptBytes+f.Size() <= cacheSize {
+			p.Kept, p.KeptBytes = p.Kept+1, p.KeptBytes+f.Size()
+		} else if failure := os.Remove(c.path(f.Name())); failure == nil {
+			p.Removed, p.RemovedBytes = p.Removed+1, p.RemovedBytes+f.Size()
+		} else if !errors.Is(failure, fs.ErrNotExist) {
+			err = failure
+		}
+	}
+	return p, err
+}

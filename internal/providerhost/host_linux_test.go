@@ -1,0 +1,300 @@
+package providerhost
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"golang.org/x/mod/sumdb/dirhash"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/credentials/insecure"
+	"google.golang.org/grpc/status"
+
+	"github.com/assize-iac/assize/internal/providerhost/providerhosttest"
+	"github.com/assize-iac/assize/internal/providerrpc"
+)
+
+func TestMain(m *testing.M) {
+	if providerhosttest.ServeIfRequested(); len(os.Args) > 1 && os.Args[1] == Argument {
+		os.Exit(Main())
+	}
+	os.Exit(m.Run())
+}
+
+const probeAddress = "example.test/test/probe"
+
+// A fixture is an installed probe provider and an empty cache.
+type fixture struct {
+	*testing.T
+	dir     string
+	lock    Lock
+	request Request
+}
+
+func newFixture(t *testing.T) *fixture {
+	f := &fixture{T: t, dir: t.TempDir(), request: Request{Cache: Cache(t.TempDir())}}
+	dir := t.TempDir()
+	f.check(providerhosttest.Install(dir))
+	hash, err := dirhash.HashDir(dir, "", dirhash.Hash1)
+	f.check(err)
+	f.lock = Lock{Address: probeAddress, Version: "1.0.0", Hashes: []string{"zh:00", hash}}
+	pkg, err := f.request.Cache.Verify(t.Context(), f.lock, dir)
+	f.check(err)
+	f.request.Packages = []Package{pkg}
+	return f
+}
+
+func (f *fixture) check(err error) {
+	f.Helper()
+	if err != nil {
+		f.Fatal(err)
+	}
+}
+
+// start starts a host, and forgets the calls of earlier ones.
+func (f *fixture) start(env ...string) *Host {
+	f.Helper()
+	f.check(os.RemoveAll(filepath.Join(f.dir, "calls")))
+	h, err := Start(f.Context(), f.request, f.dir, append(env, "PROBE_DIR=."))
+	f.check(err)
+	f.Cleanup(func() { h.Close(false) })
+	return h
+}
+
+func (f *fixture) dial(h *Host) *grpc.ClientConn {
+	conn, err := grpc.NewClient("unix:"+h.Endpoints[probeAddress].Socket, grpc.WithTransportCredentials(insecure.NewCredentials()),
+		grpc.WithDefaultCallOptions(providerrpc.Encoded(), grpc.MaxCallRecvMsgSize(64<<20)))
+	f.check(err)
+	f.Cleanup(func() { conn.Close() })
+	return conn
+}
+
+func (f *fixture) call(conn *grpc.ClientConn, method string) (response []byte, err error) {
+	err = conn.Invoke(f.Context(), method, new([]byte), &response)
+	return response, err
+}
+
+func (f *fixture) mustCall(conn *grpc.ClientConn, method string) []byte {
+	f.Helper()
+	response, err := f.call(conn, method)
+	f.check(err)
+	return response
+}
+
+// history returns the calls of each provider process, in the order of their starts.
+func (f *fixture) history() (histories []string, pids []int) {
+	for _, c := range providerhosttest.Calls(f.dir) {
+		if i := slices.Index(pids, c.PID); i >= 0 {
+			histories[i] += " " + c.Method
+		} else {
+			pids, histories = append(pids, c.PID), append(histories, c.Method)
+		}
+	}
+	return histories, pids
+}
+
+func (f *fixture) wantHistory(want ...string) {
+	f.Helper()
+	if got, _ := f.history(); !slices.Equal(got, want) {
+		f.Errorf("the providers got %q, want %q", got, want)
+	}
+}
+
+func (f *fixture) awaitNoProvider() {
+	f.Helper()
+	_, pids := f.history()
+	for deadline := time.Now().Add(time.Minute); slices.ContainsFunc(pids, providerhosttest.Running); time.Sleep(10 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			f.Fatalf("one of the providers %v still runs", pids)
+		}
+	}
+}
+
+func TestSchemaCache(t *testing.T) {
+	f, v6 := newFixture(t), methodsOf(6)
+	const fetch = "start GetProviderSchema GetResourceIdentitySchemas"
+	schema := func(env ...string) []byte {
+		h := f.start(env...)
+		defer h.Close(false)
+		return f.mustCall(f.dial(h), v6.schema)
+	}
+	complete := schema()
+	f.wantHistory(fetch)
+	if !bytes.Equal(schema("TF_VAR_x=1"), complete) {
+		t.Error("the cached schema differs")
+	}
+	f.wantHistory()
+
+	if bytes.Equal(schema("PROBE_SITE=x"), complete) {
+		t.Error("the schema of another environment was served")
+	}
+
+	entries, _ := filepath.Glob(f.request.Cache.path("schema-*"))
+	for _, entry := range entries {
+		data, err := os.ReadFile(entry)
+		f.check(err)
+		f.check(os.WriteFile(entry, bytes.ReplaceAll(data, []byte("probe_thing"), []byte("probe_think")), 0o600))
+	}
+	if !bytes.Equal(schema(), complete) {
+		t.Error("a damaged schema was served")
+	}
+	f.wantHistory(fetch)
+
+	f.request.Types = &TypeSources{State: []string{"probe_other"}}
+	if got := string(schema()); strings.Contains(got, "probe_thing") || !strings.Contains(got, "probe_other") || !strings.Contains(got, "site") {
+		t.Errorf("the reduced schema is %q", got)
+	}
+	f.wantHistory()
+}
+
+func TestProcessPerConfiguration(t *testing.T) {
+	for _, protocol := range []int{5, 6} {
+		f, m := newFixture(t), methodsOf(protocol)
+		env := "PROBE_PROTOCOL=" + strconv.Itoa(protocol)
+		f.start(env).Close(false) // fills the cache
+		h := f.start(env)
+		if got := h.Endpoints[probeAddress].Protocol; got != protocol {
+			t.Fatalf("protocol %d is announced as %d", protocol, got)
+		}
+		first, second := f.dial(h), f.dial(h)
+		f.mustCall(first, m.stop) // starts nothing
+		f.mustCall(second, m.validate)
+		f.mustCall(first, m.configure)
+		f.mustCall(second, m.configure)
+		f.mustCall(first, "/tfplugin.Provider/ReadResource")
+		f.mustCall(second, m.stop)
+		validate, configure := filepath.Base(m.validate), filepath.Base(m.configure)
+		f.wantHistory("start "+validate+" "+configure+" ReadResource", "start "+validate+" "+configure+" "+filepath.Base(m.stop))
+		dir := filepath.Dir(h.Endpoints[probeAddress].Socket)
+		if info, err := os.Stat(dir); err != nil || info.Mode().Perm() != 0o700 {
+			t.Errorf("the socket's directory is %v, %v", info, err)
+		}
+		if r := h.Close(false); r != (Report{}) {
+			t.Errorf("got the report %+v", r)
+		}
+		if _, pids := f.history(); slices.ContainsFunc(pids, providerhosttest.Running) {
+			t.Error("a provider outlives the host")
+		}
+		if _, err := os.Stat(dir); err == nil {
+			t.Error("the socket's directory is left")
+		}
+	}
+}
+
+func TestLegacyProvider(t *testing.T) {
+	f, v6 := newFixture(t), methodsOf(6)
+	f.start("PROBE_LEGACY=1").Close(false)
+	conn := f.dial(f.start("PROBE_LEGACY=1"))
+	if _, err := f.call(conn, v6.identities); status.Code(err) != codes.Unimplemented {
+		t.Errorf("identity schemas: %v", err)
+	}
+	f.mustCall(conn, v6.configure)
+	f.wantHistory("start GetProviderSchema ConfigureProvider")
+}
+
+func TestStreamsAndErrors(t *testing.T) {
+	f := newFixture(t)
+	conn := f.dial(f.start())
+	stream, err := conn.NewStream(t.Context(), &grpc.StreamDesc{ClientStreams: true, ServerStreams: true}, "/tfplugin6.Provider/InvokeAction")
+	f.check(err)
+	for _, sent := range [][]byte{[]byte("not protobuf"), {}, bytes.Repeat([]byte{0xff}, 5<<20)} {
+		var got []byte
+		f.check(errors.Join(stream.SendMsg(&sent), stream.RecvMsg(&got)))
+		if !bytes.Equal(got, sent) {
+			t.Errorf("a message of %d bytes came back changed", len(sent))
+		}
+	}
+	f.check(stream.CloseSend())
+	if err := stream.RecvMsg(new([]byte)); !errors.Is(err, io.EOF) {
+		t.Errorf("the stream ended with %v", err)
+	}
+	if _, err := f.call(conn, "/tfplugin6.Provider/ListResource"); status.Code(err) != codes.PermissionDenied || status.Convert(err).Message() != "probe refuses" {
+		t.Errorf("got %v, want the provider's status", err)
+	}
+}
+
+func TestCrash(t *testing.T) {
+	f := newFixture(t)
+	h := f.start("PROBE_CRASH=ReadResource")
+	if _, err := f.call(f.dial(h), "/tfplugin6.Provider/ReadResource"); status.Code(err) != codes.Unavailable {
+		t.Errorf("got %v, want Unavailable", err)
+	}
+	if r := h.Close(false); !strings.Contains(r.Output, "panic: probe crash in ReadResource") || !strings.Contains(r.Output, "terraform-provider-probe plugin crashed") {
+		t.Errorf("got the report %+v", r)
+	}
+	if _, err := Start(t.Context(), f.request, f.dir, []string{"PROBE_CRASH=GetProviderSchema"}); err == nil {
+		t.Error("a host started without a schema")
+	}
+}
+
+func TestKilledHost(t *testing.T) {
+	f := newFixture(t)
+	h := f.start("TMPDIR=" + shortTempDir(t)) // for the socket of the killed provider
+	f.check(h.cmd.Process.Kill())
+	f.awaitNoProvider()
+	if r := h.Close(false); !r.Failed {
+		t.Errorf("got the report %+v", r)
+	}
+}
+
+func shortTempDir(t *testing.T) string {
+	dir, err := os.MkdirTemp("", "h")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { os.RemoveAll(dir) })
+	return dir
+}
+
+// TestHostOutlivesAssize closes the pipe, as the death of this process would.
+func TestHostOutlivesAssize(t *testing.T) {
+	f := newFixture(t)
+	h, tool := f.start(), exec.Command("sleep", "600")
+	f.check(tool.Start())
+	defer tool.Wait() // until then it is a zombie
+	h.Follow(tool.Process.Pid)
+	h.control.Close()
+	_, err := f.call(f.dial(h), methodsOf(6).configure)
+	f.check(errors.Join(err, tool.Process.Kill()))
+	f.awaitNoProvider()
+}
+
+func TestChangedPackage(t *testing.T) {
+	f := newFixture(t)
+	cache, pkg := f.request.Cache, f.request.Packages[0]
+	cache.write(pkg.Stamp, []byte(pkg.Hash)) // as if the package were older
+	f.start().Close(false)
+	h := f.start()
+
+	// Change the content but neither the size nor the modification time.
+	info, err := os.Stat(pkg.Executable)
+	f.check(err)
+	script, err := os.ReadFile(pkg.Executable)
+	f.check(err)
+	for now := pkg.Stamp; now == pkg.Stamp; { // the clock may not have ticked yet
+		f.check(os.WriteFile(pkg.Executable, append(script[:len(script)-1], ' '), 0o755))
+		f.check(os.Chtimes(pkg.Executable, time.Time{}, info.ModTime()))
+		s, err := stampOf(pkg.Dir)
+		f.check(err)
+		now = s.digest
+	}
+	if _, err := cache.Verify(t.Context(), f.lock, pkg.Dir); err == nil || !strings.Contains(err.Error(), "matches no h1 checksum") {
+		t.Errorf("Verify returned %v", err)
+	}
+	if _, err := f.call(f.dial(h), methodsOf(6).configure); err == nil || !strings.Contains(err.Error(), "changed after it was verified") {
+		t.Errorf("a running host returned %v", err)
+	}
+	f.wantHistory()
+	if r := h.Close(false); !r.Failed {
+		t.Errorf("got the report %+v", r)
+	}
+}

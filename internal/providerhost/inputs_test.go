@@ -1,0 +1,120 @@
+package providerhost
+
+import (
+	"archive/zip"
+	"bytes"
+	"os"
+	"path/filepath"
+	"testing"
+	"testing/fstest"
+	"time"
+)
+
+func TestTypeSources(t *testing.T) {
+	dir := t.TempDir()
+	var plan bytes.Buffer
+	archive := zip.NewWriter(&plan)
+	if err := archive.AddFS(fstest.MapFS{
+		"tfconfig/modules.json": {}, "tfconfig/m-child/main.tf": {Data: []byte(`resource "in_plan" "x" {}`)},
+		"tfstate-prev": {Data: []byte(`{"type":"in_previous_state"}`)},
+	}); err != nil || archive.Close() != nil {
+		t.Fatal(err)
+	}
+	if err := os.CopyFS(dir, fstest.MapFS{
+		"a.tf": {Data: []byte(`resource unquoted_type x {} data "with-dash" "\U00000061_b" {}`)}, "b.tofu": {Data: []byte("moved{from=old_type.x}")},
+		"c.tf.json": {Data: []byte(`{"resource":{"json\u005ftype":{}}}`)}, "notes.md": {Data: []byte("only_in_notes")},
+		"plan": {Data: plan.Bytes()}, "encrypted": {Data: []byte(`{"encrypted_data":""}`)},
+	}); err != nil {
+		t.Fatal(err)
+	}
+	words := (&TypeSources{Modules: []string{dir}, State: []string{"in_state"}, Plan: filepath.Join(dir, "plan")}).words()
+	for _, name := range []string{"unquoted_type", "with-dash", "a_b", "old_type", "json_type", "in_state", "in_plan", "in_previous_state"} {
+		if !words[name] {
+			t.Errorf("%s is not found", name)
+		}
+	}
+	if words["only_in_notes"] {
+		t.Error("a file that is not configuration was read")
+	}
+	for _, unreadable := range []*TypeSources{nil, {Plan: filepath.Join(dir, "encrypted")}, {Modules: []string{filepath.Join(dir, "absent")}}} {
+		if unreadable.words() != nil {
+			t.Errorf("%+v does not get complete schemas", unreadable)
+		}
+	}
+}
+
+func TestSchemaKey(t *testing.T) {
+	for _, c := range []struct {
+		a, b string
+		same bool
+	}{
+		{"AWS_SESSION_TOKEN=a", "AWS_SESSION_TOKEN=b", true},
+		{"GITHUB_RUN_ID=100", "GITHUB_RUN_ID=101", true},
+		{"ASSIZE_STACK=a", "TF_VAR_b=b", true},
+		{"AWS_SESSION_TOKEN=a", "AWS_SESSION_TOKEN=", false},
+		{"GITHUB_OWNER=a", "TF_VAR_b=b", false},
+		{"USE_TOKEN=true", "USE_TOKEN=false", false},
+		{"FEATURES=a", "FEATURES=b", false},
+	} {
+		if same := schemaKey(Package{}, []string{c.a}) == schemaKey(Package{}, []string{c.b}); same != c.same {
+			t.Errorf("%s and %s: same key is %v", c.a, c.b, same)
+		}
+	}
+	if schemaKey(Package{Hash: "h1:a"}, nil) == schemaKey(Package{Hash: "h1:b"}, nil) {
+		t.Error("two packages share a schema")
+	}
+}
+
+func TestParseLocks(t *testing.T) {
+	locks := ParseLocks([]byte("provider \"r.test/a/b\" {\n version = \"1.2.3\"\n hashes = [\n # \"h1:old\",\n \"h1:new\",\n ]\n}\n"))
+	if len(locks) != 1 || len(locks[0].Hashes) != 1 || locks[0].Hashes[0] != "h1:new" || locks[0].Type() != "b" {
+		t.Errorf("got %+v", locks)
+	}
+	for _, invalid := range []string{"<<<<<<<", `provider "r.test/a/b" {}`, `provider "../../.." { version = "1" }`, `provider "r.test/a/b" { version = "../1" }`} {
+		if locks := ParseLocks([]byte(invalid)); locks != nil {
+			t.Errorf("%s: got %+v", invalid, locks)
+		}
+	}
+}
+
+func TestSatisfies(t *testing.T) {
+	const line = "├── provider[r.test/a/b]"
+	for requirements, want := range map[string]bool{
+		line:                                     true,
+		line + " ~> 1.2, != 1.2.0\n" + line:      true,
+		line + " 1.2.3":                          true,
+		line + " ~> 1.1.0":                       false,
+		line + " >= 1.0.0\n" + line + " < 1.2.3": false,
+		line + " >= 1.0.0-beta":                  false,
+		line + " something new":                  false,
+		"└── provider[r.test/a/bc] >= 1.0.0":     false,
+	} {
+		if got := (Lock{Address: "r.test/a/b", Version: "1.2.3"}).Satisfies(requirements); got != want {
+			t.Errorf("%q: got %v", requirements, got)
+		}
+	}
+}
+
+func TestPrune(t *testing.T) {
+	cache := Cache(t.TempDir())
+	for name, age := range map[string]time.Duration{"recent": time.Hour, "earlier": 2 * time.Hour, "earliest": 3 * time.Hour, "expired": CacheAge + time.Hour} {
+		size := int64(cacheSize / 2) // sparse
+		if name == "expired" {
+			size = 0
+		}
+		file := cache.path(name)
+		if os.WriteFile(file, nil, 0o600) != nil || os.Truncate(file, size) != nil || os.Chtimes(file, time.Time{}, time.Now().Add(-age)) != nil {
+			t.Fatal("cannot write", file)
+		}
+	}
+	if got, err := cache.Prune(CacheAge); err != nil || got != (Pruned{2, cacheSize / 2, 2, cacheSize}) {
+		t.Errorf("got %+v, %v", got, err)
+	}
+	cache.write("new", []byte("content"))
+	if left, _ := os.ReadDir(string(cache)); len(left) != 2 || left[1].Name() != "recent" || string(cache.read("new")) != "content" {
+		t.Errorf("a write leaves %v", left)
+	}
+	if got, err := cache.Prune(0); err != nil || got.Removed != 2 || got.Kept != 0 {
+		t.Errorf("got %+v, %v", got, err)
+	}
+}

@@ -1,0 +1,170 @@
+package providerhost
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/go-plugin"
+	"google.golang.org/grpc"
+
+	"github.com/assize-iac/assize/internal/providerrpc"
+)
+
+// A pool holds the processes of one provider. At most one of them is unconfigured: it
+// answers the calls that precede a configuration, until a configuration takes it.
+type pool struct {
+	ctx         context.Context
+	pkg         Package
+	needsSchema bool // a new process must be asked for its schema before anything else
+
+	mu           sync.Mutex
+	unconfigured *process
+	all          []*process
+}
+
+// borrow returns the unconfigured process for one call, which must end with calls.Done.
+func (p *pool) borrow() *process {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.unconfigured == nil {
+		p.unconfigured = p.start()
+	}
+	p.unconfigured.calls.Add(1)
+	return p.unconfigured
+}
+
+// take returns a process that no other connection uses or will use.
+func (p *pool) take() *process {
+	p.mu.Lock()
+	taken := p.unconfigured
+	if p.unconfigured = nil; taken == nil {
+		taken = p.start()
+	}
+	p.mu.Unlock()
+	taken.calls.Wait()
+	return taken
+}
+
+func (p *pool) hasUnconfigured() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.unconfigured != nil
+}
+
+func (p *pool) processes() []*process {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.Clone(p.all)
+}
+
+// start starts a process in the background. The caller holds p.mu.
+func (p *pool) start() *process {
+	started := &process{ready: make(chan struct{})}
+	started.crash.name = filepath.Base(p.pkg.Executable)
+	p.all = append(p.all, started)
+	go func(needsSchema bool) {
+		defer close(started.ready)
+		started.err = started.connect(p.ctx, p.pkg)
+		if started.err == nil && needsSchema {
+			_, started.err = started.invoke(p.ctx, methodsOf(started.protocol).schema, nil)
+		}
+		started.failed.Store(started.err != nil && p.ctx.Err() == nil)
+	}(p.needsSchema)
+	return started
+}
+
+// A process is a real provider.
+type process struct {
+	calls  sync.WaitGroup // of connections that have borrowed it
+	crash  crashLog
+	failed atomic.Bool
+
+	ready    chan struct{} // closed when the fields below are set
+	err      error
+	client   *plugin.Client
+	conn     *grpc.ClientConn
+	protocol int
+	socket   string
+}
+
+// connect starts the provider with the library and the settings that the tools use.
+func (p *process) connect(ctx context.Context, pkg Package) error {
+	if now, err := stampOf(pkg.Dir); err != nil || now.digest != pkg.Stamp {
+		return fmt.Errorf("%s changed after it was verified", pkg.Dir)
+	}
+	// Only a provider that is still starting is killed with ctx. Others get to exit.
+	starting, kill := context.WithCancel(context.WithoutCancel(ctx))
+	defer context.AfterFunc(ctx, kill)()
+	cmd := exec.CommandContext(starting, pkg.Executable)
+	cmd.SysProcAttr = providerAttributes()
+	plugins := plugin.PluginSet{"provider": encodedPlugin{}}
+	p.client = plugin.NewClient(&plugin.ClientConfig{
+		HandshakeConfig:  handshake(),
+		VersionedPlugins: map[int]plugin.PluginSet{5: plugins, 6: plugins},
+		AllowedProtocols: []plugin.Protocol{plugin.ProtocolGRPC},
+		AutoMTLS:         os.Getenv("TF_DISABLE_PLUGIN_TLS") == "",
+		Cmd:              cmd,
+		Stderr:           &p.crash,
+		Logger:           hclog.New(&hclog.LoggerOptions{Level: hclog.Off, Output: io.Discard}),
+	})
+	address, err := p.client.Start()
+	if err != nil {
+		return err
+	}
+	if address.Network() == "unix" {
+		p.socket = address.String()
+	}
+	client, err := p.client.Client()
+	if err != nil {
+		return err
+	}
+	p.conn, p.protocol = client.(*plugin.GRPCClient).Conn, p.client.NegotiatedVersion()
+	return nil
+}
+
+// handshake returns the constants by which a provider recognises a tool. They are no secret.
+func handshake() plugin.HandshakeConfig {
+	return plugin.HandshakeConfig{MagicCookieKey: "TF_PLUGIN_MAGIC_COOKIE", MagicCookieValue: "d602bf8f470bc67ca7faa0386276bbdd4330efaf76d1a219cb4d6991ca9872b2"}
+}
+
+// wait returns when the process accepts calls, or cannot.
+func (p *process) wait(ctx context.Context) error {
+	select {
+	case <-p.ready:
+		return p.err
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+func (p *process) invoke(ctx context.Context, method string, request []byte) (response []byte, err error) {
+	err = p.conn.Invoke(ctx, method, &request, &response, providerrpc.Encoded())
+	return response, err
+}
+
+// stop asks the provider to exit, and kills it if it does not.
+func (p *process) stop() {
+	if <-p.ready; p.client != nil {
+		p.client.Kill()
+	}
+	if info, err := os.Lstat(p.socket); err == nil && info.Mode()&os.ModeSocket != 0 { // left by a crash
+		_ = os.Remove(p.socket)
+	}
+}
+
+// An encodedPlugin has no typed client or server: calls use the connection directly.
+type encodedPlugin struct{ plugin.NetRPCUnsupportedPlugin }
+
+func (encodedPlugin) GRPCServer(*plugin.GRPCBroker, *grpc.Server) error { return nil }
+
+func (encodedPlugin) GRPCClient(_ context.Context, _ *plugin.GRPCBroker, conn *grpc.ClientConn) (any, error) {
+	return conn, nil
+}

@@ -1,0 +1,183 @@
+// Package providerhosttest is a provider for tests of the provider host, which the test
+// program itself serves. Its resources, probe_thing and probe_other, exist only in the state.
+//
+// The environment controls it:
+//
+//	PROBE_DIR       gets the file "calls", with a line "PID METHOD" for the start and each call
+//	PROBE_PROTOCOL  5 or 6 (default); only 6 is complete enough for the tools
+//	PROBE_LEGACY    it needs a schema call first, and has no identity schemas
+//	PROBE_SITE      makes the provider's argument site optional; so does a file "site" in PROBE_DIR
+//	PROBE_CRASH     the method in which it panics
+//	PROBE_PAUSE     the method that waits until it is stopped, or PROBE_DIR has a file "resume"
+package providerhosttest
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/go-plugin"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/assize-iac/assize/internal/providerrpc"
+)
+
+const argument = "-probe-provider"
+
+// Install writes the provider's package into dir.
+func Install(dir string) error {
+	program, err := os.Executable()
+	script := fmt.Sprintf("#!/bin/sh\nexec '%s' %s\n", program, argument)
+	return errors.Join(err, os.MkdirAll(dir, 0o755), os.WriteFile(filepath.Join(dir, "terraform-provider-probe"), []byte(script), 0o755))
+}
+
+// ServeIfRequested does not return if this program was started as the provider.
+func ServeIfRequested() {
+	if len(os.Args) != 2 || os.Args[1] != argument {
+		return
+	}
+	record("start")
+	protocol, _ := strconv.Atoi(cmp.Or(os.Getenv("PROBE_PROTOCOL"), "6"))
+	p := &probe{}
+	plugin.Serve(&plugin.ServeConfig{
+		HandshakeConfig:  plugin.HandshakeConfig{MagicCookieKey: "TF_PLUGIN_MAGIC_COOKIE", MagicCookieValue: "d602bf8f470bc67ca7faa0386276bbdd4330efaf76d1a219cb4d6991ca9872b2"},
+		VersionedPlugins: map[int]plugin.PluginSet{protocol: {"provider": p}},
+		GRPCServer:       func(options []grpc.ServerOption) *grpc.Server { return providerrpc.NewServer(p.handle, options...) },
+	})
+	os.Exit(0)
+}
+
+// A Call is a line of the file "calls".
+type Call struct {
+	PID    int
+	Method string
+}
+
+// Calls returns what the providers with this PROBE_DIR have done.
+func Calls(dir string) (calls []Call) {
+	text, _ := os.ReadFile(filepath.Join(dir, "calls"))
+	for line := range strings.Lines(string(text)) {
+		var c Call
+		if _, err := fmt.Sscan(line, &c.PID, &c.Method); err == nil {
+			calls = append(calls, c)
+		}
+	}
+	return calls
+}
+
+// Running reports whether a process exists and is not a zombie.
+func Running(pid int) bool {
+	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+	return err == nil && !strings.Contains(string(stat), ") Z ")
+}
+
+func record(method string) {
+	if f, err := os.OpenFile(filepath.Join(os.Getenv("PROBE_DIR"), "calls"), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600); err == nil {
+		fmt.Fprintln(f, os.Getpid(), method)
+		f.Close()
+	}
+}
+
+func hasFile(name string) bool {
+	_, err := os.Stat(filepath.Join(os.Getenv("PROBE_DIR"), name))
+	return err == nil
+}
+
+type probe struct {
+	plugin.NetRPCUnsupportedPlugin
+	plugin.GRPCPlugin
+	stopped atomic.Bool
+}
+
+func (*probe) GRPCServer(*plugin.GRPCBroker, *grpc.Server) error { return nil }
+
+func (p *probe) handle(method string, stream grpc.ServerStream) error {
+	name := path.Base(method)
+	if record(name); name == os.Getenv("PROBE_CRASH") {
+		panic("probe crash in " + name)
+	}
+	for name == os.Getenv("PROBE_PAUSE") && !p.stopped.Load() && !hasFile("resume") {
+		time.Sleep(10 * time.Millisecond)
+	}
+	for { // one response for each request, so that any method can be a stream
+		var request []byte
+		if err := stream.RecvMsg(&request); errors.Is(err, io.EOF) {
+			return nil
+		} else if err != nil {
+			return err
+		}
+		response, err := p.respond(name, request)
+		if err == nil {
+			err = stream.SendMsg(&response)
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+func (p *probe) respond(method string, request []byte) ([]byte, error) {
+	get := func(message []byte, number protowire.Number) []byte {
+		value, _ := providerrpc.Lookup(message, number)
+		return value
+	}
+	switch method {
+	case "GetSchema", "GetProviderSchema":
+		return schemas(), nil
+	case "GetResourceIdentitySchemas":
+		if os.Getenv("PROBE_LEGACY") != "" {
+			return nil, status.Error(codes.Unimplemented, method)
+		}
+	case "Stop", "StopProvider":
+		p.stopped.Store(true)
+	case "UpgradeResourceState":
+		return field(1, field(2, get(get(request, 3), 1))), nil
+	case "ReadResource":
+		return field(1, get(request, 2)), nil
+	case "PlanResourceChange", "ApplyResourceChange":
+		return field(1, get(request, 3)), nil
+	case "InvokeAction":
+		return request, nil
+	case "ListResource":
+		return nil, status.Error(codes.PermissionDenied, "probe refuses")
+	}
+	return nil, nil
+}
+
+func field(number protowire.Number, parts ...[]byte) []byte {
+	return providerrpc.AppendField(nil, number, slices.Concat(parts...))
+}
+
+func enabled(number protowire.Number) []byte {
+	return protowire.AppendVarint(protowire.AppendTag(nil, number, protowire.VarintType), 1)
+}
+
+func schemas() []byte {
+	const required, optional = 4, 5
+	schema := func(attribute string, mode protowire.Number) []byte {
+		return field(2, field(2, field(1, []byte(attribute)), field(2, []byte(`"string"`)), enabled(mode)))
+	}
+	response := field(1, schema("site", required))
+	if os.Getenv("PROBE_SITE") != "" || hasFile("site") {
+		response = field(1, schema("site", optional))
+	}
+	for _, name := range []string{"probe_thing", "probe_other"} {
+		response = append(response, field(2, field(1, []byte(name)), field(2, schema("name", optional)))...)
+	}
+	if os.Getenv("PROBE_LEGACY") == "" {
+		response = append(response, field(6, enabled(2))...)
+	}
+	return response
+}

@@ -1,0 +1,47 @@
+package providerhost
+
+import (
+	"bytes"
+	"fmt"
+	"io/fs"
+	"os"
+	"syscall"
+	"time"
+)
+
+// Supported reports whether this system can run a host.
+const Supported = true
+
+// hostAttributes keeps a Ctrl-C at the terminal from reaching the host and its providers.
+func hostAttributes() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: true} }
+
+// providerAttributes ends a provider with the host. The signal is tied to the starting
+// thread, which lasts because no goroutine of the host locks one.
+func providerAttributes() *syscall.SysProcAttr {
+	return &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+}
+
+func killGroup(leader int) { _ = syscall.Kill(-leader, syscall.SIGKILL) }
+
+// controlFile returns the pipe from Assize, which providers must not inherit.
+func controlFile() *os.File {
+	syscall.CloseOnExec(3)
+	return os.NewFile(3, "control")
+}
+
+// startTime returns when a process started, or "" if it has ended. A container's init
+// may never reap it, so a zombie counts as ended.
+func startTime(pid int) string {
+	stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+	fields := bytes.Fields(stat[bytes.LastIndexByte(stat, ')')+1:]) // from the third, the state
+	if len(fields) < 20 || string(fields[0]) == "Z" {
+		return ""
+	}
+	return string(fields[19])
+}
+
+// fileIdentity returns the file's device and inode, and its change time, which no user can set.
+func fileIdentity(info fs.FileInfo) (string, time.Time) {
+	s := info.Sys().(*syscall.Stat_t)
+	return fmt.Sprint(s.Dev, s.Ino), time.Unix(s.Ctim.Unix())
+}

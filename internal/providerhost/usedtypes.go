@@ -1,0 +1,122 @@
+package providerhost
+
+import (
+	"archive/zip"
+	"bytes"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/lazy"
+)
+
+// sourceMax bounds a file that is searched for types. A larger one gets complete schemas.
+const sourceMax = 256 << 20
+
+// TypeSources say where the resource types of a command are named. Every word in them
+// counts as a type, which needs no parser and can only keep too many.
+type TypeSources struct {
+	Modules []string // directories of configuration
+	State   []string // the types in the state
+	Plan    string   // a saved plan, which contains its configuration and states
+}
+
+// words returns nil if a source cannot be read, such as an encrypted plan.
+func (t *TypeSources) words() map[string]bool {
+	if t == nil {
+		return nil
+	}
+	words := map[string]bool{}
+	for _, name := range t.State {
+		words[name] = true
+	}
+	for _, dir := range t.Modules {
+		if addModule(words, dir) != nil {
+			return nil
+		}
+	}
+	if t.Plan != "" && addPlan(words, t.Plan) != nil {
+		return nil
+	}
+	return words
+}
+
+// Mentions reports whether a source has the word, or cannot be read.
+func (t *TypeSources) Mentions(word string) bool {
+	words := t.words()
+	return words == nil || words[word]
+}
+
+func addModule(words map[string]bool, dir string) error {
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return err
+	}
+	for _, entry := range entries {
+		name := strings.TrimSuffix(entry.Name(), ".json")
+		if entry.IsDir() || strings.HasPrefix(name, ".") || !strings.HasSuffix(name, ".tf") && !strings.HasSuffix(name, ".tofu") {
+			continue
+		}
+		if err := addFile(words, os.DirFS(dir), entry.Name()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func addPlan(words map[string]bool, file string) error {
+	archive, err := zip.OpenReader(file)
+	if err != nil {
+		return err
+	}
+	defer archive.Close()
+	if _, err := fs.Stat(archive, "tfconfig/modules.json"); err != nil { // an unknown format
+		return err
+	}
+	for _, f := range archive.File {
+		if f.Name == "tfplan" || f.FileInfo().IsDir() { // changes have only types of the other files
+			continue
+		}
+		if err := addFile(words, archive, f.Name); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// asciiEscape matches the escapes with which HCL and JSON can spell a name.
+var asciiEscape = lazy.Regexp(`\\(u00|U000000)[0-7][0-9a-fA-F]`)
+
+func addFile(words map[string]bool, files fs.FS, name string) error {
+	if info, err := fs.Stat(files, name); err != nil {
+		return err
+	} else if !info.Mode().IsRegular() || info.Size() > sourceMax {
+		return fmt.Errorf("%s is not a regular file of at most %d bytes", name, sourceMax)
+	}
+	text, err := fs.ReadFile(files, name)
+	if err != nil {
+		return err
+	}
+	text = asciiEscape().ReplaceAllFunc(text, func(escape []byte) []byte {
+		code, _ := strconv.ParseUint(string(escape[2:]), 16, 8)
+		return []byte{byte(code)}
+	})
+	for word := range bytes.FieldsFuncSeq(text, isSeparator) {
+		if !words[string(word)] { // a lookup does not allocate
+			words[string(word)] = true
+		}
+	}
+	return nil
+}
+
+func isSeparator(r rune) bool {
+	return !('a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || '0' <= r && r <= '9' || r == '_' || r == '-')
+}
+
+// isWord reports whether a search for words could find the name.
+func isWord(name []byte) bool {
+	return len(name) > 0 && !slices.ContainsFunc(name, func(b byte) bool { return isSeparator(rune(b)) })
+}

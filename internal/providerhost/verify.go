@@ -1,0 +1,139 @@
+package providerhost
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/mod/sumdb/dirhash"
+
+	"github.com/assize-iac/assize/internal/filelock"
+)
+
+// settleTime is how old a change must be for a later one to get another timestamp, even
+// on a file system that counts in seconds.
+const settleTime = time.Second
+
+// A Package is an installed provider that matches its lock file.
+type Package struct {
+	Address    string
+	Dir        string // without symbolic links
+	Executable string
+	Hash       string // as in the lock file
+	Stamp      string // changes with any file of the package
+}
+
+// A stamp describes the files of a package without reading them.
+type stamp struct {
+	digest  string
+	size    int64
+	changed time.Time
+}
+
+func stampOf(dir string) (s stamp, err error) {
+	names, err := dirhash.DirFiles(dir, "")
+	if err != nil {
+		return s, err
+	}
+	var parts []string
+	for _, name := range names {
+		info, err := os.Stat(filepath.Join(dir, name))
+		if err != nil {
+			return s, err
+		}
+		identity, changed := fileIdentity(info)
+		parts = append(parts, name, identity, fmt.Sprint(info.Size(), info.ModTime().UnixNano(), changed.UnixNano()))
+		if s.size += info.Size(); changed.After(s.changed) {
+			s.changed = changed
+		}
+	}
+	s.digest = cacheKey("package", parts...)
+	return s, nil
+}
+
+// PackageSize returns the bytes in a package's directory, or 0 if it cannot be read.
+func PackageSize(dir string) int64 {
+	dir, err := filepath.EvalSymlinks(dir)
+	if err != nil {
+		return 0
+	}
+	s, _ := stampOf(dir)
+	return s.size
+}
+
+// Verify checks the package in dir against the lock file, as the tool would. It reads
+// the package only if a file has changed since its checksum was cached.
+func (c Cache) Verify(ctx context.Context, lock Lock, dir string) (pkg Package, err error) {
+	pkg.Address = lock.Address
+	if dir, err = filepath.Abs(dir); err != nil {
+		return pkg, err
+	}
+	if pkg.Dir, err = filepath.EvalSymlinks(dir); err != nil {
+		return pkg, err
+	}
+	s, err := stampOf(pkg.Dir)
+	if err != nil {
+		return pkg, err
+	}
+	if pkg.Stamp, pkg.Hash = s.digest, string(c.read(s.digest)); pkg.Hash == "" {
+		if pkg.Hash, err = c.hashPackage(ctx, pkg.Dir, s); err != nil {
+			return pkg, err
+		}
+	}
+	if !slices.Contains(lock.Hashes, pkg.Hash) {
+		return pkg, errors.New("the package matches no h1 checksum in the lock file")
+	}
+	pkg.Executable, err = findExecutable(pkg.Dir, lock.Type())
+	return pkg, err
+}
+
+func (c Cache) hashPackage(ctx context.Context, dir string, before stamp) (string, error) {
+	defer c.lock(ctx)() // so that the stacks of a wave read a package once
+	if hash := c.read(before.digest); hash != nil || ctx.Err() != nil {
+		return string(hash), ctx.Err()
+	}
+	settled := time.Since(before.changed) > settleTime
+	hash, err := dirhash.HashDir(dir, "", dirhash.Hash1)
+	if err != nil {
+		return "", err
+	}
+	if after, err := stampOf(dir); err != nil || after.digest != before.digest {
+		return "", errors.New("the package changed while it was verified")
+	}
+	if settled {
+		c.write(before.digest, []byte(hash))
+	}
+	return hash, nil
+}
+
+// lock only avoids duplicate work, so it gives up on any error.
+func (c Cache) lock(ctx context.Context) (unlock func()) {
+	for ctx.Err() == nil {
+		f, err := filelock.Acquire(string(c))
+		if err == nil {
+			return func() { _ = f.Close() }
+		}
+		if !errors.Is(err, filelock.ErrLocked) {
+			break
+		}
+		time.Sleep(20 * time.Millisecond)
+	}
+	return func() {}
+}
+
+// findExecutable picks the file that the tools would run.
+func findExecutable(dir, providerType string) (string, error) {
+	entries, err := os.ReadDir(dir)
+	for _, entry := range entries {
+		rest, ok := strings.CutPrefix(entry.Name(), "terraform-provider-"+providerType)
+		if ok && !entry.IsDir() && (rest == "" || rest[0] == '_' || rest[0] == '.') {
+			return filepath.Join(dir, entry.Name()), nil
+		}
+	}
+	return "", errors.Join(errors.New("the package has no executable"), err)
+}

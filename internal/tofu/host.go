@@ -1,0 +1,164 @@
+package tofu
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/providerhost"
+	"github.com/assize-iac/assize/internal/providerrpc"
+)
+
+// This file runs commands with the provider host (docs/provider-host.md).
+
+// unhostedMarker is a file in the data directory. It says that the last plan succeeded only
+// without the host, which its show and apply then do not use either.
+const unhostedMarker = "assize-unhosted"
+
+// hostSymptom matches the errors that a missing or outdated schema or a lost provider can cause.
+var hostSymptom = lazy.Regexp(`(?i)schema|plugin|panic|instantiate provider|Provider produced|Missing required|Invalid provider configuration|Incorrect attribute value type|` +
+	`(Invalid|Unknown|Unsupported) (resource type|data source|ephemeral|action|list resource|provider function)|Function not found|` +
+	`Unsupported (argument|attribute|block type)|(Insufficient|Too many) \S+ blocks`)
+
+// run runs a command to its end, with the provider host where that saves time.
+func (s *Session) run(ctx context.Context, c call) (int, error) {
+	if s.Host == nil || c.script != "" {
+		return s.execute(ctx, c)
+	}
+	switch command := c.args[0]; {
+	case command == "init":
+		return s.initWithHost(ctx, c)
+	case command == "plan", command == "apply", command == "show" && planOperand(c) != "":
+		return s.runWithHost(ctx, c)
+	case command == "workspace", command == "state" && c.args[1] == "pull":
+		packages, _ := s.hostedPackages(ctx, s.providersDir())
+		return s.execute(ctx, s.withoutProviders(c, packages))
+	}
+	return s.execute(ctx, c)
+}
+
+// planOperand returns the saved plan that a command reads, or "".
+func planOperand(c call) string {
+	if last := c.args[len(c.args)-1]; c.args[0] != "plan" && !strings.HasPrefix(last, "-") {
+		return last
+	}
+	return ""
+}
+
+// withoutProviders keeps the tool from hashing verified packages in a command that
+// starts no provider. They are reattached to a socket that cannot exist.
+func (s *Session) withoutProviders(c call, packages []providerhost.Package) call {
+	endpoints := map[string]providerrpc.Endpoint{}
+	for _, pkg := range packages {
+		endpoints[pkg.Address] = providerrpc.Endpoint{Socket: os.DevNull + "/provider", Protocol: 5, PID: os.Getpid()}
+	}
+	return s.reattached(c, endpoints)
+}
+
+func (s *Session) reattached(c call, endpoints map[string]providerrpc.Endpoint) call {
+	if entry, err := providerrpc.Reattach(s.Tool.Getenv(providerrpc.Variable), endpoints); err == nil && len(endpoints) > 0 {
+		c.env = []string{entry}
+	}
+	return c
+}
+
+func (s *Session) runWithHost(ctx context.Context, c call) (int, error) {
+	host, packages, err := s.startHost(ctx, c)
+	if host == nil {
+		if err != nil && ctx.Err() == nil && !c.quick {
+			note(c, "not using the provider host: %v", err)
+		}
+		return s.execute(ctx, c)
+	}
+	hosted := s.reattached(c, host.Endpoints)
+	hosted.started = func(pid int) {
+		if host.Follow(pid); c.started != nil {
+			c.started(pid)
+		}
+	}
+	// The errors of an attempt that is repeated would mislead.
+	var errs buffer
+	if !c.survives {
+		hosted.err = &errs
+	}
+	exit, err := s.execute(ctx, hosted)
+	report := host.Close(errors.Is(err, ErrKilled))
+	if err != nil {
+		_, _ = io.WriteString(hosted.err, report.Output)
+	} else if c.args[0] == "plan" {
+		_ = os.Remove(filepath.Join(s.DataDir(), unhostedMarker))
+	}
+	stopped := ctx.Err() != nil || errors.Is(err, ErrInterrupted) || errors.Is(err, ErrKilled)
+	if err != nil && !c.survives && !stopped && (report.Failed || hostSymptom().Match(errs.held.Bytes())) {
+		return s.repeatWithoutHost(ctx, c, packages)
+	}
+	_, _ = errs.held.WriteTo(c.err)
+	return exit, err
+}
+
+func (s *Session) repeatWithoutHost(ctx context.Context, c call, packages []providerhost.Package) (int, error) {
+	note(c, "repeating the %s without the provider host, which may have caused an error", c.args[0])
+	if captured, ok := c.out.(*buffer); ok {
+		*captured = buffer{}
+	}
+	exit, err := s.execute(ctx, c)
+	if err == nil {
+		HostCache().ForgetSchemas(packages, s.environ(c))
+		_ = os.WriteFile(filepath.Join(s.DataDir(), unhostedMarker), nil, 0o600)
+	}
+	return exit, err
+}
+
+func note(c call, format string, args ...any) {
+	text := strings.Join(strings.Fields(fmt.Sprintf(format, args...)), " ")
+	fmt.Fprintf(c.err, "assize: note: %s\n", text)
+}
+
+// startHost returns no host and no error if there is nothing to host.
+func (s *Session) startHost(ctx context.Context, c call) (*providerhost.Host, []providerhost.Package, error) {
+	packages, err := s.hostedPackages(ctx, s.providersDir())
+	if len(packages) == 0 {
+		return nil, nil, err
+	}
+	if c.args[0] != "plan" && exists(filepath.Join(s.DataDir(), unhostedMarker)) {
+		return nil, nil, errors.New("the plan succeeded only without it")
+	}
+	request := providerhost.Request{Packages: packages, Cache: HostCache(), Prestart: c.args[0] != "show"}
+	modules := s.moduleDirs()
+	if plan := planOperand(c); plan != "" {
+		request.Types = &providerhost.TypeSources{Plan: plan, State: s.Host.stateTypes}
+	} else if s.Host.stateRead && modules != nil {
+		request.Types = &providerhost.TypeSources{Modules: modules, State: s.Host.stateTypes}
+	}
+	// A provisioner inherits the tool's environment. If it ran a tool, that would use this host too.
+	if c.survives && (modules == nil || (&providerhost.TypeSources{Modules: modules}).Mentions("local-exec")) {
+		return nil, nil, errors.New("the configuration has a local-exec provisioner")
+	}
+	host, err := providerhost.Start(ctx, request, s.Dir, s.environ(c))
+	return host, packages, err
+}
+
+// moduleDirs returns the absolute directories of all modules, or nil if they are unknown.
+func (s *Session) moduleDirs() []string {
+	modules, err := ReadModules(s.DataDir())
+	root, absErr := filepath.Abs(s.Dir)
+	if err != nil || absErr != nil {
+		return nil
+	}
+	dirs := []string{root}
+	for _, m := range modules {
+		if !filepath.IsAbs(m.Dir) {
+			m.Dir = root + string(filepath.Separator) + m.Dir // Join would resolve .. across a link
+		}
+		if exists(m.Dir) && !slices.Contains(dirs, m.Dir) { // the list keeps modules that were removed
+			dirs = append(dirs, m.Dir)
+		}
+	}
+	return dirs
+}

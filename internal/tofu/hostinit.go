@@ -1,0 +1,75 @@
+package tofu
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/providerhost"
+)
+
+// initWithHost spares init from hashing the hosted packages, if the lock file already has
+// all that the configuration needs. Anything else is left to an ordinary init, so only the
+// tool ever selects versions and writes the lock file (docs/provider-host.md#verification).
+func (s *Session) initWithHost(ctx context.Context, c call) (int, error) {
+	reselects := slices.ContainsFunc(c.args, func(arg string) bool {
+		return arg == "-upgrade" || arg == "-backend=false" || strings.HasPrefix(arg, "-plugin-dir=")
+	})
+	// A download can add checksums to the lock file.
+	downloads := slices.ContainsFunc(s.locks(), func(lock providerhost.Lock) bool { return findPackage(lock, s.providersDir(), s.Plugins) == "" })
+	if reselects || downloads || exists(filepath.Join(s.DataDir(), "plugin_path")) { // left by -plugin-dir
+		return s.execute(ctx, c)
+	}
+	packages, _ := s.hostedPackages(ctx, s.providersDir(), s.Plugins) // the plan gives the reason
+	if len(packages) == 0 {
+		return s.execute(ctx, c)
+	}
+	var output buffer
+	attempt := s.withoutProviders(c, packages)
+	attempt.args, attempt.out, attempt.err = append(slices.Clip(c.args), "-lockfile=readonly"), &output, &output
+	exit, err := s.execute(ctx, attempt)
+	if errors.Is(err, ErrInterrupted) || errors.Is(err, ErrKilled) {
+		_, _ = output.held.WriteTo(c.err)
+		return exit, err
+	}
+	if err != nil || bytes.Contains(output.held.Bytes(), []byte("lock file not updated")) || !s.installHosted(ctx, packages) {
+		return s.execute(ctx, c)
+	}
+	_, _ = output.held.WriteTo(c.out)
+	return 0, nil
+}
+
+// installHosted does what init skips for reattached providers: it checks their version
+// constraints and links them into the data directory. It reports whether both succeeded.
+func (s *Session) installHosted(ctx context.Context, packages []providerhost.Package) bool {
+	args, err := s.arguments(ctx, "providers")
+	if err != nil {
+		return false
+	}
+	var requirements buffer
+	if _, err := s.execute(ctx, s.withoutProviders(call{args: args, out: &requirements, err: io.Discard, quick: true}, packages)); err != nil {
+		return false
+	}
+	for _, lock := range s.locks() {
+		if !lock.Satisfies(StripColor(requirements.held.String())) {
+			return false
+		}
+		link := filepath.Join(s.providersDir(), lock.Path())
+		if exists(link) {
+			continue
+		}
+		if !slices.ContainsFunc(packages, func(pkg providerhost.Package) bool { return pkg.Address == lock.Address }) {
+			return false
+		}
+		_ = os.Remove(link) // a link into a cache that has moved
+		if os.MkdirAll(filepath.Dir(link), 0o755) != nil || os.Symlink(filepath.Join(s.Plugins, lock.Path()), link) != nil {
+			return false
+		}
+	}
+	return true
+}

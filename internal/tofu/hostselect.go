@@ -1,0 +1,129 @@
+package tofu
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/providerhost"
+	"github.com/assize-iac/assize/internal/providerrpc"
+)
+
+// hostedSize is the size from which hosting a package saves more than the host costs.
+const hostedSize = 100 << 20
+
+// Hosting lets the commands of one stack use the provider host.
+type Hosting struct {
+	mode       string // auto, on or off
+	reattached bool   // the user runs providers of their own
+
+	stateRead  bool
+	stateTypes []string // as last pulled
+}
+
+// NewHosting returns the hosting for a value of the provider_host setting, and the tool's
+// environment before Assize reattaches any provider to it.
+func NewHosting(mode string, tool Tool) *Hosting {
+	return &Hosting{mode: mode, reattached: tool.Getenv(providerrpc.Variable) != ""}
+}
+
+// HostCache returns the provider host's cache, or "" if there is no usable one.
+func HostCache() providerhost.Cache { return providerhost.Cache(CacheDir("provider-host")) }
+
+func (s *Session) providersDir() string { return filepath.Join(s.DataDir(), "providers") }
+
+func (s *Session) locks() []providerhost.Lock {
+	text, _ := os.ReadFile(filepath.Join(s.Dir, lockFileName))
+	return providerhost.ParseLocks(text)
+}
+
+// findPackage returns the package's directory in the first of roots that has it, or "".
+func findPackage(lock providerhost.Lock, roots ...string) string {
+	for _, root := range roots {
+		if dir := filepath.Join(root, lock.Path()); root != "" && exists(dir) {
+			return dir
+		}
+	}
+	return ""
+}
+
+// hostedPackages returns the verified packages to host. An error says why none is hosted
+// although some would gain.
+func (s *Session) hostedPackages(ctx context.Context, roots ...string) (packages []providerhost.Package, err error) {
+	if s.Host.mode == "off" || !providerhost.Supported && s.Host.mode != "on" {
+		return nil, nil
+	}
+	var locks []providerhost.Lock
+	var dirs []string
+	gains := false
+	for _, lock := range s.locks() {
+		dir := findPackage(lock, roots...)
+		if dir == "" {
+			continue
+		}
+		wanted := s.Host.mode == "on" || providerhost.PackageSize(dir) >= hostedSize
+		// These run the user's programs, which must not inherit the address of the host.
+		if gains = gains || wanted; wanted || lock.Type() == "external" || lock.Type() == "shell" {
+			locks, dirs = append(locks, lock), append(dirs, dir)
+		}
+	}
+	if !gains {
+		return nil, nil
+	}
+	if err := s.checkHostable(); err != nil {
+		return nil, err
+	}
+	for i, lock := range locks {
+		pkg, err := HostCache().Verify(ctx, lock, dirs[i])
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", lock.Address, err)
+		}
+		packages = append(packages, pkg)
+	}
+	return packages, nil
+}
+
+// checkHostable returns the reason why the host could change the result.
+func (s *Session) checkHostable() error {
+	switch {
+	case !providerhost.Supported:
+		return errors.New("it needs Linux")
+	case s.Host.reattached:
+		return errors.New(providerrpc.Variable + " is set")
+	case HostCache() == "":
+		return errors.New("there is no cache directory; set XDG_CACHE_HOME")
+	case s.Host.mode != "on" && !s.Tool.isOriginal():
+		return fmt.Errorf("%s may be a wrapper that changes the providers' environment; if it is not, set provider_host to on", s.Tool.Path)
+	}
+	for _, name := range []string{"TF_LOG", "TF_LOG_PROVIDER", "TF_TEMP_LOG_PATH"} {
+		if level := s.Tool.Getenv(name); level != "" && !strings.EqualFold(level, "off") {
+			return fmt.Errorf("%s is set, and the tool logs only the providers that it starts", name)
+		}
+	}
+	for _, file := range s.Tool.allConfigFiles() {
+		text, _ := os.ReadFile(file)
+		for line := range strings.Lines(string(text)) {
+			if line = strings.TrimSpace(line); strings.Contains(line, "dev_overrides") && line[0] != '#' && !strings.HasPrefix(line, "//") {
+				return fmt.Errorf("%s has dev_overrides", file)
+			}
+		}
+	}
+	return nil
+}
+
+// allConfigFiles adds the fragments in the tools' directories to [Tool.ConfigFiles].
+func (t Tool) allConfigFiles() []string {
+	files, home := t.ConfigFiles(), t.Getenv("HOME")
+	for _, dir := range []string{filepath.Join(home, ".terraform.d"), filepath.Join(home, ".config", "opentofu"), filepath.Join(t.Getenv("XDG_CONFIG_HOME"), "opentofu")} {
+		entries, _ := os.ReadDir(dir)
+		for _, entry := range entries {
+			if strings.HasSuffix(strings.TrimSuffix(entry.Name(), ".json"), ".tfrc") {
+				files = append(files, filepath.Join(dir, entry.Name()))
+			}
+		}
+	}
+	return files
+}
