@@ -35,7 +35,7 @@ func TestDifferential(t *testing.T) {
 		selected := slices.DeleteFunc(slices.Clone(all), func(c *configuration) bool { return !c.supports(tool) })
 		if random != nil {
 			random.Shuffle(len(selected), func(i, j int) { selected[i], selected[j] = selected[j], selected[i] })
-			selected = selected[:sampleSize]
+			selected = sample(selected)
 		}
 		t.Run(tool.String(), func(t *testing.T) {
 			t.Parallel()
@@ -48,6 +48,13 @@ func TestDifferential(t *testing.T) {
 			}
 		})
 	}
+}
+
+// sample returns the first general configurations, and one for the provider host.
+func sample(shuffled []*configuration) []*configuration {
+	general := slices.DeleteFunc(slices.Clone(shuffled), func(c *configuration) bool { return c.HostOnly || c.Slow })
+	host := slices.IndexFunc(shuffled, func(c *configuration) bool { return c.HostOnly && !c.Slow })
+	return append(general[:sampleSize], shuffled[host])
 }
 
 // sampleSource returns nil if every configuration runs, or if -run selects among them.
@@ -76,8 +83,8 @@ func compareWithTool(t *testing.T, server *differentialServer, c *configuration)
 		}
 	}
 	checkErrors(t, c, want)
-	for _, path := range executionPaths {
-		declared := c.differencesOn(path, server.tool)
+	for _, path := range c.paths(want) {
+		declared := c.differencesOn(strings.TrimSuffix(path, hostedSuffix), server.tool)
 		if slices.ContainsFunc(declared, func(d difference) bool { return d.Omit }) {
 			continue
 		}
@@ -86,7 +93,13 @@ func compareWithTool(t *testing.T, server *differentialServer, c *configuration)
 			var got []result
 			switch path {
 			case "local":
+				w.setenv("ASSIZE_PROVIDER_HOST=off")
 				got = w.runSteps(newLocalDriver(w))
+				checkHostUse(w, got, false)
+			case "local" + hostedSuffix:
+				w.setenv("ASSIZE_PROVIDER_HOST=on")
+				got = w.runSteps(newLocalDriver(w))
+				checkHostUse(w, got, true)
 			case "remote":
 				got = w.runSteps(newRemoteDriver(w))
 			default:

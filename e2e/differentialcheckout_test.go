@@ -40,6 +40,9 @@ func newCheckout(t *testing.T, server *differentialServer, c *configuration) *ch
 	w.check(err)
 	w.host, w.client, w.token = server.host, server.client, server.token
 	w.env = slices.Concat(server.toolEnv, []string{"HOME=" + scratch, "GIT_CONFIG_NOSYSTEM=1"})
+	if c.HostOnly {
+		w.setenv(hostEnvironment(t, scratch)...)
+	}
 	w.writeInStack(backendFile, "terraform {}\n")
 	w.writeSettings(step{}, nil)
 	w.git("init", "--quiet", "--template=", "--initial-branch=main")

@@ -26,6 +26,8 @@ type configuration struct {
 	Workspace   string
 	StateFile   string `yaml:"state_file"`
 	LockFile    bool   `yaml:"lock_file"`
+	HostOnly    bool   `yaml:"host_only"`
+	Slow        bool
 	Differences []difference
 
 	name string
@@ -44,6 +46,7 @@ type step struct {
 	Links         map[string]string
 	Remove        []string
 	Fails, Error  string
+	HostNote      string `yaml:"host_note"`
 
 	files map[string]string
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/assize-iac/assize/internal/moto"
+	"github.com/assize-iac/assize/internal/providerhost/providerhosttest"
 )
 
 var assize = flag.String("assize", "../.bin/assize", "the binary to test")
@@ -32,11 +33,20 @@ var (
 	terraform = tool{"terraform", "1.15", "../.bin/e2e/terraform-1.15"}
 )
 
-// TestAWS is slow: each call of the tool hashes and starts a 1.3 GB provider. Prefer TestProviders.
+// TestAWS is slow: the tool hashes and starts a 1.3 GB provider. Prefer TestProviders.
 func TestAWS(t *testing.T) { runScripts(t, "aws", tofu, terraform) }
 
 // TestProviders uses the random, null and local providers.
 func TestProviders(t *testing.T) { runScripts(t, "providers", tofu, oldTofu, terraform) }
+
+// TestProviderHost covers what a plan's result does not show: crashes, signals and caches.
+func TestProviderHost(t *testing.T) { runScripts(t, "host", tofu, terraform) }
+
+// TestMain lets scripts start this program as a provider.
+func TestMain(m *testing.M) {
+	providerhosttest.ServeIfRequested()
+	os.Exit(m.Run())
+}
 
 // runScripts runs each script in testdata/DIR with each tool. Scripts get the tool's name as $TOOL.
 func runScripts(t *testing.T, dir string, tools ...tool) {
@@ -49,7 +59,7 @@ func runScripts(t *testing.T, dir string, tools ...tool) {
 				Dir:                 filepath.Join("testdata", dir),
 				RequireExplicitExec: true,
 				RequireUniqueNames:  true,
-				Cmds:                map[string]func(*testscript.TestScript, bool, []string){"exits": exits, "moto": motoCommand},
+				Cmds:                map[string]func(*testscript.TestScript, bool, []string){"exits": exits, "moto": motoCommand, "probe": probeCommand},
 				Condition: func(name string) (bool, error) {
 					if name != "old-tofu" {
 						return false, fmt.Errorf("unknown condition %q", name)
