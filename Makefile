@@ -168,7 +168,7 @@ lint-js:
 benched = $(findstring $1,$(or $(ONLY),$1))
 
 bench: build ## compare with other tools and rewrite docs/benchmarks.md (about an hour); ONLY=SECTION,... and RUNS (3) shorten it
-	@$(if $(call benched,pipeline)$(call benched,aws-plans),tools/install providers moto terragrunt-1.0)
+	@$(if $(call benched,pipeline)$(call benched,refresh)$(call benched,aws-plans),tools/install providers moto terragrunt-1.0)
 	@$(if $(call benched,monorepos),tools/install terragrunt-1.0)
 	@$(if $(call benched,web),tools/install chromium node_modules)
 	@tools/build conftest opa postgres $(RUN_TOOLS) $(if $(call benched,monorepos),terramate)

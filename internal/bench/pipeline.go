@@ -71,9 +71,10 @@ func measurePipelines(dir, bin string, n, runs int) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		fmt.Fprintf(&b, "\n### %d %s\n\n| | CPU s | tool calls | CPU / bare script |\n|---|---:|---:|---:|\n", n, shape)
+		fmt.Fprintf(&b, "\n### %d %s\n\n| | CPU s | wall s | peak MB | tool calls | CPU / bare script | wall / bare script |\n|---|---:|---:|---:|---:|---:|---:|\n", n, shape)
 		for i, c := range costs {
-			fmt.Fprintf(&b, "| %s | %.1f | %d | %.2f |\n", all[i].name, c.cpu.Seconds(), p.calls[all[i].name], ratio(c.cpu, costs[0].cpu))
+			fmt.Fprintf(&b, "| %s | %.1f | %.1f | %d | %d | %.2f | %.2f |\n", all[i].name, c.cpu.Seconds(), c.wall.Seconds(), c.peak/1e6,
+				p.calls[all[i].name], ratio(c.cpu, costs[0].cpu), ratio(c.wall, costs[0].wall))
 		}
 		p.chain = true
 	}
@@ -89,11 +90,32 @@ done`, p.stacks)
 	if !p.chain { // a chain's saved plans contain mock outputs, so it must plan again
 		terragrunt += " --out-dir ~/plans"
 	}
+	const assize = `"$BIN/assize" plan --all --quiet --parallel 1; "$BIN/assize" apply --quiet --parallel 1`
+	const pluginCache = "export TF_PLUGIN_CACHE_DIR=~/plugins; "
 	return []program{
-		p.program("bare script", bare, false),
-		p.program("assize", `"$BIN/assize" plan --all --quiet --parallel 1; "$BIN/assize" apply --quiet --parallel 1`, false),
+		p.warmed(p.program("bare script", pluginCache+bare, false), pluginCache+"mkdir ~/plugins; tofu init"),
+		p.warmed(p.program("assize", assize, false), `"$BIN/assize" plan --quiet`),
+		p.program("assize, first use", assize, false),
 		p.program("terragrunt run --all", terragrunt, true),
 	}
+}
+
+// warmed fills the caches before each run, with a script in another directory that has the provider.
+func (p *pipeline) warmed(cold program, script string) program {
+	warm := cold
+	warm.before = func() error {
+		if err := cold.before(); err != nil {
+			return err
+		}
+		_, err := p.output(`mkdir ~/warm; cp s1/.terraform.lock.hcl ~/warm; cd ~/warm; echo 'provider "aws" {}' >main.tf; ` + script + "; rm ~/calls")
+		return err
+	}
+	return warm
+}
+
+// measured returns the command for a script that must succeed. [program.run] accepts exit code 1.
+func (p *pipeline) measured(script string) []string {
+	return p.shell("exec >&2; trap '[ $? = 0 ] || exit 2' EXIT; " + script)
 }
 
 var benchTag = regexp.MustCompile(`s\d+ after \w+`)
@@ -101,8 +123,8 @@ var benchTag = regexp.MustCompile(`s\d+ after \w+`)
 func (p *pipeline) program(name, script string, terragrunt bool) program {
 	files, want := p.repository(terragrunt)
 	return program{
-		name: name, want: want, sample: time.Second,
-		args:   p.shell("exec >&2; trap '[ $? = 0 ] || exit 2' EXIT; " + script), // run accepts exit code 1
+		name: name, want: want, sample: 100 * time.Millisecond,
+		args:   p.measured(script),
 		before: func() error { return p.reset(files) },
 		found: func([]byte) ([]string, error) {
 			calls, errCalls := os.ReadFile(filepath.Join(p.dir, "calls"))
@@ -171,6 +193,7 @@ func (p *pipeline) shell(script string) []string {
 	return []string{
 		"env", "-i", "HOME=" + p.dir, "BIN=" + p.bin, "PATH=" + filepath.Join(p.dir, "bin") + ":" + os.Getenv("PATH"),
 		"CHECKPOINT_DISABLE=1", "TF_CLI_CONFIG_FILE=" + filepath.Join(p.bin, "e2e", "providers", "tofurc"),
+		"ASSIZE_PROVIDER_HOST=on", // auto would skip it for the wrapper that counts calls
 		"bash", "-ec", ". ~/env; cd ~/repo; " + script,
 	}
 }
