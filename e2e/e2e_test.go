@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"os/signal"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -45,6 +46,9 @@ func TestProviderHost(t *testing.T) { runScripts(t, "host", tofu, terraform) }
 // TestMain lets scripts start this program as a provider.
 func TestMain(m *testing.M) {
 	providerhosttest.ServeIfRequested()
+	if signal.Ignored(os.Interrupt) { // as in a shell's background job; children would inherit that
+		signal.Notify(make(chan os.Signal, 1), os.Interrupt)
+	}
 	os.Exit(m.Run())
 }
 

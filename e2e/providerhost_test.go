@@ -21,6 +21,9 @@ import (
 // hostedSuffix names the variant of the local path that forces the provider host on.
 const hostedSuffix = "-hosted"
 
+// localExecNote is expected wherever a configuration has that provisioner.
+const localExecNote = "provider host: the configuration has a local-exec provisioner"
+
 // paths returns the paths on which a configuration runs, given the bare tool's results.
 func (c *configuration) paths(bare []result) []string {
 	paths := slices.Clone(executionPaths)
@@ -55,7 +58,7 @@ func checkHostUse(w *checkout, results []result, on bool) {
 			if !strings.Contains(output, s.HostNote) {
 				w.t.Errorf("step %d: the output lacks %q:\n%s", i+1, s.HostNote, output)
 			}
-		case (!on || s.Fails == "") && strings.Contains(output, "provider host"):
+		case (!on || s.Fails == "") && strings.Contains(strings.ReplaceAll(output, localExecNote, ""), "provider host"):
 			w.t.Errorf("step %d: the output mentions the provider host:\n%s", i+1, output)
 		}
 	}
