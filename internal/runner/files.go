@@ -37,7 +37,7 @@ func (s *Stack) bindFiles(p *Planned, started time.Time) error {
 	for _, in := range inputs {
 		switch {
 		case within(s.modulesDir(), in.Path) && s.Session.DataDir() != s.Session.Dir: // bound as a module
-		case in.Mentioned && !s.isCommandInput(in):
+		case in.Mentioned && !s.isCommandInput(in, started):
 		case !in.Guessed:
 			reads[api.FileRead{Path: s.portable(in.Path), Pattern: in.Pattern}] = true
 		case !within(s.checkout(), in.Path):
@@ -59,12 +59,12 @@ func (s *Stack) bindFiles(p *Planned, started time.Time) error {
 }
 
 // isCommandInput reports whether a file that a local command names is its input. Commands
-// also name their outputs, so only scripts and files that Git tracks count.
-func (s *Stack) isCommandInput(in scan.FileInput) bool {
+// also name their outputs, so only files that Git tracks count, and scripts that the plan did not write.
+func (s *Stack) isCommandInput(in scan.FileInput, started time.Time) bool {
 	if !within(s.checkout(), in.Path) || isWorkingFile(filepath.Dir(in.Path), filepath.Base(in.Path)) {
 		return false
 	}
-	if in.Script {
+	if in.Script && !modifiedSince(in.Path, started) {
 		return true
 	}
 	tracked, _ := gitFiles(filepath.Dir(in.Path), "--cached")
