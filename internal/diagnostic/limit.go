@@ -64,6 +64,10 @@ func scrub(d api.Diagnostic, size int) api.Diagnostic {
 	d.Snippet = fit(printable(d.Snippet), size/2)
 	if d.Detail = printable(d.Detail); isHook(d.Step) {
 		d.Detail = lastLines(d.Detail, size)
+	} else if command, output, ok := strings.Cut(d.Detail, "\n"); ok && len(d.Detail) > size && strings.HasSuffix(d.Summary, " provisioner error") {
+		// A command gives its reason for failing last.
+		command = fit(command, size/3)
+		d.Detail = command + "\n" + lastLines(output, size-len(command)-1)
 	}
 	d.Detail = fit(d.Detail, size)
 	if d.Line = count(d.Line); !isLocal(d.File) || len(d.File) > addressMax || d.File != oneLine(d.File) {

@@ -63,3 +63,12 @@ func TestWithoutValues(t *testing.T) {
 		}
 	}
 }
+
+func TestProvisionerErrorKeepsItsEnd(t *testing.T) {
+	detail := "Error running command 'deploy': exit status 3. Output:\n" + strings.Repeat("progress\n", 1000) + "quota exceeded"
+	r := Report{Diagnostics: []api.Diagnostic{{Severity: api.SeverityError, Step: StepApply, Summary: "local-exec provisioner error", Detail: detail}}}
+	got := r.Limit(10 << 10).Limit(4 << 10).Diagnostics[0].Detail
+	if !strings.HasPrefix(got, "Error running command") || !strings.HasSuffix(got, "quota exceeded") || strings.Count(got, "earlier lines") != 1 {
+		t.Errorf("got %s", got)
+	}
+}

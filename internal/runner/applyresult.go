@@ -125,6 +125,8 @@ func (a applyResult) outputs() (changed []api.OutputResult) {
 		switch {
 		case o.Action == plan.Delete:
 			text = "(removed)"
+		case !mask && o.Public && mark.Any(o.AfterSensitive): // the plan still treats its value as a secret
+			text = "(no longer sensitive; see the stack's outputs)"
 		case mask || mark.Any(o.AfterSensitive) || a.plan.HasSecret(value):
 			text = "(sensitive)"
 		case a.state == nil && mark.Any(o.AfterUnknown):

@@ -1,9 +1,11 @@
 package review
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/mark"
 )
@@ -13,6 +15,9 @@ import (
 // formerMin is the shortest replaced value that is masked elsewhere. Shorter ones are
 // usually placeholders, and too common to search for.
 const formerMin = 8
+
+// switchLine matches a setting that holds no secret, even if a sensitive file has the same line.
+var switchLine = lazy.Regexp(`^\s*"?(?:[A-Za-z_]{1,40}"?\s*[:=]\s*(?:true|false|null),?|apiVersion: [a-z0-9./]+)$`)
 
 // withFormerSecrets also masks the values that a secret replaces, because a rotated secret
 // is in use until the apply.
@@ -58,6 +63,9 @@ func (d *differ) textWithCopy(at position, op string, before, after side) bool {
 	}
 	prefix := ""
 	if old, next, ok := decodeBoth(decodeBase64, before, after); ok {
+		if d.plainSecret(before.value) || d.plainSecret(after.value) {
+			return false // the secret is the encoded text, so nothing in the decoded one would be recognised
+		}
 		prefix, before, after = "base64 ", old, next
 	} else if isBase64(before) || isBase64(after) {
 		return false
@@ -76,12 +84,13 @@ func (d *differ) textWithCopy(at position, op string, before, after side) bool {
 		}
 		for _, line := range lines {
 			secrets[line] = secrets[line] || !kept[line] || d.secret(line)
-			public = public || len(lines) > 1 && !secrets[line]
 		}
 		if d.secret(text) && !slices.ContainsFunc(lines, func(line string) bool { return secrets[line] }) {
 			return false // it is not known where the secret is
 		}
+		public = public || len(lines) > 1 && slices.ContainsFunc(lines, func(line string) bool { return !secrets[line] })
 	}
+	maps.DeleteFunc(secrets, func(line string, _ bool) bool { return switchLine().MatchString(line) })
 	if public {
 		d.textLines(at, op, prefix, before, after, secrets)
 		return true

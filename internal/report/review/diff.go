@@ -252,7 +252,9 @@ func (d *differ) entries(at position, op string, before, after side) (members []
 			m.after, step.Index = next[found.next], found.next
 		}
 		m.at, m.difference = at.below(step, ""), compareSides(m.before, m.after, at.inDocument)
-		if m.moved {
+		if m.moved && found.old == found.next {
+			m.at.note = "its order relative to the other elements changes"
+		} else if m.moved {
 			m.at.note = fmt.Sprintf("moved from index %d to %d", found.old, found.next)
 		} else if m.op() == OpChange && len(next) > 1 && !hasIdentity(m.after) && isComposite(m.after.value) {
 			m.at.note = fmt.Sprintf("index %d", found.next)

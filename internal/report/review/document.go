@@ -218,9 +218,13 @@ func (r *yamlReader) convert(n *yaml.Node, path string) any {
 		object, keys := map[string]any{}, []string{}
 		for i := 0; i < len(children); i += 2 {
 			key := n.Content[i]
-			_, repeated := object[key.Value]
+			name := key.Value
+			if key.Style != 0 && needsQuotes(name) {
+				name = "'" + name + "'"
+			}
+			_, repeated := object[name]
 			r.unsupported = r.unsupported || repeated || key.Kind != yaml.ScalarNode
-			object[key.Value], keys = children[i+1], append(keys, key.Value)
+			object[name], keys = children[i+1], append(keys, name)
 		}
 		if order := strings.Join(keys, "\x00"); len(r.orders[path]) < ordersMax && !slices.Contains(r.orders[path], order) {
 			r.orders[path] = append(r.orders[path], order)
@@ -236,8 +240,15 @@ func yamlScalar(n *yaml.Node) any {
 		return n.Value
 	case n.Value == "":
 		return nil
-	case n.Tag != "!!str", slices.Contains([]string{"y", "n", "yes", "no", "on", "off"}, strings.ToLower(n.Value)):
+	case n.Tag != "!!str", needsQuotes(n.Value):
 		return rawScalar(n.Value)
 	}
 	return n.Value
+}
+
+// needsQuotes reports whether some YAML version reads an unquoted text as another type,
+// such as 22:22 in base 60.
+func needsQuotes(text string) bool {
+	return strings.IndexAny(text, "0123456789+-.") == 0 ||
+		slices.Contains([]string{"y", "n", "yes", "no", "on", "off", "true", "false", "null", "~"}, strings.ToLower(text))
 }

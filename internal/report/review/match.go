@@ -89,14 +89,15 @@ func (m *matcher) pairEqual(oldKeys, nextKeys []string) {
 	}
 }
 
-// pairRest pairs the remaining scalars in order where either is secret, so that one
+// pairRest pairs a secret with the scalar that it replaces at the same index, so that one
 // side's mark also hides the other side's version of the secret.
 func (m *matcher) pairRest(secret func(before, after side) bool) {
-	old := slices.DeleteFunc(unmatched(m.oldTaken), func(i int) bool { return m.old[i].isCollection() })
-	next := slices.DeleteFunc(unmatched(m.nextTaken), func(j int) bool { return m.next[j].isCollection() })
-	for k := range min(len(old), len(next)) {
-		if secret(m.old[old[k]], m.next[next[k]]) {
-			m.pair(old[k], next[k])
+	if len(m.old) != len(m.next) {
+		return
+	}
+	for _, i := range unmatched(m.oldTaken) {
+		if !m.nextTaken[i] && !m.old[i].isCollection() && !m.next[i].isCollection() && secret(m.old[i], m.next[i]) {
+			m.pair(i, i)
 		}
 	}
 }

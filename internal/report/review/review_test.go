@@ -83,9 +83,10 @@ func list(elements ...string) string { return "[" + strings.Join(elements, ",") 
 
 func TestLists(t *testing.T) {
 	checkDiffs(t, options(false), map[string]diffCase{
-		"scalars":  {attribute(`[1,2,3,4,5,6]`, `[0,1,3,4,5,6]`), `v = [; + 0; 1; - 2; 3; # (3 unchanged elements); ]`},
-		"reorder":  {attribute(`["a","b","c"]`, `["b","c","a"]`), `v = [; # (1 unchanged element); "c"; ! "a" # moved from index 0 to 2; ]`},
-		"repeated": {attribute(`["-v","a","-v","b"]`, `["-v","b"]`), `v = [; - "-v"; - "a"; "-v"; # (1 unchanged element); ]`},
+		"scalars":    {attribute(`[1,2,3,4,5,6]`, `[0,1,3,4,5,6]`), `v = [; + 0; 1; - 2; 3; # (3 unchanged elements); ]`},
+		"reorder":    {attribute(`["a","b","c"]`, `["b","c","a"]`), `v = [; # (1 unchanged element); "c"; ! "a" # moved from index 0 to 2; ]`},
+		"same index": {attribute(`["a","x"]`, `["y","x","a"]`), `v = [; + "y"; ! "x" # its order relative to the other elements changes; "a"; ]`},
+		"repeated":   {attribute(`["-v","a","-v","b"]`, `["-v","b"]`), `v = [; - "-v"; - "a"; "-v"; # (1 unchanged element); ]`},
 		"inserted rule": {attribute(list(rule(443, `""`, "a"), rule(80, `""`, "a")), list(rule(22, `""`, "a"), rule(80, "null", "a"), rule(443, "null", "a"))),
 			`v = [; + {; + cidr_blocks = [; + "a"; + ]; + description = ""; + from_port = 22; + groups = []; + self = false; + }; ` +
 				`# (2 unchanged elements, except for empty versus null in 2 and the position of 1); ]`},
@@ -122,6 +123,7 @@ func TestTexts(t *testing.T) {
 		"YAML":          {texts("a: 1\nb: [x]\n", "a: 1\nb:\n  - x\n  - z\n"), `v = YAML {; b = [; "x"; + "z"; ]; # (1 unchanged attribute); }`},
 		"YAML order":    {texts("m:\n  a: 1\n  b: 1\nr: 1\n", "m:\n  b: 1\n  a: 1\nr: 2\n"), `v = <<EOT; m:; + b: 1; a: 1; - b: 1; - r: 1; + r: 2; EOT`},
 		"JSON number":   {texts(`[1.0]`, `[1]`), `v = JSON [; - 1.0; + 1; ]`},
+		"YAML base 60":  {texts("'80': 1\nt: '12:30'\n", "80: 1\nt: 12:30\n"), `v = YAML {; - '80' = 1; + 80 = 1; ! t = "12:30" → 12:30; }`},
 		"YAML quoting":  {texts("a: no\n", "a: 'no'\n"), `v = YAML {; ! a = no → "no"; }`},
 		"YAML comment":  {texts("#cloud-config\na: 1\n", "a: 2\n"), `v = <<EOT; - #cloud-config; - a: 1; + a: 2; EOT`},
 		"YAML alias":    {texts("a: &x 1\nb: *x\n", "a: &x 2\nb: *x\n"), `v = <<EOT; - a: &x 1; + a: &x 2; b: *x; EOT`},
@@ -165,6 +167,13 @@ func TestSecrets(t *testing.T) {
 		"secret of several lines": {`"before":{},"after":{"a":"first-half\nsecond-half","b":"x\nfirst-half\nsecond-half\n"},"after_sensitive":{"a":true}`,
 			`+ a = (sensitive); + b = <<EOT; + x; + (sensitive) # this line holds a secret; + (sensitive) # this line holds a secret; + EOT`},
 		"secret JSON in JSON": {`"before":{},"after":{"a":"{\"k\":\"first-half\"}","b":"[{\"k\":\"first-half\"}]"},"after_sensitive":{"a":true}`, `+ a = (sensitive); + b = (sensitive)`},
+		"secret beside a removal": {attribute(`["keep","deny"]`, `["s3cr3t-value","keep","allow"]`) + `,"after_sensitive":{"v":[true,false,false]}`,
+			`v = [; + (sensitive); "keep"; - "deny"; + "allow"; ]`},
+		"copy of an encoded secret": {`"before":{},"after":{"a":"dXNlcj14CnBhc3M9R29uZVNlY3JldAo=","b":"dXNlcj14CnBhc3M9R29uZVNlY3JldAo="},"after_sensitive":{"a":true}`,
+			`+ a = (sensitive); + b = (sensitive)`},
+		"switch in a sensitive file": {`"before":{"v":"x\nroot: false\n"},"after":{"a":"token: abcdef\nroot: true\n","v":"x\nroot: true\n"},"after_sensitive":{"a":true}`,
+			`+ a = (sensitive); v = <<EOT; x; - root: false; + root: true; EOT`},
+		"neighbour of a secret": {texts("x\nolder\nold\n", "x\nhunter2\nnew\n"), `v = <<EOT; x; - (sensitive); - old; + (sensitive) # this line holds a secret; + new; EOT`},
 		"earlier version": {`"before":{"a":"older-token","o":{"a":"older-token"}},"after":{"a":"hunter2"},"after_unknown":{"o":true}`,
 			`! a = (sensitive) # the value changes; ! o = (sensitive) → (known after apply)`},
 		"server's secret": {`"before":{"a":"older"},"after":{"a":"hunter2","m":{"hunter2":1},"p":"[\"\\u0068unter2\"]"}`,

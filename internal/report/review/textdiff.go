@@ -99,11 +99,14 @@ func lineValue(line string, secret bool) Value {
 	return literal(line)
 }
 
-// secretLines writes a hunk that has a secret. If a new line has one, any old line could
-// hold its earlier version.
+// secretLines writes a hunk that has a secret. The old line that a secret line replaces could
+// hold an earlier version, and so could any if the numbers of lines differ.
 func (d *differ) secretLines(at position, removed, added []string, secrets map[string]bool) {
 	replaced := slices.ContainsFunc(added, func(line string) bool { return secrets[line] })
-	for _, line := range removed {
+	for i, line := range removed {
+		if len(removed) == len(added) {
+			replaced = secrets[added[i]]
+		}
 		d.single(at, Line{Op: OpRemove, New: lineValue(line, replaced || secrets[line])})
 	}
 	for _, line := range added {

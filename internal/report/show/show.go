@@ -124,7 +124,10 @@ func (s planSheet) extent() {
 	sum := s.plan.Summary()
 	line := page.Tally(sum)
 	if line == "no changes" && slices.ContainsFunc(s.plan.Outputs, func(o plan.Output) bool { return o.Action != plan.NoOp }) {
-		line = "only outputs change"
+		line = "no resource changes, but outputs change"
+	}
+	if n := len(s.plan.OutsideChanges()); n > 0 {
+		line += "; an apply records " + page.Plural(n, "outside change") + " in the state"
 	}
 	line = strings.ToUpper(line[:1]) + line[1:]
 	if sum.Read > 0 {
