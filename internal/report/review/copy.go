@@ -12,6 +12,9 @@ import (
 
 // This file handles secrets that the plan does not mark: copies, and earlier versions.
 
+// mask is what redaction puts in place of a secret.
+const mask = "(sensitive)"
+
 // formerMin is the shortest replaced value that is masked elsewhere. Shorter ones are
 // usually placeholders, and too common to search for.
 const formerMin = 8
@@ -120,7 +123,6 @@ func countNodes(v any) (n int) {
 // lineWithCopy writes the change of a line around its secrets, and reports whether it did.
 // Each side must have as many, or one could show another version of a secret.
 func (d *differ) lineWithCopy(at position, before, after side) bool {
-	const mask = "(sensitive)"
 	oldText, newText := before.value.(string), after.value.(string)
 	old, next := d.redact(oldText), d.redact(newText)
 	masks := strings.Count(old, mask)
@@ -131,4 +133,15 @@ func (d *differ) lineWithCopy(at position, before, after side) bool {
 	at.note = joinNotes(at.note, "the sensitive part may change too")
 	d.changedScalar(at, side{value: old, exists: true}, side{value: next, exists: true})
 	return true
+}
+
+// isOrdinaryName reports whether a name is a lower-case word of which at most a short part
+// is a secret. Masking "prod" in "product" would give that secret away.
+func (b builder) isOrdinaryName(name string) bool {
+	if name == "" || strings.Trim(name, "abcdefghijklmnopqrstuvwxyz_") != "" {
+		return false
+	}
+	masked := b.redact(name)
+	rest := strings.ReplaceAll(masked, mask, "")
+	return masked == name || rest != masked && rest != "" && len(name)-len(rest) < formerMin
 }

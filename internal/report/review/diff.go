@@ -224,6 +224,9 @@ func (d *differ) fields(at position, before, after side) (members []member) {
 
 // key returns a field's name, quoted if it could be misread.
 func (d *differ) key(name string) string {
+	if d.isOrdinaryName(name) {
+		return name
+	}
 	if name == "" || strings.ContainsAny(name, " =\"\\#") || page.Visible(name) != name {
 		if d.secret(name) {
 			return d.text(name)

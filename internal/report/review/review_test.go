@@ -174,6 +174,8 @@ func TestSecrets(t *testing.T) {
 		"switch in a sensitive file": {`"before":{"v":"x\nroot: false\n"},"after":{"a":"token: abcdef\nroot: true\n","v":"x\nroot: true\n"},"after_sensitive":{"a":true}`,
 			`+ a = (sensitive); v = <<EOT; x; - root: false; + root: true; EOT`},
 		"neighbour of a secret": {texts("x\nolder\nold\n", "x\nhunter2\nnew\n"), `v = <<EOT; x; - (sensitive); - old; + (sensitive) # this line holds a secret; + new; EOT`},
+		"part of a name": {`"before":{},"after":{"a":"prod","m":{"product":1,"prod":2}},"after_sensitive":{"a":true}`,
+			`+ a = (sensitive); + m = {; + (sensitive) = 2; + product = 1; + }`},
 		"earlier version": {`"before":{"a":"older-token","o":{"a":"older-token"}},"after":{"a":"hunter2"},"after_unknown":{"o":true}`,
 			`! a = (sensitive) # the value changes; ! o = (sensitive) → (known after apply)`},
 		"server's secret": {`"before":{"a":"older"},"after":{"a":"hunter2","m":{"hunter2":1},"p":"[\"\\u0068unter2\"]"}`,
