@@ -106,9 +106,6 @@ func (r *ruleReader) misplaced(rule *Rule) {
 // selection reads what narrows a rule, and what unknown values do to it.
 func (r *ruleReader) selection(rule *Rule) {
 	for _, v := range r.strings("type", "glob") {
-		if strings.ContainsFunc(v.Text, neverInType) {
-			r.Fault(v, "type %q can never match a resource type; only * and ? are special, and alternatives are written as a list", v.Text)
-		}
 		rule.Types = append(rule.Types, plan.NewGlob(v.Text))
 	}
 	for _, v := range r.strings("address", "glob") {
@@ -122,11 +119,6 @@ func (r *ruleReader) selection(rule *Rule) {
 	if v, ok := r.Got["unknown"]; ok {
 		rule.AllowUnknown = r.Word(v, "unknown", []string{"allow", "deny"}) == "allow"
 	}
-}
-
-// neverInType reports whether a character is neither a wildcard nor part of an identifier.
-func neverInType(c rune) bool {
-	return c <= unicode.MaxASCII && !unicode.IsLetter(c) && !unicode.IsDigit(c) && !strings.ContainsRune("_-*?", c)
 }
 
 // wordsOf reads a word or a list of words, each once.
