@@ -123,9 +123,10 @@ func TestHookThatIsNone(t *testing.T) {
 func TestInterruptedHook(t *testing.T) {
 	t.Parallel()
 	e := newEstate(t, map[string]string{"s/main.tf": ""})
+	// The marker comes from the process that waits: a shell ignores an interrupt that
+	// arrives while a command such as touch ends normally.
 	e.hook("pre-plan", `(while :; do date +%N > alive; sleep 0.05; done) > /dev/null 2>&1 &
-touch started
-sleep 60
+(: > started; exec sleep 60)
 `)
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
