@@ -2,7 +2,6 @@ package tofu
 
 import (
 	"context"
-	"debug/buildinfo"
 	"encoding/json"
 	"os"
 	"path/filepath"
@@ -35,12 +34,6 @@ func (s *Session) versionJSON(ctx context.Context) ([]byte, error) {
 		_ = os.WriteFile(file, out, 0o600) // a partial file is not valid JSON
 	}
 	return out, err
-}
-
-// isOriginal reports whether the program is the tool itself, and not a wrapper or a shim.
-func (t Tool) isOriginal() bool {
-	info, err := buildinfo.ReadFile(t.Path)
-	return err == nil && (info.Path == "github.com/opentofu/opentofu/cmd/tofu" || info.Path == "github.com/hashicorp/terraform")
 }
 
 // versionCache returns the cache file for the tool's version, or "". A wrapper or a
