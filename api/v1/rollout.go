@@ -51,6 +51,9 @@ type Rollout struct {
 	Error          string       `json:"error,omitempty" doc:"why no stack could be planned"`
 	Warnings       []string     `json:"warnings,omitempty"`
 
+	Diagnostics        []api.Diagnostic `json:"diagnostics,omitempty" doc:"the errors in the configuration that caused error; empty in lists"`
+	DiagnosticsOmitted int              `json:"diagnostics_omitted,omitempty" doc:"beyond the limit; assize stacks prints all"`
+
 	Blockers []api.Refusal      `json:"blockers" doc:"why the gate does not allow the apply; what names the layer"`
 	Stacks   []RolloutStack     `json:"stacks" doc:"by wave and key; empty in lists"`
 	Removed  []api.RemovedStack `json:"removed,omitempty" doc:"deleted stacks, whose resources still exist"`
@@ -117,6 +120,7 @@ type RolloutStack struct {
 	Plan          string          `json:"plan,omitempty" doc:"shortened text; omitted with plan_output: summary"`
 	Difference    string          `json:"difference,omitempty" doc:"how the real plan exceeds the reviewed preview"`
 	SinceApproval string          `json:"since_approval,omitempty" doc:"how the plan differs from the last approved one"`
+	ApprovalNote  string          `json:"approval_note,omitempty" doc:"what else to know since the last approval, if since_approval is empty"`
 
 	Review          *StackReview `json:"review,omitempty"`
 	ChangesOmitted  int          `json:"changes_omitted,omitempty" doc:"beyond the limit of changes"`

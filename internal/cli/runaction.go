@@ -112,6 +112,9 @@ func newRunOverrideCmd(g *Globals) *cobra.Command {
 			if len(soft) == 0 {
 				return problem.New(api.Refused, "run %s has no matching soft-mandatory failure", x.ID).WithHint("assize run show %s", x.ID)
 			}
+			if err := g.confirmDestroyRun(ctx, r, x); err != nil { // an override can start the apply
+				return err
+			}
 			for _, s := range soft {
 				q := v1.OverrideRun{Run: x.ID, Result: s.Digest, Justification: justification, Expires: time.Now().Add(lifetime)}
 				if err := r.Ask(ctx, q, &v1.Run{}); err != nil {

@@ -79,6 +79,11 @@ func (r *Repository) Stacks() []api.Stack {
 	return own
 }
 
+// Diagnostics returns the problems of the scan with their source lines.
+func (r *Repository) Diagnostics() []api.Diagnostic {
+	return scan.Diagnostics(os.DirFS(r.Config.Root), r.Scan.Problems)
+}
+
 // Keys returns the keys of [Repository.Stacks].
 func (r *Repository) Keys() []stack.Key {
 	var keys []stack.Key

@@ -37,6 +37,8 @@ func (r *Remote) verdict() (verdict, next string) {
 		return "Stopping after the running applies", ""
 	case r.Status == v1.RolloutApplying:
 		return "Applying " + stacks(r.Selected), ""
+	case len(r.Diagnostics) > 0 && retry != "":
+		return "Not planned", "Push a fix. No stack is planned until every file can be read, because the order depends on all of them."
 	case r.Error != "":
 		return "Not planned", ""
 	case len(r.Keys(v1.StackUncertain)) > 0:

@@ -159,7 +159,7 @@ var imports = []struct {
 	{"internal/server/dispatch", "api api/v1 attempt executable forge problem report report/comment report/group report/review run server/control server/postgres"},
 	{"internal/server/httpapi", "api api/v1 attempt forge gate httpbind identity problem run server/artifact server/control server/dispatch server/postgres state workload"},
 	{"internal/server/postgres/cluster", "api filelock lazy problem"},
-	{"internal/server/pullrequest", "api api/v1 confine forge forge/forgehttp forge/lfs forge/source plan policy preview problem repo repo/git report report/comment report/group report/review report/page rollout run server/control server/policyset server/postgres settings stack"},
+	{"internal/server/pullrequest", "api api/v1 confine diagnostic forge forge/forgehttp forge/lfs forge/source plan policy preview problem repo repo/git report report/comment report/group report/review report/page rollout run server/control server/policyset server/postgres settings stack"},
 	{"internal/server/signin", "api identity lazy problem server/control server/postgres"},
 	{"internal/server/tfc", "api api/v1 attempt gate identity lazy problem report/page run server/control server/notify server/postgres server/unsupported state"},
 	{"internal/server/web", "api api/v1 forge forge/github gate identity lazy problem report report/graph report/group report/review run server/control server/postgres state state/statediff"},

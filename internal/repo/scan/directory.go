@@ -277,7 +277,7 @@ func (d *directory) note(diags hcl.Diagnostics) {
 		if diag.Detail != "" {
 			text += ": " + strings.Join(strings.Fields(diag.Detail), " ")
 		}
-		d.problems = append(d.problems, problem.New(api.Invalid, "%s: %s", where(diag, d.path), text))
+		d.problems = append(d.problems, &problem.Error{Code: api.Invalid, Message: where(diag, d.path) + ": " + text, Cause: diag})
 	}
 }
 

@@ -115,12 +115,16 @@ func Rollout(r v1.Rollout) *Report {
 		addChanges(i, stored.Changes, diffs, g.partFor)
 		g.Differences.addComparison(i, s.Difference, stored.Difference, diffs)
 		g.SinceApproval.addComparison(i, s.SinceApproval, stored.SinceApproval, diffs)
+		if s.ApprovalNote != "" {
+			g.SinceApproval.addMessage(i, messageRows("!", strings.SplitAfter(s.ApprovalNote, ". ")))
+		}
 	}
 	stacks := slices.Clip(r.Stacks)
 	for _, key := range r.Dropped {
 		g.SinceApproval.addMessage(len(stacks), []string{"- No longer in the rollout: the approved changes will not be applied."})
 		stacks = append(stacks, v1.RolloutStack{Key: key})
 	}
+	stacks = g.addScanErrors(stacks, r)
 	for _, p := range g.Parts() {
 		p.arrange(stacks)
 	}

@@ -2,6 +2,7 @@ package group
 
 import (
 	"fmt"
+	"path"
 	"strings"
 
 	"github.com/assize-iac/assize/api"
@@ -35,6 +36,21 @@ func (r *Report) addMessages(stack int, s *v1.RolloutStack) {
 	if s.Apply != nil {
 		r.Results.addMessage(stack, resultRows(*s.Apply, s.Status == api.StackApplied))
 	}
+}
+
+// addScanErrors adds the errors that kept a rollout from being planned, and appends their
+// directories to stacks.
+func (r *Report) addScanErrors(stacks []v1.RolloutStack, from v1.Rollout) []v1.RolloutStack {
+	for i, d := range from.Diagnostics {
+		if dir := path.Dir(d.File); i == 0 || stacks[len(stacks)-1].Key != dir {
+			stacks = append(stacks, v1.RolloutStack{Key: dir})
+		}
+		r.Errors.addMessage(len(stacks)-1, messageRows("-", report.DiagnosticLines(d)))
+	}
+	if n := from.DiagnosticsOmitted; n > 0 && len(from.Diagnostics) > 0 {
+		r.Errors.addMessage(len(stacks)-1, []string{"# " + page.Plural(n, "more error") + " in the repository; run assize stacks in a checkout"})
+	}
+	return stacks
 }
 
 // ownError returns what a stack's error adds to its diagnostics, such as a hint.

@@ -46,7 +46,7 @@ type RolloutQuery struct {
 }
 
 const sqlFindRollouts = `
-	SELECT (record - 'diffs') || jsonb_build_object('number', number) FROM rollouts
+	SELECT (record - 'diffs' - 'diagnostics' - 'diagnostics_omitted') || jsonb_build_object('number', number) FROM rollouts
 	WHERE repository = ANY (@repositories) AND (@before::bigint = 0 OR number < @before)
 		AND @status IN ('', record->>'status') AND @kind IN ('', record->>'kind') AND @commit IN ('', record->>'commit')
 		AND @pull_request::bigint IN (0, (record #>> '{pull_request,number}')::bigint)

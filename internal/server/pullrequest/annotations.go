@@ -2,6 +2,7 @@ package pullrequest
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/assize-iac/assize/api"
@@ -13,26 +14,28 @@ import (
 
 const checkTitleMax = 140 // characters
 
-// annotate gives a check the diagnostics of the stacks, errors first. Stacks that share a
+// annotate gives a check the diagnostics of a rollout, errors first. Stacks that share a
 // module repeat them, so each appears once.
-func annotate(c *forge.Check, members []*rollout.Member) {
+func annotate(c *forge.Check, r *rollout.Remote) {
+	all := slices.Clone(r.Diagnostics)
+	for _, m := range r.Members {
+		all = append(all, m.Diagnostics...)
+	}
 	seen, left := map[forge.Annotation]bool{}, 0
 	for _, severity := range []string{api.SeverityError, api.SeverityWarning} {
-		for _, m := range members {
-			for _, d := range m.Diagnostics {
-				if d.Severity != severity || !report.InRepository(d) {
-					continue
-				}
-				a := forge.Annotation{File: d.File, Line: d.Line, Error: severity == api.SeverityError,
-					Title: page.Clip(page.Visible(d.Summary), 200), Message: page.Clip(report.AnnotationText(d), 10_000)}
-				if seen[a] {
-					continue
-				}
-				if seen[a] = true; len(c.Annotations) < forge.AnnotationsMax {
-					c.Annotations = append(c.Annotations, a)
-				} else {
-					left++
-				}
+		for _, d := range all {
+			if d.Severity != severity || !report.InRepository(d) {
+				continue
+			}
+			a := forge.Annotation{File: d.File, Line: d.Line, Error: severity == api.SeverityError,
+				Title: page.Clip(page.Visible(d.Summary), 200), Message: page.Clip(report.AnnotationText(d), 10_000)}
+			if seen[a] {
+				continue
+			}
+			if seen[a] = true; len(c.Annotations) < forge.AnnotationsMax {
+				c.Annotations = append(c.Annotations, a)
+			} else {
+				left++
 			}
 		}
 	}
@@ -41,15 +44,20 @@ func annotate(c *forge.Check, members []*rollout.Member) {
 	}
 }
 
+// errorTitle returns the title of a check that quotes an error.
+func errorTitle(outcome string, d api.Diagnostic) string {
+	where := ""
+	if d.File != "" {
+		where = page.Clip(page.Visible(fmt.Sprintf("%s:%d", d.File, d.Line)), checkTitleMax/2) + ": "
+	}
+	return page.Clip(outcome+": "+where+page.Visible(d.Summary), checkTitleMax)
+}
+
 // explainFailure puts a stack's first error in the title of its check, which is all that
 // Gitea shows, and all of them in the summary.
 func explainFailure(c *forge.Check, m *rollout.Member) {
 	if len(m.Diagnostics) > 0 && m.Diagnostics[0].Severity == api.SeverityError {
-		d, where := m.Diagnostics[0], ""
-		if d.File != "" {
-			where = page.Clip(page.Visible(fmt.Sprintf("%s:%d", d.File, d.Line)), checkTitleMax/2) + ": "
-		}
-		c.Title = page.Clip("Failed: "+where+page.Visible(d.Summary), checkTitleMax)
+		c.Title = errorTitle("Failed", m.Diagnostics[0])
 	}
 	if lines := report.ResultLines(m.Diagnostics, m.DiagnosticsOmitted, m.Apply); len(lines) > 0 {
 		// No text can end an indented code block.

@@ -29,10 +29,12 @@ func (p *pass) publishChecks(ctx context.Context) (err error) {
 	checks := []forge.Check{{Name: planCheck, State: plan, Title: r.Verdict}, {Name: "assize/apply", State: apply, Title: r.Verdict}}
 	if plan == forge.Success {
 		checks[0].Title = "Planned " + page.Plural(len(r.Members), "stack")
+	} else if len(r.Diagnostics) > 0 {
+		checks[0].Title = errorTitle(r.Verdict, r.Diagnostics[0])
 	}
 	if plan != forge.Pending { // assize/apply can stay pending, and then shows no annotations
 		checks[0].Summary = report.RolloutHeading(r.Rollout)
-		annotate(&checks[0], r.Members)
+		annotate(&checks[0], r)
 	}
 	checks = slices.Concat(checks, namedChecks(r.Checks), p.stackChecks())
 	written := map[string]string{}

@@ -66,7 +66,8 @@ func (p *pass) markApproved() {
 	if p.rollout != nil {
 		p.Approved, p.rollout.Dropped = p.rollout.ID, nil
 		for _, m := range p.rollout.Members {
-			if m.SinceApproval = ""; m.Review != nil {
+			m.SinceApproval, m.ApprovalNote = "", ""
+			if m.Review != nil {
 				m.Review.SinceApproval = v1.ChangeList{}
 			}
 		}

@@ -57,6 +57,18 @@ func TestGateReportsEveryFailure(t *testing.T) {
 	w.idle()
 }
 
+func TestPushThatThePlanDoesNotShow(t *testing.T) {
+	w := newWorld(t, files{"assize.yaml": oneApproval})
+	p := w.open("change", files{"one/main.tf": stackFile("a1", ""), "two/main.tf": stackFile("b1", "")})
+	p.shows("not ready")
+	w.Review(p.number, "bob", "APPROVED")
+	p.shows("Ready")
+	approved := p.head
+	w.setCloud("two", "b2")
+	p.push(files{"one/main.tf": stackFile("a1", "") + "# edited\n", "two/main.tf": stackFile("b2", "")})
+	p.shows("have 0", "reads the same as the approved one", "since "+approved[:8], "has no changes now")
+}
+
 func TestStackDroppedAfterApproval(t *testing.T) {
 	w := newWorld(t, files{"assize.yaml": oneApproval})
 	p := w.open("change", files{"one/main.tf": stackFile("a1", ""), "two/main.tf": stackFile("b1", "")})

@@ -42,8 +42,16 @@ func (p *pass) observePlan(ctx context.Context, m *rollout.Member, x *postgres.R
 		return err
 	}
 	m.Summary, m.Plan, m.Difference = &x.Warrant.Summary, "", ""
-	if err := p.storeReview(ctx, m, planned, verdicts); err != nil || !x.HasChanges {
+	if err := p.storeReview(ctx, m, planned, verdicts); err != nil {
 		return err
+	}
+	if !m.Replanned {
+		if err := p.compareWithApproval(ctx, m, planned, x.HasChanges); err != nil {
+			return err
+		}
+	}
+	if !x.HasChanges {
+		return nil
 	}
 	prior, pending := x.Before.State, preview.Pending{}
 	if x.OwnBackend() && slices.ContainsFunc(planned.Changes, func(c plan.Change) bool { return c.Before != nil }) {
@@ -51,10 +59,7 @@ func (p *pass) observePlan(ctx context.Context, m *rollout.Member, x *postgres.R
 	}
 	pending.Add(stack.Stack{State: m.State}, planned.Plan, prior)
 	if m.NewOutputs = len(pending) > 0; !m.Replanned {
-		m.SinceApproval, m.Review.SinceApproval, err = p.sinceApproval(ctx, m, planned)
-		// Planning the same commit again must not stretch its approvals.
-		p.Diverged = p.Diverged || m.SinceApproval != "" && (p.approved == nil || p.approved.Head == p.rollout.Head)
-		return err
+		return nil
 	}
 	if m.Difference, m.Review.Difference, err = p.difference(ctx, m, m.Reviewed, planned); m.Difference != "" {
 		p.Diverged = true
@@ -134,51 +139,6 @@ func (p *pass) readPlan(ctx context.Context, id string) (control.ForgePlan, erro
 		return control.ForgePlan{}, err
 	}
 	return p.Control.ForgePlan(ctx, x)
-}
-
-// readApproved returns the last approved rollout, or nil if it is no longer stored.
-func (p *pass) readApproved(ctx context.Context) (approved *rollout.Remote, err error) {
-	err = p.Store.View(ctx, func(v *postgres.View) (err error) {
-		approved, _, err = v.Rollout(ctx, postgres.Server(), p.Approved)
-		return err
-	})
-	if err != nil && problem.Code(err) == api.NotFound {
-		return nil, nil
-	}
-	return approved, err
-}
-
-// droppedSinceApproval returns the keys of the stacks whose approved changes r lacks altogether.
-func (p *pass) droppedSinceApproval(ctx context.Context, r *rollout.Remote) (keys []string, err error) {
-	if p.Approved == "" {
-		return nil, nil
-	}
-	approved, err := p.readApproved(ctx)
-	if err != nil || approved == nil {
-		return nil, err
-	}
-	for _, m := range approved.Members {
-		if r.Member(m.Key) == nil && !m.Is(api.StackUnchanged, api.StackApplied) {
-			keys = append(keys, m.Key)
-		}
-	}
-	return keys, nil
-}
-
-func (p *pass) sinceApproval(ctx context.Context, m *rollout.Member, planned control.ForgePlan) (reason string, changes v1.ChangeList, err error) {
-	if p.Approved == "" || p.Approved == p.rollout.ID {
-		return "", changes, nil
-	}
-	if p.approved == nil {
-		if p.approved, err = p.readApproved(ctx); err != nil {
-			return "", changes, err
-		}
-	}
-	var reviewed string
-	if p.approved != nil && p.approved.Member(m.Key) != nil {
-		reviewed = p.approved.Member(m.Key).Run
-	}
-	return p.difference(ctx, m, reviewed, planned)
 }
 
 // difference says why and where a plan exceeds that of the reviewed run. If it does not,

@@ -75,6 +75,7 @@ func (p *pass) build(ctx context.Context, m *mirror, s selection, r *rollout.Rem
 	}
 	found, err := p.scan(ctx, m, q)
 	r.Warnings, r.Removed, r.Members = found.Warnings, found.Removed, found.Members
+	r.Diagnostics, r.DiagnosticsOmitted = found.Report.Diagnostics, found.Report.Omitted
 	if found.Graph != nil {
 		err = cmp.Or(p.Store.SaveCommitGraph(ctx, p.repository.ID, s.Commit, *found.Graph), err)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/confine"
+	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/repo/git"
@@ -54,6 +55,7 @@ type scanResult struct {
 	Renamed  map[string]string // former keys of stacks with local state
 	Widened  map[string]string // policy patterns of the default branch, with their correction
 	Extended map[int][]string  // further patterns, by index of the default branch's policy
+	Report   diagnostic.Report // the problems of an incomplete scan
 	Error    *problem.Error
 }
 

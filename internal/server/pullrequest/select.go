@@ -9,6 +9,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/repo/git"
@@ -65,6 +66,7 @@ func (r *selector) selectStacks(ctx context.Context) ([]stack.Key, error) {
 			return nil, err
 		}
 		if problems := r.head.Scan.Problems; len(problems) > 0 {
+			r.out.Report = diagnostic.Report{Diagnostics: r.head.Diagnostics()}.Limit(diagnostic.RunBytes)
 			return nil, problems[0]
 		}
 		if len(a.Blocked) > 0 {

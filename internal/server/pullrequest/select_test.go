@@ -4,6 +4,7 @@ package pullrequest_test
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	v1 "github.com/assize-iac/assize/api/v1"
@@ -46,6 +47,16 @@ func TestCycleBlocksOnlyAnUnclearOrder(t *testing.T) {
 		slices.Sort(titles)
 		return titles, slices.Equal(titles, []string{"Drift in `dns`", "Drift in `net`"})
 	})
+}
+
+func TestSyntaxErrorsAreQuoted(t *testing.T) {
+	w := newWorld(t, nil)
+	p := w.open("change", files{"dns/broken.tf": "locals {\n  a = 1 1\n}\n", "net/broken.tf": "\n\nmodule {}\n"})
+	p.shows("Not planned", "Push a fix", "Errors", "dns/broken.tf:2", "2:   a = 1 1", "net/broken.tf:3", "3: module {}")
+	p.checks(forge.Failure, forge.Failure)
+	if got := w.Check(p.head, "assize/plan"); !strings.Contains(got.Title, "dns/broken.tf:2: Missing newline") {
+		t.Errorf("got %+v", got)
+	}
 }
 
 func TestPolicyExtendedToNewStack(t *testing.T) {

@@ -1,0 +1,85 @@
+package pullrequest
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/server/control"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+// readApproved returns the last approved rollout, or nil if it is no longer stored.
+func (p *pass) readApproved(ctx context.Context) (approved *rollout.Remote, err error) {
+	err = p.Store.View(ctx, func(v *postgres.View) (err error) {
+		approved, _, err = v.Rollout(ctx, postgres.Server(), p.Approved)
+		return err
+	})
+	if err != nil && problem.Code(err) == api.NotFound {
+		return nil, nil
+	}
+	return approved, err
+}
+
+// hasUnappliedChanges reports whether an approval of m covered changes that are still to be made.
+func hasUnappliedChanges(m *rollout.Member) bool {
+	return m != nil && !m.Is(api.StackUnchanged, api.StackApplied)
+}
+
+// droppedSinceApproval returns the keys of the stacks whose approved changes r lacks altogether.
+func (p *pass) droppedSinceApproval(ctx context.Context, r *rollout.Remote) (keys []string, err error) {
+	if p.Approved == "" {
+		return nil, nil
+	}
+	approved, err := p.readApproved(ctx)
+	if err != nil || approved == nil {
+		return nil, err
+	}
+	for _, m := range approved.Members {
+		if r.Member(m.Key) == nil && hasUnappliedChanges(m) {
+			keys = append(keys, m.Key)
+		}
+	}
+	return keys, nil
+}
+
+// compareWithApproval records how a stack's new plan relates to its last approved one.
+func (p *pass) compareWithApproval(ctx context.Context, m *rollout.Member, planned control.ForgePlan, hasChanges bool) (err error) {
+	m.SinceApproval, m.ApprovalNote = "", ""
+	if p.Approved == "" || p.Approved == p.rollout.ID {
+		return nil
+	}
+	if p.approved == nil {
+		if p.approved, err = p.readApproved(ctx); err != nil {
+			return err
+		}
+	}
+	var approved *rollout.Member
+	if p.approved != nil {
+		approved = p.approved.Member(m.Key)
+	}
+	if !hasChanges {
+		if hasUnappliedChanges(approved) {
+			m.ApprovalNote = "The plan has no changes now: the approved ones will not be applied."
+		}
+		return nil
+	}
+	var reviewed string
+	if approved != nil {
+		reviewed = approved.Run
+	}
+	if m.SinceApproval, m.Review.SinceApproval, err = p.difference(ctx, m, reviewed, planned); err != nil {
+		return err
+	}
+	sameCommit := p.approved == nil || p.approved.Head == p.rollout.Head
+	switch {
+	case m.SinceApproval != "" && sameCommit: // planning a commit again must not stretch its approvals
+		p.Diverged = true
+	case m.SinceApproval == "" && !sameCommit:
+		m.ApprovalNote = fmt.Sprintf("The plan reads the same as the approved one. A plan does not show edits to provisioners "+
+			"or to values that are known only after the apply; see the commits since %.8s.", p.approved.Head)
+	}
+	return nil
+}
