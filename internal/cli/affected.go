@@ -42,7 +42,7 @@ func newAffectedCmd(g *Globals) *cobra.Command {
 			default:
 				return problem.New(api.Invalid, "invalid --format %s", format).WithHint("use text or json")
 			}
-			e, err := repo.Open(cmd.Context(), dir)
+			e, err := repo.OpenSince(cmd.Context(), dir, base)
 			if err != nil {
 				return err
 			}

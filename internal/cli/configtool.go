@@ -34,9 +34,9 @@ func addSelectedTool(root string, e *settings.Effective) (warnings []string) {
 // withSelectedTools completes the tool and exact version of the affected stacks, so that
 // a matrix job can install them. A stack whose selection fails is left to its plan.
 func withSelectedTools(e *repo.Repository, a api.Affected) []api.Stack {
-	stacks, affected := e.Stacks(), slices.Concat(a.Waves...)
+	stacks, affected := e.Stacks(), slices.Sorted(slices.Values(slices.Concat(a.Waves...)))
 	for i, s := range stacks {
-		if !slices.Contains(affected, s.Key) {
+		if _, found := slices.BinarySearch(affected, s.Key); !found {
 			continue
 		}
 		declared, err := e.Config.Declared(stack.Key{Path: s.Path, Instance: s.Instance})

@@ -22,15 +22,14 @@ func (r *Repository) Affected(ctx context.Context, ref string) (api.Affected, er
 		return api.Affected{}, problem.New(api.Invalid, "cannot detect changes: %w", r.gitErr).
 			WithHint("name the stacks or pass --all; list them with assize stacks")
 	}
-	base, err := r.checkout.Base(ctx, ref, r.event)
-	if err != nil {
-		return api.Affected{}, err
+	found := r.early
+	if r.early = nil; found == nil || found.ref != ref {
+		found = r.readChanges(ctx, ref)
 	}
-	r.Base = base
-	changes, err := r.checkout.Changes(ctx, base)
-	if err != nil {
-		return api.Affected{}, err
+	if r.Base = found.base; found.err != nil {
+		return api.Affected{}, found.err
 	}
+	changes := found.changes
 	r.reportAbsent(changes)
 	c := stack.Changes{Paths: changes.Paths, Ignore: r.Config.Ignores, Only: !r.Config.Settings.Propagate.Dependents.Value}
 	for _, rename := range changes.Renamed {
@@ -51,6 +50,23 @@ func (r *Repository) Affected(ctx context.Context, ref string) (api.Affected, er
 	general := r.Graph.Warnings(r.keysOf(a), r.changed)
 	r.Warnings = slices.DeleteFunc(slices.Clone(a.Warnings), func(w string) bool { return slices.Contains(general, w) })
 	return a, err
+}
+
+// gitChanges is what differs between the work tree and its merge base with ref.
+type gitChanges struct {
+	ref     string
+	base    git.Base
+	changes git.Changes
+	err     error
+}
+
+func (r *Repository) readChanges(ctx context.Context, ref string) *gitChanges {
+	base, err := r.checkout.Base(ctx, ref, r.event)
+	if err != nil {
+		return &gitChanges{ref: ref, err: err}
+	}
+	changes, err := r.checkout.Changes(ctx, base)
+	return &gitChanges{ref, base, changes, err}
 }
 
 // Changed reports whether the last call of [Repository.Affected] found a change to a

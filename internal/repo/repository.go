@@ -6,6 +6,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
@@ -30,8 +31,9 @@ type Repository struct {
 	checkout *git.Checkout // nil outside a Git checkout
 	gitErr   error         // explains a nil checkout
 	event    git.Event
-	changed  []string // paths; nil before [Repository.Affected]
-	paths    []string // likewise, including ignored ones
+	early    *gitChanges // read during the scan, for the first call of [Repository.Affected]
+	changed  []string    // paths; nil before [Repository.Affected]
+	paths    []string    // likewise, including ignored ones
 }
 
 // Open scans the repository that contains dir. Outside a Git checkout everything
@@ -44,8 +46,20 @@ func Open(ctx context.Context, dir string) (*Repository, error) {
 	return Load(ctx, cfg)
 }
 
+// OpenSince is [Open] for a caller of [Repository.Affected] with ref. Git compares the
+// checkout while the scan runs.
+func OpenSince(ctx context.Context, dir, ref string) (*Repository, error) {
+	cfg, err := Settings(dir)
+	if err != nil {
+		return nil, err
+	}
+	return load(ctx, cfg, &ref)
+}
+
 // Load scans the stacks that cfg governs.
-func Load(ctx context.Context, cfg Config) (*Repository, error) {
+func Load(ctx context.Context, cfg Config) (*Repository, error) { return load(ctx, cfg, nil) }
+
+func load(ctx context.Context, cfg Config, ref *string) (*Repository, error) {
 	for _, entry := range os.Environ() {
 		name, value, _ := strings.Cut(entry, "=")
 		cfg.External.AddEnvironment(cfg.Root, name, value)
@@ -58,6 +72,11 @@ func Load(ctx context.Context, cfg Config) (*Repository, error) {
 	name := r.event.Repo
 	if r.checkout, r.gitErr = git.Open(ctx, r.Config.Root); r.gitErr == nil && name == "" {
 		name = r.checkout.Repo(ctx)
+	}
+	if ref != nil && r.gitErr == nil {
+		var comparing sync.WaitGroup
+		defer comparing.Wait()
+		comparing.Go(func() { r.early = r.readChanges(ctx, *ref) })
 	}
 	if r.Scan, err = r.Config.Stacks(name); err != nil {
 		return nil, err

@@ -55,6 +55,9 @@ var (
 // ParseDirectory reads an .assize.yaml; file is how problems call it. No data
 // says nothing. All problems are one error.
 func ParseDirectory(file string, data []byte) (*Directory, error) {
+	if len(data) == 0 { // as for most stacks; reading it would describe every setting
+		return &Directory{Layer: Layer{Env: map[string]Variable{}}}, nil
+	}
 	var c strict.Complaints
 	dir := &Directory{}
 	if node, ok := c.ReadSparse(file, data); ok {

@@ -41,10 +41,12 @@ func (c *Checkout) index(ctx context.Context) (index, error) {
 			all.submodules = append(all.submodules, name)
 		}
 		skipped := strings.EqualFold(tag, "S")
-		switch _, err := os.Lstat(filepath.Join(c.dir, filepath.FromSlash(name))); {
-		case skipped && err != nil:
+		if !skipped && tag == strings.ToUpper(tag) {
+			continue
+		}
+		if _, err := os.Lstat(filepath.Join(c.dir, filepath.FromSlash(name))); skipped && err != nil {
 			all.absent = append(all.absent, name)
-		case skipped, tag != strings.ToUpper(tag):
+		} else {
 			all.hidden = append(all.hidden, name)
 		}
 	}

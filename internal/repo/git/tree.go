@@ -36,17 +36,25 @@ type entry struct {
 	name   string
 	mode   fs.FileMode
 	object string
-	size   int64
+	tree   *Tree // nil for a directory
 }
 
 func (e *entry) Name() string               { return e.name }
 func (e *entry) IsDir() bool                { return e.mode.IsDir() }
 func (e *entry) Type() fs.FileMode          { return e.mode.Type() }
 func (e *entry) Mode() fs.FileMode          { return e.mode }
-func (e *entry) Size() int64                { return e.size }
 func (e *entry) ModTime() time.Time         { return time.Time{} }
 func (e *entry) Sys() any                   { return nil }
 func (e *entry) Info() (fs.FileInfo, error) { return e, nil }
+
+// Size reads the file. Listing the sizes of all files would make git open every object.
+func (e *entry) Size() int64 {
+	if e.tree == nil {
+		return 0
+	}
+	data, _ := e.tree.blob(e) // Open reports the error
+	return int64(len(data))
+}
 
 // Tree opens the files of a commit below the checkout's directory. Submodules
 // are empty directories.
@@ -54,7 +62,7 @@ func (c *Checkout) Tree(ctx context.Context, commit string) (*Tree, error) {
 	if !isCommit(commit) {
 		return nil, problem.New(api.Invalid, "invalid commit ID %q", commit)
 	}
-	out, err := c.git(ctx, "ls-tree", "-r", "-z", "-l", commit)
+	out, err := c.git(ctx, "ls-tree", "-r", "-z", commit)
 	if err != nil {
 		return nil, err
 	}
@@ -84,23 +92,21 @@ func (c *Checkout) Tree(ctx context.Context, commit string) (*Tree, error) {
 	return t, t.cmd.Start()
 }
 
-// add reads one entry of ls-tree -l: mode, type, object and size, then a tab
-// and the path.
+// add reads one entry of ls-tree: mode, type and object, then a tab and the path.
 func (t *Tree) add(line string) error {
 	head, name, ok := strings.Cut(line, "\t")
 	words := strings.Fields(head)
-	if !ok || len(words) != 4 || !fs.ValidPath(name) {
+	if !ok || len(words) != 3 || !fs.ValidPath(name) {
 		return problem.New(api.Internal, "unexpected git ls-tree output: %q", line)
 	}
-	e := &entry{name: path.Base(name), mode: 0o644, object: words[2]}
+	e := &entry{name: path.Base(name), mode: 0o644, object: words[2], tree: t}
 	switch words[0] {
 	case modeLink:
 		e.mode = fs.ModeSymlink | 0o777
 	case modeSubmodule:
-		e.mode = fs.ModeDir | 0o755
+		e.mode, e.tree = fs.ModeDir|0o755, nil
 		t.dirs[name] = nil
 	}
-	e.size, _ = strconv.ParseInt(words[3], 10, 64) // a submodule has none
 	for t.files[name] == nil {
 		t.files[name] = e
 		name = path.Dir(name)
@@ -176,15 +182,16 @@ func (t *Tree) blob(e *entry) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	words := strings.Fields(head)
-	if len(words) != 3 || words[1] != "blob" || words[2] != strconv.FormatInt(e.size, 10) {
+	_, length, found := strings.Cut(strings.TrimSpace(head), " blob ")
+	size, err := strconv.ParseUint(length, 10, 63)
+	if !found || err != nil {
 		return nil, problem.New(api.Unavailable, "git does not have the content of %s", e.name)
 	}
-	data := make([]byte, e.size+1) // a line break follows
+	data := make([]byte, size+1) // a line break follows
 	if _, err := io.ReadFull(t.answer, data); err != nil {
 		return nil, err
 	}
-	return data[:e.size], nil
+	return data[:size], nil
 }
 
 type openFile struct {
@@ -192,9 +199,9 @@ type openFile struct {
 	*bytes.Reader
 }
 
-func (f *openFile) Stat() (fs.FileInfo, error) { return f.entry, nil }
+func (f *openFile) Stat() (fs.FileInfo, error) { return f, nil }
 func (f *openFile) Close() error               { return nil }
-func (f *openFile) Size() int64                { return f.entry.size }
+func (f *openFile) Size() int64                { return f.Reader.Size() }
 
 type openDir struct {
 	*entry

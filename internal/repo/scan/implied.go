@@ -6,6 +6,8 @@ import (
 	"io/fs"
 	"path"
 	"slices"
+	"strings"
+	"sync"
 
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/toolchain/selection"
@@ -17,9 +19,11 @@ const prePlanHook = stack.HooksDir + "/pre-plan.sh"
 // Absent ones count too, because the change may have deleted them.
 func (s *scanner) watchImplied(w watcher) {
 	w.st.Implied = slices.Clone(s.prePlanFiles())
-	for _, file := range s.versionFiles(w.st.Key.Path) {
+	files := s.versionFiles(w.st.Key.Path)
+	w.st.Implied = slices.Grow(w.st.Implied, len(files))
+	for _, file := range files {
 		switch {
-		case path.Dir(file.name) == w.st.Key.Path:
+		case file.dir == w.st.Key.Path:
 		case file.exists:
 			w.add(file.name, "")
 		default:
@@ -67,27 +71,43 @@ func (s *scanner) missingVarFileWarning(dir, name string) string {
 
 type versionFile struct {
 	name   string
+	dir    string // of name
 	exists bool
 }
+
+// versionEntries holds the first path element of each kind of version file.
+var versionEntries = sync.OnceValue(func() map[string]bool {
+	names := map[string]bool{}
+	for _, kind := range selection.VersionFiles() {
+		first, _, _ := strings.Cut(kind.Name, "/")
+		names[first] = true
+	}
+	return names
+})
 
 // versionFiles returns the files in and above a directory that can select the tool's
 // version (docs/tools.md#versions). A nearer file for one tool hides those of the same name.
 func (s *scanner) versionFiles(dir string) []versionFile {
-	if known, ok := s.versions.Load(dir); ok {
-		return known.([]versionFile)
-	}
-	var files []versionFile
+	var above []versionFile
 	if dir != "." {
-		files = slices.Clone(s.versionFiles(path.Dir(dir)))
+		known, ok := s.versions.Load(path.Dir(dir))
+		if !ok {
+			known, _ = s.versions.LoadOrStore(path.Dir(dir), s.versionFiles(path.Dir(dir)))
+		}
+		above = known.([]versionFile)
 	}
-	for _, kind := range selection.VersionFiles() {
-		name := path.Join(dir, kind.Name)
-		_, err := fs.Stat(s.tree.files, name)
+	kinds := selection.VersionFiles()
+	files := append(make([]versionFile, 0, len(above)+len(kinds)), above...)
+	_, walked := s.dirs[dir]
+	for _, kind := range kinds {
+		name, err := path.Join(dir, kind.Name), fs.ErrNotExist
+		if !walked || s.versioned[dir] {
+			_, err = fs.Stat(s.tree.files, name)
+		}
 		if err == nil && kind.Tool != "" {
 			files = slices.DeleteFunc(files, func(file versionFile) bool { return path.Base(file.name) == kind.Name })
 		}
-		files = append(files, versionFile{name, err == nil})
+		files = append(files, versionFile{name, path.Dir(name), err == nil})
 	}
-	s.versions.Store(dir, files)
 	return files
 }

@@ -147,7 +147,7 @@ type scanner struct {
 	configs   sync.Map // files of backend_config, by path
 	others    sync.Map // directories as a tool other than the default reads them
 	values    sync.Map // var files that were asked for a variable, by path
-	versions  sync.Map // version files by directory
+	versions  sync.Map // version files by parent directory
 	hookOnce  sync.Once
 	hookFiles []string
 }

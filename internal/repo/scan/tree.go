@@ -41,13 +41,14 @@ type tree struct {
 	foreign    []string // directories with an assize.yaml of their own
 
 	configured map[string]bool // directories with configuration in them or below
+	versioned  map[string]bool // directories with an entry that is, or may hold, a version file
 }
 
 // walk lists the directories of files that may hold configuration. It follows
 // no link: what a link inside leads to is walked where it is, so that one
 // directory has one place (docs/scan.md#stack-discovery).
 func walk(files fs.FS, rules Rules) (*tree, error) {
-	t := &tree{files: files, dirs: map[string][]string{}, odd: map[string]fs.FileMode{}, configured: map[string]bool{}}
+	t := &tree{files: files, dirs: map[string][]string{}, odd: map[string]fs.FileMode{}, configured: map[string]bool{}, versioned: map[string]bool{}}
 	for level := []string{"."}; len(level) > 0; {
 		seen, errs := make([][]fs.DirEntry, len(level)), make([]error, len(level))
 		parallel(len(level), func(i int) { seen[i], errs[i] = fs.ReadDir(files, level[i]) })
@@ -100,6 +101,9 @@ func (t *tree) visit(dir string, entries []fs.DirEntry, rules Rules) (next []str
 		name := path.Join(dir, e.Name())
 		if !e.IsDir() && !e.Type().IsRegular() {
 			t.odd[name] = e.Type()
+		}
+		if versionEntries()[strings.ToLower(e.Name())] { // the file system may ignore case
+			t.versioned[dir] = true
 		}
 		if e.Type()&fs.ModeSymlink != 0 {
 			t.links = append(t.links, name)
