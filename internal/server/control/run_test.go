@@ -275,6 +275,16 @@ func TestRunRecovery(t *testing.T) {
 	}
 }
 
+func TestLogOfADeletedRun(t *testing.T) {
+	w, ctx := newRunWorld(t), t.Context()
+	id := w.start(run.Request{})
+	s := w.claim(run.PhasePlan)
+	w.ok(w.conn.Exec(ctx, "DELETE FROM runs WHERE id = $1", id))
+	if err := w.AppendLog(ctx, s.Attempt, 0, strings.NewReader("late")); err == nil || problem.Code(err) == api.Internal {
+		t.Errorf("got %v, want the attempt to be over", err)
+	}
+}
+
 func TestRunLogsAndRetention(t *testing.T) {
 	w, ctx := newRunWorld(t), t.Context()
 	id := w.start(run.Request{})

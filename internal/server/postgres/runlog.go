@@ -46,11 +46,11 @@ type LogAppend struct {
 
 const sqlAppendLog = `
 	WITH a AS (UPDATE run_attempts SET log_sequence = log_sequence + 1, log_digest = @digest, log_size = log_size + @size
-		WHERE id = @attempt AND status IS NOT DISTINCT FROM 'running' AND log_sequence = @sequence AND log_size + @size <= @most RETURNING run, log_size)
+		WHERE id = @attempt AND run IS NOT NULL AND status IS NOT DISTINCT FROM 'running' AND log_sequence = @sequence AND log_size + @size <= @most RETURNING run, log_size)
 	INSERT INTO run_logs (id, run, phase, start, finish, value) SELECT @id, run, @phase, log_size - @size, log_size, @value FROM a`
 
 const sqlLogPosition = `
-	SELECT log_sequence, log_digest FROM run_attempts WHERE id = @attempt AND status IS NOT DISTINCT FROM 'running'`
+	SELECT log_sequence, log_digest FROM run_attempts WHERE id = @attempt AND run IS NOT NULL AND status IS NOT DISTINCT FROM 'running'`
 
 // AppendLog adds the attempt's next chunk. An exact repeat of the last one is ignored.
 func (s *Store) AppendLog(ctx context.Context, a Attempt, c LogAppend) error {
