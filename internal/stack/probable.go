@@ -27,10 +27,11 @@ type guess struct {
 // addProbable adds an edge for each loose read that matches one stack
 // (docs/stacks.md#probable-edges).
 func (b *builder) addProbable() {
-	if len(b.loose) == 0 {
+	if len(b.loose) == 0 && !slices.ContainsFunc(b.stacks, func(s Stack) bool { return s.OtherReads != nil }) {
 		return
 	}
 	index := indexAddresses(b.stacks)
+	defer b.addOtherReads(index) // once all edges are known
 	var guesses []guess
 	for i, r := range b.loose {
 		owners := b.narrowToWorkspace(r.patterns, index.owners(r.patterns))
@@ -69,6 +70,37 @@ func (b *builder) addProbable() {
 		}
 		b.edges = append(b.edges, api.Edge{From: b.keys[g.from], To: b.keys[g.to], Kind: api.ReadsState,
 			Inferred: true, Probable: true, State: g.state.ref(), Through: g.through})
+	}
+}
+
+// addOtherReads lets a change affect the stacks that would read it with another value of a
+// variable. Their order is not known, unless the reader declares it.
+func (b *builder) addOtherReads(index addressIndex) {
+	for from, s := range b.stacks {
+		for _, r := range s.OtherReads {
+			patterns := addressesOf(r.Patterns...)
+			owners := index.owners(patterns)
+			if len(owners) == 0 { // the known parts are too generic for the index
+				for i := range b.stacks {
+					if anyPair(patterns, b.stacks[i].addresses(), compatible) {
+						owners = append(owners, i)
+					}
+				}
+			}
+			declared := slices.ContainsFunc(b.needs[from], func(n need) bool { return n.kind == api.DependsOn && slices.Contains(owners, n.to) })
+			owners = slices.DeleteFunc(owners, func(to int) bool {
+				return to == from || b.hasEdge(from, to) || slices.Contains(b.ignored(from), to)
+			})
+			if declared || len(owners) == 0 {
+				continue
+			}
+			for _, to := range owners {
+				b.possible[to] = append(b.possible[to], from)
+			}
+			b.warn(UnknownState, from, "%s: a variable that is set outside the repository may select the state of %s; %s",
+				r.Block, Abbreviate(b.names(owners), 3), UnknownState.fix)
+			b.warnings[len(b.warnings)-1].patterns = patterns
+		}
 	}
 }
 

@@ -170,6 +170,9 @@ func (s *scanner) buildInstance(dir string, e settings.Effective, b *building) {
 		strict.noDefaults = true
 		s.evaluate(d, tool, own.run.workspace, &strict).addFallbacks(st.PartialReads)
 	}
+	if len(st.Reads) > 0 && !s.External.empty() {
+		st.OtherReads = s.readsWithExternalValues(s.evaluate(d, tool, own.run.workspace, given), st.PartialReads)
+	}
 	if d.spec != nil {
 		st.Calls = slices.Concat(st.Calls, d.spec.calls)
 		files = append(files, d.spec.files...)

@@ -5,6 +5,11 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/hashicorp/hcl/v2"
+	"github.com/zclconf/go-cty/cty"
+
+	"github.com/assize-iac/assize/internal/stack"
 )
 
 // External describes the inputs that a plan gets from outside the repository's settings:
@@ -60,6 +65,25 @@ func virtualPath(root, name string) string {
 		return path.Join(virtualRoot, filepath.ToSlash(rel))
 	}
 	return name
+}
+
+func (x External) empty() bool { return !x.Unknown && len(x.Variables)+len(x.VarFiles) == 0 }
+
+// readsWithExternalValues returns the state reads of sc that become uncertain if external
+// inputs replace the repository's values, apart from those that are uncertain anyway.
+func (s *scanner) readsWithExternalValues(sc scope, uncertain []stack.PartialRead) []stack.PartialRead {
+	given := sc.run.variable
+	sc.run.variable = func(name string, declaration map[string]hcl.Expression) cty.Value {
+		if s.setExternally(sc.run.files, name) {
+			return cty.DynamicVal
+		}
+		return given(name, declaration)
+	}
+	var other stack.Stack
+	sc.addReads(&other, &building{})
+	return slices.DeleteFunc(other.PartialReads, func(r stack.PartialRead) bool {
+		return slices.ContainsFunc(uncertain, func(u stack.PartialRead) bool { return u.Block == r.Block })
+	})
 }
 
 // setExternally reports whether an external input may set a variable of the stack that
