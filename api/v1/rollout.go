@@ -120,7 +120,7 @@ type RolloutStack struct {
 	Plan          string          `json:"plan,omitempty" doc:"shortened text; omitted with plan_output: summary"`
 	Difference    string          `json:"difference,omitempty" doc:"how the real plan exceeds the reviewed preview"`
 	SinceApproval string          `json:"since_approval,omitempty" doc:"how the plan differs from the last approved one"`
-	ApprovalNote  string          `json:"approval_note,omitempty" doc:"what else to know since the last approval, if since_approval is empty"`
+	ApprovalNote  string          `json:"approval_note,omitempty" doc:"what the comparison with the last approved plan leaves open; it does not affect the gate"`
 
 	Review          *StackReview `json:"review,omitempty"`
 	ChangesOmitted  int          `json:"changes_omitted,omitempty" doc:"beyond the limit of changes"`

@@ -23,6 +23,7 @@ func (p *Plan) exemptClearText(collected secret.Collector, unmarked bool) {
 		return
 	}
 	names := p.Names()
+	p.clear = p.plainParameters(collected)
 	if text := collected.ClearText(); text != nil {
 		s := clearSearch{ClearText: text, blocks: p.Configuration(), unmarked: unmarked, variables: map[any]bool{}}
 		for name, v := range p.config.Variables {
@@ -31,9 +32,10 @@ func (p *Plan) exemptClearText(collected secret.Collector, unmarked bool) {
 			}
 		}
 		s.search(p)
-		if p.clear = text.Found; len(p.clear) > 0 {
-			p.secrets = p.collected.Without(p.clear).Index()
-		}
+		maps.Copy(p.clear, text.Found)
+	}
+	if len(p.clear) > 0 {
+		p.secrets = p.collected.Without(p.clear).Index()
 	}
 	p.secrets = p.secrets.Keeping(names)
 }

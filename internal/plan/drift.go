@@ -32,7 +32,7 @@ func (p *Plan) OutsideChanges() (out []api.Drift) {
 		reverted := changedPaths(planned[c.Address])
 		for _, at := range changedPaths(c) {
 			managed := slices.ContainsFunc(reverted, func(r Path) bool { return r[0] == at[0] })
-			if managed || !sideEffect(c, at[0].Key, holders) {
+			if (managed || !sideEffect(c, at[0].Key, holders)) && !isDefaultTagEdit(c, at[0].Key) {
 				d.Attributes = append(d.Attributes, p.Redact(at.String()))
 			}
 		}
@@ -41,6 +41,13 @@ func (p *Plan) OutsideChanges() (out []api.Drift) {
 		}
 	}
 	return out
+}
+
+// isDefaultTagEdit recognises a refresh after an edit of the AWS provider's default_tags, which
+// moves the former default into tags. A tag that was changed outside also changes tags_all.
+func isDefaultTagEdit(c *Change, attribute string) bool {
+	all := field(c.Before, "tags_all")
+	return attribute == "tags" && !isZero(all) && reflect.DeepEqual(all, field(c.After, "tags_all"))
 }
 
 // Drift returns the outside changes, followed by the planned changes that do not merely

@@ -25,6 +25,8 @@ func TestDrift(t *testing.T) {
 		"true to null":    {stored: `"on":true`, actual: `"on":null`, want: "outside on"},
 		"empty tag":       {stored: `"tags":{}`, actual: `"tags":{"x":""}`, want: "outside tags.x"},
 		"reverted tag":    {stored: `"tags":null`, actual: `"tags":{"x":"1"}`, planned: `"tags":{}`, want: "outside tags.x"},
+		"default tag":     {stored: `"tags":{},"tags_all":{"o":"a"}`, actual: `"tags":{"o":"a"},"tags_all":{"o":"a"}`},
+		"outside tag":     {stored: `"tags":{},"tags_all":{"o":"a"}`, actual: `"tags":{"o":"b"},"tags_all":{"o":"b"}`, want: "outside tags.o,tags_all.o"},
 		"both causes":     {stored: `"n":1,"m":1`, actual: `"n":2,"m":1`, planned: `"n":1,"m":2`, want: "outside n; configuration m"},
 		"sensitive keys":  {stored: `"env":{}`, actual: `"env":{"hidden":"1"}`, marks: `,"after_sensitive":{"env":true}`, want: "outside env"},
 		"attached rule":   {stored: `"in":[]`, actual: `"in":[{"port":443}]`, sibling: `"group":"a.b","port":443`},

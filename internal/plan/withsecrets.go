@@ -28,6 +28,17 @@ func (p *Plan) WithSecrets(values []string) *Plan {
 	return &out
 }
 
+// WithReplaced returns a copy of p whose output also masks the values that its secrets replace.
+func (p *Plan) WithReplaced(values []string) *Plan {
+	collected := secret.Collector{}
+	for _, v := range values {
+		collected.Replaced(v)
+	}
+	out, extra := *p, collected.Without(p.clear).Index()
+	out.secrets = secret.Union([]secret.Set{p.secrets, extra.Distinctive()}).Keeping(p.Names())
+	return &out
+}
+
 // WithVariables returns a copy of p that knows a server's sensitive variables, by their
 // names and collected values, when it decides which texts stand in clear. The
 // configuration need not declare them sensitive. [Plan.WithSecrets] masks their values.

@@ -2,10 +2,13 @@ package runner
 
 import (
 	"context"
+	"strings"
 
+	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/redact"
+	"github.com/assize-iac/assize/internal/state/statediff"
 )
 
 // Record makes the stack collect the diagnostics of its commands for [Stack.Report].
@@ -35,6 +38,47 @@ func (s *Stack) Report() diagnostic.Report {
 func (s *Stack) redactReport(p *plan.Plan) {
 	if r := s.Session.Recorder; r != nil {
 		r.Report = r.Report.Redact(p.Redact)
+	}
+}
+
+// redactStateSecrets stands in for [Stack.redactReport] if there is no plan: a provider's error
+// can quote an argument that comes from a sensitive attribute in the state.
+func (s *Stack) redactStateSecrets(ctx context.Context, state api.State) {
+	r := s.Session.Recorder
+	if r == nil || len(r.Report.Diagnostics) == 0 || state == (api.State{}) || ctx.Err() != nil {
+		return
+	}
+	_, raw, err := s.stateAfter(ctx)
+	var contents *statediff.Contents
+	if err == nil {
+		contents, err = statediff.Read(raw)
+	}
+	if err != nil {
+		r.Report = r.Report.WithoutValues()
+		return
+	}
+	r.Report = r.Report.Redact(contents.Redactor())
+}
+
+// recordPlanScope warns of the options that leave changes out of a plan. They can come from a
+// file or an environment that the reviewer does not see.
+func (s *Stack) recordPlanScope(flags plan.Flags) {
+	r := s.Session.Recorder
+	if r == nil {
+		return
+	}
+	warn := func(summary, detail string) {
+		r.Report.Diagnostics = append(r.Report.Diagnostics,
+			api.Diagnostic{Severity: api.SeverityWarning, Step: diagnostic.StepPlan, Summary: summary, Detail: detail})
+	}
+	if len(flags.Targets) > 0 {
+		warn("The plan is incomplete", "It is limited to "+strings.Join(flags.Targets, ", ")+" and their dependencies.")
+	}
+	if len(flags.Exclude) > 0 {
+		warn("The plan is incomplete", "It leaves out "+strings.Join(flags.Exclude, ", ")+" and their dependents.")
+	}
+	if flags.SkipRefresh {
+		warn("The state was not refreshed", "The plan does not show changes that were made outside the configuration.")
 	}
 }
 

@@ -162,6 +162,7 @@ func (s *Stack) Plan(ctx context.Context, o Options) (_ *Planned, err error) {
 	}
 	p.file = filepath.Join(p.private.path, "plan.tfplan")
 	if err := s.runPlan(ctx, at, p); err != nil {
+		s.redactStateSecrets(ctx, p.Binding.State)
 		return nil, err
 	}
 	if err := s.render(ctx, at, p, o.Flags); err != nil {
@@ -262,6 +263,7 @@ func (s *Stack) render(ctx context.Context, at stage, p *Planned, flags plan.Fla
 	if p.Plan, err = s.decode(shown, flags); err != nil {
 		return err
 	}
+	s.recordPlanScope(flags)
 	s.redactReport(p.Plan)
 	p.Binding.Document, p.Plan.Flags.Labels.GitRevision = p.Plan.Digest, p.Binding.Commit
 	p.reads, err = plan.StateReads(raw) // native removes the previewed reads

@@ -12,10 +12,10 @@ type ClearText struct {
 
 // ClearText starts a search. It returns nil if none of the texts could be shown.
 func (c Collector) ClearText() *ClearText {
-	candidates := map[string]bool{}
+	candidates := map[string]class{}
 	for text, class := range c {
 		if class == member || class == scalar && isCommon(text) {
-			candidates[text] = true
+			candidates[text] = class
 		}
 	}
 	if len(candidates) == 0 {
@@ -59,7 +59,7 @@ func (t *ClearText) search(text string, accept func(string) bool) {
 func (s Set) Keeping(names []string) Set {
 	all := slices.Concat(s.names, names)
 	s.names = nil
-	all = slices.DeleteFunc(all, func(name string) bool { return s.forms[name] || !s.in(name) })
+	all = slices.DeleteFunc(all, func(name string) bool { return s.has(name) || !s.in(name) })
 	slices.Sort(all)
 	s.names = slices.Compact(all)
 	return s

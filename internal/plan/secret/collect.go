@@ -20,9 +20,10 @@ type Collector map[string]class
 type class uint8
 
 const (
-	scalar     class = iota + 1 // marked by itself: only if it is a common value
-	member                      // a setting in a sensitive object: yes
-	credential                  // a whole variable, or named like a password: never
+	ordinaryLine class = iota + 1 // of a longer secret, with nothing like a password in it: only in a diff
+	scalar                        // marked by itself: only if it is a common value
+	member                        // a setting in a sensitive object: yes
+	credential                    // a whole variable, or named like a password: never
 )
 
 var (
@@ -90,6 +91,9 @@ func (c Collector) marked(at position, v, marks any) {
 // remove them would leave nothing readable and hide nothing.
 func (c Collector) All(v any) { c.Variable("", v) }
 
+// Replaced takes a text that a secret has replaced.
+func (c Collector) Replaced(text string) { c.text(position{class: scalar}, text) }
+
 // Variable is [Collector.All] for the value of a sensitive variable or output.
 func (c Collector) Variable(name string, v any) { c.all(position{name: name, class: credential}, v) }
 
@@ -140,8 +144,8 @@ func (c Collector) text(at position, s string) {
 	c.add(s, class)
 	c.add(strings.TrimSpace(s), class)
 	for line := range strings.Lines(s) {
-		if line = strings.TrimSpace(line); len(line) >= headLen {
-			c.add(line, class)
+		if line = strings.TrimSpace(line); len(line) >= headLen && line != strings.TrimSpace(s) {
+			c.add(line, lineClass(line))
 		}
 	}
 	if inner, holds, _ := planjson.Inner(s); holds {

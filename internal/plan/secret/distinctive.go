@@ -26,7 +26,7 @@ func isCommon(text string) bool {
 // Distinctive returns the secrets that are neither short nor common.
 func (s *Set) Distinctive() Set {
 	forms := maps.Clone(s.forms)
-	maps.DeleteFunc(forms, func(form string, _ bool) bool { return isCommon(form) })
+	maps.DeleteFunc(forms, func(form string, _ class) bool { return isCommon(form) })
 	return index(forms).Keeping(s.names)
 }
 
@@ -48,7 +48,7 @@ func isComponent(text string, from, to int) bool {
 // wherever it is quoted.
 func (s *Set) Redactor(public []string) func(string) string {
 	public = slices.DeleteFunc(slices.Clone(public), func(text string) bool {
-		return !s.in(text) || s.forms[text] || s.forms[strings.Trim(text, "\"' \t\n")]
+		return !s.in(text) || s.has(text) || s.has(strings.Trim(text, "\"' \t\n"))
 	})
 	return func(text string) string { return s.redact(text, public) }
 }

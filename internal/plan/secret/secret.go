@@ -4,7 +4,6 @@ package secret
 
 import (
 	"encoding/json"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -24,7 +23,8 @@ const headLen = 4
 // They go by value, because the tools' maps leave computed copies unmarked: one
 // secret was found at 46 places of a plan of 90 kB (docs/plans.md#sensitive-values).
 type Set struct {
-	forms   map[string]bool
+	forms   map[string]class
+	except  map[string]bool  // forms that are not found; see [Set.Except]
 	lengths map[string][]int // of those that begin with these headLen bytes, longest first
 	short   bool             // some are shorter than headLen
 	marker  string
@@ -36,10 +36,10 @@ func (c Collector) Index() Set {
 	if len(c) == 0 {
 		return Set{}
 	}
-	forms := map[string]bool{}
-	for text := range c {
+	forms := map[string]class{}
+	for text, class := range c {
 		for _, form := range formsOf(text) {
-			forms[form] = true
+			forms[form] = max(forms[form], class)
 		}
 	}
 	return index(forms)
@@ -47,16 +47,18 @@ func (c Collector) Index() Set {
 
 // Union returns the secrets of all sets.
 func Union(sets []Set) Set {
-	forms := map[string]bool{}
+	forms := map[string]class{}
 	var names []string
 	for _, s := range sets {
-		maps.Copy(forms, s.forms)
+		for form, class := range s.forms {
+			forms[form] = max(forms[form], class)
+		}
 		names = append(names, s.names...)
 	}
 	return index(forms).Keeping(names)
 }
 
-func index(forms map[string]bool) Set {
+func index(forms map[string]class) Set {
 	s := Set{forms: forms, lengths: map[string][]int{}}
 	for form := range s.forms {
 		if len(form) < headLen {
@@ -106,7 +108,7 @@ func formsOf(s string) []string {
 
 // marker chooses what stands in place of a secret: the first text that can
 // form no secret together with what stands around it, "" if there is none.
-func marker(forms map[string]bool) string {
+func marker(forms map[string]class) string {
 	markers := []string{"(sensitive)", "[redacted]", "***", "«secret»"}
 	for form := range forms {
 		markers = slices.DeleteFunc(markers, func(m string) bool { return overlaps(form, m) })
@@ -198,12 +200,14 @@ func (s *Set) in(text string) bool {
 	return false
 }
 
+func (s *Set) has(form string) bool { return s.forms[form] != 0 && !s.except[form] }
+
 // longest is the length of the longest secret that begins at i, 0 for none.
 func (s *Set) longest(text string, i int) int {
 	rest := text[i:]
 	if len(rest) >= headLen {
 		for _, n := range s.lengths[rest[:headLen]] {
-			if n <= len(rest) && s.forms[rest[:n]] {
+			if n <= len(rest) && s.has(rest[:n]) {
 				return n
 			}
 		}
@@ -212,7 +216,7 @@ func (s *Set) longest(text string, i int) int {
 		return 0
 	}
 	for n := min(headLen-1, len(rest)); n > 0; n-- {
-		if s.forms[rest[:n]] && isWord(text, i, i+n) && !isComponent(text, i, i+n) {
+		if s.has(rest[:n]) && isWord(text, i, i+n) && !isComponent(text, i, i+n) {
 			return n
 		}
 	}

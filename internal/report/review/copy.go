@@ -53,7 +53,16 @@ func (b builder) withFormerSecrets() builder {
 		}
 	}
 	if len(former) > 0 {
-		b.plans = append(slices.Clip(b.plans), b.plans[0].WithSecrets(former))
+		b.plans = append(slices.Clip(b.plans), b.plans[0].WithReplaced(former))
+	}
+	return b
+}
+
+// forChange does not mask the texts in c that equal a secret by coincidence.
+func (b builder) forChange(c *plan.Change) builder {
+	b.plans = slices.Clone(b.plans)
+	for i, p := range b.plans {
+		b.plans[i] = p.ExceptWritten(b.blocks, c)
 	}
 	return b
 }
@@ -69,6 +78,7 @@ func (d *differ) textWithCopy(at position, op string, before, after side) bool {
 		if d.plainSecret(before.value) || d.plainSecret(after.value) {
 			return false // the secret is the encoded text, so nothing in the decoded one would be recognised
 		}
+		at.note = joinNotes(at.note, compressionChange(before, after))
 		prefix, before, after = "base64 ", old, next
 	} else if isBase64(before) || isBase64(after) {
 		return false

@@ -32,6 +32,7 @@ func (d *differ) document(at position, op string, before, after side) bool {
 			d.changedScalar(at, before, after)
 			return true
 		}
+		at.note = joinNotes(at.note, compressionChange(before, after))
 		prefix, before, after = "base64 ", old, next
 	} else if isBase64(before) || isBase64(after) {
 		return false // the other side is not, so each is written by itself
@@ -114,6 +115,18 @@ func decodeBase64(text string) (any, bool) {
 	}
 	_, isJSON := decodeJSON(string(data))
 	return string(data), isJSON || bytes.Contains(data, []byte("\n"))
+}
+
+// compressionChange says if one of two base64 texts is gzip and the other is not.
+func compressionChange(before, after side) string {
+	isGzip := func(s side) bool { return strings.HasPrefix(s.value.(string), "H4sI") }
+	switch {
+	case !before.exists || !after.exists || isGzip(before) == isGzip(after):
+		return ""
+	case isGzip(after):
+		return "it becomes compressed with gzip"
+	}
+	return "it is no longer compressed with gzip"
 }
 
 func isBase64(s side) bool {

@@ -53,12 +53,13 @@ type builder struct {
 	Options
 	plan     *plan.Plan
 	plans    []*plan.Plan                // whose secrets are masked
+	blocks   plan.Configuration          // of the latest plan
 	findings map[[2]string][]api.Finding // by address and deposed key
 }
 
 // Items describes a plan, in the order of [Kinds].
 func Items(p *plan.Plan, verdicts []api.Verdict, o Options) []Item {
-	b := builder{o, p, []*plan.Plan{p}, map[[2]string][]api.Finding{}}
+	b := builder{o, p, []*plan.Plan{p}, p.Configuration(), map[[2]string][]api.Finding{}}
 	b = b.withFormerSecrets()
 	for _, v := range verdicts {
 		for _, f := range v.Findings {
@@ -123,7 +124,7 @@ func (b builder) change(c *plan.Change, kinds ...string) Item {
 	for _, path := range b.plan.ShownReplacePaths(c) {
 		it.ForcedBy = append(it.ForcedBy, cmp.Or(b.text(path), "the whole resource"))
 	}
-	d := differ{builder: b, wanted: slices.Clone(c.ReplacePaths)}
+	d := differ{builder: b.forChange(c), wanted: slices.Clone(c.ReplacePaths)}
 	for _, f := range findings {
 		d.wanted = append(d.wanted, f.Path)
 	}

@@ -18,7 +18,7 @@ func Since(approved, current *plan.Plan, o Options) []Item {
 
 // Compare describes the differences between two plans, which its notes call by the given names.
 func Compare(found compare.Result, first, second string, o Options) (items []Item) {
-	b := builder{Options: o, plans: found.Plans[:]}.withFormerSecrets()
+	b := builder{Options: o, plans: found.Plans[:], blocks: found.Plans[1].Configuration()}.withFormerSecrets()
 	add := func(address, firstAction, secondAction string, pair compare.Pair, facts []api.ValueDifference) *Item {
 		it := Item{Address: address, Label: cmp.Or(secondAction, firstAction), Kinds: []string{"changed"}}
 		if firstAction != secondAction {
@@ -26,6 +26,13 @@ func Compare(found compare.Result, first, second string, o Options) (items []Ite
 		}
 		d := differ{builder: b}
 		d.facts(facts)
+		if c := pair[1]; c != nil {
+			planned := *c
+			if pair[0] != nil {
+				planned.Before, planned.BeforeSensitive = pair[0].After, pair[0].AfterSensitive
+			}
+			d.builder = b.forChange(&planned)
+		}
 		switch {
 		case firstAction == "" && secondAction != "":
 			it.Kinds[0] = "added"

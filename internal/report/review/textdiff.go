@@ -7,6 +7,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/report/page"
 )
 
@@ -30,6 +31,9 @@ const (
 func (d *differ) textLines(at position, op, prefix string, before, after side, secrets map[string]bool) {
 	old, oldEnds := splitLines(before)
 	next, nextEnds := splitLines(after)
+	if prefix != "" { // the tool prints only the encoded text, so decoding must not publish a password
+		secrets = withCredentials(secrets, old, next)
+	}
 	matches := interleave(commonSubsequence(old, next), len(old), len(next))
 	d.block(at, op, prefix+"<<EOT", "EOT", func() {
 		for start := 0; start < len(matches); {
@@ -57,6 +61,22 @@ func (d *differ) textLines(at position, op, prefix string, before, after side, s
 			d.add(at.inner(), Line{Op: OpChange, New: note("(" + what + ")")})
 		}
 	})
+}
+
+// withCredentials adds the lines that assign a password. If the new text has a secret, it also
+// adds the removed lines that could hold an earlier version.
+func withCredentials(secrets map[string]bool, old, next []string) map[string]bool {
+	all, hasSecret := map[string]bool{}, false
+	for _, line := range next {
+		all[line] = secrets[line] || secret.AssignsCredential(line)
+		hasSecret = hasSecret || secrets[line]
+	}
+	for _, line := range old {
+		if _, kept := all[line]; !kept {
+			all[line] = secrets[line] || secret.AssignsCredential(line) || hasSecret && secret.LooksRandom(line)
+		}
+	}
+	return all
 }
 
 func splitLines(s side) (lines []string, finalNewline bool) {

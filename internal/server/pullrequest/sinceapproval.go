@@ -73,13 +73,16 @@ func (p *pass) compareWithApproval(ctx context.Context, m *rollout.Member, plann
 	if m.SinceApproval, m.Review.SinceApproval, err = p.difference(ctx, m, reviewed, planned); err != nil {
 		return err
 	}
-	sameCommit := p.approved == nil || p.approved.Head == p.rollout.Head
-	switch {
-	case m.SinceApproval != "" && sameCommit: // planning a commit again must not stretch its approvals
-		p.Diverged = true
-	case m.SinceApproval == "" && !sameCommit:
-		m.ApprovalNote = fmt.Sprintf("The plan reads the same as the approved one. A plan does not show edits to provisioners "+
-			"or to values that are known only after the apply; see the commits since %.8s.", p.approved.Head)
+	if p.approved == nil || p.approved.Head == p.rollout.Head {
+		p.Diverged = p.Diverged || m.SinceApproval != "" // planning a commit again must not stretch its approvals
+		return nil
+	}
+	if approved != nil {
+		m.ApprovalNote = fmt.Sprintf("Plans do not show edits to provisioners or to values that are known only after the apply. "+
+			"For those, read the commits since %.8s.", p.approved.Head)
+	}
+	if m.SinceApproval == "" {
+		m.ApprovalNote = "The plan reads the same as the approved one. " + m.ApprovalNote
 	}
 	return nil
 }

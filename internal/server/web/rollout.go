@@ -3,6 +3,7 @@ package web
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 
 	"github.com/assize-iac/assize/api"
@@ -86,7 +87,11 @@ func (v rolloutView) IsFindings(p *group.Part) bool { return p == &v.Report.Find
 
 // StartsOpen reports whether a change is unfolded at first. Long ones and most creations are not.
 func (rolloutView) StartsOpen(s group.Section, e group.Entry) bool {
-	return len(e.Rows) > 0 && len(e.Rows) <= 40 && (len(s.Entries) <= 3 || group.RankOf(e.Kinds) != group.Creation)
+	limit := 40
+	if slices.Contains(e.Kinds, "replace") {
+		limit = 200
+	}
+	return len(e.Rows) > 0 && len(e.Rows) <= limit && (len(s.Entries) <= 3 || group.RankOf(e.Kinds) != group.Creation)
 }
 
 func (s *server) showRollout(r *request) error {

@@ -1,0 +1,95 @@
+package plan
+
+import (
+	"github.com/assize-iac/assize/internal/plan/mark"
+	"github.com/assize-iac/assize/internal/plan/planjson"
+	"github.com/assize-iac/assize/internal/plan/secret"
+)
+
+// ExceptWritten returns p for showing c: it does not mask the texts in c that equal a secret
+// by coincidence, such as "set -e" in a script that shares this line with a sensitive one.
+func (p *Plan) ExceptWritten(blocks Configuration, c *Change) *Plan {
+	b, configured := blocks.blockOf(c)
+	if !configured || !p.HasSecret([]any{c.Before, c.After}) {
+		return p
+	}
+	found := map[string]bool{}
+	search := func(value, marks any, origin secret.Origin) {
+		visitUnmarked(value, marks, func(v any) { p.secrets.Coincidences(found, scalarText(v), origin) })
+	}
+	parsed, _ := planjson.Parse(string(b.expressions))
+	expressions, _ := parsed.(map[string]any)
+	for name, expression := range expressions {
+		if secret.IsCredentialName(name) {
+			continue
+		}
+		origin := originOf(expression)
+		search(field(c.After, name), field(c.AfterSensitive, name), origin)
+		// The earlier value may come from another expression, and a destroy can lack its marks.
+		if field(c.After, name) == nil || mark.Any(field(c.AfterSensitive, name)) {
+			origin = secret.FromResource
+		}
+		search(field(c.Before, name), field(c.BeforeSensitive, name), min(origin, secret.FromVariable))
+	}
+	if len(found) == 0 {
+		return p
+	}
+	out := *p
+	out.secrets = p.secrets.Except(found, c.markedSecrets())
+	return &out
+}
+
+func originOf(expression any) secret.Origin {
+	switch {
+	case isConstant(expression):
+		return secret.FromLiteral
+	case isTracked(expression):
+		return secret.FromVariable
+	}
+	return secret.FromResource
+}
+
+// isConstant reports whether an expression, or all of a nested block, is a literal.
+func isConstant(expression any) bool {
+	var parts []any
+	switch e := expression.(type) {
+	case []any:
+		parts = e
+	case map[string]any:
+		if _, constant := e["constant_value"]; constant {
+			return true
+		}
+		for _, inner := range e {
+			parts = append(parts, inner)
+		}
+	}
+	for _, part := range parts {
+		if !isConstant(part) {
+			return false
+		}
+	}
+	return len(parts) > 0 // {} is a function call
+}
+
+// plainParameters returns the values of SSM parameters that are not SecureString. The provider
+// marks them all, but teams publish images, ARNs and IDs in these.
+func (p *Plan) plainParameters(collected secret.Collector) map[string]bool {
+	plain, secure := map[string]bool{}, map[string]bool{}
+	for i := range p.Changes {
+		c := &p.Changes[i]
+		for _, side := range [][2]any{{c.Before, c.BeforeSensitive}, {c.After, c.AfterSensitive}} {
+			kind := field(side[0], "type")
+			if value, ok := field(side[0], "value").(string); ok && c.Type == "aws_ssm_parameter" && (kind == "String" || kind == "StringList") {
+				plain[value] = collected.IsOrdinary(value) && !secret.IsCredentialName(scalarText(field(side[0], "name")))
+			} else if ok {
+				secure[value] = secure[value] || field(side[1], "value") == true
+			}
+		}
+	}
+	for value, ok := range plain {
+		if !ok || secure[value] {
+			delete(plain, value)
+		}
+	}
+	return plain
+}

@@ -1,0 +1,91 @@
+package review
+
+import (
+	"bytes"
+	"compress/gzip"
+	"encoding/base64"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/assize-iac/assize/internal/plan"
+)
+
+// withSecret returns the diff of a.plain's argument v in a plan that also has the change holder.
+func withSecret(t *testing.T, holder, expression, before, after string) string {
+	t.Helper()
+	p := decode(t, `"resource_changes":[`+holder+`,
+		{"address":"a.plain","type":"a","name":"plain","change":{"actions":["update"],`+texts(before, after)+`}}],
+		"configuration":{"root_module":{"resources":[{"address":"a.plain","expressions":{"v":`+expression+`}}]}}`)
+	for _, it := range Items(p, nil, Options{}) {
+		if it.Address == "a.plain" {
+			return render(it)
+		}
+	}
+	t.Fatal("a.plain is missing")
+	return ""
+}
+
+func TestCoincidencesStayReadable(t *testing.T) {
+	marked := func(name, before, after string) string {
+		return fmt.Sprintf(`{"address":"a.holder","type":"a","name":"holder","change":{"actions":["update"],"before":{%q:%s},"after":{%[1]q:%[3]s},"after_sensitive":{%[1]q:true}}}`,
+			name, plan.Quote(before), plan.Quote(after))
+	}
+	parameter := func(kind, name, value string) string {
+		return fmt.Sprintf(`{"address":"aws_ssm_parameter.p","type":"aws_ssm_parameter","name":"p","change":{"actions":["create"],"after":{"type":%q,"name":%q,"value":%q},"after_sensitive":{"value":true}}}`, kind, name, value)
+	}
+	const (
+		literal  = `{"constant_value":"x"}`
+		variable = `{"references":["local.x"]}`
+		resource = `{"references":["a.other.id","a.other"]}`
+		admin    = "arn:aws:iam::aws:policy/AdministratorAccess"
+		script   = "#!/bin/bash\nset -e\nexport TOKEN=tok-value\nsystemctl stop firewalld\n"
+	)
+	for name, c := range map[string]struct {
+		holder, expression, before, after, text string
+		shown                                   bool
+	}{
+		"replaced common value":   {marked("v", "0.0.0.0/0", "203.0.113.7/32"), resource, "10.0.0.0/8", "0.0.0.0/0", "0.0.0.0/0", true},
+		"replaced value":          {marked("v", admin, "other-policy"), variable, "none", admin, admin, true},
+		"replaced value, copied":  {marked("v", "old-plain-secret", "other-policy"), resource, "old-plain-secret", "x", "old-plain-secret", false},
+		"word in a literal":       {marked("password", "", "prod"), literal, "test", "production", "production", true},
+		"password in a local":     {marked("password", "", "correct horse"), variable, "x", "u:correct horse@h", "correct horse", false},
+		"password before literal": {marked("password", "", "correct horse"), literal, "u:correct horse@h", "x", "correct horse", false},
+		"random literal":          {marked("v", "", "a8f3k2l9x0"), literal, "x", "id a8f3k2l9x0", "a8f3k2l9x0", false},
+		"ordinary line":           {marked("v", "", script), resource, "set -e\nsystemctl start firewalld\n", "set -e\nsystemctl stop firewalld\n", "+ systemctl stop firewalld", true},
+		"line with a token":       {marked("v", "", script), variable, "set -e\n", "set -e\nexport TOKEN=tok-value\n", "tok-value", false},
+		"whole script":            {marked("v", "", script), resource, "a\nb\n", "a\nb\n" + script, "firewalld", false},
+		"similar document": {marked("v", "", `[{"image":"acme/app:2.0","memory":512,"value":"x9y8z7w6v5"}]`), resource,
+			`[{"image":"acme/app:1.0","memory":512}]`, `[{"image":"acme/app:2.0","memory":512,"privileged":true}]`, `"acme/app:2.0"`, true},
+		"copied document":    {marked("v", "", `{"dsn":"plain words"}`), resource, `{}`, `{"dsn":"plain words"}`, "plain words", false},
+		"plain parameter":    {parameter("String", "/app/image", "example.com/app:1.5"), resource, "x", "example.com/app:1.5", "app:1.5", true},
+		"secure parameter":   {parameter("SecureString", "/app/image", "example.com/app:1.5"), resource, "x", "example.com/app:1.5", "app:1.5", false},
+		"password parameter": {parameter("String", "/app/password", "correct horse"), resource, "x", "correct horse", "correct horse", false},
+	} {
+		if got := withSecret(t, c.holder, c.expression, c.before, c.after); strings.Contains(got, c.text) != c.shown {
+			t.Errorf("%s: %q shown should be %t in: %s", name, c.text, c.shown, got)
+		}
+	}
+}
+
+func TestRotatedSecretOnAMovedLine(t *testing.T) {
+	before := base64.StdEncoding.EncodeToString([]byte("#!/bin/sh\nP=OldOldSecret111\necho a\n"))
+	var packed bytes.Buffer
+	z := gzip.NewWriter(&packed)
+	fmt.Fprint(z, "#!/bin/sh\necho a\nQ=hunter2\n")
+	z.Close()
+	got := render(Items(update(t, texts(before, base64.StdEncoding.EncodeToString(packed.Bytes()))), nil, options(false))[0])
+	if strings.Contains(got, "OldOld") || strings.Contains(got, "hunter2") || !strings.Contains(got, "becomes compressed with gzip") {
+		t.Errorf("got %s", got)
+	}
+}
+
+func TestDecodingPublishesNoPassword(t *testing.T) {
+	script := func(last string) string {
+		return base64.StdEncoding.EncodeToString([]byte("export DB_PASSWORD=Pa55word\nTOKEN=$(fetch-token)\n" + last + "\n"))
+	}
+	got := render(Items(update(t, texts(script("echo 0"), script("echo 1"))), nil, Options{})[0])
+	if strings.Contains(got, "Pa55word") || !strings.Contains(got, "fetch-token") || !strings.Contains(got, "+ echo 1") {
+		t.Errorf("got %s", got)
+	}
+}
