@@ -115,7 +115,7 @@ func (r *Remote) StackRefusals() []api.Refusal {
 	out.about(r.keys(func(m *Member) bool { return m.Behind }), LayerPlan, "the branch is behind its base for", "merge or rebase onto the default branch")
 	if len(r.Unapplied()) > 0 { // requirements and locks go by key
 		out.about(r.keys(func(m *Member) bool { return m.MovedFrom != "" }), LayerPlan, "another stack of the default branch has the state of",
-			"give it its own state, or move it in a pull request that changes nothing else")
+			"give it its own state; to move it, change nothing else in this pull request; to replace it, add the new stack before you remove the old one")
 	}
 	out.about(r.Keys(api.StackRefused), LayerCheck, "policy denies", "fix the findings, or add an exception on the default branch")
 	var holders []int

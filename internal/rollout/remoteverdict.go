@@ -38,7 +38,7 @@ func (r *Remote) verdict() (verdict, next string) {
 	case r.Status == v1.RolloutApplying:
 		return "Applying " + stacks(r.Selected), ""
 	case len(r.Diagnostics) > 0 && retry != "":
-		return "Not planned", "Push a fix. No stack is planned until every file can be read, because the order depends on all of them."
+		return "Not planned", "Push a fix, or list a directory that is no stack under `stacks.exclude` in `assize.yaml`. No stack is planned until every file can be read."
 	case r.Error != "":
 		return "Not planned", ""
 	case len(r.Keys(v1.StackUncertain)) > 0:

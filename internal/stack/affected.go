@@ -14,6 +14,7 @@ import (
 type Changes struct {
 	Paths   []string          // added, modified or deleted: files, or directories such as submodules
 	Renamed []Rename          // both sides are changed paths too
+	Copies  []string          // sorted paths whose renames prove nothing, because other files have the same content
 	Deleted []Key             // stacks of the base that are gone, or all of the base; a directory's bare path where no more is known
 	Ignore  func(string) bool // says which paths affect nothing; nil for none
 

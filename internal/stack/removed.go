@@ -2,7 +2,7 @@ package stack
 
 import (
 	"fmt"
-	"maps"
+	"path"
 	"slices"
 	"strings"
 
@@ -12,7 +12,14 @@ import (
 // removed lists the stacks that are gone, and marks what declares that it still
 // depends on them: that has changed under it (docs/stacks.md#removed-stacks).
 func (s *search) removed(c Changes) []api.RemovedStack {
-	out := []api.RemovedStack{}
+	var gone []string
+	for _, k := range c.Deleted {
+		if len(s.g.byPath[k.Path]) == 0 {
+			gone = append(gone, k.Path)
+		}
+	}
+	slices.Sort(gone)
+	out, moved := []api.RemovedStack{}, s.movedDirectories(slices.Compact(gone), c)
 	for _, k := range c.Deleted {
 		here := s.g.byPath[k.Path]
 		if _, ok := s.g.Stack(k); ok || k.Instance == "" && len(here) > 0 {
@@ -23,28 +30,63 @@ func (s *search) removed(c Changes) []api.RemovedStack {
 				s.moved[i] = true
 			}
 		}
-		r := api.RemovedStack{Key: k.String()}
-		if len(here) == 0 {
-			r.RenamedTo = s.renamedTo(k.Path, c.Renamed)
-		}
-		out = append(out, r)
+		out = append(out, api.RemovedStack{Key: k.String(), RenamedTo: moved[k.Path]})
 	}
 	slices.SortFunc(out, func(a, b api.RemovedStack) int { return strings.Compare(a.Key, b.Key) })
 	return slices.Compact(out)
 }
 
-// renamedTo is the directory of a stack to which most of dir went.
-func (s *search) renamedTo(dir string, renames []Rename) string {
-	votes := map[string]int{}
-	for _, r := range renames {
-		if to := r.carry(dir); len(s.g.byPath[to]) > 0 {
-			votes[to]++
+// movedDirectories returns the new directory of each of the gone ones that has exactly one.
+// A wrong answer gives a stack another one's state, so a tie is no answer.
+func (s *search) movedDirectories(gone []string, c Changes) map[string]string {
+	isCopy := func(name string) bool { _, found := slices.BinarySearch(c.Copies, name); return found }
+	votes, targets := map[string]map[string]int{}, map[string]bool{} // votes by former directory, then by new one
+	for _, dir := range gone {
+		for _, r := range c.Renamed {
+			to := r.carry(dir)
+			if len(s.g.byPath[to]) == 0 {
+				continue
+			}
+			if targets[to] = true; votes[dir] == nil {
+				votes[dir] = map[string]int{}
+			}
+			if !isCopy(r.From) && !isCopy(r.To) {
+				votes[dir][to] += 2
+			}
 		}
 	}
-	best := ""
-	for _, to := range slices.Sorted(maps.Keys(votes)) {
-		if best == "" || votes[to] > votes[best] {
-			best = to
+	claims := map[string]map[string]int{} // by new directory, then by former one
+	for dir, own := range votes {
+		onlyCopies := len(own) == 0
+		for to := range targets { // names decide between directories with the same files
+			if path.Base(to) == path.Base(dir) && (onlyCopies || own[to] > 0) || len(votes) == 1 && len(targets) == 1 {
+				own[to]++
+			}
+		}
+		if to := soleMaximum(own); to != "" {
+			if claims[to] == nil {
+				claims[to] = map[string]int{}
+			}
+			claims[to][dir] = own[to]
+		}
+	}
+	moved := map[string]string{}
+	for to, claimants := range claims {
+		if dir := soleMaximum(claimants); dir != "" {
+			moved[dir] = to
+		}
+	}
+	return moved
+}
+
+// soleMaximum returns the key with the highest count, or "" if there is a tie.
+func soleMaximum(counts map[string]int) string {
+	best, highest := "", 0
+	for key, n := range counts {
+		if n > highest {
+			best, highest = key, n
+		} else if n == highest {
+			best = ""
 		}
 	}
 	return best

@@ -22,7 +22,7 @@ type Stack struct {
 
 	StatePatterns []State // with wildcards: what its state may be, besides State
 	PartialReads  []PartialRead
-	OtherReads    []PartialRead // with the variables that are set from outside the repository unknown
+	OtherReads    []PartialRead    // with the variables that are set from outside the repository unknown
 	Through       map[State]string // the module of each of Reads that the stack does not read itself
 	Inputs        []string         // files and directories that it reads or watches, ignored or not; relative to the root
 	WatchGlobs    []string         // likewise, as doublestar patterns

@@ -17,6 +17,7 @@ type Changes struct {
 	Paths   []string // all of them, both sides of a rename too
 	Deleted []string // those of Paths that are gone
 	Renamed []Rename
+	Copies  []string // added or deleted files with the same content as another one, which Git pairs arbitrarily
 	Absent  []string // files that a sparse checkout leaves out; they may be in Paths or not
 	Empty   []string // submodules in Paths that are not checked out
 }
@@ -69,11 +70,12 @@ func (c *Checkout) Changes(ctx context.Context, base Base) (Changes, error) {
 type difference struct {
 	paths, deleted map[string]bool
 	renamed        map[Rename]bool
+	contents       map[[2]string][]string // of added and deleted files, by side and object ID
 }
 
 // diff compares each commit of a base with a revision, or with the work tree if none is given.
 func (c *Checkout) diff(ctx context.Context, base Base, revision ...string) (difference, error) {
-	d := difference{map[string]bool{}, map[string]bool{}, map[Rename]bool{}}
+	d := difference{map[string]bool{}, map[string]bool{}, map[Rename]bool{}, map[[2]string][]string{}}
 	for _, commit := range base.Commits {
 		if !isCommit(commit) {
 			return d, problem.New(api.Invalid, "invalid commit ID %q", commit)
@@ -85,7 +87,7 @@ func (c *Checkout) diff(ctx context.Context, base Base, revision ...string) (dif
 		if err != nil {
 			return d, err
 		}
-		if err := readRaw(out, d.paths, d.deleted, d.renamed); err != nil {
+		if err := d.readRaw(out); err != nil {
 			return d, err
 		}
 	}
@@ -96,12 +98,26 @@ func (d difference) changes() Changes {
 	renamed := slices.SortedFunc(maps.Keys(d.renamed), func(a, b Rename) int {
 		return strings.Compare(a.From+"\x00"+a.To, b.From+"\x00"+b.To)
 	})
-	return Changes{Paths: slices.Sorted(maps.Keys(d.paths)), Deleted: slices.Sorted(maps.Keys(d.deleted)), Renamed: renamed}
+	var copies []string
+	for _, names := range d.contents {
+		if names = slices.Compact(slices.Sorted(slices.Values(names))); len(names) > 1 {
+			copies = append(copies, names...)
+		}
+	}
+	slices.Sort(copies)
+	return Changes{Paths: slices.Sorted(maps.Keys(d.paths)), Deleted: slices.Sorted(maps.Keys(d.deleted)), Renamed: renamed, Copies: copies}
+}
+
+func (d difference) addContent(side, object, name string) {
+	if strings.Trim(object, "0") != "" { // Git does not hash files of the work tree
+		key := [2]string{side, object}
+		d.contents[key] = append(d.contents[key], name)
+	}
 }
 
 // readRaw reads the output of git diff --raw -z: for each change a field with
 // modes, objects and a letter, then one path, or two for a rename.
-func readRaw(out string, paths, deleted map[string]bool, renamed map[Rename]bool) error {
+func (d difference) readRaw(out string) error {
 	fields := strings.Split(strings.TrimSuffix(out, "\x00"), "\x00")
 	for i := 0; i < len(fields) && fields[i] != ""; i++ {
 		words := strings.Fields(fields[i])
@@ -110,17 +126,22 @@ func readRaw(out string, paths, deleted map[string]bool, renamed map[Rename]bool
 		}
 		i++
 		from := fields[i]
-		paths[from] = true
+		d.paths[from] = true
 		switch words[4][0] {
+		case 'A':
+			d.addContent("new", words[3], from)
 		case 'D':
-			deleted[from] = true
+			d.deleted[from] = true
+			d.addContent("old", words[2], from)
 		case 'R', 'C':
 			if i++; i >= len(fields) {
 				return problem.New(api.Internal, "unexpected git diff output: rename of %q has no target", from)
 			}
-			paths[fields[i]] = true
+			d.paths[fields[i]] = true
 			if words[4][0] == 'R' {
-				deleted[from], renamed[Rename{from, fields[i]}] = true, true
+				d.deleted[from], d.renamed[Rename{from, fields[i]}] = true, true
+				d.addContent("old", words[2], from)
+				d.addContent("new", words[3], fields[i])
 			}
 		}
 	}

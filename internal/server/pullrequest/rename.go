@@ -69,14 +69,15 @@ func (p *pass) completeRenames(ctx context.Context) error {
 		}
 		var moved bool
 		var err error
-		if p.rollout.Head == p.PullRequest.Head {
+		// A plan with changes suggests that the state is another stack's.
+		if p.rollout.Head == p.PullRequest.Head && !m.Is(api.StackPlanned, api.StackConditional, api.StackRefused) {
 			moved, err = p.Store.RenameRepositoryStack(ctx, p.repository, p.subject, m.MovedFrom, m.Key)
 		}
 		if err != nil {
 			return err
 		}
 		if !moved {
-			p.reply("**The state of " + report.Code(m.MovedFrom) + " was not moved:** the merged commit was not planned, or " + report.Code(m.Key) +
+			p.reply("**The state of " + report.Code(m.MovedFrom) + " was not moved:** the merged commit was not planned, its plan had changes, or " + report.Code(m.Key) +
 				" has its own state. Copy it with `assize state pull` and `assize state push`.")
 		}
 	}
@@ -97,7 +98,7 @@ func (p *pass) refuseMissedRename(r *rollout.Remote) *rollout.Remote {
 	if i < 0 {
 		return r
 	}
-	message := fmt.Sprintf("the state of %s was not moved to %s, because the merged commit was not planned; copy it with assize state pull and assize state push",
+	message := fmt.Sprintf("the state of %s was not moved to %s, because the merged commit had no plan without changes; copy it with assize state pull and assize state push",
 		r.Members[i].MovedFrom, r.Members[i].Key)
 	if !r.Rules.OnMerge { // no rollout will show the error
 		p.reply("**Rename incomplete:** " + report.Code(message))
