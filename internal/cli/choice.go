@@ -5,13 +5,13 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/machine"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/repo/scan"
@@ -34,7 +34,7 @@ type choice struct {
 func (c *choice) register(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringVarP(&c.dir, "chdir", "C", ".", "run in `DIR`; relative paths start there")
-	flags.IntVar(&c.parallel, "parallel", runtime.GOMAXPROCS(0), "run up to `N` stacks at a time")
+	flags.IntVar(&c.parallel, "parallel", machine.Parallelism(), "run up to `N` stacks at a time")
 	flags.BoolVar(&c.quiet, "quiet", false, "show tool and policy output only for failed or refused stacks")
 }
 

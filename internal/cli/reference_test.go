@@ -43,8 +43,8 @@ func TestCommandReference(t *testing.T) {
 		if cmd.Example == "" || cmd.Name() != "exit-codes" && strings.Contains(cmd.Long, exitHelp) {
 			t.Errorf("%s needs an example, and must not repeat the table of exit codes", cmd.CommandPath())
 		}
-		if f := cmd.Flags().Lookup("parallel"); f != nil {
-			f.DefValue = "the number of CPUs"
+		if f := cmd.Flags().Lookup("parallel"); f != nil && cmd.Name() != "import" {
+			f.DefValue = "from CPUs and memory"
 		}
 		fmt.Fprintf(&b, "\n## %s\n\n```text\n%s\n\nUsage:\n  %s\n\nExamples:\n%s\n", cmd.CommandPath(), strings.TrimSpace(cmp.Or(cmd.Long, cmd.Short)), cmd.UseLine(), cmd.Example)
 		if cmd.HasAvailableLocalFlags() {

@@ -12,7 +12,7 @@ import (
 )
 
 // checkEdges compares the graph with the states that the plans really used. A missing
-// dependency is a warning, unless both stacks change and would be applied out of order:
+// dependency is a warning, unless both stacks change and could be applied out of order:
 // then the one that must wait is refused (docs/rollouts.md#planning).
 func (r *Rollout) checkEdges(observed map[stack.Key]stack.Observed, results []api.StackResult) {
 	byKey := map[string]*api.StackResult{}
@@ -35,7 +35,7 @@ func (r *Rollout) checkEdges(observed map[stack.Key]stack.Observed, results []ap
 		}
 		switch {
 		case reader == nil:
-		case owner != nil && rollout.Unfinished(*first) && rollout.Unfinished(*second) && first.Wave >= second.Wave:
+		case owner != nil && rollout.Unfinished(*first) && rollout.Unfinished(*second):
 			r.void([]stack.Key{key})
 			second.Run, second.Warrant, second.Upstream = "", "", nil
 			*second = r.Driver.conclude(*second, problem.New(api.Conflict, "%s", message).WithHint("%s", hint))

@@ -75,7 +75,7 @@ type task struct {
 	freshness repo.Freshness
 }
 
-// execute runs a task in waves and records the results.
+// execute runs a task in dependency order and records the results.
 func (r *Rollout) execute(ctx context.Context, t task) (api.Rollout, error) {
 	var out api.Rollout
 	if r.record == nil {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io/fs"
+	"maps"
 	"path"
 	"path/filepath"
 	"slices"
@@ -94,7 +95,7 @@ func (p *planner) planStack(ctx context.Context, j *Job) (api.StackResult, error
 	if err != nil {
 		return api.StackResult{}, err
 	}
-	if upstream := p.deferredInputs(reading); len(upstream) > 0 {
+	if upstream := p.deferredInputs(j, reading); len(upstream) > 0 {
 		return p.deferStack(j, upstream)
 	}
 	pending := p.pendingInputs(j, reading)
@@ -141,12 +142,13 @@ func (p *planner) deferStack(j *Job, upstream []string) (api.StackResult, error)
 }
 
 // deferredInputs returns the deferred stacks whose state a stack reads.
-func (p *planner) deferredInputs(reading scan.Reading) (upstream []string) {
+func (p *planner) deferredInputs(j *Job, reading scan.Reading) (upstream []string) {
+	dependencies := p.stacks.Dependencies(j.Key)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, r := range reading.Reads {
 		for _, state := range r.States {
-			if owner, ok := p.owners[state]; ok && p.deferred[owner.String()] {
+			if owner, ok := p.owners[state]; ok && p.deferred[owner.String()] && slices.Contains(dependencies, owner) {
 				upstream = append(upstream, owner.String())
 			}
 		}
@@ -198,7 +200,11 @@ func (p *planner) checkOrder(k stack.Key, reading scan.Reading) error {
 func (p *planner) pendingInputs(j *Job, reading scan.Reading) preview.Pending {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	pending := p.pending.ReadBy(reading)
+	pending, dependencies := p.pending.ReadBy(reading), p.stacks.Dependencies(j.Key)
+	// Any other stack has been planned by now only by chance.
+	maps.DeleteFunc(pending, func(key string, _ preview.PendingStack) bool {
+		return !slices.ContainsFunc(dependencies, func(k stack.Key) bool { return k.String() == key })
+	})
 	for _, e := range p.stacks.Shape().Edges {
 		if _, read := pending[e.To]; e.From == j.Key.String() && (e.Kind == api.DependsOn || e.Probable) && p.changed[e.To] && !read {
 			j.Warnings = append(j.Warnings, e.To+" changes and is applied first; this plan does not preview the effect")

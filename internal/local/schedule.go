@@ -11,7 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// A scheduler executes the actions of [rollout.Next] in goroutines.
+// A scheduler executes the actions of a [rollout.Queue] in goroutines.
 type scheduler struct {
 	rollout.Schedule
 	parallel int                    // less than 1 means 1
@@ -36,29 +36,35 @@ func (s *scheduler) run(ctx context.Context, work stackFunc) []api.StackResult {
 	s.emit(api.RolloutEvent{Event: "begin", Rollout: &api.Rollout{
 		Format: api.RolloutFormat, Stacks: slices.Clone(s.results), Counts: api.RolloutCounts{Stacks: len(s.results)},
 	}})
-	slots := make(chan struct{}, max(1, s.parallel))
+	queue, finished, running := rollout.NewQueue(s.Schedule), make(chan stack.Key), 0
 	for {
-		actions := rollout.Next(s.Schedule, s.results)
-		if len(actions) == 0 {
+		for running < max(1, s.parallel) {
+			a, ok := queue.Next()
+			if !ok {
+				break
+			}
+			i := index[a.Stack.String()]
+			switch {
+			case a.BlockedBy != "":
+				s.finish(i, api.StackResult{Status: api.StackBlocked, Via: a.BlockedBy}, 0)
+			case a.Skip || ctx.Err() != nil:
+				s.finish(i, api.StackResult{Status: api.StackSkipped}, 0)
+			default:
+				running++
+				go func() {
+					defer func() { finished <- a.Stack }()
+					s.runStack(ctx, i, a.Stack, work)
+				}()
+				continue
+			}
+			queue.Finish(a.Stack, s.results[i].Status)
+		}
+		if running == 0 {
 			return s.results
 		}
-		var running sync.WaitGroup
-		for _, a := range actions {
-			i := index[a.Stack.String()]
-			if a.BlockedBy != "" {
-				s.finish(i, api.StackResult{Status: api.StackBlocked, Via: a.BlockedBy}, 0)
-				continue
-			}
-			if a.Skip || !acquire(ctx, slots) {
-				s.finish(i, api.StackResult{Status: api.StackSkipped}, 0)
-				continue
-			}
-			running.Go(func() {
-				defer func() { <-slots }()
-				s.runStack(ctx, i, a.Stack, work)
-			})
-		}
-		running.Wait()
+		k := <-finished
+		running--
+		queue.Finish(k, s.results[index[k.String()]].Status)
 	}
 }
 
@@ -92,13 +98,4 @@ func (s *scheduler) emit(e api.RolloutEvent) {
 		e.Time = rollout.Timestamp(s.now())
 		s.watch(e)
 	}
-}
-
-// acquire waits for a slot. It reports false after an interrupt, even if one is free.
-func acquire(ctx context.Context, slots chan<- struct{}) bool {
-	select {
-	case slots <- struct{}{}:
-	case <-ctx.Done():
-	}
-	return ctx.Err() == nil
 }

@@ -106,7 +106,7 @@ func TestTime(t *testing.T) {
 		var got []string
 		began := time.Now()
 		o := scheduler{
-			Schedule: rollout.Schedule{Waves: [][]stack.Key{keys("a b c"), keys("d")}, Blocks: blocks()}, parallel: 2, now: time.Now,
+			Schedule: rollout.Schedule{Waves: [][]stack.Key{keys("a b c"), keys("d")}, Blocks: blocks("a:d")}, parallel: 2, now: time.Now,
 			watch: func(e api.RolloutEvent) {
 				at, err := time.Parse(time.RFC3339Nano, e.Time)
 				if err != nil {
@@ -138,7 +138,7 @@ func TestTime(t *testing.T) {
 		want := strings.Join([]string{
 			"0s begin a 0\nb 0\nc 0\nd 1",
 			"1.5s phase ajudging", "1.75s stack a applied 1.75s",
-			"2s stack b applied 2s", "2.75s stack c applied 1s", "3.75s stack d applied 1s",
+			"2s stack b applied 2s", "2.75s stack c applied 1s", "3s stack d applied 1s", // d does not wait for c
 		}, "\n")
 		if diff := cmp.Diff(want, strings.Join(got, "\n")); diff != "" {
 			t.Errorf("(-want +got):\n%s", diff)

@@ -43,8 +43,8 @@ func writePages(cmd *cobra.Command, dir string) error {
 		cmd.Long = "```\n" + cmd.Long + "\n```"
 	}
 	// These defaults would describe the build machine.
-	if f := cmd.Flags().Lookup("parallel"); f != nil {
-		f.DefValue = "CPUS"
+	if f := cmd.Flags().Lookup("parallel"); f != nil && cmd.Name() != "import" {
+		f.DefValue = "auto"
 	}
 	if f := cmd.Flags().Lookup("data"); f != nil && filepath.IsAbs(f.DefValue) {
 		f.DefValue = "DIR"

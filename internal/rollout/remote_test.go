@@ -30,3 +30,32 @@ func TestStacksWithOneStateApplyInTurn(t *testing.T) {
 		}
 	}
 }
+
+func TestApplyWaitsOnlyForDependencies(t *testing.T) {
+	t.Parallel()
+	r := &Remote{}
+	r.Rules.MaxParallel = 6
+	for _, s := range []v1.RolloutStack{
+		{Key: "fast", Status: api.StackPlanned},
+		{Key: "slow", Status: api.StackPlanned},
+		{Key: "app", Wave: 1, Status: api.StackPlanned, After: []string{"fast"}},
+		{Key: "between", Wave: 1, Status: api.StackUnchanged, After: []string{"slow"}},
+		{Key: "last", Wave: 2, Status: api.StackPlanned, After: []string{"app", "between"}},
+	} {
+		r.Members, r.Selected = append(r.Members, &Member{RolloutStack: s}), append(r.Selected, s.Key)
+	}
+	for _, step := range []struct{ applied, starts string }{{"", "fast slow "}, {"fast", "app "}, {"app", ""}, {"slow", "between "}, {"between", "last "}} {
+		if m := r.Member(step.applied); m != nil {
+			r.Applies++
+			m.Status, m.AppliedAt = api.StackApplied, r.Applies
+		}
+		replan, apply := r.NextApplies()
+		got := ""
+		for _, m := range append(replan, apply...) {
+			got, m.Status = got+m.Key+" ", api.StackApplying
+		}
+		if got != step.starts {
+			t.Fatalf("after %q, started %q, want %q", step.applied, got, step.starts)
+		}
+	}
+}

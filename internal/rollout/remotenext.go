@@ -59,28 +59,25 @@ func (r *Remote) steps() map[string]Step {
 	return steps
 }
 
-// NextApplies returns the stacks of the current wave to plan again and to apply. Nothing
-// starts after a failure, or after a replan has exceeded its preview.
+// NextApplies returns the stacks to plan again and to apply, once their dependencies are done.
+// Nothing starts after a failure, or after a replan has exceeded its preview.
 func (r *Remote) NextApplies() (replan, apply []*Member) {
 	if r.Stale || slices.ContainsFunc(r.Members, (*Member).failed) {
 		return nil, nil
 	}
-	steps, free, wave := r.steps(), r.Rules.MaxParallel-len(r.keys((*Member).running)), -1
+	steps, free := r.steps(), r.Rules.MaxParallel-len(r.keys((*Member).running))
+	unfinished := map[string]bool{} // the stack, or one that it depends on
 	for _, m := range r.Members {
 		step := steps[m.Key]
-		if !m.running() && (step == Skip || !slices.Contains(r.Selected, m.Key)) {
-			continue
-		}
-		if free <= 0 || wave >= 0 && m.Wave > wave {
-			break
-		}
-		wave = m.Wave
-		if r.sharesState(m, slices.Concat(replan, apply)) {
+		due := step != Skip && slices.Contains(r.Selected, m.Key)
+		waits := slices.ContainsFunc(m.After, func(key string) bool { return unfinished[key] })
+		unfinished[m.Key] = due || waits || m.running()
+		if !due || waits || free <= 0 || r.sharesState(m, slices.Concat(replan, apply)) {
 			continue
 		}
 		if step == ApplySaved {
 			apply, free = append(apply, m), free-1
-		} else if step != Skip {
+		} else {
 			replan, free = append(replan, m), free-1
 		}
 	}

@@ -51,44 +51,6 @@ func (s Schedule) Results(status api.StackStatus) []api.StackResult {
 	return results
 }
 
-// An Action tells a driver to run a stack, or to record it as blocked or skipped.
-type Action struct {
-	Stack     stack.Key
-	BlockedBy string // the first unsuccessful stack that it waits for, if any
-	Skip      bool   // a stack that it waits for was skipped
-}
-
-// Next returns an action for each unfinished stack of the earliest unfinished wave, or
-// nil when the rollout is complete. A stack is unfinished until it has a status, so one
-// that waits for approval holds back later waves (docs/rollouts.md#order-and-status).
-func Next(s Schedule, results []api.StackResult) (actions []Action) {
-	status := make(map[string]api.StackStatus, len(results))
-	for _, r := range results {
-		status[r.Stack] = r.Status
-	}
-	blockedBy, skip := map[stack.Key]string{}, map[stack.Key]bool{}
-	for _, wave := range s.Waves {
-		for _, k := range sorted(wave) {
-			switch st := status[k.String()]; {
-			case st == "":
-				actions = append(actions, Action{k, blockedBy[k], skip[k]})
-			case st == api.StackSkipped && !skip[k]:
-				for _, dependent := range s.Blocks(k) {
-					skip[dependent] = true
-				}
-			case !st.Good() && !unstarted(st):
-				for _, dependent := range s.Blocks(k) {
-					blockedBy[dependent] = cmp.Or(blockedBy[dependent], k.String())
-				}
-			}
-		}
-		if len(actions) > 0 {
-			return actions
-		}
-	}
-	return nil
-}
-
 func sorted(keys []stack.Key) []stack.Key {
 	return slices.SortedFunc(slices.Values(keys), func(a, b stack.Key) int { return cmp.Compare(a.String(), b.String()) })
 }

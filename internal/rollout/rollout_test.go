@@ -1,7 +1,6 @@
 package rollout
 
 import (
-	"slices"
 	"testing"
 
 	"github.com/assize-iac/assize/api"
@@ -20,24 +19,28 @@ func chain(t *testing.T) (g stack.Graph, net, app stack.Key) {
 	return g, net, app
 }
 
-func TestNext(t *testing.T) {
+func TestQueue(t *testing.T) {
 	t.Parallel()
 	g, net, app := chain(t)
 	for _, tc := range []struct {
-		kind     api.RolloutKind
-		net, app api.StackStatus
-		want     []Action
+		kind   api.RolloutKind
+		first  stack.Key
+		status api.StackStatus
+		want   Action
 	}{
-		{api.RolloutApply, "", "", []Action{{Stack: net}}},
-		{api.RolloutApply, api.StackApplied, "", []Action{{Stack: app}}},
-		{api.RolloutApply, api.StackApplying, "", []Action{{Stack: app, BlockedBy: "net"}}},
-		{api.RolloutApply, api.StackSkipped, "", []Action{{Stack: app, Skip: true}}},
-		{api.RolloutApply, api.StackApplied, api.StackFailed, nil},
-		{api.RolloutDestroy, "", "", []Action{{Stack: app}}},
-		{api.RolloutDestroy, "", api.StackRefused, []Action{{Stack: net, BlockedBy: "app"}}},
+		{api.RolloutApply, net, api.StackApplied, Action{Stack: app}},
+		{api.RolloutApply, net, api.StackApplying, Action{Stack: app, BlockedBy: "net"}},
+		{api.RolloutApply, net, api.StackSkipped, Action{Stack: app, Skip: true}},
+		{api.RolloutDestroy, app, api.StackApplied, Action{Stack: net}},
+		{api.RolloutDestroy, app, api.StackRefused, Action{Stack: net, BlockedBy: "app"}},
 	} {
-		stored := []api.StackResult{{Stack: "net", Status: tc.net}, {Stack: "app", Status: tc.app}}
-		if got := Next(NewSchedule(g, tc.kind, []stack.Key{app, net}), stored); !slices.Equal(got, tc.want) {
+		q := NewQueue(NewSchedule(g, tc.kind, []stack.Key{app, net}))
+		first, _ := q.Next()
+		if early, ok := q.Next(); ok || first != (Action{Stack: tc.first}) {
+			t.Errorf("%+v: began with %+v and %+v", tc, first, early)
+		}
+		q.Finish(tc.first, tc.status)
+		if got, _ := q.Next(); got != tc.want {
 			t.Errorf("%+v: got %+v", tc, got)
 		}
 	}

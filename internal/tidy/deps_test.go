@@ -33,6 +33,7 @@ var imports = []struct {
 	{"internal/loopback", ""},
 	{"internal/filelock", ""},
 	{"internal/executable", ""},
+	{"internal/machine", ""},
 	{"internal/redact", "lazy"},
 	{"internal/diagnostic", "api lazy redact"},
 	{"internal/redact/hclmask", ""},
@@ -164,12 +165,12 @@ var imports = []struct {
 	{"internal/server/tfc", "api api/v1 attempt gate identity lazy problem report/page run server/control server/notify server/postgres server/unsupported state"},
 	{"internal/server/web", "api api/v1 forge forge/github gate identity lazy problem report report/graph report/group report/review run server/control server/postgres state state/statediff"},
 	{"internal/server/webhook", "api api/v1 forge problem rollout server/control server/postgres"},
-	{"internal/server/daemon", "api api/client attempt egress executable executor executor/daytona executor/kubernetes filelock forge forge/gitea forge/github identity kms lazy loopback policy problem run s3 sandbox server/artifact server/backup server/control server/dispatch server/federation server/httpapi server/postgres server/postgres/cluster server/pullrequest server/signin server/tfc server/web server/webhook toolchain"},
+	{"internal/server/daemon", "api api/client attempt egress executable executor executor/daytona executor/kubernetes filelock forge forge/gitea forge/github identity kms lazy loopback machine policy problem run s3 sandbox server/artifact server/backup server/control server/dispatch server/federation server/httpapi server/postgres server/postgres/cluster server/pullrequest server/signin server/tfc server/web server/webhook toolchain"},
 
 	// Entry points.
 	{"internal/doctor", "api local problem repo sandbox server/postgres server/postgres/cluster tofu"},
 	{"internal/mcp", "api problem"},
-	{"internal/cli", "actions agent api api/client api/v1 attempt canary credentials diagnostic doctor evidence executable executor/daytona httpbind identity kms lazy local mcp origin plan plan/compare plan/planfile policy policy/bundle policy/except policy/input policy/mutate policy/rules policy/set policy/suite policy/translate problem providerhost redact repo repo/scan report report/board report/comment report/graph report/group report/inforce report/page report/review report/show report/trial rollout rootmodule run runner server/artifact server/backup server/daemon server/policyset settings setup spec stack state state/document strict textfile tofu toolchain/selection"},
+	{"internal/cli", "actions agent api api/client api/v1 attempt canary credentials diagnostic doctor evidence executable executor/daytona httpbind identity kms lazy local machine mcp origin plan plan/compare plan/planfile policy policy/bundle policy/except policy/input policy/mutate policy/rules policy/set policy/suite policy/translate problem providerhost redact repo repo/scan report report/board report/comment report/graph report/group report/inforce report/page report/review report/show report/trial rollout rootmodule run runner server/artifact server/backup server/daemon server/policyset settings setup spec stack state state/document strict textfile tofu toolchain/selection"},
 	{"cmd/assize", "*"},
 	{"internal/mangen", "cli"},
 
@@ -310,7 +311,7 @@ var homes = map[string]string{
 	"go.opentelemetry.io/":                  "internal/server/daemon",
 	"github.com/coreos/go-oidc/":            "internal/server/dispatch internal/server/federation/federationtest internal/server/signin",
 	"golang.org/x/oauth2":                   "internal/forge/github internal/forge/githubtest internal/server/signin",
-	"golang.org/x/sys/":                     "cmd/assize internal/agent internal/confine internal/filelock internal/mcp internal/sandbox internal/tofu",
+	"golang.org/x/sys/":                     "cmd/assize internal/agent internal/confine internal/filelock internal/machine internal/mcp internal/sandbox internal/tofu",
 	"golang.org/x/term":                     "internal/cli internal/server/daemon",
 	"k8s.io/":                               "internal/executor/kubernetes",
 	"sigs.k8s.io/":                          "internal/executor/kubernetes",

@@ -27,7 +27,7 @@ type Board struct {
 	at    map[string]int
 	waves []int // how many stacks are in each
 	began time.Time
-	told  int // how many waves [Board.Line] has told the begin of
+	told  map[int]bool // the waves that [Board.Line] has announced
 }
 
 // A row is one stack.
@@ -57,7 +57,7 @@ func (b *Board) Add(e api.RolloutEvent) {
 }
 
 func (b *Board) begin(stacks []api.StackResult, at time.Time) {
-	*b = Board{rows: rowsOf(stacks), at: map[string]int{}, began: at}
+	*b = Board{rows: rowsOf(stacks), at: map[string]int{}, told: map[int]bool{}, began: at}
 	for i, r := range b.rows {
 		b.at[r.Stack] = i
 		for len(b.waves) <= r.Wave {

@@ -23,8 +23,8 @@ func (b *Board) Line(w io.Writer, e api.RolloutEvent, o Options) error {
 		return nil
 	}
 	p, r := page.New(o.Options), b.rows[i]
-	if r.Wave >= b.told {
-		b.told = r.Wave + 1
+	if !b.told[r.Wave] {
+		b.told[r.Wave] = true
 		p.Line(0, p.Paint(page.Bold, b.wave(r.Wave)))
 	}
 	if e.Event != "stack" {

@@ -65,6 +65,7 @@ func (s *AgentSettings) Table() []Setting {
 }
 
 func (s *AgentSettings) check() (err error) {
+	s.chooseCapacity()
 	token, errToken := identity.ParseToken(strings.TrimSpace(s.Token))
 	switch {
 	case s.Server == "":

@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"cmp"
+	"math"
 	"net/url"
 	"path/filepath"
 	"slices"
@@ -14,6 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/executor/daytona"
 	"github.com/assize-iac/assize/internal/executor/kubernetes"
 	"github.com/assize-iac/assize/internal/loopback"
+	"github.com/assize-iac/assize/internal/machine"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/sandbox"
 	"github.com/assize-iac/assize/internal/toolchain"
@@ -22,7 +24,7 @@ import (
 // ExecutorSettings configure the sandboxes of a server or an agent.
 type ExecutorSettings struct {
 	Executor       string
-	Capacity       int
+	Capacity       int // automaticCapacity until check
 	Timeout        time.Duration
 	Memory         int // MiB
 	Processes      int
@@ -42,15 +44,51 @@ const (
 	executorDaytona    = "daytona"
 )
 
+const (
+	automaticCapacity = math.MinInt
+	remoteCapacity    = 4 // this machine's size says nothing about a cluster's
+)
+
+// capacityValue is a number or "auto".
+type capacityValue struct{ to *int }
+
+func (v capacityValue) Type() string { return "NUMBER" }
+
+func (v capacityValue) String() string {
+	if *v.to == automaticCapacity {
+		return "auto"
+	}
+	return numberValue(v).String()
+}
+
+func (v capacityValue) Set(text string) error {
+	if text == "auto" {
+		*v.to = automaticCapacity
+		return nil
+	}
+	return numberValue(v).Set(text)
+}
+
+// chooseCapacity replaces an automatic capacity (docs/rollouts.md#parallelism).
+func (s *ExecutorSettings) chooseCapacity() {
+	switch {
+	case s.Capacity != automaticCapacity:
+	case s.Executor == executorLocal:
+		s.Capacity = machine.Parallelism()
+	default:
+		s.Capacity = remoteCapacity
+	}
+}
+
 func defaultExecutorSettings() ExecutorSettings {
-	return ExecutorSettings{Executor: executorLocal, Capacity: 4, Timeout: 2 * time.Hour, Memory: sandbox.DefaultMemory >> 20, Processes: sandbox.DefaultProcesses,
+	return ExecutorSettings{Executor: executorLocal, Capacity: automaticCapacity, Timeout: 2 * time.Hour, Memory: sandbox.DefaultMemory >> 20, Processes: sandbox.DefaultProcesses,
 		Kubernetes: kubernetes.Options{StartTimeout: kubernetes.DefaultStartTimeout}}
 }
 
 func (s *ExecutorSettings) table() []Setting {
 	all := []Setting{
 		{Flag: "executor", Value: textValue{&s.Executor, "NAME"}, Meaning: "where runs execute: local, kubernetes or daytona"},
-		{Flag: "run-capacity", Value: numberValue{&s.Capacity}, Meaning: "sandboxes at once on this machine, or in the whole namespace or region; 0 leaves runs to other replicas"},
+		{Flag: "run-capacity", Value: capacityValue{&s.Capacity}, Meaning: "sandboxes at once on this machine, or in the whole namespace or region; 0 leaves runs to other replicas"},
 		{Flag: "run-timeout", Value: durationValue{&s.Timeout}, Meaning: "time limit of a plan or an apply"},
 		{Flag: "run-memory", Value: numberValue{&s.Memory}, Meaning: "memory limit of a sandbox, in MiB"},
 		{Flag: "run-processes", Value: numberValue{&s.Processes}, Meaning: "limit on a sandbox's processes and threads"},
@@ -72,6 +110,7 @@ func withVariables(all []Setting) []Setting {
 }
 
 func (s *ExecutorSettings) check(command string) error {
+	s.chooseCapacity()
 	if err := s.checkDaytona(); err != nil {
 		return err
 	}

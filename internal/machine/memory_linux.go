@@ -1,0 +1,49 @@
+package machine
+
+import (
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+func memory() uint64 { return memoryIn(os.DirFS("/")) }
+
+// memoryIn returns the lowest of the physical memory and the limits of this process's
+// cgroup and its ancestors, or 0.
+func memoryIn(root fs.FS) (lowest uint64) {
+	read := func(name string) string {
+		data, _ := fs.ReadFile(root, name) // a missing file sets no limit
+		return strings.TrimSpace(string(data))
+	}
+	var kilobytes uint64
+	_, _ = fmt.Sscanf(read("proc/meminfo"), "MemTotal: %d", &kilobytes)
+	lowest = kilobytes << 10
+	for line := range strings.Lines(read("proc/self/cgroup")) {
+		fields := strings.SplitN(strings.TrimSpace(line), ":", 3)
+		var mount, file string
+		switch {
+		case len(fields) < 3:
+			continue
+		case fields[1] == "":
+			mount, file = "sys/fs/cgroup", "memory.max"
+		case slices.Contains(strings.Split(fields[1], ","), "memory"):
+			mount, file = "sys/fs/cgroup/memory", "memory.limit_in_bytes"
+		default:
+			continue
+		}
+		// In a container, the path may be the host's, and the mount's root is the container's cgroup.
+		for dir := path.Join("/", fields[2]); ; dir = path.Dir(dir) {
+			if limit, err := strconv.ParseUint(read(path.Join(mount, dir, file)), 10, 64); err == nil && limit > 0 && (limit < lowest || lowest == 0) {
+				lowest = limit
+			}
+			if dir == "/" {
+				break
+			}
+		}
+	}
+	return lowest
+}

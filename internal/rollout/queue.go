@@ -1,0 +1,95 @@
+package rollout
+
+import (
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// An Action tells a driver to run a stack, or to record it as blocked or skipped.
+type Action struct {
+	Stack     stack.Key
+	BlockedBy string // the first unsuccessful stack that it waits for, if any
+	Skip      bool   // a stack that it waits for was skipped
+}
+
+// A Queue releases each stack of a schedule once all the stacks that it waits for have
+// finished (docs/rollouts.md#order-and-status). Its actions do not depend on the order
+// in which those finish.
+type Queue struct {
+	blocks  func(stack.Key) []stack.Key
+	entries []queueEntry // by wave and key
+	index   map[stack.Key]int
+	ready   []int // sorted
+}
+
+type queueEntry struct {
+	key       stack.Key
+	wave      int
+	waiting   int // unfinished stacks that must go first
+	blockedBy int // the first of them that did not succeed, or -1
+	skip      bool
+}
+
+// NewQueue returns a queue in which no stack has started.
+func NewQueue(s Schedule) *Queue {
+	q := &Queue{blocks: s.Blocks, index: map[stack.Key]int{}}
+	for wave, keys := range s.Waves {
+		for _, k := range sorted(keys) {
+			q.index[k] = len(q.entries)
+			q.entries = append(q.entries, queueEntry{key: k, wave: wave, blockedBy: -1})
+		}
+	}
+	for i := range q.entries {
+		if q.entries[i].waiting == 0 {
+			q.ready = append(q.ready, i)
+		}
+		for _, j := range q.successors(i) {
+			q.entries[j].waiting++
+		}
+	}
+	return q
+}
+
+// successors returns the entries that wait for entry i. The stacks of a cycle share a
+// wave, and must not wait for each other.
+func (q *Queue) successors(i int) (after []int) {
+	for _, k := range q.blocks(q.entries[i].key) {
+		if j, ok := q.index[k]; ok && q.entries[j].wave > q.entries[i].wave {
+			after = append(after, j)
+		}
+	}
+	return after
+}
+
+// Next returns the action for the first stack, by wave and key, that waits for no other.
+// The caller must report its status to [Queue.Finish].
+func (q *Queue) Next() (_ Action, ok bool) {
+	if len(q.ready) == 0 {
+		return Action{}, false
+	}
+	e := q.entries[q.ready[0]]
+	q.ready = q.ready[1:]
+	action := Action{Stack: e.key, Skip: e.skip}
+	if e.blockedBy >= 0 {
+		action.BlockedBy = q.entries[e.blockedBy].key.String()
+	}
+	return action, true
+}
+
+// Finish records the status of a stack that [Queue.Next] returned.
+func (q *Queue) Finish(k stack.Key, status api.StackStatus) {
+	i := q.index[k]
+	for _, j := range q.successors(i) {
+		e := &q.entries[j]
+		e.skip = e.skip || status == api.StackSkipped
+		if !status.Good() && !unstarted(status) && (e.blockedBy < 0 || i < e.blockedBy) {
+			e.blockedBy = i
+		}
+		if e.waiting--; e.waiting == 0 {
+			at, _ := slices.BinarySearch(q.ready, j)
+			q.ready = slices.Insert(q.ready, at, j)
+		}
+	}
+}
