@@ -40,4 +40,6 @@ type Applied struct {
 	Diagnostics        []Diagnostic `json:"diagnostics,omitempty"` // errors first
 	DiagnosticsOmitted int          `json:"diagnostics_omitted,omitempty"`
 	Apply              *ApplyResult `json:"apply,omitempty"` // set once an apply has ended
+
+	Timings *Timings `json:"timings,omitempty"` // of this command
 }

@@ -87,6 +87,8 @@ type StackResult struct {
 	Diagnostics        []Diagnostic `json:"diagnostics,omitempty"` // errors first
 	DiagnosticsOmitted int          `json:"diagnostics_omitted,omitempty"`
 	Apply              *ApplyResult `json:"apply,omitempty"` // set once an apply has ended
+
+	Timings *Timings `json:"timings,omitempty"` // of this command
 }
 
 // A DeferredPlan holds the options with which a deferred stack will be planned.

@@ -6115,6 +6115,14 @@ components:
         created:
           format: date-time
           type: string
+        diagnostics:
+          description: the errors in the configuration that caused error; empty in lists
+          items:
+            $ref: '#/components/schemas/Diagnostic'
+          type: array
+        diagnostics_omitted:
+          description: beyond the limit; assize stacks prints all
+          type: integer
         diffs:
           additionalProperties:
             $ref: '#/components/schemas/Diff'
@@ -6206,6 +6214,9 @@ components:
         apply:
           $ref: '#/components/schemas/ApplyResult'
           description: set once an apply has ended
+        approval_note:
+          description: what else to know since the last approval, if since_approval is empty
+          type: string
         behind:
           description: the default branch has newer changes to the stack
           type: boolean
@@ -6388,6 +6399,9 @@ components:
           items:
             type: string
           type: array
+        timings:
+          $ref: '#/components/schemas/Timings'
+          description: seconds per stage, summed over the attempts that have ended
         tool:
           $ref: '#/components/schemas/Tool'
         url:
@@ -6778,6 +6792,21 @@ components:
           type: string
       required:
         - items
+      type: object
+    Timings:
+      additionalProperties: false
+      properties:
+        apply: {}
+        download:
+          description: the tool, providers, modules and the run's files
+        init:
+          description: without its downloads
+        plan:
+          description: without the refresh
+        policy:
+          description: converting the plan to JSON and evaluating it
+        refresh:
+          description: derived from the tool's progress lines
       type: object
     Token:
       additionalProperties: false

@@ -40,6 +40,8 @@ type Run struct {
 	DiagnosticsOmitted int              `json:"diagnostics_omitted,omitempty" doc:"beyond the limit; the log has all"`
 	Apply              *api.ApplyResult `json:"apply,omitempty" doc:"set once an apply has ended"`
 
+	Timings *api.Timings `json:"timings,omitempty" doc:"seconds per stage, summed over the attempts that have ended"`
+
 	StateBefore    string     `json:"state_before,omitempty" doc:"id of the state version that was planned from"`
 	StateAfter     string     `json:"state_after,omitempty" doc:"id of the state version after the apply"`
 	EmergencyState string     `json:"emergency_state,omitempty" doc:"quarantine id of state that the apply could not save"`

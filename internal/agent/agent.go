@@ -12,6 +12,7 @@ import (
 	"os"
 	"strings"
 	"syscall"
+	"time"
 	"unicode"
 
 	"github.com/assize-iac/assize/internal/attempt"
@@ -101,6 +102,7 @@ func (j *job) run() (err error) {
 	}
 	j.stack = &runner.Stack{}
 	j.session = &j.stack.Session
+	j.session.Stopwatch = diagnostic.NewStopwatch(time.Now)
 	j.session.Recorder = &diagnostic.Recorder{Secrets: func() *redact.Set { return j.secrets }, Locate: j.locate}
 	if j.server, j.Manifest, err = connect(j.boot); err != nil {
 		return err
@@ -141,7 +143,9 @@ func (j *job) redact(extra []string) {
 
 func (j *job) execute(ctx context.Context) error {
 	if j.boot.Tool == "" {
-		if err := j.installTool(ctx); errors.Is(err, toolchain.ErrUnavailable) && j.host == nil {
+		stop := j.session.Stopwatch.Start(diagnostic.Download)
+		err := j.installTool(ctx)
+		if stop(); errors.Is(err, toolchain.ErrUnavailable) && j.host == nil {
 			return uncertainError{err}
 		} else if err != nil {
 			return err
@@ -151,6 +155,7 @@ func (j *job) execute(ctx context.Context) error {
 	case run.PhasePlan:
 		return j.plan(ctx)
 	case run.PhasePolicy:
+		defer j.session.Stopwatch.Start(diagnostic.Policy)()
 		return j.render(ctx)
 	case run.PhaseApply:
 		return j.apply(ctx)

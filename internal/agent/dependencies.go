@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/run"
 )
 
@@ -30,6 +31,7 @@ func (j *job) removeRecords() {
 // saveDependencies uploads everything that init produced, so that later phases need
 // neither init nor a registry (docs/execution.md#dependencies).
 func (j *job) saveDependencies() error {
+	defer j.session.Stopwatch.Start(diagnostic.Init)()
 	providers, err := j.storeProviders()
 	if err != nil {
 		return err

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/tofu"
@@ -33,6 +34,7 @@ type object = map[string]any
 // prepare verifies the tool and sets up its environment. Meanwhile populate fills the
 // empty configuration directory.
 func (j *job) prepare(populate func() error) (err error) {
+	defer j.session.Stopwatch.Start(diagnostic.Download)()
 	if j.Phase != run.PhasePolicy {
 		product := map[string]string{"tofu": "OpenTofu", "terraform": "Terraform"}[j.Tool.Name]
 		fmt.Fprintf(j.log, "%s v%s\non %s\nInitializing plugins and modules...\n", product, j.Tool.Version, platform)

@@ -1,8 +1,10 @@
 package cli
 
 import (
+	"bytes"
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -111,7 +113,7 @@ func runPlan(ctx context.Context, g *Globals, o planOptions) error {
 	if o.json {
 		printer.document = func(p *plan.Plan) error {
 			p.Flags.Warnings = j.Warnings
-			return printDocument(g, p, o)
+			return printDocument(g, p, j.Stack.Session.Stopwatch.Timings(), o)
 		}
 	}
 	if o.quiet {
@@ -207,10 +209,14 @@ func (g *Globals) printNext(planned api.Rollout, dir, flags string) {
 
 // printDocument comes before the verdict, so that a refused plan can be looked
 // at, too; the exit code tells the two apart.
-func printDocument(g *Globals, p *plan.Plan, o planOptions) error {
+func printDocument(g *Globals, p *plan.Plan, timings *api.Timings, o planOptions) error {
 	document := p.MaskedJSON(p.Flags.Labels)
 	if o.showSensitive {
 		document = p.DocumentJSON(p.Flags.Labels)
+	}
+	// Added only here: the input of a policy must not vary from run to run.
+	if extra, err := json.Marshal(timings); err == nil && timings != nil {
+		document = fmt.Appendf(bytes.TrimSuffix(document, []byte("}")), `,"timings":%s}`, extra)
 	}
 	if _, err := fmt.Fprintf(g.Out, "%s\n", document); err != nil {
 		return problem.New(api.Unavailable, "the document could not be written: %w", err)

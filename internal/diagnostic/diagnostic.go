@@ -19,19 +19,22 @@ const (
 	StepApply = "apply"
 )
 
-// A Report holds the diagnostics of a run and the result of its apply.
+// A Report holds the diagnostics of a run, the result of its apply and its timings.
 type Report struct {
 	Diagnostics []api.Diagnostic `json:"diagnostics,omitempty"` // errors first
 	Omitted     int              `json:"omitted,omitempty"`
 	Apply       *api.ApplyResult `json:"apply,omitempty"`
+	Timings     *api.Timings     `json:"timings,omitempty"`
 }
 
 // IsZero reports whether r holds nothing.
-func (r Report) IsZero() bool { return len(r.Diagnostics) == 0 && r.Omitted == 0 && r.Apply == nil }
+func (r Report) IsZero() bool {
+	return len(r.Diagnostics) == 0 && r.Omitted == 0 && r.Apply == nil && r.Timings == nil
+}
 
 // Merge returns r followed by a later report. Call [Report.Limit] on the result.
 func (r Report) Merge(later Report) Report {
-	return Report{slices.Concat(r.Diagnostics, later.Diagnostics), r.Omitted + later.Omitted, cmp.Or(later.Apply, r.Apply)}
+	return Report{slices.Concat(r.Diagnostics, later.Diagnostics), r.Omitted + later.Omitted, cmp.Or(later.Apply, r.Apply), addTimings(r.Timings, later.Timings)}
 }
 
 // Errors returns the diagnostics that are not warnings.

@@ -27,7 +27,7 @@ const (
 // It counts what it drops, and always keeps the first diagnostic. It trusts nothing in r:
 // control characters and paths outside the repository are removed.
 func (r Report) Limit(size int) Report {
-	out := Report{Omitted: count(r.Omitted)}
+	out := Report{Omitted: count(r.Omitted), Timings: addTimings(r.Timings)}
 	room := size * 3 / 5
 	seen := map[api.Diagnostic]bool{}
 	for _, errors := range []bool{true, false} {

@@ -40,7 +40,7 @@ func (j *Job) Apply(ctx context.Context, o ApplyOptions) (result api.Applied, er
 		result, err = j.applyAlone(ctx, o)
 		return err
 	})
-	result.Warnings = j.Warnings
+	result.Warnings, result.Timings = j.Warnings, j.report.Timings
 	result.Diagnostics, result.DiagnosticsOmitted, result.Apply = j.report.Diagnostics, j.report.Omitted, j.report.Apply
 	return result, err
 }

@@ -73,6 +73,7 @@ func (d *Driver) Open(cfg repo.Config, key stack.Key, mode settings.Mode) (*Job,
 		return nil, err
 	}
 	s.Record()
+	s.Session.Stopwatch = diagnostic.NewStopwatch(d.Now)
 	key.Instance = effective.Instance
 	return &Job{Config: cfg, Key: key, Stack: s, Warnings: warnings, Emit: func(Event) error { return nil }, driver: d, settings: effective}, nil
 }
@@ -149,6 +150,7 @@ type policySnapshot struct {
 
 // loadPolicies returns the job's compiled policy set.
 func (j *Job) loadPolicies(ctx context.Context, o repo.PolicyOptions) (set.Set, error) {
+	defer j.Stack.Session.Stopwatch.Start(diagnostic.Policy)()
 	var s policySnapshot
 	if j.snapshot != nil {
 		s = *j.snapshot
@@ -171,6 +173,7 @@ func (j *Job) loadPolicies(ctx context.Context, o repo.PolicyOptions) (set.Set, 
 }
 
 func (j *Job) evaluate(ctx context.Context, policies set.Set, p *plan.Plan) []api.Verdict {
+	defer j.Stack.Session.Stopwatch.Start(diagnostic.Policy)()
 	if step := j.Stack.Step; step != nil {
 		step("judging")
 		defer step("")

@@ -169,6 +169,7 @@ func (r *Rollout) executeStack(ctx context.Context, t task, k stack.Key, phase f
 	result = r.Driver.conclude(result, err)
 	report := j.report.Limit(reportBytes)
 	result.Diagnostics, result.DiagnosticsOmitted, result.Apply = report.Diagnostics, report.Omitted, report.Apply
+	result.Timings = report.Timings
 	r.Observer.Done(result, j.output.Bytes())
 	return result
 }

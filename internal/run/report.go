@@ -2,7 +2,9 @@ package run
 
 import (
 	"strings"
+	"time"
 
+	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/diagnostic"
 )
 
@@ -13,6 +15,11 @@ func (r *Remote) RecordReport(report diagnostic.Report) {
 		report.Apply = nil
 	}
 	r.Report = r.Report.WithoutErrors().Merge(report).Limit(diagnostic.RunBytes)
+}
+
+// RecordPolicyTime adds the server's evaluation to the timings.
+func (r *Remote) RecordPolicyTime(took time.Duration) {
+	r.Report = r.Report.Merge(diagnostic.Report{Timings: &api.Timings{Policy: took.Seconds()}})
 }
 
 // QuotedError returns Error with the tool's first error, which can contain values.

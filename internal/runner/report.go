@@ -19,13 +19,13 @@ func (s *Stack) Record() {
 	}
 }
 
-// Report returns the diagnostics and the apply's result so far. Positions in a compiled
-// specification refer to its CUE source.
+// Report returns the diagnostics, the apply's result and the timings so far. Positions in a
+// compiled specification refer to its CUE source.
 func (s *Stack) Report() diagnostic.Report {
 	if s.Session.Recorder == nil {
 		return diagnostic.Report{}
 	}
-	r := s.Session.Recorder.Report.Merge(diagnostic.Report{}) // a copy
+	r := s.Session.Recorder.Report.Merge(diagnostic.Report{Timings: s.Session.Stopwatch.Timings()}) // a copy
 	for i, d := range r.Diagnostics {
 		if place := s.places[d.Address]; place.File != "" {
 			r.Diagnostics[i].File, r.Diagnostics[i].Line = diagnostic.Relative(s.root, s.Dir())(place.File), place.Line

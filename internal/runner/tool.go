@@ -6,8 +6,10 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/state"
 	"github.com/assize-iac/assize/internal/tofu"
 	"github.com/assize-iac/assize/internal/toolchain"
@@ -92,11 +94,15 @@ func (s *Stack) localState() selection.State {
 
 // FindTool selects the stack's tool and finds or downloads its program.
 func (s *Stack) FindTool(ctx context.Context) error {
+	defer s.Session.Stopwatch.Start(diagnostic.Init)()
 	choice, err := s.SelectTool()
 	if err != nil {
 		return err
 	}
 	local := toolchain.Local{Env: s.Session.Tool.Env, Dir: s.Dir(), Digests: s.digests, Notify: func(text string) {
+		if strings.HasPrefix(text, "Downloading ") {
+			s.Session.Stopwatch.Switch(diagnostic.Download)
+		}
 		if s.Session.Err != nil {
 			fmt.Fprintln(s.Session.Err, text)
 		}

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/filelock"
 	"github.com/assize-iac/assize/internal/lazy"
 )
@@ -104,7 +105,9 @@ func (s *Session) shelve(ctx context.Context) (*shelf, error) {
 	// Whoever has to fetch what another one is fetching waits for it. Without a
 	// lock file the tools fetch everything anyway.
 	if !f.has(packages) {
+		stop := s.Stopwatch.Start(diagnostic.Download)
 		unlock, err := Lock(ctx, filepath.Join(f.cache, ".assize-lock"))
+		stop()
 		switch {
 		case errors.Is(err, ErrInterrupted):
 			return nil, err

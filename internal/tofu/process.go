@@ -51,6 +51,7 @@ type call struct {
 // secrets. What the tool complains about is its own text, in which it masks
 // them, and is shown only when it fails.
 func (s *Session) capture(ctx context.Context, args ...string) ([]byte, error) {
+	defer s.Stopwatch.StartCommand(args[0])()
 	var out, complaints buffer
 	_, err := s.run(ctx, call{args: args, out: &out, err: &complaints, quick: true})
 	if err != nil {
@@ -83,7 +84,7 @@ func (s *Session) execute(ctx context.Context, c call) (int, error) {
 	if ctx.Err() != nil {
 		return -1, s.interrupted(c, "was not started", nil)
 	}
-	cmd := s.command(c)
+	cmd := s.command(s.watched(c))
 	cmd.SysProcAttr = attributes(c.survives)
 	cmd.WaitDelay = outputGrace
 	started, ended := make(chan error, 1), make(chan error, 1)

@@ -23,6 +23,19 @@ func (s *Session) record(step string, c *call) (end func(error)) {
 	return func(err error) { command.End(err != nil) }
 }
 
+// watched shows a call's output to the stopwatch as it is printed, before anything buffers it.
+func (s *Session) watched(c call) call {
+	lines := s.Stopwatch.Watch(c.args[0])
+	if lines == nil {
+		return c
+	}
+	same := SameStream(c.out, c.err)
+	if c.out = io.MultiWriter(lines, unbreakable(c.out)); same { // two writers would change the order
+		c.err = c.out
+	}
+	return c
+}
+
 // recordFailure records the output of a failed auxiliary command, such as state pull.
 func (s *Session) recordFailure(args []string, output []byte) {
 	if s.Recorder == nil {

@@ -188,7 +188,8 @@ type Session struct {
 	Secrets *redact.Set // kept out of what the tool prints through this process; nil for none
 	Relay   *Relay      // continues the log of an apply; may be nil
 
-	Recorder *diagnostic.Recorder // collects errors and warnings; may be nil
+	Recorder  *diagnostic.Recorder  // collects errors and warnings; may be nil
+	Stopwatch *diagnostic.Stopwatch // times the commands; may be nil
 
 	// Grace is how long the tool has after the second interrupt, which tells
 	// it to exit at once, before it is killed; 0 is ten seconds.
@@ -280,6 +281,7 @@ func (s *Session) Select(ctx context.Context, name string, create bool) error {
 	if err != nil {
 		return err
 	}
+	defer s.Stopwatch.StartCommand(args[0])()
 	var said buffer
 	_, err = s.run(ctx, call{args: args, out: &said, err: &said})
 	if err != nil {
@@ -309,6 +311,7 @@ func (s *Session) init(ctx context.Context, quiet bool, flags ...string) error {
 	if c.err = io.MultiWriter(c.err, &diagnostics); same { // two writers would change the order
 		c.out = c.err
 	}
+	defer s.Stopwatch.StartCommand(diagnostic.StepInit)()
 	shelf, err := s.shelve(ctx)
 	if err != nil {
 		return err
@@ -350,6 +353,7 @@ func (s *Session) Plan(ctx context.Context, file string, flags []string) (change
 	out, errs, finish := s.streams()
 	defer finish()
 	c := call{args: args, out: out, err: errs, ok: []int{2}}
+	defer s.Stopwatch.StartCommand(diagnostic.StepPlan)()
 	end := s.record(diagnostic.StepPlan, &c)
 	exit, err := s.run(ctx, c)
 	end(err)
@@ -401,6 +405,7 @@ func (s *Session) Apply(ctx context.Context, file string, flags ...string) (err 
 	out, errs, finish := s.streams()
 	defer finish() // after the spool has been shown
 	c := call{args: append(args, file), out: out, err: errs, survives: true}
+	defer s.Stopwatch.StartCommand(diagnostic.StepApply)()
 	end := s.record(diagnostic.StepApply, &c)
 	defer func() { end(err) }()
 	shown := newSpool()

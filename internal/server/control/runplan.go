@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"io"
+	"time"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
@@ -91,6 +92,7 @@ func (c *Control) checkPlan(ctx context.Context, a postgres.Attempt) error {
 		return err
 	}
 	defer release()
+	started := time.Now()
 	p, secrets, err := c.runPlan(ctx, r)
 	if err != nil {
 		return err
@@ -99,12 +101,14 @@ func (c *Control) checkPlan(ctx context.Context, a postgres.Attempt) error {
 	if err != nil {
 		return err
 	}
+	took := time.Since(started)
 	results, err := c.storeResults(ctx, a.Stack, verdicts)
 	if err != nil {
 		return err
 	}
 	_, err = c.store.ChangeAttempt(ctx, a, func(r *postgres.Run, by run.Actor) error {
 		r.Files[run.FileResults] = results
+		r.RecordPolicyTime(took)
 		return r.EndChecks(by, p, verdicts, r.Now, c.RunURL(r))
 	})
 	return err

@@ -16,7 +16,7 @@ func (c *Control) cleanReport(ctx context.Context, a postgres.Attempt, result at
 	if result.Outcome == run.OutcomeSucceeded || result.Deferred {
 		report = report.WithoutErrors()
 	}
-	if report.IsZero() {
+	if len(report.Diagnostics) == 0 && report.Apply == nil {
 		return report, nil
 	}
 	r, err := c.store.AttemptRun(ctx, a)
@@ -27,7 +27,7 @@ func (c *Control) cleanReport(ctx context.Context, a postgres.Attempt, result at
 	if err != nil && Retryable(err) {
 		return diagnostic.Report{}, err
 	} else if err != nil { // the outcome matters more
-		return diagnostic.Report{Omitted: len(report.Diagnostics)}, nil
+		return diagnostic.Report{Omitted: len(report.Diagnostics), Timings: report.Timings}, nil
 	}
 	return report.Redact(redact.New(credentialsOf(inputs)).Text), nil
 }

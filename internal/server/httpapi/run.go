@@ -47,7 +47,7 @@ func (s *server) runDocument(r *postgres.Run) v1.Run {
 		Commit: r.Request.Commit, Targets: r.Request.Targets, Exclude: r.Request.Exclude, Creator: principal(r.Creator), Created: r.Time("created"), Tool: r.Tool, Error: r.QuotedError(),
 		PlanDigest: r.Warrant.Binding.Plan, HasChanges: r.HasChanges, Drifted: r.Drifted, Policy: r.Composition, Blockers: r.Blockers(r.Now, time.Now()),
 		StateBefore: r.Before.ID, StateAfter: r.After.ID, EmergencyState: r.Quarantined, AgentPool: r.AgentPool, Waiting: r.Waiting,
-		Diagnostics: r.Report.Diagnostics, DiagnosticsOmitted: r.Report.Omitted, Apply: r.Report.Apply}
+		Diagnostics: r.Report.Diagnostics, DiagnosticsOmitted: r.Report.Omitted, Apply: r.Report.Apply, Timings: r.Report.Timings}
 	if r.Warrant.Binding.Document != "" {
 		doc.Summary = &r.Warrant.Summary
 	}

@@ -19,13 +19,14 @@ func TestVerdictOfPartialApply(t *testing.T) {
 	path := pathOfRun(f.plan(f.stack, run.Request{AutoApply: new(true)}, deletePlan))
 	a := f.claim()
 	f.ok(f.EndAttempt(t.Context(), a, attempt.Result{Outcome: run.OutcomeFailed, Error: "tofu apply ended with exit code 1", Report: diagnostic.Report{
-		Omitted: 2,
+		Omitted: 2, Timings: &api.Timings{Download: 0.25, Apply: 61.2},
 		Diagnostics: []api.Diagnostic{{Severity: "warning", Summary: "Deprecated attribute"},
 			{Severity: "error", Summary: markup, Detail: "wrong password " + canary, File: "main.tf", Line: 7, Address: "a.b"}},
 		Apply: &api.ApplyResult{Failed: api.AddressList{Count: 1, Addresses: []string{"a.b"}}, NotStarted: api.AddressList{Count: 5, Addresses: []string{"a.c"}},
 			Outputs: []api.OutputResult{{Name: "url", Value: `"db://` + canary + `"`}}}}}))
 	f.owner.get(path).has(200, "Error: "+html.EscapeString(markup), "main.tf:7, in a.b", "wrong password (sensitive)", "Warning: Deprecated attribute",
-		"2 more errors and warnings", "0 done, 1 failed, 5 not started", "<code>a.c</code>", "4 more;", "url = &#34;db://(sensitive)").lacks(canary)
+		"<dt>Download</dt><dd>250ms</dd>", "<dt>Apply</dt><dd>1m01s</dd>",
+		"2 more errors and warnings", "0 done, 1 failed, 5 not started", "<code>a.c</code>", "4 more;", "url = &#34;db://(sensitive)").lacks(canary, "<dt>Refresh</dt>")
 }
 
 func TestVerdictNamesFailedChecks(t *testing.T) {
