@@ -23,6 +23,7 @@ REMOTE_RUNS ?= 1000
 SEED ?= $(shell date +%s)
 RUNS ?= 3
 ONLY ?=
+ARGS ?=
 
 # What demonstration and tests run: the real OpenTofu with providers in a mirror on disk, the real
 # conftest and opa to compare with, and a go test that takes no skipped test for a passed one.
@@ -167,13 +168,13 @@ lint-js:
 # $(call benched,SECTION) is not empty if that section will run.
 benched = $(findstring $1,$(or $(ONLY),$1))
 
-bench: build ## compare with other tools and rewrite docs/benchmarks.md (about an hour); ONLY=SECTION,... and RUNS (3) shorten it
-	@$(if $(call benched,pipeline)$(call benched,refresh)$(call benched,aws-plans),tools/install providers moto terragrunt-1.0)
+bench: build ## compare with other tools and rewrite docs/benchmarks.md (about two hours); ONLY=SECTION,..., RUNS (3) and ARGS shorten it
+	@$(if $(call benched,pipeline)$(call benched,chain)$(call benched,refresh)$(call benched,aws-),tools/install providers moto terraform-1.15 terragrunt-1.0)
 	@$(if $(call benched,monorepos),tools/install terragrunt-1.0)
 	@$(if $(call benched,web),tools/install chromium node_modules)
 	@tools/build conftest opa postgres $(RUN_TOOLS) $(if $(call benched,monorepos),terramate)
 	@tools/mirror
-	go run ./internal/bench -only '$(ONLY)' -runs $(RUNS) -page docs/benchmarks.md
+	go run ./internal/bench -only '$(ONLY)' -runs $(RUNS) -page docs/benchmarks.md $(ARGS)
 
 microbench: go-version ## run the Go benchmarks
 	go test -tags integration -run '^$$' -bench . -benchmem ./...

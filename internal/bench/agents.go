@@ -117,7 +117,7 @@ func (t *scaleTest) queue(stacks []string, n int) {
 		creating.Go(func() {
 			c := t.replicas[first%2].client()
 			for i := first; i < len(stacks); i += clients {
-				_, err := c.startRun(stacks[i], smallStack)
+				_, err := c.startRun(stacks[i], map[string]string{"main.tf": smallStack})
 				for j := i + len(stacks); j < n && err == nil; j += len(stacks) {
 					_, err = c.post("/v1/stacks/"+stacks[i]+"/runs", `{"auto_apply":true}`)
 				}
@@ -135,7 +135,7 @@ func (t *scaleTest) queue(stacks []string, n int) {
 func (t *scaleTest) probe(stack string, n int) (took []time.Duration, err error) {
 	c, progress := t.replicas[1].client(), time.Now()
 	for others := 0; others < n && err == nil; {
-		r, errStart := c.startRun(stack, smallStack)
+		r, errStart := c.startRun(stack, map[string]string{"main.tf": smallStack})
 		err = cmp.Or(errStart, c.awaitApplied(r))
 		took = append(took, time.Since(r.Created))
 		time.Sleep(time.Second)

@@ -51,12 +51,15 @@ resource "aws_s3_bucket" "it" {}
 
 // measureAWSPlan compares the programs on n creations that have all the real provider's attributes.
 func measureAWSPlan(dir, bin string, n, runs int) (string, error) {
-	p := &pipeline{dir: filepath.Join(dir, "aws"), bin: bin}
-	defer p.stop()
-	if err := p.reset(map[string]string{"repo/main.tf": awsResources}); err != nil {
+	p, err := startAWS(dir, bin, "tofu")
+	if err != nil {
 		return "", err
 	}
-	sample, err := p.output("tofu init >&2; tofu plan -out=plan >&2; tofu show -json plan")
+	defer p.stop()
+	if err := p.checkOut(bareHome, map[string]string{"main.tf": awsResources}); err != nil {
+		return "", err
+	}
+	sample, err := p.run(bareHome, "tofu init >&2; tofu plan -out=plan >&2; tofu show -json plan")
 	if err != nil {
 		return "", err
 	}

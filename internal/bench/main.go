@@ -36,9 +36,15 @@ func main() {
 	path := flag.String("decode", "", "only decode `PLAN`: the baseline, in a process of its own")
 	only := flag.String("only", "", "run only these comma-separated `SECTIONS` (default all)")
 	baseline := flag.String("baseline", "", "assize `BINARY` of commit "+baselineCommit+" (default: build it from Git history)")
+	var aws awsOptions
+	flag.StringVar(&aws.tools, "tools", "tofu,terraform", "comma-separated `TOOLS` for the sections that run the AWS provider")
+	flag.BoolVar(&aws.terragrunt, "terragrunt", true, "include terragrunt in pipeline and chain")
 	sections := []section{
-		{"pipeline", "Plan and apply", flag.String("pipeline", "4", "numbers of AWS stacks"), 2, measurePipelines},
-		{"refresh", "Plan of existing resources", flag.String("refresh", "500", "numbers of existing AWS resources"), 1, measureRefresh},
+		{"pipeline", "Plan and apply", flag.String("pipeline", "4", "numbers of independent AWS stacks"), 1, aws.forEachTool(measureIndependent)},
+		{"chain", "Plan and apply a chain", flag.String("chain", "4", "numbers of AWS stacks in a chain"), 2, aws.forEachTool(measureChain)},
+		{"refresh", "Plan of existing resources", flag.String("refresh", "500", "numbers of existing AWS resources"), 1, aws.forEachTool(measureRefresh)},
+		{"aws-remote", "Remote AWS runs", flag.String("aws-remote", "1", "numbers of AWS stacks that a server applies in turn"), 1, aws.forEachTool(measureRemoteRun)},
+		{"aws-pr", "AWS pull requests", flag.String("aws-pr", "50", "numbers of AWS stacks in a pull request"), 1, aws.forEachTool(measureAWSPullRequest)},
 		{"plans", "Plans", flag.String("sizes", "100,1000,10000,100000", "numbers of changes of plans"), len(resources), judged},
 		{"aws-plans", "AWS plans", flag.String("aws-plans", "3000", "numbers of changes of AWS plans"), 10, measureAWSPlan},
 		{"library", "Rego library", flag.String("library", "20", "numbers of small plans"), 1, measureLibrary},

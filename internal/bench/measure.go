@@ -2,7 +2,6 @@ package main
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -22,10 +21,11 @@ type program struct {
 	found func(stdout []byte) ([]string, error)
 	want  []string // what it must find, sorted
 
-	env    []string      // besides that of this process
-	before func() error  // makes ready, and is not measured; nil is nothing to do
-	once   bool          // it is too slow to run more than once
-	sample time.Duration // between memory samples; 0 means 5 ms
+	env    []string     // besides that of this process
+	before func() error // makes ready, and is not measured; nil is nothing to do
+	once   bool         // it is too slow to run more than once
+
+	measure func() (cost, error) // if set, it replaces args, and there is no output
 }
 
 // A cost is what one run, or the median of several, took.
@@ -35,32 +35,23 @@ type cost struct {
 	peak int64 // bytes: the largest sum of what the process and its children held at once
 }
 
-// run runs a program once. That a policy spoke is no failure: such programs
-// exit with 1.
+// run runs a program once.
 func (p program) run() (cost, []string, error) {
 	if p.before != nil {
 		if err := p.before(); err != nil {
 			return cost{}, nil, err
 		}
 	}
+	measure := p.command
+	if p.measure != nil {
+		measure = func(*bytes.Buffer, *bytes.Buffer) (cost, error) { return p.measure() }
+	}
 	var stdout, stderr bytes.Buffer
-	cmd := exec.Command(p.args[0], p.args[1:]...)
-	cmd.Env = append(os.Environ(), p.env...)
-	cmd.Stdout, cmd.Stderr = &stdout, &stderr
-	start := time.Now()
-	if err := cmd.Start(); err != nil {
-		return cost{}, nil, err
+	c, err := measure(&stdout, &stderr)
+	var found []string
+	if err == nil {
+		found, err = p.found(stdout.Bytes())
 	}
-	peak, done := make(chan int64), make(chan struct{})
-	go func() { peak <- watch(cmd.Process.Pid, cmp.Or(p.sample, 5*time.Millisecond), done) }()
-	err := cmd.Wait()
-	c := cost{wall: time.Since(start), cpu: cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()}
-	close(done)
-	c.peak = <-peak
-	if code := cmd.ProcessState.ExitCode(); code != 0 && code != 1 {
-		return c, nil, fmt.Errorf("%s: %w\n%s", p.name, err, stderr.Bytes())
-	}
-	found, err := p.found(stdout.Bytes())
 	if err != nil {
 		return c, nil, fmt.Errorf("%s: %w\n%s", p.name, err, stderr.Bytes())
 	}
@@ -68,13 +59,33 @@ func (p program) run() (cost, []string, error) {
 	return c, slices.Compact(found), nil
 }
 
-// watch samples the resident memory of a process and its children until done,
-// and returns the largest sum it saw.
-func watch(pid int, every time.Duration, done <-chan struct{}) (peak int64) {
+// command runs args. Exit code 1 is no failure: it is how a program reports a policy's findings.
+func (p program) command(stdout, stderr *bytes.Buffer) (cost, error) {
+	cmd := exec.Command(p.args[0], p.args[1:]...)
+	cmd.Env = append(os.Environ(), p.env...)
+	cmd.Stdout, cmd.Stderr = stdout, stderr
+	start := time.Now()
+	if err := cmd.Start(); err != nil {
+		return cost{}, err
+	}
+	peak, done := make(chan int64), make(chan struct{})
+	go func() { peak <- watch(func() int64 { return resident(cmd.Process.Pid) }, 5*time.Millisecond, done) }()
+	err := cmd.Wait()
+	c := cost{wall: time.Since(start), cpu: cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()}
+	close(done)
+	c.peak = <-peak
+	if cmd.ProcessState.ExitCode() == 1 {
+		err = nil
+	}
+	return c, err
+}
+
+// watch samples memory until done, and returns the largest value.
+func watch(memory func() int64, every time.Duration, done <-chan struct{}) (peak int64) {
 	tick := time.NewTicker(every)
 	defer tick.Stop()
 	for {
-		peak = max(peak, resident(pid))
+		peak = max(peak, memory())
 		select {
 		case <-done:
 			return peak
@@ -99,14 +110,8 @@ func held(pid int) int64 {
 
 func resident(pid int) int64 {
 	sum := held(pid)
-	threads, _ := filepath.Glob(filepath.Join("/proc", strconv.Itoa(pid), "task", "*", "children"))
-	for _, file := range threads {
-		children, _ := os.ReadFile(file) // one that ended has none
-		for _, child := range strings.Fields(string(children)) {
-			if n, err := strconv.Atoi(child); err == nil {
-				sum += resident(n)
-			}
-		}
+	for _, child := range children(pid) {
+		sum += resident(child)
 	}
 	return sum
 }

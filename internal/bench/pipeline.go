@@ -4,39 +4,16 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
-	"strings"
-	"time"
-
-	"github.com/assize-iac/assize/internal/moto"
 )
 
 // A pipeline is a repository of AWS stacks that each program plans and applies from a fresh checkout.
 type pipeline struct {
-	dir, bin string
-	stacks   int
-	chain    bool   // each stack reads an output of the previous one
-	lock     string // the dependency lock file of every stack
-	aws      *moto.Server
-	calls    map[string]int // tool calls in each program's last run
+	*awsBench
+	stacks int
+	chain  bool // each stack reads an output of the previous one
 }
-
-const stackText = `terraform {
-  backend "s3" {
-    bucket       = "states"
-    key          = "s%d.tfstate"
-    use_lockfile = true
-  }
-}
-resource "aws_vpc" "main" {
-  cidr_block = "10.%[1]d.0.0/16"
-  tags       = { bench = "s%[1]d after ${%s}" }
-}
-output "id" { value = aws_vpc.main.id }
-`
 
 const remoteStateText = `data "terraform_remote_state" "previous" {
   backend = "s3"
@@ -52,96 +29,84 @@ const dependencyText = `dependency "previous" {
 inputs = { previous = dependency.previous.outputs.id }
 `
 
-// measurePipelines compares plan and apply of n independent stacks, then of a chain of n.
-func measurePipelines(dir, bin string, n, runs int) (string, error) {
-	p := &pipeline{dir: filepath.Join(dir, "pipeline"), bin: bin, stacks: n, calls: map[string]int{}}
-	defer p.stop()
-	if err := p.reset(map[string]string{"repo/main.tf": `provider "aws" {}`}); err != nil {
+// The home directories. The bare script and terragrunt share a plugin cache.
+const (
+	bareHome   = "bare"
+	assizeHome = "assize"
+	emptyHome  = "empty"
+)
+
+const (
+	pluginCache    = "export TF_PLUGIN_CACHE_DIR=~/plugins; "
+	assizeScript   = `"$BIN/assize" plan --all --quiet; "$BIN/assize" apply --quiet`
+	oneStackAtOnce = `"$BIN/assize" plan --all --quiet --parallel 1; "$BIN/assize" apply --quiet --parallel 1`
+)
+
+// measureIndependent compares plan and apply of n independent stacks.
+func measureIndependent(a *awsBench, n, runs int) (string, error) {
+	p := pipeline{awsBench: a, stacks: n}
+	if err := errors.Join(p.warmBare(), p.warmAssize()); err != nil {
 		return "", err
 	}
-	lock, err := p.output("tofu init >&2; cat .terraform.lock.hcl")
-	if err != nil {
-		return "", err
-	}
-	p.lock = string(lock)
-	var b strings.Builder
-	for _, shape := range []string{"independent stacks", "stacks in a chain"} {
-		all := p.programs()
-		costs, err := compare(all, runs)
-		if err != nil {
-			return "", err
-		}
-		fmt.Fprintf(&b, "\n### %d %s\n\n| | CPU s | wall s | peak MB | tool calls | CPU / bare script | wall / bare script |\n|---|---:|---:|---:|---:|---:|---:|\n", n, shape)
-		for i, c := range costs {
-			fmt.Fprintf(&b, "| %s | %.1f | %.1f | %d | %d | %.2f | %.2f |\n", all[i].name, c.cpu.Seconds(), c.wall.Seconds(), c.peak/1e6,
-				p.calls[all[i].name], ratio(c.cpu, costs[0].cpu), ratio(c.wall, costs[0].wall))
-		}
-		p.chain = true
-	}
-	return b.String(), nil
+	all := []program{p.bare(), p.program("assize", assizeHome, oneStackAtOnce, false),
+		p.program("assize, default parallelism", assizeHome, assizeScript, false), p.program("assize, first use", emptyHome, oneStackAtOnce, false)}
+	return p.table(fmt.Sprint(n, " independent stacks"), n, append(all, p.peers()...), runs)
 }
 
-func (p *pipeline) programs() []program {
-	bare := fmt.Sprintf(`for i in $(seq %d); do
-	(cd s$i; tofu init -input=false; tofu plan -out=plan; tofu show -json plan >plan.json; tofu apply plan)
-done`, p.stacks)
-	const runAll = `"$BIN/e2e/terragrunt-1.0" run --all --non-interactive --parallelism 1 `
-	terragrunt := runAll + "--out-dir ~/plans --json-out-dir ~/json plan; " + runAll + "apply"
+// measureChain compares plan and apply of a chain of n stacks.
+func measureChain(a *awsBench, n, runs int) (string, error) {
+	p := pipeline{awsBench: a, stacks: n, chain: true}
+	if err := errors.Join(p.warmBare(), p.warmAssize()); err != nil {
+		return "", err
+	}
+	all := []program{p.bare(), p.program("assize", assizeHome, oneStackAtOnce, false)}
+	return p.table(fmt.Sprint(n, " stacks in a chain"), n, append(all, p.peers()...), runs)
+}
+
+func (a *awsBench) warmBare() error { return a.warm(bareHome, pluginCache+"$TOOL init") }
+
+func (a *awsBench) warmAssize() error { return a.warm(assizeHome, `"$BIN/assize" plan --quiet`) }
+
+// warm fills the caches of a home directory with a configuration that has only the provider.
+func (a *awsBench) warm(home, script string) error {
+	err := a.checkOut(home, map[string]string{"main.tf": `provider "aws" {}`, ".terraform.lock.hcl": a.lock, "assize.yaml": "tool: " + a.tool})
+	if err == nil {
+		_, err = a.run(home, script)
+	}
+	return err
+}
+
+func (p pipeline) bare() program {
+	return p.program("bare script", bareHome, pluginCache+fmt.Sprintf(`for i in $(seq %d); do
+	(cd s$i; $TOOL init -input=false; $TOOL plan -out=plan; $TOOL show -json plan >plan.json; $TOOL apply plan)
+done`, p.stacks), false)
+}
+
+func (p pipeline) peers() []program {
+	if !p.terragrunt {
+		return nil
+	}
+	const runAll = `TG_TF_PATH=$TOOL "$BIN/e2e/terragrunt-1.0" run --all --non-interactive --parallelism 1 `
+	script := pluginCache + runAll + `--out-dir "$PWD/.plans" --json-out-dir "$PWD/.json" plan; ` + runAll + "apply"
 	if !p.chain { // a chain's saved plans contain mock outputs, so it must plan again
-		terragrunt += " --out-dir ~/plans"
+		script += ` --out-dir "$PWD/.plans"`
 	}
-	const assize = `"$BIN/assize" plan --all --quiet --parallel 1; "$BIN/assize" apply --quiet --parallel 1`
-	const pluginCache = "export TF_PLUGIN_CACHE_DIR=~/plugins; "
-	return []program{
-		p.warmed(p.program("bare script", pluginCache+bare, false), pluginCache+"mkdir ~/plugins; tofu init"),
-		p.warmed(p.program("assize", assize, false), `"$BIN/assize" plan --quiet`),
-		p.program("assize, first use", assize, false),
-		p.program("terragrunt run --all", terragrunt, true),
-	}
+	return []program{p.program("terragrunt run --all", bareHome, script, true)}
 }
 
-// warmed fills the caches before each run, with a script in another directory that has the provider.
-func (p *pipeline) warmed(cold program, script string) program {
-	warm := cold
-	warm.before = func() error {
-		if err := cold.before(); err != nil {
-			return err
-		}
-		_, err := p.output(`mkdir ~/warm; cp s1/.terraform.lock.hcl ~/warm; cd ~/warm; echo 'provider "aws" {}' >main.tf; ` + script + "; rm ~/calls")
-		return err
+func (p pipeline) program(name, home, script string, terragrunt bool) program {
+	files, tags := p.repository(terragrunt)
+	out := p.script(name, home, script)
+	out.found, out.want = p.createdTags, tags
+	out.before = func() error {
+		return errors.Join(os.RemoveAll(filepath.Join(p.dir, emptyHome)), p.checkOut(home, files))
 	}
-	return warm
-}
-
-// measured returns the command for a script that must succeed. [program.run] accepts exit code 1.
-func (p *pipeline) measured(script string) []string {
-	return p.shell("exec >&2; trap '[ $? = 0 ] || exit 2' EXIT; " + script)
-}
-
-var benchTag = regexp.MustCompile(`s\d+ after \w+`)
-
-func (p *pipeline) program(name, script string, terragrunt bool) program {
-	files, want := p.repository(terragrunt)
-	return program{
-		name: name, want: want, sample: 100 * time.Millisecond,
-		args:   p.measured(script),
-		before: func() error { return p.reset(files) },
-		found: func([]byte) ([]string, error) {
-			calls, errCalls := os.ReadFile(filepath.Join(p.dir, "calls"))
-			p.calls[name] = strings.Count(string(calls), "\n")
-			fmt.Fprintln(os.Stderr, name, "called:", strings.Fields(string(calls)))
-			vpcs, err := p.aws.Query("ec2", "Action=DescribeVpcs")
-			return benchTag.FindAllString(vpcs, -1), errors.Join(errCalls, err)
-		},
-	}
+	return out
 }
 
 // repository returns the files of the stacks and the tags that applying them must create.
-func (p *pipeline) repository(terragrunt bool) (files map[string]string, tags []string) {
-	files = map[string]string{
-		"repo/assize.yaml": "tool: tofu\npolicies:\n  - path: rules.yaml\n",
-		"repo/rules.yaml":  `- {id: private, level: deny, type: aws_vpc, path: cidr_block, op: matches, value: '^10\.', message: use a private range}`,
-	}
+func (p pipeline) repository(terragrunt bool) (files map[string]string, tags []string) {
+	files = p.policyFiles()
 	for i := 1; i <= p.stacks; i++ {
 		previous, tag, declaration, unit := `"none"`, "none", "", ""
 		switch {
@@ -151,8 +116,8 @@ func (p *pipeline) repository(terragrunt bool) (files map[string]string, tags []
 		default:
 			previous, tag, declaration = "data.terraform_remote_state.previous.outputs.id", "vpc", fmt.Sprintf(remoteStateText, i-1)
 		}
-		stack := fmt.Sprintf("repo/s%d/", i)
-		files[stack+"main.tf"] = fmt.Sprintf(stackText, i, previous) + declaration
+		stack := fmt.Sprintf("s%d/", i)
+		files[stack+"main.tf"] = p.backend(i) + p.vpc(i, previous) + declaration
 		files[stack+".terraform.lock.hcl"] = p.lock
 		if terragrunt {
 			files[stack+"terragrunt.hcl"] = unit
@@ -161,59 +126,4 @@ func (p *pipeline) repository(terragrunt bool) (files map[string]string, tags []
 	}
 	slices.Sort(tags)
 	return files, tags
-}
-
-// reset starts an empty emulator and replaces the home directory, which holds the checkout and all caches.
-func (p *pipeline) reset(files map[string]string) (err error) {
-	p.stop()
-	if p.aws, err = moto.Start(filepath.Join(p.bin, "e2e", "moto")); err != nil {
-		return err
-	}
-	if err := errors.Join(p.aws.CreateBucket("states"), os.RemoveAll(p.dir)); err != nil {
-		return err
-	}
-	files["env"] = "export " + strings.Join(p.aws.Env(), " ")
-	files["bin/tofu"] = "#!/bin/sh\necho \"$1\" >>\"$HOME/calls\"\nexec \"$BIN/tofu\" \"$@\"\n"
-	if err := writeFiles(p.dir, files); err != nil {
-		return err
-	}
-	_, err = p.output("chmod +x ~/bin/tofu; git init -qb main")
-	return err
-}
-
-func (p *pipeline) stop() {
-	if p.aws != nil {
-		p.aws.Stop()
-	}
-}
-
-// shell returns the command that runs a script in the checkout. It drops the caller's environment,
-// whose AWS settings could lead to a real account.
-func (p *pipeline) shell(script string) []string {
-	return []string{
-		"env", "-i", "HOME=" + p.dir, "BIN=" + p.bin, "PATH=" + filepath.Join(p.dir, "bin") + ":" + os.Getenv("PATH"),
-		"CHECKPOINT_DISABLE=1", "TF_CLI_CONFIG_FILE=" + filepath.Join(p.bin, "e2e", "providers", "tofurc"),
-		"ASSIZE_PROVIDER_HOST=on", // auto would skip it for the wrapper that counts calls
-		"bash", "-ec", ". ~/env; cd ~/repo; " + script,
-	}
-}
-
-// output runs a script that is not measured.
-func (p *pipeline) output(script string) ([]byte, error) {
-	args := p.shell(script)
-	out, err := exec.Command(args[0], args[1:]...).Output()
-	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
-		err = fmt.Errorf("%s: %w\n%s", script, err, exit.Stderr)
-	}
-	return out, err
-}
-
-func writeFiles(dir string, files map[string]string) error {
-	for name, text := range files {
-		path := filepath.Join(dir, name)
-		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte(text), 0o644)); err != nil {
-			return err
-		}
-	}
-	return nil
 }

@@ -28,6 +28,19 @@ func (h *forgeHost) Cleanup(fn func())                 { h.cleanups = append(h.c
 func (h *forgeHost) TempDir() string                   { return h.dir }
 func (h *forgeHost) Fatalf(format string, args ...any) { panic(fmt.Sprintf(format, args...)) }
 
+// startForge starts a fake GitHub with its repositories below dir.
+func startForge(dir string) (_ *githubtest.Server, stop func(), err error) {
+	host := &forgeHost{}
+	if host.dir, err = os.MkdirTemp(dir, "github"); err != nil {
+		return nil, nil, err
+	}
+	return githubtest.Start(host), func() {
+		for _, fn := range slices.Backward(host.cleanups) {
+			fn()
+		}
+	}, nil
+}
+
 // pullRequestFiles returns n stacks of four files. A quarter use modules/m0, in chains of five.
 func pullRequestFiles(n int) map[string]string {
 	files := map[string]string{"assize.yaml": "tool: tofu\npolicies:\n  - path: rules.yaml\n", "rules.yaml": "- {id: keep, level: deny, check: no_delete, message: keep it}\n",
@@ -53,16 +66,11 @@ type pullRequestBench struct {
 
 // measurePullRequests plans pull requests of a repository with n stacks in real sandboxes.
 func measurePullRequests(dir, bin string, n, runs int) (_ string, err error) {
-	host := &forgeHost{}
-	if host.dir, err = os.MkdirTemp(dir, "github"); err != nil {
+	gh, stop, err := startForge(dir)
+	if err != nil {
 		return "", err
 	}
-	gh := githubtest.Start(host)
-	defer func() {
-		for _, fn := range slices.Backward(host.cleanups) {
-			fn()
-		}
-	}()
+	defer stop()
 	cmd := exec.Command(filepath.Join(bin, "assize"), "server", "--poll-interval=24h", "--allow-network="+gh.Host, "--tool-mirror=http://"+gh.Host, "--provider-mirror="+filepath.Join(bin, "mirror"))
 	cmd.Env = append(os.Environ(), "PATH="+bin+":"+os.Getenv("PATH"), "XDG_CACHE_HOME="+filepath.Join(dir, "cache"))
 	s, err := startServerCommand(cmd, filepath.Join(dir, "pull-requests"))

@@ -27,7 +27,7 @@ func (c *client) provision(name, script string, receive func([]byte)) error {
 	if err != nil {
 		return err
 	}
-	r, err := c.startRun(stack, fmt.Sprintf("resource \"terraform_data\" \"a\" {\nprovisioner \"local-exec\" { command = %q }\n}\n", script))
+	r, err := c.startRun(stack, map[string]string{"main.tf": fmt.Sprintf("resource \"terraform_data\" \"a\" {\nprovisioner \"local-exec\" { command = %q }\n}\n", script)})
 	if err != nil {
 		return err
 	}
@@ -90,7 +90,7 @@ type simulatedRunner struct {
 func (c *client) startRunner(store *postgres.Store, i int) (*simulatedRunner, error) {
 	stack, err := c.stack(organisation, fmt.Sprint("runner-", i))
 	if err == nil {
-		_, err = c.startRun(stack, smallStack)
+		_, err = c.startRun(stack, map[string]string{"main.tf": smallStack})
 	}
 	if err != nil {
 		return nil, err

@@ -119,7 +119,7 @@ func (s *server) measureOverhead(out io.Writer, dir, bin string, rounds int) err
 
 // applySmallStack returns the time from the run's creation to its first output.
 func (c *client) applySmallStack(stack string) (time.Duration, error) {
-	r, err := c.startRun(stack, smallStack)
+	r, err := c.startRun(stack, map[string]string{"main.tf": smallStack})
 	if err != nil {
 		return 0, err
 	}
@@ -137,12 +137,16 @@ func parseJSON[T any](text []byte, err error) (value T, _ error) {
 	return value, err
 }
 
-// startRun uploads a main.tf and queues a run that applies it.
-func (c *client) startRun(stack, source string) (v1.Run, error) {
+// startRun uploads a configuration and queues a run that applies it.
+func (c *client) startRun(stack string, files map[string]string) (v1.Run, error) {
+	tree := fstest.MapFS{}
+	for name, text := range files {
+		tree[name] = &fstest.MapFile{Data: []byte(text), Mode: 0o644}
+	}
 	var data strings.Builder
 	compressed := gzip.NewWriter(&data)
 	archive := tar.NewWriter(compressed)
-	if err := cmp.Or(archive.AddFS(fstest.MapFS{"main.tf": {Data: []byte(source), Mode: 0o644}}), archive.Close(), compressed.Close()); err != nil {
+	if err := cmp.Or(archive.AddFS(tree), archive.Close(), compressed.Close()); err != nil {
 		return v1.Run{}, err
 	}
 	if _, err := c.post("/v1/stacks/"+stack+"/configurations", data.String()); err != nil {

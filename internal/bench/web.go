@@ -68,7 +68,7 @@ func (s *server) simulatePlan(i int, planJSON string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	started, err := c.startRun(stack, smallStack)
+	started, err := c.startRun(stack, map[string]string{"main.tf": smallStack})
 	if err != nil {
 		return "", err
 	}

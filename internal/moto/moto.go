@@ -55,6 +55,18 @@ func (s *Server) Stop() {
 	_ = s.cmd.Wait()
 }
 
+// URL returns the emulator's endpoint.
+func (s *Server) URL() string { return s.url }
+
+// PID returns the ID of the emulator's process.
+func (s *Server) PID() int { return s.cmd.Process.Pid }
+
+// Reset discards the emulator's data.
+func (s *Server) Reset() error {
+	_, err := s.send("moto_api", http.MethodPost, "/moto-api/reset", "", nil)
+	return err
+}
+
 // Env returns the environment variables that point AWS clients at the emulator.
 // It is also their proxy, because some clients, such as S3 Control, prefix the endpoint's host name.
 func (s *Server) Env() []string {

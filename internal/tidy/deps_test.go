@@ -177,7 +177,7 @@ var imports = []struct {
 	// Benchmarks and test fixtures.
 	{"internal/forge/githubtest", "api/client api/v1"},
 	{"internal/moto", ""},
-	{"internal/bench", "api api/client api/v1 attempt executor forge forge/githubtest identity identity/mint moto plan report/comment report/group report/review run server/postgres"},
+	{"internal/bench", "api api/client api/v1 attempt executor forge forge/githubtest identity identity/mint moto plan report report/comment report/group report/review run server/postgres"},
 }
 
 // impurePackages touch the machine, or join what does. All others are nouns and
@@ -311,7 +311,7 @@ var homes = map[string]string{
 	"go.opentelemetry.io/":                  "internal/server/daemon",
 	"github.com/coreos/go-oidc/":            "internal/server/dispatch internal/server/federation/federationtest internal/server/signin",
 	"golang.org/x/oauth2":                   "internal/forge/github internal/forge/githubtest internal/server/signin",
-	"golang.org/x/sys/":                     "cmd/assize internal/agent internal/confine internal/filelock internal/machine internal/mcp internal/sandbox internal/tofu",
+	"golang.org/x/sys/":                     "cmd/assize internal/agent internal/bench internal/confine internal/filelock internal/machine internal/mcp internal/sandbox internal/tofu",
 	"golang.org/x/term":                     "internal/cli internal/server/daemon",
 	"k8s.io/":                               "internal/executor/kubernetes",
 	"sigs.k8s.io/":                          "internal/executor/kubernetes",
