@@ -144,11 +144,7 @@ func (g *Globals) showRun(ctx context.Context, r *remote, x v1.Run) error {
 			field("history", strings.TrimSuffix(fmt.Sprintf("%s %s by %s: %s", moment(e.At), e.Action, e.By.Name, e.Comment), ": "))
 		}
 	}
-	var times []string
-	for _, s := range report.StageTimes(x.Timings) {
-		times = append(times, s.Name+" "+s.Text())
-	}
-	field("timings", strings.Join(times, ", "))
+	field("timings", report.TimingsLine(x.Timings))
 	field("waiting", x.Waiting)
 	field("error", x.Error)
 	if x.Apply != nil {

@@ -3,6 +3,7 @@ package report
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/assize-iac/assize/api"
 )
@@ -31,4 +32,13 @@ func StageTimes(t *api.Timings) []StageTime {
 	}
 	all := []StageTime{{"download", t.Download}, {"init", t.Init}, {"refresh", t.Refresh}, {"plan", t.Plan}, {"policy", t.Policy}, {"apply", t.Apply}}
 	return slices.DeleteFunc(all, func(s StageTime) bool { return s.Seconds == 0 })
+}
+
+// TimingsLine returns the observed stages on one line, or "".
+func TimingsLine(t *api.Timings) string {
+	var parts []string
+	for _, s := range StageTimes(t) {
+		parts = append(parts, s.Name+" "+s.Text())
+	}
+	return strings.Join(parts, ", ")
 }

@@ -256,6 +256,7 @@ var impurePackages = []string{
 	"internal/cli",
 	"internal/tidy",
 	"internal/bench",
+	"internal/machine",
 	"cmd/assize",
 }
 
