@@ -8,9 +8,12 @@ import (
 	"github.com/zclconf/go-cty/cty"
 )
 
-// simpleValue builds the most frequent expressions, a.b.c, "text" and "${a.b}-text", as
-// hclsyntax would. It returns nil for others.
+// simpleValue builds the most frequent expressions, a.b.c, "text", "${a.b}-text" and objects
+// of those, as hclsyntax would. It returns nil for others.
 func (p *parser) simpleValue(from, to int) hclsyntax.Expression {
+	if p.src[from] == '{' {
+		return p.simpleObject(from, to)
+	}
 	if to-from <= 2 || p.src[from] != '"' || p.src[to-1] != '"' {
 		return p.simpleTraversal(from, to)
 	}
@@ -36,6 +39,35 @@ func (p *parser) simpleValue(from, to int) hclsyntax.Expression {
 		parts, at = append(parts, part), brace+1
 	}
 	return &hclsyntax.TemplateExpr{Parts: parts, SrcRange: p.span(from, to)}
+}
+
+// simpleObject builds an object whose keys are names. The syntax has been checked.
+func (p *parser) simpleObject(from, to int) hclsyntax.Expression {
+	object := &hclsyntax.ObjectConsExpr{OpenRange: p.span(from, from+1)}
+	c := checker{src: p.src[:to], at: from + 1}
+	for !c.accept("}", true) {
+		start := c.at
+		c.identifier(false)
+		key := p.simpleTraversal(start, c.at)
+		if key == nil || !c.accept("=", false) {
+			return nil
+		}
+		c.skip(false)
+		if start = c.at; !c.expression(false) {
+			return nil
+		}
+		value := p.simpleValue(start, c.end)
+		if value == nil {
+			return nil
+		}
+		object.Items = append(object.Items, hclsyntax.ObjectConsItem{KeyExpr: &hclsyntax.ObjectConsKeyExpr{Wrapped: key}, ValueExpr: value})
+		c.accept(",", false)
+	}
+	if c.at < to {
+		return nil
+	}
+	object.SrcRange = p.span(from, to)
+	return object
 }
 
 func (p *parser) simpleTraversal(from, to int) hclsyntax.Expression {

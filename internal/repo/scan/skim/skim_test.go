@@ -23,6 +23,7 @@ var samples = []string{
 	"a = <<-E\n }\n ${b} $x \\\n E\nb = 1",
 	"a = f(<<E\nx$\nE\n, 2)",
 	"a = { b = 1, \"c\" : [1.5, -2,\n], // {\n (d) = !e\n}",
+	"a = {\n  b = \"c\" # d\n  e = { f = g.h, i = {} },\n}",
 	"a = [for k, v in b : v.*.id if k != 1]",
 	"a = {\nfor v in b : v.0.id => v[*].c[0]...\n}",
 	"a = b >= 1 && (c\n/ 2) ? d : e /* \n} */",
