@@ -9,21 +9,20 @@ import (
 // ExceptWritten returns p for showing c: it does not mask the texts in c that equal a secret
 // by coincidence, such as "set -e" in a script that shares this line with a sensitive one.
 func (p *Plan) ExceptWritten(blocks Configuration, c *Change) *Plan {
-	b, configured := blocks.blockOf(c)
-	if !configured || !p.HasSecret([]any{c.Before, c.After}) {
+	if !p.HasSecret([]any{c.Before, c.After}) {
 		return p
 	}
 	found := map[string]bool{}
 	search := func(value, marks any, origin secret.Origin) {
 		visitUnmarked(value, marks, func(v any) { p.secrets.Coincidences(found, scalarText(v), origin) })
 	}
-	parsed, _ := planjson.Parse(string(b.expressions))
-	expressions, _ := parsed.(map[string]any)
-	for name, expression := range expressions {
+	b, _ := blocks.blockOf(c)
+	expressions, _ := planjson.Parse(string(b.expressions))
+	for _, name := range unionKeys(c.Before, c.After) {
 		if secret.IsCredentialName(name) {
 			continue
 		}
-		origin := originOf(expression)
+		origin := originOf(field(expressions, name))
 		search(field(c.After, name), field(c.AfterSensitive, name), origin)
 		// The earlier value may come from another expression, and a destroy can lack its marks.
 		if field(c.After, name) == nil || mark.Any(field(c.AfterSensitive, name)) {
@@ -41,6 +40,7 @@ func (p *Plan) ExceptWritten(blocks Configuration, c *Change) *Plan {
 
 func originOf(expression any) secret.Origin {
 	switch {
+	case expression == nil: // computed by the provider
 	case isConstant(expression):
 		return secret.FromLiteral
 	case isTracked(expression):

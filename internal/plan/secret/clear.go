@@ -14,7 +14,7 @@ type ClearText struct {
 func (c Collector) ClearText() *ClearText {
 	candidates := map[string]class{}
 	for text, class := range c {
-		if class == member || class == scalar && isCommon(text) {
+		if class == member || class == fragment || class == scalar && isCommon(text) {
 			candidates[text] = class
 		}
 	}

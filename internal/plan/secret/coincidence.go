@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/internal/lazy"
-	"github.com/assize-iac/assize/internal/plan/planjson"
 )
 
 // An Origin is what the expression of an attribute refers to. It decides whether a secret
@@ -47,20 +46,17 @@ func lineClass(line string) class {
 	if AssignsCredential(line) || LooksRandom(line) {
 		return credential
 	}
-	return ordinaryLine
+	return fragment
 }
 
 // Coincidences adds the secrets that occur in text by coincidence, given its origin.
 func (s *Set) Coincidences(into map[string]bool, text string, origin Origin) {
-	// One sensitive variable marks all of a policy or a container definition, whose other
-	// settings recur in similar documents.
-	_, isDocument, _ := planjson.Inner(text)
 	for i := range len(text) {
 		for n := s.longest(text, i); n > 0; n = s.longest(text[:i+n-1], i) {
 			form := text[i : i+n]
 			switch class := s.forms[form]; {
 			case into[form] || LooksRandom(form) || AssignsCredential(form):
-			case class == ordinaryLine, class == member && isDocument, origin == FromLiteral:
+			case class == fragment, origin == FromLiteral:
 				into[form] = true
 			case origin == FromVariable && (class != credential || isCommon(form)):
 				into[form] = true
@@ -72,7 +68,7 @@ func (s *Set) Coincidences(into map[string]bool, text string, origin Origin) {
 // Except returns a set that does not find the given forms, unless keep has them.
 func (s Set) Except(forms map[string]bool, keep Set) Set {
 	s.except = maps.Clone(forms)
-	maps.DeleteFunc(s.except, func(form string, _ bool) bool { return keep.forms[form] > ordinaryLine })
+	maps.DeleteFunc(s.except, func(form string, _ bool) bool { return keep.forms[form] > fragment })
 	return s
 }
 

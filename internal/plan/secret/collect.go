@@ -20,10 +20,10 @@ type Collector map[string]class
 type class uint8
 
 const (
-	ordinaryLine class = iota + 1 // of a longer secret, with nothing like a password in it: only in a diff
-	scalar                        // marked by itself: only if it is a common value
-	member                        // a setting in a sensitive object: yes
-	credential                    // a whole variable, or named like a password: never
+	fragment   class = iota + 1 // a line or JSON value of a longer secret, and not like a password: yes
+	scalar                      // marked by itself: only if it is a common value
+	member                      // a setting in a sensitive object: yes
+	credential                  // a whole variable, or named like a password: never
 )
 
 var (
@@ -38,19 +38,23 @@ func IsCredentialName(name string) bool { return credentialName().MatchString(na
 
 // A position is where a value stands.
 type position struct {
-	name    string // its nearest key, attribute or variable
-	class   class  // unless the name makes it a credential
-	grouped bool   // below a name such as "passwords"
+	name     string // its nearest key, attribute or variable
+	class    class  // unless the name makes it a credential
+	grouped  bool   // below a name such as "passwords"
+	embedded bool   // in a string that holds JSON
 }
 
 // below returns the position of an object's member.
 func (p position) below(key string) position {
-	return position{key, member, p.grouped || key == "" || credentialGroup().MatchString(p.name)}
+	return position{key, member, p.grouped || key == "" || credentialGroup().MatchString(p.name), p.embedded}
 }
 
 func (p position) classify() class {
 	if p.grouped || IsCredentialName(p.name) {
 		return credential
+	}
+	if p.embedded && p.class == member {
+		return fragment
 	}
 	return p.class
 }
@@ -73,7 +77,7 @@ func (c Collector) marked(at position, v, marks any) {
 		object, _ := v.(map[string]any)
 		inner := at.below("attribute")
 		for k, e := range object {
-			c.marked(position{k, scalar, inner.grouped}, e, m[k])
+			c.marked(position{name: k, class: scalar, grouped: inner.grouped}, e, m[k])
 		}
 	case []any:
 		list, _ := v.([]any)
@@ -149,6 +153,7 @@ func (c Collector) text(at position, s string) {
 		}
 	}
 	if inner, holds, _ := planjson.Inner(s); holds {
+		at.embedded = true
 		c.all(at, inner)
 	}
 }

@@ -19,6 +19,9 @@ type Diffs map[string]v1.Diff
 // valuesHidden replaces the rows of a stack that has plan_output: summary.
 const valuesHidden = "#   values are not shown (plan_output: summary)"
 
+// contextHidden ends a change whose objects differ in their unchanged values, or in how many they have.
+const contextHidden = "#   (unchanged values differ between these resources; see their runs)"
+
 // Add stores the changes of one stack and returns the references to them. With
 // summaryOnly it stores no value. Changes to long values merge only if the items were
 // made with [review.Options.Folds].
@@ -27,8 +30,12 @@ func (d Diffs) Add(items []review.Item, summaryOnly bool) (list v1.ChangeList) {
 	for _, it := range items {
 		diff := newDiff(it, review.TextOptions{Shared: true}, summaryOnly)
 		id := d.identify(it, diff, summaryOnly)
-		if _, repeated := d[id]; !repeated { // its context is true of one object only
-			diff = newDiff(it, review.TextOptions{}, summaryOnly)
+		own := newDiff(it, review.TextOptions{}, summaryOnly)
+		switch stored, repeated := d[id]; {
+		case !repeated || slices.Equal(stored.Rows, own.Rows) && stored.RowsOmitted == own.RowsOmitted:
+			diff = own // its context is true of all objects so far
+		case it.Kind() != "destroy" && !summaryOnly:
+			diff.Rows = append(diff.Rows, contextHidden)
 		}
 		d[id] = diff
 		i, listed := position[id]

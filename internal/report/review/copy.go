@@ -26,8 +26,8 @@ var switchLine = lazy.Regexp(`^\s*"?(?:[A-Za-z_]{1,40}"?\s*[:=]\s*(?:true|false|
 // is in use until the apply.
 func (b builder) withFormerSecrets() builder {
 	var former []string
-	var collect func(before, after side)
-	collect = func(before, after side) {
+	var collect func(b builder, before, after side)
+	collect = func(b builder, before, after side) {
 		if !before.exists || !after.exists || before.marked() || sameValue(before.value, after.value) {
 			return
 		}
@@ -38,18 +38,20 @@ func (b builder) withFormerSecrets() builder {
 			}
 		case map[string]any:
 			for name := range old {
-				collect(before.field(name), after.field(name))
+				collect(b, before.field(name), after.field(name))
 			}
 		case []any:
 			if len(old) == 1 { // a nested block; other elements may have shifted
 				first := plan.Step{Kind: plan.Index}
-				collect(before.child(first), after.child(first))
+				collect(b, before.child(first), after.child(first))
 			}
 		}
 	}
 	for _, p := range b.plans {
-		for _, c := range p.Changes {
-			collect(side{c.Before, nil, c.BeforeSensitive, true}, side{c.After, c.AfterUnknown, c.AfterSensitive, true})
+		for i := range p.Changes {
+			if c := &p.Changes[i]; c.Action != plan.NoOp && c.Before != nil && c.After != nil {
+				collect(b.forChange(c), side{c.Before, nil, c.BeforeSensitive, true}, side{c.After, c.AfterUnknown, c.AfterSensitive, true})
+			}
 		}
 	}
 	if len(former) > 0 {

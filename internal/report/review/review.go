@@ -185,7 +185,7 @@ func (b builder) drift() (items []Item) {
 		if !ok {
 			continue
 		}
-		d, note := differ{builder: b}, "changed outside the configuration: "+b.text(strings.Join(found.Attributes, ", "))
+		d, note := differ{builder: b.forChange(c)}, "changed outside the configuration: "+b.text(strings.Join(found.Attributes, ", "))
 		if c.Action == plan.Delete {
 			note = "deleted outside the configuration"
 		} else if b.State {
@@ -211,7 +211,7 @@ func (b builder) outputs() (items []Item) {
 		if o.Action == plan.NoOp {
 			continue
 		}
-		d := differ{builder: b}
+		d := differ{builder: b.forChange(asAttribute(&plan.Change{Before: o.Before, After: o.After}))}
 		// An output is declared sensitive as a whole.
 		m := member{before: side{o.Before, nil, mark.Any(o.BeforeSensitive), o.Action != plan.Create},
 			after: side{o.After, o.AfterUnknown, mark.Any(o.AfterSensitive), o.Action != plan.Delete}, difference: different}

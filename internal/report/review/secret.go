@@ -34,15 +34,8 @@ func (o Options) scrub(s string) string {
 	return o.Scrub(s)
 }
 
-// secret reports whether v holds a copy of a secret, or is base64 of a text that does.
-func (b builder) secret(v any) bool {
-	if text, ok := v.(string); ok {
-		if decoded, ok := decodeBase64(text); ok && b.plainSecret(decoded) {
-			return true
-		}
-	}
-	return b.plainSecret(v)
-}
+// secret reports whether v holds a copy of a secret, encoded or not.
+func (b builder) secret(v any) bool { return b.plainSecret(v) || b.encodedSecret(v) }
 
 func (b builder) plainSecret(v any) bool {
 	return slices.ContainsFunc(b.plans, func(p *plan.Plan) bool { return p.HasSecret(v) }) || b.Scrub != nil && b.scrubs(v)
