@@ -46,6 +46,9 @@ func TestDifferential(t *testing.T) {
 					compareWithTool(t, server, c)
 				})
 			}
+			if random == nil || tool == tofu {
+				t.Run("host-generated-configuration", func(t *testing.T) { compareGeneratedConfiguration(t, server) })
+			}
 		})
 	}
 }
@@ -90,21 +93,19 @@ func compareWithTool(t *testing.T, server *differentialServer, c *configuration)
 		}
 		t.Run(path, func(t *testing.T) {
 			w := newCheckout(t, server, c)
+			path, w.hosted = strings.CutSuffix(path, hostedSuffix)
 			var got []result
 			switch path {
 			case "local":
-				w.setenv("ASSIZE_PROVIDER_HOST=off")
+				w.setenv(hostVariable + "=" + w.hostMode())
 				got = w.runSteps(newLocalDriver(w))
-				checkHostUse(w, got, false)
-			case "local" + hostedSuffix:
-				w.setenv("ASSIZE_PROVIDER_HOST=on")
-				got = w.runSteps(newLocalDriver(w))
-				checkHostUse(w, got, true)
+				checkLocalHostUse(w)
 			case "remote":
 				got = w.runSteps(newRemoteDriver(w))
 			default:
 				got = w.runSteps(newPullRequestDriver(w))
 			}
+			checkHostNotes(w, got)
 			checkErrors(t, c, got)
 			compareResults(t, want, got, declared)
 		})

@@ -26,6 +26,7 @@ type checkout struct {
 	server      *differentialServer
 	config      *configuration
 	scratch     string // a directory outside the work tree
+	hosted      bool   // the provider host is forced on instead of off
 }
 
 // Every path adds this file, so that fileset sees the same names. A remote run puts its cloud block there.

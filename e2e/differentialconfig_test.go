@@ -28,6 +28,7 @@ type configuration struct {
 	LockFile    bool   `yaml:"lock_file"`
 	HostOnly    bool   `yaml:"host_only"`
 	Slow        bool
+	Large       bool
 	Differences []difference
 
 	name string

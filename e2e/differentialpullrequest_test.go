@@ -20,7 +20,7 @@ type pullRequestDriver struct {
 
 // newPullRequestDriver connects a repository whose default branch has the stack, still empty.
 func newPullRequestDriver(w *checkout) *pullRequestDriver {
-	fake, name := w.server.forges[w.config.name], "differential/"+w.config.name
+	fake, name := w.server.forges[w.config.name], "differential/"+w.uniqueName()
 	d := &pullRequestDriver{serverStack: serverStack{checkout: w}, repository: fake.Repository(name)}
 	d.setenv(d.server.loginEnv...)
 	d.repository.SetRole("author", "write")
@@ -38,6 +38,7 @@ func newPullRequestDriver(w *checkout) *pullRequestDriver {
 		}
 		return d.name != ""
 	})
+	d.forceHost()
 	return d
 }
 

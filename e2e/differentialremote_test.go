@@ -28,13 +28,14 @@ const cloudBlock = `terraform {
 
 // newRemoteDriver lets init create the stack, which also selects its tool.
 func newRemoteDriver(w *checkout) *remoteDriver {
-	d := &remoteDriver{serverStack: serverStack{w, cmp.Or(w.config.Workspace, w.config.name)}}
+	d := &remoteDriver{serverStack: serverStack{w, cmp.Or(w.config.Workspace, w.uniqueName())}}
 	d.setenv(d.server.loginEnv...)
 	d.writeInStack(backendFile, fmt.Sprintf(cloudBlock, d.host, d.name))
 	d.query(d.stackPath("."), nil, "init", "-input=false")
 	if !d.config.Root {
 		d.run(*assize, "stack", "set", d.name, "--working-directory", d.config.directory())
 	}
+	d.forceHost()
 	return d
 }
 

@@ -52,7 +52,7 @@ func startDifferentialServer(t *testing.T, tool tool, configurations []*configur
 		forgeHosts = append(forgeHosts, s.forges[c.name].Host)
 	}
 	s.start(*assize, "server", "--data", data, "--listen", s.host, "--allow-network", strings.Join(forgeHosts, ","), "--default-execution-mode", "remote",
-		"--tool-mirror", "https://"+s.host, "--provider-mirror", installed(t, "../.bin/e2e/providers"))
+		"--tool-mirror", "https://"+s.host, "--provider-mirror", s.mergeMirrors())
 	s.awaitListener(s.host)
 
 	ca, roots := filepath.Join(data, "ca.pem"), x509.NewCertPool()
@@ -91,11 +91,11 @@ func (s serverStack) setVariables(inputs, env map[string]string) (remove func())
 	}
 }
 
-// readRun fills in the plan of a run, and adds its logs to the output if it failed.
+// readRun fills in the plan of a run, and adds its logs to the output if it failed or has providers.
 func (s serverStack) readRun(r *result, id string) {
 	var run v1.Run
 	s.check(s.server.api.Ask(s.t.Context(), v1.ShowRun{Run: id}, &run))
-	if run.Error != "" {
+	if run.Error != "" || s.hosted || s.config.HostOnly {
 		r.output += run.Error + "\n"
 		s.execute(r, nil, *assize, "run", "logs", id)
 	}

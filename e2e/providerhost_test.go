@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -18,23 +19,101 @@ import (
 	"github.com/assize-iac/assize/internal/providerhost/providerhosttest"
 )
 
-// hostedSuffix names the variant of the local path that forces the provider host on.
+// hostedSuffix names the variant of a path that forces the provider host on.
 const hostedSuffix = "-hosted"
 
 // localExecNote is expected wherever a configuration has that provisioner.
 const localExecNote = "provider host: the configuration has a local-exec provisioner"
 
+const hostVariable = "ASSIZE_PROVIDER_HOST"
+
 // paths returns the paths on which a configuration runs, given the bare tool's results.
 func (c *configuration) paths(bare []result) []string {
-	paths := slices.Clone(executionPaths)
-	if c.HostOnly {
-		paths = []string{"local"}
+	if c.Large {
+		return []string{"local", "local" + hostedSuffix, "remote" + hostedSuffix}
 	}
-	lockFile := filepath.Join(c.directory(), ".terraform.lock.hcl")
+	paths, lockFile := slices.Clone(executionPaths), filepath.Join(c.directory(), ".terraform.lock.hcl")
 	if slices.ContainsFunc(bare, func(r result) bool { return r.files[lockFile] != "" }) {
-		paths = append(paths, "local"+hostedSuffix)
+		for _, path := range executionPaths {
+			paths = append(paths, path+hostedSuffix)
+		}
 	}
 	return paths
+}
+
+func (w *checkout) hostMode() string {
+	if w.hosted {
+		return "on"
+	}
+	return "off"
+}
+
+// uniqueName tells the two variants of a path apart on the server.
+func (w *checkout) uniqueName() string {
+	if w.hosted {
+		return w.config.name + hostedSuffix
+	}
+	return w.config.name
+}
+
+func (s serverStack) forceHost() { s.setVariables(nil, map[string]string{hostVariable: s.hostMode()}) }
+
+// mergeMirrors returns a mirror with the prebuilt providers, and forge and time.
+func (s *differentialServer) mergeMirrors() string {
+	merged := filepath.Join(s.dir, "mirror")
+	for mirror, patterns := range map[string][]string{"../.bin/e2e/providers": {"*/*"}, "../.bin/mirror": {"example/forge", "hashicorp/time"}} {
+		mirror = installed(s.t, mirror)
+		for _, pattern := range patterns {
+			names, _ := fs.Glob(os.DirFS(mirror), "*/"+pattern+"/*/*/*")
+			for _, name := range names {
+				from, to := filepath.Join(mirror, name), filepath.Join(merged, name)
+				s.check(os.MkdirAll(filepath.Dir(to), 0o755))
+				if strings.Contains(name, "/aws/") { // too large to copy
+					from, _ = filepath.EvalSymlinks(from)
+					s.check(os.Symlink(from, to))
+				} else {
+					s.check(os.WriteFile(to, []byte(s.read(from)), 0o755))
+				}
+			}
+		}
+	}
+	return merged
+}
+
+// compareGeneratedConfiguration covers -generate-config-out, which only remote runs accept.
+func compareGeneratedConfiguration(t *testing.T, server *differentialServer) {
+	t.Parallel()
+	c := &configuration{name: "host-generated-configuration"}
+	generate := func(w *checkout) (text string, r result) {
+		w.writeInStack("main.tf", `
+			terraform {
+			  required_providers {
+			    random = { source = "hashicorp/random" }
+			  }
+			}
+			import {
+			  to       = random_integer.port
+			  id       = "15,1,100"
+			  provider = random
+			}`)
+		w.query(w.stackPath("."), nil, "init", "-input=false")
+		if w.execute(&r, nil, server.tool.path, "plan", "-input=false", "-no-color", "-generate-config-out=generated.tf") != 0 {
+			t.Fatal(r.output)
+		}
+		_, text, _ = strings.Cut(w.read(w.stackPath("generated.tf")), "\nresource ") // the client writes its own comments
+		return text, r
+	}
+	want, _ := generate(newCheckout(t, server, c))
+	for _, hosted := range []bool{false, true} {
+		w := newCheckout(t, server, c)
+		w.hosted = hosted
+		newRemoteDriver(w)
+		got, r := generate(w)
+		if strings.TrimSpace(got) != strings.TrimSpace(want) || !strings.Contains(got, "100") {
+			t.Errorf("with the host %s, the run generates\n%s\nand the bare tool\n%s", w.hostMode(), got, want)
+		}
+		checkHostNotes(w, []result{r})
+	}
 }
 
 // hostEnvironment adds the mirror of the providers that are built from source, and points
@@ -49,22 +128,25 @@ func hostEnvironment(t *testing.T, dir string) []string {
 	return append(moto.Env("http://127.0.0.1:9"), "TF_CLI_CONFIG_FILE="+file)
 }
 
-// checkHostUse keeps the host's fallback from hiding its faults.
-func checkHostUse(w *checkout, results []result, on bool) {
+// checkHostNotes keeps the host's fallback from hiding its faults.
+func checkHostNotes(w *checkout, results []result) {
 	for i, s := range w.config.steps() {
 		output := results[i].output
 		switch {
-		case on && s.HostNote != "":
+		case w.hosted && s.HostNote != "":
 			if !strings.Contains(output, s.HostNote) {
 				w.t.Errorf("step %d: the output lacks %q:\n%s", i+1, s.HostNote, output)
 			}
-		case (!on || s.Fails == "") && strings.Contains(strings.ReplaceAll(output, localExecNote, ""), "provider host"):
+		case (!w.hosted || s.Fails == "") && strings.Contains(strings.ReplaceAll(output, localExecNote, ""), "provider host"):
 			w.t.Errorf("step %d: the output mentions the provider host:\n%s", i+1, output)
 		}
 	}
+}
+
+func checkLocalHostUse(w *checkout) {
 	schemas, _ := filepath.Glob(filepath.Join(w.scratch, ".cache", "assize", "provider-host", "schema-*"))
-	if used := len(schemas) > 0; used != on {
-		w.t.Errorf("the provider host was used: %v, want %v", used, on)
+	if used := len(schemas) > 0; used != w.hosted {
+		w.t.Errorf("the provider host was used: %v, want %v", used, w.hosted)
 	}
 }
 

@@ -56,6 +56,8 @@ type job struct {
 	dir    string   // of module, in tree
 	pinned []string // provider digests in the uploaded lock file
 
+	verified map[string]string // the digests of the packages from the server or its cache, by directory
+
 	flags    plan.Flags         // of the plan phase, from every source
 	planKey  string             // see [job.encryptPlan]
 	settings settings.Effective // of a repository stack
@@ -100,7 +102,7 @@ func (j *job) run() (err error) {
 	if err := ProtectProcess(); err != nil {
 		return fmt.Errorf("cannot protect the runner's memory: %w", err)
 	}
-	j.stack = &runner.Stack{}
+	j.stack, j.verified = &runner.Stack{}, map[string]string{}
 	j.session = &j.stack.Session
 	j.session.Stopwatch = diagnostic.NewStopwatch(time.Now)
 	j.session.Recorder = &diagnostic.Recorder{Secrets: func() *redact.Set { return j.secrets }, Locate: j.locate}
@@ -142,6 +144,9 @@ func (j *job) redact(extra []string) {
 }
 
 func (j *job) execute(ctx context.Context) error {
+	if j.Extract != "" {
+		return j.extractSchema(ctx)
+	}
 	if j.boot.Tool == "" {
 		stop := j.session.Stopwatch.Start(diagnostic.Download)
 		err := j.installTool(ctx)

@@ -16,17 +16,26 @@ import (
 	"github.com/assize-iac/assize/internal/runner"
 )
 
-func (j *job) apply(ctx context.Context) error {
-	err := j.prepare(func() error {
-		if err := j.installConfiguration(); err != nil {
-			return err
-		}
-		if _, err := j.restorePlan(nil); err != nil {
-			return err
-		}
-		return j.restoreGenerated()
-	})
+// restoreWorkspace recreates the directory in which the plan was made.
+func (j *job) restoreWorkspace() error {
+	if err := j.installConfiguration(); err != nil {
+		return err
+	}
+	providers, err := j.restorePlan(nil)
 	if err != nil {
+		return err
+	}
+	if err := j.installProviders(providers); err != nil {
+		return err
+	}
+	return j.restoreGenerated()
+}
+
+func (j *job) apply(ctx context.Context) error {
+	if err := j.prepare(j.restoreWorkspace); err != nil {
+		return err
+	}
+	if err := j.configureHost(); err != nil {
 		return err
 	}
 	document, err := j.download(run.FilePlanJSON)

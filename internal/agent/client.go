@@ -19,6 +19,7 @@ import (
 	"github.com/assize-iac/assize/internal/attempt"
 	"github.com/assize-iac/assize/internal/executable"
 	"github.com/assize-iac/assize/internal/identity/mint"
+	"github.com/assize-iac/assize/internal/providerhost"
 )
 
 // A client calls the server, and retries until the sandbox is due to be killed.
@@ -62,7 +63,8 @@ func connect(boot attempt.Bootstrap) (c *client, m attempt.Manifest, err error) 
 		return nil, m, errors.New("invalid server URL in the bootstrap document")
 	}
 	session, tool := mint.RunToken(), mint.RunToken()
-	err = c.call(attempt.SessionRoute, attempt.Session{Protocol: attempt.Protocol, Version: executable.Build(), Digest: session.Digest(), ToolDigest: tool.Digest()}, &m)
+	err = c.call(attempt.SessionRoute, attempt.Session{Protocol: attempt.Protocol, Version: executable.Build(), Digest: session.Digest(), ToolDigest: tool.Digest(),
+		Extracts: providerhost.Supported && boot.ProviderHost != hostOff}, &m)
 	c.token, c.toolToken, c.deadline = session.Reveal(), tool.Reveal(), m.Deadline.Add(attempt.KillDelay)
 	return c, m, err
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"slices"
@@ -91,8 +90,8 @@ func (j *job) readJSON(name string, value any) error {
 	return cmp.Or(err, json.Unmarshal(data, value))
 }
 
-// restorePlan installs the saved plan, its providers, and the files of the dependency
-// bundle that keep accepts.
+// restorePlan installs the saved plan and the files of the dependency bundle that keep
+// accepts. It returns the plan's providers.
 func (j *job) restorePlan(keep func(name string) bool) (providers []provider, err error) {
 	if err := j.extract(run.FileDependencies, j.module, keep); err != nil {
 		return nil, err
@@ -106,10 +105,8 @@ func (j *job) restorePlan(keep func(name string) bool) (providers []provider, er
 			return nil, err
 		}
 	}
-	for _, p := range providers {
-		if err := j.installProvider(p); err != nil {
-			return nil, fmt.Errorf("cannot install provider %s %s: %w", p.Source, p.Version, err)
-		}
+	if slices.ContainsFunc(providers, func(p provider) bool { return !p.valid() }) {
+		return nil, errors.New("invalid provider in the dependency bundle")
 	}
 	saved, err := j.download(run.FilePlan)
 	if err != nil {

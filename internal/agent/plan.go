@@ -23,6 +23,9 @@ func (j *job) plan(ctx context.Context) error {
 	if err := j.checkUploadedTool(); err != nil {
 		return err
 	}
+	if err := j.configureHost(); err != nil {
+		return err
+	}
 	written, err := j.prePlan(ctx)
 	if err != nil {
 		return err
@@ -55,6 +58,7 @@ func (j *job) plan(ctx context.Context) error {
 		}
 		return err
 	}
+	j.result.HostUse = j.hostUse()
 	saved, err := j.readPlanFile()
 	if err != nil {
 		return err
@@ -91,7 +95,7 @@ func (j *job) readPlanFile() ([]byte, error) {
 
 // initialise runs init, the only command that gets the SSH key.
 func (j *job) initialise(ctx context.Context) error {
-	if err := j.linkCachedProviders(); err != nil {
+	if err := j.linkStoredProviders(); err != nil {
 		return err
 	}
 	session := j.session

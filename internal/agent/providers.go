@@ -3,6 +3,7 @@ package agent
 import (
 	"cmp"
 	"debug/buildinfo"
+	"debug/elf"
 	"errors"
 	"fmt"
 	"io"
@@ -86,23 +87,67 @@ func (j *job) cached(digest string) string {
 	return dir
 }
 
+// fetchProvider returns the directory of a stored package, which it downloads if the
+// cache lacks it.
+func (j *job) fetchProvider(digest string) (string, error) {
+	if dir := j.cached(digest); dir != "" {
+		return dir, nil
+	}
+	dir := filepath.Join(j.work, digest)
+	unpack := func(r io.Reader) error { return archive.UnpackProvider(r, digest, dir) }
+	return dir, j.server.do(request{route: attempt.ProviderDownloadRoute, name: digest, receive: unpack})
+}
+
+// linkProvider installs a package from [job.fetchProvider], which need not be hashed again.
 func (j *job) linkProvider(p provider, target string) error {
+	resolved, err := filepath.EvalSymlinks(target)
+	if err != nil {
+		return err
+	}
+	j.verified[resolved] = p.Digest
+	j.hostCache().Record(resolved, archive.ProviderChecksum(p.Digest))
 	return cmp.Or(j.module.MkdirAll(path.Dir(p.dir()), 0o755), j.module.RemoveAll(p.dir()), j.module.Symlink(target, p.dir()))
 }
 
-// linkCachedProviders saves init from downloading the packages that the lock file names
+// linkStoredProviders saves init from downloading the packages that the lock file names
 // by checksum. Names and versions select nothing, so no run can plant a package for another.
-func (j *job) linkCachedProviders() error {
+func (j *job) linkStoredProviders() error {
 	providers, err := j.lockedProviders(j.Directory)
 	for _, p := range providers {
+		j.pinned = append(j.pinned, p.allowed...)
 		for _, p.Digest = range p.allowed {
-			j.pinned = append(j.pinned, p.Digest)
-			if dir := j.cached(p.Digest); dir != "" && p.valid() && native(dir) {
+			if dir := j.findStored(p); dir != "" && native(dir) {
 				err = cmp.Or(err, j.linkProvider(p, dir))
+				break
 			}
 		}
 	}
 	return err
+}
+
+// findStored returns the directory of a package that the cache or the server has, or "".
+func (j *job) findStored(p provider) string {
+	if !p.valid() {
+		return ""
+	}
+	if !j.downloadsFromServer() {
+		return j.cached(p.Digest)
+	}
+	if j.server.do(request{route: attempt.ProviderUseRoute, name: p.Digest}) != nil {
+		return ""
+	}
+	dir, err := j.fetchProvider(p.Digest)
+	if err != nil {
+		j.warn(fmt.Sprintf("cannot get provider %s from the server, so init installs it: %v", p.Source, err))
+		return ""
+	}
+	return dir
+}
+
+// downloadsFromServer reports whether a plan has no closer source of providers than the
+// server. A CI job has its own CLI configuration, and is closer to the registries.
+func (j *job) downloadsFromServer() bool {
+	return j.boot.ProviderCache == "" && j.host == nil && !filepath.IsAbs(j.boot.ProviderMirror)
 }
 
 // native reports whether a package is for this platform, which a checksum does not say.
@@ -110,9 +155,23 @@ func native(dir string) bool {
 	names, _ := fs.Glob(os.DirFS(dir), "terraform-provider-*")
 	return slices.ContainsFunc(names, func(name string) bool {
 		info, err := buildinfo.ReadFile(filepath.Join(dir, name))
-		return err == nil && slices.Contains(info.Settings, debug.BuildSetting{Key: "GOOS", Value: runtime.GOOS}) &&
+		if err != nil {
+			return isNativeELF(filepath.Join(dir, name))
+		}
+		return slices.Contains(info.Settings, debug.BuildSetting{Key: "GOOS", Value: runtime.GOOS}) &&
 			slices.Contains(info.Settings, debug.BuildSetting{Key: "GOARCH", Value: runtime.GOARCH})
 	})
+}
+
+// isNativeELF recognises the Linux programs that have no Go build information.
+func isNativeELF(file string) bool {
+	f, err := elf.Open(file)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	machine, known := map[string]elf.Machine{"linux_amd64": elf.EM_X86_64, "linux_arm64": elf.EM_AARCH64}[platform]
+	return known && f.Machine == machine && (f.OSABI == elf.ELFOSABI_NONE || f.OSABI == elf.ELFOSABI_LINUX)
 }
 
 // storeProviders makes sure that the server has every provider that init installed.
@@ -134,12 +193,12 @@ func (j *job) storeProvider(p provider) (digest string, err error) {
 	// Init has just hashed the package, so the lock file usually identifies it.
 	if len(p.allowed) == 1 {
 		digest = p.allowed[0]
-	} else if digest = filepath.Base(dir); dir != j.cached(digest) {
+	} else if digest = j.verified[dir]; digest == "" {
 		if digest, err = archive.HashProvider(dir); err != nil {
 			return "", err
 		}
 	}
-	if _, err := j.module.Readlink(p.dir()); err != nil && j.boot.ProviderCache != "" && !slices.Contains(j.pinned, digest) {
+	if _, err := j.module.Readlink(p.dir()); err != nil && (j.boot.ProviderCache != "" || j.downloadsFromServer()) && !slices.Contains(j.pinned, digest) {
 		fmt.Fprintf(j.log, "Note: every plan downloads %s. To use the server's cache, run: %s providers lock -platform=%s\n", p.Source, j.Tool.Name, platform)
 	}
 	if err := j.server.do(request{route: attempt.ProviderUseRoute, name: digest}); !hasStatus(err, http.StatusNotFound) {
@@ -161,15 +220,16 @@ func (j *job) storeProvider(p provider) (digest string, err error) {
 	return digest, j.server.do(request{route: attempt.ProviderUploadRoute, name: digest, body: io.NewSectionReader(packed, 0, size)})
 }
 
-// installProvider links a stored package, or downloads it if the cache lacks it.
-func (j *job) installProvider(p provider) error {
-	if !p.valid() {
-		return errors.New("invalid entry in the dependency bundle")
+// installProviders links a plan's packages.
+func (j *job) installProviders(providers []provider) error {
+	for _, p := range providers {
+		dir, err := j.fetchProvider(p.Digest)
+		if err == nil {
+			err = j.linkProvider(p, dir)
+		}
+		if err != nil {
+			return fmt.Errorf("cannot install provider %s %s: %w", p.Source, p.Version, err)
+		}
 	}
-	if dir := j.cached(p.Digest); dir != "" {
-		return j.linkProvider(p, dir)
-	}
-	dir := filepath.Join(j.work, p.Digest)
-	unpack := func(r io.Reader) error { return archive.UnpackProvider(r, p.Digest, dir) }
-	return cmp.Or(j.server.do(request{route: attempt.ProviderDownloadRoute, name: p.Digest, receive: unpack}), j.linkProvider(p, dir))
+	return nil
 }

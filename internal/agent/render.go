@@ -8,33 +8,27 @@ import (
 	"io"
 	"maps"
 
+	"github.com/assize-iac/assize/internal/attempt/archive"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/run"
 )
 
 // render is the policy phase: it converts the stored plan to JSON. The plan file holds
-// its own configuration, so providers are the only user code here.
+// its own configuration, so with shared schemas no user code runs here.
 func (j *job) render(ctx context.Context) error {
 	var providers []provider
 	err := j.prepare(func() (err error) {
-		if providers, err = j.restorePlan(func(name string) bool { return name == providersFile || name == planKeyFile }); err != nil || len(providers) == 0 {
-			return err
-		}
-		// The packages were verified when unpacked. Without checksums the tool does not hash them again.
-		var lock []byte
-		for _, p := range providers {
-			lock = fmt.Appendf(lock, "provider %q {\n  version = %q\n}\n", p.Source, p.Version)
-		}
-		if j.host == nil { // on a host, the plan's code has already run unconfined
-			if j.session.Tool.Path, err = protectProgram(j.boot.Tool); err != nil {
-				return fmt.Errorf("cannot isolate %s from its providers: %w", j.Tool.Name, err)
-			}
-		}
-		return j.module.WriteFile(lockFile, lock, 0o600)
+		providers, err = j.restorePlan(func(name string) bool { return name == providersFile || name == planKeyFile })
+		return err
 	})
 	if err != nil {
 		return err
 	}
+	release, err := j.supplySchemas(providers)
+	if err != nil {
+		return err
+	}
+	defer release()
 	if err := j.configureShow(ctx); err != nil {
 		return err
 	}
@@ -55,7 +49,41 @@ func (j *job) render(ctx context.Context) error {
 	return nil
 }
 
-// changesResources reports whether a plan is worth starting the providers again for their schemas.
+// supplySchemas gives the tool the schemas that it needs to show a plan: the shared ones,
+// or else the providers themselves.
+func (j *job) supplySchemas(providers []provider) (release func(), err error) {
+	release = func() {}
+	if len(providers) == 0 {
+		return release, nil
+	}
+	if server := j.serveSchemas(providers); server != nil {
+		return server.Close, j.writeLockFile(providers)
+	}
+	if j.host == nil {
+		if j.session.Tool.Path, err = protectProgram(j.boot.Tool); err != nil {
+			return nil, fmt.Errorf("cannot isolate %s from its providers: %w", j.Tool.Name, err)
+		}
+	} else if j.HostUse == run.HostEnabled { // in a CI job, the plan's code has already run unconfined
+		err = j.configureHost()
+	}
+	return release, cmp.Or(err, j.writeLockFile(providers), j.installProviders(providers))
+}
+
+// writeLockFile gives checksums only for the provider host. The packages were verified
+// when unpacked, and without checksums the tool does not hash them again.
+func (j *job) writeLockFile(providers []provider) error {
+	var lock []byte
+	for _, p := range providers {
+		lock = fmt.Appendf(lock, "provider %q {\n  version = %q\n", p.Source, p.Version)
+		if j.session.Host != nil {
+			lock = fmt.Appendf(lock, "  hashes = [%q]\n", archive.ProviderChecksum(p.Digest))
+		}
+		lock = append(lock, "}\n"...)
+	}
+	return j.module.WriteFile(lockFile, lock, 0o600)
+}
+
+// changesResources reports whether a plan is worth running the tool again for its schemas.
 func changesResources(document []byte) bool {
 	p, err := plan.Decode(document)
 	if err != nil {

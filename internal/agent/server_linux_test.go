@@ -30,6 +30,8 @@ import (
 	"github.com/assize-iac/assize/internal/attempt/archive"
 	"github.com/assize-iac/assize/internal/confine"
 	"github.com/assize-iac/assize/internal/gate"
+	"github.com/assize-iac/assize/internal/providerhost"
+	"github.com/assize-iac/assize/internal/providerhost/providerhosttest"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/sandbox"
 	"github.com/assize-iac/assize/internal/spec"
@@ -45,6 +47,9 @@ func TestMain(m *testing.M) {
 	}
 	if len(os.Args) > 1 && os.Args[1] == attempt.Argument {
 		os.Exit(Main())
+	}
+	if providerhosttest.ServeIfRequested(); len(os.Args) > 1 && os.Args[1] == providerhost.Argument {
+		os.Exit(providerhost.Main())
 	}
 	bin, _ := filepath.Abs("../../.bin")
 	os.Setenv("PATH", bin+string(os.PathListSeparator)+os.Getenv("PATH"))
@@ -62,6 +67,7 @@ type fakeServer struct {
 
 	mu       sync.Mutex
 	stored   map[string][]byte // files, providers, and states by stack
+	schemas  map[string][]byte // by provider digest
 	chunks   []string
 	result   attempt.Result
 	grants   int
@@ -76,7 +82,7 @@ func newServer(t *testing.T, tool string, files map[string]string) *fakeServer {
 	must(t, err)
 	version, err := (&tofu.Session{Tool: tofu.Tool{Name: tool, Path: path, Digests: &toolDigests}, Err: io.Discard}).Version(t.Context())
 	must(t, err)
-	s := &fakeServer{t: t, stored: map[string][]byte{"configuration": pack(t, files)}, Manifest: attempt.Manifest{
+	s := &fakeServer{t: t, schemas: map[string][]byte{}, stored: map[string][]byte{"configuration": pack(t, files)}, Manifest: attempt.Manifest{
 		Run: "run_1", Organisation: "acme", Stack: "app", Tool: api.Tool{Name: tool, Version: version, Digest: digest}}}
 	mux := http.NewServeMux()
 	s.serveRunner(mux)
@@ -129,6 +135,13 @@ func (s *fakeServer) serveRunner(mux *http.ServeMux) {
 	for route, handler := range map[string]http.HandlerFunc{
 		attempt.DownloadRoute: s.get, attempt.ProviderDownloadRoute: s.get, attempt.ProviderUseRoute: s.get,
 		attempt.UploadRoute: s.put, attempt.ProviderUploadRoute: s.put,
+		attempt.SchemaUploadRoute: func(_ http.ResponseWriter, r *http.Request) { s.schemas[r.PathValue("digest")], _ = io.ReadAll(r.Body) },
+		attempt.SchemaDownloadRoute: func(w http.ResponseWriter, r *http.Request) {
+			if s.schemas[r.PathValue("digest")] == nil {
+				w.WriteHeader(http.StatusNotFound)
+			}
+			w.Write(s.schemas[r.PathValue("digest")])
+		},
 		attempt.ResultRoute: func(_ http.ResponseWriter, r *http.Request) { json.NewDecoder(r.Body).Decode(&s.result) },
 		attempt.SessionRoute: func(w http.ResponseWriter, _ *http.Request) {
 			m := s.Manifest
@@ -211,7 +224,7 @@ func (s *fakeServer) expect(phase run.Phase, outcome run.Outcome, texts ...strin
 	must(s.t, err)
 	ctx := context.Background()
 	must(s.t, s.sandboxes.Create(ctx, sandbox.Spec{Name: "run", Args: []string{attempt.Argument}, Stdin: stdin,
-		ReadOnly: []string{s.boot.Tool, s.boot.ProviderCache}, Timeout: 5 * time.Minute}))
+		ReadOnly: []string{s.boot.Tool, cmp.Or(s.boot.ProviderCache, s.boot.Tool)}, Timeout: 5 * time.Minute}))
 	status, err := s.sandboxes.Wait(ctx, "run")
 	must(s.t, cmp.Or(err, s.sandboxes.Delete(ctx, "run")))
 	s.mu.Lock()

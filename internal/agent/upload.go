@@ -48,12 +48,17 @@ func (j *job) checkUploadedTool() error {
 	return err
 }
 
+func (j *job) uploadedSettings() (repo.Config, error) {
+	if _, absent := j.tree.Stat(repo.ConfigName); absent != nil { // the search would leave the upload
+		return repo.Config{Root: j.tree.Name(), Settings: &settings.Root{}}, nil
+	}
+	return repo.Settings(j.tree.Name())
+}
+
 func (j *job) uploadedToolSettings() (tool, version string, err error) {
-	config := repo.Config{Root: j.tree.Name(), Settings: &settings.Root{}}
-	if _, absent := j.tree.Stat(repo.ConfigName); absent == nil { // otherwise the search would leave the upload
-		if config, err = repo.Settings(j.tree.Name()); err != nil {
-			return "", "", err
-		}
+	config, err := j.uploadedSettings()
+	if err != nil {
+		return "", "", err
 	}
 	own, err := config.Directory(j.dir)
 	if err != nil {

@@ -51,7 +51,7 @@ func (j *job) prepare(populate func() error) (err error) {
 	}()
 	j.session.Tool, j.session.Dir, j.session.Terse = tool, filepath.Join(j.work, "config"), true
 	j.session.Release = j.Tool.Version
-	if err := cmp.Or(os.Mkdir(j.session.Dir, 0o755), os.Mkdir(j.private(), 0o700)); err != nil {
+	if err := cmp.Or(os.Mkdir(j.session.Dir, 0o755), os.MkdirAll(string(j.hostCache()), 0o700)); err != nil {
 		return err
 	}
 	if j.tree, err = os.OpenRoot(j.session.Dir); err != nil {

@@ -59,9 +59,10 @@ type Bootstrap struct {
 
 	ToolMirror     string `json:"tool_mirror"` // URL, or ""
 	ToolKeyring    string `json:"tool_keyring,omitempty"`
-	ProviderMirror string `json:"provider_mirror"` // the operator's directory or URL, or ""
-	ProviderCache  string `json:"provider_cache"`  // read-only directory, or ""
-	StopReason     string `json:"stop_reason"`     // explains a SIGTERM, or ""
+	ProviderMirror string `json:"provider_mirror"`         // the operator's directory or URL, or ""
+	ProviderCache  string `json:"provider_cache"`          // read-only directory, or ""
+	ProviderHost   string `json:"provider_host,omitempty"` // the executor's auto, on or off
+	StopReason     string `json:"stop_reason"`             // explains a SIGTERM, or ""
 }
 
 // A Session exchanges the bootstrap token for two tokens that the runner generates, so
@@ -69,9 +70,10 @@ type Bootstrap struct {
 // bootstrap token, and with it access to the manifest's secrets.
 type Session struct {
 	Protocol   int    `json:"protocol"`
-	Version    string `json:"version"`     // the runner's build
-	Digest     string `json:"digest"`      // of the session token, which user code must not see
-	ToolDigest string `json:"tool_digest"` // of the token for state and private modules
+	Version    string `json:"version"`            // the runner's build
+	Digest     string `json:"digest"`             // of the session token, which user code must not see
+	ToolDigest string `json:"tool_digest"`        // of the token for state and private modules
+	Extracts   bool   `json:"extracts,omitempty"` // the runner accepts Manifest.Extract
 }
 
 // A Manifest describes an attempt. In the policy phase it has no variables or secrets.
@@ -91,6 +93,12 @@ type Manifest struct {
 	Inputs       Inputs              `json:"inputs"`
 	Repository   *Repository         `json:"repository,omitempty"`
 	ToolChoice   *selection.Choice   `json:"tool_choice,omitempty"`
+
+	ProviderHost string      `json:"provider_host,omitempty"` // the server's auto, on or off
+	HostUse      run.HostUse `json:"host_use,omitempty"`      // of the plan
+	// Extract is the digest of a provider. If it is set, a policy attempt only uploads that
+	// provider's schema, and another attempt follows (docs/provider-host.md#shared-schemas).
+	Extract string `json:"extract,omitempty"`
 }
 
 // A Repository marks the configuration as a whole commit, in which the stack runs with
@@ -149,6 +157,9 @@ type Result struct {
 
 	OwnBackend bool `json:"own_backend,omitempty"` // the state is not on this server
 	Deferred   bool `json:"deferred,omitempty"`    // a preview failed only because of unknown upstream values
+
+	HostUse   run.HostUse `json:"host_use,omitempty"`
+	Extracted bool        `json:"extracted,omitempty"` // the attempt has followed Manifest.Extract
 
 	Report diagnostic.Report `json:"report,omitzero"`
 }

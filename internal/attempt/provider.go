@@ -8,8 +8,15 @@ const (
 	ProviderDownloadRoute = "GET /runner/providers/{digest}"
 )
 
+// The routes for the schemas of those packages.
+const (
+	SchemaUploadRoute   = "PUT /runner/schemas/{digest}" // only for Manifest.Extract
+	SchemaDownloadRoute = "GET /runner/schemas/{digest}" // or 404
+)
+
 // Limits on providers.
 const (
-	ProviderMax  = 4 << 30 // bytes in a package, unpacked
-	ProvidersMax = 100     // per run
+	ProviderMax  = 4 << 30  // bytes in a package, unpacked
+	ProvidersMax = 100      // per run
+	SchemaMax    = 32 << 20 // bytes in a schema, compressed
 )

@@ -2,6 +2,9 @@ package cli
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -9,13 +12,14 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/providerhost"
 	"github.com/assize-iac/assize/internal/report/page"
+	"github.com/assize-iac/assize/internal/server/daemon"
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
 func newCacheCmd(g *Globals) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "cache",
-		Short:   "Manage the provider host's cache",
+		Short:   "Manage the caches of providers and their schemas",
 		Example: "  assize cache prune",
 		Args:    cobra.NoArgs,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
@@ -25,15 +29,16 @@ func newCacheCmd(g *Globals) *cobra.Command {
 }
 
 func newCachePruneCmd(g *Globals) *cobra.Command {
-	age, all, asJSON := providerhost.CacheAge, false, false
+	age, all, data, asJSON := providerhost.CacheAge, false, "", false
 	cmd := &cobra.Command{
 		Use:   "prune",
-		Short: "Remove unused provider schemas and checksums",
-		Long: `Remove cached provider schemas and checksums that have not been used recently.
-The next plan computes them again. Downloaded providers and tools are kept.
-It is safe to prune while plans and applies run.`,
+		Short: "Remove unused providers, schemas and checksums",
+		Long: `Remove downloaded providers, and cached schemas and checksums, that have not been
+used recently. The next plan gets them again. A provider is kept while a command of
+the tool uses it. Downloaded tools, and a plugin cache that you configured, are kept.`,
 		Example: `  assize cache prune --unused-for 24h
-  assize cache prune --all`,
+  assize cache prune --all
+  assize cache prune --data /var/lib/assize`,
 		Args: cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
 			if age < 0 {
@@ -42,25 +47,58 @@ It is safe to prune while plans and applies run.`,
 			if all {
 				age = 0
 			}
-			cache := tofu.HostCache()
-			if cache == "" {
-				return problem.New(api.NotFound, "there is no cache directory").WithHint("set HOME or XDG_CACHE_HOME")
-			}
-			pruned, err := cache.Prune(age)
+			caches, err := findCaches(data)
 			if err != nil {
-				return problem.New(api.Unavailable, "cannot prune the cache: %w", err)
+				return err
 			}
-			if asJSON {
-				return page.JSON(g.Out, pruned)
-			}
-			fmt.Fprintf(g.Out, "%s: %d removed (%.1f MB), %d kept (%.1f MB)\n", cache,
-				pruned.Removed, float64(pruned.RemovedBytes)/1e6, pruned.Kept, float64(pruned.KeptBytes)/1e6)
-			return nil
+			return pruneCaches(g, caches, age, asJSON)
 		},
 	}
 	cmd.Flags().DurationVar(&age, "unused-for", age, "remove entries that have not been used for this `duration`")
 	cmd.Flags().BoolVar(&all, "all", false, "remove every entry")
+	cmd.Flags().StringVar(&data, "data", "", "prune the providers in this data `directory` of a server or an agent instead")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
 	cmd.MarkFlagsMutuallyExclusive("all", "unused-for")
 	return cmd
+}
+
+// A prunableCache is a cache directory and its way of pruning.
+type prunableCache struct {
+	dir   string
+	prune func(age time.Duration) (providerhost.Pruned, error)
+}
+
+// findCaches returns the caches of a data directory, or else the user's.
+func findCaches(data string) ([]prunableCache, error) {
+	if data != "" {
+		providers := daemon.ProviderCache(data)
+		if _, err := os.Stat(filepath.Dir(providers.Dir)); err != nil {
+			return nil, problem.New(api.NotFound, "%s has no provider cache: %w", data, err).WithHint("pass the --data of a server or an agent with local sandboxes")
+		}
+		return []prunableCache{{providers.Dir, providers.Prune}}, nil
+	}
+	schemas, providers := tofu.HostCache(), tofu.DownloadCache()
+	if schemas == "" {
+		return nil, problem.New(api.NotFound, "there is no cache directory").WithHint("set HOME or XDG_CACHE_HOME")
+	}
+	return []prunableCache{{string(schemas), schemas.Prune}, {providers.Dir, providers.Prune}}, nil
+}
+
+func pruneCaches(g *Globals, caches []prunableCache, age time.Duration, asJSON bool) error {
+	var total providerhost.Pruned
+	for _, cache := range caches {
+		p, err := cache.prune(age)
+		if err != nil {
+			return problem.New(api.Unavailable, "cannot prune the cache: %w", err)
+		}
+		total.Removed, total.RemovedBytes = total.Removed+p.Removed, total.RemovedBytes+p.RemovedBytes
+		total.Kept, total.KeptBytes = total.Kept+p.Kept, total.KeptBytes+p.KeptBytes
+		if !asJSON {
+			fmt.Fprintf(g.Out, "%s: %d removed (%.1f MB), %d kept (%.1f MB)\n", cache.dir, p.Removed, float64(p.RemovedBytes)/1e6, p.Kept, float64(p.KeptBytes)/1e6)
+		}
+	}
+	if asJSON {
+		return page.JSON(g.Out, total)
+	}
+	return nil
 }

@@ -39,6 +39,7 @@ type Local struct {
 	Sandboxes *sandbox.Local
 	Tools     *toolchain.Store
 	Dir       string // for caches
+	CacheSize int64  // bounds the cached providers, in bytes; 0 is the default
 	Log       *slog.Logger
 }
 

@@ -3,6 +3,7 @@ package executor
 import (
 	"cmp"
 	"context"
+	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -14,6 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/attempt"
 	"github.com/assize-iac/assize/internal/attempt/archive"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/providerhost"
 	"github.com/assize-iac/assize/internal/run"
 )
 
@@ -26,9 +28,12 @@ var unpacking singleflight.Group
 // mountProviders fills the organisation's cache, and returns the host paths from which
 // an attempt reads providers (docs/execution.md#providers).
 func (l *Local) mountProviders(ctx context.Context, s Sandbox, digests []string, b *attempt.Bootstrap) ([]string, error) {
-	b.ProviderCache = filepath.Join(l.Dir, "providers", s.Organisation)
-	if err := cmp.Or(os.MkdirAll(b.ProviderCache, 0o700), os.Chmod(b.ProviderCache, 0o755)); err != nil {
+	b.ProviderCache = filepath.Join(ProviderCache(l.Dir, l.CacheSize).Dir, s.Organisation)
+	if err := cmp.Or(os.MkdirAll(b.ProviderCache, 0o700), os.Chmod(b.ProviderCache, 0o755), os.MkdirAll(string(l.checksums()), 0o700)); err != nil {
 		return nil, err
+	}
+	if err := l.removeChangedProviders(ctx, b.ProviderCache); err != nil {
+		return nil, problem.New(api.Unavailable, "cannot verify the cached providers: %w", err)
 	}
 	for _, digest := range digests {
 		dir := filepath.Join(b.ProviderCache, digest)
@@ -52,27 +57,61 @@ func (l *Local) mountProviders(ctx context.Context, s Sandbox, digests []string,
 	return paths, nil
 }
 
+// ProviderCache returns the cache of unpacked providers in a [Local.Dir], with one
+// directory for each organisation.
+func ProviderCache(dir string, size int64) providerhost.PackageCache {
+	return providerhost.PackageCache{Dir: filepath.Join(dir, "providers"), Pattern: "*/*", Size: cmp.Or(size, providerhost.PackageCacheSize)}
+}
+
+// checksums is not mounted in any sandbox.
+func (l *Local) checksums() providerhost.Cache {
+	return providerhost.Cache(filepath.Join(l.Dir, "checksums"))
+}
+
+// removeChangedProviders verifies an organisation's cache, because a runner trusts every
+// package there to have the digest in its name. Only changed files are read again.
+func (l *Local) removeChangedProviders(ctx context.Context, cache string) error {
+	entries, err := os.ReadDir(cache)
+	for _, entry := range entries {
+		dir, want := filepath.Join(cache, entry.Name()), archive.ProviderChecksum(entry.Name())
+		if archive.ProviderDigest(want) != entry.Name() { // being unpacked or removed
+			continue
+		}
+		if pkg, _ := l.checksums().Inspect(ctx, dir); ctx.Err() != nil {
+			return ctx.Err()
+		} else if pkg.Hash == want {
+			continue
+		}
+		if failure := providerhost.RemovePackage(dir); failure == nil {
+			l.Log.Warn("removed a cached provider that no longer matches its checksum", "directory", dir)
+		} else if !errors.Is(failure, fs.ErrNotExist) {
+			return failure
+		}
+	}
+	return err
+}
+
 // cacheProvider marks a package as used, or unpacks it.
 func (l *Local) cacheProvider(ctx context.Context, s Sandbox, digest, dir string) error {
-	if os.Chtimes(dir, time.Time{}, time.Now()) == nil {
+	if providerhost.MarkUsed(dir) {
 		return nil
 	}
-	evictProviders(filepath.Join(l.Dir, "providers"))
 	packed, err := l.Source.OpenProvider(ctx, attempt.OpenProvider{Attempt: s.Attempt, Digest: digest})
 	if err != nil {
 		return err
 	}
 	defer packed.Close()
-	return archive.UnpackProvider(packed, digest, dir)
+	l.pruneProviders() // first, in case the disk is full
+	if err := archive.UnpackProvider(packed, digest, dir); err != nil {
+		return err
+	}
+	l.checksums().Record(dir, archive.ProviderChecksum(digest))
+	l.pruneProviders()
+	return nil
 }
 
-// evictProviders removes idle packages. Renaming first hides a partly removed one.
-func evictProviders(cache string) {
-	names, _ := fs.Glob(os.DirFS(cache), "*/*")
-	for _, name := range names {
-		dir := filepath.Join(cache, name)
-		if info, err := os.Stat(dir); err == nil && time.Since(info.ModTime()) > providerIdleMax && os.Rename(dir, dir+"~") == nil {
-			_ = os.RemoveAll(dir + "~")
-		}
+func (l *Local) pruneProviders() {
+	if _, err := ProviderCache(l.Dir, l.CacheSize).Prune(providerIdleMax); err != nil {
+		l.Log.Warn("cannot prune the provider cache", "error", err)
 	}
 }

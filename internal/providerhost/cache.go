@@ -66,7 +66,7 @@ func (c Cache) ForgetSchemas(packages []Package, environ []string) {
 	}
 }
 
-// Pruned counts the entries that [Cache.Prune] removed and kept.
+// Pruned counts the entries that pruning a cache removed and kept.
 type Pruned struct {
 	Removed      int   `json:"removed"`
 	RemovedBytes int64 `json:"removed_bytes"`

@@ -18,10 +18,15 @@ var transient = lazy.Regexp(`(?i:secret|token|passw|passphrase|_key|credential|e
 	`^(GITHUB|ACTIONS|RUNNER|CI|GITLAB|BUILDKITE|CIRCLE|BITBUCKET|BUILD|JOB|SSH|TERM|TMUX|XDG|DBUS|VSCODE|DIRENV|SYSTEMD)(_|$)|` +
 	`^(HOSTNAME|INVOCATION_ID|JOURNAL_STREAM|TRACEPARENT|WINDOWID)$`)
 
-// schemaKey returns the cache key of a package's schema in an environment. A variable can
-// make a required argument optional or enable a feature, so every one counts by default.
-// For a transient one, it only counts whether it is set, unless it is a Boolean.
+// schemaKey returns the cache key of a package's schema in an environment.
 func schemaKey(pkg Package, environ []string) string {
+	return cacheKey("schema", append([]string{pkg.Address, pkg.Hash}, significantVariables(environ)...)...)
+}
+
+// significantVariables returns the sorted names and values that a schema may depend on. A
+// variable can make a required argument optional or enable a feature, so every one counts
+// by default. For a transient one, it only counts whether it is set, unless it is a Boolean.
+func significantVariables(environ []string) (parts []string) {
 	values := map[string]string{}
 	for _, entry := range environ {
 		name, value, _ := strings.Cut(entry, "=")
@@ -32,9 +37,52 @@ func schemaKey(pkg Package, environ []string) string {
 			values[name] = value
 		}
 	}
-	parts := []string{pkg.Address, pkg.Hash}
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		parts = append(parts, name, values[name])
 	}
-	return cacheKey("schema", parts...)
+	return parts
+}
+
+// setByRunner matches the variables that every sandbox or remote run gets, whatever its
+// stack, and that differ between its phases.
+var setByRunner = lazy.Regexp(`^((HOME|PATH|TMPDIR|USER|SSL_CERT_(FILE|DIR)|(?i:(https?|no)_proxy)|CHECKPOINT_DISABLE|GIT_TERMINAL_PROMPT|TFE_(RUN_ID|PARALLELISM))=|` +
+	`TF_(CLI_CONFIG_FILE|INPUT|IN_AUTOMATION|FORCE_LOCAL_BACKEND|CLOUD_HOSTNAME)=|TF_TOKEN_|TFC_)`)
+
+// awsOffline keeps the AWS SDK from looking for real credentials or endpoints.
+var awsOffline = []string{"AWS_ACCESS_KEY_ID=placeholder", "AWS_SECRET_ACCESS_KEY=placeholder", "AWS_EC2_METADATA_DISABLED=true",
+	"AWS_ENDPOINT_URL=http://127.0.0.1:9", "AWS_ENDPOINT_URL_STS=http://127.0.0.1:9"}
+
+// cloudVariables are the usual credentials and regions of runs, with values for [Extract].
+var cloudVariables = slices.Concat(awsOffline, []string{
+	"AWS_SESSION_TOKEN=placeholder", "AWS_REGION=us-east-1", "AWS_DEFAULT_REGION=us-east-1", "AWS_PROFILE=placeholder",
+	"AWS_ROLE_ARN=placeholder", "AWS_ROLE_SESSION_NAME=placeholder", "AWS_WEB_IDENTITY_TOKEN_FILE=/dev/null",
+	"AWS_CONFIG_FILE=/dev/null", "AWS_SHARED_CREDENTIALS_FILE=/dev/null",
+	"ARM_CLIENT_ID=placeholder", "ARM_CLIENT_SECRET=placeholder", "ARM_SUBSCRIPTION_ID=placeholder", "ARM_TENANT_ID=placeholder",
+	"ARM_USE_OIDC=true", "ARM_OIDC_TOKEN_FILE_PATH=/dev/null",
+	"AZURE_CLIENT_ID=placeholder", "AZURE_TENANT_ID=placeholder", "AZURE_FEDERATED_TOKEN_FILE=/dev/null",
+	"GOOGLE_CREDENTIALS=/dev/null", "GOOGLE_APPLICATION_CREDENTIALS=/dev/null", "GOOGLE_OAUTH_ACCESS_TOKEN=placeholder",
+	"GOOGLE_PROJECT=placeholder", "GOOGLE_REGION=us-central1", "GOOGLE_ZONE=us-central1-a",
+})
+
+func isCloudVariable(entry string) bool {
+	name, _, _ := strings.Cut(entry, "=")
+	return slices.ContainsFunc(cloudVariables, func(known string) bool { return strings.HasPrefix(known, name+"=") })
+}
+
+// describeEnvironment returns a digest of the significant variables besides the runner's
+// and the cloud variables, and whether there are any of the latter.
+func describeEnvironment(environ []string) (digest string, cloud bool) {
+	others := slices.DeleteFunc(slices.Clone(environ), func(entry string) bool { return isCloudVariable(entry) || setByRunner().MatchString(entry) })
+	return cacheKey("environment", significantVariables(others)...), slices.ContainsFunc(environ, isCloudVariable)
+}
+
+// extractionEnvironments returns environ without and with the cloud variables. The aws
+// provider requires no argument, so it can be kept offline in both.
+func extractionEnvironments(executable string, environ []string) (without, with []string) {
+	without = slices.DeleteFunc(append([]string{}, environ...), isCloudVariable)
+	with = slices.Concat(without, cloudVariables)
+	if isExecutableOf(executable, "aws") {
+		without = append(without, awsOffline...)
+	}
+	return without, with
 }

@@ -298,3 +298,17 @@ func TestChangedPackage(t *testing.T) {
 		t.Errorf("got the report %+v", r)
 	}
 }
+
+func TestProcessEndsWithConnection(t *testing.T) {
+	f := newFixture(t)
+	conn := f.dial(f.start())
+	// The open stream keeps the tool's client from closing an idle connection.
+	broker, err := conn.NewStream(f.Context(), &grpc.StreamDesc{ClientStreams: true, ServerStreams: true}, brokerMethod)
+	f.check(err)
+	f.mustCall(conn, methodsOf(6).configure)
+	f.check(conn.Close())
+	if err := broker.RecvMsg(new([]byte)); status.Code(err) == codes.Unimplemented || errors.Is(err, io.EOF) {
+		t.Errorf("the host ended the broker's stream: %v", err)
+	}
+	f.awaitNoProvider()
+}

@@ -23,7 +23,8 @@ import (
 type pool struct {
 	ctx         context.Context
 	pkg         Package
-	needsSchema bool // a new process must be asked for its schema before anything else
+	environ     []string // nil is this process's
+	needsSchema bool     // a new process must be asked for its schema before anything else
 
 	mu           sync.Mutex
 	unconfigured *process
@@ -72,7 +73,7 @@ func (p *pool) start() *process {
 	p.all = append(p.all, started)
 	go func(needsSchema bool) {
 		defer close(started.ready)
-		started.err = started.connect(p.ctx, p.pkg)
+		started.err = started.connect(p.ctx, p.pkg, p.environ)
 		if started.err == nil && needsSchema {
 			_, started.err = started.invoke(p.ctx, methodsOf(started.protocol).schema, nil)
 		}
@@ -86,6 +87,7 @@ type process struct {
 	calls  sync.WaitGroup // of connections that have borrowed it
 	crash  crashLog
 	failed atomic.Bool
+	exit   sync.Once
 
 	ready    chan struct{} // closed when the fields below are set
 	err      error
@@ -96,7 +98,7 @@ type process struct {
 }
 
 // connect starts the provider with the library and the settings that the tools use.
-func (p *process) connect(ctx context.Context, pkg Package) error {
+func (p *process) connect(ctx context.Context, pkg Package, environ []string) error {
 	if now, err := stampOf(pkg.Dir); err != nil || now.digest != pkg.Stamp {
 		return fmt.Errorf("%s changed after it was verified", pkg.Dir)
 	}
@@ -104,7 +106,7 @@ func (p *process) connect(ctx context.Context, pkg Package) error {
 	starting, kill := context.WithCancel(context.WithoutCancel(ctx))
 	defer context.AfterFunc(ctx, kill)()
 	cmd := exec.CommandContext(starting, pkg.Executable)
-	cmd.SysProcAttr = providerAttributes()
+	cmd.Env, cmd.SysProcAttr = environ, providerAttributes()
 	plugins := plugin.PluginSet{"provider": encodedPlugin{}}
 	p.client = plugin.NewClient(&plugin.ClientConfig{
 		HandshakeConfig:  handshake(),
@@ -112,6 +114,7 @@ func (p *process) connect(ctx context.Context, pkg Package) error {
 		AllowedProtocols: []plugin.Protocol{plugin.ProtocolGRPC},
 		AutoMTLS:         os.Getenv("TF_DISABLE_PLUGIN_TLS") == "",
 		Cmd:              cmd,
+		SkipHostEnv:      environ != nil,
 		Stderr:           &p.crash,
 		Logger:           hclog.New(&hclog.LoggerOptions{Level: hclog.Off, Output: io.Discard}),
 	})
@@ -150,8 +153,10 @@ func (p *process) invoke(ctx context.Context, method string, request []byte) (re
 	return response, err
 }
 
-// stop asks the provider to exit, and kills it if it does not.
-func (p *process) stop() {
+// stop asks the provider to exit, and kills it if it does not. Every call waits for that.
+func (p *process) stop() { p.exit.Do(p.terminate) }
+
+func (p *process) terminate() {
 	if <-p.ready; p.client != nil {
 		p.client.Kill()
 	}

@@ -61,18 +61,13 @@ func (p *proxy) start(ctx context.Context, request Request, used func() map[stri
 
 func (p *proxy) handle(method string, stream grpc.ServerStream) error {
 	c, known := stream.Context().Value(connectionKey{}).(*connection), methodsOf(p.schema.protocol)
-	switch {
-	case !strings.HasPrefix(method, "/tfplugin"): // the plugin library's own services, which are optional
-		return status.Error(codes.Unimplemented, method)
-	case method == known.schema:
-		return reply(stream, p.schema.types)
-	case method == known.identities && p.schema.hasIdentities:
-		return reply(stream, p.schema.identities)
-	case method == known.identities:
-		return status.Error(codes.Unimplemented, method)
-	case method == known.validate:
+	if answered, err := p.schema.answer(method, stream); answered {
+		return err
+	}
+	switch method {
+	case known.validate:
 		stream = validationStream{stream, c}
-	case method == known.configure:
+	case known.configure:
 		if err := c.acquire(stream.Context(), p.pool, known); err != nil {
 			return err
 		}
@@ -89,6 +84,27 @@ func (p *proxy) handle(method string, stream grpc.ServerStream) error {
 		return unavailable(err)
 	}
 	return forward(method, stream, target.conn)
+}
+
+// brokerMethod is a stream that the tool opens with each connection.
+const brokerMethod = "/plugin.GRPCBroker/StartStream"
+
+// answer handles the calls that need no provider.
+func (s schema) answer(method string, stream grpc.ServerStream) (answered bool, err error) {
+	switch known := methodsOf(s.protocol); {
+	case method == brokerMethod:
+		// After 30 minutes without an open call, the tool would replace its connection,
+		// and so lose its configured provider.
+		<-stream.Context().Done()
+		return true, nil
+	case method == known.schema:
+		return true, reply(stream, s.types)
+	case method == known.identities && s.hasIdentities:
+		return true, reply(stream, s.identities)
+	case method == known.identities, !strings.HasPrefix(method, "/tfplugin"): // the plugin library's own services are optional
+		return true, status.Error(codes.Unimplemented, method)
+	}
+	return false, nil
 }
 
 func unavailable(err error) error {
@@ -189,13 +205,24 @@ func (s validationStream) RecvMsg(message any) error {
 
 type connectionKey struct{}
 
-// A connectionTagger puts a [connection] into the context of its calls.
+// A connectionTagger puts a [connection] into the context of its calls, and ends its
+// process with it.
 type connectionTagger struct{}
 
 func (connectionTagger) TagConn(ctx context.Context, _ *stats.ConnTagInfo) context.Context {
 	return context.WithValue(ctx, connectionKey{}, &connection{})
 }
 
+func (connectionTagger) HandleConn(ctx context.Context, event stats.ConnStats) {
+	if _, ended := event.(*stats.ConnEnd); !ended {
+		return
+	}
+	go func() { // the server waits for this handler when it stops
+		if own := ctx.Value(connectionKey{}).(*connection).process(); own != nil {
+			own.stop()
+		}
+	}()
+}
+
 func (connectionTagger) TagRPC(ctx context.Context, _ *stats.RPCTagInfo) context.Context { return ctx }
-func (connectionTagger) HandleConn(context.Context, stats.ConnStats)                     {}
 func (connectionTagger) HandleRPC(context.Context, stats.RPCStats)                       {}

@@ -66,10 +66,9 @@ func PackageSize(dir string) int64 {
 	return s.size
 }
 
-// Verify checks the package in dir against the lock file, as the tool would. It reads
-// the package only if a file has changed since its checksum was cached.
-func (c Cache) Verify(ctx context.Context, lock Lock, dir string) (pkg Package, err error) {
-	pkg.Address = lock.Address
+// Inspect returns the directory, stamp and checksum of a package. It reads the package
+// only if a file has changed since its checksum was cached.
+func (c Cache) Inspect(ctx context.Context, dir string) (pkg Package, err error) {
 	if dir, err = filepath.Abs(dir); err != nil {
 		return pkg, err
 	}
@@ -81,10 +80,28 @@ func (c Cache) Verify(ctx context.Context, lock Lock, dir string) (pkg Package, 
 		return pkg, err
 	}
 	if pkg.Stamp, pkg.Hash = s.digest, string(c.read(s.digest)); pkg.Hash == "" {
-		if pkg.Hash, err = c.hashPackage(ctx, pkg.Dir, s); err != nil {
-			return pkg, err
-		}
+		pkg.Hash, err = c.hashPackage(ctx, pkg.Dir, s)
 	}
+	return pkg, err
+}
+
+// Record caches the checksum of a package that the caller has just verified.
+func (c Cache) Record(dir, hash string) {
+	dir, err := filepath.EvalSymlinks(dir)
+	if err != nil {
+		return
+	}
+	if s, err := stampOf(dir); err == nil {
+		c.write(s.digest, []byte(hash))
+	}
+}
+
+// Verify checks the package in dir against the lock file, as the tool would.
+func (c Cache) Verify(ctx context.Context, lock Lock, dir string) (pkg Package, err error) {
+	if pkg, err = c.Inspect(ctx, dir); err != nil {
+		return pkg, err
+	}
+	pkg.Address = lock.Address
 	if !slices.Contains(lock.Hashes, pkg.Hash) {
 		return pkg, errors.New("the package matches no h1 checksum in the lock file")
 	}
@@ -130,10 +147,16 @@ func (c Cache) lock(ctx context.Context) (unlock func()) {
 func findExecutable(dir, providerType string) (string, error) {
 	entries, err := os.ReadDir(dir)
 	for _, entry := range entries {
-		rest, ok := strings.CutPrefix(entry.Name(), "terraform-provider-"+providerType)
-		if ok && !entry.IsDir() && (rest == "" || rest[0] == '_' || rest[0] == '.') {
+		if !entry.IsDir() && isExecutableOf(entry.Name(), providerType) {
 			return filepath.Join(dir, entry.Name()), nil
 		}
 	}
 	return "", errors.Join(errors.New("the package has no executable"), err)
+}
+
+const executablePrefix = "terraform-provider-"
+
+func isExecutableOf(name, providerType string) bool {
+	rest, ok := strings.CutPrefix(name, executablePrefix+providerType)
+	return ok && (rest == "" || rest[0] == '_' || rest[0] == '.')
 }

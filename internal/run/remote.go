@@ -69,6 +69,15 @@ const (
 	FileEmergency     File = "emergency-state" // apply; goes to the stack's quarantine
 )
 
+// A HostUse says how a plan went with the provider host. It is "" if the host was off.
+type HostUse string
+
+// The uses.
+const (
+	HostEnabled  HostUse = "enabled"
+	HostBypassed HostUse = "bypassed" // the plan succeeded only without it
+)
+
 // A Snapshot identifies a state version. It is zero for a stack without state.
 type Snapshot struct {
 	api.State
@@ -120,6 +129,8 @@ type Remote struct {
 	Files                map[File]string   `json:"files"` // digests
 	Lock                 string            `json:"lock"`  // ID of the stack lock while the run holds it
 	Retries              int               `json:"retries"`
+
+	HostUse HostUse `json:"host_use,omitempty"`
 
 	PlanRunning bool   `json:"plan_running,omitempty"` // a runner has begun the plan and not ended it
 	Abandoned   string `json:"abandoned,omitempty"`    // why its rollout no longer needs the run

@@ -28,8 +28,8 @@ type Setup struct {
 	Private  string             // an existing directory to use instead of the stack's .assize; may be ""
 	Digests  *tofu.Digests      // shared by the stacks of a command; may be nil
 
-	// HostProviders allows the provider host. A remote run must not set it: its code could
-	// write the schemas that other runs read.
+	// HostProviders allows the provider host, with the user's cache. A remote run sets
+	// Session.Host instead, because its code must not write what other runs read.
 	HostProviders bool
 }
 

@@ -96,7 +96,7 @@ var meanings = map[string]string{
 	"modules.paths":                   "Globs of module directories, which are never discovered as stacks. Defaults to `modules/**`.",
 	"tool":                            "Tool that plans and applies. By default the stack's version file, lock file and state decide.",
 	"tool_version":                    "Version or constraint that the tool must meet. Overrides version files.",
-	"provider_host":                   "Whether local plans and applies use the provider host: `auto` for large providers, `on` for all. Runs on a server never do.",
+	"provider_host":                   "Whether plans and applies use the provider host: `auto` for large providers, `on` for all, `off` for none.",
 	"environments":                    "Environment names by `prefix`, `prefix:instance` or `:instance`.",
 	"backend_config":                  "`-backend-config` arguments for `init`: `name=value`, or a file relative to the root.",
 	"var_files":                       "`-var-file` arguments, relative to the stack directory.",

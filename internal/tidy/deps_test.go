@@ -132,7 +132,7 @@ var imports = []struct {
 
 	// Remote execution and forges.
 	{"internal/attempt/archive", "attempt tarwalk"},
-	{"internal/agent", "api api/v1 attempt attempt/archive diagnostic executable gate identity/mint lazy plan preview problem redact redact/hclmask repo repo/scan rootmodule run runner settings stack tofu toolchain toolchain/selection workload"},
+	{"internal/agent", "api api/v1 attempt attempt/archive diagnostic executable gate identity/mint lazy plan preview problem providerhost providerrpc redact redact/hclmask repo repo/scan rootmodule run runner settings stack tofu toolchain toolchain/selection workload"},
 	{"internal/actions", "api api/client agent attempt httpbind identity/mint problem run toolchain"},
 	{"internal/egress", "lazy"},
 	{"internal/forge/forgehttp", "api egress forge problem"},
@@ -141,7 +141,7 @@ var imports = []struct {
 	{"internal/forge/gitea", "api forge forge/forgehttp problem"},
 	{"internal/forge/github", "api forge forge/forgehttp problem"},
 	{"internal/sandbox", "egress lazy"},
-	{"internal/executor", "api api/client attempt attempt/archive executable httpbind identity identity/mint problem run sandbox toolchain"},
+	{"internal/executor", "api api/client attempt attempt/archive executable httpbind identity identity/mint problem providerhost run sandbox toolchain"},
 	{"internal/executor/executortest", "api/client api/v1 httpbind"},
 	{"internal/executor/daytona", "api attempt executable executor lazy loopback problem"},
 	{"internal/canary", "api api/v1 executor/daytona forge forge/gitea forge/github httpbind problem run"},
@@ -165,7 +165,7 @@ var imports = []struct {
 	{"internal/server/tfc", "api api/v1 attempt gate identity lazy problem report/page run server/control server/notify server/postgres server/unsupported state"},
 	{"internal/server/web", "api api/v1 forge forge/github gate identity lazy problem report report/graph report/group report/review run server/control server/postgres state state/statediff"},
 	{"internal/server/webhook", "api api/v1 forge problem rollout server/control server/postgres"},
-	{"internal/server/daemon", "api api/client attempt egress executable executor executor/daytona executor/kubernetes filelock forge forge/gitea forge/github identity kms lazy loopback machine policy problem run s3 sandbox server/artifact server/backup server/control server/dispatch server/federation server/httpapi server/postgres server/postgres/cluster server/pullrequest server/signin server/tfc server/web server/webhook toolchain"},
+	{"internal/server/daemon", "api api/client attempt egress executable executor executor/daytona executor/kubernetes filelock forge forge/gitea forge/github identity kms lazy loopback machine policy problem providerhost run s3 sandbox server/artifact server/backup server/control server/dispatch server/federation server/httpapi server/postgres server/postgres/cluster server/pullrequest server/signin server/tfc server/web server/webhook toolchain"},
 
 	// Entry points.
 	{"internal/doctor", "api local problem repo sandbox server/postgres server/postgres/cluster tofu"},

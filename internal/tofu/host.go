@@ -21,6 +21,12 @@ import (
 // without the host, which its show and apply then do not use either.
 const unhostedMarker = "assize-unhosted"
 
+// ErrHostBypassed is the reason not to use the host for a plan that had to be repeated.
+var ErrHostBypassed = errors.New("the plan succeeded only without it")
+
+// HostBypassed reports whether the last plan succeeded only without the host.
+func (s *Session) HostBypassed() bool { return exists(filepath.Join(s.DataDir(), unhostedMarker)) }
+
 // hostSymptom matches the errors that a missing or outdated schema or a lost provider can cause.
 var hostSymptom = lazy.Regexp(`(?i)schema|plugin|panic|instantiate provider|Provider produced|Missing required|Invalid provider configuration|Incorrect attribute value type|` +
 	`(Invalid|Unknown|Unsupported) (resource type|data source|ephemeral|action|list resource|provider function)|Function not found|` +
@@ -28,6 +34,7 @@ var hostSymptom = lazy.Regexp(`(?i)schema|plugin|panic|instantiate provider|Prov
 
 // run runs a command to its end, with the provider host where that saves time.
 func (s *Session) run(ctx context.Context, c call) (int, error) {
+	defer s.holdPackages()()
 	if s.Host == nil || c.script != "" {
 		return s.execute(ctx, c)
 	}
@@ -109,7 +116,7 @@ func (s *Session) repeatWithoutHost(ctx context.Context, c call, packages []prov
 	}
 	exit, err := s.execute(ctx, c)
 	if err == nil {
-		HostCache().ForgetSchemas(packages, s.environ(c))
+		s.Host.cache().ForgetSchemas(packages, s.environ(c))
 		_ = os.WriteFile(filepath.Join(s.DataDir(), unhostedMarker), nil, 0o600)
 	}
 	return exit, err
@@ -126,10 +133,15 @@ func (s *Session) startHost(ctx context.Context, c call) (*providerhost.Host, []
 	if len(packages) == 0 {
 		return nil, nil, err
 	}
-	if c.args[0] != "plan" && exists(filepath.Join(s.DataDir(), unhostedMarker)) {
-		return nil, nil, errors.New("the plan succeeded only without it")
+	if c.args[0] != "plan" && s.HostBypassed() {
+		return nil, nil, ErrHostBypassed
 	}
-	request := providerhost.Request{Packages: packages, Cache: HostCache(), Prestart: c.args[0] != "show"}
+	if c.args[0] == "plan" && !s.Host.stateRead {
+		quiet := *s
+		quiet.Err, quiet.Recorder = io.Discard, nil
+		_, _ = quiet.Snapshot(ctx) // without the state's types, the schemas stay complete
+	}
+	request := providerhost.Request{Packages: packages, Cache: s.Host.cache(), Prestart: c.args[0] != "show"}
 	modules := s.moduleDirs()
 	if plan := planOperand(c); plan != "" {
 		request.Types = &providerhost.TypeSources{Plan: plan, State: s.Host.stateTypes}
@@ -139,6 +151,11 @@ func (s *Session) startHost(ctx context.Context, c call) (*providerhost.Host, []
 	// A provisioner inherits the tool's environment. If it ran a tool, that would use this host too.
 	if c.survives && (modules == nil || (&providerhost.TypeSources{Modules: modules}).Mentions("local-exec")) {
 		return nil, nil, errors.New("the configuration has a local-exec provisioner")
+	}
+	if s.Host.Shared != nil {
+		for _, pkg := range packages {
+			request.Cache.Adopt(pkg, s.environ(c), func() *providerhost.SharedSchema { return s.Host.Shared(pkg) })
+		}
 	}
 	host, err := providerhost.Start(ctx, request, s.Dir, s.environ(c))
 	return host, packages, err

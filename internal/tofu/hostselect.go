@@ -17,6 +17,13 @@ const hostedSize = 100 << 20
 
 // Hosting lets the commands of one stack use the provider host.
 type Hosting struct {
+	// Cache replaces the user's. A remote run has one of its own.
+	Cache providerhost.Cache
+	// Shared returns a package's schema from the server, or nil. It may itself be nil.
+	Shared func(providerhost.Package) *providerhost.SharedSchema
+	// Refusal is a reason not to use the host, which is reported where it would gain.
+	Refusal error
+
 	mode       string // auto, on or off
 	reattached bool   // the user runs providers of their own
 
@@ -32,6 +39,13 @@ func NewHosting(mode string, tool Tool) *Hosting {
 
 // HostCache returns the provider host's cache, or "" if there is no usable one.
 func HostCache() providerhost.Cache { return providerhost.Cache(CacheDir("provider-host")) }
+
+func (h *Hosting) cache() providerhost.Cache {
+	if h.Cache != "" {
+		return h.Cache
+	}
+	return HostCache()
+}
 
 func (s *Session) providersDir() string { return filepath.Join(s.DataDir(), "providers") }
 
@@ -77,7 +91,7 @@ func (s *Session) hostedPackages(ctx context.Context, roots ...string) (packages
 		return nil, err
 	}
 	for i, lock := range locks {
-		pkg, err := HostCache().Verify(ctx, lock, dirs[i])
+		pkg, err := s.Host.cache().Verify(ctx, lock, dirs[i])
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", lock.Address, err)
 		}
@@ -89,11 +103,13 @@ func (s *Session) hostedPackages(ctx context.Context, roots ...string) (packages
 // checkHostable returns the reason why the host could change the result.
 func (s *Session) checkHostable() error {
 	switch {
+	case s.Host.Refusal != nil:
+		return s.Host.Refusal
 	case !providerhost.Supported:
 		return errors.New("it needs Linux")
 	case s.Host.reattached:
 		return errors.New(providerrpc.Variable + " is set")
-	case HostCache() == "":
+	case s.Host.cache() == "":
 		return errors.New("there is no cache directory; set XDG_CACHE_HOME")
 	case s.Host.mode != "on" && !s.Tool.isOriginal():
 		return fmt.Errorf("%s may be a wrapper that changes the providers' environment; if it is not, set provider_host to on", s.Tool.Path)

@@ -13,6 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/filelock"
 	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/providerhost"
 )
 
 // This file shares the providers of many stacks. The tools have a cache for
@@ -48,6 +49,36 @@ func (t Tool) PluginCache() string {
 		return ""
 	}
 	return CacheDir("plugins")
+}
+
+// DownloadCache returns Assize's own provider cache, which need not exist. A cache that
+// the user names is never pruned.
+func DownloadCache() providerhost.PackageCache {
+	cache := providerhost.PackageCache{Pattern: "*/*/*/*/*_*", Size: providerhost.PackageCacheSize}
+	if caches, err := os.UserCacheDir(); err == nil {
+		cache.Dir = filepath.Join(caches, "assize", "plugins")
+	}
+	return cache
+}
+
+// holdPackages keeps the locked providers from being pruned, until release is called.
+func (s *Session) holdPackages() (release func()) {
+	var held []func()
+	for _, p := range s.lockedPackages() {
+		held = append(held, providerhost.Hold(filepath.Join(s.providersDir(), p)))
+		if s.Plugins == "" || s.Plugins != DownloadCache().Dir {
+			continue
+		}
+		dir := filepath.Join(s.Plugins, p)
+		if info, err := os.Lstat(dir); err == nil && info.IsDir() { // a link leads into a mirror
+			providerhost.MarkUsed(dir)
+		}
+	}
+	return func() {
+		for _, release := range held {
+			release()
+		}
+	}
 }
 
 var cacheSetting = lazy.Regexp(`(?m)^\s*plugin_cache_dir\s*=\s*"([^"\\]+)"`)
@@ -86,6 +117,7 @@ func absoluteDir(dir string) string {
 type shelf struct {
 	cache, path string
 	providers   string // where the tool links to it
+	bounded     bool   // the cache is Assize's own
 	lock        *os.File
 	unlock      func() // of the cache, which is held while something is fetched
 }
@@ -100,7 +132,8 @@ func (s *Session) shelve(ctx context.Context) (*shelf, error) {
 	if err != nil {
 		return nil, nil
 	}
-	f := &shelf{cache: cache, providers: filepath.Join(s.DataDir(), "providers"), unlock: func() {}}
+	f := &shelf{cache: cache, providers: filepath.Join(s.DataDir(), "providers"), bounded: s.Plugins == DownloadCache().Dir, unlock: func() {}}
+	defer s.holdPackages()()
 	packages := s.lockedPackages()
 	// Whoever has to fetch what another one is fetching waits for it. Without a
 	// lock file the tools fetch everything anyway.
@@ -180,6 +213,7 @@ func (f *shelf) keep(ctx context.Context) error {
 		return fmt.Errorf("cannot add providers to the cache: %w", err)
 	}
 	defer unlock()
+	added := false
 	for _, path := range packagesIn(f.path) {
 		rel, err := filepath.Rel(f.path, path)
 		if err != nil {
@@ -191,6 +225,10 @@ func (f *shelf) keep(ctx context.Context) error {
 		}
 		_ = os.Remove(to)       // a link into a mirror that has moved
 		_ = os.Rename(path, to) // on failure, the next init fetches it again
+		added = true
+	}
+	if f.bounded && added {
+		_, _ = DownloadCache().Prune(providerhost.CacheAge) // the next download tries again
 	}
 	return nil
 }

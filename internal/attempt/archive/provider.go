@@ -38,6 +38,12 @@ func ProviderDigest(checksum string) string {
 	return hex.EncodeToString(sum)
 }
 
+// ProviderChecksum is the inverse of [ProviderDigest].
+func ProviderChecksum(digest string) string {
+	sum, _ := hex.DecodeString(digest) // the checksum of an invalid digest matches nothing
+	return "h1:" + base64.StdEncoding.EncodeToString(sum)
+}
+
 // HashProvider returns the digest of an unpacked provider.
 func HashProvider(dir string) (string, error) {
 	checksum, err := dirhash.HashDir(dir, "", dirhash.Hash1)

@@ -49,7 +49,7 @@ func (c *Control) OpenSession(ctx context.Context, bootstrap identity.Token, s a
 	}
 	m := attempt.Manifest{Attempt: a.ID, Run: r.ID, Phase: a.Phase, Deadline: a.Deadline, Organisation: r.Organisation.Name, Project: r.Stack.Above.Name,
 		Stack: r.Stack.Name, StackID: r.Stack.ID, Directory: r.Provenance.Source.WorkingDirectory, Request: r.Request, Tool: executorTool(r), Files: maps.Clone(r.Files)}
-	m.ToolChoice = r.ToolChoice
+	m.ToolChoice, m.ProviderHost, m.HostUse = r.ToolChoice, c.runs.ProviderHost, r.HostUse
 	maps.DeleteFunc(m.Files, func(f run.File, _ string) bool { return !slices.Contains(inputs, f) })
 	if r.Rollout != nil {
 		m.Repository = &attempt.Repository{Key: r.Rollout.Key, Mode: r.Rollout.Mode, Branch: r.Rollout.Branch, LocalStates: map[string]string{}}
@@ -61,6 +61,8 @@ func (c *Control) OpenSession(ctx context.Context, bootstrap identity.Token, s a
 	}
 	if a.Phase != run.PhasePolicy {
 		m.Inputs, err = c.runInputs(ctx, r)
+	} else if s.Extracts && r.HostUse != "" && c.runs.ProviderHost != "off" {
+		m.Extract, err = c.store.AssignExtraction(ctx, a)
 	}
 	return m, err
 }
@@ -172,12 +174,17 @@ func (c *Control) EndAttempt(ctx context.Context, a postgres.Attempt, result att
 			}
 			return nil
 		})
+	case result.Extracted && result.Outcome == run.OutcomeSucceeded && a.Phase == run.PhasePolicy:
+		err = c.store.EndExtraction(ctx, a)
 	case result.Outcome != run.OutcomeSucceeded || a.Phase == run.PhaseApply:
 		return c.store.EndAttempt(ctx, a, result.Outcome, result.Error, report)
 	case a.Phase == run.PhasePlan:
 		_, err = c.store.ChangeAttempt(ctx, a, func(r *postgres.Run, by run.Actor) error {
 			if r.HasChanges = result.Changes; r.Rollout != nil {
 				r.Rollout.OwnBackend = result.OwnBackend
+			}
+			if r.HostUse = ""; result.HostUse == run.HostEnabled || result.HostUse == run.HostBypassed {
+				r.HostUse = result.HostUse
 			}
 			r.RecordReport(report)
 			if err := recordFlags(r, result.Flags); err != nil {

@@ -1,6 +1,7 @@
 package control
 
 import (
+	"bytes"
 	"context"
 	"io"
 
@@ -64,4 +65,20 @@ func (c *Control) OpenProvider(ctx context.Context, a postgres.Attempt, digest s
 		}
 	}
 	return nil, problem.New(api.NotFound, "the run has no such provider package").WithHint("start a new run")
+}
+
+// StoreSchema stores the schema that an attempt was told to extract.
+func (c *Control) StoreSchema(ctx context.Context, a postgres.Attempt, digest string, body io.Reader) error {
+	tooLarge := problem.New(api.TooLarge, "the provider's schema exceeds %d MiB", attempt.SchemaMax>>20)
+	content, err := io.ReadAll(&limit{from: body, left: attempt.SchemaMax, over: tooLarge})
+	if err != nil {
+		return err
+	}
+	return c.store.StoreSchema(ctx, a, digest, content)
+}
+
+// OpenSchema opens the schema of a provider package, if the attempt may rely on one.
+func (c *Control) OpenSchema(ctx context.Context, a postgres.Attempt, digest string) (io.ReadCloser, error) {
+	content, err := c.store.Schema(ctx, a, digest)
+	return io.NopCloser(bytes.NewReader(content)), err
 }

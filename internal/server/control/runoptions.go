@@ -15,6 +15,7 @@ type RunOptions struct {
 	URL                  string // of the server, without a trailing slash
 	Engines              []policy.Engine
 	DefaultExecutionMode string            // of new stacks that inherit none
+	ProviderHost         string            // auto, on or off
 	Stopping             <-chan struct{}   // closed at shutdown, to end long polls
 	Outbound             http.RoundTripper // for URLs that users configure
 	Forges               *Forges

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/pem"
 	"log/slog"
+	"math"
 	"net"
 	"net/url"
 	"os"
@@ -16,12 +17,19 @@ import (
 	"github.com/assize-iac/assize/internal/egress"
 	"github.com/assize-iac/assize/internal/executor"
 	"github.com/assize-iac/assize/internal/executor/daytona"
+	"github.com/assize-iac/assize/internal/providerhost"
 	"github.com/assize-iac/assize/internal/sandbox"
 	"github.com/assize-iac/assize/internal/toolchain"
 )
 
 // SandboxDir returns the directory of a server's or an agent's sandboxes.
 func SandboxDir(data string) string { return filepath.Join(data, "runs", "sandboxes") }
+
+// ProviderCache returns the providers in a server's or an agent's data directory. It has
+// no size limit, which only that process knows.
+func ProviderCache(data string) providerhost.PackageCache {
+	return executor.ProviderCache(filepath.Dir(SandboxDir(data)), math.MaxInt64)
+}
 
 // An executorProcess describes the server or agent in which an executor runs.
 type executorProcess struct {
@@ -36,7 +44,7 @@ type executorProcess struct {
 func (s *ExecutorSettings) newExecutor(ctx context.Context, p executorProcess) (e *executor.Executor, err error) {
 	e = &executor.Executor{Queue: p.queue, Log: p.log, Shared: s.Executor != executorLocal, HoldSlots: s.Executor == executorDaytona, EndsSandboxes: endsContainer(),
 		Worker:    attempt.Worker{Placement: executor.Platform, Capacity: s.Capacity, Timeout: int(s.Timeout.Seconds())},
-		Bootstrap: attempt.Bootstrap{Server: p.url, CA: p.ca, ToolMirror: s.ToolMirror, ToolKeyring: s.ToolKeyring, ProviderMirror: s.ProviderMirror}}
+		Bootstrap: attempt.Bootstrap{Server: p.url, CA: p.ca, ToolMirror: s.ToolMirror, ToolKeyring: s.ToolKeyring, ProviderMirror: s.ProviderMirror, ProviderHost: s.ProviderHost}}
 	switch s.Executor {
 	case executorLocal:
 		e.Backend, err = s.localBackend(p)
@@ -76,7 +84,7 @@ func (s *ExecutorSettings) localBackend(p executorProcess) (*executor.Local, err
 		}
 	}
 	dir := filepath.Dir(box.Dir)
-	return &executor.Local{Source: p.queue, Sandboxes: sandbox.New(box), Dir: dir, Log: p.log,
+	return &executor.Local{Source: p.queue, Sandboxes: sandbox.New(box), Dir: dir, CacheSize: int64(s.ProviderCache) << 20, Log: p.log,
 		Tools: toolchain.New(toolchain.Options{Dir: filepath.Join(dir, "tools"), Mirror: s.ToolMirror, Keyring: s.ToolKeyring,
 			Warn: func(text string) { p.log.Warn(text) }})}, nil
 }

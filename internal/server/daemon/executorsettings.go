@@ -17,6 +17,7 @@ import (
 	"github.com/assize-iac/assize/internal/loopback"
 	"github.com/assize-iac/assize/internal/machine"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/providerhost"
 	"github.com/assize-iac/assize/internal/sandbox"
 	"github.com/assize-iac/assize/internal/toolchain"
 )
@@ -33,6 +34,8 @@ type ExecutorSettings struct {
 	ToolMirror     string
 	ToolKeyring    string // after check, the key itself
 	ProviderMirror string
+	ProviderHost   string
+	ProviderCache  int // MiB
 	Kubernetes     kubernetes.Options
 	Daytona        daytona.Options
 }
@@ -82,6 +85,7 @@ func (s *ExecutorSettings) chooseCapacity() {
 
 func defaultExecutorSettings() ExecutorSettings {
 	return ExecutorSettings{Executor: executorLocal, Capacity: automaticCapacity, Timeout: 2 * time.Hour, Memory: sandbox.DefaultMemory >> 20, Processes: sandbox.DefaultProcesses,
+		ProviderHost: "auto", ProviderCache: providerhost.PackageCacheSize >> 20,
 		Kubernetes: kubernetes.Options{StartTimeout: kubernetes.DefaultStartTimeout}}
 }
 
@@ -97,6 +101,8 @@ func (s *ExecutorSettings) table() []Setting {
 		{Flag: "tool-mirror", Value: textValue{&s.ToolMirror, "URL"}, Meaning: "mirror of OpenTofu and Terraform releases", Default: "the official releases"},
 		{Flag: "tool-keyring", Value: textValue{&s.ToolKeyring, "FILE"}, Meaning: "require signatures on --tool-mirror: by this OpenPGP public key or the vendors', or with \"official\" only the vendors'", Default: "check those that exist"},
 		{Flag: "provider-mirror", Value: textValue{&s.ProviderMirror, "LOCATION"}, Meaning: "provider mirror for runs: a directory or an https:// URL", Default: "the providers' registries"},
+		{Flag: "provider-host", Value: textValue{&s.ProviderHost, "MODE"}, Meaning: "provider host for runs: auto or on, which a stack can override, or off for all"},
+		{Flag: "provider-cache-size", Value: numberValue{&s.ProviderCache}, Meaning: "size limit of the providers that local sandboxes share, in MiB"},
 	}
 	return slices.Concat(all, kubernetesSettings(&s.Kubernetes), s.daytonaTable())
 }
@@ -140,6 +146,12 @@ func (s *ExecutorSettings) check(command string) error {
 		return invalid("--run-timeout %s: must be at least 1s", s.Timeout)
 	case s.Memory < 128 || s.Memory > 1<<24 || s.Processes < 64:
 		return invalid("--run-memory %d or --run-processes %d: a sandbox needs 128 MiB to 16 TiB and at least 64 processes", s.Memory, s.Processes)
+	case !slices.Contains([]string{"auto", "on", "off"}, s.ProviderHost):
+		return invalid("--provider-host %q: must be auto, on or off", s.ProviderHost)
+	case s.ProviderCache < 1 || s.ProviderCache > 1<<24:
+		return invalid("--provider-cache-size %d: must be 1 MiB to 16 TiB", s.ProviderCache)
+	case s.Executor != executorLocal && s.ProviderCache != providerhost.PackageCacheSize>>20:
+		return invalid("--provider-cache-size: needs --executor local")
 	case s.ToolMirror != "" && !mirrorURL(s.ToolMirror):
 		return invalid("--tool-mirror: must be an https:// URL without credentials")
 	case s.ProviderMirror == "" || mirrorURL(s.ProviderMirror):

@@ -24,7 +24,7 @@ func (s *Server) startRuns(ctx context.Context) error {
 	stopping := make(chan struct{})
 	s.http.RegisterOnShutdown(sync.OnceFunc(func() { close(stopping) }))
 	s.control.ConfigureRuns(control.RunOptions{URL: s.URL(), Engines: o.Engines, DefaultExecutionMode: o.DefaultMode, Stopping: stopping, Outbound: allow,
-		Observe: s.observeRuns(), Forges: s.startForges(ctx, allow)})
+		ProviderHost: o.ProviderHost, Observe: s.observeRuns(), Forges: s.startForges(ctx, allow)})
 	changes, err := s.store.TakeModeChanges(ctx)
 	if err != nil {
 		return err

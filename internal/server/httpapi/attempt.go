@@ -56,6 +56,12 @@ func (s *server) runnerRoutes() map[string]func(context.Context, runnerCall) (an
 		attempt.ProviderDownloadRoute: func(ctx context.Context, r runnerCall) (any, error) {
 			return c.OpenProvider(ctx, r.attempt, r.PathValue("digest"))
 		},
+		attempt.SchemaUploadRoute: func(ctx context.Context, r runnerCall) (any, error) {
+			return nothing{}, c.StoreSchema(ctx, r.attempt, r.PathValue("digest"), r.Body)
+		},
+		attempt.SchemaDownloadRoute: func(ctx context.Context, r runnerCall) (any, error) {
+			return c.OpenSchema(ctx, r.attempt, r.PathValue("digest"))
+		},
 		attempt.LogRoute: func(ctx context.Context, r runnerCall) (any, error) {
 			sequence, err := strconv.ParseInt(r.PathValue("sequence"), 10, 64)
 			if err != nil {

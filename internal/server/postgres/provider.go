@@ -55,12 +55,13 @@ func (s *Store) UseProvider(ctx context.Context, a Attempt, p ProviderPackage) e
 }
 
 const sqlAttemptProviders = `
-	SELECT digest, artifact FROM run_providers WHERE run = CASE WHEN @plan THEN (
+	SELECT digest, artifact FROM run_providers WHERE run = @run
+	UNION SELECT digest, artifact FROM run_providers WHERE @plan AND run = (
 		SELECT id FROM (SELECT id, position FROM runs WHERE stack = @stack ORDER BY position DESC LIMIT 20) recent
-		WHERE EXISTS (SELECT FROM run_providers WHERE run = recent.id) ORDER BY position DESC LIMIT 1) ELSE @run END`
+		WHERE EXISTS (SELECT FROM run_providers WHERE run = recent.id) ORDER BY position DESC LIMIT 1)`
 
 // AttemptProviders returns the packages of an attempt's run. A plan has yet to select
-// its own, and gets those that the stack used last.
+// its own, and also gets those that the stack used last.
 func (s *Store) AttemptProviders(ctx context.Context, a Attempt) ([]ProviderPackage, error) {
 	return queryRows(ctx, s, sqlAttemptProviders, pgx.NamedArgs{"run": a.Run, "stack": a.Stack, "plan": a.Phase == run.PhasePlan}, pgx.RowToStructByPos[ProviderPackage])
 }

@@ -523,6 +523,14 @@ TABLE projects
   CONSTRAINT projects_settings_check CHECK ((jsonb_typeof(settings) = 'object'::text))
   CONSTRAINT projects_stacks_check CHECK ((stacks >= 0))
   CREATE UNIQUE INDEX projects_name ON public.projects USING btree (organisation, lower(name))
+TABLE provider_schemas
+  organisation text NOT NULL
+  digest text NOT NULL
+  queue text NOT NULL
+  content bytea NOT NULL
+  checksum bytea NOT NULL
+  created_at timestamp with time zone NOT NULL DEFAULT now()
+  CONSTRAINT provider_schemas_pkey PRIMARY KEY (organisation, digest, queue)
 TABLE repositories
   id text NOT NULL
   organisation text NOT NULL
@@ -628,6 +636,7 @@ TABLE run_attempts
   opened_at timestamp with time zone
   granted_at timestamp with time zone
   cleaned_at timestamp with time zone
+  extracts text
   CONSTRAINT run_attempts_bootstrap_digest_key UNIQUE (bootstrap_digest)
   CONSTRAINT run_attempts_dispatch_fkey FOREIGN KEY (dispatch) REFERENCES dispatches(id) ON DELETE SET NULL
   CONSTRAINT run_attempts_id_check CHECK ((id ~ '^att_[0-9A-Za-z]{22}$'::text))

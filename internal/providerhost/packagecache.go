@@ -1,0 +1,98 @@
+package providerhost
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/assize-iac/assize/internal/filelock"
+)
+
+const (
+	// PackageCacheSize is the default bound of a [PackageCache], in bytes.
+	PackageCacheSize = 20 << 30
+	// recentUse is how long the size limit spares a package, which nothing holds between
+	// two commands of a stack.
+	recentUse = time.Hour
+)
+
+// A PackageCache is a directory of unpacked providers. The modification time of a
+// package's directory is its last use.
+type PackageCache struct {
+	Dir     string
+	Pattern string // matches the packages in Dir
+	Size    int64
+}
+
+// MarkUsed records a package's use, and reports whether it exists.
+func MarkUsed(dir string) bool { return os.Chtimes(dir, time.Time{}, time.Now()) == nil }
+
+// Hold keeps [PackageCache.Prune] from removing a package, until release is called or
+// the process ends. It needs only read access.
+func Hold(dir string) (release func()) {
+	if runtime.GOOS == "windows" { // where init could not replace an open directory
+		return func() {}
+	}
+	f, err := os.Open(dir)
+	if err != nil {
+		return func() {}
+	}
+	_ = filelock.TryLock(f, filelock.Shared) // without it, the time of last use still counts
+	return func() { _ = f.Close() }
+}
+
+func isHeld(dir string) bool {
+	f, err := os.Open(dir)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	return errors.Is(filelock.TryLock(f, filelock.Exclusive), filelock.ErrLocked)
+}
+
+// RemovePackage renames a package first, so that nothing finds a part of it.
+func RemovePackage(dir string) error {
+	removed := strings.TrimSuffix(dir, "~") + "~"
+	if removed != dir {
+		_ = os.RemoveAll(removed) // left by an interrupted removal
+		if err := os.Rename(dir, removed); err != nil {
+			return err
+		}
+	}
+	return os.RemoveAll(removed)
+}
+
+// Prune removes the packages that were not used within age, and the least recently used
+// ones beyond the size limit. It keeps those that are held, and links to a mirror.
+func (c PackageCache) Prune(age time.Duration) (p Pruned, err error) {
+	type entry struct {
+		dir  string
+		used time.Time
+	}
+	var entries []entry
+	names, _ := fs.Glob(os.DirFS(c.Dir), c.Pattern)
+	for _, name := range names {
+		dir := filepath.Join(c.Dir, name)
+		if info, err := os.Lstat(dir); err == nil && info.IsDir() {
+			entries = append(entries, entry{dir, info.ModTime()})
+		}
+	}
+	slices.SortFunc(entries, func(a, b entry) int { return b.used.Compare(a.used) })
+	for _, e := range entries {
+		size, idle := PackageSize(e.dir), max(0, time.Since(e.used))
+		unpacking := strings.HasPrefix(filepath.Base(e.dir), "tmp-") && idle < recentUse
+		if wanted := idle < age && (idle < recentUse || p.KeptBytes+size <= c.Size); wanted || unpacking || isHeld(e.dir) {
+			p.Kept, p.KeptBytes = p.Kept+1, p.KeptBytes+size
+		} else if failure := RemovePackage(e.dir); failure == nil {
+			p.Removed, p.RemovedBytes = p.Removed+1, p.RemovedBytes+size
+		} else if !errors.Is(failure, fs.ErrNotExist) {
+			err = failure
+		}
+	}
+	return p, err
+}
