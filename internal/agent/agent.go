@@ -124,7 +124,7 @@ func (j *job) run() (err error) {
 		err = errors.New(j.boot.StopReason)
 	}
 	j.result.Error = describe(err, j.secrets)
-	j.result.Report = j.stack.Report()
+	j.result.Report = j.result.Report.Merge(j.stack.Report())
 	return j.server.call(attempt.ResultRoute, j.result, nil)
 }
 

@@ -10,7 +10,9 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/internal/redact/hclmask"
+	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/tofu"
 	"github.com/assize-iac/assize/internal/toolchain/selection"
 )
 
@@ -63,6 +65,9 @@ func (j *job) plan(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := j.detectStateUpdate(ctx, saved); err != nil {
+		return err
+	}
 	if err := j.postPlan(ctx); err != nil {
 		return err
 	}
@@ -82,6 +87,22 @@ func (j *job) runPlan(ctx context.Context) (changes bool, err error) {
 		return j.planPreview(ctx, flags)
 	}
 	return j.session.Plan(ctx, j.planFile(), flags)
+}
+
+// detectStateUpdate finds out whether a plan without changes has to be applied all the same.
+func (j *job) detectStateUpdate(ctx context.Context, saved []byte) (err error) {
+	if j.result.Changes || j.Request.PlanOnly {
+		return nil
+	}
+	if j.planKey != "" {
+		if saved, err = rootmodule.DecryptPlan(saved, j.Run, j.planKey); err != nil {
+			return fmt.Errorf("cannot decrypt the plan: %w", err)
+		}
+	}
+	if j.result.UpdatesState, err = j.session.UpdatesState(ctx, saved); j.result.UpdatesState {
+		j.reportWarning("Only the state changes", tofu.StateUpdateNote)
+	}
+	return err
 }
 
 func (j *job) readPlanFile() ([]byte, error) {

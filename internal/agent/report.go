@@ -5,6 +5,7 @@ import (
 	"errors"
 	"path/filepath"
 
+	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/runner"
@@ -21,4 +22,11 @@ func (j *job) recordApply(ctx context.Context, saved *runner.Saved, document []b
 	if p, err := plan.Decode(document); err == nil { // the server has decoded it before
 		j.stack.RecordApply(ctx, saved, p, applyErr, !errors.As(applyErr, new(uncertainError)))
 	}
+}
+
+// reportWarning adds a warning to the log and to the report, which pull requests show.
+func (j *job) reportWarning(summary, detail string) {
+	j.warn(summary + ". " + detail)
+	warning := api.Diagnostic{Severity: "warning", Step: "plan", Summary: summary, Detail: j.secrets.Text(detail)}
+	j.result.Report.Diagnostics = append(j.result.Report.Diagnostics, warning)
 }

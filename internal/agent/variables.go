@@ -109,7 +109,7 @@ func variableValue(v attempt.Variable) (ctyjson.SimpleJSONValue, error) {
 	if !v.HCL {
 		return value, nil
 	}
-	expression, diags := hclsyntax.ParseExpression([]byte(v.Value+"\n"), v.Key, hcl.InitialPos)
+	expression, diags := hclsyntax.ParseExpression(quoteForKeys([]byte(v.Value+"\n")), v.Key, hcl.InitialPos)
 	if !diags.HasErrors() {
 		value.Value, diags = expression.Value(nil)
 	}
@@ -117,4 +117,18 @@ func variableValue(v attempt.Variable) (ctyjson.SimpleJSONValue, error) {
 		return value, fmt.Errorf("invalid HCL in variable %q: %s; use a literal value and quote its strings", v.Key, diags[0].Summary)
 	}
 	return value, nil
+}
+
+// quoteForKeys quotes the object key for. The CLIs send it bare, which HCL reads as the
+// start of a for expression.
+func quoteForKeys(source []byte) (quoted []byte) {
+	tokens, _ := hclsyntax.LexExpression(source, "", hcl.InitialPos) // the parser reports errors
+	copied := 0
+	for i := 1; i < len(tokens); i++ {
+		if key := tokens[i-1]; key.Type == hclsyntax.TokenIdent && string(key.Bytes) == "for" && tokens[i].Type == hclsyntax.TokenEqual {
+			quoted = append(append(quoted, source[copied:key.Range.Start.Byte]...), `"for"`...)
+			copied = key.Range.End.Byte
+		}
+	}
+	return append(quoted, source[copied:]...)
 }

@@ -152,6 +152,9 @@ type Result struct {
 	Error   string      `json:"error"`   // one redacted sentence with the next step
 	Changes bool        `json:"changes"` // the plan's detailed exit code was 2
 
+	// UpdatesState means that a plan without changes would still update the state's metadata.
+	UpdatesState bool `json:"updates_state,omitempty"`
+
 	// Flags are those that the plan was made with; nil from a runner of an earlier release.
 	Flags *plan.Flags `json:"flags,omitempty"`
 

@@ -231,7 +231,7 @@ func conclusion(m local.PlanResult, file string, o planOptions) string {
 		said = "passed " + problem.Count(n, "policy", "policies")
 	}
 	next := "There is nothing to apply."
-	if m.Changes {
+	if m.NeedsApply() {
 		next = "Next: " + applying(o.out, o.at.named()) + o.apply
 	}
 	return fmt.Sprintf("The plan is saved in %s; %s.\n%s", file, said, next)

@@ -17,6 +17,7 @@ import (
 	"github.com/assize-iac/assize/internal/runner"
 	"github.com/assize-iac/assize/internal/spec"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/tofu"
 )
 
 // PlanOptions configure a plan.
@@ -44,8 +45,13 @@ type PlanResult struct {
 	Voided      bool   // an earlier saved plan was removed
 	EmptyReason string // why no policy applied, if none did
 
+	UpdatesState bool // without Changes; see [runner.Planned]
+
 	states stack.Observed
 }
+
+// NeedsApply reports whether applying the plan would have an effect.
+func (p PlanResult) NeedsApply() bool { return p.Changes || p.UpdatesState }
 
 // Plan plans the stack, evaluates the plan and saves it with a warrant. The old plan is
 // removed first, and policies are compiled before the tool starts
@@ -84,6 +90,9 @@ func (j *Job) plan(ctx context.Context, o PlanOptions) (r PlanResult, err error)
 	defer planned.Close()
 	for _, warning := range append(planned.Warnings, j.freshness.Warning(j.Key.String())) {
 		j.warn(warning)
+	}
+	if r.UpdatesState = planned.UpdatesState; r.UpdatesState {
+		j.warn(tofu.StateUpdateNote)
 	}
 	r.states = j.Stack.ObservedStates(planned)
 	planned.Binding.Rollout, planned.Binding.RolloutVersion = rolloutID, version
@@ -173,7 +182,7 @@ func (p PlanResult) stackResult() api.StackResult {
 	switch {
 	case p.Status == run.Conditional:
 		r.Status = api.StackConditional
-	case p.Changes:
+	case p.NeedsApply():
 		r.Status = api.StackPlanned
 	}
 	switch {

@@ -38,7 +38,7 @@ func (j *Job) replan(ctx context.Context, reviewed *plan.Plan, inputs api.Bindin
 	if !difference.Equal {
 		j.notify(Compared{difference})
 	}
-	if err := cmp.Or(err, mismatch); err != nil || !planned.Changes {
+	if err := cmp.Or(err, mismatch); err != nil || !planned.NeedsApply() {
 		return r, err
 	}
 	if err := run.CompareKnownOutputs(inputs, planned.Warrant.Binding); err != nil {
@@ -61,7 +61,7 @@ func (j *Job) planDeferred(ctx context.Context, last api.StackResult, o ApplyOpt
 	if planned.Plan == nil && problem.Code(err) == api.Refused {
 		return last, err // still deferred, so that the next apply can supply a missing variable
 	}
-	if err == nil && planned.Changes {
+	if err == nil && planned.NeedsApply() {
 		err = problem.New(api.Refused, "this deferred stack is now planned and needs confirmation").
 			WithHint("review it with assize show %s, then run assize apply again", j.Key)
 	}

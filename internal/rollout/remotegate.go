@@ -103,7 +103,10 @@ func (r *Remote) ReviewRefusals(people People, pr forge.PullRequest, defaultBran
 }
 
 // StackRefusals are the last three layers, which need no facts from the forge.
-func (r *Remote) StackRefusals() []api.Refusal {
+func (r *Remote) StackRefusals() []api.Refusal { return r.StackRefusalsFor(r.Selected) }
+
+// StackRefusalsFor is [Remote.StackRefusals] for an apply of the selected stacks.
+func (r *Remote) StackRefusalsFor(selected []string) []api.Refusal {
 	var out refusals
 	if r.Error != "" {
 		out.add(LayerPlan, "", "%s", r.Error)
@@ -111,7 +114,8 @@ func (r *Remote) StackRefusals() []api.Refusal {
 	if r.Stale {
 		out.add(LayerPlan, "wait for the new plans", "the plans are out of date")
 	}
-	out.about(r.Keys(api.StackFailed, v1.StackUncertain), LayerPlan, "failed", "plan again")
+	unrelated := r.unrelatedFailure(selected)
+	out.about(r.keys(func(m *Member) bool { return m.Is(api.StackFailed, v1.StackUncertain) && !unrelated(m) }), LayerPlan, "failed", "plan again")
 	out.about(r.keys(func(m *Member) bool { return m.Behind }), LayerPlan, "the branch is behind its base for", "merge or rebase onto the default branch")
 	if len(r.Unapplied()) > 0 { // requirements and locks go by key
 		out.about(r.keys(func(m *Member) bool { return m.MovedFrom != "" }), LayerPlan, "another stack of the default branch has the state of",
@@ -147,12 +151,7 @@ func (r *Remote) StartRefusals(selected []string) []api.Refusal {
 		return out
 	}
 	out.about(r.Keys(v1.StackPending, v1.StackPlanning), LayerPlan, fmt.Sprintf("commit %.8s has no plan yet for", r.Commit), "review the plans when they are ready")
-	needed, steps := map[string]bool{}, r.steps()
-	for _, m := range slices.Backward(r.Members) {
-		for _, key := range m.After {
-			needed[key] = needed[key] || needed[m.Key] || slices.Contains(selected, m.Key)
-		}
-	}
+	needed, steps := r.dependenciesOf(selected), r.steps()
 	// An unchanged dependency counts too if an apply before it may change its plan.
 	changing := map[string]bool{}
 	out.about(r.keys(func(m *Member) bool {
@@ -160,4 +159,26 @@ func (r *Remote) StartRefusals(selected []string) []api.Refusal {
 		return needed[m.Key] && changing[m.Key] && !slices.Contains(selected, m.Key)
 	}), LayerPlan, "dependencies must be applied first", "name them too")
 	return out
+}
+
+// dependenciesOf returns the keys of the stacks that the selected ones depend on, directly or not.
+func (r *Remote) dependenciesOf(selected []string) map[string]bool {
+	needed := map[string]bool{}
+	for _, m := range slices.Backward(r.Members) {
+		if needed[m.Key] || slices.Contains(selected, m.Key) {
+			for _, key := range m.After {
+				needed[key] = true
+			}
+		}
+	}
+	return needed
+}
+
+// unrelatedFailure returns a test for the failed stacks that an apply of the selected ones
+// can leave behind. Their plans may succeed only once their dependencies are applied.
+func (r *Remote) unrelatedFailure(selected []string) func(*Member) bool {
+	needed := r.dependenciesOf(selected)
+	return func(m *Member) bool {
+		return selected != nil && m.Is(api.StackFailed, api.StackBlocked) && !needed[m.Key] && !slices.Contains(selected, m.Key)
+	}
 }

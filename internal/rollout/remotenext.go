@@ -62,7 +62,8 @@ func (r *Remote) steps() map[string]Step {
 // NextApplies returns the stacks to plan again and to apply, once their dependencies are done.
 // Nothing starts after a failure, or after a replan has exceeded its preview.
 func (r *Remote) NextApplies() (replan, apply []*Member) {
-	if r.Stale || slices.ContainsFunc(r.Members, (*Member).failed) {
+	unrelated := r.unrelatedFailure(r.Selected)
+	if r.Stale || slices.ContainsFunc(r.Members, func(m *Member) bool { return m.failed() && !unrelated(m) }) {
 		return nil, nil
 	}
 	steps, free := r.steps(), r.Rules.MaxParallel-len(r.keys((*Member).running))

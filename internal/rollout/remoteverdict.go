@@ -46,7 +46,7 @@ func (r *Remote) verdict() (verdict, next string) {
 	case len(denied) > 0:
 		return "Policy denies " + stacks(denied), retry
 	case r.Status == v1.RolloutFailed:
-		return stacks(r.Keys(api.StackFailed)) + " failed", retry
+		return stacks(r.Keys(api.StackFailed)) + " failed", retry + r.dependencyAdvice()
 	case r.Kind == v1.RolloutDrift:
 		return stacks(r.Keys(api.StackDrifted)) + " drifted", ""
 	case len(r.Members) == 0:
@@ -55,6 +55,18 @@ func (r *Remote) verdict() (verdict, next string) {
 		return "Changes in " + stacks(r.Unapplied()), ""
 	}
 	return r.applyVerdict()
+}
+
+// dependencyAdvice gives the way out for a plan that fails until its dependencies are applied.
+func (r *Remote) dependencyAdvice() string {
+	needed := r.dependenciesOf(r.Keys(api.StackFailed))
+	switch {
+	case r.Kind != v1.RolloutPullRequest || !slices.ContainsFunc(r.Unapplied(), func(key string) bool { return needed[key] }):
+		return ""
+	case r.Rules.OnMerge && !r.PullRequest.Merged:
+		return " If a plan needs the changes of its dependencies, merge those first, in a pull request of their own."
+	}
+	return " If a plan needs the changes of its dependencies, first apply those by name: `assize apply STACK`."
 }
 
 func (r *Remote) applyVerdict() (verdict, next string) {

@@ -95,7 +95,7 @@ func (r *Remote) EndChecks(by Actor, p *plan.Plan, verdicts []api.Verdict, now C
 		}
 		r.Composition, standing = &c, c.Outcome
 	}
-	if r.Request.PlanOnly || !r.HasChanges && !r.Request.AllowEmptyApply {
+	if r.Request.PlanOnly || !r.HasChanges && !r.UpdatesState && !r.Request.AllowEmptyApply {
 		r.Status, r.Warrant.Verdicts = Conditional, verdicts
 	} else if err := r.RecordVerdicts(".", verdicts); err != nil {
 		return err

@@ -138,7 +138,8 @@ type Remote struct {
 	Before         Snapshot         `json:"before"`
 	After          Snapshot         `json:"after"`
 	HasChanges     bool             `json:"has_changes"`
-	Drifted        int              `json:"drifted"` // objects changed outside the configuration
+	UpdatesState   bool             `json:"updates_state,omitempty"` // without HasChanges, an apply would still update the state's metadata
+	Drifted        int              `json:"drifted"`                 // objects changed outside the configuration
 	MustWriteState bool             `json:"must_write_state"`
 	Composition    *api.Composition `json:"composition"` // nil until evaluated, and without policies
 

@@ -95,6 +95,8 @@ type Planned struct {
 	Binding api.Binding
 	Changes bool // the tool says that there is something to do
 
+	UpdatesState bool // without Changes; see [tofu.Session.UpdatesState]
+
 	Conditional bool // it was made in an overlay
 
 	Warnings []string
@@ -190,6 +192,15 @@ func (s *Stack) runPlan(ctx context.Context, at stage, p *Planned) (err error) {
 	}
 	if err := os.Chmod(p.file, 0o600); err != nil {
 		return problem.New(api.Internal, "%s saved no plan: %w", s.Session.Tool.Name, err)
+	}
+	if !p.Changes && !p.Conditional && s.mode != settings.Drift {
+		saved, err := os.ReadFile(p.file)
+		if err != nil {
+			return err
+		}
+		if p.UpdatesState, err = s.Session.UpdatesState(ctx, saved); err != nil {
+			return err
+		}
 	}
 	return s.checkCloudTool(p.file, output.String(), p.Binding.Workspace)
 }

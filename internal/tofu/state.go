@@ -2,6 +2,7 @@ package tofu
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"slices"
@@ -17,7 +18,8 @@ type Snapshot struct {
 	Digest    string   // a serial can repeat after a rollback
 	Providers []string // source addresses, without the built-in provider
 
-	types []string // of its resources
+	types    []string // of its resources
+	metadata string   // see [metadataDigest]
 }
 
 // State returns the lineage and serial of the current state.
@@ -42,6 +44,9 @@ func (s *Session) Pull(ctx context.Context) (Snapshot, []byte, error) {
 	if out = bytes.TrimSpace(out); len(out) > 0 {
 		snapshot, err = s.describeState(out)
 	}
+	if err == nil {
+		s.stateMetadata = cmp.Or(snapshot.metadata, metadataDigest(nil))
+	}
 	if s.Host != nil {
 		s.Host.stateRead, s.Host.stateTypes = err == nil, snapshot.types
 	}
@@ -65,7 +70,7 @@ func (s *Session) describeState(out []byte) (Snapshot, error) {
 		return Snapshot{}, problem.New(api.Unavailable, "the state has no valid lineage and serial").
 			WithHint("check the output of `%s state pull`", s.Tool.Name)
 	}
-	snapshot := Snapshot{State: api.State{Lineage: state.Lineage, Serial: *state.Serial}}
+	snapshot := Snapshot{State: api.State{Lineage: state.Lineage, Serial: *state.Serial}, metadata: metadataDigest(state.Resources)}
 	for _, r := range state.Resources {
 		if name, _ := r["type"].(string); !slices.Contains(snapshot.types, name) {
 			snapshot.types = append(snapshot.types, name)

@@ -197,6 +197,8 @@ type Session struct {
 	// Kill is set where no user can send a second interrupt. Closing it kills an interrupted
 	// command. One that holds no lock and writes no state has only Grace.
 	Kill <-chan struct{}
+
+	stateMetadata string // of the state that was last pulled; see [metadataDigest]
 }
 
 // DataDir is where the tool keeps modules and the chosen workspace.

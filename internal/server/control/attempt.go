@@ -180,7 +180,7 @@ func (c *Control) EndAttempt(ctx context.Context, a postgres.Attempt, result att
 		return c.store.EndAttempt(ctx, a, result.Outcome, result.Error, report)
 	case a.Phase == run.PhasePlan:
 		_, err = c.store.ChangeAttempt(ctx, a, func(r *postgres.Run, by run.Actor) error {
-			if r.HasChanges = result.Changes; r.Rollout != nil {
+			if r.HasChanges, r.UpdatesState = result.Changes, result.UpdatesState; r.Rollout != nil {
 				r.Rollout.OwnBackend = result.OwnBackend
 			}
 			if r.HostUse = ""; result.HostUse == run.HostEnabled || result.HostUse == run.HostBypassed {

@@ -88,7 +88,7 @@ func (e *Executor) describe(ctx context.Context, id string) (doc attempt.JobRun,
 	if err != nil {
 		return doc, err
 	}
-	doc = attempt.JobRun{URL: e.Control.RunURL(r), Stage: r.Stage, Error: r.Error, Changes: r.HasChanges, Deferred: r.Rollout.Deferred, Summary: r.Warrant.Summary}
+	doc = attempt.JobRun{URL: e.Control.RunURL(r), Stage: r.Stage, Error: r.Error, Changes: r.HasChanges || r.UpdatesState, Deferred: r.Rollout.Deferred, Summary: r.Warrant.Summary}
 	if r.Rollout.Mode == "drift" && (r.Stage == run.StageFinished || r.Stage == run.StageDenied) {
 		p, err := e.Control.RolloutPlan(ctx, r)
 		if err != nil {

@@ -53,7 +53,7 @@ func (e *Executor) addPlan(ctx context.Context, r *postgres.Run, s *v1.RolloutSt
 	}
 	items := planned.Items(verdicts)
 	s.Findings, s.Review.Changes = report.FindingLines(verdicts), diffs.Add(items, summaryOnly)
-	if r.HasChanges {
+	if r.HasChanges || r.UpdatesState {
 		s.Summary = &r.Warrant.Summary
 	}
 	if !summaryOnly && !review.MasksCopies(items) {

@@ -194,6 +194,9 @@ func (s *Store) GrantApply(ctx context.Context, a Attempt) (*Run, error) {
 		}
 		if err = r.GrantApply(by, r.Now); r.Granted != nil {
 			u.tx.send(sqlRecordGrant, pgx.NamedArgs{"id": a.ID})
+			if r.Rollout != nil {
+				u.tx.send(sqlMarkApplied, pgx.NamedArgs{"stack": a.Stack, "holder": r.Rollout.PullRequest})
+			}
 		}
 		return err
 	})

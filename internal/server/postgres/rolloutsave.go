@@ -112,8 +112,12 @@ func (s *Store) RolloutRuns(ctx context.Context, id string) ([]RolloutRun, error
 	return queryRows(ctx, s, sqlRolloutRuns, pgx.NamedArgs{"rollout": id}, pgx.RowToStructByPos[RolloutRun])
 }
 
+// sqlMarkApplied runs with the grant of an apply: one that is only queued can be taken back.
 const sqlMarkApplied = `
 	UPDATE repository_stacks SET applied = true, drifted = false WHERE stack = @stack AND locked_by = @holder AND locked_by <> 0`
+
+const sqlHoldsStack = `
+	SELECT FROM repository_stacks WHERE stack = @stack AND locked_by = @holder AND locked_by <> 0 FOR UPDATE`
 
 // ChangeRolloutRun makes a transition for the holder of a subject's lease. A run can be
 // released only while its pull request holds the stack.
@@ -127,7 +131,7 @@ func (s *Store) ChangeRolloutRun(ctx context.Context, subject Subject, who ident
 			if change(r, by); was || !r.Rollout.Released {
 				return nil
 			}
-			tag, err := u.tx.Exec(ctx, sqlMarkApplied, pgx.NamedArgs{"stack": stack, "holder": r.Rollout.PullRequest})
+			tag, err := u.tx.Exec(ctx, sqlHoldsStack, pgx.NamedArgs{"stack": stack, "holder": r.Rollout.PullRequest})
 			if err == nil && tag.RowsAffected() == 0 {
 				return errors.New("pull request " + strconv.Itoa(r.Rollout.PullRequest) + " does not hold " + r.Rollout.Key)
 			}

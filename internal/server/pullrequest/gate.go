@@ -168,7 +168,7 @@ func (p *pass) applyMerge(ctx context.Context, users *people) error {
 // request got them first.
 func (p *pass) startApply(ctx context.Context, users *people, login string, selected []string, more []api.Refusal) (raced bool, err error) {
 	r := p.rollout
-	refusals := slices.Concat(r.RequesterRefusals(users, login, selected), r.Reviews, more, r.StartRefusals(selected), r.StackRefusals())
+	refusals := slices.Concat(r.RequesterRefusals(users, login, selected), r.Reviews, more, r.StartRefusals(selected), r.StackRefusalsFor(selected))
 	if users.err != nil {
 		return false, users.err
 	}

@@ -27,6 +27,7 @@ func (p *pass) observe(ctx context.Context) (err error) {
 	for _, x := range runs {
 		events[x.ID] = x.Events
 	}
+	applying := len(r.Keys(api.StackApplying)) > 0
 	for _, m := range r.Members {
 		switch n := events[m.Run]; {
 		case err != nil || m.Run == "" || r.Stale && !m.Is(api.StackApplying):
@@ -35,6 +36,9 @@ func (p *pass) observe(ctx context.Context) (err error) {
 		case n != m.Events || p.subject.Hinted && len(m.RunBlockers) > 0:
 			err = p.observeRun(ctx, m)
 		}
+	}
+	if applying && err == nil { // an apply may have been granted since the stacks were read
+		p.stacks, err = p.Store.RepositoryStacks(ctx, p.repository.ID)
 	}
 	if p.trimDiffs(); err != nil {
 		return err

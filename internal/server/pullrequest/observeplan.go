@@ -46,7 +46,7 @@ func (p *pass) observePlan(ctx context.Context, m *rollout.Member, x *postgres.R
 		return err
 	}
 	if !m.Replanned {
-		if err := p.compareWithApproval(ctx, m, planned, x.HasChanges); err != nil {
+		if err := p.compareWithApproval(ctx, m, planned, x); err != nil {
 			return err
 		}
 	}

@@ -46,7 +46,7 @@ func (p *pass) droppedSinceApproval(ctx context.Context, r *rollout.Remote) (key
 }
 
 // compareWithApproval records how a stack's new plan relates to its last approved one.
-func (p *pass) compareWithApproval(ctx context.Context, m *rollout.Member, planned control.ForgePlan, hasChanges bool) (err error) {
+func (p *pass) compareWithApproval(ctx context.Context, m *rollout.Member, planned control.ForgePlan, x *postgres.Run) (err error) {
 	m.SinceApproval, m.ApprovalNote = "", ""
 	if p.Approved == "" || p.Approved == p.rollout.ID {
 		return nil
@@ -60,8 +60,9 @@ func (p *pass) compareWithApproval(ctx context.Context, m *rollout.Member, plann
 	if p.approved != nil {
 		approved = p.approved.Member(m.Key)
 	}
-	if !hasChanges {
-		if hasUnappliedChanges(approved) {
+	if !x.HasChanges {
+		sameUpdate := x.UpdatesState && approved != nil && approved.Summary != nil && *approved.Summary == api.Summary{}
+		if hasUnappliedChanges(approved) && !sameUpdate {
 			m.ApprovalNote = "The plan has no changes now: the approved ones will not be applied."
 		}
 		return nil

@@ -71,7 +71,7 @@ const cancelGrace = time.Minute
 func (r *request) newRunDoc(x *postgres.Run) *runDoc {
 	q, mayStop := x.Request, x.May(control.StopPermission(r.who, x))
 	d := &runDoc{ID: publicID("run", x.ID), Status: r.clientStatus(x), Timestamps: runTimestamps(x), CreatedAt: x.Time("created"),
-		HasChanges: x.HasChanges, Source: runSources[q.Source].name, TriggerReason: runSources[q.Source].reason,
+		HasChanges: clientSeesChanges(x), Source: runSources[q.Source].name, TriggerReason: runSources[q.Source].reason,
 		Actions: runActions{
 			Cancelable:      !x.Stage.Final() && x.Stage != run.StageUncertain && !x.CancelRequested(),
 			Confirmable:     x.Stage == run.StageNeedsApproval,
@@ -95,6 +95,12 @@ func (r *request) newRunDoc(x *postgres.Run) *runDoc {
 		d.ConfirmedBy = newActorDoc(x.Approvals[n-1].By)
 	}
 	return d
+}
+
+// clientSeesChanges returns a run's has-changes. Without it, the CLIs leave an apply after
+// its plan. For a saved plan it decides -detailed-exitcode instead, and the apply ignores it.
+func clientSeesChanges(x *postgres.Run) bool {
+	return x.HasChanges || x.UpdatesState && !x.Request.SavePlan
 }
 
 // includes reports whether the client asked for a relation, or for one of its relations.

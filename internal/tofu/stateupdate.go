@@ -1,0 +1,96 @@
+package tofu
+
+import (
+	"archive/zip"
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+)
+
+// StateUpdateNote explains a plan for which [Session.UpdatesState] is true.
+const StateUpdateNote = "The plan changes no resources, but applying it updates their metadata in the state, " +
+	"such as their provider configuration, dependencies, create_before_destroy or schema version. Later plans rely on that."
+
+// plannedStateMax limits the uncompressed size of the state inside a plan file.
+const plannedStateMax = 1 << 30
+
+// UpdatesState reports whether applying a saved plan without changes would still alter
+// the state's resource metadata (docs/runs.md#plans-that-only-update-the-state). It is
+// false for a file that is no archive: an encrypted plan, or a reference to a remote run.
+//
+// The archive's entry tfstate is the state that an apply starts from. It is compared with
+// the stored state, because tfstate-prev already has the new providers and schema versions.
+func (s *Session) UpdatesState(ctx context.Context, saved []byte) (bool, error) {
+	if !bytes.HasPrefix(saved, []byte("PK\x03\x04")) {
+		return false, nil
+	}
+	planned, err := plannedMetadata(saved)
+	if err != nil {
+		return false, fmt.Errorf("cannot read the state in the saved plan: %w", err)
+	}
+	if s.stateMetadata == "" {
+		if _, err := s.Snapshot(ctx); err != nil {
+			return false, err
+		}
+	}
+	return planned != s.stateMetadata, nil
+}
+
+func plannedMetadata(saved []byte) (string, error) {
+	archive, err := zip.NewReader(bytes.NewReader(saved), int64(len(saved)))
+	if err != nil {
+		return "", err
+	}
+	entry, err := archive.Open("tfstate")
+	if err != nil {
+		return "", err
+	}
+	defer entry.Close()
+	var state struct{ Resources []map[string]any }
+	decoder := json.NewDecoder(io.LimitReader(entry, plannedStateMax))
+	decoder.UseNumber()
+	if err := decoder.Decode(&state); err != nil {
+		return "", err
+	}
+	return metadataDigest(state.Resources), nil
+}
+
+// metadataDigest covers the managed objects of a state without their attributes. Those,
+// like data sources, are read again by every plan.
+func metadataDigest(resources []map[string]any) string {
+	var objects []string
+	for _, r := range resources {
+		if r["mode"] != "managed" {
+			continue
+		}
+		instances, _ := r["instances"].([]any)
+		for _, instance := range instances {
+			o, _ := instance.(map[string]any)
+			objects = append(objects, jsonText([]any{r["module"], r["type"], r["name"], o["index_key"], o["deposed"],
+				r["provider"], o["provider"], o["schema_version"], o["create_before_destroy"], o["skip_destroy"],
+				sortedElements(o["dependencies"]), sortedElements(o["sensitive_attributes"])}))
+		}
+	}
+	slices.Sort(objects)
+	return fmt.Sprintf("%x", sha256.Sum256([]byte(strings.Join(objects, "\n"))))
+}
+
+// sortedElements returns the distinct elements of a JSON array, whose order has no meaning.
+func sortedElements(array any) (texts []string) {
+	elements, _ := array.([]any)
+	for _, element := range elements {
+		texts = append(texts, jsonText(element))
+	}
+	slices.Sort(texts)
+	return slices.Compact(texts)
+}
+
+func jsonText(decoded any) string {
+	text, _ := json.Marshal(decoded) // decoded JSON always encodes
+	return string(text)
+}
