@@ -56,7 +56,11 @@ type job struct {
 	dir    string   // of module, in tree
 	pinned []string // provider digests in the uploaded lock file
 
-	verified map[string]string // the digests of the packages from the server or its cache, by directory
+	verified   map[string]string      // the digests of the packages from the server or its cache, by directory
+	edited     []string               // in module, to replace the backend
+	original   map[string]fileVersion // see [job.listOriginal]
+	moduleDirs map[string]bool
+	started    time.Time // of the plan phase's user code
 
 	flags    plan.Flags         // of the plan phase, from every source
 	planKey  string             // see [job.encryptPlan]

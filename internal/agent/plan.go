@@ -8,11 +8,11 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/assize-iac/assize/internal/redact/hclmask"
 	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/run"
-	"github.com/assize-iac/assize/internal/tofu"
 	"github.com/assize-iac/assize/internal/toolchain/selection"
 )
 
@@ -22,7 +22,8 @@ func (j *job) plan(ctx context.Context) error {
 	if err := j.prepare(j.installConfiguration); err != nil {
 		return err
 	}
-	if err := j.checkUploadedTool(); err != nil {
+	j.started = time.Now()
+	if err := cmp.Or(j.checkUploadedTool(), j.listOriginal()); err != nil {
 		return err
 	}
 	if err := j.configureHost(); err != nil {
@@ -61,17 +62,31 @@ func (j *job) plan(ctx context.Context) error {
 		return err
 	}
 	j.result.HostUse = j.hostUse()
+	return j.savePlan(ctx, before)
+}
+
+// savePlan checks the new plan and uploads it, with the files that changed since before.
+func (j *job) savePlan(ctx context.Context, before map[string]fileVersion) error {
 	saved, err := j.readPlanFile()
 	if err != nil {
 		return err
 	}
-	if err := j.detectStateUpdate(ctx, saved); err != nil {
+	plain := saved
+	if j.planKey != "" && !j.Request.PlanOnly {
+		if plain, err = rootmodule.DecryptPlan(saved, j.Run, j.planKey); err != nil {
+			return fmt.Errorf("cannot decrypt the plan: %w", err)
+		}
+	}
+	if err := j.checkApplicable(ctx); err != nil {
+		return err
+	}
+	if err := j.detectStateUpdate(ctx, plain); err != nil {
 		return err
 	}
 	if err := j.postPlan(ctx); err != nil {
 		return err
 	}
-	if err := j.saveGenerated(before); err != nil {
+	if err := j.saveGenerated(before, plain); err != nil {
 		return fmt.Errorf("cannot store the files that the plan generated: %w", err)
 	}
 	return j.upload(run.FilePlan, saved)
@@ -90,17 +105,13 @@ func (j *job) runPlan(ctx context.Context) (changes bool, err error) {
 }
 
 // detectStateUpdate finds out whether a plan without changes has to be applied all the same.
-func (j *job) detectStateUpdate(ctx context.Context, saved []byte) (err error) {
+func (j *job) detectStateUpdate(ctx context.Context, saved []byte) error {
 	if j.result.Changes || j.Request.PlanOnly {
 		return nil
 	}
-	if j.planKey != "" {
-		if saved, err = rootmodule.DecryptPlan(saved, j.Run, j.planKey); err != nil {
-			return fmt.Errorf("cannot decrypt the plan: %w", err)
-		}
-	}
-	if j.result.UpdatesState, err = j.session.UpdatesState(ctx, saved); j.result.UpdatesState {
-		j.reportWarning("Only the state changes", tofu.StateUpdateNote)
+	reason, err := j.stack.StateUpdate(ctx, saved)
+	if j.result.UpdatesState = reason != ""; j.result.UpdatesState {
+		j.reportWarning("Only the state changes", reason)
 	}
 	return err
 }

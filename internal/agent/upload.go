@@ -3,6 +3,7 @@ package agent
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/settings"
@@ -15,7 +16,11 @@ func (j *job) checkUploadedReads() error {
 	if j.Repository != nil || j.Request.Destroy {
 		return nil
 	}
-	read, err := j.stack.ReadOutside(j.tree.Name())
+	read, err := j.stack.ReadOutside(j.tree.Name(), j.edited...)
+	if read != nil && slices.Contains(j.edited, read.Path) {
+		return fmt.Errorf("%s reads %.200q, which a remote run edits to set the backend; put the cloud block in a file of its own that the configuration does not read",
+			read.Position, read.Path)
+	}
 	if read != nil {
 		return fmt.Errorf("%s reads %.200q, which is outside the upload, so give the stack's path from a directory that contains both: assize stack set %s --working-directory DIR",
 			read.Position, read.Path, j.Stack)

@@ -133,6 +133,7 @@ func (j *job) replaceBackend() error {
 		return j.replaceBackend()
 	}
 	for name, content := range files {
+		j.edited = append(j.edited, name)
 		err = cmp.Or(err, j.module.Remove(name), j.module.WriteFile(name, content, 0o644))
 	}
 	return err

@@ -91,6 +91,9 @@ against policy (rules, Rego or CUE), and applies exactly that plan in dependency
 	}
 	root.Flags().BoolVar(&version, "version", false, "print the version")
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
+		if strings.Contains(err.Error(), "generate-config-out") {
+			return problem.New(api.Invalid, "%w", err).WithHint("generate the file with tofu or terraform plan -generate-config-out=FILE, review it, then run assize plan")
+		}
 		return problem.New(api.Invalid, "%w", err).WithHint("see `%s --help`", cmd.CommandPath())
 	})
 	addCommands(root, g)

@@ -17,7 +17,6 @@ import (
 	"github.com/assize-iac/assize/internal/runner"
 	"github.com/assize-iac/assize/internal/spec"
 	"github.com/assize-iac/assize/internal/stack"
-	"github.com/assize-iac/assize/internal/tofu"
 )
 
 // PlanOptions configure a plan.
@@ -91,8 +90,8 @@ func (j *Job) plan(ctx context.Context, o PlanOptions) (r PlanResult, err error)
 	for _, warning := range append(planned.Warnings, j.freshness.Warning(j.Key.String())) {
 		j.warn(warning)
 	}
-	if r.UpdatesState = planned.UpdatesState; r.UpdatesState {
-		j.warn(tofu.StateUpdateNote)
+	if r.UpdatesState = planned.StateUpdate != ""; r.UpdatesState {
+		j.warn(planned.StateUpdate)
 	}
 	r.states = j.Stack.ObservedStates(planned)
 	planned.Binding.Rollout, planned.Binding.RolloutVersion = rolloutID, version

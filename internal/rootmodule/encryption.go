@@ -20,6 +20,21 @@ func EncryptsPlans(settings string) bool {
 	return len(blocks(body, encryptionSchema)) > 0
 }
 
+// HasStateFallback reports whether the value of [EncryptionVariable] has a fallback method for the state.
+func HasStateFallback(settings string) bool {
+	body, _ := parseEncryption(settings)
+	return hasStateFallback(body)
+}
+
+func hasStateFallback(encryption hcl.Body) bool {
+	for _, state := range blocks(encryption, &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "state"}}}) {
+		if len(blocks(state.Body, &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "fallback"}}})) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
 func parseEncryption(settings string) (body hcl.Body, isJSON bool) {
 	name := EncryptionVariable
 	if isJSON = strings.HasPrefix(strings.TrimSpace(settings), "{"); isJSON {

@@ -30,6 +30,7 @@ type Module struct {
 
 	Encrypted     bool // it has an encryption block
 	PlanEncrypted bool // with a plan block
+	StateFallback bool // with a fallback method for the state
 
 	entries    []fs.DirEntry
 	encryption []byte // the source of its encryption blocks
@@ -87,7 +88,7 @@ func Load(dir, tool string) *Module {
 
 func (m *Module) noteEncryption(terraform hcl.Body, source []byte) {
 	for _, encryption := range blocks(terraform, terraformSchema) {
-		m.Encrypted = true
+		m.Encrypted, m.StateFallback = true, m.StateFallback || hasStateFallback(encryption.Body)
 		m.encryption = append(m.encryption, hcl.RangeBetween(encryption.DefRange, bodyEnd(encryption.Body)).SliceBytes(source)...)
 		m.PlanEncrypted = m.PlanEncrypted || len(blocks(encryption.Body, encryptionSchema)) > 0
 	}

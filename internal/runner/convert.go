@@ -121,6 +121,6 @@ func (s *Stack) describe(ctx context.Context) (tools spec.Tools, from convert.St
 	if from.Backend.Workspace, err = s.Session.Workspace(); err != nil {
 		return tools, from, err
 	}
-	from.Sources, err = s.sources()
+	from.Sources, err = s.Sources()
 	return tools, from, err
 }

@@ -54,8 +54,8 @@ func (s *Stack) localModules() (dirs []string, err error) {
 	return slices.Compact(dirs), err
 }
 
-// sources returns the configuration files by module key and name.
-func (s *Stack) sources() (map[string]map[string][]byte, error) {
+// Sources returns the configuration files by module key and name.
+func (s *Stack) Sources() (map[string]map[string][]byte, error) {
 	modules, err := s.modules()
 	if err != nil {
 		return nil, err

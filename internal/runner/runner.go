@@ -95,7 +95,7 @@ type Planned struct {
 	Binding api.Binding
 	Changes bool // the tool says that there is something to do
 
-	UpdatesState bool // without Changes; see [tofu.Session.UpdatesState]
+	StateUpdate string // without Changes; see [Stack.StateUpdate]
 
 	Conditional bool // it was made in an overlay
 
@@ -198,7 +198,7 @@ func (s *Stack) runPlan(ctx context.Context, at stage, p *Planned) (err error) {
 		if err != nil {
 			return err
 		}
-		if p.UpdatesState, err = s.Session.UpdatesState(ctx, saved); err != nil {
+		if p.StateUpdate, err = s.StateUpdate(ctx, saved); err != nil {
 			return err
 		}
 	}

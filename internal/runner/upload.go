@@ -10,7 +10,8 @@ import (
 
 // ReadOutside returns a read of the initialised configuration whose relative path leaves
 // root, or nil. Its path is relative to the stack's directory.
-func (s *Stack) ReadOutside(root string) (*scan.FileInput, error) {
+// A read of one of the edited files, which are in the working directory, counts too.
+func (s *Stack) ReadOutside(root string, edited ...string) (*scan.FileInput, error) {
 	workspace, err := s.Session.Workspace()
 	if err != nil {
 		return nil, err
@@ -19,7 +20,9 @@ func (s *Stack) ReadOutside(root string) (*scan.FileInput, error) {
 	inputs, dirs, err := s.scanInputs(workspace, m.WithDefaults(m.Resolve(s.Session.Tool.Variables(), s.Session.Variables)))
 	available := append(slices.Collect(maps.Values(dirs)), root) // an installed module can be a link
 	for _, in := range inputs {
-		if in.Relative && !slices.ContainsFunc(available, func(dir string) bool { return within(dir, in.Path) }) {
+		readsEdited := in.Pattern == "" && !in.Guessed && !in.Mentioned &&
+			filepath.Dir(in.Path) == realPath(s.Session.Dir) && slices.Contains(edited, filepath.Base(in.Path))
+		if readsEdited || in.Relative && !slices.ContainsFunc(available, func(dir string) bool { return within(dir, in.Path) }) {
 			in.Path, err = filepath.Rel(realPath(s.Session.Dir), in.Path)
 			return &in, err
 		}

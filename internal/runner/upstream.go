@@ -32,7 +32,7 @@ func (s *Stack) hashOutputs(reads []plan.StateRead, salt string) (map[string]str
 	if len(reads) == 0 {
 		return nil, nil
 	}
-	sources, err := s.sources()
+	sources, err := s.Sources()
 	if err != nil {
 		return nil, err
 	}

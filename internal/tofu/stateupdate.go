@@ -12,10 +12,6 @@ import (
 	"strings"
 )
 
-// StateUpdateNote explains a plan for which [Session.UpdatesState] is true.
-const StateUpdateNote = "The plan changes no resources, but applying it updates their metadata in the state, " +
-	"such as their provider configuration, dependencies, create_before_destroy or schema version. Later plans rely on that."
-
 // plannedStateMax limits the uncompressed size of the state inside a plan file.
 const plannedStateMax = 1 << 30
 

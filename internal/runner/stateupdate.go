@@ -1,0 +1,22 @@
+package runner
+
+import (
+	"context"
+
+	"github.com/assize-iac/assize/internal/rootmodule"
+)
+
+// StateUpdate says why a saved plan without changes must be applied all the same, or
+// returns "" (docs/runs.md#plans-that-only-update-the-state).
+func (s *Stack) StateUpdate(ctx context.Context, saved []byte) (string, error) {
+	// The tool does not reveal which method decrypted the state.
+	if tool := s.Session.Tool; tool.Name == "tofu" && (s.Module().StateFallback || rootmodule.HasStateFallback(tool.Getenv(rootmodule.EncryptionVariable))) {
+		return "The plan changes no resources, but the state's encryption has a fallback method. " +
+			"Apply the plan to encrypt the state with the primary method, and only then remove the fallback.", nil
+	}
+	if updates, err := s.Session.UpdatesState(ctx, saved); err != nil || !updates {
+		return "", err
+	}
+	return "The plan changes no resources, but applying it updates their metadata in the state, " +
+		"such as their provider configuration, dependencies, create_before_destroy or schema version. Later plans rely on that.", nil
+}
