@@ -93,12 +93,20 @@ func (j *job) apply(ctx context.Context) error {
 func (j *job) runApply(ctx context.Context, saved *runner.Saved, decision gate.Decision) error {
 	guard, stack := &stateGuard{to: j.log}, *j.stack
 	stack.Session.Out, stack.Session.Err = guard, guard
-	_, err := stack.Apply(ctx, saved, decision)
+	reencrypt, err := j.prepareReencryption(ctx)
+	if err != nil {
+		return err
+	}
+	_, err = stack.Apply(ctx, saved, decision)
 	guard.finish()
+	var errEncrypt error
+	if err == nil {
+		errEncrypt = reencrypt()
+	}
 	if err := cmp.Or(j.rescueState(guard), j.storeLocalState()); err != nil {
 		return uncertainError{err}
 	}
-	return checkExit(err, guard)
+	return cmp.Or(checkExit(err, guard), errEncrypt)
 }
 
 // rescueState uploads a state that the tool could not save. It returns nil only if

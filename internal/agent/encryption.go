@@ -2,9 +2,13 @@ package agent
 
 import (
 	"bytes"
+	"cmp"
+	"context"
 	"crypto/rand"
 	"encoding/json"
 	"errors"
+	"fmt"
+	"os"
 
 	"github.com/assize-iac/assize/internal/rootmodule"
 )
@@ -51,4 +55,40 @@ func (j *job) checkPlanFile(saved []byte) error {
 		return nil
 	}
 	return errors.New("the plan file is damaged or was replaced during the plan; start a new run")
+}
+
+// prepareReencryption returns the step after an apply that moves a state on the server from
+// its fallback method to the primary one. If nothing else changed, the cloud backend does
+// not write the state, and the local backend keeps its serial, which the server refuses.
+func (j *job) prepareReencryption(ctx context.Context) (func() error, error) {
+	if j.result.OwnBackend || !j.stack.HasStateFallback() {
+		return func() error { return nil }, nil
+	}
+	before, err := j.session.Snapshot(ctx)
+	return func() error {
+		if err := j.rewriteUnchangedState(context.WithoutCancel(ctx), before.Serial); err != nil {
+			return fmt.Errorf("the plan was applied, but the state may still need its fallback encryption method: %w", err)
+		}
+		return nil
+	}, err
+}
+
+// rewriteUnchangedState stores the state as a new version if it still has the given serial.
+func (j *job) rewriteUnchangedState(ctx context.Context, serial int64) error {
+	now, data, err := j.session.Pull(ctx)
+	if err != nil || now.Lineage == "" || now.Serial != serial {
+		return err
+	}
+	var state map[string]json.RawMessage
+	if err := json.Unmarshal(data, &state); err != nil {
+		return err
+	}
+	state["serial"] = fmt.Append(nil, serial+1)
+	data, err = json.Marshal(state)
+	file := j.private("rewritten.tfstate")
+	defer os.Remove(file)
+	if err := cmp.Or(err, os.WriteFile(file, data, 0o600)); err != nil {
+		return err
+	}
+	return j.session.PushState(ctx, file)
 }

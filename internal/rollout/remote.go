@@ -155,6 +155,8 @@ func (r *Remote) Observe(m *Member, x *run.Remote) {
 	m.Events, m.Error = len(x.Events), reason
 	m.Diagnostics, m.DiagnosticsOmitted, m.Apply = report.Diagnostics, report.Omitted, report.Apply
 	switch {
+	case x.Stage.Reviewable() && x.UpdatesState && m.MovedFrom != "": // a move cannot be applied; the next plan has the update too
+		m.Status, m.RunBlockers = api.StackUnchanged, nil
 	case x.Stage.Reviewable():
 		m.Status = api.StackPlanned
 	case x.Stage.In(run.StageApplyQueued, run.StageApplying):

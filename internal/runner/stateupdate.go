@@ -10,7 +10,7 @@ import (
 // returns "" (docs/runs.md#plans-that-only-update-the-state).
 func (s *Stack) StateUpdate(ctx context.Context, saved []byte) (string, error) {
 	// The tool does not reveal which method decrypted the state.
-	if tool := s.Session.Tool; tool.Name == "tofu" && (s.Module().StateFallback || rootmodule.HasStateFallback(tool.Getenv(rootmodule.EncryptionVariable))) {
+	if s.HasStateFallback() {
 		return "The plan changes no resources, but the state's encryption has a fallback method. " +
 			"Apply the plan to encrypt the state with the primary method, and only then remove the fallback.", nil
 	}
@@ -19,4 +19,10 @@ func (s *Stack) StateUpdate(ctx context.Context, saved []byte) (string, error) {
 	}
 	return "The plan changes no resources, but applying it updates their metadata in the state, " +
 		"such as their provider configuration, dependencies, create_before_destroy or schema version. Later plans rely on that.", nil
+}
+
+// HasStateFallback reports whether the state may still be encrypted with a former method.
+func (s *Stack) HasStateFallback() bool {
+	tool := s.Session.Tool
+	return tool.Name == "tofu" && (s.Module().StateFallback || rootmodule.HasStateFallback(tool.Getenv(rootmodule.EncryptionVariable)))
 }

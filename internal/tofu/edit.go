@@ -18,6 +18,11 @@ func (s *Session) ForgetState(ctx context.Context, addresses ...string) error {
 	return s.edit(ctx, "state rm", append([]string{"--"}, addresses...)...)
 }
 
+// PushState replaces the state with an unencrypted file. The caller holds the state's lock.
+func (s *Session) PushState(ctx context.Context, file string) error {
+	return s.edit(ctx, "state push", "-lock=false", "-ignore-remote-version", "--", file)
+}
+
 // Import adopts an object under an address.
 func (s *Session) Import(ctx context.Context, address, id string) error {
 	return s.edit(ctx, "import", "-input=false", "--", address, id)
