@@ -19,7 +19,7 @@ import (
 // a secret that the tool does not know to be one, and therefore does not track.
 func (p *Plan) exemptClearText(collected secret.Collector, unmarked bool) {
 	p.secrets, p.clear = p.allSecrets, nil
-	if len(collected) == 0 {
+	if len(collected)+len(p.guessed) == 0 {
 		return
 	}
 	names := p.Names()
@@ -34,8 +34,8 @@ func (p *Plan) exemptClearText(collected secret.Collector, unmarked bool) {
 		s.search(p)
 		maps.Copy(p.clear, text.Found)
 	}
-	if len(p.clear) > 0 {
-		p.secrets = p.collected.Without(p.clear).Index()
+	if len(p.clear)+len(p.guessed) > 0 {
+		p.secrets = p.collected.Without(p.clear).With(p.guessed).Index()
 	}
 	p.secrets = p.secrets.Keeping(names)
 }

@@ -49,6 +49,7 @@ func Decode(saved []byte) (*Plan, error) {
 		return nil, p.harmless(err)
 	}
 	p.addresses = p.named()
+	p.guessed = upstreamSecrets(raw)
 	p.exemptClearText(secrets, false)
 	return p, nil
 }

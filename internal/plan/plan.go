@@ -41,9 +41,10 @@ type Plan struct {
 	addresses map[string]bool // every one that stands in the plan
 
 	collected  secret.Collector
-	allSecrets secret.Set      // of collected; a policy's input is sanitised with these
-	clear      map[string]bool // the collected texts that also stand in clear in the configuration
-	secrets    secret.Set      // the others, which output masks
+	guessed    secret.Collector // not marked anywhere; only output masks them
+	allSecrets secret.Set       // of collected; a policy's input is sanitised with these
+	clear      map[string]bool  // the collected texts that also stand in clear in the configuration
+	secrets    secret.Set       // the others, which output masks
 }
 
 // Flags are those a plan was made with, as far as the caller knows. OpenTofu's

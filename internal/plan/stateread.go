@@ -11,6 +11,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/plan/mark"
+	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/problem"
 )
 
@@ -110,4 +111,15 @@ func decodeObject(raw []byte) (object map[string]any) {
 		return nil
 	}
 	return object
+}
+
+// upstreamSecrets collects the outputs of other states that look like credentials. The tools
+// drop an output's sensitivity when terraform_remote_state reads it.
+func upstreamSecrets(raw []byte) secret.Collector {
+	found := secret.Collector{}
+	reads, _ := StateReads(raw) // an invalid prior state has no outputs to read
+	for _, read := range reads {
+		found.Guess("", read.Outputs)
+	}
+	return found
 }

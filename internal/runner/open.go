@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
@@ -122,10 +123,10 @@ func (s *Stack) asPlanned(b api.Binding) tofu.Tool {
 // variables, env settings of every mode, backend settings and -var options with
 // secret-like names (docs/warrant.md#secrets).
 func (s *Stack) Secrets() []string {
-	values := slices.AppendSeq(slices.Clone(s.ownSecrets), maps.Values(s.Session.Tool.Matching(settings.IsSecret)))
+	values := slices.AppendSeq(slices.Clone(s.ownSecrets), maps.Values(s.Session.Tool.Matching(holdsSecret)))
 	for name, v := range s.settings.Env {
 		for _, value := range []*string{v.Plan, v.Apply, v.Drift} {
-			if value != nil && settings.IsSecret(name) {
+			if value != nil && holdsSecret(name) {
 				values = append(values, *value)
 			}
 		}
@@ -137,11 +138,19 @@ func (s *Stack) Secrets() []string {
 	}
 	pairs := slices.Concat(s.settings.BackendConfig, s.settings.ExtraBackendConfig, options.Values("-var"), options.Values("-backend-config"))
 	for _, pair := range pairs {
-		if name, value, ok := strings.Cut(pair, "="); ok && settings.IsSecret(name) {
+		if name, value, ok := strings.Cut(pair, "="); ok && holdsSecret(name) {
 			values = append(values, value)
 		}
 	}
 	return values
+}
+
+var secretProperty = lazy.Regexp(`(?i)_(ttl|cidrs?|arns?|names?|length|count|days|hours|minutes|seconds|enabled)$`)
+
+// holdsSecret is [settings.IsSecret], except for names such as token_ttl. Masking their values
+// would hide changes.
+func holdsSecret(name string) bool {
+	return settings.IsSecret(name) && !secretProperty().MatchString(name)
 }
 
 // settingsDigest is that of what assize.yaml says of the stack, in every mode.

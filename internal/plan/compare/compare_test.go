@@ -143,7 +143,7 @@ func TestChanges(t *testing.T) {
 
 Only in the first plan (2)
       a.deposed (deposed object 0123abcd)
-        # first plan: no-op; second plan: no change
+        # first plan: import; second plan: no change
     - a.twice
         # first plan: delete; second plan: no change
         # changed outside the configuration
@@ -157,13 +157,13 @@ Different in the two plans (5)
   -/+ a.action
         # first plan: update; second plan: replace
       a.moved
-      ~ previous_addr = "a.old" → "a.older"
+      ~ moved from = "a.old" → "a.older"
   +/- a.order
         # first plan: replace; second plan: replace (create before destroy)
   -/+ a.tainted
       ~ provider = "" → "p"
-      ~ reason = "replace_because_tainted" → "replace_by_request"
-      ~ replace_paths = ["x"] → []
+      ~ reason = "it is tainted: its creation failed, or it was tainted manually" → "requested with -replace"
+      ~ replacement forced by = ["x"] → []
       modules and checks
       ~ check check.up = "pass" → "fail"
       ~ complete = "yes" → "no"

@@ -21,13 +21,14 @@ const (
 var (
 	alphanumericRun = lazy.Regexp(`[A-Za-z0-9+]{7,}`)
 	// credentialLine matches a setting such as DB_PASSWORD=value, but not one that refers elsewhere.
-	credentialLine = lazy.Regexp(`(?i)(pass|password|passwd|passphrase|pwd|secret|token|(api|secret|access|private)[_-]?key)["']?\s*[=:]\s*["']?[^\s$/{("'` + "`" + `][^\s$]{5,}`)
-	urlPassword    = lazy.Regexp(`://[^\s/:@]+:[^\s/@$]+@`)
+	credentialLine   = lazy.Regexp(`(?i)(pass|password|passwd|passphrase|pwd|secret|token|(api|secret|access|private)[_-]?key)["']?\s*[=:]\s*["']?[^\s$/{("'` + "`" + `][^\s$]{5,}`)
+	credentialOption = lazy.Regexp(`(Bearer|Basic) [A-Za-z0-9._~+/-]{12,}|--password[ =][^\s$"']{6,}|\b(mysql|mariadb)\w* .*-p[^\s$"']{6,}`)
+	urlPassword      = lazy.Regexp(`://[^\s/:@]+:[^\s/@$]+@`)
 )
 
 // AssignsCredential reports whether a line of a script or a settings file spells out a password.
 func AssignsCredential(line string) bool {
-	return credentialLine().MatchString(line) || urlPassword().MatchString(line)
+	return credentialLine().MatchString(line) || credentialOption().MatchString(line) || urlPassword().MatchString(line)
 }
 
 // LooksRandom reports whether text has a part that nobody writes twice by chance.

@@ -68,6 +68,9 @@ func (r Resource) String() string {
 
 // Op returns the character that starts the entry's heading in a diff.
 func (e Entry) Op() string {
+	if slices.Contains(e.Kinds, review.Applied) {
+		return "#"
+	}
 	switch mainKind(e.Kinds) {
 	case "create", "added":
 		return "+"
@@ -81,6 +84,9 @@ func (e Entry) Op() string {
 func (e Entry) Heading(subject string) string {
 	if mainKind(e.Kinds) == "output" { // its address says so
 		return "! " + subject
+	}
+	if slices.Contains(e.Kinds, review.Applied) {
+		return "# " + review.Applied + ": " + subject
 	}
 	return e.Op() + " " + strings.Join(e.Kinds, ", ") + " " + subject
 }

@@ -92,3 +92,13 @@ func TestDecodingPublishesNoPassword(t *testing.T) {
 		t.Errorf("got %s", got)
 	}
 }
+
+func TestCredentialsOfAnotherState(t *testing.T) {
+	p := decode(t, `"prior_state":{"values":{"root_module":{"resources":[{"address":"data.terraform_remote_state.up","mode":"data","type":"terraform_remote_state",
+		"values":{"outputs":{"db":{"password":"correct horse"},"url":"pg://u:battery@h","secret_arn":"arn:aws:secret","key_name":"deployment"}}}]}}},
+		"resource_changes":[{"address":"a.b","change":{"actions":["create"],"after":{"a":"x correct horse","b":"pg://u:battery@h","c":"arn:aws:secret","d":"deployment"}}}]`)
+	want := `+ a = (sensitive); + b = (sensitive); + c = "arn:aws:secret"; + d = "deployment"`
+	if items := Items(p, nil, Options{}); render(items[0]) != want || !MasksCopies(items) {
+		t.Errorf("got %s", render(items[0]))
+	}
+}

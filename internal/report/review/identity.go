@@ -23,6 +23,7 @@ var roles = func() map[string]role {
 		destinationportrange destinationportranges sourceaddressprefix cidrblock cidrblocks ipv6cidrblock ipv6cidrblocks
 		cidripv4 cidripv6 destinationcidrblock securitygroups sourceranges direction access priority
 		effect action actions notaction resource resources notresource principal principals notprincipal condition
+		gatewayid natgatewayid transitgatewayid egressonlygatewayid vpcpeeringconnectionid vpcendpointid networkinterfaceid prefixlistids
 		role member type kind namespace path host prefix variable test`) {
 		all[name] = roleScope
 	}

@@ -120,7 +120,7 @@ func (b builder) findingsOf(c *plan.Change) []api.Finding {
 
 func (b builder) change(c *plan.Change, kinds ...string) Item {
 	findings := b.findingsOf(c)
-	it := Item{Address: b.objectName(c.Address, c.Deposed), Label: c.Label(), Kinds: kinds, Notes: b.notes(c, kinds), Flagged: len(findings)}
+	it := Item{Address: b.objectName(c.Address, c.Deposed), Label: c.Label(), Kinds: kinds, Notes: b.notes(c), Flagged: len(findings)}
 	for _, path := range b.plan.ShownReplacePaths(c) {
 		it.ForcedBy = append(it.ForcedBy, cmp.Or(b.text(path), "the whole resource"))
 	}
@@ -147,7 +147,7 @@ func (b builder) change(c *plan.Change, kinds ...string) Item {
 	return it
 }
 
-func (b builder) notes(c *plan.Change, kinds []string) (notes []string) {
+func (b builder) notes(c *plan.Change) (notes []string) {
 	if reason, _ := Reason(c.Reason); c.Reason != "" {
 		notes = append(notes, cmp.Or(reason, b.text(c.Reason)))
 	}
@@ -157,7 +157,12 @@ func (b builder) notes(c *plan.Change, kinds []string) (notes []string) {
 	if c.Has("forget") {
 		notes = append(notes, "the object leaves the state but is not destroyed")
 	}
-	if slices.Contains(kinds, "move") {
+	return append(notes, b.originNotes(c)...)
+}
+
+// originNotes say where a moved or imported object comes from.
+func (b builder) originNotes(c *plan.Change) (notes []string) {
+	if c.PreviousAddress != "" && c.PreviousAddress != c.Address {
 		notes = append(notes, "moved from "+b.address(c.PreviousAddress))
 	}
 	if from := c.Importing; from != nil {
@@ -199,7 +204,7 @@ func (b builder) drift() (items []Item) {
 func (b builder) checks() (items []Item) {
 	for _, c := range b.plan.Checks {
 		if c.Status == "fail" || c.Status == "error" {
-			note := b.text(strings.Join(append([]string{"the check did not pass"}, c.Problems...), ": "))
+			note := b.text(strings.TrimSuffix("the check did not pass: "+strings.Join(c.Problems, "; "), ": "))
 			items = append(items, Item{Address: b.address(c.Address), Kinds: []string{"check"}, Notes: []string{note}})
 		}
 	}
@@ -222,7 +227,11 @@ func (b builder) outputs() (items []Item) {
 				m.before.sensitive = false // there is no other reason for the update
 			}
 		}
-		d.value(position{key: "value"}, m.op(), m.before, m.after)
+		at := position{key: "value"}
+		if m.after.marked() && o.AfterUnknown == true {
+			at.note = "sensitive"
+		}
+		d.value(at, m.op(), m.before, m.after)
 		items = append(items, Item{Address: "output." + b.text(o.Name), Label: string(o.Action), Kinds: []string{"output"}, Lines: d.lines, Omitted: d.omitted, MasksCopy: d.masksCopy})
 	}
 	return items

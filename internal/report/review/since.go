@@ -3,6 +3,7 @@ package review
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
@@ -10,6 +11,11 @@ import (
 )
 
 var partNotes = map[string]string{"drift": "changed outside the configuration", "deferred": "deferred to another plan"}
+
+// Applied is the further kind of a dropped change that is in the state by now.
+const Applied = "already applied"
+
+var factNames = map[string]string{"previous_addr": "moved from", "importing": "imported from", "replace_paths": "replacement forced by"}
 
 // Since describes how a plan differs from an approved one, as added, dropped and changed items.
 func Since(approved, current *plan.Plan, o Options) []Item {
@@ -19,52 +25,91 @@ func Since(approved, current *plan.Plan, o Options) []Item {
 // Compare describes the differences between two plans, which its notes call by the given names.
 func Compare(found compare.Result, first, second string, o Options) (items []Item) {
 	b := builder{Options: o, plans: found.Plans[:], blocks: found.Plans[1].Configuration()}.withFormerSecrets()
-	add := func(address, firstAction, secondAction string, pair compare.Pair, facts []api.ValueDifference) *Item {
-		it := Item{Address: address, Label: cmp.Or(secondAction, firstAction), Kinds: []string{"changed"}}
-		if firstAction != secondAction {
-			it.Notes = []string{first + ": " + cmp.Or(firstAction, "no change") + "; " + second + ": " + cmp.Or(secondAction, "no change")}
-		}
-		d := differ{builder: b}
-		d.facts(facts)
-		if c := pair[1]; c != nil {
-			planned := *c
-			if pair[0] != nil {
-				planned.Before, planned.BeforeSensitive = pair[0].After, pair[0].AfterSensitive
-			}
-			d.builder = b.forChange(&planned)
-		}
-		switch {
-		case firstAction == "" && secondAction != "":
-			it.Kinds[0] = "added"
-			d.resource(pair[1])
-		case secondAction == "" && firstAction != "":
-			it.Kinds[0] = "dropped"
-		case pair[0] != nil:
-			d.plannedValues(pair)
-		}
-		if it.Lines, it.Omitted = d.lines, d.omitted; len(it.Lines)+len(it.Notes) == 0 {
-			it.Notes = []string{"sensitive values or their marks may differ"}
-		}
-		items = append(items, it)
-		return &items[len(items)-1]
+	names, current := [2]string{first, second}, map[string]*plan.Change{}
+	for i, c := range found.Plans[1].Changes {
+		current[c.Address] = &found.Plans[1].Changes[i]
 	}
 	for i, c := range found.Changes {
-		it := add(b.objectName(c.Addr, c.Deposed), c.First, c.Second, found.ChangePairs[i], c.Facts)
+		pair := found.ChangePairs[i]
+		it := b.compared(b.objectName(c.Addr, c.Deposed), names, pair, c.Facts)
 		if c.Part != "" {
 			it.Kinds, it.Notes = append(it.Kinds, c.Part), append(it.Notes, partNotes[c.Part])
+		} else if pair[1] == nil && isInState(pair[0], current[pair[0].Address]) {
+			it.Kinds, it.Notes = append(it.Kinds, Applied), append(it.Notes, "the state has this change")
 		}
 		if c.Part == "drift" && !o.State {
 			it.Lines, it.Omitted = nil, 0
 		}
+		items = append(items, it)
 	}
 	for i, c := range found.Outputs {
 		pair := found.OutputPairs[i]
-		add("output."+b.text(c.Name), c.First, c.Second, compare.Pair{asAttribute(pair[0]), asAttribute(pair[1])}, nil)
+		var facts []api.ValueDifference
+		if pair[0] != nil && pair[1] != nil && pair[0].AfterSensitive != pair[1].AfterSensitive {
+			facts = []api.ValueDifference{{Path: "sensitive", First: pair[0].AfterSensitive, Second: pair[1].AfterSensitive}}
+		}
+		items = append(items, b.compared("output."+b.text(c.Name), names, compare.Pair{asAttribute(pair[0]), asAttribute(pair[1])}, facts))
 	}
 	if len(found.Facts) > 0 {
-		add("modules and checks", "", "", compare.Pair{}, found.Facts)
+		items = append(items, b.compared("modules and checks", names, compare.Pair{}, found.Facts))
 	}
 	return items
+}
+
+// compared describes how two plans differ for one object.
+func (b builder) compared(address string, names [2]string, pair compare.Pair, facts []api.ValueDifference) Item {
+	first, second := actionName(pair[0]), actionName(pair[1])
+	it := Item{Address: address, Label: cmp.Or(second, first), Kinds: []string{"changed"}}
+	if first != second {
+		it.Notes = []string{names[0] + ": " + cmp.Or(first, "no change") + "; " + names[1] + ": " + cmp.Or(second, "no change")}
+	}
+	d := differ{builder: b}
+	d.facts(facts)
+	if c := pair[1]; c != nil {
+		planned := *c
+		if pair[0] != nil {
+			planned.Before, planned.BeforeSensitive = pair[0].After, pair[0].AfterSensitive
+		}
+		d.builder = b.forChange(&planned)
+	}
+	switch {
+	case pair[0] == nil && pair[1] != nil:
+		it.Kinds[0], it.Notes = "added", append(it.Notes, b.originNotes(pair[1])...)
+		d.resource(pair[1])
+	case pair[0] != nil && pair[1] == nil:
+		it.Kinds[0] = "dropped"
+	case pair[0] != nil:
+		d.plannedValues(pair)
+	}
+	if it.Lines, it.Omitted = d.lines, d.omitted; len(it.Lines)+len(it.Notes) == 0 {
+		it.Notes = []string{"sensitive values or their marks may differ"}
+	}
+	return it
+}
+
+// actionName returns "" for nil. A move or an import alone is a no-op to the tools.
+func actionName(c *plan.Change) string {
+	switch {
+	case c == nil:
+		return ""
+	case c.Action == plan.NoOp:
+		return strings.Join(kindsOf(c), ", ")
+	}
+	return c.Label()
+}
+
+// isInState reports whether a change that a later plan lacks has been made, as by a partial apply.
+// now is the object in the later plan, or nil.
+func isInState(planned, now *plan.Change) bool {
+	switch {
+	case planned.Deposed != "" || planned.Mode != "managed":
+		return false
+	case planned.Action == plan.Delete:
+		return now == nil
+	case now == nil || now.Action != plan.NoOp || planned.Action == plan.NoOp:
+		return false
+	}
+	return !sameValue(planned.Before, now.Before)
 }
 
 // asAttribute turns an output's change into that of an object with the attribute "value".
@@ -92,12 +137,23 @@ func (d *differ) facts(all []api.ValueDifference) {
 		return literal(plan.Quote(v))
 	}
 	for _, v := range all {
+		if v.Path == "reason" {
+			v.First, v.Second = describeReason(v.First), describeReason(v.Second)
+		}
 		l := Line{Op: OpChange, Old: show(v.First), New: show(v.Second)}
 		if l.Old.Text == l.New.Text {
 			l.Note = "the value changes"
 		}
-		d.single(position{key: d.text(v.Path)}, l)
+		d.single(position{key: cmp.Or(factNames[v.Path], d.text(v.Path))}, l)
 	}
+}
+
+func describeReason(code any) any {
+	text, _ := code.(string)
+	if reason, known := Reason(text); known {
+		return reason
+	}
+	return code
 }
 
 // plannedValues writes how two plans differ in the values that they would give an object,
