@@ -96,8 +96,9 @@ func (a *awsBench) checkOut(home string, files map[string]string) error {
 func (a *awsBench) resetAWS() error { return errors.Join(a.aws.Reset(), a.aws.CreateBucket("states")) }
 
 // environ leaves out the caller's environment, whose AWS settings could lead to a real account.
+// The emulator is also the proxy, so that a stray request stays on this machine.
 func (a *awsBench) environ(home string) []string {
-	return append(a.aws.Env(), "HOME="+filepath.Join(a.dir, home), "BIN="+a.bin, "TOOL="+a.tool, "CHECKPOINT_DISABLE=1",
+	return append(a.aws.Env(), "HOME="+filepath.Join(a.dir, home), "BIN="+a.bin, "TOOL="+a.tool, "CHECKPOINT_DISABLE=1", "HTTPS_PROXY="+a.aws.URL(),
 		"PATH="+filepath.Join(a.dir, "bin")+":"+os.Getenv("PATH"), "TF_CLI_CONFIG_FILE="+filepath.Join(a.bin, "e2e", "providers", "tofurc"))
 }
 
@@ -149,6 +150,7 @@ const backendText = `terraform {
     bucket                  = "states"
     key                     = "s%d.tfstate"
     use_lockfile            = true
+    use_path_style          = true
     region                  = "us-east-1"
     skip_metadata_api_check = true
     endpoints               = { s3 = %[2]q, iam = %[2]q, sts = %[2]q }

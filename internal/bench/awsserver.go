@@ -28,7 +28,7 @@ func (a *awsBench) withServer(providerHost string, allow []string, use func(*ser
 	allow = append(allow, strings.TrimPrefix(a.aws.URL(), "http://"))
 	cmd := exec.Command(filepath.Join(a.bin, "assize"), "server", "--default-execution-mode=remote", "--poll-interval=24h", "--provider-host="+providerHost,
 		"--provider-mirror="+mirror, "--allow-network="+strings.Join(allow, ","), "--tool-mirror="+a.aws.URL()) // the tool on PATH is the only one
-	cmd.Env = slices.DeleteFunc(a.environ("server"), func(entry string) bool { return strings.HasPrefix(entry, "HTTP_PROXY=") })
+	cmd.Env = a.environ("server")
 	s, err := startServerCommand(cmd, filepath.Join(a.dir, "data"))
 	if err != nil {
 		return err
