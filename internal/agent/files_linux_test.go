@@ -5,6 +5,7 @@ package agent
 import (
 	"testing"
 
+	"github.com/assize-iac/assize/internal/attempt"
 	"github.com/assize-iac/assize/internal/run"
 )
 
@@ -53,4 +54,11 @@ func TestEncryptedPlanWithoutChanges(t *testing.T) {
 	if s.plan("No changes"); s.result.UpdatesState {
 		t.Error("an empty plan updates the state")
 	}
+}
+
+func TestListStoredAsStringGetsAHint(t *testing.T) {
+	t.Parallel()
+	s := newServer(t, "tofu", map[string]string{"main.tf": `variable "zones" { type = list(string) }`})
+	s.Inputs.Variables = []attempt.Variable{{Key: "zones", Value: `["a"]`}}
+	s.expect(run.PhasePlan, run.OutcomeFailed, "Variable zones is stored as a string", "--hcl")
 }

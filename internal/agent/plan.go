@@ -59,6 +59,7 @@ func (j *job) plan(ctx context.Context) error {
 		if text, _ := readFile(j.module, generatedConfig); j.Request.GenerateConfig && len(text) > 0 {
 			fmt.Fprintf(j.log, "\nGenerated configuration:\n\n%s", hclmask.Apply(string(text), j.secrets.Text))
 		}
+		j.explainStringVariables()
 		return err
 	}
 	j.result.HostUse = j.hostUse()

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
@@ -117,6 +118,18 @@ func variableValue(v attempt.Variable) (ctyjson.SimpleJSONValue, error) {
 		return value, fmt.Errorf("invalid HCL in variable %q: %s; use a literal value and quote its strings", v.Key, diags[0].Summary)
 	}
 	return value, nil
+}
+
+// explainStringVariables names the fix for a list or map that was stored as a string.
+func (j *job) explainStringVariables() {
+	for _, d := range j.stack.Report().Errors() {
+		detail := strings.Join(strings.Fields(d.Detail), " ")
+		for _, v := range j.Inputs.Variables {
+			if !v.Env && !v.HCL && strings.IndexAny(v.Value, "[{") == 0 && strings.Contains(detail, "not suitable for var."+v.Key+" ") {
+				j.reportWarning("Variable "+v.Key+" is stored as a string", "For a list, map or object, set it again with: assize variable set --hcl")
+			}
+		}
+	}
 }
 
 // quoteForKeys quotes the object key for. The CLIs send it bare, which HCL reads as the
