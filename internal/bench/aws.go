@@ -48,6 +48,7 @@ type awsBench struct {
 	tool, title string
 	terragrunt  bool
 	aws         *moto.Server
+	idle        []int  // other processes that do not count
 	lock        string // the dependency lock file of every stack
 }
 
@@ -115,7 +116,9 @@ func (a *awsBench) run(home, script string) ([]byte, error) {
 
 // measure returns the cost of work in all processes below this one, except the emulator.
 func (a *awsBench) measure(work func() error) func() (cost, error) {
-	return func() (cost, error) { return measureTree(a.aws.PID(), 100*time.Millisecond, work) }
+	return func() (cost, error) {
+		return measureTree(append([]int{a.aws.PID()}, a.idle...), 100*time.Millisecond, work)
+	}
 }
 
 // script returns a program that runs a script in a home directory.

@@ -42,11 +42,13 @@ func (a *awsBench) withServer(providerHost string, allow []string, use func(*ser
 
 // measureRemoteRun compares the bare script with a remote run of a new stack, from upload to applied.
 func measureRemoteRun(a *awsBench, n, runs int) (text string, err error) {
-	bare := pipeline{awsBench: a, stacks: n}.bare()
 	if err := a.warmBare(); err != nil {
 		return "", err
 	}
 	err = a.withServer("auto", nil, func(s *server, api *apiclient.Client) error {
+		withoutServer := *a
+		withoutServer.idle = []int{s.cmd.Process.Pid}
+		bare := pipeline{awsBench: &withoutServer, stacks: n}.bare()
 		c, created, stacks := s.client(), 0, make([]string, n)
 		prepare := func() (err error) {
 			for i := 0; i < n && err == nil; i++ {

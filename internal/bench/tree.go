@@ -9,15 +9,25 @@ import (
 	"time"
 )
 
-// measureTree returns the cost of work in the processes below this one, except those of skip.
+// measureTree returns the cost of work in the processes below this one, except the trees of skip.
 // Unlike the usage of a child that has ended, it includes a running server and orphans.
 // The peak is counted from the memory at the start.
-func measureTree(skip int, sample time.Duration, work func() error) (cost, error) {
+func measureTree(skip []int, sample time.Duration, work func() error) (cost, error) {
 	self := os.Getpid()
-	memory := func() int64 { return resident(self) - held(self) - resident(skip) }
+	memory := func() int64 {
+		sum := resident(self) - held(self)
+		for _, pid := range skip {
+			sum -= resident(pid)
+		}
+		return sum
+	}
 	cpu := func() time.Duration {
 		own, _ := processTimes(self)
-		return treeTime(self) - own - treeTime(skip)
+		sum := treeTime(self) - own
+		for _, pid := range skip {
+			sum -= treeTime(pid)
+		}
+		return sum
 	}
 	cpuBefore, memoryBefore, start := cpu(), memory(), time.Now()
 	peak, done := make(chan int64), make(chan struct{})
