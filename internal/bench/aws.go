@@ -117,7 +117,7 @@ func (a *awsBench) run(home, script string) ([]byte, error) {
 // measure returns the cost of work in all processes below this one, except the emulator.
 func (a *awsBench) measure(work func() error) func() (cost, error) {
 	return func() (cost, error) {
-		return measureTree(append([]int{a.aws.PID()}, a.idle...), 100*time.Millisecond, work)
+		return measureTree(append([]int{a.aws.PID()}, a.idle...), 50*time.Millisecond, work)
 	}
 }
 
@@ -129,21 +129,12 @@ func (a *awsBench) script(name, home, script string) program {
 	})}
 }
 
-// vpcText names the endpoints too, in case a run does not get the environment.
-const vpcText = `provider "aws" {
-  region                  = "us-east-1"
-  access_key              = "dummyid"
-  secret_key              = "dummysecret"
-  skip_metadata_api_check = true
-  endpoints {
-    ec2 = %[1]q
-    iam = %[1]q
-    sts = %[1]q
-  }
-}
+// vpcText leaves the endpoints to the environment. With an endpoints block, the provider needs
+// many CPU seconds to configure itself, which no stack on AWS would pay.
+const vpcText = `provider "aws" {}
 resource "aws_vpc" "main" {
-  cidr_block = "10.%[2]d.0.0/16"
-  tags       = { bench = "s%[3]d after ${%[4]s}" }
+  cidr_block = "10.%d.0.0/16"
+  tags       = { bench = "s%d after ${%s}" }
 }
 output "id" { value = aws_vpc.main.id }
 `
@@ -162,8 +153,8 @@ const backendText = `terraform {
 `
 
 // vpc returns the configuration of stack i, whose tag includes the expression previous.
-func (a *awsBench) vpc(i int, previous string) string {
-	return fmt.Sprintf(vpcText, a.aws.URL(), i%256, i, previous)
+func vpc(i int, previous string) string {
+	return fmt.Sprintf(vpcText, i%256, i, previous)
 }
 
 func (a *awsBench) backend(i int) string { return fmt.Sprintf(backendText, i, a.aws.URL()) }

@@ -59,7 +59,7 @@ func measureRemoteRun(a *awsBench, n, runs int) (text string, err error) {
 		}
 		apply := func() error {
 			for i, stack := range stacks {
-				r, err := c.startRun(stack, map[string]string{"main.tf": a.vpc(i+1, `"none"`), ".terraform.lock.hcl": a.lock})
+				r, err := c.startRun(stack, map[string]string{"main.tf": vpc(i+1, `"none"`), ".terraform.lock.hcl": a.lock})
 				if err == nil {
 					err = c.awaitApplied(r)
 				}
@@ -126,7 +126,7 @@ func (a *awsBench) planPullRequests(providerHost string, n, runs int) (cost, err
 	}
 	files["modules/name/main.tf"] = `output "name" { value = "none" }`
 	for i := 1; i <= n; i++ {
-		files[fmt.Sprintf("s%d/main.tf", i)] = a.backend(i) + a.vpc(i, "module.name.name") + `module "name" { source = "../modules/name" }`
+		files[fmt.Sprintf("s%d/main.tf", i)] = a.backend(i) + vpc(i, "module.name.name") + `module "name" { source = "../modules/name" }`
 		files[fmt.Sprintf("s%d/.terraform.lock.hcl", i)] = a.lock
 	}
 	costs := make([]cost, runs)

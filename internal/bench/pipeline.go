@@ -117,7 +117,7 @@ func (p pipeline) repository(terragrunt bool) (files map[string]string, tags []s
 			previous, tag, declaration = "data.terraform_remote_state.previous.outputs.id", "vpc", fmt.Sprintf(remoteStateText, i-1)
 		}
 		stack := fmt.Sprintf("s%d/", i)
-		files[stack+"main.tf"] = p.backend(i) + p.vpc(i, previous) + declaration
+		files[stack+"main.tf"] = p.backend(i) + vpc(i, previous) + declaration
 		files[stack+".terraform.lock.hcl"] = p.lock
 		if terragrunt {
 			files[stack+"terragrunt.hcl"] = unit

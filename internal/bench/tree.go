@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -13,40 +14,48 @@ import (
 // Unlike the usage of a child that has ended, it includes a running server and orphans.
 // The peak is counted from the memory at the start.
 func measureTree(skip []int, sample time.Duration, work func() error) (cost, error) {
-	self := os.Getpid()
-	memory := func() int64 {
-		sum := resident(self) - held(self)
-		for _, pid := range skip {
-			sum -= resident(pid)
-		}
-		return sum
-	}
-	cpu := func() time.Duration {
-		own, _ := processTimes(self)
-		sum := treeTime(self) - own
-		for _, pid := range skip {
-			sum -= treeTime(pid)
-		}
-		return sum
-	}
-	cpuBefore, memoryBefore, start := cpu(), memory(), time.Now()
+	m := treeMeter{skip: skip}
+	memoryBefore := m.sample()
+	cpuBefore, start := m.cpu, time.Now()
 	peak, done := make(chan int64), make(chan struct{})
-	go func() { peak <- watch(memory, sample, done) }()
+	go func() { peak <- watch(m.sample, sample, done) }()
 	err := work()
-	c := cost{wall: time.Since(start), cpu: cpu() - cpuBefore}
+	c := cost{wall: time.Since(start)}
 	close(done)
 	c.peak = <-peak - memoryBefore
+	m.sample()
+	c.cpu = m.cpu + m.lost - cpuBefore
 	return c, err
 }
 
-// treeTime returns the CPU time of a process and all its descendants, running or ended.
-func treeTime(pid int) time.Duration {
-	own, reaped := processTimes(pid)
-	sum := own + reaped
-	for _, child := range children(pid) {
-		sum += treeTime(child)
+// A treeMeter follows the CPU time of the processes below this one.
+type treeMeter struct {
+	skip []int
+	cpu  time.Duration // at the last sample
+	lost time.Duration // the kernel discards the time of a sandbox's processes when it is killed
+}
+
+// sample returns the resident memory.
+func (m *treeMeter) sample() int64 {
+	cpu, memory := m.below(os.Getpid())
+	for retry := 0; cpu < m.cpu && retry < 2; retry++ { // a process that ends during the walk is missed once
+		cpu, memory = m.below(os.Getpid())
 	}
-	return sum
+	m.cpu, m.lost = cpu, m.lost+max(0, m.cpu-cpu)
+	return memory
+}
+
+// below returns the CPU time of a process's descendants, running or ended, and their memory.
+func (m *treeMeter) below(pid int) (cpu time.Duration, memory int64) {
+	_, cpu = processTimes(pid)
+	for _, child := range children(pid) {
+		if !slices.Contains(m.skip, child) {
+			own, _ := processTimes(child)
+			descendants, their := m.below(child)
+			cpu, memory = cpu+own+descendants, memory+held(child)+their
+		}
+	}
+	return cpu, memory
 }
 
 // processTimes returns the CPU time of a process and of the children that it has waited for.
@@ -63,9 +72,10 @@ func processTimes(pid int) (own, reaped time.Duration) {
 }
 
 func children(pid int) (pids []int) {
-	threads, _ := filepath.Glob(filepath.Join("/proc", strconv.Itoa(pid), "task", "*", "children"))
-	for _, file := range threads {
-		list, _ := os.ReadFile(file) // a thread that has ended has none
+	dir := filepath.Join("/proc", strconv.Itoa(pid), "task")
+	threads, _ := os.ReadDir(dir)
+	for _, thread := range threads {
+		list, _ := os.ReadFile(filepath.Join(dir, thread.Name(), "children")) // a thread that has ended has none
 		for _, child := range strings.Fields(string(list)) {
 			if n, err := strconv.Atoi(child); err == nil {
 				pids = append(pids, n)
