@@ -1,9 +1,7 @@
 package runner
 
 import (
-	"encoding/json"
 	"slices"
-	"strings"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/diagnostic"
@@ -117,11 +115,11 @@ func (a applyResult) outputs() (changed []api.OutputResult) {
 		value, mask := o.After, false
 		if a.state != nil {
 			value, mask = a.state.Output(o.Name)
-			if (a.failed || mark.Any(o.AfterUnknown)) && encodeValue(value) == encodeValue(o.Before) {
+			if (a.failed || mark.Any(o.AfterUnknown)) && plan.Quote(value) == plan.Quote(o.Before) {
 				continue
 			}
 		}
-		text := encodeValue(value)
+		text := plan.Quote(value)
 		switch {
 		case o.Action == plan.Delete:
 			text = "(removed)"
@@ -135,12 +133,4 @@ func (a applyResult) outputs() (changed []api.OutputResult) {
 		changed = append(changed, api.OutputResult{Name: o.Name, Value: text})
 	}
 	return changed
-}
-
-func encodeValue(v any) string {
-	var b strings.Builder
-	e := json.NewEncoder(&b)
-	e.SetEscapeHTML(false)
-	_ = e.Encode(v) // it was decoded from JSON
-	return strings.TrimSpace(b.String())
 }

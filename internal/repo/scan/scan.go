@@ -6,12 +6,10 @@ import (
 	"io/fs"
 	"maps"
 	"os"
-	"path"
 	"path/filepath"
 	"runtime"
 	"slices"
 	"sort"
-	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -197,151 +195,6 @@ func (s *scanner) discovered(dir string) bool {
 
 func matches(patterns []string, dir string) bool {
 	return slices.ContainsFunc(patterns, func(p string) bool { return doublestar.MatchUnvalidated(p, dir) })
-}
-
-// choose decides which directories are stacks (docs/scan.md#stack-discovery).
-func (s *scanner) choose() {
-	circular := s.refuseCycles()
-	live := map[string]bool{}
-	for _, dir := range slices.Sorted(maps.Keys(s.dirs)) {
-		d := s.read[reading{dir, s.Tool}]
-		included := matches(s.Include, dir) && !s.excluded(dir)
-		switch {
-		case d == nil:
-			if names := s.dirs[dir]; slices.Contains(names, settingsName) && !slices.ContainsFunc(names, isConfiguration) && !s.excluded(dir) {
-				s.warn(stack.UnusedSettings, dir, IgnoredSettingsWarning(dir))
-			}
-		case included && len(d.files) == 0 && !d.estate && len(d.problems) == 0:
-			d.problems = append(d.problems, problem.New(api.Invalid, "stacks.include names %s, which contains no configuration", quote(dir)))
-			s.broken = append(s.broken, dir)
-		case !included && !s.candidate(d):
-			s.warnIdle(d)
-			if d.backend != nil && matches(s.Modules, dir) && !s.excluded(dir) {
-				s.warn(stack.LeftOut, dir, LeftOutWarning(dir, reasonModulePath))
-			}
-			if s.loose(d) {
-				s.stateless = append(s.stateless, dir)
-			}
-		case circular[dir]:
-			s.broken = append(s.broken, dir)
-		case !included && s.callers(dir, live):
-			s.demoted = append(s.demoted, dir)
-			if d.backend != nil {
-				s.warn(stack.CalledStack, dir, position(d.backend.at)+": "+quote(dir)+" is called as a module, so its backend is ignored; list it under stacks.include to make it a stack")
-			}
-		case len(d.problems) > 0:
-			s.broken = append(s.broken, dir)
-		default:
-			s.stacks = append(s.stacks, dir)
-		}
-	}
-	s.warnMissing()
-	for _, include := range s.Include {
-		if _, walked := s.dirs[include]; !walked && !strings.ContainsAny(include, "*?[{") {
-			s.warn(stack.MissingInclude, "", "stacks.include names "+quote(include)+", which is not a directory")
-		}
-	}
-}
-
-// warnMissing warns of calls of modules that are not there. The tool refuses
-// them; they may be in a submodule that is not checked out, or be generated.
-func (s *scanner) warnMissing() {
-	for _, d := range s.read {
-		for _, c := range d.known {
-			if c.Kind != stack.LocalModule {
-				continue
-			}
-			if m := s.read[reading{c.Key, s.Tool}]; len(m.files) == 0 && len(m.problems) == 0 {
-				d.warn(stack.MissingModule, quote(d.path)+": module "+quote(c.Name)+": "+quote(c.Key)+" contains no configuration")
-			}
-		}
-	}
-}
-
-// warnIdle warns of settings that hold for nothing.
-func (s *scanner) warnIdle(d *directory) {
-	for _, f := range d.extra {
-		if path.Base(f.name) == settingsName {
-			s.warn(stack.UnusedSettings, d.path, IgnoredSettingsWarning(d.path))
-		}
-	}
-}
-
-// IgnoredSettingsWarning returns the warning about the .assize.yaml in dir, which is no stack.
-func IgnoredSettingsWarning(dir string) string {
-	return quote(path.Join(dir, settingsName)) + " is ignored: its directory is not a stack"
-}
-
-// candidate reports whether a directory is a stack if nobody calls it. One that
-// does not parse may be one.
-func (s *scanner) candidate(d *directory) bool {
-	if s.excluded(d.path) || !s.discovered(d.path) {
-		return false
-	}
-	return d.backend != nil || d.estate || d.locked && len(d.files) > 0 || len(d.problems) > 0
-}
-
-// loose reports whether a directory that is no stack holds resources all the
-// same, and is nobody's module: people may take it for a stack (docs/scan.md#unsupported-code).
-func (s *scanner) loose(d *directory) bool {
-	return d.resources && s.discovered(d.path) && !s.excluded(d.path) && len(s.called[d.path]) == 0 &&
-		!slices.Contains(strings.Split(d.path, "/"), "modules")
-}
-
-// callers reports whether a stack calls dir, itself or through modules. A call
-// from a directory that is neither, such as an example, makes nothing a module.
-func (s *scanner) callers(dir string, seen map[string]bool) bool {
-	if answer, ok := seen[dir]; ok {
-		return answer
-	}
-	seen[dir] = false // for calls that lead back
-	answer := slices.ContainsFunc(s.called[dir], func(caller string) bool {
-		d := s.read[reading{caller, s.Tool}]
-		return caller != dir && (s.callers(caller, seen) || s.candidate(d) || matches(s.Include, caller) && !s.excluded(caller))
-	})
-	seen[dir] = answer
-	return answer
-}
-
-// refuseCycles finds modules that call themselves, which no tool can load, and
-// returns the directories on the way.
-func (s *scanner) refuseCycles() map[string]bool {
-	done, circular := map[string]bool{}, map[string]bool{}
-	var trail []string
-	var visit func(dir string)
-	visit = func(dir string) {
-		if i := slices.Index(trail, dir); i >= 0 {
-			cycle := append(slices.Clone(trail[i:]), dir)
-			for _, on := range cycle {
-				circular[on] = true
-			}
-			d := s.read[reading{dir, s.Tool}]
-			d.problems = append(d.problems, problem.New(api.Invalid, "%s: module call cycle: %s",
-				quote(dir), strings.Join(quoted(cycle), " -> ")))
-			return
-		}
-		d := s.read[reading{dir, s.Tool}]
-		if done[dir] || d == nil {
-			return
-		}
-		trail = append(trail, dir)
-		for _, callee := range d.callees() {
-			visit(callee)
-		}
-		trail, done[dir] = trail[:len(trail)-1], true
-	}
-	for _, dir := range slices.Sorted(maps.Keys(s.dirs)) {
-		visit(dir)
-	}
-	return circular
-}
-
-func quoted(names []string) []string {
-	all := make([]string, len(names))
-	for i, name := range names {
-		all[i] = quote(name)
-	}
-	return all
 }
 
 // result builds every stack and module, and puts everything in order.

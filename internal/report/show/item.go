@@ -72,12 +72,12 @@ func (s *sheet) item(it review.Item, color page.Color) {
 	}
 	for _, row := range it.Rows(review.TextOptions{Unfold: s.Full}) {
 		s.folded = s.folded || row.Op == '#'
-		WriteRow(s.Page, indent, row)
+		writeRow(s.Page, indent, row)
 	}
 }
 
-// WriteRow writes one row of a diff with the tools' symbols and colours.
-func WriteRow(p *page.Page, indent int, row review.Row) {
+// writeRow writes one row of a diff with the tools' symbols and colours.
+func writeRow(p *page.Page, indent int, row review.Row) {
 	switch row.Op {
 	case '+':
 		p.Line(indent, p.Paint(page.Green, "+ "+row.Text))

@@ -1,0 +1,282 @@
+package tofu
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/diagnostic"
+	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/redact"
+)
+
+// A Session is one tool at work in one directory. Its methods run one at a time.
+type Session struct {
+	Tool  Tool
+	Dir   string
+	Out   io.Writer       // what the tool prints, as it comes
+	Err   io.Writer       // what it complains about
+	Force <-chan struct{} // closed by a second Ctrl-C; may be nil
+	Plain bool            // no colours
+	Terse bool            // what init says is shown only when it goes wrong
+	Spool string          // directory for the output of an apply on its way; "" is the system's own
+
+	// Defaults and Options go to every command that accepts them; see [Session.Effective].
+	Defaults, Options Options
+	// Withheld names options that no command gets.
+	Withheld []string
+	// Variables go to every command that evaluates variables.
+	Variables Options
+	// Release is the tool's version, if known. Otherwise it is asked for when needed.
+	Release string
+
+	// Plugins is a directory of providers that stacks share (see
+	// [Tool.PluginCache]); "" leaves that to the tool.
+	Plugins string
+	// Host lets commands use the provider host; nil runs them without it.
+	Host *Hosting
+
+	Secrets *redact.Set // kept out of what the tool prints through this process; nil for none
+	Relay   *Relay      // continues the log of an apply; may be nil
+
+	Recorder  *diagnostic.Recorder  // collects errors and warnings; may be nil
+	Stopwatch *diagnostic.Stopwatch // times the commands; may be nil
+
+	// Grace is how long the tool has after the second interrupt, which tells
+	// it to exit at once, before it is killed; 0 is ten seconds.
+	Grace time.Duration
+	// Kill is set where no user can send a second interrupt. Closing it kills an interrupted
+	// command. One that holds no lock and writes no state has only Grace.
+	Kill <-chan struct{}
+
+	stateMetadata string // of the state that was last pulled; see [metadataDigest]
+}
+
+// DataDir is where the tool keeps modules and the chosen workspace.
+func (s *Session) DataDir() string {
+	name := s.Tool.Getenv("TF_DATA_DIR")
+	if name == "" {
+		name = ".terraform"
+	}
+	if filepath.IsAbs(name) {
+		return name
+	}
+	return filepath.Join(s.Dir, name)
+}
+
+// Workspace is the tool's own notion of it, read as the tool reads it.
+func (s *Session) Workspace() (string, error) {
+	if name := s.Tool.Getenv("TF_WORKSPACE"); name != "" {
+		return name, nil
+	}
+	data, err := os.ReadFile(filepath.Join(s.DataDir(), "environment"))
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
+		return "", problem.New(api.Unavailable, "the workspace cannot be read: %w", err)
+	}
+	if name := strings.TrimSpace(string(data)); name != "" {
+		return name, nil
+	}
+	return "default", nil
+}
+
+// Version asks the tool for its version; what does not answer like one of the
+// two tools is refused.
+func (s *Session) Version(ctx context.Context) (string, error) {
+	out, err := s.versionJSON(ctx)
+	if err != nil {
+		return "", err
+	}
+	var v struct {
+		Version string `json:"terraform_version"` // both tools
+	}
+	if json.Unmarshal(out, &v) != nil || v.Version == "" {
+		return "", problem.New(api.Unavailable, "%s did not report a version; is it %s?", s.Tool.Path, s.Tool.Name)
+	}
+	// It is shown to people, and a program that can be chosen can say anything.
+	if strings.ContainsFunc(v.Version, func(r rune) bool { return r <= ' ' || r > '~' }) {
+		return "", problem.New(api.Unavailable, "%s reported an invalid version: %q", s.Tool.Path, v.Version)
+	}
+	return v.Version, nil
+}
+
+// Init prepares the directory. Where that has been done before, what it says
+// is shown only when it goes wrong.
+func (s *Session) Init(ctx context.Context, flags ...string) error {
+	return s.init(ctx, exists(s.DataDir()), flags...)
+}
+
+// InitLocked is Init that may not change the lock file.
+func (s *Session) InitLocked(ctx context.Context, flags ...string) error {
+	quiet := exists(s.DataDir()) || !exists(filepath.Join(s.Dir, lockFileName)) // else there are providers to fetch
+	file := filepath.Join(s.Dir, lockFileName)
+	locked, _ := os.ReadFile(file)
+	if s.Tool.Name != "tofu" || !bytes.Contains(locked, []byte(`provider "registry.terraform.io/hashicorp/`)) {
+		return s.init(ctx, quiet, append([]string{"-lockfile=readonly"}, flags...)...)
+	}
+	// OpenTofu adds entries for its own registry to such a lock file, even unused ones,
+	// and then rejects -lockfile=readonly. Init still installs the locked versions, and
+	// later commands verify them against the restored file.
+	err := s.init(ctx, quiet, flags...)
+	if now, _ := os.ReadFile(file); !bytes.Equal(now, locked) {
+		err = errors.Join(err, os.WriteFile(file, locked, 0o644))
+	}
+	return err
+}
+
+// Select selects a workspace, which it makes first if it may and there is none.
+// What it says is shown only when it goes wrong.
+func (s *Session) Select(ctx context.Context, name string, create bool) error {
+	operands := []string{name}
+	if create {
+		operands = []string{"-or-create", name}
+	}
+	args, err := s.arguments(ctx, "workspace select", operands...)
+	if err != nil {
+		return err
+	}
+	defer s.Stopwatch.StartCommand(args[0])()
+	var said buffer
+	_, err = s.run(ctx, call{args: args, out: &said, err: &said})
+	if err != nil {
+		s.recordFailure(args, said.held.Bytes())
+		s.complain(said.held.Bytes())
+	}
+	return err
+}
+
+// lockFileName is the dependency lock file of both tools.
+const lockFileName = ".terraform.lock.hcl"
+
+func (s *Session) init(ctx context.Context, quiet bool, flags ...string) error {
+	args, err := s.arguments(ctx, "init", append([]string{"-input=false"}, flags...)...)
+	if err != nil {
+		return err
+	}
+	out, errs, finish := s.streams()
+	defer finish()
+	var said buffer
+	c := call{args: args, out: out, err: errs}
+	if quiet || s.Terse {
+		c.out, c.err = &said, &said
+	}
+	var diagnostics buffer
+	same := SameStream(c.out, c.err)
+	if c.err = io.MultiWriter(c.err, &diagnostics); same { // two writers would change the order
+		c.out = c.err
+	}
+	defer s.Stopwatch.StartCommand(diagnostic.StepInit)()
+	shelf, err := s.shelve(ctx)
+	if err != nil {
+		return err
+	}
+	at := *s
+	if shelf != nil {
+		defer shelf.close()
+		at.Tool.Env = append(slices.Clone(s.Tool.Environ()), cacheVariable+"="+shelf.path)
+	}
+	end := s.record(diagnostic.StepInit, &c)
+	_, err = at.run(ctx, c)
+	if end(err); err != nil {
+		s.complain(said.held.Bytes())
+	} else if shelf != nil {
+		err = shelf.keep(ctx)
+	}
+	if e, ok := errors.AsType[*problem.Error](err); ok && migrationPrompt().Match(diagnostics.held.Bytes()) {
+		e.Hint = "Assize does not migrate state: run " + s.Tool.Name + ` init -migrate-state yourself, or for workspaces with backend "local", ` +
+			"remove that block and .assize/instances/*/terraform, and list the directory in stacks.include"
+	} else if ok && bytes.Contains(diagnostics.held.Bytes(), []byte("Backend configuration changed")) {
+		e.Hint = "add --reconfigure to use the new backend as it is, or move the state with " + s.Tool.Name + " init -migrate-state"
+	}
+	return err
+}
+
+var migrationPrompt = lazy.Regexp(`asking for state migration action|ask approval for state migration`)
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}
+
+// Plan makes a plan and saves it in file; it reports whether anything changes.
+func (s *Session) Plan(ctx context.Context, file string, flags []string) (changes bool, err error) {
+	args, err := s.arguments(ctx, "plan", append([]string{"-input=false", "-detailed-exitcode", "-out=" + file}, flags...)...)
+	if err != nil {
+		return false, err
+	}
+	out, errs, finish := s.streams()
+	defer finish()
+	c := call{args: args, out: out, err: errs, ok: []int{2}}
+	defer s.Stopwatch.StartCommand(diagnostic.StepPlan)()
+	end := s.record(diagnostic.StepPlan, &c)
+	exit, err := s.run(ctx, c)
+	end(err)
+	// After a late interrupt the tool can still succeed. But it has tried to save the state,
+	// which can give the plan a lineage that the stored state does not have.
+	if err == nil && ctx.Err() != nil {
+		return false, s.interrupted(c, "was interrupted", ctx.Err())
+	}
+	return exit == 2, err
+}
+
+// Show prints a saved plan as JSON, in which secrets stand in clear: it goes
+// to the caller alone.
+func (s *Session) Show(ctx context.Context, file string) ([]byte, error) {
+	return s.query(ctx, "show", "-json", file)
+}
+
+// ShowText returns a saved plan as the tool prints it, without the session's secrets.
+func (s *Session) ShowText(ctx context.Context, file string, color bool) ([]byte, error) {
+	args := []string{"-no-color", file}
+	if color {
+		args = args[1:]
+	}
+	text, err := s.query(ctx, "show", args...)
+	var clean bytes.Buffer
+	w, finish := redacted(s.Secrets, &clean)
+	_, _ = w.Write(text) // a buffer does not fail
+	finish()
+	return clean.Bytes(), err
+}
+
+// Schemas prints what the providers of the directory say of themselves, as JSON.
+func (s *Session) Schemas(ctx context.Context) ([]byte, error) {
+	return s.query(ctx, "providers schema", "-json")
+}
+
+// Functions prints the signatures of the tool's functions, as JSON.
+func (s *Session) Functions(ctx context.Context) ([]byte, error) {
+	return s.query(ctx, "metadata functions", "-json")
+}
+
+// Apply applies a saved plan. It survives this process and the readers of its
+// output.
+func (s *Session) Apply(ctx context.Context, file string, flags ...string) (err error) {
+	args, err := s.arguments(ctx, "apply", append([]string{"-input=false"}, flags...)...)
+	if err != nil {
+		return err
+	}
+	out, errs, finish := s.streams()
+	defer finish() // after the spool has been shown
+	c := call{args: append(args, file), out: out, err: errs, survives: true}
+	defer s.Stopwatch.StartCommand(diagnostic.StepApply)()
+	end := s.record(diagnostic.StepApply, &c)
+	defer func() { end(err) }()
+	shown := newSpool()
+	if c, err = shown.take(s.Spool, c); err != nil {
+		return problem.New(api.Unavailable, "cannot create a temporary file for the output of %s, which was not started: %w", s.words(args), err)
+	}
+	go shown.show()
+	defer s.Relay.start(shown, &c)()
+	defer shown.close()
+	_, err = s.run(ctx, c)
+	return err
+}
