@@ -103,7 +103,7 @@ func (o *overview) print(w io.Writer, look page.Options, results []api.StackResu
 }
 
 // summarize adds the recorded stacks to the job summary, if there is one.
-func (o *overview) summarize(results []api.StackResult) error {
+func (o *overview) summarize(results []api.StackResult, quiet bool) error {
 	const least = 4000 // bytes that the counts of omissions need
 	path, room := summaryPath(), comment.JobSummaryMax
 	if info, err := os.Stat(path); err == nil {
@@ -112,10 +112,14 @@ func (o *overview) summarize(results []api.StackResult) error {
 	if path == "" {
 		return nil
 	}
-	if room < least {
-		return appendStepFile(summaryVariable, "\nThere is no room for the changes; all are in this step's log.\n")
+	elsewhere := "this step's log"
+	if quiet {
+		elsewhere = "`assize show STACK --raw` in this job, or run it without `--quiet`"
 	}
-	return appendStepFile(summaryVariable, "%s\n", comment.JobSummary(o.rollout(results, true), "this step's log", room))
+	if room < least {
+		return appendStepFile(summaryVariable, "\nThere is no room for the changes; see %s.\n", elsewhere)
+	}
+	return appendStepFile(summaryVariable, "%s\n", comment.JobSummary(o.rollout(results, true), elsewhere, room))
 }
 
 // watchAlone records the job of a single-stack command if there is a job summary. The
@@ -136,7 +140,7 @@ func (g *Globals) watchAlone(j *local.Job, success api.StackStatus) func(failure
 		result := api.StackResult{Stack: j.Key.String(), Status: status, Diagnostics: output.Diagnostics, DiagnosticsOmitted: output.Omitted, Apply: output.Apply}
 		fmt.Fprint(g.Err, report.DiagnosticAnnotations(o.rollout([]api.StackResult{result}, true).Stacks[0].Diagnostics))
 		err := appendStepFile(summaryVariable, "### Assize: %s %s\n\nThe tool's own output is in this step's log.\n", report.Code(result.Stack), report.StatusName(status))
-		if err = cmp.Or(err, o.summarize([]api.StackResult{result})); err != nil {
+		if err = cmp.Or(err, o.summarize([]api.StackResult{result}, false)); err != nil {
 			report.Problem(g.Err, "warning", "cannot write the job summary: "+err.Error())
 		}
 	}

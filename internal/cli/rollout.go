@@ -122,7 +122,7 @@ func (r *rolloutCommand) finish(result api.Rollout, err error) error {
 			err = errors.Join(err, r.overview.print(r.board.writer(), r.g.pageOptions(), result.Stacks, r.choice.dir))
 		}
 		r.notes.flush(r.board.writer())
-		err = errors.Join(err, r.board.close(result), summarize(result), r.overview.summarize(result.Stacks))
+		err = errors.Join(err, r.board.close(result), summarize(result), r.overview.summarize(result.Stacks, r.choice.quiet))
 		r.board, r.planning, r.overview = nil, false, overview{}
 	}
 	if err != nil {

@@ -119,7 +119,7 @@ func upstreamSecrets(raw []byte) secret.Collector {
 	found := secret.Collector{}
 	reads, _ := StateReads(raw) // an invalid prior state has no outputs to read
 	for _, read := range reads {
-		found.Guess("", read.Outputs)
+		found.Guess(read.Outputs)
 	}
 	return found
 }

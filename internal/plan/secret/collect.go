@@ -23,7 +23,8 @@ const (
 	fragment   class = iota + 1 // a line or JSON value of a longer secret, and not like a password: yes
 	scalar                      // marked by itself: only if it is a common value
 	member                      // a setting in a sensitive object: yes
-	credential                  // a whole variable, or named like a password: never
+	variable                    // all of a sensitive variable or output: never
+	credential                  // named like a password: never
 )
 
 var (
@@ -93,13 +94,13 @@ func (c Collector) marked(at position, v, marks any) {
 // those keys that are no plain word: user names and tokens are keys, too.
 // Words such as "password", booleans, null and blank texts are no secrets: to
 // remove them would leave nothing readable and hide nothing.
-func (c Collector) All(v any) { c.Variable("", v) }
+func (c Collector) All(v any) { c.all(position{class: credential}, v) }
 
 // Replaced takes a text that a secret has replaced.
 func (c Collector) Replaced(text string) { c.text(position{class: scalar}, text) }
 
 // Variable is [Collector.All] for the value of a sensitive variable or output.
-func (c Collector) Variable(name string, v any) { c.all(position{name: name, class: credential}, v) }
+func (c Collector) Variable(name string, v any) { c.all(position{name: name, class: variable}, v) }
 
 // Part takes one text of a sensitive variable. path is the variable's name and the keys below it.
 func (c Collector) Part(path []string, text string) {

@@ -1,34 +1,101 @@
 package secret
 
 import (
+	"regexp"
 	"strings"
 
 	"github.com/assize-iac/assize/internal/lazy"
 )
 
-// secretName is stricter than credentialName, because no mark supports it: kms_key_arn and
-// secret_name must not match.
-var secretName = lazy.Regexp(`(?i)((^|[^a-z])(pw|pass|dsn)|password|passwd|passphrase|pwd|secret|token|credential|kubeconfig|` +
-	`(private|api|secret|access|master|primary|secondary)_?key(_?(pem|openssh))?|connection_?string)s?$`)
+// This file recognises credentials that no mark identifies.
+
+var (
+	// secretName is stricter than credentialName, because no mark supports it: kms_key_arn and
+	// secret_name must not match.
+	secretName = lazy.Regexp(`(?i)((^|[^a-z])(pw|pass|dsn|auth)|password|passwd|passphrase|pwd|secret|token|credential|kubeconfig|` +
+		`(private|api|secret|access|master|primary|secondary)_?key(_?(pem|openssh))?|connection_?string)s?$`)
+	alphanumericRun = lazy.Regexp(`[A-Za-z0-9+]{7,}`)
+	urlPassword     = lazy.Regexp(`(://[^\s/:@]+:)[^\s/@$]+(@)`)
+)
+
+// credentialSyntax matches a literal credential between its first and its optional second group.
+// A value that refers elsewhere, such as $TOKEN or a path, does not match.
+var credentialSyntax = []func() *regexp.Regexp{
+	lazy.Regexp(`(?i)((?:pass|password|passwd|passphrase|pwd|secret|token|(?:api|secret|access|private)[_-]?key)["']?\s*[=:]\s*)` +
+		`(?:"[^"$]{6,}"|'[^']{6,}'|[^\s$/{("'` + "`" + `][^\s$]{5,})`),
+	lazy.Regexp(`((?:Bearer|Basic) )[A-Za-z0-9._~+/=-]{12,}`),
+	lazy.Regexp(`(--password |\b(?:mysql|mariadb)\w* (?:.* )?-p)[^\s$"'-][^\s$]{5,}`),
+	urlPassword,
+}
+
+// AssignsCredential reports whether a line of a script or a settings file spells out a password.
+func AssignsCredential(line string) bool {
+	for _, syntax := range credentialSyntax {
+		if syntax().MatchString(line) {
+			return true
+		}
+	}
+	return false
+}
+
+// MaskCredentials replaces the passwords that a line spells out.
+func MaskCredentials(line, marker string) string {
+	for _, syntax := range credentialSyntax {
+		line = syntax().ReplaceAllString(line, "${1}"+marker+"${2}")
+	}
+	return line
+}
+
+// LooksRandom reports whether text has a part that nobody writes twice by chance.
+func LooksRandom(text string) bool {
+	for _, run := range alphanumericRun().FindAllString(text, -1) {
+		hasDigit, hasLetter := strings.ContainsAny(run, "0123456789"), strings.ToLower(run) != strings.ToUpper(run)
+		if hasDigit && hasLetter || len(run) >= 40 {
+			return true
+		}
+	}
+	return false
+}
 
 // guessMin is the length of the shortest value that is taken for a secret by its name.
 const guessMin = 8
 
-// Guess takes the unmarked texts in v that are named like a secret or spell out a password.
-func (c Collector) Guess(name string, v any) {
+// GuessMarks returns marks for the texts in v that are named like a secret or are URLs with a password.
+func GuessMarks(v any) any { return guessMarks("", v) }
+
+func guessMarks(name string, v any) any {
 	switch v := v.(type) {
 	case map[string]any:
+		marks := map[string]any{}
 		for key, e := range v {
-			c.Guess(key, e)
+			if name == "chpasswd" { // cloud-init lists passwords under other names
+				marks[key] = guessMarks(name, e)
+			} else {
+				marks[key] = guessMarks(key, e)
+			}
 		}
+		return marks
 	case []any:
-		for _, e := range v {
-			c.Guess(name, e)
+		marks := make([]any, len(v))
+		for i, e := range v {
+			marks[i] = guessMarks(name, e)
 		}
+		return marks
 	case string:
-		isReference := strings.HasPrefix(v, "arn:")
-		if len(v) >= guessMin && !isReference && secretName().MatchString(name) || urlPassword().MatchString(v) {
-			c.Variable(name, v)
+		isReference := strings.HasPrefix(v, "arn:") || strings.HasPrefix(v, "$")
+		return len(v) >= guessMin && !isReference && secretName().MatchString(name) || !strings.Contains(v, "\n") && urlPassword().MatchString(v)
+	}
+	return false
+}
+
+// Guess takes the texts that [GuessMarks] marks.
+func (c Collector) Guess(v any) {
+	found := Collector{}
+	found.Marked(v, GuessMarks(v))
+	for text, class := range found {
+		if class != fragment {
+			class = credential
 		}
+		c.add(text, class)
 	}
 }

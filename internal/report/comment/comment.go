@@ -80,12 +80,12 @@ func (l *layout) addPlans(stacks []v1.RolloutStack) {
 
 func (m *markdown) toolPlans(stacks []v1.RolloutStack) {
 	var shown []int
-	missing := 0
+	var missing []v1.RolloutStack
 	for i, s := range stacks {
 		if m.plans[i].Shown > 0 {
 			shown = append(shown, i)
 		} else if s.Summary != nil && s.Status != api.StackUnchanged {
-			missing++
+			missing = append(missing, s)
 		}
 	}
 	if len(shown) > 0 {
@@ -96,8 +96,14 @@ func (m *markdown) toolPlans(stacks []v1.RolloutStack) {
 			}
 		})
 	}
-	if missing > 0 {
-		m.paragraph("For the tool's own plan text of %s, see %s.", page.Plural(missing, "stack"), m.elsewhere)
+	switch {
+	case len(missing) == 0:
+	case missing[0].RunURL == "":
+		m.paragraph("For the tool's own plan text of %s, see %s.", page.Plural(len(missing), "stack"), m.elsewhere)
+	case len(missing) == 1:
+		m.paragraph("For the tool's own plan text of 1 stack, see [its plan log](%s?tab=plan).", missing[0].RunURL)
+	default:
+		m.paragraph("For the tool's own plan text of %s, see the Plan log of each run on %s.", page.Plural(len(missing), "stack"), m.elsewhere)
 	}
 }
 

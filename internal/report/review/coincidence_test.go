@@ -60,6 +60,8 @@ func TestCoincidencesStayReadable(t *testing.T) {
 		"part of a policy":   {marked("v", "", `{"Principal":"*","Id":"x9y8z7w6v5"}`), resource, "s3:GetObject", "iam:*", `"iam:*"`, true},
 		"in a URL":           {marked("password", "", "a/b+c&d e"), resource, "x", "pg://u:a%2Fb%2Bc%26d+e@h", "a%2Fb", false},
 		"in base64":          {marked("password", "", "correct horse"), resource, "x", "Basic cm9vdDpjb3JyZWN0IGhvcnNl", "cm9vd", false},
+		"common word":        {marked("v", "", "postgres"), resource, "mysql:8", "postgres:16", "postgres:16", true},
+		"common password":    {marked("password", "", "postgres"), resource, "x", "u:postgres", "postgres", false},
 		"copied document":    {marked("v", "", `{"dsn":"plain words"}`), resource, `{}`, `{"dsn":"plain words"}`, "plain words", false},
 		"plain parameter":    {parameter("String", "/app/image", "example.com/app:1.5"), resource, "x", "example.com/app:1.5", "app:1.5", true},
 		"secure parameter":   {parameter("SecureString", "/app/image", "example.com/app:1.5"), resource, "x", "example.com/app:1.5", "app:1.5", false},
@@ -67,6 +69,24 @@ func TestCoincidencesStayReadable(t *testing.T) {
 	} {
 		if got := withSecret(t, c.holder, c.expression, c.before, c.after); strings.Contains(got, c.text) != c.shown {
 			t.Errorf("%s: %q shown should be %t in: %s", name, c.text, c.shown, got)
+		}
+	}
+}
+
+func TestChangesBesideASecret(t *testing.T) {
+	encode := func(text string) string { return base64.StdEncoding.EncodeToString([]byte(text)) }
+	for name, c := range map[string]struct{ before, after, shown, hidden string }{
+		"copy":    {"#!/bin/sh\nrun hunter2 --dry-run\n", "#!/bin/sh\nrun hunter2 --drop-all\n", "--drop-all", "hunter2"},
+		"rotated": {"#!/bin/sh\nrun earlier --dry-run\n", "#!/bin/sh\nrun hunter2 --drop-all\n", "--drop-all", "earlier"},
+		"literal": {encode("#!/bin/sh\nrun -e DB_PASSWORD=abcd1234 app:1\n"), encode("#!/bin/sh\nrun -e DB_PASSWORD=abcd1234 app:2\n"), "app:2", "abcd1234"},
+		"JSON":    {encode(`{"password":"first value","a":1}`), encode(`{"password":"other value","a":2}`), "1 → 2", " value\""},
+		"YAML":    {encode("password: OldCloud1x\nfoo: 1\n"), encode("password: NewCloud2x\nfoo: 2\n"), "1 → 2", "Cloud"},
+		"key": {encode("a\n-----BEGIN PRIVATE KEY-----\nbody\n-----END PRIVATE KEY-----\n"), encode("b\n-----BEGIN PRIVATE KEY-----\nbody\n-----END PRIVATE KEY-----\n"),
+			"+ b", "body"},
+	} {
+		got := render(Items(update(t, texts(c.before, c.after)), nil, options(true))[0])
+		if !strings.Contains(got, c.shown) || strings.Contains(got, c.hidden) {
+			t.Errorf("%s: got %s, want %q and not %q", name, got, c.shown, c.hidden)
 		}
 	}
 }

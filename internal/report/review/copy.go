@@ -80,7 +80,7 @@ func (d *differ) textWithCopy(at position, op string, before, after side) bool {
 		if d.plainSecret(before.value) || d.plainSecret(after.value) {
 			return false // the secret is the encoded text, so nothing in the decoded one would be recognised
 		}
-		at.note = joinNotes(at.note, compressionChange(before, after))
+		at.note, at.decoded = joinNotes(at.note, compressionChange(before, after)), true
 		prefix, before, after = "base64 ", old, next
 	} else if isBase64(before) || isBase64(after) {
 		return false

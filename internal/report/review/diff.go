@@ -7,6 +7,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/mark"
+	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/report/page"
 )
 
@@ -34,14 +35,15 @@ type position struct {
 	note       string // for the value's first line
 	depth      int
 	inDocument bool // where null differs from absent
+	decoded    bool // in base64, which the tool prints only encoded: decoding must not publish a password
 }
 
 func (at position) below(step plan.Step, key string) position {
-	return position{path: append(slices.Clip(at.path), step), key: key, depth: at.depth + 1, inDocument: at.inDocument}
+	return position{path: append(slices.Clip(at.path), step), key: key, depth: at.depth + 1, inDocument: at.inDocument, decoded: at.decoded}
 }
 
 // inner is the position of a line that belongs to the value at this position.
-func (at position) inner() position { return position{depth: at.depth + 1} }
+func (at position) inner() position { return position{depth: at.depth + 1, decoded: at.decoded} }
 
 func (d *differ) add(at position, l Line) {
 	if len(d.lines) >= linesMax && !d.Unlimited {
@@ -141,6 +143,9 @@ func format(s side) Value {
 
 // collection writes two objects or two lists member by member, and reports whether it did.
 func (d *differ) collection(at position, op, prefix string, before, after side) bool {
+	if at.decoded && prefix != "" {
+		before.sensitive, after.sensitive = secret.GuessMarks(before.value), secret.GuessMarks(after.value)
+	}
 	switch {
 	case both[map[string]any](before, after):
 		members := d.fields(at, before, after)

@@ -32,7 +32,7 @@ func (d *differ) document(at position, op string, before, after side) bool {
 			d.changedScalar(at, before, after)
 			return true
 		}
-		at.note = joinNotes(at.note, compressionChange(before, after))
+		at.note, at.decoded = joinNotes(at.note, compressionChange(before, after)), true
 		prefix, before, after = "base64 ", old, next
 	} else if isBase64(before) || isBase64(after) {
 		return false // the other side is not, so each is written by itself

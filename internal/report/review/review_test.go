@@ -159,8 +159,8 @@ func TestSecrets(t *testing.T) {
 		"marked element": {attribute(`[1,2]`, `[3,2]`) + `,"after_sensitive":{"v":[true,false]}`,
 			`v = [; ! (sensitive) # the value changes; it becomes sensitive; 2; ]`},
 		"unmarked copy":       {`"before":{},"after":{"a":"s3cr3t-value","b":"x\ns3cr3t-value"},"after_sensitive":{"a":true}`, `+ a = (sensitive); + b = <<EOT; + x; + (sensitive) # this line holds a secret; + EOT`},
-		"script with a copy":  {texts("login hunter2\necho ok\n", "login hunter2\nrm -rf /\n"), `v = <<EOT; (sensitive); - echo ok; + rm -rf /; EOT`},
-		"rotated in a script": {texts("a\nlogin older\n", "a\nlogin hunter2\n"), `v = <<EOT; a; - (sensitive); + (sensitive) # this line holds a secret; EOT`},
+		"script with a copy":  {texts("login hunter2\necho ok\n", "login hunter2\nrm -rf /\n"), `v = <<EOT; login ***; - echo ok; + rm -rf /; EOT`},
+		"rotated in a script": {texts("a\nlogin older\n", "a\nlogin hunter2\n"), `v = <<EOT; a; - (sensitive); + login *** # the sensitive part may change too; EOT`},
 		"JSON with a copy":    {texts(`{"p":"older","n":1}`, `{"p":"hunter2","n":2}`), `v = JSON {; ! n = 1 → 2; ! p = (sensitive) # the value changes; }`},
 		"line with a copy": {`"before":{"a":"s3cr3t-value","v":"s3cr3t-value@one"},"after":{"a":"s3cr3t-value","v":"s3cr3t-value@two"},"before_sensitive":{"a":true},"after_sensitive":{"a":true}`,
 			`! v = "(sensitive)@one" → "(sensitive)@two" # the sensitive part may change too; # (1 unchanged attribute)`},
@@ -173,14 +173,14 @@ func TestSecrets(t *testing.T) {
 			`+ a = (sensitive); + b = (sensitive)`},
 		"switch in a sensitive file": {`"before":{"v":"x\nroot: false\n"},"after":{"a":"token: abcdef\nroot: true\n","v":"x\nroot: true\n"},"after_sensitive":{"a":true}`,
 			`+ a = (sensitive); v = <<EOT; x; - root: false; + root: true; EOT`},
-		"neighbour of a secret": {texts("x\nolder\nold\n", "x\nhunter2\nnew\n"), `v = <<EOT; x; - (sensitive); - old; + (sensitive) # this line holds a secret; + new; EOT`},
+		"neighbour of a secret": {texts("x\nolder\nold\n", "x\nhunter2\nnew\n"), `v = <<EOT; x; - (sensitive); - old; + *** # the sensitive part may change too; + new; EOT`},
 		"part of a name": {`"before":{},"after":{"a":"prod","m":{"product":1,"prod":2}},"after_sensitive":{"a":true}`,
 			`+ a = (sensitive); + m = {; + (sensitive) = 2; + product = 1; + }`},
 		"earlier version": {`"before":{"a":"older-token","o":{"a":"older-token"}},"after":{"a":"hunter2"},"after_unknown":{"o":true}`,
 			`! a = (sensitive) # the value changes; ! o = (sensitive) → (known after apply)`},
 		"server's secret": {`"before":{"a":"older"},"after":{"a":"hunter2","m":{"hunter2":1},"p":"[\"\\u0068unter2\"]"}`,
 			`! a = (sensitive) # the value changes; + m = {; + *** = 1; + }; + p = JSON [; + (sensitive); + ]`},
-		"encoded": {`"before":{},"after":{"v":"` + encoded + `"}`, `+ v = base64 <<EOT; + #!/bin/sh; + (sensitive) # this line holds a secret; + EOT`},
+		"encoded": {`"before":{},"after":{"v":"` + encoded + `"}`, `+ v = base64 <<EOT; + #!/bin/sh; + login ***; + EOT`},
 	})
 }
 

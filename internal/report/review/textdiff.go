@@ -7,7 +7,6 @@ import (
 	"unicode/utf8"
 
 	"github.com/assize-iac/assize/internal/plan"
-	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/report/page"
 )
 
@@ -31,7 +30,7 @@ const (
 func (d *differ) textLines(at position, op, prefix string, before, after side, secrets map[string]bool) {
 	old, oldEnds := splitLines(before)
 	next, nextEnds := splitLines(after)
-	if prefix != "" { // the tool prints only the encoded text, so decoding must not publish a password
+	if at.decoded {
 		secrets = withCredentials(secrets, old, next)
 	}
 	matches := interleave(commonSubsequence(old, next), len(old), len(next))
@@ -63,22 +62,6 @@ func (d *differ) textLines(at position, op, prefix string, before, after side, s
 	})
 }
 
-// withCredentials adds the lines that assign a password. If the new text has a secret, it also
-// adds the removed lines that could hold an earlier version.
-func withCredentials(secrets map[string]bool, old, next []string) map[string]bool {
-	all, hasSecret := map[string]bool{}, false
-	for _, line := range next {
-		all[line] = secrets[line] || secret.AssignsCredential(line)
-		hasSecret = hasSecret || secrets[line]
-	}
-	for _, line := range old {
-		if _, kept := all[line]; !kept {
-			all[line] = secrets[line] || secret.AssignsCredential(line) || hasSecret && secret.LooksRandom(line)
-		}
-	}
-	return all
-}
-
 func splitLines(s side) (lines []string, finalNewline bool) {
 	text, _ := s.value.(string)
 	if text == "" {
@@ -92,7 +75,7 @@ func splitLines(s side) (lines []string, finalNewline bool) {
 func (d *differ) unchangedLines(at position, lines []string, secrets map[string]bool, first, last bool) {
 	write := func(d *differ, lines []string) {
 		for _, line := range lines {
-			d.single(at, Line{New: lineValue(line, secrets[line])})
+			d.single(at, Line{New: d.lineValue(at, line, secrets[line])})
 		}
 	}
 	head, tail := contextLines, contextLines
@@ -110,32 +93,6 @@ func (d *differ) unchangedLines(at position, lines []string, secrets map[string]
 	rest := lines[head : len(lines)-tail]
 	d.omit(at, Line{New: note(page.Plural(len(rest), "unchanged line")), specific: true}, true, func(fold *differ) { write(fold, rest) })
 	write(d, lines[len(lines)-tail:])
-}
-
-func lineValue(line string, secret bool) Value {
-	if secret {
-		return sensitiveValue
-	}
-	return literal(line)
-}
-
-// secretLines writes a hunk that has a secret. The old line that a secret line replaces could
-// hold an earlier version, and so could any if the numbers of lines differ.
-func (d *differ) secretLines(at position, removed, added []string, secrets map[string]bool) {
-	replaced := slices.ContainsFunc(added, func(line string) bool { return secrets[line] })
-	for i, line := range removed {
-		if len(removed) == len(added) {
-			replaced = secrets[added[i]]
-		}
-		d.single(at, Line{Op: OpRemove, New: lineValue(line, replaced || secrets[line])})
-	}
-	for _, line := range added {
-		l := Line{Op: OpAdd, New: lineValue(line, secrets[line])}
-		if secrets[line] {
-			l.Note = "this line holds a secret"
-		}
-		d.single(at, l)
-	}
 }
 
 // changedLines writes one hunk. If it replaces line for line, the words that differ stand out.

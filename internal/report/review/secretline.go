@@ -1,0 +1,87 @@
+package review
+
+import (
+	"strings"
+
+	"github.com/assize-iac/assize/internal/plan/secret"
+)
+
+// withCredentials adds the lines of a decoded text that hold a password or a private key. If the
+// new text has a secret, it also adds the removed lines that could hold an earlier version.
+func withCredentials(secrets map[string]bool, old, next []string) map[string]bool {
+	all, hasSecret := map[string]bool{}, false
+	for _, line := range next {
+		all[line] = secrets[line]
+		hasSecret = hasSecret || secrets[line]
+	}
+	for _, line := range old {
+		if _, kept := all[line]; !kept {
+			all[line] = secrets[line] || hasSecret && secret.LooksRandom(line)
+		}
+	}
+	for _, lines := range [][]string{old, next} {
+		inKey := false
+		for _, line := range lines {
+			inKey = inKey && !strings.Contains(line, "-----END")
+			all[line] = all[line] || inKey || secret.AssignsCredential(line)
+			inKey = inKey || strings.Contains(line, "-----BEGIN") && strings.Contains(line, "PRIVATE KEY") && !strings.Contains(line, "-----END")
+		}
+	}
+	return all
+}
+
+// maskLine returns a line with its secrets masked in place, or "" if it is not known where they are.
+func (d *differ) maskLine(at position, line string) string {
+	masked := d.redact(line)
+	if at.decoded {
+		masked = secret.MaskCredentials(masked, mask)
+	}
+	if masked == line || strings.Contains(line, mask) || strings.TrimSpace(masked) == mask || d.secret(strings.ReplaceAll(masked, mask, "\x00")) {
+		return ""
+	}
+	return masked
+}
+
+func (d *differ) lineValue(at position, line string, hasSecret bool) Value {
+	if !hasSecret {
+		return literal(line)
+	}
+	if masked := d.maskLine(at, line); masked != "" {
+		return literal(masked)
+	}
+	return sensitiveValue
+}
+
+// secretLines writes a hunk that has a secret. The old line that a secret line replaces could
+// hold an earlier version, and so could any if the numbers of lines differ.
+func (d *differ) secretLines(at position, removed, added []string, secrets map[string]bool) {
+	masks := func(line string) int {
+		if !secrets[line] {
+			return 0
+		}
+		return max(1, strings.Count(d.maskLine(at, line), mask))
+	}
+	most := 0
+	for _, line := range added {
+		most = max(most, masks(line))
+	}
+	for i, line := range removed {
+		if len(removed) == len(added) {
+			most = masks(added[i])
+		}
+		value := sensitiveValue
+		if masks(line) >= most {
+			value = d.lineValue(at, line, secrets[line])
+		}
+		d.single(at, Line{Op: OpRemove, New: value})
+	}
+	for _, line := range added {
+		l := Line{Op: OpAdd, New: d.lineValue(at, line, secrets[line])}
+		if secrets[line] && l.New.Mark == sensitiveValue.Mark {
+			l.Note = "this line holds a secret"
+		} else if secrets[line] && len(removed) > 0 {
+			l.Note = "the sensitive part may change too"
+		}
+		d.single(at, l)
+	}
+}
