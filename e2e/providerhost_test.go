@@ -3,6 +3,9 @@
 package e2e
 
 import (
+	"archive/zip"
+	"bytes"
+	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -153,6 +156,7 @@ func checkLocalHostUse(w *checkout) {
 // probeCommand controls the provider of package providerhosttest:
 //
 //	probe install        installs it as example/probe in the mirror $WORK/mirror
+//	probe pack           replaces those packages with archives, which the tool must unpack
 //	probe await METHOD   waits until it has been called
 //	probe gone           waits until all its processes have ended
 func probeCommand(ts *testscript.TestScript, _ bool, args []string) {
@@ -173,6 +177,14 @@ func probeCommand(ts *testscript.TestScript, _ bool, args []string) {
 		ts.Check(os.WriteFile(filepath.Join(work, "tofurc"), []byte(config), 0o600))
 		ts.Setenv("TF_CLI_CONFIG_FILE", filepath.Join(work, "tofurc"))
 		ts.Setenv("PROBE_DIR", work)
+	case slices.Equal(args, []string{"pack"}):
+		dirs, _ := filepath.Glob(filepath.Join(work, "mirror", "*", "example/probe/1.0.0", "*"))
+		for _, dir := range dirs {
+			var packed bytes.Buffer
+			archive, version := zip.NewWriter(&packed), filepath.Dir(dir)
+			ts.Check(errors.Join(archive.AddFS(os.DirFS(dir)), archive.Close(), os.RemoveAll(version)))
+			ts.Check(os.WriteFile(filepath.Join(filepath.Dir(version), "terraform-provider-probe_1.0.0_"+filepath.Base(dir)+".zip"), packed.Bytes(), 0o644))
+		}
 	case len(args) == 2 && args[0] == "await":
 		await(func(calls []providerhosttest.Call) bool {
 			return slices.ContainsFunc(calls, func(c providerhosttest.Call) bool { return c.Method == args[1] })
@@ -182,6 +194,6 @@ func probeCommand(ts *testscript.TestScript, _ bool, args []string) {
 			return !slices.ContainsFunc(calls, func(c providerhosttest.Call) bool { return providerhosttest.Running(c.PID) })
 		})
 	default:
-		ts.Fatalf("usage: probe install | await METHOD | gone")
+		ts.Fatalf("usage: probe install | pack | await METHOD | gone")
 	}
 }
