@@ -102,7 +102,7 @@ func startActions(t *testing.T) *actionsSite {
 	a.check(os.Mkdir(bin, 0o755))
 	a.check(os.Symlink(installed(t, tofu.path), filepath.Join(bin, "tofu")))
 	a.jobEnv = []string{"PATH=" + bin + ":/usr/bin:/bin", "HOME=" + t.TempDir(), "ASSIZE_CA=" + ca, "ASSIZE_TOOL_MIRROR=" + gh.URL,
-		"TF_CLI_CONFIG_FILE=" + installed(t, "../.bin/e2e/providers/tofurc"), "CLOUD_SECRET=" + jobSecret,
+		"TF_CLI_CONFIG_FILE=" + installed(t, "../.bin/e2e/providers/tofurc"), "CLOUD_SECRET=" + jobSecret, hostVariable + "=on",
 		"ACTIONS_ID_TOKEN_REQUEST_TOKEN=" + githubtest.RequestToken, "ACT_DISABLE_VERSION_CHECK=1", "DOCKER_HOST=unix://" + a.dir + "/none"}
 	a.setenv("PATH="+os.Getenv("PATH"), "HOME="+a.dir)
 	a.installWorkflows()
@@ -163,6 +163,9 @@ func (a *actionsSite) act(dispatch string, want ...string) {
 	out, err := cmd.CombinedOutput()
 	out = regexp.MustCompile("\x1b\\[[0-9;]*m").ReplaceAll(out, nil)
 	r.Complete(map[bool]string{true: "success", false: "failure"}[err == nil])
+	if strings.Contains(strings.ReplaceAll(string(out), localExecNote, ""), "provider host") {
+		a.t.Errorf("%s did not use the provider host:\n%s", dispatch, out)
+	}
 	for _, text := range want {
 		if (err != nil) != strings.HasPrefix(want[len(want)-1], "exit status") || !strings.Contains(string(out), text) || strings.Contains(string(out), jobSecret) {
 			a.t.Fatalf("%s: want %q and no secret, got %v:\n%s", dispatch, text, err, out)

@@ -17,13 +17,21 @@ import (
 func TestDaytonaExecutor(t *testing.T) {
 	t.Parallel()
 	s, fake := newExecutorServer(t), daytonatest.Start(t, installed(t, "../.bin"))
-	s.setenv("ASSIZE_EXECUTOR=daytona", "ASSIZE_DAYTONA_REGION=us", "ASSIZE_DAYTONA_URL="+fake.URL, "ASSIZE_DAYTONA_API_KEY="+fake.Key)
+	s.setenv("ASSIZE_EXECUTOR=daytona", "ASSIZE_DAYTONA_REGION=us", "ASSIZE_DAYTONA_URL="+fake.URL, "ASSIZE_DAYTONA_API_KEY="+fake.Key, hostVariable+"=on")
 	s.restart()
 
 	s.run(*assize, "stack", "create", "canary")
 	s.run(*assize, "stack", "set", "canary", "--execution-mode", "remote")
 	if out := s.run(*assize, "server", "canary", "canary", "--region", "daytona/us"); !strings.Contains(out, `"daytona_empty": true`) {
 		t.Errorf("the canary did not ask Daytona:\n%s", out)
+	}
+
+	// Only the first run with a provider has a sandbox that extracts its schema.
+	for _, want := range []int{4, 3} {
+		r := s.target.Start(t, `resource "null_resource" "a" {}`)
+		if r.Ends("applied"); len(r.Attempts()) != want || strings.Contains(r.Log("plan")+r.Log("apply"), "provider host") {
+			t.Errorf("want %d attempts with the provider host, got %+v:\n%s", want, r.Attempts(), r.Log("plan"))
+		}
 	}
 
 	s.target.ShortenTimeout = func(*testing.T) { s.restart("--run-timeout", "3s") }

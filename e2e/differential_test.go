@@ -57,6 +57,7 @@ func TestDifferential(t *testing.T) {
 func sample(shuffled []*configuration) []*configuration {
 	general := slices.DeleteFunc(slices.Clone(shuffled), func(c *configuration) bool { return c.HostOnly || c.Slow })
 	host := slices.IndexFunc(shuffled, func(c *configuration) bool { return c.HostOnly && !c.Slow })
+	shuffled[host].sampled = true
 	return append(general[:sampleSize], shuffled[host])
 }
 

@@ -31,7 +31,8 @@ type configuration struct {
 	Large       bool
 	Differences []difference
 
-	name string
+	name    string
+	sampled bool
 }
 
 // A step changes files, plans and applies. It inherits only the files of earlier steps.

@@ -36,6 +36,9 @@ func (c *configuration) paths(bare []result) []string {
 		return []string{"local", "local" + hostedSuffix, "remote" + hostedSuffix}
 	}
 	paths, lockFile := slices.Clone(executionPaths), filepath.Join(c.directory(), ".terraform.lock.hcl")
+	if c.sampled { // the sample's other configurations cover the server without the host
+		paths = []string{"local"}
+	}
 	if slices.ContainsFunc(bare, func(r result) bool { return r.files[lockFile] != "" }) {
 		for _, path := range executionPaths {
 			paths = append(paths, path+hostedSuffix)
