@@ -19,4 +19,5 @@ func killGroup(int)                            {}
 func controlFile() *os.File                    { return nil }
 func startTime(int) string                     { return "" }
 
-func fileIdentity(fs.FileInfo) (string, time.Time) { return "", time.Now() }
+// fileIdentity leaves only the size and the modification time to tell that a file has changed.
+func fileIdentity(info fs.FileInfo) (string, time.Time) { return "", info.ModTime() }

@@ -134,6 +134,7 @@ func TestSharedSchemas(t *testing.T) {
 	w.succeed(job, run.FilePlanJSON)
 
 	w.ok(w.store.ExpireRuns(t.Context(), 1))
+	w.ok(w.store.ExpireSchemas(t.Context()))
 	var left int
 	if w.ok(w.conn.QueryRow(t.Context(), "SELECT count(*) FROM provider_schemas").Scan(&left)); left != 0 {
 		t.Errorf("%d schemas outlive their packages", left)

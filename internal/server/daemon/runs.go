@@ -42,6 +42,7 @@ func (s *Server) startRuns(ctx context.Context) error {
 	s.startActions(ctx)
 	s.repeat(ctx, "reconcile runs", time.Second, s.runReconciler())
 	s.repeat(ctx, "start drift runs", min(o.DriftInterval/10, time.Minute), func(ctx context.Context) error { return s.control.StartDriftRuns(ctx, o.DriftInterval) })
+	s.repeat(ctx, "expire provider schemas", time.Hour, s.store.ExpireSchemas)
 	if o.Retention > 0 {
 		s.repeat(ctx, "expire runs", min(o.Retention, 5*time.Minute), func(ctx context.Context) error {
 			err := s.store.ExpireRuns(ctx, o.Retention)

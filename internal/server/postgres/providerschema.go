@@ -85,8 +85,8 @@ const sqlExpireSchemas = `
 	DELETE FROM provider_schemas s WHERE content = '' AND created_at < now() - interval '1 day'
 		OR NOT EXISTS (SELECT FROM run_providers p WHERE (p.organisation, p.digest) = (s.organisation, s.digest))`
 
-// expireSchemas deletes the schemas of packages that are gone, and lets failed extractions be tried again.
-func (s *Store) expireSchemas(ctx context.Context) error {
+// ExpireSchemas deletes the schemas of packages that are gone, and lets failed extractions be tried again.
+func (s *Store) ExpireSchemas(ctx context.Context) error {
 	_, err := s.pool.Exec(ctx, sqlExpireSchemas)
 	return translate(err)
 }

@@ -120,7 +120,7 @@ func (s *Store) ExpireRuns(ctx context.Context, retention time.Duration) error {
 			return err
 		}))
 	}
-	return errors.Join(err, s.expireSchemas(ctx))
+	return err
 }
 
 const sqlRunCounts = `
