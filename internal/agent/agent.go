@@ -56,8 +56,9 @@ type job struct {
 	dir    string   // of module, in tree
 	pinned []string // provider digests in the uploaded lock file
 
-	verified   map[string]string      // the digests of the packages from the server or its cache, by directory
-	edited     []string               // in module, to replace the backend
+	verified   map[string]string // the digests of the packages from the server or its cache, by directory
+	edited     []string          // in module, to replace the backend
+	committed  committedData
 	original   map[string]fileVersion // see [job.listOriginal]
 	moduleDirs map[string]bool
 	started    time.Time // of the plan phase's user code

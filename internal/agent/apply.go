@@ -45,6 +45,7 @@ func (j *job) apply(ctx context.Context) error {
 	if err := j.configureApply(document); err != nil {
 		return err
 	}
+	j.explainEphemeralVariables()
 	if err := j.verifyState(ctx); err != nil {
 		return err
 	}

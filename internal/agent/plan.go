@@ -19,6 +19,7 @@ import (
 const generatedConfig = "assize_generated.tf"
 
 func (j *job) plan(ctx context.Context) error {
+	defer j.explainDefaultTool()
 	if err := j.prepare(j.installConfiguration); err != nil {
 		return err
 	}
@@ -26,6 +27,7 @@ func (j *job) plan(ctx context.Context) error {
 	if err := cmp.Or(j.checkUploadedTool(), j.listOriginal()); err != nil {
 		return err
 	}
+	j.noteUploadedPolicies()
 	if err := j.configureHost(); err != nil {
 		return err
 	}
@@ -77,6 +79,9 @@ func (j *job) savePlan(ctx context.Context, before map[string]fileVersion) error
 		if plain, err = rootmodule.DecryptPlan(saved, j.Run, j.planKey); err != nil {
 			return fmt.Errorf("cannot decrypt the plan: %w", err)
 		}
+	}
+	if err := j.checkDirectoryName(ctx); err != nil {
+		return err
 	}
 	if err := j.checkApplicable(ctx); err != nil {
 		return err

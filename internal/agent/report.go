@@ -9,6 +9,7 @@ import (
 	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/toolchain/selection"
 )
 
 // locate converts a path in the tool's output to one from the root of the configuration.
@@ -29,4 +30,29 @@ func (j *job) reportWarning(summary, detail string) {
 	j.warn(summary + ". " + detail)
 	warning := api.Diagnostic{Severity: "warning", Step: "plan", Summary: summary, Detail: j.secrets.Text(detail)}
 	j.result.Report.Diagnostics = append(j.result.Report.Diagnostics, warning)
+}
+
+// explainDefaultTool names the tool after its errors if the repository did not choose it,
+// because the configuration may be written for the other one.
+func (j *job) explainDefaultTool() {
+	if j.Repository != nil && j.ToolChoice != nil && j.ToolChoice.Reason == "" && !j.ToolChoice.Explicit && len(j.stack.Report().Errors()) > 0 {
+		j.reportWarning("The stack ran with "+selection.Product(j.Tool.Name)+" "+j.Tool.Version,
+			"Nothing in the repository selects a tool. To use another, set tool and tool_version in assize.yaml.")
+	}
+}
+
+// noteUploadedPolicies names the policies that check the stack locally and not in this run.
+func (j *job) noteUploadedPolicies() {
+	if j.Repository != nil {
+		return
+	}
+	config, err := j.uploadedSettings()
+	if err != nil { // checkUploadedTool reports it
+		return
+	}
+	for _, p := range config.Settings.Policies {
+		if p.Binds(j.dir) {
+			j.warn("the server ignores the policy " + p.Path + " in the uploaded assize.yaml; to enforce it here, use assize policy publish and assize policy attach")
+		}
+	}
 }

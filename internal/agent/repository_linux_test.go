@@ -13,6 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/preview"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/toolchain/selection"
 )
 
 func newRepository(t *testing.T, tool string) *fakeServer {
@@ -125,4 +126,69 @@ func TestRepositorySpecification(t *testing.T) {
 	s.plan("greeting")
 	s.expect(run.PhaseApply, run.OutcomeSucceeded)
 	contains(t, string(s.stored["app"]), "hello")
+}
+
+func TestCommittedWorkspace(t *testing.T) {
+	t.Parallel()
+	files := map[string]string{"app/main.tf": `output "o" { value = "in-${terraform.workspace}" }`, "app/.terraform/environment": "prod\n"}
+	s := newServer(t, "tofu", files)
+	s.Directory, s.Repository = "app", &attempt.Repository{Key: "app", Mode: "plan"}
+	s.expect(run.PhasePlan, run.OutcomeFailed, `app/.terraform/environment selects the workspace "prod"`)
+	files["app/.assize.yaml"] = "workspace: prod"
+	s.stored["configuration"], s.Repository.Key = pack(t, files), "app:prod"
+	s.expect(run.PhasePlan, run.OutcomeSucceeded, "in-prod")
+}
+
+func TestCommittedBackendSettings(t *testing.T) {
+	t.Parallel()
+	files := map[string]string{"app/main.tf": "terraform {\n  backend \"local\" {}\n}",
+		"app/.terraform/terraform.tfstate": `{"version": 3, "backend": {"type": "local", "config": {"path": "prod.json", "workspace_dir": null}}}`}
+	s := newServer(t, "tofu", files)
+	s.Directory, s.Repository = "app", &attempt.Repository{Key: "app", Mode: "plan"}
+	s.expect(run.PhasePlan, run.OutcomeFailed, `sets the backend's "path"`)
+	files["app/main.tf"] = "terraform {\n  backend \"local\" { path = \"prod.json\" }\n}"
+	s.stored["configuration"] = pack(t, files)
+	s.expect(run.PhasePlan, run.OutcomeSucceeded)
+}
+
+func TestNameOfTopDirectory(t *testing.T) {
+	t.Parallel()
+	s := newServer(t, "tofu", map[string]string{"main.tf": `output "o" { value = "ex-${basename(path.cwd)}" }`})
+	s.Directory = ""
+	s.expect(run.PhasePlan, run.OutcomeFailed, "main.tf:1 uses the name of a directory", "--working-directory")
+	s.Repository = &attempt.Repository{Key: ".", Mode: "plan"}
+	s.stored["configuration"] = pack(t, map[string]string{"main.tf": `variable "name" { default = "" }
+resource "terraform_data" "a" { input = coalesce(var.name, basename(path.cwd)) }`})
+	s.expect(run.PhasePlan, run.OutcomeFailed, "main.tf:2 uses the name of a directory")
+	s.Inputs.Variables = []attempt.Variable{{Key: "name", Value: "network"}}
+	s.expect(run.PhasePlan, run.OutcomeSucceeded, "network")
+}
+
+func TestSavedPlanWithEphemeralVariable(t *testing.T) {
+	t.Parallel()
+	s := newServer(t, "terraform", map[string]string{"main.tf": `variable "token" { ephemeral = true }
+resource "terraform_data" "a" {
+  provisioner "local-exec" { command = "test ${var.token} = writer" }
+}`})
+	s.Directory, s.Request.SavePlan = "", true
+	s.Inputs.Variables = []attempt.Variable{{Key: "TF_CLI_ARGS_plan", Value: "-var=token=reader", Env: true}, {Key: "TF_CLI_ARGS_apply", Value: "-var=token=writer", Env: true}}
+	s.plan("reuses this run's ephemeral variables: token")
+	s.expect(run.PhaseApply, run.OutcomeSucceeded, "do not reach the server")
+}
+
+func TestUploadedPoliciesAreNamed(t *testing.T) {
+	t.Parallel()
+	s := newServer(t, "tofu", map[string]string{"app/main.tf": `output "o" { value = 1 }`,
+		"assize.yaml": "policies: [{path: own.yaml}, {path: other.yaml, stacks: [net]}]"})
+	s.Directory = "app"
+	lacks(t, s.expect(run.PhasePlan, run.OutcomeSucceeded, "ignores the policy own.yaml"), "other.yaml")
+}
+
+func TestCommittedStateNeedsMigration(t *testing.T) {
+	t.Parallel()
+	s := newServer(t, "tofu", map[string]string{"app/main.tf": "terraform {\n  backend \"local\" {}\n}", "app/.assize.yaml": "workspace: prod",
+		"app/terraform.tfstate.d/prod/terraform.tfstate": string(upstreamState("a", "b"))})
+	s.Directory, s.Repository = "app", &attempt.Repository{Key: "app:prod", Mode: "plan"}
+	s.ToolChoice = &selection.Choice{}
+	s.expect(run.PhasePlan, run.OutcomeFailed, "init wants to migrate a committed state file", "The stack ran with OpenTofu")
 }

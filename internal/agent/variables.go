@@ -34,7 +34,26 @@ func (j *job) configurePlan(ctx context.Context) error {
 	}
 	j.redact(j.stack.Secrets())
 	j.encryptPlan()
+	j.explainEphemeralVariables()
 	return nil
+}
+
+// explainEphemeralVariables warns that a saved plan's apply cannot get new ephemeral values
+// from the command line: the tools accept them and send none.
+func (j *job) explainEphemeralVariables() {
+	if !j.Request.SavePlan {
+		return
+	}
+	var names []string
+	for name, v := range j.stack.Module().Variables {
+		if v.Ephemeral {
+			names = append(names, name)
+		}
+	}
+	if slices.Sort(names); len(names) > 0 {
+		j.reportWarning("The apply of a saved plan reuses this run's ephemeral variables: "+strings.Join(names, ", "),
+			"Values given to the apply command do not reach the server. For different values, set -var in the stack's TF_CLI_ARGS_plan and TF_CLI_ARGS_apply instead.")
+	}
 }
 
 // configureApply sets the variables of the apply phase. document is the plan's JSON.

@@ -89,6 +89,7 @@ func (j *job) installConfiguration() (err error) {
 		return fmt.Errorf("the configuration has no directory %q; correct the stack's working directory", j.dir)
 	}
 	j.session.Dir = filepath.Join(j.tree.Name(), j.dir)
+	j.committed = j.readCommittedData()
 	for _, name := range stale {
 		if err := j.module.RemoveAll(name); err != nil {
 			return err

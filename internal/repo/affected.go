@@ -12,6 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo/git"
 	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
@@ -47,9 +48,27 @@ func (r *Repository) Affected(ctx context.Context, ref string) (api.Affected, er
 	r.changed, r.paths = c.CountedPaths(), changes.Paths
 	leftOut, err := r.leftOutChanges()
 	a.Warnings = append(a.Warnings, slices.Concat(warnings, leftOut, r.unplannedChanges(changes.Paths), r.opaqueReads(a))...)
+	for _, s := range a.Removed {
+		if from, err := stack.ParseKey(s.Key); err == nil && s.RenamedTo != "" {
+			a.Warnings = r.Config.NoteLostPolicies(a.Warnings, from.Path, s.RenamedTo)
+		}
+	}
 	general := r.Graph.Warnings(r.keysOf(a), r.changed)
 	r.Warnings = slices.DeleteFunc(slices.Clone(a.Warnings), func(w string) bool { return slices.Contains(general, w) })
 	return a, err
+}
+
+// NoteLostPolicies adds a warning for each policy that stops checking a stack when its
+// directory moves, unless warnings has it.
+func (c Config) NoteLostPolicies(warnings []string, from, to string) []string {
+	for _, p := range c.Settings.Policies {
+		remains := slices.ContainsFunc(c.Settings.Policies, func(other settings.Policy) bool { return other.Path == p.Path && other.Binds(to) })
+		warning := "policy " + p.Path + " checked " + from + " and will not check " + to + "; add the new directory to its stacks in " + ConfigName
+		if p.Binds(from) && !remains && !slices.Contains(warnings, warning) {
+			warnings = append(warnings, warning)
+		}
+	}
+	return warnings
 }
 
 // gitChanges is what differs between the work tree and its merge base with ref.

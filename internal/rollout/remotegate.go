@@ -115,7 +115,7 @@ func (r *Remote) StackRefusalsFor(selected []string) []api.Refusal {
 		out.add(LayerPlan, "wait for the new plans", "the plans are out of date")
 	}
 	unrelated := r.unrelatedFailure(selected)
-	out.about(r.keys(func(m *Member) bool { return m.Is(api.StackFailed, v1.StackUncertain) && !unrelated(m) }), LayerPlan, "failed", "plan again")
+	out.about(r.keys(func(m *Member) bool { return m.Is(api.StackFailed, v1.StackUncertain) && !unrelated(m) }), LayerPlan, "the last run failed", "plan again")
 	out.about(r.keys(func(m *Member) bool { return m.Behind }), LayerPlan, "the branch is behind its base for", "merge or rebase onto the default branch")
 	if len(r.Unapplied()) > 0 { // requirements and locks go by key
 		out.about(r.keys(func(m *Member) bool { return m.MovedFrom != "" }), LayerPlan, "another stack of the default branch has the state of",

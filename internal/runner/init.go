@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io/fs"
@@ -17,7 +18,12 @@ import (
 // initialise makes the directory ready, and selects the workspace of the
 // settings. locked is for an apply: it may neither change the lock file nor make
 // a workspace, for both have been there since the plan.
-func (s *Stack) initialise(ctx context.Context, locked bool) error {
+func (s *Stack) initialise(ctx context.Context, locked bool) (err error) {
+	if !locked { // a saved plan names its workspace
+		if err := s.checkImpliedWorkspace(); err != nil {
+			return err
+		}
+	}
 	s.step("initialising")
 	flags, err := s.initFlags()
 	if err != nil {
@@ -28,6 +34,8 @@ func (s *Stack) initialise(ctx context.Context, locked bool) error {
 		return err
 	}
 	defer unlock()
+	restore := s.keepSelection()
+	defer func() { err = cmp.Or(err, restore()) }()
 	session, workspace := s.Session, s.selects()
 	session.Terse = session.Terse || s.asked()
 	if workspace != "" { // the tools do not select a workspace while the variable is set
@@ -122,7 +130,7 @@ func (s *Stack) unselect() error {
 	if kind, _, err := s.recordedBackend(); err == nil && (kind == "cloud" || kind == "remote") {
 		return nil
 	}
-	path := filepath.Join(s.Session.DataDir(), "environment")
+	path := s.selectionFile()
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return unwritable(path, err)
 	}

@@ -320,7 +320,7 @@ resource "terraform_data" "x" { input = terraform.workspace }
 		{"it is selected, whatever TF_WORKSPACE says", settings.Effective{Instance: "blue", Workspace: "blue"}, "TF_WORKSPACE=green", "blue"},
 		{"an ad hoc key", settings.Effective{Instance: "mine", Workspace: "mine"}, "", "mine"},
 		{"an instance with another workspace", settings.Effective{Instance: "prod", Workspace: "blue", BackendConfig: []string{"path=x.tfstate"}}, "", "blue"},
-		{"none with a backend_config", settings.Effective{BackendConfig: []string{"path=x.tfstate"}}, "TF_WORKSPACE=green", "default"},
+		{"none with a backend_config", settings.Effective{BackendConfig: []string{"path=x.tfstate"}}, "TF_WORKSPACE=default", "default"},
 		{"none without", settings.Effective{}, "TF_WORKSPACE=green", "green"},
 		{"env says it", settings.Effective{BackendConfig: []string{"path=x.tfstate"}, Env: map[string]settings.PerMode{"TF_WORKSPACE": each("black")}}, "", "black"},
 	} {
@@ -355,6 +355,25 @@ resource "terraform_data" "x" { input = terraform.workspace }
 	_, err := equipped(runner.Setup{Root: e.root, Settings: s, Mode: settings.Plan, Environ: e.environ})
 	if want := `s: workspace is "blue", and env sets TF_WORKSPACE as well`; err == nil || err.Error() != want {
 		t.Errorf("got %v, want %s", err, want)
+	}
+}
+
+func TestBackendConfigWithAnotherWorkspace(t *testing.T) {
+	t.Parallel()
+	e := newEstate(t, map[string]string{"s/main.tf": "terraform {\n  backend \"local\" {}\n}\nresource \"terraform_data\" \"x\" {}"})
+	s := settings.Effective{Path: "s", BackendConfig: []string{"path=x.tfstate"}}
+	was := e.open(settings.Plan, s).save(runner.Options{}).Binding
+	e.write("s/.terraform/environment", "prod")
+	for environ, want := range map[string]string{"TF_WORKSPACE=green": `TF_WORKSPACE selects the workspace "green"`, "TF_WORKSPACE=": `the tool selects the workspace "prod"`} {
+		if _, err := e.open(settings.Plan, s, environ).Plan(t.Context(), runner.Options{}); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("with %s: got %v, want %s", environ, err, want)
+		}
+	}
+	if moved := e.open(settings.Apply, s).apply(was); moved != nil {
+		t.Errorf("the earlier plan is refused: %+v", moved)
+	}
+	if got := e.read("s/.terraform/environment"); got != "prod" {
+		t.Errorf("the selected workspace is now %q", got)
 	}
 }
 

@@ -43,3 +43,16 @@ func TestRenameCarriesLocalState(t *testing.T) {
 		t.Errorf("planned from an empty state: %+v", got)
 	}
 }
+
+func TestMovesAreNoted(t *testing.T) {
+	backend := func(name string) string {
+		return "terraform {\n  backend \"http\" {\n    retry_max = 0\n    address = \"http://127.0.0.1:1/" + name + "\"\n  }\n}\n" +
+			`resource "terraform_data" "x" { input = "` + name + `" }`
+	}
+	w := newWorld(t, files{"assize.yaml": policies + "    stacks: ['prod/**']\n", "prod/app/main.tf": backend("app"), "prod/db/main.tf": backend("db")})
+	p := w.open("move", files{"prod/app": "", "live/app/main.tf": backend("app"), "prod/db/main.tf": backend("db2")})
+	body := p.shows("checked prod/app and will not check live/app", "the state of prod/db changes from http")
+	if strings.Count(body, "will not check") != 1 {
+		t.Errorf("want one note about the policy:\n%s", body)
+	}
+}

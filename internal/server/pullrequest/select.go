@@ -188,6 +188,7 @@ func (r *selector) addMembers(keys []stack.Key) {
 			}
 			m := &rollout.Member{State: s.State, MovedFrom: r.formerKey(s), RolloutStack: v1.RolloutStack{
 				Key: k.String(), Wave: wave, Status: v1.StackPending, After: r.nearest(edges, k.String())}}
+			r.noteMove(s, m.MovedFrom)
 			if former, ok := r.base.Graph.Stack(k); ok {
 				m.StateFile = stateFile(former.State)
 			}

@@ -1,0 +1,54 @@
+package runner
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/tofu"
+)
+
+// impliesDefault reports whether the workspace is default only because of backend_config.
+func (s *Stack) impliesDefault() bool { return s.settings.Workspace == "" && s.selects() != "" }
+
+func (s *Stack) selectionFile() string { return filepath.Join(s.Session.DataDir(), "environment") }
+
+// usersSelection returns the workspace that the user has selected with the tool, or "".
+// An instance has its own data directory, and a cloud backend selects by itself.
+func (s *Stack) usersSelection() string {
+	if kind, _, _ := s.recordedBackend(); s.settings.Instance != "" || kind == "cloud" || kind == "remote" {
+		return ""
+	}
+	data, _ := readRegular(s.selectionFile()) // there is none for the default workspace
+	return strings.TrimSpace(string(data))
+}
+
+// checkImpliedWorkspace refuses to use the default workspace where the bare tool would use another.
+func (s *Stack) checkImpliedWorkspace() error {
+	if !s.impliesDefault() {
+		return nil
+	}
+	name, source, undo := tofu.Tool{Env: append([]string{}, s.process...)}.Getenv(workspaceVariable), workspaceVariable, "unset "+workspaceVariable
+	if name == "" {
+		name, source, undo = s.usersSelection(), "the tool", "run "+s.Session.Tool.Name+" workspace select default"
+	}
+	if name == "" || name == "default" {
+		return nil
+	}
+	return problem.New(api.Conflict, "%s: %s selects the workspace %q, but with backend_config and no workspace setting the stack uses default", s.key(), source, name).
+		WithHint("set workspace: %s in the stack's .assize.yaml, or %s", name, undo)
+}
+
+// keepSelection returns a function that restores the user's selection after an init for
+// the implied default workspace.
+func (s *Stack) keepSelection() (restore func() error) {
+	name := s.usersSelection()
+	return func() error {
+		if name == "" || name == "default" || !s.impliesDefault() {
+			return nil
+		}
+		return os.WriteFile(s.selectionFile(), []byte(name), 0o644)
+	}
+}
