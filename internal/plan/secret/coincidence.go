@@ -1,6 +1,10 @@
 package secret
 
-import "maps"
+import (
+	"maps"
+
+	"github.com/assize-iac/assize/internal/lazy"
+)
 
 // An Origin is what the expression of an attribute refers to. It decides whether a secret
 // in the attribute's value is a copy or a coincidence (docs/review.md#sensitive-values).
@@ -12,6 +16,13 @@ const (
 	FromResource               // whose computed attributes have lost their marks
 	FromVariable               // or from locals and functions, through which the tool tracks marks
 	FromLiteral
+)
+
+var (
+	// placeholder matches what stands in an argument until it gets a secret. OpenTofu marks it too.
+	placeholder = lazy.Regexp(`(?i)^(none|null|empty|unset|unused|default|disabled|enabled|true|false|placeholder)$`)
+	// objectID matches the IDs of AWS, such as an image that is read from an SSM parameter.
+	objectID = lazy.Regexp(`^(ami|sg|vpc|subnet|i|vol|snap|igw|nat|rtb|eni|lt|tgw|pl|eipalloc)-[0-9a-f]{8,17}$`)
 )
 
 // lineClass returns the class of one line of a secret.
@@ -28,6 +39,8 @@ func (s *Set) Coincidences(into map[string]bool, text string, origin Origin) {
 		for n := s.longest(text, i); n > 0; n = s.longest(text[:i+n-1], i) {
 			form := text[i : i+n]
 			switch class := s.forms[form]; {
+			case placeholder().MatchString(form), class < credential && objectID().MatchString(form):
+				into[form] = true
 			case into[form] || LooksRandom(form) || AssignsCredential(form):
 			case class == fragment, origin == FromLiteral:
 				into[form] = true

@@ -76,7 +76,7 @@ func (d *differ) textWithCopy(at position, op string, before, after side) bool {
 		return false
 	}
 	prefix := ""
-	if old, next, ok := decodeBoth(decodeBase64, before, after); ok {
+	if old, next, ok := decodeBase64Sides(before, after); ok {
 		if d.plainSecret(before.value) || d.plainSecret(after.value) {
 			return false // the secret is the encoded text, so nothing in the decoded one would be recognised
 		}

@@ -26,7 +26,7 @@ const (
 // document writes strings that hold JSON, YAML, base64 or several lines, and reports whether it did.
 func (d *differ) document(at position, op string, before, after side) bool {
 	prefix := ""
-	if old, next, ok := decodeBoth(decodeBase64, before, after); ok {
+	if old, next, ok := decodeBase64Sides(before, after); ok {
 		if op == OpChange && old.value == next.value {
 			at.note = joinNotes(at.note, "only its encoding changes")
 			d.changedScalar(at, before, after)
@@ -99,7 +99,22 @@ func decodeJSON(text string) (any, bool) {
 // decodeBase64 accepts only text of several lines or JSON, which may be compressed with
 // gzip: user data, but not a token or a hash.
 func decodeBase64(text string) (any, bool) {
-	if len(text) < base64Min || len(text) > decodedMax {
+	if len(text) < base64Min {
+		return nil, false
+	}
+	return decodeAnyBase64(text)
+}
+
+// decodeBase64Sides also decodes a short text if the other side shows that the value is base64.
+func decodeBase64Sides(before, after side) (old, next side, ok bool) {
+	if !isBase64(before) && !isBase64(after) {
+		return before, after, false
+	}
+	return decodeBoth(decodeAnyBase64, before, after)
+}
+
+func decodeAnyBase64(text string) (any, bool) {
+	if len(text) > decodedMax {
 		return nil, false
 	}
 	data, err := base64.StdEncoding.DecodeString(text)
@@ -117,10 +132,12 @@ func decodeBase64(text string) (any, bool) {
 	return string(data), isJSON || bytes.Contains(data, []byte("\n"))
 }
 
-// compressionChange says if one of two base64 texts is gzip and the other is not.
+// compressionChange says if a new base64 text is gzip, or only one of two.
 func compressionChange(before, after side) string {
 	isGzip := func(s side) bool { return strings.HasPrefix(s.value.(string), "H4sI") }
 	switch {
+	case !before.exists && isGzip(after):
+		return "compressed with gzip"
 	case !before.exists || !after.exists || isGzip(before) == isGzip(after):
 		return ""
 	case isGzip(after):
