@@ -17,9 +17,10 @@ func (r *Remote) RecordReport(report diagnostic.Report) {
 	r.Report = r.Report.WithoutErrors().Merge(report).Limit(diagnostic.RunBytes)
 }
 
-// RecordPolicyTime adds the server's evaluation to the timings.
-func (r *Remote) RecordPolicyTime(took time.Duration) {
-	r.Report = r.Report.Merge(diagnostic.Report{Timings: &api.Timings{Policy: took.Seconds()}})
+// RecordPolicyTime adds the timings of the policy phase's runner, and the server's evaluation.
+func (r *Remote) RecordPolicyTime(runner *api.Timings, evaluation time.Duration) {
+	phase := diagnostic.Report{Timings: runner}.Merge(diagnostic.Report{Timings: &api.Timings{Policy: evaluation.Seconds()}})
+	r.Report = r.Report.Merge(phase).Limit(diagnostic.RunBytes)
 }
 
 // QuotedError returns Error with the tool's first error, which can contain values.
