@@ -62,10 +62,14 @@ func (j *job) plan(ctx context.Context) error {
 			fmt.Fprintf(j.log, "\nGenerated configuration:\n\n%s", hclmask.Apply(string(text), j.secrets.Text))
 		}
 		j.explainStringVariables()
-		return err
+	} else {
+		j.result.HostUse = j.hostUse()
+		err = j.savePlan(ctx, before)
 	}
-	j.result.HostUse = j.hostUse()
-	return j.savePlan(ctx, before)
+	if err != nil { // the server redacts with the plan, and gets none
+		j.stack.RedactStateSecrets(ctx)
+	}
+	return err
 }
 
 // savePlan checks the new plan and uploads it, with the files that changed since before.

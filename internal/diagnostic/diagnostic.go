@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/redact"
 )
 
 // The steps of the tool. Any other step is the name of a hook.
@@ -71,8 +72,11 @@ func (r Report) Redact(redact func(string) string) Report {
 	return r
 }
 
-func redacted(d api.Diagnostic, redact func(string) string) api.Diagnostic {
-	d.Summary, d.Detail, d.Snippet, d.Address = redact(d.Summary), redact(d.Detail), redact(d.Snippet), redactKeys(d.Address, redact)
+func redacted(d api.Diagnostic, plain func(string) string) api.Diagnostic {
+	all := func(text string) string {
+		return redact.Encoded(plain(text), "(sensitive)", func(decoded string) bool { return plain(decoded) != decoded })
+	}
+	d.Summary, d.Detail, d.Snippet, d.Address = all(d.Summary), all(d.Detail), all(d.Snippet), redactKeys(d.Address, plain)
 	return d
 }
 

@@ -41,18 +41,18 @@ func (s *Stack) redactReport(p *plan.Plan) {
 	}
 }
 
-// redactStateSecrets stands in for [Stack.redactReport] if there is no plan: a provider's error
+// RedactStateSecrets stands in for [Stack.redactReport] if there is no plan: a provider's error
 // can quote an argument that comes from a sensitive attribute in the state.
-func (s *Stack) redactStateSecrets(ctx context.Context, state api.State) {
+func (s *Stack) RedactStateSecrets(ctx context.Context) {
 	r := s.Session.Recorder
-	if r == nil || len(r.Report.Diagnostics) == 0 || state == (api.State{}) || ctx.Err() != nil {
+	if r == nil || len(r.Report.Diagnostics) == 0 || ctx.Err() != nil {
 		return
 	}
-	_, raw, err := s.stateAfter(ctx)
-	var contents *statediff.Contents
-	if err == nil {
-		contents, err = statediff.Read(raw)
+	state, raw, err := s.stateAfter(ctx)
+	if err != nil || *state == (api.State{}) { // then the plan has not read one either
+		return
 	}
+	contents, err := statediff.Read(raw)
 	if err != nil {
 		r.Report = r.Report.WithoutValues()
 		return

@@ -74,7 +74,7 @@ var imports = []struct {
 
 	// Output formats.
 	{"internal/report/page", "api lazy"},
-	{"internal/report/review", "api lazy plan plan/compare plan/mark plan/planjson plan/secret report/page"},
+	{"internal/report/review", "api lazy plan plan/compare plan/mark plan/planjson plan/secret redact report/page"},
 	{"internal/report/review/reviewtest", "plan"},
 	{"internal/report/show", "plan plan/compare report/page report/review"},
 	{"internal/report", "api api/v1 lazy policy report/page"},

@@ -29,7 +29,7 @@ func Summary(w io.Writer, rollout api.Rollout) error {
 		lines = append(lines, fmt.Sprintf("<tr><td>%d</td><td>%s</td><td>%s</td><td>%s</td><td>%s</td></tr>\n",
 			r.Wave+1, page.Code(r.Stack, nameMax), r.doing(), r.changes(), htmlOf(said)))
 		if r.Error != "" {
-			wrong = append(wrong, fmt.Sprintf("<li>%s: %s</li>\n", page.Code(r.Stack, nameMax), page.Code(r.advice(), textMax)))
+			wrong = append(wrong, fmt.Sprintf("<li>%s: %s</li>\n", page.Code(r.Stack, nameMax), page.Code(strings.Join(page.Paragraphs(r.advice()), " "), textMax)))
 		}
 		for _, d := range r.Drift {
 			wrong = append(wrong, fmt.Sprintf("<li>%s: %s</li>\n", page.Code(r.Stack, nameMax), page.Code(describeDrift(d), textMax)))

@@ -66,15 +66,21 @@ func (r Resource) String() string {
 	return r.Address + " (in " + page.Visible(strings.Join(r.Stacks, ", ")) + ")"
 }
 
+// comparisons words the kinds that compare two plans, which must not read as actions.
+var comparisons = map[string]string{"added": "newly planned", "dropped": "no longer planned", "changed": "now planned"}
+
 // Op returns the character that starts the entry's heading in a diff.
 func (e Entry) Op() string {
-	if slices.Contains(e.Kinds, review.Applied) {
-		return "#"
+	kind := mainKind(e.Kinds)
+	if comparisons[kind] != "" && len(e.Kinds) > 1 && kind != "dropped" {
+		kind = e.Kinds[1] // what the plan does now
 	}
-	switch mainKind(e.Kinds) {
+	switch kind {
+	case "dropped":
+		return "#"
 	case "create", "added":
 		return "+"
-	case "destroy", "replace", "dropped", "check":
+	case "destroy", "replace", "check":
 		return "-"
 	}
 	return "!"
@@ -87,6 +93,9 @@ func (e Entry) Heading(subject string) string {
 	}
 	if slices.Contains(e.Kinds, review.Applied) {
 		return "# " + review.Applied + ": " + subject
+	}
+	if words := comparisons[mainKind(e.Kinds)]; words != "" && len(e.Kinds) > 1 {
+		return e.Op() + " " + words + ": " + strings.Join(e.Kinds[1:], ", ") + " " + subject
 	}
 	return e.Op() + " " + strings.Join(e.Kinds, ", ") + " " + subject
 }

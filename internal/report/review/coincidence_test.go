@@ -81,6 +81,7 @@ func TestChangesBesideASecret(t *testing.T) {
 		"copy":       {"#!/bin/sh\nrun hunter2 --dry-run\n", "#!/bin/sh\nrun hunter2 --drop-all\n", "--drop-all", "hunter2"},
 		"rotated":    {"#!/bin/sh\nrun earlier --dry-run\n", "#!/bin/sh\nrun hunter2 --drop-all\n", "--drop-all", "earlier"},
 		"literal":    {encode("#!/bin/sh\nrun -e DB_PASSWORD=abcd1234 app:1\n"), encode("#!/bin/sh\nrun -e DB_PASSWORD=abcd1234 app:2\n"), "app:2", "abcd1234"},
+		"line break": {"cmd: echo a rm b\nv: 1\n", "cmd: echo a\n  rm b\nv: 2\n", "- cmd: echo a rm b", "YAML"},
 		"short side": {encode("y=2\n"), encode("y=3\nand a longer line\n"), "- y=2", "eT0y"},
 		"JSON":       {encode(`{"password":"first value","a":1}`), encode(`{"password":"other value","a":2}`), "1 → 2", " value\""},
 		"YAML":       {encode("password: OldCloud1x\nfoo: 1\n"), encode("password: NewCloud2x\nfoo: 2\n"), "1 → 2", "Cloud"},

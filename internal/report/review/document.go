@@ -163,7 +163,15 @@ func decodeYAMLChange(before, after side) (old, next side, ok bool) {
 		return v, ok
 	}, before, after)
 	return old, next, ok && slices.Equal(readers[0].comments, readers[1].comments) && !reordersKeys(readers[0], readers[1]) &&
-		compareSides(old, next, true) != equal
+		compareSides(old, next, true) != equal && !changesLayout(before.value.(string), after.value.(string), countNodes(old.value) == countNodes(next.value))
+}
+
+// changesLayout reports whether line endings or line breaks differ. They matter if a text
+// only looks like YAML, as HTTP headers do.
+func changesLayout(old, next string, sameShape bool) bool {
+	ending := func(text string) string { return text[len(strings.TrimRight(text, "\r\n")):] }
+	return strings.Contains(old, "\r") != strings.Contains(next, "\r") || ending(old) != ending(next) ||
+		sameShape && strings.Count(old, "\n") != strings.Count(next, "\n")
 }
 
 // reordersKeys reports whether a mapping has its keys in an order that no mapping at the same path had.

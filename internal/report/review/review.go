@@ -204,7 +204,7 @@ func (b builder) drift() (items []Item) {
 func (b builder) checks() (items []Item) {
 	for _, c := range b.plan.Checks {
 		if c.Status == "fail" || c.Status == "error" {
-			note := b.text(strings.TrimSuffix("the check did not pass: "+strings.Join(c.Problems, "; "), ": "))
+			note := b.text(strings.TrimSuffix("the check did not pass: "+b.redactEncoded(strings.Join(c.Problems, "; ")), ": "))
 			items = append(items, Item{Address: b.address(c.Address), Kinds: []string{"check"}, Notes: []string{note}})
 		}
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/mark"
+	"github.com/assize-iac/assize/internal/redact"
 	"github.com/assize-iac/assize/internal/report/page"
 )
 
@@ -36,6 +37,26 @@ func (o Options) scrub(s string) string {
 
 // secret reports whether v holds a copy of a secret, encoded or not.
 func (b builder) secret(v any) bool { return b.plainSecret(v) || b.encodedSecret(v) }
+
+// encodedMax is the length of the texts that are searched for encoded words, in bytes.
+const encodedMax = 4096
+
+func (b builder) encodedSecret(v any) bool {
+	switch v := v.(type) {
+	case []any:
+		return slices.ContainsFunc(v, b.encodedSecret)
+	case string:
+		if decoded, ok := decodeBase64(v); ok {
+			return b.plainSecret(decoded)
+		}
+		return len(v) <= encodedMax && b.redactEncoded(v) != v
+	}
+	return false
+}
+
+func (b builder) redactEncoded(text string) string {
+	return redact.Encoded(text, mask, func(decoded string) bool { return b.plainSecret(decoded) })
+}
 
 func (b builder) plainSecret(v any) bool {
 	return slices.ContainsFunc(b.plans, func(p *plan.Plan) bool { return p.HasSecret(v) }) || b.Scrub != nil && b.scrubs(v)

@@ -32,7 +32,7 @@ func withCredentials(secrets map[string]bool, old, next []string) map[string]boo
 
 // maskLine returns a line with its secrets masked in place, or "" if it is not known where they are.
 func (d *differ) maskLine(at position, line string) string {
-	masked := d.redact(line)
+	masked := d.redactEncoded(d.redact(line))
 	if at.decoded {
 		masked = secret.MaskCredentials(masked, mask)
 	}

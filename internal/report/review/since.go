@@ -74,11 +74,14 @@ func (b builder) compared(address string, names [2]string, pair compare.Pair, fa
 	}
 	switch {
 	case pair[0] == nil && pair[1] != nil:
-		it.Kinds[0], it.Notes = "added", append(it.Notes, b.originNotes(pair[1])...)
+		it.Kinds, it.Notes = append([]string{"added"}, kindsOf(pair[1])...), append(it.Notes, b.originNotes(pair[1])...)
 		d.resource(pair[1])
 	case pair[0] != nil && pair[1] == nil:
-		it.Kinds[0] = "dropped"
+		it.Kinds = append([]string{"dropped"}, kindsOf(pair[0])...)
 	case pair[0] != nil:
+		if first != second {
+			it.Kinds = append(it.Kinds, kindsOf(pair[1])...)
+		}
 		d.plannedValues(pair)
 	}
 	if it.Lines, it.Omitted = d.lines, d.omitted; len(it.Lines)+len(it.Notes) == 0 {

@@ -20,6 +20,7 @@ func TestComparisonNamesWhatChanged(t *testing.T) {
 		"import":      {none, resource("", unchanged+`,"importing":{"id":"i-1"}`), `now: import; imported from "i-1"`, "no-op"},
 		"move":        {none, resource(`"previous_address":"a.old",`, unchanged), "now: move; moved from a.old", "no-op"},
 		"applied":     {create, resource("", unchanged), "already applied", "added"},
+		"new destroy": {none, resource("", `"actions":["delete"],"before":{"v":1}`), "added, destroy", "create"},
 		"removed":     {create, none, "dropped", "applied"},
 		"reverted":    {resource("", `"actions":["update"],"before":{"v":1},"after":{"v":2}`), resource("", unchanged), "dropped", "applied"},
 		"sensitivity": {output("true"), output("false"), "sensitive = true → false", "may differ"},

@@ -59,6 +59,19 @@ func TestSyntaxErrorsAreQuoted(t *testing.T) {
 	}
 }
 
+func TestFailedPlanHidesSecretsOfTheState(t *testing.T) {
+	w := newWorld(t, nil, func(s *daemon.Settings) { s.Runs.Capacity = 2 })
+	const stack = "terraform {\n  backend \"local\" {}\n}\nresource \"terraform_data\" \"p\" { input = sensitive(strrev(\"7qld92kx\")) }\n"
+	p := w.open("create", files{"db/main.tf": stack})
+	p.shows("Ready")
+	p.say("ann", "assize apply")
+	p.shows("Applied 1")
+	p.push(files{"db/broken.tf": `output "o" { value = file("/nope/${nonsensitive(terraform_data.p.input)}") }`})
+	if body := p.shows("Invalid function argument"); strings.Contains(body, "xk29dlq7") {
+		t.Errorf("the comment has the secret:\n%s", body)
+	}
+}
+
 func TestPolicyExtendedToNewStack(t *testing.T) {
 	w := newWorld(t, files{"assize.yaml": policies + "    stacks: [dns]\n"})
 	p := w.open("add", files{"eu/main.tf": stackFile("bad", ""), "new.yaml": noBad,
