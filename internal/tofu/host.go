@@ -28,9 +28,10 @@ var ErrHostBypassed = errors.New("the plan succeeded only without it")
 func (s *Session) HostBypassed() bool { return exists(filepath.Join(s.DataDir(), unhostedMarker)) }
 
 // hostSymptom matches the errors that a missing or outdated schema or a lost provider can cause.
-var hostSymptom = lazy.Regexp(`(?i)schema|plugin|panic|instantiate provider|Provider produced|Missing required|Invalid provider configuration|Incorrect attribute value type|` +
+// Only their summaries count: a detail can quote any program's output.
+var hostSymptom = lazy.Regexp(`(?im)^panic:|^[│ ]*Error: .*(?:schema|plugin|instantiate provider|Provider produced|Missing required|Invalid provider configuration|Incorrect attribute value type|` +
 	`(Invalid|Unknown|Unsupported) (resource type|data source|ephemeral|action|list resource|provider function)|Function not found|` +
-	`Unsupported (argument|attribute|block type)|(Insufficient|Too many) \S+ blocks`)
+	`Unsupported (argument|attribute|block type)|(Insufficient|Too many) \S+ blocks)`)
 
 // run runs a command to its end, with the provider host where that saves time.
 func (s *Session) run(ctx context.Context, c call) (int, error) {
@@ -102,7 +103,7 @@ func (s *Session) runWithHost(ctx context.Context, c call) (int, error) {
 		_ = os.Remove(filepath.Join(s.DataDir(), unhostedMarker))
 	}
 	stopped := ctx.Err() != nil || errors.Is(err, ErrInterrupted) || errors.Is(err, ErrKilled)
-	if err != nil && !c.survives && !stopped && (report.Failed || hostSymptom().Match(errs.held.Bytes())) {
+	if err != nil && !c.survives && !stopped && (report.Failed || hostSymptom().MatchString(StripColor(errs.held.String()))) {
 		return s.repeatWithoutHost(ctx, c, packages)
 	}
 	_, _ = errs.held.WriteTo(c.err)

@@ -255,6 +255,19 @@ func (f *shelf) close() {
 	f.unlock()
 }
 
+var damagedPackage = lazy.Regexp(`existing cached package at[\s│]+(\S+)[\s│]+does[\s│]+not[\s│]+match`)
+
+// dropDamaged removes the package that init's errors call modified, and reports whether it did.
+// OpenTofu does not replace it, and the user cannot, because the error names the shelf.
+func (f *shelf) dropDamaged(output string) bool {
+	m := damagedPackage().FindStringSubmatch(StripColor(output))
+	if m == nil || !f.bounded {
+		return false
+	}
+	name, onShelf := strings.CutPrefix(m[1], f.path+string(filepath.Separator))
+	return onShelf && filepath.IsLocal(name) && strings.Count(name, string(filepath.Separator)) == 4 && os.RemoveAll(filepath.Join(f.cache, name)) == nil
+}
+
 // sweep removes the shelves of processes that were killed.
 func (f *shelf) sweep() {
 	left, _ := filepath.Glob(filepath.Join(f.cache, shelfPrefix+"*"))
