@@ -54,7 +54,7 @@ the tool uses it. Downloaded tools, and a plugin cache that you configured, are 
 			return pruneCaches(g, caches, age, asJSON)
 		},
 	}
-	cmd.Flags().DurationVar(&age, "unused-for", age, "remove entries that have not been used for this `duration`")
+	cmd.Flags().DurationVar(&age, "unused-for", age, "remove entries that have not been used for this `duration`, such as 168h for a week")
 	cmd.Flags().BoolVar(&all, "all", false, "remove every entry")
 	cmd.Flags().StringVar(&data, "data", "", "prune the providers in this data `directory` of a server or an agent instead")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")

@@ -64,27 +64,30 @@ func findPackage(lock providerhost.Lock, roots ...string) string {
 	return ""
 }
 
+// choose returns the installed providers and their directories, if hosting any of them gains.
+// It is all or none: one that the tool starts would pass the host's address on to its programs.
+func (h *Hosting) choose(all []providerhost.Lock, roots []string) (locks []providerhost.Lock, dirs []string) {
+	gains := h.mode == "on"
+	for _, lock := range all {
+		if dir := findPackage(lock, roots...); dir != "" {
+			gains = gains || providerhost.PackageSize(dir) >= hostedSize
+			locks, dirs = append(locks, lock), append(dirs, dir)
+		}
+	}
+	if !gains {
+		return nil, nil
+	}
+	return locks, dirs
+}
+
 // hostedPackages returns the verified packages to host. An error says why none is hosted
 // although some would gain.
 func (s *Session) hostedPackages(ctx context.Context, roots ...string) (packages []providerhost.Package, err error) {
 	if s.Host.mode == "off" || !providerhost.Supported && s.Host.mode != "on" {
 		return nil, nil
 	}
-	var locks []providerhost.Lock
-	var dirs []string
-	gains := false
-	for _, lock := range s.locks() {
-		dir := findPackage(lock, roots...)
-		if dir == "" {
-			continue
-		}
-		wanted := s.Host.mode == "on" || providerhost.PackageSize(dir) >= hostedSize
-		// These run the user's programs, which must not inherit the address of the host.
-		if gains = gains || wanted; wanted || lock.Type() == "external" || lock.Type() == "shell" {
-			locks, dirs = append(locks, lock), append(dirs, dir)
-		}
-	}
-	if !gains {
+	locks, dirs := s.Host.choose(s.locks(), roots)
+	if len(locks) == 0 {
 		return nil, nil
 	}
 	if err := s.checkHostable(); err != nil {
