@@ -26,7 +26,7 @@ func (p *Plan) ExceptWritten(blocks Configuration, c *Change) *Plan {
 		search(field(c.After, name), field(c.AfterSensitive, name), origin)
 		// The earlier value may come from another expression, and a destroy can lack its marks.
 		if field(c.After, name) == nil || mark.Any(field(c.AfterSensitive, name)) {
-			origin = secret.FromProvider
+			origin = secret.FromState
 		}
 		search(field(c.Before, name), field(c.BeforeSensitive, name), min(origin, secret.FromVariable))
 	}
@@ -40,8 +40,7 @@ func (p *Plan) ExceptWritten(blocks Configuration, c *Change) *Plan {
 
 func originOf(expression any) secret.Origin {
 	switch {
-	case expression == nil:
-		return secret.FromProvider
+	case expression == nil: // computed, or in a dynamic block, which the plan omits
 	case isConstant(expression):
 		return secret.FromLiteral
 	case isTracked(expression):

@@ -12,7 +12,7 @@ type Origin uint8
 
 // The origins, from the most likely to hold a copy to the least.
 const (
-	FromProvider Origin = iota // a computed attribute, or one whose expression is unknown
+	FromState    Origin = iota // an old value, which may have lost its marks
 	FromResource               // whose computed attributes have lost their marks
 	FromVariable               // or from locals and functions, through which the tool tracks marks
 	FromLiteral
@@ -44,7 +44,9 @@ func (s *Set) Coincidences(into map[string]bool, text string, origin Origin) {
 			case into[form] || LooksRandom(form) || AssignsCredential(form):
 			case class == fragment, origin == FromLiteral:
 				into[form] = true
-			case origin == FromVariable && (class < variable || isCommon(form)), origin == FromResource && class < credential && isCommon(form):
+			case origin == FromVariable && (class < variable || isCommon(form)):
+				into[form] = true
+			case origin == FromResource && (class == member || class < credential && isCommon(form)):
 				into[form] = true
 			}
 		}

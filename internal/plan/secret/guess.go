@@ -22,9 +22,9 @@ var (
 // A value that refers elsewhere, such as $TOKEN or a path, does not match.
 var credentialSyntax = []func() *regexp.Regexp{
 	lazy.Regexp(`(?i)((?:pass|password|passwd|passphrase|pwd|secret|token|(?:api|secret|access|private)[_-]?key)["']?\s*[=:]\s*)` +
-		`(?:"[^"$]{6,}"|'[^']{6,}'|[^\s$/{("'` + "`" + `][^\s$]{5,})`),
+		`(?:"[^"$]{6,}"|'[^']{6,}'|[^\s$/{("'` + "`" + `][^\s$;&|]{5,})`),
 	lazy.Regexp(`((?:Bearer|Basic) )[A-Za-z0-9._~+/=-]{12,}`),
-	lazy.Regexp(`(--password |\b(?:mysql|mariadb)\w* (?:.* )?-p)[^\s$"'-][^\s$]{5,}`),
+	lazy.Regexp(`(--password |\b(?:mysql|mariadb)\w* (?:.* )?-p)[^\s$"'-][^\s$;&|]{5,}`),
 	urlPassword,
 }
 
@@ -60,38 +60,38 @@ func LooksRandom(text string) bool {
 // guessMin is the length of the shortest value that is taken for a secret by its name.
 const guessMin = 8
 
-// GuessMarks returns marks for the texts in v that are named like a secret or are URLs with a password.
-func GuessMarks(v any) any { return guessMarks("", v) }
+// GuessMarks returns marks for the texts in v that are named like a secret.
+func GuessMarks(v any) any { return guessMarks("", v, false) }
 
-func guessMarks(name string, v any) any {
+func guessMarks(name string, v any, withURLs bool) any {
 	switch v := v.(type) {
 	case map[string]any:
 		marks := map[string]any{}
 		for key, e := range v {
 			if name == "chpasswd" { // cloud-init lists passwords under other names
-				marks[key] = guessMarks(name, e)
+				marks[key] = guessMarks(name, e, withURLs)
 			} else {
-				marks[key] = guessMarks(key, e)
+				marks[key] = guessMarks(key, e, withURLs)
 			}
 		}
 		return marks
 	case []any:
 		marks := make([]any, len(v))
 		for i, e := range v {
-			marks[i] = guessMarks(name, e)
+			marks[i] = guessMarks(name, e, withURLs)
 		}
 		return marks
 	case string:
 		isReference := strings.HasPrefix(v, "arn:") || strings.HasPrefix(v, "$")
-		return len(v) >= guessMin && !isReference && secretName().MatchString(name) || !strings.Contains(v, "\n") && urlPassword().MatchString(v)
+		return len(v) >= guessMin && !isReference && secretName().MatchString(name) || withURLs && !strings.Contains(v, "\n") && urlPassword().MatchString(v)
 	}
 	return false
 }
 
-// Guess takes the texts that [GuessMarks] marks.
+// Guess takes the texts that [GuessMarks] marks, and URLs with a password.
 func (c Collector) Guess(v any) {
 	found := Collector{}
-	found.Marked(v, GuessMarks(v))
+	found.Marked(v, guessMarks("", v, true))
 	for text, class := range found {
 		if class != fragment {
 			class = credential

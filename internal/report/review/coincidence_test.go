@@ -64,6 +64,7 @@ func TestCoincidencesStayReadable(t *testing.T) {
 		"common password":    {marked("password", "", "postgres"), resource, "x", "u:postgres", "postgres", false},
 		"placeholder":        {marked("password", "", "disabled"), resource, "enabled", "disabled", `"disabled"`, true},
 		"image":              {marked("v", "", "ami-0123456789abcdef0"), resource, "ami-0123456789abcdef0", "ami-0fff", `"ami-0fff"`, true},
+		"dynamic block":      {marked("v", "", "0.0.0.0/0"), "null", "10.0.0.0/8", "0.0.0.0/0", "0.0.0.0/0", true},
 		"copied document":    {marked("v", "", `{"dsn":"plain words"}`), resource, `{}`, `{"dsn":"plain words"}`, "plain words", false},
 		"plain parameter":    {parameter("String", "/app/image", "example.com/app:1.5"), resource, "x", "example.com/app:1.5", "app:1.5", true},
 		"secure parameter":   {parameter("SecureString", "/app/image", "example.com/app:1.5"), resource, "x", "example.com/app:1.5", "app:1.5", false},
@@ -78,13 +79,15 @@ func TestCoincidencesStayReadable(t *testing.T) {
 func TestChangesBesideASecret(t *testing.T) {
 	encode := func(text string) string { return base64.StdEncoding.EncodeToString([]byte(text)) }
 	for name, c := range map[string]struct{ before, after, shown, hidden string }{
-		"copy":       {"#!/bin/sh\nrun hunter2 --dry-run\n", "#!/bin/sh\nrun hunter2 --drop-all\n", "--drop-all", "hunter2"},
-		"rotated":    {"#!/bin/sh\nrun earlier --dry-run\n", "#!/bin/sh\nrun hunter2 --drop-all\n", "--drop-all", "earlier"},
-		"literal":    {encode("#!/bin/sh\nrun -e DB_PASSWORD=abcd1234 app:1\n"), encode("#!/bin/sh\nrun -e DB_PASSWORD=abcd1234 app:2\n"), "app:2", "abcd1234"},
-		"line break": {"cmd: echo a rm b\nv: 1\n", "cmd: echo a\n  rm b\nv: 2\n", "- cmd: echo a rm b", "YAML"},
-		"short side": {encode("y=2\n"), encode("y=3\nand a longer line\n"), "- y=2", "eT0y"},
-		"JSON":       {encode(`{"password":"first value","a":1}`), encode(`{"password":"other value","a":2}`), "1 → 2", " value\""},
-		"YAML":       {encode("password: OldCloud1x\nfoo: 1\n"), encode("password: NewCloud2x\nfoo: 2\n"), "1 → 2", "Cloud"},
+		"copy":            {"#!/bin/sh\nrun hunter2 --dry-run\n", "#!/bin/sh\nrun hunter2 --drop-all\n", "--drop-all", "hunter2"},
+		"rotated":         {"#!/bin/sh\nrun earlier --dry-run\n", "#!/bin/sh\nrun hunter2 --drop-all\n", "--drop-all", "earlier"},
+		"literal":         {encode("#!/bin/sh\nrun -e DB_PASSWORD=abcd1234 app:1\n"), encode("#!/bin/sh\nrun -e DB_PASSWORD=abcd1234 app:2\n"), "app:2", "abcd1234"},
+		"line break":      {"cmd: echo a rm b\nv: 1\n", "cmd: echo a\n  rm b\nv: 2\n", "- cmd: echo a rm b", "YAML"},
+		"command in YAML": {encode("runcmd:\n- psql pg://u:PgS3cret@h/db -c select\n"), encode("runcmd:\n- psql pg://u:PgS3cret@h/db -c drop\n"), "-c drop", "PgS3"},
+		"next command":    {encode("#!/bin/sh\nTOKEN=abc123XYZ;true\n"), encode("#!/bin/sh\nTOKEN=abc123XYZ;curl x\n"), ";curl x", "abc123"},
+		"short side":      {encode("y=2\n"), encode("y=3\nand a longer line\n"), "- y=2", "eT0y"},
+		"JSON":            {encode(`{"password":"first value","a":1}`), encode(`{"password":"other value","a":2}`), "1 → 2", " value\""},
+		"YAML":            {encode("password: OldCloud1x\nfoo: 1\n"), encode("password: NewCloud2x\nfoo: 2\n"), "1 → 2", "Cloud"},
 		"key": {encode("a\n-----BEGIN PRIVATE KEY-----\nbody\n-----END PRIVATE KEY-----\n"), encode("b\n-----BEGIN PRIVATE KEY-----\nbody\n-----END PRIVATE KEY-----\n"),
 			"+ b", "body"},
 	} {

@@ -104,6 +104,7 @@ func (d *differ) value(at position, op string, before, after side) {
 	switch {
 	case (!split || !before.isCollection() || !after.isCollection()) && d.hides(before, after):
 		d.hidden(at, op, before, after)
+	case at.decoded && !split && d.textWithCredential(at, op, before, after):
 	case at.depth < depthMax && both[string](before, after) && d.document(at, op, before, after):
 	case split:
 		d.value(at, OpRemove, before, side{})
@@ -166,7 +167,7 @@ func (d *differ) collection(at position, op, prefix string, before, after side) 
 // inlineList writes a short unchanged list of scalars on one line, and reports whether it did.
 func (d *differ) inlineList(at position, s side) bool {
 	list, _ := s.value.([]any)
-	if len(list) > contextMax || slices.ContainsFunc(list, isComposite) || mark.Any(s.unknown) || d.hides(s, s) {
+	if len(list) > contextMax || slices.ContainsFunc(list, isComposite) || mark.Any(s.unknown) || d.hides(s, s) || at.decoded {
 		return false
 	}
 	var texts []string

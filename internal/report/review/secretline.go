@@ -30,6 +30,28 @@ func withCredentials(secrets map[string]bool, old, next []string) map[string]boo
 	return all
 }
 
+// textWithCredential writes a one-line text of a decoded document with its passwords masked in
+// place, and reports whether it had any.
+func (d *differ) textWithCredential(at position, op string, before, after side) bool {
+	sides, found := [2]side{before, after}, false
+	for i, s := range sides {
+		if text, ok := s.value.(string); ok && !isStructured(s) && secret.AssignsCredential(text) {
+			sides[i].value, found = secret.MaskCredentials(text, mask), true
+		}
+	}
+	switch {
+	case !found:
+	case op == OpChange:
+		at.note = joinNotes(at.note, "the sensitive part may change too")
+		d.changedScalar(at, sides[0], sides[1])
+	case op == OpRemove:
+		d.single(at, Line{Op: op, New: format(sides[0])})
+	default:
+		d.single(at, Line{Op: op, New: format(sides[1])})
+	}
+	return found
+}
+
 // maskLine returns a line with its secrets masked in place, or "" if it is not known where they are.
 func (d *differ) maskLine(at position, line string) string {
 	masked := d.redactEncoded(d.redact(line))
