@@ -67,7 +67,7 @@ func (j *job) plan(ctx context.Context) error {
 		err = j.savePlan(ctx, before)
 	}
 	if err != nil { // the server redacts with the plan, and gets none
-		j.stack.RedactStateSecrets(ctx)
+		j.stack.RedactWithoutPlan(ctx)
 	}
 	return err
 }

@@ -2,11 +2,13 @@ package runner
 
 import (
 	"context"
+	"encoding/json"
 	"strings"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/redact"
 	"github.com/assize-iac/assize/internal/state/statediff"
 )
@@ -41,11 +43,14 @@ func (s *Stack) redactReport(p *plan.Plan) {
 	}
 }
 
-// RedactStateSecrets stands in for [Stack.redactReport] if there is no plan: a provider's error
-// can quote an argument that comes from a sensitive attribute in the state.
-func (s *Stack) RedactStateSecrets(ctx context.Context) {
+// RedactWithoutPlan stands in for [Stack.redactReport] if there is no plan: a provider's error
+// can quote a sensitive variable, or a copy of a sensitive attribute in the state.
+func (s *Stack) RedactWithoutPlan(ctx context.Context) {
 	r := s.Session.Recorder
-	if r == nil || len(r.Report.Diagnostics) == 0 || ctx.Err() != nil {
+	if r == nil || len(r.Report.Diagnostics) == 0 {
+		return
+	}
+	if r.Report = r.Report.Redact(s.variableRedactor()); ctx.Err() != nil {
 		return
 	}
 	state, raw, err := s.stateAfter(ctx)
@@ -58,6 +63,22 @@ func (s *Stack) RedactStateSecrets(ctx context.Context) {
 		return
 	}
 	r.Report = r.Report.Redact(contents.Redactor())
+}
+
+// variableRedactor removes the values of the variables that are declared sensitive or ephemeral.
+func (s *Stack) variableRedactor() func(string) string {
+	m, collected := s.Module(), secret.Collector{}
+	for name, value := range m.WithDefaults(m.Resolve(s.Session.Tool.Variables(), s.Session.Variables)) {
+		if v := m.Variables[name]; v.Sensitive || v.Ephemeral {
+			var decoded any
+			if text, err := json.Marshal(value); err == nil && json.Unmarshal(text, &decoded) == nil {
+				collected.Variable(name, decoded)
+			}
+		}
+	}
+	all := collected.Index()
+	distinctive := all.Distinctive()
+	return distinctive.Redact
 }
 
 // recordPlanScope warns of the options that leave changes out of a plan. They can come from a

@@ -164,7 +164,7 @@ func (s *Stack) Plan(ctx context.Context, o Options) (_ *Planned, err error) {
 	}
 	p.file = filepath.Join(p.private.path, "plan.tfplan")
 	if err := s.runPlan(ctx, at, p); err != nil {
-		s.RedactStateSecrets(ctx)
+		s.RedactWithoutPlan(ctx)
 		return nil, err
 	}
 	if err := s.render(ctx, at, p, o.Flags); err != nil {

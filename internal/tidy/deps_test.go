@@ -118,7 +118,7 @@ var imports = []struct {
 	{"internal/spec", "api confine lazy problem spec/naming spec/schema"},
 	{"internal/spec/convert/native", "api problem spec/schema"},
 	{"internal/spec/convert", "api problem spec/convert/native spec/naming spec/schema"},
-	{"internal/runner", "api diagnostic filelock gate identity lazy plan plan/mark plan/planfile problem redact repo/git repo/scan repo/usage rootmodule run settings spec spec/convert stack state state/document state/statediff tofu toolchain toolchain/selection"},
+	{"internal/runner", "api diagnostic filelock gate identity lazy plan plan/mark plan/planfile plan/secret problem redact repo/git repo/scan repo/usage rootmodule run settings spec spec/convert stack state state/document state/statediff tofu toolchain toolchain/selection"},
 	{"internal/local", "api diagnostic gate identity plan plan/compare policy policy/input policy/set preview problem repo repo/scan rollout rootmodule run runner settings spec stack tofu"},
 
 	// Clients. The server decodes requests with the same httpbind that encodes them.

@@ -134,7 +134,7 @@ func (d *differ) facts(all []api.ValueDifference) {
 		case `{"$sensitive":true}`:
 			return sensitiveValue
 		}
-		if d.secret(v) {
+		if d.secret(v) || strings.Contains(plan.Quote(v), `{"$sensitive":true}`) {
 			return sensitiveValue
 		}
 		return literal(plan.Quote(v))
