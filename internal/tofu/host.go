@@ -103,15 +103,25 @@ func (s *Session) runWithHost(ctx context.Context, c call) (int, error) {
 		_ = os.Remove(filepath.Join(s.DataDir(), unhostedMarker))
 	}
 	stopped := ctx.Err() != nil || errors.Is(err, ErrInterrupted) || errors.Is(err, ErrKilled)
-	if err != nil && !c.survives && !stopped && (report.Failed || hostSymptom().MatchString(StripColor(errs.held.String()))) {
+	if output := StripColor(errs.held.String()); err != nil && !c.survives && !stopped && (report.Failed || hostSymptom().MatchString(output)) {
+		note(c, "repeating the %s without the provider host, which may have caused an error%s", c.args[0], quoteFirstError(output))
 		return s.repeatWithoutHost(ctx, c, packages)
 	}
 	_, _ = errs.held.WriteTo(c.err)
 	return exit, err
 }
 
+var errorSummary = lazy.Regexp(`(?m)^[│ ]*Error: (.{1,200})`)
+
+// quoteFirstError keeps a failure visible if the repeated command succeeds.
+func quoteFirstError(output string) string {
+	if m := errorSummary().FindStringSubmatch(output); m != nil {
+		return " (" + m[1] + ")"
+	}
+	return ""
+}
+
 func (s *Session) repeatWithoutHost(ctx context.Context, c call, packages []providerhost.Package) (int, error) {
-	note(c, "repeating the %s without the provider host, which may have caused an error", c.args[0])
 	if captured, ok := c.out.(*buffer); ok {
 		*captured = buffer{}
 	}
