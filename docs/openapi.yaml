@@ -6215,7 +6215,7 @@ components:
           $ref: '#/components/schemas/ApplyResult'
           description: set once an apply has ended
         approval_note:
-          description: what else to know since the last approval, if since_approval is empty
+          description: what the comparison with the last approved plan leaves open; it does not affect the gate
           type: string
         behind:
           description: the default branch has newer changes to the stack

@@ -182,7 +182,8 @@ func TestSealedColumns(t *testing.T) {
 		t.Errorf("a value in the clear: %v", err)
 	}
 	rows, err := conn.Query(t.Context(), `SELECT table_name || '.' || column_name FROM information_schema.columns
-		WHERE table_schema = 'public' AND data_type = 'bytea' AND table_name NOT LIKE 'river%' ORDER BY 1`)
+		WHERE table_schema = 'public' AND data_type = 'bytea' AND table_name NOT LIKE 'river%'
+			AND table_name <> 'provider_schemas' ORDER BY 1`) // those come from provider packages, without user input
 	if err != nil {
 		t.Fatal(err)
 	}
