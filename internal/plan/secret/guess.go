@@ -2,6 +2,7 @@ package secret
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/assize-iac/assize/internal/lazy"
@@ -22,7 +23,7 @@ var (
 // credentialSyntax matches a literal credential between its first and its optional second group.
 // A value that refers elsewhere, such as $TOKEN or a path, does not match.
 var credentialSyntax = []func() *regexp.Regexp{
-	lazy.Regexp(`(?i)((?:pass|password|passwd|passphrase|pwd|secret|token|(?:api|secret|access|private)[_-]?key(?:_base)?)["']?\s*[=:]\s*)` +
+	lazy.Regexp(`(?i)((?:pass|password|passwd|passphrase|pwd|secret|token|(?:api|secret|access|private|license|licence|encryption|signing)[_-]?key(?:_base)?|key-data)["']?\s*[=:]\s*)` +
 		`(?:"[^"$]{6,}"|'[^']{6,}'|[^\s$/{("'` + "`" + `][^\s$;&|]{5,})`),
 	lazy.Regexp(`((?:Bearer|Basic) )[A-Za-z0-9._~+/=-]{12,}`),
 	lazy.Regexp(`(--password |\b(?:mysql|mariadb)\w* (?:.* )?-p)[^\s$"'-][^\s$;&|]{5,}`),
@@ -30,25 +31,65 @@ var credentialSyntax = []func() *regexp.Regexp{
 	lazy.Regexp(`(\b(?:echo|printf) +["']?[\w.-]+:)[^\s$"'][^\s$"'|]*(["']? *\| *(?:sudo +)?chpasswd)`),
 	lazy.Regexp(`(\b(?:sshpass|docker login(?: .*)?|az login(?: .*)?) -p ?["']?|\bredis-cli(?: .*)? -a ["']?)[^\s$"'-][^\s$"';&|]{5,}`),
 	lazy.Regexp(`(--[\w-]*(?:key|token|secret)[= ]["']?)[A-Za-z0-9][A-Za-z0-9_+=:-]{15,}([\s"';&|]|$)`),
+	lazy.Regexp(`(?i)((?:\bconfigure set \S*(?:secret|token)\S*|^\s*(?:requirepass|masterauth)) +["']?)[^\s$"'][^\s$"';&|]*`),
+	lazy.Regexp(`(?i)(\b(?:password|identified (?:with \w+ )?by) +\\?')[^'$\\]+`),
+	lazy.Regexp(`(\b(?:echo|printf) +["']?)[^\s$"'-][^\s$"'|]*(["']? *\|.*--password-stdin)`),
+	lazy.Regexp(`((?:^|["' ])(?:[\w.-]+|\*):(?:\d{4,5}|\*):(?:[\w-]+|\*):(?:[\w-]+|\*):)[^\s$"'][^\s$"']*`), // .pgpass
+	lazy.Regexp(`(https://(?:hooks\.slack\.com/services|discord\.com/api/webhooks)/)[\w/-]+`),
+	lazy.Regexp(`()\bLS0tLS1CRUdJTiB(?:QUklWQVRF|SU0EgUFJJVkFUR|FQyBQUklWQVRF|PUEVOU1NIIFBSSVZBVEU)[A-Za-z0-9+/]*=*`), // a PEM key in base64
 	urlPassword,
+}
+
+// isReference reports whether a value names a secret that is kept elsewhere.
+func isReference(value string) bool {
+	value = strings.TrimLeft(value, `"'`)
+	return strings.HasPrefix(value, "arn:") || strings.HasPrefix(value, "$") || strings.HasPrefix(value, "projects/")
 }
 
 // AssignsCredential reports whether a line of a script or a settings file spells out a password.
 func AssignsCredential(line string) bool {
-	for _, syntax := range credentialSyntax {
-		if syntax().MatchString(line) {
-			return true
-		}
-	}
-	return false
+	return MaskCredentials(line, "") != line
 }
 
 // MaskCredentials replaces the passwords that a line spells out.
 func MaskCredentials(line, marker string) string {
 	for _, syntax := range credentialSyntax {
-		line = syntax().ReplaceAllString(line, "${1}"+marker+"${2}")
+		for _, match := range slices.Backward(syntax().FindAllStringSubmatchIndex(line, -1)) {
+			from, to := match[3], match[1]
+			if len(match) > 4 {
+				to = match[4]
+			}
+			if !isReference(line[from:to]) {
+				line = line[:from] + marker + line[to:]
+			}
+		}
 	}
 	return line
+}
+
+// sharedSecretKey matches the IAM condition keys whose values serve as passwords.
+var sharedSecretKey = lazy.Regexp(`(?i)^(sts:ExternalId|aws:Referer|aws:UserAgent)$`)
+
+// opaqueWord matches a long word that could be a token, but not an ARN or an object's ID.
+var opaqueWord = lazy.Regexp(`^[A-Za-z0-9+/_=-]{20,}$`)
+
+// HoldsSharedSecret reports whether v, a part of an access rule, has a value that grants
+// access to whoever knows it.
+func HoldsSharedSecret(v any) bool {
+	switch v := v.(type) {
+	case map[string]any:
+		for key, e := range v {
+			if sharedSecretKey().MatchString(key) || HoldsSharedSecret(e) {
+				return true
+			}
+		}
+	case []any:
+		return slices.ContainsFunc(v, HoldsSharedSecret)
+	case string:
+		mixedCase := v != strings.ToLower(v) && v != strings.ToUpper(v)
+		return sharedSecretKey().MatchString(v) || mixedCase && opaqueWord().MatchString(v) && LooksRandom(v)
+	}
+	return false
 }
 
 // LooksRandom reports whether text has a part that nobody writes twice by chance.
@@ -94,8 +135,7 @@ func guessMarks(name string, v any, withURLs bool) any {
 		}
 		return marks
 	case string:
-		isReference := strings.HasPrefix(v, "arn:") || strings.HasPrefix(v, "$")
-		return len(v) >= guessMin && !isReference && secretName().MatchString(name) || withURLs && !strings.Contains(v, "\n") && urlPassword().MatchString(v)
+		return len(v) >= guessMin && !isReference(v) && secretName().MatchString(name) || withURLs && !strings.Contains(v, "\n") && urlPassword().MatchString(v)
 	}
 	return false
 }

@@ -125,8 +125,41 @@ func TestDecodingPublishesNoPassword(t *testing.T) {
 		return base64.StdEncoding.EncodeToString([]byte("export DB_PASSWORD=Pa55word\nTOKEN=$(fetch-token)\n" + last + "\n"))
 	}
 	got := render(Items(update(t, texts(script("echo 0"), script("echo 1"))), nil, Options{})[0])
-	if strings.Contains(got, "Pa55word") || !strings.Contains(got, "fetch-token") || !strings.Contains(got, "+ echo 1") {
+	if strings.Contains(got, "Pa55word") || !strings.Contains(got, "2 unchanged lines") || !strings.Contains(got, "+ echo 1") {
 		t.Errorf("got %s", got)
+	}
+	for line, want := range map[string]string{
+		"TOKEN=$(fetch-token)":                            "TOKEN=$(fetch-token)",
+		"DB_SECRET=arn:aws:secretsmanager:x":              "DB_SECRET=arn:aws:secretsmanager:x",
+		"aws configure set aws_secret_access_key wJalrXU": "aws configure set aws_secret_access_key (sensitive)",
+		"psql -c \"ALTER USER a PASSWORD 'b c'\"":         "psql -c \"ALTER USER a PASSWORD '(sensitive)'\"",
+		"echo db:5432:app:ann:pw > .pgpass":               "echo db:5432:app:ann:(sensitive) > .pgpass",
+		"echo pw | docker login --password-stdin":         "echo (sensitive) | docker login --password-stdin",
+		"echo LS0tLS1CRUdJTiBQUklWQVRFIEtFWS0t | base64":  "echo (sensitive) | base64",
+	} {
+		if got := render(Items(update(t, texts(script("true"), script(line))), nil, Options{})[0]); !strings.Contains(got, "+ "+want) {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
+
+func TestSharedSecretIsNoContext(t *testing.T) {
+	for condition, shown := range map[string]bool{`"sts:ExternalId":"partner"`: false, `"x":"kT9xQ2mV7bLp4ZsW8nRc1YdF"`: false, `"aws:SourceVpce":"vpce-0a1b2c3d4e5f60718"`: true} {
+		policy := func(action string) string {
+			return `{"Statement":[{"Action":"` + action + `","Condition":{"StringEquals":{` + condition + `}}}]}`
+		}
+		if got := render(Items(update(t, texts(policy("a"), policy("b"))), nil, options(true))[0]); strings.Contains(got, "StringEquals") != shown {
+			t.Errorf("got %s", got)
+		}
+	}
+}
+
+func TestDriftedValuesAreFolded(t *testing.T) {
+	p := decode(t, `"resource_changes":[{"address":"a.b","change":{"actions":["no-op"]}}],
+		"resource_drift":[{"address":"a.b","change":{"actions":["update"],`+texts("placeholder", "set outside")+`}}]`)
+	it := Items(p, nil, Options{State: true, Folds: true})[0]
+	if render(it) != "# (values of 1 attribute)" || !strings.Contains(renderWith(it, TextOptions{Unfold: true}), `→ "set outside"`) {
+		t.Errorf("got %s, unfolded %s", render(it), renderWith(it, TextOptions{Unfold: true}))
 	}
 }
 

@@ -68,6 +68,8 @@ func (d *differ) fieldVisibility(parent position, m member, siblings int) visibi
 		return folded
 	case secret.LooksLikeCredential(m.name, m.after.value): // the tool does not print an unchanged one either
 		return folded
+	case role == roleScope && secret.HoldsSharedSecret(m.after.value):
+		return folded
 	case parent.depth < 0 && (m.name == "id" || m.name == "name"):
 		return incidental
 	case parent.depth < 0 && role == roleScope, isElement && role != roleNone:

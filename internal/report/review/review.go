@@ -12,6 +12,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/mark"
+	"github.com/assize-iac/assize/internal/report/page"
 )
 
 // Kinds lists the kinds of items in display order, the most dangerous first.
@@ -162,7 +163,7 @@ func (b builder) change(c *plan.Change, kinds ...string) Item {
 			it.Findings = append(it.Findings, f)
 		}
 	}
-	it.Lines, it.Omitted, it.MasksCopy = d.lines, d.omitted, d.masksCopy
+	it.Lines, it.Omitted, it.MasksCopy = d.lines, d.omitted, d.masksCopy || b.secret(c.Importing)
 	return it
 }
 
@@ -209,13 +210,18 @@ func (b builder) drift() (items []Item) {
 		if !ok {
 			continue
 		}
-		d, note := differ{builder: b.forChange(c)}, "changed outside the configuration: "+b.text(strings.Join(found.Attributes, ", "))
+		d, what := differ{builder: b.forChange(c)}, "changed outside the configuration: "+b.text(strings.Join(found.Attributes, ", "))
 		if c.Action == plan.Delete {
-			note = "deleted outside the configuration"
-		} else if b.State {
+			what = "deleted outside the configuration"
+		} else if b.State && (b.plan.Flags.RefreshOnly || len(b.plan.Changes) == 0) {
 			d.resource(c)
+		} else if b.State { // as with the tool: ignore_changes often covers a secret that is set outside
+			d.omit(position{}, Line{New: note("values of " + page.Plural(len(found.Attributes), "attribute"))}, true, func(fold *differ) {
+				fold.inFold = false
+				fold.resource(c)
+			})
 		}
-		items = append(items, Item{Address: b.address(c.Address), Label: c.Label(), Kinds: []string{"drift"}, Notes: []string{note}, Lines: d.lines, Omitted: d.omitted})
+		items = append(items, Item{Address: b.address(c.Address), Label: c.Label(), Kinds: []string{"drift"}, Notes: []string{what}, Lines: d.lines, Omitted: d.omitted})
 	}
 	return items
 }

@@ -1,6 +1,7 @@
 package review
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/assize-iac/assize/internal/lazy"
@@ -9,6 +10,14 @@ import (
 
 // keyLine matches the body of a PEM block. A script may name the header without holding a key.
 var keyLine = lazy.Regexp(`[A-Za-z0-9+/]{40,}|^\W*[A-Za-z0-9+/]{16,}=*(\\n)?\W*$`)
+
+// credentialWord matches the words that usually stand near a password.
+var credentialWord = lazy.Regexp(`(?i)pass|pwd|secret|token|key|auth|login|credential`)
+
+// mayHoldCredential reports whether a line is too suspect to be shown as mere context.
+func mayHoldCredential(line string) bool {
+	return secret.LooksRandom(line) || credentialWord().MatchString(line)
+}
 
 // withCredentials adds the lines of a decoded text that hold a password or a private key. If the
 // new text has a secret, it also adds the removed lines that could hold an earlier version.
@@ -47,7 +56,7 @@ func (d *differ) textWithCredential(at position, op string, before, after side) 
 	switch {
 	case !found:
 	case op == OpChange:
-		at.note = joinNotes(at.note, "the sensitive part may change too")
+		at.note = joinNotes(at.note, maskedChangeNote(sides[0].value == sides[1].value))
 		d.changedScalar(at, sides[0], sides[1])
 	case op == OpRemove:
 		d.single(at, Line{Op: op, New: format(sides[0])})
@@ -55,6 +64,14 @@ func (d *differ) textWithCredential(at position, op string, before, after side) 
 		d.single(at, Line{Op: op, New: format(sides[1])})
 	}
 	return found
+}
+
+// maskedChangeNote explains a changed line with masked parts. alike says that both sides print the same.
+func maskedChangeNote(alike bool) string {
+	if alike {
+		return "the sensitive part changes"
+	}
+	return "the sensitive part may change too"
 }
 
 // maskLine returns a line with its secrets masked in place, or "" if it is not known where they are.
@@ -107,7 +124,7 @@ func (d *differ) secretLines(at position, removed, added []string, secrets map[s
 		if secrets[line] && l.New.Mark == sensitiveValue.Mark {
 			l.Note = "this line holds a secret"
 		} else if secrets[line] && len(removed) > 0 {
-			l.Note = "the sensitive part may change too"
+			l.Note = maskedChangeNote(slices.ContainsFunc(removed, func(old string) bool { return d.lineValue(at, old, secrets[old]).Text == l.New.Text }))
 		}
 		d.single(at, l)
 	}

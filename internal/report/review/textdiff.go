@@ -79,19 +79,21 @@ func (d *differ) unchangedLines(at position, lines []string, secrets map[string]
 		}
 	}
 	head, tail := contextLines, contextLines
-	if first {
+	// Not every password in a script can be recognised, and the tool prints no decoded line.
+	withheld := func(line string) bool { return at.decoded && !secrets[line] && mayHoldCredential(line) }
+	if first || slices.ContainsFunc(lines[:min(head, len(lines))], withheld) {
 		head = 0
 	}
-	if last {
+	if last || slices.ContainsFunc(lines[max(0, len(lines)-tail):], withheld) {
 		tail = 0
 	}
-	if d.inFold || d.inContext || len(lines) <= head+tail+1 {
+	if d.inFold || len(lines) == 0 || (d.inContext || len(lines) <= head+tail+1) && !slices.ContainsFunc(lines, withheld) {
 		write(d, lines)
 		return
 	}
 	write(d, lines[:head])
 	rest := lines[head : len(lines)-tail]
-	d.omit(at, Line{New: note(page.Plural(len(rest), "unchanged line")), specific: true}, true, func(fold *differ) { write(fold, rest) })
+	d.omit(at, Line{New: note(page.Plural(len(rest), "unchanged line")), specific: true}, d.State || !at.decoded, func(fold *differ) { write(fold, rest) })
 	write(d, lines[len(lines)-tail:])
 }
 
