@@ -29,26 +29,45 @@ const (
 func (r Report) Limit(size int) Report {
 	out := Report{Omitted: count(r.Omitted), Timings: addTimings(r.Timings)}
 	room := size * 3 / 5
-	seen := map[api.Diagnostic]bool{}
-	for _, errors := range []bool{true, false} {
-		for _, d := range r.Diagnostics {
-			key := d
-			if key.Step = ""; isError(d) != errors || seen[key] { // a plan and its apply repeat warnings
-				continue
-			}
-			seen[key] = true
-			d = scrub(d, size/10)
-			if room -= jsonSize(d); len(out.Diagnostics) == 0 || room >= 0 && len(out.Diagnostics) < diagnosticsMax {
-				out.Diagnostics = append(out.Diagnostics, d)
-			} else {
-				out.Omitted++
-			}
+	for _, d := range prioritize(r.Diagnostics) {
+		d = scrub(d, size/10)
+		room -= jsonSize(d)
+		if len(out.Diagnostics) == 0 || room >= 0 && len(out.Diagnostics) < diagnosticsMax {
+			out.Diagnostics = append(out.Diagnostics, d)
+		} else {
+			out.Omitted++
 		}
 	}
 	if r.Apply != nil {
 		out.Apply = limitApply(*r.Apply, size*2/5)
 	}
 	return out
+}
+
+// prioritize drops repeats and puts errors first. Among each, the first of every source
+// position comes before the rest, so that one block with many instances hides no other.
+func prioritize(all []api.Diagnostic) []api.Diagnostic {
+	var ranks [4][]api.Diagnostic
+	seen, positions := map[api.Diagnostic]bool{}, map[api.Diagnostic]bool{}
+	for _, d := range all {
+		key := d
+		key.Step = "" // a plan and its apply repeat warnings
+		if seen[key] {
+			continue
+		}
+		seen[key] = true
+		rank := 0
+		if !isError(d) {
+			rank = 2
+		}
+		position := api.Diagnostic{Severity: d.Severity, File: d.File, Line: d.Line}
+		if d.File != "" && positions[position] {
+			rank++
+		}
+		positions[position] = true
+		ranks[rank] = append(ranks[rank], d)
+	}
+	return slices.Concat(ranks[:]...)
 }
 
 // scrub makes a diagnostic safe to store, with a detail of at most size bytes.
@@ -122,6 +141,7 @@ func jsonSize(v any) int {
 
 // printable replaces control characters other than line breaks and tabs.
 func printable(text string) string {
+	text = strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(text)
 	return strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) && r != '\n' && r != '\t' {
 			return utf8.RuneError

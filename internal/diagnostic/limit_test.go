@@ -32,6 +32,17 @@ func TestLimitBoundsAnyReport(t *testing.T) {
 	}
 }
 
+func TestLimitKeepsEveryPosition(t *testing.T) {
+	var r Report
+	for i := range 130 {
+		r.Diagnostics = append(r.Diagnostics, api.Diagnostic{Severity: api.SeverityError, Detail: fmt.Sprint(i), File: "a.tf", Line: 1})
+	}
+	r.Diagnostics = append(r.Diagnostics, api.Diagnostic{Severity: api.SeverityError, File: "b.tf", Line: 1})
+	if got := r.Limit(RunBytes).Diagnostics[1]; got.File != "b.tf" {
+		t.Errorf("the second diagnostic is %+v", got)
+	}
+}
+
 func TestLimitRemovesForeignPaths(t *testing.T) {
 	for _, file := range []string{"/etc/passwd", "../a.tf", "a/../../b.tf", "a\nb.tf", "."} {
 		if d := (Report{Diagnostics: []api.Diagnostic{{File: file, Line: 1}}}).Limit(RunBytes).Diagnostics[0]; d.File != "" || d.Line != 0 {
