@@ -22,6 +22,11 @@ func (r *Remote) operationBlockers() []api.Refusal {
 	}
 	var out refusals
 	out.about(r.keys((*Member).Targeted), LayerPlan, "-target may hide further changes in", "comment `assize plan` to plan without it")
+	if r.Kind == v1.RolloutPullRequest && !r.PullRequest.Merged {
+		out.about(r.keys(func(m *Member) bool { return m.Incomplete && m.NewOptions && !m.Targeted() }), LayerPlan,
+			"this pull request's own settings leave changes out of the plan of",
+			"remove -target, -exclude, -refresh-only and -destroy from them; to keep an option, merge it first in a pull request that changes nothing else")
+	}
 	out.about(r.keys(func(m *Member) bool { return m.Destroys() && !m.Targeted() && m.Operation.BaseCommit == "" }), LayerPlan,
 		"the next apply would undo the destroy of", "delete the stack in this pull request, or comment `assize plan` to keep it")
 	return out

@@ -67,6 +67,7 @@ type Member struct {
 	Reads    []string       `json:"reads"`    // keys of the stacks whose state it reads
 	PerMode  []string       `json:"per_mode"` // variables that may differ between plan and apply
 
+	NewOptions   bool `json:"new_options,omitempty"`   // the change edits its plan options, and more than those
 	CommitsState bool `json:"commits_state,omitempty"` // the change adds or edits its local state file
 	Unreadable   bool `json:"unreadable,omitempty"`    // the scan found errors in it or its modules, so it has no run
 
@@ -187,7 +188,7 @@ func (r *Remote) Observe(m *Member, x *run.Remote) {
 	soft := x.Stage == run.StageDenied && x.PolicyStatus() == api.StandsSoftFailed
 	reason, report := x.Published(m.SummaryOnly, ReportBytes(len(r.Members)))
 	m.Events, m.Error = len(x.Events), reason
-	m.Incomplete = len(x.Request.Targets)+len(x.Request.Exclude) > 0 || x.Request.RefreshOnly
+	m.Incomplete = len(x.Request.Targets)+len(x.Request.Exclude) > 0 || x.Request.RefreshOnly || x.Request.Destroy && !m.Destroys()
 	m.Diagnostics, m.DiagnosticsOmitted, m.Apply = report.Diagnostics, report.Omitted, report.Apply
 	switch {
 	case x.Stage.Reviewable() && x.UpdatesState && m.MovedFrom != "": // a move cannot be applied; the next plan has the update too

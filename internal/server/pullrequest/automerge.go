@@ -70,12 +70,6 @@ func (p *pass) tryMerge(ctx context.Context) ([]api.Refusal, error) {
 			return []api.Refusal{{What: rollout.LayerPlan, Message: "the resources of the deleted stack " + s.Key + " still exist", Hint: "destroy them first, or merge to leave them behind"}}, nil
 		}
 	}
-	for _, m := range r.Members {
-		if m.Incomplete { // the pull request's own settings can do that
-			return []api.Refusal{{What: rollout.LayerPlan, Message: "options leave changes out of the plan of " + m.Key,
-				Hint: "remove -target, -exclude and -refresh-only from its settings, or merge it yourself"}}, nil
-		}
-	}
 	err := p.client.Merge(ctx, p.PullRequest.Number, r.Head, r.Rules.AutoMerge)
 	if err != nil && problem.Code(err) == api.Refused {
 		return []api.Refusal{{What: "merge", Message: err.Error(), Hint: problem.Hint(err)}}, nil

@@ -51,6 +51,7 @@ func (r *selector) addRequirements() error {
 		m.Tool, m.Environment, m.Teams = api.Tool{Name: own.Tool, Version: own.ToolVersion}, trusted.Environment, trusted.AllowedTeams
 		m.SummaryOnly = trusted.PlanOutput == "summary" || own.PlanOutput == "summary"
 		m.Behind = slices.Contains(r.behind, k)
+		m.NewOptions = r.Diff && mixesOptionChanges(trusted, own, r.via[m.Key])
 		q := trusted.Requirements
 		m.Requires = rollout.Requirements{Approvals: &q.Approvals.Value, Mergeable: q.Mergeable.Value, Checks: q.Checks.Value,
 			PlanApproval: q.PlanApproval.Value, PlanComment: q.PlanComment.Value, Branch: r.envBranchOf(m.Key)}

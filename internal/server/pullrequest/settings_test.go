@@ -55,12 +55,20 @@ func TestAutoMerge(t *testing.T) {
 	w.idle()
 }
 
-func TestAutoMergeNeedsCompletePlans(t *testing.T) {
-	w := newWorld(t, files{"assize.yaml": "apply: {auto_merge: squash}\n"})
-	p := w.open("partial", files{"partial/main.tf": stackFile("x", "")})
+func TestPullRequestCannotNarrowItsOwnPlan(t *testing.T) {
+	const exclude = "tool_options: {exclude: [terraform_data.left]}\n"
+	w := newWorld(t, files{"assize.yaml": "apply: {auto_merge: squash}\n", "partial/main.tf": stackFile("x", "")})
+	p := w.open("partial", files{"partial/main.tf": stackFile("y", ""), "partial/.assize.yaml": exclude})
 	p.shows("Ready")
-	p.say("ann", "assize apply", "Applied, but not merged", "options leave changes out of the plan of partial")
-	w.Close(p.number)
+	p.say("ann", "assize apply")
+	p.shows("Not ready to merge", "own settings leave changes out of the plan of")
+	p.checks(forge.Success, forge.Pending)
+
+	// By itself, the option hides nothing of the pull request.
+	p.push(files{"partial/main.tf": stackFile("x", "")})
+	p.shows("Ready")
+	p.say("ann", "assize apply")
+	p.mergedBy("squash")
 	w.idle()
 }
 
