@@ -12,6 +12,7 @@ import (
 	"github.com/bmatcuk/doublestar/v4"
 
 	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/rollout"
 )
 
 // atlantisConfig is Atlantis's repository-level configuration. Other collects
@@ -28,6 +29,15 @@ type atlantisConfig struct {
 type autodiscover struct {
 	Mode        string
 	IgnorePaths []string `yaml:"ignore_paths"`
+}
+
+// discovers reports whether Atlantis also plans directories that are not listed as projects.
+func (c atlantisConfig) discovers() bool {
+	return c.Autodiscover.Mode == "enabled" || len(c.Projects) == 0
+}
+
+func (a *autodiscover) ignores(dir string) bool {
+	return slices.ContainsFunc(a.IgnorePaths, func(glob string) bool { ok, _ := doublestar.Match(glob, dir); return ok })
 }
 
 // A project is one state: a directory, a workspace and a workflow.
@@ -87,21 +97,27 @@ func (d *draft) convertAtlantis() error {
 	if err != nil {
 		return err
 	}
+	if d.server.hasDefaultWorkflow() && c.discovers() {
+		for _, dir := range d.stackDirs {
+			if byDir[dir] == nil && !c.Autodiscover.ignores(dir) && d.sources[dir] != nil {
+				byDir[dir] = []*project{{Dir: dir, Workspace: "default"}}
+			}
+		}
+	}
 	var all []*project
 	for _, dir := range slices.Sorted(maps.Keys(byDir)) {
 		d.convertDirectory(dir, byDir[dir], c.Workflows)
 		all = append(all, byDir[dir]...)
 	}
 	d.convertOrder(all)
+	d.noteLostNames(all)
 	for _, dir := range d.stackDirs {
 		switch {
 		case byDir[dir] != nil:
-		case slices.ContainsFunc(c.Autodiscover.IgnorePaths, func(glob string) bool { ok, _ := doublestar.Match(glob, dir); return ok }):
+		case c.Autodiscover.ignores(dir):
 			d.exclude = append(d.exclude, escapeGlob(dir))
-		case c.Autodiscover.Mode != "enabled" && len(c.Projects) > 0:
+		case !c.discovers():
 			d.review.add("a stack, although not an Atlantis project; add it to stacks.exclude to leave it alone", dir)
-		case d.server.hasDefaultWorkflow():
-			d.unconverted.add("not an Atlantis project, so the server's default workflow is not converted for it; check backend_config and var_files", dir)
 		}
 	}
 	return d.convertPullRequestSettings(c.Automerge, all)
@@ -223,6 +239,15 @@ func (d *draft) convertAutoplan(p *project) {
 			p.settings.Watch = append(p.settings.Watch, "/**")
 		case strings.HasPrefix(path.Clean(pattern), ".."):
 			p.settings.Watch = append(p.settings.Watch, literal("/"+glob))
+		}
+	}
+}
+
+// noteLostNames lists the projects that -p cannot find in a comment.
+func (d *draft) noteLostNames(projects []*project) {
+	for _, p := range projects {
+		if _, err := (rollout.Project{Name: p.Name}).Key([]string{p.key}); p.Name != "" && err != nil {
+			d.review.add("-p does not find this Atlantis project; in comments, name the stack by its key", p.Name+" is "+p.key)
 		}
 	}
 }

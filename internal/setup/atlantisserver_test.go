@@ -26,7 +26,7 @@ func TestAtlantisServerFile(t *testing.T) {
 		{"repos: [{workflow: w}]", "x/y/z", "it has no id"},
 		{"repos: all", "x/y/z", "cannot convert server.yaml"},
 		{"version: 3", "x/y/z", "has no repos"},
-		{"workflows: {default: {plan: {steps: [plan]}}}", "", "net: not an Atlantis project, so the server's default workflow"},
+		{"workflows: {default: {plan: {steps: [{plan: {extra_args: [-parallelism=2]}}]}}}", "", "tool_options:\n  parallelism: 2"},
 	} {
 		// The repos.yaml in the checkout is data for a stack, and must be left alone.
 		dir := checkout(t, txtar.Parse([]byte("-- net/main.tf --\nterraform {\n  backend \"local\" {}\n}\n-- repos.yaml --\nrepos: [{id: web}]\n")))

@@ -32,6 +32,7 @@ type layer struct {
 	BackendConfig []literal           `yaml:"backend_config,omitempty"`
 	VarFiles      []literal           `yaml:"var_files,omitempty"`
 	Env           map[string]variable `yaml:"env,omitempty"`
+	ToolOptions   map[string]any      `yaml:"tool_options,omitempty"`
 	DependsOn     []literal           `yaml:"depends_on,omitempty"`
 	Watch         []literal           `yaml:"watch,omitempty"`
 	Plan          map[string]any      `yaml:"plan,omitempty"`

@@ -132,12 +132,29 @@ func (c stepConverter) convertArguments(args []string) {
 		case slices.Contains([]string{"input", "no-color", "out", "reconfigure", "auto-approve", "$PLANFILE", "${PLANFILE}"}, name):
 		case name == "refresh" && value != "false":
 		case slices.Contains([]string{"lock", "lock-timeout", "parallelism", "refresh", "upgrade"}, name):
-			c.skip("the argument " + flag + " is not converted; set tool_options." + strings.ReplaceAll(name, "-", "_"))
+			c.convertOption(name, value)
 		case name != flag:
 			c.skip("the argument " + flag + " has " + noEquivalent)
 		default:
 			c.skip("a positional argument has " + noEquivalent)
 		}
+	}
+}
+
+// convertOption converts an argument that has a key in tool_options.
+func (c stepConverter) convertOption(name, text string) {
+	key := strings.ReplaceAll(name, "-", "_")
+	var value any = true
+	if text != "" && yaml.Unmarshal([]byte(text), &value) != nil {
+		value = text
+	}
+	_, invalid := settings.ParseDirectory(repo.DirectoryConfigName, []byte(encode(layer{ToolOptions: map[string]any{key: value}})))
+	switch {
+	case name == "lock" && value == false && c.mode == settings.Plan: // the default in pull requests; the key would unlock applies too
+	case invalid != nil:
+		c.skip("the argument -" + name + " is not converted; set tool_options." + key)
+	default:
+		setKey(&c.project.settings.ToolOptions, key, value)
 	}
 }
 

@@ -106,7 +106,7 @@ var imports = []struct {
 	{"internal/repo/usage", ""},
 	{"internal/rootmodule", "api plan/secret repo/scan"},
 	{"internal/setup/starter", ""},
-	{"internal/setup", "api lazy problem repo repo/scan settings setup/starter stack toolchain/selection"},
+	{"internal/setup", "api lazy problem repo repo/scan rollout settings setup/starter stack toolchain/selection"},
 
 	// The run pipeline.
 	{"internal/providerrpc", "api problem"},
