@@ -4,6 +4,7 @@ package web
 
 import (
 	"fmt"
+	"html"
 	"testing"
 
 	"github.com/assize-iac/assize/internal/identity"
@@ -38,6 +39,20 @@ func TestStackSettingsAndRuns(t *testing.T) {
 	f.addStack("app")
 	f.owner.submit(acme+"/stacks/app/settings", "mode", "local", "version", "latest")
 	f.owner.get(acme+"/stacks/app/policies").has(200, "Policies are not enforced")
+}
+
+func TestOldSettingsPageLosesNoChange(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	const loaded = `name="loaded" value="([^"]*)"`
+	form := []string{"mode", "remote", "version", "1.10.0"}
+	f.owner.submit(network+"/settings", form...)
+	old := html.UnescapeString(f.owner.get(network + "/settings").find(loaded))
+	f.owner.submit(network+"/settings", append(form, "required", "2")...)
+
+	refused := f.owner.post(network+"/settings", append(form, "loaded", old, "required", "0", "drift", "on")...)
+	refused.has(409, "required approvals from 0 to 2", `min="0" value="2"`, `name="drift" checked`)
+	f.owner.submit(network+"/settings", append(form, "loaded", html.UnescapeString(refused.find(loaded)), "required", "2", "drift", "on")...).has(200, `min="0" value="2"`, `name="drift" checked`)
 }
 
 func TestLockForms(t *testing.T) {

@@ -2,6 +2,7 @@ package web
 
 import (
 	"cmp"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -29,13 +30,15 @@ func (s *server) stackSettingsRoutes() []route {
 func (s *server) stackSettings(r *request, k stackPage) (err error) {
 	var d struct {
 		run.Settings
-		Rule  gate.ApprovalRule
-		Teams []postgres.Team
-		Pools []postgres.AgentPool
+		Rule   gate.ApprovalRule
+		Teams  []postgres.Team
+		Pools  []postgres.AgentPool
+		Loaded string
 	}
 	if d.Settings, d.Rule, err = s.control.RunSettings(r.ctx, r.who, k.ID); err != nil {
 		return err
 	}
+	d.Loaded = settingsFields(k, d.Settings, d.Rule).Encode()
 	if r.can(identity.OrganisationRead, r.orgScope()) {
 		if d.Pools, err = control.Read(r.ctx, s.control, r.who, (*postgres.View).AgentPools, r.org.ID); err != nil {
 			return err
@@ -57,7 +60,33 @@ func (s *server) stackSettings(r *request, k stackPage) (err error) {
 	return k.render("stacksettings", "Settings", d)
 }
 
+var settingsLabels = map[string]string{"mode": "execution mode", "tool": "tool", "version": "version", "directory": "working directory",
+	"auto_apply": "automatic applies", "allow_destroy": "destroy plans", "drift": "drift checks",
+	"required": "required approvals", "no_self_approval": "the ban on self-approval", "teams": "approving teams"}
+
+// settingsFields returns what the settings form submits if nobody edits it.
+func settingsFields(k stackPage, x run.Settings, rule gate.ApprovalRule) url.Values {
+	fields := url.Values{"mode": {k.Mode}, "tool": {x.Tool}, "version": {x.TerraformVersion}, "directory": {x.WorkingDirectory},
+		"required": {strconv.Itoa(rule.Required)}, "teams": rule.Teams}
+	if x.AgentPool != "" {
+		fields.Set("mode", "agent:"+x.AgentPool)
+	}
+	for name, on := range map[string]bool{"auto_apply": x.AutoApply, "allow_destroy": x.AllowDestroyPlan, "drift": x.AssessmentsEnabled, "no_self_approval": rule.NoSelfApproval} {
+		if on {
+			fields.Set(name, "on")
+		}
+	}
+	return fields
+}
+
 func (s *server) saveStackSettings(r *request, k stackPage) error {
+	stored, storedRule, err := s.control.RunSettings(r.ctx, r.who, k.ID)
+	if err != nil {
+		return err
+	}
+	if err := r.checkUnchanged(settingsFields(k, stored, storedRule), settingsLabels); err != nil {
+		return err
+	}
 	required, err := strconv.Atoi(cmp.Or(r.field("required"), "0"))
 	if err != nil {
 		return problem.New(api.Invalid, "invalid number of approvals: must be a whole number")
