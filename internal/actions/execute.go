@@ -21,8 +21,9 @@ import (
 // Execute performs a run's queued apply, or its plan and policy phases.
 func (c Client) Execute(ctx context.Context, id, mode string, log io.Writer) (r attempt.JobRun, err error) {
 	claim := attempt.Claim{Run: id, Mode: mode, Job: rand.Text()}
+	schemas := agent.Schemas{}
 	for {
-		result, err := c.attempt(ctx, claim, log)
+		result, err := c.attempt(ctx, claim, schemas, log)
 		if err == nil {
 			err = c.Call(ctx, attempt.ShowRun{Run: id}, &r)
 		}
@@ -33,7 +34,7 @@ func (c Client) Execute(ctx context.Context, id, mode string, log io.Writer) (r 
 	}
 }
 
-func (c Client) attempt(ctx context.Context, claim attempt.Claim, log io.Writer) (result attempt.Result, err error) {
+func (c Client) attempt(ctx context.Context, claim attempt.Claim, schemas agent.Schemas, log io.Writer) (result attempt.Result, err error) {
 	// A plan can contain absolute paths, so every job uses the same one.
 	temp := cmp.Or(os.Getenv("RUNNER_TEMP"), os.TempDir())
 	key, err := toolchain.ReadKeyring(os.Getenv("ASSIZE_TOOL_KEYRING"))
@@ -42,7 +43,7 @@ func (c Client) attempt(ctx context.Context, claim attempt.Claim, log io.Writer)
 	}
 	tools := toolchain.Options{Dir: filepath.Join(temp, "assize-tools"), Mirror: os.Getenv("ASSIZE_TOOL_MIRROR"), Keyring: key,
 		Warn: func(text string) { fmt.Fprintf(log, "Warning: %s\n", text) }}
-	host := agent.Host{Dir: filepath.Join(temp, "assize-run"), Log: io.Discard, Tools: toolchain.New(tools)}
+	host := agent.Host{Dir: filepath.Join(temp, "assize-run"), Log: io.Discard, Tools: toolchain.New(tools), Schemas: schemas}
 	if err := os.Mkdir(host.Dir, 0o700); err != nil {
 		return result, problem.New(api.Invalid, "cannot create the working directory: %w", err).WithHint("execute one run per job")
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/attempt"
+	"github.com/assize-iac/assize/internal/providerhost"
 	"github.com/assize-iac/assize/internal/toolchain"
 	"github.com/assize-iac/assize/internal/toolchain/selection"
 )
@@ -20,7 +21,12 @@ type Host struct {
 	Dir   string // empty
 	Tools *toolchain.Store
 	Log   io.Writer // gets a copy of the redacted log
+	// Schemas carries the plan's provider schemas to the policy phase of the same job.
+	Schemas Schemas
 }
+
+// Schemas holds provider schemas by the digest of their package.
+type Schemas map[string]*providerhost.SharedSchema
 
 // Execute runs one attempt and returns the result that the server has received.
 func (h Host) Execute(boot attempt.Bootstrap) (attempt.Result, error) {

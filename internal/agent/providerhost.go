@@ -88,6 +88,11 @@ func (j *job) configureHost() error {
 	host.Shared = func(pkg providerhost.Package) *providerhost.SharedSchema {
 		return j.sharedSchema(pkg.Address, archive.ProviderDigest(pkg.Hash))
 	}
+	if j.host != nil && j.host.Schemas != nil {
+		host.Planned = func(pkg providerhost.Package, schema *providerhost.SharedSchema) {
+			j.host.Schemas[archive.ProviderDigest(pkg.Hash)] = schema
+		}
+	}
 	j.session.Host = host
 	return nil
 }
@@ -123,9 +128,14 @@ func (j *job) serveSchemas(providers []provider) *providerhost.SchemaServer {
 	}
 	schemas := map[string]*providerhost.SharedSchema{}
 	for _, p := range providers {
-		if schemas[p.Source] = j.sharedSchema(p.Source, p.Digest); schemas[p.Source] == nil {
+		schema := j.sharedSchema(p.Source, p.Digest)
+		if schema == nil && j.host != nil { // the server trusts a CI job's plan JSON anyway
+			schema = j.host.Schemas[p.Digest]
+		}
+		if schema == nil {
 			return nil
 		}
+		schemas[p.Source] = schema
 	}
 	server, err := providerhost.ServeSchemas(schemas, &providerhost.TypeSources{Plan: j.planFile()})
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"testing"
@@ -29,7 +30,7 @@ resource "probe_thing" "a" { name = "a" }
 // registry, like pods in a closed network.
 func newProbeServer(t *testing.T, files map[string]string) (s *fakeServer, digest string) {
 	dir, packed := t.TempDir(), new(bytes.Buffer)
-	script := fmt.Sprintf("#!/bin/sh\nexec /run/assize/%s -probe-provider\n", filepath.Base(os.Args[0]))
+	script := fmt.Sprintf("#!/bin/sh\nprobe=/run/assize/%s\n[ -e $probe ] || probe=%q\nexec \"$probe\" -probe-provider\n", filepath.Base(os.Args[0]), os.Args[0])
 	must(t, cmp.Or(os.WriteFile(filepath.Join(dir, "terraform-provider-probe"), []byte(script), 0o755),
 		os.WriteFile(filepath.Join(dir, "terraform-provider-probe_platform"), providerBinary(t), 0o755), archive.PackProvider(packed, dir)))
 	digest, err := archive.HashProvider(dir)
@@ -82,6 +83,17 @@ func TestSharedSchema(t *testing.T) {
 	s.expect(run.PhasePolicy, run.OutcomeSucceeded, "cannot use the stored schema")
 	s.Inputs.Variables = []attempt.Variable{envVariable("PROBE_CRASH", "ApplyResourceChange")}
 	s.expect(run.PhaseApply, run.OutcomeUncertain, "probe crash in ApplyResourceChange")
+}
+
+func TestCIJobShowsItsPlanWithoutProviders(t *testing.T) {
+	s, digest := newProbeServer(t, map[string]string{"main.tf": probeConfiguration + `provider "probe" { site = "a" }`})
+	delete(s.schemas, digest)
+	t.Setenv("TF_CLI_CONFIG_FILE", os.DevNull)
+	s.job = &Host{Dir: filepath.Join(t.TempDir(), "run"), Log: io.Discard, Schemas: Schemas{}}
+	s.planProbe()
+	delete(s.stored, digest)
+	s.expect(run.PhasePolicy, run.OutcomeSucceeded)
+	contains(t, string(s.stored["plan-json"]), `"after":{"name":"a"}`)
 }
 
 func TestSchemaDependsOnRun(t *testing.T) {

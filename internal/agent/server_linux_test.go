@@ -64,6 +64,7 @@ type fakeServer struct {
 	t         *testing.T
 	boot      attempt.Bootstrap
 	sandboxes *sandbox.Local
+	job       *Host // executes the phases instead of a sandbox
 
 	mu       sync.Mutex
 	stored   map[string][]byte // files, providers, and states by stack
@@ -220,13 +221,7 @@ func (s *fakeServer) expect(phase run.Phase, outcome run.Outcome, texts ...strin
 		s.Files[run.File(name)] = fmt.Sprintf("sha256:%x", sha256.Sum256(data))
 	}
 	s.mu.Unlock()
-	stdin, err := json.Marshal(s.boot)
-	must(s.t, err)
-	ctx := context.Background()
-	must(s.t, s.sandboxes.Create(ctx, sandbox.Spec{Name: "run", Args: []string{attempt.Argument}, Stdin: stdin,
-		ReadOnly: []string{s.boot.Tool, cmp.Or(s.boot.ProviderCache, s.boot.Tool)}, Timeout: 5 * time.Minute}))
-	status, err := s.sandboxes.Wait(ctx, "run")
-	must(s.t, cmp.Or(err, s.sandboxes.Delete(ctx, "run")))
+	status := s.execute()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	output := tofu.StripColor(strings.Join(s.chunks, "")) + s.result.Error
@@ -235,6 +230,22 @@ func (s *fakeServer) expect(phase run.Phase, outcome run.Outcome, texts ...strin
 	}
 	contains(s.t, output, texts...)
 	return output
+}
+
+func (s *fakeServer) execute() (status any) {
+	if s.job != nil {
+		must(s.t, cmp.Or(os.RemoveAll(s.job.Dir), os.Mkdir(s.job.Dir, 0o700)))
+		_, err := s.job.Execute(s.boot)
+		return err
+	}
+	stdin, err := json.Marshal(s.boot)
+	must(s.t, err)
+	ctx := context.Background()
+	must(s.t, s.sandboxes.Create(ctx, sandbox.Spec{Name: "run", Args: []string{attempt.Argument}, Stdin: stdin,
+		ReadOnly: []string{s.boot.Tool, cmp.Or(s.boot.ProviderCache, s.boot.Tool)}, Timeout: 5 * time.Minute}))
+	status, err = s.sandboxes.Wait(ctx, "run")
+	must(s.t, cmp.Or(err, s.sandboxes.Delete(ctx, "run")))
+	return status
 }
 
 // plan executes the phases before the apply.

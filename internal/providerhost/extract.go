@@ -135,6 +135,15 @@ func (s *SharedSchema) holdsIn(environ []string) bool {
 	return environment == s.environment && (s.anyCloud || !cloud)
 }
 
+// Served returns the schema that a host with this environment has cached for a package, or nil.
+func (c Cache) Served(pkg Package, environ []string) *SharedSchema {
+	s, ok := decodeSchema(c.read(schemaKey(pkg, environ)))
+	if !ok {
+		return nil
+	}
+	return &SharedSchema{schema: s}
+}
+
 // Adopt caches a package's shared schema, if load returns one that holds in environ.
 // Otherwise a host asks the provider itself.
 func (c Cache) Adopt(pkg Package, environ []string, load func() *SharedSchema) {

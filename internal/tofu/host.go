@@ -103,6 +103,7 @@ func (s *Session) runWithHost(ctx context.Context, c call) (int, error) {
 		_, _ = io.WriteString(hosted.err, report.Output)
 	} else if c.args[0] == "plan" {
 		_ = os.Remove(filepath.Join(s.DataDir(), unhostedMarker))
+		s.reportSchemas(c, packages)
 	}
 	stopped := ctx.Err() != nil || errors.Is(err, ErrInterrupted) || errors.Is(err, ErrKilled)
 	if output := StripColor(errs.held.String()); err != nil && !c.survives && !stopped && (report.Failed || hostSymptom().MatchString(output)) {
@@ -111,6 +112,15 @@ func (s *Session) runWithHost(ctx context.Context, c call) (int, error) {
 	}
 	_, _ = errs.held.WriteTo(c.err)
 	return exit, err
+}
+
+func (s *Session) reportSchemas(c call, packages []providerhost.Package) {
+	if s.Host.Planned == nil {
+		return
+	}
+	for _, pkg := range packages {
+		s.Host.Planned(pkg, s.Host.cache().Served(pkg, s.environ(c)))
+	}
 }
 
 var errorSummary = lazy.Regexp(`(?m)^[│ ]*Error: (.{1,200})`)

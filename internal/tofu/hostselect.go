@@ -21,6 +21,8 @@ type Hosting struct {
 	Cache providerhost.Cache
 	// Shared returns a package's schema from the server, or nil. It may itself be nil.
 	Shared func(providerhost.Package) *providerhost.SharedSchema
+	// Planned receives the schemas with which a plan was made. It may be nil.
+	Planned func(providerhost.Package, *providerhost.SharedSchema)
 	// Refusal is a reason not to use the host, which is reported where it would gain.
 	Refusal error
 
