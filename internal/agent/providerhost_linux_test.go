@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"runtime"
 	"testing"
 
 	"github.com/assize-iac/assize/internal/attempt"
@@ -89,6 +90,10 @@ func TestCIJobShowsItsPlanWithoutProviders(t *testing.T) {
 	s, digest := newProbeServer(t, map[string]string{"main.tf": probeConfiguration + `provider "probe" { site = "a" }`})
 	delete(s.schemas, digest)
 	t.Setenv("TF_CLI_CONFIG_FILE", os.DevNull)
+	s.boot.ProviderMirror = t.TempDir()
+	installed := filepath.Join(s.boot.ProviderMirror, "registry.opentofu.org/example/probe/1.0.0", runtime.GOOS+"_"+runtime.GOARCH)
+	must(t, os.MkdirAll(installed, 0o755))
+	must(t, archive.UnpackProvider(bytes.NewReader(s.stored[digest]), digest, installed))
 	s.job = &Host{Dir: filepath.Join(t.TempDir(), "run"), Log: io.Discard, Schemas: Schemas{}}
 	s.planProbe()
 	delete(s.stored, digest)
