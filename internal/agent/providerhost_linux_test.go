@@ -92,7 +92,7 @@ func TestCIJobShowsItsPlanWithoutProviders(t *testing.T) {
 	t.Setenv("TF_CLI_CONFIG_FILE", os.DevNull)
 	s.boot.ProviderMirror = t.TempDir()
 	installed := filepath.Join(s.boot.ProviderMirror, "registry.opentofu.org/example/probe/1.0.0", runtime.GOOS+"_"+runtime.GOARCH)
-	must(t, os.MkdirAll(installed, 0o755))
+	must(t, os.MkdirAll(filepath.Dir(installed), 0o755))
 	must(t, archive.UnpackProvider(bytes.NewReader(s.stored[digest]), digest, installed))
 	s.job = &Host{Dir: filepath.Join(t.TempDir(), "run"), Log: io.Discard, Schemas: Schemas{}}
 	s.planProbe()
