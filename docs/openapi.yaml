@@ -1261,6 +1261,142 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: Grant a role no higher than the caller's; requires project:admin on a project and organisation:admin on the organisation
+  /v1/organisations/{organisation}/links:
+    delete:
+      description: Needs the permission stack:admin.
+      operationId: deleteLink
+      parameters:
+        - description: name of the organisation
+          in: path
+          name: organisation
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+        - description: stack, policy-set or module
+          in: query
+          name: kind
+          required: false
+          schema:
+            maxLength: 255
+            type: string
+        - description: for a module, NAME/PROVIDER
+          in: query
+          name: name
+          required: false
+          schema:
+            maxLength: 255
+            type: string
+      responses:
+        "204":
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Unlink a stack, or with the owner role a policy set or module, from its repository
+    get:
+      description: Needs the permission stack:read.
+      operationId: listLinks
+      parameters:
+        - description: name of the organisation
+          in: path
+          name: organisation
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+        - description: next value from the previous page; omit for the first page
+          in: query
+          name: cursor
+          required: false
+          schema:
+            maxLength: 500
+            type: string
+        - description: page size, 50 by default
+          in: query
+          name: limit
+          required: false
+          schema:
+            maximum: 500
+            minimum: 0
+            type: integer
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/LinkPage'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: List the stacks, policy sets and modules that follow a repository
+    put:
+      description: Needs the permission stack:admin.
+      operationId: saveLink
+      parameters:
+        - description: name of the organisation
+          in: path
+          name: organisation
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              additionalProperties: false
+              properties:
+                always_trigger:
+                  type: boolean
+                branch:
+                  description: empty for the default branch
+                  type: string
+                directory:
+                  type: string
+                kind:
+                  description: stack, policy-set or module
+                  maxLength: 255
+                  type: string
+                name:
+                  description: for a module, NAME/PROVIDER
+                  maxLength: 255
+                  type: string
+                repository:
+                  description: owner/name; it can be connected later
+                  maxLength: 255
+                  type: string
+                tag_prefix:
+                  description: precedes the version in a module's tags
+                  type: string
+                tags_regex:
+                  description: a stack runs on matching tags instead of pushes
+                  type: string
+                trigger_patterns:
+                  description: at most 200 globs; they replace the prefixes
+                  items:
+                    type: string
+                  type: array
+                trigger_prefixes:
+                  description: at most 200 paths; they replace the patterns
+                  items:
+                    type: string
+                  type: array
+              required:
+                - kind
+                - name
+                - repository
+              type: object
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Link'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Link a stack, or with the owner role a policy set or module, to a repository
   /v1/organisations/{organisation}/members:
     get:
       description: Needs the permission organisation:read.
@@ -5556,6 +5692,69 @@ components:
             type: string
           type: array
       type: object
+    Link:
+      additionalProperties: false
+      properties:
+        active:
+          description: the server follows the repository
+          type: boolean
+        always_trigger:
+          type: boolean
+        branch:
+          description: omitted for the default branch
+          type: string
+        commit:
+          description: of the newest configuration or version
+          type: string
+        directory:
+          type: string
+        kind:
+          description: stack, policy-set or module
+          type: string
+        name:
+          type: string
+        problem:
+          description: why it is not active, or why the last change had no effect
+          type: string
+        repository:
+          description: owner/name
+          type: string
+        tag_prefix:
+          type: string
+        tags_regex:
+          type: string
+        target:
+          description: id of the stack, policy set or module
+          type: string
+        trigger_patterns:
+          items:
+            type: string
+          type: array
+        trigger_prefixes:
+          items:
+            type: string
+          type: array
+      required:
+        - active
+        - directory
+        - kind
+        - name
+        - repository
+        - target
+      type: object
+    LinkPage:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: '#/components/schemas/Link'
+          type: array
+        next:
+          description: cursor for the next page; omitted on the last page
+          type: string
+      required:
+        - items
+      type: object
     Lock:
       additionalProperties: false
       properties:
@@ -6640,6 +6839,9 @@ components:
           type: integer
         key:
           type: string
+        linked:
+          description: a linked stack, which the rollout only plans; see docs/vcs.md
+          type: boolean
         locked_by:
           description: another pull request that holds the stack; -1 is an apply of the default branch
           type: integer
@@ -6678,6 +6880,9 @@ components:
           type: string
         summary:
           $ref: '#/components/schemas/Summary'
+        waiting:
+          description: why no agent takes its run
+          type: string
         wave:
           description: from 0
           type: integer

@@ -86,6 +86,7 @@ func TestPullRequestOnGitea(t *testing.T) {
 	}
 	j.signInWithGitea(g)
 	j.skipTheApply(g)
+	j.followLinks(g)
 	j.run(*assize, "repo", "disconnect", estateName)
 	j.runCanary("gitea", g.createCanary())
 	j.run(*assize, "forge", "remove", "gitea")

@@ -120,6 +120,9 @@ type RolloutStack struct {
 	RunURL      string          `json:"run_url,omitempty"`
 	Error       string          `json:"error,omitempty"`
 
+	Linked  bool   `json:"linked,omitempty" doc:"a linked stack, which the rollout only plans; see docs/vcs.md"`
+	Waiting string `json:"waiting,omitempty" doc:"why no agent takes its run"`
+
 	Operation *api.Operation `json:"operation,omitempty" doc:"what comments have asked of its plan"`
 
 	Summary       *api.Summary    `json:"summary,omitempty"`

@@ -14,7 +14,7 @@ import (
 
 func newRepoCmd(g *Globals) *cobra.Command {
 	return group("repo", "Connect repositories for pull request automation", newRepoConnectCmd(g), newRepoListCmd(g), newRepoDisconnectCmd(g),
-		newRepoAllowCmd(g), newRepoDisallowCmd(g), newRepoAllowedCmd(g))
+		newRepoAllowCmd(g), newRepoDisallowCmd(g), newRepoAllowedCmd(g), newRepoLinkCmd(g), newRepoUnlinkCmd(g), newRepoLinksCmd(g))
 }
 
 const repoConnectHelp = `A plan runs the pull request's code. Choose when that code gets secrets:
@@ -55,7 +55,7 @@ func newRepoConnectCmd(g *Globals) *cobra.Command {
 			if err := r.Ask(ctx, in, &out); err != nil {
 				return err
 			}
-			return say(g, r, out, "Connected %s. Require the checks assize/plan and assize/apply on its default branch.\n"+explainSecrets(out), out.Name)
+			return say(g, r, out, "Connected %s. Require the checks assize/plan and assize/apply on its default branch.\n"+explainSecrets(out)+r.explainLinks(ctx, out.Name), out.Name)
 		},
 	})
 	cmd.Flags().StringVar(&at.project, "project", "", "`PROJECT` for its stacks (default: the default project)")

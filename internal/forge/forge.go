@@ -36,6 +36,7 @@ const (
 type Hint struct {
 	PullRequest int    // its number
 	MergeGroup  string // or the full ref of a merge queue's temporary branch
+	OtherRef    bool   // or a tag, or a branch other than the default one
 }
 
 // ErrNotFound is returned for a pull request, comment or issue that does not exist.

@@ -21,6 +21,7 @@ type Remote struct {
 	Rules   Rules     `json:"rules"`
 
 	EnvBranch EnvBranch `json:"env_branch,omitzero"`
+	Links     string    `json:"links,omitempty"` // digest of the repository's linked stacks when it was last compared
 
 	// Whether the head has had the approval and the comment that some stacks need before a plan.
 	PlanApproved  bool `json:"plan_approved,omitempty"`
@@ -157,16 +158,24 @@ func (r *Remote) Busy() bool { return r.Status == v1.RolloutPlanning || r.Status
 // marks r stale if its plans or policy results no longer hold.
 func (r *Remote) Rebase(next *Remote) {
 	same := func(a, b *Member) bool {
-		return a.Key == b.Key && a.Unreadable == b.Unreadable && a.MovedFrom == b.MovedFrom && a.Environment == b.Environment && a.SummaryOnly == b.SummaryOnly && reflect.DeepEqual(a.Policies, b.Policies)
+		return a.Key == b.Key && a.Linked == b.Linked && (!a.Linked || a.Stack == b.Stack) &&
+			a.Unreadable == b.Unreadable && a.MovedFrom == b.MovedFrom && a.Environment == b.Environment && a.SummaryOnly == b.SummaryOnly && reflect.DeepEqual(a.Policies, b.Policies)
 	}
-	if r.Commit != next.Commit || r.EnvBranch.Name != next.EnvBranch.Name || r.Error != next.Error || r.Repair != next.Repair || !slices.EqualFunc(r.Members, next.Members, same) {
+	members := r.Members
+	if r.PullRequest != nil && r.PullRequest.Merged { // next has no speculative plans
+		members = r.ownMembers()
+	}
+	if r.Commit != next.Commit || r.EnvBranch.Name != next.EnvBranch.Name || r.Error != next.Error || r.Repair != next.Repair || !slices.EqualFunc(members, next.Members, same) {
 		r.Stale = true
 		return
 	}
 	r.Tip, r.BaseCommit, r.Rules, r.EnvBranch = next.Tip, next.BaseCommit, next.Rules, next.EnvBranch
 	for i, m := range next.Members {
-		r.Members[i].Behind, r.Members[i].Teams, r.Members[i].Owners = m.Behind, m.Teams, m.Owners
-		r.Members[i].Requires = m.Requires
+		members[i].Behind, members[i].Teams, members[i].Owners = m.Behind, m.Teams, m.Owners
+		members[i].Requires = m.Requires
+	}
+	if r.Links != next.Links { // they say what the merge does
+		r.Links, r.Warnings = next.Links, next.Warnings
 	}
 }
 
@@ -207,7 +216,7 @@ func (r *Remote) Observe(m *Member, x *run.Remote) {
 	case !x.Stage.Final():
 		m.Status = v1.StackPlanning
 	case x.Stage == run.StageFinished || soft:
-		m.Status = r.finishedStatus(x)
+		m.Status = r.finishedStatus(m, x)
 	case x.Stage == run.StageDenied:
 		m.Status = api.StackRefused
 	case x.Stage == run.StageDiscarded && m.LockedBy != 0: // the holder changed the state; its release replans
@@ -223,13 +232,13 @@ func (r *Remote) Observe(m *Member, x *run.Remote) {
 	}
 }
 
-func (r *Remote) finishedStatus(x *run.Remote) api.StackStatus {
+func (r *Remote) finishedStatus(m *Member, x *run.Remote) api.StackStatus {
 	switch {
 	case r.Kind == v1.RolloutDrift && x.FoundDrift():
 		return api.StackDrifted
 	case r.Kind == v1.RolloutDrift || !x.HasChanges:
 		return api.StackUnchanged
-	case r.Appliable():
+	case r.Appliable() && !m.Linked:
 		return api.StackConditional
 	}
 	return api.StackPlanned

@@ -96,7 +96,7 @@ func lockRefusals(needed []*Member, subject string) (out refusals) {
 // needs, and all others that no other pull request holds.
 func (r *Remote) Lockable(selected []string) []*Member {
 	needed := r.Needed(selected)
-	return slices.DeleteFunc(slices.Clone(r.Members), func(m *Member) bool {
+	return slices.DeleteFunc(r.ownMembers(), func(m *Member) bool {
 		return (m.LockedBy != 0 || m.Unreadable) && !slices.Contains(needed, m)
 	})
 }

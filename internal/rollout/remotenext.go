@@ -82,6 +82,9 @@ func (r *Remote) steps() map[string]Step {
 		}
 		latest[m.Key] = max(upstream, m.AppliedAt)
 		steps[m.Key] = stepFacts{plan: m.planKind(), outdated: upstream > m.PlannedAt, replan: r.Rules.Replan && !m.Replanned}.step()
+		if m.Linked {
+			steps[m.Key] = Skip
+		}
 	}
 	return steps
 }
@@ -90,13 +93,13 @@ func (r *Remote) steps() map[string]Step {
 // their dependencies. A nil selection needs all stacks.
 func (r *Remote) Needed(selected []string) []*Member {
 	if selected == nil {
-		return r.Members
+		return r.ownMembers()
 	}
 	needed := r.dependenciesOf(selected)
 	for _, key := range selected {
 		needed[key] = true
 	}
-	return slices.DeleteFunc(slices.Clone(r.Members), func(m *Member) bool { return !needed[m.Key] })
+	return slices.DeleteFunc(r.ownMembers(), func(m *Member) bool { return !needed[m.Key] })
 }
 
 // applySchedule orders members, which are sorted by wave. A queue uses keys only as names.

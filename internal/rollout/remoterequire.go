@@ -125,5 +125,5 @@ func (r *Remote) MergeStatusRefusals(status forge.MergeStatus, selected []string
 }
 
 func (m *Member) selectedBy(selected []string) bool {
-	return selected == nil || slices.Contains(selected, m.Key)
+	return !m.Linked && (selected == nil || slices.Contains(selected, m.Key))
 }

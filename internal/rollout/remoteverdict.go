@@ -31,6 +31,8 @@ func (r *Remote) verdict() (verdict, next string) {
 		return "Superseded", ""
 	case r.Status == v1.RolloutClosed:
 		return "Closed", ""
+	case r.Busy() && slices.ContainsFunc(r.Members, func(m *Member) bool { return m.Waiting != "" }):
+		return "Waiting for an agent", "Check the agent pool; the notes below give the reason."
 	case r.onlyWaits():
 		return r.holdVerdict()
 	case r.Status == v1.RolloutPlanning:
@@ -116,6 +118,8 @@ func (r *Remote) applyVerdict() (verdict, next string) {
 		return "Ready to apply " + stacks(todo), "Review the plans, then " + apply
 	case r.Status == v1.RolloutApplied:
 		return "Applied " + stacks(r.Keys(api.StackApplied)), merge
+	case r.linkedVerdict() != "":
+		return r.linkedVerdict(), merge
 	}
 	return "No changes", merge
 }

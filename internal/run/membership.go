@@ -20,6 +20,9 @@ type Membership struct {
 	Branch      string `json:"branch,omitempty"`
 	StateFile   string `json:"state_file,omitempty"` // with the local backend
 
+	// Linked means that the stack runs with its own settings, as if the commit had been uploaded.
+	Linked bool `json:"linked,omitempty"`
+
 	Upstream []Upstream `json:"upstream,omitempty"` // stacks whose state the run may read
 
 	ShowValues bool `json:"show_values,omitempty"` // false with plan_output: summary
@@ -36,6 +39,9 @@ type Upstream struct {
 	Name string `json:"name"`
 	Path string `json:"path,omitempty"` // of its state file, with the local backend
 }
+
+// OfRepositoryStack reports whether the run takes its settings from its repository.
+func (r *Remote) OfRepositoryStack() bool { return r.Rollout != nil && !r.Rollout.Linked }
 
 // OwnBackend reports whether the run's state is stored outside the server.
 func (r *Remote) OwnBackend() bool { return r.Rollout != nil && r.Rollout.OwnBackend }

@@ -24,6 +24,7 @@ const (
 	FromTrigger Source = "trigger"
 	FromDrift   Source = "drift"
 	FromRollout Source = "rollout"
+	FromPush    Source = "push" // to the repository of a linked stack
 )
 
 // A Request holds the options of a remote run.

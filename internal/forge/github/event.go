@@ -44,7 +44,8 @@ func (a *App) Event(header http.Header, body []byte) (forge.Event, error) {
 		e.Hint.MergeGroup = p.MergeGroup.GetHeadRef()
 	case p.Action == "rerequested" && checked.App.ID == a.connection.AppID && p.Sender.Login != "":
 		e.Rerun, e.RerunBy = checked.Commit, p.Sender.Login
-	case name == "push" && p.Ref == "refs/heads/"+p.Repository.DefaultBranch:
+	case name == "push":
+		e.Hint.OtherRef = p.Ref != "refs/heads/"+p.Repository.DefaultBranch
 	default:
 		e = forge.Event{Sync: name == "installation" || name == "installation_repositories" || name == "repository"}
 	}

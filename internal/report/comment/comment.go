@@ -146,7 +146,22 @@ func destroyAdvice(r v1.Rollout, s api.RemovedStack) string {
 	return " To destroy them, comment " + report.Code("assize destroy "+s.Key) + "."
 }
 
-func notes(r v1.Rollout) (items []string) {
+// waitingNotes has one item for each reason why runs wait for an agent.
+func waitingNotes(stacks []v1.RolloutStack) (items []string) {
+	keys := map[string][]string{}
+	for _, s := range stacks {
+		if s.Waiting != "" {
+			keys[s.Waiting] = append(keys[s.Waiting], s.Key)
+		}
+	}
+	for _, reason := range slices.Sorted(maps.Keys(keys)) {
+		items = append(items, "- Waiting for an agent: "+report.StackList(keys[reason])+". "+report.Code(reason))
+	}
+	return items
+}
+
+func notes(r v1.Rollout) []string {
+	items := waitingNotes(r.Stacks)
 	for _, s := range r.Removed {
 		items = append(items, "- "+report.Code(s.Key)+" is removed from the repository. **Its resources are not destroyed.**"+destroyAdvice(r, s))
 	}

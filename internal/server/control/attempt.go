@@ -56,7 +56,7 @@ func (c *Control) OpenSession(ctx context.Context, bootstrap identity.Token, s a
 	}
 	m.ToolChoice, m.ProviderHost, m.HostUse = r.ToolChoice, c.runs.ProviderHost, r.HostUse
 	maps.DeleteFunc(m.Files, func(f run.File, _ string) bool { return !slices.Contains(inputs, f) })
-	if r.Rollout != nil {
+	if r.OfRepositoryStack() {
 		m.Repository = &attempt.Repository{Key: r.Rollout.Key, Mode: r.Rollout.Mode, Branch: r.Rollout.Branch, LocalStates: map[string]string{}}
 		for _, u := range r.Rollout.Upstream {
 			if u.Path != "" {
@@ -64,7 +64,7 @@ func (c *Control) OpenSession(ctx context.Context, bootstrap identity.Token, s a
 			}
 		}
 	}
-	if r.Rollout != nil && a.Phase == run.PhasePlan {
+	if m.Repository != nil && a.Phase == run.PhasePlan {
 		if err := c.describeModuleAccess(ctx, r, m.Repository); err != nil {
 			return attempt.Manifest{}, err
 		}

@@ -66,7 +66,7 @@ func (c *Control) FetchModule(ctx context.Context, a postgres.Attempt, name stri
 		return nil, err
 	}
 	// The runner stores the dependencies between init and the first provider.
-	if a.Phase != run.PhasePlan || r.Rollout == nil || r.Files[run.FileDependencies] != "" {
+	if a.Phase != run.PhasePlan || !r.OfRepositoryStack() || r.Files[run.FileDependencies] != "" {
 		return nil, problem.New(api.Forbidden, "only the init of a repository's stack can fetch modules")
 	}
 	access, err := c.readModuleAccess(ctx, r)

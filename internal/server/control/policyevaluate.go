@@ -35,7 +35,7 @@ func (c *Control) evaluatePolicies(ctx context.Context, r *run.Remote, organisat
 		return c.readPolicyArtifact(ctx, name)
 	}
 	e := policyset.Evaluation{Engines: c.runs.Engines, Plan: p, Provenance: r.Provenance, Facts: facts, Secrets: secrets, Now: time.Now(), Read: read}
-	if e.StackName = s.Name; r.Rollout != nil {
+	if e.StackName = s.Name; r.OfRepositoryStack() {
 		e.StackKey = r.Rollout.Key
 	}
 	return e.Verdicts(ctx, r.Policies)
@@ -85,6 +85,6 @@ func (c *Control) runFacts(ctx context.Context, r *run.Remote, o postgres.Organi
 		"organization":  object{"name": o.Name}, "project": object{"id": s.Project, "name": s.Above.Name}, "variables": variables,
 		"workspace": object{"id": s.ID, "name": s.Name, "created_at": s.Created.UTC(), "description": settings["description"],
 			"tags": tags, "tag_bindings": bindings, "execution_mode": mode,
-			"auto_apply": settings["auto-apply"] == true, "working_directory": settings["working-directory"], "vcs_repo": nil},
+			"auto_apply": settings["auto-apply"] == true, "working_directory": settings["working-directory"], "vcs_repo": vcsRepoFacts(settings)},
 	}})
 }

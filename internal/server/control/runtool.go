@@ -47,7 +47,7 @@ func (c *Control) toolInput(ctx context.Context, r *postgres.Run) (in selection.
 	if r.ToolVersionIsDefault {
 		in.Version, in.DefaultVersion = selection.Claim{}, in.Version
 	}
-	if r.Rollout == nil {
+	if !r.OfRepositoryStack() {
 		in.SetTool = "run `assize stack set " + r.Stack.Name + " --tool %s`"
 	}
 	settings, err := r.Stack.RunSettings()

@@ -39,6 +39,7 @@ func (s *server) endpoints() []endpoint {
 		s.rollouts(),
 		s.evidence(),
 		s.runSettings(),
+		s.links(),
 		s.policySets(),
 		s.credentials(),
 		s.issuerKeys(),

@@ -39,6 +39,8 @@ func (e Evaluation) uploaded(ctx context.Context, p run.Policy, content []byte) 
 	}
 	language := api.Rego
 	switch {
+	case p.Path == "" && p.Digest == "":
+		v = errored(problem.New(api.Invalid, "the policy set has no version from its repository yet").WithHint("see why with: assize repo links"))
 	case p.Kind == run.PolicySentinel:
 		language, v = "sentinel", sentinel(declared)
 	case err != nil:

@@ -57,6 +57,8 @@ func (v *View) explainWait(ctx context.Context, r *Run) (string, error) {
 		return "no " + placement + " agent of pool " + pool + " is online; start one with: assize agent", nil
 	case !online:
 		return "no agent of pool " + pool + " is online; start one with: assize agent", nil
+	case late:
+		return "no agent of pool " + pool + " has taken the run yet; if all are busy, add one with: assize agent", nil
 	}
 	return "", nil
 }

@@ -71,6 +71,9 @@ func (u *Update) CreateDeposit(ctx context.Context, who identity.Principal, d De
 		if _, err := u.tx.Exec(ctx, sqlInsertDeposit, d.args(u.at)); err != nil {
 			return err
 		}
+		if err := u.syncVCSLink(ctx, who, d.Organisation, d.ID, nil, d.Settings); err != nil {
+			return err
+		}
 		if err := errors.Join(u.relink(ctx, c, Deposit{}, d), u.conceal(ctx, c, Deposit{}, d)); err != nil {
 			return err
 		}
@@ -124,6 +127,9 @@ func (u *Update) ChangeDeposit(ctx context.Context, who identity.Principal, kind
 		}
 		d.Updated = u.at
 		if _, err := u.tx.Exec(ctx, sqlUpdateDeposit, pgx.NamedArgs{"id": id, "name": null(d.Name), "settings": d.Settings, "at": u.at}); err != nil {
+			return err
+		}
+		if err := u.syncVCSLink(ctx, who, d.Organisation, id, was.Settings, d.Settings); err != nil {
 			return err
 		}
 		return errors.Join(u.relink(ctx, c, was, d), u.conceal(ctx, c, was, d))

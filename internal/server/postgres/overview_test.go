@@ -7,11 +7,18 @@ import (
 
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/vcs"
 )
 
 func (w world) overviewCalls(ctx context.Context, who identity.Principal) map[string]func(*postgres.Update) error {
 	return map[string]func(*postgres.Update) error{
-		"Overview":     func(u *postgres.Update) error { _, err := u.Overview(ctx, who, w.org.Organisation, 1); return err },
+		"Overview":   func(u *postgres.Update) error { _, err := u.Overview(ctx, who, w.org.Organisation, 1); return err },
+		"VCSLinks":   func(u *postgres.Update) error { _, err := u.VCSLinks(ctx, who, w.org.Organisation, ""); return err },
+		"ForgeNames": func(u *postgres.Update) error { _, err := u.ForgeNames(ctx, who, w.org.Organisation); return err },
+		"EditVCSLink": func(u *postgres.Update) error {
+			_, err := u.EditVCSLink(ctx, who, w.org.Organisation, vcs.Stack, w.stack.Name, func(l *vcs.Link) { l.Repository = "acme/infra" })
+			return err
+		},
 		"StackSources": func(u *postgres.Update) error { _, err := u.StackSources(ctx, who, w.org.Organisation); return err },
 	}
 }

@@ -48,7 +48,8 @@ const sqlPublishedPolicies = `
 	WHERE a.organisation = @organisation AND a.target IN (@organisation, @project, @stack)
 	ORDER BY a.id COLLATE "C", p.n`
 
-// An /api/v2 set contributes its single policies and its newest uploaded version.
+// An /api/v2 set contributes its single policies and its newest uploaded version. If
+// its repository has yet to supply one, it contributes a policy without content, which fails.
 const sqlUploadedPolicies = `
 	WITH sets AS (
 		SELECT id, name, settings, ARRAY(
@@ -66,7 +67,9 @@ const sqlUploadedPolicies = `
 		WHERE l.deposit = s.id AND l.relation = 'policies'
 		UNION ALL
 		(SELECT id, name, settings, digest FROM deposits WHERE place = s.id AND kind = 'psv' AND digest IS NOT NULL
-		ORDER BY created_at DESC, id DESC LIMIT 1)) p
+		ORDER BY created_at DESC, id DESC LIMIT 1)
+		UNION ALL SELECT s.id, NULL, NULL, NULL WHERE jsonb_typeof(s.settings->'vcs-repo') = 'object'
+			AND (SELECT true FROM deposits WHERE place = s.id AND kind = 'psv' AND digest IS NOT NULL LIMIT 1) IS NULL) p
 	WHERE (s.settings->>'global' = 'true' OR s.links && '{projects,stacks}') AND NOT s.links && '{project_exclusions,stack_exclusions}'
 	ORDER BY s.name COLLATE "C", p.name COLLATE "C"`
 

@@ -88,6 +88,7 @@ func (u *Update) ConnectRepository(ctx context.Context, who identity.Principal, 
 		if err == nil && tag.RowsAffected() == 0 {
 			return problem.New(api.Conflict, "repository %s is already connected to another project", r.Name).WithHint("omit --project, or disconnect it first")
 		}
+		u.bindVCSLinks(r.Organisation, r.Name)
 		return err
 	})
 }

@@ -56,6 +56,9 @@ func (s *Store) Hint(ctx context.Context, repository string, h forge.Hint) error
 	case h.MergeGroup != "":
 		return s.HintSubject(ctx, repository, "merge_group/"+h.MergeGroup)
 	}
+	if err := s.HintLinks(ctx, repository); err != nil || h.OtherRef {
+		return err
+	}
 	return s.HintSubject(ctx, repository, "")
 }
 

@@ -106,6 +106,7 @@ func (u *Update) saveRun(ctx context.Context, r *Run) error {
 	if r.Rollout != nil && len(r.Events) > r.saved && r.NeedsAttempt() == "" {
 		u.wakeRollout(r.Rollout.ID)
 	}
+	u.wakeLinks(r)
 	u.syncAttempts(r)
 	u.promoteConfiguration(r)
 	for _, e := range r.Events[r.saved:] {

@@ -72,8 +72,12 @@ func (v *View) checkLaunch(ctx context.Context, s Stack, phase run.Phase) error 
 	if errors.Is(err, pgx.ErrNoRows) {
 		return nil
 	}
-	return cmp.Or(err, error(problem.New(api.Refused, "the server's operator has paused runs%s", because(reason)).WithHint("try again after: assize run resume")))
+	paused := problem.New(api.Refused, "the server's operator has paused runs%s", because(reason)).WithHint("try again after: assize run resume")
+	return cmp.Or(err, error(caused(paused, ErrRunsPaused)))
 }
+
+// ErrRunsPaused is the cause of a refusal by the launch controls.
+var ErrRunsPaused = errors.New("runs are paused")
 
 const sqlPinTool = `
 	INSERT INTO tool_pins (release, digest) VALUES (@release, @digest)

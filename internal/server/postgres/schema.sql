@@ -1108,6 +1108,29 @@ TABLE variables
   CREATE INDEX variables_by_project ON public.variables USING btree (project)
   CREATE INDEX variables_by_repository ON public.variables USING btree (repository, pattern)
   CREATE INDEX variables_by_set ON public.variables USING btree (variable_set)
+TABLE vcs_links
+  target text NOT NULL
+  organisation text NOT NULL
+  stack text
+  deposit text
+  policy_set text
+  spec jsonb NOT NULL
+  projects text[]
+  repository text
+  progress jsonb NOT NULL DEFAULT '{}'::jsonb
+  revision bigint NOT NULL DEFAULT 0
+  CONSTRAINT vcs_links_deposit_fkey FOREIGN KEY (deposit) REFERENCES deposits(id) ON DELETE CASCADE
+  CONSTRAINT vcs_links_deposit_key UNIQUE (deposit)
+  CONSTRAINT vcs_links_of_one CHECK (((num_nonnulls(stack, deposit, policy_set) = 1) AND (target = COALESCE(stack, deposit, policy_set))))
+  CONSTRAINT vcs_links_organisation_fkey FOREIGN KEY (organisation) REFERENCES organisations(id) ON DELETE CASCADE
+  CONSTRAINT vcs_links_pkey PRIMARY KEY (target)
+  CONSTRAINT vcs_links_policy_set_fkey FOREIGN KEY (policy_set) REFERENCES policy_sets(id) ON DELETE CASCADE
+  CONSTRAINT vcs_links_policy_set_key UNIQUE (policy_set)
+  CONSTRAINT vcs_links_repository_fkey FOREIGN KEY (repository) REFERENCES repositories(id) ON DELETE SET NULL
+  CONSTRAINT vcs_links_stack_fkey FOREIGN KEY (stack) REFERENCES stacks(id) ON DELETE CASCADE
+  CONSTRAINT vcs_links_stack_key UNIQUE (stack)
+  CREATE INDEX vcs_links_by_organisation ON public.vcs_links USING btree (organisation)
+  CREATE INDEX vcs_links_by_repository ON public.vcs_links USING btree (repository)
 TABLE webhook_deliveries
   connection text NOT NULL
   id text NOT NULL

@@ -62,7 +62,10 @@ func (u *Update) CreateStack(ctx context.Context, who identity.Principal, s Stac
 		}
 		_, err := u.tx.Exec(ctx, sqlInsertStack, pgx.NamedArgs{"id": s.ID, "organisation": s.Organisation,
 			"project": s.Project, "name": s.Name, "settings": s.Settings, "at": u.at})
-		return err
+		if err != nil {
+			return err
+		}
+		return u.syncVCSLink(ctx, who, s.Organisation, s.ID, nil, s.Settings)
 	})
 	return s, err
 }
@@ -185,7 +188,10 @@ func (u *Update) ChangeStack(ctx context.Context, who identity.Principal, s Stac
 		}
 		_, err := u.tx.Exec(ctx, sqlChangeStack, pgx.NamedArgs{"id": s.ID, "project": s.Project, "name": s.Name,
 			"settings": s.Settings, "at": u.at})
-		return err
+		if err != nil {
+			return err
+		}
+		return u.syncVCSLink(ctx, who, was.Organisation, s.ID, was.Settings, s.Settings)
 	})
 }
 

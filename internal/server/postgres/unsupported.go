@@ -33,6 +33,10 @@ const sqlAllSettings = `
 		UNION ALL SELECT organisation, 'vars', id, '{"category": "policy-set"}' FROM deposits WHERE kind = 'par'
 		UNION ALL SELECT organisation, 'registry-modules', name, settings FROM deposits WHERE kind = 'mod'
 		UNION ALL SELECT organisation, 'oauth-clients', id, '{}' FROM deposits WHERE kind = 'oac'
+		UNION ALL SELECT organisation, 'unlinked workspaces', name, settings FROM stacks
+			WHERE id NOT IN (SELECT target FROM vcs_links WHERE repository IS NOT NULL)
+		UNION ALL SELECT organisation, CASE kind WHEN 'mod' THEN 'unlinked registry-modules' ELSE 'unlinked policy-sets' END, name, settings FROM deposits
+			WHERE id IN (SELECT target FROM vcs_links WHERE repository IS NULL)
 	)
 	SELECT r.type, concat_ws('/', o.name, r.name), r.attributes
 	FROM resources r JOIN organisations o ON o.id = r.organisation ORDER BY 2`

@@ -98,8 +98,11 @@ func (p *pass) halt(refusals []api.Refusal) {
 }
 
 func (p *pass) applyCommand(ctx context.Context, users *people, c command) error {
+	if p.refuseLinkedApply(c) {
+		return nil
+	}
 	r, pr := p.rollout, p.PullRequest
-	selected, unknown := choose(r.Keys(), c.Stacks)
+	selected, unknown := choose(r.OwnKeys(), c.Stacks)
 	switch {
 	case r.Rules.OnMerge && !pr.Merged:
 		p.reply("**Apply refused:** this repository applies on merge (`apply.mode: on_merge`).")
@@ -141,7 +144,7 @@ func (p *pass) applyMerge(ctx context.Context, users *people) error {
 	if p.Approved == "" || slices.ContainsFunc(r.Members, func(m *rollout.Member) bool { return m.SinceApproval != "" }) {
 		refusals = []api.Refusal{{What: rollout.LayerPlan, Message: "these plans differ from those before the merge", Hint: "review them, then comment `assize apply`"}}
 	}
-	raced, err := p.startApply(ctx, users, p.PullRequest.MergedBy, r.Keys(), refusals)
+	raced, err := p.startApply(ctx, users, p.PullRequest.MergedBy, r.OwnKeys(), refusals)
 	p.MergeApply = raced || err != nil
 	return err
 }

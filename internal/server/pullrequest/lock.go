@@ -42,6 +42,9 @@ func (p *pass) observeLocks() {
 	}
 	var released bool
 	for _, m := range p.rollout.Members {
+		if m.Linked {
+			continue
+		}
 		s := p.stacks[m.Key]
 		if m.LockedBy = s.LockedBy; s.LockedBy == p.holder() {
 			m.LockedBy = 0

@@ -70,6 +70,18 @@ func (p *pass) observeRun(ctx context.Context, m *rollout.Member) error {
 	return nil
 }
 
+// observeWaits records why no agent takes a stack's run.
+func (p *pass) observeWaits(ctx context.Context) (err error) {
+	var reasons map[string]string
+	if len(p.rollout.Keys(v1.StackPlanning, api.StackApplying)) > 0 {
+		reasons, err = p.Store.AgentWaits(ctx, p.rollout.ID)
+	}
+	for _, m := range p.rollout.Members {
+		m.Waiting = reasons[m.Run]
+	}
+	return err
+}
+
 // observeOverlaps names the other pull requests that change the same resources.
 func (p *pass) observeOverlaps(ctx context.Context) error {
 	if p.rollout.Settle(); p.rollout.Busy() {

@@ -45,6 +45,9 @@ func (p *pass) observePlan(ctx context.Context, m *rollout.Member, x *postgres.R
 	if err := p.storeReview(ctx, m, planned, verdicts); err != nil {
 		return err
 	}
+	if m.Linked { // no approval on the forge covers its apply
+		return nil
+	}
 	if !m.Replanned && !m.WasDeferred {
 		if err := p.compareWithApproval(ctx, m, planned, x); err != nil {
 			return err

@@ -46,7 +46,8 @@ type record struct {
 
 	Published published `json:"published,omitzero"`
 
-	Push pushRecord `json:"push,omitzero"` // of the default branch's subject
+	Push   pushRecord  `json:"push,omitzero"`   // of the default branch's subject
+	Linked linksRecord `json:"linked,omitzero"` // of the links' subject
 
 	// Of the repository itself.
 	Tip       string    `json:"tip,omitempty"`
@@ -71,6 +72,9 @@ type pass struct {
 	tip       string            // of the default branch; set by fetch
 	envBranch rollout.EnvBranch // the pull request's base; set by fetchPullRequest
 	review    *reviewFacts      // set by evaluateGate
+
+	links     []postgres.VCSLink // set by readLinks
+	linksRead bool
 
 	accepted []int64 // comments whose commands this pass has taken
 
@@ -97,6 +101,9 @@ func (p *pass) reconcile(ctx context.Context) error {
 	var argument string
 	if p.kind, argument, _ = strings.Cut(p.subject.Name, "/"); p.kind == "" {
 		return p.reconcileRepository(ctx)
+	}
+	if p.kind == postgres.LinksSubject {
+		return p.reconcileLinks(ctx)
 	}
 	if err := p.observe(ctx); err != nil {
 		return err
@@ -183,6 +190,7 @@ func (p *pass) retire(ctx context.Context, status string) (ended bool, err error
 		r.Status = status
 	}
 	for _, m := range r.Members {
+		m.Waiting = ""
 		if m.Is(v1.StackPending, v1.StackPlanning) {
 			m.Status = api.StackSkipped
 		}

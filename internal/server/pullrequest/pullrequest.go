@@ -108,6 +108,9 @@ func (p *pass) sync(ctx context.Context, commands []command) error {
 	if err != nil {
 		return err
 	}
+	if _, err := p.readLinks(ctx); err != nil {
+		return err
+	}
 	if err := p.fetchPullRequest(ctx, applies); err != nil {
 		return err
 	}
@@ -128,7 +131,7 @@ func (p *pass) fetchPullRequest(ctx context.Context, applies []command) (err err
 	// For display, the tip that the repository's own pass saw is recent enough.
 	pr, r := p.PullRequest, p.rollout
 	if r != nil && !r.Stale && r.Head == pr.Head && r.Selected == nil && len(applies) == 0 && pr.Open && pr.Base == p.DefaultBranch &&
-		r.EnvBranch.Name == "" && !p.awaitsMerge() {
+		r.EnvBranch.Name == "" && !p.awaitsMerge() && r.Links == p.linksDigest() {
 		if p.tip, err = p.Store.GraphCommit(ctx, p.repository.ID); err != nil || p.tip == r.Tip {
 			return err
 		}
@@ -167,7 +170,7 @@ func (p *pass) refresh(ctx context.Context) error {
 	pr, r := p.PullRequest, p.rollout
 	p.observeLocks()
 	current := r != nil && !r.Stale && r.Head == pr.Head
-	if current && p.hasCurrentTips() && (pr.Open || p.hasApplyBase()) {
+	if current && p.hasCurrentTips() && r.Links == p.linksDigest() && (pr.Open || p.hasApplyBase()) {
 		return nil
 	}
 	if !current {
@@ -180,6 +183,9 @@ func (p *pass) refresh(ctx context.Context) error {
 	}
 	next, err := p.resolveWithOperations(ctx)
 	if err != nil {
+		return err
+	}
+	if err := p.addLinkedStacks(ctx, next); err != nil {
 		return err
 	}
 	p.noteUselessBots(next)
@@ -225,7 +231,7 @@ func (p *pass) resolvePullRequest(ctx context.Context) (_ *rollout.Remote, err e
 	case r.Head != pr.Head || r.Error != "" || r.Repair:
 		s.Trusted, s.EnvBranch.Base = r.BaseCommit, r.EnvBranch.Base
 	default:
-		s = selection{Commit: r.Commit, Trusted: r.BaseCommit, Named: append(r.Keys(), p.Requested...), EnvBranch: p.envBranch}
+		s = selection{Commit: r.Commit, Trusted: r.BaseCommit, Named: append(r.OwnKeys(), p.Requested...), EnvBranch: p.envBranch}
 		s.EnvBranch.Base = r.EnvBranch.Base
 	}
 	if err != nil {

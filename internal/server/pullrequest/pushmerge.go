@@ -194,7 +194,7 @@ func (p *pass) addMerge(ctx context.Context, c contributor) error {
 	if !pr.Merged || slices.Contains(s.Merges, pr.Number) {
 		return nil
 	}
-	keys := c.rollout.Keys()
+	keys := c.rollout.OwnKeys()
 	if c.rollout.Head != pr.Head || c.rollout.Error != "" {
 		found, err := p.compareCommits(ctx, pr.MergeCommit+"^", pr.MergeCommit)
 		if err != nil && (ctx.Err() != nil || control.Retryable(err)) {

@@ -184,10 +184,14 @@ func (p *pass) linkStacks(ctx context.Context, r *rollout.Remote, found scanResu
 func (e *Engine) workspaceNames(states map[string]stack.State) map[string]string {
 	names := map[string]string{}
 	for key, s := range states {
-		names[key] = ""
-		if parts := strings.Split(s.ID, "/"); s.Type == "remote" && len(parts) == 3 && strings.EqualFold(parts[0], e.Host) {
-			names[key] = parts[2]
-		}
+		names[key] = workspaceName(e.Host, s)
 	}
 	return names
+}
+
+func workspaceName(host string, s stack.State) string {
+	if parts := strings.Split(s.ID, "/"); s.Type == "remote" && len(parts) == 3 && strings.EqualFold(parts[0], host) {
+		return parts[2]
+	}
+	return ""
 }

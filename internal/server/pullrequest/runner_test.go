@@ -94,6 +94,9 @@ func (w *world) attempt(ctx context.Context, a postgres.Attempt, token identity.
 	if err := cmp.Or(errTool, err); err != nil {
 		return err
 	}
+	if m.Repository == nil { // a linked stack
+		m.Repository = &attempt.Repository{Key: m.Stack}
+	}
 	key, input := m.Repository.Key, run.FilePlan
 	if a.Phase == run.PhasePlan {
 		input = run.FileConfiguration

@@ -10,6 +10,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/preview"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout"
@@ -42,6 +43,9 @@ func (p *pass) advance(ctx context.Context) error {
 		m.Status, m.Events = api.StackApplying, 0
 	}
 	if err := p.startRuns(ctx, slices.Concat(replan, r.NextPlans())); err != nil {
+		return err
+	}
+	if err := p.observeWaits(ctx); err != nil {
 		return err
 	}
 	if err := p.observeOverlaps(ctx); err != nil {
@@ -107,7 +111,10 @@ func (p *pass) startRun(ctx context.Context, m *rollout.Member, outputs preview.
 		}
 	}
 	applyOperation(&n, m)
-	n.SavePlan = r.Appliable() && n.Upstream == nil
+	if m.Linked { // it runs where its other runs do
+		n.Rollout.Linked, n.Rollout.Executor = true, forge.Sandbox
+	}
+	n.SavePlan = r.Appliable() && n.Upstream == nil && !m.Linked
 	n.PlanOnly = !n.SavePlan
 	n.WithholdSecrets = p.withholdsSecrets()
 	x, err := p.Control.CreateRun(ctx, postgres.Server(), m.Stack, n)

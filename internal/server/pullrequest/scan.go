@@ -40,6 +40,7 @@ type scanRequest struct {
 	BaseVersion      int           // changes when BaseDir is written
 	Skipped          []string      // submodules and LFS files that HeadDir lacks on purpose
 	External         repo.External // what the server's variables give to plans
+	Claims           claims
 	Tip              string
 	Open             bool     // it is for an open pull request
 	Drift            bool     // it is for a drift check, which needs no order and no policies
@@ -103,6 +104,7 @@ func Scan() confine.Answerer {
 		if err := scan(r); err != nil {
 			r.out.Error = portable(err)
 		}
+		r.dropClaimedResults()
 		response, err := json.Marshal(r.out)
 		return response, err == nil
 	}
@@ -120,7 +122,10 @@ type scanner struct {
 }
 
 // scan always uses the same scanner for a repository, to find its base cached.
-func (p *pass) scan(ctx context.Context, m *mirror, q scanRequest) (scanResult, error) {
+func (p *pass) scan(ctx context.Context, m *mirror, q scanRequest) (_ scanResult, err error) {
+	if q.Claims, err = p.readClaims(ctx); err != nil {
+		return scanResult{}, err
+	}
 	q.Repository, q.BaseDir, q.BaseVersion = p.repository.Name, m.baseDir, m.baseVersion
 	return p.scanners[crc32.ChecksumIEEE([]byte(p.repository.ID))%scannersMax].scan(ctx, scanTask, q)
 }

@@ -91,7 +91,7 @@ func (r *selector) compareWithBase(ctx context.Context) (err error) {
 }
 
 func (r *selector) findAffected(ctx context.Context) error {
-	a, err := r.head.AffectedUnder(ctx, r.base, cmp.Or(r.EnvBranch.Base, r.Trusted))
+	a, err := r.head.AffectedUnder(ctx, r.excuseClaimed(), cmp.Or(r.EnvBranch.Base, r.Trusted))
 	if err != nil {
 		return err
 	}
@@ -123,6 +123,7 @@ func (r *selector) selectStacks() ([]stack.Key, error) {
 			r.out.Warnings = append(r.out.Warnings, "no stack matches "+pattern)
 		}
 	}
+	r.dropClaimed()
 	r.dropOtherBranches()
 	keys = slices.DeleteFunc(keys, func(k stack.Key) bool {
 		return r.via[k.String()] == nil || slices.Contains(r.Skip, k.String())

@@ -1,14 +1,14 @@
 package tfc
 
 import (
+	"encoding/json"
 	"net/http"
 	"net/url"
-	"regexp"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/vcs"
 )
 
 func modules() []route {
@@ -43,7 +43,8 @@ type moduleDoc struct {
 	Status          string             `jsonapi:"attr,status"`
 	Permissions     *modulePermissions `jsonapi:"attr,permissions"`
 	VersionStatuses []*versionStatus   `jsonapi:"attr,version-statuses"`
-	VCSRepo         *vcsRepo           `jsonapi:"attr,vcs-repo"`
+	Publishing      string             `jsonapi:"attr,publishing-mechanism,omitempty"`
+	Link            moduleLink         `jsonapi:"attr,*"`
 	CreatedAt       string             `jsonapi:"attr,created-at"`
 	UpdatedAt       string             `jsonapi:"attr,updated-at"`
 	Organisation    *organisationDoc   `jsonapi:"relation,organization"`
@@ -73,6 +74,12 @@ type moduleSettings struct {
 	Name      string `json:"name"`
 	Provider  string `json:"provider"`
 	NoCode    bool   `json:"no-code"`
+
+	VCSRepo json.RawMessage `json:"vcs-repo,omitempty"`
+}
+
+type moduleLink struct {
+	VCSRepo json.RawMessage `json:"vcs-repo"`
 }
 
 func (s moduleSettings) key() string {
@@ -89,11 +96,12 @@ func fitsModule(q url.Values, doc *moduleDoc) bool {
 		equal("filter[registry_name]", *doc.RegistryName) && equal("filter[organization_name]", doc.Organisation.ID)
 }
 
-var moduleWord = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[0-9A-Za-z](?:[0-9A-Za-z_-]{0,62}[0-9A-Za-z])?$`) })
-
-func putModule(_ *request, d *postgres.Deposit, s *moduleSettings, was moduleSettings, sent *moduleDoc) error {
+func putModule(_ *request, d *postgres.Deposit, s *moduleSettings, was moduleSettings, _ *moduleDoc) error {
+	if err := s.completeVCSRepo(was); err != nil {
+		return err
+	}
 	if d.Name != "" { // it stays
-		was.NoCode = s.NoCode
+		was.NoCode, was.VCSRepo = s.NoCode, s.VCSRepo
 		*s = was
 		return nil
 	}
@@ -105,11 +113,9 @@ func putModule(_ *request, d *postgres.Deposit, s *moduleSettings, was moduleSet
 	}
 	d.Name = s.key()
 	switch {
-	case sent.VCSRepo != nil:
-		return invalid("VCS-backed modules are not supported").WithHint("upload a version of the module")
 	case s.Registry != "private" && s.Registry != "public":
 		return invalid("invalid registry name").WithHint("use private or public")
-	case !moduleWord().MatchString(s.Name) || !moduleWord().MatchString(s.Provider) || s.Registry == "public" && !moduleWord().MatchString(s.Namespace):
+	case !vcs.IsModuleWord(s.Name) || !vcs.IsModuleWord(s.Provider) || s.Registry == "public" && !vcs.IsModuleWord(s.Namespace):
 		return invalid("invalid module name, provider or namespace").
 			WithHint("1 to 64 letters and digits, with - and _ between them")
 	}
@@ -126,6 +132,9 @@ func showModule(r *request, v *postgres.View, d postgres.Deposit, s moduleSettin
 	}
 	if s.NoCode {
 		doc.NoCodeModules = []*noCodeRef{{ID: "nocode_" + strings.TrimPrefix(d.ID, string(postgres.Module))}}
+	}
+	if len(s.VCSRepo) > 0 {
+		doc.Link.VCSRepo, doc.Publishing = s.VCSRepo, "git_tag"
 	}
 	versions, err := v.Deposits(r.Context(), r.who, postgres.ModuleVersion, d.ID)
 	for _, version := range versions {
@@ -191,7 +200,11 @@ func readModule(r *request) (answer, error) {
 }
 
 func updateModule(r *request) (answer, error) {
-	return moduleNoun().change(r, func(v *postgres.View) (string, error) { return inModule(r, v) })
+	a, err := moduleNoun().change(r, func(v *postgres.View) (string, error) { return inModule(r, v) })
+	if err != nil {
+		return a, err
+	}
+	return a, r.warnAboutModuleLink(a.doc.(*moduleDoc))
 }
 
 // createVersionOrDelete tells apart two older paths of the same length:

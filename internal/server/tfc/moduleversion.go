@@ -6,8 +6,8 @@ import (
 
 	"github.com/hashicorp/jsonapi"
 
-	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/vcs"
 )
 
 func moduleVersions() []route {
@@ -45,11 +45,8 @@ func moduleVersionNoun() noun[moduleVersionDoc, moduleVersionSettings] {
 	return noun[moduleVersionDoc, moduleVersionSettings]{kind: postgres.ModuleVersion, put: putModuleVersion, show: showModuleVersion}
 }
 
-// semantic is a version as https://semver.org says it.
-var semantic = lazy.Regexp(`^(0|[1-9]\d*)\.(0|[1-9]\d*)\.(0|[1-9]\d*)(-[0-9A-Za-z-]+(\.[0-9A-Za-z-]+)*)?(\+[0-9A-Za-z-]+(\.[0-9A-Za-z-]+)*)?$`)
-
 func putModuleVersion(_ *request, d *postgres.Deposit, _ *moduleVersionSettings, _ moduleVersionSettings, sent *moduleVersionDoc) error {
-	if sent.Version == nil || !semantic().MatchString(*sent.Version) || len(*sent.Version) > 128 {
+	if sent.Version == nil || !vcs.IsVersion(*sent.Version) {
 		return invalid("invalid module version").WithHint("use a semantic version such as 1.2.3; see docs/protocol.md")
 	}
 	d.Name = *sent.Version

@@ -12,9 +12,9 @@ import (
 func oauthClients() []route {
 	n := oauthClientNoun()
 	return []route{
-		{pattern: "GET /api/v2/organizations/{organisation}/oauth-clients", do: n.list(inOrganisation)},
+		{pattern: "GET /api/v2/organizations/{organisation}/oauth-clients", do: listOAuthClients},
 		{pattern: "POST /api/v2/organizations/{organisation}/oauth-clients", do: createOAuthClient},
-		{pattern: "GET /api/v2/oauth-clients/{id}", do: n.read},
+		{pattern: "GET /api/v2/oauth-clients/{id}", do: readOAuthClient},
 		{pattern: "PATCH /api/v2/oauth-clients/{id}", do: n.update},
 		{pattern: "DELETE /api/v2/oauth-clients/{id}", do: n.remove},
 		{pattern: "POST /api/v2/oauth-clients/{id}/relationships/projects", do: n.link("projects", "projects")},

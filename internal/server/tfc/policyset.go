@@ -1,11 +1,13 @@
 package tfc
 
 import (
+	"encoding/json"
 	"net/url"
 	"slices"
 	"time"
 
 	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/vcs"
 )
 
 const localModeWarning = "policy sets are not enforced on workspaces in local execution mode"
@@ -41,7 +43,6 @@ func policySets() []route {
 type policySetDoc struct {
 	ID                  string               `jsonapi:"primary,policy-sets"`
 	Name                *string              `jsonapi:"attr,name"`
-	VCSRepo             *vcsRepo             `jsonapi:"attr,vcs-repo"`
 	PolicyCount         int                  `jsonapi:"attr,policy-count"`
 	WorkspaceCount      int                  `jsonapi:"attr,workspace-count"`
 	ProjectCount        int                  `jsonapi:"attr,project-count"`
@@ -58,11 +59,6 @@ type policySetDoc struct {
 	CurrentVersion      *policySetVersionDoc `jsonapi:"relation,current-version"`
 }
 
-// A vcsRepo is what nothing here has: a repository from which things would come.
-type vcsRepo struct {
-	Identifier string `jsonapi:"attr,identifier"`
-}
-
 type policySetRef struct {
 	ID string `jsonapi:"primary,policy-sets"`
 }
@@ -76,6 +72,9 @@ type policySetSettings struct {
 	AgentEnabled bool     `json:"agent-enabled"`
 	ToolVersion  string   `json:"policy-tool-version"`
 	Patterns     []string `json:"policy-update-patterns"`
+
+	VCSRepo      json.RawMessage `json:"vcs-repo"`
+	PoliciesPath string          `json:"policies-path,omitempty"`
 }
 
 func policySetNoun() noun[policySetDoc, policySetSettings] {
@@ -84,8 +83,8 @@ func policySetNoun() noun[policySetDoc, policySetSettings] {
 }
 
 func putPolicySet(r *request, d *postgres.Deposit, s *policySetSettings, was policySetSettings, sent *policySetDoc) (err error) {
-	if sent.VCSRepo != nil {
-		return invalid("VCS-backed policy sets are not supported").WithHint("upload a version of the policy set")
+	if s.VCSRepo, err = vcs.MergeRepo(was.VCSRepo, s.VCSRepo); err != nil {
+		return err
 	}
 	if s.Kind, err = kindOfPolicies(was.Kind, s.Kind); err != nil {
 		return err
@@ -120,6 +119,9 @@ func showPolicySet(r *request, v *postgres.View, d postgres.Deposit, s policySet
 		ProjectExclusions:   refs(d.Links["project_exclusions"], project),
 	}
 	doc.PolicyCount, doc.WorkspaceCount, doc.ProjectCount = len(doc.Policies), len(doc.Workspaces), len(doc.Projects)
+	if err := r.warnAboutLink(v, "policy-sets", d.Organisation, d.ID, s.VCSRepo); err != nil {
+		return nil, err
+	}
 	return doc, doc.putVersions(r, v)
 }
 

@@ -50,6 +50,7 @@ func routes() []route {
 		agentTokens(),
 		configurations(),
 		policies(), policySets(), policySetParameters(), policySetVersions(),
+		vcsRoutes(), unsupportedCommands(),
 		oauthClients(), notifications(),
 		modules(), moduleVersions(), registry(), objects(),
 	)

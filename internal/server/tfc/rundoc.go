@@ -61,6 +61,7 @@ var runSources = map[run.Source]struct{ name, reason string }{
 	run.FromUpload:  {"tfe-configuration-version", "manual"},
 	run.FromTrigger: {"tfe-run-trigger", "run_trigger"},
 	run.FromRollout: {"tfe-configuration-version", "matched"},
+	run.FromPush:    {"tfe-configuration-version", "matched"},
 	run.FromDrift:   {"tfe-assessment", "scheduled"},
 }
 

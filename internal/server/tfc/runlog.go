@@ -25,6 +25,8 @@ const (
 	startOfText = "\x02"
 	endOfText   = "\x03"
 	skipped     = "\n\n\n" // the CLIs drop the first three lines of an apply log
+	agentWait   = "Waiting for an agent: no agent of this workspace's pool can take the run now.\n" +
+		"The run's page gives the reason. To start an agent, run: assize agent\n\n"
 
 	// logWait is how long a read waits for output. An empty response makes clients back off.
 	logWait = 20 * time.Second
@@ -39,12 +41,18 @@ var logViews = map[string]struct {
 	"plan":          {run.PhasePlan, startOfText},
 	"apply":         {run.PhaseApply, startOfText + skipped},
 	"apply-waiting": {run.PhaseApply, startOfText + skipped + "Waiting for approval. Send the run's URL above to a reviewer.\n\n"},
+	"plan-agent":    {run.PhasePlan, startOfText + agentWait},
+	"apply-agent":   {run.PhaseApply, startOfText + skipped + agentWait},
 }
 
 func (r *request) logURL(x *postgres.Run, phase run.Phase) (string, error) {
 	view := string(phase)
 	if phase == run.PhaseApply && x.Stage.Reviewable() && r.cliName() != "" {
 		view = "apply-waiting"
+	}
+	queued := phase == run.PhasePlan && x.Stage == run.StagePlanQueued || phase == run.PhaseApply && x.Stage == run.StageApplyQueued
+	if queued && x.AgentPool != "" && x.Waiting != "" && r.cliName() != "" {
+		view += "-agent"
 	}
 	if format := r.logFormat(x, phase); format != formatText {
 		view += "." + string(format)

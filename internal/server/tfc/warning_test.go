@@ -81,7 +81,7 @@ func TestUnsupportedSettings(t *testing.T) {
 	send(2, "PATCH organizations/acme", "organizations", `"session-timeout":20,"stacks-enabled":true,"max-ttl-enabled":true`)
 	pool := send(0, in+"agent-pools", "agent-pools", `"name":"pool"`)
 	send(0, "POST agent-pools/"+pool+"/authentication-tokens", "agent-tokens", `"description":"agent"`)
-	send(2, "PATCH workspaces/"+stack, "workspaces", `"execution-mode":"agent","agent-pool-id":"`+pool+`","vcs-repo":{"identifier":"a/b"},"trigger-patterns":["*"]`)
+	send(1, "PATCH workspaces/"+stack, "workspaces", `"execution-mode":"agent","agent-pool-id":"`+pool+`","vcs-repo":{"identifier":"a/b"},"trigger-patterns":["*"]`)
 	project := send(1, in+"projects", "projects", `"name":"apps","auto-destroy-activity-duration":"2d"`)
 	team := send(2, in+"teams", "teams", `"name":"ops","visibility":"secret","allow-member-token-management":false,"organization-access":{"manage-teams":true}`)
 	send(3, "POST teams/"+team+"/notification-configurations", "notification-configurations", `"name":"n","destination-type":"email","triggers":["run:created","change_request:created"]`)

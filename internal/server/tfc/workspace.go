@@ -115,7 +115,11 @@ func (r *request) retag(u *postgres.Update, s postgres.Stack, c workspaceChange)
 	if err != nil {
 		return nil, err
 	}
-	return r.workspaceDoc(&u.View, s)
+	doc, err := r.workspaceDoc(&u.View, s)
+	if err != nil {
+		return nil, err
+	}
+	return doc, r.warnAboutLink(&u.View, "workspaces", s.Organisation, s.ID, doc.Settings.VCSRepo)
 }
 
 func readWorkspace(r *request) (answer, error) {

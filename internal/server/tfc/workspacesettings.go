@@ -9,6 +9,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/vcs"
 )
 
 // workspaceSettings are what clients set about a workspace: the settings of a
@@ -74,8 +75,11 @@ func (c workspaceChange) onto(s *postgres.Stack) error {
 		return err
 	}
 	w := was
-	w.AgentPool = ""
+	w.AgentPool, w.VCSRepo = "", nil
 	if err := c.settings.onto(&w); err != nil {
+		return err
+	}
+	if w.VCSRepo, err = vcs.MergeRepo(was.VCSRepo, w.VCSRepo); err != nil {
 		return err
 	}
 	w.SSHKey = was.SSHKey // which is assigned by itself

@@ -7,6 +7,7 @@ import (
 
 const (
 	noVCS          = "use assize repo connect for VCS integration"
+	notLinked      = "the repository is not connected, or an earlier release stored the value; see assize repo links"
 	noAutoDestroy  = "nothing is destroyed automatically"
 	noSentinel     = "Sentinel is not supported"
 	sentinelBlocks = "Sentinel is never evaluated, so a mandatory policy blocks remote runs"
@@ -25,7 +26,7 @@ var table = slices.Concat(
 
 	rows("projects", noAutoDestroy, "auto-destroy-activity-duration"),
 
-	rows("workspaces", noVCS, "vcs-repo", "file-triggers-enabled=false", "trigger-prefixes", "trigger-patterns", "queue-all-runs"),
+	rows("unlinked workspaces", notLinked, "vcs-repo"),
 	rows("workspaces", noAutoDestroy, "auto-destroy-at", "auto-destroy-activity-duration", "inherits-project-auto-destroy"),
 	rows("workspaces", "migrate with assize state import", "migration-environment"),
 	rows("runs", "set the TF_LOG environment variable on the stack", "debugging-mode"),
@@ -54,12 +55,14 @@ var table = slices.Concat(
 	rows("policies", sentinelBlocks, "kind=sentinel"),
 	rows("policy-sets", sentinelBlocks, "kind=sentinel"),
 	rows("policy-sets", "policies run on the built-in OPA", "policy-tool-version", "agent-enabled"),
-	rows("policy-sets", noVCS, "policy-update-patterns"),
+	rows("unlinked policy-sets", notLinked, "vcs-repo"),
 	rows("vars", noSentinel, "category=policy-set"),
 
 	rows("registry-modules", "only private modules are served", "registry-name=public"),
 	rows("registry-modules", "no-code provisioning is not supported", "no-code"),
-	rows("oauth-clients", noVCS, ""),
+	rows("registry-modules", "tests do not run on the server", "test-config.tests-enabled"),
+	rows("unlinked registry-modules", notLinked, "vcs-repo"),
+	rows("oauth-clients", "repositories are read with the credentials of assize forge add", ""),
 )
 
 // rows returns one Setting for each attribute, written as NAME or NAME=VALUE|VALUE.

@@ -27,7 +27,7 @@ func runStatus(x *postgres.Run) string {
 		return "drifted"
 	case !x.HasChanges:
 		return "unchanged"
-	case inPullRequest(x):
+	case inPullRequest(x) && !x.Rollout.Linked:
 		return report.StatusName(api.StackConditional)
 	}
 	return "planned"

@@ -1,0 +1,25 @@
+package rollout
+
+import (
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+)
+
+// ownMembers omits the linked stacks, which a rollout only plans (docs/vcs.md#pull-requests).
+func (r *Remote) ownMembers() []*Member {
+	return slices.DeleteFunc(slices.Clone(r.Members), func(m *Member) bool { return m.Linked })
+}
+
+// OwnKeys returns the keys of the stacks that the rollout can apply.
+func (r *Remote) OwnKeys() []string { return r.keys(func(m *Member) bool { return !m.Linked }) }
+
+// linkedVerdict returns "" unless a linked stack has changes.
+func (r *Remote) linkedVerdict() string {
+	changed := r.keys(func(m *Member) bool { return m.Linked && m.Is(api.StackPlanned) })
+	if len(changed) == 0 {
+		return ""
+	}
+	return "Changes in " + problem.Count(len(changed), "linked stack", "linked stacks")
+}

@@ -1,0 +1,46 @@
+package rollout_test
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/rollout"
+)
+
+func withLinkedStack(status api.StackStatus) *rollout.Remote {
+	return &rollout.Remote{Rollout: v1.Rollout{Kind: v1.RolloutPullRequest, PullRequest: &v1.PullRequest{Number: 1}}, Rules: rollout.Rules{MaxParallel: 5, Replan: true},
+		Members: []*rollout.Member{
+			{RolloutStack: v1.RolloutStack{Key: "net", Status: api.StackPlanned}, Replanned: true},
+			{RolloutStack: v1.RolloutStack{Key: "dns:prod", Status: status, Linked: true}},
+		}}
+}
+
+func TestLinkedStacksAreNeverApplied(t *testing.T) {
+	r := withLinkedStack(api.StackPlanned)
+	r.Selected = r.Keys()
+	replan, apply := r.NextApplies()
+	if own := r.Members[:1]; len(replan) > 0 || !slices.Equal(apply, own) || !slices.Equal(r.Lockable(r.Selected), own) {
+		t.Errorf("replans %v, applies %v and locks %v", replan, apply, r.Lockable(r.Selected))
+	}
+}
+
+func TestFailedLinkedStackFailsOnlyTheChecks(t *testing.T) {
+	r := withLinkedStack(api.StackRefused)
+	r.Settle()
+	if plan, apply := r.CheckStates(); plan != forge.Failure || apply != forge.Failure || len(r.StackRefusals()) > 0 {
+		t.Errorf("got %s, %s and %v", plan, apply, r.StackRefusals())
+	}
+}
+
+func TestMergeKeepsPlansBesideLinkedStacks(t *testing.T) {
+	for _, merged := range []bool{false, true} {
+		r, next := withLinkedStack(api.StackPlanned), withLinkedStack(api.StackPlanned)
+		r.PullRequest.Merged, next.Members = merged, next.Members[:1]
+		if r.Rebase(next); r.Stale == merged {
+			t.Errorf("merged %t: stale %t", merged, r.Stale)
+		}
+	}
+}

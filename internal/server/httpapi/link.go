@@ -1,0 +1,65 @@
+package httpapi
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/vcs"
+)
+
+func (s *server) links() []endpoint {
+	return []endpoint{
+		answering("List the stacks, policy sets and modules that follow a repository", identity.StackRead, s.listLinks),
+		answering("Link a stack, or with the owner role a policy set or module, to a repository", identity.StackAdmin, s.saveLink),
+		answering("Unlink a stack, or with the owner role a policy set or module, from its repository", identity.StackAdmin, s.deleteLink),
+	}
+}
+
+func linkDocument(l postgres.VCSLink) v1.Link {
+	spec, obstacle := l.Spec, l.Obstacle()
+	return v1.Link{Kind: string(l.Kind()), Target: l.Target, Name: l.Name, Repository: spec.Repository, Branch: spec.Branch, Directory: spec.Directory,
+		TriggerPatterns: spec.Patterns, TriggerPrefixes: spec.Prefixes, AlwaysTrigger: spec.Always, TagsRegex: spec.TagsRegex, TagPrefix: spec.TagPrefix,
+		Active: obstacle == "", Commit: l.Progress.Stored, Problem: cmp.Or(obstacle, l.Progress.Error, l.Progress.Skipped)}
+}
+
+func (s *server) listLinks(ctx context.Context, who identity.Principal, in v1.ListLinks) (out v1.Page[v1.Link], _ error) {
+	c, err := paging(in.Paging)
+	if err != nil {
+		return out, err
+	}
+	all, err := s.control.VCSLinks(ctx, who, in.Organisation)
+	key := func(l postgres.VCSLink) string { return string(l.Kind()) + " " + l.Name + " " + l.Target }
+	return page(c, after(c, all, key), key, linkDocument), err
+}
+
+func (s *server) saveLink(ctx context.Context, who identity.Principal, in v1.SaveLink) (v1.Link, error) {
+	patterns, prefixes := *cmp.Or(in.TriggerPatterns, new([]string)), *cmp.Or(in.TriggerPrefixes, new([]string))
+	if len(patterns) > 0 && len(prefixes) > 0 {
+		return v1.Link{}, problem.New(api.Invalid, "trigger patterns and trigger prefixes exclude each other").WithHint("write a prefix as the pattern PREFIX/**")
+	}
+	saved, err := s.control.EditVCSLink(ctx, who, in.Organisation, vcs.Kind(in.Kind), in.Name, func(l *vcs.Link) {
+		l.Repository = in.Repository
+		if len(patterns)+len(prefixes) > 0 {
+			l.Patterns, l.Prefixes, l.Always = nil, nil, false
+		}
+		assign(&l.Branch, in.Branch)
+		assign(&l.Directory, in.Directory)
+		assign(&l.Patterns, in.TriggerPatterns)
+		assign(&l.Prefixes, in.TriggerPrefixes)
+		assign(&l.Always, in.AlwaysTrigger)
+		assign(&l.TagsRegex, in.TagsRegex)
+		assign(&l.TagPrefix, in.TagPrefix)
+		l.Directory = vcs.CleanPath(l.Directory)
+	})
+	return linkDocument(saved), err
+}
+
+func (s *server) deleteLink(ctx context.Context, who identity.Principal, in v1.DeleteLink) (nothing, error) {
+	_, err := s.control.EditVCSLink(ctx, who, in.Organisation, vcs.Kind(in.Kind), in.Name, nil)
+	return nothing{}, err
+}

@@ -1,0 +1,169 @@
+package postgres
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/vcs"
+)
+
+// LinksSubject is the subject that follows a repository for its links.
+const LinksSubject = "links"
+
+// A VCSLink is a stack, policy set or module that follows a repository (docs/vcs.md).
+type VCSLink struct {
+	Target       string // ID
+	Organisation string // ID
+	Name         string
+	Spec         vcs.Link
+	Repository   string // ID; "" until it is connected
+	Restricted   bool   // its author could read the repositories of only some projects
+	Progress     vcs.Progress
+	Revision     int64
+
+	// Of a stack.
+	Project     string // ID
+	Mode        string // of execution
+	Speculative bool
+	AutoApply   bool
+	TakesRuns   bool   // it has queue-all-runs, a state or an earlier run
+	Rival       string // key of the repository's stack that already applies its directory
+
+	Inactive bool `db:"-"` // an earlier release stored its settings
+}
+
+// Kind returns the type of the link's target.
+func (l VCSLink) Kind() vcs.Kind { return linkKind(l.Target) }
+
+// linkKind returns "" for the ID of something that cannot follow a repository.
+func linkKind(id string) vcs.Kind {
+	return map[DepositKind]vcs.Kind{identity.StackID: vcs.Stack, PolicySet: vcs.PolicySet, publishedSetID: vcs.PolicySet, Module: vcs.Module}[kindOf(id)]
+}
+
+const publishedSetID = "pls_"
+
+// Obstacle explains why the link has no effect, or returns "".
+func (l VCSLink) Obstacle() string {
+	repository := l.Spec.Repository
+	activate := "assize repo link " + repository + " --" + string(l.Kind()) + " " + l.Name
+	switch {
+	case l.Inactive:
+		return "an earlier release stored this vcs-repo; to activate it, run: " + activate
+	case l.Repository == "" && l.Restricted:
+		return repository + " is not connected to a project that the link's author could read; have a reader of its project run: " + activate
+	case l.Repository == "":
+		return repository + " is not connected; run: assize repo connect " + repository
+	case l.Rival != "":
+		return "the repository already applies this directory as its stack " + l.Rival +
+			"; merge any pull request that holds that stack, move its state here, and list the directory in stacks.exclude"
+	case l.Mode == run.ModeLocal:
+		return "the execution mode is local; run: assize stack set " + l.Name + " --execution-mode remote"
+	}
+	return ""
+}
+
+// A stack of the repository is a rival while a pull request holds it, or if it has been in
+// use and the default branch still has it.
+const sqlVCSLinks = `
+	SELECT l.target, l.organisation, coalesce(s.name, p.name, d.name), l.spec, coalesce(l.repository, ''), l.projects IS NOT NULL, l.progress, l.revision,
+		coalesce(s.project, ''), coalesce((SELECT mode FROM stack_modes WHERE stack = l.stack), ''),
+		s.settings->>'speculative-enabled' IS DISTINCT FROM 'false', s.settings->>'auto-apply' IS NOT DISTINCT FROM 'true',
+		s.settings->>'queue-all-runs' IS NOT DISTINCT FROM 'true'
+			OR (SELECT true FROM state_versions WHERE stack = l.stack AND status = 'finalized' LIMIT 1) IS NOT NULL
+			OR (SELECT true FROM runs WHERE stack = l.stack AND operation <> 'plan_only' LIMIT 1) IS NOT NULL,
+		coalesce((SELECT min(k.key) FROM repository_stacks k WHERE l.stack IS NOT NULL AND k.repository = l.repository
+			AND (k.stack = l.stack OR split_part(k.key, ':', 1) = l.spec->>'directory')
+			AND (k.locked_by <> 0 OR (SELECT repository FROM vcs_links WHERE stack = k.stack) IS DISTINCT FROM l.repository
+				AND (k.unlocks > 0 OR (SELECT true FROM state_versions WHERE stack = k.stack AND status = 'finalized' LIMIT 1))
+				AND (SELECT graph->'stacks' @> jsonb_build_array(jsonb_build_object('key', k.key)) FROM repository_graphs WHERE repository = l.repository))), '')
+	FROM vcs_links l LEFT JOIN stacks s ON s.id = l.stack LEFT JOIN policy_sets p ON p.id = l.policy_set LEFT JOIN deposits d ON d.id = l.deposit
+	WHERE l.repository = @repository OR l.organisation = @organisation OR l.target = @target ORDER BY l.stack IS NOT NULL, 3, 1`
+
+func scanVCSLink(row pgx.CollectableRow) (VCSLink, error) {
+	l, err := pgx.RowToStructByPos[VCSLink](row)
+	if l.Kind() == vcs.Module {
+		l.Name = strings.TrimPrefix(l.Name, privateModulePrefix)
+	}
+	return l, err
+}
+
+// RepositoryLinks returns the links to a repository. Stacks come last, so that the runs of
+// a push get the policies and modules that it publishes.
+func (s *Store) RepositoryLinks(ctx context.Context, repository string) ([]VCSLink, error) {
+	return queryRows(ctx, s, sqlVCSLinks, pgx.NamedArgs{"repository": repository}, scanVCSLink)
+}
+
+const sqlInactiveLinks = `
+	SELECT id, name, project, settings FROM stacks s WHERE (organisation = @organisation OR id = @target)
+		AND jsonb_typeof(settings->'vcs-repo') = 'object' AND NOT EXISTS (SELECT FROM vcs_links WHERE target = s.id)`
+
+// VCSLinks returns the links of an organisation that who can see, or only that of one target.
+func (v *View) VCSLinks(ctx context.Context, who identity.Principal, organisation, target string) ([]VCSLink, error) {
+	if _, err := v.HomeOf(ctx, who, organisation); err != nil {
+		return nil, err
+	}
+	args := pgx.NamedArgs{"target": target}
+	if target == "" {
+		args["organisation"] = organisation
+	}
+	rows, err := v.tx.Query(ctx, sqlVCSLinks, args)
+	if err != nil {
+		return nil, err
+	}
+	all, err := pgx.CollectRows(rows, scanVCSLink)
+	if err != nil {
+		return nil, err
+	}
+	if rows, err = v.tx.Query(ctx, sqlInactiveLinks, args); err != nil {
+		return nil, err
+	}
+	all, err = pgx.AppendRows(all, rows, func(row pgx.CollectableRow) (VCSLink, error) {
+		l := VCSLink{Organisation: organisation, Inactive: true}
+		var settings json.RawMessage
+		err := row.Scan(&l.Target, &l.Name, &l.Project, &settings)
+		if spec, _ := vcs.FromSettings(vcs.Stack, settings); spec != nil { // earlier releases accepted any value
+			l.Spec = *spec
+		}
+		return l, err
+	})
+	if err != nil {
+		return nil, err
+	}
+	grants, err := v.grantsOf(ctx, who)
+	return slices.DeleteFunc(all, func(l VCSLink) bool { return !l.visibleTo(grants) }), err
+}
+
+func (l VCSLink) visibleTo(grants []identity.Grant) bool {
+	at := identity.Scope{Organisation: l.Organisation}
+	switch l.Kind() {
+	case vcs.PolicySet:
+		return identity.Allowed(grants, identity.PolicyRead, at)
+	case vcs.Module:
+		return identity.Allowed(grants, identity.ModuleRead, at)
+	}
+	at.Project, at.Stack = l.Project, l.Target
+	return identity.Allowed(grants, identity.StackRead, at)
+}
+
+const sqlForgeNames = `
+	SELECT id, name, kind, url FROM forge_connections WHERE organisation = @organisation ORDER BY lower(name)`
+
+// ForgeNames returns only the ID, name, kind and URL of an organisation's forges.
+func (v *View) ForgeNames(ctx context.Context, who identity.Principal, organisation string) ([]forge.Connection, error) {
+	c := call{who: who, action: "forge:read", needs: identity.OrganisationRead, at: identity.Scope{Organisation: organisation}, object: organisation}
+	if err := v.permit(ctx, c); err != nil {
+		return nil, err
+	}
+	rows, err := v.tx.Query(ctx, sqlForgeNames, pgx.NamedArgs{"organisation": organisation})
+	if err != nil {
+		return nil, err
+	}
+	return pgx.CollectRows(rows, pgx.RowToStructByNameLax[forge.Connection])
+}

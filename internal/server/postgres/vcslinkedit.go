@@ -1,0 +1,158 @@
+package postgres
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/vcs"
+)
+
+// EditVCSLink changes the link of a stack, policy set or module, or removes it if edit is
+// nil. It creates a missing policy set or module, and returns the target's ID.
+func (u *Update) EditVCSLink(ctx context.Context, who identity.Principal, organisation string, kind vcs.Kind, name string, edit func(*vcs.Link)) (string, error) {
+	target, settings, err := u.findLinkTarget(ctx, who, organisation, kind, name, edit != nil)
+	if err != nil {
+		return "", err
+	}
+	spec, err := u.currentSpec(ctx, who, organisation, target)
+	if err != nil {
+		return "", err
+	}
+	switch {
+	case edit == nil && spec == nil:
+		return "", problem.New(api.NotFound, "%s %s follows no repository", kind, name).WithHint("assize repo links")
+	case edit == nil:
+		spec = nil
+	default:
+		if spec == nil {
+			spec = unlinkedSpec(kind, settings)
+		}
+		edit(spec)
+		if err := spec.Validate(kind); err != nil {
+			return "", err
+		}
+	}
+	c, err := u.writeLinkSettings(ctx, who, organisation, target, spec)
+	if err != nil {
+		return "", err
+	}
+	if spec == nil {
+		c.action = "repository:unlink"
+		return target, u.guard(ctx, c, func() error { u.deleteVCSLink(target); return nil })
+	}
+	c.action, c.detail["repository"], c.detail["branch"] = "repository:link", spec.Repository, spec.Branch
+	return target, u.guard(ctx, c, func() error { return u.saveVCSLink(ctx, who, organisation, target, *spec) })
+}
+
+func (u *Update) currentSpec(ctx context.Context, who identity.Principal, organisation, target string) (*vcs.Link, error) {
+	found, err := u.VCSLinks(ctx, who, organisation, target)
+	if err != nil || len(found) == 0 {
+		return nil, err
+	}
+	return &found[0].Spec, nil
+}
+
+// unlinkedSpec returns the directory and triggers that a target has without a repository.
+func unlinkedSpec(kind vcs.Kind, settings json.RawMessage) *vcs.Link {
+	all := map[string]any{}
+	_ = json.Unmarshal(settings, &all) // a published policy set has none
+	all["vcs-repo"] = struct{}{}
+	text, _ := json.Marshal(all) // it was JSON
+	if spec, _ := vcs.FromSettings(kind, text); spec != nil {
+		return spec
+	}
+	return &vcs.Link{Directory: "."}
+}
+
+// writeLinkSettings shows a link in the attributes of /api/v2, and returns the call that
+// may change it.
+func (u *Update) writeLinkSettings(ctx context.Context, who identity.Principal, organisation, target string, spec *vcs.Link) (call, error) {
+	switch kind := kindOf(target); kind {
+	case publishedSetID:
+		return u.policySetCall(ctx, who, "", identity.PolicyAdmin, target)
+	case identity.StackID:
+		s, err := u.stack(ctx, target)
+		if err != nil {
+			return call{}, err
+		}
+		if s.Settings, err = vcs.WriteSettings(vcs.Stack, s.Settings, spec); err != nil {
+			return call{}, err
+		}
+		_, err = u.ChangeStack(ctx, who, s)
+		return stackCall(who, "", identity.StackAdmin, s), err
+	default:
+		d, err := u.ChangeDeposit(ctx, who, kind, target, func(d *Deposit) (err error) {
+			d.Settings, err = vcs.WriteSettings(linkKind(target), d.Settings, spec)
+			return err
+		})
+		return depositCall(who, "", kind.change(), identity.Scope{Organisation: organisation}, d), err
+	}
+}
+
+func (u *Update) findLinkTarget(ctx context.Context, who identity.Principal, organisation string, kind vcs.Kind, name string, create bool) (id string, settings json.RawMessage, err error) {
+	switch kind {
+	case vcs.Stack:
+		s, err := u.FindStack(ctx, who, organisation, name)
+		return s.ID, s.Settings, err
+	case vcs.PolicySet:
+		return u.findLinkedPolicySet(ctx, who, organisation, name, create)
+	case vcs.Module:
+		d, err := u.findLinkedModule(ctx, who, organisation, name, create)
+		return d.ID, d.Settings, err
+	}
+	return "", nil, problem.New(api.Invalid, "invalid kind %.40q: must be stack, policy-set or module", kind)
+}
+
+// findLinkedPolicySet looks among the sets of both APIs, which have separate names.
+func (u *Update) findLinkedPolicySet(ctx context.Context, who identity.Principal, organisation, name string, create bool) (id string, settings json.RawMessage, err error) {
+	sets, err := u.Deposits(ctx, who, PolicySet, organisation)
+	if err != nil {
+		return "", nil, err
+	}
+	published, err := u.PolicySets(ctx, who, organisation)
+	if err != nil {
+		return "", nil, err
+	}
+	for _, set := range published {
+		sets = append(sets, Deposit{ID: set.ID, Name: set.Name})
+	}
+	sets = slices.DeleteFunc(sets, func(d Deposit) bool { return d.ID != name && !strings.EqualFold(d.Name, name) })
+	switch {
+	case len(sets) == 1:
+		return sets[0].ID, sets[0].Settings, nil
+	case len(sets) > 1:
+		return "", nil, problem.New(api.Conflict, "two policy sets are named %s", name).WithHint("use the ID %s or %s", sets[0].ID, sets[1].ID)
+	case !create:
+		return "", nil, notFound()
+	}
+	set, err := u.CreatePolicySet(ctx, who, "", organisation, name)
+	return set.ID, nil, err
+}
+
+func (u *Update) findLinkedModule(ctx context.Context, who identity.Principal, organisation, address string, create bool) (Deposit, error) {
+	name, provider, _ := strings.Cut(address, "/")
+	if !vcs.IsModuleWord(name) || !vcs.IsModuleWord(provider) {
+		return Deposit{}, problem.New(api.Invalid, "invalid module %.140q: must be NAME/PROVIDER", address).WithHint("each has 1 to 64 letters and digits, with - and _ between them")
+	}
+	all, err := u.Deposits(ctx, who, Module, organisation)
+	if err != nil {
+		return Deposit{}, err
+	}
+	if i := slices.IndexFunc(all, func(d Deposit) bool { return strings.EqualFold(d.Name, privateModulePrefix+address) }); i >= 0 {
+		return all[i], nil
+	}
+	if !create {
+		return Deposit{}, notFound()
+	}
+	d := NewDeposit(Module, organisation)
+	d.Name = privateModulePrefix + address
+	if d.Settings, err = json.Marshal(map[string]string{"registry-name": "private", "name": name, "provider": provider}); err != nil {
+		return Deposit{}, err
+	}
+	return u.CreateDeposit(ctx, who, d)
+}

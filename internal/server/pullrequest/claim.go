@@ -1,0 +1,106 @@
+package pullrequest
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/vcs"
+)
+
+// claims are what linked stacks take from a repository's own stacks, so that no directory
+// and no state has two identities (docs/vcs.md#directories-of-linked-stacks).
+type claims struct {
+	Directories []string
+	Names       []string // of the linked stacks, in lower case
+	Host        string   // of this server
+}
+
+// readLinks returns the repository's links. A pass reads them once.
+func (p *pass) readLinks(ctx context.Context) (_ []postgres.VCSLink, err error) {
+	if !p.linksRead {
+		p.links, err = p.Store.RepositoryLinks(ctx, p.repository.ID)
+		p.linksRead = err == nil
+	}
+	return p.links, err
+}
+
+// linkedStacks must follow [pass.readLinks].
+func (p *pass) linkedStacks() []postgres.VCSLink {
+	return slices.DeleteFunc(slices.Clone(p.links), func(l postgres.VCSLink) bool { return l.Kind() != vcs.Stack })
+}
+
+func (p *pass) readClaims(ctx context.Context) (claims, error) {
+	c := claims{Host: p.Host}
+	_, err := p.readLinks(ctx)
+	for _, l := range p.linkedStacks() {
+		if l.Rival == "" {
+			c.Directories, c.Names = append(c.Directories, l.Spec.Directory), append(c.Names, strings.ToLower(l.Name))
+		}
+	}
+	return c, err
+}
+
+func (c claims) hasDirectory(dir string) bool { return slices.Contains(c.Directories, dir) }
+
+// covers reports whether a stack is in a claimed directory or has a linked stack's state.
+func (c claims) covers(key string, state stack.State) bool {
+	dir, _, _ := strings.Cut(key, ":")
+	return c.hasDirectory(dir) || slices.Contains(c.Names, strings.ToLower(workspaceName(c.Host, state)))
+}
+
+func claimedWarning(dir string) string {
+	return dir + " is not planned: it belongs to a linked stack whose settings exclude this change; see assize repo links"
+}
+
+// dropClaimed deselects the stacks that belong to linked ones.
+func (r *selector) dropClaimed() {
+	for _, key := range slices.Sorted(maps.Keys(r.via)) {
+		k, _ := stack.ParseKey(key) // the scan has made it
+		s, _ := r.head.Graph.Stack(k)
+		if !r.Claims.covers(key, s.State) {
+			continue
+		}
+		delete(r.via, key)
+		if r.Open && !slices.Contains(r.out.Warnings, claimedWarning(k.Path)) {
+			r.out.Warnings = append(r.out.Warnings, claimedWarning(k.Path))
+		}
+	}
+}
+
+// excuseClaimed keeps the comparison from treating a claimed directory as a stack that was
+// hidden or forgotten: it needs no backend. It returns the base to compare with.
+func (r *selector) excuseClaimed() *repo.Repository {
+	if len(r.Claims.Directories) == 0 {
+		return r.base
+	}
+	r.head.Scan.Stateless = slices.DeleteFunc(r.head.Scan.Stateless, r.Claims.hasDirectory)
+	for dir, callers := range r.head.Scan.StatelessCallers {
+		r.head.Scan.StatelessCallers[dir] = slices.DeleteFunc(slices.Clone(callers), r.Claims.hasDirectory)
+	}
+	base, root := *r.base, *r.base.Config.Settings
+	root.Stacks.Exclude = slices.Clone(root.Stacks.Exclude)
+	literal := strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`, "{", `\{`)
+	for _, dir := range r.Claims.Directories {
+		root.Stacks.Exclude = append(root.Stacks.Exclude, literal.Replace(dir))
+	}
+	base.Config.Settings = &root
+	return &base
+}
+
+// dropClaimedResults removes what a scan says about linked stacks as if they were the repository's.
+func (r *selector) dropClaimedResults() {
+	maps.DeleteFunc(r.out.States, r.Claims.covers)
+	r.out.Removed = slices.DeleteFunc(r.out.Removed, func(s api.RemovedStack) bool { return r.Claims.covers(s.Key, stack.State{}) })
+	for _, dir := range r.Claims.Directories {
+		r.out.Warnings = slices.DeleteFunc(r.out.Warnings, func(w string) bool {
+			return strings.HasPrefix(w, "stack "+dir+" ") || strings.HasPrefix(w, dir+" has a ") || strings.HasPrefix(w, strconv.Quote(dir)+" has a ")
+		})
+	}
+}

@@ -1,0 +1,279 @@
+//go:build integration
+
+package pullrequest_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/server/daemon"
+)
+
+const (
+	inDefault = "/api/v2/organizations/default/"
+	infraRepo = `"vcs-repo":{"identifier":"acme/infra","oauth-token-id":"ot-any"}`
+)
+
+type response struct{ id, body, warning string }
+
+// request calls the server as its administrator, and checks the status.
+func (w *world) request(status int, route, body string) response {
+	w.t.Helper()
+	method, path, _ := strings.Cut(route, " ")
+	r, err := http.NewRequestWithContext(w.t.Context(), method, w.server.URL+path, strings.NewReader(body))
+	w.ok(err)
+	r.Header.Set("Authorization", "Bearer "+w.server.Token)
+	res, err := w.server.Client(w.t).Do(r)
+	w.ok(err)
+	defer res.Body.Close()
+	text, err := io.ReadAll(res.Body)
+	w.ok(err)
+	if res.StatusCode != status {
+		w.t.Fatalf("%s: got %d, want %d: %s", route, res.StatusCode, status, text)
+	}
+	var doc struct{ Data struct{ ID string } }
+	_ = json.Unmarshal(text, &doc) // not every response has an ID
+	return response{doc.Data.ID, string(text), strings.Join(res.Header["Warning"], "\n")}
+}
+
+func document(kind, attributes string) string {
+	return `{"data":{"type":"` + kind + `","attributes":{` + attributes + `}}}`
+}
+
+// workspace creates one as the tfe provider does.
+func (w *world) workspace(name, attributes string) response {
+	w.t.Helper()
+	return w.request(201, "POST "+inDefault+"workspaces",
+		document("workspaces", `"name":"`+name+`","execution-mode":"remote","queue-all-runs":true,`+attributes))
+}
+
+func (w *world) editWorkspace(name, attributes string) response {
+	w.t.Helper()
+	return w.request(200, "PATCH "+inDefault+"workspaces/"+name, document("workspaces", attributes))
+}
+
+// linked waits until a link has stored a commit and reports a problem with this text, or none.
+func (w *world) linked(name, commit, problem string) (found v1.Link) {
+	w.t.Helper()
+	w.until(fmt.Sprintf("the link %s at %.8s with %q", name, commit, problem), func() (any, bool) {
+		all := ask[v1.Page[v1.Link]](w, v1.ListLinks{Organisation: "default"}).Items
+		i := slices.IndexFunc(all, func(l v1.Link) bool { return l.Name == name })
+		if i < 0 {
+			return all, false
+		}
+		found = all[i]
+		return found, found.Commit == commit && strings.Contains(found.Problem, problem) && (problem != "" || found.Problem == "")
+	})
+	return found
+}
+
+func (w *world) linkedRuns(commit string, state forge.CheckState, title string) {
+	w.t.Helper()
+	w.until("the status "+title, func() (any, bool) {
+		got := w.Check(commit, "assize/linked runs")
+		return got, got.State == string(state) && got.Title == title
+	})
+}
+
+// pushRuns returns the stacks of all runs that pushes have started, with their commits.
+func (w *world) pushRuns(want ...string) (runs []v1.Run) {
+	w.t.Helper()
+	var got []string
+	for _, x := range ask[v1.Page[v1.Run]](w, v1.ListOrganisationRuns{Organisation: "default"}).Items {
+		if x.Source == "push" {
+			runs, got = append(runs, x), append(got, x.StackName+"@"+x.Commit)
+		}
+	}
+	slices.Sort(got)
+	slices.Sort(want)
+	if !slices.Equal(got, want) {
+		w.t.Fatalf("got the runs %q, want %q", got, want)
+	}
+	return runs
+}
+
+func (w *world) command(args string, code int, want ...string) {
+	w.t.Helper()
+	cmd := exec.Command(os.Args[0], strings.Fields(args)...)
+	cmd.Env = []string{"ASSIZE_SERVER_URL=" + w.server.URL, "ASSIZE_API_KEY=" + w.server.Token, "ASSIZE_CA=" + w.server.CA}
+	if out, _ := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != code || !containsAll(string(out), want) {
+		w.t.Fatalf("%s: exit %d, want %d and %q:\n%s", args, cmd.ProcessState.ExitCode(), code, want, out)
+	}
+}
+
+func (p *pull) plans(want ...string) {
+	p.t.Helper()
+	if got := keysOf(p.rollout()); !slices.Equal(got, want) {
+		p.t.Fatalf("planned %q, want %q", got, want)
+	}
+}
+
+// Two workspaces share a directory, and exist before their repository is connected.
+func TestMigratedWorkspaces(t *testing.T) {
+	w := newWorld(t, nil, func(s *daemon.Settings) { s.Runs.Capacity = 2 })
+	site := func(value string) files {
+		return files{"site/main.tf": "terraform {\n  cloud {\n    organization = \"old\"\n    workspaces { tags = [\"site\"] }\n  }\n}\nvariable \"stage\" {}\n" +
+			`resource "terraform_data" "x" { input = "` + value + `-${var.stage}-${terraform.workspace}" }` + "\n"}
+	}
+	for _, stage := range []string{"dev", "prod"} {
+		created := w.workspace("site-"+stage, fmt.Sprintf(`"tool":"tofu","auto-apply":%t,"working-directory":"site","vcs-repo":{"identifier":"Acme/Shop"}`, stage == "dev"))
+		if !strings.Contains(created.warning, "not connected") {
+			t.Errorf("got the warning %q", created.warning)
+		}
+		w.request(201, "POST /api/v2/workspaces/"+created.id+"/vars", document("vars", `"key":"stage","value":"`+stage+`","category":"terraform"`))
+	}
+	w.command("repo links", 0, "inactive: Acme/Shop is not connected; run: assize repo connect")
+	w.Repository, w.repository = w.connect("acme/shop", site("one"))
+	w.linked("site-dev", w.Tip(), "")
+	w.linked("site-prod", w.Tip(), "")
+
+	p := w.open("change", site("two"))
+	p.shows("Changes in 2 linked stacks", "two-dev-site-dev", "two-prod-site-prod", "without confirmation: site-dev", "waits for confirmation on the server: site-prod")
+	p.plans("site:site-dev", "site:site-prod")
+	p.checks(forge.Success, forge.Success)
+	p.say("ann", "assize apply", "run after the merge")
+	tip := p.merge()
+	w.linkedRuns(tip, forge.Pending, "1 run to confirm, 1 run succeeded")
+	for _, x := range w.pushRuns("site-dev@"+tip, "site-prod@"+tip) {
+		if !x.Final {
+			ask[v1.Run](w, v1.ApproveRun{Run: x.ID})
+		}
+	}
+	w.linkedRuns(tip, forge.Success, "2 runs succeeded")
+	for _, stage := range []string{"dev", "prod"} {
+		if state := w.request(200, "GET /state/default/site-"+stage, "").body; !strings.Contains(state, "two-"+stage+"-site-"+stage) {
+			t.Errorf("the state of %s is %s", stage, state)
+		}
+	}
+	w.staysQuiet(tip)
+	if n := w.query(`SELECT count(*) FROM repository_stacks WHERE repository = '` + w.repository + `'`); n != 0 {
+		t.Errorf("the repository has %d stacks of its own", n)
+	}
+}
+
+func TestLinkedAndOwnStacks(t *testing.T) {
+	w := newWorld(t, nil)
+	w.setCloud("dns-ws", "d1")
+	p := w.open("change", files{"dns/main.tf": stackFile("d2", ""), "app/main.tf": stackFile("a2", "net")})
+	p.shows("Ready to apply 2 stacks")
+
+	// The link takes the directory, also from plans that exist.
+	if got := w.workspace("dns-ws", `"working-directory":"dns",`+infraRepo).warning; got != "" {
+		t.Errorf("got the warning %q", got)
+	}
+	p.shows("Ready to apply 1 stack", "dns:dns-ws")
+	p.plans("app", "dns:dns-ws")
+	p.say("ann", "assize apply dns", "run after the merge")
+	p.say("ann", "assize apply")
+	p.shows("Applied 1 stack")
+	tip := p.merge()
+	w.linkedRuns(tip, forge.Pending, "1 run to confirm")
+	w.staysQuiet(tip)
+	w.applied("app=a2n1")
+
+	// A directory that the repository has applied is not taken.
+	if got := w.workspace("app-ws", `"working-directory":"app","auto-apply":true,`+infraRepo).warning; !strings.Contains(got, "as its stack app") {
+		t.Errorf("got the warning %q", got)
+	}
+	w.editWorkspace("dns-ws", `"speculative-enabled":false`)
+	q := w.open("again", files{"dns/main.tf": stackFile("d3", ""), "app/main.tf": stackFile("a3", "net")})
+	q.shows("Ready to apply 1 stack", "app-ws is not planned", "speculative-enabled is false: dns-ws")
+	q.plans("app")
+	next := q.merge()
+	w.linkedRuns(next, forge.Pending, "1 run in progress") // behind the first
+	w.pushRuns("dns-ws@"+tip, "dns-ws@"+next)
+}
+
+func TestLinkTriggers(t *testing.T) {
+	w := newWorld(t, files{"assize.yaml": "", "web/main.tf": `resource "terraform_data" "x" { input = "w1" }`})
+	first := w.Tip()
+	w.Reset("prod", first)
+	w.Tag("v1.0.0", first)
+	w.workspace("patterns", `"working-directory":"web","trigger-patterns":["/shared/**/*.txt"],`+infraRepo)
+	w.workspace("prod", `"working-directory":"web","vcs-repo":{"identifier":"acme/infra","branch":"prod"}`)
+	w.workspace("tags", `"working-directory":"web","speculative-enabled":false,"vcs-repo":{"identifier":"acme/infra","tags-regex":"^v\\d"}`)
+	w.workspace("new", `"working-directory":"web","speculative-enabled":false,`+infraRepo)
+	w.editWorkspace("new", `"queue-all-runs":false`)
+	for _, name := range []string{"patterns", "prod", "tags", "new"} {
+		w.linked(name, first, "")
+	}
+
+	p := &pull{world: w, branch: "change"}
+	p.push(files{"web/main.tf": `resource "terraform_data" "x" { input = "w2" }`})
+	p.number = w.OpenInto("prod", "ann", "change")
+	if body := p.shows("Changes in 1 linked stack"); strings.Contains(body, "without a backend") {
+		t.Errorf("got %s", body)
+	}
+	p.plans("web:prod")
+	w.ok(w.Merge(p.number, "ann"))
+	prod := w.Reset("prod", "prod")
+	w.linkedRuns(prod, forge.Pending, "1 run to confirm")
+
+	// Patterns replace the working directory.
+	w.linked("new", w.Commit("main", files{"web/extra.tf": "# text\n"}), "queue-all-runs is false")
+	shared := w.Commit("main", files{"shared/a/b.txt": "text"})
+	w.linkedRuns(shared, forge.Pending, "1 run to confirm")
+	tagged := w.Commit("release", files{"README.md": "text"})
+	w.Tag("other", shared)
+	w.Tag("v1.1.0", tagged)
+	w.linkedRuns(tagged, forge.Pending, "1 run to confirm")
+	w.pushRuns("prod@"+prod, "patterns@"+shared, "tags@"+tagged)
+
+	w.editWorkspace("prod", `"vcs-repo":{"branch":"gone"}`)
+	w.linked("prod", "", `has no branch "gone"`)
+	w.request(422, "PATCH "+inDefault+"workspaces/prod", document("workspaces", `"trigger-patterns":["[a"]`))
+	w.editWorkspace("prod", `"vcs-repo":null`)
+	w.command("repo unlink --stack prod", 1, "follows no repository")
+}
+
+func TestLinkOfEarlierRelease(t *testing.T) {
+	w := newWorld(t, files{"web/main.tf": `resource "terraform_data" "x" { input = "w1" }`})
+	w.workspace("old", `"working-directory":"web","trigger-prefixes":["shared"]`)
+	w.query(`UPDATE stacks SET settings = settings || '{` + infraRepo + `}' WHERE name = 'old' RETURNING 1`)
+	w.workspace("witness", `"working-directory":"web",`+infraRepo)
+	w.linked("witness", w.Tip(), "")
+
+	// The tfe provider sends the unchanged value with every update.
+	if got := w.editWorkspace("old", `"description":"text",`+infraRepo).warning; !strings.Contains(got, "earlier release") {
+		t.Errorf("got the warning %q", got)
+	}
+	tip := w.Commit("main", files{"web/extra.tf": "# text\n"})
+	w.linkedRuns(tip, forge.Pending, "1 run to confirm")
+	w.linked("old", "", "assize repo link acme/infra --stack old")
+
+	w.command("repo link acme/infra --stack old", 0, "the directory web")
+	w.linked("old", tip, "")
+	next := w.Commit("main", files{"shared/a": "text"})
+	w.linkedRuns(next, forge.Pending, "1 run to confirm")
+	w.pushRuns("witness@"+tip, "old@"+next)
+}
+
+// An administrator of one project must not get the code of another project's repository.
+func TestLinkNeedsAccessToRepository(t *testing.T) {
+	w := newWorld(t, nil)
+	project := ask[v1.Project](w, v1.CreateProject{Organisation: "default", Name: "other"})
+	ask[v1.Stack](w, v1.CreateStack{Organisation: "default", Name: "mine", Project: project.ID})
+	m := ask[v1.Member](w, v1.CreateMember{Organisation: "default", Name: "carl"})
+	ask[v1.Grant](w, v1.GiveGrant{Organisation: "default", Role: "maintainer", Holder: m.User, Project: project.ID})
+	w.server.Token = m.Token
+	w.command("repo link acme/infra --stack mine --directory dns", 0, "no effect yet", "could read")
+	w.command("repo link acme/infra --module vpc/aws", 3)
+	w.command("repo link acme/infra", 1, "exactly one")
+}
+
+func TestLinkedRunWaitsForAgent(t *testing.T) {
+	w := newWorld(t, nil)
+	pool := ask[v1.AgentPool](w, v1.CreateAgentPool{Organisation: "default", Name: "private", AgentPoolScope: v1.AgentPoolScope{AllStacks: true}})
+	w.workspace("dns-ws", `"working-directory":"dns",`+infraRepo)
+	w.editWorkspace("dns-ws", `"execution-mode":"agent","agent-pool-id":"`+pool.ID+`"`)
+	w.open("change", setDNS("d2")).shows("Waiting for an agent", "no agent of pool private is online")
+}

@@ -1,0 +1,362 @@
+package pullrequest
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/repo/git"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/server/control"
+	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/vcs"
+)
+
+const (
+	tagsMax         = 10_000 // that match one link
+	versionsPerPass = 20     // of one module, so that its history does not hold up runs
+)
+
+// A linksRecord is what the subject of a repository's links remembers.
+type linksRecord struct {
+	Digest string        `json:"digest,omitempty"` // that the open pull requests have been told of
+	Next   time.Time     `json:"next,omitzero"`    // when to read the refs again; zero without links
+	Pushes []*linkedPush `json:"pushes,omitempty"` // whose commit status can still change
+}
+
+// reconcileLinks starts the runs and publishes the versions that pushes ask for (docs/vcs.md).
+func (p *pass) reconcileLinks(ctx context.Context) (err error) {
+	s := &p.Linked
+	if p.subject.Hinted || !s.Next.IsZero() && !time.Now().Before(s.Next) {
+		err = p.followLinks(ctx)
+	}
+	if !s.Next.IsZero() {
+		p.after(time.Until(s.Next))
+	}
+	return errors.Join(err, p.publishLinkedPushes(ctx), p.save(ctx))
+}
+
+func (p *pass) followLinks(ctx context.Context) error {
+	links, err := p.readLinks(ctx)
+	if err != nil {
+		return err
+	}
+	if err := p.settleClaims(ctx); err != nil {
+		return err
+	}
+	if len(links) == 0 {
+		p.Linked.Next = time.Time{}
+		return nil
+	}
+	p.Linked.Next = time.Now().Add(p.Poll)
+	f := follower{pass: p, fetched: map[string]string{}, changes: map[[2]string][]string{}}
+	unreachable := p.withRemote(ctx, func(m *mirror, address, branch string) (err error) {
+		p.DefaultBranch = branch
+		f.refs, err = m.ListRefs(ctx, address)
+		return err
+	})
+	for i := range links {
+		failed := unreachable
+		if failed == nil {
+			failed = f.follow(ctx, &links[i])
+		}
+		if failed = f.recordOutcome(ctx, &links[i], failed); failed != nil {
+			err = failed
+		}
+	}
+	return err
+}
+
+// settleClaims takes the linked stacks' directories from the repository's own stacks, and
+// has the open pull requests planned accordingly.
+func (p *pass) settleClaims(ctx context.Context) error {
+	var stacks, directories []string
+	for _, l := range p.linkedStacks() {
+		if l.Rival == "" {
+			stacks, directories = append(stacks, l.Target), append(directories, l.Spec.Directory)
+		}
+	}
+	if len(stacks) > 0 {
+		if err := p.Store.ReleaseToLinks(ctx, p.repository, stacks, directories); err != nil {
+			return err
+		}
+	}
+	if p.linksDigest() == p.Linked.Digest {
+		return nil
+	}
+	open, err := p.Store.KnownPullRequests(ctx, p.repository.ID)
+	if err != nil {
+		return err
+	}
+	for _, pr := range open {
+		if err := p.Store.Hint(ctx, p.repository.ID, forge.Hint{PullRequest: pr.Number}); err != nil {
+			return err
+		}
+	}
+	p.Linked.Digest = p.linksDigest()
+	return nil
+}
+
+// A follower brings links up to date with one reading of a repository's refs.
+type follower struct {
+	*pass
+	refs git.Refs
+
+	// Most links share their commits.
+	fetched  map[string]string      // commits by ref
+	changes  map[[2]string][]string // paths by pair of commits
+	archived string                 // the commit of archive and failure
+	archive  []byte
+	failure  error
+}
+
+func (f *follower) follow(ctx context.Context, l *postgres.VCSLink) error {
+	switch {
+	case l.Obstacle() != "" && l.Progress.Commit == "":
+		return nil
+	case l.Obstacle() != "": // what is pushed meanwhile must not be applied later
+		return f.Store.SaveLinkProgress(ctx, l, vcs.Progress{})
+	case l.Kind() == vcs.Module:
+		return f.followVersions(ctx, l)
+	case l.Spec.TagsRegex != "":
+		if err := f.followTags(ctx, l); err != nil {
+			return err
+		}
+	default:
+		if err := f.followBranch(ctx, l); err != nil {
+			return err
+		}
+	}
+	return f.startPendingRun(ctx, l)
+}
+
+// recordOutcome stores why a link could not be followed, and returns only an error that
+// calls for an early retry.
+func (f *follower) recordOutcome(ctx context.Context, l *postgres.VCSLink, failed error) error {
+	if errors.Is(failed, postgres.ErrLinkChanged) {
+		f.Linked.Next = time.Now()
+		return nil
+	}
+	next := l.Progress
+	next.Error = ""
+	if failed != nil {
+		next.Error = fmt.Sprintf("%.1000s", control.Describe(failed))
+	}
+	if next.Error != l.Progress.Error {
+		if tip := f.refs.Commits[f.branchRef(l)]; failed != nil && l.Progress.Commit != "" && l.Progress.Commit != tip && followsBranch(l) {
+			f.noteLinkedRun(tip, l, linkedRun{Error: next.Error})
+		}
+		if err := f.Store.SaveLinkProgress(ctx, l, next); err != nil && !errors.Is(err, postgres.ErrLinkChanged) {
+			return err
+		}
+	}
+	if failed != nil && control.Retryable(failed) {
+		return failed
+	}
+	return nil
+}
+
+func followsBranch(l *postgres.VCSLink) bool { return l.Kind() == vcs.Stack && l.Spec.TagsRegex == "" }
+
+func (f *follower) branchRef(l *postgres.VCSLink) string {
+	return "refs/heads/" + cmp.Or(l.Spec.Branch, f.DefaultBranch)
+}
+
+// followBranch takes a new tip. The first one that a link sees is no push, so it starts no run.
+func (f *follower) followBranch(ctx context.Context, l *postgres.VCSLink) error {
+	ref, next := f.branchRef(l), l.Progress
+	switch f.refs.Commits[ref] {
+	case "":
+		return problem.New(api.NotFound, "%s has no branch %q", f.repository.Name, shortRef(ref)).WithHint("push it, or choose another with: assize repo link --branch")
+	case next.Commit:
+		return nil
+	}
+	tip, err := f.fetchRef(ctx, ref)
+	if err != nil {
+		return err
+	}
+	first := next.Commit == ""
+	if !first && !f.triggers(ctx, l, tip) {
+		next.Commit = tip
+		return f.Store.SaveLinkProgress(ctx, l, next)
+	}
+	return f.storeCommit(ctx, l, next, ref, !first)
+}
+
+// triggers is true in doubt, as after a force push that has dropped the last commit.
+func (f *follower) triggers(ctx context.Context, l *postgres.VCSLink, tip string) bool {
+	pair := [2]string{l.Progress.Commit, tip}
+	if _, known := f.changes[pair]; !known {
+		err := f.withMirror(ctx, func(m *mirror) error {
+			changed, err := m.ChangedPaths(ctx, pair[0], pair[1])
+			if err == nil {
+				f.changes[pair] = changed
+			}
+			return err
+		})
+		if err != nil {
+			return true
+		}
+	}
+	return pair[0] != tip && l.Spec.Triggers(l.Kind(), f.changes[pair])
+}
+
+// followTags runs the highest of a stack's new tags. Those that precede the link start no run.
+func (f *follower) followTags(ctx context.Context, l *postgres.VCSLink) error {
+	tags, err := l.Spec.MatchTags(f.refs.Tags)
+	if err != nil {
+		return err
+	}
+	fresh, err := unseenTags(l, tags)
+	next, first := l.Progress, l.Progress.Commit == ""
+	switch {
+	case err != nil:
+		return err
+	case len(fresh) > 0:
+		next.Tags = tags
+		return f.storeCommit(ctx, l, next, "refs/tags/"+fresh[len(fresh)-1], !first)
+	case first:
+		return f.followBranch(ctx, l)
+	case len(tags) < len(next.Tags): // a deleted tag counts as new when it is pushed again
+		next.Tags = tags
+		return f.Store.SaveLinkProgress(ctx, l, next)
+	}
+	return nil
+}
+
+func unseenTags(l *postgres.VCSLink, tags []string) ([]string, error) {
+	if len(tags) > tagsMax {
+		return nil, problem.New(api.TooLarge, "%d tags match; the limit is %d", len(tags), tagsMax).WithHint("delete old tags")
+	}
+	seen := map[string]bool{}
+	for _, tag := range l.Progress.Tags {
+		seen[tag] = true
+	}
+	return slices.DeleteFunc(slices.Clone(tags), func(tag string) bool { return seen[tag] }), nil
+}
+
+// followVersions publishes a module's new tags, the highest first. A version never changes.
+func (f *follower) followVersions(ctx context.Context, l *postgres.VCSLink) error {
+	tags := slices.DeleteFunc(slices.Clone(f.refs.Tags), func(tag string) bool { return l.Spec.Version(tag) == "" })
+	if len(tags)+len(l.Progress.Tags) == 0 {
+		return problem.New(api.NotFound, "%s has no version tag", f.repository.Name).WithHint("push a tag such as %sv1.0.0", l.Spec.TagPrefix)
+	}
+	fresh, err := unseenTags(l, tags)
+	if err != nil || len(fresh) == 0 {
+		return err
+	}
+	if len(fresh) > versionsPerPass {
+		fresh, f.Linked.Next = fresh[len(fresh)-versionsPerPass:], time.Now()
+	}
+	for _, tag := range slices.Backward(fresh) {
+		if err := f.publishVersion(ctx, l, tag); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (f *follower) publishVersion(ctx context.Context, l *postgres.VCSLink, tag string) error {
+	version, next := l.Spec.Version(tag), l.Progress
+	next.Tags = append(slices.Clone(next.Tags), tag)
+	existing, err := f.Store.ModuleVersionNames(ctx, l.Target)
+	if err != nil {
+		return err
+	}
+	if slices.Contains(existing, strings.ToLower(version)) {
+		return f.Store.SaveLinkProgress(ctx, l, next)
+	}
+	commit, archive, err := f.archiveRef(ctx, "refs/tags/"+tag)
+	if err == nil {
+		published := next
+		published.Stored = commit
+		err = f.Control.PublishLinkedVersion(ctx, l, published, version, archive)
+	}
+	if err == nil || control.Retryable(err) {
+		return err
+	}
+	// An old tag may lack the directory, and must not block the others.
+	next.Skipped = fmt.Sprintf("tag %s was not published: %.1000s", tag, control.Describe(err))
+	return f.Store.SaveLinkProgress(ctx, l, next)
+}
+
+// storeCommit makes a ref's commit the stack's configuration or the policy set's next version.
+func (f *follower) storeCommit(ctx context.Context, l *postgres.VCSLink, next vcs.Progress, ref string, pushed bool) error {
+	commit, archive, err := f.archiveRef(ctx, ref)
+	if err != nil {
+		return err
+	}
+	next.Commit, next.Stored, next.Skipped, next.Pending = commit, commit, "", nil
+	switch {
+	case l.Kind() == vcs.PolicySet:
+		return f.Control.PublishLinkedVersion(ctx, l, next, "", archive)
+	case pushed && l.TakesRuns:
+		next.Pending = &vcs.PendingRun{Ref: shortRef(ref)}
+	case pushed:
+		next.Skipped = fmt.Sprintf("commit %.8s started no run, because queue-all-runs is false; start the first one with: assize run start %s", commit, l.Name)
+	}
+	return f.Control.StoreLinkedConfiguration(ctx, l, next, archive)
+}
+
+// startPendingRun tries again while runs are paused. Any other refusal is final, so that
+// nothing is applied long after its push.
+func (f *follower) startPendingRun(ctx context.Context, l *postgres.VCSLink) error {
+	next := l.Progress
+	if next.Pending == nil {
+		return nil
+	}
+	x, err := f.Control.CreateRun(ctx, postgres.Server(), l.Target, control.NewRun{Key: "push/" + next.Pending.Configuration,
+		Request: run.Request{Source: run.FromPush, Configuration: next.Pending.Configuration, Commit: next.Stored, Repository: f.repository.ID,
+			Message: fmt.Sprintf("Push to %s of %s", next.Pending.Ref, f.repository.Name)}})
+	switch {
+	case err == nil:
+		f.noteLinkedRun(next.Stored, l, linkedRun{ID: x.ID, URL: f.Control.RunURL(x)})
+	case control.Retryable(err) || errors.Is(err, postgres.ErrRunsPaused):
+		return err
+	default:
+		f.noteLinkedRun(next.Stored, l, linkedRun{Error: control.Describe(err)})
+		next.Skipped = fmt.Sprintf("commit %.8s started no run: %.1000s; then run: assize run start %s", next.Stored, control.Describe(err), l.Name)
+	}
+	next.Pending = nil
+	return f.Store.SaveLinkProgress(ctx, l, next)
+}
+
+func shortRef(ref string) string {
+	return strings.TrimPrefix(strings.TrimPrefix(ref, "refs/heads/"), "refs/tags/")
+}
+
+// fetchRef returns the commit of a branch or tag, which the mirror then has.
+func (f *follower) fetchRef(ctx context.Context, ref string) (string, error) {
+	if commit := f.fetched[ref]; commit != "" {
+		return commit, nil
+	}
+	err := f.withRemote(ctx, func(m *mirror, address, _ string) error {
+		objects, err := m.Fetch(ctx, address, ref)
+		if err == nil {
+			f.fetched[ref], err = m.Peel(ctx, objects[0])
+		}
+		return err
+	})
+	return f.fetched[ref], err
+}
+
+func (f *follower) archiveRef(ctx context.Context, ref string) (commit string, archive []byte, err error) {
+	if commit, err = f.fetchRef(ctx, ref); err != nil {
+		return "", nil, err
+	}
+	if commit != f.archived {
+		f.archived = commit
+		f.failure = f.withMirror(ctx, func(m *mirror) (err error) {
+			f.archive, err = f.archiveCommit(ctx, m, commit)
+			return err
+		})
+	}
+	return commit, f.archive, f.failure
+}

@@ -1,0 +1,207 @@
+package pullrequest
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/server/control"
+	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/vcs"
+)
+
+// linksDigest identifies all that decides which linked stacks a pull request plans. It is
+// "" without any, as in the rollouts of earlier releases.
+func (p *pass) linksDigest() string {
+	var parts []any
+	for _, l := range p.linkedStacks() {
+		parts = append(parts, l.Target, l.Name, l.Spec, l.Speculative, l.AutoApply, l.TakesRuns, l.Obstacle())
+	}
+	if parts == nil {
+		return ""
+	}
+	return digest(p.PullRequest.Base, parts)
+}
+
+func linkKey(l postgres.VCSLink) string {
+	return stack.Key{Path: l.Spec.Directory, Instance: l.Name}.String()
+}
+
+// addLinkedStacks adds a speculative plan for each linked stack that an open pull request
+// triggers (docs/vcs.md#pull-requests).
+func (p *pass) addLinkedStacks(ctx context.Context, r *rollout.Remote) error {
+	r.Links = p.linksDigest()
+	if !p.PullRequest.Open || r.Error != "" || r.Repair {
+		return nil
+	}
+	links, err := p.selectLinks(ctx, r)
+	if err == nil && len(links) > 0 {
+		err = p.withMirror(ctx, func(m *mirror) error { return p.addLinkedMembers(ctx, m, r, links) })
+	}
+	if err != nil && ctx.Err() == nil && !control.Retryable(err) {
+		failRollout(r, p.describeFault(err))
+		return nil
+	}
+	return err
+}
+
+// selectLinks returns the links to plan, and warns about those that cannot be.
+func (p *pass) selectLinks(ctx context.Context, r *rollout.Remote) (selected []postgres.VCSLink, _ error) {
+	links := slices.DeleteFunc(p.linkedStacks(), func(l postgres.VCSLink) bool { return cmp.Or(l.Spec.Branch, p.DefaultBranch) != p.PullRequest.Base })
+	if len(links) == 0 {
+		return nil, nil
+	}
+	changed, known, err := p.readPullRequestPaths(ctx)
+	if err != nil {
+		return nil, err
+	}
+	notes := map[string][]string{}
+	for _, l := range links {
+		requested := p.isRequested(r, l)
+		if !requested && known && !l.Spec.Triggers(vcs.Stack, changed) {
+			continue
+		}
+		r.Warnings = slices.DeleteFunc(r.Warnings, func(w string) bool { return w == claimedWarning(l.Spec.Directory) })
+		if obstacle := l.Obstacle(); obstacle != "" {
+			r.Warnings = append(r.Warnings, l.Name+" is not planned: "+obstacle)
+			continue
+		}
+		if l.Speculative {
+			selected = append(selected, l)
+		} else {
+			notes[noteNoPlans] = append(notes[noteNoPlans], l.Name)
+		}
+		note := mergeNote(l, !known || l.Spec.Triggers(vcs.Stack, changed))
+		notes[note] = append(notes[note], l.Name)
+	}
+	for _, note := range []string{noteNoPlans, noteAutoApply, noteConfirm, noteTags, noteNoRuns, noteUntriggered} {
+		if len(notes[note]) > 0 {
+			r.Warnings = append(r.Warnings, note+": "+stack.Abbreviate(notes[note], 10))
+		}
+	}
+	return selected, nil
+}
+
+// The notes that tell reviewers what a merge does.
+const (
+	noteNoPlans     = "not planned, because speculative-enabled is false"
+	noteAutoApply   = "the merge applies without confirmation"
+	noteConfirm     = "the merge starts a run that waits for confirmation on the server"
+	noteTags        = "a matching tag starts the run, not the merge"
+	noteNoRuns      = "the merge starts no run until one has been started by hand, because queue-all-runs is false"
+	noteUntriggered = "the merge starts no run, because no trigger matches"
+)
+
+func mergeNote(l postgres.VCSLink, triggered bool) string {
+	switch {
+	case l.Spec.TagsRegex != "":
+		return noteTags
+	case !triggered:
+		return noteUntriggered
+	case !l.TakesRuns:
+		return noteNoRuns
+	case l.AutoApply:
+		return noteAutoApply
+	}
+	return noteConfirm
+}
+
+// isRequested reports whether a plan command has named a link, and takes back the scan's
+// warning about that name.
+func (p *pass) isRequested(r *rollout.Remote, l postgres.VCSLink) (requested bool) {
+	for _, pattern := range p.Requested {
+		if pattern == l.Name || matches(pattern, linkKey(l)) {
+			requested = true
+			r.Warnings = slices.DeleteFunc(r.Warnings, func(w string) bool { return w == "no stack matches "+pattern })
+		}
+	}
+	return requested
+}
+
+// readPullRequestPaths returns the paths that the pull request changes. If they are not
+// known, as with unrelated histories, every link is triggered.
+func (p *pass) readPullRequestPaths(ctx context.Context) (changed []string, known bool, err error) {
+	pr := p.PullRequest
+	base := cmp.Or(p.envBranch.Tip, p.tip)
+	if !p.hasApplyBase() {
+		commits, err := p.fetch(ctx, "refs/heads/"+pr.Base)
+		if err != nil {
+			return nil, false, err
+		}
+		base = commits[0]
+	}
+	err = p.withMirror(ctx, func(m *mirror) error {
+		fork, err := m.MergeBase(ctx, base, pr.Head)
+		if err == nil {
+			changed, err = m.ChangedPaths(ctx, fork, pr.Head)
+		}
+		known = err == nil
+		return ctx.Err()
+	})
+	return changed, known, err
+}
+
+func (p *pass) addLinkedMembers(ctx context.Context, m *mirror, r *rollout.Remote, links []postgres.VCSLink) error {
+	switch count := len(r.Members) + len(links); {
+	case p.PullRequest.Fork:
+		return problem.New(api.Refused, forkMessage).WithHint("review it and push it to a branch of this repository")
+	case count > stacksMax:
+		return problem.New(api.TooLarge, "%d stacks are affected; the limit is %d", count, stacksMax).WithHint("split the change")
+	}
+	if err := p.checkoutBase(ctx, m, r.BaseCommit); err != nil {
+		return err
+	}
+	for _, l := range links {
+		// These settings protect secrets from the pull request, whichever stack plans it.
+		trusted, err := m.base.Declared(stack.Key{Path: l.Spec.Directory})
+		if err != nil {
+			return onDefaultBranch(err)
+		}
+		r.Members = append(r.Members, &rollout.Member{SummaryOnly: trusted.PlanOutput == "summary",
+			Requires: rollout.Requirements{PlanApproval: trusted.Requirements.PlanApproval.Value, PlanComment: trusted.Requirements.PlanComment.Value},
+			RolloutStack: v1.RolloutStack{Key: linkKey(l), Stack: l.Target, StackName: l.Name, Status: v1.StackPending, Linked: true,
+				Reasons: []api.Reason{api.ReasonChanged}}})
+	}
+	slices.SortStableFunc(r.Members, func(a, b *rollout.Member) int { return a.Wave - b.Wave })
+	if r.Archive != "" {
+		return nil
+	}
+	data, err := p.archiveCommit(ctx, m, r.Commit)
+	if err == nil {
+		r.Archive, err = p.Control.StoreRolloutInput(ctx, p.repository.Organisation, postgres.KindRunInput, data)
+	}
+	return err
+}
+
+func (p *pass) archiveCommit(ctx context.Context, m *mirror, commit string) ([]byte, error) {
+	snapshot, missing, err := p.snapshot(ctx, m, commit)
+	if err := cmp.Or(err, missing); err != nil {
+		return nil, err
+	}
+	return snapshot.Archive(ctx)
+}
+
+// refuseLinkedApply answers an apply command that selects nothing but linked stacks. Write
+// access to the repository is no permission to apply those.
+func (p *pass) refuseLinkedApply(c command) (refused bool) {
+	r := p.rollout
+	own, _ := choose(r.OwnKeys(), c.Stacks)
+	var linked []string
+	for _, m := range r.Members {
+		named := slices.ContainsFunc(c.Stacks, func(pattern string) bool { return pattern == m.StackName || matches(pattern, m.Key) })
+		if m.Linked && (named || len(c.Stacks) == 0) {
+			linked = append(linked, m.Key)
+		}
+	}
+	if len(own) > 0 || len(linked) == 0 {
+		return false
+	}
+	p.reply("**Apply refused:** linked stacks run after the merge: " + report.StackList(linked) + ".")
+	return true
+}

@@ -1,0 +1,118 @@
+package pullrequest
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/report/page"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+const (
+	runsCheck       = "assize/linked runs" // no named check has a space
+	linkedPushesMax = 50
+	listedRunsMax   = 50
+)
+
+// A linkedPush is a commit that has started runs of linked stacks.
+type linkedPush struct {
+	Commit string               `json:"commit"`
+	Runs   map[string]linkedRun `json:"runs"`             // by the stack's name
+	Status string               `json:"status,omitempty"` // digest of the commit status
+}
+
+// A linkedRun has either an ID or an error.
+type linkedRun struct {
+	ID    string `json:"id,omitempty"`
+	URL   string `json:"url,omitempty"`
+	Error string `json:"error,omitempty"`
+}
+
+func (p *pass) noteLinkedRun(commit string, l *postgres.VCSLink, x linkedRun) {
+	s := &p.Linked
+	i := slices.IndexFunc(s.Pushes, func(push *linkedPush) bool { return push.Commit == commit })
+	switch {
+	case commit == "":
+	case i >= 0:
+		s.Pushes[i].Runs[l.Name] = x
+	default:
+		s.Pushes, _ = limited(slices.Insert(s.Pushes, 0, &linkedPush{Commit: commit, Runs: map[string]linkedRun{l.Name: x}}), linkedPushesMax)
+	}
+}
+
+// publishLinkedPushes writes one status for all runs of a commit, and forgets the commit
+// once they have ended.
+func (p *pass) publishLinkedPushes(ctx context.Context) error {
+	var ids []string
+	for _, push := range p.Linked.Pushes {
+		for _, x := range push.Runs {
+			ids = append(ids, x.ID)
+		}
+	}
+	if len(ids) == 0 {
+		return nil
+	}
+	stages, err := p.Store.RunStages(ctx, ids)
+	if err != nil {
+		return err
+	}
+	p.Linked.Pushes = slices.DeleteFunc(p.Linked.Pushes, func(push *linkedPush) bool {
+		check, ended := push.describe(stages)
+		if written := digest(check.State, check.Title); written != push.Status {
+			if failed := p.client.SetCheck(ctx, push.Commit, check); p.worthRetrying(failed) {
+				err = cmp.Or(err, failed)
+				return false
+			}
+			push.Status = written
+		}
+		return ended
+	})
+	return err
+}
+
+// describe returns the commit status, which links to the run that most needs attention.
+func (push *linkedPush) describe(stages map[string]run.Stage) (c forge.Check, ended bool) {
+	const failed, waiting, running, succeeded = "did not succeed", "to confirm", "in progress", "succeeded"
+	urls, rows := map[string][]string{}, []string{}
+	for _, name := range slices.Sorted(maps.Keys(push.Runs)) {
+		x, outcome := push.Runs[name], running
+		switch stage := stages[x.ID]; {
+		case stage.In(run.StageApplied, run.StageFinished):
+			outcome = succeeded
+		case stage == "" || stage.Final() || stage == run.StageUncertain:
+			outcome = failed
+		case stage.Reviewable():
+			outcome = waiting
+		}
+		urls[outcome] = append(urls[outcome], x.URL)
+		if x.Error != "" {
+			rows = append(rows, "- "+report.Code(name)+": "+report.Code(page.Clip(x.Error, 500)))
+		} else {
+			rows = append(rows, "- "+report.Code(name)+": ["+outcome+"]("+x.URL+")")
+		}
+	}
+	var counts []string
+	for _, outcome := range []string{failed, waiting, running, succeeded} {
+		if n := len(urls[outcome]); n > 0 {
+			counts, c.URL = append(counts, page.Plural(n, "run")+" "+outcome), cmp.Or(c.URL, urls[outcome][0])
+		}
+	}
+	ended = len(urls[waiting])+len(urls[running]) == 0
+	switch {
+	case len(urls[failed]) > 0:
+		c.State = forge.Failure
+	case ended:
+		c.State = forge.Success
+	default:
+		c.State = forge.Pending
+	}
+	rows, _ = limited(rows, listedRunsMax)
+	c.Name, c.Title, c.Summary = runsCheck, strings.Join(counts, ", "), strings.Join(rows, "\n")
+	return c, ended
+}
