@@ -1,7 +1,6 @@
 package postgres
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -134,11 +133,7 @@ func (u *Update) createRun(ctx context.Context, who identity.Principal, stack, i
 	if err != nil {
 		return nil, err
 	}
-	needs := identity.RunPlan
-	if !q.PlanOnly && (q.Commit != "" || q.AutoApply != nil && *q.AutoApply) {
-		needs = identity.RunApply // policies may trust the commit of a tracked run
-	}
-	if err := u.permitRun(ctx, stackCall(who, "run:create", needs, s)); err != nil {
+	if err := u.permitRun(ctx, stackCall(who, "run:create", q.Permission(), s)); err != nil {
 		return nil, err
 	}
 	if r, err := u.loadRun(ctx, who, id); err == nil || problem.Code(err) != api.NotFound {
@@ -183,38 +178,23 @@ func (u *Update) newRun(ctx context.Context, who identity.Principal, s Stack, id
 	if err != nil {
 		return nil, err
 	}
-	var archive, uploader string
-	var membership *run.Membership
-	if from == nil {
-		archive, uploader, err = u.selectConfiguration(ctx, s, &q)
-	} else {
-		archive, membership, settings.WorkingDirectory = from.Archive, &from.Membership, from.Directory
-		if settings.Tool != "" && from.Tool.Name != "" && settings.Tool != from.Tool.Name {
-			settings.TerraformVersion = "latest" // the stored version is the other tool's
-		}
-		settings.VersionFromInit = settings.VersionFromInit && from.Tool.Version == ""
-		settings.Tool, settings.TerraformVersion = cmp.Or(from.Tool.Name, settings.Tool), cmp.Or(from.Tool.Version, settings.TerraformVersion)
+	c := run.Creation{ID: id, Request: q, By: run.Actor{Principal: who, At: u.at}, Settings: settings,
+		Subject: api.InputSubject{ID: s.ID, Metadata: map[string]string{}}}
+	for _, tag := range slices.Concat(s.Above.Tags, s.Tags) {
+		c.Subject.Metadata[tag.Key] = tag.Value
 	}
-	if err := cmp.Or(err, settings.Admit(q)); err != nil {
+	if from != nil {
+		c.Archive, c.Rollout, c.Settings = from.Archive, &from.Membership, settings.ForRollout(from.Directory, from.Tool)
+	} else if c.Archive, c.Uploader, err = u.selectConfiguration(ctx, s, &c.Request); err != nil {
 		return nil, err
 	}
-	r := &Run{Remote: run.NewRemote(id, q, run.Actor{Principal: who, At: u.at}), Stack: s}
-	r.Rollout = membership
+	r := &Run{Stack: s}
 	if r.grants, err = u.grantsOf(ctx, who); err != nil {
 		return nil, err
 	}
-	// The server vouches only for a configuration that an earlier run has had accepted.
-	r.CreatorMayApply = r.May(identity.RunApply) || who.Kind == identity.Server && uploader == ""
-	r.AutoApply = r.CreatorMayApply && settings.AutoApplies(q)
-	r.Authors, r.Files[run.FileConfiguration] = append(r.Authors, uploader), archive
-	r.Tool = api.Tool{Name: settings.Tool, Version: cmp.Or(q.ToolVersion, settings.TerraformVersion)}
-	r.ToolVersionIsDefault = settings.VersionFromInit && q.ToolVersion == ""
-	subject := api.InputSubject{ID: s.ID, Metadata: map[string]string{}}
-	for _, tag := range slices.Concat(s.Above.Tags, s.Tags) {
-		subject.Metadata[tag.Key] = tag.Value
-	}
-	r.Provenance = q.Provenance(settings.Directory(), subject)
-	return r, nil
+	c.MayApply = r.May(identity.RunApply)
+	r.Remote, err = run.Create(c)
+	return r, err
 }
 
 const activeRunsMax = 200 // per stack

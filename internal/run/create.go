@@ -1,0 +1,60 @@
+package run
+
+import (
+	"cmp"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/identity"
+)
+
+// Permission returns what a principal needs to start the run.
+func (q Request) Permission() identity.Permission {
+	if !q.PlanOnly && (q.Commit != "" || q.AutoApply != nil && *q.AutoApply) {
+		return identity.RunApply // policies may trust the commit of a tracked run
+	}
+	return identity.RunPlan
+}
+
+// ForRollout returns the settings with the directory and the tool that a repository gives a stack.
+func (s Settings) ForRollout(directory string, tool api.Tool) Settings {
+	if s.Tool != "" && tool.Name != "" && s.Tool != tool.Name {
+		s.TerraformVersion = "latest" // the stored version is the other tool's
+	}
+	s.WorkingDirectory = directory
+	s.VersionFromInit = s.VersionFromInit && tool.Version == ""
+	s.Tool, s.TerraformVersion = cmp.Or(tool.Name, s.Tool), cmp.Or(tool.Version, s.TerraformVersion)
+	return s
+}
+
+// A Creation holds the facts from which a remote run is created.
+type Creation struct {
+	ID       string
+	Request  Request
+	By       Actor
+	MayApply bool // By has run:apply on the stack
+	Settings Settings
+	Subject  api.InputSubject
+	Rollout  *Membership
+
+	Archive  string // digest of the configuration
+	Uploader string // ID; "" if it comes from a repository or an accepted run
+}
+
+// Create returns a queued run, or an error if the stack does not accept the request.
+func Create(c Creation) (Remote, error) {
+	q, s := c.Request, c.Settings
+	if err := s.Admit(q); err != nil {
+		return Remote{}, err
+	}
+	r := NewRemote(c.ID, q, c.By)
+	r.Rollout = c.Rollout
+	// The server does not vouch for an upload that nobody has reviewed.
+	r.CreatorMayApply = c.MayApply || c.By.Kind == identity.Server && c.Uploader == ""
+	r.AutoApply = r.CreatorMayApply && s.AutoApplies(q)
+	r.Authors = append(r.Authors, c.Uploader)
+	r.Files[FileConfiguration] = c.Archive
+	r.Tool = api.Tool{Name: s.Tool, Version: cmp.Or(q.ToolVersion, s.TerraformVersion)}
+	r.ToolVersionIsDefault = s.VersionFromInit && q.ToolVersion == ""
+	r.Provenance = q.Provenance(s.Directory(), c.Subject)
+	return r, nil
+}
