@@ -25,6 +25,7 @@ archives:
     files:
       - LICENSE
       - README.md
+      - { src: deploy/apparmor/assize, dst: deploy/apparmor/assize }
       - { src: .release/completions/*, dst: completions }
       - { src: .release/man/*, dst: man }
 
@@ -39,13 +40,14 @@ nfpms:
     recommends: [git, ca-certificates]
     overrides:
       deb: { suggests: [postgresql] }
-      rpm: { suggests: [postgresql-server] }
+      rpm: { suggests: ["postgresql-server >= 15"] }
     scripts:
       postinstall: deploy/systemd/postinstall.sh
       preremove: deploy/systemd/preremove.sh
     contents:
       - { src: deploy/systemd/*.service, dst: /usr/lib/systemd/system/ }
       - { src: deploy/systemd/sysusers.conf, dst: /usr/lib/sysusers.d/assize.conf }
+      - { src: deploy/apparmor/assize, dst: /usr/share/assize/apparmor/assize }
       - { src: deploy/systemd/*.env, dst: /etc/assize/, type: config|noreplace, file_info: { mode: 0600 } }
       - { src: .release/man/*, dst: /usr/share/man/man1/ }
       - { src: .release/completions/assize.bash, dst: /usr/share/bash-completion/completions/assize }

@@ -100,6 +100,9 @@ func serve() (err error) {
 	if j.work, err = syscall.Getwd(); err != nil {
 		return err
 	}
+	if err := j.trustBundle(); err != nil {
+		return err
+	}
 	return j.run()
 }
 
@@ -177,6 +180,8 @@ func (j *job) execute(ctx context.Context) error {
 // classify returns the outcome of a phase and the error to report.
 func (j *job) classify(err, interruption error) (run.Outcome, error) {
 	switch {
+	case isDiskError(interruption) && !j.granted && !errors.Is(err, tofu.ErrLockLeft): // the sandbox may have removed files of the plan
+		return run.OutcomeFailed, interruption
 	case err == nil:
 		return run.OutcomeSucceeded, nil
 	case errors.As(err, new(uncertainError)):

@@ -1,7 +1,6 @@
 package agent
 
 import (
-	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -10,6 +9,8 @@ import (
 	"github.com/assize-iac/assize/internal/attempt"
 	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/tofu"
 )
 
 // reserved matches the environment variables that would change the tool's backend,
@@ -26,11 +27,15 @@ func (j *job) ignores(name string) bool {
 	return ignored
 }
 
-// setEnvironment combines the sandbox's environment, the run's and the runner's own.
+// setEnvironment combines the sandbox's environment, the operator's, the run's and the runner's own.
 // The last entry of a name wins.
 func (j *job) setEnvironment() error {
 	tool := &j.session.Tool
-	tool.Env = tool.Environ()
+	tool.Env = append(tool.Environ(), j.boot.Env...)
+	if len(j.boot.Env) > 0 {
+		exposed := runner.Stack{Session: tofu.Session{Tool: tofu.Tool{Env: j.boot.Env}}}
+		j.redact(exposed.Secrets())
+	}
 	for _, v := range j.Inputs.Variables {
 		switch {
 		case !v.Env:
@@ -41,12 +46,12 @@ func (j *job) setEnvironment() error {
 		}
 	}
 	home := filepath.Join(j.work, "home")
-	certificates, config := filepath.Join(home, "certs"), filepath.Join(home, ".terraformrc")
+	config := filepath.Join(home, ".terraformrc")
 	tool.Env = append(tool.Env, "TF_CLI_CONFIG_FILE="+config, "TF_DATA_DIR=", "CHECKPOINT_DISABLE=1", "TF_INPUT=0", "GIT_TERMINAL_PROMPT=0")
 	if j.host == nil {
 		tool.Env = append(tool.Env, "HOME="+home)
 	}
-	if err := os.MkdirAll(certificates, 0o700); err != nil {
+	if err := os.MkdirAll(home, 0o700); err != nil {
 		return err
 	}
 	if j.Phase == run.PhasePolicy {
@@ -56,10 +61,13 @@ func (j *job) setEnvironment() error {
 	if err != nil {
 		return err
 	}
-	tool.Env = append(tool.Env, search)
+	trust, err := j.certificateEnvironment()
+	if err != nil {
+		return err
+	}
+	tool.Env = append(append(tool.Env, search), trust...)
 	host, id := j.server.url.Host, strings.Replace(j.Run, "_", "-", 1) // as /api/v2 writes it
 	tool.Env = append(tool.Env,
-		"SSL_CERT_DIR="+strings.TrimSuffix(certificates+":"+os.Getenv("SSL_CERT_DIR"), ":"), // the system's bundle file still applies
 		"TF_TOKEN_"+strings.NewReplacer(".", "_", "-", "__").Replace(host)+"="+j.server.toolToken,
 		"TF_FORCE_LOCAL_BACKEND=1")
 	if j.Repository == nil {
@@ -72,8 +80,10 @@ func (j *job) setEnvironment() error {
 	// With TFC_RUN_ID set, the tools reject import blocks below this version.
 	tool.Env = append(tool.Env, "TFC_AGENT_VERSION=1.10.0")
 	own, err := j.hostCLIConfig()
-	return cmp.Or(err, os.WriteFile(config, []byte(own+j.cliConfig()), 0o600),
-		os.WriteFile(filepath.Join(certificates, "server.pem"), []byte(j.boot.CA), 0o600))
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(config, []byte(own+j.cliConfig()), 0o600)
 }
 
 // cliConfig repeats the token because a shell drops a TF_TOKEN_ name that has a port.

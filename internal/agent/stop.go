@@ -21,6 +21,7 @@ func (j *job) watch() context.Context {
 	if !signal.Ignored(syscall.SIGHUP) {
 		signal.Notify(signals, syscall.SIGHUP)
 	}
+	j.watchDisk(interrupt)
 	j.session.Kill = j.killAfter(ctx)
 	go func() {
 		<-signals

@@ -63,6 +63,8 @@ type Bootstrap struct {
 	ProviderCache  string `json:"provider_cache"`          // read-only directory, or ""
 	ProviderHost   string `json:"provider_host,omitempty"` // the executor's auto, on or off
 	StopReason     string `json:"stop_reason"`             // explains a SIGTERM, or ""
+
+	Env []string `json:"env,omitempty"` // the operator's NAME=VALUE entries for plans and applies
 }
 
 // A Session exchanges the bootstrap token for two tokens that the runner generates, so

@@ -22,11 +22,12 @@ func newDoctorCmd(g *Globals) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "doctor",
 		Short: "Check the installation and suggest fixes",
-		Long: `Check OpenTofu or Terraform, Git, sandbox support, Postgres and the server
-connection. Connections time out after 20 seconds. Exit with 1 if a check fails.
+		Long: `Check OpenTofu or Terraform, Git, sandbox support, disk space, certificate
+authorities, the proxy, Postgres and the server connection. Connections time out
+after 20 seconds. Exit with 1 if a check fails.
 
-Local plans and applies need neither a sandbox nor Postgres, so those problems
-are warnings. On a server, use --strict with the server's user and environment.`,
+Problems that mainly affect servers and agents are warnings. On those machines,
+use --strict with the service's user and environment.`,
 		Example: `  assize doctor
   assize doctor --strict --json`,
 		Args: cobra.NoArgs,
@@ -64,6 +65,7 @@ func runChecks(ctx context.Context, r *remote) []doctor.Result {
 		return result
 	}
 	return []doctor.Result{run("tool", doctor.Tool), run("git", doctor.Git), run("sandbox", doctor.Sandbox),
+		run("disk", doctor.Disk), run("ca", doctor.Certificates), run("proxy", doctor.Proxy),
 		run("postgres", doctor.Postgres), run("server", r.checkConnection)}
 }
 

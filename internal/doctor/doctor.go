@@ -9,14 +9,12 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"runtime"
 	"strings"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/local"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
-	"github.com/assize-iac/assize/internal/sandbox"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/server/postgres/cluster"
 	"github.com/assize-iac/assize/internal/tofu"
@@ -77,22 +75,6 @@ func Git(ctx context.Context) Result {
 		return FromError(Failed, fmt.Errorf("%.80q is not supported", version), fix)
 	}
 	return Result{Status: OK, Detail: version}
-}
-
-// Sandbox starts an empty sandbox as the current user.
-func Sandbox(ctx context.Context) Result {
-	if runtime.GOOS != "linux" {
-		return Result{Status: Warning, Detail: "sandboxes need Linux", Fix: "run servers and agents on Linux"}
-	}
-	dir, err := os.MkdirTemp("", "assize-doctor-")
-	if err != nil {
-		return FromError(Warning, err, "set TMPDIR to a writable directory")
-	}
-	defer os.RemoveAll(dir)
-	if err := sandbox.New(sandbox.Options{Dir: dir}).Check(ctx); err != nil {
-		return FromError(Warning, err, "allow user namespaces; see docs/sandbox.md#requirements")
-	}
-	return Result{Status: OK, Detail: "started a sandbox"}
 }
 
 // Postgres reads the schema version at DATABASE_URL, or else finds the programs for the

@@ -21,11 +21,11 @@ func parse(t *testing.T, text string) Rules {
 }
 
 func TestParse(t *testing.T) {
-	got := fmt.Sprint(parse(t, " Git.Internal.:22, 10.1.2.3/16,[::1]:80,\nfd00::/8,"))
-	if want := "{[git.internal:22 [::1]:80] [10.1.0.0/16 fd00::/8]}"; got != want {
+	got := fmt.Sprint(parse(t, " Git.Internal.:22, 10.1.2.3/16,[::1]:80,\nfd00::/8,*.A.com:443,*:80"))
+	if want := "{[git.internal:22 [::1]:80] [10.1.0.0/16 fd00::/8] [*.a.com:443 *:80]}"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
-	for _, text := range []string{"host", "10.0.0.1", ":80", "a:0", "a:65536", "a:ssh", "*.a:1", "http://a:1", "10.0.0.0/33", "a:1 b:2", strings.Repeat("a:1,", 201)} {
+	for _, text := range []string{"host", "10.0.0.1", ":80", "a:0", "a:65536", "a:ssh", "*a:1", "a.*:1", "*.a", "http://a:1", "10.0.0.0/33", "a:1 b:2", strings.Repeat("a:1,", 201)} {
 		if _, err := Parse(text); err == nil {
 			t.Errorf("%q was accepted", text)
 		}
@@ -70,6 +70,19 @@ func TestClient(t *testing.T) {
 		}
 		if !errors.Is(err, c.want) {
 			t.Errorf("%+v: %v", c, err)
+		}
+	}
+}
+
+func TestWildcardsCoverOnlyQualifiedNames(t *testing.T) {
+	rules := parse(t, "*:443,*.example.com:80")
+	for address, want := range map[string]bool{
+		"sts.amazonaws.com:443": true, "a.b.example.com:80": true,
+		"sts.amazonaws.com:80": false, "badexample.com:80": false, "intranet:443": false, "10.0.0.1:443": false, "10.0x1:443": false, "[fd00::a]:443": false, "[fe80::1%a.b]:443": false,
+	} {
+		target, err := ParseEndpoint(address)
+		if err != nil || rules.leavesToProxy(target) != want {
+			t.Errorf("%s: want %t (%v)", address, want, err)
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"context"
 	"crypto/tls"
 	"encoding/base64"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -17,6 +18,15 @@ import (
 
 	"golang.org/x/net/http/httpproxy"
 )
+
+// ErrUnresolved is wrapped by the error for a proxied name whose addresses cannot be checked.
+var ErrUnresolved = errors.New("this host cannot resolve the name")
+
+// HasProxy reports whether the environment names a proxy.
+func HasProxy() bool {
+	config := httpproxy.FromEnvironment()
+	return config.HTTPProxy != "" || config.HTTPSProxy != ""
+}
 
 // Client returns an HTTP client that enforces the rules, on redirects too. It uses the
 // proxy in the environment, if any, and times out after 30 seconds.
@@ -80,6 +90,9 @@ func requestTunnel(conn net.Conn, user *url.Userinfo, address string) error {
 	if err != nil {
 		return err
 	}
+	if resp.StatusCode == http.StatusProxyAuthRequired {
+		return fmt.Errorf("CONNECT %s: status 407; HTTPS_PROXY needs a user and password that the proxy accepts with Basic authentication", address)
+	}
 	if resp.StatusCode != http.StatusOK {
 		return fmt.Errorf("CONNECT %s: status %d", address, resp.StatusCode)
 	}
@@ -97,12 +110,12 @@ func (r Rules) proxyFor(ctx context.Context, u *url.URL) (*url.URL, error) {
 	if err != nil {
 		return nil, err
 	}
-	if slices.Contains(r.Endpoints, target) {
+	if slices.Contains(r.Endpoints, target) || r.leavesToProxy(target) {
 		return proxy, nil
 	}
 	addrs, err := net.DefaultResolver.LookupNetIP(ctx, "ip", target.Host)
 	if err != nil {
-		return nil, fmt.Errorf("%w; if only the proxy can resolve it, ask the operator to add %s to --allow-network", err, target)
+		return nil, fmt.Errorf("%w: %w; if only the proxy can, ask the operator to add %s or *:%d to --allow-network", ErrUnresolved, err, target, target.Port)
 	}
 	for _, addr := range addrs {
 		if err := r.check(ctx, target, addr); err != nil {

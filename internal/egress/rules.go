@@ -19,6 +19,9 @@ const maxRules = 200
 type Rules struct {
 	Endpoints []Endpoint
 	Networks  []netip.Prefix
+	// Proxied lists names that go to the operator's proxy without being resolved here.
+	// Each host is "*" or starts with "*.".
+	Proxied []Endpoint
 }
 
 // An Endpoint is one port of a lower-case host name or canonical IP address.
@@ -48,7 +51,7 @@ func ParseEndpoint(text string) (Endpoint, error) {
 	return Endpoint{host, uint16(port)}, nil
 }
 
-// Parse parses a comma-separated list of host:port pairs and CIDR ranges.
+// Parse parses a comma-separated list of host:port pairs, wildcard names and CIDR ranges.
 func Parse(text string) (Rules, error) {
 	var r Rules
 	for item := range strings.SplitSeq(text, ",") {
@@ -59,14 +62,37 @@ func Parse(text string) (Rules, error) {
 			r.Networks = append(r.Networks, prefix.Masked())
 		} else if endpoint, err := ParseEndpoint(item); err == nil {
 			r.Endpoints = append(r.Endpoints, endpoint)
+		} else if pattern, ok := parseWildcard(item); ok {
+			r.Proxied = append(r.Proxied, pattern)
 		} else {
-			return Rules{}, fmt.Errorf("invalid network rule %q: must be host:port (git.internal:22) or a CIDR range (10.1.0.0/16)", item)
+			return Rules{}, fmt.Errorf("invalid network rule %q: must be host:port (git.internal:22), a CIDR range (10.1.0.0/16) or, with a proxy, *.DOMAIN:port", item)
 		}
 	}
-	if n := len(r.Networks) + len(r.Endpoints); n > maxRules {
+	if n := len(r.Networks) + len(r.Endpoints) + len(r.Proxied); n > maxRules {
 		return Rules{}, fmt.Errorf("%d network rules exceed the limit of %d: combine them into CIDR ranges", n, maxRules)
 	}
 	return r, nil
+}
+
+func parseWildcard(text string) (Endpoint, bool) {
+	if !strings.HasPrefix(text, "*.") && !strings.HasPrefix(text, "*:") {
+		return Endpoint{}, false
+	}
+	e, err := ParseEndpoint("x" + text[1:])
+	if err != nil {
+		return Endpoint{}, false
+	}
+	return Endpoint{"*" + e.Host[1:], e.Port}, true
+}
+
+// qualifiedName excludes short names and every spelling of an address, such as 0x7f.1.
+var qualifiedName = lazy.Regexp(`^[a-z0-9_.-]+\.[a-z][a-z0-9-]*$`)
+
+// leavesToProxy reports whether a wildcard rule covers target.
+func (r Rules) leavesToProxy(target Endpoint) bool {
+	return qualifiedName().MatchString(target.Host) && slices.ContainsFunc(r.Proxied, func(e Endpoint) bool {
+		return e.Port == target.Port && strings.HasSuffix(target.Host, e.Host[1:])
+	})
 }
 
 // AllowsAllPorts reports whether a CIDR rule covers addr.

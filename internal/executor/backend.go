@@ -37,6 +37,12 @@ type Interrupter interface {
 	Interrupt(ctx context.Context, s Sandbox) error
 }
 
+// A DiskChecker is a [Backend] whose sandboxes use this machine's disk.
+type DiskChecker interface {
+	// CheckDisk returns an error while there is too little space for another sandbox.
+	CheckDisk() error
+}
+
 // A Sandbox identifies the sandbox of one attempt.
 type Sandbox struct {
 	Attempt      string    `json:"attempt"`

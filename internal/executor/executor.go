@@ -42,6 +42,7 @@ type Executor struct {
 	EndsSandboxes bool
 
 	token             identity.Token // for the next claim
+	diskLow           bool
 	known             []attempt.Progress
 	tasks             map[string]*task // by attempt
 	working, creating sync.WaitGroup
@@ -80,7 +81,8 @@ func (e *Executor) serve(ctx, claiming context.Context) error {
 		if draining {
 			active = ctx
 		}
-		err := e.poll(active, attempt.Poll{Draining: draining, NoWait: !connected || draining && e.idle()})
+		paused := e.lacksDisk() // then short polls notice free space soon
+		err := e.poll(active, attempt.Poll{Draining: draining || paused, NoWait: !connected || paused || draining && e.idle()})
 		switch {
 		case draining && e.idle():
 			return nil
@@ -89,6 +91,9 @@ func (e *Executor) serve(ctx, claiming context.Context) error {
 				e.Log.Info("agent connected", "name", e.Worker.Name, "server", e.Bootstrap.Server, "capacity", e.Worker.Capacity)
 			}
 			connected, renewed, failure = true, time.Now(), ""
+			if paused {
+				Sleep(active, time.Second)
+			}
 		case active.Err() != nil:
 		case e.Worker.Name != "" && slices.Contains([]api.Code{api.Unauthenticated, api.Refused}, problem.Code(err)):
 			return err
@@ -105,6 +110,22 @@ func (e *Executor) serve(ctx, claiming context.Context) error {
 		}
 	}
 	return nil
+}
+
+// lacksDisk reports whether new attempts must wait for disk space, and logs each change.
+func (e *Executor) lacksDisk() bool {
+	backend, ok := e.Backend.(DiskChecker)
+	if !ok {
+		return false
+	}
+	err := backend.CheckDisk()
+	if err != nil && !e.diskLow {
+		e.Log.Warn("no sandbox starts until disk space is freed", "error", err)
+	} else if err == nil && e.diskLow {
+		e.Log.Info("sandboxes start again")
+	}
+	e.diskLow = err != nil
+	return e.diskLow
 }
 
 func (e *Executor) idle() bool {

@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -54,7 +55,7 @@ func (b *backend) Delete(_ context.Context, s executor.Sandbox) error {
 }
 
 // run starts an executor with two slots.
-func (f *fixture) run(q executor.Queue, b *backend, shared bool) (stop func()) {
+func (f *fixture) run(q executor.Queue, b executor.Backend, shared bool) (stop func()) {
 	e := executor.Executor{Queue: q, Backend: b, Shared: shared, Worker: worker("one", "host"), Bootstrap: attempt.Bootstrap{Server: f.server.URL}, Log: slog.New(slog.DiscardHandler)}
 	e.Worker.Capacity = 2
 	ctx, cancel := context.WithCancel(f.t.Context())
@@ -121,4 +122,31 @@ func TestDeletedRunStopsBeforeItsSandboxIsDeleted(t *testing.T) {
 	case <-time.After(time.Minute):
 		t.Error("the executor did not wait for the runner to exit")
 	}
+}
+
+// A fullBackend counts the checks of its disk.
+type fullBackend struct {
+	*backend
+	freed  atomic.Bool
+	checks atomic.Int32
+}
+
+func (b *fullBackend) CheckDisk() error {
+	if b.checks.Add(1); b.freed.Load() {
+		return nil
+	}
+	return errors.New("the disk is full")
+}
+
+func TestAgentWaitsForDiskSpace(t *testing.T) {
+	f, b := newFixture(t), &fullBackend{backend: &backend{}}
+	pool := f.usePool("pool")
+	r := f.start()
+	r.Await("an attempt", func() bool { return len(r.Attempts()) > 0 })
+	f.run(pool, b, false)
+	if r.Await("a complete poll", func() bool { return b.checks.Load() > 1 }); r.Attempts()[0].Started != nil {
+		t.Fatalf("started on a full disk: %+v", r.Attempts())
+	}
+	b.freed.Store(true)
+	created(r)
 }

@@ -102,8 +102,11 @@ func (l *Local) installTool(ctx context.Context, s Sandbox, needs attempt.Requir
 // Wait returns once the sandbox is not running.
 func (l *Local) Wait(ctx context.Context, s Sandbox) (Exit, error) {
 	status, err := l.Sandboxes.Wait(ctx, s.Attempt)
-	return Exit{Reason: status.Reason, Permanent: status.OutOfMemory}, err
+	return Exit{Reason: status.Reason, Permanent: status.OutOfMemory || status.OutOfDisk}, err
 }
+
+// CheckDisk implements [DiskChecker].
+func (l *Local) CheckDisk() error { return l.Sandboxes.CheckDisk() }
 
 // Interrupt implements [Interrupter].
 func (l *Local) Interrupt(ctx context.Context, s Sandbox) error {

@@ -99,6 +99,9 @@ func (e *Executor) launch(ctx context.Context, t *task, token identity.Token) bo
 
 func (e *Executor) create(ctx context.Context, t *task, token identity.Token) error {
 	boot := e.Bootstrap
+	if t.Phase == run.PhasePolicy {
+		boot.Env = nil
+	}
 	switch boot.Token = token.Reveal(); {
 	case ctx.Err() != nil:
 		return ctx.Err()

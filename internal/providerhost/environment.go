@@ -46,6 +46,7 @@ func significantVariables(environ []string) (parts []string) {
 // setByRunner matches the variables that every sandbox or remote run gets, whatever its
 // stack, and that differ between its phases.
 var setByRunner = lazy.Regexp(`^((HOME|PATH|TMPDIR|USER|SSL_CERT_(FILE|DIR)|(?i:(https?|no)_proxy)|CHECKPOINT_DISABLE|GIT_TERMINAL_PROMPT|TFE_(RUN_ID|PARALLELISM))=|` +
+	`(GIT_SSL_CAINFO|(CURL|REQUESTS)_CA_BUNDLE|CLOUDSDK_CORE_CUSTOM_CA_CERTS_FILE|NODE_EXTRA_CA_CERTS)=|` +
 	`TF_(CLI_CONFIG_FILE|INPUT|IN_AUTOMATION|FORCE_LOCAL_BACKEND|CLOUD_HOSTNAME)=|TF_TOKEN_|TFC_)`)
 
 // awsOffline keeps the AWS SDK from looking for real credentials or endpoints.
@@ -58,7 +59,7 @@ var cloudVariables = slices.Concat(awsOffline, []string{
 	"AWS_ROLE_ARN=placeholder", "AWS_ROLE_SESSION_NAME=placeholder", "AWS_WEB_IDENTITY_TOKEN_FILE=/dev/null",
 	"AWS_CONFIG_FILE=/dev/null", "AWS_SHARED_CREDENTIALS_FILE=/dev/null",
 	"ARM_CLIENT_ID=placeholder", "ARM_CLIENT_SECRET=placeholder", "ARM_SUBSCRIPTION_ID=placeholder", "ARM_TENANT_ID=placeholder",
-	"ARM_USE_OIDC=true", "ARM_OIDC_TOKEN_FILE_PATH=/dev/null",
+	"ARM_USE_OIDC=true", "ARM_CLIENT_ID_FILE_PATH=/dev/null", "ARM_OIDC_TOKEN_FILE_PATH=/dev/null",
 	"AZURE_CLIENT_ID=placeholder", "AZURE_TENANT_ID=placeholder", "AZURE_FEDERATED_TOKEN_FILE=/dev/null",
 	"GOOGLE_CREDENTIALS=/dev/null", "GOOGLE_APPLICATION_CREDENTIALS=/dev/null", "GOOGLE_OAUTH_ACCESS_TOKEN=placeholder",
 	"GOOGLE_PROJECT=placeholder", "GOOGLE_REGION=us-central1", "GOOGLE_ZONE=us-central1-a",

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net"
 	"os/exec"
+	"sync/atomic"
 	"syscall"
 
 	"golang.org/x/sys/unix"
@@ -15,7 +16,7 @@ func addNamespaces(*syscall.SysProcAttr) {}
 
 func relayNetwork(config, *net.UnixConn) error { return nil }
 
-func startConfined(config, *exec.Cmd) error {
+func startConfined(config, *exec.Cmd, *atomic.Int32) error {
 	return errors.New("macOS has no namespaces: run the server on Linux, or pass --unconfined-runs, which lets runs read its data")
 }
 

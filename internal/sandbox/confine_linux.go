@@ -7,9 +7,12 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strconv"
+	"sync/atomic"
 	"syscall"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/assize-iac/assize/internal/machine"
 )
 
 // nobody is the command's user and group ID. On the host it is the server's user, unless
@@ -26,11 +29,12 @@ func addNamespaces(attr *syscall.SysProcAttr) {
 	}
 	attr.UidMappings = []syscall.SysProcIDMap{{ContainerID: nobody, HostID: os.Geteuid(), Size: 1}}
 	attr.GidMappings = []syscall.SysProcIDMap{{ContainerID: nobody, HostID: os.Getegid(), Size: 1}}
-	attr.AmbientCaps = []uintptr{unix.CAP_SYS_ADMIN, unix.CAP_SYS_RESOURCE, unix.CAP_NET_ADMIN, unix.CAP_NET_BIND_SERVICE}
+	// CAP_DAC_OVERRIDE lets init measure directories that the command has made unreadable.
+	attr.AmbientCaps = []uintptr{unix.CAP_DAC_OVERRIDE, unix.CAP_SYS_ADMIN, unix.CAP_SYS_RESOURCE, unix.CAP_NET_ADMIN, unix.CAP_NET_BIND_SERVICE}
 }
 
 // startConfined sets up init's namespaces and starts cmd in them without privileges.
-func startConfined(cfg config, cmd *exec.Cmd) error {
+func startConfined(cfg config, cmd *exec.Cmd, breach *atomic.Int32) error {
 	if os.Getpid() != 1 {
 		return fmt.Errorf("%s is for internal use", argument)
 	}
@@ -42,10 +46,18 @@ func startConfined(cfg config, cmd *exec.Cmd) error {
 	}
 	cmd.Path, cmd.Dir = filepath.Join(binDir, filepath.Base(cfg.Executable)), WorkDir
 	cmd.Args[0] = cmd.Path
+	hostDir, err := openHostDirectory(cfg.Path)
+	if err != nil {
+		return err
+	}
 	if err := setUpFiles(cfg, cmd.Path); err != nil {
 		return err
 	}
-	if err := dropPrivileges(); err != nil {
+	denied, err := restrictCPUs(cfg)
+	if err != nil {
+		return fmt.Errorf("limit the CPUs: %w", err)
+	}
+	if err := dropPrivileges(denied); err != nil {
 		return fmt.Errorf("drop privileges: %w. %s", err, setupHint)
 	}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
@@ -55,18 +67,55 @@ func startConfined(cfg config, cmd *exec.Cmd) error {
 	if err := cmd.Start(); err != nil {
 		return err
 	}
-	// The kernel counts processes per user namespace. Init stays exempt, because Go crashes
-	// if it cannot start a thread. The command gets its input only after this.
-	var limit unix.Rlimit
-	if err := unix.Getrlimit(unix.RLIMIT_NPROC, &limit); err != nil {
+	return enforceLimits(cfg, &diskWatch{dir: hostDir, limit: cfg.Disk, command: cmd.Process.Pid, breach: breach})
+}
+
+// enforceLimits applies to the command, which gets its input only afterwards. Init stays
+// exempt, because Go crashes if it cannot start a thread.
+func enforceLimits(cfg config, watch *diskWatch) error {
+	// The kernel counts processes per user namespace.
+	if err := lowerLimit(watch.command, unix.RLIMIT_NPROC, uint64(cfg.Processes)); err != nil {
 		return err
 	}
-	n := min(limit.Max, uint64(cfg.Processes))
-	return os.NewSyscallError("prlimit", unix.Prlimit(cmd.Process.Pid, unix.RLIMIT_NPROC, &unix.Rlimit{Cur: n, Max: n}, nil))
+	if err := lowerLimit(watch.command, unix.RLIMIT_FSIZE, uint64(cfg.Disk)); err != nil {
+		return err
+	}
+	disk, err := machine.StatDisk(WorkDir)
+	if err != nil {
+		return fmt.Errorf("read the free disk space: %w", err)
+	}
+	watch.reserve = disk.Reserve(cfg.DiskReserve)
+	go watch.run()
+	if !cfg.CgroupCPU {
+		go watchCPU(cfg.CPUs)
+	}
+	return nil
+}
+
+// lowerLimit sets a resource limit of a process, unless its own is lower.
+func lowerLimit(pid, resource int, value uint64) error {
+	var limit unix.Rlimit
+	if err := unix.Prlimit(pid, resource, nil, &limit); err != nil {
+		return os.NewSyscallError("prlimit", err)
+	}
+	value = min(limit.Max, value)
+	return os.NewSyscallError("prlimit", unix.Prlimit(pid, resource, &unix.Rlimit{Cur: value, Max: value}, nil))
+}
+
+// restrictCPUs applies the CPU limit without a cgroup, and returns the calls that would undo it.
+func restrictCPUs(cfg config) (denied []uint32, err error) {
+	if cfg.CgroupCPU {
+		return nil, nil
+	}
+	pinned, err := pinToCPUs(cfg.CPUs)
+	if pinned {
+		denied = []uint32{unix.SYS_SCHED_SETAFFINITY}
+	}
+	return denied, err
 }
 
 // dropPrivileges restricts the children of the calling thread.
-func dropPrivileges() error {
+func dropPrivileges(denied []uint32) error {
 	return cmp.Or(
 		// A nested user namespace would grant capabilities again.
 		writeControl("/proc/sys/user", "max_user_namespaces", "0"),
@@ -76,7 +125,7 @@ func dropPrivileges() error {
 		unix.Prctl(unix.PR_SET_DUMPABLE, 0, 0, 0, 0),
 		unix.Prctl(unix.PR_CAP_AMBIENT, unix.PR_CAP_AMBIENT_CLEAR_ALL, 0, 0, 0),
 		unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0),
-		filterSyscalls(),
+		filterSyscalls(denied),
 	)
 }
 

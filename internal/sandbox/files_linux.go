@@ -129,7 +129,7 @@ func (b *bind) open() (err error) {
 		b.content, err = os.ReadFile(b.source)
 		return err
 	default:
-		return errors.New("runs of a root server execute as nobody; make it readable with chmod -R o+rX")
+		return errors.New(unreadableHint)
 	}
 	b.tree, err = unix.OpenTree(unix.AT_FDCWD, b.source, unix.OPEN_TREE_CLONE|unix.OPEN_TREE_CLOEXEC|unix.AT_RECURSIVE)
 	if err == nil && !b.writable {

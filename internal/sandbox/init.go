@@ -21,7 +21,16 @@ import (
 type result struct {
 	ExitCode    int
 	OutOfMemory bool
+	Disk        diskBreach
 }
+
+// A diskBreach is the reason why init has stopped the command, or 0.
+type diskBreach int32
+
+const (
+	overLimit diskBreach = iota + 1
+	intoReserve
+)
 
 // runInit runs the command. When init exits, the kernel kills the rest of the namespace.
 func runInit() error {
@@ -42,10 +51,11 @@ func runInit() error {
 	}
 	terminate := make(chan os.Signal, 1)
 	signal.Notify(terminate, syscall.SIGTERM)
+	var breach atomic.Int32
 	if cfg.Unconfined {
 		err = cmd.Start()
 	} else {
-		err = startConfined(cfg, cmd)
+		err = startConfined(cfg, cmd, &breach)
 	}
 	if err != nil {
 		return err
@@ -73,7 +83,7 @@ func runInit() error {
 		_ = syscall.Kill(-1, syscall.SIGKILL)
 		_, _ = reapUntil(0)
 	}
-	return json.NewEncoder(os.Stdout).Encode(result{code, outOfMemory.Load()})
+	return json.NewEncoder(os.Stdout).Encode(result{code, outOfMemory.Load(), diskBreach(breach.Load())})
 }
 
 // reapUntil collects orphans until pid exits or no child is left, and returns the exit code.

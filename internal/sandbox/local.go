@@ -14,12 +14,14 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
 	"time"
 
 	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/machine"
 )
 
 // Files in a sandbox's directory. The command cannot see them.
@@ -52,6 +54,8 @@ type Local struct {
 // New returns a Local, which also manages the sandboxes already in opts.Dir.
 func New(opts Options) *Local {
 	opts.Memory = cmp.Or(opts.Memory, DefaultMemory)
+	opts.Disk = cmp.Or(opts.Disk, DefaultDisk)
+	opts.CPUs = cmp.Or(opts.CPUs, DefaultCPUs)
 	opts.Processes = cmp.Or(opts.Processes, DefaultProcesses)
 	l := &Local{opts: opts, nameservers: hostNameservers}
 	if !opts.Unconfined {
@@ -84,6 +88,9 @@ func (l *Local) Check(ctx context.Context) error {
 	return cmp.Or(err, l.Delete(context.WithoutCancel(ctx), name))
 }
 
+// CheckDisk returns an error while the disk is too full to start a sandbox.
+func (l *Local) CheckDisk() error { return machine.CheckDisk(l.opts.Dir, l.opts.DiskReserve) }
+
 // Create starts a sandbox, unless one of that name exists in any state. It does not
 // wait for the command: Inspect reports a failed setup as an exit.
 func (l *Local) Create(ctx context.Context, spec Spec) error {
@@ -114,8 +121,8 @@ func (l *Local) Create(ctx context.Context, spec Spec) error {
 func (l *Local) configure(spec Spec) (cfg config, err error) {
 	cfg = config{Spec: spec, Options: l.opts, Nameservers: l.nameservers()}
 	cfg.Timeout = cmp.Or(spec.Timeout, DefaultTimeout)
-	if cfg.Timeout < 0 || cfg.Memory < 0 || cfg.Processes < 0 {
-		return cfg, errors.New("invalid sandbox limits: time, memory and processes must be positive")
+	if cfg.Timeout < 0 || cfg.Memory < 0 || cfg.Disk < 0 || cfg.CPUs < 0 || cfg.Processes < 0 {
+		return cfg, errors.New("invalid sandbox limits: time, memory, disk, CPUs and processes must be positive")
 	}
 	if cfg.Path, err = l.path(spec.Name); err != nil {
 		return cfg, err
@@ -125,6 +132,9 @@ func (l *Local) configure(spec Spec) (cfg config, err error) {
 	}
 	if l.cgroupParent != "" {
 		cfg.Cgroup = filepath.Join(l.cgroupParent, "assize-"+rand.Text())
+	}
+	if spec.Network == Public {
+		cfg.ReadOnly = slices.Concat(spec.ReadOnly, l.opts.Expose)
 	}
 	cfg.inheritCertificates()
 	cfg.Executable, err = os.Executable()

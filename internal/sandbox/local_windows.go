@@ -13,6 +13,8 @@ type Local struct{}
 func New(Options) *Local { return &Local{} }
 
 func (*Local) Check(context.Context) error                       { return errUnsupported }
+func (*Local) CheckDisk() error                                  { return nil }
+func (*Local) Enforcement() string                               { return errUnsupported.Error() }
 func (*Local) Create(context.Context, Spec) error                { return errUnsupported }
 func (*Local) Inspect(context.Context, string) (Status, error)   { return Status{}, errUnsupported }
 func (*Local) Wait(context.Context, string) (Status, error)      { return Status{}, errUnsupported }

@@ -43,6 +43,24 @@ func TestServerIsReachable(t *testing.T) {
 	}
 }
 
+func TestServerThroughProxy(t *testing.T) {
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		conn, buffered, _ := http.NewResponseController(w).Hijack()
+		defer conn.Close()
+		fmt.Fprint(conn, "HTTP/1.1 200 OK\r\n\r\n")
+		if _, err := http.ReadRequest(buffered.Reader); err == nil {
+			fmt.Fprintf(conn, "HTTP/1.0 200 OK\r\n\r\n%s %s", r.Method, r.Host)
+		}
+	}))
+	defer proxy.Close()
+	for name, value := range map[string]string{"HTTPS_PROXY": proxy.URL, "NO_PROXY": "", "no_proxy": ""} {
+		t.Setenv(name, value)
+	}
+	spec := shell(`test "$($SELF get http://assize.test:8443)" = "CONNECT assize.test:8443"`)
+	spec.Network = ServerOnly
+	succeed(t, newLocal(t, Options{ServerHost: "assize.test:8443", ServerProxy: true}), spec)
+}
+
 func TestNetworkRules(t *testing.T) {
 	open, secure := listen(t, httptest.NewServer, "open"), listen(t, httptest.NewTLSServer, "secure")
 	env := []string{"OPEN=" + open, "SECURE=" + secure, "CLOSED=" + listen(t, httptest.NewServer, "closed")}

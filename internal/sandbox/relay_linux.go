@@ -67,6 +67,9 @@ func (r relay) serve(kind byte, f *os.File) error {
 }
 
 func (r relay) dial(to egress.Endpoint) (net.Conn, error) {
+	if to == r.server && r.cfg.ServerProxy {
+		return egress.Rules{Endpoints: []egress.Endpoint{to}}.Tunnel(context.Background(), to.String())
+	}
 	if to == r.server {
 		return net.DialTimeout("tcp", cmp.Or(r.cfg.ServerAddress, to.String()), dialTimeout)
 	}

@@ -20,6 +20,8 @@ const WorkDir = "/work"
 // The limits that apply when Options or Spec set none.
 const (
 	DefaultMemory    = 4 << 30
+	DefaultDisk      = 10 << 30
+	DefaultCPUs      = 4
 	DefaultProcesses = 1024
 	DefaultTimeout   = 24 * time.Hour
 )
@@ -51,9 +53,15 @@ type Options struct {
 	Hide          []string // host paths to hide even inside an exposed directory
 	ServerHost    string   // the host:port that runs use for the server
 	ServerAddress string   // the address that the server listens on; empty means ServerHost
+	ServerProxy   bool     // reach the server through HTTPS_PROXY, if that applies to it
+	Expose        []string // like Spec.ReadOnly, for every sandbox with the Public network
 	Allow         egress.Rules
 	Memory        int64 // bytes
-	Processes     int   // processes and threads
+	// The command gets SIGXFSZ if its files exceed Disk bytes, and SIGUSR1 if they grow while
+	// less than DiskReserve is free. It must then stop. A reserve of 0 follows the disk's size.
+	Disk, DiskReserve int64
+	CPUs              int
+	Processes         int // processes and threads
 	// Unconfined keeps only the clean environment, a separate working directory and
 	// the time limit. Runs then dial ServerHost directly.
 	Unconfined bool
@@ -74,6 +82,7 @@ type Status struct {
 	ExitCode    int    `json:"exit_code"`        // 128+N for signal N
 	Reason      string `json:"reason,omitempty"` // explains a failure to the user
 	OutOfMemory bool   `json:"out_of_memory,omitempty"`
+	OutOfDisk   bool   `json:"out_of_disk,omitempty"`
 	PID         int    `json:"-"` // of the running supervisor; killing it ends the sandbox
 }
 
@@ -89,6 +98,7 @@ type config struct {
 	Path        string // the sandbox's directory
 	Executable  string
 	Cgroup      string   // the memory cgroup; if empty, init polls memory use
+	CgroupCPU   bool     // the cgroup limits CPU too
 	Nameservers []string // host:port
 }
 

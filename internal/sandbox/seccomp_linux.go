@@ -3,6 +3,7 @@ package sandbox
 import (
 	"fmt"
 	"runtime"
+	"slices"
 	"unsafe"
 
 	"golang.org/x/net/bpf"
@@ -18,7 +19,7 @@ var deniedCalls = []uint32{
 
 // syscallFilter returns the seccomp program. go-seccomp-bpf cannot build it: its deny
 // lists allow every call made through the 32-bit ABI.
-func syscallFilter(arch uint32) []bpf.Instruction {
+func syscallFilter(arch uint32, alsoDenied ...uint32) []bpf.Instruction {
 	const (
 		callOffset, archOffset, argumentOffset = 0, 4, 16 // in struct seccomp_data
 		x32                                    = 1 << 30
@@ -33,7 +34,7 @@ func syscallFilter(arch uint32) []bpf.Instruction {
 		load(archOffset), when(bpf.JumpNotEqual, arch), deny,
 		load(callOffset), when(bpf.JumpGreaterOrEqual, x32), deny,
 	}
-	for _, call := range deniedCalls {
+	for _, call := range slices.Concat(deniedCalls, alsoDenied) {
 		program = append(program, when(bpf.JumpEqual, call), deny)
 	}
 	// Network namespaces do not isolate every socket family: vsock reaches the hypervisor.
@@ -45,12 +46,12 @@ func syscallFilter(arch uint32) []bpf.Instruction {
 }
 
 // filterSyscalls installs the filter for the calling thread and its children.
-func filterSyscalls() error {
+func filterSyscalls(alsoDenied []uint32) error {
 	arch, ok := map[string]uint32{"amd64": unix.AUDIT_ARCH_X86_64, "arm64": unix.AUDIT_ARCH_AARCH64}[runtime.GOARCH]
 	if !ok {
 		return fmt.Errorf("unsupported architecture %s: must be amd64 or arm64", runtime.GOARCH)
 	}
-	code, err := bpf.Assemble(syscallFilter(arch))
+	code, err := bpf.Assemble(syscallFilter(arch, alsoDenied...))
 	if err != nil {
 		return err
 	}

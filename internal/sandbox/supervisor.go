@@ -46,6 +46,11 @@ func runSupervisor() error {
 	if err != nil {
 		status = Status{State: Exited, ExitCode: exitSetup, Reason: "cannot set up the sandbox: " + err.Error()}
 	}
+	if strings.Contains(status.Reason, setupHint) {
+		if fix := Diagnose(); fix != "" {
+			status.Reason = strings.Replace(status.Reason, setupHint, fix+" See docs/sandbox.md#requirements.", 1)
+		}
+	}
 	data, _ := json.Marshal(status)
 	return os.WriteFile(filepath.Join(cfg.Path, statusFile), data, 0o600)
 }
@@ -68,6 +73,8 @@ func supervise(cfg config, alive *os.File) (Status, error) {
 		defer syscall.Rmdir(cfg.Cgroup)
 		if joinCgroup(cfg.Cgroup, cfg.Memory, cmd.Process.Pid) != nil {
 			cfg.Cgroup = ""
+		} else {
+			cfg.CgroupCPU = limitCPU(cfg.Cgroup, cfg.CPUs) == nil
 		}
 	}
 	cfg.Env = cfg.commandEnv()
@@ -109,7 +116,7 @@ func supervise(cfg config, alive *os.File) (Status, error) {
 		return Status{State: Exited, ExitCode: cmp.Or(res.ExitCode, exitKilled), Reason: <-interrupted}, nil
 	}
 	res.OutOfMemory = res.OutOfMemory || cfg.Cgroup != "" && cgroupKilled(cfg.Cgroup)
-	return Status{State: Exited, ExitCode: res.ExitCode, Reason: explain(cfg, res, string(stderr)), OutOfMemory: res.OutOfMemory}, nil
+	return Status{State: Exited, ExitCode: res.ExitCode, Reason: explain(cfg, res, string(stderr)), OutOfMemory: res.OutOfMemory, OutOfDisk: res.Disk != 0}, nil
 }
 
 // awaitKillRequest passes interrupts on until it reads another request. Init misses those
@@ -159,10 +166,14 @@ func startInit(cmd *exec.Cmd, cfg config, alive *os.File) (*net.UnixConn, error)
 }
 
 func explain(cfg config, res result, stderr string) string {
-	if res.OutOfMemory {
+	switch {
+	case res.Disk == overLimit:
+		return fmt.Sprintf("out of disk space: the run exceeded its limit of %d MiB", cfg.Disk>>20)
+	case res.Disk == intoReserve:
+		return "out of disk space: the run kept writing while its host's disk was nearly full"
+	case res.OutOfMemory:
 		return fmt.Sprintf("out of memory: the run exceeded its limit of %d MiB", cfg.Memory>>20)
-	}
-	if res.ExitCode == 0 {
+	case res.ExitCode == 0:
 		return ""
 	}
 	// The reason is stored as text, and the tail may start inside a character.

@@ -102,8 +102,11 @@ func (l Layout) setDefault(c attempt.Credential, run, file string, aliases bool)
 		env["AWS_ROLE_ARN"], env["AWS_ROLE_SESSION_NAME"], env["AWS_WEB_IDENTITY_TOKEN_FILE"] = c.Identity, run, token
 	default:
 		env["ARM_USE_OIDC"], env["AZURE_CLIENT_ID"], env["AZURE_FEDERATED_TOKEN_FILE"] = "true", c.Identity, token
-		if !aliases {
-			env["ARM_CLIENT_ID"], env["ARM_OIDC_TOKEN_FILE_PATH"] = c.Identity, token
+		env["ARM_OIDC_TOKEN_FILE_PATH"] = token
+		if aliases { // the azurerm backend reads it too, and an alias's own file takes precedence
+			env["ARM_CLIENT_ID_FILE_PATH"] = file
+		} else {
+			env["ARM_CLIENT_ID"] = c.Identity
 		}
 		if c.Tenant != "" {
 			env["ARM_TENANT_ID"], env["AZURE_TENANT_ID"] = c.Tenant, c.Tenant

@@ -3,6 +3,7 @@ package workload
 import (
 	"encoding/json"
 	"fmt"
+	"net/url"
 	"path"
 	"strings"
 
@@ -27,7 +28,7 @@ func (p Profile) Describe(issuer string) v1.CredentialProfile {
 	}
 	switch p.Cloud {
 	case AWS:
-		d.Setup = fmt.Sprintf("aws iam create-open-id-connect-provider --url '%s' --client-id-list %s", issuer, s.audience())
+		d.Setup = portWarning(issuer) + fmt.Sprintf("aws iam create-open-id-connect-provider --url '%s' --client-id-list %s", issuer, s.audience())
 	case GCP: // limits google.subject to 127 bytes, which sub can exceed
 		d.Setup = fmt.Sprintf("gcloud iam workload-identity-pools providers create-oidc %s \\\n"+
 			"  --issuer-uri '%s' \\\n"+
@@ -40,6 +41,25 @@ func (p Profile) Describe(issuer string) v1.CredentialProfile {
 	}
 	return d
 }
+
+// portWarning returns a shell comment if AWS would not accept the issuer.
+func portWarning(issuer string) string {
+	if u, err := url.Parse(issuer); err != nil || u.Port() == "" {
+		return ""
+	}
+	return "# Warning: AWS does not support an issuer URL with a port. Serve Assize on port 443 and leave the port out of\n" +
+		"# --public-url, or set --workload-issuer to a proxy on that port. Then show this profile again.\n"
+}
+
+// azureCommand looks the client ID up, because managed identities and applications need different commands.
+const azureCommand = `identity=$(az identity list --query "[?clientId=='%[1]s'].name" --output tsv)
+if [ -n "$identity" ]; then
+  az identity federated-credential create --identity-name "$identity" \
+    --resource-group "$(az identity list --query "[?clientId=='%[1]s'].resourceGroup" --output tsv)" \
+    --name '%[2]s' --issuer '%[3]s' --subject '%[4]s' --audiences '%[5]s'
+else
+  az ad app federated-credential create --id %[1]s --parameters '%[6]s'
+fi`
 
 func (p Profile) trustPolicy(issuer string, phase Phase) v1.TrustPolicy {
 	s, subject := p.Source(), p.Names.subject(phase)
@@ -54,8 +74,9 @@ func (p Profile) trustPolicy(issuer string, phase Phase) v1.TrustPolicy {
 		}}})
 		t.Command = fmt.Sprintf("# This replaces the current trust policy of the role.\naws iam update-assume-role-policy --role-name %s --policy-document '%s'", path.Base(t.Identity), t.Document)
 	case Azure:
-		t.Document = encode(object{"name": "assize-" + p.Name + "-" + t.Phase, "issuer": issuer, "subject": subject, "audiences": []string{s.audience()}})
-		t.Command = fmt.Sprintf("az ad app federated-credential create --id %s --parameters '%s'", t.Identity, t.Document)
+		name := "assize-" + p.Name + "-" + t.Phase
+		t.Document = encode(object{"name": name, "issuer": issuer, "subject": subject, "audiences": []string{s.audience()}})
+		t.Command = fmt.Sprintf(azureCommand, strings.ToLower(t.Identity), name, issuer, subject, s.audience(), t.Document)
 	case GCP:
 		t.Document = "principalSet://iam.googleapis.com/" + path.Dir(path.Dir(p.Provider)) + "/attribute.profile/" + p.claim(phase)
 		t.Command = fmt.Sprintf("gcloud iam service-accounts add-iam-policy-binding %s \\\n  --role roles/iam.workloadIdentityUser --member %s", t.Identity, t.Document)

@@ -34,6 +34,7 @@ const (
 	bootstrapDir    = "/run/assize"
 	bootstrapKey    = "bootstrap.json"
 	templateMax     = 256 << 10
+	storageRequest  = 4 << 30
 
 	killDelay    = attempt.KillDelay // after the attempt's deadline
 	applyGrace   = 10 * time.Minute  // for an evicted apply to finish its operations and save the state
@@ -101,6 +102,7 @@ func loadTemplate(o Options) (pod corev1.PodTemplateSpec, err error) {
 	}
 	addVolumes(spec, runner)
 	setResources(&runner.Resources, o.Memory)
+	setStorage(&runner.Resources, o.Disk)
 	restrict(spec)
 	return pod, nil
 }
@@ -162,6 +164,17 @@ func setResources(r *corev1.ResourceRequirements, memory int64) {
 	}
 	if r.Limits.Cpu().IsZero() && r.Requests.Cpu().IsZero() {
 		r.Requests[corev1.ResourceCPU] = resource.MustParse("250m")
+	}
+}
+
+// setStorage requests space for the tool and a large provider: GKE Autopilot limits a pod to its
+// request, which defaults to 1 GiB. Requesting the whole limit would waste other clusters' nodes.
+func setStorage(r *corev1.ResourceRequirements, limit int64) {
+	if r.Limits.StorageEphemeral().IsZero() && limit > 0 {
+		r.Limits[corev1.ResourceEphemeralStorage] = *resource.NewQuantity(max(limit, r.Requests.StorageEphemeral().Value()), resource.BinarySI)
+	}
+	if limit := r.Limits.StorageEphemeral(); r.Requests.StorageEphemeral().IsZero() && !limit.IsZero() {
+		r.Requests[corev1.ResourceEphemeralStorage] = *resource.NewQuantity(min(limit.Value(), storageRequest), resource.BinarySI)
 	}
 }
 

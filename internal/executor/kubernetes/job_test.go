@@ -30,7 +30,7 @@ spec:
       resources: {requests: {memory: 8Gi}, limits: {cpu: 0.1}}
       volumeMounts: [{name: big, mountPath: /work}]
 `
-	pod, err := loadTemplate(Options{Image: "default", Memory: 1 << 30, PodTemplate: writeFile(t, strings.ReplaceAll(template, "\n", "\r\n"))})
+	pod, err := loadTemplate(Options{Image: "default", Memory: 1 << 30, Disk: 10 << 30, PodTemplate: writeFile(t, strings.ReplaceAll(template, "\n", "\r\n"))})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -43,6 +43,7 @@ spec:
 		"sidecar":   !*pod.Spec.InitContainers[0].SecurityContext.AllowPrivilegeEscalation,
 		"image":     runner.Image == "own",
 		"resources": runner.Resources.Limits.Memory().String() == "8Gi" && runner.Resources.Requests.Cpu().IsZero(),
+		"storage":   runner.Resources.Limits.StorageEphemeral().String() == "10Gi" && runner.Resources.Requests.StorageEphemeral().String() == "4Gi",
 		"volumes":   len(runner.VolumeMounts) == 4 && len(pod.Spec.Volumes) == 4,
 	} {
 		if !ok {

@@ -39,6 +39,7 @@ type Options struct {
 	Kubeconfig   string // path; "" searches as kubectl does
 	StartTimeout time.Duration
 	Memory       int64 // bytes, unless the template sets a limit
+	Disk         int64 // likewise
 }
 
 // A Backend implements [executor.Backend] in one namespace.

@@ -131,6 +131,9 @@ func (o observation) exit() executor.Exit {
 
 func podExit(pod *corev1.Pod) executor.Exit {
 	disruption := condition(pod, corev1.DisruptionTarget, corev1.ConditionTrue)
+	if pod.Status.Reason == "Evicted" && containsAny(pod.Status.Message, "ephemeral local storage usage exceeds", "exceeded its local ephemeral storage limit") {
+		return permanent("the pod exceeded its disk limit", pod.Status.Message, "write fewer files, or ask the operator to raise the pod's ephemeral storage")
+	}
 	if disruption.Reason != "" || pod.Status.Reason == "Evicted" {
 		return evicted(cmp.Or(pod.Status.Message, disruption.Message))
 	}

@@ -127,6 +127,9 @@ func (q Queue) assign(ctx context.Context, w postgres.Worker, p attempt.Poll) (i
 	if err != nil || p.Draining || leases >= w.Capacity || slices.ContainsFunc(items, func(a attempt.Assignment) bool { return a.New }) {
 		return items, false, err
 	}
+	if q.c.StorageLow() {
+		return items, false, nil
+	}
 	a, err := q.c.store.Claim(ctx, w, p.Digest)
 	if a.ID != "" {
 		items = append(items, attempt.Assignment{Progress: attempt.Progress{Attempt: a.ID, Run: a.Run}, Organisation: a.Organisation, Phase: a.Phase, Deadline: a.Deadline, New: true})

@@ -72,7 +72,11 @@ func (c *Control) CreateRun(ctx context.Context, who identity.Principal, stack s
 
 // Run returns one run.
 func (c *Control) Run(ctx context.Context, who identity.Principal, id string) (*postgres.Run, error) {
-	return c.readRun(ctx, who, id, identity.RunRead)
+	r, err := c.readRun(ctx, who, id, identity.RunRead)
+	if err == nil && r.NeedsAttempt() != "" && r.Stage != run.StagePlanning && c.StorageLow() {
+		r.Waiting = "the server's disk is nearly full; ask the operator to free space"
+	}
+	return r, err
 }
 
 func (c *Control) readRun(ctx context.Context, who identity.Principal, id string, needs identity.Permission) (r *postgres.Run, err error) {

@@ -20,6 +20,12 @@ type RunOptions struct {
 	Outbound             http.RoundTripper // for URLs that users configure
 	Forges               *Forges
 	Observe              func(postgres.Attempt) // called when a sandbox has stopped
+	CheckStorage         func() error           // fails while the server's disk is too full to start an attempt
+}
+
+// StorageLow reports whether attempts must wait for disk space on the server.
+func (c *Control) StorageLow() bool {
+	return c.runs.CheckStorage != nil && c.runs.CheckStorage() != nil
 }
 
 // ConfigureRuns must be called before the first request or job.

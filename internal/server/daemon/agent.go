@@ -76,6 +76,8 @@ func (s *AgentSettings) check() (err error) {
 		return problem.New(api.Invalid, "invalid --executor %q: must be local or kubernetes", s.Executor)
 	case s.Executor == executorKubernetes && s.AllowNetwork != privateNetworks:
 		return problem.New(api.Invalid, "--allow-network does not apply to Kubernetes Jobs").WithHint("use a NetworkPolicy")
+	case s.Executor == executorKubernetes && s.Host.DiskReserve != 0:
+		return problem.New(api.Invalid, "--disk-reserve does not apply to Kubernetes Jobs").WithHint("use the kubelet's eviction thresholds")
 	case s.Capacity < 1 || s.Capacity > attempt.CapacityMax:
 		return problem.New(api.Invalid, "invalid --run-capacity %d: must be 1 to %d", s.Capacity, attempt.CapacityMax)
 	case s.LogFormat != "text" && s.LogFormat != "json":
@@ -99,7 +101,7 @@ func RunAgent(ctx, claiming context.Context, s AgentSettings, log *slog.Logger) 
 	if err != nil {
 		return err
 	}
-	e, err := s.newExecutor(claiming, executorProcess{queue: executor.Remote{Client: server}, log: log, data: s.Data, url: s.Server, ca: runnerCertificates(s.CA)})
+	e, err := s.newExecutor(claiming, executorProcess{queue: executor.Remote{Client: server}, log: log, data: s.Data, url: s.Server, ca: runnerCertificates(s.CA), agent: true})
 	if err != nil {
 		return err
 	}

@@ -192,19 +192,22 @@ func (s *Server) Address() string {
 
 // Wait returns when ctx ends, with nil, or when the server cannot go on, with why.
 func (s *Server) Wait(ctx context.Context) error {
-	var ended <-chan struct{}
-	if s.cluster != nil {
-		ended = s.cluster.Ended()
+	for ctx.Err() == nil {
+		var ended <-chan struct{}
+		if s.cluster != nil {
+			ended = s.cluster.Ended()
+		}
+		select {
+		case <-ctx.Done():
+		case err := <-s.ended:
+			return problem.New(api.Unavailable, "cannot accept connections: %w", err)
+		case <-ended:
+			if err := s.restartPostgres(ctx); err != nil {
+				return err
+			}
+		}
 	}
-	select {
-	case <-ctx.Done():
-		return nil
-	case err := <-s.ended:
-		return problem.New(api.Unavailable, "cannot accept connections: %w", err)
-	case <-ended:
-		return problem.New(api.Unavailable, "the private Postgres stopped unexpectedly").
-			WithHint("see its log: %s", filepath.Join(s.settings.Data, dirPostgres, "log"))
-	}
+	return nil
 }
 
 // Stop ends a server in order (docs/server.md#shutdown): it says that it is not

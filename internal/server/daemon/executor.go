@@ -39,12 +39,16 @@ type executorProcess struct {
 	hide    []string // other paths that runs must not see
 	url, ca string   // of the server
 	address string   // where the server listens, if not at url
+	agent   bool     // it reaches the server through its proxy, if it has one
 }
 
 func (s *ExecutorSettings) newExecutor(ctx context.Context, p executorProcess) (e *executor.Executor, err error) {
 	e = &executor.Executor{Queue: p.queue, Log: p.log, Shared: s.Executor != executorLocal, HoldSlots: s.Executor == executorDaytona, EndsSandboxes: endsContainer(),
 		Worker:    attempt.Worker{Placement: executor.Platform, Capacity: s.Capacity, Timeout: int(s.Timeout.Seconds())},
 		Bootstrap: attempt.Bootstrap{Server: p.url, CA: p.ca, ToolMirror: s.ToolMirror, ToolKeyring: s.ToolKeyring, ProviderMirror: s.ProviderMirror, ProviderHost: s.ProviderHost}}
+	if e.Bootstrap.Env, err = s.Host.exposedVariables(); err != nil {
+		return nil, err
+	}
 	switch s.Executor {
 	case executorLocal:
 		e.Backend, err = s.localBackend(p)
@@ -70,19 +74,37 @@ func endsContainer() bool {
 		os.Getppid() == 1 && slices.Contains([]string{"tini", "docker-init", "dumb-init", "catatonit", "podman-init"}, strings.TrimSpace(string(parent)))
 }
 
-func (s *ExecutorSettings) localBackend(p executorProcess) (*executor.Local, error) {
-	allow, errAllow := egress.Parse(s.AllowNetwork)
-	server, err := url.Parse(p.url)
-	if err := cmp.Or(err, errAllow); err != nil {
-		return nil, err
+// sandboxOptions takes the data directory and the other paths that runs must not see.
+func (s *ExecutorSettings) sandboxOptions(data string, hide []string) (box sandbox.Options, err error) {
+	box = sandbox.Options{Dir: SandboxDir(data), Memory: int64(s.Memory) << 20, Disk: int64(s.Host.Disk) << 20, DiskReserve: s.Host.reserveBytes(),
+		CPUs: s.Host.CPUs, Processes: s.Processes, Expose: s.Host.mounts(), Unconfined: s.Unconfined}
+	if box.Allow, err = egress.Parse(s.AllowNetwork); err != nil {
+		return box, err
 	}
-	box := sandbox.Options{Dir: SandboxDir(p.data), ServerHost: net.JoinHostPort(server.Hostname(), cmp.Or(server.Port(), "443")), ServerAddress: p.address,
-		Allow: allow, Memory: int64(s.Memory) << 20, Processes: s.Processes, Unconfined: s.Unconfined}
-	for _, path := range append([]string{p.data}, p.hide...) {
+	for _, path := range append([]string{data}, hide...) {
 		if abs, err := filepath.Abs(path); err == nil && path != "" && !strings.Contains(path, "://") {
 			box.Hide = append(box.Hide, abs)
 		}
 	}
+	for _, path := range box.Expose {
+		if err := sandbox.CheckExposed(path, box.Hide); err != nil {
+			return box, invalidSetting("--run-mount %s: %w", path, err)
+		}
+	}
+	return box, nil
+}
+
+func (s *ExecutorSettings) localBackend(p executorProcess) (*executor.Local, error) {
+	box, err := s.sandboxOptions(p.data, p.hide)
+	if err != nil {
+		return nil, err
+	}
+	server, err := url.Parse(p.url)
+	if err != nil {
+		return nil, err
+	}
+	box.ServerHost = net.JoinHostPort(server.Hostname(), cmp.Or(server.Port(), "443"))
+	box.ServerAddress, box.ServerProxy = p.address, p.agent
 	dir := filepath.Dir(box.Dir)
 	return &executor.Local{Source: p.queue, Sandboxes: sandbox.New(box), Dir: dir, CacheSize: int64(s.ProviderCache) << 20, Log: p.log,
 		Tools: toolchain.New(toolchain.Options{Dir: filepath.Join(dir, "tools"), Mirror: s.ToolMirror, Keyring: s.ToolKeyring,

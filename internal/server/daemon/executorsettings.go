@@ -29,6 +29,7 @@ type ExecutorSettings struct {
 	Timeout        time.Duration
 	Memory         int // MiB
 	Processes      int
+	Host           HostSettings
 	AllowNetwork   string
 	Unconfined     bool
 	ToolMirror     string
@@ -85,7 +86,7 @@ func (s *ExecutorSettings) chooseCapacity() {
 
 func defaultExecutorSettings() ExecutorSettings {
 	return ExecutorSettings{Executor: executorLocal, Capacity: automaticCapacity, Timeout: 2 * time.Hour, Memory: sandbox.DefaultMemory >> 20, Processes: sandbox.DefaultProcesses,
-		ProviderHost: "auto", ProviderCache: providerhost.PackageCacheSize >> 20,
+		Host: defaultHostSettings(), ProviderHost: "auto", ProviderCache: providerhost.PackageCacheSize >> 20,
 		Kubernetes: kubernetes.Options{StartTimeout: kubernetes.DefaultStartTimeout}}
 }
 
@@ -104,7 +105,7 @@ func (s *ExecutorSettings) table() []Setting {
 		{Flag: "provider-host", Value: textValue{&s.ProviderHost, "MODE"}, Meaning: "provider host for runs: auto or on, which a stack can override, or off for all"},
 		{Flag: "provider-cache-size", Value: numberValue{&s.ProviderCache}, Meaning: "size limit of the providers that local sandboxes share, in MiB"},
 	}
-	return slices.Concat(all, kubernetesSettings(&s.Kubernetes), s.daytonaTable())
+	return slices.Concat(all, s.Host.table(), kubernetesSettings(&s.Kubernetes), s.daytonaTable())
 }
 
 // withVariables gives each flag its environment variable.
@@ -128,6 +129,9 @@ func (s *ExecutorSettings) check(command string) error {
 		return invalid("--tool-keyring: %w", err)
 	}
 	s.ToolKeyring = key
+	if err := s.checkHost(); err != nil {
+		return err
+	}
 	switch _, err := egress.Parse(s.AllowNetwork); {
 	case err != nil:
 		return invalid("--allow-network: %w", err)

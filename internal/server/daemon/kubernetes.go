@@ -15,5 +15,6 @@ func kubernetesSettings(o *kubernetes.Options) []Setting {
 func (s *ExecutorSettings) kubernetesBackend() (*kubernetes.Backend, error) {
 	o := s.Kubernetes
 	o.Memory = int64(s.Memory) << 20
+	o.Disk = int64(s.Host.Disk) << 20
 	return kubernetes.New(o)
 }

@@ -24,7 +24,7 @@ func (s *Server) startRuns(ctx context.Context) error {
 	stopping := make(chan struct{})
 	s.http.RegisterOnShutdown(sync.OnceFunc(func() { close(stopping) }))
 	s.control.ConfigureRuns(control.RunOptions{URL: s.URL(), Engines: o.Engines, DefaultExecutionMode: o.DefaultMode, Stopping: stopping, Outbound: allow,
-		ProviderHost: o.ProviderHost, Observe: s.observeRuns(), Forges: s.startForges(ctx, allow)})
+		ProviderHost: o.ProviderHost, Observe: s.observeRuns(), CheckStorage: s.checkStorage, Forges: s.startForges(ctx, allow)})
 	changes, err := s.store.TakeModeChanges(ctx)
 	if err != nil {
 		return err
@@ -37,6 +37,7 @@ func (s *Server) startRuns(ctx context.Context) error {
 		return err
 	}
 	s.startExecutor(ctx, e)
+	s.watchStorage(ctx)
 	s.repeat(ctx, "prune agents", 10*time.Minute, s.store.PruneAgents)
 	s.startRollouts(ctx, allow)
 	s.startActions(ctx)
@@ -84,13 +85,13 @@ func (s *Server) repeat(ctx context.Context, task string, every time.Duration, d
 // runnerSilence is how long an attempt can go unheard before it counts as lost.
 const runnerSilence = 2 * time.Minute
 
-// runReconciler counts silence only while the database is reachable: runners cannot
-// report during an outage.
+// runReconciler counts silence only while the database is reachable and its disk has space:
+// runners cannot report during an outage.
 func (s *Server) runReconciler() func(context.Context) error {
 	reachable := time.Now()
 	return func(ctx context.Context) error {
 		err := s.store.AdvanceRuns(ctx)
-		if err != nil && problem.Code(err) == api.Unavailable {
+		if err != nil && problem.Code(err) == api.Unavailable || s.storageFull() {
 			reachable = time.Now()
 		}
 		if time.Since(reachable) < runnerSilence {

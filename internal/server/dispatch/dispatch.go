@@ -52,8 +52,10 @@ type Executor struct {
 
 // Reconcile dispatches queued attempts and fails those that no job will finish.
 func (e *Executor) Reconcile(ctx context.Context) error {
-	if err := e.Store.CreateDispatches(ctx); err != nil {
-		return err
+	if !e.Control.StorageLow() {
+		if err := e.Store.CreateDispatches(ctx); err != nil {
+			return err
+		}
 	}
 	due, err := e.Store.LeaseDispatches(ctx, lease)
 	errs := make([]error, len(due))

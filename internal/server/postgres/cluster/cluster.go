@@ -26,12 +26,17 @@ type Cluster struct {
 	sockets string        // directory of the socket
 	leash   *os.File      // Postgres stops when nobody holds this any more
 	ended   chan struct{} // closed once nothing of it runs
+	gaveUp  bool          // valid once ended is closed
+
+	programs Programs // these two are for Restart
+	dir      string
 }
 
 // supervise runs Postgres until the leash, which is its standard input, is let
 // go, be it by Stop or by the death of whoever holds it: the kernel closes what a
-// killed process held. Then it removes the scratch directory. What Pdeathsig
-// offers instead follows a thread, not a process, and cleans nothing up.
+// killed process held. Then it removes the scratch directory, unless Postgres gave up
+// and may be restarted. What Pdeathsig offers instead follows a thread, not a process,
+// and cleans nothing up.
 const supervise = `
 signal=$1 scratch=$2; shift 2
 exec 4<&0 </dev/null
@@ -39,7 +44,7 @@ exec 4<&0 </dev/null
 { read -r _ <&4; kill -s "$signal" "$server"; } & leash=$!
 wait "$server"; code=$?
 kill "$leash" 2>/dev/null
-rm -rf "$scratch"
+[ "$code" = 1 ] || rm -rf "$scratch"
 exit "$code"`
 
 // Start runs a cluster whose data is kept in dir, which it makes if it is not
@@ -66,9 +71,45 @@ func Start(ctx context.Context, programs Programs, dir string) (*Cluster, error)
 	if err != nil {
 		return nil, err
 	}
+	c, err := runDurable(ctx, programs, as, lock, dir, sockets)
+	if err != nil {
+		return nil, errors.Join(err, os.RemoveAll(sockets))
+	}
+	c.programs, c.dir = programs, dir
+	return c, nil
+}
+
+// GaveUp reports whether a cluster that has ended did so by itself, as on a full disk.
+func (c *Cluster) GaveUp() bool {
+	<-c.ended
+	return c.gaveUp
+}
+
+// Restart returns the successor of a cluster from [Start] that has given up. It has the
+// same URL, and only it may be stopped from then on.
+func (c *Cluster) Restart(ctx context.Context) (*Cluster, error) {
+	as, err := account()
+	if err != nil {
+		return nil, err
+	}
+	lock, err := hold(ctx, filepath.Join(c.dir, "lock"))
+	if err != nil {
+		return nil, err
+	}
+	defer lock.Close()
+	next, err := runDurable(ctx, c.programs, as, lock, c.dir, c.sockets)
+	if err != nil {
+		return nil, err
+	}
+	c.halt()
+	next.programs, next.dir = c.programs, c.dir
+	return next, nil
+}
+
+func runDurable(ctx context.Context, programs Programs, as user, lock *os.File, dir, sockets string) (*Cluster, error) {
 	// After a crash Postgres makes sure that everything is on the disk, by default file
 	// by file: with other work on the disk that took longer than somebody waits.
-	return run(ctx, programs, as, lock, place{data: data, sockets: sockets, log: filepath.Join(dir, "log"), scratch: sockets, signal: "INT"},
+	return run(ctx, programs, as, lock, place{data: filepath.Join(dir, "data"), sockets: sockets, log: filepath.Join(dir, "log"), scratch: sockets, signal: "INT"},
 		"-c", "recovery_init_sync_method=syncfs")
 }
 
@@ -93,9 +134,13 @@ func Scratch(ctx context.Context, programs Programs) (*Cluster, error) {
 	if err := copyTemplate(ctx, programs, as, data); err != nil {
 		return nil, errors.Join(err, os.RemoveAll(dir))
 	}
-	return run(ctx, programs, as, lock, place{data: data, sockets: dir, log: filepath.Join(dir, "log"), scratch: dir, signal: "QUIT"},
+	c, err := run(ctx, programs, as, lock, place{data: data, sockets: dir, log: filepath.Join(dir, "log"), scratch: dir, signal: "QUIT"},
 		"-c", "fsync=off", "-c", "full_page_writes=off", "-c", "synchronous_commit=off", "-c", "autovacuum=off",
 		"-c", "max_connections=300", "-c", "shared_buffers=64MB")
+	if err != nil {
+		return nil, errors.Join(err, os.RemoveAll(dir))
+	}
+	return c, nil
 }
 
 // A place is where a cluster has its things.
@@ -128,15 +173,16 @@ func run(ctx context.Context, programs Programs, as user, lock *os.File, at plac
 	cmd.Stdin, cmd.Stdout, cmd.Stderr, cmd.ExtraFiles = held, log, log, []*os.File{lock}
 	detach(cmd) // an interrupt from a keyboard is for us to pass on
 	if err := cmd.Start(); err != nil {
-		return nil, errors.Join(err, leash.Close(), os.RemoveAll(at.scratch))
+		return nil, errors.Join(err, leash.Close())
 	}
 	c := &Cluster{sockets: at.sockets, leash: leash, ended: make(chan struct{})}
 	go func() {
 		_ = cmd.Wait() // how it ended stands in its log
+		c.gaveUp = cmd.ProcessState.ExitCode() == 1
 		close(c.ended)
 	}()
 	if err := c.ready(ctx, at); err != nil {
-		c.Stop()
+		c.halt()
 		return nil, err
 	}
 	return c, nil
@@ -182,6 +228,11 @@ func (c *Cluster) URL(database string) string {
 // Stop ends Postgres and waits until nothing of it runs. Open connections are cut,
 // and what was committed in a cluster that keeps its data is kept.
 func (c *Cluster) Stop() {
+	c.halt()
+	_ = os.RemoveAll(c.sockets) // left only if Postgres gave up
+}
+
+func (c *Cluster) halt() {
 	_ = c.leash.Close() // a second time says that it is closed
 	<-c.ended
 }

@@ -55,7 +55,7 @@ func Find(also ...string) (Programs, error) {
 		}
 	}
 	return Programs{}, problem.New(api.Unavailable, "no PostgreSQL of version %d or later was found", oldest).
-		WithHint("install it (apt-get install postgresql, or dnf install postgresql-server), set ASSIZE_POSTGRES_BIN to the directory of its initdb, or set DATABASE_URL")
+		WithHint("install it (apt-get install postgresql, dnf module install postgresql:16/server on RHEL 9, or dnf install postgresql-server), set ASSIZE_POSTGRES_BIN to the directory of its initdb, or set DATABASE_URL")
 }
 
 // installed returns the bin directories of system packages below root, newest first. Packages

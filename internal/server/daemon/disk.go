@@ -1,0 +1,95 @@
+package daemon
+
+import (
+	"context"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/executor"
+	"github.com/assize-iac/assize/internal/machine"
+	"github.com/assize-iac/assize/internal/problem"
+)
+
+// storageDirs returns the directories on this machine in which the server keeps states and runs.
+func (s *Server) storageDirs() (dirs []string) {
+	if s.settings.Database == "" {
+		dirs = append(dirs, filepath.Join(s.settings.Data, dirPostgres))
+	}
+	if artifacts := s.settings.artifactLocation(); !inBucket(artifacts) {
+		dirs = append(dirs, artifacts)
+	}
+	return dirs
+}
+
+// checkStorage returns an error while the results of another run might not fit.
+func (s *Server) checkStorage() error {
+	for _, dir := range s.storageDirs() {
+		if err := machine.CheckDisk(dir, s.settings.Runs.Host.reserveBytes()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// storageFull reports whether writes to the private Postgres or the artifacts may be failing.
+func (s *Server) storageFull() bool {
+	return slices.ContainsFunc(s.storageDirs(), isFull)
+}
+
+// isFull leaves Postgres the space to replay its log and add some segments of 16 MiB.
+func isFull(dir string) bool {
+	disk, err := machine.StatDisk(dir)
+	return err == nil && disk.Size > 0 && disk.Free < 64<<20
+}
+
+// watchStorage tells the operator when runs wait for disk space, in the log and in a metric.
+func (s *Server) watchStorage(ctx context.Context) {
+	s.metrics.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "assize_disk_low", Help: "1 while runs wait for free disk space."}, func() float64 {
+		if s.checkStorage() != nil || s.settings.Runs.Executor == executorLocal && machine.CheckDisk(SandboxDir(s.settings.Data), s.settings.Runs.Host.reserveBytes()) != nil {
+			return 1
+		}
+		return 0
+	}))
+	low := false
+	s.repeat(ctx, "check the disk", time.Second, func(context.Context) error {
+		err := s.checkStorage()
+		if err != nil && !low {
+			s.log.Warn("no run starts until disk space is freed", "error", err)
+		} else if err == nil && low {
+			s.log.Info("disk space is free again")
+		}
+		low = err != nil
+		return nil
+	})
+}
+
+// restartPostgres starts the private Postgres after it has given up by itself, as it does on a
+// full disk. It waits for free space, and returns an error only if space was not the problem.
+func (s *Server) restartPostgres(ctx context.Context) error {
+	dir := filepath.Join(s.settings.Data, dirPostgres)
+	if !s.cluster.GaveUp() {
+		return problem.New(api.Unavailable, "the private Postgres stopped unexpectedly").WithHint("see its log: %s", filepath.Join(dir, "log"))
+	}
+	s.log.Error("the private Postgres stopped; it restarts once its disk has free space", "log", filepath.Join(dir, "log"))
+	for failures := 0; executor.Sleep(ctx, time.Second); {
+		if isFull(dir) {
+			failures = 0
+			continue
+		}
+		next, err := s.cluster.Restart(ctx)
+		if err == nil {
+			s.cluster = next
+			s.log.Info("the private Postgres is running again")
+			return nil
+		}
+		// The disk may have been full for a moment.
+		if failures++; failures == 3 && ctx.Err() == nil {
+			return err
+		}
+	}
+	return nil
+}
