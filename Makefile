@@ -103,11 +103,12 @@ race: go-version ## run the tests of the concurrent packages with the race detec
 	CGO_ENABLED=1 GOGC=400 GORACE=atexit_sleep_ms=0 .bin/gotest -tags integration -race -vet=off -run 'Parallel|Instances|Interrupted|Forced' ./internal/runner
 
 e2e: build ## test with the real AWS provider on moto, OpenTofu 1.9 and 1.12, Terraform 1.15, nginx, PgBouncer, Gitea and Chromium; needs micromamba and Node.js
-	@tools/install providers moto nginx pgbouncer tofu-1.9 terraform-1.15 act actionlint docker-compose gitea github-openapi chromium node_modules
+	@tools/install providers moto nginx pgbouncer tofu-1.9 terraform-1.15 terragrunt-1.0 act actionlint docker-compose gitea github-openapi chromium node_modules
 	@tools/build $(RUN_TOOLS) gotest postgres
 	@tools/mirror
 	SEED=$(SEED) .bin/gotest -tags integration,e2e -count=1 -vet=off -parallel 4 -timeout 30m ./e2e
 	.bin/gotest -tags integration,e2e -count=1 -run 'Pooler|PgBouncer' ./internal/server/postgres
+	.bin/gotest -tags integration,e2e -count=1 -run AgainstTerragrunt ./internal/repo/terragrunt
 	.bin/gotest -tags integration,e2e -count=1 -run PublishedClients ./internal/executor/daytona
 	.bin/e2e/actionlint .github/workflows/*.yml
 	demo/run.sh >/dev/null
@@ -170,7 +171,7 @@ benched = $(findstring $1,$(or $(ONLY),$1))
 
 bench: build ## compare with other tools and rewrite docs/benchmarks.md (about two hours); ONLY=SECTION,..., RUNS (3) and ARGS shorten it
 	@$(if $(call benched,pipeline)$(call benched,chain)$(call benched,refresh)$(call benched,aws-),tools/install providers moto terraform-1.15 terragrunt-1.0)
-	@$(if $(call benched,monorepos),tools/install terragrunt-1.0)
+	@$(if $(call benched,monorepos)$(call benched,units),tools/install terragrunt-1.0)
 	@$(if $(call benched,web),tools/install chromium node_modules)
 	@tools/build conftest opa postgres $(RUN_TOOLS) $(if $(call benched,monorepos),terramate)
 	@tools/mirror

@@ -29,6 +29,7 @@ type Stack struct {
 	WatchGlobs  []string  `json:"watch_globs,omitempty"` // patterns of further files that it reads
 	TreeHash    string    `json:"tree_hash,omitempty"`   // "sha256:..." of everything it is made of
 	Position    string    `json:"position,omitempty"`    // file:line of what makes it a stack
+	Terragrunt  bool      `json:"terragrunt,omitempty"`  // a Terragrunt unit
 	External    bool      `json:"external,omitempty"`    // of another repository
 	Unknown     bool      `json:"unknown,omitempty"`     // depends_on names it and nothing here is called so
 }

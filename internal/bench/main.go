@@ -49,6 +49,7 @@ func main() {
 		{"aws-plans", "AWS plans", flag.String("aws-plans", "3000", "numbers of changes of AWS plans"), 10, measureAWSPlan},
 		{"library", "Rego library", flag.String("library", "20", "numbers of small plans"), 1, measureLibrary},
 		{"monorepos", "Monorepos", flag.String("estates", "500,5000", "numbers of stacks of monorepos"), 100, scanned},
+		{"units", "Terragrunt units", flag.String("units", "1500", "numbers of Terragrunt units"), 100, measureUnits},
 		{"specifications", "Specifications", flag.String("specifications", "100,1000", "numbers of resources of specifications"), 1, specified},
 		{"states", "States on the server", flag.String("states", "10,10000", "sizes of states, in kilobytes"), 1,
 			func(dir, bin string, n, runs int) (string, error) {

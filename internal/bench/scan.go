@@ -43,6 +43,11 @@ func (e estate) checkOut(root string) error {
 	if err := e.write(root); err != nil {
 		return err
 	}
+	return commitWithChange(root)
+}
+
+// commitWithChange commits root to main, and on another branch a change of one module.
+func commitWithChange(root string) error {
 	module := fmt.Sprintf("modules/m%04d/main.tf", changed)
 	for _, args := range [][]string{
 		{"init", "--quiet", "--initial-branch=main"}, {"add", "--all"}, {"commit", "--quiet", "--message=estate"},

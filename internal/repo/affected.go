@@ -11,7 +11,6 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo/git"
-	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 )
@@ -129,7 +128,7 @@ func (r *Repository) WarningsFor(keys ...stack.Key) []string {
 // reportAbsent records a problem for files that are not checked out: their stacks may
 // be affected, and are not deleted (docs/scan.md#changed-paths).
 func (r *Repository) reportAbsent(changes git.Changes) {
-	absent := slices.DeleteFunc(changes.Absent, func(name string) bool { return !scan.Matters(name) || r.Config.Ignores(name) })
+	absent := slices.DeleteFunc(changes.Absent, func(name string) bool { return !r.Config.defines(name) || r.Config.Ignores(name) })
 	if len(absent) > 0 {
 		r.Scan.Problems = append(r.Scan.Problems, problem.New(api.Invalid, "the checkout is sparse and leaves out configuration (%s), which may be affected",
 			strconv.Quote(absent[0])).WithHint("git sparse-checkout disable"))

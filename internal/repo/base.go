@@ -133,11 +133,15 @@ func (c Config) settingsOf(stacks []stack.Stack) map[stack.Key]map[string]any {
 		}
 		instances, _, _ := c.instances(s.Key.Path) // the scan has resolved them before
 		for _, e := range instances {
+			var unit settings.UnitSettings
+			if s.Unit != "" {
+				unit = e.Terragrunt
+			}
 			all[stack.Key{Path: e.Path, Instance: e.Instance}] = map[string]any{
 				"tool": e.Tool, "tool_version": e.ToolVersion, "workspace": e.Workspace, "environment": e.Environment,
 				"backend_config": e.BackendConfig, "var_files": e.VarFiles, "env": e.Env, "watch": e.Watch,
 				"tool_options": e.ToolOptions, "plan_output": e.PlanOutput, "apply.allowed_teams": e.AllowedTeams,
-				"policies": panel.Policies, "exceptions": panel.Exceptions.Value,
+				"policies": panel.Policies, "exceptions": panel.Exceptions.Value, "terragrunt": unit,
 			}
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/policy/except"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/repo/terragrunt"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 )
@@ -144,6 +145,7 @@ type patternCheck struct {
 	tool    string
 	current string          // "" for the whole repository
 	known   map[string]bool // stack directories, which need not be read again
+	units   []string        // those of known that are Terragrunt units, whose directories may not exist
 }
 
 func (c Config) patternCheck(file Config, current string, known []stack.Stack) patternCheck {
@@ -154,6 +156,9 @@ func (c Config) patternCheck(file Config, current string, known []stack.Stack) p
 	}
 	for _, s := range known {
 		p.known[path.Join(prefix, s.Key.Path)] = true
+		if s.Unit != "" {
+			p.units = append(p.units, path.Join(prefix, s.Key.Path))
+		}
 	}
 	return p
 }
@@ -228,9 +233,19 @@ func (p patternCheck) misfit(files fs.FS, glob string, all []string) (m Misfit, 
 		}
 	}
 	missesCurrent, configured := m.Below != "", false
+	for _, dir := range p.units {
+		if doublestar.MatchUnvalidated(glob, dir) {
+			m.Partial, configured = true, true
+		} else if m.Below == "" && terragrunt.IsGenerated(dir) && doublestar.MatchUnvalidated(recursive, dir) && !matchesAny(all, dir) {
+			m.Below = dir
+		}
+	}
 	base, _ := doublestar.SplitPattern(recursive)
+	if p.current != "" && !missesCurrent && terragrunt.IsGenerated(glob) { // only a scan can tell
+		return m, false
+	}
 	if info, err := fs.Lstat(files, base); err != nil || !info.IsDir() { // no stack's path has a link in it
-		return m, true
+		return m, m.Below != "" || !configured
 	}
 	err := fs.WalkDir(files, base, func(dir string, e fs.DirEntry, err error) error {
 		switch {
@@ -266,7 +281,14 @@ func (p patternCheck) inspect(files fs.FS, dir string) scan.Contents {
 	if dir == p.current || p.known[dir] || matchesAny(p.rules.Include, dir) {
 		return scan.Contents{Configuration: true, Deployable: true}
 	}
-	return scan.Inspect(files, dir, p.tool)
+	contents := scan.Inspect(files, dir, p.tool)
+	if p.rules.Terragrunt && p.current != "" { // otherwise all units are known
+		_, err := fs.Stat(files, path.Join(dir, terragrunt.StackName))
+		unit, _ := terragrunt.NewLoader(files, terragrunt.Options{Prefix: p.rules.Prefix}).Load(dir, nil)
+		contents.Configuration = contents.Configuration || err == nil || unit != nil
+		contents.Deployable = contents.Deployable || unit != nil && len(unit.Includes) > 0
+	}
+	return contents
 }
 
 // withDescendants extends a glob to everything below what it matches.

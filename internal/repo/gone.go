@@ -30,7 +30,7 @@ func (c Config) Gone(base fs.FS, now scan.Result, changed []string) (gone []stac
 	}
 	dirs, err := c.goneDirectories(base, now, changed, func(dir string) bool {
 		_, found := here[dir]
-		return found || slices.ContainsFunc(now.Foreign, func(root string) bool { return within(root, dir) })
+		return found || mayBeUnit(now, dir) || slices.ContainsFunc(now.Foreign, func(root string) bool { return within(root, dir) })
 	})
 	if err != nil {
 		return nil, nil, err
@@ -71,15 +71,19 @@ func (c Config) goneDirectories(base fs.FS, now scan.Result, changed []string, i
 	for _, name := range changed {
 		suspects = append(suspects, name, path.Dir(name))
 	}
+	suspects = slices.DeleteFunc(suspects, func(dir string) bool { // they may have a backend block, and are still here
+		_, usedByUnit := slices.BinarySearch(now.Units.Modules, dir)
+		return usedByUnit
+	})
 	found, err := scan.MayBeStacks(base, o, slices.DeleteFunc(suspects, isHere))
-	if err != nil || len(found) == 0 {
+	if err != nil || len(found) == 0 && !c.mayHaveDeletedUnit(now, changed, isHere) {
 		return nil, err
 	}
 	was, err := scan.Scan(base, o)
 	if err != nil {
 		return nil, err
 	}
-	gone := was.Broken
+	gone := slices.DeleteFunc(was.Broken, func(dir string) bool { return slices.Contains(was.Units.BrokenStacks, dir) })
 	for _, s := range was.Stacks {
 		gone = append(gone, s.Key.Path)
 	}
@@ -119,7 +123,7 @@ func (c Config) directoryIn(base fs.FS, dir string) (*settings.Directory, []stri
 		return nil, nil, err
 	}
 	var matched []string
-	if glob := c.Settings.Stacks.FromVarFiles.Value; glob != "" {
+	if glob := c.Settings.Stacks.FromVarFiles.Value; glob != "" && !c.hasUnitFile(base, dir) {
 		files, err := fs.Sub(base, dir)
 		if err == nil {
 			matched, err = varFiles(files, glob)

@@ -156,6 +156,10 @@ func (r *Repository) find(arg string) ([]stack.Key, error) {
 
 // Effective returns the settings of a stack, including environment variable overrides.
 func (c Config) Effective(key stack.Key) (out settings.Effective, warnings []string, err error) {
+	aboutUnit, err := c.checkUnit(key.Path)
+	if err != nil {
+		return out, nil, err
+	}
 	directory, err := c.Directory(key.Path)
 	if err := cmp.Or(err, c.checkSettingsName(key.Path)); err != nil {
 		return out, nil, err
@@ -168,5 +172,5 @@ func (c Config) Effective(key stack.Key) (out settings.Effective, warnings []str
 	if err != nil {
 		return out, nil, err
 	}
-	return out, warnings, out.Override(os.Getenv)
+	return out, append(warnings, aboutUnit...), out.Override(os.Getenv)
 }

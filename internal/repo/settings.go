@@ -17,6 +17,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/repo/terragrunt"
 	"github.com/assize-iac/assize/internal/settings"
 )
 
@@ -48,7 +49,7 @@ func Settings(dir string) (Config, error) {
 // Directory reads the .assize.yaml of the directory dir, which is relative to
 // the root and slash-separated. No file says nothing.
 func (c Config) Directory(dir string) (*settings.Directory, error) {
-	if _, err := below(c.Root, filepath.Join(c.Root, filepath.FromSlash(dir))); err != nil {
+	if _, err := below(c.Root, filepath.Join(c.Root, filepath.FromSlash(dir))); err != nil && !c.isGeneratedUnit(dir) {
 		return nil, err
 	}
 	return c.directory(dir)
@@ -57,6 +58,9 @@ func (c Config) Directory(dir string) (*settings.Directory, error) {
 // directory is Directory for a path that no link is on.
 func (c Config) directory(dir string) (*settings.Directory, error) {
 	name := path.Join(dir, DirectoryConfigName)
+	if terragrunt.IsGenerated(dir) { // a copy there may be out of date
+		return settings.ParseDirectory(name, nil)
+	}
 	data, err := readSettings(filepath.Join(c.Root, filepath.FromSlash(name)), c.Root)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, unreadable(name, err)
@@ -85,7 +89,7 @@ func (c Config) checkSettingsName(dir string) error {
 func (c Config) IgnoredSettings(dir string) (warnings []string) {
 	for files := os.DirFS(c.Root); fs.ValidPath(dir) && dir != "."; {
 		dir = path.Dir(dir)
-		if _, err := fs.Stat(files, path.Join(dir, DirectoryConfigName)); err == nil && !scan.Inspect(files, dir, c.Settings.Tool.Value).Configuration {
+		if _, err := fs.Stat(files, path.Join(dir, DirectoryConfigName)); err == nil && !scan.Inspect(files, dir, c.Settings.Tool.Value).Configuration && !c.hasUnitFile(files, dir) {
 			warnings = append(warnings, scan.IgnoredSettingsWarning(dir))
 		}
 	}
@@ -97,7 +101,7 @@ func (c Config) IgnoredSettings(dir string) (warnings []string) {
 // sorted; none where the key is not set.
 func (c Config) MatchVarFiles(dir string) ([]string, error) {
 	glob := c.Settings.Stacks.FromVarFiles.Value
-	if glob == "" {
+	if glob == "" || c.hasUnitFile(os.DirFS(c.Root), dir) {
 		return nil, nil
 	}
 	full := filepath.Join(c.Root, filepath.FromSlash(dir))

@@ -50,7 +50,11 @@ func within(root, dir string) bool { return dir == root || strings.HasPrefix(dir
 
 func (c Config) rules() scan.Rules {
 	s := c.Settings.Stacks
-	return scan.Rules{Discover: s.Discover, Include: s.Include, Exclude: s.Exclude, Modules: c.Settings.ModulePaths}
+	rules := scan.Rules{Discover: s.Discover, Include: s.Include, Exclude: s.Exclude, Modules: c.Settings.ModulePaths}
+	if c.unitsEnabled() {
+		rules.Terragrunt, rules.Prefix = true, c.prefix()
+	}
+	return rules
 }
 
 // instances are what holds for each stack of a directory that a scan has found,

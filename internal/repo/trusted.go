@@ -13,7 +13,6 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo/git"
-	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 )
@@ -88,13 +87,13 @@ func (r *Repository) checkVisible(base *Repository, paths []string) error {
 	for _, name := range paths {
 		dir := path.Dir(name)
 		nested := slices.ContainsFunc(r.Scan.Foreign, func(root string) bool { return within(root, dir) })
-		dropped := len(base.Graph.In(dir)) > 0 && len(r.Graph.In(dir)) == 0 && !slices.Contains(r.Scan.Broken, dir)
+		dropped := len(base.Graph.In(dir)) > 0 && len(r.Graph.In(dir)) == 0 && !slices.Contains(r.Scan.Broken, dir) && !mayBeUnit(r.Scan, dir)
 		excluded := func(glob string) bool { return doublestar.MatchUnvalidated(glob, dir) }
 		if !nested && !dropped || slices.ContainsFunc(base.Config.Settings.Stacks.Exclude, excluded) {
 			continue
 		}
 		entries, _ := os.ReadDir(filepath.Join(r.Config.Root, dir)) // a deleted directory hides nothing
-		if slices.ContainsFunc(entries, func(e os.DirEntry) bool { return scan.Matters(e.Name()) }) {
+		if slices.ContainsFunc(entries, func(e os.DirEntry) bool { return base.Config.defines(e.Name()) }) {
 			return problem.New(api.Invalid, "%s has changed, but is no longer a stack or is under a nested %s", dir, ConfigName).
 				WithHint("delete it, or first list it in stacks.exclude on the default branch")
 		}

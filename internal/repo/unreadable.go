@@ -114,7 +114,7 @@ func (u *unreadableDirectory) read(c Config, files fs.FS, stackDir string) {
 	for queue := []string{stackDir}; len(queue) > 0; queue = queue[1:] {
 		entries, _ := fs.ReadDir(files, queue[0]) // most paths are no directory
 		for _, e := range entries {
-			if e.IsDir() || !scan.Matters(e.Name()) {
+			if e.IsDir() || !c.defines(e.Name()) {
 				continue
 			}
 			text, err := scan.ReadFile(files, path.Join(queue[0], e.Name()))
@@ -124,7 +124,7 @@ func (u *unreadableDirectory) read(c Config, files fs.FS, stackDir string) {
 			for _, word := range pathWord().FindAllString(string(text), -1) {
 				u.words[word] = true
 			}
-			u.readsStates = u.readsStates || slices.ContainsFunc([]string{"terraform_remote_state", "tfe_outputs", "\ndepends_on"},
+			u.readsStates = u.readsStates || slices.ContainsFunc([]string{"terraform_remote_state", "tfe_outputs", "\ndepends_on", "\ndependenc", `"dependenc`},
 				func(keyword string) bool { return strings.Contains("\n"+string(text), keyword) })
 			for _, match := range relativePath().FindAllStringSubmatch(string(text), -1) {
 				name := resolveMention(c, queue[0], match[2])

@@ -15,7 +15,7 @@ import (
 func (r *Repository) unplannedChanges(paths []string) (warnings []string) {
 	var units, shared, stateless []string
 	for _, name := range paths {
-		if scan.IsTerragrunt(name) { // also if it was deleted
+		if scan.IsTerragrunt(name) && !r.Config.unitsEnabled() { // also if it was deleted
 			units = append(units, path.Dir(name))
 			continue
 		}
@@ -43,10 +43,14 @@ func (r *Repository) unplannedChanges(paths []string) (warnings []string) {
 		}
 	}
 	if len(units) > 0 {
-		warnings = append(warnings, "Terragrunt is not supported; plan these changed units with terragrunt: "+stack.Abbreviate(sortedSet(units), 100))
+		warnings = append(warnings, "Terragrunt units are not enabled; "+stack.EnableUnits+", or plan these changed units with terragrunt: "+stack.Abbreviate(sortedSet(units), 100))
 	}
 	if len(shared) > 0 {
-		warnings = append(warnings, "Terragrunt is not supported; check with terragrunt whether its units use these changed files: "+abbreviate(shared))
+		warnings = append(warnings, "Terragrunt units are not enabled; "+stack.EnableUnits+", or check with terragrunt whether they use these changed files: "+abbreviate(shared))
+	}
+	if r.Config.unitsEnabled() {
+		isStack := func(dir string) bool { return len(r.Graph.In(dir)) > 0 }
+		warnings = append(warnings, r.Scan.UnplannedUnits(r.Config.rules(), r.changed, isStack)...)
 	}
 	if len(stateless) > 0 {
 		warnings = append(warnings, "affected directories without a backend or lock file are not planned: "+abbreviate(stateless)+
@@ -76,7 +80,7 @@ func (r *Repository) opaqueReads(a api.Affected) []string {
 		for dir != "." && !owned[dir] {
 			dir = path.Dir(dir)
 		}
-		return dir != "." || scan.Matters(name) || name == "assize.yaml" || strings.HasPrefix(name, ".")
+		return dir != "." || scan.Matters(name) || r.Config.unitsEnabled() && path.Ext(name) == ".hcl" || name == "assize.yaml" || strings.HasPrefix(name, ".")
 	})
 	if len(readers) == 0 || len(files) == 0 {
 		return nil

@@ -54,6 +54,7 @@ func Resolve(root *Root, dir string, d *Directory, instance, varFile string) (Ef
 	r.watch()
 	r.toolOptions()
 	r.env()
+	r.terragrunt(root.Terragrunt)
 	if err := c.Err(hint); err != nil {
 		return Effective{}, err // and not half of what should hold
 	}

@@ -24,6 +24,7 @@ type Root struct {
 	TrustedBots  Placed[[]string]
 	Propagate    Propagate
 	Drift        DriftChecks
+	Terragrunt   Terragrunt
 	Policies     []Policy
 	Exceptions   Text // path of a file, relative to the root; "" is none
 }
@@ -125,7 +126,7 @@ func ParseRoot(file string, data []byte) (*Root, error) {
 			r.Fields([]string{
 				"version", "stacks", "modules", "tool", "tool_version", "environments", "backend_config", "var_files", "env",
 				"plan_output", "apply", "propagate", "drift", "policies", "exceptions", "watch", "tool_options", "provider_host",
-				"plan", "branches", "trusted_bots",
+				"plan", "branches", "trusted_bots", "terragrunt",
 			})
 			root = r.root()
 		}
@@ -163,6 +164,7 @@ func (r *reader) root() *Root {
 	root.Propagate = Propagate{Dependents: propagate.flag("dependents", true), CrossRepo: propagate.word("cross_repo", "off", "off", "plan")}
 	drift := r.child("drift", "schedule", "open_issue")
 	root.Drift = DriftChecks{Schedule: drift.schedule("schedule"), OpenIssue: drift.flag("open_issue", false)}
+	root.Terragrunt = r.terragrunt()
 	root.Policies = r.policies()
 	r.shape.Set("exceptions", map[string]any{"type": "string", "minLength": 1})
 	if v, ok := r.Got["exceptions"]; ok {

@@ -56,6 +56,7 @@ func TestSchemaHasEveryKey(t *testing.T) {
 		"plan: {zzz: 1}":                       {readRoot, root.Properties["plan"]},
 		"propagate: {zzz: 1}":                  {readRoot, root.Properties["propagate"]},
 		"drift: {zzz: 1}":                      {readRoot, root.Properties["drift"]},
+		"terragrunt: {zzz: 1}":                 {readRoot, root.Properties["terragrunt"]},
 		"policies: [{path: a, zzz: 1}]":        {readRoot, *root.Properties["policies"].Items},
 		"{zzz: 1, depends_on: []}":             {readDirectory, directory},
 		"{depends_on: [], apply: {zzz: true}}": {readDirectory, directory.Properties["apply"]},

@@ -37,6 +37,7 @@ type Effective struct {
 	PlanOutput     string // full or summary
 	AllowedTeams   []string
 	Requirements   Requirements
+	Terragrunt     UnitSettings
 
 	// EnvironmentConfigured says that a file chose the environment, and not the
 	// instance's name.

@@ -98,20 +98,25 @@ func (d *draft) convertAtlantis() error {
 		return err
 	}
 	if d.server.hasDefaultWorkflow() && c.discovers() {
-		for _, dir := range d.stackDirs {
-			if byDir[dir] == nil && !c.Autodiscover.ignores(dir) && d.sources[dir] != nil {
+		for _, dir := range d.allStackDirs() {
+			if byDir[dir] == nil && !c.Autodiscover.ignores(dir) && (d.sources[dir] != nil || d.isUnit(dir)) {
 				byDir[dir] = []*project{{Dir: dir, Workspace: "default"}}
 			}
 		}
 	}
 	var all []*project
 	for _, dir := range slices.Sorted(maps.Keys(byDir)) {
-		d.convertDirectory(dir, byDir[dir], c.Workflows)
+		if d.isUnit(dir) {
+			d.convertUnit(dir, byDir[dir], c.Workflows)
+		} else {
+			d.convertDirectory(dir, byDir[dir], c.Workflows)
+		}
 		all = append(all, byDir[dir]...)
 	}
 	d.convertOrder(all)
 	d.noteLostNames(all)
-	for _, dir := range d.stackDirs {
+	d.hoistUnitTool()
+	for _, dir := range d.allStackDirs() {
 		switch {
 		case byDir[dir] != nil:
 		case c.Autodiscover.ignores(dir):
@@ -133,11 +138,12 @@ func (d *draft) projectsByDirectory(projects []project) (map[string][]*project, 
 		pattern := path.Join(".", p.Dir)
 		dirs := []string{pattern}
 		if strings.ContainsAny(pattern, "*?[") {
-			dirs = slices.DeleteFunc(slices.Collect(maps.Keys(d.sources)), func(dir string) bool { ok, _ := doublestar.Match(pattern, dir); return !ok })
+			dirs = slices.AppendSeq(slices.Collect(maps.Keys(d.sources)), maps.Keys(d.units))
+			dirs = slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(dirs))), func(dir string) bool { ok, _ := doublestar.Match(pattern, dir); return !ok })
 		}
-		dirs = slices.DeleteFunc(dirs, func(dir string) bool { return d.sources[dir] == nil || d.exists(path.Join(dir, "terragrunt.hcl")) })
+		dirs = slices.DeleteFunc(dirs, func(dir string) bool { return !d.isUnit(dir) && (d.sources[dir] == nil || d.hasUnitFile(dir)) })
 		if len(dirs) == 0 {
-			d.unconverted.add("the Atlantis project is not a directory of plain OpenTofu or Terraform configuration", p.Dir)
+			d.unconverted.add("the Atlantis project is not a Terragrunt unit or a directory of OpenTofu or Terraform configuration", p.Dir)
 		}
 		for _, dir := range dirs {
 			copied := p
@@ -271,7 +277,14 @@ func (d *draft) convertOrder(projects []*project) {
 			}
 			keys = append(keys, byName[name]...)
 		}
-		if i := slices.Index(groups, p.Group); i > 0 && len(byGroup[groups[i-1]]) > maxGroupSize {
+		i := slices.Index(groups, p.Group)
+		if d.isUnit(p.Dir) { // its dependency blocks order it
+			known := func(key literal) bool { return slices.Contains(d.units[p.Dir].DependsOn, string(key)) }
+			keys = slices.DeleteFunc(keys, known)
+			if i > 0 && !slices.ContainsFunc(byGroup[groups[i-1]], known) {
+				d.review.add("has no dependency on the previous execution_order_group, and is not ordered after it; add depends_on if it must be", p.key)
+			}
+		} else if i > 0 && len(byGroup[groups[i-1]]) > maxGroupSize {
 			d.unconverted.add(fmt.Sprintf("the previous execution_order_group has more than %d projects; list the real dependencies in depends_on", maxGroupSize), p.key)
 		} else if i > 0 {
 			keys = append(keys, byGroup[groups[i-1]]...)

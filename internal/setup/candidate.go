@@ -167,7 +167,7 @@ func (d *draft) noteUnusedFiles() {
 	}
 	for scope, candidates := range d.candidates {
 		for _, c := range candidates {
-			if !used[c.path] && d.copied[scope] == nil {
+			if !used[c.path] && d.copied[scope] == nil && !d.isUnitInput(c.path) {
 				d.review.add("not assigned to any stack; add it to var_files or backend_config if it is in use", c.path)
 			}
 		}

@@ -176,6 +176,12 @@ func (d *draft) renderRoot() string {
 		}
 	}
 	section("tool", "tofu or terraform. Without this key, each stack's version file, lock file and state decide.", d.detectTool(), "tool: terraform")
+	if d.sharedVersion != "" {
+		section("tool_version", "The version of all Atlantis projects.", d.sharedVersion, "")
+	}
+	if d.terragrunt.Enabled {
+		section("terragrunt", "Terragrunt units are stacks. Plain terragrunt keeps working beside Assize.", d.terragrunt, "")
+	}
 	section("stacks", "Every directory with a backend block, a cloud block or a lock file is a stack. These lists add and remove directories.",
 		struct {
 			Include []string `yaml:"include,omitempty"`

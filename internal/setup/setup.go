@@ -17,6 +17,7 @@ import (
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/setup/starter"
+	"github.com/assize-iac/assize/internal/stack"
 )
 
 // StarterDir is where the starter pack is written. It is outside policy/,
@@ -51,7 +52,7 @@ type draft struct {
 	*tree
 	options     Options
 	server      atlantisServer
-	stackDirs   []string
+	stackDirs   []string // without the Terragrunt units
 	workspaces  []scan.Workspace
 	candidates  map[string][]candidate // by scope
 	directories map[string]*directoryFile
@@ -64,6 +65,12 @@ type draft struct {
 	unconverted notes
 	leftOut     notes
 	review      notes
+
+	terragrunt                terragruntKeys
+	units                     map[string]stack.Stack // by directory; zero for one that cannot be read
+	binaries                  map[string]string      // terraform_binary, by directory
+	unitInputs                map[string]bool        // files that any unit reads
+	sharedTool, sharedVersion string                 // of all Atlantis projects, if those are units
 }
 
 // Propose inspects the repository at root as if it had no assize.yaml.
@@ -104,16 +111,18 @@ func Propose(root string, o Options) (Proposal, error) {
 	return Proposal{Files: files, Unconverted: d.unconverted.lines(5), LeftOut: d.leftOut.lines(math.MaxInt), Review: d.review.lines(5)}, nil
 }
 
-// discover finds the stack directories with the default settings.
+// discover finds the stack directories with the default settings, and the Terragrunt units.
 func (d *draft) discover() error {
 	defaults, err := settings.ParseRoot(repo.ConfigName, nil)
 	if err != nil {
 		return err
 	}
+	defaults.Terragrunt.Enabled.Value = slices.ContainsFunc(d.files, scan.IsTerragrunt)
 	found, err := repo.Config{Root: d.root.Name(), Settings: defaults}.Stacks("")
 	if err != nil {
 		return err
 	}
+	d.addUnits(&found)
 	d.workspaces = found.Workspaces
 	for _, s := range found.Stacks {
 		d.stackDirs = append(d.stackDirs, s.Key.Path)
@@ -129,11 +138,6 @@ func (d *draft) discover() error {
 	}
 	slices.Sort(d.stackDirs)
 	d.stackDirs = slices.Compact(d.stackDirs)
-	for _, name := range d.files {
-		if path.Base(name) == "terragrunt.hcl" {
-			d.unconverted.add("Terragrunt units are not supported", path.Dir(name))
-		}
-	}
 	return nil
 }
 

@@ -70,6 +70,7 @@ func (d *draft) convertWorkflow(p *project, stages map[string]stage, file string
 		for _, s := range stages[string(mode)].Steps {
 			c := stepConverter{d, p, mode, file, s.line}
 			switch {
+			case d.isUnit(p.Dir) && c.convertUnitStep(s):
 			case s.kind == "init" || s.kind == "plan" || s.kind == "apply":
 				c.convertArguments(s.options.ExtraArgs)
 				if s.kind == "plan" {

@@ -77,11 +77,16 @@ func (c Changes) CountedPaths() []string {
 		paths[i] = strings.TrimSuffix(strings.TrimPrefix(p, "./"), "/")
 	}
 	paths = slices.DeleteFunc(paths, func(p string) bool {
-		inside := slices.Contains(strings.Split(p, "/"), ".terraform") // what init downloads
+		inside := slices.ContainsFunc(strings.Split(p, "/"), isWorkingCopy)
 		return p == "" || inside || c.Ignore != nil && c.Ignore(p)
 	})
 	slices.Sort(paths)
 	return slices.Compact(paths)
+}
+
+// isWorkingCopy reports whether a directory of that name holds what init downloads or Terragrunt copies.
+func isWorkingCopy(name string) bool {
+	return name == ".terraform" || name == ".terragrunt-cache" || name == ".terragrunt-stack"
 }
 
 // A search collects what brings each node in.

@@ -35,6 +35,14 @@ func (g Graph) IgnoringCycles() Graph {
 	return g
 }
 
+// Cycle describes a cycle that a stack is on, or returns "".
+func (g Graph) Cycle(k Key) string {
+	if i, ok := g.byKey[k.String()]; ok {
+		return g.cycles[i]
+	}
+	return ""
+}
+
 // CycleWarnings returns one warning for each cycle, sorted.
 func (g Graph) CycleWarnings() []string {
 	return Texts(slices.DeleteFunc(slices.Clone(g.warnings), func(w Warning) bool { return w.Cause != dependencyCycle }))

@@ -10,6 +10,11 @@ import (
 // depend adds the edges that stack i declares (docs/stacks.md#dependencies).
 func (b *builder) depend(i int) {
 	from := b.stacks[i]
+	for _, dir := range from.MayDependOn {
+		for _, to := range b.byPath[dir] {
+			b.possible[to] = append(b.possible[to], i)
+		}
+	}
 	for _, text := range from.DependsOn {
 		k, err := ParseKey(text)
 		if err == nil && k.Repo != "" && strings.EqualFold(k.Repo, b.shape.Repo) {

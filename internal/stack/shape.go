@@ -38,7 +38,7 @@ func (s Stack) shape(key string) api.Stack {
 	return api.Stack{
 		Key: key, Path: s.Key.Path, Instance: s.Key.Instance, Workspace: s.Workspace, Environment: s.Environment,
 		Tool: s.Tool, ToolVersion: s.ToolVersion, State: s.State.ref(), WatchPaths: s.watchPaths(), WatchGlobs: slices.Clone(s.WatchGlobs),
-		TreeHash: s.TreeHash, Position: s.Position,
+		TreeHash: s.TreeHash, Position: s.Position, Terragrunt: s.Unit != "",
 	}
 }
 

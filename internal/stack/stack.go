@@ -12,6 +12,7 @@ type Stack struct {
 	ToolVersion string
 	State       State    // where its state is kept; the zero value where that cannot be read
 	WatchPaths  []string // files outside its directory that it reads: sorted, relative to the root
+	Unit        string   // the Terragrunt configuration of a unit, which may be generated; "" for any other stack
 	TreeHash    string   // "sha256:..." of everything it is made of
 
 	DependsOn []string // as written and rendered: keys, or owner/repo//key
@@ -20,7 +21,8 @@ type Stack struct {
 	Reads     []State // through terraform_remote_state or tfe_outputs
 	Position  string  // file:line of what makes it a stack
 
-	StatePatterns []State // with wildcards: what its state may be, besides State
+	MayDependOn   []string // directories of stacks, one of which it depends on; they affect it and give no order
+	StatePatterns []State  // with wildcards: what its state may be, besides State
 	PartialReads  []PartialRead
 	OtherReads    []PartialRead    // with the variables that are set from outside the repository unknown
 	Through       map[State]string // the module of each of Reads that the stack does not read itself

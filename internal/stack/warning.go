@@ -18,6 +18,9 @@ type Warning struct {
 // A Cause describes a group of warnings and how to fix them.
 type Cause struct{ plural, fix string }
 
+// EnableUnits is the advice about a Terragrunt unit that is not a stack.
+const EnableUnits = "set terragrunt.enabled to true in assize.yaml to make them stacks"
+
 // The causes of warnings.
 var (
 	UnknownState   = Cause{"state reads cannot be resolved", "set var_files, env or backend_config, or declare depends_on"}
@@ -34,7 +37,9 @@ var (
 	LeftOut        = Cause{"directories with a backend match modules.paths and are not stacks", "list them under stacks.include or stacks.exclude"}
 	NestedRoot     = Cause{"directories have their own assize.yaml", "run the command there with -C"}
 	MissingInclude = Cause{"included directories do not exist", "correct stacks.include"}
-	Terragrunt     = Cause{"Terragrunt units are not supported", "plan them with terragrunt"}
+	Terragrunt     = Cause{"Terragrunt units are not enabled", EnableUnits}
+	Widened        = Cause{"Terragrunt paths depend on a command, a secret or the environment, which widens the affected set", "set the variables under env"}
+	RemoteUnit     = Cause{"generated units are not in the repository, so their dependencies and reads are estimated", "copy their sources into the repository"}
 	Unreadable     = Cause{"directories could not be read", "correct the errors, or list them under stacks.exclude"}
 
 	unknownDependency = Cause{"dependencies name no stack", "correct depends_on"}

@@ -2,7 +2,6 @@ package scan
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"io/fs"
 	"path"
@@ -12,17 +11,16 @@ import (
 	"github.com/hashicorp/hcl/v2"
 
 	"github.com/assize-iac/assize/internal/repo/scan/partial"
+	"github.com/assize-iac/assize/internal/repo/terragrunt"
 	"github.com/assize-iac/assize/internal/settings"
 )
 
 const (
 	// machinePath stands for a directory name that differs between machines.
-	machinePath = "\x01"
+	machinePath = terragrunt.MachinePath
 	// virtualRoot is the absolute path of every scanned tree, so that abspath and
 	// path.cwd give the same graph wherever it is checked out.
-	virtualRoot = "/" + machinePath + "/" + machinePath + "root"
-	// listedMax limits the directory entries visited for one glob.
-	listedMax = 10_000
+	virtualRoot = terragrunt.VirtualCheckout
 )
 
 // A fileAccess serves and records the file functions of one evaluation.
@@ -179,10 +177,10 @@ func (a *fileAccess) Glob(dir, glob string) ([]string, bool) {
 	if !ok || a.run.budget.Exhausted() {
 		return nil, false
 	}
-	files := &limitedFS{FS: a.tree.files}
+	files := &partial.LimitedFS{FS: a.tree.files}
 	names, err := doublestar.Glob(files, path.Join(settings.QuoteGlob(dir), glob),
 		doublestar.WithFilesOnly(), doublestar.WithFailOnIOErrors(), doublestar.WithFailOnPatternNotExist())
-	a.run.budget.Spend(10 + files.listed)
+	a.run.budget.Spend(10 + files.Listed)
 	for i, name := range names {
 		names[i] = relative(dir, name)
 	}
@@ -239,23 +237,4 @@ func (a *fileAccess) mentionNearby(word string, whole bool) {
 	if ok && (name == a.run.dir && whole || name != a.run.dir && (a.run.dir == "." || strings.HasPrefix(name, a.run.dir+"/"))) {
 		a.mentioned = append(a.mentioned, mention{name, nearbySite})
 	}
-}
-
-// A limitedFS stops a glob that runs through a huge tree or a loop of links.
-type limitedFS struct {
-	fs.FS
-	listed int
-}
-
-func (l *limitedFS) Stat(name string) (fs.FileInfo, error) { return fs.Stat(l.FS, name) }
-
-func (l *limitedFS) ReadDir(name string) ([]fs.DirEntry, error) {
-	if _, err := l.Stat(name); err != nil { // refuses links that leave a checkout
-		return nil, err
-	}
-	entries, err := fs.ReadDir(l.FS, name)
-	if l.listed += 1 + len(entries); l.listed > listedMax {
-		return nil, errors.New("too many files")
-	}
-	return entries, err
 }

@@ -83,6 +83,9 @@ type building struct {
 
 // build makes the stacks of one directory, one for each instance.
 func (s *scanner) build(dir string) building {
+	if u := s.units[dir]; u != nil {
+		return s.buildUnit(u)
+	}
 	b := building{modules: map[string]bool{}}
 	instances := []settings.Effective{{Path: dir}}
 	if s.Instances != nil {

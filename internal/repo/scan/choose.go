@@ -19,6 +19,7 @@ func (s *scanner) choose() {
 		d := s.read[reading{dir, s.Tool}]
 		included := matches(s.Include, dir) && !s.excluded(dir)
 		switch {
+		case s.belongsToUnit(dir):
 		case d == nil:
 			if names := s.dirs[dir]; slices.Contains(names, settingsName) && !slices.ContainsFunc(names, isConfiguration) && !s.excluded(dir) {
 				s.warn(stack.UnusedSettings, dir, IgnoredSettingsWarning(dir))
@@ -47,9 +48,10 @@ func (s *scanner) choose() {
 			s.stacks = append(s.stacks, dir)
 		}
 	}
+	s.chooseUnits()
 	s.warnMissing()
 	for _, include := range s.Include {
-		if _, walked := s.dirs[include]; !walked && !strings.ContainsAny(include, "*?[{") {
+		if _, walked := s.dirs[include]; !walked && s.units[include] == nil && !strings.ContainsAny(include, "*?[{") {
 			s.warn(stack.MissingInclude, "", "stacks.include names "+quote(include)+", which is not a directory")
 		}
 	}
@@ -129,7 +131,7 @@ func (s *scanner) callers(dir string, seen map[string]bool) bool {
 	seen[dir] = false // for calls that lead back
 	answer := slices.ContainsFunc(s.called[dir], func(caller string) bool {
 		d := s.read[reading{caller, s.Tool}]
-		return caller != dir && (s.callers(caller, seen) || s.candidate(d) || matches(s.Include, caller) && !s.excluded(caller))
+		return caller != dir && (s.callers(caller, seen) || s.candidate(d) || s.belongsToUnit(caller) || matches(s.Include, caller) && !s.excluded(caller))
 	})
 	seen[dir] = answer
 	return answer

@@ -21,6 +21,9 @@ func (s *scanner) faults(built []building) map[string][]*problem.Error {
 	for at, d := range s.read {
 		add(at.dir, d.problems)
 	}
+	for dir, problems := range s.stackFault {
+		add(dir, problems)
+	}
 	for i, b := range built {
 		add(s.stacks[i], slices.Concat(b.problems, b.elsewhere))
 	}

@@ -4,6 +4,8 @@ import (
 	"io/fs"
 	"path"
 	"slices"
+
+	"github.com/assize-iac/assize/internal/repo/terragrunt"
 )
 
 // Why a directory with a backend is not a stack (docs/scan.md#directories-that-are-left-out).
@@ -56,7 +58,8 @@ func (r Result) leftOut(files fs.FS, o Options, dirs []string, looksLikeStack fu
 	}
 	reasons := map[string]string{}
 	for _, dir := range dirs {
-		if stacks[dir] || slices.Contains(r.Broken, dir) {
+		_, usedByUnit := slices.BinarySearch(r.Units.Modules, dir)
+		if stacks[dir] || slices.Contains(r.Broken, dir) || usedByUnit || r.Units.LeftOut[dir].Reason != "" {
 			continue
 		}
 		reason := o.skipReason(dir)
@@ -94,7 +97,7 @@ func (r Rules) skipReason(dir string) string {
 
 // Generated reports whether a directory of that name holds only what tools put there.
 func Generated(name string) bool {
-	return slices.Contains([]string{".git", ".terraform", ".assize", ".terragrunt-cache"}, name)
+	return slices.Contains([]string{".git", ".terraform", ".assize", terragrunt.CacheDir, terragrunt.StackDir}, name)
 }
 
 // Contents summarizes the configuration in one directory.

@@ -29,6 +29,8 @@ func (s *scanner) checkPatterns() {
 	configured := slices.DeleteFunc(slices.Sorted(maps.Keys(s.dirs)), func(dir string) bool {
 		return !slices.ContainsFunc(s.dirs[dir], func(name string) bool { return isConfiguration(name) || path.Ext(name) == ".cue" })
 	})
+	configured = slices.AppendSeq(configured, maps.Keys(s.units))
+	configured = sortedSet(slices.AppendSeq(configured, maps.Keys(s.generates)))
 	// check reports whether the pattern matches configuration, or a folder above one of missed.
 	check := func(setting, pattern string, missed func(dir string) bool) bool {
 		if slices.ContainsFunc(configured, func(dir string) bool { return doublestar.MatchUnvalidated(pattern, dir) }) {
@@ -51,7 +53,7 @@ func (s *scanner) checkPatterns() {
 	}
 	for _, pattern := range s.Discover {
 		undiscovered := func(dir string) bool {
-			return s.skipReason(dir) == reasonUndiscovered && !matches(s.Include, dir) && Inspect(s.files, dir, s.Tool).Deployable
+			return s.summary.LeftOut[dir].Reason == reasonUndiscovered || s.skipReason(dir) == reasonUndiscovered && !matches(s.Include, dir) && Inspect(s.files, dir, s.Tool).Deployable
 		}
 		if !check("stacks.discover", pattern, undiscovered) {
 			s.warn(stack.Cause{}, "", "stacks.discover: "+strconv.Quote(pattern)+" matches no directory with configuration")

@@ -27,6 +27,9 @@ type Rules struct {
 	Include  []string // paths that are stacks, whatever they hold
 	Exclude  []string // never stacks; beats the two above
 	Modules  []string // modules, and no stacks even with a backend
+
+	Terragrunt bool   // Terragrunt units are stacks
+	Prefix     string // of the root in its Git checkout, for their get_repo_root
 }
 
 // Options are what a scan is told.
@@ -48,12 +51,13 @@ type Options struct {
 // directory that cannot be read may be a stack, and may lead to others.
 type Result struct {
 	stack.Scanned
-	Broken     []string         // directories that are or may be stacks and could not be read, sorted
-	Called     []string         // directories that would be stacks if no stack called them as modules, sorted
-	Stateless  []string         // root modules that are no stacks, because they have neither backend nor lock file; sorted
-	Foreign    []string         // directories that another assize.yaml governs, which were not looked into
-	Linked     []string         // directories with a file of a stack that is a link, sorted
-	Terragrunt []string         // directories of Terragrunt units, sorted
+	Broken     []string // directories that are or may be stacks and could not be read, sorted
+	Called     []string // directories that would be stacks if no stack called them as modules, sorted
+	Stateless  []string // root modules that are no stacks, because they have neither backend nor lock file; sorted
+	Foreign    []string // directories that another assize.yaml governs, which were not looked into
+	Linked     []string // directories with a file of a stack that is a link, sorted
+	Terragrunt []string // directories of Terragrunt units while those are not enabled, sorted
+	Units      Units
 	Workspaces []Workspace      // of HCP Terraform, which the repository creates
 	Problems   []*problem.Error // with file, line and column where there are some; sorted
 
@@ -108,6 +112,7 @@ func Scan(files fs.FS, o Options) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
+	s.loadUnits(nil)
 	s.readAll()
 	s.choose()
 	s.checkPatterns()
@@ -142,6 +147,7 @@ func newScanner(files fs.FS, o Options, only map[string]bool) (*scanner, error) 
 type scanner struct {
 	Options
 	*tree
+	unitScan
 	read      map[reading]*directory
 	called    map[string][]string // by whom a local module is called, sorted
 	stacks    []string            // directories, sorted
@@ -162,13 +168,13 @@ type reading struct{ dir, tool string }
 // readAll reads every directory that may be a stack or holds a module, and the
 // modules that those call, however deep.
 func (s *scanner) readAll() {
-	var next []string
+	next := s.unitModules()
 	for dir, names := range s.dirs {
 		if len(names) > 0 && !s.excluded(dir) && (s.discovered(dir) || matches(s.Include, dir) || matches(s.Modules, dir)) {
 			next = append(next, dir)
 		}
 	}
-	for len(next) > 0 {
+	for next = sortedSet(next); len(next) > 0; {
 		fresh := make([]*directory, len(next))
 		parallel(len(next), func(i int) {
 			fresh[i] = s.readDirectory(next[i], s.Tool, s.Cache)
@@ -248,12 +254,18 @@ func (s *scanner) result() Result {
 		m.Calls = slices.Concat(m.Calls, packages[dir])
 		r.Modules = append(r.Modules, m)
 	}
+	for dir, problems := range s.stackFault {
+		r.Broken, r.Problems = append(r.Broken, dir), append(r.Problems, problems...)
+	}
 	r.Faults = s.faults(built)
 	s.assignWorkspaces(built, &r)
 	r.Notes = append(r.Notes, s.unkept(built, r)...)
-	slices.Sort(r.Broken)
+	r.Broken = sortedSet(r.Broken)
 	r.StatelessCallers = s.statelessCallers()
-	r.Terragrunt, r.Linked = sortedSet(s.terragrunt), s.linkedDirectories()
+	r.Units, r.Linked = s.summary, s.linkedDirectories()
+	if !s.Rules.Terragrunt {
+		r.Terragrunt = sortedSet(slices.Concat(s.terragrunt, s.stackFiles))
+	}
 	r.Problems = distinctProblems(r.Problems)
 	return r
 }

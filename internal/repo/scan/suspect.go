@@ -44,8 +44,13 @@ func StacksIn(files fs.FS, o Options, dirs []string) (stacks []stack.Stack, brok
 	if err != nil {
 		return nil, nil, err
 	}
+	s.loadUnits(append([]string{}, dirs...))
+	s.chooseUnits()
+	for _, dir := range s.unitModules() {
+		s.once(dir)
+	}
 	for _, dir := range dirs {
-		if len(s.dirs[dir]) == 0 {
+		if u := s.units[dir]; u == nil && len(s.dirs[dir]) == 0 || u != nil && !u.isStack {
 			continue
 		}
 		s.once(dir) // a backend cannot depend on modules, so they stay unread

@@ -17,6 +17,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/repo/terragrunt"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
@@ -36,9 +37,12 @@ type tree struct {
 	odd        map[string]fs.FileMode // what is neither a directory nor a regular file: links, pipes
 	links      []string               // those of odd that are links, sorted
 	warnings   []stack.Warning
-	terragrunt []string // directories of Terragrunt units
+	terragrunt []string // directories with a Terragrunt configuration
+	stackFiles []string // directories with a terragrunt.stack.hcl
 	problems   []*problem.Error
 	foreign    []string // directories with an assize.yaml of their own
+
+	entries map[string][]fs.DirEntry // of the walked directories, if units are enabled
 
 	configured map[string]bool // directories with configuration in them or below
 	versioned  map[string]bool // directories with an entry that is, or may hold, a version file
@@ -49,6 +53,7 @@ type tree struct {
 // directory has one place (docs/scan.md#stack-discovery). Unless only is nil, it enters no other directories.
 func walk(files fs.FS, rules Rules, only map[string]bool) (*tree, error) {
 	t := &tree{files: files, dirs: map[string][]string{}, odd: map[string]fs.FileMode{}, configured: map[string]bool{}, versioned: map[string]bool{}}
+	t.entries = map[string][]fs.DirEntry{}
 	for level := []string{"."}; len(level) > 0; {
 		seen, errs := make([][]fs.DirEntry, len(level)), make([]error, len(level))
 		parallel(len(level), func(i int) { seen[i], errs[i] = fs.ReadDir(files, level[i]) })
@@ -79,7 +84,7 @@ func (t *tree) warn(cause stack.Cause, dir, text string) {
 // IsTerragrunt reports whether a file defines a Terragrunt unit or stack.
 func IsTerragrunt(name string) bool {
 	base := path.Base(name)
-	return base == "terragrunt.hcl" || base == "terragrunt.hcl.json" || base == "terragrunt.stack.hcl"
+	return base == terragrunt.ConfigName || base == terragrunt.JSONConfigName || base == terragrunt.StackName
 }
 
 // ReadFile reads a file of a tree, following links that stay inside it.
@@ -119,16 +124,28 @@ func (t *tree) visit(dir string, entries []fs.DirEntry, rules Rules) (next []str
 				next = append(next, name)
 			}
 		case IsTerragrunt(name):
-			t.terragrunt = append(t.terragrunt, dir)
-			if !matches(rules.Exclude, dir) {
-				t.warn(stack.Terragrunt, dir, quote(name)+": Terragrunt is not supported; plan this unit with terragrunt")
-			}
+			t.noteTerragrunt(name, rules)
 		case matters(e.Name()):
 			names = append(names, e.Name())
 		}
 	}
 	t.dirs[dir] = names
+	if rules.Terragrunt {
+		t.entries[dir] = entries
+	}
 	return next
+}
+
+func (t *tree) noteTerragrunt(name string, rules Rules) {
+	dir := path.Dir(name)
+	if path.Base(name) == terragrunt.StackName {
+		t.stackFiles = append(t.stackFiles, dir)
+	} else {
+		t.terragrunt = append(t.terragrunt, dir)
+	}
+	if !rules.Terragrunt && !matches(rules.Exclude, dir) {
+		t.warn(stack.Terragrunt, dir, quote(name)+": Terragrunt units are not enabled; "+stack.EnableUnits)
+	}
 }
 
 // enters reports whether the walk goes into dir. Hidden directories and those

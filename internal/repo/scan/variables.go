@@ -63,6 +63,7 @@ func literal(expr hcl.Expression) cty.Value {
 type assignment struct {
 	env      map[string]settings.PerMode
 	read     func() []varFile // in the order in which the tool merges them
+	inputs   cty.Value        // of a Terragrunt unit, which rank below all other values; null otherwise
 	warnings []string
 
 	usedDefault bool // a variable had its default
@@ -73,7 +74,7 @@ type assignment struct {
 // assign says what the variables of the stack of directory d are. It reads var
 // files only if it is asked for one.
 func (s *scanner) assign(d *directory, e settings.Effective) *assignment {
-	a := &assignment{env: e.Env}
+	a := &assignment{env: e.Env, inputs: cty.NullVal(cty.DynamicPseudoType)}
 	a.read = sync.OnceValue(func() (files []varFile) {
 		add := func(name string) {
 			f := s.varFile(path.Join(d.path, name))
@@ -187,7 +188,13 @@ func (a *assignment) value(name string, attrs map[string]hcl.Expression) cty.Val
 			return fromText(text, attrs)
 		}
 	}
+	input := a.inputs
+	if !input.IsNull() {
+		input = partial.Attr(input, name)
+	}
 	switch set := a.env["TF_VAR_"+name].For(settings.Plan); {
+	case set == nil && !input.IsNull():
+		return partial.OrDefault(input, literal(attrs["default"]))
 	case set == nil && (a.noDefaults || attrs["default"] == nil):
 		a.incomplete = true
 		return cty.DynamicVal

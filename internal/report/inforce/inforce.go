@@ -43,6 +43,9 @@ func List(root *settings.Root, panels []settings.Panel, e settings.Effective, wa
 	if len(e.Origins["provider_host"]) > 0 {
 		l.one("provider_host", e.ProviderHost)
 	}
+	addIfSet(&l, "terragrunt.enabled", root.Terragrunt.Enabled.At, root.Terragrunt.Enabled.Value)
+	addIfSet(&l, "terragrunt.version", root.Terragrunt.Version.At, root.Terragrunt.Version.Value)
+	l.list("terragrunt.constant_mocks", e.Terragrunt.ConstantMocks)
 	l.env()
 	l.list("depends_on", e.DependsOn)
 	l.list("ignore_inferred", e.IgnoreInferred)

@@ -23,6 +23,10 @@ func (s Scope) call(e *hclsyntax.FunctionCallExpr) cty.Value {
 		}
 		return unknown
 	}
+	var extension Function
+	if s.Functions != nil {
+		extension = s.Functions.Function(name)
+	}
 	args := s.evalAll(e.Args...)
 	if last := len(args) - 1; e.ExpandFinal {
 		switch rest := args[last]; {
@@ -33,11 +37,14 @@ func (s Scope) call(e *hclsyntax.FunctionCallExpr) cty.Value {
 			for _, item := range Elements(rest) {
 				args = append(args, oneOf(item.Value, null))
 			}
-		case fileFunctions[name] > 0:
+		case fileFunctions[name] > 0 || extension != nil:
 			args = append(args[:last], unknown, unknown)
 		default:
 			return unknown
 		}
+	}
+	if extension != nil {
+		return distribute(args, func(args []cty.Value) cty.Value { return extension(s, args, e.Range()) })
 	}
 	if arity := fileFunctions[name]; arity > 0 && len(args) >= arity {
 		return distribute(args[:arity], func(args []cty.Value) cty.Value { return s.bounded(s.callFile(name, args, e.Range())) })

@@ -46,8 +46,9 @@ type Resolver interface {
 // A Scope evaluates expressions. Only Budget is required.
 type Scope struct {
 	*Budget
-	Names Resolver
-	Files Files
+	Names     Resolver
+	Files     Files
+	Functions Functions
 
 	bound    *binding
 	catching bool // inside try or can

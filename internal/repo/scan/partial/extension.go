@@ -1,0 +1,41 @@
+package partial
+
+import (
+	"github.com/hashicorp/hcl/v2"
+	"github.com/zclconf/go-cty/cty"
+)
+
+// Functions adds the functions of a language that extends Terraform's, or replaces some.
+type Functions interface {
+	// Function returns nil for a name that it does not define.
+	Function(name string) Function
+}
+
+// A Function is called once for each combination of its arguments' choices.
+type Function func(s Scope, args []cty.Value, at hcl.Range) cty.Value
+
+// Failure returns the result of a call that fails.
+func (s Scope) Failure() cty.Value { return s.failure() }
+
+// Catching reports whether the scope is inside try or can.
+func (s Scope) Catching() bool { return s.catching }
+
+// OneOf returns a value that may be any of the given ones.
+func OneOf(values ...cty.Value) cty.Value { return oneOf(values...) }
+
+// Choices returns the values that v may have.
+func Choices(v cty.Value) []cty.Value { return choices(v) }
+
+// Merge is the merge function.
+func Merge(objects ...cty.Value) cty.Value { return object(allElements(objects)) }
+
+// Truth returns the value of a condition, if it is known.
+func Truth(v cty.Value) (value, known bool) { return truth(v) }
+
+// ParseTemplate returns nil for a template that is invalid or nested too deeply.
+func ParseTemplate(text string, at hcl.Range) hcl.Expression {
+	return parseTemplate(text, at.Filename, at.Start)
+}
+
+// Apply calls one of the pure functions.
+func (s Scope) Apply(name string, args ...cty.Value) cty.Value { return s.apply(name, args) }

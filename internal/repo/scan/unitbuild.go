@@ -1,0 +1,288 @@
+package scan
+
+import (
+	"cmp"
+	"path"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/bmatcuk/doublestar/v4"
+	"github.com/hashicorp/hcl/v2"
+	"github.com/hashicorp/hcl/v2/hclsyntax"
+	"github.com/zclconf/go-cty/cty"
+
+	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/repo/scan/partial"
+	"github.com/assize-iac/assize/internal/repo/terragrunt"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+var (
+	// declaration matches generated code that makes a unit more than shared settings.
+	declaration = lazy.Regexp(`(?m)^\s*"?(resource|module|output|data)\b|\A\s*\x00`)
+	// graphBlock matches generated code that may name a state, a module or a file.
+	graphBlock = lazy.Regexp(`\b(backend|cloud|module|terraform_remote_state|tfe_outputs)"?\s*[:{"]`)
+)
+
+// readGenerated parses the files that the unit generates. Their syntax errors are left to
+// the tool, because an unknown part of the text may be the cause.
+func (s *scanner) readGenerated(u *unit) {
+	for _, f := range u.Evaluated.Generate {
+		mayMatter := strings.Contains(f.Contents, "backend") || strings.Contains(f.Contents, "cloud") ||
+			strings.Contains(f.Contents, "module") || strings.Contains(f.Contents, "_state") || strings.Contains(f.Contents, "tfe_")
+		if !mayMatter || !isConfiguration(path.Base(f.Path)) || !graphBlock().MatchString(f.Contents) {
+			continue
+		}
+		d := newDirectory(cmp.Or(u.Source.Module, u.home()))
+		d.load([]byte(f.Contents), path.Join(u.Dir, path.Base(f.Path)))
+		if d.backend != nil {
+			d.backend.at = f.At
+		}
+		s.resolveCalls(d)
+		if u.Source.Module == "" { // a relative source is inside the downloaded module
+			d.known, d.calls = slices.DeleteFunc(d.known, func(c stack.Call) bool { return c.Kind == stack.LocalModule }), nil
+		}
+		for _, dir := range d.callees() {
+			s.sourced[dir] = true
+		}
+		d.problems, d.warnings = nil, nil
+		u.generated = append(u.generated, d)
+	}
+}
+
+// buildUnit makes the stack of a unit.
+func (s *scanner) buildUnit(u *unit) building {
+	b := building{modules: map[string]bool{}, problems: slices.Clone(u.problems)}
+	e := u.settings
+	tool := cmp.Or(e.Tool, s.Tool)
+	st := stack.Stack{
+		Key: stack.Key{Path: u.Dir}, Unit: u.Config, Position: quote(u.Config) + ":1",
+		Environment: e.Environment, Tool: tool, ToolVersion: e.ToolVersion,
+		DependsOn: slices.Clone(e.DependsOn), Ignore: e.IgnoreInferred,
+	}
+	home := s.read[reading{u.home(), s.Tool}]
+	if home == nil {
+		home = newDirectory(u.home())
+	} else {
+		home = s.as(u.home(), tool)
+	}
+	b.problems, b.warnings = append(b.problems, home.problems...), append(b.warnings, home.warnings...)
+	roots := s.addRootCalls(u, &st, &b, tool)
+	modules := slices.Clone(roots)
+	for _, d := range slices.Concat([]*directory{home}, u.generated) {
+		st.Calls = append(st.Calls, d.known...)
+		if d != home || len(d.files) > 0 {
+			roots = append(roots, d)
+		}
+	}
+	files := slices.Concat(home.files, home.extra, s.varFiles(e, &b, u.Dir))
+	for _, d := range roots {
+		modules = append(modules, s.reached(d, tool)...)
+		files = append(files, d.extra...)
+	}
+	for _, m := range modules {
+		b.modules[m.path] = true
+		b.elsewhere, b.warnings = append(b.elsewhere, m.problems...), append(b.warnings, m.warnings...)
+		files = append(files, m.files...)
+		if m != s.read[reading{m.path, s.Tool}] {
+			st.Calls = append(st.Calls, m.known...)
+		}
+	}
+	configs, overlays := s.backendConfig(e, &b, u.Dir)
+	files = append(files, configs...)
+	st.WatchPaths = slices.Concat(s.watched(newDirectory(u.Dir), modules, files), u.through, home.through)
+	s.locateUnitState(u, &st, &b, roots, overlays)
+	s.addUnitDependencies(u, &st)
+	s.watchUnit(u, &st, &b)
+	s.evaluateRoots(u, &st, &b, home, roots)
+	st.Implied = append(st.Implied, u.Absent...)
+	for _, name := range u.Files {
+		files = append(files, s.unitFiles.digest(name))
+	}
+	st.TreeHash = treeHash(e, tool, files)
+	b.stacks = append(b.stacks, st)
+	return b
+}
+
+// addRootCalls adds the unit's source as module calls, and returns the local modules.
+func (s *scanner) addRootCalls(u *unit, st *stack.Stack, b *building, tool string) (roots []*directory) {
+	for _, address := range u.Source.Addresses {
+		st.Calls = append(st.Calls, unitSource(address))
+	}
+	if u.Generated != nil {
+		st.Position = u.Generated.Position
+		if u.Generated.Template == "" {
+			st.Calls = append(st.Calls, unitSource(u.Generated.Source))
+		}
+	}
+	for _, dir := range u.roots {
+		st.Calls = append(st.Calls, stack.Call{Name: "source", Source: relative(u.Dir, dir), Kind: stack.LocalModule, Key: dir})
+		d := s.as(dir, tool)
+		if roots = append(roots, d); len(d.files) == 0 && len(d.problems) == 0 && !s.hasCode(u) && len(u.generated) == 0 {
+			b.warn(stack.MissingModule, u.Source.Position+": terraform.source: "+quote(dir)+" contains no configuration")
+		}
+	}
+	return roots
+}
+
+// unitSource is [source] for Terragrunt, which writes a registry address as tfr://HOST/MODULE?version=V.
+func unitSource(address string) stack.Call {
+	call := source(address, "")
+	if rest, ok := strings.CutPrefix(address, "tfr://"); ok {
+		module, version, _ := strings.Cut(strings.TrimPrefix(rest, "/"), "?version=")
+		call = source(module, version)
+		call.Source = withoutSecret(address)
+	}
+	call.Name = "source"
+	return call
+}
+
+// addUnitDependencies adds an edge for each upstream that is known, or one of a known few.
+func (s *scanner) addUnitDependencies(u *unit, st *stack.Stack) {
+	for _, d := range u.Dependencies {
+		if d.Enabled == terragrunt.No {
+			continue
+		}
+		for _, dir := range slices.Concat([]string{d.Dir}, d.Candidates) {
+			if real, via, err := s.resolve(dir); err == nil && len(via) > 0 {
+				dir, st.WatchPaths = real, append(st.WatchPaths, via...)
+			}
+			_, isStack := slices.BinarySearch(s.stacks, dir)
+			switch {
+			case dir == "" || dir == u.Dir:
+			case !isStack && s.generates[dir] != nil:
+				st.DependsOn = append(st.DependsOn, s.generates[dir]...)
+			case isStack || dir == d.Dir && d.Enabled == terragrunt.Yes:
+				st.DependsOn = append(st.DependsOn, dir)
+			default: // creating or deleting it would matter
+				st.Implied = append(st.Implied, path.Join(dir, terragrunt.ConfigName))
+			}
+		}
+		for _, pattern := range d.Patterns {
+			for _, dir := range s.stacks {
+				if s.units[dir] != nil && dir != u.Dir && doublestar.MatchUnvalidated(pattern, dir) {
+					st.MayDependOn = append(st.MayDependOn, dir)
+				}
+			}
+		}
+	}
+	st.DependsOn = sortedSet(st.DependsOn)
+}
+
+// watchUnit adds the files that the Terragrunt configuration reads, and warns where that is a guess.
+func (s *scanner) watchUnit(u *unit, st *stack.Stack, b *building) {
+	w := watcher{s.tree, st, map[[2]string]bool{}}
+	for _, name := range u.Files {
+		w.add(name, "")
+	}
+	listed := len(u.settings.Watch) > 0 // the author has said what an unknown path may be
+	globs := slices.Clone(u.Globs)
+	for _, pattern := range u.Source.Patterns {
+		if pattern == terragrunt.Everything {
+			globs = append(globs, pattern)
+		}
+	}
+	for _, glob := range globs {
+		if glob != terragrunt.Everything || !listed {
+			w.add(stack.SplitGlob(glob))
+		}
+	}
+	if u.home() != u.Dir {
+		st.WatchPaths = append(st.WatchPaths, u.home())
+	}
+	for _, unknown := range u.Unknowns {
+		text := unknown.Position + ": " + unknown.Subject
+		switch {
+		case unknown.Outside:
+			b.warn(stack.OutsideFile, text+" leads outside the root, so its changes are not detected; move the file or assize.yaml")
+		case unknown.Glob == "":
+			b.warn(stack.Widened, text+" depends on a command, a secret or the environment, so every alternative counts; set the variable under env")
+		case unknown.Glob != terragrunt.Everything || !listed:
+			b.warn(stack.Widened, text+" depends on a command, a secret or the environment, so everything that matches "+quote(unknown.Glob)+" counts; set the variable under env")
+		}
+	}
+	if u.Generated != nil && u.Generated.Template == "" {
+		b.warn(stack.RemoteUnit, u.Generated.Position+": the unit's source is not in the repository, so its dependencies and reads are estimated; copy the source into the repository to make them exact")
+	}
+	s.watchCommands(u, w)
+}
+
+// watchCommands adds the paths that hooks, run_cmd and inputs name (docs/scan.md#indirect-reads).
+func (s *scanner) watchCommands(u *unit, w watcher) {
+	run := &evaluation{}
+	files := &fileAccess{tree: s.tree, root: s.loader.Root(), home: "/" + machinePath + "home", run: run}
+	for _, command := range u.Evaluated.Commands {
+		run.dir = command.Dir
+		for _, word := range command.Words {
+			files.mention(word, mentionSite)
+			files.searchScript(word, ".", ".")
+		}
+		if w.st.OpaqueRead == "" && len(u.settings.Watch) == 0 {
+			w.st.OpaqueRead = position(command.At)
+		}
+	}
+	run.dir = u.Dir
+	kind := passedSite
+	if u.Source.Module == "" {
+		kind = mentionSite
+	}
+	for _, text := range deepStrings(u.Evaluated.Inputs) {
+		if strings.Contains(text, virtualRoot) {
+			files.mention(text, kind)
+		}
+	}
+	// A directory above the unit is a working directory, whichever one the command starts in.
+	s.watchMentions(w, slices.DeleteFunc(files.mentioned, func(m mention) bool { return strings.HasPrefix(u.Dir+"/", m.name+"/") }))
+}
+
+// evaluateRoots adds the states and files that the unit's modules read, given its inputs.
+func (s *scanner) evaluateRoots(u *unit, st *stack.Stack, b *building, home *directory, roots []*directory) {
+	if len(roots) == 0 {
+		roots = []*directory{home}
+	}
+	implied := st.Implied
+	for _, d := range roots {
+		given := s.assignUnit(u, home, d)
+		evaluate := func() scope { return s.evaluateUnit(u, d, given) }
+		evaluate().addReads(st, b)
+		opaque := st.OpaqueRead
+		s.watchInputs(st, evaluate, given, u.settings, b)
+		st.OpaqueRead = cmp.Or(opaque, st.OpaqueRead)
+		b.warn(stack.InvalidVarFile, given.warnings...)
+	}
+	st.Reads, st.Implied = sortedStates(st.Reads), append(st.Implied, implied...)
+}
+
+func (s *scanner) evaluateUnit(u *unit, d *directory, given *assignment) scope {
+	workspace, _ := partial.Text(u.workspace())
+	sc := s.evaluate(d, cmp.Or(u.settings.Tool, s.Tool), workspace, given)
+	sc.run.files.root = s.loader.Root()
+	return sc
+}
+
+func (u *unit) workspace() cty.Value {
+	return partial.OrDefault(u.Evaluated.Workspace, cty.StringVal(cmp.Or(selectedWorkspace(u.settings), "default")))
+}
+
+// assignUnit is [scanner.assign] for the root module d of a unit.
+func (s *scanner) assignUnit(u *unit, home, d *directory) *assignment {
+	given := s.assign(home, u.settings)
+	given.inputs = u.Evaluated.Inputs
+	own := given.read
+	given.read = sync.OnceValue(func() (files []varFile) {
+		for _, name := range found(d.extra) {
+			files = append(files, s.varFile(path.Join(d.path, name)))
+		}
+		files = append(files, own()...)
+		for _, name := range u.Evaluated.VarFiles {
+			files = append(files, s.varFile(name))
+		}
+		overridden := varFile{values: map[string]hcl.Expression{}}
+		for _, name := range u.Evaluated.Overridden {
+			overridden.values[name] = &hclsyntax.LiteralValueExpr{Val: cty.DynamicVal}
+		}
+		return append(files, overridden)
+	})
+	return given
+}

@@ -1,0 +1,107 @@
+package scan
+
+import (
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/hcl/v2"
+	"github.com/zclconf/go-cty/cty"
+
+	"github.com/assize-iac/assize/internal/repo/scan/partial"
+	"github.com/assize-iac/assize/internal/repo/terragrunt"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// locateUnitState sets the state of a unit. A local state in Terragrunt's cache is an
+// error: it differs for each checkout, and is lost with the cache.
+func (s *scanner) locateUnitState(u *unit, st *stack.Stack, b *building, roots []*directory, overlays []func(place)) {
+	p, at, known := s.unitBackend(u, roots)
+	if !known {
+		b.vague = true
+		return
+	}
+	for _, entry := range u.Evaluated.BackendArgs {
+		if name, value, ok := strings.Cut(entry, "="); ok {
+			p.setValue(name, cty.StringVal(value))
+		} else if c := s.config(entry); c.err == nil {
+			p.overlay(c.said, new(directory).constants())
+		}
+	}
+	for _, overlay := range overlays {
+		overlay(p)
+	}
+	if name, ok := strings.CutPrefix(p.values["path"], s.loader.Root()+"/"); ok {
+		p.values["path"] = virtualRoot + "/" + name
+	}
+	workspaces, dir := partial.Strings(u.workspace()), u.workingCopy()
+	if len(workspaces) == 1 {
+		p.locateState(st, workspaces[0], dir)
+	} else {
+		st.StatePatterns = p.patterns(workspaces, dir)
+	}
+	if p.kind != "local" {
+		return
+	}
+	states := append([]stack.State{st.State}, st.StatePatterns...)
+	elsewhere := func(state stack.State) bool {
+		return state.ID != "" && !strings.Contains("/"+state.ID, "/"+terragrunt.CacheDir+"/")
+	}
+	if b.vague = st.State == (stack.State{}); !slices.ContainsFunc(states, elsewhere) {
+		st.State, st.StatePatterns = stack.State{}, nil
+		b.problems = append(b.problems, terragrunt.Problem(at, quote(u.Dir)+" keeps its state in "+terragrunt.CacheDir+", where it is lost with the cache",
+			`add a remote_state block with a remote backend, or with an absolute path such as "${get_terragrunt_dir()}/terraform.tfstate", and move any existing state there`))
+	}
+}
+
+// workingCopy returns a directory as deep as the one in which Terragrunt runs the tool.
+func (u *unit) workingCopy() string {
+	below := ""
+	switch {
+	case u.Source.Copied != "":
+		below = relative(u.Source.Copied, u.Source.Module)
+	case len(u.Source.Addresses) > 0:
+		address, _, _ := strings.Cut(u.Source.Addresses[0], "?")
+		_, below = cutSubdirectory(address)
+	}
+	return path.Join(u.Dir, terragrunt.CacheDir, "hash", "hash", below)
+}
+
+// unitBackend combines the backend block, which may be generated, with remote_state.
+func (s *scanner) unitBackend(u *unit, roots []*directory) (p place, at hcl.Range, known bool) {
+	lacksBackend := func(d *directory) bool { return d.backend == nil }
+	declared := slices.DeleteFunc(slices.Clone(u.generated), lacksBackend)
+	if len(declared) == 0 {
+		declared = slices.DeleteFunc(slices.Clone(roots), lacksBackend)
+	}
+	p, at = newPlace("local"), u.Evaluated.StateAt
+	if len(declared) == 1 {
+		d := declared[0]
+		p, at = newPlace(d.backend.kind), d.backend.at
+		p.overlay(d.backend.said, d.constants())
+	}
+	state := u.Evaluated.RemoteState
+	if state.IsNull() {
+		return p, at, len(declared) == 1 || len(declared) == 0 && u.showsAllCode(roots)
+	}
+	kind, known := partial.Text(partial.Attr(state, "backend"))
+	if newPlace(kind).kind != p.kind {
+		p = newPlace(kind)
+	}
+	if config := partial.Attr(state, "config"); !config.IsNull() {
+		p.overlayObject(config)
+	}
+	return p, u.Evaluated.StateAt, known
+}
+
+// showsAllCode reports whether the scan has seen all code that could declare a backend.
+func (u *unit) showsAllCode(roots []*directory) bool {
+	hidesBlock := func(f terragrunt.GeneratedFile) bool {
+		return strings.Contains("\n"+strings.ReplaceAll(f.Contents, " ", ""), "\n"+partial.Hole) || strings.Contains(f.Path, partial.Hole) || strings.Contains(f.Contents, "backend")
+	}
+	unread := func(d *directory) bool {
+		return len(d.problems) > 0 || len(d.files) == 0 && !slices.Contains(u.generated, d)
+	}
+	return u.Source.Module != "" && u.Incomplete == "" && len(u.problems) == 0 && !u.Evaluated.HasHooks &&
+		!slices.ContainsFunc(u.Evaluated.Generate, hidesBlock) && !slices.ContainsFunc(roots, unread)
+}

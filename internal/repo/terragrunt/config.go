@@ -1,0 +1,334 @@
+package terragrunt
+
+import (
+	"maps"
+	"path"
+	"slices"
+
+	"github.com/hashicorp/hcl/v2"
+	"github.com/hashicorp/hcl/v2/hclsyntax"
+	"github.com/zclconf/go-cty/cty"
+
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/repo/scan/partial"
+)
+
+var (
+	unknown = cty.DynamicVal
+	null    = cty.NullVal(cty.DynamicPseudoType)
+)
+
+// An evaluation reads one unit or stack file, and records its reads in unit.
+type evaluation struct {
+	*Loader
+	unit     *Unit
+	env      map[string]string
+	view     *expansion // the generated directories that it can see; may be nil
+	budget   partial.Budget
+	problems []*problem.Error
+
+	configs    map[string]*config // results of read_terragrunt_config, by path
+	notFound   string             // the last name that find_in_parent_folders did not find
+	tracing    bool               // expressions are evaluated again for their references, and record nothing
+	traceDepth int
+}
+
+// A config is one file as an evaluation sees it.
+type config struct {
+	*evaluation
+	file *file
+	path string // where Terragrunt finds it, which may be a generated copy of file
+	// owner is the config that includes this one, or itself. Most functions and relative
+	// paths start from the owner's directory.
+	owner    *config
+	includes []*include
+	values   cty.Value // null without a values file
+
+	locals, sections map[string]cty.Value
+	whole            cty.Value
+	reads            map[hcl.Pos][]*config // by the position of read_terragrunt_config
+	flows            map[string]*flow      // of sections and locals; "" is the whole config
+}
+
+// An include is one file that an include block may name.
+type include struct {
+	*config
+	label    string
+	strategy string // shallow, deep or no_merge
+	maybe    bool   // the block may name another file instead
+}
+
+func (e *evaluation) newConfig(name string, values cty.Value) *config {
+	c := &config{evaluation: e, file: e.parse(e.real(name)), path: name, values: values,
+		locals: map[string]cty.Value{}, sections: map[string]cty.Value{}}
+	c.owner = c
+	e.unit.Files = append(e.unit.Files, c.file.name)
+	c.loadValues()
+	return c
+}
+
+// open reads a config with its includes and evaluates all of it.
+func (e *evaluation) open(name string, values cty.Value) *config {
+	c := e.newConfig(name, values)
+	e.problems = append(e.problems, c.file.problems...)
+	for label, block := range members(c.file.sections["include"]) {
+		c.addInclude(label, block)
+	}
+	for _, in := range c.includes {
+		in.evaluate()
+	}
+	c.evaluate()
+	return c
+}
+
+func (c *config) dir() string { return path.Dir(c.owner.path) }
+
+// loadValues replaces the inherited values by those of the file's own directory.
+func (c *config) loadValues() {
+	dir := path.Dir(c.path)
+	if m := c.view.mountAt(dir); m != nil && !m.values.IsNull() {
+		c.values = m.values
+		return
+	}
+	name := c.real(path.Join(dir, ValuesName))
+	if c.stat(name) == missing {
+		c.unit.Absent = append(c.unit.Absent, name)
+		return
+	}
+	f := c.parse(name)
+	c.unit.Files, c.problems = append(c.unit.Files, name), append(c.problems, f.problems...)
+	attrs := map[string]cty.Value{}
+	for key, expr := range f.sections {
+		attrs[key] = partial.Scope{Budget: &c.budget}.Eval(expr)
+	}
+	c.values = cty.ObjectVal(attrs)
+}
+
+func (c *config) addInclude(label string, block hclsyntax.Expression) {
+	at := c.file.rangeOf("include", label, "path")
+	c.notFound = ""
+	attrs := c.scope().Eval(block)
+	strategy, known := partial.Text(partial.Attr(attrs, "merge_strategy"))
+	if !known && !partial.Attr(attrs, "merge_strategy").IsNull() {
+		strategy = "deep" // it keeps the most
+	}
+	options := partial.Strings(partial.Attr(attrs, "path"))
+	for _, text := range options {
+		name, ok := c.record(c.dir(), text, at, "the path of an include")
+		certain := len(options) == 1 && !hasHole(text)
+		switch {
+		case ok && c.stat(c.real(name)) != missing && text != "":
+			in := &include{config: c.newConfig(name, c.values), label: label, strategy: strategy, maybe: !certain}
+			in.owner, c.includes = c, append(c.includes, in)
+			c.problems = append(c.problems, in.file.problems...)
+			if in.file.sections["include"] != nil {
+				c.fail(in.file.rangeOf("include"), "an included file cannot have an include block", "Terragrunt allows one level; include both files in "+quote(c.file.name))
+			}
+		case !certain:
+			c.markIncomplete(at)
+		case text == "":
+			c.fail(at, "the include block has no path", "set path")
+		case c.notFound != "":
+			c.fail(at, "cannot include "+quote(c.notFound)+": no folder above "+quote(c.dir())+" has it", "add the file at or below the directory of assize.yaml, or correct the name")
+		case !ok:
+			c.fail(at, "the included file is outside the root", "move assize.yaml up, or the file into its directory")
+		default:
+			c.fail(at, "the included file "+quote(name)+" does not exist", "add the file, or correct the path")
+		}
+	}
+}
+
+func (e *evaluation) fail(at hcl.Range, summary, hint string) {
+	e.problems = append(e.problems, Problem(at, summary, hint))
+}
+
+func (e *evaluation) markIncomplete(at hcl.Range) {
+	if e.unit.Incomplete == "" && !e.tracing {
+		e.unit.Incomplete = position(at)
+	}
+}
+
+func (c *config) scope() partial.Scope {
+	return partial.Scope{Budget: &c.budget, Names: c, Files: configFiles{c}, Functions: c}
+}
+
+// evaluate reaches every expression, so that every read is recorded.
+func (c *config) evaluate() {
+	for _, name := range slices.Sorted(maps.Keys(c.file.locals)) {
+		c.local(name)
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.file.sections)) {
+		if name != "include" {
+			c.section(name)
+		}
+	}
+}
+
+func (c *config) local(name string) cty.Value { return c.evalOnce(c.locals, c.file.locals, name) }
+
+// section returns null for one that the file lacks.
+func (c *config) section(name string) cty.Value { return c.evalOnce(c.sections, c.file.sections, name) }
+
+// evalOnce evaluates an expression once. One that depends on itself is unknown.
+func (c *config) evalOnce(done map[string]cty.Value, exprs map[string]hclsyntax.Expression, name string) cty.Value {
+	if exprs[name] == nil {
+		return null
+	}
+	if _, ok := done[name]; !ok {
+		done[name] = unknown
+		done[name] = c.scope().Eval(exprs[name])
+	}
+	return done[name]
+}
+
+func (c *config) allLocals() cty.Value {
+	attrs := make(map[string]cty.Value, len(c.file.locals))
+	for name := range c.file.locals {
+		attrs[name] = c.local(name)
+	}
+	return cty.ObjectVal(attrs)
+}
+
+// Resolve implements [partial.Resolver].
+func (c *config) Resolve(names []string) (cty.Value, int) {
+	switch names[0] {
+	case "local":
+		if len(names) > 1 && c.file.locals[names[1]] != nil {
+			return c.local(names[1]), 2
+		}
+		if len(names) > 1 {
+			return cty.EmptyObjectVal, 1
+		}
+		return c.allLocals(), 1
+	case "values":
+		return c.values, 1
+	case "include":
+		return c.exposedIncludes(), 1
+	case "feature":
+		if len(names) > 2 && names[2] == "value" {
+			return c.owner.feature(names[1]), 3
+		}
+	}
+	return unknown, 1
+}
+
+func (c *config) exposedIncludes() cty.Value {
+	attrs := map[string]cty.Value{}
+	for label := range members(c.file.sections["include"]) {
+		var options []cty.Value
+		for _, in := range c.includes {
+			if in.label == label {
+				options = append(options, in.value())
+			}
+			if in.label == label && in.maybe && c.unit.Incomplete != "" {
+				options = append(options, unknown)
+			}
+		}
+		attrs[label] = partial.OneOf(options...)
+	}
+	if bare, ok := attrs[""]; ok && len(attrs) == 1 {
+		return bare
+	}
+	return cty.ObjectVal(attrs)
+}
+
+// feature returns the default of a flag, which the environment may override.
+func (c *config) feature(name string) cty.Value {
+	preset, _ := c.merged("feature", name, "default")
+	if preset.IsNull() {
+		return unknown
+	}
+	if flags := c.getEnv("TG_FEATURE", cty.StringVal("")); !flags.RawEquals(cty.StringVal("")) {
+		return partial.OneOf(preset, unknown)
+	}
+	return preset
+}
+
+// value returns the config as read_terragrunt_config and an exposed include give it.
+func (c *config) value() cty.Value {
+	if c.whole != cty.NilVal {
+		return c.whole
+	}
+	c.whole = unknown
+	attrs := map[string]cty.Value{"locals": c.allLocals(), "inputs": c.inputs(), "dependency": unknown}
+	for _, layer := range c.layers() {
+		for name := range layer.file.sections {
+			if _, done := attrs[name]; !done && name != "include" {
+				attrs[name], _ = c.merged(name)
+			}
+		}
+	}
+	c.whole = cty.ObjectVal(attrs)
+	return c.whole
+}
+
+// layers returns the config and the includes that are merged into it, strongest first.
+func (c *config) layers() []*include {
+	all := []*include{{config: c}}
+	for _, in := range slices.Backward(c.includes) {
+		if in.strategy != "no_merge" {
+			all = append(all, in)
+		}
+	}
+	return all
+}
+
+// merged returns a member of a section from the strongest layer that sets it, or null.
+func (c *config) merged(section string, names ...string) (cty.Value, hcl.Range) {
+	return strongest(c.layers(), section, names...)
+}
+
+func strongest(layers []*include, section string, names ...string) (cty.Value, hcl.Range) {
+	var options []cty.Value
+	var at hcl.Range
+	for _, layer := range layers {
+		v := layer.section(section)
+		for _, name := range names {
+			v = attr(v, name)
+		}
+		if v.IsNull() {
+			continue
+		}
+		if options == nil {
+			at = layer.file.rangeOf(section, names...)
+		}
+		choices := partial.Choices(v)
+		options = append(options, slices.DeleteFunc(slices.Clone(choices), cty.Value.IsNull)...)
+		if !layer.maybe && !slices.ContainsFunc(choices, cty.Value.IsNull) {
+			return partial.OneOf(options...), at
+		}
+	}
+	return partial.OneOf(append(options, null)...), at
+}
+
+// attr returns null for an attribute that is absent, also from null.
+func attr(v cty.Value, name string) cty.Value {
+	switch {
+	case v.IsNull():
+		return null
+	case v.IsKnown() && v.Type().IsObjectType() && !v.Type().HasAttribute(name):
+		return null
+	}
+	return partial.Attr(v, name)
+}
+
+// inputs merges the inputs of all layers. A collection that a deep merge combines is unknown.
+func (c *config) inputs() cty.Value {
+	var objects []cty.Value
+	combined, weaker := map[string]cty.Value{}, map[string]bool{}
+	for _, layer := range slices.Backward(c.layers()) {
+		v := layer.section("inputs")
+		if layer.maybe {
+			v = partial.OneOf(v, null)
+		}
+		objects = append(objects, v)
+		for _, item := range partial.Elements(v) {
+			name, _ := partial.Text(item.Key)
+			if weaker[name] && !item.Value.Type().IsPrimitiveType() {
+				combined[name] = unknown
+			}
+			weaker[name] = weaker[name] || layer.strategy == "deep"
+		}
+	}
+	return partial.Merge(append(objects, cty.ObjectVal(combined))...)
+}

@@ -1,0 +1,169 @@
+package terragrunt
+
+import (
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/hcl/v2"
+	"github.com/zclconf/go-cty/cty"
+
+	"github.com/assize-iac/assize/internal/repo/scan/partial"
+)
+
+// dependencyLabels returns the labels of the config's dependency blocks after merging.
+func (c *config) dependencyLabels() (labels []string) {
+	for _, layer := range c.layers() {
+		for label := range members(layer.file.sections["dependency"]) {
+			labels = append(labels, label)
+		}
+	}
+	return sortedSet(labels)
+}
+
+// dependencyName returns the [Dependency.Name] that a label means in this config.
+func (c *config) dependencyName(label string) string {
+	isMerged := slices.ContainsFunc(c.owner.layers(), func(layer *include) bool { return layer.config == c })
+	for _, holder := range []*config{c, c.owner} {
+		if holder.path != c.unit.Config && (holder == c.owner || !isMerged) && slices.Contains(holder.dependencyLabels(), label) {
+			return holder.path + "#" + label
+		}
+	}
+	return label
+}
+
+// describeDependencies lists the unit's own dependencies, then those of the configs that
+// it reads or includes without merging: Terragrunt fetches their outputs too.
+func (c *config) describeDependencies() {
+	holders := []*config{c}
+	for _, name := range slices.Sorted(maps.Keys(c.configs)) {
+		holders = append(holders, c.configs[name])
+		c.unit.Evaluated.Configs = append(c.unit.Evaluated.Configs, c.real(name))
+	}
+	for _, holder := range slices.Clone(holders) {
+		for _, in := range holder.includes {
+			if in.strategy == "no_merge" && holder.exposes(in.label) {
+				holders = append(holders, in.config)
+			}
+		}
+	}
+	for _, holder := range holders {
+		for _, label := range holder.dependencyLabels() {
+			c.unit.Dependencies = append(c.unit.Dependencies, holder.describeDependency(label))
+		}
+	}
+	for _, layer := range c.layers() {
+		at := layer.file.rangeOf("dependencies", "paths")
+		for _, item := range partial.Elements(attr(layer.section("dependencies"), "paths")) {
+			d := Dependency{Enabled: Yes, SkipOutputs: Yes, At: at, Position: position(at)}
+			if item.Maybe || layer.maybe {
+				d.Enabled = Maybe
+			}
+			c.locateUpstream(&d, item.Value, at)
+			c.unit.Dependencies = append(c.unit.Dependencies, d)
+		}
+	}
+}
+
+func (c *config) exposes(label string) bool {
+	return truthOf(attr(attr(c.section("include"), label), "expose"), No) != No
+}
+
+func (c *config) describeDependency(label string) Dependency {
+	var layers []*include
+	replaced := false
+	for _, layer := range c.layers() {
+		if member(layer.file.sections["dependency"], label) != nil && (!replaced || layer.strategy == "deep") {
+			layers, replaced = append(layers, layer), replaced || !layer.maybe
+		}
+	}
+	get := func(name string) cty.Value {
+		v, _ := strongest(layers, "dependency", label, name)
+		return v
+	}
+	at := layers[0].file.rangeOf("dependency", label, "config_path")
+	d := Dependency{Name: c.dependencyName(label), Enabled: truthOf(get("enabled"), Yes), SkipOutputs: truthOf(get("skip_outputs"), No), At: at, Position: position(at)}
+	if !replaced && d.Enabled == Yes {
+		d.Enabled = Maybe
+	}
+	for _, layer := range layers { // a deep merge combines the mocks
+		block := attr(layer.section("dependency"), label)
+		d.addMocks(attr(block, "mock_outputs"))
+		if commands := attr(block, "mock_outputs_allowed_terraform_commands"); partial.Exact(commands) {
+			d.MockCommands = append(d.MockCommands, texts(commands)...)
+		}
+	}
+	d.MergeStrategy, _ = partial.Text(get("mock_outputs_merge_strategy_with_state"))
+	if get("mock_outputs_merge_strategy_with_state").IsNull() {
+		d.MergeStrategy = map[Truth]string{No: "no_merge", Yes: "shallow"}[truthOf(get("mock_outputs_merge_with_state"), No)]
+	}
+	c.locateUpstream(&d, get("config_path"), at)
+	return d
+}
+
+func (d *Dependency) addMocks(mocks cty.Value) {
+	d.HasMocks = d.HasMocks || !mocks.IsNull()
+	for _, item := range partial.Elements(mocks) {
+		if key, known := partial.Text(item.Key); known {
+			d.MockKeys = append(d.MockKeys, key)
+		} else {
+			d.MockKeysOpen = true
+		}
+	}
+	d.MockKeys = sortedSet(d.MockKeys)
+}
+
+// locateUpstream evaluates a config_path, which names a directory or the file in it.
+func (c *config) locateUpstream(d *Dependency, target cty.Value, at hcl.Range) {
+	const subject = "the path of a dependency"
+	note := func(u Unknown) {
+		if d.Enabled != No {
+			c.addUnknown(u)
+		}
+	}
+	options := partial.Strings(target)
+	for _, text := range options {
+		if strings.HasSuffix(text, ".hcl") || strings.HasSuffix(text, ".hcl.json") {
+			text, _ = path.Split(text)
+		}
+		dir, inside := c.resolve(c.dir(), text)
+		switch {
+		case text == "":
+		case inside && len(options) == 1:
+			d.Dir = dir
+		case inside:
+			d.Candidates = append(d.Candidates, dir)
+		case !hasHole(text):
+			note(Unknown{Position: position(at), Subject: subject, Outside: true})
+		case c.pattern(c.dir(), text) != "":
+			d.Patterns = append(d.Patterns, c.pattern(c.dir(), text))
+			note(Unknown{Position: position(at), Subject: subject, Glob: c.pattern(c.dir(), text)})
+		}
+	}
+	if len(d.Candidates) > 0 && len(d.Patterns) == 0 {
+		note(Unknown{Position: position(at), Subject: subject})
+	}
+}
+
+// truthOf evaluates a condition that may be unset.
+func truthOf(v cty.Value, unset Truth) Truth {
+	var results []Truth
+	for _, choice := range partial.Choices(v) {
+		value, known := partial.Truth(choice)
+		switch {
+		case choice.IsNull():
+			results = append(results, unset)
+		case !known:
+			return Maybe
+		case value:
+			results = append(results, Yes)
+		default:
+			results = append(results, No)
+		}
+	}
+	if len(slices.Compact(results)) > 1 {
+		return Maybe
+	}
+	return results[0]
+}

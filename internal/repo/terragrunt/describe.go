@@ -1,0 +1,243 @@
+package terragrunt
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/hcl/v2"
+	"github.com/zclconf/go-cty/cty"
+
+	"github.com/assize-iac/assize/internal/repo/scan/partial"
+)
+
+// describeUnit evaluates the unit's configuration and fills in e.unit.
+func (e *evaluation) describeUnit(generated *mount) {
+	u := e.unit
+	u.Config, u.Inputs, u.Blocks = e.configIn(u.Dir), map[string][]Ref{}, map[string][]Ref{}
+	u.Evaluated.Inputs, u.Evaluated.RemoteState, u.Evaluated.Workspace = unknown, null, null
+	u.Evaluated.StateAt = startOf(e.real(u.Config))
+	if generated != nil && !e.canRead(generated) {
+		e.describeUnread(generated)
+		return
+	}
+	c := e.open(u.Config, null)
+	for _, in := range c.includes {
+		u.Includes = append(u.Includes, in.file.name)
+	}
+	u.Evaluated.NeedsValues = c.file.needsValues && c.values.IsNull()
+	u.Evaluated.Inputs = c.inputs()
+	for _, item := range partial.Elements(u.Evaluated.Inputs) {
+		if name, known := partial.Text(item.Key); known {
+			u.Inputs[name] = nil
+		}
+	}
+	if state, at := c.merged("remote_state"); !state.IsNull() {
+		u.Evaluated.RemoteState, u.Evaluated.StateAt = state, at
+	}
+	binary, _ := c.merged("terraform_binary")
+	u.Binary, _ = partial.Text(binary)
+	constraint, _ := c.merged("terragrunt_version_constraint")
+	u.VersionConstraint, _ = partial.Text(constraint)
+	c.describeSource()
+	c.describeExclusion()
+	c.describeDependencies()
+	c.describeGenerate()
+	c.describeArguments()
+	c.describeHooks()
+	if e.budget.Exhausted() {
+		at := position(startOf(c.file.name))
+		u.Globs, u.Incomplete = append(u.Globs, Everything), cmp.Or(u.Incomplete, at)
+		e.addUnknown(Unknown{Position: at, Subject: "a configuration beyond the evaluation limit", Glob: Everything})
+	}
+	if len(u.Dependencies) > 0 || u.Incomplete != "" {
+		c.traceUnit()
+	}
+}
+
+func (c *config) describeSource() {
+	const subject = "terraform.source"
+	value, at := c.merged("terraform", "source")
+	source, options := &c.unit.Source, partial.Strings(value)
+	if !value.IsNull() {
+		source.Position, source.Text = position(at), "*"
+	}
+	if len(options) == 1 {
+		source.Text = showHoles(options[0])
+	}
+	for _, text := range options {
+		if isRemote(text) {
+			source.Addresses, source.Remote = append(source.Addresses, showHoles(text)), len(options) == 1
+			continue
+		}
+		copied, below := splitSource(text)
+		module, inside := c.resolve(c.dir(), copied+"/"+below)
+		switch {
+		case inside && len(options) == 1:
+			source.Module = c.real(module)
+			if dir, ok := c.resolve(c.dir(), copied); ok {
+				source.Copied = c.real(dir)
+			}
+		case inside:
+			source.Candidates = append(source.Candidates, c.real(module))
+		case hasHole(text):
+			if glob := c.pattern(c.dir(), copied+"/"+below); glob != "" {
+				source.Patterns = append(source.Patterns, glob)
+				c.addUnknown(Unknown{Position: position(at), Subject: subject, Glob: glob})
+			}
+		case len(options) == 1:
+			c.fail(at, "terraform.source is outside the repository", "keep local modules below the directory of assize.yaml, or name a Git or registry source")
+		default:
+			c.addUnknown(Unknown{Position: position(at), Subject: subject, Outside: true})
+		}
+	}
+	if len(source.Candidates) > 0 && len(source.Patterns) == 0 {
+		c.addUnknown(Unknown{Position: position(at), Subject: subject})
+	}
+}
+
+func showHoles(text string) string {
+	return strings.NewReplacer(partial.Hole, "*", VirtualCheckout, "*", MachinePath, "*").Replace(text)
+}
+
+// isRemote reports whether Terragrunt downloads a source. Unlike in Terraform, an address
+// of no known form is a path.
+func isRemote(source string) bool {
+	if strings.HasPrefix(source, ".") || strings.HasPrefix(source, "/") || strings.HasPrefix(source, "file://") {
+		return false
+	}
+	host, _, _ := strings.Cut(source, "/")
+	return strings.ContainsAny(host, ":@") || strings.Contains(source, "?ref=") ||
+		slices.Contains([]string{"github.com", "gitlab.com", "bitbucket.org"}, host) ||
+		strings.HasSuffix(host, ".amazonaws.com") || strings.HasSuffix(host, ".googleapis.com")
+}
+
+// splitSource splits a local source at "//". No source is the unit's own directory.
+func splitSource(source string) (copied, below string) {
+	source, _, _ = strings.Cut(strings.TrimPrefix(source, "file://"), "?")
+	copied, below, _ = strings.Cut(source, "//")
+	return cmp.Or(copied, "."), below
+}
+
+func (c *config) describeExclusion() {
+	if skip := c.section("skip"); !skip.IsNull() {
+		c.unit.Exclusion = Exclusion{If: truthOf(skip, No), Actions: []string{"all"}, Position: position(c.file.rangeOf("skip"))}
+	}
+	block, at := c.merged("exclude")
+	if block.IsNull() {
+		return
+	}
+	exclusion := Exclusion{If: truthOf(attr(block, "if"), No), Actions: texts(attr(block, "actions")), Position: position(at)}
+	if exclusion.If == Yes && !partial.Exact(attr(block, "actions")) {
+		exclusion.If = Maybe
+	}
+	c.unit.Exclusion = exclusion
+}
+
+// A namedBlock is a labelled block that is in effect after merging.
+type namedBlock struct {
+	value cty.Value
+	at    hcl.Range
+}
+
+// namedBlocks returns the blocks of one type, weakest layer first. A block replaces that
+// of a weaker layer with the same label.
+func (c *config) namedBlocks(section string, kind ...string) (all []namedBlock) {
+	replaced := map[string]bool{}
+	for _, layer := range c.layers() {
+		group := layer.section(section)
+		for _, name := range kind {
+			group = attr(group, name)
+		}
+		var own []namedBlock
+		for _, item := range partial.Elements(group) {
+			label, known := partial.Text(item.Key)
+			if !replaced[label] {
+				own = append(own, namedBlock{item.Value, layer.file.rangeOf(section, append(slices.Clip(kind), label)...)})
+			}
+			replaced[label] = replaced[label] || known && !item.Maybe && !layer.maybe
+		}
+		slices.SortStableFunc(own, func(a, b namedBlock) int { return a.at.Start.Byte - b.at.Start.Byte })
+		all = append(own, all...)
+	}
+	return all
+}
+
+func (c *config) describeGenerate() {
+	for _, block := range c.namedBlocks("generate") {
+		if truthOf(attr(block.value, "disable"), No) == Yes {
+			continue
+		}
+		name := partial.Strings(attr(block.value, "path"))[0]
+		for _, contents := range partial.Strings(attr(block.value, "contents")) {
+			c.unit.Evaluated.Generate = append(c.unit.Evaluated.Generate, GeneratedFile{Path: name, Contents: contents, At: block.at})
+		}
+	}
+}
+
+// workingDirs returns the directories whose files are in the directory where the tool runs.
+func (c *config) workingDirs() []string {
+	return slices.Compact([]string{c.dir(), cmp.Or(c.unit.Source.Module, c.dir())})
+}
+
+func (c *config) describeArguments() {
+	v := &c.unit.Evaluated
+	addFile := func(list *[]string, text string, at hcl.Range) {
+		for _, dir := range slices.Backward(c.workingDirs()) {
+			if name, ok := c.record(dir, text, at, "the path of a file in extra_arguments"); ok && text != "" {
+				*list = slices.Compact(append(*list, c.real(name)))
+			}
+		}
+	}
+	for _, block := range c.namedBlocks("terraform", "extra_arguments") {
+		words := texts(attr(block.value, "arguments"))
+		for i, word := range words {
+			option, value, joined := strings.Cut(strings.TrimLeft(word, "-"), "=")
+			if !joined && i+1 < len(words) {
+				value = words[i+1]
+			}
+			switch {
+			case option == "var-file":
+				addFile(&v.VarFiles, value, block.at)
+			case option == "var":
+				name, _, _ := strings.Cut(value, "=")
+				v.Overridden = append(v.Overridden, name)
+			case option == "backend-config" && strings.Contains(value, "="):
+				v.BackendArgs = append(v.BackendArgs, value)
+			case option == "backend-config":
+				addFile(&v.BackendArgs, value, block.at)
+			}
+		}
+		for _, text := range slices.Concat(texts(attr(block.value, "required_var_files")), texts(attr(block.value, "optional_var_files"))) {
+			addFile(&v.VarFiles, text, block.at)
+		}
+		for _, item := range partial.Elements(attr(block.value, "env_vars")) {
+			name, _ := partial.Text(item.Key)
+			if variable, ok := strings.CutPrefix(name, "TF_VAR_"); ok {
+				v.Overridden = append(v.Overridden, variable)
+			} else if name == "TF_WORKSPACE" {
+				v.Workspace = item.Value
+			}
+		}
+	}
+}
+
+func (c *config) describeHooks() {
+	for _, kind := range []string{"before_hook", "after_hook", "error_hook"} {
+		for _, block := range c.namedBlocks("terraform", kind) {
+			if truthOf(attr(block.value, "if"), Yes) == No {
+				continue
+			}
+			c.unit.Evaluated.HasHooks = true
+			dirs := c.workingDirs()
+			if text, known := partial.Text(attr(block.value, "working_dir")); known {
+				if dir, inside := c.resolve(c.dir(), text); inside {
+					dirs = []string{dir}
+				}
+			}
+			for _, dir := range dirs {
+				c.recordCommand(attr(block.value, "execute"), dir, block.at)
+			}
+		}
+	}
+}

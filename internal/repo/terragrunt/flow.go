@@ -1,0 +1,387 @@
+package terragrunt
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/hashicorp/hcl/v2"
+	"github.com/hashicorp/hcl/v2/hclsyntax"
+	"github.com/zclconf/go-cty/cty"
+
+	"github.com/assize-iac/assize/internal/repo/scan/partial"
+)
+
+// A flow says which dependency outputs a value may depend on. It follows the syntax, since
+// a function or a condition can hide an output in the value, and errs towards too many.
+// The nil flow depends on none.
+type flow struct {
+	refs    []Ref            // every part of the value may depend on these
+	fields  map[string]*flow // attributes that depend on more
+	outputs []string         // the value may be the outputs object of these dependencies
+
+	flat []Ref // cached by all
+}
+
+// traceDepthMax bounds the nesting of expressions, through references.
+const traceDepthMax = 2000
+
+// all returns the outputs that any part of the value depends on.
+func (f *flow) all() []Ref {
+	if f == nil {
+		return nil
+	}
+	if f.flat == nil {
+		f.flat = f.whole()
+		for _, field := range f.fields {
+			f.flat = append(f.flat, field.all()...)
+		}
+		f.flat = sortRefs(f.flat)
+	}
+	return f.flat
+}
+
+// whole returns the outputs that are not confined to one attribute.
+func (f *flow) whole() []Ref {
+	if f == nil {
+		return nil
+	}
+	refs := slices.Clone(f.refs)
+	for _, name := range f.outputs {
+		refs = append(refs, Ref{Dependency: name})
+	}
+	return sortRefs(refs)
+}
+
+func sortRefs(refs []Ref) []Ref {
+	slices.SortFunc(refs, func(a, b Ref) int { return cmp.Or(cmp.Compare(a.Dependency, b.Dependency), cmp.Compare(a.Key, b.Key)) })
+	return slices.Compact(refs)
+}
+
+// blend returns the flow of a value that is computed from the given ones in any way.
+func blend(flows ...*flow) *flow {
+	var refs []Ref
+	for _, f := range flows {
+		refs = append(refs, f.all()...)
+	}
+	if len(refs) == 0 {
+		return nil
+	}
+	return &flow{refs: sortRefs(refs)}
+}
+
+// withField returns the flow of an object with one attribute.
+func withField(name string, f *flow) *flow {
+	if f == nil {
+		return nil
+	}
+	return &flow{fields: map[string]*flow{name: f}}
+}
+
+// union returns the flow of a value that may be any of the given ones.
+func (e *evaluation) union(flows ...*flow) *flow {
+	flows = slices.Compact(slices.DeleteFunc(slices.Clone(flows), func(f *flow) bool { return f == nil }))
+	switch {
+	case len(flows) == 0:
+		return nil
+	case len(flows) == 1:
+		return flows[0]
+	case e.budget.Exhausted():
+		return blend(flows...)
+	}
+	out, fields := &flow{fields: map[string]*flow{}}, map[string][]*flow{}
+	for _, f := range flows {
+		e.budget.Spend(1 + len(f.fields))
+		out.refs, out.outputs = append(out.refs, f.refs...), append(out.outputs, f.outputs...)
+		for name, field := range f.fields {
+			fields[name] = append(fields[name], field)
+		}
+	}
+	for name, options := range fields {
+		out.fields[name] = e.union(options...)
+	}
+	out.refs, out.outputs = sortRefs(out.refs), sortedSet(out.outputs)
+	return out
+}
+
+// field returns the flow of an attribute. key may be unknown.
+func (e *evaluation) field(f *flow, key cty.Value) *flow {
+	name, known := partial.Text(key)
+	if f == nil || !known {
+		return blend(f)
+	}
+	refs := slices.Clone(f.refs)
+	for _, dependency := range f.outputs {
+		refs = append(refs, Ref{dependency, name})
+	}
+	return e.union(blend(&flow{refs: refs}), f.fields[name])
+}
+
+func (e *evaluation) traverse(f *flow, steps hcl.Traversal) *flow {
+	for _, step := range steps {
+		key := unknown
+		switch step := step.(type) {
+		case hcl.TraverseAttr:
+			key = cty.StringVal(step.Name)
+		case hcl.TraverseIndex:
+			key = step.Key
+		}
+		f = e.field(f, key)
+	}
+	return f
+}
+
+// trace returns the flow of an expression. s decides the conditions and keys that are known.
+func (c *config) trace(s partial.Scope, expr hclsyntax.Expression) *flow {
+	if c.traceDepth > traceDepthMax {
+		c.unit.Incomplete = cmp.Or(c.unit.Incomplete, position(startOf(c.file.name)))
+		return nil
+	}
+	c.traceDepth++
+	defer func() { c.traceDepth-- }()
+	switch e := expr.(type) {
+	case nil, *hclsyntax.LiteralValueExpr:
+		return nil
+	case *hclsyntax.ParenthesesExpr:
+		return c.trace(s, e.Expression)
+	case *hclsyntax.TemplateWrapExpr:
+		return c.trace(s, e.Wrapped)
+	case *hclsyntax.ScopeTraversalExpr:
+		return c.traceReference(e.Traversal)
+	case *hclsyntax.RelativeTraversalExpr:
+		return c.traverse(c.trace(s, e.Source), e.Traversal)
+	case *hclsyntax.IndexExpr:
+		return c.traceIndex(s, e.Collection, e.Key)
+	case *hclsyntax.ObjectConsExpr:
+		return c.traceObject(s, e)
+	case *hclsyntax.ConditionalExpr:
+		var branches []*flow
+		value, known := partial.Truth(s.Eval(e.Condition))
+		if value || !known {
+			branches = append(branches, c.trace(s, e.TrueResult))
+		}
+		if !value {
+			branches = append(branches, c.trace(s, e.FalseResult))
+		}
+		return c.union(append(branches, blend(c.trace(s, e.Condition)))...)
+	case *hclsyntax.ForExpr:
+		inner := s.With(e.KeyVar, unknown).With(e.ValVar, unknown)
+		return blend(c.trace(s, e.CollExpr), c.trace(inner, e.KeyExpr), c.trace(inner, e.ValExpr), c.trace(inner, e.CondExpr))
+	case *hclsyntax.FunctionCallExpr:
+		return c.traceCall(s, e)
+	}
+	children := &childCollector{}
+	hclsyntax.Walk(expr, children)
+	return blend(c.traceAll(s, children.found)...)
+}
+
+func (c *config) traceAll(s partial.Scope, exprs []hclsyntax.Expression) []*flow {
+	flows := make([]*flow, len(exprs))
+	for i, expr := range exprs {
+		flows[i] = c.trace(s, expr)
+	}
+	return flows
+}
+
+// A childCollector finds the direct children of an expression.
+type childCollector struct {
+	depth int
+	found []hclsyntax.Expression
+}
+
+func (c *childCollector) Enter(node hclsyntax.Node) hcl.Diagnostics {
+	c.depth++
+	if expr, ok := node.(hclsyntax.Expression); ok && c.depth == 2 {
+		c.found = append(c.found, expr)
+	}
+	return nil
+}
+
+func (c *childCollector) Exit(hclsyntax.Node) hcl.Diagnostics {
+	c.depth--
+	return nil
+}
+
+func (c *config) traceIndex(s partial.Scope, collection, key hclsyntax.Expression) *flow {
+	f := c.trace(s, collection)
+	if f != nil {
+		f = c.field(f, s.Eval(key))
+	}
+	return c.union(f, blend(c.trace(s, key)))
+}
+
+func (c *config) traceObject(s partial.Scope, e *hclsyntax.ObjectConsExpr) *flow {
+	var parts []*flow
+	for _, item := range e.Items {
+		value, key := c.trace(s, item.ValueExpr), blend(c.trace(s, item.KeyExpr))
+		if value == nil && key == nil {
+			continue
+		}
+		if name, known := partial.Text(s.Eval(item.KeyExpr)); known {
+			parts = append(parts, key, withField(name, value))
+		} else {
+			parts = append(parts, blend(key, value))
+		}
+	}
+	return c.union(parts...)
+}
+
+func (c *config) traceCall(s partial.Scope, e *hclsyntax.FunctionCallExpr) *flow {
+	if e.Name == "lookup" && len(e.Args) >= 2 && !e.ExpandFinal {
+		return c.union(append(c.traceAll(s, e.Args[2:]), c.traceIndex(s, e.Args[0], e.Args[1]))...)
+	}
+	args := c.traceAll(s, e.Args)
+	switch {
+	case e.Name == "read_terragrunt_config":
+		flows := []*flow{blend(args...)}
+		for _, read := range c.reads[e.Range().Start] {
+			flows = append(flows, read.traceConfig())
+		}
+		return c.union(flows...)
+	case e.ExpandFinal:
+	case e.Name == "merge":
+		// An attribute of the result need not be an output, so it must not be named as one.
+		for i, f := range args {
+			if f != nil {
+				args[i] = &flow{refs: f.whole(), fields: f.fields}
+			}
+		}
+		return c.union(args...)
+	case e.Name == "try":
+		// Any part of an argument can make it fail, unless it only selects or reads a value.
+		for i, arg := range e.Args {
+			call, isCall := arg.(*hclsyntax.FunctionCallExpr)
+			if _, isReference := arg.(*hclsyntax.ScopeTraversalExpr); !isReference && !(isCall && call.Name == "read_terragrunt_config") {
+				args[i] = blend(args[i])
+			}
+		}
+		return c.union(args...)
+	}
+	return blend(args...)
+}
+
+func (c *config) traceReference(t hcl.Traversal) *flow {
+	names := partial.Names(t)
+	switch {
+	case names[0] == "local" && len(names) > 1:
+		return c.traverse(c.traceLocal(names[1]), t[2:])
+	case names[0] == "local":
+		return c.traverse(c.traceLocals(), t[1:])
+	case names[0] == "dependency" && len(names) > 1:
+		return c.traverse(c.traceDependency(names[1]), t[2:])
+	case names[0] == "dependency":
+		return c.traverse(c.traceDependencies(), t[1:])
+	case names[0] == "include":
+		var flows []*flow
+		for _, in := range c.includes {
+			if flows = append(flows, withField(in.label, in.traceConfig())); in.label == "" {
+				flows = append(flows, in.traceConfig())
+			}
+		}
+		return c.traverse(c.union(flows...), t[1:])
+	}
+	return nil
+}
+
+// traceOnce caches a flow. One that depends on itself adds nothing to itself.
+func (c *config) traceOnce(key string, trace func() *flow) *flow {
+	if c.flows == nil {
+		c.flows = map[string]*flow{}
+	}
+	if _, done := c.flows[key]; !done {
+		c.flows[key] = nil
+		c.flows[key] = trace()
+	}
+	return c.flows[key]
+}
+
+func (c *config) traceLocal(name string) *flow {
+	return c.traceOnce("local."+name, func() *flow { return c.trace(c.scope(), c.file.locals[name]) })
+}
+
+func (c *config) traceSection(name string) *flow {
+	return c.traceOnce(name, func() *flow { return c.trace(c.scope(), c.file.sections[name]) })
+}
+
+func (c *config) traceLocals() *flow {
+	var flows []*flow
+	for _, name := range slices.Sorted(maps.Keys(c.file.locals)) {
+		flows = append(flows, withField(name, c.traceLocal(name)))
+	}
+	return c.union(flows...)
+}
+
+// traceDependency returns the flow of dependency.LABEL.
+func (c *config) traceDependency(label string) *flow {
+	return withField("outputs", &flow{outputs: []string{c.dependencyName(label)}})
+}
+
+func (c *config) traceDependencies() *flow {
+	var flows []*flow
+	for _, label := range slices.Concat(c.dependencyLabels(), c.owner.dependencyLabels()) {
+		flows = append(flows, withField(label, c.traceDependency(label)))
+	}
+	return c.union(flows...)
+}
+
+// traceConfig returns the flow of [config.value].
+func (c *config) traceConfig() *flow {
+	return c.traceOnce("", func() *flow {
+		flows := []*flow{withField("locals", c.traceLocals()), withField("dependency", c.traceDependencies())}
+		for _, layer := range c.layers() {
+			for name := range layer.file.sections {
+				if name != "include" {
+					flows = append(flows, withField(name, layer.traceSection(name)))
+				}
+			}
+		}
+		return c.union(flows...)
+	})
+}
+
+// traceUnit fills in the references of the unit's inputs and blocks.
+func (c *config) traceUnit() {
+	c.tracing = true
+	u, overridden := c.unit, map[string]bool{}
+	for _, layer := range c.layers() {
+		if inputs := layer.traceSection("inputs"); inputs != nil {
+			u.AnyInput = sortRefs(append(u.AnyInput, inputs.whole()...))
+			for name, f := range inputs.fields {
+				if !overridden[name] || layer.strategy == "deep" {
+					u.Inputs[name] = sortRefs(append(u.Inputs[name], f.all()...))
+				}
+			}
+		}
+		if v := layer.section("inputs"); !layer.maybe && v.Type().IsObjectType() {
+			for name := range v.Type().AttributeTypes() {
+				overridden[name] = true
+			}
+		}
+		for name := range layer.file.sections {
+			if name != "inputs" && name != "include" {
+				u.addBlock(name, layer.traceSection(name))
+			}
+		}
+	}
+}
+
+// terraformParts names the parts of the terraform block in [Unit.Blocks].
+var terraformParts = map[string]string{
+	"source": "source", "extra_arguments": "extra_arguments", "before_hook": "hooks", "after_hook": "hooks", "error_hook": "hooks",
+}
+
+func (u *Unit) addBlock(name string, f *flow) {
+	add := func(name string, refs []Ref) {
+		if len(refs) > 0 {
+			u.Blocks[name] = sortRefs(append(u.Blocks[name], refs...))
+		}
+	}
+	if name != "terraform" || f == nil {
+		add(name, f.all())
+		return
+	}
+	add(name, f.whole())
+	for part, field := range f.fields {
+		add(cmp.Or(terraformParts[part], name), field.all())
+	}
+}

@@ -1,0 +1,214 @@
+package terragrunt
+
+import (
+	"fmt"
+	"io"
+	"io/fs"
+	"path"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	"github.com/hashicorp/hcl/v2"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+)
+
+const (
+	// MachinePath stands for a directory name that differs between machines.
+	MachinePath = "\x01"
+	// VirtualCheckout is the absolute path of the Git checkout unless [Options.Root] is set.
+	VirtualCheckout = "/" + MachinePath + "/" + MachinePath + "root"
+
+	fileSizeMax = 16 << 20
+)
+
+// A Loader reads the units of one file system, and reads each file once. It is safe for
+// concurrent use.
+type Loader struct {
+	files    fs.FS
+	options  Options
+	root     string // absolute
+	checkout string // absolute
+
+	listings, contents, parsed, stackFiles sync.Map // by path
+}
+
+// NewLoader returns a loader for a file system that does not change while it is used.
+func NewLoader(files fs.FS, o Options) *Loader {
+	l := &Loader{files: files, options: o, root: path.Join(VirtualCheckout, o.Prefix)}
+	if o.Root != "" {
+		l.root = path.Join("/", filepath.ToSlash(o.Root))
+	}
+	l.checkout = l.root
+	if prefix := path.Clean(o.Prefix); prefix != "." {
+		l.checkout = path.Join("/", strings.TrimSuffix(l.root, prefix))
+	}
+	return l
+}
+
+// Root returns the absolute path that evaluations give to the root of the file system.
+func (l *Loader) Root() string { return l.root }
+
+// Load reads the unit in dir. env holds variables that are known to be set, whatever
+// [Options.Env] says. With problems, the unit holds as much as could be read; it is nil
+// only if dir has none.
+func (l *Loader) Load(dir string, env map[string]string) (*Unit, []*problem.Error) {
+	generated, found := l.locate(dir)
+	if !found {
+		return nil, []*problem.Error{problem.New(api.NotFound, "%s is not a Terragrunt unit", quote(dir)).WithHint("list the stacks with assize stacks")}
+	}
+	e := &evaluation{Loader: l, unit: &Unit{Dir: dir}, env: env}
+	if generated != nil {
+		e.enterGenerated(generated)
+	}
+	e.describeUnit(generated)
+	for _, list := range []*[]string{&e.unit.Files, &e.unit.Globs, &e.unit.Absent} {
+		*list = sortedSet(*list)
+	}
+	return e.unit, e.problems
+}
+
+// HasUnit is [IsUnit].
+func (l *Loader) HasUnit(dir string) bool {
+	_, found := l.locate(dir)
+	return found
+}
+
+// locate reports whether dir has a unit, and returns the block that generates it, if any.
+func (l *Loader) locate(dir string) (generated *mount, found bool) {
+	if !fs.ValidPath(dir) {
+		return nil, false
+	}
+	for _, above := range slices.Backward(parents(dir)) {
+		if IsGenerated(above) || l.stat(path.Join(above, StackName)) == missing {
+			continue
+		}
+		if m := l.StackFile(above).mounts[dir]; m != nil {
+			return m, true
+		}
+	}
+	// Terragrunt leaves the copies of removed unit blocks behind.
+	hasConfig := l.stat(path.Join(dir, ConfigName)) != missing || l.stat(path.Join(dir, JSONConfigName)) != missing
+	return nil, hasConfig && !IsGenerated(dir)
+}
+
+// IsGenerated reports whether a path is in a directory that only Terragrunt writes.
+func IsGenerated(name string) bool {
+	name = "/" + name + "/"
+	return strings.Contains(name, "/"+StackDir+"/") || strings.Contains(name, "/"+CacheDir+"/")
+}
+
+// parents returns the directories above dir, nearest first.
+func parents(dir string) (all []string) {
+	for dir != "." {
+		dir = path.Dir(dir)
+		all = append(all, dir)
+	}
+	return all
+}
+
+// once returns the value that compute gave for key, and calls it only the first time.
+func once[T any](cache *sync.Map, key string, compute func() T) T {
+	entry, ok := cache.Load(key)
+	if !ok {
+		entry, _ = cache.LoadOrStore(key, sync.OnceValue(compute))
+	}
+	return entry.(func() T)()
+}
+
+type fileKind int
+
+const (
+	missing fileKind = iota
+	regular
+	directory
+	irregular // a pipe, or a link that dangles or leaves the root
+)
+
+// stat answers from directory listings, because most lookups are for absent files in the
+// same few directories.
+func (l *Loader) stat(name string) fileKind {
+	if name == "." {
+		return directory
+	}
+	dir := path.Dir(name)
+	entries := once(&l.listings, dir, func() []fs.DirEntry {
+		entries, _ := fs.ReadDir(l.files, dir) // an unreadable directory has no files to offer
+		return entries
+	})
+	i, found := slices.BinarySearchFunc(entries, path.Base(name), func(e fs.DirEntry, name string) int { return strings.Compare(e.Name(), name) })
+	if !found {
+		return missing
+	}
+	mode := entries[i].Type()
+	if mode&fs.ModeSymlink != 0 {
+		if info, err := fs.Stat(l.files, name); err == nil {
+			mode = info.Mode()
+		}
+	}
+	switch {
+	case mode.IsDir():
+		return directory
+	case mode.IsRegular():
+		return regular
+	}
+	return irregular
+}
+
+type content struct {
+	text string
+	err  error
+}
+
+func (l *Loader) readFile(name string) (string, error) {
+	c := once(&l.contents, name, func() content {
+		data, err := l.readUncached(name)
+		return content{string(data), err}
+	})
+	return c.text, c.err
+}
+
+func (l *Loader) readUncached(name string) ([]byte, error) {
+	if l.stat(name) != regular {
+		return nil, fmt.Errorf("%s is not a regular file in the repository", quote(name))
+	}
+	f, err := l.files.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	data, err := io.ReadAll(io.LimitReader(f, fileSizeMax+1))
+	if len(data) > fileSizeMax {
+		return nil, fmt.Errorf("%s is larger than %d MiB", quote(name), fileSizeMax>>20)
+	}
+	return data, err
+}
+
+// Problem returns an error at a position, in the form that diagnostics are made from.
+func Problem(at hcl.Range, summary, hint string) *problem.Error {
+	cause := &hcl.Diagnostic{Severity: hcl.DiagError, Summary: summary, Detail: hint, Subject: &at}
+	return &problem.Error{Code: api.Invalid, Message: position(at) + ": " + summary, Hint: hint, Cause: cause}
+}
+
+func position(at hcl.Range) string { return quote(at.Filename) + ":" + strconv.Itoa(at.Start.Line) }
+
+func startOf(name string) hcl.Range {
+	return hcl.Range{Filename: name, Start: hcl.InitialPos, End: hcl.InitialPos}
+}
+
+// quote quotes a path that has unusual characters.
+func quote(name string) string {
+	if q := strconv.Quote(name); q != `"`+name+`"` {
+		return q
+	}
+	return name
+}
+
+func sortedSet(names []string) []string {
+	slices.Sort(names)
+	return slices.Compact(names)
+}

@@ -1,0 +1,232 @@
+package terragrunt
+
+import (
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/bmatcuk/doublestar/v4"
+	"github.com/hashicorp/hcl/v2"
+	"github.com/zclconf/go-cty/cty"
+
+	"github.com/assize-iac/assize/internal/repo/scan/partial"
+)
+
+// Everything is the glob of a read whose path is wholly unknown.
+const Everything = "**"
+
+func hasHole(text string) bool { return strings.Contains(text, partial.Hole) }
+
+// resolve returns the path in the file system of a completely known name, which may be
+// relative to dir.
+func (l *Loader) resolve(dir, text string) (name string, inside bool) {
+	if hasHole(text) || strings.HasPrefix(text, "~") {
+		return "", false
+	}
+	if !path.IsAbs(text) {
+		text = l.root + "/" + dir + "/" + text
+	}
+	if text = path.Clean(text); text == l.root {
+		return ".", true
+	}
+	return strings.CutPrefix(text, strings.TrimSuffix(l.root, "/")+"/")
+}
+
+// pattern returns a glob for the paths that a name with holes may mean, or "" if none of
+// them is in the file system. A hole may stand for several directories.
+func (l *Loader) pattern(dir, text string) string {
+	known := text[:strings.Index(text, partial.Hole)]
+	tail := strings.Split(text[strings.LastIndex(text, partial.Hole)+1:], "/")
+	base := "."
+	if known != "" {
+		above, _ := path.Split(known)
+		above += strings.Repeat("../", strings.Count(text[len(known):]+"/", "/../"))
+		if !path.IsAbs(above) {
+			above = l.abs(dir) + "/" + above
+		}
+		name, inside := l.resolve(".", above)
+		if inside {
+			base = name
+		} else if !strings.HasPrefix(l.root, strings.TrimSuffix(path.Clean(above), "/")+"/") {
+			return ""
+		}
+	}
+	if strings.Contains(base, CacheDir) {
+		return ""
+	}
+	var suffix []string
+	for i, segment := range tail {
+		switch {
+		case segment == "..":
+			suffix = nil
+		case segment == "" || segment == ".":
+		case i == 0:
+			suffix = append(suffix, "*"+quoteGlob(segment))
+		default:
+			suffix = append(suffix, quoteGlob(segment))
+		}
+	}
+	return path.Join(quoteGlob(base), Everything, path.Join(suffix...))
+}
+
+var globSpecials = strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`, "]", `\]`, "{", `\{`, "}", `\}`)
+
+func quoteGlob(name string) string { return globSpecials.Replace(name) }
+
+// record notes a read of a path, which may have holes. ok is false unless it is one known
+// path in the file system.
+func (e *evaluation) record(dir, text string, at hcl.Range, subject string) (name string, ok bool) {
+	name, ok = e.resolve(dir, text)
+	switch {
+	case e.tracing || text == "":
+	case ok:
+		e.unit.Files = append(e.unit.Files, e.real(name))
+	case hasHole(text):
+		if glob := e.pattern(dir, text); glob != "" {
+			e.unit.Globs = append(e.unit.Globs, glob)
+			e.addUnknown(Unknown{Position: position(at), Subject: subject, Glob: glob})
+		}
+	case e.leavesRoot(text):
+		e.addUnknown(Unknown{Position: position(at), Subject: subject, Outside: true})
+	}
+	return name, ok
+}
+
+// leavesRoot reports whether a path outside the file system starts from a place inside it.
+func (l *Loader) leavesRoot(text string) bool {
+	return !path.IsAbs(text) && !strings.HasPrefix(text, "~") || strings.HasPrefix(text, l.checkout)
+}
+
+func (e *evaluation) addUnknown(u Unknown) {
+	if !slices.Contains(e.unit.Unknowns, u) {
+		e.unit.Unknowns = append(e.unit.Unknowns, u)
+	}
+}
+
+func (e *evaluation) recordAbsent(name string) {
+	if !e.tracing {
+		e.unit.Absent = append(e.unit.Absent, e.real(name))
+	}
+}
+
+// recordGlob notes a read of the files that match a glob, which may have holes.
+func (e *evaluation) recordGlob(dir, glob string, at hcl.Range) {
+	base, rest := doublestar.SplitPattern(glob)
+	if hasHole(glob) || !doublestar.ValidatePattern(rest) {
+		known, _, _ := strings.Cut(base+"/", partial.Hole)
+		e.record(dir, known+partial.Hole, at, "a file pattern")
+		return
+	}
+	name, inside := e.resolve(dir, base)
+	switch {
+	case e.tracing:
+	case inside:
+		e.unit.Globs = append(e.unit.Globs, path.Join(quoteGlob(e.real(name)), rest))
+	default:
+		e.record(dir, base, at, "a file pattern")
+	}
+}
+
+var scriptExtensions = []string{".sh", ".bash", ".py", ".js", ".mjs", ".rb", ".pl", ".ps1"}
+
+// recordCommand notes a command, and as files the program and scripts that it names. Its
+// other paths may be outputs.
+func (e *evaluation) recordCommand(args cty.Value, dir string, at hcl.Range) {
+	if e.tracing {
+		return
+	}
+	command := Command{Dir: dir, At: at}
+	for _, word := range texts(args) {
+		if !strings.HasPrefix(word, "--terragrunt-") {
+			command.Words = append(command.Words, word)
+		}
+	}
+	for i, word := range command.Words {
+		for _, field := range append(strings.Fields(word), word) {
+			name, inside := e.resolve(dir, strings.Trim(field, `"';`))
+			isProgram := i == 0 && strings.Contains(word, "/") || slices.Contains(scriptExtensions, path.Ext(name))
+			if inside && isProgram && e.stat(e.real(name)) == regular {
+				e.unit.Files = append(e.unit.Files, e.real(name))
+			}
+		}
+	}
+	e.unit.Evaluated.Commands = append(e.unit.Evaluated.Commands, command)
+}
+
+// texts returns the strings, with holes, that the items of a list may be.
+func texts(list cty.Value) (all []string) {
+	for _, item := range partial.Elements(list) {
+		all = append(all, partial.Strings(item.Value)...)
+	}
+	return all
+}
+
+// configFiles implements [partial.Files]. File functions start from the directory of the
+// file that calls them, even an included one.
+type configFiles struct{ *config }
+
+func (c configFiles) Use(name, glob string, at hcl.Range) {
+	if glob == "" {
+		c.record(path.Dir(c.path), name, at, "the path of a file")
+		return
+	}
+	c.recordGlob(path.Dir(c.path), quoteGlob(name)+"/"+glob, at)
+}
+
+// Abs starts from the working directory of the Terragrunt process.
+func (c configFiles) Abs(name string) string {
+	switch {
+	case strings.HasPrefix(name, "~"):
+		return "/" + MachinePath + "home" + name[1:]
+	case !path.IsAbs(name) && !strings.HasPrefix(name, partial.Hole):
+		name = c.abs(c.unit.Dir) + "/" + name
+	}
+	if hasHole(name) { // ".." must not cancel a hole
+		return name
+	}
+	return path.Clean(name)
+}
+
+func (c configFiles) Read(text string) (string, bool) {
+	name, inside := c.resolve(path.Dir(c.path), text)
+	if !inside {
+		return "", false
+	}
+	data, err := c.readFile(c.real(name))
+	c.budget.Spend(10 + len(data)>>10)
+	return data, err == nil
+}
+
+func (c configFiles) Exists(text string) bool {
+	name, inside := c.resolve(path.Dir(c.path), text)
+	return inside && c.stat(c.real(name)) != missing
+}
+
+func (c configFiles) Glob(text, glob string) ([]string, bool) {
+	dir, inside := c.resolve(path.Dir(c.path), text)
+	if !inside || c.budget.Exhausted() {
+		return nil, false
+	}
+	dir = c.real(dir)
+	files := &partial.LimitedFS{FS: c.files}
+	names, err := doublestar.Glob(files, path.Join(quoteGlob(dir), glob), doublestar.WithFilesOnly(), doublestar.WithFailOnIOErrors())
+	c.budget.Spend(10 + files.Listed)
+	names = slices.DeleteFunc(names, func(name string) bool { return strings.Contains("/"+name, "/"+CacheDir+"/") })
+	for i, name := range names {
+		names[i] = relative("/"+dir, "/"+name)
+	}
+	return names, err == nil
+}
+
+func (c configFiles) Candidates(text string) (templates []string) {
+	if !hasHole(text) || strings.HasPrefix(text, partial.Hole) {
+		return nil
+	}
+	if glob := c.pattern(path.Dir(c.path), text); glob != "" {
+		names, _ := c.Glob(c.root, glob)
+		for _, name := range names {
+			templates = append(templates, c.abs(name))
+		}
+	}
+	return templates
+}

@@ -1,0 +1,255 @@
+package terragrunt
+
+import (
+	"cmp"
+	"fmt"
+	"io/fs"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/hcl/v2"
+	"github.com/zclconf/go-cty/cty"
+
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/repo/scan/partial"
+)
+
+// blocksMax bounds the unit and stack blocks of a stack file, with those of nested stacks.
+const blocksMax = 10_000
+
+// A StackFile is a terragrunt.stack.hcl with its nested stacks expanded.
+type StackFile struct {
+	Units       []string // the directories that it generates, sorted
+	Templates   []string // the local directories that it copies
+	Stacks      []string // the directories of the nested stacks
+	Files       []string // that decide which units it has
+	NeedsValues bool     // it refers to values and has none, so it is a template
+	Problems    []*problem.Error
+
+	name   string
+	mounts map[string]*mount // of the units, by directory
+	blocks int
+}
+
+// An expansion is one evaluated stack file, which may itself be generated.
+type expansion struct {
+	outermost *StackFile
+	parent    *mount            // the stack block that generates it; nil for the outermost
+	mounts    map[string]*mount // by directory
+	reads     *Unit             // what evaluating it reads
+	outputsAt string            // position of a dependency block whose outputs may be in the values
+}
+
+// A mount is a unit or stack block: a directory that Terragrunt fills from a template.
+type mount struct {
+	in       *expansion
+	dir      string
+	source   string // with holes
+	template string // "" unless the source is one local directory
+	values   cty.Value
+	at       hcl.Range
+}
+
+// mountAt returns the block that generates exactly dir, or nil. x may be nil.
+func (x *expansion) mountAt(dir string) *mount {
+	for x != nil {
+		if m := x.mounts[dir]; m != nil || x.parent == nil {
+			return m
+		}
+		x = x.parent.in
+	}
+	return nil
+}
+
+// hasValues reports whether name is a values file that Terragrunt generates.
+func (x *expansion) hasValues(name string) bool {
+	m := x.mountAt(path.Dir(name))
+	return m != nil && path.Base(name) == ValuesName && !m.values.IsNull()
+}
+
+// real returns the file of a template that a generated path is a copy of, or else name.
+func (e *evaluation) real(name string) string {
+	if e.view == nil {
+		return name
+	}
+	for dir := name; dir != "."; dir = path.Dir(dir) {
+		switch m := e.view.mountAt(dir); {
+		case m == nil:
+		case m.template == "":
+			return name
+		default:
+			return path.Join(m.template, name[len(dir):])
+		}
+	}
+	return name
+}
+
+// StackFile evaluates the stack file in dir.
+func (l *Loader) StackFile(dir string) *StackFile {
+	return once(&l.stackFiles, dir, func() *StackFile {
+		f := &StackFile{name: path.Join(dir, StackName), mounts: map[string]*mount{}}
+		l.expand(f, dir, nil)
+		f.Units, f.Templates, f.Files = slices.Sorted(maps.Keys(f.mounts)), sortedSet(f.Templates), sortedSet(f.Files)
+		return f
+	})
+}
+
+func (l *Loader) expand(f *StackFile, dir string, parent *mount) {
+	e := &evaluation{Loader: l, unit: &Unit{Dir: dir, Config: path.Join(dir, StackName)}}
+	if parent != nil {
+		e.view = parent.in
+	}
+	c := e.open(e.unit.Config, null)
+	if parent == nil {
+		f.NeedsValues = c.file.needsValues && c.values.IsNull()
+	}
+	if c.file.sections["include"] != nil {
+		c.fail(c.file.rangeOf("include"), "include blocks in stack files are not supported", "move the unit blocks into this file")
+	}
+	x := &expansion{outermost: f, parent: parent, mounts: map[string]*mount{}, reads: e.unit}
+	c.describeDependencies()
+	if len(e.unit.Dependencies) > 0 {
+		x.outputsAt = e.unit.Dependencies[0].Position
+	}
+	var nested []*mount
+	for _, kind := range []string{"unit", "stack"} {
+		for label := range members(c.file.sections[kind]) {
+			switch m := c.describeBlock(x, kind, label); {
+			case m == nil:
+			case kind == "unit":
+				f.mounts[m.dir] = m
+			case c.checkNested(m):
+				nested = append(nested, m)
+			}
+		}
+	}
+	f.Files, f.Problems = slices.Concat(f.Files, e.unit.Files, e.unit.Absent), append(f.Problems, e.problems...)
+	for _, m := range nested {
+		if f.blocks <= blocksMax {
+			f.Stacks = append(f.Stacks, m.dir)
+			l.expand(f, m.dir, m)
+		}
+	}
+}
+
+// describeBlock adds a unit or stack block to x. It returns nil for an invalid one.
+func (c *config) describeBlock(x *expansion, kind, label string) *mount {
+	block, at := attr(c.section(kind), label), c.file.rangeOf(kind, label, "source")
+	if x.outermost.blocks++; x.outermost.blocks > blocksMax {
+		if x.outermost.blocks == blocksMax+1 {
+			c.fail(at, fmt.Sprintf("%s has more than %d units and stacks", quote(x.outermost.name), blocksMax), "split it into several stack files")
+		}
+		return nil
+	}
+	below, known := partial.Text(attr(block, "path"))
+	inPlace := truthOf(attr(block, "no_dot_terragrunt_stack"), No)
+	m := &mount{in: x, dir: path.Join(c.dir(), StackDir, below), values: attr(block, "values"), at: at}
+	if inPlace == Yes {
+		m.dir = path.Join(c.dir(), below)
+	}
+	subject, pathAt := fmt.Sprintf("%s %q", kind, label), c.file.rangeOf(kind, label, "path")
+	switch {
+	case !known || inPlace == Maybe:
+		c.fail(pathAt, "the path of "+subject+" is missing, or depends on a command, a secret or the environment", "make it a constant, because it is the key of a stack")
+	case !fs.ValidPath(path.Clean(below)) || m.dir == c.dir():
+		c.fail(pathAt, "the path of "+subject+" must be below the stack file's directory", "correct path")
+	case x.mounts[m.dir] != nil:
+		c.fail(pathAt, subject+" has the path of another block", "give each block its own path")
+	case attr(block, "source").IsNull():
+		c.fail(at, subject+" has no source", "set source")
+	case member(member(c.file.sections[kind], label), "autoinclude") != nil:
+		c.fail(c.file.rangeOf(kind, label, "autoinclude"), "autoinclude blocks are not supported", "pass the dependency's path in values, and declare it in the unit")
+	default:
+		c.locateTemplate(m, attr(block, "source"))
+		x.mounts[m.dir] = m
+		return m
+	}
+	return nil
+}
+
+func (c *config) locateTemplate(m *mount, source cty.Value) {
+	options := partial.Strings(source)
+	m.source = options[0]
+	if len(options) > 1 {
+		m.source = partial.Hole
+	}
+	for _, text := range options {
+		if isRemote(text) {
+			continue
+		}
+		copied, below := splitSource(text)
+		dir, inside := c.resolve(c.dir(), copied+"/"+below)
+		if inside {
+			m.in.outermost.Templates = append(m.in.outermost.Templates, c.real(dir))
+		}
+		if inside && len(options) == 1 {
+			m.template = c.real(dir)
+		} else {
+			c.record(c.dir(), copied+"/"+below, m.at, "the source of a unit")
+		}
+	}
+}
+
+// checkNested reports whether the units of a stack block can be listed.
+func (c *config) checkNested(m *mount) bool {
+	for outer := m.in.parent; outer != nil; outer = outer.in.parent {
+		if outer.template == m.template {
+			c.fail(m.at, "the stack in "+quote(m.template)+" contains itself", "remove the stack block")
+			return false
+		}
+	}
+	switch {
+	case m.template == "":
+		c.fail(m.at, "cannot list the units of a stack whose source is remote or not constant", "copy the stack into the repository, or list this directory under stacks.exclude")
+	case c.stat(path.Join(m.template, StackName)) == missing:
+		c.fail(m.at, quote(m.template)+" has no "+StackName, "correct source")
+	default:
+		return true
+	}
+	return false
+}
+
+// enterGenerated gives a unit the reads of the stack files that generate it.
+func (e *evaluation) enterGenerated(m *mount) {
+	e.view = m.in
+	u := e.unit
+	u.Generated = &Generated{StackFile: m.in.outermost.name, Template: m.template, Source: showHoles(m.source), Position: position(m.at)}
+	for block := m; block != nil; block = block.in.parent {
+		reads := block.in.reads
+		u.Files, u.Globs, u.Absent = append(u.Files, reads.Files...), append(u.Globs, reads.Globs...), append(u.Absent, reads.Absent...)
+		u.Unknowns = append(u.Unknowns, reads.Unknowns...)
+		u.Evaluated.Commands = append(u.Evaluated.Commands, reads.Evaluated.Commands...)
+		u.Incomplete = cmp.Or(u.Incomplete, block.in.outputsAt)
+	}
+}
+
+// canRead reports whether the configuration of a generated unit is available.
+func (e *evaluation) canRead(m *mount) bool {
+	return (m.template != "" || e.options.Fetched) && e.stat(e.real(e.unit.Config)) != missing
+}
+
+// describeUnread describes a unit whose template is missing or not in the repository. By
+// convention, such a unit reads files in the folders above it, and gets the paths of its
+// dependencies as values.
+func (e *evaluation) describeUnread(m *mount) {
+	u := e.unit
+	if m.template != "" {
+		u.Files = append(u.Files, e.real(u.Config))
+		e.fail(m.at, quote(m.template)+" has no "+ConfigName, "correct source")
+		return
+	}
+	u.Incomplete, u.Source = position(m.at), Source{Text: "*", Position: position(m.at)}
+	for _, dir := range parents(u.Dir) {
+		if dir = e.real(dir); !IsGenerated(dir) {
+			u.Globs = append(u.Globs, path.Join(quoteGlob(dir), "*.{hcl,json,tfvars,yaml,yml}"))
+		}
+	}
+	for _, v := range cty.DeepValues(m.values) {
+		text, _ := partial.Text(v)
+		if dir, inside := e.resolve(u.Dir, text); inside && strings.Contains(text, "/") && m.in.outermost.mounts[dir] != nil && dir != u.Dir {
+			u.Dependencies = append(u.Dependencies, Dependency{Dir: dir, Enabled: Maybe, SkipOutputs: Maybe, Position: position(m.at), At: m.at})
+		}
+	}
+}

@@ -1,0 +1,222 @@
+// Package terragrunt reads Terragrunt units without executing anything
+// (docs/terragrunt.md). Paths are slash-separated and relative to the root of the
+// file system, unless a comment says otherwise.
+package terragrunt
+
+import (
+	"io/fs"
+	"slices"
+
+	"github.com/hashicorp/hcl/v2"
+	"github.com/zclconf/go-cty/cty"
+)
+
+// Names that Terragrunt gives a meaning.
+const (
+	ConfigName     = "terragrunt.hcl"
+	JSONConfigName = "terragrunt.hcl.json"
+	StackName      = "terragrunt.stack.hcl"
+	ValuesName     = "terragrunt.values.hcl"
+	StackDir       = ".terragrunt-stack"
+	CacheDir       = ".terragrunt-cache"
+)
+
+// A Unit is a Terragrunt configuration with its includes merged.
+type Unit struct {
+	Dir      string   // where Terragrunt runs; the stack's path
+	Config   string   // the terragrunt.hcl in Dir; it exists only after generation if Generated is set
+	Includes []string // in the order of their blocks
+
+	// Files are all files that the configuration reads, sorted: Config or its template,
+	// includes, stack files, read_terragrunt_config, file functions, sops files, var files
+	// and the paths that hooks and run_cmd name. An entry may be a directory, or may not
+	// exist. The files of the module are not listed.
+	Files []string
+	Globs []string // doublestar patterns for reads whose paths are only partly known
+	// Absent are paths that would change the configuration if they existed, such as those
+	// that find_in_parent_folders passed over.
+	Absent []string
+
+	Source       Source
+	Generated    *Generated // nil unless a stack file generates the unit
+	Exclusion    Exclusion
+	Dependencies []Dependency // dependency blocks, then the paths of the dependencies block
+
+	// Inputs has an entry for each input whose name is known, with the dependency outputs
+	// that its value may depend on.
+	Inputs map[string][]Ref
+	// AnyInput are outputs that any input may depend on, also one that Inputs does not
+	// list: those of `inputs = dependency.vpc.outputs`, or of a computed name.
+	AnyInput []Ref
+	// Blocks are the outputs that the rest of the configuration depends on, by the type of
+	// the block or the name of the attribute: generate, remote_state, iam_role and so on.
+	// The terraform block is split into source, hooks, extra_arguments and terraform.
+	// Only entries with references are present.
+	Blocks map[string][]Ref
+
+	Binary            string // terraform_binary; "" if unset or unknown
+	VersionConstraint string // terragrunt_version_constraint; likewise
+
+	Unknowns []Unknown // where a command, a secret or the environment decides what is read
+	// Incomplete is the position of an include, a read_terragrunt_config call or a unit block
+	// whose file the evaluation could not read. The unit may then have more dependencies and
+	// references than are listed. It is "" otherwise.
+	Incomplete string
+
+	Evaluated Evaluated
+}
+
+// Evaluated holds the partly known values (see package partial) that the scan of the
+// unit's module needs. Absolute paths in them start with [Loader.Root].
+type Evaluated struct {
+	Inputs      cty.Value
+	RemoteState cty.Value // null if the unit has none
+	StateAt     hcl.Range // of remote_state, or else the start of the configuration
+	Workspace   cty.Value // TF_WORKSPACE of extra_arguments, or null
+	Generate    []GeneratedFile
+	VarFiles    []string // of extra_arguments, in order
+	Overridden  []string // variables that extra_arguments set with -var or env_vars
+	BackendArgs []string // values of -backend-config: name=value, or a file of the repository
+	Commands    []Command
+	HasHooks    bool
+	Configs     []string // that read_terragrunt_config reads
+	NeedsValues bool     // it refers to values and has none, so it is a template
+}
+
+// A GeneratedFile is one possible result of a generate block.
+type GeneratedFile struct {
+	Path, Contents string
+	At             hcl.Range
+}
+
+// A Command is a hook or a run_cmd call.
+type Command struct {
+	Words []string
+	Dir   string // where it runs
+	At    hcl.Range
+}
+
+// A Source is the root module of a unit.
+type Source struct {
+	// Text is terraform.source, with * for unknown parts; "" if the unit has none. It may
+	// contain credentials.
+	Text string
+	// Module is the directory of a local root module, after "//": the unit's own directory,
+	// or its template's, if it has no source. It is "" for a remote or unknown source.
+	Module string
+	Copied string // the directory that Terragrunt copies: a local source up to "//"
+	Remote bool
+	// A source that is only partly known may be one of these local modules, one that
+	// matches a pattern, or a remote one.
+	Candidates []string
+	Patterns   []string
+	Addresses  []string // of the remote modules that it is or may be, like Text
+	Position   string   // file:line
+}
+
+// Generated says how `terragrunt stack generate` creates a unit.
+type Generated struct {
+	StackFile string // the outermost terragrunt.stack.hcl; generate in its directory
+	Template  string // the local directory that is copied; "" if the source is remote
+	Source    string // of the unit block, with * for unknown parts
+	Position  string // of that block
+}
+
+// An Exclusion is the exclude block of a unit, or its skip attribute.
+type Exclusion struct {
+	If       Truth    // No if the unit has neither
+	Actions  []string // such as plan, apply, all or all_except_output
+	Position string
+}
+
+// A Truth is a condition that the scan may be unable to evaluate.
+type Truth int
+
+// The values of a condition.
+const (
+	No Truth = iota
+	Yes
+	Maybe
+)
+
+// A Dependency is a dependency block or a path of the dependencies block.
+type Dependency struct {
+	// Name is unique in a unit. It is the block's label, FILE#LABEL for a block that the
+	// unit reaches without merging it (read_terragrunt_config, no_merge), and "" for a
+	// path of the dependencies block.
+	Name        string
+	Dir         string   // of the upstream; "" if it is not known
+	Candidates  []string // directories that an unknown upstream may be in
+	Patterns    []string // likewise, as globs
+	Enabled     Truth
+	SkipOutputs Truth
+
+	HasMocks      bool
+	MockKeys      []string // sorted
+	MockKeysOpen  bool     // mock_outputs may have keys that MockKeys lacks
+	MergeStrategy string   // no_merge, shallow or deep_map_only; "" if it is not known
+	MockCommands  []string // mock_outputs_allowed_terraform_commands; nil allows all
+
+	Position string // file:line of its path
+	At       hcl.Range
+}
+
+// A Ref is a reference to dependency.NAME.outputs.KEY.
+type Ref struct {
+	Dependency string // a Dependency's Name
+	Key        string // "" is the whole object, or a computed key
+}
+
+// An Unknown is a place where the scan cannot tell what a unit reads.
+type Unknown struct {
+	Position string // file:line
+	Subject  string // such as "terraform.source" or "the path of a file"
+	Glob     string // the files or directories that it may mean; "" if all possibilities are listed
+	Outside  bool   // the path is known, and outside the root
+}
+
+// Options are the optional inputs of an evaluation.
+type Options struct {
+	// Root is the absolute path of the file system's root. Absolute paths below it are
+	// then paths of the repository. It may be "".
+	Root string
+	// Prefix is the path of that root in its Git checkout; "" if they are the same.
+	Prefix string
+	// Fetched says that `terragrunt stack generate` has just run, so a unit with a remote
+	// template is read from its generated copy.
+	Fetched bool
+	// Env answers get_env. If it is nil, every variable may have any value.
+	Env func(name string) (value string, set bool)
+}
+
+// Load reads the unit in dir, which a stack file may generate. Its error is a
+// *problem.Error with the file and line; the code is api.NotFound if dir has no unit.
+func Load(files fs.FS, dir string, o Options) (*Unit, error) {
+	u, problems := NewLoader(files, o).Load(dir, nil)
+	if len(problems) > 0 {
+		return nil, problems[0]
+	}
+	return u, nil
+}
+
+// IsUnit reports whether dir has a Terragrunt configuration or a stack file generates one there.
+func IsUnit(files fs.FS, dir string) bool { return NewLoader(files, Options{}).HasUnit(dir) }
+
+// Excluded reports whether Terragrunt certainly leaves the unit out of plans or applies.
+func (u *Unit) Excluded() bool {
+	return u.Exclusion.If == Yes && slices.ContainsFunc(u.Exclusion.Actions, func(action string) bool {
+		return action == "all" || action == "all_except_output" || action == "plan" || action == "apply"
+	})
+}
+
+// Refs returns every dependency output that the unit refers to, sorted.
+func (u *Unit) Refs() []Ref {
+	all := append([]Ref(nil), u.AnyInput...)
+	for _, refs := range u.Inputs {
+		all = append(all, refs...)
+	}
+	for _, refs := range u.Blocks {
+		all = append(all, refs...)
+	}
+	return sortRefs(all)
+}

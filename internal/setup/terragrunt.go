@@ -1,0 +1,201 @@
+package setup
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/bmatcuk/doublestar/v4"
+
+	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/repo/terragrunt"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// terragruntKeys is the section terragrunt of assize.yaml.
+type terragruntKeys struct {
+	Enabled bool   `yaml:"enabled"`
+	Version string `yaml:"version,omitempty"`
+}
+
+// addUnits enables Terragrunt units if the scan has found some. It leaves the plain stacks in found.
+func (d *draft) addUnits(found *scan.Result) {
+	d.units, d.binaries = map[string]stack.Stack{}, found.Units.Binaries
+	for _, s := range found.Stacks {
+		if s.Unit != "" {
+			d.units[s.Key.Path] = s
+		}
+	}
+	for _, dir := range found.Broken {
+		if d.hasUnitFile(dir) && !slices.ContainsFunc(strings.Split(dir, "/"), isSampleDir) {
+			d.units[dir] = stack.Stack{}
+			d.review.add("cannot be read; `assize stacks` shows why. Fix it or add it to stacks.exclude", dir)
+		}
+	}
+	found.Stacks = slices.DeleteFunc(found.Stacks, func(s stack.Stack) bool { return s.Unit != "" })
+	found.Broken = slices.DeleteFunc(found.Broken, d.isUnit)
+	for dir, out := range found.Units.LeftOut {
+		d.leftOut.add("is a Terragrunt unit, but "+out.Reason, dir)
+	}
+	if len(d.units) == 0 && len(found.Units.Modules) == 0 {
+		return
+	}
+	d.terragrunt = terragruntKeys{Enabled: true, Version: d.terragruntVersion()}
+	d.review.add("makes Terragrunt units stacks, which Assize plans and applies; turn off any other pipeline that applies them", "terragrunt.enabled")
+}
+
+// allStackDirs returns the directories of the plain stacks, then those of the units.
+func (d *draft) allStackDirs() []string {
+	return slices.Concat(d.stackDirs, slices.Sorted(maps.Keys(d.units)))
+}
+
+func (d *draft) isUnit(dir string) bool {
+	_, ok := d.units[dir]
+	return ok
+}
+
+func (d *draft) hasUnitFile(dir string) bool {
+	names := []string{terragrunt.ConfigName, terragrunt.JSONConfigName, terragrunt.StackName}
+	return terragrunt.IsGenerated(dir) || slices.ContainsFunc(names, func(name string) bool { return d.exists(path.Join(dir, name)) })
+}
+
+var pinnedVersion = lazy.Regexp(`(?m)^(terragrunt[ \t]*=?[ \t]*"?)?v?(\d+\.\d+\.\d+)"?[ \t]*\r?$`)
+
+// terragruntVersion returns the version that the version files agree on, or "".
+func (d *draft) terragruntVersion() string {
+	byVersion := map[string]string{}
+	for _, name := range d.files {
+		base := path.Base(name)
+		if !slices.Contains([]string{".terragrunt-version", ".tool-versions", "mise.toml", ".mise.toml"}, base) {
+			continue
+		}
+		data, _ := d.read(name) // an unreadable file pins nothing
+		for _, m := range pinnedVersion().FindAllStringSubmatch(strings.TrimPrefix(string(data), "\ufeff"), -1) {
+			if (m[1] == "") == (base == ".terragrunt-version") {
+				byVersion[m[2]] = name
+			}
+		}
+	}
+	for version, name := range byVersion {
+		switch {
+		case strings.HasPrefix(version, "0."):
+			d.review.add("pins Terragrunt "+version+", but Assize needs 1.0 or later; upgrade, then set terragrunt.version", name)
+		case len(byVersion) > 1:
+			d.review.add("pins another Terragrunt version than other files do; choose one for terragrunt.version", name)
+		default:
+			return version
+		}
+	}
+	return ""
+}
+
+// unitTool returns the tool that a unit's terraform_binary names, or "".
+func (d *draft) unitTool(dir string) string {
+	name := strings.TrimSuffix(path.Base(d.binaries[dir]), ".exe")
+	if name == "tofu" || name == "terraform" {
+		return name
+	}
+	return ""
+}
+
+// convertUnit converts the Atlantis projects of a unit. Its Terragrunt configuration already
+// gives its order, var files and backend, so most units need no .assize.yaml.
+func (d *draft) convertUnit(dir string, projects []*project, workflows map[string]map[string]stage) {
+	f := &directoryFile{source: repo.AtlantisFile}
+	f.Tool, f.ToolVersion = projects[0].tool()
+	if !terragrunt.IsGenerated(dir) {
+		d.directories[dir] = f
+	}
+	if len(projects) > 1 {
+		d.unconverted.add("a Terragrunt unit is one stack; only the workflow of its first Atlantis project is converted", dir)
+	}
+	for _, p := range projects {
+		p.key, p.settings = dir, &f.Shared
+		for key := range p.Other {
+			d.unconverted.add("the Atlantis project key "+key+" has "+atlantisAdvice(key), dir)
+		}
+		p.Autoplan.WhenModified = slices.DeleteFunc(slices.Clone(p.Autoplan.WhenModified), func(pattern string) bool { return d.scanCovers(dir, pattern) })
+		d.convertAutoplan(p)
+	}
+	p := projects[0]
+	if p.Workspace != "default" {
+		d.review.add("the Atlantis workspace is not selected, because Terragrunt workflows usually use it only as a lock name", dir)
+	}
+	if stages, file := d.findWorkflow(p, workflows); file != "" {
+		d.convertWorkflow(p, stages, file)
+	}
+}
+
+// scanCovers reports whether the scan already follows the files of a when_modified pattern:
+// Terragrunt and module code, and the files that some unit reads.
+func (d *draft) scanCovers(dir, pattern string) bool {
+	name := path.Join(dir, pattern)
+	return unitCode().MatchString(pattern) || d.isUnitInput(name) ||
+		slices.ContainsFunc(d.units[dir].WatchGlobs, func(glob string) bool { return doublestar.MatchUnvalidated(glob, name) })
+}
+
+// isUnitInput reports whether a file is in a unit's directory, or some unit reads it.
+func (d *draft) isUnitInput(name string) bool {
+	if d.unitInputs == nil {
+		d.unitInputs = map[string]bool{}
+		for s := range maps.Values(d.units) {
+			for _, name := range slices.Concat(s.Inputs, s.WatchPaths) {
+				d.unitInputs[name] = true
+			}
+		}
+	}
+	return d.unitInputs[name] || d.isUnit(path.Dir(name))
+}
+
+var (
+	unitCode = lazy.Regexp(`^[^!]*(\.hcl(\.json)?|\*\.(tf|tofu)\*?)$`)
+	// unitCommand matches a call of Terragrunt for one unit that needs no shell, apart from
+	// the redirection of show.
+	unitCommand = lazy.Regexp(`^(?:TF_IN_AUTOMATION=\w+ +)?terragrunt +(?:run +(?:-- +)?)?(init|plan|apply|show)((?: +(?:[-\w=./:${}]|"[-\w=./:${}]*")+)*)(?: *> *"?\$\{?SHOWFILE\}?"?)?$`)
+	// unitOption matches the options of Terragrunt that Assize sets itself.
+	unitOption = lazy.Regexp(`^--(terragrunt-)?(non-interactive|no-color|(tf-)?forward-(tf-)?stdout|log-disable)$`)
+)
+
+// convertUnitStep converts a step that only a unit has, and reports whether it was one.
+func (c stepConverter) convertUnitStep(s step) bool {
+	switch {
+	case s.kind == "env" && slices.Contains([]string{"TG_TF_PATH", "TERRAGRUNT_TFPATH"}, s.options.Name):
+		if f := c.directories[c.project.Dir]; f != nil && f.Tool == "" {
+			f.Tool = toolName().FindString(cmp.Or(s.options.Value, s.options.Command))
+		}
+	case s.kind == "env" && slices.Contains([]string{"TF_IN_AUTOMATION", "TG_NON_INTERACTIVE", "TERRAGRUNT_NON_INTERACTIVE"}, s.options.Name):
+	case s.kind == "run" && unitCommand().MatchString(strings.TrimSpace(s.options.Command)):
+		m := unitCommand().FindStringSubmatch(strings.TrimSpace(s.options.Command))
+		if m[1] != "show" {
+			c.convertArguments(slices.DeleteFunc(strings.Fields(strings.ReplaceAll(m[2], `"`, "")), unitOption().MatchString))
+		}
+	case s.kind == "run" && strings.HasPrefix(strings.TrimSpace(s.options.Command), "terragrunt "):
+		c.skip(fmt.Sprintf("Assize runs Terragrunt itself, one unit at a time; move what this %s step adds to env or a hook", c.mode))
+	default:
+		return false
+	}
+	return true
+}
+
+var toolName = lazy.Regexp(`\b(terraform|tofu)`)
+
+// hoistUnitTool moves the tool to assize.yaml if every stack is a unit with the same one.
+func (d *draft) hoistUnitTool() {
+	var tool, version string
+	for i, dir := range slices.Sorted(maps.Keys(d.units)) {
+		f := d.directories[dir]
+		if f == nil || len(d.stackDirs) > 0 || i > 0 && (f.Tool != tool || f.ToolVersion != version) {
+			return
+		}
+		tool, version = f.Tool, f.ToolVersion
+	}
+	d.sharedTool, d.sharedVersion = tool, version
+	for dir := range d.units {
+		d.directories[dir].Tool, d.directories[dir].ToolVersion = "", ""
+	}
+}
