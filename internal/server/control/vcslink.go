@@ -29,6 +29,17 @@ func (c *Control) VCSLinks(ctx context.Context, who identity.Principal, organisa
 	})
 }
 
+// StackLink returns the link of a stack, or nil.
+func (c *Control) StackLink(ctx context.Context, who identity.Principal, s postgres.Stack) (*postgres.VCSLink, error) {
+	return viewResult(ctx, c, func(v *postgres.View) (*postgres.VCSLink, error) {
+		found, err := v.VCSLinks(ctx, who, s.Organisation, s.ID)
+		if err != nil || len(found) == 0 {
+			return nil, err
+		}
+		return &found[0], nil
+	})
+}
+
 // EditVCSLink creates or changes a link. If edit is nil, it removes the link and returns zero.
 func (c *Control) EditVCSLink(ctx context.Context, who identity.Principal, organisation string, kind vcs.Kind, name string, edit func(*vcs.Link)) (postgres.VCSLink, error) {
 	return updateResult(ctx, c, func(u *postgres.Update) (none postgres.VCSLink, _ error) {

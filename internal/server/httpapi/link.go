@@ -21,10 +21,10 @@ func (s *server) links() []endpoint {
 }
 
 func linkDocument(l postgres.VCSLink) v1.Link {
-	spec, obstacle := l.Spec, l.Obstacle()
+	spec := l.Spec
 	return v1.Link{Kind: string(l.Kind()), Target: l.Target, Name: l.Name, Repository: spec.Repository, Branch: spec.Branch, Directory: spec.Directory,
 		TriggerPatterns: spec.Patterns, TriggerPrefixes: spec.Prefixes, AlwaysTrigger: spec.Always, TagsRegex: spec.TagsRegex, TagPrefix: spec.TagPrefix,
-		Active: obstacle == "", Commit: l.Progress.Stored, Problem: cmp.Or(obstacle, l.Progress.Error, l.Progress.Skipped)}
+		Active: l.Obstacle() == "", Commit: l.Progress.Stored, Problem: l.Problem()}
 }
 
 func (s *server) listLinks(ctx context.Context, who identity.Principal, in v1.ListLinks) (out v1.Page[v1.Link], _ error) {

@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"slices"
@@ -68,6 +69,9 @@ func (l VCSLink) Obstacle() string {
 	}
 	return ""
 }
+
+// Problem explains why the link or the last change of its repository has had no effect, or returns "".
+func (l VCSLink) Problem() string { return cmp.Or(l.Obstacle(), l.Progress.Error, l.Progress.Skipped) }
 
 // A stack of the repository is a rival while a pull request holds it, or if it has been in
 // use and the default branch still has it.

@@ -193,6 +193,21 @@ func TestLinkedAndOwnStacks(t *testing.T) {
 	w.pushRuns("dns-ws@"+tip, "dns-ws@"+next)
 }
 
+// Linked stacks may read each other, and their failure does not stop the repository's own apply.
+func TestLinkedStacksWithApplyOnMerge(t *testing.T) {
+	w := newWorld(t, files{"assize.yaml": "apply: {mode: on_merge}\n", "net/main.tf": stackFile("n1", "app")})
+	w.workspace("net-ws", `"working-directory":"net",`+infraRepo)
+	w.workspace("app-ws", `"working-directory":"app",`+infraRepo)
+	w.linked("net-ws", w.Tip(), "")
+	p := w.open("change", files{"dns/main.tf": stackFile("d2", ""), "net/main.tf": stackFile("n1", "app") + "# needs dns=absent\n"})
+	p.shows("1 stack failed")
+	p.plans("dns", "net:net-ws")
+	tip := p.merge()
+	w.linkedRuns(tip, forge.Failure, "1 run did not succeed")
+	w.staysQuiet(tip)
+	w.applied("dns=d2")
+}
+
 func TestLinkTriggers(t *testing.T) {
 	w := newWorld(t, files{"assize.yaml": "", "web/main.tf": `resource "terraform_data" "x" { input = "w1" }`})
 	first := w.Tip()
@@ -217,6 +232,16 @@ func TestLinkTriggers(t *testing.T) {
 	w.ok(w.Merge(p.number, "ann"))
 	prod := w.Reset("prod", "prod")
 	w.linkedRuns(prod, forge.Pending, "1 run to confirm")
+
+	fork := w.open("fork/change", files{"shared/a.txt": "text"})
+	fork.shows("forks are not planned")
+	fork.say("bob", "assize plan")
+	fork.shows("forks are not planned, because a plan runs their code with credentials; review it and push it to a branch of this repository`")
+	fork.plans()
+	named := w.open("named", files{"README.md": "text"})
+	named.checks(forge.Success, forge.Success)
+	named.say("ann", "assize plan patterns")
+	named.shows("web:patterns", "no trigger matches: patterns")
 
 	// Patterns replace the working directory.
 	w.linked("new", w.Commit("main", files{"web/extra.tf": "# text\n"}), "queue-all-runs is false")

@@ -99,6 +99,7 @@ func (r *selector) findAffected(ctx context.Context) error {
 		r.out.Report = diagnostic.Report{Diagnostics: r.head.Diagnose(problems)}.Limit(diagnostic.RunBytes)
 		return problems[0]
 	}
+	a.Blocked = slices.DeleteFunc(a.Blocked, func(s api.BlockedStack) bool { return r.Claims.covers(s.Key, stack.State{}) }) // nothing orders them
 	if len(a.Blocked) > 0 && !r.Repair {
 		return problem.New(api.Invalid, "%s: %s", a.Blocked[0].Key, a.Blocked[0].Reason).
 			WithHint("break the cycle with depends_on or ignore_inferred in .assize.yaml")

@@ -27,6 +27,7 @@ func (s *server) stackRoutes() []route {
 type stackPage struct {
 	postgres.Stack
 	Source         postgres.StackSource
+	Link           *postgres.VCSLink // nil unless it names a repository
 	URL, Mode, Tab string
 	Content        any
 	r              *request
@@ -46,7 +47,11 @@ func (s *server) onStack(h func(*request, stackPage) error) handler {
 		if err != nil {
 			return err
 		}
-		return h(r, stackPage{Stack: stack, Source: source, URL: stackPath(r.org.Name, stack.Name), Mode: mode, r: r})
+		link, err := s.control.StackLink(r.ctx, r.who, stack)
+		if err != nil {
+			return err
+		}
+		return h(r, stackPage{Stack: stack, Source: source, Link: link, URL: stackPath(r.org.Name, stack.Name), Mode: mode, r: r})
 	}
 }
 
