@@ -53,6 +53,9 @@ func (r *remote) locateStack(ctx context.Context, called string) (s v1.Stack, or
 		return s, "", err
 	}
 	s, err = r.stackIn(ctx, in, called)
+	if problem.Code(err) == api.NotFound && identity.IsID(identity.StackID, identity.StoredID(called)) { // a ws- ID, which can be a name too
+		err = r.Ask(ctx, v1.ShowStack{Stack: called}, &s)
+	}
 	return s, "", err
 }
 

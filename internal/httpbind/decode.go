@@ -25,6 +25,8 @@ type Source struct {
 	Query  string // as it stands in the URL
 	Header map[string][]string
 	Body   io.Reader
+
+	ResolveID func(string) string // optional: returns the stored form of an ID
 }
 
 // bodyMax is the size of a body that is a document, in bytes. One that is a stream
@@ -35,6 +37,14 @@ const bodyMax = 1 << 20
 // not name is refused, and so is what is too long or no text; no message repeats a
 // value (docs/api.md#requests).
 func Decode(from Source, to any) error {
+	err := decodeFields(from, to)
+	if err == nil && from.ResolveID != nil {
+		resolveIDs(to, from.ResolveID)
+	}
+	return err
+}
+
+func decodeFields(from Source, to any) error {
 	v := reflect.ValueOf(to).Elem()
 	fields := Fields(v.Type())
 	for _, f := range in(fields, Path) {

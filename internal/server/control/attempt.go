@@ -48,7 +48,7 @@ func (c *Control) OpenSession(ctx context.Context, bootstrap identity.Token, s a
 		return attempt.Manifest{}, err
 	}
 	m := attempt.Manifest{Attempt: a.ID, Run: r.ID, Phase: a.Phase, Deadline: a.Deadline, Organisation: r.Organisation.Name, Project: r.Stack.Above.Name,
-		Stack: r.Stack.Name, StackID: r.Stack.ID, Directory: r.Provenance.Source.WorkingDirectory, Request: r.Request, Tool: executorTool(r), Files: maps.Clone(r.Files)}
+		Stack: r.Stack.Name, StackID: c.PublicID(r.Stack.ID), Directory: r.Provenance.Source.WorkingDirectory, Request: r.Request, Tool: executorTool(r), Files: maps.Clone(r.Files)}
 	if r.Request.ForceUnlock != "" && a.Phase == run.PhasePlan {
 		if m.LiveRun, err = c.store.LiveRun(ctx, r.Stack.ID, r.ID); err != nil {
 			return attempt.Manifest{}, err

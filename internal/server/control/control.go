@@ -27,6 +27,7 @@ type Control struct {
 	issuer    IssuerOptions
 	checks    singleflight.Group // policy evaluations, by attempt
 
+	oldIDs        map[string]string // by public ID; see ShortenOldIDs
 	moduleRemotes remoteCache
 	idleWorkers   workerLines // see Queue.awaitAssignments
 }

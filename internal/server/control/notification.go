@@ -27,6 +27,7 @@ func (c *Control) deliver(ctx context.Context, job postgres.Delivery) error {
 	if err != nil || !to.Wants(job.Event.Trigger) {
 		return err
 	}
+	job.Event.Stack = c.PublicID(job.Event.Stack)
 	job.Event.URL = c.runURL(job.Event.Organisation, job.Event.StackName, job.Event.Run)
 	response, err := c.sendNotification(ctx, to, job.Event)
 	if err == nil && response.Retryable() {

@@ -110,6 +110,11 @@ func (s *Server) connect(ctx context.Context, url string) (err error) {
 		return err
 	}
 	s.control = control.New(s.store, s.artifacts, s.keys)
+	if s.settings.ShortenOldIDs {
+		if err := s.control.ShortenOldIDs(ctx); err != nil {
+			return err
+		}
+	}
 	s.health = &health{store: s.store, artifacts: s.artifacts}
 	s.metrics = newMetrics(s.store, s.health)
 	return nil

@@ -43,6 +43,8 @@ type Settings struct {
 	OIDCScopes      string
 	OIDCGroupsClaim string
 
+	ShortenOldIDs bool
+
 	Runs     RunSettings
 	Workload IssuerSettings
 
@@ -103,6 +105,7 @@ func (s *Settings) Table() []Setting {
 		{Flag: "allow-missing-artifacts", Variable: "ASSIZE_ALLOW_MISSING_ARTIFACTS", Value: boolValue{&s.AllowMissingArtifacts}, Meaning: "start, back up or restore although artifacts are lost"},
 		{Flag: "organisation", Variable: "ASSIZE_ORGANISATION", Value: text(&s.Organisation, "NAME"), Meaning: "organisation to create in a new database"},
 		{Flag: "new-admin-token", Variable: "ASSIZE_NEW_ADMIN_TOKEN", Value: boolValue{&s.NewAdminToken}, Meaning: "replace DIR/admin-token and revoke the old token"},
+		{Flag: "shorten-old-ids", Variable: "ASSIZE_SHORTEN_OLD_IDS", Value: boolValue{&s.ShortenOldIDs}, Meaning: "show ws-, varset- and polset- IDs in /api/v2 for objects from earlier releases too"},
 		{Flag: "oidc-issuer", Variable: "ASSIZE_OIDC_ISSUER", Value: text(&s.OIDCIssuer, "URL"), Meaning: "OpenID Connect issuer for single sign-on", Default: "sign in with a token"},
 		{Flag: "oidc-client-id", Variable: "ASSIZE_OIDC_CLIENT_ID", Value: text(&s.OIDCClient, "ID"), Meaning: "OpenID Connect client ID"},
 		{Variable: "ASSIZE_OIDC_CLIENT_SECRET", Value: text(&s.OIDCSecret, "SECRET"), secret: true, Meaning: "OpenID Connect client secret"},

@@ -143,7 +143,7 @@ func (h handler) answer(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return h.do(r.Context(), who, httpbind.Source{Path: r.PathValue, Query: r.URL.RawQuery, Header: r.Header, Body: r.Body})
+	return h.do(r.Context(), who, httpbind.Source{Path: r.PathValue, Query: r.URL.RawQuery, Header: r.Header, Body: r.Body, ResolveID: h.control.StoredID})
 }
 
 // bearer is the token of a request, "" without one.

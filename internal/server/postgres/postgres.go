@@ -165,7 +165,7 @@ const (
 func newID(prefix string) string {
 	var random [16]byte
 	_, _ = rand.Read(random[:]) // never fails
-	return identity.NewID(prefix, random)
+	return identity.NewObjectID(prefix, random)
 }
 
 // now is the moment of a change, as exact as the database keeps it.

@@ -102,7 +102,7 @@ func (c change) refuseFlags(level string, flags []string) error {
 		return notJSONAPI(err)
 	}
 	for _, name := range slices.Sorted(maps.Keys(sent)) {
-		if slices.Contains(flags, name) && string(sent[name]) != "null" {
+		if slices.Contains(flags, name) && !isUnset(sent[name]) {
 			words := strings.ReplaceAll(name, "-", " ")
 			return said{title: "invalid attribute", problem: problem.New(api.Invalid,
 				"%s is read-only when access level is '%s'; use the 'custom' access level to set this attribute.",
@@ -110,6 +110,17 @@ func (c change) refuseFlags(level string, flags []string) error {
 		}
 	}
 	return nil
+}
+
+// isUnset reports whether a value is null or an object without values, which the tfe
+// provider sends with every level.
+func isUnset(value json.RawMessage) bool {
+	var members map[string]any
+	if json.Unmarshal(value, &members) != nil {
+		return false
+	}
+	maps.DeleteFunc(members, func(_ string, member any) bool { return member == nil })
+	return len(members) == 0
 }
 
 // workFlags are what custom access to workspaces is made of, wherever it is given.

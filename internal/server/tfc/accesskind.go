@@ -80,7 +80,7 @@ func (k accessKind[D, W, F]) list(r *request) (answer, error) {
 	p := r.paging()
 	var docs []*D
 	err := r.view(func(v *postgres.View) error {
-		at, err := k.scope(r, v, r.URL.Query().Get("filter["+k.place+"][id]"))
+		at, err := k.scope(r, v, r.queryID("filter["+k.place+"][id]"))
 		if err != nil {
 			return err
 		}

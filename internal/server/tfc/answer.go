@@ -73,8 +73,10 @@ func (a answer) encode(r *request) ([]byte, error) {
 	switch p := payload.(type) {
 	case *jsonapi.OnePayload:
 		p.Included = included([]*jsonapi.Node{p.Data}, p.Included, wanted)
+		r.publishIDs(append([]*jsonapi.Node{p.Data}, p.Included...))
 	case *jsonapi.ManyPayload:
 		p.Included = included(p.Data, p.Included, wanted)
+		r.publishIDs(slices.Concat(p.Data, p.Included))
 		if a.page != nil {
 			p.Meta = &jsonapi.Meta{"pagination": a.page.meta()}
 		}

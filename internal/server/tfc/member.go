@@ -12,6 +12,7 @@ func members() []route {
 	return []route{
 		{pattern: "POST " + users, do: addUsers},
 		{pattern: "DELETE " + users, do: removeUsers},
+		{pattern: "GET " + memberships, do: listTeamMemberships},
 		{pattern: "POST " + memberships, do: addMemberships},
 		{pattern: "DELETE " + memberships, do: removeMemberships},
 	}
@@ -59,6 +60,24 @@ func (r *request) changeUsers(do changeMembers) (answer, error) {
 		}
 		return do(u, r.Context(), r.who, t.ID, found)
 	})
+}
+
+func listTeamMemberships(r *request) (answer, error) {
+	p := r.paging()
+	var docs []*membershipDoc
+	err := r.view(func(v *postgres.View) error {
+		t, err := r.team(v)
+		if err != nil {
+			return err
+		}
+		team, err := r.teamDoc(v, t)
+		if err != nil {
+			return err
+		}
+		docs = part(team.Memberships, &p)
+		return nil
+	})
+	return listed(docs, p), err
 }
 
 func addMemberships(r *request) (answer, error) {

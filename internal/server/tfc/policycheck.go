@@ -69,6 +69,11 @@ func (r *request) overridePolicies(prefix string) (*postgres.Run, error) {
 	if err != nil {
 		return nil, err
 	}
+	if r.cliName() != "" {
+		if err := found.CheckToolOverride(); err != nil {
+			return nil, err
+		}
+	}
 	return r.control.OverrideRunFromCLI(r.Context(), r.who, found.ID)
 }
 

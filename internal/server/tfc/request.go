@@ -21,7 +21,7 @@ import (
 // state or an archive is not read into memory and has limits of its own.
 const bodyMax = 1 << 20
 
-// body is a whole request of at most so many bytes.
+// body is a whole request of at most so many bytes, with stored IDs.
 func (r *request) body(most int64) ([]byte, error) {
 	data, err := io.ReadAll(http.MaxBytesReader(nil, r.Body, most))
 	var large *http.MaxBytesError
@@ -36,7 +36,7 @@ func (r *request) body(most int64) ([]byte, error) {
 	case wide(data):
 		return nil, problem.New(api.TooLarge, "the request has more than %d values", valuesMax)
 	}
-	return data, nil
+	return r.resolveBodyIDs(data), nil
 }
 
 // valuesMax is how many values a document may have. Each takes some hundred bytes when

@@ -21,10 +21,11 @@ func tags() []route {
 		{pattern: "POST " + workspace + "/relationships/tags", do: addWorkspaceTags},
 		{pattern: "DELETE " + workspace + "/relationships/tags", do: removeWorkspaceTags},
 		{pattern: "GET " + workspace + "/tag-bindings", do: listBindings},
-		{pattern: "PATCH " + workspace + "/tag-bindings", do: putBindings},
+		{pattern: "PATCH " + workspace + "/tag-bindings", do: addBindings},
 		{pattern: "GET " + workspace + "/effective-tag-bindings", do: listEffectiveBindings},
 		{pattern: "GET " + project + "/tag-bindings", do: listBindings},
-		{pattern: "PATCH " + project + "/tag-bindings", do: putBindings},
+		{pattern: "PATCH " + project + "/tag-bindings", do: addBindings},
+		{pattern: "PATCH " + project + "/relationships/tag-bindings", do: replaceBindings},
 		{pattern: "GET " + project + "/effective-tag-bindings", do: listEffectiveBindings},
 	}
 }
@@ -105,8 +106,7 @@ func listOrganisationTags(r *request) (answer, error) {
 		if err != nil {
 			return err
 		}
-		q := r.URL.Query()
-		words, err := v.Words(r.Context(), r.who, o.ID, q.Get("q"), q.Get("filter[exclude][taggable][id]"))
+		words, err := v.Words(r.Context(), r.who, o.ID, r.URL.Query().Get("q"), r.queryID("filter[exclude][taggable][id]"))
 		for _, w := range part(words, &p) {
 			docs = append(docs, &tagDoc{ID: w.ID, Name: w.Key, InstanceCount: &w.Stacks, Organisation: &organisationDoc{ID: o.Name}})
 		}
@@ -206,7 +206,10 @@ func listEffectiveBindings(r *request) (answer, error) {
 	return ok(docs), err
 }
 
-func putBindings(r *request) (answer, error) {
+func addBindings(r *request) (answer, error)     { return r.putBindings(false) }
+func replaceBindings(r *request) (answer, error) { return r.putBindings(true) }
+
+func (r *request) putBindings(replace bool) (answer, error) {
 	wanted, err := decodeAll[bindingDoc](r)
 	if err != nil {
 		return answer{}, err
@@ -217,7 +220,7 @@ func putBindings(r *request) (answer, error) {
 		if err != nil {
 			return err
 		}
-		if err := u.PutTags(r.Context(), r.who, id, tagged(wanted), false); err != nil {
+		if err := u.PutTags(r.Context(), r.who, id, tagged(wanted), replace); err != nil {
 			return err
 		}
 		tags, _, _, err := r.taggable(&u.View)

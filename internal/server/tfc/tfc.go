@@ -79,6 +79,7 @@ func (h handler) answer(r *request) (answer, error) {
 		}
 		r.who = who
 	}
+	r.resolvePathIDs()
 	return h.route.do(r)
 }
 

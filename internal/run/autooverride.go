@@ -1,0 +1,25 @@
+package run
+
+import (
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+)
+
+// CheckToolOverride refuses an override by tofu or terraform that no person may have typed,
+// if it would waive a policy created through /api/v2. On HCP Terraform those results are a
+// task stage, at which the tools always prompt. Here they are a policy check, which
+// -auto-approve overrides silently.
+func (r *Remote) CheckToolOverride() error {
+	if auto := r.Request.AutoApply; auto != nil && !*auto {
+		return nil
+	}
+	for _, soft := range r.SoftFailures() {
+		for _, p := range r.Policies {
+			if p.Name == soft.Policy && p.Kind != PolicyPublished {
+				return problem.New(api.Refused, "the mandatory policy %s cannot be overridden by -auto-approve or the remote backend", p.Name).
+					WithHint("assize run override %s --justification TEXT", r.ID)
+			}
+		}
+	}
+	return nil
+}
