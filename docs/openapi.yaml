@@ -7541,6 +7541,9 @@ components:
           type: boolean
         key:
           type: string
+        missing:
+          description: it awaits a value after a migration; runs that would get it are refused
+          type: boolean
         project:
           description: id of the project that supplies it
           type: string

@@ -13,6 +13,7 @@ type Variable struct {
 	Repository string `json:"repository,omitempty" doc:"id of the repository that supplies it"`
 	Stacks     string `json:"stacks,omitempty" doc:"the pattern of the repository's stacks that get it"`
 	ApplyOnly  bool   `json:"apply_only,omitzero" doc:"only applies get it; plans can have another value"`
+	Missing    bool   `json:"missing,omitzero" doc:"it awaits a value after a migration; runs that would get it are refused"`
 }
 
 // ListVariables lists a stack's effective variables.

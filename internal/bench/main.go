@@ -66,6 +66,7 @@ func main() {
 		{"runs", "Remote runs", flag.String("runners", "200", "numbers of simulated runners"), 1,
 			func(dir, bin string, n, runs int) (string, error) { return measureRuns(dir, bin, n, runs, *while) }},
 		{"agents", "Agents at scale", flag.String("agent-runs", "10000", "numbers of runs, with one simulated agent per 20"), runsPerAgent, measureAgents},
+		{"migrate", "Migration", flag.String("migrate", "1000", "numbers of workspaces to move"), 3, measureMigration},
 		{"web", "Web UI", flag.String("web", "5000", "numbers of changes on the run page"), 1000,
 			func(dir, bin string, n, runs int) (string, error) { return measureWeb(dir, bin, n, runs, *while) }},
 	}

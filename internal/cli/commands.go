@@ -26,7 +26,7 @@ func addCommands(root *cobra.Command, g *Globals) {
 	stacks := newStackCmd(g)
 	stacks.AddCommand(newStackSetCmd(g))
 	add("Server", newServerCmd(g), newAgentCmd(g), newLoginCmd(g), newLogoutCmd(g), stacks, newVariableCmd(g), newCredentialCmd(g), newRunCmd(g), newRolloutCmd(g), newForgeCmd(g), newRepoCmd(g),
-		newProjectCmd(g), newAuditCmd(g), newArtifactCmd(g), newSigningKeyCmd(g))
+		newProjectCmd(g), newMigrateCmd(g), newAuditCmd(g), newArtifactCmd(g), newSigningKeyCmd(g))
 	add("GitHub Actions", newResolveCmd(g), newJobCheckCmd(g), newUnlockKeysCmd(g))
 	add("Access", newWhoamiCmd(g), newOrganisationCmd(g), newTeamCmd(g), newMemberCmd(g), newUserCmd(g), newGrantCmd(g), newTokenCmd(g), newAdministratorCmd(g))
 	root.AddCommand(newMCPCmd(g), newCacheCmd(g), newDoctorCmd(g), newVersionCmd(g), newExitCodesCmd(g))

@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -19,7 +20,8 @@ import (
 
 const stateImportHelp = `Copy state to the server, preserving serial and lineage and creating missing
 stacks. SOURCE is a file, an S3 object, or a workspace or whole organisation on
-a Terraform Cloud compatible server.
+a Terraform Cloud compatible server. To copy settings and variables too, use
+assize migrate.
 
 State that is already imported is skipped, so you can rerun after an
 interruption. A conflicting serial or lineage requires --force. The source is
@@ -70,9 +72,16 @@ type wanted struct {
 	origin.State
 }
 
+func checkParallel(n int) error {
+	if n < 1 || n > 64 {
+		return problem.New(api.Invalid, "invalid --parallel %d: must be from 1 to 64", n).WithHint("--parallel 4")
+	}
+	return nil
+}
+
 func (g *Globals) stateImport(ctx context.Context, im *importing, args []string) error {
-	if im.parallel < 1 || im.parallel > 64 {
-		return problem.New(api.Invalid, "invalid --parallel %d: must be from 1 to 64", im.parallel).WithHint("--parallel 4")
+	if err := checkParallel(im.parallel); err != nil {
+		return err
 	}
 	if _, err := im.in(ctx); err != nil {
 		return err
@@ -90,8 +99,15 @@ func (g *Globals) stateImport(ctx context.Context, im *importing, args []string)
 			return err
 		}
 	}
+	if slices.ContainsFunc(all, func(w wanted) bool { return strings.HasPrefix(w.Source, "tfe://") }) {
+		fmt.Fprintln(g.Err, stateOnlyNote)
+	}
 	return failed(results)
 }
+
+const stateOnlyNote = `Note: this command copies only state. It leaves behind variables, tags, access, policies and
+workspace settings such as the execution mode, working directory and tool version.
+To copy those too: assize migrate tfe://HOST/ORGANISATION --overwrite`
 
 // wanted are the states that the arguments and the list name. No stack is wanted
 // twice: which of two states it had in the end would be chance.

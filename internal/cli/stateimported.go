@@ -2,12 +2,8 @@ package cli
 
 import (
 	"context"
-	"crypto/md5" //nolint:gosec // what the server names versions by; it proves nothing
-	"encoding/hex"
 	"errors"
 	"fmt"
-	"io"
-	"os"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -95,7 +91,7 @@ func (im *importing) one(ctx context.Context, w wanted, bar *importBar) imported
 	if err := ctx.Err(); err != nil {
 		return result.failed(problem.New(api.Limited, "the import was interrupted").WithHint("run the command again"))
 	}
-	local, err := spool(ctx, w.State, bar)
+	local, err := w.Spool(ctx, bar)
 	if errors.Is(err, origin.ErrNone) {
 		result.Outcome = "none yet"
 		return result
@@ -103,7 +99,7 @@ func (im *importing) one(ctx context.Context, w wanted, bar *importBar) imported
 	if err != nil {
 		return result.failed(err)
 	}
-	defer local.file.Close()
+	defer local.File.Close()
 	result.Serial, result.Lineage = local.Serial, local.Lineage
 	if result.Outcome, err = im.settle(ctx, w, local); err != nil {
 		return result.failed(err)
@@ -119,53 +115,8 @@ func (i imported) failed(err error) imported {
 	return i
 }
 
-// A spooled is a state in a file that has no name any more, and what it says of itself.
-type spooled struct {
-	file *os.File
-	state.Write
-}
-
-// spool reads a state to its end before anything is done with it: what breaks off
-// is no state. It is never in memory as a whole.
-func spool(ctx context.Context, s origin.State, bar *importBar) (spooled, error) {
-	body, err := s.Open(ctx)
-	if err != nil {
-		return spooled{}, err
-	}
-	defer body.Close()
-	file, err := os.CreateTemp("", "assize-import-*") // for nobody else to read
-	if err != nil {
-		return spooled{}, problem.New(api.Invalid, "cannot create a temporary file: %w", err).WithHint("set TMPDIR")
-	}
-	_ = os.Remove(file.Name()) // gone with the process, whatever becomes of that
-	sum := md5.New()           //nolint:gosec // see above
-	if _, err := io.Copy(io.MultiWriter(file, sum, bar), body); err != nil {
-		return spooled{}, errors.Join(problem.New(api.Unavailable, "the download of %s was interrupted: %w", s.Source, err).WithHint("run the command again"), file.Close())
-	}
-	local := spooled{file: file, Write: state.Write{MD5: hex.EncodeToString(sum.Sum(nil))}}
-	contents, err := local.read()
-	if err != nil || contents.Serial == nil {
-		return spooled{}, errors.Join(problem.New(api.Invalid, "invalid state %s: must be a JSON object with a serial", s.Source).
-			WithHint("specify a state file written by tofu or terraform"), file.Close())
-	}
-	local.Serial, local.Lineage = *contents.Serial, contents.Lineage
-	return local, nil
-}
-
-func (s spooled) read() (state.Contents, error) {
-	if _, err := s.file.Seek(0, io.SeekStart); err != nil {
-		return state.Contents{}, err
-	}
-	contents, err := state.Read(s.file)
-	if err != nil {
-		return contents, err
-	}
-	_, err = s.file.Seek(0, io.SeekStart)
-	return contents, err
-}
-
 // settle makes a state the current one of its stack, or says what would become of it.
-func (im *importing) settle(ctx context.Context, w wanted, local spooled) (outcome string, err error) {
+func (im *importing) settle(ctx context.Context, w wanted, local origin.Spooled) (outcome string, err error) {
 	local.Force = im.force
 	s, head, err := im.head(ctx, w.stack)
 	if err != nil {
@@ -187,7 +138,7 @@ func (im *importing) settle(ctx context.Context, w wanted, local spooled) (outco
 		}
 	}
 	var made v1.StateVersion
-	err = im.Ask(ctx, v1.ImportState{Stack: s.ID, Source: w.Source, MD5: local.MD5, Force: im.force, Body: local.file}, &made)
+	err = im.Ask(ctx, v1.ImportState{Stack: s.ID, Source: w.Source, MD5: local.MD5, Force: im.force, Body: local.File}, &made)
 	return "imported", err
 }
 

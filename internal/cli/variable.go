@@ -57,6 +57,9 @@ func variableRow(v v1.Variable) []string {
 	if v.Sensitive {
 		v.Value = "(sensitive)"
 	}
+	if v.Missing {
+		v.Value = "(missing)"
+	}
 	return []string{v.Key, v.Category, from, phases, page.Clip(v.Value, 80)}
 }
 

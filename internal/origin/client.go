@@ -22,6 +22,9 @@ type server struct {
 	base  *url.URL      // of the API, set by discover
 	token func() string // a function, so that no %v shows the token
 	http  *retryablehttp.Client
+
+	modules *url.URL // of the module registry, set by discover
+	pace    pacer
 }
 
 // patient returns a client that retries network and server errors. See send for rate limits.
@@ -49,6 +52,7 @@ func patient() *retryablehttp.Client {
 // document is assumed to use the usual path.
 func (s *server) discover(ctx context.Context) error {
 	s.base = &url.URL{Scheme: "https", Host: s.host, Path: "/api/v2/"}
+	s.modules = &url.URL{Scheme: "https", Host: s.host, Path: "/api/registry/v1/modules/"}
 	res, err := s.open(ctx, "/.well-known/terraform.json")
 	if problem.Code(err) == api.NotFound {
 		return nil
@@ -59,6 +63,11 @@ func (s *server) discover(ctx context.Context) error {
 	var services map[string]any
 	if err := s.decode(res, &services); err != nil {
 		return err
+	}
+	if address, ok := services["modules.v1"].(string); ok {
+		if modules, err := res.Request.URL.Parse(address); err == nil {
+			s.modules = modules
+		}
 	}
 	for _, id := range []string{"tfe.v2", "tfe.v2.1", "tfe.v2.2", "state.v2"} {
 		address, ok := services[id].(string)
@@ -92,27 +101,39 @@ func (s *server) malformed() error {
 	return problem.New(api.Unavailable, "%s did not return a Terraform Cloud API response", s.host).WithHint("is it the right host?")
 }
 
-// open requests an address, resolved against the API's base URL as in go-tfe. Unlike go-tfe, it
-// sends the token only to the source and its API: download URLs on other hosts are signed.
+// open gets an address, and requires the status 200.
 func (s *server) open(ctx context.Context, address string) (*http.Response, error) {
+	res, err := s.request(ctx, http.MethodGet, address, nil)
+	if err != nil {
+		return nil, err
+	}
+	if res.StatusCode != http.StatusOK {
+		res.Body.Close()
+		return nil, s.failure(res.StatusCode)
+	}
+	return res, nil
+}
+
+// request calls an address, resolved against the API's base URL as in go-tfe. Unlike go-tfe, it
+// sends the token only to the source and its API: download URLs on other hosts are signed.
+func (s *server) request(ctx context.Context, method, address string, body any) (*http.Response, error) {
 	u, err := s.base.Parse(address)
 	if err != nil || address == "" || u.Scheme != "https" || u.Host == "" {
 		return nil, problem.New(api.Unavailable, "%s returned no usable HTTPS download URL", s.host)
 	}
-	r, err := retryablehttp.NewRequestWithContext(ctx, http.MethodGet, u.String(), nil)
+	r, err := retryablehttp.NewRequestWithContext(ctx, method, u.String(), body)
 	if err != nil {
 		return nil, s.unreachable(err)
 	}
 	if sameHost(u.Host, s.host) || sameHost(u.Host, s.base.Host) {
 		r.Header.Set("Authorization", "Bearer "+s.token())
 	}
+	if body != nil {
+		r.Header.Set("Content-Type", "application/vnd.api+json")
+	}
 	res, err := s.send(r)
 	if err != nil {
 		return nil, s.unreachable(err)
-	}
-	if res.StatusCode != http.StatusOK {
-		res.Body.Close()
-		return nil, s.failure(res.StatusCode)
 	}
 	return res, nil
 }
@@ -128,9 +149,16 @@ const rateLimitMax = 15 * time.Minute
 func (s *server) send(r *retryablehttp.Request) (*http.Response, error) {
 	deadline := time.Now().Add(rateLimitMax)
 	for attempt := 0; ; attempt++ {
+		if err := s.pace.wait(r.Context()); err != nil {
+			return nil, err
+		}
 		res, err := s.http.Do(r)
-		if err != nil || res.StatusCode != http.StatusTooManyRequests {
+		if err != nil {
 			return res, err
+		}
+		s.pace.observe(res.Header)
+		if res.StatusCode != http.StatusTooManyRequests {
+			return res, nil
 		}
 		// DefaultBackoff reads Retry-After. HCP Terraform sends fractional seconds in X-RateLimit-Reset.
 		wait := retryablehttp.DefaultBackoff(s.http.RetryWaitMin, s.http.RetryWaitMax, attempt, res)
@@ -160,6 +188,12 @@ func (s *server) unreachable(err error) error {
 
 // failure does not repeat what the server says.
 func (s *server) failure(status int) error {
+	p := s.describeStatus(status)
+	p.Cause = statusError(status)
+	return p
+}
+
+func (s *server) describeStatus(status int) *problem.Error {
 	switch status {
 	case http.StatusUnauthorized, http.StatusForbidden:
 		return problem.New(api.Unauthenticated, "%s does not accept the token", s.host).WithHint("set %s to a token with permission to read state", sourceToken)

@@ -1,5 +1,6 @@
 // Package origin reads state to import from files, S3 or a Terraform Cloud compatible
-// server. It never modifies the source.
+// server, and the rest of an organisation from such a server. Only [Organisation.Lock]
+// modifies a source.
 package origin
 
 import (

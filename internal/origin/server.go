@@ -2,12 +2,10 @@ package origin
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"io"
 	"net/http"
 	"net/url"
-	"strconv"
 	"strings"
 
 	"github.com/assize-iac/assize/api"
@@ -23,16 +21,8 @@ func onServer(ctx context.Context, u *url.URL, getenv func(string) string) ([]St
 	if organisation == "" || strings.Contains(workspace, "/") {
 		return nil, unknown()
 	}
-	token := getenv(sourceToken)
-	if token == "" {
-		token = getenv(tokenVariable(u.Host))
-	}
-	if token == "" {
-		return nil, problem.New(api.Unauthenticated, "no token is set for %s", u.Host).
-			WithHint("set %s", sourceToken)
-	}
-	s := &server{host: u.Host, token: func() string { return token }, http: patient()}
-	if err := s.discover(ctx); err != nil {
+	s, err := connectServer(ctx, u.Host, getenv)
+	if err != nil {
 		return nil, err
 	}
 	if workspace != "" {
@@ -41,90 +31,73 @@ func onServer(ctx context.Context, u *url.URL, getenv func(string) string) ([]St
 	return s.workspaces(ctx, organisation)
 }
 
+// connectServer finds the token and the API of a host.
+func connectServer(ctx context.Context, host string, getenv func(string) string) (*server, error) {
+	token := getenv(sourceToken)
+	if token == "" {
+		token = getenv(tokenVariable(host))
+	}
+	if token == "" {
+		return nil, problem.New(api.Unauthenticated, "no token is set for %s", host).
+			WithHint("set %s", sourceToken)
+	}
+	s := &server{host: host, token: func() string { return token }, http: patient()}
+	return s, s.discover(ctx)
+}
+
 // tokenVariable is the one of OpenTofu and Terraform.
 func tokenVariable(host string) string {
 	return "TF_TOKEN_" + strings.NewReplacer("-", "__", ".", "_").Replace(host)
 }
 
-// A workspace holds the fields of a workspace document that an import needs.
+// A workspace holds what an import needs of a workspace document.
 type workspace struct {
-	ID         string
-	Attributes struct {
-		Name        string
-		Resources   int `json:"resource-count"`
-		Permissions struct {
-			ReadState *bool `json:"can-read-state-versions"`
-		}
-	}
-	Relationships struct {
-		State struct{ Data json.RawMessage } `json:"current-state-version"`
-	}
+	ID, Name string
+	// stateless is true if the workspace is known to have no state. A 404 for the state
+	// does not show that: servers also return it when the token may not read the state.
+	stateless bool
 }
 
-// stateless reports whether the workspace is known to have no state. A 404 for the state
-// does not show that: servers also return it when the token may not read the state.
-func (w workspace) stateless() bool {
-	link := string(w.Relationships.State.Data)
-	if w.Attributes.Resources > 0 || link != "" && link != "null" {
-		return false
+func newWorkspace(r Resource) workspace {
+	w := workspace{ID: r.ID, Name: r.Name()}
+	link := string(r.Relationships["current-state-version"].Data)
+	resources, _ := r.Attributes["resource-count"].(float64)
+	allowed, stated := r.Object("permissions")["can-read-state-versions"].(bool)
+	switch {
+	case resources > 0 || link != "" && link != "null":
+	case stated:
+		w.stateless = allowed
+	default:
+		w.stateless = link == "null"
 	}
-	if allowed := w.Attributes.Permissions.ReadState; allowed != nil {
-		return *allowed
-	}
-	return link == "null"
+	return w
 }
 
 func (s *server) workspace(ctx context.Context, organisation, name string) ([]State, error) {
-	var doc struct{ Data workspace }
+	var doc struct{ Data Resource }
 	err := s.get(ctx, "organizations/"+url.PathEscape(organisation)+"/workspaces/"+url.PathEscape(name), &doc)
 	if err != nil {
 		return nil, err
 	}
-	return []State{s.state(organisation, doc.Data)}, nil
+	return []State{s.state(organisation, newWorkspace(doc.Data))}, nil
 }
 
-// pagesMax bounds a list that never ends.
-const pagesMax = 10000
-
 func (s *server) workspaces(ctx context.Context, organisation string) ([]State, error) {
+	page, err := s.list(ctx, "organizations/"+url.PathEscape(organisation)+"/workspaces")
 	var all []State
-	list := "organizations/" + url.PathEscape(organisation) + "/workspaces?page%5Bsize%5D=100&page%5Bnumber%5D="
-	seen := map[string]bool{}
-	for next := list + "1"; next != ""; {
-		if seen[next] || len(seen) == pagesMax {
-			return nil, problem.New(api.Unavailable, "the workspace list of %s repeats or exceeds %d pages", s.host, pagesMax).
-				WithHint("name the workspaces with --list")
-		}
-		seen[next] = true
-		var doc struct {
-			Data  []workspace
-			Links struct{ Next string }
-			Meta  struct {
-				Pagination struct {
-					Next int `json:"next-page"`
-				}
-			}
-		}
-		if err := s.get(ctx, next, &doc); err != nil {
-			return nil, err
-		}
-		if doc.Data == nil {
-			return nil, s.malformed()
-		}
-		for _, w := range doc.Data {
-			all = append(all, s.state(organisation, w))
-		}
-		next = doc.Links.Next
-		if number := doc.Meta.Pagination.Next; number > 0 {
-			next = list + strconv.Itoa(number)
-		}
+	for _, w := range page.Data {
+		all = append(all, s.state(organisation, newWorkspace(w)))
 	}
-	return all, nil
+	return all, err
+}
+
+func (s *server) list(ctx context.Context, path string) (Page, error) {
+	return ReadList(path, func(address string, page any) error { return s.get(ctx, address, page) })
 }
 
 // state is the current one of a workspace.
 func (s *server) state(organisation string, w workspace) State {
-	return State{Name: w.Attributes.Name, Source: "tfe://" + s.host + "/" + organisation + "/" + w.Attributes.Name,
+	return State{Name: w.Name, Source: "tfe://" + s.host + "/" + organisation + "/" + w.Name,
 		Open: func(ctx context.Context) (io.ReadCloser, error) { return s.download(ctx, w) }}
 }
 
@@ -140,15 +113,15 @@ func (s *server) download(ctx context.Context, w workspace) (io.ReadCloser, erro
 		}
 	}
 	err := s.get(ctx, "workspaces/"+url.PathEscape(w.ID)+"/current-state-version", &doc)
-	if problem.Code(err) == api.NotFound && w.stateless() {
-		return nil, problem.New(api.NotFound, "%s has %w", w.Attributes.Name, ErrNone)
+	if problem.Code(err) == api.NotFound && w.stateless {
+		return nil, problem.New(api.NotFound, "%s has %w", w.Name, ErrNone)
 	}
 	var res *http.Response
 	if err == nil {
 		res, err = s.open(ctx, doc.Data.Attributes.Download)
 	}
 	if problem.Code(err) == api.NotFound {
-		return nil, problem.New(api.NotFound, "cannot read the state of %s: the token lacks permission, or the state is missing", w.Attributes.Name).
+		return nil, problem.New(api.NotFound, "cannot read the state of %s: the token lacks permission, or the state is missing", w.Name).
 			WithHint("set %s to a token with permission to read state versions", sourceToken)
 	}
 	if err != nil {

@@ -19,7 +19,7 @@ const (
 )
 
 // Settings are the stored settings of a stack that remote runs use. The keys are those
-// of the Terraform Cloud API, except for "tool" and "terraform-release".
+// of the Terraform Cloud API, except for "tool", "terraform-release" and those about migration.
 type Settings struct {
 	ExecutionMode       string `json:"execution-mode,omitempty"` // "" inherits
 	AgentPool           string `json:"agent-pool-id,omitempty"`
@@ -36,6 +36,8 @@ type Settings struct {
 	GlobalRemoteState   bool   `json:"global-remote-state"`
 	ProjectRemoteState  bool   `json:"project-remote-state"`
 	SpeculativeEnabled  bool   `json:"speculative-enabled"`
+	MigratedFrom        string `json:"migrated-from,omitempty"`     // the workspace that assize migrate copied
+	MigrationPending    bool   `json:"migration-pending,omitempty"` // that copy is incomplete, so runs are refused
 }
 
 // DefaultSettings returns the settings of a new stack.

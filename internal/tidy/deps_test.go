@@ -129,7 +129,7 @@ var imports = []struct {
 	{"internal/credentials", "api problem"},
 	{"internal/kms", "api problem"},
 	{"internal/s3", "api problem"},
-	{"internal/origin", "api problem s3"},
+	{"internal/origin", "api problem s3 state"},
 
 	// Remote execution and forges.
 	{"internal/attempt/archive", "attempt tarwalk"},
@@ -169,16 +169,18 @@ var imports = []struct {
 	{"internal/server/daemon", "api api/client attempt egress executable executor executor/daytona executor/kubernetes filelock forge forge/gitea forge/github identity kms lazy loopback machine policy problem providerhost run s3 sandbox server/artifact server/backup server/control server/dispatch server/federation server/httpapi server/postgres server/postgres/cluster server/pullrequest server/signin server/tfc server/web server/webhook toolchain"},
 
 	// Entry points.
+	{"internal/migrate", "api api/client api/v1 attempt/archive httpbind lazy origin problem server/unsupported state textfile"},
 	{"internal/doctor", "api local problem repo sandbox server/postgres server/postgres/cluster tofu"},
 	{"internal/mcp", "api problem"},
-	{"internal/cli", "actions agent api api/client api/v1 attempt canary credentials diagnostic doctor evidence executable executor/daytona httpbind identity kms lazy local machine mcp origin plan plan/compare plan/planfile policy policy/bundle policy/except policy/input policy/mutate policy/rules policy/set policy/suite policy/translate problem providerhost redact repo repo/scan report report/board report/comment report/graph report/group report/inforce report/page report/review report/show report/trial rollout rootmodule run runner server/artifact server/backup server/daemon server/policyset settings setup spec stack state state/document strict textfile tofu toolchain toolchain/selection"},
+	{"internal/cli", "actions agent api api/client api/v1 attempt canary credentials diagnostic doctor evidence executable executor/daytona httpbind identity kms lazy local machine mcp migrate origin plan plan/compare plan/planfile policy policy/bundle policy/except policy/input policy/mutate policy/rules policy/set policy/suite policy/translate problem providerhost redact repo repo/scan report report/board report/comment report/graph report/group report/inforce report/page report/review report/show report/trial rollout rootmodule run runner server/artifact server/backup server/daemon server/policyset settings setup spec stack state state/document strict textfile tofu toolchain toolchain/selection"},
 	{"cmd/assize", "*"},
 	{"internal/mangen", "cli"},
 
 	// Benchmarks and test fixtures.
 	{"internal/forge/githubtest", "api/client api/v1"},
 	{"internal/moto", ""},
-	{"internal/bench", "api api/client api/v1 attempt executor forge forge/githubtest identity identity/mint moto plan report report/comment report/group report/review run server/postgres"},
+	{"internal/migrate/migratetest", ""},
+	{"internal/bench", "api api/client api/v1 attempt executor forge forge/githubtest identity identity/mint migrate migrate/migratetest moto plan report report/comment report/group report/review run server/postgres"},
 }
 
 // impurePackages touch the machine, or join what does. All others are nouns and
@@ -189,6 +191,8 @@ var impurePackages = []string{
 	"internal/credentials",
 	"internal/identity/mint",
 	"internal/origin",
+	"internal/migrate",
+	"internal/migrate/migratetest",
 	"internal/confine",
 	"internal/filelock",
 	"internal/plan/planfile",
@@ -285,7 +289,7 @@ var homes = map[string]string{
 	"github.com/open-policy-agent/opa/":     "internal/policy/mutate internal/policy/regoengine internal/policy/regoengine/reach internal/policy/regotest",
 	"cuelang.org/go/":                       "internal/policy/cueengine internal/policy/mutate internal/repo/estate internal/spec internal/spec/convert",
 	"github.com/go-json-experiment/":        "api/client internal/httpbind internal/plan/planjson internal/policy/input internal/policy/regoengine internal/report/review internal/server/httpapi internal/state",
-	"go.yaml.in/yaml/":                      "internal/executor/kubernetes internal/policy/regoengine internal/report/review internal/server/httpapi internal/server/policyset internal/setup internal/strict",
+	"go.yaml.in/yaml/":                      "internal/executor/kubernetes internal/migrate internal/policy/regoengine internal/report/review internal/server/httpapi internal/server/policyset internal/setup internal/strict",
 	"github.com/bmatcuk/doublestar/":        "internal/forge internal/policy/except internal/repo internal/repo/scan internal/repo/terragrunt internal/runner internal/server/pullrequest internal/settings internal/setup internal/stack",
 	"github.com/hashicorp/hcl/":             "internal/agent internal/attempt internal/providerhost internal/redact/hclmask internal/repo/scan internal/repo/scan/partial internal/repo/scan/skim internal/repo/terragrunt internal/repo/usage internal/rootmodule internal/server/policyset internal/spec/convert/native internal/toolchain/selection",
 	"github.com/zclconf/go-cty/":            "internal/agent internal/attempt internal/redact/hclmask internal/repo/scan internal/repo/scan/partial internal/repo/scan/skim internal/repo/terragrunt internal/repo/usage internal/rootmodule internal/server/policyset internal/toolchain/selection",

@@ -35,6 +35,9 @@ func (c *Control) collectInputs(ctx context.Context, who identity.Principal, sta
 	if err != nil {
 		return inputs, err
 	}
+	if err := checkValuesPresent(stored.Variables); err != nil {
+		return inputs, err
+	}
 	remaining := map[string]attempt.Variable{}
 	for _, v := range n.Variables {
 		if !variableName().MatchString(v.Key) {

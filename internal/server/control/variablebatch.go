@@ -48,7 +48,7 @@ func (c *Control) ChangeVariables(ctx context.Context, who identity.Principal, o
 			x.ID = postgres.NewVariableID()
 			x.Stack, x.Project, x.Repository = owner.Stack, owner.Project, owner.Repository
 		}
-		x.HCL, x.Sensitive = wanted.HCL, x.Sensitive || wanted.Sensitive
+		x.HCL, x.Sensitive, x.Missing = wanted.HCL, x.Sensitive || wanted.Sensitive, false
 		if x.Value, err = c.sealValue(ctx, x.ID, wanted.Value); err != nil {
 			return nil, problem.New(problem.Code(err), "variable %.100q: %w", x.Key, err).WithHint("%s", problem.Hint(err))
 		}

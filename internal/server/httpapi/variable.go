@@ -24,7 +24,7 @@ func (s *server) variables() []endpoint {
 
 func variable(v control.Variable) v1.Variable {
 	out := v1.Variable{Key: v.Key, Category: v.Category, Value: v.Shown, HCL: v.HCL, Sensitive: v.Sensitive, ApplyOnly: v.ApplyOnly,
-		Set: v.Set, Repository: v.Repository, Stacks: v.Pattern}
+		Set: v.Set, Repository: v.Repository, Stacks: v.Pattern, Missing: v.Missing}
 	if v.OfProject() {
 		out.Project = v.Project
 	}

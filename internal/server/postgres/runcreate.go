@@ -79,6 +79,9 @@ func (v *View) RunInputs(ctx context.Context, who identity.Principal, stack, key
 	if err != nil {
 		return in, err
 	}
+	if err := s.checkMigrated(); err != nil {
+		return in, err
+	}
 	args := pgx.NamedArgs{"of": stack, "organisation": s.Organisation}
 	if err := v.tx.QueryRow(ctx, sqlStackSSHKey, args).Scan(&in.SSHKey.ID, &in.SSHKey.Value); err != nil && !errors.Is(err, pgx.ErrNoRows) {
 		return in, err

@@ -1089,6 +1089,7 @@ TABLE variables
   repository text
   pattern text NOT NULL DEFAULT ''::text
   apply_only boolean NOT NULL DEFAULT false
+  missing boolean NOT NULL DEFAULT false
   CONSTRAINT variables_category_check CHECK ((category = ANY (ARRAY['terraform'::text, 'env'::text])))
   CONSTRAINT variables_description_check CHECK ((length(description) <= 512))
   CONSTRAINT variables_id_check CHECK ((id ~ '^var_[0-9A-Za-z]{22}$'::text))

@@ -37,6 +37,7 @@ type Variable struct {
 	Repository   string // ID, instead of a stack or set
 	Pattern      string // of the repository's stack keys; "" for all
 	ApplyOnly    bool   // plans do not get it
+	Missing      bool   // it awaits a value, and runs that would get it are refused
 }
 
 // OfProject reports whether the variable is set on its project itself.
@@ -90,8 +91,8 @@ func (x Variable) check() error {
 }
 
 const sqlInsertVariable = `
-	INSERT INTO variables (id, organisation, stack, variable_set, category, key, description, hcl, sensitive, value, version, created_at)
-	VALUES (@id, @organisation, @stack, @set, @category, @key, @description, @hcl, @sensitive, @value, 1, @at)`
+	INSERT INTO variables (id, organisation, stack, variable_set, category, key, description, hcl, sensitive, value, missing, version, created_at)
+	VALUES (@id, @organisation, @stack, @set, @category, @key, @description, @hcl, @sensitive, @value, @missing, 1, @at)`
 
 // CreateVariable sets a variable of a stack or of a set. Of x it takes all but
 // where that is.
@@ -107,7 +108,7 @@ func (u *Update) CreateVariable(ctx context.Context, who identity.Principal, of 
 		}
 		_, err := u.tx.Exec(ctx, sqlInsertVariable, pgx.NamedArgs{"id": x.ID, "organisation": x.Organisation, "stack": null(x.Stack),
 			"set": null(x.Set), "category": x.Category, "key": x.Key, "description": x.Description, "hcl": x.HCL,
-			"sensitive": x.Sensitive, "value": x.Value, "at": u.at})
+			"sensitive": x.Sensitive, "value": x.Value, "missing": x.Missing, "at": u.at})
 		return err
 	})
 	return x, err
@@ -132,7 +133,7 @@ func (c VariableChange) apply(x Variable) (Variable, error) {
 	change(&x.HCL, c.HCL)
 	change(&x.Sensitive, c.Sensitive)
 	if c.Value != nil {
-		x.Value = c.Value
+		x.Value, x.Missing = c.Value, false
 	}
 	x.Version++
 	return x, x.check()
@@ -147,7 +148,7 @@ func change[T any](it, with *T) {
 
 const sqlChangeVariable = `
 	UPDATE variables SET category = @category, key = @key, description = @description, hcl = @hcl, sensitive = @sensitive,
-		value = @value, version = @version
+		value = @value, missing = @missing, version = @version
 	WHERE id = @id`
 
 // ChangeVariable changes a variable of a stack or of a set.
@@ -161,7 +162,7 @@ func (u *Update) ChangeVariable(ctx context.Context, who identity.Principal, of,
 			return err
 		}
 		_, err = u.tx.Exec(ctx, sqlChangeVariable, pgx.NamedArgs{"id": id, "category": x.Category, "key": x.Key, "description": x.Description,
-			"hcl": x.HCL, "sensitive": x.Sensitive, "value": x.Value, "version": x.Version})
+			"hcl": x.HCL, "sensitive": x.Sensitive, "value": x.Value, "missing": x.Missing, "version": x.Version})
 		return err
 	})
 	return x, err
@@ -184,7 +185,7 @@ func (u *Update) DeleteVariable(ctx context.Context, who identity.Principal, of,
 
 const sqlVariable = `
 	SELECT v.id, v.organisation, coalesce(k.project, s.project, ''), coalesce(v.stack, ''), coalesce(v.variable_set, ''),
-		v.category, v.key, v.description, v.hcl, v.sensitive, v.value, v.version, '', v.pattern, v.apply_only
+		v.category, v.key, v.description, v.hcl, v.sensitive, v.value, v.version, '', v.pattern, v.apply_only, v.missing
 	FROM variables v LEFT JOIN stacks k ON k.id = v.stack LEFT JOIN variable_sets s ON s.id = v.variable_set
 	WHERE v.id = @id AND coalesce(v.stack, v.variable_set) = @of`
 
@@ -211,7 +212,7 @@ func (v *View) Variable(ctx context.Context, who identity.Principal, of, id stri
 
 const sqlVariables = `
 	SELECT v.id, v.organisation, coalesce(k.project, s.project, ''), coalesce(v.stack, ''), coalesce(v.variable_set, ''),
-		v.category, v.key, v.description, v.hcl, v.sensitive, v.value, v.version, '', v.pattern, v.apply_only
+		v.category, v.key, v.description, v.hcl, v.sensitive, v.value, v.version, '', v.pattern, v.apply_only, v.missing
 	FROM variables v LEFT JOIN stacks k ON k.id = v.stack LEFT JOIN variable_sets s ON s.id = v.variable_set
 	WHERE coalesce(v.stack, v.variable_set) = @of ORDER BY v.created_at, v.id`
 

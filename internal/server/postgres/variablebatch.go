@@ -41,7 +41,7 @@ func (v *View) ownerScope(ctx context.Context, who identity.Principal, o Variabl
 
 const sqlOwnedVariables = `
 	SELECT id, organisation, @scope::text, coalesce(stack, ''), '', category, key, description, hcl, sensitive, value, version,
-		coalesce(repository, ''), pattern, apply_only
+		coalesce(repository, ''), pattern, apply_only, missing
 	FROM variables WHERE stack = @stack OR project = @project OR repository = @repository ORDER BY category, key, pattern, apply_only`
 
 // OwnedVariables returns the variables that are set on a stack, project or repository itself.
@@ -65,7 +65,8 @@ func (v *View) OwnedVariables(ctx context.Context, who identity.Principal, o Var
 const sqlSaveVariable = `
 	INSERT INTO variables AS v (id, organisation, stack, project, repository, pattern, apply_only, category, key, description, hcl, sensitive, value, version, created_at)
 	VALUES (@id, @organisation, @stack, @project, @repository, @pattern, @apply_only, @category, @key, '', @hcl, @sensitive, @value, 1, @at)
-	ON CONFLICT (id) DO UPDATE SET hcl = excluded.hcl, sensitive = v.sensitive OR excluded.sensitive, value = excluded.value, version = v.version + 1
+	ON CONFLICT (id) DO UPDATE SET hcl = excluded.hcl, sensitive = v.sensitive OR excluded.sensitive, value = excluded.value,
+		missing = false, version = v.version + 1
 	WHERE v.stack = @stack OR v.project = @project OR v.repository = @repository`
 
 const sqlDeleteOwnedVariable = `

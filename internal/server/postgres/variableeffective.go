@@ -44,7 +44,7 @@ const sqlReachingVariables = `
 		WHERE k.id = @of GROUP BY s.id, s.name, s.priority
 	)
 	SELECT v.id, v.organisation, k.project, coalesce(v.stack, ''), coalesce(v.variable_set, ''),
-		v.category, v.key, v.description, v.hcl, v.sensitive, v.value, v.version, coalesce(v.repository, ''), v.pattern, v.apply_only
+		v.category, v.key, v.description, v.hcl, v.sensitive, v.value, v.version, coalesce(v.repository, ''), v.pattern, v.apply_only, v.missing
 	FROM stacks k JOIN LATERAL (
 		SELECT *, 0 AS rank, '' AS set_name FROM variables WHERE stack = k.id
 		UNION ALL SELECT *, 2, '' FROM variables WHERE repository = @repository AND pattern = ANY (@patterns)

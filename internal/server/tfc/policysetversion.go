@@ -14,6 +14,7 @@ func policySetVersions() []route {
 	return []route{
 		{pattern: "POST /api/v2/policy-sets/{in}/versions", do: createPolicySetVersion},
 		{pattern: "GET /api/v2/policy-set-versions/{id}", do: n.read},
+		{pattern: "GET /api/v2/policy-set-versions/{id}/download", do: downloadPolicySetVersion},
 	}
 }
 
@@ -31,6 +32,11 @@ type policySetVersionDoc struct {
 
 // JSONAPILinks is where the archive is uploaded to.
 func (d *policySetVersionDoc) JSONAPILinks() *jsonapi.Links { return uploadLink(d.upload) }
+
+// downloadPolicySetVersion has no counterpart in Terraform Cloud; assize migrate uses it.
+func downloadPolicySetVersion(r *request) (answer, error) {
+	return r.download(postgres.PolicySetVersion, r.PathValue("id"), "application/gzip")
+}
 
 // uploadLink is the link of a document to whose address something is uploaded.
 func uploadLink(address string) *jsonapi.Links {

@@ -32,6 +32,7 @@ type variableDoc struct {
 	HCL         bool          `jsonapi:"attr,hcl"`
 	Sensitive   bool          `jsonapi:"attr,sensitive"`
 	VersionID   string        `jsonapi:"attr,version-id"`
+	Missing     bool          `jsonapi:"attr,value-missing,omitempty"`
 	Workspace   *workspaceRef `jsonapi:"relation,configurable,omitempty"`
 	Set         *varsetRef    `jsonapi:"relation,varset,omitempty"`
 }
@@ -53,7 +54,7 @@ type variableRef struct {
 
 func newVariableDoc(x control.Variable) *variableDoc {
 	d := &variableDoc{ID: x.ID, Key: x.Key, Description: x.Description, Category: x.Category, HCL: x.HCL, Sensitive: x.Sensitive,
-		VersionID: fmt.Sprintf("%s-%d", x.ID, x.Version)}
+		Missing: x.Missing, VersionID: fmt.Sprintf("%s-%d", x.ID, x.Version)}
 	if !x.Sensitive {
 		d.Value = &x.Shown
 	}
@@ -84,10 +85,12 @@ type variableChange struct {
 	Category    *string `jsonapi:"attr,category"`
 	HCL         *bool   `jsonapi:"attr,hcl"`
 	Sensitive   *bool   `jsonapi:"attr,sensitive"`
+	Missing     bool    `jsonapi:"attr,value-missing"` // only for a new variable without a value
 }
 
 func (c variableChange) variable() postgres.Variable {
-	return postgres.Variable{Key: value(c.Key), Description: value(c.Description), Category: value(c.Category), HCL: value(c.HCL), Sensitive: value(c.Sensitive)}
+	return postgres.Variable{Key: value(c.Key), Description: value(c.Description), Category: value(c.Category), HCL: value(c.HCL), Sensitive: value(c.Sensitive),
+		Missing: c.Missing && c.Value == nil}
 }
 
 func listVariables(r *request) (answer, error) {

@@ -1,0 +1,203 @@
+package origin
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+)
+
+// An Organisation is one on a server with the Terraform Cloud API.
+type Organisation struct {
+	Resource // its ID is its name
+	// HashiCorp is true for HCP Terraform and Terraform Enterprise, which run only Terraform.
+	HashiCorp bool
+	// Assize is true for another Assize server, which holds more than this API shows.
+	Assize bool
+	server *server
+}
+
+// OpenOrganisation connects to tfe://HOST/ORGANISATION, with a token from the environment.
+func OpenOrganisation(ctx context.Context, address string, getenv func(string) string) (*Organisation, error) {
+	u, err := url.Parse(address)
+	if err != nil || u.Scheme != "tfe" || u.Host == "" || u.User != nil || strings.Count(strings.TrimSuffix(u.Path, "/"), "/") != 1 {
+		return nil, problem.New(api.Invalid, "invalid source: must be tfe://HOST/ORGANISATION").WithHint("tfe://app.terraform.io/acme")
+	}
+	s, err := connectServer(ctx, u.Host, getenv)
+	if err != nil {
+		return nil, err
+	}
+	name := strings.Trim(u.Path, "/")
+	res, err := s.open(ctx, "organizations/"+url.PathEscape(name))
+	if problem.Code(err) == api.NotFound {
+		return nil, problem.New(api.NotFound, "organisation %.100q not found on %s, or the token does not have access", name, u.Host).
+			WithHint("set %s to a token of one of its owners", sourceToken)
+	}
+	if err != nil {
+		return nil, err
+	}
+	var doc struct{ Data Resource }
+	if err := s.decode(res, &doc); err != nil || doc.Data.ID == "" {
+		return nil, s.malformed()
+	}
+	o := &Organisation{Resource: doc.Data, server: s}
+	o.HashiCorp = slices.Contains([]string{"HCP Terraform", "Terraform Cloud", "Terraform Enterprise"}, res.Header.Get("TFP-AppName"))
+	if !o.HashiCorp {
+		var native struct{ Name string }
+		err := s.get(ctx, "/v1/organisations/"+url.PathEscape(name), &native)
+		o.Assize = err == nil && native.Name != ""
+	}
+	return o, nil
+}
+
+// Host returns the host and port of the server.
+func (o *Organisation) Host() string { return o.server.host }
+
+// Address returns tfe://HOST/ORGANISATION.
+func (o *Organisation) Address() string {
+	return "tfe://" + strings.ToLower(o.server.host) + "/" + o.ID
+}
+
+// Get returns the resource at a path of the API.
+func (o *Organisation) Get(ctx context.Context, path string) (Resource, error) {
+	var doc struct{ Data Resource }
+	err := o.server.get(ctx, path, &doc)
+	return doc.Data, err
+}
+
+// List returns all pages of the list at a path of the API.
+func (o *Organisation) List(ctx context.Context, path string) (Page, error) {
+	return o.server.list(ctx, path)
+}
+
+// Download opens a path of the API, or an HTTPS URL that the server has returned.
+func (o *Organisation) Download(ctx context.Context, address string) (io.ReadCloser, error) {
+	res, err := o.server.open(ctx, address)
+	if err != nil {
+		return nil, err
+	}
+	return res.Body, nil
+}
+
+// CurrentState returns the state that is a workspace's current one when it is opened.
+func (o *Organisation) CurrentState(workspace Resource) State {
+	return o.server.state(o.ID, newWorkspace(workspace))
+}
+
+// A StateVersion is one entry of a workspace's history.
+type StateVersion struct {
+	State
+	Serial int64
+}
+
+// StateVersions returns the finalized versions of a workspace's state, newest first.
+func (o *Organisation) StateVersions(ctx context.Context, workspace Resource) ([]StateVersion, error) {
+	query := url.Values{"filter[organization][name]": {o.ID}, "filter[workspace][name]": {workspace.Name()}}
+	page, err := o.List(ctx, "state-versions?"+query.Encode())
+	var versions []StateVersion
+	for _, v := range page.Data {
+		if status := v.Text("status"); status == "pending" || status == "discarded" {
+			continue
+		}
+		serial, _ := v.Attributes["serial"].(float64)
+		address := v.Text("hosted-state-download-url")
+		open := func(ctx context.Context) (io.ReadCloser, error) {
+			if address == "" { // data retention has removed it
+				return nil, o.server.failure(http.StatusNotFound)
+			}
+			return o.Download(ctx, address)
+		}
+		versions = append(versions, StateVersion{Serial: int64(serial), State: State{Source: o.Address() + "/" + workspace.Name(), Open: open}})
+	}
+	return versions, err
+}
+
+// DownloadModule opens the archive of a private module's version, by the module registry protocol.
+func (o *Organisation) DownloadModule(ctx context.Context, name, provider, version string) (io.ReadCloser, error) {
+	s := o.server
+	path := s.modules.JoinPath(url.PathEscape(o.ID), url.PathEscape(name), url.PathEscape(provider), url.PathEscape(version), "download")
+	res, err := s.request(ctx, http.MethodGet, path.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+	defer res.Body.Close()
+	if res.StatusCode != http.StatusOK && res.StatusCode != http.StatusNoContent {
+		return nil, s.failure(res.StatusCode)
+	}
+	doc := struct{ Location string }{res.Header.Get("X-Terraform-Get")}
+	if doc.Location == "" {
+		if err := s.decode(res, &doc); err != nil {
+			return nil, err
+		}
+	}
+	u, err := res.Request.URL.Parse(doc.Location)
+	if err != nil || u.Scheme != "https" || strings.Contains(u.Path, "//") {
+		return nil, problem.New(api.Invalid, "%s does not serve the module as a whole archive over HTTPS", s.host).WithHint("publish the version from its source")
+	}
+	if query := u.Query(); query.Has("archive") { // meant for the tool's downloader
+		query.Del("archive")
+		u.RawQuery = query.Encode()
+	}
+	return o.Download(ctx, u.String())
+}
+
+const lockReason = "Moved by assize migrate"
+
+// Lock locks a workspace, unless an earlier call has. It is the only change made to a source.
+func (o *Organisation) Lock(ctx context.Context, id string) error {
+	// The documentation has the reason at the top level, and go-tfe sends it as an attribute.
+	body, err := json.Marshal(map[string]any{"reason": lockReason, "data": map[string]any{"attributes": map[string]string{"reason": lockReason}}})
+	if err != nil {
+		return err
+	}
+	res, err := o.server.request(ctx, http.MethodPost, "workspaces/"+url.PathEscape(id)+"/actions/lock", body)
+	if err != nil {
+		return err
+	}
+	res.Body.Close()
+	switch res.StatusCode {
+	case http.StatusOK:
+		return nil
+	case http.StatusConflict, http.StatusLocked:
+		return o.CheckLock(ctx, id)
+	}
+	return o.server.failure(res.StatusCode)
+}
+
+// CheckLock returns an error unless a workspace has the lock of an earlier call to Lock.
+// Any other holder may be about to write state.
+func (o *Organisation) CheckLock(ctx context.Context, id string) error {
+	workspace, err := o.Get(ctx, "workspaces/"+url.PathEscape(id))
+	if err != nil {
+		return err
+	}
+	reason, holder := workspace.Text("locked-reason"), workspace.One("locked-by")
+	if reason == lockReason {
+		return nil
+	}
+	if reason == "" && holder.Type == "users" { // not every server reports the reason
+		account, err := o.Get(ctx, "account/details")
+		if err == nil && account.ID == holder.ID {
+			return nil
+		}
+	}
+	return problem.New(api.Locked, "the workspace is locked at the source by a run or a user").WithHint("let the run finish, or unlock the workspace there")
+}
+
+// A statusError is the cause of the error for an unsuccessful response.
+type statusError int
+
+func (e statusError) Error() string { return http.StatusText(int(e)) }
+
+// Status returns the HTTP status that caused an error, or 0.
+func Status(err error) int {
+	status, _ := errors.AsType[statusError](err)
+	return int(status)
+}
