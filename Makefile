@@ -20,6 +20,7 @@ VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo deve
 FUZZTIME ?= 10s
 ROUNDS ?= 200
 REMOTE_RUNS ?= 1000
+DISK_ROUNDS ?= 20
 SEED ?= $(shell date +%s)
 RUNS ?= 3
 ONLY ?=
@@ -133,11 +134,12 @@ e2e-k8s: build ## test the chart and the executor on a one-node Kubernetes; skip
 	go test -tags integration,e2e,k8s -vet=off -ldflags '-s -w' -c -o "$$work/test" ./e2e; \
 	cd e2e; ../tools/kubernetes-node "$$work/image.tar" "$$work/test" -test.v -test.timeout 15m -test.run '^TestKubernetes$$'
 
-chaos: go-version ## kill applies and the server at random, ROUNDS (200) times each, and disrupt REMOTE_RUNS (1000) remote runs; SEED repeats a run (about 30 minutes)
+chaos: go-version ## kill applies and the server at random, ROUNDS (200) times each, disrupt REMOTE_RUNS (1000) remote runs and fill a disk DISK_ROUNDS (20) times; SEED repeats a run (about 30 minutes)
 	@tools/build $(RUN_TOOLS) $(TEST_TOOLS)
 	@tools/mirror
 	ROUNDS=$(ROUNDS) SEED=$(SEED) .bin/gotest -tags integration -count=1 -timeout 60m -run '^Test(Server)?Chaos$$' ./cmd/assize
 	ROUNDS=$(REMOTE_RUNS) SEED=$(SEED) .bin/gotest -tags integration -count=1 -timeout 60m -run '^TestRunChaos$$' ./cmd/assize
+	ROUNDS=$(DISK_ROUNDS) SEED=$(SEED) .bin/gotest -tags integration -count=1 -timeout 60m -run '^TestDiskChaos$$' ./cmd/assize
 	.bin/gotest -tags integration -run '^TestSeenIsEnough$$' ./internal/policy/regoengine -all-plans
 
 conformance: build ## run the go-tfe tests (docs/conformance.md) and compare every configuration with the bare tools (docs/differences.md); needs micromamba

@@ -129,8 +129,8 @@ func (c *diskChaos) fillDuringApply(round int) {
 	}
 	c.resume <- struct{}{}
 	attempts, refused := 3+c.random.IntN(10), 0
-	if round%10 == 1 || round%10 == 2 { // long enough for the tool to give up
-		attempts = 600
+	if round%10 == 1 || round%10 == 2 { // longer than the server waits for a silent runner
+		attempts = 1000
 	}
 	for range attempts {
 		if c.saveState() != nil {

@@ -4,7 +4,7 @@ import (
 	"encoding/pem"
 	"os"
 	"path/filepath"
-	"slices"
+	"strings"
 )
 
 // systemBundles are the files in which distributions keep their roots.
@@ -47,7 +47,7 @@ func (j *job) writeBundle() (string, error) {
 		own, _ := os.ReadFile(file)
 		sources = append(sources, own)
 	}
-	path := filepath.Join(j.work, "home", "ca-bundle.pem")
+	path := j.bundlePath()
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return "", err
 	}
@@ -81,35 +81,43 @@ func (j *job) trustBundle() error {
 	return os.Setenv("SSL_CERT_FILE", bundle)
 }
 
-// certificateEnvironment returns the variables with which the tool, its providers and Git
-// trust both the public roots and the private CAs. It overrides no choice of a user.
-func (j *job) certificateEnvironment() ([]string, error) {
+// setCertificateEnvironment makes the tool, its providers and Git trust both the public roots
+// and the private CAs. It overrides no choice of a user.
+func (j *job) setCertificateEnvironment() error {
 	dir := filepath.Join(j.work, "home", "certs")
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return nil, err
+		return err
 	}
 	if err := os.WriteFile(filepath.Join(dir, "server.pem"), []byte(j.boot.CA), 0o600); err != nil {
-		return nil, err
+		return err
 	}
 	bundle, err := j.writeBundle()
 	if err != nil {
-		return nil, err
-	}
-	if inherited := os.Getenv("SSL_CERT_DIR"); inherited != "" {
-		dir += ":" + inherited
+		return err
 	}
 	tool := &j.session.Tool
-	var env []string
+	tool.Env = append(tool.Env, "SSL_CERT_DIR="+strings.TrimSuffix(dir+":"+os.Getenv("SSL_CERT_DIR"), ":"))
 	if bundle != "" && tool.Getenv("SSL_CERT_FILE") == os.Getenv("SSL_CERT_FILE") {
-		env = append(env, "SSL_CERT_FILE="+bundle)
-	} else {
-		dir += ":" + systemCertificateDirs
+		tool.Env = append(tool.Env, "SSL_CERT_FILE="+bundle)
 	}
-	// A CI job has configured its own programs, possibly in files that the variables would override.
-	if bundle != "" && j.host == nil {
-		for _, name := range slices.DeleteFunc(slices.Clone(bundleVariables), func(name string) bool { return tool.Getenv(name) != "" }) {
-			env = append(env, name+"="+bundle)
+	for _, name := range bundleVariables {
+		// A CI job has configured its own programs, possibly in files that the variables would override.
+		if bundle != "" && j.host == nil && tool.Getenv(name) == "" {
+			tool.Env = append(tool.Env, name+"="+bundle)
 		}
 	}
-	return append(env, "SSL_CERT_DIR="+dir), nil
+	j.keepPublicRoots()
+	return nil
 }
+
+// keepPublicRoots restores the default directories if a user's SSL_CERT_FILE has replaced the
+// bundle. Otherwise they stay out, because each provider would parse every root again.
+func (j *job) keepPublicRoots() {
+	tool := &j.session.Tool
+	dirs := tool.Getenv("SSL_CERT_DIR")
+	if dirs != "" && tool.Getenv("SSL_CERT_FILE") != j.bundlePath() && !strings.HasSuffix(dirs, systemCertificateDirs) {
+		tool.Env = append(tool.Env, "SSL_CERT_DIR="+dirs+":"+systemCertificateDirs)
+	}
+}
+
+func (j *job) bundlePath() string { return filepath.Join(j.work, "home", "ca-bundle.pem") }

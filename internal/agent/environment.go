@@ -61,11 +61,10 @@ func (j *job) setEnvironment() error {
 	if err != nil {
 		return err
 	}
-	trust, err := j.certificateEnvironment()
-	if err != nil {
+	tool.Env = append(tool.Env, search)
+	if err := j.setCertificateEnvironment(); err != nil {
 		return err
 	}
-	tool.Env = append(append(tool.Env, search), trust...)
 	host, id := j.server.url.Host, strings.Replace(j.Run, "_", "-", 1) // as /api/v2 writes it
 	tool.Env = append(tool.Env,
 		"TF_TOKEN_"+strings.NewReplacer(".", "_", "-", "__").Replace(host)+"="+j.server.toolToken,

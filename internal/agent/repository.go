@@ -50,6 +50,7 @@ func (j *job) openRepository() error {
 	opened.Session = *j.session
 	opened.Revision = &runner.Revision{Commit: j.Request.Commit, Branch: j.Repository.Branch}
 	*j.stack = *opened
+	j.keepPublicRoots()
 	j.redact(opened.Secrets())
 	return j.tree.MkdirAll(j.dir, 0o700)
 }

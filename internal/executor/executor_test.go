@@ -147,6 +147,7 @@ func TestAgentWaitsForDiskSpace(t *testing.T) {
 	if r.Await("a complete poll", func() bool { return b.checks.Load() > 1 }); r.Attempts()[0].Started != nil {
 		t.Fatalf("started on a full disk: %+v", r.Attempts())
 	}
+	r.Await("a reason for waiting", func() bool { return strings.Contains(r.Waiting, "short of disk space") })
 	b.freed.Store(true)
 	created(r)
 }

@@ -141,7 +141,7 @@ var imports = []struct {
 	{"internal/forge/source", "api lazy problem"},
 	{"internal/forge/gitea", "api forge forge/forgehttp problem"},
 	{"internal/forge/github", "api forge forge/forgehttp problem"},
-	{"internal/sandbox", "egress lazy"},
+	{"internal/sandbox", "egress lazy machine"},
 	{"internal/executor", "api api/client attempt attempt/archive executable httpbind identity identity/mint problem providerhost run sandbox toolchain"},
 	{"internal/executor/executortest", "api/client api/v1 httpbind"},
 	{"internal/executor/daytona", "api attempt executable executor lazy loopback problem"},
@@ -170,7 +170,7 @@ var imports = []struct {
 
 	// Entry points.
 	{"internal/migrate", "api api/client api/v1 attempt/archive httpbind lazy origin problem server/unsupported state textfile"},
-	{"internal/doctor", "api local problem repo sandbox server/postgres server/postgres/cluster tofu"},
+	{"internal/doctor", "api egress local machine problem repo sandbox server/daemon server/postgres server/postgres/cluster tofu"},
 	{"internal/mcp", "api problem"},
 	{"internal/cli", "actions agent api api/client api/v1 attempt canary credentials diagnostic doctor evidence executable executor/daytona httpbind identity kms lazy local machine mcp migrate origin plan plan/compare plan/planfile policy policy/bundle policy/except policy/input policy/mutate policy/rules policy/set policy/suite policy/translate problem providerhost redact repo repo/scan report report/board report/comment report/graph report/group report/inforce report/page report/review report/show report/trial rollout rootmodule run runner server/artifact server/backup server/daemon server/policyset settings setup spec stack state state/document strict textfile tofu toolchain toolchain/selection"},
 	{"cmd/assize", "*"},

@@ -34,6 +34,7 @@ const sqlQueuedAttempt = `
 	SELECT coalesce((SELECT name FROM agent_pools WHERE id = a.queue), ''), placement, created_at < now() - interval '30 seconds',
 		(SELECT true FROM agent_pool_access WHERE pool = a.queue AND stack = a.stack) IS NOT NULL,
 		EXISTS (SELECT FROM agents WHERE pool = a.queue AND status = 'active' AND seen_at > now() - interval '1 minute' AND a.placement IN ('', placement)),
+		EXISTS (SELECT FROM agents WHERE pool = a.queue AND status = 'draining' AND seen_at > now() - interval '1 minute' AND a.placement IN ('', placement)),
 		coalesce((SELECT run FROM run_attempts s WHERE status = 'running' AND queue = a.queue AND stack = a.stack AND canceled
 			AND (SELECT rollout IS NOT NULL AND stage <> 'uncertain' FROM runs WHERE id = s.run) LIMIT 1), '')
 	FROM (SELECT * FROM run_attempts WHERE run = @run OFFSET 0) a WHERE status = 'queued'`
@@ -41,8 +42,8 @@ const sqlQueuedAttempt = `
 // explainWait says why no executor can take a run's queued attempt, or returns "".
 func (v *View) explainWait(ctx context.Context, r *Run) (string, error) {
 	var pool, placement, stopping string
-	var late, allowed, online bool
-	switch err := v.tx.QueryRow(ctx, sqlQueuedAttempt, pgx.NamedArgs{"run": r.ID}).Scan(&pool, &placement, &late, &allowed, &online, &stopping); {
+	var late, allowed, online, draining bool
+	switch err := v.tx.QueryRow(ctx, sqlQueuedAttempt, pgx.NamedArgs{"run": r.ID}).Scan(&pool, &placement, &late, &allowed, &online, &draining, &stopping); {
 	case errors.Is(err, pgx.ErrNoRows):
 	case err != nil:
 		return "", err
@@ -53,6 +54,8 @@ func (v *View) explainWait(ctx context.Context, r *Run) (string, error) {
 	case pool == "":
 	case !allowed:
 		return "agent pool " + pool + " no longer allows this stack; allow it or cancel the run", nil
+	case !online && draining:
+		return "the agents of pool " + pool + " are stopping or short of disk space; see their logs", nil
 	case !online && placement != "":
 		return "no " + placement + " agent of pool " + pool + " is online; start one with: assize agent", nil
 	case !online:

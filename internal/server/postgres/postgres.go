@@ -114,6 +114,9 @@ func refusal(said *pgconn.PgError) error {
 		return unreachable(said)
 	case again(said):
 		return crowded(said)
+	case said.Code == codeDiskFull:
+		p = problem.New(api.Unavailable, "the database's disk is full; nothing was changed").
+			WithHint("ask the operator to free space, then try again")
 	case said.Code == codeUnique:
 		p = problem.New(api.Conflict, "the name is already taken").
 			WithHint("choose another name; names are case-insensitive")
@@ -157,6 +160,7 @@ const (
 	codeUnique         = "23505"
 	codeForeignKey     = "23503"
 	codeCheck          = "23514"
+	codeDiskFull       = "53100"
 	codeUndefinedTable = "42P01"
 	classData          = "22" // text that is none, numbers that are too large
 )

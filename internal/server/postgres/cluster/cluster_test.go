@@ -198,6 +198,9 @@ func TestKept(t *testing.T) {
 		t.Errorf("the large object holds %q", got)
 	}
 	second.Stop()
+	if second.GaveUp() {
+		t.Error("a stopped cluster counts as failed")
+	}
 
 	conf := filepath.Join(dir, "data", "postgresql.conf")
 	if err := os.WriteFile(conf, []byte("no_such_setting = 1\n"), 0o600); err != nil {
