@@ -143,7 +143,7 @@ chaos: go-version ## kill applies and the server at random, ROUNDS (200) times e
 	.bin/gotest -tags integration -run '^TestSeenIsEnough$$' ./internal/policy/regoengine -all-plans
 
 conformance: build ## run the go-tfe tests (docs/conformance.md) and compare every configuration with the bare tools (docs/differences.md); needs micromamba
-	@tools/install providers tofu-1.9 terraform-1.15
+	@tools/install providers tofu-1.9 terraform-1.15 terragrunt-1.0
 	@tools/build $(RUN_TOOLS) $(TEST_TOOLS)
 	@tools/mirror
 	CONFORMANCE=all .bin/gotest -tags integration -count=1 -parallel 6 -run '^TestConformance' ./internal/server/tfc
@@ -172,7 +172,7 @@ lint-js:
 benched = $(findstring $1,$(or $(ONLY),$1))
 
 bench: build ## compare with other tools and rewrite docs/benchmarks.md (about two hours); ONLY=SECTION,..., RUNS (3) and ARGS shorten it
-	@$(if $(call benched,pipeline)$(call benched,chain)$(call benched,refresh)$(call benched,aws-),tools/install providers moto terraform-1.15 terragrunt-1.0)
+	@$(if $(call benched,pipeline)$(call benched,chain)$(call benched,unit-runs)$(call benched,refresh)$(call benched,aws-),tools/install providers moto terraform-1.15 terragrunt-1.0)
 	@$(if $(call benched,monorepos)$(call benched,units),tools/install terragrunt-1.0)
 	@$(if $(call benched,web),tools/install chromium node_modules)
 	@tools/build conftest opa postgres $(RUN_TOOLS) $(if $(call benched,monorepos),terramate)

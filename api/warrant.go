@@ -65,6 +65,15 @@ type Binding struct {
 	// rollout when planning began. They order the plan against that rollout's applies.
 	Rollout        string `json:"rollout,omitempty"`
 	RolloutVersion int    `json:"rollout_version,omitempty"`
+
+	Unit *BoundUnit `json:"unit,omitempty"` // nil unless the stack is a Terragrunt unit
+}
+
+// A BoundUnit is the Terragrunt configuration that a plan was made with.
+type BoundUnit struct {
+	Terragrunt string            `json:"terragrunt"`        // digest of the program
+	Files      map[string]string `json:"files,omitempty"`   // salted digests, by path from the root
+	Unknown    []string          `json:"unknown,omitempty"` // inputs that are unknown in a preview, and so not bound
 }
 
 // A BoundVariable is an input variable that a plan was made with.

@@ -68,6 +68,7 @@ type job struct {
 	planJSON []byte             // see [job.show]
 	settings settings.Effective // of a repository stack
 	local    localState
+	unit     unitRecord // in the apply of a Terragrunt unit
 
 	plannedState string // the digest of an own backend's state when the plan was made
 
@@ -124,6 +125,8 @@ func (j *job) run() (err error) {
 	j.redact(nil)
 	ctx := j.watch()
 	err = j.execute(ctx)
+	j.stack.StopUnit()
+	j.markDeferred(err)
 	// Nobody should approve a plan that they could not read.
 	if lost := cmp.Or(j.log.Close(), j.spool.Close()); lost != nil && err == nil && !j.granted {
 		err = uncertainError{fmt.Errorf("cannot store the log: %w", lost)}

@@ -17,8 +17,11 @@ import (
 )
 
 // restoreWorkspace recreates the directory in which the plan was made.
-func (j *job) restoreWorkspace() error {
+func (j *job) restoreWorkspace(ctx context.Context) error {
 	if err := j.installConfiguration(); err != nil {
+		return err
+	}
+	if err := j.resumeUnit(ctx); err != nil {
 		return err
 	}
 	providers, err := j.restorePlan(nil)
@@ -31,11 +34,14 @@ func (j *job) restoreWorkspace() error {
 	if err := j.addStateEdits(); err != nil {
 		return err
 	}
-	return j.restoreGenerated()
+	if err := j.inPlannedDir(j.restoreGenerated); err != nil {
+		return err
+	}
+	return j.verifyUnit()
 }
 
 func (j *job) apply(ctx context.Context) error {
-	if err := j.prepare(j.restoreWorkspace); err != nil {
+	if err := j.prepare(func() error { return j.restoreWorkspace(ctx) }); err != nil {
 		return err
 	}
 	if err := j.configureHost(); err != nil {
@@ -70,7 +76,7 @@ func (j *job) apply(ctx context.Context) error {
 		return err
 	}
 	j.granted = true
-	if err := j.installCredentials(); err != nil {
+	if err := j.installApplyCredentials(ctx); err != nil {
 		return err
 	}
 	now := &grant.Facts.Now // all of these were verified above
@@ -79,13 +85,17 @@ func (j *job) apply(ctx context.Context) error {
 	if err := j.stack.PreApply(ctx, saved, &plan.Plan{Raw: document}, decision); err != nil {
 		return err
 	}
-	if j.stack.HasHook("pre-apply") { // it may have written a variable file
+	if err := j.verifyUnit(); err != nil { // after its hooks
+		return err
+	}
+	if j.stack.HasHook("pre-apply") || j.stack.IsUnit() { // it may have written a variable file
 		if err := j.configureApply(document); err != nil {
 			return err
 		}
 	}
 	err = j.runApply(ctx, saved, decision)
-	if j.recordApply(ctx, saved, document, err); err != nil {
+	j.recordApply(ctx, saved, document, err)
+	if j.stack.FinishUnit(ctx, err); err != nil {
 		return err
 	}
 	// A cancellation that came too late must not relabel a complete apply.

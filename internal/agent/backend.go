@@ -27,10 +27,8 @@ type localState struct {
 // attachState finds out where a repository stack keeps its state, and fetches the local
 // state files that it needs (docs/execution.md#repository-stacks).
 func (j *job) attachState() error {
-	for file, name := range j.Repository.LocalStates {
-		if _, err := j.fetchState(file, name); err != nil {
-			return err
-		}
+	if err := j.fetchUpstreamStates(); err != nil {
+		return err
 	}
 	kind, config, err := j.stack.Backend()
 	if err != nil {
@@ -42,7 +40,7 @@ func (j *job) attachState() error {
 	}
 	switch named, _ := j.stack.ServerStack(workspace); {
 	case kind == "local":
-		j.local.path = scan.StateOf(kind, config, workspace, j.dir).ID
+		j.local.path = j.inTree(scan.StateOf(kind, config, workspace, j.dir).ID)
 		j.local.before, err = j.fetchState(j.local.path, j.Stack)
 	case kind == "http" || !strings.EqualFold(named.Host, j.server.url.Host):
 		j.result.OwnBackend = true
@@ -50,6 +48,15 @@ func (j *job) attachState() error {
 		return fmt.Errorf("the backend names stack %s/%s, but the run belongs to %s/%s; correct the backend", named.Organisation, named.Name, j.Organisation, j.Stack)
 	}
 	return err
+}
+
+func (j *job) fetchUpstreamStates() error {
+	for file, name := range j.Repository.LocalStates {
+		if _, err := j.fetchState(file, name); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // fetchState writes a server stack's state to file. If there is none, a committed file stays.

@@ -22,7 +22,7 @@ const (
 )
 
 func (j *job) removeRecords() {
-	for _, name := range []string{providersFile, stateFile, planKeyFile} {
+	for _, name := range []string{providersFile, stateFile, planKeyFile, unitFile, sourceFile} {
 		_ = j.module.Remove(name) // most runs lack some
 	}
 }
@@ -42,6 +42,9 @@ func (j *job) saveDependencies() error {
 	if err := cmp.Or(err, j.writeJSON(providersFile, providers), j.normaliseInit()); err != nil {
 		return err
 	}
+	if err := j.recordUnit(); err != nil {
+		return err
+	}
 	names := []string{providersFile}
 	if j.stack.Specified() {
 		names = append(names, specFile)
@@ -49,7 +52,7 @@ func (j *job) saveDependencies() error {
 	if _, err := j.module.Lstat(lockFile); err == nil { // may link out of the directory
 		names = append(names, lockFile)
 	}
-	for _, top := range []string{backendFile, dataDir + "/environment", stateFile, planKeyFile, modulesDir} {
+	for _, top := range []string{backendFile, dataDir + "/environment", stateFile, planKeyFile, unitFile, sourceFile, modulesDir} {
 		err := fs.WalkDir(j.module.FS(), top, func(name string, entry fs.DirEntry, err error) error {
 			if err != nil {
 				return err

@@ -41,7 +41,7 @@ func (j *job) plan(ctx context.Context) error {
 	if err := j.configurePlan(ctx); err != nil {
 		return err
 	}
-	if err := j.withGitCredentials(func() error { return j.initialise(ctx) }); err != nil {
+	if err := j.withModuleAccess(func() error { return j.initialise(ctx) }); err != nil {
 		return err
 	}
 	j.redact(nil) // with the text of the modules that init installed
@@ -107,6 +107,9 @@ func (j *job) savePlan(ctx context.Context, before map[string]fileVersion) error
 	if err := j.postPlan(ctx); err != nil {
 		return err
 	}
+	if err := j.stack.FinishPlan(j.planFile()); err != nil {
+		return err
+	}
 	if err := j.saveGenerated(before, plain); err != nil {
 		return fmt.Errorf("cannot store the files that the plan generated: %w", err)
 	}
@@ -119,10 +122,19 @@ func (j *job) runPlan(ctx context.Context) (changes bool, err error) {
 	if j.Request.GenerateConfig {
 		flags = append(flags, "-generate-config-out="+generatedConfig)
 	}
-	if !slices.Contains([]string{"", "null", "{}"}, string(j.Inputs.Upstream)) {
-		return j.planPreview(ctx, flags)
+	pending, err := j.pendingOutputs()
+	if err != nil {
+		return false, err
 	}
-	return j.session.Plan(ctx, j.planFile(), flags)
+	if len(pending) > 0 {
+		changes, err = j.planPreview(ctx, pending, flags)
+	} else if changes, err = j.session.Plan(ctx, j.planFile(), flags); err != nil {
+		j.stack.FinishUnit(ctx, err)
+	}
+	if err != nil || !changes {
+		return changes, err
+	}
+	return true, j.stack.CheckMocks()
 }
 
 // detectStateUpdate finds out whether a plan without changes has to be applied all the same.
@@ -146,23 +158,33 @@ func (j *job) readPlanFile() ([]byte, error) {
 	return readFile(dir, filepath.Base(j.planFile()))
 }
 
-// initialise runs init, the only command that gets the SSH key.
+// withModuleAccess runs a step with the credentials for private modules.
+func (j *job) withModuleAccess(download func() error) error {
+	return j.withGitCredentials(func() error { return j.withSSHKey(download) })
+}
+
+// withSSHKey runs a step that downloads modules. No other gets the SSH key.
+func (j *job) withSSHKey(download func() error) error {
+	if j.Inputs.SSHKey == "" {
+		return download()
+	}
+	session, key := j.session, filepath.Join(j.work, "home", "ssh-key")
+	// OpenSSH rejects a key with CRLF or without a final newline.
+	if err := os.WriteFile(key, []byte(strings.ReplaceAll(strings.TrimSpace(j.Inputs.SSHKey), "\r", "")+"\n"), 0o600); err != nil {
+		return err
+	}
+	defer os.Remove(key)
+	command := cmp.Or(session.Tool.Getenv("GIT_SSH_COMMAND"), "ssh") + ` -i "$ASSIZE_SSH_IDENTITY" -o IdentitiesOnly=yes -o BatchMode=yes` +
+		` -o StrictHostKeyChecking=accept-new -o UserKnownHostsFile=/dev/null`
+	defer func(env []string) { session.Tool.Env = env }(session.Tool.Env)
+	session.Tool.Env = append(slices.Clone(session.Tool.Env), "GIT_SSH_COMMAND="+command, "ASSIZE_SSH_IDENTITY="+key)
+	return download()
+}
+
+// initialise runs init.
 func (j *job) initialise(ctx context.Context) error {
 	if err := j.linkStoredProviders(); err != nil {
 		return err
-	}
-	session := j.session
-	if j.Inputs.SSHKey != "" {
-		key := filepath.Join(j.work, "home", "ssh-key")
-		// OpenSSH rejects a key with CRLF or without a final newline.
-		if err := os.WriteFile(key, []byte(strings.ReplaceAll(strings.TrimSpace(j.Inputs.SSHKey), "\r", "")+"\n"), 0o600); err != nil {
-			return err
-		}
-		defer os.Remove(key)
-		command := cmp.Or(session.Tool.Getenv("GIT_SSH_COMMAND"), "ssh") + ` -i "$ASSIZE_SSH_IDENTITY" -o IdentitiesOnly=yes -o BatchMode=yes` +
-			` -o StrictHostKeyChecking=accept-new -o UserKnownHostsFile=/dev/null`
-		defer func(env []string) { session.Tool.Env = env }(session.Tool.Env)
-		session.Tool.Env = append(slices.Clone(session.Tool.Env), "GIT_SSH_COMMAND="+command, "ASSIZE_SSH_IDENTITY="+key)
 	}
 	if j.Repository != nil {
 		return j.initRepository(ctx)
@@ -171,7 +193,7 @@ func (j *job) initialise(ctx context.Context) error {
 	if slices.Contains(j.flags.Options, "-upgrade") {
 		flags = []string{"-upgrade"}
 	}
-	err := session.Init(ctx, flags...)
+	err := j.session.Init(ctx, flags...)
 	if err == nil {
 		return nil
 	}

@@ -35,22 +35,39 @@ func servePreview(session *tofu.Session) (io.Closer, error) {
 	return provider, nil
 }
 
-// planPreview plans against the planned outputs of upstream stacks (docs/preview.md).
-func (j *job) planPreview(ctx context.Context, flags []string) (changes bool, err error) {
-	var pending preview.Pending
+// pendingOutputs returns the planned outputs that the run previews, if any.
+func (j *job) pendingOutputs() (pending preview.Pending, err error) {
+	if slices.Contains([]string{"", "null", "{}"}, string(j.Inputs.Upstream)) {
+		return nil, nil
+	}
 	decoder := json.NewDecoder(bytes.NewReader(j.Inputs.Upstream))
 	decoder.UseNumber()
 	if decoder.Decode(&pending) != nil || !j.mayPreview() {
-		return false, errors.New("invalid upstream outputs: only a plan-only run of a repository stack can preview them")
+		return nil, errors.New("invalid upstream outputs: only a plan-only run of a repository stack can preview them")
 	}
-	effective, session := j.settings, *j.session
+	return pending, nil
+}
+
+// stateReads returns the states that the configuration reads.
+func (j *job) stateReads() (scan.Reading, error) {
+	if j.stack.IsUnit() {
+		_, reading, err := j.stack.UnitReads()
+		return reading, err
+	}
+	effective := j.settings
 	effective.Path = j.dir
-	reading, err := scan.Reads(j.tree.FS(), effective, j.Tool.Name)
+	return scan.Reads(j.tree.FS(), effective, j.Tool.Name)
+}
+
+// planPreview plans against the planned outputs of upstream stacks (docs/preview.md).
+func (j *job) planPreview(ctx context.Context, pending preview.Pending, flags []string) (changes bool, err error) {
+	session := *j.session
+	reading, err := j.stateReads()
 	if err != nil {
 		return false, err
 	}
 	dir, warnings, err := preview.Mirror(preview.Mirroring{Root: j.tree.Name(), Into: filepath.Join(j.work, previewDir), Path: j.dir,
-		Tool: j.Tool.Name, DataDir: session.DataDir(), Reading: reading, Upstreams: pending.Upstreams()})
+		Tool: j.Tool.Name, DataDir: session.DataDir(), Reading: reading, Upstreams: pending.Upstreams(), Inputs: j.stack.UnknownInputs()})
 	if err != nil {
 		return false, err
 	}
@@ -63,7 +80,10 @@ func (j *job) planPreview(ctx context.Context, flags []string) (changes bool, er
 	var diagnostics fileBuffer
 	session.Dir, session.Err = dir, &diagnostics
 	changes, err = session.Plan(ctx, j.planFile(), flags)
-	if pending = pending.ReadBy(reading); err != nil && pending.Defers(tofu.Errors(string(diagnostics))) {
+	if !j.stack.IsUnit() {
+		pending = pending.ReadBy(reading)
+	}
+	if err != nil && pending.Defers(tofu.Errors(string(diagnostics))) {
 		j.result.Deferred = true // the tool's advice to use -target does not apply
 		return false, fmt.Errorf("deferred because for_each or count uses an unknown value; %s", pending.Explain())
 	}

@@ -112,7 +112,11 @@ func (j *job) linkProvider(p provider, target string) error {
 // linkStoredProviders saves init from downloading the packages that the lock file names
 // by checksum. Names and versions select nothing, so no run can plant a package for another.
 func (j *job) linkStoredProviders() error {
-	providers, err := j.lockedProviders(j.Directory)
+	dir := j.Directory
+	if j.stack.IsUnit() {
+		dir = j.dir
+	}
+	providers, err := j.lockedProviders(dir)
 	for _, p := range providers {
 		j.pinned = append(j.pinned, p.allowed...)
 		for _, p.Digest = range p.allowed {

@@ -52,6 +52,9 @@ func (j *job) openRepository() error {
 	*j.stack = *opened
 	j.keepPublicRoots()
 	j.redact(opened.Secrets())
+	if err := j.offerTerragrunt(); err != nil {
+		return err
+	}
 	return j.tree.MkdirAll(j.dir, 0o700)
 }
 
@@ -61,9 +64,19 @@ func (j *job) warn(warnings ...string) {
 	}
 }
 
-// prePlan compiles a specification and runs the pre-plan hook. It returns the files
-// that the hook wrote.
+// prePlan runs all that precedes the plan's init, and returns the files that hooks wrote.
 func (j *job) prePlan(ctx context.Context) ([]string, error) {
+	written, err := j.runPrePlanHook(ctx)
+	if err != nil {
+		return nil, err
+	}
+	byUnit, err := j.enterUnit(ctx)
+	return append(written, byUnit...), err
+}
+
+// runPrePlanHook compiles a specification and runs the pre-plan hook. It returns the files
+// that the hook wrote.
+func (j *job) runPrePlanHook(ctx context.Context) ([]string, error) {
 	if err := j.stack.Compile(ctx); err != nil || !j.stack.HasHook("pre-plan") {
 		return nil, err
 	}

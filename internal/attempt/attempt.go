@@ -57,6 +57,8 @@ type Bootstrap struct {
 	Token  string `json:"token"`
 	Tool   string `json:"tool"` // path of the binary; if "", the runner installs it
 
+	Terragrunt string `json:"terragrunt,omitempty"` // path of the executor's; if "", the runner looks for one
+
 	ToolMirror     string `json:"tool_mirror"` // URL, or ""
 	ToolKeyring    string `json:"tool_keyring,omitempty"`
 	ProviderMirror string `json:"provider_mirror"`         // the operator's directory or URL, or ""

@@ -42,6 +42,7 @@ func main() {
 	sections := []section{
 		{"pipeline", "Plan and apply", flag.String("pipeline", "4", "numbers of independent AWS stacks"), 1, aws.forEachTool(measureIndependent)},
 		{"chain", "Plan and apply a chain", flag.String("chain", "4", "numbers of AWS stacks in a chain"), 2, aws.forEachTool(measureChain)},
+		{"unit-runs", "Plan and apply Terragrunt units", flag.String("unit-runs", "2", "numbers of AWS units"), 2, aws.forEachTool(measureUnitRuns)},
 		{"refresh", "Plan of existing resources", flag.String("refresh", "500", "numbers of existing AWS resources"), 1, aws.forEachTool(measureRefresh)},
 		{"aws-remote", "Remote AWS runs", flag.String("aws-remote", "1", "numbers of AWS stacks that a server applies in turn"), 1, aws.forEachTool(measureRemoteRun)},
 		{"aws-pr", "AWS pull requests", flag.String("aws-pr", "50", "numbers of AWS stacks in a pull request"), 1, aws.forEachTool(measureAWSPullRequest)},

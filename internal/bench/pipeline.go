@@ -86,12 +86,16 @@ func (p pipeline) peers() []program {
 	if !p.terragrunt {
 		return nil
 	}
+	return []program{p.runAll()}
+}
+
+func (p pipeline) runAll() program {
 	const runAll = `TG_TF_PATH=$TOOL "$BIN/e2e/terragrunt-1.0" run --all --non-interactive --parallelism 1 `
 	script := pluginCache + runAll + `--out-dir "$PWD/.plans" --json-out-dir "$PWD/.json" plan; ` + runAll + "apply"
 	if !p.chain { // a chain's saved plans contain mock outputs, so it must plan again
 		script += ` --out-dir "$PWD/.plans"`
 	}
-	return []program{p.program("terragrunt run --all", bareHome, script, true)}
+	return p.program("terragrunt run --all", bareHome, script, true)
 }
 
 func (p pipeline) program(name, home, script string, terragrunt bool) program {

@@ -57,11 +57,12 @@ func (c choice) one() bool {
 	return holdsConfiguration(c.dir)
 }
 
-// holdsConfiguration reports whether dir holds configuration of a tool, or a
+// holdsConfiguration reports whether dir holds configuration of a tool, a unit or a
 // specification; what cannot be read may have some.
 func holdsConfiguration(dir string) bool {
 	entries, err := os.ReadDir(dir)
-	return err != nil || spec.In(dir) || slices.ContainsFunc(entries, func(e os.DirEntry) bool { return !e.IsDir() && scan.Configures(e.Name()) })
+	return err != nil || spec.In(dir) || isInnermostUnit(dir) ||
+		slices.ContainsFunc(entries, func(e os.DirEntry) bool { return !e.IsDir() && scan.Configures(e.Name()) })
 }
 
 // includeDeployed makes a stack of the current or named directory if it has a local state.

@@ -109,7 +109,7 @@ func (w where) open(g *Globals, mode settings.Mode) (*local.Job, error) {
 		return nil, problem.New(api.Invalid, "%s is inside .assize and is not a stack", key.Path).
 			WithHint("name the stack that contains it")
 	}
-	if w.key != "" && !holdsConfiguration(filepath.Join(cfg.Root, filepath.FromSlash(key.Path))) {
+	if dir := filepath.Join(cfg.Root, filepath.FromSlash(key.Path)); w.key != "" && !holdsConfiguration(dir) && !hasUnitFile(dir) && !cfg.IsUnit(key.Path) {
 		return nil, problem.New(api.NotFound, "%s is not a stack: it has no configuration files", key.Path).
 			WithHint("assize stacks lists them; '%s/**' is every stack below", key.Path)
 	}

@@ -72,6 +72,9 @@ func (l *Local) Create(ctx context.Context, s Sandbox, boot attempt.Bootstrap, _
 	if err != nil {
 		return err
 	}
+	if boot.Terragrunt = installedTerragrunt(s.Phase); boot.Terragrunt != "" {
+		mounts = append(mounts, boot.Terragrunt)
+	}
 	spec := sandbox.Spec{Name: s.Attempt, Args: []string{attempt.Argument}, ReadOnly: append(mounts, boot.Tool), Timeout: max(0, time.Until(s.Deadline)) + attempt.KillDelay}
 	if s.Phase != run.PhasePolicy {
 		spec.Network = sandbox.Public
@@ -83,6 +86,18 @@ func (l *Local) Create(ctx context.Context, s Sandbox, boot attempt.Bootstrap, _
 		return problem.New(api.Unavailable, "cannot create a sandbox: %w", err)
 	}
 	return nil
+}
+
+// installedTerragrunt returns the program that a sandbox gets for Terragrunt units, or "".
+func installedTerragrunt(phase run.Phase) string {
+	if phase == run.PhasePolicy {
+		return ""
+	}
+	program := toolchain.InstalledTerragrunt(os.Getenv)
+	if program != "" {
+		program, _ = filepath.EvalSymlinks(program) // a link's target would not be mounted
+	}
+	return program
 }
 
 // installTool returns the path of a run's tool. The first attempt pins it.

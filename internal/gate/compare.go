@@ -107,6 +107,7 @@ func Still(was, now api.Binding) []api.Refusal {
 		add("plan", "the plan file does not match its warrant", planAgain)
 	}
 	refusals = append(refusals, compareTool(was.Tool, now.Tool)...)
+	refusals = append(refusals, CompareUnit(was.Unit, now.Unit)...)
 	if was.LockFile != now.LockFile {
 		add("lock_file", "the lock file .terraform.lock.hcl "+change(was.LockFile, now.LockFile)+" since the plan was made", planAgain)
 	}
@@ -162,7 +163,7 @@ func valueDigests(b api.Binding) map[string]string {
 func Unsafe(refusals []api.Refusal) bool {
 	for _, r := range refusals {
 		switch r.What {
-		case "warrant", "plan", "tool", "lock_file", "settings", "workspace":
+		case "warrant", "plan", "tool", "lock_file", "settings", "workspace", "unit":
 			return true
 		}
 	}

@@ -132,7 +132,7 @@ func (a *attempt) decide(ctx context.Context) (refused gate.Decision, err error)
 		return refused, err
 	}
 	var facts gate.Facts
-	if facts.Now, err = a.verify(ctx, a.current.Warrant, a.saved.Digest, recorded(source.From), a.saved.Variables()); err != nil {
+	if facts.Now, err = a.verify(ctx, a.current.Warrant, a.saved.Digest, recorded(source.From), a.saved.Variables(), true); err != nil {
 		return refused, err
 	}
 	if err := o.Provenance.validate(source); err != nil {
@@ -175,13 +175,17 @@ func (a *attempt) decide(ctx context.Context) (refused gate.Decision, err error)
 	return decision, nil
 }
 
-// verify refuses a warrant that is outdated or whose inputs have changed.
-func (j *Job) verify(ctx context.Context, w api.Warrant, planDigest string, from api.Provenance, stored rootmodule.Values) (api.Binding, error) {
+// verify refuses a warrant that is outdated or whose inputs have changed. apply says that
+// the plan itself is about to be applied.
+func (j *Job) verify(ctx context.Context, w api.Warrant, planDigest string, from api.Provenance, stored rootmodule.Values, apply bool) (api.Binding, error) {
 	if err := run.Refuse(append(gate.CheckFormat(w), j.freshness.Refusals(j.Key.String())...)); err != nil {
 		return api.Binding{}, err
 	}
 	j.warn(j.freshness.Warning(j.Key.String()))
 	if err := j.Stack.ResolvePlannedTool(ctx, w.Binding.Tool); err != nil {
+		return api.Binding{}, err
+	}
+	if err := j.Stack.ResumeUnit(ctx, w.Binding, apply); err != nil {
 		return api.Binding{}, err
 	}
 	if err := j.Stack.RestoreVariables(w.Binding, stored); err != nil {

@@ -128,6 +128,7 @@ func (j *Job) runAlone(ctx context.Context, work func() error) error {
 func (j *Job) logged(work func() error) (string, error) {
 	log := j.Stack.OpenLog()
 	err := work()
+	j.Stack.StopUnit()
 	file, failed := log.Close(err)
 	if j.report = j.Stack.Report(); j.settings.PlanOutput == "summary" && slices.Contains(j.driver.Environ, "GITHUB_ACTIONS=true") {
 		j.report = j.report.WithoutValues() // it becomes annotations and a job summary

@@ -27,11 +27,12 @@ type PlanOptions struct {
 	File       string   // where to save the plan; "" for the default
 	Reserve    Reserver // nil to take no reservation
 
-	known    *api.Provenance             // of an earlier plan that this one replaces
-	verified *api.Binding                // see [runner.Options]
-	deferred *api.DeferredPlan           // likewise
-	verify   func(*runner.Planned) error // the last check before the plan is saved
-	upstream []string                    // for a preview: the stacks whose planned outputs it reads
+	known    *api.Provenance                   // of an earlier plan that this one replaces
+	verified *api.Binding                      // see [runner.Options]
+	deferred *api.DeferredPlan                 // likewise
+	verify   func(*runner.Planned) error       // the last check before the plan is saved
+	upstream []string                          // for a preview: the stacks whose planned outputs it reads
+	outputs  map[string]map[string]plan.Output // for the preview of a unit
 	overlay  func(into string) (*runner.Overlay, error)
 }
 
@@ -81,7 +82,7 @@ func (j *Job) plan(ctx context.Context, o PlanOptions) (r PlanResult, err error)
 	}
 	r.Run = run.New(newID("run_"), j.driver.Now(), o.upstream)
 	rolloutID, version := j.rolloutVersion() // before the tool reads any upstream state
-	planned, err := j.Stack.Plan(ctx, runner.Options{Flags: o.Flags, Provenance: recorded(source.From), Overlay: o.overlay, Verified: o.verified, Deferred: o.deferred,
+	planned, err := j.Stack.Plan(ctx, runner.Options{Flags: o.Flags, Provenance: recorded(source.From), Overlay: o.overlay, Upstream: o.outputs, Verified: o.verified, Deferred: o.deferred,
 		BeforePlan: func(workspace string) error { return j.reserve(ctx, o.Reserve, workspace) }})
 	if err != nil {
 		return r, notSaved(err)
@@ -108,6 +109,9 @@ func (j *Job) plan(ctx context.Context, o PlanOptions) (r PlanResult, err error)
 	}
 	if err = j.Stack.PostPlan(ctx, r.Warrant.Run, planned); err == nil && o.verify != nil {
 		err = o.verify(planned)
+	}
+	if err == nil {
+		err = j.Stack.FinishPlan(planned.File())
 	}
 	if err != nil {
 		return r, notSaved(err)

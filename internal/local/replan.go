@@ -110,7 +110,7 @@ func (j *Job) reviewedPlan(ctx context.Context, step rollout.Step) (*plan.Plan, 
 }
 
 func (j *Job) verifyInputs(ctx context.Context, w api.Warrant, stored rootmodule.Values) error {
-	_, err := j.verify(ctx, w, w.Binding.Plan, w.Binding.Provenance, stored)
+	_, err := j.verify(ctx, w, w.Binding.Plan, w.Binding.Provenance, stored, false)
 	return err
 }
 
@@ -133,6 +133,7 @@ func (j *Job) savedPreview() (*plan.Plan, api.Warrant, error) {
 
 // SavedPlan returns the stack's preview or saved plan, for display.
 func (j *Job) SavedPlan(ctx context.Context) (p *plan.Plan, preview bool, err error) {
+	defer j.Stack.StopUnit()
 	if p, _, err := j.savedPreview(); problem.Code(err) != api.NotFound {
 		return p, true, err
 	}

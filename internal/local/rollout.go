@@ -216,5 +216,8 @@ func detectDrift(ctx context.Context, j *Job) (api.StackResult, error) {
 	if (run.DriftCheck{Outside: r.Drifted, HasChanges: planned.Changes}).Drifted() {
 		r.Status = api.StackDrifted
 	}
-	return r, j.Stack.PostPlan(ctx, newID("run_"), planned)
+	if err := j.Stack.PostPlan(ctx, newID("run_"), planned); err != nil {
+		return r, err
+	}
+	return r, j.Stack.FinishPlan(planned.File())
 }

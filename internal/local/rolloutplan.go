@@ -3,6 +3,7 @@ package local
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io/fs"
 	"maps"
@@ -21,6 +22,7 @@ import (
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/tofu"
+	"github.com/assize-iac/assize/internal/unitrun"
 )
 
 // Plan starts a new rollout and plans its stacks. The previous rollout and the stacks'
@@ -101,8 +103,14 @@ func (p *planner) planStack(ctx context.Context, j *Job) (api.StackResult, error
 	pending := p.pendingInputs(j, reading)
 	if len(pending) > 0 {
 		o.upstream, o.overlay = pending.Keys(), p.overlay(j, preview.Mirroring{Path: dir, Reading: reading, Upstreams: pending.Upstreams()})
+		o.outputs = p.plannedOutputs(j)
 	}
 	planned, err := j.plan(ctx, o)
+	if deferred, ok := errors.AsType[*unitrun.DeferError](err); ok {
+		j.output.Reset() // it stays in the log
+		j.warn(deferred.Error())
+		return p.deferStack(j, pending.Keys())
+	}
 	if err != nil && planned.Plan == nil && ctx.Err() == nil && pending.Defers(tofu.Errors(j.output.String())) {
 		j.output.Reset() // the tool's advice to use -target does not apply; it stays in the log
 		j.warn("deferred because for_each or count uses an unknown value; " + pending.Explain())
@@ -146,6 +154,7 @@ func (p *planner) deferredInputs(j *Job, reading scan.Reading) (upstream []strin
 	dependencies := p.stacks.Dependencies(j.Key)
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	upstream = slices.DeleteFunc(unitUpstreams(j), func(key string) bool { return !p.deferred[key] })
 	for _, r := range reading.Reads {
 		for _, state := range r.States {
 			if owner, ok := p.owners[state]; ok && p.deferred[owner.String()] && slices.Contains(dependencies, owner) {
@@ -160,6 +169,9 @@ func (p *planner) deferredInputs(j *Job, reading scan.Reading) (upstream []strin
 // stateReads returns the tool's directory, relative to the root, and the states that the
 // configuration there reads.
 func (p *planner) stateReads(ctx context.Context, j *Job) (dir string, reading scan.Reading, err error) {
+	if j.Stack.IsUnit() {
+		return "", p.scannedReads(j.Key), nil
+	}
 	if p.provider == nil && !j.Stack.Specified() || j.Stack.ResolveTool(ctx) != nil { // Plan reports the error
 		return "", reading, nil
 	}
@@ -201,12 +213,14 @@ func (p *planner) pendingInputs(j *Job, reading scan.Reading) preview.Pending {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	pending, dependencies := p.pending.ReadBy(reading), p.stacks.Dependencies(j.Key)
+	upstreams := unitUpstreams(j)
+	maps.Copy(pending, p.pending.Of(upstreams))
 	// Any other stack has been planned by now only by chance.
 	maps.DeleteFunc(pending, func(key string, _ preview.PendingStack) bool {
 		return !slices.ContainsFunc(dependencies, func(k stack.Key) bool { return k.String() == key })
 	})
 	for _, e := range p.stacks.Shape().Edges {
-		if _, read := pending[e.To]; e.From == j.Key.String() && (e.Kind == api.DependsOn || e.Probable) && p.changed[e.To] && !read {
+		if _, read := pending[e.To]; e.From == j.Key.String() && (e.Kind == api.DependsOn || e.Probable) && p.changed[e.To] && !read && !slices.Contains(upstreams, e.To) {
 			j.Warnings = append(j.Warnings, e.To+" changes and is applied first; this plan does not preview the effect")
 		}
 	}
@@ -220,6 +234,12 @@ func (p *planner) overlay(j *Job, m preview.Mirroring) func(string) (*runner.Ove
 		environ, err := p.provider.Environ(tool.Name, tool.Getenv)
 		if err != nil {
 			return nil, err
+		}
+		if j.Stack.IsUnit() {
+			if m.Path, m.Reading, err = j.Stack.UnitReads(); err != nil {
+				return nil, err
+			}
+			m.Inputs = j.Stack.UnknownInputs()
 		}
 		m.Root, m.Into, m.Tool, m.DataDir = j.Config.Root, into, tool.Name, j.Stack.Session.DataDir()
 		dir, warnings, err := preview.Mirror(m)

@@ -12,6 +12,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/unitrun"
 )
 
 // Of what a module gets, override is the name of the file that says what is read, and
@@ -35,6 +36,7 @@ type Mirroring struct {
 	DataDir   string // absolute: that of the stack, initialised; the tool must be told of it as TF_DATA_DIR
 	Reading   scan.Reading
 	Upstreams Upstreams
+	Inputs    map[string]unitrun.UnknownInput // of a Terragrunt unit
 }
 
 // Mirror makes a tree of links that looks like the root, in which the stack reads
@@ -77,7 +79,8 @@ func Mirror(m Mirroring) (dir string, warnings []string, err error) {
 			return "", nil, err
 		}
 	}
-	return filepath.Join(m.Into, filepath.FromSlash(m.Path)), append(warnings, fetched...), nil
+	dir = b.at(m.Path)
+	return dir, append(warnings, fetched...), m.rewriteInputs(dir)
 }
 
 func failed(err error) error {

@@ -41,7 +41,7 @@ const local = "assizepreview"
 // numbers keep their digits. What may differ from a real plan is whether a provider
 // without configuration is noted once for the root or once for a module.
 func Native(planJSON []byte) ([]byte, error) {
-	decoder := json.NewDecoder(bytes.NewReader(planJSON))
+	decoder := json.NewDecoder(bytes.NewReader(bytes.ReplaceAll(planJSON, []byte("local."+inputPrefix), []byte("var."))))
 	decoder.UseNumber()
 	var doc map[string]any
 	err := decoder.Decode(&doc)
@@ -49,6 +49,7 @@ func Native(planJSON []byte) ([]byte, error) {
 		return nil, problem.New(api.Invalid, "the tool's preview output is not a JSON object")
 	}
 	plan := object(doc)
+	restoreInputs(plan)
 	if changes := plan.list("resource_changes"); changes != nil {
 		plan["resource_changes"] = slices.DeleteFunc(changes, isOurs)
 	}

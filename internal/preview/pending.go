@@ -28,7 +28,7 @@ type PendingStack struct {
 // stack's first state.
 func (p Pending) Add(s stack.Stack, planned *plan.Plan, prior api.State) {
 	changed := slices.ContainsFunc(planned.Outputs, func(o plan.Output) bool { return o.Action != plan.NoOp })
-	if s.State != (stack.State{}) && (changed || prior.Lineage == "") {
+	if (s.State != (stack.State{}) || s.Unit != "") && (changed || prior.Lineage == "") {
 		p[s.Key.String()] = PendingStack{s.State, planned.OutputsAfter()}
 	}
 }
@@ -43,7 +43,7 @@ func (p Pending) ReadBy(reading scan.Reading) Pending {
 	}
 	out := Pending{}
 	for key, s := range p {
-		if read[s.State] {
+		if read[s.State] && s.State != (stack.State{}) {
 			out[key] = s
 		}
 	}
@@ -59,6 +59,7 @@ func (p Pending) Upstreams() Upstreams {
 	for _, s := range p {
 		out[s.State] = s.Outputs
 	}
+	delete(out, stack.State{}) // of units whose state is not known
 	return out
 }
 

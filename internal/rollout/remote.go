@@ -64,9 +64,10 @@ type Member struct {
 	// From the commit.
 	Tool     api.Tool       `json:"tool"`
 	State    stack.State    `json:"state"`
-	Upstream []run.Upstream `json:"upstream"` // affected or not
-	Reads    []string       `json:"reads"`    // keys of the stacks whose state it reads
-	PerMode  []string       `json:"per_mode"` // variables that may differ between plan and apply
+	Upstream []run.Upstream `json:"upstream"`       // affected or not
+	Unit     string         `json:"unit,omitempty"` // see [stack.Stack.Unit]
+	Reads    []string       `json:"reads"`          // keys of the stacks whose state it reads
+	PerMode  []string       `json:"per_mode"`       // variables that may differ between plan and apply
 
 	NewOptions   bool `json:"new_options,omitempty"`   // the change edits its plan options, and more than those
 	CommitsState bool `json:"commits_state,omitempty"` // the change adds or edits its local state file

@@ -101,6 +101,7 @@ func (s *Stack) Apply(ctx context.Context, v *Saved, d gate.Decision) (*api.Stat
 	session.Relay = s.log.relay()
 	note := s.annotateDiagnostics(&session)
 	err = note(session.Apply(ctx, v.copy))
+	defer s.FinishUnit(ctx, err) // last, because a hook may close the way to the state
 	if err != nil && ctx.Err() != nil {
 		if id := cloudRunID(v.copy); id != "" {
 			v.detached = true

@@ -63,6 +63,9 @@ func (s *Stack) initFingerprint(flags []string) (string, error) {
 		return strings.HasPrefix(name, "TF_") && !strings.HasPrefix(name, rootmodule.EnvPrefix) && !strings.HasPrefix(name, "TF_CLI_ARGS")
 	})
 	inputs.Mode, inputs.Values = "", nil
+	if s.unit != nil { // Terragrunt names the variable files only after init
+		inputs.Variables = hashValue(tool.Variables())
+	}
 	return hashValue(s.Session.Dir, options, env, inputs, contents, modules, installed, exists(data)), nil
 }
 

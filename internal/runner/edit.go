@@ -11,12 +11,19 @@ import (
 
 // State reads the current state, in a directory that is ready for the tool.
 func (s *Stack) State(ctx context.Context) (*document.State, error) {
+	defer s.StopUnit()
+	if err := s.StartUnit(ctx, []string{"state", "pull"}); err != nil {
+		return nil, err
+	}
 	if err := s.SetVariables(); err != nil {
 		return nil, err
 	}
 	s.maskSecrets()
 	s.forgetInit() // the state may need providers that the configuration does not
 	if err := s.initialise(ctx, false); err != nil {
+		return nil, err
+	}
+	if err := s.ContinueUnit(); err != nil { // a hook may select the workspace
 		return nil, err
 	}
 	return s.readState(ctx)
@@ -71,13 +78,15 @@ func (s *Stack) Forget(addresses ...string) Edit {
 // kept out of the tool's output.
 func (s *Stack) Import(address, id string) Edit {
 	return func(ctx context.Context) error {
-		if err := s.collectVariables(); err != nil {
-			return err
-		}
-		session := s.Session
-		session.Secrets = redact.New(append(s.Secrets(), id))
-		note := s.annotateDiagnostics(&session)
-		return note(session.Import(ctx, address, id))
+		return s.importIntoUnit(ctx, func() error {
+			if err := s.collectVariables(); err != nil {
+				return err
+			}
+			session := s.Session
+			session.Secrets = redact.New(append(s.Secrets(), id))
+			note := s.annotateDiagnostics(&session)
+			return note(session.Import(ctx, address, id))
+		})
 	}
 }
 

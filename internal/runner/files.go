@@ -21,6 +21,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo/git"
 	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/repo/terragrunt"
 )
 
 // maxInputFiles limits the files that one plan can be bound to.
@@ -99,7 +100,7 @@ func (s *Stack) fileInputs(p *Planned) ([]scan.FileInput, error) {
 		}
 	}
 	for i, in := range inputs {
-		if in.Guessed && in.Path == realPath(s.Session.Dir) { // a specification's files are not where the tool runs
+		if in.Guessed && s.unit == nil && in.Path == realPath(s.Session.Dir) { // a specification's files are not where the tool runs
 			inputs[i].Path = realPath(s.Dir())
 		}
 	}
@@ -111,7 +112,7 @@ func (s *Stack) fileInputs(p *Planned) ([]scan.FileInput, error) {
 func candidateFiles(in scan.FileInput, started time.Time) ([]string, error) {
 	tracked, inGit := gitFiles(in.Path, "--cached", "--recurse-submodules")
 	names, _ := gitFiles(in.Path, "--others", "--exclude-standard")
-	if !inGit {
+	if !inGit || strings.Contains(in.Path, terragrunt.CacheDir) {
 		var err error
 		if names, err = globFiles(in.Path, in.Pattern); err != nil {
 			return nil, err
@@ -203,13 +204,13 @@ func (f sourceFS) ReadDir(name string) ([]fs.DirEntry, error) {
 func (f sourceFS) Stat(name string) (fs.FileInfo, error) { return fs.Stat(f.FS, name) }
 
 func isWorkingDir(name string) bool {
-	return name == ".git" || name == ".terraform" || name == dirName || name == "__pycache__"
+	return name == ".git" || name == ".terraform" || name == dirName || name == "__pycache__" || name == terragrunt.CacheDir
 }
 
 // isWorkingFile reports whether a file below dir is written by Git, the tool or Assize.
 func isWorkingFile(dir, name string) bool {
 	if slices.ContainsFunc(strings.Split(name, "/"), isWorkingDir) ||
-		doublestar.MatchUnvalidated("{*.tfstate,*.tfstate.*,*.warrant.json,"+lockFileName+"}", path.Base(name)) {
+		doublestar.MatchUnvalidated("{*.tfstate,*.tfstate.*,*.warrant.json,.terragrunt-*,"+lockFileName+"}", path.Base(name)) {
 		return true
 	}
 	_, err := os.Lstat(filepath.Join(dir, strings.TrimSuffix(name, ".override.json")+".warrant.json"))
@@ -229,6 +230,10 @@ func modifiedSince(file string, t time.Time) bool {
 
 // portable names a file so that the name holds in another checkout.
 func (s *Stack) portable(file string) string {
+	if root := s.copyRoot(); root != "" && within(root, file) {
+		rel, _ := filepath.Rel(root, file)
+		return path.Join(terragrunt.CacheDir, filepath.ToSlash(rel))
+	}
 	if rel, err := filepath.Rel(realPath(s.Dir()), file); err == nil && within(s.checkout(), file) {
 		file = rel
 	}
@@ -239,6 +244,9 @@ func (s *Stack) portable(file string) string {
 func (s *Stack) inputPath(name string) string {
 	if filepath.IsAbs(name) {
 		return name
+	}
+	if rest, ok := strings.CutPrefix(name+"/", terragrunt.CacheDir+"/"); ok && s.entered() {
+		return filepath.Join(s.copyRoot(), rest)
 	}
 	return filepath.Join(realPath(s.Dir()), name)
 }

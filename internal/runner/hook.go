@@ -59,7 +59,11 @@ func (s *Stack) Hook(ctx context.Context, name string, h HookRun) error {
 	}
 	env = append(env, "ASSIZE_PLAN_JSON="+shown, "ASSIZE_PLAN_FILE="+planned)
 	s.step("running the hook " + name)
-	return s.Session.Hook(ctx, name, script, env)
+	session := s.Session
+	if s.unit != nil {
+		session.Dir = s.unit.dir
+	}
+	return session.Hook(ctx, name, script, env)
 }
 
 // hookScript is the hook's program, "" where there is none. A link may lead to

@@ -80,6 +80,9 @@ func (s *Stack) runInit(ctx context.Context, session tofu.Session, flags []strin
 	if err == nil {
 		err = s.lasting()
 	}
+	if err == nil {
+		err = s.refuseCachedState()
+	}
 	return note(err)
 }
 

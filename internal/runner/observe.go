@@ -53,6 +53,8 @@ func (s *Stack) initialiseForPlan(ctx context.Context) (warnings []string, err e
 func (s *Stack) observeForPlan(ctx context.Context, b api.Binding, verified *api.Binding) (api.Binding, error) {
 	if verified != nil {
 		b.Salt = verified.Salt
+	}
+	if verified != nil && s.unit == nil { // the hooks of a unit have run since
 		now, err := s.HashInputs(b)
 		now.Tool.Version, now.State, now.StateDigest, now.Commit = verified.Tool.Version, verified.State, verified.StateDigest, Commit(s.Dir())
 		return now, err
@@ -103,6 +105,9 @@ func (s *Stack) HashInputs(b api.Binding) (api.Binding, error) {
 		return api.Binding{}, err
 	}
 	if now.Variables, now.Values, err = s.hashVariables(b); err != nil {
+		return api.Binding{}, err
+	}
+	if now.Unit, err = s.hashUnit(b); err != nil {
 		return api.Binding{}, err
 	}
 	if now.Backend, err = s.backend(b); err != nil {

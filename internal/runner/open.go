@@ -43,7 +43,7 @@ func Open(o Setup) (*Stack, error) {
 	s.Session.Defaults, s.Session.Options = defaultOptions(e, o.Mode), o.Options
 	s.process, s.ownSecrets = tofu.StripSecrets(o.Environ)
 	s.Session.Dir = filepath.Join(o.Root, filepath.FromSlash(e.Path))
-	if info, err := os.Stat(s.Session.Dir); err != nil || !info.IsDir() {
+	if info, err := os.Stat(s.Session.Dir); !s.detectUnit() && (err != nil || !info.IsDir()) {
 		return nil, problem.New(api.NotFound, "the stack %s has no directory %s", s.key(), s.Session.Dir)
 	}
 	if err := s.place(); err != nil {
@@ -105,6 +105,9 @@ func (s *Stack) environ(mode settings.Mode) []string {
 	if name := s.selects(); name != "" {
 		env = append(env, workspaceVariable+"="+name)
 	}
+	if s.unit != nil {
+		env = append(env, s.unit.env...)
+	}
 	return env
 }
 
@@ -124,7 +127,7 @@ func (s *Stack) asPlanned(b api.Binding) tofu.Tool {
 // variables, env settings of every mode, backend settings and -var options with
 // secret-like names (docs/warrant.md#secrets).
 func (s *Stack) Secrets() []string {
-	values := slices.AppendSeq(slices.Clone(s.ownSecrets), maps.Values(s.Session.Tool.Matching(holdsSecret)))
+	values := slices.AppendSeq(slices.Concat(s.ownSecrets, s.unitSecrets()), maps.Values(s.Session.Tool.Matching(holdsSecret)))
 	for name, v := range s.settings.Env {
 		for _, value := range []*string{v.Plan, v.Apply, v.Drift} {
 			if value != nil && holdsSecret(name) {

@@ -81,6 +81,9 @@ func (s *Stack) makePrivateDir() (string, error) {
 	if s.privateDir != "" {
 		return s.privateDir, nil
 	}
+	if s.unit != nil {
+		_ = os.MkdirAll(s.unit.dir, 0o755) // it may not be generated yet; Private reports a failure
+	}
 	return Private(s.Dir())
 }
 

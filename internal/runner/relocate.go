@@ -102,7 +102,7 @@ func (s *Stack) FollowPrivate() {
 // listings returns the directories that the configuration lists, as far as they are known
 // before it is planned.
 func (s *Stack) listings() []scan.FileInput {
-	if s.Specified() {
+	if s.Specified() || s.unit != nil { // the tool works in another directory
 		return nil
 	}
 	if s.Session.Variables == nil {

@@ -30,7 +30,7 @@ func (s *Stack) Configure(ctx context.Context, given plan.Flags, speculative boo
 	if err := cmp.Or(err, s.SetVariables(base...)); err != nil {
 		return flags, err
 	}
-	if s.upgrade = slices.Contains(flags.Options, "-upgrade"); speculative {
+	if s.upgrade = slices.Contains(flags.Options, "-upgrade") && s.unit == nil; speculative {
 		return flags, nil
 	}
 	_, errVariables := s.CheckApplyVariables()
@@ -86,7 +86,7 @@ func (s *Stack) TakeRemote(ctx context.Context, p RemotePlan) (*Saved, error) {
 
 func (s *Stack) readRemote(ctx context.Context, v *Saved) error {
 	reads, err := plan.StateReads(v.remote.Document)
-	if err != nil || len(reads)+len(s.settings.Env) == 0 {
+	if err != nil || len(reads)+len(s.settings.Env) == 0 && s.unit == nil {
 		return err
 	}
 	if v.binding.Outputs, err = s.hashOutputs(reads, v.binding.Salt); err != nil {

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rootmodule"
@@ -36,6 +37,9 @@ type Stack struct {
 
 	Revision *Revision // for hooks; nil asks the checkout
 
+	Remote RemoteUnit
+
+	unit      *unit                 // nil unless the stack is a Terragrunt unit
 	specified string                // its own directory, where that holds a specification; then the tool works in another one
 	refresh   spec.Refresh          // of a specification: when its state is refreshed
 	places    map[string]spec.Place // of a specification: where things are, by the tool's addresses
@@ -76,6 +80,8 @@ type Options struct {
 	// conditional: it shows what will be planned once something else has been
 	// applied, and is never applied itself.
 	Overlay func(into string) (*Overlay, error)
+	// Upstream has, for the preview of a unit, the planned outputs by stack key.
+	Upstream map[string]map[string]plan.Output
 }
 
 // An Overlay is a mirror of the stack's directory.
@@ -106,6 +112,9 @@ type Planned struct {
 	private *private
 }
 
+// File returns the plan file in the private directory.
+func (p *Planned) File() string { return p.file }
+
 // Close removes the plan from the private directory.
 func (p *Planned) Close() {
 	if p.private != nil {
@@ -117,9 +126,6 @@ func (p *Planned) Close() {
 // it and again afterwards: a plan of a moving target is refused, because no
 // digest would be that of what the tool has read (docs/warrant.md#bound-inputs).
 func (s *Stack) Plan(ctx context.Context, o Options) (_ *Planned, err error) {
-	if err := s.refuseErrored(); err != nil {
-		return nil, err
-	}
 	missing, err := s.checkFetched(ctx)
 	if err != nil {
 		return nil, err
@@ -188,7 +194,15 @@ func (s *Stack) runPlan(ctx context.Context, at stage, p *Planned) (err error) {
 	note := s.annotateDiagnostics(&at.session)
 	output := s.watchCloudRun(&at.session)
 	if p.Changes, err = at.session.Plan(ctx, p.file, at.args); err != nil {
+		if !p.Conditional { // a preview may only be deferred
+			s.FinishUnit(ctx, err)
+		}
 		return note(err)
+	}
+	if p.Warnings = append(p.Warnings, s.UnitWarnings()...); p.Changes {
+		if err := s.CheckMocks(); err != nil {
+			return err
+		}
 	}
 	if err := os.Chmod(p.file, 0o600); err != nil {
 		return problem.New(api.Internal, "%s saved no plan: %w", s.Session.Tool.Name, err)
@@ -205,8 +219,14 @@ func (s *Stack) runPlan(ctx context.Context, at stage, p *Planned) (err error) {
 	return s.checkCloudTool(p.file, output.String(), p.Binding.Workspace)
 }
 
-// configure sets the variables of a plan and returns all its flags.
+// configure enters the working directory, sets the variables of a plan and returns all its flags.
 func (s *Stack) configure(ctx context.Context, o Options) (flags plan.Flags, err error) {
+	if err := s.enterUnit(ctx, o); err != nil {
+		return flags, err
+	}
+	if err := s.refuseErrored(); err != nil {
+		return flags, err
+	}
 	switch {
 	case o.Verified != nil:
 		return s.repeatedFlags(o.Flags)
@@ -219,7 +239,7 @@ func (s *Stack) configure(ctx context.Context, o Options) (flags plan.Flags, err
 			err = s.collectVariables()
 		}
 	}
-	if s.upgrade = slices.Contains(flags.Options, "-upgrade"); err == nil && s.mode != settings.Drift {
+	if s.upgrade = slices.Contains(flags.Options, "-upgrade") && s.unit == nil; err == nil && s.mode != settings.Drift {
 		_, err = s.encryptionEnviron(ctx) // refuses a plan that could not be applied
 	}
 	return flags, err
@@ -294,6 +314,9 @@ func (s *Stack) bind(p *Planned, started time.Time) (err error) {
 	if err != nil {
 		return err
 	}
+	if len(gate.CompareUnit(p.Binding.Unit, now.Unit)) > 0 {
+		return changedDuringPlan("the Terragrunt unit")
+	}
 	p.Binding.Inputs, p.Binding.Modules = now.Inputs, now.Modules
 	return cmp.Or(settled(p.Binding, now), s.refuseEditedFiles(p.Binding, started))
 }
@@ -313,7 +336,7 @@ func (s *Stack) decode(raw []byte, flags plan.Flags) (*plan.Plan, error) {
 func (s *Stack) origin(o Options) api.Binding {
 	return api.Binding{
 		Mode: string(s.mode), Salt: rand.Text(), VarFiles: s.VarFiles(), Values: map[string]api.BoundVariable{},
-		Flags: Arguments(o.Flags), Options: o.Flags.Options, Provenance: o.Provenance,
+		Flags: Arguments(o.Flags), Options: o.Flags.Options, Provenance: o.Provenance, Unit: s.unitOrigin(),
 	}
 }
 

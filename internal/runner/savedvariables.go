@@ -189,6 +189,7 @@ func (s *Stack) explainEncrypted(err error) error {
 
 // Defer returns the options with which a stack is planned later.
 func (s *Stack) Defer(given plan.Flags) (d api.DeferredPlan, err error) {
+	s.LeaveUnit()
 	flags, err := s.PlanFlags(given)
 	if err := cmp.Or(err, s.SetVariables()); err != nil {
 		return d, err
@@ -211,6 +212,9 @@ func (s *Stack) Defer(given plan.Flags) (d api.DeferredPlan, err error) {
 func (s *Stack) resumeVariables(d *api.DeferredPlan) error {
 	defer s.maskSecrets()
 	files := union(d.VarFiles, s.settings.VarFiles)
+	for i, file := range files {
+		files[i] = s.varFile(file)
+	}
 	if _, err := s.reuseVarFiles(files); err != nil {
 		return err
 	}

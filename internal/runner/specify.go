@@ -37,7 +37,12 @@ func WorkingDir(dir string) string {
 }
 
 // Dir is the stack's own directory.
-func (s *Stack) Dir() string { return cmp.Or(s.specified, s.Session.Dir) }
+func (s *Stack) Dir() string {
+	if s.unit != nil {
+		return s.unit.dir
+	}
+	return cmp.Or(s.specified, s.Session.Dir)
+}
 
 // Specified reports whether the stack is a specification.
 func (s *Stack) Specified() bool { return s.specified != "" }
@@ -49,7 +54,7 @@ func (s *Stack) specification() spec.Root { return spec.Root{Dir: s.specified, N
 // could read. A directory that holds files of both kinds is refused: one of them would
 // be passed over in silence.
 func (s *Stack) place() error {
-	if !spec.In(s.Session.Dir) {
+	if s.unit != nil || !spec.In(s.Session.Dir) {
 		return nil
 	}
 	if names, err := s.list(".", isConfiguration); err != nil || len(names) > 0 {

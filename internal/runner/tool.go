@@ -50,6 +50,8 @@ func (s *Stack) SelectTool() (selection.Choice, error) {
 	case in.Tool.Value != "":
 	case name == selection.Tofu || name == selection.Terraform:
 		in.Tool = selection.Claim{Value: name, Source: "the saved plan"}
+	case s.unitTool().Value != "":
+		in.Tool = s.unitTool()
 	case s.tool.backend != nil:
 		in.State = *s.tool.backend
 	default:

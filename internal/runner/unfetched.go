@@ -44,7 +44,7 @@ func (s *Stack) checkFetched(ctx context.Context) (u unfetched, err error) {
 	if len(u.Submodules) == 0 {
 		return u, nil
 	}
-	return u, u.checkModules(scan.LocalModules(s.Session.Dir, s.Session.Tool.Name))
+	return u, u.checkModules(append(scan.LocalModules(s.moduleDir(), s.Session.Tool.Name), s.unitModule()...))
 }
 
 func (u unfetched) checkModules(dirs []string) error {

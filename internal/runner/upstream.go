@@ -30,13 +30,14 @@ import (
 // refers to. Outputs that are unknown in a preview are left out.
 func (s *Stack) hashOutputs(reads []plan.StateRead, salt string) (map[string]string, error) {
 	if len(reads) == 0 {
-		return nil, nil
+		return s.unitOutputs(salt), nil
 	}
 	sources, err := s.Sources()
 	if err != nil {
 		return nil, err
 	}
 	index, digests := usage.New(sources), map[string]string{}
+	maps.Copy(digests, s.unitOutputs(salt))
 	for _, r := range reads {
 		used := usedOutputs(index, r)
 		for name, value := range r.Outputs {
@@ -64,7 +65,7 @@ func (s *Stack) VerifyUpstream(ctx context.Context, v *Saved, p *plan.Plan) (map
 	reads, err := plan.StateReads(p.Raw)
 	reads = slices.DeleteFunc(reads, func(r plan.StateRead) bool { return r.Outputs == nil })
 	if err != nil || len(reads) == 0 {
-		return nil, err
+		return s.unitOutputs(planned.Salt), err
 	}
 	s.step("reading upstream outputs")
 	var digests map[string]string

@@ -26,7 +26,7 @@ const varFileOption = "-var-file="
 
 // Module reads the stack's root module.
 func (s *Stack) Module() *rootmodule.Module {
-	return rootmodule.Load(s.Session.Dir, s.Session.Tool.Name)
+	return rootmodule.Load(s.moduleDir(), s.Session.Tool.Name)
 }
 
 // SetVariables gives later commands the variables of a new plan. In rising precedence
@@ -38,8 +38,12 @@ func (s *Stack) SetVariables(base ...string) error {
 func (s *Stack) setVariables(base []string) error {
 	fromEnvironment, err := s.Session.EnvironmentOptions("plan")
 	options := slices.Concat(base, fromEnvironment.Of(tofu.Variables))
+	if s.unit != nil && s.unit.run != nil && s.unit.command[0] == "import" && err == nil {
+		fromEnvironment, err = s.Session.EnvironmentOptions("import")
+		options = append(options, fromEnvironment.Of(tofu.Variables)...)
+	}
 	for _, file := range s.settings.VarFiles {
-		options = append(options, varFileOption+file)
+		options = append(options, varFileOption+s.varFile(file))
 	}
 	s.Session.Variables, s.inherited = append(options, s.Session.Options.Of(tofu.Variables)...), nil
 	return err
@@ -51,9 +55,9 @@ func (s *Stack) checkVarFiles(files []string) error {
 			return problem.New(api.Conflict, "%s: a specification has no variables, so the var file %s cannot be used", s.key(), file).
 				WithHint("remove it from var_files, and set the values in the specification")
 		}
-		if _, err := os.Stat(s.resolve(file)); err != nil {
+		if _, err := os.Stat(s.resolve(s.varFile(file))); err != nil {
 			return problem.New(api.NotFound, "%s: the var file %s does not exist", s.key(), file).
-				WithHint("create it in %s, or take it out of var_files", s.Session.Dir)
+				WithHint("create it in %s, or take it out of var_files", s.Dir())
 		}
 	}
 	return nil
@@ -126,6 +130,10 @@ func (s *Stack) DropUndeclared() (names []string) {
 	if len(assignments) == 0 {
 		return nil
 	}
+	if s.unit != nil && !s.entered() {
+		s.unit.dropUndeclared = true
+		return nil
+	}
 	m := s.Module()
 	for _, assignment := range assignments {
 		name, _, _ := strings.Cut(assignment, "=")
@@ -174,6 +182,9 @@ func (s *Stack) hashVariables(b api.Binding) (digest string, bound map[string]ap
 		if planned, ok := b.Values[name]; ok {
 			bound[name] = planned
 		}
+	}
+	if b.Unit != nil {
+		maps.DeleteFunc(bound, func(name string, _ api.BoundVariable) bool { return slices.Contains(b.Unit.Unknown, name) })
 	}
 	for name, v := range bound {
 		if v.Digest != "" {

@@ -16,6 +16,9 @@ import (
 func (s *Stack) Verify(ctx context.Context, planned api.Binding, planDigest string, from api.Provenance) (api.Binding, error) {
 	query := planned
 	query.Plan, query.Document, query.Provenance = planDigest, "", from
+	if err := s.runHooksFirst(ctx, planned, query); err != nil {
+		return api.Binding{}, err
+	}
 	now, err := s.HashInputs(query)
 	if err != nil {
 		return now, err
@@ -48,13 +51,16 @@ func (s *Stack) Recheck(planned, observed api.Binding) error {
 	return run.Refuse(gate.Compare(planned, now))
 }
 
-// PreApply runs the pre-apply hook, and refuses the plan if an input changed meanwhile.
+// PreApply runs the pre-apply hook and those of a unit, and refuses the plan if an input changed meanwhile.
 func (s *Stack) PreApply(ctx context.Context, v *Saved, p *plan.Plan, d gate.Decision) error {
 	if err := run.Authorize(d, v.Digest); err != nil {
 		return err
 	}
 	w := d.Warrant()
 	if err := s.Hook(ctx, "pre-apply", HookRun{RunID: w.Run, PlanJSON: p.Raw, PlanFile: v.copy}); err != nil {
+		return err
+	}
+	if err := s.ContinueUnit(); err != nil {
 		return err
 	}
 	if v.remote != nil {

@@ -20,6 +20,11 @@ const lockTick = 20 * time.Millisecond
 // then the error has [ErrInterrupted]. The lock ends with the process, however
 // that ends.
 func Lock(ctx context.Context, path string) (unlock func(), err error) {
+	return LockAs(ctx, path, filelock.Exclusive)
+}
+
+// LockAs is [Lock] with a choice of mode.
+func LockAs(ctx context.Context, path string, mode filelock.Mode) (unlock func(), err error) {
 	f, err := filelock.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		f, err = os.OpenFile(path, os.O_CREATE|os.O_RDONLY, 0o600)
@@ -28,7 +33,7 @@ func Lock(ctx context.Context, path string) (unlock func(), err error) {
 		return nil, err
 	}
 	for {
-		err := filelock.TryLock(f, filelock.Exclusive)
+		err := filelock.TryLock(f, mode)
 		if err == nil {
 			return func() { _ = f.Close() }, nil
 		}

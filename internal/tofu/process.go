@@ -43,8 +43,9 @@ type call struct {
 	quick    bool          // holds nothing that killing it could lose
 	started  func(pid int) // may be nil
 
-	script string   // a program to be run instead of the tool; args say what it is
-	env    []string // all of a script's environment, or additions to the tool's
+	script   string   // a program to be run instead of the tool; args say what it is
+	operands []string // of the script
+	env      []string // all of a script's environment, or additions to the tool's
 }
 
 // capture runs a command whose output is for the program alone: it may hold
@@ -121,6 +122,7 @@ func (s *Session) command(c call) *exec.Cmd {
 	cmd := exec.Command(s.Tool.Path, c.args...)
 	if c.script != "" {
 		cmd = scriptCommand(c.script)
+		cmd.Args = append(cmd.Args, c.operands...)
 	}
 	cmd.Dir, cmd.Env = s.Dir, s.environ(c)
 	cmd.Stdout, cmd.Stderr = c.unbreakableStreams()

@@ -161,7 +161,7 @@ func (s *Store) Install(ctx context.Context, pin Pin) (string, error) {
 }
 
 func (p Pin) valid() bool {
-	return checkName(p.Name) == nil && selection.IsExact(p.Version) && validDigest().MatchString(p.Digest)
+	return (checkName(p.Name) == nil || p.Name == terragruntName) && selection.IsExact(p.Version) && validDigest().MatchString(p.Digest)
 }
 
 // lock keeps concurrent runs from copying the same tool.

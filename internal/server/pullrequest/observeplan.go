@@ -60,7 +60,7 @@ func (p *pass) observePlan(ctx context.Context, m *rollout.Member, x *postgres.R
 	if x.OwnBackend() && slices.ContainsFunc(planned.Changes, func(c plan.Change) bool { return c.Before != nil }) {
 		prior.Lineage = "external"
 	}
-	pending.Add(stack.Stack{State: m.State}, planned.Plan, prior)
+	pending.Add(stack.Stack{State: m.State, Unit: m.Unit}, planned.Plan, prior)
 	m.NewOutputs = len(pending) > 0
 	if !m.Replanned && !m.WasDeferred {
 		return nil

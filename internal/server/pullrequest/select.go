@@ -207,7 +207,7 @@ func (r *selector) addMembers(keys []stack.Key) {
 	for wave, inWave := range stack.Waves(g, keys) {
 		for _, k := range inWave {
 			s, _ := g.Stack(k)
-			m := &rollout.Member{State: s.State, RolloutStack: v1.RolloutStack{
+			m := &rollout.Member{State: s.State, Unit: s.Unit, RolloutStack: v1.RolloutStack{
 				Key: k.String(), Wave: wave, Status: v1.StackPending, After: r.nearest(edges, k.String())}}
 			r.failUnreadable(m, k, rollout.ReportBytes(len(keys)))
 			if !m.Unreadable {
@@ -219,9 +219,13 @@ func (r *selector) addMembers(keys []stack.Key) {
 			m.Reasons = slices.DeleteFunc(api.Reasons(), func(reason api.Reason) bool {
 				return !slices.ContainsFunc(r.via[m.Key], func(v api.Via) bool { return v.Reason == reason })
 			})
+			upstreamUnits := unitDependencies(g, s)
 			for key, state := range states {
 				reads := state != stack.State{} && slices.Contains(s.Reads, state)
 				depends := slices.ContainsFunc(edges[m.Key], func(e api.Edge) bool { return e.To == key })
+				if upstreamUnits[key] {
+					reads, depends = true, true
+				}
 				if key != m.Key && (reads || depends) {
 					r.out.Upstream[m.Key] = append(r.out.Upstream[m.Key], keyedState{key, state})
 				}
@@ -232,6 +236,20 @@ func (r *selector) addMembers(keys []stack.Key) {
 			r.out.Members = append(r.out.Members, m)
 		}
 	}
+}
+
+// unitDependencies returns the units whose outputs Terragrunt may read for a stack. It can
+// evaluate an upstream in order to read it, so indirect ones count.
+func unitDependencies(g stack.Graph, s stack.Stack) map[string]bool {
+	if s.Unit == "" {
+		return nil
+	}
+	keys := map[string]bool{}
+	for _, k := range g.Dependencies(s.Key) {
+		other, _ := g.Stack(k)
+		keys[k.String()] = other.Unit != ""
+	}
+	return keys
 }
 
 // describeMove records the other key whose state a stack takes over.

@@ -1,0 +1,76 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/assize-iac/assize/internal/guidetest"
+	"github.com/assize-iac/assize/internal/moto"
+	"github.com/assize-iac/assize/internal/server/daemon/daemontest"
+	"github.com/assize-iac/assize/internal/server/postgres/postgrestest"
+)
+
+// TestTerragrunt covers what plain Terragrunt does differently: mocks, stale plans and exit codes.
+func TestTerragrunt(t *testing.T) { runScripts(t, "terragrunt", tofu) }
+
+// TestAdoptTerragrunt follows the guide with examples/terragrunt, the AWS provider and Gitea.
+func TestAdoptTerragrunt(t *testing.T) {
+	t.Parallel()
+	j := newGuideJourney(t)
+	cloud, err := moto.Start(installed(t, "../.bin/e2e/moto"))
+	j.check(err)
+	t.Cleanup(cloud.Stop)
+	j.check(cloud.CreateBucket("assize-example-state"))
+	g := j.connectTerragruntExample(cloud)
+
+	page := j.read("../docs/guides/adopt-terragrunt.md")
+	before, after, _ := strings.Cut(page, "Open a pull request from")
+	j.followGuide(before)
+	g.Open("author", "larger")
+	j.expect(j.conversation, "Ready to apply 2 stacks", "live/app", "10.30.16.0/20", "known after apply")
+	g.Comment(1, "author", "assize apply")
+	j.expectCheck(strings.TrimSpace(j.run("/usr/bin/env", "git", "-C", "estate", "rev-parse", "HEAD")), "assize/apply", "success")
+	j.followGuide(after)
+
+	state, err := cloud.Object("assize-example-state", "live/app.tfstate")
+	if text := state + j.conversation(); err != nil || !strings.Contains(state, "10.30.16.0/20") || strings.Contains(text, "vpc-mock") || strings.Contains(text, "192.0.2.") {
+		t.Errorf("the state and the comments are %s, %v", text, err)
+	}
+}
+
+// connectTerragruntExample sets up the guide's prerequisites, with the example's clone in estate.
+func (j *journey) connectTerragruntExample(cloud *moto.Server) *giteaServer {
+	providers, forgeAddress := installed(j.t, "../.bin/e2e/providers"), j.freeAddress()
+	j.check(os.Symlink(installed(j.t, terragruntProgram), filepath.Join(j.dir, "bin", "terragrunt")))
+	j.t.Cleanup(func() { j.check(daemontest.DeleteSandboxes(filepath.Dir(j.ca))) })
+	j.setenv("DATABASE_URL="+postgrestest.URL(j.t), "ASSIZE_ARTIFACTS="+j.t.TempDir(), "ASSIZE_ARTIFACT_KEY="+j.run(*assize, "server", "keygen"))
+	j.start(*assize, "server", "--data", filepath.Dir(j.ca), "--listen", j.host, "--tool-mirror", "https://"+j.host, "--provider-mirror", providers,
+		"--allow-network", forgeAddress+","+strings.TrimPrefix(cloud.URL(), "http://"))
+	j.awaitListener(j.host)
+	g := startGitea(j.deployment, forgeAddress, j.ca)
+	j.repo = g
+	j.setenv(moto.Env(cloud.URL())...)
+	j.setenv("ASSIZE_SERVER_URL=https://"+j.host, "ASSIZE_API_KEY="+strings.TrimSpace(j.read(filepath.Join(filepath.Dir(j.ca), "admin-token"))), "ASSIZE_CA="+j.ca,
+		"TF_CLI_CONFIG_FILE="+filepath.Join(providers, "tofurc"), "CHECKPOINT_DISABLE=1", "GOGC=400")
+
+	j.write(".gitconfig", "[user]\nname = author\nemail = author@example.test\n")
+	j.check(os.CopyFS(filepath.Join(j.dir, "estate"), os.DirFS("../examples/terragrunt")))
+	j.run("/bin/bash", "-ec", `cd estate; git init -qb main; git add -A; git commit -qm Add; git remote add origin "$0"; git push -q origin main; pwd >../cwd`, g.remote("author"))
+	j.run(*assize, "forge", "add", "gitea", "--url", g.url, "--token-file", j.write("token", g.botToken+"\n"))
+	j.run(*assize, "repo", "connect", estateName)
+	j.run(*assize, "variable", "set", "--repository", estateName, "--env", "--file", j.write("aws.env", strings.Join(moto.Env(cloud.URL()), "\n")+"\nGOGC=400\n"))
+	return g
+}
+
+func (j *journey) followGuide(text string) {
+	j.t.Helper()
+	for _, s := range guidetest.Steps(text) {
+		if out := j.run("/bin/bash", "-c", s.Script(filepath.Join(j.dir, "cwd"))); !guidetest.Matches(s.Shown, strings.Split(out, "\n")) {
+			j.t.Errorf("$ %s\nprints\n%s\nand the guide shows\n%s", s.Command, out, strings.Join(s.Shown, "\n"))
+		}
+	}
+}

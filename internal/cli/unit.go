@@ -1,0 +1,44 @@
+package cli
+
+import (
+	"io/fs"
+	"os"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/repo/scan"
+)
+
+// hasUnitFile reports whether dir has a Terragrunt configuration.
+func hasUnitFile(dir string) bool {
+	entries, _ := os.ReadDir(dir) // the caller reports an unreadable directory
+	return slices.ContainsFunc(entries, func(e os.DirEntry) bool {
+		return strings.HasPrefix(e.Name(), "terragrunt.hcl") && scan.IsTerragrunt(e.Name())
+	})
+}
+
+// isInnermostUnit reports whether dir is an enabled unit with no other below it. A terragrunt.hcl
+// above others is usually their shared parent, where a command is about all of them.
+func isInnermostUnit(dir string) bool {
+	if !hasUnitFile(dir) {
+		return false
+	}
+	if cfg, err := repo.Settings(dir); err != nil || !cfg.Settings.Terragrunt.Enabled.Value {
+		return false
+	}
+	innermost := true
+	_ = fs.WalkDir(os.DirFS(dir), ".", func(name string, entry fs.DirEntry, err error) error {
+		switch {
+		case err != nil || name == ".":
+		case entry.IsDir() && strings.HasPrefix(entry.Name(), "."):
+			return fs.SkipDir
+		case path.Dir(name) != "." && scan.IsTerragrunt(name):
+			innermost = false
+			return fs.SkipAll
+		}
+		return nil
+	})
+	return innermost
+}

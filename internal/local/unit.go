@@ -1,0 +1,47 @@
+package local
+
+import (
+	"strconv"
+
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// unitUpstreams returns the keys of the units whose outputs a Terragrunt unit reads.
+func unitUpstreams(j *Job) []string {
+	if !j.Stack.IsUnit() {
+		return nil
+	}
+	unit, err := j.Stack.Unit()
+	if err != nil { // the plan reports it
+		return nil
+	}
+	return unit.Upstreams()
+}
+
+// scannedReads returns the states that the graph has for a unit's module. Its blocks can be
+// found only once Terragrunt has made the working directory.
+func (p *planner) scannedReads(k stack.Key) scan.Reading {
+	s, _ := p.stacks.Stack(k)
+	states := map[string]stack.State{}
+	for i, state := range s.Reads {
+		states[strconv.Itoa(i)] = state
+	}
+	return scan.Reading{Reads: []scan.Read{{States: states}}}
+}
+
+// plannedOutputs returns the planned outputs of all that a unit depends on, because Terragrunt
+// may evaluate an upstream in order to read it.
+func (p *planner) plannedOutputs(j *Job) map[string]map[string]plan.Output {
+	if !j.Stack.IsUnit() {
+		return nil
+	}
+	var keys []string
+	for _, k := range p.stacks.Dependencies(j.Key) {
+		keys = append(keys, k.String())
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.pending.Of(keys).ByKey()
+}

@@ -1,0 +1,342 @@
+package runner
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/diagnostic"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/repo/terragrunt"
+	"github.com/assize-iac/assize/internal/rootmodule"
+	"github.com/assize-iac/assize/internal/tofu"
+	"github.com/assize-iac/assize/internal/toolchain"
+	"github.com/assize-iac/assize/internal/toolchain/selection"
+	"github.com/assize-iac/assize/internal/unitrun"
+)
+
+// A Terragrunt unit runs in three steps (docs/terragrunt-runs.md). Terragrunt starts and pauses at
+// init. It continues through the before hooks and pauses at its command. It then runs the after
+// hooks. At each pause the session takes over its directory, environment and arguments. For a stack
+// that is no unit, the steps do nothing.
+
+type unit struct {
+	dir     string // absolute
+	scanned *unitrun.Unit
+	program tofu.Tool // Terragrunt
+
+	run       *unitrun.Run // nil unless Terragrunt is paused
+	command   []string
+	atCommand bool
+	env       []string // what the session has taken over
+	outputs   unitrun.Outputs
+	forecast  *unitrun.Forecast // nil outside a preview
+	planCopy  string            // where extra_arguments ask for the plan file, for a hook
+
+	dropUndeclared bool // once the module is known
+}
+
+// RemoteUnit has the settings that a unit needs in a remote run.
+type RemoteUnit struct {
+	Reserved func(name string) bool // reports a variable that the configuration may not set
+	Environ  []string               // for finding Terragrunt; user code does not get it
+}
+
+// IsUnit reports whether the stack is a Terragrunt unit.
+func (s *Stack) IsUnit() bool { return s.unit != nil }
+
+// detectUnit reports whether the stack is a unit, whose directory may not be generated yet.
+func (s *Stack) detectUnit() bool {
+	if !s.settings.Terragrunt.Enabled || !terragrunt.IsUnit(os.DirFS(s.root), filepath.ToSlash(filepath.Clean(s.settings.Path))) {
+		return false
+	}
+	s.unit = &unit{dir: s.Session.Dir}
+	s.Session.Options = slices.Clone(s.Session.Options)
+	for i, option := range s.Session.Options {
+		if file, ok := strings.CutPrefix(option, varFileOption); ok {
+			s.Session.Options[i] = varFileOption + s.varFile(file)
+		}
+	}
+	return true
+}
+
+// varFile returns the name under which the tool finds a file that the user names from the stack's directory.
+func (s *Stack) varFile(name string) string {
+	if s.unit == nil || filepath.IsAbs(name) {
+		return name
+	}
+	return filepath.Join(s.unit.dir, name)
+}
+
+// Unit returns the scanned unit.
+func (s *Stack) Unit() (*unitrun.Unit, error) {
+	if s.unit.scanned != nil {
+		return s.unit.scanned, nil
+	}
+	env := s.Session.Tool.Matching(func(string) bool { return true })
+	options := terragrunt.Options{Root: s.root, Env: func(name string) (string, bool) {
+		value, set := env[name]
+		return value, set
+	}}
+	if prefix, err := filepath.Rel(s.checkout(), s.root); err == nil && prefix != "." {
+		options.Prefix = filepath.ToSlash(prefix)
+	}
+	scanned, err := unitrun.Load(filepath.ToSlash(filepath.Clean(s.settings.Path)), options)
+	s.unit.scanned = scanned
+	return scanned, err
+}
+
+// entered reports whether the session is in Terragrunt's working directory.
+func (s *Stack) entered() bool { return s.unit != nil && s.Session.Dir != s.unit.dir }
+
+// moduleDir returns the directory of the root module. Before Terragrunt has run, that of a unit is its local source.
+func (s *Stack) moduleDir() string {
+	if s.unit != nil && !s.entered() {
+		if u, err := s.Unit(); err == nil && u.Source.Module != "" {
+			return filepath.Join(s.root, filepath.FromSlash(u.Source.Module))
+		}
+	}
+	return s.Session.Dir
+}
+
+func (s *Stack) findTerragrunt(ctx context.Context) (err error) {
+	if s.unit.program.Path != "" {
+		return nil
+	}
+	local := toolchain.Local{Env: slices.Concat(s.Session.Tool.Environ(), s.Remote.Environ), Dir: s.root, Digests: s.Session.Tool.Digests,
+		Notify: func(text string) { fmt.Fprintln(s.Session.Err, text) }}
+	program, err := local.FindTerragrunt(ctx, s.settings.Terragrunt.Version)
+	if err == nil {
+		s.unit.program = program
+	}
+	return err
+}
+
+// UnitCommand returns the command that Terragrunt is given for a plan with these arguments, or for its apply.
+func UnitCommand(planArguments []string, apply bool) []string {
+	switch destroy := slices.Contains(planArguments, "-destroy"); {
+	case apply && destroy:
+		return []string{"destroy"}
+	case apply:
+		return []string{"apply"}
+	case destroy:
+		return []string{"plan", "-destroy"}
+	}
+	return []string{"plan"}
+}
+
+// StartUnit runs Terragrunt until it calls init, unless it is already paused in that command.
+// The caller initialises the directory, and must call [Stack.StopUnit].
+func (s *Stack) StartUnit(ctx context.Context, command []string) error {
+	u := s.unit
+	if u == nil || u.run != nil && slices.Equal(u.command, command) {
+		return nil
+	}
+	s.LeaveUnit()
+	scanned, err := s.Unit()
+	if err != nil {
+		return err
+	}
+	if scanned.Excluded() && command[0] == "plan" { // Terragrunt itself skips it only in run --all
+		return problem.New(api.Conflict, "%s: this block excludes the unit in the current environment", scanned.Exclusion.Position).
+			WithHint("add %s to stacks.exclude, or change the condition", scanned.Dir)
+	}
+	s.step("running Terragrunt")
+	defer s.Session.Stopwatch.Start(diagnostic.Init)()
+	if err := s.findTerragrunt(ctx); err != nil {
+		return err
+	}
+	if err := os.MkdirAll(u.dir, 0o755); err != nil {
+		return unwritable(u.dir, err)
+	}
+	if s.Session.Release == "" {
+		if s.Session.Release, err = s.Session.Version(ctx); err != nil {
+			return err
+		}
+	}
+	options := unitrun.Options{Program: u.program.Path, Command: command, Version: s.Session.Release, Reserved: s.Remote.Reserved, Print: s.printTerragrunt}
+	if u.forecast != nil {
+		options.Planned = u.forecast.Outputs
+	}
+	if u.run, err = scanned.Start(ctx, s.Session, options); err != nil {
+		return s.explainTerragrunt(err)
+	}
+	u.command = command
+	return s.deferFailure(ctx, s.nextCall())
+}
+
+// deferFailure defers a preview in which a placeholder may have made Terragrunt fail.
+func (s *Stack) deferFailure(ctx context.Context, err error) error {
+	if errors.As(err, new(*unitrun.Failure)) && ctx.Err() == nil && s.unit.forecast != nil && s.unit.forecast.HasPlaceholders() {
+		return &unitrun.DeferError{Reason: "Terragrunt fails while an output is unknown; a literal mock of the output's type may help"}
+	}
+	return err
+}
+
+// ContinueUnit runs the before hooks.
+func (s *Stack) ContinueUnit() error {
+	u := s.unit
+	for u != nil && u.run != nil && !u.atCommand { // Terragrunt may retry from init
+		if err := s.nextCall(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *Stack) nextCall() error {
+	u := s.unit
+	call, err := u.run.Next()
+	s.noteOutputs()
+	if err != nil {
+		return s.explainTerragrunt(err)
+	}
+	rel, err := filepath.Rel(realPath(u.dir), call.Dir)
+	if err != nil {
+		return err
+	}
+	s.Session.Dir, u.atCommand = filepath.Join(u.dir, rel), call.Args[0] != "init"
+	if err := s.adopt(call); err != nil {
+		return err
+	}
+	if s.maskSecrets(); u.dropUndeclared {
+		s.DropUndeclared()
+	}
+	return nil
+}
+
+func (s *Stack) noteOutputs() {
+	s.unit.outputs = s.unit.run.Outputs()
+	s.maskSecrets()
+}
+
+// unitSecrets returns the strings in the sensitive outputs that Terragrunt has read.
+func (s *Stack) unitSecrets() []string {
+	if s.unit == nil {
+		return nil
+	}
+	return rootmodule.Strings(s.unit.outputs.Secrets())
+}
+
+func (s *Stack) printTerragrunt(text []byte) {
+	if s.unit.run != nil {
+		s.noteOutputs()
+	}
+	s.Session.Print(text)
+}
+
+// explainTerragrunt records the end of a failed Terragrunt's output as a diagnostic.
+func (s *Stack) explainTerragrunt(err error) error {
+	failure, ok := errors.AsType[*unitrun.Failure](err)
+	if r := s.Session.Recorder; ok && r != nil && !errors.Is(err, tofu.ErrInterrupted) {
+		r.Report.Diagnostics = append(r.Report.Diagnostics, api.Diagnostic{Severity: api.SeverityError, Step: diagnostic.StepInit,
+			Summary: "Terragrunt failed", Detail: r.Secrets().Text(s.Session.Secrets.Text(failure.Output))})
+	}
+	return err
+}
+
+// FinishPlan runs the after hooks of a successful plan. If one fails, so does the plan: it may be a check.
+func (s *Stack) FinishPlan(planFile string) error {
+	if s.unit == nil || s.unit.run == nil {
+		return nil
+	}
+	defer s.StopUnit()
+	if file := s.unit.planCopy; file != "" {
+		data, err := readRegular(planFile)
+		if err == nil {
+			err = WriteFile(s.resolve(file), data)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return s.explainTerragrunt(s.unit.run.Finish(nil))
+}
+
+// FinishUnit reports the tool's result to Terragrunt, which runs its after and error hooks.
+// Their failure changes no result.
+func (s *Stack) FinishUnit(ctx context.Context, result error) {
+	if s.unit == nil || s.unit.run == nil {
+		return
+	}
+	defer s.StopUnit()
+	if ctx.Err() != nil {
+		return
+	}
+	if err := s.unit.run.Finish(result); err != nil && result == nil {
+		const summary = "A Terragrunt hook failed after the tool had succeeded"
+		fmt.Fprintf(s.Session.Err, "Warning: %s: %v\n", summary, err)
+		if r := s.Session.Recorder; r != nil {
+			r.Report.Diagnostics = append(r.Report.Diagnostics, api.Diagnostic{Severity: api.SeverityWarning, Step: diagnostic.StepApply, Summary: summary, Detail: err.Error()})
+		}
+	}
+}
+
+// StopUnit ends Terragrunt without running another hook. The session stays in its working directory.
+func (s *Stack) StopUnit() {
+	if u := s.unit; u != nil && u.run != nil {
+		u.run.Close()
+		u.run, u.atCommand = nil, false
+	}
+}
+
+// LeaveUnit is [Stack.StopUnit], and gives the session its own directory and environment again.
+func (s *Stack) LeaveUnit() {
+	u := s.unit
+	if u == nil {
+		return
+	}
+	s.StopUnit()
+	s.Session.Tool.Env = slices.DeleteFunc(slices.Clone(s.Session.Tool.Env), func(entry string) bool { return slices.Contains(u.env, entry) })
+	s.Session.Dir, u.env, u.planCopy = u.dir, nil, ""
+}
+
+// refuseCachedState refuses a local state in Terragrunt's cache.
+func (s *Stack) refuseCachedState() error {
+	if s.unit == nil {
+		return nil
+	}
+	kind, config, err := s.recordedBackend()
+	if err != nil || kind != "local" {
+		return err
+	}
+	workspace, err := s.Session.Workspace()
+	setting := "path"
+	if workspace != "default" {
+		setting = "workspace_dir"
+	}
+	file, _ := config[setting].(string)
+	if rel, _ := filepath.Rel(filepath.Join(s.unit.dir, terragrunt.CacheDir), s.resolve(file)); err != nil || !filepath.IsLocal(rel) {
+		return err
+	}
+	return problem.New(api.Conflict, "%s: the state would be stored in %s, which may be removed at any time", s.unit.scanned.Config, terragrunt.CacheDir).
+		WithHint("add a remote_state block, or give the local backend an absolute %s, and move any existing state there", setting)
+}
+
+// unitModule returns the local source of a unit. If that were empty, the generated files alone would be planned.
+func (s *Stack) unitModule() []string {
+	if s.unit == nil {
+		return nil
+	}
+	return []string{s.moduleDir()}
+}
+
+// unitTool returns the tool that plain Terragrunt is told to run, if any.
+func (s *Stack) unitTool() selection.Claim {
+	if s.unit == nil {
+		return selection.Claim{}
+	}
+	claim := selection.Claim{Value: s.Session.Tool.Getenv("TG_TF_PATH"), Source: "TG_TF_PATH"}
+	if u, err := s.Unit(); err == nil && claim.Value == "" {
+		claim = selection.Claim{Value: u.Binary, Source: "terraform_binary"}
+	}
+	if claim.Value = filepath.Base(claim.Value); claim.Value != selection.Tofu && claim.Value != selection.Terraform {
+		return selection.Claim{}
+	}
+	return claim
+}

@@ -1,0 +1,77 @@
+package runner
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/tofu"
+	"github.com/assize-iac/assize/internal/unitrun"
+)
+
+// adopt gives the session the environment and the arguments of Terragrunt's call. The arguments
+// join TF_CLI_ARGS, so they are checked, recorded and bound like the user's own.
+func (s *Stack) adopt(call *unitrun.Call) error {
+	for _, entry := range call.Env {
+		name, value, _ := strings.Cut(entry, "=")
+		switch {
+		case s.Session.Tool.Getenv(name) == value && slices.Contains(s.Session.Tool.Env, entry):
+		case s.Remote.Reserved == nil || !s.Remote.Reserved(name):
+			s.setUnitEnv(entry)
+		}
+	}
+	command, words := call.Args[0], call.Args[1:]
+	switch command {
+	case "destroy":
+		command = "apply"
+	case "state": // of [Stack.State], which takes no options from the unit
+		return nil
+	}
+	options, err := tofu.ParseOptions("the "+command+" command of Terragrunt", s.withoutOutputOptions(words))
+	if err != nil {
+		return err
+	}
+	if command == "apply" { // the saved plan has the others
+		options = slices.Concat(options.Of(tofu.Execution), options.Of(tofu.Display))
+	}
+	if len(options) == 0 {
+		return nil
+	}
+	name := "TF_CLI_ARGS_" + command
+	value := s.Session.Tool.Getenv(name)
+	for _, option := range options {
+		value += " '" + strings.ReplaceAll(option, "'", `'\''`) + "'"
+	}
+	s.setUnitEnv(name + "=" + value)
+	return nil
+}
+
+func (s *Stack) setUnitEnv(entry string) {
+	s.unit.env = append(s.unit.env, entry)
+	s.Session.Tool.Env = append(slices.Clip(s.Session.Tool.Environ()), entry)
+}
+
+// RestoreUnitEnv repeats what the session has taken over, after the caller has reset its environment.
+func (s *Stack) RestoreUnitEnv() {
+	if s.unit != nil {
+		s.Session.Tool.Env = slices.Concat(s.Session.Tool.Environ(), s.unit.env)
+	}
+}
+
+// withoutOutputOptions drops the options about a command's result, which Assize sets itself.
+func (s *Stack) withoutOutputOptions(words []string) (kept []string) {
+	for i := 0; i < len(words); i++ {
+		name, value, hasValue := strings.Cut(words[i], "=")
+		switch strings.Replace(name, "--", "-", 1) {
+		case "-detailed-exitcode":
+		case "-out":
+			if !hasValue && i+1 < len(words) {
+				i++
+				value = words[i]
+			}
+			s.unit.planCopy = value
+		default:
+			kept = append(kept, words[i])
+		}
+	}
+	return kept
+}

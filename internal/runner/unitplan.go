@@ -1,0 +1,155 @@
+package runner
+
+import (
+	"context"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/rootmodule"
+	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/unitrun"
+)
+
+// PreviewUnit makes Terragrunt read planned outputs, by stack key, instead of the current ones.
+func (s *Stack) PreviewUnit(planned map[string]map[string]plan.Output) error {
+	if s.unit == nil || len(planned) == 0 {
+		return nil
+	}
+	u, err := s.Unit()
+	if err == nil {
+		s.unit.forecast, err = u.Forecast(planned)
+	}
+	return err
+}
+
+// enterUnit takes a unit to the point where the tool plans.
+func (s *Stack) enterUnit(ctx context.Context, o Options) error {
+	if s.unit == nil {
+		return nil
+	}
+	flags, err := s.PlanFlags(o.Flags)
+	if err != nil {
+		return err
+	}
+	if err := s.PreviewUnit(o.Upstream); err != nil {
+		return err
+	}
+	if err := s.StartUnit(ctx, UnitCommand(Arguments(flags), false)); err != nil {
+		return err
+	}
+	if o.Verified == nil {
+		if err := s.setVariables(nil); err != nil { // for init
+			return err
+		}
+	}
+	if err := s.InitUnit(ctx); err != nil {
+		return err
+	}
+	return s.ContinueUnit()
+}
+
+// InitUnit refuses mocks, and runs the init at which Terragrunt has paused.
+func (s *Stack) InitUnit(ctx context.Context) error {
+	if !slices.Contains(s.unit.command, "-destroy") {
+		if err := s.CheckMocks(); err != nil {
+			return err
+		}
+	}
+	options, err := s.Session.Effective("init")
+	if err != nil {
+		return err
+	}
+	s.upgrade = options.Enabled("-upgrade", false) // now, because Terragrunt copies the lock file next
+	if err := s.initialise(ctx, false); err != nil {
+		s.FinishUnit(ctx, err)
+		return err
+	}
+	return nil
+}
+
+// CheckMocks returns an error if a mock may have reached a unit's configuration. A destroy plan
+// without changes needs no check: its upstreams may be gone already.
+func (s *Stack) CheckMocks() error {
+	if s.unit == nil {
+		return nil
+	}
+	return s.unit.scanned.CheckMocks(s.unit.outputs, s.settings.Terragrunt.AllowsMock)
+}
+
+// UnitWarnings names the variables through which a plan shows a sensitive output.
+func (s *Stack) UnitWarnings() (warnings []string) {
+	if s.unit == nil {
+		return nil
+	}
+	variables := s.Module().Variables
+	for _, name := range s.unit.scanned.SensitiveInputs(s.unit.outputs) {
+		if v, declared := variables[name]; declared && !v.Sensitive && !v.Ephemeral {
+			warnings = append(warnings, "the input "+name+" gets a sensitive output, which plans show in clear; declare the variable with sensitive = true")
+		}
+	}
+	return warnings
+}
+
+// nullInputsFile is where Terragrunt writes the inputs that are null.
+const nullInputsFile = ".terragrunt-null-vars.auto.tfvars.json"
+
+// UnknownInputs returns the variables of a previewed unit whose values depend on unknown outputs.
+func (s *Stack) UnknownInputs() map[string]unitrun.UnknownInput {
+	if s.unit == nil || s.unit.forecast == nil {
+		return nil
+	}
+	m, env := s.Module(), s.Session.Tool.Variables()
+	values, inputs := m.Resolve(env, s.Session.Variables), map[string]unitrun.UnknownInput{}
+	for name := range m.Variables {
+		text := env[rootmodule.EnvPrefix+name]
+		value, set := values[name]
+		fromUnit := value.File == nullInputsFile ||
+			value.Source == api.FromEnvironment && slices.Contains(s.unit.env, rootmodule.EnvPrefix+name+"="+text)
+		if parts := s.unit.forecast.UnknownParts(name, set); parts != nil && (fromUnit || !set) {
+			inputs[name] = unitrun.UnknownInput{Text: text, Unknown: parts}
+		}
+	}
+	return inputs
+}
+
+// UnitReads returns a unit's working directory, relative to the root, and the states that its module reads.
+func (s *Stack) UnitReads() (dir string, reading scan.Reading, err error) {
+	if dir, err = filepath.Rel(s.root, s.Session.Dir); err != nil {
+		return "", reading, err
+	}
+	e := settings.Effective{Path: filepath.ToSlash(dir), Workspace: s.settings.Workspace, VarFiles: s.VarFiles(), Env: map[string]settings.PerMode{}}
+	unknown := s.UnknownInputs()
+	for name, value := range s.Session.Tool.Variables() {
+		if unknown[strings.TrimPrefix(name, rootmodule.EnvPrefix)].Unknown == nil {
+			e.Env[name] = settings.PerMode{Plan: &value, Apply: &value, Drift: &value}
+		}
+	}
+	reading, err = scan.Reads(os.DirFS(s.root), e, s.Session.Tool.Name)
+	return path.Clean(e.Path), reading, err
+}
+
+// importIntoUnit runs an import between the unit's hooks, and with its variables.
+func (s *Stack) importIntoUnit(ctx context.Context, run func() error) error {
+	if s.unit == nil {
+		return run()
+	}
+	defer s.StopUnit()
+	if err := s.StartUnit(ctx, []string{"import"}); err != nil {
+		return err
+	}
+	if err := s.InitUnit(ctx); err != nil {
+		return err
+	}
+	if err := s.ContinueUnit(); err != nil {
+		return err
+	}
+	err := run()
+	s.FinishUnit(ctx, err)
+	return err
+}

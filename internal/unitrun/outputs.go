@@ -1,0 +1,172 @@
+package unitrun
+
+import (
+	"bytes"
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/repo/terragrunt"
+)
+
+// An Output is an entry of the tool's output -json.
+type Output struct {
+	Sensitive bool `json:"sensitive"`
+	Type      any  `json:"type"`
+	Value     any  `json:"value"`
+
+	unknown any // in a preview, the tree that marks the placeholders in Value
+}
+
+// Outputs holds the outputs that Terragrunt was given, by the upstream's directory and their name.
+type Outputs map[string]map[string]Output
+
+// decodeJSON decodes the first value of a text. Numbers keep their digits.
+func decodeJSON(text []byte, into any) error {
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.UseNumber()
+	return decoder.Decode(into)
+}
+
+// Secrets returns the values of the sensitive outputs, which Terragrunt passes on in clear.
+func (o Outputs) Secrets() (values []any) {
+	for _, outputs := range o {
+		for _, output := range outputs {
+			if output.Sensitive && output.unknown != true {
+				values = append(values, output.Value)
+			}
+		}
+	}
+	return values
+}
+
+// received returns the real outputs that a dependency block is certain to have got.
+func (u *Unit) received(d terragrunt.Dependency, given Outputs) map[string]Output {
+	if d.Enabled == terragrunt.No || d.SkipOutputs == terragrunt.Yes {
+		return nil
+	}
+	mayNotRead := d.Enabled == terragrunt.Maybe || d.SkipOutputs == terragrunt.Maybe
+	shared := slices.ContainsFunc(u.Dependencies, func(other terragrunt.Dependency) bool {
+		return other.Name != "" && other.Name != d.Name && other.Dir == d.Dir
+	})
+	if mayNotRead && (shared || u.readsIndirectly(d.Dir)) { // the outputs may have been read for another block
+		return nil
+	}
+	return given[d.Dir]
+}
+
+// Used returns the known values of the outputs that the unit refers to, by their reference.
+func (u *Unit) Used(given Outputs) map[string]any {
+	used := map[string]any{}
+	for _, ref := range u.Refs() {
+		for name, output := range given[u.dependency(ref.Dependency).Dir] {
+			if (ref.Key == "" || ref.Key == name) && output.unknown == nil {
+				used[reference(ref.Dependency, name)] = output.Value
+			}
+		}
+	}
+	return used
+}
+
+func reference(dependency, output string) string {
+	return "dependency." + dependency + ".outputs." + output
+}
+
+// SensitiveInputs returns the sorted inputs that refer to a sensitive output by its name.
+func (u *Unit) SensitiveInputs(given Outputs) (names []string) {
+	for _, name := range slices.Sorted(maps.Keys(u.Inputs)) {
+		sensitive := func(ref terragrunt.Ref) bool { return given[u.dependency(ref.Dependency).Dir][ref.Key].Sensitive }
+		if slices.ContainsFunc(u.Inputs[name], sensitive) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// CheckMocks returns an error if a mock may have reached the unit's configuration. It follows
+// references instead of searching for values, which a function can hide. allows reports the
+// deliberate constants.
+func (u *Unit) CheckMocks(given Outputs, allows func(dependency, output string) bool) error {
+	for _, ref := range u.Refs() {
+		d := u.dependency(ref.Dependency)
+		outputs := u.received(d, given)
+		for _, name := range u.mockedOutputs(d, ref.Key, outputs) {
+			if !allows(d.Name, name) {
+				return u.mockError(d, name, outputs)
+			}
+		}
+	}
+	return nil
+}
+
+// mockedOutputs returns the outputs of a reference that may come from mock_outputs, wholly or in
+// part. "*" stands for those whose names are not known.
+func (u *Unit) mockedOutputs(d terragrunt.Dependency, key string, outputs map[string]Output) (mocked []string) {
+	if !d.HasMocks || len(outputs) > 0 && d.MergeStrategy == "no_merge" {
+		return nil
+	}
+	names := []string{key}
+	if key == "" {
+		names = slices.Clone(d.MockKeys)
+	}
+	for _, name := range names {
+		output, exists := outputs[name]
+		switch {
+		case !d.MockKeysOpen && !slices.Contains(d.MockKeys, name):
+		case !exists, d.MergeStrategy != "shallow" && u.mergesInto(d.Name, name, output):
+			mocked = append(mocked, name)
+		}
+	}
+	if key == "" && d.MockKeysOpen {
+		mocked = append(mocked, "*")
+	}
+	return mocked
+}
+
+// mergesInto reports whether a deep merge may add a mock's attributes to a real output.
+func (u *Unit) mergesInto(dependency, name string, output Output) bool {
+	if _, isMap := output.Value.(map[string]any); !isMap || output.unknown == true {
+		return false
+	}
+	mocks, complete := u.mockValues(dependency, name)
+	return !complete || slices.ContainsFunc(mocks, func(mock any) bool { return addsAttributes(mock, output.Value) })
+}
+
+func addsAttributes(mock, actual any) bool {
+	mocked, _ := mock.(map[string]any)
+	existing, isMap := actual.(map[string]any)
+	if !isMap {
+		return actual == nil && mock != nil
+	}
+	for name, value := range mocked {
+		if addsAttributes(value, existing[name]) {
+			return true
+		}
+	}
+	return false
+}
+
+func (u *Unit) mockError(d terragrunt.Dependency, name string, outputs map[string]Output) error {
+	_, exists := outputs[name]
+	reason, next := d.Dir+" has no such output", "apply "+d.Dir+" first, or plan both: assize plan "+d.Dir+" "+u.Dir
+	switch {
+	case d.Enabled == terragrunt.No:
+		reason, next = "the dependency is disabled", "enable it"
+	case d.SkipOutputs == terragrunt.Yes:
+		reason, next = "the dependency has skip_outputs", "remove skip_outputs"
+	case d.Dir == "":
+		reason, next = "config_path cannot be determined without running a command", "write config_path as a path"
+	case exists:
+		reason, next = "the mock is merged into the real output", "use the merge strategy shallow"
+	case name == "*" && len(outputs) > 0:
+		reason, next = "computed mock_outputs are merged with the real outputs", "refer to single outputs"
+	case len(outputs) == 0 && (d.Enabled == terragrunt.Maybe || d.SkipOutputs == terragrunt.Maybe):
+		reason = "its outputs were not read, or " + d.Dir + " has none"
+	}
+	label := d.Name[strings.LastIndex(d.Name, "#")+1:]
+	return problem.New(api.Conflict, "%s: %s would come from mock_outputs, because %s", d.Position, reference(label, name), reason).
+		WithHint("%s; if the mock is a deliberate constant, list %s.%s under terragrunt.constant_mocks in assize.yaml", next, label, name)
+}

@@ -1,0 +1,149 @@
+package unitrun
+
+import (
+	"context"
+	"io/fs"
+	"maps"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"sync"
+
+	"github.com/assize-iac/assize/internal/filelock"
+	"github.com/assize-iac/assize/internal/repo/terragrunt"
+	"github.com/assize-iac/assize/internal/tofu"
+)
+
+// This file readies the directories that Terragrunt uses for a unit.
+
+// hasOwnState reports whether Terragrunt can read the unit's outputs from its remote_state block
+// alone. Otherwise it runs the unit, and writes to its cache.
+func (u *Unit) hasOwnState() bool {
+	blocks := u.blocks("remote_state")
+	for _, block := range blocks {
+		if block.Body.Attributes["disable_dependency_optimization"] != nil {
+			return false
+		}
+	}
+	return len(blocks) > 0 && len(u.Blocks["remote_state"]) == 0
+}
+
+// reached returns the upstreams, direct or not, by directory. Terragrunt reports those that cannot be read.
+func (u *Unit) reached() map[string]*Unit {
+	if u.upstream != nil {
+		return u.upstream
+	}
+	u.upstream = map[string]*Unit{}
+	for queue := []*Unit{u}; len(queue) > 0; queue = queue[1:] {
+		for _, d := range queue[0].Dependencies {
+			if d.Name == "" || d.Dir == "" || d.Dir == u.Dir || u.upstream[d.Dir] != nil {
+				continue
+			}
+			if other, err := Load(d.Dir, u.options); err == nil {
+				u.upstream[d.Dir] = other
+				queue = append(queue, other)
+			}
+		}
+	}
+	return u.upstream
+}
+
+// readsIndirectly reports whether Terragrunt may read the outputs of dir for one of the upstreams.
+func (u *Unit) readsIndirectly(dir string) bool {
+	for _, other := range u.reached() {
+		if !other.hasOwnState() && slices.Contains(other.Upstreams(), dir) {
+			return true
+		}
+	}
+	return false
+}
+
+// generations holds a function for each stack file that this process generates. Generating it
+// again would rewrite the files of units that are running.
+var generations sync.Map
+
+// generate creates the unit and its upstreams, if stack files define them.
+func (r *Run) generate(ctx context.Context) error {
+	files := map[string]bool{}
+	for _, u := range append(slices.Collect(maps.Values(r.unit.reached())), r.unit) {
+		if u.Generated != nil {
+			files[u.Generated.StackFile] = true
+		}
+	}
+	for _, file := range slices.Sorted(maps.Keys(files)) {
+		session := r.session
+		session.Dir = r.unit.path(path.Dir(file))
+		once, _ := generations.LoadOrStore(session.Dir, sync.OnceValue(func() error {
+			return session.RunProgram(ctx, "terragrunt stack generate", r.Program, []string{"stack", "generate"}, r.env)
+		}))
+		if err := once.(func() error)(); err != nil {
+			return r.explain(err)
+		}
+	}
+	return nil
+}
+
+// lock keeps other runs out of the caches that Terragrunt is about to write. The order is
+// the same in every process.
+func (r *Run) lock(ctx context.Context) error {
+	modes := map[string]filelock.Mode{}
+	for queue := []*Unit{r.unit}; len(queue) > 0; queue = queue[1:] {
+		for _, dir := range queue[0].Upstreams() {
+			other := r.unit.reached()[dir]
+			if _, seen := modes[dir]; seen || other == nil {
+				continue
+			}
+			modes[dir] = filelock.Shared
+			if !other.hasOwnState() {
+				modes[dir] = filelock.Exclusive
+				queue = append(queue, other)
+			}
+		}
+	}
+	modes[r.unit.Dir] = filelock.Exclusive
+	for _, dir := range slices.Sorted(maps.Keys(modes)) {
+		unlock, err := tofu.LockAs(ctx, r.unit.path(dir), modes[dir])
+		switch {
+		case ctx.Err() != nil && err != nil:
+			return err
+		case err != nil: // the file system has no locks
+		case dir == r.unit.Dir:
+			r.untilEnd = append(r.untilEnd, unlock)
+		default:
+			r.untilPause = append(r.untilPause, unlock)
+		}
+	}
+	return nil
+}
+
+// hideProviders makes Terragrunt call init, which it skips in a directory with providers. Only that
+// call has the backend's settings, and it comes before the hooks of an apply.
+func (r *Run) hideProviders() {
+	_ = filepath.WalkDir(r.cache, func(name string, entry fs.DirEntry, err error) error {
+		switch {
+		case err != nil || !entry.IsDir():
+			return nil
+		case entry.Name() == ".git":
+			return fs.SkipDir
+		case entry.Name() != ".terraform":
+			return nil
+		}
+		providers := filepath.Join(name, "providers")
+		hidden := providers + ".assize"
+		_ = os.RemoveAll(hidden) // left by a killed process; init installs them again
+		if os.Rename(providers, hidden) == nil {
+			r.untilPause = append(r.untilPause, func() { _ = os.Rename(hidden, providers) })
+		}
+		return fs.SkipDir
+	})
+}
+
+// CopyRoot returns the directory into which Terragrunt has copied the source of a working directory.
+func CopyRoot(unitDir, workingDir string) string {
+	cache := filepath.Join(unitDir, terragrunt.CacheDir)
+	for filepath.Dir(filepath.Dir(workingDir)) != cache && filepath.Dir(workingDir) != workingDir {
+		workingDir = filepath.Dir(workingDir)
+	}
+	return workingDir
+}

@@ -1,0 +1,298 @@
+package unitrun
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"net"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/repo/terragrunt"
+	"github.com/assize-iac/assize/internal/tofu"
+)
+
+const (
+	printInterval = 50 * time.Millisecond
+	pendingMax    = 16 << 20 // bytes of output between two prints
+	tailMax       = 4 << 10  // bytes of output that explain a failure
+)
+
+// Options configure a [Run].
+type Options struct {
+	Program string   // Terragrunt
+	Command []string // the tool's command, which selects hooks and extra_arguments
+	Version string   // of the tool
+	Planned Outputs  // replace the current outputs of upstreams; may be nil
+
+	// Reserved reports the environment variables that the configuration may not set. It may be nil.
+	Reserved func(name string) bool
+	// Print receives Terragrunt's output, in the goroutine that calls the run's methods.
+	Print func([]byte)
+}
+
+// A Call is Terragrunt's call of the tool for the unit itself. Terragrunt waits until the
+// next method of the run is called.
+type Call struct {
+	Dir  string
+	Args []string
+	Env  []string // the entries that Terragrunt has added or changed
+
+	reply chan response
+}
+
+// A Run is one Terragrunt process. Its methods run one at a time.
+type Run struct {
+	Options
+	unit    *Unit
+	session tofu.Session
+	env     []string // of Terragrunt
+	cache   string
+
+	calls  chan *Call
+	paused *Call
+	cancel func()
+	kill   chan struct{}
+	ended  chan struct{}
+	result error // of the process, once it has ended
+
+	untilPause, untilEnd []func()
+	serving              sync.WaitGroup
+	output               output
+
+	mu      sync.Mutex
+	given   Outputs
+	refusal error // why a call was not served
+}
+
+// Start starts Terragrunt for a unit, with the tool, environment and provider cache of a session.
+// The caller must call [Run.Close].
+func (u *Unit) Start(ctx context.Context, session tofu.Session, o Options) (*Run, error) {
+	if runtime.GOOS == "windows" {
+		return nil, problem.New(api.Invalid, "%s is a Terragrunt unit, which Assize cannot run on Windows", u.Dir).WithHint("use WSL, or a pull request")
+	}
+	r := &Run{Options: o, unit: u, env: environment(session.Tool), cache: filepath.Join(resolveLinks(u.path(u.Dir)), terragrunt.CacheDir),
+		calls: make(chan *Call), kill: make(chan struct{}), given: Outputs{}}
+	r.session = tofu.Session{Tool: session.Tool, Dir: u.path(u.Dir), Out: &r.output, Err: &r.output, Force: session.Force, Kill: r.kill,
+		Plugins: session.Plugins, Release: o.Version, Withheld: session.Withheld, Plain: true}
+	ctx, r.cancel = context.WithCancel(ctx)
+	if err := r.start(ctx); err != nil {
+		r.Close()
+		return nil, err
+	}
+	return r, nil
+}
+
+func (r *Run) start(ctx context.Context) error {
+	if err := r.generate(ctx); err != nil {
+		return err
+	}
+	if err := r.lock(ctx); err != nil {
+		return err
+	}
+	r.ended = make(chan struct{})
+	shim, err := r.listen(ctx)
+	if err != nil {
+		close(r.ended)
+		return problem.New(api.Unavailable, "cannot prepare Terragrunt: %w", err).WithHint("set TMPDIR to a writable directory with a short path")
+	}
+	r.hideProviders()
+	go func() {
+		defer close(r.ended)
+		args := append([]string{"run", "--tf-path", shim, "--"}, r.Command...)
+		r.result = r.session.RunProgram(ctx, "terragrunt "+r.Command[0], r.Program, args, r.env)
+	}()
+	return nil
+}
+
+// overridden matches Terragrunt's variables that would run other units, move its cache or bypass the tool.
+var overridden = lazy.Regexp(`^(TG|TERRAGRUNT)_(ALL|GRAPH|FILTER\w*|CONFIG|WORKING_DIR|DOWNLOAD(_DIR)?|TFPATH|PROVIDER_CACHE\w*|` +
+	`(NO_)?AUTO_INIT|(DEPENDENCY_)?FETCH_\w+|EXPERIMENTAL_ENGINE|CTX_\w+)=`)
+
+func environment(tool tofu.Tool) []string {
+	env := slices.DeleteFunc(slices.Clone(tool.Environ()), overridden().MatchString)
+	return append(env, "TG_TF_PATH="+tool.Path, // for a Terragrunt that a hook starts
+		"TG_NON_INTERACTIVE=true", "TG_NO_AUTO_PROVIDER_CACHE_DIR=true", "TG_NO_DEPENDENCY_FETCH_OUTPUT_FROM_STATE=true", "TG_NO_ENGINE=true",
+		"TG_NO_TIPS=true", "TG_LOG_LEVEL="+cmp.Or(tool.Getenv("TG_LOG_LEVEL"), "error"), "TG_LOG_FORMAT="+cmp.Or(tool.Getenv("TG_LOG_FORMAT"), "bare"))
+}
+
+// listen serves the calls of the shim, and returns its path.
+func (r *Run) listen(ctx context.Context) (shim string, err error) {
+	program, err := os.Executable()
+	if err != nil {
+		return "", err
+	}
+	dir, err := os.MkdirTemp("", shimPrefix)
+	if err != nil {
+		return "", err
+	}
+	r.untilEnd = append(r.untilEnd, func() { _ = os.RemoveAll(dir) })
+	if shim, err = filepath.Abs(filepath.Join(dir, filepath.Base(program))); err != nil {
+		return "", err
+	}
+	if err := errors.Join(os.Symlink(program, shim), os.Symlink(r.session.Tool.Path, filepath.Join(dir, toolLink))); err != nil {
+		return "", err
+	}
+	listener, err := net.Listen("unix", filepath.Join(dir, socketName))
+	if err != nil {
+		return "", err
+	}
+	context.AfterFunc(ctx, func() { _ = listener.Close() })
+	r.serving.Go(func() {
+		for {
+			conn, err := listener.Accept()
+			if err != nil {
+				return
+			}
+			r.serving.Go(func() { r.serve(ctx, conn) })
+		}
+	})
+	return shim, nil
+}
+
+// Next reports success for the paused call, if any, and returns the next one.
+func (r *Run) Next() (*Call, error) {
+	r.resume(response{})
+	r.wait()
+	r.mu.Lock()
+	refusal := r.refusal
+	r.mu.Unlock()
+	switch {
+	case refusal != nil: // even if Terragrunt has ignored it
+		return nil, refusal
+	case r.paused != nil:
+		return r.paused, nil
+	case r.result != nil:
+		return nil, r.explain(r.result)
+	}
+	return nil, problem.New(api.Conflict, "terragrunt ended without running %s for %s", r.Command[0], r.unit.Dir).
+		WithHint("an exclude block skips the unit, or errors.ignore hides a failure; remove that, or add the unit to stacks.exclude")
+}
+
+// Finish reports the tool's result for the paused call, and waits for the hooks that follow it.
+// A retry gets the same result without running the tool. The error is that of Terragrunt.
+func (r *Run) Finish(result error) error {
+	var reply response
+	if result != nil {
+		reply = response{Err: []byte(result.Error() + "\n"), Exit: 1}
+	}
+	for r.paused != nil {
+		r.resume(reply)
+		r.wait()
+	}
+	return r.explain(r.result)
+}
+
+func (r *Run) resume(reply response) {
+	if r.paused != nil {
+		r.paused.reply <- reply
+		r.paused, r.output.tail = nil, nil
+	}
+}
+
+// wait prints Terragrunt's output until it pauses or ends.
+func (r *Run) wait() {
+	tick := time.NewTicker(printInterval)
+	defer tick.Stop()
+	defer r.print(true)
+	for {
+		select {
+		case r.paused = <-r.calls:
+			runAll(&r.untilPause)
+			return
+		case <-r.ended:
+			return
+		case <-tick.C:
+			r.print(false)
+		}
+	}
+}
+
+func runAll(functions *[]func()) {
+	for _, f := range slices.Backward(*functions) {
+		f()
+	}
+	*functions = nil
+}
+
+// Outputs returns the outputs that Terragrunt has read so far.
+func (r *Run) Outputs() Outputs {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return maps.Clone(r.given)
+}
+
+// Close kills Terragrunt if it is still running, so that no further hook starts.
+func (r *Run) Close() {
+	close(r.kill)
+	r.cancel()
+	if r.ended != nil {
+		<-r.ended
+	}
+	r.serving.Wait()
+	runAll(&r.untilPause)
+	runAll(&r.untilEnd)
+}
+
+// A Failure is an error of Terragrunt itself.
+type Failure struct {
+	Err    error
+	Output string // its last lines, which may hold secrets
+}
+
+func (f *Failure) Error() string { return f.Err.Error() }
+func (f *Failure) Unwrap() error { return f.Err }
+
+func (r *Run) explain(err error) error {
+	if err == nil {
+		return nil
+	}
+	r.print(true)
+	return &Failure{err, strings.TrimSpace(tofu.StripColor(string(r.output.tail)))}
+}
+
+// An output buffers what Terragrunt prints, because the tool's commands write to the same streams.
+type output struct {
+	mu      sync.Mutex
+	pending []byte
+	tail    []byte // of what was printed
+}
+
+func (o *output) Write(p []byte) (int, error) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if len(o.pending) < pendingMax {
+		o.pending = append(o.pending, p...)
+	}
+	return len(p), nil
+}
+
+// print passes on whole lines, so that no secret is split, or else everything.
+func (r *Run) print(all bool) {
+	o := &r.output
+	o.mu.Lock()
+	end := bytes.LastIndexByte(o.pending, '\n') + 1
+	if all || len(o.pending) >= pendingMax {
+		end = len(o.pending)
+	}
+	text := o.pending[:end:end]
+	o.pending = o.pending[end:]
+	o.mu.Unlock()
+	if len(text) == 0 {
+		return
+	}
+	r.Print(text)
+	for o.tail = append(o.tail, text...); len(o.tail) > tailMax; {
+		_, o.tail, _ = bytes.Cut(o.tail, []byte("\n"))
+	}
+}

@@ -1,0 +1,136 @@
+package unitrun
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/repo/terragrunt"
+	"github.com/assize-iac/assize/internal/toolchain/selection"
+)
+
+const requestMax = 64 << 20
+
+// serve answers one call of the shim.
+func (r *Run) serve(ctx context.Context, conn net.Conn) {
+	defer conn.Close()
+	defer context.AfterFunc(ctx, func() { r.closeAfterTerragrunt(conn) })()
+	var in request
+	if json.NewDecoder(io.LimitReader(conn, requestMax)).Decode(&in) != nil || len(in.Args) == 0 {
+		return
+	}
+	call := &Call{Dir: string(in.Dir), Args: convert[string](in.Args), Env: r.addedEnv(convert[string](in.Env)), reply: make(chan response, 1)}
+	reply, err := r.answer(ctx, call)
+	if err != nil {
+		r.mu.Lock()
+		r.refusal = cmp.Or(r.refusal, err)
+		r.mu.Unlock()
+		reply = response{Err: []byte(err.Error() + "\n"), Exit: 1}
+	}
+	_ = json.NewEncoder(conn).Encode(reply) // Terragrunt may have been killed
+}
+
+// closeAfterTerragrunt keeps a call from failing while Terragrunt could still run its error hooks.
+func (r *Run) closeAfterTerragrunt(conn net.Conn) {
+	<-r.ended
+	_ = conn.Close()
+}
+
+// addedEnv returns the entries that Terragrunt was not started with.
+func (r *Run) addedEnv(env []string) []string {
+	started := map[string]string{}
+	for _, entry := range r.env {
+		name, _, _ := strings.Cut(entry, "=")
+		started[name] = entry
+	}
+	return slices.DeleteFunc(env, func(entry string) bool {
+		name, _, _ := strings.Cut(entry, "=")
+		return started[name] == entry || name == "PWD" || name == "TF_IN_AUTOMATION"
+	})
+}
+
+func (r *Run) answer(ctx context.Context, call *Call) (response, error) {
+	owner, _, inCache := strings.Cut(call.Dir, string(filepath.Separator)+terragrunt.CacheDir+string(filepath.Separator))
+	switch command := call.Args[0]; {
+	case strings.TrimLeft(command, "-") == "version":
+		return response{Out: fmt.Appendf(nil, "%s v%s\non %s_%s\n", selection.Product(r.session.Tool.Name), r.Version, runtime.GOOS, runtime.GOARCH)}, nil
+	case !inCache:
+		return response{}, problem.New(api.Invalid, "terragrunt runs the tool in %s, outside %s", call.Dir, terragrunt.CacheDir).
+			WithHint("remove download_dir from the unit and its dependencies, and use Terragrunt 1.0 or later")
+	case owner == filepath.Dir(r.cache):
+		return r.pause(call), nil
+	case command == "init", command == "output":
+		return r.readUpstream(ctx, r.upstreamDir(owner), call)
+	}
+	return response{}, problem.New(api.Invalid, "terragrunt tried to run %.40s in %s, which is another unit", call.Args[0], owner)
+}
+
+// pause hands a call to the run's owner, and waits for its result.
+func (r *Run) pause(call *Call) response {
+	select {
+	case r.calls <- call:
+	case <-r.ended:
+	}
+	select {
+	case reply := <-call.reply:
+		return reply
+	case <-r.ended:
+		return response{Exit: 1}
+	}
+}
+
+// upstreamDir returns the path in the repository of an upstream's absolute directory.
+func (r *Run) upstreamDir(absolute string) string {
+	for _, d := range r.unit.Dependencies {
+		if d.Dir != "" && resolveLinks(r.unit.path(d.Dir)) == absolute {
+			return d.Dir
+		}
+	}
+	rel, _ := filepath.Rel(r.unit.root, absolute) // both are absolute
+	return filepath.ToSlash(rel)
+}
+
+// readUpstream answers the calls with which Terragrunt reads the outputs of another unit.
+func (r *Run) readUpstream(ctx context.Context, dir string, call *Call) (reply response, err error) {
+	outputs, planned := r.Planned[dir]
+	session := r.session
+	var diagnostics bytes.Buffer
+	session.Dir, session.Out, session.Err = call.Dir, io.Discard, &diagnostics
+	session.Tool.Env = slices.Concat(session.Tool.Environ(), slices.DeleteFunc(call.Env, func(entry string) bool {
+		name, _, _ := strings.Cut(entry, "=")
+		return r.Reserved != nil && r.Reserved(name)
+	}))
+	switch {
+	case planned:
+	case call.Args[0] == "init":
+		err = session.InitForOutputs(ctx, call.Args[1:])
+	default:
+		var text []byte
+		if text, err = session.Outputs(ctx, call.Args[1:]); err == nil {
+			err = decodeJSON(text, &outputs)
+		}
+	}
+	if err != nil {
+		// Terragrunt gets no details, because it falls back to mocks after some errors.
+		_, _ = r.output.Write(diagnostics.Bytes())
+		return reply, &Failure{problem.New(problem.Code(err), "cannot read the outputs of %s: %w", dir, err), diagnostics.String()}
+	}
+	if call.Args[0] == "init" {
+		return reply, nil
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.given[dir] = outputs
+	reply.Out, err = json.Marshal(outputs)
+	return reply, err
+}

@@ -1,0 +1,78 @@
+package unitrun
+
+import (
+	"encoding/json"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+)
+
+// A run's temporary directory has a link to this program, a link to the tool and a socket.
+const (
+	shimPrefix = "assize-terragrunt-"
+	toolLink   = ".tool"
+	socketName = ".socket"
+)
+
+// A request is one call of the tool by Terragrunt. JSON strings would corrupt invalid UTF-8.
+type request struct {
+	Dir       []byte
+	Args, Env [][]byte
+}
+
+type response struct {
+	Out, Err []byte
+	Exit     int
+}
+
+// IsShim reports whether Terragrunt has started this program as its tool; main must then call [RunShim].
+func IsShim(args []string) bool {
+	return len(args) > 0 && strings.HasPrefix(filepath.Base(filepath.Dir(args[0])), shimPrefix)
+}
+
+// RunShim passes the call to the process that started Terragrunt, and returns its exit code.
+func RunShim(args []string) int {
+	reply, err := forward(filepath.Dir(args[0]), args[1:])
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "assize: the run has ended:", err)
+		return 1
+	}
+	_, _ = os.Stdout.Write(reply.Out)
+	_, _ = os.Stderr.Write(reply.Err)
+	return reply.Exit
+}
+
+func forward(dir string, args []string) (reply response, err error) {
+	if os.Getenv("TG_CTX_HOOK_NAME") != "" { // a hook runs $TG_CTX_TF_PATH
+		tool, err := os.Readlink(filepath.Join(dir, toolLink))
+		if err != nil {
+			return reply, err
+		}
+		return reply, syscall.Exec(tool, append([]string{tool}, args...), os.Environ())
+	}
+	here, err := syscall.Getwd()
+	if err != nil {
+		return reply, err
+	}
+	conn, err := net.Dial("unix", filepath.Join(dir, socketName))
+	if err != nil {
+		return reply, err
+	}
+	defer conn.Close()
+	if err := json.NewEncoder(conn).Encode(request{[]byte(here), convert[[]byte](args), convert[[]byte](os.Environ())}); err != nil {
+		return reply, err
+	}
+	err = json.NewDecoder(conn).Decode(&reply)
+	return reply, err
+}
+
+func convert[To, From string | []byte](texts []From) []To {
+	converted := make([]To, len(texts))
+	for i, text := range texts {
+		converted[i] = To(text)
+	}
+	return converted
+}

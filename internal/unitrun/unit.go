@@ -1,0 +1,163 @@
+// Package unitrun runs the real Terragrunt for one unit (docs/terragrunt-runs.md).
+//
+// Terragrunt is given this program as its tool. Each call of the tool pauses Terragrunt and
+// hands its directory, arguments and environment to the caller, who runs the tool itself.
+// Nothing that Terragrunt retries, ignores or reports can therefore change a result.
+package unitrun
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/hashicorp/hcl/v2"
+	"github.com/hashicorp/hcl/v2/hclsyntax"
+	"github.com/zclconf/go-cty/cty"
+	ctyjson "github.com/zclconf/go-cty/cty/json"
+
+	"github.com/assize-iac/assize/internal/repo/terragrunt"
+)
+
+// A Unit is a scanned unit, with the details that only a run needs.
+type Unit struct {
+	*terragrunt.Unit
+
+	root    string // absolute, without links
+	options terragrunt.Options
+	bodies  []*hclsyntax.Body // of the includes and then the unit; nil for JSON syntax
+
+	upstream map[string]*Unit // see [Unit.reached]
+}
+
+// Load reads the unit in dir, which is relative to o.Root.
+func Load(dir string, o terragrunt.Options) (*Unit, error) {
+	files := os.DirFS(o.Root)
+	scanned, err := terragrunt.Load(files, dir, o)
+	if err != nil {
+		return nil, err
+	}
+	u := &Unit{Unit: scanned, root: resolveLinks(o.Root), options: o}
+	config := u.Config
+	if u.Generated != nil && u.Generated.Template != "" {
+		config = u.Generated.Template + "/" + terragrunt.ConfigName
+	}
+	for _, name := range append(slices.Clone(u.Includes), config) {
+		u.bodies = append(u.bodies, parseBody(files, name))
+	}
+	return u, nil
+}
+
+func parseBody(files fs.FS, name string) *hclsyntax.Body {
+	text, err := fs.ReadFile(files, name)
+	if err != nil {
+		return nil
+	}
+	file, diags := hclsyntax.ParseConfig(text, name, hcl.InitialPos)
+	if diags.HasErrors() {
+		return nil
+	}
+	return file.Body.(*hclsyntax.Body)
+}
+
+// path returns the absolute form of a path in the repository.
+func (u *Unit) path(name string) string { return filepath.Join(u.root, filepath.FromSlash(name)) }
+
+func resolveLinks(name string) string {
+	if resolved, err := filepath.EvalSymlinks(name); err == nil {
+		return resolved
+	}
+	return name
+}
+
+func (u *Unit) blocks(kind string) (found []*hclsyntax.Block) {
+	for _, body := range u.bodies {
+		if body == nil {
+			continue
+		}
+		for _, block := range body.Blocks {
+			if block.Type == kind {
+				found = append(found, block)
+			}
+		}
+	}
+	return found
+}
+
+func (u *Unit) dependency(name string) terragrunt.Dependency {
+	for _, d := range u.Dependencies {
+		if d.Name == name {
+			return d
+		}
+	}
+	return terragrunt.Dependency{Name: name, HasMocks: true, MockKeysOpen: true}
+}
+
+// Upstreams returns the sorted directories of the units whose outputs Terragrunt may read.
+func (u *Unit) Upstreams() (dirs []string) {
+	for _, d := range u.Dependencies {
+		if d.Name != "" && d.Dir != "" && d.Enabled != terragrunt.No && d.SkipOutputs != terragrunt.Yes {
+			dirs = append(dirs, d.Dir)
+		}
+	}
+	slices.Sort(dirs)
+	return slices.Compact(dirs)
+}
+
+// mockValues returns every literal mock of an output, as decoded JSON. complete is false if
+// the output may have another one.
+func (u *Unit) mockValues(dependency, output string) (values []any, complete bool) {
+	complete = !slices.Contains(u.bodies, nil)
+	for _, block := range u.blocks("dependency") {
+		mocks := block.Body.Attributes["mock_outputs"]
+		if mocks == nil || !slices.Equal(block.Labels, []string{dependency}) {
+			continue
+		}
+		items, ok := objectItems(mocks.Expr)
+		complete = complete && ok
+		if item := items[output]; item != nil {
+			value, ok := literalValue(item)
+			complete = complete && ok
+			values = append(values, value)
+		}
+	}
+	return values, complete && len(values) > 0
+}
+
+// objectItems returns the items of an object constructor whose keys are all literal.
+func objectItems(e hclsyntax.Expression) (map[string]hclsyntax.Expression, bool) {
+	object, ok := e.(*hclsyntax.ObjectConsExpr)
+	if !ok {
+		return nil, false
+	}
+	items := map[string]hclsyntax.Expression{}
+	for _, item := range object.Items {
+		key, diags := item.KeyExpr.Value(nil)
+		if diags.HasErrors() || key.Type() != cty.String || key.IsNull() || !key.IsKnown() {
+			return nil, false
+		}
+		items[key.AsString()] = item.ValueExpr
+	}
+	return items, true
+}
+
+func literalValue(e hclsyntax.Expression) (decoded any, ok bool) {
+	value, diags := e.Value(nil)
+	if diags.HasErrors() {
+		return nil, false
+	}
+	text, err := ctyjson.SimpleJSONValue{Value: value}.MarshalJSON()
+	if err != nil {
+		return nil, false
+	}
+	err = decodeJSON(text, &decoded)
+	return decoded, err == nil
+}
+
+// HasHooks reports whether the unit may have a hook.
+func (u *Unit) HasHooks() bool {
+	hasHook := func(terraform *hclsyntax.Block) bool {
+		return slices.ContainsFunc(terraform.Body.Blocks, func(b *hclsyntax.Block) bool { return b.Type == "before_hook" || b.Type == "after_hook" })
+	}
+	return slices.Contains(u.bodies, nil) || slices.ContainsFunc(u.blocks("terraform"), hasHook)
+}
