@@ -253,6 +253,10 @@ func TestLinkTriggers(t *testing.T) {
 	w.linkedRuns(tagged, forge.Pending, "1 run to confirm")
 	w.pushRuns("prod@"+prod, "patterns@"+shared, "tags@"+tagged)
 
+	w.editWorkspace("patterns", `"trigger-prefixes":[]`) // as the tfe provider removes patterns
+	if l := w.linked("patterns", shared, ""); len(l.TriggerPatterns) > 0 {
+		t.Errorf("got %+v", l)
+	}
 	w.editWorkspace("prod", `"vcs-repo":{"branch":"gone"}`)
 	w.linked("prod", "", `has no branch "gone"`)
 	w.request(422, "PATCH "+inDefault+"workspaces/prod", document("workspaces", `"trigger-patterns":["[a"]`))

@@ -75,7 +75,7 @@ func (c workspaceChange) onto(s *postgres.Stack) error {
 		return err
 	}
 	w := was
-	w.AgentPool, w.VCSRepo = "", nil
+	w.AgentPool, w.VCSRepo, w.TriggerPatterns, w.TriggerPrefixes = "", nil, nil, nil
 	if err := c.settings.onto(&w); err != nil {
 		return err
 	}
@@ -83,9 +83,7 @@ func (c workspaceChange) onto(s *postgres.Stack) error {
 		return err
 	}
 	w.SSHKey = was.SSHKey // which is assigned by itself
-	if len(w.TriggerPatterns) > 0 && !slices.Equal(was.TriggerPatterns, w.TriggerPatterns) {
-		w.TriggerPrefixes = []string{}
-	}
+	w.completeTriggers(was)
 	if w.ExecutionMode, err = c.executionMode(w.ExecutionMode); err != nil {
 		return err
 	}
@@ -99,6 +97,21 @@ func (c workspaceChange) onto(s *postgres.Stack) error {
 	}
 	s.Settings, err = json.Marshal(w)
 	return err
+}
+
+// completeTriggers fills in the triggers that a request has omitted. One kind replaces the
+// other: the tfe provider removes patterns by sending only prefixes.
+func (w *workspaceSettings) completeTriggers(was workspaceSettings) {
+	switch {
+	case w.TriggerPatterns == nil && w.TriggerPrefixes != nil:
+		w.TriggerPatterns = []string{}
+	case w.TriggerPatterns == nil:
+		w.TriggerPatterns, w.TriggerPrefixes = was.TriggerPatterns, was.TriggerPrefixes
+	case len(w.TriggerPatterns) > 0 && !slices.Equal(was.TriggerPatterns, w.TriggerPatterns):
+		w.TriggerPrefixes = []string{}
+	case w.TriggerPrefixes == nil:
+		w.TriggerPrefixes = was.TriggerPrefixes
+	}
 }
 
 // executionMode is the mode that a client wants, "" for that of the project.
