@@ -269,6 +269,14 @@ func (d *draft) convertOrder(projects []*project) {
 		byGroup[p.Group] = append(byGroup[p.Group], literal(p.key))
 	}
 	groups := slices.Sorted(maps.Keys(byGroup))
+	// A generated atlantis.yaml derives the groups from the dependency blocks, which say more.
+	unexplained := func(p *project) bool {
+		i := slices.Index(groups, p.Group)
+		return i > 0 && !slices.ContainsFunc(byGroup[groups[i-1]], func(key literal) bool { return d.unitDependsOn(p, key) })
+	}
+	if !slices.ContainsFunc(projects, unexplained) {
+		groups = nil
+	}
 	for _, p := range projects {
 		var keys []literal
 		for _, name := range p.DependsOn {
@@ -277,14 +285,8 @@ func (d *draft) convertOrder(projects []*project) {
 			}
 			keys = append(keys, byName[name]...)
 		}
-		i := slices.Index(groups, p.Group)
-		if d.isUnit(p.Dir) { // its dependency blocks order it
-			known := func(key literal) bool { return slices.Contains(d.units[p.Dir].DependsOn, string(key)) }
-			keys = slices.DeleteFunc(keys, known)
-			if i > 0 && !slices.ContainsFunc(byGroup[groups[i-1]], known) {
-				d.review.add("has no dependency on the previous execution_order_group, and is not ordered after it; add depends_on if it must be", p.key)
-			}
-		} else if i > 0 && len(byGroup[groups[i-1]]) > maxGroupSize {
+		keys = slices.DeleteFunc(keys, func(key literal) bool { return d.unitDependsOn(p, key) })
+		if i := slices.Index(groups, p.Group); i > 0 && len(byGroup[groups[i-1]]) > maxGroupSize {
 			d.unconverted.add(fmt.Sprintf("the previous execution_order_group has more than %d projects; list the real dependencies in depends_on", maxGroupSize), p.key)
 		} else if i > 0 {
 			keys = append(keys, byGroup[groups[i-1]]...)

@@ -131,6 +131,11 @@ func (d *draft) convertUnit(dir string, projects []*project, workflows map[strin
 	}
 }
 
+// unitDependsOn reports whether a project is a unit with a dependency block for a stack.
+func (d *draft) unitDependsOn(p *project, key literal) bool {
+	return slices.Contains(d.units[p.Dir].DependsOn, string(key))
+}
+
 // scanCovers reports whether the scan already follows the files of a when_modified pattern:
 // Terragrunt and module code, and the files that some unit reads.
 func (d *draft) scanCovers(dir, pattern string) bool {

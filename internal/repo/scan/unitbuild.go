@@ -218,6 +218,9 @@ func (s *scanner) watchCommands(u *unit, w watcher) {
 			files.mention(word, mentionSite)
 			files.searchScript(word, ".", ".")
 		}
+		if !command.IsHook {
+			files.mentioned = append(files.mentioned, s.readsAbove(command.Scripts, u.Dir)...)
+		}
 		if w.st.OpaqueRead == "" && len(u.settings.Watch) == 0 {
 			w.st.OpaqueRead = position(command.At)
 		}
@@ -234,6 +237,39 @@ func (s *scanner) watchCommands(u *unit, w watcher) {
 	}
 	// A directory above the unit is a working directory, whichever one the command starts in.
 	s.watchMentions(w, slices.DeleteFunc(files.mentioned, func(m mention) bool { return strings.HasPrefix(u.Dir+"/", m.name+"/") }))
+}
+
+// readsAbove returns the files in and above a unit that scripts name. A script of run_cmd
+// often searches upwards, as find_in_parent_folders does.
+func (s *scanner) readsAbove(scripts []string, unitDir string) (all []mention) {
+	for _, script := range scripts {
+		for dir := unitDir; ; dir = path.Dir(dir) {
+			known, _ := s.nearby.LoadOrStore([2]string{script, dir}, sync.OnceValue(func() []mention { return s.namedIn(script, dir) }))
+			if all = append(all, known.(func() []mention)()...); dir == "." {
+				break
+			}
+		}
+	}
+	return all
+}
+
+// namedIn returns the files of dir whose names a script has as words.
+func (s *scanner) namedIn(script, dir string) (all []mention) {
+	known, _ := s.nearby.LoadOrStore(script, sync.OnceValue(func() []string {
+		text, _, _ := s.tree.read(script) // an unreadable script names nothing
+		text = text[:min(len(text), maxScriptSize)]
+		var names []string
+		for _, word := range pathWord().FindAllString(commentLine().ReplaceAllString(string(text), ""), -1) {
+			names = append(names, path.Base(word))
+		}
+		return sortedSet(names)
+	}))
+	for _, entry := range s.entries[dir] {
+		if _, named := slices.BinarySearch(known.(func() []string)(), entry.Name()); named && !entry.IsDir() {
+			all = append(all, mention{path.Join(dir, entry.Name()), mentionSite})
+		}
+	}
+	return all
 }
 
 // evaluateRoots adds the states and files that the unit's modules read, given its inputs.

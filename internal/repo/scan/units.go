@@ -6,6 +6,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/bmatcuk/doublestar/v4"
 
@@ -62,6 +63,7 @@ type unitScan struct {
 	sourced    map[string]bool     // root modules and templates, which are no stacks themselves
 	generates  map[string][]string // units by the directory of their stack file
 	byPattern  map[string][]string // root modules that match a partly known source
+	nearby     sync.Map            // paths that a script of run_cmd may read, by script and directory
 	stackFault map[string][]*problem.Error
 	summary    Units
 }
@@ -173,7 +175,10 @@ func fixedEnvironment(e settings.Effective) map[string]string {
 
 // isShared reports whether a terragrunt.hcl only serves the units that include or read it.
 func (s *scanner) isShared(u *unit, includers []string, isRead bool) bool {
-	if u.Generated != nil || s.hasCode(u) || matches(s.Include, u.Dir) {
+	if u.Generated != nil || len(includers) == 0 && !isRead || matches(s.Include, u.Dir) {
+		return false
+	}
+	if d := s.readDirectory(u.Dir, s.Tool, s.Cache); d.resources || len(d.calls) > 0 || d.backend != nil {
 		return false
 	}
 	isParent := slices.ContainsFunc(includers, func(dir string) bool { return u.Dir == "." || strings.HasPrefix(dir, u.Dir+"/") })

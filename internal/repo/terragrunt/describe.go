@@ -236,7 +236,7 @@ func (c *config) describeHooks() {
 				}
 			}
 			for _, dir := range dirs {
-				c.recordCommand(attr(block.value, "execute"), dir, block.at)
+				c.recordCommand(attr(block.value, "execute"), Command{IsHook: true, Dir: dir, At: block.at})
 			}
 		}
 	}

@@ -50,7 +50,7 @@ func (c *config) Function(name string) partial.Function {
 		})
 	case "run_cmd":
 		return func(_ partial.Scope, args []cty.Value, at hcl.Range) cty.Value {
-			c.recordCommand(cty.TupleVal(args), c.dir(), at)
+			c.recordCommand(cty.TupleVal(args), Command{Dir: c.dir(), At: at})
 			return unknown
 		}
 	case "path_relative_to_include", "path_relative_from_include", "get_parent_terragrunt_dir":

@@ -131,11 +131,10 @@ var scriptExtensions = []string{".sh", ".bash", ".py", ".js", ".mjs", ".rb", ".p
 
 // recordCommand notes a command, and as files the program and scripts that it names. Its
 // other paths may be outputs.
-func (e *evaluation) recordCommand(args cty.Value, dir string, at hcl.Range) {
+func (e *evaluation) recordCommand(args cty.Value, command Command) {
 	if e.tracing {
 		return
 	}
-	command := Command{Dir: dir, At: at}
 	for _, word := range texts(args) {
 		if !strings.HasPrefix(word, "--terragrunt-") {
 			command.Words = append(command.Words, word)
@@ -143,13 +142,15 @@ func (e *evaluation) recordCommand(args cty.Value, dir string, at hcl.Range) {
 	}
 	for i, word := range command.Words {
 		for _, field := range append(strings.Fields(word), word) {
-			name, inside := e.resolve(dir, strings.Trim(field, `"';`))
+			name, inside := e.resolve(command.Dir, strings.Trim(field, `"';`))
 			isProgram := i == 0 && strings.Contains(word, "/") || slices.Contains(scriptExtensions, path.Ext(name))
 			if inside && isProgram && e.stat(e.real(name)) == regular {
-				e.unit.Files = append(e.unit.Files, e.real(name))
+				command.Scripts = append(command.Scripts, e.real(name))
 			}
 		}
 	}
+	command.Scripts = sortedSet(command.Scripts)
+	e.unit.Files = append(e.unit.Files, command.Scripts...)
 	e.unit.Evaluated.Commands = append(e.unit.Evaluated.Commands, command)
 }
 

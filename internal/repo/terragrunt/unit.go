@@ -91,9 +91,11 @@ type GeneratedFile struct {
 
 // A Command is a hook or a run_cmd call.
 type Command struct {
-	Words []string
-	Dir   string // where it runs
-	At    hcl.Range
+	Words   []string
+	Scripts []string // the files of the repository among them that are programs
+	IsHook  bool
+	Dir     string // where it runs
+	At      hcl.Range
 }
 
 // A Source is the root module of a unit.
