@@ -34,6 +34,33 @@ func directory(t interface{ Fatal(...any) }, yaml string) *settings.Directory {
 var texts = cmpopts.IgnoreUnexported(settings.Text{})
 
 // TestDefaults: a repository that says nothing gets what the page promises.
+func TestTerragrunt(t *testing.T) {
+	t.Parallel()
+	root, err := settings.ParseRoot("assize.yaml", []byte(`terragrunt:
+  enabled: true
+  version: v1.0.6
+  constant_mocks: [{stacks: ["live/*"], outputs: [vpc.region]}, {outputs: ["dns.*"]}]`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for dir, allowed := range map[string]bool{"live/app": true, "other": false} {
+		e, err := settings.Resolve(root, dir, &settings.Directory{}, "", "")
+		if u := e.Terragrunt; err != nil || u.Version != "1.0.6" || u.AllowsMock("vpc", "region") != allowed || u.AllowsMock("vpc", "id") || !u.AllowsMock("a.hcl#dns", "zone") {
+			t.Errorf("%s: %+v, %v", dir, u, err)
+		}
+	}
+	for text, want := range map[string]string{
+		`{version: 1.0.6}`:                                    "enabled is required",
+		`{enabled: true, version: ">= 1.0"}`:                  "must be an exact version",
+		`{enabled: true, constant_mocks: [{stacks: [a]}]}`:    "outputs is required",
+		`{enabled: true, constant_mocks: [{outputs: ["*"]}]}`: "must be DEPENDENCY.OUTPUT",
+	} {
+		if _, err := settings.ParseRoot("assize.yaml", []byte("terragrunt: "+text)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %q", text, err, want)
+		}
+	}
+}
+
 func TestDefaults(t *testing.T) {
 	t.Parallel()
 	want := &settings.Root{

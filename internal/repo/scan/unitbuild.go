@@ -230,7 +230,7 @@ func (s *scanner) watchCommands(u *unit, w watcher) {
 	if u.Source.Module == "" {
 		kind = mentionSite
 	}
-	for _, text := range deepStrings(u.Evaluated.Inputs) {
+	for _, text := range partial.DeepStrings(u.Evaluated.Inputs) {
 		if strings.Contains(text, virtualRoot) {
 			files.mention(text, kind)
 		}

@@ -42,6 +42,7 @@ type config struct {
 	// paths start from the owner's directory.
 	owner    *config
 	includes []*include
+	included bool      // its include blocks have been evaluated
 	values   cty.Value // null without a values file
 
 	locals, sections map[string]cty.Value
@@ -74,6 +75,7 @@ func (e *evaluation) open(name string, values cty.Value) *config {
 	for label, block := range members(c.file.sections["include"]) {
 		c.addInclude(label, block)
 	}
+	c.included = true
 	for _, in := range c.includes {
 		in.evaluate()
 	}
@@ -258,7 +260,7 @@ func (c *config) value() cty.Value {
 			}
 		}
 	}
-	c.whole = cty.ObjectVal(attrs)
+	c.whole = c.budget.Bounded(cty.ObjectVal(attrs))
 	return c.whole
 }
 

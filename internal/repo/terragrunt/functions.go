@@ -109,7 +109,7 @@ func (c *config) includePath(function string, args []cty.Value) cty.Value {
 			dirs = append(dirs, path.Dir(in.path))
 		}
 	}
-	if c.owner != c || c.file.sections["include"] == nil {
+	if c.owner != c || !c.included || c.file.sections["include"] == nil {
 		dirs = []string{path.Dir(c.path)}
 	}
 	var options []cty.Value

@@ -246,8 +246,7 @@ func (e *evaluation) describeUnread(m *mount) {
 			u.Globs = append(u.Globs, path.Join(quoteGlob(dir), "*.{hcl,json,tfvars,yaml,yml}"))
 		}
 	}
-	for _, v := range cty.DeepValues(m.values) {
-		text, _ := partial.Text(v)
+	for _, text := range partial.DeepStrings(m.values) {
 		if dir, inside := e.resolve(u.Dir, text); inside && strings.Contains(text, "/") && m.in.outermost.mounts[dir] != nil && dir != u.Dir {
 			u.Dependencies = append(u.Dependencies, Dependency{Dir: dir, Enabled: Maybe, SkipOutputs: Maybe, Position: position(m.at), At: m.at})
 		}

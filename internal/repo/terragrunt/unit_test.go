@@ -136,6 +136,22 @@ func TestEnvironmentAndPrefix(t *testing.T) {
 	}
 }
 
+// Each file reads the next one twice, so that the value doubles with every file.
+func TestExponentialReadsAreBounded(t *testing.T) {
+	files := withUnit("dependency \"d\" { config_path = \"../c\" }\ninputs = try(read_terragrunt_config(\"0.hcl\"), {})", "a/b/60.hcl", "inputs = { a = dependency.d.outputs.k }")
+	for i := range 60 {
+		text := fmt.Sprintf("locals {\na = read_terragrunt_config(\"%d.hcl\")\nb = local.a\n}", i+1)
+		files[fmt.Sprintf("a/b/%d.hcl", i)] = &fstest.MapFile{Data: []byte(text)}
+	}
+	u, err := terragrunt.Load(files, "a/b", terragrunt.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !slices.Contains(u.Files, "a/b/60.hcl") || !slices.Contains(u.Refs(), terragrunt.Ref{Dependency: "d", Key: "k"}) {
+		t.Errorf("the last file is missed:\n%s", describe(u))
+	}
+}
+
 func TestErrors(t *testing.T) {
 	stackFile := func(text string) fstest.MapFS {
 		return fstest.MapFS{"a/terragrunt.stack.hcl": {Data: []byte(text)}, "t/terragrunt.hcl": {}}

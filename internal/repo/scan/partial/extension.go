@@ -39,3 +39,21 @@ func ParseTemplate(text string, at hcl.Range) hcl.Expression {
 
 // Apply calls one of the pure functions.
 func (s Scope) Apply(name string, args ...cty.Value) cty.Value { return s.apply(name, args) }
+
+// Bounded charges for a value that was built outside the evaluator, and returns unknown if
+// it is too large.
+func (b *Budget) Bounded(v cty.Value) cty.Value { return b.bounded(v) }
+
+// DeepStrings returns the strings, with holes, that any part of v may be.
+func DeepStrings(v cty.Value) (all []string) {
+	for _, c := range choices(v) {
+		if is(c, cty.String) {
+			all = append(all, c.AsString())
+		} else if iterable(c) || is(c, openType) {
+			for _, e := range Elements(c) {
+				all = append(all, DeepStrings(e.Value)...)
+			}
+		}
+	}
+	return all
+}
