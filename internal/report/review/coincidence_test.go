@@ -173,6 +173,15 @@ func TestCredentialsOfAnotherState(t *testing.T) {
 	}
 }
 
+func TestSensitiveOutputOfAnotherState(t *testing.T) {
+	p := decode(t, `"prior_state":{"values":{"root_module":{"resources":[{"address":"data.terraform_remote_state.up","mode":"data","type":"terraform_remote_state",
+		"values":{"outputs":{"hook":{"url":"hook-Zk39qL","port":5432},"id":"id-Zk39qL"}}}]}}},
+		"resource_changes":[{"address":"a.b","change":{"actions":["create"],"after":{"a":"hook-Zk39qL","b":5432,"c":"id-Zk39qL"}}}]`)
+	if got := render(Items(p.WithSensitiveReads([]string{"hook"}), nil, Options{})[0]); got != `+ a = (sensitive); + b = 5432; + c = "id-Zk39qL"` {
+		t.Errorf("got %s", got)
+	}
+}
+
 func TestWordSecretInLongerWords(t *testing.T) {
 	p := decode(t, `"resource_changes":[
 		{"address":"a.db","change":{"actions":["create"],"after":{"password":"postgres","pin":8080},"after_sensitive":{"password":true,"pin":true}}},
@@ -186,9 +195,9 @@ func TestWordSecretInLongerWords(t *testing.T) {
 }
 
 func TestUnchangedCredentialsAreNoContext(t *testing.T) {
-	element := `[{"name":"pager","key":"R0UT1NGK3Y0123456789","password":"plain words","url":"db://u:pw@h","value":"Spring2026x","retries":%d}]`
+	element := `[{"name":"pager","key":"hunter","password":"plain words","url":"db://u:pw@h","text":"lily","path":"/9f8e7d6c5b","retries":%d}]`
 	got := render(Items(update(t, attribute(fmt.Sprintf(element, 1), fmt.Sprintf(element, 2))), nil, options(true))[0])
-	if want := `v = [; {; name = "pager"; ! retries = 1 → 2; # (4 unchanged attributes); }; ]`; got != want {
+	if want := `v = [; {; name = "pager"; ! retries = 1 → 2; # (5 unchanged attributes); }; ]`; got != want {
 		t.Errorf(" got %s\nwant %s", got, want)
 	}
 }

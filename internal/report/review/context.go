@@ -33,7 +33,7 @@ func (d *differ) objectMembers(at position, members []member) {
 	for _, m := range members {
 		shown := identifying
 		if m.difference < least && !d.inFold {
-			shown = d.fieldVisibility(at, m, len(members))
+			shown = d.fieldVisibility(at, m, members)
 		}
 		if shown == identifying && !changed(m) && at.depth < 0 && onlyLabels {
 			shown = incidental
@@ -56,7 +56,7 @@ func leastShown(members []member) difference {
 	return normalised
 }
 
-func (d *differ) fieldVisibility(parent position, m member, siblings int) visibility {
+func (d *differ) fieldVisibility(parent position, m member, siblings []member) visibility {
 	role := roleOf(m.name)
 	isElement := len(parent.path) > 0 && parent.path[len(parent.path)-1].Kind == plan.Index
 	switch {
@@ -68,7 +68,7 @@ func (d *differ) fieldVisibility(parent position, m member, siblings int) visibi
 		return folded
 	case secret.LooksLikeCredential(m.name, m.after.value): // the tool does not print an unchanged one either
 		return folded
-	case role == roleScope && secret.HoldsSharedSecret(m.after.value):
+	case role == roleScope && secret.HoldsSharedSecret(m.after.value), mayBeToken(m, siblings):
 		return folded
 	case parent.depth < 0 && (m.name == "id" || m.name == "name"):
 		return incidental
@@ -76,20 +76,35 @@ func (d *differ) fieldVisibility(parent position, m member, siblings int) visibi
 		return identifying
 	case parent.inDocument && role == roleScope:
 		return identifying // such as the only statement of a policy
-	case d.State && parent.depth >= 0 && isHarmless(m.after.value) && (isElement || siblings <= contextMax):
+	case d.State && parent.depth >= 0 && isHarmless(m.after.value) && (isElement || len(siblings) <= contextMax):
 		return incidental
 	}
 	return folded
 }
 
+// mayBeToken reports whether a field that usually identifies its object could be a credential
+// here: a key that belongs to no value, or a path with a random part.
+func mayBeToken(m member, siblings []member) bool {
+	text, _ := m.after.value.(string)
+	switch strings.ToLower(m.name) {
+	case "key":
+		return !slices.ContainsFunc(siblings, func(other member) bool {
+			return slices.Contains([]string{"value", "values", "operator", "effect"}, strings.ToLower(other.name))
+		})
+	case "path", "prefix", "host":
+		return secret.LooksRandom(text)
+	}
+	return false
+}
+
 // isHarmless reports whether an unchanged value that the tool would not print is too plain to
-// be a credential: a number, a Boolean, a network or a few words.
+// be a credential: a number, a Boolean or a network.
 func isHarmless(v any) bool {
 	text, isText := v.(string)
 	return !isComposite(v) && (!isText || plainText().MatchString(text))
 }
 
-var plainText = lazy.Regexp(`^([0-9.:/*-]{0,18}|[A-Za-z][a-z]{0,11}([ _.-][A-Za-z][a-z]{0,11}){0,7})$`)
+var plainText = lazy.Regexp(`^[0-9.:/*-]{0,18}$`)
 
 func (d *differ) isWanted(m member) bool {
 	if len(d.wanted) == 0 {
@@ -115,6 +130,8 @@ func (d *differ) listMembers(at position, members []member) {
 		case d.isWanted(m) && d.State:
 			shown = incidental
 		case isComposite(m.after.value):
+		case changed(i+1) && isFlag(m.after.value):
+			shown = identifying
 		case changed(i-1) || changed(i+1) || d.State && len(members) <= contextMax && isHarmless(m.after.value):
 			shown = incidental
 		}
@@ -127,6 +144,12 @@ func (d *differ) listMembers(at position, members []member) {
 		d.member(m, shown)
 	}
 	d.skip(at, skipped, "element")
+}
+
+// isFlag reports whether a list element is a command's option, which gives the next one its meaning.
+func isFlag(v any) bool {
+	text, _ := v.(string)
+	return strings.HasPrefix(text, "-") && !strings.ContainsAny(text, "= ")
 }
 
 func (d *differ) member(m member, shown visibility) {

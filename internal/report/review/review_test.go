@@ -65,7 +65,7 @@ func TestValues(t *testing.T) {
 		"unknown": {`"before":{"a":{"k":1},"l":[]},"after":{"l":[null]},"after_unknown":{"a":true,"l":[true]}`,
 			`! a = {"k":1} → (known after apply); l = [; + (known after apply); ]`},
 		"repeated element": {`"before":{"l":["a","a","a"]},"after":{"l":[null,"a","a"]},"after_unknown":{"l":[true,false,false]}`,
-			`l = [; - "a"; + (known after apply); "a"; "a"; ]`},
+			`l = [; - "a"; + (known after apply); "a"; # (1 unchanged element); ]`},
 		"type":        {attribute(`1`, `"1"`), `! v = 1 → "1"`},
 		"new type":    {attribute(`"x"`, `{"k":1}`) + `,"after_unknown":{"v":{"u":true}}`, `- v = "x"; + v = {; + k = 1; + u = (known after apply); + }`},
 		"invisible":   {`"before":{},"after":{"s":"a\u202eb"}`, `+ s = "a\u202eb"`},
