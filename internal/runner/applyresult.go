@@ -79,6 +79,8 @@ func (a applyResult) outcomeOf(c *plan.Change, deposed []string) (outcome, strin
 		return failed, " (destroyed; its replacement is not complete)"
 	case !complete && c.Action == plan.Replace && completed("create"):
 		return failed, " (created; the old object is not destroyed)"
+	case !complete && c.CreateBeforeDestroy() && len(operations) > 0:
+		return failed, " (its replacement is not complete; the old object is not destroyed)"
 	case blamed || len(operations) > 0:
 		return failed, ""
 	}
