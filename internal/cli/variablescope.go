@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 
@@ -26,7 +27,13 @@ type variableScope struct {
 
 func (s *variableScope) flags(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&s.repository, "repository", "", "use the variables of the repository `OWNER/NAME` instead of a stack's")
-	cmd.Flags().StringVar(&s.pattern, "stacks", "", "with --repository, use those for the stack keys that match `PATTERN`")
+	cmd.Flags().Func("stacks", "with --repository, use those for the stack keys that match `PATTERN`", func(pattern string) error {
+		if s.pattern != "" {
+			return errors.New("it takes one pattern; combine several as {dev,net}")
+		}
+		s.pattern = pattern
+		return nil
+	})
 	cmd.Flags().StringVar(&s.project, "project", "", "use the variables of `PROJECT` instead of a stack's")
 	cmd.MarkFlagsMutuallyExclusive("repository", "project")
 	s.changed = cmd.Flags().Changed
