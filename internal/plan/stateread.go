@@ -123,3 +123,27 @@ func upstreamSecrets(raw []byte) secret.Collector {
 	}
 	return found
 }
+
+// WithSensitiveReads returns a copy of p whose output also masks the named outputs of the
+// states that it reads, except for common values such as ports.
+func (p *Plan) WithSensitiveReads(names []string) *Plan {
+	if len(names) == 0 {
+		return p
+	}
+	found := secret.Collector{}
+	reads, _ := StateReads(p.Raw) // an invalid prior state has no outputs to read
+	for _, read := range reads {
+		for _, name := range names {
+			found.All(read.Outputs[name])
+		}
+	}
+	for text := range found {
+		if secret.IsCommon(text) {
+			delete(found, text)
+		}
+	}
+	out := *p
+	out.guessed = p.guessed.With(found)
+	out.exemptClearText(p.collected, false)
+	return &out
+}

@@ -25,6 +25,9 @@ type Membership struct {
 
 	Upstream []Upstream `json:"upstream,omitempty"` // stacks whose state the run may read
 
+	// SensitiveReads names the outputs that those stacks declare sensitive.
+	SensitiveReads []string `json:"sensitive_reads,omitempty"`
+
 	ShowValues bool `json:"show_values,omitempty"` // false with plan_output: summary
 	Released   bool `json:"released,omitempty"`
 	Deferred   bool `json:"deferred,omitempty"`    // the preview needs values that are still unknown

@@ -39,7 +39,7 @@ type ForgePlan struct {
 
 // ForgePlan reads the plan of a rollout's run.
 func (c *Control) ForgePlan(ctx context.Context, r *postgres.Run) (ForgePlan, error) {
-	p, secrets, err := c.runPlan(ctx, r)
+	p, secrets, err := c.reviewablePlan(ctx, r)
 	if err != nil {
 		return ForgePlan{}, err
 	}
@@ -60,6 +60,13 @@ func (p ForgePlan) Since(earlier ForgePlan) []review.Item {
 	secrets := slices.Concat(p.secrets, earlier.secrets)
 	found, _ := run.CompareReplan(earlier.WithSecrets(secrets), p.WithSecrets(secrets)) // the error only says that they differ
 	return review.Compare(found, "reviewed", "now", review.Options{Folds: true, Scrub: newPlanScrubber(secrets, earlier.Plan, p.Plan)})
+}
+
+// Differences is [ForgePlan.Since] for the plan of another commit, in which an unknown value
+// that is now known, or a change that is gone, is an edit.
+func (p ForgePlan) Differences(earlier ForgePlan) []review.Item {
+	secrets := slices.Concat(p.secrets, earlier.secrets)
+	return review.Since(earlier.WithSecrets(secrets), p.WithSecrets(secrets), review.Options{Folds: true, Scrub: newPlanScrubber(secrets, earlier.Plan, p.Plan)})
 }
 
 // ToolText returns a run's plan as the tool printed it, or "" if that has more than limit bytes.

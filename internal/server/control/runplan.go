@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/assize-iac/assize/api"
@@ -54,10 +55,35 @@ func (c *Control) runPlan(ctx context.Context, r *postgres.Run) (p *plan.Plan, s
 	if p, err = plan.Decode(raw); err != nil {
 		return nil, nil, err
 	}
+	if r.Rollout != nil {
+		p = p.WithSensitiveReads(r.Rollout.SensitiveReads)
+	}
 	p.Flags = r.Request.Flags()
 	p.Flags.Labels.Actor, p.Flags.Labels.Reason = r.Creator.Name, r.Request.Message
 	inputs, err := c.runInputs(ctx, r)
 	return p.WithVariables(inputs.SensitiveNames(), inputs.CollectSecrets()), inputs.Secrets(), err
+}
+
+// reviewablePlan is [Control.runPlan] for display. The state can still hold a sensitive variable
+// that has since been rotated, deleted or limited to other stacks, so those of the last apply are masked too.
+func (c *Control) reviewablePlan(ctx context.Context, r *postgres.Run) (*plan.Plan, []string, error) {
+	p, secrets, err := c.runPlan(ctx, r)
+	if err != nil {
+		return nil, nil, err
+	}
+	id, err := c.store.LastAppliedRun(ctx, r)
+	if err != nil || id == "" {
+		return p, secrets, err
+	}
+	applied, err := c.Run(ctx, postgres.Server(), id)
+	if err != nil || applied.Expired {
+		return p, secrets, err
+	}
+	inputs, err := c.runInputs(ctx, applied)
+	if former := slices.DeleteFunc(inputs.Secrets(), func(value string) bool { return slices.Contains(secrets, value) }); len(former) > 0 {
+		p = p.WithReplaced(former)
+	}
+	return p, secrets, err
 }
 
 // storedVerdict adds the findings, which a verdict's JSON omits.

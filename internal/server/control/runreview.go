@@ -32,7 +32,7 @@ func (c *Control) ReviewPlan(ctx context.Context, r *postgres.Run, verdicts []ap
 		return nil, err
 	}
 	defer release()
-	p, secrets, err := c.runPlan(ctx, r)
+	p, secrets, err := c.reviewablePlan(ctx, r)
 	if err != nil {
 		return nil, err
 	}
@@ -62,11 +62,11 @@ func (c *Control) ComparePlans(ctx context.Context, earlier, r *postgres.Run) ([
 		return nil, err
 	}
 	defer release()
-	first, firstSecrets, err := c.runPlan(ctx, earlier)
+	first, firstSecrets, err := c.reviewablePlan(ctx, earlier)
 	if err != nil {
 		return nil, err
 	}
-	second, secrets, err := c.runPlan(ctx, r)
+	second, secrets, err := c.reviewablePlan(ctx, r)
 	if err != nil {
 		return nil, err
 	}

@@ -78,3 +78,11 @@ const sqlPullRequestSubjects = `
 func (s *Store) PullRequestSubjects(ctx context.Context, repository string, commits []string) ([]PullRequestSubject, error) {
 	return queryRows(ctx, s, sqlPullRequestSubjects, pgx.NamedArgs{"repository": repository, "commits": commits}, pgx.RowToStructByPos[PullRequestSubject])
 }
+
+const sqlSubjectRecords = `
+	SELECT record FROM rollout_subjects WHERE repository = @repository AND name = @name AND record IS NOT NULL`
+
+// SubjectRecords returns the stored record of a repository's subject, if it has one.
+func (s *Store) SubjectRecords(ctx context.Context, repository, name string) ([]json.RawMessage, error) {
+	return queryRows(ctx, s, sqlSubjectRecords, pgx.NamedArgs{"repository": repository, "name": name}, pgx.RowTo[json.RawMessage])
+}
