@@ -69,6 +69,8 @@ type Member struct {
 	Reads    []string       `json:"reads"`          // keys of the stacks whose state it reads
 	PerMode  []string       `json:"per_mode"`       // variables that may differ between plan and apply
 
+	SensitiveReads []string `json:"sensitive_reads,omitempty"` // as in [run.Membership]
+
 	NewOptions   bool `json:"new_options,omitempty"`   // the change edits its plan options, and more than those
 	CommitsState bool `json:"commits_state,omitempty"` // the change adds or edits its local state file
 	Unreadable   bool `json:"unreadable,omitempty"`    // the scan found errors in it or its modules, so it has no run
@@ -146,6 +148,11 @@ func keysOf(members []*Member, match func(*Member) bool) []string {
 
 // breaksPolicies reports whether the commit's own policies fail to compile or fail their tests.
 func (r *Remote) breaksPolicies() bool { return r.PolicyChange != nil && r.PolicyChange.Error != "" }
+
+// proposesPolicies reports whether an open pull request changes assize.yaml or a policy.
+func (r *Remote) proposesPolicies() bool {
+	return r.PolicyChange != nil && r.Kind == v1.RolloutPullRequest && !r.PullRequest.Merged
+}
 
 // Retired reports whether the rollout has been superseded or closed.
 func (r *Remote) Retired() bool {

@@ -190,7 +190,7 @@ func (r *Remote) Settle() {
 	r.Blockers = nil
 	if r.Appliable() && !r.Stale && !r.Busy() {
 		r.Blockers = slices.Concat(r.StackRefusals(), r.operationBlockers())
-		if len(r.Unapplied()) > 0 || r.Repair {
+		if len(r.Unapplied()) > 0 || r.Repair || r.proposesPolicies() {
 			r.Blockers = slices.Concat(r.Reviews, r.Blockers)
 		}
 	}

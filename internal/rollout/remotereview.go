@@ -8,6 +8,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/stack"
 )
 
 // People answers the gate's questions about forge users. An unknown answer is false.
@@ -90,9 +91,17 @@ func (r *Remote) ReviewRefusalsFor(people People, pr forge.PullRequest, defaultB
 		}
 		out.about(keys(func(m *Member) bool { return len(m.Owners) == 0 && m.Requires.InvalidLine == "" }), LayerReview,
 			"no code owner is defined for", "add one to CODEOWNERS on the default branch")
-		out.about(keys(func(m *Member) bool {
-			return slices.ContainsFunc(m.Owners, func(owners []string) bool { return !slices.ContainsFunc(owners, approved) })
-		}), LayerReview, "a code owner must approve", "request a review")
+		var missing []string
+		unapproved := keys(func(m *Member) (lacks bool) {
+			for _, owners := range m.Owners {
+				if !slices.ContainsFunc(owners, approved) {
+					missing, lacks = append(missing, strings.Join(owners, " or ")), true
+				}
+			}
+			return lacks
+		})
+		missing = slices.Compact(slices.Sorted(slices.Values(missing)))
+		out.about(unapproved, LayerReview, "a code owner must approve", "request a review from "+stack.Abbreviate(missing, 5))
 	}
 	return out
 }

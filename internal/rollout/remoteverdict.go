@@ -61,6 +61,8 @@ func (r *Remote) verdict() (verdict, next string) {
 		return "Repairs the default branch, not ready to merge", "Resolve the blockers below."
 	case r.Repair && r.Kind == v1.RolloutPullRequest && !r.PullRequest.Merged:
 		return "Repairs the default branch", "Merge this pull request."
+	case len(r.Members) == 0 && r.proposesPolicies() && len(r.Blockers) > 0:
+		return "Changes settings or policies, not ready to merge", "Resolve the blockers below."
 	case len(r.Members) == 0:
 		return "No stacks to plan", ""
 	case r.Kind != v1.RolloutPullRequest:

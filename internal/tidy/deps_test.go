@@ -163,7 +163,7 @@ var imports = []struct {
 	{"internal/server/dispatch", "api api/v1 attempt executable forge problem report report/comment report/group report/review run server/control server/postgres"},
 	{"internal/server/httpapi", "api api/v1 attempt forge forge/forgehttp gate httpbind identity problem run server/artifact server/control server/dispatch server/postgres state vcs workload"},
 	{"internal/server/postgres/cluster", "api filelock lazy problem"},
-	{"internal/server/pullrequest", "api api/v1 confine diagnostic forge forge/forgehttp forge/lfs forge/source identity lazy plan policy preview problem repo repo/git report report/comment report/group report/page report/review rollout run server/control server/policyset server/postgres settings stack vcs"},
+	{"internal/server/pullrequest", "api api/v1 confine diagnostic forge forge/forgehttp forge/lfs forge/source identity lazy plan policy preview problem repo repo/git report report/comment report/group report/page report/review rollout rootmodule run server/control server/policyset server/postgres settings stack vcs"},
 	{"internal/server/signin", "api identity lazy problem server/control server/postgres"},
 	{"internal/server/tfc", "api api/v1 attempt forge gate identity lazy problem report/page run server/control server/notify server/postgres server/unsupported state vcs"},
 	{"internal/server/web", "api api/v1 forge forge/github gate identity lazy problem report report/graph report/group report/review run server/control server/postgres state state/statediff"},

@@ -69,6 +69,24 @@ func TestPushThatThePlanDoesNotShow(t *testing.T) {
 	p.shows("have 0", "reads the same as the approved one", "since "+approved[:8], "has no changes now")
 }
 
+func TestUnknownValueEditedAfterApproval(t *testing.T) {
+	w := newWorld(t, files{"assize.yaml": "apply: {require_approvals: 1}\n"})
+	p := w.open("change", setDNS("computed"))
+	p.shows("not ready")
+	w.Review(p.number, "bob", "APPROVED")
+	p.shows("Ready")
+	p.push(setDNS("literal"))
+	p.shows("have 0", "Changes since the last approval", `(known after apply) → "literal"`)
+}
+
+func TestSensitiveOutputsOfDependenciesAreNoted(t *testing.T) {
+	w := newWorld(t, files{"net/hook.tf": "output \"hook\" {\n  value = 1\n  sensitive = true\n}\n"})
+	w.open("change", files{"app/main.tf": stackFile("changed", "net")}).shows("Ready")
+	if n := w.query(`SELECT count(*) FROM runs WHERE record #>> '{rollout,sensitive_reads}' = '["hook"]'`); n == 0 {
+		t.Error("no run knows that the output is sensitive")
+	}
+}
+
 func TestStackDroppedAfterApproval(t *testing.T) {
 	w := newWorld(t, files{"assize.yaml": oneApproval})
 	p := w.open("change", files{"one/main.tf": stackFile("a1", ""), "two/main.tf": stackFile("b1", "")})

@@ -65,7 +65,7 @@ func (p *pass) observePlan(ctx context.Context, m *rollout.Member, x *postgres.R
 	if !m.Replanned && !m.WasDeferred {
 		return nil
 	}
-	if m.Difference, m.Review.Difference, err = p.difference(ctx, m, m.Reviewed, planned); m.Difference != "" {
+	if m.Difference, m.Review.Difference, err = p.difference(ctx, m, m.Reviewed, planned, false); m.Difference != "" {
 		p.Diverged = true
 		p.halt([]api.Refusal{unreviewedPlan(m)})
 	}
@@ -154,13 +154,19 @@ func (p *pass) readPlan(ctx context.Context, id string) (control.ForgePlan, erro
 }
 
 // difference says why and where a plan exceeds that of the reviewed run. If it does not,
-// the reason is "".
-func (p *pass) difference(ctx context.Context, m *rollout.Member, reviewedRun string, planned control.ForgePlan) (reason string, changes v1.ChangeList, err error) {
+// the reason is "". edited says that the plans are of different commits.
+func (p *pass) difference(ctx context.Context, m *rollout.Member, reviewedRun string, planned control.ForgePlan, edited bool) (reason string, changes v1.ChangeList, err error) {
 	reviewed, err := p.readPlan(ctx, reviewedRun)
 	if err != nil && problem.Code(err) == api.NotFound {
 		return "No plan of this stack was reviewed.", changes, nil
 	} else if err != nil {
 		return "", changes, err
+	}
+	if edited {
+		if items := planned.Differences(reviewed); len(items) > 0 {
+			return "the new plan differs from the reviewed plan", group.Diffs(p.rollout.Diffs).Add(items, m.SummaryOnly), nil
+		}
+		return "", changes, nil
 	}
 	_, differs := run.CompareReplan(reviewed.Plan, planned.Plan)
 	if differs != nil {

@@ -152,6 +152,29 @@ func TestMergeAppliesTheDestroyOfADeletedStack(t *testing.T) {
 	p.say("ann", "assize destroy app", "merged pull request")
 }
 
+func TestMergeWithoutTheDestroyIsReported(t *testing.T) {
+	w := newWorld(t, nil)
+	w.setCloud("dns", "edited") // the fake runner only updates
+	p := w.open("delete", files{"dns": ""})
+	p.shows("not destroyed")
+	p.say("ann", "assize destroy dns", "Planning")
+	p.shows("Ready", "Destroys every resource")
+	p.merge()
+	w.until("the reply", func() (any, bool) {
+		_, replies := p.written()
+		return replies, containsAll(strings.Join(replies, ""), []string{"Merged without destroying", "restore its directory"})
+	})
+
+	next := w.open("restore", setDNS("d1"))
+	next.shows("Ready")
+	next.say("ann", "assize destroy dns", "Planning")
+	next.shows("Ready", "Destroys every resource")
+	next.say("ann", "assize apply")
+	next.shows("would undo the destroy")
+	next.push(files{"dns": ""})
+	next.checks(forge.Success, forge.Success)
+}
+
 func TestOldRunnerCannotSkipARemoval(t *testing.T) {
 	p := newWorld(t, nil).open("change", setDNS("d2"))
 	p.shows("Ready")

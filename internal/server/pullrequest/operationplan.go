@@ -45,7 +45,7 @@ func (p *pass) withdrawImpossible(r *rollout.Remote) (withdrawn bool) {
 	for _, key := range p.operationKeys() {
 		o, present := p.Operations[key], r.Member(key) != nil
 		removed := slices.ContainsFunc(r.Removed, func(s api.RemovedStack) bool { return matches(s.Key, key) })
-		var reason string
+		var reason, advice string
 		switch {
 		case present && o.BaseCommit != "":
 			reason = "it is no longer deleted"
@@ -59,17 +59,35 @@ func (p *pass) withdrawImpossible(r *rollout.Remote) (withdrawn bool) {
 		case o.Destroyed: // this pull request added the stack too, so no commit is left to plan
 		default:
 			reason = "this pull request does not have it"
+			if o.Destroy {
+				advice = " " + destroyDeletedAdvice
+			}
 		}
 		if reason != "" {
 			delete(p.Operations, key)
 			p.Requested = slices.DeleteFunc(p.Requested, func(name string) bool { return name == key })
-			p.reply("**Withdrew** " + report.Operation(o.Operation) + " for " + report.Code(key) + ": " + reason + ".")
+			p.reply("**Withdrew** " + report.Operation(o.Operation) + " for " + report.Code(key) + ": " + reason + "." + advice)
 			withdrawn = true
 		} else if !present {
 			r.Warnings = slices.DeleteFunc(r.Warnings, func(w string) bool { return w == "no stack matches "+key })
 		}
 	}
 	return withdrawn
+}
+
+const destroyDeletedAdvice = "To destroy a stack that the default branch no longer has, restore its directory in a pull request, " +
+	"comment `assize destroy STACK`, apply that, and delete the directory again."
+
+// unappliedDestroys returns the deleted stacks whose planned destroy a merge has skipped.
+func (p *pass) unappliedDestroys() []string {
+	r := p.rollout
+	if r == nil || r.Retired() || !p.PullRequest.Merged {
+		return nil
+	}
+	return slices.DeleteFunc(r.Unapplied(), func(key string) bool {
+		m := r.Member(key)
+		return !m.Destroys() || m.Operation.BaseCommit == ""
+	})
 }
 
 // requiredKeys returns the applied stacks that a commit must still contain.

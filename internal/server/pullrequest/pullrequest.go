@@ -261,8 +261,12 @@ func (p *pass) close(ctx context.Context) error {
 	if r != nil && !r.Stale && p.PullRequest.Merged && r.EnvBranch.Name != "" && !r.Rules.OnMerge && len(r.Unapplied()) > 0 {
 		p.reply("**Merged without applying** " + report.StackList(r.Unapplied()) + ". Open another pull request and comment `assize plan STACK` to catch up.")
 	}
+	left := p.unappliedDestroys()
 	if ended, err := p.retire(ctx, v1.RolloutClosed); !ended || err != nil {
 		return err
+	}
+	if len(left) > 0 {
+		p.reply("**Merged without destroying** " + report.StackList(left) + ", whose resources still exist. " + destroyDeletedAdvice)
 	}
 	if applied := p.applied(); len(applied) > 0 && !p.PullRequest.Merged {
 		p.reply("**Closed after applying** " + report.StackList(applied) + ". The locks are released, and the next apply of these stacks may revert the changes.")

@@ -210,7 +210,7 @@ func (p *pass) addMerge(ctx context.Context, c contributor) error {
 	s.Merges, _ = limited(append([]int{pr.Number}, s.Merges...), commitsMax)
 	s.Removed = slices.DeleteFunc(s.Removed, func(gone api.RemovedStack) bool { // its comment has reported them
 		return c.rollout.Head == pr.Head && (gone.RenamedTo != "" || slices.Contains(c.rollout.Removed, gone) ||
-			slices.ContainsFunc(keys, func(key string) bool { return matches(gone.Key, key) }))
+			slices.ContainsFunc(keys, func(key string) bool { return matches(gone.Key, key) && slices.Contains(c.rollout.Finished(), key) }))
 	})
 	takesCommands := c.rollout.Rules.OnMerge && !c.rollout.Retired()
 	if len(keys) > 0 && !takesCommands {

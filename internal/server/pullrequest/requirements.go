@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -35,6 +34,7 @@ func rulesOf(s *settings.Root) rollout.Rules {
 
 // addRequirements gives each stack what the default branch demands of it.
 func (r *selector) addRequirements() error {
+	r.addSensitiveReads()
 	var owners codeOwners
 	if r.base.Config.Settings.Apply.RequireCodeownerReview.Value {
 		owners = readCodeOwners(r.base.Config.Root)
@@ -96,25 +96,4 @@ func (p *pass) policiesOf(ctx context.Context, base repo.Config, dir string, bun
 	}
 	bundles[id] = policies
 	return policies, err
-}
-
-// ownersOf returns the owners of the file that defines a stack and of its changed files,
-// and the position of an invalid line that may cover one of those files.
-func (r *selector) ownersOf(rules codeOwners, k stack.Key) (lists [][]string, invalid string) {
-	s, _ := r.head.Graph.Stack(k)
-	definition, _, _ := strings.Cut(cmp.Or(s.Position, filepath.Join(k.Path, "main.tf")), ":")
-	files := []string{definition}
-	for _, v := range r.via[k.String()] {
-		if v.Reason == api.ReasonChanged || v.Reason == api.ReasonWatchPath {
-			files = append(files, v.From)
-		}
-	}
-	for _, file := range files {
-		rule := rules.match(file)
-		invalid = cmp.Or(invalid, rule.invalid)
-		if rule.owners != nil && !slices.ContainsFunc(lists, func(other []string) bool { return slices.Equal(rule.owners, other) }) {
-			lists = append(lists, rule.owners)
-		}
-	}
-	return lists, invalid
 }

@@ -39,6 +39,9 @@ func (p *pass) resolve(ctx context.Context, s selection) (*rollout.Remote, error
 	if err != nil && ctx.Err() == nil && !control.Retryable(err) {
 		r.Members, r.Error, err = nil, p.describeFault(err), nil
 	} else if err == nil {
+		if err := p.addPendingOwners(ctx, r); err != nil {
+			return r, err
+		}
 		r.Dropped, err = p.droppedSinceApproval(ctx, r)
 	}
 	return r, err

@@ -178,6 +178,14 @@ func planJSON(before, after string) string {
 	if before == after {
 		action = "no-op"
 	}
+	if after == "computed" {
+		return fmt.Sprintf(`{"format_version":"1.2","planned_values":{},"resource_changes":[{"address":"terraform_data.x","mode":"managed",
+			"type":"terraform_data","name":"x","change":{"actions":["update"],"before":{"input":%q},"after":{},"after_unknown":{"input":true}}}]}`, before)
+	}
+	if strings.HasPrefix(after, "literal") { // without the output, like the above
+		return fmt.Sprintf(`{"format_version":"1.2","planned_values":{},"resource_changes":[{"address":"terraform_data.x","mode":"managed",
+			"type":"terraform_data","name":"x","change":{"actions":["update"],"before":{"input":%q},"after":{"input":%q}}}]}`, before, after)
+	}
 	return fmt.Sprintf(`{"format_version":"1.2","planned_values":{},"output_changes":{"value":{"actions":[%[1]q],"before":%[2]q,"after":%[3]q}},
 		"resource_changes":[{"address":"terraform_data.x","mode":"managed","type":"terraform_data","name":"x",
 		"change":{"actions":[%[1]q],"before":{"input":%[2]q},"after":{"input":%[3]q}}}]}`, action, before, after)

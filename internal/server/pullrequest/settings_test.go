@@ -142,6 +142,33 @@ func TestApprovalsPerStackAndInvalidOwners(t *testing.T) {
 	p.shows("Changes in 2 stacks, not ready", "CODEOWNERS:3")
 }
 
+func TestOwnersOfModulesAndUnappliedChanges(t *testing.T) {
+	w := newWorld(t, files{"assize.yaml": oneApproval + "  require_codeowner_review: true\n", "CODEOWNERS": "* @bob\n/modules/inner/ @cy\n",
+		"dns/call.tf": `module "m" { source = "../modules/outer" }`, "modules/outer/main.tf": `module "m" { source = "../inner" }`, "modules/inner/main.tf": ""})
+	w.SetRole("cy", "write")
+	edit := setDNS("d2")
+	edit["modules/inner/main.tf"], edit["modules/outer/more.tf"] = "locals {}", "locals {}"
+	p := w.open("change", edit)
+	p.shows("not ready")
+	w.Review(p.number, "bob", "APPROVED")
+	p.say("ann", "assize apply", "a code owner must approve: dns", "from cy")
+	w.pushed(p.merge(), forge.Pending, "Unapplied")
+
+	next := w.open("next", setDNS("d3"))
+	next.shows("not ready")
+	w.Review(next.number, "bob", "APPROVED")
+	next.say("ann", "assize apply", "a code owner must approve: dns", "from cy")
+}
+
+func TestPolicyChangeNeedsReview(t *testing.T) {
+	w := newWorld(t, files{"assize.yaml": oneApproval})
+	p := w.open("policy", files{"rules.yaml": strings.Replace(noBad, "value: bad", "value: other", 1)})
+	p.shows("not ready to merge", "need 1 approval")
+	p.checks(forge.Success, forge.Pending)
+	w.Review(p.number, "bob", "APPROVED")
+	p.checks(forge.Success, forge.Success)
+}
+
 func TestTrustedBots(t *testing.T) {
 	w := newWorld(t, files{"assize.yaml": "trusted_bots: ['mergify[bot]', renovate]\napply: {mode: on_merge, require_approvals: 1, allowed_teams: [ops, 'mergify[bot]']}\n"})
 	p := w.open("change", setDNS("d2"))

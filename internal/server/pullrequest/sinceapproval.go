@@ -71,10 +71,12 @@ func (p *pass) compareWithApproval(ctx context.Context, m *rollout.Member, plann
 	if approved != nil {
 		reviewed = approved.Run
 	}
-	if m.SinceApproval, m.Review.SinceApproval, err = p.difference(ctx, m, reviewed, planned); err != nil {
+	edited := p.approved != nil && p.approved.Head != p.rollout.Head
+	// After the merge, the question is only whether the plan stays within the approved one.
+	if m.SinceApproval, m.Review.SinceApproval, err = p.difference(ctx, m, reviewed, planned, edited && p.PullRequest.Open); err != nil {
 		return err
 	}
-	if p.approved == nil || p.approved.Head == p.rollout.Head {
+	if !edited {
 		p.Diverged = p.Diverged || m.SinceApproval != "" // planning a commit again must not stretch its approvals
 		return nil
 	}

@@ -103,6 +103,21 @@ func TestStacksByKey(t *testing.T) {
 	}
 }
 
+func TestFormerSecretStaysMasked(t *testing.T) {
+	w := newWorld(t, nil)
+	w.assize("variable set --repository acme/infra --stacks dns --stacks net x=1", "error", "one pattern")
+	w.assize("variable set --repository acme/infra --stacks dns --sensitive pw=Canary9Xq2")
+	p := w.open("change", setDNS("Canary9Xq2"))
+	p.shows("Ready")
+	p.say("ann", "assize apply")
+	p.shows("Applied")
+	w.assize("variable delete --repository acme/infra --stacks dns pw")
+	p.push(setDNS("plain"))
+	if body := p.shows("Ready"); strings.Contains(body, "Canary9Xq2") {
+		t.Errorf("the comment has the secret:\n%s", body)
+	}
+}
+
 func TestSecretsWaitForApproval(t *testing.T) {
 	w := newWorld(t, nil)
 	w.assize("repo connect acme/infra --secrets never", "error", "always or after-approval")

@@ -1,0 +1,33 @@
+package pullrequest
+
+import (
+	"path/filepath"
+	"slices"
+
+	"github.com/assize-iac/assize/internal/rootmodule"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// sensitiveReadsMax bounds the names that a rollout stores for one stack.
+const sensitiveReadsMax = 200
+
+// addSensitiveReads notes the sensitive outputs of each stack's dependencies, whose marks
+// terraform_remote_state drops.
+func (r *selector) addSensitiveReads() {
+	byDirectory := map[string][]string{}
+	for _, m := range r.out.Members {
+		var names []string
+		for _, upstream := range r.out.Upstream[m.Key] {
+			k, err := stack.ParseKey(upstream.Key)
+			if err != nil {
+				continue
+			}
+			if _, read := byDirectory[k.Path]; !read {
+				byDirectory[k.Path] = rootmodule.SensitiveOutputs(filepath.Join(r.HeadDir, k.Path), "tofu") // which reads both tools' files
+			}
+			names = append(names, byDirectory[k.Path]...)
+		}
+		names = slices.Compact(slices.Sorted(slices.Values(names)))
+		m.SensitiveReads = names[:min(len(names), sensitiveReadsMax)]
+	}
+}
