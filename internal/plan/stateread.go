@@ -134,12 +134,7 @@ func (p *Plan) WithSensitiveReads(names []string) *Plan {
 	reads, _ := StateReads(p.Raw) // an invalid prior state has no outputs to read
 	for _, read := range reads {
 		for _, name := range names {
-			found.All(read.Outputs[name])
-		}
-	}
-	for text := range found {
-		if secret.IsCommon(text) {
-			delete(found, text)
+			found.Uncommon(read.Outputs[name])
 		}
 	}
 	out := *p

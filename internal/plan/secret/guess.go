@@ -1,6 +1,7 @@
 package secret
 
 import (
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -144,6 +145,19 @@ func guessMarks(name string, v any, withURLs bool) any {
 func (c Collector) Guess(v any) {
 	found := Collector{}
 	found.Marked(v, guessMarks("", v, true))
+	c.addCredentials(found)
+}
+
+// Uncommon takes the texts of a value whose mark was lost, except for the common ones.
+func (c Collector) Uncommon(v any) {
+	found := Collector{}
+	found.All(v)
+	maps.DeleteFunc(found, func(text string, _ class) bool { return IsCommon(text) })
+	c.addCredentials(found)
+}
+
+// addCredentials takes texts that no mark covers, so that a copy never counts as a coincidence.
+func (c Collector) addCredentials(found Collector) {
 	for text, class := range found {
 		if class != fragment {
 			class = credential
