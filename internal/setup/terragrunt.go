@@ -64,6 +64,20 @@ func (d *draft) hasUnitFile(dir string) bool {
 	return terragrunt.IsGenerated(dir) || slices.ContainsFunc(names, func(name string) bool { return d.exists(path.Join(dir, name)) })
 }
 
+// excludeUnusedModules leaves out the directories with an empty backend block that nothing
+// fills. In a Terragrunt repository they are modules that units use by a Git address, or not at all.
+func (d *draft) excludeUnusedModules() error {
+	for _, dir := range d.stackDirs {
+		layout, f := d.layout(dir), d.directories[dir]
+		unfilled := len(layout.BackendSettings) == 0 && len(missingSettings(layout, nil)) > 0 && len(f.Shared.BackendConfig) == 0 && len(f.Instances) == 0
+		if d.terragrunt.Enabled && unfilled && f.source != repo.AtlantisFile && !slices.Contains(d.exclude, escapeGlob(dir)) {
+			d.exclude = append(d.exclude, escapeGlob(dir))
+			d.review.add("excluded, because its backend block is empty and it looks like a module for Terragrunt units", dir)
+		}
+	}
+	return nil
+}
+
 var pinnedVersion = lazy.Regexp(`(?m)^(terragrunt[ \t]*=?[ \t]*"?)?v?(\d+\.\d+\.\d+)"?[ \t]*\r?$`)
 
 // terragruntVersion returns the version that the version files agree on, or "".

@@ -114,9 +114,11 @@ func (d *Dependency) addMocks(mocks cty.Value) {
 	d.MockKeys = sortedSet(d.MockKeys)
 }
 
+// DependencyPath is the [Unknown.Subject] of a config_path.
+const DependencyPath = "the path of a dependency"
+
 // locateUpstream evaluates a config_path, which names a directory or the file in it.
 func (c *config) locateUpstream(d *Dependency, target cty.Value, at hcl.Range) {
-	const subject = "the path of a dependency"
 	note := func(u Unknown) {
 		if d.Enabled != No {
 			c.addUnknown(u)
@@ -135,14 +137,14 @@ func (c *config) locateUpstream(d *Dependency, target cty.Value, at hcl.Range) {
 		case inside:
 			d.Candidates = append(d.Candidates, dir)
 		case !hasHole(text):
-			note(Unknown{Position: position(at), Subject: subject, Outside: true})
+			note(Unknown{Position: position(at), Subject: DependencyPath, Outside: true})
 		case c.pattern(c.dir(), text) != "":
 			d.Patterns = append(d.Patterns, c.pattern(c.dir(), text))
-			note(Unknown{Position: position(at), Subject: subject, Glob: c.pattern(c.dir(), text)})
+			note(Unknown{Position: position(at), Subject: DependencyPath, Glob: c.pattern(c.dir(), text)})
 		}
 	}
 	if len(d.Candidates) > 0 && len(d.Patterns) == 0 {
-		note(Unknown{Position: position(at), Subject: subject})
+		note(Unknown{Position: position(at), Subject: DependencyPath})
 	}
 }
 
