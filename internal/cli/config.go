@@ -90,6 +90,9 @@ func stackKey(cfg repo.Config, dir string, args []string) (stack.Key, error) {
 	}
 	full := filepath.Join(cfg.Root, filepath.FromSlash(key.Path))
 	if info, err := os.Stat(full); err != nil || !info.IsDir() {
+		if cfg.IsUnit(key.Path) { // a stack file has yet to generate it
+			return key, nil
+		}
 		return key, problem.New(api.NotFound, "%s is not a directory", key.Path).
 			WithHint("use PATH or PATH:INSTANCE, relative to the directory of %s", repo.ConfigName)
 	}

@@ -44,7 +44,7 @@ func (r *Rollout) Plan(ctx context.Context, keys []stack.Key, o PlanOptions) (ap
 		return started, err
 	}
 	p := &planner{
-		options: o, files: files, stacks: r.Repository.Graph, owners: map[stack.State]stack.Key{}, pending: preview.Pending{},
+		options: o, keys: keys, files: files, stacks: r.Repository.Graph, owners: map[stack.State]stack.Key{}, pending: preview.Pending{},
 		changed: map[string]bool{}, deferred: map[string]bool{}, observed: map[stack.Key]stack.Observed{},
 	}
 	for _, k := range keys {
@@ -78,6 +78,7 @@ func (r *Rollout) void(keys []stack.Key) {
 
 // A planner plans each stack against the planned outputs of earlier ones (docs/preview.md).
 type planner struct {
+	keys     []stack.Key // of the rollout
 	options  PlanOptions
 	files    fs.FS
 	stacks   stack.Graph
@@ -170,7 +171,7 @@ func (p *planner) deferredInputs(j *Job, reading scan.Reading) (upstream []strin
 // configuration there reads.
 func (p *planner) stateReads(ctx context.Context, j *Job) (dir string, reading scan.Reading, err error) {
 	if j.Stack.IsUnit() {
-		return "", p.scannedReads(j.Key), nil
+		return "", p.scannedReads(j.Key), p.checkUnitOrder(j)
 	}
 	if p.provider == nil && !j.Stack.Specified() || j.Stack.ResolveTool(ctx) != nil { // Plan reports the error
 		return "", reading, nil

@@ -1,9 +1,14 @@
 package local
 
 import (
+	"path"
+	"slices"
 	"strconv"
 
+	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/stack"
 )
@@ -18,6 +23,20 @@ func unitUpstreams(j *Job) []string {
 		return nil
 	}
 	return unit.Upstreams()
+}
+
+// checkUnitOrder refuses a unit whose environment selects an upstream in this rollout that
+// the graph does not place before it (docs/terragrunt.md#unknown-values).
+func (p *planner) checkUnitOrder(j *Job) error {
+	dependencies := p.stacks.Dependencies(j.Key)
+	for _, dir := range unitUpstreams(j) {
+		upstream := stack.Key{Path: dir}
+		if upstream != j.Key && slices.Contains(p.keys, upstream) && !slices.Contains(dependencies, upstream) {
+			return problem.New(api.Invalid, "%s depends on %s in this environment, but the graph has no such dependency", j.Key, upstream).
+				WithHint("set the variable that selects it under env, or add depends_on: [%s] to %s", upstream, path.Join(j.Key.Path, repo.DirectoryConfigName))
+		}
+	}
+	return nil
 }
 
 // scannedReads returns the states that the graph has for a unit's module. Its blocks can be

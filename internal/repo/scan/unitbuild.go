@@ -198,6 +198,7 @@ func (s *scanner) watchUnit(u *unit, st *stack.Stack, b *building) {
 			b.warn(stack.OutsideFile, text+" leads outside the root, so its changes are not detected; move the file or assize.yaml")
 		case unknown.Glob == "":
 			b.warn(stack.Widened, text+" depends on a command, a secret or the environment, so every alternative counts; set the variable under env")
+		case unknown.Subject == terragrunt.DependencyPath && len(u.settings.DependsOn) > 0:
 		case unknown.Subject == terragrunt.DependencyPath:
 			b.warn(stack.Widened, text+" depends on a command, a secret or the environment, so every unit in "+quote(unknown.Glob)+" affects it, in no order; set the variable under env, or declare depends_on")
 		case unknown.Glob != terragrunt.Everything || !listed:
