@@ -97,6 +97,7 @@ func (d *draft) convertAtlantis() error {
 	if err != nil {
 		return err
 	}
+	d.excludeUnusedModules(byDir)
 	if d.server.hasDefaultWorkflow() && c.discovers() {
 		for _, dir := range d.allStackDirs() {
 			if byDir[dir] == nil && !c.Autodiscover.ignores(dir) && (d.sources[dir] != nil || d.isUnit(dir)) {

@@ -84,7 +84,7 @@ func Propose(root string, o Options) (Proposal, error) {
 	steps := []func() error{d.convertStackorder, d.convertConftest}
 	switch {
 	case !t.exists(repo.StackorderFile):
-		steps = append(steps, d.discover, d.infer, d.convertAtlantis, d.excludeUnusedModules)
+		steps = append(steps, d.discover, d.infer, d.convertAtlantis)
 	case t.exists(repo.AtlantisFile) || o.AtlantisRepos != "":
 		d.unconverted.add("stackorder.yaml describes the stacks and takes precedence", cmp.Or(o.AtlantisRepos, repo.AtlantisFile))
 	}

@@ -66,16 +66,16 @@ func (d *draft) hasUnitFile(dir string) bool {
 
 // excludeUnusedModules leaves out the directories with an empty backend block that nothing
 // fills. In a Terragrunt repository they are modules that units use by a Git address, or not at all.
-func (d *draft) excludeUnusedModules() error {
-	for _, dir := range d.stackDirs {
+func (d *draft) excludeUnusedModules(projects map[string][]*project) {
+	for _, dir := range slices.Clone(d.stackDirs) {
 		layout, f := d.layout(dir), d.directories[dir]
 		unfilled := len(layout.BackendSettings) == 0 && len(missingSettings(layout, nil)) > 0 && len(f.Shared.BackendConfig) == 0 && len(f.Instances) == 0
-		if d.terragrunt.Enabled && unfilled && f.source != repo.AtlantisFile && !slices.Contains(d.exclude, escapeGlob(dir)) {
+		if d.terragrunt.Enabled && unfilled && projects[dir] == nil {
 			d.exclude = append(d.exclude, escapeGlob(dir))
+			d.stackDirs = slices.DeleteFunc(d.stackDirs, func(other string) bool { return other == dir })
 			d.review.add("excluded, because its backend block is empty and it looks like a module for Terragrunt units", dir)
 		}
 	}
-	return nil
 }
 
 var pinnedVersion = lazy.Regexp(`(?m)^(terragrunt[ \t]*=?[ \t]*"?)?v?(\d+\.\d+\.\d+)"?[ \t]*\r?$`)
