@@ -195,7 +195,10 @@ func (w *unitCheckout) checkAfterwards() {
 }
 
 func (w *unitCheckout) localStates() (states []string) {
-	w.check(filepath.WalkDir(w.stackPath("state"), func(name string, _ fs.DirEntry, err error) error {
+	w.check(filepath.WalkDir(w.dir, func(name string, _ fs.DirEntry, err error) error {
+		if filepath.Base(name) == ".terragrunt-cache" {
+			return fs.SkipDir
+		}
 		if strings.HasSuffix(name, ".tfstate") {
 			states = append(states, w.describeState([]byte(w.read(name))))
 		}

@@ -14,6 +14,9 @@ import (
 
 // locate converts a path in the tool's output to one from the root of the configuration.
 func (j *job) locate(file string) string {
+	if j.stack.IsUnit() {
+		return j.stack.Locate(file)
+	}
 	return diagnostic.Relative(j.tree.Name(), filepath.Join(j.tree.Name(), j.dir))(file)
 }
 

@@ -11,7 +11,7 @@ import (
 
 // variables are the ones that the commands of this version read.
 var variables = []string{
-	serverToken, "ASSIZE_ARTIFACT_KEY", "ASSIZE_BACKEND_CONFIG", serverCA, "ASSIZE_FORGE_TOKEN", "ASSIZE_IMPORT_TOKEN", serverOrganisation, "ASSIZE_ORGANIZATION", "ASSIZE_PROVIDER_HOST", serverURL, "ASSIZE_TERRAFORM_BIN", "ASSIZE_TOFU_BIN", "ASSIZE_TOOL", "ASSIZE_TOOL_DOWNLOAD", "ASSIZE_TOOL_VERSION",
+	serverToken, "ASSIZE_ARTIFACT_KEY", "ASSIZE_BACKEND_CONFIG", serverCA, "ASSIZE_FORGE_TOKEN", "ASSIZE_IMPORT_TOKEN", serverOrganisation, "ASSIZE_ORGANIZATION", "ASSIZE_PROVIDER_HOST", serverURL, "ASSIZE_TERRAFORM_BIN", "ASSIZE_TERRAGRUNT_BIN", "ASSIZE_TOFU_BIN", "ASSIZE_TOOL", "ASSIZE_TOOL_DOWNLOAD", "ASSIZE_TOOL_VERSION",
 }
 
 // forServer are the ones that a server reads; docs/server.md lists them.

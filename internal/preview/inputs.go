@@ -109,11 +109,25 @@ func (m *Mirroring) inputEdits(name string, text []byte, declared map[string]hcl
 	return edits, nil
 }
 
-// neutralDeclaration drops a variable's type and validations, which a placeholder could fail. The
-// lines keep their numbers.
-func neutralDeclaration(block *hclsyntax.Block, text []byte) edit {
+// unknownValidation keeps a variable among the plan's checks, with an unknown result.
+const unknownValidation = `{
+default = %q
+validation {
+condition = length([var.%s]) < length(uuid())
+error_message = "Unknown."
+}
+}`
+
+// neutralDeclaration drops a variable's type and conditions, which a placeholder could fail. Where
+// possible, the lines keep their numbers.
+func neutralDeclaration(block *hclsyntax.Block, source []byte) edit {
+	text := fmt.Sprintf("{ default = %q }", inputMarker)
+	if len(block.Body.Blocks) > 0 {
+		text = fmt.Sprintf(unknownValidation, inputMarker, block.Labels[0])
+	}
 	at := hcl.RangeBetween(block.OpenBraceRange, block.CloseBraceRange)
-	return edit{at, fmt.Sprintf("{ default = %q }", inputMarker) + strings.Repeat("\n", bytes.Count(at.SliceBytes(text), []byte("\n")))}
+	padding := bytes.Count(at.SliceBytes(source), []byte("\n")) - strings.Count(text, "\n")
+	return edit{at, text + strings.Repeat("\n", max(0, padding))}
 }
 
 func (m *Mirroring) referenceEdits(block *hclsyntax.Block) (edits []edit) {

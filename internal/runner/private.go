@@ -81,9 +81,7 @@ func (s *Stack) makePrivateDir() (string, error) {
 	if s.privateDir != "" {
 		return s.privateDir, nil
 	}
-	if s.unit != nil {
-		_ = os.MkdirAll(s.unit.dir, 0o755) // it may not be generated yet; Private reports a failure
-	}
+	s.makeUnitDir()
 	return Private(s.Dir())
 }
 

@@ -17,7 +17,7 @@ import (
 func (s *Stack) Record() {
 	s.Session.Recorder = &diagnostic.Recorder{
 		Secrets: func() *redact.Set { return redact.New(s.Secrets()) },
-		Locate:  func(file string) string { return diagnostic.Relative(s.root, s.Session.Dir)(file) },
+		Locate:  s.Locate,
 	}
 }
 

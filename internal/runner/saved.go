@@ -91,6 +91,7 @@ func (s *Stack) Void(file string) (bool, error) {
 	if err := s.refuseLinks(); err != nil {
 		return false, err
 	}
+	s.makeUnitDir()
 	if err := s.savable(file); err != nil {
 		return false, err
 	}

@@ -91,6 +91,13 @@ func (s *Stack) Unit() (*unitrun.Unit, error) {
 	return scanned, err
 }
 
+// makeUnitDir creates the directory of a unit that is not generated yet. Its first use reports a failure.
+func (s *Stack) makeUnitDir() {
+	if s.unit != nil {
+		_ = os.MkdirAll(s.unit.dir, 0o755)
+	}
+}
+
 // entered reports whether the session is in Terragrunt's working directory.
 func (s *Stack) entered() bool { return s.unit != nil && s.Session.Dir != s.unit.dir }
 
@@ -151,9 +158,7 @@ func (s *Stack) StartUnit(ctx context.Context, command []string) error {
 	if err := s.findTerragrunt(ctx); err != nil {
 		return err
 	}
-	if err := os.MkdirAll(u.dir, 0o755); err != nil {
-		return unwritable(u.dir, err)
-	}
+	s.makeUnitDir()
 	if s.Session.Release == "" {
 		if s.Session.Release, err = s.Session.Version(ctx); err != nil {
 			return err

@@ -9,10 +9,12 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/unitrun"
 )
 
@@ -131,7 +133,37 @@ func (s *Stack) UnitReads() (dir string, reading scan.Reading, err error) {
 		}
 	}
 	reading, err = scan.Reads(os.DirFS(s.root), e, s.Session.Tool.Name)
+	for _, read := range reading.Reads {
+		for key, state := range read.States {
+			read.States[key] = s.fromRoot(state)
+		}
+	}
 	return path.Clean(e.Path), reading, err
+}
+
+// fromRoot names a unit's local state as the graph does. Units use absolute paths, because they run in a cache.
+func (s *Stack) fromRoot(state stack.State) stack.State {
+	if rel, inside := strings.CutPrefix(state.ID, filepath.ToSlash(s.root)+"/"); inside && s.unit != nil && state.Type == "local" {
+		state.ID = rel
+	}
+	return state
+}
+
+// Locate converts a path in the tool's output to one from the root. A file in a unit's working
+// directory gets the path of its original, if it has one in the repository.
+func (s *Stack) Locate(file string) string {
+	located := diagnostic.Relative(s.root, s.Session.Dir)(file)
+	if !s.entered() {
+		return located
+	}
+	u, absolute := s.unit.scanned, filepath.Join(s.root, located)
+	for _, origin := range [][2]string{{s.Session.Dir, u.Dir}, {unitrun.CopyRoot(s.unit.dir, s.Session.Dir), u.Source.Copied}} {
+		rel, err := filepath.Rel(origin[0], absolute)
+		if original := filepath.Join(origin[1], rel); err == nil && filepath.IsLocal(rel) && origin[1] != "" && exists(filepath.Join(s.root, original)) {
+			return filepath.ToSlash(original)
+		}
+	}
+	return located
 }
 
 // importIntoUnit runs an import between the unit's hooks, and with its variables.

@@ -151,7 +151,7 @@ func addsAttributes(mock, actual any) bool {
 
 func (u *Unit) mockError(d terragrunt.Dependency, name string, outputs map[string]Output) error {
 	_, exists := outputs[name]
-	reason, next := d.Dir+" has no such output", "apply "+d.Dir+" first, or plan both: assize plan "+d.Dir+" "+u.Dir
+	reason, next := d.Dir+" has no such output", "apply "+d.Dir+" first, or plan it in the same command"
 	switch {
 	case d.Enabled == terragrunt.No:
 		reason, next = "the dependency is disabled", "enable it"

@@ -123,7 +123,7 @@ func environment(tool tofu.Tool) []string {
 	env := slices.DeleteFunc(slices.Clone(tool.Environ()), overridden().MatchString)
 	return append(env, "TG_TF_PATH="+tool.Path, // for a Terragrunt that a hook starts
 		"TG_NON_INTERACTIVE=true", "TG_NO_AUTO_PROVIDER_CACHE_DIR=true", "TG_NO_DEPENDENCY_FETCH_OUTPUT_FROM_STATE=true", "TG_NO_ENGINE=true",
-		"TG_NO_TIPS=true", "TG_LOG_LEVEL="+cmp.Or(tool.Getenv("TG_LOG_LEVEL"), "error"), "TG_LOG_FORMAT="+cmp.Or(tool.Getenv("TG_LOG_FORMAT"), "bare"))
+		"TG_NO_TIPS=true", "TG_LOG_LEVEL="+cmp.Or(tool.Getenv("TG_LOG_LEVEL"), "error"), "TG_LOG_CUSTOM_FORMAT=terragrunt: %msg")
 }
 
 // listen serves the calls of the shim, and returns its path.
