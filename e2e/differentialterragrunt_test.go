@@ -25,11 +25,12 @@ const terragruntProgram = "../.bin/e2e/terragrunt-1.0"
 // A layout is a Terragrunt repository: testdata/layouts/base, overlaid with a txtar file whose
 // comment is YAML. Files named "NAME @2" are a second change.
 type layout struct {
-	Settings string   // lines below terragrunt: in assize.yaml
-	Paths    []string // local or pull-request; default both
-	Deferred bool     // the first change needs two applies
-	Shows    []string // in the output of the first plan
-	Hides    []string // in no output
+	Settings   string   // lines below terragrunt: in assize.yaml
+	Paths      []string // local or pull-request; default both
+	GitModules bool     `yaml:"git_modules"` // modules.git is a bare repository with the modules
+	Deferred   bool     // the first change needs two applies
+	Shows      []string // in the output of the first plan
+	Hides      []string // in no output
 
 	name    string
 	changes [2]map[string]string
@@ -140,6 +141,12 @@ func (w *unitCheckout) runChanges(apply func(first bool) []string) (states strin
 	for i, files := range w.layout.changes {
 		for name, content := range files {
 			w.write(name, content)
+		}
+		if i == 0 && w.layout.GitModules {
+			w.git("-C", "modules", "init", "--quiet", "--template=", "--initial-branch=main")
+			w.git("-C", "modules", "add", "--all")
+			w.git("-C", "modules", "commit", "--quiet", "--message", "Add the modules")
+			w.check(os.Rename(w.stackPath("modules/.git"), w.stackPath("modules.git")))
 		}
 		if len(files) > 0 {
 			states += strings.Join(slices.Sorted(slices.Values(apply(i == 0))), "\n") + "\n\n"

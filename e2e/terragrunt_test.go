@@ -30,7 +30,7 @@ func TestAdoptTerragrunt(t *testing.T) {
 	page := j.read("../docs/guides/adopt-terragrunt.md")
 	before, after, _ := strings.Cut(page, "Open a pull request from")
 	j.followGuide(before)
-	g.Open("author", "larger")
+	g.Open("author", "move")
 	j.expect(j.conversation, "Ready to apply 2 stacks", "live/app", "10.30.16.0/20", "known after apply")
 	g.Comment(1, "author", "assize apply")
 	j.expectCheck(strings.TrimSpace(j.run("/usr/bin/env", "git", "-C", "estate", "rev-parse", "HEAD")), "assize/apply", "success")
