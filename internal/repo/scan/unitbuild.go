@@ -289,6 +289,11 @@ func (s *scanner) evaluateRoots(u *unit, st *stack.Stack, b *building, home *dir
 		s.watchInputs(st, evaluate, given, u.settings, b)
 		st.OpaqueRead = cmp.Or(opaque, st.OpaqueRead)
 		b.warn(stack.InvalidVarFile, given.warnings...)
+		for _, name := range st.Inputs { // the unit's files are copied over the module's, even ignored ones
+			if rest, ok := strings.CutPrefix(name, d.path+"/"); ok && d.path != home.path {
+				implied = append(implied, path.Join(home.path, rest))
+			}
+		}
 	}
 	st.Reads, st.Implied = sortedStates(st.Reads), append(st.Implied, implied...)
 }
