@@ -25,6 +25,10 @@ func TestModulesFromTags(t *testing.T) {
 		t.Errorf("got %s", module)
 	}
 
+	// Newer sources of the tfe provider send this document without a type, and only the members that can change.
+	w.request(200, "PATCH "+inDefault+"registry-modules/private/default/vpc/aws", `{"data":{"attributes":{"vcs-repo":{"tags":true,"tag-prefix":"net/"}}}}`)
+	w.command("repo links", 0, "tags net/vX.Y.Z")
+
 	// The tfe provider finds a token through the forge, and names no module.
 	clients := w.request(200, "GET "+inDefault+"oauth-clients", "").body
 	if !containsAll(clients, []string{`"oauth-tokens"`, `"ot-`, `"github_enterprise"`}) {
