@@ -191,14 +191,15 @@ func checkEverything(m *move) {
 	m.expect("workspaces/{network}/all-vars", `"eu-west-1"`, `"hcl":true,"key":"zones"`, `"TIER"`, `"platform"`, `"value-missing":true`)
 	m.expect("workspaces/{network}/relationships/remote-state-consumers", `"{app}"`)
 	m.expect("workspaces/{app}/run-triggers?filter[run-trigger][type]=inbound", `"sourceable-name":"network"`)
-	m.expect("workspaces/{network}/notification-configurations", `"https://127.0.0.1:9/hook"`, `"run:errored"`)
+	m.expect("workspaces/{network}/notification-configurations", `"https://127.0.0.1:9/hook"`, `"run:errored"`, `"bob@example.com"`)
 	m.expect("team-workspaces?filter[workspace][id]={network}", `"access":"write"`, `"access":"custom"`, `"runs":"plan"`)
 	m.expect("team-projects?filter[project][id]="+m.stack("network").One("project").ID, `"access":"read"`)
 	m.expect("organizations/{org}/teams?filter[names]=developers&include=organization_memberships", `"bob@example.com"`)
 	m.expect("organizations/{org}/policy-sets?search[name]=baseline", `"policy-count":1`, `"overridable":true`, m.stack("unused").ID)
 	m.expect("organizations/{org}/policy-sets?search[name]=uploaded&include=current_version", `"{app}"`, `"status":"ready"`)
 	m.expect("organizations/{org}/policies", `"mode":"mandatory"`, `"data.terraform.baseline.deny"`)
-	m.expect("organizations/{org}/registry-modules", `"setup_complete"`, `"1.0.0"`, `"1.1.0"`)
+	m.expect("organizations/{org}/registry-modules", `"setup_complete"`, `"1.0.0"`, `"1.1.0"`, `"acme/terraform-aws-vpc"`)
+	m.expect("organizations/{org}/policy-sets?search[name]=from-git", `"acme/policies"`, `"/production"`)
 	if got := m.serials("network"); !slices.Equal(got, []int64{3, 2}) {
 		m.Errorf("serials %v, want 3 and 2", got)
 	}

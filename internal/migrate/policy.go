@@ -9,7 +9,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/attempt/archive"
@@ -124,7 +123,7 @@ func (p *pass) copyPolicySet(ctx context.Context, set, existing origin.Resource)
 	return p.check(kindUpload, "policy set "+o.name, p.copyPolicySetVersion(ctx, set, stored)) && ok
 }
 
-// copyPolicySetVersion takes the files of a versioned set from a directory, from the source or from its repository.
+// copyPolicySetVersion takes the files of a versioned set from a directory or from the source.
 func (p *pass) copyPolicySetVersion(ctx context.Context, set, stored origin.Resource) error {
 	name, dir, version := "policy set "+set.Name(), p.PolicySets[set.Name()], set.One("current-version").ID
 	repository := repositoryOf(set)
@@ -141,11 +140,11 @@ func (p *pass) copyPolicySetVersion(ctx context.Context, set, stored origin.Reso
 			return err
 		}
 		open = func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(packed)), nil }
-	case p.isConnected(repository):
-		return p.change(kindUpload, name, created, func() error { return p.awaitPublication(ctx, stored.ID) })
-	case repository != "":
-		return problem.New(api.NotFound, "its files are in %s, which is not connected", repository).
-			WithHint("run assize repo connect, or pass a checkout of them as --policy-set NAME=DIR")
+	case repository != "": // the server publishes it, and until then the set blocks runs
+		if !p.isConnected(repository) {
+			p.omit(kindUpload, name, "it blocks runs until its repository is connected")
+		}
+		return nil
 	case p.source.Assize:
 		open = func() (io.ReadCloser, error) {
 			return p.source.Download(ctx, join("policy-set-versions", version, "download"))
@@ -160,17 +159,6 @@ func (p *pass) copyPolicySetVersion(ctx context.Context, set, stored origin.Reso
 			return address, err
 		})
 	})
-}
-
-// awaitPublication waits for the server to read a policy set from its repository.
-func (p *pass) awaitPublication(ctx context.Context, id string) error {
-	for deadline := time.Now().Add(2 * time.Minute); time.Now().Before(deadline); time.Sleep(250 * time.Millisecond) {
-		set, err := p.destination.get(ctx, join("policy-sets", id))
-		if err != nil || set.One("current-version").ID != "" {
-			return err
-		}
-	}
-	return problem.New(api.NotFound, "the server has not published it from its repository").WithHint("assize repo links shows why")
 }
 
 // packPolicySet leaves out hidden files, such as .git.

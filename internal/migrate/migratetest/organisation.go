@@ -60,6 +60,7 @@ func (s *Source) addOrganisation() {
 	s.addSets()
 
 	s.add(organisation+"/registry-modules", "registry-modules", "mod-vpc", object{"name": "vpc", "provider": "aws", "namespace": "acme", "registry-name": "private",
+		"vcs-repo":         object{"identifier": "acme/terraform-aws-vpc", "branch": "", "tags": true, "ingress-submodules": true, "oauth-token-id": "ot-source"},
 		"version-statuses": []object{{"version": "1.0.0", "status": "ok"}, {"version": "1.1.0", "status": "ok"}, {"version": "2.0.0", "status": "reg_ingress_failed"}}}, nil)
 	s.add(organisation+"/registry-modules", "registry-modules", "mod-eks", object{"name": "eks", "provider": "aws", "namespace": "community", "registry-name": "public"}, nil)
 	for _, version := range []string{"1.0.0", "1.1.0"} {
@@ -88,6 +89,8 @@ func (s *Source) addWorkspaces() {
 	s.add("workspaces/ws-network/relationships/remote-state-consumers", "workspaces", "ws-app", object{"name": "app"}, nil)
 	s.add("workspaces/ws-network/notification-configurations", "notification-configurations", "nc-hook", object{"name": "hook", "enabled": false,
 		"destination-type": "generic", "url": "https://127.0.0.1:9/hook", "token": nil, "triggers": []string{"run:errored"}}, nil)
+	s.add("workspaces/ws-network/notification-configurations", "notification-configurations", "nc-mail", object{"name": "mail", "enabled": true,
+		"destination-type": "email", "url": nil, "triggers": []string{"run:errored"}}, object{"users": many("users", "user-bob")})
 	s.add("team-workspaces ws-network", "team-workspaces", "tws-custom", object{"access": "custom", "runs": "plan", "variables": "read",
 		"state-versions": "read", "sentinel-mocks": "none", "workspace-locking": true, "run-tasks": false}, object{"team": one("teams", "team-owners")})
 
@@ -189,6 +192,9 @@ func (s *Source) addSets() {
 		object{"policies": many("policies", "pol-opa"), "workspace-exclusions": many("workspaces", "ws-unused")})
 	s.add(organisation+"/policy-sets", "policy-sets", "polset-uploaded", object{"name": "uploaded", "kind": "opa", "global": false, "versioned": true},
 		object{"workspaces": many("workspaces", "ws-app"), "current-version": one("policy-set-versions", "polsetver-1")})
+	s.add(organisation+"/policy-sets", "policy-sets", "polset-vcs", object{"name": "from-git", "kind": "opa", "global": false, "versioned": true,
+		"policies-path": "/production", "vcs-repo": object{"identifier": "acme/policies", "branch": "main", "oauth-token-id": "ot-source"}},
+		object{"workspaces": many("workspaces", "ws-unused"), "current-version": one("policy-set-versions", "polsetver-2")})
 	s.add(organisation+"/policy-sets", "policy-sets", "polset-sentinel", object{"name": "costs", "kind": "sentinel", "global": true}, nil)
 }
 
