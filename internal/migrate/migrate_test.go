@@ -185,6 +185,11 @@ func checkEverything(m *move) {
 	m.expect("workspaces/{network}?include=project", `"execution-mode":"remote"`, `"working-directory":"envs/prod"`, `"tool":"terraform"`,
 		`"auto-apply":true`, `"terraform-version":"\u003e= 1.5.0"`, `"name":"Platform"`, `"current-configuration-version"`)
 	m.expect("workspaces/{app}", `"identifier":"acme/infra"`, `"/envs/**"`, `"queue-all-runs":true`)
+	var links v1.Page[v1.Link]
+	m.must(m.Ask(m.Context(), v1.ListLinks{Organisation: m.Organisation}, &links))
+	if !slices.ContainsFunc(links.Items, func(l v1.Link) bool { return l.Name == "app" && strings.Contains(l.Problem, "not connected") }) {
+		m.Errorf("app does not wait for its repository: %+v", links.Items)
+	}
 	m.expect("organizations/{org}/workspaces/unused?include=agent_pool", `"execution-mode":"agent"`)
 	m.expect("organizations/{org}/agent-pools", `"datacentre"`, m.stack("unused").ID)
 	m.expect("workspaces/{network}/effective-tag-bindings", `"legacy"`, `"key":"env","value":"prod"`, `"key":"cost-centre","value":"42"`)
