@@ -11,6 +11,9 @@ type RunSettings struct {
 	AllowDestroy     *bool         `json:"allow_destroy,omitzero"`
 	DriftChecks      *bool         `json:"drift_checks,omitzero"`
 	Approvals        *ApprovalRule `json:"approvals,omitzero" doc:"changing it requires policy:admin"`
+
+	SSHKey             *string `json:"ssh_key,omitzero" doc:"id of the key for Git modules; empty for none"`
+	AutoApplyTriggered *bool   `json:"auto_apply_triggered,omitzero" doc:"confirm the runs that run triggers start"`
 }
 
 // An ApprovalRule says whose approval a stack's runs need.

@@ -19,13 +19,15 @@ func addCommands(root *cobra.Command, g *Globals) {
 			root.AddCommand(cmd)
 		}
 	}
-	add("Workflow", newInitCmd(g), withRunID(g, newPlanCmd(g)), withRunID(g, newApplyCmd(g)), newDestroyCmd(g), withRunID(g, newDriftCmd(g)), newStatusCmd(g))
-	add("Repository", newStacksCmd(g), newGraphCmd(g), newAffectedCmd(g), newConfigCmd(g), newSpecCmd(g))
+	add("Workflow", newInitCmd(g), withRunID(g, newPlanCmd(g)), withRunID(g, newApplyCmd(g)), newDestroyCmd(g), withRunID(g, newDriftCmd(g)), withJSONFlag(newStatusCmd(g)))
+	add("Repository", withJSONFlag(newStacksCmd(g)), newGraphCmd(g), withJSONFlag(newAffectedCmd(g)), newConfigCmd(g), newSpecCmd(g))
 	add("Policy and Review", newPolicyCmd(g), newOverrideCmd(g), newShowCmd(g), newDiffCmd(g), newVerifyCmd(g))
 	add("State", newStateCmd(g), newImportCmd(g), newLogCmd(g))
 	stacks := newStackCmd(g)
 	stacks.AddCommand(newStackSetCmd(g))
+	stacks.AddCommand(newStackSharingCmds(g)...)
 	add("Server", newServerCmd(g), newAgentCmd(g), newLoginCmd(g), newLogoutCmd(g), stacks, newVariableCmd(g), newCredentialCmd(g), newRunCmd(g), newRolloutCmd(g), newForgeCmd(g), newRepoCmd(g),
+		newVariableSetsCmd(g), newRunTriggerCmd(g), newNotificationCmd(g), newSSHKeyCmd(g), newModuleCmd(g),
 		newProjectCmd(g), newMigrateCmd(g), newAuditCmd(g), newArtifactCmd(g), newSigningKeyCmd(g))
 	add("GitHub Actions", newResolveCmd(g), newJobCheckCmd(g), newUnlockKeysCmd(g))
 	add("Access", newWhoamiCmd(g), newOrganisationCmd(g), newTeamCmd(g), newMemberCmd(g), newUserCmd(g), newGrantCmd(g), newTokenCmd(g), newAdministratorCmd(g))

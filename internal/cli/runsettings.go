@@ -22,8 +22,8 @@ func ifChanged[T any](cmd *cobra.Command, flag string, value *T) *T {
 }
 
 func newStackSetCmd(g *Globals) *cobra.Command {
-	var mode, pool, tool, version, directory string
-	var auto, destroy, drift bool
+	var mode, pool, tool, version, directory, sshKey string
+	var auto, triggered, destroy, drift bool
 	var rule v1.ApprovalRule
 	var cmd *cobra.Command
 	cmd = g.command(asking{use: "set STACK", short: "Change how a stack's runs execute and who approves them", long: "Without flags, print the settings.",
@@ -40,7 +40,8 @@ func newStackSetCmd(g *Globals) *cobra.Command {
 			}
 			change := v1.RunSettings{ExecutionMode: ifChanged(cmd, "execution-mode", &mode), Tool: ifChanged(cmd, "tool", &tool),
 				ToolVersion: ifChanged(cmd, "tool-version", &version), WorkingDirectory: ifChanged(cmd, "working-directory", &directory),
-				AutoApply: ifChanged(cmd, "auto-apply", &auto), AllowDestroy: ifChanged(cmd, "allow-destroy", &destroy), DriftChecks: ifChanged(cmd, "drift-checks", &drift)}
+				AutoApply: ifChanged(cmd, "auto-apply", &auto), AllowDestroy: ifChanged(cmd, "allow-destroy", &destroy), DriftChecks: ifChanged(cmd, "drift-checks", &drift),
+				AutoApplyTriggered: ifChanged(cmd, "auto-apply-triggered", &triggered)}
 			if in, _, qualified := strings.Cut(args[0], "/"); qualified {
 				r.organisation = in
 			}
@@ -50,6 +51,9 @@ func newStackSetCmd(g *Globals) *cobra.Command {
 					return err
 				}
 				change.AgentPool, change.ExecutionMode = &found[0].ID, cmp.Or(change.ExecutionMode, new(run.ModeAgent))
+			}
+			if change.SSHKey, err = r.chosenSSHKey(ctx, ifChanged(cmd, "ssh-key", &sshKey)); err != nil {
+				return err
 			}
 			if change.Approvals, err = r.mergeApprovalRule(cmd, *now.Approvals, rule); err != nil {
 				return err
@@ -69,6 +73,8 @@ func newStackSetCmd(g *Globals) *cobra.Command {
 	f.StringVar(&version, "tool-version", "", "`VERSION`, constraint or latest")
 	f.StringVar(&directory, "working-directory", "", "`DIR` of the root module in the uploaded configuration")
 	f.BoolVar(&auto, "auto-apply", false, "confirm runs automatically")
+	f.BoolVar(&triggered, "auto-apply-triggered", false, "confirm the runs that run triggers start")
+	f.StringVar(&sshKey, "ssh-key", "", "fetch Git modules with the SSH `KEY`; an empty value removes it")
 	f.BoolVar(&destroy, "allow-destroy", false, "allow destroy runs; turn off with --allow-destroy=false")
 	f.BoolVar(&drift, "drift-checks", false, "check for drift on the server's schedule")
 	f.IntVar(&rule.Required, "approvals", 0, "require `N` approvals; 0 removes the rule")
@@ -121,14 +127,22 @@ func (g *Globals) showRunSettings(r *remote, s v1.Stack, x v1.RunSettings) error
 	if x.Approvals.NoSelfApproval {
 		approvals += ", not the author's"
 	}
+	autoApply, sshKey := strconv.FormatBool(*x.AutoApply), "none"
+	if x.AutoApplyTriggered != nil && *x.AutoApplyTriggered { // older servers omit both
+		autoApply += ", and true for triggered runs"
+	}
+	if x.SSHKey != nil {
+		sshKey = cmp.Or(*x.SSHKey, sshKey)
+	}
 	return say(g, r, x, `%s
   execution mode     %s
   tool               %s, %s
   working directory  %s
-  auto-apply         %t
+  auto-apply         %s
   allow destroy      %t
   drift checks       %t
-  approvals          %s`, s.Name, mode, cmp.Or(*x.Tool, "tofu or terraform"), *x.ToolVersion, cmp.Or(*x.WorkingDirectory, "."), *x.AutoApply, *x.AllowDestroy, *x.DriftChecks, approvals)
+  SSH key            %s
+  approvals          %s`, s.Name, mode, cmp.Or(*x.Tool, "tofu or terraform"), *x.ToolVersion, cmp.Or(*x.WorkingDirectory, "."), autoApply, *x.AllowDestroy, *x.DriftChecks, sshKey, approvals)
 }
 
 func newRunPauseCmd(g *Globals) *cobra.Command {

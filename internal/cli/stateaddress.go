@@ -73,13 +73,9 @@ func findAddresses(s *document.State, names []string) (addresses []string, err e
 
 // listObjects prints the objects that names select, or all without names, each after prefix.
 func listObjects(w io.Writer, s *document.State, names []string, prefix string) error {
-	objects := s.Document.Resources
-	if len(names) > 0 {
-		addresses, err := findAddresses(s, names)
-		if err != nil {
-			return err
-		}
-		objects = s.Select(addresses)
+	objects, err := selectObjects(s, names)
+	if err != nil {
+		return err
 	}
 	for _, r := range objects {
 		deposed := ""
@@ -89,4 +85,25 @@ func listObjects(w io.Writer, s *document.State, names []string, prefix string) 
 		fmt.Fprintln(w, prefix+page.Visible(r.Addr+deposed))
 	}
 	return nil
+}
+
+// listObjectsAsJSON prints the same objects as [listObjects], with sensitive values masked.
+func listObjectsAsJSON(w io.Writer, s *document.State, names []string) error {
+	objects, err := selectObjects(s, names)
+	if err != nil {
+		return err
+	}
+	return page.JSON(w, append([]api.Held{}, objects...))
+}
+
+// selectObjects returns the objects at the named addresses, or all without names.
+func selectObjects(s *document.State, names []string) ([]api.Held, error) {
+	if len(names) == 0 {
+		return s.Document.Resources, nil
+	}
+	addresses, err := findAddresses(s, names)
+	if err != nil {
+		return nil, err
+	}
+	return s.Select(addresses), nil
 }

@@ -21,6 +21,7 @@ import (
 
 func newStateListCmd(g *Globals) *cobra.Command {
 	var at where
+	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "list [ADDRESS...] [STACK]",
 		Short: "List the resources in a stack's state",
@@ -31,11 +32,17 @@ An ADDRESS limits the list to that resource or module.`,
 		Args: addressArgs(0, "assize state list module.web"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			names := at.takeStack(args, 0)
-			return g.look(cmd.Context(), at, func(s *document.State) error { return listObjects(g.Out, s, names, "") })
+			return g.look(cmd.Context(), at, func(s *document.State) error {
+				if asJSON {
+					return listObjectsAsJSON(g.Out, s, names)
+				}
+				return listObjects(g.Out, s, names, "")
+			})
 		},
 	}
 	cmd.Flags().StringVarP(&at.dir, "chdir", "C", ".", "work in `DIR`")
 	g.addToolFlags(cmd, "var", "var-file", "no-color")
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print the resources as JSON, with sensitive values masked")
 	return cmd
 }
 

@@ -18,7 +18,7 @@ func newVariableCmd(g *Globals) *cobra.Command {
 
 func newVariableListCmd(g *Globals) *cobra.Command {
 	var scope variableScope
-	cmd := g.command(asking{use: "list [STACK]", short: "List the variables of a stack, repository or project", args: cobra.ArbitraryArgs,
+	cmd := g.command(asking{use: "list [STACK]", short: "List the variables of a stack, repository, project or set", args: cobra.ArbitraryArgs,
 		long:    "For a stack, list the values that its runs get, and where each is set.",
 		example: "  assize variable list network\n  assize variable list --repository acme/infra",
 		do: func(ctx context.Context, r *remote, args []string) error {
@@ -27,7 +27,7 @@ func newVariableListCmd(g *Globals) *cobra.Command {
 				return err
 			}
 			if len(rest) > 0 {
-				return problem.New(api.Invalid, "too many arguments").WithHint("name one stack, --repository or --project")
+				return problem.New(api.Invalid, "too many arguments").WithHint("name one stack, --repository, --project or --set")
 			}
 			all, err := scope.list(ctx, r)
 			if err != nil {
@@ -65,7 +65,7 @@ func variableRow(v v1.Variable) []string {
 
 const variableSetHelp = `Name a stack, or use --repository or --project to reach stacks that do not exist
 yet, too. A stack's own value wins, then the most specific --stacks pattern, the
-repository and the project.
+repository and the project. --set changes a variable set.
 
 Give NAME=VALUE pairs, a --file with one on each line, or NAME and VALUE. Without
 VALUE, read it from standard input, which keeps a secret out of the process list.

@@ -16,12 +16,12 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// A variableScope is the stack, repository or project that a variable command is about.
+// A variableScope is the stack, repository, project or set that a variable command is about.
 type variableScope struct {
-	repository, pattern, project string // flags
-	changed                      func(flag string) bool
+	repository, pattern, project, set string // flags
+	changed                           func(flag string) bool
 
-	owner any // a v1.Stack, v1.Repository or v1.Project
+	owner any // a v1.Stack, v1.Repository, v1.Project or v1.VariableSet
 	name  string
 }
 
@@ -35,7 +35,8 @@ func (s *variableScope) flags(cmd *cobra.Command) {
 		return nil
 	})
 	cmd.Flags().StringVar(&s.project, "project", "", "use the variables of `PROJECT` instead of a stack's")
-	cmd.MarkFlagsMutuallyExclusive("repository", "project")
+	cmd.Flags().StringVar(&s.set, "set", "", "use the variables of the variable `SET` instead of a stack's")
+	cmd.MarkFlagsMutuallyExclusive("repository", "project", "set")
 	s.changed = cmd.Flags().Changed
 }
 
@@ -51,6 +52,10 @@ func (s *variableScope) resolve(ctx context.Context, r *remote, args []string) (
 			s.name = s.pattern + " in " + found.Name
 		}
 		return args, err
+	case s.changed("set"):
+		found, err := r.variableSet(ctx, s.set)
+		s.owner, s.name = found, "variable set "+found.Name
+		return args, err
 	case s.changed("project"):
 		in, err := r.in(ctx)
 		if err != nil {
@@ -60,7 +65,7 @@ func (s *variableScope) resolve(ctx context.Context, r *remote, args []string) (
 		s.owner, s.name = found, "project "+found.Name
 		return args, err
 	case len(args) == 0 || strings.Contains(args[0], "="): // not quoted, because it can be a secret
-		return nil, problem.New(api.Invalid, "no stack was named").WithHint("name a stack first, or use --repository OWNER/NAME or --project PROJECT")
+		return nil, problem.New(api.Invalid, "no stack was named").WithHint("name a stack first, or use --repository OWNER/NAME, --project PROJECT or --set SET")
 	}
 	found, err := r.stack(ctx, args[0])
 	s.owner, s.name = found, found.Name
@@ -74,6 +79,8 @@ func (s *variableScope) list(ctx context.Context, r *remote) ([]v1.Variable, err
 			return v1.ListRepositoryVariables{Repository: owner.ID, Paging: p}
 		case v1.Project:
 			return v1.ListProjectVariables{Project: owner.ID, Paging: p}
+		case v1.VariableSet:
+			return v1.ListSetVariables{VariableSet: owner.ID, Paging: p}
 		}
 		return v1.ListVariables{Stack: s.owner.(v1.Stack).ID, Paging: p}
 	})
@@ -88,6 +95,8 @@ func (s *variableScope) change(ctx context.Context, r *remote, changes v1.Variab
 		request = v1.ChangeRepositoryVariables{Repository: owner.ID, Stacks: s.pattern, VariableChanges: changes}
 	case v1.Project:
 		request = v1.ChangeProjectVariables{Project: owner.ID, VariableChanges: changes}
+	case v1.VariableSet:
+		request = v1.ChangeSetVariables{VariableSet: owner.ID, VariableChanges: changes}
 	case v1.Stack:
 		// Servers of earlier releases have only the routes for one variable.
 		if set := changes.Set; len(set) == 1 && !set[0].ApplyOnly {

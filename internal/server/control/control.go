@@ -13,6 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/server/artifact"
+	"github.com/assize-iac/assize/internal/server/notify"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
@@ -27,7 +28,8 @@ type Control struct {
 	issuer    IssuerOptions
 	checks    singleflight.Group // policy evaluations, by attempt
 
-	oldIDs        map[string]string // by public ID; see ShortenOldIDs
+	mail          *notify.MailServer // nil for none
+	oldIDs        map[string]string  // by public ID; see ShortenOldIDs
 	moduleRemotes remoteCache
 	idleWorkers   workerLines // see Queue.awaitAssignments
 }

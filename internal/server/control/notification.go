@@ -50,9 +50,6 @@ func (c *Control) VerifyNotification(ctx context.Context, who identity.Principal
 	if err != nil {
 		return notify.Response{}, err
 	}
-	if !to.Supported() {
-		return notify.Response{}, problem.New(api.Invalid, "%s notifications are not supported", to.Type).WithHint("use a generic or slack destination")
-	}
 	return c.sendNotification(ctx, to, notify.Event{Trigger: notify.Verification})
 }
 
@@ -65,6 +62,11 @@ func (c *Control) destination(ctx context.Context, d postgres.Deposit) (notify.D
 	if token, ok := d.Secrets["token"]; ok && err == nil {
 		to.Token, err = sealed.Open(ctx, c.keys, sealed.Place{ID: d.SecretID("token"), Field: postgres.DepositSecretValue}, token)
 	}
+	if to.Type != notify.Email || err != nil {
+		return to, err
+	}
+	members, err := c.store.NotificationRecipients(ctx, d)
+	to.Emails = append(to.Emails, members...)
 	return to, err
 }
 
@@ -88,6 +90,6 @@ func (c *Control) sendNotification(ctx context.Context, to notify.Destination, e
 	if c.runs.Outbound == nil {
 		return notify.Response{}, problem.New(api.Refused, "this server is not configured to send notifications")
 	}
-	response := notify.Sender{Transport: c.runs.Outbound, URL: c.runs.URL}.Send(ctx, to, e)
+	response := notify.Sender{Transport: c.runs.Outbound, URL: c.runs.URL, Mail: c.mail}.Send(ctx, to, e)
 	return response, c.store.RecordResponse(ctx, to.ID, response)
 }

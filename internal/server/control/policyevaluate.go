@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/artifact"
@@ -83,7 +84,7 @@ func (c *Control) runFacts(ctx context.Context, r *run.Remote, o postgres.Organi
 		"replace_addrs": append([]string{}, q.Replace...), "target_addrs": append([]string{}, q.Targets...),
 		"exclude_addrs": append([]string{}, q.Exclude...),
 		"organization":  object{"name": o.Name}, "project": object{"id": s.Project, "name": s.Above.Name}, "variables": variables,
-		"workspace": object{"id": s.ID, "name": s.Name, "created_at": s.Created.UTC(), "description": settings["description"],
+		"workspace": object{"id": identity.PublicID(s.ID), "name": s.Name, "created_at": s.Created.UTC(), "description": settings["description"],
 			"tags": tags, "tag_bindings": bindings, "execution_mode": mode,
 			"auto_apply": settings["auto-apply"] == true, "working_directory": settings["working-directory"], "vcs_repo": vcsRepoFacts(settings)},
 	}})

@@ -118,6 +118,11 @@ func validateStack(ctx context.Context, u *postgres.Update, who identity.Princip
 	if err != nil {
 		return err
 	}
+	if now.SSHKey != was.SSHKey {
+		if err := CheckSSHKey(ctx, &u.View, who, s, now.SSHKey); err != nil {
+			return err
+		}
+	}
 	if err := now.Validate(was); err != nil || now.AgentPool == "" || now.AgentPool == was.AgentPool {
 		return err
 	}

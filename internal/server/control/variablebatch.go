@@ -43,10 +43,13 @@ func (c *Control) ChangeVariables(ctx context.Context, who identity.Principal, o
 		remove = append(remove, x)
 	}
 	for _, wanted := range in.Set {
+		if wanted.ApplyOnly && owner.Set != "" {
+			return nil, problem.New(api.Invalid, "a variable set cannot limit variable %.100q to applies", wanted.Key).WithHint("set it on a stack, repository or project")
+		}
 		x := findVariable(existing, pattern, wanted.VariableName)
 		if x.ID == "" {
 			x.ID = postgres.NewVariableID()
-			x.Stack, x.Project, x.Repository = owner.Stack, owner.Project, owner.Repository
+			x.Stack, x.Project, x.Repository, x.Set = owner.Stack, owner.Project, owner.Repository, owner.Set
 		}
 		x.HCL, x.Sensitive, x.Missing = wanted.HCL, x.Sensitive || wanted.Sensitive, false
 		if x.Value, err = c.sealValue(ctx, x.ID, wanted.Value); err != nil {
@@ -100,5 +103,5 @@ func missingVariable(x postgres.Variable) error {
 		kind = "apply-only " + kind
 	}
 	return problem.New(api.NotFound, "no %s variable %.100q is set there", kind, x.Key).
-		WithHint("find it with assize variable list, and repeat the --repository, --stacks, --project, --env and --apply-only that it was set with")
+		WithHint("find it with assize variable list, and repeat the --repository, --stacks, --project, --set, --env and --apply-only that it was set with")
 }

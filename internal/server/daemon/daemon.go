@@ -110,6 +110,11 @@ func (s *Server) connect(ctx context.Context, url string) (err error) {
 		return err
 	}
 	s.control = control.New(s.store, s.artifacts, s.keys)
+	mail, err := s.settings.Mail.server()
+	if err != nil {
+		return err
+	}
+	s.control.ConfigureMail(mail)
 	if s.settings.ShortenOldIDs {
 		if err := s.control.ShortenOldIDs(ctx); err != nil {
 			return err

@@ -47,6 +47,7 @@ type Settings struct {
 
 	Runs     RunSettings
 	Workload IssuerSettings
+	Mail     MailSettings
 
 	MetricsToken string
 	LogFormat    string // "text" or "json"
@@ -118,7 +119,7 @@ func (s *Settings) Table() []Setting {
 		{Variable: "OTEL_EXPORTER_OTLP_ENDPOINT", Value: text(&s.Traces, "URL"), Meaning: "OTLP/HTTP collector for traces; other OpenTelemetry variables also apply", Default: "no traces"},
 		{Flag: "drain", Variable: "ASSIZE_DRAIN", Value: durationValue{&s.Drain}, Meaning: "time that /readyz fails on shutdown before the listener closes"},
 		{Flag: "grace", Variable: "ASSIZE_GRACE", Value: durationValue{&s.Grace}, Meaning: "time allowed on shutdown for interrupted runs and requests to finish"},
-	}, slices.Concat(s.Runs.table(), s.Workload.table())...)
+	}, slices.Concat(s.Runs.table(), s.Workload.table(), s.Mail.table())...)
 }
 
 // ReadEnvironment sets what the variables say and chosen does not: flags are stronger.

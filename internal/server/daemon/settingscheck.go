@@ -19,7 +19,7 @@ import (
 // Check refuses settings that cannot work or that would be dangerous, and says
 // what to type instead.
 func (s *Settings) Check() error {
-	for _, check := range []func() error{s.checkAddress, s.checkTransport, s.checkDatabase, s.checkSignIn, s.Runs.check, s.Workload.check} {
+	for _, check := range []func() error{s.checkAddress, s.checkTransport, s.checkDatabase, s.checkSignIn, s.Runs.check, s.Workload.check, s.Mail.check} {
 		if err := check(); err != nil {
 			return err
 		}

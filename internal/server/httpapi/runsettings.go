@@ -22,7 +22,8 @@ func (s *server) runSettings() []endpoint {
 func (s *server) showRunSettings(ctx context.Context, who identity.Principal, in v1.ShowRunSettings) (v1.RunSettings, error) {
 	x, rule, err := s.control.RunSettings(ctx, who, in.Stack)
 	return v1.RunSettings{ExecutionMode: &x.ExecutionMode, AgentPool: &x.AgentPool, Tool: &x.Tool, ToolVersion: &x.TerraformVersion, WorkingDirectory: &x.WorkingDirectory,
-		AutoApply: &x.AutoApply, AllowDestroy: &x.AllowDestroyPlan, DriftChecks: &x.AssessmentsEnabled, Approvals: new(v1.ApprovalRule(rule))}, err
+		AutoApply: &x.AutoApply, AllowDestroy: &x.AllowDestroyPlan, DriftChecks: &x.AssessmentsEnabled,
+		SSHKey: &x.SSHKey, AutoApplyTriggered: &x.AutoApplyRunTrigger, Approvals: new(v1.ApprovalRule(rule))}, err
 }
 
 func (s *server) changeRunSettings(ctx context.Context, who identity.Principal, in v1.ChangeRunSettings) (v1.RunSettings, error) {
@@ -34,6 +35,8 @@ func (s *server) changeRunSettings(ctx context.Context, who identity.Principal, 
 		x.VersionFromInit = x.VersionFromInit && in.ToolVersion == nil
 		assign(&x.WorkingDirectory, in.WorkingDirectory)
 		assign(&x.AutoApply, in.AutoApply)
+		assign(&x.AutoApplyRunTrigger, in.AutoApplyTriggered)
+		assign(&x.SSHKey, in.SSHKey)
 		assign(&x.AllowDestroyPlan, in.AllowDestroy)
 		assign(&x.AssessmentsEnabled, in.DriftChecks)
 	})

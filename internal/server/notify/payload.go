@@ -1,9 +1,10 @@
-// Package notify formats run notifications and posts them to generic and Slack
-// webhooks. See docs/notifications.md.
+// Package notify formats run notifications and sends them to webhooks, Slack,
+// Microsoft Teams and email. See docs/notifications.md.
 package notify
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -26,6 +27,32 @@ const (
 	AssessmentFailed  Trigger = "assessment:failed"
 	Verification      Trigger = "verification"
 )
+
+var (
+	sentTriggers = []Trigger{RunCreated, RunPlanning, RunNeedsAttention, RunApplying, RunCompleted, RunErrored, Drifted, AssessmentFailed}
+	// idleTriggers exist only in Terraform Cloud.
+	idleTriggers = []Trigger{"assessment:check_failure", "workspace:auto_destroy_reminder", "workspace:auto_destroy_run_results", "change_request:created"}
+)
+
+// Occurs reports whether this server has events with the trigger.
+func (t Trigger) Occurs() bool { return slices.Contains(sentTriggers, t) }
+
+// Known reports whether the Terraform Cloud API accepts the trigger.
+func (t Trigger) Known() bool { return t.Occurs() || slices.Contains(idleTriggers, t) }
+
+// TriggerNames lists the triggers that occur, for a hint.
+func TriggerNames() string {
+	var names []string
+	for _, t := range sentTriggers {
+		names = append(names, string(t))
+	}
+	return strings.Join(names, ", ")
+}
+
+// DefaultTriggers returns the triggers whose events need a person's attention.
+func DefaultTriggers() []string {
+	return []string{string(RunNeedsAttention), string(RunErrored), string(Drifted), string(AssessmentFailed)}
+}
 
 // An Event is a run transition. It holds no plan content or variables.
 type Event struct {
@@ -67,8 +94,10 @@ func (e Event) title(d Destination) string {
 
 func (s Sender) payload(d Destination, e Event) object {
 	switch {
-	case d.Type == slack:
+	case d.Type == Slack:
 		return slackPayload(d, e)
+	case d.Type == Teams:
+		return teamsPayload(d, e)
 	case e.Trigger == Drifted || e.Trigger == AssessmentFailed:
 		return withFailure(s.assessmentPayload(d, e), e)
 	}
@@ -117,15 +146,28 @@ func (s Sender) assessmentPayload(d Destination, e Event) object {
 var slackEscaper = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
 
 func slackPayload(d Destination, e Event) object {
-	text := e.title(d)
+	return object{"text": slackEscaper.Replace(strings.TrimSpace(e.headline(d) + "\n" + e.details())), "mrkdwn": false}
+}
+
+// headline returns the first line of a message for people.
+func (e Event) headline(d Destination) string {
+	if e.Run == "" {
+		return e.title(d)
+	}
+	return e.title(d) + ": " + e.Organisation + "/" + e.StackName
+}
+
+// details returns the other lines.
+func (e Event) details() string {
+	var text string
 	if e.Run != "" {
-		text += fmt.Sprintf(": %s/%s\n%s (%s), started by %s\n%s\n%.1000s", e.Organisation, e.StackName, e.Run, e.Status, e.CreatedBy, e.URL, e.Message)
+		text = fmt.Sprintf("%s (%s), started by %s\n%s\n%.1000s", e.Run, e.Status, e.CreatedBy, e.URL, e.Message)
 	}
 	if e.Error != "" {
 		lines := report.ResultLines(e.Report.Diagnostics, e.Report.Omitted, e.Report.Apply)
 		text = strings.TrimSpace(text) + "\n\n" + e.Error + "\n" + strings.Join(lines, "\n")
 	}
-	return object{"text": slackEscaper.Replace(strings.TrimSpace(text)), "mrkdwn": false}
+	return strings.TrimSpace(text)
 }
 
 func orNull(text string) any {

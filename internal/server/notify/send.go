@@ -16,10 +16,16 @@ import (
 	"time"
 )
 
+// The types of destination.
 const (
-	generic = "generic"
-	slack   = "slack"
+	Generic = "generic"
+	Slack   = "slack"
+	Teams   = "microsoft-teams"
+	Email   = "email"
+)
 
+const (
+	mailTimeout = 30 * time.Second // relays delay their greeting, and check each recipient
 	timeout     = 10 * time.Second
 	responseMax = 4 << 10 // bytes stored of a response's body, and of its headers
 )
@@ -33,14 +39,12 @@ type Destination struct {
 	Type     string    `json:"destination-type"`
 	URL      string    `json:"url"`
 	Triggers []Trigger `json:"triggers"`
+	Emails   []string  `json:"email-addresses"`
 }
-
-// Supported reports whether the server can send to this type of destination.
-func (d Destination) Supported() bool { return d.Type == generic || d.Type == slack }
 
 // Wants reports whether events with this trigger are sent to d.
 func (d Destination) Wants(t Trigger) bool {
-	return d.Enabled && d.Supported() && slices.Contains(d.Triggers, t)
+	return d.Enabled && slices.Contains(d.Triggers, t)
 }
 
 // A Response is the result of one delivery attempt, in the form that /api/v2 returns.
@@ -50,33 +54,43 @@ type Response struct {
 	Headers    map[string][]string `json:"headers"`
 	SentAt     time.Time           `json:"sent-at"`
 	Successful bool                `json:"successful,string"`
-	URL        string              `json:"url"` // never stored
+	URL        string              `json:"url"`             // never stored
+	Email      bool                `json:"email,omitempty"` // Code is an SMTP status, and Body has the reason
+
+	final bool // of an email: a retry would fail too, or repeat the message
 }
 
 // Retryable reports whether a later attempt could succeed.
 func (r Response) Retryable() bool {
+	if r.Email {
+		return !r.final
+	}
 	return r.Code == 0 || r.Code == http.StatusRequestTimeout || r.Code == http.StatusTooManyRequests || r.Code >= 500
 }
 
 // Failure describes a failed attempt without the URL's path or query, which are often secret.
 func (r Response) Failure() string {
-	if r.Code == 0 {
+	if r.Code == 0 || r.Email {
 		return r.Body
 	}
 	return "HTTP status " + strconv.Itoa(r.Code)
 }
 
-// A Sender posts notifications.
+// A Sender delivers notifications.
 type Sender struct {
 	Transport http.RoundTripper // must apply the egress rules: users choose the URLs
 	URL       string            // of this server
+	Mail      *MailServer       // nil for none
 }
 
 // Send makes one delivery attempt. It follows no redirects.
 func (s Sender) Send(ctx context.Context, d Destination, e Event) Response {
+	r := Response{SentAt: time.Now().UTC().Truncate(time.Second), Headers: map[string][]string{}}
+	if d.Type == Email {
+		return s.sendMail(ctx, d, e, r)
+	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	r := Response{SentAt: time.Now().UTC().Truncate(time.Second), Headers: map[string][]string{}}
 	res, err := s.post(ctx, d, e)
 	if err != nil {
 		r.Body = storable(err.Error())
@@ -105,7 +119,7 @@ func (s Sender) post(ctx context.Context, d Destination, e Event) (*http.Respons
 	}
 	req.Header.Set("Content-Type", "application/json")
 	req.Header.Set("User-Agent", "Assize")
-	if d.Type == generic && len(d.Token) > 0 {
+	if d.Type == Generic && len(d.Token) > 0 {
 		mac := hmac.New(sha512.New, d.Token)
 		mac.Write(body)
 		req.Header.Set("X-TFE-Notification-Signature", hex.EncodeToString(mac.Sum(nil)))

@@ -30,15 +30,15 @@ func TestPayloads(t *testing.T) {
 		trigger Trigger
 		want    string
 	}{
-		{generic, RunNeedsAttention, `{"payload_version":1,"notification_configuration_id":"ntf_1","run_id":"run_1",` + where + `,
+		{Generic, RunNeedsAttention, `{"payload_version":1,"notification_configuration_id":"ntf_1","run_id":"run_1",` + where + `,
 			"run_url":"https://assize.test/run","run_message":"<!channel> a&b","run_created_at":"2030-01-02T03:04:05.000Z",
 			"run_created_by":"ann","notifications":[{"message":"Run Needs Attention","trigger":"run:needs_attention","run_status":"planned",
 			"run_updated_at":"2030-01-02T03:05:05.000Z","run_updated_by":null}]}`},
-		{generic, Drifted, `{"payload_version":"2","notification_configuration_id":"ntf_1","trigger_scope":"assessment",
+		{Generic, Drifted, `{"payload_version":"2","notification_configuration_id":"ntf_1","trigger_scope":"assessment",
 			"notification_configuration_url":"https://assize.test/api/v2/notification-configurations/ntf_1",
 			"trigger":"assessment:drifted","message":"Drift Detected","details":{` + where + `,"new_assessment_result":{"id":"run_1",
 			"url":"https://assize.test/run","succeeded":true,"drifted":true,"resources_drifted":2,"created_at":"2030-01-02T03:05:05.000Z"}}}`},
-		{slack, RunNeedsAttention, `{"mrkdwn":false,"text":"Run Needs Attention: acme/net\nrun_1 (planned), started by ann\nhttps://assize.test/run\n&lt;!channel&gt; a&amp;b"}`},
+		{Slack, RunNeedsAttention, `{"mrkdwn":false,"text":"Run Needs Attention: acme/net\nrun_1 (planned), started by ann\nhttps://assize.test/run\n&lt;!channel&gt; a&amp;b"}`},
 	} {
 		e.Trigger = c.trigger
 		r := Sender{echo.Client().Transport, "https://assize.test"}.Send(t.Context(), Destination{ID: "ntf_1", Type: c.kind, URL: echo.URL}, e)

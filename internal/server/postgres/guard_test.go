@@ -139,7 +139,11 @@ func (w world) identityCalls(ctx context.Context, who identity.Principal) map[st
 	return map[string]func(*postgres.Update) error{
 		"Organisation": func(u *postgres.Update) error { _, err := u.Organisation(ctx, who, "acme"); return err },
 		"Home":         func(u *postgres.Update) error { _, err := u.Home(ctx, who, "acme"); return err },
-		"HomeOf":       func(u *postgres.Update) error { _, err := u.HomeOf(ctx, who, org); return err },
+		"StackNames": func(u *postgres.Update) error {
+			_, err := u.StackNames(ctx, who, org, []string{w.stack.ID})
+			return err
+		},
+		"HomeOf": func(u *postgres.Update) error { _, err := u.HomeOf(ctx, who, org); return err },
 		"ChangeOrganisation": func(u *postgres.Update) error {
 			return u.ChangeOrganisation(ctx, who, postgres.Organisation{ID: org, Name: "acme", Settings: []byte("{}"), UserTokens: true})
 		},
@@ -226,7 +230,7 @@ func TestOwner(t *testing.T) {
 	store, _ := open(t)
 	w := newWorld(t, store)
 	calls := w.identityCalls(t.Context(), w.owner)
-	reads := []string{"Organisation", "Home", "HomeOf", "Project", "Teams", "Grants", "Tokens", "Audit"}
+	reads := []string{"Organisation", "Home", "HomeOf", "StackNames", "Project", "Teams", "Grants", "Tokens", "Audit"}
 	changes := []string{"ChangeOrganisation", "CreateProject", "ChangeProject", "DeleteProject", "CreateTeam", "AddMember", "RemoveMember",
 		"Grant", "Revoke", "CreateToken", "RevokeToken", "DeleteTeam"}
 	if len(reads)+len(changes) != len(calls) {

@@ -19,10 +19,10 @@ const (
 )
 
 // A VariableOwner has the ID of one stack, project or repository.
-type VariableOwner struct{ Stack, Project, Repository string }
+type VariableOwner struct{ Stack, Project, Repository, Set string }
 
 func (o VariableOwner) args() pgx.NamedArgs {
-	return pgx.NamedArgs{"stack": null(o.Stack), "project": null(o.Project), "repository": null(o.Repository)}
+	return pgx.NamedArgs{"stack": null(o.Stack), "project": null(o.Project), "repository": null(o.Repository), "set": null(o.Set)}
 }
 
 // ownerScope returns a variable with only the fields that say whose it is.
@@ -31,6 +31,9 @@ func (v *View) ownerScope(ctx context.Context, who identity.Principal, o Variabl
 	case o.Repository != "":
 		r, err := v.Repository(ctx, who, o.Repository)
 		return Variable{Organisation: r.Organisation, Project: r.Project, Repository: r.ID}, err
+	case o.Set != "":
+		s, err := v.variableSet(ctx, o.Set)
+		return Variable{Organisation: s.Organisation, Project: s.Project, Set: s.ID}, err
 	case o.Project != "":
 		p, err := v.project(ctx, o.Project)
 		return Variable{Organisation: p.Organisation, Project: p.ID}, err
@@ -40,9 +43,9 @@ func (v *View) ownerScope(ctx context.Context, who identity.Principal, o Variabl
 }
 
 const sqlOwnedVariables = `
-	SELECT id, organisation, @scope::text, coalesce(stack, ''), '', category, key, description, hcl, sensitive, value, version,
+	SELECT id, organisation, @scope::text, coalesce(stack, ''), coalesce(variable_set, ''), category, key, description, hcl, sensitive, value, version,
 		coalesce(repository, ''), pattern, apply_only, missing
-	FROM variables WHERE stack = @stack OR project = @project OR repository = @repository ORDER BY category, key, pattern, apply_only`
+	FROM variables WHERE stack = @stack OR project = @project OR repository = @repository OR variable_set = @set ORDER BY category, key, pattern, apply_only`
 
 // OwnedVariables returns the variables that are set on a stack, project or repository itself.
 func (v *View) OwnedVariables(ctx context.Context, who identity.Principal, o VariableOwner) ([]Variable, error) {
@@ -63,17 +66,17 @@ func (v *View) OwnedVariables(ctx context.Context, who identity.Principal, o Var
 }
 
 const sqlSaveVariable = `
-	INSERT INTO variables AS v (id, organisation, stack, project, repository, pattern, apply_only, category, key, description, hcl, sensitive, value, version, created_at)
-	VALUES (@id, @organisation, @stack, @project, @repository, @pattern, @apply_only, @category, @key, '', @hcl, @sensitive, @value, 1, @at)
+	INSERT INTO variables AS v (id, organisation, stack, project, repository, variable_set, pattern, apply_only, category, key, description, hcl, sensitive, value, version, created_at)
+	VALUES (@id, @organisation, @stack, @project, @repository, @set, @pattern, @apply_only, @category, @key, '', @hcl, @sensitive, @value, 1, @at)
 	ON CONFLICT (id) DO UPDATE SET hcl = excluded.hcl, sensitive = v.sensitive OR excluded.sensitive, value = excluded.value,
 		missing = false, version = v.version + 1
-	WHERE v.stack = @stack OR v.project = @project OR v.repository = @repository`
+	WHERE v.stack = @stack OR v.project = @project OR v.repository = @repository OR v.variable_set = @set`
 
 const sqlDeleteOwnedVariable = `
-	DELETE FROM variables WHERE id = @id AND (stack = @stack OR project = @project OR repository = @repository)`
+	DELETE FROM variables WHERE id = @id AND (stack = @stack OR project = @project OR repository = @repository OR variable_set = @set)`
 
 const sqlCountOwnedVariables = `
-	SELECT count(*) FROM variables WHERE stack = @stack OR project = @project OR repository = @repository`
+	SELECT count(*) FROM variables WHERE stack = @stack OR project = @project OR repository = @repository OR variable_set = @set`
 
 // SaveVariables creates or replaces the variables in set and deletes those in remove, all by ID.
 // A new variable has version 0.
@@ -86,13 +89,13 @@ func (u *Update) SaveVariables(ctx context.Context, who identity.Principal, o Va
 		return err
 	}
 	write := func(action, query string, x Variable) error {
-		x.Organisation, x.Project, x.Stack, x.Repository = scope.Organisation, scope.Project, scope.Stack, scope.Repository
+		x.Organisation, x.Project, x.Stack, x.Repository, x.Set = scope.Organisation, scope.Project, scope.Stack, scope.Repository, scope.Set
 		return u.guard(ctx, variableCall(who, action, identity.VariableWrite, x), func() error {
 			if err := x.check(); err != nil {
 				return err
 			}
 			_, err := u.tx.Exec(ctx, query, pgx.NamedArgs{"id": x.ID, "organisation": x.Organisation, "stack": null(o.Stack), "project": null(o.Project),
-				"repository": null(o.Repository), "pattern": x.Pattern, "apply_only": x.ApplyOnly, "category": x.Category, "key": x.Key,
+				"repository": null(o.Repository), "set": null(o.Set), "pattern": x.Pattern, "apply_only": x.ApplyOnly, "category": x.Category, "key": x.Key,
 				"hcl": x.HCL, "sensitive": x.Sensitive, "value": x.Value, "at": u.at})
 			return err
 		})
@@ -116,7 +119,7 @@ func (u *Update) SaveVariables(ctx context.Context, who identity.Principal, o Va
 		return err
 	}
 	if len(set) > 0 && count > ownedVariablesMax {
-		return problem.New(api.TooLarge, "a stack, project or repository can have at most %d variables", ownedVariablesMax).
+		return problem.New(api.TooLarge, "a stack, project, repository or set can have at most %d variables", ownedVariablesMax).
 			WithHint("set shared values once, for a pattern of stacks")
 	}
 	return nil

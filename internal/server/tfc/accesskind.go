@@ -1,6 +1,8 @@
 package tfc
 
 import (
+	"slices"
+
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
@@ -87,6 +89,9 @@ func (k accessKind[D, W, F]) list(r *request) (answer, error) {
 		all, err := v.Accesses(r.Context(), r.who, at)
 		if err != nil {
 			return err
+		}
+		if team := r.queryID("filter[team][id]"); team != "" {
+			all = slices.DeleteFunc(all, func(a postgres.Access) bool { return a.Holder != team })
 		}
 		docs, err = each(part(all, &p), k.doc)
 		return err

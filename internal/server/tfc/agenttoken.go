@@ -45,17 +45,17 @@ func listAgentTokens(r *request) (answer, error) {
 }
 
 func createAgentToken(r *request) (answer, error) {
-	var wanted struct {
-		ID          string `jsonapi:"primary,agent-tokens"`
-		Description string `jsonapi:"attr,description"`
-	}
-	if err := r.decode(&wanted); err != nil {
+	wanted, err := r.tokenWish("agent-tokens") // go-tfe's type; the tfe provider has the usual one since 0.80
+	if err != nil {
 		return answer{}, err
+	}
+	if wanted.ExpiredAt != nil {
+		r.warn("authentication-tokens: expired-at has no effect on an agent token: revoke it instead")
 	}
 	var token identity.Token
 	var made postgres.AgentToken
-	err := r.update(func(u *postgres.Update) (err error) {
-		token, made, err = u.CreateAgentToken(r.Context(), r.who, r.PathValue("pool"), wanted.Description)
+	err = r.update(func(u *postgres.Update) (err error) {
+		token, made, err = u.CreateAgentToken(r.Context(), r.who, r.PathValue("pool"), value(wanted.Description))
 		return err
 	})
 	doc, shown := newAgentTokenDoc(made), token.Reveal()

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
-	"github.com/assize-iac/assize/internal/vcs"
 )
 
 func modules() []route {
@@ -66,24 +66,14 @@ type noCodeRef struct {
 	ID string `jsonapi:"primary,no-code-modules"`
 }
 
-// moduleSettings are what is kept of a module. Its name in the database is all of
-// them in one, so that no two are the same.
+// moduleSettings are the stored settings of a module.
 type moduleSettings struct {
-	Registry  string `json:"registry-name"`
-	Namespace string `json:"namespace,omitempty"` // of public ones; of others it is the organisation's name
-	Name      string `json:"name"`
-	Provider  string `json:"provider"`
-	NoCode    bool   `json:"no-code"`
-
+	control.ModuleSettings
 	VCSRepo json.RawMessage `json:"vcs-repo,omitempty"`
 }
 
 type moduleLink struct {
 	VCSRepo json.RawMessage `json:"vcs-repo"`
-}
-
-func (s moduleSettings) key() string {
-	return strings.Join([]string{s.Registry, s.Namespace, s.Name, s.Provider}, "/")
 }
 
 func moduleNoun() noun[moduleDoc, moduleSettings] {
@@ -111,15 +101,8 @@ func putModule(_ *request, d *postgres.Deposit, s *moduleSettings, was moduleSet
 	if s.Registry == "private" {
 		s.Namespace = ""
 	}
-	d.Name = s.key()
-	switch {
-	case s.Registry != "private" && s.Registry != "public":
-		return invalid("invalid registry name").WithHint("use private or public")
-	case !vcs.IsModuleWord(s.Name) || !vcs.IsModuleWord(s.Provider) || s.Registry == "public" && !vcs.IsModuleWord(s.Namespace):
-		return invalid("invalid module name, provider or namespace").
-			WithHint("1 to 64 letters and digits, with - and _ between them")
-	}
-	return nil
+	d.Name = s.Key()
+	return s.Validate()
 }
 
 func showModule(r *request, v *postgres.View, d postgres.Deposit, s moduleSettings) (*moduleDoc, error) {

@@ -6,8 +6,8 @@ import (
 
 	"github.com/hashicorp/jsonapi"
 
+	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
-	"github.com/assize-iac/assize/internal/vcs"
 )
 
 func moduleVersions() []route {
@@ -46,11 +46,8 @@ func moduleVersionNoun() noun[moduleVersionDoc, moduleVersionSettings] {
 }
 
 func putModuleVersion(_ *request, d *postgres.Deposit, _ *moduleVersionSettings, _ moduleVersionSettings, sent *moduleVersionDoc) error {
-	if sent.Version == nil || !vcs.IsVersion(*sent.Version) {
-		return invalid("invalid module version").WithHint("use a semantic version such as 1.2.3; see docs/protocol.md")
-	}
-	d.Name = *sent.Version
-	return nil
+	d.Name = value(sent.Version)
+	return control.ValidateModuleVersion(d.Name)
 }
 
 func showModuleVersion(r *request, _ *postgres.View, d postgres.Deposit, s moduleVersionSettings) (_ *moduleVersionDoc, err error) {

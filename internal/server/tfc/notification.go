@@ -3,11 +3,10 @@ package tfc
 import (
 	"cmp"
 	"net/http"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/notify"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
@@ -34,7 +33,7 @@ func verifyNotification(r *request) (answer, error) {
 	}
 	if !response.Successful {
 		return answer{}, said{title: "verification failed", status: http.StatusBadRequest, problem: invalid("cannot deliver the notification: %s", response.Failure()).
-			WithHint("check the URL; delivery-responses has the response")}
+			WithHint("check the destination; delivery-responses has the response")}
 	}
 	return notificationNoun().read(r)
 }
@@ -62,16 +61,7 @@ type notifiedTeam struct {
 	ID string `jsonapi:"primary,teams"`
 }
 
-// notificationSettings are what is kept of a notification beside its token and
-// the users that it is for.
-type notificationSettings struct {
-	Name            string   `json:"name"`
-	Enabled         bool     `json:"enabled"`
-	DestinationType string   `json:"destination-type"`
-	URL             *string  `json:"url"`
-	Triggers        []string `json:"triggers"`
-	EmailAddresses  []string `json:"email-addresses"`
-}
+type notificationSettings = control.NotificationSettings
 
 func notificationNoun() noun[notificationDoc, notificationSettings] {
 	return noun[notificationDoc, notificationSettings]{kind: postgres.Notification, put: putNotification, show: showNotification, whole: true}
@@ -82,46 +72,13 @@ func putNotification(r *request, d *postgres.Deposit, s *notificationSettings, w
 		s.DestinationType = was.DestinationType
 	}
 	d.Links["users"] = ids([]string(nil), sent.Users, func(r *userRef) string { return r.ID })
-	if sent.Token != nil {
-		if err := r.control.Seal(r.Context(), d, "token", *sent.Token); err != nil {
-			return err
-		}
-	}
 	if identity.IsID(identity.TeamID, d.Place) {
 		r.warnUnsupported("notification-configurations", map[string]any{"subscribable": "teams"})
 	}
-	if err := s.check(d.Secrets["url"] != nil); err != nil || s.URL == nil {
-		return err
+	if s.DestinationType == notify.Email && !r.control.SendsMail() {
+		r.warn(notify.NoMailServer)
 	}
-	url := *s.URL
-	s.URL = nil
-	return r.control.Seal(r.Context(), d, "url", url)
-}
-
-// check refuses a notification that could never be sent.
-func (s notificationSettings) check(hasURL bool) error {
-	switch {
-	case s.Name == "" || len(s.Name) > 255:
-		return invalid("invalid notification name: must be 1 to 255 bytes")
-	case !slices.Contains([]string{"email", "generic", "slack", "microsoft-teams"}, s.DestinationType):
-		return invalid("invalid notification destination type").WithHint("email, generic, slack or microsoft-teams")
-	case s.DestinationType != "email" && (s.URL == nil && !hasURL || s.URL != nil && !isAddress(*s.URL)):
-		return invalid("invalid notification url: must start with https:// or http:// and contain no password")
-	case slices.ContainsFunc(s.Triggers, func(trigger string) bool { return !isTrigger(trigger) }):
-		return invalid("invalid notification trigger")
-	}
-	return nil
-}
-
-// isTrigger reports whether there is such an occasion for a notification.
-func isTrigger(text string) bool {
-	what, when, _ := strings.Cut(text, ":")
-	return slices.Contains(map[string][]string{
-		"run":            {"created", "planning", "needs_attention", "applying", "completed", "errored"},
-		"assessment":     {"drifted", "failed", "check_failure"},
-		"workspace":      {"auto_destroy_reminder", "auto_destroy_run_results"},
-		"change_request": {"created"},
-	}[what], when)
+	return r.control.SealNotification(r.Context(), d, s, sent.Token)
 }
 
 func showNotification(r *request, v *postgres.View, d postgres.Deposit, s notificationSettings) (*notificationDoc, error) {

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/internal/egress"
+	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/server/artifact"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
@@ -98,8 +99,10 @@ func TestNotificationDelivery(t *testing.T) {
 	generic := subscribe("workspaces/"+id(stack), "generic", "run:created", true)
 	subscribe("workspaces/"+id(stack), "slack", "run:created", false)
 	subscribe("projects/"+id(project), "slack", "run:errored", true)
-	teams := subscribe("workspaces/"+id(stack), "microsoft-teams", "run:created", true)
-	s.want(t, http.StatusUnprocessableEntity, ann, "POST", teams+"/actions/verify", "")
+	teams := subscribe("workspaces/"+id(stack), "microsoft-teams", "run:completed", true)
+	s.want(t, http.StatusOK, ann, "POST", teams+"/actions/verify", "")
+	expect("/microsoft-teams", `"type":"AdaptiveCard"`, "Verification of hook")
+	s.want(t, http.StatusBadRequest, ann, "POST", subscribe("workspaces/"+id(stack), "email", "run:created", true)+"/actions/verify", "")
 	s.want(t, http.StatusNotFound, s.user(t, "bob"), "POST", generic+"/actions/verify", "")
 
 	for status, stored := range map[int]string{http.StatusOK: `"successful":"true"`, http.StatusBadRequest: `"code":"503"`} {
@@ -120,12 +123,12 @@ func TestNotificationDelivery(t *testing.T) {
 		t.Fatal(err)
 	}
 	fail.Store(true)
-	r, err := c.CreateRun(t.Context(), who, id(stack), control.NewRun{})
+	r, err := c.CreateRun(t.Context(), who, identity.StoredID(id(stack)), control.NewRun{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for range 2 { // the second is the retry
-		expect("/generic", `"trigger":"run:created"`, `"organization_name":"acme"`, `"run_created_by":"ann"`, c.RunURL(r))
+		expect("/generic", `"trigger":"run:created"`, `"organization_name":"acme"`, `"run_created_by":"ann"`, `"workspace_id":"`+id(stack), c.RunURL(r))
 	}
 	if _, err := c.CancelRun(t.Context(), who, r.ID, ""); err != nil {
 		t.Fatal(err)
@@ -142,7 +145,7 @@ func TestNotificationURLIsEncrypted(t *testing.T) {
 	stack, _ := s.warned(t, ann, "POST organizations/acme/workspaces", "workspaces", `"name":"net"`, nil)
 	const kind = "notification-configurations"
 	settings := `"name":"hook","destination-type":"slack","url":"` + hook.URL + `/secret"`
-	old := postgres.NewDeposit(postgres.Notification, id(stack)) // as an earlier release stored it
+	old := postgres.NewDeposit(postgres.Notification, identity.StoredID(id(stack))) // as an earlier release stored it
 	old.Settings = []byte("{" + settings + "}")
 	who, err := c.Authenticate(ctx, ann)
 	err = errorsOf(err, c.Update(ctx, func(u *postgres.Update) error {

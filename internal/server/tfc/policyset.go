@@ -119,6 +119,9 @@ func showPolicySet(r *request, v *postgres.View, d postgres.Deposit, s policySet
 		ProjectExclusions:   refs(d.Links["project_exclusions"], project),
 	}
 	doc.PolicyCount, doc.WorkspaceCount, doc.ProjectCount = len(doc.Policies), len(doc.Workspaces), len(doc.Projects)
+	if err := r.nameWorkspaces(v, d.Organisation, slices.Concat(doc.Workspaces, doc.WorkspaceExclusions)); err != nil {
+		return nil, err
+	}
 	if err := r.warnAboutLink(v, "policy-sets", d.Organisation, d.ID, s.VCSRepo); err != nil {
 		return nil, err
 	}

@@ -79,10 +79,23 @@ func decode(data []byte, doc any) (err error) {
 			err = notOfType(errors.New("the document cannot be read"), typeOf(reflect.TypeOf(doc)))
 		}
 	}()
+	data = withType(data, typeOf(reflect.TypeOf(doc)))
 	if err := jsonapi.UnmarshalPayload(bytes.NewReader(data), doc); err != nil {
 		return notOfType(err, typeOf(reflect.TypeOf(doc)))
 	}
 	return nil
+}
+
+// withType adds the type to a document that has attributes but no type, as the tfe provider
+// sends some. It returns any other text unchanged.
+func withType(data []byte, kind string) []byte {
+	var body, document map[string]json.RawMessage
+	if json.Unmarshal(data, &body) != nil || json.Unmarshal(body["data"], &document) != nil || document["type"] != nil || document["attributes"] == nil {
+		return data
+	}
+	document["type"] = json.RawMessage(strconv.Quote(kind))
+	body["data"] = encodeOr(body["data"], document)
+	return encodeOr(data, body)
 }
 
 // typeOf is what JSON:API calls documents of a Go type, a pointer to a struct.

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
@@ -121,7 +122,7 @@ func TestShownModeIsEnforcedMode(t *testing.T) {
 		s.expect(t, http.StatusOK, token, "PATCH", "/api/v2/"+step.kind+"/"+step.id, document(step.kind, map[string]any{step.attribute: json.RawMessage(step.value)}, nil))
 		var enforced string
 		err := s.store.View(t.Context(), func(v *postgres.View) (err error) {
-			enforced, err = v.ExecutionMode(t.Context(), ann, id)
+			enforced, err = v.ExecutionMode(t.Context(), ann, identity.StoredID(id))
 			return err
 		})
 		if shown := textAttribute(t, s.expect(t, http.StatusOK, token, "GET", "/api/v2/workspaces/"+id, ""), "execution-mode"); err != nil || shown != step.want || enforced != step.want {

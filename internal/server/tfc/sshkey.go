@@ -3,6 +3,7 @@ package tfc
 import (
 	"encoding/json"
 
+	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
@@ -127,7 +128,7 @@ func assignSSHKey(r *request) (answer, error) {
 		if err != nil {
 			return err
 		}
-		if err := r.mayAssign(&u.View, s, wanted.Key); err != nil {
+		if err := control.CheckSSHKey(r.Context(), &u.View, r.who, s, wanted.Key); err != nil {
 			return err
 		}
 		w.SSHKey = wanted.Key
@@ -141,17 +142,4 @@ func assignSSHKey(r *request) (answer, error) {
 		return err
 	})
 	return ok(doc), err
-}
-
-// mayAssign refuses a key that is of another organisation, or that the client may
-// not see: with it runs would read what is not for them.
-func (r *request) mayAssign(v *postgres.View, s postgres.Stack, key string) error {
-	if key == "" {
-		return nil
-	}
-	k, err := v.SSHKey(r.Context(), r.who, key)
-	if err == nil && k.Organisation != s.Organisation {
-		return noSuchThing()
-	}
-	return err
 }

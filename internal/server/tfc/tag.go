@@ -2,6 +2,7 @@ package tfc
 
 import (
 	"fmt"
+	"net/http"
 	"net/url"
 	"slices"
 	"strings"
@@ -13,6 +14,7 @@ import (
 
 func tags() []route {
 	const workspace, project = "/api/v2/workspaces/{workspace}", "/api/v2/projects/{project}"
+	const relation = "/relationships/tag-bindings"
 	return []route{
 		{pattern: "GET /api/v2/organizations/{organisation}/tags", do: listOrganisationTags},
 		{pattern: "DELETE /api/v2/organizations/{organisation}/tags", do: deleteOrganisationTags},
@@ -25,7 +27,12 @@ func tags() []route {
 		{pattern: "GET " + workspace + "/effective-tag-bindings", do: listEffectiveBindings},
 		{pattern: "GET " + project + "/tag-bindings", do: listBindings},
 		{pattern: "PATCH " + project + "/tag-bindings", do: addBindings},
-		{pattern: "PATCH " + project + "/relationships/tag-bindings", do: replaceBindings},
+		{pattern: "GET " + project + relation, do: listBindings},
+		{pattern: "POST " + project + relation, do: relateBindings},
+		{pattern: "PATCH " + project + relation, do: relateBindings},
+		{pattern: "GET " + workspace + relation, do: listBindings},
+		{pattern: "POST " + workspace + relation, do: relateBindings},
+		{pattern: "PATCH " + workspace + relation, do: relateBindings},
 		{pattern: "GET " + project + "/effective-tag-bindings", do: listEffectiveBindings},
 	}
 }
@@ -206,8 +213,13 @@ func listEffectiveBindings(r *request) (answer, error) {
 	return ok(docs), err
 }
 
-func addBindings(r *request) (answer, error)     { return r.putBindings(false) }
-func replaceBindings(r *request) (answer, error) { return r.putBindings(true) }
+func addBindings(r *request) (answer, error) { return r.putBindings(false) }
+
+// relateBindings adds tags for POST, and replaces them all for PATCH.
+func relateBindings(r *request) (answer, error) {
+	_, err := r.putBindings(r.Method == http.MethodPatch)
+	return noContent(), err
+}
 
 func (r *request) putBindings(replace bool) (answer, error) {
 	wanted, err := decodeAll[bindingDoc](r)

@@ -107,7 +107,7 @@ type tokenWish struct {
 }
 
 // tokenWish reads one. Clients say no type of it, or send nothing at all.
-func (r *request) tokenWish() (tokenWish, error) {
+func (r *request) tokenWish(otherTypes ...string) (tokenWish, error) {
 	data, err := r.body(bodyMax)
 	if err != nil || len(data) == 0 {
 		return tokenWish{}, err
@@ -121,7 +121,7 @@ func (r *request) tokenWish() (tokenWish, error) {
 	if err := json.Unmarshal(data, &body); err != nil {
 		return tokenWish{}, notOfType(err, "authentication-tokens")
 	}
-	if !slices.Contains([]string{"", "authentication-tokens"}, body.Data.Type) {
+	if !slices.Contains(append(otherTypes, "", "authentication-tokens"), body.Data.Type) {
 		return tokenWish{}, notOfType(errors.New("unexpected type"), "authentication-tokens")
 	}
 	return body.Data.Attributes, nil

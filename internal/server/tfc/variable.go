@@ -39,7 +39,8 @@ type variableDoc struct {
 
 // A workspaceRef points to a workspace.
 type workspaceRef struct {
-	ID string `jsonapi:"primary,workspaces"`
+	ID   string `jsonapi:"primary,workspaces"`
+	Name string `jsonapi:"attr,name,omitempty"` // see nameWorkspaces
 }
 
 // A varsetRef points to a set of variables.

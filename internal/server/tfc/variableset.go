@@ -70,6 +70,19 @@ func workspaceRefs(ids []string) []*workspaceRef {
 	return refs
 }
 
+// nameWorkspaces lets a set's workspaces be included, if the client asks for them. The tfe
+// provider imports an attachment by the workspace's name.
+func (r *request) nameWorkspaces(v *postgres.View, organisation string, all []*workspaceRef) error {
+	if len(all) == 0 || !r.includes("workspaces") && !r.includes("workspace_exclusions") {
+		return nil
+	}
+	names, err := v.StackNames(r.Context(), r.who, organisation, ids(nil, all, func(w *workspaceRef) string { return w.ID }))
+	for _, w := range all {
+		w.Name = names[w.ID]
+	}
+	return err
+}
+
 func projectRefs(ids []string) []*projectRef {
 	refs := []*projectRef{}
 	for _, id := range ids {
@@ -187,6 +200,9 @@ func listVariableSets(r *request) (answer, error) {
 		}
 		all, err := v.VariableSets(r.Context(), r.who, o.ID)
 		docs = r.variableSetDocs(all, o, &p)
+		for i := 0; err == nil && i < len(docs); i++ {
+			err = r.nameWorkspaces(v, o.ID, docs[i].Workspaces)
+		}
 		return err
 	})
 	if err == nil {

@@ -47,7 +47,6 @@ var table = slices.Concat(
 	rows("team-projects", "the team's role decides access to variable sets", "project-access.variable-sets=read|write"),
 	rows("reader grants", oldGrant, "state-versions=read|write"),
 
-	rows("notification-configurations", "only generic and slack notifications are sent", "destination-type=email|microsoft-teams"),
 	rows("notification-configurations", "these events never occur",
 		"triggers=assessment:check_failure|workspace:auto_destroy_reminder|workspace:auto_destroy_run_results|change_request:created"),
 	rows("notification-configurations", "subscribe to a workspace or project", "subscribable=teams"),

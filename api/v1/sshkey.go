@@ -1,0 +1,37 @@
+package v1
+
+import "time"
+
+// An SSHKey is a private key with which runs fetch Git modules. Its value is never returned.
+type SSHKey struct {
+	ID      string    `json:"id"`
+	Name    string    `json:"name"`
+	Created time.Time `json:"created"`
+}
+
+// ListSSHKeys lists an organisation's keys.
+type ListSSHKeys struct {
+	Organisation string `path:"organisation" json:"-" doc:"name of the organisation"`
+	Paging
+}
+
+// Route returns the method and path.
+func (ListSSHKeys) Route() string { return "GET /v1/organisations/{organisation}/ssh-keys" }
+
+// CreateSSHKey stores a key.
+type CreateSSHKey struct {
+	Organisation string `path:"organisation" json:"-" doc:"name of the organisation"`
+	Name         string `json:"name"`
+	Value        string `json:"value" max:"65536" doc:"private key in OpenSSH or PEM format, without a passphrase"`
+}
+
+// Route returns the method and path.
+func (CreateSSHKey) Route() string { return "POST /v1/organisations/{organisation}/ssh-keys" }
+
+// DeleteSSHKey deletes a key and removes it from all stacks.
+type DeleteSSHKey struct {
+	Key string `path:"key" json:"-" doc:"id of the SSH key"`
+}
+
+// Route returns the method and path.
+func (DeleteSSHKey) Route() string { return "DELETE /v1/ssh-keys/{key}" }

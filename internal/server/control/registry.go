@@ -1,0 +1,194 @@
+package control
+
+import (
+	"context"
+	"encoding/json"
+	"io"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/vcs"
+)
+
+// PrivateRegistry is the registry whose modules this server serves.
+const PrivateRegistry = "private"
+
+// ModuleSettings are the stored settings of a registry module, named as in the Terraform Cloud API.
+type ModuleSettings struct {
+	Registry  string `json:"registry-name"`
+	Namespace string `json:"namespace,omitempty"` // of public modules; that of private ones is the organisation's name
+	Name      string `json:"name"`
+	Provider  string `json:"provider"`
+	NoCode    bool   `json:"no-code"`
+}
+
+// Key returns the name under which the module is stored.
+func (s ModuleSettings) Key() string {
+	return strings.Join([]string{s.Registry, s.Namespace, s.Name, s.Provider}, "/")
+}
+
+// moduleProvider matches what the tools accept in a source address.
+var moduleProvider = lazy.Regexp(`^[0-9a-z]{1,64}$`)
+
+// Validate checks the parts of a new module's address.
+func (s ModuleSettings) Validate() error {
+	switch {
+	case s.Registry != PrivateRegistry && s.Registry != "public":
+		return problem.New(api.Invalid, "invalid registry name").WithHint("use private or public")
+	case !vcs.IsModuleWord(s.Name) || !vcs.IsModuleWord(s.Provider) || s.Registry == "public" && !vcs.IsModuleWord(s.Namespace):
+		return problem.New(api.Invalid, "invalid module name, provider or namespace").WithHint("1 to 64 letters and digits, with - and _ between them")
+	}
+	return nil
+}
+
+// ValidateModuleVersion accepts a semantic version of up to 128 bytes.
+func ValidateModuleVersion(version string) error {
+	if !vcs.IsVersion(version) {
+		return problem.New(api.Invalid, "invalid module version").WithHint("use a semantic version such as 1.2.3; see docs/protocol.md")
+	}
+	return nil
+}
+
+// RegistryModules returns the private modules of an organisation, by its name.
+func (c *Control) RegistryModules(ctx context.Context, who identity.Principal, organisation string) ([]v1.RegistryModule, error) {
+	return viewResult(ctx, c, func(v *postgres.View) ([]v1.RegistryModule, error) {
+		o, err := v.Home(ctx, who, organisation)
+		if err != nil {
+			return nil, err
+		}
+		stored, err := v.Deposits(ctx, who, postgres.Module, o.ID)
+		var all []v1.RegistryModule
+		for _, d := range stored {
+			if !strings.HasPrefix(d.Name, PrivateRegistry+"/") {
+				continue
+			}
+			m, err := describeModule(ctx, v, who, d)
+			if err != nil {
+				return nil, err
+			}
+			all = append(all, m)
+		}
+		return all, err
+	})
+}
+
+func describeModule(ctx context.Context, v *postgres.View, who identity.Principal, d postgres.Deposit) (v1.RegistryModule, error) {
+	var s ModuleSettings
+	if err := json.Unmarshal(d.Settings, &s); err != nil {
+		return v1.RegistryModule{}, err
+	}
+	m := v1.RegistryModule{ID: d.ID, Name: s.Name, Provider: s.Provider, Versions: []string{}}
+	versions, err := v.Deposits(ctx, who, postgres.ModuleVersion, d.ID)
+	for _, version := range versions {
+		if version.Digest != "" {
+			m.Versions = append(m.Versions, version.Name)
+		}
+	}
+	return m, err
+}
+
+// findOrPrepare returns the stored object with a name, or a new one that is not stored yet.
+func findOrPrepare(ctx context.Context, v *postgres.View, who identity.Principal, kind postgres.DepositKind, parent, name string) (postgres.Deposit, error) {
+	all, err := v.Deposits(ctx, who, kind, parent)
+	for _, d := range all {
+		if strings.EqualFold(d.Name, name) {
+			return d, nil
+		}
+	}
+	d := postgres.NewDeposit(kind, parent)
+	d.Name = name
+	return d, err
+}
+
+func findModule(ctx context.Context, v *postgres.View, who identity.Principal, at v1.ModuleAddress) (postgres.Deposit, error) {
+	o, err := v.Home(ctx, who, at.Organisation)
+	if err != nil {
+		return postgres.Deposit{}, err
+	}
+	s := ModuleSettings{Registry: PrivateRegistry, Name: at.Name, Provider: at.Provider}
+	if err := s.Validate(); err != nil {
+		return postgres.Deposit{}, err
+	}
+	d, err := findOrPrepare(ctx, v, who, postgres.Module, o.ID, s.Key())
+	if err == nil && d.Created.IsZero() {
+		d.Settings, err = json.Marshal(s)
+	}
+	return d, err
+}
+
+// PublishModule uploads a version that does not exist yet, or whose upload has failed.
+func (c *Control) PublishModule(ctx context.Context, who identity.Principal, at v1.ModuleAddress, number string, archive io.Reader) (v1.RegistryModule, error) {
+	version, err := updateResult(ctx, c, func(u *postgres.Update) (postgres.Deposit, error) {
+		return reserveModuleVersion(ctx, u, who, at, number)
+	})
+	if err != nil {
+		return v1.RegistryModule{}, err
+	}
+	if _, err := c.Upload(ctx, who, postgres.ModuleVersion, version.ID, archive); err != nil {
+		return v1.RegistryModule{}, err
+	}
+	return viewResult(ctx, c, func(v *postgres.View) (v1.RegistryModule, error) {
+		module, err := v.Deposit(ctx, who, postgres.Module, version.Place)
+		if err != nil {
+			return v1.RegistryModule{}, err
+		}
+		return describeModule(ctx, v, who, module)
+	})
+}
+
+func reserveModuleVersion(ctx context.Context, u *postgres.Update, who identity.Principal, at v1.ModuleAddress, number string) (version postgres.Deposit, _ error) {
+	module, err := findModule(ctx, &u.View, who, at)
+	if err != nil {
+		return version, err
+	}
+	if !moduleProvider().MatchString(at.Provider) {
+		return version, problem.New(api.Invalid, "invalid provider %q: a module's source allows only lowercase letters and digits", at.Provider)
+	}
+	if err := ValidateModuleVersion(number); err != nil {
+		return version, err
+	}
+	if module.Created.IsZero() {
+		if module, err = u.CreateDeposit(ctx, who, module); err != nil {
+			return version, err
+		}
+	}
+	version, err = findOrPrepare(ctx, &u.View, who, postgres.ModuleVersion, module.ID, number)
+	switch {
+	case err != nil:
+		return version, err
+	case version.Digest != "":
+		return version, problem.New(api.Conflict, "version %s of module %s/%s already exists", number, at.Name, at.Provider).
+			WithHint("publish a new version, or first run assize module delete %s/%s %s", at.Name, at.Provider, number)
+	case version.Created.IsZero():
+		return u.CreateDeposit(ctx, who, version)
+	}
+	return version, nil
+}
+
+// DeleteModule deletes one version or, if number is empty, the module with all versions.
+func (c *Control) DeleteModule(ctx context.Context, who identity.Principal, at v1.ModuleAddress, number string) error {
+	return c.Update(ctx, func(u *postgres.Update) error {
+		module, err := findModule(ctx, &u.View, who, at)
+		switch {
+		case err != nil:
+			return err
+		case module.Created.IsZero():
+			return problem.New(api.NotFound, "module %s/%s not found", at.Name, at.Provider).WithHint("assize module list")
+		case number == "":
+			return u.DeleteDeposit(ctx, who, postgres.Module, module.ID)
+		}
+		version, err := findOrPrepare(ctx, &u.View, who, postgres.ModuleVersion, module.ID, number)
+		if err != nil {
+			return err
+		}
+		if version.Created.IsZero() {
+			return problem.New(api.NotFound, "module %s/%s has no version %.128q", at.Name, at.Provider, number).WithHint("assize module list")
+		}
+		return u.DeleteDeposit(ctx, who, postgres.ModuleVersion, version.ID)
+	})
+}

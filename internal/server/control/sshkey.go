@@ -1,0 +1,40 @@
+package control
+
+import (
+	"bytes"
+	"context"
+	"encoding/pem"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+// NormaliseSSHKey returns a private key as ssh reads it, with Unix line ends and a final
+// newline. It refuses a key that a run could not use.
+func NormaliseSSHKey(text string) (string, error) {
+	block, _ := pem.Decode([]byte(strings.TrimSpace(strings.TrimPrefix(text, "\ufeff"))))
+	if block == nil || !strings.HasSuffix(block.Type, "PRIVATE KEY") {
+		return "", problem.New(api.Invalid, "invalid SSH key: must be a private key in OpenSSH or PEM format").WithHint("use the file without .pub")
+	}
+	const unencrypted = "openssh-key-v1\x00\x00\x00\x00\x04none" // the magic, and the cipher's name with its length
+	if block.Type == "ENCRYPTED PRIVATE KEY" || block.Headers["DEK-Info"] != "" ||
+		block.Type == "OPENSSH PRIVATE KEY" && !bytes.HasPrefix(block.Bytes, []byte(unencrypted)) {
+		return "", problem.New(api.Invalid, "invalid SSH key: must not have a passphrase").WithHint("create one for runs: ssh-keygen -t ed25519 -N '' -f FILE")
+	}
+	return string(pem.EncodeToMemory(block)), nil
+}
+
+// CheckSSHKey returns an error unless who may give the key to the stack. An empty ID is no key.
+func CheckSSHKey(ctx context.Context, v *postgres.View, who identity.Principal, s postgres.Stack, id string) error {
+	if id == "" {
+		return nil
+	}
+	k, err := v.SSHKey(ctx, who, id)
+	if err == nil && k.Organisation != s.Organisation {
+		return problem.New(api.NotFound, "not found")
+	}
+	return err
+}

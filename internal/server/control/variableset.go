@@ -1,0 +1,66 @@
+package control
+
+import (
+	"context"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+// VariableSets returns all sets of an organisation or, to a caller who may not read those,
+// the sets that the caller's projects own.
+func (c *Control) VariableSets(ctx context.Context, who identity.Principal, organisation string) ([]postgres.VariableSet, error) {
+	return viewResult(ctx, c, func(v *postgres.View) ([]postgres.VariableSet, error) {
+		all, refusal := v.VariableSets(ctx, who, organisation)
+		if !isRefusal(refusal) {
+			return all, refusal
+		}
+		projects, err := v.Projects(ctx, who, organisation)
+		if err != nil {
+			return nil, err
+		}
+		for _, p := range projects {
+			sets, err := v.VariableSetsOf(ctx, who, p.ID)
+			if isRefusal(err) {
+				continue
+			}
+			if err != nil {
+				return nil, err
+			}
+			refusal = nil
+			for _, s := range sets {
+				if s.Project == p.ID {
+					all = append(all, s)
+				}
+			}
+		}
+		return all, refusal
+	})
+}
+
+func isRefusal(err error) bool {
+	return problem.Code(err) == api.Forbidden || problem.Code(err) == api.NotFound
+}
+
+// CreateVariableSet creates a set in s.Organisation.
+func (c *Control) CreateVariableSet(ctx context.Context, who identity.Principal, s postgres.VariableSet) (postgres.VariableSet, error) {
+	return updateResult(ctx, c, func(u *postgres.Update) (postgres.VariableSet, error) {
+		made, err := u.CreateVariableSet(ctx, who, s)
+		if err == nil && made.Organisation != s.Organisation {
+			return made, problem.New(api.NotFound, "the project belongs to another organisation").WithHint("assize project list")
+		}
+		return made, err
+	})
+}
+
+// EditVariableSet runs edit, and returns the set as it is afterwards.
+func (c *Control) EditVariableSet(ctx context.Context, who identity.Principal, id string, edit func(*postgres.Update) error) (postgres.VariableSet, error) {
+	return updateResult(ctx, c, func(u *postgres.Update) (postgres.VariableSet, error) {
+		if err := edit(u); err != nil {
+			return postgres.VariableSet{}, err
+		}
+		return u.VariableSet(ctx, who, id)
+	})
+}

@@ -1,0 +1,48 @@
+package httpapi
+
+import (
+	"context"
+
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/server/control"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+func (s *server) sshKeys() []endpoint {
+	return []endpoint{
+		answering("List SSH keys", identity.VariableRead, s.listSSHKeys),
+		making("Store an SSH key", identity.VariableWrite, s.createSSHKey),
+		answering("Delete an SSH key", identity.VariableWrite, s.deleteSSHKey),
+	}
+}
+
+func sshKey(k postgres.SSHKey) v1.SSHKey {
+	return v1.SSHKey{ID: k.ID, Name: k.Name, Created: k.Created.UTC()}
+}
+
+func (s *server) listSSHKeys(ctx context.Context, who identity.Principal, in v1.ListSSHKeys) (v1.Page[v1.SSHKey], error) {
+	id, err := s.homeID(ctx, who, in.Organisation)
+	if err != nil {
+		return v1.Page[v1.SSHKey]{}, err
+	}
+	all, err := control.Read(ctx, s.control, who, (*postgres.View).SSHKeys, id)
+	return pageOfAll(all, err, in.Paging, func(k postgres.SSHKey) string { return nameKey(k.Name, k.ID) }, sshKey)
+}
+
+func (s *server) createSSHKey(ctx context.Context, who identity.Principal, in v1.CreateSSHKey) (v1.SSHKey, error) {
+	id, err := s.homeID(ctx, who, in.Organisation)
+	if err != nil {
+		return v1.SSHKey{}, err
+	}
+	value, err := control.NormaliseSSHKey(in.Value)
+	if err != nil {
+		return v1.SSHKey{}, err
+	}
+	k, err := s.control.CreateSSHKey(ctx, who, id, in.Name, value)
+	return sshKey(k), err
+}
+
+func (s *server) deleteSSHKey(ctx context.Context, who identity.Principal, in v1.DeleteSSHKey) (nothing, error) {
+	return nothing{}, control.Delete(ctx, s.control, who, (*postgres.Update).DeleteSSHKey, in.Key)
+}
