@@ -3,8 +3,11 @@ package tofu
 import (
 	"context"
 	"errors"
+	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/assize-iac/assize/internal/providerhost"
 )
@@ -28,17 +31,33 @@ func (s *Session) Print(output []byte) { s.complain(output) }
 // installs no provider.
 func (s *Session) InitForOutputs(ctx context.Context, flags []string) error {
 	flags = Options(flags).Without("-upgrade", "-lockfile")
-	if packages := s.unverifiedPackages(); len(packages) > 0 {
-		args, err := s.arguments(ctx, "init", slices.Concat([]string{"-input=false", "-lockfile=readonly"}, flags)...)
+	own := slices.Concat([]string{"-input=false", "-lockfile=readonly"}, flags)
+	// With -get=false, Terragrunt's directory has only the backend. The state's providers are then looked
+	// up after the backend is ready, and need not be found.
+	backendOnly := slices.Contains(flags, "-get=false")
+	if backendOnly {
+		own = append(own, "-plugin-dir="+s.Dir)
+	}
+	if packages := s.unverifiedPackages(); len(packages) > 0 || backendOnly {
+		args, err := s.arguments(ctx, "init", own...)
 		if err != nil {
 			return err
 		}
 		var output buffer
-		if _, err = s.execute(ctx, s.withoutProviders(call{args: args, out: &output, err: &output, quick: true}, packages)); err == nil {
+		_, err = s.execute(ctx, s.withoutProviders(call{args: args, out: &output, err: &output, quick: true}, packages))
+		if err == nil || backendOnly && lacksOnlyProviders(output.held.String()) {
 			return nil
 		}
 	}
+	if backendOnly {
+		_ = os.Remove(filepath.Join(s.DataDir(), "plugin_path")) // left by -plugin-dir
+	}
 	return s.init(ctx, true, flags...)
+}
+
+func lacksOnlyProviders(output string) bool {
+	found := Errors(output)
+	return len(found) > 0 && !slices.ContainsFunc(found, func(d Diagnostic) bool { return !strings.HasSuffix(d.Summary, "provider packages") })
 }
 
 // Outputs returns the root outputs as JSON, in which secrets are in clear.
