@@ -418,6 +418,94 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: Remove a member or cancel an invitation
+  /v1/notifications/{notification}:
+    delete:
+      description: Needs the permission stack:admin.
+      operationId: deleteNotification
+      parameters:
+        - description: id of the notification
+          in: path
+          name: notification
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      responses:
+        "204":
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Delete a notification
+    patch:
+      description: Needs the permission stack:admin.
+      operationId: changeNotification
+      parameters:
+        - description: id of the notification
+          in: path
+          name: notification
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              additionalProperties: false
+              properties:
+                emails:
+                  description: up to 50 addresses
+                  items:
+                    type: string
+                  type: array
+                enabled:
+                  description: true for a new notification
+                  type: boolean
+                token:
+                  description: signs generic requests; empty removes it
+                  type: string
+                triggers:
+                  description: see docs/notifications.md; a new notification gets those that need attention
+                  items:
+                    type: string
+                  type: array
+                url:
+                  description: of the webhook
+                  type: string
+              type: object
+        required: false
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Notification'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Change a notification
+  /v1/notifications/{notification}/test:
+    post:
+      description: Needs the permission stack:admin.
+      operationId: testNotification
+      parameters:
+        - description: id of the notification
+          in: path
+          name: notification
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Delivery'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Send a test message
   /v1/organisations:
     get:
       operationId: listOrganisations
@@ -1795,6 +1883,162 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: Create a project
+  /v1/organisations/{organisation}/registry-modules:
+    get:
+      description: Needs the permission module:read.
+      operationId: listRegistryModules
+      parameters:
+        - description: name of the organisation
+          in: path
+          name: organisation
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+        - description: next value from the previous page; omit for the first page
+          in: query
+          name: cursor
+          required: false
+          schema:
+            maxLength: 500
+            type: string
+        - description: page size, 50 by default
+          in: query
+          name: limit
+          required: false
+          schema:
+            maximum: 500
+            minimum: 0
+            type: integer
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/RegistryModulePage'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: List private modules
+  /v1/organisations/{organisation}/registry-modules/{module}/{provider}:
+    delete:
+      description: Needs the permission organisation:admin.
+      operationId: deleteModule
+      parameters:
+        - description: name of the organisation
+          in: path
+          name: organisation
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+        - description: name of the module
+          in: path
+          name: module
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+        - description: its main provider, such as aws
+          in: path
+          name: provider
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      responses:
+        "204":
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Delete a module
+  /v1/organisations/{organisation}/registry-modules/{module}/{provider}/{version}:
+    delete:
+      description: Needs the permission organisation:admin.
+      operationId: deleteModuleVersion
+      parameters:
+        - description: name of the organisation
+          in: path
+          name: organisation
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+        - description: name of the module
+          in: path
+          name: module
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+        - description: its main provider, such as aws
+          in: path
+          name: provider
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+        - description: semantic version, such as 1.2.3
+          in: path
+          name: version
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      responses:
+        "204":
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Delete a version of a module
+    put:
+      description: Needs the permission organisation:admin.
+      operationId: publishModule
+      parameters:
+        - description: name of the organisation
+          in: path
+          name: organisation
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+        - description: name of the module
+          in: path
+          name: module
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+        - description: its main provider, such as aws
+          in: path
+          name: provider
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+        - description: semantic version, such as 1.2.3
+          in: path
+          name: version
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      requestBody:
+        content:
+          application/gzip:
+            schema: {}
+        description: tar.gz of the module's directory
+        required: true
+      responses:
+        "201":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/RegistryModule'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Publish a version of a module
   /v1/organisations/{organisation}/repositories:
     get:
       description: Needs the permission run:read.
@@ -1927,6 +2171,82 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: List an organisation's runs
+  /v1/organisations/{organisation}/ssh-keys:
+    get:
+      description: Needs the permission variable:read.
+      operationId: listSSHKeys
+      parameters:
+        - description: name of the organisation
+          in: path
+          name: organisation
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+        - description: next value from the previous page; omit for the first page
+          in: query
+          name: cursor
+          required: false
+          schema:
+            maxLength: 500
+            type: string
+        - description: page size, 50 by default
+          in: query
+          name: limit
+          required: false
+          schema:
+            maximum: 500
+            minimum: 0
+            type: integer
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/SSHKeyPage'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: List SSH keys
+    post:
+      description: Needs the permission variable:write.
+      operationId: createSSHKey
+      parameters:
+        - description: name of the organisation
+          in: path
+          name: organisation
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              additionalProperties: false
+              properties:
+                name:
+                  maxLength: 255
+                  type: string
+                value:
+                  description: private key in OpenSSH or PEM format, without a passphrase
+                  maxLength: 65536
+                  type: string
+              required:
+                - name
+                - value
+              type: object
+        required: true
+      responses:
+        "201":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/SSHKey'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Store an SSH key
   /v1/organisations/{organisation}/stacks:
     get:
       description: Needs the permission stack:read.
@@ -2163,6 +2483,100 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: Create a user without single sign-on; also requires site:admin, and returns the first token once
+  /v1/organisations/{organisation}/variable-sets:
+    get:
+      description: Needs the permission variable:read.
+      operationId: listVariableSets
+      parameters:
+        - description: name of the organisation
+          in: path
+          name: organisation
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+        - description: next value from the previous page; omit for the first page
+          in: query
+          name: cursor
+          required: false
+          schema:
+            maxLength: 500
+            type: string
+        - description: page size, 50 by default
+          in: query
+          name: limit
+          required: false
+          schema:
+            maximum: 500
+            minimum: 0
+            type: integer
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/VariableSetPage'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: List variable sets
+    post:
+      description: Needs the permission variable:write.
+      operationId: createVariableSet
+      parameters:
+        - description: name of the organisation
+          in: path
+          name: organisation
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              additionalProperties: false
+              properties:
+                description:
+                  maxLength: 4096
+                  type: string
+                global:
+                  description: all stacks of its owner get it
+                  type: boolean
+                name:
+                  maxLength: 255
+                  type: string
+                priority:
+                  description: its values win over those of a stack
+                  type: boolean
+                project:
+                  description: id of the project that owns it; omit for the organisation
+                  maxLength: 255
+                  type: string
+                projects:
+                  description: ids of projects
+                  items:
+                    type: string
+                  type: array
+                stacks:
+                  description: ids of stacks
+                  items:
+                    type: string
+                  type: array
+              required:
+                - name
+              type: object
+        required: true
+      responses:
+        "201":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/VariableSet'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Create a variable set
   /v1/policy-attachments/{attachment}:
     delete:
       description: Needs the permission policy:admin.
@@ -2404,6 +2818,101 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: Delete an empty project
+  /v1/projects/{project}/notifications:
+    get:
+      description: Needs the permission stack:admin.
+      operationId: listProjectNotifications
+      parameters:
+        - description: id of the project
+          in: path
+          name: project
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+        - description: next value from the previous page; omit for the first page
+          in: query
+          name: cursor
+          required: false
+          schema:
+            maxLength: 500
+            type: string
+        - description: page size, 50 by default
+          in: query
+          name: limit
+          required: false
+          schema:
+            maximum: 500
+            minimum: 0
+            type: integer
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/NotificationPage'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: List a project's notifications
+    post:
+      description: Needs the permission stack:admin.
+      operationId: createProjectNotification
+      parameters:
+        - description: id of the project
+          in: path
+          name: project
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              additionalProperties: false
+              properties:
+                emails:
+                  description: up to 50 addresses
+                  items:
+                    type: string
+                  type: array
+                enabled:
+                  description: true for a new notification
+                  type: boolean
+                name:
+                  maxLength: 255
+                  type: string
+                token:
+                  description: signs generic requests; empty removes it
+                  type: string
+                triggers:
+                  description: see docs/notifications.md; a new notification gets those that need attention
+                  items:
+                    type: string
+                  type: array
+                type:
+                  description: generic, slack, microsoft-teams or email
+                  maxLength: 255
+                  type: string
+                url:
+                  description: of the webhook
+                  type: string
+              required:
+                - name
+                - type
+              type: object
+        required: true
+      responses:
+        "201":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Notification'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Create a notification for a project
   /v1/projects/{project}/variables:
     get:
       description: Needs the permission variable:read.
@@ -3007,6 +3516,24 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: Release a pull request's locks
+  /v1/run-triggers/{trigger}:
+    delete:
+      description: Needs the permission stack:admin.
+      operationId: deleteRunTrigger
+      parameters:
+        - description: id of the run trigger
+          in: path
+          name: trigger
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      responses:
+        "204":
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Delete a run trigger
   /v1/runs/{run}:
     get:
       description: Needs the permission run:read.
@@ -3395,6 +3922,24 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: Recover an uncertain run
+  /v1/ssh-keys/{key}:
+    delete:
+      description: Needs the permission variable:write.
+      operationId: deleteSSHKey
+      parameters:
+        - description: id of the SSH key
+          in: path
+          name: key
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      responses:
+        "204":
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Delete an SSH key
   /v1/stacks/{stack}:
     delete:
       description: Needs the permission stack:admin.
@@ -3643,6 +4188,101 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: Force-unlock a stack; the caller's own lock requires only state:lock
+  /v1/stacks/{stack}/notifications:
+    get:
+      description: Needs the permission stack:admin.
+      operationId: listStackNotifications
+      parameters:
+        - description: id of the stack
+          in: path
+          name: stack
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+        - description: next value from the previous page; omit for the first page
+          in: query
+          name: cursor
+          required: false
+          schema:
+            maxLength: 500
+            type: string
+        - description: page size, 50 by default
+          in: query
+          name: limit
+          required: false
+          schema:
+            maximum: 500
+            minimum: 0
+            type: integer
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/NotificationPage'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: List a stack's notifications
+    post:
+      description: Needs the permission stack:admin.
+      operationId: createStackNotification
+      parameters:
+        - description: id of the stack
+          in: path
+          name: stack
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              additionalProperties: false
+              properties:
+                emails:
+                  description: up to 50 addresses
+                  items:
+                    type: string
+                  type: array
+                enabled:
+                  description: true for a new notification
+                  type: boolean
+                name:
+                  maxLength: 255
+                  type: string
+                token:
+                  description: signs generic requests; empty removes it
+                  type: string
+                triggers:
+                  description: see docs/notifications.md; a new notification gets those that need attention
+                  items:
+                    type: string
+                  type: array
+                type:
+                  description: generic, slack, microsoft-teams or email
+                  maxLength: 255
+                  type: string
+                url:
+                  description: of the webhook
+                  type: string
+              required:
+                - name
+                - type
+              type: object
+        required: true
+      responses:
+        "201":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Notification'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Create a notification for a stack
   /v1/stacks/{stack}/policies:
     get:
       description: Needs the permission policy:read.
@@ -3844,10 +4484,16 @@ paths:
                   description: changing it requires policy:admin
                 auto_apply:
                   type: boolean
+                auto_apply_triggered:
+                  description: confirm the runs that run triggers start
+                  type: boolean
                 drift_checks:
                   type: boolean
                 execution_mode:
                   description: local, remote or agent
+                  type: string
+                ssh_key:
+                  description: id of the key for Git modules; empty for none
                   type: string
                 tool:
                   description: tofu, terraform, or empty for either
@@ -3869,6 +4515,78 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: Change a stack's run settings or approval rule
+  /v1/stacks/{stack}/run-triggers:
+    get:
+      description: Needs the permission stack:read.
+      operationId: listRunTriggers
+      parameters:
+        - description: id of the stack
+          in: path
+          name: stack
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+        - description: next value from the previous page; omit for the first page
+          in: query
+          name: cursor
+          required: false
+          schema:
+            maxLength: 500
+            type: string
+        - description: page size, 50 by default
+          in: query
+          name: limit
+          required: false
+          schema:
+            maximum: 500
+            minimum: 0
+            type: integer
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/RunTriggerPage'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: List the run triggers from and to a stack
+    post:
+      description: Needs the permission stack:admin.
+      operationId: createRunTrigger
+      parameters:
+        - description: id of the stack
+          in: path
+          name: stack
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              additionalProperties: false
+              properties:
+                source:
+                  description: id of the stack whose applies start the runs
+                  maxLength: 255
+                  type: string
+              required:
+                - source
+              type: object
+        required: true
+      responses:
+        "201":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/RunTrigger'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Create a run trigger
   /v1/stacks/{stack}/runs:
     get:
       description: Needs the permission run:read.
@@ -3988,6 +4706,73 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: Start a run; auto_apply and tracked runs require run:apply
+  /v1/stacks/{stack}/state-sharing:
+    get:
+      description: Needs the permission stack:read.
+      operationId: showStateSharing
+      parameters:
+        - description: id of the stack
+          in: path
+          name: stack
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/StateSharing'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Get the stacks that may read a stack's state
+    patch:
+      description: Needs the permission stack:admin.
+      operationId: changeStateSharing
+      parameters:
+        - description: id of the stack
+          in: path
+          name: stack
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              additionalProperties: false
+              properties:
+                add:
+                  description: ids of stacks
+                  items:
+                    type: string
+                  type: array
+                organisation:
+                  description: share with every stack of the organisation
+                  type: boolean
+                project:
+                  description: share with every stack of the same project
+                  type: boolean
+                remove:
+                  description: ids of stacks
+                  items:
+                    type: string
+                  type: array
+              type: object
+        required: false
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/StateSharing'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Change the stacks that may read a stack's state
   /v1/stacks/{stack}/state-versions:
     get:
       description: Needs the permission stack:read.
@@ -4662,6 +5447,215 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: Enable a disabled user
+  /v1/variable-sets/{set}:
+    delete:
+      description: Needs the permission variable:write.
+      operationId: deleteVariableSet
+      parameters:
+        - description: id of the variable set
+          in: path
+          name: set
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      responses:
+        "204":
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Delete a variable set
+    patch:
+      description: Needs the permission variable:write.
+      operationId: changeVariableSet
+      parameters:
+        - description: id of the variable set
+          in: path
+          name: set
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              additionalProperties: false
+              properties:
+                description:
+                  type: string
+                global:
+                  type: boolean
+                name:
+                  type: string
+                priority:
+                  type: boolean
+              type: object
+        required: false
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/VariableSet'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Change a variable set
+  /v1/variable-sets/{set}/attach:
+    post:
+      description: Needs the permission variable:write.
+      operationId: attachVariableSet
+      parameters:
+        - description: id of the variable set
+          in: path
+          name: set
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              additionalProperties: false
+              properties:
+                projects:
+                  description: ids of projects
+                  items:
+                    type: string
+                  type: array
+                stacks:
+                  description: ids of stacks
+                  items:
+                    type: string
+                  type: array
+              type: object
+        required: false
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/VariableSet'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Attach a variable set to stacks and projects
+  /v1/variable-sets/{set}/detach:
+    post:
+      description: Needs the permission variable:write.
+      operationId: detachVariableSet
+      parameters:
+        - description: id of the variable set
+          in: path
+          name: set
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              additionalProperties: false
+              properties:
+                projects:
+                  description: ids of projects
+                  items:
+                    type: string
+                  type: array
+                stacks:
+                  description: ids of stacks
+                  items:
+                    type: string
+                  type: array
+              type: object
+        required: false
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/VariableSet'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Detach a variable set from stacks and projects
+  /v1/variable-sets/{set}/variables:
+    get:
+      description: Needs the permission variable:read.
+      operationId: listSetVariables
+      parameters:
+        - description: id of the variable set
+          in: path
+          name: set
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+        - description: next value from the previous page; omit for the first page
+          in: query
+          name: cursor
+          required: false
+          schema:
+            maxLength: 500
+            type: string
+        - description: page size, 50 by default
+          in: query
+          name: limit
+          required: false
+          schema:
+            maximum: 500
+            minimum: 0
+            type: integer
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/VariablePage'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: List the variables of a set
+    patch:
+      description: Needs the permission variable:write.
+      operationId: changeSetVariables
+      parameters:
+        - description: id of the variable set
+          in: path
+          name: set
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              additionalProperties: false
+              properties:
+                delete:
+                  items:
+                    $ref: '#/components/schemas/VariableName'
+                  type: array
+                set:
+                  items:
+                    $ref: '#/components/schemas/VariableValue'
+                  type: array
+              type: object
+        required: false
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ChangedVariables'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Set and delete variables of a set
   /v1/whoami:
     get:
       operationId: whoami
@@ -5140,6 +6134,17 @@ components:
       required:
         - id
       type: object
+    Consumer:
+      additionalProperties: false
+      properties:
+        id:
+          type: string
+        name:
+          type: string
+      required:
+        - id
+        - name
+      type: object
     Contract:
       additionalProperties: false
       properties:
@@ -5272,6 +6277,24 @@ components:
           type: string
       required:
         - items
+      type: object
+    Delivery:
+      additionalProperties: false
+      properties:
+        code:
+          description: HTTP or SMTP status; 0 if there was no response
+          type: integer
+        error:
+          type: string
+        sent:
+          format: date-time
+          type: string
+        successful:
+          type: boolean
+      required:
+        - code
+        - sent
+        - successful
       type: object
     Diagnostic:
       additionalProperties: false
@@ -5911,6 +6934,56 @@ components:
         - name
         - status
       type: object
+    Notification:
+      additionalProperties: false
+      properties:
+        emails:
+          items:
+            type: string
+          type: array
+        enabled:
+          type: boolean
+        host:
+          description: of the URL, whose other parts are secret
+          type: string
+        id:
+          type: string
+        last_delivery:
+          $ref: '#/components/schemas/Delivery'
+        name:
+          type: string
+        triggers:
+          items:
+            type: string
+          type: array
+        type:
+          description: generic, slack, microsoft-teams or email
+          type: string
+        users:
+          description: ids of the members that get the email
+          items:
+            type: string
+          type: array
+      required:
+        - enabled
+        - id
+        - name
+        - triggers
+        - type
+      type: object
+    NotificationPage:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: '#/components/schemas/Notification'
+          type: array
+        next:
+          description: cursor for the next page; omitted on the last page
+          type: string
+      required:
+        - items
+      type: object
     Operation:
       additionalProperties: false
       properties:
@@ -6457,6 +7530,39 @@ components:
         - hint
         - message
         - what
+      type: object
+    RegistryModule:
+      additionalProperties: false
+      properties:
+        id:
+          type: string
+        name:
+          type: string
+        provider:
+          type: string
+        versions:
+          description: the uploaded ones, in the order of their creation
+          items:
+            type: string
+          type: array
+      required:
+        - id
+        - name
+        - provider
+        - versions
+      type: object
+    RegistryModulePage:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: '#/components/schemas/RegistryModule'
+          type: array
+        next:
+          description: cursor for the next page; omitted on the last page
+          type: string
+      required:
+        - items
       type: object
     RemovedStack:
       additionalProperties: false
@@ -7122,10 +8228,16 @@ components:
           description: changing it requires policy:admin
         auto_apply:
           type: boolean
+        auto_apply_triggered:
+          description: confirm the runs that run triggers start
+          type: boolean
         drift_checks:
           type: boolean
         execution_mode:
           description: local, remote or agent
+          type: string
+        ssh_key:
+          description: id of the key for Git modules; empty for none
           type: string
         tool:
           description: tofu, terraform, or empty for either
@@ -7135,6 +8247,73 @@ components:
           type: string
         working_directory:
           type: string
+      type: object
+    RunTrigger:
+      additionalProperties: false
+      properties:
+        created:
+          format: date-time
+          type: string
+        id:
+          type: string
+        source:
+          description: id of the stack whose applies start the runs
+          type: string
+        source_name:
+          type: string
+        stack:
+          description: id of the stack that runs
+          type: string
+        stack_name:
+          type: string
+      required:
+        - created
+        - id
+        - source
+        - source_name
+        - stack
+        - stack_name
+      type: object
+    RunTriggerPage:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: '#/components/schemas/RunTrigger'
+          type: array
+        next:
+          description: cursor for the next page; omitted on the last page
+          type: string
+      required:
+        - items
+      type: object
+    SSHKey:
+      additionalProperties: false
+      properties:
+        created:
+          format: date-time
+          type: string
+        id:
+          type: string
+        name:
+          type: string
+      required:
+        - created
+        - id
+        - name
+      type: object
+    SSHKeyPage:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: '#/components/schemas/SSHKey'
+          type: array
+        next:
+          description: cursor for the next page; omitted on the last page
+          type: string
+      required:
+        - items
       type: object
     Stack:
       additionalProperties: false
@@ -7227,6 +8406,25 @@ components:
       required:
         - id
         - type
+      type: object
+    StateSharing:
+      additionalProperties: false
+      properties:
+        consumers:
+          description: the listed stacks that the caller may see
+          items:
+            $ref: '#/components/schemas/Consumer'
+          type: array
+        organisation:
+          description: every stack of the organisation
+          type: boolean
+        project:
+          description: every stack of the same project
+          type: boolean
+      required:
+        - consumers
+        - organisation
+        - project
       type: object
     StateVersion:
       additionalProperties: false
@@ -7588,6 +8786,60 @@ components:
         items:
           items:
             $ref: '#/components/schemas/Variable'
+          type: array
+        next:
+          description: cursor for the next page; omitted on the last page
+          type: string
+      required:
+        - items
+      type: object
+    VariableSet:
+      additionalProperties: false
+      properties:
+        description:
+          type: string
+        global:
+          description: all stacks of its owner get it
+          type: boolean
+        id:
+          type: string
+        name:
+          type: string
+        priority:
+          description: its values win over those of a stack
+          type: boolean
+        project:
+          description: id of the project that owns it; omitted if the organisation does
+          type: string
+        projects:
+          description: ids of the projects that it is attached to
+          items:
+            type: string
+          type: array
+        stacks:
+          description: ids of the stacks that it is attached to
+          items:
+            type: string
+          type: array
+        variables:
+          description: number of variables
+          type: integer
+      required:
+        - description
+        - global
+        - id
+        - name
+        - priority
+        - projects
+        - stacks
+        - variables
+      type: object
+    VariableSetPage:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: '#/components/schemas/VariableSet'
           type: array
         next:
           description: cursor for the next page; omitted on the last page

@@ -41,7 +41,7 @@ func TestPayloads(t *testing.T) {
 		{Slack, RunNeedsAttention, `{"mrkdwn":false,"text":"Run Needs Attention: acme/net\nrun_1 (planned), started by ann\nhttps://assize.test/run\n&lt;!channel&gt; a&amp;b"}`},
 	} {
 		e.Trigger = c.trigger
-		r := Sender{echo.Client().Transport, "https://assize.test"}.Send(t.Context(), Destination{ID: "ntf_1", Type: c.kind, URL: echo.URL}, e)
+		r := Sender{Transport: echo.Client().Transport, URL: "https://assize.test"}.Send(t.Context(), Destination{ID: "ntf_1", Type: c.kind, URL: echo.URL}, e)
 		var got, want any
 		if json.Unmarshal([]byte(r.Body), &got) != nil || json.Unmarshal([]byte(c.want), &want) != nil || !cmp.Equal(want, got) {
 			t.Errorf("%s %s: %s", c.kind, c.trigger, cmp.Diff(want, got))

@@ -75,7 +75,7 @@ func TestSetsOfOthers(t *testing.T) {
 	set := s.do(t, ann, "POST", "/api/v2/organizations/acme/varsets", `{"data":{"type":"varsets","attributes":{"name":"s","global":false},
 		"relationships":{"workspaces":{"data":[{"type":"workspaces","id":"`+ws+`"},{"type":"workspaces","id":"`+other+`"}]}}}}`).id(t)
 	s.do(t, ann, "POST", "/api/v2/varsets/"+set+"/relationships/vars", variable("region", `"north"`, false))
-	s.roleAt(t, owner, member, identity.Planner, ws)
+	s.roleAt(t, owner, member, identity.Planner, identity.StoredID(ws))
 	for path, want := range map[string]int{
 		"/api/v2/workspaces/" + ws + "/all-vars": 200, "/api/v2/workspaces/" + ws + "/varsets": 200, "/api/v2/workspaces/" + ws + "/varsets?include=vars": 200, "/api/v2/workspaces/" + ws + "/vars": 200,
 		"/api/v2/workspaces/" + other + "/all-vars": 404, "/api/v2/workspaces/" + other + "/varsets": 404,

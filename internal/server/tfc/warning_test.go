@@ -84,7 +84,7 @@ func TestUnsupportedSettings(t *testing.T) {
 	send(1, "PATCH workspaces/"+stack, "workspaces", `"execution-mode":"agent","agent-pool-id":"`+pool+`","vcs-repo":{"identifier":"a/b"},"trigger-patterns":["*"]`)
 	project := send(1, in+"projects", "projects", `"name":"apps","auto-destroy-activity-duration":"2d"`)
 	team := send(2, in+"teams", "teams", `"name":"ops","visibility":"secret","allow-member-token-management":false,"organization-access":{"manage-teams":true}`)
-	send(3, "POST teams/"+team+"/notification-configurations", "notification-configurations", `"name":"n","destination-type":"email","triggers":["run:created","change_request:created"]`)
+	send(2, "POST teams/"+team+"/notification-configurations", "notification-configurations", `"name":"n","destination-type":"slack","url":"https://hook.test","triggers":["run:created","change_request:created"]`)
 	send(1, in+"registry-modules", "registry-modules", `"name":"vpc","provider":"aws","registry-name":"public","namespace":"other"`)
 	send(1, in+"oauth-clients", "oauth-clients", `"service-provider":"github","api-url":"https://git.test","http-url":"https://git.test","oauth-token-string":"x"`)
 	relations = map[string][2]string{"team": {"teams", team}, "workspace": {"workspaces", stack}, "project": {"projects", project}}
