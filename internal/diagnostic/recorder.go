@@ -16,6 +16,9 @@ import (
 // hookLines is how many of a failed hook's last lines are kept.
 const hookLines = 20
 
+// repeatsMax bounds the distinct errors whose repeats are counted.
+const repeatsMax = 1000
+
 // A Recorder collects the report of one stack from its commands, which run one at a time.
 type Recorder struct {
 	// Secrets returns the values to redact. It is called for each command.
@@ -53,11 +56,13 @@ type Command struct {
 	trusted, doubted Report
 	tail             []string
 	earlier          int
+	repeats          map[api.Diagnostic]int // of the errors in trusted
+	usesEphemeral    bool                   // a provisioner's configuration has an ephemeral value
 }
 
 // Begin starts recording a command. plain says that it runs with -no-color.
 func (r *Recorder) Begin(step string, plain bool) *Command {
-	c := &Command{recorder: r, step: step, plain: plain, secrets: redact.New(nil)}
+	c := &Command{recorder: r, step: step, plain: plain, secrets: redact.New(nil), repeats: map[api.Diagnostic]int{}}
 	if r.Secrets != nil {
 		c.secrets = r.Secrets()
 	}
@@ -80,6 +85,7 @@ func (c *Command) Stream() io.Writer {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		c.recorder.Progress.read(line)
+		c.usesEphemeral = c.usesEphemeral || strings.Contains(line, "ephemeral value in config)")
 	}}
 	c.flushes = append(c.flushes, progress.flush)
 	return io.MultiWriter(progress, clean)
@@ -96,6 +102,8 @@ func (c *Command) add(b *block) {
 	to := &c.trusted
 	if !b.trusted && isError(d) {
 		to = &c.doubted
+	} else if isError(d) && len(c.repeats) < repeatsMax {
+		c.repeats[d]++
 	}
 	if to.Diagnostics = append(to.Diagnostics, d); len(to.Diagnostics) > 4*diagnosticsMax {
 		*to = to.Limit(RunBytes)
@@ -127,6 +135,19 @@ func (c *Command) addHookLine(line string) {
 	}
 }
 
+// complete counts an error's repeats, which are merged. It withholds a provisioner's command
+// if that may quote an ephemeral value: no plan or state has one, so it cannot be redacted.
+func (c *Command) complete(d api.Diagnostic) api.Diagnostic {
+	times := c.repeats[d]
+	if c.usesEphemeral && strings.HasSuffix(d.Summary, " provisioner error") {
+		d.Detail = "The command and its output may hold an ephemeral value, so they are only in the log."
+	}
+	if times > 1 {
+		d.Detail = strings.TrimSpace(fmt.Sprintf("%s\n\nThis error occurred %d times.", d.Detail, times))
+	}
+	return d
+}
+
 // End adds the command's diagnostics to the report, once its streams have ended. Errors
 // count only if it failed, and those outside a frame only if there is no other.
 func (c *Command) End(failed bool) {
@@ -134,6 +155,9 @@ func (c *Command) End(failed bool) {
 		flush()
 	}
 	found := c.trusted
+	for i, d := range found.Diagnostics {
+		found.Diagnostics[i] = c.complete(d)
+	}
 	switch {
 	case !failed:
 		found = found.WithoutErrors()

@@ -39,6 +39,21 @@ func summaries(r *Recorder) (all []string) {
 	return all
 }
 
+func TestRepeatedErrorIsCounted(t *testing.T) {
+	got := record(StepPlan, false, true, strings.Repeat(frame("Error: Resource postcondition failed\n\nNo input.\n"), 4)).Report.Diagnostics
+	if len(got) != 1 || !strings.HasSuffix(got[0].Detail, "occurred 4 times.") {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestEphemeralValueOfAProvisionerIsWithheld(t *testing.T) {
+	output := "a.b (local-exec): (output suppressed due to ephemeral value in config)\n" +
+		frame("Error: local-exec provisioner error\n\nError running command 'login canary': exit status 1.\n")
+	if got := record(StepApply, false, true, output).Report.Diagnostics; len(got) != 1 || strings.Contains(got[0].Detail, "canary") {
+		t.Errorf("got %+v", got)
+	}
+}
+
 func TestFields(t *testing.T) {
 	const prose = "An input variable with the name \"size\" has not been declared. This variable\ncan be declared with a block.\nSecond line.\n"
 	for _, c := range []struct {
