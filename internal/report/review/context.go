@@ -130,9 +130,9 @@ func (d *differ) listMembers(at position, members []member) {
 		case d.isWanted(m) && d.State:
 			shown = incidental
 		case isComposite(m.after.value):
-		case changed(i+1) && isFlag(m.after.value):
+		case changed(i-1) || changed(i+1): // they give the change its position, so groups keep them
 			shown = identifying
-		case changed(i-1) || changed(i+1) || d.State && len(members) <= contextMax && isHarmless(m.after.value):
+		case d.State && len(members) <= contextMax && isHarmless(m.after.value):
 			shown = incidental
 		}
 		if shown == folded {
@@ -144,12 +144,6 @@ func (d *differ) listMembers(at position, members []member) {
 		d.member(m, shown)
 	}
 	d.skip(at, skipped, "element")
-}
-
-// isFlag reports whether a list element is a command's option, which gives the next one its meaning.
-func isFlag(v any) bool {
-	text, _ := v.(string)
-	return strings.HasPrefix(text, "-") && !strings.ContainsAny(text, "= ")
 }
 
 func (d *differ) member(m member, shown visibility) {

@@ -29,6 +29,11 @@ func Compare(found compare.Result, first, second string, o Options) (items []Ite
 	for i, c := range found.Plans[1].Changes {
 		current[c.Address] = &found.Plans[1].Changes[i]
 	}
+	for i, c := range found.Plans[1].Changes {
+		if c.PreviousAddress != "" && current[c.PreviousAddress] == nil { // the object still exists
+			current[c.PreviousAddress] = &found.Plans[1].Changes[i]
+		}
+	}
 	for i, c := range found.Changes {
 		pair := found.ChangePairs[i]
 		it := b.compared(b.objectName(c.Addr, c.Deposed), names, pair, c.Facts)

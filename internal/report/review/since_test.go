@@ -21,6 +21,8 @@ func TestComparisonNamesWhatChanged(t *testing.T) {
 		"move":        {none, resource(`"previous_address":"a.old",`, unchanged), "now: move; moved from a.old", "no-op"},
 		"applied":     {create, resource("", unchanged), "already applied", "added"},
 		"new destroy": {none, resource("", `"actions":["delete"],"before":{"v":1}`), "added, destroy", "create"},
+		"moved instead": {`"resource_changes":[{"address":"a.old","mode":"managed","change":{"actions":["delete"],"before":{"v":1}}}]`,
+			resource(`"previous_address":"a.old",`, unchanged), "dropped, destroy", "applied"},
 		"removed":     {create, none, "dropped", "applied"},
 		"reverted":    {resource("", `"actions":["update"],"before":{"v":1},"after":{"v":2}`), resource("", unchanged), "dropped", "applied"},
 		"sensitivity": {output("true"), output("false"), "sensitive = true → false", "may differ"},
