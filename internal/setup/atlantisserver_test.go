@@ -25,6 +25,7 @@ func TestAtlantisServerFile(t *testing.T) {
 		{"repos: [{id: /(/}]", "x/y/z", "invalid id"},
 		{"repos: [{workflow: w}]", "x/y/z", "it has no id"},
 		{"repos: all", "x/y/z", "cannot convert server.yaml"},
+		{"workflows: {default: {apply: {steps: []}}}", "", "net: its workflow has no apply step"},
 		{"version: 3", "x/y/z", "has no repos"},
 		{"workflows: {default: {plan: {steps: [{plan: {extra_args: [-parallelism=2]}}]}}}", "", "tool_options:\n  parallelism: 2"},
 	} {

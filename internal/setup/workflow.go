@@ -46,6 +46,11 @@ func (s *step) UnmarshalYAML(n *yaml.Node) error {
 	return value.Decode(&s.options.Command)
 }
 
+// runs reports whether a step may plan or apply, as mode says.
+func (s step) runs(mode settings.Mode) bool {
+	return s.kind == string(mode) || s.kind == "run" && strings.Contains(s.options.Command, string(mode))
+}
+
 // A stepConverter applies one step to a project's settings. Its notes give the
 // line and never the text, which may hold a secret.
 type stepConverter struct {
@@ -67,6 +72,9 @@ func (d *draft) convertWorkflow(p *project, stages map[string]stage, file string
 		}
 	}
 	for _, mode := range []settings.Mode{settings.Plan, settings.Apply} {
+		if custom, ok := stages[string(mode)]; ok && custom.Steps != nil && !slices.ContainsFunc(custom.Steps, func(s step) bool { return s.runs(mode) }) {
+			d.unconverted.add(fmt.Sprintf("its workflow has no %[1]s step, but Assize does %[1]s it; restrict it with apply.allowed_teams, or list it in stacks.exclude", mode), p.key)
+		}
 		for _, s := range stages[string(mode)].Steps {
 			c := stepConverter{d, p, mode, file, s.line}
 			switch {
