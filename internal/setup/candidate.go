@@ -163,6 +163,9 @@ func (d *draft) noteUnusedFiles() {
 			for _, name := range l.VarFiles {
 				used[path.Join(dir, string(name))] = true
 			}
+			for _, name := range l.Watch { // such as a file in TF_CLI_ARGS_plan
+				used[strings.TrimPrefix(string(name), "/")] = true
+			}
 		}
 	}
 	for scope, candidates := range d.candidates {

@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -179,10 +180,15 @@ func (c stepConverter) convertInput(flag, raw string) {
 	switch {
 	case !known || value == "" || flag == "var" && !isPair:
 		c.skip("the value of -" + flag + " is known only on the Atlantis server")
+	case flag == "var" && c.varFilesSet(name) && !settings.IsSecret(name):
+		for _, earlier := range l.VarFiles { // as var_files, they would override it
+			c.addPlanOption("-var-file", string(earlier))
+			l.Watch = append(l.Watch, literal("/"+escapeGlob(path.Join(c.project.Dir, string(earlier)))))
+		}
+		l.VarFiles = nil
+		c.addPlanOption("-var", value)
 	case flag == "var" && c.hasAutomaticVarFile() && !settings.IsSecret(name):
-		const variable = "TF_CLI_ARGS_plan" // unlike TF_VAR_*, it overrides those files
-		option := "-var='" + strings.ReplaceAll(value, "'", `'\''`) + "'"
-		c.setEnv(variable, strings.TrimSpace(string(l.Env[variable][c.mode])+" "+option))
+		c.addPlanOption("-var", value)
 		c.review.add("-var became part of TF_CLI_ARGS_plan, which var_files override", c.project.key)
 	case flag == "var":
 		c.setEnv("TF_VAR_"+name, assigned)
@@ -203,6 +209,22 @@ func (c stepConverter) convertInput(flag, raw string) {
 			c.review.add("named by "+c.file+" but missing; plans fail until it exists", file)
 		}
 	}
+}
+
+// addPlanOption appends to TF_CLI_ARGS_plan, which overrides automatic var files, unlike TF_VAR_*.
+func (c stepConverter) addPlanOption(flag, value string) {
+	const variable = "TF_CLI_ARGS_plan"
+	option := flag + "='" + strings.ReplaceAll(value, "'", `'\''`) + "'"
+	c.setEnv(variable, strings.TrimSpace(string(c.project.settings.Env[variable][c.mode])+" "+option))
+}
+
+// varFilesSet reports whether one of the project's var files so far may set a variable.
+func (c stepConverter) varFilesSet(name string) bool {
+	assignment := regexp.MustCompile(`(^|[^\w-])` + regexp.QuoteMeta(name) + `"?\s*[=:]`)
+	return slices.ContainsFunc(c.project.settings.VarFiles, func(file literal) bool {
+		text, _ := readLimited(path.Join(c.project.Dir, string(file)), c.root.Stat, c.root.ReadFile) // a missing one is reported elsewhere
+		return assignment.Match(text)
+	})
 }
 
 func (c stepConverter) hasAutomaticVarFile() bool {
