@@ -183,9 +183,6 @@ func readModule(r *request) (answer, error) {
 }
 
 func updateModule(r *request) (answer, error) {
-	if err := r.defaultType("registry-modules"); err != nil {
-		return answer{}, err
-	}
 	a, err := moduleNoun().change(r, func(v *postgres.View) (string, error) { return inModule(r, v) })
 	if err != nil {
 		return a, err

@@ -1,9 +1,7 @@
 package tfc
 
 import (
-	"bytes"
 	"encoding/json"
-	"io"
 	"net/http"
 	"net/url"
 	"path"
@@ -213,19 +211,4 @@ func listInstallations(r *request) (answer, error) {
 	})
 	docs = part(docs, &p)
 	return listed(docs, p), err
-}
-
-// defaultType supplies a missing data.type, which the tfe provider's generated client omits.
-func (r *request) defaultType(kind string) error {
-	data, err := r.body(bodyMax)
-	if err != nil {
-		return err
-	}
-	var body map[string]map[string]json.RawMessage
-	if json.Unmarshal(data, &body) == nil && body["data"] != nil && body["data"]["type"] == nil {
-		body["data"]["type"] = json.RawMessage(strconv.Quote(kind))
-		data = encodeOr(data, body)
-	}
-	r.Body = io.NopCloser(bytes.NewReader(data))
-	return nil
 }
