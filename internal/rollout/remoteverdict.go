@@ -104,6 +104,9 @@ func (r *Remote) applyVerdict() (verdict, next string) {
 		apply = "merge to apply them."
 	} else if r.Rules.AutoMerge != "" {
 		apply = "comment `assize apply` to apply and merge."
+		if r.Status == v1.RolloutApplied {
+			merge = "Merge this pull request, unless Assize does so first."
+		}
 	}
 	stopped := r.keys(func(m *Member) bool { return m.Difference != "" && m.Is(api.StackPlanned) })
 	apply += r.deferralAdvice()

@@ -10,6 +10,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/artifact"
@@ -64,26 +65,36 @@ func (c *Control) runPlan(ctx context.Context, r *postgres.Run) (p *plan.Plan, s
 	return p.WithVariables(inputs.SensitiveNames(), inputs.CollectSecrets()), inputs.Secrets(), err
 }
 
-// reviewablePlan is [Control.runPlan] for display. The state can still hold a sensitive variable
-// that has since been rotated, deleted or limited to other stacks, so those of the last apply are masked too.
+// reviewablePlan is [Control.runPlan] for display. A plan can also hold the sensitive variables
+// of earlier applies, through the state, and those of its dependencies, through their outputs.
 func (c *Control) reviewablePlan(ctx context.Context, r *postgres.Run) (*plan.Plan, []string, error) {
 	p, secrets, err := c.runPlan(ctx, r)
 	if err != nil {
 		return nil, nil, err
 	}
-	id, err := c.store.LastAppliedRun(ctx, r)
-	if err != nil || id == "" {
-		return p, secrets, err
+	ids, err := c.store.SourceRuns(ctx, r)
+	if err != nil {
+		return nil, nil, err
 	}
-	applied, err := c.Run(ctx, postgres.Server(), id)
-	if err != nil || applied.Expired {
-		return p, secrets, err
+	for _, id := range ids {
+		source, err := c.Run(ctx, postgres.Server(), id)
+		if err != nil {
+			return nil, nil, err
+		}
+		if source.Expired {
+			continue
+		}
+		inputs, err := c.runInputs(ctx, source)
+		if err != nil {
+			return nil, nil, err
+		}
+		for _, value := range inputs.Secrets() {
+			if !secret.IsCommon(value) && !slices.Contains(secrets, value) {
+				secrets = append(secrets, value)
+			}
+		}
 	}
-	inputs, err := c.runInputs(ctx, applied)
-	if former := slices.DeleteFunc(inputs.Secrets(), func(value string) bool { return slices.Contains(secrets, value) }); len(former) > 0 {
-		p = p.WithReplaced(former)
-	}
-	return p, secrets, err
+	return p, secrets, nil
 }
 
 // storedVerdict adds the findings, which a verdict's JSON omits.

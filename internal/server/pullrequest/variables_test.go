@@ -106,14 +106,22 @@ func TestStacksByKey(t *testing.T) {
 func TestFormerSecretStaysMasked(t *testing.T) {
 	w := newWorld(t, nil)
 	w.assize("variable set --repository acme/infra --stacks dns --stacks net x=1", "error", "one pattern")
-	w.assize("variable set --repository acme/infra --stacks dns --sensitive pw=Canary9Xq2")
-	p := w.open("change", setDNS("Canary9Xq2"))
+	w.assize("variable set --repository acme/infra --stacks dns --sensitive pw=canary_value")
+	p := w.open("change", setDNS("canary_value"))
 	p.shows("Ready")
 	p.say("ann", "assize apply")
 	p.shows("Applied")
 	w.assize("variable delete --repository acme/infra --stacks dns pw")
 	p.push(setDNS("plain"))
-	if body := p.shows("Ready"); strings.Contains(body, "Canary9Xq2") {
+	if body := p.shows("Ready"); strings.Contains(body, "canary_value") {
+		t.Errorf("the comment has the secret:\n%s", body)
+	}
+}
+
+func TestSecretOfADependencyStaysMasked(t *testing.T) {
+	w := newWorld(t, nil)
+	w.assize("variable set --repository acme/infra --stacks net --sensitive pw=canary_value")
+	if body := w.open("change", setNet("canary_value")).shows("Ready to apply 2"); strings.Contains(body, "canary_value") {
 		t.Errorf("the comment has the secret:\n%s", body)
 	}
 }
