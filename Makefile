@@ -150,7 +150,7 @@ conformance: build ## run the go-tfe tests (docs/conformance.md) and compare eve
 	.bin/gotest -tags integration -count=1 -run '^TestClientRuns/go-tfe' ./cmd/assize
 	CONFORMANCE=all .bin/gotest -tags integration,e2e -count=1 -vet=off -parallel 6 -timeout 60m -run '^TestDifferen' ./e2e
 
-check: fmt vet staticcheck lint-js test ## linters and tests; CI also runs cross, race, e2e and e2e-k8s
+check: fmt vet staticcheck lint-js test ## linters and tests; CI also runs cross and e2e
 
 fmt: go-version
 	@files=$$(gofmt -l $$(git ls-files --cached --others --exclude-standard '*.go')); \
