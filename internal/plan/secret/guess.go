@@ -68,8 +68,8 @@ func MaskCredentials(line, marker string) string {
 	return line
 }
 
-// sharedSecretKey matches the IAM condition keys whose values serve as passwords.
-var sharedSecretKey = lazy.Regexp(`(?i)^(sts:ExternalId|aws:Referer|aws:UserAgent)$`)
+// sharedSecretKey matches the conditions whose values can serve as passwords.
+var sharedSecretKey = lazy.Regexp(`(?i)^(sts:ExternalId|aws:Referer|aws:UserAgent|\w*(header|cookie|query_?string)\w*)$`)
 
 // opaqueWord matches a long word that could be a token, but not an ARN or an object's ID.
 var opaqueWord = lazy.Regexp(`^[A-Za-z0-9+/_=-]{20,}$`)
@@ -80,7 +80,9 @@ func HoldsSharedSecret(v any) bool {
 	switch v := v.(type) {
 	case map[string]any:
 		for key, e := range v {
-			if sharedSecretKey().MatchString(key) || HoldsSharedSecret(e) {
+			list, isList := e.([]any)
+			isSet := e != nil && (!isList || len(list) > 0) // providers list every kind of condition
+			if isSet && sharedSecretKey().MatchString(key) || HoldsSharedSecret(e) {
 				return true
 			}
 		}

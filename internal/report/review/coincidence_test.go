@@ -144,7 +144,8 @@ func TestDecodingPublishesNoPassword(t *testing.T) {
 }
 
 func TestSharedSecretIsNoContext(t *testing.T) {
-	for condition, shown := range map[string]bool{`"sts:ExternalId":"partner"`: false, `"x":"kT9xQ2mV7bLp4ZsW8nRc1YdF"`: false, `"aws:SourceVpce":"vpce-0a1b2c3d4e5f60718"`: true} {
+	for condition, shown := range map[string]bool{`"sts:ExternalId":"partner"`: false, `"http_header":[{"values":["a b"]}]`: false, `"http_header":[],"a":1`: true,
+		`"x":"kT9xQ2mV7bLp4ZsW8nRc1YdF"`: false, `"aws:SourceVpce":"vpce-0a1b2c3d4e5f60718"`: true} {
 		policy := func(action string) string {
 			return `{"Statement":[{"Action":"` + action + `","Condition":{"StringEquals":{` + condition + `}}}]}`
 		}
