@@ -141,7 +141,7 @@ func TestNoSecretIsShown(t *testing.T) {
 			t.Errorf("%s: a secret has no flag, and everything else has one", row.Variable)
 		}
 	}
-	if secrets != 5 {
+	if secrets != 6 {
 		t.Errorf("%d secrets", secrets)
 	}
 	for _, shown := range []string{fmt.Sprint(s), fmt.Sprintf("%+v", s), s.LogValue().String()} {
