@@ -98,7 +98,7 @@ func (d *draft) convertAtlantis() error {
 		return err
 	}
 	d.excludeUnusedModules(byDir)
-	if d.server.hasDefaultWorkflow() && c.discovers() {
+	if usesAtlantis := d.server.file != "" || c.Version != 0; usesAtlantis && c.discovers() {
 		for _, dir := range d.allStackDirs() {
 			if byDir[dir] == nil && !c.Autodiscover.ignores(dir) && (d.sources[dir] != nil || d.isUnit(dir)) {
 				byDir[dir] = []*project{{Dir: dir, Workspace: "default"}}

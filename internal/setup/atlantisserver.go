@@ -160,10 +160,6 @@ func orList(list, fallback []string) []string {
 	return list
 }
 
-func (s atlantisServer) hasDefaultWorkflow() bool {
-	return s.workflows[cmp.Or(s.Workflow, "default")] != nil
-}
-
 // findWorkflow returns a project's workflow and the file that defines it, or no file. It
 // gives a project that names none the server's.
 func (d *draft) findWorkflow(p *project, own map[string]map[string]stage) (stages map[string]stage, file string) {
