@@ -66,6 +66,9 @@ func (p *pass) unlock(ctx context.Context, keys []string) error {
 	}
 	for _, key := range keys {
 		s := p.stacks[key]
+		if s.Applied && p.kind == v1.RolloutPullRequest && !p.PullRequest.Merged { // a later revert must still be planned
+			p.setRequested(append(p.Requested, key))
+		}
 		s.LockedBy, s.Applied, s.Unlocks = 0, false, s.Unlocks+1
 		if p.stacks[key] = s; p.rollout != nil && p.rollout.Member(key) != nil {
 			p.rollout.Member(key).Unlocks = s.Unlocks // its own plans still hold

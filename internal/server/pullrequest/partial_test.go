@@ -24,6 +24,17 @@ func TestNamedApplyPassesUnrelatedFailure(t *testing.T) {
 	p.checks(forge.Failure, forge.Failure)
 }
 
+func TestRevertAfterUnlockIsPlanned(t *testing.T) {
+	w := newWorld(t, nil)
+	p := w.open("change", setDNS("d2"))
+	p.shows("Ready")
+	p.say("ann", "assize apply")
+	p.shows("Applied")
+	p.say("ann", "assize unlock", "Unlocked")
+	p.push(setDNS("d1"))
+	p.shows("Ready to apply 1 stack")
+}
+
 func TestStackThatNeverStartedMayBeRemoved(t *testing.T) {
 	w := newWorld(t, nil)
 	grant := w.pause("grant new")
