@@ -26,7 +26,7 @@ func (s *Session) initWithHost(ctx context.Context, c call) (int, error) {
 		return s.execute(ctx, c)
 	}
 	packages, _ := s.hostedPackages(ctx, s.providersDir(), s.Plugins) // the plan gives the reason
-	if len(packages) == 0 {
+	if len(packages) == 0 || !s.mayInstall(packages) {
 		return s.execute(ctx, c)
 	}
 	var output buffer
@@ -42,6 +42,17 @@ func (s *Session) initWithHost(ctx context.Context, c call) (int, error) {
 	}
 	_, _ = output.held.WriteTo(c.out)
 	return 0, nil
+}
+
+// mayInstall reports whether the CLI configuration allows every package.
+func (s *Session) mayInstall(packages []providerhost.Package) bool {
+	for _, file := range s.Tool.allConfigFiles() {
+		config, _ := os.ReadFile(file) // the tool reports an unreadable one
+		if slices.ContainsFunc(packages, func(pkg providerhost.Package) bool { return !providerhost.Installable(config, pkg.Address) }) {
+			return false
+		}
+	}
+	return true
 }
 
 // installHosted does what init skips for reattached providers: it checks their version
