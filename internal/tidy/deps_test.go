@@ -295,7 +295,7 @@ var homes = map[string]string{
 	"go.yaml.in/yaml/":                      "internal/executor/kubernetes internal/migrate internal/policy/regoengine internal/report/review internal/server/httpapi internal/server/policyset internal/setup internal/strict",
 	"github.com/bmatcuk/doublestar/":        "internal/forge internal/policy/except internal/repo internal/repo/scan internal/repo/terragrunt internal/runner internal/server/pullrequest internal/settings internal/setup internal/stack internal/vcs",
 	"github.com/hashicorp/hcl/":             "internal/agent internal/attempt internal/preview internal/providerhost internal/redact/hclmask internal/repo/scan internal/repo/scan/partial internal/repo/scan/skim internal/repo/terragrunt internal/repo/usage internal/rootmodule internal/server/policyset internal/spec/convert/native internal/toolchain/selection internal/unitrun",
-	"github.com/zclconf/go-cty/":            "internal/agent internal/attempt internal/preview internal/redact/hclmask internal/repo/scan internal/repo/scan/partial internal/repo/scan/skim internal/repo/terragrunt internal/repo/usage internal/rootmodule internal/server/policyset internal/toolchain/selection internal/unitrun",
+	"github.com/zclconf/go-cty/":            "internal/agent internal/attempt internal/preview internal/providerhost internal/redact/hclmask internal/repo/scan internal/repo/scan/partial internal/repo/scan/skim internal/repo/terragrunt internal/repo/usage internal/rootmodule internal/server/policyset internal/toolchain/selection internal/unitrun",
 	"github.com/robfig/cron/":               "internal/settings",
 	"github.com/gowebpki/jcs":               "internal/gate internal/identity",
 	"github.com/aymanbagabas/go-udiff":      "internal/report/review",
