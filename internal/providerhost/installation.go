@@ -13,12 +13,12 @@ import (
 // Installable reports whether a CLI configuration file has an installation method for the
 // provider at address. In doubt it is false, and the tool must decide.
 func Installable(config []byte, address string) bool {
-	if !bytes.Contains(config, []byte("include")) && !bytes.Contains(config, []byte("exclude")) {
+	if !bytes.Contains(config, []byte("provider_installation")) {
 		return true
 	}
 	file, diags := hclsyntax.ParseConfig(config, "", hcl.InitialPos)
-	if diags.HasErrors() {
-		return false
+	if diags.HasErrors() { // the tools also accept JSON and an older syntax
+		return !bytes.Contains(config, []byte("include")) && !bytes.Contains(config, []byte("exclude"))
 	}
 	restricted := false
 	for _, block := range file.Body.(*hclsyntax.Body).Blocks {

@@ -4,6 +4,7 @@ import "testing"
 
 func TestInstallable(t *testing.T) {
 	for methods, want := range map[string]bool{
+		``:          false,
 		`direct {}`: true,
 		`direct { exclude = ["hashicorp/null"] }`:                                  false,
 		`direct { exclude = ["example.com/*/*"] }`:                                 true,
