@@ -37,7 +37,12 @@ func variablePage(p v1.Paging, list func() ([]control.Variable, error)) (v1.Page
 		return v1.Page[v1.Variable]{}, err
 	}
 	all, err := list()
-	key := func(v control.Variable) string { return v.Category + "/" + v.Key + " " + v.ID }
+	key := func(v control.Variable) string {
+		if v.ApplyOnly { // after the value for plans, whatever their IDs
+			return v.Category + "/" + v.Key + " ~" + v.ID
+		}
+		return v.Category + "/" + v.Key + " " + v.ID
+	}
 	return page(c, after(c, all, key), key, variable), err
 }
 
