@@ -52,21 +52,26 @@ func (c *Control) ForgePlan(ctx context.Context, r *postgres.Run) (ForgePlan, er
 
 // Items returns the plan's masked changes.
 func (p ForgePlan) Items(verdicts []api.Verdict) []review.Item {
-	return review.Items(p.Plan, verdicts, review.Options{Folds: true, Scrub: newPlanScrubber(p.secrets, p.Plan)})
+	return review.Items(p.Plan, verdicts, forgeOptions(p.secrets, p.Plan))
 }
 
 // Since returns the masked changes by which the plan exceeds an earlier one.
 func (p ForgePlan) Since(earlier ForgePlan) []review.Item {
 	secrets := slices.Concat(p.secrets, earlier.secrets)
 	found, _ := run.CompareReplan(earlier.WithSecrets(secrets), p.WithSecrets(secrets)) // the error only says that they differ
-	return review.Compare(found, "reviewed", "now", review.Options{Folds: true, Scrub: newPlanScrubber(secrets, earlier.Plan, p.Plan)})
+	return review.Compare(found, "reviewed", "now", forgeOptions(secrets, earlier.Plan, p.Plan))
 }
 
 // Differences is [ForgePlan.Since] for the plan of another commit, in which an unknown value
 // that is now known, or a change that is gone, is an edit.
 func (p ForgePlan) Differences(earlier ForgePlan) []review.Item {
 	secrets := slices.Concat(p.secrets, earlier.secrets)
-	return review.Since(earlier.WithSecrets(secrets), p.WithSecrets(secrets), review.Options{Folds: true, Scrub: newPlanScrubber(secrets, earlier.Plan, p.Plan)})
+	return review.Since(earlier.WithSecrets(secrets), p.WithSecrets(secrets), forgeOptions(secrets, earlier.Plan, p.Plan))
+}
+
+// forgeOptions are for readers on the forge, who may not see the state.
+func forgeOptions(secrets []string, plans ...*plan.Plan) review.Options {
+	return review.Options{Folds: true, Scrub: newPlanScrubber(secrets, plans...)}
 }
 
 // ToolText returns a run's plan as the tool printed it, or "" if that has more than limit bytes.
