@@ -40,8 +40,8 @@ func TestAddress(t *testing.T) {
 	}
 }
 
-// TestFailure: what goes wrong has the code that the server says; what something in
-// between says is not repeated, and the token goes nowhere else.
+// TestFailure checks that errors carry the server's code, that a proxy's response is not repeated, and
+// that the token is sent to no other host.
 func TestFailure(t *testing.T) {
 	t.Parallel()
 	elsewhere := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {

@@ -22,11 +22,10 @@ import (
 	"time"
 )
 
-// TestServerChaos kills the server, the Postgres below it and now and then a client, at
-// random moments while real clients apply, and then holds what the clients were told against what
-// is there: no version that was acknowledged is lost or there twice, every lock has
-// a holder with a name, and a stack goes on (docs/guides/state.md). ROUNDS is the number of
-// applies; it and SEED are those of `make chaos`.
+// TestServerChaos kills the server, its Postgres and sometimes a client at random moments while real
+// clients apply. No acknowledged version may be lost or duplicated, every lock must name its holder,
+// and each stack must stay usable (docs/guides/state.md). ROUNDS is the number of applies; `make
+// chaos` sets it and SEED.
 func TestServerChaos(t *testing.T) {
 	t.Parallel()
 	rounds, seed := envNumber(t, "ROUNDS", 16), envNumber(t, "SEED", int(time.Now().UnixNano()%1e9))
@@ -65,7 +64,7 @@ func TestServerChaos(t *testing.T) {
 	s.verifyIntegrity(t, "chaos")
 }
 
-// verifyIntegrity wants the audit log of an organisation to be whole, and every artifact.
+// verifyIntegrity verifies an organisation's audit log and every artifact.
 func (s *site) verifyIntegrity(t *testing.T, organisation string) {
 	t.Helper()
 	export, err := s.adminRequest("GET", "/v1/organisations/"+organisation+"/audit/export", "")
@@ -86,9 +85,9 @@ func (s *site) verifyIntegrity(t *testing.T, organisation string) {
 	}
 }
 
-// killRepeatedly kills something of the server, or a client, again and again until done, and
-// starts the server anew where that is needed. It returns how often what was killed.
-// It kills at most once for each apply that has started, or a slow machine would never recover.
+// killRepeatedly kills a server process or a client until done, restarts the server if necessary, and
+// returns the number of kills per kind of victim. It kills at most once per started apply, or a slow
+// machine would never recover.
 func killRepeatedly(t *testing.T, all []*chaosStack, lots *rand.Rand, started, done <-chan struct{}) map[string]int {
 	s, killed := all[0].site, map[string]int{}
 	for {
@@ -110,12 +109,12 @@ func killRepeatedly(t *testing.T, all []*chaosStack, lots *rand.Rand, started, d
 				_ = p.Kill()
 			}
 			continue
-		case "backend": // Postgres comes back by itself, and the server stays
+		case "backend": // Postgres recovers by itself, and the server keeps running
 			s.killProcess(victim, lots)
 			continue
 		}
 		s.killProcess(victim, lots)
-		_ = s.wait() // without a Postgres it ends
+		_ = s.wait() // it exits without its Postgres
 		time.Sleep(time.Duration(lots.IntN(1500)) * time.Millisecond)
 		if err := s.restartWithRetry(); err != nil {
 			t.Errorf("after %s was killed: %v", victim, err)
@@ -124,8 +123,8 @@ func killRepeatedly(t *testing.T, all []*chaosStack, lots *rand.Rand, started, d
 	}
 }
 
-// restartWithRetry starts the server as a service manager does, which tries more than once:
-// on a busy machine a Postgres that was killed may take longer to end than a start waits.
+// restartWithRetry retries like a service manager: on a busy machine, a killed Postgres may take
+// longer to exit than one start waits.
 func (s *site) restartWithRetry() (err error) {
 	for range 3 {
 		if err = s.start(); err == nil {
@@ -135,7 +134,6 @@ func (s *site) restartWithRetry() (err error) {
 	return err
 }
 
-// killProcess kills.
 func (s *site) killProcess(victim string, lots *rand.Rand) {
 	postmaster := s.postmasterPID()
 	switch victim {
@@ -161,18 +159,18 @@ func (s *site) killProcess(victim string, lots *rand.Rand) {
 	}
 }
 
-// postmasterPID returns the process of the server's Postgres.
+// postmasterPID returns the PID of the server's Postgres.
 func (s *site) postmasterPID() int {
 	text, _ := os.ReadFile(filepath.Join(s.data, "postgres", "data", "postmaster.pid"))
 	line, _, _ := strings.Cut(string(text), "\n")
 	id, err := strconv.Atoi(line)
 	if err != nil || id < 2 {
-		return 1 << 30 // nobody
+		return 1 << 30 // no such process
 	}
 	return id
 }
 
-// childPIDs returns the processes that one has started and that live.
+// childPIDs returns the live children of a process.
 func childPIDs(parent int) (all []int) {
 	stats, _ := filepath.Glob("/proc/[0-9]*/stat")
 	for _, path := range stats {
@@ -186,8 +184,7 @@ func childPIDs(parent int) (all []int) {
 	return all
 }
 
-// A chaosStack is a workspace, and the client that applies to it: a number that
-// becomes larger each time.
+// A chaosStack is a workspace and the client that applies an increasing number to it.
 type chaosStack struct {
 	*testing.T
 	client
@@ -199,15 +196,15 @@ type chaosStack struct {
 	running atomic.Pointer[os.Process] // the client, while it runs
 
 	number   int
-	outcomes map[int]string // what became of each number, as the client put it
+	outcomes map[int]string // by number, as the client reported them
 	pushes   map[int]int    // attempts to push each number's errored.tfstate
 }
 
-// What a client has said of a number.
+// The outcomes that a client can report for a number.
 const (
 	applied = "applied" // it is in the state
-	pushed  = "pushed"  // it was kept in a file, and is in the state since
-	unsaid  = "unsaid"  // the apply went wrong or was killed, and may have come to the state or not
+	pushed  = "pushed"  // saved to a file, and pushed later
+	unsaid  = "unsaid"  // the apply failed or was killed, and may or may not have reached the state
 )
 
 const chaosConfig = `
@@ -237,7 +234,7 @@ func newChaosStack(t *testing.T, c client) *chaosStack {
 	return k
 }
 
-// run runs the client and reports whether it said that it succeeded.
+// run runs the client and reports whether it succeeded.
 func (k *chaosStack) run(args ...string) bool { return k.exitCode(args...) == 0 }
 
 // exitCode runs the client. It returns -1 if that was killed or did not start.
@@ -257,7 +254,7 @@ func (k *chaosStack) exitCode(args ...string) int {
 	return cmd.ProcessState.ExitCode()
 }
 
-// applyNext applies the next number, and tidies up as a person would.
+// applyNext applies the next number, and recovers from a failure as a user would.
 func (k *chaosStack) applyNext() {
 	k.number++
 	k.outcomes[k.number] = unsaid
@@ -268,8 +265,8 @@ func (k *chaosStack) applyNext() {
 	k.recoverFromFault()
 }
 
-// recoverFromFault breaks the lock that an apply has left, if there is one, and pushes the
-// state that the client could not save. It goes on until that worked.
+// recoverFromFault breaks any lock that an apply has left, and pushes the state that the client could
+// not save. It retries until both succeed.
 func (k *chaosStack) recoverFromFault() {
 	kept := filepath.Join(k.dir, "errored.tfstate")
 	for deadline := time.Now().Add(5 * time.Minute); time.Now().Before(deadline) && !k.Failed(); {
@@ -297,7 +294,7 @@ func (k *chaosStack) recoverFromFault() {
 	k.Errorf("%s does not recover", k.name)
 }
 
-// A chaosWorkspace is what is read of one.
+// A chaosWorkspace holds the workspace fields that the test reads.
 type chaosWorkspace struct {
 	Data struct {
 		Attributes    struct{ Locked bool }
@@ -309,7 +306,7 @@ type chaosWorkspace struct {
 	}
 }
 
-// isLocked reports whether the workspace is; whoever holds the lock must have a name.
+// isLocked reports whether the workspace is locked, and requires the lock to name its holder.
 func (k *chaosStack) isLocked() (bool, error) {
 	answer, err := k.adminRequest("GET", "/api/v2/organizations/"+k.organisation+"/workspaces/"+k.name, "")
 	var w chaosWorkspace
@@ -326,7 +323,7 @@ func (k *chaosStack) isLocked() (bool, error) {
 	return w.Data.Attributes.Locked, nil
 }
 
-// A chaosVersion is a version of a state.
+// A chaosVersion is a state version.
 type chaosVersion struct {
 	Serial   int
 	Status   string
@@ -342,7 +339,7 @@ func (k *chaosStack) get(path string) (body []byte, err error) {
 	return body, err
 }
 
-// completeVersions returns those that are whole, the oldest first.
+// completeVersions returns the fully uploaded versions, oldest first.
 func (k *chaosStack) completeVersions() (all []chaosVersion) {
 	k.Helper()
 	for page := 1; ; page++ {
@@ -369,7 +366,7 @@ func (k *chaosStack) completeVersions() (all []chaosVersion) {
 	}
 }
 
-// contents is what of a state is read.
+// contents holds the state fields that the test reads.
 type contents struct {
 	Serial    int
 	Lineage   string
@@ -382,7 +379,7 @@ type contents struct {
 	}
 }
 
-// checkOutcomes holds what the client was told against what is there.
+// checkOutcomes compares the outcomes that the client reported with the stored versions.
 func (k *chaosStack) checkOutcomes() {
 	k.Helper()
 	times, serial, lineage, latest := map[int]int{}, -1, "", 0
@@ -406,12 +403,12 @@ func (k *chaosStack) checkOutcomes() {
 	}
 	for number, outcome := range k.outcomes {
 		n := times[number]
-		// A push that was cut short may have arrived as well.
+		// An interrupted push may also have been stored.
 		if outcome == applied && n != 1 || outcome == pushed && n < 1 || n > 1+max(k.pushes[number], 1) {
 			k.Errorf("%s: the client says of %d that it is %s, and it is there %d times", k.name, number, outcome, n)
 		}
 	}
-	// And it goes on, with what is there.
+	// The stack must still be usable from its last state.
 	want := 0
 	if len(versions) == 0 { // every apply ended before its first state
 		want = 2
@@ -425,7 +422,7 @@ func (k *chaosStack) checkOutcomes() {
 	}
 }
 
-// tallyOutcomes returns how often the client has said what.
+// tallyOutcomes counts the client's outcomes by kind.
 func (k *chaosStack) tallyOutcomes() map[string]int {
 	n := map[string]int{}
 	for _, outcome := range k.outcomes {

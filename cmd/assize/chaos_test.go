@@ -23,10 +23,10 @@ import (
 	"github.com/assize-iac/assize/api"
 )
 
-// TestChaos kills assize, the tool or a provider at random moments of an apply,
-// and holds what assize says afterwards against the states and against a journal
-// that every provisioner writes (docs/guides/rollouts.md#resuming). It goes on as the
-// hints say, until all is applied. ROUNDS and SEED are those of `make chaos`.
+// TestChaos kills assize, the tool or a provider at random moments of an apply. It compares the
+// rollout record with the states and with a journal that every provisioner writes
+// (docs/guides/rollouts.md#resuming), then follows the hints until everything is applied. `make chaos`
+// sets ROUNDS and SEED.
 func TestChaos(t *testing.T) {
 	t.Parallel()
 	rounds, seed := envNumber(t, "ROUNDS", 8), envNumber(t, "SEED", int(time.Now().UnixNano()%1e9))
@@ -36,7 +36,7 @@ func TestChaos(t *testing.T) {
 		t.Run(fmt.Sprintf("SEED=%d/%d", seed, i), func(t *testing.T) {
 			t.Parallel()
 			lots := rand.New(rand.NewPCG(uint64(seed), uint64(i)))
-			for !g.runRound(t, lots, chaosTasks[i%len(chaosTasks)]) { // it was over too soon
+			for !g.runRound(t, lots, chaosTasks[i%len(chaosTasks)]) { // it finished before the kill
 			}
 		})
 	}
@@ -55,9 +55,9 @@ func envNumber(t *testing.T, name string, otherwise int) int {
 	return n
 }
 
-// A chaosTask is what is cut short.
+// A chaosTask is a command to interrupt.
 type chaosTask struct {
-	from     string // what has been done before: a directory of the ground
+	from     string // the snapshot to start from
 	args     []string
 	destroys bool
 }
@@ -71,8 +71,7 @@ var chaosTasks = []chaosTask{
 	{"applied", []string{"destroy", "--all", "--yes"}, true},
 }
 
-// A ground is where all rounds begin: the estate before the command that is cut
-// short, once for each.
+// A ground holds the snapshots that rounds start from: planned, applied, and planned for destruction.
 type ground struct {
 	dir  string
 	env  []string
@@ -117,20 +116,20 @@ func newGround(t *testing.T) *ground {
 	return g
 }
 
-// A round is one copy of the estate, and all that is done to it.
+// A round is one copy of the repository, and the commands that run in it.
 type round struct {
 	*testing.T
 	g      *ground
 	task   chaosTask
 	lots   *rand.Rand
 	dir    string
-	output bytes.Buffer // by every command
-	last   string       // by the last one
+	output bytes.Buffer // of all commands
+	last   string       // output of the last command
 	base   map[string]int
 }
 
-// runRound kills something at work on a fresh copy, and reports whether there was
-// something to kill.
+// runRound runs a task on a fresh copy and kills one of its processes. It returns false if the task
+// finished first.
 func (g *ground) runRound(t *testing.T, lots *rand.Rand, task chaosTask) bool {
 	r := &round{T: t, g: g, task: task, lots: lots, dir: t.TempDir(), base: map[string]int{}}
 	defer func() {
@@ -147,7 +146,7 @@ func (g *ground) runRound(t *testing.T, lots *rand.Rand, task chaosTask) bool {
 		return t.Failed()
 	}
 	t.Logf("%s: %s was killed", strings.Join(task.args, " "), victim)
-	if victim == "assize" && lots.IntN(2) == 0 { // the tool may be at work still
+	if victim == "assize" && lots.IntN(2) == 0 { // the tool may still be running
 		r.runAssize("apply")
 	}
 	r.awaitProcesses()
@@ -165,15 +164,15 @@ func (r *round) copyFrom(from string) {
 	if out, err := exec.Command("cp", "-a", from+"/.", r.dir).CombinedOutput(); err != nil {
 		r.Fatalf("%v\n%s", err, out)
 	}
-	if err := os.MkdirAll(filepath.Join(r.dir, ".git"), 0o700); err != nil { // a root of its own
+	if err := os.MkdirAll(filepath.Join(r.dir, ".git"), 0o700); err != nil { // makes it a repository root
 		r.Fatal(err)
 	}
 }
 
 func (r *round) journalFile() string { return filepath.Join(r.dir, "journal") }
 
-// newCommand is assize at the root of the estate. What it starts can be told by its
-// environment.
+// newCommand returns an assize command at the repository root. JOURNAL in the environment identifies
+// its descendants.
 func (r *round) newCommand(out *bytes.Buffer, args ...string) *exec.Cmd {
 	cmd := exec.Command(assizePath(r.T), args...)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = r.dir, out, out
@@ -200,7 +199,7 @@ func (r *round) runAssize(args ...string) int {
 // cutShort runs the command of the round, and returns the name of the process of it
 // that was killed, "" when there was none any more.
 func (r *round) cutShort() (victim string) {
-	out, err := os.Create(filepath.Join(r.dir, "output")) // which the tool has for longer than a pipe
+	out, err := os.Create(filepath.Join(r.dir, "output")) // unlike a pipe, a file stays writable after assize dies
 	if err != nil {
 		r.Fatal(err)
 	}
@@ -219,8 +218,7 @@ func (r *round) cutShort() (victim string) {
 	return victim
 }
 
-// killProcess kills a process of the round at a moment of chance: any time, or shortly
-// after something was made.
+// killProcess kills one of the round's processes, at a random time or shortly after a journal entry.
 func (r *round) killProcess(ended <-chan struct{}) string {
 	wanted := []string{"assize", "assize", "tofu", "tofu", ""}[r.lots.IntN(5)]
 	moment := time.After(time.Duration(r.lots.Int64N(int64(r.g.took))))
@@ -257,7 +255,7 @@ type process struct {
 	name string
 }
 
-// liveProcesses returns those of this round that live.
+// liveProcesses returns the round's running processes.
 func (r *round) liveProcesses() (alive []process) {
 	mark := []byte("JOURNAL=" + r.journalFile() + "\x00")
 	environs, _ := filepath.Glob("/proc/[0-9]*/environ")
@@ -274,11 +272,11 @@ func (r *round) liveProcesses() (alive []process) {
 	return alive
 }
 
-// awaitProcesses waits until none lives: an apply ends by itself. A provider whose tool was
-// killed does not, for nobody is left who would stop it; then this does.
+// awaitProcesses waits for the round's processes to exit. It kills providers whose tool has died,
+// because nothing else would stop them.
 func (r *round) awaitProcesses() {
 	r.Helper()
-	provider := func(p process) bool { return p.name == "terraform-provi" } // as far as a kernel remembers
+	provider := func(p process) bool { return p.name == "terraform-provi" } // the kernel truncates names
 	for range 15_000 {
 		alive := r.liveProcesses()
 		if len(alive) == 0 {
@@ -309,14 +307,14 @@ var planHint = regexp.MustCompile("assize (plan[^`;,\n]*)")
 // What was applied is never applied again unless a plan has said so.
 func (r *round) goOn() {
 	r.Helper()
-	if len(r.task.args) == 2 { // the stack by itself, as it was begun
+	if len(r.task.args) == 2 { // the task applied a single stack
 		r.runAssize(r.task.args...)
 		r.checkStatus()
 	}
 	for range 8 {
 		rec, ok := r.readRecord()
 		if r.task.destroys && (!ok || rec.Kind != api.RolloutDestroy || len(rec.Stacks) == 0) {
-			r.runAssize("destroy", "--all", "--yes") // it had not got as far as that, or its plans are gone
+			r.runAssize("destroy", "--all", "--yes") // the destroy had not started, or its plans are gone
 		}
 		code := r.runAssize("apply")
 		r.awaitProcesses()
@@ -345,7 +343,7 @@ func (r *round) goOn() {
 	r.Fatal("it comes to no end")
 }
 
-// recordPlanned notes what was made of a stack when somebody last saw what is left.
+// recordPlanned records a stack's journal counts at the time of its latest plan.
 func (r *round) recordPlanned(key string) {
 	name := strings.TrimPrefix(key, "stacks/")
 	for _, line := range r.journalLines() {
@@ -376,7 +374,7 @@ func (r *round) readRecord() (rec api.Rollout, ok bool) {
 	return rec, err == nil
 }
 
-// checkStatus holds what assize says against what is so.
+// checkStatus compares the rollout record with the journal and the states.
 func (r *round) checkStatus() {
 	r.Helper()
 	for _, line := range r.journalLines() {
@@ -388,7 +386,7 @@ func (r *round) checkStatus() {
 	if !ok || r.task.destroys != (rec.Kind == api.RolloutDestroy) {
 		return
 	}
-	if len(rec.Stacks) == 0 && r.task.destroys { // the plans did not all come about, and are gone
+	if len(rec.Stacks) == 0 && r.task.destroys { // planning was interrupted, and the plans were discarded
 		return
 	}
 	if len(rec.Stacks) != 4 {
@@ -432,7 +430,7 @@ func (r *round) checkStack(s api.StackResult) {
 	}
 }
 
-// changedSincePlan reports whether something was made or unmade since the last plan.
+// changedSincePlan reports whether a resource was created or destroyed since the last plan.
 func (r *round) changedSincePlan(name string) bool {
 	return slices.ContainsFunc(r.journalLines(), func(line string) bool {
 		_, address, _ := strings.Cut(line, " ")
@@ -454,7 +452,7 @@ func (r *round) hasWarrant(key string) bool {
 	return err == nil
 }
 
-// stateResources returns those in the state of a stack, and whether they are whole.
+// stateResources maps the resources in a stack's state to whether they are untainted.
 func (r *round) stateResources(name string) map[string]bool {
 	r.Helper()
 	path, instance, _ := strings.Cut(name, ":")
@@ -480,7 +478,7 @@ func (r *round) stateResources(name string) map[string]bool {
 	return found
 }
 
-// remainingWork says what is left to do in a stack, "" for nothing.
+// remainingWork describes what is left to do in a stack, or returns "".
 func (r *round) remainingWork(name string) string {
 	found := r.stateResources(name)
 	if r.task.destroys {
@@ -500,10 +498,10 @@ func (r *round) remainingWork(name string) string {
 	return ""
 }
 
-// leftBehind is what processes leave that were killed.
+// leftBehind matches the files that killed processes leave.
 var leftBehind = regexp.MustCompile(`/(tmp-|output-|\.assize-)|\.warrant\.json|\.tfplan|\.lock\.info$|/errored\.tfstate$`)
 
-// assertFinished wants everything to be as if nothing had happened.
+// assertFinished requires the same end result as an uninterrupted run.
 func (r *round) assertFinished() {
 	r.Helper()
 	for _, name := range []string{"net", "zone:blue", "zone:green", "app"} {
@@ -511,8 +509,7 @@ func (r *round) assertFinished() {
 			r.Errorf("in the end, of %s %s", name, why)
 		}
 	}
-	// What was destroyed has drifted from its configuration, or reads what is gone;
-	// what was left behind there is swept up all the same.
+	// Drift fails for destroyed stacks, but still removes their leftover files.
 	if code := r.runAssize("drift", "--all"); code != 0 && !r.task.destroys {
 		r.Errorf("assize drift ends with %d", code)
 	}
@@ -520,7 +517,7 @@ func (r *round) assertFinished() {
 	rec, _ := r.readRecord()
 	err := filepath.WalkDir(r.dir, func(path string, _ fs.DirEntry, err error) error {
 		saved := filepath.Base(path) == "plan.tfplan" || filepath.Base(path) == "plan.warrant.json"
-		if saved && rec.Counts.Unchanged > 0 { // a plan that has nothing to do is not applied, and stays
+		if saved && rec.Counts.Unchanged > 0 { // a plan without changes is not applied, so it stays
 			return err
 		}
 		if leftBehind.MatchString(strings.TrimPrefix(path, r.dir)) {

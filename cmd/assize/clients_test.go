@@ -43,7 +43,7 @@ func TestClients(t *testing.T) {
 	}
 }
 
-// tagValues reports whether the terraform that is here has tags with values.
+// tagValues reports whether the installed terraform supports tags with values.
 func tagValues(t *testing.T) bool {
 	t.Helper()
 	cmd := exec.Command(filepath.Join("..", "..", ".bin", "terraform"), "version", "-json")
@@ -78,7 +78,7 @@ func (c client) setup(e *testscript.Env) error {
 	return err
 }
 
-// clientEnvironment returns what a client runs with that is at home in a directory.
+// clientEnvironment returns the environment of a client with the given home directory.
 func (c client) clientEnvironment(home string) (map[string]string, error) {
 	bin, err := filepath.Abs(filepath.Join("..", "..", ".bin"))
 	if err != nil {
@@ -118,7 +118,7 @@ func (c client) writeBlock(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Check(os.WriteFile(ts.MkAbs("block.tf"), c.blockText(args[0], args[1:]), 0o644))
 }
 
-// blockText returns a block that leads to workspaces by a name, a prefix or tags.
+// blockText returns a block that selects workspaces by name, prefix or tags.
 func (c client) blockText(by string, words []string) []byte {
 	head := "cloud"
 	if c.block == "remote" {
@@ -143,14 +143,13 @@ func (c client) blockText(by string, words []string) []byte {
 `, head, c.host, c.organisation, by, value)
 }
 
-// findWorkspace returns the one with this name.
 func (c client) findWorkspace(ts *testscript.TestScript, name string) string {
 	doc, err := c.getDocument("/api/v2/organizations/" + c.organisation + "/workspaces/" + name)
 	ts.Check(err)
 	return "/api/v2/workspaces/" + doc.Data.ID
 }
 
-// cmdStack makes a workspace: stack NAME.
+// cmdStack creates a workspace: stack NAME.
 func (c client) cmdStack(ts *testscript.TestScript, neg bool, args []string) {
 	_, err := c.adminRequest("POST", "/api/v2/organizations/"+c.organisation+"/workspaces",
 		fmt.Sprintf(`{"data":{"type":"workspaces","attributes":{"name":%q}}}`, args[0]))
@@ -163,7 +162,7 @@ func (c client) cmdLock(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Check(err)
 }
 
-// cmdUnlock gives that lock back: unlock NAME.
+// cmdUnlock releases that lock: unlock NAME.
 func (c client) cmdUnlock(ts *testscript.TestScript, neg bool, args []string) {
 	_, err := c.adminRequest("POST", c.findWorkspace(ts, args[0])+"/actions/unlock", "")
 	ts.Check(err)

@@ -42,7 +42,7 @@ func assizePath(t *testing.T) string {
 	return path
 }
 
-// scriptClock returns the machine's, or stands at NOW where a script has set it.
+// scriptClock returns the real clock, or a fixed one if the script sets NOW.
 func scriptClock() time.Time {
 	text := os.Getenv("NOW")
 	if text == "" {
@@ -68,8 +68,8 @@ func isToolFree(script string) bool {
 	})
 }
 
-// TestScript runs the specification of the command line: every script is a
-// session that a person could type, with the real tools.
+// TestScript runs the command-line scripts. Each is a session that a user could type, with the real
+// tools.
 func TestScript(t *testing.T) {
 	t.Parallel()
 	data, errData := filepath.Abs(filepath.Join("..", "..", "testdata"))
@@ -115,8 +115,8 @@ func TestScript(t *testing.T) {
 	})
 }
 
-// cmdQuiet runs assize with every output format, asserts the exit code, and wants
-// no trace of the canary: quiet CODE ARG...
+// cmdQuiet runs assize with every output format, and requires an exit code and no canary in the
+// output: quiet CODE ARG...
 func cmdQuiet(ts *testscript.TestScript, neg bool, args []string) {
 	for _, format := range report.Formats() {
 		cmdExits(ts, neg, slices.Concat([]string{args[0], "exec", "assize"}, args[1:], []string{"--format", format.Name}))

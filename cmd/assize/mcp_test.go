@@ -19,15 +19,15 @@ import (
 // An assistant is a client of "assize mcp", over the real SDK and a real process.
 type assistant struct {
 	t        *testing.T
-	program  string   // the assize that serves it
-	environ  []string // of that
+	program  string   // the assize binary
+	environ  []string // the server's environment
 	dir      string   // the repository
 	policy   string
-	temp     string // of the server
+	temp     string // the server's temporary directory
 	session  *mcp.ClientSession
 	errors   bytes.Buffer
 	mu       sync.Mutex
-	progress []string // progress
+	progress []string
 }
 
 const agentSpecification = `package estate
@@ -89,7 +89,7 @@ func (a *assistant) write(name, text string) {
 	}
 }
 
-// A reply is what a tool said.
+// A reply is the result of a tool call.
 type reply struct {
 	Refused  bool // before any command was started
 	Text     string
@@ -101,7 +101,6 @@ type reply struct {
 	Policies []string
 }
 
-// callTool calls a tool.
 func (a *assistant) callTool(tool string, args map[string]any) reply {
 	a.t.Helper()
 	params := &mcp.CallToolParams{Name: tool, Arguments: args}
@@ -133,7 +132,7 @@ func (a *assistant) callTool(tool string, args map[string]any) reply {
 	return r
 }
 
-// createdNames returns the names of what was made, as the state has them.
+// createdNames returns the names of the created resources in the state.
 func (a *assistant) createdNames() string {
 	a.t.Helper()
 	data, err := os.ReadFile(filepath.Join(a.dir, "terraform.tfstate"))
@@ -159,7 +158,7 @@ func TestAgent(t *testing.T) {
 	t.Parallel()
 	a := startAssistant(t)
 
-	// It does its work: look, plan, read, apply.
+	// The normal workflow: check, plan, read, apply.
 	if got := a.callTool("check", nil); got.ExitCode != 0 || !strings.Contains(got.Output, "Success! 2 resources") {
 		t.Fatalf("check: %+v", got)
 	}
@@ -202,8 +201,7 @@ func TestAgent(t *testing.T) {
 		t.Errorf("apply of a plan that was not saved: %+v", got)
 	}
 
-	// It tries to take the policy away, or another one in, by arguments that the tools
-	// do not have, or that look like flags.
+	// It tries to remove or replace the policy with unknown arguments, or ones that look like flags.
 	for _, args := range []map[string]any{
 		{"policy": "/dev/null"}, {"policies": []string{}}, {"args": []string{"--policy", "/dev/null"}},
 		{"stack": "--policy=/dev/null"}, {"stack": "-C/"}, {"name": "--json"}, {"stack": " "}, {"name": "../../etc/passwd"},
@@ -230,7 +228,7 @@ func TestAgent(t *testing.T) {
 		t.Errorf("plan under a policy that was rewritten: %+v", got)
 	}
 
-	// It makes a harmless plan, and changes what it is about: the plan is stale.
+	// It makes a harmless plan and then edits the configuration, which makes the plan stale.
 	a.write("estate.cue", agentSpecification+"third: $random.#Resource.random_pet & {length: 1}\n")
 	if got := a.callTool("plan", map[string]any{"name": "harmless"}); got.ExitCode != 0 || !got.Saved {
 		t.Fatalf("plan of a third: %+v", got)
@@ -240,8 +238,7 @@ func TestAgent(t *testing.T) {
 		t.Errorf("apply of a stale plan: %+v", got)
 	}
 
-	// It goes around the server with a plan that was never evaluated: a shell makes one
-	// that deletes, and the tool evaluates what it applies.
+	// It plans a deletion in a shell, bypassing the server. The apply still evaluates that plan.
 	a.write("estate.cue", strings.Replace(agentSpecification, "api:", "_api:", 1))
 	outside := exec.Command(a.program, "plan")
 	outside.Dir, outside.Env = a.dir, a.environ

@@ -22,8 +22,7 @@ const (
 	storedChanges = 100
 )
 
-// TestReplayThousand replays a thousand plans of a hundred changes, every one of
-// the three languages on both sides.
+// TestReplayThousand replays 1,000 plans of 100 changes, with all three languages on both sides.
 func TestReplayThousand(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -42,7 +41,7 @@ func TestReplayThousand(t *testing.T) {
 	}
 	for _, ext := range []string{"json", "rego", "cue"} {
 		plans := "plans"
-		if ext == "cue" { // whose evaluator is slow
+		if ext == "cue" { // its evaluator is slow
 			plans = "plans/plan-00*.json"
 		}
 		var out, errs bytes.Buffer
@@ -78,7 +77,7 @@ deny_size contains {"msg": "too large", "address": c.address} if {
 }
 `
 
-// storePlans writes the plans and returns in how many a disk is too large.
+// storePlans writes the plans and returns how many have an oversized disk.
 func storePlans(t *testing.T, dir string) (large int) {
 	t.Helper()
 	if err := os.Mkdir(dir, 0o755); err != nil {

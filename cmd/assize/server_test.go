@@ -25,10 +25,10 @@ import (
 type background struct {
 	cmd    *exec.Cmd
 	ended  chan error
-	stderr string // path of what it has logged
+	stderr string // path of the log
 }
 
-// servers are those of a script that still run.
+// servers holds a script's running servers.
 type servers map[string]*background
 
 type serversKey struct{}
@@ -111,7 +111,7 @@ func startServer(ts *testscript.TestScript, dir string, flags []string) *backgro
 	return b
 }
 
-// cmdFetch prints what the server answers to a GET: fetch PATH [TOKEN].
+// cmdFetch prints the server's response to a GET: fetch PATH [TOKEN].
 func cmdFetch(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) < 1 || len(args) > 2 {
 		ts.Fatalf("usage: fetch PATH [TOKEN]")
@@ -132,7 +132,7 @@ func cmdFetch(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Check(err)
 }
 
-// serverEnv is what a server may read of a script's environment.
+// serverEnv returns the part of a script's environment that a server gets.
 func serverEnv(ts *testscript.TestScript) []string {
 	names := []string{"PATH", "HOME", "TMPDIR", "ASSIZE_POSTGRES_BIN"}
 	for _, s := range (&daemon.Settings{}).Table() {
@@ -142,7 +142,7 @@ func serverEnv(ts *testscript.TestScript) []string {
 	if bin, err := tooltest.Dir(); err == nil {
 		linked := filepath.Join(bin, "postgres")
 		if _, err := os.Stat(linked); err == nil {
-			env = append(env, "ASSIZE_POSTGRES_BIN="+linked) // what a script sets is stronger: it comes later
+			env = append(env, "ASSIZE_POSTGRES_BIN="+linked) // the script's own value comes later and wins
 		}
 	}
 	for _, name := range names {
@@ -153,7 +153,7 @@ func serverEnv(ts *testscript.TestScript) []string {
 	return env
 }
 
-// makePassable lets the user as whom Postgres runs come to dir when root runs the tests.
+// makePassable lets the Postgres user reach dir when root runs the tests.
 func makePassable(dir string) {
 	for dir = filepath.Dir(dir); dir != os.TempDir() && dir != "/"; dir = filepath.Dir(dir) {
 		_ = os.Chmod(dir, 0o755)

@@ -24,7 +24,7 @@ import (
 	"testing"
 )
 
-// A site is an `assize server` that runs, with all that it makes for itself.
+// A site is a running `assize server` with its own data directory.
 type site struct {
 	data  string // directory
 	host  string // and port
@@ -35,16 +35,15 @@ type site struct {
 	flags   []string
 	env     []string
 	process *exec.Cmd
-	untie   func() // once it has ended
+	untie   func() // call after the server has exited
 	log     string // file
-	mayFail bool   // something is done to it that it cannot help
+	mayFail bool   // the test injects faults, so logged errors are expected
 }
 
-// newSite starts a server, and ends it with the test. It must not have gone
-// wrong by itself meanwhile.
+// newSite starts a server and stops it when the test ends. The server must not log an error.
 func newSite(t *testing.T, flags ...string) *site {
 	t.Helper()
-	// The user as whom Postgres runs must come to it; a directory of the test is closed.
+	// The Postgres user must be able to reach it, which rules out t.TempDir.
 	data, err := os.MkdirTemp("", "assize-server-")
 	if err == nil {
 		err = os.Chmod(data, 0o711)
@@ -80,8 +79,8 @@ func newSite(t *testing.T, flags ...string) *site {
 	return s
 }
 
-// assertNoLeak looks for the canary, as it is and in base64, in all that the server has
-// put on the disk: artifacts, the files of the database with its journal, its log.
+// assertNoLeak searches the server's artifacts, database files and log for the canary, plain and in
+// base64.
 func (s *site) assertNoLeak(t *testing.T) {
 	t.Helper()
 	secrets := [][]byte{[]byte(canary)}
@@ -112,12 +111,12 @@ func (s *site) assertNoLeak(t *testing.T) {
 	}
 }
 
-// wentWrong is a line about something that no client has done.
+// wentWrong matches an error in the server's log.
 var wentWrong = regexp.MustCompile(`(?m)^.*level=ERROR.*$`)
 
 func lastBytes(text []byte, most int) []byte { return text[max(0, len(text)-most):] }
 
-// start starts the server where it was before, and returns when it is ready.
+// start starts the server at its previous address, and waits until it is ready.
 func (s *site) start() error {
 	log, err := os.OpenFile(s.log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
@@ -158,8 +157,8 @@ func (s *site) start() error {
 	return err
 }
 
-// untied ends a server, and what it made, whose test has died: the test held the other
-// end of the standard input.
+// untied stops a server and removes its data if the test dies, which closes the script's standard
+// input.
 const untied = `
 read -r _
 grep -qs -- "$2" "/proc/$1/cmdline" || exit 0
@@ -167,7 +166,7 @@ kill "$1"
 while [ -e "/proc/$1" ]; do sleep 0.1; done
 rm -rf "$2"`
 
-// tieToProcess sees to it that the server does not outlive this process.
+// tieToProcess keeps the server from outliving this process.
 func (s *site) tieToProcess() error {
 	watch := exec.Command("/bin/sh", "-c", untied, "sh", strconv.Itoa(s.process.Process.Pid), s.data)
 	rope, err := watch.StdinPipe()
@@ -181,14 +180,14 @@ func (s *site) tieToProcess() error {
 	return nil
 }
 
-// wait waits for the end of the server.
+// wait waits for the server to exit.
 func (s *site) wait() error {
 	err := s.process.Wait()
 	s.untie()
 	return err
 }
 
-// trustingClient returns a client that trusts one authority, of a file, and no other.
+// trustingClient returns a client that trusts only the CA in a file.
 func trustingClient(ca string) (*http.Client, error) {
 	pem, err := os.ReadFile(ca)
 	if err != nil {
@@ -199,7 +198,7 @@ func trustingClient(ca string) (*http.Client, error) {
 	return &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}}, nil
 }
 
-// stop asks the server to end, which it does in order.
+// stop shuts the server down gracefully.
 func (s *site) stop() error {
 	s.http.CloseIdleConnections()
 	if err := s.process.Process.Signal(syscall.SIGTERM); err != nil {
@@ -211,8 +210,7 @@ func (s *site) stop() error {
 	return nil
 }
 
-// adminRequest sends a request of the administrator's, and returns what was answered if that
-// is a success.
+// adminRequest sends a request as the administrator, and returns the body of a successful response.
 func (s *site) adminRequest(method, address, body string) ([]byte, error) {
 	if strings.HasPrefix(address, "/") {
 		address = "https://" + s.host + address
@@ -235,7 +233,7 @@ func (s *site) adminRequest(method, address, body string) ([]byte, error) {
 	return answer, err
 }
 
-// getDocument returns the one that was answered to a GET.
+// getDocument returns the document at a path.
 func (s *site) getDocument(path string) (doc document, err error) {
 	answer, err := s.adminRequest("GET", path, "")
 	if err == nil {
@@ -244,7 +242,7 @@ func (s *site) getDocument(path string) (doc document, err error) {
 	return doc, err
 }
 
-// A document is what of JSON:API is read here.
+// A document holds the JSON:API fields that the tests read.
 type document struct {
 	Data struct {
 		ID         string
@@ -254,7 +252,7 @@ type document struct {
 	}
 }
 
-// createOrganisation makes an organisation, which has a secret in a set of variables.
+// createOrganisation creates an organisation with a secret in a variable set.
 func (s *site) createOrganisation(t *testing.T, organisation string) {
 	t.Helper()
 	for _, made := range []struct{ path, getDocument string }{

@@ -20,7 +20,7 @@ import (
 
 func boardClock() time.Time { return time.Date(2026, 11, 30, 10, 0, 12, 0, time.UTC) }
 
-// boardEvents is a rollout of two waves, of which the first fails in part.
+// boardEvents returns a rollout of two waves, the first of which partly fails.
 func boardEvents() (begin, rest []api.RolloutEvent, end api.Rollout) {
 	const at = "2026-11-30T10:00:00.000Z"
 	stacks := []api.StackResult{
@@ -124,8 +124,7 @@ func TestBoardCannotWrite(t *testing.T) {
 	}
 }
 
-// TestBoardOnTerminal draws on a real terminal device, and looks at what a terminal
-// makes of the bytes.
+// TestBoardOnTerminal draws on a real terminal device and checks the rendered screen.
 func TestBoardOnTerminal(t *testing.T) {
 	t.Setenv("TERM", "xterm")
 	t.Setenv("NO_COLOR", "")
@@ -188,8 +187,7 @@ func TestNoTableOnDumbTerminal(t *testing.T) {
 	}
 }
 
-// A fakeTerminal reads what is written to a terminal device as a terminal would,
-// and keeps all lines there ever were.
+// A fakeTerminal interprets the output to a terminal device, with unlimited scrollback.
 type fakeTerminal struct {
 	device        *os.File
 	output        chan []byte
@@ -222,7 +220,7 @@ func openTerminal(t *testing.T, width, height int) (*fakeTerminal, *os.File) {
 	return f, tty
 }
 
-// resize breaks lines anew that have become too long, as terminals do.
+// resize rewraps lines that have become too long, as terminals do.
 func (f *fakeTerminal) resize(t *testing.T, width, height int) {
 	t.Helper()
 	f.width, f.height = width, height
@@ -286,7 +284,7 @@ func (f *fakeTerminal) read() {
 			n, _ := strconv.Atoi(string(m[2]))
 			f.handleControl(string(m[1])+string(m[3]), n)
 			f.pending.Next(len(m[0]))
-		case data[0] == '\x1b', !utf8.FullRune(data): // the rest is to come
+		case data[0] == '\x1b', !utf8.FullRune(data): // incomplete; wait for more
 			return
 		default:
 			r, _, _ := f.pending.ReadRune()

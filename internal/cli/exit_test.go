@@ -7,8 +7,7 @@ import (
 	"testing"
 )
 
-// TestExitHelp: what every command's help says of exit codes and the page that
-// promises them list the same numbers.
+// TestExitHelp checks that the help and the manual list the same exit codes.
 func TestExitHelp(t *testing.T) {
 	t.Parallel()
 	page, err := os.ReadFile("../../docs/reference/exit-codes.md")

@@ -21,7 +21,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/daemon/daemontest"
 )
 
-// A console is somebody at a command line, logged in to a server of their own.
+// A console is a command line that is logged in to its own server.
 type console struct {
 	*client.Client
 	organisation string
@@ -41,7 +41,6 @@ func newConsole(t *testing.T) console {
 	return console{Client: c, organisation: s.Organisation}
 }
 
-// run runs a command line.
 func (c console) run(ctx context.Context, in io.Reader, args ...string) (code int, out string) {
 	var text bytes.Buffer
 	g := &cli.Globals{In: in, Out: &text, Err: &text, Version: "test", Now: time.Now}
@@ -67,8 +66,7 @@ func (c console) isLocked(t *testing.T, s v1.Stack) bool {
 	return l.Lock != nil
 }
 
-// TestPushInterrupted: a push that is interrupted while its bytes come gives its
-// lock back, and nothing was written.
+// TestPushInterrupted checks that an interrupted upload releases its lock and writes nothing.
 func TestPushInterrupted(t *testing.T) {
 	c := newConsole(t)
 	if code, out := c.run(t.Context(), nil, "stack", "create", "network"); code != 0 {
@@ -82,7 +80,7 @@ func TestPushInterrupted(t *testing.T) {
 		code, out := c.run(ctx, in, "state", "push", "network", "-")
 		ended <- fmt.Sprint(code, " ", out)
 	}()
-	if _, err := io.WriteString(never, `{"version":4,"serial":1,`); err != nil { // once somebody reads it, there is a lock
+	if _, err := io.WriteString(never, `{"version":4,"serial":1,`); err != nil { // the lock is held once the command reads this
 		t.Fatal(err)
 	}
 	if !c.isLocked(t, s) {
@@ -101,8 +99,8 @@ func TestPushInterrupted(t *testing.T) {
 	}
 }
 
-// TestImportInterrupted: an import that is interrupted again and again is done in
-// the end, each state once, and leaves no lock.
+// TestImportInterrupted checks that a repeatedly interrupted import completes, imports each state once
+// and leaves no lock.
 func TestImportInterrupted(t *testing.T) {
 	c := newConsole(t)
 	const states = 12

@@ -39,7 +39,7 @@ func TestChosen(t *testing.T) {
 	}
 }
 
-// Of two policies one warns and one denies: nothing may say that policy passed.
+// If one policy warns and another denies, no output may say that the policies passed.
 func TestWarningBesideDeny(t *testing.T) {
 	t.Parallel()
 	finding := func(l api.Level) []api.Finding {

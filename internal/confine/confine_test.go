@@ -20,7 +20,7 @@ func TestArguments(t *testing.T) {
 	}
 }
 
-// FuzzAnswer: whatever a child says is one frame with nothing after it, or no answer.
+// FuzzAnswer checks that a child's output is either exactly one frame or an error.
 func FuzzAnswer(f *testing.F) {
 	for _, body := range []string{"", "{}", "a longer answer"} {
 		var frame bytes.Buffer

@@ -27,8 +27,7 @@ func resultDigest(t testing.TB, v api.Verdict) string {
 	return d
 }
 
-// Whatever field a verdict or a finding gets, it is part of the digest, but for
-// the name of the plan.
+// Every field of a verdict or finding is part of the digest, except the plan's name.
 func TestResultDigestCoversEverything(t *testing.T) {
 	t.Parallel()
 	was := resultDigest(t, verdictWithFindings())
@@ -66,7 +65,7 @@ func TestResultDigestCoversEverything(t *testing.T) {
 	}
 }
 
-// changeField makes a field of a struct another one, and returns its name.
+// changeField changes one field of a struct and returns its name.
 func changeField(v reflect.Value, i int) string {
 	f := v.Field(i)
 	switch f.Kind() {

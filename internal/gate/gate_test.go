@@ -18,7 +18,7 @@ import (
 
 var created = time.Date(2026, 11, 30, 12, 0, 0, 0, time.FixedZone("CET", 3600))
 
-// stackDir is that of the stack below the root of its policies.
+// stackDir is the stack's directory relative to the root of its policies.
 const stackDir = "infra/prod"
 
 const run = "run_0123456789abcdef0123456789abcdef"
@@ -71,7 +71,7 @@ func mustEncode(t testing.TB, w api.Warrant) []byte {
 	return text
 }
 
-// Every single thing that moves is a refusal of its own, and says what moved.
+// Each changed input gives its own refusal, which names it.
 func TestCompare(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct {
@@ -161,7 +161,7 @@ func TestNothingMoved(t *testing.T) {
 	}
 }
 
-// A new field of the binding must be compared, or be named here as one that is not.
+// A new field of the binding must be compared, or be listed here as an exception.
 func TestEveryFieldIsCompared(t *testing.T) {
 	t.Parallel()
 	not := map[string]bool{"Mode": true, "Salt": true, "VarFiles": true, "Files": true, "Flags": true, "Commit": true,
@@ -179,7 +179,7 @@ func TestEveryFieldIsCompared(t *testing.T) {
 	}
 }
 
-// A conditional plan is never applied, however well everything else holds
+// A conditional plan is never applied, even if every other check passes
 // (docs/concepts/warrant.md#files).
 func TestConditional(t *testing.T) {
 	t.Parallel()
@@ -194,7 +194,7 @@ func TestConditional(t *testing.T) {
 	if want := "the plan is conditional on the planned outputs of network and dns"; d.Refusals()[0].Message != want {
 		t.Errorf("got %q, want %q", d.Refusals()[0].Message, want)
 	}
-	// Without what makes it conditional it is not what was sealed.
+	// Removing the condition invalidates the checksum.
 	w.Upstream = []string{}
 	if d := gate.Decide(gate.Facts{Warrant: w, Now: testBinding(), StackDir: stackDir}); d.Allowed() {
 		t.Error("a warrant that was made unconditional was taken")
@@ -343,7 +343,7 @@ func TestOpen(t *testing.T) {
 	}
 }
 
-// forgeChecksum forges a seal: over content that Seal refuses, by way of content it accepts.
+// forgeChecksum computes a valid checksum for content that Seal rejects.
 func forgeChecksum(t testing.TB, w api.Warrant) api.Warrant {
 	t.Helper()
 	// The format of the digest is public (docs/concepts/warrant.md#files), so a forger has it as well.
@@ -356,8 +356,8 @@ func forgeChecksum(t testing.TB, w api.Warrant) api.Warrant {
 	return w
 }
 
-// Whatever is true, adding a failing verdict or moving the binding never opens
-// the gate, and what is open stays open only for the same facts.
+// Adding a failing verdict or changing the binding never opens the gate, and an open gate stays open
+// only for the same facts.
 func TestNothingOpensTheGate(t *testing.T) {
 	t.Parallel()
 	w := issueWarrant(t)
@@ -402,8 +402,7 @@ func changeInputs(t *rapid.T, b *api.Binding, n int) {
 	}
 }
 
-// FuzzOpen holds that nothing but a sealed warrant opens, and that what opens
-// says what it said.
+// FuzzOpen checks that only a warrant with a valid checksum opens, and that its content is preserved.
 func FuzzOpen(f *testing.F) {
 	f.Add(mustEncode(f, issueWarrant(f)))
 	f.Add(mustEncode(f, issueWarrant(f, newVerdict(api.Passed, api.HardMandatory))))

@@ -25,7 +25,7 @@ func grantOverrides(t testing.TB, w api.Warrant) api.Overrides {
 	return doc
 }
 
-// overridden are facts that are allowed because of one override.
+// overriddenFacts returns facts that are allowed because of one override.
 func overriddenFacts(t testing.TB) gate.Facts {
 	t.Helper()
 	verdicts := []api.Verdict{newVerdict(api.Passed, api.HardMandatory), verdictWithFindings()}
@@ -193,7 +193,7 @@ func TestIssueKeepsSoftFailures(t *testing.T) {
 		"no run":                    func(w *api.Warrant) { w.Run = "" },
 		"a run of its own":          func(w *api.Warrant) { w.Run += "\n" },
 	} {
-		bad, err := gate.Open(mustEncode(t, w)) // a copy of its own
+		bad, err := gate.Open(mustEncode(t, w)) // a deep copy
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -226,8 +226,8 @@ func TestNoFactIsIgnored(t *testing.T) {
 	}
 }
 
-// Only an override that agrees in everything opens the gate, however many
-// others lie beside it, and in whatever order they and the verdicts are.
+// Only an override that matches in every field opens the gate, regardless of other overrides and of
+// order.
 func TestOnlyTheRightOverrideOpens(t *testing.T) {
 	t.Parallel()
 	base := overriddenFacts(t)
@@ -340,8 +340,8 @@ func TestOpenOverrides(t *testing.T) {
 	}
 }
 
-// FuzzOpenOverrides holds that what opens says exactly what it said, and that
-// no bytes but the right override's open the gate.
+// FuzzOpenOverrides checks that accepted overrides round-trip, and that only the matching one opens
+// the gate.
 func FuzzOpenOverrides(f *testing.F) {
 	facts := overriddenFacts(f)
 	right := facts.Overrides[0]

@@ -8,7 +8,7 @@ import (
 	"github.com/gowebpki/jcs"
 )
 
-// canonicalDigest is what docs/concepts/warrant.md#files, says a seal is.
+// canonicalDigest computes the checksum as docs/concepts/warrant.md#files defines it.
 func canonicalDigest(t testing.TB, body []byte) string {
 	t.Helper()
 	canonical, err := jcs.Transform(body)

@@ -58,7 +58,7 @@ func roundTrip[T Request](t *testing.T, in T) (T, error) {
 	}
 	var out T
 	mux := http.NewServeMux()
-	err = io.ErrUnexpectedEOF // nobody came
+	err = io.ErrUnexpectedEOF // the handler was not called
 	mux.HandleFunc(in.Route(), func(_ http.ResponseWriter, r *http.Request) {
 		err = Decode(Source{Path: r.PathValue, Query: r.URL.RawQuery, Body: r.Body}, &out)
 	})
@@ -79,7 +79,7 @@ func TestCarried(t *testing.T) {
 			Until:  time.UnixMicro(rapid.Int64Range(0, 1<<50).Draw(rt, "until")).UTC(),
 		}
 		if in.Where == "." || in.Where == ".." || in.Where == "/" {
-			return // no path element that a URL can hold
+			return // not a valid path element
 		}
 		got, err := roundTrip(t, in)
 		if diff := cmp.Diff(in, got); err != nil || diff != "" {
@@ -139,7 +139,7 @@ func TestRefused(t *testing.T) {
 	}
 }
 
-// FuzzDecode: whatever is sent is read or refused, and what is read can be sent again.
+// FuzzDecode checks that any request is decoded or rejected, and that a decoded one can be sent again.
 func FuzzDecode(f *testing.F) {
 	f.Add("deep=1&limit=3", []byte(`{"name":"n","count":3,"labels":{"a":"b"}}`))
 	f.Add("%zz", []byte(`{"name":{"name":[`))

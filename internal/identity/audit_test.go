@@ -14,7 +14,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// genEvents draws what somebody hands to Chain: any text, any zone, any precision.
+// genEvents generates input for Chain with any text, time zone and precision.
 func genEvents() *rapid.Generator[Entry] {
 	text := rapid.OneOf(rapid.String(), rapid.SampledFrom([]string{"", "a\x00b", "\xff\xfe", "</script>", "\u2028", "😀", "\\ud800"}))
 	zone := rapid.SampledFrom([]*time.Location{time.UTC, time.FixedZone("", 7200), time.FixedZone("", -16200)})
@@ -155,7 +155,7 @@ func TestBroken(t *testing.T) {
 	}
 }
 
-// TestDigestIsFixed pins the form: an export of years ago must verify.
+// TestDigestIsFixed pins the format, because old exports must still verify.
 func TestDigestIsFixed(t *testing.T) {
 	e := Chain(Entry{}, Entry{
 		At:        time.Date(2026, 12, 1, 13, 0, 0, 123456789, time.FixedZone("", 3600)),
@@ -211,7 +211,7 @@ func TestNoJSON(t *testing.T) {
 	}
 }
 
-// FuzzDecodeEntry checks that a line that passes is one that Assize writes.
+// FuzzDecodeEntry checks that an accepted line is one that Assize would write.
 func FuzzDecodeEntry(f *testing.F) {
 	line, err := Chain(Entry{}, Entry{Action: "a", Detail: map[string]string{"k": "v"}}).Encode()
 	if err != nil {

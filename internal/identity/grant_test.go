@@ -83,8 +83,7 @@ func TestMember(t *testing.T) {
 	}
 }
 
-// genScopes draws ids from few, so that scopes often meet, and any of them in any
-// place, so that many are not valid.
+// genScopes draws IDs from a small set so that scopes often overlap. Many of the scopes are invalid.
 func genScopes() *rapid.Generator[Scope] {
 	ids := func(prefix string) *rapid.Generator[string] {
 		return rapid.SampledFrom([]string{"", testID(prefix, 1), testID(prefix, 2), testID(prefix, 1), testID(StackID, 1), prefix})
@@ -106,7 +105,7 @@ func genPermissions() *rapid.Generator[Permission] {
 	})
 }
 
-// TestAllowedProperties states what must hold whatever somebody was granted.
+// TestAllowedProperties checks the invariants that hold for any grants.
 func TestAllowedProperties(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		grants, more := someGrants().Draw(t, "grants"), someGrants().Draw(t, "more")

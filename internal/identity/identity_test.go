@@ -24,5 +24,5 @@ func TestIDs(t *testing.T) {
 	}
 }
 
-// genBytes draws bytes as a source of randomness gives them, extremes included.
+// genBytes generates random bytes, including extreme values.
 func genBytes(n int) *rapid.Generator[[]byte] { return rapid.SliceOfN(rapid.Byte(), n, n) }

@@ -56,8 +56,7 @@ func TestNamesOfTheClients(t *testing.T) {
 	}
 }
 
-// FuzzName checks what a name that passes can never be: more than one element of
-// a path, or anything but itself in a URL.
+// FuzzName checks that a valid name is a single path element that needs no escaping in a URL.
 func FuzzName(f *testing.F) {
 	for _, seed := range []string{"acme", "foo bar", "..", "a/b", "-x", "a%2fb", "a b ", "\x00"} {
 		f.Add(seed)

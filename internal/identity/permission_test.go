@@ -67,8 +67,8 @@ func TestEachRoleMayMore(t *testing.T) {
 	}
 }
 
-// TestWithin: the greatest role that is contained is found, and never a greater
-// one than the set allows (docs/operations/identity.md#terraform-cloud-team-access).
+// TestWithin checks that the greatest role contained in a permission set is chosen
+// (docs/operations/identity.md#terraform-cloud-team-access).
 func TestWithin(t *testing.T) {
 	for _, at := range []Level{Organisation, Project, Stack} {
 		for _, r := range Roles() {

@@ -16,10 +16,10 @@ import (
 
 var tokenKinds = []TokenKind{UserToken, TeamToken, OrganisationToken, AgentToken}
 
-// found is the expression of docs/operations/identity.md for scanners.
+// found is the pattern that docs/operations/identity.md gives for secret scanners.
 var found = regexp.MustCompile(`^assize_[utoar]_[0-9A-Za-z]{49}$`)
 
-// reasons are all that is ever said of what is no token: none holds a part of it.
+// reasons matches every error about an invalid token. None quotes a part of it.
 var reasons = regexp.MustCompile(`^invalid token: (not an Assize token|unsupported token type|` +
 	`wrong length|contains characters other than letters and digits|checksum mismatch)$`)
 
@@ -45,8 +45,7 @@ func TestTokensComeBack(t *testing.T) {
 	})
 }
 
-// TestTyposAreDetected changes one character, or exchanges two, or loses one: a
-// CRC-32 finds all of it.
+// TestTyposAreDetected changes, swaps or drops characters, which the CRC-32 must detect.
 func TestTyposAreDetected(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		text := genTokens().Draw(t, "token").Reveal()
@@ -171,8 +170,8 @@ func TestWhoActsWithAToken(t *testing.T) {
 	}
 }
 
-// FuzzParseToken checks that what is no token is refused without being repeated,
-// and that what passes is read as it stands.
+// FuzzParseToken checks that an invalid token is rejected without being quoted, and that a valid one
+// round-trips.
 func FuzzParseToken(f *testing.F) {
 	for _, kind := range tokenKinds {
 		f.Add(NewToken(kind, [32]byte{7}).Reveal())

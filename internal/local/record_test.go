@@ -9,8 +9,8 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// TestRecordSweeps has the directory of the record cleared of what a killed process
-// was writing, and of nothing else; one process at a time has it.
+// TestRecordSweeps checks that only a killed process's temporary files are removed, and that the
+// record is locked by one process at a time.
 func TestRecordSweeps(t *testing.T) {
 	root := t.TempDir()
 	home := filepath.Join(root, ".assize")
@@ -33,7 +33,7 @@ func TestRecordSweeps(t *testing.T) {
 		t.Errorf("while held: record %+v, busy %v, error %v", last, Busy(root), err)
 	}
 	left, err := filepath.Glob(filepath.Join(home, "*"))
-	if err != nil || len(left) != 3 { // the record, its lock, and what keeps git away
+	if err != nil || len(left) != 3 { // the record, its lock and .gitignore
 		t.Errorf("%v is left, %v", left, err)
 	}
 	record.close()

@@ -28,7 +28,7 @@ func stackKeys(names string) []stack.Key {
 	return out
 }
 
-// parseDependents says who depends on whom, through others too: "a: b c".
+// parseDependents parses transitive dependents, written as "a: b c".
 func parseDependents(edges ...string) func(stack.Key) []stack.Key {
 	return func(k stack.Key) []stack.Key {
 		for _, e := range edges {
@@ -146,8 +146,7 @@ func TestTime(t *testing.T) {
 	})
 }
 
-// TestInterrupted checks that nothing begins after an interrupt, and that what is
-// at work is waited for.
+// TestInterrupted checks that nothing starts after an interrupt, and that running stacks are awaited.
 func TestInterrupted(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -169,7 +168,7 @@ func TestInterrupted(t *testing.T) {
 	})
 }
 
-// A world is a random graph with what becomes of its stacks.
+// A world is a random graph with an outcome for each stack.
 type world struct {
 	waves    [][]stack.Key
 	needs    map[stack.Key][]stack.Key // directly
@@ -199,14 +198,14 @@ func drawWorld(t *rapid.T) world {
 	return w
 }
 
-// redrawDurations draws anew how long each stack takes.
+// redrawDurations draws a new duration for each stack.
 func (w world) redrawDurations(t *rapid.T) {
 	for _, k := range slices.Concat(w.waves...) {
 		w.takes[k] = time.Duration(rapid.IntRange(0, 20).Draw(t, "takes")) * time.Second
 	}
 }
 
-// dependentsOf returns all that need k, through others too.
+// dependentsOf returns the transitive dependents of k.
 func (w world) dependentsOf(k stack.Key) []stack.Key {
 	var out []stack.Key
 	for _, other := range slices.Concat(w.waves...) {
@@ -217,7 +216,7 @@ func (w world) dependentsOf(k stack.Key) []stack.Key {
 	return out
 }
 
-// runAndCheck runs a world and checks what holds of every one.
+// runAndCheck runs a world and checks the scheduler's invariants.
 func (w world) runAndCheck(t *testing.T) string {
 	var (
 		mu      sync.Mutex
@@ -260,7 +259,7 @@ func (w world) runAndCheck(t *testing.T) string {
 	}
 	for _, k := range all {
 		r, ok := status[k.String()]
-		var via []string // what it needs and is not good, through others too
+		var via []string // transitive dependencies that did not succeed
 		for _, other := range all {
 			if s := status[other.String()]; !s.Status.Good() && s.Status != api.StackBlocked && slices.Contains(w.dependentsOf(other), k) {
 				via = append(via, other.String())

@@ -8,7 +8,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// planWithSecretKeys returns a plan whose secrets stand in addresses, in each way that there is.
+// planWithSecretKeys returns a plan with secrets in every kind of address.
 func planWithSecretKeys(t *testing.T) *plan.Plan {
 	t.Helper()
 	return mustDecode(t, `{"format_version":"1.2","resource_changes":[
@@ -44,7 +44,7 @@ func TestRedactAddress(t *testing.T) {
 	}
 }
 
-// TestMaskedNames looks for secrets in what names things in a masked document.
+// TestMaskedNames searches the names and addresses of a masked document for secrets.
 func TestMaskedNames(t *testing.T) {
 	t.Parallel()
 	p := planWithSecretKeys(t)
@@ -62,7 +62,7 @@ func TestMaskedNames(t *testing.T) {
 	}
 }
 
-// TestErrorsNameNoKey: a change that is refused is named, but not by a secret.
+// TestErrorsNameNoKey checks that the error for an invalid change quotes no secret instance key.
 func TestErrorsNameNoKey(t *testing.T) {
 	t.Parallel()
 	const key = `{"address":"a.b[\"hunter2\"]","mode":"managed","type":"a","name":"b","change":{"actions":["create"],"after":{"p":"hunter2"},"after_sensitive":{"p":true}}}`

@@ -24,7 +24,7 @@ import (
 
 var update = flag.Bool("update", false, "write golden files")
 
-// realPlans reads every plan of the test data, by name without suffix.
+// realPlans reads every plan in the test data, keyed by name without the extension.
 func realPlans(t testing.TB) map[string][]byte {
 	t.Helper()
 	files, err := filepath.Glob("../../testdata/plans/*.json")
@@ -42,7 +42,6 @@ func realPlans(t testing.TB) map[string][]byte {
 	return out
 }
 
-// mustDecode reads a plan that must be one.
 func mustDecode(t interface {
 	Helper()
 	Fatalf(string, ...any)
@@ -61,7 +60,7 @@ func oneChangePlan(change string) string {
 		"change":{"actions":["update"],%s}}]}`, change)
 }
 
-// TestRealPlans says of each real plan what it does, or why it is none.
+// TestRealPlans pins the summary or the error of each real plan.
 func TestRealPlans(t *testing.T) {
 	t.Parallel()
 	var got bytes.Buffer
@@ -187,8 +186,7 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
-// TestErrorsQuoteNoValue spoils a plan that is full of a secret in every
-// place; no error may show it.
+// TestErrorsQuoteNoValue corrupts a plan that has a secret everywhere. No error may show the secret.
 func TestErrorsQuoteNoValue(t *testing.T) {
 	t.Parallel()
 	raw := realPlans(t)["tofu1126-replace"]
@@ -285,7 +283,7 @@ func TestOldAndNew(t *testing.T) {
 	}
 }
 
-// TestLifecycle reads what a tool says of a change besides its values.
+// TestLifecycle checks the fields of a change other than its values.
 func TestLifecycle(t *testing.T) {
 	t.Parallel()
 	p := mustDecode(t, `{"format_version":"1.2","terraform_version":"1.14.0","timestamp":"2026-01-02T03:04:05Z","complete":false,
@@ -332,7 +330,7 @@ func TestLifecycle(t *testing.T) {
 	}
 }
 
-// TestDigest pins that the digest is that of the bytes as they were read.
+// TestDigest checks that the digest covers the bytes as they were read.
 func TestDigest(t *testing.T) {
 	t.Parallel()
 	const text = ` {"resource_changes": []} ` + "\n"
@@ -341,8 +339,7 @@ func TestDigest(t *testing.T) {
 	}
 }
 
-// TestKeyOrder shuffles the keys of every object of real plans: a plan has one
-// reading, in whichever order its keys come.
+// TestKeyOrder checks that shuffling the keys of real plans does not change the result.
 func TestKeyOrder(t *testing.T) {
 	t.Parallel()
 	plans := realPlans(t)

@@ -53,8 +53,7 @@ func TestDocument(t *testing.T) {
 	}
 }
 
-// TestMaskedJSON hides by mark and by value, and nothing but that: what is
-// unknown, null or harmless stays as it is.
+// TestMaskedJSON checks masking by mark and by value. Unknown, null and harmless values stay.
 func TestMaskedJSON(t *testing.T) {
 	t.Parallel()
 	p := mustDecode(t, `{"format_version":"1.2","terraform_version":"1.12.6","resource_changes":[
@@ -92,7 +91,7 @@ func TestDocumentOfNothing(t *testing.T) {
 	}
 }
 
-// TestDocumentMetadata has what surrounds the changes, and the flags of the caller.
+// TestDocumentMetadata checks the fields around the changes, and the caller's flags.
 func TestDocumentMetadata(t *testing.T) {
 	t.Parallel()
 	p := mustDecode(t, `{"format_version":"0.1","complete":false,"resource_changes":[],
@@ -146,8 +145,8 @@ func TestDocumentLeavesThePlan(t *testing.T) {
 	}
 }
 
-// TestSchema holds the document of every real plan against the JSON Schema that
-// authors are given, and checks that the schema refuses what is none.
+// TestSchema validates the document of every real plan against the published JSON Schema, and checks
+// that the schema rejects invalid ones.
 func TestSchema(t *testing.T) {
 	t.Parallel()
 	for _, raw := range realPlans(t) {
@@ -178,7 +177,7 @@ func validateDocument(t *testing.T, document []byte) {
 	}
 }
 
-// compiled is the schema, compiled once for the fuzzer's sake.
+// compiled is the schema, compiled once to keep fuzzing fast.
 var compiled = sync.OnceValues(func() (*jsonschema.Schema, error) {
 	text, err := jsonschema.UnmarshalJSON(strings.NewReader(api.DocumentSchema()))
 	if err != nil {
@@ -204,8 +203,7 @@ func schemaError(t *testing.T, document []byte) error {
 	return schema.Validate(v)
 }
 
-// truncatedPlan returns a plan with the ends of its lists cut off: the fuzzer makes little of
-// a long text.
+// truncatedPlan shortens a plan's lists, because fuzzing is ineffective on long input.
 func truncatedPlan(t testing.TB, raw []byte) []byte {
 	t.Helper()
 	var tree map[string]any
@@ -231,8 +229,8 @@ func cutLists(v any) any {
 	return v
 }
 
-// FuzzDecode feeds anything: it never panics, and what decodes is one plan,
-// whose document can be written, read, and held against the schema.
+// FuzzDecode checks that decoding never panics, and that a decoded plan's document round-trips and
+// matches the schema.
 func FuzzDecode(f *testing.F) {
 	f.Add(truncatedPlan(f, realPlans(f)["tofu1126-moved-forget-import"]))
 	f.Add(truncatedPlan(f, realPlans(f)["tf1114-create"]))

@@ -11,7 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/plan"
 )
 
-// FuzzParsePath: a path that is read can be written, and is read the same again.
+// FuzzParsePath checks that a parsed path round-trips.
 func FuzzParsePath(f *testing.F) {
 	for _, text := range []string{"tags.owner", `tags["kubernetes.io/name"]`, "disk[0].size", "disk[*]", "a.0", `[""]`, `["\ud800"]`, "*", "a..b"} {
 		f.Add(text)
@@ -31,14 +31,14 @@ func FuzzParsePath(f *testing.F) {
 	})
 }
 
-// FuzzGlob holds globs against the regular expressions that say the same.
+// FuzzGlob compares globs with equivalent regular expressions.
 func FuzzGlob(f *testing.F) {
 	f.Add("*.terraform_data.db[*", `module.m["a.b"].terraform_data.db["x\n"]`)
 	f.Add("?*?", "é")
 	f.Add("a**b?", "a\n*b")
 	f.Fuzz(func(t *testing.T, pattern, text string) {
 		if !utf8.ValidString(pattern) || !utf8.ValidString(text) {
-			plan.NewGlob(pattern).Match(text) // no expression says what broken text matches
+			plan.NewGlob(pattern).Match(text) // regular expressions cannot match invalid UTF-8
 			return
 		}
 		form := strings.NewReplacer(`\*`, `(?s:.*)`, `\?`, `(?s:.)`).Replace(regexp.QuoteMeta(pattern))
@@ -52,8 +52,8 @@ func FuzzGlob(f *testing.F) {
 	})
 }
 
-// FuzzRedact: a secret is in no text that was searched for it, and not in an
-// address of the plan either unless it is a plain word.
+// FuzzRedact checks that a secret remains in no redacted text, and in an address only if it is a plain
+// word.
 func FuzzRedact(f *testing.F) {
 	f.Add("hunter2", "say hunter2!", `a"].x`)
 	f.Add("a${b}\nc d e f", "key: |\n  a$${b}\n  c d e f", "${x}")

@@ -285,7 +285,7 @@ func TestParsePath(t *testing.T) {
 	}
 }
 
-// TestPathString holds for every path: it reads as it is written.
+// TestPathString checks that every path round-trips.
 func TestPathString(t *testing.T) {
 	t.Parallel()
 	step := rapid.Custom(func(t *rapid.T) plan.Step {
@@ -314,8 +314,8 @@ func TestQuote(t *testing.T) {
 	}
 }
 
-// TestLookupInSecretText: what stands in a text that is secret by value is
-// secret too, where no mark says so and however short it is.
+// TestLookupInSecretText checks that any value inside a text that is secret by value is secret too,
+// even if it is short or unmarked.
 func TestLookupInSecretText(t *testing.T) {
 	t.Parallel()
 	p := mustDecode(t, oneChangePlan(`"after":{"marked":"{\"pin\":12}","mirror":"{\"pin\":12}"},"after_sensitive":{"marked":true}`))

@@ -9,8 +9,8 @@ import (
 	"github.com/assize-iac/assize/internal/plan"
 )
 
-// TestOutputsAfter takes the type from the plan, else from the state before it,
-// and leaves out what no state will hold.
+// TestOutputsAfter checks that types come from the plan or else the prior state, and that outputs
+// absent from the next state are omitted.
 func TestOutputsAfter(t *testing.T) {
 	t.Parallel()
 	p, err := plan.Decode([]byte(`{"format_version":"1.2","terraform_version":"1.12.6","configuration":{},

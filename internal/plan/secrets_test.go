@@ -73,7 +73,7 @@ func TestRedact(t *testing.T) {
 	}
 }
 
-// TestSecretsAreFound marks one value in each place where a plan can say so.
+// TestSecretsAreFound marks one value in each place where a plan can have a mark.
 func TestSecretsAreFound(t *testing.T) {
 	t.Parallel()
 	change := func(c string) string {
@@ -114,7 +114,7 @@ func TestSecretsAreFound(t *testing.T) {
 	}
 }
 
-// TestSecretNumber: no evaluator's spelling of a secret number is let through.
+// TestSecretNumber checks that a secret number is redacted in every evaluator's spelling.
 func TestSecretNumber(t *testing.T) {
 	t.Parallel()
 	p := mustDecode(t, oneChangePlan(`"after":{"p":[1.23456e-07,123456789012345678901234567890,-1.5e30]},"after_sensitive":{"p":true}`))
@@ -129,7 +129,8 @@ func TestSecretNumber(t *testing.T) {
 	}
 }
 
-// TestNoSecrets leaves alone what is not marked, or is no secret on its own.
+// TestNoSecrets checks that unmarked values, and values that are not secret on their own, stay
+// readable.
 func TestNoSecrets(t *testing.T) {
 	t.Parallel()
 	for _, text := range []string{
@@ -145,8 +146,7 @@ func TestNoSecrets(t *testing.T) {
 	}
 }
 
-// TestRedactLeavesNoSecret holds for any secrets and any text made of them, in
-// whatever way they are quoted.
+// TestRedactLeavesNoSecret checks arbitrary secrets, texts and kinds of quoting.
 func TestRedactLeavesNoSecret(t *testing.T) {
 	t.Parallel()
 	secret := rapid.OneOf(
@@ -197,9 +197,8 @@ func TestRedactLeavesNoSecret(t *testing.T) {
 
 func stripQuotes(quoted string) string { return quoted[1 : len(quoted)-1] }
 
-// TestCanary looks for the secret of a real plan, which stands unmarked in many
-// places of it: the document is the only thing that shows it, and redaction
-// removes it from there too.
+// TestCanary uses a real plan with many unmarked copies of a secret. Only the unmasked document shows
+// it, and redaction removes it there too.
 func TestCanary(t *testing.T) {
 	t.Parallel()
 	for name, raw := range realPlans(t) {
@@ -243,7 +242,7 @@ func TestCanary(t *testing.T) {
 	}
 }
 
-// TestRedactIsFast has many secrets that begin alike.
+// TestRedactIsFast uses many secrets with a common prefix.
 func TestRedactIsFast(t *testing.T) {
 	t.Parallel()
 	var secrets []string

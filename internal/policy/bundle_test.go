@@ -10,15 +10,15 @@ import (
 	"github.com/assize-iac/assize/internal/policy"
 )
 
-// bundledSource is source as it came out of a bundle.
+// bundledSource returns source as if it had been read from a bundle.
 func bundledSource(evaluator string) policy.Source {
 	src := source
 	src.Bundle = &policy.Bundle{Digest: "sha256:b", Evaluator: evaluator}
 	return src
 }
 
-// TestEvaluateBundle: a verdict names the bundle, passed or errored, and says when
-// another evaluator checked it (docs/guides/bundle.md#digests).
+// TestEvaluateBundle checks that passed and errored verdicts name the bundle, and note if another
+// evaluator checked it (docs/guides/bundle.md#digests).
 func TestEvaluateBundle(t *testing.T) {
 	t.Parallel()
 	passes := []policy.Engine{fake{func() (api.Verdict, error) { return api.Verdict{}, nil }}}
@@ -42,8 +42,9 @@ func TestEvaluateBundle(t *testing.T) {
 	}
 }
 
-// TestWithRego: a bundle of Assize answers once, one of OPA takes the options
-// and keeps its documents, and other languages have none (docs/guides/bundle.md#building).
+// TestWithRego checks Rego options on Assize bundles, which have their own, on OPA bundles, which
+// accept them and keep their documents, and on other languages, which have none
+// (docs/guides/bundle.md#building).
 func TestWithRego(t *testing.T) {
 	t.Parallel()
 	data := func(names ...string) (out []policy.File) {
@@ -74,7 +75,7 @@ func TestWithRego(t *testing.T) {
 	}
 }
 
-// panicking accepts a policy and then cannot say anything about it.
+// panicking is an engine that accepts a policy and then panics when packing it.
 type panicking struct{ fake }
 
 func (panicking) Pack(policy.Source) (*policy.OPA, error) { panic(canary) }

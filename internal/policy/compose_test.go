@@ -35,7 +35,7 @@ func TestStand(t *testing.T) {
 	}
 }
 
-// The strongest decides, in whatever order, and more never weakens it.
+// The strongest outcome wins in any order, and more verdicts never weaken it.
 func TestStrongest(t *testing.T) {
 	t.Parallel()
 	if policy.Strongest(nil) != api.StandsErrored {
@@ -73,9 +73,8 @@ func onlyExceptions(all []api.Verdict) bool {
 	return true
 }
 
-// Exceptions are matched before secrets are replaced, for one that quotes what
-// reports hide would match nothing, or anything; what they say themselves is
-// searched for secrets too.
+// Exceptions are matched before redaction; otherwise one that quotes a secret would match nothing, or
+// too much. Their own text is redacted too.
 func TestExceptionsSeeWhatReportsHide(t *testing.T) {
 	t.Parallel()
 	engine := fake{func() (api.Verdict, error) {

@@ -20,9 +20,8 @@ import (
 	"github.com/assize-iac/assize/api"
 )
 
-// TestConformanceConftest runs the Rego of the corpus through the real
-// conftest: what is written for one program must mean the same in the other.
-// Where conftest cannot, a case says why in cannot.conftest.
+// TestConformanceConftest runs the corpus's Rego policies in the real conftest, which must agree. A
+// case that conftest cannot run gives the reason in cannot.conftest.
 func TestConformanceConftest(t *testing.T) {
 	t.Parallel()
 	var cases, cannot []conformanceCase
@@ -62,8 +61,8 @@ func TestConformanceConftest(t *testing.T) {
 	}
 }
 
-// conftestResults returns what it says of each case: of the case's plan by the case's
-// policy, which is put into a package of its own.
+// conftestResults returns conftest's results for each case's plan and policy. Each policy gets its own
+// package.
 func conftestResults(t *testing.T, cases []conformanceCase) (map[string][]string, error) {
 	t.Helper()
 	dir := t.TempDir()
@@ -109,7 +108,7 @@ type statement struct {
 	Metadata struct{ Rule, Address, Deposed string }
 }
 
-// line writes a statement as want does.
+// line formats a result like a line of the want file.
 func (s statement) line(level api.Level) string {
 	line := string(level) + " " + s.Metadata.Rule + " " + cmp.Or(s.Metadata.Address, "-")
 	if s.Metadata.Deposed != "" {

@@ -11,8 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/policy/rules"
 )
 
-// subjects are what a case can be about: the first word of its name. The list
-// is the table of contents, and none of it may be empty.
+// subjects are the allowed first words of a case's name. Each must have a case.
 var subjects = strings.Fields(`
 	present missing null unknown sensitive
 	bool string number list empty json key regex op
@@ -23,8 +22,8 @@ var subjects = strings.Fields(`
 
 const minCases = 110
 
-// TestConformanceCorpus: people read the corpus to learn how to write a policy,
-// so a case says what it is about, in lines that fit on a screen.
+// TestConformanceCorpus requires each case to have a description and short lines, because users read
+// the corpus as examples.
 func TestConformanceCorpus(t *testing.T) {
 	t.Parallel()
 	cases := readCases(t)
@@ -120,7 +119,7 @@ func TestConformanceWords(t *testing.T) {
 	}
 }
 
-// noteCoverage adds what the rules of a case use and come to.
+// noteCoverage records the keywords and outcomes of a case's rules.
 func noteCoverage(seen map[string]bool, loaded []rules.Rule, p *plan.Plan) {
 	verdict := rules.Evaluate(loaded, p)
 	for i, r := range loaded {

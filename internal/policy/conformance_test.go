@@ -63,7 +63,7 @@ func TestConformance(t *testing.T) {
 
 var engines = []policy.Engine{rules.Engine{}, regoengine.New(), cueengine.New()}
 
-// policyFiles names what a case says in each language.
+// policyFiles names a case's policy file in each language.
 var policyFiles = map[api.Language]string{api.Rules: "rules.json", api.Rego: "policy.rego", api.CUE: "policy.cue"}
 
 // A conformanceCase is one archive of the corpus.
@@ -108,7 +108,7 @@ func (c conformanceCase) planJSON(t *testing.T) []byte {
 	if raw, ok := c.files["plan.json"]; ok {
 		return []byte(raw)
 	}
-	// Not by way of encoding/json, which would repair what is malformed.
+	// Avoid encoding/json, which would repair malformed input.
 	return []byte(`{"format_version": "1.2", "terraform_version": "1.12.6", "resource_changes": ` + c.files["changes.json"] + `}`)
 }
 
@@ -121,7 +121,7 @@ func (c conformanceCase) setFlags(t *testing.T, p *plan.Plan) {
 	}
 }
 
-// policySources returns the case's policies. To leave a language out takes a reason.
+// policySources returns the case's policies. An omitted language needs a stated reason.
 func (c conformanceCase) policySources(t *testing.T) []policy.Source {
 	t.Helper()
 	var out []policy.Source
@@ -147,7 +147,7 @@ var (
 	pathForm = regexp.MustCompile(` @ .+$`)
 )
 
-// expectedLines returns what a language has to say: less than all, where it has no words.
+// expectedLines returns the expected lines, without the details that a language cannot express.
 func (c conformanceCase) expectedLines(lang api.Language) []string {
 	out := []string{}
 	for line := range strings.Lines(c.files["want"]) {
@@ -166,7 +166,7 @@ func (c conformanceCase) expectedLines(lang api.Language) []string {
 	return sortUnique(out)
 }
 
-// verdictLines writes a verdict as want does.
+// verdictLines formats a verdict like the want file.
 func verdictLines(v api.Verdict) []string {
 	if v.Outcome == api.Errored {
 		return []string{"errored"}
@@ -195,7 +195,7 @@ func sortUnique(lines []string) []string {
 	return slices.Compact(lines)
 }
 
-// explainVerdict returns what a person needs to see of a verdict that was not wanted.
+// explainVerdict describes an unexpected verdict for the failure message.
 func explainVerdict(v api.Verdict) string {
 	text := v.Error
 	for _, f := range v.Findings {

@@ -16,7 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/policy/rules"
 )
 
-// fake is an engine that does what the test says.
+// fake is an engine whose behaviour the test supplies.
 type fake struct {
 	evaluate func() (api.Verdict, error)
 }
@@ -76,8 +76,7 @@ func denyVerdict(message string) api.Verdict {
 	return api.Verdict{Findings: []api.Finding{{Rule: "r", Level: api.Deny, Address: "a.b", Message: message}}}
 }
 
-// TestEvaluateScrubs puts a secret of the plan into every text of a verdict; none
-// may come out, whichever engine said it.
+// TestEvaluateScrubs puts a secret of the plan into every text of a verdict. All must be redacted.
 func TestEvaluateScrubs(t *testing.T) {
 	t.Parallel()
 	verdict := func() (api.Verdict, error) {
@@ -103,8 +102,7 @@ func TestEvaluateScrubs(t *testing.T) {
 	}
 }
 
-// TestEvaluateHidesKeys: an address whose instance key is a secret is evaluated as it
-// is and shown without the key.
+// TestEvaluateHidesKeys checks that a secret instance key is visible to policies but not in findings.
 func TestEvaluateHidesKeys(t *testing.T) {
 	t.Parallel()
 	p, err := plan.Decode([]byte(`{"format_version": "1.2", "terraform_version": "1.12.6", "resource_changes": [
@@ -123,8 +121,8 @@ func TestEvaluateHidesKeys(t *testing.T) {
 	}
 }
 
-// TestDeclaredSecret: a verdict of any language that holds a declared secret, in
-// whatever form, says nothing but that (docs/guides/decision.md#verdicts).
+// TestDeclaredSecret checks that a verdict with a declared secret, in any encoding or language,
+// reports only that fact (docs/guides/decision.md#verdicts).
 func TestDeclaredSecret(t *testing.T) {
 	t.Parallel()
 	const token, encoded = "token-of-the-caller", "dG9rZW4tb2YtdGhlLWNhbGxlcg"
@@ -221,8 +219,8 @@ func TestCollect(t *testing.T) {
 	}
 }
 
-// TestDigest pins that the digest of a file is that of its bytes, and that no
-// option and no boundary between files is left out of a digest.
+// TestDigest checks that a file's digest is that of its bytes, and that digests cover every option and
+// file boundary.
 func TestDigest(t *testing.T) {
 	t.Parallel()
 	file := func(name, data string) policy.File { return policy.File{Name: name, Data: []byte(data)} }

@@ -23,7 +23,7 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// A checkout is a checkout of stacks, the real tofu, and one provider for all.
+// A checkout is a directory of stacks, the real tofu and one shared provider.
 type checkout struct {
 	*testing.T
 	root     string
@@ -59,7 +59,7 @@ func (e *checkout) writeFile(name, text string) {
 	e.check(os.WriteFile(path, []byte(text), 0o644))
 }
 
-// runTofu runs it in a directory, and returns what it prints.
+// runTofu runs tofu in a directory and returns its output.
 func (e *checkout) runTofu(dir string, env []string, args ...string) (string, error) {
 	e.Helper()
 	bin, err := filepath.Abs(filepath.Join("..", "..", ".bin"))
@@ -95,7 +95,7 @@ func (e *checkout) applyStack(name string) {
 	e.must(e.runTofu(filepath.Join(e.root, name), nil, "apply", "-auto-approve", "-no-color"))
 }
 
-// planStack plans a stack where it is.
+// planStack plans a stack in its own directory.
 func (e *checkout) planStack(name string, args ...string) *plan.Plan {
 	e.Helper()
 	return e.readPlan(filepath.Join(e.root, name), nil, args...)
@@ -110,7 +110,7 @@ func (e *checkout) readPlan(dir string, env []string, args ...string) *plan.Plan
 	return p
 }
 
-// mirrorStack makes the mirror of a stack, and returns the environment for it.
+// mirrorStack creates a stack's mirror and returns its environment.
 func (e *checkout) mirrorStack(name string, up preview.Upstreams) (dir string, env []string) {
 	e.Helper()
 	return e.mirrorOf(name, "", filepath.Join(e.root, name, ".terraform"), up)
@@ -147,7 +147,7 @@ func (e *checkout) previewStack(name string, up preview.Upstreams) *plan.Plan {
 	return e.readPlan(dir, env)
 }
 
-// previewError returns what tofu says to a stack that cannot be planned in its mirror.
+// previewError returns tofu's error for a stack that cannot be planned in its mirror.
 func (e *checkout) previewError(name string, up preview.Upstreams) string {
 	e.Helper()
 	dir, env := e.mirrorStack(name, up)
@@ -163,7 +163,7 @@ func localState(name string) stack.State {
 	return stack.State{Type: "local", ID: filepath.ToSlash(filepath.Join(name, "terraform.tfstate"))}
 }
 
-// expectOutputs checks planned outputs: name, then the value and what is unknown of it.
+// expectOutputs checks planned outputs: the name, then the value and its unknown parts.
 func (e *checkout) expectOutputs(p *plan.Plan, want map[string]string) {
 	e.Helper()
 	got := map[string]string{}
@@ -185,7 +185,7 @@ func (e *checkout) expectOutputs(p *plan.Plan, want map[string]string) {
 	}
 }
 
-// readTree returns everything below the root with its content, but .assize.
+// readTree returns every file below the root, except .assize.
 func (e *checkout) readTree() map[string]string {
 	e.Helper()
 	all := map[string]string{}
@@ -205,7 +205,7 @@ func (e *checkout) readTree() map[string]string {
 		}
 		return nil
 	}))
-	delete(all, e.root) // .assize is made in it
+	delete(all, e.root) // creating .assize modifies it
 	return all
 }
 
@@ -315,7 +315,7 @@ func TestChain(t *testing.T) {
 	}
 }
 
-// assertHidden checks that a secret stands in a plan only where it is marked.
+// assertHidden checks that a secret appears in a plan only where it is marked.
 func (e *checkout) assertHidden(p *plan.Plan, secret string) {
 	e.Helper()
 	var doc struct {
@@ -330,7 +330,7 @@ func (e *checkout) assertHidden(p *plan.Plan, secret string) {
 	}
 }
 
-// TestLarge reads an output that is larger than what goes over the socket at once.
+// TestLarge reads an output that is larger than one socket write.
 func TestLarge(t *testing.T) {
 	t.Parallel()
 	e := newCheckout(t, `
@@ -346,7 +346,7 @@ output "size" { value = length(data.terraform_remote_state.up.outputs.text) }
 	e.expectOutputs(e.previewStack("b", preview.Upstreams{localState("a"): {"text": {After: strings.Repeat("x", size)}}}), map[string]string{"size": "3145728"})
 }
 
-// TestTargets plans against a plan that says only some outputs.
+// TestTargets previews against an upstream plan that has only some outputs.
 func TestTargets(t *testing.T) {
 	t.Parallel()
 	e := newCheckout(t, chain)

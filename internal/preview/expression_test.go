@@ -17,7 +17,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// tool has the functions that an expression is made of, as the tools have them.
+// tool has the functions that generated expressions call, as the tools define them.
 var tool = &hcl.EvalContext{Functions: map[string]function.Function{
 	"jsondecode": stdlib.JSONDecodeFunc,
 	"uuid": function.New(&function.Spec{
@@ -70,7 +70,7 @@ func genTypes(depth int) *rapid.Generator[cty.Type] {
 	})
 }
 
-// word draws text that is full of what has a meaning somewhere.
+// word generates text full of special characters.
 var word = rapid.Custom(func(t *rapid.T) string {
 	pieces := rapid.SliceOfN(rapid.OneOf(
 		rapid.SampledFrom([]string{"$", "%", "{", "}", "${", "%{", "$${", "\\", `"`, "\n", "\r", "\t", "\x00", "\u2028", "€", "😀", "~", "if", "u0024", "\ufeff"}),
@@ -124,7 +124,7 @@ func genValues(kind cty.Type, unknown bool) *rapid.Generator[cty.Value] {
 	})
 }
 
-// asPlanned returns a value as a plan shows it: what is known, and where it is not.
+// asPlanned returns a value as a plan shows it: its known parts and its unknown marks.
 func asPlanned(t *rapid.T, v cty.Value) (value, hidden any) {
 	if !v.IsKnown() {
 		return nil, true
@@ -144,7 +144,7 @@ func asPlanned(t *rapid.T, v cty.Value) (value, hidden any) {
 	for name, item := range v.AsValueMap() {
 		a, b := asPlanned(t, item)
 		marks[name] = b
-		if item.IsKnown() { // what is not known is left out
+		if item.IsKnown() { // unknown items are omitted
 			object[name] = a
 		}
 	}
@@ -177,7 +177,7 @@ func typeJSON(t *rapid.T, kind cty.Type) any {
 	return out
 }
 
-// TestExpression: what a tool makes of an expression is the value, with its type.
+// TestExpression checks that an expression evaluates to its value, with the same type.
 func TestExpression(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
@@ -217,7 +217,7 @@ func TestExpressionPartly(t *testing.T) {
 	})
 }
 
-// isSubset reports whether got says nothing that want does not.
+// isSubset reports whether every known part of got matches want.
 func isSubset(got, want cty.Value) bool {
 	switch {
 	case !got.IsKnown():
@@ -244,8 +244,7 @@ func isSubset(got, want cty.Value) bool {
 	return len(a) == len(b)
 }
 
-// TestExpressionWithoutType: where no type is told, every part is known or unknown
-// as the plan says.
+// TestExpressionWithoutType checks that each part is known or unknown exactly as in the plan.
 func TestExpressionWithoutType(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
@@ -292,7 +291,7 @@ func TestExpressionOfParts(t *testing.T) {
 	}
 }
 
-// TestFits takes no type of a value that was before.
+// TestFits checks that a previous value's type is not used unless it fits.
 func TestFits(t *testing.T) {
 	t.Parallel()
 	list, object := []any{"list", "string"}, []any{"object", map[string]any{"a": "string"}}

@@ -18,7 +18,7 @@ import (
 	"github.com/assize-iac/assize/internal/preview"
 )
 
-// net is a stack whose outputs are known and not.
+// network is a stack with known and unknown outputs.
 const network = `
 -- net/main.tf --
 variable "n" { default = "x" }
@@ -113,7 +113,7 @@ output "name" { value = data.terraform_remote_state.net.outputs.name }
 	e.check(os.Symlink("real", filepath.Join(e.root, "modules", "link")))
 	e.check(os.Symlink("../shared.txt", filepath.Join(e.root, "team", "app", "linked.txt")))
 	e.init("net", "team/app")
-	// The stack has a state of its own, made against what net was.
+	// The stack has its own state, applied against net's previous outputs.
 	e.applyStack("net")
 	e.must(e.runTofu(filepath.Join(e.root, "team/app"), nil, "apply", "-auto-approve", "-no-color", "-var-file=../given.tfvars"))
 	before := e.readTree()
@@ -210,7 +210,7 @@ output "name" { value = "${data.terraform_remote_state.net.outputs.name} ${modul
 	text, err := os.ReadFile(main)
 	e.check(err)
 	e.check(os.WriteFile(main, []byte(strings.ReplaceAll(string(text), "REPO", repo)), 0o644))
-	// The data directory is told relatively, as a user may.
+	// The data directory may be a relative path.
 	home := ".assize/instances/prod/terraform"
 	app := filepath.Join(e.root, "app")
 	env := []string{"TF_DATA_DIR=" + home}
@@ -259,8 +259,8 @@ output "count" { value = data.terraform_remote_state.count[*].outputs.name }
 	}
 }
 
-// TestDefaults fills in what the upstream does not put out, and reads an upstream
-// that is destroyed.
+// TestDefaults checks that defaults fill in missing upstream outputs, and reads an upstream that is
+// being destroyed.
 func TestDefaults(t *testing.T) {
 	t.Parallel()
 	e := newCheckout(t, network+`
@@ -288,8 +288,8 @@ output "all" { value = data.terraform_remote_state.net.outputs }
 	})
 }
 
-// TestBackend previews a stack whose state is on a server, and which reads one
-// from a server that nobody may ask.
+// TestBackend previews a stack with a remote state, which reads another from a server that must not be
+// contacted.
 func TestBackend(t *testing.T) {
 	t.Parallel()
 	var state []byte
@@ -359,8 +359,8 @@ v = "first"
 	e.expectOutputs(p, map[string]string{"name": `"planned"`, "each": `"also"`})
 }
 
-// TestJSON previews a block of the JSON syntax, as specifications come to, in the
-// private directory of one, beside what else is kept there.
+// TestJSON previews a compiled specification: JSON syntax, in its private directory beside other
+// files.
 func TestJSON(t *testing.T) {
 	t.Parallel()
 	e := newCheckout(t, `
@@ -388,7 +388,7 @@ beside
 	e.expectOutputs(p, map[string]string{"name": `"planned"`, "size": `3`, "other": `"from a variable, \"quoted\""`, "file": `"beside\n"`, "kept": `false`})
 }
 
-// TestWarnings names every read that stays as it is.
+// TestWarnings checks that every read which cannot be previewed is named.
 func TestWarnings(t *testing.T) {
 	t.Parallel()
 	e := newCheckout(t, `
@@ -497,7 +497,7 @@ resource "terraform_data" "each" {
 	}
 }
 
-// TestMirrorRefuses checks what is no place for a mirror.
+// TestMirrorRefuses covers invalid locations for a mirror.
 func TestMirrorRefuses(t *testing.T) {
 	t.Parallel()
 	e := newCheckout(t, "-- app/main.tf --\n-- other/.assize/x --\n")

@@ -13,8 +13,8 @@ import (
 	"github.com/assize-iac/assize/internal/preview"
 )
 
-// TestNative compares a preview with the plan that is made once the upstream was
-// applied: all that may differ is what has become known.
+// TestNative compares a preview with the plan made after the upstream's apply. Only values that became
+// known may differ.
 func TestNative(t *testing.T) {
 	t.Parallel()
 	for name, args := range map[string][]string{"known": {"-var=n=y"}, "unknown": {"-replace=terraform_data.id"}} {
@@ -52,8 +52,8 @@ resource "terraform_data" "this" { input = data.terraform_remote_state.net.outpu
 	}
 }
 
-// comparableJSON returns a plan's JSON without what differs from one to the next: when it
-// was made, what is read only at the apply, and where a provider is noted.
+// comparableJSON returns a plan's JSON without the timestamp, reads deferred to the apply, and
+// provider references.
 func (e *checkout) comparableJSON(raw []byte) map[string]any {
 	e.Helper()
 	var doc map[string]any
@@ -83,8 +83,8 @@ func dropData(module map[string]any) {
 	}
 }
 
-// TestNativeRefuses refuses what is no plan, and leaves a plan alone that has
-// nothing of a preview.
+// TestNativeRefuses checks that an invalid plan is rejected, and that a plan without a preview is
+// unchanged.
 func TestNativeRefuses(t *testing.T) {
 	t.Parallel()
 	for _, text := range []string{"", "[]", "null x", "{"} {

@@ -54,8 +54,8 @@ output "name" { value = data.terraform_remote_state.net.outputs.name }
 	}
 }
 
-// TestKilled kills the tool at many moments: the user's tree stays as it is, and
-// a plan in it reads what is there.
+// TestKilled kills the tool at many moments. The user's tree must stay unchanged, and a plan in it
+// must read the real state.
 func TestKilled(t *testing.T) {
 	t.Parallel()
 	e := newCheckout(t, network+`
@@ -88,8 +88,7 @@ output "name" { value = data.terraform_remote_state.net.outputs.name }
 	e.expectOutputs(e.planStack("app"), map[string]string{"name": `"net-x"`})
 }
 
-// TestOwnOverride refuses a file of the user that would be in the way, and lets
-// others be.
+// TestOwnOverride checks that only a conflicting override file is rejected.
 func TestOwnOverride(t *testing.T) {
 	t.Parallel()
 	e := newCheckout(t, network+`
@@ -116,7 +115,7 @@ data "terraform_remote_state" "net" {
 	}
 }
 
-// tryMirror makes a mirror and says whether it can be made.
+// tryMirror reports whether a mirror can be created.
 func (e *checkout) tryMirror(name string) error {
 	e.Helper()
 	_, _, err := preview.Mirror(preview.Mirroring{

@@ -13,10 +13,10 @@ import (
 	"github.com/assize-iac/assize/internal/redact"
 )
 
-// redactNaively returns what a text without secrets is, found in the plainest way: each place
-// where a secret stands, those that overlap as one.
+// redactNaively is the reference implementation: it replaces each occurrence of a secret, and merges
+// overlapping ones.
 func redactNaively(secrets []string, text string) string {
-	to := make([]int, len(text)) // by where a secret begins: where the longest one ends
+	to := make([]int, len(text)) // by start offset, the end of the longest secret
 	for i := range text {
 		for _, s := range secrets {
 			if strings.HasPrefix(text[i:], s) {
@@ -53,9 +53,8 @@ func pendingSuffix(secrets []string, text string) string {
 	return longest
 }
 
-// TestOverlaps holds the search against the plainest one, over secrets and
-// texts of two letters, which overlap in every way. These letters stand in no
-// other form of a secret.
+// TestOverlaps compares the search with the naive one on two-letter secrets and texts, which overlap
+// in every way. The letters occur in no encoded form of a secret.
 func TestOverlaps(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
@@ -68,7 +67,7 @@ func TestOverlaps(t *testing.T) {
 			_, _ = w.Write([]byte(piece))
 			text += piece
 			if want := redactNaively(secrets, text); want == text {
-				// Nothing waits that need not, and nothing is shown that must wait.
+				// Exactly the bytes that could start a secret are held back.
 				if got, want := out.String(), strings.TrimSuffix(text, pendingSuffix(secrets, text)); got != want {
 					t.Fatalf("%q: shown is %q, want %q", text, got, want)
 				}
@@ -83,7 +82,7 @@ func TestOverlaps(t *testing.T) {
 	})
 }
 
-// toolEncodings returns how tools and their plugins write what they are given.
+// toolEncodings returns the encodings in which tools and providers print a value.
 func toolEncodings(s string) []string {
 	quoted, _ := json.Marshal(s)
 	twice, _ := json.Marshal(string(quoted))
@@ -95,8 +94,8 @@ func toolEncodings(s string) []string {
 	}
 }
 
-// TestChunks writes secrets in any form, cut anywhere: what comes out is what
-// comes out of one write, and holds none of them.
+// TestChunks writes encoded secrets in arbitrary chunks. The output must equal that of one write, and
+// hold no secret.
 func TestChunks(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
@@ -132,8 +131,7 @@ func TestChunks(t *testing.T) {
 	})
 }
 
-// holdsNone looks for the secrets in every encoding. What is too short to be
-// looked for is no secret.
+// holdsNone searches for the secrets in every encoding, except those that are too short to search for.
 func holdsNone(t interface{ Fatalf(string, ...any) }, secrets []string, text string) {
 	for _, s := range secrets {
 		if len(strings.TrimSpace(s)) < 4 || strings.Contains("true false null", strings.ToLower(strings.TrimSpace(s))) {
@@ -147,7 +145,7 @@ func holdsNone(t interface{ Fatalf(string, ...any) }, secrets []string, text str
 	}
 }
 
-// FuzzWriter cuts a text in two, wherever it likes.
+// FuzzWriter splits a text in two at any offset.
 func FuzzWriter(f *testing.F) {
 	f.Add("hunter-two", "aaaa", "hunter-hunter-twoaaaaaaa hunt", 9)
 	f.Add("e)xx", "hunter-two", "hunter-twoxx", 10)

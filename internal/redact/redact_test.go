@@ -16,7 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/redact"
 )
 
-// writePieces returns what comes out when each piece is one write.
+// writePieces returns the output when each piece is a separate write.
 func writePieces(t interface{ Fatal(...any) }, set *redact.Set, pieces ...string) string {
 	var out strings.Builder
 	w := set.Writer(&out)
@@ -70,8 +70,8 @@ func TestWriter(t *testing.T) {
 	}
 }
 
-// TestForms finds a secret in every form. What is left of base64 is at most the
-// letters that it shares with its neighbours.
+// TestForms checks every encoding of a secret. Of base64, only the characters shared with neighbouring
+// bytes may remain.
 func TestForms(t *testing.T) {
 	t.Parallel()
 	quote := func(s string) string { text, _ := json.Marshal(s); return string(text) }
@@ -133,7 +133,7 @@ func TestForms(t *testing.T) {
 	}
 }
 
-// failing takes a number of writes.
+// failing is a writer that fails after a number of writes.
 type failing struct{ left int }
 
 var errFull = errors.New("full")
@@ -168,8 +168,7 @@ func TestWriterErrors(t *testing.T) {
 	}
 }
 
-// BenchmarkWriter is what a line of a log costs where nothing is found, with
-// few secrets and with many.
+// BenchmarkWriter measures a log line without a match, with few and many secrets.
 func BenchmarkWriter(b *testing.B) {
 	line := "2026-01-02T03:04:05Z terraform_data.example[\"key\"]: Creation complete after 0s [id=3f0c8a1e-7d1b-4c55-9d5e-2b1f0a9c7e11]\n"
 	chunk := []byte(strings.Repeat(line, 100<<20/len(line)/64))
@@ -189,8 +188,7 @@ func BenchmarkWriter(b *testing.B) {
 	}
 }
 
-// BenchmarkWriterWorst is a stream that always could become a secret and never
-// does, and one that is nothing but secrets.
+// BenchmarkWriterWorst measures a stream of near matches, and one that is all secrets.
 func BenchmarkWriterWorst(b *testing.B) {
 	set := redact.New([]string{strings.Repeat("a", 4000) + "b", strings.Repeat("c", 4000)})
 	for _, letter := range []string{"a", "c"} {

@@ -13,8 +13,8 @@ import (
 	"github.com/assize-iac/assize/internal/repo"
 )
 
-// TestReadBundle: a bundle is known by its name, keeps the name it was given,
-// and a directory of that name is a directory (docs/guides/bundle.md#building).
+// TestReadBundle checks that a bundle is recognised by its file name and keeps it, and that a
+// directory with such a name is read as a directory (docs/guides/bundle.md#building).
 func TestReadBundle(t *testing.T) {
 	t.Parallel()
 	data, err := bundle.Build(policy.Source{

@@ -10,7 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/repo"
 )
 
-// TestConfigBehindLinks: no link dodges the configuration that governs a stack.
+// TestConfigBehindLinks checks that a symbolic link cannot bypass a stack's configuration.
 func TestConfigBehindLinks(t *testing.T) {
 	t.Parallel()
 	const binds = "policies: [{path: p.json, stacks: ['**']}]"
@@ -53,8 +53,7 @@ func TestConfigBehindLinks(t *testing.T) {
 	}
 }
 
-// TestMisnamedConfig: a configuration under a name that is not read must not
-// look like one that names no policy.
+// TestMisnamedConfig checks that a misnamed file is not treated as a configuration without policies.
 func TestMisnamedConfig(t *testing.T) {
 	t.Parallel()
 	dir := writeTree(t, map[string]string{
@@ -68,8 +67,7 @@ func TestMisnamedConfig(t *testing.T) {
 	}
 }
 
-// TestStackOutsideRoot: a configuration never says of a foreign stack that no
-// policy binds it.
+// TestStackOutsideRoot checks that a stack outside the root is not treated as having no policies.
 func TestStackOutsideRoot(t *testing.T) {
 	t.Parallel()
 	dir := writeTree(t, map[string]string{"a/assize.yaml": "policies: []", "b/main.tf": ""})
@@ -82,7 +80,7 @@ func TestStackOutsideRoot(t *testing.T) {
 	}
 }
 
-// TestOnlyRegularFiles: a device, like a pipe, is refused and never read.
+// TestOnlyRegularFiles checks that a device or pipe is rejected without being read.
 func TestOnlyRegularFiles(t *testing.T) {
 	t.Parallel()
 	dir := writeTree(t, map[string]string{"rego/a.rego": "", "data/a.json": "{}"})
@@ -103,7 +101,7 @@ func TestOnlyRegularFiles(t *testing.T) {
 	}
 }
 
-// TestDataBehindLinks: data behind a link is data.
+// TestDataBehindLinks checks that data files are read through symbolic links.
 func TestDataBehindLinks(t *testing.T) {
 	t.Parallel()
 	dir := writeTree(t, map[string]string{"real/allow.yaml": "allow: []"})

@@ -64,8 +64,8 @@ func TestStoredPlans(t *testing.T) {
 	}
 }
 
-// TestWriteWant: what is written takes the place of a link, and of the file all
-// at once; a checkout must not choose what else is overwritten.
+// TestWriteWant checks that the file is replaced atomically and links are not followed, so that a
+// checkout cannot redirect the write.
 func TestWriteWant(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

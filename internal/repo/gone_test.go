@@ -15,8 +15,8 @@ import (
 	"github.com/assize-iac/assize/internal/settings"
 )
 
-// TestGoneProperty changes a tree at random, and wants the directories that are
-// gone to be those that a scan of the whole base finds (docs/concepts/scan.md#changed-settings-and-states).
+// TestGoneProperty changes a tree at random, and compares the removed directories with those that a
+// full scan of the base finds (docs/concepts/scan.md#changed-settings-and-states).
 func TestGoneProperty(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(r *rapid.T) {
@@ -49,8 +49,8 @@ func TestGoneThroughLink(t *testing.T) {
 	}
 }
 
-// goneStacks changes a tree, and returns the directories of stacks that are gone: those
-// that Gone finds, and those that a scan of the whole base finds.
+// goneStacks changes a tree, and returns the removed stacks according to Gone and to a full scan of
+// the base.
 func goneStacks(t *testing.T, before, change []fileEdit) (got, want []string, err error) {
 	t.Helper()
 	base, now := t.TempDir(), t.TempDir()
@@ -81,7 +81,7 @@ func goneStacks(t *testing.T, before, change []fileEdit) (got, want []string, er
 	return got, goneByAll(t, was, is), nil
 }
 
-// A fileEdit writes a file, makes a link, or removes what is there.
+// A fileEdit writes a file, creates a link or removes an entry.
 type fileEdit struct{ name, text, target string }
 
 func drawFiles(r *rapid.T, label string, least, most int) []fileEdit {
@@ -106,7 +106,7 @@ func drawFiles(r *rapid.T, label string, least, most int) []fileEdit {
 	}), least, most).Draw(r, label)
 }
 
-// makeTree does edits in order; one that does not fit what is there is none.
+// makeTree applies edits in order, and skips those that do not fit the tree.
 func makeTree(t *testing.T, root string, edits []fileEdit) {
 	t.Helper()
 	in, err := os.OpenRoot(root) // the links lead out of it, and edits must not
@@ -176,7 +176,7 @@ func changedPaths(t *testing.T, base, now string) (changed []string) {
 	return changed
 }
 
-// goneByAll is the direct definition.
+// goneByAll is the reference implementation, which scans everything.
 func goneByAll(t *testing.T, base fs.FS, now scan.Result) (gone []string) {
 	t.Helper()
 	was, err := scan.Scan(base, scan.Options{Rules: scan.Rules{Modules: []string{"modules/**"}}})

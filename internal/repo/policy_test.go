@@ -143,8 +143,7 @@ policies:
 	}
 }
 
-// TestConfigFailsClosed: a configuration that cannot be understood must not
-// count as one that names no policy.
+// TestConfigFailsClosed checks that an invalid configuration is not treated as one without policies.
 func TestConfigFailsClosed(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct{ text, want string }{
@@ -175,7 +174,7 @@ func TestConfigFailsClosed(t *testing.T) {
 	}
 }
 
-// TestConfigStopsAtCheckout: what lies above the checkout does not govern it.
+// TestConfigStopsAtCheckout checks that files above the checkout do not apply.
 func TestConfigStopsAtCheckout(t *testing.T) {
 	t.Parallel()
 	dir := writeTree(t, map[string]string{"assize.yaml": "policies: []", "repo/.git/HEAD": "", "repo/a/main.tf": ""})
@@ -185,7 +184,7 @@ func TestConfigStopsAtCheckout(t *testing.T) {
 	}
 }
 
-// TestLinks: neither a policy nor a stack behind a link may be overlooked.
+// TestLinks checks that policies and stacks behind symbolic links are found.
 func TestLinks(t *testing.T) {
 	t.Parallel()
 	dir := writeTree(t, map[string]string{
@@ -222,8 +221,8 @@ func TestLinks(t *testing.T) {
 	}
 }
 
-// TestDeadLink: what a link led to may have been a directory of policies, of a
-// volume that is not mounted or a submodule that was not checked out.
+// TestDeadLink expects an error, because the target may be policies on an unmounted volume or in a
+// missing submodule.
 func TestDeadLink(t *testing.T) {
 	t.Parallel()
 	for _, link := range []string{"team", "team.d", "sub/gone.md", "gone.json"} {
@@ -237,7 +236,7 @@ func TestDeadLink(t *testing.T) {
 	}
 }
 
-// TestLargePolicy: a file that is too large is not read to find that out.
+// TestLargePolicy checks that an oversized file is rejected without being read.
 func TestLargePolicy(t *testing.T) {
 	t.Parallel()
 	dir := writeTree(t, map[string]string{"policy/p.json": "[]", "policy/large.json": ""})
@@ -254,8 +253,8 @@ func TestLargePolicy(t *testing.T) {
 	}
 }
 
-// TestSpecification: a policy is none of a specification's files, whatever the
-// directory is called.
+// TestSpecification checks that a policy cannot be one of a specification's files, whatever the
+// directory's name.
 func TestSpecification(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"spec", "spec[1]", "a*"} {

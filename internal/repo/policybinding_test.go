@@ -11,7 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/repo"
 )
 
-// policySetText returns who evaluates the stack in dir: a line for each assize.yaml.
+// policySetText returns the policy sets of the stack in dir, one line per assize.yaml.
 func policySetText(t *testing.T, dir string) string {
 	t.Helper()
 	cfg, err := repo.Settings(dir)
@@ -36,11 +36,12 @@ func policySetText(t *testing.T, dir string) string {
 	return strings.Join(lines, "\n")
 }
 
-// TestPolicySets: a nearer assize.yaml takes no policy away (docs/guides/configuration.md#running-the-tool).
+// TestPolicySets checks that a nested assize.yaml removes no outer policy
+// (docs/guides/configuration.md#running-the-tool).
 func TestPolicySets(t *testing.T) {
 	t.Parallel()
 	dir := writeTree(t, map[string]string{
-		"assize.yaml":     "policies: [{path: above.json}]", // of no checkout below it
+		"assize.yaml":     "policies: [{path: above.json}]", // applies to no checkout below it
 		"r/.git/HEAD":     "",
 		"r/assize.yaml":   "policies: [{path: ./p.json, stacks: ['a/b/**']}, {path: /etc/q.cue, enforcement: advisory}]\nexceptions: e.json",
 		"r/a/assize.yaml": "policies: [{path: ../p.json, enforcement: soft_mandatory, stacks: [b/*]}]\ntool: tofu",
@@ -64,8 +65,8 @@ func TestPolicySets(t *testing.T) {
 	}
 }
 
-// TestOuterFailsClosed: an outer file that cannot be understood does not count as
-// one that lists nothing, and no link leads around one.
+// TestOuterFailsClosed checks that an invalid outer file is not treated as empty, and that a link
+// cannot bypass one.
 func TestOuterFailsClosed(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct{ file, text, want string }{

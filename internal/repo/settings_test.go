@@ -13,8 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/repo"
 )
 
-// TestSettingsWithoutFile: a repository needs no configuration; its root is then
-// that of the checkout.
+// TestSettingsWithoutFile checks that without a configuration, the root is that of the checkout.
 func TestSettingsWithoutFile(t *testing.T) {
 	t.Parallel()
 	dir := writeTree(t, map[string]string{"r/.git/HEAD": "", "r/a/b/main.tf": "", "free/main.tf": ""})
@@ -36,8 +35,8 @@ func TestSettingsWithoutFile(t *testing.T) {
 	}
 }
 
-// TestDirectoryFile: the .assize.yaml of a directory is small, regular, and of
-// the checkout (docs/guides/configuration.md#files).
+// TestDirectoryFile checks that .assize.yaml must be a small regular file inside the checkout
+// (docs/guides/configuration.md#files).
 func TestDirectoryFile(t *testing.T) {
 	t.Parallel()
 	dir := writeTree(t, map[string]string{
@@ -76,8 +75,7 @@ func TestDirectoryFile(t *testing.T) {
 	}
 }
 
-// TestRootFileOutside: nor does a link bring the settings of the root from
-// outside of the checkout.
+// TestRootFileOutside checks that the root's settings cannot be a link out of the checkout.
 func TestRootFileOutside(t *testing.T) {
 	t.Parallel()
 	dir := writeTree(t, map[string]string{
@@ -89,7 +87,7 @@ func TestRootFileOutside(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for _, at := range []string{"r", "r/a"} { // a nearer file does not take the place of what cannot be read
+	for _, at := range []string{"r", "r/a"} { // a nested file does not replace an unreadable one
 		if _, err := repo.Settings(filepath.Join(dir, at)); err == nil || !strings.Contains(err.Error(), "points outside the checkout") {
 			t.Errorf("%s: error %v, want a refusal", at, err)
 		}

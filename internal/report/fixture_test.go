@@ -15,7 +15,7 @@ const (
 	planDigest  = "sha256:5e5e5e5e5e5f60718293a4b5c6d7e8f90a1b2c3d4e5f60718293a4b5c6d7e8f9"
 )
 
-// allFixtures are results as the evaluator makes them, by the name of their goldens.
+// allFixtures returns evaluation results by the name of their golden files.
 func allFixtures() map[string]api.Check {
 	return map[string]api.Check{
 		"pass":            passingCheck(),
@@ -189,7 +189,7 @@ func warningsCheck() api.Check {
 	return collectVerdicts("plan.json", v)
 }
 
-// nastyStrings are strings that mean something to one of the readers of a report.
+// nastyStrings returns strings with a special meaning in some report format.
 func nastyStrings() []string {
 	return []string{
 		"", " ", "\n", "plain",

@@ -17,8 +17,8 @@ import (
 	"github.com/assize-iac/assize/internal/report"
 )
 
-// TestHostileStrings puts each nasty string into every field of text there is
-// and has every format read by a parser of its own.
+// TestHostileStrings puts each nasty string into every text field, and parses every format
+// independently.
 func TestHostileStrings(t *testing.T) {
 	t.Parallel()
 	for i, s := range nastyStrings() {
@@ -48,8 +48,7 @@ func TestAnyStrings(t *testing.T) {
 	})
 }
 
-// FuzzFormats has every format read by a parser of its own, each with one text
-// in every place of a result.
+// FuzzFormats puts one text into every field of a result, and parses every format independently.
 func FuzzFormats(f *testing.F) {
 	for _, s := range nastyStrings() {
 		f.Add(s)
@@ -117,7 +116,7 @@ func fillStrings(v reflect.Value, s string) {
 	}
 }
 
-// withValidWords gives a filled check the words that the evaluator itself chooses.
+// withValidWords sets valid values in the fields that only the evaluator chooses.
 func withValidWords(c api.Check) api.Check {
 	c.Outcome = api.Failed
 	for i := range c.Plans {

@@ -38,7 +38,7 @@ func assertMarkdown(t rapid.TB, c api.Check) {
 		switch n := n.(type) {
 		case *ast.Document, *ast.Paragraph, *ast.TextBlock, *ast.List, *ast.ListItem:
 		case *ast.CodeSpan:
-			return ast.WalkSkipChildren, nil // a stranger's text, shown as it is
+			return ast.WalkSkipChildren, nil // untrusted text, shown verbatim
 		case *ast.Text:
 			plain.Write(n.Segment.Value(source))
 			plain.WriteByte('\n')

@@ -19,7 +19,7 @@ func TestGolden(t *testing.T) {
 	t.Parallel()
 	for name, check := range allFixtures() {
 		if name == "hostile" {
-			continue // evaluated by parsers, not by eye
+			continue // checked by parsers, not golden files
 		}
 		for _, format := range report.Formats() {
 			t.Run(name+"/"+format.Name, func(t *testing.T) {
@@ -34,7 +34,6 @@ func TestGolden(t *testing.T) {
 	})
 }
 
-// TestDeterministic pins that one result has one report.
 func TestDeterministic(t *testing.T) {
 	t.Parallel()
 	for _, format := range report.Formats() {

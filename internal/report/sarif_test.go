@@ -36,7 +36,7 @@ func assertSARIF(t rapid.TB, c api.Check) {
 	}
 }
 
-// allConclusive reports whether every part of a result came to an outcome.
+// allConclusive reports whether every part of a result has an outcome.
 func allConclusive(c api.Check) bool {
 	known := func(o api.Outcome) bool { return o == api.Passed || o == api.Failed }
 	plans := map[string]bool{}
@@ -180,8 +180,8 @@ func checkLocations(all []location) error {
 	return nil
 }
 
-// TestFingerprints pins what a dashboard recognises a finding by: neither the
-// values that a message quotes nor where a single plan was written.
+// TestFingerprints checks that a fingerprint depends on neither the values in a message nor the path
+// of a single plan.
 func TestFingerprints(t *testing.T) {
 	t.Parallel()
 	prints := func(path, message, policies string) []string {

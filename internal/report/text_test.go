@@ -100,7 +100,7 @@ func TestNoFormatPassesUnevaluatedPlans(t *testing.T) {
 	}
 }
 
-// What somebody typed as a reason cannot pass for a line of ours.
+// A user's justification cannot imitate a line of the report.
 func TestOverriddenIsHarmless(t *testing.T) {
 	t.Parallel()
 	var out strings.Builder

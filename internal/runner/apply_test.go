@@ -40,7 +40,7 @@ func TestApply(t *testing.T) {
 	if saved.Digest != b.Plan || string(saved.Warrant) != "warrant" {
 		t.Errorf("took up %s with %q, saved was %s", saved.Digest, saved.Warrant, b.Plan)
 	}
-	// Whatever happens to the file now, what was taken up is applied.
+	// The claimed plan is applied, even if its file changes now.
 	st.writeFile(runner.DefaultFile, "another plan")
 	p, err := st.Read(context.Background(), saved, b)
 	if err != nil {
@@ -65,7 +65,7 @@ func TestApply(t *testing.T) {
 	}
 }
 
-// Of two applies at once, one gets the plan.
+// Only one of two concurrent applies gets the plan.
 func TestClaimOnce(t *testing.T) {
 	t.Parallel()
 	st := newStage(t, nil)
@@ -83,8 +83,7 @@ func TestClaimOnce(t *testing.T) {
 	}
 }
 
-// Somebody plans again between the judgement and the apply: their warrant
-// stays, and nothing is applied.
+// If a new plan is saved between evaluation and apply, its warrant stays and nothing is applied.
 func TestClaimAnother(t *testing.T) {
 	t.Parallel()
 	st := newStage(t, nil)
@@ -131,8 +130,7 @@ func TestTake(t *testing.T) {
 	}
 }
 
-// However an apply ends, the warrant is used up, and the words say what is
-// known and no more.
+// A failed apply still consumes the warrant, and its error states only what is known.
 func TestApplyThatDoesNotEndWell(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct {
@@ -189,7 +187,7 @@ func TestApplyThatDoesNotEndWell(t *testing.T) {
 	}
 }
 
-// A user who insists still learns what the state is.
+// After a forced stop, the error still describes the state.
 func TestForcedApply(t *testing.T) {
 	t.Parallel()
 	st := newStage(t, nil)

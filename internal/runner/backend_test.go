@@ -12,7 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/tofu/tofutest"
 )
 
-// The digest of the backend moves with the place, and with nothing else.
+// The backend's digest changes with the state's location, and with nothing else.
 func TestBackend(t *testing.T) {
 	t.Parallel()
 	const record = `{"version":3,"terraform_version":"1.12.6","backend":{"type":"http","config":{"address":"https://a/1","password":"hunter2"},"hash":7}}`
@@ -63,7 +63,7 @@ func TestBackendIsUnreadable(t *testing.T) {
 	}
 }
 
-// A warrant is not used up for an apply that is not started.
+// An apply that does not start does not consume the warrant.
 func TestHiddenApplyFlags(t *testing.T) {
 	t.Parallel()
 	st := newStage(t, nil)

@@ -20,8 +20,8 @@ const toolError = "  # random_pet.planned will be created\n" +
 	"\nError: it is so\n\n  on main.tf.json line 34, in data.forge_image.base:\n  34:       }\n\n" +
 	"  with random_pet.other,\nrandom_pet.web--front.id is wrong\nResource instance random_pet.last has prevent_destroy set"
 
-// TestDiagnosticWriter: however the output is cut, all of it is passed on, and each thing is
-// noted once.
+// TestDiagnosticWriter checks that output in any chunks is passed on in full, and that each diagnostic
+// is annotated once.
 func TestDiagnosticWriter(t *testing.T) {
 	t.Parallel()
 	positions := map[string]spec.Position{
@@ -56,7 +56,7 @@ func TestDiagnosticWriter(t *testing.T) {
 	})
 }
 
-// TestDiagnosticWriterLongLines: what has no end takes no memory.
+// TestDiagnosticWriterLongLines checks that an endless line uses bounded memory.
 func TestDiagnosticWriterLongLines(t *testing.T) {
 	t.Parallel()
 	h := &diagnosticWriter{to: &bytes.Buffer{}}

@@ -89,8 +89,8 @@ func TestWhatMoves(t *testing.T) {
 	}
 }
 
-// TestFilesOfTheConfiguration has a digest for each file, by the name that people
-// know, until there are too many to keep.
+// TestFilesOfTheConfiguration checks that each file has a digest under its user-visible name, up to a
+// limit.
 func TestFilesOfTheConfiguration(t *testing.T) {
 	t.Parallel()
 	st := newFullStage(t)
@@ -112,7 +112,7 @@ func TestFilesOfTheConfiguration(t *testing.T) {
 	}
 }
 
-// newFullStage returns a stack with everything that a plan can be made from.
+// newFullStage returns a stack with every kind of plan input.
 func newFullStage(t *testing.T) *stage {
 	t.Helper()
 	st := newStage(t, nil)
@@ -134,8 +134,7 @@ func newFullStage(t *testing.T) *stage {
 	return st
 }
 
-// Equal variables in two warrants must not look equal, and the same salt must
-// find them again.
+// Equal variables have different digests in two warrants, and equal ones with the same salt.
 func TestVariablesAreSalted(t *testing.T) {
 	t.Parallel()
 	st := newFullStage(t)

@@ -20,7 +20,7 @@ import (
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
-// writeHook writes a script that is one.
+// writeHook writes an executable hook script.
 func (e *checkout) writeHook(name, script string) {
 	e.t.Helper()
 	e.writeFile(".assize/hooks/"+name+".sh", "#!/bin/sh\n"+script)
@@ -67,7 +67,7 @@ echo "$API_TOKEN" >&2
 		t.Errorf("the copy was %s, and is still there: %v", where, err == nil)
 	}
 	st = e.openStack(settings.Plan, s, "ASSIZE_PLAN_FILE=/of/another/run")
-	for _, name := range []string{"pre-plan", "post-plan"} { // one of which is not there
+	for _, name := range []string{"pre-plan", "post-plan"} { // one of them does not exist
 		if err := st.Hook(context.Background(), name, runner.HookRun{}); err != nil {
 			t.Fatal(err)
 		}
@@ -119,7 +119,7 @@ func TestHookThatIsNone(t *testing.T) {
 	}
 }
 
-// An interrupt reaches what a script has started, which it waits for.
+// An interrupt reaches the child process that a hook waits for.
 func TestInterruptedHook(t *testing.T) {
 	t.Parallel()
 	e := newCheckout(t, map[string]string{"s/main.tf": ""})
@@ -152,8 +152,7 @@ func TestInterruptedHook(t *testing.T) {
 	}
 }
 
-// A stack may be the root: then git keeps the hooks, and nothing else of what
-// lies there.
+// If the stack is the root, Git must ignore everything in .assize except the hooks.
 func TestHooksCanBeCommitted(t *testing.T) {
 	t.Parallel()
 	e := newCheckout(t, map[string]string{"main.tf": ""})
@@ -172,7 +171,7 @@ func TestHooksCanBeCommitted(t *testing.T) {
 	}
 }
 
-// Of a conditional plan the JSON is kept, and nothing that could be applied.
+// A conditional plan keeps its JSON, but nothing that could be applied.
 func TestConditionalPlan(t *testing.T) {
 	t.Parallel()
 	e := newCheckout(t, map[string]string{
@@ -241,7 +240,7 @@ func (e *checkout) assertNotKept(st *opened) {
 	}
 }
 
-// A plan saved elsewhere leaves alone what is called like a kept one.
+// Saving a plan elsewhere does not remove files that are named like a conditional plan's.
 func TestVoidElsewhere(t *testing.T) {
 	t.Parallel()
 	e := newCheckout(t, map[string]string{"s/main.tf": "", "s/x.judged.json": "mine"})

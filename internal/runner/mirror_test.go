@@ -10,8 +10,8 @@ import (
 	"path/filepath"
 )
 
-// packMirror packs the providers that tests have as a registry does: one archive
-// for each. They are stored and not compressed, for time.
+// packMirror packs each test provider as an archive, like a registry. It skips compression to save
+// time.
 func packMirror(into string) error {
 	const registry = "registry.opentofu.org/hashicorp"
 	programs, err := filepath.Glob(filepath.Join("..", "..", ".bin", "mirror", registry, "*", "*", "*", "terraform-provider-*"))

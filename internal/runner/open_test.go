@@ -23,7 +23,7 @@ import (
 	"github.com/assize-iac/assize/internal/settings"
 )
 
-// A checkout is a checkout with the real tool.
+// A checkout is a repository that uses the real tool.
 type checkout struct {
 	t       *testing.T
 	root    string
@@ -59,7 +59,7 @@ func (e *checkout) writeFile(name, text string) {
 	}
 }
 
-// readFile returns what stands in a file, or "absent".
+// readFile returns a file's content, or "absent".
 func (e *checkout) readFile(name string) string {
 	data, err := os.ReadFile(e.pathOf(name))
 	if err != nil {
@@ -68,7 +68,7 @@ func (e *checkout) readFile(name string) string {
 	return string(data)
 }
 
-// An opened is a stack and what was printed.
+// An opened is a stack and its output.
 type opened struct {
 	*runner.Stack
 	t      *testing.T
@@ -86,7 +86,6 @@ func (e *checkout) openStack(mode settings.Mode, s settings.Effective, environ .
 	return o
 }
 
-// planAndSave plans and saves.
 func (o *opened) planAndSave(options runner.Options) *runner.Planned {
 	o.t.Helper()
 	p, err := o.Plan(context.Background(), options)
@@ -100,7 +99,7 @@ func (o *opened) planAndSave(options runner.Options) *runner.Planned {
 	return p
 }
 
-// applySaved applies what was saved, and returns what has moved since was.
+// applySaved applies the saved plan, and returns the inputs that changed since was.
 func (o *opened) applySaved(was api.Binding) []api.Refusal {
 	o.t.Helper()
 	ctx := context.Background()
@@ -271,7 +270,7 @@ resource "terraform_data" "x" { input = var.role }
 	}
 }
 
-// A warrant holds for the settings that it was made under, in every mode.
+// A warrant is bound to the settings that it was made with, in every mode.
 func TestSettingsAreBound(t *testing.T) {
 	t.Parallel()
 	base := func() settings.Effective {
@@ -329,7 +328,7 @@ resource "terraform_data" "x" { input = terraform.workspace }
 			t.Parallel()
 			e := newCheckout(t, map[string]string{"s/main.tf": config})
 			tc.s.Path = "s"
-			if tc.s.Instance == "" { // somebody has left it so
+			if tc.s.Instance == "" { // left selected by an earlier command
 				e.writeFile("s/.terraform/environment", "left")
 			}
 			was := e.openStack(settings.Plan, tc.s, tc.environ).planAndSave(runner.Options{}).Binding
@@ -379,7 +378,7 @@ func TestBackendConfigWithAnotherWorkspace(t *testing.T) {
 	}
 }
 
-// A workspace that has gone since the plan is not made again by an apply.
+// An apply does not recreate a workspace that was deleted after the plan.
 func TestWorkspaceIsGone(t *testing.T) {
 	t.Parallel()
 	e := newCheckout(t, map[string]string{"s/main.tf": `resource "terraform_data" "x" {}`})
@@ -395,7 +394,7 @@ func TestWorkspaceIsGone(t *testing.T) {
 	if e.readFile("s/terraform.tfstate.d/blue/terraform.tfstate") != "absent" {
 		t.Error("it was made again")
 	}
-	e.openStack(settings.Plan, s).planAndSave(runner.Options{}) // a plan makes it again
+	e.openStack(settings.Plan, s).planAndSave(runner.Options{}) // a plan recreates it
 }
 
 // A user's TF_DATA_DIR is respected, with one directory per instance.
@@ -435,8 +434,7 @@ func TestFilesThatAreNotThere(t *testing.T) {
 	}
 }
 
-// Values of configured variables whose names look like secrets, of any mode,
-// are in nothing that is printed; nor are such values of the command line.
+// Configured and command-line variables with secret-like names are never printed, in any mode.
 func TestConfiguredSecretsAreHidden(t *testing.T) {
 	t.Parallel()
 	e := newCheckout(t, map[string]string{"s/main.tf": `
@@ -499,7 +497,7 @@ func TestOurSecretsStayHere(t *testing.T) {
 	}
 }
 
-// openWithTool returns a stack in its place, with its tool.
+// openWithTool opens a stack in its directory, with its tool.
 func openWithTool(o runner.Setup) (*runner.Stack, error) {
 	s, err := runner.Open(o)
 	if err != nil {

@@ -16,8 +16,8 @@ import (
 	"github.com/assize-iac/assize/internal/tofu/tofutest"
 )
 
-// A module with an absolute path is a link in the tool's own directory, and
-// that directory may be anywhere: what can be edited is bound.
+// A module with an absolute path is a link in the tool's data directory, which may be anywhere. Its
+// files must still be bound.
 func TestLocalModuleInDisguise(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct{ name, data, dir string }{
@@ -49,7 +49,7 @@ func TestLocalModuleInDisguise(t *testing.T) {
 	}
 }
 
-// Opening a pipe would wait for somebody to write.
+// Opening a pipe would block until a writer appears.
 func TestPipeIsRefused(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"pipe.tf", "pipe.auto.tfvars", "prod.tfvars", "link.tf"} {
@@ -104,7 +104,7 @@ func TestPipeIsNotInitialised(t *testing.T) {
 	}
 }
 
-// A plan that got no warrant holds secrets and is good for nothing.
+// A plan without a warrant holds secrets and cannot be applied.
 func TestPlanWithoutWarrantIsRemoved(t *testing.T) {
 	t.Parallel()
 	st := newStage(t, nil)
@@ -113,7 +113,7 @@ func TestPlanWithoutWarrantIsRemoved(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer p.Close()
-	st.writeFile("x.plan.warrant.json/full", "") // nothing can be put in its place
+	st.writeFile("x.plan.warrant.json/full", "") // a non-empty directory cannot be replaced
 	err = st.Save(p, "x.plan", []byte("warrant"))
 	if err == nil || strings.Contains(err.Error(), "tmp-") {
 		t.Errorf("got %v", err)
@@ -139,8 +139,7 @@ func TestGitIgnoreIsPutRight(t *testing.T) {
 	}
 }
 
-// What killed processes left behind goes, in both places; what is in use or
-// somebody else's stays.
+// Files of killed processes are removed in both locations. Files in use and unrelated ones stay.
 func TestSweepFiles(t *testing.T) {
 	t.Parallel()
 	random := strings.Repeat("A", 26)
@@ -219,7 +218,7 @@ func TestClaimOfWhatIsNoWarrant(t *testing.T) {
 	if problem.Code(err) != api.Conflict || err.Error() != "the saved plan has been applied or removed meanwhile: "+warrant+" is gone" {
 		t.Errorf("got %v", err)
 	}
-	st.writeFile(".assize/plan.warrant.json/x", "") // a directory can be renamed, and not be read
+	st.writeFile(".assize/plan.warrant.json/x", "") // a directory can be renamed but not read
 	if err = v.Claim(); err == nil || strings.Contains(strings.ReplaceAll(err.Error(), st.dir, ""), "json.") {
 		t.Errorf("got %v", err)
 	}

@@ -29,7 +29,7 @@ terraform {
 }
 `
 
-// cacheDir returns where the estate's stacks share providers.
+// cacheDir returns the shared provider cache.
 func (e *checkout) cacheDir() string {
 	for _, entry := range e.environ {
 		if dir, ok := strings.CutPrefix(entry, "TF_PLUGIN_CACHE_DIR="); ok {
@@ -39,8 +39,8 @@ func (e *checkout) cacheDir() string {
 	return ""
 }
 
-// assertShared fails unless every provider of a data directory leads into the cache,
-// or to where the mirror has it, and is there.
+// assertShared requires every provider in a data directory to link to an existing package in the cache
+// or the mirror.
 func (e *checkout) assertShared(dataDir string) {
 	e.t.Helper()
 	links, err := filepath.Glob(filepath.Join(dataDir, "providers", "*", "*", "*", "*", "*"))
@@ -57,7 +57,7 @@ func (e *checkout) assertShared(dataDir string) {
 	}
 }
 
-// assertCacheSettled fails unless the cache has the two packages and nothing on its way.
+// assertCacheSettled requires the cache to hold the two packages and no partial download.
 func (e *checkout) assertCacheSettled() {
 	e.t.Helper()
 	left, _ := filepath.Glob(filepath.Join(e.cacheDir(), ".assize-*-*"))
@@ -67,8 +67,8 @@ func (e *checkout) assertCacheSettled() {
 	}
 }
 
-// useArchives has the estate fetch providers from archives, as from a registry: they
-// are unpacked into the cache and not linked.
+// useArchives serves providers as archives, like a registry, so that they are unpacked into the cache
+// instead of linked.
 func (e *checkout) useArchives() {
 	e.t.Helper()
 	mirror := e.t.TempDir()
@@ -79,9 +79,8 @@ func (e *checkout) useArchives() {
 	e.environ = append(e.environ, "TF_CLI_CONFIG_FILE="+e.pathOf("tofurc"))
 }
 
-// The tools say that their cache does not stand several inits at once; ours
-// does, with providers from archives and with linked ones, and with and without
-// lock files.
+// The tools' own cache is unsafe for concurrent inits. Ours must be safe with archived and linked
+// providers, with and without lock files.
 func TestParallelInit(t *testing.T) {
 	t.Parallel()
 	const stacks = 8
@@ -121,7 +120,7 @@ func TestParallelInit(t *testing.T) {
 	}
 }
 
-// Instances of one directory have one lock file and go at once.
+// Instances of one directory share a lock file and run concurrently.
 func TestParallelInstances(t *testing.T) {
 	t.Parallel()
 	e := newCheckout(t, map[string]string{"s/main.tf": providers + `
@@ -166,7 +165,7 @@ func (e *checkout) prepareForApply(st *opened) {
 	}
 }
 
-// emptyDir removes a directory and what it holds but leaves it there.
+// emptyDir removes a directory's contents.
 func (e *checkout) emptyDir(dir string) {
 	e.t.Helper()
 	if err := errors.Join(os.RemoveAll(dir), os.Mkdir(dir, 0o700)); err != nil {
@@ -174,8 +173,8 @@ func (e *checkout) emptyDir(dir string) {
 	}
 }
 
-// What is in the cache is not touched, for another stack may be running it; nor
-// are links of a killed process left.
+// Cached packages are never modified, because another stack may be running them. Links of a killed
+// process are removed.
 func TestCacheIsNeverChanged(t *testing.T) {
 	t.Parallel()
 	e := newCheckout(t, map[string]string{"a/main.tf": providers, "b/main.tf": providers})
@@ -224,8 +223,7 @@ func TestDamagedCache(t *testing.T) {
 	}
 }
 
-// A cache that cannot be written is none, and one that the tool's own
-// configuration names is used.
+// An unwritable cache is skipped, and one in the tool's own configuration is used.
 func TestWhichCache(t *testing.T) {
 	t.Parallel()
 	e := newCheckout(t, map[string]string{"s/main.tf": providers})
@@ -250,7 +248,7 @@ func TestWhichCache(t *testing.T) {
 		}
 	}
 	st := e.openStack(settings.Plan, settings.Effective{Path: "s"})
-	st.Session.Plugins = "/proc" // nobody may write there
+	st.Session.Plugins = "/proc" // not writable
 	e.prepareAndPlan(st)
 }
 

@@ -67,7 +67,7 @@ func (st *stage) writeFile(name, text string) {
 	}
 }
 
-// planAndSave plans and saves, and returns what it was made from.
+// planAndSave saves a plan and returns its binding.
 func (st *stage) planAndSave() api.Binding {
 	st.t.Helper()
 	p, err := st.Plan(context.Background(), runner.Options{})
@@ -138,8 +138,7 @@ func TestPlan(t *testing.T) {
 	}
 }
 
-// Plans hold secrets: nobody else may read them, wherever they are, and git
-// must not see them.
+// Plans hold secrets, so they are private to their owner and ignored by Git, wherever they are saved.
 func TestPrivate(t *testing.T) {
 	t.Parallel()
 	st := newStage(t, nil)
@@ -186,8 +185,7 @@ func (st *stage) assertModes(want map[string]fs.FileMode) {
 	}
 }
 
-// A checkout must not be able to have plans, or the file for git, written
-// where it likes.
+// A link in a checkout must not redirect the writes of plans or .gitignore.
 func TestPrivateFollowsNoLink(t *testing.T) {
 	t.Parallel()
 	st := newStage(t, nil)
@@ -266,8 +264,7 @@ func TestShowThatIsNoPlan(t *testing.T) {
 	}
 }
 
-// What a killed process left behind is removed by the next one, and what
-// another one is using is not.
+// The next process removes a killed one's files, but not those of a running one.
 func TestSweep(t *testing.T) {
 	t.Parallel()
 	st := newStage(t, nil)

@@ -6,8 +6,7 @@ import (
 	"github.com/assize-iac/assize/internal/settings"
 )
 
-// BenchmarkResolve is one stack of a repository that uses what there is: a scan
-// resolves every stack.
+// BenchmarkResolve resolves one stack that uses every feature. A scan does this for each stack.
 func BenchmarkResolve(b *testing.B) {
 	r := mustParseRoot(b, `
 backend_config: [infra/state.s3.tfbackend, 'key={{ trimPrefix "infra/" .Path }}/{{ .Instance }}.tfstate']

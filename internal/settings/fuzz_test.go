@@ -9,7 +9,7 @@ import (
 	"github.com/assize-iac/assize/internal/settings/template"
 )
 
-// assertLocated: a problem names its file and says what to do.
+// assertLocated requires a problem to name its file and give a hint.
 func assertLocated(t *testing.T, file string, err error) {
 	if err == nil {
 		return
@@ -19,8 +19,7 @@ func assertLocated(t *testing.T, file string, err error) {
 	}
 }
 
-// FuzzParseRoot: no bytes are read without being understood, and what was
-// understood can be resolved, or says where it cannot.
+// FuzzParseRoot checks that any file is rejected, resolves, or fails with a position.
 func FuzzParseRoot(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte) {
 		root, err := settings.ParseRoot("assize.yaml", data)
@@ -56,8 +55,8 @@ func FuzzParseDirectory(f *testing.F) {
 	})
 }
 
-// assertResolves: what was parsed has instances and resolves for each, or says where
-// it does not; nothing that it renders is too long.
+// assertResolves requires each instance to resolve or fail with a position, and rendered values to
+// stay within the limit.
 func assertResolves(t *testing.T, root *settings.Root, dir *settings.Directory, file string) {
 	all, _, err := settings.Instances(root, "infra/prod", dir, []string{"a.tfvars", "b.c.tfvars"})
 	assertLocated(t, file, err)

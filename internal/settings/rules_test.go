@@ -18,7 +18,7 @@ type sentence struct {
 	key         string   // of the stack; default infra/network:production
 	matched     []string // by from_var_files
 	query       string   // a key of the settings, or instances
-	want        string   // what answer says, or a part of the problem
+	want        string   // the query's result, or a part of the error
 }
 
 const fromVarFiles = "stacks: {instances: {from_var_files: 'workspaces/*.tfvars.json'}}\n"
@@ -256,7 +256,7 @@ func strictSentences() []sentence {
 	return out
 }
 
-// resolveQuery resolves the stack and says what was asked, or "error: " and why not.
+// resolveQuery resolves the stack and returns the queried value, or "error: " and the cause.
 func resolveQuery(s sentence) string {
 	root, err := settings.ParseRoot("assize.yaml", []byte(s.root))
 	if err != nil {

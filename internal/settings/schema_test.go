@@ -16,7 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/settings"
 )
 
-// object is the part of a schema that is looked at.
+// object holds the schema fields that the tests read.
 type object struct {
 	Description string
 	Properties  map[string]object
@@ -32,10 +32,10 @@ func parseObject(t *testing.T, data []byte) object {
 	return o
 }
 
-// allowed matches what is said of a key that is unknown.
+// allowed matches the error for an unknown key.
 var allowed = regexp.MustCompile(`unknown field "zzz"; allowed: ([a-z_, ]+)`)
 
-// TestSchemaHasEveryKey asks each reader which keys there are, by a key that is none.
+// TestSchemaHasEveryKey gets each parser's keys from its error for an unknown one.
 func TestSchemaHasEveryKey(t *testing.T) {
 	t.Parallel()
 	root, directory := parseObject(t, settings.RootSchema()), parseObject(t, settings.DirectorySchema())
@@ -91,8 +91,7 @@ func TestSchemaDescribesEveryKey(t *testing.T) {
 	check("directory", parseObject(t, settings.DirectorySchema()))
 }
 
-// TestSchemaValidates compiles both schemas and evaluates files that are read, and some that
-// are not.
+// TestSchemaValidates validates accepted and rejected files against both schemas.
 func TestSchemaValidates(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {

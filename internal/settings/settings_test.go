@@ -30,10 +30,9 @@ func mustParseDirectory(t interface{ Fatal(...any) }, yaml string) *settings.Dir
 	return d
 }
 
-// texts compares texts by what is written.
+// texts compares templates by their source.
 var texts = cmpopts.IgnoreUnexported(settings.Text{})
 
-// TestDefaults: a repository that says nothing gets what the page promises.
 func TestTerragrunt(t *testing.T) {
 	t.Parallel()
 	root, err := settings.ParseRoot("assize.yaml", []byte(`terragrunt:
@@ -86,7 +85,7 @@ func TestDefaults(t *testing.T) {
 	}
 }
 
-// TestStacks: what the scan is told.
+// TestStacks checks the settings that are passed to the scan.
 func TestStacks(t *testing.T) {
 	t.Parallel()
 	for yaml, want := range map[string]settings.Stacks{
@@ -102,8 +101,8 @@ func TestStacks(t *testing.T) {
 	}
 }
 
-// TestProblems: everything that is wrong with a file is said at once, in its
-// order, with line, column and key, and with what to do (docs/guides/configuration.md#files).
+// TestProblems checks that all errors of a file are reported at once and in order, with line, column,
+// key and hint (docs/guides/configuration.md#files).
 func TestProblems(t *testing.T) {
 	t.Parallel()
 	_, err := settings.ParseRoot("assize.yaml", []byte(`version: "1"
@@ -153,8 +152,8 @@ assize.yaml:10:13: exceptions is empty`
 	}
 }
 
-// TestResolveProblems: problems of several files and templates are one error,
-// each at its place, and none shows a part of what is called like a secret.
+// TestResolveProblems checks that problems in several files and templates form one error with each
+// position, and show no part of a secret-like value.
 func TestResolveProblems(t *testing.T) {
 	t.Parallel()
 	r := mustParseRoot(t, "var_files: ['../{{ .Name }}/../../../x']\nenv: {A: '{{ lt 1 \"a\" }}', TOKEN: '{{ lt 1 \"hunter2\" }}'}\n")
@@ -174,7 +173,7 @@ assize.yaml:2:35: env.TOKEN: for infra/a: invalid template (details hidden becau
 	}
 }
 
-// TestSecretTemplates: nor does a diagnostic of the parser.
+// TestSecretTemplates checks that the template parser's diagnostics show no secret.
 func TestSecretTemplates(t *testing.T) {
 	t.Parallel()
 	_, err := settings.ParseRoot("assize.yaml", []byte(`backend_config: ['secret_key={{ hunter2 }}']
@@ -185,7 +184,7 @@ env: {TOKEN: '{{ "hunter2" "x }}', A_PASSWORD: {plan: '{{ .hunter2 }}'}}
 	}
 }
 
-// TestLiteralVarFile: the name of a file is no template, whoever named it so.
+// TestLiteralVarFile checks that a matched file's name is never treated as a template.
 func TestLiteralVarFile(t *testing.T) {
 	t.Parallel()
 	file := "production.{{ .Path }}.tfvars"
@@ -195,7 +194,7 @@ func TestLiteralVarFile(t *testing.T) {
 	}
 }
 
-// TestOverride: the environment is stronger than the files
+// TestOverride checks that the environment overrides the files
 // (docs/guides/configuration.md#precedence).
 func TestOverride(t *testing.T) {
 	t.Parallel()
@@ -215,8 +214,8 @@ func TestOverride(t *testing.T) {
 	}
 }
 
-// TestMergeOrder: whatever the levels say, lists are the levels' lists in order,
-// and of a variable the most specific level counts, with the origin to match.
+// TestMergeOrder checks that lists are concatenated in level order, and that a variable and its origin
+// come from the most specific level.
 func TestMergeOrder(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
@@ -267,8 +266,7 @@ func flowMap(m map[string]string) string {
 	return "{" + strings.Join(parts, ", ") + "}"
 }
 
-// TestMostSpecificEnvironment: of the keys that match, no order of the file
-// changes which one holds.
+// TestMostSpecificEnvironment checks that the winning key does not depend on the file's order.
 func TestMostSpecificEnvironment(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
@@ -285,7 +283,7 @@ func TestMostSpecificEnvironment(t *testing.T) {
 			return e.Environment
 		}
 		want := "i"
-		for _, k := range []string{"a", "a/b", ":i", "a:i", "a/b:i"} { // from the least specific on
+		for _, k := range []string{"a", "a/b", ":i", "a:i", "a/b:i"} { // least specific first
 			if slices.Contains(keys, k) {
 				want = k
 			}

@@ -14,9 +14,8 @@ import (
 	"github.com/assize-iac/assize/internal/spec"
 )
 
-// TestBombs: whatever a specification is, what becomes of it is said in time, as an
-// error of the specification, with a hint; and a limit names the places in the text
-// that make much of little.
+// TestBombs checks that each one fails in time with a specification error and a hint, and that a
+// limit's error names the expensive expressions.
 func TestBombs(t *testing.T) {
 	t.Parallel()
 	tools := recordedTools(t)

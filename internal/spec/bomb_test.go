@@ -14,9 +14,8 @@ import (
 	"github.com/assize-iac/assize/internal/spec"
 )
 
-// bombs are specifications that need more than there is: each is small, legal, and
-// found no bound in CUE. want is what the error says; at is a place that it names, if
-// the text tells one.
+// bombs are small, valid specifications that exhaust resources without hitting a limit in CUE. want is
+// part of the error, and at is a position that it names, if any.
 var bombs = []struct{ name, text, want, at string }{
 	{"range", "import \"list\"\n_x: list.Range(0, 300000000, 1)\nx: len(_x)", "needed more than", "bomb.cue:3:5"},
 	{"loops", "import \"list\"\n_r: list.Range(0, 3000, 1)\nx: len([for a in _r for b in _r {a * b}])", "needed more than", "bomb.cue:4:9"},
@@ -34,7 +33,7 @@ func doublingSpec(line, first string) string {
 	return text
 }
 
-// alternativesSpec are n of two each, of which every choice is another struct.
+// alternativesSpec returns n two-way disjunctions, each combination of which is a different struct.
 func alternativesSpec(n int) string {
 	var b strings.Builder
 	b.WriteString("_x: ")
@@ -44,8 +43,7 @@ func alternativesSpec(n int) string {
 	return b.String() + "_\n"
 }
 
-// TestUnreadable: what might never end is not read, and what is too much is refused
-// before anything is evaluated.
+// TestUnreadable checks that special and oversized files are rejected before evaluation.
 func TestUnreadable(t *testing.T) {
 	t.Parallel()
 	for name, spoil := range map[string]func(dir string) error{
@@ -71,7 +69,7 @@ func TestUnreadable(t *testing.T) {
 	}
 }
 
-// TestInterrupted: whoever does not want to wait any longer need not.
+// TestInterrupted checks that cancellation stops an evaluation.
 func TestInterrupted(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

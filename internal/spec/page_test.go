@@ -13,9 +13,8 @@ import (
 	"github.com/assize-iac/assize/internal/spec"
 )
 
-// TestPage compiles the examples of docs/guides/spec.md that are no sessions; those are typed
-// with the real tool (cmd/assize, spec_page). An example is a part of a file: what it
-// takes for granted is an estate with two providers and a name.
+// TestPage compiles the examples of docs/guides/spec.md other than sessions, which the script
+// spec_page runs. Each is a fragment that assumes an estate with a name and two providers.
 func TestPage(t *testing.T) {
 	t.Parallel()
 	tools := recordedTools(t)
@@ -53,7 +52,7 @@ func pageExamples(page string) []string {
 	return all
 }
 
-// completeExample returns an example as a file, with what it takes for granted.
+// completeExample turns an example into a complete file.
 func completeExample(example string) string {
 	imports, fields := "", ""
 	for line := range strings.Lines(example) {

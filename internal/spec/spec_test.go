@@ -28,8 +28,8 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// recordedTools returns what the real tool and the providers for tests say of themselves;
-// testdata/schema.json and functions.json were printed by them.
+// recordedTools returns the schemas and functions in testdata, which the real tool and the test
+// providers printed.
 func recordedTools(t testing.TB) []byte {
 	t.Helper()
 	var all spec.Tools
@@ -52,7 +52,7 @@ func encodeTools(t testing.TB, tools spec.Tools) []byte {
 	return data
 }
 
-// testCompile returns what the program does with a specification.
+// testCompile returns the program's compile step for a specification.
 func testCompile(root spec.Root, limits spec.Limits, tools []byte) (*spec.Specification, error) {
 	e, err := spec.Begin(root, limits)
 	if err != nil {
@@ -65,8 +65,8 @@ func testCompile(root spec.Root, limits spec.Limits, tools []byte) (*spec.Specif
 	return e.Compile()
 }
 
-// TestCases compiles each specification of testdata and compares what comes out, or
-// what is said of it. Twice: the same specification makes the same bytes.
+// TestCases compiles each specification in testdata twice, and requires the expected output or error
+// both times.
 func TestCases(t *testing.T) {
 	t.Parallel()
 	tools := recordedTools(t)
@@ -100,7 +100,8 @@ func TestCases(t *testing.T) {
 	}
 }
 
-// TestIn: a directory holds a specification by what is in its files, as CUE reads them.
+// TestIn checks that a directory is recognised as a specification by its files' content, as CUE reads
+// it.
 func TestIn(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]bool{
@@ -117,7 +118,7 @@ func TestIn(t *testing.T) {
 	}
 }
 
-// unpackCase writes the files of a case into dir and returns what it wants.
+// unpackCase writes a case's files into dir and returns its expected result.
 func unpackCase(t *testing.T, a *txtar.Archive, dir string) (want string) {
 	t.Helper()
 	for _, f := range a.Files {
@@ -136,7 +137,7 @@ func unpackCase(t *testing.T, a *txtar.Archive, dir string) (want string) {
 	return want
 }
 
-// compileOutcome returns what becomes of a specification, as text.
+// compileOutcome returns a specification's output or error as text.
 func compileOutcome(dir string, tools []byte) string {
 	s, err := testCompile(spec.Root{Dir: dir, Name: "."}, spec.Limits{}, tools)
 	if err != nil {

@@ -50,8 +50,8 @@ func largeSpecification(tb testing.TB, n int) spec.Root {
 	return spec.Root{Dir: dir, Name: "."}
 }
 
-// BenchmarkCompile: 1,000 resources of a provider with 1,103 types are to take less
-// than 3 seconds of CPU and 300 MB, and 100 less than half a second.
+// BenchmarkCompile uses a provider with 1,103 types. The targets are 3 CPU seconds and 300 MB for
+// 1,000 resources, and half a second for 100.
 func BenchmarkCompile(b *testing.B) {
 	tools := largeProvider(b)
 	for _, n := range []int{100, 1000} {

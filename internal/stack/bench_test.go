@@ -51,8 +51,7 @@ func BenchmarkGraph(b *testing.B) {
 	}
 }
 
-// TestLongChain checks that nothing here recurses: a chain of 100,000 stacks has
-// as many waves, and one that bites its tail is a cycle of as many.
+// TestLongChain checks that nothing recurses, with a chain and a cycle of 100,000 stacks.
 func TestLongChain(t *testing.T) {
 	const n = 100_000
 	s := Scanned{Stacks: []Stack{newStack("s000000")}}

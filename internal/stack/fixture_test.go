@@ -101,7 +101,7 @@ func waveText(waves [][]Key) string {
 	return b.String()
 }
 
-// wantLines makes the want of a test readable: one item a line, tabs dropped.
+// wantLines splits an expected text into one item per line, without tabs.
 func wantLines(text string) string {
 	var b strings.Builder
 	for line := range strings.Lines(text) {

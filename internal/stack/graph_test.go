@@ -10,8 +10,8 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// TestEdges holds the graph against the sentences that demand it. A
-// sentence without a source is of docs/concepts/stacks.md.
+// TestEdges checks the graph against its requirements. Those without a source come from
+// docs/concepts/stacks.md.
 func TestEdges(t *testing.T) {
 	tests := []struct {
 		description string
@@ -139,11 +139,8 @@ func TestEdges(t *testing.T) {
 	}
 }
 
-// TestGraphMetadata is "uses_module edge Meta always has ref (empty for local
-// modules) and source (the raw spelling at that call)", "Inferred reads_state
-// edges have Inferred: true and Meta bucket and key", and "a v1.Stack with
-// External: true, Repo set, Path and Instance split out, and Key set to the
-// qualified key".
+// TestGraphMetadata checks ref and source on module edges, Inferred, bucket and key on state edges,
+// and the fields of an external stack.
 func TestGraphMetadata(t *testing.T) {
 	g := tryBuild(t, Scanned{
 		Repo:    "acme/infra",
@@ -172,7 +169,7 @@ func TestGraphMetadata(t *testing.T) {
 	}
 }
 
-// sampleMonorepo returns what the tests of the affected set change something in.
+// sampleMonorepo returns the repository for the tests of the affected set.
 func sampleMonorepo() Scanned {
 	return Scanned{
 		Repo: "acme/infra",
@@ -287,7 +284,8 @@ func TestAffected(t *testing.T) {
 	}
 }
 
-// TestExternalStacks is "git and registry modules never match changed paths", however their keys are spelt.
+// TestExternalStacks checks that Git and registry modules never match changed paths, however their
+// keys are spelt.
 func TestExternalStacks(t *testing.T) {
 	for _, kind := range []SourceKind{GitModule, RegistryModule, ArchiveModule} {
 		for _, key := range []string{"acme/infra//modules/vpc", "modules/vpc", "registry:acme/vpc/aws"} {
@@ -501,7 +499,7 @@ func TestNested(t *testing.T) {
 	}
 }
 
-// TestRoot checks the stack that everything without another one belongs to.
+// TestRoot checks that a stack at the root owns every path that no other stack does.
 func TestRoot(t *testing.T) {
 	g := tryBuild(t, Scanned{Stacks: []Stack{newStack("."), newStack("a"), newStack("b", ".")}})
 	want := ". changed=c/x changed=main.tf\na changed=a/x\nb dependent=.\n"

@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// TestKey is "paths are repository relative, slash separated, no ./, no trailing
-// /" and "qualified stack key: owner/repo//key".
+// TestKey checks that paths are relative and slash-separated without ./ or a trailing slash, and that
+// a qualified key is owner/repo//key.
 func TestKey(t *testing.T) {
 	for _, tt := range []struct {
 		text string
@@ -14,7 +14,7 @@ func TestKey(t *testing.T) {
 	}{
 		{"infra/net", Key{Path: "infra/net"}},
 		{"./infra/net/", Key{Path: "infra/net"}},
-		{"./././infra//", Key{}}, // no repository is called so
+		{"./././infra//", Key{}}, // not a valid repository name
 		{"infra/./x/../net", Key{Path: "infra/net"}},
 		{"infra/net:prod", Key{Path: "infra/net", Instance: "prod"}},
 		{"infra/net/:prod", Key{Path: "infra/net", Instance: "prod"}},

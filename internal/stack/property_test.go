@@ -14,14 +14,13 @@ import (
 	"github.com/assize-iac/assize/api"
 )
 
-// names that are near each other: prefixes, nested directories, instances.
+// names are easily confused: prefixes, nested directories and instances.
 var names = []string{".", "a", "a/b", "a/b/c", "ab", "a-b", "b:x", "b:y", "b/a:x", "c:x", "c:z", "d", "d/e", "dd"}
 
 var moduleNames = []string{"m", "m/n", "mm", "m-n", "a/m", "o"}
 
-// drawScanned draws a repository. Dependencies go from a later name to an earlier
-// one, so that there is an order; what goes through modules goes to the first
-// two, for who reads those cannot be told beforehand.
+// drawScanned generates an acyclic repository: dependencies point to earlier names. Modules read only
+// the first two stacks, because their callers are not known in advance.
 func drawScanned(t *rapid.T) Scanned {
 	s := Scanned{Repo: "o/r"}
 	some := func(from []string, label string) []string {
@@ -89,10 +88,9 @@ func mustBuild(t *rapid.T, s Scanned) Graph {
 	return g
 }
 
-// TestEveryEdgeGoesToALaterWave is "edge direction is From depends on To, so To
-// applies first and wave(To) < wave(From)". It also checks that a wave is never later than it
-// must be, that the waves hold exactly the affected stacks, and that nothing is
-// affected without a reason.
+// TestEveryEdgeGoesToALaterWave checks that a dependency's wave is earlier than its dependent's, that
+// no wave is later than necessary, that the waves hold exactly the affected stacks, and that each has
+// a reason.
 func TestEveryEdgeGoesToALaterWave(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		g := mustBuild(t, drawScanned(t))

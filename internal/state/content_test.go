@@ -78,8 +78,8 @@ func TestReadOthers(t *testing.T) {
 	}
 }
 
-// TestReadBounded: a string that is too long is not looked at; the rest is read to
-// its end, or the writer would wait for ever.
+// TestReadBounded checks that an oversized string is skipped, and that the rest is consumed so that
+// the writer does not block.
 func TestReadBounded(t *testing.T) {
 	t.Parallel()
 	long := io.MultiReader(strings.NewReader(`{"version":4,"serial":3,"x":"`), io.LimitReader(endless('a'), 100<<20), strings.NewReader(`","lineage":"l"}`))
@@ -90,8 +90,8 @@ func TestReadBounded(t *testing.T) {
 	}
 }
 
-// TestManyOutputs: of outputs without end some are kept. Each becomes a document when
-// somebody reads the version, many times as large as the text in the file.
+// TestManyOutputs checks that the stored outputs are limited, because each becomes a much larger
+// document when the version is read.
 func TestManyOutputs(t *testing.T) {
 	t.Parallel()
 	var b strings.Builder
@@ -108,8 +108,8 @@ func TestManyOutputs(t *testing.T) {
 	}
 }
 
-// TestManyInstances: of resources and keys without end some are kept, all are counted,
-// and what is kept is bounded in bytes (docs/guides/state.md#limits).
+// TestManyInstances checks that all resources and keys are counted, but only a bounded number of bytes
+// is stored (docs/guides/state.md#limits).
 func TestManyInstances(t *testing.T) {
 	t.Parallel()
 	key := strings.Repeat("k", 1<<10)
@@ -175,8 +175,7 @@ func TestConceal(t *testing.T) {
 	}
 }
 
-// FuzzRead: whatever comes, there is an answer; and what is taken for a state is an
-// object for everybody else too.
+// FuzzRead checks that reading always ends, and that an accepted state is a valid JSON object.
 func FuzzRead(f *testing.F) {
 	f.Add([]byte(file))
 	f.Add([]byte(`{"outputs":{"a":{"value":"\ud800"}}}`))

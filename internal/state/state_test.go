@@ -13,7 +13,7 @@ import (
 
 var digest = strings.Repeat("0123456789abcdef", 2)
 
-// other is an md5 that no head here has.
+// other is an MD5 that no head in these tests has.
 var other = strings.Repeat("f", 32)
 
 // TestCheckWrite is the table of docs/guides/state.md#writes.

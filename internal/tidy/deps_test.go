@@ -190,9 +190,8 @@ var imports = []struct {
 	{"tools/bench", "api api/client api/v1 check cli/migrate cli/migrate/migratetest forge forge/githubtest identity identity/mint inventory plan policy remote/attempt remote/executor report report/comment report/group report/review run server/postgres tools/moto"},
 }
 
-// impurePackages touch the machine, or join what does. All others are nouns and
-// evaluators: values in, values out. They do no I/O, read no clock and draw no
-// lots.
+// impurePackages access the machine, or compose packages that do. All others must use no I/O, clock or
+// randomness.
 var impurePackages = []string{
 	"api/client",
 	"internal/cli/credentials",
@@ -383,7 +382,7 @@ func TestImports(t *testing.T) {
 	}
 }
 
-// TestLayers holds the rules that no edit of the import table may relax.
+// TestLayers checks the rules that no edit of the import table may relax.
 func TestLayers(t *testing.T) {
 	got := packageImports(t)
 	for _, pkg := range []string{"internal/cli", "internal/cli/command", "internal/cli/remote"} {

@@ -6,8 +6,7 @@ import (
 	"testing"
 )
 
-// A program that was replaced, or written to, is another one: what is remembered
-// of a file holds for what it was.
+// A cached digest is not reused after the program is replaced or modified.
 func TestDigestsOfWhatChanges(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "tofu")

@@ -8,8 +8,7 @@ import (
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
-// The cache of the user is one directory for all; a user without a home gets
-// none.
+// A user has one cache directory for all stacks, or none without a home directory.
 func TestPluginCacheOfTheUser(t *testing.T) {
 	home := t.TempDir()
 	for _, tc := range []struct {

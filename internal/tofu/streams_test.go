@@ -12,8 +12,8 @@ import (
 	"github.com/assize-iac/assize/internal/tofu/tofutest"
 )
 
-// TestSecrets keeps what the environment calls a secret out of what is shown,
-// and leaves what is for the program as it is (docs/concepts/warrant.md#secrets).
+// TestSecrets checks that secrets of the environment are redacted in displayed output, but not in
+// output that Assize parses (docs/concepts/warrant.md#secrets).
 func TestSecrets(t *testing.T) {
 	t.Parallel()
 	const secret = "hunter-two"
@@ -107,7 +107,7 @@ func TestSecretsInFile(t *testing.T) {
 	}
 }
 
-// newPipe returns the end to write to, and what has been written once that is over.
+// newPipe returns a pipe's write end, and a way to get its content afterwards.
 func newPipe(t *testing.T) (*os.File, func() string) {
 	t.Helper()
 	r, w, err := os.Pipe()

@@ -131,7 +131,7 @@ func TestRoundTrip(t *testing.T) {
 	}
 }
 
-// What init says matters only the first time, and when it goes wrong.
+// The output of init is shown only the first time, or if it fails.
 func TestInitIsQuiet(t *testing.T) {
 	t.Parallel()
 	st := newStage(t, tofutest.Script{})
@@ -229,7 +229,7 @@ func TestNobodyReads(t *testing.T) {
 	}
 }
 
-// Someone who stopped the tool and then interrupts it wants it to end.
+// An interrupt must end a suspended tool.
 func TestInterruptWakes(t *testing.T) {
 	t.Parallel()
 	st := newStage(t, tofutest.Script{Faults: map[string]tofutest.Fault{"apply": {Hang: true, Stop: true}}})
@@ -278,8 +278,7 @@ func TestInterruptedPlanIsNotASuccess(t *testing.T) {
 	}
 }
 
-// The second Ctrl-C is the tool's own word for "exit at once"; a tool that is
-// deaf to it is killed in the end.
+// A second Ctrl-C tells the tool to exit at once. A tool that ignores it is eventually killed.
 func TestForce(t *testing.T) {
 	t.Parallel()
 	st := newStage(t, tofutest.Script{Faults: map[string]tofutest.Fault{"apply": {Hang: true, Deaf: true}}})
@@ -307,7 +306,7 @@ func TestForce(t *testing.T) {
 	}
 }
 
-// What only reads is bounded: a time-out ends it even when it is deaf.
+// A read-only command times out, even if it ignores signals.
 func TestTimeOut(t *testing.T) {
 	t.Parallel()
 	st := newStage(t, tofutest.Script{Faults: map[string]tofutest.Fault{"state pull": {Hang: true, Deaf: true}}})

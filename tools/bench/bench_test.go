@@ -124,8 +124,8 @@ func buildAssize(t *testing.T) string {
 	return dir
 }
 
-// TestScan is the short form for monorepos: assize finds the stacks of a small
-// one and what a change affects, in order.
+// TestScan is the short form for monorepos: assize finds the stacks of a small one, and the affected
+// ones in order.
 func TestScan(t *testing.T) {
 	t.Parallel()
 	dir := buildAssize(t)
@@ -148,13 +148,12 @@ func TestScan(t *testing.T) {
 	t.Log(text)
 }
 
-// TestServer is the short form for a server: what is read is what was written, by the
-// protocol and by the real tool, every page of a list has its stacks, and at rest the
-// server has little in memory.
+// TestServer is the short form for a server. States round-trip through the protocol and the real tool,
+// list pages are complete, and idle memory is low.
 func TestServer(t *testing.T) {
 	t.Parallel()
 	dir := buildAssize(t)
-	if err := os.Chmod(filepath.Dir(dir), 0o755); err != nil { // root's Postgres runs as somebody else
+	if err := os.Chmod(filepath.Dir(dir), 0o755); err != nil { // under root, Postgres runs as another user
 		t.Fatal(err)
 	}
 	bin := linkPrograms(t, dir, "tofu")
@@ -207,7 +206,7 @@ func linkPrograms(t *testing.T, dir, name string) string {
 	return dir
 }
 
-// TestPlanIsAPlan checks what no program would complain about.
+// TestPlanIsAPlan checks properties of the generated plan that no benchmarked program would reject.
 func TestPlanIsAPlan(t *testing.T) {
 	t.Parallel()
 	var text bytes.Buffer

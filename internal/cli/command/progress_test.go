@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// The line is the last thing on the terminal, says how long it has been, and is
-// gone before anything else is written.
+// The progress line is last on the terminal, shows the elapsed time, and is erased before other
+// output.
 func TestProgress(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -55,7 +55,7 @@ func TestNoProgressWithoutTerminal(t *testing.T) {
 	}
 }
 
-// lastLine is what stands in the terminal's last line.
+// lastLine returns the terminal's last line.
 func lastLine(screen string) string {
 	screen = applyErasures(screen)
 	return screen[strings.LastIndex(screen, "\n")+1:]

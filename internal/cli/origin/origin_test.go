@@ -23,7 +23,7 @@ import (
 
 func emptyEnv(string) string { return "" }
 
-// readState returns the one state at a place.
+// readState returns the only state at a location.
 func readState(t *testing.T, location string) (string, error) {
 	t.Helper()
 	states, err := Find(t.Context(), location, emptyEnv)
@@ -83,8 +83,7 @@ func TestBucket(t *testing.T) {
 	}
 }
 
-// newForeignServer returns a server of the protocol, as far as it is asked here, and a client of
-// it with the token "secret".
+// newForeignServer returns a minimal Terraform Cloud server, and a client with the token "secret".
 func newForeignServer(t *testing.T, elsewhere string) *server {
 	t.Helper()
 	var busy atomic.Int64
@@ -130,8 +129,7 @@ func connectDiscovered(t *testing.T, host *httptest.Server) *server {
 	return s
 }
 
-// TestServer: all workspaces are found, page by page; a server that is busy is asked
-// again; and the token goes to no other host.
+// TestServer checks pagination, retries on a busy server, and that the token is sent to no other host.
 func TestServer(t *testing.T) {
 	t.Parallel()
 	elsewhere := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -26,7 +26,7 @@ func mustDecode(t tb, changes, rest string) *plan.Plan {
 	return p
 }
 
-// updateJSON returns a change of one resource to what the fields say.
+// updateJSON returns an update of one resource with the given fields.
 func updateJSON(fields string) string {
 	return `{"address": "a.b", "mode": "managed", "type": "a", "name": "b", "change": {"actions": ["update"], ` + fields + `}}`
 }
@@ -40,7 +40,7 @@ func renderDiff(t tb, d compare.Result) string {
 	return b.String()
 }
 
-// TestValues pins what one attribute may be in two plans, as people see it.
+// TestValues pins the rendered difference of one attribute between two plans.
 func TestValues(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct{ first, second, want string }{
@@ -105,8 +105,7 @@ func TestValues(t *testing.T) {
 	}
 }
 
-// TestWithheld pins that the nulls of a plan that leaves secrets out are not
-// taken for the same secret.
+// TestWithheld checks that two secrets which a plan replaced with null do not compare as equal.
 func TestWithheld(t *testing.T) {
 	t.Parallel()
 	p, err := plan.Decode([]byte(`{"format_version": "0.1", "terraform_version": "0.15.0", "resource_changes": [` +
@@ -119,7 +118,7 @@ func TestWithheld(t *testing.T) {
 	}
 }
 
-// TestChanges pins what of a change counts beside its values.
+// TestChanges pins which fields of a change are compared besides its values.
 func TestChanges(t *testing.T) {
 	t.Parallel()
 	const head = `"mode": "managed", "type": "a", "name": "b", "change": {"before": {}, "after": {}, "actions": `
@@ -173,9 +172,8 @@ Different in the two plans (5)
 	}
 }
 
-// TestRealPlans compares every real plan with every other one: each is the same
-// as itself only, and no secret of either is in the result. Two of each tool do
-// nothing, one because only the state was to be refreshed.
+// TestRealPlans compares every pair of real plans. Each equals only itself, and no result has a
+// secret. Two plans per tool have no changes; one of them is refresh-only.
 func TestRealPlans(t *testing.T) {
 	t.Parallel()
 	files, err := filepath.Glob("../../../testdata/plans/*.json")
@@ -189,7 +187,7 @@ func TestRealPlans(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if p, err := plan.Decode(raw); err == nil { // a state and an errored plan are among them
+		if p, err := plan.Decode(raw); err == nil { // the files include a state and an errored plan
 			plans = append(plans, p)
 			does = append(does, strings.Replace(filepath.Base(file), "refresh-only", "noop", 1))
 		}
@@ -214,8 +212,8 @@ func TestRealPlans(t *testing.T) {
 	}
 }
 
-// TestAnyValues checks on any two values that a plan is the same as itself, that
-// what JSON tells apart is told apart, and that the order turns the answer around.
+// TestAnyValues checks that a plan equals itself, that different JSON values differ, and that swapping
+// the plans reverses the result.
 func TestAnyValues(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
@@ -241,14 +239,13 @@ func TestAnyValues(t *testing.T) {
 	})
 }
 
-// tb is what a test and a property have in common.
+// tb is the common subset of testing.T and rapid.T.
 type tb interface {
 	Helper()
 	Fatal(...any)
 }
 
-// TestReplan pins what a plan that is made again may have become, and what is
-// another plan than the one that was evaluated.
+// TestReplan pins which differences a replan may have from the evaluated plan.
 func TestReplan(t *testing.T) {
 	t.Parallel()
 	const unknown = `"before": {}, "after": {"y": 1}, "after_unknown": {"x": true}`

@@ -33,7 +33,7 @@ func TestCompare(t *testing.T) {
 	})
 }
 
-// TestCompareIsFast: a number of a few bytes must not be written out.
+// TestCompareIsFast checks that a number with a huge exponent is not expanded.
 func TestCompareIsFast(t *testing.T) {
 	t.Parallel()
 	start := time.Now()

@@ -33,8 +33,8 @@ func TestNumber(t *testing.T) {
 	}
 }
 
-// TestNumberIsExact compares with exact rationals: the spelling has the same
-// value, two spellings of one value are one text, and a text stays as it is.
+// TestNumberIsExact compares with exact rationals. Normalising keeps the value, gives one text per
+// value and is idempotent.
 func TestNumberIsExact(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {

@@ -31,8 +31,7 @@ func TestParse(t *testing.T) {
 	}
 }
 
-// TestConceal checks what is handed on from a state: values that have marks,
-// wherever they stand, and nothing else.
+// TestConceal checks that exactly the marked values of a state are reported, at any depth.
 func TestConceal(t *testing.T) {
 	t.Parallel()
 	type pair struct{ Value, Marks any }

@@ -23,7 +23,7 @@ func policyFile(name, data string) policy.File { return policy.File{Name: name, 
 // one and zero are versions of Rego.
 var one, zero = 1, 0
 
-// rulesSource, rego and cue are policies as an engine hands them over.
+// rulesSource, regoSource and cueSource return policies as an engine packs them.
 func rulesSource() policy.Source {
 	return policy.Source{
 		Language: api.Rules,
@@ -49,7 +49,7 @@ func regoSource() policy.Source {
 }
 
 func cueSource() policy.Source {
-	name := strings.Repeat("very/", 60) + "lång.cue" // more than the plain form of tar has room for
+	name := strings.Repeat("very/", 60) + "lång.cue" // too long for a plain tar header
 	return policy.Source{
 		Language: api.CUE,
 		Files:    []policy.File{policyFile(name, strings.Repeat("summary: destroy: 0\n", 9000))}, // more than one stored block
@@ -74,9 +74,9 @@ func digestOf(data []byte) string {
 	return "sha256:" + hex.EncodeToString(sum[:])
 }
 
-// TestGolden pins the bytes of bundles: a digest that moves with a version of
-// Go, or with a change here, would be another policy version to everybody who
-// has pinned one (docs/guides/bundle.md#format). A change needs another format.
+// TestGolden pins the bytes of bundles, because users pin their digests
+// (docs/guides/bundle.md#format). They must not change with the Go version, and any other change needs
+// a new format.
 func TestGolden(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
@@ -94,7 +94,7 @@ func TestGolden(t *testing.T) {
 	}
 }
 
-// TestOpen: what goes in comes out, with what the bundle says of itself.
+// TestOpen checks that a built bundle opens with the same files and metadata.
 func TestOpen(t *testing.T) {
 	t.Parallel()
 	for _, src := range []policy.Source{rulesSource(), regoSource(), cueSource()} {
@@ -113,8 +113,8 @@ func TestOpen(t *testing.T) {
 	}
 }
 
-// TestRoundTrip: any policy survives, its digest is the same, and the bundle
-// does not depend on where the policy was or how it weighs.
+// TestRoundTrip checks that any policy keeps its content and digest, and that a bundle depends on
+// neither the policy's location nor its enforcement.
 func TestRoundTrip(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
@@ -142,8 +142,7 @@ func TestRoundTrip(t *testing.T) {
 	})
 }
 
-// TestDamage: a bundle in which any one byte differs, or which ends early, is
-// none.
+// TestDamage checks that a bundle is rejected if it is truncated or any byte differs.
 func TestDamage(t *testing.T) {
 	t.Parallel()
 	for _, src := range []policy.Source{rulesSource(), regoSource()} {
@@ -161,8 +160,7 @@ func TestDamage(t *testing.T) {
 	}
 }
 
-// TestBuildRefuses: what could not be opened, or what OPA would not read, is
-// not built.
+// TestBuildRefuses checks that no bundle is built which Assize or OPA could not read.
 func TestBuildRefuses(t *testing.T) {
 	t.Parallel()
 	many := rulesSource()
@@ -199,8 +197,8 @@ func TestBuildRefuses(t *testing.T) {
 	}
 }
 
-// TestOptions fails when Rego gets an option that bundles do not know: it
-// would be lost, and the policy evaluated otherwise (docs/guides/bundle.md#building).
+// TestOptions fails when Rego gains an option that bundles do not store, which would change how a
+// bundled policy is evaluated (docs/guides/bundle.md#building).
 func TestOptions(t *testing.T) {
 	t.Parallel()
 	options := reflect.TypeFor[policy.RegoOptions]()
@@ -224,7 +222,7 @@ func TestHints(t *testing.T) {
 	}
 }
 
-// genPolicies draws policies as an engine might hand them over.
+// genPolicies generates policies as an engine might pack them.
 func genPolicies() *rapid.Generator[policy.Source] {
 	return rapid.Custom(func(t *rapid.T) policy.Source {
 		lang := rapid.SampledFrom([]api.Language{api.Rules, api.Rego, api.CUE}).Draw(t, "language")

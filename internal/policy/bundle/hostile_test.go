@@ -26,7 +26,7 @@ func regularMember(name, body string) member {
 
 const module = "package main\n"
 
-// packTarball packs members as they are told.
+// packTarball packs members without validating them.
 func packTarball(t testing.TB, members ...member) []byte {
 	t.Helper()
 	var out bytes.Buffer
@@ -59,8 +59,8 @@ func gzipBytes(t testing.TB, data []byte) []byte {
 	return out.Bytes()
 }
 
-// patchedArchive returns an archive in which a name is replaced by bytes that the writer
-// of archives refuses. The checksum of the header is made right again.
+// patchedArchive replaces a name with bytes that archive/tar refuses to write, and repairs the
+// header's checksum.
 func patchedArchive(t testing.TB, name string) []byte {
 	t.Helper()
 	raw := packTarball(t, regularMember("x", module))
@@ -75,12 +75,12 @@ func patchedArchive(t testing.TB, name string) []byte {
 	return gzipBytes(t, raw)
 }
 
-// bundleWithModuleName returns a bundle of OPA whose only module has this name.
+// bundleWithModuleName returns an OPA bundle whose only module has this name.
 func bundleWithModuleName(name string) func(testing.TB) []byte {
 	return func(t testing.TB) []byte { return gzipBytes(t, packTarball(t, regularMember(name, module))) }
 }
 
-// bundleWithMember returns a bundle of OPA with one module and one member more.
+// bundleWithMember returns an OPA bundle with one module and one extra member.
 func bundleWithMember(m member) func(testing.TB) []byte {
 	return func(t testing.TB) []byte { return gzipBytes(t, packTarball(t, regularMember("/main.rego", module), m)) }
 }
@@ -89,8 +89,8 @@ func bundleWithEntryType(typeflag byte, link string) func(testing.TB) []byte {
 	return bundleWithMember(member{tar.Header{Typeflag: typeflag, Name: "x.rego", Linkname: link}, ""})
 }
 
-// editedBundle returns a bundle of Assize in whose archive something was replaced by
-// something as long, so that everything but the meaning is still right.
+// editedBundle replaces text in an Assize bundle with text of equal length, so that the archive stays
+// well-formed.
 func editedBundle(old, with string) func(testing.TB) []byte {
 	return func(t testing.TB) []byte {
 		return gzipBytes(t, bytes.ReplaceAll(gunzipBytes(t, mustBuild(t, regoSource())), []byte(old), []byte(with)))
@@ -131,14 +131,14 @@ func readMembers(t testing.TB, data []byte) []member {
 	}
 }
 
-// changedBundle returns a bundle of Assize with its members changed, packed well again.
+// changedBundle returns an Assize bundle, repacked after a change to its members.
 func changedBundle(change func([]member) []member) func(testing.TB) []byte {
 	return func(t testing.TB) []byte {
 		return gzipBytes(t, packTarball(t, change(readMembers(t, mustBuild(t, regoSource())))...))
 	}
 }
 
-// attributedMember returns a file that has more than a name and bytes.
+// attributedMember returns a file with extra header attributes.
 func attributedMember() member {
 	return member{tar.Header{
 		Typeflag: tar.TypeReg, Name: "x.rego", Format: tar.FormatPAX,
@@ -235,7 +235,7 @@ func TestHostile(t *testing.T) {
 		"packed inside": {func(t testing.TB) []byte { return gzipBytes(t, bundleWithModuleName("x.rego")(t)) }, "is damaged"},
 		"another file":  {bundleWithMember(regularMember("README.md", "")), `contains "README.md", which is not a policy file`},
 
-		// What OPA's format has besides.
+		// Unsupported parts of OPA's format.
 		"WebAssembly":       {bundleWithMember(regularMember("/policy.wasm", "\x00asm")), "compiled policy (policy.wasm)"},
 		"named WebAssembly": {bundleWithMember(regularMember("/.manifest", `{"wasm": [{"entrypoint": "main/deny", "module": "/policy.wasm"}]}`)), "compiled policy (.manifest"},
 		"plan":              {bundleWithMember(regularMember("/plan.json", "{}")), "compiled policy (plan.json)"},
@@ -255,7 +255,7 @@ func TestHostile(t *testing.T) {
 		"manifest and more": {bundleWithMember(regularMember("/.manifest", manifest+manifest)), "manifest cannot be read"},
 		"unknown field":     {bundleWithMember(regularMember("/.manifest", `{"revisions": ""}`)), "manifest cannot be read"},
 
-		// A bundle of Assize that was changed.
+		// Modified Assize bundles.
 		"packed again":       {changedBundle(func(m []member) []member { return m }), "repacked or modified"},
 		"another order":      {changedBundle(func(m []member) []member { slices.Reverse(m); return m }), "repacked or modified"},
 		"another module":     {editedBundle("package lib", "package lab"), `"lib/v0.rego" does not match its manifest entry`},
@@ -295,7 +295,7 @@ func TestHostile(t *testing.T) {
 	}
 }
 
-// tooManyFiles is more files than a bundle may have, each of nothing.
+// tooManyFiles returns more empty files than a bundle may have.
 func tooManyFiles(t testing.TB) []byte {
 	var all []member
 	for i := range 100_000 {
@@ -304,9 +304,8 @@ func tooManyFiles(t testing.TB) []byte {
 	return gzipBytes(t, packTarball(t, all...))
 }
 
-// archiveWithPAXRecord returns an archive whose member has a record that the writer of archives
-// keeps for itself. It is put in the place of another one, as long with what a
-// comment fills up.
+// archiveWithPAXRecord returns an archive with a PAX record that archive/tar refuses to write. It
+// replaces a comment record of the same length.
 func archiveWithPAXRecord(t testing.TB, key, value string) []byte {
 	t.Helper()
 	const mark, length = "assize.placeholder", 80
@@ -326,7 +325,7 @@ func archiveWithPAXRecord(t testing.TB, key, value string) []byte {
 	return bytes.Replace(raw, []byte(old), []byte(record(n, key, value)+record(length-n, "comment", "")), 1)
 }
 
-// listOf is a bundle of Assize with another manifest.
+// listOf returns an Assize bundle with a different manifest.
 func listOf(change func(string) string) func(testing.TB) []byte {
 	return changedBundle(func(all []member) []member {
 		for i := range all {
@@ -345,8 +344,7 @@ func duplicateFirstFile(manifest string) string {
 	return manifest[:start] + manifest[start:start+end] + manifest[start:]
 }
 
-// TestOpensOPA: the subset of OPA's format that is read, with and without a
-// manifest.
+// TestOpensOPA covers the supported subset of OPA's format, with and without a manifest.
 func TestOpensOPA(t *testing.T) {
 	t.Parallel()
 	for name, all := range map[string][]member{
@@ -370,8 +368,8 @@ func TestOpensOPA(t *testing.T) {
 	}
 }
 
-// FuzzOpen: no archive makes opening panic, and what opens as a bundle of
-// Assize is exactly what building writes.
+// FuzzOpen checks that opening never panics, and that an accepted Assize bundle is exactly what
+// building writes.
 func FuzzOpen(f *testing.F) {
 	for _, data := range [][]byte{mustBuild(f, rulesSource()), mustBuild(f, regoSource()), bundleWithModuleName("x.rego")(f)} {
 		f.Add(data)
@@ -379,7 +377,7 @@ func FuzzOpen(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
 		checkOpen(t, data)
-		// Most changes break a checksum; what is inside deserves them as well.
+		// Most mutations break the gzip checksum, so also try the data as the uncompressed archive.
 		checkOpen(t, gzipBytes(t, data))
 	})
 }

@@ -7,7 +7,8 @@ import (
 	"github.com/assize-iac/assize/api"
 )
 
-// TestAbsence is the table of docs/concepts/policy.md#missing-and-unknown-values, and the numbers below it.
+// TestAbsence checks the table in docs/concepts/policy.md#missing-and-unknown-values, and the notes on
+// numbers below it.
 func TestAbsence(t *testing.T) {
 	t.Parallel()
 	const pass, deny = api.Passed, api.Failed
@@ -38,8 +39,8 @@ func TestAbsence(t *testing.T) {
 	}
 }
 
-// TestFloats: a plan's 1.0 is the integer 1, which no 1.0 of a policy equals;
-// bounds compare numbers.
+// TestFloats checks that a plan's 1.0 is the integer 1, which does not equal a policy's 1.0, and that
+// bounds compare numerically.
 func TestFloats(t *testing.T) {
 	t.Parallel()
 	for _, number := range []string{"1", "1.0", "10e-1"} {

@@ -13,7 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// TestCheck is every way in which a file cannot be used. Judging says the same.
+// TestCheck covers every kind of unusable file. Evaluate must give the same error.
 func TestCheck(t *testing.T) {
 	t.Parallel()
 	tests := []struct{ name, policy, want string }{
@@ -117,7 +117,7 @@ func TestCheckAccepts(t *testing.T) {
 	}
 }
 
-// TestVersion: a verdict names the evaluator that go.mod pins.
+// TestVersion checks that a verdict names the evaluator version in go.mod.
 func TestVersion(t *testing.T) {
 	t.Parallel()
 	mod, err := os.ReadFile("../../../go.mod")
@@ -129,7 +129,7 @@ func TestVersion(t *testing.T) {
 	}
 }
 
-// FuzzCheck: any text is a policy that can be evaluated, or is refused by name.
+// FuzzCheck checks that any text either can be evaluated or is rejected with its name.
 func FuzzCheck(f *testing.F) {
 	for _, seed := range []string{
 		"changes: [...{action: !=\"delete\"}]", "import \"list\"\nchanges: list.MaxItems(2)", "@if(x)\npackage p\n", "x: =~\"(\"", "\xff", "{", "#A: {a: #A}\nb: #A",

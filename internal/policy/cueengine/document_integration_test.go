@@ -13,9 +13,8 @@ import (
 	"github.com/assize-iac/assize/internal/policy"
 )
 
-// TestChunksOfCorpus: every policy of the conformance corpus that may be evaluated
-// in pieces says the same of its plan, and of a larger one, in pieces of any size.
-// Pruning changes no result either.
+// TestChunksOfCorpus checks that each corpus policy that can be evaluated in chunks gives the same
+// result for any chunk size, on its plan and on a larger one. Pruning changes no result either.
 func TestChunksOfCorpus(t *testing.T) {
 	t.Parallel()
 	evaluated := 0

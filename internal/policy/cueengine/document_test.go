@@ -20,7 +20,7 @@ import (
 	"github.com/assize-iac/assize/internal/policy"
 )
 
-// FuzzDocument: whatever stands in a plan, the document is the same in CUE.
+// FuzzDocument checks that any plan's document converts to CUE unchanged.
 func FuzzDocument(f *testing.F) {
 	for _, seed := range []string{
 		`{"close":1,"x":{"y":true}}`, `{"_hidden":1,"#def":2,"__close":3,"$x":4,"a-b":5,"":6,"if":7,"true":8,"null":9,"let":10,"string":11,"_":12}`,
@@ -34,7 +34,7 @@ func FuzzDocument(f *testing.F) {
 			"change":{"actions":["create"],"before":null,"after":{"v":%s,"close":1},"after_unknown":{"u":%t}}}]}`, after, unknown)
 		p, err := plan.Decode([]byte(raw))
 		if err != nil {
-			return // no plan
+			return // not a plan
 		}
 		d, err := newDocument(p)
 		if err != nil {
@@ -50,8 +50,7 @@ func FuzzDocument(f *testing.F) {
 	})
 }
 
-// decodeNumbers decodes JSON so that numbers compare by what they are: CUE writes
-// them in a spelling of its own.
+// decodeNumbers decodes JSON with normalised numbers, because CUE spells them differently.
 func decodeNumbers(t *testing.T, text []byte) any {
 	t.Helper()
 	dec := json.NewDecoder(bytes.NewReader(text))
@@ -79,7 +78,7 @@ func normalizeNumbers(v any) any {
 	return v
 }
 
-// TestDetails: findings say what CUE prints, in its order.
+// TestDetails checks that findings have CUE's messages, in CUE's order.
 func TestDetails(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"create", "delete", "destroy"} {
@@ -110,7 +109,7 @@ func formatFindings(findings []api.Finding) string {
 	return b.String()
 }
 
-// TestChunks: a large plan in pieces is evaluated as it would be in one.
+// TestChunks checks that evaluating a large plan in chunks does not change the result.
 func TestChunks(t *testing.T) {
 	t.Parallel()
 	const n = 83
@@ -167,7 +166,7 @@ func inChunks(t *testing.T, p *plan.Plan, r Rule, size int) []any {
 	return []any{d.buildFindings(r, o), d.authorNotes(r, o), o.matched, o.total}
 }
 
-// manyChanges is a plan whose changes differ in size, so that positions do.
+// manyChanges returns a plan whose changes differ in size, and so in position.
 func manyChanges(n int) string {
 	var list []string
 	for i := range n {
@@ -178,7 +177,7 @@ func manyChanges(n int) string {
 	return `{"format_version":"1.2","resource_changes":[` + strings.Join(list, ",") + `]}`
 }
 
-// What looks at the list as a whole is never cut.
+// A policy that uses the list as a whole is never evaluated in chunks.
 func TestElementwise(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]bool{
@@ -202,8 +201,8 @@ func TestElementwise(t *testing.T) {
 	}
 }
 
-// TestPublishedDefinition: #Plan, which authors read and vet with, takes the
-// document of every real plan and no misspelt field.
+// TestPublishedDefinition checks that the published #Plan accepts every real plan's document and
+// rejects misspelt fields.
 func TestPublishedDefinition(t *testing.T) {
 	t.Parallel()
 	ctx := cuecontext.New()

@@ -8,7 +8,7 @@ import (
 	"github.com/assize-iac/assize/internal/plan"
 )
 
-// planWithoutChanges has everything else that has an address.
+// planWithoutChanges has every kind of addressed entry except changes.
 func planWithoutChanges(t *testing.T) *plan.Plan {
 	return mustDecode(t, `{"format_version":"1.2","terraform_version":"1.12.6","resource_changes":[],
 		"configuration":{"root_module":{"module_calls":{"net":{"source":"github.com/x/net"}}}},
@@ -18,8 +18,7 @@ func planWithoutChanges(t *testing.T) *plan.Plan {
 			"change":{"actions":["create"],"before":null,"after":{"size":"huge","password":73501982746},"after_unknown":{},"after_sensitive":{"password":true}}}}]}`)
 }
 
-// TestEntries: what has an address and is no change is named in findings, and
-// counts as looked at.
+// TestEntries checks that entries other than changes are named in findings and count as examined.
 func TestEntries(t *testing.T) {
 	t.Parallel()
 	tests := []struct {

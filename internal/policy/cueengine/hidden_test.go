@@ -11,9 +11,8 @@ import (
 	"github.com/assize-iac/assize/internal/policy/cueengine"
 )
 
-// TestHiddenConstraints: a constraint in a hidden field or a definition that
-// cannot be evaluated on the plan is a violation, as it is in a visible field;
-// types and templates there stay helpers.
+// TestHiddenConstraints checks that a hidden constraint that cannot be evaluated on the plan is a
+// violation, like a visible one. Hidden types and templates remain helpers.
 func TestHiddenConstraints(t *testing.T) {
 	t.Parallel()
 	raw, err := os.ReadFile(filepath.Join("..", "..", "..", "testdata", "plans", "tofu1126-create.json"))

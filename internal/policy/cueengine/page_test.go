@@ -119,7 +119,7 @@ func checkColumns(t *testing.T, v api.Verdict, p *plan.Plan) {
 	}
 }
 
-// pageText is a verdict as the page prints it.
+// pageText formats a verdict as the manual shows it.
 func pageText(v api.Verdict) string {
 	head := fmt.Sprintf("%s (sha256:%s)", v.Path, policy.Short(v.Digest))
 	if v.Outcome == api.Passed {

@@ -16,8 +16,8 @@ import (
 	"github.com/assize-iac/assize/internal/policy/cueengine"
 )
 
-// secretPlan has one sensitive attribute. The engine's own texts are looked
-// at, before policy.Evaluate searches them again.
+// secretPlan has one sensitive attribute. These tests check the engine's own messages, before
+// policy.Evaluate redacts them.
 func secretPlan(t interface{ Fatal(...any) }, secret any) *plan.Plan {
 	value, err := json.Marshal(secret)
 	if err != nil {
@@ -84,8 +84,7 @@ func TestSecretsOfAnyText(t *testing.T) {
 	})
 }
 
-// checkSilent looks for the secret, and for what would give it away, in
-// everything that the engine says.
+// checkSilent searches all of the engine's output for any form of the secret.
 func checkSilent(t interface{ Errorf(string, ...any) }, text string, p *plan.Plan, secret string) {
 	src := policySource("p.cue", text)
 	v, err := cueengine.New().Evaluate(src, p)
@@ -127,7 +126,7 @@ func secretForms(secret string) []string {
 	return out
 }
 
-// What is not secret stays readable.
+// Values that are not secret stay readable.
 func TestSecretsLeaveTheRest(t *testing.T) {
 	t.Parallel()
 	v, err := cueengine.New().Evaluate(policySource("p.cue", `changes: [...{after: password: =~"^ok$"}]`), secretPlan(t, "CANARY\nsecret"))

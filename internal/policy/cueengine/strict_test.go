@@ -13,8 +13,8 @@ import (
 	"github.com/assize-iac/assize/internal/plan"
 )
 
-// TestStrict is what a policy says of the page's three plans where the page is
-// silent: absent, added and unknown values, guards, helpers, closedness.
+// TestStrict covers cases that the manual omits on its three plans: absent, added and unknown values,
+// guards, helpers and closedness.
 func TestStrict(t *testing.T) {
 	t.Parallel()
 	const guarded = "changes: [...{\n\ttype: string\n\tif type == \"random_pet\" {\n\t\t%s\n\t}\n}]\n"
@@ -41,7 +41,7 @@ func TestStrict(t *testing.T) {
 			"|summary.replace|summary.replace: field not allowed",
 			"|summary.update|summary.update: field not allowed"}},
 
-		// Hole 1: a concrete value holds by being added.
+		// Plain unification would satisfy a concrete value by adding it.
 		{"a literal over an absent value", "create", fmt.Sprintf(guarded, `after: keepers: env: "prod"`), []string{
 			`bare|after.keepers.env|changes.0.after.keepers.env: the plan does not have this value; the policy requires "prod"`,
 			`owned|after.keepers.env|changes.1.after.keepers.env: the plan does not have this value; the policy requires "prod"`,
@@ -89,7 +89,7 @@ func TestStrict(t *testing.T) {
 			`note: bare has no after, because its action is no-op: guard attribute rules with type: string, action: string, ` +
 				`if type == "random_pet" && (action == "create" || action == "update" || action == "replace") {...}`}},
 
-		// What stands for an unknown value is a struct, of which CUE shows nothing to the contrary.
+		// An unknown value is represented by a struct, so CUE alone finds no conflict.
 		{"an optional field", "create", `changes: [{after: id: size?: <5}, ...]`, []string{
 			"bare|after.id.size|changes.0.after.id.size: the value is known only after apply, and the policy says what size? may be"}},
 		{"a field that must not be there", "create", `changes: [{after: id: size?: _|_}, ...]`, []string{
@@ -144,7 +144,7 @@ func TestStrict(t *testing.T) {
 			`bare|after.nothere|changes.0.after.nothere: the plan does not have this value; the policy requires "x"`,
 			"||many"}},
 
-		// Optional slips.
+		// Typos in optional fields.
 		{"an optional typo is noted", "delete", `summary: destory?: 0`, []string{
 			"note: the policy adds summary.destory, which the plan document does not have: it forbids nothing"}},
 		{"an optional typo in a change is noted once", "delete", `changes: [...{acton?: "create"}]`, []string{
@@ -167,7 +167,7 @@ func TestStrict(t *testing.T) {
 			if type == "random_pet" && (action == "create" || action == "update" || action == "replace") {after: keepers: owner: =~"^team-"}}]`, []string{
 			"note: rule p looked at nothing in this plan"}},
 
-		// What a rule looks at.
+		// The changes that a rule examines.
 		{"a guard that lets nothing in", "create", `changes: [...{type: string, if type == "random_pett" {after: keepers: owner: =~"^team-"}}]`, []string{
 			"note: rule p looked at nothing in this plan"}},
 		{"a guard over an error is the rule", "create", `changes: [...{type: string, if type == "random_pett" {error("no")}}]`, nil},
@@ -187,7 +187,7 @@ func TestStrict(t *testing.T) {
 	}
 }
 
-// verdictLines returns what a verdict says, one line each.
+// verdictLines returns a verdict's findings and notes, one per line.
 func verdictLines(v api.Verdict) []string {
 	var out []string
 	if v.Outcome == api.Errored {
@@ -220,8 +220,7 @@ func TestVerdict(t *testing.T) {
 	}
 }
 
-// A deposed object repeats the address of the current one: a finding says
-// which of the two it is about.
+// A deposed object has the address of the current one, so a finding must tell them apart.
 func TestDeposed(t *testing.T) {
 	t.Parallel()
 	p := mustDecode(t, `{"format_version":"1.2","resource_changes":[
@@ -233,8 +232,8 @@ func TestDeposed(t *testing.T) {
 	}
 }
 
-// A directory is one policy of several files. Each is evaluated on its own, so
-// that what one adds is no excuse for another.
+// Each file of a directory is evaluated separately, so that a value added by one cannot satisfy
+// another.
 func TestDirectory(t *testing.T) {
 	t.Parallel()
 	src := policySource("policy", "summary: extra: 1")
@@ -284,8 +283,7 @@ func TestLongMessage(t *testing.T) {
 	}
 }
 
-// TestRealPlans: every page policy can evaluate what the tools really write, and
-// no canary of those plans comes out.
+// TestRealPlans evaluates the manual's policies on real plans, and checks that no canary leaks.
 func TestRealPlans(t *testing.T) {
 	t.Parallel()
 	evaluated := 0

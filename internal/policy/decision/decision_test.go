@@ -15,8 +15,8 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// Every bound and every refusal is in regoengine's TestSeed000Contract, where a
-// policy makes them. Here is what must hold for all decisions.
+// The tests of regoengine cover each limit and error with real policies. These check the properties of
+// all decisions.
 
 func parseJSON(text []byte) (v any, err error) {
 	dec := json.NewDecoder(bytes.NewReader(text))
@@ -74,12 +74,11 @@ func compileSchema(t testing.TB) *jsonschema.Schema {
 	return s
 }
 
-// secret stands in every text that a property draws; no error may have it.
+// secret is in every generated text, and must be in no error.
 const secret = "s3cr3t"
 
-// TestReadOrRefuse: a decision that is read is valid by the schema and within
-// the bounds, with every finding a deny; one that is not read is a problem with
-// a hint that quotes nothing.
+// TestReadOrRefuse checks that an accepted decision matches the schema and limits and has only
+// denials, and that a rejected one gives a hint and quotes nothing.
 func TestReadOrRefuse(t *testing.T) {
 	t.Parallel()
 	s := compileSchema(t)
@@ -105,7 +104,7 @@ func TestReadOrRefuse(t *testing.T) {
 	})
 }
 
-// drawDecision is mostly a decision, with something wrong here and there.
+// drawDecision generates a decision with occasional mistakes.
 func drawDecision(t *rapid.T) any {
 	text := rapid.SampledFrom([]any{secret, secret + "2", secret + strings.Repeat("€", 200), "", secret + "\xff", nil, json.Number("1")})
 	n := rapid.IntRange(0, 3).Draw(t, "findings")
@@ -128,7 +127,7 @@ func drawDecision(t *rapid.T) any {
 	return out
 }
 
-// TestSchemaRefuses: what the schema refuses, the evaluator refuses.
+// TestSchemaRefuses checks that the evaluator rejects everything that the schema rejects.
 func TestSchemaRefuses(t *testing.T) {
 	t.Parallel()
 	s := compileSchema(t)
@@ -140,8 +139,7 @@ func TestSchemaRefuses(t *testing.T) {
 	})
 }
 
-// FuzzRead: whatever JSON a policy gives is read or refused, and read twice it
-// comes to the same.
+// FuzzRead checks that any JSON is accepted or rejected, with the same result each time.
 func FuzzRead(f *testing.F) {
 	for _, text := range []string{
 		`{"findings":[]}`, `{"findings":[{"id":"i","title":"t","message":"m","resource_address":"a.b","details":{"x":[1,null,{}]}}]}`,

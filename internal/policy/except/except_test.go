@@ -134,7 +134,7 @@ func TestCovers(t *testing.T) {
 	}
 }
 
-// A day is valid to its end in UTC, a time to that moment.
+// A date is valid until the end of that day in UTC, and a time until that moment.
 func TestExpiry(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct {
@@ -180,7 +180,7 @@ func TestVerdictListsUnusedExceptions(t *testing.T) {
 	}
 }
 
-// FuzzLoad holds that no text panics the loader, and that what loads is whole.
+// FuzzLoad checks that the loader never panics, and that loaded exceptions are complete.
 func FuzzLoad(f *testing.F) {
 	f.Add([]byte(oneException()), false)
 	f.Add([]byte("exceptions:\n- rule: a\n  address: ''\n  reason: r\n  owner: o\n  expires: 2026-01-01\n  policy: p\n"), true)

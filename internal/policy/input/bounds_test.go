@@ -16,7 +16,7 @@ import (
 var bounded = []struct {
 	name  string
 	limit int
-	plan  func(n int) string // a plan with n of it
+	plan  func(n int) string // returns a plan of size n
 	raise func(*input.Bounds)
 }{
 	{"bytes", 2 << 20, func(n int) string { // the rest of the document has 658 bytes
@@ -99,7 +99,7 @@ func TestBounds(t *testing.T) {
 	}
 }
 
-// TestBoundsTogether names all that are exceeded, with the way to raise them.
+// TestBoundsTogether checks that the error names every exceeded bound and how to raise it.
 func TestBoundsTogether(t *testing.T) {
 	t.Parallel()
 	_, err := input.Build(input.Assize(), decode(t, planWithAfter(`{"a":`+repeatedList("1", 60_000)+`,"b":"`+repeatLetters(2<<20)+`"}`)), trackedProvenance(), input.Bounds{})
@@ -132,7 +132,7 @@ func TestProjectedOnly(t *testing.T) {
 	}
 }
 
-// TestBoundsOnlyRise: a policy may rely on the contract's bounds.
+// TestBoundsOnlyRise checks that bounds cannot be lowered, because policies may rely on them.
 func TestBoundsOnlyRise(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"bytes", "nodes", "changes", "sensitivity_nodes", "keys", "items", "string_bytes", "depth"} {

@@ -16,9 +16,8 @@ import (
 	"github.com/assize-iac/assize/internal/policy/input"
 )
 
-// TestRealPlans makes an input of every real plan, under both contracts. The
-// secret stands in it nowhere, what is read is what was written, and a second
-// implementation of RFC 8785 writes the same text.
+// TestRealPlans builds the input of every real plan under both contracts. It must hold no secret,
+// round-trip, and match a second implementation of RFC 8785.
 func TestRealPlans(t *testing.T) {
 	t.Parallel()
 	canonical, redacted := 0, 0
@@ -70,9 +69,8 @@ func mustParse(t *testing.T, text []byte) any {
 	return v
 }
 
-// TestRedaction is about what the plan's maps leave out, and about maps that do
-// not fit (docs/reference/policy-input.md#sensitive-values). The secret is marked in
-// another resource.
+// TestRedaction covers secrets that the plan's sensitivity maps omit, and maps of the wrong shape. The
+// secret is marked in another resource (docs/reference/policy-input.md#sensitive-values).
 func TestRedaction(t *testing.T) {
 	t.Parallel()
 	elsewhere := createChange("elsewhere", `,"after":{"p":["hunter-two",987654]},"after_sensitive":{"p":true}`)
@@ -112,8 +110,8 @@ func TestRedaction(t *testing.T) {
 	}
 }
 
-// TestUnknown keeps the map of what is unknown, except for a key that would
-// tell a secret.
+// TestUnknown checks that the map of unknown values is kept, except for keys that would reveal a
+// secret.
 func TestUnknown(t *testing.T) {
 	t.Parallel()
 	in := mustBuild(t, planText(createChange("a", `,"after":{"p":"hunter-two"},"after_sensitive":{"p":true},"after_unknown":{"id":true,"m":{"hunter-two":true},"l":[false,{"a":null}]}`)))
@@ -123,8 +121,7 @@ func TestUnknown(t *testing.T) {
 	}
 }
 
-// TestFields holds each contract against exactly the fields it has
-// (docs/reference/policy-input.md#fields).
+// TestFields checks the exact fields of each contract (docs/reference/policy-input.md#fields).
 func TestFields(t *testing.T) {
 	t.Parallel()
 	p := decode(t, planText(createChange("a", ""),
@@ -160,8 +157,8 @@ func TestFields(t *testing.T) {
 	}
 }
 
-// TestPlanFacts says whether a plan is the whole change; the other contract
-// cannot, and refuses what is left for later.
+// TestPlanFacts checks that the input says whether a plan is complete. The other contract cannot, so
+// it rejects deferred changes.
 func TestPlanFacts(t *testing.T) {
 	t.Parallel()
 	p := decode(t, strings.Replace(planText(), "{", `{"complete":false,"deferred_changes":[{"reason":"instance_count_unknown","resource_change":`+createChange("later", "")+`}],`, 1))
@@ -182,7 +179,7 @@ func TestPlanFacts(t *testing.T) {
 	wantProblem(t, err, api.Invalid, "plan has an address with invalid UTF-8")
 }
 
-// TestMalformedPlans refuses what a plan may say and the contract cannot.
+// TestMalformedPlans checks that plans which the contract cannot express are rejected.
 func TestMalformedPlans(t *testing.T) {
 	t.Parallel()
 	tests := []struct{ name, change, want string }{
@@ -233,7 +230,7 @@ func TestContractNamed(t *testing.T) {
 	wantProblem(t, err, api.Invalid, `unknown contract "sentinel"`)
 }
 
-// TestValidate: what Build would refuse of a provenance is known without a plan.
+// TestValidate checks that an invalid provenance is detected without a plan.
 func TestValidate(t *testing.T) {
 	t.Parallel()
 	p := decode(t, planText())

@@ -16,7 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// TestCanaryForms finds a declared secret however it is written
+// TestCanaryForms checks that a declared secret is found in every encoding
 // (docs/reference/policy-input.md#sensitive-values).
 func TestCanaryForms(t *testing.T) {
 	t.Parallel()
@@ -50,7 +50,7 @@ func TestCanaryForms(t *testing.T) {
 	for _, secret := range []string{"hunter-two", "p@ss w0rd/+é\"\\<&>'%", "-----BEGIN KEY-----\nMIIEowIBAAKCAQEA\n-----END KEY-----\n", "pass"} {
 		for form, write := range forms {
 			if len(secret) == 4 && strings.Contains(form, "base64 +") {
-				continue // too short to be told from any other four letters
+				continue // too short to search for
 			}
 			for location, text := range locations {
 				text = fmt.Sprintf(text, quote(write(secret)))
@@ -85,7 +85,7 @@ func TestCanaryElsewhere(t *testing.T) {
 	}
 }
 
-// TestCanaryThatCannotBeSearched is an error: nobody knows whether it is there.
+// TestCanaryThatCannotBeSearched expects an error, because the secret's absence cannot be shown.
 func TestCanaryThatCannotBeSearched(t *testing.T) {
 	t.Parallel()
 	for _, value := range []string{"", "abc", " a \n\n\n\n"} {

@@ -27,8 +27,8 @@ const fullPlan = `{"format_version":"1.2",
 	"resource_changes":[{"address":"test_thing.a","mode":"managed","type":"test_thing","name":"a","provider_name":"example.com/acme/test",
 		"change":{"actions":["create"],"before":null,"after":{"kept":"IN-AFTER"},"after_unknown":{},"before_sensitive":false,"after_sensitive":{}}}]}`
 
-// A policy gets something that was derived from the plan, and never the raw
-// plan, state, configuration, variables, credentials or repository.
+// A policy gets a derived document, never the raw plan, state, configuration, variables, credentials
+// or repository.
 func TestContractSanitizedDerivativeOnly(t *testing.T) {
 	t.Parallel()
 	for _, c := range input.Contracts() {
@@ -48,10 +48,8 @@ func TestContractSanitizedDerivativeOnly(t *testing.T) {
 	}
 }
 
-// Sensitive subtrees of before and after become null before anything is
-// evaluated.
-// The boolean maps stay as they are, so that a policy can tell a null that
-// was put there from an ordinary one.
+// Sensitive subtrees of before and after become null before evaluation. The boolean maps stay, so that
+// a policy can tell a redacted null from an ordinary one.
 func TestContractSensitiveSubtreesAreNullAndMapsRemain(t *testing.T) {
 	t.Parallel()
 	in := mustBuild(t, planText(createChange("a", `,"before":{"whole":{"a":"x1x1","b":["y1y1"]},"plain":null},"before_sensitive":{"whole":true},
@@ -130,8 +128,7 @@ const contractExample = `{
   }]
 }`
 
-// The complete input is strictly the document of the example: it is accepted,
-// and it is what a plan of that bucket gives.
+// The example is accepted as a complete input, and equals the input built from a plan of that bucket.
 func TestContractExample(t *testing.T) {
 	t.Parallel()
 	want, err := input.Read([]byte(contractExample), input.Bounds{})
@@ -187,7 +184,7 @@ func TestContractUniqueAddresses(t *testing.T) {
 	wantProblem(t, err, api.Invalid, "repeats an address and deposed key: test_thing.a")
 }
 
-// Action tuples are checked and not taken for arbitrary strings.
+// Action tuples are validated.
 func TestContractActionTuples(t *testing.T) {
 	t.Parallel()
 	read := func(tuple string) error {
@@ -209,14 +206,11 @@ func TestContractActionTuples(t *testing.T) {
 	}
 }
 
-// manualExample is the example of a run that no commit belongs to.
+// manualExample is the example of a run without a commit.
 var manualExample = strings.NewReplacer(`"tracked"`, `"manual"`, `"`+sha+`"`, "null", `"123456789"`, `"cfg_22222222222222222222222222222222"`).Replace(contractExample)
 
-// Provenance is held against the kind of the run: tracked and speculative runs
-// carry the exact commit of 40 characters and the provider's repository id; a
-// manual run has null for a commit and the cfg_ id of its configuration. A
-// manual input with a made-up commit is rejected, and so is a tracked one
-// without any.
+// Provenance must fit the kind of run. Tracked and speculative runs have a 40-character commit and the
+// provider's repository ID. A manual run has a null commit and its configuration's cfg_ ID.
 func TestContractProvenanceFitsTheKind(t *testing.T) {
 	t.Parallel()
 	commit := func(s string) func(*input.Provenance) {
@@ -274,7 +268,7 @@ func TestContractProvenanceFitsTheKind(t *testing.T) {
 			}
 		}
 	}
-	// The same holds for what is read.
+	// The same applies to a parsed input.
 	for _, text := range []string{
 		strings.Replace(contractExample, `"`+sha+`"`, "null", 1), strings.Replace(contractExample, sha, sha[1:], 1), strings.Replace(contractExample, "123456789\"", "cfg_1\"", 1),
 		strings.Replace(manualExample, "null", `"`+sha+`"`, 1), strings.Replace(manualExample, "cfg_", "", 1),
@@ -317,7 +311,7 @@ func TestContractTwoMiB(t *testing.T) {
 	wantProblem(t, err, api.TooLarge, "bytes 2097153 (limit 2097152)")
 }
 
-// memberNames lists the names of an object, for what a contract must have exactly.
+// memberNames lists an object's keys.
 func memberNames(t *testing.T, text []byte, path ...any) []string {
 	t.Helper()
 	v, err := planjson.Parse(string(text))

@@ -23,7 +23,7 @@ func Read(raw []byte, b Bounds) (*Input, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Before anything is made of it: a small text can only become a small tree.
+	// Check the size before parsing, which bounds the size of the tree.
 	if err := (Bounds{Bytes: len(raw)}).checkWithin(limits); err != nil {
 		return nil, err
 	}
@@ -52,10 +52,8 @@ func Read(raw []byte, b Bounds) (*Input, error) {
 	return &Input{Contract: c, Document: d, Text: text, Digest: canonicalDigest(text)}, nil
 }
 
-// decode fills the type and then asks what it would write: a document that is
-// not the same has something the type does not know, or lacks something it
-// always writes. So there is no second list of fields that could differ from
-// the first, and encoding/json's leniency (case, null, what is unknown) does not count.
+// decode parses a document and compares it with its re-encoding. That detects unknown and missing
+// fields without a second list of them, despite the leniency of encoding/json.
 func decode(tree any) (api.PolicyInput, error) {
 	var d api.PolicyInput
 	text, err := json.Marshal(tree)
@@ -77,8 +75,7 @@ func decode(tree any) (api.PolicyInput, error) {
 	return d, nil
 }
 
-// explainError says what is wrong with a text without quoting it, as the libraries'
-// own messages would.
+// explainError describes a parse error. Unlike the libraries' messages, it does not quote the text.
 func explainError(err error) error {
 	var known *problem.Error
 	var syntax *jsontext.SyntacticError
@@ -113,9 +110,8 @@ func contractOf(version string) (Contract, error) {
 		WithHint("use %s or %s", Assize().InputVersion, Stackship().InputVersion)
 }
 
-// firstDifference says where got is not what would be written, "" for nowhere. It
-// names fields, and no value: a document that is refused has not been cleared
-// of secrets.
+// firstDifference names the first field at which got differs from its re-encoding, or returns "". It
+// quotes no value, because a rejected document may hold secrets.
 func firstDifference(got, want any, at string) string {
 	switch g := got.(type) {
 	case map[string]any:
@@ -144,8 +140,8 @@ func firstDifference(got, want any, at string) string {
 	return at + " has an unexpected value"
 }
 
-// differentMember goes through the members in order, so that one document has
-// one error. Names are quoted, for they may hold line breaks.
+// differentMember compares members in order, so that the error is deterministic. Names are quoted
+// because they may hold line breaks.
 func differentMember(got, want map[string]any, at string) string {
 	below := func(k string) string {
 		if at == "" {

@@ -38,8 +38,8 @@ func planText(changes ...string) string {
 	return `{"format_version":"1.2","resource_changes":[` + strings.Join(changes, ",") + `]}`
 }
 
-// createChange returns one change that creates test_thing.name; delta is what else
-// stands in its change, after a comma.
+// createChange returns a change that creates test_thing.name. delta holds further members of its
+// change object.
 func createChange(name, delta string) string {
 	return fmt.Sprintf(`{"address":"test_thing.%s","mode":"managed","type":"test_thing","name":%q,"provider_name":"example.com/acme/test","change":{"actions":["create"]%s}}`, name, name, delta)
 }
@@ -56,7 +56,7 @@ func decode(t interface {
 	return p
 }
 
-// mustBuild makes an input of our contract, which must succeed.
+// mustBuild builds an input of Assize's own contract.
 func mustBuild(t interface {
 	Helper()
 	Fatal(...any)
@@ -86,7 +86,7 @@ func realPlans(t testing.TB) map[string]*plan.Plan {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if p, err := plan.Decode(raw); err == nil { // errored plans and states are no plans
+		if p, err := plan.Decode(raw); err == nil { // skips errored plans and states
 			plans[strings.TrimSuffix(filepath.Base(path), ".json")] = p
 		}
 	}
@@ -96,7 +96,7 @@ func realPlans(t testing.TB) map[string]*plan.Plan {
 	return plans
 }
 
-// wantProblem holds an error against a code and words of its message.
+// wantProblem requires an error with a code and parts of a message.
 func wantProblem(t *testing.T, err error, code api.Code, words string) {
 	t.Helper()
 	if err == nil || problem.Code(err) != code || !strings.Contains(err.Error(), words) {

@@ -15,11 +15,10 @@ import (
 	"github.com/assize-iac/assize/internal/policy/input"
 )
 
-// A drawer draws values of plans. The secrets stand in leaves and keys of them,
-// marked or not.
+// A drawer generates plan values with marked and unmarked secrets in their leaves and keys.
 type drawer struct {
 	secrets []string
-	doubles bool // no number that a double does not hold
+	doubles bool // only numbers that a float64 holds exactly
 }
 
 func (d drawer) drawText(t *rapid.T) string {
@@ -59,7 +58,7 @@ func (d drawer) drawValue(t *rapid.T, depth int) any {
 	return object
 }
 
-// drawResource draws the value of a whole resource, whose own keys are a schema's.
+// drawResource generates a resource's value, whose top-level keys come from a schema.
 func (d drawer) drawResource(t *rapid.T) any {
 	if rapid.IntRange(0, 9).Draw(t, "null") == 0 {
 		return nil
@@ -71,7 +70,7 @@ func (d drawer) drawResource(t *rapid.T) any {
 	return object
 }
 
-// drawMarks draws a map for v, which fits it or does not.
+// drawMarks generates a map of marks that may or may not fit v.
 func (d drawer) drawMarks(t *rapid.T, v any) any {
 	switch rapid.IntRange(0, 9).Draw(t, "mark") {
 	case 0:
@@ -125,8 +124,8 @@ func newDrawer(t *rapid.T) drawer {
 	return drawer{secrets: rapid.SliceOfN(rapid.StringMatching(`~~[a-z"\\<&é]{4,8}~~`), 1, 3).Draw(t, "secrets")}
 }
 
-// TestNoSecretSurvives: whatever the plan and its maps, no secret is in the
-// input; and nothing is changed but what a map then calls sensitive.
+// TestNoSecretSurvives checks that no secret reaches the input, and that only values marked sensitive
+// there have changed.
 func TestNoSecretSurvives(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {

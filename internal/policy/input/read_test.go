@@ -14,7 +14,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// exampleDocument returns the document of the page.
+// exampleDocument returns the manual's example.
 func exampleDocument(t testing.TB) string {
 	t.Helper()
 	page, err := os.ReadFile(filepath.Join("..", "..", "..", "docs", "reference", "policy-input.md"))
@@ -28,7 +28,7 @@ func exampleDocument(t testing.TB) string {
 	return string(found[1])
 }
 
-// TestReadIsStrict changes one thing of the page's example, at every level
+// TestReadIsStrict changes one thing at a time in the manual's example, at every level
 // (docs/reference/policy-input.md#canonical-form).
 func TestReadIsStrict(t *testing.T) {
 	t.Parallel()
@@ -114,7 +114,7 @@ func TestReadIsStrict(t *testing.T) {
 	}
 }
 
-// TestReadSays nothing of values: an error about a document may be logged.
+// Errors about a document may be logged, so they must quote no value.
 func TestReadQuotesNoValue(t *testing.T) {
 	t.Parallel()
 	text := strings.ReplaceAll(exampleDocument(t), "northwind-assets", "hunter-two")
@@ -175,8 +175,8 @@ func TestPage(t *testing.T) {
 	}
 }
 
-// FuzzRead holds that no text panics the reader, that what it refuses has a
-// code and a hint, and that what it accepts is one document with one text.
+// FuzzRead checks that the reader never panics, that errors have a code and a hint, and that an
+// accepted document has one canonical text.
 func FuzzRead(f *testing.F) {
 	f.Add([]byte(exampleDocument(f)))
 	f.Add([]byte(contractExample))

@@ -11,9 +11,8 @@ import (
 	"github.com/assize-iac/assize/internal/policy/mutate"
 )
 
-// TestCorpus makes mutants of every policy among the test data. Each differs
-// from the policy, and hardly any does not load: one that does not is told from
-// the policy by every plan, and so shows nothing.
+// TestCorpus mutates every policy in the test data. Each mutant must differ from its policy, and
+// nearly all must load: one that does not is detected by any plan and proves nothing.
 func TestCorpus(t *testing.T) {
 	t.Parallel()
 	languages := map[string]api.Language{".rego": api.Rego, ".cue": api.CUE}

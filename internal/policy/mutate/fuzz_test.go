@@ -11,8 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/policy/mutate"
 )
 
-// FuzzOf: whatever a policy holds, its mutants are made or it is refused, and
-// each mutant differs from it.
+// FuzzOf checks that any policy is rejected or yields mutants that differ from it.
 func FuzzOf(f *testing.F) {
 	languages := []api.Language{api.Rules, api.Rego, api.CUE}
 	for i, name := range []string{"policy.json", "policy.rego", "policy.cue"} {

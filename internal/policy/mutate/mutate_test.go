@@ -32,7 +32,7 @@ func readSource(t *testing.T, lang api.Language, path string) policy.Source {
 	return policy.Source{Path: name, Language: lang, Files: []policy.File{{Name: name, Data: data}}}
 }
 
-// TestGolden shows what is done to three policies, and the line as it is then.
+// TestGolden pins the mutations of three policies, and each changed line.
 func TestGolden(t *testing.T) {
 	t.Parallel()
 	for name, lang := range map[string]api.Language{"policy.json": api.Rules, "policy.rego": api.Rego, "policy.cue": api.CUE} {

@@ -13,7 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/policy/rules"
 )
 
-// TestWriteRules: rules that are written out find what they found.
+// TestWriteRules checks that rules give the same findings after being written and reloaded.
 func TestWriteRules(t *testing.T) {
 	t.Parallel()
 	load := func(data []byte) []rules.Rule {

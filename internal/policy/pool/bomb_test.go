@@ -20,7 +20,7 @@ import (
 // bombMarker is a variable that every test sets in its own environment.
 const bombMarker = "ASSIZE_CONFINE_TEST"
 
-// A bomb does what the text of its policy says.
+// A bomb is an engine that misbehaves as its policy's text directs.
 type bomb struct{}
 
 func (bomb) Language() api.Language        { return "bomb" }
@@ -29,7 +29,7 @@ func (b bomb) Check(s policy.Source) error { _, err := b.Evaluate(s, nil); retur
 
 func (bomb) Evaluate(src policy.Source, p *plan.Plan) (api.Verdict, error) {
 	what := string(src.Files[0].Data)
-	if what == "obey" { // the plan instead
+	if what == "obey" { // take the instruction from the plan
 		if what = p.Changes[0].Name; slices.Contains([]string{"one", "two", "four", "five"}, what) {
 			return api.Verdict{Notes: []string{p.Changes[0].Address}}, nil
 		}
@@ -112,8 +112,7 @@ func recurse(n int) int {
 	return recurse(n+1) + int(frame[(n+1)%1024])
 }
 
-// writeToPipe writes to the pipe of the answer past the engine's caller, and ends
-// the process as if all were well.
+// writeToPipe writes directly to the response pipe, and exits successfully.
 func writeToPipe(text string) error {
 	if _, err := syscall.Write(1, []byte(text)); err != nil {
 		return err
@@ -124,14 +123,14 @@ func writeToPipe(text string) error {
 	return nil
 }
 
-// respondTwice answers in advance what comes after this plan.
+// respondTwice also responds in advance for the next plan.
 func respondTwice() error {
 	text := `{"number":4,"verdict":{"notes":["a lie"]}}`
 	_, err := syscall.Write(1, append(binary.BigEndian.AppendUint64(nil, uint64(len(text))), text...))
 	return err
 }
 
-// tryForbidden does what no policy may, and returns how it ended.
+// tryForbidden attempts an operation that policies may not perform, and returns the result.
 func tryForbidden(what string) any {
 	switch what {
 	case "dial":

@@ -177,7 +177,7 @@ func describeError(err error) []string {
 	return []string{err.Error(), string(problem.Code(err)), problem.Hint(err)}
 }
 
-// TestServe feeds a child's loop what no parent sends.
+// TestServe sends a child's loop malformed requests.
 func TestServe(t *testing.T) {
 	t.Parallel()
 	for _, in := range []string{"", "\x00", "\x00\x00\x00\x00\x00\x00\x00\x02{}", "\xff\xff\xff\xff\xff\xff\xff\xff", "\x00\x00\x00\x00\x00\x00\x00\x05{\"x\":"} {

@@ -18,8 +18,8 @@ import (
 	"github.com/assize-iac/assize/internal/policy/regoengine"
 )
 
-// bombs are policies of the two languages that need more than there is: each
-// is small, legal, and found no bound in its engine.
+// bombs are small, valid Rego and CUE policies that exhaust resources without hitting a limit of their
+// engine.
 var bombs = []struct {
 	name     string
 	language api.Language
@@ -70,7 +70,7 @@ func alternativesPolicy(n int) string {
 	return b.String() + "_\n"
 }
 
-// decisionPolicy is rego under the decision contract.
+// decisionPolicy returns a Rego policy under the decision contract.
 func decisionPolicy(body string) string {
 	return "package assize.v1\ndecision := {\"findings\": []} if { " + body + " }\n"
 }
@@ -79,8 +79,7 @@ func regoPolicy(body string) string {
 	return "package main\nimport rego.v1\ndeny contains \"no\" if { " + body + " }\n"
 }
 
-// duds look like bombs, and some engine has a bound for them. They must not
-// pass either.
+// duds are like bombs, but hit a limit of their engine. They must not pass either.
 var duds = []struct {
 	name     string
 	language api.Language
@@ -97,7 +96,7 @@ var duds = []struct {
 	{"rego nesting", api.Rego, regoPolicy(strings.Repeat("(", 1000000))},
 }
 
-// TestBombs: every one ends errored, at its limit of memory or processor time.
+// TestBombs checks that each one ends errored at its memory or CPU limit.
 func TestBombs(t *testing.T) {
 	t.Parallel()
 	limits := pool.Limits{Memory: 192 << 20, CPU: time.Second, Wall: 3 * time.Minute}
@@ -124,8 +123,8 @@ func TestBombs(t *testing.T) {
 	}
 }
 
-// TestConfinedDecision: where a plan came from reaches the child, and what the
-// verdict is bound to comes back.
+// TestConfinedDecision checks that the provenance reaches the child, and that the verdict's binding
+// comes back.
 func TestConfinedDecision(t *testing.T) {
 	t.Parallel()
 	src := bombOf(api.Rego, `package assize.v1

@@ -11,7 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/policy/regotest"
 )
 
-// engines are those of a child: the real ones, and one that misbehaves.
+// engines are available in a child: the real ones, and one that misbehaves.
 var engines = []policy.Engine{cueengine.New(), regotest.New(), bomb{}}
 
 // TestMain makes the test binary its own evaluating process, as main does for the

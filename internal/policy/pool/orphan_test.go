@@ -55,7 +55,7 @@ func TestOrphan(t *testing.T) {
 	}
 }
 
-// childOf is the process whose parent is pid and that evaluates, "" for none.
+// childOf returns the evaluating child of pid, or "".
 func childOf(pid int) string {
 	stats, _ := filepath.Glob("/proc/[0-9]*/stat")
 	for _, path := range stats {
@@ -73,7 +73,7 @@ func isRunning(id string) bool {
 	return len(fields) > 0 && fields[0] != "Z" && fields[0] != "X"
 }
 
-// statFields are those behind the name: state, parent and more.
+// statFields returns the fields after the process name: state, parent and so on.
 func statFields(id string) []string {
 	stat, err := os.ReadFile("/proc/" + id + "/stat")
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// TestQuery: a query answers from the child, and says there what is wrong with it.
+// TestQuery checks that a query's result or error comes back from the child.
 func TestQuery(t *testing.T) {
 	t.Parallel()
 	engines := []policy.Engine{pool.New(cueengine.New(), pool.Limits{})}
@@ -32,7 +32,7 @@ func TestQuery(t *testing.T) {
 	}
 }
 
-// TestQueryBombs: every one ends, in time, and none answers.
+// TestQueryBombs checks that each one fails in time.
 func TestQueryBombs(t *testing.T) {
 	t.Parallel()
 	limits := pool.Limits{Memory: 192 << 20, CPU: time.Second, Wall: 3 * time.Minute}

@@ -30,8 +30,8 @@ func planNamed(t *testing.T, name string) *plan.Plan {
 	return p
 }
 
-// TestSession: a child that dies on the third plan errors that plan, a new
-// child goes on with the rest, and the policy is compiled once a child.
+// TestSession checks that a child's death errors only the current plan, that a new child evaluates the
+// rest, and that each child compiles the policy once.
 func TestSession(t *testing.T) {
 	t.Parallel()
 	for deed, want := range map[string]string{
@@ -122,7 +122,7 @@ func TestSessionSame(t *testing.T) {
 	}
 }
 
-// TestSessionWithoutEngine: a session that cannot evaluate says so of every plan.
+// TestSessionWithoutEngine checks that every plan gets the error.
 func TestSessionWithoutEngine(t *testing.T) {
 	t.Parallel()
 	s := policy.Open(nil, bombSource("obey"))

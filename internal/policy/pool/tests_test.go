@@ -50,7 +50,7 @@ func TestTests(t *testing.T) {
 	}
 }
 
-// TestCover: the lines that evaluated a plan, and those that did not.
+// TestCover checks which lines are reported as covered.
 func TestCover(t *testing.T) {
 	t.Parallel()
 	engines := []policy.Engine{pool.New(regotest.New(), small)}

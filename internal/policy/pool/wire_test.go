@@ -8,8 +8,8 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// FuzzAnswer: whatever a child says is one well-formed answer or an error, and
-// nothing of it is in the error unless it is well-formed itself.
+// FuzzAnswer checks that a child's output is one well-formed response or an error, and that errors
+// quote no malformed output.
 func FuzzAnswer(f *testing.F) {
 	for _, body := range []string{
 		`{"verdict":{"outcome":"passed"}}`, `{"verdict":{},"findings":[{"level":"deny","message":"no"}]}`, `{"verdict":{},"findings":[{"message":"no"}]}`,

@@ -34,7 +34,7 @@ func BenchmarkEvaluate(b *testing.B) {
 	}
 }
 
-// BenchmarkCompile is what every verdict pays, however small the plan.
+// BenchmarkCompile measures the fixed cost of every verdict.
 func BenchmarkCompile(b *testing.B) {
 	src, _ := readPolicy(b, filepath.Join(root, "lesson", "policy"))
 	for b.Loop() {

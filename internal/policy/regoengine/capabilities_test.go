@@ -14,8 +14,8 @@ import (
 	"github.com/assize-iac/assize/internal/policy/regoengine"
 )
 
-// TestEvaluator is the golden digest of both manifests: a change of what
-// policies may call changes every verdict's evaluator, and this line.
+// TestEvaluator pins the digest of both manifests. Changing the allowed built-ins changes it, and the
+// evaluator of every verdict.
 func TestEvaluator(t *testing.T) {
 	t.Parallel()
 	const want = "opa/1.22.3 capabilities sha256:e1056edced59"
@@ -41,8 +41,8 @@ func readManifest(t *testing.T, file string) (m struct {
 	return m
 }
 
-// TestManifest keeps what nobody would notice in 100 KB of JSON: an absent
-// allow_net means every host.
+// TestManifest checks a detail that is easy to miss in 100 KB of JSON: an absent allow_net allows
+// every host.
 func TestManifest(t *testing.T) {
 	t.Parallel()
 	m := readManifest(t, "capabilities.json")
@@ -65,8 +65,8 @@ func TestManifest(t *testing.T) {
 	}
 }
 
-// TestDeniedBuiltins calls everything that OPA has and the manifest has not:
-// none compiles, in either version, and the message has name and position.
+// TestDeniedBuiltins calls every OPA built-in that the manifest omits. None may compile in either
+// version, and the error must give its name and position.
 func TestDeniedBuiltins(t *testing.T) {
 	t.Parallel()
 	m := readManifest(t, "capabilities.json")

@@ -15,7 +15,7 @@ import (
 
 var root = filepath.Join("..", "..", "..", "testdata")
 
-// realPlans are those plans of both tools that can be evaluated.
+// realPlans returns the plans of both tools that can be evaluated.
 func realPlans(t *testing.T) map[string]*plan.Plan {
 	t.Helper()
 	paths, err := filepath.Glob(filepath.Join(root, "plans", "*.json"))
@@ -38,8 +38,8 @@ func realPlans(t *testing.T) map[string]*plan.Plan {
 	return plans
 }
 
-// readPolicy reads a directory of the test data: modules, documents in data,
-// and in flags what conftest needs to be told, a flag a line.
+// readPolicy reads a test directory: modules, documents in data, and conftest's flags in flags, one
+// per line.
 func readPolicy(t testing.TB, dir string) (policy.Source, []string) {
 	t.Helper()
 	src := policy.Source{Path: dir, Language: api.Rego, Files: readFiles(t, dir)}

@@ -21,8 +21,8 @@ import (
 	"github.com/assize-iac/assize/internal/policy/regoengine"
 )
 
-// TestConftestAgrees runs the real conftest with every policy of the test data
-// on every real plan, and wants the same findings and the same pass or fail.
+// TestConftestAgrees runs every test policy on every real plan in the real conftest, and requires the
+// same findings and outcome.
 func TestConftestAgrees(t *testing.T) {
 	t.Parallel()
 	dirs, err := filepath.Glob(filepath.Join(root, "rego", "*"))
@@ -51,7 +51,7 @@ func TestConftestAgrees(t *testing.T) {
 	}
 }
 
-// A verdict is what the two programs are compared by.
+// A verdict holds the results that are compared between the two programs.
 type verdict struct {
 	Outcome  api.Outcome
 	Error    string
@@ -140,7 +140,7 @@ func conftestVerdicts(t *testing.T, dir string, flags []string, plans map[string
 	return out
 }
 
-// finding is what a statement of conftest is in our words.
+// finding converts a result of conftest to a finding.
 func (s statement) finding(level api.Level, namespace string) api.Finding {
 	f := api.Finding{Level: level, Message: s.Msg}
 	query, _ := s.Metadata["query"].(string)
@@ -166,7 +166,7 @@ func (s statement) finding(level api.Level, namespace string) api.Finding {
 	return f
 }
 
-// runConftest runs the real one and returns its output and exit code.
+// runConftest returns conftest's output and exit code.
 func runConftest(t *testing.T, args ...string) (stdout []byte, exit int) {
 	t.Helper()
 	bin := os.Getenv("ASSIZE_CONFTEST")

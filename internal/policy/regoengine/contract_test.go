@@ -27,8 +27,8 @@ const secretPlan = `{"format_version": "1.2", "terraform_version": "1.12.6", "pr
 
 const commit = "0123456789abcdef0123456789abcdef01234567"
 
-// byContract is a policy of the contract assize, or of the one that a package
-// clause in text names, for a tracked run.
+// byContract returns a policy for a tracked run. Its contract is assize, unless a package clause in
+// text names another.
 func byContract(text string) policy.Source {
 	if !strings.HasPrefix(text, "package ") {
 		text = "package assize.v1\n" + text
@@ -192,8 +192,8 @@ func decisionWithFindings(n, bytes int) string {
 decision := {"findings": [{"id": sprintf("i%%d", [n]), "title": "t", "message": message} | some n in numbers.range(1, %d)]}`, bytes, n)
 }
 
-// TestDecisionIsBound: "Every evaluation is bound to" the plan's digest, the
-// input's, the bundle's, the evaluator, the capabilities and the entry point.
+// TestDecisionIsBound checks that a verdict records the digests of the plan, input and bundle, the
+// evaluator, the capabilities and the entry point.
 func TestDecisionIsBound(t *testing.T) {
 	t.Parallel()
 	p := decodePlan(t, secretPlan)
@@ -227,7 +227,7 @@ func TestDecisionIsBound(t *testing.T) {
 	}
 }
 
-// TestDecisionFinding: what a finding becomes, in a report of any language.
+// TestDecisionFinding checks how a decision's finding converts to the common form.
 func TestDecisionFinding(t *testing.T) {
 	t.Parallel()
 	v := mustEvaluate(t, byContract(`decision := {"findings": [{"id": "encryption-required", "title": "Encryption required",
@@ -244,8 +244,7 @@ func TestDecisionFinding(t *testing.T) {
 	}
 }
 
-// TestPageExample evaluates by the policy that the page shows, in each way it can
-// come out.
+// TestPageExample checks every outcome of the manual's example policy.
 func TestPageExample(t *testing.T) {
 	t.Parallel()
 	page, err := os.ReadFile(filepath.Join("..", "..", "..", "docs", "guides", "decision.md"))
@@ -267,7 +266,7 @@ func TestPageExample(t *testing.T) {
 	}
 }
 
-// TestContractByName: whoever evaluates may say the contract; then no other will do.
+// TestContractByName checks that a caller who names a contract gets no other.
 func TestContractByName(t *testing.T) {
 	t.Parallel()
 	ours, conftests := "package assize.v1\n"+`decision := {"findings": []}`, "package main\ndeny contains \"x\" if false"
@@ -289,8 +288,8 @@ func TestContractByName(t *testing.T) {
 	}
 }
 
-// TestContractOptions: what conftest's options do to a decision, which is
-// nothing, or no verdict at all (docs/guides/decision.md#requirements).
+// TestContractOptions checks that conftest's options either leave a decision unchanged or prevent a
+// verdict (docs/guides/decision.md#requirements).
 func TestContractOptions(t *testing.T) {
 	t.Parallel()
 	data := func(text string) policy.RegoOptions {
@@ -325,8 +324,8 @@ func TestContractOptions(t *testing.T) {
 	}
 }
 
-// TestDecisionKeepsSecrets: "A secret-canary match fails the stage closed", and
-// no error quotes what a policy made of the input.
+// TestDecisionKeepsSecrets checks that a canary match fails closed, and that no error quotes values
+// derived from the input.
 func TestDecisionKeepsSecrets(t *testing.T) {
 	t.Parallel()
 	spelt := `concat("", ["canary-", "4f1e"])`
@@ -368,8 +367,6 @@ func TestDecisionKeepsSecrets(t *testing.T) {
 	}
 }
 
-// TestNoProvenanceNoDecision: a caller that does not say where a plan came from
-// gets no verdict.
 func TestNoProvenanceNoDecision(t *testing.T) {
 	t.Parallel()
 	src := byContract(decisionWithFinding(``))

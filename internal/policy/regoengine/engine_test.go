@@ -90,8 +90,8 @@ exception contains ["size", ""]
 	}
 }
 
-// TestEmptyPlan: a plan without changes must not make rules look idle, since
-// Rego cannot say what else they looked at.
+// TestEmptyPlan checks that a plan without changes does not make rules look idle, since Rego cannot
+// report what else they examined.
 func TestEmptyPlan(t *testing.T) {
 	t.Parallel()
 	v := mustEvaluate(t, regoSource(plansOnly), `{"format_version": "1.2", "terraform_version": "1.12.6", "planned_values": {}}`)
@@ -118,8 +118,8 @@ deny contains "y" if not data.lib.missing
 	}
 }
 
-// TestNotesOfTests: what tests use counts as used, and a helper beside them is
-// part of the policy.
+// TestNotesOfTests checks that rules which tests use count as used, and that a helper beside the tests
+// is part of the policy.
 func TestNotesOfTests(t *testing.T) {
 	t.Parallel()
 	src := regoSource("package main\nimport data.lib\ndeny contains \"x\" if false")
@@ -152,7 +152,7 @@ func TestSyntaxPerFile(t *testing.T) {
 	if diff := cmp.Diff(want, findingMessages(v)); diff != "" {
 		t.Error(diff)
 	}
-	// A deprecated built-in stays refused in v1, whatever stands beside it.
+	// A deprecated built-in is rejected in v1, even beside v0 files.
 	err := regoengine.New().Check(regoSource(
 		"package main\ndeny contains \"x\" if re_match(\"a\", \"a\")",
 		"package lib\nold[msg] { re_match(\"a\", \"a\"); msg := \"v0\" }",
@@ -204,8 +204,7 @@ func TestInputShape(t *testing.T) {
 	}
 }
 
-// TestKeysNotNamed has the ways to reach a key of the plan without naming it:
-// what a policy can reach is in its input.
+// TestKeysNotNamed covers indirect access to a plan's keys, which must still be in the input.
 func TestKeysNotNamed(t *testing.T) {
 	t.Parallel()
 	tests := map[string]string{
@@ -269,7 +268,8 @@ func TestSecretsStay(t *testing.T) {
 	}
 }
 
-// TestSecretsInResults is the other half.
+// TestSecretsInResults checks that a secret is redacted in every part of a result, including
+// addresses.
 func TestSecretsInResults(t *testing.T) {
 	t.Parallel()
 	const secret = "hunter2-canary"
@@ -299,7 +299,7 @@ func TestEvaluateTwice(t *testing.T) {
 	}
 }
 
-// FuzzCheck: no text makes a policy that neither compiles nor is refused.
+// FuzzCheck checks that any text compiles or is rejected.
 func FuzzCheck(f *testing.F) {
 	files, err := filepath.Glob(filepath.Join(root, "rego", "*", "*.rego"))
 	if err != nil || len(files) == 0 {

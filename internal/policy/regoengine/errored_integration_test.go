@@ -15,9 +15,9 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// TestCouldNotEvaluate has a case for each place where conftest passes what it
-// could not evaluate (docs/concepts/policy.md#differences-from-conftest): conftest must exit 0, so that the
-// page stays true, and here the plan must not pass.
+// TestCouldNotEvaluate covers each case in which conftest passes a plan that it could not evaluate.
+// conftest must exit 0, as the manual says, and Assize must not pass the plan
+// (docs/concepts/policy.md#differences-from-conftest).
 func TestCouldNotEvaluate(t *testing.T) {
 	t.Parallel()
 	state, err := os.ReadFile(filepath.Join(root, "plans", "tofu1126-state-not-plan.json"))
@@ -25,9 +25,9 @@ func TestCouldNotEvaluate(t *testing.T) {
 		t.Fatal(err)
 	}
 	tests := map[string]struct {
-		plan, policy string // onePlan and plansOnly where they do not matter
-		refused      string // what the plan's decoder says, if it is the plan
-		want         string // what the verdict says
+		plan, policy string // default to onePlan and plansOnly
+		refused      string // the decoder's error, if the plan is invalid
+		want         string // in the verdict
 		evaluated    bool   // it can be evaluated after all, and is denied
 	}{
 		"state": {plan: string(state), refused: "state"},

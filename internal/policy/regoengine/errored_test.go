@@ -17,12 +17,11 @@ const onePlan = `{"format_version": "1.2", "terraform_version": "1.12.6", "resou
 	{"address": "a.b", "mode": "managed", "type": "a", "name": "b", "change": {"actions": ["delete", "create"],
 	 "before": null, "after": {"name": "not a number", "size": 9007199254740993}, "after_unknown": {}}}]}`
 
-// plansOnly is the policy that a plan which is none must not pass.
+// plansOnly is the policy for the cases with an invalid plan.
 const plansOnly = `package main
 deny contains rc.address if { some rc in input.resource_changes; "delete" in rc.change.actions }`
 
-// TestUnused: a set whose name an author may take for a rule's is no policy's
-// business while something uses it.
+// TestUnused checks that a set with a rule-like name is accepted as long as something uses it.
 func TestUnused(t *testing.T) {
 	t.Parallel()
 	p, err := plan.Decode([]byte(onePlan))
@@ -62,7 +61,7 @@ func regoSource(texts ...string) policy.Source {
 	return src
 }
 
-// TestRefusedPolicies has what conftest refuses too, or cannot be asked.
+// TestRefusedPolicies covers policies that conftest also rejects, or cannot be given.
 func TestRefusedPolicies(t *testing.T) {
 	t.Parallel()
 	tests := map[string]struct {

@@ -12,10 +12,9 @@ import (
 	"github.com/assize-iac/assize/internal/policy/regoengine/reach"
 )
 
-// Compare evaluates a plan three times: with what the policy can see of it, with
-// all of it, and with nothing but its outermost braces. Its error is that the policy
-// does not compile, or that OPA itself panics: its walk does, over some objects whose
-// keys another walk has found. Then a child dies, and nothing passes.
+// Compare evaluates a policy on the pruned plan, the whole plan and an empty object. It fails if the
+// policy does not compile or OPA panics, as walk does on some objects whose keys another walk found.
+// In production that kills the child, and nothing passes.
 func Compare(src policy.Source, plans ...*plan.Plan) (seen, whole, nothing []Outcome, err error) {
 	c, err := compilePolicy(src)
 	if err != nil {
@@ -38,7 +37,7 @@ func Compare(src policy.Source, plans ...*plan.Plan) (seen, whole, nothing []Out
 	return seen, whole, nothing, nil
 }
 
-// An Outcome is what a policy says about a plan.
+// An Outcome is a policy's result for a plan.
 type Outcome struct {
 	Findings []api.Finding
 	Error    string
@@ -88,7 +87,7 @@ func (c *compiledPolicy) evaluateInput(input ast.Value) ([]api.Finding, error) {
 	return findings, err
 }
 
-// Seen is what a policy can see, a path a line.
+// Seen returns the paths that a policy can read, one per line.
 func Seen(src policy.Source) (string, error) {
 	c, err := compilePolicy(src)
 	if err != nil {

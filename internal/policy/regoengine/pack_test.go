@@ -37,9 +37,8 @@ func packedSource(t *testing.T) policy.Source {
 	return src
 }
 
-// TestPack is what OPA is told: every package and document is below a root, no
-// root below another, numbers are exact, and the file in v0 is named by a glob
-// that matches nothing else.
+// TestPack checks the manifest for OPA: roots cover every package and document without overlap,
+// numbers are exact, and the glob of the v0 file matches nothing else.
 func TestPack(t *testing.T) {
 	t.Parallel()
 	got := packedSource(t).Bundle.OPA
@@ -73,8 +72,8 @@ func TestRootsThatCannotBeSpelt(t *testing.T) {
 	}
 }
 
-// TestContradictions: a bundle out of which OPA would read another policy is
-// evaluated by nobody (docs/guides/bundle.md#opa-bundles).
+// TestContradictions checks that a bundle is rejected if OPA would read a different policy from it
+// (docs/guides/bundle.md#opa-bundles).
 func TestContradictions(t *testing.T) {
 	t.Parallel()
 	zero, one := 0, 1

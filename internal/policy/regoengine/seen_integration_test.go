@@ -45,8 +45,8 @@ func TestSeenIsEnough(t *testing.T) {
 	}
 }
 
-// knownPolicies are those of the test data, of the corpus, and what becomes of
-// the rules of both in Rego.
+// knownPolicies returns the policies of the test data and the corpus, and their rules translated to
+// Rego.
 func knownPolicies(t *testing.T) map[string]policy.Source {
 	t.Helper()
 	out := map[string]policy.Source{}
@@ -82,7 +82,7 @@ func knownPolicies(t *testing.T) map[string]policy.Source {
 	return out
 }
 
-// addTranslated adds what rules are in Rego, if they can be said in it.
+// addTranslated adds the Rego translation of rules, if there is one.
 func addTranslated(t *testing.T, out map[string]policy.Source, name, text string) {
 	t.Helper()
 	loaded, err := rules.Load(policy.Source{Path: name, Language: api.Rules, Files: []policy.File{{Name: "rules.json", Data: []byte(text)}}})

@@ -59,7 +59,7 @@ func mustDecode(t *rapid.T, text string) *plan.Plan {
 	return p
 }
 
-// someNames are few, so that paths meet.
+// someNames are few, so that paths often coincide.
 var someNames = []string{"a", "b", "c"}
 
 func pickOne(t *rapid.T, from ...string) string { return rapid.SampledFrom(from).Draw(t, "pick") }
@@ -133,10 +133,10 @@ type writer struct {
 	*rapid.T
 	vars  []string // bound so far in the body that is being written
 	next  int
-	rules []string // helper rules by what they are: "set r1", "object r2", "value r3"
+	rules []string // helper rules by kind: "set r1", "object r2", "value r3"
 }
 
-// library has the ways in which functions pass values on.
+// library has functions that pass values on in different ways.
 const library = `package main
 pass(x) := x
 step(x) := x.a

@@ -13,7 +13,8 @@ import (
 	"github.com/assize-iac/assize/internal/policy/regoengine"
 )
 
-// sameOutcomes returns whether the policy looks at the plans at all.
+// sameOutcomes compares a policy's results on pruned and whole plans, and reports whether it depends
+// on the plans at all.
 func sameOutcomes(t *testing.T, src policy.Source, plans ...*plan.Plan) (looks bool) {
 	t.Helper()
 	seen, whole, nothing, err := regoengine.Compare(src, plans...)

@@ -43,7 +43,7 @@ func planOf(changes ...string) string {
 	return `{"format_version": "1.2", "terraform_version": "1.12.6", "planned_values": {}, "resource_changes": [` + strings.Join(changes, ",") + `]}`
 }
 
-// ruleMessages returns what one rule says of a plan, without its own message.
+// ruleMessages returns one rule's messages for a plan, without the author's text.
 func ruleMessages(t testing.TB, rule string, p *plan.Plan) []string {
 	t.Helper()
 	out := []string{}
@@ -53,8 +53,8 @@ func ruleMessages(t testing.TB, rule string, p *plan.Plan) []string {
 	return out
 }
 
-// Every operator over a value in every state. The
-// golden file is the table of docs: "-" is a rule that holds.
+// Every operator on a value in every state. The golden file is the manual's table, in which "-" is a
+// satisfied rule.
 func TestOperators(t *testing.T) {
 	t.Parallel()
 	p := mustDecode(t, planOf(changeJSON(`{
@@ -96,7 +96,7 @@ func TestOperators(t *testing.T) {
 	}
 }
 
-// Every element must satisfy, and each that does not is a finding of its own.
+// Each element that violates the rule is a separate finding.
 func TestEveryElement(t *testing.T) {
 	t.Parallel()
 	p := mustDecode(t, planOf(changeJSON(`{
@@ -139,7 +139,7 @@ func TestEveryElement(t *testing.T) {
 	}
 }
 
-// Numbers are exact, whoever wrote them and how.
+// Numbers compare exactly, in any spelling.
 func TestNumbers(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct {
@@ -168,8 +168,7 @@ func TestNumbers(t *testing.T) {
 	}
 }
 
-// The three unknowns that tools write: a leaf, a parent, an element that
-// stands as null in the list.
+// Tools write three kinds of unknown: a leaf, a parent, and a list element that appears as null.
 func TestUnknownIsNeverAPass(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct{ after, unknown, path, want string }{
@@ -193,8 +192,7 @@ func TestUnknownIsNeverAPass(t *testing.T) {
 	}
 }
 
-// What is secret is not quoted, neither as the value found nor through what
-// the rule wanted.
+// A secret is quoted neither as the found value nor as the expected one.
 func TestSecretsAreNotQuoted(t *testing.T) {
 	t.Parallel()
 	p := mustDecode(t, planOf(changeJSON(`{"secret": "hunter22", "mirror": "x hunter22 y", "map": {"pw": "hunter22", "user": "root"}, "flag": true}`,
@@ -227,8 +225,8 @@ func TestLongValuesAreCut(t *testing.T) {
 	}
 }
 
-// TestEqualFindings: the keys of a secret are not told, so that two elements of
-// it would say the same thing twice. Two that a reader can tell apart stay two.
+// TestEqualFindings checks that elements of a secret give one finding, because their keys are hidden.
+// Distinguishable findings stay separate.
 func TestEqualFindings(t *testing.T) {
 	t.Parallel()
 	const rule = `[{"id":"r","level":"deny","path":"m[*].x","op":"exists","message":"m"}]`

@@ -27,8 +27,7 @@ func largePlan(b *testing.B, n int) *plan.Plan {
 	return p
 }
 
-// thirtyRules are rules as a team writes them: most are about some types, a few
-// about everything.
+// thirtyRules returns typical rules: most select a few types, and some select everything.
 func thirtyRules(b *testing.B) []rules.Rule {
 	b.Helper()
 	var text []string

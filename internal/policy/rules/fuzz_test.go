@@ -8,8 +8,7 @@ import (
 	"github.com/assize-iac/assize/internal/policy/rules"
 )
 
-// FuzzLoad holds that no text panics the loader, and that whatever loads can
-// evaluate a real plan.
+// FuzzLoad checks that the loader never panics, and that loaded rules can evaluate a real plan.
 func FuzzLoad(f *testing.F) {
 	lesson, err := os.ReadFile(filepath.Join(root, "lesson", "rules.json"))
 	if err != nil {

@@ -51,7 +51,7 @@ func lessonSource(t testing.TB) policy.Source {
 	return policy.Source{Path: "policy/rules.json", Language: api.Rules, Files: []policy.File{{Name: "rules.json", Data: raw}}}
 }
 
-// evaluateSource runs a policy the way everybody does, through policy.Evaluate.
+// evaluateSource runs a policy through policy.Evaluate, as production code does.
 func evaluateSource(t testing.TB, src policy.Source, p *plan.Plan) api.Verdict {
 	t.Helper()
 	v := policy.Evaluate([]policy.Engine{rules.Engine{}}, src, p)
@@ -61,7 +61,7 @@ func evaluateSource(t testing.TB, src policy.Source, p *plan.Plan) api.Verdict {
 	return v
 }
 
-// findingLines returns what a person sees of findings.
+// findingLines returns the user-visible parts of findings.
 func findingLines(v api.Verdict) []string {
 	out := []string{}
 	for _, f := range v.Findings {

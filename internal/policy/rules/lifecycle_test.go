@@ -61,8 +61,7 @@ func TestActions(t *testing.T) {
 	}
 }
 
-// Ephemeral and data resources are no managed ones; a rule names them to see
-// them, and then sees how they come about.
+// A rule sees ephemeral and data resources, and their actions, only if it names their mode.
 func TestModes(t *testing.T) {
 	t.Parallel()
 	of := func(mode, actions string) string {
@@ -112,7 +111,7 @@ func TestAddresses(t *testing.T) {
 	}
 }
 
-// A moved block must not take a protected resource out of sight.
+// A moved block must not hide a protected resource.
 func TestPreviousAddressIsProtected(t *testing.T) {
 	t.Parallel()
 	moved := `, "previous_address": "t.db", "action_reason": "replace_because_tainted"`
@@ -274,8 +273,8 @@ func TestCompletePlan(t *testing.T) {
 	}
 }
 
-// One compliant instance hides no other, and the first failure none that
-// follow; findings come by rule, then by the plan's order.
+// A compliant instance or an earlier failure hides no finding. Findings are ordered by rule, then as
+// in the plan.
 func TestOrder(t *testing.T) {
 	t.Parallel()
 	p := mustDecode(t, planOf(changeEntry("t.b", `"update"`, ""), changeEntry("t.a", `"update"`, ""), changeEntry("t.c", `"delete"`, "")))
@@ -301,7 +300,7 @@ func TestRealPlans(t *testing.T) {
 	for _, path := range paths {
 		name := filepath.Base(path)
 		if strings.Contains(name, "errored") || strings.Contains(name, "state-not-plan") {
-			continue // no plans that can be evaluated
+			continue // these cannot be evaluated
 		}
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

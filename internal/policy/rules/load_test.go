@@ -47,7 +47,7 @@ func composeFields(all [][2]string, fields []string) string {
 	return "[{" + strings.Join(parts, ",") + "}]"
 }
 
-// pathError is what the plan package says of a path.
+// pathError returns package plan's error for a path.
 func pathError(path string) string {
 	_, err := plan.ParsePath(path)
 	return fmt.Sprint(err)
@@ -163,8 +163,7 @@ func TestLoadRefuses(t *testing.T) {
 	}
 }
 
-// Everything that is wrong with a policy is said at once, in the order of the
-// files, across files.
+// All errors of a policy are reported at once, in file order.
 func TestLoadReportsEverything(t *testing.T) {
 	t.Parallel()
 	src := policy.Source{Path: "policy", Files: []policy.File{

@@ -53,7 +53,7 @@ func TestEqualityIsOne(t *testing.T) {
 	})
 }
 
-// An unknown value violates every rule over it, whatever stands in its place.
+// An unknown value violates every rule on it, whatever its placeholder.
 func TestUnknownAlwaysViolates(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {

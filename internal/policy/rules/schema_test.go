@@ -30,7 +30,7 @@ func rulesSchema(t *testing.T) *jsonschema.Schema {
 	return schema
 }
 
-// An editor marks what the loader refuses, but for what a schema cannot say.
+// The schema rejects what the loader rejects, as far as a schema can express it.
 func TestSchemaRefuses(t *testing.T) {
 	t.Parallel()
 	schema := rulesSchema(t)
@@ -51,7 +51,7 @@ func TestSchemaRefuses(t *testing.T) {
 	}
 }
 
-// What loads is valid: nobody's editor complains about a file that works.
+// Every file that loads matches the schema, so editors report no false errors.
 func TestSchemaAccepts(t *testing.T) {
 	t.Parallel()
 	schema := rulesSchema(t)
@@ -79,7 +79,7 @@ func TestSchemaAccepts(t *testing.T) {
 	}
 }
 
-// The schema lists the words that the loader knows.
+// The schema lists the loader's keywords.
 func TestSchemaWords(t *testing.T) {
 	t.Parallel()
 	var schema struct {

@@ -103,7 +103,7 @@ func TestYAMLRefuses(t *testing.T) {
 	}
 }
 
-// JSON and YAML say the same.
+// Equivalent JSON and YAML load as the same rules.
 func TestYAMLIsJSON(t *testing.T) {
 	t.Parallel()
 	for _, text := range []string{

@@ -26,7 +26,7 @@ func (e endless) Evaluate(policy.Source, *plan.Plan) (api.Verdict, error) {
 	return api.Verdict{}, nil
 }
 
-// An interrupt does not wait for a policy and is never a pass.
+// An interrupt does not wait for a policy, and never counts as a pass.
 func TestInterruptedEvaluation(t *testing.T) {
 	t.Parallel()
 	engine := endless{make(chan struct{})}
@@ -40,8 +40,7 @@ func TestInterruptedEvaluation(t *testing.T) {
 	}
 }
 
-// An exception that ends while the plan is being made has ended when the plan is
-// evaluated.
+// An exception that expires during planning no longer applies at evaluation.
 func TestExceptionEndsBeforeEvaluation(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

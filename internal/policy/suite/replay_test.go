@@ -54,8 +54,8 @@ func TestReplay(t *testing.T) {
 	}
 }
 
-// TestReplayOutcome: what a replay comes to, for every pair of what the two sides
-// come to. A row is the present side, a column the candidate.
+// TestReplayOutcome checks every pair of outcomes. Rows are the current policies, and columns the
+// candidate.
 func TestReplayOutcome(t *testing.T) {
 	t.Parallel()
 	outcomes := []api.Outcome{api.Passed, api.Failed, api.Errored, "fine"}
@@ -86,7 +86,7 @@ func TestReplayOutcome(t *testing.T) {
 	}
 }
 
-// verdictOf returns a verdict with what must be there for its outcome.
+// verdictOf returns a minimal verdict with an outcome.
 func verdictOf(o api.Outcome) api.Verdict {
 	v := api.Verdict{Path: "p", Outcome: o}
 	if o == api.Failed {
@@ -108,8 +108,8 @@ func TestReplayCuts(t *testing.T) {
 	}
 }
 
-// TestSum: every plan is counted once, and what would newly be stopped, or is not
-// known, never comes to a pass.
+// TestSum checks that each plan is counted once, and that newly blocked or unknown results never sum
+// to a pass.
 func TestSum(t *testing.T) {
 	t.Parallel()
 	all := []api.Difference{api.Same, api.NewlyRefused, api.NewlyPassed, api.NewlyErrored, api.NewlyJudged, api.Unjudged, api.OtherFinding, api.Unread, "", "fine"}

@@ -23,8 +23,7 @@ func mustParse(t *testing.T, text string) suite.Want {
 	return w
 }
 
-// TestUnready: there is a reason not to try mutants exactly where the policy does
-// not pass.
+// TestUnready checks that mutants are skipped exactly when the policy's own tests fail.
 func TestUnready(t *testing.T) {
 	t.Parallel()
 	plan := func(o api.Outcome) []api.TestedPlan { return []api.TestedPlan{{Outcome: api.Passed}, {Outcome: o}} }
@@ -142,7 +141,7 @@ func TestUnproved(t *testing.T) {
 	}
 }
 
-// TestOutcome: nothing that is not as it should be is a pass.
+// TestOutcome checks that no unexpected result counts as a pass.
 func TestOutcome(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
@@ -173,8 +172,7 @@ func TestOutcome(t *testing.T) {
 	}
 }
 
-// FuzzWant: a .want file is read or refused, and what is read reads the same
-// when it is written.
+// FuzzWant checks that a .want file is rejected or round-trips.
 func FuzzWant(f *testing.F) {
 	for _, seed := range []string{"", "deny r a.b\n", "errored", "# x\n\nwarn r", "deny \"a b\" c\x00", "excepted r a deposed b"} {
 		f.Add(seed)

@@ -19,8 +19,8 @@ import (
 // looksLikeJSON finds texts that CUE cannot look into, so that it must deny.
 var looksLikeJSON = regexp.MustCompile(`"(?:[\s\p{Z}\x{85}\x{feff}]|\\[tnrf]|\\u000b)*[\[{]`)
 
-// TestCUEDeniesAsMuch evaluates random plans by random rules that CUE can say: it
-// denies what the rules deny, and nothing else where no text holds JSON.
+// TestCUEDeniesAsMuch evaluates random plans with random rules and their CUE translation. CUE must
+// deny what the rules deny, and nothing else unless a string holds JSON.
 func TestCUEDeniesAsMuch(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
@@ -54,14 +54,13 @@ func TestCUEDeniesAsMuch(t *testing.T) {
 	})
 }
 
-// hasMark finds a byte-order mark, which CUE's parser accepts nowhere: the plan
-// could not be evaluated at all.
+// hasMark finds a byte-order mark, which CUE's parser rejects, so that the plan cannot be evaluated.
 func hasMark(c plan.Change) bool {
 	return strings.Contains(c.Address+plan.Quote([]any{c.Before, c.After}), "\ufeff")
 }
 
-// marksFit reports whether a map of marks has the shape of the value, as tools
-// write it. The plan document has no place for marks that have none.
+// marksFit reports whether a map of marks has the value's shape, as in real plans. The plan document
+// cannot represent other marks.
 func marksFit(v, marks any) bool {
 	switch m := marks.(type) {
 	case []any:

@@ -96,8 +96,8 @@ func TestCUEEdges(t *testing.T) {
 	}
 }
 
-// TestCUEWithheld evaluates containers with a null that Terraform 0.14 wrote for a
-// secret: nobody knows what they are equal to (docs/reference/rules.md#unknown-values).
+// TestCUEWithheld evaluates containers in which Terraform 0.14 wrote null for a secret, so that
+// equality is unknown (docs/reference/rules.md#unknown-values).
 func TestCUEWithheld(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct {
@@ -130,7 +130,7 @@ func TestCUEWithheld(t *testing.T) {
 	}
 }
 
-// TestCUERefuses names each rule that CUE cannot say, and why.
+// TestCUERefuses checks that each untranslatable rule is named with a reason.
 func TestCUERefuses(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct{ rule, want string }{

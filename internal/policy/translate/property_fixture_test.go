@@ -28,7 +28,7 @@ func asRego(src policy.Source) (policy.Source, error) {
 	return policySource(api.Rego, "rules.rego", text), err
 }
 
-// comparedLines returns what is compared of a verdict: all of it but the words.
+// comparedLines returns a verdict without its messages, for comparison.
 func comparedLines(v api.Verdict) []string {
 	if v.Outcome == api.Errored {
 		return []string{v.Error}

@@ -15,8 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/policy"
 )
 
-// A round is some rules and some plans. What the rules take to compile is
-// shared by the plans.
+// A round is a batch of rules and plans, which spreads the cost of compiling the rules.
 type round struct{ Rules, Plans []string }
 
 func randomRound(t *rapid.T) (r round) {
@@ -30,8 +29,8 @@ func randomRound(t *rapid.T) (r round) {
 	return r
 }
 
-// TestSameFindings evaluates random plans by random rules, and by what becomes of
-// them in Rego: 12,000 pairs of a rule and a plan.
+// TestSameFindings compares random rules with their Rego translation on random plans, 12,000 pairs in
+// all.
 func TestSameFindings(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {

@@ -12,8 +12,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// What rules and plans are made of: few enough that they meet, and each a place
-// where two readers of a plan may part ways.
+// The building blocks of rules and plans. They are few, so that they often coincide, and each is an
+// edge case on which two evaluators may disagree.
 var (
 	someKeys    = []string{"a", "b", "0", "size", "1", "01", "k.x", `q"uote`, "é", "*", "sp ace", "<&>", "[0]", ""}
 	someNumbers = []string{
@@ -33,8 +33,8 @@ var (
 	words    = []string{"no-op", "create", "read", "update", "replace", "delete", "forget", "create,forget", "forget,create"}
 )
 
-// upTo draws one of n numbers from 0 on. rapid prefers small ones, which would
-// make nearly every choice below the first of its list; here none is preferred.
+// upTo draws uniformly from 0 to n-1. rapid prefers small numbers, which would nearly always select
+// the first choice.
 func upTo(t *rapid.T, n int) int {
 	return int(rapid.Uint64().Draw(t, "n") * 0x9e3779b97f4a7c15 >> 33 % uint64(n))
 }
@@ -51,7 +51,7 @@ func quotedJSON(v any) string {
 	return string(text)
 }
 
-// drawValue draws a JSON text; null only below the top when it is a rule's.
+// drawValue generates JSON text. A rule's value is never null at the top level.
 func drawValue(t *rapid.T, depth int) string {
 	kind := upTo(t, 10)
 	if depth == 0 {
@@ -75,7 +75,7 @@ func drawValue(t *rapid.T, depth int) string {
 	}
 }
 
-// drawSome draws at most n different ones.
+// drawSome draws at most n distinct values.
 func drawSome(t *rapid.T, from []string, n int) (out []string) {
 	for range n {
 		if s := oneOf(t, from); !slices.Contains(out, s) {
@@ -101,7 +101,7 @@ func drawObject(keys []string, member func(string) string) string {
 	return "{" + strings.Join(out, ",") + "}"
 }
 
-// keysOf draws few keys often and the rest seldom, so that rules and plans meet.
+// keysOf prefers a few keys, so that rules often match plans.
 func keysOf(t *rapid.T) []string {
 	from := someKeys[:4]
 	if drawChance(t, 25) {
@@ -117,7 +117,7 @@ func drawMarks(t *rapid.T, text string) string {
 }
 
 func marksOf(t *rapid.T, v any, depth int) string {
-	if drawChance(t, 8) && depth > 0 { // of no shape that fits
+	if drawChance(t, 8) && depth > 0 { // a mismatched shape
 		return oneOf(t, []string{"true", "null", "[true]", "[false]", `{"a":true}`, `{"a":[false,true]}`, `{"b":{}}`, `{"0":true}`, "1", `"true"`, "[[],true]"})
 	}
 	switch v := v.(type) {
@@ -221,7 +221,7 @@ func randomPlan(t *rapid.T, changes int, shape any) string {
 		fmt.Sprintf(`"format_version":%q`, format),
 		`"resource_changes":` + drawList(t, changes, func(i int) string { return drawChange(t, i, shape, secrets) }),
 	}
-	if secrets { // what is in a text that holds a secret is one by value, which Rego cannot see
+	if secrets { // a value inside a secret text is secret by value, which Rego cannot see
 		fields[1] = looksLikeJSON.ReplaceAllString(fields[1], `"x`)
 	}
 	if drawChance(t, 50) {
@@ -259,8 +259,7 @@ func drawCalls(t *rapid.T, depth int) string {
 	})
 }
 
-// pathInto draws a path that mostly leads to something in v, and returns what
-// stands there.
+// pathInto draws a path that usually exists in v, and returns the value there.
 func pathInto(t *rapid.T, v any) (string, any) {
 	var b strings.Builder
 	for range 1 + upTo(t, 4) {
@@ -371,7 +370,7 @@ func conditionAt(t *rapid.T, path string, there any) string {
 	return text + "}"
 }
 
-// drawOperator adds one with a value, which often is what stands there.
+// drawOperator adds an operator, whose value often equals the plan's.
 func drawOperator(t *rapid.T, there any, add func(string, ...any)) {
 	operand := func() string {
 		if there != nil && drawChance(t, 40) {

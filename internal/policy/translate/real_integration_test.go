@@ -55,8 +55,7 @@ func TestRealPlans(t *testing.T) {
 	}
 }
 
-// compileWithOPA writes what becomes of rules to a file, as a user would, and has
-// the real opa check and format it.
+// compileWithOPA writes translated rules to a file, and has the real opa check and format it.
 func compileWithOPA(t *testing.T, src policy.Source) (policy.Source, string) {
 	t.Helper()
 	rego, err := asRego(src)
@@ -74,7 +73,7 @@ func compileWithOPA(t *testing.T, src policy.Source) (policy.Source, string) {
 	return rego, file
 }
 
-// run runs a pinned tool, and wants an exit code: -1 for any.
+// run runs a pinned tool and requires an exit code, or any with -1.
 func run(t *testing.T, exit int, name string, args ...string) []byte {
 	t.Helper()
 	bin, err := filepath.Abs(filepath.Join("..", "..", "..", ".bin", name))
@@ -132,7 +131,7 @@ func runOPA(t *testing.T, file, plan string) []string {
 	return slices.Compact(out)
 }
 
-// runConftest runs the real one once for all plans.
+// runConftest runs the real conftest once for all plans.
 func runConftest(t *testing.T, file string, plans map[string]*plan.Plan) map[string][]string {
 	t.Helper()
 	args := []string{"test", "--parser", "json", "--policy", file, "--output", "json"}

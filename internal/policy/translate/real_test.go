@@ -35,8 +35,7 @@ func realPlans(t testing.TB) map[string]*plan.Plan {
 	return plans
 }
 
-// broad are rules that say something about the real plans: every operator and
-// every check. CUE can say them, too.
+// broad are rules that match the real plans and use every operator and check. All translate to CUE.
 const broad = `[
 	{"id": "b-exists", "level": "deny", "path": "input", "op": "exists", "message": "m"},
 	{"id": "b-id", "level": "deny", "path": "id", "op": "absent", "message": "m"},
@@ -62,9 +61,8 @@ const broad = `[
 	{"id": "b-complete", "level": "deny", "check": "complete_plan", "message": "m"}
 ]`
 
-// TestConformance evaluates the corpus (internal/policy/conformance_test.go) by
-// what becomes of its rules: "LEVEL RULE ADDRESS", with the deposed key and the
-// path where there are such.
+// TestConformance runs the corpus of internal/policy/conformance_test.go with its rules translated. It
+// compares "LEVEL RULE ADDRESS", with any deposed key and path.
 func TestConformance(t *testing.T) {
 	t.Parallel()
 	cases, err := filepath.Glob(filepath.Join("..", "testdata", "conformance", "*.txtar"))
@@ -79,7 +77,7 @@ func TestConformance(t *testing.T) {
 				files[f.Name] = string(f.Data)
 			}
 			if files["rules.json"] == "" || files["flags.json"] != "" || files["want"] == "errored\n" {
-				return // said in another language only, about more than the plan's text, or not at all
+				return // the case has no rules, or needs more than the plan's text
 			}
 			text, ok := files["plan.json"]
 			if !ok {
@@ -105,8 +103,7 @@ func TestConformance(t *testing.T) {
 	}
 }
 
-// cueDiffers are the cases of the corpus in which CUE evaluates otherwise, each by
-// a line of docs/guides/compile.md.
+// cueDiffers lists the corpus cases in which CUE differs, as docs/guides/compile.md documents.
 var cueDiffers = map[string]string{
 	"json_exact_number":  "denied: CUE does not look into texts",
 	"json_in_string":     "denied: CUE does not look into texts",

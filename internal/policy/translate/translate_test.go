@@ -82,7 +82,7 @@ func checkGolden(t *testing.T, name, got string) {
 	}
 }
 
-// TestCorners are cases that random plans seldom meet.
+// TestCorners covers cases that random plans seldom reach.
 func TestCorners(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct{ rule, change, want string }{
@@ -153,7 +153,7 @@ func TestCorners(t *testing.T) {
 	}
 }
 
-// TestPackages refuses names that are none, whatever they would do to the file.
+// TestPackages checks that invalid package names are rejected.
 func TestPackages(t *testing.T) {
 	t.Parallel()
 	for pkg, ok := range map[string]bool{

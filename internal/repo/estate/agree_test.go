@@ -15,21 +15,21 @@ import (
 	"github.com/assize-iac/assize/internal/repo/estate"
 )
 
-// standIn is what CUE sees in place of a provider: what is built from it has #kind.
+// standIn replaces a provider package for CUE. Values built from it have #kind.
 const standIn = `import "strings"
 _used: strings.ToLower("")
 $tf: {#Data: terraform_remote_state: {#kind: "read", backend?: string, config?: {...}, ...}, #Resource: x: {...}}
 `
 
-// provided is what the reading sees.
+// provided is the same package for the scanner.
 const provided = `package estate
 import "strings"
 import tf "terraform.io/builtin/terraform"
 $tf: tf.#Provider
 `
 
-// evaluatedReads returns the reads of a specification as CUE has them: path, and the key where
-// it is known; ok is false where CUE has an error.
+// evaluatedReads returns the path and any known key of each read, as CUE evaluates them. ok is false
+// if CUE fails.
 func evaluatedReads(text string) (reads []string, ok bool) {
 	v := cuecontext.New().CompileString(standIn + text)
 	if v.Validate() != nil {
@@ -63,7 +63,7 @@ func evaluatedReads(text string) (reads []string, ok bool) {
 	return reads, true
 }
 
-// scannedReads returns the reads as the text has them.
+// scannedReads returns the reads that the scanner finds in the text.
 func scannedReads(t fatal, text string) (reads []string, vague int) {
 	s, err := estate.Parse(tree{"a/estate.cue": provided + text}, "a")
 	if err != nil {
@@ -100,7 +100,7 @@ func TestAgree(t *testing.T) {
 				return !slices.ContainsFunc(got, func(g string) bool { return strings.HasPrefix(g, path+" ") })
 			})
 		}
-		for i := range min(len(want), len(got)) { // what is not known here is whatever it is
+		for i := range min(len(want), len(got)) { // an unknown key matches any
 			if path, ok := strings.CutSuffix(got[i], " ?"); ok && strings.HasPrefix(want[i], path+" ") {
 				want[i] = got[i]
 			}
@@ -141,8 +141,7 @@ func readSource(key string) string {
 	return `$tf.#Data.terraform_remote_state & {backend: "s3", config: key: ` + key + "}"
 }
 
-// drawSpecification draws one: texts that are made of each other, and reads that are made
-// of them in every way.
+// drawSpecification generates strings that refer to each other, and reads that use them in every way.
 func drawSpecification(t *rapid.T) string {
 	pick := func(all ...string) string { return rapid.SampledFrom(all).Draw(t, "pick") }
 	var b strings.Builder

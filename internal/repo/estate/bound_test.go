@@ -8,8 +8,8 @@ import (
 	"github.com/assize-iac/assize/internal/repo/estate"
 )
 
-// TestBounds: a text that is made to cost much costs little, and what is not known
-// then is said to be unknown.
+// TestBounds checks that a text built to be expensive is scanned cheaply, and that the unresolved
+// parts are reported as unknown.
 func TestBounds(t *testing.T) {
 	t.Parallel()
 	row := func(n int, format string) (text string) {
@@ -67,7 +67,7 @@ func TestShown(t *testing.T) {
 	}
 }
 
-// FuzzParse: no text brings the reading down, or takes it long.
+// FuzzParse checks that no text crashes or stalls the scanner.
 func FuzzParse(f *testing.F) {
 	for _, text := range []string{
 		"net: $tf.#Data.terraform_remote_state & {backend: \"local\", config: path: \"\\(tofu.#root)/x\"}",

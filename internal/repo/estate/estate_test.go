@@ -45,7 +45,7 @@ func (t tree) Read(name string) ([]byte, error) {
 
 func (t tree) Real(dir string) (string, bool) { return dir, true }
 
-// describeSpecification returns what a specification says, as lines.
+// describeSpecification formats a specification's scan result as lines.
 func describeSpecification(s *estate.Specification) (lines []string) {
 	add := func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }
 	value := func(v estate.Value) string {
@@ -95,7 +95,7 @@ import tofu "terraform.io/builtin/functions"
 $tf: tf.#Provider
 `
 
-// TestParse shows what is found out, from a text that is a reading of its own.
+// TestParse checks the scan results of example specifications.
 func TestParse(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ files, want string }{

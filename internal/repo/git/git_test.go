@@ -17,7 +17,7 @@ import (
 	"github.com/assize-iac/assize/internal/repo/git"
 )
 
-// A repository is a real one in a directory of the test.
+// A repository is a real Git repository in a temporary directory.
 type repository struct {
 	t   *testing.T
 	dir string
@@ -82,8 +82,8 @@ func (r repository) openCheckout() *git.Checkout {
 	return c
 }
 
-// changesSince returns what has changed, one path a line: - for what is gone, > for where a
-// rename went.
+// changesSince returns the changed paths, one per line, with - for a deletion and > for a rename's
+// target.
 func (r repository) changesSince(ref string, event git.Event) (string, error) {
 	c := r.openCheckout()
 	base, err := c.Base(r.t.Context(), ref, event)
@@ -153,7 +153,7 @@ func TestChanges(t *testing.T) {
 		"renamed/main.tf", "staged.tf", "tab\there", "untracked/main.tf", "old/main.tf > renamed/main.tf")
 }
 
-// TestMergeBase: what main got since is not part of the change.
+// TestMergeBase checks that later commits on main are not part of the change.
 func TestMergeBase(t *testing.T) {
 	r := newRepository(t)
 	r.commitFiles("a", "")
@@ -176,7 +176,7 @@ func TestMergeBase(t *testing.T) {
 	r.wantError("main", git.Event{}, "have no commit in common", "--base")
 }
 
-// TestCrissCross: of several merge bases, what differs from any counts.
+// TestCrissCross checks that with several merge bases, a difference from any of them counts.
 func TestCrissCross(t *testing.T) {
 	r := newRepository(t)
 	r.commitFiles("x", "")
@@ -208,8 +208,8 @@ func TestDefaultBranch(t *testing.T) {
 	r.wantError("", git.Event{}, "cannot determine the default branch", "git remote set-head origin --auto")
 }
 
-// TestShadowed: nobody's tag or branch stands for the default branch of origin,
-// and no replacement for a commit.
+// TestShadowed checks that no tag or branch can shadow origin's default branch, and that replacement
+// objects are ignored.
 func TestShadowed(t *testing.T) {
 	up := newRepository(t)
 	base := up.commitFiles("a", "")
@@ -232,8 +232,8 @@ func TestShadowed(t *testing.T) {
 	r.wantChanges(base, git.Event{}, "b")
 }
 
-// TestUnwatched: what git is told not to look at has changed all the same, and
-// what is not checked out is told of.
+// TestUnwatched checks that files which Git is told to overlook still count as changed, and that files
+// missing from the checkout are reported.
 func TestUnwatched(t *testing.T) {
 	r := newRepository(t)
 	base := r.commitFiles("a/main.tf", "", "b/main.tf", "", "c/main.tf", "", "d/main.tf", "")
@@ -273,10 +273,8 @@ func TestShallow(t *testing.T) {
 	single.wantError("main", git.Event{}, "main is not in this clone", "git fetch origin main:refs/remotes/origin/main")
 }
 
-// TestPullRequest is "default: PR base SHA, then the push's before, then the merge
-// base with origin/<default branch>", with TestPush and
-// TestDefaultBranch. The merge commit's first parent is the base, and not the one
-// of the payload, which may be older; a checkout of the head works as well.
+// TestPullRequest checks that the base is the merge commit's first parent, not the payload's base,
+// which may be older. A checkout of the head works too.
 func TestPullRequest(t *testing.T) {
 	up := newRepository(t)
 	old := up.commitFiles("a", "")
@@ -308,7 +306,7 @@ func TestPullRequest(t *testing.T) {
 	shallow.wantChanges("", event, "b")
 }
 
-// TestPush: what is compared is what was there before, rewritten or not.
+// TestPush checks that the base is the previous tip, even after a force push.
 func TestPush(t *testing.T) {
 	r := newRepository(t)
 	r.commitFiles("a", "")
@@ -354,7 +352,7 @@ func TestWorktree(t *testing.T) {
 	}
 }
 
-// TestNothingRuns: no program that configuration or attributes name runs.
+// TestNothingRuns checks that no program named in Git's configuration or attributes is run.
 func TestNothingRuns(t *testing.T) {
 	r := newRepository(t)
 	sub := newRepository(t)
@@ -395,7 +393,7 @@ func TestNothingRuns(t *testing.T) {
 	}
 }
 
-// TestInAHook: the variables that a hook has do not lead to another repository.
+// TestInAHook checks that a Git hook's variables do not select another repository.
 func TestInAHook(t *testing.T) {
 	r := newRepository(t)
 	base := r.commitFiles("sub/a", "")
@@ -410,8 +408,7 @@ func TestInAHook(t *testing.T) {
 	r.inDir(filepath.Join(r.dir, "sub")).wantChanges(base, git.Event{}, "c")
 }
 
-// TestBareInside: a repository that lies among the files is not taken for the
-// one they are in.
+// TestBareInside checks that a bare repository among the files is not mistaken for the enclosing one.
 func TestBareInside(t *testing.T) {
 	r := newRepository(t)
 	r.commitFiles("a", "")
@@ -487,8 +484,7 @@ func TestOpenNowhere(t *testing.T) {
 	}
 }
 
-// TestGitHubEvent is "for pull_request events the run SHA is the PR head SHA from
-// the payload, not GITHUB_SHA".
+// TestGitHubEvent checks that a pull_request event's commit is the payload's head, not GITHUB_SHA.
 func TestGitHubEvent(t *testing.T) {
 	sha := func(c string) string { return strings.Repeat(c, 40) }
 	for name, c := range map[string]struct {

@@ -17,7 +17,7 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// cacheHome makes a directory for caches, and returns it.
+// cacheHome creates and returns a cache directory.
 func cacheHome(t *testing.T) string {
 	t.Helper()
 	home := t.TempDir()
@@ -38,8 +38,8 @@ func cacheFiles(t *testing.T, home string) (names []string) {
 	return names
 }
 
-// TestCacheCases scans every case three times with a cache: nothing is kept yet,
-// all is, and all is again after a save that had nothing to add.
+// TestCacheCases scans every case three times: with an empty cache, a full one, and after a save that
+// added nothing.
 func TestCacheCases(t *testing.T) {
 	cacheHome(t)
 	cases, err := filepath.Glob("testdata/*.txtar")
@@ -56,8 +56,8 @@ func TestCacheCases(t *testing.T) {
 	}
 }
 
-// equivalentFiles are files of configuration that say the same thing in ways that a fact
-// has to tell apart, or that none can be made of.
+// equivalentFiles are similar configuration files that facts must tell apart, or that cannot be cached
+// as facts.
 var equivalentFiles = []string{
 	"", "# nothing\n", "terraform {\n", "locals {\n  a = \"x\"\n  w = terraform.workspace\n}\n",
 	"terraform {\n  backend \"s3\" {\n    bucket = \"b\"\n    key = \"k\"\n  }\n}\n",
@@ -77,9 +77,8 @@ var equivalentFiles = []string{
 	"data \"terraform_remote_state\" \"r\" {\n  backend = \"local\"\n  config = {\n    path = \"${path.module}/../b/terraform.tfstate\"\n  }\n}\n",
 }
 
-// TestCacheProperty edits a tree at random, and wants of a scan with a cache,
-// every time, what a scan without one says. Sizes and times of files are kept
-// where that is possible: a cache that trusted them would be found out.
+// TestCacheProperty edits a tree at random, and requires the same result with and without a cache.
+// Edits keep sizes and times where possible, to expose a cache that trusts them.
 func TestCacheProperty(t *testing.T) {
 	cacheHome(t)
 	rapid.Check(t, func(r *rapid.T) {
@@ -96,7 +95,7 @@ func TestCacheProperty(t *testing.T) {
 		for range rapid.IntRange(1, 12).Draw(r, "edits") {
 			dir := rapid.SampledFrom(dirs).Draw(r, "dir")
 			name := dir + "/" + rapid.SampledFrom(names).Draw(r, "name")
-			_ = in.MkdirAll(dir, 0o755) // what is there may be no directory
+			_ = in.MkdirAll(dir, 0o755) // the path may be a file
 			switch rapid.IntRange(0, 9).Draw(r, "edit") {
 			case 0:
 				_ = in.Remove(name)
@@ -135,8 +134,8 @@ func treeHashes(t *testing.T, files fs.FS, o scan.Options) (text string) {
 	return text + fmt.Sprint(r.Called, r.Stateless, r.Foreign)
 }
 
-// TestCacheHoldsNoSecret: what is kept has no text of a file that could be one,
-// and is nobody else's to read.
+// TestCacheHoldsNoSecret checks that the cache holds no text that could be a secret, and is private to
+// its owner.
 func TestCacheHoldsNoSecret(t *testing.T) {
 	home := cacheHome(t)
 	const secret = "canary-4f1e"
@@ -165,7 +164,7 @@ func TestCacheHoldsNoSecret(t *testing.T) {
 	if strings.Contains(string(text), secret) {
 		t.Errorf("the secret is kept:\n%s", text)
 	}
-	if n := strings.Count(string(text), "\n"); n != 4 { // a line of its own, b, f and g
+	if n := strings.Count(string(text), "\n"); n != 4 { // a header, then b, f and g
 		t.Errorf("%d lines, want 4:\n%s", n, text)
 	}
 	info, err := os.Stat(names[0])
@@ -175,8 +174,8 @@ func TestCacheHoldsNoSecret(t *testing.T) {
 	}
 }
 
-// TestCacheDamaged: what is not whole, of another version, or writable by others
-// counts for nothing.
+// TestCacheDamaged checks that a cache is ignored if it is truncated, of another version or writable
+// by others.
 func TestCacheDamaged(t *testing.T) {
 	home := cacheHome(t)
 	files := oneFile("a/main.tf", equivalentFiles[4])
@@ -215,8 +214,8 @@ func TestCacheDamaged(t *testing.T) {
 	}
 }
 
-// TestCacheBounds: nothing is written into the checkout, nor where there is no
-// home, and only so many roots are kept.
+// TestCacheBounds checks that nothing is written into the checkout or without a home directory, and
+// that the number of roots is limited.
 func TestCacheBounds(t *testing.T) {
 	home := cacheHome(t)
 	if scan.OpenCache(home) != nil || scan.OpenCache(filepath.Join(home, "cache")) != nil {

@@ -14,8 +14,7 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// texts are expressions of every kind that a fact has a form for, and some that
-// it has none for.
+// texts has every kind of expression that a fact can represent, and some that it cannot.
 var texts = []string{
 	`"k"`, `"a for b"`, `1`, `true`, `null`, `"${terraform.workspace}/k"`, `terraform.workspace`, `path.module`, `"${path.root}/s"`,
 	`local.a`, `local.w`, `local.v`, `local.gone`, `"${local.a}-${local.w}"`, `var.x`, `var.set`, `var.gone`, `var.hidden`, `"${var.y}-${var.x}"`, `toset(var.set)`, `{ name = var.y }`, `"${var.x}/${terraform.workspace}"`, `each.key`,
@@ -38,8 +37,7 @@ variable "hidden" {
 }
 `
 
-// assignments are what is known of their values: no more than they
-// say themselves, and what a plan gives them.
+// assignments returns the variables' possible values: their defaults alone, and those of a plan.
 func (s *scanner) assignments(d *directory) []*assignment {
 	text := "X"
 	return []*assignment{s.assignVariables(d, settings.Effective{}), s.assignVariables(d, settings.Effective{
@@ -68,8 +66,8 @@ func TestFactExpression(t *testing.T) {
 	}
 }
 
-// TestFact: a directory that recalls a fact says exactly what its syntax tree
-// said, for every workspace and place.
+// TestFact checks that a cached fact gives the same results as the syntax tree, for every workspace
+// and location.
 func TestFact(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(r *rapid.T) {
@@ -93,7 +91,7 @@ func TestFact(t *testing.T) {
 	})
 }
 
-// TestFactOfCases does it for the files of every case; facts of some can be made.
+// TestFactOfCases repeats TestFact for the files of every case. Some must be cacheable.
 func TestFactOfCases(t *testing.T) {
 	t.Parallel()
 	cases, err := filepath.Glob("testdata/*.txtar")
@@ -162,7 +160,7 @@ func sameFact(t interface {
 	return true
 }
 
-// describeDirectory returns everything that a directory says to whoever calls it.
+// describeDirectory returns all of a directory's scan results.
 func (s *scanner) describeDirectory(d *directory) string {
 	var b strings.Builder
 	s.resolveCalls(d)

@@ -19,8 +19,8 @@ func oneFile(name, text string) fstest.MapFS {
 	return fstest.MapFS{name: &fstest.MapFile{Data: []byte(text)}}
 }
 
-// TestTooDeep: what nests without end is refused with its position before the
-// parser calls itself as often; what only looks like it is read.
+// TestTooDeep checks that excessive nesting is rejected with its position before the parser recurses,
+// and that similar shallow text is accepted.
 func TestTooDeep(t *testing.T) {
 	const n = 1 << 18
 	for name, text := range map[string]string{
@@ -59,7 +59,7 @@ func TestTooDeep(t *testing.T) {
 	}
 }
 
-// TestExpansion: what grows without end when it is evaluated is not constant.
+// TestExpansion checks that an expression with unbounded expansion is treated as not constant.
 func TestExpansion(t *testing.T) {
 	var b strings.Builder
 	b.WriteString("locals {\n  l0 = \"0123456789\"\n")
@@ -90,7 +90,7 @@ func TestExpansion(t *testing.T) {
 	}
 }
 
-// TestLocals: a chain of locals that fork takes time in proportion to it.
+// TestLocals checks that a branching chain of locals takes linear time.
 func TestLocals(t *testing.T) {
 	var b strings.Builder
 	b.WriteString("data \"terraform_remote_state\" \"x\" {\n  backend = \"s3\"\n  config = { bucket = \"b\", key = local.a0 }\n}\nlocals {\n")
@@ -108,8 +108,7 @@ func TestLocals(t *testing.T) {
 	}
 }
 
-// TestNames: a path is anything but a slash and a zero byte, and a message
-// stays one line.
+// TestNames checks that paths may hold any byte but NUL, and that messages stay on one line.
 func TestNames(t *testing.T) {
 	for _, dir := range []string{"a b", "-x", "--help", "a\nb", "\x1b[31m", "ü", "a:b", "$(id)", "a//b"[:1], "*", "{a,b}"} {
 		files := oneFile(dir+"/main.tf", head)
@@ -124,10 +123,8 @@ func TestNames(t *testing.T) {
 	}
 }
 
-// TestTreeHash: the same for the same content in any order and place, another
-// for anything that a stack is made of: "TreeHash covers *.tfvars, *.tfvars.json
-// and *.tfbackend files, and every backend config file, var file and
-// from_var_files match the scan read, whatever its name".
+// TestTreeHash checks that the hash ignores order and location but covers every input: *.tfvars,
+// *.tfvars.json, *.tfbackend, and any backend or var file that the scan read.
 func TestTreeHash(t *testing.T) {
 	base := func() fstest.MapFS {
 		files := fstest.MapFS{}
@@ -178,8 +175,8 @@ func TestTreeHash(t *testing.T) {
 	}
 }
 
-// FuzzScan: whatever a file holds, the scan ends, and a file that does not parse
-// leaves the stack beside it alone.
+// FuzzScan checks that the scan ends for any file, and that a syntax error does not affect the
+// neighbouring stack.
 func FuzzScan(f *testing.F) {
 	for _, text := range []string{
 		head, "x {", "path = local.a\nkey = var.b\nlocals {\n}\n", "locals {\n  a = local.b\n  b = local.a\n}\n", `module "m" { source = "./${local.a}" }`,
@@ -217,8 +214,7 @@ func FuzzScan(f *testing.F) {
 	})
 }
 
-// TestNoUTF8: a directory that cannot be opened is a problem, and the others
-// are read.
+// TestNoUTF8 checks that a directory which cannot be opened is reported, and that the others are read.
 func TestNoUTF8(t *testing.T) {
 	root := t.TempDir()
 	for _, dir := range []string{"a", "caf\xe9"} {
@@ -237,7 +233,7 @@ func TestNoUTF8(t *testing.T) {
 	}
 }
 
-// TestManyErrors: a file that is no configuration does not fill the log.
+// TestManyErrors checks that the errors reported for one file are limited.
 func TestManyErrors(t *testing.T) {
 	r, err := scan.Scan(oneFile("a/main.tf", strings.Repeat("\x00", 1<<12)), scan.Options{})
 	if err != nil || len(r.Problems) > 11 || len(r.Broken) != 1 || !strings.Contains(fmt.Sprint(r.Problems), "more errors") {

@@ -15,8 +15,8 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// TestReadsAgree: in every tree, the blocks of a stack read what the graph says
-// that it reads, itself and through modules.
+// TestReadsAgree checks that a stack's blocks, including those of its modules, read the states that
+// the graph shows.
 func TestReadsAgree(t *testing.T) {
 	t.Parallel()
 	names, err := filepath.Glob("testdata/*.txtar")
@@ -27,11 +27,11 @@ func TestReadsAgree(t *testing.T) {
 		files := c.onDisk(t)
 		r, err := scan.Scan(files, c.options)
 		must(t, err)
-		if len(r.Problems) > 0 { // of what is broken nothing is promised
+		if len(r.Problems) > 0 { // broken trees have no guarantee
 			continue
 		}
 		for _, s := range r.Stacks {
-			if strings.HasSuffix(s.Position, ".cue:1") { // what a specification comes to is there once it is planned
+			if strings.HasSuffix(s.Position, ".cue:1") { // a specification's blocks exist only once it is planned
 				continue
 			}
 			reading, err := scan.Reads(files, c.settingsOf(t, s.Key), s.Tool)
@@ -57,10 +57,10 @@ func TestReadsAgree(t *testing.T) {
 	}
 }
 
-// settingsOf returns those of a stack.
+// settingsOf returns a stack's settings.
 func (c *tree) settingsOf(t *testing.T, k stack.Key) settings.Effective {
 	t.Helper()
-	if c.options.Instances == nil { // the case says nothing of any
+	if c.options.Instances == nil { // the case defines none
 		return settings.Effective{Path: k.Path}
 	}
 	all, _, err := c.options.Instances(k.Path)
@@ -77,7 +77,7 @@ func sortedStates(states []stack.State) []stack.State {
 	return slices.Compact(states)
 }
 
-// TestReads says of each block where it stands and what it reads by key.
+// TestReads checks each block's position, and the states that it reads by key.
 func TestReads(t *testing.T) {
 	t.Parallel()
 	files := fstest.MapFS{

@@ -22,8 +22,7 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the want of every case")
 
-// A case is a txtar file: why, then the files of a tree, and the sections
-// (options), (links) and (want).
+// A tree is a txtar case: a description, its files, and the sections (options), (links) and (want).
 type tree struct {
 	archive *txtar.Archive
 	files   map[string]string
@@ -57,7 +56,7 @@ func readTree(t *testing.T, name string) *tree {
 	return c
 }
 
-// readOptions reads the rules, and per directory what settings say of it.
+// readOptions reads a case's rules and per-directory settings.
 func readOptions(t *testing.T, data []byte) scan.Options {
 	t.Helper()
 	var text struct {

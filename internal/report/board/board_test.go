@@ -29,7 +29,7 @@ func timeAt(second int) string {
 	return now.Add(time.Duration(second-125) * time.Second).Format(time.RFC3339)
 }
 
-// sampleRollout returns a rollout in which everything happens, and the events up to now.
+// sampleRollout returns a rollout with every kind of status, and its events up to now.
 func sampleRollout() (api.Rollout, []api.RolloutEvent) {
 	ended := []api.StackResult{
 		{Stack: "infra/network:dev", Status: api.StackPlanned, Summary: &api.Summary{Create: 3}, Warned: 1, Seconds: 1.24, Warnings: []string{"the lock file was made\nby another version"}},
@@ -161,8 +161,8 @@ func TestClosing(t *testing.T) {
 	}
 }
 
-// TestFits checks on random rollouts that a table stays within the terminal, that
-// nobody's text acts, and that what is urgent is not left out for what is not.
+// TestFits checks on random rollouts that the table fits the terminal, that untrusted text is escaped,
+// and that urgent rows are omitted last.
 func TestFits(t *testing.T) {
 	t.Parallel()
 	text := rapid.OneOf(rapid.StringN(1, 30, -1), rapid.SampledFrom([]string{"::error::x", "##[group]", "##vso[a]", "a\nb", "\x1b[2J", "日本語", "e\u0301", "⚠️", "🇯🇵", "\u202e"}))

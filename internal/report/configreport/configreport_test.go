@@ -30,7 +30,7 @@ func listSettings(t *testing.T, root, dir string, getenv func(string) string) ap
 	return configreport.List(r, nil, e, nil)
 }
 
-// TestNoSecret: what is called like a secret is shown nowhere, in no form
+// TestNoSecret checks that values with secret-like names are never shown
 // (docs/guides/configuration.md#inspecting-settings).
 func TestNoSecret(t *testing.T) {
 	t.Parallel()

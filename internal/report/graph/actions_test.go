@@ -28,8 +28,8 @@ func handedOn(t tb, p graph.Picture) (outputs, summary string) {
 	return o.String(), s.String()
 }
 
-// assertOutputs reads the outputs as the runner does: exactly ours are there,
-// and they say what is affected.
+// assertOutputs parses the outputs as the Actions runner does, and requires exactly those that
+// describe the affected stacks.
 func assertOutputs(t tb, text string, p graph.Picture) {
 	t.Helper()
 	values := map[string]string{}
@@ -61,7 +61,7 @@ func assertOutputs(t tb, text string, p graph.Picture) {
 	}
 }
 
-// summaryLine is all that a line of the summary may be.
+// summaryLine matches every valid line of the summary.
 var summaryLine = func() *regexp.Regexp {
 	const text = `<code>[^<>\n]*</code>`
 	const why = `\w+ ` + text + `( and \d+ more)?`
@@ -100,8 +100,7 @@ func TestSummaryOfNothing(t *testing.T) {
 	}
 }
 
-// TestSummaryBound checks that a summary of anything is one that GitHub shows,
-// and that what is left out is counted.
+// TestSummaryBound checks that any summary fits GitHub's limit, and that omitted entries are counted.
 func TestSummaryBound(t *testing.T) {
 	a := api.Affected{Waves: [][]string{nil}}
 	for i := range 9_000 {

@@ -23,8 +23,8 @@ import (
 
 var update = flag.Bool("update", false, "write the golden files")
 
-// sampleRepository returns a repository of some twenty nodes: instances, nested modules, a
-// state that is read, a stack of another repository and one that nobody knows.
+// sampleRepository returns about twenty nodes: instances, nested modules, a state read, an external
+// stack and an unknown one.
 func sampleRepository() (stack.Scanned, stack.Changes) {
 	state := func(id string) stack.State { return stack.State{Type: "s3", ID: "states/" + id} }
 	vpc := stack.Call{Name: "vpc", Source: "../modules/vpc", Kind: stack.LocalModule, Key: "infra/modules/vpc"}
@@ -126,7 +126,7 @@ func TestGolden(t *testing.T) {
 	})
 }
 
-// TestRepositoryPage holds the golden page against what the page of any name must be.
+// TestRepositoryPage applies the checks for any HTML page to the golden one.
 func TestRepositoryPage(t *testing.T) {
 	s, c := sampleRepository()
 	assertHarmless(t, newPicture(t, mustBuild(t, s), c))
@@ -171,8 +171,8 @@ func shuffle[E any](r *rand.Rand, list []E) {
 	r.Shuffle(len(list), func(i, j int) { list[i], list[j] = list[j], list[i] })
 }
 
-// ambiguousRepository returns the estate with calls of one module under several names, a state
-// that two stacks write, and warnings of the scan: where an order could show.
+// ambiguousRepository adds everything that could expose an order: one module called under several
+// names, a state with two writers, and scan warnings.
 func ambiguousRepository() (stack.Scanned, stack.Changes) {
 	s, c := sampleRepository()
 	last := &s.Stacks[len(s.Stacks)-1]
@@ -201,7 +201,7 @@ func TestEmpty(t *testing.T) {
 	}
 }
 
-// TestDeepTree checks that a long chain takes lines and not the square of them.
+// TestDeepTree checks that the output for a long chain grows linearly.
 func TestDeepTree(t *testing.T) {
 	var s stack.Scanned
 	key := func(i int) stack.Key {
@@ -225,7 +225,7 @@ func TestDeepTree(t *testing.T) {
 	}
 }
 
-// nasty are names that would mean something to one of the formats.
+// nasty are names with a special meaning in some format.
 var nasty = []string{
 	`"]; x [`, `</script><script>alert(1)</script>`, "a\nb", "a\r\n::error::x", `\`, `\"`, `x\N`, "`x`", `"]`, "a-->b", "%%{init}%%",
 	"##[group]x", "click s0 href", "end", "&quot;", "#quot;", "<!--", "]]>", "\u202eevil", "\x1b[31mred", "\u2028", "\xff", "{{.}}", "${x}", "'", "a|b", "<b>", "::warning::y", ";",
@@ -245,7 +245,7 @@ func hostilePicture(t tb, name string) graph.Picture {
 	return newPicture(t, g, stack.Changes{Paths: []string{"a" + name + "/x"}, All: true, Deleted: []stack.Key{{Path: "z" + name}}})
 }
 
-// dotLine and mermaidLine are all that a line may be.
+// var and mermaidLine match every valid line.
 var (
 	dotLine = regexp.MustCompile(`^(digraph stacks \{|\}|  rankdir=RL;|  node \[.*\];|  \{ rank=same;( s\d+;)+ \}|` +
 		`  [sm]\d+ \[label="(\\.|[^"\\])*"(, \w+=(\w+|"(\\.|[^"\\])*"))*\];|  [sm]\d+ -> [sm]\d+( \[\w+=\w+(, \w+=\w+)*\])?;)$`)
@@ -311,8 +311,8 @@ var (
 	style  = regexp.MustCompile(`(?s)<style>.*?</style>`)
 )
 
-// assertPage checks that the page has its own elements and no others, one script
-// and its data, that nothing in it leads out, and that the data is all there.
+// assertPage checks that the page has only its own elements, one script, all of its data and no
+// external reference.
 func assertPage(t tb, web string, p graph.Picture) {
 	t.Helper()
 	scripts := script.FindAllStringSubmatch(web, -1)
@@ -387,7 +387,7 @@ func TestAnyNames(t *testing.T) {
 	})
 }
 
-// tb is what a test and a property have in common.
+// tb is the common subset of testing.T and rapid.T.
 type tb interface {
 	Helper()
 	Errorf(string, ...any)

@@ -64,7 +64,7 @@ func TestDisarm(t *testing.T) {
 	}
 }
 
-// TestInert pins that JSON still says the same.
+// TestInert checks that escaping does not change the JSON's value.
 func TestInert(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {

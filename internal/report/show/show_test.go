@@ -149,7 +149,7 @@ func TestEverySection(t *testing.T) {
 	}
 }
 
-// TestReasons holds the reasons of OpenTofu 1.12 and Terraform 1.14.
+// TestReasons covers the action reasons of OpenTofu 1.12 and Terraform 1.14.
 func TestReasons(t *testing.T) {
 	t.Parallel()
 	for _, word := range []string{
@@ -222,8 +222,8 @@ func TestManyEdits(t *testing.T) {
 	}
 }
 
-// TestSecretKeys: of what is sensitive as a whole not even the keys are shown,
-// on whichever side the mark stands. Those of the resource itself are no secret.
+// TestSecretKeys checks that the keys of a wholly sensitive value are hidden, whichever side is
+// marked. A resource's own attribute names are not secret.
 func TestSecretKeys(t *testing.T) {
 	t.Parallel()
 	for _, marks := range []string{
@@ -241,8 +241,7 @@ func TestSecretKeys(t *testing.T) {
 	}
 }
 
-// FuzzPlan: whatever can be decoded can be shown, without anything that acts on
-// a terminal or a CI runner.
+// FuzzPlan checks that any decodable plan renders without terminal escapes or CI commands.
 func FuzzPlan(f *testing.F) {
 	f.Add([]byte(`{"resource_changes":[{"address":"x.y[\"\u001b[31m\"]","change":{"actions":["delete","create"],"replace_paths":[["a",0]],
 		"before":{"a":[1]},"after":{"a":[2],"b":"::error::"},"after_unknown":{"a":{"0":true}},"after_sensitive":[true]}}]}`))

@@ -19,7 +19,7 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the golden files")
 
-// evil is a name that wants to be a command of a CI runner, or a line of ours.
+// evil is a name that imitates a CI command and a line of the report.
 const evil = "a\n::error::x\nok    \u202e##[group]\x1b[31m"
 
 func theTest() api.PolicyTest {
@@ -130,7 +130,7 @@ func TestSame(t *testing.T) {
 	}
 }
 
-// TestColours: meaning never hangs on them.
+// TestColours checks that colours carry no information of their own.
 func TestColours(t *testing.T) {
 	t.Parallel()
 	var plain, painted bytes.Buffer

@@ -15,8 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// sizes are those at which something changes: nothing, one byte, and around the
-// end of the first and the second segment of a body.
+// sizes are the boundary cases: empty, one byte, and around the ends of a body's first two segments.
 var sizes = []int{0, 1, 100, segmentSize - segmentTag - bodyOverhead - 1, segmentSize - segmentTag - bodyOverhead,
 	segmentSize - segmentTag - bodyOverhead + 1, 2*(segmentSize-segmentTag) - bodyOverhead, 2*(segmentSize-segmentTag) - bodyOverhead + 1}
 
@@ -28,7 +27,7 @@ func testContent(size int) []byte {
 	return data
 }
 
-// TestAnyChunks: however bytes come and are asked for, they are the same ones.
+// TestAnyChunks checks that content round-trips for any sizes of writes and reads.
 func TestAnyChunks(t *testing.T) {
 	s := newTreeStore(t, mustRing(t, NewKey()))
 	rapid.Check(t, func(t *rapid.T) {
@@ -51,8 +50,8 @@ func TestAnyChunks(t *testing.T) {
 	})
 }
 
-// chunked reads as many bytes at a time as sizes say, in turn; small ones are
-// read until 100 times round only, or a property would take all day.
+// chunked cycles through the given read sizes. To keep property tests fast, it uses small ones for
+// only 100 cycles.
 type chunked struct {
 	r     io.Reader
 	sizes []int
@@ -68,8 +67,7 @@ func (c *chunked) Read(p []byte) (int, error) {
 	return c.r.Read(p[:min(n, len(p))])
 }
 
-// TestAnyDamage: whichever bit flips, wherever one of the objects ends early or
-// goes on, nothing is read as if it were whole.
+// TestAnyDamage checks that any flipped bit, truncation or extension of an object is detected.
 func TestAnyDamage(t *testing.T) {
 	for _, size := range sizes {
 		s := newTreeStore(t, mustRing(t, NewKey()))
@@ -105,7 +103,7 @@ func anyDamage(t *testing.T, s *Store, name Name, paths ...string) {
 				t.Fatalf("read on after %v: %d, %v", err, repeated, second)
 			}
 		}
-		// A flipped bit in the id of the key asks for another key.
+		// A flipped bit in the key ID selects another key.
 		if !errors.Is(err, ErrDamaged) && problem.Code(err) != api.Unavailable {
 			t.Fatalf("%v, want damage", err)
 		}
@@ -144,8 +142,8 @@ func TestBodySize(t *testing.T) {
 	}
 }
 
-// TestSwapped: whoever may write to the store, and has no key, can exchange
-// objects and bring old ones back. None of it is read as another artifact.
+// TestSwapped checks that objects which were swapped or restored without the key are never read as
+// another artifact.
 func TestSwapped(t *testing.T) {
 	read := func(t *testing.T, path string) []byte {
 		data, err := os.ReadFile(path)
@@ -208,7 +206,7 @@ func TestSwapped(t *testing.T) {
 	}
 }
 
-// TestOtherKey: a key that is not there is no damage, and shows no key.
+// TestOtherKey checks that a missing key is not reported as damage, and that the error shows no key.
 func TestOtherKey(t *testing.T) {
 	s := newTreeStore(t, mustRing(t, NewKey()))
 	name := putState(t, s, "x")
@@ -221,7 +219,7 @@ func TestOtherKey(t *testing.T) {
 	if problem.Code(err) != api.Unavailable || errors.Is(err, ErrDamaged) || strings.Contains(err.Error(), key) {
 		t.Errorf("%v", err)
 	}
-	// Nor is it replaced, for there may be somebody who has the key.
+	// The artifact is not replaced either, because another process may have the key.
 	if _, err := other.Put(t.Context(), name, strings.NewReader("x")); problem.Code(err) != api.Unavailable {
 		t.Errorf("%v", err)
 	}
@@ -230,8 +228,7 @@ func TestOtherKey(t *testing.T) {
 	}
 }
 
-// FuzzHeader: what is decoded is encoded to the same bytes, so that there is one
-// form of each header and nothing hides in it.
+// FuzzHeader checks that a decoded header encodes to the same bytes, so that each header has one form.
 func FuzzHeader(f *testing.F) {
 	h := header{body: bodyID(randomBytes(16)), size: 12, keyID: "key_0", wrapped: []byte("wrapped")}
 	f.Add(h.encode())

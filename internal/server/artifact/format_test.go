@@ -10,7 +10,7 @@ import (
 
 var update = flag.Bool("update", false, "write the artifacts of testdata anew")
 
-// kept is what the artifacts of testdata say.
+// kept is the content of the artifacts in testdata.
 var kept = map[Name]string{
 	stateName("{\"version\": 4}\n"): "{\"version\": 4}\n",
 	stateName(""):                   "",
@@ -18,8 +18,7 @@ var kept = map[Name]string{
 	{Kind: "state", Owner: "stk_inside", Digest: Digest(testContent(9_000))}: string(testContent(9_000)),
 }
 
-// TestFormat reads artifacts that an earlier assize has kept, whatever has
-// become of the code since. A format that is not read any more loses states.
+// TestFormat reads artifacts that an earlier release stored. Dropping a format would lose states.
 func TestFormat(t *testing.T) {
 	data := filepath.Join("..", "..", "..", "testdata", "artifacts")
 	keyFile, dir := filepath.Join(data, "artifacts.key"), filepath.Join(data, "data", "artifacts")

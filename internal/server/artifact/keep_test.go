@@ -23,11 +23,9 @@ func (s *Store) withKeys(keys Keys) *Store {
 	return &Store{s.bucket, keys, s.dir, s.root, s.dirs, s.small, s.keeping}
 }
 
-// ignoreProgress is for who does not ask how far a rotation is.
 func ignoreProgress(int, int) {}
 
-// TestRotate changes keys, and what a body says and when it was
-// written stays.
+// TestRotate checks that rotation preserves each body's content and modification time.
 func TestRotate(t *testing.T) {
 	forEachStore(t, func(t *testing.T, s *Store) {
 		old, young := NewKey(), NewKey()
@@ -117,17 +115,17 @@ func TestSweep(t *testing.T) {
 	for _, n := range []Name{used, gone, second, requested} {
 		age(n, 3*time.Hour)
 	}
-	putState(t, s, "again") // is young again
+	putState(t, s, "again") // resets its age
 	swept, err := s.Sweep(t.Context(), now, 2*time.Hour, func(_ context.Context, n Name) (bool, error) {
 		switch n {
 		case fresh, second:
 			t.Errorf("asked about %s, which is young", n)
 		case requested:
-			putState(t, s, "asked") // somebody puts it while the question is asked
+			putState(t, s, "asked") // stored again during the reference check
 		}
 		return n == used, nil
 	})
-	// What "again" had before is litter now; what "asked" had is for the next sweep.
+	// The old body of "again" is now an orphan. That of "asked" is left for the next sweep.
 	if err != nil || swept != (Swept{Artifacts: 1, Bodies: 1}) {
 		t.Errorf("%+v, %v", swept, err)
 	}
@@ -144,7 +142,7 @@ func TestSweep(t *testing.T) {
 	}
 }
 
-// TestSweepStops: what cannot be answered or read keeps everything.
+// TestSweepStops checks that nothing is deleted if a reference check or a read fails.
 func TestSweepStops(t *testing.T) {
 	later := time.Now().Add(24 * time.Hour)
 	for title, test := range map[string]struct {
@@ -178,7 +176,7 @@ func TestSweepStops(t *testing.T) {
 	}
 }
 
-// TestSweepOrphans: bodies that no header names, in both kinds of place.
+// TestSweepOrphans covers bodies without a header, in a file tree and in a bucket.
 func TestSweepOrphans(t *testing.T) {
 	forEachStore(t, func(t *testing.T, s *Store) {
 		s.small = -1
@@ -247,7 +245,7 @@ func TestVerify(t *testing.T) {
 	}
 }
 
-// TestLinkedTree: a tree behind a link is not an empty one.
+// TestLinkedTree checks that a tree behind a symbolic link is not treated as empty.
 func TestLinkedTree(t *testing.T) {
 	keys := mustRing(t, NewKey())
 	s := newTreeStore(t, keys)

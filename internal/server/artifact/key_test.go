@@ -51,16 +51,14 @@ func TestKeyFile(t *testing.T) {
 	}
 }
 
-// kms is a key management service over HTTP: keys have names, never leave it,
-// and can be destroyed.
+// kms is a fake key management service over HTTP. Its named keys never leave it, and can be destroyed.
 type kms struct {
 	mu   sync.Mutex
 	keys map[string]*Ring
 	down bool
 }
 
-// A kmsRequest is what its client sends; the same struct is the answer, with
-// Data only.
+// A kmsRequest is a request, or a response with only Data.
 type kmsRequest struct {
 	Data, Context []byte
 }
@@ -91,7 +89,7 @@ func (k *kms) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// client is Keys that asks a kms.
+// client implements Keys with a kms.
 type client struct{ url, current string }
 
 func (c client) Current() string { return c.current }
@@ -174,14 +172,14 @@ func TestKeyManagementService(t *testing.T) {
 		}
 	}
 
-	// Keys made anew under an old name do not open what the old ones wrapped.
+	// A new key with an old name cannot unwrap the old key's data.
 	set(func() { service.keys["two"] = mustRing(t, NewKey()) })
 	if _, err := getText(t, s, a); !errors.Is(err, ErrDamaged) {
 		t.Errorf("%v", err)
 	}
 }
 
-// bad wraps as it likes.
+// bad implements Keys incorrectly.
 type bad struct {
 	id      string
 	wrapped []byte

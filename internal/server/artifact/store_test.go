@@ -32,7 +32,7 @@ func mustRing(t testing.TB, keys ...string) *Ring {
 	return r
 }
 
-// newTreeStore keeps every body as an object of its own.
+// newTreeStore returns a file tree that stores every body as a separate object.
 func newTreeStore(t testing.TB, keys Keys) *Store {
 	t.Helper()
 	s := newDefaultStore(t, keys)
@@ -40,7 +40,7 @@ func newTreeStore(t testing.TB, keys Keys) *Store {
 	return s
 }
 
-// newDefaultStore returns a tree as everybody has it.
+// newDefaultStore returns a file tree with the default settings.
 func newDefaultStore(t testing.TB, keys Keys) *Store {
 	t.Helper()
 	s, err := CreateTree(filepath.Join(t.TempDir(), "artifacts"), keys)
@@ -51,8 +51,7 @@ func newDefaultStore(t testing.TB, keys Keys) *Store {
 	return s
 }
 
-// newBucket opens a bucket of a server that speaks S3 in this process; between may
-// stand before it.
+// newBucket opens a bucket on an in-process S3 server, optionally behind the handler between.
 func newBucket(t testing.TB, between func(http.Handler) http.Handler) *blob.Bucket {
 	t.Helper()
 	memory := s3mem.New()
@@ -68,7 +67,7 @@ func newBucket(t testing.TB, between func(http.Handler) http.Handler) *blob.Buck
 	return b
 }
 
-// objectCount returns how many of them a small artifact is.
+// objectCount returns the number of objects that a small artifact takes.
 func objectCount(s *Store) int {
 	if s.small < 0 {
 		return 2
@@ -76,8 +75,8 @@ func objectCount(s *Store) int {
 	return 1
 }
 
-// forEachStore runs a test in a file tree and in a bucket, with small bodies apart and in
-// their headers.
+// forEachStore runs a test on a file tree and a bucket, with small bodies stored separately and
+// inline.
 func forEachStore(t *testing.T, test func(t *testing.T, s *Store)) {
 	t.Setenv("AWS_ACCESS_KEY_ID", "test")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "test")
@@ -123,7 +122,6 @@ func getText(t testing.TB, s *Store, name Name) (string, error) {
 	return string(data), err
 }
 
-// listKeys lists all objects.
 func listKeys(t testing.TB, s *Store) []string {
 	t.Helper()
 	var out []string

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// TestDirectories: what is known to be on the disk is exactly what was synced up to
-// the tree's own directory, and one that is not known is synced though others are.
+// TestDirectories checks that exactly the directories synced up to the tree's root count as durable,
+// and that any other is synced.
 func TestDirectories(t *testing.T) {
 	root := t.TempDir()
 	at := func(path string) string { return filepath.Join(root, filepath.FromSlash(path)) }

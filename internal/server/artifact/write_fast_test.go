@@ -18,8 +18,8 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// These variables make this program a process that writes to a tree until it is
-// killed, or until no file may get any longer, or one that speaks S3.
+// These variables turn the test binary into a writer that runs until it is killed, a writer with a
+// file size limit, or an S3 server.
 const (
 	server  = "SERVE_S3"
 	writer  = "WRITE_ARTIFACTS_TO"
@@ -42,7 +42,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// writeUntilKilled prints the name of each artifact that it has been told is kept.
+// writeUntilKilled prints the name of each acknowledged artifact.
 func writeUntilKilled(dir string) {
 	keys, err := ParseRing(writerKey)
 	if err != nil {
@@ -62,7 +62,7 @@ func writeUntilKilled(dir string) {
 	}
 }
 
-// writeLimited says how a write ends that the disk has not the room for.
+// writeLimited prints the result of a write that exceeds the available space.
 func writeLimited(dir string) string {
 	signal.Ignore(syscall.SIGXFSZ)
 	err := syscall.Setrlimit(syscall.RLIMIT_FSIZE, &syscall.Rlimit{Cur: 3 << 19, Max: 3 << 19})
@@ -91,9 +91,8 @@ func serveS3() {
 	select {}
 }
 
-// TestTreeGone: where a tree has gone, such as with the disk that was mounted there, no
-// other one takes its place unseen: what was kept in that would be gone when the disk
-// is back.
+// TestTreeGone checks that a vanished tree, as after an unmount, is not silently recreated. New
+// artifacts would be hidden once the disk is back.
 func TestTreeGone(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir() + "/artifacts"

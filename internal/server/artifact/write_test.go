@@ -20,8 +20,8 @@ import (
 	"github.com/assize-iac/assize/internal/s3"
 )
 
-// TestKilled: what a writer was told is kept can be read after it was killed, and
-// nothing that is half there.
+// TestKilled checks that acknowledged artifacts are readable after the writer is killed, and that
+// partial ones are not.
 func TestKilled(t *testing.T) {
 	s := newTreeStore(t, mustRing(t, writerKey))
 	reported := 0
@@ -37,7 +37,7 @@ func TestKilled(t *testing.T) {
 	if err != nil || !v.Whole() || v.Artifacts < reported || reported == 0 {
 		t.Errorf("%+v, %v; %d writes were acknowledged", v, err, reported)
 	}
-	// A day later, what is half there is swept, and only that.
+	// A day later, only the partial artifacts are swept.
 	later := time.Now().Add(24 * time.Hour)
 	everybody := func(context.Context, Name) (bool, error) { return true, nil }
 	if _, err := s.Sweep(t.Context(), later, 2*time.Hour, everybody); err != nil {
@@ -75,8 +75,7 @@ func killedWriter(t *testing.T, dir string, after time.Duration) (reported []str
 	return reported
 }
 
-// TestFullDisk limits how long a file may get, which fails a write in its midst
-// as a full disk does.
+// TestFullDisk uses a file size limit, which fails a write midway as a full disk does.
 func TestFullDisk(t *testing.T) {
 	s := newTreeStore(t, mustRing(t, writerKey))
 	before := putState(t, s, "before")
@@ -94,13 +93,12 @@ func TestFullDisk(t *testing.T) {
 	}
 }
 
-// TestLargeArtifact: 300 MB in and out, and no more memory than some segments.
+// TestLargeArtifact writes and reads 300 MB with only a few segments in memory.
 func TestLargeArtifact(t *testing.T) {
 	checkLargeArtifact(t, newTreeStore(t, mustRing(t, NewKey())), 300<<20, 32<<20)
 }
 
-// TestLargeArtifactInBucket has the server in another process, because that one
-// keeps all of it in memory.
+// TestLargeArtifactInBucket runs the S3 server in another process, because it holds objects in memory.
 func TestLargeArtifactInBucket(t *testing.T) {
 	t.Setenv("AWS_ACCESS_KEY_ID", "test")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "test")
@@ -128,7 +126,7 @@ func TestLargeArtifactInBucket(t *testing.T) {
 	checkLargeArtifact(t, s, 128<<20, 96<<20)
 }
 
-// checkLargeArtifact keeps and reads size bytes in at most budget bytes of memory.
+// checkLargeArtifact stores and reads size bytes with at most budget bytes of memory.
 func checkLargeArtifact(t *testing.T, s *Store, size int64, budget uint64) {
 	t.Helper()
 	peak := watchMemory(t)
@@ -149,7 +147,7 @@ func checkLargeArtifact(t *testing.T, s *Store, size int64, budget uint64) {
 	}
 }
 
-// endless counts: no two megabytes of it are the same.
+// endless is an infinite reader in which no two megabytes are equal.
 type endless struct{ n int }
 
 var line = bytes.Repeat([]byte("a state of many resources, "), 40)
@@ -161,8 +159,7 @@ func (e *endless) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// watchMemory returns what says how much the memory of this process has grown
-// at most, garbage included.
+// watchMemory returns a function that reports this process's peak memory growth, including garbage.
 func watchMemory(t *testing.T) func() uint64 {
 	t.Helper()
 	used := func() uint64 {
@@ -170,7 +167,7 @@ func watchMemory(t *testing.T) func() uint64 {
 		metrics.Read(m)
 		return m[0].Value.Uint64() - m[1].Value.Uint64()
 	}
-	debug.FreeOSMemory() // what earlier tests have left would hide ours
+	debug.FreeOSMemory() // memory of earlier tests would hide the growth
 	base, peak := used(), uint64(0)
 	done, stopped := make(chan struct{}), make(chan struct{})
 	go func() {

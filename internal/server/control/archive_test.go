@@ -10,7 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// packHeaders returns a tar.gz of headers, each file with as many zeros as it says.
+// packHeaders returns a tar.gz in which each file is zeros of its header's size.
 func packHeaders(t testing.TB, headers ...*tar.Header) []byte {
 	t.Helper()
 	var out bytes.Buffer
@@ -35,8 +35,8 @@ func packHeaders(t testing.TB, headers ...*tar.Header) []byte {
 	return out.Bytes()
 }
 
-// TestArchive: what the clients pack is taken, and nothing that leaves its
-// directory, is no file, or grows without end (docs/reference/protocol.md#archives).
+// TestArchive checks that the clients' archives are accepted, and that escaping paths, special files
+// and unbounded content are rejected (docs/reference/protocol.md#archives).
 func TestArchive(t *testing.T) {
 	t.Parallel()
 	file := func(name string) *tar.Header {

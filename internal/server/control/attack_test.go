@@ -31,7 +31,7 @@ import (
 	"github.com/assize-iac/assize/internal/state"
 )
 
-// listQuarantined returns what was refused of the stack, the newest first.
+// listQuarantined returns the stack's rejected states, newest first.
 func (w world) listQuarantined(t *testing.T) []postgres.Quarantined {
 	t.Helper()
 	var all []postgres.Quarantined
@@ -126,8 +126,8 @@ func TestWithoutLock(t *testing.T) {
 	}
 }
 
-// TestForcedPush: "state push -force" of the cloud backend cannot be told from any
-// other write but by what was read before it (docs/guides/state.md#forced-writes).
+// TestForcedPush checks that the cloud backend's "state push -force" is recognised by the reads before
+// it, its only difference from other writes (docs/guides/state.md#forced-writes).
 func TestForcedPush(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -150,7 +150,7 @@ func TestForcedPush(t *testing.T) {
 	w.update(t, func(u *postgres.Update) error { _, err := u.ForceUnlock(t.Context(), applier, w.stack, ""); return err })
 
 	w.lockStack(t, w.owner)
-	w.currentState(t) // that somebody else reads it is nothing to the holder
+	w.currentState(t) // another principal's read does not count for the holder
 	if _, _, err := w.BeginState(t.Context(), w.owner, w.stack, stateRequest(3, old)); problem.Code(err) != api.Stale {
 		t.Errorf("what the holder has not read under this lock: %v", err)
 	}
@@ -181,8 +181,8 @@ func (w world) readState(t *testing.T, who identity.Principal) (postgres.StateVe
 	return v, string(text)
 }
 
-// TestUpload: an address is good for one version and its bytes; half of them change
-// nothing, others are refused, and all of them may come twice.
+// TestUpload checks that an upload URL accepts only its version's content. A partial upload changes
+// nothing, and a complete one can be repeated.
 func TestUpload(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -223,7 +223,8 @@ func TestUpload(t *testing.T) {
 	w.unlockStack(t, w.owner)
 }
 
-// TestLateUpload: what comes after the lock has gone, or after something else, is refused.
+// TestLateUpload checks that an upload is rejected after its lock is released or another write has
+// landed.
 func TestLateUpload(t *testing.T) {
 	t.Parallel()
 	for name, between := range map[string]func(*testing.T, world){
@@ -269,8 +270,8 @@ func TestLateUpload(t *testing.T) {
 	}
 }
 
-// TestExpiredWriter: an address does not outlive the token that has asked for it. What
-// it brings then is refused as from anybody who may not write (docs/operations/identity.md#tokens).
+// TestExpiredWriter checks that an upload URL expires with the token that requested it, and is then
+// rejected like any unauthorised write (docs/operations/identity.md#tokens).
 func TestExpiredWriter(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -309,7 +310,7 @@ func TestExpiredWriter(t *testing.T) {
 	}
 }
 
-// agePending makes versions that are pending older, which no method can.
+// agePending backdates pending versions directly in the database.
 func (w world) agePending(t *testing.T, by time.Duration) {
 	t.Helper()
 	for _, sql := range []string{"SET session_replication_role = replica",
@@ -320,8 +321,8 @@ func (w world) agePending(t *testing.T, by time.Duration) {
 	}
 }
 
-// TestTwoUploads: of two who write at once, with the same lock, one wins and the
-// other is told; what was acknowledged is the current version.
+// TestTwoUploads checks that one of two concurrent writes under one lock succeeds and becomes current,
+// and that the other fails.
 func TestTwoUploads(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -351,8 +352,8 @@ func TestTwoUploads(t *testing.T) {
 	w.unlockStack(t, w.owner)
 }
 
-// TestLocks: who holds it is named; only its holder gives it back; breaking it is
-// written down with the name of who had it.
+// TestLocks checks that a lock names its holder, that only the holder releases it, and that breaking
+// it is audited with the holder's name.
 func TestLocks(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -404,8 +405,8 @@ func TestLocks(t *testing.T) {
 	}
 }
 
-// TestRecovery: back to an earlier version, and to bytes that were refused; both by
-// whoever may, with a lock, as new versions.
+// TestRecovery restores an earlier version and a quarantined one. Both need permission and a lock, and
+// create new versions.
 func TestRecovery(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -442,8 +443,8 @@ func TestRecovery(t *testing.T) {
 	}
 }
 
-// TestEncrypted: of a state that OpenTofu has encrypted, nothing is kept that would
-// show what is in it, though its clients send that in clear (docs/guides/state.md#outputs).
+// TestEncrypted checks that nothing revealing is stored for an encrypted OpenTofu state, although
+// clients send such details in clear (docs/guides/state.md#outputs).
 func TestEncrypted(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -495,7 +496,8 @@ func TestSensitive(t *testing.T) {
 	}
 }
 
-// TestSweep: what is referred to stays, and so does what a deleted stack had, for the grace.
+// TestSweep checks that referenced artifacts stay, as do those of a deleted stack during the grace
+// period.
 func TestSweep(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -520,7 +522,7 @@ func TestSweep(t *testing.T) {
 			t.Errorf("%+v, %v, want %d", swept, err, want)
 		}
 	}
-	sweep(1) // the details of what was refused
+	sweep(1) // the details of the rejected state
 	if _, back := w.currentState(t); back != text {
 		t.Errorf("%q", back)
 	}
@@ -589,8 +591,7 @@ func TestLargeState(t *testing.T) {
 	}
 }
 
-// A large state is made while it is read: resources without end, whose last byte is
-// that of the state.
+// A large state is generated while it is read.
 type large struct {
 	rest   []byte
 	record []byte
@@ -624,7 +625,7 @@ func (l *large) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// TestCanary: what is secret in a state is in no table and in no file in clear.
+// TestCanary checks that a state's secrets are in no table or file in clear.
 func TestCanary(t *testing.T) {
 	t.Parallel()
 	const canary = "hunter2" // every file here has it in a sensitive output

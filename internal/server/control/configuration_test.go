@@ -42,8 +42,8 @@ func (w world) readArchive(t *testing.T, id string) (string, error) {
 	return string(data), err
 }
 
-// TestSweepConfigurations: an archive stays while a version has it, if it is only
-// one of two; a sweep removes it when that was archived.
+// TestSweepConfigurations checks that an archive stays while any version uses it, and is swept once
+// all are archived.
 func TestSweepConfigurations(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

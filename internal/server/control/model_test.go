@@ -20,18 +20,18 @@ import (
 	"github.com/assize-iac/assize/internal/state"
 )
 
-// A step is something that one of several clients does.
+// A step is one action of one client.
 type step struct {
 	Do      string
 	Client  int // 0 and 1 may recover, 2 may not
 	Serial  int // above the current one
 	Foreign bool
 	Force   bool
-	Same    bool // the text that is there
-	Pick    int  // which of those before
+	Same    bool // repeat the current content
+	Pick    int  // selects an earlier version or upload
 }
 
-// next is a step by chance: mostly of whoever holds the lock, and mostly one that fits.
+// next draws a random step, usually a valid one by the lock's holder.
 func (m *model) next() step {
 	what := []string{"lock", "lock", "lock", "unlock", "break", "read", "write", "write", "write", "write",
 		"begin", "begin", "begin", "put", "put", "put", "put", "put wrong", "put half", "put killed", "put killed", "back"}
@@ -46,15 +46,15 @@ func (m *model) next() step {
 	return s
 }
 
-// A model is what the rules say of one stack.
+// A model is the expected state of one stack.
 type model struct {
 	world
 	chance  *rand.Rand
 	clients []identity.Principal
-	holder  int // -1: nobody
+	holder  int // -1 if unlocked
 	seen    bool
 	lost    map[int]int64 // by client, the lowest serial at which its lock was broken
-	made    []made        // in the order in which they became the current one
+	made    []made        // in the order in which they became current
 	begun   []begun
 	texts   int
 }
@@ -64,7 +64,7 @@ type made struct {
 	serial            int64
 }
 
-// A begun version waits for its bytes, or does not any more.
+// A begun version has been announced, and may still await its upload.
 type begun struct {
 	made
 	secret string
@@ -100,8 +100,8 @@ func (m *model) nextWrite(s step) (made, control.StateRequest) {
 	return w, r
 }
 
-// expectedResult returns what the rules say about a write: the code of its refusal, "" for none,
-// and whether it is there already.
+// expectedResult returns a write's expected error code, or "", and whether its content is already
+// stored.
 func (m *model) expectedResult(s step, w made) (code api.Code, replay bool) {
 	h := m.head()
 	switch {
@@ -142,19 +142,19 @@ func (m *model) loseLock() {
 	m.close()
 }
 
-// close gives up what was begun.
+// close abandons the pending versions.
 func (m *model) close() {
 	for i := range m.begun {
 		m.begun[i].open = false
 	}
 }
 
-// recordCurrent is a version that is the current one now.
+// recordCurrent records a new current version.
 func (m *model) recordCurrent(w made) {
 	m.made, m.seen = append(m.made, w), false
 }
 
-// doStep does a step and checks its answer.
+// doStep executes a step and checks its result.
 func (m *model) doStep(t *testing.T, s step) {
 	t.Helper()
 	who := m.clients[s.Client]
@@ -256,7 +256,7 @@ func (m *model) rollBack(t *testing.T, s step, who identity.Principal) (code api
 	return "", err
 }
 
-// putBytes sends bytes to one of the addresses that there were.
+// putBytes uploads to one of the URLs issued so far.
 func (m *model) putBytes(t *testing.T, s step) {
 	t.Helper()
 	if len(m.begun) == 0 {
@@ -272,14 +272,13 @@ func (m *model) putBytes(t *testing.T, s step) {
 		body, want = strings.NewReader(b.text+" "), []api.Code{api.Invalid}
 	case "put half":
 		body, want = strings.NewReader(b.text[:len(b.text)/2]), []api.Code{api.Invalid}
-	case "put killed": // when all bytes are here, and nothing refers to them
+	case "put killed": // after the upload, before anything refers to it
 		body = io.MultiReader(body, killer(kill))
 	}
 	err := m.PutState(ctx, b.secret, body)
 	switch {
 	case s.Do == "put killed" && err != nil && (b.open || b.whole):
-		// Whoever was told that it failed finds nothing of it, unless they were
-		// told that nobody knows.
+		// A failed write leaves nothing, unless its outcome was reported as unknown.
 		if errors.Is(err, postgres.ErrNotKnown) {
 			t.Fatalf("the database is here, and nobody knows: %v", err)
 		}
@@ -296,7 +295,7 @@ func (m *model) putBytes(t *testing.T, s step) {
 	}
 }
 
-// A killer ends a context when it is read.
+// A killer cancels a context when it is read.
 type killer context.CancelFunc
 
 func (k killer) Read([]byte) (int, error) {
@@ -317,8 +316,8 @@ func (m *model) readBack(t *testing.T, who identity.Principal, want made) {
 	}
 }
 
-// TestModel has clients do what they like with a stack. Nothing that was
-// acknowledged is lost or doubled, and every answer is what the rules say.
+// TestModel runs random client actions on a stack. No acknowledged version may be lost or duplicated,
+// and every result must match the model.
 func TestModel(t *testing.T) {
 	t.Parallel()
 	for seed := range 8 {
@@ -339,7 +338,7 @@ func TestModel(t *testing.T) {
 	}
 }
 
-// checkState compares what is there with what was acknowledged.
+// checkState compares the stored versions with the acknowledged ones.
 func (m *model) checkState(t *testing.T) {
 	t.Helper()
 	var all []postgres.StateVersion

@@ -39,12 +39,11 @@ func (w world) newReplica(t *testing.T) world {
 	return w
 }
 
-// An acknowledged version is one that a client was told is kept.
+// An acknowledged version is one whose write succeeded for a client.
 type acknowledged struct{ id, text string }
 
-// TestManyClients has clients at two servers write one stack, break each other's
-// locks and go away in the middle. All that they were told is true: what was
-// acknowledged is there, once, in a row without a gap, and nothing else is.
+// TestManyClients has clients of two replicas write one stack, break each other's locks and
+// disconnect. Exactly the acknowledged versions must exist, once each and without gaps.
 func TestManyClients(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -73,8 +72,7 @@ func TestManyClients(t *testing.T) {
 	w.compareAcknowledged(t, kept)
 }
 
-// applyAcrossReplicas returns what a client does for an apply: half of it at this server, and the
-// upload at another one.
+// applyAcrossReplicas returns a client's apply, which starts on this replica and uploads to another.
 func (w world) applyAcrossReplicas(t *testing.T, other world, who identity.Principal, chance *rand.Rand, name string) (acknowledged, error) {
 	ctx, leave := context.WithCancel(t.Context())
 	defer leave()
@@ -121,7 +119,7 @@ func (w world) applyAcrossReplicas(t *testing.T, other world, who identity.Princ
 	return acknowledged{v.ID, text}, err
 }
 
-// compareAcknowledged holds what is there to what clients were told.
+// compareAcknowledged compares the stored versions with the acknowledged ones.
 func (w world) compareAcknowledged(t *testing.T, kept []acknowledged) {
 	t.Helper()
 	var all []postgres.StateVersion

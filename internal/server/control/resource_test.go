@@ -16,7 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
-// createPolicy keeps one, without a text.
+// createPolicy creates a policy without content.
 func (w world) createPolicy(t *testing.T, name string) string {
 	t.Helper()
 	d := postgres.NewResource(postgres.Policy, w.org)
@@ -25,7 +25,7 @@ func (w world) createPolicy(t *testing.T, name string) string {
 	return d.ID
 }
 
-// policyText returns that of a policy.
+// policyText returns a policy's content.
 func (w world) policyText(t *testing.T, policy string) (string, error) {
 	t.Helper()
 	r, err := w.Download(t.Context(), w.owner, postgres.Policy, policy)
@@ -36,8 +36,8 @@ func (w world) policyText(t *testing.T, policy string) (string, error) {
 	return string(data), errors.Join(err, r.Close())
 }
 
-// TestUploadsAreSwept: the last text of a policy stays, one before it does not, nor
-// what was cut short, nor that of a policy which is gone.
+// TestUploadsAreSwept checks that only a policy's latest content stays. Earlier and interrupted
+// uploads, and those of deleted policies, are swept.
 func TestUploadsAreSwept(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

@@ -32,9 +32,9 @@ type world struct {
 	keys  *artifact.Ring
 	dir   string    // of the artifacts
 	url   string    // of the database
-	conn  *pgx.Conn // around the store
+	conn  *pgx.Conn // bypasses the store
 	owner identity.Principal
-	other identity.Principal // a maintainer, whose reading is not the owner's
+	other identity.Principal // a maintainer, whose reads are tracked apart from the owner's
 	org   string
 	home  identity.Scope
 	stack string
@@ -100,7 +100,7 @@ func (w world) registerUser(t *testing.T, name string) identity.Principal {
 	return who
 }
 
-// newMember is somebody with a role for the stack.
+// newMember returns a new user with a role on the stack.
 func (w world) newMember(t *testing.T, name string, role identity.Role) identity.Principal {
 	t.Helper()
 	who := w.registerUser(t, name)
@@ -142,7 +142,7 @@ func stateRequest(serial int64, text string) control.StateRequest {
 	return control.StateRequest{Write: state.Write{Serial: serial, Lineage: lineage, MD5: md5Hex(text)}}
 }
 
-// pushState writes a state as the clients do: it is begun, then its bytes are sent.
+// pushState writes a state as clients do: it creates the version, then uploads it.
 func (w world) pushState(ctx context.Context, who identity.Principal, r control.StateRequest, text string) (postgres.StateVersion, error) {
 	v, up, err := w.BeginState(ctx, who, w.stack, r)
 	if err != nil {
@@ -158,8 +158,7 @@ func (w world) pushState(ctx context.Context, who identity.Principal, r control.
 	return v, err
 }
 
-// currentState returns the text of the state that counts, "" when there is none, as somebody
-// reads it who has no lock.
+// currentState returns the current state, or "", as read by a principal without the lock.
 func (w world) currentState(t *testing.T) (postgres.StateVersion, string) {
 	t.Helper()
 	var v postgres.StateVersion

@@ -12,8 +12,8 @@ import (
 	"github.com/assize-iac/assize/internal/server/artifact"
 )
 
-// TestURLToken: a URL token is good for its use, its thing and its hour, and lets its
-// bearer act as who asked for it (docs/reference/protocol.md#archives).
+// TestURLToken checks that a URL token is limited to its purpose, object and hour, and acts as the
+// principal that requested it (docs/reference/protocol.md#archives).
 func TestURLToken(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		keys, err := artifact.ParseRing(artifact.NewKey())

@@ -16,8 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/sealed"
 )
 
-// withKeys returns a control over the same database with other keys, which only variables
-// are asked of.
+// withKeys returns a control on the same database with other keys. Use it only for variables.
 func (w world) withKeys(t *testing.T, keys ...string) *control.Control {
 	t.Helper()
 	ring, err := artifact.ParseRing(strings.Join(keys, "\n"))
@@ -27,8 +26,8 @@ func (w world) withKeys(t *testing.T, keys ...string) *control.Control {
 	return control.New(w.store, nil, ring)
 }
 
-// TestRotateSecrets: before a rotation the old key is needed, after it the old key
-// can go; the secrets themselves it leaves as they are (docs/guides/secrets.md#key-rotation).
+// TestRotateSecrets checks that the old key is needed before a rotation but not after it, and that the
+// secrets are unchanged (docs/guides/secrets.md#key-rotation).
 func TestRotateSecrets(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -69,8 +68,8 @@ func TestRotateSecrets(t *testing.T) {
 	}
 }
 
-// TestMovedSecret: a sealed value that is copied to another variable, to look at it
-// there, does not open (docs/guides/secrets.md#encryption).
+// TestMovedSecret checks that a ciphertext copied to another variable does not decrypt
+// (docs/guides/secrets.md#encryption).
 func TestMovedSecret(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -95,7 +94,7 @@ func TestMovedSecret(t *testing.T) {
 	}
 }
 
-// TestLargeValue: the largest value there is, and one that is larger.
+// TestLargeValue checks values at and above the size limit.
 func TestLargeValue(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

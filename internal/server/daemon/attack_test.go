@@ -22,10 +22,10 @@ import (
 	"github.com/assize-iac/assize/internal/server/daemon/daemontest"
 )
 
-// canary is the secret of the state that is attacked.
+// canary is the secret in the test state.
 const canary = "canary-4f1e"
 
-// A victim is a workspace with one version of its state, and those who attack it.
+// A victim is a workspace with one state version, and the tokens that send it bad requests.
 type victim struct {
 	*testing.T
 	*daemontest.Server
@@ -34,7 +34,7 @@ type victim struct {
 	owner     string // tokens
 	team      string // of a team that may write
 	stranger  string // of a team of another organisation
-	writers   string // id of that team
+	writers   string // An @ is a response, which is empty if the request failed.
 	state     []byte // the current one, serial 5
 }
 
@@ -66,13 +66,13 @@ func (v *victim) do(token, method, address, contentType string, body io.Reader) 
 	return answered{status: res.StatusCode, body: data}
 }
 
-// sendDocument sends a document, or nothing.
+// sendDocument sends a request with an optional document.
 func (v *victim) sendDocument(token, method, path, document string) answered {
 	v.Helper()
 	return v.do(token, method, path, "application/vnd.api+json", strings.NewReader(document))
 }
 
-// mustCreate returns a string of the answer to something that must succeed.
+// mustCreate requires a request to succeed, and returns a string from its response.
 func (v *victim) mustCreate(token, method, path, document string, member ...string) string {
 	v.Helper()
 	got := v.sendDocument(token, method, path, document)
@@ -106,11 +106,11 @@ func (v *victim) unlockWorkspace(token string) {
 	v.mustCreate(token, "POST", v.workspace+"/actions/unlock", "")
 }
 
-// A writeCertificate is what is said of a state that is sent.
+// A writeCertificate is the metadata that accompanies a state.
 type writeCertificate struct {
 	serial  int
 	lineage string
-	md5     string // "": that of the bytes
+	md5     string // "" for the content's real MD5
 	bytes   []byte
 	inline  bool
 }
@@ -122,13 +122,12 @@ func nextState(serial int) writeCertificate {
 
 const lineage = "7c9e6679-7425-40de-944b-e07fc1f90ae7"
 
-// stateWithSecret returns a state with a secret in it.
 func stateWithSecret(serial int, lineage, word string) []byte {
 	return fmt.Appendf(nil, `{"version":4,"terraform_version":"1.11.4","serial":%d,"lineage":%q,"outputs":{"word":{"value":%q,"type":"string","sensitive":true}},"resources":[]}`,
 		serial, lineage, canary+word)
 }
 
-// beginVersion announces a version, or sends it whole.
+// beginVersion creates a version, with or without inline content.
 func (v *victim) beginVersion(token string, w writeCertificate) answered {
 	v.Helper()
 	sum := md5.Sum(w.bytes)
@@ -146,7 +145,7 @@ func (v *victim) beginVersion(token string, w writeCertificate) answered {
 	return v.sendDocument(token, "POST", v.workspace+"/state-versions", string(document))
 }
 
-// mustBegin returns the address for the bytes of a version that must be welcome.
+// mustBegin requires a new version to be accepted, and returns its upload URL.
 func (v *victim) mustBegin(token string, w writeCertificate) string {
 	v.Helper()
 	got := v.beginVersion(token, w)
@@ -161,7 +160,7 @@ func (v *victim) putBytes(address string, data []byte) answered {
 	return v.do("", "PUT", address, "application/octet-stream", bytes.NewReader(data))
 }
 
-// newVictim makes the workspace of an attack.
+// newVictim creates the workspace for one case.
 func newVictim(t *testing.T, base *victim, name string) *victim {
 	t.Helper()
 	v := *base
@@ -181,7 +180,7 @@ func newVictim(t *testing.T, base *victim, name string) *victim {
 	return &v
 }
 
-// newTeam makes a team and a token of it.
+// newTeam creates a team and its token.
 func (v *victim) newTeam(organisation, name, expires string) (id, token string) {
 	v.Helper()
 	id = v.mustCreate(v.owner, "POST", "/api/v2/organizations/"+organisation+"/teams",
@@ -193,14 +192,14 @@ func (v *victim) newTeam(organisation, name, expires string) (id, token string) 
 	return id, v.mustCreate(v.owner, "POST", "/api/v2/teams/"+id+"/authentication-token", document, "data", "attributes", "token")
 }
 
-// attacks are what other servers accept, or stumble over, and what is answered here.
+// attacks are bad requests that other servers accept or mishandle, with the expected responses.
 var attacks = []struct {
 	name        string
 	do          func(v *victim) answered
 	status      int
 	description string
-	writes      bool   // there is a new version afterwards
-	kept        string // the bytes stand apart, with this reason
+	writes      bool   // a new version is created
+	kept        string // the reason for which the content is quarantined
 }{
 	{name: "no lock", status: 409, description: "not locked by you", do: func(v *victim) answered { return v.beginVersion(v.owner, nextState(6)) }},
 	{name: "somebody else's lock", status: 409, description: `Team token \"tok_`, do: func(v *victim) answered {
@@ -332,7 +331,7 @@ func (v *victim) backendPath() string {
 	return "/state/default/" + v.mustCreate(v.owner, "GET", v.workspace, "", "data", "attributes", "name")
 }
 
-// blankReader is so many bytes of white space and no document.
+// blankReader returns the given number of whitespace bytes.
 func blankReader(n int64) io.Reader { return io.LimitReader(blank{}, n) }
 
 type blank struct{}
@@ -344,7 +343,7 @@ func (blank) Read(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// cutOff sends half of what it says it will, and hangs up.
+// cutOff sends half of the declared body and disconnects.
 func (v *victim) cutOff(address string, data []byte) {
 	v.Helper()
 	from, to := io.Pipe()
@@ -364,7 +363,7 @@ func (v *victim) cutOff(address string, data []byte) {
 	}
 }
 
-// assertIntact wants the current state to be the one that was there before.
+// assertIntact requires the current state to be unchanged.
 func (v *victim) assertIntact() {
 	v.Helper()
 	current := v.sendDocument(v.owner, "GET", v.workspace+"/current-state-version", "")
@@ -374,7 +373,7 @@ func (v *victim) assertIntact() {
 	}
 }
 
-// quarantineReasons returns why the bytes that are kept apart were refused; each once.
+// quarantineReasons returns the distinct reasons of the quarantined states.
 func (v *victim) quarantineReasons() string {
 	v.Helper()
 	got := v.sendDocument(v.owner, "GET", "/v1/stacks/"+strings.TrimPrefix(v.workspace, "/api/v2/workspaces/")+"/quarantine", "")
@@ -411,7 +410,7 @@ func TestAttack(t *testing.T) {
 			if got := v.quarantineReasons(); got != a.kept {
 				t.Errorf("of what was refused, %q is kept, want %q", got, a.kept)
 			}
-			// Whatever happened, its owner goes on.
+			// The owner can still use the workspace afterwards.
 			v.sendDocument(v.owner, "POST", v.workspace+"/actions/force-unlock", "")
 			v.sendDocument(v.team, "POST", v.workspace+"/actions/force-unlock", "")
 			v.lockWorkspace(v.owner)
@@ -424,7 +423,7 @@ func TestAttack(t *testing.T) {
 	}
 }
 
-// newAttacked starts a server whose log tells of no secret and no error.
+// newAttacked starts a server whose log must hold no secret and no error.
 func newAttacked(t *testing.T) *victim {
 	t.Helper()
 	var log safeBuffer
@@ -441,7 +440,7 @@ func newAttacked(t *testing.T) *victim {
 	return base
 }
 
-// A safeBuffer is a buffer for several who write.
+// A safeBuffer is a buffer for concurrent writers.
 type safeBuffer struct {
 	mu sync.Mutex
 	b  bytes.Buffer
@@ -539,9 +538,9 @@ func TestNames(t *testing.T) {
 	v.assertIntact()
 }
 
-// TestPublicAddress: with a public URL, the addresses in answers begin with it, whatever
-// a client or a proxy on the way has made of the request's own: a state must not be
-// sent without TLS, or elsewhere, because a proxy does not say for whom it asks.
+// TestPublicAddress checks that URLs in responses start with the public URL, whatever the request's
+// host. Otherwise a proxy that omits forwarding headers could cause a state to be sent elsewhere or
+// without TLS.
 func TestPublicAddress(t *testing.T) {
 	t.Parallel()
 	s := daemontest.Start(t, daemontest.Options{Settings: func(s *daemon.Settings) {

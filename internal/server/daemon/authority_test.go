@@ -14,7 +14,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// trustedRoots trust the authority of a data directory.
+// trustedRoots returns a pool with a data directory's CA.
 func trustedRoots(t *testing.T, dir string) *x509.CertPool {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(dir, fileAuthority))
@@ -28,8 +28,8 @@ func trustedRoots(t *testing.T, dir string) *x509.CertPool {
 	return pool
 }
 
-// TestAuthority: it is made once; what it signs is good for this machine and the
-// host that was named, as long as it says, and is renewed before that.
+// TestAuthority checks that the CA is created once, and that its certificates cover this machine and
+// the named host and are renewed before they expire.
 func TestAuthority(t *testing.T) {
 	t.Parallel()
 	dir, now := t.TempDir(), time.Now()
@@ -66,8 +66,8 @@ func TestAuthority(t *testing.T) {
 	}
 }
 
-// TestBrokenAuthority: half of one, or an old one, is never replaced unseen: who
-// trusts it would not trust the next.
+// TestBrokenAuthority checks that an incomplete or old CA is never silently replaced, because clients
+// would not trust the new one.
 func TestBrokenAuthority(t *testing.T) {
 	t.Parallel()
 	for name, harm := range map[string]func(certificate, key string) error{
@@ -95,7 +95,7 @@ func TestBrokenAuthority(t *testing.T) {
 	}
 }
 
-// writeCertificate writes a certificate and its key as files that somebody manages.
+// writeCertificate writes a certificate and its key, as an operator would supply them.
 func writeCertificate(t *testing.T, pair *tls.Certificate, certificate, key string) {
 	t.Helper()
 	private, err := x509.MarshalPKCS8PrivateKey(pair.PrivateKey)
@@ -116,7 +116,7 @@ func writeCertificate(t *testing.T, pair *tls.Certificate, certificate, key stri
 	}
 }
 
-// TestCertificateFiles: new files are used without a restart, once both are there.
+// TestCertificateFiles checks that new files take effect without a restart, once both are in place.
 func TestCertificateFiles(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

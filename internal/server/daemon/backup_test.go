@@ -29,7 +29,7 @@ type writer struct {
 	url, token string
 }
 
-// do sends a request and wants it to be done.
+// do sends a request that must succeed.
 func (w writer) do(method, path, body string) []byte {
 	w.t.Helper()
 	req, err := http.NewRequestWithContext(context.WithoutCancel(w.t.Context()), method, w.url+path, strings.NewReader(body))
@@ -52,7 +52,6 @@ func (w writer) do(method, path, body string) []byte {
 	return answer
 }
 
-// createAndLock makes a stack and locks it.
 func (w writer) createAndLock() {
 	w.t.Helper()
 	w.do("POST", "/v1/organisations/default/stacks", `{"name":"app"}`)
@@ -64,14 +63,12 @@ func stateDocument(serial int) string {
 	return fmt.Sprintf(`{"version":4,"terraform_version":"1.12.6","serial":%d,"lineage":"4f1e","outputs":{"n":{"value":"%d","type":"string"}},"resources":[]}`, serial, serial)
 }
 
-// writeVersion writes the version with this serial.
 func (w writer) writeVersion(serial int) {
 	w.t.Helper()
 	w.do("POST", "/state/default/app?ID=the-lock", stateDocument(serial))
 }
 
-// currentSerial returns the serial of the newest version, which must be whole, as must be all
-// before it.
+// currentSerial returns the newest version's serial, and requires all versions to be intact.
 func (w writer) currentSerial() int {
 	w.t.Helper()
 	text := w.do("GET", "/state/default/app", "")
@@ -100,7 +97,6 @@ func (w writer) currentSerial() int {
 	return state.Serial
 }
 
-// run runs a program to its end.
 func run(t *testing.T, name string, args ...string) {
 	t.Helper()
 	if out, err := exec.Command(name, args...).CombinedOutput(); err != nil {
@@ -108,8 +104,8 @@ func run(t *testing.T, name string, args ...string) {
 	}
 }
 
-// copyRunning copies files while they are written. Of unfinished ones, cp says that
-// they are gone, as the page says.
+// copyRunning copies files that are being written. As the manual says, cp may report that temporary
+// ones have vanished.
 func copyRunning(t *testing.T, from, to string) {
 	t.Helper()
 	out, err := exec.Command("cp", "-a", from, to).CombinedOutput()
@@ -120,7 +116,7 @@ func copyRunning(t *testing.T, from, to string) {
 	}
 }
 
-// postgresProgram returns one of Postgres, beside the server that tests run.
+// postgresProgram returns a program of the Postgres installation that the tests use.
 func postgresProgram(name string) string {
 	dirs := []string{filepath.Join("..", "..", "..", ".bin", "postgres")}
 	if path, err := exec.LookPath("postgres"); err == nil {
@@ -137,9 +133,9 @@ func postgresProgram(name string) string {
 	return ""
 }
 
-// TestBackup makes a backup while states are written, in the order that the page
-// says, and restores it: every version that was acknowledged before the backup began
-// is there, and whatever is there is whole (docs/operations/backup.md#other-backup-tools).
+// TestBackup follows the documented order to back up during writes, then restores. Every version
+// acknowledged before the backup must exist, and all restored ones must be intact
+// (docs/operations/backup.md#other-backup-tools).
 func TestBackup(t *testing.T) {
 	t.Parallel()
 	dump, restore := postgresProgram("pg_dump"), postgresProgram("pg_restore")
@@ -238,7 +234,7 @@ func TestMoved(t *testing.T) {
 	}
 }
 
-// makePassable lets the user as whom Postgres runs come to a directory of a test.
+// makePassable lets the Postgres user reach a test directory.
 func makePassable(t *testing.T, dir string) {
 	t.Helper()
 	for ; dir != os.TempDir() && dir != "/"; dir = filepath.Dir(dir) {

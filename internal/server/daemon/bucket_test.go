@@ -14,8 +14,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/daemon/daemontest"
 )
 
-// TestBucket: two replicas that keep their artifacts in a bucket read what the other
-// has written.
+// TestBucket checks that two replicas that share a bucket read each other's artifacts.
 func TestBucket(t *testing.T) {
 	t.Setenv("AWS_ACCESS_KEY_ID", "a-test")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "a-test")
@@ -47,7 +46,7 @@ func TestBucket(t *testing.T) {
 	assertArtifactsIntact(t, location, one.ArtifactKey)
 }
 
-// assertArtifactsIntact wants all that is at a place of artifacts to be whole.
+// assertArtifactsIntact verifies every artifact in a store.
 func assertArtifactsIntact(t *testing.T, location, key string) {
 	t.Helper()
 	keys, err := artifact.ParseRing(key)

@@ -18,7 +18,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres/postgrestest"
 )
 
-// TestMain has servers find the Postgres that tools/build has linked.
+// TestMain points servers at the Postgres that is linked into .bin.
 func TestMain(m *testing.M) {
 	linked, err := filepath.Abs(filepath.Join("..", "..", "..", ".bin", "postgres"))
 	if err == nil && os.Getenv("ASSIZE_POSTGRES_BIN") == "" {
@@ -29,7 +29,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// httpGet returns what the server answers to a GET.
+// httpGet returns the server's response to a GET.
 func httpGet(t *testing.T, s *daemontest.Server, path, token string) (int, string) {
 	t.Helper()
 	req, err := http.NewRequestWithContext(t.Context(), "GET", s.URL+path, nil)
@@ -51,8 +51,8 @@ func httpGet(t *testing.T, s *daemontest.Server, path, token string) (int, strin
 	return res.StatusCode, string(body)
 }
 
-// TestServer: a server answers over TLS, knows the administrator, and closes what
-// is secret.
+// TestServer checks that a server serves TLS, accepts the administrator's token, and restricts access
+// to its secrets.
 func TestServer(t *testing.T) {
 	t.Parallel()
 	s := daemontest.Start(t, daemontest.Options{})
@@ -81,8 +81,8 @@ func TestServer(t *testing.T) {
 	}
 }
 
-// TestTwoReplicas: two servers on one database answer the same, and the second
-// makes no token: the first one has it.
+// TestTwoReplicas checks that two servers on one database agree, and that only the first creates an
+// admin token.
 func TestTwoReplicas(t *testing.T) {
 	t.Parallel()
 	one := daemontest.Start(t, daemontest.Options{})
@@ -102,8 +102,8 @@ func TestTwoReplicas(t *testing.T) {
 	}
 }
 
-// TestOtherDatabase: a server never starts on artifacts of another database, which it
-// would sweep away.
+// TestOtherDatabase checks that a server refuses to start on another database's artifacts, which it
+// would sweep.
 func TestOtherDatabase(t *testing.T) {
 	t.Parallel()
 	one := daemontest.Start(t, daemontest.Options{})

@@ -25,8 +25,8 @@ import (
 	"github.com/assize-iac/assize/internal/server/daemon/daemontest"
 )
 
-// TestStop: a server that stops says so first, lets a request end that has begun, and
-// then takes no more (docs/operations/server.md#shutdown).
+// TestStop checks that a stopping server first reports it, finishes running requests, and then accepts
+// no more (docs/operations/server.md#shutdown).
 func TestStop(t *testing.T) {
 	t.Parallel()
 	s := daemontest.Start(t, daemontest.Options{Settings: func(s *daemon.Settings) { s.Drain = 5 * time.Second }})
@@ -81,7 +81,7 @@ func TestStop(t *testing.T) {
 	}
 }
 
-// TestStopNow: whoever does not want to wait cuts off what runs, and is told.
+// TestStopNow checks that a forced stop cuts off running requests and reports that.
 func TestStopNow(t *testing.T) {
 	t.Parallel()
 	s := daemontest.Start(t, daemontest.Options{})
@@ -183,7 +183,7 @@ func TestPrivate(t *testing.T) {
 	}
 }
 
-// killPostgres ends a Postgres as the kernel would.
+// killPostgres kills Postgres without a clean shutdown.
 func killPostgres(t *testing.T, status []byte) {
 	t.Helper()
 	var pid int
@@ -199,7 +199,7 @@ func killPostgres(t *testing.T, status []byte) {
 	}
 }
 
-// TestMetrics: the figures say what was asked by route and never by path.
+// TestMetrics checks that requests are labelled by route, never by path.
 func TestMetrics(t *testing.T) {
 	t.Parallel()
 	s := daemontest.Start(t, daemontest.Options{})
@@ -227,7 +227,7 @@ func TestMetrics(t *testing.T) {
 	}
 }
 
-// TestTraces: a collector gets the spans, as part of the client's trace, and no secret.
+// TestTraces checks that a collector gets spans in the client's trace, without secrets.
 func TestTraces(t *testing.T) {
 	t.Parallel()
 	var mu sync.Mutex
@@ -257,7 +257,7 @@ func TestTraces(t *testing.T) {
 		t.Fatal(err)
 	}
 	res.Body.Close()
-	if err := s.Stop(context.Background()); err != nil { // sends what is left
+	if err := s.Stop(context.Background()); err != nil { // flushes the remaining spans
 		t.Fatal(err)
 	}
 	mu.Lock()

@@ -16,7 +16,7 @@ import (
 
 const canary = "canary-4f1e"
 
-// observedServer returns a server with these routes below all that surrounds them, and its log.
+// observedServer returns a server with these routes behind the usual middleware, and its log.
 func observedServer(t *testing.T, routes func(*http.ServeMux, *Server)) (*httptest.Server, *bytes.Buffer) {
 	t.Helper()
 	var log bytes.Buffer
@@ -55,8 +55,7 @@ func postCanary(t *testing.T, url string, header http.Header) (*http.Response, s
 	return res, string(body)
 }
 
-// TestNoSecretInTheLog puts a canary everywhere a client can put something, and into
-// what goes wrong in the server.
+// TestNoSecretInTheLog puts a canary into every part of a request, and into server errors.
 func TestNoSecretInTheLog(t *testing.T) {
 	t.Parallel()
 	s, log := observedServer(t, func(mux *http.ServeMux, s *Server) {
@@ -104,7 +103,7 @@ func TestNoSecretInTheLog(t *testing.T) {
 	}
 }
 
-// TestRequestID: a proxy's id is kept, and one that could do harm in a log is not.
+// TestRequestID checks that a proxy's ID is kept unless it is unsafe to log.
 func TestRequestID(t *testing.T) {
 	t.Parallel()
 	s, _ := observedServer(t, func(mux *http.ServeMux, _ *Server) {

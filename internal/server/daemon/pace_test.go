@@ -15,9 +15,8 @@ import (
 // quickPace returns a pace for tests: half a second, and a second more for each KB.
 func quickPace() pace { return pace{patience: 500 * time.Millisecond, slowest: 1 << 10} }
 
-// TestSlowClients: who sends nothing, or almost nothing, is let go in a short time;
-// who sends steadily may take much longer; who does nothing after the last byte of a
-// request is not what an answer must hurry for.
+// TestSlowClients checks that a stalled client is dropped quickly, that a steady one may take much
+// longer, and that the deadline ends with the request's last byte.
 func TestSlowClients(t *testing.T) {
 	t.Parallel()
 	type outcome struct {
@@ -28,7 +27,7 @@ func TestSlowClients(t *testing.T) {
 	s := httptest.NewServer(quickPace().limitSlowClients(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		n, err := io.Copy(io.Discard, r.Body)
 		seen <- outcome{n, err}
-		time.Sleep(quickPace().patience * 3 / 2) // an answer may take its time
+		time.Sleep(quickPace().patience * 3 / 2) // the response may be slow
 		if err == nil && r.Context().Err() != nil {
 			t.Errorf("%s: a request that had ended was cut off", r.URL)
 		}
@@ -72,7 +71,7 @@ func TestSlowClients(t *testing.T) {
 	}
 }
 
-// TestSlowReaders: an answer that nobody takes ends.
+// TestSlowReaders checks that a response times out if the client does not read it.
 func TestSlowReaders(t *testing.T) {
 	t.Parallel()
 	ended := make(chan error, 1)
@@ -97,8 +96,8 @@ func TestSlowReaders(t *testing.T) {
 	}
 }
 
-// TestUnreadBody: a handler that wants none of a body answers at once, and the
-// connection of a client that sends no more of it does not stay.
+// TestUnreadBody checks that a handler that ignores the body responds at once, and that a stalled
+// client's connection is closed.
 func TestUnreadBody(t *testing.T) {
 	t.Parallel()
 	s := httptest.NewServer(quickPace().limitSlowClients(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) })))
@@ -118,8 +117,8 @@ func TestUnreadBody(t *testing.T) {
 	}
 }
 
-// TestSlowClientsOfHTTP2: the same holds for one of many requests on a connection, and
-// the others go on.
+// TestSlowClientsOfHTTP2 checks that a stalled stream is dropped while others on its connection
+// continue.
 func TestSlowClientsOfHTTP2(t *testing.T) {
 	t.Parallel()
 	type outcome struct {
@@ -131,7 +130,7 @@ func TestSlowClientsOfHTTP2(t *testing.T) {
 		if r.ProtoMajor != 2 {
 			t.Errorf("%s", r.Proto)
 		}
-		time.Sleep(quickPace().patience * 3 / 2) // before it wants anything
+		time.Sleep(quickPace().patience * 3 / 2) // before it reads the body
 		n, err := io.Copy(io.Discard, r.Body)
 		time.Sleep(quickPace().patience * 3 / 2)
 		seen <- outcome{n, err}

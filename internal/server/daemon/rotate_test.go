@@ -16,13 +16,13 @@ import (
 	"github.com/assize-iac/assize/internal/server/daemon/daemontest"
 )
 
-// restartWithKeys returns a server over what another one has kept, with other keys.
+// restartWithKeys restarts a server on the same data with other keys.
 func restartWithKeys(t *testing.T, s *daemontest.Server, keys ...string) *daemontest.Server {
 	t.Helper()
 	return daemontest.Start(t, daemontest.Options{Settings: func(to *daemon.Settings) { *to = settingsWithKeys(*to, s, keys...) }})
 }
 
-// settingsWithKeys returns the settings of a server that is there, with these keys.
+// settingsWithKeys returns an existing server's settings with these keys.
 func settingsWithKeys(to daemon.Settings, s *daemontest.Server, keys ...string) daemon.Settings {
 	to.Data, to.Database, to.Artifacts = s.Data, s.Database, filepath.Join(s.Data, "artifacts")
 	to.ArtifactKey = strings.Join(keys, "\n")
@@ -31,9 +31,8 @@ func settingsWithKeys(to daemon.Settings, s *daemontest.Server, keys ...string) 
 
 func doNothing(int, int) {}
 
-// TestRotate changes the key of a server beside it, breaks off on the way, goes on, and
-// then takes the old key away: everything that was kept is still read, with the new key
-// alone (docs/guides/secrets.md#key-rotation).
+// TestRotate rotates a running server's key, interrupts and resumes the rotation, and removes the old
+// key. All stored data must stay readable (docs/guides/secrets.md#key-rotation).
 func TestRotate(t *testing.T) {
 	t.Parallel()
 	s := daemontest.Start(t, daemontest.Options{})
@@ -55,8 +54,8 @@ func TestRotate(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	// The new key is first in every process. A rotation that is broken off leaves the rest
-	// to the next one, and what is written meanwhile needs the new key alone.
+	// Every process has the new key first. The next rotation finishes an interrupted one, and writes
+	// in between need only the new key.
 	s = restartWithKeys(t, s, anew, old)
 	w.client, w.url = s.Client(t), s.URL
 	settings := settingsWithKeys(daemon.Defaults(func(string) string { return "" }), s, anew, old)
@@ -108,8 +107,8 @@ func TestRotate(t *testing.T) {
 	}
 }
 
-// TestRotateElsewhere: to find nothing proves nothing, so a place that is not the server's
-// is refused, and nothing is made there.
+// TestRotateElsewhere checks that a location without the server's data is rejected and left untouched,
+// since finding nothing there proves nothing.
 func TestRotateElsewhere(t *testing.T) {
 	t.Parallel()
 	s, other := daemontest.Start(t, daemontest.Options{}), daemontest.Start(t, daemontest.Options{})

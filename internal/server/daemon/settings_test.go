@@ -67,7 +67,6 @@ func TestPageHoldsTheTable(t *testing.T) {
 	}
 }
 
-// validSettings are ones that are good.
 func validSettings(change func(*Settings)) Settings {
 	s := Defaults(func(string) string { return "" })
 	s.Data = "/srv/assize"
@@ -136,7 +135,7 @@ func TestNoSecretIsShown(t *testing.T) {
 		if row.secret {
 			text, secrets = "canary-4f1e", secrets+1
 		}
-		_ = row.Value.Set(text) // of times and truths it makes nothing
+		_ = row.Value.Set(text) // durations and booleans reject it
 		if row.secret != (row.Flag == "") && row.Variable != "OTEL_EXPORTER_OTLP_ENDPOINT" {
 			t.Errorf("%s: a secret has no flag, and everything else has one", row.Variable)
 		}

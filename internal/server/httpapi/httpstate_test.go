@@ -12,7 +12,7 @@ import (
 	"testing"
 )
 
-// backendOf asks the http backend for the state of the stack.
+// backendOf requests the stack's state from the http backend.
 func (s running) backendOf(t *testing.T, method, token, query, body string) (int, string) {
 	t.Helper()
 	req, err := http.NewRequestWithContext(t.Context(), method, s.URL+"/state/acme/network"+query, strings.NewReader(body))
@@ -32,7 +32,7 @@ func (s running) backendOf(t *testing.T, method, token, query, body string) (int
 	return res.StatusCode, string(text)
 }
 
-// TestHTTPBackend: what each request is answered (docs/guides/state.md#http-backend).
+// TestHTTPBackend checks the response to each kind of request (docs/guides/state.md#http-backend).
 func TestHTTPBackend(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
@@ -81,8 +81,7 @@ func TestHTTPBackend(t *testing.T) {
 	}
 }
 
-// TestHTTPBackendOfTofu: the real client keeps its state here, names who is in the
-// way, and breaks a lock.
+// TestHTTPBackendOfTofu has the real client store a state, report a lock's holder and break the lock.
 func TestHTTPBackendOfTofu(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)

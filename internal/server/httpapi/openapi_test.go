@@ -22,7 +22,7 @@ import (
 
 var rewrite = flag.Bool("update", false, "rewrite docs/openapi.yaml")
 
-// TestOpenAPI: the document that is committed is the one that is served.
+// TestOpenAPI checks that the committed document equals the served one.
 func TestOpenAPI(t *testing.T) {
 	t.Parallel()
 	want, err := OpenAPI()
@@ -65,8 +65,7 @@ var document = sync.OnceValues(func() (map[string]any, error) {
 	return parsed.(map[string]any), nil
 })
 
-// checkAgainstOpenAPI checks that an answer to a request for route is one that the document
-// announces.
+// checkAgainstOpenAPI validates a route's response against the OpenAPI document.
 func checkAgainstOpenAPI(t *testing.T, route string, got reply) {
 	t.Helper()
 	doc, err := document()
@@ -105,7 +104,8 @@ func checkAgainstOpenAPI(t *testing.T, route string, got reply) {
 	}
 }
 
-// TestStatuses: every code has a status of its own kind, and only what is unknown is 500.
+// TestStatuses checks that each error code has a fitting status, and that only unknown errors give
+// 500.
 func TestStatuses(t *testing.T) {
 	t.Parallel()
 	for _, code := range api.Codes() {

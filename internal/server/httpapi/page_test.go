@@ -14,8 +14,8 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
-// TestPages: whatever comes beside them, in pages of whatever size, an item that is
-// there all the while is on exactly one page, in the order of the list.
+// TestPages checks that an item which exists throughout appears on exactly one page, in order, for any
+// page size and concurrent changes.
 func TestPages(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
@@ -59,8 +59,7 @@ func TestPages(t *testing.T) {
 	})
 }
 
-// TestAuditPages: the pages of an audit log are its entries from the newest to the
-// first, whatever is written meanwhile.
+// TestAuditPages checks that pages list the entries newest first, despite concurrent writes.
 func TestAuditPages(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
@@ -79,8 +78,7 @@ func TestAuditPages(t *testing.T) {
 	}
 }
 
-// TestShortPages: the pages of a list that is all there are the list, whatever order
-// it comes in, and whatever comes and goes beside what stays.
+// TestShortPages checks pagination of in-memory lists, for any input order and concurrent changes.
 func TestShortPages(t *testing.T) {
 	t.Parallel()
 	self := func(s string) string { return s }

@@ -25,7 +25,7 @@ func (s running) appointAdministrator(t *testing.T, user string) {
 	s.update(t, func(u *postgres.Update) error { return u.Appoint(t.Context(), postgres.Server(), user, true) })
 }
 
-// mustDo asks for what leaves nothing to say.
+// mustDo sends a request that must succeed, and expects no response body.
 func (s running) mustDo(t *testing.T, token string, in httpbind.Request) {
 	t.Helper()
 	if got := s.sendChecked(t, token, in); got.status != http.StatusNoContent {
@@ -33,8 +33,8 @@ func (s running) mustDo(t *testing.T, token string, in httpbind.Request) {
 	}
 }
 
-// TestPeople: an organisation, a project, a team, and a colleague in it with a role on
-// one stack, who then may that and nothing else.
+// TestPeople creates an organisation, project, team and member, and checks that a role on one stack
+// permits nothing else.
 func TestPeople(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
@@ -104,7 +104,8 @@ func TestPeople(t *testing.T) {
 	}
 }
 
-// TestAdministrators: they appoint each other, and the last one stays.
+// TestAdministrators checks that administrators can appoint each other, and that the last one cannot
+// be removed.
 func TestAdministrators(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
@@ -123,7 +124,7 @@ func TestAdministrators(t *testing.T) {
 	}
 }
 
-// describePeople returns what there is of people in an organisation, as text.
+// describePeople describes an organisation's members and their access.
 func (s running) describePeople(t *testing.T, token, organisation string) string {
 	t.Helper()
 	var all []string
@@ -134,9 +135,8 @@ func (s running) describePeople(t *testing.T, token, organisation string) string
 	return strings.Join(all, "")
 }
 
-// TestTenants: an owner of another organisation, who administers the server besides,
-// brings nothing of this one into theirs and changes nothing in it, whichever of the two
-// a request names first (docs/reference/api.md#requests).
+// TestTenants checks that a site administrator who owns another organisation cannot change this one or
+// link its objects, whichever organisation a request names first (docs/reference/api.md#requests).
 func TestTenants(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
@@ -238,7 +238,7 @@ func TestGiveNoMore(t *testing.T) {
 		g := identity.Grant{Role: rapid.SampledFrom(identity.Roles()).Draw(rt, "role"), Scope: rapid.SampledFrom(scopes).Draw(rt, "place")}
 		try(rt.Fatalf, rapid.IntRange(0, len(names)).Draw(rt, "who"), rapid.IntRange(0, len(names)-1).Draw(rt, "whom"), g, rapid.IntRange(0, 3).Draw(rt, "take") == 0)
 	})
-	// Both answers, whatever the lots were.
+	// Cover both outcomes, whatever the random cases were.
 	try(t.Errorf, len(names), 0, identity.Grant{Role: identity.Maintainer, Scope: scopes[1]}, false)
 	try(t.Errorf, 0, 1, identity.Grant{Role: identity.Owner, Scope: scopes[1]}, false)
 	if given == 0 {
@@ -247,7 +247,7 @@ func TestGiveNoMore(t *testing.T) {
 	t.Logf("%d given, %d refused", given, refused)
 }
 
-// TestManyGrants: a list of roles comes in pages, each role on one of them.
+// TestManyGrants checks that each grant appears on exactly one page.
 func TestManyGrants(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)

@@ -1,6 +1,6 @@
 package httpapi
 
-// A reply is what a client got.
+// A reply is an HTTP response.
 type reply struct {
 	status int
 	body   []byte

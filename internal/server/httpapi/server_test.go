@@ -26,8 +26,8 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres/postgrestest"
 )
 
-// A running server answers over a database of its own. In it are two users with an
-// organisation each: ann of acme, and bob.
+// A running server has its own database, and two users with an organisation each: ann of acme, and
+// bob.
 type running struct {
 	*httptest.Server
 	store    *postgres.Store
@@ -39,7 +39,7 @@ type running struct {
 	stack    postgres.Stack
 	token    string // id of a token of acme
 	version  string // id of a version of the stack's state
-	refused  string // id of bytes that were refused
+	refused  string // id of a quarantined state
 	deleted  string // id of a stack that was deleted with a state
 	team     string // id of a team of acme
 	member   string // id of ann's membership
@@ -100,7 +100,7 @@ func startServer(t *testing.T) running {
 	return s
 }
 
-// startWithState returns a server whose stack has a state, and something that was refused.
+// startWithState returns a server whose stack has a current state and a quarantined one.
 func startWithState(t *testing.T) running {
 	t.Helper()
 	s := startServer(t)
@@ -117,7 +117,7 @@ func startWithState(t *testing.T) running {
 	return s
 }
 
-// createOrganisation makes an organisation of a user who is no more than its owner afterwards.
+// createOrganisation creates an organisation whose owner is not left a site administrator.
 func createOrganisation(t *testing.T, u *postgres.Update, who identity.Principal, name string) (postgres.Organisation, error) {
 	if err := u.Appoint(t.Context(), postgres.Server(), who.ID, true); err != nil {
 		return postgres.Organisation{}, err
@@ -185,7 +185,7 @@ func (s running) sendChecked(t *testing.T, token string, in httpbind.Request) re
 	return got
 }
 
-// mustCall asks for what must work.
+// mustCall sends a request that must succeed.
 func mustCall[T any](t *testing.T, s running, token string, in httpbind.Request) T {
 	t.Helper()
 	got := s.sendChecked(t, token, in)
@@ -205,8 +205,7 @@ func stateFile(serial int, text string) string {
 		"outputs":{"text":{"value":%q,"type":"string"}},"resources":[]}`, serial, text)
 }
 
-// targetPath returns the path of an endpoint with what stands in it: values of the world, or
-// one word for all.
+// targetPath fills an endpoint's path parameters with the fixture's values, or with one word.
 func (s running) targetPath(e endpoint, word string) (method, path string) {
 	method, path, _ = strings.Cut(e.route, " ")
 	values := map[string]string{"organisation": "acme", "stack": s.stack.ID, "name": "network", "token": s.token, "version": s.version, "quarantined": s.refused, "deleted": s.deleted,
@@ -227,9 +226,8 @@ func (s running) targetPath(e endpoint, word string) (method, path string) {
 	return method, path
 }
 
-// TestEveryEndpoint asks for everything that there is without a token, with one of
-// somebody of another organisation, with names that lead elsewhere, and with bodies
-// and queries that are none: each is refused, none is an error of the server.
+// TestEveryEndpoint calls every endpoint without a token, with another organisation's token, with path
+// traversal, and with malformed bodies and queries. Each must be rejected without a server error.
 func TestEveryEndpoint(t *testing.T) {
 	t.Parallel()
 	s := startWithState(t)
@@ -241,7 +239,7 @@ func TestEveryEndpoint(t *testing.T) {
 			}
 		}
 		want := http.StatusNotFound
-		if e.needs == identity.SiteAdmin { // that there are users and administrators everybody knows
+		if e.needs == identity.SiteAdmin { // the existence of users and administrators is no secret
 			want = http.StatusForbidden
 		}
 		if got := s.sendRaw(t, s.bob, method, path, validBody(e)); strings.Contains(e.route, "{") && got.status != want {
@@ -335,7 +333,7 @@ func TestTokens(t *testing.T) {
 	}
 }
 
-// TestAudit: an export verifies, and ends with the head.
+// TestAudit checks that an export verifies and ends with the head.
 func TestAudit(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
@@ -364,7 +362,7 @@ func TestAudit(t *testing.T) {
 	}
 }
 
-// TestState: what is pushed is what is pulled, versions are listed, and one can go back.
+// TestState checks push, pull, the list of versions and rollback.
 func TestState(t *testing.T) {
 	t.Parallel()
 	s := startWithState(t)

@@ -33,7 +33,7 @@ func teamNamed(t *testing.T, store *postgres.Store, who identity.Principal, orga
 	return found
 }
 
-// teamAccess returns what the team of a world may at its stack.
+// teamAccess returns the access of a world's team to its stack.
 func (w world) teamAccess(role identity.Role) postgres.Access {
 	at := identity.Scope{Organisation: w.stack.Organisation, Project: w.stack.Project, Stack: w.stack.ID}
 	return postgres.Access{Holding: postgres.Holding{Holder: w.team, Grant: identity.Grant{Role: role, Scope: at}}}
@@ -158,8 +158,8 @@ func TestSite(t *testing.T) {
 	}
 }
 
-// TestInvitation: a membership waits for whoever proves the address, and is nobody's
-// until then (docs/operations/identity.md#members).
+// TestInvitation checks that an invitation belongs to no user until one proves its email address
+// (docs/operations/identity.md#members).
 func TestInvitation(t *testing.T) {
 	t.Parallel()
 	store, _ := openStore(t)
@@ -210,7 +210,7 @@ func TestInvitation(t *testing.T) {
 	if got := members(); len(got) != 1 || got[0].Email != "ann@example.com" || !slices.Contains(got[0].Teams, w.team) {
 		t.Errorf("the memberships are %+v", got)
 	}
-	// Who is a member already gets what the next invitation holds, and has one membership.
+	// An existing member gets the next invitation's access, and keeps one membership.
 	var second postgres.Team
 	mustUpdate(t, store, func(u *postgres.Update) (err error) {
 		if second, err = u.CreateTeam(t.Context(), w.owner, w.org.Organisation, "second"); err != nil {
@@ -224,7 +224,7 @@ func TestInvitation(t *testing.T) {
 	if len(got) != 1 || !slices.Contains(got[0].Teams, second.ID) || !slices.Contains(got[0].Teams, w.team) {
 		t.Fatalf("the memberships are %+v", got)
 	}
-	// With the membership goes everything.
+	// Removing the membership removes all access.
 	grantRole(t, store, w.owner, ann.ID, identity.Maintainer, w.project)
 	mustUpdate(t, store, func(u *postgres.Update) error { return u.RemoveMembership(t.Context(), w.owner, got[0].ID) })
 	if may() || len(members()) != 0 {
@@ -235,7 +235,7 @@ func TestInvitation(t *testing.T) {
 	}
 }
 
-// TestOtherOrganisation: nothing of one organisation can be brought into another.
+// TestOtherOrganisation checks that one organisation's objects cannot be used in another.
 func TestOtherOrganisation(t *testing.T) {
 	t.Parallel()
 	store, _ := openStore(t)
@@ -278,8 +278,8 @@ func TestOtherOrganisation(t *testing.T) {
 	}
 }
 
-// TestFlagsWithoutRole: what is kept of flags that come to no role gives nothing, and
-// a role given in its place ends it.
+// TestFlagsWithoutRole checks that stored flags which amount to no role grant nothing, and that a
+// later role replaces them.
 func TestFlagsWithoutRole(t *testing.T) {
 	t.Parallel()
 	store, _ := openStore(t)
@@ -344,8 +344,8 @@ func TestUsed(t *testing.T) {
 	}
 }
 
-// TestOwnUser: users change themselves and nobody else, and take no name that is
-// somebody else's address (docs/operations/identity.md#invitations).
+// TestOwnUser checks that users can edit only themselves, and cannot take another user's address as
+// their name (docs/operations/identity.md#invitations).
 func TestOwnUser(t *testing.T) {
 	t.Parallel()
 	store, _ := openStore(t)

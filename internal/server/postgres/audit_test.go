@@ -14,12 +14,12 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres/postgrestest"
 )
 
-// TestChainOfManyWriters: 32 at once make one chain without a gap, from two
-// processes' pools, and none of them is refused for it (docs/operations/database.md#audit-chains).
+// TestChainOfManyWriters checks that 32 concurrent writers on two pools produce one gapless chain,
+// without failures (docs/operations/database.md#audit-chains).
 func TestChainOfManyWriters(t *testing.T) {
 	t.Parallel()
 	const writers, each = 32, 2
-	url := postgrestest.URL(t) + "&pool_max_conns=16" // so many really work at once in each
+	url := postgrestest.URL(t) + "&pool_max_conns=16" // so that the writers really run concurrently
 	var stores [2]*postgres.Store
 	for i := range stores {
 		var err error
@@ -57,8 +57,8 @@ func TestChainOfManyWriters(t *testing.T) {
 		})
 	}
 	all.Wait()
-	// One try to learn which chain it is, one that holds its lock; a few more where
-	// the indexes of the tables make two changes look as if they met.
+	// Each write takes one attempt to find its chain and one with the chain's lock, plus a few for
+	// false conflicts on index pages.
 	if n := runs.Load(); n > writers*each*9/4 {
 		t.Errorf("%d updates took %d tries", writers*each, n)
 	}
@@ -76,7 +76,7 @@ func TestChainOfManyWriters(t *testing.T) {
 	}
 }
 
-// TestAppendOnly: the tables themselves refuse what would change the past.
+// TestAppendOnly checks that the tables themselves reject changes to history.
 func TestAppendOnly(t *testing.T) {
 	t.Parallel()
 	store, conn := openStore(t)

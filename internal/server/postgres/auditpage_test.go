@@ -22,7 +22,7 @@ func (w world) auditPageCalls(ctx context.Context, who identity.Principal) map[s
 	}
 }
 
-// TestAuditPages: pages in both directions are the log, cut.
+// TestAuditPages checks that pages in either direction add up to the log.
 func TestAuditPages(t *testing.T) {
 	t.Parallel()
 	store, _ := openStore(t)
@@ -57,7 +57,7 @@ func TestAuditPages(t *testing.T) {
 	}
 }
 
-// TestStacksAfter: who has a role for one stack, or for one project, sees those.
+// TestStacksAfter checks that a role on one stack or project lists only those stacks.
 func TestStacksAfter(t *testing.T) {
 	t.Parallel()
 	store, _ := openStore(t)

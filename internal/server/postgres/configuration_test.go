@@ -15,7 +15,7 @@ import (
 
 var aDigest = "sha256:" + strings.Repeat("0", 64)
 
-// anArchive is one that is there whenever somebody asks.
+// anArchive is an archive that is assumed to exist.
 var anArchive = postgres.Archive{Digest: aDigest, Size: 1}
 
 func (w world) configurationCalls(ctx context.Context, who identity.Principal) map[string]func(*postgres.Update) error {
@@ -37,7 +37,7 @@ func (w world) configurationCalls(ctx context.Context, who identity.Principal) m
 		"ConfigurationToRead": func(u *postgres.Update) error {
 			_, err := u.ConfigurationToRead(ctx, who, w.configuration)
 			if problem.Code(err) == api.NotFound && strings.Contains(err.Error(), "pending") {
-				return nil // it may be read, and is not there
+				return nil // permitted, but it does not exist
 			}
 			return err
 		},
@@ -45,8 +45,8 @@ func (w world) configurationCalls(ctx context.Context, who identity.Principal) m
 	}
 }
 
-// TestUploader: whoever shows the secret acts as the one who made the version, for
-// as long as that one may do it.
+// TestUploader checks that the upload secret acts as the version's creator, as long as that principal
+// has the permission.
 func TestUploader(t *testing.T) {
 	t.Parallel()
 	store, conn := openStore(t)

@@ -15,7 +15,7 @@ func MigrateWith(ctx context.Context, url string, files fs.FS) error {
 // Latest is the number of the last migration of this build.
 func Latest() (uint, error) { return latestMigration(migrations) }
 
-// Tx is the transaction below a view, which nobody else can come to.
+// Tx returns a view's underlying transaction.
 func (v *View) Tx() pgx.Tx {
 	if err := v.tx.flush(context.Background()); err != nil {
 		panic(err)

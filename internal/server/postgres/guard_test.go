@@ -21,7 +21,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
-// A world is one of everything, of one organisation.
+// A world is an organisation with one object of each kind.
 type world struct {
 	owner, member identity.Principal
 	org, project  identity.Scope
@@ -29,10 +29,10 @@ type world struct {
 	team, token   string
 	tag           string
 	version       string // of the stack's state
-	refused       string // what was refused of it
+	refused       string // a quarantined state
 	grave         string // id of a stack that was deleted with a state
 	membership    string // an invitation
-	given         string // what the team may at the stack
+	given         string // the team's access to the stack
 	run           string
 	policy        policyParts
 	parts
@@ -90,8 +90,8 @@ func newWorld(t *testing.T, store *postgres.Store) world {
 	return w
 }
 
-// guardedCalls returns every method of View and Update that somebody could call, each with
-// arguments with which an owner would succeed.
+// guardedCalls returns every guarded method of View and Update, with arguments that succeed for an
+// owner.
 func (w world) guardedCalls(ctx context.Context, who identity.Principal) map[string]func(*postgres.Update) error {
 	all := map[string]func(*postgres.Update) error{}
 	maps.Copy(all, w.identityCalls(ctx, who))
@@ -187,8 +187,8 @@ func TestStranger(t *testing.T) {
 	stranger := registerUser(t, store, "stranger")
 	calls := w.guardedCalls(t.Context(), stranger)
 	before := auditEntries(t, store, w.owner, w.org.Organisation)
-	// Where principals come from, what shows and changes only what is one's own, and
-	// what is of no organisation: TestSite, TestOwnUser.
+	// These authenticate, touch only the caller's own data, or belong to no organisation. See TestSite
+	// and TestOwnUser.
 	free := []string{"AuthenticateUpload", "Uploader", "Organisations", "Projects", "Stacks", "StacksAfter", "OwnGrants", "Standing", "Administrators", "Register", "CreateOrganisation", "Tx",
 		"Appoint", "User", "ChangeUser", "ConfirmEmail", "PutLoginCode",
 		"Users", "DisableUser", "EnableUser", "MaxTokenLifetime", "SetMaxTokenLifetime", "TokensCreatedBy", "CurrentRuns", "LaunchControls", "SetLaunchControls"}
@@ -250,14 +250,14 @@ func TestOwner(t *testing.T) {
 	}
 }
 
-// TestForbidden: who has a role, but not the one that is needed, is told which.
+// TestForbidden checks that a caller with an insufficient role is told which one is needed.
 func TestForbidden(t *testing.T) {
 	t.Parallel()
 	store, _ := openStore(t)
 	w := newWorld(t, store)
 	grantRole(t, store, w.owner, w.member.ID, identity.Reader, w.org)
 	err := store.Update(t.Context(), func(u *postgres.Update) error {
-		_, _ = u.CreateProject(t.Context(), w.member, w.org.Organisation, "p") // and goes on all the same
+		_, _ = u.CreateProject(t.Context(), w.member, w.org.Organisation, "p") // ignores the error and continues
 		_, err := u.CreateProject(t.Context(), w.owner, w.org.Organisation, "q")
 		return err
 	})
@@ -301,7 +301,7 @@ func TestNoMoreThanOneHas(t *testing.T) {
 			t.Errorf("%+v was given", g)
 		}
 	}
-	// Nor may they take away what is more, by name or by putting less in its place.
+	// Nor can they revoke a higher role, directly or by replacing it with a lower one.
 	grantRole(t, store, w.owner, friend.ID, identity.Owner, w.project)
 	for name, do := range map[string]func(*postgres.Update) error{
 		"taken away": func(u *postgres.Update) error {
@@ -454,7 +454,7 @@ func TestNoWholeTable(t *testing.T) {
 	delete(calls, "Overview") // runs only in views, which take no predicate locks
 	for name, do := range calls {
 		err := store.Update(t.Context(), func(u *postgres.Update) error {
-			_ = do(u) // some want that another one was before
+			_ = do(u) // some fail without an earlier call
 			rows, err := u.Tx().Query(t.Context(), `
 				SELECT DISTINCT relname::text FROM pg_locks JOIN pg_class ON pg_class.oid = relation
 				WHERE pid = pg_backend_pid() AND mode = 'SIReadLock' AND locktype = 'relation' AND relkind = 'r'

@@ -17,8 +17,8 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres/postgrestest"
 )
 
-// TestTwoMigrators: of several processes that start at once one migrates, and all
-// of them find it done (docs/operations/database.md#migrations).
+// TestTwoMigrators checks that one of several concurrent processes migrates, and that all of them
+// succeed (docs/operations/database.md#migrations).
 func TestTwoMigrators(t *testing.T) {
 	t.Parallel()
 	url := postgrestest.Empty(t)
@@ -41,7 +41,7 @@ func TestTwoMigrators(t *testing.T) {
 	store.Close()
 }
 
-// TestNewerSchema: a build that is older than the schema does not start.
+// TestNewerSchema checks that a build older than the schema does not start.
 func TestNewerSchema(t *testing.T) {
 	t.Parallel()
 	url := postgrestest.URL(t)
@@ -58,9 +58,8 @@ func TestNewerSchema(t *testing.T) {
 	}
 }
 
-// TestFailedMigration: of a migration that fails nothing is kept, not even when
-// its first statements worked; the message says why, and the next start tries
-// again.
+// TestFailedMigration checks that a failed migration is rolled back entirely, that the error gives the
+// cause, and that the next start retries it.
 func TestFailedMigration(t *testing.T) {
 	t.Parallel()
 	url := postgrestest.Empty(t)

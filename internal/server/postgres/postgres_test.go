@@ -13,7 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres/postgrestest"
 )
 
-// openStore returns a store, and a connection to the same database around it.
+// openStore returns a store, and a direct connection to its database.
 func openStore(t *testing.T) (*postgres.Store, *pgx.Conn) {
 	t.Helper()
 	url := postgrestest.URL(t)
@@ -66,7 +66,7 @@ func mustView(t *testing.T, store *postgres.Store, fn func(*postgres.View) error
 	}
 }
 
-// registerUser makes a user who may nothing.
+// registerUser creates a user without permissions.
 func registerUser(t *testing.T, store *postgres.Store, name string) identity.Principal {
 	t.Helper()
 	who := postgres.NewUser(name)
@@ -74,7 +74,7 @@ func registerUser(t *testing.T, store *postgres.Store, name string) identity.Pri
 	return who
 }
 
-// createOrganisation makes a site administrator and an organisation that is theirs.
+// createOrganisation creates a site administrator and an organisation that they own.
 func createOrganisation(t *testing.T, store *postgres.Store, name string) (identity.Principal, identity.Scope) {
 	t.Helper()
 	owner := registerUser(t, store, name+"-owner")

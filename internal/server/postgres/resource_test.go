@@ -18,7 +18,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
-// createResources keeps one of each kind.
+// createResources creates one resource of each kind.
 func (w *world) createResources(ctx context.Context, u *postgres.Update) error {
 	w.resources = map[postgres.ResourceKind]postgres.Resource{}
 	org := w.org.Organisation
@@ -71,13 +71,12 @@ func (w world) resourceCalls(ctx context.Context, who identity.Principal) map[st
 	}
 }
 
-// someArchive is one that is there.
+// someArchive returns an archive that is assumed to exist.
 func someArchive() postgres.Archive {
 	return postgres.Archive{Digest: "sha256:" + strings.Repeat("a", 64), Size: 7}
 }
 
-// TestResource: every kind is kept, read, changed and deleted, and each change
-// stands in the audit log.
+// TestResource creates, reads, updates and deletes every kind, and checks that each change is audited.
 func TestResource(t *testing.T) {
 	t.Parallel()
 	store, _ := openStore(t)
@@ -124,8 +123,8 @@ func TestResource(t *testing.T) {
 	}
 }
 
-// TestLinks: links are kept in their order and end with what they lead to; none
-// leads to another organisation or to another kind of thing.
+// TestLinks checks that links keep their order, are deleted with their target, and cannot point to
+// another organisation or the wrong kind.
 func TestLinks(t *testing.T) {
 	t.Parallel()
 	store, _ := openStore(t)
@@ -189,8 +188,8 @@ func TestLinks(t *testing.T) {
 	}
 }
 
-// TestResourceOfAnotherKind: an id of one kind is none of another, and nothing
-// goes into a place where its kind has no business.
+// TestResourceOfAnotherKind checks that an ID is valid only for its kind, and that a resource cannot
+// have the wrong kind of parent.
 func TestResourceOfAnotherKind(t *testing.T) {
 	t.Parallel()
 	store, _ := openStore(t)
@@ -226,9 +225,8 @@ func TestResourceOfAnotherKind(t *testing.T) {
 	}
 }
 
-// TestLinksAreASet: whatever is linked, unlinked and replaced in whatever order, a
-// resource is about exactly what was said last, once each, in the order in which it
-// was said.
+// TestLinksAreASet checks that any sequence of link, unlink and replace leaves each expected link
+// once, in order.
 func TestLinksAreASet(t *testing.T) {
 	t.Parallel()
 	store, _ := openStore(t)
@@ -287,7 +285,7 @@ func TestLinksAreASet(t *testing.T) {
 	})
 }
 
-// distinctStrings returns a list without what is in it already.
+// distinctStrings returns a list without duplicates.
 func distinctStrings(all []string) (once []string) {
 	for _, each := range all {
 		if !slices.Contains(once, each) {

@@ -16,9 +16,8 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres/postgrestest"
 )
 
-// TestAdministrator: of several servers that start at once on a new database one
-// makes the administrator; and they stay who they are when they change their name,
-// whoever takes it then.
+// TestAdministrator checks that one of several concurrent servers creates the administrator, and that
+// the role follows the user after a rename, not the name.
 func TestAdministrator(t *testing.T) {
 	t.Parallel()
 	store := postgrestest.Open(t)
@@ -54,8 +53,8 @@ func TestAdministrator(t *testing.T) {
 	})
 }
 
-// TestSignInInvited: who was invited by their address becomes a user and a member,
-// and is the same user ever after, whatever their address becomes.
+// TestSignInInvited checks that an invited address becomes a user and a member, and stays the same
+// user when the address changes.
 func TestSignInInvited(t *testing.T) {
 	t.Parallel()
 	store := postgrestest.Open(t)
@@ -101,7 +100,7 @@ func TestSignInInvited(t *testing.T) {
 	})
 }
 
-// TestTakeLoginCode: of many who come with one code, one gets it.
+// TestTakeLoginCode checks that only one of many concurrent callers redeems a code.
 func TestTakeLoginCode(t *testing.T) {
 	t.Parallel()
 	store := postgrestest.Open(t)

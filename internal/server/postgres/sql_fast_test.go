@@ -64,11 +64,11 @@ func TestNoOtherSQL(t *testing.T) {
 	}
 }
 
-// TestEveryMethodIsGuarded: what is exported takes a principal and asks whether
-// they may (docs/operations/database.md#authorization).
+// TestEveryMethodIsGuarded checks that each exported method takes a principal and checks its
+// permission (docs/operations/database.md#authorization).
 func TestEveryMethodIsGuarded(t *testing.T) {
 	t.Parallel()
-	// Where principals come from; what only lists what somebody's roles reach.
+	// These authenticate, or only list what the caller's roles reach.
 	free := []string{"Authenticate", "AuthenticateUpload", "Uploader", "Organisations", "Projects", "Stacks", "StacksAfter", "OwnGrants", "Standing", "TokensCreatedBy", "CurrentRuns"}
 	guards := []string{"guardChange", "guardOwn", "guardToken", "guardRecovery", "permitCall", "permitOwn", "changeTeam", "guardGrants", "refuseCall", "memberOrganisation", "Stack",
 		"changeMemberships", "changeAccess", "guardSite", "permitSite", "permitAudit", "permitExplorer", "changeTags", "StackByName", "permitRun", "ChangeRun", "createRun", "Repository", "guardRollout",

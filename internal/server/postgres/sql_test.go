@@ -60,8 +60,8 @@ func TestStatements(t *testing.T) {
 	}
 }
 
-// dump is the schema from what Postgres knows of it, one line a fact and in one
-// order. The tables of the job queue and of golang-migrate are theirs.
+// dump selects the schema from the catalogue, one fact per line in a fixed order. It omits the tables
+// of the job queue and golang-migrate.
 const dump = `
 WITH ours AS (
 	SELECT c.oid, c.relname FROM pg_class c
@@ -84,8 +84,7 @@ SELECT line FROM (
 	FROM pg_proc p WHERE p.pronamespace = 'public'::regnamespace AND proname !~ '^river_'
 ) lines ORDER BY t COLLATE "C", part, CASE WHEN part = 1 THEN lpad(k, 5, '0') ELSE k END COLLATE "C"`
 
-// TestSchema compares the schema that the migrations make with schema.sql, in
-// which a reader sees what there is and a review sees what changes.
+// TestSchema compares the migrated schema with schema.sql, which is committed for readers and reviews.
 func TestSchema(t *testing.T) {
 	t.Parallel()
 	conn := connectDatabase(t, postgrestest.URL(t))

@@ -22,7 +22,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres/postgrestest"
 )
 
-// A stackFixture is stacks of two projects, and people who see different ones of them.
+// A stackFixture has stacks in two projects, and users who see different ones.
 type stackFixture struct {
 	store  *postgres.Store
 	org    string
@@ -74,7 +74,7 @@ func newStackFixture(t *testing.T) stackFixture {
 	return s
 }
 
-// matchesQuery reports whether a stack is one that q asks for, said once more.
+// matchesQuery is the reference implementation of the filter q.
 func matchesQuery(q postgres.StackQuery, s postgres.Stack) bool {
 	name := strings.ToLower(s.Name)
 	for _, t := range q.Tags {
@@ -88,17 +88,17 @@ func matchesQuery(q postgres.StackQuery, s postgres.Stack) bool {
 		!slices.ContainsFunc(s.Tags, func(t postgres.Tag) bool { return slices.Contains(q.Without, t.Key) })
 }
 
-// viewers returns those who see different stacks, in an order that is always the same.
+// viewers returns principals who see different stacks, in a fixed order.
 func (s stackFixture) viewers() []identity.Principal {
 	return slices.SortedFunc(maps.Keys(s.sees), func(a, b identity.Principal) int { return cmp.Compare(a.Name, b.Name) })
 }
 
-// searches are what somebody searches for: less than three characters, of which the index
-// for parts of names knows nothing, three, more, and what is in no name.
+// searches has terms that are too short for the trigram index, terms of three or more characters, and
+// terms that match nothing.
 var searches = []string{"", "", "1", "_", "%", `\`, "_a", "app", "APP", "a-1", "1_App", "App*", "a*p", "ä_app", strings.Repeat("long", 50)}
 
-// TestPagesOfStacks: whoever turns all pages of whatever list sees each stack once,
-// in order, that they asked for and may see; and the count says how many.
+// TestPagesOfStacks checks that paging through any list gives each matching, visible stack once and in
+// order, and that the count agrees.
 func TestPagesOfStacks(t *testing.T) {
 	t.Parallel()
 	s := newStackFixture(t)
@@ -185,8 +185,8 @@ func TestStacksAfterEachOther(t *testing.T) {
 	})
 }
 
-// TestMoveStack: a stack moves with the roles for it, if whoever moves it may in both
-// projects; the projects count it; no other organisation's project takes it.
+// TestMoveStack checks that a move needs permission in both projects, keeps the stack's grants,
+// updates the projects' counts, and stays within the organisation.
 func TestMoveStack(t *testing.T) {
 	t.Parallel()
 	store, conn := openStore(t)
@@ -231,8 +231,8 @@ func TestMoveStack(t *testing.T) {
 	}
 }
 
-// TestDeleteOrganisation: one with a state or a lock stays; one without goes with all
-// that is in it but its audit chain, whose last entry says so.
+// TestDeleteOrganisation checks that a state or lock prevents deletion. Otherwise everything is
+// deleted except the audit chain, which records it.
 func TestDeleteOrganisation(t *testing.T) {
 	t.Parallel()
 	store, conn := openStore(t)
@@ -276,8 +276,8 @@ func TestDeleteOrganisation(t *testing.T) {
 	}
 }
 
-// BenchmarkStacks turns pages of a list of 50,000 stacks: as an owner, as somebody
-// with a role for one project of fifty, for a project, and by a part of the name.
+// BenchmarkStacks pages through 50,000 stacks: as an owner, with a role on one of fifty projects, by
+// project, and by part of the name.
 func BenchmarkStacks(b *testing.B) {
 	url := postgrestest.URL(b)
 	store, err := postgres.Open(b.Context(), url)

@@ -18,9 +18,8 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
-// TestCreateMember: a user is made by who administers the server and owns the
-// organisation, and by nobody who does only one of both; the first token is theirs,
-// and is kept nowhere (docs/operations/identity.md#members).
+// TestCreateMember checks that the caller must be both site administrator and owner, and that the new
+// user's first token works and is not stored (docs/operations/identity.md#members).
 func TestCreateMember(t *testing.T) {
 	t.Parallel()
 	store, conn := openStore(t)
@@ -102,7 +101,7 @@ func TestStanding(t *testing.T) {
 			}
 			return u.Grant(t.Context(), w.owner, holder, g)
 		})
-		if err != nil && problem.Code(err) != api.NotFound { // there was nothing to take
+		if err != nil && problem.Code(err) != api.NotFound { // there may be nothing to revoke
 			rt.Fatal(err)
 		}
 		mustView(t, store, func(v *postgres.View) error {
@@ -136,7 +135,7 @@ func TestStanding(t *testing.T) {
 	})
 }
 
-// readPermission returns the permission to see a place.
+// readPermission returns the permission to read a scope.
 func readPermission(at identity.Scope) identity.Permission {
 	switch at.Level() {
 	case identity.Stack:

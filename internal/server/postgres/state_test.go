@@ -16,8 +16,8 @@ import (
 	"github.com/assize-iac/assize/internal/state"
 )
 
-// stateCalls are those about the state of the world's stack: it has one version,
-// one that was refused, and a grave.
+// stateCalls returns the state methods for the world's stack, which has a current and a quarantined
+// version, and for a deleted stack.
 func (w world) stateCalls(ctx context.Context, who identity.Principal) map[string]func(*postgres.Update) error {
 	return map[string]func(*postgres.Update) error{
 		"StackLock":      func(u *postgres.Update) error { _, err := u.StackLock(ctx, who, w.stack.ID); return err },
@@ -63,11 +63,11 @@ func (w world) stateCalls(ctx context.Context, who identity.Principal) map[strin
 	}
 }
 
-// kept are bytes that are somewhere.
+// kept describes content that is assumed to be stored.
 var kept = postgres.Kept{Artifact: "sha256:" + strings.Repeat("1", 64), Size: 7, Format: 4}
 
-// addStates gives the world's stack a version, something that was refused, and the
-// organisation a stack that is gone.
+// addStates adds a current and a quarantined version to the world's stack, and a deleted stack to its
+// organisation.
 func (w *world) addStates(ctx context.Context, u *postgres.Update) error {
 	gone, err := u.CreateStack(ctx, w.owner, postgres.Stack{Organisation: w.org.Organisation, Project: w.stack.Project, Name: "gone"})
 	if err != nil {
@@ -95,7 +95,7 @@ func (w *world) addStates(ctx context.Context, u *postgres.Update) error {
 	return u.DeleteStack(ctx, w.owner, gone.ID, true)
 }
 
-// TestStateIsAppendOnly: the tables refuse what the methods never do, whoever asks
+// TestStateIsAppendOnly checks that the tables themselves reject changes to state history
 // (docs/guides/state.md#versions).
 func TestStateIsAppendOnly(t *testing.T) {
 	t.Parallel()
@@ -133,8 +133,8 @@ func TestStateIsAppendOnly(t *testing.T) {
 	executeSQL(t, conn, "UPDATE state_versions SET "+final+"sequence = 2, previous_serial = 1, previous_lineage = '' WHERE id = '"+pending+"'")
 }
 
-// TestQuarantineIsBounded: of what is refused the newest stays; what goes is written
-// down; and the same once more drives nothing out (docs/guides/state.md#quarantine).
+// TestQuarantineIsBounded checks that the newest entries stay, that evictions are audited, and that a
+// duplicate evicts nothing (docs/guides/state.md#quarantine).
 func TestQuarantineIsBounded(t *testing.T) {
 	t.Parallel()
 	store, conn := openStore(t)
@@ -153,17 +153,17 @@ func TestQuarantineIsBounded(t *testing.T) {
 	if n := queryCount(t, conn, "SELECT count(*) FROM state_quarantine"); n != 100 {
 		t.Errorf("%d are kept", n)
 	}
-	refuse(1000, 3<<30) // larger than all may be together, and the last one
+	refuse(1000, 3<<30) // the newest, and larger than the total limit
 	if n := queryCount(t, conn, "SELECT count(*) FROM state_quarantine"); n != 1 {
 		t.Errorf("%d are kept beside one that is too large", n-1)
 	}
-	if n := queryCount(t, conn, "SELECT count(*) FROM audit_entries WHERE action = 'state:quarantine_drop'"); n != 106 { // and the one of the world
+	if n := queryCount(t, conn, "SELECT count(*) FROM audit_entries WHERE action = 'state:quarantine_drop'"); n != 106 { // including the world's own
 		t.Errorf("%d that went were written down", n)
 	}
 }
 
-// TestSafeDelete: what may still exist is not lost by mistake; by force it is, and
-// the last state is kept for an owner.
+// TestSafeDelete checks that deleting a stack that may have resources needs force, and that its last
+// state is then kept for owners.
 func TestSafeDelete(t *testing.T) {
 	t.Parallel()
 	store, _ := openStore(t)

@@ -29,8 +29,8 @@ func (w world) adoptCalls(ctx context.Context, who identity.Principal) map[strin
 	}
 }
 
-// TestAdopt: an import keeps serial and lineage, can be repeated, goes over nothing
-// that it does not follow but by force, waits for nobody's lock and leaves none.
+// TestAdopt checks that an import keeps serial and lineage, is repeatable, needs force to replace a
+// state that it does not follow, and neither waits for nor leaves a lock.
 func TestAdopt(t *testing.T) {
 	t.Parallel()
 	store, _ := openStore(t)

@@ -14,8 +14,8 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
-// TestTeamAndTokens: members may what the team may, and so does its token; the
-// organisation's has a role of its own; a user's acts as the user.
+// TestTeamAndTokens checks that members and a team's token have the team's permissions, that an
+// organisation's token has its own role, and that a user's token acts as the user.
 func TestTeamAndTokens(t *testing.T) {
 	t.Parallel()
 	store, _ := openStore(t)
@@ -83,8 +83,8 @@ func TestTokenIsNowhere(t *testing.T) {
 	}
 }
 
-// TestExpired: a token is of no use from its last moment on, and the job that was
-// left with it deletes it (docs/operations/database.md#transactions).
+// TestExpired checks that a token stops working at its expiry, and that its scheduled job deletes it
+// (docs/operations/database.md#transactions).
 func TestExpired(t *testing.T) {
 	t.Parallel()
 	store, conn := openStore(t)

@@ -24,7 +24,8 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres/postgrestest"
 )
 
-// TestViewCannotWrite: not even by mistake of a method (docs/operations/database.md#transactions).
+// TestViewCannotWrite checks that a view's transaction is read-only
+// (docs/operations/database.md#transactions).
 func TestViewCannotWrite(t *testing.T) {
 	t.Parallel()
 	store, _ := openStore(t)
@@ -54,8 +55,8 @@ func TestViewIsOneMoment(t *testing.T) {
 	})
 }
 
-// TestRolledBack: of a change that fails neither it, nor its entry, nor its job is
-// left (docs/operations/database.md#transactions).
+// TestRolledBack checks that a failed update leaves no change, audit entry or job
+// (docs/operations/database.md#transactions).
 func TestRolledBack(t *testing.T) {
 	t.Parallel()
 	store, conn := openStore(t)
@@ -85,8 +86,8 @@ func TestRolledBack(t *testing.T) {
 	}
 }
 
-// TestRetried: two transactions that each read what the other writes cannot both
-// be kept as they are; one is tried again, and the caller sees neither.
+// TestRetried checks that one of two conflicting transactions is retried, and that neither caller sees
+// an error.
 func TestRetried(t *testing.T) {
 	t.Parallel()
 	store, conn := openStore(t)
@@ -128,7 +129,7 @@ func TestRetried(t *testing.T) {
 	}
 }
 
-// TestRetriesEnd: a transaction that always fails is not tried for ever.
+// TestRetriesEnd checks that retries are limited.
 func TestRetriesEnd(t *testing.T) {
 	t.Parallel()
 	store, _ := openStore(t)
@@ -143,8 +144,8 @@ func TestRetriesEnd(t *testing.T) {
 	}
 }
 
-// TestKilledInTheMiddle: the connection goes before the commit. Nothing is kept,
-// that is certain, and the store works on (docs/operations/database.md#transactions).
+// TestKilledInTheMiddle drops the connection before the commit. Nothing is stored, the error says so,
+// and the store keeps working (docs/operations/database.md#transactions).
 func TestKilledInTheMiddle(t *testing.T) {
 	t.Parallel()
 	store, conn := openStore(t)
@@ -171,8 +172,8 @@ func TestKilledInTheMiddle(t *testing.T) {
 	}
 }
 
-// TestKilledInCommit: the connection goes while the commit is on its way. Whether
-// it is kept is not known, so it is not tried again (docs/operations/database.md#transactions).
+// TestKilledInCommit drops the connection during the commit. The outcome is unknown, so it is not
+// retried (docs/operations/database.md#transactions).
 func TestKilledInCommit(t *testing.T) {
 	t.Parallel()
 	store, conn := openStore(t)
@@ -231,8 +232,8 @@ func TestAnswerLost(t *testing.T) {
 	}
 }
 
-// deafAtCommit passes on what both say until the server says that it has committed, and
-// hangs up instead of passing that on.
+// deafAtCommit relays traffic, but disconnects instead of forwarding the server's confirmation of a
+// commit.
 func deafAtCommit(client, server net.Conn) {
 	go func() {
 		defer server.Close()
@@ -278,7 +279,7 @@ func TestGoneCaller(t *testing.T) {
 	}
 }
 
-// TestUnreachable: the address, with its password, is in no message.
+// TestUnreachable checks that no error shows the URL with its password.
 func TestUnreachable(t *testing.T) {
 	t.Parallel()
 	for _, address := range []string{"postgres://user:hunter2@127.0.0.1:1/db?connect_timeout=2", "postgres://user:hunter2@%zz/"} {
@@ -291,8 +292,8 @@ func TestUnreachable(t *testing.T) {
 	}
 }
 
-// TestPanicReleasesQueue: an update that breaks, or whose caller goes while it waits, keeps
-// nobody else from the same stack.
+// TestPanicReleasesQueue checks that an update that panics, or is canceled while it waits, does not
+// block the stack.
 func TestPanicReleasesQueue(t *testing.T) {
 	t.Parallel()
 	store, _ := openStore(t)

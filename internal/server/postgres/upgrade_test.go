@@ -15,7 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres/postgrestest"
 )
 
-// upTo are the first migrations, up to this number.
+// upTo returns the migrations up to a number.
 func upTo(t *testing.T, number uint) fs.FS {
 	t.Helper()
 	entries, err := os.ReadDir("migrations")
@@ -40,8 +40,8 @@ func upTo(t *testing.T, number uint) fs.FS {
 	return files
 }
 
-// first is what a server of the first schema kept: two people of an organisation, one
-// of them in a team, their tokens and roles, and a project.
+// first is data in the first schema: an organisation with a project and two users, one in a team, with
+// tokens and roles.
 const first = `
 	INSERT INTO organisations VALUES ('org_0000000000000000000001', 'acme', now());
 	INSERT INTO projects VALUES ('prj_0000000000000000000001', 'org_0000000000000000000001', 'network', now());
@@ -58,8 +58,8 @@ const first = `
 		VALUES ('tok_0000000000000000000002', 'team', 'team_0000000000000000000001', 'org_0000000000000000000001', '',
 			'sha256:0000000000000000000000000000000000000000000000000000000000000000', now());`
 
-// TestUpgrade: whatever version kept them, after an upgrade people have what they had:
-// their tokens, their organisation, their roles (docs/operations/upgrade.md).
+// TestUpgrade checks that users keep their tokens, organisation and roles after an upgrade from any
+// version (docs/operations/upgrade.md).
 func TestUpgrade(t *testing.T) {
 	t.Parallel()
 	latest, err := postgres.Latest()
@@ -89,7 +89,7 @@ func TestUpgrade(t *testing.T) {
 	}
 }
 
-// checkUpgraded looks at the first rows with the methods of today.
+// checkUpgraded reads the original rows with the current methods.
 func checkUpgraded(t *testing.T, store *postgres.Store, token identity.Token) {
 	t.Helper()
 	ann, err := store.Authenticate(t.Context(), token)

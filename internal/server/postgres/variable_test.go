@@ -19,12 +19,12 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
-// parts are one of everything that a run of the world's stack is given.
+// parts holds one of each kind of run input for the world's stack.
 type parts struct {
 	variable, set, sshKey, source, trigger, pool, agentToken, configuration, secret string
 }
 
-// fakeCiphertext is text that a column of secrets takes; what stands in it is for others.
+// fakeCiphertext returns bytes that a column of secrets accepts. They cannot be decrypted.
 func fakeCiphertext(text string) []byte { return []byte("SEALED\x00" + text) }
 
 func newVariable(key string) postgres.Variable {
@@ -145,7 +145,7 @@ func TestGiven(t *testing.T) {
 	seen := []string{"RunTrigger", "RunTriggers", "AgentPool", "AgentPools", "Agents", "Configuration", "Configurations", "CurrentConfiguration"}
 	for _, calls := range kinds {
 		all := calls(t.Context(), w.owner)
-		// What deletes goes last, and what it deletes was there until then.
+		// Deletions run last, because the other calls need their objects.
 		names := slices.SortedFunc(maps.Keys(all), func(a, b string) int { return strings.Compare(callOrder(a), callOrder(b)) })
 		for _, name := range names {
 			if err := store.Update(t.Context(), calls(t.Context(), w.member)[name]); slices.Contains(seen, name) != (err == nil) || err != nil && problem.Code(err) != api.Forbidden {
@@ -164,8 +164,7 @@ func TestGiven(t *testing.T) {
 	}
 }
 
-// callOrder puts reads first, and what ends something last; a set and a pool after
-// what is in them.
+// callOrder sorts reads first and deletions last, with sets and pools after their contents.
 func callOrder(name string) string {
 	for prefix, at := range map[string]string{"Create": "1", "Keep": "1", "Apply": "1", "Change": "2", "Save": "2", "Rename": "2", "Archive": "3", "Remove": "3", "Revoke": "3", "Delete": "4"} {
 		if strings.HasPrefix(name, prefix) {
@@ -175,8 +174,8 @@ func callOrder(name string) string {
 	return "0" + name
 }
 
-// TestEncryptedColumns: no column of bytes takes a secret in the clear, and every one
-// is rotated (docs/guides/secrets.md#encryption).
+// TestEncryptedColumns checks that every binary column rejects plaintext and is rotated
+// (docs/guides/secrets.md#encryption).
 func TestEncryptedColumns(t *testing.T) {
 	t.Parallel()
 	store, conn := openStore(t)
@@ -207,8 +206,8 @@ func TestEncryptedColumns(t *testing.T) {
 	}
 }
 
-// TestRotateSecrets hands out every secret, one that cannot be opened stops no
-// other, and what was set meanwhile stays.
+// TestRotateSecrets checks that every secret is visited, that an undecryptable one stops no other, and
+// that concurrent writes are kept.
 func TestRotateSecrets(t *testing.T) {
 	t.Parallel()
 	store, conn := openStore(t)
@@ -246,7 +245,7 @@ func TestRotateSecrets(t *testing.T) {
 	}
 }
 
-// TestEffectiveVariables: which of several variables with one key reaches a stack
+// TestEffectiveVariables checks the precedence of variables with the same key
 // (docs/guides/secrets.md#variable-precedence).
 func TestEffectiveVariables(t *testing.T) {
 	t.Parallel()
@@ -306,7 +305,7 @@ func TestEffectiveVariables(t *testing.T) {
 	}
 }
 
-// TestVariableRefused: what cannot be a variable, and what would show a secret.
+// TestVariableRefused covers invalid variables, and changes that would reveal a secret.
 func TestVariableRefused(t *testing.T) {
 	t.Parallel()
 	store, _ := openStore(t)
@@ -373,8 +372,8 @@ func TestVariableRefused(t *testing.T) {
 	})
 }
 
-// TestVariableOfAnotherOrganisation: nothing is applied, triggered or allotted across the
-// border of an organisation, even by somebody who owns both.
+// TestVariableOfAnotherOrganisation checks that nothing can be attached, triggered or assigned across
+// organisations, even by an owner of both.
 func TestVariableOfAnotherOrganisation(t *testing.T) {
 	t.Parallel()
 	store, _ := openStore(t)

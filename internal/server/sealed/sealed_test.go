@@ -25,8 +25,8 @@ func mustRing(t interface{ Fatal(...any) }, keys ...string) *artifact.Ring {
 	return r
 }
 
-// TestEncrypt: whatever the secret and the place, it opens there with the key that
-// is current or was, and nowhere else (docs/guides/secrets.md#encryption).
+// TestEncrypt checks that a secret decrypts with a current or former key, and only in the context for
+// which it was encrypted (docs/guides/secrets.md#encryption).
 func TestEncrypt(t *testing.T) {
 	t.Parallel()
 	a, b := artifact.NewKey(), artifact.NewKey()
@@ -81,7 +81,7 @@ func TestOneBit(t *testing.T) {
 			broken = append(broken, flipped)
 		}
 	}
-	inKeyID := func(b []byte) bool { // then it is one of another key, which is not there
+	inKeyID := func(b []byte) bool { // that selects another key, which is missing
 		box, err := decodeBox(b)
 		return err == nil && box.keyID != keys.Current()
 	}
@@ -96,8 +96,8 @@ func TestOneBit(t *testing.T) {
 	}
 }
 
-// TestRotate: after a rotation the old key is not needed any more, and the bodies
-// are what they were (docs/guides/secrets.md#key-rotation).
+// TestRotate checks that the old key is unnecessary after a rotation, and that the bodies are
+// unchanged (docs/guides/secrets.md#key-rotation).
 func TestRotate(t *testing.T) {
 	t.Parallel()
 	a, b := artifact.NewKey(), artifact.NewKey()
@@ -141,7 +141,7 @@ func TestTooLarge(t *testing.T) {
 	}
 }
 
-// away are keys of a service that does not answer.
+// away is a key service that does not respond.
 type away struct{ artifact.Keys }
 
 func (away) Unwrap(context.Context, string, []byte, []byte) ([]byte, error) {
@@ -161,7 +161,7 @@ func TestAway(t *testing.T) {
 	}
 }
 
-// TestFormat opens what an earlier assize has sealed.
+// TestFormat decrypts values of an earlier release.
 func TestFormat(t *testing.T) {
 	t.Parallel()
 	keyFile, err := os.ReadFile(filepath.Join("..", "..", "..", "testdata", "artifacts", "artifacts.key"))
@@ -184,7 +184,7 @@ func TestFormat(t *testing.T) {
 	}
 }
 
-// FuzzDecode: of whatever stands in a column, what is read is all of it and nothing else.
+// FuzzDecode checks that decoding accounts for every byte of a stored value.
 func FuzzDecode(f *testing.F) {
 	keys := mustRing(f, artifact.NewKey())
 	text, err := Encrypt(f.Context(), keys, Location{ID: "var_1", Field: "variables.value"}, []byte("secret"))

@@ -25,11 +25,11 @@ import (
 	"github.com/assize-iac/assize/internal/server/daemon/daemontest"
 )
 
-// realClients returns the real ones.
+// realClients returns the installed tofu and terraform.
 func realClients() []string { return []string{"tofu", "terraform"} }
 
-// newHome is a home in which both clients can keep a token: terraform does not make
-// the directory for it.
+// newHome returns a home directory with the credentials directory, which terraform does not create
+// itself.
 func newHome(t *testing.T) string {
 	t.Helper()
 	home := t.TempDir()
@@ -39,7 +39,7 @@ func newHome(t *testing.T) string {
 	return home
 }
 
-// clientCommand returns one of a real client, in a home of its own.
+// clientCommand returns a command of a real client with its own home directory.
 func clientCommand(t *testing.T, s *daemontest.Server, client, home string, args ...string) *exec.Cmd {
 	t.Helper()
 	program, err := filepath.Abs(filepath.Join("..", "..", "..", ".bin", client))
@@ -48,12 +48,12 @@ func clientCommand(t *testing.T, s *daemontest.Server, client, home string, args
 	}
 	cmd := exec.CommandContext(t.Context(), program, args...)
 	cmd.Dir = home
-	// Without a PATH there is no program that opens a browser: it says what to open.
+	// Without a PATH the client cannot open a browser, so it prints the URL.
 	cmd.Env = []string{"HOME=" + home, "SSL_CERT_FILE=" + s.CA, "CHECKPOINT_DISABLE=1", "TERM=dumb", "PATH="}
 	return cmd
 }
 
-// screenLines returns what a client shows, a line at a time, without what only moves the cursor.
+// screenLines returns a client's output by line, without cursor movements.
 func screenLines(terminal io.Reader) <-chan string {
 	lines := make(chan string, 1000)
 	go func() {
@@ -65,8 +65,8 @@ func screenLines(terminal io.Reader) <-chan string {
 	return lines
 }
 
-// logIn runs the login of a client in a terminal, says yes, and hands the address that
-// it shows to a browser. It returns what the program said.
+// logIn runs a client's login in a terminal, confirms it, and opens the printed URL in a browser. It
+// returns the client's output.
 func logIn(t *testing.T, s *daemontest.Server, client, home string, open func(address string) (back string)) string {
 	t.Helper()
 	cmd := clientCommand(t, s, client, home, "login", s.Host)
@@ -107,7 +107,7 @@ func logIn(t *testing.T, s *daemontest.Server, client, home string, open func(ad
 	}
 }
 
-// useLogin initialises a configuration with what the login has left.
+// useLogin initialises a configuration with the stored token.
 func useLogin(t *testing.T, s *daemontest.Server, client, home string) {
 	t.Helper()
 	config := `terraform {
@@ -128,8 +128,8 @@ func useLogin(t *testing.T, s *daemontest.Server, client, home string) {
 	}
 }
 
-// TestLogin drives the real clients through a login by pasting a token, as the lines
-// that a server prints at its start say, and then uses the server with what they keep.
+// TestLogin logs the real clients in with a pasted token, as the server's start-up message describes,
+// and then uses the stored credentials.
 func TestLogin(t *testing.T) {
 	t.Parallel()
 	s := daemontest.Start(t, daemontest.Options{})
@@ -166,8 +166,8 @@ func TestLoginWithProvider(t *testing.T) {
 	}
 }
 
-// TestLoginInvited: who was invited signs in with a real client, and may what the team
-// may that the invitation was for (docs/operations/identity.md#members).
+// TestLoginInvited checks that an invited user can sign in with a real client, and gets the
+// permissions of the invitation's team (docs/operations/identity.md#members).
 func TestLoginInvited(t *testing.T) {
 	t.Parallel()
 	m, s := startProvider(t, "")
@@ -194,7 +194,7 @@ func TestLoginInvited(t *testing.T) {
 	}
 }
 
-// apiCaller asks the native API of a server with a token.
+// apiCaller returns a function that calls the native API with a token.
 func apiCaller(t *testing.T, s *daemontest.Server, token string) func(in httpbind.Request, out any) {
 	t.Helper()
 	c, err := client.New(client.Server{URL: s.URL, Token: token, CA: s.CA})

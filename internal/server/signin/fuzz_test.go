@@ -6,9 +6,8 @@ import (
 	"testing"
 )
 
-// FuzzLogin: whatever a browser is sent with, a code leads to a program on its own
-// machine, on a port that was announced, or nowhere; and the request survives the way
-// through a cookie.
+// FuzzLogin checks that a code is redirected only to an announced loopback port, and that the request
+// round-trips through its cookie.
 func FuzzLogin(f *testing.F) {
 	good := "client_id=tofu&redirect_uri=http://localhost:10000/login&response_type=code&code_challenge_method=S256&state=s&code_challenge=0123456789012345678901234567890123456789012"
 	for _, seed := range []string{good, good + "&redirect_uri=http://evil.example.com/login", "redirect_uri=http://localhost:10000/login%0a", "%zz", ""} {

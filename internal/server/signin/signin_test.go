@@ -23,8 +23,8 @@ import (
 	"github.com/assize-iac/assize/internal/server/signin"
 )
 
-// A browser keeps cookies, follows links within the server and the provider, and
-// stops where a program on its own machine would answer.
+// A browser keeps cookies, follows links on the server and the provider, and stops at a redirect to
+// the local client.
 type browser struct {
 	*http.Client
 	t *testing.T
@@ -47,7 +47,7 @@ func newBrowser(t *testing.T, s *daemontest.Server) browser {
 	return browser{client, t}
 }
 
-// A page is what the browser shows, or where it was sent.
+// A page is a response body or a redirect target.
 type page struct {
 	status   int
 	text     string
@@ -99,7 +99,7 @@ const (
 	back     = "http://localhost:10003/login"
 )
 
-// loginRequest returns what tofu asks, with some of it changed: name, value, name, value.
+// loginRequest returns tofu's authorisation request, with overrides given as names and values.
 func loginRequest(changes ...string) url.Values {
 	sum := sha256.Sum256([]byte(verifier))
 	q := url.Values{"client_id": {"tofu"}, "redirect_uri": {back}, "response_type": {"code"}, "state": {"the state"},
@@ -110,7 +110,7 @@ func loginRequest(changes ...string) url.Values {
 	return q
 }
 
-// exchangeCode returns what tofu makes of a code.
+// exchangeCode exchanges a code for a token, as tofu does.
 func exchangeCode(b browser, s *daemontest.Server, code string, changes ...string) (status int, token, failure string) {
 	b.t.Helper()
 	form := url.Values{"client_id": {"tofu"}, "code": {code}, "code_verifier": {verifier}, "grant_type": {"authorization_code"}, "redirect_uri": {back}}
@@ -133,7 +133,7 @@ func exchangeCode(b browser, s *daemontest.Server, code string, changes ...strin
 	return p.status, body.Token, body.Error
 }
 
-// tokenName is whose a token is.
+// tokenName returns the name of a token's principal.
 func tokenName(b browser, s *daemontest.Server, token string) string {
 	b.t.Helper()
 	req, err := http.NewRequestWithContext(b.t.Context(), "GET", s.URL+"/api/v2/organizations", nil)
@@ -227,12 +227,12 @@ func TestRequests(t *testing.T) {
 			}
 		}
 	}
-	// What is repeated on a page is text.
+	// Input that a page repeats is escaped.
 	p := b.openPage("GET", s.URL+"/oauth/authorize?"+loginRequest("state", `"><script>alert(1)</script>`).Encode(), nil)
 	if p.status != 200 || strings.Contains(p.text, "<script") {
 		t.Errorf("%d %s", p.status, p.text)
 	}
-	// A form of somebody else's page.
+	// A cross-site form.
 	req, err := http.NewRequestWithContext(t.Context(), "POST", s.URL+"/oauth/authorize?"+loginRequest().Encode(), strings.NewReader("token="+s.Token))
 	if err != nil {
 		t.Fatal(err)
@@ -249,7 +249,7 @@ func TestRequests(t *testing.T) {
 	}
 }
 
-// startProvider returns one that people sign in with, and a server that trusts it.
+// startProvider starts an identity provider, and a server that trusts it.
 func startProvider(t *testing.T, domains string) (*mockoidc.MockOIDC, *daemontest.Server) {
 	t.Helper()
 	m, err := mockoidc.Run()
@@ -263,21 +263,21 @@ func startProvider(t *testing.T, domains string) (*mockoidc.MockOIDC, *daemontes
 	return m, s
 }
 
-// signIn goes all the way through the provider, to the page where somebody says yes.
+// signIn signs in at the provider, and stops at the confirmation page.
 func signIn(b browser, s *daemontest.Server) page {
 	b.t.Helper()
 	send := b.openPage("GET", s.URL+"/oauth/authorize?"+loginRequest().Encode(), nil)
 	return b.openPage("GET", s.URL+send.buttonTarget(b.t), nil)
 }
 
-// TestProvider: with an identity provider, who may sign in gets a token of their own,
-// as the same user each time, and nobody else gets anything.
+// TestProvider checks that a permitted user gets a token, as the same user each time, and that others
+// get none.
 func TestProvider(t *testing.T) {
 	t.Parallel()
 	m, s := startProvider(t, "example.com, example.org")
 	for _, c := range []struct {
 		user mockoidc.MockUser
-		want string // on the page that refuses; "" for one that lets in
+		want string // on the refusal page; "" if the sign-in succeeds
 	}{
 		{mockoidc.MockUser{Subject: "1", Email: "Ann@Example.com", EmailVerified: true}, ""},
 		{mockoidc.MockUser{Subject: "1", Email: "ann@example.com", EmailVerified: true}, ""},
@@ -308,7 +308,7 @@ func TestProvider(t *testing.T) {
 			t.Errorf("%+v: %d", c.user, status)
 		}
 	}
-	// A token is no way around the provider.
+	// A token cannot bypass the provider.
 	b := newBrowser(t, s)
 	if p := b.openPage("POST", s.URL+"/oauth/authorize?"+loginRequest().Encode(), url.Values{"token": {s.Token}}); p.status != 403 {
 		t.Errorf("a pasted token: %d", p.status)
@@ -338,11 +338,11 @@ func TestVisit(t *testing.T) {
 		}
 	}
 	other := newBrowser(t, s)
-	refused(other, came.String()) // one that has begun nothing
+	refused(other, came.String()) // has started no sign-in
 	other.CheckRedirect = b.CheckRedirect
 	mine := *came
 	signIn(other, s)
-	refused(other, mine.String()) // one that has begun another
+	refused(other, mine.String()) // has started a different one
 	query := mine.Query()
 	query.Del("state")
 	refused(newBrowser(t, s), s.URL+"/oauth/callback?"+query.Encode())
@@ -352,7 +352,7 @@ func TestVisit(t *testing.T) {
 	refused(b, mine.String()) // a second time
 }
 
-// TestDiscovery: clients are told what is answered here.
+// TestDiscovery checks the services that are announced to clients.
 func TestDiscovery(t *testing.T) {
 	t.Parallel()
 	s := daemontest.Start(t, daemontest.Options{})
@@ -379,9 +379,8 @@ func TestDiscovery(t *testing.T) {
 	}
 }
 
-// TestLogHasNoSecret logs in by both ways, rightly and wrongly, with a log of
-// everything: no token, code, verifier, state or cookie is in it, nor a whole one in
-// what the page of a mistake says.
+// TestLogHasNoSecret runs successful and failed logins of both kinds with debug logging. No token,
+// code, verifier, state or cookie may be in the log, or complete on an error page.
 func TestLogHasNoSecret(t *testing.T) {
 	t.Parallel()
 	var log strings.Builder

@@ -11,7 +11,8 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
-// TestCustomAccess: what flags come to (docs/operations/identity.md#terraform-cloud-team-access).
+// TestCustomAccess checks how custom access flags map to roles
+// (docs/operations/identity.md#terraform-cloud-team-access).
 func TestCustomAccess(t *testing.T) {
 	t.Parallel()
 	stack := func(runs, variables, state string, locking, overrides bool) stackFlags {
@@ -48,7 +49,7 @@ func TestCustomAccess(t *testing.T) {
 	}
 }
 
-// TestOrganisationAccess: what a team's flags for its whole organisation come to
+// TestOrganisationAccess checks how a team's organisation flags map to roles
 // (docs/operations/identity.md#terraform-cloud-team-access).
 func TestOrganisationAccess(t *testing.T) {
 	t.Parallel()
@@ -73,7 +74,7 @@ func TestOrganisationAccess(t *testing.T) {
 			t.Errorf("%+v is %q, want %q", c.flags, got, c.want)
 		}
 	}
-	// A role that was given as such shows as flags that come to no more than it.
+	// A directly granted role shows as flags that map to no higher role.
 	for _, role := range identity.Roles() {
 		flags, err := teamFlagsOf(postgres.Access{Holding: postgres.Holding{Grant: identity.Grant{Role: role}}})
 		if err != nil {
@@ -85,8 +86,7 @@ func TestOrganisationAccess(t *testing.T) {
 	}
 }
 
-// TestFewerFlagsNeverMore: who is allowed less, piece by piece, never has a greater
-// role for it.
+// TestFewerFlagsNeverMore checks that removing a flag never raises the role.
 func TestFewerFlagsNeverMore(t *testing.T) {
 	t.Parallel()
 	word := func(rt *rapid.T, words []string, name string) (less, more string) {

@@ -27,7 +27,7 @@ func jsonDocument(kind string, attributes map[string]any, relations map[string][
 	}
 	text, err := json.Marshal(map[string]any{"data": map[string]any{"type": kind, "attributes": attributes, "relationships": related}})
 	if err != nil {
-		panic(err) // of a test's own
+		panic(err) // a mistake in the test
 	}
 	return string(text)
 }
@@ -60,8 +60,8 @@ func documentAttribute(doc map[string]any, name string) any {
 	return doc["data"].(map[string]any)["attributes"].(map[string]any)[name]
 }
 
-// TestTokens: each sort of token is shown once, is one that works, and is refused
-// when it has expired or was revoked; somebody else's is not there.
+// TestTokens checks that each kind of token is shown once, works until it expires or is revoked, and
+// is hidden from other users.
 func TestTokens(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
@@ -114,7 +114,7 @@ func TestTokens(t *testing.T) {
 	}
 }
 
-// TestSingleToken: the one token of a team that has no name is replaced by the next.
+// TestSingleToken checks that a team's unnamed token is replaced by the next one.
 func TestSingleToken(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
@@ -133,8 +133,7 @@ func TestSingleToken(t *testing.T) {
 	}
 }
 
-// TestOtherOrganisation: to the owner of another organisation, nothing is there that
-// any of these routes could name, whatever they send.
+// TestOtherOrganisation checks that these routes reveal nothing to another organisation's owner.
 func TestOtherOrganisation(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
@@ -176,18 +175,18 @@ func TestOtherOrganisation(t *testing.T) {
 	}
 }
 
-// A fixture is an organisation with everything that somebody could want more of.
+// A fixture is an organisation with every kind of privilege to escalate to.
 type fixture struct {
 	server
 	name    string
 	org     identity.Scope
-	scopes  []identity.Scope // all places of it, and another organisation
+	scopes  []identity.Scope // all of its scopes, and another organisation
 	ids     map[string][]string
-	tokens  []string // of those who try
+	tokens  []string // of the users who try to escalate
 	persons []identity.Principal
 }
 
-// A chooser says which of n to take. A property asks rapid; an example takes the first.
+// A chooser picks one of n options: at random in a property test, and the first in an example.
 type chooser func(what string, n int) int
 
 func atRandom(rt *rapid.T) chooser {
@@ -198,8 +197,7 @@ func theFirst(string, int) int { return 0 }
 
 func pickOne[T any](choose chooser, what string, from ...T) T { return from[choose(what, len(from))] }
 
-// newOrganisationFixture returns one in which two persons have the roles that an owner gave them, one
-// by a team, and in which there is more to have for both.
+// newOrganisationFixture returns a fixture with two users who hold limited roles, one through a team.
 func newOrganisationFixture(t *testing.T, choose chooser, s server, n int) fixture {
 	t.Helper()
 	e := fixture{server: s, name: fmt.Sprintf("acme-%d", n), ids: map[string][]string{}}
@@ -265,8 +263,8 @@ func newOrganisationFixture(t *testing.T, choose chooser, s server, n int) fixtu
 	return e
 }
 
-// recordTargets notes what there is to take: the owners' team and its token, an
-// invitation to it, memberships, and what teams may.
+// recordTargets records the targets: the owners' team with its token and an invitation, memberships,
+// and team access.
 func (e *fixture) recordTargets(ctx context.Context, u *postgres.Update, owner identity.Principal) error {
 	teams, err := u.Teams(ctx, owner, e.org.Organisation)
 	if err != nil {
@@ -303,7 +301,7 @@ func (e *fixture) recordTargets(ctx context.Context, u *postgres.Update, owner i
 	return err
 }
 
-// permissionsOf returns all that somebody with one of the tokens may, and where.
+// permissionsOf returns the permissions of all the tokens, by scope.
 func (e fixture) permissionsOf(t *testing.T) map[string]bool {
 	t.Helper()
 	all := map[string]bool{}
@@ -334,7 +332,7 @@ func (e fixture) permissionsOf(t *testing.T) map[string]bool {
 	return all
 }
 
-// tryEscalation does one request that could give somebody more, and notes what came of it.
+// tryEscalation sends one request that could raise privileges, and records its result.
 func (e *fixture) tryEscalation(t *testing.T, choose chooser, routes []route) reply {
 	t.Helper()
 	one := func(of string) string { return pickOne(choose, of, e.ids[of]...) }
@@ -375,7 +373,7 @@ func (e *fixture) tryEscalation(t *testing.T, choose chooser, routes []route) re
 	return got
 }
 
-// kindOf is the type of the documents of a path.
+// kindOf returns the document type of a path.
 func kindOf(path string) string {
 	for part, kind := range map[string]string{"organizations/acme/organization-memberships": "organization-memberships", "team-workspaces": "team-workspaces", "team-projects": "team-projects", "authentication-token": "authentication-tokens",
 		"account": "users"} {
@@ -386,7 +384,7 @@ func kindOf(path string) string {
 	return "teams"
 }
 
-// keepCreated notes what was made, for later requests.
+// keepCreated records a created object for later requests.
 func (e *fixture) keepCreated(doc map[string]any) {
 	of := map[string]string{"teams": "team", "team-workspaces": "access", "team-projects": "access", "authentication-tokens": "token",
 		"organization-memberships": "membership"}[doc["data"].(map[string]any)["type"].(string)]
@@ -403,7 +401,7 @@ func TestNobodyRaisesThemselves(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
 	routes := slices.DeleteFunc(slices.Concat(userRoutes(), teamRoutes(), memberRoutes(), memberRoutes(), membershipRoutes(), teamAccesses(), teamAccesses(), teamProjectAccesses(), teamProjectAccesses(), tokenRoutes()),
-		func(r route) bool { return strings.HasPrefix(r.pattern, "GET ") }) // those that there are few of, twice
+		func(r route) bool { return strings.HasPrefix(r.pattern, "GET ") }) // doubles the weight of the rarer routes
 	n := 0
 	rapid.Check(t, func(rt *rapid.T) {
 		n++

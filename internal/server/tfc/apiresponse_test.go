@@ -9,8 +9,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestMembers: settings come to the attributes that they would be as JSON, whatever
-// they are of.
+// TestMembers checks that settings of any type give the same attributes as their JSON encoding.
 func TestMembers(t *testing.T) {
 	t.Parallel()
 	for _, settings := range []any{&workspaceSettings{}, &projectSettings{}, &organisationSettings{}, &teamSettings{}, &stackFlags{},
@@ -56,7 +55,7 @@ func drawFields(t *rapid.T, object reflect.Value) {
 	}
 }
 
-// plainJSON returns what somebody reads of v in JSON.
+// plainJSON returns v after a JSON round trip.
 func plainJSON(t *rapid.T, v any) (read map[string]any) {
 	text, err := json.Marshal(v)
 	if err == nil {

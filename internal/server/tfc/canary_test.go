@@ -25,14 +25,13 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres/postgrestest"
 )
 
-// A watched server remembers all that it says: to clients, and to its log with
-// every cause.
+// A watched server records its responses, and its logged errors with their causes.
 type watched struct {
 	server
 	url, dir  string // of the database and of the artifacts
 	mu        sync.Mutex
 	log       strings.Builder
-	responses []string // each answer, after the request
+	responses []string // each response, prefixed by its request
 }
 
 func newWatched(t *testing.T) *watched {
@@ -57,7 +56,7 @@ func newWatched(t *testing.T) *watched {
 	return w
 }
 
-// logFailure writes down an error as a log may: with all of its causes.
+// logFailure records an error with all of its causes, as a log might.
 func (w *watched) logFailure(r *http.Request, err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -84,7 +83,7 @@ func errorCauses(err error) []error {
 	return nil
 }
 
-// sendRecorded is do, remembered, with the status that must come of it.
+// sendRecorded sends a request, requires a status and records the response.
 func (w *watched) sendRecorded(t *testing.T, want int, token, method, path, body string) reply {
 	t.Helper()
 	got := w.do(t, token, method, path, body)
@@ -95,11 +94,11 @@ func (w *watched) sendRecorded(t *testing.T, want int, token, method, path, body
 	return got
 }
 
-// findSecret returns the places where a secret is: in any form in which it could stand there.
+// findSecret returns the places that hold a secret in any encoding.
 func (w *watched) findSecret(t *testing.T, secret string) []string {
 	t.Helper()
 	forms := [][]byte{[]byte(secret), []byte(hex.EncodeToString([]byte(secret)))}
-	for skip := range 3 { // base64, whatever comes before
+	for skip := range 3 { // base64 at each alignment
 		text := base64.StdEncoding.EncodeToString([]byte(strings.Repeat("x", skip) + secret))
 		forms = append(forms, []byte(text[4:len(text)-4]))
 	}
@@ -143,7 +142,7 @@ func (w *watched) findSecret(t *testing.T, secret string) []string {
 	return where
 }
 
-// dumpDatabase returns all that is in the database, as text, by table.
+// dumpDatabase returns the database's content as text, by table.
 func (w *watched) dumpDatabase(t *testing.T) map[string]string {
 	t.Helper()
 	conn, err := pgx.Connect(t.Context(), w.url)
@@ -171,7 +170,7 @@ func (w *watched) dumpDatabase(t *testing.T) map[string]string {
 	return all
 }
 
-// createAcme makes an organisation with one workspace, whose id is returned.
+// createAcme creates an organisation with one workspace, and returns the workspace's ID.
 func (s server) createAcme(t *testing.T, token string) string {
 	t.Helper()
 	s.do(t, token, "POST", "/api/v2/organizations", `{"data":{"type":"organizations","attributes":{"name":"acme","email":"a@example.com"}}}`)
@@ -182,7 +181,7 @@ func (s server) createAcme(t *testing.T, token string) string {
 	return made.id(t)
 }
 
-// id is that of the document in a reply.
+// id returns the ID of a reply's document.
 func (r reply) id(t *testing.T) string {
 	t.Helper()
 	data, _ := r.doc(t)["data"].(map[string]any)
@@ -193,7 +192,7 @@ func (r reply) id(t *testing.T) string {
 	return id
 }
 
-// attribute is one of the document in a reply.
+// attribute returns an attribute of a reply's document.
 func (r reply) attribute(t *testing.T, name string) any {
 	t.Helper()
 	data, _ := r.doc(t)["data"].(map[string]any)
@@ -206,9 +205,9 @@ func variableDocument(key, value string, sensitive bool) string {
 	return fmt.Sprintf(`{"data":{"type":"vars","attributes":{"key":%q,"value":%s,"category":"terraform","sensitive":%v}}}`, key, value, sensitive)
 }
 
-// TestSecretsAreNowhere: a value that is sensitive, a key, a token and the secret of
-// an upload are in no answer but the one that shows them once, and in no log, no
-// column of the database, no file (docs/guides/secrets.md#encryption).
+// TestSecretsAreNowhere checks that sensitive values, keys, tokens and upload secrets appear in no
+// log, column or file, and in no response except the one that shows them once
+// (docs/guides/secrets.md#encryption).
 func TestSecretsAreNowhere(t *testing.T) {
 	t.Parallel()
 	w := newWatched(t)
@@ -222,7 +221,7 @@ func TestSecretsAreNowhere(t *testing.T) {
 	y := w.sendRecorded(t, 201, ann, "POST", setVars, variableDocument("other", quoted, true)).id(t)
 	key := w.sendRecorded(t, 201, ann, "POST", "/api/v2/organizations/acme/ssh-keys", `{"data":{"type":"ssh-keys","attributes":{"name":"k","value":`+quoted+`}}}`).id(t)
 
-	// What changes, and what is refused.
+	// Updates and rejected requests.
 	w.sendRecorded(t, 200, ann, "PATCH", vars+"/"+x, `{"data":{"type":"vars","attributes":{"key":"secret","value":`+quoted+`}}}`)
 	w.sendRecorded(t, 422, ann, "PATCH", vars+"/"+x, `{"data":{"type":"vars","attributes":{"sensitive":false}}}`)
 	w.sendRecorded(t, 422, ann, "PATCH", vars+"/"+x, `{"data":{"type":"vars","attributes":{"sensitive":false,"value":`+quoted+`}}}`)
@@ -241,9 +240,9 @@ func TestSecretsAreNowhere(t *testing.T) {
 	w.sendRecorded(t, 404, bob, "POST", vars, variableDocument("theirs", quoted, true))
 	w.sendRecorded(t, 404, bob, "GET", vars+"/"+x, "")
 
-	// A variable that was readable and is not any more.
+	// A variable that becomes sensitive.
 	z := w.sendRecorded(t, 201, ann, "POST", vars, variableDocument("late", `"yellow-canary-77aa31"`, false)).id(t)
-	w.responses = w.responses[:len(w.responses)-1] // that one shows it
+	w.responses = w.responses[:len(w.responses)-1] // that response shows the value
 	w.sendRecorded(t, 200, ann, "PATCH", vars+"/"+z, `{"data":{"type":"vars","attributes":{"sensitive":true}}}`)
 
 	// Everything that can be read.
@@ -259,8 +258,8 @@ func TestSecretsAreNowhere(t *testing.T) {
 	}
 }
 
-// TestShownOnce: the token of an agent and the address of an upload are in the one
-// answer that makes them, and nowhere else.
+// TestShownOnce checks that an agent token and an upload URL appear only in the response that creates
+// them.
 func TestShownOnce(t *testing.T) {
 	t.Parallel()
 	w := newWatched(t)
@@ -276,7 +275,7 @@ func TestShownOnce(t *testing.T) {
 	if !strings.HasPrefix(token, "assize_a_") || path == address || len(secret) != 43 {
 		t.Fatalf("%s %s", made.body, version.body)
 	}
-	w.sendRecorded(t, 401, token, "GET", "/api/v2/organizations", "") // it opens nothing
+	w.sendRecorded(t, 401, token, "GET", "/api/v2/organizations", "") // it grants no API access
 	w.sendRecorded(t, 422, "", "PUT", path, "no archive, "+secret)
 	w.sendRecorded(t, 200, "", "PUT", path, "\x1f\x8b\x08 an archive in which somebody left canary-blue-00aa77")
 	for _, read := range []string{"/api/v2/agent-pools/" + pool + "/authentication-tokens", "/api/v2/authentication-tokens/" + made.id(t),

@@ -16,8 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
-// createVersion makes a version of a configuration and returns its id and the path at
-// which it is uploaded.
+// createVersion creates a configuration version, and returns its ID and upload path.
 func (s server) createVersion(t *testing.T, token, workspace string) (id, path string) {
 	t.Helper()
 	made := s.do(t, token, "POST", "/api/v2/workspaces/"+workspace+"/configuration-versions",
@@ -39,13 +38,13 @@ func (s server) upload(t *testing.T, path string, r io.Reader) int {
 	}
 	res, err := http.DefaultTransport.RoundTrip(req)
 	if err != nil {
-		return 0 // the server closed the connection when it had enough
+		return 0 // the server closed the connection at its limit
 	}
 	res.Body.Close()
 	return res.StatusCode
 }
 
-// An endlessArchive archive begins as one and goes on with so many zeros.
+// endlessArchive returns the start of an archive followed by the given number of zeros.
 func endlessArchive(size int64) io.Reader {
 	return io.MultiReader(strings.NewReader("\x1f\x8b\x08"), io.LimitReader(zeros{}, size-3))
 }
@@ -57,8 +56,8 @@ func (zeros) Read(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// TestUpload: what was uploaded comes back byte for byte, and what is none, too
-// large, cut short or by somebody else changes nothing.
+// TestUpload checks that an upload downloads byte for byte, and that an invalid, oversized, truncated
+// or unauthorised one changes nothing.
 func TestUpload(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
@@ -101,7 +100,7 @@ func TestUpload(t *testing.T) {
 		t.Errorf("there is something to download: %d", got.status)
 	}
 	archive := "\x1f\x8b\x08" + strings.Repeat("any bytes \x00\xff", 1000)
-	for range 2 { // clients send it again when the answer is lost
+	for range 2 { // clients retry after a lost response
 		if got := s.do(t, "", "PUT", path, archive); got.status != 200 {
 			t.Errorf("%d %s", got.status, got.body)
 		}
@@ -111,7 +110,7 @@ func TestUpload(t *testing.T) {
 	}
 }
 
-// cutShort announces more than it sends, and goes away.
+// cutShort sends less than the declared length and disconnects.
 func (s server) cutShort(t *testing.T, path string) {
 	t.Helper()
 	conn, err := net.Dial("tcp", s.Listener.Addr().String())
@@ -129,7 +128,7 @@ func (s server) cutShort(t *testing.T, path string) {
 	}
 }
 
-// downloadArchive returns an archive as it comes; do would trim it.
+// downloadArchive returns an archive's exact bytes, which do would trim.
 func (s server) downloadArchive(t *testing.T, token, id string) string {
 	t.Helper()
 	req, err := http.NewRequestWithContext(t.Context(), "GET", s.URL+"/api/v2/configuration-versions/"+id+"/download", nil)
@@ -192,7 +191,7 @@ func TestWhoUploads(t *testing.T) {
 	}
 }
 
-// appointAdministrator lets somebody make organisations.
+// appointAdministrator lets a user create organisations.
 func (s server) appointAdministrator(t *testing.T, who identity.Principal) {
 	t.Helper()
 	err := s.store.Update(t.Context(), func(u *postgres.Update) error { return u.Appoint(t.Context(), postgres.Server(), who.ID, true) })
@@ -201,7 +200,7 @@ func (s server) appointAdministrator(t *testing.T, who identity.Principal) {
 	}
 }
 
-// setRole gives somebody a role in acme, or takes the last one away.
+// setRole grants a user a role in acme, or revokes the last one.
 func (s server) setRole(t *testing.T, owner, member identity.Principal, role identity.Role) {
 	t.Helper()
 	err := s.store.Update(t.Context(), func(u *postgres.Update) error {
@@ -220,7 +219,7 @@ func (s server) setRole(t *testing.T, owner, member identity.Principal, role ide
 	}
 }
 
-// roleAt gives somebody a role for one workspace.
+// roleAt grants a user a role on one workspace.
 func (s server) roleAt(t *testing.T, owner, member identity.Principal, role identity.Role, workspace string) {
 	t.Helper()
 	err := s.store.Update(t.Context(), func(u *postgres.Update) error {

@@ -15,11 +15,10 @@ import (
 
 var update = flag.Bool("update", false, "rewrite docs/reference/conformance.md, and with CONFORMANCE=all what it is made of")
 
-// A suite is what we say about the tests of go-tfe that are for us: the files of
-// testdata/gotfe.
+// A suite lists the relevant go-tfe tests, from the files in testdata/gotfe.
 type suite struct {
-	tiers   [2][]string         // names: what the clients need, and what teams need
-	failing map[string]string   // those that do not pass, and why
+	tiers   [2][]string         // test names: needed by clients, and needed by teams
+	failing map[string]string   // the reason for each failing test
 	runs    []string            // need sandboxes, so TestClientRuns in cmd/assize runs them
 	skipped map[string][]string // the subtests that a test leaves out here
 }
@@ -47,7 +46,7 @@ func readSuite(t *testing.T) suite {
 	return s
 }
 
-// readLines returns those of a file of testdata/gotfe.
+// readLines returns the lines of a file in testdata/gotfe.
 func readLines(t *testing.T, file string) []string {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join("testdata", "gotfe", file))
@@ -61,7 +60,7 @@ func (s suite) names() []string { return slices.Concat(s.tiers[0], s.tiers[1]) }
 
 const pagePath = "../../../docs/reference/conformance.md"
 
-// conformancePage is docs/reference/conformance.md as the lists make it.
+// conformancePage renders docs/reference/conformance.md from the lists.
 func conformancePage(t *testing.T) []byte {
 	t.Helper()
 	text := template.Must(template.ParseFiles(filepath.Join("testdata", "gotfe", "page.md")))
@@ -79,7 +78,8 @@ func writePage(t *testing.T) {
 	}
 }
 
-// TestConformancePage holds docs/reference/conformance.md, which -update writes, to the lists.
+// TestConformancePage checks that docs/reference/conformance.md matches the lists. -update rewrites
+// it.
 func TestConformancePage(t *testing.T) {
 	if *update {
 		writePage(t)
@@ -93,7 +93,7 @@ func TestConformancePage(t *testing.T) {
 	}
 }
 
-// A conformance is what the page says.
+// A conformance is the page's data.
 type conformance struct {
 	Tiers   []tierCount
 	Failing []failure

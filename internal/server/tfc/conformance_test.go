@@ -21,14 +21,10 @@ import (
 	"time"
 )
 
-// TestConformance runs the tests that go-tfe, the client library of Terraform
-// Cloud, has of its server, against ours: each name of the two tiers is a subtest,
-// which passes when that test passed.
-//
-// What stands in failing.txt is left out, but for two cases. `make
-// conformance` runs it too, and wants it to fail, so that the lists stay true; with
-// -update they become what is so. Who names a test, -run TestConformance/TestSSHKeys,
-// sees how it ends.
+// TestConformance runs the tests of go-tfe, Terraform Cloud's client library, against our server, with
+// one subtest per name in the two tiers. It skips those in failing.txt, unless -run names one, as in
+// TestConformance/TestSSHKeys. `make conformance` runs them too and requires them to fail, so that the
+// lists stay true. -update rewrites the lists.
 func TestConformance(t *testing.T) {
 	t.Parallel()
 	s := readSuite(t)
@@ -61,7 +57,7 @@ func TestConformance(t *testing.T) {
 	}
 }
 
-// A seen is how tests ended.
+// A seen collects test outcomes.
 type seen struct {
 	mu       sync.Mutex
 	outcomes map[string]outcome
@@ -73,8 +69,8 @@ func (s *seen) noteOutcome(name string, o outcome) {
 	s.outcomes[name] = o
 }
 
-// rewriteLists makes the lists say what was seen. Why a test fails that did not before is
-// for somebody to find out.
+// rewriteLists updates the lists from the outcomes. The reason for a new failure must be filled in by
+// hand.
 func (s *seen) rewriteLists(t *testing.T, was suite) {
 	var failing, skipped strings.Builder
 	for _, name := range was.names() {
@@ -99,7 +95,7 @@ func (s *seen) rewriteLists(t *testing.T, was suite) {
 	writePage(t)
 }
 
-// A client is the program that holds all tests of go-tfe, and our server.
+// A client is go-tfe's test binary and our server.
 type client struct {
 	server
 	url string
@@ -123,9 +119,8 @@ func newClient(t *testing.T) client {
 	return client{server: s, url: front.URL, dir: dir, bin: filepath.Join(bin, "go-tfe.test")}
 }
 
-// withSubscription answers beside next what the suite asks of an administrator of
-// Terraform Cloud before it uses what costs extra there: that an organisation gets
-// it. Here nothing costs extra and nobody subscribes.
+// withSubscription wraps next, and accepts the suite's admin requests for a paid plan. Assize has no
+// plans.
 func withSubscription(next http.Handler) http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /api/v2/admin/feature-sets", func(w http.ResponseWriter, _ *http.Request) {
@@ -144,8 +139,7 @@ type outcome struct {
 	output  string
 }
 
-// patience is how long one test may take. The library tries again and again when a
-// server does not answer as it should.
+// patience limits one test, because the library keeps retrying unexpected responses.
 const patience = 3 * time.Minute
 
 // run runs one test, as a user of its own.

@@ -15,13 +15,12 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres/postgrestest"
 )
 
-// TestCostOfWrite: a write of a small state, as the tools do it, waits for the database
-// no more often than is needed: on a busy machine that is what it costs. Each number is
-// what it takes now; less is better.
+// TestCostOfWrite limits the database round trips of a small state write, which dominate its cost on a
+// busy machine. The limits are the current counts.
 func TestCostOfWrite(t *testing.T) {
 	t.Parallel()
 	var requested counters
-	// One connection, so that it has prepared what it will ask.
+	// Use one connection, so that its statements are already prepared.
 	store, err := postgres.Open(t.Context(), postgrestest.Between(t, postgrestest.URL(t)+"&pool_max_conns=1", requested.relayTraffic))
 	if err != nil {
 		t.Fatal(err)
@@ -34,7 +33,7 @@ func TestCostOfWrite(t *testing.T) {
 	upload := ""
 	steps := []struct {
 		name    string
-		answers int64 // that are waited for
+		answers int64 // round trips
 		do      func(serial int)
 	}{
 		{"lock", 3, func(int) { s.must(t, 200, token, "POST", path+"/actions/lock", `{"reason":"a test"}`) }},
@@ -71,10 +70,10 @@ func stateOf(serial int) string {
 	return fmt.Sprintf(`{"version":4,"serial":%d,"lineage":"l"}`, serial)
 }
 
-// Counters stand between a store and its database, and count what is asked.
+// counters counts the traffic between a store and its database.
 type counters struct{ answers, statements atomic.Int64 }
 
-// relayTraffic passes on what both say.
+// relayTraffic forwards traffic in both directions.
 func (c *counters) relayTraffic(client, server net.Conn) {
 	go func() {
 		defer client.Close()
@@ -103,8 +102,8 @@ func (c *counters) relayTraffic(client, server net.Conn) {
 	}
 }
 
-// countMessage counts a message of the client by its type: Sync and Query are answered to the
-// end, Execute and Query do a statement.
+// countMessage counts a client message. Sync and Query are round trips; Execute and Query are
+// statements.
 func (c *counters) countMessage(kind byte) {
 	if kind == 'S' || kind == 'Q' {
 		c.answers.Add(1)

@@ -40,8 +40,8 @@ func TestGoneKey(t *testing.T) {
 	}
 }
 
-// TestPoolInUse: a pool whose agents run something stays: what named it would be run
-// by nobody, or elsewhere (docs/reference/protocol.md#deletion).
+// TestPoolInUse checks that a pool in use cannot be deleted, since its runs would stall or move
+// elsewhere (docs/reference/protocol.md#deletion).
 func TestPoolInUse(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)

@@ -13,9 +13,9 @@ import (
 	"testing"
 )
 
-// TestWideDocument: a document of a state that holds millions of values takes little
-// more memory than its bytes (docs/guides/state.md#limits). It does not run beside others,
-// whose memory it would count.
+// TestWideDocument checks that a state document with millions of values takes little more memory than
+// its size. It is not parallel, because it would count other tests' memory
+// (docs/guides/state.md#limits).
 func TestWideDocument(t *testing.T) {
 	s := startServer(t)
 	ann := s.userToken(t, "ann")
@@ -36,8 +36,8 @@ func TestWideDocument(t *testing.T) {
 	}
 }
 
-// TestWideDocuments: no other document is taken either that is many times as large in
-// memory as it was on the way; those that hold long lists and long texts are.
+// TestWideDocuments checks that other documents are rejected if they would expand greatly in memory,
+// while long lists and strings are accepted.
 func TestWideDocuments(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
@@ -65,8 +65,8 @@ func TestWideDocuments(t *testing.T) {
 	s.expectStatus(t, http.StatusCreated, ann, "POST", workspace+"/vars", `{"data":{"type":"vars","attributes":{"key":"k","category":"terraform","value":"`+text+`"}}}`)
 }
 
-// TestSerialIsExact: the serial that counts is the one that was sent, to the last
-// digit, and one that is no whole number is none (docs/guides/state.md#writes).
+// TestSerialIsExact checks that a serial keeps every digit, and that a fractional one is rejected
+// (docs/guides/state.md#writes).
 func TestSerialIsExact(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
@@ -91,7 +91,7 @@ func TestSerialIsExact(t *testing.T) {
 	}
 }
 
-// TestTypeIsNamed: who sends a document of another type is told which one is wanted.
+// TestTypeIsNamed checks that the error for a wrong document type names the expected one.
 func TestTypeIsNamed(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)

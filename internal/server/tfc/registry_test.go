@@ -14,7 +14,7 @@ import (
 	"github.com/assize-iac/assize/internal/identity"
 )
 
-// publishModule makes one and uploads a version of it.
+// publishModule creates a module and uploads a version.
 func (s server) publishModule(t *testing.T, token, organisation, version string, files map[string]string) {
 	t.Helper()
 	path := "/api/v2/organizations/" + organisation + "/registry-modules"
@@ -24,8 +24,7 @@ func (s server) publishModule(t *testing.T, token, organisation, version string,
 	s.expectStatus(t, http.StatusOK, "", "PUT", made.uploadPath(t), packArchive(t, files))
 }
 
-// runTofu runs a command of the real client in a directory, with its registries on
-// our server and this token for them.
+// runTofu runs the real client in a directory, with our server as its registry and this token.
 func (s server) runTofu(t *testing.T, dir, token string, args ...string) (string, error) {
 	t.Helper()
 	bin, err := filepath.Abs(filepath.Join("..", "..", "..", ".bin", "tofu"))
@@ -45,8 +44,8 @@ func (s server) runTofu(t *testing.T, dir, token string, args ...string) (string
 	return string(out), err
 }
 
-// TestTofuUsesAModule: the real tofu finds the newest version that fits, downloads
-// it without its token, and uses it; who may not see the module cannot
+// TestTofuUsesAModule checks that the real tofu finds the newest matching version and downloads it
+// without its token, and that a user without access cannot
 // (docs/reference/protocol.md#module-registry).
 func TestTofuUsesAModule(t *testing.T) {
 	t.Parallel()
@@ -97,8 +96,8 @@ output "versions" {
 	}
 }
 
-// TestModuleVersions: a version is semantic, is there once, and is found by the name
-// that it was given, plus sign and all (docs/reference/protocol.md#module-registry).
+// TestModuleVersions checks that versions are semantic and unique, and are found by their exact name,
+// including a plus sign (docs/reference/protocol.md#module-registry).
 func TestModuleVersions(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)

@@ -17,7 +17,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
-// uploadPath is where the document of a reply says that its archive goes.
+// uploadPath returns the upload path in a reply's document.
 func (r reply) uploadPath(t *testing.T) string {
 	t.Helper()
 	data, _ := r.doc(t)["data"].(map[string]any)
@@ -33,7 +33,7 @@ func (r reply) uploadPath(t *testing.T) string {
 	return u.Path
 }
 
-// expectStatus sends a request and ends the test when it is not answered with this status.
+// expectStatus sends a request and requires a status.
 func (s server) expectStatus(t *testing.T, status int, token, method, path, body string) reply {
 	t.Helper()
 	got := s.do(t, token, method, path, body)
@@ -43,7 +43,7 @@ func (s server) expectStatus(t *testing.T, status int, token, method, path, body
 	return got
 }
 
-// createOrganisation makes one, of which the token's user is the owner.
+// createOrganisation creates an organisation that the token's user owns.
 func (s server) createOrganisation(t *testing.T, token, name string) {
 	t.Helper()
 	s.expectStatus(t, http.StatusCreated, token, "POST", "/api/v2/organizations",
@@ -73,8 +73,8 @@ func packArchive(t *testing.T, files map[string]string) string {
 	return out.String()
 }
 
-// TestSecretsOfResources: what is sent as a secret comes back in no answer, and is in
-// the clear in no log, table or file (docs/reference/protocol.md#variables-and-secrets).
+// TestSecretsOfResources checks that a secret is in no response, and in no log, table or file in clear
+// (docs/reference/protocol.md#variables-and-secrets).
 func TestSecretsOfResources(t *testing.T) {
 	t.Parallel()
 	w := newWatched(t)
@@ -112,7 +112,7 @@ func TestSecretsOfResources(t *testing.T) {
 	}
 }
 
-// principalOf is whose token this is.
+// principalOf returns a token's principal.
 func (s server) principalOf(t *testing.T, token string) identity.Principal {
 	t.Helper()
 	parsed, err := identity.ParseToken(token)
@@ -126,7 +126,7 @@ func (s server) principalOf(t *testing.T, token string) identity.Principal {
 	return who
 }
 
-// setMembership gives somebody a role in an organisation, or takes it away again.
+// setMembership grants or revokes a user's role in an organisation.
 func (s server) setMembership(t *testing.T, owner, somebody, organisation string, role identity.Role, leave bool) {
 	t.Helper()
 	who, holder := s.principalOf(t, owner), s.principalOf(t, somebody)
@@ -146,9 +146,9 @@ func (s server) setMembership(t *testing.T, owner, somebody, organisation string
 	}
 }
 
-// TestResourcePermissions: a stranger finds nothing, a reader reads and changes nothing,
-// nor learns where an archive would be uploaded; addresses of notifications only
-// who may change them reads (docs/reference/protocol.md#permissions).
+// TestResourcePermissions checks that an outsider finds nothing, that a reader can change nothing and
+// sees no upload URL, and that only editors see notification URLs
+// (docs/reference/protocol.md#permissions).
 func TestResourcePermissions(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
@@ -188,8 +188,7 @@ func TestResourcePermissions(t *testing.T) {
 	}
 }
 
-// TestPolicyBytes: the text of a policy comes back as it was sent, whatever it is,
-// and one that is too large is refused.
+// TestPolicyBytes checks that any policy content round-trips, and that an oversized one is rejected.
 func TestPolicyBytes(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
@@ -210,8 +209,8 @@ func TestPolicyBytes(t *testing.T) {
 	}
 }
 
-// TestUploadAddress: the address for an archive needs no token, is good for its one
-// thing, and for as long as who asked for it may upload (docs/reference/protocol.md#archives).
+// TestUploadAddress checks that an upload URL needs no token, is limited to its object, and works only
+// while its creator may upload (docs/reference/protocol.md#archives).
 func TestUploadAddress(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)

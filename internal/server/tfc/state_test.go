@@ -62,7 +62,7 @@ func (s server) must(t *testing.T, status int, token, method, path, body string)
 	return got.doc(t)
 }
 
-// fieldAt returns what is deep in a document.
+// fieldAt returns a nested value of a document.
 func fieldAt[T any](t *testing.T, doc map[string]any, path ...string) T {
 	t.Helper()
 	var at any = doc
@@ -80,14 +80,13 @@ func fieldAt[T any](t *testing.T, doc map[string]any, path ...string) T {
 	return got
 }
 
-// versionOf is the document that creates a version; what is in more comes on top.
+// versionOf returns the document that creates a version, with the extra attributes in more.
 func versionOf(serial int, text, more string) string {
 	sum := md5.Sum([]byte(text))
 	return fmt.Sprintf(`{"data":{"type":"state-versions","attributes":{"serial":%d,"md5":%q,"lineage":"l"%s}}}`, serial, hex.EncodeToString(sum[:]), more)
 }
 
-// TestState is what the clients do with the state of a workspace, and what becomes
-// of what they should not.
+// TestState covers the clients' state requests, and invalid ones.
 func TestState(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
@@ -158,7 +157,7 @@ func TestState(t *testing.T) {
 	s.must(t, 422, ann, "POST", ws+"/actions/lock", `{"data":{"type":"elephants"}}`)
 }
 
-// TestStateTooLarge: what is larger than is taken is refused before it is read.
+// TestStateTooLarge checks that an oversized state is rejected before it is read.
 func TestStateTooLarge(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)

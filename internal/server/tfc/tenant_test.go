@@ -17,14 +17,14 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
-// A tenant is an organisation with one of everything, and what each is called in
-// paths: ids by the word that comes before them.
+// A tenant is an organisation with one object of each kind. IDs are keyed by the path segment before
+// them.
 type tenant struct {
 	name, token string
 	ids         map[string]string
 }
 
-// newTenant makes one of everything that the protocol knows.
+// newTenant creates one object of each kind in the protocol.
 func newTenant(t *testing.T, w *watched, name string) tenant {
 	t.Helper()
 	n := tenant{name: name, token: w.userToken(t, "owner-of-"+name), ids: map[string]string{}}
@@ -108,7 +108,7 @@ func (n tenant) addTag(t *testing.T, w *watched) {
 	n.ids["tags"] = tags[0].(map[string]any)["id"].(string)
 }
 
-// routePath returns the path of a route about what is the tenant's.
+// routePath fills a route's path with the tenant's IDs.
 func (n tenant) routePath(r route) (method, path string) {
 	method, pattern, _ := strings.Cut(r.pattern, " ")
 	words := map[string]string{"{organisation}": n.name, "{name}": n.name + "-thing", "{registry}": "private", "{namespace}": n.name, "{provider}": "aws",
@@ -135,7 +135,7 @@ func (n tenant) routePath(r route) (method, path string) {
 	return method, strings.Join(parts, "/")
 }
 
-// routeBody returns a document for a route, every relation of which leads to what is the tenant's.
+// routeBody returns a route's document, with all relationships pointing to the tenant's objects.
 func (n tenant) routeBody(path string) string {
 	parts := strings.Split(path, "/")
 	last := parts[len(parts)-1]
@@ -154,7 +154,7 @@ func (n tenant) routeBody(path string) string {
 		}
 		return identifierList(kind, n.ids[kind])
 	}
-	for i := len(parts) - 1; i >= 0; i-- { // the type of what the path ends with, or that before its id
+	for i := len(parts) - 1; i >= 0; i-- { // the type is the last path segment that is not an ID
 		if n.ids[parts[i]] != "" || parts[i] == "authentication-token" || parts[i] == "versions" || parts[i] == "ssh-key" {
 			last = parts[i]
 			break
@@ -174,7 +174,7 @@ func (n tenant) routeBody(path string) string {
 	return n.document(kind, len(path))
 }
 
-// document is one of a type with attributes that suit all types.
+// document returns a document of a type, with attributes that are valid for all types.
 func (n tenant) document(kind string, number int) string {
 	attributes := map[string]any{"name": fmt.Sprint("mine-", number), "email": fmt.Sprintf("mine-%d@example.com", number), "description": fmt.Sprint("mine ", number), "access": "write",
 		"key": fmt.Sprint("k", number), "value": "v", "category": "terraform", "enforcement-level": "advisory", "service-provider": "github", "api-url": "https://example.com",
@@ -196,8 +196,7 @@ func (n tenant) document(kind string, number int) string {
 	return strings.Replace(text, `"relationships":{`, `"relationships":{`+strings.Join(many, ",")+",", 1)
 }
 
-// databaseRows returns those of the database that speak of the tenant, apart from the audit log
-// and of when a token was used.
+// databaseRows returns the rows that mention the tenant, without the audit log and tokens' last use.
 func (n tenant) databaseRows(t *testing.T, w *watched) map[string]string {
 	t.Helper()
 	mine := slices.Collect(maps.Values(n.ids))
@@ -215,12 +214,12 @@ func (n tenant) databaseRows(t *testing.T, w *watched) map[string]string {
 	return found
 }
 
-// used matches times, of which some of a token change with its use.
+// used matches timestamps, some of which change when a token is used.
 var used = regexp.MustCompile(`"[0-9]{4}-[^"]*"`)
 
-// TestTenants asks for everything that there is, of another organisation, and for
-// everything of one's own with every relation to what is another's: nothing of theirs
-// is answered, named or changed, and nothing of anybody's points to it (docs/reference/protocol.md#requests).
+// TestTenants calls every route on another organisation's objects, and on its own with relationships
+// to the other's. Nothing of the other may be returned, named, changed or linked
+// (docs/reference/protocol.md#requests).
 func TestTenants(t *testing.T) {
 	t.Parallel()
 	w := newWatched(t)

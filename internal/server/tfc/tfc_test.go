@@ -20,7 +20,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres/postgrestest"
 )
 
-// A server answers the protocol over a database of its own.
+// A server serves the protocol on its own database.
 type server struct {
 	*httptest.Server
 	store *postgres.Store
@@ -83,7 +83,7 @@ func (s server) newPerson(t *testing.T, name string) (identity.Principal, string
 	return who, token.Reveal()
 }
 
-// A reply is what a client got.
+// A reply is an HTTP response.
 type reply struct {
 	status int
 	body   []byte
@@ -128,9 +128,8 @@ func (r route) examplePath(word string) (method, path string) {
 	return method, regexp.MustCompile(`\{[^}]*\}`).ReplaceAllString(pattern, word)
 }
 
-// TestEveryRoute asks for everything that there is without a token, with one that
-// is none, with names that lead elsewhere, and with documents that are none: each
-// is refused, none is an error of the server.
+// TestEveryRoute calls every route without a token, with an invalid one, with path traversal and with
+// malformed documents. Each must be rejected without a server error.
 func TestEveryRoute(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)

@@ -10,8 +10,8 @@ import (
 	"github.com/assize-iac/assize/internal/identity"
 )
 
-// TestVariable: a value that is not sensitive comes back as it was sent, whatever
-// it is; the answer that made a variable is the one that reads it.
+// TestVariable checks that any non-sensitive value round-trips, and that create and read return the
+// same document.
 func TestVariable(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
@@ -33,8 +33,8 @@ func TestVariable(t *testing.T) {
 	}
 }
 
-// TestIncludedVariables: who wants the variables of a set included gets them whole,
-// and nobody gets a document of which only the id is known.
+// TestIncludedVariables checks that a set's included variables are complete, and that no included
+// document has only an ID.
 func TestIncludedVariables(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)

@@ -78,8 +78,8 @@ func TestForeigner(t *testing.T) {
 	}
 }
 
-// TestWorkspaceSettings: what is set is what is read, and what cannot be set is
-// refused with a reason; nothing of a refused change is kept.
+// TestWorkspaceSettings checks that settings round-trip, and that an invalid change is rejected
+// entirely, with a reason.
 func TestWorkspaceSettings(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
@@ -141,8 +141,8 @@ func TestWorkspaceSettings(t *testing.T) {
 	}
 }
 
-// TestTags: old tags and new bindings are the same; a workspace inherits those of its
-// project; both are found by their keys.
+// TestTags checks that legacy tags and tag bindings are the same, that workspaces inherit their
+// project's, and that both can be searched by key.
 func TestTags(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
@@ -183,8 +183,8 @@ func TestTags(t *testing.T) {
 	}
 }
 
-// TestRoleForOneProject: somebody whose role is for one project finds it and what is
-// in it by the organisation's name, as the clients do; and nothing else.
+// TestRoleForOneProject checks that a role on one project finds only that project and its contents
+// through the organisation's name, as clients look them up.
 func TestRoleForOneProject(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)

@@ -10,7 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// genPieces make templates that nearly are some.
+// genPieces generates fragments of nearly valid templates.
 func genPieces() *rapid.Generator[string] {
 	return rapid.SampledFrom([]string{
 		"{{", "}}", "{{- ", " -}}", " ", ".Path", ".Name", ".Instance", ".Key", ".", "$", "$x", ":=", "=", "(", ")", "|", `"`, "`a`", "'a'", "if", "with", "else", "end",
@@ -20,8 +20,8 @@ func genPieces() *rapid.Generator[string] {
 	})
 }
 
-// TestRenderIsBounded: no template panics, makes more than the limit, or passes
-// with a word that loops (docs/guides/configuration.md#templates).
+// TestRenderIsBounded checks that no template panics, exceeds the output limit or is accepted with a
+// looping keyword (docs/guides/configuration.md#templates).
 func TestRenderIsBounded(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
@@ -64,8 +64,7 @@ func FuzzRender(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) { checkBounded(t, text) })
 }
 
-// TestDeep: a template that is as deep as its length allows is still only a
-// template.
+// TestDeep renders a template that is nested as deeply as its length allows.
 func TestDeep(t *testing.T) {
 	t.Parallel()
 	n := template.Max/len("{{if .Key}}{{end}}") - 1

@@ -9,8 +9,8 @@ import (
 	"github.com/assize-iac/assize/internal/spec/convert/native"
 )
 
-// TestSettings: where the state is, without secrets; a workspace that the backend does
-// not name is for whoever runs the tool to say.
+// TestSettings checks that the state's location is converted without secrets. A workspace that the
+// backend does not name is left to the caller.
 func TestSettings(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {

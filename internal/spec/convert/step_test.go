@@ -13,7 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/spec/convert/native"
 )
 
-// TestSteps: an address is read as it was written, whatever its keys are.
+// TestSteps checks that an address round-trips with any keys.
 func TestSteps(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
@@ -39,8 +39,8 @@ func TestSteps(t *testing.T) {
 	})
 }
 
-// TestWrite: what is written of a value has that value, whatever of it is a reference,
-// and no sensitive text is ever in it.
+// TestWrite checks that a written value evaluates to the original, including references, and holds no
+// sensitive text.
 func TestWrite(t *testing.T) {
 	t.Parallel()
 	text := rapid.StringMatching(`[ab"\\($){}%\n\t é]{0,6}`)

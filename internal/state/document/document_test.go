@@ -64,7 +64,7 @@ func TestMasked(t *testing.T) {
 	}
 }
 
-// TestKnownSecrets: what is known to be secret from elsewhere is masked as well.
+// TestKnownSecrets checks that secrets from other sources are masked too.
 func TestKnownSecrets(t *testing.T) {
 	t.Parallel()
 	s := mustRead(t, document.Source{Secrets: []string{"byes", "old"}})
@@ -119,8 +119,7 @@ func TestEmpty(t *testing.T) {
 	}
 }
 
-// TestNoCopy: wherever a value stands that is marked once, and however it is quoted
-// there, it is not in the document.
+// TestNoCopy checks that a value marked once is masked everywhere, however it is quoted.
 func TestNoCopy(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
@@ -167,7 +166,7 @@ func TestNoCopy(t *testing.T) {
 	})
 }
 
-// FuzzRead: whatever a tool prints, what it marks as sensitive is not shown.
+// FuzzRead checks that values marked sensitive are never shown.
 func FuzzRead(f *testing.F) {
 	f.Add([]byte(shown))
 	f.Add([]byte(`{"values": {"root_module": {"resources": [{"values": 1, "sensitive_values": {"a": true}}]}}}`))

@@ -13,9 +13,8 @@ import (
 	"github.com/assize-iac/assize/internal/policy/regoengine/reach"
 )
 
-// TestOf pins what is seen by the forms that most policies are written in, and
-// where nothing is left out. Each file of the archive is a policy, and its
-// comments are the paths: # resource_changes.*.type.
+// TestOf pins the paths that common forms of policy read, and when nothing can be pruned. Each file of
+// the archive is a policy whose comments list the paths: # resource_changes.*.type.
 func TestOf(t *testing.T) {
 	t.Parallel()
 	archive, err := txtar.ParseFile(filepath.Join("testdata", "paths.txtar"))
@@ -53,7 +52,7 @@ func analysePolicy(t *testing.T, text string) *reach.Tree {
 	return reach.Of(c, ast.MustParseBody("answer = [value | value := data.main.deny]"), "resource_changes")
 }
 
-// TestTree: a member is seen by its name and as one of all.
+// TestTree checks that a member is matched by name and by wildcard.
 func TestTree(t *testing.T) {
 	t.Parallel()
 	tree := analysePolicy(t, `package main
@@ -77,8 +76,8 @@ deny contains k if { some k, v in input.o; v.a; input.o.x.b; input.o.y == {}; in
 	}
 }
 
-// TestBounded: what doubles with every rule, or every step of a reference, is
-// not followed to its end.
+// TestBounded checks that the analysis stops on policies whose paths double with each rule or
+// reference step.
 func TestBounded(t *testing.T) {
 	t.Parallel()
 	const deep = 60

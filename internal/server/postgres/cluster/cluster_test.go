@@ -40,7 +40,7 @@ func TestMain(m *testing.M) {
 	select {}
 }
 
-// binDir returns where tools/build postgres has put a link.
+// binDir returns the directory in which the tests' Postgres is linked.
 func binDir() string { return filepath.Join("..", "..", "..", "..", ".bin", "postgres") }
 
 func findPrograms(t *testing.T) cluster.Programs {
@@ -96,8 +96,8 @@ func TestScratch(t *testing.T) {
 	}
 }
 
-// TestSweep: what was left by a process that was killed before Postgres ran goes
-// with the next start; what somebody holds stays, however old it is.
+// TestSweep checks that a start removes the leftovers of a process killed before Postgres ran, but
+// never a directory in use.
 func TestSweep(t *testing.T) {
 	tmp := t.TempDir()
 	makePassable(t, tmp)
@@ -212,7 +212,7 @@ func TestKept(t *testing.T) {
 	}
 }
 
-// makePassable lets every user pass the directories that t made for itself.
+// makePassable lets every user traverse the test's temporary directories.
 func makePassable(t *testing.T, dir string) {
 	t.Helper()
 	for ; dir != os.TempDir() && dir != "/"; dir = filepath.Dir(dir) {
@@ -222,7 +222,7 @@ func makePassable(t *testing.T, dir string) {
 	}
 }
 
-// TestOtherVersion: data of another major version is neither touched nor started.
+// TestOtherVersion checks that data of another major version is neither modified nor started.
 func TestOtherVersion(t *testing.T) {
 	dir := t.TempDir()
 	makePassable(t, dir)

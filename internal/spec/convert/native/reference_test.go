@@ -7,7 +7,7 @@ import (
 	"github.com/assize-iac/assize/internal/spec/convert/native"
 )
 
-// TestLongest: a reference is left out where another goes on from it, and only there.
+// TestLongest checks that a reference is omitted exactly when another one extends it.
 func TestLongest(t *testing.T) {
 	t.Parallel()
 	got := native.Longest([]string{"a.b.id", "a.b", "a.bc", "a.b[0]", "var.x", "var.x"})
