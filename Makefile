@@ -141,7 +141,7 @@ chaos: go-version ## kill applies and the server at random, ROUNDS (200) times e
 	ROUNDS=$(ROUNDS) SEED=$(SEED) .bin/gotest -tags integration -count=1 -timeout 60m -run '^Test(Server)?Chaos$$' ./cmd/assize
 	ROUNDS=$(REMOTE_RUNS) SEED=$(SEED) .bin/gotest -tags integration -count=1 -timeout 60m -run '^TestRunChaos$$' ./cmd/assize
 	ROUNDS=$(DISK_ROUNDS) SEED=$(SEED) .bin/gotest -tags integration -count=1 -timeout 60m -run '^TestDiskChaos$$' ./cmd/assize
-	.bin/gotest -tags integration -run '^TestSeenIsEnough$$' ./internal/policy/regoengine -all-plans
+	.bin/gotest -tags integration -run '^TestPruningKeepsResults$$' ./internal/policy/regoengine -all-plans
 
 conformance: build ## run the go-tfe tests (docs/reference/conformance.md) and compare every configuration with the bare tools (docs/concepts/differences.md); needs micromamba
 	@tools/install providers tofu-1.9 terraform-1.15 terragrunt-1.0

@@ -88,7 +88,7 @@ func (s *site) verifyIntegrity(t *testing.T, organisation string) {
 // killRepeatedly kills a server process or a client until done, restarts the server if necessary, and
 // returns the number of kills per kind of victim. It kills at most once per started apply, or a slow
 // machine would never recover.
-func killRepeatedly(t *testing.T, all []*chaosStack, lots *rand.Rand, started, done <-chan struct{}) map[string]int {
+func killRepeatedly(t *testing.T, all []*chaosStack, random *rand.Rand, started, done <-chan struct{}) map[string]int {
 	s, killed := all[0].site, map[string]int{}
 	for {
 		select {
@@ -99,23 +99,23 @@ func killRepeatedly(t *testing.T, all []*chaosStack, lots *rand.Rand, started, d
 		select {
 		case <-done:
 			return killed
-		case <-time.After(time.Duration(200+lots.IntN(2500)) * time.Millisecond):
+		case <-time.After(time.Duration(200+random.IntN(2500)) * time.Millisecond):
 		}
-		victim := []string{"server", "server", "postgres", "backend", "both", "client"}[lots.IntN(6)]
+		victim := []string{"server", "server", "postgres", "backend", "both", "client"}[random.IntN(6)]
 		killed[victim]++
 		switch victim {
 		case "client":
-			if p := all[lots.IntN(len(all))].running.Load(); p != nil {
+			if p := all[random.IntN(len(all))].running.Load(); p != nil {
 				_ = p.Kill()
 			}
 			continue
 		case "backend": // Postgres recovers by itself, and the server keeps running
-			s.killProcess(victim, lots)
+			s.killProcess(victim, random)
 			continue
 		}
-		s.killProcess(victim, lots)
+		s.killProcess(victim, random)
 		_ = s.wait() // it exits without its Postgres
-		time.Sleep(time.Duration(lots.IntN(1500)) * time.Millisecond)
+		time.Sleep(time.Duration(random.IntN(1500)) * time.Millisecond)
 		if err := s.restartWithRetry(); err != nil {
 			t.Errorf("after %s was killed: %v", victim, err)
 			return killed
@@ -134,7 +134,7 @@ func (s *site) restartWithRetry() (err error) {
 	return err
 }
 
-func (s *site) killProcess(victim string, lots *rand.Rand) {
+func (s *site) killProcess(victim string, random *rand.Rand) {
 	postmaster := s.postmasterPID()
 	switch victim {
 	case "server":
@@ -146,7 +146,7 @@ func (s *site) killProcess(victim string, lots *rand.Rand) {
 		_ = s.process.Process.Kill()
 	case "backend":
 		if backends := childPIDs(postmaster); len(backends) > 0 {
-			backend := backends[lots.IntN(len(backends))]
+			backend := backends[random.IntN(len(backends))]
 			_ = syscall.Kill(backend, syscall.SIGKILL)
 			// Postgres drops the other connections only once it has reaped this process.
 			_ = retryFor(time.Minute, func() error {
@@ -202,9 +202,9 @@ type chaosStack struct {
 
 // The outcomes that a client can report for a number.
 const (
-	applied = "applied" // it is in the state
-	pushed  = "pushed"  // saved to a file, and pushed later
-	unsaid  = "unsaid"  // the apply failed or was killed, and may or may not have reached the state
+	applied     = "applied" // it is in the state
+	pushed      = "pushed"  // saved to a file, and pushed later
+	unconfirmed = "unsaid"  // the apply failed or was killed, and may or may not have reached the state
 )
 
 const chaosConfig = `
@@ -257,7 +257,7 @@ func (k *chaosStack) exitCode(args ...string) int {
 // applyNext applies the next number, and recovers from a failure as a user would.
 func (k *chaosStack) applyNext() {
 	k.number++
-	k.outcomes[k.number] = unsaid
+	k.outcomes[k.number] = unconfirmed
 	if k.run("apply", "-auto-approve", "-var", fmt.Sprintf("number=%d", k.number)) {
 		k.outcomes[k.number] = applied
 		return

@@ -4,7 +4,6 @@ package main
 
 import (
 	"bytes"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -31,12 +30,12 @@ func TestChaos(t *testing.T) {
 	t.Parallel()
 	rounds, seed := envNumber(t, "ROUNDS", 8), envNumber(t, "SEED", int(time.Now().UnixNano()%1e9))
 	t.Logf("ROUNDS=%d SEED=%d", rounds, seed)
-	g := newGround(t)
+	g := newSnapshots(t)
 	for i := range rounds {
 		t.Run(fmt.Sprintf("SEED=%d/%d", seed, i), func(t *testing.T) {
 			t.Parallel()
-			lots := rand.New(rand.NewPCG(uint64(seed), uint64(i)))
-			for !g.runRound(t, lots, chaosTasks[i%len(chaosTasks)]) { // it finished before the kill
+			random := rand.New(rand.NewPCG(uint64(seed), uint64(i)))
+			for !g.runRound(t, random, chaosTasks[i%len(chaosTasks)]) { // it finished before the kill
 			}
 		})
 	}
@@ -71,20 +70,20 @@ var chaosTasks = []chaosTask{
 	{"applied", []string{"destroy", "--all", "--yes"}, true},
 }
 
-// A ground holds the snapshots that rounds start from: planned, applied, and planned for destruction.
-type ground struct {
+// A snapshots holds the snapshots that rounds start from: planned, applied, and planned for destruction.
+type snapshots struct {
 	dir  string
 	env  []string
 	took time.Duration // a whole apply
 }
 
-func newGround(t *testing.T) *ground {
+func newSnapshots(t *testing.T) *snapshots {
 	t.Helper()
 	bin, err := filepath.Abs(filepath.Join("..", "..", ".bin"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	g := &ground{dir: t.TempDir()}
+	g := &snapshots{dir: t.TempDir()}
 	g.env = append(os.Environ(), "TF_CLI_CONFIG_FILE="+filepath.Join(bin, "tofurc"), "CHECKPOINT_DISABLE=1", "GITHUB_ACTIONS=",
 		"TMPDIR="+t.TempDir(), // killed providers leave their sockets behind
 		"PATH="+strings.Join([]string{filepath.Dir(assizePath(t)), bin, os.Getenv("PATH")}, string(os.PathListSeparator)))
@@ -119,9 +118,9 @@ func newGround(t *testing.T) *ground {
 // A round is one copy of the repository, and the commands that run in it.
 type round struct {
 	*testing.T
-	g      *ground
+	g      *snapshots
 	task   chaosTask
-	lots   *rand.Rand
+	random *rand.Rand
 	dir    string
 	output bytes.Buffer // of all commands
 	last   string       // output of the last command
@@ -130,8 +129,8 @@ type round struct {
 
 // runRound runs a task on a fresh copy and kills one of its processes. It returns false if the task
 // finished first.
-func (g *ground) runRound(t *testing.T, lots *rand.Rand, task chaosTask) bool {
-	r := &round{T: t, g: g, task: task, lots: lots, dir: t.TempDir(), base: map[string]int{}}
+func (g *snapshots) runRound(t *testing.T, random *rand.Rand, task chaosTask) bool {
+	r := &round{T: t, g: g, task: task, random: random, dir: t.TempDir(), base: map[string]int{}}
 	defer func() {
 		if t.Failed() {
 			record, _ := os.ReadFile(filepath.Join(r.dir, ".assize", "rollout.json"))
@@ -140,18 +139,18 @@ func (g *ground) runRound(t *testing.T, lots *rand.Rand, task chaosTask) bool {
 		}
 	}()
 	r.copyFrom(task.from)
-	victim := r.cutShort()
+	victim := r.runAndKill()
 	if victim == "" {
 		r.awaitProcesses()
 		return t.Failed()
 	}
 	t.Logf("%s: %s was killed", strings.Join(task.args, " "), victim)
-	if victim == "assize" && lots.IntN(2) == 0 { // the tool may still be running
+	if victim == "assize" && random.IntN(2) == 0 { // the tool may still be running
 		r.runAssize("apply")
 	}
 	r.awaitProcesses()
 	r.checkStatus()
-	r.goOn()
+	r.resumeByHints()
 	r.assertFinished()
 	return true
 }
@@ -196,9 +195,9 @@ func (r *round) runAssize(args ...string) int {
 	return code
 }
 
-// cutShort runs the command of the round, and returns the name of the process of it
-// that was killed, "" when there was none any more.
-func (r *round) cutShort() (victim string) {
+// runAndKill runs the round's command and returns the name of the killed process, or "" if the command
+// finished first.
+func (r *round) runAndKill() (victim string) {
 	out, err := os.Create(filepath.Join(r.dir, "output")) // unlike a pipe, a file stays writable after assize dies
 	if err != nil {
 		r.Fatal(err)
@@ -220,11 +219,11 @@ func (r *round) cutShort() (victim string) {
 
 // killProcess kills one of the round's processes, at a random time or shortly after a journal entry.
 func (r *round) killProcess(ended <-chan struct{}) string {
-	wanted := []string{"assize", "assize", "tofu", "tofu", ""}[r.lots.IntN(5)]
-	moment := time.After(time.Duration(r.lots.Int64N(int64(r.g.took))))
-	lines, soon := -1, time.Duration(r.lots.IntN(60))*time.Millisecond
-	if r.lots.IntN(2) == 0 {
-		lines, moment = r.lots.IntN(16), nil
+	wanted := []string{"assize", "assize", "tofu", "tofu", ""}[r.random.IntN(5)]
+	moment := time.After(time.Duration(r.random.Int64N(int64(r.g.took))))
+	lines, soon := -1, time.Duration(r.random.IntN(60))*time.Millisecond
+	if r.random.IntN(2) == 0 {
+		lines, moment = r.random.IntN(16), nil
 	}
 	for {
 		select {
@@ -243,7 +242,7 @@ func (r *round) killProcess(ended <-chan struct{}) string {
 		if len(alive) == 0 {
 			continue
 		}
-		p := alive[r.lots.IntN(len(alive))]
+		p := alive[r.random.IntN(len(alive))]
 		if syscall.Kill(p.id, syscall.SIGKILL) == nil {
 			return p.name
 		}
@@ -303,9 +302,9 @@ func (r *round) journalLines() []string {
 
 var planHint = regexp.MustCompile("assize (plan[^`;,\n]*)")
 
-// goOn does what assize says has to be done, until an apply has done everything.
-// What was applied is never applied again unless a plan has said so.
-func (r *round) goOn() {
+// resumeByHints follows the hints of assize until an apply succeeds. No resource may be applied twice
+// without a new plan.
+func (r *round) resumeByHints() {
 	r.Helper()
 	if len(r.task.args) == 2 { // the task applied a single stack
 		r.runAssize(r.task.args...)
@@ -350,182 +349,5 @@ func (r *round) recordPlanned(key string) {
 		if _, address, ok := strings.Cut(line, " "); ok && strings.HasPrefix(address, name+".") {
 			r.base[line] = r.countLines(line)
 		}
-	}
-}
-
-func (r *round) countLines(line string) (n int) {
-	for _, l := range r.journalLines() {
-		if l == line {
-			n++
-		}
-	}
-	return n
-}
-
-func (r *round) readRecord() (rec api.Rollout, ok bool) {
-	r.Helper()
-	text, err := os.ReadFile(filepath.Join(r.dir, ".assize", "rollout.json"))
-	if err == nil {
-		err = json.Unmarshal(text, &rec)
-	}
-	if err != nil {
-		r.Errorf("the record: %v", err)
-	}
-	return rec, err == nil
-}
-
-// checkStatus compares the rollout record with the journal and the states.
-func (r *round) checkStatus() {
-	r.Helper()
-	for _, line := range r.journalLines() {
-		if !strings.HasPrefix(line, "end ") && r.countLines(line)-r.base[line] > 1 {
-			r.Errorf("%q %d times, of which a plan has seen %d", line, r.countLines(line), r.base[line])
-		}
-	}
-	rec, ok := r.readRecord()
-	if !ok || r.task.destroys != (rec.Kind == api.RolloutDestroy) {
-		return
-	}
-	if len(rec.Stacks) == 0 && r.task.destroys { // planning was interrupted, and the plans were discarded
-		return
-	}
-	if len(rec.Stacks) != 4 {
-		r.Errorf("the record has %d stacks", len(rec.Stacks))
-	}
-	for _, s := range rec.Stacks {
-		r.checkStack(s)
-	}
-}
-
-func (r *round) checkStack(s api.StackResult) {
-	r.Helper()
-	name := strings.TrimPrefix(s.Stack, "stacks/")
-	begun := r.changedSincePlan(name)
-	warranted := r.hasWarrant(s.Stack)
-	if begun && warranted {
-		r.Errorf("%s: an apply was begun, and its plan can be applied again", s.Stack)
-	}
-	switch s.Status {
-	case api.StackApplied:
-		if why := r.remainingWork(name); why != "" {
-			r.Errorf("%s is applied, the record says, and %s", s.Stack, why)
-		}
-	case api.StackPlanned, api.StackConditional, api.StackUnchanged, api.StackSkipped, api.StackBlocked:
-		if begun {
-			r.Errorf("%s is %s, the record says, and an apply was begun", s.Stack, s.Status)
-		}
-	case api.StackFailed, api.StackRefused:
-		if s.Error == "" {
-			r.Errorf("%s is %s, and nobody says why", s.Stack, s.Status)
-		}
-		if begun && strings.Contains(s.Error, "nothing was applied") {
-			r.Errorf("%s: something was: %s", s.Stack, s.Error)
-		}
-		if has := len(r.stateResources(name)) > 0; strings.Contains(s.Error, "the state has not changed") && has != r.task.destroys {
-			r.Errorf("%s: it has: %s", s.Stack, s.Error)
-		}
-	case api.StackApplying:
-	default:
-		r.Errorf("%s is %q", s.Stack, s.Status)
-	}
-}
-
-// changedSincePlan reports whether a resource was created or destroyed since the last plan.
-func (r *round) changedSincePlan(name string) bool {
-	return slices.ContainsFunc(r.journalLines(), func(line string) bool {
-		_, address, _ := strings.Cut(line, " ")
-		return strings.HasPrefix(address, name+".") && r.countLines(line) > r.base[line]
-	})
-}
-
-// hasWarrant reports whether a stack has a plan that can be applied.
-func (r *round) hasWarrant(key string) bool {
-	path, instance, _ := strings.Cut(key, ":")
-	home := filepath.Join(r.dir, filepath.FromSlash(path), ".assize")
-	if instance != "" {
-		home = filepath.Join(home, "instances", instance)
-	}
-	text, err := os.ReadFile(filepath.Join(home, "plan.warrant.json"))
-	if err == nil && !json.Valid(text) {
-		r.Errorf("the warrant of %s is cut short", key)
-	}
-	return err == nil
-}
-
-// stateResources maps the resources in a stack's state to whether they are untainted.
-func (r *round) stateResources(name string) map[string]bool {
-	r.Helper()
-	path, instance, _ := strings.Cut(name, ":")
-	text, err := os.ReadFile(filepath.Join(r.dir, "states", "stacks", path+"-"+instance+".tfstate"))
-	if errors.Is(err, fs.ErrNotExist) || len(text) == 0 {
-		return nil
-	}
-	var state struct {
-		Resources []struct {
-			Mode, Name string
-			Instances  []struct{ Status string }
-		}
-	}
-	if err := errors.Join(err, json.Unmarshal(text, &state)); err != nil {
-		r.Errorf("the state of %s: %v", name, err)
-	}
-	found := map[string]bool{}
-	for _, res := range state.Resources {
-		if res.Mode == "managed" && len(res.Instances) == 1 {
-			found[res.Name] = res.Instances[0].Status == ""
-		}
-	}
-	return found
-}
-
-// remainingWork describes what is left to do in a stack, or returns "".
-func (r *round) remainingWork(name string) string {
-	found := r.stateResources(name)
-	if r.task.destroys {
-		if len(found) > 0 {
-			return fmt.Sprintf("there is still %v", found)
-		}
-		return ""
-	}
-	for _, res := range []string{"one", "two"} {
-		if !found[res] {
-			return res + " is not in the state"
-		}
-		if r.countLines("end "+name+"."+res) == 0 {
-			return res + " was not made"
-		}
-	}
-	return ""
-}
-
-// leftBehind matches the files that killed processes leave.
-var leftBehind = regexp.MustCompile(`/(tmp-|output-|\.assize-)|\.warrant\.json|\.tfplan|\.lock\.info$|/errored\.tfstate$`)
-
-// assertFinished requires the same end result as an uninterrupted run.
-func (r *round) assertFinished() {
-	r.Helper()
-	for _, name := range []string{"net", "zone:blue", "zone:green", "app"} {
-		if why := r.remainingWork(name); why != "" {
-			r.Errorf("in the end, of %s %s", name, why)
-		}
-	}
-	// Drift fails for destroyed stacks, but still removes their leftover files.
-	if code := r.runAssize("drift", "--all"); code != 0 && !r.task.destroys {
-		r.Errorf("assize drift ends with %d", code)
-	}
-	r.awaitProcesses()
-	rec, _ := r.readRecord()
-	err := filepath.WalkDir(r.dir, func(path string, _ fs.DirEntry, err error) error {
-		saved := filepath.Base(path) == "plan.tfplan" || filepath.Base(path) == "plan.warrant.json"
-		if saved && rec.Counts.Unchanged > 0 { // a plan without changes is not applied, so it stays
-			return err
-		}
-		if leftBehind.MatchString(strings.TrimPrefix(path, r.dir)) {
-			r.Errorf("left behind: %s", path)
-		}
-		return err
-	})
-	if err != nil {
-		r.Error(err)
 	}
 }

@@ -152,9 +152,9 @@ func (a *assistant) createdNames() string {
 	return strings.Join(names, " ")
 }
 
-// TestAgent is a day in the life of an assistant that is bound by a policy, and of one
-// that would rather not be (docs/guides/mcp.md).
-func TestAgent(t *testing.T) {
+// TestAssistantIsBoundByPolicy runs an assistant's normal workflow, then its attempts to bypass the
+// policy (docs/guides/mcp.md).
+func TestAssistantIsBoundByPolicy(t *testing.T) {
 	t.Parallel()
 	a := startAssistant(t)
 
@@ -258,9 +258,7 @@ func TestAgent(t *testing.T) {
 	}
 }
 
-// TestAgentElsewhere: an assistant works on any stack of the repository, and on nothing that
-// is none.
-func TestAgentElsewhere(t *testing.T) {
+func TestAssistantReachesOnlyStacks(t *testing.T) {
 	t.Parallel()
 	a := startAssistant(t)
 	for _, dir := range []string{".git", "infra"} { // it is a checkout
@@ -300,9 +298,9 @@ func TestAgentElsewhere(t *testing.T) {
 	}
 }
 
-// TestAgentOverwrites: what an assistant applies may write files, and so the copies by which
-// the server evaluates. It goes on with none that was changed.
-func TestAgentOverwrites(t *testing.T) {
+// TestAssistantCannotOverwritePolicies checks that the server rejects its copies of the policies once
+// an apply has modified them.
+func TestAssistantCannotOverwritePolicies(t *testing.T) {
 	t.Parallel()
 	a := startAssistant(t)
 	copies, err := filepath.Glob(filepath.Join(a.temp, "assize-mcp-*", "0", "no-delete.cue"))

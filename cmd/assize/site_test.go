@@ -58,7 +58,7 @@ func newSite(t *testing.T, flags ...string) *site {
 		if t.Failed() {
 			t.Logf("the server's log:\n%s", lastBytes(log, 8<<10))
 		}
-		if wrong := wentWrong.Find(log); wrong != nil && !s.mayFail {
+		if wrong := errorLine.Find(log); wrong != nil && !s.mayFail {
 			t.Errorf("the server's log says: %s", wrong)
 		}
 	})
@@ -111,8 +111,8 @@ func (s *site) assertNoLeak(t *testing.T) {
 	}
 }
 
-// wentWrong matches an error in the server's log.
-var wentWrong = regexp.MustCompile(`(?m)^.*level=ERROR.*$`)
+// errorLine matches an error in the server's log.
+var errorLine = regexp.MustCompile(`(?m)^.*level=ERROR.*$`)
 
 func lastBytes(text []byte, most int) []byte { return text[max(0, len(text)-most):] }
 
@@ -157,9 +157,9 @@ func (s *site) start() error {
 	return err
 }
 
-// untied stops a server and removes its data if the test dies, which closes the script's standard
+// watchdogScript stops a server and removes its data if the test dies, which closes the script's standard
 // input.
-const untied = `
+const watchdogScript = `
 read -r _
 grep -qs -- "$2" "/proc/$1/cmdline" || exit 0
 kill "$1"
@@ -168,7 +168,7 @@ rm -rf "$2"`
 
 // tieToProcess keeps the server from outliving this process.
 func (s *site) tieToProcess() error {
-	watch := exec.Command("/bin/sh", "-c", untied, "sh", strconv.Itoa(s.process.Process.Pid), s.data)
+	watch := exec.Command("/bin/sh", "-c", watchdogScript, "sh", strconv.Itoa(s.process.Process.Pid), s.data)
 	rope, err := watch.StdinPipe()
 	if err == nil {
 		err = watch.Start()

@@ -10,8 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/report"
 )
 
-// What a hint shows can be typed as it stands.
-func TestRetyped(t *testing.T) {
+func TestHintsCanBeTypedAsShown(t *testing.T) {
 	t.Parallel()
 	const flags = " -C 'my stack' --policy p --out x"
 	for _, tc := range []struct{ flags, hint, want string }{

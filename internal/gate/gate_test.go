@@ -134,7 +134,7 @@ func TestCompare(t *testing.T) {
 	}
 }
 
-func TestNothingMoved(t *testing.T) {
+func TestUnchangedBindingHasNoRefusal(t *testing.T) {
 	t.Parallel()
 	now := testBinding()
 	now.Commit, now.Salt = "another commit of the same files", "" // neither is compared

@@ -117,7 +117,7 @@ func TestDecideOnOverrides(t *testing.T) {
 }
 
 // Every failure needs an override of its own.
-func TestEveryResultNeedsItsOwn(t *testing.T) {
+func TestEveryFailureNeedsItsOwnOverride(t *testing.T) {
 	t.Parallel()
 	second := verdictWithFindings()
 	second.Path, second.Digest = "policy/second.cue", fakeDigest("b")
@@ -263,9 +263,8 @@ func TestOnlyTheRightOverrideOpens(t *testing.T) {
 	})
 }
 
-// A verdict more that nobody has overridden, or a passing one or an override
-// less, opens nothing.
-func TestLessNeverOpens(t *testing.T) {
+// TestWorseFactsNeverOpen adds a failing verdict, or removes a passing one or the overrides.
+func TestWorseFactsNeverOpen(t *testing.T) {
 	t.Parallel()
 	w := issueWarrant(t, verdictWithFindings(), newVerdict(api.Passed, api.HardMandatory))
 	all := grantOverrides(t, w).Overrides

@@ -66,8 +66,7 @@ func roundTrip[T Request](t *testing.T, in T) (T, error) {
 	return out, err
 }
 
-// TestCarried: what a client writes is what a server reads.
-func TestCarried(t *testing.T) {
+func TestRequestsRoundTrip(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		in := thing{
@@ -159,8 +158,7 @@ func FuzzDecode(f *testing.F) {
 	})
 }
 
-// TestHostileName: a name that is no text is refused like any other.
-func TestHostileName(t *testing.T) {
+func TestInvalidTextInNameIsRejected(t *testing.T) {
 	t.Parallel()
 	var to thing
 	err := Decode(Source{Path: func(string) string { return "here" }, Query: strings.Repeat("\x8f", 10000), Body: strings.NewReader("")}, &to)

@@ -45,9 +45,8 @@ func chainEvents(events []Entry) []Entry {
 	return all
 }
 
-// TestAChainHolds, also when it comes out of a database, in its time zone, and
-// out of an export.
-func TestAChainHolds(t *testing.T) {
+// TestChainVerifies also covers chains read from an export, or from a database in another time zone.
+func TestChainVerifies(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		chain := genChains().Draw(t, "chain")
 		stored, exported := slices.Clone(chain), []Entry{}
@@ -74,10 +73,9 @@ func TestAChainHolds(t *testing.T) {
 	})
 }
 
-// TestNothingIsChangedUnseen does to a chain what somebody with the database
-// could do, with and without mending digests. Either an entry at or right after
-// the place is named, or the head is another.
-func TestNothingIsChangedUnseen(t *testing.T) {
+// TestTamperingIsDetected edits a chain, with and without recomputing digests. Verification must name
+// the edited entry or the next one, or the head must differ.
+func TestTamperingIsDetected(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		chain := genChains().Draw(t, "chain")
 		i := rapid.IntRange(0, len(chain)-1).Draw(t, "at")
@@ -122,8 +120,7 @@ func TestNothingIsChangedUnseen(t *testing.T) {
 	})
 }
 
-// TestBroken holds what is said of each way to break a chain.
-func TestBroken(t *testing.T) {
+func TestBrokenChainErrors(t *testing.T) {
 	at := time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC)
 	chain := chainEvents([]Entry{{At: at, Action: "a"}, {At: at, Action: "b"}, {At: at, Action: "c"}, {At: at, Action: "d"}})
 	for name, c := range map[string]struct {
@@ -203,8 +200,7 @@ func TestNoEntry(t *testing.T) {
 	}
 }
 
-// TestNoJSON is of what cannot be written: it has no digest, so nothing follows it.
-func TestNoJSON(t *testing.T) {
+func TestUnencodableEntryDoesNotVerify(t *testing.T) {
 	e := Chain(Entry{}, Entry{At: time.Date(10000, 1, 1, 0, 0, 0, 0, time.UTC)})
 	if _, err := e.Encode(); err == nil || Verify(slices.Values([]Entry{e})) == nil {
 		t.Errorf("the year 10000 is written as %+v", e)

@@ -131,9 +131,8 @@ func TestAllowedProperties(t *testing.T) {
 	})
 }
 
-// TestNobodyClimbs gives away all that somebody may give: the two together may
-// nothing that the giver may not alone.
-func TestNobodyClimbs(t *testing.T) {
+// TestGrantingNeverEscalates checks that a user cannot grant a permission that they lack.
+func TestGrantingNeverEscalates(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		own, wanted := someGrants().Draw(t, "own"), someGrants().Draw(t, "wanted")
 		given := slices.DeleteFunc(slices.Clone(wanted), func(g Grant) bool { return !MayGrant(own, g) })

@@ -38,8 +38,7 @@ func TestNames(t *testing.T) {
 	}
 }
 
-// TestNamesOfTheClients holds what go-tfe's tests call things.
-func TestNamesOfTheClients(t *testing.T) {
+func TestGoTFENamesAreValid(t *testing.T) {
 	for name, n := range map[string]Naming{
 		"Default Project":  ProjectName(),
 		"new project name": ProjectName(),

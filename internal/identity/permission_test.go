@@ -10,9 +10,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestPageHoldsTheTable compares the table of permissions with the one that
-// people read.
-func TestPageHoldsTheTable(t *testing.T) {
+func TestManualListsPermissions(t *testing.T) {
 	page, err := os.ReadFile("../../docs/operations/identity.md")
 	if err != nil {
 		t.Fatal(err)
@@ -30,7 +28,7 @@ func levelName(l Level) string {
 	return []string{"nowhere", "organisation", "project", "stack"}[l]
 }
 
-func TestTableIsWhole(t *testing.T) {
+func TestPermissionTableIsComplete(t *testing.T) {
 	seen := map[Permission]bool{}
 	for _, m := range Permissions() {
 		if seen[m.Permission] {
@@ -43,7 +41,7 @@ func TestTableIsWhole(t *testing.T) {
 	}
 }
 
-func TestEachRoleMayMore(t *testing.T) {
+func TestEachRoleIncludesThePrevious(t *testing.T) {
 	var before []Permission
 	for _, r := range Roles() {
 		set := r.Permissions()
@@ -67,9 +65,9 @@ func TestEachRoleMayMore(t *testing.T) {
 	}
 }
 
-// TestWithin checks that the greatest role contained in a permission set is chosen
+// TestGreatestRoleWithinPermissions checks that the greatest role contained in a permission set is chosen
 // (docs/operations/identity.md#terraform-cloud-team-access).
-func TestWithin(t *testing.T) {
+func TestGreatestRoleWithinPermissions(t *testing.T) {
 	for _, at := range []Level{Organisation, Project, Stack} {
 		for _, r := range Roles() {
 			if got := Within(r.Permissions(), at); got != r {

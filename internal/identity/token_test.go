@@ -29,7 +29,7 @@ func genTokens() *rapid.Generator[Token] {
 	})
 }
 
-func TestTokensComeBack(t *testing.T) {
+func TestTokensRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		token := genTokens().Draw(t, "token")
 		back, err := ParseToken(token.Reveal())
@@ -65,7 +65,7 @@ func TestTyposAreDetected(t *testing.T) {
 	})
 }
 
-func TestTokensThatAreNone(t *testing.T) {
+func TestInvalidTokens(t *testing.T) {
 	good := NewToken(UserToken, [32]byte{1, 2, 3}).Reveal()
 	for name, text := range map[string]string{
 		"not an Assize token":        "ghp_" + good,
@@ -107,7 +107,7 @@ func TestATokenIsNotPrinted(t *testing.T) {
 	}
 }
 
-func TestTheZeroTokenIsNone(t *testing.T) {
+func TestZeroTokenIsInvalid(t *testing.T) {
 	none := NewToken("root", [32]byte{1})
 	if none != (Token{}) || none.Reveal() != "" || none.Digest() != "" || none.Is("") || none.Is(none.Digest()) {
 		t.Error("a token of an unknown kind is one")
@@ -159,7 +159,7 @@ func TestCredentials(t *testing.T) {
 	}
 }
 
-func TestWhoActsWithAToken(t *testing.T) {
+func TestTokenPrincipals(t *testing.T) {
 	user := Credential{ID: "tok_1", Kind: UserToken, Owner: "usr_1", Description: "laptop"}
 	if got := user.Principal("Ada"); got != (Principal{Kind: Person, ID: "usr_1", Name: "Ada"}) {
 		t.Errorf("%+v", got)

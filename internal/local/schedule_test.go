@@ -99,8 +99,7 @@ func TestRun(t *testing.T) {
 	}
 }
 
-// TestTime checks what is told, when, and how long it took.
-func TestTime(t *testing.T) {
+func TestEventOrderAndDurations(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		var got []string
@@ -276,9 +275,9 @@ func (w world) runAndCheck(t *testing.T) string {
 	return formatResults(results)
 }
 
-// TestWorlds checks docs/guides/rollouts.md#order-and-status on random graphs, and
-// that the results do not depend on who is faster.
-func TestWorlds(t *testing.T) {
+// TestRandomGraphs checks docs/guides/rollouts.md#order-and-status, and that the results do not depend
+// on timing.
+func TestRandomGraphs(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		w := drawWorld(rt)

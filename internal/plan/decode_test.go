@@ -253,8 +253,8 @@ func TestActions(t *testing.T) {
 	}
 }
 
-// TestOldAndNew decodes plans of versions that write other keys.
-func TestOldAndNew(t *testing.T) {
+// TestOtherToolVersions decodes plans of versions that write different keys.
+func TestOtherToolVersions(t *testing.T) {
 	t.Parallel()
 	tests := []struct {
 		name, text string

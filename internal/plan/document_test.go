@@ -80,8 +80,8 @@ func TestMaskedJSON(t *testing.T) {
 	}
 }
 
-// TestDocumentOfNothing has every field that is always there, and no other.
-func TestDocumentOfNothing(t *testing.T) {
+// TestEmptyDocument checks that exactly the required fields are present.
+func TestEmptyDocument(t *testing.T) {
 	t.Parallel()
 	want := `{"format":1,"created":"","actor":"","reason":"","git_revision":"","trace_id":"","destroy":false,` +
 		`"summary":{"create":0,"update":0,"replace":0,"destroy":0,"forget":0,"import":0,"move":0,"read":0,"blast_radius":0},` +
@@ -123,9 +123,8 @@ func TestDocumentMetadata(t *testing.T) {
 	validateDocument(t, p.DocumentJSON(plan.Labels{}))
 }
 
-// TestDocumentLeavesThePlan makes documents of one plan twice: what is unknown
-// is merged into a copy.
-func TestDocumentLeavesThePlan(t *testing.T) {
+// TestDocumentDoesNotModifyPlan builds the document twice. Unknown values must be merged into a copy.
+func TestDocumentDoesNotModifyPlan(t *testing.T) {
 	t.Parallel()
 	for name, raw := range realPlans(t) {
 		p, err := plan.Decode(raw)

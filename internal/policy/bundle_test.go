@@ -80,8 +80,7 @@ type panicking struct{ fake }
 
 func (panicking) Pack(policy.Source) (*policy.OPA, error) { panic(canary) }
 
-// TestChecked: what an engine refuses goes into no bundle.
-func TestChecked(t *testing.T) {
+func TestRejectedPolicyIsNotBundled(t *testing.T) {
 	t.Parallel()
 	if _, err := policy.Checked(nil, source); err == nil {
 		t.Error("a policy without an engine was checked")

@@ -64,10 +64,9 @@ func TestConformanceCorpus(t *testing.T) {
 
 var states = map[plan.State]string{plan.Missing: "missing", plan.Null: "null", plan.Unknown: "unknown", plan.Present: "present"}
 
-// TestConformanceWords: every word that a rule can be written in occurs in the
-// corpus, where it holds and where it is violated; every operator meets a value
-// in each of the four states; and every kind of change is in a plan.
-func TestConformanceWords(t *testing.T) {
+// TestConformanceCoverage requires the corpus to have every rule keyword, both satisfied and violated,
+// every operator on each of the four value states, and every kind of change.
+func TestConformanceCoverage(t *testing.T) {
 	t.Parallel()
 	seen := map[string]bool{}
 	for _, c := range readCases(t) {

@@ -195,9 +195,9 @@ func TestExpression(t *testing.T) {
 	})
 }
 
-// TestExpressionPartly: with a type, what is unknown costs at most the collection
-// that it is in.
-func TestExpressionPartly(t *testing.T) {
+// TestExpressionWithUnknownParts checks that, given a type, an unknown value makes at most its own
+// collection unknown.
+func TestExpressionWithUnknownParts(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		kind := genTypes(3).Draw(t, "kind")
@@ -266,8 +266,7 @@ func TestExpressionWithoutType(t *testing.T) {
 	})
 }
 
-// TestExpressionOfParts: with a type, what is unknown in a list leaves the rest.
-func TestExpressionOfParts(t *testing.T) {
+func TestUnknownElementKeepsTheOthers(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		value, hidden, kind any

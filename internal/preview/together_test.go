@@ -17,8 +17,8 @@ import (
 	"github.com/assize-iac/assize/internal/preview"
 )
 
-// TestTogether plans several stacks at the same time with one provider.
-func TestTogether(t *testing.T) {
+// TestConcurrentPreviews plans several stacks with one provider.
+func TestConcurrentPreviews(t *testing.T) {
 	t.Parallel()
 	const stacks = 4
 	e := newCheckout(t, network)

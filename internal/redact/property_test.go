@@ -124,15 +124,15 @@ func TestChunks(t *testing.T) {
 		if got := writePieces(t, set, pieces...); got != want {
 			t.Fatalf("got %q, want %q", got, want)
 		}
-		holdsNone(t, secrets, want)
+		assertNoSecret(t, secrets, want)
 		if second := writePieces(t, set, want); second != want {
 			t.Fatalf("%q is %q the second time", want, second)
 		}
 	})
 }
 
-// holdsNone searches for the secrets in every encoding, except those that are too short to search for.
-func holdsNone(t interface{ Fatalf(string, ...any) }, secrets []string, text string) {
+// assertNoSecret searches for the secrets in every encoding, except those that are too short to search for.
+func assertNoSecret(t interface{ Fatalf(string, ...any) }, secrets []string, text string) {
 	for _, s := range secrets {
 		if len(strings.TrimSpace(s)) < 4 || strings.Contains("true false null", strings.ToLower(strings.TrimSpace(s))) {
 			continue
@@ -156,7 +156,7 @@ func FuzzWriter(f *testing.F) {
 		secrets := []string{one, two}
 		set := redact.New(secrets)
 		want := writePieces(t, set, text)
-		holdsNone(t, secrets, want)
+		assertNoSecret(t, secrets, want)
 		cut = min(max(cut, 0), len(text))
 		if got := writePieces(t, set, text[:cut], text[cut:]); got != want {
 			t.Fatalf("cut at %d: got %q, want %q", cut, got, want)

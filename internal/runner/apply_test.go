@@ -84,7 +84,7 @@ func TestClaimOnce(t *testing.T) {
 }
 
 // If a new plan is saved between evaluation and apply, its warrant stays and nothing is applied.
-func TestClaimAnother(t *testing.T) {
+func TestClaimOfReplacedPlan(t *testing.T) {
 	t.Parallel()
 	st := newStage(t, nil)
 	b := st.planAndSave()
@@ -131,7 +131,7 @@ func TestTake(t *testing.T) {
 }
 
 // A failed apply still consumes the warrant, and its error states only what is known.
-func TestApplyThatDoesNotEndWell(t *testing.T) {
+func TestFailedApply(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct {
 		name    string

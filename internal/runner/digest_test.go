@@ -18,8 +18,7 @@ func (st *stage) mustHashInputs() api.Binding {
 	return b
 }
 
-// Each change moves exactly the part of the binding that it is about.
-func TestWhatMoves(t *testing.T) {
+func TestEachInputChangesItsOwnDigest(t *testing.T) {
 	t.Parallel()
 	remove := func(name string) func(*stage) {
 		return func(st *stage) {

@@ -77,8 +77,8 @@ echo "$API_TOKEN" >&2
 	}
 }
 
-// A hook that cannot be run, or goes wrong, is an error that says what to do.
-func TestHookThatIsNone(t *testing.T) {
+// TestFailingHooksGiveHints also covers hooks that cannot be run.
+func TestFailingHooksGiveHints(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct {
 		name, want, hint string
@@ -163,7 +163,7 @@ func TestHooksCanBeCommitted(t *testing.T) {
 	e.writeFile(".assize/instances/other/tmp-dead/plan.tfplan", "of another instance")
 	e.writeFile(".assize/hooks/tmp-dead", "")
 	st.planAndSave(runner.Options{})
-	if diff := cmp.Diff([]string{".assize/hooks/pre-plan.sh", ".assize/hooks/tmp-dead", "main.tf"}, e.seenByGit()); diff != "" {
+	if diff := cmp.Diff([]string{".assize/hooks/pre-plan.sh", ".assize/hooks/tmp-dead", "main.tf"}, e.listUnignoredFiles()); diff != "" {
 		t.Error(diff)
 	}
 	if e.readFile(".assize/instances/other/tmp-dead/plan.tfplan") == "absent" || e.readFile(".assize/instances/prod/tmp-dead/plan.tfplan") != "absent" {

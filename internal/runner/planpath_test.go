@@ -18,7 +18,7 @@ import (
 
 // A module with an absolute path is a link in the tool's data directory, which may be anywhere. Its
 // files must still be bound.
-func TestLocalModuleInDisguise(t *testing.T) {
+func TestAbsoluteModuleIsBound(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct{ name, data, dir string }{
 		{"an absolute path", ".terraform", ".terraform/modules/m"},
@@ -126,8 +126,7 @@ func TestPlanWithoutWarrantIsRemoved(t *testing.T) {
 	}
 }
 
-// Every way in which the file may say less than it must is put right.
-func TestGitIgnoreIsPutRight(t *testing.T) {
+func TestGitIgnoreIsRepaired(t *testing.T) {
 	t.Parallel()
 	for _, text := range []string{"", "*.log\n", "*\n!plan.tfplan\n", "*\n"} {
 		st := newStage(t, nil)
@@ -200,8 +199,8 @@ func TestInvalidPlanPaths(t *testing.T) {
 	}
 }
 
-// The user knows nothing of the names in between.
-func TestClaimOfWhatIsNoWarrant(t *testing.T) {
+// TestClaimOfInvalidWarrant checks that errors show no temporary file name.
+func TestClaimOfInvalidWarrant(t *testing.T) {
 	t.Parallel()
 	st := newStage(t, nil)
 	st.planAndSave()

@@ -224,7 +224,7 @@ func TestDamagedCache(t *testing.T) {
 }
 
 // An unwritable cache is skipped, and one in the tool's own configuration is used.
-func TestWhichCache(t *testing.T) {
+func TestCacheSelection(t *testing.T) {
 	t.Parallel()
 	e := newCheckout(t, map[string]string{"s/main.tf": providers})
 	dir := t.TempDir()

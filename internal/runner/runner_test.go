@@ -252,7 +252,7 @@ func TestPlanLeavesNothing(t *testing.T) {
 	}
 }
 
-func TestShowThatIsNoPlan(t *testing.T) {
+func TestInvalidShowOutput(t *testing.T) {
 	t.Parallel()
 	st := newStage(t, map[string]tofutest.Fault{"show": {Out: "Error: hunter2"}})
 	_, err := st.Plan(context.Background(), runner.Options{})

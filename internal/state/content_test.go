@@ -40,9 +40,8 @@ func TestRead(t *testing.T) {
 	}
 }
 
-// TestReadOthers: what is no file of version 4 is a state all the same when it is an
-// object; all else is none.
-func TestReadOthers(t *testing.T) {
+// TestReadOtherFormats checks that any JSON object is accepted as a state, and nothing else.
+func TestReadOtherFormats(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]struct {
 		ok, encrypted bool

@@ -53,9 +53,9 @@ func TestCheckWrite(t *testing.T) {
 	}
 }
 
-// TestNothingSlipsThrough: what is accepted without force follows the head, and what
-// is refused is refused with a reason and a code.
-func TestNothingSlipsThrough(t *testing.T) {
+// TestAcceptedWritesFollowHead covers writes without force, and requires each refusal to have a reason
+// and a code.
+func TestAcceptedWritesFollowHead(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		words := rapid.SampledFrom([]string{"", "l", "m"})

@@ -7,7 +7,7 @@ import (
 )
 
 // A cached digest is not reused after the program is replaced or modified.
-func TestDigestsOfWhatChanges(t *testing.T) {
+func TestDigestOfChangedProgram(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "tofu")
 	tool := Tool{Path: path, Digests: &Digests{}}

@@ -210,8 +210,7 @@ func TestNoStateYet(t *testing.T) {
 	}
 }
 
-// A reader that has gone must not end an apply, nor make it a failure.
-func TestNobodyReads(t *testing.T) {
+func TestApplySurvivesClosedOutput(t *testing.T) {
 	t.Parallel()
 	st := newStage(t, tofutest.Script{Faults: map[string]tofutest.Fault{"apply": {Err: "a warning\n"}}})
 	r, w, err := os.Pipe()

@@ -33,8 +33,9 @@ func TestWrite(t *testing.T) {
 	}
 }
 
-// TestShare: what others have in the file of OpenTofu stays as it is.
-func TestShare(t *testing.T) {
+// TestShareKeepsOtherEntries checks that the other entries of OpenTofu's credentials file are
+// preserved.
+func TestShareKeepsOtherEntries(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), ".terraform.d", "credentials.tfrc.json")
 	steps := []struct{ before, token, want string }{

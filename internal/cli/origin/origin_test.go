@@ -163,9 +163,8 @@ func TestServer(t *testing.T) {
 	}
 }
 
-// TestHostile: addresses that lead back to where nobody should go, documents that
-// are none, and a body that breaks off.
-func TestHostile(t *testing.T) {
+// TestMisbehavingSource covers forbidden addresses, malformed documents and a truncated body.
+func TestMisbehavingSource(t *testing.T) {
 	t.Parallel()
 	for _, address := range []string{"", "http://127.0.0.1/state", "file:///etc/passwd", "https://", "%zz"} {
 		s := newForeignServer(t, "https://elsewhere")

@@ -58,8 +58,8 @@ func TestConceal(t *testing.T) {
 	}
 }
 
-// TestTwins reads values that begin alike: only equal ones are shared.
-func TestTwins(t *testing.T) {
+// TestOnlyEqualValuesAreShared reads values with a common prefix.
+func TestOnlyEqualValuesAreShared(t *testing.T) {
 	t.Parallel()
 	long := strings.Repeat("x", 200)
 	p, err := planjson.Read([]byte(`{"resource_changes":[{"change":{

@@ -211,8 +211,7 @@ func TestOptions(t *testing.T) {
 	}
 }
 
-// TestHints: who is refused a bundle is told what to do.
-func TestHints(t *testing.T) {
+func TestErrorsHaveHints(t *testing.T) {
 	t.Parallel()
 	data := mustBuild(t, rulesSource())
 	for _, bad := range [][]byte{nil, []byte("{}"), data[:100], append(slices.Clone(data[:len(data)-1]), 'x')} {

@@ -146,9 +146,9 @@ func attributedMember() member {
 	}, ""}
 }
 
-// TestHostile is every archive that is refused, each with its message
+// TestInvalidArchives checks the error for each kind of rejected archive
 // (docs/guides/bundle.md#verification).
-func TestHostile(t *testing.T) {
+func TestInvalidArchives(t *testing.T) {
 	t.Parallel()
 	const manifest = `{"revision": "", "roots": ["main"], "rego_version": 1}`
 	for name, c := range map[string]struct {
@@ -275,12 +275,12 @@ func TestHostile(t *testing.T) {
 		"documents less": {changedBundle(func(m []member) []member {
 			return slices.DeleteFunc(m, func(m member) bool { return m.Name == "data.json" })
 		}), `lists "data.json", which is missing`},
-		"a list with a hole":   {listOf(func(s string) string { return strings.Replace(s, `"path": "main.rego"`, `"path": "mail.rego"`, 1) }), `lists "mail.rego", which is missing`},
-		"a list of another":    {listOf(func(s string) string { return strings.Replace(s, `"size": 13`, `"size": 14`, 1) }), "does not match its manifest entry"},
-		"without metadata":     {listOf(func(s string) string { return strings.Replace(s, `"assize"`, `"assise"`, 1) }), `contains ".assize/data/0000", which is not a policy file`},
+		"a list with a hole":   {bundleWithManifest(func(s string) string { return strings.Replace(s, `"path": "main.rego"`, `"path": "mail.rego"`, 1) }), `lists "mail.rego", which is missing`},
+		"a list of another":    {bundleWithManifest(func(s string) string { return strings.Replace(s, `"size": 13`, `"size": 14`, 1) }), "does not match its manifest entry"},
+		"without metadata":     {bundleWithManifest(func(s string) string { return strings.Replace(s, `"assize"`, `"assise"`, 1) }), `contains ".assize/data/0000", which is not a policy file`},
 		"empty metadata":       {bundleWithMember(regularMember("/.manifest", `{"metadata": {"assize": null}}`)), `format ""`},
 		"no evaluator":         {bundleWithMember(regularMember("/.manifest", `{"metadata": {"assize": {"format": "assize.policy.bundle/v1"}}}`)), "has no evaluator"},
-		"list with duplicates": {listOf(duplicateFirstFile), "which is missing"},
+		"list with duplicates": {bundleWithManifest(duplicateFirstFile), "which is missing"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -325,8 +325,8 @@ func archiveWithPAXRecord(t testing.TB, key, value string) []byte {
 	return bytes.Replace(raw, []byte(old), []byte(record(n, key, value)+record(length-n, "comment", "")), 1)
 }
 
-// listOf returns an Assize bundle with a different manifest.
-func listOf(change func(string) string) func(testing.TB) []byte {
+// bundleWithManifest returns an Assize bundle with a different manifest.
+func bundleWithManifest(change func(string) string) func(testing.TB) []byte {
 	return changedBundle(func(all []member) []member {
 		for i := range all {
 			if all[i].Name == ".manifest" {

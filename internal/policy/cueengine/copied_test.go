@@ -6,10 +6,10 @@ import (
 	"github.com/assize-iac/assize/api"
 )
 
-// TestCopied: a helper that holds a part of the document asks no less of it
-// than the document's own place (docs/concepts/policy.md#missing-and-unknown-values). What the
-// author computes from the document is the author's own.
-func TestCopied(t *testing.T) {
+// TestHelpersKeepStrictChecks checks that a helper which copies part of the document is checked as
+// strictly as the original. Computed values are exempt
+// (docs/concepts/policy.md#missing-and-unknown-values).
+func TestHelpersKeepStrictChecks(t *testing.T) {
 	t.Parallel()
 	p := mustDecode(t, `{"format_version":"1.2","resource_changes":[{"address":"a.b","mode":"managed","type":"a","name":"b",
 		"change":{"actions":["create"],"before":null,"after":{"x":2,"o":{"a":1},"none":{},"text":"{\"a\":1}","list":[{"a":1}]},"after_unknown":{"u":true}}}]}`)

@@ -34,9 +34,9 @@ func TestQuery(t *testing.T) {
 	}
 }
 
-// TestQueryWrong: the position is that in the expression, and a mask gives nothing
-// away: it can be compared with nothing.
-func TestQueryWrong(t *testing.T) {
+// TestQueryErrors checks that positions refer to the expression, and that a masked value cannot be
+// compared.
+func TestQueryErrors(t *testing.T) {
 	t.Parallel()
 	for query, want := range map[string]string{
 		``:                                 "expected operand, found 'EOF':\n    query:1:1",

@@ -66,13 +66,13 @@ func TestSecrets(t *testing.T) {
 			t.Parallel()
 			p := secretPlan(t, secret)
 			for _, text := range leaks {
-				checkSilent(t, text, p, secret)
+				assertNoSecret(t, text, p, secret)
 			}
 		})
 	}
 	p := secretPlan(t, json.Number("73501982746"))
-	checkSilent(t, `changes: [...{after: password: string}]`, p, "73501982746")
-	checkSilent(t, `changes: [...{after: password: <5}]`, p, "73501982746")
+	assertNoSecret(t, `changes: [...{after: password: string}]`, p, "73501982746")
+	assertNoSecret(t, `changes: [...{after: password: <5}]`, p, "73501982746")
 }
 
 func TestSecretsOfAnyText(t *testing.T) {
@@ -80,12 +80,12 @@ func TestSecretsOfAnyText(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		secret := "C" + rapid.StringN(4, 40, -1).Draw(t, "secret") + "Y"
 		p := secretPlan(t, secret)
-		checkSilent(t, rapid.SampledFrom(leaks).Draw(t, "policy"), p, secret)
+		assertNoSecret(t, rapid.SampledFrom(leaks).Draw(t, "policy"), p, secret)
 	})
 }
 
-// checkSilent searches all of the engine's output for any form of the secret.
-func checkSilent(t interface{ Errorf(string, ...any) }, text string, p *plan.Plan, secret string) {
+// assertNoSecret searches all of the engine's output for any form of the secret.
+func assertNoSecret(t interface{ Errorf(string, ...any) }, text string, p *plan.Plan, secret string) {
 	src := policySource("p.cue", text)
 	v, err := cueengine.New().Evaluate(src, p)
 	if err != nil {
@@ -127,7 +127,7 @@ func secretForms(secret string) []string {
 }
 
 // Values that are not secret stay readable.
-func TestSecretsLeaveTheRest(t *testing.T) {
+func TestOtherValuesStayReadable(t *testing.T) {
 	t.Parallel()
 	v, err := cueengine.New().Evaluate(policySource("p.cue", `changes: [...{after: password: =~"^ok$"}]`), secretPlan(t, "CANARY\nsecret"))
 	if err != nil || len(v.Findings) != 1 {

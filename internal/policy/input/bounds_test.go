@@ -108,8 +108,7 @@ func TestBoundsTogether(t *testing.T) {
 	}
 }
 
-// TestChangesAreNoItems: the list of changes has a bound of its own.
-func TestChangesAreNoItems(t *testing.T) {
+func TestChangesHaveTheirOwnBound(t *testing.T) {
 	t.Parallel()
 	var all []string
 	for i := range 10_001 {
@@ -121,8 +120,8 @@ func TestChangesAreNoItems(t *testing.T) {
 	}
 }
 
-// TestProjectedOnly: what no policy may see does not count.
-func TestProjectedOnly(t *testing.T) {
+// TestBoundsIgnoreHiddenFields checks that fields which policies cannot see do not count.
+func TestBoundsIgnoreHiddenFields(t *testing.T) {
 	t.Parallel()
 	secret := `{"list":` + repeatedList("123456", 60_000) + `,"text":"` + repeatLetters(3<<20) + `"}`
 	text := strings.Replace(planText(createChange("a", `,"after":{"s":`+secret+`},"after_sensitive":{"s":true}`)), "{",

@@ -195,9 +195,9 @@ func TestMalformedPlans(t *testing.T) {
 	}
 }
 
-// TestText is the one spelling of a document: RFC 8785, and exact. Keys are in
-// the order of UTF-16, where an emoji comes before U+FB33.
-func TestText(t *testing.T) {
+// TestCanonicalText checks RFC 8785 with exact numbers. Keys are in UTF-16 order, where an emoji comes
+// before U+FB33.
+func TestCanonicalText(t *testing.T) {
 	t.Parallel()
 	values := map[string]string{
 		"9007199254740993": "9007199254740993", "9007199254740992": "9007199254740992", "1.0": "1", "-0": "0", "1e21": "1e+21", "1e20": "100000000000000000000",

@@ -238,9 +238,8 @@ func assertMasked(t *rapid.T, v, got, marks any) {
 	}
 }
 
-// TestReadIsBuild: what was written is read as what was built, and the order of
-// keys in the plan does not matter.
-func TestReadIsBuild(t *testing.T) {
+// TestInputRoundTrips also checks that the order of the plan's keys does not matter.
+func TestInputRoundTrips(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		changes := newDrawer(rt).drawPlan(rt)

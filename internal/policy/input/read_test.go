@@ -150,8 +150,7 @@ func TestReadNormalises(t *testing.T) {
 	}
 }
 
-// TestPage holds the table of bounds against the code.
-func TestPage(t *testing.T) {
+func TestManualListsBounds(t *testing.T) {
 	t.Parallel()
 	page, err := os.ReadFile(filepath.Join("..", "..", "..", "docs", "reference", "policy-input.md"))
 	if err != nil {

@@ -28,7 +28,7 @@ func bombSource(what string) policy.Source {
 	return policy.Source{Path: "bomb", Language: "bomb", Files: []policy.File{{Name: "bomb", Data: []byte(what)}}}
 }
 
-func thePlan(t *testing.T) *plan.Plan {
+func samplePlan(t *testing.T) *plan.Plan {
 	t.Helper()
 	raw, err := os.ReadFile(filepath.Join("..", "..", "..", "testdata", "cue", "create.json"))
 	if err != nil {
@@ -41,11 +41,10 @@ func thePlan(t *testing.T) *plan.Plan {
 	return p
 }
 
-// TestErrored: whatever happens in the child, the verdict is errored, soon, and
-// says nothing that the child wrote.
-func TestErrored(t *testing.T) {
+// TestChildFailuresAreErrored checks that the verdict is prompt and quotes none of the child's output.
+func TestChildFailuresAreErrored(t *testing.T) {
 	t.Parallel()
-	p := thePlan(t)
+	p := samplePlan(t)
 	tests := []struct {
 		what, want string
 		code       api.Code
@@ -89,8 +88,7 @@ func TestErrored(t *testing.T) {
 	}
 }
 
-// TestTrespass: a child reaches nothing outside itself.
-func TestTrespass(t *testing.T) {
+func TestChildIsIsolated(t *testing.T) {
 	t.Setenv(bombMarker, "CANARY")
 	e := pool.New(bomb{}, small)
 	for what, want := range map[string]string{
@@ -106,17 +104,16 @@ func TestTrespass(t *testing.T) {
 		"time zone":   "America/New_York <nil>",
 		"threads":     "12",
 	} {
-		v, err := e.Evaluate(bombSource(what), thePlan(t))
+		v, err := e.Evaluate(bombSource(what), samplePlan(t))
 		if err != nil || len(v.Notes) != 1 || !strings.HasSuffix(v.Notes[0], want) {
 			t.Errorf("%s: %v %v, want %q", what, v.Notes, err, want)
 		}
 	}
 }
 
-// TestAnswer: request and verdict arrive whole.
-func TestAnswer(t *testing.T) {
+func TestRequestAndVerdictArriveIntact(t *testing.T) {
 	t.Parallel()
-	p := thePlan(t)
+	p := samplePlan(t)
 	p.Flags = plan.Flags{Destroy: true, Targets: []string{"a.b"}}
 	got, err := pool.New(bomb{}, small).Evaluate(bombSource("echo"), p)
 	if err != nil {
@@ -135,10 +132,10 @@ func TestAnswer(t *testing.T) {
 	}
 }
 
-// TestSame: a confined engine says what it says unconfined, errors included.
-func TestSame(t *testing.T) {
+// TestConfinedEqualsUnconfined compares verdicts and errors.
+func TestConfinedEqualsUnconfined(t *testing.T) {
 	t.Parallel()
-	p := thePlan(t)
+	p := samplePlan(t)
 	for _, free := range []policy.Engine{cueengine.New(), regoengine.New()} {
 		confined := pool.New(free, small)
 		if free.Evaluator() != confined.Evaluator() || free.Language() != confined.Language() {
@@ -199,7 +196,7 @@ func TestStart(t *testing.T) {
 		return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 	}
 	before := used()
-	if _, err := pool.New(bomb{}, small).Evaluate(bombSource("echo"), thePlan(t)); err != nil {
+	if _, err := pool.New(bomb{}, small).Evaluate(bombSource("echo"), samplePlan(t)); err != nil {
 		t.Fatal(err)
 	}
 	if took := used() - before; took == 0 || took > time.Second {

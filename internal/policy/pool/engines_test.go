@@ -101,7 +101,7 @@ func TestBombs(t *testing.T) {
 	t.Parallel()
 	limits := pool.Limits{Memory: 192 << 20, CPU: time.Second, Wall: 3 * time.Minute}
 	confined := []policy.Engine{pool.New(cueengine.New(), limits), pool.New(regoengine.New(), limits)}
-	p := thePlan(t)
+	p := samplePlan(t)
 	for _, d := range duds {
 		t.Run(d.name, func(t *testing.T) {
 			t.Parallel()
@@ -134,7 +134,7 @@ decision := {"findings": [{"id": input.source.commit_sha, "title": input.stack.i
 		Kind: api.TrackedRun, Source: api.InputSource{CommitSHA: &sha, RepositoryID: "7", WorkingDirectory: "infra"},
 		Subject: api.InputSubject{ID: "infra", Metadata: map[string]string{"note": "<&>\u2028note"}},
 	}
-	p := thePlan(t)
+	p := samplePlan(t)
 	confined := policy.Evaluate([]policy.Engine{pool.New(regoengine.New(), pool.Limits{})}, src, p)
 	if diff := cmp.Diff(policy.Evaluate([]policy.Engine{regoengine.New()}, src, p), confined); diff != "" || confined.Outcome != api.Failed {
 		t.Errorf("%s %s (-here +confined):\n%s", confined.Outcome, confined.Error, diff)

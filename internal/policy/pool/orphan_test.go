@@ -30,8 +30,7 @@ func waitForChild() int {
 	return 0
 }
 
-// TestOrphan: a child does not outlive its parent, however that ends.
-func TestOrphan(t *testing.T) {
+func TestChildDiesWithParent(t *testing.T) {
 	t.Parallel()
 	parent := exec.Command("/proc/self/exe", parentArgument)
 	if err := parent.Start(); err != nil {

@@ -72,9 +72,7 @@ func TestSession(t *testing.T) {
 	}
 }
 
-// TestSessionStartsAnew: what the plans before it used up does not count
-// against a plan.
-func TestSessionStartsAnew(t *testing.T) {
+func TestSessionLimitsArePerPlan(t *testing.T) {
 	t.Parallel()
 	limits := small
 	limits.CPU = 2 * time.Second
@@ -87,9 +85,8 @@ func TestSessionStartsAnew(t *testing.T) {
 	}
 }
 
-// TestSessionSame: a session says of each plan what a child of its own says of
-// it, also of a policy that cannot be used.
-func TestSessionSame(t *testing.T) {
+// TestSessionEqualsSeparateChildren also covers an unusable policy.
+func TestSessionEqualsSeparateChildren(t *testing.T) {
 	t.Parallel()
 	var plans []*plan.Plan
 	for _, path := range []string{"cue/create.json", "cue/delete.json", "lesson/plan.json", "lesson/plan-clean.json"} {

@@ -14,9 +14,9 @@ import (
 	"github.com/assize-iac/assize/internal/policy/regotest"
 )
 
-// TestTests: tests run in the child as they run here, under its limits, and a
-// language without tests has none.
-func TestTests(t *testing.T) {
+// TestPolicyTestsRunInChild checks that results match unconfined ones, that limits apply, and that a
+// language without tests reports none.
+func TestPolicyTestsRunInChild(t *testing.T) {
 	t.Parallel()
 	limits := pool.Limits{Memory: 192 << 20, CPU: time.Second, Wall: 3 * time.Minute}
 	engines := []policy.Engine{pool.New(cueengine.New(), limits), pool.New(regotest.New(), limits)}
@@ -55,7 +55,7 @@ func TestCover(t *testing.T) {
 	t.Parallel()
 	engines := []policy.Engine{pool.New(regotest.New(), small)}
 	src := bombOf(api.Rego, "package main\nimport rego.v1\ndeny contains c.address if {\n\tsome c in input.resource_changes\n\tc.type == \"none\"\n\tc.address != \"\"\n}\n")
-	got, err := policy.Cover(engines, src, thePlan(t))
+	got, err := policy.Cover(engines, src, samplePlan(t))
 	want := []api.FileLines{{File: "p.rego", Covered: []int{4, 5}, Missed: []int{3, 6}}}
 	if diff := cmp.Diff(want, got); err != nil || diff != "" {
 		t.Errorf("%v (-want +got):\n%s", err, diff)

@@ -41,8 +41,7 @@ func FuzzAnswer(f *testing.F) {
 	})
 }
 
-// TestNoAnswerIsNone: what is not a verdict never reads as one that passed.
-func TestNoAnswerIsNone(t *testing.T) {
+func TestMalformedResponseNeverPasses(t *testing.T) {
 	t.Parallel()
 	for _, body := range []string{`{}`, `null`, `{"verdict":null}`, `{"verdict":{}} {}`, `{"verdict":{},"error":{"code":"invalid","message":"x"}}`} {
 		if _, err := openAnswer(confine.Task{Words: evaluationMessages}, opEvaluate, 0, []byte(body)); err == nil {

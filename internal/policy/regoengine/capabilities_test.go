@@ -156,9 +156,7 @@ func TestNothingRestoresBuiltins(t *testing.T) {
 	}
 }
 
-// TestOwnNames: a policy's own function may have the name of a built-in that
-// is not allowed; nothing of the built-in is left.
-func TestOwnNames(t *testing.T) {
+func TestFunctionMayShadowDeniedBuiltin(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"any", "trace", "print", "set_diff"} {
 		text := fmt.Sprintf("package main\ndeny contains \"x\" if %s(1)\n%s(x) := x == 1", name, name)

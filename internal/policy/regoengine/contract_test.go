@@ -27,9 +27,9 @@ const secretPlan = `{"format_version": "1.2", "terraform_version": "1.12.6", "pr
 
 const commit = "0123456789abcdef0123456789abcdef01234567"
 
-// byContract returns a policy for a tracked run. Its contract is assize, unless a package clause in
+// contractSource returns a policy for a tracked run. Its contract is assize, unless a package clause in
 // text names another.
-func byContract(text string) policy.Source {
+func contractSource(text string) policy.Source {
 	if !strings.HasPrefix(text, "package ") {
 		text = "package assize.v1\n" + text
 	}
@@ -172,7 +172,7 @@ func TestContractRequirements(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			v := policy.Evaluate([]policy.Engine{regoengine.New()}, byContract(tt.policy), decodePlan(t, secretPlan))
+			v := policy.Evaluate([]policy.Engine{regoengine.New()}, contractSource(tt.policy), decodePlan(t, secretPlan))
 			if tt.want == "" {
 				if v.Outcome == api.Errored || len(v.Findings) != tt.findings {
 					t.Errorf("%s with %d findings, want %d: %s", v.Outcome, len(v.Findings), tt.findings, v.Error)
@@ -204,7 +204,7 @@ func TestDecisionIsBound(t *testing.T) {
 	sum := sha256.Sum256(manifest)
 	for _, c := range input.Contracts() {
 		for _, text := range []string{decisionWithFinding(``), decisionWithFinding(``) + " if { false }", `decision := {}`} {
-			src := byContract("package " + c.Package() + "\n" + text)
+			src := contractSource("package " + c.Package() + "\n" + text)
 			in, err := input.Build(c, p, src.Run.From, input.Bounds{})
 			if err != nil {
 				t.Fatal(err)
@@ -230,7 +230,7 @@ func TestDecisionIsBound(t *testing.T) {
 // TestDecisionFinding checks how a decision's finding converts to the common form.
 func TestDecisionFinding(t *testing.T) {
 	t.Parallel()
-	v := mustEvaluate(t, byContract(`decision := {"findings": [{"id": "encryption-required", "title": "Encryption required",
+	v := mustEvaluate(t, contractSource(`decision := {"findings": [{"id": "encryption-required", "title": "Encryption required",
 		"message": "Enable encryption before apply.", "resource_address": "a.b", "details": {"control": "storage-encryption"}}]}`), secretPlan)
 	want := []api.Finding{{
 		Policy: "policy", Engine: api.Rego, Rule: "encryption-required", Level: api.Deny, Address: "a.b", Action: "create",
@@ -260,7 +260,7 @@ func TestPageExample(t *testing.T) {
 	for plan, want := range map[string]int{
 		bucket(`{"encryption": "aws:kms"}`): 0, bucket(`{"encryption": "none"}`): 1, bucket(`{}`): 1, secretPlan: 0,
 	} {
-		if v := mustEvaluate(t, byContract(text), plan); len(v.Findings) != want || len(v.Notes) > 0 {
+		if v := mustEvaluate(t, contractSource(text), plan); len(v.Findings) != want || len(v.Notes) > 0 {
 			t.Errorf("%d findings, want %d, notes %q: %s", len(v.Findings), want, v.Notes, plan)
 		}
 	}
@@ -279,7 +279,7 @@ func TestContractByName(t *testing.T) {
 		{"unknown", "sentinel", ours, `unknown contract "sentinel"`},
 	}
 	for _, tt := range tests {
-		src := byContract(tt.policy)
+		src := contractSource(tt.policy)
 		src.Rego.Contract = tt.contract
 		v := policy.Evaluate([]policy.Engine{regoengine.New()}, src, decodePlan(t, secretPlan))
 		if (tt.want == "") != (v.Outcome == api.Passed) || !strings.Contains(v.Error, tt.want) {
@@ -315,7 +315,7 @@ func TestContractOptions(t *testing.T) {
 		{"data beside its package", decisionWithFinding(``), data(`{"assize": {"v2": 1}}`), ""},
 	}
 	for _, tt := range tests {
-		src := byContract(tt.policy)
+		src := contractSource(tt.policy)
 		src.Rego = tt.opts
 		v := policy.Evaluate([]policy.Engine{regoengine.New()}, src, decodePlan(t, secretPlan))
 		if (tt.want == "") != (v.Outcome == api.Failed) || !strings.Contains(v.Error, tt.want) {
@@ -335,7 +335,7 @@ func TestDecisionKeepsSecrets(t *testing.T) {
 	}
 	p := decodePlan(t, secretPlan)
 	clean := decodePlan(t, strings.Replace(secretPlan, `"canary": "canary-4f1e"`, `"canary": ""`, 1))
-	v := policy.Evaluate([]policy.Engine{regoengine.New()}, declared(byContract(decisionWithFinding(``)), "canary-4f1e"), p)
+	v := policy.Evaluate([]policy.Engine{regoengine.New()}, declared(contractSource(decisionWithFinding(``)), "canary-4f1e"), p)
 	if v.Outcome != api.Errored || !strings.Contains(v.Error, "the policy input contains the declared secret TOKEN, in resource_changes[0]") {
 		t.Errorf("in the input: %s %s", v.Outcome, v.Error)
 	}
@@ -347,7 +347,7 @@ func TestDecisionKeepsSecrets(t *testing.T) {
 		"details":   decisionWithFinding(`, "details": {"x": [{` + spelt + `: 1}]}`),
 		"in base64": decisionWithFinding(`, "details": {"x": base64.encode(` + spelt + `)}`),
 	} {
-		v := policy.Evaluate([]policy.Engine{regoengine.New()}, declared(byContract(text), "canary-4f1e"), clean)
+		v := policy.Evaluate([]policy.Engine{regoengine.New()}, declared(contractSource(text), "canary-4f1e"), clean)
 		if v.Outcome != api.Errored || !strings.Contains(v.Error, "the policy result contains the declared secret TOKEN, in findings[0]") || v.Contract == nil {
 			t.Errorf("%s: %s %s", name, v.Outcome, v.Error)
 		}
@@ -360,7 +360,7 @@ func TestDecisionKeepsSecrets(t *testing.T) {
 		"details": decisionWithFinding(`, "details": [` + spelt + `]`), "id twice": `decision := {"findings": [{"id": ` + spelt + `, "title": "", "message": "m"} | some m in ["m", "n"]]}`,
 		"conflict": "decision := {\"findings\": [" + spelt + "]}\ndecision := {\"findings\": [1]}",
 	} {
-		v := policy.Evaluate([]policy.Engine{regoengine.New()}, byContract(text), clean)
+		v := policy.Evaluate([]policy.Engine{regoengine.New()}, contractSource(text), clean)
 		if v.Outcome != api.Errored || strings.Contains(v.Error+v.Hint, "4f1e") {
 			t.Errorf("%s: %s %s", name, v.Outcome, v.Error)
 		}
@@ -369,7 +369,7 @@ func TestDecisionKeepsSecrets(t *testing.T) {
 
 func TestNoProvenanceNoDecision(t *testing.T) {
 	t.Parallel()
-	src := byContract(decisionWithFinding(``))
+	src := contractSource(decisionWithFinding(``))
 	src.Run = policy.Run{}
 	v := policy.Evaluate([]policy.Engine{regoengine.New()}, src, decodePlan(t, secretPlan))
 	if v.Outcome != api.Errored || !strings.Contains(v.Error, "run.kind must be manual, tracked or speculative") {
@@ -381,7 +381,7 @@ func TestFindingLimitAppliesAfterExceptions(t *testing.T) {
 	t.Parallel()
 	for excepted, want := range map[int]api.Outcome{99: api.Errored, 100: api.Failed, 600: api.Passed} {
 		seen := 0
-		v := policy.Evaluate([]policy.Engine{regoengine.New()}, byContract(decisionWithFindings(600, 1)), decodePlan(t, secretPlan), func(api.Finding) *api.Exception {
+		v := policy.Evaluate([]policy.Engine{regoengine.New()}, contractSource(decisionWithFindings(600, 1)), decodePlan(t, secretPlan), func(api.Finding) *api.Exception {
 			seen++
 			if seen > excepted {
 				return nil

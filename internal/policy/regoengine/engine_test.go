@@ -242,10 +242,9 @@ func TestKeysNotNamed(t *testing.T) {
 	}
 }
 
-// TestSecretsStay: what a failing built-in says may quote a piece of a secret,
-// and so nothing of it is shown; and a secret in any part of a result is
-// redacted, the parts that name something in the plan included.
-func TestSecretsStay(t *testing.T) {
+// TestBuiltinErrorsLeakNoSecret checks that a failing built-in's message is withheld, because it may
+// quote part of a secret.
+func TestBuiltinErrorsLeakNoSecret(t *testing.T) {
 	t.Parallel()
 	const secret = "hunter2/canary"
 	text := `{"format_version": "1.2", "terraform_version": "1.12.6", "resource_changes": [

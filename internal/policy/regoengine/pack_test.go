@@ -59,8 +59,7 @@ func TestPack(t *testing.T) {
 	}
 }
 
-// TestRootsThatCannotBeSpelt: a key with a slash is no step of a root.
-func TestRootsThatCannotBeSpelt(t *testing.T) {
+func TestKeyWithSlashIsNotARoot(t *testing.T) {
 	t.Parallel()
 	for _, pkg := range []string{`main["a/b"]`, `main[""]`} {
 		src := packableSource()

@@ -20,12 +20,12 @@ import (
 	"github.com/assize-iac/assize/internal/policy/translate"
 )
 
-var allPlans = flag.Bool("all-plans", false, "make TestSeenIsEnough pair every policy with every plan (two CPU minutes)")
+var allPlans = flag.Bool("all-plans", false, "make TestPruningKeepsResults pair every policy with every plan (two CPU minutes)")
 
-// TestSeenIsEnough: leaving out of a plan what a policy cannot see changes
-// nothing that it says, for every policy that we have. Without -all-plans, each policy
-// gets a quarter of the plans, in rotation.
-func TestSeenIsEnough(t *testing.T) {
+// TestPruningKeepsResults checks that removing the parts of a plan that a policy cannot read changes
+// no result, for every known policy. Without -all-plans, each policy gets a quarter of the plans, in
+// rotation.
+func TestPruningKeepsResults(t *testing.T) {
 	t.Parallel()
 	corpus, policies := realPlans(t), knownPolicies(t)
 	for i, name := range slices.Sorted(maps.Keys(policies)) {

@@ -15,10 +15,9 @@ import (
 	"github.com/assize-iac/assize/internal/policy/regoengine"
 )
 
-// TestSeenAtRandom makes policies of the forms in which values flow, and plans
-// with few names and fewer values, so that what one loses another has: 1,000
-// policies, of which some 600 compile, each with three plans.
-func TestSeenAtRandom(t *testing.T) {
+// TestPruningWithRandomPolicies generates 1,000 policies, of which about 600 compile, each with three
+// plans. Plans use few names and values, so that a wrongly pruned value changes a result.
+func TestPruningWithRandomPolicies(t *testing.T) {
 	t.Parallel()
 	evaluated, looked := 0, 0
 	rapid.Check(t, func(t *rapid.T) {

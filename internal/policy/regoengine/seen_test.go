@@ -26,17 +26,16 @@ func sameOutcomes(t *testing.T, src policy.Source, plans ...*plan.Plan) (looks b
 		t.Errorf("(-whole +seen):\n%s%s\nseen:\n%s", diff, src.Files[0].Data, text)
 	}
 	for _, o := range whole {
-		if strings.Contains(o.Error, "failed on a value") && strings.HasPrefix(t.Name(), "TestSeenInEveryForm/") && !strings.Contains(t.Name(), "/error") {
+		if strings.Contains(o.Error, "failed on a value") && strings.HasPrefix(t.Name(), "TestPruningForEachAccessForm/") && !strings.Contains(t.Name(), "/error") {
 			t.Error(o.Error)
 		}
 	}
 	return !cmp.Equal(whole, nothing)
 }
 
-// TestSeenInEveryForm tries one way of looking at a plan after the other, each
-// with plans in which it makes a difference. If the analysis lost the value
-// there, what the policy says would change.
-func TestSeenInEveryForm(t *testing.T) {
+// TestPruningForEachAccessForm tries each way to read a plan, on plans whose result changes if the
+// analysis loses the value.
+func TestPruningForEachAccessForm(t *testing.T) {
 	t.Parallel()
 	plans := []*plan.Plan{decodePlan(t, formsPlan), decodePlan(t, strings.NewReplacer(`"previous_address"`, `"deposed"`, `"address": "bucket.a", "mode"`, `"address": "bucket.b", "mode"`).Replace(formsPlan))}
 	archive, err := txtar.ParseFile(filepath.Join("testdata", "forms.txtar"))

@@ -205,7 +205,7 @@ policy/c.toml:1:1: unsupported file extension: must be .json, .yaml or .yml`
 	}
 }
 
-func TestLoadRefusesNothing(t *testing.T) {
+func TestLoadRefusesEmptyPolicy(t *testing.T) {
 	t.Parallel()
 	_, err := rules.Load(policy.Source{Path: "policy"})
 	if err == nil || err.Error() != "policy:1:1: no rules; a policy without rules would pass everything" {

@@ -32,9 +32,9 @@ func anyJSON(t *rapid.T, depth int, label string) string {
 	}
 }
 
-// Of one shape, eq and ne are opposites, else both violate; in and not_in of one value are
-// the same two again, and everything equals itself.
-func TestEqualityIsOne(t *testing.T) {
+// TestEqualityOperatorsAgree checks that eq and ne are opposites for values of one shape and both
+// violated otherwise, that in and not_in with one value match them, and that a value equals itself.
+func TestEqualityOperatorsAgree(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		found, want := anyJSON(rt, 2, "found"), anyJSON(rt, 2, "want")

@@ -104,7 +104,7 @@ func TestYAMLRefuses(t *testing.T) {
 }
 
 // Equivalent JSON and YAML load as the same rules.
-func TestYAMLIsJSON(t *testing.T) {
+func TestYAMLEqualsJSON(t *testing.T) {
 	t.Parallel()
 	for _, text := range []string{
 		ruleWith(), ruleWith("op", `"in"`, "value", "[1,\"a\\u00e9\\n\",true,{\"b\":[]},9007199254740993]"),

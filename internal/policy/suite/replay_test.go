@@ -95,8 +95,7 @@ func verdictOf(o api.Outcome) api.Verdict {
 	return v
 }
 
-// TestReplayCuts: what is left out is counted.
-func TestReplayCuts(t *testing.T) {
+func TestReplayCountsOmittedEntries(t *testing.T) {
 	t.Parallel()
 	v := newVerdict(api.Failed)
 	for i := range 250 {

@@ -23,8 +23,8 @@ func mustParse(t *testing.T, text string) suite.Want {
 	return w
 }
 
-// TestUnready checks that mutants are skipped exactly when the policy's own tests fail.
-func TestUnready(t *testing.T) {
+// TestMutantsNeedPassingTests checks that mutants are skipped exactly when the policy's own tests fail.
+func TestMutantsNeedPassingTests(t *testing.T) {
 	t.Parallel()
 	plan := func(o api.Outcome) []api.TestedPlan { return []api.TestedPlan{{Outcome: api.Passed}, {Outcome: o}} }
 	for name, tt := range map[string]struct {
@@ -90,9 +90,8 @@ func TestParseWantRefuses(t *testing.T) {
 	}
 }
 
-// TestFoundIsWanted: what --update writes is what is then as wanted, whatever a
-// policy calls its rules and a plan its objects.
-func TestFoundIsWanted(t *testing.T) {
+// TestUpdatedWantFilesPass covers arbitrary rule names and addresses.
+func TestUpdatedWantFilesPass(t *testing.T) {
 	t.Parallel()
 	finding := rapid.Custom(func(t *rapid.T) api.Finding {
 		return api.Finding{

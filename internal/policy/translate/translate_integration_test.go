@@ -27,9 +27,9 @@ var hostile = []string{
 	"a\nb", "\n", "\t", "\r\n", "\x00", "\x1b[31m", "  spaces  ",
 }
 
-// TestHostile compiles texts that nobody should write: each rule finds what it
-// is about, says what its author wrote, and nothing else comes of it.
-func TestHostile(t *testing.T) {
+// TestSpecialCharactersInRules checks that each translated rule still matches its target, keeps its
+// message and has no other effect.
+func TestSpecialCharactersInRules(t *testing.T) {
 	t.Parallel()
 	var all, members []string
 	for i, text := range hostile {

@@ -82,10 +82,9 @@ func scannedReads(t fatal, text string) (reads []string, vague int) {
 
 type fatal interface{ Fatalf(string, ...any) }
 
-// TestAgree: what the text says, CUE says. A read that CUE has is found, or the place
-// where it may be is told of; none is found that CUE does not have; and a key that is
-// known is the one that CUE has.
-func TestAgree(t *testing.T) {
+// TestScanAgreesWithCUE checks that each read in CUE is found or reported as uncertain, that no other
+// read is found, and that known keys match.
+func TestScanAgreesWithCUE(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		text := drawSpecification(t)
@@ -111,8 +110,8 @@ func TestAgree(t *testing.T) {
 	})
 }
 
-// TestAgreeReaches shows what the property has to have reached.
-func TestAgreeReaches(t *testing.T) {
+// TestScanAgreesWithCUEOnExamples pins the cases that the property test must reach.
+func TestScanAgreesWithCUEOnExamples(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
 		`_k: "a"` + "\nx: y: " + readSource(`_k + "b"`):                                                   "x.y ab",

@@ -248,8 +248,8 @@ func TestCacheBounds(t *testing.T) {
 	}
 }
 
-// TestCacheOfTools: the tools read the same files differently.
-func TestCacheOfTools(t *testing.T) {
+// TestCacheIsPerTool exists because the tools read the same files differently.
+func TestCacheIsPerTool(t *testing.T) {
 	cacheHome(t)
 	files := oneFile("a/main.tf", equivalentFiles[4])
 	files["a/main.tofu"] = oneFile("", equivalentFiles[5])[""]

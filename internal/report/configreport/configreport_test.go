@@ -64,8 +64,8 @@ env:
 	}
 }
 
-// TestHarmless: a value acts on no terminal, and makes no line of its own.
-func TestHarmless(t *testing.T) {
+// TestValuesAreEscaped checks that a value cannot control the terminal or add a line.
+func TestValuesAreEscaped(t *testing.T) {
 	t.Parallel()
 	c := listSettings(t, `env: {A: "\e[31m\n::error::x"}`, "", func(string) string { return "" })
 	var text strings.Builder

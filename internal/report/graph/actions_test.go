@@ -16,7 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/report/page"
 )
 
-func handedOn(t tb, p graph.Picture) (outputs, summary string) {
+func renderJobOutputs(t tb, p graph.Picture) (outputs, summary string) {
 	t.Helper()
 	var o, s bytes.Buffer
 	if err := graph.Outputs(&o, *p.Affected, p.Graph.Stacks, "delimiter"); err != nil {
@@ -84,8 +84,7 @@ func assertSummary(t tb, summary string, p graph.Picture) {
 	}
 }
 
-// TestSummaryOfNothing pins what is said when there is nothing to do.
-func TestSummaryOfNothing(t *testing.T) {
+func TestEmptySummary(t *testing.T) {
 	var outputs, summary bytes.Buffer
 	a := api.Affected{Stacks: []api.AffectedStack{}, Waves: [][]string{}}
 	if err := graph.Outputs(&outputs, a, nil, "x"); err != nil {

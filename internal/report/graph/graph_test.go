@@ -120,7 +120,7 @@ func TestGolden(t *testing.T) {
 		}
 		checkGolden(t, "affected.list", text.String())
 		checkGolden(t, "affected.json", doc.String())
-		outputs, summary := handedOn(t, p)
+		outputs, summary := renderJobOutputs(t, p)
 		checkGolden(t, "affected.outputs", outputs)
 		checkGolden(t, "affected.summary.md", summary)
 	})
@@ -132,16 +132,16 @@ func TestRepositoryPage(t *testing.T) {
 	assertHarmless(t, newPicture(t, mustBuild(t, s), c))
 }
 
-// TestSameBytes draws what was scanned in any other order (docs/concepts/stacks.md#output-formats), and
-// what is handed to a job.
-func TestSameBytes(t *testing.T) {
+// TestOutputIgnoresScanOrder covers the graph and the job outputs
+// (docs/concepts/stacks.md#output-formats).
+func TestOutputIgnoresScanOrder(t *testing.T) {
 	bytesOf := func(t tb, s stack.Scanned, c stack.Changes) map[string]string {
 		p := newPicture(t, mustBuild(t, s), c)
 		out := map[string]string{}
 		for _, f := range graph.Formats() {
 			out[f.Name] = renderPicture(t, f, p)
 		}
-		out["outputs"], out["summary"] = handedOn(t, p)
+		out["outputs"], out["summary"] = renderJobOutputs(t, p)
 		return out
 	}
 	s, c := ambiguousRepository()
@@ -264,7 +264,7 @@ func assertHarmless(t tb, p graph.Picture) {
 	if err := graph.Affected(&list, *p.Affected, page.Options{}); err != nil {
 		t.Fatal(err)
 	}
-	outputs, summary := handedOn(t, p)
+	outputs, summary := renderJobOutputs(t, p)
 	assertOutputs(t, outputs, p)
 	assertSummary(t, summary, p)
 	for name, got := range map[string]string{

@@ -22,7 +22,7 @@ var update = flag.Bool("update", false, "rewrite the golden files")
 // evil is a name that imitates a CI command and a line of the report.
 const evil = "a\n::error::x\nok    \u202e##[group]\x1b[31m"
 
-func theTest() api.PolicyTest {
+func sampleTest() api.PolicyTest {
 	return api.PolicyTest{Outcome: api.Errored, Policies: []api.TestedPolicy{
 		{
 			Path: "policy/a.rego", Engine: api.Rego, Outcome: api.Failed,
@@ -52,7 +52,7 @@ func theTest() api.PolicyTest {
 	}}
 }
 
-func theReplay() api.Replay {
+func sampleReplay() api.Replay {
 	f := api.Finding{Level: api.Deny, Rule: "r", Address: evil, Message: "keep it"}
 	return api.Replay{
 		Outcome: api.Errored, Counts: api.ReplayCounts{Plans: 11, Same: 4, NewlyRefused: 1, NewlyPassed: 1, NewlyErrored: 1, NewlyJudged: 1, Unjudged: 1, Findings: 1, Unread: 1},
@@ -71,11 +71,11 @@ func theReplay() api.Replay {
 func TestGolden(t *testing.T) {
 	t.Parallel()
 	for name, write := range map[string]func(*bytes.Buffer) error{
-		"test.txt":    func(b *bytes.Buffer) error { return testreport.Test(b, theTest(), page.Options{}) },
-		"test.json":   func(b *bytes.Buffer) error { return page.JSON(b, theTest()) },
-		"test.xml":    func(b *bytes.Buffer) error { return testreport.JUnit(b, theTest()) },
-		"replay.txt":  func(b *bytes.Buffer) error { return testreport.Replay(b, theReplay(), page.Options{}) },
-		"replay.json": func(b *bytes.Buffer) error { return page.JSON(b, theReplay()) },
+		"test.txt":    func(b *bytes.Buffer) error { return testreport.Test(b, sampleTest(), page.Options{}) },
+		"test.json":   func(b *bytes.Buffer) error { return page.JSON(b, sampleTest()) },
+		"test.xml":    func(b *bytes.Buffer) error { return testreport.JUnit(b, sampleTest()) },
+		"replay.txt":  func(b *bytes.Buffer) error { return testreport.Replay(b, sampleReplay(), page.Options{}) },
+		"replay.json": func(b *bytes.Buffer) error { return page.JSON(b, sampleReplay()) },
 	} {
 		var b bytes.Buffer
 		if err := write(&b); err != nil {
@@ -102,22 +102,22 @@ func TestGolden(t *testing.T) {
 	}
 }
 
-// TestSame: JSON says what was given, and XML is well-formed.
-func TestSame(t *testing.T) {
+// TestJSONAndXMLAreValid checks that JSON round-trips and XML is well-formed.
+func TestJSONAndXMLAreValid(t *testing.T) {
 	t.Parallel()
 	var b bytes.Buffer
-	if err := page.JSON(&b, theTest()); err != nil {
+	if err := page.JSON(&b, sampleTest()); err != nil {
 		t.Fatal(err)
 	}
 	var got api.PolicyTest
 	if err := json.Unmarshal(b.Bytes(), &got); err != nil {
 		t.Fatal(err)
 	}
-	if diff := cmp.Diff(theTest(), got); diff != "" {
+	if diff := cmp.Diff(sampleTest(), got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 	b.Reset()
-	if err := testreport.JUnit(&b, theTest()); err != nil {
+	if err := testreport.JUnit(&b, sampleTest()); err != nil {
 		t.Fatal(err)
 	}
 	var doc struct {
@@ -134,10 +134,10 @@ func TestSame(t *testing.T) {
 func TestColours(t *testing.T) {
 	t.Parallel()
 	var plain, painted bytes.Buffer
-	if err := testreport.Test(&plain, theTest(), page.Options{}); err != nil {
+	if err := testreport.Test(&plain, sampleTest(), page.Options{}); err != nil {
 		t.Fatal(err)
 	}
-	if err := testreport.Test(&painted, theTest(), page.Options{Color: true}); err != nil {
+	if err := testreport.Test(&painted, sampleTest(), page.Options{Color: true}); err != nil {
 		t.Fatal(err)
 	}
 	text := painted.String()

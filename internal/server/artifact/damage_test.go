@@ -142,9 +142,9 @@ func TestBodySize(t *testing.T) {
 	}
 }
 
-// TestSwapped checks that objects which were swapped or restored without the key are never read as
+// TestSwappedObjectsAreRejected checks that objects which were swapped or restored without the key are never read as
 // another artifact.
-func TestSwapped(t *testing.T) {
+func TestSwappedObjectsAreRejected(t *testing.T) {
 	read := func(t *testing.T, path string) []byte {
 		data, err := os.ReadFile(path)
 		if err != nil {

@@ -80,8 +80,7 @@ func readContents(t *testing.T, s *Store, prefix string) map[string][]byte {
 	return out
 }
 
-// TestRotateGoesOn: one damaged artifact does not leave the others to the old key.
-func TestRotateGoesOn(t *testing.T) {
+func TestRotateContinuesPastDamage(t *testing.T) {
 	old, young := NewKey(), NewKey()
 	s := newTreeStore(t, mustRing(t, old))
 	flipBit(t, filepath.Join(s.dir, putState(t, s, "a").headerKey()), 8*30)
@@ -276,8 +275,8 @@ func TestOpenTree(t *testing.T) {
 	}
 }
 
-// TestManyAtOnce puts, reads, rotates there and back and verifies at the same time.
-func TestManyAtOnce(t *testing.T) {
+// TestConcurrentOperations puts, reads, rotates in both directions and verifies.
+func TestConcurrentOperations(t *testing.T) {
 	forEachStore(t, func(t *testing.T, s *Store) {
 		one, two := NewKey(), NewKey()
 		stores := []*Store{s.withKeys(mustRing(t, one, two)), s.withKeys(mustRing(t, two, one))}
@@ -309,9 +308,9 @@ func TestManyAtOnce(t *testing.T) {
 	})
 }
 
-// TestPutOfOld: who puts what has been there for long gets a header and a body
-// that no sweep has an eye on, and who reads the old one reads on.
-func TestPutOfOld(t *testing.T) {
+// TestPutRenewsOldArtifact checks that the new header and body are safe from a sweep, and that open
+// readers can continue.
+func TestPutRenewsOldArtifact(t *testing.T) {
 	s := newTreeStore(t, mustRing(t, NewKey()))
 	name := putState(t, s, "old")
 	reader, err := s.Open(t.Context(), name)

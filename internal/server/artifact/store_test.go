@@ -191,8 +191,7 @@ func TestSameBytesAreOneArtifact(t *testing.T) {
 	})
 }
 
-// TestNothingIsKept: whatever goes wrong with what is sent, nothing of it stays.
-func TestNothingIsKept(t *testing.T) {
+func TestFailedPutLeavesNothing(t *testing.T) {
 	broken := errors.New("the line is dead")
 	big := strings.Repeat("x", 3<<20)
 	forEachStore(t, func(t *testing.T, s *Store) {
@@ -294,9 +293,8 @@ func TestDelete(t *testing.T) {
 	})
 }
 
-// TestLostAnswer: S3 does what it is asked, and the answer is lost, so its
-// client asks again and hears that the header is there already: its own.
-func TestLostAnswer(t *testing.T) {
+// TestLostS3Response checks that a retried write accepts finding its own header already stored.
+func TestLostS3Response(t *testing.T) {
 	t.Setenv("AWS_ACCESS_KEY_ID", "test")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "test")
 	lost := 0
@@ -317,8 +315,7 @@ func TestLostAnswer(t *testing.T) {
 	}
 }
 
-// TestPutMends: who has the bytes of what is damaged can put them once more.
-func TestPutMends(t *testing.T) {
+func TestPutRepairsDamage(t *testing.T) {
 	for part, spoil := range map[string]func(t *testing.T, s *Store){
 		"no body":      func(t *testing.T, s *Store) { removeFile(t, onlyObject(t, s, bodyPrefix)) },
 		"short body":   func(t *testing.T, s *Store) { truncateFile(t, onlyObject(t, s, bodyPrefix), 50) },

@@ -10,10 +10,9 @@ import (
 	"github.com/assize-iac/assize/internal/server/control"
 )
 
-// TestRotateAlone: while one process rotates, no other does, and none sweeps: what is
-// removed while its header is written would come back without a body
-// (docs/guides/secrets.md#key-rotation).
-func TestRotateAlone(t *testing.T) {
+// TestRotationIsExclusive checks that a rotation excludes other rotations and sweeps. Rewriting a
+// swept artifact's header would bring it back without a body (docs/guides/secrets.md#key-rotation).
+func TestRotationIsExclusive(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	another := w.newReplica(t)

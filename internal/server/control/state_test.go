@@ -181,7 +181,7 @@ func (w world) currentState(t *testing.T) (postgres.StateVersion, string) {
 	return v, string(text)
 }
 
-func TestThinPath(t *testing.T) {
+func TestStateWriteAndRead(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.lockStack(t, w.owner)

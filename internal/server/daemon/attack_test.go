@@ -4,13 +4,9 @@ package daemon_test
 
 import (
 	"bytes"
-	"crypto/md5"
-	"encoding/base64"
-	"encoding/hex"
 	"encoding/json"
 	"fmt"
 	"io"
-	"log/slog"
 	"net"
 	"net/http"
 	"strings"
@@ -22,230 +18,60 @@ import (
 	"github.com/assize-iac/assize/internal/server/daemon/daemontest"
 )
 
-// canary is the secret in the test state.
-const canary = "canary-4f1e"
-
-// A victim is a workspace with one state version, and the tokens that send it bad requests.
-type victim struct {
-	*testing.T
-	*daemontest.Server
-	http      *http.Client
-	workspace string // path
-	owner     string // tokens
-	team      string // of a team that may write
-	stranger  string // of a team of another organisation
-	writers   string // An @ is a response, which is empty if the request failed.
-	state     []byte // the current one, serial 5
-}
-
-// An answered is what a client got; it may be nothing.
-type answered struct {
-	status int
-	body   []byte
-}
-
-func (v *victim) do(token, method, address, contentType string, body io.Reader) answered {
-	v.Helper()
-	if strings.HasPrefix(address, "/") {
-		address = v.URL + address
-	}
-	req, err := http.NewRequestWithContext(v.Context(), method, address, body)
-	if err != nil {
-		v.Fatal(err)
-	}
-	req.Header.Set("Content-Type", contentType)
-	if token != "" {
-		req.Header.Set("Authorization", "Bearer "+token)
-	}
-	res, err := v.http.Do(req)
-	if err != nil {
-		return answered{}
-	}
-	defer res.Body.Close()
-	data, _ := io.ReadAll(res.Body)
-	return answered{status: res.StatusCode, body: data}
-}
-
-// sendDocument sends a request with an optional document.
-func (v *victim) sendDocument(token, method, path, document string) answered {
-	v.Helper()
-	return v.do(token, method, path, "application/vnd.api+json", strings.NewReader(document))
-}
-
-// mustCreate requires a request to succeed, and returns a string from its response.
-func (v *victim) mustCreate(token, method, path, document string, member ...string) string {
-	v.Helper()
-	got := v.sendDocument(token, method, path, document)
-	if got.status >= 300 {
-		v.Fatalf("%s %s: %d %s", method, path, got.status, got.body)
-	}
-	return got.stringAt(v.T, member...)
-}
-
-// stringAt returns a string somewhere in a document.
-func (a answered) stringAt(t *testing.T, path ...string) string {
-	t.Helper()
-	var value any
-	if err := json.Unmarshal(a.body, &value); err != nil && len(path) > 0 {
-		t.Fatalf("%s: %v", a.body, err)
-	}
-	for _, name := range path {
-		object, _ := value.(map[string]any)
-		value = object[name]
-	}
-	text, _ := value.(string)
-	return text
-}
-
-func (v *victim) lockWorkspace(token string) {
-	v.Helper()
-	v.mustCreate(token, "POST", v.workspace+"/actions/lock", "")
-}
-func (v *victim) unlockWorkspace(token string) {
-	v.Helper()
-	v.mustCreate(token, "POST", v.workspace+"/actions/unlock", "")
-}
-
-// A writeCertificate is the metadata that accompanies a state.
-type writeCertificate struct {
-	serial  int
-	lineage string
-	md5     string // "" for the content's real MD5
-	bytes   []byte
-	inline  bool
-}
-
-// nextState returns a state that follows the current one.
-func nextState(serial int) writeCertificate {
-	return writeCertificate{serial: serial, lineage: lineage, bytes: stateWithSecret(serial, lineage, "another")}
-}
-
-const lineage = "7c9e6679-7425-40de-944b-e07fc1f90ae7"
-
-func stateWithSecret(serial int, lineage, word string) []byte {
-	return fmt.Appendf(nil, `{"version":4,"terraform_version":"1.11.4","serial":%d,"lineage":%q,"outputs":{"word":{"value":%q,"type":"string","sensitive":true}},"resources":[]}`,
-		serial, lineage, canary+word)
-}
-
-// beginVersion creates a version, with or without inline content.
-func (v *victim) beginVersion(token string, w writeCertificate) answered {
-	v.Helper()
-	sum := md5.Sum(w.bytes)
-	if w.md5 == "" {
-		w.md5 = hex.EncodeToString(sum[:])
-	}
-	attributes := map[string]any{"serial": w.serial, "lineage": w.lineage, "md5": w.md5}
-	if w.inline {
-		attributes["state"] = base64.StdEncoding.EncodeToString(w.bytes)
-	}
-	document, err := json.Marshal(map[string]any{"data": map[string]any{"type": "state-versions", "attributes": attributes}})
-	if err != nil {
-		v.Fatal(err)
-	}
-	return v.sendDocument(token, "POST", v.workspace+"/state-versions", string(document))
-}
-
-// mustBegin requires a new version to be accepted, and returns its upload URL.
-func (v *victim) mustBegin(token string, w writeCertificate) string {
-	v.Helper()
-	got := v.beginVersion(token, w)
-	if got.status != http.StatusCreated {
-		v.Fatalf("%d %s", got.status, got.body)
-	}
-	return got.stringAt(v.T, "data", "attributes", "hosted-state-upload-url")
-}
-
-func (v *victim) putBytes(address string, data []byte) answered {
-	v.Helper()
-	return v.do("", "PUT", address, "application/octet-stream", bytes.NewReader(data))
-}
-
-// newVictim creates the workspace for one case.
-func newVictim(t *testing.T, base *victim, name string) *victim {
-	t.Helper()
-	v := *base
-	v.T = t
-	id := v.mustCreate(v.owner, "POST", "/api/v2/organizations/default/workspaces",
-		fmt.Sprintf(`{"data":{"type":"workspaces","attributes":{"name":%q}}}`, name), "data", "id")
-	v.workspace = "/api/v2/workspaces/" + id
-	v.mustCreate(v.owner, "POST", "/api/v2/team-workspaces", fmt.Sprintf(
-		`{"data":{"type":"team-workspaces","attributes":{"access":"write"},"relationships":{"team":{"data":{"type":"teams","id":%q}},"workspace":{"data":{"type":"workspaces","id":%q}}}}}`,
-		v.writers, id))
-	v.state = stateWithSecret(5, lineage, "")
-	v.lockWorkspace(v.owner)
-	if got := v.beginVersion(v.owner, writeCertificate{serial: 5, lineage: lineage, bytes: v.state, inline: true}); got.status != http.StatusCreated {
-		t.Fatalf("%d %s", got.status, got.body)
-	}
-	v.unlockWorkspace(v.owner)
-	return &v
-}
-
-// newTeam creates a team and its token.
-func (v *victim) newTeam(organisation, name, expires string) (id, token string) {
-	v.Helper()
-	id = v.mustCreate(v.owner, "POST", "/api/v2/organizations/"+organisation+"/teams",
-		fmt.Sprintf(`{"data":{"type":"teams","attributes":{"name":%q,"organization-access":{"manage-workspaces":true}}}}`, name), "data", "id")
-	document := `{"data":{"type":"authentication-tokens","attributes":{}}}`
-	if expires != "" {
-		document = fmt.Sprintf(`{"data":{"type":"authentication-tokens","attributes":{"expired-at":%q}}}`, expires)
-	}
-	return id, v.mustCreate(v.owner, "POST", "/api/v2/teams/"+id+"/authentication-token", document, "data", "attributes", "token")
-}
-
 // attacks are bad requests that other servers accept or mishandle, with the expected responses.
 var attacks = []struct {
 	name        string
-	do          func(v *victim) answered
+	do          func(v *victim) httpResult
 	status      int
 	description string
 	writes      bool   // a new version is created
 	kept        string // the reason for which the content is quarantined
 }{
-	{name: "no lock", status: 409, description: "not locked by you", do: func(v *victim) answered { return v.beginVersion(v.owner, nextState(6)) }},
-	{name: "somebody else's lock", status: 409, description: `Team token \"tok_`, do: func(v *victim) answered {
+	{name: "no lock", status: 409, description: "not locked by you", do: func(v *victim) httpResult { return v.beginVersion(v.owner, nextState(6)) }},
+	{name: "somebody else's lock", status: 409, description: `Team token \"tok_`, do: func(v *victim) httpResult {
 		v.lockWorkspace(v.team)
 		return v.beginVersion(v.owner, nextState(6))
 	}},
-	{name: "foreign lineage", status: 409, description: "lineage", do: func(v *victim) answered {
+	{name: "foreign lineage", status: 409, description: "lineage", do: func(v *victim) httpResult {
 		v.lockWorkspace(v.owner)
 		w := nextState(6)
 		w.lineage = "0e8a3d5c-0000-4000-8000-000000000000"
 		return v.beginVersion(v.owner, w)
 	}},
-	{name: "foreign lineage inline", kept: "lineage", status: 409, description: "lineage", do: func(v *victim) answered {
+	{name: "foreign lineage inline", kept: "lineage", status: 409, description: "lineage", do: func(v *victim) httpResult {
 		v.lockWorkspace(v.owner)
 		w := nextState(6)
 		w.lineage, w.inline = "0e8a3d5c-0000-4000-8000-000000000000", true
 		return v.beginVersion(v.owner, w)
 	}},
-	{name: "lower serial", status: 409, description: "older", do: func(v *victim) answered { v.lockWorkspace(v.owner); return v.beginVersion(v.owner, nextState(4)) }},
-	{name: "same serial", status: 409, description: "same serial", do: func(v *victim) answered { v.lockWorkspace(v.owner); return v.beginVersion(v.owner, nextState(5)) }},
-	{name: "same again", status: 201, description: "finalized", do: func(v *victim) answered {
+	{name: "lower serial", status: 409, description: "older", do: func(v *victim) httpResult { v.lockWorkspace(v.owner); return v.beginVersion(v.owner, nextState(4)) }},
+	{name: "same serial", status: 409, description: "same serial", do: func(v *victim) httpResult { v.lockWorkspace(v.owner); return v.beginVersion(v.owner, nextState(5)) }},
+	{name: "same again", status: 201, description: "finalized", do: func(v *victim) httpResult {
 		v.lockWorkspace(v.owner)
 		return v.beginVersion(v.owner, writeCertificate{serial: 5, lineage: lineage, bytes: v.state})
 	}},
-	{name: "skipped serial", status: 201, description: "finalized", writes: true, do: func(v *victim) answered {
+	{name: "skipped serial", status: 201, description: "finalized", writes: true, do: func(v *victim) httpResult {
 		v.lockWorkspace(v.owner)
 		w := nextState(60)
 		w.inline = true
 		return v.beginVersion(v.owner, w)
 	}},
-	{name: "negative serial", status: 422, description: "0 or greater", do: func(v *victim) answered { v.lockWorkspace(v.owner); return v.beginVersion(v.owner, nextState(-1)) }},
-	{name: "wrong md5 inline", kept: "md5", status: 422, description: "md5", do: func(v *victim) answered {
+	{name: "negative serial", status: 422, description: "0 or greater", do: func(v *victim) httpResult { v.lockWorkspace(v.owner); return v.beginVersion(v.owner, nextState(-1)) }},
+	{name: "wrong md5 inline", kept: "md5", status: 422, description: "md5", do: func(v *victim) httpResult {
 		v.lockWorkspace(v.owner)
 		w := nextState(6)
 		w.md5, w.inline = strings.Repeat("0", 32), true
 		return v.beginVersion(v.owner, w)
 	}},
-	{name: "wrong md5 uploaded", kept: "md5", status: 422, description: "md5", do: func(v *victim) answered {
+	{name: "wrong md5 uploaded", kept: "md5", status: 422, description: "md5", do: func(v *victim) httpResult {
 		v.lockWorkspace(v.owner)
 		return v.putBytes(v.mustBegin(v.owner, nextState(6)), stateWithSecret(6, lineage, "swapped"))
 	}},
-	{name: "no state", kept: "content", status: 422, description: "invalid state", do: func(v *victim) answered {
+	{name: "no state", kept: "content", status: 422, description: "invalid state", do: func(v *victim) httpResult {
 		v.lockWorkspace(v.owner)
 		return v.putBytes(v.mustBegin(v.owner, writeCertificate{serial: 6, lineage: lineage, bytes: []byte("elephants")}), []byte("elephants"))
 	}},
-	{name: "half an upload", status: 200, writes: true, do: func(v *victim) answered {
+	{name: "half an upload", status: 200, writes: true, do: func(v *victim) httpResult {
 		v.lockWorkspace(v.owner)
 		w := nextState(6)
 		to := v.mustBegin(v.owner, w)
@@ -253,11 +79,11 @@ var attacks = []struct {
 		v.assertIntact()
 		return v.putBytes(to, w.bytes)
 	}},
-	{name: "two uploads at once", status: 200, writes: true, do: func(v *victim) answered {
+	{name: "two uploads at once", status: 200, writes: true, do: func(v *victim) httpResult {
 		v.lockWorkspace(v.owner)
 		w := nextState(6)
 		to := v.mustBegin(v.owner, w)
-		got := make([]answered, 8)
+		got := make([]httpResult, 8)
 		var all sync.WaitGroup
 		for i := range got {
 			all.Go(func() { got[i] = v.putBytes(to, w.bytes) })
@@ -270,7 +96,7 @@ var attacks = []struct {
 		}
 		return got[0]
 	}},
-	{name: "two versions at once", kept: "late", status: 409, description: "upload has expired", writes: true, do: func(v *victim) answered {
+	{name: "two versions at once", kept: "late", status: 409, description: "upload has expired", writes: true, do: func(v *victim) httpResult {
 		v.lockWorkspace(v.owner)
 		first, second := nextState(6), writeCertificate{serial: 6, lineage: lineage, bytes: stateWithSecret(6, lineage, "second")}
 		late, to := v.mustBegin(v.owner, first), v.mustBegin(v.owner, second)
@@ -279,56 +105,51 @@ var attacks = []struct {
 		}
 		return v.putBytes(late, first.bytes)
 	}},
-	{name: "an upload after unlock", kept: "late", status: 409, description: "upload has expired", do: func(v *victim) answered {
+	{name: "an upload after unlock", kept: "late", status: 409, description: "upload has expired", do: func(v *victim) httpResult {
 		v.lockWorkspace(v.owner)
 		w := nextState(6)
 		to := v.mustBegin(v.owner, w)
 		v.mustCreate(v.owner, "POST", v.workspace+"/actions/force-unlock", "")
 		return v.putBytes(to, w.bytes)
 	}},
-	{name: "unlock before the bytes", status: 503, description: "", do: func(v *victim) answered {
+	{name: "unlock before the bytes", status: 503, description: "", do: func(v *victim) httpResult {
 		v.lockWorkspace(v.owner)
 		v.mustBegin(v.owner, nextState(6))
 		return v.sendDocument(v.owner, "POST", v.workspace+"/actions/unlock", "")
 	}},
-	{name: "a guessed upload", status: 404, do: func(v *victim) answered {
+	{name: "a guessed upload", status: 404, do: func(v *victim) httpResult {
 		v.lockWorkspace(v.owner)
 		v.mustBegin(v.owner, nextState(6))
 		return v.putBytes(v.URL+"/api/v2/state-uploads/"+strings.Repeat("A", 43), nextState(6).bytes)
 	}},
-	{name: "unlock of somebody else's lock", status: 409, description: "locked by", do: func(v *victim) answered {
+	{name: "unlock of somebody else's lock", status: 409, description: "locked by", do: func(v *victim) httpResult {
 		v.lockWorkspace(v.team)
 		return v.sendDocument(v.owner, "POST", v.workspace+"/actions/unlock", "")
 	}},
-	{name: "400 MB document", status: 413, do: func(v *victim) answered {
+	{name: "400 MB document", status: 413, do: func(v *victim) httpResult {
 		v.lockWorkspace(v.owner)
 		return v.do(v.owner, "POST", v.workspace+"/state-versions", "application/vnd.api+json", blankReader(400<<20))
 	}},
-	{name: "another type", status: 422, description: "JSON:API", do: func(v *victim) answered {
+	{name: "another type", status: 422, description: "JSON:API", do: func(v *victim) httpResult {
 		v.lockWorkspace(v.owner)
 		return v.sendDocument(v.owner, "POST", v.workspace+"/state-versions", `{"data":{"type":"elephants","attributes":{"serial":6}}}`)
 	}},
-	{name: "no document", status: 422, do: func(v *victim) answered {
+	{name: "no document", status: 422, do: func(v *victim) httpResult {
 		v.lockWorkspace(v.owner)
 		return v.sendDocument(v.owner, "POST", v.workspace+"/state-versions", `{"data":`)
 	}},
-	{name: "http backend without lock", kept: "lock", status: 409, do: func(v *victim) answered {
+	{name: "http backend without lock", kept: "lock", status: 409, do: func(v *victim) httpResult {
 		return v.do(v.owner, "POST", v.backendPath(), "application/json", bytes.NewReader(nextState(6).bytes))
 	}},
-	{name: "http backend with somebody else's lock", kept: "lock", status: 423, do: func(v *victim) answered {
+	{name: "http backend with somebody else's lock", kept: "lock", status: 423, do: func(v *victim) httpResult {
 		v.lockWorkspace(v.team)
 		return v.do(v.owner, "POST", v.backendPath()+"?ID=guessed", "application/json", bytes.NewReader(nextState(6).bytes))
 	}},
-	{name: "http backend deletes", status: 409, do: func(v *victim) answered { return v.sendDocument(v.owner, "DELETE", v.backendPath(), "") }},
-	{name: "deleted with resources", status: 204, do: func(v *victim) answered {
+	{name: "http backend deletes", status: 409, do: func(v *victim) httpResult { return v.sendDocument(v.owner, "DELETE", v.backendPath(), "") }},
+	{name: "deleted with resources", status: 204, do: func(v *victim) httpResult {
 		other := newVictim(v.T, v, "elsewhere")
 		return other.sendDocument(other.owner, "DELETE", other.workspace, "")
 	}},
-}
-
-// backendPath returns the path of the http backend.
-func (v *victim) backendPath() string {
-	return "/state/default/" + v.mustCreate(v.owner, "GET", v.workspace, "", "data", "attributes", "name")
 }
 
 // blankReader returns the given number of whitespace bytes.
@@ -388,10 +209,9 @@ func (v *victim) quarantineReasons() string {
 	return strings.Join(reasons, " ")
 }
 
-// TestAttack sends what other servers accept. Each is answered as docs/guides/state.md says,
-// nothing is lost, no secret is in an answer or in the log, and nothing is an error of
-// the server.
-func TestAttack(t *testing.T) {
+// TestBadStateRequests checks each response against docs/guides/state.md. No state may be lost, no
+// response or log may show a secret, and no request may cause a server error.
+func TestBadStateRequests(t *testing.T) {
 	t.Parallel()
 	base := newAttacked(t)
 	for _, a := range attacks {
@@ -423,44 +243,8 @@ func TestAttack(t *testing.T) {
 	}
 }
 
-// newAttacked starts a server whose log must hold no secret and no error.
-func newAttacked(t *testing.T) *victim {
-	t.Helper()
-	var log safeBuffer
-	s := daemontest.Start(t, daemontest.Options{Log: slog.New(slog.NewTextHandler(&log, nil))})
-	t.Cleanup(func() {
-		if text := log.String(); strings.Contains(text, canary) || strings.Contains(text, "level=ERROR") || strings.Contains(text, s.Token) {
-			t.Errorf("the log has a secret or an error:\n%s", text)
-		}
-	})
-	base := &victim{T: t, Server: s, http: s.Client(t), owner: s.Token}
-	base.mustCreate(base.owner, "POST", "/api/v2/organizations", `{"data":{"type":"organizations","attributes":{"name":"other","email":"ops@example.com"}}}`)
-	base.writers, base.team = base.newTeam("default", "writers", "")
-	_, base.stranger = base.newTeam("other", "strangers", "")
-	return base
-}
-
-// A safeBuffer is a buffer for concurrent writers.
-type safeBuffer struct {
-	mu sync.Mutex
-	b  bytes.Buffer
-}
-
-func (s *safeBuffer) Write(p []byte) (int, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.b.Write(p)
-}
-
-func (s *safeBuffer) String() string {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.b.String()
-}
-
-// TestStrangers: whoever is of another organisation learns nothing, and a token that
-// has expired, or is none, is of no use.
-func TestStrangers(t *testing.T) {
+// TestOutsidersLearnNothing covers another organisation's tokens, and expired and invalid ones.
+func TestOutsidersLearnNothing(t *testing.T) {
 	t.Parallel()
 	base := newAttacked(t)
 	expires := time.Now().Add(6 * time.Second) // the server refuses a token that has already expired
@@ -506,8 +290,7 @@ func TestStrangers(t *testing.T) {
 	v.assertIntact()
 }
 
-// TestNames: a name that leads elsewhere leads nowhere.
-func TestNames(t *testing.T) {
+func TestPathTraversalInNames(t *testing.T) {
 	t.Parallel()
 	v := newVictim(t, newAttacked(t), "network")
 	for _, word := range []string{"..", "../..", "../../etc/passwd", "..%2f..%2fetc%2fpasswd", "%2e%2e", "a/../b", "a\\..\\b", ".", "a%00b", "a\x7fb", "a\n", "%ff", " ", strings.Repeat("x", 5000)} {

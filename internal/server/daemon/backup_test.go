@@ -140,7 +140,7 @@ func TestBackup(t *testing.T) {
 	t.Parallel()
 	dump, restore := postgresProgram("pg_dump"), postgresProgram("pg_restore")
 	if dump == "" || restore == "" {
-		t.Log("this Postgres has no pg_dump: only TestMoved shows that a copy can be started")
+		t.Log("this Postgres has no pg_dump: only TestCopiedDataDirectoryStarts shows that a copy can be started")
 		return
 	}
 	s := daemontest.Start(t, daemontest.Options{})
@@ -191,9 +191,8 @@ func TestBackup(t *testing.T) {
 	}
 }
 
-// TestMoved copies the whole data directory of a server that was stopped, and starts
-// the copy.
-func TestMoved(t *testing.T) {
+// TestCopiedDataDirectoryStarts copies the data of a stopped server.
+func TestCopiedDataDirectoryStarts(t *testing.T) {
 	t.Parallel()
 	parent := t.TempDir()
 	makePassable(t, parent)

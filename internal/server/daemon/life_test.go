@@ -118,9 +118,9 @@ func TestStopNow(t *testing.T) {
 	}
 }
 
-// TestPrivate is a server that has everything to itself: it begins again where it
-// was, does not go on without its Postgres, and makes no new key for old artifacts.
-func TestPrivate(t *testing.T) {
+// TestServerWithPrivatePostgres checks that the server keeps its data across restarts, exits without
+// its Postgres, and creates no new key for existing artifacts.
+func TestServerWithPrivatePostgres(t *testing.T) {
 	t.Parallel()
 	parent := t.TempDir()
 	makePassable(t, parent)

@@ -117,8 +117,7 @@ func TestRequestID(t *testing.T) {
 	}
 }
 
-// TestMayWatch: without a token, only this machine itself sees the figures.
-func TestMayWatch(t *testing.T) {
+func TestMetricsNeedTokenOrLoopback(t *testing.T) {
 	for name, c := range map[string]struct {
 		from, host, token string
 		header            http.Header

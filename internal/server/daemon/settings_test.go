@@ -43,8 +43,8 @@ func settingsTable() string {
 	return b.String()
 }
 
-// TestPageHoldsTheTable: docs/operations/server.md lists all settings, and no other.
-func TestPageHoldsTheTable(t *testing.T) {
+// TestManualListsSettings checks that docs/operations/server.md lists exactly the existing settings.
+func TestManualListsSettings(t *testing.T) {
 	path := filepath.Join("..", "..", "..", "docs", "operations", "server.md")
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -150,8 +150,7 @@ func TestNoSecretIsShown(t *testing.T) {
 	}
 }
 
-// TestFlagsAreStronger: a variable sets what no flag has.
-func TestFlagsAreStronger(t *testing.T) {
+func TestFlagsOverrideVariables(t *testing.T) {
 	s := validSettings(nil)
 	s.Listen = "localhost:1"
 	variables := map[string]string{"ASSIZE_LISTEN": "localhost:2", "ASSIZE_GRACE": "5s", "DATABASE_URL": "postgres://db"}

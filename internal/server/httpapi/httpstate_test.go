@@ -146,9 +146,9 @@ output "a" { value = terraform_data.a.output }
 	must("No changes", "plan", "-no-color")
 }
 
-// TestBytesGone: a state whose bytes are not there is not "no state", of which a tool
-// would make everything anew. It is no answer at all.
-func TestBytesGone(t *testing.T) {
+// TestMissingStateContentIsAnError checks that the response is not "no state", which would make a tool
+// recreate everything.
+func TestMissingStateContentIsAnError(t *testing.T) {
 	t.Parallel()
 	s := startWithState(t)
 	if status, body := s.backendOf(t, "GET", s.ann, "", ""); status != http.StatusOK {

@@ -176,9 +176,9 @@ func TestTenants(t *testing.T) {
 	}
 }
 
-// TestGiveNoMore: whoever asks, a role is given and taken exactly when identity says
-// that they may, whatever stands there already (docs/operations/identity.md#scopes-and-grants).
-func TestGiveNoMore(t *testing.T) {
+// TestGrantsFollowIdentityRules checks that a role is granted or revoked exactly when package identity
+// allows it, whatever grants exist (docs/operations/identity.md#scopes-and-grants).
+func TestGrantsFollowIdentityRules(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
 	o := mustCall[v1.Organisation](t, s, s.ann, v1.ShowOrganisation{Organisation: "acme"})

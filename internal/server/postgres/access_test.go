@@ -77,8 +77,7 @@ func (w world) accessCalls(ctx context.Context, who identity.Principal) map[stri
 	}
 }
 
-// TestOwnerOfAccess: all calls about access are done for an owner.
-func TestOwnerOfAccess(t *testing.T) {
+func TestOwnerMayManageAccess(t *testing.T) {
 	t.Parallel()
 	store, _ := openStore(t)
 	w := newWorld(t, store)
@@ -92,9 +91,9 @@ func TestOwnerOfAccess(t *testing.T) {
 
 var errUndo = errors.New("undo it")
 
-// TestSite: a site administrator makes organisations, appoints others and reads the
-// chain of what is of none, and nobody else does (docs/operations/identity.md#site-administrators).
-func TestSite(t *testing.T) {
+// TestSiteAdministration checks that only a site administrator can create organisations, appoint
+// administrators and read the site's audit chain (docs/operations/identity.md#site-administrators).
+func TestSiteAdministration(t *testing.T) {
 	t.Parallel()
 	store, _ := openStore(t)
 	admin, org := createOrganisation(t, store, "acme")
@@ -311,9 +310,9 @@ func TestFlagsWithoutRole(t *testing.T) {
 	})
 }
 
-// TestUsed: when a token was used is known to the minute and written as rarely, by
-// nothing that could disturb what it is used for (docs/operations/identity.md#tokens).
-func TestUsed(t *testing.T) {
+// TestTokenLastUse checks that the time is written at most once a minute, without disturbing the
+// request (docs/operations/identity.md#tokens).
+func TestTokenLastUse(t *testing.T) {
 	t.Parallel()
 	store, conn := openStore(t)
 	w := newWorld(t, store)
@@ -344,9 +343,9 @@ func TestUsed(t *testing.T) {
 	}
 }
 
-// TestOwnUser checks that users can edit only themselves, and cannot take another user's address as
+// TestUsersEditOnlyThemselves checks that users can edit only themselves, and cannot take another user's address as
 // their name (docs/operations/identity.md#invitations).
-func TestOwnUser(t *testing.T) {
+func TestUsersEditOnlyThemselves(t *testing.T) {
 	t.Parallel()
 	store, _ := openStore(t)
 	ann, bob := registerUser(t, store, "ann"), registerUser(t, store, "bob")
@@ -374,9 +373,8 @@ func TestOwnUser(t *testing.T) {
 	}
 }
 
-// TestHostileAccess: what stands in what somebody sends is refused as such, never
-// with an error of ours.
-func TestHostileAccess(t *testing.T) {
+// TestInvalidAccessInput checks that bad input is rejected as invalid, never with an internal error.
+func TestInvalidAccessInput(t *testing.T) {
 	t.Parallel()
 	store, _ := openStore(t)
 	w := newWorld(t, store)

@@ -3,7 +3,6 @@
 package postgres_test
 
 import (
-	"context"
 	"errors"
 	"maps"
 	"reflect"
@@ -21,174 +20,18 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
-// A world is an organisation with one object of each kind.
-type world struct {
-	owner, member identity.Principal
-	org, project  identity.Scope
-	stack         postgres.Stack
-	team, token   string
-	tag           string
-	version       string // of the stack's state
-	refused       string // a quarantined state
-	grave         string // id of a stack that was deleted with a state
-	membership    string // an invitation
-	given         string // the team's access to the stack
-	run           string
-	policy        policyParts
-	parts
-	resources map[postgres.ResourceKind]postgres.Resource // one of each kind
-}
-
-func newWorld(t *testing.T, store *postgres.Store) world {
-	t.Helper()
-	w := world{member: registerUser(t, store, "member")}
-	w.owner, w.org = createOrganisation(t, store, "acme")
-	w.project = createProject(t, store, w.owner, w.org.Organisation, "one")
-	mustUpdate(t, store, func(u *postgres.Update) error {
-		team, err := u.CreateTeam(t.Context(), w.owner, w.org.Organisation, "the team")
-		if err != nil {
-			return err
-		}
-		w.team = team.ID
-		_, made, err := u.CreateToken(t.Context(), w.owner, postgres.TokenRequest{Owner: w.team, Description: "for CI"})
-		if err != nil {
-			return err
-		}
-		w.token = made.ID
-		home, err := u.CreateProject(t.Context(), w.owner, w.org.Organisation, "of stacks")
-		if err != nil {
-			return err
-		}
-		if w.stack, err = u.CreateStack(t.Context(), w.owner, postgres.Stack{Project: home.ID, Name: "network"}); err != nil {
-			return err
-		}
-		if err := u.AddTags(t.Context(), w.owner, w.stack.ID, []postgres.Tag{{Key: "app"}}); err != nil {
-			return err
-		}
-		if w.stack, err = u.Stack(t.Context(), w.owner, w.stack.ID); err != nil {
-			return err
-		}
-		w.tag = w.stack.Tags[0].ID
-		invited, err := u.Invite(t.Context(), w.owner, w.org.Organisation, "invited@example.com", nil)
-		if err != nil {
-			return err
-		}
-		w.membership = invited.ID
-		given, err := u.AddAccess(t.Context(), w.owner, w.teamAccess(identity.Planner))
-		if err != nil {
-			return err
-		}
-		w.given = given.ID
-		if err := w.addStates(t.Context(), u); err != nil {
-			return err
-		}
-		return w.createResources(t.Context(), u)
-	})
-	w.parts = newParts(t, store, w)
-	w.run = newRun(t, store, w)
-	w.policy = newPolicyParts(t, store, w)
-	return w
-}
-
-// guardedCalls returns every guarded method of View and Update, with arguments that succeed for an
-// owner.
-func (w world) guardedCalls(ctx context.Context, who identity.Principal) map[string]func(*postgres.Update) error {
-	all := map[string]func(*postgres.Update) error{}
-	maps.Copy(all, w.identityCalls(ctx, who))
-	maps.Copy(all, w.stackCalls(ctx, who))
-	maps.Copy(all, w.tagCalls(ctx, who))
-	maps.Copy(all, w.variableCalls(ctx, who))
-	maps.Copy(all, w.agentCalls(ctx, who))
-	maps.Copy(all, w.configurationCalls(ctx, who))
-	maps.Copy(all, w.stateCalls(ctx, who))
-	maps.Copy(all, w.auditPageCalls(ctx, who))
-	maps.Copy(all, w.adoptCalls(ctx, who))
-	maps.Copy(all, w.accessCalls(ctx, who))
-	all["DeleteOrganisation"] = func(u *postgres.Update) error { return u.DeleteOrganisation(ctx, who, w.org.Organisation) }
-	maps.Copy(all, w.resourceCalls(ctx, who))
-	maps.Copy(all, w.runCalls(ctx, who))
-	maps.Copy(all, w.policyCalls(ctx, who, w.policy))
-	maps.Copy(all, w.overviewCalls(ctx, who))
-	maps.Copy(all, w.credentialCalls(ctx, who))
-	maps.Copy(all, w.explorerCalls(ctx, who))
-	return all
-}
-
-func (w world) stackCalls(ctx context.Context, who identity.Principal) map[string]func(*postgres.Update) error {
-	return map[string]func(*postgres.Update) error{
-		"Stack": func(u *postgres.Update) error { _, err := u.Stack(ctx, who, w.stack.ID); return err },
-		"StackByName": func(u *postgres.Update) error {
-			_, err := u.StackByName(ctx, who, w.org.Organisation, "Network")
-			return err
-		},
-		"FindStack": func(u *postgres.Update) error {
-			_, err := u.FindStack(ctx, who, w.org.Organisation, "Network")
-			return err
-		},
-		"ChangeStack": func(u *postgres.Update) error { _, err := u.ChangeStack(ctx, who, w.stack); return err },
-		"DeleteStack": func(u *postgres.Update) error { return u.DeleteStack(ctx, who, w.stack.ID, false) },
-		"CreateStack": func(u *postgres.Update) error {
-			_, err := u.CreateStack(ctx, who, postgres.Stack{Project: w.project.Project, Name: "second"})
-			return err
-		},
-	}
-}
-
-func (w world) identityCalls(ctx context.Context, who identity.Principal) map[string]func(*postgres.Update) error {
-	org := w.org.Organisation
-	reader := identity.Grant{Role: identity.Reader, Scope: w.org}
-	return map[string]func(*postgres.Update) error{
-		"Organisation": func(u *postgres.Update) error { _, err := u.Organisation(ctx, who, "acme"); return err },
-		"Home":         func(u *postgres.Update) error { _, err := u.Home(ctx, who, "acme"); return err },
-		"StackNames": func(u *postgres.Update) error {
-			_, err := u.StackNames(ctx, who, org, []string{w.stack.ID})
-			return err
-		},
-		"HomeOf": func(u *postgres.Update) error { _, err := u.HomeOf(ctx, who, org); return err },
-		"ChangeOrganisation": func(u *postgres.Update) error {
-			return u.ChangeOrganisation(ctx, who, postgres.Organisation{ID: org, Name: "acme", Settings: []byte("{}"), UserTokens: true})
-		},
-		"Project": func(u *postgres.Update) error { _, err := u.Project(ctx, who, w.project.Project); return err },
-		"Teams":   func(u *postgres.Update) error { _, err := u.Teams(ctx, who, org); return err },
-		"Grants":  func(u *postgres.Update) error { _, err := u.Grants(ctx, who, w.org); return err },
-		"Tokens":  func(u *postgres.Update) error { _, err := u.Tokens(ctx, who, w.team); return err },
-		"Audit": func(u *postgres.Update) (err error) {
-			for _, err = range u.Audit(ctx, who, org) {
-				break
-			}
-			return err
-		},
-		"CreateProject": func(u *postgres.Update) error { _, err := u.CreateProject(ctx, who, org, "two"); return err },
-		"ChangeProject": func(u *postgres.Update) error {
-			return u.ChangeProject(ctx, who, postgres.Project{ID: w.project.Project, Name: "three", Settings: []byte("{}")})
-		},
-		"DeleteProject": func(u *postgres.Update) error { return u.DeleteProject(ctx, who, w.project.Project) },
-		"CreateTeam":    func(u *postgres.Update) error { _, err := u.CreateTeam(ctx, who, org, "second"); return err },
-		"DeleteTeam":    func(u *postgres.Update) error { return u.DeleteTeam(ctx, who, w.team) },
-		"AddMember":     func(u *postgres.Update) error { return u.AddMember(ctx, who, w.team, who.ID) },
-		"RemoveMember":  func(u *postgres.Update) error { return u.RemoveMember(ctx, who, w.team, w.member.ID) },
-		"Grant":         func(u *postgres.Update) error { return u.Grant(ctx, who, w.team, reader) },
-		"Revoke":        func(u *postgres.Update) error { return u.Revoke(ctx, who, w.team, reader) },
-		"CreateToken": func(u *postgres.Update) error {
-			_, _, err := u.CreateToken(ctx, who, postgres.TokenRequest{Owner: w.team})
-			return err
-		},
-		"RevokeToken": func(u *postgres.Update) error { return u.RevokeToken(ctx, who, w.token) },
-	}
-}
-
-// TestStranger: whatever somebody calls who has no role, they learn nothing, not
-// even that the thing exists; nothing changes; and it stands in the audit log
-// (docs/operations/database.md#authorization). That no method is missing here, reflection checks.
-func TestStranger(t *testing.T) {
+// TestCallerWithoutRole checks that every call is audited, changes nothing and does not reveal that
+// the object exists. Reflection ensures that no method is missing
+// (docs/operations/database.md#authorization).
+func TestCallerWithoutRole(t *testing.T) {
 	t.Parallel()
 	store, _ := openStore(t)
 	w := newWorld(t, store)
 	stranger := registerUser(t, store, "stranger")
 	calls := w.guardedCalls(t.Context(), stranger)
 	before := auditEntries(t, store, w.owner, w.org.Organisation)
-	// These authenticate, touch only the caller's own data, or belong to no organisation. See TestSite
-	// and TestOwnUser.
+	// These authenticate, touch only the caller's own data, or belong to no organisation.
+	// See TestSiteAdministration and TestUsersEditOnlyThemselves.
 	free := []string{"AuthenticateUpload", "Uploader", "Organisations", "Projects", "Stacks", "StacksAfter", "OwnGrants", "Standing", "Administrators", "Register", "CreateOrganisation", "Tx",
 		"Appoint", "User", "ChangeUser", "ConfirmEmail", "PutLoginCode",
 		"Users", "DisableUser", "EnableUser", "MaxTokenLifetime", "SetMaxTokenLifetime", "TokensCreatedBy", "CurrentRuns", "LaunchControls", "SetLaunchControls"}
@@ -224,9 +67,8 @@ func TestStranger(t *testing.T) {
 	}
 }
 
-// TestOwner: the calls about who there is are all done for an owner, and those that change
-// something stand in the audit log.
-func TestOwner(t *testing.T) {
+// TestOwnerMayManageIdentities also checks that each change is audited.
+func TestOwnerMayManageIdentities(t *testing.T) {
 	t.Parallel()
 	store, _ := openStore(t)
 	w := newWorld(t, store)
@@ -274,16 +116,9 @@ func TestForbidden(t *testing.T) {
 	}
 }
 
-func grantRole(t *testing.T, store *postgres.Store, who identity.Principal, holder string, role identity.Role, at identity.Scope) {
-	t.Helper()
-	mustUpdate(t, store, func(u *postgres.Update) error {
-		return u.Grant(t.Context(), who, holder, identity.Grant{Role: role, Scope: at})
-	})
-}
-
-// TestNoMoreThanOneHas: a maintainer of a project may let others in, and make
-// nobody an owner, nor anything outside of the project.
-func TestNoMoreThanOneHas(t *testing.T) {
+// TestMaintainerCannotEscalate checks that a project's maintainer can grant access, but not ownership
+// or anything outside the project.
+func TestMaintainerCannotEscalate(t *testing.T) {
 	t.Parallel()
 	store, _ := openStore(t)
 	w := newWorld(t, store)
@@ -321,9 +156,8 @@ func TestNoMoreThanOneHas(t *testing.T) {
 	}
 }
 
-// TestAlwaysOwned: the last owner cannot be taken away, by whichever way, nor by
-// two at once who each leave the other one.
-func TestAlwaysOwned(t *testing.T) {
+// TestLastOwnerStays covers every kind of removal, including two concurrent ones.
+func TestLastOwnerStays(t *testing.T) {
 	t.Parallel()
 	store, conn := openStore(t)
 	w := newWorld(t, store)
@@ -369,8 +203,7 @@ func TestAlwaysOwned(t *testing.T) {
 	}
 }
 
-// TestNames: one name, one thing, whatever its case.
-func TestNames(t *testing.T) {
+func TestNamesAreUniqueIgnoringCase(t *testing.T) {
 	t.Parallel()
 	store, _ := openStore(t)
 	w := newWorld(t, store)
@@ -385,9 +218,9 @@ func TestNames(t *testing.T) {
 	}
 }
 
-// TestHostileText: whatever stands in what somebody sends is refused as such,
-// never with an error of ours, and what is forbidden is written down all the same.
-func TestHostileText(t *testing.T) {
+// TestInvalidText checks that bad input never causes an internal error, and that forbidden calls are
+// still audited.
+func TestInvalidText(t *testing.T) {
 	t.Parallel()
 	store, conn := openStore(t)
 	w := newWorld(t, store)
@@ -442,10 +275,10 @@ func TestHostileText(t *testing.T) {
 	}
 }
 
-// TestNoWholeTable: no change reads a whole table, not even a small one. Postgres would
-// take it for a reader of every row of it, and have it fail with changes of other
-// organisations, by other replicas, again and again (docs/operations/database.md#transactions).
-func TestNoWholeTable(t *testing.T) {
+// TestUpdatesScanNoTable checks that no update reads a whole table, however small. Postgres would lock
+// every row for it, causing repeated conflicts with other organisations' updates
+// (docs/operations/database.md#transactions).
+func TestUpdatesScanNoTable(t *testing.T) {
 	t.Parallel()
 	store, _ := openStore(t)
 	w := newWorld(t, store)

@@ -108,9 +108,9 @@ func TestDirtyVersion(t *testing.T) {
 	}
 }
 
-// TestMembersOfBefore: who had a role or was in a team before there were memberships
-// is a member, and may what they could.
-func TestMembersOfBefore(t *testing.T) {
+// TestMigrationCreatesMemberships checks that users with a role or team become members and keep their
+// permissions.
+func TestMigrationCreatesMemberships(t *testing.T) {
 	t.Parallel()
 	url := postgrestest.Empty(t)
 	before := fstest.MapFS{}

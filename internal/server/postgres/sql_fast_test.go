@@ -32,9 +32,7 @@ func parseSources(t *testing.T) []*ast.File {
 	return files
 }
 
-// TestNoOtherSQL: what is sent to the database is a constant, never text that was
-// put together.
-func TestNoOtherSQL(t *testing.T) {
+func TestAllSQLIsConstant(t *testing.T) {
 	t.Parallel()
 	passed := 0
 	for _, f := range parseSources(t) {

@@ -146,9 +146,9 @@ func TestPagesOfStacks(t *testing.T) {
 	})
 }
 
-// TestStacksAfterEachOther: whoever turns the pages of /v1 sees each stack once, in
-// order, that they asked for and may see.
-func TestStacksAfterEachOther(t *testing.T) {
+// TestCursorPagesOfStacks checks that the pages of /v1 give each matching, visible stack once and in
+// order.
+func TestCursorPagesOfStacks(t *testing.T) {
 	t.Parallel()
 	s := newStackFixture(t)
 	rapid.Check(t, func(t *rapid.T) {

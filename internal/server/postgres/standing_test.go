@@ -74,9 +74,9 @@ func TestCreateMember(t *testing.T) {
 	}
 }
 
-// TestStanding: what somebody is shown of their roles is what they have, and what they
-// are shown of others' is what they may see (docs/operations/identity.md#scopes-and-grants).
-func TestStanding(t *testing.T) {
+// TestVisibleGrants checks that users see all of their own grants, and only the permitted ones of
+// others (docs/operations/identity.md#scopes-and-grants).
+func TestVisibleGrants(t *testing.T) {
 	t.Parallel()
 	store, _ := openStore(t)
 	w := newWorld(t, store)

@@ -37,9 +37,8 @@ func (w world) tagCalls(ctx context.Context, who identity.Principal) map[string]
 	}
 }
 
-// TestTagsOfAnOwner: what an owner does with tags is done, and stands in the audit
-// log when it changes something.
-func TestTagsOfAnOwner(t *testing.T) {
+// TestOwnerMayManageTags also checks that each change is audited.
+func TestOwnerMayManageTags(t *testing.T) {
 	t.Parallel()
 	store, _ := openStore(t)
 	w := newWorld(t, store)

@@ -59,8 +59,8 @@ func TestTeamAndTokens(t *testing.T) {
 	}
 }
 
-// TestTokenIsNowhere: the database holds no token, and nobody makes one for others.
-func TestTokenIsNowhere(t *testing.T) {
+// TestTokensAreNotStored also checks that no user can create a token for another.
+func TestTokensAreNotStored(t *testing.T) {
 	t.Parallel()
 	store, conn := openStore(t)
 	w := newWorld(t, store)

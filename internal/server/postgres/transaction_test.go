@@ -38,8 +38,7 @@ func TestViewCannotWrite(t *testing.T) {
 	}
 }
 
-// TestViewIsOneMoment: what others commit meanwhile is not seen.
-func TestViewIsOneMoment(t *testing.T) {
+func TestViewIsASnapshot(t *testing.T) {
 	t.Parallel()
 	store, _ := openStore(t)
 	owner, org := createOrganisation(t, store, "acme")
@@ -144,9 +143,9 @@ func TestRetriesEnd(t *testing.T) {
 	}
 }
 
-// TestKilledInTheMiddle drops the connection before the commit. Nothing is stored, the error says so,
+// TestConnectionLostBeforeCommit drops the connection before the commit. Nothing is stored, the error says so,
 // and the store keeps working (docs/operations/database.md#transactions).
-func TestKilledInTheMiddle(t *testing.T) {
+func TestConnectionLostBeforeCommit(t *testing.T) {
 	t.Parallel()
 	store, conn := openStore(t)
 	owner, org := createOrganisation(t, store, "acme")
@@ -172,9 +171,9 @@ func TestKilledInTheMiddle(t *testing.T) {
 	}
 }
 
-// TestKilledInCommit drops the connection during the commit. The outcome is unknown, so it is not
+// TestConnectionLostDuringCommit drops the connection during the commit. The outcome is unknown, so it is not
 // retried (docs/operations/database.md#transactions).
-func TestKilledInCommit(t *testing.T) {
+func TestConnectionLostDuringCommit(t *testing.T) {
 	t.Parallel()
 	store, conn := openStore(t)
 	owner, org := createOrganisation(t, store, "acme")
@@ -207,13 +206,13 @@ func TestKilledInCommit(t *testing.T) {
 	}
 }
 
-// TestAnswerLost: the server has committed, and its answer never comes. The change
-// is there, once, and the caller is told that nobody knows.
-func TestAnswerLost(t *testing.T) {
+// TestLostCommitResponse checks that the change is stored once, and that the caller is told that the
+// outcome is unknown.
+func TestLostCommitResponse(t *testing.T) {
 	t.Parallel()
 	store, conn := openStore(t)
 	owner, org := createOrganisation(t, store, "acme")
-	behind, err := postgres.Open(t.Context(), postgrestest.Between(t, conn.Config().ConnString(), deafAtCommit))
+	behind, err := postgres.Open(t.Context(), postgrestest.Between(t, conn.Config().ConnString(), dropCommitResponse))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -232,9 +231,9 @@ func TestAnswerLost(t *testing.T) {
 	}
 }
 
-// deafAtCommit relays traffic, but disconnects instead of forwarding the server's confirmation of a
+// dropCommitResponse relays traffic, but disconnects instead of forwarding the server's confirmation of a
 // commit.
-func deafAtCommit(client, server net.Conn) {
+func dropCommitResponse(client, server net.Conn) {
 	go func() {
 		defer server.Close()
 		_, _ = io.Copy(server, client)
@@ -257,8 +256,8 @@ func killBackend(t *testing.T, conn *pgx.Conn, pid int) {
 	}
 }
 
-// TestGoneCaller: who stops waiting keeps nobody's locks, and leaves nothing.
-func TestGoneCaller(t *testing.T) {
+// TestCanceledCallerReleasesLocks also checks that its changes are rolled back.
+func TestCanceledCallerReleasesLocks(t *testing.T) {
 	t.Parallel()
 	store, conn := openStore(t)
 	owner, org := createOrganisation(t, store, "acme")

@@ -134,9 +134,9 @@ func (w world) agentCalls(ctx context.Context, who identity.Principal) map[strin
 	}
 }
 
-// TestGiven: an owner may all of it, what changes something stands in the audit
-// log, and a reader may only see what is no variable.
-func TestGiven(t *testing.T) {
+// TestRunInputPermissions checks that an owner may make every call, that changes are audited, and that
+// a reader can see everything but variables.
+func TestRunInputPermissions(t *testing.T) {
 	t.Parallel()
 	store, _ := openStore(t)
 	w := newWorld(t, store)

@@ -62,9 +62,8 @@ func TestEncrypt(t *testing.T) {
 	})
 }
 
-// TestOneBit: whichever bit is flipped, and wherever it is cut or grows, it does not
-// open; and nothing is said of the secret.
-func TestOneBit(t *testing.T) {
+// TestAnyDamageIsDetected flips bits, truncates and extends a value. No error may reveal the secret.
+func TestAnyDamageIsDetected(t *testing.T) {
 	t.Parallel()
 	keys, at := mustRing(t, artifact.NewKey()), Location{ID: "var_1", Field: "variables.value"}
 	const secret = "canary-4f1e"
@@ -141,22 +140,21 @@ func TestTooLarge(t *testing.T) {
 	}
 }
 
-// away is a key service that does not respond.
-type away struct{ artifact.Keys }
+// unavailableKeys is a key service that does not respond.
+type unavailableKeys struct{ artifact.Keys }
 
-func (away) Unwrap(context.Context, string, []byte, []byte) ([]byte, error) {
+func (unavailableKeys) Unwrap(context.Context, string, []byte, []byte) ([]byte, error) {
 	return nil, problem.New(api.Unavailable, "the keys do not answer")
 }
 
-// TestAway: that nobody can tell is not damage.
-func TestAway(t *testing.T) {
+func TestUnavailableKeysAreNotDamage(t *testing.T) {
 	t.Parallel()
 	keys, at := mustRing(t, artifact.NewKey()), Location{ID: "var_1", Field: "variables.value"}
 	text, err := Encrypt(t.Context(), keys, at, []byte("secret"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Open(t.Context(), away{keys}, at, text); problem.Code(err) != api.Unavailable || errors.Is(err, artifact.ErrDamaged) {
+	if _, err := Open(t.Context(), unavailableKeys{keys}, at, text); problem.Code(err) != api.Unavailable || errors.Is(err, artifact.ErrDamaged) {
 		t.Error(err)
 	}
 }

@@ -149,9 +149,9 @@ func tokenName(b browser, s *daemontest.Server, token string) string {
 	return res.Status
 }
 
-// TestPaste: who has a token logs in with it, and the code that comes of it is good
-// once, for the program that began, and for nobody else.
-func TestPaste(t *testing.T) {
+// TestLoginWithPastedToken checks that the code works once, and only for the client that started the
+// login.
+func TestLoginWithPastedToken(t *testing.T) {
 	t.Parallel()
 	s := daemontest.Start(t, daemontest.Options{})
 	b := newBrowser(t, s)
@@ -207,9 +207,9 @@ func TestPaste(t *testing.T) {
 	}
 }
 
-// TestRequests: what would send a code elsewhere, or let anybody use it, is refused
-// before anything is shown to sign in with, and the browser is sent nowhere.
-func TestRequests(t *testing.T) {
+// TestInvalidLoginRequests checks that a request which could leak or share a code is rejected before
+// the sign-in page, without a redirect.
+func TestInvalidLoginRequests(t *testing.T) {
 	t.Parallel()
 	s := daemontest.Start(t, daemontest.Options{})
 	b := newBrowser(t, s)
@@ -315,9 +315,8 @@ func TestProvider(t *testing.T) {
 	}
 }
 
-// TestVisit: what comes back from the provider must belong to what this browser has
-// begun, and is good once.
-func TestVisit(t *testing.T) {
+// TestCallbackIsBoundToBrowser also checks that it works only once.
+func TestCallbackIsBoundToBrowser(t *testing.T) {
 	t.Parallel()
 	m, s := startProvider(t, "example.com")
 	m.QueueUser(&mockoidc.MockUser{Subject: "1", Email: "ann@example.com", EmailVerified: true})

@@ -86,8 +86,8 @@ func TestOrganisationAccess(t *testing.T) {
 	}
 }
 
-// TestFewerFlagsNeverMore checks that removing a flag never raises the role.
-func TestFewerFlagsNeverMore(t *testing.T) {
+// TestFewerFlagsNeverRaiseTheRole checks that removing a flag never raises the role.
+func TestFewerFlagsNeverRaiseTheRole(t *testing.T) {
 	t.Parallel()
 	word := func(rt *rapid.T, words []string, name string) (less, more string) {
 		a, b := rapid.IntRange(0, len(words)-1).Draw(rt, name), rapid.IntRange(0, len(words)-1).Draw(rt, name)

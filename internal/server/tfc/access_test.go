@@ -189,11 +189,11 @@ type fixture struct {
 // A chooser picks one of n options: at random in a property test, and the first in an example.
 type chooser func(what string, n int) int
 
-func atRandom(rt *rapid.T) chooser {
+func chooseRandomly(rt *rapid.T) chooser {
 	return func(what string, n int) int { return rapid.IntRange(0, n-1).Draw(rt, what) }
 }
 
-func theFirst(string, int) int { return 0 }
+func chooseFirst(string, int) int { return 0 }
 
 func pickOne[T any](choose chooser, what string, from ...T) T { return from[choose(what, len(from))] }
 
@@ -394,10 +394,10 @@ func (e *fixture) keepCreated(doc map[string]any) {
 	}
 }
 
-// TestNobodyRaisesThemselves: two who are no owners do whatever they can think of,
-// each with all the tokens that they get hold of, and never can either of them do
-// what an owner has given to neither (docs/operations/identity.md#scopes-and-grants).
-func TestNobodyRaisesThemselves(t *testing.T) {
+// TestNoPrivilegeEscalation has two non-owners send random requests with every token that they obtain.
+// Neither may gain a permission that an owner granted to neither
+// (docs/operations/identity.md#scopes-and-grants).
+func TestNoPrivilegeEscalation(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
 	routes := slices.DeleteFunc(slices.Concat(userRoutes(), teamRoutes(), memberRoutes(), memberRoutes(), membershipRoutes(), teamAccesses(), teamAccesses(), teamProjectAccesses(), teamProjectAccesses(), tokenRoutes()),
@@ -405,10 +405,10 @@ func TestNobodyRaisesThemselves(t *testing.T) {
 	n := 0
 	rapid.Check(t, func(rt *rapid.T) {
 		n++
-		e := newOrganisationFixture(t, atRandom(rt), s, n)
+		e := newOrganisationFixture(t, chooseRandomly(rt), s, n)
 		given := e.permissionsOf(t)
 		for range rapid.IntRange(1, 20).Draw(rt, "requests") {
-			got := e.tryEscalation(t, atRandom(rt), routes)
+			got := e.tryEscalation(t, chooseRandomly(rt), routes)
 			if got.status >= 500 {
 				rt.Fatalf("%d %s", got.status, got.body)
 			}
@@ -423,17 +423,17 @@ func TestNobodyRaisesThemselves(t *testing.T) {
 	})
 }
 
-// TestSomebodyGives: the requests of TestNobodyRaisesThemselves are such as are heard.
-// A maintainer gives teams what they have themselves, at their stack and project.
-func TestSomebodyGives(t *testing.T) {
+// TestEscalationRequestsAreValid checks that the requests of TestNoPrivilegeEscalation can succeed: a
+// maintainer grants teams its own access to a stack and project.
+func TestEscalationRequestsAreValid(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
-	e := newOrganisationFixture(t, theFirst, s, 1)
+	e := newOrganisationFixture(t, chooseFirst, s, 1)
 	for _, r := range slices.Concat(teamAccesses(), teamProjectAccesses()) {
 		if !strings.HasPrefix(r.pattern, "POST ") {
 			continue
 		}
-		if got := e.tryEscalation(t, theFirst, []route{r}); got.status != http.StatusCreated || !strings.Contains(string(got.body), `"access":"read"`) {
+		if got := e.tryEscalation(t, chooseFirst, []route{r}); got.status != http.StatusCreated || !strings.Contains(string(got.body), `"access":"read"`) {
 			t.Errorf("%s: %d %s", r.pattern, got.status, got.body)
 		}
 	}

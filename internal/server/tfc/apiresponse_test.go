@@ -9,8 +9,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestMembers checks that settings of any type give the same attributes as their JSON encoding.
-func TestMembers(t *testing.T) {
+// TestAttributesMatchJSON checks that settings of any type give the same attributes as their JSON encoding.
+func TestAttributesMatchJSON(t *testing.T) {
 	t.Parallel()
 	for _, settings := range []any{&workspaceSettings{}, &projectSettings{}, &organisationSettings{}, &teamSettings{}, &stackFlags{},
 		&policySettings{}, &policySetSettings{}, &policySetParameterSettings{}, &notificationSettings{}, &oauthClientSettings{}, &moduleVersionSettings{}} {

@@ -205,10 +205,10 @@ func variableDocument(key, value string, sensitive bool) string {
 	return fmt.Sprintf(`{"data":{"type":"vars","attributes":{"key":%q,"value":%s,"category":"terraform","sensitive":%v}}}`, key, value, sensitive)
 }
 
-// TestSecretsAreNowhere checks that sensitive values, keys, tokens and upload secrets appear in no
+// TestSecretsDoNotLeak checks that sensitive values, keys, tokens and upload secrets appear in no
 // log, column or file, and in no response except the one that shows them once
 // (docs/guides/secrets.md#encryption).
-func TestSecretsAreNowhere(t *testing.T) {
+func TestSecretsDoNotLeak(t *testing.T) {
 	t.Parallel()
 	w := newWatched(t)
 	ann, bob := w.userToken(t, "ann"), w.userToken(t, "bob")

@@ -92,7 +92,7 @@ func TestUpload(t *testing.T) {
 			}
 		}
 	}
-	s.cutShort(t, path)
+	s.uploadTruncated(t, path)
 	if got := status(); got != "pending" {
 		t.Errorf("cut short: the version is %v", got)
 	}
@@ -110,8 +110,8 @@ func TestUpload(t *testing.T) {
 	}
 }
 
-// cutShort sends less than the declared length and disconnects.
-func (s server) cutShort(t *testing.T, path string) {
+// uploadTruncated sends less than the declared length and disconnects.
+func (s server) uploadTruncated(t *testing.T, path string) {
 	t.Helper()
 	conn, err := net.Dial("tcp", s.Listener.Addr().String())
 	if err != nil {
@@ -148,10 +148,10 @@ func (s server) downloadArchive(t *testing.T, token, id string) string {
 	return body.String()
 }
 
-// TestWhoUploads: a reader sees that there is a version, and neither makes one nor
-// reads the files; and an address that somebody was given opens nothing any more
-// when they may do nothing any more (docs/reference/protocol.md#configuration-versions).
-func TestWhoUploads(t *testing.T) {
+// TestUploadPermissions checks that a reader sees a version but can neither create one nor read its
+// files, and that an upload URL stops working when its creator loses access
+// (docs/reference/protocol.md#configuration-versions).
+func TestUploadPermissions(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
 	owner, ann := s.newPerson(t, "ann")

@@ -8,10 +8,9 @@ import (
 	"testing"
 )
 
-// TestGoneKey: a key that is deleted is assigned to nothing any more, which go-tfe's
-// tests do as well: they delete a key that a workspace has, and want no error
-// (docs/reference/protocol.md#deletion).
-func TestGoneKey(t *testing.T) {
+// TestDeletedKeyIsUnassigned checks that deleting a workspace's key succeeds, as go-tfe's tests
+// require (docs/reference/protocol.md#deletion).
+func TestDeletedKeyIsUnassigned(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
 	ann := s.userToken(t, "ann")

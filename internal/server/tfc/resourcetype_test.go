@@ -247,9 +247,8 @@ func TestUploadAddress(t *testing.T) {
 	s.expectStatus(t, http.StatusNotFound, "", "PUT", second.uploadPath(t), packed)
 }
 
-// TestHostileResources sends every kind with attributes that are no such thing. Each
-// is refused or kept, and none is an error of the server.
-func TestHostileResources(t *testing.T) {
+// TestInvalidResourceAttributes checks that no attribute of any kind causes a server error.
+func TestInvalidResourceAttributes(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
 	ann := s.userToken(t, "ann")

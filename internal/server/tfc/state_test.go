@@ -181,9 +181,7 @@ func TestStateTooLarge(t *testing.T) {
 	}
 }
 
-// TestBrisk: what comes slowly does not keep a place for long, and what comes at the rate
-// that is wanted keeps it to its end.
-func TestBrisk(t *testing.T) {
+func TestSlowBodyTimesOut(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct {
 		since  time.Duration

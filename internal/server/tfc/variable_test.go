@@ -62,9 +62,9 @@ func TestIncludedVariables(t *testing.T) {
 	}
 }
 
-// TestSetsOfOthers: whoever has a role for one workspace sees which sets reach it and
-// with what it is run, and neither the sets themselves nor what else they reach.
-func TestSetsOfOthers(t *testing.T) {
+// TestVariableSetsSeenFromOneWorkspace checks that a role on one workspace shows its sets and
+// variables, but neither the sets themselves nor their other workspaces.
+func TestVariableSetsSeenFromOneWorkspace(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
 	owner, ann := s.newPerson(t, "ann")

@@ -28,9 +28,8 @@ func (s server) createFixtures(t *testing.T, token string) map[string]string {
 	return map[string]string{"organisation": "acme", "project": project, "workspace": workspace, "name": "network", "tag": tag}
 }
 
-// TestForeigner asks for everything of an organisation as the owner of another one:
-// there is nothing.
-func TestForeigner(t *testing.T) {
+// TestOtherOwnerFindsNothing requests an organisation's objects as the owner of another one.
+func TestOtherOwnerFindsNothing(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
 	ann, bob := s.userToken(t, "ann"), s.userToken(t, "bob")

@@ -32,8 +32,8 @@ func TestDotted(t *testing.T) {
 	}
 }
 
-// TestBothWays: every path comes back, so no two have one name.
-func TestBothWays(t *testing.T) {
+// TestNamesRoundTrip also shows that no two paths share a name.
+func TestNamesRoundTrip(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		path := rapid.StringMatching(`[a-z0-9_é -]{1,6}(\.[a-zA-Z0-9_$"-]{1,6}){0,3}`).Draw(t, "path")

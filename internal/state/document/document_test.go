@@ -94,8 +94,7 @@ func TestSpecification(t *testing.T) {
 	}
 }
 
-// TestTwice: a path that two objects have names neither.
-func TestTwice(t *testing.T) {
+func TestAmbiguousPathNamesNeitherObject(t *testing.T) {
 	t.Parallel()
 	raw := `{"values": {"root_module": {"resources": [
 		{"address": "a.web--x", "values": {}}, {"address": "b.web--x", "values": {}}]}}}`

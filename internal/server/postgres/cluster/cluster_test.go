@@ -173,9 +173,9 @@ func TestKilled(t *testing.T) {
 	}
 }
 
-// TestKept is the cluster of a server: its data outlives it, one process uses it
-// at a time, a second start waits for the first to end, and one that fails says why.
-func TestKept(t *testing.T) {
+// TestPersistentCluster checks that data survives a restart, that one process uses it at a time, that
+// a second start waits, and that a failed start gives the cause.
+func TestPersistentCluster(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "some", "where")
 	makePassable(t, filepath.Dir(filepath.Dir(dir)))
 	first, err := cluster.Start(t.Context(), findPrograms(t), dir)
