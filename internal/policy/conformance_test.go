@@ -31,7 +31,7 @@ import (
 //     beside the cases is part of every Rego policy;
 //   - want: a line "LEVEL RULE ADDRESS" for each finding, nothing for a plan
 //     that passes, "errored" where no policy can evaluate, "refused" where the plan
-//     is none, which needs no policies. The address is "-" for the whole plan,
+//     is invalid, which needs no policies. The address is "-" for the whole plan,
 //     and is followed by " (deposed KEY)" and by " @ PATH" where there are such;
 //   - secret: texts, one a line, that no verdict may hold.
 //
