@@ -35,8 +35,8 @@ func newCachePruneCmd(g *globals) *cobra.Command {
 		Use:   "prune",
 		Short: "Remove unused providers, schemas and tools",
 		Long: `Remove downloaded providers and tools, and cached schemas and checksums, that have not
-been used recently. The next plan gets them again. A provider is kept while an Assize
-command uses it. A plugin cache that you configured is kept.`,
+been used recently. The next plan gets them again. A provider is kept while Assize uses it,
+or on Linux the bare tool. A plugin cache that you configured is kept.`,
 		Example: `  assize cache prune --unused-for 24h
   assize cache prune --all
   assize cache prune --data /var/lib/assize`,

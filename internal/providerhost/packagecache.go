@@ -94,7 +94,7 @@ func RemovePackage(dir string) error {
 }
 
 // Prune removes the packages that were not used within age, and the least recently used
-// ones beyond the size limit. It keeps those that are held, and links to a mirror.
+// ones beyond the size limit. It keeps those that are in use, and links to a mirror.
 func (c PackageCache) Prune(age time.Duration) (p Pruned, err error) {
 	type entry struct {
 		dir  string
@@ -109,10 +109,11 @@ func (c PackageCache) Prune(age time.Duration) (p Pruned, err error) {
 		}
 	}
 	slices.SortFunc(entries, func(a, b entry) int { return b.used.Compare(a.used) })
+	running := c.packagesOfRunningTools()
 	for _, e := range entries {
 		size, idle := PackageSize(e.dir), max(0, time.Since(e.used))
 		unpacking := strings.HasPrefix(filepath.Base(e.dir), "tmp-") && idle < recentUse
-		if wanted := idle < age && (idle < recentUse || p.KeptBytes+size <= c.Size); wanted || unpacking || IsHeld(e.dir) {
+		if wanted := idle < age && (idle < recentUse || p.KeptBytes+size <= c.Size); wanted || unpacking || running[e.dir] || IsHeld(e.dir) {
 			p.Kept, p.KeptBytes = p.Kept+1, p.KeptBytes+size
 		} else if failure := RemovePackage(e.dir); failure == nil {
 			p.Removed, p.RemovedBytes = p.Removed+1, p.RemovedBytes+size
@@ -133,6 +134,19 @@ func (c PackageCache) AddUser(dir string) {
 	if os.MkdirAll(filepath.Dir(record), 0o700) == nil {
 		_ = os.Symlink(dir, record) // it usually exists
 	}
+}
+
+// packagesOfRunningTools returns the packages of the stacks in which a bare tool is running.
+// Unlike Assize, it does not hold them.
+func (c PackageCache) packagesOfRunningTools() map[string]bool {
+	packages := map[string]bool{}
+	for _, dir := range toolDirectories() {
+		names, _ := fs.Glob(os.DirFS(filepath.Join(dir, ".terraform", "providers")), c.Pattern)
+		for _, name := range names {
+			packages[filepath.Join(c.Dir, name)] = true
+		}
+	}
+	return packages
 }
 
 // removeDanglingLinks lets the bare tool install a pruned package: its init fails on such a link.

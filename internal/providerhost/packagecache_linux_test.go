@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io/fs"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -32,4 +33,31 @@ func TestPrunePackages(t *testing.T) {
 	defer Hold(filepath.Join(cache.Dir, "held"))()
 	prune(CacheAge, Pruned{2, 2, 4, 4}, "held mirror new tmp-1 used-again")
 	prune(0, Pruned{2, 2, 2, 2}, "held mirror tmp-1")
+}
+
+func TestPruneKeepsThePackagesOfARunningTool(t *testing.T) {
+	cache, stack := PackageCache{Dir: t.TempDir(), Pattern: "*"}, t.TempDir()
+	providers, tool := filepath.Join(stack, ".terraform", "providers"), filepath.Join(stack, "tofu")
+	err := errors.Join(os.Mkdir(filepath.Join(cache.Dir, "used"), 0o755), os.Mkdir(filepath.Join(cache.Dir, "unused"), 0o755),
+		os.MkdirAll(providers, 0o755), os.Symlink(filepath.Join(cache.Dir, "used"), filepath.Join(providers, "used")), os.Symlink("/bin/sh", tool))
+	if err != nil {
+		t.Fatal(err)
+	}
+	cmd := exec.CommandContext(t.Context(), tool, "-c", "echo; read line")
+	cmd.Dir = stack
+	stdin, _ := cmd.StdinPipe()
+	stdout, _ := cmd.StdoutPipe()
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	_, _ = stdout.Read(make([]byte, 1)) // the process has its name once it prints
+	got, err := cache.Prune(0)
+	if err != nil || got.Removed != 1 || isMissing(filepath.Join(cache.Dir, "used")) {
+		t.Errorf("while the tool runs: %+v, %v", got, err)
+	}
+	_ = stdin.Close()
+	_ = cmd.Wait() // read fails at the end of its input
+	if got, err := cache.Prune(0); err != nil || got.Removed != 1 {
+		t.Errorf("after the tool: %+v, %v", got, err)
+	}
 }

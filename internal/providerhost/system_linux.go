@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"syscall"
 	"time"
 )
@@ -38,6 +39,18 @@ func startTime(pid int) string {
 		return ""
 	}
 	return string(fields[19])
+}
+
+// toolDirectories returns the working directories of the visible tofu and terraform processes.
+func toolDirectories() (dirs []string) {
+	processes, _ := filepath.Glob("/proc/[0-9]*")
+	for _, process := range processes {
+		name, _ := os.ReadFile(filepath.Join(process, "comm"))
+		if string(name) == "tofu\n" || string(name) == "terraform\n" {
+			dirs = append(dirs, filepath.Join(process, "cwd"))
+		}
+	}
+	return dirs
 }
 
 // fileIdentity returns the file's device and inode, and its change time, which no user can set.
