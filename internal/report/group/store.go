@@ -34,7 +34,11 @@ func (d Diffs) Add(items []review.Item, summaryOnly bool) (list v1.ChangeList) {
 		switch stored, repeated := d[id]; {
 		case !repeated || slices.Equal(stored.Rows, own.Rows) && stored.RowsOmitted == own.RowsOmitted:
 			diff = own // its context is true of all objects so far
-		case it.Kind() != "destroy" && !summaryOnly:
+		case it.Kind() == "destroy" && !summaryOnly:
+			if rows, alike := commonRows(stored.Rows, own.Rows); alike {
+				diff.Rows, diff.RowsOmitted = rows, own.RowsOmitted
+			}
+		case !summaryOnly:
 			diff.Rows = append(diff.Rows, contextHidden)
 		}
 		d[id] = diff
@@ -46,6 +50,27 @@ func (d Diffs) Add(items []review.Item, summaryOnly bool) (list v1.ChangeList) {
 		list.Listed[i].Addresses = append(list.Listed[i].Addresses, it.Address)
 	}
 	return list
+}
+
+// differingValue stands for a value in which the destroyed objects of a group differ.
+const differingValue = "(differs by stack; see each run)"
+
+// commonRows merges the rows of two destroyed objects, if they differ only in values.
+func commonRows(first, second []string) (rows []string, alike bool) {
+	if len(first) != len(second) {
+		return nil, false
+	}
+	for i, row := range first {
+		if row != second[i] {
+			key, _, found := strings.Cut(row, " = ")
+			if !found || !strings.HasPrefix(second[i], key+" = ") {
+				return nil, false
+			}
+			row = key + " = " + differingValue
+		}
+		rows = append(rows, row)
+	}
+	return rows, true
 }
 
 func newDiff(it review.Item, o review.TextOptions, summaryOnly bool) v1.Diff {

@@ -68,11 +68,12 @@ func TestMaskedUpdatesMergeOnlyAtOneAddress(t *testing.T) {
 	}
 }
 
-func TestDestroysMergeWithoutTheirValues(t *testing.T) {
-	destroy := func(name, id string) string { return resourceJSON(name, "delete", `{"id":"`+id+`"}`, "null") }
+func TestDestroysMergeWithTheirCommonValues(t *testing.T) {
+	destroy := func(name, id string) string { return resourceJSON(name, "delete", `{"id":"`+id+`","size":"small"}`, "null") }
 	r := rolloutOf(t, false, []string{destroy("x", "id-1")}, []string{destroy("x", "id-2"), destroy("y", "id-3")})
 	sections := group.Rollout(r).Destroys.Sections
-	if len(sections) != 2 || len(sections[0].Entries[0].Rows) != 0 || sections[0].Entries[0].RowsOmitted != 1 || !strings.Contains(fmt.Sprint(sections[1].Entries), "id-3") {
+	const want = `[-   id = (differs by stack; see each run) -   size = "small"]`
+	if len(sections) != 2 || fmt.Sprint(sections[0].Entries[0].Rows) != want || !strings.Contains(fmt.Sprint(sections[1].Entries), "id-3") {
 		t.Errorf("%+v", sections)
 	}
 }
