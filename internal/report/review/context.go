@@ -29,6 +29,9 @@ func (d *differ) objectMembers(at position, members []member) {
 	changed := func(m member) bool { return m.difference == different }
 	onlyLabels := !slices.ContainsFunc(members, func(m member) bool { return changed(m) && !isLabelField(m.name) })
 	least := leastShown(members)
+	if at.depth < 0 && d.onlyRecomputes(members) {
+		least = normalised
+	}
 	var skipped []member
 	for _, m := range members {
 		shown := identifying
@@ -54,6 +57,24 @@ func leastShown(members []member) difference {
 		return different
 	}
 	return normalised
+}
+
+// onlyRecomputes reports whether an update changes only attributes that the provider computes
+// again. A normalised argument is then the reason for the update.
+func (d *differ) onlyRecomputes(members []member) bool {
+	if d.change == nil || d.change.Action != plan.Update {
+		return false
+	}
+	return !slices.ContainsFunc(members, func(m member) bool {
+		if m.difference != different {
+			return false
+		}
+		if m.after.unknown != true {
+			return true
+		}
+		set, found := d.blocks.Sets(d.change, m.name)
+		return set || !found
+	})
 }
 
 func (d *differ) fieldVisibility(parent position, m member, siblings []member) visibility {

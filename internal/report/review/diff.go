@@ -19,7 +19,8 @@ const (
 // A differ collects the lines of one item.
 type differ struct {
 	builder
-	wanted    []string // paths that get an annotation
+	change    *plan.Change // nil for an output
+	wanted    []string     // paths that get an annotation
 	lines     []Line
 	paths     []string // of the lines, if any are wanted
 	omitted   int
@@ -91,6 +92,7 @@ func (d *differ) nearestLine(path string) (best *Line) {
 
 // writeResource writes the attributes of an object. Their names are never secret.
 func (d *differ) writeResource(c *plan.Change) {
+	d.change = c
 	at := position{depth: -1}
 	d.objectMembers(at, d.fieldMembers(at, side{c.Before, nil, c.BeforeSensitive, true}, side{c.After, c.AfterUnknown, c.AfterSensitive, true}))
 }
