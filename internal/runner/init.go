@@ -13,6 +13,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/diagnostic"
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/tofu"
 )
@@ -67,6 +68,9 @@ func (s *Stack) initialiseDirectory(ctx context.Context, locked bool) (err error
 	return err
 }
 
+// aboutWorkspace matches the errors of backends about a workspace, but not a path such as /workspace.
+var aboutWorkspace = lazy.Regexp(`(?i)\s(TF_)?workspaces?\b[^/]`)
+
 // initInWorkspace runs init in the configured workspace, whose state may need providers that the
 // configuration no longer has. If the workspace does not exist yet, it uses the default one.
 func (s *Stack) initInWorkspace(ctx context.Context, session tofu.Session, flags []string, locked bool) error {
@@ -83,7 +87,7 @@ func (s *Stack) initInWorkspace(ctx context.Context, session tofu.Session, flags
 		earlier = session.Recorder.Report
 	}
 	err := s.runInit(ctx, attempt, flags, locked)
-	if err != nil && ctx.Err() == nil && strings.Contains(strings.ToLower(errs.String()), "workspace") {
+	if err != nil && ctx.Err() == nil && aboutWorkspace().Match(errs.Bytes()) {
 		if session.Recorder != nil {
 			session.Recorder.Report = earlier
 		}
