@@ -25,9 +25,9 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/diagnostic/ansi"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/remote/attempt/archive"
-	"github.com/assize-iac/assize/internal/tofu"
 )
 
 // Each apply reports its number to the test and waits for the response.
@@ -249,7 +249,7 @@ func (c *runChaos) firstFailure(r v1.Run) string {
 	var log v1.RunLog
 	_ = c.callAPI(v1.ReadRunLog{Run: r.ID, Phase: "apply"}, &log)
 	text, _ := base64.StdEncoding.DecodeString(log.Base64)
-	_, rest, _ := strings.Cut(tofu.StripColor(string(text)), "Error: ")
+	_, rest, _ := strings.Cut(ansi.Strip(string(text)), "Error: ")
 	line, _, _ := strings.Cut(rest, "\n")
 	return cmp.Or(line, r.Error)
 }

@@ -13,7 +13,7 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/diagnostic/ansi"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/textfile"
 )
@@ -39,8 +39,6 @@ const (
 
 // outputLines is the number of last lines that a failed exit-code check quotes.
 const outputLines = 20
-
-var colorCodes = lazy.Regexp(`\x1b\[[0-9;]*[mK]`)
 
 // A Report is the output of one check.
 type Report struct {
@@ -104,7 +102,7 @@ func Parse(format Format, r io.Reader) (Report, error) {
 	case format == ExitCode && err != nil: // any output is valid
 		return report, nil
 	case format == ExitCode:
-		report.Output = colorCodes().ReplaceAllString(lastLines(text, outputLines), "")
+		report.Output = ansi.Strip(lastLines(text, outputLines))
 	case err != nil:
 		err = malformedError(format, "%v", err)
 	case format == SARIF:

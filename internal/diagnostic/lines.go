@@ -4,13 +4,11 @@ import (
 	"bytes"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/diagnostic/ansi"
 )
 
 // lineMax is how many bytes of a line are read.
 const lineMax = 16 << 10
-
-var colorCode = lazy.Regexp("\x1b\\[[0-9;]*m")
 
 // A lineWriter passes each line of a stream to read, without colour codes.
 type lineWriter struct {
@@ -39,10 +37,7 @@ func (w *lineWriter) flush() {
 }
 
 func (w *lineWriter) emitLine() {
-	line := string(w.line)
-	if strings.Contains(line, "\x1b") {
-		line = colorCode().ReplaceAllString(line, "")
-	}
+	line := ansi.Strip(string(w.line))
 	if w.dropped > 0 {
 		line = markOmitted(line, w.dropped)
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/diagnostic/ansi"
 	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/plan"
 )
@@ -39,7 +40,6 @@ type Apply struct {
 }
 
 var (
-	colour  = lazy.Regexp("\x1b\\[[0-9;]*m")
 	created = lazy.Regexp(`(?m)^(\S.*?): Creation complete after \S+ \[id=(.+)\]\r?$`)
 )
 
@@ -47,7 +47,7 @@ var (
 // server never sees a state in the stack's own backend.
 func CreatedIDs(log string) map[string]string {
 	ids := map[string]string{}
-	for _, m := range created().FindAllStringSubmatch(colour().ReplaceAllString(log, ""), -1) {
+	for _, m := range created().FindAllStringSubmatch(ansi.Strip(log), -1) {
 		if !strings.Contains(m[2], "(sensitive") {
 			ids[m[1]] = m[2]
 		}

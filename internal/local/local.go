@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/assize-iac/assize/api"
@@ -40,6 +41,7 @@ type Driver struct {
 	ExitCode func(error) int // for [api.StackResult.Exit]
 
 	tools tofu.Digests
+	graph lazyGraph
 }
 
 // A Job is one stack, opened for planning, applying or drift detection.
@@ -78,7 +80,9 @@ func (d *Driver) Open(cfg repo.Config, key stack.Key, mode settings.Mode) (*Job,
 	s.Record()
 	s.Session.Stopwatch = diagnostic.NewStopwatch(d.Now)
 	key.Instance = effective.Instance
-	return &Job{Config: cfg, Key: key, Stack: s, Warnings: warnings, Emit: func(Event) error { return nil }, driver: d, settings: effective}, nil
+	j := &Job{Config: cfg, Key: key, Stack: s, Warnings: warnings, Emit: func(Event) error { return nil }, driver: d, settings: effective}
+	s.SensitiveReads = sync.OnceValue(j.sensitiveReads)
+	return j, nil
 }
 
 func (d *Driver) timestamp() string { return d.Now().UTC().Format(time.RFC3339) }
@@ -181,7 +185,7 @@ func (j *Job) loadPolicies(ctx context.Context, o repo.PolicyOptions) (set.Set, 
 func (j *Job) evaluatePolicies(ctx context.Context, policies set.Set, p *plan.Plan) []api.Verdict {
 	defer j.Stack.Session.Stopwatch.Start(diagnostic.Policy)()
 	if step := j.Stack.Step; step != nil {
-		step("judging")
+		step("checking policies")
 		defer step("")
 	}
 	return policies.EvaluatePlan(ctx, policies.WithCost(p))

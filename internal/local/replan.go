@@ -126,9 +126,9 @@ func (j *Job) savedPreview() (*plan.Plan, api.Warrant, error) {
 	}
 	p, err := plan.Decode(raw)
 	if err != nil || p.Digest != r.Warrant.Binding.Document {
-		err = problem.New(api.Stale, "the conditional plan does not match its warrant").WithHint("assize plan")
+		return nil, r.Warrant, problem.New(api.Stale, "the conditional plan does not match its warrant").WithHint("assize plan")
 	}
-	return p, r.Warrant, err
+	return p, r.Warrant, nil
 }
 
 // SavedPlan returns the stack's preview or saved plan, for display.

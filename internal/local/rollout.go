@@ -46,6 +46,7 @@ type Observer interface {
 
 // Lock takes the repository's rollout record until [Rollout.Close].
 func (r *Rollout) Lock() (err error) {
+	r.Driver.graph.set(r.Repository.Graph)
 	r.record, err = lockRecord(r.Repository.Config.Root)
 	return err
 }

@@ -115,12 +115,12 @@ func (p *planner) planStack(ctx context.Context, j *Job) (api.StackResult, error
 		j.warn(deferred.Error())
 		return p.deferStack(j, pending.Keys())
 	}
-	if err != nil && planned.Plan == nil && ctx.Err() == nil && pending.Defers(tofu.Errors(j.output.String())) {
-		j.output.Reset() // the tool's advice to use -target does not apply; it stays in the log
-		j.warn("deferred because for_each or count uses an unknown value; " + pending.Explain())
-		return p.deferStack(j, pending.Keys())
-	}
-	if planned.Plan == nil {
+	if err != nil && planned.Plan == nil {
+		if reason := pending.DeferralReason(tofu.Errors(j.output.String())); reason != "" && ctx.Err() == nil {
+			j.output.Reset() // the tool's advice does not apply; it stays in the log
+			j.warn(reason)
+			return p.deferStack(j, pending.Keys())
+		}
 		err = pending.Annotate(err, j.output.String())
 	}
 	if err != nil {

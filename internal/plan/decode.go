@@ -49,21 +49,21 @@ func Decode(saved []byte) (*Plan, error) {
 		return nil, p.redactError(err)
 	}
 	p.addresses = p.ownAddresses()
-	p.guessed = upstreamSecrets(raw)
+	p.guessed = upstreamSecrets(raw, nil)
 	p.exemptClearText(secrets, false)
 	return p, nil
 }
 
 // FailedRedactor returns a function that removes the distinctive secrets of a plan's JSON,
 // which may be the partial one of a failed plan. See also [Plan.WithSensitiveReads].
-func FailedRedactor(raw []byte, sensitiveReads []string) (func(string) string, error) {
+func FailedRedactor(raw []byte, sensitiveReads func() []string) (func(string) string, error) {
 	secrets := secret.Collector{}
 	src, err := planjson.Read(raw, secrets.Marked)
 	if err != nil && (src == nil || !src.Errored) {
 		return nil, err
 	}
 	collectMarked(secrets, src)
-	all := secrets.With(upstreamSecrets(raw)).With(namedOutputs(raw, sensitiveReads)).Index()
+	all := secrets.With(upstreamSecrets(raw, sensitiveReads)).Index()
 	distinctive := all.Distinctive()
 	return distinctive.Redact, nil
 }

@@ -113,37 +113,36 @@ func decodeObject(raw []byte) (object map[string]any) {
 	return object
 }
 
-// upstreamSecrets collects the outputs of other states that look like credentials. The tools
-// drop an output's sensitivity when terraform_remote_state reads it.
-func upstreamSecrets(raw []byte) secret.Collector {
+// upstreamSecrets collects the outputs of other states that look like credentials, and the
+// uncommon values of those that sensitive names. The tools drop an output's sensitivity when
+// terraform_remote_state reads it. sensitive may be nil.
+func upstreamSecrets(raw []byte, sensitive func() []string) secret.Collector {
 	found := secret.Collector{}
 	reads, _ := StateReads(raw) // an invalid prior state has no outputs to read
 	for _, read := range reads {
 		found.Guess(read.Outputs)
+		if sensitive == nil {
+			continue
+		}
+		for _, name := range sensitive() {
+			found.Uncommon(read.Outputs[name])
+		}
 	}
 	return found
 }
 
 // WithSensitiveReads returns a copy of p whose output also masks the named outputs of the
-// states that it reads, except for common values such as ports.
-func (p *Plan) WithSensitiveReads(names []string) *Plan {
-	if len(names) == 0 {
+// states that it reads, except for common values such as ports. names may be nil.
+func (p *Plan) WithSensitiveReads(names func() []string) *Plan {
+	if names == nil {
+		return p
+	}
+	guessed := p.guessed.With(upstreamSecrets(p.Raw, names))
+	if maps.Equal(guessed, p.guessed) {
 		return p
 	}
 	out := *p
-	out.guessed = p.guessed.With(namedOutputs(p.Raw, names))
+	out.guessed = guessed
 	out.exemptClearText(p.collected, false)
 	return &out
-}
-
-// namedOutputs collects the uncommon values of the named outputs of the states that a plan reads.
-func namedOutputs(raw []byte, names []string) secret.Collector {
-	found := secret.Collector{}
-	reads, _ := StateReads(raw) // an invalid prior state has no outputs to read
-	for _, read := range reads {
-		for _, name := range names {
-			found.Uncommon(read.Outputs[name])
-		}
-	}
-	return found
 }

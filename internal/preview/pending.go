@@ -1,6 +1,7 @@
 package preview
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -89,20 +90,31 @@ func (p Pending) Annotate(err error, output string) error {
 // unknownExpansion matches the summaries of errors about a resource's instances.
 var unknownExpansion = lazy.Regexp(`^Invalid (for_each|count|enabled|import id) (set )?argument`)
 
-// Defers reports whether a preview failed only because instances depend on unknown
-// values, and p has such a value (docs/concepts/preview.md#deferred-stacks).
-func (p Pending) Defers(diagnostics []tofu.Diagnostic) bool {
-	for _, d := range diagnostics {
-		if !unknownExpansion().MatchString(d.Summary) || !strings.Contains(d.Detail, "until apply") {
-			return false
-		}
-	}
+// DeferralReason explains why a failed preview has to wait for its upstreams, or returns "" if
+// it has an error that the real plan would have too (docs/concepts/preview.md#deferred-stacks).
+func (p Pending) DeferralReason(diagnostics []tofu.Diagnostic) string {
+	var hasUnknown, hasSensitive bool
 	for _, s := range p {
 		for _, o := range s.Outputs {
-			if anyMarked(o.AfterUnknown) {
-				return len(diagnostics) > 0
-			}
+			hasUnknown = hasUnknown || anyMarked(o.AfterUnknown)
+			hasSensitive = hasSensitive || anyMarked(o.AfterSensitive)
 		}
 	}
-	return false
+	var cause string
+	for _, d := range diagnostics {
+		expands := unknownExpansion().MatchString(d.Summary)
+		switch {
+		case hasUnknown && expands && strings.Contains(d.Detail, "until apply"):
+			cause = "for_each or count uses an unknown value"
+		case hasSensitive && (d.Summary == "Output refers to sensitive values" || expands && strings.Contains(d.Detail, "ensitive")):
+			// A real read drops the mark, which a preview keeps so that the tool does not print the value.
+			cause = cmp.Or(cause, "an output, for_each or count uses a sensitive value")
+		default:
+			return ""
+		}
+	}
+	if cause == "" {
+		return ""
+	}
+	return "deferred because " + cause + "; " + p.Explain()
 }

@@ -14,9 +14,9 @@ var outputSchema = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "outpu
 
 // SensitiveOutputs returns the names of the outputs that the module in dir declares sensitive.
 // It skips the files that it cannot read, which the tool reports.
-func SensitiveOutputs(dir, tool string) (names []string) {
+func SensitiveOutputs(dir string) (names []string) {
 	entries, _ := os.ReadDir(dir)
-	for _, name := range scan.ConfigurationFiles(entries, tool) {
+	for _, name := range scan.ConfigurationFiles(entries, "tofu") { // which reads both tools' files
 		data, err := readFile(filepath.Join(dir, name))
 		if err != nil || !bytes.Contains(data, []byte("sensitive")) {
 			continue

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/assize-iac/assize/internal/diagnostic/ansi"
 	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/spec"
 	"github.com/assize-iac/assize/internal/tofu"
@@ -89,7 +90,7 @@ var lost = lazy.Regexp(`[Nn]o file exists|[Nn]o such file or directory`)
 //	on main.tf.json line 12, in resource.random_pet.web--front:
 //	Resource instance random_pet.web--front has prevent_destroy set, but
 func (h *diagnosticWriter) readLine(line []byte) {
-	text := tofu.StripColor(string(line))
+	text := ansi.Strip(string(line))
 	if m := heading().FindStringSubmatch(text); m != nil {
 		h.wrong = m[1] == "Error"
 	}

@@ -4,6 +4,7 @@ import (
 	"io"
 	"sync"
 
+	"github.com/assize-iac/assize/internal/diagnostic/ansi"
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
@@ -44,5 +45,5 @@ func (h *OutputHead) Write(p []byte) (int, error) {
 func (h *OutputHead) String() string {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return tofu.StripColor(string(h.text))
+	return ansi.Strip(string(h.text))
 }

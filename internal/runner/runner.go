@@ -34,8 +34,9 @@ type Stack struct {
 
 	SkipFinalState bool // do not read the state after a successful apply
 
-	// SensitiveReads names outputs of other states whose values stay out of the report.
-	SensitiveReads []string
+	// SensitiveReads names the outputs of other states whose values stay out of diffs and the
+	// report. It is called only for a plan that reads a state, and may be nil.
+	SensitiveReads func() []string
 
 	Revision *Revision // for hooks; nil asks the checkout
 
@@ -334,6 +335,7 @@ func (s *Stack) decodePlan(raw []byte, flags plan.Flags) (*plan.Plan, error) {
 	if err != nil {
 		return nil, err
 	}
+	p = p.WithSensitiveReads(s.SensitiveReads)
 	if !sensitive.IsEmpty() {
 		s.unit.redactPlan = p.Redact
 	}

@@ -3,7 +3,7 @@ package tofu
 import (
 	"strings"
 
-	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/diagnostic/ansi"
 )
 
 // A Diagnostic is one error in the tool's human-readable output.
@@ -12,18 +12,13 @@ type Diagnostic struct {
 	Detail  string // on one line
 }
 
-var colorCode = lazy.Regexp("\x1b\\[[0-9;]*m")
-
-// StripColor removes terminal colour codes from the tool's output.
-func StripColor(text string) string { return colorCode().ReplaceAllString(text, "") }
-
 // Errors returns the errors in the tool's output, with or without colours.
 func Errors(output string) []Diagnostic {
 	var all []Diagnostic
 	var details [][]string
 	inError := false
 	for line := range strings.Lines(output) {
-		line = strings.TrimSpace(strings.TrimLeft(StripColor(line), "│ "))
+		line = strings.TrimSpace(strings.TrimLeft(ansi.Strip(line), "│ "))
 		switch summary, ok := strings.CutPrefix(line, "Error: "); {
 		case ok:
 			all, details, inError = append(all, Diagnostic{Summary: summary}), append(details, nil), true

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/assize-iac/assize/internal/diagnostic/ansi"
 	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/providerhost"
 	"github.com/assize-iac/assize/internal/providerrpc"
@@ -108,7 +109,7 @@ func (s *Session) runWithHost(ctx context.Context, c call) (int, error) {
 		s.reportSchemas(c, packages)
 	}
 	stopped := ctx.Err() != nil || errors.Is(err, ErrInterrupted) || errors.Is(err, ErrKilled)
-	if output := StripColor(errs.held.String()); err != nil && !c.survives && !stopped && (report.Failed || hostSymptom().MatchString(output)) {
+	if output := ansi.Strip(errs.held.String()); err != nil && !c.survives && !stopped && (report.Failed || hostSymptom().MatchString(output)) {
 		printNote(c, "repeating the %s without the provider host, which may have caused an error%s", c.args[0], quoteFirstError(output))
 		return s.repeatWithoutHost(ctx, c, packages)
 	}

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/assize-iac/assize/internal/diagnostic/ansi"
 	"github.com/assize-iac/assize/internal/providerhost"
 )
 
@@ -72,7 +73,7 @@ func (s *Session) installHosted(ctx context.Context, packages []providerhost.Pac
 		return false
 	}
 	for _, lock := range s.providerLocks() {
-		if !lock.Satisfies(StripColor(requirements.held.String())) {
+		if !lock.Satisfies(ansi.Strip(requirements.held.String())) {
 			return false
 		}
 		link := filepath.Join(s.providersDir(), lock.Path())

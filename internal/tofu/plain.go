@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"io"
 	"strings"
+
+	"github.com/assize-iac/assize/internal/diagnostic/ansi"
 )
 
 // plainLineMax is how much of a line without an end a [plainWriter] holds back.
@@ -30,7 +32,7 @@ func (w *plainWriter) flush() { _ = w.convert(len(w.pending)) }
 // convert writes the first n pending bytes.
 func (w *plainWriter) convert(n int) error {
 	var plain bytes.Buffer
-	for line := range strings.Lines(StripColor(string(w.pending[:n]))) {
+	for line := range strings.Lines(ansi.Strip(string(w.pending[:n]))) {
 		switch inner, ruled := strings.CutPrefix(line, "│"); {
 		case line == "╷\n":
 			w.framed = true

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/diagnostic/ansi"
 	"github.com/assize-iac/assize/internal/problem"
 )
 
@@ -70,7 +71,7 @@ func (s *Session) captureOutput(ctx context.Context, args ...string) ([]byte, er
 // skipWarnings drops warnings that precede a command's JSON. OpenTofu prints those about
 // its CLI configuration on standard output.
 func skipWarnings(out []byte) []byte {
-	start := bytes.TrimLeft(colorCode().ReplaceAll(out[:min(len(out), 200)], nil), "\n ╷│")
+	start := bytes.TrimLeft(ansi.Color().ReplaceAll(out[:min(len(out), 200)], nil), "\n ╷│")
 	if !bytes.HasPrefix(start, []byte("Warning: ")) {
 		return out
 	}

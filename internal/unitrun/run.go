@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/diagnostic/ansi"
 	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo/terragrunt"
@@ -272,7 +273,7 @@ func (r *Run) explainFailure(err error) error {
 		return nil
 	}
 	r.printOutput(true)
-	return &Failure{err, strings.TrimSpace(tofu.StripColor(string(r.output.tail)))}
+	return &Failure{err, strings.TrimSpace(ansi.Strip(string(r.output.tail)))}
 }
 
 // An output buffers what Terragrunt prints, because the tool's commands write to the same streams.

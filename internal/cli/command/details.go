@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/assize-iac/assize/internal/diagnostic/ansi"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/textfile"
@@ -28,7 +29,7 @@ func (f detailsFlag) Set(path string) error {
 	if data, err = textfile.ToUTF8(data); err != nil || !utf8.Valid(data) {
 		return errors.New("the file must be UTF-8 or UTF-16 text")
 	}
-	*f.text = page.Clip(strings.Join(page.Paragraphs(page.StripColor(string(data))), "\n"), 10_000)
+	*f.text = page.Clip(strings.Join(page.Paragraphs(ansi.Strip(string(data))), "\n"), 10_000)
 	return nil
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/cli/command"
+	"github.com/assize-iac/assize/internal/diagnostic/ansi"
 	"github.com/assize-iac/assize/internal/httpbind"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report"
@@ -223,7 +224,7 @@ func (g *globals) printRunLog(ctx context.Context, r *connection, q v1.ReadRunLo
 			end = len(pending)
 		}
 		var out []byte
-		for line := range strings.Lines(page.StripColor(pending[:end])) {
+		for line := range strings.Lines(ansi.Strip(pending[:end])) {
 			out = append(out, page.Visible(strings.ReplaceAll(strings.TrimRight(line, "\r\n"), "\t", "    "))+"\n"...)
 		}
 		pending = pending[end:]

@@ -4,9 +4,9 @@ import (
 	"io"
 	"strings"
 
+	"github.com/assize-iac/assize/internal/diagnostic/ansi"
 	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/remote/attempt"
-	"github.com/assize-iac/assize/internal/tofu"
 )
 
 // alarms matches the messages after which the state may lack changes that were made.
@@ -50,12 +50,12 @@ func (g *stateGuard) Write(p []byte) (int, error) {
 func (g *stateGuard) forwardText(p []byte) (n int) {
 	for ; n < len(p); n++ {
 		if c := p[n]; c == '\n' {
-			if match := alarms().FindStringSubmatch(tofu.StripColor(string(g.head))); match != nil {
+			if match := alarms().FindStringSubmatch(ansi.Strip(string(g.head))); match != nil {
 				g.alarm = match[1]
 			}
 			g.head = g.head[:0]
 		} else if len(g.head) < headMax {
-			if c == '{' && tofu.StripColor(string(g.head)) == "" {
+			if c == '{' && ansi.Strip(string(g.head)) == "" {
 				g.object = &heldObject{keys: map[string]bool{}}
 				break
 			}

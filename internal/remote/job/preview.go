@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"path/filepath"
 	"slices"
@@ -83,9 +82,9 @@ func (j *job) planPreview(ctx context.Context, pending preview.Pending, flags []
 	if !j.stack.IsUnit() {
 		pending = pending.ReadBy(reading)
 	}
-	if err != nil && pending.Defers(tofu.Errors(string(diagnostics))) {
-		j.result.Deferred = true // the tool's advice to use -target does not apply
-		return false, fmt.Errorf("deferred because for_each or count uses an unknown value; %s", pending.Explain())
+	if reason := pending.DeferralReason(tofu.Errors(string(diagnostics))); err != nil && reason != "" {
+		j.result.Deferred = true // the tool's advice does not apply
+		return false, errors.New(reason)
 	}
 	_, _ = j.log.Write(diagnostics)
 	return changes, pending.Annotate(err, string(diagnostics))

@@ -56,7 +56,7 @@ func (j *job) openRepository() error {
 	opened.Session = *j.session
 	opened.Revision = &runner.Revision{Commit: j.Request.Commit, Branch: j.Repository.Branch}
 	*j.stack = *opened
-	j.stack.SensitiveReads = j.Repository.SensitiveReads
+	j.stack.SensitiveReads = func() []string { return j.Repository.SensitiveReads }
 	j.keepPublicRoots()
 	j.addSecrets(opened.Secrets())
 	if err := j.offerTerragrunt(); err != nil {

@@ -27,6 +27,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/confine"
+	"github.com/assize-iac/assize/internal/diagnostic/ansi"
 	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/providerhost"
 	"github.com/assize-iac/assize/internal/providerhost/providerhosttest"
@@ -229,7 +230,7 @@ func (s *fakeServer) expectPhase(phase run.Phase, outcome run.Outcome, texts ...
 	status := s.executePhase()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	output := tofu.StripColor(strings.Join(s.chunks, "")) + s.result.Error
+	output := ansi.Strip(strings.Join(s.chunks, "")) + s.result.Error
 	if s.result.Outcome != outcome {
 		s.t.Fatalf("%s: outcome %q, want %s; %+v\n%s", phase, s.result.Outcome, outcome, status, output)
 	}

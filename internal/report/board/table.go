@@ -11,6 +11,7 @@ import (
 	"github.com/rivo/uniseg"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/diagnostic/ansi"
 	"github.com/assize-iac/assize/internal/report/page"
 )
 
@@ -209,4 +210,4 @@ func clipStart(text string, width int) string {
 }
 
 // Width returns a table line's width in terminal columns.
-func Width(line string) int { return uniseg.StringWidth(page.StripColor(line)) }
+func Width(line string) int { return uniseg.StringWidth(ansi.Strip(line)) }

@@ -147,7 +147,7 @@ func TestTextStaysInert(t *testing.T) {
 }
 
 func TestToolText(t *testing.T) {
-	const plan = "OpenTofu will perform the following actions:\n\n  ~ resource \"a\" \"b\" {\n      ~ text = <<-EOT\n            - item\n        EOT\n      - old = 1\n    }\n\n" +
+	const plan = "OpenTofu will perform the following actions:\n\n  ~ resource \"a\" \"b\" {\n      ~ text = <<-EOT\n            - item\n          + - added\n        EOT\n      - old = 1\n    }\n\n" +
 		"Plan: 0 to add, 1 to change, 0 to destroy.\n\nChanges to Outputs:\n  + url = 1"
 	log := "Initializing...\na.b: Refreshing state... [id=1]\n\n" + strings.Replace(plan, "Plan:", "\x1b[1mPlan:\x1b[0m", 1) + "\n\n─────\n\nSaved the plan to: x\n"
 	if got := comment.ToolText(log); got != plan || comment.ToolText("No changes.\n") != "" {
@@ -155,5 +155,5 @@ func TestToolText(t *testing.T) {
 	}
 	var r v1.Rollout
 	addStack(&r, "a").Review.ToolText = plan
-	inOrder(t, comment.PullRequest(r), "Plan text of 1 stack", "\n!   resource", "\n            - item", "\n-       old = 1", "\n+   url")
+	inOrder(t, comment.PullRequest(r), "Plan text of 1 stack", "\n!   resource", "\n            - item", "\n+           - added", "\n-       old = 1", "\n+   url")
 }

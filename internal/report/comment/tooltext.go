@@ -3,8 +3,8 @@ package comment
 import (
 	"strings"
 
+	"github.com/assize-iac/assize/internal/diagnostic/ansi"
 	"github.com/assize-iac/assize/internal/lazy"
-	"github.com/assize-iac/assize/internal/report/page"
 )
 
 var (
@@ -17,7 +17,7 @@ var (
 // ToolText returns the plan in a run's plan log, without colours and without the output of
 // init and refresh. It returns "" if the log has none.
 func ToolText(log string) string {
-	log = page.StripColor(log)
+	log = ansi.Strip(log)
 	start := planStart().FindStringIndex(log)
 	if start == nil {
 		return ""
@@ -37,23 +37,22 @@ var (
 )
 
 // markersFirst moves the tool's +, - and ~ to the first column, where a diff block colours
-// them. Multi-line strings stay as they are, since a YAML list would look like removals.
+// them. In a multi-line string only one column has markers; a YAML list starts to the right of it.
 func markersFirst(lines []string) []string {
-	end := "" // the start of the line that ends the current multi-line string
+	const outside = -1
+	textIndent := outside // of the key of the current multi-line string
 	for i, line := range lines {
-		if end != "" {
-			if strings.HasPrefix(line, end) {
-				end = ""
-			}
-			continue
-		}
 		indent := len(line) - len(strings.TrimLeft(line, " "))
-		if m := marker().FindStringSubmatch(line); m != nil {
+		m := marker().FindStringSubmatch(line)
+		if m != nil && (textIndent == outside || indent == textIndent+2) {
 			lines[i] = strings.Replace(m[2], "~", "!", 1) + m[1] + line[len(m[0])-1:]
 			indent = len(m[0])
 		}
-		if heredoc().MatchString(line) {
-			end = strings.Repeat(" ", indent) + "EOT"
+		switch {
+		case textIndent == outside && heredoc().MatchString(line):
+			textIndent = indent
+		case indent == textIndent && strings.HasPrefix(line[indent:], "EOT"):
+			textIndent = outside
 		}
 	}
 	return lines

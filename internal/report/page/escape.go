@@ -82,11 +82,6 @@ func Clip(text string, n int) string {
 	return string([]rune(text)[:n-1]) + "…"
 }
 
-var colorCodes = lazy.Regexp(`\x1b\[[0-9;]*m`)
-
-// StripColor removes ANSI colour codes.
-func StripColor(text string) string { return colorCodes().ReplaceAllString(text, "") }
-
 // lineCommand is what GitHub's runner takes for a command at the start of a
 // line, after white space; colours must not hide it from us.
 var lineCommand = lazy.Regexp(`(?m)^((?:[ \t]|\x1b\[[0-9;]*m)*)::`)

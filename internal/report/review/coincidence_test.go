@@ -178,7 +178,7 @@ func TestSensitiveOutputOfAnotherState(t *testing.T) {
 	p := mustDecode(t, `"prior_state":{"values":{"root_module":{"resources":[{"address":"data.terraform_remote_state.up","mode":"data","type":"terraform_remote_state",
 		"values":{"outputs":{"hook":{"url":"hook-Zk39qL","port":5432},"id":"id-Zk39qL"}}}]}}},
 		"resource_changes":[{"address":"a.b","change":{"actions":["create"],"after":{"a":"hook-Zk39qL","b":5432,"c":"id-Zk39qL"}}}]`)
-	if got := renderItem(Items(p.WithSensitiveReads([]string{"hook"}), nil, Options{})[0]); got != `+ a = (sensitive); + b = 5432; + c = "id-Zk39qL"` {
+	if got := renderItem(Items(p.WithSensitiveReads(func() []string { return []string{"hook"} }), nil, Options{})[0]); got != `+ a = (sensitive); + b = 5432; + c = "id-Zk39qL"` {
 		t.Errorf("got %s", got)
 	}
 }
@@ -215,5 +215,16 @@ func TestKeysThatOccurInSecrets(t *testing.T) {
 	}
 	if want := `a.user["ann@x.example"]; a.user["(sensitive)"] (1 of 2); a.user["(sensitive)"] (2 of 2)`; strings.Join(got, "; ") != want {
 		t.Errorf("got %q, want %s", got, want)
+	}
+}
+
+func TestNormalisationIsShownIfOnlyComputedAttributesChange(t *testing.T) {
+	for arguments, shown := range map[string]bool{`"input":{}`: true, `"input":{},"output":{}`: false} {
+		p := mustDecode(t, `"configuration":{"root_module":{"resources":[{"address":"a.b","expressions":{`+arguments+`}}]}},
+			"resource_changes":[{"address":"a.b","change":{"actions":["update"],
+			"before":{"input":{"k":""},"output":1},"after":{"input":{"k":null}},"after_unknown":{"output":true}}}]`)
+		if got := renderItem(Items(p, nil, Options{})[0]); strings.Contains(got, `k = "" → null`) != shown {
+			t.Errorf("with %s: got %s", arguments, got)
+		}
 	}
 }

@@ -57,7 +57,7 @@ func (c *Control) runPlan(ctx context.Context, r *postgres.Run) (p *plan.Plan, s
 		return nil, nil, err
 	}
 	if r.Rollout != nil {
-		p = p.WithSensitiveReads(r.Rollout.SensitiveReads)
+		p = p.WithSensitiveReads(func() []string { return r.Rollout.SensitiveReads })
 	}
 	p.Flags = r.Request.Flags()
 	p.Flags.Labels.Actor, p.Flags.Labels.Reason = r.Creator.Name, r.Request.Message

@@ -23,7 +23,7 @@ func (r *selector) addSensitiveReads() {
 				continue
 			}
 			if _, read := byDirectory[k.Path]; !read {
-				byDirectory[k.Path] = rootmodule.SensitiveOutputs(filepath.Join(r.HeadDir, k.Path), "tofu") // which reads both tools' files
+				byDirectory[k.Path] = rootmodule.SensitiveOutputs(filepath.Join(r.HeadDir, k.Path))
 			}
 			names = append(names, byDirectory[k.Path]...)
 		}

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"strings"
 
+	"github.com/assize-iac/assize/internal/diagnostic/ansi"
 	"github.com/assize-iac/assize/internal/lazy"
 )
 
@@ -27,9 +28,8 @@ const (
 )
 
 var (
-	escapeCode = lazy.Regexp("\x1b\\[[0-9;]*m")
-	boldLine   = lazy.Regexp("^(\x1b\\[0m)*\x1b\\[1m")
-	planStart  = lazy.Regexp(`^(Note: Objects have changed outside of (Terraform|OpenTofu)$|` +
+	boldLine  = lazy.Regexp("^(\x1b\\[0m)*\x1b\\[1m")
+	planStart = lazy.Regexp(`^(Note: Objects have changed outside of (Terraform|OpenTofu)$|` +
 		`(Terraform|OpenTofu) (used the selected providers to generate|will perform the following actions:$))`)
 )
 
@@ -68,7 +68,7 @@ func cutLine(text []byte, final bool) []byte {
 }
 
 func plainText(line []byte) string {
-	return strings.TrimRight(string(escapeCode().ReplaceAll(line, nil)), "\r\n")
+	return strings.TrimRight(ansi.Strip(string(line)), "\r\n")
 }
 
 // next returns the part that a line is in, given that of the line before it.
@@ -94,7 +94,7 @@ func (f logFormat) convertNext(text []byte, final bool) (out []byte, used int) {
 		return nil, 0
 	}
 	if f == formatTags {
-		return escapeCode().ReplaceAllFunc(line, func(code []byte) []byte {
+		return ansi.Color().ReplaceAllFunc(line, func(code []byte) []byte {
 			return []byte(colourTags[string(code[2:len(code)-1])])
 		}), len(line)
 	}
