@@ -69,7 +69,9 @@ func TestMaskedUpdatesMergeOnlyAtOneAddress(t *testing.T) {
 }
 
 func TestDestroysMergeWithTheirCommonValues(t *testing.T) {
-	destroy := func(name, id string) string { return resourceJSON(name, "delete", `{"id":"`+id+`","size":"small"}`, "null") }
+	destroy := func(name, id string) string {
+		return resourceJSON(name, "delete", `{"id":"`+id+`","size":"small"}`, "null")
+	}
 	r := rolloutOf(t, false, []string{destroy("x", "id-1")}, []string{destroy("x", "id-2"), destroy("y", "id-3")})
 	sections := group.Rollout(r).Destroys.Sections
 	const want = `[-   id = (differs by stack; see each run) -   size = "small"]`
