@@ -1053,7 +1053,7 @@ paths:
           schema:
             maxLength: 2048
             type: string
-        - description: id of the only stack to search
+        - description: id of the only stack to search, or the name or key of deleted ones
           in: query
           name: stack
           required: false
@@ -4750,6 +4750,10 @@ paths:
                   type: string
                 tool_version:
                   description: a version, a constraint or latest
+                  type: string
+                warning:
+                  description: 'in responses: the settings that the rollouts of the stack''s repository cannot use'
+                  maxLength: 255
                   type: string
                 working_directory:
                   type: string
@@ -8736,6 +8740,9 @@ components:
         tool_version:
           description: a version, a constraint or latest
           type: string
+        warning:
+          description: 'in responses: the settings that the rollouts of the stack''s repository cannot use'
+          type: string
         working_directory:
           type: string
       type: object
@@ -8877,6 +8884,9 @@ components:
     StackRef:
       additionalProperties: false
       properties:
+        deleted:
+          description: only its changes remain
+          type: boolean
         id:
           type: string
         key:

@@ -1,6 +1,9 @@
 package v1
 
-import "time"
+import (
+	"cmp"
+	"time"
+)
 
 // The sources of an answer of the Explorer (docs/guides/explorer.md).
 const (
@@ -13,14 +16,17 @@ type StackRef struct {
 	ID   string `json:"id"`
 	Name string `json:"name"`
 	Key  string `json:"key,omitempty" doc:"in its repository"`
+
+	Deleted bool `json:"deleted,omitempty" doc:"only its changes remain"`
 }
 
-// Label returns the key of a repository's stack, or else the name.
+// Label returns the key of a repository's stack, or else the name. It marks a deleted stack.
 func (s StackRef) Label() string {
-	if s.Key != "" {
-		return s.Key
+	label := cmp.Or(s.Key, s.Name)
+	if s.Deleted {
+		label += " (deleted)"
 	}
-	return s.Name
+	return label
 }
 
 // An Observation gives the source and age of a result.
@@ -96,7 +102,7 @@ type ResourceChange struct {
 type SearchChanges struct {
 	Organisation string `path:"organisation" json:"-" doc:"name of the organisation"`
 	Query        string `query:"q" json:"-" max:"2048" doc:"terms that must all occur in the address or, with state:read, the ID, ARN, name or tags"`
-	Stack        string `query:"stack" json:"-" doc:"id of the only stack to search"`
+	Stack        string `query:"stack" json:"-" doc:"id of the only stack to search, or the name or key of deleted ones"`
 	Address      string `query:"address" json:"-" max:"2048" doc:"exact address of one resource"`
 	Since        string `query:"since" json:"-" doc:"a date in UTC, an RFC 3339 time, or an age such as 12h or 7d"`
 	Until        string `query:"until" json:"-" doc:"like since; a date includes that day"`

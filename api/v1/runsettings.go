@@ -14,6 +14,8 @@ type RunSettings struct {
 
 	SSHKey             *string `json:"ssh_key,omitzero" doc:"id of the key for Git modules; empty for none"`
 	AutoApplyTriggered *bool   `json:"auto_apply_triggered,omitzero" doc:"confirm the runs that run triggers start"`
+
+	Warning string `json:"warning,omitzero" doc:"in responses: the settings that the rollouts of the stack's repository cannot use"`
 }
 
 // An ApprovalRule says whose approval a stack's runs need.

@@ -66,8 +66,14 @@ async function createProjectAndStack() {
   await follow("Settings");
   await fill({ name: "orders", tags: "team=shop" });
   await field("project").selectOption({ label: "shop" });
+  await field("directory").fill("unsaved");
   await press(page, "Save details");
   await saved("Stack renamed");
+  // The neighbouring form keeps its input once, although the rename changed its address.
+  await see(page, ".alert.warn", "“Runs and approvals” is kept, but not saved yet");
+  assert.equal(await field("directory").inputValue(), "unsaved");
+  await page.goto(`${stack}/settings`);
+  assert.equal(await field("directory").inputValue(), "");
 }
 
 /** Sets the tool's version and drift checks in a session that ends, while a colleague changes the same form. */

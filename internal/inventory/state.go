@@ -154,3 +154,14 @@ func CompareStates(before, after State, f Filter) []Change {
 	}
 	return changes
 }
+
+// MarkStateOnly renames the actions of [CompareStates] for a state that was imported or rolled
+// back: the state gained or lost those objects, but none was created, changed or destroyed.
+func MarkStateOnly(changes []Change) {
+	for i, c := range changes {
+		changes[i].Action = "import"
+		if c.Action == "destroy" {
+			changes[i].Action = "forget"
+		}
+	}
+}

@@ -3,6 +3,7 @@ package remote
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,6 +12,7 @@ import (
 
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/cli/command"
+	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/run"
 )
 
@@ -65,7 +67,7 @@ func newStackSetCmd(g *globals) *cobra.Command {
 					return err
 				}
 			}
-			return g.showRunSettings(r, s, now)
+			return g.showRunSettings(ctx, r, s, now)
 		}})
 	f := cmd.Flags()
 	f.StringVar(&mode, "execution-mode", "", "`MODE`: remote runs on the server, agent in an agent pool, local on the client")
@@ -115,15 +117,34 @@ func (r *connection) mergeApprovalRule(cmd *cobra.Command, rule, flags v1.Approv
 	return &rule, nil
 }
 
-func (g *globals) showRunSettings(r *connection, s v1.Stack, x v1.RunSettings) error {
+// nameTeams replaces team IDs with names. It keeps the ID of a team that the user cannot list.
+func (r *connection) nameTeams(ctx context.Context, ids []string) []string {
+	names := slices.Clone(ids)
+	in, err := r.ResolveOrganisation(ctx)
+	if err != nil {
+		return names
+	}
+	teams, _ := r.listTeams(ctx, in)
+	for _, t := range teams {
+		if i := slices.Index(ids, t.ID); i >= 0 {
+			names[i] = t.Name
+		}
+	}
+	return names
+}
+
+func (g *globals) showRunSettings(ctx context.Context, r *connection, s v1.Stack, x v1.RunSettings) error {
+	if x.Warning != "" {
+		fmt.Fprintln(g.Err, "warning:", page.Visible(x.Warning))
+	}
 	mode, approvals := *x.ExecutionMode, strconv.Itoa(x.Approvals.Required)
 	if mode == run.ModeLocal {
 		mode += " (the server enforces neither policies nor the settings below)"
 	} else if mode == run.ModeAgent && x.AgentPool != nil {
 		mode += ", " + *x.AgentPool
 	}
-	if len(x.Approvals.Teams) > 0 {
-		approvals += " from " + strings.Join(x.Approvals.Teams, ", ")
+	if len(x.Approvals.Teams) > 0 && !r.JSON {
+		approvals += " from " + strings.Join(r.nameTeams(ctx, x.Approvals.Teams), ", ")
 	}
 	if x.Approvals.NoSelfApproval {
 		approvals += ", not the author's"

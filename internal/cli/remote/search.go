@@ -24,6 +24,8 @@ type search struct {
 	text, stack string // the stack as typed, then its ID
 	limit       int
 	readsState  bool
+
+	stackMissing error // why no existing stack was found
 }
 
 // newSearchCommand completes cmd with the common flags. do runs once the organisation and the stack are known.
@@ -43,10 +45,14 @@ func newSearchCommand(g *globals, cmd *cobra.Command, do func(context.Context, *
 		s.text = strings.Join(args, " ")
 		if s.stack != "" {
 			stack, err := s.enterStack(cmd.Context(), s.stack)
-			if err != nil {
+			switch {
+			case err == nil:
+				s.stack = stack.ID
+			case cmd.Name() == "changes" && problem.Code(err) == api.NotFound: // it may have been deleted
+				s.stackMissing = err
+			default:
 				return err
 			}
-			s.stack = stack.ID
 		}
 		if _, err := s.ResolveOrganisation(cmd.Context()); err != nil {
 			return err
@@ -131,15 +137,22 @@ func newSearchChangesCmd(g *globals) *cobra.Command {
 		Use:   "changes [TERM...]",
 		Short: "List changes to resources, with their pull requests and approvers",
 		Long: `List the changes that applies and state writes made, newest first. A TIME is a
-date in UTC, an RFC 3339 time, or an age such as 12h or 7d. Deleted stacks are
-not included.`,
+date in UTC, an RFC 3339 time, or an age such as 12h or 7d. The changes of
+deleted stacks are kept.`,
 		Example: `  assize search changes --since 7d
   assize search changes --stack network --address aws_vpc.main`,
 	}, func(ctx context.Context, s *search) error {
 		request := func(p v1.Paging) httpbind.Request {
 			return v1.SearchChanges{Organisation: s.Organisation, Query: s.text, Stack: s.stack, Address: address, Since: since, Until: until, Paging: p}
 		}
-		return showResults(ctx, s, request, "AT,STACK,ACTION,ADDRESS,BY,APPROVED BY,PULL REQUEST,SOURCE", describeResourceChange)
+		if s.stackMissing != nil {
+			s.stack = strings.TrimPrefix(s.stack, s.Organisation+"/")
+		}
+		err := showResults(ctx, s, request, "AT,STACK,ACTION,ADDRESS,BY,APPROVED BY,PULL REQUEST,SOURCE", describeResourceChange)
+		if s.stackMissing != nil && err != nil && problem.Code(err) == api.NotFound {
+			return s.stackMissing
+		}
+		return err
 	})
 	cmd.Flags().StringVar(&address, "address", "", "only the resource with this exact `ADDRESS`")
 	cmd.Flags().StringVar(&since, "since", "", "only changes from this `TIME` on")

@@ -68,7 +68,11 @@ func (c *Control) changesOfEvent(ctx context.Context, e postgres.IndexEvent, fil
 	if err != nil || after.gap != "" {
 		return nil, err
 	}
-	return inventory.CompareStates(before.State, after.State, filter.With(before.shown).With(after.shown)), nil
+	changes := inventory.CompareStates(before.State, after.State, filter.With(before.shown).With(after.shown))
+	if e.StateOnly {
+		inventory.MarkStateOnly(changes)
+	}
+	return changes, nil
 }
 
 // describeEvent returns the fields that all changes of an event share.

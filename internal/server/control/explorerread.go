@@ -8,11 +8,9 @@ import (
 
 	"github.com/assize-iac/assize/internal/inventory"
 	"github.com/assize-iac/assize/internal/plan"
-	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/artifact"
 	"github.com/assize-iac/assize/internal/server/postgres"
-	"github.com/assize-iac/assize/internal/server/sealed"
 )
 
 // indexedStateMax is the size of the largest state that is indexed, in memory.
@@ -33,15 +31,8 @@ func (c *Control) admitIndexing(ctx context.Context, r *postgres.Run, versions .
 
 // variableFilter returns a filter that knows the values of sensitive variables.
 func (c *Control) variableFilter(ctx context.Context, variables []postgres.Variable) (inventory.Filter, error) {
-	var inputs attempt.Inputs
-	for _, x := range variables {
-		value, err := sealed.Open(ctx, c.keys, valueOf(x.ID), x.Value)
-		if err != nil {
-			return inventory.Filter{}, err
-		}
-		inputs.Variables = append(inputs.Variables, attempt.Variable{Key: x.Key, Value: string(value), Env: x.Category == "env", HCL: x.HCL, Sensitive: true})
-	}
-	return inventory.Filter{}.WithValues(inputs.Secrets()), nil
+	inputs, err := c.openSecrets(ctx, variables)
+	return inventory.Filter{}.WithValues(inputs.Secrets()), err
 }
 
 // planFilter returns a run's plan, and a filter that also knows its secrets.

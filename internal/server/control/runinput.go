@@ -89,6 +89,11 @@ func (c *Control) RunVariables(ctx context.Context, who identity.Principal, r *p
 	if !r.Request.HasVariables || r.Expired || r.Creator.ID != who.ID {
 		return nil, nil
 	}
+	late, err := c.lateSecrets(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	sensitive := late.SensitiveNames()
 	inputs, err := c.runInputs(ctx, r)
-	return slices.DeleteFunc(inputs.Variables, func(v attempt.Variable) bool { return !v.OfRun || v.Sensitive }), err
+	return slices.DeleteFunc(inputs.Variables, func(v attempt.Variable) bool { return !v.OfRun || v.Sensitive || slices.Contains(sensitive, v.Key) }), err
 }

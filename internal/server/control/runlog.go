@@ -61,12 +61,12 @@ func (c *Control) ReadLog(ctx context.Context, who identity.Principal, id string
 	if err != nil {
 		return Log{}, err
 	}
-	if found.Expired {
-		found.End = new("The log was deleted after the retention period.\n")
-	}
-	text, err := c.joinChunks(ctx, found)
+	found, text, err := c.readMaskedChunks(ctx, id, q, found)
 	if err != nil {
 		return Log{}, err
+	}
+	if found.Expired {
+		found.End = new("The log was deleted after the retention period.\n")
 	}
 	log, start := Log{Size: found.Size, Complete: found.End != nil}, found.Size
 	if len(found.Chunks) > 0 {

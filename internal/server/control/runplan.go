@@ -72,6 +72,11 @@ func (c *Control) reviewablePlan(ctx context.Context, r *postgres.Run) (*plan.Pl
 	if err != nil {
 		return nil, nil, err
 	}
+	late, err := c.lateSecrets(ctx, r)
+	if err != nil {
+		return nil, nil, err
+	}
+	secrets = append(secrets, slices.DeleteFunc(late.Secrets(), secret.IsCommon)...)
 	ids, err := c.store.SourceRuns(ctx, r)
 	if err != nil {
 		return nil, nil, err

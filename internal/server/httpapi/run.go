@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/base64"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -111,6 +112,9 @@ func (s *server) runPage(ctx context.Context, who identity.Principal, q postgres
 		found, _, err = v.Runs(ctx, who, q)
 		return err
 	})
+	if err == nil {
+		err = s.control.MaskReports(ctx, found...)
+	}
 	return buildPage(c, found, func(r *postgres.Run) string { return strconv.FormatInt(r.Position, 10) }, s.runDocument), err
 }
 
@@ -120,6 +124,9 @@ func (s *server) showOverview(ctx context.Context, who identity.Principal, in v1
 		return doc, err
 	}
 	o, err := s.control.Overview(ctx, who, id, 200)
+	if err == nil {
+		err = s.control.MaskReports(ctx, slices.Concat(o.Waiting, o.Failed, o.Drifted)...)
+	}
 	for to, runs := range map[*[]v1.Run][]*postgres.Run{&doc.Waiting: o.Waiting, &doc.Failed: o.Failed, &doc.Drifted: o.Drifted} {
 		for _, r := range runs {
 			*to = append(*to, s.runDocument(r))

@@ -21,9 +21,13 @@ func (s *server) runSettings() []endpoint {
 
 func (s *server) showRunSettings(ctx context.Context, who identity.Principal, in v1.ShowRunSettings) (v1.RunSettings, error) {
 	x, rule, err := s.control.RunSettings(ctx, who, in.Stack)
+	if err != nil {
+		return v1.RunSettings{}, err
+	}
+	warning, err := s.control.DescribeUnusedSettings(ctx, who, in.Stack, x)
 	return v1.RunSettings{ExecutionMode: &x.ExecutionMode, AgentPool: &x.AgentPool, Tool: &x.Tool, ToolVersion: &x.TerraformVersion, WorkingDirectory: &x.WorkingDirectory,
 		AutoApply: &x.AutoApply, AllowDestroy: &x.AllowDestroyPlan, DriftChecks: &x.AssessmentsEnabled,
-		SSHKey: &x.SSHKey, AutoApplyTriggered: &x.AutoApplyRunTrigger, Approvals: new(v1.ApprovalRule(rule))}, err
+		SSHKey: &x.SSHKey, AutoApplyTriggered: &x.AutoApplyRunTrigger, Approvals: new(v1.ApprovalRule(rule)), Warning: warning}, err
 }
 
 func (s *server) changeRunSettings(ctx context.Context, who identity.Principal, in v1.ChangeRunSettings) (v1.RunSettings, error) {

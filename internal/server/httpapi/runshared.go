@@ -11,6 +11,9 @@ import (
 // runDocumentFor is runDocument with the names of the stacks that share objects with the run,
 // as far as who can see them.
 func (s *server) runDocumentFor(ctx context.Context, who identity.Principal, r *postgres.Run) (v1.Run, error) {
+	if err := s.control.MaskReports(ctx, r); err != nil {
+		return v1.Run{}, err
+	}
 	visible, err := s.control.SharingStacks(ctx, who, r)
 	if err != nil {
 		return v1.Run{}, err

@@ -52,7 +52,7 @@ func (s *server) listRunTriggers(ctx context.Context, who identity.Principal, in
 func (s *server) createRunTrigger(ctx context.Context, who identity.Principal, in v1.CreateRunTrigger) (v1.RunTrigger, error) {
 	var t postgres.RunTrigger
 	err := s.control.Update(ctx, func(u *postgres.Update) (err error) {
-		t, err = u.CreateRunTrigger(ctx, who, in.Stack, in.Source)
+		t, err = control.AddRunTrigger(ctx, u, who, in.Stack, in.Source)
 		return err
 	})
 	return runTrigger(t), err

@@ -67,5 +67,5 @@ func (s *server) showStack(ctx context.Context, who identity.Principal, in v1.Sh
 }
 
 func (s *server) deleteStack(ctx context.Context, who identity.Principal, in v1.DeleteStack) (nothing, error) {
-	return nothing{}, s.control.Update(ctx, func(u *postgres.Update) error { return u.DeleteStack(ctx, who, in.Stack, in.Force) })
+	return nothing{}, s.control.DeleteStack(ctx, who, in.Stack, in.Force)
 }

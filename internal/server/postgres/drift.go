@@ -25,7 +25,8 @@ const (
 type StackDrift struct {
 	run.DriftKind
 	Stack, Project, StackName string
-	Key, Repository           string // "" unless the stack belongs to a repository that the reader can see
+	Key                       string // in its repository, if it has one
+	Repository                string // "" unless the stack belongs to a repository that the reader can see
 	Check                     string // ID of the run
 	Checked                   time.Time
 	Addresses                 []string
@@ -58,8 +59,8 @@ const sqlDrift = `
 		CROSS JOIN LATERAL (SELECT cause, type, attribute, action, ignored, array_agg(address ORDER BY address) AS addresses
 			FROM drift_findings WHERE run = c.last_check GROUP BY 1, 2, 3, 4, 5) f
 		LEFT JOIN drift_ignores i ON f.ignored AND (i.stack, i.cause, i.type, i.attribute, i.action) = (c.id, f.cause, f.type, f.attribute, f.action)
-		LEFT JOIN repository_stacks l ON l.stack = c.id AND l.repository = ANY (@repositories) LEFT JOIN repositories p ON p.id = l.repository
-	ORDER BY lower(c.name), f.cause DESC, f.type, f.attribute, f.action, f.ignored LIMIT @limit`
+		LEFT JOIN repository_stacks l ON l.stack = c.id LEFT JOIN repositories p ON p.id = l.repository AND p.id = ANY (@repositories)
+	ORDER BY lower(coalesce(l.key, c.name)), lower(c.name), f.cause DESC, f.type, f.attribute, f.action, f.ignored LIMIT @limit`
 
 // Drift returns the current drift of the stacks whose runs who may read, by stack name.
 // Of q it takes the IDs, the tag and the limit.

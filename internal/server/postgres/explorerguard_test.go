@@ -20,6 +20,7 @@ func (w world) explorerCalls(ctx context.Context, who identity.Principal) map[st
 		"SearchChanges":   func(u *postgres.Update) error { _, err := u.SearchChanges(ctx, who, q); return err },
 		"Duplicates":      func(u *postgres.Update) error { _, err := u.Duplicates(ctx, who, q); return err },
 		"IndexStatus":     func(u *postgres.Update) error { _, err := u.IndexStatus(ctx, who, org); return err },
+		"MayDeleteStack":  func(u *postgres.Update) error { return u.MayDeleteStack(ctx, who, w.stack.ID, false) },
 		"VisibleStacks": func(u *postgres.Update) error {
 			_, err := u.VisibleStacks(ctx, who, org, []string{w.stack.ID})
 			return err

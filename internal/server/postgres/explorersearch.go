@@ -21,7 +21,7 @@ import (
 // An ExplorerQuery selects entries of the Explorer's index. Empty filters match everything.
 type ExplorerQuery struct {
 	Organisation string // ID
-	Stack        string // ID
+	Stack        string // ID; for changes, also the name or key of deleted stacks
 	Text         string // see [inventory.ParseQuery]
 	After        string // the Cursor of the previous page's last entry
 	Limit        int
@@ -91,11 +91,11 @@ func splitCursor(cursor string) (position int32, rest string, err error) {
 const sqlSearchResources = `
 	WITH page AS MATERIALIZED (
 		SELECT c.n, c.stack, r.position, r.resource FROM unnest(array(
-			SELECT s.id FROM stacks s
+			SELECT s.id FROM stacks s LEFT JOIN repository_stacks l ON l.stack = s.id
 			WHERE s.organisation = @organisation AND (@state_whole OR s.project = ANY (@state_projects) OR s.id = ANY (@state_stacks))
-				AND (@stack = '' OR s.id = @stack) AND lower(s.name) COLLATE "C" >= @after_name
+				AND (@stack = '' OR s.id = @stack) AND lower(coalesce(l.key || ' ', '') || s.name) COLLATE "C" >= @after_name
 				AND (cardinality(@keys::int[]) = 0 OR s.id IN (SELECT unnest(array(SELECT stack FROM explorer_keys WHERE keys @> @keys))))
-			ORDER BY lower(s.name) COLLATE "C")) WITH ORDINALITY AS c (stack, n),
+			ORDER BY lower(coalesce(l.key || ' ', '') || s.name) COLLATE "C")) WITH ORDINALITY AS c (stack, n),
 		LATERAL (SELECT position, resource FROM explorer_resources
 			WHERE stack = c.stack AND search LIKE ALL (@patterns::text[])
 				AND (cardinality(@tags::text[]) = 0 OR NOT EXISTS (SELECT FROM unnest(@tags::text[]) AS term
@@ -107,8 +107,9 @@ const sqlSearchResources = `
 				AND position > CASE WHEN c.n = 1 AND c.stack = @after_stack THEN @after_position ELSE 0 END
 			ORDER BY position LIMIT @limit) r
 		ORDER BY c.n, r.position LIMIT @limit)
-	SELECT page.resource, s.id, s.name, coalesce((SELECT key FROM repository_stacks WHERE stack = s.id), ''), x.observed, page.position
-	FROM page JOIN stacks s ON s.id = page.stack JOIN explorer_stacks x ON x.stack = page.stack ORDER BY page.n, page.position`
+	SELECT page.resource, s.id, s.name, coalesce(l.key, ''), x.observed, page.position, lower(coalesce(l.key || ' ', '') || s.name)
+	FROM page JOIN stacks s ON s.id = page.stack JOIN explorer_stacks x ON x.stack = page.stack
+		LEFT JOIN repository_stacks l ON l.stack = page.stack ORDER BY page.n, page.position`
 
 // SearchResources finds resources in the stacks whose state who may read, by stack and address.
 func (v *View) SearchResources(ctx context.Context, who identity.Principal, q ExplorerQuery) ([]Found[v1.IndexedResource], error) {
@@ -125,8 +126,8 @@ func (v *View) SearchResources(ctx context.Context, who identity.Principal, q Ex
 	v.tx.queueStatement(sqlAvoidScans, nil)
 	return collectPlanned(ctx, v, sqlSearchResources, args, func(row pgx.CollectableRow) (f Found[v1.IndexedResource], err error) {
 		r := &f.Item
-		err = row.Scan(r, &r.Stack.ID, &r.Stack.Name, &r.Stack.Key, &r.Observed, &position)
-		f.Cursor = fmt.Sprintf("%d %s %s", position, r.Stack.ID, strings.ToLower(r.Stack.Name))
+		err = row.Scan(r, &r.Stack.ID, &r.Stack.Name, &r.Stack.Key, &r.Observed, &position, &name)
+		f.Cursor = fmt.Sprintf("%d %s %s", position, r.Stack.ID, name)
 		return f, err
 	})
 }
@@ -140,15 +141,15 @@ func collectPlanned[T any](ctx context.Context, v *View, query string, args pgx.
 }
 
 const sqlSearchVersions = `
-	SELECT s.id, s.name, coalesce((SELECT key FROM repository_stacks WHERE stack = s.id), ''), x.kind, x.name, x.version, x.observed
-	FROM explorer_versions x JOIN stacks s ON s.id = x.stack
+	SELECT s.id, s.name, coalesce(l.key, ''), x.kind, x.name, x.version, x.observed
+	FROM explorer_versions x JOIN stacks s ON s.id = x.stack LEFT JOIN repository_stacks l ON l.stack = x.stack
 	WHERE x.organisation = @organisation AND (@whole OR s.project = ANY (@projects) OR s.id = ANY (@stacks))
 		AND (@stack = '' OR x.stack = @stack) AND (@kind = '' OR x.kind = @kind) AND x.search LIKE ALL (@patterns::text[])
 		AND (@name = '' OR x.name = @name AND x.version = @version)
 		AND (@version = '' OR starts_with(ltrim(x.version, 'v') || '.', ltrim(@version, 'v') || '.'))
 		AND (@from::int[] IS NULL OR (SELECT v >= @from AND v < @to::int[] FROM (SELECT (string_to_array(numbers, '.')::int[] || '{0,0}'::int[])[1:3] AS v
 			FROM substring(x.version FROM '^v?(\d{1,9}(?:\.\d{1,9}){0,2})(?:[-+]|$)') AS numbers WHERE numbers IS NOT NULL) padded))
-	ORDER BY x.name, x.version, lower(s.name) COLLATE "C", x.kind OFFSET @offset LIMIT @limit`
+	ORDER BY x.name, x.version, lower(coalesce(l.key || ' ', '') || s.name) COLLATE "C", x.kind OFFSET @offset LIMIT @limit`
 
 const sqlCountVersions = `
 	SELECT x.kind, x.name, x.version, count(*) FROM explorer_versions x
@@ -241,13 +242,15 @@ func (v *View) candidateEvents(ctx context.Context, keys []int32) ([]string, err
 
 // Without state:read, neither the result nor the matching uses more than the address.
 const sqlSearchChanges = `
-	SELECT e.record, e.stack, e.name, coalesce((SELECT key FROM repository_stacks WHERE stack = e.stack), ''),
+	SELECT e.record, e.stack, e.name, coalesce(e.key, (SELECT key FROM repository_stacks WHERE stack = e.stack), ''), e.deleted,
 		c.address, c.moved_from, c.action, c.result, CASE WHEN e.state THEN c.id ELSE '' END, c.position, e.at
 	FROM (
-		SELECT e.id, e.at, e.record, e.stack, s.name, @state_whole OR s.project = ANY (@state_projects) OR s.id = ANY (@state_stacks) AS state
-		FROM explorer_events e JOIN stacks s ON s.id = e.stack
-		WHERE e.organisation = @organisation AND e.changes > 0 AND (@whole OR s.project = ANY (@projects) OR s.id = ANY (@stacks))
-			AND (@stack = '' OR e.stack = @stack) AND e.at >= @since AND (@until::timestamptz IS NULL OR e.at < @until)
+		SELECT e.id, e.at, e.record, e.stack, s.name, s.key, s.deleted,
+			@state_whole OR s.project = ANY (@state_projects) OR s.id = ANY (@state_stacks) AS state
+		FROM explorer_events e JOIN (SELECT id, organisation, project, name, NULL::text AS key, false AS deleted FROM stacks
+			UNION ALL SELECT stack, organisation, project, name, key, true FROM explorer_deleted_stacks) s ON s.id = e.stack
+		WHERE e.organisation = @organisation AND s.organisation = @organisation AND e.changes > 0 AND (@whole OR s.project = ANY (@projects) OR s.id = ANY (@stacks))
+			AND (@changed::text[] IS NULL OR e.stack = ANY (@changed)) AND e.at >= @since AND (@until::timestamptz IS NULL OR e.at < @until)
 			AND (@after_event = '' OR (e.at, e.id) <= (@after_time, @after_event))
 			AND (@events::text[] IS NULL OR e.id = ANY (@events))) e,
 	LATERAL (SELECT * FROM explorer_changes
@@ -280,6 +283,9 @@ func (v *View) SearchChanges(ctx context.Context, who identity.Principal, q Expl
 	if err != nil && q.After != "" {
 		return nil, invalidCursor()
 	}
+	if args["changed"], err = v.selectChangedStacks(ctx, q.Stack, args); err != nil {
+		return nil, err
+	}
 	args["after_position"], args["after_event"], args["after_time"] = position, event, at
 	v.tx.queueStatement(sqlAvoidScans, nil)
 	keys := inventory.Keys(inventory.SearchText(append(strings.Fields(q.Text), q.Address)...))
@@ -288,7 +294,7 @@ func (v *View) SearchChanges(ctx context.Context, who identity.Principal, q Expl
 	}
 	return collectPlanned(ctx, v, sqlSearchChanges, args, func(row pgx.CollectableRow) (f Found[v1.ResourceChange], err error) {
 		c := &f.Item
-		err = row.Scan(c, &c.Stack.ID, &c.Stack.Name, &c.Stack.Key, &c.Address, &c.MovedFrom, &c.Action, &c.Result, &c.ID, &position, &at)
+		err = row.Scan(c, &c.Stack.ID, &c.Stack.Name, &c.Stack.Key, &c.Stack.Deleted, &c.Address, &c.MovedFrom, &c.Action, &c.Result, &c.ID, &position, &at)
 		f.Cursor = fmt.Sprintf("%d %s %s", position, c.Observed.ID, at.UTC().Format(time.RFC3339Nano))
 		return f, err
 	})

@@ -67,6 +67,7 @@ type IndexEvent struct {
 	Run            *Run          // nil for a state version, and for a run that began no apply
 	Before, After  *StateVersion // nil where there is none
 	PullRequestURL string
+	StateOnly      bool // an import or a rollback, which changes no cloud object
 }
 
 const sqlUnindexedEvents = `
@@ -81,7 +82,8 @@ const sqlUnindexedEvents = `
 		coalesce((SELECT record #>> '{pull_request,url}' FROM rollouts WHERE id = r.rollout),
 			(SELECT o.record #>> '{pull_request,url}' FROM rollouts o
 			WHERE r.record #> '{rollout,merged}' IS NOT NULL AND o.repository = r.record #>> '{request,repository}'
-				AND o.record #> '{pull_request,number}' = r.record #> '{rollout,merged}' ORDER BY o.number DESC LIMIT 1), '')
+				AND o.record #> '{pull_request,number}' = r.record #> '{rollout,merged}' ORDER BY o.number DESC LIMIT 1), ''),
+		v.copy_of IS NOT NULL OR EXISTS (SELECT FROM state_imports WHERE stack = v.stack AND version = v.id)
 	FROM next LEFT JOIN runs r ON r.id = next.id LEFT JOIN state_versions v ON v.id = next.id
 	ORDER BY coalesce(r.ended_at, v.finalized_at) DESC`
 
@@ -89,6 +91,7 @@ type eventRow struct {
 	ID                 string
 	Granted            bool
 	Before, After, URL string
+	StateOnly          bool
 }
 
 // UnindexedEvents returns the newest events of a stack that the index lacks.
@@ -111,7 +114,7 @@ func (s *Store) UnindexedEvents(ctx context.Context, stack string, limit int) (e
 }
 
 func (v *View) loadEvent(ctx context.Context, row eventRow) (e IndexEvent, err error) {
-	e = IndexEvent{ID: row.ID, PullRequestURL: row.URL}
+	e = IndexEvent{ID: row.ID, PullRequestURL: row.URL, StateOnly: row.StateOnly}
 	switch {
 	case row.Granted:
 		if e.Run, err = v.loadRun(ctx, Server(), row.ID); err != nil {

@@ -64,7 +64,7 @@ func (v *View) IndexStatus(ctx context.Context, who identity.Principal, organisa
 }
 
 const sqlVisibleStacks = `
-	SELECT id, name, coalesce((SELECT key FROM repository_stacks WHERE stack = id), '') FROM stacks
+	SELECT id, name, coalesce((SELECT key FROM repository_stacks WHERE stack = id), ''), false FROM stacks
 	WHERE id = ANY (@ids) AND organisation = @organisation AND (@whole OR project = ANY (@projects) OR id = ANY (@stacks)) ORDER BY lower(name)`
 
 // VisibleStacks names those of the stacks that who can see.

@@ -331,6 +331,16 @@ TABLE explorer_changes
   search text NOT NULL
   CONSTRAINT explorer_changes_event_fkey FOREIGN KEY (event) REFERENCES explorer_events(id) ON DELETE CASCADE
   CONSTRAINT explorer_changes_pkey PRIMARY KEY (event, "position")
+TABLE explorer_deleted_stacks
+  stack text NOT NULL
+  organisation text NOT NULL
+  project text NOT NULL
+  name text NOT NULL
+  key text NOT NULL
+  CONSTRAINT explorer_deleted_stacks_organisation_fkey FOREIGN KEY (organisation) REFERENCES organisations(id) ON DELETE CASCADE
+  CONSTRAINT explorer_deleted_stacks_pkey PRIMARY KEY (stack)
+  CREATE INDEX explorer_deleted_stacks_by_project ON public.explorer_deleted_stacks USING btree (organisation, project)
+  CREATE TRIGGER explorer_delete_events AFTER DELETE ON public.explorer_deleted_stacks FOR EACH ROW EXECUTE FUNCTION explorer_delete_events()
 TABLE explorer_duplicates
   organisation text NOT NULL
   object text NOT NULL
@@ -345,7 +355,6 @@ TABLE explorer_events
   keys integer[] NOT NULL
   record jsonb NOT NULL
   CONSTRAINT explorer_events_pkey PRIMARY KEY (id)
-  CONSTRAINT explorer_events_stack_fkey FOREIGN KEY (stack) REFERENCES explorer_stacks(stack) ON DELETE CASCADE
   CREATE INDEX explorer_events_by_stack ON public.explorer_events USING btree (stack)
   CREATE INDEX explorer_events_by_time ON public.explorer_events USING btree (organisation, at, id) WHERE (changes > 0)
   CREATE INDEX explorer_events_search ON public.explorer_events USING gin (keys) WITH (fastupdate=off) WHERE (changes > 0)
@@ -387,6 +396,7 @@ TABLE explorer_stacks
   CONSTRAINT explorer_stacks_stack_fkey FOREIGN KEY (stack) REFERENCES stacks(id) ON DELETE CASCADE
   CREATE INDEX explorer_stacks_by_organisation ON public.explorer_stacks USING btree (organisation)
   CREATE INDEX explorer_stacks_incomplete ON public.explorer_stacks USING btree (organisation) WHERE ((gap <> ''::text) OR (failures > 0))
+  CREATE TRIGGER explorer_delete_events AFTER DELETE ON public.explorer_stacks FOR EACH ROW EXECUTE FUNCTION explorer_delete_events()
 TABLE explorer_versions
   stack text NOT NULL
   organisation text NOT NULL
@@ -907,6 +917,11 @@ TABLE state_graves
   deleted_at timestamp with time zone NOT NULL
   CONSTRAINT state_graves_pkey PRIMARY KEY (stack)
   CREATE INDEX state_graves_organisation ON public.state_graves USING btree (organisation)
+TABLE state_imports
+  stack text NOT NULL
+  version text NOT NULL
+  CONSTRAINT state_imports_pkey PRIMARY KEY (stack, version)
+  CONSTRAINT state_imports_stack_fkey FOREIGN KEY (stack) REFERENCES stacks(id) ON DELETE CASCADE
 TABLE state_locks
   stack text NOT NULL
   id text NOT NULL
@@ -1273,6 +1288,16 @@ BEGIN
 	IF TG_OP <> 'DELETE' THEN
 		UPDATE projects SET stacks = stacks + 1 WHERE id = NEW.project;
 	END IF;
+	RETURN NULL;
+END $function$
+
+CREATE OR REPLACE FUNCTION public.explorer_delete_events()
+ RETURNS trigger
+ LANGUAGE plpgsql
+AS $function$
+BEGIN
+	DELETE FROM explorer_events WHERE stack = OLD.stack
+		AND (changes = 0 OR NOT EXISTS (SELECT FROM explorer_deleted_stacks WHERE stack = OLD.stack));
 	RETURN NULL;
 END $function$
 

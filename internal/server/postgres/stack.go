@@ -221,6 +221,21 @@ func (u *Update) permitMove(ctx context.Context, c call, s Stack, project string
 const sqlDeleteStack = `
 	DELETE FROM stacks WHERE id = @id`
 
+func deleteStackCall(who identity.Principal, s Stack, force bool) call {
+	c := stackCall(who, "stack:delete", identity.StackAdmin, s)
+	c.detail["force"] = strconv.FormatBool(force)
+	return c
+}
+
+// MayDeleteStack checks permission to delete a stack, before the work that precedes a deletion.
+func (v *View) MayDeleteStack(ctx context.Context, who identity.Principal, id string, force bool) error {
+	s, err := v.readStack(ctx, id)
+	if err != nil {
+		return err
+	}
+	return v.permitCall(ctx, deleteStackCall(who, s, force))
+}
+
 // DeleteStack deletes a stack with its state. Deleting one that may still have resources requires
 // force (docs/reference/protocol.md#deletion).
 func (u *Update) DeleteStack(ctx context.Context, who identity.Principal, id string, force bool) error {
@@ -228,8 +243,7 @@ func (u *Update) DeleteStack(ctx context.Context, who identity.Principal, id str
 	if err != nil {
 		return err
 	}
-	c := stackCall(who, "stack:delete", identity.StackAdmin, s)
-	c.detail["force"] = strconv.FormatBool(force)
+	c := deleteStackCall(who, s, force)
 	return u.guardChange(ctx, c, func() error {
 		err := u.checkDeletable(ctx, id)
 		var unsafe *problem.Error
@@ -239,6 +253,7 @@ func (u *Update) DeleteStack(ctx context.Context, who identity.Principal, id str
 		if err != nil {
 			return err
 		}
+		u.tx.queueStatement(sqlKeepStackChanges, pgx.NamedArgs{"id": id})
 		_, err = u.tx.Exec(ctx, sqlDeleteStack, pgx.NamedArgs{"id": id})
 		return err
 	})

@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/lazy"
 )
 
 // The statuses of a stack that are not those of a run (docs/guides/web-lists.md#statuses).
@@ -25,7 +27,8 @@ const (
 // A StackStatus is a stack as every page shows it. The view stack_statuses selects its runs.
 type StackStatus struct {
 	Stack
-	Source     StackSource // zero unless it belongs to a repository
+	Key        string      // in its repository, if it has one
+	Source     StackSource // zero unless the reader can see that repository
 	LastChange time.Time   // of its status or state
 	Abandoned  bool
 
@@ -48,8 +51,15 @@ func (s StackStatus) StatusWord() string {
 
 // Label prefers a stack's key in its repository to its generated name.
 func (s StackStatus) Label() string {
-	if s.Source.Key != "" {
-		return s.Source.Key
+	return cmp.Or(s.Key, s.Name)
+}
+
+var generatedName = lazy.Regexp(`-[0-9a-f]{8}$`)
+
+// Alias returns the name that a user gave to a stack whose label is its key, or "".
+func (s StackStatus) Alias() string {
+	if s.Name == s.Label() || generatedName().MatchString(s.Name) {
+		return ""
 	}
 	return s.Name
 }
@@ -65,15 +75,18 @@ func (s StackStatus) EffectiveTags() []Tag {
 	return tags
 }
 
-// Planned for its arguments, this reads only the index of names unless a filter or the order needs more.
+// Planned for its arguments, this reads only names and keys unless a filter or the order needs more.
 const sqlListStacks = `
 	WITH found AS NOT MATERIALIZED (
 		SELECT id, name FROM stacks s
 		WHERE organisation = @organisation AND (@whole OR project = ANY (@projects) OR id = ANY (@stacks))
 			AND (@stack::text IS NULL OR id = @stack) AND (@project::text IS NULL OR project = @project)
 			AND (@stack IS NOT NULL OR (id IN (SELECT stack FROM abandoned_stacks)) = (@status::text IS NOT DISTINCT FROM 'abandoned'))
-			AND (trigrams(@search) IS NULL OR trigrams(name) @> trigrams(@search))
-			AND (@search::text IS NULL OR strpos(lower(name), lower(@search)) > 0)
+			AND (@search::text IS NULL OR id IN (
+				SELECT id FROM stacks WHERE organisation = @organisation AND (trigrams(@search) IS NULL OR trigrams(name) @> trigrams(@search))
+					AND strpos(lower(name), lower(@search)) > 0
+				UNION ALL SELECT stack FROM repository_stacks WHERE repository IN (SELECT id FROM repositories WHERE organisation = @organisation)
+					AND strpos(translate(lower(key), '/:._ ', '-----'), translate(lower(@search), '/:._ ', '-----')) > 0))
 			AND (@repository::text IS NULL OR @repository = ANY (@repositories) AND id IN (
 				SELECT stack FROM repository_stacks WHERE repository = @repository UNION ALL SELECT stack FROM vcs_links WHERE repository = @repository))
 			AND (@tag::text IS NULL OR id IN (SELECT stack FROM stack_tags WHERE organisation = @organisation
@@ -84,16 +97,16 @@ const sqlListStacks = `
 				WHEN @status = 'failed_or_denied' THEN status IN ('failed', 'denied')
 				ELSE status = @status END FROM stack_statuses WHERE stack = s.id))
 			AND (@from::timestamptz IS NULL AND @to::timestamptz IS NULL OR (SELECT updated_at <@ tstzrange(@from, @to) FROM stack_statuses WHERE stack = s.id)))
-	SELECT (SELECT count(*) FROM found), array(SELECT id FROM found s
+	SELECT (SELECT count(*) FROM found), array(SELECT id FROM found s LEFT JOIN repository_stacks l ON l.stack = s.id
 		ORDER BY @direction::int * CASE @sort::text
 				WHEN 'status' THEN (SELECT coalesce(array_position(@statuses::text[], status), 99) FROM stack_statuses WHERE stack = s.id)
 				WHEN 'updated' THEN (SELECT extract(epoch FROM updated_at) FROM stack_statuses WHERE stack = s.id)
 				WHEN 'changes' THEN (SELECT (SELECT changes FROM run_statuses WHERE id = run) FROM stack_statuses WHERE stack = s.id)
 				WHEN 'resources' THEN (SELECT resources FROM state_versions WHERE stack = s.id AND sequence IS NOT NULL ORDER BY sequence DESC LIMIT 1) END,
-			CASE WHEN @sort = 'name' AND @direction < 0 THEN lower(name) END DESC, lower(name) OFFSET @offset LIMIT @limit)`
+			CASE WHEN @sort = 'name' AND @direction < 0 THEN lower(coalesce(l.key, name)) END DESC, lower(coalesce(l.key, name)), lower(name) OFFSET @offset LIMIT @limit)`
 
 // StackList returns a page of the stacks whose runs who may read, and their total. It sorts by
-// name, status, changes, resources or updated, and then by name.
+// name, status, changes, resources or updated, and then by name, which is [StackStatus.Label].
 func (v *View) StackList(ctx context.Context, who identity.Principal, q ListQuery) (stacks []StackStatus, total int, err error) {
 	if _, err := v.HomeOf(ctx, who, q.Organisation); err != nil {
 		return nil, 0, err
@@ -111,7 +124,8 @@ func (v *View) StackList(ctx context.Context, who identity.Principal, q ListQuer
 }
 
 const sqlStackStatuses = `
-	SELECT coalesce(run, ''), coalesce(last_check, ''), coalesce(failed_check, ''), drift, updated_at, EXISTS (SELECT FROM abandoned_stacks WHERE stack = t.stack)
+	SELECT coalesce(run, ''), coalesce(last_check, ''), coalesce(failed_check, ''), drift, updated_at, EXISTS (SELECT FROM abandoned_stacks WHERE stack = t.stack),
+		coalesce((SELECT key FROM repository_stacks WHERE stack = t.stack), '')
 	FROM stack_statuses t WHERE stack = ANY (@ids) ORDER BY array_position(@ids, stack)`
 
 // loadStackStatuses returns stacks in the order of ids. It checks no permission; args come from listArgs.
@@ -135,6 +149,7 @@ func (v *View) loadStackStatuses(ctx context.Context, who identity.Principal, or
 		Run, LastCheck, FailedCheck, Drift string
 		Updated                            time.Time
 		Abandoned                          bool
+		Key                                string
 	}])
 	if err != nil {
 		return nil, err
@@ -149,7 +164,7 @@ func (v *View) loadStackStatuses(ctx context.Context, who identity.Principal, or
 	}
 	all, byID := make([]StackStatus, len(found)), map[string]*StackStatus{}
 	for i, f := range found {
-		all[i] = StackStatus{LastChange: f.Updated, Abandoned: f.Abandoned, Run: runs[f.Run], Drift: f.Drift, LastCheck: runs[f.LastCheck], FailedCheck: runs[f.FailedCheck]}
+		all[i] = StackStatus{Key: f.Key, LastChange: f.Updated, Abandoned: f.Abandoned, Run: runs[f.Run], Drift: f.Drift, LastCheck: runs[f.LastCheck], FailedCheck: runs[f.FailedCheck]}
 		byID[ids[i]] = &all[i]
 	}
 	for _, s := range stacks {

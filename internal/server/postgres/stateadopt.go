@@ -19,6 +19,9 @@ func (v *View) MayRecoverState(ctx context.Context, who identity.Principal, stac
 	return v.permitCall(ctx, stackCall(who, "state:import", identity.StateRecover, s))
 }
 
+const sqlInsertStateImport = `
+	INSERT INTO state_imports (stack, version) VALUES (@stack, @version)`
+
 // AdoptState makes a state from another backend the current version. It takes and releases its own
 // lock, which excludes other writers. source records the origin. If the state is already current,
 // that version is returned.
@@ -44,6 +47,7 @@ func (u *Update) AdoptState(ctx context.Context, who identity.Principal, stack, 
 	if v, err = u.guardRecovery(ctx, c, "", v, w.Check); err != nil {
 		return StateVersion{}, err
 	}
+	u.tx.queueStatement(sqlInsertStateImport, pgx.NamedArgs{"stack": stack, "version": v.ID})
 	return v, u.UnlockStack(ctx, who, stack, "")
 }
 

@@ -189,11 +189,13 @@ func deleteWorkspace(r *request) (apiResponse, error) { return r.deleteWorkspace
 func safeDeleteWorkspace(r *request) (apiResponse, error) { return r.deleteWorkspace(false) }
 
 func (r *request) deleteWorkspace(force bool) (apiResponse, error) {
-	return noContent(), r.update(func(u *postgres.Update) error {
-		s, err := r.workspaceFromPath(&u.View)
-		if err != nil {
-			return err
-		}
-		return u.DeleteStack(r.Context(), r.who, s.ID, force)
+	var s postgres.Stack
+	err := r.view(func(v *postgres.View) (err error) {
+		s, err = r.workspaceFromPath(v)
+		return err
 	})
+	if err != nil {
+		return noContent(), err
+	}
+	return noContent(), r.control.DeleteStack(r.Context(), r.who, s.ID, force)
 }

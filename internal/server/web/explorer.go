@@ -44,7 +44,7 @@ func explorerHandler[T any](s *server, list string,
 		if err != nil {
 			return err
 		}
-		q, err := s.explorerQuery(r)
+		q, err := s.explorerQuery(r, list)
 		exporting := r.formField("format") == "csv"
 		if exporting {
 			q.After, q.Limit = "", exportMax+1
@@ -68,7 +68,7 @@ func explorerHandler[T any](s *server, list string,
 	}
 }
 
-func (s *server) explorerQuery(r *request) (postgres.ExplorerQuery, error) {
+func (s *server) explorerQuery(r *request, list string) (postgres.ExplorerQuery, error) {
 	q := postgres.ExplorerQuery{Organisation: r.org.ID, Text: r.formField("q"), After: r.formField("after"), Limit: rowsPerPage + 1,
 		Kind: r.formField("kind"), Name: r.formField("name"), Version: r.formField("version"),
 		Address: r.formField("address"), Since: r.formField("since"), Until: r.formField("until")}
@@ -76,6 +76,10 @@ func (s *server) explorerQuery(r *request) (postgres.ExplorerQuery, error) {
 		return q, nil
 	}
 	stack, err := s.control.StackByName(r.ctx, r.who, r.org.ID, r.formField("stack"))
+	if list == "changes" && problem.Code(err) == api.NotFound { // it may have been deleted
+		q.Stack = r.formField("stack")
+		return q, nil
+	}
 	q.Stack = stack.ID
 	return q, err
 }

@@ -117,7 +117,7 @@ func TestExplorer(t *testing.T) {
 	f.owner.get(explorerPath+"/duplicates").expectHas(200, sharedVPC, "aws_vpc.main", "aws_vpc.old")
 	next = f.owner.get(explorerPath+"/changes?since=1h").expectHas(200, "aws_vpc.old", "Written by admin").findSubmatch(`rel="next" href="(.*?)"`)
 	f.owner.get(explorerPath+"/changes"+html.UnescapeString(next)).expectHas(200, "aws_subnet.private[49]", "db-ORDERS").expectAbsent("aws_subnet.private[48]")
-	f.owner.get(explorerPath+"/changes?until=2020-01-01").expectHas(200, "No matches", "Deleted stacks are not included")
+	f.owner.get(explorerPath+"/changes?until=2020-01-01").expectHas(200, "No matches")
 	f.owner.get(explorerPath+"/changes?since=yesterday").expectHas(422, "must be a date")
 
 	f.owner.get(network+"/resources?q=subnet-00000000000abc001").expectHas(200, "62 resources", "aws_subnet.private[1]", "History").expectAbsent("aws_vpc.main")
@@ -159,7 +159,7 @@ func TestExplorer(t *testing.T) {
 	f.drainIndex()
 	f.owner.get(explorerPath+"/duplicates").expectHas(200, "No duplicates found")
 	f.owner.get(explorerPath+"/changes?"+url.Values{"stack": {"legacy"}, "address": {"aws_vpc.old"}}.Encode()).
-		expectHas(200, ">Destroy<", "Approved by grace", page, ">Create<").expectAbsent("aws_vpc.main")
+		expectHas(200, ">Destroy<", "Approved by grace", page, ">Import<").expectAbsent("aws_vpc.main")
 
 	f.owner.submitForm(network+"/variables/save", "key", "db", "value", "db-ORDERS", "category", "terraform", "sensitive", "on")
 	f.drainIndex()

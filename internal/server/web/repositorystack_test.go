@@ -121,3 +121,59 @@ func TestFormsExplainThemselves(t *testing.T) {
 	f.owner.submitForm(network+"/triggers", "source", "billing").expectHas(200, "billing")
 	f.memberOf(f.stack, "tenant", identity.Reader).get(network+"/sharing").expectHas(200, "a stack that you cannot see").expectAbsent("billing")
 }
+
+func TestRepositoryStackIsListedByKey(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	f.addRollout()
+	f.execSQL("UPDATE repository_stacks SET key = 'app/dns', stack = '" + f.stack.ID + "'")
+	billing := f.addStack("billing")
+	f.storeResources(f.stack, 1, vpcResource("main"))
+	f.storeResources(billing, 1, vpcResource("main"))
+	f.drainIndex()
+	for _, path := range []string{acme + "/stacks", explorerPath, explorerPath + "/versions/stacks"} {
+		if first := f.owner.get(path).expectHas(200).findSubmatch(`>(app/dns|billing)<`); first != "app/dns" {
+			t.Errorf("%s lists %s first", path, first)
+		}
+	}
+	tenant := f.memberOf(f.stack, "tenant", identity.Reader)
+	tenant.get(acme+"/stacks?q=app/dns").expectHas(200, ">app/dns</a> (network)").expectAbsent("acme/infra")
+	tenant.get(network).expectHas(200, "<h1>app/dns</h1>", "<code>network</code>")
+	f.owner.editForm(network+"/settings", network+"/details", "name", "zones")
+	tenant.get(acme+"/stacks?q=dns").expectHas(200, ">app/dns</a> (zones)")
+}
+
+func TestSettingsThatRolloutsCannotUse(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	f.addRollout()
+	f.execSQL("UPDATE repository_stacks SET stack = '" + f.stack.ID + "'")
+	billing := f.addStack("billing")
+	for want, x := range map[string]run.Settings{"local execution": {ExecutionMode: run.ModeLocal}, "working directory": {WorkingDirectory: "a"},
+		"on_merge": {AutoApply: true}, "auto-apply": {AutoApplyRunTrigger: true}, "drift.schedule": {AssessmentsEnabled: true}} {
+		if got, err := f.DescribeUnusedSettings(t.Context(), f.owner.who, f.stack.ID, x); err != nil || !strings.Contains(got, want) {
+			t.Errorf("got %q, %v; want %q", got, err, want)
+		}
+		if got, err := f.DescribeUnusedSettings(t.Context(), f.owner.who, billing.ID, x); err != nil || got != "" {
+			t.Errorf("a stack without a repository gets %q, %v", got, err)
+		}
+	}
+	f.owner.post(network+"/triggers", "source", "billing").expectHas(422, "belongs to a repository")
+	f.owner.get(acme + "/stacks/billing/sharing").expectHas(200).expectAbsent("network")
+	f.owner.post(network+"/drift-check").expectHas(422, "belongs to a repository")
+}
+
+func TestCheckDriftNow(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	f.owner.get(network).expectHas(200, "Check drift now")
+	f.owner.submitForm(network+"/drift-check").expectHas(200, "Drift check")
+	f.succeedAttempt(f.claimAttempt(), "plan", run.FileDependencies, run.FilePlan)
+	f.succeedAttempt(f.claimAttempt(), `{"format_version":"1.2","planned_values":{},"resource_drift":[{"address":"aws_vpc.main","mode":"managed",
+		"type":"aws_vpc","name":"main","change":{"actions":["update"],"before":{"mtu":1},"after":{"mtu":2}}}]}`, run.FilePlanJSON)
+	f.owner.get(acme+"/drift").expectHas(200, "aws_vpc", "mtu")
+
+	f.planRun(f.stack, run.Request{AutoApply: new(true)}, deletePlan)
+	f.claimAttempt()
+	f.owner.post(network+"/drift-check").expectHas(409, "has not finished")
+}

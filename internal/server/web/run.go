@@ -82,6 +82,10 @@ func excerptOf[T any](all []T, n int) excerpt[T] {
 func (s *server) runPage(r *request) error { return s.withRun(s.renderRun)(r) }
 
 func (s *server) renderRun(r *request, x *postgres.Run) error {
+	if err := s.control.MaskReports(r.ctx, x); err != nil { // cancel and recover must still work
+		s.Failed(r.Request, err)
+		x.Report.Diagnostics, x.Report.Sections, x.Report.Apply = nil, nil, nil
+	}
 	verdicts, err := s.control.RunResults(r.ctx, x)
 	if err != nil {
 		return err

@@ -20,6 +20,7 @@ func (s *server) runStartRoutes() []route {
 	return []route{
 		withArchive(postRoute(stackRoute+"/start", s.onStack(s.startRun), runs)),
 		postRoute(stackRoute+"/plan", s.onStack(s.planRepositoryStack), runs),
+		postRoute(stackRoute+"/drift-check", s.onStack(s.checkStackDrift), runs),
 		postRoute(runPattern+"/retry", s.withRun(s.retryRun), s.runPage),
 	}
 }
@@ -37,6 +38,14 @@ func (s *server) startRun(r *request, k stackPage) (err error) {
 		}
 	}
 	started, err := s.control.CreateRun(r.ctx, r.who, k.ID, control.NewRun{Request: q})
+	if err != nil {
+		return err
+	}
+	return r.redirectTo(runPath(r.org.Name, k.Name, started.ID), "")
+}
+
+func (s *server) checkStackDrift(r *request, k stackPage) error {
+	started, err := s.control.CheckStackDrift(r.ctx, r.who, k.Stack)
 	if err != nil {
 		return err
 	}

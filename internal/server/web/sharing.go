@@ -101,7 +101,7 @@ func (s *server) createRunTrigger(r *request, k stackPage) error {
 		if err != nil || slices.ContainsFunc(existing, func(t postgres.RunTrigger) bool { return t.Source == sources[0] }) {
 			return err
 		}
-		added, err = u.CreateRunTrigger(r.ctx, r.who, k.ID, sources[0])
+		added, err = control.AddRunTrigger(r.ctx, u, r.who, k.ID, sources[0])
 		return err
 	})
 	if added.ClosesCycle {

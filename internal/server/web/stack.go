@@ -103,7 +103,7 @@ func (stackPage) Tabs() []tab {
 
 func (k stackPage) renderTab(name, tab string, content any) error {
 	k.Tab, k.Content = tab, content
-	return k.r.renderPage(name, k.r.subpage("Stacks", cmp.Or(k.Source.Key, k.Name), k))
+	return k.r.renderPage(name, k.r.subpage("Stacks", cmp.Or(k.Status.Key, k.Source.Key, k.Name), k))
 }
 
 func (k stackPage) finishForm(err error, path, notice string) error {

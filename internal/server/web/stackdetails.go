@@ -52,6 +52,9 @@ func (s *server) saveStackDetails(r *request, k stackPage) error {
 	notice := "Details saved."
 	if d.Name != k.Name {
 		notice = "Stack renamed. Update each cloud block or backend that uses its old name."
+		if k.Status.Key != "" {
+			notice += " Lists still show it under its key, " + k.Status.Key + "."
+		}
 	}
 	if moves && err == nil {
 		after, err := s.control.EffectiveVariables(r.ctx, r.who, k.ID)

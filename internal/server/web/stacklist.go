@@ -92,7 +92,7 @@ func (s *server) stackCells(r *request, k postgres.StackStatus) []string {
 	if k.State != nil && !k.State.Encrypted {
 		resources = strconv.Itoa(k.State.Resources)
 	}
-	return slices.Concat([]string{k.Name, k.Source.Key, k.Source.Repository.Name, k.Above.Name, strings.Join(tags, ", "), k.StatusWord()}, changeCells(k.Run),
+	return slices.Concat([]string{k.Name, k.Key, k.Source.Repository.Name, k.Above.Name, strings.Join(tags, ", "), k.StatusWord()}, changeCells(k.Run),
 		[]string{k.Drift, strconv.FormatBool(k.FailedCheck != nil), resources, csvTime(k.LastChange), s.URL + stackPath(r.org.Name, k.Name)})
 }
 

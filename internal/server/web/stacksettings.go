@@ -182,5 +182,5 @@ func (s *server) deleteStack(r *request, k stackPage) error {
 	if k.Can(identity.StackAdmin) && r.formField("name") != k.Name {
 		return problem.New(api.Invalid, "the name does not match").WithHint("type %s to delete this stack", k.Name)
 	}
-	return r.finishForm(control.Change(r.ctx, s.control, r.who, (*postgres.Update).DeleteStack, k.ID, r.isChecked("force")), "/stacks", "Stack deleted.")
+	return r.finishForm(s.control.DeleteStack(r.ctx, r.who, k.ID, r.isChecked("force")), "/stacks", "Stack deleted.")
 }

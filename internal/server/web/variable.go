@@ -136,6 +136,9 @@ func (s *server) saveVariable(r *request, owner variableOwner) error {
 	if _, err := s.control.ChangeVariable(r.ifUnchanged(s.variableEditor(r, owner.ID, id)), r.who, owner.ID, id, change, value); err != nil {
 		return err
 	}
+	if x.Sensitive && r.loadedValues().Get("sensitive") == "" {
+		return r.redirectTo(owner.List, "Variable saved. Earlier runs now mask it, but states, rollouts and pull request comments may still show it: rotate the secret.")
+	}
 	return r.redirectTo(owner.List, "Variable saved.")
 }
 

@@ -1,0 +1,110 @@
+package control
+
+import (
+	"bytes"
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/redact"
+	"github.com/assize-iac/assize/internal/remote/attempt"
+	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/server/sealed"
+)
+
+// lateSecrets returns the variables that a run got in clear and that are sensitive now. The run
+// stored its results unmasked, so they are masked on each read.
+func (c *Control) lateSecrets(ctx context.Context, r *postgres.Run) (late attempt.Inputs, err error) {
+	now, err := c.store.LateSecrets(ctx, r.Stack.ID, r.Time("created"))
+	if err != nil || len(now) == 0 {
+		return late, err
+	}
+	if r.Expired { // its own values are gone
+		return c.openSecrets(ctx, now)
+	}
+	inputs, err := c.runInputs(ctx, r)
+	for _, v := range slices.Concat(inputs.Variables, inputs.ApplyVariables) {
+		isSame := func(x postgres.Variable) bool { return x.Key == v.Key && (x.Category == "env") == v.Env }
+		if !v.Sensitive && slices.ContainsFunc(now, isSame) {
+			v.Sensitive = true
+			late.Variables = append(late.Variables, v)
+		}
+	}
+	return late, err
+}
+
+// openSecrets decrypts sensitive variables.
+func (c *Control) openSecrets(ctx context.Context, variables []postgres.Variable) (inputs attempt.Inputs, _ error) {
+	for _, x := range variables {
+		value, err := sealed.Open(ctx, c.keys, valueOf(x.ID), x.Value)
+		if err != nil {
+			return inputs, err
+		}
+		inputs.Variables = append(inputs.Variables, attempt.Variable{Key: x.Key, Value: string(value), Env: x.Category == "env", HCL: x.HCL, Sensitive: true})
+	}
+	return inputs, nil
+}
+
+// MaskReports removes variables that have become sensitive from the outputs and errors of runs
+// that the caller has read for display.
+func (c *Control) MaskReports(ctx context.Context, runs ...*postgres.Run) error {
+	for _, r := range runs {
+		hasOutputs := r.Report.Apply != nil && len(r.Report.Apply.Outputs) > 0
+		if !hasOutputs && len(r.Report.Diagnostics) == 0 && len(r.Report.Sections) == 0 {
+			continue
+		}
+		late, err := c.lateSecrets(ctx, r)
+		if err != nil {
+			return err
+		}
+		if len(late.Variables) > 0 {
+			secrets := redact.New(credentialsOf(late))
+			r.Report, r.Error = r.Report.Redact(secrets.Text), secrets.Text(r.Error)
+		}
+	}
+	return nil
+}
+
+// lateSecretMargin is read on both sides of a part of a log, to find a secret that crosses its edge.
+const lateSecretMargin = 64 << 10
+
+// readMaskedChunks returns the text of found, which answers q. If variables have become sensitive
+// since the log ended, it masks them, and returns the wider range that it read for that.
+func (c *Control) readMaskedChunks(ctx context.Context, id string, q LogQuery, found postgres.LogRange) (postgres.LogRange, []byte, error) {
+	var late attempt.Inputs
+	if found.End != nil && len(found.Chunks) > 0 {
+		r, err := c.Run(ctx, postgres.Server(), id)
+		if err != nil {
+			return found, nil, err
+		}
+		if late, err = c.lateSecrets(ctx, r); err != nil {
+			return found, nil, err
+		}
+	}
+	if len(late.Variables) == 0 {
+		text, err := c.joinChunks(ctx, found)
+		return found, text, err
+	}
+	q.Offset, q.Limit = max(0, q.Offset-lateSecretMargin), q.Limit+2*lateSecretMargin
+	found, err := c.logRange(ctx, postgres.Server(), id, q)
+	if err != nil {
+		return found, nil, err
+	}
+	text, err := c.joinChunks(ctx, found)
+	maskLines(text, redact.New(credentialsOf(late)))
+	return found, text, err
+}
+
+// maskLines keeps the length of each line, because clients read a log by offset.
+func maskLines(text []byte, secrets *redact.Set) {
+	for line := range bytes.Lines(text) {
+		line = bytes.TrimRight(line, "\r\n")
+		masked := secrets.Text(string(line))
+		if len(masked) > len(line) {
+			masked = strings.ReplaceAll(masked, "(sensitive)", "***")
+		}
+		for i := copy(line, masked); i < len(line); i++ {
+			line[i] = ' '
+		}
+	}
+}
