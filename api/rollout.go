@@ -78,6 +78,9 @@ type StackResult struct {
 	At       string      `json:"at,omitempty"` // time of the status: RFC 3339, UTC
 	Seconds  float64     `json:"seconds"`      // that it took
 
+	OnlyHooks  bool   `json:"only_hooks,omitempty"`  // planned: no changes, but the apply runs a Terragrunt unit's hooks
+	SkipReason string `json:"skip_reason,omitempty"` // unchanged: why the stack was not planned
+
 	Version  int           `json:"version,omitempty"` // in the record: the [Rollout.Version] that its apply produced
 	Log      string        `json:"log,omitempty"`     // its output log, relative to the root
 	Behind   *Behind       `json:"behind,omitempty"`

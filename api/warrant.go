@@ -76,6 +76,8 @@ type BoundUnit struct {
 	Terragrunt string            `json:"terragrunt"`        // digest of the program
 	Files      map[string]string `json:"files,omitempty"`   // salted digests, by path from the root
 	Unknown    []string          `json:"unknown,omitempty"` // inputs that are unknown in a preview, and so not bound
+
+	FormerInputs []string `json:"former_inputs,omitempty"` // inputs whose former values are masked; "*" is all of them
 }
 
 // A BoundVariable is an input variable that a plan was made with.

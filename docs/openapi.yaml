@@ -8471,6 +8471,9 @@ components:
         since_approval:
           description: how the plan differs from the last approved one
           type: string
+        skip_reason:
+          description: why an unchanged stack was not planned
+          type: string
         stack:
           description: id
           type: string

@@ -123,6 +123,8 @@ type RolloutStack struct {
 	RunURL      string          `json:"run_url,omitempty"`
 	Error       string          `json:"error,omitempty"`
 
+	SkipReason string `json:"skip_reason,omitempty" doc:"why an unchanged stack was not planned"`
+
 	Linked  bool   `json:"linked,omitempty" doc:"a linked stack, which the rollout only plans; see docs/guides/vcs.md"`
 	Waiting string `json:"waiting,omitempty" doc:"why no agent takes its run"`
 

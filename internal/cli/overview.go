@@ -76,7 +76,7 @@ func (o *overview) recordedRollout(results []api.StackResult, messages bool) v1.
 	r := v1.Rollout{Diffs: o.diffs, Cost: rollout.TotalCost(results)}
 	for _, result := range results {
 		recorded := cmp.Or(o.stacks[result.Stack], &overviewStack{})
-		s := v1.RolloutStack{Key: result.Stack, Status: result.Status, Summary: result.Summary, Review: &v1.StackReview{Changes: recorded.changes}}
+		s := v1.RolloutStack{Key: result.Stack, Status: result.Status, SkipReason: result.SkipReason, Summary: result.Summary, Review: &v1.StackReview{Changes: recorded.changes}}
 		if messages {
 			output := diagnostic.Report{Diagnostics: result.Diagnostics, Omitted: result.DiagnosticsOmitted, Apply: result.Apply, Sections: result.Sections}
 			if recorded.summaryOnly {

@@ -171,7 +171,8 @@ func planMany(cmd *cobra.Command, g *globals, c stackSelection, o planOptions) e
 		if !o.json {
 			g.printNext(planned, c.dir, o.apply)
 		}
-		if o.detailed && slices.ContainsFunc(planned.Stacks, rollout.Unfinished) {
+		hasChanges := func(s api.StackResult) bool { return rollout.Unfinished(s) && !s.OnlyHooks }
+		if o.detailed && slices.ContainsFunc(planned.Stacks, hasChanges) {
 			return &command.Exit{Code: command.ExitUnknown}
 		}
 		return nil

@@ -46,12 +46,13 @@ type PlanResult struct {
 	EmptyReason string // why no policy applied, if none did
 
 	UpdatesState bool // without Changes; see [runner.Planned]
+	OnlyHooks    bool // likewise
 
 	states stack.Observed
 }
 
 // NeedsApply reports whether applying the plan would have an effect.
-func (p PlanResult) NeedsApply() bool { return p.Changes || p.UpdatesState }
+func (p PlanResult) NeedsApply() bool { return p.Changes || p.UpdatesState || p.OnlyHooks }
 
 // Plan plans the stack, evaluates the plan and saves it with a warrant. The old plan is
 // removed first, and policies are compiled before the tool starts
@@ -84,6 +85,7 @@ func (j *Job) planStack(ctx context.Context, o PlanOptions) (r PlanResult, err e
 	if err := j.Stack.PrePlan(ctx); err != nil {
 		return r, notSaved(err)
 	}
+	j.noteFormerInputs(ctx, o)
 	r.Run = run.New(newID("run_"), j.driver.Now(), o.upstream)
 	rolloutID, version := j.rolloutVersion() // before the tool reads any upstream state
 	planned, err := j.Stack.Plan(ctx, runner.Options{Flags: o.Flags, Provenance: recordedProvenance(source.From), Overlay: o.overlay, Upstream: o.outputs, Verified: o.verified, Deferred: o.deferred,
@@ -92,12 +94,10 @@ func (j *Job) planStack(ctx context.Context, o PlanOptions) (r PlanResult, err e
 		return r, notSaved(err)
 	}
 	defer planned.Close()
-	for _, warning := range append(planned.Warnings, j.freshness.Warning(j.Key.String())) {
+	for _, warning := range append(planned.Warnings, planned.StateUpdate, planned.HookUpdate, j.freshness.Warning(j.Key.String())) {
 		j.warn(warning)
 	}
-	if r.UpdatesState = planned.StateUpdate != ""; r.UpdatesState {
-		j.warn(planned.StateUpdate)
-	}
+	r.UpdatesState, r.OnlyHooks = planned.StateUpdate != "", planned.HookUpdate != ""
 	r.states = j.Stack.ObservedStates(planned)
 	planned.Binding.Rollout, planned.Binding.RolloutVersion = rolloutID, version
 	r.Plan, r.Changes, r.EmptyReason = planned.Plan, planned.Changes, policies.EmptyReason
@@ -199,7 +199,7 @@ func (p PlanResult) stackResult() api.StackResult {
 	case p.Status == run.Conditional:
 		r.Status = api.StackConditional
 	case p.NeedsApply():
-		r.Status = api.StackPlanned
+		r.Status, r.OnlyHooks = api.StackPlanned, p.OnlyHooks
 	}
 	switch {
 	case !p.Saved || len(p.SoftFailures()) == 0:

@@ -3,6 +3,7 @@ package local
 import (
 	"cmp"
 	"context"
+	"errors"
 	"io"
 	"path/filepath"
 	"slices"
@@ -15,6 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/runner"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/unitrun"
 )
 
 // reportBytes limits the diagnostics and the apply result of each stack in a rollout.
@@ -205,9 +207,10 @@ func detectDrift(ctx context.Context, j *Job) (api.StackResult, error) {
 	if err := j.Stack.PrePlan(ctx); err != nil {
 		return r, err
 	}
+	j.noteFormerInputs(ctx, PlanOptions{})
 	planned, err := j.Stack.Plan(ctx, runner.Options{})
-	if j.skipExcluded(err) {
-		return r, nil
+	if errors.Is(err, unitrun.ErrExcluded) {
+		return skippedResult(), nil
 	}
 	if err != nil {
 		return r, err

@@ -107,8 +107,8 @@ func (p *planner) planStack(ctx context.Context, j *Job) (api.StackResult, error
 		o.outputs = p.plannedOutputs(j)
 	}
 	planned, err := j.planStack(ctx, o)
-	if j.skipExcluded(err) {
-		return api.StackResult{Status: api.StackUnchanged}, nil
+	if errors.Is(err, unitrun.ErrExcluded) {
+		return skippedResult(), nil
 	}
 	if deferred, ok := errors.AsType[*unitrun.DeferError](err); ok {
 		j.output.Reset() // it stays in the log

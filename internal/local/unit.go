@@ -1,7 +1,7 @@
 package local
 
 import (
-	"errors"
+	"context"
 	"path"
 	"slices"
 	"strconv"
@@ -11,8 +11,8 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/stack"
-	"github.com/assize-iac/assize/internal/unitrun"
 )
 
 // unitUpstreams returns the keys of the units whose outputs a Terragrunt unit reads.
@@ -27,13 +27,20 @@ func unitUpstreams(j *Job) []string {
 	return unit.Upstreams()
 }
 
-// skipExcluded reports whether a plan has ended because Terragrunt excludes the unit, and warns of that.
-func (j *Job) skipExcluded(err error) bool {
-	if !errors.Is(err, unitrun.ErrExcluded) {
-		return false
+// skippedResult returns the result of a unit that Terragrunt excludes. Its dependents go on.
+func skippedResult() api.StackResult {
+	return api.StackResult{Status: api.StackUnchanged, SkipReason: run.SkipReason}
+}
+
+// noteFormerInputs lets the plan of a unit mask the secrets that earlier commits gave it.
+func (j *Job) noteFormerInputs(ctx context.Context, o PlanOptions) {
+	switch {
+	case !j.Stack.IsUnit():
+	case o.verified != nil && o.verified.Unit != nil: // the plans are compared with their marks
+		j.Stack.SetFormerInputs(o.verified.Unit.FormerInputs)
+	default:
+		j.Stack.SetFormerInputs(j.Config.FormerSecretInputs(ctx, j.Key.Path))
 	}
-	j.warn("skipped, because of its exclude block")
-	return true
 }
 
 // checkUnitOrder refuses a unit whose environment selects an upstream in this rollout that

@@ -26,7 +26,7 @@ type comparison struct {
 // compareBase completes changes. It reads the base only if that can matter.
 func (r *Repository) compareBase(ctx context.Context, changes *stack.Changes) (warnings []string, err error) {
 	c := comparison{Repository: r, changes: changes}
-	if len(changes.Paths) == 0 || !c.mayHaveDeleted() && !c.configChanged() && !r.Graph.HasLooseReads() {
+	if len(changes.Paths) == 0 || !c.mayHaveDeleted() && !c.configChanged() && !r.Graph.HasLooseReads() && !c.mayHaveAdmitted() {
 		return nil, nil
 	}
 	changes.Settings = map[stack.Key][]string{}
@@ -61,6 +61,9 @@ func (c *comparison) compareWithBase(base fs.FS) error {
 			return err
 		}
 		c.changes.Deleted, c.warnings = append(c.changes.Deleted, gone...), append(c.warnings, unknown...)
+	}
+	if err := c.addAdmittedUnits(base); err != nil {
+		return err
 	}
 	old := c.Config
 	if c.configChanged() {

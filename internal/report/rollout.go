@@ -157,6 +157,14 @@ func StatusName(s api.StackStatus) string {
 	return string(s)
 }
 
+// StackStatusName is [StatusName] for a stack, which may have been skipped.
+func StackStatusName(s v1.RolloutStack) string {
+	if s.Status == api.StackUnchanged && s.SkipReason != "" {
+		return string(api.StackSkipped)
+	}
+	return StatusName(s.Status)
+}
+
 // DriftCheckIssue returns the body of the issue about a drift check that could not start.
 func DriftCheckIssue(r v1.Rollout) string {
 	if r.Error == "" {

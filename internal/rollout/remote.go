@@ -80,6 +80,7 @@ type Member struct {
 	PerMode  []string       `json:"per_mode"`       // variables that may differ between plan and apply
 
 	SensitiveReads []string `json:"sensitive_reads,omitempty"` // as in [run.Membership]
+	FormerInputs   []string `json:"former_inputs,omitempty"`   // likewise
 
 	NewOptions   bool `json:"new_options,omitempty"`   // the change edits its plan options, and more than those
 	CommitsState bool `json:"commits_state,omitempty"` // the change adds or edits its local state file
@@ -241,7 +242,10 @@ func (r *Remote) Observe(m *Member, x *run.Remote) {
 	m.Events, m.Error = len(x.Events), reason
 	m.Incomplete = len(x.Request.Targets)+len(x.Request.Exclude) > 0 || x.Request.RefreshOnly || x.Request.Destroy && !m.Destroys()
 	m.Diagnostics, m.DiagnosticsOmitted, m.Apply = report.Diagnostics, report.Omitted, report.Apply
-	m.Sections = report.Sections
+	m.Sections, m.SkipReason = report.Sections, ""
+	if x.IsSkipped() {
+		m.SkipReason = run.SkipReason
+	}
 	switch {
 	case x.Stage.Reviewable() && x.UpdatesState && m.MovedFrom != "": // a move cannot be applied; the next plan has the update too
 		m.Status, m.RunBlockers = api.StackUnchanged, nil

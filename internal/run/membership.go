@@ -30,6 +30,8 @@ type Membership struct {
 
 	// SensitiveReads names the outputs that those stacks declare sensitive.
 	SensitiveReads []string `json:"sensitive_reads,omitempty"`
+	// FormerInputs names the inputs of a unit that earlier commits gave a sensitive output.
+	FormerInputs []string `json:"former_inputs,omitempty"`
 
 	ShowValues bool `json:"show_values,omitempty"` // false with plan_output: summary
 	Released   bool `json:"released,omitempty"`

@@ -44,6 +44,9 @@ func (s *Stack) Read(ctx context.Context, v *Saved, b api.Binding) (*plan.Plan, 
 			return nil, s.explainEncrypted(err)
 		}
 	}
+	if b.Unit != nil {
+		s.SetFormerInputs(b.Unit.FormerInputs)
+	}
 	p, err := s.decodePlan(raw, flags)
 	if err != nil {
 		return nil, err

@@ -108,6 +108,7 @@ type Planned struct {
 	Changes bool // the tool reports changes
 
 	StateUpdate string // without Changes; see [Stack.StateUpdate]
+	HookUpdate  string // without either; see [Stack.HookUpdate]
 
 	Conditional bool // it was made in an overlay
 
@@ -216,7 +217,10 @@ func (s *Stack) runPlan(ctx context.Context, at stage, p *Planned) (err error) {
 		if err != nil {
 			return err
 		}
-		if p.StateUpdate, err = s.StateUpdate(ctx, saved); err != nil {
+		if p.StateUpdate, err = s.StateUpdate(ctx, saved); err == nil && p.StateUpdate == "" {
+			p.HookUpdate, err = s.HookUpdate()
+		}
+		if err != nil {
 			return err
 		}
 	}

@@ -42,7 +42,8 @@ type unit struct {
 	dropUndeclared bool                // once the module is known
 	redactPlan     func(string) string // masks the secrets of the decoded plan, if the tool does not know them all
 	mockedInputs   []string            // of a destroy plan
-	unchanged      bool                // the plan has no changes
+	hasChanges     bool                // of the plan
+	formerInputs   []string            // see [Stack.SetFormerInputs]
 }
 
 // RemoteUnit has the settings that a unit needs in a remote run.

@@ -29,7 +29,7 @@ func (s *Stack) unitOrigin() *api.BoundUnit {
 		return nil
 	}
 	u := s.unit.scanned
-	bound := &api.BoundUnit{Files: map[string]string{}, Unknown: slices.Sorted(maps.Keys(s.UnknownInputs()))}
+	bound := &api.BoundUnit{Files: map[string]string{}, Unknown: slices.Sorted(maps.Keys(s.UnknownInputs())), FormerInputs: s.unit.formerInputs}
 	named := slices.DeleteFunc(slices.Clone(u.Files), func(name string) bool {
 		return !filepath.IsLocal(name) || name == "." || strings.HasPrefix(u.Dir+"/", name+"/")
 	})
@@ -54,7 +54,7 @@ func (s *Stack) hashUnit(b api.Binding) (*api.BoundUnit, error) {
 	if err != nil {
 		return nil, err
 	}
-	now := &api.BoundUnit{Files: map[string]string{}, Unknown: b.Unit.Unknown}
+	now := &api.BoundUnit{Files: map[string]string{}, Unknown: b.Unit.Unknown, FormerInputs: b.Unit.FormerInputs}
 	if now.Terragrunt, err = s.unit.program.Digest(); err != nil {
 		return nil, err
 	}

@@ -122,7 +122,7 @@ func (s *Stack) RunPlan(ctx context.Context, session *tofu.Session, file string,
 		changes, err = s.planMasked(ctx, session, file, args)
 		return err
 	})
-	s.unit.unchanged = err == nil && !changes
+	s.unit.hasChanges = changes
 	if err != nil || !changes { // a destroy without changes needs no upstream
 		return changes, err
 	}
@@ -133,7 +133,7 @@ func (s *Stack) RunPlan(ctx context.Context, session *tofu.Session, file string,
 // which only the finished plan reveals. The text of a failed plan is dropped; its errors are not.
 func (s *Stack) planMasked(ctx context.Context, session *tofu.Session, file string, args []string) (changes bool, err error) {
 	sensitive := s.SensitiveUses()
-	if len(sensitive.Variables) == 0 {
+	if len(sensitive.Variables) == 0 && sensitive.Former.isEmpty() {
 		return session.Plan(ctx, file, args)
 	}
 	var text strings.Builder
@@ -154,6 +154,24 @@ func (s *Stack) planMasked(ctx context.Context, session *tofu.Session, file stri
 	}
 	_, err = io.WriteString(out, p.Redact(text.String()))
 	return changes, err
+}
+
+// HookUpdate says why a unit's plan without changes must be applied all the same, or returns "".
+// Terragrunt runs the hooks of an apply whatever the plan holds.
+func (s *Stack) HookUpdate() (string, error) {
+	if s.unit == nil {
+		return "", nil
+	}
+	command := UnitCommand(s.unit.command, true)[0]
+	if hooked, err := s.unit.scanned.HasHookFor(command); !hooked {
+		return "", err
+	}
+	if s.unit.scanned.CheckMocks(s.unit.outputs, s.settings.Terragrunt.AllowsMock) != nil { // of a destroy; the hooks could get the mock
+		if _, confined := s.unit.scanned.MockedInputs(s.unit.outputs, s.settings.Terragrunt.AllowsMock, nil); !confined {
+			return "", nil
+		}
+	}
+	return "The plan has no changes, but applying it runs the unit's " + command + " hooks, as Terragrunt does.", nil
 }
 
 // checkPlannedMocks refuses a plan that a mock has reached. A complete destroy takes its objects from
@@ -177,7 +195,7 @@ func (s *Stack) checkPlannedMocks(args []string) error {
 type UnitWarning struct{ Summary, Detail string }
 
 // UnitWarnings names the variables through which the tool treats a sensitive output as public, those
-// with mocks, the hooks that will not run, and the arguments that only the apply would get.
+// with mocks, and the arguments that only the apply would get.
 func (s *Stack) UnitWarnings() (warnings []UnitWarning) {
 	if s.unit == nil {
 		return nil
@@ -190,11 +208,11 @@ func (s *Stack) UnitWarnings() (warnings []UnitWarning) {
 		warnings = append(warnings, UnitWarning{"The destroy plan has mock_outputs in the inputs " + strings.Join(names, ", "),
 			"They configure no provider, and the objects to destroy come from the state."})
 	}
-	command := UnitCommand(s.unit.command, true)[0]
-	if s.unit.unchanged && s.mode != settings.Drift && s.unit.scanned.HasHookFor(command) {
-		warnings = append(warnings, UnitWarning{"The unit has no changes, so a rollout does not run its " + command + " hooks",
-			"Plain Terragrunt runs them every time; move a step that must always run out of the hook."})
+	if s.unit.hasChanges && slices.Contains(s.unit.formerInputs, scan.AnyInput) {
+		warnings = append(warnings, UnitWarning{"The values that the plan replaces are masked",
+			"The unit has stopped using an output of a dependency that may be sensitive, and its state may still hold it."})
 	}
+	command := UnitCommand(s.unit.command, true)[0]
 	if names := s.unit.scanned.UnplannedArguments(command); len(names) > 0 {
 		warnings = append(warnings, UnitWarning{"The plan lacks " + strings.Join(names, ", ") + " of the extra_arguments for " + command,
 			`Assize applies only the saved plan; add "plan" to the block's commands.`})

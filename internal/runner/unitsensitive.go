@@ -21,19 +21,22 @@ type SensitiveUses struct {
 	Arguments map[string][]string `json:"arguments"` // by resource block
 	Outputs   []string            `json:"outputs"`
 	Secrets   []string            `json:"secrets,omitempty"` // the texts of all sensitive outputs, used or not
+	Former    formerUses          `json:"former,omitzero"`
 }
 
 // IsEmpty reports whether there is nothing to mark.
-func (u SensitiveUses) IsEmpty() bool { return len(u.Variables)+len(u.Secrets) == 0 }
+func (u SensitiveUses) IsEmpty() bool {
+	return len(u.Variables)+len(u.Secrets) == 0 && u.Former.isEmpty()
+}
 
 // SensitiveUses follows the sensitive outputs through the initialised module.
 func (s *Stack) SensitiveUses() SensitiveUses {
 	names := s.sensitiveInputs()
 	if len(names) == 0 {
-		return SensitiveUses{Secrets: s.unitSecrets()}
+		return SensitiveUses{Secrets: s.unitSecrets(), Former: s.formerUses()}
 	}
 	tracer := s.traceInputs(names)
-	return SensitiveUses{Variables: names, Arguments: tracer.Arguments(), Outputs: tracer.Outputs(), Secrets: s.unitSecrets()}
+	return SensitiveUses{Variables: names, Arguments: tracer.Arguments(), Outputs: tracer.Outputs(), Secrets: s.unitSecrets(), Former: s.formerUses()}
 }
 
 func (s *Stack) traceInputs(names []string) *rootmodule.InputTracer {
@@ -77,10 +80,12 @@ func (u SensitiveUses) Mark(document []byte) []byte {
 			return editPath(value, []string{"root_module", "outputs"}, declareSensitive(u.Outputs))
 		case "resource_changes", "resource_drift":
 			return editMembers(value, func(_ string, change []byte) []byte {
-				return editPath(u.markResource(change), []string{"change"}, copies.markChange)
+				return editPath(u.Former.markResource(u.markResource(change)), []string{"change"}, copies.markChange)
 			})
 		case "output_changes":
-			return editMembers(value, func(name string, change []byte) []byte { return copies.markChange(u.markOutput(name, change)) })
+			return editMembers(value, func(name string, change []byte) []byte {
+				return copies.markChange(u.Former.markOutput(name, u.markOutput(name, change)))
+			})
 		}
 		return value
 	})

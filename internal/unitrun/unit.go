@@ -164,21 +164,8 @@ func (u *Unit) HasHooks() bool {
 	return slices.Contains(u.bodies, nil) || slices.ContainsFunc(u.findBlocks("terraform"), hasHook)
 }
 
-// HasHookFor reports whether a before or after hook names a command literally.
-func (u *Unit) HasHookFor(command string) bool {
-	for _, terraform := range u.findBlocks("terraform") {
-		for _, hook := range terraform.Body.Blocks {
-			commands := hook.Body.Attributes["commands"]
-			if commands == nil || hook.Type != "before_hook" && hook.Type != "after_hook" {
-				continue
-			}
-			items, _ := hcl.ExprList(commands.Expr) // a computed list has none
-			for _, item := range items {
-				if value, _ := item.Value(nil); value.RawEquals(cty.StringVal(command)) {
-					return true
-				}
-			}
-		}
-	}
-	return false
+// HasHookFor reports whether a before or after hook may run for a command. Terragrunt has generated the unit.
+func (u *Unit) HasHookFor(command string) (bool, error) {
+	u, err := u.reload()
+	return err == nil && u.MayHaveHookFor(command), err
 }

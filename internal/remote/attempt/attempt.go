@@ -125,6 +125,8 @@ type Repository struct {
 	LocalStates map[string]string `json:"local_states,omitempty"`
 	// SensitiveReads names the outputs that the stack's dependencies declare sensitive.
 	SensitiveReads []string `json:"sensitive_reads,omitempty"`
+	// FormerInputs names the inputs of a unit that earlier commits gave a sensitive output.
+	FormerInputs []string `json:"former_inputs,omitempty"`
 
 	// Only for the plan and apply phases.
 	Name          string `json:"name,omitempty"`           // owner/name
@@ -178,7 +180,7 @@ type Result struct {
 	Error   string      `json:"error"`   // one redacted sentence with the next step
 	Changes bool        `json:"changes"` // the plan's detailed exit code was 2
 
-	// UpdatesState means that a plan without changes would still update the state's metadata.
+	// UpdatesState means that a plan without changes would still update the state's metadata, or run a unit's hooks.
 	UpdatesState bool `json:"updates_state,omitempty"`
 
 	// Flags are those that the plan was made with; nil from a runner of an earlier release.

@@ -153,6 +153,13 @@ func (j *job) detectStateUpdate(ctx context.Context, saved []byte) error {
 	if j.result.UpdatesState = reason != ""; j.result.UpdatesState {
 		j.reportWarning("Only the state changes", reason)
 	}
+	if err != nil || j.result.UpdatesState {
+		return err
+	}
+	reason, err = j.stack.HookUpdate()
+	if j.result.UpdatesState = reason != ""; j.result.UpdatesState {
+		j.reportWarning("Only hooks run", reason)
+	}
 	return err
 }
 

@@ -57,6 +57,7 @@ func (j *job) openRepository() error {
 	opened.Revision = &runner.Revision{Commit: j.Request.Commit, Branch: j.Repository.Branch}
 	*j.stack = *opened
 	j.stack.SensitiveReads = func() []string { return j.Repository.SensitiveReads }
+	j.stack.SetFormerInputs(j.Repository.FormerInputs)
 	j.keepPublicRoots()
 	j.addSecrets(opened.Secrets())
 	if err := j.offerTerragrunt(); err != nil {

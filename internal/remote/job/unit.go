@@ -125,7 +125,7 @@ func (j *job) warnOfUnit() {
 
 // skipUnit gives an excluded unit the plan of an empty configuration, so that its rollout goes on.
 func (j *job) skipUnit(ctx context.Context, reason error) error {
-	j.reportWarning("The unit is skipped", reason.Error())
+	j.reportWarning(run.SkipWarning, reason.Error())
 	j.result.ExtraSteps = true
 	session := tofu.Session{Tool: j.session.Tool, Release: j.session.Release, Dir: j.privatePath("empty"), Out: io.Discard, Err: j.log}
 	session.Tool.Env = []string{"CHECKPOINT_DISABLE=1"} // without the stack's options, workspace and encryption

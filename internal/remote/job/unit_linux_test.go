@@ -3,6 +3,7 @@
 package job
 
 import (
+	"bytes"
 	"path/filepath"
 	"testing"
 
@@ -57,6 +58,36 @@ func TestUnitExcludedByCommand(t *testing.T) {
 	if s.result.Changes {
 		t.Error("the plan has changes")
 	}
+}
+
+func TestUnitRunsHooksWithoutChanges(t *testing.T) {
+	s := newUnitServer(t, `inputs = { value = "a" }
+terraform {
+  after_hook "announce" {
+    commands = get_terraform_commands_that_need_parallelism()
+    execute  = ["sh", "-c", "echo hook of $TG_CTX_COMMAND"]
+  }
+}`)
+	s.runPlanPhases()
+	s.expectPhase(run.PhaseApply, run.OutcomeSucceeded, "1 added")
+	s.expectPhase(run.PhasePlan, run.OutcomeSucceeded, "Only hooks run")
+	if s.result.Changes || !s.result.UpdatesState {
+		t.Errorf("changes: %t, needs an apply: %t", s.result.Changes, s.result.UpdatesState)
+	}
+	s.runPlanPhases()
+	s.expectPhase(run.PhaseApply, run.OutcomeSucceeded, "hook of apply")
+}
+
+func TestUnitMasksSecretOfRemovedDependency(t *testing.T) {
+	s := newUnitServer(t, `inputs = { value = "public" }`)
+	s.runPlanPhases()
+	s.expectPhase(run.PhaseApply, run.OutcomeSucceeded)
+	for name, state := range s.stored {
+		s.stored[name] = bytes.ReplaceAll(state, []byte("public"), []byte("canary"))
+	}
+	s.Repository.FormerInputs = []string{"value"}
+	assertLacks(t, s.runPlanPhases("1 to change"), "canary")
+	assertContains(t, string(s.stored["plan-json"]), `"before_sensitive":{"input":true`)
 }
 
 func TestUnitMasksFormerSecret(t *testing.T) {

@@ -1,6 +1,7 @@
 package scan
 
 import (
+	"io/fs"
 	"maps"
 	"path"
 	"slices"
@@ -51,6 +52,9 @@ func (s *scanner) findFilter(u *unit) string {
 // excludeDependencies leaves out the direct dependencies of excluded units with exclude_dependencies.
 func (s *scanner) excludeDependencies(units []*unit) {
 	for _, u := range units {
+		if u.Exclusion.Dependencies != terragrunt.No {
+			s.summary.ExcludesDependencies = true
+		}
 		if reason := s.summary.LeftOut[u.Dir].Reason; reason != reasonExclude && reason != reasonFeature || u.Exclusion.Dependencies != terragrunt.Yes {
 			continue
 		}
@@ -58,7 +62,7 @@ func (s *scanner) excludeDependencies(units []*unit) {
 			if other := s.units[dir]; other != nil && other.isStack {
 				other.isStack = false
 				s.summary.Guarded[dir] = GuardedUnit{Env: other.settings.EnvFor(settings.Plan)}
-				s.summary.LeftOut[dir] = LeftOutUnit{Reason: "exclude_dependencies of " + quotePath(u.Dir) + " excludes it", Excluded: true,
+				s.summary.LeftOut[dir] = LeftOutUnit{Reason: "exclude_dependencies of " + quotePath(u.Dir) + " excludes it", Excluded: true, By: u.Config,
 					Files: sortedSet(slices.Concat(other.Files, u.Files)), Upstreams: other.DirectUpstreams()}
 			}
 		}
@@ -74,4 +78,14 @@ func (r Rules) HiddenUnits(files []string) map[string]string {
 		}
 	}
 	return reasons
+}
+
+// LeftOutUnitsIn returns the units in files that are not stacks, by directory.
+func LeftOutUnitsIn(files fs.FS, o Options) (map[string]LeftOutUnit, error) {
+	s, err := newScanner(files, o, nil)
+	if err != nil {
+		return nil, err
+	}
+	s.loadUnits(nil)
+	return s.summary.LeftOut, nil
 }

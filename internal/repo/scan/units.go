@@ -27,12 +27,15 @@ type Units struct {
 	BrokenStacks []string               // directories of stack files with errors
 	Binaries     map[string]string      // terraform_binary of the units that set it, by directory
 	Guarded      map[string]GuardedUnit // by directory
+
+	ExcludesDependencies bool // a unit has exclude_dependencies, whatever its condition
 }
 
 // A LeftOutUnit is a Terragrunt unit that is not a stack.
 type LeftOutUnit struct {
 	Reason    string
 	Excluded  bool     // by its own configuration
+	By        string   // the filter file or the other unit's configuration that excludes it, if any
 	Files     []string // that the configuration of such a unit reads, sorted
 	Upstreams []string // the directories that such a unit depends on
 }
@@ -223,7 +226,7 @@ func (s *scanner) admitUnit(u *unit) {
 	case !included && u.Generated == nil && u.Evaluated.NeedsValues:
 		out.Reason = reasonTemplate
 	case filter != "":
-		out = LeftOutUnit{Reason: quotePath(filter) + " excludes it", Excluded: true, Files: sortedSet(append([]string{filter}, u.Files...)), Upstreams: u.DirectUpstreams()}
+		out = LeftOutUnit{Reason: quotePath(filter) + " excludes it", Excluded: true, By: filter, Files: sortedSet(append([]string{filter}, u.Files...)), Upstreams: u.DirectUpstreams()}
 	case len(u.problems) > 0:
 	case excludedBy != "":
 		out = LeftOutUnit{Reason: excludedBy, Excluded: true, Files: u.Files, Upstreams: u.DirectUpstreams()}

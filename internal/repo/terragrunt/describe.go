@@ -2,6 +2,7 @@ package terragrunt
 
 import (
 	"cmp"
+	"path"
 	"slices"
 	"strings"
 
@@ -169,11 +170,40 @@ func (c *config) workingDirs() []string {
 	return slices.Compact([]string{c.dir(), cmp.Or(c.unit.Source.Module, c.dir())})
 }
 
+// workingCopy returns a directory as deep in the cache as the one where the tool runs.
+func (c *config) workingCopy() string {
+	source, _, _ := strings.Cut(c.unit.Source.Text, "?")
+	below := ""
+	if i := strings.LastIndex(source, "//"); i > 0 && source[i-1] != ':' && source[i-1] != '/' { // not that of a scheme
+		below = source[i+2:]
+	}
+	return path.Join(c.dir(), CacheDir, "hash", "hash", below)
+}
+
+// startingDirs returns the directories of the repository from which a path of the tool may start.
+func (c *config) startingDirs(text string) []string {
+	if name, inside := c.resolvePath(c.workingCopy(), text); inside && strings.HasPrefix(text, "../") && !strings.Contains(name, CacheDir) {
+		return append(c.dirsThatContain(text), c.workingCopy())
+	}
+	if dirs := c.dirsThatContain(text); len(dirs) > 0 {
+		return dirs
+	}
+	return c.workingDirs()
+}
+
+// dirsThatContain returns the working directories from which a path stays in the repository.
+func (c *config) dirsThatContain(text string) []string {
+	return slices.DeleteFunc(c.workingDirs(), func(dir string) bool {
+		_, inside := c.resolvePath(dir, text)
+		return !inside
+	})
+}
+
 func (c *config) describeArguments() {
 	v := &c.unit.Evaluated
 	v.Overridden, v.Arguments = map[string][]string{}, map[string][]string{}
 	addFile := func(list *[]string, text string, at hcl.Range) {
-		for _, dir := range slices.Backward(c.workingDirs()) {
+		for _, dir := range slices.Backward(c.startingDirs(text)) {
 			if name, ok := c.recordRead(dir, text, at, "the path of a file in extra_arguments"); ok && text != "" {
 				*list = slices.Compact(append(*list, c.realPath(name)))
 			}
@@ -218,7 +248,7 @@ func (c *config) describeArguments() {
 			}
 		}
 		commands := listStrings(attributeOf(block.value, "commands"))
-		if slices.ContainsFunc(commands, hasHole) { // get_terraform_commands_that_need_vars and its relatives
+		if slices.ContainsFunc(commands, hasHole) {
 			commands = []string{"plan", "apply", "destroy"}
 		}
 		for _, command := range commands {
@@ -276,7 +306,13 @@ func (c *config) describeHooks() {
 				continue
 			}
 			c.unit.Evaluated.HasHooks = true
+			if kind != "error_hook" {
+				c.unit.Evaluated.Hooked = append(c.unit.Evaluated.Hooked, listStrings(attributeOf(block.value, "commands"))...)
+			}
 			dirs := c.workingDirs()
+			if strings.Contains(strings.Join(listStrings(attributeOf(block.value, "execute")), " "), "../../../") { // it may leave the cache
+				dirs = append(dirs, c.workingCopy())
+			}
 			if text, known := partial.Text(attributeOf(block.value, "working_dir")); known {
 				if dir, inside := c.resolvePath(c.dir(), text); inside {
 					dirs = []string{dir}

@@ -148,3 +148,8 @@ func parseFilterTerm(text string) (term filterTerm, ok bool) {
 	known := term.attribute == "name" || term.attribute == "path" || term.attribute == "type"
 	return term, known && doublestar.ValidatePattern(term.glob)
 }
+
+// IsFilterFile reports whether a file selects the units below its directory.
+func IsFilterFile(name string) bool {
+	return path.Base(name) == excludesName || path.Base(name) == filtersName
+}

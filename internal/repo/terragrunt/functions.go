@@ -56,10 +56,29 @@ func (c *config) Function(name string) partial.Function {
 	case "path_relative_to_include", "path_relative_from_include", "get_parent_terragrunt_dir":
 		return func(_ partial.Scope, args []cty.Value, _ hcl.Range) cty.Value { return c.includePath(name, args) }
 	}
+	if commands, ok := commandLists[name]; ok {
+		return func(partial.Scope, []cty.Value, hcl.Range) cty.Value { return stringList(commands) }
+	}
 	if text, ok := c.evalLocation(name); ok {
 		return func(partial.Scope, []cty.Value, hcl.Range) cty.Value { return cty.StringVal(text) }
 	}
 	return nil
+}
+
+// commandLists has the results of the functions that list commands of the tool.
+var commandLists = map[string][]string{
+	"get_terraform_commands_that_need_vars":        {"apply", "console", "destroy", "import", "plan", "push", "refresh"},
+	"get_terraform_commands_that_need_locking":     {"apply", "destroy", "import", "plan", "refresh", "taint", "untaint"},
+	"get_terraform_commands_that_need_input":       {"apply", "import", "init", "plan", "refresh"},
+	"get_terraform_commands_that_need_parallelism": {"apply", "plan", "destroy"},
+}
+
+func stringList(texts []string) cty.Value {
+	items := make([]cty.Value, len(texts))
+	for i, text := range texts {
+		items[i] = cty.StringVal(text)
+	}
+	return cty.ListVal(items)
 }
 
 // withPath adapts a function whose first argument is a string, which may have holes.

@@ -85,6 +85,7 @@ type Evaluated struct {
 	BackendArgs []string            // values of -backend-config: name=value, or a file of the repository
 	Commands    []Command
 	HasHooks    bool
+	Hooked      []string // the commands that may have a before or after hook, with holes
 	Configs     []string // that read_terragrunt_config reads
 	NeedsValues bool     // it refers to values and has none, so it is a template
 }
@@ -227,4 +228,9 @@ func (u *Unit) GeneratedNames() (names []string, known bool) {
 		}
 	}
 	return names, u.Incomplete == "" && !slices.ContainsFunc(names, hasHole)
+}
+
+// MayHaveHookFor reports whether a before or after hook may run for a command.
+func (u *Unit) MayHaveHookFor(command string) bool {
+	return slices.Contains(u.Evaluated.Hooked, command) || slices.ContainsFunc(u.Evaluated.Hooked, hasHole)
 }

@@ -82,6 +82,8 @@ func rowsOf(stacks []api.StackResult) []*row {
 // displayStatus returns the status under which a row is counted, including when it has no result yet.
 func (r *row) displayStatus() api.StackStatus {
 	switch {
+	case r.SkipReason != "":
+		return api.StackSkipped
 	case r.Status != "":
 		return r.Status
 	case r.phase != "":
@@ -178,6 +180,9 @@ func (r *row) changesText() string {
 	if s == nil || r.Status == api.StackUnchanged {
 		return ""
 	}
+	if r.OnlyHooks {
+		return "only hooks"
+	}
 	text := fmt.Sprintf("+%d ~%d ", s.Create, s.Update)
 	if s.Replace > 0 {
 		text += fmt.Sprintf("-/+%d ", s.Replace)
@@ -233,6 +238,8 @@ func describeDrift(d api.Drift) string {
 // reasonText explains a stack's status in one line, or returns "" if it needs no explanation.
 func (r *row) reasonText() string {
 	switch {
+	case r.SkipReason != "":
+		return displayLine(r.SkipReason)
 	case r.Via != "":
 		return "waits for " + displayLine(r.Via)
 	case (r.Status == api.StackConditional || r.Status == api.StackDeferred) && len(r.Upstream) > 0:

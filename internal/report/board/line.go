@@ -114,6 +114,9 @@ func Closing(w io.Writer, rollout api.Rollout, o Options) error {
 	writeCost(p, rollout)
 	color := page.Green
 	for _, r := range rows {
+		if r.SkipReason != "" {
+			p.Line(0, r.resultLine(p))
+		}
 		if r.Status.Good() {
 			continue
 		}

@@ -124,11 +124,11 @@ func (m *markdown) stackTable() {
 
 func stackRows(stacks []v1.RolloutStack) (rows []string) {
 	for _, s := range stacks {
-		status, changes := report.StatusName(s.Status), ""
+		status, changes := report.StackStatusName(s), s.SkipReason
 		if s.RunURL != "" && len(stacks) <= linkedStacks {
 			status = "[" + status + "](" + s.RunURL + ")"
 		}
-		if s.Summary != nil {
+		if s.Summary != nil && s.SkipReason == "" {
 			changes = page.Tally(*s.Summary)
 			if *s.Summary == (api.Summary{}) && s.Status != api.StackUnchanged {
 				changes = "no resource changes"

@@ -60,7 +60,7 @@ func (c *Control) OpenSession(ctx context.Context, bootstrap identity.Token, s a
 	maps.DeleteFunc(m.Files, func(f run.File, _ string) bool { return !slices.Contains(inputs, f) })
 	if r.OfRepositoryStack() {
 		m.Repository = &attempt.Repository{Key: r.Rollout.Key, Mode: r.Rollout.Mode, Branch: r.Rollout.Branch, LocalStates: map[string]string{}}
-		m.Repository.SensitiveReads = r.Rollout.SensitiveReads
+		m.Repository.SensitiveReads, m.Repository.FormerInputs = r.Rollout.SensitiveReads, r.Rollout.FormerInputs
 		for _, u := range r.Rollout.Upstream {
 			if u.Path != "" {
 				m.Repository.LocalStates[u.Path] = u.Name

@@ -107,7 +107,7 @@ func (p *pass) startRun(ctx context.Context, m *rollout.Member, outputs preview.
 		Rollout: &postgres.RolloutInputs{Archive: cmp.Or(m.Archive, r.Archive), Directory: k.Path, Tool: m.Tool, Policies: m.Policies, Membership: run.Membership{
 			ID: r.ID, Key: m.Key, Mode: "plan", Executor: p.repository.Executor, Environment: m.Environment, Wave: m.Wave,
 			PullRequest: p.PullRequest.Number, Branch: r.Branch, StateFile: stateFile(m.State), Upstream: m.Upstream, SensitiveReads: m.SensitiveReads,
-			ShowValues: !m.SummaryOnly}}}
+			FormerInputs: m.FormerInputs, ShowValues: !m.SummaryOnly}}}
 	switch {
 	case replan:
 		n.Rollout.Mode = "apply"
@@ -135,7 +135,7 @@ func (p *pass) startRun(ctx context.Context, m *rollout.Member, outputs preview.
 		m.Reviewed = ""
 	}
 	m.Run, m.RunURL, m.Status, m.Events, m.RunBlockers = x.ID, p.Control.RunURL(x), v1.StackPlanning, 0, nil
-	m.Diagnostics, m.DiagnosticsOmitted, m.Apply = nil, 0, nil
+	m.Diagnostics, m.DiagnosticsOmitted, m.Apply, m.SkipReason = nil, 0, nil, ""
 	m.Cost, m.Sections = nil, nil
 	if x.NeedsAttempt() == "" {
 		p.scheduleAfter(1) // an earlier pass created it

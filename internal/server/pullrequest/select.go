@@ -70,6 +70,7 @@ func (r *selector) scanHead(ctx context.Context) (err error) {
 	r.extendPolicies(keys)
 	r.noteNewChecks(keys)
 	r.noteCommittedStates()
+	r.addFormerInputs(ctx)
 	return r.addRequirements()
 }
 

@@ -1,6 +1,7 @@
 package pullrequest
 
 import (
+	"context"
 	"path/filepath"
 	"slices"
 
@@ -29,5 +30,19 @@ func (r *selector) addSensitiveReads() {
 		}
 		names = slices.Compact(slices.Sorted(slices.Values(names)))
 		m.SensitiveReads = names[:min(len(names), sensitiveReadsMax)]
+	}
+}
+
+// addFormerInputs notes the inputs through which the state of each unit may hold a secret.
+func (r *selector) addFormerInputs(ctx context.Context) {
+	var dirs []string
+	for _, m := range r.out.Members {
+		if m.Unit != "" {
+			dirs = append(dirs, m.Key) // a unit has no instances
+		}
+	}
+	inputs := r.head.FormerSecretInputs(ctx, dirs)
+	for _, m := range r.out.Members {
+		m.FormerInputs = inputs[m.Key]
 	}
 }

@@ -1,0 +1,140 @@
+package scan
+
+import (
+	"io/fs"
+	"maps"
+	"path"
+	"slices"
+
+	"github.com/hashicorp/hcl/v2"
+
+	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/repo/scan/partial"
+	"github.com/assize-iac/assize/internal/repo/terragrunt"
+)
+
+// AnyInput stands for a secret that may be anywhere in a unit's state.
+const AnyInput = "*"
+
+var (
+	outputBlocks = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "output", LabelNames: []string{"name"}}}}
+	// secretName matches the outputs of an unreadable module that are worth masking a whole plan for.
+	secretName = lazy.Regexp(`(?i)^$|pass|pw|secret|token|key|credential|auth|cert|connection|dsn|ur[il]`)
+)
+
+// A FormerTree is the repository at an earlier commit.
+type FormerTree struct {
+	files, current fs.FS
+	loader         *terragrunt.Loader
+	outputs        map[string]map[string]bool // see [FormerTree.declaredOutputs]
+}
+
+// NewFormerTree reads units from files, for a comparison with current.
+func NewFormerTree(files, current fs.FS, o terragrunt.Options) *FormerTree {
+	return &FormerTree{files, current, terragrunt.NewLoader(files, o), map[string]map[string]bool{}}
+}
+
+// A usedOutput is an output of the unit in dir. An empty name means all of them.
+type usedOutput struct{ dir, name string }
+
+func usedOutputs(u *terragrunt.Unit, refs []terragrunt.Ref) (all []usedOutput) {
+	for _, ref := range refs {
+		for _, d := range u.Dependencies {
+			if d.Name == ref.Dependency && d.Enabled != terragrunt.No && d.SkipOutputs != terragrunt.Yes {
+				all = append(all, usedOutput{d.Dir, ref.Key})
+			}
+		}
+	}
+	return all
+}
+
+// CompareInputs returns the inputs of a unit that got an output which may be sensitive, and no longer
+// do. They include [AnyInput] if the current module need not show where that output went. edited are
+// the inputs that had another constant value.
+func (t *FormerTree) CompareInputs(now *terragrunt.Unit) (inputs, edited []string) {
+	was, _ := t.loader.Load(now.Dir, nil)
+	if was == nil {
+		return nil, nil
+	}
+	for name, refs := range was.Inputs {
+		_, stillSet := now.Inputs[name]
+		lost, likely := t.findLost(usedOutputs(was, refs), usedOutputs(now, now.Inputs[name]), now)
+		if lost {
+			inputs = append(inputs, name)
+		}
+		if value := partial.Attr(was.Evaluated.Inputs, name); len(refs) == 0 && partial.Exact(value) && !value.RawEquals(partial.Attr(now.Evaluated.Inputs, name)) {
+			edited = append(edited, name)
+		}
+		if likely && (!stillSet || was.Source.Text != now.Source.Text || !t.hasSameModule(was)) {
+			inputs = append(inputs, AnyInput)
+		}
+	}
+	elsewhere := slices.Concat(was.AnyInput, was.Blocks["generate"], was.Blocks["extra_arguments"], was.Blocks["hooks"])
+	if _, likely := t.findLost(usedOutputs(was, elsewhere), usedOutputs(now, now.Refs()), now); likely {
+		inputs = append(inputs, AnyInput)
+	}
+	return inputs, edited
+}
+
+// findLost reports whether an output that is no longer used may be sensitive, and whether that is likely.
+func (t *FormerTree) findLost(former, current []usedOutput, now *terragrunt.Unit) (lost, likely bool) {
+	for _, output := range former {
+		if slices.Contains(current, output) {
+			continue
+		}
+		declared := t.declaredOutputs(output.dir)
+		sensitive, known := declared[output.name]
+		if output.name == "" {
+			sensitive, known = slices.Contains(slices.Collect(maps.Values(declared)), true), len(declared) > 0
+		}
+		stillRead := slices.ContainsFunc(now.Dependencies, func(d terragrunt.Dependency) bool { // its value is then known
+			return d.Dir == output.dir && d.Enabled == terragrunt.Yes && d.SkipOutputs == terragrunt.No
+		})
+		lost = lost || sensitive || !known && !stillRead
+		likely = likely || !stillRead && (sensitive || !known && secretName().MatchString(output.name))
+	}
+	return lost, likely
+}
+
+// declaredOutputs tells for each output in a unit's local code whether it is sensitive.
+func (t *FormerTree) declaredOutputs(dir string) map[string]bool {
+	if declared, read := t.outputs[dir]; read || dir == "" {
+		return declared
+	}
+	declared := map[string]bool{}
+	t.outputs[dir] = declared
+	u, _ := t.loader.Load(dir, nil)
+	if u == nil || u.Source.Module == "" {
+		return declared
+	}
+	for _, module := range sortedSet([]string{dir, u.Source.Module}) {
+		for name, data := range readModule(t.files, module) {
+			body, _ := Parse([]byte(data), name)
+			if body == nil {
+				continue
+			}
+			content, _, _ := body.PartialContent(outputBlocks)
+			for _, block := range content.Blocks {
+				declared[block.Labels[0]] = declared[block.Labels[0]] || isSensitiveVariable(readAttributes(block.Body, outputSchema))
+			}
+		}
+	}
+	return declared
+}
+
+// hasSameModule reports whether the files of a unit's local root module are still those of the tree.
+func (t *FormerTree) hasSameModule(was *terragrunt.Unit) bool {
+	return was.Source.Module == "" || maps.Equal(readModule(t.files, was.Source.Module), readModule(t.current, was.Source.Module))
+}
+
+// readModule returns the texts of a directory's configuration files. The tool reports unreadable ones.
+func readModule(files fs.FS, dir string) map[string]string {
+	texts := map[string]string{}
+	entries, _ := fs.ReadDir(files, dir)
+	for _, name := range ConfigurationFiles(entries, "tofu") { // which reads both tools' files
+		if data, err := ReadFile(files, path.Join(dir, name)); err == nil {
+			texts[name] = string(data)
+		}
+	}
+	return texts
+}

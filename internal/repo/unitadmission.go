@@ -1,0 +1,48 @@
+package repo
+
+import (
+	"bytes"
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/repo/terragrunt"
+)
+
+// A unit can become a stack through files that it does not read: a filter file, or the
+// exclude_dependencies of another unit. Only the base tells which units they left out.
+
+func isUnitConfiguration(name string) bool {
+	return path.Ext(strings.TrimSuffix(name, ".json")) == ".hcl"
+}
+
+// mayHaveAdmitted reports whether the change may have ended the exclusion of a unit.
+func (c *comparison) mayHaveAdmitted() bool {
+	return c.Config.unitsEnabled() && (c.Scan.Units.ExcludesDependencies ||
+		slices.ContainsFunc(c.changes.Paths, terragrunt.IsFilterFile) || slices.ContainsFunc(c.changes.Paths, isUnitConfiguration))
+}
+
+// addAdmittedUnits makes the units affected that Terragrunt's files excluded at the base.
+func (c *comparison) addAdmittedUnits(base fs.FS) error {
+	excluded := func(name string) bool {
+		if !isUnitConfiguration(name) {
+			return terragrunt.IsFilterFile(name)
+		}
+		text, _ := scan.ReadFile(base, name) // a new file excluded nothing
+		return bytes.Contains(text, []byte("exclude_dependencies"))
+	}
+	if !c.Config.unitsEnabled() || !c.Scan.Units.ExcludesDependencies && !slices.ContainsFunc(c.changes.Paths, excluded) {
+		return nil
+	}
+	leftOut, err := scan.LeftOutUnitsIn(base, c.Config.atBase())
+	for dir, out := range leftOut {
+		for _, key := range c.Graph.In(dir) {
+			if out.By != "" {
+				c.changes.Settings[key] = append(c.changes.Settings[key], out.By)
+			}
+		}
+	}
+	return err
+}

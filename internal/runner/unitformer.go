@@ -1,0 +1,92 @@
+package runner
+
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/plan/mark"
+	"github.com/assize-iac/assize/internal/plan/secret"
+	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/rootmodule"
+)
+
+// Without its dependency block, Terragrunt no longer reads the sensitive output that a unit's state
+// still holds. That value is therefore masked by its position.
+
+// SetFormerInputs names the inputs of a unit that earlier commits gave a sensitive output.
+func (s *Stack) SetFormerInputs(names []string) {
+	if s.unit != nil {
+		s.unit.formerInputs = names
+	}
+}
+
+// formerUses are the parts of a unit's module whose values in the state may hold a secret.
+type formerUses struct {
+	Anywhere  bool                `json:"anywhere,omitempty"`
+	Arguments map[string][]string `json:"arguments,omitempty"` // by resource block
+	Outputs   []string            `json:"outputs,omitempty"`
+}
+
+func (f formerUses) isEmpty() bool { return !f.Anywhere && len(f.Arguments)+len(f.Outputs) == 0 }
+
+func (s *Stack) formerUses() formerUses {
+	if s.unit == nil || len(s.unit.formerInputs) == 0 {
+		return formerUses{}
+	}
+	tracer := s.traceInputs(s.unit.formerInputs)
+	return formerUses{Anywhere: slices.Contains(s.unit.formerInputs, scan.AnyInput), Arguments: tracer.Arguments(), Outputs: tracer.Outputs()}
+}
+
+// markReplaced marks the strings that a value loses. Unless it is known to have had the secret,
+// the common ones stay readable.
+func (f formerUses) markReplaced(before, after, marks any, traced bool) any {
+	if !traced && !f.Anywhere {
+		return nil
+	}
+	kept := rootmodule.Strings([]any{after})
+	return markStrings(before, marks, func(text string) bool {
+		return text != "" && !slices.Contains(kept, text) && (traced || !secret.IsCommon(text))
+	})
+}
+
+func (f formerUses) markResource(text []byte) []byte {
+	var resource struct {
+		Address string
+		Change  valueChange
+	}
+	if f.isEmpty() || json.Unmarshal(text, &resource) != nil || resource.Change.BeforeSensitive == true {
+		return text
+	}
+	before, _ := resource.Change.Before.(map[string]any)
+	after, _ := resource.Change.After.(map[string]any)
+	marks, _ := resource.Change.BeforeSensitive.(map[string]any)
+	traced, added := f.Arguments[(&plan.Change{Address: resource.Address}).BlockAddress()], map[string]any{}
+	for name, value := range before {
+		if name == "id" { // other resources name it, and a copy of a secret is found by its value
+			continue
+		}
+		if former := f.markReplaced(value, after[name], marks[name], slices.Contains(traced, name)); mark.Any(former) {
+			added[name] = former
+		}
+	}
+	if len(added) == 0 {
+		return text
+	}
+	all := map[string]any{}
+	maps.Copy(all, marks)
+	maps.Copy(all, added)
+	return editPath(text, []string{"change"}, func(change []byte) []byte { return setMember(change, "before_sensitive", all) })
+}
+
+func (f formerUses) markOutput(name string, text []byte) []byte {
+	var output valueChange
+	if f.isEmpty() || json.Unmarshal(text, &output) != nil {
+		return text
+	}
+	if marks := f.markReplaced(output.Before, output.After, output.BeforeSensitive, slices.Contains(f.Outputs, name)); mark.Any(marks) {
+		return setMember(text, "before_sensitive", marks)
+	}
+	return text
+}
