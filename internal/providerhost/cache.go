@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"slices"
 	"time"
+
+	"github.com/assize-iac/assize/internal/atomicfile"
 )
 
 const (
@@ -51,14 +53,7 @@ func (c Cache) writeEntry(key string, content []byte) {
 	if c == "" {
 		return
 	}
-	f, err := os.CreateTemp(string(c), "partial-")
-	if err != nil {
-		return
-	}
-	_, err = f.Write(append(entryDigest(key, content), content...))
-	if errors.Join(err, f.Close()) != nil || os.Rename(f.Name(), c.entryPath(key)) != nil {
-		_ = os.Remove(f.Name())
-	}
+	_ = atomicfile.Write(c.entryPath(key), 0o600, append(entryDigest(key, content), content...))
 	_, _ = c.Prune(CacheAge)
 }
 

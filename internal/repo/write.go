@@ -3,7 +3,8 @@ package repo
 import (
 	"errors"
 	"os"
-	"path/filepath"
+
+	"github.com/assize-iac/assize/internal/atomicfile"
 )
 
 // WriteFile atomically writes a world-readable file, because a partial policy would be more
@@ -13,22 +14,7 @@ func WriteFile(path string, data []byte) error {
 	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
 		return os.WriteFile(path, data, 0o644)
 	}
-	tmp, err := os.CreateTemp(filepath.Dir(path), ".assize-*")
-	if err != nil {
-		return err
-	}
-	defer os.Remove(tmp.Name())
-	_, err = tmp.Write(data)
-	if err == nil {
-		err = tmp.Chmod(0o644)
-	}
-	if closed := tmp.Close(); err == nil {
-		err = closed
-	}
-	if err == nil {
-		err = os.Rename(tmp.Name(), path)
-	}
-	return err
+	return atomicfile.Write(path, 0o644, data)
 }
 
 // AppendFile appends data to path, as GitHub Actions step files require: they may already have

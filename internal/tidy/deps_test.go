@@ -32,6 +32,8 @@ var imports = []struct {
 	{"internal/lazy", ""},
 	{"internal/loopback", ""},
 	{"internal/filelock", ""},
+	{"internal/atomicfile", ""},
+	{"internal/remote/retry", ""},
 	{"internal/executable", ""},
 	{"internal/machine", ""},
 	{"internal/redact", "lazy"},
@@ -103,12 +105,12 @@ var imports = []struct {
 	{"internal/policy/translate", "api lazy plan policy/rules problem"},
 
 	// Reading a checkout, without running it.
-	{"internal/repo/git", "api problem"},
+	{"internal/repo/git", "api atomicfile problem"},
 	{"internal/repo/estate", "api problem"},
 	{"internal/repo/scan/skim", ""},
 	{"internal/repo/terragrunt", "api lazy problem repo/scan/partial"},
-	{"internal/repo/scan", "api lazy problem remote/toolchain/selection repo/estate repo/scan/partial repo/scan/skim repo/terragrunt settings stack"},
-	{"internal/repo", "api check check/checkspec lazy plan/planfile policy policy/bundle policy/except policy/set problem repo/git repo/scan repo/terragrunt settings stack"},
+	{"internal/repo/scan", "api atomicfile lazy problem remote/toolchain/selection repo/estate repo/scan/partial repo/scan/skim repo/terragrunt settings stack"},
+	{"internal/repo", "api atomicfile check check/checkspec lazy plan/planfile policy policy/bundle policy/except policy/set problem repo/git repo/scan repo/terragrunt settings stack"},
 	{"internal/repo/usage", ""},
 	{"internal/rootmodule", "api plan/secret repo/scan"},
 	{"internal/cli/setup/starter", ""},
@@ -116,7 +118,7 @@ var imports = []struct {
 
 	// The run pipeline.
 	{"internal/providerrpc", "api problem"},
-	{"internal/providerhost", "filelock lazy providerrpc"},
+	{"internal/providerhost", "atomicfile filelock lazy providerrpc"},
 	{"internal/tofu", "api diagnostic diagnostic/ansi filelock lazy problem providerhost providerrpc redact"},
 	{"internal/remote/toolchain", "api filelock lazy problem providerhost remote/toolchain/selection textfile tofu"},
 	{"internal/unitrun", "api diagnostic/ansi filelock lazy plan plan/mark problem remote/toolchain/selection repo/terragrunt tofu"},
@@ -132,15 +134,15 @@ var imports = []struct {
 	{"internal/httpbind", "api problem strict"},
 	{"api/client", "api api/v1 httpbind loopback problem"},
 	{"internal/identity/mint", "identity"},
-	{"internal/cli/credentials", "api problem"},
+	{"internal/cli/credentials", "api atomicfile problem"},
 	{"internal/kms", "api problem"},
 	{"internal/s3", "api problem"},
 	{"internal/cli/origin", "api problem s3 state"},
 
 	// Remote execution and forges.
 	{"internal/remote/attempt/archive", "remote/attempt tarwalk"},
-	{"internal/remote/job", "api api/v1 check/checkspec diagnostic diagnostic/ansi executable gate identity/mint lazy plan policy preview problem providerhost providerrpc redact redact/hclmask remote/attempt remote/attempt/archive remote/toolchain remote/toolchain/selection remote/workload repo repo/scan repo/terragrunt rootmodule run runner settings stack tofu unitrun"},
-	{"internal/remote/actions", "api api/client httpbind identity/mint problem remote/attempt remote/job remote/toolchain run"},
+	{"internal/remote/job", "api api/v1 check/checkspec diagnostic diagnostic/ansi executable gate identity/mint lazy plan policy preview problem providerhost providerrpc redact redact/hclmask remote/attempt remote/attempt/archive remote/retry remote/toolchain remote/toolchain/selection remote/workload repo repo/scan repo/terragrunt rootmodule run runner settings stack tofu unitrun"},
+	{"internal/remote/actions", "api api/client httpbind identity/mint problem remote/attempt remote/job remote/retry remote/toolchain run"},
 	{"internal/remote/egress", "lazy"},
 	{"internal/forge/forgehttp", "api forge problem remote/egress"},
 	{"internal/forge/lfs", "api forge/forgehttp problem"},
@@ -150,9 +152,9 @@ var imports = []struct {
 	{"internal/remote/sandbox", "lazy machine remote/egress"},
 	{"internal/remote/executor", "api api/client executable httpbind identity identity/mint problem providerhost remote/attempt remote/attempt/archive remote/sandbox remote/toolchain run"},
 	{"internal/remote/executor/executortest", "api/client api/v1 httpbind"},
-	{"internal/remote/executor/daytona", "api executable lazy loopback problem remote/attempt remote/executor"},
+	{"internal/remote/executor/daytona", "api executable lazy loopback problem remote/attempt remote/executor remote/retry"},
 	{"internal/cli/canary", "api api/v1 forge forge/gitea forge/github httpbind problem remote/executor/daytona run"},
-	{"internal/remote/executor/kubernetes", "api problem remote/attempt remote/executor run"},
+	{"internal/remote/executor/kubernetes", "api problem remote/attempt remote/executor remote/retry run"},
 
 	// The server.
 	{"internal/server/artifact", "api lazy problem"},
@@ -172,14 +174,14 @@ var imports = []struct {
 	{"internal/server/tfc", "api api/v1 diagnostic/ansi forge gate identity lazy problem remote/attempt report/page run server/control server/notify server/postgres server/unsupported state vcs"},
 	{"internal/server/web", "api api/v1 forge forge/github gate identity inventory lazy problem report report/graph report/group report/review run server/control server/notify server/postgres state state/statediff vcs"},
 	{"internal/server/webhook", "api api/v1 forge problem rollout server/control server/postgres"},
-	{"internal/server/daemon", "api api/client executable filelock forge forge/gitea forge/github identity kms lazy loopback machine policy problem providerhost remote/attempt remote/egress remote/executor remote/executor/daytona remote/executor/kubernetes remote/sandbox remote/toolchain run s3 server/artifact server/backup server/control server/dispatch server/federation server/httpapi server/notify server/postgres server/postgres/cluster server/pullrequest server/signin server/tfc server/web server/webhook"},
+	{"internal/server/daemon", "api api/client atomicfile executable filelock forge forge/gitea forge/github identity kms lazy loopback machine policy problem providerhost remote/attempt remote/egress remote/executor remote/executor/daytona remote/executor/kubernetes remote/sandbox remote/toolchain run s3 server/artifact server/backup server/control server/dispatch server/federation server/httpapi server/notify server/postgres server/postgres/cluster server/pullrequest server/signin server/tfc server/web server/webhook"},
 
 	// Entry points.
 	{"internal/cli/migrate", "api api/client api/v1 cli/origin httpbind lazy problem remote/attempt/archive server/unsupported state textfile"},
 	{"internal/cli/doctor", "api local machine problem remote/egress remote/sandbox repo server/daemon server/postgres server/postgres/cluster tofu"},
 	{"internal/cli/mcp", "api problem"},
 	{"internal/cli/command", "api api/client api/v1 cli/credentials diagnostic/ansi identity policy problem repo report report/page run spec textfile tofu"},
-	{"internal/cli/remote", "api api/client api/v1 cli/canary cli/command cli/credentials cli/migrate cli/origin diagnostic/ansi executable httpbind identity kms lazy local policy policy/suite problem remote/attempt/archive remote/executor/daytona remote/job report report/comment report/group report/page run runner server/artifact server/backup server/daemon server/policyset stack state vcs"},
+	{"internal/cli/remote", "api api/client api/v1 atomicfile cli/canary cli/command cli/credentials cli/migrate cli/origin diagnostic/ansi executable httpbind identity kms lazy local policy policy/suite problem remote/attempt/archive remote/executor/daytona remote/job report report/comment report/group report/page run runner server/artifact server/backup server/daemon server/policyset stack state vcs"},
 	{"internal/cli", "api api/client api/v1 cli/command cli/credentials cli/doctor cli/mcp cli/remote cli/setup diagnostic evidence identity lazy local machine plan plan/compare plan/planfile policy policy/bundle policy/except policy/input policy/mutate policy/rules policy/set policy/suite policy/translate problem providerhost redact remote/actions remote/attempt remote/toolchain remote/toolchain/selection repo repo/scan report report/board report/comment report/configreport report/graph report/group report/page report/review report/show report/testreport rollout rootmodule run runner server/daemon settings spec stack state/document strict tofu"},
 	{"cmd/assize", "*"},
 	{"tools/mangen", "cli"},
@@ -272,6 +274,8 @@ var impurePackages = []string{
 	"internal/tidy",
 	"tools/bench",
 	"internal/machine",
+	"internal/atomicfile",
+	"internal/remote/retry",
 	"cmd/assize",
 }
 

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/atomicfile"
 	"github.com/assize-iac/assize/internal/problem"
 )
 
@@ -71,17 +72,7 @@ func writeJSON(path string, doc any) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return writeError(path, err)
 	}
-	tmp, err := os.CreateTemp(filepath.Dir(path), ".credentials-*") // 0600
-	if err != nil {
-		return writeError(path, err)
-	}
-	defer os.Remove(tmp.Name())
-	_, err = tmp.Write(append(data, '\n'))
-	err = errors.Join(err, tmp.Sync(), tmp.Close())
-	if err == nil {
-		err = os.Rename(tmp.Name(), path)
-	}
-	if err != nil {
+	if err := atomicfile.Write(path, 0o600, append(data, '\n')); err != nil {
 		return writeError(path, err)
 	}
 	return nil

@@ -3,12 +3,9 @@ package remote
 import (
 	"bufio"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"maps"
-	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,6 +14,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/atomicfile"
 	"github.com/assize-iac/assize/internal/cli/command"
 	"github.com/assize-iac/assize/internal/httpbind"
 	"github.com/assize-iac/assize/internal/identity"
@@ -114,7 +112,7 @@ func (g *globals) auditExport(ctx context.Context, r *connection, path string) e
 	if path == "" {
 		err = write(g.Out)
 	} else {
-		err = writeWhole(path, 0o600, write)
+		err = writePrivateFile(path, write)
 	}
 	if err != nil {
 		return err
@@ -146,19 +144,16 @@ func copyEntries(out io.Writer, in io.Reader) (identity.Entry, error) {
 	return log.Head, nil
 }
 
-// writeWhole replaces the file at path with the output of write, and leaves it unchanged if write
-// fails.
-func writeWhole(path string, mode os.FileMode, write func(io.Writer) error) error {
-	tmp, err := os.CreateTemp(filepath.Dir(path), ".assize-*")
-	if err != nil {
+// writePrivateFile replaces the file at path with the output of write, and leaves it unchanged if
+// write fails.
+func writePrivateFile(path string, write func(io.Writer) error) error {
+	var failure error
+	err := atomicfile.WriteFunc(path, 0o600, func(w io.Writer) error {
+		failure = write(w)
+		return failure
+	})
+	if err != nil && failure == nil {
 		return command.WrapWriteError(path, err)
 	}
-	defer os.Remove(tmp.Name())
-	if err := errors.Join(write(tmp), tmp.Chmod(mode), tmp.Close()); err != nil {
-		return err
-	}
-	if err := os.Rename(tmp.Name(), path); err != nil {
-		return command.WrapWriteError(path, err)
-	}
-	return nil
+	return err
 }

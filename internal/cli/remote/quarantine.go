@@ -88,7 +88,7 @@ func (g *globals) downloadTo(ctx context.Context, r *connection, in httpbind.Req
 	if path == "" {
 		return write(g.Out)
 	}
-	return writeWhole(path, 0o600, write)
+	return writePrivateFile(path, write)
 }
 
 func newQuarantineImportCmd(g *globals) *cobra.Command {

@@ -67,7 +67,7 @@ func (g *globals) statePull(ctx context.Context, r *connection, called, version,
 	if path == "" {
 		return write(g.Out)
 	}
-	return writeWhole(path, 0o600, write)
+	return writePrivateFile(path, write)
 }
 
 // findStateVersion returns the stack's version with this ID or number, or by default the current one.

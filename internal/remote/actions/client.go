@@ -8,13 +8,13 @@ import (
 	"net/http"
 	"net/url"
 	"os"
-	"slices"
 	"time"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/api/client"
 	"github.com/assize-iac/assize/internal/httpbind"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/remote/retry"
 )
 
 // A Client calls a server as the current job. The server's URL is the tokens' audience.
@@ -22,17 +22,10 @@ type Client struct{ Server client.Server }
 
 // Call sends a request with a new OIDC token, and retries an outage for about a minute.
 func (c Client) Call(ctx context.Context, in httpbind.Request, out any) error {
-	for pause := time.Second; ; pause *= 2 {
+	return retry.Schedule{First: time.Second, Longest: time.Minute, Tries: 7}.Run(ctx, func() (bool, error) {
 		err := c.tryRequest(ctx, in, out)
-		if err == nil || pause > time.Minute || !slices.Contains([]api.Code{api.Unavailable, api.Limited}, problem.Code(err)) {
-			return err
-		}
-		select {
-		case <-ctx.Done():
-			return err
-		case <-time.After(pause):
-		}
-	}
+		return problem.Code(err) == api.Unavailable || problem.Code(err) == api.Limited, err
+	})
 }
 
 func (c Client) tryRequest(ctx context.Context, in httpbind.Request, out any) (err error) {

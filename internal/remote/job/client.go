@@ -21,6 +21,7 @@ import (
 	"github.com/assize-iac/assize/internal/identity/mint"
 	"github.com/assize-iac/assize/internal/providerhost"
 	"github.com/assize-iac/assize/internal/remote/attempt"
+	"github.com/assize-iac/assize/internal/remote/retry"
 )
 
 // A client calls the server, and retries until the sandbox is due to be killed.
@@ -104,19 +105,16 @@ type request struct {
 func (c *client) doWithRetry(r request) error {
 	ctx, cancel := context.WithDeadline(context.Background(), c.deadline)
 	defer cancel()
-	for pause := 50 * time.Millisecond; ; pause = min(2*pause, time.Second) {
-		retry, err := c.tryRequest(ctx, r)
-		if err == nil || !retry || ctx.Err() != nil {
-			return err
-		}
-		if r.route == attempt.HeartbeatRoute {
+	return retry.Schedule{First: 50 * time.Millisecond, Longest: time.Second}.Run(ctx, func() (bool, error) {
+		temporary, err := c.tryRequest(ctx, r)
+		if err != nil && temporary && r.route == attempt.HeartbeatRoute {
 			c.outages.Add(1)
 		}
-		time.Sleep(pause)
-	}
+		return temporary, err
+	})
 }
 
-func (c *client) tryRequest(ctx context.Context, r request) (retry bool, err error) {
+func (c *client) tryRequest(ctx context.Context, r request) (temporary bool, err error) {
 	method, path, _ := strings.Cut(r.route, " ")
 	path, _, _ = strings.Cut(path, "{")
 	req, err := http.NewRequestWithContext(ctx, method, c.url.JoinPath(path+r.name).String(), nil)

@@ -16,6 +16,7 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/atomicfile"
 	"github.com/assize-iac/assize/internal/problem"
 )
 
@@ -212,22 +213,15 @@ func saveObject(cache string, object pointer, content io.Reader) error {
 	if err := os.MkdirAll(cache, 0o700); err != nil {
 		return err
 	}
-	f, err := os.CreateTemp(cache, "partial-")
-	if err != nil {
-		return err
-	}
-	defer os.Remove(f.Name())
-	sum := sha256.New()
-	size, err := io.Copy(io.MultiWriter(f, sum), io.LimitReader(content, object.size+1))
-	if err == nil {
-		err = f.Sync()
-	}
-	err = cmp.Or(err, f.Close())
-	if err != nil {
-		return problem.New(api.Unavailable, "the download failed: %w", err)
-	}
-	if size != object.size || hex.EncodeToString(sum.Sum(nil)) != object.id {
-		return problem.New(api.Invalid, "the content of object %s does not match its pointer", shortCommit(object.id)).WithHint("run: git lfs fsck; git lfs push --all origin")
-	}
-	return os.Rename(f.Name(), filepath.Join(cache, object.id))
+	return atomicfile.WriteFunc(filepath.Join(cache, object.id), 0o600, func(w io.Writer) error {
+		sum := sha256.New()
+		size, err := io.Copy(io.MultiWriter(w, sum), io.LimitReader(content, object.size+1))
+		if err != nil {
+			return problem.New(api.Unavailable, "the download failed: %w", err)
+		}
+		if size != object.size || hex.EncodeToString(sum.Sum(nil)) != object.id {
+			return problem.New(api.Invalid, "the content of object %s does not match its pointer", shortCommit(object.id)).WithHint("run: git lfs fsck; git lfs push --all origin")
+		}
+		return nil
+	})
 }

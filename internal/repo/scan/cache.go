@@ -18,6 +18,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/assize-iac/assize/internal/atomicfile"
 )
 
 // Limits of the scan cache.
@@ -148,21 +150,13 @@ func (c *Cache) Save() error {
 	// Do not create parents: without a home directory there is no cache.
 	_ = os.Mkdir(filepath.Dir(dir), 0o700)
 	_ = os.Mkdir(dir, 0o700)
-	tmp, err := os.CreateTemp(dir, ".scan-") // 0600
-	if err != nil {
+	err := atomicfile.WriteFunc(c.name, 0o600, func(w io.Writer) error {
+		if _, err := io.WriteString(w, cacheHeader(rest.Bytes())+"\n"); err != nil {
+			return err
+		}
+		_, err := rest.WriteTo(w)
 		return err
-	}
-	defer os.Remove(tmp.Name())
-	_, err = io.WriteString(tmp, cacheHeader(rest.Bytes())+"\n")
-	if err == nil {
-		_, err = tmp.Write(rest.Bytes())
-	}
-	if closed := tmp.Close(); err == nil {
-		err = closed
-	}
-	if err == nil {
-		err = os.Rename(tmp.Name(), c.name)
-	}
+	})
 	if err == nil {
 		sweepCaches(dir)
 	}
@@ -177,7 +171,7 @@ func sweepCaches(dir string) {
 	}
 	var infos []fs.FileInfo
 	for _, e := range entries {
-		if info, err := e.Info(); err == nil && (strings.HasPrefix(e.Name(), "scan-") || strings.HasPrefix(e.Name(), ".scan-")) {
+		if info, err := e.Info(); err == nil && (strings.HasPrefix(e.Name(), "scan-") || strings.HasPrefix(e.Name(), atomicfile.TempPrefix)) {
 			infos = append(infos, info)
 		}
 	}

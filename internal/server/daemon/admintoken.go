@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/atomicfile"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/server/postgres"
@@ -77,7 +78,7 @@ func replaceToken(ctx context.Context, u *postgres.Update, who identity.Principa
 	if err != nil {
 		return "", err
 	}
-	if err := writeNew(path, []byte(token+"\n")); err != nil {
+	if err := atomicfile.Write(path, 0o600, []byte(token+"\n")); err != nil {
 		return "", problem.New(api.Invalid, "cannot write the administrator's token: %w", err).WithHint("make the data directory writable, and start again")
 	}
 	return token, nil

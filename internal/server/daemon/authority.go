@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/atomicfile"
 	"github.com/assize-iac/assize/internal/problem"
 )
 
@@ -89,10 +90,10 @@ func newAuthority(path, keyPath string, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	if err := writeNew(keyPath, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private})); err != nil {
+	if err := atomicfile.Write(keyPath, 0o600, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private})); err != nil {
 		return err
 	}
-	if err := writeNew(path, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})); err != nil {
+	if err := atomicfile.Write(path, 0o600, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})); err != nil {
 		return err
 	}
 	return os.Chmod(path, 0o644) // other users of the machine may trust it too

@@ -35,24 +35,6 @@ func makeData(dir string) error {
 	return nil
 }
 
-// writeNew atomically writes a file that only its owner can read, replacing any existing one.
-func writeNew(path string, data []byte) (err error) {
-	file, err := os.CreateTemp(filepath.Dir(path), ".new-")
-	if err != nil {
-		return err
-	}
-	defer func() {
-		if err != nil {
-			err = errors.Join(err, os.Remove(file.Name()))
-		}
-	}()
-	_, errWrite := file.Write(data)
-	if err := errors.Join(errWrite, file.Sync(), file.Close()); err != nil {
-		return err
-	}
-	return os.Rename(file.Name(), path)
-}
-
 // artifactLocation returns the directory or URL of the artifact store.
 func (s *Settings) artifactLocation() string {
 	return cmp.Or(s.Artifacts, filepath.Join(s.Data, dirArtifacts))

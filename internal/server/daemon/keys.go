@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/atomicfile"
 	"github.com/assize-iac/assize/internal/kms"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/server/artifact"
@@ -60,5 +61,5 @@ func (s *Settings) ensureKey() error {
 		return problem.New(api.Invalid, "found artifacts in %s, but the key file is missing: %s", filepath.Join(s.Data, dirArtifacts), path).
 			WithHint("restore the key file from a backup; artifacts cannot be decrypted without it")
 	}
-	return writeNew(path, []byte("# No state can be decrypted without this key. Back it up separately (docs/operations/artifacts.md).\n"+artifact.NewKey()+"\n"))
+	return atomicfile.Write(path, 0o600, []byte("# No state can be decrypted without this key. Back it up separately (docs/operations/artifacts.md).\n"+artifact.NewKey()+"\n"))
 }

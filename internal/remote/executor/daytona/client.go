@@ -16,6 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/loopback"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/remote/executor"
+	"github.com/assize-iac/assize/internal/remote/retry"
 )
 
 const (
@@ -86,20 +87,19 @@ func (b *Backend) sendRequest(ctx context.Context, method, address, contentType 
 	return problem.New(api.Refused, "Daytona responded with %d %w", status, r).WithHint("check %s and its permissions", KeyVariable)
 }
 
-// retry repeats an idempotent step, at most twice, while its effect is unknown.
-func retry(ctx context.Context, step func() error) error {
-	for pause := 200 * time.Millisecond; ; pause *= 5 {
-		if err := step(); problem.Code(err) != api.Unavailable || pause > time.Second || !executor.Sleep(ctx, pause) {
-			return err
-		}
-	}
+// retryStep repeats an idempotent step, at most twice, while its effect is unknown.
+func retryStep(ctx context.Context, step func() error) error {
+	return retry.Schedule{First: 400 * time.Millisecond, Longest: time.Second, Tries: 3}.Run(ctx, func() (bool, error) {
+		err := step()
+		return problem.Code(err) == api.Unavailable, err
+	})
 }
 
 // pollUntil repeats an idempotent step, with growing pauses, until it is done.
 func pollUntil(ctx context.Context, step func() (done bool, err error)) error {
 	for pause := 25 * time.Millisecond; ; pause = min(pause*3/2, 10*time.Second) {
 		var done bool
-		if err := retry(ctx, func() (err error) { done, err = step(); return err }); err != nil || done {
+		if err := retryStep(ctx, func() (err error) { done, err = step(); return err }); err != nil || done {
 			return err
 		}
 		if !executor.Sleep(ctx, pause) {

@@ -94,7 +94,7 @@ func (b *Backend) readSession(ctx context.Context, s executor.Sandbox, box sandb
 
 // startRunner continues from whichever step the session shows, and never deletes it.
 func (b *Backend) startRunner(ctx context.Context, s executor.Sandbox, box sandbox, boot attempt.Bootstrap) error {
-	return retry(ctx, func() error {
+	return retryStep(ctx, func() error {
 		runner, exists, err := b.readSession(ctx, s, box)
 		if err != nil || runner != nil {
 			return err

@@ -72,7 +72,7 @@ func (b *Backend) provisionSandbox(ctx context.Context, s executor.Sandbox) (box
 	// Daytona counts a running process as idle. Auto-stop only limits the cost of a lost server.
 	in := object{"name": sandboxName(s), "labels": sandboxLabels(s), "target": b.options.Region, "snapshot": b.options.Snapshot, "public": false,
 		"autoStopInterval": max(0, int(time.Until(killTime(s)).Minutes())) + 5, "autoDeleteInterval": -1}
-	err = retry(ctx, func() error {
+	err = retryStep(ctx, func() error {
 		// An abandoned request could create the sandbox after Delete has found none.
 		uncanceled, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Minute)
 		defer cancel()

@@ -23,6 +23,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/remote/executor"
+	"github.com/assize-iac/assize/internal/remote/retry"
 )
 
 // DefaultStartTimeout leaves a cluster autoscaler time to add a node.
@@ -137,7 +138,7 @@ func (b *Backend) Create(ctx context.Context, s executor.Sandbox, boot attempt.B
 		return err
 	}
 	var job metav1.PartialObjectMetadata
-	err = retry(ctx, "create the Job", func() error {
+	err = retryRequest(ctx, "create the Job", func() error {
 		// A canceled request could create the Job after Delete has looked for it.
 		err := callAPI(context.WithoutCancel(ctx), b.newRequest("POST", "jobs"), b.buildJob(s), &job)
 		if apierrors.IsAlreadyExists(err) {
@@ -150,24 +151,17 @@ func (b *Backend) Create(ctx context.Context, s executor.Sandbox, boot attempt.B
 	}
 	secret := corev1.Secret{ObjectMeta: objectMetadata(s), Immutable: new(true), Data: map[string][]byte{bootstrapKey: document}}
 	secret.OwnerReferences = []metav1.OwnerReference{{APIVersion: "batch/v1", Kind: "Job", Name: job.Name, UID: job.UID}}
-	return retry(ctx, "create the Job's Secret", func() error {
+	return retryRequest(ctx, "create the Job's Secret", func() error {
 		return ignoreError(apierrors.IsAlreadyExists, callAPI(ctx, b.newRequest("POST", "secrets"), secret, nil))
 	})
 }
 
-// retry repeats an idempotent request through about half a minute of temporary errors.
-func retry(ctx context.Context, action string, do func() error) error {
-	for pause := 250 * time.Millisecond; ; pause *= 2 {
+// retryRequest repeats an idempotent request through about half a minute of temporary errors.
+func retryRequest(ctx context.Context, action string, do func() error) error {
+	return retry.Schedule{First: 250 * time.Millisecond, Longest: 16 * time.Second, Tries: 8}.Run(ctx, func() (bool, error) {
 		err := classifyError(action, do())
-		if err == nil || problem.Code(err) != api.Unavailable || pause > 16*time.Second {
-			return err
-		}
-		select {
-		case <-ctx.Done():
-			return err
-		case <-time.After(pause):
-		}
-	}
+		return problem.Code(err) == api.Unavailable, err
+	})
 }
 
 // classifyError separates refusals, which need an operator, from temporary errors.
