@@ -1045,6 +1045,8 @@ TABLE tagged
   stack text
   value text NOT NULL
   position bigint NOT NULL
+  flat boolean NOT NULL DEFAULT true
+  bound boolean NOT NULL DEFAULT true
   CONSTRAINT tagged_one UNIQUE NULLS NOT DISTINCT (tag, project, stack)
   CONSTRAINT tagged_project FOREIGN KEY (organisation, project) REFERENCES projects(organisation, id) ON DELETE CASCADE
   CONSTRAINT tagged_stack FOREIGN KEY (organisation, stack) REFERENCES stacks(organisation, id) ON DELETE CASCADE

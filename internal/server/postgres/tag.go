@@ -17,7 +17,14 @@ type Tag struct {
 	ID    string
 	Key   string
 	Value string // "" for none
+
+	// The Terraform Cloud API has flat tags and tag bindings, and its provider removes from each
+	// list what it did not put there. A tag is in both unless it was added to only one.
+	OnlyFlat, OnlyBound bool
 }
+
+// A tagKind says in which lists of the Terraform Cloud API a write puts a tag.
+type tagKind struct{ flat, bound bool }
 
 // tagPrefix begins the ids of tags.
 const tagPrefix = "tag_"
@@ -43,11 +50,14 @@ const sqlTag = `
 		INSERT INTO tags (id, organisation, key, created_at) SELECT @id, @organisation, @key, @at WHERE @key <> ''
 		ON CONFLICT ON CONSTRAINT tags_key DO NOTHING RETURNING id
 	)
-	INSERT INTO tagged (organisation, tag, project, stack, value)
-	SELECT @organisation, id, @project, @stack, @value FROM (
+	INSERT INTO tagged (organisation, tag, project, stack, value, flat, bound)
+	SELECT @organisation, id, @project, @stack, @value, @flat, @bound FROM (
 		SELECT id FROM made UNION ALL SELECT id FROM tags WHERE organisation = @organisation AND (id = @tag OR key = @key)
 	) AS tag
-	ON CONFLICT ON CONSTRAINT tagged_one DO UPDATE SET value = CASE WHEN @keep THEN tagged.value ELSE excluded.value END`
+	ON CONFLICT ON CONSTRAINT tagged_one DO UPDATE SET flat = tagged.flat OR excluded.flat, bound = tagged.bound OR excluded.bound,
+		-- A cloud block's list of tags binds each missing flat tag again, without a value.
+		value = CASE WHEN NOT excluded.bound OR excluded.value = '' AND excluded.flat AND NOT tagged.flat
+			THEN tagged.value ELSE excluded.value END`
 
 const sqlTagCount = `
 	SELECT count(*) FROM tagged WHERE stack = @stack OR project = @project`
@@ -55,10 +65,27 @@ const sqlTagCount = `
 const sqlUntagAll = `
 	DELETE FROM tagged WHERE stack = @stack OR project = @project`
 
-// AddTags gives a stack or a project these tags, by their ids or keys. Those that
-// it has it keeps, with their values.
+const sqlDeleteBindings = `
+	DELETE FROM tagged WHERE (stack = @stack OR project = @project) AND NOT flat`
+
+const sqlUnbindFlat = `
+	UPDATE tagged SET bound = false, value = '' WHERE stack = @stack OR project = @project`
+
+// ReplaceBindings replaces a stack's tag bindings, and keeps its flat tags.
+func (u *Update) ReplaceBindings(ctx context.Context, who identity.Principal, on string, tags []Tag) error {
+	return u.changeTags(ctx, who, on, func(thing pgx.NamedArgs) error {
+		for _, statement := range []string{sqlDeleteBindings, sqlUnbindFlat} {
+			if _, err := u.tx.Exec(ctx, statement, thing); err != nil {
+				return err
+			}
+		}
+		return u.putTags(ctx, thing, tags, tagKind{bound: true})
+	})
+}
+
+// AddTags adds flat tags to a stack or a project, by their IDs or keys. Existing tags keep their values.
 func (u *Update) AddTags(ctx context.Context, who identity.Principal, on string, tags []Tag) error {
-	return u.changeTags(ctx, who, on, func(thing pgx.NamedArgs) error { return u.putTags(ctx, thing, tags, true) })
+	return u.changeTags(ctx, who, on, func(thing pgx.NamedArgs) error { return u.putTags(ctx, thing, tags, tagKind{flat: true}) })
 }
 
 // PutTags gives a stack or a project these tags with these values. Others that it
@@ -70,7 +97,7 @@ func (u *Update) PutTags(ctx context.Context, who identity.Principal, on string,
 				return err
 			}
 		}
-		return u.putTags(ctx, thing, tags, false)
+		return u.putTags(ctx, thing, tags, tagKind{flat: true, bound: true})
 	})
 }
 
@@ -83,9 +110,9 @@ func (u *Update) changeTags(ctx context.Context, who identity.Principal, on stri
 	return u.guardChange(ctx, c, func() error { return do(thing) })
 }
 
-func (u *Update) putTags(ctx context.Context, thing pgx.NamedArgs, tags []Tag, keep bool) error {
+func (u *Update) putTags(ctx context.Context, thing pgx.NamedArgs, tags []Tag, kind tagKind) error {
 	for _, t := range tags {
-		if err := u.putTag(ctx, thing, t, keep); err != nil {
+		if err := u.putTag(ctx, thing, t, kind); err != nil {
 			return err
 		}
 	}
@@ -99,9 +126,9 @@ func (u *Update) putTags(ctx context.Context, thing pgx.NamedArgs, tags []Tag, k
 	return nil
 }
 
-func (u *Update) putTag(ctx context.Context, thing pgx.NamedArgs, t Tag, keep bool) error {
+func (u *Update) putTag(ctx context.Context, thing pgx.NamedArgs, t Tag, kind tagKind) error {
 	args := pgx.NamedArgs{"organisation": thing["organisation"], "project": thing["project"], "stack": thing["stack"],
-		"id": newID(tagPrefix), "tag": t.ID, "key": t.Key, "value": t.Value, "keep": keep, "at": u.at}
+		"id": newID(tagPrefix), "tag": t.ID, "key": t.Key, "value": t.Value, "flat": kind.flat, "bound": kind.bound, "at": u.at}
 	if t.ID == "" || t.Key != "" {
 		if err := identity.CheckTag(t.Key, t.Value); err != nil {
 			return err
@@ -116,10 +143,15 @@ func (u *Update) putTag(ctx context.Context, thing pgx.NamedArgs, t Tag, keep bo
 
 const sqlUntag = `
 	DELETE FROM tagged g USING tags t
+	WHERE t.id = g.tag AND (g.stack = @stack OR g.project = @project) AND (t.id = ANY(@ids) OR t.key = ANY(@keys))
+		AND g.flat AND g.value = ''`
+
+const sqlKeepOnlyBound = `
+	UPDATE tagged g SET flat = false FROM tags t
 	WHERE t.id = g.tag AND (g.stack = @stack OR g.project = @project) AND (t.id = ANY(@ids) OR t.key = ANY(@keys))`
 
-// DeleteTags takes tags away from a stack or a project, by their ids or keys.
-// Those that it does not have make no difference.
+// DeleteTags removes flat tags from a stack or a project, by their IDs or keys, and ignores missing
+// ones. A tag with a value remains as a binding.
 func (u *Update) DeleteTags(ctx context.Context, who identity.Principal, on string, tags []Tag) error {
 	ids, keys := []string{}, []string{}
 	for _, t := range tags {
@@ -127,13 +159,16 @@ func (u *Update) DeleteTags(ctx context.Context, who identity.Principal, on stri
 	}
 	return u.changeTags(ctx, who, on, func(thing pgx.NamedArgs) error {
 		thing["ids"], thing["keys"] = ids, keys
-		_, err := u.tx.Exec(ctx, sqlUntag, thing)
+		if _, err := u.tx.Exec(ctx, sqlUntag, thing); err != nil {
+			return err
+		}
+		_, err := u.tx.Exec(ctx, sqlKeepOnlyBound, thing)
 		return err
 	})
 }
 
 const sqlTagsOf = `
-	SELECT coalesce(g.stack, g.project), t.id, t.key, g.value FROM tagged g JOIN tags t ON t.id = g.tag
+	SELECT coalesce(g.stack, g.project), t.id, t.key, g.value, NOT g.bound, NOT g.flat FROM tagged g JOIN tags t ON t.id = g.tag
 	WHERE g.stack = ANY(@ids) OR g.project = ANY(@ids)
 	ORDER BY g.position`
 
@@ -152,7 +187,7 @@ func collectTags(rows pgx.Rows) (map[string][]Tag, error) {
 	all := map[string][]Tag{}
 	var of string
 	var t Tag
-	_, err := pgx.ForEachRow(rows, []any{&of, &t.ID, &t.Key, &t.Value}, func() error {
+	_, err := pgx.ForEachRow(rows, []any{&of, &t.ID, &t.Key, &t.Value, &t.OnlyFlat, &t.OnlyBound}, func() error {
 		all[of] = append(all[of], t)
 		return nil
 	})

@@ -15,9 +15,10 @@ import (
 func (w world) tagCalls(ctx context.Context, who identity.Principal) map[string]func(*postgres.Update) error {
 	app := []postgres.Tag{{Key: "app", Value: "shop"}}
 	return map[string]func(*postgres.Update) error{
-		"AddTags":    func(u *postgres.Update) error { return u.AddTags(ctx, who, w.stack.ID, app) },
-		"PutTags":    func(u *postgres.Update) error { return u.PutTags(ctx, who, w.project.Project, app, true) },
-		"DeleteTags": func(u *postgres.Update) error { return u.DeleteTags(ctx, who, w.stack.ID, app) },
+		"AddTags":         func(u *postgres.Update) error { return u.AddTags(ctx, who, w.stack.ID, app) },
+		"PutTags":         func(u *postgres.Update) error { return u.PutTags(ctx, who, w.project.Project, app, true) },
+		"ReplaceBindings": func(u *postgres.Update) error { return u.ReplaceBindings(ctx, who, w.stack.ID, app) },
+		"DeleteTags":      func(u *postgres.Update) error { return u.DeleteTags(ctx, who, w.stack.ID, app) },
 		"Words": func(u *postgres.Update) error {
 			_, err := u.Words(ctx, who, w.org.Organisation, "", "")
 			return err

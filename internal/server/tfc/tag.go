@@ -65,6 +65,12 @@ func tagsOf[D interface{ toTag() postgres.Tag }](docs []D) []postgres.Tag {
 	return tags
 }
 
+func listFlatTags(tags []postgres.Tag) []postgres.Tag {
+	return slices.DeleteFunc(slices.Clone(tags), func(t postgres.Tag) bool { return t.OnlyBound })
+}
+
+// newBindingDocs includes flat tags. The CLI would otherwise bind those of its cloud block, which
+// takes the admin role. The provider reads only the effective bindings.
 func newBindingDocs(tags []postgres.Tag, on string) []*bindingDoc {
 	docs := []*bindingDoc{}
 	for _, t := range tags {
@@ -92,6 +98,7 @@ func (d *effectiveDoc) JSONAPILinks() *jsonapi.Links {
 
 // newEffectiveDocs returns a resource's own tags and those it inherits from its project.
 func newEffectiveDocs(own []postgres.Tag, on string, above postgres.Project) []*effectiveDoc {
+	own = slices.DeleteFunc(slices.Clone(own), func(t postgres.Tag) bool { return t.OnlyFlat })
 	docs := []*effectiveDoc{}
 	for _, t := range own {
 		docs = append(docs, &effectiveDoc{ID: t.ID + "-" + on, Key: t.Key, Value: t.Value})
@@ -150,7 +157,7 @@ func listWorkspaceTags(r *request) (apiResponse, error) {
 	docs := []*tagDoc{}
 	err := r.view(func(v *postgres.View) error {
 		s, err := r.workspaceFromPath(v)
-		for _, t := range slicePage(s.Tags, &p) {
+		for _, t := range slicePage(listFlatTags(s.Tags), &p) {
 			docs = append(docs, &tagDoc{ID: t.ID, Name: t.Key})
 		}
 		return err

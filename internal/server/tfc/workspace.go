@@ -102,7 +102,7 @@ func createWorkspace(r *request) (apiResponse, error) {
 // updateTags changes the tags of a stack with the rest of it.
 func (r *request) updateTags(u *postgres.Update, s postgres.Stack, c workspaceChange) (*workspaceDoc, error) {
 	if _, all := c.settings.relations["tag-bindings"]; all {
-		if err := u.PutTags(r.Context(), r.who, s.ID, tagsOf(c.Bindings), true); err != nil {
+		if err := u.ReplaceBindings(r.Context(), r.who, s.ID, tagsOf(c.Bindings)); err != nil {
 			return nil, err
 		}
 	}

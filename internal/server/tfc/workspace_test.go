@@ -163,7 +163,7 @@ func TestTags(t *testing.T) {
 	if got := pairs(path + "/tag-bindings"); !slices.Equal(got, []string{"app=", "env=dev"}) {
 		t.Errorf("%q", got)
 	}
-	if got := pairs(path + "/effective-tag-bindings"); !slices.Equal(got, []string{"app=", "env=dev", "team=blue"}) {
+	if got := pairs(path + "/effective-tag-bindings"); !slices.Equal(got, []string{"env=dev", "team=blue"}) {
 		t.Errorf("%q", got)
 	}
 	for query, want := range map[string]int{

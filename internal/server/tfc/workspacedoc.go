@@ -187,7 +187,7 @@ func (sh *workspaceContext) workspaceDoc(s postgres.Stack) (*workspaceDoc, error
 	if s.Lock != nil {
 		d.LockedReason = s.Lock.Reason
 	}
-	for _, t := range s.Tags {
+	for _, t := range listFlatTags(s.Tags) {
 		d.TagNames = append(d.TagNames, t.Key)
 	}
 	if !own {
