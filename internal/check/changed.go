@@ -12,14 +12,23 @@ import (
 type changeFilter struct {
 	changed map[string][]Lines // as in [Subject]
 	index   planIndex
+	linked  map[string]bool // the directories with a link to a changed file
 	edited  map[string]bool // the directories of the plan's modules with changed code
 	inputs  bool            // a file has changed that may supply values, such as a var file or a template
 }
 
-func newChangeFilter(changed map[string][]Lines, index planIndex) changeFilter {
-	f := changeFilter{changed: changed, index: index, edited: map[string]bool{}}
-	for name := range changed {
+func newChangeFilter(changed map[string][]Lines, links map[string][]string, index planIndex) changeFilter {
+	f := changeFilter{changed: changed, index: index, linked: map[string]bool{}, edited: map[string]bool{}}
+	for dir, targets := range links {
+		f.linked[dir] = slices.ContainsFunc(targets, func(name string) bool {
+			_, isChanged := changed[name]
+			_, whole := changed[path.Dir(name)+"/"] // it may only have lost a block
+			return isChanged || whole
+		})
+	}
+	for name, lines := range changed {
 		switch dir := path.Dir(name); {
+		case isOnlyMoved(lines):
 		case !IsCode(name) && !strings.HasSuffix(name, "/"):
 			f.inputs = f.inputs || path.Ext(name) != ".md"
 		case index.modules[dir] != nil:
@@ -34,7 +43,7 @@ func (f changeFilter) isChanged(r Result, t target) bool {
 		return true
 	}
 	dir := path.Dir(r.File)
-	if _, whole := f.changed[dir+"/"]; whole || f.index.destroys[dir] || f.isInChangedSubmodule(dir) {
+	if _, whole := f.changed[dir+"/"]; whole || f.linked[dir] || f.index.destroys[dir] || f.isInChangedSubmodule(dir) {
 		return true
 	}
 	// Values from outside a module change none of its lines. The plan shows their effect only
@@ -44,12 +53,18 @@ func (f changeFilter) isChanged(r Result, t target) bool {
 			return true
 		}
 	}
+	// A rule may be about the file that a block is in, as in "should be moved from vars.tf".
+	if slices.Contains(f.changed[r.File], movedHere) && strings.Contains(r.Message, path.Base(r.File)) {
+		return true
+	}
 	return f.hasChangedLines(r)
 }
 
+func isOnlyMoved(lines []Lines) bool { return len(lines) == 1 && lines[0] == movedHere }
+
 func (f changeFilter) hasChangedLines(r Result) bool {
 	lines, changed := f.changed[r.File]
-	return changed && (len(lines) == 0 || r.Lines == Lines{} || slices.ContainsFunc(lines, r.Lines.overlaps))
+	return changed && !isOnlyMoved(lines) && (len(lines) == 0 || r.Lines == Lines{} || slices.ContainsFunc(lines, r.Lines.overlaps))
 }
 
 // isInChangedSubmodule reports whether dir is in a Git submodule, which a diff lists as one path.

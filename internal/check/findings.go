@@ -16,37 +16,50 @@ type Subject struct {
 	Dir  string // of the root module, relative to the repository
 
 	// Changed holds the files that a pull request changes, with their changed lines if those are
-	// known, and the [AffectedCode]. A directory with a final slash stands for all its files.
+	// known; see [ChangedCode]. A directory with a final slash stands for all its files.
 	// Results on other code are only noted. If it is nil, every result is a finding.
 	Changed map[string][]Lines
 
-	BlockUnchanged bool // results on other code are findings too
+	BlockUnchanged bool     // results on other code are findings too
+	MinSeverity    Severity // the lowest that denies; "" is [Warning]
+
+	isExcepted func(api.Finding) bool // may be nil
 }
 
-// maxInstances limits the findings that name a resource instance. Later ones name the block.
-const maxInstances = 250_000
+// The limits on resource instances in one report. Later findings name the block.
+const (
+	maxInstances = 250_000 // that findings name
+	maxExamined  = 5_000_000
+)
 
 // configAction is the action of a finding on something that the plan does not list.
 const configAction = "config"
 
-// Findings returns a finding for each result and instance of its resource, and the
+// Findings returns a finding for each result and faulty instance of its resource, and the
 // results that it leaves out because they are on unchanged code.
 func Findings(r Report, s Subject) (findings []api.Finding, unchanged []Result) {
 	index := indexPlan(s.Plan, s.Dir)
-	filter := newChangeFilter(s.Changed, index)
+	filter := newChangeFilter(s.Changed, r.Links, index)
 	distinct, instances := groupResults(r.Results)
+	examined := 0
 	for _, result := range distinct {
 		reported := instances[result]
+		result.Level = result.levelAt(s.MinSeverity)
 		if result.Suppressed && !result.Commented && filter.hasChangedLines(result) { // the pull request may have added the suppression
 			result.Suppressed = false
 			result.Message += "; on changed code, that needs an exception"
 		}
 		before := len(findings)
-		for _, t := range narrowTargets(index.findTargets(result, before < maxInstances), reported) {
-			if s.BlockUnchanged || filter.isChanged(result, t) {
+		targets := index.findTargets(result, before < maxInstances && examined < maxExamined)
+		examined += len(targets)
+		faulty, suspects := splitTargets(targets, reported)
+		counts := func(t target) bool { return s.BlockUnchanged || filter.isChanged(result, t) }
+		for _, t := range faulty {
+			if counts(t) {
 				findings = append(findings, newFinding(result, t))
 			}
 		}
+		findings = append(findings, s.blockFindings(result, suspects, counts)...)
 		if len(findings) == before {
 			unchanged = append(unchanged, result)
 		}
@@ -59,16 +72,12 @@ type target struct {
 	address string
 	change  *plan.Change // nil if the plan has no such instance
 	unknown bool         // it stands for instances that were not examined
-	guessed bool         // the result may be about other instances only
 }
 
 func newFinding(r Result, t target) api.Finding {
 	f := api.Finding{Rule: r.Rule, Level: r.Level, Address: t.address, Message: r.Message, Excepted: r.Suppressed}
 	if f.Level != api.Warn { // a stored report may hold anything
 		f.Level = api.Deny
-	}
-	if t.guessed {
-		f.Message += " (the instance is a guess: the report names only the block)"
 	}
 	if t.change != nil {
 		f.Action, f.Path = t.change.Label(), attributePath(r.Attribute, t.change.After)

@@ -27,6 +27,7 @@ type Ignores struct {
 // FindNewIgnores returns the ignore comments that their blocks did not have before. Its
 // arguments are those of [AffectedCode].
 func FindNewIgnores(before, after map[string][]byte) Ignores {
+	before = followRenamedFiles(before, after)
 	existed, remains := listDirectories(before), listDirectories(after)
 	existing := map[ignoreKey]int{}
 	for name, text := range before {

@@ -25,24 +25,78 @@ func groupResults(results []Result) (distinct []Result, instances map[Result][]s
 	return distinct, instances
 }
 
-// narrowTargets returns the instances that a report names, if it names one for each repetition
-// of a result. Otherwise it returns all, as guesses unless the result is repeated for each.
-func narrowTargets(targets []target, reported []string) []target {
-	if len(reported) >= len(targets) {
-		return targets
+// splitTargets returns the instances that a report shows to be at fault, and those among which
+// it leaves a doubt. reported has an entry for each repetition of the result.
+func splitTargets(targets []target, reported []string) (faulty, suspects []target) {
+	if len(reported) == 1 && reported[0] != "" { // it may name the module call, but no key
+		inCall := slices.DeleteFunc(slices.Clone(targets), func(t target) bool { return blockOf(t.address) != reported[0] })
+		if len(inCall) > 0 {
+			targets = inCall
+		}
 	}
-	isNamed := map[string]bool{}
+	unmatched := map[string]int{}
 	for _, address := range reported {
-		isNamed[address] = true
+		unmatched[address]++
 	}
-	for i := range targets {
-		targets[i].guessed = !isNamed[targets[i].address]
+	for _, t := range targets {
+		if t.address != "" && unmatched[t.address] > 0 {
+			faulty = append(faulty, t)
+			delete(unmatched, t.address)
+		} else {
+			suspects = append(suspects, t)
+		}
 	}
-	named := slices.DeleteFunc(slices.Clone(targets), func(t target) bool { return t.guessed })
-	if len(named) == len(isNamed) {
-		return named
+	remaining, agrees := 0, true
+	for address, n := range unmatched {
+		remaining += n
+		agrees = agrees && !strings.Contains(address, "[") // the scanner may have used other variables
 	}
-	return targets
+	switch {
+	case remaining == 0:
+		return faulty, nil
+	case len(suspects) == 1 && !strings.Contains(suspects[0].address, "["):
+		return targets, nil
+	case agrees && (len(suspects) == 1 || remaining == len(suspects)): // scanners report an instance once
+		return targets, nil
+	}
+	return faulty, suspects
+}
+
+func blockOf(address string) string {
+	if !strings.Contains(address, "[") {
+		return address
+	}
+	return (&plan.Change{Address: address}).BlockAddress()
+}
+
+// blockFindings returns one finding on the block for a result that is about some of the suspects,
+// if any of them counts. If exceptions cover each that counts, it returns their findings instead.
+func (s Subject) blockFindings(r Result, suspects []target, counts func(target) bool) []api.Finding {
+	first := slices.IndexFunc(suspects, counts)
+	if first < 0 {
+		return nil
+	}
+	r.Message += " (the report does not say which instance)"
+	address := blockOf(suspects[0].address)
+	if blockOf(suspects[len(suspects)-1].address) != address { // they are in the order of the module calls
+		address = "module.*." + r.Block
+	}
+	onBlock := []api.Finding{newFinding(r, target{address: address})}
+	if s.isExcepted == nil || r.Suppressed || s.isExcepted(onBlock[0]) {
+		return onBlock
+	}
+	var excepted []api.Finding
+	for _, t := range suspects[first:] {
+		if !counts(t) {
+			continue
+		}
+		f := newFinding(r, t)
+		if !s.isExcepted(f) {
+			return onBlock
+		}
+		excepted = append(excepted, f)
+	}
+	return excepted
 }
 
 type stateModule struct {
@@ -69,7 +123,7 @@ func listStateInstances(p *plan.Plan) map[string][]string {
 		for _, r := range queue[0].Resources {
 			if r.Mode == "managed" && !seen[r.Address] {
 				seen[r.Address] = true
-				block := (&plan.Change{Address: r.Address}).BlockAddress()
+				block := blockOf(r.Address)
 				instances[block] = append(instances[block], r.Address)
 			}
 		}
@@ -78,11 +132,16 @@ func listStateInstances(p *plan.Plan) map[string][]string {
 }
 
 // coverBlocks extends an exception for every instance, such as module.m[*].vm.a[*], to a
-// finding on a block whose instances are not known.
+// finding on a block whose instances are not known, and one for a block to its instances.
+// Which of the two a scanner names can differ from run to run.
 func coverBlocks(matcher policy.ExceptionMatcher) policy.ExceptionMatcher {
 	return func(f api.Finding) *api.Exception {
 		exception := matcher(f)
-		if exception != nil || f.Action != configAction || strings.Contains(f.Address, "[") {
+		if exception == nil && strings.Contains(f.Address, "[") {
+			f.Address = blockOf(f.Address)
+			return matcher(f)
+		}
+		if exception != nil || f.Action != configAction {
 			return exception
 		}
 		for _, f.Address = range withAnyKeys(f.Address) {

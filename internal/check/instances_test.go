@@ -6,7 +6,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/check"
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/policy"
 )
 
 func TestResultsInThePlan(t *testing.T) {
@@ -36,31 +39,50 @@ func TestResultsInThePlan(t *testing.T) {
 }
 
 func TestReportedInstances(t *testing.T) {
-	p := planOf(t, "", createJSON("vm.a[0]"), createJSON("vm.a[1]"), createJSON("vm.a[2]"))
-	const result = `{"ruleId": "r", "locations": [{"physicalLocation": {"artifactLocation": {"uri": "main.tf"}, "region": {"startLine": 1}}}]}`
+	p := planOf(t, `"x": {"source": "../modules/store", "module": {}}, "y": {"source": "../modules/store", "module": {}}`,
+		createJSON("vm.a[0]"), createJSON("vm.a[1]"), createJSON("vm.a[2]"), createJSON("module.x.bucket.b"), createJSON("module.y.bucket.b[0]"))
+	const inModule = "modules/store/main.tf"
 	for _, tc := range []struct {
-		named   string
-		results int
-		want    string // ? marks a guess
+		file, named string
+		results     int
+		exceptions  string
+		want        string // the addresses that are denied
 	}{
-		{"vm.a[1]", 1, "[1]"},
-		{"vm.a[1]", 2, "[0]?[1][2]?"},
-		{"vm.a[1]", 3, "[0][1][2]"},
-		{"vm.a", 1, "[0]?[1]?[2]?"},
+		{"main.tf", "vm.a[1]", 1, "", "vm.a[1]"},
+		{"main.tf", "vm.a[1]", 2, "", "vm.a[1] vm.a"},
+		{"main.tf", "vm.a[1]", 3, "", "vm.a[0] vm.a[1] vm.a[2]"},
+		{"main.tf", "vm.a[7]", 3, "", "vm.a"},
+		{"main.tf", "vm.a", 1, "", "vm.a"},
+		{"main.tf", "", 1, "", "vm.a"},
+		{"main.tf", "", 1, "vm.a[0] vm.a[1]", "vm.a"},
+		{"main.tf", "", 1, "vm.a[0] vm.a[1] vm.a[2]", ""},
+		{"main.tf", "", 1, "vm.a[*]", ""},
+		{"main.tf", "vm.a[1]", 2, "vm.a", ""},
+		{inModule, "module.x.bucket.b", 1, "", "module.x.bucket.b"},
+		{inModule, "module.y.bucket.b", 1, "", "module.y.bucket.b[0]"},
+		{inModule, "", 1, "", "module.*.bucket.b"},
+		{inModule, "", 1, "module.x.*", "module.*.bucket.b"},
+		{inModule, "", 1, "module.x.* module.y.*", ""},
+		{inModule, "", 2, "module.*.bucket.b", ""},
 	} {
+		result := `{"ruleId": "r", "locations": [{"physicalLocation": {"artifactLocation": {"uri": "` + tc.file + `"}, "region": {"startLine": 1}}}]}`
 		r := mustParse(t, check.SARIF, `{"version": "2.1.0", "runs": [{"tool": {"driver": {"name": "Checkov", "rules": [{"id": "r", "help": {"text": "m\nResource: `+
 			tc.named+`"}}]}}, "results": [`+strings.Join(slices.Repeat([]string{result}, tc.results), ",")+`]}]}`)
 		r = r.Locate("prod", func(name string) ([]byte, bool) { return []byte(files[name]), files[name] != "" })
-		findings, _ := check.Findings(r, check.Subject{Plan: p, Dir: "prod"})
-		got := ""
-		for _, f := range findings {
-			got += strings.TrimPrefix(f.Address, "vm.a")
-			if strings.Contains(f.Message, "guess") {
-				got += "?"
+		v := check.Verdict(policy.Source{}, r, check.Subject{Plan: p, Dir: "prod"}, func(f api.Finding) *api.Exception {
+			if slices.ContainsFunc(strings.Fields(tc.exceptions), func(glob string) bool { return plan.NewGlob(glob).Match(f.Address) }) {
+				return &api.Exception{}
+			}
+			return nil
+		})
+		var got []string
+		for _, f := range v.Findings {
+			if !f.Excepted {
+				got = append(got, f.Address)
 			}
 		}
-		if got != tc.want {
-			t.Errorf("%d results, the first on %s: got %s, want %s", tc.results, tc.named, got, tc.want)
+		if strings.Join(got, " ") != tc.want || len(v.Findings) == 0 {
+			t.Errorf("%+v: got %q of %d findings", tc, got, len(v.Findings))
 		}
 	}
 }

@@ -47,6 +47,9 @@ type Report struct {
 	Cost    *Cost    `json:"cost,omitempty"`
 	Output  string   `json:"output,omitempty"` // the last lines of an exit-code check
 
+	// Links holds the files that the symbolic links in a result's directory lead to, by that directory.
+	Links map[string][]string `json:"links,omitempty"`
+
 	Tool string `json:"-"` // that wrote the last SARIF run, for [Report.WithExitCode]
 }
 
@@ -57,6 +60,8 @@ type Result struct {
 	Message string    `json:"message"`
 	File    string    `json:"file,omitempty"` // as reported; relative to the repository once Located
 	Lines   Lines     `json:"lines,omitzero"`
+
+	Severity Severity `json:"severity,omitempty"` // if a threshold can change Level
 
 	Address  string `json:"address,omitempty"`  // of the resource, for a result in the plan's JSON
 	Instance string `json:"instance,omitempty"` // the scanner's name for the instance of Block, if it gives one
@@ -73,6 +78,27 @@ type Result struct {
 	Block     string `json:"block,omitempty"`     // such as aws_s3_bucket.logs or module.net
 	Attribute string `json:"attribute,omitempty"` // names of nested blocks and the attribute, joined by dots
 	Refers    bool   `json:"refers,omitempty"`    // the enclosing block uses values from elsewhere
+}
+
+// A Severity is a level of SARIF.
+type Severity string
+
+// The severities, from the lowest.
+const (
+	Note    Severity = "note"
+	Warning Severity = "warning"
+	Error   Severity = "error"
+)
+
+// levelAt returns the result's level if threshold is the lowest severity that denies.
+func (r Result) levelAt(threshold Severity) api.Level {
+	switch {
+	case r.Severity == Warning && threshold == Error:
+		return api.Warn
+	case r.Severity == Note && threshold == Note:
+		return api.Deny
+	}
+	return r.Level
 }
 
 // Lines is an inclusive range of line numbers, counted from 1.

@@ -40,8 +40,8 @@ func TestSARIF(t *testing.T) {
 			{"ruleId": "version", "level": "note", "message": {"text": "add one"}, "locations": [{"physicalLocation":
 				{"artifactLocation": {"uri": ""}, "region": {"startLine": 0, "endLine": 1}}}]}]},
 			{"tool": {"driver": {"name": "tflint-errors"}}, "results": []}]}`,
-			[]check.Result{{Rule: "unused", Level: api.Deny, Message: "x is not used", File: "100%.tf", Exact: true, Lines: check.Lines{First: 3, Last: 3}},
-				{Rule: "version", Level: api.Warn, Message: "add one"}}},
+			[]check.Result{{Rule: "unused", Level: api.Deny, Severity: check.Warning, Message: "x is not used", File: "100%.tf", Exact: true, Lines: check.Lines{First: 3, Last: 3}},
+				{Rule: "version", Level: api.Warn, Severity: check.Note, Message: "add one"}}},
 		"checkov": {sarifReport("Checkov", `"results": [{"ruleId": "CKV_1", "ruleIndex": 0, "level": "warning", "attachments": [], "message": {"text": "Log access"},
 			"locations": [{"physicalLocation": {"artifactLocation": {"uri": "my%20dir/a.tf"}, "region": {"startLine": 1, "endLine": 4, "snippet": {"text": "x"}}}}],
 			"suppressions": [{"kind": "inSource", "justification": " public"}]}]`),
@@ -53,11 +53,11 @@ func TestSARIF(t *testing.T) {
 		"references": {`{"version": "2.1.0", "runs": [{"artifacts": [{"location": {"uri": "file:///src/a.tf"}}], "tool": {"driver": {"rules": [
 			{"id": "r", "defaultConfiguration": {"level": "note"}, "messageStrings": {"m": {"text": "{0} and {1}"}}}]}},
 			"results": [{"ruleIndex": 0, "message": {"id": "m", "arguments": ["a"]}, "locations": [{"physicalLocation": {"artifactLocation": {"index": 0}}}]}]}]}`,
-			[]check.Result{{Rule: "r", Level: api.Warn, Message: "a and {1}", File: "/src/a.tf"}}},
+			[]check.Result{{Rule: "r", Level: api.Warn, Severity: check.Note, Message: "a and {1}", File: "/src/a.tf"}}},
 		"passes": {sarifReport("t", `"results": [{"kind": "pass"}, {"baselineState": "absent"}]`), nil},
 		"unknowns deny": {sarifReport("t", `"results": [{"level": "fatal", "ruleIndex": 9, "suppressions": [{"status": "rejected"}]}]`),
 			[]check.Result{{Rule: "t", Level: api.Deny, Message: "no message"}}},
-		"two reports": {sarifReport("a", `"results": []`) + sarifReport("b", `"results": [{}]`), []check.Result{{Rule: "b", Level: api.Deny, Message: "no message"}}},
+		"two reports": {sarifReport("a", `"results": []`) + sarifReport("b", `"results": [{}]`), []check.Result{{Rule: "b", Level: api.Deny, Severity: check.Warning, Message: "no message"}}},
 	} {
 		for variant, text := range encodingVariants(tc.report) {
 			t.Run(name+"/"+variant, func(t *testing.T) {

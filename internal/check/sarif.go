@@ -144,7 +144,8 @@ func (run *sarifRun) readResults() ([]Result, error) {
 			continue
 		}
 		id := cmp.Or(from.RuleID, from.Rule.ID, elementAt(run.Tool.Driver.Rules, from.RuleIndex).ID, run.Tool.Driver.Name, "result")
-		r := Result{Rule: id, Level: from.findingLevel(rules[id]), Message: from.formatMessage(rules[id])}
+		r := Result{Rule: id, Message: from.formatMessage(rules[id])}
+		r.Level, r.Severity = from.findingLevel(rules[id])
 		if run.Tool.Driver.Name == "Trivy" {
 			r.Message = trivyMessage(r.Message)
 		}
@@ -162,6 +163,9 @@ func (run *sarifRun) readResults() ([]Result, error) {
 		}
 		if from.isSuppressed() {
 			r.Suppressed, r.Commented = true, run.Tool.Driver.Name == "Checkov" // its comment may be on a module call
+			if r.Commented && r.Severity == Warning {                           // checkov gives this level to a skipped error
+				r.Severity = ""
+			}
 			r.Message += " (suppressed in the scanner: " + cmp.Or(strings.TrimSpace(from.Suppressions[0].Justification), "no reason given") + ")"
 		}
 		results = append(results, r)
@@ -196,12 +200,17 @@ func (run *sarifRun) checkFinished() error {
 }
 
 // findingLevel denies for errors, warnings and levels that SARIF does not define.
-func (r *sarifResult) findingLevel(rule sarifRule) api.Level {
-	level := cmp.Or(r.Level, rule.Defaults.Level)
-	if level == "note" || level == "none" || slices.Contains([]string{"informational", "review", "open"}, r.Kind) {
-		return api.Warn
+func (r *sarifResult) findingLevel(rule sarifRule) (api.Level, Severity) {
+	level := Severity(cmp.Or(r.Level, rule.Defaults.Level, string(Warning)))
+	switch {
+	case level == "none" || slices.Contains([]string{"informational", "review", "open"}, r.Kind):
+		return api.Warn, ""
+	case level == Note:
+		return api.Warn, Note
+	case level == Warning:
+		return api.Deny, Warning
 	}
-	return api.Deny
+	return api.Deny, ""
 }
 
 var placeholder = lazy.Regexp(`\{\d{1,3}\}`)

@@ -2,6 +2,7 @@ package check
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/assize-iac/assize/api"
@@ -11,7 +12,7 @@ import (
 )
 
 // evaluator names this package in verdicts. Raise the number when a report can give another verdict.
-const evaluator = "assize-checks/4"
+const evaluator = "assize-checks/5"
 
 // The limits of a verdict, which apply after exceptions and masking.
 const (
@@ -29,6 +30,10 @@ func Verdict(src policy.Source, r Report, s Subject, exceptions ...policy.Except
 	var extended []policy.ExceptionMatcher
 	for _, matcher := range exceptions {
 		extended = append(extended, coverBlocks(matcher))
+	}
+	s.isExcepted = func(f api.Finding) bool {
+		f.Policy, f.Engine = src.Path, src.Language
+		return slices.ContainsFunc(extended, func(matcher policy.ExceptionMatcher) bool { return matcher(f) != nil })
 	}
 	v := policy.Evaluate([]policy.Engine{engine{r, s}}, src, s.Plan, extended...)
 	limitFindings(&v)

@@ -60,7 +60,7 @@ func TestFindings(t *testing.T) {
 		changeJSON("vm.tagged", "update", `{"tags_all": {}}`, `{"tags_all": {"a": "b"}}`),
 		changeJSON("module.old.bucket.b", "no-op", "{}", "{}"), createJSON(`module.new["x"].bucket.b`))
 	type changed = map[string][]check.Lines
-	inModule := `module.new["x"].bucket.b  modules/store/main.tf:1`
+	inModule := "module.*.bucket.b  modules/store/main.tf:1"
 	for name, tc := range map[string]struct {
 		report  check.Report
 		changed changed
@@ -71,7 +71,7 @@ func TestFindings(t *testing.T) {
 		"block":              {locatedReport("prod/main.tf", 1, 6), nil, []string{"vm.a  prod/main.tf:1"}},
 		"absolute path":      {locatedReport("/work/tree/prod/main.tf", 9, 9), nil, []string{"module.old  prod/main.tf:9"}},
 		"variable":           {locatedReport("./main.tf", 7, 7), nil, []string{"  prod/main.tf:7"}},
-		"every module call":  {locatedReport("../modules/store/main.tf", 1, 2), nil, []string{inModule, "module.old.bucket.b  modules/store/main.tf:1"}},
+		"every module call":  {locatedReport("../modules/store/main.tf", 1, 2), nil, []string{inModule}},
 		"new module call":    {locatedReport("modules/store/main.tf", 1, 2), changed{}, []string{inModule}},
 		"new value":          {locatedReport("main.tf", 2, 2), changed{}, []string{"vm.a size prod/main.tf:2"}},
 		"updated block":      {locatedReport("main.tf", 1, 6), changed{}, []string{"vm.a  prod/main.tf:1"}},
@@ -113,6 +113,23 @@ func TestVerdict(t *testing.T) {
 	}
 	if v := check.Verdict(src, r, subject, func(api.Finding) *api.Exception { return &api.Exception{} }); v.Outcome != api.Passed {
 		t.Errorf("with an exception: %s", v.Outcome)
+	}
+}
+
+func TestMinSeverity(t *testing.T) {
+	r := mustParse(t, check.SARIF, sarifReport("t", `"results": [{"ruleId": "0", "level": "none"}, {"ruleId": "1", "level": "note"},
+		{"ruleId": "2", "level": "warning"}, {"ruleId": "3"}, {"ruleId": "4", "level": "error"}, {"ruleId": "5", "level": "fatal"}]`))
+	for threshold, want := range map[check.Severity]string{"": "2345", check.Note: "12345", check.Warning: "2345", check.Error: "45"} {
+		findings, _ := check.Findings(r, check.Subject{Plan: planOf(t, ""), MinSeverity: threshold})
+		got := ""
+		for _, f := range findings {
+			if f.Level == api.Deny {
+				got += f.Rule
+			}
+		}
+		if got != want || len(findings) != len(r.Results) {
+			t.Errorf("%q: %s of %d findings deny, want %s", threshold, got, len(findings), want)
+		}
 	}
 }
 

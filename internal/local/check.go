@@ -51,7 +51,7 @@ func (j *Job) runChecks(ctx context.Context, policies set.Set, p *plan.Plan, res
 
 func (j *Job) runCheck(ctx context.Context, spec checkspec.Spec, p *plan.Plan) checkspec.Result {
 	defer j.Stack.Session.Stopwatch.Start(diagnostic.Policy)()
-	c := runner.CheckRun{Spec: spec, Root: j.Config.Root, Dir: j.Key.Path, Key: j.Key.String(), Tool: j.Stack.Session.Tool}
+	c := runner.CheckRun{Spec: spec, Root: j.Config.Root, Dir: j.Key.Path, Key: j.Key.String(), Tool: j.Stack.Session.Tool, Environ: j.driver.Environ}
 	if !spec.BeforePlan {
 		c.PlanJSON = p.Raw
 	}

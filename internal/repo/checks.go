@@ -26,7 +26,7 @@ const (
 // checkSource returns a check without its files, which a checkout reads in place.
 func checkSource(c settings.Check) policy.Source {
 	definition := checkspec.Definition{Command: c.Command, Format: check.Format(c.Format), BeforePlan: c.Stage == settings.BeforePlan,
-		Timeout: c.Timeout, Secrets: c.Secrets, Globs: c.Files, BlockUnchanged: c.BlockUnchanged}
+		Timeout: c.Timeout, Secrets: c.Secrets, Globs: c.Files, BlockUnchanged: c.BlockUnchanged, MinSeverity: check.Severity(c.MinSeverity)}
 	return checkspec.Spec{Name: c.Name, Definition: definition}.Source(c.Enforcement)
 }
 

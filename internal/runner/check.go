@@ -2,6 +2,7 @@ package runner
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -34,6 +35,8 @@ type CheckRun struct {
 	PlanJSON []byte    // nil before the plan
 
 	ServerStack string // the stack's name, in a remote run
+
+	Environ []string // of the process in a checkout, for [readCheckSecrets]
 }
 
 const (
@@ -91,7 +94,9 @@ func (c CheckRun) Run(ctx context.Context, scratch string) checkspec.Result {
 		return checkspec.Failure(err)
 	}
 	defer root.Close()
-	return checkspec.Result{Report: report.Locate(c.Dir, func(name string) ([]byte, bool) { return readSource(root, name) })}
+	report = report.Locate(c.Dir, func(name string) ([]byte, bool) { return readSource(root, name) })
+	report.Links = listLinkedFiles(c.Root, report)
+	return checkspec.Result{Report: report}
 }
 
 func (c CheckRun) prepareEnvironment(scratch string, planJSON []byte) (env []string, secrets *redact.Set, err error) {
@@ -102,7 +107,7 @@ func (c CheckRun) prepareEnvironment(scratch string, planJSON []byte) (env []str
 	}
 	var values []string
 	for _, name := range c.Secrets {
-		value := c.Tool.Getenv(name)
+		value := cmp.Or(readCheckSecrets(c.Environ)[name], c.Tool.Getenv(name))
 		if value == "" {
 			return nil, nil, c.missingSecret(name)
 		}
@@ -132,10 +137,25 @@ func (c CheckRun) prepareEnvironment(scratch string, planJSON []byte) (env []str
 	return env, redact.New(values), nil
 }
 
+// readCheckSecrets returns the value of each ASSIZE_CHECK_NAME_SECRET, by NAME. The tool and hooks
+// get no variable of that form. NAME itself stays in their environment, because a provider may need it.
+func readCheckSecrets(environ []string) map[string]string {
+	secrets := map[string]string{}
+	for _, entry := range environ {
+		variable, value, _ := strings.Cut(entry, "=")
+		name, hasPrefix := strings.CutPrefix(variable, "ASSIZE_CHECK_")
+		name, hasSuffix := strings.CutSuffix(name, "_SECRET")
+		if hasPrefix && hasSuffix {
+			secrets[name] = value
+		}
+	}
+	return secrets
+}
+
 func (c CheckRun) missingSecret(name string) error {
 	err := problem.New(api.Invalid, "the secret %s is not set", name)
 	if c.ServerStack == "" {
-		return err.WithHint("export %s and plan again", name)
+		return err.WithHint("export %s, or ASSIZE_CHECK_%s_SECRET to keep it from the plan, and plan again", name, name)
 	}
 	return err.WithHint("run `assize variable set %s %s --env --sensitive` and plan again", c.ServerStack, name)
 }

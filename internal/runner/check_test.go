@@ -11,6 +11,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/check"
 	"github.com/assize-iac/assize/internal/check/checkspec"
+	"github.com/assize-iac/assize/internal/plan"
 )
 
 // fakeScanner defines a command that prints one result. Its arguments are the tool, the level and the exit code.
@@ -87,5 +88,27 @@ func TestGuardMasksSensitiveDefaults(t *testing.T) {
 	}
 	if text := r.Report.Results[0].Message; strings.Contains(text, "canary") || !strings.Contains(text, "public") {
 		t.Error(text)
+	}
+}
+
+// A pull request's diff names the target of a link, and a scanner names the link.
+func TestResultsBehindLinks(t *testing.T) {
+	root := t.TempDir()
+	if err := os.Mkdir(filepath.Join(root, "shared"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(filepath.Join(root, "shared", "common.tf"), []byte(`variable "a" {}`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.Symlink("shared/common.tf", filepath.Join(root, "common.tf")); err != nil {
+		t.Fatal(err)
+	}
+	r := runCheckIn(t, root, checkspec.Definition{Format: check.SARIF, Command: `echo '{"version": "2.1.0", "runs": [{"results": [{"locations":
+		[{"physicalLocation": {"artifactLocation": {"uri": "common.tf"}, "region": {"startLine": 1}}}]}]}]}'`})
+	for changed, want := range map[string]int{"shared/common.tf": 1, "shared/other.tf": 0} {
+		findings, _ := check.Findings(r.Report, check.Subject{Plan: &plan.Plan{}, Dir: ".", Changed: map[string][]check.Lines{changed: nil}})
+		if len(findings) != want {
+			t.Errorf("%s changed: %d findings, want %d (%s)", changed, len(findings), want, r.Error)
+		}
 	}
 }

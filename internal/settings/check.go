@@ -38,7 +38,8 @@ type Check struct {
 	Secrets     []string // names of environment variables
 	Files       []string // globs, relative to the root, that a pull request cannot change for it
 
-	BlockUnchanged bool // results on code that a pull request leaves unchanged count too
+	BlockUnchanged bool   // results on code that a pull request leaves unchanged count too
+	MinSeverity    string // the lowest level of SARIF that denies; "" for the default
 
 	At Position
 }
@@ -77,7 +78,8 @@ var (
 func (r *reader) readChecks(policies []Policy) []Check {
 	var out []Check
 	for i, item := range r.readItems("checks") {
-		entry := r.entryReader("checks", i, item, "name", "command", "format", "stage", "enforcement", "stacks", "timeout", "secrets", "files", "block_unchanged")
+		entry := r.entryReader("checks", i, item, "name", "command", "format", "stage", "enforcement", "stacks", "timeout", "secrets", "files",
+			"block_unchanged", "min_severity")
 		c := entry.readCheck(item)
 		taken := slices.ContainsFunc(out, func(other Check) bool { return other.Name == c.Name }) ||
 			slices.ContainsFunc(policies, func(p Policy) bool { return p.Path == c.Name })
@@ -116,6 +118,10 @@ func (r *reader) readCheck(item strict.Node) Check {
 	c.Secrets = r.checkSecrets()
 	c.Files = r.readGlobs("files")
 	c.BlockUnchanged = r.readFlag("block_unchanged", false).Value
+	c.MinSeverity = r.readWord("min_severity", "", "note", "warning", "error").Value
+	if c.MinSeverity != "" && c.Format != "sarif" {
+		r.Fault(r.Got["min_severity"], "min_severity needs format: sarif, because other reports have no severities")
+	}
 	return c
 }
 

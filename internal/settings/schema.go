@@ -174,6 +174,7 @@ var meanings = map[string]string{
 	"checks.timeout":                    "Time limit, from `1s` to `1h`. Defaults to `10m`.",
 	"checks.secrets":                    "Names of the environment variables that the command gets.",
 	"checks.files":                      "Globs of further scripts and configuration that a pull request's check takes from the default branch, relative to the root.",
+	"checks.min_severity":               "Lowest SARIF level that blocks. Lower results only warn. Defaults to `warning`.",
 	"checks.block_unchanged":            "In a pull request, also report results on unchanged code as findings. Server only.",
 	"exceptions":                        "File of policy exceptions, relative to the root.",
 	"aliases":                           "Names that select the stack with `-p` in a pull request comment, such as its Atlantis project name. Server only.",

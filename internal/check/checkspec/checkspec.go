@@ -20,13 +20,14 @@ import (
 
 // A Definition says how a check runs.
 type Definition struct {
-	Command        string        `json:"command"`
-	Format         check.Format  `json:"format"`
-	BeforePlan     bool          `json:"before_plan,omitempty"`
-	Timeout        time.Duration `json:"timeout"`
-	Secrets        []string      `json:"secrets,omitempty"` // names of environment variables
-	Globs          []string      `json:"globs,omitempty"`   // see [Definition.Owner]
-	BlockUnchanged bool          `json:"block_unchanged,omitempty"`
+	Command        string         `json:"command"`
+	Format         check.Format   `json:"format"`
+	BeforePlan     bool           `json:"before_plan,omitempty"`
+	Timeout        time.Duration  `json:"timeout"`
+	Secrets        []string       `json:"secrets,omitempty"` // names of environment variables
+	Globs          []string       `json:"globs,omitempty"`   // see [Definition.Owner]
+	BlockUnchanged bool           `json:"block_unchanged,omitempty"`
+	MinSeverity    check.Severity `json:"min_severity,omitempty"`
 }
 
 // A Spec is a check with its own files, which are named from the root.

@@ -30,7 +30,7 @@ func (r Result) Verdict(src policy.Source, subject check.Subject, exceptions ...
 	case r.Error == "" && r.Report.Format != spec.Format:
 		r = Result{Error: "the check did not report", Hint: "plan again"}
 	}
-	subject.BlockUnchanged = spec.BlockUnchanged
+	subject.BlockUnchanged, subject.MinSeverity = spec.BlockUnchanged, spec.MinSeverity
 	if r.Error == "" {
 		return check.Verdict(src, r.Report, subject, exceptions...)
 	}

@@ -19,6 +19,7 @@ type checkEntry struct {
 	Command     string   `yaml:"command"`
 	Format      string   `yaml:"format"`
 	Enforcement string   `yaml:"enforcement,omitempty"`
+	MinSeverity string   `yaml:"min_severity,omitempty"`
 	Secrets     []string `yaml:"secrets,omitempty,flow"`
 	Stacks      []string `yaml:"stacks,omitempty"`
 	Files       []string `yaml:"files,omitempty"`
@@ -29,9 +30,10 @@ type checkEntry struct {
 
 // A scannerCall is one call of tflint, checkov, Infracost or conftest in a run step.
 type scannerCall struct {
-	program  string
-	args     []string // without quotes; the plan's JSON is planJSON
-	advisory bool     // its failure is ignored
+	program     string
+	args        []string // without quotes; the plan's JSON is planJSON
+	advisory    bool     // its failure is ignored
+	minSeverity string
 }
 
 const planJSON = `"$ASSIZE_PLAN_JSON"`
@@ -62,12 +64,12 @@ func (c stepConverter) convertScanners(script string) bool {
 		if m == nil {
 			return false
 		}
-		calls = append(calls, scannerCall{m[1], strings.Fields(strings.ReplaceAll(m[2], `"`, "")), m[3] != ""})
+		calls = append(calls, scannerCall{program: m[1], args: strings.Fields(strings.ReplaceAll(m[2], `"`, "")), advisory: m[3] != ""})
 	}
 	for _, call := range calls {
 		kept, obstacle := c.keptArguments(call)
 		if slices.Contains(severityOptions, obstacle) {
-			c.skipStep(call.program + " is not converted, because " + obstacle + " has no effect on a report; add it under checks, and disable the rules that must not block")
+			c.skipStep(call.program + " is not converted, because " + obstacle + " has no effect on a report; add it under checks, and set min_severity or disable the rules that must not block")
 		} else if obstacle != "" {
 			c.skipStep(call.program + " is not converted because of " + obstacle + "; add it under checks or policies")
 		} else if !c.convertScanner(kept) {
@@ -89,6 +91,8 @@ var (
 	softFailFlags = map[string][]string{"tflint": {"--force"}, "checkov": {"-s", "--soft-fail"}, "conftest": {"--no-fail"}}
 	// severityOptions decide by the exit code what blocks, which a report does not show.
 	severityOptions = []string{"--minimum-failure-severity", "--soft-fail-on", "--hard-fail-on"}
+	// tflintSeverities holds the levels of SARIF, by the names in tflint's options.
+	tflintSeverities = map[string]string{"notice": "note", "warning": "warning", "error": "error"}
 )
 
 // keptArguments returns the call with the arguments that a check needs, or describes the one that prevents that.
@@ -109,6 +113,9 @@ func (c stepConverter) keptArguments(call scannerCall) (kept scannerCall, obstac
 		case slices.Contains(outputOptions[call.program], word):
 			i++
 		case slices.Contains(displayFlags, word):
+		case call.program == "tflint" && word == "--minimum-failure-severity" && i+1 < len(words) && tflintSeverities[words[i+1]] != "":
+			i++
+			call.minSeverity = tflintSeverities[words[i]]
 		case slices.Contains(softFailFlags[call.program], word):
 			call.advisory = true
 		case word == "$SHOWFILE" || word == "${SHOWFILE}" || slices.Contains(c.project.planFiles, word):
@@ -142,7 +149,7 @@ func namesSecret(word string) bool {
 }
 
 func (c stepConverter) convertScanner(call scannerCall) bool {
-	entry := checkEntry{Name: call.program, Format: "sarif"}
+	entry := checkEntry{Name: call.program, Format: "sarif", MinSeverity: call.minSeverity}
 	if call.advisory {
 		entry.Enforcement = string(api.Advisory)
 	}
@@ -231,7 +238,9 @@ func (c stepConverter) listOwnFiles(call scannerCall) (globs []string) {
 
 // addCheck adds the project to the check with the same command, or to a new one.
 func (c stepConverter) addCheck(entry checkEntry) bool {
-	i := slices.IndexFunc(c.checks, func(e checkEntry) bool { return e.Command == entry.Command && e.Enforcement == entry.Enforcement })
+	i := slices.IndexFunc(c.checks, func(e checkEntry) bool {
+		return e.Command == entry.Command && e.Enforcement == entry.Enforcement && e.MinSeverity == entry.MinSeverity
+	})
 	if i < 0 {
 		if len(c.checks) == maxChecks || len(entry.Command) > 8000 {
 			return false

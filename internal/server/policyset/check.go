@@ -52,10 +52,12 @@ type checkEntry struct {
 	Name, Command, Format, Stage, Timeout string
 	Secrets, Files                        []string `yaml:",omitempty"`
 	BlockUnchanged                        bool     `yaml:"block_unchanged,omitempty"`
+	MinSeverity                           string   `yaml:"min_severity,omitempty"`
 }
 
 func (p *packer) addCheck(src policy.Source) (checkEntry, error) {
 	spec, err := repo.ReadCheck(p.root, src)
 	p.addFiles(".", spec.Files...)
-	return checkEntry{spec.Name, spec.Command, string(spec.Format), stageOf(spec), spec.Timeout.String(), spec.Secrets, spec.Globs, spec.BlockUnchanged}, err
+	return checkEntry{spec.Name, spec.Command, string(spec.Format), stageOf(spec), spec.Timeout.String(), spec.Secrets, spec.Globs,
+		spec.BlockUnchanged, string(spec.MinSeverity)}, err
 }

@@ -12,9 +12,8 @@ import (
 
 // Limits of the changed code that a rollout stores.
 const (
-	changedFilesMax  = 1000
-	changedRangesMax = 50       // in one file; more become one range
-	changedBytesMax  = 16 << 20 // of the code in the changed directories, in each commit
+	changedFilesMax = 1000
+	changedBytesMax = 16 << 20 // of the code in the changed directories, in each commit
 )
 
 // changedCode returns what a selection changes, for checks. If that is unknown or too much,
@@ -41,18 +40,13 @@ func (m *mirror) changedCode(ctx context.Context, s selection) (map[string][]che
 	if err != nil {
 		return nil, unknown
 	}
-	changed := check.AffectedCode(before, after)
-	for _, name := range files {
-		ranges := changed[name]
-		for _, r := range hunks[name] {
-			ranges = append(ranges, check.Lines{First: r[0], Last: r[1]})
+	lines := map[string][]check.Lines{}
+	for name, ranges := range hunks {
+		for _, r := range ranges {
+			lines[name] = append(lines[name], check.Lines{First: r[0], Last: r[1]})
 		}
-		changed[name] = ranges
 	}
-	for name, ranges := range changed {
-		changed[name] = mergeRanges(ranges)
-	}
-	return changed, check.FindNewIgnores(before, after)
+	return check.ChangedCode(files, lines, before, after), check.FindNewIgnores(before, after)
 }
 
 // checkWarnings names the changed files and comments that have no effect on checks.
@@ -77,20 +71,4 @@ func (m *mirror) readModules(ctx context.Context, base, head string, files []str
 	}
 	after, err = m.ReadFiles(ctx, head, dirs, check.IsCode, changedBytesMax)
 	return before, after, err
-}
-
-// mergeRanges sorts ranges and joins those that overlap, or all if there are too many.
-func mergeRanges(ranges []check.Lines) (merged []check.Lines) {
-	slices.SortFunc(ranges, func(a, b check.Lines) int { return a.First - b.First })
-	for _, r := range ranges {
-		if last := len(merged) - 1; last >= 0 && r.First <= merged[last].Last {
-			merged[last].Last = max(merged[last].Last, r.Last)
-		} else {
-			merged = append(merged, r)
-		}
-	}
-	if len(merged) > changedRangesMax {
-		return []check.Lines{{First: merged[0].First, Last: merged[len(merged)-1].Last}}
-	}
-	return merged
 }

@@ -1,0 +1,41 @@
+package runner
+
+import (
+	"os"
+	"path"
+	"path/filepath"
+
+	"github.com/assize-iac/assize/internal/check"
+)
+
+// listLinkedFiles returns [check.Report.Links] for a located report.
+func listLinkedFiles(root string, report check.Report) map[string][]string {
+	root, err := filepath.EvalSymlinks(root)
+	if err != nil {
+		return nil
+	}
+	dirs, reported := map[string]bool{}, map[string]bool{}
+	for _, r := range report.Results {
+		if r.Located {
+			dirs[path.Dir(r.File)], reported[r.File] = true, true
+		}
+	}
+	links := map[string][]string{}
+	for dir := range dirs {
+		entries, _ := os.ReadDir(filepath.Join(root, filepath.FromSlash(dir))) // a file in it has just been read
+		for _, entry := range entries {
+			name := path.Join(dir, entry.Name())
+			if !check.IsCode(name) && !reported[name] {
+				continue
+			}
+			target, err := filepath.EvalSymlinks(filepath.Join(root, filepath.FromSlash(name)))
+			if err == nil {
+				target, err = filepath.Rel(root, target)
+			}
+			if err == nil && filepath.ToSlash(target) != name {
+				links[dir] = append(links[dir], filepath.ToSlash(target))
+			}
+		}
+	}
+	return links
+}
