@@ -74,10 +74,11 @@ const sqlUnbindFlat = `
 // ReplaceBindings replaces a stack's tag bindings, and keeps its flat tags.
 func (u *Update) ReplaceBindings(ctx context.Context, who identity.Principal, on string, tags []Tag) error {
 	return u.changeTags(ctx, who, on, func(thing pgx.NamedArgs) error {
-		for _, statement := range []string{sqlDeleteBindings, sqlUnbindFlat} {
-			if _, err := u.tx.Exec(ctx, statement, thing); err != nil {
-				return err
-			}
+		if _, err := u.tx.Exec(ctx, sqlDeleteBindings, thing); err != nil {
+			return err
+		}
+		if _, err := u.tx.Exec(ctx, sqlUnbindFlat, thing); err != nil {
+			return err
 		}
 		return u.putTags(ctx, thing, tags, tagKind{bound: true})
 	})
