@@ -75,7 +75,7 @@ func Decide(f Facts) Decision {
 	if err := verifyChecksum(f.Warrant); err != nil {
 		refusals = append(refusals, newRefusal("warrant", err.Error(), replanHint))
 	}
-	if up := f.Warrant.Upstream; len(up) > 0 { // docs/concepts/warrant.md#files
+	if up := f.Warrant.Upstream; len(up) > 0 { // a preview rests on outputs that do not exist yet
 		refusals = append(refusals, newRefusal("upstream",
 			"the plan is conditional on the planned outputs of "+strings.Join(up, " and "), replanHint))
 	}

@@ -69,7 +69,8 @@ func (j *Job) applyAlone(ctx context.Context, o ApplyOptions) (api.Applied, erro
 		after = before
 	case err != nil:
 		after = j.driver.concludeStack(after, err)
-	case o.File != "" || rollout.Destroys(saved.Warrant) != j.record.isDestroy(): // docs/guides/rollouts.md#resuming
+	case o.File != "" || rollout.Destroys(saved.Warrant) != j.record.isDestroy():
+		// Only a saved plan in the rollout's direction stands in for the rollout's own (docs/guides/rollouts.md#resuming).
 		after = j.driver.concludeStack(after, problem.New(api.Stale, "a plan from outside the rollout was applied").WithHint("assize plan"))
 	default:
 		after.Status, after.Warrant, after.Run = api.StackApplied, result.Warrant, result.Run

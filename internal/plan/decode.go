@@ -157,8 +157,8 @@ func decodeOutputs(src *planjson.Plan, all map[string]planjson.Delta) (out []Out
 	return out, nil
 }
 
-// refuseTwins rejects a plan with duplicate changes for one object
-// (docs/reference/plans.md#accepted-files).
+// refuseTwins rejects a plan with duplicate changes for one object, because a change is identified
+// by its address and deposed key.
 func (p *Plan) refuseTwins() error {
 	type identity struct{ address, deposed string }
 	known := map[identity]bool{}

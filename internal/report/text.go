@@ -106,7 +106,7 @@ func (p writer) writeViolation(f api.Finding) {
 		lines[len(lines)-1] += ":"
 	}
 	for i, line := range lines {
-		p.Line(min(i, 1)*2, line) // (docs/reference/report.md#every-format)
+		p.Line(min(i, 1)*2, line) // indented, so that a message cannot imitate a line of the report
 	}
 	for _, at := range f.Positions {
 		p.Line(4, page.Visible(at))

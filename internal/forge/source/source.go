@@ -1,5 +1,7 @@
 // Package source resolves the URLs of submodules and LFS servers, and matches them against
-// a repository's allow list (docs/reference/checkout.md#allowing-repositories).
+// a repository's allow list (docs/reference/checkout.md#allowing-repositories). The list is needed
+// even for repositories of one owner, because the forge's credentials can often read more than a
+// pull request's author can.
 package source
 
 import (

@@ -52,9 +52,9 @@ func (c Canary) validate() error {
 // of defence after redaction.
 type Canaries []Canary
 
-// Refuse returns an error if any canary occurs in JSON text, in any documented form
-// (docs/reference/policy-input.md#sensitive-values). what names the text. A canary that cannot be
-// searched for is an error as well.
+// Refuse returns an error if any canary occurs in JSON text, plain or encoded as JSON, URL, HTML,
+// hex or base64 (docs/reference/policy-input.md#sensitive-values). what names the text. A canary that
+// cannot be searched for is an error as well.
 func (cs Canaries) Refuse(what string, text []byte) error {
 	if len(cs) == 0 {
 		return nil

@@ -163,7 +163,7 @@ func (r *ruleReader) readNonNull(v strict.Node) any {
 }
 
 // plainValue turns a strict.Node into a value as plans hold them, numbers in their one
-// spelling (docs/reference/plans.md#accepted-files).
+// spelling, so that 1.0 equals 1.
 func (r *ruleReader) plainValue(v strict.Node) any {
 	switch v.Kind {
 	case strict.Boolean:

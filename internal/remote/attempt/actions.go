@@ -5,7 +5,7 @@ import (
 	"github.com/assize-iac/assize/internal/run"
 )
 
-// The requests of a GitHub Actions job each take a new OIDC token
+// The requests of a GitHub Actions job each take a new OIDC token, because a token is accepted only once
 // (docs/operations/github-actions.md#job-identity), except for this one.
 const (
 	BinaryRoute = "GET /actions/dispatches/{dispatch}/assize" // the server's executable, without a token
