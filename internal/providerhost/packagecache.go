@@ -140,8 +140,8 @@ func (c PackageCache) AddUser(dir string) {
 // Unlike Assize, it does not hold them.
 func (c PackageCache) packagesOfRunningTools() map[string]bool {
 	packages := map[string]bool{}
-	for _, dir := range toolDirectories() {
-		names, _ := fs.Glob(os.DirFS(filepath.Join(dir, ".terraform", "providers")), c.Pattern)
+	for _, dir := range runningDataDirs() {
+		names, _ := fs.Glob(os.DirFS(filepath.Join(dir, "providers")), c.Pattern)
 		for _, name := range names {
 			packages[filepath.Join(c.Dir, name)] = true
 		}

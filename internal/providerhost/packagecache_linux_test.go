@@ -37,14 +37,14 @@ func TestPrunePackages(t *testing.T) {
 
 func TestPruneKeepsThePackagesOfARunningTool(t *testing.T) {
 	cache, stack := PackageCache{Dir: t.TempDir(), Pattern: "*"}, t.TempDir()
-	providers, tool := filepath.Join(stack, ".terraform", "providers"), filepath.Join(stack, "tofu")
+	providers, tool := filepath.Join(stack, "data", "providers"), filepath.Join(stack, "tofu")
 	err := errors.Join(os.Mkdir(filepath.Join(cache.Dir, "used"), 0o755), os.Mkdir(filepath.Join(cache.Dir, "unused"), 0o755),
 		os.MkdirAll(providers, 0o755), os.Symlink(filepath.Join(cache.Dir, "used"), filepath.Join(providers, "used")), os.Symlink("/bin/sh", tool))
 	if err != nil {
 		t.Fatal(err)
 	}
 	cmd := exec.CommandContext(t.Context(), tool, "-c", "echo; read line")
-	cmd.Dir = stack
+	cmd.Dir, cmd.Env = stack, []string{"TF_DATA_DIR=data"}
 	stdin, _ := cmd.StdinPipe()
 	stdout, _ := cmd.StdoutPipe()
 	if err := cmd.Start(); err != nil {

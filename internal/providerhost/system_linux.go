@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"time"
 )
@@ -41,14 +42,29 @@ func startTime(pid int) string {
 	return string(fields[19])
 }
 
-// toolDirectories returns the working directories of the visible tofu and terraform processes.
-func toolDirectories() (dirs []string) {
+// runningDataDirs returns the data directories of the visible tofu and terraform processes.
+func runningDataDirs() (dirs []string) {
 	processes, _ := filepath.Glob("/proc/[0-9]*")
 	for _, process := range processes {
 		name, _ := os.ReadFile(filepath.Join(process, "comm"))
-		if string(name) == "tofu\n" || string(name) == "terraform\n" {
-			dirs = append(dirs, filepath.Join(process, "cwd"))
+		if !bytes.HasPrefix(name, []byte("tofu")) && !bytes.HasPrefix(name, []byte("terraform")) { // version managers add a suffix
+			continue
 		}
+		dir := ".terraform"
+		environ, _ := os.ReadFile(filepath.Join(process, "environ"))
+		for entry := range strings.SplitSeq(string(environ), "\x00") {
+			if value, found := strings.CutPrefix(entry, "TF_DATA_DIR="); found && value != "" {
+				dir = value
+			}
+		}
+		cwd, err := os.Readlink(filepath.Join(process, "cwd"))
+		if err != nil { // it has ended, or is another user's
+			continue
+		}
+		if !filepath.IsAbs(dir) {
+			dir = filepath.Join(cwd, dir)
+		}
+		dirs = append(dirs, dir)
 	}
 	return dirs
 }

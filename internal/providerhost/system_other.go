@@ -19,8 +19,8 @@ func killGroup(int)                            {}
 func controlFile() *os.File                    { return nil }
 func startTime(int) string                     { return "" }
 
-// toolDirectories returns nothing, because there is no /proc to read.
-func toolDirectories() []string { return nil }
+// runningDataDirs returns nothing, because there is no /proc to read.
+func runningDataDirs() []string { return nil }
 
 // fileIdentity leaves only the size and the modification time to tell that a file has changed.
 func fileIdentity(info fs.FileInfo) (string, time.Time) { return "", info.ModTime() }
