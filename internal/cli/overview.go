@@ -118,7 +118,7 @@ func (o *overview) writeJobSummary(results []api.StackResult, quiet bool) error 
 	}
 	elsewhere := "this step's log"
 	if quiet {
-		elsewhere = "`assize show STACK --raw` in this job, or run it without `--quiet`"
+		elsewhere = "this step's log after a run without `--quiet`"
 	}
 	if room < least {
 		return appendStepFile(summaryVariable, "\nThere is no room for the changes; see %s.\n", elsewhere)

@@ -52,7 +52,7 @@ func (r Report) Limit(size int) Report {
 func prioritizeErrors(all []api.Diagnostic) []api.Diagnostic {
 	var ranks [4][]api.Diagnostic
 	seen, positions := map[api.Diagnostic]bool{}, map[api.Diagnostic]bool{}
-	for _, d := range all {
+	for _, d := range mergeRepeats(all) {
 		key := d
 		key.Step = "" // a plan and its apply repeat warnings
 		if seen[key] {

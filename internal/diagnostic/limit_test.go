@@ -91,3 +91,16 @@ func TestProvisionerErrorKeepsItsEnd(t *testing.T) {
 		t.Errorf("got %s", got)
 	}
 }
+
+func TestErrorsThatMaskingMakesEqualAreCounted(t *testing.T) {
+	first := api.Diagnostic{Severity: api.SeverityError, Summary: "Invalid function argument", Detail: "no file a"}
+	second := first
+	second.Detail = "no file b"
+	r := Report{Diagnostics: []api.Diagnostic{first, first, second}}.Limit(RunBytes)
+	for i, d := range r.Diagnostics {
+		r.Diagnostics[i] = WithoutQuotedValues(d)
+	}
+	if got := r.Limit(RunBytes).Limit(RunBytes).Diagnostics; len(got) != 1 || !strings.HasSuffix(got[0].Detail, "log.\n\nThis error occurred 3 times.") {
+		t.Errorf("got %+v", got)
+	}
+}

@@ -16,8 +16,8 @@ import (
 // hookLines is how many of a failed hook's last lines are kept.
 const hookLines = 20
 
-// repeatsMax bounds the distinct errors whose repeats are counted.
-const repeatsMax = 1000
+// providerLinesMax bounds the positions at which providers' messages are remembered.
+const providerLinesMax = 1000
 
 // A Recorder collects the report of one stack from its commands, which run one at a time.
 type Recorder struct {
@@ -68,8 +68,7 @@ type Command struct {
 	trusted, doubted Report
 	tail             []string
 	earlier          int
-	repeats          map[api.Diagnostic]int // of the errors in trusted
-	suppressed       map[string]bool        // by address: its provisioner has a sensitive or ephemeral value
+	suppressed       map[string]bool // by address: its provisioner has a sensitive or ephemeral value
 }
 
 // Begin starts recording a command. plain says that it runs with -no-color.
@@ -77,7 +76,7 @@ func (r *Recorder) Begin(step string, plain bool) *Command {
 	if r.providerLines == nil {
 		r.providerLines = map[position]bool{}
 	}
-	c := &Command{recorder: r, step: step, plain: plain, secrets: redact.New(nil), repeats: map[api.Diagnostic]int{}, suppressed: map[string]bool{}}
+	c := &Command{recorder: r, step: step, plain: plain, secrets: redact.New(nil), suppressed: map[string]bool{}}
 	if r.Secrets != nil {
 		c.secrets = r.Secrets()
 	}
@@ -118,14 +117,12 @@ func (c *Command) addBlock(b *block) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	// The tools name the instance only in the messages that they pass on.
-	if slices.ContainsFunc(b.lines, withLine().MatchString) && len(c.recorder.providerLines) < repeatsMax {
+	if slices.ContainsFunc(b.lines, withLine().MatchString) && len(c.recorder.providerLines) < providerLinesMax {
 		c.recorder.providerLines[position{d.File, d.Line}] = true
 	}
 	to := &c.trusted
 	if !b.trusted && isError(d) {
 		to = &c.doubted
-	} else if isError(d) && len(c.repeats) < repeatsMax {
-		c.repeats[d]++
 	}
 	if to.Diagnostics = append(to.Diagnostics, d); len(to.Diagnostics) > 4*diagnosticsMax {
 		*to = to.Limit(RunBytes)
@@ -157,16 +154,12 @@ func (c *Command) addHookLine(line string) {
 	}
 }
 
-// completeDiagnostic counts an error's repeats, which are merged. It withholds a provisioner's command
+// completeDiagnostic withholds a provisioner's command
 // if the tool has suppressed its output: it may quote a secret in a form that no plan or state has.
 func (c *Command) completeDiagnostic(d api.Diagnostic) api.Diagnostic {
-	times := c.repeats[d]
 	suppressed := c.suppressed[instanceKey().ReplaceAllString(d.Address, "")] || d.Address == "" && len(c.suppressed) > 0
 	if suppressed && strings.HasSuffix(d.Summary, " provisioner error") {
-		d.Detail = "The command and its output may hold a sensitive or ephemeral value, so they are only in the log."
-	}
-	if times > 1 {
-		d.Detail = strings.TrimSpace(fmt.Sprintf("%s\n\nThis error occurred %d times.", d.Detail, times))
+		d = withDetail(d, "The command and its output may hold a sensitive or ephemeral value, so they are only in the log.")
 	}
 	return d
 }

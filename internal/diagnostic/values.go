@@ -64,7 +64,7 @@ func WithoutMessage(d api.Diagnostic) api.Diagnostic {
 	if mayHoldValue(d.Summary) {
 		d.Summary = "Problem with a sensitive argument"
 	}
-	d.Detail = "The provider's message may quote the argument's sensitive value, so it is only in the log."
+	d = withDetail(d, "The provider's message may quote the argument's sensitive value, so it is only in the log.")
 	return d
 }
 
@@ -83,7 +83,7 @@ func WithoutQuotedValues(d api.Diagnostic) api.Diagnostic {
 	switch m := evaluationErrors().FindStringSubmatch(d.Summary); {
 	case m == nil:
 	case m[1] != "":
-		d.Detail = "The function's message may quote a sensitive value, so it is only in the log."
+		d = withDetail(d, "The function's message may quote a sensitive value, so it is only in the log.")
 	default:
 		d.Detail = quotedValue().ReplaceAllString(d.Detail, "(may be sensitive)")
 	}

@@ -219,7 +219,7 @@ func (t *SecretTracer) refersToSecret(m *tracedModule, names []string, transform
 	case "ephemeral":
 		return true
 	case "data":
-		return t.dataSources || transformed && slices.ContainsFunc(names, isSecretName)
+		return t.dataSources || transformed && namesSecret(names[1:])
 	case "local":
 		return t.isSecret(m, m.locals[names[1]], transformed)
 	case "var":
@@ -238,7 +238,18 @@ func (t *SecretTracer) refersToSecret(m *tracedModule, names []string, transform
 			return isRead && (isDeclaredSecret(block) || t.isSecret(child, child.outputs[block.Labels[0]], transformed))
 		})
 	}
-	return transformed && slices.ContainsFunc(names, isSecretName)
+	return transformed && namesSecret(names)
+}
+
+// namesSecret reports whether a reference to a resource or an iterator looks like one to a secret.
+func namesSecret(names []string) bool {
+	switch {
+	case len(names) == 2 && names[1] == "key" && !strings.Contains(names[0], "_"): // such as each.key
+		return false
+	case len(names) > 2 && slices.Contains([]string{"id", "arn", "name"}, names[len(names)-1]): // such as the ARN of a key
+		return false
+	}
+	return slices.ContainsFunc(names, isSecretName)
 }
 
 // receivesRootSecret reports whether a variable is only a copy of a sensitive root variable,
