@@ -130,6 +130,11 @@ func TestDecodingPublishesNoPassword(t *testing.T) {
 	}
 	for line, want := range map[string]string{
 		"TOKEN=$(fetch-token)":                            "TOKEN=$(fetch-token)",
+		"git clone https://MQz7Lm2Xv9Kd4Rt8Wn3Bp@h/a.git": "git clone https://(sensitive)@h/a.git",
+		"kubeadm join --token abcdef.0123456789":          "kubeadm join --token (sensitive)",
+		"tailscale up --authkey=Ii1kkqz81":                "tailscale up --authkey=(sensitive)",
+		"curl -H 'Authorization: Bearer Dd1kkqz81'":       "curl -H 'Authorization: Bearer (sensitive)'",
+		"aws secretsmanager get --secret-id database":     "aws secretsmanager get --secret-id database",
 		"DB_SECRET=arn:aws:secretsmanager:x":              "DB_SECRET=arn:aws:secretsmanager:x",
 		"aws configure set aws_secret_access_key wJalrXU": "aws configure set aws_secret_access_key (sensitive)",
 		"psql -c \"ALTER USER a PASSWORD 'b c'\"":         "psql -c \"ALTER USER a PASSWORD '(sensitive)'\"",
