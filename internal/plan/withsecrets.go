@@ -61,3 +61,6 @@ func (p *Plan) WithVariables(names []string, values secret.Collector) *Plan {
 // StandsInClear reports whether a part of a sensitive value needs no masking, because the
 // configuration shows the same text (docs/reference/plans.md#sensitive-values).
 func (p *Plan) StandsInClear(text string) bool { return p.clear[text] }
+
+// SecretTexts returns the distinctive secrets that [Plan.Redact] removes.
+func (p *Plan) SecretTexts() []string { return p.secrets.DistinctiveTexts() }

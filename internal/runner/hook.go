@@ -11,7 +11,9 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/redact"
 )
 
 // A HookRun holds a hook's inputs besides the tool's environment.
@@ -66,6 +68,7 @@ func (s *Stack) Hook(ctx context.Context, name string, h HookRun) error {
 	if s.unit != nil {
 		session.Dir = s.unit.dir
 	}
+	session.Secrets = redact.New(s.hookSecrets(h.PlanJSON))
 	err = session.Hook(ctx, name, script, env)
 	// The variables come first, and also after a failure: the section may quote a secret one.
 	errVariables := s.setHookVariables(name, variables)
@@ -74,6 +77,17 @@ func (s *Stack) Hook(ctx context.Context, name string, h HookRun) error {
 		s.redactHookText(ctx, name, h.PlanJSON)
 	}
 	return cmp.Or(err, errVariables, errSection)
+}
+
+// hookSecrets returns the texts to mask in a hook's output. Unlike the tool, a hook does not hide
+// sensitive values by itself. planJSON may be nil.
+func (s *Stack) hookSecrets(planJSON []byte) []string {
+	variables := s.sensitiveVariables().Index()
+	secrets := slices.Concat(s.Secrets(), variables.DistinctiveTexts(), s.appliedSecrets)
+	if p, err := plan.Decode(planJSON); err == nil {
+		secrets = append(secrets, p.WithSensitiveReads(s.SensitiveReads).SecretTexts()...)
+	}
+	return secrets
 }
 
 // hookScript returns the hook's script, or "". A link must stay within the root.

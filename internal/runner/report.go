@@ -130,6 +130,13 @@ func (s *Stack) redactPartialPlan(ctx context.Context, file string, show func(co
 
 // variableRedactor removes the values of the variables that are declared sensitive or ephemeral.
 func (s *Stack) variableRedactor() func(string) string {
+	all := s.sensitiveVariables().Index()
+	distinctive := all.Distinctive()
+	return distinctive.Redact
+}
+
+// sensitiveVariables collects the values of the variables that are declared sensitive or ephemeral.
+func (s *Stack) sensitiveVariables() secret.Collector {
 	m, collected := s.Module(), secret.Collector{}
 	for name, value := range m.WithDefaults(m.Resolve(s.Session.Tool.Variables(), s.Session.Variables)) {
 		if v := m.Variables[name]; v.Sensitive || v.Ephemeral {
@@ -139,9 +146,7 @@ func (s *Stack) variableRedactor() func(string) string {
 			}
 		}
 	}
-	all := collected.Index()
-	distinctive := all.Distinctive()
-	return distinctive.Redact
+	return collected
 }
 
 // RecordPlanScope warns of the options that leave changes out of a plan. They can come from a
@@ -186,9 +191,10 @@ func (s *Stack) RecordApply(ctx context.Context, v *Saved, p *plan.Plan, applyEr
 		_, _ = s.stateAfterApply(ctx, v) // on failure, the result reports it as unknown
 	}
 	result.state, s.appliedStateRead = v.state, v.state != nil
-	s.redactors = []func(string) string{p.Redact}
+	s.redactors, s.appliedSecrets = []func(string) string{p.Redact}, p.SecretTexts()
 	if result.state != nil {
 		s.redactors = append(s.redactors, result.state.Redactor())
+		s.appliedSecrets = append(s.appliedSecrets, result.state.SecretTexts()...)
 	}
 	s.redactWith(s.redactors...)
 	if result.failed && len(p.Invocations) > 0 {

@@ -43,7 +43,8 @@ type Stack struct {
 	hookEnv   []string              // the variables that hooks have set
 	redactors []func(string) string // of the plan and the state, for a hook's section
 
-	appliedStateRead bool // redactors has the state after the apply
+	appliedStateRead bool     // redactors has the state after the apply
+	appliedSecrets   []string // of that state and the plan, for a hook's output
 
 	Remote RemoteUnit
 

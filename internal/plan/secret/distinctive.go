@@ -30,6 +30,11 @@ func (s *Set) Distinctive() Set {
 	return indexForms(forms).Keeping(s.names)
 }
 
+// DistinctiveTexts returns the texts of [Set.Distinctive], for masking a stream.
+func (s *Set) DistinctiveTexts() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(s.forms)), IsCommon)
+}
+
 // isComponent reports whether text[from:to] is a number that is only a part of an IP
 // address, a version or a name, or an index.
 func isComponent(text string, from, to int) bool {

@@ -56,6 +56,9 @@ func (c *Contents) Redactor() func(string) string {
 	return distinctive.Redact
 }
 
+// SecretTexts returns the state's distinctive secrets.
+func (c *Contents) SecretTexts() []string { return c.secrets.DistinctiveTexts() }
+
 // Has reports whether the state has an instance, or one of its deposed objects.
 func (c *Contents) Has(address, deposed string) bool {
 	if deposed != "" {
