@@ -38,8 +38,11 @@ func (j *Job) replanStack(ctx context.Context, reviewed *plan.Plan, inputs api.B
 	if !difference.Equal {
 		j.notify(Compared{difference})
 	}
-	if err := cmp.Or(err, mismatch); err != nil || !planned.NeedsApply() {
+	if err != nil || !planned.NeedsApply() { // an empty plan needs no review
 		return r, err
+	}
+	if mismatch != nil {
+		return r, mismatch
 	}
 	if err := run.CompareKnownOutputs(inputs, planned.Warrant.Binding); err != nil {
 		return r, err
@@ -128,7 +131,7 @@ func (j *Job) savedPreview() (*plan.Plan, api.Warrant, error) {
 	if err != nil || p.Digest != r.Warrant.Binding.Document {
 		return nil, r.Warrant, problem.New(api.Stale, "the conditional plan does not match its warrant").WithHint("assize plan")
 	}
-	return p, r.Warrant, nil
+	return p.WithSensitiveReads(j.Stack.SensitiveReads), r.Warrant, nil
 }
 
 // SavedPlan returns the stack's preview or saved plan, for display.

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 	"unicode"
@@ -22,7 +23,7 @@ type Upstreams map[stack.State]Outputs
 // unknown is an expression whose value and type are not known while planning.
 const unknown = "jsondecode(uuid())"
 
-// toExpression returns all outputs as an HCL object, preserving sensitive and unknown values.
+// toExpression returns all outputs as an HCL object, preserving unknown values and new secrets.
 func (o Outputs) toExpression() string {
 	var b strings.Builder
 	b.WriteString("{\n")
@@ -32,14 +33,39 @@ func (o Outputs) toExpression() string {
 		if out.AfterUnknown == true || !fitsType(out.After, out.AfterUnknown, kind) {
 			kind = nil // the type belongs to the output's previous value
 		}
-		value := formatExpression(out.After, out.AfterUnknown, kind)
-		if anyMarked(out.AfterSensitive) {
-			value = "sensitive(" + value + ")"
+		var value string
+		switch {
+		case !anyMarked(out.AfterSensitive):
+			value = formatExpression(out.After, out.AfterUnknown, kind)
+		case anyMarked(out.AfterUnknown):
+			value = "sensitive(" + formatExpression(out.After, out.AfterUnknown, kind) + ")"
+		default:
+			value = markChanges(out.Before, out.After, kind)
 		}
 		fmt.Fprintf(&b, "    %s = %s\n", quoteLiteral(name), value)
 	}
 	b.WriteString("  }")
 	return b.String()
+}
+
+// markChanges formats a sensitive value with only its changed parts marked. A real read marks
+// nothing, so a mark on another part would update each resource that uses it.
+func markChanges(before, after, kind any) string {
+	if reflect.DeepEqual(before, after) {
+		return formatExpression(after, nil, kind)
+	}
+	old, _ := before.(map[string]any)
+	members, _ := after.(map[string]any)
+	names := slices.Sorted(maps.Keys(members))
+	if len(names) == 0 || !slices.Equal(names, slices.Sorted(maps.Keys(old))) { // a new key could be the secret
+		return "sensitive(" + formatExpression(after, nil, kind) + ")"
+	}
+	constructor, of := typeOf(kind)
+	var items []string
+	for _, name := range names {
+		items = append(items, quoteLiteral(name)+" = "+markChanges(old[name], members[name], of(name)))
+	}
+	return wrapCall(constructor, "{"+strings.Join(items, ", ")+"}")
 }
 
 // openExpression returns the expression for the non-sensitive outputs.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 
@@ -51,6 +52,11 @@ func Native(planJSON []byte) ([]byte, error) {
 	plan := object(doc)
 	restoreInputs(plan)
 	if changes := plan.listAt("resource_changes"); changes != nil {
+		for _, change := range changes {
+			if isOurs(change) {
+				recordRead(plan, asObject(change))
+			}
+		}
 		plan["resource_changes"] = slices.DeleteFunc(changes, isOurs)
 	}
 	removeUnread(plan.objectAt("planned_values").objectAt("root_module"))
@@ -70,6 +76,49 @@ func isOurs(v any) bool { return isPreviewProvider(asObject(v).textAt("provider_
 
 func isPreviewProvider(provider string) bool {
 	return provider == providerAddress("tofu") || provider == providerAddress("terraform")
+}
+
+// recordRead adds a pending read to the prior state, where a real plan has it, with the outputs
+// that are fully known. Masking and the comparison with the real plan find them there.
+func recordRead(plan, read object) {
+	change := read.objectAt("change")
+	values := change.objectAt("after")
+	for _, name := range []string{"outputs", "values", "nonsensitive_values"} {
+		unknown := change.objectAt("after_unknown").objectAt(name)
+		maps.DeleteFunc(values.objectAt(name), func(output string, _ any) bool { return anyMarked(unknown[output]) })
+	}
+	resource := map[string]any{"values": change["after"], "sensitive_values": change["after_sensitive"]}
+	for _, key := range []string{"address", "mode", "type", "name", "index", "provider_name"} {
+		if v, found := read[key]; found {
+			resource[key] = v
+		}
+	}
+	module := plan.ensureObject("prior_state").ensureObject("values").ensureObject("root_module")
+	module = module.ensureModule(read.textAt("module_address"))
+	others := slices.DeleteFunc(module.listAt("resources"), func(r any) bool { return asObject(r).textAt("address") == read.textAt("address") })
+	module["resources"] = append(others, resource)
+}
+
+func (o object) ensureObject(key string) object {
+	if o.objectAt(key) == nil {
+		o[key] = map[string]any{}
+	}
+	return o.objectAt(key)
+}
+
+// ensureModule returns the module at address, which is o or below it.
+func (o object) ensureModule(address string) object {
+	if address == o.textAt("address") {
+		return o
+	}
+	for _, v := range o.listAt("child_modules") {
+		if child := asObject(v); strings.HasPrefix(address+".", child.textAt("address")+".") {
+			return child.ensureModule(address)
+		}
+	}
+	child := map[string]any{"address": address}
+	o["child_modules"] = append(o.listAt("child_modules"), child)
+	return child
 }
 
 // removeUnread takes the data blocks that are not read yet out of a module and those

@@ -42,7 +42,12 @@ func Plans(first, second *plan.Plan) Result {
 // Replan compares a replan with the evaluated plan. Unknown values may have become known or turned
 // out to change nothing, and reads and drift are ignored (docs/guides/rollouts.md#applying).
 func Replan(reviewed, replanned *plan.Plan) Result {
-	return comparison{first: reviewed, second: replanned, replan: true}.computeDifference(nil)
+	c := comparison{first: reviewed, second: replanned, replan: true}
+	if r := c.computeDifference(nil); r.Equal {
+		return r
+	}
+	c.listsDropped = true
+	return c.computeDifference(nil)
 }
 
 func (c comparison) computeDifference(drift []changeDifference) Result {
@@ -78,6 +83,7 @@ func sortedInvocations(p *plan.Plan) (out []plan.Change) {
 type comparison struct {
 	first, second *plan.Plan
 	replan        bool // compare as [Replan] does
+	listsDropped  bool // a reviewer who must look again also sees the changes that were free to vanish
 }
 
 // An id identifies a change in a plan. Duplicates, which occur in drift, are numbered.
@@ -143,7 +149,7 @@ func (c comparison) isNoOp(ch *plan.Change) bool {
 // mayBeNoOp reports whether a change planned because of an unknown value may have become a no-op. A
 // create never can: its object does not exist, so dropping it makes a different plan.
 func (c comparison) mayBeNoOp(action plan.Action, unknown any) bool {
-	return c.replan && (action == plan.Update || action == plan.Replace) && mark.Any(unknown)
+	return c.replan && !c.listsDropped && (action == plan.Update || action == plan.Replace) && mark.Any(unknown)
 }
 
 // changeFacts compares the properties of two changes other than their values.
