@@ -40,6 +40,9 @@ type Remote struct {
 	// Repair means that the change only corrects settings or policies that the default branch cannot use.
 	Repair bool `json:"repair,omitempty"`
 
+	// Replaced are the removed stacks whose keys now name a directory of instances.
+	Replaced []string `json:"replaced,omitempty"`
+
 	// Pushers count as authors of the pull request under apply.four_eyes.
 	Pushers []string `json:"pushers,omitempty"`
 
@@ -65,6 +68,8 @@ type Rules struct {
 	AutoMerge   string   `json:"auto_merge,omitempty"` // the merge method; "" is off
 	TrustedBots []string `json:"trusted_bots,omitempty"`
 	Branches    []string `json:"branches,omitempty"` // names of the environment branches
+
+	BranchStacks map[string][]string `json:"branch_stacks,omitempty"` // their patterns, by name
 }
 
 // A Member is one stack of a [Remote].
@@ -85,6 +90,8 @@ type Member struct {
 	NewOptions   bool `json:"new_options,omitempty"`   // the change edits its plan options, and more than those
 	CommitsState bool `json:"commits_state,omitempty"` // the change adds or edits its local state file
 	Unreadable   bool `json:"unreadable,omitempty"`    // the scan found errors in it or its modules, so it has no run
+	SharesState  bool `json:"shares_state,omitempty"`  // it reads or takes over another state, or did before the change
+	LeavesState  bool `json:"leaves_state,omitempty"`  // the change gives it another state, and the former one is not migrated
 
 	// Why it is refused.
 	OnlyChecks  bool `json:"only_checks,omitempty"` // no policy blocks it

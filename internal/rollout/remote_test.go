@@ -1,6 +1,7 @@
 package rollout
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/assize-iac/assize/api"
@@ -56,6 +57,21 @@ func TestApplyWaitsOnlyForDependencies(t *testing.T) {
 		}
 		if got != step.starts {
 			t.Fatalf("after %q, started %q, want %q", step.applied, got, step.starts)
+		}
+	}
+}
+
+func TestOutdatedEmptyPlanIsNotCalledAChange(t *testing.T) {
+	t.Parallel()
+	for _, kind := range []string{v1.RolloutPullRequest, v1.RolloutPush} {
+		r := &Remote{Applies: 1, Members: []*Member{
+			{RolloutStack: v1.RolloutStack{Key: "net", Status: api.StackApplied}, AppliedAt: 1},
+			{RolloutStack: v1.RolloutStack{Key: "app", Status: api.StackUnchanged, After: []string{"net"}}},
+		}}
+		r.Kind, r.PullRequest = kind, &v1.PullRequest{}
+		r.Settle()
+		if r.Verdict != "1 stack must be planned again" || !strings.Contains(r.NextStep, "A dependency was applied") {
+			t.Errorf("%s: got %q, %q", kind, r.Verdict, r.NextStep)
 		}
 	}
 }

@@ -92,6 +92,8 @@ func (r *Remote) pushVerdict() (verdict, next string) {
 		return verdict, "Push a fix, or " + rerun + r.staleLockAdvice()
 	case slices.ContainsFunc(r.Members, func(m *Member) bool { return m.Difference != "" && m.Is(api.StackPlanned) }):
 		return "Stopped: a plan exceeds its preview", "Review the difference, then " + apply
+	case r.onlyOutdated():
+		return r.outdatedVerdict(apply)
 	case len(todo) > 0 && len(r.Blockers) > 0:
 		return "Unapplied changes in " + countStacks(todo), "Resolve the blockers below, then " + apply
 	case len(todo) > 0:

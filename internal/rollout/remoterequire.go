@@ -9,6 +9,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/stack"
 )
 
 // Requirements are what the default branch demands of a pull request for one stack.
@@ -39,6 +40,19 @@ func (r *Remote) BaseBranch(defaultBranch string) string {
 	return cmp.Or(r.EnvBranch.Name, defaultBranch)
 }
 
+// BranchOf returns the first environment branch that lists a stack, or "" for the default branch.
+func (rules Rules) BranchOf(key, defaultBranch string) string {
+	for _, name := range rules.Branches {
+		if slices.ContainsFunc(rules.BranchStacks[name], func(pattern string) bool { return stack.Selects(pattern, key) }) {
+			if name == defaultBranch {
+				return ""
+			}
+			return name
+		}
+	}
+	return ""
+}
+
 // Holds reports whether a stack's first plan waits for an approval or a comment.
 func (r *Remote) Holds(m *Member) bool { return r.awaitsApproval(m) || r.awaitsComment(m) }
 
@@ -63,7 +77,7 @@ func (r *Remote) holdVerdict() (verdict, next string) {
 	verdict = "Waiting to plan " + countStacks(r.Held())
 	reason := ""
 	if slices.ContainsFunc(r.Members, func(m *Member) bool { return m.Requires.Secrets }) {
-		reason = " Until the approval, sensitive variables are withheld."
+		reason = " Until the approval, sensitive variables and the states of other stacks are withheld."
 	}
 	switch {
 	case !slices.ContainsFunc(r.Members, r.awaitsApproval):

@@ -115,6 +115,21 @@ func (r *Remote) deferralAdvice() string {
 		", which can be planned only after the dependencies are applied."
 }
 
+// onlyOutdated reports whether all that an apply has left to do is to repeat plans without changes.
+func (r *Remote) onlyOutdated() bool {
+	todo := r.Unapplied()
+	return len(todo) > 0 && !slices.ContainsFunc(todo, func(key string) bool { return !r.Member(key).Is(api.StackUnchanged) })
+}
+
+func (r *Remote) outdatedVerdict(apply string) (verdict, next string) {
+	verdict = countStacks(r.Unapplied()) + " must be planned again"
+	next = "A dependency was applied after the plans without changes were made. To confirm them, "
+	if len(r.Blockers) > 0 {
+		next += "resolve the blockers below, then "
+	}
+	return verdict, next + apply
+}
+
 func (r *Remote) applyVerdict() (verdict, next string) {
 	apply, merge, todo := "comment `assize apply`.", "Merge this pull request.", r.Unapplied()
 	if r.PullRequest.Merged || r.Stale {
@@ -136,6 +151,8 @@ func (r *Remote) applyVerdict() (verdict, next string) {
 		return "Stopped: a plan exceeds its preview", "Review the difference, then " + apply
 	case len(r.Blockers) > 0 && len(todo) == 0:
 		return "Not ready to merge", "Resolve the blockers below."
+	case r.onlyOutdated():
+		return r.outdatedVerdict(apply)
 	case len(r.Blockers) > 0:
 		return "Changes in " + countStacks(todo) + ", not ready to apply", "Resolve the blockers below, then " + apply
 	case len(todo) > 0:

@@ -70,6 +70,11 @@ func (p *pass) tryMerge(ctx context.Context) ([]api.Refusal, error) {
 			return []api.Refusal{{What: rollout.LayerPlan, Message: "the resources of the deleted stack " + s.Key + " still exist", Hint: "destroy them first, or merge to leave them behind"}}, nil
 		}
 	}
+	for _, m := range r.Members {
+		if m.LeavesState {
+			return []api.Refusal{{What: rollout.LayerPlan, Message: "the former state of " + m.Key + " may still have resources", Hint: "check that they were moved, then merge"}}, nil
+		}
+	}
 	err := p.client.Merge(ctx, p.PullRequest.Number, r.Head, r.Rules.AutoMerge)
 	if err != nil && problem.Code(err) == api.Refused {
 		return []api.Refusal{{What: "merge", Message: err.Error(), Hint: problem.Hint(err)}}, nil

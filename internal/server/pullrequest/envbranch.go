@@ -103,13 +103,16 @@ func (r *selector) openFormer() *repo.Repository {
 
 // envBranchOf returns the first environment branch that lists a stack, or "".
 func (r *selector) envBranchOf(key string) string {
-	for _, b := range r.base.Config.Settings.Branches {
-		if slices.ContainsFunc(b.Stacks, func(pattern string) bool { return matchesStack(pattern, key) }) {
-			if b.Name == r.DefaultBranch {
-				return ""
-			}
-			return b.Name
-		}
+	return rulesOf(r.base.Config.Settings).BranchOf(key, r.DefaultBranch)
+}
+
+// otherBranchOf returns the branch that a stack is applied from, or "" if that is the rollout's.
+func (p *pass) otherBranchOf(r *rollout.Remote, key string) string {
+	if r == nil || len(r.Rules.BranchStacks) == 0 { // rollouts of older releases lack the patterns
+		return ""
+	}
+	if branch := r.Rules.BranchOf(key, p.DefaultBranch); branch != r.EnvBranch.Name {
+		return cmp.Or(branch, p.DefaultBranch)
 	}
 	return ""
 }

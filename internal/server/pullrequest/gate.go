@@ -30,6 +30,12 @@ func (p *pass) readReviews(ctx context.Context) ([]forge.Review, error) {
 		if planned.Head == p.PullRequest.Head && users.err == nil {
 			p.SeenReviews = len(reviews)
 		}
+	} else if p.rollout != nil && p.rollout.Head == p.PullRequest.Head {
+		// The plans that this approval releases must not void it by differing from earlier ones.
+		unseen := reviews[min(max(p.SeenReviews, p.VoidReviews), len(reviews)):]
+		if len(rollout.Approvers(users, p.PullRequest, p.withoutRequesters(unseen))) > 0 {
+			p.Approved = ""
+		}
 	}
 	return p.withoutRequesters(reviews[min(p.VoidReviews, len(reviews)):]), users.err
 }

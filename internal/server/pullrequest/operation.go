@@ -159,10 +159,39 @@ func (p *pass) operationStacks(c command) ([]string, error) {
 		return nil, problem.New(api.Refused, "with apply.mode: on_merge, -target would leave merged changes unapplied").WithHint("split the pull request instead")
 	}
 	keys, err := p.namedStacks(c)
+	if err == nil {
+		keys, err = p.narrowOperation(c, keys)
+	}
 	if err == nil && len(keys) > 1 && len(c.Operation.Imports) > 0 {
 		return nil, problem.New(api.Invalid, "an import is for one stack, but %d match", len(keys)).WithHint("name one by its key, such as %s", keys[0])
 	}
 	return keys, err
+}
+
+// narrowOperation drops the keys that a name matches without meaning them: the stacks of
+// other branches, and the instances that replace a removed stack with the directory's key.
+func (p *pass) narrowOperation(c command, keys []string) ([]string, error) {
+	r := p.rollout
+	if r == nil || len(c.Stacks) == 0 {
+		return keys, nil
+	}
+	own := slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return p.otherBranchOf(r, key) != "" })
+	if len(own) == 0 {
+		branch := p.otherBranchOf(r, keys[0])
+		return nil, problem.New(api.Refused, "%s is applied from the branch %s", keys[0], branch).WithHint("comment on a pull request into %s", branch)
+	}
+	meant := slices.DeleteFunc(own, func(key string) bool {
+		return !slices.ContainsFunc(c.Stacks, func(name string) bool {
+			if c.Operation.Destroy && slices.Contains(r.Replaced, name) {
+				return key == name
+			}
+			return matchesStack(name, key)
+		})
+	})
+	if len(meant) == 0 {
+		return nil, problem.New(api.NotFound, "the server has no state of the removed stack %.200q", c.Stacks[0]).WithHint("to destroy an instance, name it by its key")
+	}
+	return meant, nil
 }
 
 // namedStacks returns the keys that a command names, or else the only planned stack.

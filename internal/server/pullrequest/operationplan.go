@@ -46,12 +46,14 @@ func (p *pass) resolveWithOperations(ctx context.Context) (*rollout.Remote, erro
 func (p *pass) withdrawImpossible(r *rollout.Remote) (withdrawn bool) {
 	for _, key := range p.operationKeys() {
 		o, present := p.Operations[key], r.Member(key) != nil
-		removed := slices.ContainsFunc(r.Removed, func(s api.RemovedStack) bool { return matchesStack(s.Key, key) })
+		removed := slices.ContainsFunc(r.Removed, func(s api.RemovedStack) bool { return coversRemoved(r, s, key) })
 		var reason, advice string
 		switch {
 		case present && o.BaseCommit != "":
 			reason = "it is no longer deleted"
 		case present:
+		case p.otherBranchOf(r, key) != "":
+			reason = "it is applied from the branch " + report.Code(p.otherBranchOf(r, key))
 		case slices.ContainsFunc(r.Members, func(m *rollout.Member) bool { return m.MovedFrom == key }):
 			reason = "another stack takes over its state"
 		case o.Destroy && p.PullRequest.Merged && o.BaseCommit != "":
@@ -139,7 +141,7 @@ func (p *pass) addDeletedStacks(ctx context.Context, r *rollout.Remote) error {
 // dropRemovalNotes takes back the warnings that the resources of deleted stacks are left behind.
 func (p *pass) dropRemovalNotes(r *rollout.Remote) {
 	r.Removed = slices.DeleteFunc(r.Removed, func(s api.RemovedStack) bool {
-		keys, _ := chooseKeys(p.knownKeys(), []string{s.Key})
+		keys := slices.DeleteFunc(p.knownKeys(), func(key string) bool { return !coversRemoved(r, s, key) || p.otherBranchOf(r, key) != "" })
 		if len(keys) == 0 || slices.ContainsFunc(keys, func(key string) bool { return !p.Operations[key].DestroysAll() }) {
 			return false
 		}

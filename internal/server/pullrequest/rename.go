@@ -31,13 +31,14 @@ func (r *selector) renamedFrom(s stack.Stack) string {
 }
 
 // noteMove warns about what a stack leaves behind: its former state, or the policies of
-// formerKey, whose state it takes over. Local state has its own checks.
-func (r *selector) noteMove(s stack.Stack, formerKey string) {
-	if from, err := stack.ParseKey(formerKey); err == nil && formerKey != "" { // Git may not see a rename
+// the key whose state it takes over. Local state has its own checks.
+func (r *selector) noteMove(m *rollout.Member, s stack.Stack) {
+	if from, err := stack.ParseKey(m.MovedFrom); err == nil && m.MovedFrom != "" { // Git may not see a rename
 		r.out.Warnings = r.head.Config.NoteLostPolicies(r.out.Warnings, from.Path, s.Key.Path)
 	}
 	old, _ := r.former.Graph.Stack(s.Key)
 	if was, now := old.State, s.State; was != now && was.ID != "" && now.ID != "" && (was.Type != "local" || now.Type != "local") {
+		m.LeavesState = true
 		r.out.Warnings = append(r.out.Warnings, fmt.Sprintf("the state of %s changes from %s %s to %s %s, and is not migrated: "+
 			"copy it before the apply, or its resources will be created again", s.Key, was.Type, was.ID, now.Type, now.ID))
 	}

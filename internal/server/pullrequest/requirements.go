@@ -26,8 +26,10 @@ func rulesOf(s *settings.Root) rollout.Rules {
 	if a.AutoMerge.Value != "off" {
 		rules.AutoMerge = a.AutoMerge.Value
 	}
+	rules.BranchStacks = map[string][]string{}
 	for _, b := range s.Branches {
 		rules.Branches = append(rules.Branches, b.Name)
+		rules.BranchStacks[b.Name] = b.Stacks
 	}
 	return rules
 }

@@ -102,6 +102,9 @@ func (p *pass) startRun(ctx context.Context, m *rollout.Member, outputs preview.
 	if err := p.checkStateFile(ctx, m); err != nil {
 		return err
 	}
+	if err := p.withholdOtherStates(ctx, m); err != nil {
+		return err
+	}
 	n := control.NewRun{Key: fmt.Sprintf("%s/%d", r.ID, m.Plans), Changed: r.Changed, Ignores: r.Ignores,
 		Request: run.Request{Source: run.FromRollout, Commit: r.Commit, Repository: r.Repository, Message: r.Title()},
 		Rollout: &postgres.RolloutInputs{Archive: cmp.Or(m.Archive, r.Archive), Directory: k.Path, Tool: m.Tool, Policies: m.Policies, Membership: run.Membership{

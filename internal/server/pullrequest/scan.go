@@ -53,6 +53,7 @@ type scanResult struct {
 	Graph    *api.Graph
 	Warnings []string
 	Removed  []api.RemovedStack
+	Replaced []string // as in [rollout.Remote]
 	Members  []*rollout.Member
 	States   map[string]stack.State // of the keys that need a stack on the server
 	Upstream map[string][]keyedState

@@ -1,17 +1,43 @@
 package pullrequest
 
 import (
+	"context"
 	"slices"
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/server/control"
+	"github.com/assize-iac/assize/internal/stack"
 )
 
 // withholdsSecrets reports whether the rollout's commit must not get sensitive variables yet
 // (docs/guides/secrets.md#withholding-secrets-until-approval).
 func (p *pass) withholdsSecrets() bool {
 	return p.repository.WithholdsSecrets && p.kind == v1.RolloutPullRequest && !p.rollout.PlanApproved
+}
+
+// withholdOtherStates returns [control.ErrSecretsWithheld] if the plan of unapproved code could
+// read another stack's state. A state holds the secrets that its stack was given or has read,
+// and masking cannot stop code that encodes them.
+func (p *pass) withholdOtherStates(ctx context.Context, m *rollout.Member) error {
+	if !p.withholdsSecrets() {
+		return nil
+	}
+	if m.SharesState || len(m.Upstream) > 0 {
+		return control.ErrSecretsWithheld
+	}
+	shared, err := p.Store.HasSharedStates(ctx, m.Stack)
+	if err == nil && shared {
+		return control.ErrSecretsWithheld
+	}
+	return err
+}
+
+// readsOtherState reports whether a stack reads a state, or has a dependency that lets it.
+func readsOtherState(g stack.Graph, k stack.Key) bool {
+	s, found := g.Stack(k)
+	return found && (len(s.Reads) > 0 || len(g.Dependencies(k)) > 0)
 }
 
 // releaseSecrets ends the wait of stacks whose repository no longer withholds secrets.

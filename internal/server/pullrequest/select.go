@@ -89,6 +89,8 @@ func (r *selector) compareWithBase(ctx context.Context) (err error) {
 		return err
 	}
 	r.selectUnreadable()
+	r.addReplacedStacks()
+	r.dropRemovedElsewhere()
 	return r.describeGateChange(ctx)
 }
 
@@ -224,6 +226,7 @@ func (r *selector) addMembers(keys []stack.Key) {
 			m.Reasons = slices.DeleteFunc(api.Reasons(), func(reason api.Reason) bool {
 				return !slices.ContainsFunc(r.via[m.Key], func(v api.Via) bool { return v.Reason == reason })
 			})
+			m.SharesState = m.MovedFrom != "" || readsOtherState(g, k) || readsOtherState(r.former.Graph, k)
 			upstreamUnits := unitDependencies(g, s)
 			for key, state := range states {
 				reads := state != stack.State{} && slices.Contains(s.Reads, state)
@@ -263,7 +266,7 @@ func (r *selector) describeMove(m *rollout.Member, s stack.Stack) {
 		r.out.Renamed[m.Key] = from
 	}
 	m.MovedFrom = r.formerKey(s)
-	r.noteMove(s, m.MovedFrom)
+	r.noteMove(m, s)
 }
 
 // nearestDependencies returns the selected stacks that key depends on through no other selected one.

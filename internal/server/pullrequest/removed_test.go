@@ -1,0 +1,54 @@
+//go:build integration
+
+package pullrequest_test
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestStackReplacedByInstancesIsRemoved(t *testing.T) {
+	w := newWorld(t, files{"assize.yaml": "apply: {auto_merge: merge}\n"})
+	w.setCloud("dns", "edited") // the fake runner only updates
+	p := w.openPull("instances", files{"dns/.assize.yaml": "workspace: '{{ .Instance }}'\ninstances: {prod: {}}\n"})
+	p.awaitComment("Ready to apply 1 stack", "`dns` is removed", "assize destroy dns`")
+	p.postComment("ann", "assize apply")
+	p.expectReply("Applied, but not merged", "deleted stack dns")
+
+	p.postComment("ann", "assize destroy dns", "Planning `dns` with")
+	if body := p.awaitComment("Ready to apply 1 stack", "Destroys every resource"); strings.Contains(body, "is removed") {
+		t.Errorf("the comment still warns:\n%s", body)
+	}
+	for _, s := range p.latestRollout().Stacks {
+		if destroyed := s.Operation != nil; destroyed != (s.Key == "dns") {
+			t.Errorf("%s has the operation %+v", s.Key, s.Operation)
+		}
+	}
+}
+
+func TestChangedStateIsNotAutomerged(t *testing.T) {
+	backend := func(name string) files {
+		return files{"dns/main.tf": "terraform {\n  backend \"http\" {\n    address = \"http://127.0.0.1:1/" + name + "\"\n  }\n}\n" +
+			`resource "terraform_data" "x" { input = "` + name + `" }`}
+	}
+	base := backend("d1")
+	base["assize.yaml"] = "apply: {auto_merge: merge}\n"
+	p := newWorld(t, base).openPull("move", backend("d2"))
+	p.awaitComment("Ready", "is not migrated")
+	p.postComment("ann", "assize apply")
+	p.expectReply("Applied, but not merged", "former state of dns")
+}
+
+func TestDestroyStaysOnItsBranch(t *testing.T) {
+	w := newWorld(t, files{"assize.yaml": "branches: {live: ['dns:stg']}\n", "other/main.tf": stackFile("o1", ""),
+		"dns/.assize.yaml": "workspace: '{{ .Instance }}'\ninstances: {prod: {}, stg: {}}\n"})
+	w.Reset("live", "main")
+	p := w.openInto("live", "delete", files{"dns": "", "other": ""})
+	body := p.awaitComment("assize destroy dns:stg", "only in pull requests into main: dns:prod, other")
+	if strings.Contains(body, "assize destroy other") {
+		t.Errorf("the comment suggests a destroy for another branch:\n%s", body)
+	}
+	p.postComment("ann", "assize destroy other", "applied from the branch main")
+	p.postComment("ann", "assize destroy dns", "Planning `dns:stg` with")
+	p.awaitComment("Ready to apply 1 stack", "Destroys every resource")
+}

@@ -1,0 +1,43 @@
+//go:build integration
+
+package pullrequest_test
+
+import (
+	"testing"
+)
+
+func TestOtherStatesWaitForApproval(t *testing.T) {
+	w := newWorld(t, nil)
+	w.runAssize("repo connect acme/infra --secrets after-approval")
+	var p *pull
+	for name, changes := range map[string]files{
+		"reads":      {"dns/main.tf": stackFile("d1", "net")},
+		"depends":    {"dns/.assize.yaml": "depends_on: [net]\n"},
+		"has-a-copy": {"app/main.tf": stackFile("a1", "")},
+	} {
+		p = w.openPull(name, changes)
+		p.awaitComment("Waiting to plan 1 stack", "states of other stacks")
+	}
+	if n := w.queryCount(`SELECT count(*) FROM runs`); n != 0 {
+		t.Errorf("%d runs started without an approval", n)
+	}
+
+	w.queryCount(`WITH shared AS (UPDATE stacks SET settings = settings || '{"global-remote-state": true}' RETURNING 1) SELECT count(*) FROM shared`)
+	p = w.openPull("shared", setDNS("d2"))
+	p.awaitComment("Waiting to plan 1 stack")
+	p.Review(p.number, "bob", "APPROVED")
+	p.awaitComment("Ready to apply 1 stack")
+}
+
+func TestPlanKeepsTheApprovalThatReleasedIt(t *testing.T) {
+	w := newWorld(t, files{"assize.yaml": "plan: {require_approval: true}\napply: {require_approvals: 1}\n"})
+	p := w.openPull("change", setDNS("d2"))
+	p.awaitComment("Waiting to plan")
+	p.Review(p.number, "bob", "APPROVED")
+	p.awaitComment("Ready")
+	w.setCloud("dns", "edited") // so that the next plan differs
+	p.postComment("ann", "assize plan dns -replace=terraform_data.x", "Planning")
+	p.awaitComment("Waiting to plan")
+	p.Review(p.number, "bob", "APPROVED")
+	p.awaitComment("Ready")
+}
