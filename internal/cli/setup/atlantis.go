@@ -28,12 +28,13 @@ type atlantisConfig struct {
 
 type autodiscover struct {
 	Mode        string
-	IgnorePaths []string `yaml:"ignore_paths"`
+	IgnorePaths []string       `yaml:"ignore_paths"`
+	Other       map[string]any `yaml:",inline"`
 }
 
 // discoversProjects reports whether Atlantis also plans directories that are not listed as projects.
 func (c atlantisConfig) discoversProjects() bool {
-	return c.Autodiscover.Mode == "enabled" || len(c.Projects) == 0
+	return c.Autodiscover.Mode == "enabled" || c.Autodiscover.Mode != "disabled" && len(c.Projects) == 0
 }
 
 func (a *autodiscover) ignoresDir(dir string) bool {
@@ -51,12 +52,17 @@ type project struct {
 	Requirements commandRequirements `yaml:",inline"`
 	Autoplan     struct {
 		Enabled      *bool
-		WhenModified []string `yaml:"when_modified"`
+		WhenModified []string       `yaml:"when_modified"`
+		Other        map[string]any `yaml:",inline"`
 	}
 	Other map[string]any `yaml:",inline"`
 
 	key      string // of the stack that it becomes
 	settings *layer
+	listed   bool // in atlantis.yaml, and not discovered
+
+	commandTool string   // that its run steps call
+	planInputs  []string // the -var, -var-file and -backend-config arguments of its plan stage
 
 	planFiles  []string // in which its steps save the plan's JSON
 	tflintInit string   // the command that installs plugins, as a prefix
@@ -90,6 +96,7 @@ func (d *draft) convertAtlantis() error {
 	if err := d.readAtlantisServer(); err != nil {
 		return err
 	}
+	d.noteAutodiscover(c.Autodiscover)
 	if c.Autodiscover == nil {
 		c.Autodiscover = cmp.Or(d.server.Autodiscover, new(autodiscover))
 	}
@@ -108,6 +115,7 @@ func (d *draft) convertAtlantis() error {
 			}
 		}
 	}
+	d.projects = byDir
 	var all []*project
 	for _, dir := range slices.Sorted(maps.Keys(byDir)) {
 		if d.isUnit(dir) {
@@ -117,6 +125,8 @@ func (d *draft) convertAtlantis() error {
 		}
 		all = append(all, byDir[dir]...)
 	}
+	d.noteUnusedWorkflows(c.Workflows, repo.AtlantisFile)
+	d.noteUnusedWorkflows(d.server.workflows, d.server.file)
 	d.narrowInstanceChecks(byDir)
 	d.widenScanners(len(byDir))
 	d.convertOrder(all)
@@ -131,7 +141,9 @@ func (d *draft) convertAtlantis() error {
 			d.review.add("a stack, although not an Atlantis project; add it to stacks.exclude to leave it alone", dir)
 		}
 	}
-	return d.convertPullRequestSettings(c.Automerge, all)
+	err = d.convertPullRequestSettings(c.Automerge, all)
+	d.noteUnwrittenSettings(all)
+	return err
 }
 
 // projectsByDirectory expands globs in dir and drops projects that cannot be stacks.
@@ -153,6 +165,7 @@ func (d *draft) projectsByDirectory(projects []project) (map[string][]*project, 
 		}
 		for _, dir := range dirs {
 			copied := p
+			copied.listed = true
 			copied.Dir, copied.Workspace = dir, cmp.Or(p.Workspace, "default")
 			byDir[dir] = append(byDir[dir], &copied)
 		}
@@ -191,19 +204,24 @@ func (d *draft) convertDirectory(dir string, projects []*project, workflows map[
 	}
 	f := &directoryFile{source: repo.AtlantisFile}
 	d.directories[dir] = f
-	f.Tool, f.ToolVersion = projects[0].pinnedTool()
 	for i, instance := range projectInstances(projects) {
 		p := projects[i]
 		p.key, p.settings = strings.TrimSuffix(dir+":"+instance, ":"), f.instanceLayer(instance)
 		if p.Workspace != "default" {
 			p.settings.selectWorkspace(layout.Backend, p.Workspace)
 		}
-		if tool, version := p.pinnedTool(); tool != f.Tool || version != f.ToolVersion {
+		stages, file := d.findWorkflow(p, workflows)
+		d.findCommandTool(p, stages)
+		if tool, version := p.pinnedTool(); i == 0 {
+			f.Tool, f.ToolVersion = tool, version
+		} else if cmp.Or(tool, "terraform") == cmp.Or(f.Tool, "terraform") && version == f.ToolVersion {
+			f.Tool = cmp.Or(f.Tool, tool)
+		} else {
 			d.unconverted.add("a directory has one tool and version; those of its first Atlantis project are used", p.key)
 		}
-		stages, file := d.findWorkflow(p, workflows)
 		if file != "" {
 			d.convertWorkflow(p, stages, file)
+			d.noteUnselectedWorkspace(p, stages["plan"])
 		} else if p.Workflow != "" && p.Workflow != "default" || len(missingSettings(layout, nil)) > 0 {
 			guess := cmp.Or(inferred.Instances[instance], &inferred.Shared)
 			p.settings.BackendConfig, p.settings.VarFiles = slices.Clone(guess.BackendConfig), slices.Clone(guess.VarFiles)
@@ -212,13 +230,8 @@ func (d *draft) convertDirectory(dir string, projects []*project, workflows map[
 		if _, custom := stages["plan"]; !custom {
 			d.addWorkspaceVarFile(p)
 		}
-		if p.Autoplan.WhenModified != nil && len(p.Autoplan.WhenModified) == 0 {
-			d.review.add("had an empty when_modified; Assize plans it when its files change, unless you set plan.require_comment", p.key)
-		}
+		d.noteProjectKeys(p)
 		d.convertAutoplan(p)
-		for key := range p.Other {
-			d.unconverted.add("the Atlantis project key "+key+" has "+atlantisAdvice(key), p.key)
-		}
 		if slices.ContainsFunc(projects[:i], func(other *project) bool {
 			return other.Workspace == p.Workspace && slices.Equal(other.settings.BackendConfig, p.settings.BackendConfig)
 		}) {
@@ -236,26 +249,10 @@ func (p *project) pinnedTool() (name, version string) {
 	case p.Distribution != "" || p.Version != "":
 		name = cmp.Or(p.Distribution, "terraform")
 	}
-	return name, strings.TrimPrefix(p.Version, "v")
-}
-
-// convertAutoplan watches the patterns that reach outside the directory.
-// Everything inside it affects the stack anyway.
-func (d *draft) convertAutoplan(p *project) {
-	for _, pattern := range p.Autoplan.WhenModified {
-		pattern = strings.TrimSpace(pattern)
-		glob, inside := resolvePath(escapeGlob(p.Dir), strings.TrimLeft(pattern, "/"))
-		switch {
-		case strings.HasPrefix(pattern, "!"):
-			d.unconverted.add("when_modified exclusions do not apply; stacks.ignore ignores files for all stacks", p.key)
-		case !inside || !doublestar.ValidatePattern(glob):
-			d.unconverted.add(fmt.Sprintf("when_modified pattern %q is invalid or leaves the repository", pattern), p.key)
-		case glob == "." && p.Dir != ".":
-			p.settings.Watch = append(p.settings.Watch, "/**")
-		case strings.HasPrefix(path.Clean(pattern), ".."):
-			p.settings.Watch = append(p.settings.Watch, literal("/"+glob))
-		}
+	if p.commandTool != "" && p.commandTool != name {
+		return p.commandTool, ""
 	}
+	return name, strings.TrimPrefix(p.Version, "v")
 }
 
 // keepProjectNames gives an alias to each stack that -p would not find by its key.

@@ -149,13 +149,24 @@ func (d *draft) convertBranches(root *pullRequestKeys, projects []*project) {
 	root.Branches = map[string][]string{}
 	fallback := d.literalBranch(d.server.Branch, d.server.file+" branch")
 	for _, p := range projects {
-		if name := cmp.Or(d.literalBranch(p.Branch, p.key), fallback); name != "" {
+		own := d.literalBranch(p.Branch, p.key)
+		if own != "" && !d.server.allowsBranch(own) {
+			d.unconverted.add("Atlantis never applied it, because the branch of "+d.server.file+" excludes "+own+"; pull requests into "+own+" now do, unless you list it in stacks.exclude", p.key)
+		}
+		if name := cmp.Or(own, fallback); name != "" {
 			root.Branches[name] = append(root.Branches[name], escapeGlob(p.key))
 		}
 	}
 	if fallback != "" && len(root.Branches[fallback]) == len(projects) {
 		root.Branches[fallback] = []string{"**"}
 	}
+}
+
+// allowsBranch reports whether Atlantis acts on pull requests into a branch.
+func (s atlantisServer) allowsBranch(name string) bool {
+	expression, _ := cutRegexp(s.Branch)
+	compiled, err := regexp.Compile(expression)
+	return err != nil || compiled.MatchString(name) // an invalid one has its own note
 }
 
 // literalBranch returns the branch that an expression such as /^main$/ spells out, or "".

@@ -142,6 +142,10 @@ func (e serverEntry) matchesRepository(id string) (bool, error) {
 
 func (d *draft) mergeServerEntry(e serverEntry) {
 	s := &d.server
+	if s.ID == e.ID && s.Branch != "" && s.Branch != e.Branch {
+		d.review.add("has several entries with different branches; as in Atlantis, the last one's settings apply to all of them", s.file+" "+e.ID)
+	}
+	s.ID = e.ID
 	s.Branch = e.Branch // Atlantis takes it from the last matching entry alone
 	s.Workflow, s.Autodiscover = cmp.Or(e.Workflow, s.Workflow), cmp.Or(e.Autodiscover, s.Autodiscover)
 	s.Requirements = commandRequirements{Plan: orList(e.Requirements.Plan, s.Requirements.Plan),
@@ -170,6 +174,7 @@ func orList(list, fallback []string) []string {
 // gives a project that names none the server's.
 func (d *draft) findWorkflow(p *project, own map[string]map[string]stage) (stages map[string]stage, file string) {
 	if stages, ok := own[p.Workflow]; ok {
+		d.usedWorkflows[[2]string{repo.AtlantisFile, p.Workflow}] = true
 		return stages, repo.AtlantisFile
 	}
 	if _, ok := own["default"]; ok && p.Workflow == "" {
@@ -177,6 +182,7 @@ func (d *draft) findWorkflow(p *project, own map[string]map[string]stage) (stage
 	}
 	p.Workflow = cmp.Or(p.Workflow, d.server.Workflow, "default")
 	if stages, ok := d.server.workflows[p.Workflow]; ok {
+		d.usedWorkflows[[2]string{d.server.file, p.Workflow}] = true
 		return stages, d.server.file
 	}
 	return nil, ""
@@ -185,6 +191,10 @@ func (d *draft) findWorkflow(p *project, own map[string]map[string]stage) (stage
 // atlantisAdvice returns advice for a key that is not converted.
 func atlantisAdvice(key string) string {
 	advice := map[string]string{
+		"abort_on_execution_order_fail": "an apply always stops after a failure",
+		"custom_policy_check":           "add the command under checks",
+		"parallel_apply":                "independent stacks are applied in parallel, up to apply.max_parallel",
+		"parallel_plan":                 "stacks are always planned in parallel",
 		"delete_source_branch_on_merge": "enable the forge's own setting",
 		"policies":                      "copy the Rego into the repository and list it under policies, or create a policy set",
 		"policy_check":                  "list the Rego under policies, or attach a policy set",

@@ -50,22 +50,24 @@ type File struct {
 // A draft is a proposal under construction.
 type draft struct {
 	*tree
-	options     Options
-	server      atlantisServer
-	stackDirs   []string // without the Terragrunt units
-	workspaces  []scan.Workspace
-	candidates  map[string][]candidate // by scope
-	directories map[string]*directoryFile
-	copied      map[string][]byte // .assize.yaml converted from .stackorder.yaml, by directory
-	rootKeys    *yaml.Node        // the mapping of assize.yaml
-	include     []string
-	exclude     []string
-	policies    []policyEntry
-	checks      []checkEntry
-	converted   []string
-	unconverted notes
-	leftOut     notes
-	review      notes
+	options       Options
+	server        atlantisServer
+	projects      map[string][]*project // of Atlantis, by directory
+	usedWorkflows map[[2]string]bool    // by file and name
+	stackDirs     []string              // without the Terragrunt units
+	workspaces    []scan.Workspace
+	candidates    map[string][]candidate // by scope
+	directories   map[string]*directoryFile
+	copied        map[string][]byte // .assize.yaml converted from .stackorder.yaml, by directory
+	rootKeys      *yaml.Node        // the mapping of assize.yaml
+	include       []string
+	exclude       []string
+	policies      []policyEntry
+	checks        []checkEntry
+	converted     []string
+	unconverted   notes
+	leftOut       notes
+	review        notes
 
 	terragrunt                terragruntKeys
 	units                     map[string]stack.Stack // by directory; zero for one that cannot be read
@@ -81,7 +83,8 @@ func Propose(root string, o Options) (Proposal, error) {
 		return Proposal{}, err
 	}
 	defer t.root.Close()
-	d := &draft{tree: t, options: o, directories: map[string]*directoryFile{}, copied: map[string][]byte{}, rootKeys: &yaml.Node{Kind: yaml.MappingNode}}
+	d := &draft{tree: t, options: o, directories: map[string]*directoryFile{}, copied: map[string][]byte{}, usedWorkflows: map[[2]string]bool{},
+		rootKeys: &yaml.Node{Kind: yaml.MappingNode}}
 	steps := []func() error{d.convertStackorder, d.convertConftest}
 	switch {
 	case !t.exists(repo.StackorderFile):

@@ -130,10 +130,8 @@ func (d *draft) convertUnit(dir string, projects []*project, workflows map[strin
 	}
 	for _, p := range projects {
 		p.key, p.settings = dir, &f.Shared
-		for key := range p.Other {
-			d.unconverted.add("the Atlantis project key "+key+" has "+atlantisAdvice(key), dir)
-		}
-		p.Autoplan.WhenModified = slices.DeleteFunc(slices.Clone(p.Autoplan.WhenModified), func(pattern string) bool { return d.scanCovers(dir, pattern) })
+		d.noteProjectKeys(p)
+		d.dropScannedPatterns(p)
 		d.convertAutoplan(p)
 	}
 	p := projects[0]
@@ -142,6 +140,8 @@ func (d *draft) convertUnit(dir string, projects []*project, workflows map[strin
 	}
 	if stages, file := d.findWorkflow(p, workflows); file != "" {
 		d.convertWorkflow(p, stages, file)
+	} else if p.Workflow != "default" {
+		d.unconverted.add("its workflow is defined on the Atlantis server; pass that file with --atlantis-repos", dir)
 	}
 }
 
@@ -154,11 +154,12 @@ func (d *draft) unitDependsOn(p *project, key literal) bool {
 // Terragrunt and module code, and the files that some unit reads.
 func (d *draft) scanCovers(dir, pattern string) bool {
 	name := path.Join(dir, pattern)
-	return unitCode().MatchString(pattern) || d.isUnitInput(name) ||
+	inUnit := d.isUnit(path.Dir(name)) && codePattern().MatchString(pattern)
+	return unitCode().MatchString(pattern) || inUnit || d.isUnitInput(name) ||
 		slices.ContainsFunc(d.units[dir].WatchGlobs, func(glob string) bool { return doublestar.MatchUnvalidated(glob, name) })
 }
 
-// isUnitInput reports whether a file is in a unit's directory, or some unit reads it.
+// isUnitInput reports whether some unit reads a file.
 func (d *draft) isUnitInput(name string) bool {
 	if d.unitInputs == nil {
 		d.unitInputs = map[string]bool{}
@@ -168,7 +169,7 @@ func (d *draft) isUnitInput(name string) bool {
 			}
 		}
 	}
-	return d.unitInputs[name] || d.isUnit(path.Dir(name))
+	return d.unitInputs[name]
 }
 
 var (

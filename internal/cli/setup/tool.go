@@ -20,6 +20,7 @@ func (d *draft) detectTool() string {
 	if len(dirs) == 0 { // converted settings describe the stacks
 		dirs = slices.Sorted(maps.Keys(d.sources))
 	}
+	var unnamed []string
 	byTool, unclear := map[string][]string{}, false
 	for _, dir := range dirs {
 		if own := d.directories[dir]; own != nil && own.Tool != "" {
@@ -35,6 +36,13 @@ func (d *draft) detectTool() string {
 			unclear = true
 		} else if choice.Reason != "" {
 			byTool[choice.Tool()] = append(byTool[choice.Tool()], dir)
+		} else if d.projects[dir] != nil {
+			unnamed = append(unnamed, dir)
+		}
+	}
+	if shared := len(byTool) == 1 && !unclear; !shared || byTool["terraform"] == nil {
+		for _, dir := range unnamed {
+			d.review.add("no file names its tool, so it may run with OpenTofu; Atlantis's default is Terraform, which `tool: terraform` keeps", dir)
 		}
 	}
 	if len(byTool) == 1 && !unclear {

@@ -3,6 +3,7 @@ package setup
 import (
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path"
 	"regexp"
@@ -18,12 +19,16 @@ import (
 )
 
 // A stage is the steps of one Atlantis command, such as plan.
-type stage struct{ Steps []step }
+type stage struct {
+	Steps []step
+	Other map[string]any `yaml:",inline"`
+}
 
 // A step is written as "plan", {run: COMMAND} or {KIND: {OPTIONS}}.
 type step struct {
 	kind    string
 	line    int
+	keys    []string // of its options
 	options struct {
 		Name, Value, Command string
 		ExtraArgs            []string `yaml:"extra_args"`
@@ -43,7 +48,15 @@ func (s *step) UnmarshalYAML(n *yaml.Node) error {
 	for s.kind, value = range keys {
 	}
 	if value.ShortTag() == "!!map" {
+		var options map[string]yaml.Node
+		if err := value.Decode(&options); err != nil {
+			return err
+		}
+		s.keys = slices.Sorted(maps.Keys(options))
 		return value.Decode(&s.options)
+	}
+	if value.ShortTag() != "!!null" {
+		s.keys = []string{"command"}
 	}
 	return value.Decode(&s.options.Command)
 }
@@ -51,6 +64,20 @@ func (s *step) UnmarshalYAML(n *yaml.Node) error {
 // runsMode reports whether a step may plan or apply, as mode says.
 func (s step) runsMode(mode settings.Mode) bool {
 	return s.kind == string(mode) || s.kind == "run" && strings.Contains(s.options.Command, string(mode))
+}
+
+// toolVerb returns "init", "plan" or "apply" for a step that does only that, and otherwise "".
+func (s step) toolVerb() string {
+	command := strings.TrimSpace(s.options.Command)
+	switch m := unitCommand().FindStringSubmatch(command); {
+	case s.kind == "init" || s.kind == "plan" || s.kind == "apply":
+		return s.kind
+	case s.kind == "run" && toolCommand().MatchString(command):
+		return strings.Fields(command)[1]
+	case s.kind == "run" && m != nil && m[1] != "show":
+		return m[1]
+	}
+	return ""
 }
 
 // A stepConverter applies one step to a project's settings. Its notes give the
@@ -68,6 +95,7 @@ func (c stepConverter) skipStep(message string) {
 }
 
 func (d *draft) convertWorkflow(p *project, stages map[string]stage, file string) {
+	d.noteWorkflowKeys(p, stages, file)
 	for _, mode := range []settings.Mode{settings.Plan, settings.Apply} {
 		if custom, ok := stages[string(mode)]; ok && custom.Steps != nil && !slices.ContainsFunc(custom.Steps, func(s step) bool { return s.runsMode(mode) }) {
 			d.unconverted.add(fmt.Sprintf("its workflow has no %[1]s step, but Assize does %[1]s it; restrict it with apply.allowed_teams, or list it in stacks.exclude", mode), p.key)
@@ -79,6 +107,12 @@ func (d *draft) convertWorkflow(p *project, stages map[string]stage, file string
 			switch {
 			case s.kind == "env" && slices.ContainsFunc(steps[:i], runsTool) && !slices.ContainsFunc(steps[i:], runsTool):
 				c.skipStep("sets a variable after the tool has run; set it in the hook that needs it")
+			case s.toolVerb() == "apply" && mode == settings.Plan:
+				c.skipStep("applies in the plan stage; Assize applies only after the gate")
+			case s.toolVerb() == "plan" && mode == settings.Apply:
+				c.skipStep("plans again in the apply stage; Assize applies the reviewed plan")
+			case s.toolVerb() == string(mode) && slices.ContainsFunc(steps[:i], func(earlier step) bool { return earlier.toolVerb() == string(mode) }):
+				c.skipStep("is the stage's second " + string(mode) + ", but a stack has one; make it an instance or another stack")
 			case d.isUnit(p.Dir) && c.convertUnitStep(s):
 			case s.kind == "init" || s.kind == "plan" || s.kind == "apply":
 				c.convertArguments(s.options.ExtraArgs)
@@ -143,7 +177,10 @@ func (c stepConverter) convertArguments(args []string) {
 		switch name := strings.TrimLeft(flag, "-"); {
 		case name == "backend-config" || name == "var-file" || name == "var":
 			if c.mode == settings.Plan { // the apply uses the saved plan
+				c.project.planInputs = append(c.project.planInputs, name+"="+value)
 				c.convertInput(name, value)
+			} else if !slices.Contains(c.project.planInputs, name+"="+value) {
+				c.skipStep("the plan stage lacks this -" + name + ", and the apply uses the saved plan")
 			}
 		case slices.Contains([]string{"input", "no-color", "out", "reconfigure", "auto-approve", "$PLANFILE", "${PLANFILE}"}, name):
 		case name == "refresh" && value != "false":
@@ -170,6 +207,9 @@ func (c stepConverter) convertOption(name, text string) {
 	case invalid != nil:
 		c.skipStep("the argument -" + name + " is not converted; set tool_options." + key)
 	default:
+		if earlier, set := c.project.settings.ToolOptions[key]; set && earlier != value {
+			c.skipStep("tool_options." + key + " has one value for all commands; this one replaces that of an earlier step")
+		}
 		setKey(&c.project.settings.ToolOptions, key, value)
 	}
 }
