@@ -34,12 +34,12 @@ func (d Diffs) Add(items []review.Item, summaryOnly bool) (list v1.ChangeList) {
 		switch stored, repeated := d[id]; {
 		case !repeated || slices.Equal(stored.Rows, own.Rows) && stored.RowsOmitted == own.RowsOmitted:
 			diff = own // its context is true of all objects so far
-		case it.Kind() == "destroy" && !summaryOnly:
-			if rows, alike := commonRows(stored.Rows, own.Rows); alike {
-				diff.Rows, diff.RowsOmitted = rows, own.RowsOmitted
-			}
 		case !summaryOnly:
-			diff.Rows = append(diff.Rows, contextHidden)
+			if rows, alike := commonRows(stored.Rows, own.Rows); alike && RankOf(it.Kinds) == Destructive {
+				diff.Rows, diff.RowsOmitted = rows, own.RowsOmitted
+			} else if it.Kind() != "destroy" {
+				diff.Rows = append(diff.Rows, contextHidden)
+			}
 		}
 		d[id] = diff
 		i, listed := position[id]
@@ -55,7 +55,9 @@ func (d Diffs) Add(items []review.Item, summaryOnly bool) (list v1.ChangeList) {
 // differingValue stands for a value in which the destroyed objects of a group differ.
 const differingValue = "(differs by stack; see each run)"
 
-// commonRows merges the rows of two destroyed objects, if they differ only in values.
+const recomputed = " → (known after apply)"
+
+// commonRows merges the rows of two destroyed or replaced objects, if they differ only in values.
 func commonRows(first, second []string) (rows []string, alike bool) {
 	if len(first) != len(second) {
 		return nil, false
@@ -67,6 +69,9 @@ func commonRows(first, second []string) (rows []string, alike bool) {
 				return nil, false
 			}
 			row = key + " = " + differingValue
+			if strings.HasSuffix(second[i], recomputed) {
+				row += recomputed
+			}
 		}
 		rows = append(rows, row)
 	}

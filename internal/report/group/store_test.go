@@ -80,6 +80,18 @@ func TestDestroysMergeWithTheirCommonValues(t *testing.T) {
 	}
 }
 
+func TestReplacementsMergeDespiteTheirIDs(t *testing.T) {
+	replace := func(id, size string) []string {
+		change := resourceJSON("x", "delete", `{"id":"`+id+`","size":"`+size+`"}`, `{"size":"huge"}`)
+		return []string{strings.NewReplacer(`"delete"`, `"delete","create"`, `"after_unknown":{}`, `"after_unknown":{"id":true}`).Replace(change)}
+	}
+	sections := group.Rollout(rolloutOf(t, false, replace("id-1", "small"), replace("id-2", "small"), replace("id-3", "large"))).Destroys.Sections
+	const want = `[!   id = (differs by stack; see each run) → (known after apply) !   size = "small" → "huge"]`
+	if len(sections) != 2 || fmt.Sprint(sections[0].Entries[0].Rows) != want || !strings.Contains(fmt.Sprint(sections[1].Entries), "id-3") {
+		t.Errorf("%+v", sections)
+	}
+}
+
 func TestLongValuesMergeOnlyIfEqual(t *testing.T) {
 	long := func(length int, end string) []string {
 		return []string{resourceJSON("x", "create", "null", `{"text":"`+strings.Repeat("x", length)+end+`"}`)}

@@ -33,11 +33,25 @@ func (it Item) Rows(o TextOptions) []Row {
 		return o.appendRows(nil, it.Lines)
 	}
 	lines := it.Fold()
+	if o.Shared && it.Kind() == "replace" {
+		lines.Main = withoutRecomputedValues(lines.Main)
+	}
 	rows := o.appendRows(nil, lines.Main)
 	if n := len(lines.Folded); n > 0 {
 		rows = append(rows, Row{Op: '#', Text: fmt.Sprintf("(%d attributes that are empty or known after apply)", n)})
 	}
 	return rows
+}
+
+// withoutRecomputedValues hides the old values, such as an ID, that a replacement merely computes again.
+func withoutRecomputedValues(lines []Line) []Line {
+	lines = slices.Clone(lines)
+	for i, l := range lines {
+		if l.Op == OpChange && l.Indent == "" && l.Old.Mark == "" && l.New.Mark == unknownValue.Mark && !l.Forces {
+			lines[i].Old = noteValue("(the old value; see each run)")
+		}
+	}
+	return lines
 }
 
 func (o TextOptions) appendRows(rows []Row, lines []Line) []Row {
