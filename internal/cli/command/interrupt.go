@@ -21,10 +21,10 @@ const repeatWindow = 300 * time.Millisecond
 func WatchInterrupts(parent context.Context) (ctx context.Context, force <-chan struct{}, stop func()) {
 	ctx, cancel := context.WithCancel(parent)
 	signals, pipes := make(chan os.Signal, 4), make(chan os.Signal, 1)
-	for _, s := range []os.Signal{os.Interrupt, syscall.SIGTERM, syscall.SIGHUP} {
-		if !signal.Ignored(s) { // nohup means it
-			signal.Notify(signals, s)
-		}
+	// A script's background jobs start with SIGINT ignored. The tool handles it even so.
+	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
+	if !signal.Ignored(syscall.SIGHUP) { // nohup means it
+		signal.Notify(signals, syscall.SIGHUP)
 	}
 	signal.Notify(pipes, syscall.SIGPIPE)
 	forced, done := make(chan struct{}), make(chan struct{})
