@@ -36,7 +36,7 @@ func newCachePruneCmd(g *globals) *cobra.Command {
 		Short: "Remove unused providers, schemas and tools",
 		Long: `Remove downloaded providers and tools, and cached schemas and checksums, that Assize has
 not used recently. The next plan gets them again; the bare tool needs an init. A provider is
-kept while Assize uses it, or on Linux while tofu or terraform runs in a stack that has it.
+kept while Assize uses it, or on Linux while tofu or terraform runs in a stack that links to it.
 A plugin cache that you configured is kept.`,
 		Example: `  assize cache prune --unused-for 24h
   assize cache prune --all

@@ -136,23 +136,31 @@ func (c PackageCache) AddUser(dir string) {
 	}
 }
 
-// packagesOfRunningTools returns the packages of the stacks in which a bare tool is running.
+// packagesOfRunningTools returns the packages linked from the stacks in which a bare tool is running.
 // Unlike Assize, it does not hold them.
 func (c PackageCache) packagesOfRunningTools() map[string]bool {
 	packages := map[string]bool{}
 	for _, dir := range runningDataDirs() {
 		names, _ := fs.Glob(os.DirFS(filepath.Join(dir, "providers")), c.Pattern)
 		for _, name := range names {
-			packages[filepath.Join(c.Dir, name)] = true
+			if c.isLinkedFrom(filepath.Join(dir, "providers"), name) {
+				packages[filepath.Join(c.Dir, name)] = true
+			}
 		}
 	}
 	return packages
 }
 
+// isLinkedFrom reports whether the named package in the directory user is a link into the cache.
+func (c PackageCache) isLinkedFrom(user, name string) bool {
+	target := LinkTarget(filepath.Join(user, name))
+	resolved, _ := filepath.EvalSymlinks(c.Dir)
+	return target == filepath.Join(c.Dir, name) || target == filepath.Join(resolved, name)
+}
+
 // removeDanglingLinks lets the bare tool install a pruned package: its init fails on such a link.
 func (c PackageCache) removeDanglingLinks() {
 	records, _ := os.ReadDir(filepath.Join(c.Dir, usersDir))
-	resolved, _ := filepath.EvalSymlinks(c.Dir)
 	for _, record := range records {
 		user := filepath.Join(c.Dir, usersDir, record.Name())
 		if isMissing(user) {
@@ -160,11 +168,9 @@ func (c PackageCache) removeDanglingLinks() {
 		}
 		names, _ := fs.Glob(os.DirFS(user), c.Pattern)
 		for _, name := range names {
-			link := filepath.Join(user, name)
 			// Other links may dangle for a moment, while an init moves its packages into the cache.
-			target := LinkTarget(link)
-			if (target == filepath.Join(c.Dir, name) || target == filepath.Join(resolved, name)) && isMissing(target) {
-				_ = os.RemoveAll(link)
+			if c.isLinkedFrom(user, name) && isMissing(filepath.Join(c.Dir, name)) {
+				_ = os.RemoveAll(filepath.Join(user, name))
 			}
 		}
 	}

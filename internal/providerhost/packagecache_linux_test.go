@@ -39,7 +39,8 @@ func TestPruneKeepsThePackagesOfARunningTool(t *testing.T) {
 	cache, stack := PackageCache{Dir: t.TempDir(), Pattern: "*"}, t.TempDir()
 	providers, tool := filepath.Join(stack, "data", "providers"), filepath.Join(stack, "tofu")
 	err := errors.Join(os.Mkdir(filepath.Join(cache.Dir, "used"), 0o755), os.Mkdir(filepath.Join(cache.Dir, "unused"), 0o755),
-		os.MkdirAll(providers, 0o755), os.Symlink(filepath.Join(cache.Dir, "used"), filepath.Join(providers, "used")), os.Symlink("/bin/sh", tool))
+		os.MkdirAll(filepath.Join(providers, "unused"), 0o755), // the stack's own copy
+		os.Symlink(filepath.Join(cache.Dir, "used"), filepath.Join(providers, "used")), os.Symlink("/bin/sh", tool))
 	if err != nil {
 		t.Fatal(err)
 	}
