@@ -57,7 +57,12 @@ func TestSecretsAreOmitted(t *testing.T) {
 		"coincidence":         {instance: `{"attributes":{"arn":"arn:us-east-1:x"}}`, others: parameter("us-east-1"), want: "t.x arn:us-east-1:x"},
 		"variable":            {instance: `{"attributes":{"id":"i","name":"hunter","arn":"arn:role/hunter"}}`, filter: Filter{}.WithValues([]string{"hunter"}), want: "t.x i"},
 		"provider's schema":   {instance: `{"attributes":{"id":"CANARY"}}`, filter: shown, want: "t.x"},
-		"not text":            {instance: `{"attributes":{"id":"a\u0000b","name":7,"tags":["x"]}}`, want: "t.x a\uFFFDb"},
+		"not text":            {instance: `{"attributes":{"id":"a\u0000b","name":7,"tags":[7]}}`, want: "t.x a\uFFFDb"},
+		"tag blocks":          {instance: `{"attributes":{"tag":[{"key":"CostCenter","value":"payments","propagate_at_launch":true},{"key":"db_pass","value":"12345678"},{"key":"u"}]}}`, want: "t.x CostCenter=payments"},
+		"marked tag block":    {instance: `{"attributes":{"id":"i","tag":[{"key":"k","value":"word"}]},` + mark("tag") + `}`, want: "t.x i"},
+		"label blocks":        {instance: `{"attributes":{"labels":[{"label":"team","value":"web"},{"label":"copy","value":"CANARY"}]}}`, others: parameter("CANARY"), want: "t.x team=web"},
+		"nested labels":       {instance: `{"attributes":{"metadata":[{"labels":{"app":"web"},"annotations":{"a":"b"}}],"settings":[{"user_labels":{"tier":"db"}}]}}`, want: "t.x app=web tier=db"},
+		"words":               {instance: `{"attributes":{"tags":["ssh","CANARY"],"effective_labels":{"empty":""}}}`, others: parameter("CANARY"), want: "t.x empty ssh"},
 	} {
 		if c.kind == "" {
 			c.kind = "t"

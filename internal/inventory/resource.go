@@ -5,8 +5,6 @@ package inventory
 import (
 	"crypto/sha256"
 	"encoding/hex"
-	"maps"
-	"slices"
 	"strings"
 
 	"github.com/assize-iac/assize/internal/lazy"
@@ -18,11 +16,8 @@ const (
 	tagsMax  = 64   // of one resource
 )
 
-// No other attribute than these, id and arn is ever indexed.
-var (
-	nameAttributes = []string{"name", "bucket", "identifier", "cluster_identifier", "function_name", "domain_name", "display_name"}
-	tagAttributes  = []string{"tags_all", "tags", "labels"}
-)
+// No other attribute than these, tagPaths, id and arn is ever indexed.
+var nameAttributes = []string{"name", "bucket", "identifier", "cluster_identifier", "function_name", "domain_name", "display_name"}
 
 // A Resource is the identifying part of a managed resource instance.
 type Resource struct {
@@ -73,41 +68,10 @@ func (f Filter) describeResource(o object) Resource {
 	return r
 }
 
-// collectTags omits a tag unless public returns both its key and its value.
-func collectTags(attributes map[string]any, public func(name string, v any) string) map[string]string {
-	var all map[string]string
-	for _, name := range tagAttributes {
-		tags, _ := attributes[name].(map[string]any)
-		for _, key := range slices.Sorted(maps.Keys(tags)) {
-			if _, known := all[key]; known || len(all) == tagsMax {
-				continue
-			}
-			shownKey, value := public("", key), public(key, tags[key])
-			if shownKey == "" || value == "" {
-				continue
-			}
-			if all == nil {
-				all = map[string]string{}
-			}
-			all[shownKey] = value
-		}
-	}
-	return all
-}
-
 // sanitizeText returns text that Postgres can store.
 func sanitizeText(text string) string {
 	text = text[:min(len(text), valueMax)]
 	return strings.ToValidUTF8(strings.ReplaceAll(text, "\x00", "\uFFFD"), "\uFFFD")
-}
-
-// TagList returns the tags as KEY=VALUE, sorted.
-func TagList(tags map[string]string) []string {
-	var list []string
-	for _, key := range slices.Sorted(maps.Keys(tags)) {
-		list = append(list, key+"="+tags[key])
-	}
-	return list
 }
 
 // Values returns the texts by which r can be found.
