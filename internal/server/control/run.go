@@ -7,6 +7,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"slices"
 	"time"
 
@@ -66,12 +67,22 @@ func (c *Control) CreateRun(ctx context.Context, who identity.Principal, stack s
 	if n.Rollout != nil {
 		return c.store.CreateRolloutRun(ctx, stack, id, digest, n.Request, *n.Rollout)
 	}
-	err = c.UpdateStack(ctx, stack, func(u *postgres.Update) error {
+	create := func(u *postgres.Update) (err error) {
 		r, err = u.CreateRun(ctx, who, stack, id, digest, n.Request)
 		return err
+	}
+	if err = c.UpdateStack(ctx, stack, create); !errors.Is(err, postgres.ErrLinkUnread) {
+		return r, err
+	}
+	waited := c.awaitTopics(ctx, stack, stack, linkWait, func() (bool, error) {
+		err = c.UpdateStack(ctx, stack, create)
+		return !errors.Is(err, postgres.ErrLinkUnread), nil
 	})
-	return r, err
+	return r, cmp.Or(err, waited)
 }
+
+// linkWait is how long a new run waits for the first commit of its stack's link.
+const linkWait = 10 * time.Second
 
 // Run returns one run.
 func (c *Control) Run(ctx context.Context, who identity.Principal, id string) (*postgres.Run, error) {

@@ -233,8 +233,8 @@ const sqlAcceptedConfiguration = `
 	FROM (SELECT record, ended_at FROM runs WHERE stack = @stack AND accepted ORDER BY ended_at DESC LIMIT 1) a`
 
 const sqlRunConfiguration = `
-	SELECT id, coalesce(digest, ''), creator_id, speculative FROM configurations
-	WHERE stack = @stack AND (id = @id OR @id = '' AND (promoted_at IS NOT NULL OR status = 'uploaded' AND NOT speculative AND NOT provisional))
+	SELECT id, coalesce(digest, ''), creator_id, creator_kind = 'server', speculative FROM configurations
+	WHERE stack = @stack AND (NOT @linked::boolean OR creator_kind = 'server') AND (id = @id OR @id = '' AND (promoted_at IS NOT NULL OR status = 'uploaded' AND NOT speculative AND NOT provisional))
 	ORDER BY coalesce(promoted_at, created_at) DESC LIMIT 1`
 
 // selectConfiguration completes q and returns the archive's digest. Unattended runs
@@ -251,8 +251,19 @@ func (u *Update) selectConfiguration(ctx context.Context, s Stack, q *run.Reques
 			return archive, "", err
 		}
 	}
-	var speculative bool
-	err = u.tx.QueryRow(ctx, sqlRunConfiguration, args).Scan(&q.Configuration, &archive, &uploader, &speculative)
+	var link *VCSLink
+	if q.Configuration == "" {
+		if link, err = u.readStackLink(ctx, s.ID); err != nil {
+			return "", "", err
+		}
+	}
+	var fromLink, speculative bool
+	args["linked"] = link != nil && link.Progress.Stored != ""
+	err = u.tx.QueryRow(ctx, sqlRunConfiguration, args).Scan(&q.Configuration, &archive, &uploader, &fromLink, &speculative)
+	// The stored files are those of an earlier repository or branch, or precede the link.
+	if link != nil && link.Progress.Stored == "" && (fromLink || link.Obstacle() == "") {
+		return "", "", link.missingCommit()
+	}
 	if errors.Is(err, pgx.ErrNoRows) || err == nil && archive == "" {
 		err = problem.New(api.Invalid, "the run's configuration version has not been uploaded to stack %s", s.Name).WithHint("run tofu apply, or pass --archive to assize run start")
 	}

@@ -9,8 +9,10 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/vcs"
 )
@@ -96,6 +98,30 @@ func scanVCSLink(row pgx.CollectableRow) (VCSLink, error) {
 		l.Name = strings.TrimPrefix(l.Name, privateModulePrefix)
 	}
 	return l, err
+}
+
+// readStackLink returns a stack's link or nil, without a permission check.
+func (v *View) readStackLink(ctx context.Context, stack string) (*VCSLink, error) {
+	rows, err := v.tx.Query(ctx, sqlVCSLinks, pgx.NamedArgs{"target": stack})
+	if err != nil {
+		return nil, err
+	}
+	found, err := pgx.CollectRows(rows, scanVCSLink)
+	if err != nil || len(found) == 0 {
+		return nil, err
+	}
+	return &found[0], nil
+}
+
+// ErrLinkUnread refuses a run while the server reads the first commit of a new or changed link.
+var ErrLinkUnread = problem.New(api.Conflict, "the server has not read the stack's linked branch yet").WithHint("try again in a moment")
+
+// missingCommit returns the refusal of a run of a link that has stored no commit.
+func (l VCSLink) missingCommit() error {
+	if l.Problem() == "" {
+		return ErrLinkUnread
+	}
+	return problem.New(api.Conflict, "stack %s has no commit of %s to plan: %s", l.Name, l.Spec.Repository, l.Problem()).WithHint("correct or remove the stack's link")
 }
 
 // RepositoryLinks returns the links to a repository. Stacks come last, so that the runs of
