@@ -5,7 +5,9 @@ import (
 	"encoding/json"
 	"slices"
 
+	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
@@ -73,6 +75,13 @@ func (c *Control) ChangeProject(ctx context.Context, who identity.Principal, id,
 func replaceTags(ctx context.Context, u *postgres.Update, who identity.Principal, id string, old, tags []postgres.Tag) error {
 	if sameTags(old, tags) {
 		return nil
+	}
+	values := map[string]string{}
+	for _, t := range tags {
+		if value, repeated := values[t.Key]; repeated && value != t.Value {
+			return problem.New(api.Invalid, "tag %.130q is given twice, but a key has one value", t.Key).WithHint("remove one, or use another key")
+		}
+		values[t.Key] = t.Value
 	}
 	return u.PutTags(ctx, who, id, tags, true)
 }

@@ -15,6 +15,7 @@ import (
 // An AuditQuery selects entries of an organisation's audit log.
 type AuditQuery struct {
 	Organisation string    // ID
+	Stack        string    // ID; "" for all
 	From, To     time.Time // zero for no limit; To is exclusive
 	Routine      bool      // include the steps and locks of runs, and those that the server starts or stops
 	Before       int64     // sequence
@@ -30,7 +31,7 @@ type AuditPage struct {
 const sqlListAudit = `
 	SELECT sequence, at, principal_kind, principal_id, principal_name, principal_organisation,
 		scope_organisation, scope_project, scope_stack, action, object, outcome, detail, previous, digest
-	FROM audit_entries WHERE chain = @chain AND sequence < @before AND at <@ tstzrange(@from, @to)
+	FROM audit_entries WHERE chain = @chain AND sequence < @before AND at <@ tstzrange(@from, @to) AND (@stack::text = '' OR scope_stack = @stack)
 		AND (@routine OR outcome <> 'done' OR NOT (
 			action IN ('run:queued', 'run:plan_queued', 'run:planning', 'run:checking', 'run:needs_override', 'run:needs_approval',
 				'run:apply_queued', 'run:applying', 'run:finished', 'run:token_issued')
@@ -89,7 +90,7 @@ func (v *View) AuditList(ctx context.Context, who identity.Principal, q AuditQue
 	if err := v.permitAudit(ctx, who, q.Organisation); err != nil {
 		return p, err
 	}
-	p.Entries, err = v.auditPage(ctx, sqlListAudit, pgx.NamedArgs{"chain": q.Organisation, "before": q.Before,
+	p.Entries, err = v.auditPage(ctx, sqlListAudit, pgx.NamedArgs{"chain": q.Organisation, "before": q.Before, "stack": q.Stack,
 		"from": nullTime(q.From), "to": nullTime(q.To), "routine": q.Routine, "limit": q.Limit})
 	if err != nil {
 		return p, err

@@ -16,6 +16,10 @@ const sqlDeletedStacksByName = `
 	SELECT stack FROM explorer_deleted_stacks
 	WHERE organisation = @organisation AND (@whole OR project = ANY (@projects)) AND (lower(name) = lower(@stack) OR key = @stack)`
 
+const sqlRenamedStacksByName = `
+	SELECT s.id FROM former_stack_names f JOIN stacks s ON s.id = f.stack
+	WHERE f.organisation = @organisation AND f.name = lower(@stack) AND (@whole OR s.project = ANY (@projects) OR s.id = ANY (@stacks))`
+
 // selectChangedStacks returns the IDs for the stack filter of [View.SearchChanges], or nil for all
 // stacks. Several deleted stacks can have had one name.
 func (v *View) selectChangedStacks(ctx context.Context, stack string, args pgx.NamedArgs) ([]string, error) {
@@ -26,6 +30,9 @@ func (v *View) selectChangedStacks(ctx context.Context, stack string, args pgx.N
 		return []string{stack}, nil
 	}
 	ids, err := collectPlanned(ctx, v, sqlDeletedStacksByName, args, pgx.RowTo[string])
+	if err == nil && len(ids) == 0 {
+		ids, err = collectPlanned(ctx, v, sqlRenamedStacksByName, args, pgx.RowTo[string])
+	}
 	if err == nil && len(ids) == 0 {
 		return nil, notFound()
 	}

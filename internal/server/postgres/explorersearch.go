@@ -21,7 +21,7 @@ import (
 // An ExplorerQuery selects entries of the Explorer's index. Empty filters match everything.
 type ExplorerQuery struct {
 	Organisation string // ID
-	Stack        string // ID; for changes, also the name or key of deleted stacks
+	Stack        string // ID; for changes, also the name or key of deleted stacks, or a former name
 	Text         string // see [inventory.ParseQuery]
 	After        string // the Cursor of the previous page's last entry
 	Limit        int

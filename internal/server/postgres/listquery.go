@@ -3,6 +3,7 @@ package postgres
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -14,9 +15,9 @@ import (
 type ListQuery struct {
 	Organisation, Project, Repository, Stack string // IDs
 
-	Search   string
-	Status   string
-	Tag      string    // KEY, KEY=VALUE or KEY:VALUE in any case, of the stack or its project
+	Search   []string  // words; all must match
+	Statuses []string  // one must match
+	Tags     []string  // all must match: KEY, KEY=VALUE or KEY:VALUE in any case, of the stack or its project
 	From, To time.Time // To is exclusive
 
 	Sort          string
@@ -38,15 +39,27 @@ func (v *View) listArgs(ctx context.Context, who identity.Principal, q ListQuery
 	for _, r := range repositories {
 		ids = append(ids, r.ID)
 	}
+	var patterns []string
+	for _, word := range q.Search {
+		patterns = append(patterns, "%"+strings.NewReplacer(`\`, `\\`, `%`, `\%`, `_`, `\_`).Replace(strings.ToLower(word))+"%")
+	}
 	direction := 1
 	if q.Descending {
 		direction = -1
 	}
 	args := pgx.NamedArgs{"organisation": q.Organisation, "project": nullIfEmpty(q.Project), "repository": nullIfEmpty(q.Repository), "stack": nullIfEmpty(q.Stack),
-		"repositories": ids, "search": nullIfEmpty(q.Search), "status": nullIfEmpty(q.Status), "tag": nullIfEmpty(q.Tag), "from": nullTime(q.From), "to": nullTime(q.To),
+		"repositories": ids, "patterns": patterns, "status": nilIfEmpty(q.Statuses), "tags": slices.Compact(slices.Sorted(slices.Values(q.Tags))), "from": nullTime(q.From), "to": nullTime(q.To),
 		"sort": q.Sort, "direction": direction, "statuses": StatusWords(), "offset": q.Offset, "limit": q.Limit}
 	addVisibilityArgs(slices.DeleteFunc(grants, func(g identity.Grant) bool { return !slices.Contains(g.Role.Permissions(), identity.RunRead) }), q.Organisation, args)
 	return args, nil
+}
+
+// nilIfEmpty makes an empty list NULL, which disables its filter.
+func nilIfEmpty(values []string) []string {
+	if len(values) == 0 {
+		return nil
+	}
+	return values
 }
 
 func nullTime(t time.Time) *time.Time {

@@ -42,6 +42,7 @@ func (v *View) Rollout(ctx context.Context, who identity.Principal, id string) (
 type RolloutQuery struct {
 	Organisation, Repository string // IDs
 	Status, Kind, Commit     string
+	Statuses                 []string // one must match
 	PullRequest              int
 	From, To                 time.Time // of its start; To is exclusive
 	Before                   int64     // a rollout's number
@@ -52,6 +53,7 @@ const sqlFindRollouts = `
 	SELECT (record - 'diffs' - 'diagnostics' - 'diagnostics_omitted') || jsonb_build_object('number', number) FROM rollouts
 	WHERE repository = ANY (@repositories) AND (@before::bigint = 0 OR number < @before)
 		AND @status IN ('', record->>'status') AND @kind IN ('', record->>'kind') AND @commit IN ('', record->>'commit')
+		AND (@statuses::text[] IS NULL OR record->>'status' = ANY (@statuses))
 		AND @pull_request::bigint IN (0, (record #>> '{pull_request,number}')::bigint)
 		AND (@from::timestamptz IS NULL AND @to::timestamptz IS NULL OR (record->>'created')::timestamptz <@ tstzrange(@from, @to))
 	ORDER BY number DESC LIMIT @limit`
@@ -73,7 +75,7 @@ func (v *View) Rollouts(ctx context.Context, who identity.Principal, q RolloutQu
 		ids = append(ids, repository.ID)
 	}
 	rows, err := v.tx.Query(ctx, sqlFindRollouts, pgx.NamedArgs{"repositories": ids, "before": q.Before, "status": q.Status, "kind": q.Kind,
-		"commit": q.Commit, "pull_request": q.PullRequest, "from": nullTime(q.From), "to": nullTime(q.To), "limit": q.Limit})
+		"statuses": nilIfEmpty(q.Statuses), "commit": q.Commit, "pull_request": q.PullRequest, "from": nullTime(q.From), "to": nullTime(q.To), "limit": q.Limit})
 	if err != nil {
 		return nil, err
 	}

@@ -16,13 +16,14 @@ const sqlListRuns = `
 			AND (@stack::text IS NULL OR r.stack = @stack) AND (@project::text IS NULL OR s.project = @project)
 			AND (@repository::text IS NULL OR @repository = ANY (@repositories) AND s.id IN (
 				SELECT stack FROM repository_stacks WHERE repository = @repository UNION ALL SELECT stack FROM vcs_links WHERE repository = @repository))
-			AND (@tag::text IS NULL OR s.id IN (SELECT stack FROM stack_tags WHERE organisation = @organisation
-				AND lower(@tag) IN (lower(key), lower(key || '=' || value), lower(key || ':' || value), lower(key || ': ' || value))))
-			AND (@status::text IS NULL OR r.status = @status OR @status = 'finished' AND r.stage = 'finished')
+			AND (@tags::text[] IS NULL OR s.id IN (SELECT stack FROM stack_tags, unnest(@tags::text[]) AS wanted WHERE organisation = @organisation
+				AND lower(wanted) IN (lower(key), lower(key || '=' || value), lower(key || ':' || value), lower(key || ': ' || value))
+				GROUP BY stack HAVING count(DISTINCT wanted) = cardinality(@tags)))
+			AND (@status::text[] IS NULL OR r.status = ANY (@status) OR 'finished' = ANY (@status) AND r.stage = 'finished')
 			AND (@from::timestamptz IS NULL OR r.created_at >= @from) AND (@to::timestamptz IS NULL OR r.created_at < @to)
-			AND (@search::text IS NULL OR strpos(lower(concat_ws(' ', r.id, r.record #>> '{request,message}', r.record #>> '{request,commit}',
+			AND (@patterns::text[] IS NULL OR lower(concat_ws(' ', r.id, r.record #>> '{request,message}', r.record #>> '{request,commit}',
 				r.record #>> '{creator,name}', r.record #>> '{rollout,key}', CASE WHEN @stack IS NULL THEN s.name END,
-				(SELECT pull_request_title FROM rollouts WHERE id = r.rollout AND repository = ANY (@repositories)))), lower(@search)) > 0))
+				(SELECT pull_request_title FROM rollouts WHERE id = r.rollout AND repository = ANY (@repositories)))) LIKE ALL (@patterns)))
 	SELECT (SELECT count(*) FROM found), array(SELECT id FROM found
 		ORDER BY CASE WHEN @sort::text = 'stack' AND @direction::int > 0 THEN lower(name) END, CASE WHEN @sort = 'stack' AND @direction < 0 THEN lower(name) END DESC,
 			@direction * CASE @sort WHEN 'changes' THEN changes WHEN 'status' THEN array_position(@statuses::text[], status) END,

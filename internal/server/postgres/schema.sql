@@ -426,6 +426,13 @@ TABLE forge_connections
   CREATE INDEX forge_connections_by_app ON public.forge_connections USING btree (app_id)
   CREATE UNIQUE INDEX forge_connections_name ON public.forge_connections USING btree (organisation, lower(name))
   CREATE UNIQUE INDEX forge_connections_sign_in ON public.forge_connections USING btree (sign_in) WHERE sign_in
+TABLE former_stack_names
+  organisation text NOT NULL
+  name text NOT NULL
+  stack text NOT NULL
+  CONSTRAINT former_stack_names_pkey PRIMARY KEY (organisation, name)
+  CONSTRAINT former_stack_names_stack_fkey FOREIGN KEY (stack) REFERENCES stacks(id) ON DELETE CASCADE
+  CREATE INDEX former_stack_names_by_stack ON public.former_stack_names USING btree (stack)
 TABLE grants
   user_id text
   team_id text
@@ -888,6 +895,7 @@ TABLE stacks
   CREATE UNIQUE INDEX stacks_name ON public.stacks USING btree (organisation, lower(name)) INCLUDE (name, project, id)
   CREATE INDEX stacks_sharing_state ON public.stacks USING btree (organisation) WHERE ((settings @> '{"global-remote-state": true}'::jsonb) OR (settings @> '{"project-remote-state": true}'::jsonb))
   CREATE TRIGGER count_stacks AFTER INSERT OR DELETE OR UPDATE OF project ON public.stacks FOR EACH ROW EXECUTE FUNCTION count_stacks()
+  CREATE TRIGGER keep_former_stack_name AFTER UPDATE OF name ON public.stacks FOR EACH ROW WHEN ((lower(new.name) <> lower(old.name))) EXECUTE FUNCTION keep_former_stack_name()
   CREATE TRIGGER state_bury BEFORE DELETE ON public.stacks FOR EACH ROW EXECUTE FUNCTION state_bury()
 TABLE state_broken_locks
   stack text NOT NULL
@@ -1322,6 +1330,16 @@ BEGIN
 	ELSE
 		INSERT INTO explorer_queue (stack, backlog) SELECT id, true FROM stacks WHERE organisation = NEW.organisation;
 	END IF;
+	RETURN NULL;
+END $function$
+
+CREATE OR REPLACE FUNCTION public.keep_former_stack_name()
+ RETURNS trigger
+ LANGUAGE plpgsql
+AS $function$
+BEGIN
+	INSERT INTO former_stack_names VALUES (OLD.organisation, lower(OLD.name), OLD.id)
+	ON CONFLICT (organisation, name) DO UPDATE SET stack = excluded.stack;
 	RETURN NULL;
 END $function$
 

@@ -35,3 +35,15 @@ func (v *View) StackNames(ctx context.Context, who identity.Principal, organisat
 	})
 	return names, err
 }
+
+const sqlStackByFormerName = `
+	SELECT stack FROM former_stack_names WHERE organisation = @organisation AND name = lower(@name)`
+
+// StackByFormerName returns the stack that was last renamed from name.
+func (v *View) StackByFormerName(ctx context.Context, who identity.Principal, organisation, name string) (Stack, error) {
+	var id string
+	if err := v.tx.QueryRow(ctx, sqlStackByFormerName, pgx.NamedArgs{"organisation": organisation, "name": name}).Scan(&id); err != nil {
+		return Stack{}, err
+	}
+	return v.Stack(ctx, who, id)
+}

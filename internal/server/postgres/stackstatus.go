@@ -81,21 +81,23 @@ const sqlListStacks = `
 		SELECT id, name FROM stacks s
 		WHERE organisation = @organisation AND (@whole OR project = ANY (@projects) OR id = ANY (@stacks))
 			AND (@stack::text IS NULL OR id = @stack) AND (@project::text IS NULL OR project = @project)
-			AND (@stack IS NOT NULL OR (id IN (SELECT stack FROM abandoned_stacks)) = (@status::text IS NOT DISTINCT FROM 'abandoned'))
+			AND (@stack IS NOT NULL OR @abandoned::boolean OR id NOT IN (SELECT stack FROM abandoned_stacks))
 			AND (@search::text IS NULL OR id IN (
 				SELECT id FROM stacks WHERE organisation = @organisation AND (trigrams(@search) IS NULL OR trigrams(name) @> trigrams(@search))
 					AND strpos(lower(name), lower(@search)) > 0
 				UNION ALL SELECT stack FROM repository_stacks WHERE repository IN (SELECT id FROM repositories WHERE organisation = @organisation)
 					AND strpos(translate(lower(key), '/:._ ', '-----'), translate(lower(@search), '/:._ ', '-----')) > 0))
+			AND (@more_words::text[] IS NULL OR NOT EXISTS (SELECT FROM unnest(@more_words::text[]) AS word WHERE strpos(lower(s.name), lower(word)) = 0
+				AND NOT EXISTS (SELECT FROM repository_stacks WHERE stack = s.id
+					AND strpos(translate(lower(key), '/:._ ', '-----'), translate(lower(word), '/:._ ', '-----')) > 0)))
 			AND (@repository::text IS NULL OR @repository = ANY (@repositories) AND id IN (
 				SELECT stack FROM repository_stacks WHERE repository = @repository UNION ALL SELECT stack FROM vcs_links WHERE repository = @repository))
-			AND (@tag::text IS NULL OR id IN (SELECT stack FROM stack_tags WHERE organisation = @organisation
-				AND lower(@tag) IN (lower(key), lower(key || '=' || value), lower(key || ':' || value), lower(key || ': ' || value))))
-			AND (coalesce(@status, 'abandoned') = 'abandoned' OR (SELECT CASE
-				WHEN @status IN ('drifted', 'drift_ignored', 'no_drift') THEN drift = @status
-				WHEN @status = 'drift_check_failed' THEN failed_check IS NOT NULL
-				WHEN @status = 'failed_or_denied' THEN status IN ('failed', 'denied')
-				ELSE status = @status END FROM stack_statuses WHERE stack = s.id))
+			AND (@tags::text[] IS NULL OR id IN (SELECT stack FROM stack_tags, unnest(@tags::text[]) AS wanted WHERE organisation = @organisation
+				AND lower(wanted) IN (lower(key), lower(key || '=' || value), lower(key || ':' || value), lower(key || ': ' || value))
+				GROUP BY stack HAVING count(DISTINCT wanted) = cardinality(@tags)))
+			AND (@status::text[] IS NULL OR @abandoned AND id IN (SELECT stack FROM abandoned_stacks) OR (
+				SELECT @drift::text[] IS NOT NULL AND drift = ANY (@drift) OR @run_status::text[] IS NOT NULL AND status = ANY (@run_status)
+					OR 'drift_check_failed' = ANY (@status) AND failed_check IS NOT NULL FROM stack_statuses WHERE stack = s.id))
 			AND (@from::timestamptz IS NULL AND @to::timestamptz IS NULL OR (SELECT updated_at <@ tstzrange(@from, @to) FROM stack_statuses WHERE stack = s.id)))
 	SELECT (SELECT count(*) FROM found), array(SELECT id FROM found s LEFT JOIN repository_stacks l ON l.stack = s.id
 		ORDER BY @direction::int * CASE @sort::text
@@ -115,12 +117,33 @@ func (v *View) StackList(ctx context.Context, who identity.Principal, q ListQuer
 	if err != nil {
 		return nil, 0, err
 	}
+	q.addStackArgs(args)
 	var ids []string
 	if err := v.tx.QueryRow(ctx, sqlListStacks, planned, args).Scan(&total, &ids); err != nil {
 		return nil, 0, err
 	}
 	stacks, err = v.loadStackStatuses(ctx, who, q.Organisation, args, ids)
 	return stacks, total, err
+}
+
+// addStackArgs splits the statuses by the column that has them, so that the others are not computed.
+func (q ListQuery) addStackArgs(args pgx.NamedArgs) {
+	var drift, ofRuns []string
+	for _, status := range q.Statuses {
+		switch status {
+		case StatusDrifted, StatusDriftIgnored, StatusNoDrift:
+			drift = append(drift, status)
+		case StatusFailedOrDenied:
+			ofRuns = append(ofRuns, "failed", "denied")
+		case StatusAbandoned, StatusCheckFailed:
+		default:
+			ofRuns = append(ofRuns, status)
+		}
+	}
+	args["drift"], args["run_status"], args["abandoned"] = drift, ofRuns, slices.Contains(q.Statuses, StatusAbandoned)
+	if len(q.Search) > 0 { // the index finds the first word
+		args["search"], args["more_words"] = q.Search[0], nilIfEmpty(q.Search[1:])
+	}
 }
 
 const sqlStackStatuses = `

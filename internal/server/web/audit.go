@@ -7,8 +7,8 @@ import (
 	"math"
 	"slices"
 	"strconv"
-	"strings"
 
+	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
@@ -16,11 +16,16 @@ import (
 // auditSearchMax is the number of entries that one page of a search reads; the log has no text index.
 const auditSearchMax = 5000
 
-func (r *request) auditQuery() (q postgres.AuditQuery, err error) {
-	if err := r.checkQuery(); err != nil {
+func (s *server) auditQuery(r *request) (q postgres.AuditQuery, err error) {
+	if err := r.checkQuery("q", "stack", "from", "to", "routine"); err != nil {
 		return q, err
 	}
 	q = postgres.AuditQuery{Organisation: r.org.ID, Routine: r.queryValue("routine") != "", Before: math.MaxInt64, Limit: auditSearchMax}
+	if q.Stack, err = s.readStackFilter(r); isNotFound(err) && identity.IsID(identity.StackID, r.queryValue("stack")) {
+		q.Stack = r.queryValue("stack") // it was deleted
+	} else if err != nil {
+		return q, err
+	}
 	q.From, q.To, err = r.parsePeriod()
 	return q, err
 }
@@ -31,11 +36,13 @@ func (s *server) searchAudit(r *request, q postgres.AuditQuery) (matches []audit
 	if err != nil {
 		return nil, 0, err
 	}
-	words := excerptOf(strings.Fields(strings.ToLower(r.queryValue("q"))), searchWordsMax).Shown
+	words := r.searchWords()
 	for _, e := range found.Entries {
 		line := describeEntry(e, found.Names)
-		text := strings.ToLower(fmt.Sprintln(line.Sentence, e.Action, e.Principal.Name, e.Object, e.Outcome, slices.Collect(maps.Values(e.Detail))))
-		if !slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(text, word) }) {
+		// An entry has the names of its time, so the current ones are searched too.
+		text := fmt.Sprintln(line.Sentence, e.Action, e.Principal.Name, e.Object, e.Outcome, slices.Collect(maps.Values(e.Detail)),
+			e.Scope.Stack, found.Names[e.Scope.Stack], found.Names[e.Object])
+		if containsWords(text, words) {
 			matches = append(matches, line)
 		}
 	}
@@ -46,7 +53,7 @@ func (s *server) searchAudit(r *request, q postgres.AuditQuery) (matches []audit
 }
 
 func (s *server) listAudit(r *request) error {
-	q, err := r.auditQuery()
+	q, err := s.auditQuery(r)
 	if err != nil {
 		return err
 	}
@@ -66,7 +73,7 @@ func (s *server) listAudit(r *request) error {
 }
 
 func (s *server) exportAudit(r *request) error {
-	q, err := r.auditQuery()
+	q, err := s.auditQuery(r)
 	if err != nil {
 		return err
 	}

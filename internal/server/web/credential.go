@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"net/url"
 	"strings"
 
@@ -17,9 +18,20 @@ func (s *server) credentialRoutes() []route {
 		getRoute(list, s.listCredentials),
 		getRoute(one, s.showCredential),
 		postRoute(list, s.saveCredential, s.listCredentials),
-		postRoute(one+"/save", s.saveCredential, s.showCredential),
-		postRoute(one+"/verify", s.verifyCredential, s.showCredential),
-		postRoute(one+"/delete", s.deleteCredential, s.showCredential),
+		postRoute(one+"/save", s.onProfile(s.saveCredential), s.onProfile(s.showCredential)),
+		postRoute(one+"/verify", s.onProfile(s.verifyCredential), s.onProfile(s.showCredential)),
+		postRoute(one+"/delete", s.onProfile(s.deleteCredential), s.onProfile(s.showCredential)),
+	}
+}
+
+// onProfile refuses the form of an earlier profile with the same name.
+func (s *server) onProfile(h handler) handler {
+	return func(r *request) error {
+		p, err := s.control.CredentialProfile(r.ctx, r.who, r.profileRequest())
+		if err := cmp.Or(err, r.checkFormID("profile_id", p.ID, "profile")); err != nil {
+			return err
+		}
+		return h(r)
 	}
 }
 
@@ -116,7 +128,7 @@ func (s *server) saveCredential(r *request) error {
 	case (scope == "stack") != (name != ""):
 		return problem.New(api.Invalid, "invalid scope: the scope One stack needs a stack name, and other scopes take none")
 	case scope == "stack":
-		stack, err := s.control.StackByName(r.ctx, r.who, r.org.ID, name)
+		stack, err := s.findNamedStack(r, name)
 		if err != nil {
 			return err
 		}

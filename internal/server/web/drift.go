@@ -31,8 +31,8 @@ func (s *server) driftRoutes() []route {
 }
 
 // findDrift returns the drift that the URL's filters select. It reads one row more than exportMax, to tell whether there are more.
-func (s *server) findDrift(r *request) ([]postgres.StackDrift, postgres.ListQuery, error) {
-	q, err := s.scopeQuery(r)
+func (s *server) findDrift(r *request, more ...string) ([]postgres.StackDrift, postgres.ListQuery, error) {
+	q, err := s.scopeQuery(r, more...)
 	if err != nil {
 		return nil, q, err
 	}
@@ -166,7 +166,7 @@ func (s *server) showDrift(r *request) error {
 		Empty: "No check of a repository found configuration that is not applied."}.withMatching(all, unignored(api.DriftConfiguration))
 	d.Ignored = driftSection{ID: "ignored", Title: "Ignored",
 		Empty: "No drift is ignored."}.withMatching(all, func(d postgres.StackDrift) bool { return d.Ignored })
-	q.Status, q.Limit = postgres.StatusCheckFailed, failedChecksMax
+	q.Statuses, q.Limit = []string{postgres.StatusCheckFailed}, failedChecksMax
 	failed, total, err := s.findStacks(r, q)
 	if err != nil {
 		return err
@@ -210,7 +210,7 @@ func (s *server) exportDrift(r *request) error {
 				csvTime(d.Until), d.IgnoredBy, d.Reason, csvTime(d.Checked), s.URL + runPath(r.org.Name, d.StackName, d.Check)})
 		}
 	}
-	q.Status = postgres.StatusCheckFailed
+	q.Statuses = []string{postgres.StatusCheckFailed}
 	err = control.Export(r.ctx, s.control, r.who, (*postgres.View).StackList, q, func(stacks []postgres.StackStatus, total int) error {
 		for _, k := range stacks {
 			rows = append(rows, []string{k.Label(), k.Source.Repository.Name, "check_failed", "", "", "", "", checkError(k.FailedCheck),

@@ -44,7 +44,7 @@ func (driftCauseView) Addresses(d postgres.StackDrift) excerpt[string] {
 }
 
 func (s *server) showDriftCause(r *request) error {
-	all, _, err := s.findDrift(r)
+	all, _, err := s.findDrift(r, "cause", "type", "attribute", "action")
 	if err != nil {
 		return err
 	}

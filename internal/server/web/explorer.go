@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"context"
 	"net/url"
 	"strings"
@@ -72,17 +73,25 @@ func (s *server) explorerQuery(r *request, list string) (postgres.ExplorerQuery,
 	q := postgres.ExplorerQuery{Organisation: r.org.ID, Text: r.formField("q"), After: r.formField("after"), Limit: rowsPerPage + 1,
 		Kind: r.formField("kind"), Name: r.formField("name"), Version: r.formField("version"),
 		Address: r.formField("address"), Since: r.formField("since"), Until: r.formField("until")}
-	if r.formField("stack") == "" {
+	err := cmp.Or(r.checkFilterNames(strings.Fields(explorerFilters[list])...), r.checkChoices("format", []string{"csv"}))
+	if err != nil || r.queryValue("stack") == "" {
+		return q, err
+	}
+	if list != "changes" {
+		q.Stack, err = s.readStackFilter(r)
+		return q, err
+	}
+	stack, err := s.findNamedStack(r, r.queryValue("stack"))
+	if isNotFound(err) { // it may have been deleted or renamed
+		q.Stack = r.queryValue("stack")
 		return q, nil
 	}
-	stack, err := s.control.StackByName(r.ctx, r.who, r.org.ID, r.formField("stack"))
-	if list == "changes" && problem.Code(err) == api.NotFound { // it may have been deleted
-		q.Stack = r.formField("stack")
-		return q, nil
-	}
-	q.Stack = stack.ID
+	q.Stack, r.stack = stack.ID, stack
 	return q, err
 }
+
+var explorerFilters = map[string]string{"resources": "q stack format", "versions": "q kind version stack format",
+	"uses": "q kind name version stack format", "changes": "q address since until stack format", "duplicates": "format"}
 
 // ObservationPath returns the page of the state version or run that an answer comes from.
 func (v view) ObservationPath(stack string, o v1.Observation) string {
@@ -92,7 +101,7 @@ func (v view) ObservationPath(stack string, o v1.Observation) string {
 	return stackPath(v.Org.Name, stack) + "/states/" + o.ID
 }
 
-// HistoryPath returns the list of a resource's changes.
+// HistoryPath returns the list of a resource's changes. stack is an ID.
 func (v view) HistoryPath(stack, address string) string {
 	return v.Base + "/explorer/changes?" + url.Values{"stack": {stack}, "address": {address}}.Encode()
 }

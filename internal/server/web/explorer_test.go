@@ -98,6 +98,8 @@ func TestExplorer(t *testing.T) {
 	for _, term := range []string{"TEAM%3Dpayments", "team%3D", "team:paym", "Cost+Center%3D42", "cost+center%3D", "%22Cost+Center%22%3D42", "%22Cost+Center%3D42%22"} {
 		f.owner.get(explorerPath+"?q=main+"+term).expectHas(200, "aws_vpc.main").expectAbsent("aws_vpc.old")
 	}
+	f.owner.get(explorerPath+"?q=team%3Dpayments&q=main").expectHas(200, "aws_vpc.main", `value="team=payments main"`).expectAbsent("aws_vpc.old")
+	f.owner.get(explorerPath+"/versions?kind=tool&stack=legacy").expectHas(200, "Only the stack", "stack="+legacy.ID+`">1 stack`)
 	for _, text := range []string{"team%3Dpaym", "Center%3D42", "Cost+Center%3D4"} {
 		f.owner.get(explorerPath+"?q="+text).expectHas(200, "No matches")
 	}

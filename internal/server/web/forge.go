@@ -17,9 +17,9 @@ func (s *server) forgeRoutes() []route {
 	return []route{
 		getRoute(list, s.listForges),
 		postRoute(list, s.addForge, s.listForges),
-		postRoute(list+"/{forge}/credentials", s.replaceForgeCredentials, s.listForges),
-		postRoute(list+"/{forge}/sync", s.syncForge, s.listForges),
-		postRoute(list+"/{forge}/delete", s.deleteForge, s.listForges),
+		postRoute(list+"/{forge}/credentials", s.onForge(s.replaceForgeCredentials), s.listForges),
+		postRoute(list+"/{forge}/sync", s.onForge(s.syncForge), s.listForges),
+		postRoute(list+"/{forge}/delete", s.onForge(s.deleteForge), s.listForges),
 	}
 }
 
@@ -75,19 +75,26 @@ func (s *server) addForge(r *request) error {
 	return r.finishForm(s.saveForge(r, c), "/repositories", "Forge added. Now connect a repository.")
 }
 
-func (s *server) replaceForgeCredentials(r *request) error {
-	c, err := s.findForge(r, r.PathValue("forge"))
-	if err != nil {
-		return err
+// onForge refuses the form of an earlier forge with the same name.
+func (s *server) onForge(h func(*request, forge.Connection) error) handler {
+	return func(r *request) error {
+		c, err := s.findForge(r, r.PathValue("forge"))
+		if err := cmp.Or(err, r.checkFormID("forge_id", c.ID, "forge")); err != nil {
+			return err
+		}
+		if c.ID == "" {
+			return notFound()
+		}
+		return h(r, c)
 	}
-	if c.ID == "" {
-		return notFound()
-	}
+}
+
+func (s *server) replaceForgeCredentials(r *request, c forge.Connection) error {
 	return r.finishForm(s.saveForge(r, c), "/forges", "Credentials verified and saved.")
 }
 
-func (s *server) syncForge(r *request) error {
-	found, err := s.control.SyncForge(r.ctx, r.who, v1.SyncForge{Organisation: r.org.Name, Forge: r.PathValue("forge")})
+func (s *server) syncForge(r *request, c forge.Connection) error {
+	found, err := s.control.SyncForge(r.ctx, r.who, v1.SyncForge{Organisation: r.org.Name, Forge: c.Name})
 	notice := "The forge gives access to " + problem.Count(len(found.Repositories), "repository", "repositories")
 	if n := len(found.Repositories); n > 0 {
 		notice += ", such as " + strings.Join(found.Repositories[:min(n, 5)], ", ")
@@ -95,6 +102,6 @@ func (s *server) syncForge(r *request) error {
 	return r.finishForm(err, "/forges", notice+".")
 }
 
-func (s *server) deleteForge(r *request) error {
-	return r.finishForm(s.control.DeleteForge(r.ctx, r.who, v1.DeleteForge{Organisation: r.org.Name, Forge: r.PathValue("forge")}), "/forges", "Forge removed.")
+func (s *server) deleteForge(r *request, c forge.Connection) error {
+	return r.finishForm(s.control.DeleteForge(r.ctx, r.who, v1.DeleteForge{Organisation: r.org.Name, Forge: c.Name}), "/forges", "Forge removed.")
 }

@@ -110,13 +110,17 @@ func TestListsFilterAndSort(t *testing.T) {
 	for _, path := range []string{acme, acme + "/runs?q=network", acme + "/stacks?q=network", network, pathOfRun(waiting)} {
 		f.owner.get(path).expectHas(200, "Needs approval", ">+2", ">−1").expectAbsent("±")
 	}
+	project, err := control.Read(ctx, f.Control, f.owner.who, (*postgres.View).Project, f.org.Project)
+	f.must(err)
 	tomorrow, yesterday := time.Now().UTC().AddDate(0, 0, 1).Format(time.DateOnly), time.Now().UTC().AddDate(0, 0, -1).Format(time.DateOnly)
 	f.execSQL("UPDATE stacks SET created_at = '2020-02-03T23:59:00Z'")
 	for query, want := range map[string]string{
 		"status=failed": "broken", "status=failed_or_denied": "broken", "status=idle": "idle", "status=drifted": "",
 		"tag=env": "app broken idle network", "tag=" + url.QueryEscape("env=dev"): "app broken idle", "tag=other": "",
 		"tag=ENV:prod": "network", "tag=env:+prod": "network",
-		"project=" + f.org.Project + "&q=NET": "network", "project=unknown": "", "repository=unknown": "",
+		"project=" + f.org.Project + "&q=NET": "network", "project=" + url.QueryEscape(project.Name) + "&project=&q=NET": "network",
+		"tag=env&tag=env:prod&tag=": "network", "tag=env:dev&tag=env:prod": "", "tag=env&tag=ENV&tag=env&q=idle": "idle",
+		"status=failed&status=idle": "broken idle", "status=abandoned&status=drifted&status=failed_or_denied": "broken", "q=e&q=rk": "network", "q=bro+app": "",
 		"from=2020-02-03&to=2020-02-03": "idle", "to=2020-02-02": "", "from=" + yesterday + "&to=" + tomorrow: "app broken network",
 		"sort=status": "broken app network idle", "sort=-changes": "network app broken idle", "sort=-updated": "app broken network idle", "sort=-resources": "app broken idle network",
 	} {
@@ -125,15 +129,23 @@ func TestListsFilterAndSort(t *testing.T) {
 	for query, want := range map[string]string{
 		"": "app broken broken network", "sort=created": "network broken broken app", "sort=-stack": "network broken broken app",
 		"sort=status": "broken app network broken", "sort=-changes&status=needs_approval": "network app",
-		"tag=" + url.QueryEscape("env=prod"): "network", "stack=app": "app", "to=2020-01-01": "", "q=admin&status=discarded&from=" + yesterday: "broken",
+		"tag=" + url.QueryEscape("env=prod"): "network", "stack=app": "app", "stack=" + app.ID: "app", "q=%25": "",
+		"status=failed&status=discarded": "broken broken", "tag=env&tag=env:prod": "network", "q=admin&q=APP": "app", "to=2020-01-01": "", "q=admin&status=discarded&from=" + yesterday: "broken",
 	} {
 		f.owner.expectExport(runs+"?"+query, "stack", strings.Fields(want)...)
 	}
 	f.owner.expectExport(runs+"?stack=network", "title", "'=1+1 "+markup)
-	for _, query := range []string{"status=green", "sort=colour", "from=1/2/2026", "from=2026-02-01&to=2026-01-01", "q=%00", "tag=%ff", "q=" + strings.Repeat("x", 401)} {
+	for _, query := range []string{"status=green", "sort=colour", "from=1/2/2026", "from=2026-02-01&to=2026-01-01", "status=failed&status=green", "sort=status&sort=-status", "tags=env", "project=unknown", "repository=unknown",
+		"q=a+b+c+d+e+f&q=g+h+i+j+k", "q=%00", "tag=%ff", "q=" + strings.Repeat("x", 401)} {
 		for _, path := range []string{acme + "/stacks", runs, network} {
-			f.owner.get(path+"?"+query).expectHas(422, "Invalid filter")
+			f.owner.get(path+"?"+query).expectHas(422, "Invalid filter", "Clear the filter")
 		}
+	}
+
+	f.owner.get(acme+"/stacks?tag=env&tag=env:prod&status=idle&status=needs_approval").expectHas(200, `name="tag" value="env"`, `name="tag" value="env:prod"`,
+		`value="idle" selected`, `value="needs_approval" selected`, "stacks.csv?status=idle&amp;status=needs_approval&amp;tag=env&amp;tag=env%3Aprod")
+	for _, path := range []string{"/drift?status=failed", "/audit?tag=a", "/rollouts?status=green", "/explorer?tag=a", "/explorer/duplicates?q=a", "/explorer/changes?since=1d&since=2d"} {
+		f.owner.get(acme+path).expectHas(422, "Invalid filter")
 	}
 
 	reader := f.newMember(f.org, "reader", identity.Reader)
@@ -172,6 +184,7 @@ func TestPullRequestPlansGiveOneStatus(t *testing.T) {
 	f.owner.get(acme + "/rollouts/" + id).findSubmatch(`(?s)(Failed stacks.*data-status="Denied".*data-status="Planned")`)
 
 	f.owner.get(acme+"/rollouts?from=2020-01-01").expectHas(200, id)
+	f.owner.get(acme+"/rollouts?status=closed&status=planned&repository=acme/infra").expectHas(200, id)
 	f.owner.get(acme+"/rollouts?to=2020-01-01").expectHas(200, "No matches")
 
 	// The next commit removes the stack's directory.

@@ -1,46 +1,21 @@
 package web
 
 import (
-	"net/url"
 	"slices"
 	"strings"
 	"time"
-	"unicode"
-	"unicode/utf8"
 
-	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/forge"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
-
-const filterMax = 400 // characters; a tag's key and value together have up to 385
 
 // A listKind says how a list can be filtered and sorted.
 type listKind struct {
 	Statuses []string
 	sorts    []string // the first is the default; "-" marks those that start descending
 }
-
-func invalidFilter(format string, args ...any) *problem.Error {
-	return problem.New(api.Invalid, "invalid filter: "+format, args...)
-}
-
-// checkQuery rejects a URL's parameters that are too long or are not text.
-func (r *request) checkQuery() error {
-	for name, values := range r.URL.Query() {
-		for _, value := range values {
-			if !utf8.ValidString(value) || utf8.RuneCountInString(value) > filterMax || strings.ContainsFunc(value, unicode.IsControl) {
-				return invalidFilter("%.20q must be at most %d printable characters", name, filterMax).WithHint("shorten or remove it")
-			}
-		}
-	}
-	return nil
-}
-
-// queryValue returns a parameter of the URL. Unlike field, it ignores a rejected form.
-func (r *request) queryValue(name string) string { return strings.TrimSpace(r.URL.Query().Get(name)) }
 
 // parsePeriod returns ?from= and ?to=, which are whole days in UTC, as the first moment and the one after the last.
 func (r *request) parsePeriod() (from, to time.Time, err error) {
@@ -67,26 +42,45 @@ func (r *request) parseDay(name string) (time.Time, error) {
 	return day, nil
 }
 
-// scopeQuery returns the filters that select stacks by where they are.
-func (s *server) scopeQuery(r *request) (postgres.ListQuery, error) {
-	q := postgres.ListQuery{Organisation: r.org.ID, Project: r.queryValue("project"), Repository: r.queryValue("repository"), Tag: r.queryValue("tag")}
-	if err := r.checkQuery(); err != nil || r.queryValue("stack") == "" {
+// scopeQuery returns the filters that select stacks by where they are. more names the list's other filters.
+func (s *server) scopeQuery(r *request, more ...string) (q postgres.ListQuery, err error) {
+	q = postgres.ListQuery{Organisation: r.org.ID, Tags: r.queryValues("tag")}
+	if err := r.checkQuery(append([]string{"project", "repository", "tag", "stack"}, more...)...); err != nil {
 		return q, err
 	}
-	stack, err := s.control.StackByName(r.ctx, r.who, r.org.ID, r.queryValue("stack"))
-	q.Stack = stack.ID
+	if q.Project, err = s.readProjectFilter(r); err != nil {
+		return q, err
+	}
+	if q.Repository, err = s.readRepositoryFilter(r); err != nil {
+		return q, err
+	}
+	q.Stack, err = s.readStackFilter(r)
 	return q, err
+}
+
+func (s *server) readProjectFilter(r *request) (string, error) {
+	return r.resolveFilter("project", func() ([]choice, error) { return s.projectChoices(r, identity.ProjectRead) })
+}
+
+func (s *server) readRepositoryFilter(r *request) (string, error) {
+	return r.resolveFilter("repository", func() (choices []choice, _ error) {
+		all, err := control.Read(r.ctx, s.control, r.who, (*postgres.View).Repositories, r.org.ID)
+		for _, x := range all {
+			choices = append(choices, choice{x.ID, x.Name})
+		}
+		return choices, err
+	})
 }
 
 // listQuery returns the page that the URL asks for.
 func (s *server) listQuery(r *request, kind listKind) (postgres.ListQuery, error) {
-	q, err := s.scopeQuery(r)
+	q, err := s.scopeQuery(r, "q", "status", "from", "to", "sort")
 	if err != nil {
 		return q, err
 	}
-	q.Search, q.Status, q.Offset, q.Limit = r.queryValue("q"), r.queryValue("status"), r.pageOffset(), rowsPerPage
-	if q.Status != "" && !slices.Contains(kind.Statuses, q.Status) {
-		return q, invalidFilter("unknown status %.30q", q.Status).WithHint("use one of %s", strings.Join(kind.Statuses, ", "))
+	q.Search, q.Statuses, q.Offset, q.Limit = r.searchWords(), r.queryValues("status"), r.pageOffset(), rowsPerPage
+	if err := r.checkChoices("status", kind.Statuses); err != nil {
+		return q, err
 	}
 	q.Sort, q.Descending = strings.CutPrefix(kind.sortOrder(r), "-")
 	if !slices.Contains(kind.sorts, q.Sort) && !slices.Contains(kind.sorts, "-"+q.Sort) {
@@ -144,23 +138,4 @@ func (c listControls) Column(title, key, class string) sortHeader {
 		h.Query = ""
 	}
 	return h
-}
-
-// FilterQuery returns "?" and the page's filters, without its position, after setting names to values.
-func (v view) FilterQuery(pairs ...string) string { return v.r.filterQuery(pairs...) }
-
-func (r *request) filterQuery(pairs ...string) string {
-	query := url.Values{}
-	for name := range r.URL.Query() {
-		query.Set(name, r.queryValue(name))
-	}
-	for pair := range slices.Chunk(pairs, 2) {
-		query.Set(pair[0], pair[1])
-	}
-	for name := range query {
-		if name == "after" || query.Get(name) == "" {
-			query.Del(name)
-		}
-	}
-	return "?" + query.Encode()
 }

@@ -79,12 +79,13 @@ func (s *server) notificationEditor(r *request, id string) editor {
 func (s *server) listNotifications(r *request, owner notificationOwner) (err error) {
 	d := struct {
 		URL     string
+		Stack   postgres.Stack // zero for a project
 		Rows    []v1.Notification
 		Editing v1.Notification
 		Form    editForm
 		Events  []choice
 		Mail    bool
-	}{URL: owner.URL, Events: notificationEvents, Mail: s.control.SendsMail()}
+	}{URL: owner.URL, Stack: r.stack, Events: notificationEvents, Mail: s.control.SendsMail()}
 	if d.Rows, err = s.control.Notifications(r.ctx, r.who, owner.ID); err != nil {
 		return err
 	}
@@ -128,6 +129,8 @@ func (r *request) notificationSettings(n v1.Notification) (v1.NotificationSettin
 		return x, problem.New(api.Invalid, "select at least one event").WithHint("to pause the notification, clear Enabled instead")
 	case n.Type == notify.Email && len(x.Emails) == 0 && (len(n.Emails) > 0 || len(n.Users) == 0):
 		return x, problem.New(api.Invalid, "enter at least one email address")
+	case r.isChecked("unsigned") && r.formField("token") != "":
+		return x, problem.New(api.Invalid, "cannot both replace and remove the signing token").WithHint("clear one of the two fields")
 	case len(r.formField("token")) > 4096:
 		return x, problem.New(api.Invalid, "invalid signing token: must be at most 4,096 bytes")
 	}

@@ -78,8 +78,8 @@ func countedPage[T any](r *request, rows []T, total int) listing[T] {
 
 // searchRows filters a complete list by ?q= and returns the requested page.
 func searchRows[T any](r *request, rows []T, text func(T) string) listing[T] {
-	q := strings.ToLower(r.formField("q"))
-	rows = slices.DeleteFunc(rows, func(row T) bool { return !strings.Contains(strings.ToLower(text(row)), q) })
+	words := r.searchWords()
+	rows = slices.DeleteFunc(rows, func(row T) bool { return !containsWords(text(row), words) })
 	rest := rows[min(r.pageOffset(), len(rows)):]
 	return countedPage(r, rest[:min(len(rest), rowsPerPage)], len(rows))
 }
@@ -97,6 +97,9 @@ func (v view) Filtered() bool { return v.r.URL.RawQuery != "" }
 
 // ListPath returns the action of a filter. After a rejected form, the browser's own URL accepts only POST.
 func (v view) ListPath() string {
+	if v.r.Method != http.MethodPost {
+		return v.Path
+	}
 	if v.Error != nil && v.r.PathValue("stack") != "" {
 		return stackPath(v.Org.Name, v.r.PathValue("stack"))
 	}

@@ -2,8 +2,8 @@ package web
 
 import (
 	"cmp"
+	"path"
 	"slices"
-	"strings"
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
@@ -15,12 +15,13 @@ import (
 
 func (s *server) attachmentRoutes() []route {
 	show := s.onStack(s.stackPolicies)
+	setPath := func(r *request) string { return path.Dir(r.URL.EscapedPath()) }
 	return []route{
 		getRoute(stackRoute+"/policies", show),
-		postRoute(stackRoute+"/policies/attach", s.onStack(func(r *request, k stackPage) error { return s.attachPolicy(r, k.ID) }), show),
-		postRoute(stackRoute+"/policies/detach", s.detachPolicy, show),
-		postRoute(policySetRoute+"/attach", func(r *request) error { return s.attachPolicy(r, cmp.Or(r.formField("target"), r.org.ID)) }, s.showPolicySet),
-		postRoute(policySetRoute+"/detach", s.detachPolicy, s.showPolicySet),
+		postRoute(stackRoute+"/policies/attach", s.onStack(func(r *request, k stackPage) error { return s.attachPolicy(r, k.ID, k.URL+"/policies") }), show),
+		postRoute(stackRoute+"/policies/detach", s.onStack(func(r *request, k stackPage) error { return s.detachPolicy(r, k.URL+"/policies") }), show),
+		postRoute(policySetRoute+"/attach", func(r *request) error { return s.attachPolicy(r, cmp.Or(r.formField("target"), r.org.ID), setPath(r)) }, s.showPolicySet),
+		postRoute(policySetRoute+"/detach", func(r *request) error { return s.detachPolicy(r, setPath(r)) }, s.showPolicySet),
 	}
 }
 
@@ -72,18 +73,18 @@ func (s *server) stackPolicies(r *request, k stackPage) (err error) {
 	}{p, slices.DeleteFunc(all, func(p run.Policy) bool { return p.Kind == run.PolicyPublished })})
 }
 
-func (s *server) attachPolicy(r *request, target string) error {
+func (s *server) attachPolicy(r *request, target, back string) error {
 	_, err := s.control.AttachPolicy(r.ctx, r.who, target, v1.AttachmentOptions{Version: r.formField("version"),
 		Enforcement: api.Enforcement(r.formField("enforcement")), ForbidAutoOverride: r.isChecked("forbid_auto_override"), Replace: r.isChecked("replace")})
 	if err != nil {
 		return err
 	}
-	return r.redirectTo(strings.TrimSuffix(r.URL.EscapedPath(), "/attach"), "Policy attached. It applies to new runs.")
+	return r.redirectTo(back, "Policy attached. It applies to new runs.")
 }
 
-func (s *server) detachPolicy(r *request) error {
+func (s *server) detachPolicy(r *request, back string) error {
 	if err := control.Change(r.ctx, s.control, r.who, (*postgres.Update).DetachPolicy, "", r.formField("attachment")); err != nil {
 		return err
 	}
-	return r.redirectTo(strings.TrimSuffix(r.URL.EscapedPath(), "/detach"), "Policy detached.")
+	return r.redirectTo(back, "Policy detached.")
 }

@@ -31,6 +31,7 @@ type request struct {
 	who      identity.Principal
 	session  postgres.BrowserSession
 	org      postgres.Organisation // named by {org}
+	stack    postgres.Stack        // of {stack}, or else of ?stack=; may be zero
 	archive  io.Reader             // the file of a multipart form, if any
 	rejected error                 // why the submitted form is shown again
 }
@@ -65,6 +66,9 @@ func (s *server) dispatchRoute(rt route, r *request) error {
 	}
 	if !rt.public {
 		if err := s.authenticateRequest(r); err != nil {
+			return err
+		}
+		if err := r.mergeRepeatedFilters(); err != nil {
 			return err
 		}
 	}

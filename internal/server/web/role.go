@@ -32,7 +32,11 @@ func (s *server) listRoles(r *request) error {
 		return err
 	}
 	var rows []roleRow
+	holder, project := r.queryValue("holder"), r.queryValue("project")
 	for _, g := range all {
+		if holder != "" && g.Holder != holder || project != "" && g.Scope.Project != project {
+			continue
+		}
 		kind := holderKind(g.Holder)
 		rows = append(rows, roleRow{g, kind, kind != "token" && identity.MayGrant(r.session.Grants, g.Grant)})
 	}
@@ -79,7 +83,10 @@ func (s *server) submittedGrant(r *request) (identity.Grant, error) {
 	if r.formField("stack") == "" {
 		return g, nil
 	}
-	stack, err := s.control.StackByName(r.ctx, r.who, r.org.ID, r.formField("stack"))
+	stack, err := s.findNamedStack(r, r.formField("stack"))
+	if err == nil && g.Scope.Project != "" && g.Scope.Project != stack.Project {
+		return g, problem.New(api.Invalid, "stack %s is not in the selected project", stack.Name).WithHint("choose either a project or a stack")
+	}
 	g.Scope.Project, g.Scope.Stack = stack.Project, stack.ID
 	return g, err
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
@@ -40,7 +41,19 @@ func (s *server) locateRollout(r *request) error {
 	return r.finishForm(err, "/rollouts/"+x.ID, "")
 }
 
+var (
+	rolloutStatuses = strings.Fields("planning planned applying applied failed superseded closed")
+	rolloutKinds    = strings.Fields("pull_request push merge_group drift upstream")
+)
+
 func (s *server) listRollouts(r *request) error {
+	if err := cmp.Or(r.checkQuery("repository", "status", "kind", "pr", "from", "to"), r.checkChoices("status", rolloutStatuses), r.checkChoices("kind", rolloutKinds)); err != nil {
+		return err
+	}
+	repository, err := s.readRepositoryFilter(r)
+	if err != nil {
+		return err
+	}
 	number, err := strconv.ParseUint(cmp.Or(r.formField("pr"), "0"), 10, 31)
 	if err != nil {
 		return problem.New(api.Invalid, "invalid pull request number").WithHint("enter a positive whole number")
@@ -49,8 +62,8 @@ func (s *server) listRollouts(r *request) error {
 	if err != nil {
 		return err
 	}
-	all, err := s.control.Rollouts(r.ctx, r.who, postgres.RolloutQuery{Organisation: r.org.ID, From: from, To: to, Repository: r.formField("repository"),
-		Status: r.formField("status"), Kind: r.formField("kind"), PullRequest: int(number), Before: r.descendingCursor(), Limit: rowsPerPage + 1})
+	all, err := s.control.Rollouts(r.ctx, r.who, postgres.RolloutQuery{Organisation: r.org.ID, From: from, To: to, Repository: repository,
+		Statuses: r.queryValues("status"), Kind: r.formField("kind"), PullRequest: int(number), Before: r.descendingCursor(), Limit: rowsPerPage + 1})
 	if err != nil {
 		return err
 	}
@@ -60,8 +73,9 @@ func (s *server) listRollouts(r *request) error {
 	}
 	return r.renderPage("rollouts", page{Title: "Rollouts", Section: "Rollouts", Data: struct {
 		listing[v1.Rollout]
-		Repositories []forge.Repository
-	}{paginateRows(r, all, func(x v1.Rollout) any { return x.Number }), repositories}})
+		Repositories    []forge.Repository
+		Statuses, Kinds []string
+	}{paginateRows(r, all, func(x v1.Rollout) any { return x.Number }), repositories, rolloutStatuses, rolloutKinds}})
 }
 
 // A rolloutView is the data of the rollout page.

@@ -51,6 +51,8 @@ var readerStatus = map[string]int{
 // routeFields replace fields of the valid input for the forms that need others.
 var routeFields = map[string][]string{
 	"POST " + stackRoute + "/settings":       {"version", "1.10.0"}, // there, version is the tool's
+	"POST " + stackRoute + "/start":          {"mode", "normal"},
+	"POST " + stackRoute + "/plan":           {"mode", "normal"},
 	"POST " + stackRoute + "/link":           {"repository", "acme/app"},
 	"POST " + stackRoute + "/triggers":       {"source", "network"},
 	"POST " + orgRoute + "/ssh-keys":         {"private_key", privateKey},

@@ -16,7 +16,6 @@ import (
 
 const (
 	changesPerPage = 50
-	searchWordsMax = 10
 	cachedBytesMax = 96 << 20
 	lineOverhead   = 200 // bytes, roughly
 	cachedPlansMax = 32
@@ -65,6 +64,7 @@ var instanceKeys = lazy.Regexp(`\[.*?\]`)
 type changeList struct {
 	Items                []review.Item
 	Search, Kind         string
+	Unsearched           []string // the words beyond the limit
 	Filters              []changeFilter
 	First, Last, Matched int
 	Previous, Next       string // offsets; "" if there is no such page
@@ -77,7 +77,10 @@ type changeFilter struct {
 
 func selectChanges(items []review.Item, search, kind, from string) changeList {
 	list, counts := changeList{Search: search, Kind: kind}, map[string]int{}
-	words := excerptOf(strings.Fields(strings.ToLower(search)), searchWordsMax).Shown
+	words := strings.Fields(strings.ToLower(search))
+	if len(words) > searchWordsMax {
+		words, list.Unsearched = words[:searchWordsMax], words[searchWordsMax:]
+	}
 	var matched []review.Item
 	for _, it := range items {
 		if slices.ContainsFunc(words, func(word string) bool { return !it.Contains(word) }) {

@@ -21,26 +21,25 @@ type runList struct {
 }
 
 func (s *server) listRuns(r *request) error {
-	runs, err := s.findRuns(r, "")
+	runs, err := s.findRuns(r)
 	if err != nil {
 		return err
 	}
 	return r.renderPage("runs", page{Title: "Runs", Section: "Runs", Data: runs})
 }
 
-// findRuns returns the requested page of a stack's runs, or of all if stack is "".
-func (s *server) findRuns(r *request, stack string) (l runList, err error) {
+// findRuns returns the requested page of runs. On a stack's page, it has only that stack's.
+func (s *server) findRuns(r *request) (l runList, err error) {
 	q, err := s.listQuery(r, runListKind())
 	if err != nil {
 		return l, err
 	}
-	q.Stack = cmp.Or(stack, q.Stack)
 	runs, total, err := control.List(r.ctx, s.control, r.who, (*postgres.View).RunList, q)
 	if err != nil {
 		return l, err
 	}
 	l = runList{countedPage(r, runs, total), listControls{listKind: runListKind(), r: r}}
-	if stack == "" {
+	if r.PathValue("stack") == "" {
 		l.Controls, err = s.listControls(r, runListKind())
 	}
 	return l, err

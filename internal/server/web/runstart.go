@@ -2,11 +2,14 @@ package web
 
 import (
 	"net/url"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
@@ -27,6 +30,12 @@ func (s *server) runStartRoutes() []route {
 
 // startRun never applies automatically: the user has not seen the plan yet.
 func (s *server) startRun(r *request, k stackPage) (err error) {
+	if err := r.checkMode("normal", "refresh_only", "destroy"); err != nil {
+		return err
+	}
+	if r.archive != nil && k.Link != nil {
+		return problem.New(api.Conflict, "the stack now follows %s, so it takes no upload", k.Link.Spec.Repository).WithHint("start the run without a file")
+	}
 	q := run.Request{Source: run.FromUI, Message: r.formField("message"), PlanOnly: r.isChecked("plan_only"), AutoApply: new(false),
 		RefreshOnly: r.formField("mode") == "refresh_only", Destroy: r.formField("mode") == "destroy", Targets: r.formLines("targets"), Replace: r.formLines("replace")}
 	if r.archive != nil {
@@ -44,6 +53,13 @@ func (s *server) startRun(r *request, k stackPage) (err error) {
 	return r.redirectTo(runPath(r.org.Name, k.Name, started.ID), "")
 }
 
+func (r *request) checkMode(modes ...string) error {
+	if mode := r.formField("mode"); mode != "" && !slices.Contains(modes, mode) {
+		return problem.New(api.Invalid, "invalid planning mode %.30q: must be one of %s", mode, strings.Join(modes, ", "))
+	}
+	return nil
+}
+
 func (s *server) checkStackDrift(r *request, k stackPage) error {
 	started, err := s.control.CheckStackDrift(r.ctx, r.who, k.Stack)
 	if err != nil {
@@ -53,6 +69,9 @@ func (s *server) checkStackDrift(r *request, k stackPage) error {
 }
 
 func (s *server) planRepositoryStack(r *request, k stackPage) error {
+	if err := r.checkMode("normal", "destroy"); err != nil {
+		return err
+	}
 	o := api.Operation{Destroy: r.formField("mode") == "destroy", Replace: r.formLines("replace")}
 	id, err := s.control.PlanDefaultBranch(r.ctx, r.who, k.ID, o, rolloutWait)
 	return r.showQueuedPlan(err, k.Source.Repository.ID, id)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"net/http"
 	"net/url"
 	"strings"
 
@@ -40,6 +41,11 @@ func (s *server) onStack(h func(*request, stackPage) error) handler {
 		if err != nil {
 			return err
 		}
+		if r.Method != http.MethodPost && !strings.EqualFold(stack.Name, r.PathValue("stack")) {
+			return r.redirectToRenamed(stack)
+		}
+		r.stack = stack
+		r.SetPathValue("stack", stack.Name) // a form may have been opened under a former name
 		mode, err := control.Read(r.ctx, s.control, r.who, (*postgres.View).ExecutionMode, stack.ID)
 		if err != nil {
 			return err
@@ -110,12 +116,15 @@ func (k stackPage) finishForm(err error, path, notice string) error {
 	return k.r.finishForm(err, "/stacks/"+url.PathEscape(k.Name)+path, notice)
 }
 
-// stackSearch returns ?q=. A key such as infra/vpc:prod is spelled as in its stack's generated name.
-func (r *request) stackSearch() string {
-	if !strings.ContainsAny(r.formField("q"), "/:") {
-		return r.formField("q")
+// stackSearch returns the words of ?q=. A key such as infra/vpc:prod is spelled as in its stack's generated name.
+func (r *request) stackSearch() []string {
+	words := r.searchWords()
+	for i, word := range words {
+		if strings.ContainsAny(word, "/:") {
+			words[i] = cmp.Or(strings.Join(strings.FieldsFunc(word, func(c rune) bool { return strings.ContainsRune("/:._-", c) }), "-"), word)
+		}
 	}
-	return strings.Join(strings.FieldsFunc(r.formField("q"), func(c rune) bool { return strings.ContainsRune("/:._- ", c) }), "-")
+	return words
 }
 
 func (s *server) readProjects(r *request) ([]postgres.Project, error) {
@@ -140,7 +149,7 @@ func (s *server) stackRuns(r *request, k stackPage) (err error) {
 		runList
 		Host, CloudBlock, Configuration string
 	}
-	if d.runList, err = s.findRuns(r, k.ID); err != nil {
+	if d.runList, err = s.findRuns(r); err != nil {
 		return err
 	}
 	if d.Configuration, err = control.Read(r.ctx, s.control, r.who, (*postgres.View).CurrentConfiguration, k.ID); err != nil {

@@ -13,20 +13,6 @@ import (
 	"github.com/assize-iac/assize/internal/vcs"
 )
 
-// findStack returns the stack named by {stack}. A form that edits a stack also sends its ID,
-// so that it still finds the stack after a rename.
-func (s *server) findStack(r *request) (postgres.Stack, error) {
-	id := r.PostForm.Get("stack_id")
-	if id == "" {
-		return s.control.StackByName(r.ctx, r.who, r.org.ID, r.PathValue("stack"))
-	}
-	k, err := control.Read(r.ctx, s.control, r.who, (*postgres.View).Stack, id)
-	if err == nil && k.Organisation != r.org.ID {
-		return k, notFound()
-	}
-	return k, err
-}
-
 func detailsEditor(r *request, k stackPage) editor {
 	return editor{action: "/details",
 		fields: []editField{{name: "name", label: "Name"}, {name: "project", label: "Project"}, {name: "description", label: "Description"}, {name: "tags", label: "Tags", list: tagList}},

@@ -2,7 +2,7 @@
 
 const key = "draft";
 
-/** @typedef {{user: string, page: string, action: string, index: number, fields: [string, string][], secrets: boolean, interrupted?: boolean}} Draft */
+/** @typedef {{user: string, page: string, action: string, index: number, stack: string, fields: [string, string][], secrets: boolean, interrupted?: boolean}} Draft */
 /** @typedef {HTMLInputElement | HTMLTextAreaElement | HTMLSelectElement} Field */
 
 /** @type {HTMLFormElement | null} */
@@ -10,6 +10,19 @@ let edited = null;
 
 /** @param {string} action */
 export const formsOf = (action) => [...document.forms].filter((form) => form.getAttribute("action") === action);
+
+/** @param {HTMLFormElement} form */
+const stackOf = (form) => form.querySelector("[name=stack_id]")?.getAttribute("value") ?? "";
+
+/**
+ * Finds a draft's form, also after its stack was renamed, but not on another stack that has taken its name.
+ * @param {Draft} draft
+ */
+export function findForm(draft) {
+  if (!draft.stack) return formsOf(draft.action)[draft.index];
+  const ending = `/${draft.action.split("/").slice(5).join("/")}`; // after /orgs/ORG/stacks/STACK
+  return [...document.forms].filter((form) => stackOf(form) === draft.stack && form.getAttribute("action")?.endsWith(ending))[draft.index];
+}
 
 /**
  * Returns the inputs, and the values as of when the page was opened, with which the server detects later changes.
@@ -40,6 +53,7 @@ export function snapshot(form) {
     page: location.pathname,
     action,
     index: formsOf(action).indexOf(form),
+    stack: stackOf(form),
     fields: filled.filter((field) => !isSecret(field)).map((field) => [field.name, field.value]),
     secrets: filled.some(isSecret),
   };
@@ -68,7 +82,7 @@ export const describe = (draft) => draft.fields.filter(([name]) => name !== "loa
 
 /** @param {Draft} draft */
 function restore(draft) {
-  const form = formsOf(draft.action)[draft.index];
+  const form = findForm(draft);
   if (!form) {
     const text = describe(draft);
     if (text) announce("Your session ended before this was saved, and its form is no longer here:").append(Object.assign(document.createElement("pre"), { textContent: text }));
@@ -101,7 +115,7 @@ function resume() {
     return;
   }
   sessionStorage.removeItem(key);
-  if (draft.interrupted && draft.user === document.body.dataset.user && draft.page === location.pathname) restore(draft);
+  if (draft.interrupted && draft.user === document.body.dataset.user && (draft.page === location.pathname || (draft.stack && findForm(draft)))) restore(draft);
 }
 
 // A rejected form is shown at its action, which a reload or a sign-in cannot return to.

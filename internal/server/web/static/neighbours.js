@@ -1,31 +1,17 @@
 // Keeps what was typed in a page's other forms when one of them is submitted.
-import { announce, describe, fieldsOf, fill, formsOf, isSecret, rejectedAction, snapshot } from "./draft.js";
+import { announce, describe, fieldsOf, fill, findForm, formsOf, isSecret, rejectedAction, snapshot } from "./draft.js";
 
 const key = "neighbours";
-
-/** @typedef {import("./draft.js").Draft & {stack: string}} Neighbour */
 
 /** Fields, because a live update replaces their forms. */
 const touched = new WeakSet();
 
 /** @param {HTMLFormElement} form */
-const stackOf = (form) => form.querySelector("[name=stack_id]")?.getAttribute("value") ?? "";
-
-/** @param {HTMLFormElement} form */
 const touch = (form) => fieldsOf(form).forEach((field) => touched.add(field));
-
-/**
- * Finds a draft's form, also after its stack was renamed.
- * @param {Neighbour} draft
- */
-function findForm(draft) {
-  const ending = draft.action.slice(draft.action.lastIndexOf("/"));
-  return formsOf(draft.action)[draft.index] ?? [...document.forms].find((form) => draft.stack && stackOf(form) === draft.stack && form.getAttribute("action")?.endsWith(ending));
-}
 
 function resume() {
   if (location.pathname.startsWith("/login")) return;
-  /** @type {Neighbour[]} */
+  /** @type {import("./draft.js").Draft[]} */
   const drafts = JSON.parse(sessionStorage.getItem(key) ?? "[]");
   sessionStorage.removeItem(key);
   for (const draft of drafts.filter(({ user }) => user === document.body.dataset.user)) {
@@ -52,9 +38,6 @@ addEventListener("submit", (event) => {
     event.preventDefault();
     return;
   }
-  const drafts = others.flatMap((form) => {
-    const draft = snapshot(form);
-    return draft ? [{ ...draft, stack: stackOf(form) }] : [];
-  });
+  const drafts = others.flatMap((form) => snapshot(form) ?? []);
   sessionStorage.setItem(key, JSON.stringify(drafts));
 });
