@@ -188,6 +188,8 @@ func (d *differ) writeMember(m member, shown visibility) {
 			l.Op = OpChange
 		}
 		d.addLine(m.at, l)
+	case m.difference == normalised && !d.inFold && !inContext && d.isSensitive(m.before, m.after) && !(m.before.isCollection() && m.after.isCollection()):
+		d.writeMasked(m.at, OpChange, m.before, m.after)
 	case m.moved && m.difference == equal:
 		first := len(d.lines)
 		d.writeValue(m.at, "", m.before, m.after)

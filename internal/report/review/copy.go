@@ -10,55 +10,13 @@ import (
 	"github.com/assize-iac/assize/internal/plan/mark"
 )
 
-// This file handles secrets that the plan does not mark: copies, and earlier versions.
+// This file handles secrets that the plan does not mark, because they are copies.
 
 // mask is the replacement for a redacted secret.
 const mask = "(sensitive)"
 
-// formerMin is the shortest replaced value that is masked elsewhere. Shorter ones are
-// usually placeholders, and too common to search for.
-const formerMin = 8
-
 // switchLine matches a setting that holds no secret, even if a sensitive file has the same line.
 var switchLine = lazy.Regexp(`^\s*"?(?:[A-Za-z_]{1,40}"?\s*[:=]\s*(?:true|false|null),?|apiVersion: [a-z0-9./]+)$`)
-
-// withFormerSecrets also masks the values that a secret replaces, because a rotated secret
-// is in use until the apply.
-func (b builder) withFormerSecrets() builder {
-	var former []string
-	var collect func(b builder, before, after side)
-	collect = func(b builder, before, after side) {
-		if !before.exists || !after.exists || before.isSensitive() || sameValue(before.value, after.value) {
-			return
-		}
-		switch old := before.value.(type) {
-		case string:
-			if len(old) >= formerMin && !isStructured(before) && !b.holdsSecret(old) && (after.isSensitive() || b.holdsSecret(after.value)) {
-				former = append(former, old)
-			}
-		case map[string]any:
-			for name := range old {
-				collect(b, before.fieldSide(name), after.fieldSide(name))
-			}
-		case []any:
-			if len(old) == 1 { // a nested block; other elements may have shifted
-				first := plan.Step{Kind: plan.Index}
-				collect(b, before.childSide(first), after.childSide(first))
-			}
-		}
-	}
-	for _, p := range b.plans {
-		for i := range p.Changes {
-			if c := &p.Changes[i]; c.Action != plan.NoOp && c.Before != nil && c.After != nil {
-				collect(b.forChange(c), side{c.Before, nil, c.BeforeSensitive, true}, side{c.After, c.AfterUnknown, c.AfterSensitive, true})
-			}
-		}
-	}
-	if len(former) > 0 {
-		b.plans = append(slices.Clip(b.plans), b.plans[0].WithReplaced(former))
-	}
-	return b
-}
 
 // forChange does not mask the texts in c that equal a secret by coincidence.
 func (b builder) forChange(c *plan.Change) builder {
@@ -139,7 +97,7 @@ func (d *differ) lineWithCopy(at position, before, after side) bool {
 	old, next := d.redactText(oldText), d.redactText(newText)
 	masks := strings.Count(old, mask)
 	if old == next || masks == 0 || masks != strings.Count(next, mask) || strings.Contains(oldText+newText, mask) ||
-		d.holdsSecret(strings.ReplaceAll(old+next, mask, "\x00")) {
+		d.holdsSecret(strings.ReplaceAll(old+next, mask, "\x00")) || d.sharesLabel(before, after) {
 		return false
 	}
 	at.note = joinNotes(at.note, "the sensitive part may change too")
@@ -150,10 +108,14 @@ func (d *differ) lineWithCopy(at position, before, after side) bool {
 // isOrdinaryName reports whether a name is a lower-case word of which at most a short part
 // is a secret. Masking "prod" in "product" would give that secret away.
 func (b builder) isOrdinaryName(name string) bool {
-	if name == "" || strings.Trim(name, "abcdefghijklmnopqrstuvwxyz_") != "" {
+	if !isLowerWord(name) {
 		return false
 	}
 	masked := b.redactText(name)
 	rest := strings.ReplaceAll(masked, mask, "")
 	return masked == name || rest != masked && rest != "" && len(name)-len(rest) < formerMin
+}
+
+func isLowerWord(text string) bool {
+	return text != "" && strings.Trim(text, "abcdefghijklmnopqrstuvwxyz_") == ""
 }

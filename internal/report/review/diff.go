@@ -214,15 +214,25 @@ func (m member) operation() string {
 func (d *differ) fieldMembers(at position, before, after side) (members []member) {
 	names := fieldNames(before, after)
 	members = make([]member, 0, len(names))
+	var replaced []string
+	if at.depth >= 0 {
+		replaced = d.replacedKeys(before, after)
+	}
 	for _, name := range names {
 		m := member{at: at.child(plan.Step{Key: name}, d.formatKey(name)), name: name, before: before.fieldSide(name), after: after.fieldSide(name)}
-		m.difference = compareFields(m.before, m.after, at.inDocument)
-		if m.difference == normalised && (before.value == nil || after.value == nil) {
-			continue // an unset attribute of a new or removed object
+		if _, found := slices.BinarySearch(replaced, name); found {
+			m.at.key, m.at.note, d.masksCopy = mask, formerNote, true
 		}
-		if !at.inDocument && m.difference != normalised {
-			m.before.exists = m.before.value != nil || m.before.unknown == true
-			m.after.exists = m.after.value != nil || m.after.unknown == true || m.after.exists && m.before.unknown == true
+		m.difference = compareFields(m.before, m.after, at.inDocument)
+		switch {
+		case at.inDocument || m.difference == normalised:
+		case m.before.isNull() && m.after.isNull():
+			if m.difference == equal || d.hidesNulls(at, before, after) {
+				continue
+			}
+		default:
+			m.before.exists = !m.before.isNull()
+			m.after.exists = !m.after.isNull() || m.after.exists && m.before.unknown == true
 		}
 		if m.before.exists || m.after.exists {
 			members = append(members, m)
@@ -231,18 +241,29 @@ func (d *differ) fieldMembers(at position, before, after side) (members []member
 	return members
 }
 
+// hidesNulls reports whether the null fields that an object gains or loses are only unset
+// attributes: those of a resource, and those of a block or resource that is added or removed.
+func (d *differ) hidesNulls(at position, before, after side) bool {
+	if at.depth < 0 {
+		return true
+	}
+	isElement := len(at.path) > 0 && at.path[len(at.path)-1].Kind == plan.Index
+	return (before.value == nil || after.value == nil) && (isElement || d.change != nil && (d.change.Before == nil || d.change.After == nil))
+}
+
 // formatKey returns a field's name, quoted if it could be misread.
 func (d *differ) formatKey(name string) string {
 	if d.isOrdinaryName(name) {
 		return name
 	}
+	if masked := d.redactEncoded(d.redactText(name)); masked != name {
+		d.masksCopy = true
+		return page.Visible(masked)
+	}
 	if name == "" || strings.ContainsAny(name, " =\"\\#") || page.Visible(name) != name {
-		if d.holdsSecret(name) {
-			return d.safeText(name)
-		}
 		return page.Visible(plan.Quote(name))
 	}
-	return d.safeText(name)
+	return name
 }
 
 func (d *differ) elementMembers(at position, op string, before, after side) (members []member) {
@@ -255,6 +276,7 @@ func (d *differ) elementMembers(at position, op string, before, after side) (mem
 	} else {
 		matches = d.matchElements(old, next)
 	}
+	replaced := d.replacedElements(old, next, matches)
 	for _, found := range matches {
 		m, step := member{moved: found.moved}, plan.Step{Kind: plan.Index}
 		if found.old >= 0 {
@@ -264,7 +286,9 @@ func (d *differ) elementMembers(at position, op string, before, after side) (mem
 			m.after, step.Index = next[found.next], found.next
 		}
 		m.at, m.difference = at.child(step, ""), compareSides(m.before, m.after, at.inDocument)
-		if m.moved && found.old == found.next {
+		if marks := replaced[found.old]; marks != nil {
+			m.before.sensitive, m.at.note, d.masksCopy = unionMarks(m.before.sensitive, marks), formerNote, true
+		} else if m.moved && found.old == found.next {
 			m.at.note = "its order relative to the other elements changes"
 		} else if m.moved {
 			m.at.note = fmt.Sprintf("moved from index %d to %d", found.old, found.next)

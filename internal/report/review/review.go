@@ -151,6 +151,9 @@ func (b builder) changeItem(c *plan.Change, kinds ...string) Item {
 	if c.Action != plan.Forget { // its attributes would look deleted
 		d.writeResource(c)
 	}
+	if c.Action == plan.Update && c.Importing == nil && !isEmpty(c.Before) && d.omitted == 0 && !slices.ContainsFunc(d.lines, func(l Line) bool { return l.Op != "" }) {
+		it.Notes = append(it.Notes, "no value changes, so the update is of something that plans do not record, such as a type")
+	}
 	for _, path := range c.ReplacePaths {
 		if l := d.nearestLine(path); l != nil {
 			l.Forces = true

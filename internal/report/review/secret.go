@@ -14,6 +14,12 @@ import (
 // secret is no longer found.
 func (b builder) safeText(s string) string { return page.Visible(b.redactText(s)) }
 
+// RedactText masks a plan's secrets in a message, also where they are encoded.
+func RedactText(p *plan.Plan, text string) string {
+	b := builder{plans: []*plan.Plan{p}}
+	return b.redactEncoded(b.redactText(text))
+}
+
 func (b builder) redactText(s string) string {
 	for _, p := range b.plans {
 		s = p.Redact(s)

@@ -97,8 +97,8 @@ func (d *differ) lineValue(at position, line string, hasSecret bool) Value {
 }
 
 // secretLines writes a hunk that has a secret. The old line that a secret line replaces could
-// hold an earlier version, and so could any if the numbers of lines differ.
-func (d *differ) secretLines(at position, removed, added []string, secrets map[string]bool) {
+// hold an earlier version, and so could any if the numbers of lines differ, or any in replaced.
+func (d *differ) secretLines(at position, removed, added []string, secrets map[string]bool, replaced map[string][]string) {
 	masks := func(line string) int {
 		if !secrets[line] {
 			return 0
@@ -114,7 +114,7 @@ func (d *differ) secretLines(at position, removed, added []string, secrets map[s
 			most = masks(added[i])
 		}
 		value := sensitiveValue
-		if masks(line) >= most {
+		if masks(line) >= most && replaced[line] == nil {
 			value = d.lineValue(at, line, secrets[line])
 		}
 		d.writeLine(at, Line{Op: OpRemove, New: value})

@@ -165,17 +165,18 @@ func sameValue(a, b any) bool {
 	return a == b
 }
 
-// compareFields is compareSides for a member of an object. An absent key that becomes ""
-// is a new map entry, not normalisation.
+// compareFields is compareSides for a member of an object. An absent key that becomes "" or
+// null is a new entry, not normalisation.
 func compareFields(before, after side, inDocument bool) difference {
-	blank := func(s side) bool { return s.unknown != true && (s.value == nil || s.value == "") }
-	switch {
-	case inDocument || !blank(before) || !blank(after):
-	case before.exists && after.exists && before.value != after.value, before.exists != after.exists && before.value == after.value:
+	if !inDocument && before.exists && after.exists && before.isBlank() && after.isBlank() && before.value != after.value {
 		return normalised
 	}
 	return compareSides(before, after, inDocument)
 }
+
+func (s side) isBlank() bool { return s.unknown != true && (s.value == nil || s.value == "") }
+
+func (s side) isNull() bool { return s.unknown != true && s.value == nil }
 
 func differentUnless(same bool) difference {
 	if same {

@@ -30,6 +30,10 @@ const (
 func (d *differ) textLines(at position, op, prefix string, before, after side, secrets map[string]bool) {
 	old, oldEnds := splitLines(before)
 	next, nextEnds := splitLines(after)
+	var replaced map[string][]string
+	if len(secrets) > 0 {
+		replaced = d.replacedInLines(old, next)
+	}
 	if at.decoded {
 		secrets = withCredentials(secrets, old, next)
 	}
@@ -48,8 +52,8 @@ func (d *differ) textLines(at position, op, prefix string, before, after side, s
 			for ; end < len(matches) && matches[end].old < 0; end++ {
 				added = append(added, next[matches[end].next])
 			}
-			if slices.ContainsFunc(slices.Concat(removed, added), func(line string) bool { return secrets[line] }) {
-				d.secretLines(at.nested(), removed, added, secrets)
+			if slices.ContainsFunc(slices.Concat(removed, added), func(line string) bool { return secrets[line] || replaced[line] != nil }) {
+				d.secretLines(at.nested(), removed, added, secrets, replaced)
 			} else {
 				d.changedLines(at.nested(), removed, added)
 			}
