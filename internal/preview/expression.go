@@ -33,14 +33,9 @@ func (o Outputs) toExpression() string {
 		if out.AfterUnknown == true || !fitsType(out.After, out.AfterUnknown, kind) {
 			kind = nil // the type belongs to the output's previous value
 		}
-		var value string
-		switch {
-		case !anyMarked(out.AfterSensitive):
-			value = formatExpression(out.After, out.AfterUnknown, kind)
-		case anyMarked(out.AfterUnknown):
-			value = "sensitive(" + formatExpression(out.After, out.AfterUnknown, kind) + ")"
-		default:
-			value = markChanges(out.Before, out.After, kind)
+		value := formatExpression(out.After, out.AfterUnknown, kind)
+		if anyMarked(out.AfterSensitive) {
+			value = markChanges(out.Before, out.After, out.AfterUnknown, kind)
 		}
 		fmt.Fprintf(&b, "    %s = %s\n", quoteLiteral(name), value)
 	}
@@ -48,24 +43,42 @@ func (o Outputs) toExpression() string {
 	return b.String()
 }
 
-// markChanges formats a sensitive value with only its changed parts marked. A real read marks
-// nothing, so a mark on another part would update each resource that uses it.
-func markChanges(before, after, kind any) string {
-	if reflect.DeepEqual(before, after) {
+// markChanges formats a sensitive value with only its changed and unknown parts marked. A real read
+// marks nothing, so a mark on another part would update each resource that uses it.
+func markChanges(before, after, hidden, kind any) string {
+	if !anyMarked(hidden) && reflect.DeepEqual(before, after) {
 		return formatExpression(after, nil, kind)
-	}
-	old, _ := before.(map[string]any)
-	members, _ := after.(map[string]any)
-	names := slices.Sorted(maps.Keys(members))
-	if len(names) == 0 || !slices.Equal(names, slices.Sorted(maps.Keys(old))) { // a new key could be the secret
-		return "sensitive(" + formatExpression(after, nil, kind) + ")"
 	}
 	constructor, of := typeOf(kind)
 	var items []string
-	for _, name := range names {
-		items = append(items, quoteLiteral(name)+" = "+markChanges(old[name], members[name], of(name)))
+	switch members := after.(type) {
+	case map[string]any:
+		old, _ := before.(map[string]any)
+		unknown, _ := hidden.(map[string]any)
+		names := memberNames(members, unknown)
+		maybeSecret := func(name string) bool { // a new key that is more than a word
+			_, kept := old[name]
+			return !kept && strings.Trim(name, "abcdefghijklmnopqrstuvwxyz_") != ""
+		}
+		if !slices.ContainsFunc(names, func(name string) bool { return old[name] != nil }) || slices.ContainsFunc(names, maybeSecret) {
+			break
+		}
+		for _, name := range names {
+			items = append(items, quoteLiteral(name)+" = "+markChanges(old[name], members[name], unknown[name], of(name)))
+		}
+		return wrapCall(constructor, "{"+strings.Join(items, ", ")+"}")
+	case []any:
+		old, _ := before.([]any)
+		unknown, _ := hidden.([]any)
+		if len(old) == 0 || len(members) == 0 || constructor == "toset" { // a set takes the marks of its elements
+			break
+		}
+		for i := range max(len(members), len(unknown)) {
+			items = append(items, markChanges(elementAt(old, i), elementAt(members, i), elementAt(unknown, i), of(i)))
+		}
+		return wrapCall(constructor, "["+strings.Join(items, ", ")+"]")
 	}
-	return wrapCall(constructor, "{"+strings.Join(items, ", ")+"}")
+	return "sensitive(" + formatExpression(after, hidden, kind) + ")"
 }
 
 // openExpression returns the expression for the non-sensitive outputs.

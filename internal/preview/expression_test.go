@@ -319,3 +319,25 @@ func TestFits(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyChangedPartsAreSensitive(t *testing.T) {
+	const hidden = "sensitive(" + unknown + ")"
+	for _, c := range []struct{ before, after, unknown, want string }{
+		{`{"id":"i","user":"u"}`, `{"user":"u"}`, `{"id":true}`, `{"id" = ` + hidden + `, "user" = "u"}`},
+		{`["u","i"]`, `["u",null]`, `[false,true]`, `["u", ` + hidden + `]`},
+		{`{"user":"u"}`, `{"pw":"p","user":"u"}`, `false`, `{"pw" = sensitive("p"), "user" = "u"}`},
+		{`{"user":"u"}`, `{"Tk9":"p","user":"u"}`, `false`, `sensitive({"Tk9" = "p", "user" = "u"})`},
+		{`null`, `{"user":"u"}`, `{"id":true}`, `sensitive({"id" = ` + unknown + `, "user" = "u"})`},
+		{`null`, `null`, `true`, hidden},
+	} {
+		var values [3]any
+		for i, text := range []string{c.before, c.after, c.unknown} {
+			if err := json.Unmarshal([]byte(text), &values[i]); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if got := markChanges(values[0], values[1], values[2], nil); got != c.want {
+			t.Errorf("got %s, want %s", got, c.want)
+		}
+	}
+}
