@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/cli/command"
 	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/problem"
@@ -29,6 +30,9 @@ func (g *globals) reportFailure(cmd *cobra.Command, err error) {
 		return
 	}
 	title := cmd.CommandPath() + " failed"
+	if report.FailureAfterApply(api.StackFailed, err.Error()) != "" {
+		title = "The plan was applied, but a later step failed"
+	}
 	if err.Error() != "" {
 		g.annotateError(title, err)
 		g.summarizeErrors(title, []error{err})

@@ -20,6 +20,9 @@ const (
 	StepApply = "apply"
 )
 
+// AppliedBut starts the error of a step that follows a complete apply.
+const AppliedBut = "the plan was applied, but "
+
 // A Report holds the diagnostics of a run, the result of its apply and its timings.
 type Report struct {
 	Diagnostics []api.Diagnostic  `json:"diagnostics,omitempty"` // errors first

@@ -234,7 +234,7 @@ func (a *attempt) executeApply(ctx context.Context, decision gate.Decision) erro
 	}
 	a.result.Outcome = api.ApplyDone
 	a.notify(Applied{w, *a.result})
-	return a.Stack.Hook(ctx, "post-apply", runner.HookRun{RunID: w.Run})
+	return a.Stack.PostApply(ctx, w.Run)
 }
 
 // explainMissingPlan improves the error for an apply without a saved plan.

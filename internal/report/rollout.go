@@ -8,6 +8,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/report/page"
 )
 
@@ -162,7 +163,19 @@ func StackStatusName(s v1.RolloutStack) string {
 	if s.Status == api.StackUnchanged && s.SkipReason != "" {
 		return string(api.StackSkipped)
 	}
-	return StatusName(s.Status)
+	return cmp.Or(FailureAfterApply(s.Status, s.Error), StatusName(s.Status))
+}
+
+// FailureAfterApply returns the status of a stack that failed after its plan was applied, or "".
+func FailureAfterApply(s api.StackStatus, reason string) string {
+	rest, applied := strings.CutPrefix(reason, diagnostic.AppliedBut)
+	switch {
+	case s != api.StackFailed || !applied:
+		return ""
+	case strings.HasPrefix(rest, "the hook "):
+		return "applied, hook failed"
+	}
+	return "applied, then failed"
 }
 
 // DriftCheckIssue returns the body of the issue about a drift check that could not start.

@@ -142,6 +142,9 @@ func TestVerdictAndChecks(t *testing.T) {
 		{"Changes in 3 stacks, not ready to apply", forge.Success, forge.Pending, func(r *Remote) { r.Rules.OnMerge, r.Reviews = true, unapproved }},
 		{"Ready to apply 3 stacks", forge.Success, forge.Pending, func(r *Remote) { r.Member("app").Status = api.StackDeferred }},
 		{"Planning 3 stacks", forge.Pending, forge.Pending, func(r *Remote) { r.Member("app").Status = v1.StackPlanning }},
+		{"Applied 1 stack, but a later step failed", forge.Failure, forge.Failure, func(r *Remote) {
+			r.Member("app").Status, r.Member("app").Apply = api.StackFailed, &api.ApplyResult{Complete: true}
+		}},
 		{"1 stack failed", forge.Failure, forge.Failure, func(r *Remote) { r.Member("app").Status = api.StackFailed }},
 		{"Policy denies 1 stack", forge.Failure, forge.Failure, func(r *Remote) { r.Member("app").Status = api.StackRefused }},
 		{"No changes", forge.Success, forge.Success, func(r *Remote) { all(r, api.StackUnchanged); r.Reviews = unapproved }},

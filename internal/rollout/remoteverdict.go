@@ -55,6 +55,11 @@ func (r *Remote) summaryText() (verdict, next string) {
 		return "Policy denies " + countStacks(denied), retry + r.namedApplyAdvice()
 	case r.breaksPolicies():
 		return "The changed policies fail", retry
+	case r.Status == v1.RolloutFailed && r.failedAfterApplying():
+		if retry != "" {
+			retry = " Then comment `assize plan` to continue."
+		}
+		return "Applied " + countStacks(r.Keys(api.StackApplied, api.StackFailed)) + ", but a later step failed", "Follow the hint in the error." + retry
 	case r.Status == v1.RolloutFailed:
 		return countStacks(r.Keys(api.StackFailed)) + " failed", retry + r.staleLockAdvice() + r.namedApplyAdvice()
 	case r.Kind == v1.RolloutDrift:
@@ -71,6 +76,12 @@ func (r *Remote) summaryText() (verdict, next string) {
 		return "Changes in " + countStacks(r.Unapplied()), ""
 	}
 	return r.applyVerdict()
+}
+
+// failedAfterApplying reports whether stacks have failed, but only after a complete apply, as in a post-apply hook.
+func (r *Remote) failedAfterApplying() bool {
+	applied := r.matchingKeys(func(m *Member) bool { return m.Is(api.StackFailed) && m.Apply != nil && m.Apply.Complete })
+	return len(applied) > 0 && len(applied) == len(r.Keys(api.StackFailed))
 }
 
 // onlyChecksBlock reports whether every mandatory result that did not pass is that of a check.

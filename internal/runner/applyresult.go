@@ -73,19 +73,26 @@ func (a applyResult) outcomeOf(c *plan.Change, deposed []string) (outcome, strin
 	// A condition fails before or after the provider is called. With deposed objects, the
 	// error could be about any of them.
 	blamed := a.blamed[c.Address] && (len(deposed) == 0 || a.progress.Empty() && !complete)
+	// The old object of a replacement can be tainted too.
+	tainted := a.state != nil && a.state.IsTainted(c.Address) && slices.Contains(calls, "create") &&
+		(c.Reason != "replace_because_tainted" || completed("delete") || a.state.HasOtherDeposed(c.Address, deposed))
 	switch {
 	case complete && !blamed:
 		return done, ""
 	case complete && len(operations) > 0:
 		return failed, " (its change is complete; a postcondition or an action failed)"
+	case tainted && c.CreateBeforeDestroy():
+		return failed, " (its replacement exists and is tainted; the old object is not destroyed)"
+	case tainted && c.Action == plan.Replace:
+		return failed, " (destroyed; its replacement exists and is tainted)"
+	case tainted:
+		return failed, " (it exists, and is tainted)"
 	case !complete && c.Action == plan.Replace && completed("delete"):
 		return failed, " (destroyed; its replacement is not complete)"
 	case !complete && c.Action == plan.Replace && completed("create"):
 		return failed, " (created; the old object is not destroyed)"
 	case !complete && c.CreateBeforeDestroy() && len(operations) > 0:
 		return failed, " (its replacement is not complete; the old object is not destroyed)"
-	case a.state != nil && a.state.IsTainted(c.Address) && slices.Contains(calls, "create") && len(operations) > 0:
-		return failed, " (it exists, and is tainted)"
 	case blamed || len(operations) > 0:
 		return failed, ""
 	case c.Importing != nil && a.state != nil && a.state.Has(c.Address, ""):

@@ -7,8 +7,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/diagnostic/ansi"
 	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/spec"
 	"github.com/assize-iac/assize/internal/tofu"
 )
@@ -27,6 +29,26 @@ func (s *Stack) annotateDiagnostics(session *tofu.Session) (note func(error) err
 		return func(err error) error { return err }
 	}
 	return (&diagnosticWriter{positions: s.positions}).attachTo(session)
+}
+
+// explainProtected adds a hint to a plan that prevent_destroy has stopped. Planning again cannot
+// help, and the tool's own advice to narrow the plan only postpones the error.
+func (s *Stack) explainProtected(err error, args []string) error {
+	r := s.Session.Recorder
+	if err == nil || r == nil || problem.Hint(err) != "" || !slices.ContainsFunc(r.Report.Errors(), func(d api.Diagnostic) bool {
+		return strings.HasSuffix(d.Summary, "nstance cannot be destroyed")
+	}) {
+		return err
+	}
+	keep := "undo the change that replaces it or drops its count or for_each key, or add a moved block if only the key changes"
+	switch {
+	case slices.Contains(args, "-destroy"):
+		keep = "remove it from the state with assize state rm before the destroy"
+	case slices.ContainsFunc(args, func(arg string) bool { return strings.HasPrefix(arg, "-replace") }):
+		keep = "do not request its replacement, or " + keep
+	}
+	return problem.New(problem.Code(err), "%w", err).
+		WithHint("prevent_destroy protects the resource; to keep the object, %s; to destroy it, first remove prevent_destroy from its lifecycle", keep)
 }
 
 // attachTo makes h observe a session's tool output.

@@ -9,8 +9,10 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
+	"strings"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/redact"
@@ -77,6 +79,25 @@ func (s *Stack) Hook(ctx context.Context, name string, h HookRun) error {
 		s.redactHookText(ctx, name, h.PlanJSON)
 	}
 	return cmp.Or(err, errVariables, errSection)
+}
+
+// PostApply runs the post-apply hook. Its error must not read as that of the apply.
+func (s *Stack) PostApply(ctx context.Context, runID string) error {
+	err := s.Hook(ctx, "post-apply", HookRun{RunID: runID})
+	if err == nil {
+		return nil
+	}
+	dir := s.Dir()
+	if s.unit != nil {
+		dir = s.unit.dir
+	}
+	script := filepath.Join(s.root, dirName, "hooks", "post-apply.sh")
+	if relative, err := filepath.Rel(dir, script); err == nil {
+		script = filepath.ToSlash(relative)
+	}
+	hint := "the hook runs again only after the next apply; to repeat it now, run this in the stack's directory, with the stack's environment: " +
+		"ASSIZE_RUN_ID=" + runID + " ASSIZE_ENV=/dev/null ASSIZE_COMMENT=/dev/null " + script
+	return problem.New(problem.Code(err), diagnostic.AppliedBut+"%w", err).WithHint("%s", strings.TrimPrefix(problem.Hint(err)+"; "+hint, "; "))
 }
 
 // hookSecrets returns the texts to mask in a hook's output. Unlike the tool, a hook does not hide

@@ -115,6 +115,7 @@ func (s *Stack) InitUnit(ctx context.Context) error {
 // RunPlan has the tool plan in a session of the stack. The plan of a unit is retried as its
 // errors block says, and refused if a mock would take effect.
 func (s *Stack) RunPlan(ctx context.Context, session *tofu.Session, file string, args []string) (changes bool, err error) {
+	defer func() { err = s.explainProtected(err, args) }()
 	if s.unit == nil {
 		return session.Plan(ctx, file, args)
 	}

@@ -100,10 +100,7 @@ func (j *job) applyPhase(ctx context.Context) error {
 		return err
 	}
 	// A cancellation that came too late must not relabel a complete apply.
-	if err := j.stack.Hook(context.WithoutCancel(ctx), "post-apply", runner.HookRun{RunID: j.Run}); err != nil {
-		return fmt.Errorf("the plan was applied, but %w", err)
-	}
-	return nil
+	return j.stack.PostApply(context.WithoutCancel(ctx), j.Run)
 }
 
 func (j *job) runApply(ctx context.Context, saved *runner.Saved, decision gate.Decision) error {

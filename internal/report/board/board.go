@@ -170,6 +170,9 @@ func (r *row) activityText() string {
 	if r.displayStatus() == atWork {
 		return displayLine(r.phase)
 	}
+	if status := report.FailureAfterApply(r.Status, r.Error); status != "" {
+		return status
+	}
 	return displayLine(string(r.displayStatus()))
 }
 

@@ -60,6 +60,9 @@ func explainFailure(c *forge.Check, m *rollout.Member) {
 	if len(m.Diagnostics) > 0 && m.Diagnostics[0].Severity == api.SeverityError {
 		c.Title = errorTitle("Failed", m.Diagnostics[0])
 	}
+	if report.FailureAfterApply(m.Status, m.Error) != "" {
+		c.Title = "Applied, but a later step failed"
+	}
 	if lines := report.ResultLines(m.Diagnostics, m.DiagnosticsOmitted, m.Apply); len(lines) > 0 {
 		// No text can end an indented code block.
 		c.Summary = page.Clip("    "+page.Visible(m.Error)+"\n\n    "+strings.Join(lines, "\n    "), 16_000)

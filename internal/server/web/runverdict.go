@@ -94,6 +94,8 @@ func runHeadline(x *postgres.Run) string {
 		return "Stopping the apply"
 	case x.Stopping():
 		return "Stopping the plan"
+	case x.Stage == run.StageFailed && slices.ContainsFunc(x.Report.Errors(), func(d api.Diagnostic) bool { return d.Step == "post-apply" }):
+		return "Applied, but the post-apply hook failed"
 	case x.Stage == run.StageFailed && x.Report.Apply != nil && x.Report.Apply.Complete:
 		return "Applied, but a later step failed"
 	case x.Stage == run.StageFailed && slices.ContainsFunc(x.Report.Errors(), func(d api.Diagnostic) bool { return d.Step == "pre-apply" }):

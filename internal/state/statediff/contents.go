@@ -1,6 +1,11 @@
 package statediff
 
-import "github.com/assize-iac/assize/internal/plan/secret"
+import (
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/plan/secret"
+)
 
 // Contents are the objects and outputs of one state.
 type Contents struct {
@@ -65,6 +70,16 @@ func (c *Contents) Has(address, deposed string) bool {
 		address += " (deposed " + deposed + ")"
 	}
 	return c.objects[address] != nil
+}
+
+// HasOtherDeposed reports whether an instance has a deposed object whose key is not among keys.
+func (c *Contents) HasOtherDeposed(address string, keys []string) bool {
+	for name := range c.objects {
+		if key, ok := strings.CutPrefix(name, address+" (deposed "); ok && !slices.Contains(keys, strings.TrimSuffix(key, ")")) {
+			return true
+		}
+	}
+	return false
 }
 
 // Matches reports whether an instance is untainted and has every value in attributes.

@@ -1,0 +1,43 @@
+package runner
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/diagnostic"
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/state/statediff"
+)
+
+func TestTaintedReplacements(t *testing.T) {
+	const tainted, deposed = `{"status":"tainted","attributes":{"id":"1"}}`, `,{"deposed":"01","attributes":{"id":"0"}}`
+	for _, c := range []struct{ actions, reason, instances, want string }{
+		{"delete create", "", tainted, " (destroyed; its replacement exists and is tainted)"},
+		{"create delete", "", tainted + deposed, " (its replacement exists and is tainted; the old object is not destroyed)"},
+		{"create delete", "replace_because_tainted", tainted + deposed, " (its replacement exists and is tainted; the old object is not destroyed)"},
+		{"create delete", "replace_because_tainted", tainted, ""}, // still the old object
+	} {
+		state, err := statediff.Read(fmt.Appendf(nil, `{"version":4,"resources":[{"mode":"managed","type":"a","name":"b","instances":[%s]}]}`, c.instances))
+		if err != nil {
+			t.Fatal(err)
+		}
+		a := applyResult{progress: &diagnostic.Progress{}, state: state, failed: true, blamed: map[string]bool{"a.b": true}}
+		if o, note := a.outcomeOf(&plan.Change{Address: "a.b", Action: plan.Replace, Actions: strings.Fields(c.actions), Reason: c.reason}, nil); o != failed || note != c.want {
+			t.Errorf("%v: got %v, %q", c, o, note)
+		}
+	}
+}
+
+func TestProtectedResourceHint(t *testing.T) {
+	var s Stack
+	s.Session.Recorder = &diagnostic.Recorder{Report: diagnostic.Report{Diagnostics: []api.Diagnostic{{Severity: api.SeverityError, Summary: "Instance cannot be destroyed"}}}}
+	for arg, want := range map[string]string{"-destroy": "state rm", "-replace=a.b": "do not request", "-refresh=false": "moved block"} {
+		if hint := problem.Hint(s.explainProtected(errors.New("failed"), []string{arg})); !strings.Contains(hint, want) {
+			t.Errorf("%s: got %q", arg, hint)
+		}
+	}
+}
