@@ -9,6 +9,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
@@ -30,10 +31,12 @@ func (s *server) policySetRoutes() []route {
 	}
 }
 
-func (s *server) listPolicySets(r *request) error {
-	all, err := s.control.PolicySets(r.ctx, r.who, r.org.ID, 1)
-	if err != nil {
-		return err
+func (s *server) listPolicySets(r *request) (err error) {
+	var all []control.PolicySetStatus
+	if r.can(identity.PolicyRead, r.orgScope()) { // else the page explains where to look
+		if all, err = s.control.PolicySets(r.ctx, r.who, r.org.ID, 1); err != nil {
+			return err
+		}
 	}
 	return r.renderPage("policysets", page{Title: "Policy sets", Section: "Policy sets", Data: searchRows(r, all, func(p control.PolicySetStatus) string { return p.Name })})
 }
