@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -69,15 +70,31 @@ func (c stepConverter) convertScanners(script string) bool {
 	for _, call := range calls {
 		kept, obstacle := c.keptArguments(call)
 		if slices.Contains(severityOptions, obstacle) {
-			c.skipStep(call.program + " is not converted, because " + obstacle + " has no effect on a report; add it under checks, and set min_severity or disable the rules that must not block")
+			c.skipStep(call.program + " is not converted, because " + obstacle + " has no effect on a report; add it under checks, and disable the rules that must not block or give them exceptions")
 		} else if obstacle != "" {
-			c.skipStep(call.program + " is not converted because of " + obstacle + "; add it under checks or policies")
+			c.skipStep(call.program + " is not converted because of " + obstacle + "; " + adviseOn(call, obstacle))
 		} else if !c.convertScanner(kept) {
-			c.skipStep("the arguments of " + call.program + " are not converted; add it under checks or policies")
+			c.skipStep("the arguments of " + call.program + " are not converted; " + adviseOn(call, ""))
 		}
 	}
 	return true
 }
+
+// adviseOn returns what to do about a call that is not converted.
+func adviseOn(call scannerCall, obstacle string) string {
+	switch {
+	case call.program == "conftest":
+		return "list its rules under policies if they test the plan, and otherwise add it under checks"
+	case call.program == "infracost" && len(call.args) > 0 && (call.args[0] == "comment" || call.args[0] == "output"):
+		return "Assize itself shows the estimate of a check with format: infracost"
+	case namesSecret(obstacle):
+		return "add it under checks, and list the variable that holds the key under secrets"
+	}
+	return "add it under checks"
+}
+
+// checkingCommand matches a script that calls a scanner or only examines code.
+var checkingCommand = lazy.Regexp(`(^|[\s;&|(/])(tflint|checkov|infracost|conftest|trivy|tfsec|terrascan|semgrep|gitleaks|(terraform|tofu)\S* (validate|fmt .*-check))(\s|$)`)
 
 var (
 	// outputOptions take a value, and are dropped or replaced.
@@ -152,6 +169,8 @@ func (c stepConverter) convertScanner(call scannerCall) bool {
 	entry := checkEntry{Name: call.program, Format: "sarif", MinSeverity: call.minSeverity}
 	if call.advisory {
 		entry.Enforcement = string(api.Advisory)
+	} else if call.program == "tflint" || call.program == "checkov" {
+		entry.MinSeverity = cmp.Or(call.minSeverity, "note") // both fail for a result of any severity
 	}
 	words := append([]string{call.program}, call.args...)
 	exports := c.exportVariables(call.program)
@@ -246,6 +265,9 @@ func (c stepConverter) addCheck(entry checkEntry) bool {
 			return false
 		}
 		c.review.add("must be installed where plans run", entry.Name)
+		if entry.MinSeverity != "" && entry.Enforcement == "" {
+			c.review.add("unlike in Atlantis, results on code that a pull request leaves unchanged do not block; block_unchanged makes them", entry.Name)
+		}
 		program := entry.Name
 		for n := 2; slices.ContainsFunc(c.checks, func(e checkEntry) bool { return e.Name == entry.Name }); n++ {
 			entry.Name = fmt.Sprintf("%s-%d", program, n)
@@ -283,73 +305,6 @@ func withDirectory(globs []string, dir string) []string {
 		return globs
 	}
 	return append(globs, escapeGlob(dir))
-}
-
-// convertConftestCall adds a policy entry for each policy path of a call that tests the plan.
-func (c stepConverter) convertConftestCall(call scannerCall, enforcement string) bool {
-	if len(call.args) == 0 || call.args[0] != "test" {
-		return false
-	}
-	entry, testsPlan := policyEntry{Enforcement: enforcement}, false
-	var paths []string
-	lists := map[string]*[]string{"-p": &paths, "--policy": &paths, "-d": &entry.Data, "--data": &entry.Data, "-n": &entry.Namespaces, "--namespace": &entry.Namespaces}
-	for i := 1; i < len(call.args); i++ {
-		switch arg := call.args[i]; {
-		case arg == planJSON || arg == "-":
-			testsPlan = true
-		case arg == "--all-namespaces":
-			entry.AllNamespaces = true
-		case lists[arg] != nil && i+1 < len(call.args):
-			i++
-			*lists[arg] = append(*lists[arg], strings.Split(call.args[i], ",")...)
-		default:
-			return false
-		}
-	}
-	if len(paths) == 0 {
-		paths = []string{"policy"}
-	}
-	if entry.AllNamespaces {
-		entry.Namespaces = nil
-	}
-	if !testsPlan || !c.resolveAll(paths) || !c.resolveAll(entry.Data) {
-		return false
-	}
-	if c.project.key != c.project.Dir {
-		c.review.add("the policies of its conftest steps apply to every instance", c.project.Dir)
-	}
-	for _, entry.Path = range paths {
-		c.addPolicy(entry)
-	}
-	return true
-}
-
-// resolveAll makes the project's paths relative to the root, and reports whether all are inside it.
-func (c stepConverter) resolveAll(paths []string) bool {
-	for i, name := range paths {
-		resolved, inside := resolvePath(c.project.Dir, name)
-		if !inside {
-			return false
-		}
-		if !c.exists(resolved) {
-			c.review.add("named by "+c.file+" but missing; plans fail until it exists", resolved)
-		}
-		paths[i] = resolved
-	}
-	return true
-}
-
-func (c stepConverter) addPolicy(entry policyEntry) {
-	i := slices.IndexFunc(c.policies, func(e policyEntry) bool {
-		return e.Path == entry.Path && e.Enforcement == entry.Enforcement && e.AllNamespaces == entry.AllNamespaces &&
-			slices.Equal(e.Data, entry.Data) && slices.Equal(e.Namespaces, entry.Namespaces)
-	})
-	if i < 0 {
-		entry.Stacks = withDirectory(nil, c.project.Dir)
-		c.policies = append(c.policies, entry)
-	} else if c.policies[i].Stacks != nil { // an entry from conftest.toml covers every stack
-		c.policies[i].Stacks = withDirectory(c.policies[i].Stacks, c.project.Dir)
-	}
 }
 
 // widenScanners lets the checks and policies of all projects cover new stacks too.

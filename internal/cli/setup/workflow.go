@@ -159,6 +159,8 @@ var (
 func (c stepConverter) convertCommand(command string) {
 	if m := toolCommand().FindStringSubmatch(command); m != nil {
 		c.convertArguments(strings.Fields(strings.ReplaceAll(m[1], `"`, "")))
+	} else if c.mode == settings.Plan && checkingCommand().MatchString(command) {
+		c.skipStep("custom run step that checks the code; add it under checks, because a pull request can change a hook")
 	} else if !builtInCommand().MatchString(command) {
 		c.skipStep("custom run step; move it to a hook in .assize/hooks")
 	}
