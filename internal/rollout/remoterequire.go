@@ -120,8 +120,11 @@ func (r *Remote) MergeStatusRefusals(status forge.MergeStatus, selected []string
 	}
 	reported := len(others.Checks)
 	for _, pattern := range slices.Compact(slices.Sorted(slices.Values(patterns))) {
-		if !isOwnCheck(pattern) {
-			others.Require(pattern, func(i int) bool { return i < reported && forge.MatchCheck(pattern, others.Checks[i].Name) })
+		if !isOwnCheck(pattern) && !isNamedCheck(pattern) {
+			others.Require(pattern, func(i int) bool {
+				name := others.Checks[i].Name // a glob is not met by what Assize itself publishes
+				return i < reported && forge.MatchCheck(pattern, name) && (name == pattern || !strings.HasPrefix(name, namedCheckPrefix))
+			})
 		}
 	}
 	byState := map[forge.CheckState][]string{}
@@ -131,8 +134,13 @@ func (r *Remote) MergeStatusRefusals(status forge.MergeStatus, selected []string
 		}
 	}
 	var out refusals
-	out.addForStacks(byState[forge.Failure], LayerReview, "required checks failed", "fix them, or run them again")
-	out.addForStacks(slices.Concat(byState[forge.Pending], r.unreportedChecks(selected)), LayerReview, checksUnfinished, "wait for them")
+	failed, missing := r.unmetNamedChecks(selected)
+	hint := "wait for them"
+	if len(missing) > 0 {
+		hint += "; only `assize rollout check --name NAME` reports assize/NAME"
+	}
+	out.addForStacks(slices.Concat(byState[forge.Failure], failed), LayerReview, "required checks failed", "fix them, or run them again")
+	out.addForStacks(slices.Concat(byState[forge.Pending], missing), LayerReview, checksUnfinished, hint)
 	for _, rule := range status.Unmet {
 		if protected {
 			out.add(LayerReview, "meet that rule on the forge", "branch protection requires %s", rule)
@@ -147,22 +155,37 @@ func (m *Member) selectedBy(selected []string) bool {
 
 const checksUnfinished = "required checks have not finished"
 
-// unreportedChecks names the stacks that require a named check which only other stacks have
-// reported. The forge shows one check for all of them.
-func (r *Remote) unreportedChecks(selected []string) (missing []string) {
-	names, reported := map[string]bool{}, map[[2]string]bool{}
+const namedCheckPrefix = "assize/"
+
+// isNamedCheck reports whether a name or glob stands for results of `assize rollout check`.
+func isNamedCheck(pattern string) bool {
+	return strings.HasPrefix(pattern, namedCheckPrefix) && !isOwnCheck(pattern) && !strings.Contains(pattern, " ")
+}
+
+// unmetNamedChecks names the required named checks that a changed stack has failed or lacks. The
+// forge's check of that name proves nothing: it covers all stacks, and anyone with write access can set it.
+func (r *Remote) unmetNamedChecks(selected []string) (failed, missing []string) {
+	byStack := map[string][]v1.NamedCheck{}
 	for _, c := range r.Checks {
-		names["assize/"+c.Name] = true
-		reported[[2]string{"assize/" + c.Name, c.Key}] = true
+		byStack[c.Key] = append(byStack[c.Key], c)
 	}
 	for _, m := range r.Members {
-		for _, name := range m.Requires.Checks {
-			if names[name] && !reported[[2]string{name, m.Key}] && m.selectedBy(selected) && !m.Is(api.StackUnchanged, api.StackApplied) {
-				missing = append(missing, name+" for "+m.Key)
+		if !m.selectedBy(selected) || m.Is(api.StackUnchanged, api.StackApplied) {
+			continue
+		}
+		for _, pattern := range m.Requires.Checks {
+			if !isNamedCheck(pattern) {
+				continue
+			}
+			matches := slices.DeleteFunc(slices.Clone(byStack[m.Key]), func(c v1.NamedCheck) bool { return !forge.MatchCheck(pattern, namedCheckPrefix+c.Name) })
+			if len(matches) == 0 {
+				missing = append(missing, pattern+" for "+m.Key)
+			} else if slices.ContainsFunc(matches, func(c v1.NamedCheck) bool { return c.Status == "fail" }) {
+				failed = append(failed, pattern+" for "+m.Key)
 			}
 		}
 	}
-	return missing
+	return failed, missing
 }
 
 // ChecksWait returns how long an apply of the selected stacks may wait instead of being refused:

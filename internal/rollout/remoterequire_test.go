@@ -17,6 +17,7 @@ func TestMergeStatusRefusals(t *testing.T) {
 		{Name: "assize/apply", State: forge.Pending, Required: true},
 		{Name: "assize/plan: net", State: forge.Failure, Required: true},
 		{Name: "assize/cost", State: forge.Pending, Required: true},
+		{Name: "assize/scan", State: forge.Success},
 		{Name: "ci/test/linux", State: forge.Failure},
 		{Name: "lint [go]", State: forge.Success},
 	}}
@@ -25,15 +26,20 @@ func TestMergeStatusRefusals(t *testing.T) {
 		onMerge bool
 		want    string
 	}{
-		"nothing":             {want: ""},
-		"protection":          {q: Requirements{Mergeable: true}, want: "required checks have not finished: assize/cost|branch protection requires reviews"},
-		"protection on merge": {q: Requirements{Mergeable: true}, onMerge: true},
-		"glob":                {q: Requirements{Checks: []string{"ci/*"}}, onMerge: true, want: "required checks failed: ci/test/linux"},
-		"name like a glob":    {q: Requirements{Checks: []string{"lint [go]"}}},
-		"own check":           {q: Requirements{Checks: []string{"assize/apply"}}},
-		"not reported":        {q: Requirements{Checks: []string{"build"}}, want: "required checks have not finished: build"},
+		"nothing":               {want: ""},
+		"protection":            {q: Requirements{Mergeable: true}, want: "required checks have not finished: assize/cost|branch protection requires reviews"},
+		"protection on merge":   {q: Requirements{Mergeable: true}, onMerge: true},
+		"glob":                  {q: Requirements{Checks: []string{"ci/*"}}, onMerge: true, want: "required checks failed: ci/test/linux"},
+		"name like a glob":      {q: Requirements{Checks: []string{"lint [go]"}}},
+		"own check":             {q: Requirements{Checks: []string{"assize/apply"}}},
+		"named":                 {q: Requirements{Checks: []string{"assize/lint", "assize/l*"}}},
+		"named, failed":         {q: Requirements{Checks: []string{"assize/*"}}, want: "required checks failed: assize/* for prod"},
+		"named, only a status":  {q: Requirements{Checks: []string{"assize/scan"}}, want: "required checks have not finished: assize/scan for prod"},
+		"glob of a named check": {q: Requirements{Checks: []string{"*scan"}}, want: "required checks have not finished: *scan"},
+		"not reported":          {q: Requirements{Checks: []string{"build"}}, want: "required checks have not finished: build"},
 	} {
 		r := &Remote{Rules: Rules{OnMerge: c.onMerge}, Members: []*Member{memberRequiring("dev", Requirements{}), memberRequiring("prod", c.q)}}
+		r.Checks = []v1.NamedCheck{{Key: "prod", Name: "lint", Status: "warn"}, {Key: "prod", Name: "test", Status: "fail"}}
 		var got []string
 		for _, refusal := range r.MergeStatusRefusals(status, nil) {
 			got = append(got, refusal.Message)

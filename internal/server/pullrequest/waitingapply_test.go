@@ -43,7 +43,7 @@ func TestApplyWaitsForChecks(t *testing.T) {
 func TestNamedCheckIsRequiredOfEachStack(t *testing.T) {
 	w := newWorld(t, files{"assize.yaml": "apply: {require_checks: [assize/scan]}\n"}, enablePolling)
 	p := w.openPull("change", files{"dns/main.tf": stackFile("d2", ""), "new/main.tf": stackFile("x", "")})
-	p.awaitComment("not finished: assize/scan")
+	p.awaitComment("not finished: assize/scan for dns")
 	w.must(w.sendRequest(v1.SetRolloutCheck{Rollout: p.latestRollout().ID, Key: "dns", Name: "scan", Status: "pass"}))
 	p.awaitComment("not finished: assize/scan for new")
 	w.must(w.sendRequest(v1.SetRolloutCheck{Rollout: p.latestRollout().ID, Key: "new", Name: "scan", Status: "pass"}))
