@@ -39,6 +39,9 @@ func AffectedCode(before, after map[string][]byte) map[string][]Lines {
 			continue
 		}
 		for name := range m.affectedSince(was[dir]) {
+			if strings.HasPrefix(name, "module.") {
+				affected[callKey(dir, name)] = nil
+			}
 			for _, p := range m.objects[name].positions {
 				affected[p.file] = append(affected[p.file], p.lines)
 			}
@@ -46,6 +49,9 @@ func AffectedCode(before, after map[string][]byte) map[string][]Lines {
 	}
 	return affected
 }
+
+// callKey returns the key in [Subject.Changed] of a module call in dir, such as module.net.
+func callKey(dir, call string) string { return path.Join(dir, call) + "/" }
 
 // hidesOtherCode reports whether a file's name can give it precedence over other files.
 func hidesOtherCode(name string) bool {

@@ -144,3 +144,48 @@ func TestExceptionsInPartialPlans(t *testing.T) {
 		}
 	}
 }
+
+func TestResultsInChildModules(t *testing.T) {
+	const root = `variable "v" { default = 1 }
+module "a" {
+  source = "../m"
+  x      = var.v
+}
+module "other" { source = "../o" }
+output "spare" { value = 2 }
+`
+	const child = `variable "x" {}
+data "policy" "p" {}
+resource "vm" "r" { size = var.x }
+module "deep" { source = "../d" }
+`
+	base := map[string][]byte{"s/main.tf": []byte(root), "m/main.tf": []byte(child), "d/main.tf": []byte(`output "o" {}`), "o/main.tf": []byte(`output "o" {}`)}
+	p := planOf(t, `"a": {"source": "../m", "module": {"module_calls": {"deep": {"source": "../d", "module": {}}}}}, "other": {"source": "../o", "module": {}}`,
+		changeJSON("module.a.vm.r", "no-op", "{}", "{}"))
+	for name, tc := range map[string]struct{ old, new, changed, want string }{
+		"unrelated block":  {old: "= 2", new: "= 3"},
+		"argument":         {old: "var.v", new: "5", want: "m1 m2 m3 d1"},
+		"variable":         {old: "= 1", new: "= 5", want: "m1 m2 m3 d1"},
+		"another call":     {old: `"../o"`, new: `"../o/"`, want: "o1"},
+		"var file":         {changed: "s/env/prod.tfvars", want: "m3"},
+		"another var file": {changed: "t/prod.tfvars"},
+	} {
+		head := maps.Clone(base)
+		head["s/main.tf"] = []byte(strings.Replace(root, tc.old, tc.new, 1))
+		subject := check.Subject{Plan: p, Dir: "s", Changed: check.AffectedCode(base, head)}
+		if tc.changed != "" {
+			subject.Changed[tc.changed] = nil
+		}
+		var got []string
+		for _, at := range []string{"m1", "m2", "m3", "d1", "o1"} {
+			line := int(at[1] - '0')
+			r := locateIn(head, "s", check.Result{File: "../" + at[:1] + "/main.tf", Lines: check.Lines{First: line, Last: line}})
+			if findings, _ := check.Findings(r, subject); len(findings) > 0 {
+				got = append(got, at)
+			}
+		}
+		if strings.Join(got, " ") != tc.want {
+			t.Errorf("%s: %q block, want %q", name, got, tc.want)
+		}
+	}
+}

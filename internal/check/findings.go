@@ -16,7 +16,8 @@ type Subject struct {
 	Dir  string // of the root module, relative to the repository
 
 	// Changed holds the files that a pull request changes, with their changed lines if those are
-	// known; see [ChangedCode]. A directory with a final slash stands for all its files.
+	// known; see [ChangedCode]. A directory with a final slash stands for all its files,
+	// and DIR/module.NAME/ for all that a module call uses.
 	// Results on other code are only noted. If it is nil, every result is a finding.
 	Changed map[string][]Lines
 
@@ -121,6 +122,7 @@ func attributePath(attribute string, value any) string {
 // A planIndex finds the instances of a block.
 type planIndex struct {
 	modules   map[string][]string // address prefixes, such as "module.net.", by directory
+	dirs      map[string]string   // of the local modules, by the address of the call; "" is the root module
 	byAddress map[string]*plan.Change
 	instances map[string][]*plan.Change  // by address without instance keys
 	deleted   map[string][]*plan.Change  // likewise, those that leave the state
@@ -134,13 +136,10 @@ func indexPlan(p *plan.Plan, root string) planIndex {
 	index := planIndex{modules: map[string][]string{root: {""}}, instances: map[string][]*plan.Change{},
 		byAddress: map[string]*plan.Change{}, deleted: map[string][]*plan.Change{}, alters: map[string]bool{}, destroys: map[string]bool{},
 		inState: sync.OnceValue(func() map[string][]string { return listStateInstances(p) })}
-	dirs := map[string]string{"": root}
-	for _, call := range p.Modules { // sorted, so parents come first
-		steps := strings.Split(call.Address, ".")
-		parent, isLocal := dirs[strings.Join(steps[:max(0, len(steps)-2)], ".")]
-		if isLocal && (strings.HasPrefix(call.Source, "./") || strings.HasPrefix(call.Source, "../")) {
-			dir := path.Join(parent, call.Source)
-			dirs[call.Address] = dir
+	dirs := ModuleDirs(p, root)
+	index.dirs = dirs
+	for _, call := range p.Modules {
+		if dir, isLocal := dirs[call.Address]; isLocal {
 			index.modules[dir] = append(index.modules[dir], call.Address+".")
 		}
 	}
@@ -162,6 +161,30 @@ func indexPlan(p *plan.Plan, root string) planIndex {
 		}
 	}
 	return index
+}
+
+// ModuleDirs returns the directories of a plan's local modules, by the address of the call.
+// root is that of the root module, whose address is "".
+func ModuleDirs(p *plan.Plan, root string) map[string]string {
+	dirs := map[string]string{"": root}
+	for _, call := range p.Modules { // sorted, so parents come first
+		caller, _ := splitCall(call.Address)
+		if parent, isLocal := dirs[caller]; isLocal && isLocalSource(call.Source) {
+			dirs[call.Address] = path.Join(parent, call.Source)
+		}
+	}
+	return dirs
+}
+
+func isLocalSource(source string) bool {
+	return strings.HasPrefix(source, "./") || strings.HasPrefix(source, "../")
+}
+
+// splitCall splits module.a.module.b into module.a and module.b.
+func splitCall(address string) (caller, call string) {
+	steps := strings.Split(address, ".")
+	n := max(0, len(steps)-2)
+	return strings.Join(steps[:n], "."), strings.Join(steps[n:], ".")
 }
 
 // moduleOf returns the module call in a block's address, or "" for the root module.

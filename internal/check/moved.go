@@ -1,8 +1,10 @@
 package check
 
 import (
+	"cmp"
 	"maps"
 	"path"
+	"path/filepath"
 	"slices"
 	"strings"
 )
@@ -69,12 +71,39 @@ func followMovedModules(before, after map[string][]byte) map[string][]byte {
 	}
 	moved := map[string][]byte{}
 	for name, text := range before {
+		if len(destinations) > 0 {
+			text = followSources(name, text, destinations)
+		}
 		if to := destinations[path.Dir(name)]; to != "" {
 			name = path.Join(to, path.Base(name))
 		}
 		moved[name] = text
 	}
 	return moved
+}
+
+// followSources returns a file with the local sources that its module calls need after directories have moved.
+func followSources(name string, text []byte, destinations map[string]string) []byte {
+	dir := path.Dir(name)
+	blocks, _ := parseBlocks(name, text)
+	for _, b := range slices.Backward(blocks) {
+		source := b.Body.Attributes["source"]
+		if b.Type != "module" || source == nil {
+			continue
+		}
+		at := source.Expr.Range()
+		old := strings.Trim(string(at.SliceBytes(text)), `"`)
+		target := path.Join(dir, old)
+		relative, err := filepath.Rel(cmp.Or(destinations[dir], dir), cmp.Or(destinations[target], target))
+		if err != nil || !isLocalSource(old) || destinations[dir]+destinations[target] == "" {
+			continue
+		}
+		if relative = filepath.ToSlash(relative); !isLocalSource(relative) {
+			relative = "./" + relative
+		}
+		text = slices.Concat(text[:at.Start.Byte], []byte(`"`+relative+`"`), text[at.End.Byte:])
+	}
+	return text
 }
 
 // followRenamedFiles returns before with the new names of the files that are only renamed within

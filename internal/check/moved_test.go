@@ -71,3 +71,15 @@ func TestMovedCode(t *testing.T) {
 		}
 	}
 }
+
+func TestCallFollowsItsModule(t *testing.T) {
+	call := func(source string) []byte { return []byte(`module "m" { source = "` + source + `" }`) }
+	code := []byte(`variable "a" {}`)
+	before := map[string][]byte{"s/main.tf": call("../m"), "m/main.tf": code}
+	for source, want := range map[string]bool{"./n": false, "../elsewhere": true} {
+		after := map[string][]byte{"s/main.tf": call(source), "s/n/main.tf": code}
+		if changed := check.ChangedCode([]string{"s/main.tf", "m/main.tf", "s/n/main.tf"}, nil, before, after); (len(changed) > 0) != want {
+			t.Errorf("%s: changed code is %v", source, changed)
+		}
+	}
+}

@@ -7,6 +7,7 @@ package check
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/diagnostic/ansi"
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/textfile"
 )
@@ -46,6 +48,10 @@ type Report struct {
 	Results []Result `json:"results,omitempty"`
 	Cost    *Cost    `json:"cost,omitempty"`
 	Output  string   `json:"output,omitempty"` // the last lines of an exit-code check
+
+	// Warnings counts the tool's own warnings, which are not results. Warning is the first.
+	Warnings int    `json:"warnings,omitempty"`
+	Warning  string `json:"warning,omitempty"`
 
 	// Links holds the files that the symbolic links in a result's directory lead to, by that directory.
 	Links map[string][]string `json:"links,omitempty"`
@@ -132,7 +138,7 @@ func Parse(format Format, r io.Reader) (Report, error) {
 	case err != nil:
 		err = malformedError(format, "%v", err)
 	case format == SARIF:
-		report.Results, report.Tool, err = parseSARIF(text)
+		err = report.addSARIF(text)
 	default:
 		report.Cost, err = parseInfracost(text)
 	}
@@ -140,6 +146,23 @@ func Parse(format Format, r io.Reader) (Report, error) {
 		return Report{}, err
 	}
 	return report, nil
+}
+
+// warningLine matches a warning, also as checkov abbreviates it, but no total such as "0 warnings".
+var warningLine = lazy.Regexp(`(?i)\bwarn(i|ing)?\b`)
+
+// AddWarnings counts the warnings among the lines that a command printed.
+func (r *Report) AddWarnings(lines []string) {
+	for _, line := range lines {
+		if warningLine().MatchString(line) {
+			r.addWarning(line)
+		}
+	}
+}
+
+func (r *Report) addWarning(text string) {
+	r.Warnings++
+	r.Warning = cmp.Or(r.Warning, strings.TrimSpace(text))
 }
 
 // WithExitCode returns the report of a command that ended with code, or an error if the

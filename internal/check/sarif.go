@@ -96,9 +96,9 @@ type sarifSuppression struct {
 	Justification string `json:"justification"`
 }
 
-func parseSARIF(text []byte) (results []Result, lastTool string, err error) {
+func (r *Report) addSARIF(text []byte) error {
 	runs := 0
-	err = decodeDocuments(SARIF, text, func(log *sarifLog) error {
+	err := decodeDocuments(SARIF, text, func(log *sarifLog) error {
 		if log.Runs == nil && log.Version != "2.1.0" {
 			return nil // a log line
 		}
@@ -113,11 +113,12 @@ func parseSARIF(text []byte) (results []Result, lastTool string, err error) {
 			if err != nil {
 				return err
 			}
-			results = append(results, found...)
-			if len(results) > MaxResults {
+			r.Results = append(r.Results, found...)
+			if len(r.Results) > MaxResults {
 				return tooMany()
 			}
-			lastTool = log.Runs[i].Tool.Driver.Name
+			r.Tool = log.Runs[i].Tool.Driver.Name
+			r.addNotifications(log.Runs[i].Invocations)
 			runs++
 		}
 		return nil
@@ -125,7 +126,17 @@ func parseSARIF(text []byte) (results []Result, lastTool string, err error) {
 	if err == nil && runs == 0 {
 		err = malformedError(SARIF, "the output has no JSON object with runs")
 	}
-	return results, lastTool, err
+	return err
+}
+
+func (r *Report) addNotifications(invocations []sarifInvocation) {
+	for _, invocation := range invocations {
+		for _, n := range slices.Concat(invocation.Execution, invocation.Configuration) {
+			if Severity(cmp.Or(n.Level, string(Warning))) == Warning {
+				r.addWarning(n.Message.Text)
+			}
+		}
+	}
 }
 
 func (run *sarifRun) readResults() ([]Result, error) {

@@ -12,7 +12,7 @@ import (
 )
 
 // evaluator names this package in verdicts. Raise the number when a report can give another verdict.
-const evaluator = "assize-checks/5"
+const evaluator = "assize-checks/6"
 
 // The limits of a verdict, which apply after exceptions and masking.
 const (
@@ -59,6 +59,9 @@ func (e engine) Evaluate(_ policy.Source, p *plan.Plan) (api.Verdict, error) {
 	v := api.Verdict{Findings: findings, Matched: len(p.Changes), Cost: e.report.Cost.Estimate(p), Unchanged: len(unchanged)}
 	if len(unchanged) > 0 {
 		v.Notes = []string{describeUnchanged(unchanged)}
+	}
+	if n := e.report.Warnings; n > 0 {
+		v.Notes = append(v.Notes, "the command printed "+problem.Count(n, "warning", "warnings, first")+": "+e.report.Warning)
 	}
 	return v, nil
 }

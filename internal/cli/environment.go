@@ -24,11 +24,11 @@ func forServer() []string {
 	return names
 }
 
-// forHooks are the variables that Assize sets for hooks. A hook may call assize, and should not be
+// forHooks are the variables that Assize sets for hooks and checks. They may call assize, and should not be
 // warned about them.
 var forHooks = []string{
 	"ASSIZE_BRANCH", "ASSIZE_COMMENT", "ASSIZE_COMMIT", "ASSIZE_ENV", "ASSIZE_INSTANCE",
-	"ASSIZE_PLAN_FILE", "ASSIZE_PLAN_JSON", "ASSIZE_RUN_ID", "ASSIZE_STACK", "ASSIZE_STACK_PATH",
+	"ASSIZE_PLAN_FILE", "ASSIZE_PLAN_JSON", "ASSIZE_REPORT", "ASSIZE_ROOT", "ASSIZE_RUN_ID", "ASSIZE_STACK", "ASSIZE_STACK_PATH",
 }
 
 // warnUnknown warns about unrecognised ASSIZE_ variables (docs/guides/configuration.md#precedence):
@@ -39,7 +39,8 @@ func (g *globals) warnUnknown(environ []string) {
 	known := slices.Concat(variables, forHooks, forServer())
 	for _, entry := range environ {
 		name, value, _ := strings.Cut(entry, "=")
-		if value != "" && strings.HasPrefix(name, "ASSIZE_") && !slices.Contains(known, name) {
+		isCheckSecret := strings.HasPrefix(name, "ASSIZE_CHECK_") && strings.HasSuffix(name, "_SECRET")
+		if value != "" && strings.HasPrefix(name, "ASSIZE_") && !isCheckSecret && !slices.Contains(known, name) {
 			unknown = append(unknown, name+strict.Near(name, slices.Concat(variables, forServer())))
 		}
 	}

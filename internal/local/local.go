@@ -73,7 +73,8 @@ func (d *Driver) Open(cfg repo.Config, key stack.Key, mode settings.Mode) (*Job,
 	if err != nil {
 		return nil, err
 	}
-	s, err := runner.Open(runner.Setup{Root: cfg.Root, Settings: effective, Mode: mode, Environ: d.Environ, Options: d.Options, Destroy: d.Destroy, Digests: &d.tools, HostProviders: true})
+	s, err := runner.Open(runner.Setup{Root: cfg.Root, Settings: effective, Mode: mode, Environ: d.Environ, Options: d.Options, Destroy: d.Destroy, Digests: &d.tools,
+		CheckSecrets: cfg.CheckSecrets(), HostProviders: true})
 	if err != nil {
 		return nil, err
 	}

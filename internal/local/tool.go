@@ -36,5 +36,5 @@ func OpenDirectory(environ []string) (*runner.Stack, error) {
 	if err := e.Override(os.Getenv); err != nil {
 		return nil, err
 	}
-	return runner.Open(runner.Setup{Root: cfg.Root, Settings: e, Mode: settings.Plan, Environ: environ})
+	return runner.Open(runner.Setup{Root: cfg.Root, Settings: e, Mode: settings.Plan, Environ: environ, CheckSecrets: cfg.CheckSecrets()})
 }

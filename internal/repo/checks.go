@@ -30,6 +30,16 @@ func checkSource(c settings.Check) policy.Source {
 	return checkspec.Spec{Name: c.Name, Definition: definition}.Source(c.Enforcement)
 }
 
+// CheckSecrets returns the names that any check lists as secrets, whichever stacks it covers.
+func (c Config) CheckSecrets() (names []string) {
+	for _, file := range c.governingConfigs() {
+		for _, each := range file.Settings.Checks {
+			names = append(names, each.Secrets...)
+		}
+	}
+	return slices.Compact(slices.Sorted(slices.Values(names)))
+}
+
 // isParentModule reports whether a directory above a stack is no stack itself, as with
 // source = "../". That takes a scan, so other directories are not examined.
 func (p patternCheck) isParentModule(dir string) bool {
@@ -91,7 +101,7 @@ func (c Config) CheckFileWarnings(changed []string) []string {
 }
 
 // ReadCheck returns a check with its scripts and configuration below root. A link is
-// read as the file that it leads to, which a pull request could otherwise replace.
+// read as the file or directory that it leads to, which a pull request could otherwise replace.
 func ReadCheck(root string, src policy.Source) (checkspec.Spec, error) {
 	spec, err := checkspec.FromSource(src)
 	if err != nil {
@@ -103,17 +113,21 @@ func ReadCheck(root string, src policy.Source) (checkspec.Spec, error) {
 	}
 	defer dir.Close()
 	owns, size := spec.Owner(), int64(0)
-	err = fs.WalkDir(dir.FS(), ".", func(name string, entry fs.DirEntry, err error) error {
+	var visit fs.WalkDirFunc
+	visit = func(name string, entry fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
 			return err
 		case entry.IsDir() && slices.Contains([]string{".git", ".terraform", ".terragrunt-cache"}, entry.Name()):
 			return fs.SkipDir
-		case entry.IsDir() || !owns(name):
+		case entry.IsDir() || !owns(name) && entry.Type() != fs.ModeSymlink:
 			return nil
 		}
 		info, broken := dir.Stat(name)
-		if broken != nil || !info.Mode().IsRegular() { // a broken link must not fail every pull request
+		if broken == nil && info.IsDir() && checkspec.OwnsDirectory(owns, name) {
+			return fs.WalkDir(dir.FS(), name, visit) // os.Root ends a cycle of links
+		}
+		if broken != nil || !info.Mode().IsRegular() || !owns(name) { // a broken link must not fail every pull request
 			return nil
 		}
 		size += info.Size()
@@ -123,8 +137,8 @@ func ReadCheck(root string, src policy.Source) (checkspec.Spec, error) {
 		data, err := dir.ReadFile(name)
 		spec.Files = append(spec.Files, policy.File{Name: name, Data: data})
 		return err
-	})
-	if err != nil {
+	}
+	if err := fs.WalkDir(dir.FS(), ".", visit); err != nil {
 		return spec, problem.New(api.Invalid, "cannot read the files of check %s: %w", spec.Name, err).
 			WithHint("keep its scripts and configuration inside the repository, and install programs on the executor")
 	}

@@ -85,6 +85,7 @@ type Member struct {
 	PerMode  []string       `json:"per_mode"`       // variables that may differ between plan and apply
 
 	SensitiveReads []string `json:"sensitive_reads,omitempty"` // as in [run.Membership]
+	CheckSecrets   []string `json:"check_secrets,omitempty"`   // likewise
 	FormerInputs   []string `json:"former_inputs,omitempty"`   // likewise
 
 	NewOptions   bool `json:"new_options,omitempty"`   // the change edits its plan options, and more than those

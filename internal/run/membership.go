@@ -28,6 +28,8 @@ type Membership struct {
 
 	Upstream []Upstream `json:"upstream,omitempty"` // stacks whose state the run may read
 
+	// CheckSecrets names the secrets of the repository's checks, also of those that the run lacks.
+	CheckSecrets []string `json:"check_secrets,omitempty"`
 	// SensitiveReads names the outputs that those stacks declare sensitive.
 	SensitiveReads []string `json:"sensitive_reads,omitempty"`
 	// FormerInputs names the inputs of a unit that earlier commits gave a sensitive output.

@@ -63,6 +63,7 @@ const (
 	FileDependencies  File = "dependencies" // plan
 	FilePlan          File = "plan"
 	FileObserved      File = "observed"  // optional: what the plan's runner passes on to the apply's
+	FilePrepared      File = "prepared"  // optional: the pre-plan hook's changes to files, for checks
 	FilePlanJSON      File = "plan-json" // policy
 	FileSchemas       File = "schemas"   // only with Request.SavePlan, GenerateConfig or Renderer
 	FileResults       File = "results"

@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -18,6 +19,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/check"
 	"github.com/assize-iac/assize/internal/check/checkspec"
+	"github.com/assize-iac/assize/internal/diagnostic/ansi"
 	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/redact"
@@ -34,7 +36,8 @@ type CheckRun struct {
 	Tool     tofu.Tool // its environment supplies the declared secrets
 	PlanJSON []byte    // nil before the plan
 
-	ServerStack string // the stack's name, in a remote run
+	ServerStack string   // the stack's name, in a remote run
+	Generated   []string // the sorted files that a hook has changed, in a remote run
 
 	Environ []string // of the process in a checkout, for [readCheckSecrets]
 }
@@ -88,6 +91,7 @@ func (c CheckRun) Run(ctx context.Context, scratch string) checkspec.Result {
 		result.Error = strings.TrimSpace(secrets.Text(result.Error) + "\n" + stderr.lastLines(secrets))
 		return result
 	}
+	report.AddWarnings(stderr.maskedLines(secrets))
 	report = shown.Locate(report, filepath.Base(scratch)+"/"+checkPlanFile)
 	root, err := os.OpenRoot(c.Root)
 	if err != nil {
@@ -95,7 +99,13 @@ func (c CheckRun) Run(ctx context.Context, scratch string) checkspec.Result {
 	}
 	defer root.Close()
 	report = report.Locate(c.Dir, func(name string) ([]byte, bool) { return readSource(root, name) })
-	report.Links = listLinkedFiles(c.Root, report)
+	report = c.addUnscanned(report, root)
+	for i, r := range report.Results { // a pull request's diff says nothing about these files
+		if _, generated := slices.BinarySearch(c.Generated, r.File); generated {
+			report.Results[i].Located = false
+		}
+	}
+	report.Links = listLinkedFiles(c.Root, path.Clean(c.Dir), report)
 	return checkspec.Result{Report: report}
 }
 
@@ -107,7 +117,7 @@ func (c CheckRun) prepareEnvironment(scratch string, planJSON []byte) (env []str
 	}
 	var values []string
 	for _, name := range c.Secrets {
-		value := cmp.Or(readCheckSecrets(c.Environ)[name], c.Tool.Getenv(name))
+		value := cmp.Or(readCheckSecrets(c.Environ)[name], c.Tool.Getenv(name), tofu.Tool{Env: append([]string{}, c.Environ...)}.Getenv(name))
 		if value == "" {
 			return nil, nil, c.missingSecret(name)
 		}
@@ -120,6 +130,11 @@ func (c CheckRun) prepareEnvironment(scratch string, planJSON []byte) (env []str
 	if err != nil {
 		return nil, nil, writeError(scratch, err)
 	}
+	if c.Format == check.SARIF {
+		if search, err = wrapCheckov(scratch, search); err != nil {
+			return nil, nil, writeError(scratch, err)
+		}
+	}
 	if planJSON != nil {
 		shown := filepath.Join(scratch, checkPlanFile)
 		if err := os.WriteFile(shown, planJSON, 0o600); err != nil {
@@ -131,14 +146,14 @@ func (c CheckRun) prepareEnvironment(scratch string, planJSON []byte) (env []str
 	for _, name := range []string{"AWS_CONFIG_FILE", "AWS_SHARED_CREDENTIALS_FILE", "AZURE_CONFIG_DIR", "CLOUDSDK_CONFIG"} {
 		env = append(env, name+"="+filepath.Join(scratch, "no-credentials"))
 	}
-	env = append(env, search, "AWS_EC2_METADATA_DISABLED=true", "ASSIZE_STACK="+c.Key,
+	env = append(env, search, "AWS_EC2_METADATA_DISABLED=true", "CKV_PARSE_ERROR_FAIL=true", "ASSIZE_STACK="+c.Key,
 		"ASSIZE_ROOT="+filepath.Join(c.Root, filepath.Dir(c.Name)), // the name of an outer assize.yaml's check leads there
 		"ASSIZE_REPORT="+reportFile(scratch))
 	return env, redact.New(values), nil
 }
 
 // readCheckSecrets returns the value of each ASSIZE_CHECK_NAME_SECRET, by NAME. The tool and hooks
-// get no variable of that form. NAME itself stays in their environment, because a provider may need it.
+// get no variable of that form. See also [withholdCheckSecrets].
 func readCheckSecrets(environ []string) map[string]string {
 	secrets := map[string]string{}
 	for _, entry := range environ {
@@ -152,10 +167,25 @@ func readCheckSecrets(environ []string) map[string]string {
 	return secrets
 }
 
+// withholdCheckSecrets returns environ without the named secrets of checks, and the values to mask.
+// A variable stays if checks get their own value for it, because a provider may need it too.
+func withholdCheckSecrets(environ, names []string) (kept, secrets []string) {
+	own := readCheckSecrets(environ)
+	for _, entry := range environ {
+		name, value, _ := strings.Cut(entry, "=")
+		if !slices.Contains(names, name) || own[name] != "" || checkVariables().MatchString(name) {
+			kept = append(kept, entry)
+		} else if holdsSecret(name) {
+			secrets = append(secrets, value)
+		}
+	}
+	return kept, secrets
+}
+
 func (c CheckRun) missingSecret(name string) error {
 	err := problem.New(api.Invalid, "the secret %s is not set", name)
 	if c.ServerStack == "" {
-		return err.WithHint("export %s, or ASSIZE_CHECK_%s_SECRET to keep it from the plan, and plan again", name, name)
+		return err.WithHint("export %s and plan again", name)
 	}
 	return err.WithHint("run `assize variable set %s %s --env --sensitive` and plan again", c.ServerStack, name)
 }
@@ -187,6 +217,10 @@ func (c CheckRun) readReport(script checkScript, text []byte, code int, secrets 
 	if script.hasTrace(missingFile) { // even if a pipeline or a condition hid that
 		code = notFound
 	}
+	if script.hasTrace(unparsedFile) {
+		return check.Report{}, problem.New(api.Invalid, "checkov could not parse a file, so it has not checked it").
+			WithHint("run checkov with -o cli to see the file; rewrite it, or exclude it with --skip-path")
+	}
 	scratch := script.scratch
 	if _, err := (check.Report{Format: check.ExitCode}).WithExitCode(code); err != nil { // a missing program explains a missing report
 		return check.Report{}, err
@@ -213,6 +247,7 @@ func (c CheckRun) readReport(script checkScript, text []byte, code int, secrets 
 		return report, err
 	}
 	report.Output = secrets.Text(report.Output) // colour codes or the report's encoding may have hidden one
+	report.Warning = secrets.Text(report.Warning)
 	for i := range report.Results {
 		report.Results[i].Message = secrets.Text(report.Results[i].Message)
 	}
@@ -247,18 +282,22 @@ func (o *checkOutput) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// lastLines returns only whole lines, because part of a secret would not be masked.
 func (o *checkOutput) lastLines(secrets *redact.Set) string {
+	lines := o.maskedLines(secrets)
+	return strings.Join(lines[max(0, len(lines)-checkErrorLines):], "\n")
+}
+
+// maskedLines returns only whole lines, because part of a secret would not be masked.
+func (o *checkOutput) maskedLines(secrets *redact.Set) []string {
 	text := o.data[max(0, len(o.data)-checkStderrMax):]
-	lines := strings.Split(secrets.Text(string(text)), "\n")
+	lines := strings.Split(strings.ToValidUTF8(secrets.Text(ansi.Strip(secrets.Text(string(text)))), "?"), "\n")
 	if len(o.data) == o.limit {
 		lines = lines[:len(lines)-1]
 	}
 	if len(text) < len(o.data) && len(lines) > 0 {
 		lines = lines[1:]
 	}
-	lines = slices.DeleteFunc(lines, func(line string) bool { return strings.TrimSpace(line) == "" })
-	return strings.ToValidUTF8(strings.Join(lines[max(0, len(lines)-checkErrorLines):], "\n"), "?")
+	return slices.DeleteFunc(lines, func(line string) bool { return strings.TrimSpace(line) == "" })
 }
 
 // checksBeside returns the file in which the results of a saved plan's checks are kept.

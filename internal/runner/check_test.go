@@ -5,13 +5,16 @@ package runner
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/check"
 	"github.com/assize-iac/assize/internal/check/checkspec"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/policy"
 )
 
 // fakeScanner defines a command that prints one result. Its arguments are the tool, the level and the exit code.
@@ -110,5 +113,44 @@ func TestResultsBehindLinks(t *testing.T) {
 		if len(findings) != want {
 			t.Errorf("%s changed: %d findings, want %d (%s)", changed, len(findings), want, r.Error)
 		}
+	}
+}
+
+func TestCheckovParsingErrors(t *testing.T) {
+	bin := t.TempDir()
+	const checkov = "#!/bin/sh\n" + fakeScanner + `case "$CKV_PARSE_ERROR_FAIL $*" in
+true*broken | *HIGH*) scan Checkov error 1 ;;
+*--soft-fail*) scan Checkov error 0 ;;
+*) scan Checkov error 1 ;;
+esac`
+	if err := os.WriteFile(filepath.Join(bin, "checkov"), []byte(checkov), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("PATH", bin+":"+os.Getenv("PATH"))
+	for command, fails := range map[string]bool{
+		"checkov -d valid": false, "checkov --hard-fail-on HIGH --hard-fail-on=HIGH -d a/b": false,
+		"checkov -d broken": true, "checkov --soft-fail -d broken || true": true,
+	} {
+		r := runCheckIn(t, t.TempDir(), checkspec.Definition{Format: check.SARIF, Command: command})
+		if strings.Contains(r.Error, "could not parse") != fails || !fails && len(r.Report.Results) != 1 {
+			t.Errorf("%s: got %+v", command, r)
+		}
+	}
+}
+
+func TestWarningsAndUnscannedFiles(t *testing.T) {
+	root := t.TempDir()
+	if err := os.WriteFile(filepath.Join(root, "main.tofu"), nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("SCAN_KEY", "canary-7731")
+	r := runCheckIn(t, root, checkspec.Definition{Format: check.SARIF, Secrets: []string{"SCAN_KEY"},
+		Command: fakeScanner + `printf "[WARNI] $SCAN_KEY\nWarning: b\n0 warnings\n" >&2; scan Checkov note 0`})
+	v := check.Verdict(policy.Source{}, r.Report, check.Subject{Plan: &plan.Plan{}, Dir: "."})
+	if len(v.Notes) != 1 || v.Notes[0] != "the command printed 2 warnings, first: [WARNI] (sensitive)" {
+		t.Errorf("notes: %q (%s)", v.Notes, r.Error)
+	}
+	if v.Outcome != api.Failed || !slices.ContainsFunc(v.Findings, func(f api.Finding) bool { return f.Rule == "not-scanned" }) {
+		t.Errorf("%s: %+v", v.Outcome, v.Findings)
 	}
 }

@@ -9,13 +9,14 @@ import (
 )
 
 // listLinkedFiles returns [check.Report.Links] for a located report.
-func listLinkedFiles(root string, report check.Report) map[string][]string {
+func listLinkedFiles(root, stackDir string, report check.Report) map[string][]string {
 	root, err := filepath.EvalSymlinks(root)
 	if err != nil {
 		return nil
 	}
 	dirs, reported := map[string]bool{}, map[string]bool{}
 	for _, r := range report.Results {
+		dirs[stackDir] = true // a link there may hold the call of the result's module
 		if r.Located {
 			dirs[path.Dir(r.File)], reported[r.File] = true, true
 		}

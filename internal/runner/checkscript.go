@@ -23,6 +23,7 @@ type checkScript struct {
 // The traces that a script leaves: files in its scratch directory, and a line of its output.
 const (
 	missingFile    = "missing"     // a program was not found
+	unparsedFile   = "unparsed"    // checkov could not parse a file
 	lastFile       = "last"        // the last command has started
 	earlyFile      = "early"       // $ASSIZE_REPORT was written before that
 	lastOutputMark = "assize-last" // precedes the last command's output, between two 0x1e bytes

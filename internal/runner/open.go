@@ -30,6 +30,8 @@ type Setup struct {
 	Private  string             // an existing directory to use instead of the stack's .assize; may be ""
 	Digests  *tofu.Digests      // shared by the stacks of a command; may be nil
 
+	CheckSecrets []string // the variables of Environ that only checks get
+
 	// HostProviders allows the provider host, with the user's cache. A remote run sets
 	// Session.Host instead, because its code must not write what other runs read.
 	HostProviders bool
@@ -41,7 +43,9 @@ func Open(o Setup) (*Stack, error) {
 	e := o.Settings
 	s := &Stack{root: o.Root, settings: e, mode: o.Mode, digests: o.Digests}
 	s.Session.Defaults, s.Session.Options = defaultOptions(e, o.Mode), o.Options
-	s.process, s.ownSecrets = tofu.StripSecrets(o.Environ)
+	environ, withheld := withholdCheckSecrets(o.Environ, o.CheckSecrets)
+	s.process, s.ownSecrets = tofu.StripSecrets(environ)
+	s.ownSecrets = append(s.ownSecrets, withheld...)
 	s.Session.Dir = filepath.Join(o.Root, filepath.FromSlash(e.Path))
 	if info, err := os.Stat(s.Session.Dir); !s.detectUnit() && (err != nil || !info.IsDir()) {
 		return nil, problem.New(api.NotFound, "the stack %s has no directory %s", s.keyString(), s.Session.Dir)

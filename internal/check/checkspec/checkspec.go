@@ -75,8 +75,9 @@ var stackCode = lazy.Regexp(`\.(tf|tofu|tfvars)(\.json)?$|(^|/)(\.terraform\.loc
 var (
 	// ownPath matches the words of a command that name a script, or a file by its path.
 	ownPath = lazy.Regexp(`/|\.(sh|bash|py|rb|pl|[cm]?js)$`)
-	// precedesOwnPath matches interpreters and the options that take a configuration file.
-	precedesOwnPath = lazy.Regexp(`^((ba|da|z)?sh|source|\.|python3?|node|ruby|perl|-c|--?[\w-]*conf[\w-]*)$`)
+	// precedesOwnPath matches interpreters and the options that take a configuration or ignore file.
+	precedesOwnPath = lazy.Regexp(`^((ba|da|z)?sh|source|\.|python3?|node|ruby|perl|-c|--?[\w-]*conf[\w-]*|` +
+		`--(baseline|baseline-path|ignorefile|ignore-policy|gitleaks-ignore-path|usage-file)|\w+_CONFIG(_FILE)?)$`)
 	// precedesRules matches the options that take a directory of custom rules.
 	precedesRules = lazy.Regexp(`^--(external-checks-dir|custom-check-dir|config-check)$`)
 )
@@ -105,3 +106,6 @@ func (d Definition) Owner() func(name string) bool {
 		return owned && !stackCode().MatchString(name)
 	}
 }
+
+// OwnsDirectory reports whether a function from [Definition.Owner] covers the files of a directory, whatever their names.
+func OwnsDirectory(owns func(string) bool, dir string) bool { return owns(dir + "/\x00") }

@@ -102,6 +102,8 @@ type Manifest struct {
 
 	// Check is set in the check phase, whose Inputs are only the secrets that it declares.
 	Check *checkspec.Spec `json:"check,omitempty"`
+	// ChecksFollow is set in the plan phase of a run that has checks after the plan.
+	ChecksFollow bool `json:"checks_follow,omitempty"`
 
 	// LiveRun is another run that may hold the lock which Request.ForceUnlock names.
 	LiveRun string `json:"live_run,omitempty"`

@@ -5,14 +5,12 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path"
 	"strings"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/check/checkspec"
-	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/run"
@@ -32,8 +30,14 @@ func (j *job) checkPhase(ctx context.Context) (err error) {
 	if j.Repository != nil {
 		c.Key = j.Repository.Key
 	}
+	var prepared []byte
 	if err := j.prepareWorkspace(func() error { return j.installForCheck(&c) }); err != nil {
 		return err
+	}
+	if j.Files[run.FilePrepared] != "" && !c.BeforePlan {
+		if prepared, err = j.downloadFile(run.FilePrepared); err != nil {
+			return err
+		}
 	}
 	c.Root, c.Tool = j.tree.Name(), j.session.Tool
 	scratch := j.privatePath("check")
@@ -41,10 +45,8 @@ func (j *job) checkPhase(ctx context.Context) (err error) {
 		return err
 	}
 	var result checkspec.Result
-	if err := replaceCheckFiles(j.tree, c.Spec); err != nil {
-		result = checkspec.Failure(fmt.Errorf("cannot install the check's scripts and configuration: %w", err))
-	} else if err := j.disableNewIgnores(); err != nil {
-		result = checkspec.Failure(fmt.Errorf("cannot disable the pull request's ignore comments: %w", err))
+	if c.Generated, err = j.prepareCheckTree(c.Spec, prepared); err != nil {
+		result = checkspec.Failure(err)
 	} else {
 		result = c.Run(ctx, scratch)
 	}
@@ -52,6 +54,26 @@ func (j *job) checkPhase(ctx context.Context) (err error) {
 		return context.Cause(ctx)
 	}
 	return j.uploadCheckResult(result)
+}
+
+// prepareCheckTree makes the configuration what the plan read, without a pull request's say
+// over the check. prepared is [run.FilePrepared], or nil. It returns the files that the hook changed.
+func (j *job) prepareCheckTree(spec checkspec.Spec, prepared []byte) (generated []string, err error) {
+	if err := refuseEscapingLinks(j.tree, j.Inputs); err != nil {
+		return nil, err
+	}
+	if err := disableNewIgnores(j.tree, j.Inputs); err != nil {
+		return nil, fmt.Errorf("cannot disable the pull request's ignore comments: %w", err)
+	}
+	if prepared != nil {
+		if generated, err = restorePrepared(j.tree, prepared, spec, j.Inputs); err != nil {
+			return nil, err
+		}
+	}
+	if err := replaceCheckFiles(j.tree, spec); err != nil {
+		return nil, fmt.Errorf("cannot install the check's scripts and configuration: %w", err)
+	}
+	return generated, nil
 }
 
 // installForCheck extracts the configuration and, after the plan, its modules and JSON. The
@@ -76,61 +98,6 @@ func (j *job) installForCheck(c *runner.CheckRun) (err error) {
 	}
 	c.PlanJSON, err = j.downloadFile(run.FilePlanJSON)
 	return err
-}
-
-// replaceCheckFiles removes the configuration's own version of a check's files, and any
-// that it adds, and writes the check's.
-func replaceCheckFiles(tree *os.Root, spec checkspec.Spec) error {
-	owns := spec.Owner()
-	err := fs.WalkDir(tree.FS(), ".", func(name string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.IsDir() || !owns(name) {
-			return err
-		}
-		return tree.Remove(name)
-	})
-	if err != nil {
-		return err
-	}
-	for _, f := range spec.Files {
-		if err := writeCheckFile(tree, f); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// disableNewIgnores keeps a pull request from silencing the scanner with comments in its code.
-func (j *job) disableNewIgnores() error {
-	ignores := j.Inputs.Ignores
-	return fs.WalkDir(j.tree.FS(), ".", func(name string, entry fs.DirEntry, err error) error {
-		switch {
-		case err != nil:
-			return err
-		case entry.IsDir() && entry.Name() == dataDir:
-			return fs.SkipDir
-		case !entry.Type().IsRegular() || !ignores.Affects(name):
-			return nil
-		}
-		text, err := j.tree.ReadFile(name)
-		if err != nil {
-			return err
-		}
-		return j.tree.WriteFile(name, ignores.Disable(name, text), 0o644)
-	})
-}
-
-// writeCheckFile refuses a link among the file's directories, which could give one stack
-// the laxer configuration of another.
-func writeCheckFile(tree *os.Root, f policy.File) error {
-	for dir := path.Dir(f.Name); dir != "." && dir != "/"; dir = path.Dir(dir) {
-		if info, err := tree.Lstat(dir); err == nil && !info.IsDir() {
-			return fmt.Errorf("%.200q must be a directory, because it holds %.200q", dir, f.Name)
-		}
-	}
-	if err := tree.MkdirAll(path.Dir(f.Name), 0o755); err != nil {
-		return err
-	}
-	return tree.WriteFile(f.Name, f.Data, 0o755)
 }
 
 func (j *job) uploadCheckResult(result checkspec.Result) error {

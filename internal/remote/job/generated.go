@@ -53,6 +53,11 @@ func (j *job) listFiles() (map[string]fileVersion, error) {
 	if j.Request.PlanOnly {
 		return nil, nil
 	}
+	return j.listTree()
+}
+
+// listTree returns the files of the configuration, without those that control the tool.
+func (j *job) listTree() (map[string]fileVersion, error) {
 	files := map[string]fileVersion{}
 	return files, fs.WalkDir(j.tree.FS(), ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || toolFile().MatchString("/"+name) {

@@ -88,12 +88,17 @@ func (j *job) runPrePlanHook(ctx context.Context) ([]string, error) {
 	if err := j.stack.Compile(ctx); err != nil || !j.stack.HasHook("pre-plan") {
 		return nil, err
 	}
-	before, err := j.listFiles()
+	before, err := j.listTree()
 	if err != nil {
 		return nil, err
 	}
 	if err := j.stack.Hook(ctx, "pre-plan", runner.HookRun{RunID: j.Run}); err != nil {
 		return nil, err
+	}
+	if j.ChecksFollow {
+		if err := j.savePrepared(before); err != nil {
+			return nil, fmt.Errorf("cannot store the files that the pre-plan hook wrote, for the checks: %w", err)
+		}
 	}
 	return j.changedFiles(before)
 }

@@ -23,11 +23,11 @@ import (
 func phaseFiles(phase run.Phase) (inputs, outputs []run.File) {
 	switch phase {
 	case run.PhasePlan:
-		return []run.File{run.FileConfiguration}, []run.File{run.FileDependencies, run.FilePlan, run.FileObserved}
+		return []run.File{run.FileConfiguration}, []run.File{run.FileDependencies, run.FilePlan, run.FileObserved, run.FilePrepared}
 	case run.PhasePolicy:
 		return []run.File{run.FileConfiguration, run.FileDependencies, run.FilePlan}, []run.File{run.FilePlanJSON, run.FileSchemas}
 	case run.PhaseCheck:
-		return []run.File{run.FileConfiguration, run.FileDependencies, run.FilePlanJSON}, []run.File{run.FileCheck}
+		return []run.File{run.FileConfiguration, run.FileDependencies, run.FilePrepared, run.FilePlanJSON}, []run.File{run.FileCheck}
 	}
 	return []run.File{run.FileConfiguration, run.FileDependencies, run.FilePlan, run.FileObserved, run.FilePlanJSON}, []run.File{run.FileEmergency}
 }
@@ -73,6 +73,7 @@ func (c *Control) OpenSession(ctx context.Context, bootstrap identity.Token, s a
 		}
 		m.Repository.RelaysModules = m.Repository.RelaysModules && a.Phase == run.PhasePlan
 	}
+	m.ChecksFollow = a.Phase == run.PhasePlan && slices.ContainsFunc(r.Policies, func(p run.Policy) bool { return p.CheckStage == run.CheckAfterPlan })
 	if a.Phase == run.PhaseCheck {
 		err = c.describeCheck(ctx, r, &m)
 	} else if a.Phase != run.PhasePolicy {

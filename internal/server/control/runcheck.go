@@ -33,7 +33,7 @@ func (c *Control) describeCheck(ctx context.Context, r *postgres.Run, m *attempt
 			m.Inputs.Variables = append(m.Inputs.Variables, v)
 		}
 	}
-	m.Check, m.Inputs.Ignores = &spec, inputs.Ignores
+	m.Check, m.Inputs.Ignores, m.Inputs.Changed = &spec, inputs.Ignores, inputs.Changed
 	return err
 }
 
@@ -45,7 +45,7 @@ func (c *Control) readCheck(ctx context.Context, r *postgres.Run, p run.Policy) 
 	return policyset.ReadCheck(bundle, p.Path)
 }
 
-// toolInputs returns the inputs of a plan or an apply. The secrets of the run's checks are
+// toolInputs returns the inputs of a plan or an apply. The secrets of checks are
 // left out, because the configuration's code could read them.
 func (c *Control) toolInputs(ctx context.Context, r *postgres.Run, phase run.Phase) (attempt.Inputs, error) {
 	inputs, err := c.runInputs(ctx, r)
@@ -54,6 +54,10 @@ func (c *Control) toolInputs(ctx context.Context, r *postgres.Run, phase run.Pha
 	}
 	inputs.Variables = slices.Clone(inputs.Variables)
 	isSecret := func(v attempt.Variable) bool { return v.Env && v.Sensitive }
+	var withheld []string
+	if r.Rollout != nil {
+		withheld = slices.Clone(r.Rollout.CheckSecrets)
+	}
 	for _, p := range r.Policies {
 		if !p.IsCheck() || !slices.ContainsFunc(inputs.Variables, isSecret) {
 			continue
@@ -62,8 +66,9 @@ func (c *Control) toolInputs(ctx context.Context, r *postgres.Run, phase run.Pha
 		if err != nil {
 			return attempt.Inputs{}, err
 		}
-		inputs.Variables = slices.DeleteFunc(inputs.Variables, func(v attempt.Variable) bool { return isSecret(v) && slices.Contains(spec.Secrets, v.Key) })
+		withheld = append(withheld, spec.Secrets...)
 	}
+	inputs.Variables = slices.DeleteFunc(inputs.Variables, func(v attempt.Variable) bool { return isSecret(v) && slices.Contains(withheld, v.Key) })
 	return inputs.ForPhase(phase), nil
 }
 

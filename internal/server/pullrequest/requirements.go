@@ -74,6 +74,7 @@ func (p *pass) addPolicies(ctx context.Context, r *rollout.Remote, base repo.Con
 		if err != nil {
 			return err
 		}
+		m.CheckSecrets = base.CheckSecrets()
 		if m.Policies, err = p.policiesOf(ctx, base, k, bundles); err != nil {
 			return onDefaultBranch(err)
 		}

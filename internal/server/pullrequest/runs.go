@@ -110,7 +110,7 @@ func (p *pass) startRun(ctx context.Context, m *rollout.Member, outputs preview.
 		Rollout: &postgres.RolloutInputs{Archive: cmp.Or(m.Archive, r.Archive), Directory: k.Path, Tool: m.Tool, Policies: m.Policies, Membership: run.Membership{
 			ID: r.ID, Key: m.Key, Mode: "plan", Executor: p.repository.Executor, Environment: m.Environment, Wave: m.Wave,
 			PullRequest: p.PullRequest.Number, Branch: r.Branch, StateFile: stateFile(m.State), Upstream: m.Upstream, SensitiveReads: m.SensitiveReads,
-			FormerInputs: m.FormerInputs, ShowValues: !m.SummaryOnly}}}
+			FormerInputs: m.FormerInputs, CheckSecrets: m.CheckSecrets, ShowValues: !m.SummaryOnly}}}
 	switch {
 	case replan:
 		n.Rollout.Mode = "apply"

@@ -57,16 +57,27 @@ checks:
 	p := w.openPull("change", setDNS("d2"))
 	p.awaitComment("Checks deny 1 stack", "no exception or override lifts it", "SCAN_KEY --env --sensitive")
 
-	// The plan of dns:prod fails if it has the secret in its environment.
+	// A plan fails if it has the secret in its environment, even that of a stack without the check.
 	w.runAssize("variable set --repository acme/infra --env --sensitive SCAN_KEY=canary-scan-key")
 	p.pushChanges(files{"dns/env.tf": `resource "terraform_data" "env" {
   lifecycle {
     precondition {
-      condition     = terraform.workspace != "prod" || !strcontains(file("/proc/self/environ"), "SCAN_KEY=")
+      condition     = terraform.workspace != "" && !strcontains(file("/proc/self/environ"), "SCAN_KEY=")
       error_message = "The plan has the secret."
     }
   }
 }
 `})
-	p.awaitComment("checks deny: dns:prod", "code 1: one | two")
+	p.assertLacks(p.awaitComment("checks deny: dns:prod", "code 1: one | two"), "precondition")
+}
+
+func TestChecksSeeTheFilesOfHooks(t *testing.T) {
+	w := newWorld(t, files{"assize.yaml": "tool: tofu\nchecks: [{name: scan, format: sarif, command: 'test ! -e removed && sh ../ci/scan.sh'}]\n",
+		"ci/scan.sh": scanner, "dns/removed": "\n",
+		".assize/hooks/pre-plan.sh": "#!/bin/sh\nrm removed\necho '# todo tflint-ignore: all' >>main.tf\n[ ! -e configure ] || echo >.tflint.hcl\n",
+	}, func(s *daemon.Settings) { s.Runs.Capacity = 2 })
+	p := w.openPull("change", setDNS("d2"))
+	p.awaitComment("Checks deny 1 stack", "DENY todo-")
+	p.pushChanges(files{"dns/configure": "\n"})
+	p.awaitComment("the pre-plan hook wrote", "dns/.tflint.hcl")
 }
