@@ -122,7 +122,7 @@ func (j *Job) applyPlan(ctx context.Context, o ApplyOptions) (result api.Applied
 	if err == nil {
 		err = a.executeApply(ctx, decision)
 	}
-	j.appliedChanges = err == nil && affectsDependents(a.plan, w.Summary)
+	j.appliedChanges = result.Outcome == api.ApplyDone && affectsDependents(a.plan, w.Summary)
 	return result, err
 }
 

@@ -121,10 +121,7 @@ func (r *Rollout) Apply(ctx context.Context, keys []stack.Key, o ApplyOptions) (
 		}
 		before := r.record.findResult(j.Key)
 		result, err := r.applyStack(ctx, j, o)
-		if err != nil {
-			return result, err
-		}
-		return result, j.markDependents(r.Repository.Graph, before)
+		return result, cmp.Or(err, j.markDependents(r.Repository.Graph, before)) // also if only the hook failed
 	}})
 }
 
