@@ -28,7 +28,7 @@ func checksumOf(ctx context.Context, dir string) string {
 // usablePackages returns the locked packages that the cache has with a locked checksum. It
 // removes the stack's links to the others, so that init installs them again.
 func (s *Session) usablePackages(ctx context.Context, cache string) (usable []string) {
-	unchecked := s.Tool.trustsCache()
+	unchecked := s.Plugins != DownloadCache().Dir && s.Tool.trustsCache() // the setting is about the user's cache
 	for _, lock := range s.providerLocks() {
 		cached, installed := filepath.Join(cache, lock.Path()), filepath.Join(s.providersDir(), lock.Path())
 		target := providerhost.LinkTarget(installed)
