@@ -138,5 +138,8 @@ func (c stackSelection) namedOrHere(r *repo.Repository) ([]stack.Key, error) {
 	if err != nil {
 		return nil, err
 	}
-	return r.Graph.In(stackDir), nil
+	if keys := r.Graph.In(stackDir); len(keys) > 0 || !r.Scan.Units.LeftOut[stackDir].Excluded {
+		return keys, nil
+	}
+	return nil, r.ExplainLeftOut(stackDir)
 }

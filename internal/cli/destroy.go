@@ -121,7 +121,11 @@ func (c stackSelection) toDestroy(r *repo.Repository) ([]stack.Key, error) {
 // checkDestroy refuses to leave dependents behind, and suggests the full command.
 func checkDestroy(r *repo.Repository, keys []stack.Key, command string) error {
 	if dependents, err := rollout.CheckDestroy(r.Graph, keys); err != nil {
-		return err.WithHint("name them too: %s%s", command, quoteAll(append(keyNames(keys), dependents...)...))
+		hint := "name them too: " + command + quoteAll(append(keyNames(keys), dependents...)...)
+		if len(keys) == 1 && r.Config.IsUnit(keys[0].Path) { // as at the base of a change that removes the unit and its dependency blocks
+			hint += fmt.Sprintf("; if they have been applied without it: assize plan --destroy%s, then assize apply%[1]s", quoteAll(keys[0].String()))
+		}
+		return err.WithHint("%s", hint)
 	}
 	if err := r.CheckExcludedDependents(keys); err != nil {
 		return err.WithHint("remove the exclude block and name the unit too; if it has no resources, list it under stacks.exclude")

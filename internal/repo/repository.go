@@ -136,6 +136,9 @@ func distinctKeys(keys []stack.Key) []stack.Key {
 func (r *Repository) findStacks(arg string) ([]stack.Key, error) {
 	if !stack.IsPattern(arg) {
 		s, err := r.Graph.Find(arg)
+		if err != nil {
+			err = cmp.Or(r.ExplainLeftOut(arg), err)
+		}
 		return []stack.Key{s.Key}, err
 	}
 	var keys []stack.Key
@@ -149,6 +152,9 @@ func (r *Repository) findStacks(arg string) ([]stack.Key, error) {
 		}
 	}
 	if len(keys) == 0 {
+		if err := r.ExplainLeftOut(arg); err != nil {
+			return nil, err
+		}
 		return nil, problem.New(api.NotFound, "no stack matches %q", arg).WithHint("list the stacks with assize stacks; ** crosses directories, so '**:prod' matches every prod instance")
 	}
 	return keys, nil

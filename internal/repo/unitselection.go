@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"os"
+	"path"
 	"slices"
 	"strings"
 
@@ -112,6 +113,26 @@ func (r *Repository) LeftOutUnits() []string {
 		}
 	}
 	return groupWarnings(reasons, ": this Terragrunt unit is left out: ")
+}
+
+// ExplainLeftOut returns an error that says why the first unit with that key or pattern is no
+// stack, or nil if there is no such unit.
+func (r *Repository) ExplainLeftOut(pattern string) error {
+	for _, dir := range slices.Sorted(maps.Keys(r.Scan.Units.LeftOut)) {
+		if matches, _ := stack.KeyMatches(pattern, dir); !matches && path.Clean(pattern) != dir {
+			continue
+		}
+		switch out := r.Scan.Units.LeftOut[dir]; {
+		case !out.Excluded:
+			return problem.New(api.NotFound, "the Terragrunt unit %s is not a stack: %s", dir, out.Reason)
+		case out.By != "":
+			return problem.New(api.Conflict, "the Terragrunt unit %s is excluded: %s", dir, out.Reason).WithHint("to run it, change %s", out.By)
+		default:
+			return problem.New(api.Conflict, "the Terragrunt unit %s is excluded: %s", dir, out.Reason).
+				WithHint("to run it, change the condition or actions of the exclude block at %s", out.Position)
+		}
+	}
+	return nil
 }
 
 // HiddenUnits returns the reason for each unit in a directory that the scan does not enter.

@@ -14,6 +14,7 @@ type InputTracer struct {
 	inputs   []string
 	computed bool // every attribute of a resource depends on all its arguments
 	visited  map[tracedExpression]bool
+	steps    int // see [partStepsMax]
 }
 
 type tracedExpression struct {
@@ -31,15 +32,8 @@ func NewInputTracer(dir, dataDir, tool string, inputs []string) *InputTracer {
 func (t *InputTracer) Arguments() map[string][]string {
 	t.computed = false
 	found := map[string][]string{}
-	t.visitBlocks(func(prefix string, m *tracedModule, block *hcl.Block) {
-		switch block.Type {
-		case "data":
-			prefix += "data."
-		case "resource":
-		default:
-			return
-		}
-		address, arguments := prefix+block.Labels[0]+"."+block.Labels[1], argumentExpressions(block.Body)
+	t.visitResources(func(address string, m *tracedModule, block *hcl.Block) {
+		arguments := argumentExpressions(block.Body)
 		for _, name := range slices.Sorted(maps.Keys(arguments)) {
 			if t.trace(m, block, arguments[name]) {
 				found[address] = append(found[address], name)
@@ -61,15 +55,26 @@ func (t *InputTracer) Outputs() (names []string) {
 	return names
 }
 
-// ConfiguresAccess reports whether a provider or the backend may depend on the inputs.
+// ConfiguresAccess reports whether a provider, an ephemeral resource or the backend may depend on the inputs.
 func (t *InputTracer) ConfiguresAccess() (found bool) {
 	t.computed = true
 	t.visitBlocks(func(_ string, m *tracedModule, block *hcl.Block) {
-		if block.Type == "provider" || block.Type == "terraform" {
+		if block.Type == "provider" || block.Type == "terraform" || block.Type == "ephemeral" {
 			found = found || t.trace(m, block, allExpressions(block))
 		}
 	})
 	return found
+}
+
+func (t *InputTracer) visitResources(visit func(address string, m *tracedModule, block *hcl.Block)) {
+	t.visitBlocks(func(prefix string, m *tracedModule, block *hcl.Block) {
+		switch block.Type {
+		case "data":
+			visit(prefix+"data."+block.Labels[0]+"."+block.Labels[1], m, block)
+		case "resource":
+			visit(prefix+block.Labels[0]+"."+block.Labels[1], m, block)
+		}
+	})
 }
 
 func (t *InputTracer) visitBlocks(visit func(prefix string, m *tracedModule, block *hcl.Block)) {
@@ -172,7 +177,11 @@ func (t *InputTracer) refersToInput(m *tracedModule, owner *hcl.Block, names []s
 	if block == nil || t.computed || len(names) == 2 {
 		return t.usesInput(m, block, allExpressions(block))
 	}
-	return t.usesInput(m, block, argumentExpressions(block.Body)[names[2]])
+	argument := names[2]
+	if names[0] == "terraform_data" && argument == "output" {
+		argument = "input"
+	}
+	return t.usesInput(m, block, argumentExpressions(block.Body)[argument])
 }
 
 // findCall returns the module block that calls child.

@@ -94,7 +94,9 @@ func (s *Stack) Apply(ctx context.Context, v *Saved, d gate.Decision) (*api.Stat
 	}
 	session := s.Session
 	session.Spool, session.Tool.Env = v.private.path, env
+	flush := s.maskAppliedOutputs(&session)
 	if v.remote != nil {
+		defer flush()
 		v.started = true
 		return nil, session.Apply(ctx, v.copy, v.remote.Arguments...)
 	}
@@ -106,6 +108,7 @@ func (s *Stack) Apply(ctx context.Context, v *Saved, d gate.Decision) (*api.Stat
 	session.Relay = s.log.relaySettings()
 	note := s.annotateDiagnostics(&session)
 	err = note(session.Apply(ctx, v.copy))
+	flush()
 	defer s.FinishUnit(ctx, err) // last, because a hook may close the way to the state
 	if err != nil && ctx.Err() != nil {
 		if id := cloudRunID(v.copy); id != "" {
@@ -204,7 +207,11 @@ func (s *Stack) hasErroredState() bool {
 }
 
 func (s *Stack) pushHint() string {
-	return fmt.Sprintf("before anything else: `%s state push %s`, and remove that file once it has worked", s.Session.Tool.Name, erroredName)
+	file := "that file"
+	if s.unit != nil { // it is in Terragrunt's cache
+		file = s.fromUsersDir(s.resolvePath(erroredName))
+	}
+	return fmt.Sprintf("before anything else: `%s state push %s`, and remove %s once it has worked", s.Session.UserCommand(), erroredName, file)
 }
 
 // formatSerial formats the serial, omitting it if there is no state so that 0 is not misread.

@@ -76,7 +76,7 @@ func (s *Stack) recordedBackend() (kind string, config map[string]any, err error
 	}
 	if err != nil { // the content may be a secret
 		return "", nil, problem.New(api.Unavailable, "the backend configuration in %s cannot be read", s.Session.DataDir()).
-			WithHint("%s init -reconfigure", s.Session.Tool.Name)
+			WithHint("%s init -reconfigure", s.Session.UserCommand())
 	}
 	if record.Backend == nil {
 		return "local", nil, nil

@@ -25,7 +25,7 @@ type module struct {
 func (s *Stack) installedModules() ([]module, error) {
 	recorded, err := tofu.ReadModules(s.Session.DataDir())
 	if err != nil {
-		return nil, problem.New(api.Unavailable, "the module manifest cannot be read: %w", err).WithHint("%s init", s.Session.Tool.Name)
+		return nil, problem.New(api.Unavailable, "the module manifest cannot be read: %w", err).WithHint("%s init", s.Session.UserCommand())
 	}
 	installed := map[string]bool{}
 	for _, m := range recorded {

@@ -342,7 +342,8 @@ func (s *Stack) decodePlan(raw []byte, flags plan.Flags) (*plan.Plan, error) {
 	}
 	p = p.WithSensitiveReads(s.SensitiveReads)
 	if !sensitive.IsEmpty() {
-		s.unit.redactPlan = p.Redact
+		s.unit.redactPlan, s.unit.planSecrets, s.unit.secretOutputs = p.Redact, p.SecretTexts(), sensitive.Outputs
+		s.maskSecrets()
 	}
 	p.Flags = flags
 	p.Flags.Specification = s.Specified()

@@ -35,12 +35,17 @@ type unit struct {
 	atCommand bool
 	env       []string // what the session has taken over
 	outputs   unitrun.Outputs
+	expected  unitrun.Outputs   // in a destroy; see [unitrun.Run.ExpectedOutputs]
+	secrets   []any             // see [unitrun.Run.Outputs]
 	forecast  *unitrun.Forecast // nil outside a preview
 	ofApply   tofu.Options      // the variables and scope that extra_arguments give to the apply
 	planCopy  string            // where extra_arguments ask for the plan file, for a hook
 
 	dropUndeclared bool                // once the module is known
 	redactPlan     func(string) string // masks the secrets of the decoded plan, if the tool does not know them all
+	inputSecrets   []string            // the texts of the inputs that get a sensitive output
+	planSecrets    []string            // those that redactPlan masks
+	secretOutputs  []string            // of the module, which depend on such inputs
 	mockedInputs   []string            // of a destroy plan
 	hasChanges     bool                // of the plan
 	formerInputs   []string            // see [Stack.SetFormerInputs]
@@ -161,6 +166,7 @@ func (s *Stack) StartUnit(ctx context.Context, command []string) error {
 		return err
 	}
 	s.makeUnitDir()
+	s.Session.Wrapper = s.terragruntCommand()
 	if s.Session.Release == "" {
 		if s.Session.Release, err = s.Session.Version(ctx); err != nil {
 			return err
@@ -175,6 +181,30 @@ func (s *Stack) StartUnit(ctx context.Context, command []string) error {
 	}
 	u.command = command
 	return s.deferFailure(ctx, s.nextCall())
+}
+
+// terragruntCommand returns the start of a command with which the user can run the tool for the unit.
+func (s *Stack) terragruntCommand() string {
+	command := "terragrunt run --working-dir " + s.fromUsersDir(s.unit.dir)
+	if s.Session.Tool.Name == selection.Terraform {
+		command += " --tf-path terraform"
+	}
+	return command + " --"
+}
+
+// fromUsersDir returns a path from the working directory, or from the root in a remote run.
+func (s *Stack) fromUsersDir(name string) string {
+	here, err := os.Getwd()
+	if err != nil || s.Remote.Reserved != nil {
+		here = s.root
+	}
+	if rel, err := filepath.Rel(here, name); err == nil {
+		name = rel
+	}
+	if strings.ContainsAny(name, " $&;()") {
+		return "'" + name + "'"
+	}
+	return name
 }
 
 // deferFailure defers a preview in which a placeholder may have made Terragrunt fail.
@@ -221,6 +251,10 @@ func (s *Stack) enterCall(call *unitrun.Call) error {
 	if err := s.adoptCall(call); err != nil {
 		return err
 	}
+	if u.expected = nil; slices.Contains(u.command, "-destroy") || u.command[0] == "destroy" {
+		u.expected = u.run.ExpectedOutputs()
+	}
+	u.inputSecrets = s.findInputSecrets()
 	s.maskSecrets()
 	if u.dropUndeclared {
 		s.DropUndeclared()
@@ -229,16 +263,24 @@ func (s *Stack) enterCall(call *unitrun.Call) error {
 }
 
 func (s *Stack) noteOutputs() {
-	s.unit.outputs = s.unit.run.Outputs()
+	s.unit.outputs, s.unit.secrets = s.unit.run.Outputs()
 	s.maskSecrets()
 }
 
-// unitSecrets returns the strings in the sensitive outputs that Terragrunt has read.
+// dependencySecrets returns the strings in the sensitive outputs of a unit's dependencies.
+func (s *Stack) dependencySecrets() []string {
+	if s.unit == nil {
+		return nil
+	}
+	return rootmodule.Strings(s.unit.secrets)
+}
+
+// unitSecrets returns those, and the texts that are known to derive from them.
 func (s *Stack) unitSecrets() []string {
 	if s.unit == nil {
 		return nil
 	}
-	return rootmodule.Strings(s.unit.outputs.Secrets())
+	return slices.Concat(s.dependencySecrets(), s.unit.inputSecrets, s.unit.planSecrets)
 }
 
 func (s *Stack) printTerragrunt(text []byte) {
@@ -253,9 +295,20 @@ func (s *Stack) explainTerragrunt(err error) error {
 	failure, ok := errors.AsType[*unitrun.Failure](err)
 	if r := s.Session.Recorder; ok && r != nil && !errors.Is(err, tofu.ErrInterrupted) {
 		r.Report.Diagnostics = append(r.Report.Diagnostics, api.Diagnostic{Severity: api.SeverityError, Step: diagnostic.StepInit,
-			Summary: "Terragrunt failed", Detail: r.Secrets().Text(s.Session.Secrets.Text(failure.Output))})
+			Summary: describeFailure(failure), Detail: r.Secrets().Text(s.Session.Secrets.Text(failure.Output))})
 	}
 	return err
+}
+
+func describeFailure(failure *unitrun.Failure) string {
+	switch names := strings.Join(failure.Hooks, ", "); len(failure.Hooks) {
+	case 0:
+		return "Terragrunt failed"
+	case 1:
+		return diagnostic.UnitHook + " " + names + " failed"
+	default:
+		return diagnostic.UnitHook + "s " + names + " failed"
+	}
 }
 
 // FinishPlan runs the after hooks of a successful plan. If one fails, so does the plan: it may be a check.
@@ -289,12 +342,17 @@ func (s *Stack) FinishUnit(ctx context.Context, result error) {
 	if result != nil && s.unit.scanned.HandlesErrors() {
 		fmt.Fprintln(s.Session.Err, "Warning: the unit's errors block neither retries nor ignores a failed apply or import under Assize; plan and apply again")
 	}
-	if err := s.unit.run.Finish(result); err != nil && result == nil {
-		const summary = "A Terragrunt hook failed after the tool had succeeded"
-		fmt.Fprintf(s.Session.Err, "Warning: %s: %v\n", summary, err)
-		if r := s.Session.Recorder; r != nil {
-			r.Report.Diagnostics = append(r.Report.Diagnostics, api.Diagnostic{Severity: api.SeverityWarning, Step: diagnostic.StepApply, Summary: summary, Detail: err.Error()})
-		}
+	failure, failed := errors.AsType[*unitrun.Failure](s.unit.run.Finish(result))
+	if !failed || result != nil {
+		return
+	}
+	output, _, _ := strings.Cut(failure.Output, "\nterragrunt: Hook ") // Terragrunt repeats it there
+	summary := describeFailure(failure) + " after the tool had succeeded"
+	fmt.Fprintf(s.Session.Err, "Warning: %s: %v\n", summary, failure)
+	if r := s.Session.Recorder; r != nil {
+		r.Report.Diagnostics = append(r.Report.Diagnostics, api.Diagnostic{Severity: api.SeverityWarning, Step: diagnostic.StepApply,
+			Summary: summary, Detail: r.Secrets().Text(output)})
+		s.redactWith(s.redactors...) // a remote run has recorded its apply by now
 	}
 }
 

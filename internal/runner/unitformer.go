@@ -33,10 +33,15 @@ func (f formerUses) isEmpty() bool { return !f.Anywhere && len(f.Arguments)+len(
 
 func (s *Stack) formerUses() formerUses {
 	if s.unit == nil || len(s.unit.formerInputs) == 0 {
-		return formerUses{}
+		return formerUses{Anywhere: s.generatesSecrets()}
 	}
 	tracer := s.traceInputs(s.unit.formerInputs)
-	return formerUses{Anywhere: slices.Contains(s.unit.formerInputs, scan.AnyInput), Arguments: tracer.Arguments(), Outputs: tracer.Outputs()}
+	return formerUses{Anywhere: slices.Contains(s.unit.formerInputs, scan.AnyInput) || s.generatesSecrets(), Arguments: tracer.Arguments(), Outputs: tracer.Outputs()}
+}
+
+// generatesSecrets reports whether the state may hold an earlier value of a secret in a generated file.
+func (s *Stack) generatesSecrets() bool {
+	return s.unit != nil && s.unit.scanned != nil && s.unit.scanned.GeneratesSecrets(s.unit.outputs)
 }
 
 // markReplaced marks the strings that a value loses. Unless it is known to have had the secret,

@@ -14,7 +14,6 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/plan"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/settings"
@@ -97,6 +96,8 @@ func (s *Stack) InitUnit(ctx context.Context) error {
 		if err := s.unit.scanned.CheckMocks(s.unit.outputs, s.settings.Terragrunt.AllowsMock); err != nil {
 			return err
 		}
+	} else if err := s.unit.scanned.CheckStateMocks(s.unit.outputs, s.settings.Terragrunt.AllowsMock); err != nil {
+		return explainDestroyMock(err, "it may select the state")
 	}
 	options, err := s.Session.Effective("init")
 	if err != nil {
@@ -119,6 +120,10 @@ func (s *Stack) RunPlan(ctx context.Context, session *tofu.Session, file string,
 	if s.unit == nil {
 		return session.Plan(ctx, file, args)
 	}
+	args, ifChanges, err := s.guardMocks(ctx, session, args)
+	if err != nil {
+		return false, err
+	}
 	err = s.retryUnit(ctx, session, func() (err error) {
 		changes, err = s.planMasked(ctx, session, file, args)
 		return err
@@ -127,7 +132,7 @@ func (s *Stack) RunPlan(ctx context.Context, session *tofu.Session, file string,
 	if err != nil || !changes { // a destroy without changes needs no upstream
 		return changes, err
 	}
-	return true, s.checkPlannedMocks(args)
+	return true, ifChanges
 }
 
 // planMasked holds the tool's text back if it may show the former value of a sensitive output,
@@ -175,23 +180,6 @@ func (s *Stack) HookUpdate() (string, error) {
 	return "The plan has no changes, but applying it runs the unit's " + command + " hooks, as Terragrunt does.", nil
 }
 
-// checkPlannedMocks refuses a plan that a mock has reached. A complete destroy takes its objects from
-// the state, so it may have mocks in inputs that do not decide where the objects are.
-func (s *Stack) checkPlannedMocks(args []string) error {
-	u, allows := s.unit, s.settings.Terragrunt.AllowsMock
-	err := u.scanned.CheckMocks(u.outputs, allows)
-	isPartial := func(arg string) bool { return strings.HasPrefix(arg, "-target") || strings.HasPrefix(arg, "-exclude") }
-	if err == nil || !slices.Contains(u.command, "-destroy") || slices.ContainsFunc(args, isPartial) {
-		return err
-	}
-	inputs, confined := u.scanned.MockedInputs(u.outputs, allows, slices.Sorted(maps.Keys(s.Module().Variables)))
-	if !confined || s.traceInputs(inputs).ConfiguresAccess() {
-		return problem.New(api.Conflict, "%w, and it may reach a provider, the backend or another block than inputs", err).WithHint("%s", problem.Hint(err))
-	}
-	u.mockedInputs = inputs
-	return nil
-}
-
 // A UnitWarning is about a unit's configuration.
 type UnitWarning struct{ Summary, Detail string }
 
@@ -201,13 +189,22 @@ func (s *Stack) UnitWarnings() (warnings []UnitWarning) {
 	if s.unit == nil {
 		return nil
 	}
-	for _, name := range s.sensitiveInputs() {
-		warnings = append(warnings, UnitWarning{"The input " + name + " gets a sensitive output, which the tool treats as public",
-			"Assize masks it, but plain Terragrunt and the state do not; declare the variable with sensitive = true."})
+	if names := s.sensitiveInputs(); len(names) > 0 {
+		subject := "The input " + names[0] + " gets"
+		if len(names) > 1 {
+			subject = "The inputs " + strings.Join(names, ", ") + " get"
+		}
+		warnings = append(warnings, UnitWarning{subject + " a sensitive output, which the tool treats as public",
+			"Assize masks the arguments and outputs that use it, but not the state, or what providers, hooks and errors compute from it; " +
+				"declare the variable with sensitive = true."})
 	}
-	if names := s.unit.mockedInputs; len(names) > 0 {
+	if s.unit.hasChanges && s.generatesSecrets() {
+		warnings = append(warnings, UnitWarning{"A generated file has a sensitive output, so the values that the plan replaces are masked",
+			"Assize masks its current value too, but not what the module computes from it; pass it as an input instead."})
+	}
+	if names := s.unit.mockedInputs; len(names) > 0 && s.unit.hasChanges {
 		warnings = append(warnings, UnitWarning{"The destroy plan has mock_outputs in the inputs " + strings.Join(names, ", "),
-			"They configure no provider, and the objects to destroy come from the state."})
+			"They configure no provider. The state is not refreshed, so that no resource, data source or output gets them."})
 	}
 	if s.unit.hasChanges && slices.Contains(s.unit.formerInputs, scan.AnyInput) {
 		warnings = append(warnings, UnitWarning{"The values that the plan replaces are masked",

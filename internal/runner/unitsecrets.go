@@ -8,6 +8,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/plan/mark"
 	"github.com/assize-iac/assize/internal/plan/secret"
+	"github.com/assize-iac/assize/internal/rootmodule"
 )
 
 // A sensitive output also reaches a plan without an input: through a generate block or a hook, or
@@ -54,6 +55,62 @@ func (m *copyMarker) holdsSecret(value string) bool {
 	}
 	decoded, err := base64.StdEncoding.DecodeString(value)
 	return err == nil && m.secrets.In(string(decoded))
+}
+
+// markParts marks the texts and numbers in some parts of a value, on both sides of a change. The
+// unknown value of an output is marked too, because the result of the apply shows it.
+func markParts(text []byte, parts []rootmodule.Part, isOutput bool) []byte {
+	var change valueChange
+	if len(parts) == 0 || json.Unmarshal(text, &change) != nil {
+		return text
+	}
+	before, after := change.BeforeSensitive, change.AfterSensitive
+	for _, part := range parts {
+		before, after = markPart(change.Before, before, part), markPart(change.After, after, part)
+	}
+	if isOutput && mark.Any(change.AfterUnknown) {
+		after = true
+	}
+	for name, marks := range map[string]any{"before_sensitive": before, "after_sensitive": after} {
+		if mark.Any(marks) {
+			text = setMember(text, name, marks)
+		}
+	}
+	return text
+}
+
+func markPart(value, marks any, part rootmodule.Part) any {
+	if marks = mark.Fitted(marks, value); marks == true {
+		return true
+	}
+	switch value := value.(type) {
+	case string:
+		return value != ""
+	case float64:
+		return true
+	case map[string]any:
+		all := map[string]any{}
+		existing, _ := marks.(map[string]any)
+		maps.Copy(all, existing)
+		for name, item := range value {
+			if len(part) == 0 || part[0] == name {
+				all[name] = markPart(item, existing[name], part[min(1, len(part)):])
+			}
+		}
+		return all
+	case []any:
+		all := make([]any, len(value))
+		existing, _ := marks.([]any)
+		copy(all, existing)
+		for i, item := range value {
+			all[i] = markPart(item, all[i], part)
+		}
+		return all
+	}
+	if mark.Any(marks) {
+		return marks
+	}
+	return false
 }
 
 // markStrings adds the selected strings of a value to its marks.

@@ -9,6 +9,7 @@ import (
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/mark"
 	"github.com/assize-iac/assize/internal/plan/planjson"
+	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/rootmodule"
 )
 
@@ -17,11 +18,12 @@ import (
 
 // SensitiveUses are the parts of a unit's module that get a sensitive output without the tool's knowing.
 type SensitiveUses struct {
-	Variables []string            `json:"variables"`
-	Arguments map[string][]string `json:"arguments"` // by resource block
-	Outputs   []string            `json:"outputs"`
-	Secrets   []string            `json:"secrets,omitempty"` // the texts of all sensitive outputs, used or not
-	Former    formerUses          `json:"former,omitzero"`
+	Variables []string                     `json:"variables"`
+	Arguments map[string][]string          `json:"arguments"` // by resource block
+	Outputs   []string                     `json:"outputs"`
+	Parts     map[string][]rootmodule.Part `json:"parts,omitempty"`   // of both; see [rootmodule.InputTracer.Parts]
+	Secrets   []string                     `json:"secrets,omitempty"` // the texts of all sensitive outputs, used or not
+	Former    formerUses                   `json:"former,omitzero"`
 }
 
 // IsEmpty reports whether there is nothing to mark.
@@ -33,10 +35,11 @@ func (u SensitiveUses) IsEmpty() bool {
 func (s *Stack) SensitiveUses() SensitiveUses {
 	names := s.sensitiveInputs()
 	if len(names) == 0 {
-		return SensitiveUses{Secrets: s.unitSecrets(), Former: s.formerUses()}
+		return SensitiveUses{Secrets: s.dependencySecrets(), Former: s.formerUses()}
 	}
 	tracer := s.traceInputs(names)
-	return SensitiveUses{Variables: names, Arguments: tracer.Arguments(), Outputs: tracer.Outputs(), Secrets: s.unitSecrets(), Former: s.formerUses()}
+	return SensitiveUses{Variables: names, Arguments: tracer.Arguments(), Outputs: tracer.Outputs(), Parts: tracer.Parts(),
+		Secrets: s.dependencySecrets(), Former: s.formerUses()}
 }
 
 func (s *Stack) traceInputs(names []string) *rootmodule.InputTracer {
@@ -48,8 +51,8 @@ func (s *Stack) sensitiveInputs() (names []string) {
 	if s.unit == nil || s.unit.scanned == nil {
 		return nil
 	}
-	secrets := s.unitSecrets()
-	if !s.unit.outputs.HasSensitive() {
+	secrets := s.dependencySecrets()
+	if !s.unit.outputs.HasSensitive() && !s.unit.expected.HasSensitive() {
 		return nil
 	}
 	variables, inputs := s.Module().Variables, s.unitInputs()
@@ -58,16 +61,32 @@ func (s *Stack) sensitiveInputs() (names []string) {
 			quoted, _ := json.Marshal(secret) // a string always encodes
 			return secret != "" && (inputs[name] == secret || strings.Contains(inputs[name], string(quoted)))
 		}
-		if !variables[name].Sensitive && (s.unit.scanned.GetsSecret(name, s.unit.outputs) || slices.ContainsFunc(secrets, holds)) {
+		refers := s.unit.scanned.GetsSecret(name, s.unit.outputs) || s.unit.scanned.GetsSecret(name, s.unit.expected)
+		if !variables[name].Sensitive && (refers || slices.ContainsFunc(secrets, holds)) {
 			names = append(names, name)
 		}
 	}
 	return names
 }
 
-// Mark returns a plan document in which the variables are sensitive, and so are the values that the
-// arguments and outputs had before, and the copies of the secrets. The reader of the result reports an
-// invalid document.
+// findInputSecrets returns the texts of the inputs that are computed from a sensitive output, for
+// the output of hooks. Objects and longer texts have public parts too.
+func (s *Stack) findInputSecrets() (texts []string) {
+	if !s.unit.outputs.HasSensitive() {
+		return nil
+	}
+	for name, text := range s.unitInputs() {
+		isObject := json.Valid([]byte(text)) && strings.ContainsAny(text, "{[")
+		if s.unit.scanned.GetsSecret(name, s.unit.outputs) && !isObject && !strings.Contains(text, "\n") && !secret.IsCommon(text) {
+			texts = append(texts, text)
+		}
+	}
+	return texts
+}
+
+// Mark returns a plan document in which the variables are sensitive, and so are the parts of
+// arguments and outputs that depend on them, the values that those had before, and the copies of
+// the secrets. The reader of the result reports an invalid document.
 func (u SensitiveUses) Mark(document []byte) []byte {
 	if u.IsEmpty() {
 		return document
@@ -80,15 +99,23 @@ func (u SensitiveUses) Mark(document []byte) []byte {
 			return editPath(value, []string{"root_module", "outputs"}, declareSensitive(u.Outputs))
 		case "resource_changes", "resource_drift":
 			return editMembers(value, func(_ string, change []byte) []byte {
-				return editPath(u.Former.markResource(u.markResource(change)), []string{"change"}, copies.markChange)
+				return editPath(u.Former.markResource(u.markResource(change)), []string{"change"}, func(text []byte) []byte {
+					return copies.markChange(markParts(text, u.Parts[blockAddress(change)], false))
+				})
 			})
 		case "output_changes":
 			return editMembers(value, func(name string, change []byte) []byte {
-				return copies.markChange(u.Former.markOutput(name, u.markOutput(name, change)))
+				return copies.markChange(markParts(u.Former.markOutput(name, u.markOutput(name, change)), u.Parts["output."+name], true))
 			})
 		}
 		return value
 	})
+}
+
+func blockAddress(resourceChange []byte) string {
+	var resource struct{ Address string }
+	_ = json.Unmarshal(resourceChange, &resource) // an invalid one has no parts
+	return (&plan.Change{Address: resource.Address}).BlockAddress()
 }
 
 // declareSensitive returns an edit that makes the named variables or outputs sensitive.
@@ -123,7 +150,11 @@ func (u SensitiveUses) markResource(text []byte) []byte {
 	marks, _ := resource.Change.BeforeSensitive.(map[string]any)
 	added := map[string]any{}
 	for _, name := range u.Arguments[(&plan.Change{Address: resource.Address}).BlockAddress()] {
-		if former := markFormer(before[name], marks[name], rootmodule.Strings([]any{after[name]})); mark.Any(former) {
+		kept := rootmodule.Strings([]any{after[name]})
+		if len(u.Parts) > 0 { // they tell which of these are secrets
+			kept = append(kept, editedStrings(before[name], after[name])...)
+		}
+		if former := markFormer(before[name], marks[name], kept); mark.Any(former) {
 			added[name] = former
 		}
 	}
@@ -134,6 +165,26 @@ func (u SensitiveUses) markResource(text []byte) []byte {
 	maps.Copy(all, marks)
 	maps.Copy(all, added)
 	return editPath(text, []string{"change"}, func(change []byte) []byte { return setMember(change, "before_sensitive", all) })
+}
+
+// editedStrings returns the strings of a value whose attribute still holds a string afterwards.
+func editedStrings(before, after any) (texts []string) {
+	switch before := before.(type) {
+	case string:
+		if _, stays := after.(string); stays {
+			return []string{before}
+		}
+	case map[string]any:
+		attributes, _ := after.(map[string]any)
+		for name, item := range before {
+			texts = append(texts, editedStrings(item, attributes[name])...)
+		}
+	case []any:
+		if items, _ := after.([]any); len(before) == 1 && len(items) == 1 { // a nested block
+			return editedStrings(before[0], items[0])
+		}
+	}
+	return texts
 }
 
 func (u SensitiveUses) markOutput(name string, text []byte) []byte {

@@ -34,7 +34,7 @@ func (s *Stack) checkImpliedWorkspace() error {
 	}
 	name, source, undo := tofu.Tool{Env: append([]string{}, s.process...)}.Getenv(workspaceVariable), workspaceVariable, "unset "+workspaceVariable
 	if name == "" {
-		name, source, undo = s.usersSelection(), "the tool", "run "+s.Session.Tool.Name+" workspace select default"
+		name, source, undo = s.usersSelection(), "the tool", "run "+s.Session.UserCommand()+" workspace select default"
 	}
 	if name == "" || name == "default" {
 		return nil

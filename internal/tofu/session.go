@@ -2,6 +2,7 @@ package tofu
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -38,6 +39,8 @@ type Session struct {
 	Destroying bool
 	// Variables go to every command that evaluates variables.
 	Variables Options
+	// Wrapper is the command that the user runs instead of the tool, for hints; it may be "".
+	Wrapper string
 	// Release is the tool's version, if known. Otherwise it is asked for when needed.
 	Release string
 
@@ -62,6 +65,9 @@ type Session struct {
 
 	stateMetadata string // of the state that was last pulled; see [metadataDigest]
 }
+
+// UserCommand returns the start of a command with which the user runs the tool in this directory.
+func (s *Session) UserCommand() string { return cmp.Or(s.Wrapper, s.Tool.Name) }
 
 // DataDir is where the tool keeps modules and the chosen workspace.
 func (s *Session) DataDir() string {
@@ -197,10 +203,10 @@ func (s *Session) init(ctx context.Context, quiet bool, flags ...string) error {
 		err = cache.storePackages(ctx, s.providerLocks())
 	}
 	if e, ok := errors.AsType[*problem.Error](err); ok && migrationPrompt().Match(diagnostics.held.Bytes()) {
-		e.Hint = "Assize does not migrate state: run " + s.Tool.Name + ` init -migrate-state yourself, or for workspaces with backend "local", ` +
+		e.Hint = "Assize does not migrate state: run " + s.UserCommand() + ` init -migrate-state yourself, or for workspaces with backend "local", ` +
 			"remove that block and .assize/instances/*/terraform, and list the directory in stacks.include"
 	} else if ok && bytes.Contains(diagnostics.held.Bytes(), []byte("Backend configuration changed")) {
-		e.Hint = "add --reconfigure to use the new backend as it is, or move the state with " + s.Tool.Name + " init -migrate-state"
+		e.Hint = "add --reconfigure to use the new backend as it is, or move the state with " + s.UserCommand() + " init -migrate-state"
 	}
 	return err
 }

@@ -68,7 +68,7 @@ func (s *Session) describeState(out []byte) (Snapshot, error) {
 	}
 	if !valid || state.Lineage == "" {
 		return Snapshot{}, problem.New(api.Unavailable, "the state has no valid lineage and serial").
-			WithHint("check the output of `%s state pull`", s.Tool.Name)
+			WithHint("check the output of `%s state pull`", s.UserCommand())
 	}
 	snapshot := Snapshot{State: api.State{Lineage: state.Lineage, Serial: *state.Serial}, metadata: metadataDigest(state.Resources)}
 	for _, r := range state.Resources {

@@ -74,7 +74,7 @@ func (s *Session) signalsGroup(c call) bool {
 func (s *Session) warnOfLock(c call, err error) {
 	if e, ok := errors.AsType[*problem.Error](err); ok && c.mayLock() {
 		e.Cause = errors.Join(e.Cause, ErrLockLeft)
-		e.Hint = "the state may still be locked; if the next run reports a lock, release it with: " + s.Tool.Name + " force-unlock LOCK_ID"
+		e.Hint = "the state may still be locked; if the next run reports a lock, release it with: " + s.UserCommand() + " force-unlock LOCK_ID"
 	}
 }
 

@@ -38,7 +38,7 @@ func (r *Run) checkExclusion(ctx context.Context) error {
 			WithHint("add them to stacks.exclude, or let a variable under env decide the condition")
 	}
 	return problem.New(api.Conflict, "%s: %w", u.Exclusion.Position, ErrExcluded).
-		WithHint("add %s to stacks.exclude, or change the condition", u.Dir)
+		WithHint("to run %s, change the block's condition or actions", u.Dir)
 }
 
 // findExclusion has Terragrunt evaluate an exclude block that depends on a command or a secret.

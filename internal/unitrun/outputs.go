@@ -31,11 +31,11 @@ func decodeJSON(text []byte, into any) error {
 	return decoder.Decode(into)
 }
 
-// Secrets returns the values of the sensitive outputs, which Terragrunt passes on in clear.
-func (o Outputs) Secrets() (values []any) {
+// sensitiveValues returns the values of the sensitive outputs, which Terragrunt passes on in clear.
+func (o Outputs) sensitiveValues() (values []any) {
 	for _, outputs := range o {
 		for _, output := range outputs {
-			if output.Sensitive && output.unknown != true {
+			if output.Sensitive && output.unknown != true && output.Value != nil {
 				values = append(values, output.Value)
 			}
 			if output.Sensitive && output.current != nil { // it may be the placeholder
@@ -102,12 +102,14 @@ func (u *Unit) GetsSecret(input string, given Outputs) bool {
 			refs = append(refs, ref)
 		}
 	}
-	for _, ref := range refs {
-		for _, dir := range possibleDirs(u.findDependency(ref.Dependency)) {
-			for name, output := range given[dir] {
-				if output.Sensitive && (ref.Key == "" || ref.Key == name) {
-					return true
-				}
+	return slices.ContainsFunc(refs, func(ref terragrunt.Ref) bool { return u.isSensitive(ref, given) })
+}
+
+func (u *Unit) isSensitive(ref terragrunt.Ref, given Outputs) bool {
+	for _, dir := range possibleDirs(u.findDependency(ref.Dependency)) {
+		for name, output := range given[dir] {
+			if output.Sensitive && (ref.Key == "" || ref.Key == name) {
+				return true
 			}
 		}
 	}
@@ -201,6 +203,8 @@ func (u *Unit) mockError(d terragrunt.Dependency, name string, outputs map[strin
 		reason, next = "the mock is merged into the real output", "use the merge strategy shallow"
 	case name == "*" && len(outputs) > 0:
 		reason, next = "computed mock_outputs are merged with the real outputs", "refer to single outputs"
+	case len(outputs) == 0 && u.upstreamUnits()[d.Dir] != nil && u.upstreamUnits()[d.Dir].Exclusion.Covers(false) == terragrunt.Yes:
+		reason, next = d.Dir+" has no outputs and is excluded", "change the exclude block of "+d.Dir+" and apply it"
 	case len(outputs) == 0 && (d.Enabled == terragrunt.Maybe || d.SkipOutputs == terragrunt.Maybe):
 		reason = "its outputs were not read, or " + d.Dir + " has none"
 	}

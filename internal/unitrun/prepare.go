@@ -87,24 +87,32 @@ func (r *Run) generateUnits(ctx context.Context) error {
 	return nil
 }
 
-// lockCaches keeps other runs out of the caches that Terragrunt is about to write. The order is
-// the same in every process.
+// lockCaches keeps other runs out of the caches that Terragrunt is about to write.
 func (r *Run) lockCaches(ctx context.Context) error {
+	modes := r.unit.findLockModes(r.unit.Upstreams())
+	modes[r.unit.Dir] = filelock.Exclusive
+	return r.lockDirs(ctx, modes)
+}
+
+// findLockModes returns the locks that reading the outputs of some upstreams needs.
+func (u *Unit) findLockModes(dirs []string) map[string]filelock.Mode {
 	modes := map[string]filelock.Mode{}
-	for queue := []*Unit{r.unit}; len(queue) > 0; queue = queue[1:] {
-		for _, dir := range queue[0].Upstreams() {
-			other := r.unit.upstreamUnits()[dir]
-			if _, seen := modes[dir]; seen || other == nil {
-				continue
-			}
-			modes[dir] = filelock.Shared
-			if !other.hasOwnState() {
-				modes[dir] = filelock.Exclusive
-				queue = append(queue, other)
-			}
+	for queue := slices.Clone(dirs); len(queue) > 0; queue = queue[1:] {
+		dir, other := queue[0], u.upstreamUnits()[queue[0]]
+		if _, seen := modes[dir]; seen || other == nil {
+			continue
+		}
+		modes[dir] = filelock.Shared
+		if !other.hasOwnState() {
+			modes[dir] = filelock.Exclusive
+			queue = append(queue, other.Upstreams()...)
 		}
 	}
-	modes[r.unit.Dir] = filelock.Exclusive
+	return modes
+}
+
+// lockDirs takes locks in an order that is the same in every process.
+func (r *Run) lockDirs(ctx context.Context, modes map[string]filelock.Mode) error {
 	for _, dir := range slices.Sorted(maps.Keys(modes)) {
 		unlock, err := tofu.LockAs(ctx, r.unit.absolutePath(dir), modes[dir])
 		switch {

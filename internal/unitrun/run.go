@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"maps"
 	"net"
 	"os"
 	"path/filepath"
@@ -71,8 +70,13 @@ type Run struct {
 	serving              sync.WaitGroup
 	output               output
 
+	inheritance     *inheritance
+	skipsUnreadable bool // an upstream whose outputs cannot be read has none
+
 	mu      sync.Mutex
 	given   Outputs
+	marked  Outputs // nil until [Run.Outputs] has seen given
+	secrets []any
 	refusal error // why a call was not served
 }
 
@@ -101,6 +105,9 @@ func (r *Run) startTerragrunt(ctx context.Context) error {
 	if err := r.checkExclusion(ctx); err != nil {
 		return err
 	}
+	if err := r.readIndirectOutputs(ctx); err != nil {
+		return err
+	}
 	if err := r.lockCaches(ctx); err != nil {
 		return err
 	}
@@ -108,7 +115,10 @@ func (r *Run) startTerragrunt(ctx context.Context) error {
 	shim, err := r.listenForShim(ctx)
 	if err != nil {
 		close(r.ended)
-		return problem.New(api.Unavailable, "cannot prepare Terragrunt: %w", err).WithHint("set TMPDIR to a writable directory with a short path")
+		return unpreparedError(err)
+	}
+	if r.Command[0] != "plan" {
+		r.untilEnd = append(r.untilEnd, func() { seenMarks.Delete(r.unit.absolutePath(r.unit.Dir)) })
 	}
 	r.hideProviders()
 	go func() {
@@ -117,6 +127,10 @@ func (r *Run) startTerragrunt(ctx context.Context) error {
 		r.result = r.session.RunProgram(ctx, "terragrunt "+r.Command[0], r.Program, args, r.env)
 	}()
 	return nil
+}
+
+func unpreparedError(err error) error {
+	return problem.New(api.Unavailable, "cannot prepare Terragrunt: %w", err).WithHint("set TMPDIR to a writable directory with a short path")
 }
 
 // overridden matches Terragrunt's variables that would run other units, move its cache or bypass the tool.
@@ -211,7 +225,7 @@ func (r *Run) Finish(result error) error {
 func (r *Run) resumeTerragrunt(reply response) {
 	if r.paused != nil {
 		r.paused.reply <- reply
-		r.paused, r.output.tail = nil, nil
+		r.paused, r.output.tail, r.output.failedHooks = nil, nil, nil
 	}
 }
 
@@ -240,13 +254,6 @@ func runAll(functions *[]func()) {
 	*functions = nil
 }
 
-// Outputs returns the outputs that Terragrunt has read so far.
-func (r *Run) Outputs() Outputs {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return maps.Clone(r.given)
-}
-
 // Close kills Terragrunt if it is still running, so that no further hook starts.
 func (r *Run) Close() {
 	close(r.kill)
@@ -262,7 +269,8 @@ func (r *Run) Close() {
 // A Failure is an error of Terragrunt itself.
 type Failure struct {
 	Err    error
-	Output string // its last lines, which may hold secrets
+	Output string   // its last lines, which may hold secrets
+	Hooks  []string // the names of the hooks that have failed
 }
 
 func (f *Failure) Error() string { return f.Err.Error() }
@@ -273,14 +281,19 @@ func (r *Run) explainFailure(err error) error {
 		return nil
 	}
 	r.printOutput(true)
-	return &Failure{err, strings.TrimSpace(ansi.Strip(string(r.output.tail)))}
+	return &Failure{err, strings.TrimSpace(ansi.Strip(string(r.output.tail))), r.output.failedHooks}
 }
+
+// failedHook matches Terragrunt's report of a hook.
+var failedHook = lazy.Regexp(`(?m)^terragrunt: (?:Hook "(.{1,100}?)" \(command: |Error running hook (\S{1,100}) with )`)
 
 // An output buffers what Terragrunt prints, because the tool's commands write to the same streams.
 type output struct {
 	mu      sync.Mutex
 	pending []byte
 	tail    []byte // of what was printed
+
+	failedHooks []string // since the last pause, like tail
 }
 
 func (o *output) Write(p []byte) (int, error) {
@@ -307,6 +320,11 @@ func (r *Run) printOutput(all bool) {
 		return
 	}
 	r.Print(text)
+	for _, match := range failedHook().FindAllStringSubmatch(ansi.Strip(string(text)), -1) {
+		if name := match[1] + match[2]; !slices.Contains(o.failedHooks, name) {
+			o.failedHooks = append(o.failedHooks, name)
+		}
+	}
 	for o.tail = append(o.tail, text...); len(o.tail) > tailMax; {
 		_, o.tail, _ = bytes.Cut(o.tail, []byte("\n"))
 	}

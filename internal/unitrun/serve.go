@@ -122,17 +122,22 @@ func (r *Run) readUpstream(ctx context.Context, dir string, call *Call) (reply r
 			err = decodeJSON(text, &outputs)
 		}
 	}
+	if err != nil && r.skipsUnreadable {
+		return response{Out: []byte("{}")}, nil
+	}
 	if err != nil {
 		// Terragrunt gets no details, because it falls back to mocks after some errors.
 		_, _ = r.output.Write(diagnostics.Bytes())
-		return reply, &Failure{problem.New(problem.Code(err), "cannot read the outputs of %s: %w", dir, err), diagnostics.String()}
+		return reply, &Failure{Err: problem.New(problem.Code(err), "cannot read the outputs of %s: %w", dir, err), Output: diagnostics.String()}
 	}
 	if call.Args[0] == "init" {
 		return reply, nil
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.given[dir] = outputs
+	if r.given[dir], r.marked = outputs, nil; !planned {
+		r.unit.rememberMarks(dir, outputs)
+	}
 	reply.Out, err = json.Marshal(outputs)
 	return reply, err
 }

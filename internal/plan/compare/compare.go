@@ -214,9 +214,8 @@ func (c comparison) compareOutputs() (out []api.OutputDifference, changes []Pair
 		pair := Pair{outputChange(a), outputChange(b)}
 		if pair[0] != nil && pair[1] != nil {
 			d.Values = append(d.Values, c.compareAttributes(pair[0], pair[1])...)
-			// Copies of secrets are marked by value, so a value that has become known can have another mark.
-			becameKnown := c.replan && mark.Any(a.AfterUnknown) && !mark.Any(b.AfterUnknown)
-			if was, is := pair[0].AfterSensitive, pair[1].AfterSensitive; len(d.Values) == 0 && was != is && !becameKnown {
+			// A replan has the same configuration, but a value that comes from another state can lose or gain its mark.
+			if was, is := pair[0].AfterSensitive, pair[1].AfterSensitive; len(d.Values) == 0 && was != is && !c.replan {
 				d.Values = append(d.Values, api.ValueDifference{Path: "sensitive", Side: "after", First: was, Second: is})
 			}
 		}

@@ -276,6 +276,7 @@ func TestReplan(t *testing.T) {
 		"an output is known":        {"", output(`"actions": ["update"], "before": 1, "after_unknown": true`), "", output(`"actions": ["update"], "before": 1, "after": 2, "after_unknown": false`), true},
 		"an output stays":           {"", output(`"actions": ["update"], "before": 1, "after_unknown": true`), "", output(`"actions": ["no-op"], "before": 1, "after": 1, "after_unknown": false`), true},
 		"an output becomes another": {"", output(`"actions": ["update"], "before": 1, "after": 2, "after_unknown": false`), "", output(`"actions": ["update"], "before": 1, "after": 3, "after_unknown": false`), false},
+		"an output loses its mark":  {"", output(`"actions": ["create"], "after": "canary", "after_sensitive": true`), "", output(`"actions": ["create"], "after": "canary"`), true},
 		"a check passes":            {"", check("unknown"), "", check("pass"), true},
 		"a check fails":             {"", check("unknown"), "", check("fail"), false},
 		"something drifted":         {"", "", "", `, "resource_drift": [` + updateJSON(unknown) + `]`, true},

@@ -87,6 +87,7 @@ func (t *FormerTree) findLost(former, current []usedOutput, now *terragrunt.Unit
 		if output.name == "" {
 			sensitive, known = slices.Contains(slices.Collect(maps.Values(declared)), true), len(declared) > 0
 		}
+		known = known && (sensitive || !t.receivesSecret(output.dir, map[string]bool{}))
 		stillRead := slices.ContainsFunc(now.Dependencies, func(d terragrunt.Dependency) bool { // its value is then known
 			return d.Dir == output.dir && d.Enabled == terragrunt.Yes && d.SkipOutputs == terragrunt.No
 		})
@@ -94,6 +95,20 @@ func (t *FormerTree) findLost(former, current []usedOutput, now *terragrunt.Unit
 		likely = likely || !stillRead && (sensitive || !known && secretName().MatchString(output.name))
 	}
 	return lost, likely
+}
+
+// receivesSecret reports whether the unit in dir gets a sensitive output, also through other units.
+// Any of its own outputs may then hold it.
+func (t *FormerTree) receivesSecret(dir string, visited map[string]bool) bool {
+	if dir == "" || visited[dir] {
+		return false
+	}
+	visited[dir] = true
+	u, _ := t.loader.Load(dir, nil)
+	return u != nil && slices.ContainsFunc(usedOutputs(u, u.Refs()), func(output usedOutput) bool {
+		declared := t.declaredOutputs(output.dir)
+		return declared[output.name] || output.name == "" && slices.Contains(slices.Collect(maps.Values(declared)), true) || t.receivesSecret(output.dir, visited)
+	})
 }
 
 // declaredOutputs tells for each output in a unit's local code whether it is sensitive.

@@ -35,6 +35,7 @@ type Units struct {
 type LeftOutUnit struct {
 	Reason    string
 	Excluded  bool     // by its own configuration
+	Position  string   // of its exclude block, if that is the reason
 	By        string   // the filter file or the other unit's configuration that excludes it, if any
 	Files     []string // that the configuration of such a unit reads, sorted
 	Upstreams []string // the directories that such a unit depends on
@@ -229,7 +230,7 @@ func (s *scanner) admitUnit(u *unit) {
 		out = LeftOutUnit{Reason: quotePath(filter) + " excludes it", Excluded: true, By: filter, Files: sortedSet(append([]string{filter}, u.Files...)), Upstreams: u.DirectUpstreams()}
 	case len(u.problems) > 0:
 	case excludedBy != "":
-		out = LeftOutUnit{Reason: excludedBy, Excluded: true, Files: u.Files, Upstreams: u.DirectUpstreams()}
+		out = LeftOutUnit{Reason: excludedBy, Excluded: true, Position: u.Exclusion.Position, Files: u.Files, Upstreams: u.DirectUpstreams()}
 	case !included && u.Generated == nil && u.Source.Text == "" && u.Incomplete == "" && !s.hasCode(u) && !slices.ContainsFunc(u.Evaluated.Generate, declares):
 		out.Reason = reasonNoCode
 	}

@@ -1,0 +1,44 @@
+package rootmodule
+
+import (
+	"maps"
+	"slices"
+)
+
+// A Source is the local code of a root module that has not been initialised, so the modules that
+// it downloads are missing.
+type Source struct {
+	Variables, Outputs map[string]bool // whether each is declared sensitive
+
+	modules *SecretTracer
+}
+
+// ReadSource reads a root module whose files are in several directories. Calls are relative to the first.
+func ReadSource(tool string, dirs []string) *Source {
+	s := &Source{Variables: map[string]bool{}, Outputs: map[string]bool{}, modules: &SecretTracer{tool: tool}}
+	if len(dirs) == 0 {
+		return s
+	}
+	root := s.modules.loadModule(dirs[0])
+	for _, dir := range dirs[1:] {
+		more := s.modules.loadModule(dir)
+		root.blocks = slices.Concat(more.blocks, root.blocks)
+		maps.Copy(root.locals, more.locals)
+		maps.Copy(root.outputs, more.outputs)
+	}
+	s.modules.root = root
+	for _, block := range root.blocks {
+		if declared := map[string]map[string]bool{"variable": s.Variables, "output": s.Outputs}[block.Type]; declared != nil {
+			declared[block.Labels[0]] = declared[block.Labels[0]] || isDeclaredSecret(block)
+		}
+	}
+	return s
+}
+
+// OutputsUsing returns the sorted outputs that depend on the variables.
+func (s *Source) OutputsUsing(variables []string) []string {
+	if len(variables) == 0 {
+		return nil
+	}
+	return (&InputTracer{modules: s.modules, inputs: variables}).Outputs()
+}
