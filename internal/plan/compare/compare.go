@@ -214,8 +214,9 @@ func (c comparison) compareOutputs() (out []api.OutputDifference, changes []Pair
 		pair := Pair{outputChange(a), outputChange(b)}
 		if pair[0] != nil && pair[1] != nil {
 			d.Values = append(d.Values, c.compareAttributes(pair[0], pair[1])...)
-			// A replan has the same configuration, but a value that comes from another state can lose or gain its mark.
-			if was, is := pair[0].AfterSensitive, pair[1].AfterSensitive; len(d.Values) == 0 && was != is && !c.replan {
+			// An output that is not declared sensitive is marked only as a copy of a secret, which depends on what is known.
+			markedByValue := c.replan && a.Public && b.Public
+			if was, is := pair[0].AfterSensitive, pair[1].AfterSensitive; len(d.Values) == 0 && was != is && !markedByValue {
 				d.Values = append(d.Values, api.ValueDifference{Path: "sensitive", Side: "after", First: was, Second: is})
 			}
 		}

@@ -251,6 +251,7 @@ func TestReplan(t *testing.T) {
 	const unknown = `"before": {}, "after": {"y": 1}, "after_unknown": {"x": true}`
 	read := strings.NewReplacer("managed", "data", "update", "read").Replace(updateJSON(unknown))
 	output := func(change string) string { return `, "output_changes": {"o": {` + change + `}}` }
+	const public = `, "configuration": {"root_module": {"outputs": {"o": {}}}}`
 	check := func(status string) string {
 		return `, "checks": [{"address": {"kind": "check", "to_display": "check.up"}, "status": "` + status + `"}]`
 	}
@@ -276,7 +277,8 @@ func TestReplan(t *testing.T) {
 		"an output is known":        {"", output(`"actions": ["update"], "before": 1, "after_unknown": true`), "", output(`"actions": ["update"], "before": 1, "after": 2, "after_unknown": false`), true},
 		"an output stays":           {"", output(`"actions": ["update"], "before": 1, "after_unknown": true`), "", output(`"actions": ["no-op"], "before": 1, "after": 1, "after_unknown": false`), true},
 		"an output becomes another": {"", output(`"actions": ["update"], "before": 1, "after": 2, "after_unknown": false`), "", output(`"actions": ["update"], "before": 1, "after": 3, "after_unknown": false`), false},
-		"an output loses its mark":  {"", output(`"actions": ["create"], "after": "canary", "after_sensitive": true`), "", output(`"actions": ["create"], "after": "canary"`), true},
+		"an output loses its mark":  {"", output(`"actions": ["create"], "after": "canary", "after_sensitive": true`) + public, "", output(`"actions": ["create"], "after": "canary"`) + public, true},
+		"an output is made public":  {"", output(`"actions": ["create"], "after": "canary", "after_sensitive": true`), "", output(`"actions": ["create"], "after": "canary"`) + public, false},
 		"a check passes":            {"", check("unknown"), "", check("pass"), true},
 		"a check fails":             {"", check("unknown"), "", check("fail"), false},
 		"something drifted":         {"", "", "", `, "resource_drift": [` + updateJSON(unknown) + `]`, true},
