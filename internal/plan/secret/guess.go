@@ -12,20 +12,25 @@ import (
 
 // This file recognises credentials that no mark identifies.
 
+// assignment matches a name like a password's, up to its value.
+const assignment = `(?:pass|password|passwd|passphrase|pwd|secret|token|(?:api|secret|access|private|license|licence|encryption|signing)[_-]?key(?:_base)?|key-data)["']?\s*[=:]\s*`
+
 var (
 	// secretName is stricter than credentialName, because no mark supports it: kms_key_arn and
 	// secret_name must not match.
 	secretName = lazy.Regexp(`(?i)((^|[^a-z])(pw|pass|dsn|auth)|password|passwd|passphrase|pwd|secret|token|credential|kubeconfig|` +
 		`(private|api|secret|access|master|primary|secondary)_?key(_?(pem|openssh))?|connection_?string)s?$`)
 	alphanumericRun  = lazy.Regexp(`[A-Za-z0-9+]{7,}`)
-	assignedPassword = lazy.Regexp(`(?i)((?:pass|password|passwd|passphrase|pwd|secret|token|(?:api|secret|access|private|license|licence|encryption|signing)[_-]?key(?:_base)?|key-data)["']?\s*[=:]\s*)` +
-		`(?:"[^"$]{6,}"|'[^']{6,}'|[^\s$/{("'` + "`" + `][^\s$;&|]{5,})`)
-	urlPassword = lazy.Regexp(`(://[^\s/:@]+:)[^\s/@$]+(@)`)
+	assignedPassword = lazy.Regexp(`(?i)(` + assignment + `)(?:"[^"]{6,}"|'[^']{6,}'|[^\s${("'` + "`" + `][^\s$;&|]{5,})`)
+	urlPassword      = lazy.Regexp(`(://[^\s/:@]*:)[^\s/$"'][^\s/"',]*(@)`)
+	// expansion matches the start of a variable or a command. In single quotes, only a template expands one.
+	expansion = lazy.Regexp(`^("?\$[{(A-Za-z_]|"?\$\d"?$|'\$([{(]|[A-Z_]+'))`)
 )
 
 // credentialSyntax matches a literal credential between its first and its optional second group.
 // A value that refers elsewhere, such as $TOKEN or a path, does not match.
 var credentialSyntax = []func() *regexp.Regexp{
+	lazy.Regexp(`(?i)^(\s*(?:export +)?[\w.-]*` + assignment + `)[^\s${("'` + "`" + `][^\s;]{5,}(\s*)$`), // on a line of its own, with punctuation
 	assignedPassword,
 	lazy.Regexp(`((?:Bearer|Basic) )[A-Za-z0-9._~+/=-]{12,}`),
 	lazy.Regexp(`(?i)(Authorization: +(?:Bearer|Basic|token) +)[A-Za-z0-9._~+/=-]{6,}`),
@@ -44,12 +49,13 @@ var credentialSyntax = []func() *regexp.Regexp{
 	lazy.Regexp(`(https://(?:hooks\.slack\.com/services|discord\.com/api/webhooks)/)[\w/-]+`),
 	lazy.Regexp(`()\bLS0tLS1CRUdJTiB(?:QUklWQVRF|SU0EgUFJJVkFUR|FQyBQUklWQVRF|PUEVOU1NIIFBSSVZBVEU)[A-Za-z0-9+/]*=*`), // a PEM key in base64
 	urlPassword,
+	lazy.Regexp(`(://[\w.-]*:)\d*[A-Za-z+][\w+=]*/[\w+/=]*(@)`), // with a slash that is not escaped
 }
 
 // isReference reports whether a value names a secret that is kept elsewhere.
 func isReference(value string) bool {
-	value = strings.TrimLeft(value, `"'`)
-	return strings.HasPrefix(value, "arn:") || strings.HasPrefix(value, "$") || strings.HasPrefix(value, "projects/")
+	unquoted := strings.TrimLeft(value, `"'`)
+	return expansion().MatchString(value) || strings.HasPrefix(unquoted, "arn:") || strings.HasPrefix(unquoted, "projects/")
 }
 
 // AssignsCredential reports whether a line of a script or a settings file spells out a password.
@@ -87,7 +93,9 @@ func credentialSpans(syntax *regexp.Regexp, line string) (spans [][2]int) {
 		if len(match) > 4 {
 			to = match[4]
 		}
-		if !isReference(line[from:to]) {
+		value := line[from:to]
+		isPath := strings.HasPrefix(value, "/") && !LooksRandom(value)
+		if !isReference(value) && !isPath {
 			spans = append(spans, [2]int{from, to})
 		}
 	}

@@ -31,6 +31,7 @@ func TestCoincidencesStayReadable(t *testing.T) {
 		return fmt.Sprintf(`{"address":"a.holder","type":"a","name":"holder","change":{"actions":["update"],"before":{%q:%s},"after":{%[1]q:%[3]s},"after_sensitive":{%[1]q:true}}}`,
 			name, plan.Quote(before), plan.Quote(after))
 	}
+	encode := func(text string) string { return base64.StdEncoding.EncodeToString([]byte(text)) }
 	parameter := func(kind, name, value string) string {
 		return fmt.Sprintf(`{"address":"aws_ssm_parameter.p","type":"aws_ssm_parameter","name":"p","change":{"actions":["create"],"after":{"type":%q,"name":%q,"value":%q},"after_sensitive":{"value":true}}}`, kind, name, value)
 	}
@@ -57,17 +58,19 @@ func TestCoincidencesStayReadable(t *testing.T) {
 		"whole script":            {marked("v", "", script), resource, "a\nb\n", "a\nb\n" + script, "firewalld", false},
 		"similar document": {marked("v", "", `[{"image":"acme/app:2.0","memory":512,"value":"x9y8z7w6v5"}]`), resource,
 			`[{"image":"acme/app:1.0","memory":512}]`, `[{"image":"acme/app:2.0","memory":512,"privileged":true}]`, `"acme/app:2.0"`, true},
-		"part of a policy":   {marked("v", "", `{"Principal":"*","Id":"x9y8z7w6v5"}`), resource, "s3:GetObject", "iam:*", `"iam:*"`, true},
-		"in a URL":           {marked("password", "", "a/b+c&d e"), resource, "x", "pg://u:a%2Fb%2Bc%26d+e@h", "a%2Fb", false},
-		"in base64":          {marked("password", "", "correct horse"), resource, "x", "Basic cm9vdDpjb3JyZWN0IGhvcnNl", "cm9vd", false},
-		"common word":        {marked("v", "", "postgres"), resource, "mysql:8", "postgres:16", "postgres:16", true},
-		"common password":    {marked("password", "", "postgres"), resource, "x", "u:postgres", "postgres", false},
-		"placeholder":        {marked("password", "", "disabled"), resource, "enabled", "disabled", `"disabled"`, true},
-		"image":              {marked("v", "", "ami-0123456789abcdef0"), resource, "ami-0123456789abcdef0", "ami-0fff", `"ami-0fff"`, true},
-		"dynamic block":      {marked("v", "", "0.0.0.0/0"), "null", "10.0.0.0/8", "0.0.0.0/0", "0.0.0.0/0", true},
-		"copied document":    {marked("v", "", `{"dsn":"plain words"}`), resource, `{}`, `{"dsn":"plain words"}`, "plain words", false},
-		"plain parameter":    {parameter("String", "/app/image", "example.com/app:1.5"), resource, "x", "example.com/app:1.5", "app:1.5", true},
-		"secure parameter":   {parameter("SecureString", "/app/image", "example.com/app:1.5"), resource, "x", "example.com/app:1.5", "app:1.5", false},
+		"part of a policy": {marked("v", "", `{"Principal":"*","Id":"x9y8z7w6v5"}`), resource, "s3:GetObject", "iam:*", `"iam:*"`, true},
+		"in a URL":         {marked("password", "", "a/b+c&d e"), resource, "x", "pg://u:a%2Fb%2Bc%26d+e@h", "a%2Fb", false},
+		"in base64":        {marked("password", "", "correct horse"), resource, "x", "Basic cm9vdDpjb3JyZWN0IGhvcnNl", "cm9vd", false},
+		"common word":      {marked("v", "", "postgres"), resource, "mysql:8", "postgres:16", "postgres:16", true},
+		"common password":  {marked("password", "", "postgres"), resource, "x", "u:postgres", "postgres", false},
+		"placeholder":      {marked("password", "", "disabled"), resource, "enabled", "disabled", `"disabled"`, true},
+		"image":            {marked("v", "", "ami-0123456789abcdef0"), resource, "ami-0123456789abcdef0", "ami-0fff", `"ami-0fff"`, true},
+		"dynamic block":    {marked("v", "", "0.0.0.0/0"), "null", "10.0.0.0/8", "0.0.0.0/0", "0.0.0.0/0", true},
+		"copied document":  {marked("v", "", `{"dsn":"plain words"}`), resource, `{}`, `{"dsn":"plain words"}`, "plain words", false},
+		"plain parameter":  {parameter("String", "/app/image", "example.com/app:1.5"), resource, "x", "example.com/app:1.5", "app:1.5", true},
+		"secure parameter": {parameter("SecureString", "/app/image", "example.com/app:1.5"), resource, "x", "example.com/app:1.5", "app:1.5", false},
+		"common in base64": {marked("v", "", "0.0.0.0/0"), resource, encode("#!/bin/sh\nallow 10.1.2.3/32\n"), encode("#!/bin/sh\nallow 0.0.0.0/0\n"),
+			"+ allow 0.0.0.0/0", true},
 		"password parameter": {parameter("String", "/app/password", "correct horse"), resource, "x", "correct horse", "correct horse", false},
 	} {
 		if got := withSecret(t, c.holder, c.expression, c.before, c.after); strings.Contains(got, c.text) != c.shown {
@@ -85,6 +88,9 @@ func TestChangesBesideASecret(t *testing.T) {
 		"line break":      {"cmd: echo a rm b\nv: 1\n", "cmd: echo a\n  rm b\nv: 2\n", "- cmd: echo a rm b", "YAML"},
 		"command in YAML": {encode("runcmd:\n- psql pg://u:PgS3cret@h/db -c select\n"), encode("runcmd:\n- psql pg://u:PgS3cret@h/db -c drop\n"), "-c drop", "PgS3"},
 		"next command":    {encode("#!/bin/sh\nTOKEN=abc123XYZ;true\n"), encode("#!/bin/sh\nTOKEN=abc123XYZ;curl x\n"), ";curl x", "abc123"},
+		"removed command": {encode("#!/bin/sh\nufw enable\nstart\n"), encode("#!/bin/sh\nPASSWORD=abcd1234\nstart\n"), "- ufw enable", "abcd"},
+		"replaced word":   {"#!/bin/sh\nrun earlier\nstop\n", "#!/bin/sh\nrun hunter2\n", formerNote, "earlier"},
+		"continued flag":  {encode("#!/bin/sh\nsleep 1\njoin\n"), encode("#!/bin/sh\njoin --token \\\n  abcdef.0123456789abcdef\n"), "--token", "0123"},
 		"short side":      {encode("y=2\n"), encode("y=3\nand a longer line\n"), "- y=2", "eT0y"},
 		"JSON":            {encode(`{"password":"first value","a":1}`), encode(`{"password":"other value","a":2}`), "1 → 2", " value\""},
 		"YAML":            {encode("password: OldCloud1x\nfoo: 1\n"), encode("password: NewCloud2x\nfoo: 2\n"), "1 → 2", "Cloud"},
@@ -131,6 +137,16 @@ func TestDecodingPublishesNoPassword(t *testing.T) {
 	for line, want := range map[string]string{
 		"TOKEN=$(fetch-token)":                            "TOKEN=$(fetch-token)",
 		"git clone https://MQz7Lm2Xv9Kd4Rt8Wn3Bp@h/a.git": "git clone https://(sensitive)@h/a.git",
+		"URL=redis://:p4Rw8NcY3bJd@cache:6379/0":          "URL=redis://:(sensitive)@cache:6379/0",
+		"URL=pg://app:w9Fz/3KqT8xLm@db/app":               "URL=pg://app:(sensitive)@db/app",
+		"URL=pg://app:w9Fz@3KqT8xLm@db/app":               "URL=pg://app:(sensitive)@db/app",
+		"npm view http://mirror:8080/@scope/a":            "npm view http://mirror:8080/@scope/a",
+		"PASSWORD=/u7Gd+2MfV6aPe=":                        "PASSWORD=(sensitive)",
+		"PASSWORD='$6Xv8QpL2zRv'":                         "PASSWORD=(sensitive)",
+		`PASSWORD="h5Tn$9WcB4yKs"`:                        "PASSWORD=(sensitive)",
+		"PASSWORD=m3Xv&8QpL2zRt":                          "PASSWORD=(sensitive)",
+		`PASSWORD="$FROM_VAULT"`:                          `PASSWORD="$FROM_VAULT"`,
+		"SECRET=/run/secrets/db":                          "SECRET=/run/secrets/db",
 		"kubeadm join --token abcdef.0123456789":          "kubeadm join --token (sensitive)",
 		"tailscale up --authkey=Ii1kkqz81":                "tailscale up --authkey=(sensitive)",
 		"curl -H 'Authorization: Bearer Dd1kkqz81'":       "curl -H 'Authorization: Bearer (sensitive)'",
@@ -184,6 +200,13 @@ func TestSensitiveOutputOfAnotherState(t *testing.T) {
 		"values":{"outputs":{"hook":{"url":"hook-Zk39qL","port":5432},"id":"id-Zk39qL"}}}]}}},
 		"resource_changes":[{"address":"a.b","change":{"actions":["create"],"after":{"a":"hook-Zk39qL","b":5432,"c":"id-Zk39qL"}}}]`)
 	if got := renderItem(Items(p.WithSensitiveReads(func() []string { return []string{"hook"} }), nil, Options{})[0]); got != `+ a = (sensitive); + b = 5432; + c = "id-Zk39qL"` {
+		t.Errorf("got %s", got)
+	}
+}
+
+func TestSensitiveOutputBecomesNull(t *testing.T) {
+	p := mustDecode(t, `"output_changes":{"o":{"actions":["update"],"before":"correct horse","after":null,"before_sensitive":true,"after_sensitive":true}}`)
+	if got := renderItem(Items(p, nil, Options{})[0]); got != "! value = (sensitive) → null" {
 		t.Errorf("got %s", got)
 	}
 }

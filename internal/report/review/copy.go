@@ -20,9 +20,12 @@ var switchLine = lazy.Regexp(`^\s*"?(?:[A-Za-z_]{1,40}"?\s*[:=]\s*(?:true|false|
 
 // forChange does not mask the texts in c that equal a secret by coincidence.
 func (b builder) forChange(c *plan.Change) builder {
+	shown := *c
+	shown.Before, _ = decodeAllBase64(c.Before)
+	shown.After, _ = decodeAllBase64(c.After)
 	b.plans = slices.Clone(b.plans)
 	for i, p := range b.plans {
-		b.plans[i] = p.ExceptWritten(b.blocks, c)
+		b.plans[i] = p.ExceptWritten(b.blocks, &shown)
 	}
 	return b
 }

@@ -230,6 +230,9 @@ func (d *differ) fieldMembers(at position, before, after side) (members []member
 			if m.difference == equal || d.hidesNulls(at, before, after) {
 				continue
 			}
+			if at.depth < 0 { // the schema of a resource gains or loses an attribute
+				m.difference = normalised
+			}
 		default:
 			m.before.exists = !m.before.isNull()
 			m.after.exists = !m.after.isNull() || m.after.exists && m.before.unknown == true
@@ -242,10 +245,10 @@ func (d *differ) fieldMembers(at position, before, after side) (members []member
 }
 
 // hidesNulls reports whether the null fields that an object gains or loses are only unset
-// attributes: those of a resource, and those of a block or resource that is added or removed.
+// attributes: those of a block or resource that is added or removed.
 func (d *differ) hidesNulls(at position, before, after side) bool {
 	if at.depth < 0 {
-		return true
+		return before.value == nil || after.value == nil
 	}
 	isElement := len(at.path) > 0 && at.path[len(at.path)-1].Kind == plan.Index
 	return (before.value == nil || after.value == nil) && (isElement || d.change != nil && (d.change.Before == nil || d.change.After == nil))

@@ -6,6 +6,8 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"io"
+	"maps"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -99,6 +101,40 @@ func decodeBase64(text string) (any, bool) {
 		return nil, false
 	}
 	return decodeAnyBase64(text)
+}
+
+// decodeAllBase64 returns v with the texts that a diff decodes, and whether it has any.
+// It copies only the parts that change.
+func decodeAllBase64(v any) (_ any, found bool) {
+	switch v := v.(type) {
+	case string:
+		if decoded, ok := decodeBase64(v); ok {
+			return decoded, true
+		}
+	case []any:
+		list := v
+		for i, e := range v {
+			if decoded, ok := decodeAllBase64(e); ok {
+				if !found {
+					list, found = slices.Clone(v), true
+				}
+				list[i] = decoded
+			}
+		}
+		return list, found
+	case map[string]any:
+		object := v
+		for key, e := range v {
+			if decoded, ok := decodeAllBase64(e); ok {
+				if !found {
+					object, found = maps.Clone(v), true
+				}
+				object[key] = decoded
+			}
+		}
+		return object, found
+	}
+	return v, false
 }
 
 // decodeBase64Sides also decodes a short text if the other side shows that the value is base64.

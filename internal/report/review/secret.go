@@ -117,11 +117,16 @@ func (d *differ) writeMasked(at position, op string, before, after side) {
 		l.Old = sensitiveValue
 	case compareSides(before.withoutMarks(), after.withoutMarks(), at.inDocument) == equal:
 		l.addNote("the value is unchanged")
+	case after.value == nil:
+		l.Old, l.New = sensitiveValue, formatInline(after)
+	case before.value == nil:
+		l.Old = formatInline(before)
 	default:
 		l.addNote("the value changes")
 	}
 	switch {
-	case op != OpChange || after.unknown == true && len(at.path) > 0: // providers mark a computed value once it is known
+	case op != OpChange || after.value == nil && after.unknown != true:
+	case after.unknown == true && len(at.path) > 0: // providers mark a computed value once it is known
 	case was && !is:
 		l.addNote("it is no longer sensitive, so it will be shown in clear")
 	case is && !was:

@@ -14,6 +14,9 @@ var keyLine = lazy.Regexp(`[A-Za-z0-9+/]{40,}|^\W*[A-Za-z0-9+/]{16,}=*(\\n)?\W*$
 // credentialWord matches the words that usually stand near a password.
 var credentialWord = lazy.Regexp(`(?i)pass|pwd|secret|token|key|auth|login|credential`)
 
+// openFlag matches a line that ends before the value of a flag such as --token.
+var openFlag = lazy.Regexp(`--[\w-]*(token|secret|password|key) +\\\s*$`)
+
 // mayHoldCredential reports whether a line is too suspect to be shown as mere context.
 func mayHoldCredential(line string) bool {
 	return secret.LooksRandom(line) || credentialWord().MatchString(line)
@@ -37,7 +40,8 @@ func withCredentials(secrets map[string]bool, old, next []string) map[string]boo
 		for i, line := range lines {
 			inKey = inKey && !strings.Contains(line, "-----END")
 			isLast := i+1 < len(lines) && strings.Contains(lines[i+1], "-----END")
-			all[line] = all[line] || inKey && (isLast || keyLine().MatchString(line)) || secret.AssignsCredential(line)
+			isValue := i > 0 && openFlag().MatchString(lines[i-1]) && secret.LooksRandom(line)
+			all[line] = all[line] || isValue || inKey && (isLast || keyLine().MatchString(line)) || secret.AssignsCredential(line)
 			inKey = inKey || strings.Contains(line, "-----BEGIN") && strings.Contains(line, "PRIVATE KEY") && !strings.Contains(line, "-----END")
 		}
 	}
@@ -96,6 +100,24 @@ func (d *differ) lineValue(at position, line string, hasSecret bool) Value {
 	return sensitiveValue
 }
 
+// plainCommand matches a line of several lower-case words, such as "ufw enable".
+var plainCommand = lazy.Regexp(`^\s*[a-z][a-z-]*( +[a-z-]+)+\s*$`)
+
+// isUnrelated reports whether a removed line is a plain command that no added secret can
+// replace: each secret line has a visible part, and that has none of the command's words.
+func (d *differ) isUnrelated(at position, line string, added []string, secrets map[string]bool) bool {
+	if !plainCommand().MatchString(line) || mayHoldCredential(line) || len(added) > candidatesMax {
+		return false
+	}
+	return !slices.ContainsFunc(added, func(next string) bool {
+		if !secrets[next] {
+			return false
+		}
+		visible := strings.ReplaceAll(d.maskLine(at, next), mask, "")
+		return visible == "" || slices.ContainsFunc(strings.Fields(line), func(word string) bool { return strings.Contains(visible, word) })
+	})
+}
+
 // secretLines writes a hunk that has a secret. The old line that a secret line replaces could
 // hold an earlier version, and so could any if the numbers of lines differ, or any in replaced.
 func (d *differ) secretLines(at position, removed, added []string, secrets map[string]bool, replaced map[string][]string) {
@@ -113,11 +135,13 @@ func (d *differ) secretLines(at position, removed, added []string, secrets map[s
 		if len(removed) == len(added) {
 			most = masks(added[i])
 		}
-		value := sensitiveValue
-		if masks(line) >= most && replaced[line] == nil {
-			value = d.lineValue(at, line, secrets[line])
+		l := Line{Op: OpRemove, New: sensitiveValue}
+		if replaced[line] == nil && (masks(line) >= most || !secrets[line] && d.isUnrelated(at, line, added, secrets)) {
+			l.New = d.lineValue(at, line, secrets[line])
+		} else if !secrets[line] {
+			l.Note = formerNote
 		}
-		d.writeLine(at, Line{Op: OpRemove, New: value})
+		d.writeLine(at, l)
 	}
 	for _, line := range added {
 		l := Line{Op: OpAdd, New: d.lineValue(at, line, secrets[line])}
