@@ -57,7 +57,7 @@ A plugin cache that you configured is kept.`,
 		},
 	}
 	cmd.Flags().DurationVar(&age, "unused-for", age, "remove entries that have not been used for this `duration`, such as 168h for a week")
-	cmd.Flags().BoolVar(&all, "all", false, "remove every entry")
+	cmd.Flags().BoolVar(&all, "all", false, "remove unused entries of any age")
 	cmd.Flags().StringVar(&data, "data", "", "prune the providers in this data `directory` of a server or an agent instead")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
 	cmd.MarkFlagsMutuallyExclusive("all", "unused-for")

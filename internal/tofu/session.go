@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -115,9 +116,15 @@ func (s *Session) Version(ctx context.Context) (string, error) {
 	return v.Version, nil
 }
 
-// Init initialises the directory. If it was initialised before, output is shown only on failure.
+// Init initialises the directory. If it was initialised before, output is shown only on failure,
+// and a note names the providers whose locked version has changed.
 func (s *Session) Init(ctx context.Context, flags ...string) error {
-	return s.init(ctx, pathExists(s.DataDir()), flags...)
+	quiet, before := pathExists(s.DataDir()), s.providerLocks()
+	err := s.init(ctx, quiet, flags...)
+	if changes := describeSelections(before, s.providerLocks()); err == nil && (quiet || s.Terse) && len(before) > 0 && changes != "" {
+		s.printStderr(fmt.Appendf(nil, "assize: note: init changed %s: %s; review and commit it\n", lockFileName, changes))
+	}
+	return err
 }
 
 // InitLocked is Init that may not change the lock file.
