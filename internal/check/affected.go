@@ -70,6 +70,7 @@ type object struct {
 	text       string
 	references []string
 	positions  []position
+	source     string // of a module call
 }
 
 type position struct {
@@ -116,7 +117,13 @@ func (m module) addBlock(b *hclsyntax.Block, source []byte) {
 			}
 		}
 	default:
-		m.addObject(b.Type+"."+strings.Join(b.Labels, "."), b, source)
+		name := b.Type + "." + strings.Join(b.Labels, ".")
+		m.addObject(name, b, source)
+		if a := b.Body.Attributes["source"]; a != nil && b.Type == "module" {
+			o := m.objects[name]
+			o.source = strings.Trim(string(a.Expr.Range().SliceBytes(source)), `"`)
+			m.objects[name] = o
+		}
 	}
 }
 
@@ -161,36 +168,16 @@ func (m module) lacksPartOf(old module) bool {
 	return false
 }
 
-// affectedSince returns the names of the edited objects, of those that depend on them, and of
-// those that either kind uses: scanners report a bucket for a fault in its versioning resource.
+// affectedSince returns the names of the edited objects and of those related to them.
 func (m module) affectedSince(old module) map[string]bool {
-	users := map[string][]string{}
 	var edited []string
 	for name, o := range m.objects {
-		for _, used := range o.references {
-			users[used] = append(users[used], name)
-		}
 		if o.text != old.objects[name].text {
 			edited = append(edited, name)
 		}
 	}
-	affected := followReferences(edited, func(name string) []string { return users[name] })
-	var used []string
-	for name := range affected {
-		used = append(used, m.objects[name].references...)
-		used = append(used, old.objects[name].references...)
-	}
-	throughLocals := func(name string) []string {
-		if strings.HasPrefix(name, "local.") {
-			return m.objects[name].references
-		}
-		return nil
-	}
-	for name := range followReferences(used, throughLocals) {
-		if !strings.HasPrefix(name, "var.") && !strings.HasPrefix(name, "local.") {
-			affected[name] = true
-		}
-	}
+	references := m.collectReferences()
+	affected := references.findRelated(edited, references.indexUsers(), old.collectReferences())
 	for _, name := range edited { // a value that loses a reference may be unused now
 		for _, lost := range old.objects[name].references {
 			if !slices.Contains(m.objects[name].references, lost) {

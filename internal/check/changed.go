@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"maps"
 	"path"
 	"slices"
@@ -13,16 +14,19 @@ import (
 type changeFilter struct {
 	changed map[string][]Lines // as in [Subject]
 	index   planIndex
-	linked  map[string]bool // the directories with a link to a changed file
-	edited  map[string]bool // the directories of the plan's modules with changed code
-	inputs  bool            // a file has changed that may supply values, such as a var file or a template
-	values  bool            // one of them is a var file in the stack's directory
-	calls   map[string]bool // the addresses of the module calls that are affected, or lie below such a call
+	linked  map[string]bool   // the directories with a link to a changed file
+	edited  map[string]bool   // the directories of the plan's modules with changed code
+	inputs  bool              // a file has changed that may supply values, such as a var file or a template
+	values  bool              // one of them is a var file in the stack's directory
+	calls   map[string]bool   // the addresses of the module calls that are affected, or lie below such a call
+	related map[string]string // why an object is related to a change elsewhere, by [callKey]
+	unread  map[string]string // likewise for all objects of a directory whose references are unknown
 }
 
-func newChangeFilter(changed map[string][]Lines, links map[string][]string, index planIndex) changeFilter {
-	f := changeFilter{changed: changed, index: index, linked: map[string]bool{}, edited: map[string]bool{}, calls: map[string]bool{}}
-	for dir, targets := range links {
+func newChangeFilter(changed map[string][]Lines, r Report, index planIndex) changeFilter {
+	f := changeFilter{changed: changed, index: index, linked: map[string]bool{}, edited: map[string]bool{}, calls: map[string]bool{},
+		related: map[string]string{}, unread: map[string]string{}}
+	for dir, targets := range r.Links {
 		f.linked[dir] = slices.ContainsFunc(targets, func(name string) bool {
 			_, isChanged := changed[name]
 			_, whole := changed[path.Dir(name)+"/"] // it may only have lost a block
@@ -40,10 +44,14 @@ func newChangeFilter(changed map[string][]Lines, links map[string][]string, inde
 			f.edited[dir] = true
 		}
 	}
+	if changed != nil {
+		f.relateModules(r.References)
+	}
 	for _, address := range slices.Sorted(maps.Keys(index.dirs))[1:] { // callers come first
 		caller, call := splitCall(address)
 		dir := index.dirs[caller]
-		if _, affected := changed[callKey(dir, call)]; affected || f.calls[caller] || f.isAllChanged(dir) {
+		if _, affected := changed[callKey(dir, call)]; affected || f.calls[caller] || f.isAllChanged(dir) ||
+			f.related[callKey(dir, call)] != "" || f.unread[dir] != "" {
 			f.calls[address] = true
 		}
 	}
@@ -71,26 +79,68 @@ func (f changeFilter) isInChangedCall(dir string, t target) bool {
 	})
 }
 
-func (f changeFilter) isChanged(r Result, t target) bool {
-	if f.changed == nil || !r.Located || t.unknown || t.change != nil && t.change.Action != plan.NoOp {
-		return true
+// isChanged reports whether a result counts, and why if a reader could take it for an old one.
+func (f changeFilter) isChanged(r Result, t target) (changed bool, why string) {
+	switch {
+	case f.changed == nil || r.File == "" || t.change != nil && t.change.Action != plan.NoOp:
+		return true, ""
+	case !r.Located:
+		return true, "its file is not known"
+	case f.hasChangedLines(r) && t.change == nil:
+		return true, ""
+	case f.hasChangedLines(r):
+		return true, "its block or a related one has changed"
 	}
-	dir := path.Dir(r.File)
-	if f.isAllChanged(dir) || f.index.destroys[dir] || f.isInChangedCall(dir, t) || f.values && r.Refers {
-		return true
+	why = cmp.Or(f.findDoubtOfPlace(r, t), f.findCause(r, t))
+	return why != "", why
+}
+
+// findDoubtOfPlace returns why a result may be about other code than it seems, or "".
+func (f changeFilter) findDoubtOfPlace(r Result, t target) string {
+	switch {
+	case t.unknown:
+		return "the report has too many instances to compare"
+	case r.Unverified:
+		return "the report's path or code does not match the file"
+	case r.Relative == "":
+		return ""
 	}
-	// Values from outside a module change none of its lines. The plan shows their effect only
-	// on managed resources, and a result may be about a related resource.
-	if f.inputs || len(f.edited) > 1 || len(f.edited) == 1 && !f.edited[dir] {
-		if r.Refers && t.change == nil || r.Block != "" && f.index.alters[dir] {
-			return true
+	for dir := range f.edited {
+		other := path.Join(dir, r.Relative)
+		if _, changed := f.changed[other]; changed && other != r.File {
+			return "its path also fits a changed file of another module"
 		}
 	}
-	// A rule may be about the file that a block is in, as in "should be moved from vars.tf".
-	if slices.Contains(f.changed[r.File], movedHere) && strings.Contains(r.Message, path.Base(r.File)) {
-		return true
+	return ""
+}
+
+// findCause returns a change outside a result's lines that may have caused it, or "".
+func (f changeFilter) findCause(r Result, t target) string {
+	dir := path.Dir(r.File)
+	// Values from outside a module change none of its lines. The plan shows their effect only
+	// on managed resources, and a result may be about a related resource.
+	outside := f.inputs || len(f.edited) > 1 || len(f.edited) == 1 && !f.edited[dir]
+	switch {
+	case f.index.destroys[dir]:
+		return "the plan destroys a resource of its module, which the rule may require"
+	case f.linked[dir] || f.isInChangedSubmodule(dir):
+		return "a linked file or the Git submodule has changed"
+	case f.isAllChanged(dir):
+		return "code of its module is deleted, overridden or unreadable, and the rule may require it"
+	case f.isInChangedCall(dir, t):
+		return "a call of its module, or code related to that call, is changed or deleted"
+	case r.Block != "" && f.related[callKey(dir, r.Block)]+f.unread[dir] != "":
+		return cmp.Or(f.related[callKey(dir, r.Block)], f.unread[dir])
+	case f.values && r.Refers:
+		return "a var file has changed"
+	case outside && r.Refers && t.change == nil:
+		return "it may use a value from a changed file"
+	case outside && r.Block != "" && f.index.alters[dir]:
+		return "a file outside its module has changed, and the plan changes the module's resources"
+	case slices.Contains(f.changed[r.File], movedHere) && strings.Contains(r.Message, path.Base(r.File)):
+		return "code has moved to the file that the message names" // as in "should be moved from vars.tf"
 	}
-	return f.hasChangedLines(r)
+	return ""
 }
 
 func isOnlyMoved(lines []Lines) bool { return len(lines) == 1 && lines[0] == movedHere }

@@ -105,7 +105,8 @@ terraform { required_version = "1" }
 		}
 		got := ""
 		for i, line := range "1234" {
-			r := locateIn(head, "s", check.Result{File: "main.tf", Lines: check.Lines{First: i + 1, Last: i + 1}})
+			r := locateIn(head, "s", check.Result{File: "main.tf", Exact: true, Lines: check.Lines{First: i + 1, Last: i + 1}})
+			r.References = check.ReadReferences("s", func(string) map[string][]byte { return head })
 			if findings, _ := check.Findings(r, subject); len(findings) > 0 {
 				got += string(line)
 			}

@@ -40,7 +40,7 @@ const configAction = "config"
 // results that it leaves out because they are on unchanged code.
 func Findings(r Report, s Subject) (findings []api.Finding, unchanged []Result) {
 	index := indexPlan(s.Plan, s.Dir)
-	filter := newChangeFilter(s.Changed, r.Links, index)
+	filter := newChangeFilter(s.Changed, r, index)
 	distinct, instances := groupResults(r.Results)
 	examined := 0
 	for _, result := range distinct {
@@ -54,10 +54,15 @@ func Findings(r Report, s Subject) (findings []api.Finding, unchanged []Result) 
 		targets := index.findTargets(result, before < maxInstances && examined < maxExamined)
 		examined += len(targets)
 		faulty, suspects := splitTargets(targets, reported)
-		counts := func(t target) bool { return s.BlockUnchanged || filter.isChanged(result, t) }
+		counts := func(t target) (bool, string) {
+			if s.BlockUnchanged {
+				return true, ""
+			}
+			return filter.isChanged(result, t)
+		}
 		for _, t := range faulty {
-			if counts(t) {
-				findings = append(findings, newFinding(result, t))
+			if changed, why := counts(t); changed {
+				findings = append(findings, newFinding(result.withReason(why), t))
 			}
 		}
 		findings = append(findings, s.blockFindings(result, suspects, counts)...)
@@ -66,6 +71,14 @@ func Findings(r Report, s Subject) (findings []api.Finding, unchanged []Result) 
 		}
 	}
 	return findings, unchanged
+}
+
+// withReason returns the result with the reason why it counts as changed, if there is one.
+func (r Result) withReason(why string) Result {
+	if why != "" {
+		r.Message += " (counts as changed: " + why + ")"
+	}
+	return r
 }
 
 // A target is an address that a result applies to.

@@ -111,8 +111,17 @@ func (r *infracostReport) readCost() (*Cost, error) {
 		cost.FreeTypes = append(cost.FreeTypes, slices.Sorted(maps.Keys(project.Summary.Free))...)
 	}
 	cost.Prior, cost.Proposed = api.FormatAmount(&prior), api.FormatAmount(&proposed)
-	cost.Delta = api.FormatAmount(new(big.Rat).Sub(&proposed, &prior))
+	cost.Delta = api.FormatAmount(roundUpToCents(new(big.Rat).Sub(&proposed, &prior)))
 	return cost, nil
+}
+
+// roundUpToCents keeps an increase above a limit that it exceeds. It ignores less than a
+// millionth, which the estimator's divisions leave.
+func roundUpToCents(amount *big.Rat) *big.Rat {
+	negated := new(big.Rat).Sub(big.NewRat(1, 1_000_000), amount)
+	cents := new(big.Int).Mul(negated.Num(), big.NewInt(100))
+	cents.Div(cents, negated.Denom()) // rounds down
+	return new(big.Rat).SetFrac(cents.Neg(cents), big.NewInt(100))
 }
 
 // checkComplete returns an error unless the project has both a prior and a proposed cost.

@@ -26,7 +26,7 @@ const estimate = `{"version": "0.2", "currency": "EUR", "metadata": {"infracostC
 func TestInfracost(t *testing.T) {
 	p := planOf(t, "", createJSON("aws_instance.a[0]"), createJSON("aws_instance.a[1]"), createJSON("aws_s3_bucket.null"), createJSON("aws_s3_bucket.absent"),
 		createJSON("aws_new.x"), changeJSON("aws_new.old", "no-op", "{}", "{}"), createJSON("aws_vpc.free"), createJSON("random_id.local"), createJSON("other_cloud.x"))
-	want := &api.Cost{Currency: "EUR", CostEstimate: api.CostEstimate{Prior: "10.10", Proposed: "73.00", Delta: "62.89"}, UnpricedCount: 5,
+	want := &api.Cost{Currency: "EUR", CostEstimate: api.CostEstimate{Prior: "10.10", Proposed: "73.00", Delta: "62.90"}, UnpricedCount: 5,
 		Unpriced: []string{"aws_instance.a[1]", "aws_s3_bucket.null", "aws_s3_bucket.absent", "aws_new.x", "other_cloud.x"}}
 	for variant, text := range encodingVariants(estimate) {
 		v := check.Verdict(policy.Source{Path: "cost"}, mustParse(t, check.Infracost, text), check.Subject{Plan: p})

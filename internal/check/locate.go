@@ -16,26 +16,27 @@ import (
 const MaxSourceSize = 8 << 20
 
 // Locate returns the report with each result's file, block and attribute. dir is the directory
-// in which the check ran. read returns a file's content and whether it exists, and is called
+// in which the check started. read returns a file's content and whether it exists, and is called
 // once for each path. All paths are slash-separated and lie inside the repository.
 func (r Report) Locate(dir string, read func(path string) ([]byte, bool)) Report {
-	l := locator{dir: dir, read: read, byName: map[string][]*source{}, byPath: map[string]*source{}}
+	l := locator{dir: dir, origin: r.Origin, read: read, byName: map[[2]string][]*source{}, byPath: map[string]*source{}}
 	r.Results = slices.Clone(r.Results)
 	for i := range r.Results {
 		result := &r.Results[i]
 		if result.File != "" && !result.Located {
 			l.locateResult(result)
 		}
-		result.Snippet, result.Exact = "", false
+		result.Snippet, result.Exact, result.Scanner = "", false, ""
 	}
 	return r
 }
 
 type locator struct {
 	dir    string
+	origin Origin
 	read   func(string) ([]byte, bool)
-	byName map[string][]*source // as reported
-	byPath map[string]*source   // nil for a path that does not exist
+	byName map[[2]string][]*source // by start directory and reported name
+	byPath map[string]*source      // nil for a path that does not exist
 }
 
 type source struct {
@@ -47,39 +48,85 @@ type source struct {
 	hasIgnores bool
 }
 
-// locateResult leaves a result's place unknown if several files fit it.
+// locateResult leaves a result's place unknown if several files fit it, or if its path may start anywhere.
 func (l *locator) locateResult(r *Result) {
-	files := l.findSources(r.File)
-	if r.Exact && !strings.Contains(r.File, "/") && len(files) > 0 && path.Dir(files[0].path) != path.Clean(l.dir) {
-		return // tflint names a file that the module lacks
-	}
-	if len(files) > 1 && !r.Exact && !path.IsAbs(r.File) && !strings.HasPrefix(r.File, "../") {
-		files = slices.DeleteFunc(slices.Clone(files), func(s *source) bool { return !s.matchesResult(*r) })
+	files, certain := l.listCandidates(*r)
+	if len(files) > 1 {
+		files = slices.DeleteFunc(files, func(s *source) bool { return !s.matchesResult(*r) })
 		if len(files) != 1 {
 			r.Message += " (the report's path fits several files)"
 			return
 		}
 	}
-	if len(files) > 0 {
-		r.File, r.Located = files[0].path, true
-		r.Block, r.Attribute = files[0].describeLines(r.Lines)
-		r.Refers = files[0].refers[blockAt(files[0].blocks, r.Lines)]
-		r.Commented = r.Suppressed && files[0].blocks != nil && (r.Commented || files[0].hasIgnores)
+	if len(files) == 0 {
+		return
 	}
+	file := files[0]
+	matches := file.matchesResult(*r)
+	quoted := matches && r.Snippet != "" && r.Lines.First > 0
+	switch {
+	case path.IsAbs(r.File):
+		r.Unverified = !certain && !quoted
+	case !certain && !quoted:
+		r.Message += " (the command changes its directory, so the report's path may start elsewhere)"
+		return
+	case !r.Exact && !quoted:
+		r.Relative = r.File
+	}
+	r.File, r.Located, r.Unverified = file.path, true, r.Unverified || !matches
+	r.Block, r.Attribute = file.describeLines(r.Lines)
+	r.Refers = file.refers[blockAt(file.blocks, r.Lines)]
+	r.Commented = r.Suppressed && file.blocks != nil && (r.Commented || file.hasIgnores)
 }
 
-// findSources returns the files that a reported name may stand for, the most likely first.
-func (l *locator) findSources(name string) []*source {
-	files, seen := l.byName[name]
+// listCandidates returns the files that a result may be in, and whether it is known where its path starts.
+func (l *locator) listCandidates(r Result) (files []*source, certain bool) {
+	if path.IsAbs(r.File) {
+		for _, root := range l.origin.Roots {
+			if name, inside := strings.CutPrefix(path.Clean(r.File), root+"/"); inside {
+				if file := l.openSource(name); file != nil {
+					files = append(files, file)
+				}
+				return files, true
+			}
+		}
+		files = l.findSources("", r.File)
+		return files[:min(1, len(files))], len(l.origin.Roots) == 0
+	}
+	dirs := l.origin.Dirs[r.Scanner]
+	certain = !slices.Contains(dirs, "")
+	if len(dirs) == 0 {
+		dirs, certain = []string{l.dir}, !l.origin.ChangesDir
+	}
+	for _, dir := range dirs {
+		found := l.findSources(dir, r.File)
+		if len(found) > 0 && (r.Exact || strings.HasPrefix(r.File, "../")) {
+			found = found[:1]
+			if !strings.Contains(r.File, "/") && path.Dir(found[0].path) != path.Clean(dir) {
+				continue // tflint names a file that the module lacks
+			}
+		}
+		for _, file := range found {
+			if !slices.Contains(files, file) {
+				files = append(files, file)
+			}
+		}
+	}
+	return files, certain
+}
+
+// findSources returns the files that a name reported in dir may stand for, the most likely first.
+func (l *locator) findSources(dir, name string) []*source {
+	files, seen := l.byName[[2]string{dir, name}]
 	if seen {
 		return files
 	}
-	for _, candidate := range candidatePaths(l.dir, name) {
+	for _, candidate := range candidatePaths(dir, name) {
 		if file := l.openSource(candidate); file != nil {
 			files = append(files, file)
 		}
 	}
-	l.byName[name] = files
+	l.byName[[2]string{dir, name}] = files
 	return files
 }
 

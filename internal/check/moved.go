@@ -26,6 +26,7 @@ func ChangedCode(files []string, hunks map[string][]Lines, before, after map[str
 		case exists:
 			if edited := existing.listEditedLines(name, text, hunks[name]); len(edited) > 0 {
 				changed[name] = append(changed[name], edited...)
+				markEditedCalls(changed, name, text, edited)
 			}
 		case !existed: // it is not code; AffectedCode covers code that is deleted
 			changed[name] = nil
@@ -35,6 +36,17 @@ func ChangedCode(files []string, hunks map[string][]Lines, before, after map[str
 		changed[name] = mergeRanges(ranges)
 	}
 	return changed
+}
+
+// markEditedCalls adds the module calls on edited lines. A call may only have lost the ignore
+// comment above it, which hid results in its module.
+func markEditedCalls(changed map[string][]Lines, name string, text []byte, edited []Lines) {
+	blocks, _ := parseBlocks(name, text)
+	for _, b := range blocks {
+		if r := b.Range(); b.Type == "module" && slices.ContainsFunc(edited, Lines{r.Start.Line, r.End.Line}.overlaps) {
+			changed[callKey(path.Dir(name), "module."+strings.Join(b.Labels, "."))] = nil
+		}
+	}
 }
 
 // followMovedModules returns before with the files of each directory that is gone in the new

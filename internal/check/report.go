@@ -56,7 +56,22 @@ type Report struct {
 	// Links holds the files that the symbolic links in a result's directory lead to, by that directory.
 	Links map[string][]string `json:"links,omitempty"`
 
-	Tool string `json:"-"` // that wrote the last SARIF run, for [Report.WithExitCode]
+	// References holds those of the stack's local modules, by directory; see [ReadReferences].
+	References map[string]References `json:"references,omitempty"`
+
+	Tool   string `json:"-"` // that wrote the last SARIF run, for [Report.WithExitCode]
+	Origin Origin `json:"-"` // for [Report.Locate]
+}
+
+// An Origin says what the paths of a report are relative to.
+type Origin struct {
+	Roots []string // the absolute paths of the repository
+
+	// Dirs holds the directories in which a scanner was seen to start, by its name in lower case.
+	// "" stands for one outside the repository.
+	Dirs map[string][]string
+
+	ChangesDir bool // another scanner may have started anywhere
 }
 
 // A Result is one message of a scanner.
@@ -78,12 +93,16 @@ type Result struct {
 	// These choose between files of one name. [Report.Locate] clears them.
 	Snippet string `json:"-"` // the code at Lines, which may hold secrets
 	Exact   bool   `json:"-"` // the tool keeps the leading ../ of a path
+	Scanner string `json:"-"` // as in [Origin.Dirs]
 
 	// Set by [Report.Locate].
 	Located   bool   `json:"located,omitempty"`   // File is a file of the repository
 	Block     string `json:"block,omitempty"`     // such as aws_s3_bucket.logs or module.net
 	Attribute string `json:"attribute,omitempty"` // names of nested blocks and the attribute, joined by dots
 	Refers    bool   `json:"refers,omitempty"`    // the enclosing block uses values from elsewhere
+
+	Unverified bool   `json:"unverified,omitempty"` // File is only the best guess
+	Relative   string `json:"relative,omitempty"`   // the reported path, if nothing confirms where it starts
 }
 
 // A Severity is a level of SARIF.

@@ -8,6 +8,7 @@ import (
 	"unicode/utf16"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/check"
@@ -61,7 +62,7 @@ func TestSARIF(t *testing.T) {
 	} {
 		for variant, text := range encodingVariants(tc.report) {
 			t.Run(name+"/"+variant, func(t *testing.T) {
-				if diff := cmp.Diff(tc.want, mustParse(t, check.SARIF, text).Results); diff != "" {
+				if diff := cmp.Diff(tc.want, mustParse(t, check.SARIF, text).Results, cmpopts.IgnoreFields(check.Result{}, "Scanner")); diff != "" {
 					t.Error(diff)
 				}
 			})

@@ -3,6 +3,7 @@ package check
 import (
 	"cmp"
 	"net/url"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -23,9 +24,10 @@ type sarifRun struct {
 			Rules list[sarifRule] `json:"rules"`
 		} `json:"driver"`
 	} `json:"tool"`
-	Invocations list[sarifInvocation] `json:"invocations"`
-	Artifacts   list[sarifFile]       `json:"artifacts"`
-	Results     list[sarifResult]     `json:"results"`
+	Invocations list[sarifInvocation]    `json:"invocations"`
+	Artifacts   list[sarifFile]          `json:"artifacts"`
+	Results     list[sarifResult]        `json:"results"`
+	Bases       map[string]sarifArtifact `json:"originalUriBaseIds"`
 }
 
 type sarifFile struct {
@@ -88,6 +90,7 @@ type sarifLocation struct {
 
 type sarifArtifact struct {
 	URI   string `json:"uri"`
+	Base  string `json:"uriBaseId"`
 	Index *int   `json:"index"`
 }
 
@@ -149,6 +152,7 @@ func (run *sarifRun) readResults() ([]Result, error) {
 	}
 	results := make([]Result, 0, len(run.Results))
 	seen := map[string]bool{} // rules
+	scanner := strings.TrimSuffix(strings.ToLower(run.Tool.Driver.Name), "-errors")
 	for i := range run.Results {
 		from := &run.Results[i]
 		if from.Baseline == "absent" || slices.Contains([]string{"pass", "notApplicable"}, from.Kind) {
@@ -166,7 +170,7 @@ func (run *sarifRun) readResults() ([]Result, error) {
 		}
 		if len(from.Locations) > 0 {
 			location := from.Locations[0].Physical
-			r.File = filePath(cmp.Or(location.Artifact.URI, elementAt(run.Artifacts, location.Artifact.Index).Location.URI))
+			r.File, r.Scanner = run.resolvePath(location.Artifact), scanner
 			r.Snippet, r.Exact = location.Region.Snippet.Text, r.File != "" && run.Tool.Driver.Name == "tflint"
 			if location.Region.StartLine > 0 {
 				r.Lines = Lines{location.Region.StartLine, max(location.Region.StartLine, location.Region.EndLine)}
@@ -182,6 +186,22 @@ func (run *sarifRun) readResults() ([]Result, error) {
 		results = append(results, r)
 	}
 	return results, nil
+}
+
+// resolvePath returns a file's path, which is absolute if the run says where it starts. Trivy's
+// paths start at the directory that it scans.
+func (run *sarifRun) resolvePath(file sarifArtifact) string {
+	if file.URI == "" {
+		file = elementAt(run.Artifacts, file.Index).Location
+	}
+	name, base := filePath(file.URI), path.Clean(filePath(run.Bases[file.Base].URI))
+	switch {
+	case name == "" || path.IsAbs(name) || !path.IsAbs(base) || base == "/":
+		return name
+	case strings.HasSuffix(base, "/"+name): // it has scanned one file
+		return base
+	}
+	return path.Join(base, name)
 }
 
 // checkFinished returns an error if the run's results may be incomplete.

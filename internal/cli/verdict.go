@@ -47,6 +47,9 @@ func printVerdicts(out, why io.Writer, verdicts []api.Verdict, granted []api.Ove
 // only the remaining verdicts.
 func printRest(out io.Writer, verdicts []api.Verdict, partial bool, o report.Options) error {
 	check := policy.Collect([]policy.EvaluatedPlan{{Verdicts: verdicts}})
+	if partial && countPolicyVerdicts(verdicts) == 0 { // the policies' verdicts are printed apart
+		check.Outcome, check.Plans[0].Outcome = api.Passed, api.Passed
+	}
 	if len(check.Findings) > 0 {
 		write := report.Text
 		if partial {

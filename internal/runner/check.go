@@ -98,12 +98,16 @@ func (c CheckRun) Run(ctx context.Context, scratch string) checkspec.Result {
 		return checkspec.Failure(err)
 	}
 	defer root.Close()
+	report.Origin = c.readOrigin(scratch)
 	report = report.Locate(c.Dir, func(name string) ([]byte, bool) { return readSource(root, name) })
 	report = c.addUnscanned(report, root)
 	for i, r := range report.Results { // a pull request's diff says nothing about these files
 		if _, generated := slices.BinarySearch(c.Generated, r.File); generated {
 			report.Results[i].Located = false
 		}
+	}
+	if slices.ContainsFunc(report.Results, func(r check.Result) bool { return r.Located }) {
+		report.References = check.ReadReferences(c.Dir, func(dir string) map[string][]byte { return readCode(root, dir) })
 	}
 	report.Links = listLinkedFiles(c.Root, path.Clean(c.Dir), report)
 	return checkspec.Result{Report: report}
@@ -131,7 +135,7 @@ func (c CheckRun) prepareEnvironment(scratch string, planJSON []byte) (env []str
 		return nil, nil, writeError(scratch, err)
 	}
 	if c.Format == check.SARIF {
-		if search, err = wrapCheckov(scratch, search); err != nil {
+		if search, err = wrapScanners(scratch, search); err != nil {
 			return nil, nil, writeError(scratch, err)
 		}
 	}
@@ -200,10 +204,11 @@ func (c CheckRun) executeCommand(ctx context.Context, script checkScript, env []
 	shell, args := script.buildCommand()
 	err := session.RunProgram(limited, "the command", shell, args, env)
 	exit, exited := errors.AsType[*exec.ExitError](err)
+	deadline, _ := limited.Deadline()
 	switch {
 	case ctx.Err() != nil:
 		return 0, problem.New(api.Unavailable, "interrupted")
-	case limited.Err() != nil: // even if it handled the interrupt and succeeded
+	case limited.Err() != nil && !script.endedBefore(deadline): // even if it handled the interrupt and succeeded
 		return 0, problem.New(api.Invalid, "the command did not finish within %v", c.Timeout).WithHint("raise the check's timeout")
 	case exited && !errors.Is(err, tofu.ErrKilled):
 		return exit.ExitCode(), nil

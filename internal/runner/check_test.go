@@ -3,6 +3,7 @@
 package runner
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -152,5 +153,39 @@ func TestWarningsAndUnscannedFiles(t *testing.T) {
 	}
 	if v.Outcome != api.Failed || !slices.ContainsFunc(v.Findings, func(f api.Finding) bool { return f.Rule == "not-scanned" }) {
 		t.Errorf("%s: %+v", v.Outcome, v.Findings)
+	}
+}
+
+func TestPathsAfterCd(t *testing.T) {
+	root, bin := t.TempDir(), t.TempDir()
+	const scanner = `#!/bin/sh
+echo '{"version": "2.1.0", "runs": [{"tool": {"driver": {"name": "'${0##*/}'"}}, "results": [{"locations":
+	[{"physicalLocation": {"artifactLocation": {"uri": "main.tf"}, "region": {"startLine": 1}}}]}]}]}'`
+	for name, text := range map[string]string{bin + "/tflint": scanner, bin + "/other": scanner, root + "/main.tf": "\n", root + "/m/main.tf": "\n"} {
+		if err := errors.Join(os.MkdirAll(filepath.Dir(name), 0o700), os.WriteFile(name, []byte(text), 0o700)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	t.Setenv("PATH", bin+":"+os.Getenv("PATH"))
+	for command, want := range map[string]string{ // "" if the file is unknown
+		"tflint": "main.tf", "other": "main.tf", "cd m && tflint": "m/main.tf", "sh -c 'cd m; tflint'": "m/main.tf",
+		"for d in . m; do (cd $d && tflint); done": "", "cd m && other": "", "cd .. && tflint": "",
+	} {
+		r := runCheckIn(t, root, checkspec.Definition{Format: check.SARIF, Command: command})
+		if got := r.Report.Results; len(got) == 0 || got[0].Located != (want != "") || got[0].Located && got[0].File != want {
+			t.Errorf("%s: got %+v, want %q", command, r, want)
+		}
+	}
+}
+
+func TestBackgroundProcessIsNoTimeout(t *testing.T) {
+	t.Parallel()
+	for command, timesOut := range map[string]bool{"sleep 1 & echo started": false, "trap 'exit 0' INT; sleep 5": true} {
+		c := CheckRun{Spec: checkspec.Spec{Name: "c"}, Root: t.TempDir(), Dir: "."}
+		c.Command, c.Format, c.Timeout = command, check.ExitCode, 900*time.Millisecond
+		c.Tool.Name, c.Tool.Path = "tofu", "/bin/sh"
+		if r := c.Run(t.Context(), t.TempDir()); strings.Contains(r.Error, "did not finish") != timesOut || !timesOut && r.Error != "" {
+			t.Errorf("%s: got %+v", command, r)
+		}
 	}
 }

@@ -21,9 +21,12 @@ func listLinkedFiles(root, stackDir string, report check.Report) map[string][]st
 			dirs[path.Dir(r.File)], reported[r.File] = true, true
 		}
 	}
+	for dir := range report.References {
+		dirs[dir] = true
+	}
 	links := map[string][]string{}
 	for dir := range dirs {
-		entries, _ := os.ReadDir(filepath.Join(root, filepath.FromSlash(dir))) // a file in it has just been read
+		entries, _ := os.ReadDir(filepath.Join(root, filepath.FromSlash(dir))) // a module may lie outside the root
 		for _, entry := range entries {
 			name := path.Join(dir, entry.Name())
 			if !check.IsCode(name) && !reported[name] {

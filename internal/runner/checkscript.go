@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/check"
@@ -26,6 +27,7 @@ const (
 	unparsedFile   = "unparsed"    // checkov could not parse a file
 	lastFile       = "last"        // the last command has started
 	earlyFile      = "early"       // $ASSIZE_REPORT was written before that
+	endedFile      = "ended"       // the shell has exited
 	lastOutputMark = "assize-last" // precedes the last command's output, between two 0x1e bytes
 )
 
@@ -42,7 +44,7 @@ var (
 // buildCommand returns the shell and its arguments. It prefers bash, because dash has no pipefail.
 func (s checkScript) buildCommand() (shell string, args []string) {
 	// The prelude has no line break, so that the shell's messages have the command's line numbers.
-	shell, prelude := "/bin/sh", "assize_scratch=${ASSIZE_REPORT%/*}; "
+	shell, prelude := "/bin/sh", `assize_scratch=${ASSIZE_REPORT%/*}; trap ': >"$assize_scratch/`+endedFile+`"' EXIT; `
 	if _, err := os.Stat("/bin/bash"); err == nil {
 		shell, args = "/bin/bash", []string{"--norc"}
 		prelude += `shopt -s xpg_echo inherit_errexit 2>/dev/null || :; ` + // as in sh
@@ -64,6 +66,14 @@ func (s checkScript) buildCommand() (shell string, args []string) {
 func (s checkScript) hasTrace(name string) bool {
 	_, err := os.Lstat(filepath.Join(s.scratch, name))
 	return err == nil
+}
+
+// endedBefore reports whether the shell exited in time, though a background process kept its output open.
+func (s checkScript) endedBefore(deadline time.Time) bool {
+	const clockLag = 100 * time.Millisecond // of file times; an interrupted shell leaves the trace too
+	info, err := os.Lstat(filepath.Join(s.scratch, endedFile))
+	// Some file systems keep only whole seconds.
+	return err == nil && info.ModTime().Nanosecond() != 0 && info.ModTime().Add(clockLag).Before(deadline)
 }
 
 // splitOutput returns a report without the mark, and its part that follows the mark.

@@ -5,7 +5,6 @@ import (
 	"maps"
 	"os"
 	"path"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -17,8 +16,7 @@ import (
 // checkovWrapper runs checkov so that results never set its exit code. Its SARIF omits the files
 // that it cannot parse, and with CKV_PARSE_ERROR_FAIL, code 1 then stands for those alone.
 // The --hard-fail-on that matches no rule replaces that of a configuration file.
-const checkovWrapper = `#!/bin/sh
-wrapper=${0%/*} previous=
+const checkovWrapper = `previous=
 for argument do
 	shift
 	case $previous/$argument in
@@ -32,24 +30,6 @@ code=$?
 [ $code != 1 ] || : >"$wrapper/../` + unparsedFile + `"
 exit $code
 `
-
-// wrapCheckov returns a PATH entry under which checkov, if it is installed, is [checkovWrapper].
-func wrapCheckov(scratch, search string) (string, error) {
-	dirs := strings.TrimPrefix(search, "PATH=")
-	for _, dir := range filepath.SplitList(dirs) {
-		program := filepath.Join(dir, "checkov")
-		if info, err := os.Stat(program); err != nil || info.IsDir() || info.Mode()&0o111 == 0 {
-			continue
-		}
-		wrappers := filepath.Join(scratch, "wrappers")
-		if err := os.MkdirAll(wrappers, 0o700); err != nil {
-			return "", err
-		}
-		script := strings.Replace(checkovWrapper, "PROGRAM", "'"+strings.ReplaceAll(program, "'", `'\''`)+"'", 1)
-		return "PATH=" + wrappers + string(filepath.ListSeparator) + dirs, os.WriteFile(filepath.Join(wrappers, "checkov"), []byte(script), 0o700)
-	}
-	return search, nil
-}
 
 // addUnscanned adds a result for each .tofu file, which tflint and checkov skip without a message.
 func (c CheckRun) addUnscanned(report check.Report, root *os.Root) check.Report {

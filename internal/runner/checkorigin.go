@@ -1,0 +1,94 @@
+package runner
+
+import (
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/check"
+	"github.com/assize-iac/assize/internal/lazy"
+)
+
+// scannerWrappers holds the end of the script that stands in for each known scanner.
+var scannerWrappers = map[string]string{"checkov": checkovWrapper, "tflint": plainWrapper, "trivy": plainWrapper, "tfsec": plainWrapper}
+
+const (
+	// wrapperStart records the directory of a scan, because a report's paths are relative to it.
+	// The scanner does not get the wrappers' PATH, in which a shim would find its wrapper again.
+	wrapperStart = `#!/bin/sh
+wrapper=${0%/*}
+PATH=${PATH#"$wrapper":}
+case $1 in --init | --version | -v) ;; *) pwd -P >>"$0.dirs" ;; esac
+`
+	plainWrapper = `exec PROGRAM "$@"
+`
+	wrappersDir = "wrappers"
+)
+
+// changesDirectory matches a script that may start a program in another directory.
+var changesDirectory = lazy.Regexp(`(^|[^\w./-])(cd|pushd|-execdir|--directory|--workdir|terragrunt)\s|\bchdir\(|\bcwd\b|\b(make|env)\s[^\n;|&]*(-C|--chdir)`)
+
+// wrapScanners returns a PATH entry under which the installed scanners are their [scannerWrappers].
+func wrapScanners(scratch, search string) (string, error) {
+	dirs, wrappers := strings.TrimPrefix(search, "PATH="), filepath.Join(scratch, wrappersDir)
+	if err := os.MkdirAll(wrappers, 0o700); err != nil {
+		return "", err
+	}
+	for name, end := range scannerWrappers {
+		for _, dir := range filepath.SplitList(dirs) {
+			program := filepath.Join(dir, name)
+			if info, err := os.Stat(program); err != nil || info.IsDir() || info.Mode()&0o111 == 0 {
+				continue
+			}
+			script := wrapperStart + strings.Replace(end, "PROGRAM", "'"+strings.ReplaceAll(program, "'", `'\''`)+"'", 1)
+			if err := os.WriteFile(filepath.Join(wrappers, name), []byte(script), 0o700); err != nil {
+				return "", err
+			}
+			break
+		}
+	}
+	return "PATH=" + wrappers + string(filepath.ListSeparator) + dirs, nil
+}
+
+// readOrigin returns where the scanners of a finished command have started.
+func (c CheckRun) readOrigin(scratch string) check.Origin {
+	origin := check.Origin{Dirs: map[string][]string{}, ChangesDir: changesDirectory().MatchString(c.Command)}
+	for _, f := range c.Files {
+		origin.ChangesDir = origin.ChangesDir || changesDirectory().Match(f.Data)
+	}
+	// If these fail, no directory is inside the root.
+	given, _ := filepath.Abs(c.Root)
+	root, _ := filepath.EvalSymlinks(given)
+	stack, _ := filepath.EvalSymlinks(filepath.Join(given, filepath.FromSlash(c.Dir)))
+	origin.Roots = []string{filepath.ToSlash(given), filepath.ToSlash(root)}
+	for name := range scannerWrappers {
+		recorded, _ := readRegular(filepath.Join(scratch, wrappersDir, name+".dirs")) // absent if it did not run
+		for line := range strings.Lines(string(recorded)) {
+			started := strings.TrimSuffix(line, "\n")
+			dir, err := filepath.Rel(root, started)
+			if started == stack {
+				dir = c.Dir
+			} else if err != nil || !filepath.IsLocal(dir) {
+				dir = ""
+			}
+			origin.Dirs[name] = append(origin.Dirs[name], filepath.ToSlash(dir))
+		}
+	}
+	return origin
+}
+
+// readCode returns the configuration files of a directory, by path. One that cannot be read is invalid code.
+func readCode(root *os.Root, dir string) map[string][]byte {
+	code := map[string][]byte{}
+	entries, _ := fs.ReadDir(root.FS(), dir) // a module may lie outside the root
+	for _, entry := range entries {
+		if name := path.Join(dir, entry.Name()); check.IsCode(name) {
+			if code[name], _ = readSource(root, name); code[name] == nil {
+				code[name] = []byte("{")
+			}
+		}
+	}
+	return code
+}
