@@ -45,13 +45,19 @@ func agentPoolCall(who identity.Principal, action string, needs identity.Permiss
 		detail: map[string]string{"name": p.Name}}
 }
 
+// sqlPoolTargets lists the stacks and projects that a pool's scope names, and the organisation if it is for all.
+const sqlPoolTargets = `
+	SELECT array(SELECT stack FROM agent_pool_stacks WHERE pool = @pool AND NOT excluded
+		UNION ALL SELECT project FROM agent_pool_projects WHERE pool = @pool
+		UNION ALL SELECT organisation FROM agent_pools WHERE id = @pool AND for_all ORDER BY 1)`
+
 const sqlInsertAgentPool = `
 	INSERT INTO agent_pools (id, organisation, name, for_all, created_at) VALUES (@id, @organisation, @name, @for_all, @at)`
 
 // CreateAgentPool creates a pool in an organisation. It uses all fields of p except the ID.
 func (u *Update) CreateAgentPool(ctx context.Context, who identity.Principal, p AgentPool) (AgentPool, error) {
 	p.ID, p.Created = newID(agentPoolID), u.at
-	err := u.guardChange(ctx, agentPoolCall(who, "agent_pool:create", identity.OrganisationAdmin, p), func() error {
+	err := u.guardTargets(ctx, agentPoolCall(who, "agent_pool:create", identity.OrganisationAdmin, p), sqlPoolTargets, pgx.NamedArgs{"pool": p.ID}, func() error {
 		if err := checkLabel("agent pool", p.Name); err != nil {
 			return err
 		}
@@ -122,7 +128,7 @@ func (u *Update) ChangeAgentPool(ctx context.Context, who identity.Principal, id
 	if err != nil {
 		return AgentPool{}, err
 	}
-	err = u.guardChange(ctx, agentPoolCall(who, "agent_pool:change", identity.OrganisationAdmin, p), func() error {
+	err = u.guardTargets(ctx, agentPoolCall(who, "agent_pool:change", identity.OrganisationAdmin, p), sqlPoolTargets, pgx.NamedArgs{"pool": id}, func() error {
 		assignIfSet(&p.Name, with.Name)
 		assignIfSet(&p.ForAll, with.ForAll)
 		assignIfSet(&p.Allowed, with.Allowed)

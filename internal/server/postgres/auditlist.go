@@ -15,7 +15,7 @@ import (
 // An AuditQuery selects entries of an organisation's audit log.
 type AuditQuery struct {
 	Organisation string    // ID
-	Stack        string    // ID; "" for all
+	Stack        string    // ID of a stack that the entries are in or mention; "" for all
 	From, To     time.Time // zero for no limit; To is exclusive
 	Routine      bool      // include the steps and locks of runs, and those that the server starts or stops
 	Before       int64     // sequence
@@ -31,7 +31,10 @@ type AuditPage struct {
 const sqlListAudit = `
 	SELECT sequence, at, principal_kind, principal_id, principal_name, principal_organisation,
 		scope_organisation, scope_project, scope_stack, action, object, outcome, detail, previous, digest
-	FROM audit_entries WHERE chain = @chain AND sequence < @before AND at <@ tstzrange(@from, @to) AND (@stack::text = '' OR scope_stack = @stack)
+	FROM audit_entries WHERE chain = @chain AND sequence < @before AND at <@ tstzrange(@from, @to)
+		AND (@stack::text = '' OR scope_stack = @stack OR object = @stack OR strpos(detail::text, @stack) > 0
+			OR object = (SELECT repository FROM repository_stacks WHERE stack = @stack)
+				AND (SELECT key FROM repository_stacks WHERE stack = @stack) = ANY (string_to_array(detail->>'stacks', ' ')))
 		AND (@routine OR outcome <> 'done' OR NOT (
 			action IN ('run:queued', 'run:plan_queued', 'run:planning', 'run:checking', 'run:needs_override', 'run:needs_approval',
 				'run:apply_queued', 'run:applying', 'run:finished', 'run:token_issued')

@@ -71,7 +71,7 @@ func (u *Update) PutConsumers(ctx context.Context, who identity.Principal, stack
 	if err != nil {
 		return err
 	}
-	return u.guardChange(ctx, stackCall(who, "stack:share", identity.StackAdmin, s), func() error {
+	return u.guardSharing(ctx, stackCall(who, "stack:share", identity.StackAdmin, s), func() error {
 		if all {
 			if _, err := u.tx.Exec(ctx, sqlDeleteConsumers, pgx.NamedArgs{"stack": stack, "all": true, "consumers": []string{}}); err != nil {
 				return err
@@ -99,8 +99,16 @@ func (u *Update) DeleteConsumers(ctx context.Context, who identity.Principal, st
 	if err != nil {
 		return err
 	}
-	return u.guardChange(ctx, stackCall(who, "stack:unshare", identity.StackAdmin, s), func() error {
+	return u.guardSharing(ctx, stackCall(who, "stack:unshare", identity.StackAdmin, s), func() error {
 		_, err := u.tx.Exec(ctx, sqlDeleteConsumers, pgx.NamedArgs{"stack": stack, "all": false, "consumers": consumers})
 		return err
 	})
+}
+
+const sqlConsumerIDs = `
+	SELECT array(SELECT consumer FROM state_consumers WHERE stack = @stack ORDER BY consumer)`
+
+// guardSharing is guardChange with an entry that names the stacks that gain or lose access.
+func (u *Update) guardSharing(ctx context.Context, c call, do func() error) error {
+	return u.guardTargets(ctx, c, sqlConsumerIDs, pgx.NamedArgs{"stack": c.object}, do)
 }

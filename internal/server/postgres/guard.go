@@ -28,13 +28,27 @@ type call struct {
 	at     identity.Scope
 	object string
 	detail map[string]string
+
+	// targets are details that list stored objects. Clipping them as text would keep only eight IDs.
+	targets map[string][]string
 }
+
+// auditTargetsMax keeps an entry well below the longest line that assize audit verify reads.
+const auditTargetsMax = 5000
 
 // auditEntry returns the audit entry for c.
 func (c call) auditEntry(outcome string) identity.Entry {
 	detail := map[string]string{}
 	for name, text := range c.detail {
 		detail[name] = clipForAudit(text)
+	}
+	for name, ids := range c.targets {
+		if len(ids) > auditTargetsMax {
+			ids = append(ids[:auditTargetsMax:auditTargetsMax], "...")
+		}
+		if len(ids) > 0 {
+			detail[name] = strings.Join(ids, " ")
+		}
 	}
 	if c.needs != "" && outcome == forbidden {
 		detail["permission"] = string(c.needs)
@@ -119,6 +133,25 @@ func (u *Update) guardChange(ctx context.Context, c call, do func() error) error
 		return err
 	}
 	return u.recordChange(ctx, c, do)
+}
+
+// guardTargets is guardChange for a change of the IDs that a query returns as an array.
+// Its entry lists the added ones as "to", and the removed ones as "from".
+func (u *Update) guardTargets(ctx context.Context, c call, query string, args pgx.NamedArgs, do func() error) error {
+	c.targets = map[string][]string{}
+	return u.guardChange(ctx, c, func() error {
+		var before, after []string
+		if err := u.tx.QueryRow(ctx, query, args).Scan(&before); err != nil {
+			return err
+		}
+		if err := do(); err != nil {
+			return err
+		}
+		err := u.tx.QueryRow(ctx, query, args).Scan(&after)
+		c.targets["to"] = slices.DeleteFunc(slices.Clone(after), func(id string) bool { return slices.Contains(before, id) })
+		c.targets["from"] = slices.DeleteFunc(before, func(id string) bool { return slices.Contains(after, id) })
+		return err
+	})
 }
 
 // guardOwn is like guard, for operations on a user's own resources.

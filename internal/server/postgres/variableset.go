@@ -3,6 +3,7 @@ package postgres
 import (
 	"context"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -38,6 +39,15 @@ func variableSetCall(who identity.Principal, action string, needs identity.Permi
 	return call{who: who, action: action, needs: needs, at: s.scope(), object: s.ID, detail: map[string]string{"name": s.Name}}
 }
 
+const sqlVariableSetTargets = `
+	SELECT array(SELECT stack FROM variable_set_stacks WHERE variable_set = @set
+		UNION ALL SELECT project FROM variable_set_projects WHERE variable_set = @set ORDER BY 1)`
+
+// guardSetTargets is guardChange with an entry that names the stacks and projects that gain or lose the set.
+func (u *Update) guardSetTargets(ctx context.Context, c call, do func() error) error {
+	return u.guardTargets(ctx, c, sqlVariableSetTargets, pgx.NamedArgs{"set": c.object}, do)
+}
+
 func (s VariableSet) validate() error {
 	if err := checkLabel("variable set", s.Name); err != nil {
 		return err
@@ -60,7 +70,7 @@ func (u *Update) CreateVariableSet(ctx context.Context, who identity.Principal, 
 		s.Organisation = p.Organisation
 	}
 	s.ID, s.Created, s.Variables = newID(variableSetID), u.at, nil
-	err := u.guardChange(ctx, variableSetCall(who, "variable_set:create", identity.VariableWrite, s), func() error {
+	err := u.guardSetTargets(ctx, variableSetCall(who, "variable_set:create", identity.VariableWrite, s), func() error {
 		if err := s.validate(); err != nil {
 			return err
 		}
@@ -147,7 +157,7 @@ func (u *Update) ApplyVariableSet(ctx context.Context, who identity.Principal, i
 	}
 	c := variableSetCall(who, "variable_set:apply", identity.VariableWrite, s)
 	c.detail["to"] = strings.Join(slices.Concat(stacks, projects), " ")
-	return u.guardChange(ctx, c, func() error { return u.attachVariableSet(ctx, s, stacks, projects) })
+	return u.guardSetTargets(ctx, c, func() error { return u.attachVariableSet(ctx, s, stacks, projects) })
 }
 
 // RemoveVariableSet takes a set away from these stacks and projects.
@@ -158,7 +168,7 @@ func (u *Update) RemoveVariableSet(ctx context.Context, who identity.Principal, 
 	}
 	c := variableSetCall(who, "variable_set:remove", identity.VariableWrite, s)
 	c.detail["from"] = strings.Join(slices.Concat(stacks, projects), " ")
-	return u.guardChange(ctx, c, func() error { return u.detachVariableSet(ctx, s, stacks, projects) })
+	return u.guardSetTargets(ctx, c, func() error { return u.detachVariableSet(ctx, s, stacks, projects) })
 }
 
 // A VariableSetChange holds updates to a set. Nil fields are left unchanged.
@@ -177,7 +187,14 @@ func (u *Update) ChangeVariableSet(ctx context.Context, who identity.Principal, 
 	if err != nil {
 		return VariableSet{}, err
 	}
-	err = u.guardChange(ctx, variableSetCall(who, "variable_set:change", identity.VariableWrite, s), func() error {
+	c := variableSetCall(who, "variable_set:change", identity.VariableWrite, s)
+	if with.Name != nil && *with.Name != s.Name {
+		c.detail["name"], c.detail["was"] = *with.Name, s.Name
+	}
+	if with.Global != nil && *with.Global != s.Global {
+		c.detail["global"] = strconv.FormatBool(*with.Global)
+	}
+	err = u.guardSetTargets(ctx, c, func() error {
 		assignIfSet(&s.Name, with.Name)
 		assignIfSet(&s.Description, with.Description)
 		assignIfSet(&s.Global, with.Global)
@@ -229,7 +246,7 @@ func (u *Update) DeleteVariableSet(ctx context.Context, who identity.Principal, 
 	if err != nil {
 		return err
 	}
-	return u.guardChange(ctx, variableSetCall(who, "variable_set:delete", identity.VariableWrite, s), func() error {
+	return u.guardSetTargets(ctx, variableSetCall(who, "variable_set:delete", identity.VariableWrite, s), func() error {
 		_, err := u.tx.Exec(ctx, sqlDeleteVariableSet, pgx.NamedArgs{"id": id})
 		return err
 	})

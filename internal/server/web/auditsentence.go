@@ -76,9 +76,9 @@ var auditPhrases = map[string]string{
 	"run_trigger:create":        "make stack {source} trigger stack {in}",
 	"run_trigger:delete":        "stop stack {source} from triggering stack {in}",
 	"stack:approval_rule":       "change the approval rule of stack {name}",
-	"stack:share":               "share the state of stack {name}",
+	"stack:share":               "save the state sharing of stack {name}",
 	"stack:tag":                 "change the tags of stack {name}",
-	"stack:unshare":             "stop sharing the state of stack {name}",
+	"stack:unshare":             "save the state sharing of stack {name}",
 	"state:describe":            "describe a state version of stack {name}",
 	"state:exhume":              "download the last state of the deleted stack {name}",
 	"state:finalize":            "complete a state version of stack {name}",
@@ -146,10 +146,7 @@ func describeEntry(e identity.Entry, names map[string]string) auditLine {
 		line.Sentence = fillPhrase("A run of stack {name} "+phrase+".", e, names)
 		return line
 	}
-	clauses := []string{phraseOf(e)}
-	if e.Action == "stack:change" {
-		clauses = stackChangeClauses(e.Detail)
-	}
+	clauses := clausesOf(e)
 	for i, clause := range clauses {
 		if verb, rest, _ := strings.Cut(clause, " "); e.Outcome == "done" {
 			clauses[i] = pastTense(verb) + " " + rest
@@ -161,6 +158,35 @@ func describeEntry(e identity.Entry, names map[string]string) auditLine {
 	}
 	line.Sentence = actorOf(e.Principal) + " " + fillPhrase(phrase, e, names) + "."
 	return line
+}
+
+// clausesOf returns a phrase for each thing that an entry did.
+func clausesOf(e identity.Entry) (clauses []string) {
+	add := func(applies bool, clause string) {
+		if applies {
+			clauses = append(clauses, clause)
+		}
+	}
+	to, from := e.Detail["to"] != "", e.Detail["from"] != ""
+	switch e.Action {
+	case "stack:change":
+		return stackChangeClauses(e.Detail)
+	case "stack:share", "stack:unshare":
+		add(to, "share the state of stack {name} with {to}")
+		add(from, "stop sharing the state of stack {name} with {from}")
+	case "variable_set:create", "variable_set:change", "variable_set:delete":
+		add(true, phraseOf(e))
+		add(e.Detail["global"] == "true", "apply it to all stacks")
+		add(e.Detail["global"] == "false", "stop applying it to all stacks")
+		add(to, "apply it to {to}")
+		add(from, "remove it from {from}")
+	case "agent_pool:create", "agent_pool:change":
+		add(true, phraseOf(e))
+		add(to, "add {to} to its scope")
+		add(from, "remove {from} from its scope")
+	}
+	add(len(clauses) == 0, phraseOf(e))
+	return clauses
 }
 
 // stackChangeClauses returns a phrase for each part of a stack's change.

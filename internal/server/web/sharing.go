@@ -71,8 +71,9 @@ func (s *server) saveSharing(r *request, k stackPage) error {
 	if err != nil {
 		return err
 	}
-	in := v1.ChangeStateSharing{Stack: k.ID, Organisation: new(r.isChecked("organisation")), Project: new(r.isChecked("project")), Add: wanted}
+	in := v1.ChangeStateSharing{Stack: k.ID, Organisation: new(r.isChecked("organisation")), Project: new(r.isChecked("project")), Add: slices.Clone(wanted)}
 	for _, c := range current.Consumers {
+		in.Add = slices.DeleteFunc(in.Add, func(id string) bool { return id == c.ID })
 		if !slices.Contains(wanted, c.ID) {
 			in.Remove = append(in.Remove, c.ID)
 		}
