@@ -1,8 +1,10 @@
 package control
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"io"
 	"strings"
 
@@ -123,13 +125,30 @@ func findModule(ctx context.Context, v *postgres.View, who identity.Principal, a
 
 // PublishModule uploads a version that does not exist yet, or whose upload has failed.
 func (c *Control) PublishModule(ctx context.Context, who identity.Principal, at v1.ModuleAddress, number string, archive io.Reader) (v1.RegistryModule, error) {
-	version, err := updateResult(ctx, c, func(u *postgres.Update) (postgres.Resource, error) {
-		return reserveModuleVersion(ctx, u, who, at, number)
+	// The first reservation is rolled back, so that a refused archive leaves no empty module or version.
+	var version postgres.Resource
+	rollBack := problem.New(api.Conflict, "the reservation was only a check")
+	err := c.Update(ctx, func(u *postgres.Update) (err error) {
+		if version, err = reserveModuleVersion(ctx, u, who, at, number, ""); err == nil {
+			_, err = u.ResourceToChange(ctx, who, postgres.ModuleVersion, version.ID)
+		}
+		return cmp.Or(err, error(rollBack))
 	})
+	if !errors.Is(err, rollBack) {
+		return v1.RegistryModule{}, err
+	}
+	kept, err := c.storeUpload(ctx, postgres.ModuleVersion, version.ID, archive, readModuleArchive)
 	if err != nil {
 		return v1.RegistryModule{}, err
 	}
-	if _, err := c.uploadChecked(ctx, who, postgres.ModuleVersion, version.ID, archive, readModuleArchive); err != nil {
+	id := version.ID // owns the artifact
+	version, err = updateResult(ctx, c, func(u *postgres.Update) (postgres.Resource, error) {
+		if _, err := reserveModuleVersion(ctx, u, who, at, number, id); err != nil {
+			return postgres.Resource{}, err
+		}
+		return u.KeepUpload(ctx, who, postgres.ModuleVersion, id, kept)
+	})
+	if err != nil {
 		return v1.RegistryModule{}, err
 	}
 	return viewResult(ctx, c, func(v *postgres.View) (v1.RegistryModule, error) {
@@ -141,7 +160,8 @@ func (c *Control) PublishModule(ctx context.Context, who identity.Principal, at 
 	})
 }
 
-func reserveModuleVersion(ctx context.Context, u *postgres.Update, who identity.Principal, at v1.ModuleAddress, number string) (version postgres.Resource, _ error) {
+// reserveModuleVersion finds or creates a version without an archive. Unless id is "", the version must have it.
+func reserveModuleVersion(ctx context.Context, u *postgres.Update, who identity.Principal, at v1.ModuleAddress, number, id string) (version postgres.Resource, _ error) {
 	module, err := findModule(ctx, &u.View, who, at)
 	if err != nil {
 		return version, err
@@ -165,7 +185,10 @@ func reserveModuleVersion(ctx context.Context, u *postgres.Update, who identity.
 		return version, problem.New(api.Conflict, "version %s of module %s/%s already exists", number, at.Name, at.Provider).
 			WithHint("publish a new version, or first run assize module delete %s/%s %s", at.Name, at.Provider, number)
 	case version.Created.IsZero():
+		version.ID = cmp.Or(id, version.ID)
 		return u.CreateResource(ctx, who, version)
+	case id != "" && id != version.ID:
+		return version, problem.New(api.Conflict, "version %s of module %s/%s is being published by another request", number, at.Name, at.Provider)
 	}
 	return version, nil
 }

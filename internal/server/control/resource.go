@@ -56,27 +56,25 @@ func (c *Control) uploadChecked(ctx context.Context, who identity.Principal, kin
 	if err != nil {
 		return postgres.Resource{}, err
 	}
+	kept, err := c.storeUpload(ctx, kind, id, body, check)
+	if err != nil {
+		return postgres.Resource{}, err
+	}
+	return updateResult(ctx, c, func(u *postgres.Update) (postgres.Resource, error) { return u.KeepUpload(ctx, who, kind, id, kept) })
+}
+
+// storeUpload stores and checks a resource's upload. It is swept unless the caller records it.
+func (c *Control) storeUpload(ctx context.Context, kind postgres.ResourceKind, id string, body io.Reader, check func(io.Reader) error) (postgres.Archive, error) {
 	most := int64(archiveMax)
 	if kind == postgres.Policy {
 		most = policyMax
 	}
 	tooLarge := problem.New(api.TooLarge, "upload exceeds %d bytes", most)
 	name, size, err := c.addArtifact(ctx, resourceArtifactKind, id, &limit{from: body, left: most, over: tooLarge})
-	if err != nil {
-		return postgres.Resource{}, err
+	if err == nil && kind != postgres.Policy {
+		err = c.checkArchive(ctx, name, check)
 	}
-	if kind != postgres.Policy {
-		if err := c.checkArchive(ctx, name, check); err != nil {
-			return postgres.Resource{}, err
-		}
-	}
-	kept := postgres.Archive{Digest: name.Digest, Size: size}
-	var changed postgres.Resource
-	err = c.Update(ctx, func(u *postgres.Update) (err error) {
-		changed, err = u.KeepUpload(ctx, who, kind, id, kept)
-		return err
-	})
-	return changed, err
+	return postgres.Archive{Digest: name.Digest, Size: size}, err
 }
 
 // Download opens a resource's upload, or returns not_found if there is none yet.
