@@ -17,6 +17,8 @@ type Conditions struct {
 	State     Snapshot
 	Rule      gate.ApprovalRule
 	Approvers map[string][]string // as in [gate.Review]
+
+	DestroyForbidden bool // by the stack's settings
 }
 
 // Review returns the run's approvals with the rule that applies to them.
@@ -70,6 +72,10 @@ func (r *Remote) beginReview(by Actor, now Conditions, url string) {
 
 // decideStage asks the gate and enters the stage that its decision implies.
 func (r *Remote) decideStage(by Actor, now Conditions) gate.Decision {
+	if r.Request.Destroy && now.DestroyForbidden {
+		r.endRun(StageDiscarded, by, "the stack no longer allows destroy plans")
+		return gate.Decision{}
+	}
 	d := gate.Decide(r.Facts(now, by.At))
 	stage := StageApplyQueued
 	for _, refusal := range d.Refusals() {

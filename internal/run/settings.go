@@ -53,6 +53,8 @@ func (s Settings) Admit(q Request) error {
 	switch {
 	case q.Destroy && !s.AllowDestroyPlan:
 		return problem.New(api.Invalid, "the stack does not allow destroy plans").WithHint("assize stack set STACK --allow-destroy")
+	case len(q.Replace) > 0 && (q.Destroy || q.RefreshOnly):
+		return problem.New(api.Invalid, "a destroy or refresh-only run cannot replace resources").WithHint("use the normal planning mode, or name nothing to replace")
 	case q.PlanOnly && q.Commit != "" && !s.SpeculativeEnabled:
 		return problem.New(api.Invalid, "the stack does not allow speculative plans of commits").WithHint("set its speculative-enabled attribute")
 	case strings.HasPrefix(s.Directory()+"/", "../"):

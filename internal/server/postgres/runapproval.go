@@ -21,6 +21,13 @@ const sqlApproverTeams = `
 func (v *View) gateConditions(ctx context.Context, who identity.Principal, r *Run) (run.Conditions, error) {
 	now := r.Now
 	now.Approvers = map[string][]string{}
+	if r.Request.Destroy {
+		settings, err := r.Stack.RunSettings()
+		if err != nil {
+			return now, err
+		}
+		now.DestroyForbidden = !settings.AllowDestroyPlan
+	}
 	if r.Status != run.Planned && r.Status != run.Ready {
 		return now, nil
 	}
