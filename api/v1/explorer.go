@@ -72,11 +72,12 @@ type VersionUse struct {
 
 // SearchVersions finds the stacks that use a provider, module or tool, by name and version.
 type SearchVersions struct {
-	Organisation string `path:"organisation" json:"-" doc:"name of the organisation"`
-	Query        string `query:"q" json:"-" max:"2048" doc:"terms that must all occur in the name or version"`
-	Kind         string `query:"kind" json:"-" doc:"provider, module or tool"`
-	Version      string `query:"version" json:"-" doc:"a version, or its first components such as 5 or 5.31"`
-	Stack        string `query:"stack" json:"-" doc:"id of the only stack to search"`
+	Organisation   string `path:"organisation" json:"-" doc:"name of the organisation"`
+	Query          string `query:"q" json:"-" max:"2048" doc:"terms that must all occur in the name or version"`
+	Kind           string `query:"kind" json:"-" doc:"provider, module or tool"`
+	Version        string `query:"version" json:"-" doc:"a version, or its first components such as 5 or 5.31"`
+	UnknownVersion bool   `query:"unknown_version" json:"-" doc:"instead of the matches, list the uses whose version is unknown or cannot be compared"`
+	Stack          string `query:"stack" json:"-" doc:"id of the only stack to search"`
 	Paging
 }
 

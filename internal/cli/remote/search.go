@@ -24,6 +24,8 @@ type search struct {
 	text, stack string // the stack as typed, then its ID
 	limit       int
 	readsState  bool
+	searchesIDs bool     // besides addresses
+	notes       []string // on what the results can miss
 
 	stackMissing error // why no existing stack was found
 }
@@ -122,6 +124,17 @@ ran on the server has no modules and no provider versions.`,
 		request := func(p v1.Paging) httpbind.Request {
 			return v1.SearchVersions{Organisation: s.Organisation, Query: s.text, Stack: s.stack, Kind: kind, Version: version, Paging: p}
 		}
+		if version != "" {
+			unknown, err := listItems[v1.VersionUse](ctx, s.connection, 1, func(p v1.Paging) httpbind.Request {
+				return v1.SearchVersions{Organisation: s.Organisation, Query: s.text, Stack: s.stack, Kind: kind, Version: version, UnknownVersion: true, Paging: p}
+			})
+			if err != nil {
+				return err
+			}
+			for _, u := range unknown {
+				s.notes = append(s.notes, "Not compared: unknown or unpinned versions, such as "+u.Name+" in "+u.Stack.Label()+"; omit --version to list them.")
+			}
+		}
 		return showResults(ctx, s, request, "KIND,NAME,VERSION,STACK,AS OF", func(u v1.VersionUse) []string {
 			return []string{u.Kind, u.Name, u.Version, u.Stack.Label(), command.FormatTime(u.Observed.At)}
 		})
@@ -145,6 +158,7 @@ deleted stacks are kept.`,
 		request := func(p v1.Paging) httpbind.Request {
 			return v1.SearchChanges{Organisation: s.Organisation, Query: s.text, Stack: s.stack, Address: address, Since: since, Until: until, Paging: p}
 		}
+		s.searchesIDs = s.text != ""
 		if s.stackMissing != nil {
 			s.stack = strings.TrimPrefix(s.stack, s.Organisation+"/")
 		}
@@ -216,7 +230,10 @@ func showResults[T any](ctx context.Context, s *search, request func(v1.Paging) 
 	if err != nil {
 		return err
 	}
-	notes := describeIndexStatus(status, s.readsState)
+	notes := append(s.notes, describeIndexStatus(status, s.readsState)...)
+	if s.searchesIDs && status.Restricted > 0 {
+		notes = append(notes, "Searched by address only, because IDs and names need the state-reader role: "+page.Plural(status.Restricted, "stack")+".")
+	}
 	if s.limit > 0 && len(items) > s.limit {
 		items = items[:s.limit]
 		notes = append(notes, "There are more results; use --limit 0 for all.")

@@ -41,7 +41,7 @@ func (s *server) searchResources(ctx context.Context, who identity.Principal, in
 }
 
 func (s *server) searchVersions(ctx context.Context, who identity.Principal, in v1.SearchVersions) (v1.Page[v1.VersionUse], error) {
-	q := postgres.ExplorerQuery{Text: in.Query, Stack: in.Stack, Kind: in.Kind, Version: in.Version}
+	q := postgres.ExplorerQuery{Text: in.Query, Stack: in.Stack, Kind: in.Kind, Version: in.Version, UnknownVersion: in.UnknownVersion}
 	return explorerPage(ctx, s, who, in.Organisation, in.Paging, q, (*postgres.View).SearchVersions)
 }
 

@@ -27,6 +27,7 @@ type ExplorerQuery struct {
 	Limit        int
 
 	Kind, Name, Version string // of versions
+	UnknownVersion      bool   // instead of the matches, the versions that cannot be compared with Version
 	Address             string // of changes
 	Since, Until        string // of changes; see [inventory.ParsePeriod]
 }
@@ -146,9 +147,10 @@ const sqlSearchVersions = `
 	WHERE x.organisation = @organisation AND (@whole OR s.project = ANY (@projects) OR s.id = ANY (@stacks))
 		AND (@stack = '' OR x.stack = @stack) AND (@kind = '' OR x.kind = @kind) AND x.search LIKE ALL (@patterns::text[])
 		AND (@name = '' OR x.name = @name AND x.version = @version)
-		AND (@version = '' OR starts_with(ltrim(x.version, 'v') || '.', ltrim(@version, 'v') || '.'))
+		AND CASE WHEN @unknown THEN x.version = '' OR @from::int[] IS NOT NULL AND x.version !~ '^v?\d{1,9}(\.\d{1,9}){0,2}([-+]|$)'
+		ELSE (@version = '' OR starts_with(ltrim(x.version, 'v') || '.', ltrim(@version, 'v') || '.'))
 		AND (@from::int[] IS NULL OR (SELECT v >= @from AND v < @to::int[] FROM (SELECT (string_to_array(numbers, '.')::int[] || '{0,0}'::int[])[1:3] AS v
-			FROM substring(x.version FROM '^v?(\d{1,9}(?:\.\d{1,9}){0,2})(?:[-+]|$)') AS numbers WHERE numbers IS NOT NULL) padded))
+			FROM substring(x.version FROM '^v?(\d{1,9}(?:\.\d{1,9}){0,2})(?:[-+]|$)') AS numbers WHERE numbers IS NOT NULL) padded)) END
 	ORDER BY x.name, x.version, lower(coalesce(l.key || ' ', '') || s.name) COLLATE "C", x.kind OFFSET @offset LIMIT @limit`
 
 const sqlCountVersions = `
@@ -156,9 +158,10 @@ const sqlCountVersions = `
 	WHERE x.organisation = @organisation
 		AND (@whole OR x.stack IN (SELECT id FROM stacks WHERE project = ANY (@projects) OR id = ANY (@stacks)))
 		AND (@stack = '' OR x.stack = @stack) AND (@kind = '' OR x.kind = @kind) AND x.search LIKE ALL (@patterns::text[])
-		AND (@version = '' OR starts_with(ltrim(x.version, 'v') || '.', ltrim(@version, 'v') || '.'))
+		AND CASE WHEN @unknown THEN x.version = '' OR @from::int[] IS NOT NULL AND x.version !~ '^v?\d{1,9}(\.\d{1,9}){0,2}([-+]|$)'
+		ELSE (@version = '' OR starts_with(ltrim(x.version, 'v') || '.', ltrim(@version, 'v') || '.'))
 		AND (@from::int[] IS NULL OR (SELECT v >= @from AND v < @to::int[] FROM (SELECT (string_to_array(numbers, '.')::int[] || '{0,0}'::int[])[1:3] AS v
-			FROM substring(x.version FROM '^v?(\d{1,9}(?:\.\d{1,9}){0,2})(?:[-+]|$)') AS numbers WHERE numbers IS NOT NULL) padded))
+			FROM substring(x.version FROM '^v?(\d{1,9}(?:\.\d{1,9}){0,2})(?:[-+]|$)') AS numbers WHERE numbers IS NOT NULL) padded)) END
 	GROUP BY x.kind, x.name, x.version
 	ORDER BY x.kind DESC, x.name, string_to_array(substring(x.version FROM '^v?(\d{1,9}(?:\.\d{1,9})*)'), '.')::int[] DESC NULLS LAST, x.version
 	OFFSET @offset LIMIT @limit`
@@ -176,7 +179,7 @@ func addVersionArgs(args pgx.NamedArgs, q ExplorerQuery) (offset int, err error)
 		filter, err = inventory.ParseVersionFilter(q.Version)
 	}
 	args["kind"], args["name"], args["offset"] = q.Kind, q.Name, position
-	args["version"], args["from"], args["to"] = filter.Prefix, filter.From, filter.To
+	args["version"], args["from"], args["to"], args["unknown"] = filter.Prefix, filter.From, filter.To, q.UnknownVersion
 	return int(position), err
 }
 

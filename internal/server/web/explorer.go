@@ -34,6 +34,8 @@ type explorerPage struct {
 	Found  any    // a listing of postgres.Found
 	Status v1.IndexStatus
 	Export string // URL
+
+	Unknown excerpt[postgres.Found[postgres.VersionCount]] // which the version filter cannot compare
 }
 
 // explorerHandler shows one of the Explorer's lists, or with ?format=csv exports it. An invalid filter keeps the form.
@@ -54,6 +56,17 @@ func explorerHandler[T any](s *server, list string,
 		if err == nil {
 			found, err = control.Read(r.ctx, s.control, r.who, search, q)
 		}
+		var unknown []postgres.Found[postgres.VersionCount]
+		if err == nil && q.Version != "" && q.Name == "" {
+			q.After, q.Limit, q.UnknownVersion = "", exportMax+1, true
+			if exporting { // a file has no room for a note, and must not read as "nobody uses it"
+				var more []postgres.Found[T]
+				more, err = control.Read(r.ctx, s.control, r.who, search, q)
+				found = append(found, more...)
+			} else {
+				unknown, err = control.Read(r.ctx, s.control, r.who, (*postgres.View).CountVersions, q)
+			}
+		}
 		if problem.Code(err) == api.Invalid {
 			r.rejected = err
 		} else if err != nil {
@@ -65,6 +78,7 @@ func explorerHandler[T any](s *server, list string,
 		query.Del("after")
 		query.Set("format", "csv")
 		d := explorerPage{List: list, Status: status, Export: "?" + query.Encode(), Found: paginateRows(r, found, func(f postgres.Found[T]) any { return f.Cursor })}
+		d.Unknown = excerptOf(unknown, 20)
 		return r.renderPage("explorer", page{Title: "Explorer", Section: "Explorer", Data: d})
 	}
 }

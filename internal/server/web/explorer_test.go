@@ -106,7 +106,9 @@ func TestExplorer(t *testing.T) {
 	for constraint, want := range map[string]string{"< 2": "1.9.3", ">= 1.9, <= 1.9.3": "1.9.3", "~> 1.2": "1.9.3", "~> 1.2.0": "No matches", "> 1.9.3": "No matches", "< 1.10": "1.9.3"} {
 		f.owner.get(explorerPath+"/versions?kind=tool&version="+url.QueryEscape(constraint)).expectHas(200, want)
 	}
-	f.owner.get(explorerPath + "/versions?version=%3C+2").expectHas(200).expectAbsent("hashicorp/aws") // its version is unknown
+	f.owner.get(explorerPath+"/versions?q=aws&version=%3C+2").expectHas(200, "No matches", "cannot be compared", "hashicorp/aws", ">2 stacks<")
+	f.owner.get(explorerPath+"/versions?q=aws&version=5.31&format=csv").expectHas(200, "hashicorp/aws,,2")
+	f.owner.get(explorerPath + "/versions?kind=tool&version=%3C+2").expectHas(200).expectAbsent("cannot be compared")
 	f.owner.get(explorerPath+"/versions/stacks?version=%3C+2").expectHas(200, ">legacy<")
 	f.owner.get(explorerPath+"/versions?version=1.x").expectHas(422, "Invalid version")
 	f.owner.get(explorerPath+"?q=10.0.0.0").expectHas(200, "No matches")
@@ -136,7 +138,7 @@ func TestExplorer(t *testing.T) {
 	reader.get(explorerPath).expectHas(200, "need the state-reader role").expectAbsent(sharedVPC, "aws_vpc")
 	reader.get(explorerPath + "/duplicates").expectHas(200).expectAbsent(sharedVPC)
 	reader.get(explorerPath+"/changes?q=aws_vpc").expectHas(200, "aws_vpc.main").expectAbsent(sharedVPC)
-	reader.get(explorerPath+"/changes?q="+sharedVPC).expectHas(200, "No matches")
+	reader.get(explorerPath+"/changes?q="+sharedVPC).expectHas(200, "No matches", "need the state-reader role")
 	tenant.get(explorerPath+"/duplicates").expectHas(200, "aws_vpc.old", "and 1 other stack").expectAbsent("network", "aws_vpc.main")
 	for _, path := range []string{"", "/versions/stacks", "/changes"} {
 		tenant.get(explorerPath+path).expectHas(200, "legacy").expectAbsent("network")
