@@ -1249,6 +1249,12 @@ paths:
           schema:
             maxLength: 255
             type: string
+        - description: instead of the matches, list the uses whose version is unknown or cannot be compared
+          in: query
+          name: unknown_version
+          required: false
+          schema:
+            type: boolean
         - description: id of the only stack to search
           in: query
           name: stack
@@ -4253,6 +4259,12 @@ paths:
           required: false
           schema:
             type: boolean
+        - description: become current only once a run of it is accepted, or its saved plan is applied
+          in: query
+          name: provisional
+          required: false
+          schema:
+            type: boolean
       requestBody:
         content:
           application/gzip:
@@ -4917,7 +4929,7 @@ paths:
                   maxLength: 255
                   type: string
                 configuration:
-                  description: id; omit for the latest upload
+                  description: id; omit for the stack's current configuration
                   maxLength: 255
                   type: string
                 destroy:

@@ -72,6 +72,7 @@ type Configuration struct {
 type UploadConfiguration struct {
 	Stack       string    `path:"stack" json:"-" doc:"id of the stack"`
 	Speculative bool      `query:"speculative" json:"-" doc:"allow only plan-only runs"`
+	Provisional bool      `query:"provisional" json:"-" doc:"become current only once a run of it is accepted, or its saved plan is applied"`
 	Body        io.Reader `stream:"application/gzip" json:"-"`
 }
 
@@ -82,7 +83,7 @@ func (UploadConfiguration) Route() string { return "POST /v1/stacks/{stack}/conf
 type CreateRun struct {
 	Stack          string            `path:"stack" json:"-" doc:"id of the stack"`
 	IdempotencyKey string            `header:"Idempotency-Key" json:"-" doc:"a repeated key returns the first run"`
-	Configuration  string            `json:"configuration,omitempty" doc:"id; omit for the latest upload"`
+	Configuration  string            `json:"configuration,omitempty" doc:"id; omit for the stack's current configuration"`
 	Message        string            `json:"message,omitempty" max:"8000"`
 	Commit         string            `json:"commit,omitempty" doc:"with repository, makes the run tracked or speculative"`
 	Repository     string            `json:"repository,omitempty"`

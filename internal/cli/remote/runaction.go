@@ -35,7 +35,7 @@ func newRunStartCmd(g *globals) *cobra.Command {
 	var auto, detach bool
 	var cmd *cobra.Command
 	cmd = g.newCommand(commandSpec{use: "start STACK", short: "Start a run and follow its logs", args: command.RequireOneArg("stack", "assize run start network-prod"),
-		long:    "The run uses the stack's latest configuration, or the .tar.gz file in --archive.\nExit codes are those of \"assize run logs --follow\".",
+		long:    "The run uses the stack's current configuration, or the .tar.gz file in --archive.\nThat file becomes current, unless the run is refused, plan-only or an unapplied saved plan.\nExit codes are those of \"assize run logs --follow\".",
 		example: "  assize run start network-prod --plan-only\n  assize run start network-prod --archive network.tar.gz --auto-apply",
 		do: func(ctx context.Context, r *connection, args []string) error {
 			s, err := r.findStack(ctx, args[0])
@@ -52,7 +52,7 @@ func newRunStartCmd(g *globals) *cobra.Command {
 				}
 				defer file.Close()
 				var made v1.Configuration
-				if err := r.Ask(ctx, v1.UploadConfiguration{Stack: s.ID, Speculative: q.PlanOnly, Body: file}, &made); err != nil {
+				if err := r.Ask(ctx, v1.UploadConfiguration{Stack: s.ID, Speculative: q.PlanOnly, Provisional: true, Body: file}, &made); err != nil {
 					return err
 				}
 				q.Configuration = made.ID

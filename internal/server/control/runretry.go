@@ -40,12 +40,13 @@ func (c *Control) RetryRun(ctx context.Context, who identity.Principal, id strin
 	return c.CreateRun(ctx, who, r.Stack.ID, NewRun{Request: q, Key: "retry/" + id})
 }
 
-// AddConfiguration stores a .tar.gz as a configuration of a stack, and returns its ID.
-func (c *Control) AddConfiguration(ctx context.Context, who identity.Principal, stack string, speculative bool, archive io.Reader) (string, error) {
+// AddConfiguration stores a .tar.gz as a configuration of a stack, and returns its ID. It uses only the flags of kind.
+func (c *Control) AddConfiguration(ctx context.Context, who identity.Principal, stack string, kind postgres.Configuration, archive io.Reader) (string, error) {
+	kind.Source, kind.Provisional = "tfe-api", kind.Provisional && !kind.Speculative
 	var made postgres.Configuration
 	var secret string
 	err := c.UpdateStack(ctx, stack, func(u *postgres.Update) (err error) {
-		made, secret, err = u.CreateConfiguration(ctx, who, stack, postgres.Configuration{Source: "tfe-api", Speculative: speculative})
+		made, secret, err = u.CreateConfiguration(ctx, who, stack, kind)
 		return err
 	})
 	if err != nil {

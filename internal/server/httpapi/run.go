@@ -66,7 +66,7 @@ func (s *server) runResponse(r *postgres.Run, err error) (v1.Run, error) {
 }
 
 func (s *server) uploadConfiguration(ctx context.Context, who identity.Principal, in v1.UploadConfiguration) (v1.Configuration, error) {
-	id, err := s.control.AddConfiguration(ctx, who, in.Stack, in.Speculative, in.Body)
+	id, err := s.control.AddConfiguration(ctx, who, in.Stack, postgres.Configuration{Speculative: in.Speculative, Provisional: in.Provisional}, in.Body)
 	return v1.Configuration{ID: id}, err
 }
 

@@ -33,7 +33,7 @@ type Configuration struct {
 	ID            string
 	Stack         Stack
 	Speculative   bool // for a plan that is never applied
-	Provisional   bool // not the stack's current one until it is applied
+	Provisional   bool // not the stack's current one until a run adopts it, or its saved plan is applied
 	AutoQueueRuns bool
 	Source        string // "tfe-api", or "terraform" for a command line
 	Status        string
@@ -178,6 +178,16 @@ const sqlNewestConfiguration = `
 	WHERE stack = @stack AND (promoted_at IS NOT NULL
 		OR NOT speculative AND NOT provisional AND status IN ('uploaded', CASE WHEN @uploaded THEN 'uploaded' ELSE 'pending' END))
 	ORDER BY coalesce(promoted_at, created_at) DESC, id DESC LIMIT 1`
+
+const sqlAdoptConfiguration = `
+	UPDATE configurations SET provisional = false WHERE id = @id AND provisional AND promoted_at IS NULL`
+
+// adoptConfiguration makes a provisional upload current with its new run, so that a refused run leaves the stack as it was.
+func (u *Update) adoptConfiguration(q run.Request) {
+	if (q.Source == run.FromUI || q.Source == run.FromAPI) && !q.PlanOnly && !q.SavePlan {
+		u.tx.queueStatement(sqlAdoptConfiguration, pgx.NamedArgs{"id": q.Configuration})
+	}
+}
 
 // sqlPromoteConfiguration also restores an ordinary version that a saved plan overtook.
 const sqlPromoteConfiguration = `

@@ -170,6 +170,7 @@ func (u *Update) createRun(ctx context.Context, who identity.Principal, stack, i
 			u.addReference(id, KindPolicyBundle, s.Organisation, p.Digest)
 		}
 	}
+	u.adoptConfiguration(r.Request)
 	if err := u.saveRun(ctx, r); err != nil {
 		return nil, err
 	}

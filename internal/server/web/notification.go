@@ -7,6 +7,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/notify"
@@ -85,9 +86,18 @@ func (s *server) listNotifications(r *request, owner notificationOwner) (err err
 		Form    editForm
 		Events  []choice
 		Mail    bool
+
+		Inherited  []v1.Notification // of a stack's project, if the user may list them
+		ProjectURL string
 	}{URL: owner.URL, Stack: r.stack, Events: notificationEvents, Mail: s.control.SendsMail()}
 	if d.Rows, err = s.control.Notifications(r.ctx, r.who, owner.ID); err != nil {
 		return err
+	}
+	if owner.ID == r.stack.ID && r.can(identity.StackAdmin, r.projectScope(r.stack.Project)) {
+		d.ProjectURL = orgPath(r.org.Name) + "/projects/" + r.stack.Project + "/notifications"
+		if d.Inherited, err = s.control.Notifications(r.ctx, r.who, r.stack.Project); err != nil {
+			return err
+		}
 	}
 	for _, n := range d.Rows {
 		if n.ID == r.PathValue("notification") {

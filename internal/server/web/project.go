@@ -98,7 +98,11 @@ func (s *server) showProject(r *request, p projectPage) error {
 }
 
 func (s *server) saveProject(r *request, p projectPage) error {
-	err := s.control.ChangeProject(r.ifUnchanged(projectEditor(r, p.ID)), r.who, p.ID, r.formField("name"), r.parseTags(p.Tags))
+	tags, err := r.parseTags(p.Tags)
+	if err != nil {
+		return err
+	}
+	err = s.control.ChangeProject(r.ifUnchanged(projectEditor(r, p.ID)), r.who, p.ID, r.formField("name"), tags)
 	return r.finishForm(err, "/projects/"+p.ID, "Project saved.")
 }
 

@@ -53,12 +53,19 @@ func (v view) Form(suffix string) form {
 	if v.Error == nil || !strings.HasSuffix(v.Path, suffix) {
 		return form{}
 	}
-	return form{Rejected: true, values: v.r.PostForm}
+	return form{Rejected: true, values: v.r.PostForm, hadFile: v.r.archive != nil}
 }
 
 type form struct {
 	Rejected bool
 	values   url.Values
+	hadFile  bool
+}
+
+// Lost reports whether the user had filled in a secret or the file, which are never sent back.
+// The template must then require it, or saving again would silently leave it out.
+func (f form) Lost(name string) bool {
+	return f.values.Get(name) != "" || name == "archive" && f.hadFile
 }
 
 // Value returns the user's input, or initial if the form was not submitted.

@@ -142,6 +142,41 @@ func (r *request) formText(name string) string {
 	return strings.ReplaceAll(r.formField(name), "\r\n", "\n")
 }
 
+// normaliseText returns text as a textarea holds it: valid UTF-8, with LF for every line break.
+func normaliseText(text string) string {
+	return strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string([]rune(text)))
+}
+
+// editedText returns a textarea's exact value. Browsers rewrite line breaks, so an untouched value is
+// returned as stored, and an edited one keeps CRLF if all stored lines had it.
+func (r *request) editedText(name, stored string) string {
+	text, breaks := normaliseText(r.PostFormValue(name)), strings.Count(stored, "\r\n")
+	switch {
+	case text == normaliseText(stored):
+		return stored
+	case breaks > 0 && breaks == strings.Count(stored, "\n"):
+		return strings.ReplaceAll(text, "\n", "\r\n")
+	}
+	return text
+}
+
+// editedProse is formText, but returns stored if the field is untouched.
+func (r *request) editedProse(name, stored string) string {
+	text, shown := r.formText(name), strings.TrimSpace(normaliseText(stored))
+	if text == shown {
+		return stored
+	}
+	return text
+}
+
+// editedLine is editedProse for an input, which drops line breaks.
+func (r *request) editedLine(name, stored string) string {
+	if r.formField(name) == strings.TrimSpace(strings.ReplaceAll(normaliseText(stored), "\n", "")) {
+		return stored
+	}
+	return r.formField(name)
+}
+
 // formLines returns the non-empty lines of a textarea.
 func (r *request) formLines(name string) (lines []string) {
 	for line := range strings.Lines(r.formField(name)) {

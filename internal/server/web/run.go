@@ -11,6 +11,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/report/review"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
@@ -65,7 +66,8 @@ type runView struct {
 	Changes           changeList
 	Approved          *postgres.Run // the baseline of the "since" tab
 	Attempts          []v1.Attempt
-	Latest            v1.Rollout // of its pull request; zero if there is none that the viewer can see
+	Upload            postgres.Configuration // zero in a rollout
+	Latest            v1.Rollout             // of its pull request; zero if there is none that the viewer can see
 }
 
 // An excerpt is the start of a list.
@@ -100,6 +102,11 @@ func (s *server) renderRun(r *request, x *postgres.Run) error {
 	}
 	if v.Attempts, err = s.control.RunAttempts(r.ctx, r.who, x.ID); err != nil {
 		return err
+	}
+	if x.Rollout == nil && x.Request.Configuration != "" {
+		if v.Upload, err = control.Read(r.ctx, s.control, r.who, (*postgres.View).Configuration, x.Request.Configuration); err != nil && !isNotFound(err) {
+			return err
+		}
 	}
 	if v.HasPlan {
 		if err := s.loadChanges(r, v, verdicts); err != nil { // the logs, cancel and recover must still work

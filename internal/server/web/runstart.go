@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"net/url"
 	"slices"
 	"strings"
@@ -38,11 +39,14 @@ func (s *server) startRun(r *request, k stackPage) (err error) {
 	}
 	q := run.Request{Source: run.FromUI, Message: r.formField("message"), PlanOnly: r.isChecked("plan_only"), AutoApply: new(false),
 		RefreshOnly: r.formField("mode") == "refresh_only", Destroy: r.formField("mode") == "destroy", Targets: r.formLines("targets"), Replace: r.formLines("replace")}
-	if r.archive != nil {
-		if err := q.Validate(); err != nil { // before the upload becomes the stack's configuration
+	if k.Can(identity.RunPlan) { // anyone else gets an audited refusal
+		if err := checkNewRun(k, q); err != nil {
 			return err
 		}
-		if q.Configuration, err = s.control.AddConfiguration(r.ctx, r.who, k.ID, q.PlanOnly, r.archive); err != nil {
+	}
+	if r.archive != nil {
+		kind := postgres.Configuration{Speculative: q.PlanOnly, Provisional: true}
+		if q.Configuration, err = s.control.AddConfiguration(r.ctx, r.who, k.ID, kind, r.archive); err != nil {
 			return err
 		}
 	}
@@ -51,6 +55,19 @@ func (s *server) startRun(r *request, k stackPage) (err error) {
 		return err
 	}
 	return r.redirectTo(runPath(r.org.Name, k.Name, started.ID), "")
+}
+
+// checkNewRun refuses a mistake in the form before its file is stored, and before it fails a run.
+func checkNewRun(k stackPage, q run.Request) error {
+	settings, err := k.RunSettings()
+	err = cmp.Or(err, settings.Admit(q))
+	for _, address := range q.Targets {
+		err = cmp.Or(err, run.ValidateOperation(api.Operation{Targets: []string{address}}))
+	}
+	for _, address := range q.Replace {
+		err = cmp.Or(err, run.ValidateOperation(api.Operation{Replace: []string{address}}))
+	}
+	return err
 }
 
 func (r *request) checkMode(modes ...string) error {

@@ -148,6 +148,8 @@ func (s *server) stackRuns(r *request, k stackPage) (err error) {
 	var d struct {
 		runList
 		Host, CloudBlock, Configuration string
+		Upload                          postgres.Configuration // the one named by Configuration
+		LacksHTTPS                      bool
 	}
 	if d.runList, err = s.findRuns(r); err != nil {
 		return err
@@ -155,6 +157,12 @@ func (s *server) stackRuns(r *request, k stackPage) (err error) {
 	if d.Configuration, err = control.Read(r.ctx, s.control, r.who, (*postgres.View).CurrentConfiguration, k.ID); err != nil {
 		return err
 	}
+	if d.Configuration != "" {
+		if d.Upload, err = control.Read(r.ctx, s.control, r.who, (*postgres.View).Configuration, d.Configuration); err != nil {
+			return err
+		}
+	}
+	d.LacksHTTPS = strings.HasPrefix(s.URL, "http://")
 	_, d.Host, _ = strings.Cut(s.URL, "://")
 	d.CloudBlock = fmt.Sprintf(cloudBlock, d.Host, r.org.Name, k.Name)
 	return k.renderTab("stack", "Runs", d)

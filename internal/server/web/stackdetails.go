@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
@@ -27,14 +29,19 @@ func detailsEditor(r *request, k stackPage) editor {
 }
 
 func (s *server) saveStackDetails(r *request, k stackPage) error {
-	d := control.StackDetails{Name: r.formField("name"), Description: r.formText("description"), Project: cmp.Or(r.formField("project"), k.Project), Tags: r.parseTags(k.Tags)}
+	description, err := k.Description()
+	tags, errTags := r.parseTags(k.Tags)
+	if err := cmp.Or(err, errTags); err != nil {
+		return err
+	}
+	d := control.StackDetails{Name: r.formField("name"), Description: r.editedProse("description", description), Project: cmp.Or(r.formField("project"), k.Project), Tags: tags}
 	moves := d.Project != k.Project
 	var before []control.Variable
 	var unread error
 	if moves {
 		before, unread = s.control.EffectiveVariables(r.ctx, r.who, k.ID)
 	}
-	err := s.control.ChangeStackDetails(r.ifUnchanged(detailsEditor(r, k)), r.who, k.ID, d)
+	err = s.control.ChangeStackDetails(r.ifUnchanged(detailsEditor(r, k)), r.who, k.ID, d)
 	notice := "Details saved."
 	if d.Name != k.Name {
 		notice = "Stack renamed. Update each cloud block or backend that uses its old name."
@@ -97,16 +104,18 @@ func formatTags(tags ...postgres.Tag) string {
 
 // parseTags parses lines of KEY or KEY=VALUE. A line that spells an existing tag keeps that tag,
 // whose key may itself contain =.
-func (r *request) parseTags(existing []postgres.Tag) (tags []postgres.Tag) {
+func (r *request) parseTags(existing []postgres.Tag) (tags []postgres.Tag, _ error) {
 	for _, line := range r.formLines("tags") {
 		key, value, _ := strings.Cut(line, "=")
 		tag := postgres.Tag{Key: strings.TrimSpace(key), Value: strings.TrimSpace(value)}
-		if i := slices.IndexFunc(existing, func(t postgres.Tag) bool { return formatTags(t) == line }); i >= 0 {
+		if i := slices.IndexFunc(existing, func(t postgres.Tag) bool { return strings.TrimSpace(formatTags(t)) == line }); i >= 0 {
 			tag = existing[i]
+		} else if _, rest, _ := strings.Cut(value, ","); strings.Contains(key, ",") || strings.Contains(rest, "=") {
+			return nil, problem.New(api.Invalid, "invalid tag %.100q: it looks like several tags", line).WithHint("put each tag on its own line")
 		}
 		tags = append(tags, tag)
 	}
-	return tags
+	return tags, nil
 }
 
 func linkEditor(r *request, k stackPage) editor {

@@ -86,7 +86,11 @@ func (s *server) exportStacks(r *request) error {
 func (s *server) stackCells(r *request, k postgres.StackStatus) []string {
 	var tags []string
 	for _, t := range k.EffectiveTags() {
-		tags = append(tags, tagText(t))
+		text := tagText(t)
+		if strings.Contains(text, ",") { // or it would read as two tags
+			text = strconv.Quote(text)
+		}
+		tags = append(tags, text)
 	}
 	resources := ""
 	if k.State != nil && !k.State.Encrypted {

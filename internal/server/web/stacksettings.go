@@ -82,6 +82,9 @@ func (s *server) stackSettings(r *request, k stackPage) error {
 
 func (s *server) listSettingsChoices(r *request, k stackPage) (d stackSettingsPage, _ error) {
 	d.Modes = []choice{{run.ModeLocal, "Local: the server only stores state"}, {run.ModeRemote, "Remote: the server plans and applies"}}
+	if strings.HasPrefix(s.URL, "http://") {
+		d.Modes[1].Label = "Remote: fails until the server has HTTPS"
+	}
 	if k.InRepository {
 		d.Modes = d.Modes[1:] // its rollouts would fail
 	}

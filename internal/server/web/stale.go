@@ -47,6 +47,7 @@ type editForm struct {
 	Loaded      string
 	Changes     []fieldChange // since the rejected page was opened
 	LostSecrets bool          // the user has to enter one again
+	Input       form          // as submitted, for the fields that are not the editor's
 	values      url.Values
 }
 
@@ -111,6 +112,7 @@ func (s *server) openForm(r *request, e editor) (editForm, error) {
 	}
 	form.Loaded = loaded.Encode()
 	if form.Rejected {
+		form.Input.Rejected, form.Input.values = true, r.PostForm
 		r.mergeInput(e, current, &form)
 	}
 	return form, nil
@@ -154,7 +156,7 @@ func isAbridged(value string) bool { return utf8.RuneCountInString(value) > abri
 // abridgeValues returns a field's non-empty values, sorted. A long one ends in its digest instead.
 func abridgeValues(values []string) (abridged []string) {
 	for _, value := range values {
-		value = strings.ReplaceAll(value, "\r\n", "\n") // browsers send CRLF
+		value = normaliseText(value)
 		if head := fmt.Sprintf("%.*s", abridgedLength, value); len(head) < len(value) {
 			value = fmt.Sprintf("%s… (%s)", head, shortFingerprint([]byte(value)))
 		}

@@ -2,10 +2,8 @@ package web
 
 import (
 	"cmp"
-	"fmt"
 	"net/url"
 	"slices"
-	"strings"
 
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/server/control"
@@ -61,7 +59,7 @@ func (s *server) variableEditor(r *request, owner, id string) editor {
 		x, err := s.control.ReadVariable(r.ctx, v, r.who, owner, id)
 		values := url.Values{"key": {x.Key}, "category": {x.Category}, "value": {x.Shown}, "description": {x.Description}, "revision": {"plain text"}}
 		if x.Sensitive {
-			values.Set("revision", fmt.Sprint("revision ", x.Version))
+			values.Set("revision", "revision "+shortFingerprint(x.Value)) // of the ciphertext, which other edits keep
 		}
 		return withChecks(values, map[string]bool{"hcl": x.HCL, "sensitive": x.Sensitive}), err
 	}
@@ -111,11 +109,19 @@ func (s *server) listVariables(r *request, k stackPage) error {
 }
 
 func (s *server) saveVariable(r *request, owner variableOwner) error {
-	x := postgres.Variable{Category: r.formField("category"), Key: r.formField("key"), Description: r.formField("description"), HCL: r.isChecked("hcl"), Sensitive: r.isChecked("sensitive")}
-	value := new(strings.ReplaceAll(r.PostFormValue("value"), "\r\n", "\n")) // browsers send CRLF
 	id := r.PathValue("variable")
-	keepsSecret := id != "" && x.Sensitive && *value == ""
-	if x.HCL && x.Category == "terraform" && !keepsSecret {
+	var stored control.Variable
+	if id != "" {
+		var err error
+		if stored, err = s.control.Variable(r.ctx, r.who, owner.ID, id); err != nil {
+			return err
+		}
+	}
+	x := postgres.Variable{Category: r.formField("category"), Key: r.formField("key"), Description: r.editedLine("description", stored.Description),
+		HCL: r.isChecked("hcl"), Sensitive: r.isChecked("sensitive")}
+	value := new(r.editedText("value", stored.Shown))
+	keepsValue := id != "" && (x.Sensitive || stored.Missing) && *value == ""
+	if x.HCL && x.Category == "terraform" && !keepsValue {
 		if err := control.CheckHCLValue(x.Key, *value); err != nil {
 			return err
 		}
@@ -126,7 +132,7 @@ func (s *server) saveVariable(r *request, owner variableOwner) error {
 		}
 		return r.redirectTo(owner.List, "Variable added.")
 	}
-	if keepsSecret {
+	if keepsValue {
 		value = nil
 	}
 	change := postgres.VariableChange{Category: &x.Category, Key: &x.Key, Description: &x.Description, HCL: &x.HCL, Sensitive: &x.Sensitive}

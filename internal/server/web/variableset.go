@@ -117,7 +117,8 @@ func (s *server) saveVariableSet(r *request, set postgres.VariableSet) error {
 	if err != nil {
 		return err
 	}
-	change := postgres.VariableSetChange{Name: new(r.formField("name")), Description: new(r.formField("description")), Global: new(r.isChecked("global")),
+	change := postgres.VariableSetChange{Name: new(r.editedLine("name", set.Name)), Description: new(r.editedLine("description", set.Description)),
+		Global:   new(r.isChecked("global")),
 		Priority: new(r.isChecked("priority")), Stacks: &stacks, Projects: new(r.PostForm["projects"])}
 	err = s.control.Update(r.ifUnchanged(variableSetEditor(r, set.ID)), func(u *postgres.Update) error {
 		_, err := u.ChangeVariableSet(r.ctx, r.who, set.ID, change)

@@ -77,3 +77,9 @@ revealCurrent();
 matchMedia("(width < 800px)").addEventListener("change", revealCurrent);
 
 setTimeout(poll, pollInterval);
+
+// A secret that must be entered again would block the form once another choice has hidden it.
+document.addEventListener("change", ({ target }) => {
+  if (!(target instanceof HTMLSelectElement) || !target.matches("[data-choice]")) return;
+  for (const field of target.form?.querySelectorAll("[data-for] :is([type=password], [data-secret])") ?? []) field.removeAttribute("required");
+});
