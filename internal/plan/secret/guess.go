@@ -23,6 +23,8 @@ var (
 	alphanumericRun  = lazy.Regexp(`[A-Za-z0-9+]{7,}`)
 	assignedPassword = lazy.Regexp(`(?i)(` + assignment + `)(?:"[^"]{6,}"|'[^']{6,}'|[^\s${("'` + "`" + `][^\s$;&|]{5,})`)
 	urlPassword      = lazy.Regexp(`(://[^\s/:@]*:)[^\s/$"'][^\s/"',]*(@)`)
+	// secretARN matches an ARN of AWS Secrets Manager up to the secret's name.
+	secretARN = lazy.Regexp(`arn:[\w-]+:secretsmanager:[^\s:]*:[^\s:]*:secret:$`)
 	// expansion matches the start of a variable or a command. In single quotes, only a template expands one.
 	expansion = lazy.Regexp(`^("?\$[{(A-Za-z_]|"?\$\d"?$|'\$([{(]|[A-Z_]+'))`)
 )
@@ -95,7 +97,8 @@ func credentialSpans(syntax *regexp.Regexp, line string) (spans [][2]int) {
 		}
 		value := line[from:to]
 		isPath := strings.HasPrefix(value, "/") && !LooksRandom(value)
-		if !isReference(value) && !isPath {
+		isName := secretARN().MatchString(line[:from])
+		if !isReference(value) && !isPath && !isName && !placeholder().MatchString(value) {
 			spans = append(spans, [2]int{from, to})
 		}
 	}
@@ -180,7 +183,8 @@ func guessMarks(name string, v any, withURLs bool) any {
 		}
 		return marks
 	case string:
-		return len(v) >= guessMin && !isReference(v) && secretName().MatchString(name) || withURLs && !strings.Contains(v, "\n") && urlPassword().MatchString(v)
+		isNamed := len(v) >= guessMin && secretName().MatchString(name) && !isReference(v) && !placeholder().MatchString(v)
+		return isNamed || withURLs && !strings.Contains(v, "\n") && urlPassword().MatchString(v)
 	}
 	return false
 }

@@ -126,6 +126,7 @@ func (d *differ) writeMasked(at position, op string, before, after side) {
 	}
 	switch {
 	case op != OpChange || after.value == nil && after.unknown != true:
+	case at.decoded: // its marks are guesses
 	case after.unknown == true && len(at.path) > 0: // providers mark a computed value once it is known
 	case was && !is:
 		l.addNote("it is no longer sensitive, so it will be shown in clear")
