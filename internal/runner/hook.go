@@ -103,7 +103,7 @@ func (s *Stack) PostApply(ctx context.Context, runID string) error {
 // hookSecrets returns the texts to mask in a hook's output. Unlike the tool, a hook does not hide
 // sensitive values by itself. planJSON may be nil.
 func (s *Stack) hookSecrets(planJSON []byte) []string {
-	variables := s.sensitiveVariables().Index()
+	variables := s.SensitiveVariables().Index()
 	secrets := slices.Concat(s.Secrets(), variables.DistinctiveTexts(), s.appliedSecrets)
 	if p, err := plan.Decode(planJSON); err == nil {
 		secrets = append(secrets, p.WithSensitiveReads(s.SensitiveReads).SecretTexts()...)

@@ -130,13 +130,13 @@ func (s *Stack) redactPartialPlan(ctx context.Context, file string, show func(co
 
 // variableRedactor removes the values of the variables that are declared sensitive or ephemeral.
 func (s *Stack) variableRedactor() func(string) string {
-	all := s.sensitiveVariables().Index()
+	all := s.SensitiveVariables().Index()
 	distinctive := all.Distinctive()
 	return distinctive.Redact
 }
 
-// sensitiveVariables collects the values of the variables that are declared sensitive or ephemeral.
-func (s *Stack) sensitiveVariables() secret.Collector {
+// SensitiveVariables collects the values of the variables that are declared sensitive or ephemeral.
+func (s *Stack) SensitiveVariables() secret.Collector {
 	m, collected := s.Module(), secret.Collector{}
 	for name, value := range m.WithDefaults(m.Resolve(s.Session.Tool.Variables(), s.Session.Variables)) {
 		if v := m.Variables[name]; v.Sensitive || v.Ephemeral {

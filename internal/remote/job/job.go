@@ -17,6 +17,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/redact"
 	"github.com/assize-iac/assize/internal/remote/attempt"
@@ -73,8 +74,10 @@ type job struct {
 	plannedState string // the digest of an own backend's state when the plan was made
 
 	redacted []string // secrets besides the run's inputs
-	granted  bool
-	result   attempt.Result
+
+	declaredSecrets secret.Collector // the values of the configuration's sensitive variables
+	granted         bool
+	result          attempt.Result
 }
 
 // Main executes the attempt on standard input, or in the file that follows the first

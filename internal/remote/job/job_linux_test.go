@@ -229,6 +229,14 @@ func TestSSHKey(t *testing.T) {
 	assertLacks(t, s.expectPhase(run.PhasePlan, run.OutcomeFailed, "-i:600:18:(sensitive)"), "canary")
 }
 
+func TestSensitiveVariableFromAFile(t *testing.T) {
+	t.Parallel()
+	s := newServer(t, "tofu", map[string]string{"terraform.tfvars": `range = "canary-0123"`, "main.tf": `
+variable "range" { sensitive = true }
+locals { host = cidrhost(var.range, 1) }`})
+	assertLacks(t, s.expectPhase(run.PhasePlan, run.OutcomeFailed, "(sensitive)"), "canary")
+}
+
 func TestGitCredentials(t *testing.T) {
 	t.Parallel()
 	// The stand-in for git asks the real one for credentials and connects to nothing.

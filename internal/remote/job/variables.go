@@ -32,7 +32,7 @@ func (j *job) configurePlan(ctx context.Context) error {
 	if j.flags, err = j.stack.Configure(ctx, j.Request.Flags(), j.Request.PlanOnly, base...); err != nil {
 		return err
 	}
-	j.addSecrets(j.stack.Secrets())
+	j.addStackSecrets()
 	j.encryptPlan()
 	j.explainEphemeralVariables()
 	return nil
@@ -86,8 +86,15 @@ func (j *job) configureApply(document []byte) error {
 		stored = runner.PlanVariables(p)
 	}
 	err = j.stack.SetRemoteVariables(stored, j.privatePath(plannedValues), base...)
-	j.addSecrets(j.stack.Secrets())
+	j.addStackSecrets()
 	return err
+}
+
+// addStackSecrets also masks the sensitive variables whose values come from files or defaults,
+// because the tool quotes them in some errors and every reader sees the log.
+func (j *job) addStackSecrets() {
+	j.declaredSecrets = j.stack.SensitiveVariables()
+	j.addSecrets(j.stack.Secrets())
 }
 
 // configureShow gives Terraform the const variables that it needs to load the plan's
