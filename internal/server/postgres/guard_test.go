@@ -29,6 +29,21 @@ func TestCallerWithoutRole(t *testing.T) {
 	w := newWorld(t, store)
 	stranger := registerUser(t, store, "stranger")
 	calls := w.guardedCalls(t.Context(), stranger)
+	for _, name := range []string{"former", w.stack.Name} {
+		err := store.Update(t.Context(), func(u *postgres.Update) error {
+			renamed := w.stack
+			renamed.Name = name
+			_, err := u.ChangeStack(t.Context(), w.owner, renamed)
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	calls["StackByFormerName"] = func(u *postgres.Update) error {
+		_, err := u.StackByFormerName(t.Context(), stranger, w.org.Organisation, "former")
+		return err
+	}
 	before := auditEntries(t, store, w.owner, w.org.Organisation)
 	// These authenticate, touch only the caller's own data, or belong to no organisation.
 	// See TestSiteAdministration and TestUsersEditOnlyThemselves.
