@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"path"
 	"slices"
 	"strings"
 
@@ -34,13 +35,17 @@ type scannerCall struct {
 	program     string
 	args        []string // without quotes; the plan's JSON is planJSON
 	advisory    bool     // its failure is ignored
+	hidden      bool     // a later command replaces its exit status
 	minSeverity string
 }
 
 const planJSON = `"$ASSIZE_PLAN_JSON"`
 
 var (
-	separator = lazy.Regexp(`\s*(?:&&|;|\n)\s*`)
+	listSeparator = lazy.Regexp(`\s*[;\n]\s*`)
+	andOperator   = lazy.Regexp(`\s*&&\s*`)
+	// softFailSetting matches the line of a scanner's configuration that makes it succeed.
+	softFailSetting = lazy.Regexp(`(?m)^\x{feff}?(soft-fail:|(config\s*\{)?\s*force\s*=)\s*true\b`)
 	// showCommand matches a call that saves the plan's JSON to a file, or pipes it to the rest.
 	showCommand = lazy.Regexp(`^(?:terraform|tofu)\S* show (?:-no-color )?-json (?:-no-color )?"?\$\{?PLANFILE\}?"? *(?:> *"?([-\w./${}]+)"?$|\| *(.+))`)
 	// scannerCommand matches a call that needs no shell beyond variables and double quotes around single words.
@@ -49,11 +54,9 @@ var (
 	plainWord      = lazy.Regexp(`^[-\w=.,/:]+$`)
 )
 
-// convertScanners converts a run step that consists only of scanner calls, and reports whether it does.
-func (c stepConverter) convertScanners(script string) bool {
-	var calls []scannerCall
-	script = strings.NewReplacer("\\\r\n", " ", "\\\n", " ", "\t", " ").Replace(script)
-	for _, command := range separator().Split(script, -1) {
+// parseScannerList returns the calls of commands joined by &&, unless it has other commands.
+func (c stepConverter) parseScannerList(list string) (calls []scannerCall, ok bool) {
+	for _, command := range andOperator().Split(list, -1) {
 		if m := showCommand().FindStringSubmatch(command); m != nil {
 			c.project.planFiles = append(c.project.planFiles, m[1])
 			command = m[2]
@@ -63,9 +66,31 @@ func (c stepConverter) convertScanners(script string) bool {
 		}
 		m := scannerCommand().FindStringSubmatch(command)
 		if m == nil {
+			return nil, false
+		}
+		calls = append(calls, scannerCall{program: m[1], args: strings.Fields(strings.ReplaceAll(m[2], `"`, ""))})
+		if m[3] != "" { // "|| true" covers all that precedes it in the list
+			for i := range calls {
+				calls[i].advisory = true
+			}
+		}
+	}
+	return calls, true
+}
+
+// convertScanners converts a run step that consists only of scanner calls, and reports whether it does.
+func (c stepConverter) convertScanners(script string) bool {
+	var calls []scannerCall
+	script = strings.NewReplacer("\\\r\n", " ", "\\\n", " ", "\t", " ").Replace(script)
+	for _, list := range listSeparator().Split(andOperator().ReplaceAllString(script, " && "), -1) {
+		next, ok := c.parseScannerList(list)
+		if !ok {
 			return false
 		}
-		calls = append(calls, scannerCall{program: m[1], args: strings.Fields(strings.ReplaceAll(m[2], `"`, "")), advisory: m[3] != ""})
+		for i := range calls {
+			calls[i].hidden = calls[i].hidden || len(next) > 0
+		}
+		calls = append(calls, next...)
 	}
 	for _, call := range calls {
 		kept, obstacle := c.keptArguments(call)
@@ -165,7 +190,27 @@ func namesSecret(word string) bool {
 	return (isPair || strings.HasPrefix(word, "-")) && settings.IsSecret(strings.ReplaceAll(name, "-", "_"))
 }
 
+// defaultConfigFiles are those that each program reads from its working directory.
+var defaultConfigFiles = map[string][]string{"tflint": {".tflint.hcl"}, "checkov": {".checkov.yaml", ".checkov.yml"}}
+
+// noteIgnoredFailure warns that a call blocks as a check, although its step may have succeeded.
+func (c stepConverter) noteIgnoredFailure(call scannerCall) {
+	failsSoftly := slices.ContainsFunc(defaultConfigFiles[call.program], func(name string) bool {
+		text, _ := c.readFile(path.Join(c.project.Dir, name))
+		return softFailSetting().Match(text)
+	})
+	const advice = ", but its findings now block; set enforcement: advisory to allow them"
+	if failsSoftly {
+		c.review.add("its configuration ignores failure"+advice, call.program)
+	} else if call.hidden && call.program != "infracost" {
+		c.review.add("a later command of its step hid its failure"+advice, call.program)
+	}
+}
+
 func (c stepConverter) convertScanner(call scannerCall) bool {
+	if !call.advisory && !slices.Contains(call.args, "--init") {
+		c.noteIgnoredFailure(call)
+	}
 	entry := checkEntry{Name: call.program, Format: "sarif", MinSeverity: call.minSeverity}
 	if call.advisory {
 		entry.Enforcement = string(api.Advisory)
