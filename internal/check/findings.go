@@ -45,6 +45,9 @@ func Findings(r Report, s Subject) (findings []api.Finding, unchanged []Result) 
 	examined := 0
 	for _, result := range distinct {
 		reported := instances[result]
+		if len(reported) > 1 && (strings.HasSuffix(result.Message, ambiguousNote) || strings.HasSuffix(result.Message, unanchoredNote)) {
+			result.Message += fmt.Sprintf(" (reported %d times)", len(reported)) // they may be in different files
+		}
 		result.Level = result.levelAt(s.MinSeverity)
 		if result.Suppressed && !result.Commented && filter.hasChangedLines(result) { // the pull request may have added the suppression
 			result.Suppressed = false

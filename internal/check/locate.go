@@ -31,6 +31,12 @@ func (r Report) Locate(dir string, read func(path string) ([]byte, bool)) Report
 	return r
 }
 
+// The ends of the messages of results whose file is not known.
+const (
+	ambiguousNote  = " (the report's path fits several files)"
+	unanchoredNote = " (the command changes its directory, so the report's path may start elsewhere)"
+)
+
 type locator struct {
 	dir    string
 	origin Origin
@@ -54,7 +60,7 @@ func (l *locator) locateResult(r *Result) {
 	if len(files) > 1 {
 		files = slices.DeleteFunc(files, func(s *source) bool { return !s.matchesResult(*r) })
 		if len(files) != 1 {
-			r.Message += " (the report's path fits several files)"
+			r.Message += ambiguousNote
 			return
 		}
 	}
@@ -68,7 +74,7 @@ func (l *locator) locateResult(r *Result) {
 	case path.IsAbs(r.File):
 		r.Unverified = !certain && !quoted
 	case !certain && !quoted:
-		r.Message += " (the command changes its directory, so the report's path may start elsewhere)"
+		r.Message += unanchoredNote
 		return
 	case !r.Exact && !quoted:
 		r.Relative = r.File
