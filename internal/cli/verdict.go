@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"io"
 
@@ -25,7 +26,7 @@ func printVerdicts(out, why io.Writer, verdicts []api.Verdict, granted []api.Ove
 		case passes || !blocksApply(v):
 			rest = append(rest, v)
 		case v.Outcome == api.Failed:
-			err = report.Violation(&against, v, v.Findings)
+			err = errors.Join(report.NonBlocking(out, v.Findings), report.Violation(&against, v, v.Findings))
 		default:
 			err = report.Satisfied(&against, v) // not satisfied: this prints the evaluation error
 		}

@@ -53,10 +53,21 @@ func Violation(w io.Writer, v api.Verdict, findings []api.Finding) error {
 	p.Line(0, "Error: the plan violates the "+v.Engine.Noun()+" "+policyLabel(v)+":")
 	for _, f := range findings {
 		if policy.Rank(f) == 0 {
-			p.writeViolation(f)
+			p.writeViolation("", f)
 		}
 	}
 	p.writeNotes(v)
+	return p.flushTo(w)
+}
+
+// NonBlocking writes the warnings and excepted findings that [Violation] leaves out.
+func NonBlocking(w io.Writer, findings []api.Finding) error {
+	p := newWriter(Options{})
+	for _, f := range findings {
+		if policy.Rank(f) > 0 {
+			p.writeViolation(levelLabel(f)+" ", f)
+		}
+	}
 	return p.flushTo(w)
 }
 
@@ -92,16 +103,19 @@ func (p writer) flushTo(w io.Writer) error {
 	return err
 }
 
-// writeViolation writes one deny. The colon before positions, and none without
+// writeViolation writes one finding. The colon before positions, and none without
 // them, are CUE's own way to print errors.
-func (p writer) writeViolation(f api.Finding) {
+func (p writer) writeViolation(label string, f api.Finding) {
 	message := findingMessage(f)
 	// CUE's messages begin with a path into the plan document; other engines' messages do not name
 	// their subject.
 	if f.Engine != api.CUE {
 		message = f.Rule + ": " + findingSubject(f) + ": " + findingMessage(f)
 	}
-	lines := page.Paragraphs(message)
+	if note := exceptionNote(f); note != "" {
+		message += " (" + note + ")"
+	}
+	lines := page.Paragraphs(label + message)
 	if len(f.Positions) > 0 {
 		lines[len(lines)-1] += ":"
 	}

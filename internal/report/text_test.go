@@ -12,6 +12,17 @@ import (
 )
 
 // TestViolation checks the violation format, byte for byte.
+func TestNonBlocking(t *testing.T) {
+	t.Parallel()
+	excepted := newFinding(api.Deny, "e", "a.b", "delete", "allowed")
+	excepted.Excepted = true
+	var b strings.Builder
+	err := report.NonBlocking(&b, []api.Finding{newFinding(api.Deny, "d", "a.b", "delete", "denied"), excepted, newFinding(api.Warn, "w", "a.c", "create", "noted")})
+	if want := "EXCEPTED e: a.b (delete): allowed\nWARN w: a.c (create): noted\n"; err != nil || b.String() != want {
+		t.Errorf("got %q, %v", b.String(), err)
+	}
+}
+
 func TestViolation(t *testing.T) {
 	t.Parallel()
 	owner := newVerdict(api.Failed)
