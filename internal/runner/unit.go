@@ -15,7 +15,6 @@ import (
 	"github.com/assize-iac/assize/internal/remote/toolchain"
 	"github.com/assize-iac/assize/internal/remote/toolchain/selection"
 	"github.com/assize-iac/assize/internal/repo/terragrunt"
-	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/tofu"
 	"github.com/assize-iac/assize/internal/unitrun"
 )
@@ -260,27 +259,6 @@ func (s *Stack) enterCall(call *unitrun.Call) error {
 		s.DropUndeclared()
 	}
 	return nil
-}
-
-func (s *Stack) noteOutputs() {
-	s.unit.outputs, s.unit.secrets = s.unit.run.Outputs()
-	s.maskSecrets()
-}
-
-// dependencySecrets returns the strings in the sensitive outputs of a unit's dependencies.
-func (s *Stack) dependencySecrets() []string {
-	if s.unit == nil {
-		return nil
-	}
-	return rootmodule.Strings(s.unit.secrets)
-}
-
-// unitSecrets returns those, and the texts that are known to derive from them.
-func (s *Stack) unitSecrets() []string {
-	if s.unit == nil {
-		return nil
-	}
-	return slices.Concat(s.dependencySecrets(), s.unit.inputSecrets, s.unit.planSecrets)
 }
 
 func (s *Stack) printTerragrunt(text []byte) {

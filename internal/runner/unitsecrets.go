@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"maps"
+	"slices"
 
 	"github.com/assize-iac/assize/internal/plan/mark"
 	"github.com/assize-iac/assize/internal/plan/secret"
@@ -143,4 +144,25 @@ func markStrings(value, marks any, selects func(string) bool) any {
 		return marks
 	}
 	return false
+}
+
+func (s *Stack) noteOutputs() {
+	s.unit.outputs, s.unit.secrets = s.unit.run.Outputs()
+	s.maskSecrets()
+}
+
+// dependencySecrets returns the strings in the sensitive outputs of a unit's dependencies.
+func (s *Stack) dependencySecrets() []string {
+	if s.unit == nil {
+		return nil
+	}
+	return rootmodule.Strings(s.unit.secrets)
+}
+
+// unitSecrets returns those, and the texts that are known to derive from them.
+func (s *Stack) unitSecrets() []string {
+	if s.unit == nil {
+		return nil
+	}
+	return slices.Concat(s.dependencySecrets(), s.unit.inputSecrets, s.unit.planSecrets)
 }
