@@ -38,6 +38,15 @@ func TestResultsInThePlan(t *testing.T) {
 	}
 }
 
+func TestSourceLinesAreNotLookedUpInThePlan(t *testing.T) {
+	shown := check.SplitPlan([]byte(`{"resource_changes":[{"address":"vm.a"}]}`))
+	enriched := check.Result{File: "plan.json", Lines: check.Lines{First: 2, Last: 11}, Snippet: "resource \"vm\" \"b\" {\n}\n"}
+	got := shown.Locate(check.Report{Results: []check.Result{enriched}}, "plan.json").Results[0]
+	if got.Address != "" || !strings.Contains(got.Message, `in resource "vm" "b";`) {
+		t.Errorf("got %+v", got)
+	}
+}
+
 func TestReportedInstances(t *testing.T) {
 	p := planOf(t, `"x": {"source": "../modules/store", "module": {}}, "y": {"source": "../modules/store", "module": {}}`,
 		createJSON("vm.a[0]"), createJSON("vm.a[1]"), createJSON("vm.a[2]"), createJSON("module.x.bucket.b"), createJSON("module.y.bucket.b[0]"))

@@ -34,6 +34,11 @@ func (p PlanLines) Locate(r Report, name string) Report {
 		result := &r.Results[i]
 		if strings.HasSuffix("/"+result.File, "/"+name) { // the file is temporary, so its position helps nobody
 			result.Address, result.Instance = p.addresses[result.Lines.First], ""
+			// With plan enrichment, checkov names the plan's file but gives the lines of an unnamed source file.
+			if header, _, _ := strings.Cut(strings.TrimSpace(result.Snippet), "{"); strings.HasPrefix(header, "resource ") {
+				result.Address = ""
+				result.Message += " (in " + strings.TrimSpace(header) + "; the report does not say which instance)"
+			}
 			result.File, result.Lines = "", Lines{}
 		}
 	}

@@ -164,6 +164,8 @@ func (c stepConverter) keptArguments(call scannerCall) (kept scannerCall, obstac
 			call.args = append(call.args, planJSON)
 		case word == "$DIR" || word == "${DIR}":
 			call.args = append(call.args, ".")
+		case word == "--fix": // a check must not change the files that were planned
+			return call, word
 		case !known || !plainWord().MatchString(expanded) || namesSecret(word) || slices.Contains(severityOptions, word):
 			return call, describeArgument(words, i)
 		default:
