@@ -54,6 +54,18 @@ var credentialSyntax = []func() *regexp.Regexp{
 	lazy.Regexp(`(://[\w.-]*:)\d*[A-Za-z+][\w+=]*/[\w+/=]*(@)`), // with a slash that is not escaped
 }
 
+// secretNameEnds are the ends of the names that secretName matches, apart from a plural's s.
+var secretNameEnds = []string{"pw", "pass", "dsn", "auth", "password", "passwd", "passphrase", "pwd", "secret", "token",
+	"credential", "kubeconfig", "key", "pem", "openssh", "string"}
+
+// isSecretName rules out most names by their end, because matching secretName is slow.
+func isSecretName(name string) bool {
+	lower := strings.ToLower(name)
+	singular := strings.TrimSuffix(lower, "s")
+	hasEnd := func(end string) bool { return strings.HasSuffix(lower, end) || strings.HasSuffix(singular, end) }
+	return slices.ContainsFunc(secretNameEnds, hasEnd) && secretName().MatchString(name)
+}
+
 // isReference reports whether a value names a secret that is kept elsewhere.
 func isReference(value string) bool {
 	unquoted := strings.TrimLeft(value, `"'`)
@@ -183,8 +195,8 @@ func guessMarks(name string, v any, withURLs bool) any {
 		}
 		return marks
 	case string:
-		isNamed := len(v) >= guessMin && secretName().MatchString(name) && !isReference(v) && !placeholder().MatchString(v)
-		return isNamed || withURLs && !strings.Contains(v, "\n") && urlPassword().MatchString(v)
+		isNamed := len(v) >= guessMin && isSecretName(name) && !isReference(v) && !placeholder().MatchString(v)
+		return isNamed || withURLs && strings.Contains(v, "://") && !strings.Contains(v, "\n") && urlPassword().MatchString(v)
 	}
 	return false
 }

@@ -103,10 +103,10 @@ func decodeBase64(text string) (any, bool) {
 	return decodeAnyBase64(text)
 }
 
-// decodeAllBase64 returns v with the texts that a diff decodes, and whether it has any.
+// decodeAllBase64 returns value with the texts that a diff decodes, and whether it has any.
 // It copies only the parts that change.
-func decodeAllBase64(v any) (_ any, found bool) {
-	switch v := v.(type) {
+func decodeAllBase64(value any) (_ any, found bool) {
+	switch v := value.(type) {
 	case string:
 		if decoded, ok := decodeBase64(v); ok {
 			return decoded, true
@@ -121,7 +121,9 @@ func decodeAllBase64(v any) (_ any, found bool) {
 				list[i] = decoded
 			}
 		}
-		return list, found
+		if found {
+			return list, true
+		}
 	case map[string]any:
 		object := v
 		for key, e := range v {
@@ -132,9 +134,11 @@ func decodeAllBase64(v any) (_ any, found bool) {
 				object[key] = decoded
 			}
 		}
-		return object, found
+		if found {
+			return object, true
+		}
 	}
-	return v, false
+	return value, false
 }
 
 // decodeBase64Sides also decodes a short text if the other side shows that the value is base64.
