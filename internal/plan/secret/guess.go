@@ -109,7 +109,7 @@ func credentialSpans(syntax *regexp.Regexp, line string) (spans [][2]int) {
 		}
 		value := line[from:to]
 		isPath := strings.HasPrefix(value, "/") && !LooksRandom(value)
-		isName := secretARN().MatchString(line[:from])
+		isName := strings.HasSuffix(line[:from], ":secret:") && secretARN().MatchString(line[:from])
 		if !isReference(value) && !isPath && !isName && !placeholder().MatchString(value) {
 			spans = append(spans, [2]int{from, to})
 		}
