@@ -12,6 +12,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
 )
@@ -156,10 +157,36 @@ func (d *draft) mergeServerEntry(e serverEntry) {
 		switch {
 		case restrictsWorkflows && value != true:
 			d.unconverted.add("a pull request can change its own settings, though not the gate's, and its hooks unless hooks.source is default_branch", s.file+" "+key)
+		case key == "pre_workflow_hooks" || key == "post_workflow_hooks":
+			for _, advice := range adviseOnHooks(key, value) {
+				d.unconverted.add(advice, s.file+" "+key)
+			}
 		case !restrictsWorkflows && (key != "repo_config_file" || value != repo.AtlantisFile):
 			d.unconverted.add(atlantisAdvice(key), s.file+" "+key)
 		}
 	}
+}
+
+// costComment matches a command that only presents the estimates of earlier steps.
+var costComment = lazy.Regexp(`(^|[\s;&|(/])infracost\s+(comment|output)\s`)
+
+// adviseOnHooks returns advice for each kind of command among workflow hooks.
+func adviseOnHooks(key string, value any) (advice []string) {
+	hooks, _ := value.([]any)
+	for _, hook := range hooks {
+		fields, _ := hook.(map[string]any)
+		command, _ := fields["run"].(string)
+		next := atlantisAdvice(key)
+		if checkingCommand().MatchString(costComment().ReplaceAllString(command, " ")) {
+			next = "a command checks the code; add it under checks, which run in each stack's directory, because a pull request can change a hook"
+		} else if costComment().MatchString(command) {
+			next = "Assize itself shows the estimate of a check with format: infracost, and a max_monthly_increase rule limits it"
+		}
+		if !slices.Contains(advice, next) {
+			advice = append(advice, next)
+		}
+	}
+	return orList(advice, []string{atlantisAdvice(key)})
 }
 
 // orList returns list unless its key is absent.

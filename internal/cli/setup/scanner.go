@@ -112,6 +112,8 @@ func adviseOn(call scannerCall, obstacle string) string {
 		return "list its rules under policies if they test the plan, and otherwise add it under checks"
 	case call.program == "infracost" && len(call.args) > 0 && (call.args[0] == "comment" || call.args[0] == "output"):
 		return "Assize itself shows the estimate of a check with format: infracost"
+	case obstacle == "--fix":
+		return "add it under checks without that option, because a check must not change files"
 	case namesSecret(obstacle):
 		return "add it under checks, and list the variable that holds the key under secrets"
 	}

@@ -161,6 +161,8 @@ func (c stepConverter) convertCommand(command string) {
 		c.convertArguments(strings.Fields(strings.ReplaceAll(m[1], `"`, "")))
 	} else if c.mode == settings.Plan && checkingCommand().MatchString(command) {
 		c.skipStep("custom run step that checks the code; add it under checks, because a pull request can change a hook")
+	} else if checkingCommand().MatchString(command) {
+		c.skipStep("checks the code in the apply stage; add it under checks, which run with the plan and block its apply")
 	} else if !builtInCommand().MatchString(command) {
 		c.skipStep("custom run step; move it to a hook in .assize/hooks")
 	}
