@@ -63,6 +63,15 @@ type Finding struct {
 	AddressInferred bool `json:"-"` // Address was taken from the message
 }
 
+// PositionSuffix returns the file and line of a check's finding, such as " (main.tf:3)", for output
+// that does not list Positions. The message of a finding without an address already ends with them.
+func (f Finding) PositionSuffix() string {
+	if f.Engine != Checks || f.Address == "" || len(f.Positions) == 0 {
+		return ""
+	}
+	return " (" + f.Positions[0] + ")"
+}
+
 // An Exception is why a finding does not count (docs/guides/exceptions.md).
 type Exception struct {
 	Reason  string `json:"reason"`

@@ -71,7 +71,8 @@ func FindingLines(verdicts []api.Verdict) (lines []string) {
 		lines = append(lines, line)
 	}
 	for _, f := range rankFindings(findings) {
-		lines = append(lines, shortenText(strings.TrimSpace(levelLabel(f)+" "+f.Rule+") "+f.Address)+": "+joinOutput(f.Engine, f.Message), spanMax))
+		line := shortenText(strings.TrimSpace(levelLabel(f)+" "+f.Rule+") "+f.Address)+": "+joinOutput(f.Engine, f.Message), spanMax)
+		lines = append(lines, line+shortenText(f.PositionSuffix(), spanMax))
 	}
 	for _, note := range CoverageNotes(verdicts) {
 		lines = append(lines, shortenText(NotePrefix+note, spanMax))

@@ -138,7 +138,7 @@ func (g *globals) showRun(ctx context.Context, r *connection, x v1.Run) error {
 			field("", v.Error)
 		}
 		for _, f := range result.Findings {
-			field("", fmt.Sprintf("%s %s %s: %s", f.Level, f.Rule, f.Address, f.Message))
+			field("", fmt.Sprintf("%s %s %s: %s", f.Level, f.Rule, f.Address, f.Message+f.PositionSuffix()))
 		}
 	}
 	for _, e := range x.Events {

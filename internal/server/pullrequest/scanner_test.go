@@ -30,7 +30,7 @@ func TestChecksComeFromTheDefaultBranch(t *testing.T) {
 		func(s *daemon.Settings) { s.Runs.Capacity = 2 })
 	p := w.openPull("change", files{"dns/main.tf": "# todo\n" + stackFile("todo", ""), "dns/.tflint.hcl": "\n",
 		"ci/scan.sh": `echo '{"version": "2.1.0", "runs": [{"results": []}]}'`, "assize.yaml": "tool: tofu\n"})
-	if body := p.awaitComment("todo-5", "terraform_data.x", "only after the merge", "dns/.tflint.hcl"); strings.Contains(body, "DENY todo-1") {
+	if body := p.awaitComment("todo-5", "terraform_data.x", "(dns/main.tf:5)", "only after the merge", "dns/.tflint.hcl"); strings.Contains(body, "DENY todo-1") {
 		t.Errorf("the result on unchanged code is a finding:\n%s", body)
 	}
 	p.awaitChecks("failure", "failure")

@@ -198,7 +198,7 @@ func verdictLines(runID string, p run.Policy, v api.Verdict) []string {
 		if f.Excepted {
 			label = "EXCEPTED"
 		}
-		byLabel[label] = append(byLabel[label], fmt.Sprintf("  %s %s: %s", label, strings.TrimSpace(f.Rule+" "+f.Address), f.Message))
+		byLabel[label] = append(byLabel[label], fmt.Sprintf("  %s %s: %s", label, strings.TrimSpace(f.Rule+" "+f.Address), f.Message+f.PositionSuffix()))
 	}
 	findings := slices.Concat(byLabel["DENY"], byLabel["WARN"], byLabel["EXCEPTED"])
 	if more := len(findings) - findingsMax; more > 0 {
