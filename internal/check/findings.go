@@ -45,7 +45,7 @@ func Findings(r Report, s Subject) (findings []api.Finding, unchanged []Result) 
 	examined := 0
 	for _, result := range distinct {
 		reported := instances[result]
-		if len(reported) > 1 && (strings.HasSuffix(result.Message, ambiguousNote) || strings.HasSuffix(result.Message, unanchoredNote)) {
+		if len(reported) > 1 && result.hasUnknownFile() {
 			result.Message += fmt.Sprintf(" (reported %d times)", len(reported)) // they may be in different files
 		}
 		result.Level = result.levelAt(s.MinSeverity)
@@ -108,8 +108,10 @@ func newFinding(r Result, t target) api.Finding {
 	if r.Lines.First > 0 {
 		position = fmt.Sprintf("%s:%d", r.File, r.Lines.First)
 	}
-	f.Positions = []string{position}
-	if f.Address == "" { // comments do not show positions
+	if !r.hasUnknownFile() { // an exception for a file of that name may be about another
+		f.Positions = []string{position}
+	}
+	if f.Address == "" { // see [api.Finding.PositionSuffix]
 		f.Message += " (" + position + ")"
 	}
 	return f

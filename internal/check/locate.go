@@ -37,6 +37,10 @@ const (
 	unanchoredNote = " (the command changes its directory, so the report's path may start elsewhere)"
 )
 
+func (r Result) hasUnknownFile() bool {
+	return !r.Located && (strings.Contains(r.Message, ambiguousNote) || strings.Contains(r.Message, unanchoredNote))
+}
+
 type locator struct {
 	dir    string
 	origin Origin
@@ -71,16 +75,19 @@ func (l *locator) locateResult(r *Result) {
 	matches := file.matchesResult(*r)
 	quoted := matches && r.Snippet != "" && r.Lines.First > 0
 	switch {
+	case path.IsAbs(r.File) && !certain && !quoted: // only its end fits, which any main.tf does
+		return
 	case path.IsAbs(r.File):
-		r.Unverified = !certain && !quoted
 	case !certain && !quoted:
 		r.Message += unanchoredNote
 		return
 	case !r.Exact && !quoted:
 		r.Relative = r.File
 	}
-	r.File, r.Located, r.Unverified = file.path, true, r.Unverified || !matches
-	r.Block, r.Attribute = file.describeLines(r.Lines)
+	r.File, r.Located, r.Unverified = file.path, true, !matches
+	if matches || file.matchesHeader(*r) {
+		r.Block, r.Attribute = file.describeLines(r.Lines)
+	}
 	r.Refers = file.refers[blockAt(file.blocks, r.Lines)]
 	r.Commented = r.Suppressed && file.blocks != nil && (r.Commented || file.hasIgnores)
 }
@@ -147,6 +154,14 @@ func (s *source) matchesResult(r Result) bool {
 	compact := func(text string) string { return strings.Join(strings.Fields(text), "") }
 	code := s.lines[r.Lines.First-1 : min(max(r.Lines.First, r.Lines.Last), len(s.lines))]
 	return r.Snippet == "" || strings.Contains(compact(strings.Join(code, "")), compact(r.Snippet))
+}
+
+// matchesHeader reports whether a result's quote starts with the first line of the block at its
+// lines. The rest may differ, because scanners mask secrets.
+func (s *source) matchesHeader(r Result) bool {
+	b := blockAt(s.blocks, r.Lines)
+	header, _, _ := strings.Cut(r.Snippet, "\n")
+	return b != nil && b.TypeRange.Start.Line == r.Lines.First && strings.TrimSpace(header) == strings.TrimSpace(s.lines[r.Lines.First-1])
 }
 
 // candidatePaths returns the paths that a reported name may stand for, the most likely first.

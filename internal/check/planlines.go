@@ -7,6 +7,8 @@ import (
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/assize-iac/assize/internal/lazy"
 )
 
 // PlanLines is a plan's JSON with each resource on a line of its own. The tool prints one line,
@@ -33,9 +35,9 @@ func (p PlanLines) Locate(r Report, name string) Report {
 	for i := range r.Results {
 		result := &r.Results[i]
 		if strings.HasSuffix("/"+result.File, "/"+name) { // the file is temporary, so its position helps nobody
-			result.Address, result.Instance = p.addresses[result.Lines.First], ""
+			result.Address, result.Instance = p.findAddress(result.Lines), ""
 			// With plan enrichment, checkov names the plan's file but gives the lines of an unnamed source file.
-			if header, _, _ := strings.Cut(strings.TrimSpace(result.Snippet), "{"); strings.HasPrefix(header, "resource ") {
+			if header, _, _ := strings.Cut(strings.TrimSpace(result.Snippet), "{"); blockHeader().MatchString(header) {
 				result.Address = ""
 				result.Message += " (in " + strings.TrimSpace(header) + "; the report does not say which instance)"
 			}
@@ -43,6 +45,22 @@ func (p PlanLines) Locate(r Report, name string) Report {
 		}
 	}
 	return r
+}
+
+var blockHeader = lazy.Regexp(`^(resource|data|module|provider)\s`)
+
+// findAddress returns the resource at lines, or "" if they reach another one.
+func (p PlanLines) findAddress(lines Lines) string {
+	const gap = 2 // lines between two resources
+	address := p.addresses[lines.First]
+	end := lines.First
+	for address != "" && p.addresses[end+1] == address {
+		end++
+	}
+	if lines.Last > end+gap+1 { // the next resource starts with a blank line
+		return ""
+	}
+	return address
 }
 
 type planSplitter struct {

@@ -23,11 +23,16 @@ type sarifRun struct {
 			Name  string          `json:"name"`
 			Rules list[sarifRule] `json:"rules"`
 		} `json:"driver"`
+		Extensions list[sarifExtension] `json:"extensions"`
 	} `json:"tool"`
 	Invocations list[sarifInvocation]    `json:"invocations"`
 	Artifacts   list[sarifFile]          `json:"artifacts"`
 	Results     list[sarifResult]        `json:"results"`
 	Bases       map[string]sarifArtifact `json:"originalUriBaseIds"`
+}
+
+type sarifExtension struct {
+	Rules list[sarifRule] `json:"rules"`
 }
 
 type sarifFile struct {
@@ -147,8 +152,10 @@ func (run *sarifRun) readResults() ([]Result, error) {
 		return nil, err
 	}
 	rules := map[string]sarifRule{}
-	for _, rule := range run.Tool.Driver.Rules {
-		rules[rule.ID] = rule
+	for _, component := range append(run.Tool.Extensions, sarifExtension{run.Tool.Driver.Rules}) {
+		for _, rule := range component.Rules {
+			rules[rule.ID] = rule
+		}
 	}
 	results := make([]Result, 0, len(run.Results))
 	seen := map[string]bool{} // rules
@@ -159,22 +166,18 @@ func (run *sarifRun) readResults() ([]Result, error) {
 			continue
 		}
 		id := cmp.Or(from.RuleID, from.Rule.ID, elementAt(run.Tool.Driver.Rules, from.RuleIndex).ID, run.Tool.Driver.Name, "result")
-		r := Result{Rule: id, Message: from.formatMessage(rules[id])}
-		r.Level, r.Severity = from.findingLevel(rules[id])
+		rule, listed := rules[id]
+		if !listed { // an ID may add a part to its rule's, as in R1/case
+			rule = rules[path.Dir(id)]
+		}
+		r := Result{Rule: id, Message: from.formatMessage(rule)}
+		r.Level, r.Severity = from.findingLevel(rule)
 		if run.Tool.Driver.Name == "Trivy" {
 			r.Message = trivyMessage(r.Message)
 		}
 		if run.Tool.Driver.Name == "Checkov" && !seen[id] { // a rule's help names the resource of its first result
 			_, r.Instance, _ = strings.Cut(rules[id].Help.Text, "\nResource: ")
 			seen[id] = true
-		}
-		if len(from.Locations) > 0 {
-			location := from.Locations[0].Physical
-			r.File, r.Scanner = run.resolvePath(location.Artifact), scanner
-			r.Snippet, r.Exact = location.Region.Snippet.Text, r.File != "" && run.Tool.Driver.Name == "tflint"
-			if location.Region.StartLine > 0 {
-				r.Lines = Lines{location.Region.StartLine, max(location.Region.StartLine, location.Region.EndLine)}
-			}
 		}
 		if from.isSuppressed() {
 			r.Suppressed, r.Commented = true, run.Tool.Driver.Name == "Checkov" // its comment may be on a module call
@@ -183,9 +186,29 @@ func (run *sarifRun) readResults() ([]Result, error) {
 			}
 			r.Message += " (suppressed in the scanner: " + cmp.Or(strings.TrimSpace(from.Suppressions[0].Justification), "no reason given") + ")"
 		}
-		results = append(results, r)
+		if len(from.Locations) == 0 {
+			results = append(results, r)
+		}
+		for _, location := range from.Locations { // any of them may be on changed code, or lack an exception
+			r.Scanner = scanner
+			results = append(results, run.withLocation(r, location))
+			r.Instance = ""
+		}
+		if len(results) > MaxResults {
+			return nil, tooMany()
+		}
 	}
 	return results, nil
+}
+
+func (run *sarifRun) withLocation(r Result, location sarifLocation) Result {
+	region := location.Physical.Region
+	r.File = run.resolvePath(location.Physical.Artifact)
+	r.Snippet, r.Exact = region.Snippet.Text, r.File != "" && run.Tool.Driver.Name == "tflint"
+	if region.StartLine > 0 {
+		r.Lines = Lines{region.StartLine, max(region.StartLine, region.EndLine)}
+	}
+	return r
 }
 
 // resolvePath returns a file's path, which is absolute if the run says where it starts. Trivy's
