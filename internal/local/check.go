@@ -23,7 +23,8 @@ type checkResults map[string]checkspec.Result
 func resultKey(c set.Policy) string { return c.Source.Path + " " + c.Source.Digest() }
 
 // runChecks runs the checks that have no result yet. Without a plan, it runs only those
-// that precede it, and returns an error if one of them stops it.
+// that precede it, and returns an error if one of them stops it. Any check that changes the
+// plan's inputs is an error.
 func (j *Job) runChecks(ctx context.Context, policies set.Set, p *plan.Plan, results checkResults) error {
 	for _, c := range policies.Checks {
 		spec, err := checkspec.FromSource(c.Source)
@@ -36,6 +37,9 @@ func (j *Job) runChecks(ctx context.Context, policies set.Set, p *plan.Plan, res
 		result := j.runCheck(ctx, spec, p)
 		if ctx.Err() != nil {
 			return problem.New(api.Unavailable, "interrupted")
+		}
+		if result.ChangedInputs { // whatever its enforcement, because it ran in the checkout itself
+			return &run.PolicyError{Err: problem.New(api.Refused, "check %s: %s", spec.Name, result.Error).WithHint("%s", result.Hint)}
 		}
 		results[resultKey(c)] = result
 		if p != nil {

@@ -39,7 +39,8 @@ type CheckRun struct {
 	ServerStack string   // the stack's name, in a remote run
 	Generated   []string // the sorted files that a hook has changed, in a remote run
 
-	Environ []string // of the process in a checkout, for [readCheckSecrets]
+	Environ  []string // of the process in a checkout, for [readCheckSecrets]
+	VarFiles []string // the absolute paths of the stack's var files, in a checkout
 }
 
 const (
@@ -61,6 +62,9 @@ func (s *Stack) RunCheck(ctx context.Context, c CheckRun) checkspec.Result {
 	}
 	defer p.close()
 	s.reportStep("running the check " + c.Name)
+	for _, file := range s.VarFiles() {
+		c.VarFiles = append(c.VarFiles, s.resolvePath(file))
+	}
 	return c.Run(ctx, p.path)
 }
 
@@ -82,7 +86,17 @@ func (c CheckRun) Run(ctx context.Context, scratch string) checkspec.Result {
 	}
 	var report check.Report
 	script := checkScript{command: c.Command, format: c.Format, scratch: scratch}
+	var stamps map[string]fileStamp
+	if c.ServerStack != "" && c.Format == check.SARIF { // in a checkout, no result counts as unchanged
+		stamps = stampFiles(c.Root)
+	}
+	inputs := c.watchInputs()
 	code, err := c.executeCommand(ctx, script, env, stdout, stderr)
+	if names := inputs.listChanges(); len(names) > 0 { // its report is not about the planned code
+		result := checkspec.Failure(c.changedInputsError(names))
+		result.Error, result.ChangedInputs = secrets.Text(result.Error), true
+		return result
+	}
 	if err == nil {
 		report, err = c.readReport(script, stdout.data, code, secrets)
 	}
@@ -92,7 +106,7 @@ func (c CheckRun) Run(ctx context.Context, scratch string) checkspec.Result {
 		return result
 	}
 	report.AddWarnings(stderr.maskedLines(secrets))
-	report = shown.Locate(report, filepath.Base(scratch)+"/"+checkPlanFile)
+	report = verifyPlanLines(shown, scratch).Locate(report, filepath.Base(scratch)+"/"+checkPlanFile)
 	root, err := os.OpenRoot(c.Root)
 	if err != nil {
 		return checkspec.Failure(err)
@@ -101,11 +115,7 @@ func (c CheckRun) Run(ctx context.Context, scratch string) checkspec.Result {
 	report.Origin = c.readOrigin(scratch)
 	report = report.Locate(c.Dir, func(name string) ([]byte, bool) { return readSource(root, name) })
 	report = c.addUnscanned(report, root)
-	for i, r := range report.Results { // a pull request's diff says nothing about these files
-		if _, generated := slices.BinarySearch(c.Generated, r.File); generated {
-			report.Results[i].Located = false
-		}
-	}
+	c.unlocateGenerated(report.Results, stamps)
 	if slices.ContainsFunc(report.Results, func(r check.Result) bool { return r.Located }) {
 		report.References = check.ReadReferences(c.Dir, func(dir string) map[string][]byte { return readCode(root, dir) })
 	}
@@ -134,10 +144,8 @@ func (c CheckRun) prepareEnvironment(scratch string, planJSON []byte) (env []str
 	if err != nil {
 		return nil, nil, writeError(scratch, err)
 	}
-	if c.Format == check.SARIF {
-		if search, err = wrapScanners(scratch, search); err != nil {
-			return nil, nil, writeError(scratch, err)
-		}
+	if search, err = wrapScanners(scratch, search, c.Format); err != nil {
+		return nil, nil, writeError(scratch, err)
 	}
 	if planJSON != nil {
 		shown := filepath.Join(scratch, checkPlanFile)
@@ -221,6 +229,9 @@ func (c CheckRun) readReport(script checkScript, text []byte, code int, secrets 
 	const notFound = 127
 	if script.hasTrace(missingFile) { // even if a pipeline or a condition hid that
 		code = notFound
+	}
+	if script.hasTrace(fixFile) {
+		return check.Report{}, problem.New(api.Invalid, "tflint --fix was not run, because a check must not change files").WithHint("remove --fix from the command")
 	}
 	if script.hasTrace(unparsedFile) {
 		return check.Report{}, problem.New(api.Invalid, "checkov could not parse a file, so it has not checked it").

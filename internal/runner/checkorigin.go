@@ -12,7 +12,7 @@ import (
 )
 
 // scannerWrappers holds the end of the script that stands in for each known scanner.
-var scannerWrappers = map[string]string{"checkov": checkovWrapper, "tflint": plainWrapper, "trivy": plainWrapper, "tfsec": plainWrapper}
+var scannerWrappers = map[string]string{"checkov": checkovWrapper, "tflint": tflintWrapper, "trivy": plainWrapper, "tfsec": plainWrapper}
 
 const (
 	// wrapperStart records the directory of a scan, because a report's paths are relative to it.
@@ -31,12 +31,15 @@ case $1 in --init | --version | -v) ;; *) pwd -P >>"$0.dirs" ;; esac
 var changesDirectory = lazy.Regexp(`(^|[^\w./-])(cd|pushd|-execdir|--directory|--workdir|terragrunt)\s|\bchdir\(|\bcwd\b|\b(make|env)\s[^\n;|&]*(-C|--chdir)`)
 
 // wrapScanners returns a PATH entry under which the installed scanners are their [scannerWrappers].
-func wrapScanners(scratch, search string) (string, error) {
+func wrapScanners(scratch, search string, format check.Format) (string, error) {
 	dirs, wrappers := strings.TrimPrefix(search, "PATH="), filepath.Join(scratch, wrappersDir)
 	if err := os.MkdirAll(wrappers, 0o700); err != nil {
 		return "", err
 	}
 	for name, end := range scannerWrappers {
+		if format != check.SARIF && end != tflintWrapper { // the others only serve a report
+			continue
+		}
 		for _, dir := range filepath.SplitList(dirs) {
 			program := filepath.Join(dir, name)
 			if info, err := os.Stat(program); err != nil || info.IsDir() || info.Mode()&0o111 == 0 {

@@ -25,6 +25,7 @@ type checkScript struct {
 const (
 	missingFile    = "missing"     // a program was not found
 	unparsedFile   = "unparsed"    // checkov could not parse a file
+	fixFile        = "fix"         // tflint was asked to rewrite files
 	lastFile       = "last"        // the last command has started
 	earlyFile      = "early"       // $ASSIZE_REPORT was written before that
 	endedFile      = "ended"       // the shell has exited

@@ -15,6 +15,9 @@ type Result struct {
 	Report check.Report `json:"report,omitzero"`
 	Error  string       `json:"error,omitempty"` // may quote the plan's secrets, until it is in a verdict
 	Hint   string       `json:"hint,omitempty"`
+
+	// ChangedInputs says that the failure has left the files in which the check ran unfit for a plan.
+	ChangedInputs bool `json:"-"`
 }
 
 // Failure returns the result of a check that produced no report.
