@@ -76,17 +76,18 @@ func (s StackStatus) EffectiveTags() []Tag {
 }
 
 // Planned for its arguments, this reads only names and keys unless a filter or the order needs more.
+// The first condition on the search only lets indexes find its candidates, which IN would not.
 const sqlListStacks = `
-	WITH found AS NOT MATERIALIZED (
+	WITH by_key AS (
+		SELECT stack FROM repository_stacks WHERE repository IN (SELECT id FROM repositories WHERE organisation = @organisation)
+			AND strpos(translate(lower(key), '/:._ ', '-----'), translate(lower(@search::text), '/:._ ', '-----')) > 0),
+	found AS NOT MATERIALIZED (
 		SELECT id, name FROM stacks s
 		WHERE organisation = @organisation AND (@whole OR project = ANY (@projects) OR id = ANY (@stacks))
 			AND (@stack::text IS NULL OR id = @stack) AND (@project::text IS NULL OR project = @project)
 			AND (@stack IS NOT NULL OR @abandoned::boolean OR id NOT IN (SELECT stack FROM abandoned_stacks))
-			AND (@search::text IS NULL OR id IN (
-				SELECT id FROM stacks WHERE organisation = @organisation AND (trigrams(@search) IS NULL OR trigrams(name) @> trigrams(@search))
-					AND strpos(lower(name), lower(@search)) > 0
-				UNION ALL SELECT stack FROM repository_stacks WHERE repository IN (SELECT id FROM repositories WHERE organisation = @organisation)
-					AND strpos(translate(lower(key), '/:._ ', '-----'), translate(lower(@search), '/:._ ', '-----')) > 0))
+			AND (trigrams(@search) IS NULL OR trigrams(name) @> trigrams(@search) OR id = ANY (array(SELECT stack FROM by_key)))
+			AND (@search::text IS NULL OR strpos(lower(name), lower(@search)) > 0 OR id IN (SELECT stack FROM by_key))
 			AND (@more_words::text[] IS NULL OR NOT EXISTS (SELECT FROM unnest(@more_words::text[]) AS word WHERE strpos(lower(s.name), lower(word)) = 0
 				AND NOT EXISTS (SELECT FROM repository_stacks WHERE stack = s.id
 					AND strpos(translate(lower(key), '/:._ ', '-----'), translate(lower(word), '/:._ ', '-----')) > 0)))
@@ -107,6 +108,36 @@ const sqlListStacks = `
 				WHEN 'resources' THEN (SELECT resources FROM state_versions WHERE stack = s.id AND sequence IS NOT NULL ORDER BY sequence DESC LIMIT 1) END,
 			CASE WHEN @sort = 'name' AND @direction < 0 THEN lower(coalesce(l.key, name)) END DESC, lower(coalesce(l.key, name)), lower(name) OFFSET @offset LIMIT @limit)`
 
+// sqlStacksByLabel returns the number of abandoned stacks, and a page of the others. It selects
+// the stacks without a key separately, because only then does the index of names order them.
+const sqlStacksByLabel = `
+	WITH visible AS NOT MATERIALIZED (
+		SELECT id, lower(name) AS name FROM stacks
+		WHERE organisation = @organisation AND (@whole OR project = ANY (@projects) OR id = ANY (@stacks)) AND (@project::text IS NULL OR project = @project)),
+	abandoned AS (SELECT id FROM visible JOIN abandoned_stacks ON stack = id)
+	SELECT (SELECT count(*) FROM abandoned), array(SELECT id FROM (
+			(SELECT id, name AS label, name FROM visible s
+				WHERE id NOT IN (SELECT id FROM abandoned) AND NOT EXISTS (SELECT FROM repository_stacks WHERE stack = s.id)
+				ORDER BY CASE WHEN @direction::int < 0 THEN name END DESC, name LIMIT @offset::bigint + @limit::bigint)
+			UNION ALL SELECT id, lower(key), name FROM visible JOIN repository_stacks ON stack = id) AS labelled
+		ORDER BY CASE WHEN @direction < 0 THEN label END DESC, label, name OFFSET @offset LIMIT @limit)`
+
+// selectStacks returns the IDs on a page, and the total. The list as it first opens, of all stacks
+// or a project's, needs neither to count nor to sort every stack.
+func (v *View) selectStacks(ctx context.Context, q ListQuery, args pgx.NamedArgs) (ids []string, total int, err error) {
+	filtered := q.Repository != "" || q.Stack != "" || len(q.Search)+len(q.Statuses)+len(q.Tags) > 0 || !q.From.IsZero() || !q.To.IsZero()
+	if filtered || q.Sort != "name" {
+		err = v.tx.QueryRow(ctx, sqlListStacks, planned, args).Scan(&total, &ids)
+		return ids, total, err
+	}
+	if err := v.tx.QueryRow(ctx, sqlStackCount, args).Scan(&total); err != nil {
+		return nil, 0, err
+	}
+	var abandoned int
+	err = v.tx.QueryRow(ctx, sqlStacksByLabel, planned, args).Scan(&abandoned, &ids)
+	return ids, total - abandoned, err
+}
+
 // StackList returns a page of the stacks whose runs who may read, and their total. It sorts by
 // name, status, changes, resources or updated, and then by name, which is [StackStatus.Label].
 func (v *View) StackList(ctx context.Context, who identity.Principal, q ListQuery) (stacks []StackStatus, total int, err error) {
@@ -118,8 +149,8 @@ func (v *View) StackList(ctx context.Context, who identity.Principal, q ListQuer
 		return nil, 0, err
 	}
 	q.addStackArgs(args)
-	var ids []string
-	if err := v.tx.QueryRow(ctx, sqlListStacks, planned, args).Scan(&total, &ids); err != nil {
+	ids, total, err := v.selectStacks(ctx, q, args)
+	if err != nil {
 		return nil, 0, err
 	}
 	stacks, err = v.loadStackStatuses(ctx, who, q.Organisation, args, ids)

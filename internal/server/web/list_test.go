@@ -81,6 +81,8 @@ func TestListsPageInBothDirections(t *testing.T) {
 	last := follow(stacks, follow(stacks, first, "next"), "next").expectHas(200, "101–101 of 101", "app-000", "First page").expectAbsent("Next page", network)
 	follow(stacks, follow(stacks, last, "prev").expectHas(200, "51–100 of 101"), "prev").expectHas(200, "1–50 of 101", "app-100")
 	follow(stacks, f.owner.get(stacks+"?q=app&after=9999").expectHas(200, "No matches"), "prev").expectHas(200, "app-100")
+	follow(stacks, f.owner.get(stacks).expectHas(200, "1–50 of 102", "app-049"), "next").expectHas(200, "app-050", "app-099").expectAbsent("app-049", "app-100")
+	f.owner.get(stacks+"?sort=-name&after=50").expectHas(200, "app-051", "app-002").expectAbsent("app-052", "app-001")
 	if got := f.owner.exportCSV(stacks+".csv?q=app&after=50", "name"); len(got) != 101 {
 		t.Errorf("exported %d stacks, want all 101", len(got))
 	}
