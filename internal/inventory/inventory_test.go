@@ -124,6 +124,8 @@ func TestOwnBackend(t *testing.T) {
 	filter := Filter{}.WithPlan(p)
 	ids := CreatedIDs("t.new: Creating...\n\x1b[0m\x1b[1mt.new: Creation complete after 1m2s [id=i-1]\x1b[0m\n")
 	partial := &api.ApplyResult{Failed: api.AddressList{Addresses: []string{"t.gone"}}, NotStarted: api.AddressList{Addresses: []string{"t.imported"}}}
+	noted := &api.ApplyResult{Failed: api.AddressList{Addresses: []string{"t.new (it exists, and is tainted)", "t.gone (deposed object 01)", "t.moved2 (note)"}},
+		Done: api.AddressList{Addresses: []string{"t.gone"}}, NotStarted: partial.NotStarted}
 	for name, c := range map[string]struct {
 		apply              *Apply
 		resources, changes string
@@ -131,6 +133,8 @@ func TestOwnBackend(t *testing.T) {
 		"planned": {nil, "t.gone arn:gone t.kept kept t.was moved", ""},
 		"applied": {&Apply{Succeeded: true, IDs: ids}, "t.imported arn:imported t.kept kept t.moved moved t.new i-1",
 			"destroy done t.gone arn:gone move done t.moved moved import done t.imported arn:imported create done t.new i-1"},
+		"failed with notes": {&Apply{Result: noted, IDs: ids}, "t.kept kept t.moved moved",
+			"destroy done t.gone arn:gone move unknown t.moved moved create failed t.new i-1"},
 		"failed": {&Apply{Result: partial, IDs: ids}, "t.gone arn:gone t.kept kept t.moved moved t.new i-1",
 			"destroy failed t.gone arn:gone move unknown t.moved moved create done t.new i-1"},
 	} {

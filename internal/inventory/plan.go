@@ -62,14 +62,25 @@ func (a Apply) resultOf(c *plan.Change) string {
 		return Done
 	case a.Result == nil:
 		return Unknown
-	case slices.Contains(a.Result.Failed.Addresses, c.Address):
+	}
+	// A note can follow an address, such as that its replacement is tainted.
+	entry := c.Address
+	if c.Deposed != "" {
+		entry += " (deposed object " + c.Deposed + ")"
+	}
+	matches := func(listed string) bool {
+		note, found := strings.CutPrefix(listed, entry)
+		return found && (note == "" || strings.HasPrefix(note, " (") && !strings.HasPrefix(note, " (deposed object "))
+	}
+	switch {
+	case slices.ContainsFunc(a.Result.Failed.Addresses, matches):
 		return Failed
-	case a.IDs[c.Address] != "" || slices.Contains(a.Result.Done.Addresses, c.Address):
+	case c.Deposed == "" && a.IDs[c.Address] != "" || slices.Contains(a.Result.Done.Addresses, entry):
 		return Done
-	case slices.Contains(a.Result.NotStarted.Addresses, c.Address):
+	case slices.Contains(a.Result.NotStarted.Addresses, entry):
 		return ""
 	}
-	return Unknown // the lists are cut
+	return Unknown // the lists are cut, and hide secret keys
 }
 
 // actionOf names a change, or returns "" if it leaves the resource as it is.
