@@ -461,6 +461,9 @@ paths:
                 enabled:
                   description: true for a new notification
                   type: boolean
+                name:
+                  description: renames it
+                  type: string
                 token:
                   description: signs generic requests; empty removes it
                   type: string

@@ -77,7 +77,8 @@ func (CreateProjectNotification) Route() string { return "POST /v1/projects/{pro
 
 // ChangeNotification changes the settings that it names.
 type ChangeNotification struct {
-	Notification string `path:"notification" json:"-" doc:"id of the notification"`
+	Notification string  `path:"notification" json:"-" doc:"id of the notification"`
+	Name         *string `json:"name,omitzero" doc:"renames it"`
 	NotificationSettings
 }
 

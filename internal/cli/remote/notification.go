@@ -201,21 +201,28 @@ func notificationRow(n v1.Notification) []string {
 
 func newNotificationUpdateCmd(g *globals) *cobra.Command {
 	var flags notificationFlags
-	cmd := g.oneNotificationCommand(commandSpec{use: "update NAME", short: "Change a notification", long: "Each flag replaces its setting. An empty --token-file removes the token.",
+	var name string
+	var cmd *cobra.Command
+	cmd = g.oneNotificationCommand(commandSpec{use: "update NAME", short: "Change a notification", long: "Each flag replaces its setting. An empty --token-file removes the token.",
 		example: "  assize notification update deploys --stack network --triggers run:completed,run:errored"},
 		func(ctx context.Context, r *connection, was v1.Notification) error {
 			settings, err := flags.toSettings(g)
 			if err != nil {
 				return err
 			}
+			change := v1.ChangeNotification{Notification: was.ID, NotificationSettings: settings}
+			if cmd.Flags().Changed("name") {
+				change.Name = &name
+			}
 			var n v1.Notification
-			if err := r.Ask(ctx, v1.ChangeNotification{Notification: was.ID, NotificationSettings: settings}, &n); err != nil {
+			if err := r.Ask(ctx, change, &n); err != nil {
 				return err
 			}
 			return printResult(g, r, n, "Updated notification %s.", n.Name)
 		})
 	flags.addFlags(cmd)
-	cmd.MarkFlagsOneRequired("url", "url-file", "token-file", "email", "triggers", "enabled")
+	cmd.Flags().StringVar(&name, "name", "", "new `NAME` of the notification")
+	cmd.MarkFlagsOneRequired("name", "url", "url-file", "token-file", "email", "triggers", "enabled")
 	return cmd
 }
 

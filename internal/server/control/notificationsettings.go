@@ -113,14 +113,17 @@ func (c *Control) CreateNotification(ctx context.Context, who identity.Principal
 }
 
 // ChangeNotification changes the settings that change names.
-func (c *Control) ChangeNotification(ctx context.Context, who identity.Principal, id string, change v1.NotificationSettings) (v1.Notification, error) {
+func (c *Control) ChangeNotification(ctx context.Context, who identity.Principal, change v1.ChangeNotification) (v1.Notification, error) {
 	return updateResult(ctx, c, func(u *postgres.Update) (v1.Notification, error) {
-		d, err := u.ChangeResource(ctx, who, postgres.Notification, id, func(d *postgres.Resource) error {
+		d, err := u.ChangeResource(ctx, who, postgres.Notification, change.Notification, func(d *postgres.Resource) error {
 			var s NotificationSettings
 			if err := json.Unmarshal(d.Settings, &s); err != nil {
 				return err
 			}
-			return c.editNotification(ctx, d, s, change)
+			if change.Name != nil {
+				s.Name = *change.Name
+			}
+			return c.editNotification(ctx, d, s, change.NotificationSettings)
 		})
 		if err != nil {
 			return v1.Notification{}, err

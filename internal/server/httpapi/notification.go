@@ -54,7 +54,7 @@ func (s *server) createProjectNotification(ctx context.Context, who identity.Pri
 }
 
 func (s *server) changeNotification(ctx context.Context, who identity.Principal, in v1.ChangeNotification) (v1.Notification, error) {
-	return s.control.ChangeNotification(ctx, who, in.Notification, in.NotificationSettings)
+	return s.control.ChangeNotification(ctx, who, in)
 }
 
 func (s *server) testNotification(ctx context.Context, who identity.Principal, in v1.TestNotification) (v1.Delivery, error) {

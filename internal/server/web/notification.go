@@ -56,9 +56,10 @@ func (s *server) notificationRoutes() []route {
 
 // notificationEditor leaves out the URL and the token, which are secrets.
 func (s *server) notificationEditor(r *request, id string) editor {
-	e := editor{action: "/save", fields: []editField{{name: "enabled", label: "Enabled"}, {name: "triggers", label: "Events", list: checkList}, {name: "emails", label: "Email addresses", list: lineList}}}
+	e := editor{action: "/save", fields: []editField{{name: "name", label: "Name"}, {name: "enabled", label: "Enabled"},
+		{name: "triggers", label: "Events", list: checkList}, {name: "emails", label: "Email addresses", list: lineList}}}
 	if id == "" {
-		e.fields = append(e.fields, editField{name: "name"}, editField{name: "type"})
+		e.fields = append(e.fields, editField{name: "type"})
 		e.initial = url.Values{"enabled": {"on"}, "type": {notify.Slack}, "triggers": notify.DefaultTriggers()}
 		return e
 	}
@@ -70,7 +71,7 @@ func (s *server) notificationEditor(r *request, id string) editor {
 		}
 		n, err := s.control.DescribeNotification(r.ctx, v, r.who, stored)
 		encrypted := shortFingerprint(slices.Concat(stored.Secrets["url"], stored.Secrets["token"]))
-		values := url.Values{"emails": {strings.Join(n.Emails, "\n")}, "secrets": {n.Host + " (revision " + encrypted + ")"},
+		values := url.Values{"name": {n.Name}, "emails": {strings.Join(n.Emails, "\n")}, "secrets": {n.Host + " (revision " + encrypted + ")"},
 			"triggers": slices.DeleteFunc(n.Triggers, func(name string) bool { return !notify.Trigger(name).Occurs() })}
 		return withChecks(values, map[string]bool{"enabled": n.Enabled}), err
 	}
@@ -167,7 +168,8 @@ func (s *server) saveNotification(r *request, owner notificationOwner) error {
 	if err != nil {
 		return err
 	}
-	if _, err := s.control.ChangeNotification(r.ifUnchanged(s.notificationEditor(r, n.ID)), r.who, n.ID, settings); err != nil {
+	change := v1.ChangeNotification{Notification: n.ID, Name: new(r.formField("name")), NotificationSettings: settings}
+	if _, err := s.control.ChangeNotification(r.ifUnchanged(s.notificationEditor(r, n.ID)), r.who, change); err != nil {
 		return err
 	}
 	return r.redirectTo(owner.URL, "Notification saved.")
