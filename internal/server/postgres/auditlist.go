@@ -46,6 +46,7 @@ const sqlAuditNames = `
 	SELECT coalesce(jsonb_object_agg(id, name), '{}') FROM (
 		SELECT id, name FROM stacks WHERE organisation = @organisation
 		UNION ALL SELECT id, name FROM projects WHERE organisation = @organisation
+		UNION ALL SELECT id, name FROM repositories WHERE organisation = @organisation
 		UNION ALL SELECT id, name FROM teams WHERE organisation = @organisation
 		UNION ALL SELECT id, name FROM variable_sets WHERE organisation = @organisation
 		UNION ALL SELECT id, name FROM agent_pools WHERE organisation = @organisation

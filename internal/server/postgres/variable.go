@@ -158,7 +158,11 @@ func (u *Update) ChangeVariable(ctx context.Context, who identity.Principal, of,
 	if err != nil {
 		return Variable{}, err
 	}
-	err = u.guardChange(ctx, variableCall(who, "variable:change", identity.VariableWrite, x), func() (err error) {
+	change := variableCall(who, "variable:change", identity.VariableWrite, x)
+	if c.Key != nil && *c.Key != x.Key {
+		change.detail["now"] = *c.Key
+	}
+	err = u.guardChange(ctx, change, func() (err error) {
 		if x, err = c.applyTo(x); err != nil {
 			return err
 		}

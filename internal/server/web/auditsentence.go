@@ -117,7 +117,7 @@ var runEventPhrases = map[string]string{
 	"run:canceled": "was canceled", "run:uncertain": "lost its apply, whose result is unknown",
 }
 
-var irregularVerbs = map[string]string{"build": "built", "make": "made", "override": "overrode", "overwrite": "overwrote", "read": "read",
+var irregularVerbs = map[string]string{"build": "built", "make": "made", "map": "mapped", "override": "overrode", "overwrite": "overwrote", "read": "read",
 	"send": "sent", "set": "set", "stop": "stopped", "take": "took", "write": "wrote"}
 
 func pastTense(verb string) string {
@@ -180,6 +180,14 @@ func clausesOf(e identity.Entry) (clauses []string) {
 		add(e.Detail["global"] == "false", "stop applying it to all stacks")
 		add(to, "apply it to {to}")
 		add(from, "remove it from {from}")
+	case "team:change":
+		// Only the entry of a mapping lacks the new name.
+		add(renamed(e.Detail, "name"), "rename team {name} to {now}")
+		add(e.Detail["now"] == "" && e.Detail["group"] != "", "map group {group} to team {name}")
+		add(e.Detail["now"] == "" && e.Detail["group"] == "", "remove the group of team {name}")
+	case "variable:change":
+		add(true, phraseOf(e))
+		add(renamed(e.Detail, "key"), "rename it to {now}")
 	case "agent_pool:create", "agent_pool:change":
 		add(true, phraseOf(e))
 		add(to, "add {to} to its scope")
@@ -187,6 +195,11 @@ func clausesOf(e identity.Entry) (clauses []string) {
 	}
 	add(len(clauses) == 0, phraseOf(e))
 	return clauses
+}
+
+// renamed reports whether an entry has a new name that differs from the one under key.
+func renamed(detail map[string]string, key string) bool {
+	return detail["now"] != "" && detail["now"] != detail[key]
 }
 
 // stackChangeClauses returns a phrase for each part of a stack's change.
@@ -214,6 +227,8 @@ func phraseOf(e identity.Entry) string {
 		return "rename " + noun + " {was} to {name}"
 	case noun == "variable" && e.Detail["set"] != "":
 		return verb + " variable {key} in variable set {set}"
+	case noun == "variable" && e.Detail["repository"] != "" && e.Detail["key"] != "":
+		return verb + " variable {key} in repository {repository}"
 	case auditPhrases[e.Action] != "":
 		return auditPhrases[e.Action]
 	case noun == "rollout":

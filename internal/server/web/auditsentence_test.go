@@ -23,6 +23,12 @@ func TestDescribeEntry(t *testing.T) {
 		{"variable:create", map[string]string{"key": "region", "set": "vset_1"}, "ada created variable region in variable set aws."},
 		{"variable_set:apply", map[string]string{"name": "aws", "to": "stk_1 stk_2"}, "ada applied variable set aws to app, dns."},
 		{"state:write", map[string]string{"name": "app", "serial": "4"}, "ada wrote state serial 4 of stack app."},
+		{"team:change", map[string]string{"name": "sre", "now": "ops"}, "ada renamed team sre to ops."},
+		{"team:change", map[string]string{"name": "sre", "now": "sre", "group": "admins"}, "ada changed team sre."},
+		{"team:change", map[string]string{"name": "sre", "group": "admins"}, "ada mapped group admins to team sre."},
+		{"team:change", map[string]string{"name": "sre"}, "ada removed the group of team sre."},
+		{"variable:change", map[string]string{"key": "a", "now": "b", "set": "vset_1"}, "ada changed variable a in variable set aws and renamed it to b."},
+		{"variable:delete", map[string]string{"key": "a", "repository": "acme/app"}, "ada deleted variable a in repository acme/app."},
 		{"agent_pool:delete", nil, "ada deleted an agent pool."},
 		{"user:sign_in", nil, "ada signed in."},
 	} {
