@@ -158,3 +158,12 @@ func TestNewRunOptions(t *testing.T) {
 	f.owner.submitForm(network+"/start", "replace", "a.b").expectHas(200, "Replacement requested</strong> for <code>a.b<")
 	f.owner.get(network).expectHas(200, "data-poll")
 }
+
+func TestStackPageFollowsWaitingRun(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	waiting := f.planForReview()
+	f.owner.get(network).expectHas(200, "data-poll")
+	f.must(f.DiscardRun(t.Context(), f.owner.who, waiting.ID, ""))
+	f.owner.get(network).expectHas(200).expectAbsent("data-poll")
+}

@@ -167,3 +167,8 @@ func (s *server) stackRuns(r *request, k stackPage) (err error) {
 	d.CloudBlock = fmt.Sprintf(cloudBlock, d.Host, r.org.Name, k.Name)
 	return k.renderTab("stack", "Runs", d)
 }
+
+// Unsettled reports whether the stack is locked or its run is unfinished, so that its page follows the changes of others.
+func (k stackPage) Unsettled() bool {
+	return k.Lock != nil || k.Status.Run != nil && !k.Status.Run.Stage.Final()
+}
