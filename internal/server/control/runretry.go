@@ -34,6 +34,12 @@ func (c *Control) RetryRun(ctx context.Context, who identity.Principal, id strin
 	if err := CheckRetry(r); err != nil {
 		return nil, err
 	}
+	err = c.View(ctx, func(v *postgres.View) error {
+		return v.CheckConfigurationSource(ctx, who, r.Stack.ID, r.Request.Configuration)
+	})
+	if err != nil {
+		return nil, err
+	}
 	q := r.Request
 	q.Source, q.AutoApply, q.Renderer = run.FromUI, new(false), ""
 	q.Exclude, q.Options = nil, nil // the runner records them again

@@ -22,6 +22,9 @@ func (w world) configurationCalls(ctx context.Context, who identity.Principal) m
 	return map[string]func(*postgres.Update) error{
 		"Configuration":  func(u *postgres.Update) error { _, err := u.Configuration(ctx, who, w.configuration); return err },
 		"Configurations": func(u *postgres.Update) error { _, _, err := u.Configurations(ctx, who, w.stack.ID, 0, 9); return err },
+		"CheckConfigurationSource": func(u *postgres.Update) error {
+			return u.CheckConfigurationSource(ctx, who, w.stack.ID, w.configuration)
+		},
 		"CurrentConfiguration": func(u *postgres.Update) error {
 			_, err := u.CurrentConfiguration(ctx, who, w.stack.ID)
 			return err

@@ -244,11 +244,7 @@ const sqlRunConfiguration = `
 func (u *Update) selectConfiguration(ctx context.Context, s Stack, q *run.Request) (archive, uploader string, err error) {
 	args := pgx.NamedArgs{"stack": s.ID, "id": q.Configuration}
 	if q.Source == run.FromTrigger || q.Source == run.FromDrift {
-		var outdated bool
-		if err := u.tx.QueryRow(ctx, sqlAcceptedConfiguration, args).Scan(&q.Configuration, &archive, &outdated); !errors.Is(err, pgx.ErrNoRows) {
-			if outdated && q.Source == run.FromTrigger { // it could destroy what a partial apply created
-				q.AutoApply = new(false)
-			}
+		if archive, err = u.selectAccepted(ctx, s, q); archive != "" || err != nil {
 			return archive, "", err
 		}
 	}
@@ -262,7 +258,7 @@ func (u *Update) selectConfiguration(ctx context.Context, s Stack, q *run.Reques
 	args["linked"] = link != nil && link.Progress.Stored != ""
 	err = u.tx.QueryRow(ctx, sqlRunConfiguration, args).Scan(&q.Configuration, &archive, &uploader, &fromLink, &speculative)
 	// The stored files are those of an earlier repository or branch, or precede the link.
-	if link != nil && link.Progress.Stored == "" && (fromLink || link.Obstacle() == "") {
+	if link != nil && link.Progress.Stored == "" && link.replacesFiles(fromLink) {
 		return "", "", link.missingCommit()
 	}
 	if errors.Is(err, pgx.ErrNoRows) || err == nil && archive == "" {
@@ -270,4 +266,30 @@ func (u *Update) selectConfiguration(ctx context.Context, s Stack, q *run.Reques
 	}
 	q.PlanOnly = q.PlanOnly || speculative
 	return archive, uploader, err
+}
+
+// selectAccepted completes q with the last accepted configuration and returns its archive's
+// digest, or "" if there is none or the stack's link has replaced it.
+func (u *Update) selectAccepted(ctx context.Context, s Stack, q *run.Request) (string, error) {
+	var id, archive string
+	var outdated bool
+	err := u.tx.QueryRow(ctx, sqlAcceptedConfiguration, pgx.NamedArgs{"stack": s.ID}).Scan(&id, &archive, &outdated)
+	if errors.Is(err, pgx.ErrNoRows) {
+		return "", nil
+	} else if err != nil {
+		return "", err
+	}
+	earlier, err := u.hasEarlierSource(ctx, s.ID, id)
+	if err != nil {
+		return "", err
+	}
+	// The run could destroy what a partial apply, or the link's earlier source, created.
+	if (outdated || earlier) && q.Source == run.FromTrigger {
+		q.AutoApply = new(false)
+	}
+	if earlier {
+		return "", nil
+	}
+	q.Configuration = id
+	return archive, nil
 }

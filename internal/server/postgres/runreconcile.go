@@ -89,11 +89,15 @@ const sqlDriftChecks = `
 	FROM stacks s JOIN organisations o ON o.id = s.organisation JOIN stack_modes m ON m.stack = s.id
 	WHERE m.mode <> 'local' AND (s.settings @> '{"assessments-enabled": true}' OR o.settings @> '{"assessments-enforced": true}')
 		AND EXISTS (SELECT FROM runs WHERE stack = s.id AND accepted) AND NOT launch_blocked(o.id, s.id, 'plan')
+		AND NOT EXISTS (SELECT FROM vcs_links l JOIN configurations c
+				ON c.id = (SELECT record #>> '{request,configuration}' FROM runs WHERE stack = s.id AND accepted ORDER BY ended_at DESC LIMIT 1)
+			WHERE l.stack = s.id AND l.progress->>'stored' IS NULL AND c.earlier_source AND (c.creator_kind = 'server' OR l.progress->>'error' IS NOT NULL))
 		AND NOT EXISTS (SELECT FROM runs WHERE stack = s.id AND (stage IN ('applying', 'uncertain')
 			OR (accepted OR source = 'drift') AND coalesce(ended_at, now()) > now() - make_interval(secs => @interval)))
 	ORDER BY random() LIMIT 20`
 
 // DriftChecks returns a batch of stacks that have been neither applied nor checked within interval.
+// It leaves out those whose changed link has no commit to check.
 func (s *Store) DriftChecks(ctx context.Context, interval time.Duration) ([]DriftCheck, error) {
 	return queryRows(ctx, s, sqlDriftChecks, pgx.NamedArgs{"interval": interval.Seconds()}, pgx.RowToStructByPos[DriftCheck])
 }

@@ -183,6 +183,7 @@ TABLE configurations
   uploaded_at timestamp with time zone
   archived_at timestamp with time zone
   promoted_at timestamp with time zone
+  earlier_source boolean NOT NULL DEFAULT false
   CONSTRAINT configurations_digest_check CHECK ((digest ~ '^sha256:[0-9a-f]{64}$'::text))
   CONSTRAINT configurations_id_check CHECK ((id ~ '^cfg_[0-9A-Za-z]{22}$'::text))
   CONSTRAINT configurations_pkey PRIMARY KEY (id)

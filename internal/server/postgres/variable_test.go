@@ -142,7 +142,8 @@ func TestRunInputPermissions(t *testing.T) {
 	w := newWorld(t, store)
 	grantRole(t, store, w.owner, w.member.ID, identity.Reader, w.org)
 	kinds := []func(context.Context, identity.Principal) map[string]func(*postgres.Update) error{w.variableCalls, w.agentCalls, w.configurationCalls}
-	seen := []string{"RunTrigger", "RunTriggers", "AgentPool", "AgentPools", "Agents", "Configuration", "Configurations", "CurrentConfiguration"}
+	seen := []string{"RunTrigger", "RunTriggers", "AgentPool", "AgentPools", "Agents", "Configuration", "Configurations", "CurrentConfiguration",
+		"CheckConfigurationSource"}
 	for _, calls := range kinds {
 		all := calls(t.Context(), w.owner)
 		// Deletions run last, because the other calls need their objects.

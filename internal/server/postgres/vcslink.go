@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"slices"
 	"strings"
 
@@ -122,6 +123,42 @@ func (l VCSLink) missingCommit() error {
 		return ErrLinkUnread
 	}
 	return problem.New(api.Conflict, "stack %s has no commit of %s to plan: %s", l.Name, l.Spec.Repository, l.Problem()).WithHint("correct or remove the stack's link")
+}
+
+// replacesFiles reports whether runs plan the link's commit instead of files that were stored
+// earlier. An upload stays in use while the link has no effect.
+func (l VCSLink) replacesFiles(fromLink bool) bool {
+	return l.Progress.Stored != "" || fromLink || l.Obstacle() == ""
+}
+
+const sqlEarlierSource = `
+	SELECT creator_kind = 'server' FROM configurations WHERE id = @id AND stack = @stack AND earlier_source`
+
+// hasEarlierSource reports whether a stack's link has been pointed at other files since a configuration was stored.
+func (v *View) hasEarlierSource(ctx context.Context, stack, configuration string) (bool, error) {
+	var fromLink bool
+	err := v.tx.QueryRow(ctx, sqlEarlierSource, pgx.NamedArgs{"id": configuration, "stack": stack}).Scan(&fromLink)
+	if errors.Is(err, pgx.ErrNoRows) {
+		return false, nil
+	} else if err != nil {
+		return false, err
+	}
+	link, err := v.readStackLink(ctx, stack)
+	return link != nil && link.replacesFiles(fromLink), err
+}
+
+// CheckConfigurationSource returns an error if a stack's link no longer leads to a configuration's files.
+func (v *View) CheckConfigurationSource(ctx context.Context, who identity.Principal, stack, configuration string) error {
+	s, err := v.Stack(ctx, who, stack)
+	if err != nil {
+		return err
+	}
+	earlier, err := v.hasEarlierSource(ctx, stack, configuration)
+	if earlier {
+		return problem.New(api.Conflict, "the link of stack %s has changed since the run's files were stored", s.Name).
+			WithHint("start a new run, which plans the linked commit")
+	}
+	return err
 }
 
 // RepositoryLinks returns the links to a repository. Stacks come last, so that the runs of

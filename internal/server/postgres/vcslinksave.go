@@ -50,9 +50,20 @@ func (u *Update) syncVCSLink(ctx context.Context, who identity.Principal, organi
 		if err := now.Validate(kind); err != nil {
 			return err
 		}
+		if !was.SameSource(*now) {
+			u.markEarlierSource(target)
+		}
 	}
 	u.hintVCSLink(target) // other settings count too, such as the execution mode
 	return nil
+}
+
+const sqlMarkEarlierSource = `
+	UPDATE configurations SET earlier_source = true WHERE stack = @target AND NOT speculative AND NOT earlier_source`
+
+// markEarlierSource keeps retries, run triggers and drift checks from reusing a stack's stored files.
+func (u *Update) markEarlierSource(target string) {
+	u.tx.queueStatement(sqlMarkEarlierSource, pgx.NamedArgs{"target": target})
 }
 
 const sqlSaveVCSLink = `
@@ -70,6 +81,10 @@ func (u *Update) saveVCSLink(ctx context.Context, who identity.Principal, organi
 	if err != nil {
 		return err
 	}
+	was, err := u.readStackLink(ctx, target)
+	if err != nil {
+		return err
+	}
 	args := pgx.NamedArgs{"target": target, "organisation": organisation, "spec": linkJSON(spec), "projects": readableProjects(grants, organisation)}
 	switch kindOf(target) {
 	case identity.StackID:
@@ -81,6 +96,9 @@ func (u *Update) saveVCSLink(ctx context.Context, who identity.Principal, organi
 	}
 	u.hintVCSLink(target) // the repository that it has had
 	u.tx.queueStatement(sqlSaveVCSLink, args)
+	if was == nil || !was.Spec.SameSource(spec) {
+		u.markEarlierSource(target)
+	}
 	u.bindVCSLinks(organisation, spec.Repository)
 	return nil
 }

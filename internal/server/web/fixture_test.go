@@ -181,6 +181,17 @@ func (v visitor) post(path string, fields ...string) response {
 	return v.do(r)
 }
 
+// expectNotice submits a form, and requires a text on the page that it redirects to.
+func (v visitor) expectNotice(text, action string, fields ...string) {
+	v.f.t.Helper()
+	saved := v.post(action, fields...).expectHas(http.StatusSeeOther)
+	next := httptest.NewRequest("GET", saved.Header().Get("Location"), nil)
+	for _, cookie := range saved.Result().Cookies() {
+		next.AddCookie(cookie)
+	}
+	v.do(next).expectHas(http.StatusOK, text)
+}
+
 func (v visitor) do(r *http.Request) response {
 	r.AddCookie(&http.Cookie{Name: sessionCookie, Value: v.secret})
 	got := response{httptest.NewRecorder(), v.f.t, r.Method + " " + r.URL.Path + " as " + v.who.Name}

@@ -123,8 +123,58 @@ func TestRunOfChangedLink(t *testing.T) {
 	f.owner.editForm(network+"/settings", network+"/link", "branch", "gone")
 	f.must(f.store.SaveLinkProgress(ctx, readLink(), vcs.Progress{Error: "no such branch"}))
 	f.owner.post(network+"/start").expectHas(409, "no commit of acme/infra to plan: no such branch")
-	f.owner.editForm(network+"/settings", network+"/link", "repository", "acme/unconnected")
+	f.owner.expectNotice("has no effect yet", network+"/link", f.owner.get(network+"/settings").editedForm(network+"/link", "repository", "acme/unconnected")...)
 	f.owner.post(network+"/start").expectHas(409, "acme/unconnected is not connected")
+}
+
+func TestEarlierFilesOfLinkAreNotReused(t *testing.T) {
+	t.Parallel()
+	for _, change := range [][]string{{"/link", "branch", "next"}, {"/link", "directory", "b"}, {"/settings", "directory", "b"}} {
+		f, ctx := newFixture(t), t.Context()
+		f.addRollout()
+		store := func(digit string) {
+			l, err := f.StackLink(ctx, f.owner.who, f.stack)
+			f.must(err)
+			commit := strings.Repeat(digit, 40)
+			f.must(f.StoreLinkedConfiguration(ctx, l, vcs.Progress{Commit: commit, Stored: commit}, []byte(commit)))
+		}
+		start := func(source run.Source) *postgres.Run {
+			x, err := f.CreateRun(ctx, postgres.Server(), f.stack.ID, control.NewRun{Request: run.Request{Source: source, PlanOnly: source == run.FromDrift}})
+			f.must(err)
+			return x
+		}
+		expectDue := func(want int) {
+			if due, err := f.store.DriftChecks(ctx, 0); len(due) != want {
+				t.Errorf("%v: got the drift checks %v, %v; want %d", change, due, err, want)
+			}
+		}
+		f.owner.editForm(network+"/settings", network+"/link", "repository", "acme/infra", "directory", "a")
+		f.owner.editForm(network+"/settings", network+"/settings", "auto_apply_triggered", "on", "drift", "on")
+		store("1")
+		first := start(run.FromAPI)
+		f.must(f.CancelRun(ctx, f.owner.who, first.ID, ""))
+		f.execSQL(`UPDATE runs SET accepted = true WHERE id = '` + first.ID + `'`)
+		earlier := first.Files[run.FileConfiguration]
+
+		f.owner.editForm(network+"/settings", network+"/link") // the same source
+		store("2")
+		if x := start(run.FromTrigger); x.Files[run.FileConfiguration] != earlier || !x.AutoApply {
+			t.Errorf("%v: with an unchanged link, a trigger does not apply the accepted files", change)
+		}
+		f.owner.submitForm(pathOfRun(first) + "/retry")
+
+		f.owner.editForm(network+"/settings", network+change[0], change[1:]...)
+		expectDue(0)
+		store("3")
+		expectDue(1)
+		f.owner.post(pathOfRun(first)+"/retry").expectHas(409, "has changed since", "tart a new run")
+		current := start(run.FromAPI).Files[run.FileConfiguration]
+		for _, source := range []run.Source{run.FromTrigger, run.FromDrift} {
+			if x := start(source); x.Files[run.FileConfiguration] != current || current == earlier || x.AutoApply {
+				t.Errorf("%v: a %s run plans the earlier files, or applies the new ones unconfirmed", change, source)
+			}
+		}
+	}
 }
 
 func TestContradictoryInputIsRefused(t *testing.T) {

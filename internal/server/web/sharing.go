@@ -105,6 +105,9 @@ func (s *server) createRunTrigger(r *request, k stackPage) error {
 		added, err = control.AddRunTrigger(r.ctx, u, r.who, k.ID, sources[0])
 		return err
 	})
+	if added.ID == "" {
+		return k.finishForm(err, "/sharing", "The stack already has that run trigger.")
+	}
 	if added.ClosesCycle {
 		return k.finishForm(err, "/sharing", "Run trigger added. "+added.Warning())
 	}

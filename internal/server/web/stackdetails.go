@@ -142,10 +142,14 @@ func (s *server) saveStackLink(r *request, k stackPage) error {
 	if r.formField("repository") == "" && k.Link != nil {
 		notice, edit = "The stack no longer follows a repository.", nil
 	}
-	_, err := s.control.EditVCSLink(r.ifUnchanged(linkEditor(r, k)), r.who, r.org.Name, vcs.Stack, k.Name, edit)
+	saved, err := s.control.EditVCSLink(r.ifUnchanged(linkEditor(r, k)), r.who, r.org.Name, vcs.Stack, k.Name, edit)
 	if err == nil && edit != nil && k.Mode == run.ModeLocal { // or no push would start a run
 		notice = "The stack follows the repository, and now has remote execution."
 		err = s.control.ChangeRunSettings(r.ctx, r.who, k.ID, nil, func(x *run.Settings) { x.ExecutionMode = run.ModeRemote })
+		saved.Mode = run.ModeRemote
+	}
+	if edit != nil && saved.Obstacle() != "" {
+		notice = "The link is saved, but has no effect yet: " + saved.Obstacle()
 	}
 	return k.finishForm(err, "/settings", notice)
 }

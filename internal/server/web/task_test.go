@@ -112,16 +112,12 @@ func TestVariableSetsAndSharing(t *testing.T) {
 	set = acme + "/variable-sets/" + f.owner.submitForm(acme+"/variable-sets", "name", "own", "project", f.org.Project).findSubmatch(`/variable-sets/(\w+)/settings`)
 	f.owner.submitForm(set+"/variables/save", "key", "need", "category", "env", "value", "x")
 	f.owner.editForm(set, set+"/settings", "stacks", "network")
-	moved := f.owner.post(network+"/details", f.owner.get(network+"/settings").editedForm(network+"/details", "project", ids["project"])...).expectHas(303)
-	next := httptest.NewRequest("GET", network+"/settings", nil)
-	for _, cookie := range moved.Result().Cookies() {
-		next.AddCookie(cookie)
-	}
-	f.owner.do(next).expectHas(200, "the stack inherits: need.")
+	f.owner.expectNotice("the stack inherits: need.", network+"/details", f.owner.get(network+"/settings").editedForm(network+"/details", "project", ids["project"])...)
 	f.owner.get(acme + "/variable-sets").expectHas(200).expectAbsent("1 stack")
 	f.owner.editForm(set, set+"/settings", "description", "saved").expectHas(200, `name="stacks" value=""`)
 
 	f.owner.get(acme+"/stacks/upstream/sharing").expectHas(200, "starts a run of")
+	f.owner.expectNotice("already has that run trigger", network+"/triggers", "source", "upstream")
 	f.owner.post(network+"/triggers", "source", "network").expectHas(422, "cannot trigger itself")
 	f.owner.submitForm(network+"/triggers/"+ids["trigger"]+"/delete").expectHas(200, "No other stack")
 
@@ -150,6 +146,8 @@ func TestNotificationForms(t *testing.T) {
 		f.owner.submitForm(one+"/test").expectHas(200, "Delivered")
 		f.owner.editForm(one, one+"/save", "url", hook.URL+"/gone")
 		f.owner.post(one+"/test").expectHas(409, "not delivered", "404")
+		f.owner.editForm(one, one+"/save", "name", "on call").expectHas(200, "<strong>on call</strong>")
+		f.owner.editForm(one, one+"/save", "name", "ops")
 		f.owner.submitForm(one + "/delete").expectHas(200).expectAbsent(one)
 	}
 	f.owner.get(acme+"/audit?q=ops").expectHas(200, "created notification ops for network.", "deleted notification ops of network.")
