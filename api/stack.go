@@ -31,6 +31,7 @@ type Stack struct {
 	Terragrunt  bool      `json:"terragrunt,omitempty"`  // a Terragrunt unit
 	External    bool      `json:"external,omitempty"`    // of another repository
 	Unknown     bool      `json:"unknown,omitempty"`     // named in depends_on, but no such stack exists
+	Excluded    bool      `json:"excluded,omitempty"`    // unknown, because it is an excluded Terragrunt unit
 }
 
 // A StateRef identifies where a state is stored.

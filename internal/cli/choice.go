@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"path"
 	"path/filepath"
@@ -127,6 +128,28 @@ func (c stackSelection) toPlan(ctx context.Context, r *repo.Repository) ([]stack
 		return r.Select(c.args)
 	}
 	return r.AffectedKeys(ctx, c.base)
+}
+
+// scopeWarning says that --all has selected stacks outside the working directory, which terragrunt
+// run --all would not. It is "" if there are none.
+func (c stackSelection) scopeWarning(cfg repo.Config, keys []stack.Key) string {
+	here, err := cfg.RelativeDir(c.dir)
+	if err != nil || here == "." {
+		return ""
+	}
+	outside := slices.DeleteFunc(slices.Clone(keys), func(k stack.Key) bool { return strings.HasPrefix(k.Path+"/", here+"/") })
+	if len(outside) == 0 {
+		return ""
+	}
+	warning := fmt.Sprintf("--all selects the whole repository, including %s outside %s", problem.Count(len(outside), "stack", "stacks"), here)
+	if len(outside) == len(keys) {
+		return warning
+	}
+	pattern := here + "/**"
+	if slices.ContainsFunc(keys, func(k stack.Key) bool { return k.Path == here && k.Instance != "" }) {
+		pattern = "{" + here + ":*," + pattern + "}"
+	}
+	return warning + "; for only this directory, replace --all with" + quoteAll(pattern)
 }
 
 // namedOrHere returns the named stacks, or those in the working directory.

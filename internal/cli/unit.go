@@ -52,6 +52,7 @@ func (r *rolloutCommand) selectUnits(keys []stack.Key) []stack.Key {
 	keys, warnings := r.Repository.WithoutSkipped(keys)
 	if r.choice.all {
 		warnings = append(warnings, r.Repository.LeftOutUnits()...)
+		warnings = append(warnings, r.choice.scopeWarning(r.Repository.Config, keys))
 	}
 	if r.Repository.Config.Destroying {
 		if err := r.Repository.CheckExcludedDependents(keys); err != nil {

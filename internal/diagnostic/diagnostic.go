@@ -101,9 +101,6 @@ func isHook(step string) bool { return step != StepInit && step != StepPlan && s
 // quoteMax is the length of the summary in a [Report.Quote], in bytes.
 const quoteMax = 200
 
-// UnitHook starts the summary of a diagnostic whose detail is the output of a unit's failed hook.
-const UnitHook = "The Terragrunt hook"
-
 // Quote returns the first error on one line, or "" if there is none.
 func (r Report) Quote() string {
 	if len(r.Diagnostics) == 0 || !isError(r.Diagnostics[0]) {

@@ -11,6 +11,7 @@ import (
 	"github.com/bmatcuk/doublestar/v4"
 
 	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/repo/terragrunt"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 )
@@ -28,7 +29,7 @@ func (c Config) Gone(base fs.FS, now scan.Result, changed []string) (gone []stac
 	for _, s := range now.Stacks {
 		here[s.Key.Path] = append(here[s.Key.Path], s.Key)
 	}
-	dirs, err := c.goneDirectories(base, now, changed, func(dir string) bool {
+	dirs, warnings, err := c.goneDirectories(base, now, changed, func(dir string) bool {
 		_, found := here[dir]
 		return found || mayBeUnit(now, dir) || slices.ContainsFunc(now.Foreign, func(root string) bool { return isInside(root, dir) })
 	})
@@ -40,7 +41,7 @@ func (c Config) Gone(base fs.FS, now scan.Result, changed []string) (gone []stac
 	}
 	redefined := c.Redefined(now.Stacks, changed)
 	if len(redefined) == 0 {
-		return gone, nil, nil
+		return gone, warnings, nil
 	}
 	were, err := scan.MayBeStacks(base, c.atBase(), redefined)
 	if err != nil {
@@ -64,7 +65,7 @@ func (c Config) atBase() scan.Options {
 // goneDirectories returns the directories that are stacks in base but not now. That depends on a
 // directory's own files and its callers, so each candidate has changed or is now called. Usually no
 // candidate was a stack, and the rest of the base need not be read.
-func (c Config) goneDirectories(base fs.FS, now scan.Result, changed []string, isHere func(string) bool) ([]string, error) {
+func (c Config) goneDirectories(base fs.FS, now scan.Result, changed []string, isHere func(string) bool) (gone, warnings []string, err error) {
 	o := c.atBase()
 	suspects := slices.Concat(now.Called, now.Linked)
 	for _, name := range changed {
@@ -76,18 +77,41 @@ func (c Config) goneDirectories(base fs.FS, now scan.Result, changed []string, i
 	})
 	found, err := scan.MayBeStacks(base, o, slices.DeleteFunc(suspects, isHere))
 	if err != nil || len(found) == 0 && !c.mayHaveDeletedUnit(now, changed, isHere) {
-		return nil, err
+		return nil, nil, err
 	}
 	was, err := scan.Scan(base, o)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	gone := slices.DeleteFunc(was.Broken, func(dir string) bool { return slices.Contains(was.Units.BrokenStacks, dir) })
+	gone = slices.DeleteFunc(was.Broken, func(dir string) bool { return slices.Contains(was.Units.BrokenStacks, dir) })
 	for _, s := range was.Stacks {
 		gone = append(gone, s.Key.Path)
 	}
 	slices.Sort(gone)
-	return slices.DeleteFunc(slices.Compact(gone), isHere), nil
+	gone, warnings = explainFormerUnits(was, now, slices.DeleteFunc(slices.Compact(gone), isHere), isHere)
+	return gone, warnings, nil
+}
+
+// explainFormerUnits warns of the units that are gone and may never have been applied: those that
+// a stack file now copies, which it takes out of gone, and those that were excluded.
+func explainFormerUnits(was, now scan.Result, gone []string, isHere func(string) bool) (rest, warnings []string) {
+	reasons := map[string]string{}
+	rest = slices.DeleteFunc(gone, func(dir string) bool {
+		isCopied := slices.ContainsFunc(now.Units.Templates, func(template string) bool {
+			return dir == template || terragrunt.IsGenerated(dir) && isInside(template, dir)
+		})
+		if isCopied {
+			reasons[dir] = "now a template of a stack file, and no stack; if it was ever applied itself, check out the base and destroy it there"
+		}
+		return isCopied
+	})
+	for dir, out := range was.Units.LeftOut {
+		if out.Excluded && !isHere(dir) && now.Units.LeftOut[dir].Reason == "" && !slices.Contains(now.Units.Templates, dir) {
+			reasons[dir] = "this excluded Terragrunt unit was removed from the repository; if it was ever applied, its resources still exist: " +
+				"check out the base, end its exclusion and destroy it there"
+		}
+	}
+	return rest, groupWarnings(reasons, ": ")
 }
 
 // droppedInstances returns the instances that the directory's own files declared in base and no longer do.

@@ -173,7 +173,7 @@ func FailureAfterApply(s api.StackStatus, reason string) string {
 	switch {
 	case s != api.StackFailed || !applied:
 		return ""
-	case strings.HasPrefix(rest, "the hook "):
+	case strings.HasPrefix(rest, "the hook "), strings.HasPrefix(rest, "the Terragrunt hook"):
 		return "applied, hook failed"
 	}
 	return "applied, then failed"

@@ -38,8 +38,9 @@ func (s *Stack) Read(ctx context.Context, v *Saved, b api.Binding) (*plan.Plan, 
 		return nil, err
 	}
 	s.reportStep("reading the plan")
-	raw := s.loadRendered(v, b)
+	raw, decode := s.loadRendered(v, b), s.decodeMarkedPlan
 	if raw == nil {
+		decode = s.decodePlan
 		if raw, err = s.Session.Show(ctx, v.copy); err != nil {
 			return nil, s.explainEncrypted(err)
 		}
@@ -47,7 +48,7 @@ func (s *Stack) Read(ctx context.Context, v *Saved, b api.Binding) (*plan.Plan, 
 	if b.Unit != nil {
 		s.SetFormerInputs(b.Unit.FormerInputs)
 	}
-	p, err := s.decodePlan(raw, flags)
+	p, err := decode(raw, flags)
 	if err != nil {
 		return nil, err
 	}
@@ -94,6 +95,9 @@ func (s *Stack) Apply(ctx context.Context, v *Saved, d gate.Decision) (*api.Stat
 	}
 	session := s.Session
 	session.Spool, session.Tool.Env = v.private.path, env
+	if v.remote == nil { // see [Stack.CaptureApply]
+		s.captureOutput(&session)
+	}
 	flush := s.maskAppliedOutputs(&session)
 	if v.remote != nil {
 		defer flush()

@@ -81,8 +81,14 @@ func (s *Stack) Hook(ctx context.Context, name string, h HookRun) error {
 	return cmp.Or(err, errVariables, errSection)
 }
 
-// PostApply runs the post-apply hook. Its error must not read as that of the apply.
+// PostApply runs the post-apply hook, and fails if that or a unit's after hook has. Its error must
+// not read as that of the apply.
 func (s *Stack) PostApply(ctx context.Context, runID string) error {
+	unitErr := s.lateHookError(diagnostic.AppliedBut, "fix the hook, then plan and apply again: a unit's hooks also run without changes")
+	return cmp.Or(unitErr, s.runPostApply(ctx, runID))
+}
+
+func (s *Stack) runPostApply(ctx context.Context, runID string) error {
 	err := s.Hook(ctx, "post-apply", HookRun{RunID: runID})
 	if err == nil {
 		return nil

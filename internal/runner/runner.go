@@ -333,23 +333,6 @@ func (s *Stack) bindInputs(p *Planned, started time.Time) (err error) {
 	return cmp.Or(checkInputsUnchanged(p.Binding, now), s.refuseEditedFiles(p.Binding, started))
 }
 
-// decodePlan decodes a plan's JSON and adds the flags, which not every tool records.
-func (s *Stack) decodePlan(raw []byte, flags plan.Flags) (*plan.Plan, error) {
-	sensitive := s.SensitiveUses()
-	p, err := plan.Decode(sensitive.Mark(raw))
-	if err != nil {
-		return nil, err
-	}
-	p = p.WithSensitiveReads(s.SensitiveReads)
-	if !sensitive.IsEmpty() {
-		s.unit.redactPlan, s.unit.planSecrets, s.unit.secretOutputs = p.Redact, p.SecretTexts(), sensitive.Outputs
-		s.maskSecrets()
-	}
-	p.Flags = flags
-	p.Flags.Specification = s.Specified()
-	return p, nil
-}
-
 // baseBinding returns the caller's choices, which determine the inputs that [Stack.Observe] hashes.
 func (s *Stack) baseBinding(o Options) api.Binding {
 	return api.Binding{

@@ -40,6 +40,9 @@ type unit struct {
 	ofApply   tofu.Options      // the variables and scope that extra_arguments give to the apply
 	planCopy  string            // where extra_arguments ask for the plan file, for a hook
 
+	printed     toolOutput       // of the paused call, if Terragrunt may match it
+	lateFailure *unitrun.Failure // see [Stack.FinishUnit]
+
 	dropUndeclared bool                // once the module is known
 	redactPlan     func(string) string // masks the secrets of the decoded plan, if the tool does not know them all
 	inputSecrets   []string            // the texts of the inputs that get a sensitive output
@@ -266,72 +269,6 @@ func (s *Stack) printTerragrunt(text []byte) {
 		s.noteOutputs()
 	}
 	s.Session.Print(text)
-}
-
-// explainTerragrunt records the end of a failed Terragrunt's output as a diagnostic.
-func (s *Stack) explainTerragrunt(err error) error {
-	failure, ok := errors.AsType[*unitrun.Failure](err)
-	if r := s.Session.Recorder; ok && r != nil && !errors.Is(err, tofu.ErrInterrupted) {
-		r.Report.Diagnostics = append(r.Report.Diagnostics, api.Diagnostic{Severity: api.SeverityError, Step: diagnostic.StepInit,
-			Summary: describeFailure(failure), Detail: r.Secrets().Text(s.Session.Secrets.Text(failure.Output))})
-	}
-	return err
-}
-
-func describeFailure(failure *unitrun.Failure) string {
-	switch names := strings.Join(failure.Hooks, ", "); len(failure.Hooks) {
-	case 0:
-		return "Terragrunt failed"
-	case 1:
-		return diagnostic.UnitHook + " " + names + " failed"
-	default:
-		return diagnostic.UnitHook + "s " + names + " failed"
-	}
-}
-
-// FinishPlan runs the after hooks of a successful plan. If one fails, so does the plan: it may be a check.
-func (s *Stack) FinishPlan(planFile string) error {
-	if s.unit == nil || s.unit.run == nil {
-		return nil
-	}
-	defer s.StopUnit()
-	if file := s.unit.planCopy; file != "" {
-		data, err := readRegular(planFile)
-		if err == nil {
-			err = WriteFile(s.resolvePath(file), data)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return s.explainTerragrunt(s.unit.run.Finish(nil))
-}
-
-// FinishUnit reports the tool's result to Terragrunt, which runs its after and error hooks.
-// Their failure changes no result.
-func (s *Stack) FinishUnit(ctx context.Context, result error) {
-	if s.unit == nil || s.unit.run == nil {
-		return
-	}
-	defer s.StopUnit()
-	if ctx.Err() != nil {
-		return
-	}
-	if result != nil && s.unit.scanned.HandlesErrors() {
-		fmt.Fprintln(s.Session.Err, "Warning: the unit's errors block neither retries nor ignores a failed apply or import under Assize; plan and apply again")
-	}
-	failure, failed := errors.AsType[*unitrun.Failure](s.unit.run.Finish(result))
-	if !failed || result != nil {
-		return
-	}
-	output, _, _ := strings.Cut(failure.Output, "\nterragrunt: Hook ") // Terragrunt repeats it there
-	summary := describeFailure(failure) + " after the tool had succeeded"
-	fmt.Fprintf(s.Session.Err, "Warning: %s: %v\n", summary, failure)
-	if r := s.Session.Recorder; r != nil {
-		r.Report.Diagnostics = append(r.Report.Diagnostics, api.Diagnostic{Severity: api.SeverityWarning, Step: diagnostic.StepApply,
-			Summary: summary, Detail: r.Secrets().Text(output)})
-		s.redactWith(s.redactors...) // a remote run has recorded its apply by now
-	}
 }
 
 // StopUnit ends Terragrunt without running another hook. The session stays in its working directory.

@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"maps"
@@ -301,7 +302,9 @@ func (s *Stack) importIntoUnit(ctx context.Context, run func() error) error {
 	if err := s.ContinueUnit(); err != nil {
 		return err
 	}
+	restore := s.captureOutput(&s.Session)
 	err := run()
+	restore()
 	s.FinishUnit(ctx, err)
-	return err
+	return cmp.Or(err, s.lateHookError("the object was imported, but ", "fix the hook and run its command yourself; do not repeat the import"))
 }

@@ -28,6 +28,9 @@ func (b *builder) addDeclaredEdges(i int) {
 			b.addEdge(i, b.absentNode(k), api.DependsOn)
 		case ok:
 			b.addEdge(i, to, api.DependsOn)
+		case b.excluded[k.String()] != "":
+			b.addWarning(excludedDependency, i, "%s depends on %s, which is not run: %s", b.keys[i], k, b.excluded[k.String()])
+			b.addEdge(i, b.absentNode(k), api.DependsOn)
 		default:
 			b.addWarning(unknownDependency, i, "%s depends on %s, %s", b.keys[i], k, b.whyNot(k))
 			b.addEdge(i, b.absentNode(k), api.DependsOn)
@@ -82,6 +85,7 @@ func (b *builder) absentNode(k Key) int {
 	b.inferred = append(b.inferred, none)
 	b.shape.Stacks = append(b.shape.Stacks, api.Stack{
 		Key: key, Repo: k.Repo, Path: k.Path, Instance: k.Instance, External: k.Repo != "", Unknown: k.Repo == "",
+		Excluded: b.excluded[key] != "",
 	})
 	return i
 }

@@ -197,13 +197,14 @@ type builder struct {
 	declared []int           // node: the last stack that declared it depends on it, or none
 	inferred []int           // node: the last stack that was found to read its state, or none
 	edges    []api.Edge
+	excluded map[string]string // as in [Scanned]
 }
 
 // none is the index that means no stack.
 const none = -1
 
 func newBuilder(s Scanned) (*builder, error) {
-	b := &builder{states: map[State][]int{}}
+	b := &builder{states: map[State][]int{}, excluded: s.Excluded}
 	b.warnings, b.cycles, b.unordered = slices.Clone(s.Notes), map[int]string{}, map[int][]int{}
 	b.possible = map[int][]int{}
 	for _, text := range s.Warnings {

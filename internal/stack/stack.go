@@ -72,4 +72,6 @@ type Scanned struct {
 	Repo     string    // owner/repo, or "" if unknown; dependencies on it refer to this repository
 	Warnings []string  // about the whole repository; always shown
 	Notes    []Warning // grouped, and shown where relevant
+
+	Excluded map[string]string // why a Terragrunt unit is excluded, by directory
 }

@@ -42,13 +42,14 @@ var (
 	RemoteUnit     = Cause{"generated units are not in the repository, so their dependencies and reads are estimated", "copy their sources into the repository"}
 	Unreadable     = Cause{"directories could not be read", "correct the errors, or list them under stacks.exclude"}
 
-	unknownDependency = Cause{"dependencies name no stack", "correct depends_on"}
-	sharedState       = Cause{"states are shared by several stacks", "give each stack its own backend_config or workspace"}
-	ownState          = Cause{"stacks read their own state", "check their backend_config and var_files"}
-	ignoredRead       = Cause{"state reads are left out of the order", "remove them from ignore_inferred to restore it"}
-	droppedEdge       = Cause{"probable dependencies would close a cycle and order nothing", "choose the order with depends_on and ignore_inferred"}
-	dependencyCycle   = Cause{"dependency cycles block changes that affect several of their stacks", cycleHint}
-	movedState        = Cause{"state reads use an address that was changed or deleted", "update the data sources"}
+	unknownDependency  = Cause{"dependencies name no stack", "correct depends_on"}
+	excludedDependency = Cause{"dependencies are excluded Terragrunt units", "their dependents get the outputs of their last apply"}
+	sharedState        = Cause{"states are shared by several stacks", "give each stack its own backend_config or workspace"}
+	ownState           = Cause{"stacks read their own state", "check their backend_config and var_files"}
+	ignoredRead        = Cause{"state reads are left out of the order", "remove them from ignore_inferred to restore it"}
+	droppedEdge        = Cause{"probable dependencies would close a cycle and order nothing", "choose the order with depends_on and ignore_inferred"}
+	dependencyCycle    = Cause{"dependency cycles block changes that affect several of their stacks", cycleHint}
+	movedState         = Cause{"state reads use an address that was changed or deleted", "update the data sources"}
 )
 
 // groupMin is the number of warnings of one cause from which they are summarized.

@@ -3,6 +3,8 @@ package unitrun
 import (
 	"slices"
 	"strings"
+
+	"github.com/hashicorp/hcl/v2/hclsyntax"
 )
 
 // This file finds what a unit would do differently under plain Terragrunt.
@@ -18,6 +20,14 @@ func (u *Unit) UnplannedArguments(command string) (names []string) {
 	}
 	slices.Sort(names)
 	return slices.Compact(names)
+}
+
+// HasErrorHooks reports whether the unit may have an error_hook.
+func (u *Unit) HasErrorHooks() bool {
+	hasHook := func(terraform *hclsyntax.Block) bool {
+		return slices.ContainsFunc(terraform.Body.Blocks, func(b *hclsyntax.Block) bool { return b.Type == "error_hook" })
+	}
+	return u.Incomplete != "" || slices.Contains(u.bodies, nil) || slices.ContainsFunc(u.findBlocks("terraform"), hasHook)
 }
 
 // HandlesErrors reports whether the unit has an errors block.

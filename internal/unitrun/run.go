@@ -120,6 +120,7 @@ func (r *Run) startTerragrunt(ctx context.Context) error {
 	if r.Command[0] != "plan" {
 		r.untilEnd = append(r.untilEnd, func() { seenMarks.Delete(r.unit.absolutePath(r.unit.Dir)) })
 	}
+	r.output.shim = shim
 	r.hideProviders()
 	go func() {
 		defer close(r.ended)
@@ -197,26 +198,25 @@ func (r *Run) Next() (*Call, error) {
 		WithHint("an exclude block skips the unit, or errors.ignore hides a failure; remove that, or add the unit to stacks.exclude")
 }
 
-// Fail reports the tool's diagnostics for the paused call. It returns the next call if Terragrunt
-// retries, and nil if it has ended.
-func (r *Run) Fail(diagnostics []byte) *Call {
+// Fail reports the output of the failed tool for the paused call, and waits for the error hooks. It
+// returns the next call if Terragrunt retries, and nil if it has ended.
+func (r *Run) Fail(out, diagnostics []byte) *Call {
+	if r.paused == nil {
+		return nil
+	}
 	wasInit := r.paused.Args[0] == "init"
-	r.resumeTerragrunt(response{Err: diagnostics, Exit: 1})
+	r.resumeTerragrunt(response{Out: out, Err: diagnostics, Exit: 1})
 	for r.waitForPause(); !wasInit && r.paused != nil && r.paused.Args[0] == "init"; r.waitForPause() {
 		r.resumeTerragrunt(response{}) // the directory is initialised
 	}
 	return r.paused
 }
 
-// Finish reports the tool's result for the paused call, and waits for the hooks that follow it.
+// Finish reports the tool's success for the paused call, and waits for the hooks that follow it.
 // A retry gets the same result without running the tool. The error is that of Terragrunt.
-func (r *Run) Finish(result error) error {
-	var reply response
-	if result != nil {
-		reply = response{Err: []byte(result.Error() + "\n"), Exit: 1}
-	}
+func (r *Run) Finish() error {
 	for r.paused != nil {
-		r.resumeTerragrunt(reply)
+		r.resumeTerragrunt(response{})
 		r.waitForPause()
 	}
 	return r.explainFailure(r.result)
@@ -226,6 +226,7 @@ func (r *Run) resumeTerragrunt(reply response) {
 	if r.paused != nil {
 		r.paused.reply <- reply
 		r.paused, r.output.tail, r.output.failedHooks = nil, nil, nil
+		r.output.echoes = lineSet(string(reply.Out) + "\n" + string(reply.Err))
 	}
 }
 
@@ -294,6 +295,9 @@ type output struct {
 	tail    []byte // of what was printed
 
 	failedHooks []string // since the last pause, like tail
+
+	echoes map[string]bool // the lines of the last reply, which the user has seen
+	shim   string
 }
 
 func (o *output) Write(p []byte) (int, error) {
@@ -316,7 +320,7 @@ func (r *Run) printOutput(all bool) {
 	text := o.pending[:end:end]
 	o.pending = o.pending[end:]
 	o.mu.Unlock()
-	if len(text) == 0 {
+	if text = o.tidyText(text, r.session.Tool.Name); len(text) == 0 {
 		return
 	}
 	r.Print(text)

@@ -104,7 +104,7 @@ func (j *job) applyPhase(ctx context.Context) error {
 }
 
 func (j *job) runApply(ctx context.Context, saved *runner.Saved, decision gate.Decision) error {
-	guard, stack := &stateGuard{to: j.log}, *j.stack
+	guard, stack := &stateGuard{to: j.stack.CaptureApply(j.log)}, *j.stack
 	stack.Session.Out, stack.Session.Err = guard, guard
 	reencrypt, err := j.prepareReencryption(ctx)
 	if err != nil {

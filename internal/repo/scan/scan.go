@@ -263,7 +263,7 @@ func (s *scanner) buildResult() Result {
 	r.Notes = append(r.Notes, s.unownedStateWarnings(built, r)...)
 	r.Broken = sortedSet(r.Broken)
 	r.StatelessCallers = s.statelessCallers()
-	r.Units, r.Linked = s.summary, s.linkedDirectories()
+	r.Units, r.Linked, r.Excluded = s.summary, s.linkedDirectories(), s.excludedUnits()
 	if !s.Rules.Terragrunt {
 		r.Terragrunt = sortedSet(slices.Concat(s.terragrunt, s.stackFiles))
 	}

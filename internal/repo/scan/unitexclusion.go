@@ -69,6 +69,20 @@ func (s *scanner) excludeDependencies(units []*unit) {
 	}
 }
 
+// excludedUnits returns why Terragrunt's own files exclude a unit, by directory. It is nil if they exclude none.
+func (s *scanner) excludedUnits() (reasons map[string]string) {
+	for dir, out := range s.summary.LeftOut {
+		if !out.Excluded {
+			continue
+		}
+		if reasons == nil {
+			reasons = map[string]string{}
+		}
+		reasons[dir] = out.Reason
+	}
+	return reasons
+}
+
 // HiddenUnits returns the reason for each directory with one of the given Terragrunt files that the scan does not enter.
 func (r Rules) HiddenUnits(files []string) map[string]string {
 	reasons := map[string]string{}

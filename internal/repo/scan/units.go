@@ -23,6 +23,7 @@ import (
 type Units struct {
 	LeftOut      map[string]LeftOutUnit // by directory
 	Modules      []string               // directories that units use as root modules or templates, sorted
+	Templates    []string               // units and stacks that stack files copy, sorted
 	StackInputs  []string               // files that decide which units the stack files generate, sorted
 	BrokenStacks []string               // directories of stack files with errors
 	Binaries     map[string]string      // terraform_binary of the units that set it, by directory
@@ -129,7 +130,9 @@ func (s *scanner) expandStackFiles() (dirs []string) {
 		for _, dir := range f.Stacks {
 			copied[dir] = true
 		}
+		s.summary.Templates = append(append(s.summary.Templates, f.Templates...), f.Stacks...)
 	}
+	s.summary.Templates = sortedSet(s.summary.Templates)
 	for i, f := range files {
 		switch dir := s.stackFiles[i]; {
 		case s.sourced[dir] || copied[dir] || terragrunt.IsGenerated(dir):

@@ -2,10 +2,8 @@ package board
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/page"
 )
@@ -41,7 +39,7 @@ func writeOutputs(p *page.Page, rows []*row) {
 // writeToolWarnings writes each of the tool's warnings once, however many stacks have it.
 func writeToolWarnings(p *page.Page, rows []*row) {
 	var texts []string
-	stacks, details := map[string][]string{}, map[string]string{}
+	stacks := map[string][]string{}
 	for _, r := range rows {
 		for _, d := range r.Diagnostics {
 			text := d.Summary
@@ -52,9 +50,6 @@ func writeToolWarnings(p *page.Page, rows []*row) {
 			}
 			if stacks[text] = append(stacks[text], r.Stack); len(stacks[text]) == 1 {
 				texts = append(texts, text)
-			}
-			if strings.HasPrefix(text, diagnostic.UnitHook) && details[text] == "" {
-				details[text] = d.Detail
 			}
 		}
 		if r.Status.Good() && r.DiagnosticsOmitted > 0 {
@@ -67,8 +62,5 @@ func writeToolWarnings(p *page.Page, rows []*row) {
 			who += " and " + page.Plural(n, "more stack")
 		}
 		p.Prose(0, 2, page.Yellow, "warning: "+page.Visible(who)+": "+text)
-		for line := range strings.Lines(details[text]) {
-			p.Line(2, page.Visible(strings.TrimSuffix(line, "\n")))
-		}
 	}
 }

@@ -109,6 +109,8 @@ func (n node) note() string {
 		return n.module.Kind
 	case n.stack.External:
 		return "another repository"
+	case n.stack.Excluded:
+		return "excluded"
 	case n.stack.Unknown:
 		return "unknown"
 	}

@@ -1,0 +1,30 @@
+package runner
+
+import "github.com/assize-iac/assize/internal/plan"
+
+// decodePlan decodes the tool's JSON of a plan and adds the flags, which not every tool records.
+func (s *Stack) decodePlan(raw []byte, flags plan.Flags) (*plan.Plan, error) {
+	sensitive := s.SensitiveUses()
+	return s.decodeDocument(sensitive.Mark(raw), flags, sensitive)
+}
+
+// decodeMarkedPlan is [Stack.decodePlan] for the Raw of a decoded plan. Marking that again could
+// change its digest.
+func (s *Stack) decodeMarkedPlan(marked []byte, flags plan.Flags) (*plan.Plan, error) {
+	return s.decodeDocument(marked, flags, s.SensitiveUses())
+}
+
+func (s *Stack) decodeDocument(marked []byte, flags plan.Flags, sensitive SensitiveUses) (*plan.Plan, error) {
+	p, err := plan.Decode(marked)
+	if err != nil {
+		return nil, err
+	}
+	p = p.WithSensitiveReads(s.SensitiveReads)
+	if !sensitive.IsEmpty() {
+		s.unit.redactPlan, s.unit.planSecrets, s.unit.secretOutputs = p.Redact, p.SecretTexts(), sensitive.Outputs
+		s.maskSecrets()
+	}
+	p.Flags = flags
+	p.Flags.Specification = s.Specified()
+	return p, nil
+}

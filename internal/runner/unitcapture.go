@@ -1,0 +1,68 @@
+package runner
+
+import (
+	"bytes"
+	"io"
+	"sync"
+
+	"github.com/assize-iac/assize/internal/tofu"
+)
+
+// Terragrunt matches the patterns of error hooks and of its errors block against the tool's output,
+// so a failed call returns a copy of that.
+
+// capturedMax is the number of bytes kept from the end of each stream.
+const capturedMax = 256 << 10
+
+type toolOutput struct {
+	mu       sync.Mutex // also for the writes, because both streams may have one destination
+	out, err []byte
+}
+
+// take returns the streams of a command that has ended with result, and forgets them.
+func (o *toolOutput) take(result error) (out, diagnostics []byte) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	out, diagnostics, o.out, o.err = o.out, o.err, nil, nil
+	return out, append(diagnostics, result.Error()+"\n"...)
+}
+
+type capturingWriter struct {
+	mu   *sync.Mutex
+	kept *[]byte
+	to   io.Writer
+}
+
+func (w capturingWriter) Write(p []byte) (int, error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if *w.kept = append(*w.kept, p...); len(*w.kept) > capturedMax {
+		_, *w.kept, _ = bytes.Cut((*w.kept)[len(*w.kept)-capturedMax:], []byte("\n"))
+	}
+	return w.to.Write(p)
+}
+
+// matchesOutput reports whether the unit has patterns for the output of the paused call. An errors
+// block alone does not count for an apply or import, which is never repeated.
+func (u *unit) matchesOutput() bool {
+	return u != nil && u.run != nil && (u.scanned.HasErrorHooks() || u.scanned.HandlesErrors() && (!u.atCommand || u.command[0] == "plan"))
+}
+
+// captureOutput copies what a session prints until restore is called.
+func (s *Stack) captureOutput(session *tofu.Session) (restore func()) {
+	out, errs := session.Out, session.Err
+	if s.unit.matchesOutput() {
+		o := &s.unit.printed
+		o.out, o.err = nil, nil
+		session.Out, session.Err = capturingWriter{&o.mu, &o.out, out}, capturingWriter{&o.mu, &o.err, errs}
+	}
+	return func() { session.Out, session.Err = out, errs }
+}
+
+// CaptureApply returns a writer that copies the log of a remote apply for the unit's error hooks.
+// The caller has withheld any state that the tool has printed.
+func (s *Stack) CaptureApply(log io.Writer) io.Writer {
+	session := tofu.Session{Out: log, Err: log}
+	s.captureOutput(&session)
+	return session.Err
+}

@@ -1,0 +1,55 @@
+package unitrun
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/diagnostic/ansi"
+)
+
+// This file makes Terragrunt's messages read as they would without the shim.
+
+// bareLine returns a line without colours, indentation and Terragrunt's prefix.
+func bareLine(line string) string {
+	return strings.TrimSpace(strings.TrimPrefix(ansi.Strip(line), "terragrunt:"))
+}
+
+// lineSet returns the bare lines of a text, or nil if it is blank.
+func lineSet(text string) map[string]bool {
+	if strings.TrimSpace(text) == "" {
+		return nil
+	}
+	lines := map[string]bool{}
+	for line := range strings.Lines(text) {
+		lines[bareLine(line)] = true
+	}
+	return lines
+}
+
+// tidyText drops the tool's output, which Terragrunt repeats, and names the tool instead of the shim.
+func (o *output) tidyText(text []byte, tool string) (kept []byte) {
+	for line := range strings.Lines(string(text)) {
+		if o.echoes != nil && o.echoes[bareLine(line)] {
+			continue
+		}
+		if o.shim != "" {
+			line = strings.ReplaceAll(line, o.shim, tool)
+		}
+		kept = append(kept, line...)
+	}
+	return kept
+}
+
+// FindCause returns the first error in the output of a failed Terragrunt, on one line, or "".
+func FindCause(output string) string {
+	_, errors, _ := strings.Cut("\n"+output, "\nterragrunt: ") // commands may print before
+	if _, listed, ok := strings.Cut(errors, " occurred:\n\n* "); ok { // the closing list has positions
+		errors = listed
+	}
+	for line := range strings.Lines(errors) {
+		if line = strings.TrimPrefix(bareLine(line), "Error: "); line != "" {
+			return fmt.Sprintf("%.200s", line)
+		}
+	}
+	return ""
+}

@@ -1,0 +1,23 @@
+package unitrun
+
+import "testing"
+
+func TestFindCause(t *testing.T) {
+	for output, want := range map[string]string{
+		"from run_cmd\nterragrunt: error occurred:\n\n* no such file\n": "no such file",
+		"terragrunt: Error: Unknown variable\nterragrunt:   on a.hcl":   "Unknown variable",
+		"from run_cmd": "",
+	} {
+		if got := FindCause(output); got != want {
+			t.Errorf("FindCause(%q) = %q, want %q", output, got, want)
+		}
+	}
+}
+
+func TestTidyText(t *testing.T) {
+	o := output{shim: "/tmp/shim/assize", echoes: lineSet("\x1b[31mError: boom\x1b[0m\n")}
+	got := o.tidyText([]byte("terragrunt: Error: boom\nhook\n* Failed to execute \"/tmp/shim/assize apply\"\n  Error: boom\n"), "tofu")
+	if want := "hook\n* Failed to execute \"tofu apply\"\n"; string(got) != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
