@@ -78,6 +78,21 @@ terraform {
 	s.expectPhase(run.PhaseApply, run.OutcomeSucceeded, "hook of apply")
 }
 
+func TestUnitFailsAfterApply(t *testing.T) {
+	s := newUnitServer(t, `inputs = { value = "a" }
+terraform {
+  after_hook "smoke" {
+    commands = ["apply"]
+    execute  = ["false"]
+  }
+}`)
+	s.runPlanPhases()
+	s.expectPhase(run.PhaseApply, run.OutcomeFailed, "1 added", "the plan was applied, but the Terragrunt hook smoke failed", "plan and apply again")
+	if applied := s.result.Report.Apply; applied == nil || !applied.Complete {
+		t.Errorf("the apply is not recorded as complete: %+v", applied)
+	}
+}
+
 func TestUnitMasksSecretOfRemovedDependency(t *testing.T) {
 	s := newUnitServer(t, `inputs = { value = "public" }`)
 	s.runPlanPhases()
