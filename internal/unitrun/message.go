@@ -42,7 +42,7 @@ func (o *output) tidyText(text []byte, tool string) (kept []byte) {
 
 // FindCause returns the first error in the output of a failed Terragrunt, on one line, or "".
 func FindCause(output string) string {
-	_, errors, _ := strings.Cut("\n"+output, "\nterragrunt: ") // commands may print before
+	_, errors, _ := strings.Cut("\n"+output, "\nterragrunt: ")        // commands may print before
 	if _, listed, ok := strings.Cut(errors, " occurred:\n\n* "); ok { // the closing list has positions
 		errors = listed
 	}
