@@ -43,6 +43,9 @@ type Remote struct {
 	// Replaced are the removed stacks whose keys now name a directory of instances.
 	Replaced []string `json:"replaced,omitempty"`
 
+	// AppliedBefore are the stacks that earlier rollouts of the pull request have applied.
+	AppliedBefore []string `json:"applied_before,omitempty"`
+
 	// Pushers count as authors of the pull request under apply.four_eyes.
 	Pushers []string `json:"pushers,omitempty"`
 
@@ -91,7 +94,8 @@ type Member struct {
 	NewOptions   bool `json:"new_options,omitempty"`   // the change edits its plan options, and more than those
 	CommitsState bool `json:"commits_state,omitempty"` // the change adds or edits its local state file
 	Unreadable   bool `json:"unreadable,omitempty"`    // the scan found errors in it or its modules, so it has no run
-	SharesState  bool `json:"shares_state,omitempty"`  // it reads or takes over another state, or did before the change
+	SharesState  bool `json:"shares_state,omitempty"`  // it reads another state, or did before the change
+	Added        bool `json:"added,omitempty"`         // the base branch has no stack with its key
 	LeavesState  bool `json:"leaves_state,omitempty"`  // the change gives it another state, and the former one is not migrated
 
 	// Why it is refused.
@@ -101,8 +105,9 @@ type Member struct {
 	Starters []run.Actor `json:"starters,omitempty"` // as in [run.Membership]
 
 	// With an operation.
-	Archive       string `json:"archive,omitempty"`        // digest of its base commit, if it has one
-	OperationDone bool   `json:"operation_done,omitempty"` // its pull request knows that it was applied
+	Archive        string `json:"archive,omitempty"`         // digest of its base commit, if it has one
+	OperationDone  bool   `json:"operation_done,omitempty"`  // its pull request knows that it was applied
+	InheritedEdits string `json:"inherited_edits,omitempty"` // digest of the parts that merged pull requests left unapplied
 
 	// From the default branch.
 	Policies    []run.Policy `json:"policies"`
@@ -224,6 +229,7 @@ func (r *Remote) Rebase(next *Remote) {
 	for i, m := range next.Members {
 		members[i].Behind, members[i].Teams, members[i].Owners = m.Behind, m.Teams, m.Owners
 		members[i].Requires = m.Requires
+		members[i].SharesState, members[i].Added = members[i].SharesState || m.SharesState, members[i].Added || m.Added
 	}
 	if r.Links != next.Links { // they determine the merge's effect
 		r.Links, r.Warnings = next.Links, next.Warnings

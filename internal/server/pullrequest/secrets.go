@@ -24,11 +24,17 @@ func (p *pass) withholdOtherStates(ctx context.Context, m *rollout.Member) error
 	if !p.withholdsSecrets() {
 		return nil
 	}
-	if m.SharesState || len(m.Upstream) > 0 {
+	// After an unmerged apply, the base branch no longer tells what the stack has read.
+	if m.SharesState || m.MovedFrom != "" || m.LeavesState || len(m.Upstream) > 0 || p.stacks[m.Key].Applied {
 		return control.ErrSecretsWithheld
 	}
-	shared, err := p.Store.HasSharedStates(ctx, m.Stack)
-	if err == nil && shared {
+	foreign, err := p.Store.HasSharedStates(ctx, m.Stack)
+	if err == nil && !foreign && m.Added { // the state is a deleted stack's, or that of the workspace which it names
+		var withState []string
+		withState, err = p.Store.KeysWithState(ctx, p.repository.ID)
+		foreign = slices.Contains(withState, m.Key)
+	}
+	if err == nil && foreign {
 		return control.ErrSecretsWithheld
 	}
 	return err

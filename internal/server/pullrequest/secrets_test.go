@@ -4,6 +4,8 @@ package pullrequest_test
 
 import (
 	"testing"
+
+	"github.com/assize-iac/assize/internal/server/daemon"
 )
 
 func TestOtherStatesWaitForApproval(t *testing.T) {
@@ -40,4 +42,18 @@ func TestPlanKeepsTheApprovalThatReleasedIt(t *testing.T) {
 	p.awaitComment("Waiting to plan")
 	p.Review(p.number, "bob", "APPROVED")
 	p.awaitComment("Ready")
+}
+
+func TestTakenOverStatesWaitForApproval(t *testing.T) {
+	w := newWorld(t, files{"assize.yaml": "tool: tofu\n"}, func(s *daemon.Settings) { s.Runs.Capacity = 2 })
+	p := w.openPull("create", setDNS("d2"))
+	p.awaitComment("Ready")
+	p.postComment("ann", "assize apply")
+	p.awaitComment("Applied")
+	w.runAssize("repo connect acme/infra --secrets after-approval")
+	w.openPull("applied", setDNS("d3")).awaitComment("Waiting to plan 1 stack")
+	p.mergeAndGetCommit()
+	w.openPull("move", files{"dns": "", "tmp/main.tf": stackFile("d2", "")}).awaitComment("Waiting to plan 1 stack", "takes over the state")
+	w.Commit("main", files{"dns": ""})
+	w.openPull("restore", setDNS("d4")).awaitComment("Waiting to plan 1 stack")
 }

@@ -120,7 +120,7 @@ func (r *selector) findAffected(ctx context.Context) error {
 
 func (r *selector) selectStacks() ([]stack.Key, error) {
 	keys := r.head.Keys()
-	for _, pattern := range r.Named {
+	for _, pattern := range mergeLists(r.Named, nil) {
 		found := false
 		for _, k := range keys {
 			if key := k.String(); matchesStack(pattern, key) {
@@ -220,13 +220,12 @@ func (r *selector) addMembers(keys []stack.Key) {
 			if !m.Unreadable {
 				r.describeMove(m, s)
 			}
-			if former, ok := r.former.Graph.Stack(k); ok {
-				m.StateFile = stateFile(former.State)
-			}
+			former, existed := r.former.Graph.Stack(k)
+			m.StateFile, m.Added = stateFile(former.State), !existed
 			m.Reasons = slices.DeleteFunc(api.Reasons(), func(reason api.Reason) bool {
 				return !slices.ContainsFunc(r.via[m.Key], func(v api.Via) bool { return v.Reason == reason })
 			})
-			m.SharesState = m.MovedFrom != "" || readsOtherState(g, k) || readsOtherState(r.former.Graph, k)
+			m.SharesState = readsOtherState(g, k) || readsOtherState(r.former.Graph, k)
 			upstreamUnits := unitDependencies(g, s)
 			for key, state := range states {
 				reads := state != stack.State{} && slices.Contains(s.Reads, state)
