@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/stack"
 )
 
 // lockHolder returns the number under which the subject locks stacks.
@@ -35,6 +37,13 @@ func (p *pass) heldStacks() (keys []string) {
 // appliedStacks returns the held stacks whose infrastructure it may have changed.
 func (p *pass) appliedStacks() []string {
 	return slices.DeleteFunc(p.heldStacks(), func(key string) bool { return !p.stacks[key].Applied })
+}
+
+// noteEarlierApplies tells a new rollout what the pull request has applied, which its plans no longer show.
+func (p *pass) noteEarlierApplies(r *rollout.Remote) {
+	if r.AppliedBefore = p.appliedStacks(); len(r.AppliedBefore) > 0 {
+		r.Warnings = append(r.Warnings, "this pull request has already applied changes to "+stack.Abbreviate(r.AppliedBefore, 10)+"; these plans show only what is left")
+	}
 }
 
 // observeLocks records other holders. Once one of them has released a stack, the plans are

@@ -241,6 +241,9 @@ func mergeStateEdits(o, add api.Operation) api.Operation {
 
 // resetCommand withdraws the operations and names that match.
 func (p *pass) resetCommand(c command) {
+	if p.declineEdits(c.Stacks) {
+		return
+	}
 	keys, _ := chooseKeys(p.operationKeys(), c.Stacks)
 	names, _ := chooseKeys(slices.Clone(p.Requested), c.Stacks)
 	if len(names)+len(keys) == 0 {

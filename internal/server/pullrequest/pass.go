@@ -27,13 +27,16 @@ type record struct {
 	Requested   []string          `json:"requested,omitempty"`    // stacks that plan commands added
 	ForkScanned string            `json:"fork_scanned,omitempty"` // the head that a maintainer asked to plan
 
-	Operations   map[string]pendingOperation `json:"operations,omitempty"`    // by stack key
-	ForceUnlocks map[string]string           `json:"force_unlocks,omitempty"` // lock IDs for the next rollout, by stack key
+	Operations    map[string]pendingOperation `json:"operations,omitempty"`     // by stack key
+	ForceUnlocks  map[string]string           `json:"force_unlocks,omitempty"`  // lock IDs for the next rollout, by stack key
+	DeclinedEdits map[string]string           `json:"declined_edits,omitempty"` // digests of the [unappliedEdits] to plan without, by stack key
 
 	Edited      []int64     `json:"edited,omitempty"` // comments whose edit has been answered
 	LastComment int64       `json:"last_comment,omitempty"`
 	Recent      []time.Time `json:"recent,omitempty"` // of commands
 	Denied      []string    `json:"denied,omitempty"` // a login for each reply about missing access
+
+	AtlantisAnswered bool `json:"atlantis_answered,omitempty"`
 
 	Pushers []string `json:"pushers,omitempty"` // besides the author; read only with apply.four_eyes
 

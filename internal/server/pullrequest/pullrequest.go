@@ -178,6 +178,9 @@ func (p *pass) hasApplyBase() bool {
 func (p *pass) refreshRollout(ctx context.Context) error {
 	pr, r := p.PullRequest, p.rollout
 	p.observeLocks()
+	if err := p.observeEdits(ctx); err != nil {
+		return err
+	}
 	current := r != nil && !r.Stale && r.Head == pr.Head
 	if current && p.hasCurrentTips() && r.Links == p.linksDigest() && (pr.Open || p.hasApplyBase()) {
 		return nil
@@ -194,6 +197,10 @@ func (p *pass) refreshRollout(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := p.inheritEdits(ctx, next); err != nil {
+		return err
+	}
+	p.noteEarlierApplies(next)
 	if err := p.addLinkedStacks(ctx, next); err != nil {
 		return err
 	}

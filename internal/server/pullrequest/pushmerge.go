@@ -216,6 +216,11 @@ func (p *pass) addMerge(ctx context.Context, c contributor) error {
 			keys = mergeLists(keys, []string{m.Key})
 		}
 	}
+	for key, o := range c.Operations {
+		if o.EditsState() && !slices.Contains(keys, key) { // the merge came before its plan
+			keys = append(keys, key)
+		}
+	}
 	for _, key := range keys {
 		pending := p.addPending(key)
 		if o := c.Operations[key]; o.EditsState() {

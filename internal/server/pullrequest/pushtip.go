@@ -1,6 +1,7 @@
 package pullrequest
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -33,6 +34,9 @@ func (p *pass) followTip(ctx context.Context) error {
 		pending.After, pending.Owners = mergeLists(pending.After, m.After), mergeOwners(pending.Owners, m.Owners)
 		if from := found.Renamed[m.Key]; from != "" {
 			pending.RenamedFrom = from
+		}
+		if former := s.Pending[cmp.Or(pending.RenamedFrom, m.MovedFrom)]; former != nil {
+			pending.Edits = mergeStateEdits(pending.Edits, former.Edits)
 		}
 		if r != nil && (m.Key == allStacks || r.Member(m.Key) != nil) {
 			r.Stale = true
