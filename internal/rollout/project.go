@@ -30,6 +30,9 @@ func (p Project) Key(keys []string) (string, error) {
 	if len(inDirectory) == 1 && p.Workspace == "" {
 		return inDirectory[0], nil
 	}
+	if len(inDirectory) > 1 && p.Workspace == "" {
+		return "", problem.New(api.Invalid, "%s matches several stacks: %s", p, stack.Abbreviate(inDirectory, 10)).WithHint("add -w INSTANCE, or name them by key instead")
+	}
 	if len(inDirectory) > 0 {
 		keys = inDirectory
 	}

@@ -149,6 +149,10 @@ func TestVerdictAndChecks(t *testing.T) {
 		{"Policy denies 1 stack", forge.Failure, forge.Failure, func(r *Remote) { r.Member("app").Status = api.StackRefused }},
 		{"No changes", forge.Success, forge.Success, func(r *Remote) { all(r, api.StackUnchanged); r.Reviews = unapproved }},
 		{"Applied 3 stacks", forge.Success, forge.Success, func(r *Remote) { all(r, api.StackApplied); r.Applies = 3 }},
+		{"Applied 2 stacks, and 1 earlier", forge.Success, forge.Success, func(r *Remote) {
+			all(r, api.StackApplied)
+			r.Applies, r.AppliedBefore, r.Member("dns").Status = 2, []string{"dns", "net"}, api.StackUnchanged
+		}},
 		{"The changed policies fail", forge.Failure, forge.Failure, func(r *Remote) { r.Members, r.PolicyChange = nil, &v1.PolicyChange{Error: "syntax"} }},
 		{"Repairs the default branch", forge.Success, forge.Success, func(r *Remote) { r.Members, r.Repair = nil, true }},
 		{"Repairs the default branch, not ready to merge", forge.Success, forge.Pending, func(r *Remote) { r.Members, r.Repair, r.Reviews = nil, true, unapproved }},
@@ -196,6 +200,30 @@ func TestFailedPlanIsDeferredForUnappliedDependencies(t *testing.T) {
 		ready := r.NextPlans()
 		if app.Status != tc.want || slices.Contains(ready, app) != (name == "applied during the plan") {
 			t.Errorf("%s: app is %s, want %s; %d stacks are ready", name, app.Status, tc.want, len(ready))
+		}
+	}
+}
+
+func TestUntouchedStackNeedsNoApproval(t *testing.T) {
+	t.Parallel()
+	for name, tc := range map[string]struct {
+		strict  string
+		change  func(*Remote, *Member)
+		refused bool
+	}{
+		"unchanged":              {"dns", func(*Remote, *Member) {}, false},
+		"changed":                {"dns", func(_ *Remote, m *Member) { m.Status = api.StackPlanned }, true},
+		"applied":                {"dns", func(_ *Remote, m *Member) { m.Status = api.StackApplied }, true},
+		"its dependency changes": {"app", func(*Remote, *Member) {}, true},
+		"its settings change":    {"dns", func(_ *Remote, m *Member) { m.Reasons = []api.Reason{api.ReasonSettings} }, true},
+		"the policies change":    {"dns", func(r *Remote, _ *Member) { r.PolicyChange = &v1.PolicyChange{} }, true},
+	} {
+		r := plannedRollout()
+		m := r.Member(tc.strict)
+		m.Status, m.Requires.Approvals = api.StackUnchanged, new(1)
+		tc.change(r, m)
+		if got := r.approvalRefusals(0, nil); len(got) > 0 != tc.refused {
+			t.Errorf("%s: got %v", name, got)
 		}
 	}
 }

@@ -123,13 +123,13 @@ func (r *Remote) ReviewRefusalsFor(people People, pr forge.PullRequest, defaultB
 // approvalRefusals compares the approvals with the highest count of the selected stacks.
 // It names those stacks unless all have that count.
 func (r *Remote) approvalRefusals(have int, selected []string) []api.Refusal {
-	byCount, most := map[int][]string{}, 0
+	byCount, most, untouched := map[int][]string{}, 0, r.untouchedStacks(selected)
 	for _, m := range r.Members {
 		count := r.Rules.Approvals
 		if m.Requires.Approvals != nil {
 			count = *m.Requires.Approvals
 		}
-		if m.selectedBy(selected) {
+		if m.selectedBy(selected) && !untouched[m.Key] {
 			byCount[count], most = append(byCount[count], m.Key), max(most, count)
 		}
 	}
@@ -147,4 +147,20 @@ func (r *Remote) approvalRefusals(have int, selected []string) []api.Refusal {
 		out.add(LayerReview, "request a review"+r.explainPushers(), "%s", message)
 	}
 	return out
+}
+
+// untouchedStacks returns the stacks whose approvals an apply of the other selected ones does
+// not need: they have no changes, and no dependency can cause any. A change to settings can
+// lower the requirements, so it needs those approvals regardless.
+func (r *Remote) untouchedStacks(selected []string) map[string]bool {
+	steps, changing, untouched := r.applySteps(), map[string]bool{}, map[string]bool{}
+	for _, m := range r.Members {
+		changing[m.Key] = steps[m.Key] != Skip || !m.Is(api.StackUnchanged, api.StackApplied) ||
+			slices.ContainsFunc(m.After, func(key string) bool { return changing[key] })
+		untouched[m.Key] = m.Is(api.StackUnchanged) && !changing[m.Key] && m.MovedFrom == "" && !m.LeavesState && !slices.Contains(m.Reasons, api.ReasonSettings)
+	}
+	if r.PolicyChange != nil || !slices.ContainsFunc(r.Members, func(m *Member) bool { return m.selectedBy(selected) && !m.Is(api.StackUnchanged) }) {
+		return nil
+	}
+	return untouched
 }

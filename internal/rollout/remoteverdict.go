@@ -149,7 +149,9 @@ func (r *Remote) applyVerdict() (verdict, next string) {
 		apply = "merge to apply them."
 	} else if r.Rules.AutoMerge != "" {
 		apply = "comment `assize apply` to apply and merge."
-		if r.Status == v1.RolloutApplied {
+		if r.Status == v1.RolloutApplied && len(r.Reviews) > 0 {
+			merge = "Assize merges this pull request only when it meets the review requirements of all its stacks. You can also merge it yourself."
+		} else if r.Status == v1.RolloutApplied {
 			merge = "Assize merges this pull request, unless the apply had `--auto-merge-disabled`. You can also merge it yourself."
 		}
 	}
@@ -169,11 +171,20 @@ func (r *Remote) applyVerdict() (verdict, next string) {
 	case len(todo) > 0:
 		return "Ready to apply " + countStacks(todo), "Review the plans, then " + apply
 	case r.Status == v1.RolloutApplied:
-		return "Applied " + countStacks(r.Keys(api.StackApplied)), merge
+		return "Applied " + countStacks(r.Keys(api.StackApplied)) + r.describeEarlierApplies(), merge
 	case r.linkedVerdict() != "":
 		return r.linkedVerdict(), merge
 	}
 	return "No changes", merge
+}
+
+// describeEarlierApplies counts the stacks that have no changes because the pull request has applied them.
+func (r *Remote) describeEarlierApplies() string {
+	earlier := r.matchingKeys(func(m *Member) bool { return m.Is(api.StackUnchanged) && slices.Contains(r.AppliedBefore, m.Key) })
+	if len(earlier) == 0 {
+		return ""
+	}
+	return fmt.Sprintf(", and %d earlier", len(earlier))
 }
 
 // CheckStates returns the results of assize/plan and assize/apply (docs/guides/pull-requests.md#checks).

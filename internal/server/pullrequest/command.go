@@ -64,6 +64,8 @@ func (p *pass) readCommands(ctx context.Context) (commands []command, err error)
 		p.LastComment = max(p.LastComment, comment.ID)
 		c, ok := rollout.ParseCommand(comment.Body)
 		switch old := time.Since(comment.Created) > commandAgeMax; {
+		case !ok && isNew && !old:
+			p.answerAtlantis(comment.Body)
 		case !ok || old && !isNew:
 		case old:
 			p.queueReply("**Command ignored:** the server first read it after more than 24 hours. Comment again if you still want it.")
@@ -96,6 +98,16 @@ func (p *pass) answerEdit(id int64) {
 		p.Edited = append(p.Edited, id)
 		p.queueReply("**Edit ignored:** an edited comment is never a command. Write a new one.")
 	}
+}
+
+// answerAtlantis points to Assize's commands only once, because Atlantis may still be running too.
+func (p *pass) answerAtlantis(body string) {
+	words := strings.Fields(strings.ToLower(body))
+	if p.AtlantisAnswered || len(words) < 2 || words[0] != "atlantis" || !slices.Contains([]string{"plan", "apply", "unlock", "import", "state", "help"}, words[1]) {
+		return
+	}
+	p.AtlantisAnswered = true
+	p.queueReply("**Command ignored:** it is addressed to Atlantis. To address Assize, start the comment with " + report.Code("assize "+words[1]) + ".")
 }
 
 // admitCommand checks the permission first, so that strangers cannot use up the rate limit.

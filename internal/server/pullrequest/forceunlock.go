@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/report"
 )
 
@@ -32,6 +33,8 @@ func (p *pass) forceUnlockCommand(ctx context.Context, c command) error {
 		p.refuseCommand(c, "only someone who may apply the stack can release its lock.\n\n"+report.GateRefusals(refusals))
 	case m.MovedFrom != "":
 		p.refuseCommand(c, "that state belongs to "+report.Code(m.MovedFrom)+" on the default branch. Release its lock from a pull request that does not move it.")
+	case m.LockedBy == v1.HeldByDefaultBranch:
+		p.refuseCommand(c, "an apply of the base branch holds "+report.Code(m.Key)+". Comment again when it has ended.")
 	case m.LockedBy != 0:
 		p.refuseCommand(c, fmt.Sprintf("#%d holds %s. Comment there.", m.LockedBy, report.Code(m.Key)))
 	case live != "":

@@ -110,7 +110,10 @@ func (p *pass) publishNotices(ctx context.Context) error {
 func (p *pass) writeNotice(ctx context.Context, number int, n *notice, left []string) (err error) {
 	body := "**Merged without applying**, but nothing of its plans is left to apply now."
 	if len(left) > 0 {
-		body = "**Merged without applying** " + report.StackList(left) + ". The base branch is planned below. Comment `assize apply` here to apply these stacks."
+		body = "**Merged without applying** " + report.StackList(left) + ". The base branch is planned below."
+		if len(p.rollout.Blockers) == 0 {
+			body += " Comment `assize apply` here to apply these stacks."
+		}
 	}
 	// The marker belongs to the pull request's own comment.
 	plans := strings.TrimPrefix(comment.PullRequest(p.rollout.Document()), report.StickyMarker)
