@@ -4199,6 +4199,41 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: Delete an SSH key
+    put:
+      description: Needs the permission variable:write.
+      operationId: replaceSSHKey
+      parameters:
+        - description: id of the SSH key
+          in: path
+          name: key
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              additionalProperties: false
+              properties:
+                value:
+                  description: a private key without a passphrase, in OpenSSH or PEM format
+                  maxLength: 255
+                  type: string
+              required:
+                - value
+              type: object
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/SSHKey'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Replace the value of an SSH key
   /v1/stacks/{stack}:
     delete:
       description: Needs the permission stack:admin.
@@ -4284,6 +4319,74 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: Upload a configuration archive
+  /v1/stacks/{stack}/details:
+    get:
+      description: Needs the permission stack:read.
+      operationId: showStackDetails
+      parameters:
+        - description: id of the stack
+          in: path
+          name: stack
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/StackDetails'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Get a stack's description and tags
+    patch:
+      description: Needs the permission stack:admin.
+      operationId: changeStackDetails
+      parameters:
+        - description: id of the stack
+          in: path
+          name: stack
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              additionalProperties: false
+              properties:
+                description:
+                  type: string
+                name:
+                  type: string
+                project:
+                  description: id of a project
+                  type: string
+                remove_tags:
+                  description: keys
+                  items:
+                    type: string
+                  type: array
+                set_tags:
+                  additionalProperties:
+                    type: string
+                  description: tags to add or change; a stack has at most 25
+                  type: object
+              type: object
+        required: false
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/StackDetails'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Rename, describe, move or tag a stack
   /v1/stacks/{stack}/import:
     post:
       description: Needs the permission state:recover.
@@ -4757,6 +4860,12 @@ paths:
                 execution_mode:
                   description: local, remote or agent
                   type: string
+                queue_all_runs:
+                  description: let a push start the first run of a linked stack
+                  type: boolean
+                speculative_plans:
+                  description: plan the pull requests of a linked stack
+                  type: boolean
                 ssh_key:
                   description: id of the key for Git modules; empty for none
                   type: string
@@ -8749,6 +8858,12 @@ components:
         execution_mode:
           description: local, remote or agent
           type: string
+        queue_all_runs:
+          description: let a push start the first run of a linked stack
+          type: boolean
+        speculative_plans:
+          description: plan the pull requests of a linked stack
+          type: boolean
         ssh_key:
           description: id of the key for Git modules; empty for none
           type: string
@@ -8856,6 +8971,27 @@ components:
         - name
         - project
         - updated
+      type: object
+    StackDetails:
+      additionalProperties: false
+      properties:
+        description:
+          type: string
+        name:
+          type: string
+        project:
+          description: id of the stack's project
+          type: string
+        tags:
+          additionalProperties:
+            type: string
+          description: its own, without those of its project; a value can be empty
+          type: object
+      required:
+        - description
+        - name
+        - project
+        - tags
       type: object
     StackModule:
       additionalProperties: false

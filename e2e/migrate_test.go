@@ -59,7 +59,7 @@ func TestMigrate(t *testing.T) {
 		d.writeFile("filled.yaml", strings.NewReplacer(
 			"\"password\"\n    value: ''", "\"password\"\n    value: '"+strings.ReplaceAll(password, "'", "''")+"'",
 			"\"TF_VAR_token\"\n    value: ''", "\"TF_VAR_token\"\n    value: '"+migratetest.APIToken+"'",
-			"\"unused\"\n    value: ''", "\"unused\"\n    value: |\n      dummy\n      key").Replace(template))
+			"\"unused\"\n    value: ''", "\"unused\"\n    value: |\n      -----BEGIN PRIVATE KEY-----\n      AAAA\n      -----END PRIVATE KEY-----").Replace(template))
 		d.expectExit(0, "variable password +set", "migrate", "secrets", "filled.yaml")
 	}
 	d.expectExit(1, "3 values are not set", "migrate", "secrets", "assize-secrets.yaml")

@@ -14,6 +14,8 @@ type RunSettings struct {
 
 	SSHKey             *string `json:"ssh_key,omitzero" doc:"id of the key for Git modules; empty for none"`
 	AutoApplyTriggered *bool   `json:"auto_apply_triggered,omitzero" doc:"confirm the runs that run triggers start"`
+	SpeculativePlans   *bool   `json:"speculative_plans,omitzero" doc:"plan the pull requests of a linked stack"`
+	QueueAllRuns       *bool   `json:"queue_all_runs,omitzero" doc:"let a push start the first run of a linked stack"`
 
 	Warning string `json:"warning,omitzero" doc:"in responses: the settings that the rollouts of the stack's repository cannot use"`
 }

@@ -28,6 +28,15 @@ type CreateSSHKey struct {
 // Route returns the method and path.
 func (CreateSSHKey) Route() string { return "POST /v1/organisations/{organisation}/ssh-keys" }
 
+// ReplaceSSHKey gives a key a new value. Its stacks keep it.
+type ReplaceSSHKey struct {
+	Key   string `path:"key" json:"-" doc:"id of the SSH key"`
+	Value string `json:"value" doc:"a private key without a passphrase, in OpenSSH or PEM format"`
+}
+
+// Route returns the method and path.
+func (ReplaceSSHKey) Route() string { return "PUT /v1/ssh-keys/{key}" }
+
 // DeleteSSHKey deletes a key and removes it from all stacks.
 type DeleteSSHKey struct {
 	Key string `path:"key" json:"-" doc:"id of the SSH key"`

@@ -100,6 +100,7 @@ type Member struct {
 
 	// Why it is refused.
 	OnlyChecks  bool `json:"only_checks,omitempty"` // no policy blocks it
+	OnlySoft    bool `json:"only_soft,omitempty"`   // a linked stack whose run after the merge can be overridden
 	Unevaluated bool `json:"unevaluated,omitempty"` // a policy or check has an error
 
 	Starters []run.Actor `json:"starters,omitempty"` // as in [run.Membership]
@@ -251,6 +252,7 @@ func ReportBytes(stacks int) int {
 // Observe derives a stack's status from its run.
 func (r *Remote) Observe(m *Member, x *run.Remote) {
 	// Only a plan that can be applied can be overridden. A preview's replan will need that.
+	// A linked stack has no replan that could stop the merge, so it counts as denied.
 	soft := x.Stage == run.StageDenied && x.PolicyStatus() == api.StandsSoftFailed
 	reason, report := x.Published(m.SummaryOnly, ReportBytes(len(r.Members)))
 	m.Events, m.Error = len(x.Events), reason
@@ -276,10 +278,11 @@ func (r *Remote) Observe(m *Member, x *run.Remote) {
 		}
 	case !x.Stage.Final():
 		m.Status = v1.StackPlanning
-	case x.Stage == run.StageFinished || soft:
+	case x.Stage == run.StageFinished || soft && !m.Linked:
 		m.Status = r.finishedStatus(m, x)
 	case x.Stage == run.StageDenied:
 		m.Status, m.OnlyChecks, m.Unevaluated = api.StackRefused, onlyChecksBlock(x.Composition), x.PolicyStatus() == api.StandsErrored
+		m.OnlySoft = soft
 	case x.Stage == run.StageDiscarded && m.LockedBy != 0: // the holder changed the state; its release replans
 		m.Status, m.Error = api.StackPlanned, ""
 	case x.Rollout.Deferred:

@@ -23,3 +23,11 @@ func (r *Remote) linkedVerdict() string {
 	}
 	return "Changes in " + problem.Count(len(changed), "linked stack", "linked stacks")
 }
+
+// linkedOverrideAdvice returns "" unless only soft-mandatory failures deny a linked stack.
+func (r *Remote) linkedOverrideAdvice() string {
+	if !slices.ContainsFunc(r.Members, func(m *Member) bool { return m.OnlySoft && m.Is(api.StackRefused) }) {
+		return ""
+	}
+	return " A linked stack's soft-mandatory failure can be overridden only on its run after the merge."
+}

@@ -8,6 +8,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/run"
 )
 
 func withLinkedStack(status api.StackStatus) *rollout.Remote {
@@ -43,5 +44,16 @@ func TestMergeKeepsPlansBesideLinkedStacks(t *testing.T) {
 		if r.Stale == merged {
 			t.Errorf("merged %t: stale %t", merged, r.Stale)
 		}
+	}
+}
+
+func TestSoftFailureDeniesLinkedStack(t *testing.T) {
+	r := withLinkedStack(v1.StackPlanning)
+	x := &run.Remote{Stage: run.StageDenied, HasChanges: true, Policies: []run.Policy{{}},
+		Composition: &api.Composition{Outcome: api.StandsSoftFailed, Results: []api.Result{{Outcome: api.Failed, Enforcement: api.SoftMandatory}}}}
+	r.Observe(r.Members[1], x)
+	r.Settle()
+	if plan, apply := r.CheckStates(); plan != forge.Failure || apply != forge.Failure || r.Verdict != "Policy denies 1 stack" {
+		t.Errorf("got %s, %s and %q", plan, apply, r.Verdict)
 	}
 }

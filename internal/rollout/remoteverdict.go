@@ -29,6 +29,8 @@ func (r *Remote) summaryText() (verdict, next string) {
 	switch denied := r.Keys(api.StackRefused); {
 	case r.Status == v1.RolloutSuperseded:
 		return "Superseded", ""
+	case r.Status == v1.RolloutClosed && r.PullRequest != nil && r.PullRequest.Merged:
+		return "Merged", ""
 	case r.Status == v1.RolloutClosed:
 		return "Closed", ""
 	case r.Busy() && slices.ContainsFunc(r.Members, func(m *Member) bool { return m.Waiting != "" }):
@@ -50,9 +52,9 @@ func (r *Remote) summaryText() (verdict, next string) {
 	case len(r.Keys(v1.StackUncertain)) > 0:
 		return "An apply was interrupted", "Run `assize run recover` for it, then comment `assize plan`."
 	case len(denied) > 0 && len(denied) == len(r.matchingKeys(func(m *Member) bool { return m.Is(api.StackRefused) && m.OnlyChecks })):
-		return "Checks deny " + countStacks(denied), retry + r.namedApplyAdvice()
+		return "Checks deny " + countStacks(denied), retry + r.linkedOverrideAdvice() + r.namedApplyAdvice()
 	case len(denied) > 0:
-		return "Policy denies " + countStacks(denied), retry + r.namedApplyAdvice()
+		return "Policy denies " + countStacks(denied), retry + r.linkedOverrideAdvice() + r.namedApplyAdvice()
 	case r.breaksPolicies():
 		return "The changed policies fail", retry
 	case r.Status == v1.RolloutFailed && r.failedAfterApplying():

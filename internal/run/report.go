@@ -1,6 +1,7 @@
 package run
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -35,7 +36,29 @@ func (r *Remote) Published(summaryOnly bool, size int) (string, diagnostic.Repor
 	}
 	reason := r.quoteFirstError(report)
 	report.Diagnostics = append(r.Shared.publicWarnings(summaryOnly), report.Diagnostics...)
+	if onlyStoredAreUndeclared(r.Report.Diagnostics) {
+		report.Diagnostics = slices.DeleteFunc(slices.Clone(report.Diagnostics), isUndeclaredWarning)
+	}
 	return reason, report.Limit(size)
+}
+
+func isUndeclaredWarning(d api.Diagnostic) bool {
+	return d.Severity == api.SeverityWarning && (d.Summary == "Value for undeclared variable" || d.Summary == "Values for undeclared variables")
+}
+
+// onlyStoredAreUndeclared reports whether all such warnings that name a file name one of the runner's.
+// Variable sets reach stacks that use only a part of them, and a reviewer cannot change that.
+func onlyStoredAreUndeclared(all []api.Diagnostic) (only bool) {
+	for _, d := range all {
+		if !isUndeclaredWarning(d) || strings.HasPrefix(d.Summary, "Values") { // the plural only counts the others
+			continue
+		}
+		if !strings.Contains(d.Detail, "/stack.tfvars.json") && !strings.Contains(d.Detail, "/run.tfvars.json") {
+			return false
+		}
+		only = true
+	}
+	return only
 }
 
 // quoteFirstError puts the first error between the cause and the hint.

@@ -36,6 +36,7 @@ type Settings struct {
 	GlobalRemoteState   bool   `json:"global-remote-state"`
 	ProjectRemoteState  bool   `json:"project-remote-state"`
 	SpeculativeEnabled  bool   `json:"speculative-enabled"`
+	QueueAllRuns        bool   `json:"queue-all-runs,omitempty"`
 	MigratedFrom        string `json:"migrated-from,omitempty"`     // the workspace that assize migrate copied
 	MigrationPending    bool   `json:"migration-pending,omitempty"` // that copy is incomplete, so runs are refused
 }
@@ -56,7 +57,7 @@ func (s Settings) Admit(q Request) error {
 	case len(q.Replace) > 0 && (q.Destroy || q.RefreshOnly):
 		return problem.New(api.Invalid, "a destroy or refresh-only run cannot replace resources").WithHint("use the normal planning mode, or name nothing to replace")
 	case q.PlanOnly && q.Commit != "" && !s.SpeculativeEnabled:
-		return problem.New(api.Invalid, "the stack does not allow speculative plans of commits").WithHint("set its speculative-enabled attribute")
+		return problem.New(api.Invalid, "the stack does not allow speculative plans of commits").WithHint("assize stack set STACK --speculative-plans")
 	case strings.HasPrefix(s.Directory()+"/", "../"):
 		return problem.New(api.Invalid, "the working directory %q is outside the configuration", s.WorkingDirectory).
 			WithHint("assize stack set STACK --working-directory DIR")
@@ -142,17 +143,24 @@ func EditSettings(stored []byte, edit func(*Settings)) ([]byte, error) {
 	}
 	s.TerraformRelease = s.TerraformRelease && s.TerraformVersion == was.TerraformVersion
 	s.VersionFromInit = s.VersionFromInit && s.TerraformVersion == was.TerraformVersion
-	// These are omitted when empty.
-	delete(all, "version-from-init")
-	delete(all, "terraform-release")
-	delete(all, "tool")
-	delete(all, "agent-pool-id")
-	text, err := json.Marshal(s)
-	if err != nil {
+	// Some settings are omitted when empty, so their old values must be removed first.
+	old := map[string]json.RawMessage{}
+	if err := was.mergeInto(old); err != nil {
 		return nil, err
 	}
-	if err := json.Unmarshal(text, &all); err != nil {
+	for key := range old {
+		delete(all, key)
+	}
+	if err := s.mergeInto(all); err != nil {
 		return nil, err
 	}
 	return json.Marshal(all)
+}
+
+func (s Settings) mergeInto(all map[string]json.RawMessage) error {
+	text, err := json.Marshal(s)
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(text, &all)
 }

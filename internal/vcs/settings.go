@@ -69,9 +69,9 @@ func WriteSettings(kind Kind, settings []byte, l *Link) ([]byte, error) {
 		delete(all, repoKey)
 		return json.Marshal(all)
 	}
-	repo := map[string]any{}
-	if old, ok := all[repoKey].(map[string]any); ok {
-		repo = old
+	repo, linked := all[repoKey].(map[string]any)
+	if !linked {
+		repo = map[string]any{}
 	}
 	repo["identifier"], repo["display-identifier"], repo["branch"] = l.Repository, l.Repository, l.Branch
 	repo["ingress-submodules"] = !l.SkipSubmodules
@@ -83,7 +83,10 @@ func WriteSettings(kind Kind, settings []byte, l *Link) ([]byte, error) {
 	switch kind {
 	case Stack:
 		repo["tags-regex"] = l.TagsRegex
-		maps.Copy(all, map[string]any{"working-directory": directory, "file-triggers-enabled": !l.Always, "queue-all-runs": true,
+		if !linked {
+			all["queue-all-runs"] = true
+		}
+		maps.Copy(all, map[string]any{"working-directory": directory, "file-triggers-enabled": !l.Always,
 			"trigger-patterns": patterns, "trigger-prefixes": append([]string{}, l.Prefixes...)})
 	case PolicySet:
 		all["policies-path"], all["policy-update-patterns"] = directory, patterns

@@ -67,6 +67,8 @@ func (c *stateCopy) checkSourceIsAhead(ctx context.Context, current state.Write,
 		return c.newConflict(conflictDiverged)
 	case current.Serial <= c.head.Serial || current.Lineage != "" && c.head.Lineage != "" && current.Lineage != c.head.Lineage:
 		return c.newConflict(conflictSource)
+	case slices.ContainsFunc(versions[:head], func(v origin.StateVersion) bool { return v.Serial <= c.head.Serial }): // later applies have hidden it
+		return c.newConflict(conflictSource)
 	}
 	later, err := findShared(ctx, versions[:head], stored)
 	if err != nil || later < 0 {

@@ -232,13 +232,20 @@ func checkEverything(m *move) {
 	m.must(err)
 	loaded, err := m.LoadSecrets(m.Context(), template)
 	m.must(err)
+	i := slices.IndexFunc(loaded, func(l Loaded) bool { return l.SSHKey != "" })
+	if !strings.Contains(loaded[i].Error, "must be a private key") {
+		m.Errorf("an invalid SSH key: %+v", loaded[i])
+	}
+	template.Entries[i].value = func() string { return "-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----" }
+	loaded, err = m.LoadSecrets(m.Context(), template)
+	m.must(err)
 	if text, _ := json.Marshal(loaded); strings.Count(string(text), `"outcome":"set"`) != 4 || strings.Contains(string(text), "canary") {
 		m.Errorf("loaded %s", text)
 	}
 	loaded, err = m.LoadSecrets(m.Context(), template)
 	m.must(err)
-	if !slices.ContainsFunc(loaded, func(l Loaded) bool { return l.SSHKey != "" && l.Outcome == SecretKept }) {
-		m.Errorf("an existing SSH key is not reported as kept: %+v", loaded)
+	if loaded[i].Outcome != SecretSet {
+		m.Errorf("an existing SSH key is not replaced: %+v", loaded)
 	}
 	if m.findStack("unused").One("ssh-key").ID == "" || len(m.copyAndCheck().Secrets) > 0 {
 		m.Error("the SSH key is not assigned, or a value is still missing")

@@ -72,7 +72,8 @@ func objectsIn(list any) (objects []map[string]any) {
 type Translation struct {
 	State      []byte   `json:"-"`
 	Translated int      `json:"translated"`
-	Unmatched  []string `json:"unmatched"` // addresses of the resources that have no copy
+	Unmatched  []string `json:"unmatched"`      // addresses of the resources that have no copy
+	Missing    int      `json:"missing_values"` // sensitive variables that have not been loaded
 }
 
 // Translate replaces the source's IDs with those of the copies that a plan has found. Unlike an
@@ -86,6 +87,11 @@ func (s *ProviderState) Translate(plan *Report) (Translation, error) {
 	}
 	translator := idTranslator{ids: strings.NewReplacer(pairs...), from: organisation, to: plan.Organisation}
 	t := Translation{Unmatched: []string{}}
+	for _, secret := range plan.Secrets {
+		if secret.Variable != "" || secret.Env != "" {
+			t.Missing++
+		}
+	}
 	for _, resource := range s.resources {
 		for _, instance := range objectsIn(resource["instances"]) {
 			attributes, _ := instance["attributes"].(map[string]any)

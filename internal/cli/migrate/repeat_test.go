@@ -211,6 +211,10 @@ func testRollbacks(m *move, source *migratetest.Source) {
 	m.expectReason(report, "state network", conflictSource)
 	expectSerials(3, 6)
 
+	source.Apply("network", 12) // past the stack's serial again
+	m.expectReason(m.copyAndCheck("state app", "state network"), "state network", conflictSource)
+	source.Apply("network", 2)
+
 	// Once both sides have had the same rollback, each can move on.
 	source.Apply("app", 3)
 	source.Apply("app", 11)

@@ -2,11 +2,10 @@ package migrate
 
 import (
 	"context"
-	"net/http"
 	"slices"
-	"strings"
 
 	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/cli/origin"
 	"github.com/assize-iac/assize/internal/problem"
 )
@@ -16,8 +15,7 @@ const (
 	SecretSet     = "set"
 	SecretPresent = "already set"
 	SecretMissing = "missing"
-	SecretSkipped = "skipped"      // empty, and runs do not wait for it
-	SecretKept    = "not replaced" // an SSH key with the name exists
+	SecretSkipped = "skipped" // empty, and runs do not wait for it
 	SecretFailed  = "failed"
 )
 
@@ -53,9 +51,7 @@ func (d Destination) LoadSecrets(ctx context.Context, t Template) ([]Loaded, err
 			if code := problem.Code(err); ctx.Err() != nil || code == api.Unavailable || code == api.Unauthenticated {
 				return nil, err
 			}
-			result.Outcome, result.Error = SecretFailed, err.Error()
-		} else if result.Outcome == SecretKept {
-			result.Error = "the key exists, and its value cannot be compared or changed; to replace it, run assize ssh-key delete, then assize migrate, and load the new template"
+			result.Outcome, result.Error = SecretFailed, describeError(err)
 		}
 		results = append(results, result)
 	}
@@ -110,6 +106,9 @@ func (l *loader) loadVariable(ctx context.Context, e Entry) (string, error) {
 	case err != nil:
 		return "", err
 	case e.value() != "":
+		if err := checkValue(v, e.value()); err != nil {
+			return "", err
+		}
 		return SecretSet, l.patchResource(ctx, joinPath(owner+"/vars", v.ID), "vars", map[string]any{"value": e.value(), "sensitive": true})
 	case v.Flag(attributeMissing):
 		return SecretMissing, nil
@@ -134,24 +133,23 @@ func (l *loader) loadToken(ctx context.Context, e Entry) (string, error) {
 	return SecretSet, l.patchResource(ctx, joinPath("notification-configurations", n.ID), n.Type, map[string]any{"token": e.value()})
 }
 
-// loadSSHKey keeps a key that exists, because the value of a key cannot change.
+// loadSSHKey writes through the native API, which refuses a key that no run could use.
 func (l *loader) loadSSHKey(ctx context.Context, e Entry) (string, error) {
-	outcome := SecretPresent
-	if e.value() != "" {
-		outcome = SecretKept
-	}
+	outcome := SecretSet
 	key, err := l.findResource(ctx, "SSH key", l.organisationPath("ssh-keys"), matchName(e.SSHKey))
-	if err != nil && problem.Code(err) == api.NotFound {
-		if e.value() == "" && len(e.Stacks) == 0 {
-			return SecretSkipped, nil
-		}
-		if e.value() == "" {
-			return SecretMissing, nil
-		}
-		outcome = SecretSet
-		value := strings.TrimSuffix(e.value(), "\n") + "\n" // OpenSSH rejects a key without it
-		wanted := origin.Resource{Type: "ssh-keys", Attributes: map[string]any{"name": e.SSHKey, "value": value}}
-		key, _, err = l.writeResource(ctx, http.MethodPost, l.organisationPath("ssh-keys"), wanted)
+	switch absent := err != nil && problem.Code(err) == api.NotFound; {
+	case absent && e.value() == "" && len(e.Stacks) == 0:
+		return SecretSkipped, nil
+	case absent && e.value() == "":
+		return SecretMissing, nil
+	case absent:
+		var made v1.SSHKey
+		err = l.Ask(ctx, v1.CreateSSHKey{Organisation: l.Organisation, Name: e.SSHKey, Value: e.value()}, &made)
+		key.ID = made.ID
+	case e.value() == "":
+		outcome = SecretPresent
+	case err == nil:
+		err = l.Ask(ctx, v1.ReplaceSSHKey{Key: key.ID, Value: e.value()}, nil)
 	}
 	if err != nil {
 		return "", err

@@ -84,8 +84,11 @@ const templateHeader = `# Sensitive values that the source does not return. Fill
 `
 
 func renderTemplate(organisation string, secrets []Secret) []byte {
+	return fmt.Appendf(nil, "%s\norganisation: %q\nsecrets:\n%s", templateHeader, organisation, renderEntries(secrets))
+}
+
+func renderEntries(secrets []Secret) []byte {
 	var b bytes.Buffer
-	fmt.Fprintf(&b, "%s\norganisation: %q\nsecrets:\n", templateHeader, organisation)
 	for _, s := range secrets {
 		indent := "\n  - "
 		for _, field := range s.identifyingFields() {
@@ -114,8 +117,8 @@ func renderTemplate(organisation string, secrets []Secret) []byte {
 
 const templatesMax = 100
 
-// WriteTemplate returns the path of a template with all the secrets. It never changes an
-// existing file, which may hold values: if that lacks an entry, it writes NAME-2.yaml.
+// WriteTemplate returns the path of a template with all the secrets. It adds entries only to a file
+// without values. If another lacks an entry, it writes NAME-2.yaml.
 func WriteTemplate(path, organisation string, secrets []Secret) (string, error) {
 	extension := filepath.Ext(path)
 	stem := strings.TrimSuffix(path, extension)
@@ -130,7 +133,7 @@ func WriteTemplate(path, organisation string, secrets []Secret) (string, error) 
 			return path, nil
 		case !errors.Is(err, fs.ErrExist):
 			return "", problem.New(api.Invalid, "cannot write the template of sensitive values: %w", err).WithHint("run the command again with another --secrets-file")
-		case hasAll(path, organisation, secrets):
+		case completeTemplate(path, organisation, secrets):
 			return path, nil
 		}
 		path = fmt.Sprintf("%s-%d%s", stem, n, extension)
@@ -138,21 +141,38 @@ func WriteTemplate(path, organisation string, secrets []Secret) (string, error) 
 	return "", problem.New(api.Conflict, "there are too many templates named %s", stem).WithHint("delete those that you have loaded")
 }
 
-func hasAll(path, organisation string, secrets []Secret) bool {
+// completeTemplate reports whether a file has all the secrets, after appending to a blank one.
+func completeTemplate(path, organisation string, secrets []Secret) bool {
 	file, err := os.Open(path)
 	if err != nil {
 		return false
 	}
 	defer file.Close()
-	t, err := ReadTemplate(path, file)
-	have := map[string][]string{}
-	for _, entry := range t.Entries {
-		have[entry.String()] = entry.Stacks
+	var text bytes.Buffer
+	t, err := ReadTemplate(path, io.TeeReader(file, &text))
+	if err != nil || t.Organisation != organisation {
+		return false
 	}
-	return err == nil && t.Organisation == organisation && !slices.ContainsFunc(secrets, func(s Secret) bool {
+	have, blank := map[string][]string{}, true
+	for _, entry := range t.Entries {
+		have[entry.String()], blank = entry.Stacks, blank && entry.value() == ""
+	}
+	added := renderEntries(slices.DeleteFunc(slices.Clone(secrets), func(s Secret) bool {
 		stacks, ok := have[s.String()]
-		return !ok || !slices.Equal(stacks, s.Stacks)
-	})
+		return ok && slices.Equal(stacks, s.Stacks)
+	}))
+	if len(added) == 0 {
+		return true
+	}
+	if _, err := ReadTemplate(path, io.MultiReader(&text, bytes.NewReader(added))); err != nil || !blank {
+		return false
+	}
+	out, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND, 0)
+	if err != nil {
+		return false
+	}
+	_, err = out.Write(added)
+	return errors.Join(err, out.Close()) == nil
 }
 
 var errorLine = lazy.Regexp(`line (\d+):`)

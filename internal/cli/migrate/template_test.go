@@ -55,7 +55,8 @@ func TestTemplateIsNeverOverwritten(t *testing.T) {
 	for _, step := range []struct {
 		secrets []Secret
 		want    string
-	}{{secrets[:1], "secrets.yaml"}, {secrets[:1], "secrets.yaml"}, {secrets, "secrets-2.yaml"}, {secrets[1:], "secrets-2.yaml"}} {
+	}{{secrets[:1], "secrets.yaml"}, {secrets[:1], "secrets.yaml"}, {secrets, "secrets.yaml"}, {secrets[1:], "secrets.yaml"},
+		{[]Secret{{SSHKey: "deploy"}}, "secrets-2.yaml"}} {
 		path, err := WriteTemplate(first, "acme", step.secrets)
 		if err != nil || filepath.Base(path) != step.want {
 			t.Fatalf("got %s, %v; want %s", path, err, step.want)
@@ -64,7 +65,17 @@ func TestTemplateIsNeverOverwritten(t *testing.T) {
 			t.Fatalf("%v, %v", info, err)
 		}
 	}
-	if text, _ := os.ReadFile(first); string(text) != string(renderTemplate("acme", secrets[:1])) {
+	if text, _ := os.ReadFile(first); string(text) != string(renderTemplate("acme", secrets)) {
+		t.Errorf("the blank template was not completed:\n%s", text)
+	}
+	filled := strings.Replace(string(renderTemplate("acme", secrets[:1])), "value: ''", "value: 'a'", 1)
+	if err := os.WriteFile(first, []byte(filled), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if path, err := WriteTemplate(first, "acme", secrets[1:]); err != nil || path == first {
+		t.Errorf("got %s, %v", path, err)
+	}
+	if text, _ := os.ReadFile(first); string(text) != filled {
 		t.Errorf("the first template has changed:\n%s", text)
 	}
 }

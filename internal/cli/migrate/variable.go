@@ -3,7 +3,10 @@ package migrate
 import (
 	"context"
 
+	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/cli/origin"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/remote/attempt"
 )
 
 // copyVariables copies those of a workspace or variable set, and returns false after a failure.
@@ -51,6 +54,9 @@ func (p *pass) copyVariable(ctx context.Context, name, path string, v, stored or
 	switch {
 	case !v.Flag("sensitive"):
 		o.Attributes["value"] = v.Text("value")
+		if err := checkValue(v, v.Text("value")); err != nil {
+			p.addWarning("Variable " + name + " fails every run that uses it: " + describeError(err) + ".")
+		}
 		missing = missing && (!p.Overwrite || v.Text("value") == "")
 	case stored.ID == "":
 		o.Attributes["sensitive"], o.initial = true, map[string]any{attributeMissing: true}
@@ -63,6 +69,17 @@ func (p *pass) copyVariable(ctx context.Context, name, path string, v, stored or
 	}
 	_, ok = p.ensureObject(ctx, o, stored)
 	return missing && ok, ok
+}
+
+// checkValue makes the check of assize variable set, which /api/v2 omits. The error does not quote the value.
+func checkValue(v origin.Resource, value string) error {
+	if !v.Flag("hcl") || v.Text("category") == "env" {
+		return nil
+	}
+	if err := attempt.CheckHCL(value); err != nil {
+		return problem.New(api.Invalid, "invalid HCL: %w", err).WithHint(`write it as in a .tfvars file, such as {a = "b"}`)
+	}
+	return nil
 }
 
 func (p *pass) copyVariableSets(ctx context.Context) error {

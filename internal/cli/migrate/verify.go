@@ -2,6 +2,7 @@ package migrate
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -113,7 +114,11 @@ func (d Destination) planStack(ctx context.Context, listed origin.Resource, time
 func describeFailure(run v1.Run, results []v1.PolicyResult) string {
 	for _, diagnostic := range run.Diagnostics {
 		if diagnostic.Severity == api.SeverityError {
-			return diagnostic.Summary
+			if strings.Contains(diagnostic.Summary, "module registry") {
+				return diagnostic.Summary + "; if a module source names the old host, change it and run terraform plan in its directory"
+			}
+			detail := strings.Join(strings.Fields(diagnostic.Detail), " ")
+			return strings.TrimSuffix(fmt.Sprintf("%s: %.300s", diagnostic.Summary, detail), ": ")
 		}
 	}
 	var reasons []string

@@ -84,7 +84,7 @@ func (p *pass) copySettings(ctx context.Context, w *container) (origin.Resource,
 	existing := p.stacks[w.ID]
 	if existing.ID != "" && existing.Text(attributeOrigin) != p.originOf(w.ID) && !p.Overwrite {
 		return origin.Resource{}, p.checkError(kindWorkspace, w.Name(), problem.New(api.Conflict, "a stack with this name exists, and was not migrated from this workspace").
-			WithHint("rename one of them, or copy into the stack with --overwrite"))
+			WithHint("rename the stack with assize stack update --name, or copy into the stack with --overwrite"))
 	}
 	attributes := pickAttributes(w.Attributes, workspaceSettings...)
 	attributes[attributeOrigin] = p.originOf(w.ID)

@@ -13,6 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/cli/migrate"
 	"github.com/assize-iac/assize/internal/cli/origin"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/page"
 )
 
@@ -38,6 +39,10 @@ func newMigrateProviderCmd(g *globals) *cobra.Command {
 			if err != nil {
 				return problem.New(api.Invalid, "cannot write the new state: %w", err).WithHint("name a file that does not exist")
 			}
+			if t.Missing > 0 {
+				report.Problem(g.Err, "warning", problem.Count(t.Missing, "sensitive variable has", "sensitive variables have")+
+					" no value yet, which the provider cannot see; run assize migrate secrets")
+			}
 			var unmatched strings.Builder
 			if len(t.Unmatched) > 0 {
 				unmatched.WriteString("\nThese have no copy, so the provider will plan to create them:")
@@ -46,7 +51,7 @@ func newMigrateProviderCmd(g *globals) *cobra.Command {
 				unmatched.WriteString("\n  " + page.Visible(address))
 			}
 			return printResult(g, r, t, "Wrote %s with the new IDs of %s.%s\nNext: point the provider at %s, and run terraform state push %s",
-				args[2], page.Plural(t.Translated, "resource"), unmatched.String(), r.Address(), args[2])
+				args[2], page.Plural(t.Translated, "resource"), &unmatched, r.Address(), args[2])
 		}})
 }
 

@@ -128,6 +128,9 @@ func (f *notificationFlags) toSettings(g *globals) (v1.NotificationSettings, err
 		s.URL = &url
 	}
 	if changed("token-file") {
+		s.Token = new("")
+	}
+	if f.tokenFile != "" {
 		token, err := g.readSecretFile(f.tokenFile)
 		if err != nil {
 			return s, err

@@ -3,6 +3,7 @@ package remote
 import (
 	"cmp"
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -37,7 +38,8 @@ func newPolicyAttachCmd(g *globals) *cobra.Command {
 	var at grantScope
 	var o v1.AttachmentOptions
 	var enforcement string
-	cmd := scopedPolicyCmd(g, &at, commandSpec{
+	var cmd *cobra.Command
+	cmd = scopedPolicyCmd(g, &at, commandSpec{
 		use: "attach SET[@VERSION]", short: "Enforce a policy set on an organisation, project or stack", args: command.RequireOneArg("policy set", example),
 		long: `The attachment pins one version, by default the newest published one. It applies
 to remote runs that are created afterwards, and not to stacks in local mode.`,
@@ -46,6 +48,15 @@ to remote runs that are created afterwards, and not to stacks in local mode.`,
 			in, project, stack, err := at.resolve(ctx, r)
 			if err != nil {
 				return err
+			}
+			name, _, pinned := strings.Cut(args[0], "@")
+			switch set, err := r.findCloudSet(ctx, name); {
+			case err != nil:
+				return err
+			case set != nil && (pinned || slices.ContainsFunc([]string{"enforcement", "forbid-auto-override", "replace"}, cmd.Flags().Changed)):
+				return problem.New(api.Invalid, "policy set %s has no numbered versions, and its policies set their own enforcement", set.Name()).WithHint("give only the set and a scope")
+			case set != nil:
+				return r.attachCloudSet(ctx, set, at)
 			}
 			v, err := r.policyVersion(ctx, args[0])
 			if err != nil {
@@ -106,7 +117,7 @@ func newPolicyDetachCmd(g *globals) *cobra.Command {
 	var at grantScope
 	return scopedPolicyCmd(g, &at, commandSpec{
 		use: "detach SET", short: "Stop enforcing a policy set on an organisation, project or stack", args: command.RequireOneArg("policy set", example),
-		long: "Existing runs keep the policies that they were created with.", example: "  " + example,
+		long: "Existing runs keep the policies that they were created with. A set from /api/v2\nexcludes a project or stack that a wider attachment would still cover.", example: "  " + example,
 		do: func(ctx context.Context, r *connection, args []string) error {
 			all, target, err := r.policyAttachments(ctx, at)
 			if err != nil {
@@ -120,9 +131,17 @@ func newPolicyDetachCmd(g *globals) *cobra.Command {
 					return printResult(g, r, a, "Detached %s from %s %s.", a.SetName, a.Scope, a.TargetName)
 				}
 			}
-			return problem.New(api.NotFound, "policy set %s is not attached in exactly this scope", page.Visible(args[0])).WithHint("assize policy attachments")
+			set, err := r.findCloudSet(ctx, args[0])
+			if set == nil {
+				return cmp.Or(err, notAttached(args[0]))
+			}
+			return r.detachCloudSet(ctx, set, at)
 		},
 	})
+}
+
+func notAttached(set string) error {
+	return problem.New(api.NotFound, "policy set %s is not attached in exactly this scope", page.Visible(set)).WithHint("assize policy attachments")
 }
 
 func newPolicyAttachmentsCmd(g *globals) *cobra.Command {
@@ -135,9 +154,14 @@ func newPolicyAttachmentsCmd(g *globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			cloud, err := r.cloudAttachments(ctx, at)
+			if err != nil {
+				return err
+			}
+			all = append(all, cloud...)
 			warnUnenforced(g, all...)
 			return printTable(g, r, all, "SET,VERSION,SCOPE,TARGET,ENFORCEMENT,ID", func(a v1.PolicyAttachment) []string {
-				return []string{a.SetName, versionCell(a.Number), a.Scope, a.TargetName, enforcementCell(a.Enforcement, a.ForbidAutoOverride), a.ID}
+				return []string{a.SetName, versionCell(a.Number), a.Scope, a.TargetName, cmp.Or(enforcementCell(a.Enforcement, a.ForbidAutoOverride), "per policy"), a.ID}
 			})
 		},
 	})

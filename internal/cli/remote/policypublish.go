@@ -150,13 +150,7 @@ func newPolicyListCmd(g *globals) *cobra.Command {
 			case len(args) > 0:
 				return listPolicyVersions(ctx, r, args[0])
 			}
-			all, err := r.policySets(ctx)
-			if err != nil {
-				return err
-			}
-			return printTable(g, r, all, "NAME,LATEST,ATTACHMENTS,ID", func(s v1.PolicySet) []string {
-				return []string{s.Name, versionCell(s.Latest), strconv.Itoa(s.Attachments), s.ID}
-			})
+			return listPolicySets(ctx, r)
 		},
 	})
 	cmd.Flags().StringVar(&stack, "stack", "", "list the policies that cover `STACK`, including those from /api/v2")
@@ -170,7 +164,33 @@ func versionCell(number int) string {
 	return strconv.Itoa(number)
 }
 
+func listPolicySets(ctx context.Context, r *connection) error {
+	published, err := r.policySets(ctx)
+	if err != nil {
+		return err
+	}
+	cloud, err := r.cloudSets(ctx)
+	if err != nil {
+		return err
+	}
+	all := []listedPolicySet{}
+	for _, s := range published {
+		all = append(all, listedPolicySet{s, "published"})
+	}
+	for _, s := range cloud {
+		all = append(all, s.toListed())
+	}
+	return printTable(r.g, r, all, "NAME,LATEST,ATTACHMENTS,ID,KIND", func(s listedPolicySet) []string {
+		return []string{s.Name, versionCell(s.Latest), strconv.Itoa(s.Attachments), s.ID, s.Kind}
+	})
+}
+
 func listPolicyVersions(ctx context.Context, r *connection, name string) error {
+	if set, err := r.findCloudSet(ctx, name); err != nil {
+		return err
+	} else if set != nil {
+		return r.listCloudPolicies(ctx, set)
+	}
 	s, err := r.policySet(ctx, name)
 	if err != nil {
 		return err
@@ -207,6 +227,11 @@ func newPolicyDeleteCmd(g *globals) *cobra.Command {
 		use: "delete SET", short: "Delete a policy set and all its versions from a server", args: command.RequireOneArg("policy set", example),
 		long: "The set must not be attached. Existing runs keep their policies and results.", example: "  " + example,
 		do: func(ctx context.Context, r *connection, args []string) error {
+			if set, err := r.findCloudSet(ctx, args[0]); err != nil {
+				return err
+			} else if set != nil {
+				return r.deleteCloudSet(ctx, set)
+			}
 			s, err := r.policySet(ctx, args[0])
 			if err != nil {
 				return err

@@ -18,7 +18,8 @@ import (
 
 const repoLinkHelp = `A stack gets a speculative plan for each pull request into its branch, and a run
 for each push, like a VCS-driven workspace. A policy set gets a version for each
-push, and a module for each version tag. Both are created if they do not exist.
+push, and a module for each version tag. The stack must exist; a missing policy
+set or module is created.
 
 Settings without a flag keep their values. The command reads the branch again,
 and starts no run. See docs/guides/vcs.md.`
@@ -153,4 +154,17 @@ func (r *connection) explainLinks(ctx context.Context, repository string) string
 		return ""
 	}
 	return "\nIt has " + problem.Count(len(all), "link", "links") + ", for which pushes start runs or publish versions. Check with: assize repo links"
+}
+
+// refuseUnmergedFiles keeps an upload from bypassing the branch that a stack follows by mistake.
+// It is no permission check, so it passes if the links cannot be listed.
+func (r *connection) refuseUnmergedFiles(ctx context.Context, s v1.Stack) error {
+	all, _ := r.listLinks(ctx)
+	for _, l := range all {
+		if l.Target == s.ID && l.Active {
+			return problem.New(api.Invalid, "stack %s follows %s, and --archive would apply files from elsewhere", s.Name, l.Repository).
+				WithHint("merge the change, or add --plan-only or --ignore-link")
+		}
+	}
+	return nil
 }

@@ -32,13 +32,16 @@ func (g *globals) changeRun(ctx context.Context, r *connection, request httpbind
 func newRunStartCmd(g *globals) *cobra.Command {
 	var q v1.CreateRun
 	var archive string
-	var auto, detach bool
+	var auto, detach, ignoreLink bool
 	var cmd *cobra.Command
 	cmd = g.newCommand(commandSpec{use: "start STACK", short: "Start a run and follow its logs", args: command.RequireOneArg("stack", "assize run start network-prod"),
 		long:    "The run uses the stack's current configuration, or the .tar.gz file in --archive.\nThat file becomes current, unless the run is refused, plan-only or an unapplied saved plan.\nExit codes are those of \"assize run logs --follow\".",
 		example: "  assize run start network-prod --plan-only\n  assize run start network-prod --archive network.tar.gz --auto-apply",
 		do: func(ctx context.Context, r *connection, args []string) error {
-			s, err := r.findStack(ctx, args[0])
+			s, err := r.enterStack(ctx, args[0])
+			if err == nil && archive != "" && !q.PlanOnly && !ignoreLink {
+				err = r.refuseUnmergedFiles(ctx, s)
+			}
 			if err != nil {
 				return err
 			}
@@ -72,6 +75,7 @@ func newRunStartCmd(g *globals) *cobra.Command {
 		}})
 	f := cmd.Flags()
 	f.StringVar(&archive, "archive", "", "upload the configuration in `FILE`")
+	f.BoolVar(&ignoreLink, "ignore-link", false, "let --archive be applied to a stack that follows a repository")
 	f.StringVarP(&q.Message, "message", "m", "", "describe the run with `TEXT`")
 	f.StringVar(&q.Commit, "commit", "", "record that the configuration is commit `SHA`")
 	f.StringVar(&q.Repository, "repository-id", "", "`ID` of the commit's repository")

@@ -26,10 +26,10 @@ func ifChanged[T any](cmd *cobra.Command, flag string, value *T) *T {
 
 func newStackSetCmd(g *globals) *cobra.Command {
 	var mode, pool, tool, version, directory, sshKey string
-	var auto, triggered, destroy, drift bool
+	var auto, triggered, destroy, drift, speculative, queue bool
 	var rule v1.ApprovalRule
 	var cmd *cobra.Command
-	cmd = g.newCommand(commandSpec{use: "set STACK", short: "Change how a stack's runs execute and who approves them", long: "Without flags, print the settings.",
+	cmd = g.newCommand(commandSpec{use: "set STACK", short: "Change how a stack's runs execute and who approves them", long: "Without flags, print the settings. To rename, move or tag a stack, use\n\"assize stack update\".",
 		args:    command.RequireOneArg("stack", "assize stack set network-prod --execution-mode remote"),
 		example: "  assize stack set network-prod --execution-mode remote\n  assize stack set network-prod --approvals 2 --approver-teams platform --no-self-approval",
 		do: func(ctx context.Context, r *connection, args []string) error {
@@ -44,7 +44,8 @@ func newStackSetCmd(g *globals) *cobra.Command {
 			change := v1.RunSettings{ExecutionMode: ifChanged(cmd, "execution-mode", &mode), Tool: ifChanged(cmd, "tool", &tool),
 				ToolVersion: ifChanged(cmd, "tool-version", &version), WorkingDirectory: ifChanged(cmd, "working-directory", &directory),
 				AutoApply: ifChanged(cmd, "auto-apply", &auto), AllowDestroy: ifChanged(cmd, "allow-destroy", &destroy), DriftChecks: ifChanged(cmd, "drift-checks", &drift),
-				AutoApplyTriggered: ifChanged(cmd, "auto-apply-triggered", &triggered)}
+				AutoApplyTriggered: ifChanged(cmd, "auto-apply-triggered", &triggered), SpeculativePlans: ifChanged(cmd, "speculative-plans", &speculative),
+				QueueAllRuns: ifChanged(cmd, "queue-all-runs", &queue)}
 			if in, _, qualified := strings.Cut(args[0], "/"); qualified {
 				r.Organisation = in
 			}
@@ -80,6 +81,8 @@ func newStackSetCmd(g *globals) *cobra.Command {
 	f.StringVar(&sshKey, "ssh-key", "", "fetch Git modules with the SSH `KEY`; an empty value removes it")
 	f.BoolVar(&destroy, "allow-destroy", false, "allow destroy runs; turn off with --allow-destroy=false")
 	f.BoolVar(&drift, "drift-checks", false, "check for drift on the server's schedule")
+	f.BoolVar(&speculative, "speculative-plans", false, "plan the pull requests of a linked stack")
+	f.BoolVar(&queue, "queue-all-runs", false, "let a push start the first run of a linked stack")
 	f.IntVar(&rule.Required, "approvals", 0, "require `N` approvals; 0 removes the rule")
 	f.StringSliceVar(&rule.Teams, "approver-teams", nil, "count only approvals from these `TEAMS`")
 	f.BoolVar(&rule.NoSelfApproval, "no-self-approval", false, "do not count the approval of a run's author")
@@ -153,8 +156,9 @@ func (g *globals) showRunSettings(ctx context.Context, r *connection, s v1.Stack
 	if x.AutoApplyTriggered != nil && *x.AutoApplyTriggered { // older servers omit both
 		autoApply += ", and true for triggered runs"
 	}
-	if x.SSHKey != nil {
-		sshKey = cmp.Or(*x.SSHKey, sshKey)
+	if x.SSHKey != nil && *x.SSHKey != "" && !r.JSON {
+		key, _ := r.sshKey(ctx, *x.SSHKey) // the ID stands in if the user cannot list keys
+		sshKey = cmp.Or(key.Name, *x.SSHKey)
 	}
 	return printResult(g, r, x, `%s
   execution mode     %s
@@ -163,8 +167,11 @@ func (g *globals) showRunSettings(ctx context.Context, r *connection, s v1.Stack
   auto-apply         %s
   allow destroy      %t
   drift checks       %t
+  speculative plans  %t
+  queue all runs     %t
   SSH key            %s
-  approvals          %s`, s.Name, mode, cmp.Or(*x.Tool, "tofu or terraform"), *x.ToolVersion, cmp.Or(*x.WorkingDirectory, "."), autoApply, *x.AllowDestroy, *x.DriftChecks, sshKey, approvals)
+  approvals          %s`, s.Name, mode, cmp.Or(*x.Tool, "tofu or terraform"), *x.ToolVersion, cmp.Or(*x.WorkingDirectory, "."), autoApply, *x.AllowDestroy, *x.DriftChecks,
+		*cmp.Or(x.SpeculativePlans, new(true)), *cmp.Or(x.QueueAllRuns, new(false)), sshKey, approvals)
 }
 
 func newRunPauseCmd(g *globals) *cobra.Command {

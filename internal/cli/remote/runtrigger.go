@@ -56,6 +56,7 @@ func newRunTriggerCreateCmd(g *globals) *cobra.Command {
 			}
 			if t.Warning != "" {
 				fmt.Fprintln(g.Err, "warning:", t.Warning)
+				return printResult(g, r, t, "Created the run trigger from %s to %s.", t.SourceName, t.StackName)
 			}
 			return printResult(g, r, t, "Each remote apply of %s now starts a run of %s.", t.SourceName, t.StackName)
 		})

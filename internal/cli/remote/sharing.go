@@ -18,6 +18,7 @@ func newStackSharingCmds(g *globals) []*cobra.Command {
 		long:    "Consumers can read the whole state, with its secrets, through terraform_remote_state.",
 		example: "  assize stack share network app database\n  assize stack share network --whole-project"})
 	unshare := g.sharingCommand(false, commandSpec{use: "unshare STACK [CONSUMER...]", short: "Undo \"assize stack share\"",
+		long:    "Exits with 3 if a consumer keeps access through the project or organisation.",
 		example: "  assize stack unshare network app"})
 	return []*cobra.Command{share, unshare, newStackConsumersCmd(g)}
 }
@@ -55,12 +56,35 @@ func (g *globals) sharingCommand(share bool, a commandSpec) *cobra.Command {
 		if err := r.Ask(ctx, change, &now); err != nil {
 			return err
 		}
-		return g.showStateSharing(r, s, now)
+		if err := g.showStateSharing(r, s, now); err != nil || share {
+			return err
+		}
+		return r.requireUnshared(ctx, s, consumers, now)
 	}
 	cmd := g.newCommand(a)
 	cmd.Flags().BoolVar(&project, "whole-project", false, "every stack of the same project")
 	cmd.Flags().BoolVar(&organisation, "whole-organisation", false, "every stack of the organisation")
 	return cmd
+}
+
+// requireUnshared fails if the stacks that were removed can still read the state in another way.
+func (r *connection) requireUnshared(ctx context.Context, s v1.Stack, consumers []string, now v1.StateSharing) error {
+	if now.Organisation {
+		return problem.New(api.Conflict, "every stack can still read the state of %s", s.Name).WithHint("assize stack unshare %s --whole-organisation", s.Name)
+	}
+	if !now.Project {
+		return nil
+	}
+	for _, id := range consumers {
+		consumer, err := r.findStack(ctx, id)
+		if err != nil {
+			return err
+		}
+		if consumer.Project == s.Project {
+			return problem.New(api.Conflict, "%s can still read the state of %s", consumer.Name, s.Name).WithHint("assize stack unshare %s --whole-project", s.Name)
+		}
+	}
+	return nil
 }
 
 func newStackConsumersCmd(g *globals) *cobra.Command {

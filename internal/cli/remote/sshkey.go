@@ -75,7 +75,8 @@ func (g *globals) readSecretFile(name string) (string, error) {
 
 func newSSHKeyCreateCmd(g *globals) *cobra.Command {
 	const example = "assize ssh-key create modules deploy_key"
-	return g.newCommand(commandSpec{use: "create NAME FILE", short: "Store a private key", example: "  " + example, args: requireTwoArgs("a name", "a file", example),
+	var replace bool
+	cmd := g.newCommand(commandSpec{use: "create NAME FILE", short: "Store a private key", example: "  " + example, args: requireTwoArgs("a name", "a file", example),
 		long: "FILE holds a key without a passphrase, of up to 64 KiB; - is standard input.\nGive it to a stack with \"assize stack set STACK --ssh-key NAME\".",
 		do: func(ctx context.Context, r *connection, args []string) error {
 			in, err := r.ResolveOrganisation(ctx)
@@ -90,11 +91,22 @@ func newSSHKeyCreateCmd(g *globals) *cobra.Command {
 				return err
 			}
 			var k v1.SSHKey
+			if replace {
+				if k, err = r.sshKey(ctx, args[0]); err != nil {
+					return err
+				}
+				if err := r.Ask(ctx, v1.ReplaceSSHKey{Key: k.ID, Value: value}, nil); err != nil {
+					return err
+				}
+				return printResult(g, r, k, "Replaced SSH key %s for new runs.", k.Name)
+			}
 			if err := r.Ask(ctx, v1.CreateSSHKey{Organisation: in, Name: args[0], Value: value}, &k); err != nil {
 				return err
 			}
 			return printResult(g, r, k, "Stored SSH key %s.\nNext: assize stack set STACK --ssh-key %q", k.Name, k.Name)
 		}})
+	cmd.Flags().BoolVar(&replace, "replace", false, "change the value of an existing key, which its stacks keep")
+	return cmd
 }
 
 func newSSHKeyListCmd(g *globals) *cobra.Command {

@@ -17,7 +17,7 @@ import (
 
 func newStackCmd(g *globals) *cobra.Command {
 	return command.NewGroup("stack", "Manage and lock stacks on a server",
-		newStackListCmd(g), newStackShowCmd(g), newStackCreateCmd(g), newStackDeleteCmd(g),
+		newStackListCmd(g), newStackShowCmd(g), newStackCreateCmd(g), newStackUpdateCmd(g), newStackDeleteCmd(g),
 		newStackLockCmd(g), newStackUnlockCmd(g))
 }
 
@@ -75,7 +75,7 @@ func newStackShowCmd(g *globals) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "show STACK",
 		Short: "Show one stack",
-		Long: `Show a stack's project, current state version and lock. STACK is a name,
+		Long: `Show a stack's project, tags, current state version and lock. STACK is a name,
 ORGANISATION/NAME, an ID, or a key in a connected repository, such as
 network:prod or acme/infra//network:prod.`,
 		Example: `  assize stack show network-prod`,
@@ -96,12 +96,19 @@ network:prod or acme/infra//network:prod.`,
 // A stackDetails is a stack with the details to display.
 type stackDetails struct {
 	v1.Stack
-	Lock  *v1.Lock         `json:"lock,omitempty"`
-	State *v1.StateVersion `json:"state,omitempty"` // the version that counts
+	Description string            `json:"description,omitempty"`
+	Tags        map[string]string `json:"tags,omitempty"`
+	Lock        *v1.Lock          `json:"lock,omitempty"`
+	State       *v1.StateVersion  `json:"state,omitempty"` // the version that counts
 }
 
 func (g *globals) stackShow(ctx context.Context, r *connection, s v1.Stack) error {
 	doc := stackDetails{Stack: s}
+	var details v1.StackDetails
+	if err := r.Ask(ctx, v1.ShowStackDetails{Stack: s.ID}, &details); err != nil && problem.Code(err) != api.NotFound { // older servers lack the route
+		return err
+	}
+	doc.Description, doc.Tags = details.Description, details.Tags
 	var held v1.Locking
 	if err := r.Ask(ctx, v1.ShowLock{Stack: s.ID}, &held); err != nil {
 		return err
@@ -127,6 +134,12 @@ func (s stackDetails) printText(g *globals) error {
 	p.Line(0, s.Name)
 	p.Line(2, "id       "+s.ID)
 	p.Line(2, "project  "+page.Visible(s.Project))
+	if s.Description != "" {
+		p.Line(2, "about    "+page.Visible(s.Description))
+	}
+	if len(s.Tags) > 0 {
+		p.Line(2, "tags     "+page.Visible(formatTags(s.Tags)))
+	}
 	switch v := s.State; {
 	case v == nil:
 		p.Line(2, "state    none yet")

@@ -154,9 +154,30 @@ func (g *globals) variableSetCommand(a commandSpec, request func(context.Context
 		if err := r.Ask(ctx, change, &s); err != nil {
 			return err
 		}
-		return printResult(g, r, s, "Variable set %s applies to %s.", s.Name, describeVariableSetScope(s))
+		err = printResult(g, r, s, "Variable set %s applies to %s.", s.Name, describeVariableSetScope(s))
+		if detach, ok := change.(v1.DetachVariableSet); ok && err == nil {
+			return r.requireDetached(ctx, s, detach.Stacks)
+		}
+		return err
 	}
 	return g.newCommand(a)
+}
+
+// requireDetached fails if the detached stacks still get a set in another way.
+func (r *connection) requireDetached(ctx context.Context, s v1.VariableSet, stacks []string) error {
+	if s.Global {
+		return problem.New(api.Conflict, "variable set %s is global, so no stack has lost it", s.Name).WithHint("assize variable-set update %q --global=false", s.Name)
+	}
+	for _, id := range stacks {
+		k, err := r.findStack(ctx, id)
+		if err != nil {
+			return err
+		}
+		if slices.Contains(s.Projects, k.Project) {
+			return problem.New(api.Conflict, "%s still gets variable set %s through its project", k.Name, s.Name).WithHint("detach that with --projects")
+		}
+	}
+	return nil
 }
 
 func newVariableSetUpdateCmd(g *globals) *cobra.Command {

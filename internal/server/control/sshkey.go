@@ -10,6 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/server/sealed"
 )
 
 // NormaliseSSHKey returns a private key as ssh reads it, with Unix line ends and a final
@@ -25,6 +26,22 @@ func NormaliseSSHKey(text string) (string, error) {
 		return "", problem.New(api.Invalid, "invalid SSH key: must not have a passphrase").WithHint("create one for runs: ssh-keygen -t ed25519 -N '' -f FILE")
 	}
 	return string(pem.EncodeToMemory(block)), nil
+}
+
+// ReplaceSSHKey validates and stores a new value for a key.
+func (c *Control) ReplaceSSHKey(ctx context.Context, who identity.Principal, id, text string) (postgres.SSHKey, error) {
+	k, err := Read(ctx, c, who, (*postgres.View).SSHKey, id)
+	if err != nil {
+		return postgres.SSHKey{}, err
+	}
+	if text, err = NormaliseSSHKey(text); err != nil {
+		return postgres.SSHKey{}, err
+	}
+	value, err := sealed.Encrypt(ctx, c.keys, sealed.Location{ID: k.ID, Field: postgres.SSHKeyValue}, []byte(text))
+	if err != nil {
+		return postgres.SSHKey{}, err
+	}
+	return k, c.Update(ctx, func(u *postgres.Update) error { return u.ReplaceSSHKey(ctx, who, k.ID, value) })
 }
 
 // CheckSSHKey returns an error unless who may give the key to the stack. An empty ID is no key.

@@ -19,14 +19,31 @@ type StackDetails struct {
 	Tags              []postgres.Tag
 }
 
+// DetailsOf returns the details of a stack.
+func DetailsOf(s postgres.Stack) (StackDetails, error) {
+	var settings struct{ Description string }
+	err := json.Unmarshal(s.Settings, &settings)
+	return StackDetails{Name: s.Name, Description: settings.Description, Project: s.Project, Tags: slices.Clone(s.Tags)}, err
+}
+
 // ChangeStackDetails renames, describes, moves and tags a stack.
 func (c *Control) ChangeStackDetails(ctx context.Context, who identity.Principal, id string, d StackDetails) error {
-	if err := run.ValidateText("description", d.Description); err != nil {
-		return err
-	}
+	return c.EditStackDetails(ctx, who, id, func(old *StackDetails) { *old = d })
+}
+
+// EditStackDetails is [Control.ChangeStackDetails] for a part of the details.
+func (c *Control) EditStackDetails(ctx context.Context, who identity.Principal, id string, edit func(*StackDetails)) error {
 	return c.Update(ctx, func(u *postgres.Update) error {
 		s, err := u.Stack(ctx, who, id)
 		if err != nil {
+			return err
+		}
+		d, err := DetailsOf(s)
+		if err != nil {
+			return err
+		}
+		edit(&d)
+		if err := run.ValidateText("description", d.Description); err != nil {
 			return err
 		}
 		stored, settings := s, map[string]json.RawMessage{}

@@ -111,6 +111,24 @@ func (c *Control) PublishLinkedVersion(ctx context.Context, l *postgres.VCSLink,
 	return c.store.AddLinkedResource(ctx, l, next, version, postgres.Archive{Digest: digest, Size: int64(len(archive))})
 }
 
+// HasDirectory reports whether a commit's archive may have a directory. It does not follow links.
+func HasDirectory(commit []byte, dir string) bool {
+	plain, err := gzip.NewReader(bytes.NewReader(commit))
+	if err != nil || dir == "." {
+		return true
+	}
+	for from := tar.NewReader(plain); ; {
+		h, err := from.Next()
+		if err != nil {
+			return !errors.Is(err, io.EOF)
+		}
+		name := path.Clean(h.Name) + "/"
+		if h.Typeflag == tar.TypeSymlink && strings.HasPrefix(dir+"/", name) || strings.HasPrefix(name, dir+"/") {
+			return true
+		}
+	}
+}
+
 // extractDirectory returns a tar.gz of one directory of a commit's archive, which the
 // server has made itself.
 func extractDirectory(commit []byte, dir string) ([]byte, error) {

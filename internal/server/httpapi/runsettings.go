@@ -27,6 +27,7 @@ func (s *server) showRunSettings(ctx context.Context, who identity.Principal, in
 	warning, err := s.control.DescribeUnusedSettings(ctx, who, in.Stack, x)
 	return v1.RunSettings{ExecutionMode: &x.ExecutionMode, AgentPool: &x.AgentPool, Tool: &x.Tool, ToolVersion: &x.TerraformVersion, WorkingDirectory: &x.WorkingDirectory,
 		AutoApply: &x.AutoApply, AllowDestroy: &x.AllowDestroyPlan, DriftChecks: &x.AssessmentsEnabled,
+		SpeculativePlans: &x.SpeculativeEnabled, QueueAllRuns: &x.QueueAllRuns,
 		SSHKey: &x.SSHKey, AutoApplyTriggered: &x.AutoApplyRunTrigger, Approvals: new(v1.ApprovalRule(rule)), Warning: warning}, err
 }
 
@@ -40,6 +41,8 @@ func (s *server) changeRunSettings(ctx context.Context, who identity.Principal, 
 		assignIfSet(&x.WorkingDirectory, in.WorkingDirectory)
 		assignIfSet(&x.AutoApply, in.AutoApply)
 		assignIfSet(&x.AutoApplyRunTrigger, in.AutoApplyTriggered)
+		assignIfSet(&x.SpeculativeEnabled, in.SpeculativePlans)
+		assignIfSet(&x.QueueAllRuns, in.QueueAllRuns)
 		assignIfSet(&x.SSHKey, in.SSHKey)
 		assignIfSet(&x.AllowDestroyPlan, in.AllowDestroy)
 		assignIfSet(&x.AssessmentsEnabled, in.DriftChecks)

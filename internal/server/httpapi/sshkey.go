@@ -13,6 +13,7 @@ func (s *server) sshKeys() []endpoint {
 	return []endpoint{
 		newEndpoint("List SSH keys", identity.VariableRead, s.listSSHKeys),
 		newCreateEndpoint("Store an SSH key", identity.VariableWrite, s.createSSHKey),
+		newEndpoint("Replace the value of an SSH key", identity.VariableWrite, s.replaceSSHKey),
 		newEndpoint("Delete an SSH key", identity.VariableWrite, s.deleteSSHKey),
 	}
 }
@@ -40,6 +41,11 @@ func (s *server) createSSHKey(ctx context.Context, who identity.Principal, in v1
 		return v1.SSHKey{}, err
 	}
 	k, err := s.control.CreateSSHKey(ctx, who, id, in.Name, value)
+	return sshKey(k), err
+}
+
+func (s *server) replaceSSHKey(ctx context.Context, who identity.Principal, in v1.ReplaceSSHKey) (v1.SSHKey, error) {
+	k, err := s.control.ReplaceSSHKey(ctx, who, in.Key, in.Value)
 	return sshKey(k), err
 }
 

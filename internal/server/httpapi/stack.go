@@ -2,9 +2,12 @@ package httpapi
 
 import (
 	"context"
+	"maps"
+	"slices"
 
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
@@ -14,6 +17,8 @@ func (s *server) stackEndpoints() []endpoint {
 		newCreateEndpoint("Create a stack", identity.StackAdmin, s.createStack),
 		newEndpoint("Get a stack by name or key", identity.StackRead, s.findStack),
 		newEndpoint("Get a stack by ID", identity.StackRead, s.showStack),
+		newEndpoint("Get a stack's description and tags", identity.StackRead, s.showStackDetails),
+		newEndpoint("Rename, describe, move or tag a stack", identity.StackAdmin, s.changeStackDetails),
 		newEndpoint("Delete a stack and all versions of its state", identity.StackAdmin, s.deleteStack),
 	}
 }
@@ -68,4 +73,36 @@ func (s *server) showStack(ctx context.Context, who identity.Principal, in v1.Sh
 
 func (s *server) deleteStack(ctx context.Context, who identity.Principal, in v1.DeleteStack) (nothing, error) {
 	return nothing{}, s.control.DeleteStack(ctx, who, in.Stack, in.Force)
+}
+
+func (s *server) showStackDetails(ctx context.Context, who identity.Principal, in v1.ShowStackDetails) (v1.StackDetails, error) {
+	found, err := control.Read(ctx, s.control, who, (*postgres.View).Stack, in.Stack)
+	if err != nil {
+		return v1.StackDetails{}, err
+	}
+	d, err := control.DetailsOf(found)
+	doc := v1.StackDetails{Name: d.Name, Description: d.Description, Project: d.Project, Tags: map[string]string{}}
+	for _, tag := range d.Tags {
+		doc.Tags[tag.Key] = tag.Value
+	}
+	return doc, err
+}
+
+func (s *server) changeStackDetails(ctx context.Context, who identity.Principal, in v1.ChangeStackDetails) (v1.StackDetails, error) {
+	err := s.control.EditStackDetails(ctx, who, in.Stack, func(d *control.StackDetails) {
+		assignIfSet(&d.Name, in.Name)
+		assignIfSet(&d.Description, in.Description)
+		assignIfSet(&d.Project, in.Project)
+		d.Tags = slices.DeleteFunc(d.Tags, func(t postgres.Tag) bool {
+			_, replaced := in.SetTags[t.Key]
+			return replaced || slices.Contains(in.RemoveTags, t.Key)
+		})
+		for _, key := range slices.Sorted(maps.Keys(in.SetTags)) {
+			d.Tags = append(d.Tags, postgres.Tag{Key: key, Value: in.SetTags[key]})
+		}
+	})
+	if err != nil {
+		return v1.StackDetails{}, err
+	}
+	return s.showStackDetails(ctx, who, v1.ShowStackDetails{Stack: in.Stack})
 }

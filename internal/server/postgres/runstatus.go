@@ -11,7 +11,7 @@ import (
 // comment use. The view run_statuses repeats this rule for filters.
 func (r *Run) StatusWord() string {
 	// A rollout's preview cannot be overridden; the plan that replaces it can.
-	finished := r.Stage == run.StageFinished || r.Rollout != nil && r.Stage == run.StageDenied && r.PolicyStatus() == api.StandsSoftFailed
+	finished := r.Stage == run.StageFinished || r.OfRepositoryStack() && r.Stage == run.StageDenied && r.PolicyStatus() == api.StandsSoftFailed
 	check := r.Request.Source == run.FromDrift
 	switch {
 	case r.Stage == run.StageNeedsApproval && r.Rollout != nil && len(r.ReleaseBlockers(r.Now, time.Now())) == 0:

@@ -3,6 +3,7 @@ package postgres
 import (
 	"cmp"
 	"context"
+	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -10,6 +11,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/run"
 )
 
 const runTriggerID = "trg_"
@@ -22,16 +24,23 @@ type RunTrigger struct {
 	StackName     string
 	SourceName    string
 	Created       time.Time
-	ClosesCycle   bool `db:"-"` // set only by CreateRunTrigger
+
+	// Set only by CreateRunTrigger.
+	ClosesCycle bool     `db:"-"`
+	LocalStacks []string `db:"-"` // names of those of the two in local mode
 }
 
-// Warning returns a sentence about a new trigger that closes a cycle, or "".
+// Warning explains that a new trigger has no effect or closes a cycle, or returns "".
 func (t RunTrigger) Warning() string {
-	if !t.ClosesCycle {
-		return ""
+	var sentences []string
+	for _, name := range t.LocalStacks {
+		sentences = append(sentences, "The trigger starts no run while "+name+" is in local execution mode (assize stack set "+name+" --execution-mode remote).")
 	}
-	return "The run triggers form a cycle: applies of " + t.StackName + " also lead to runs of " + t.SourceName +
-		". With auto-apply, the stacks can keep running each other."
+	if t.ClosesCycle {
+		sentences = append(sentences, "The run triggers form a cycle: applies of "+t.StackName+" also lead to runs of "+t.SourceName+
+			". With auto-apply, the stacks can keep running each other.")
+	}
+	return strings.Join(sentences, " ")
 }
 
 func runTriggerCall(who identity.Principal, action string, needs identity.Permission, stack Stack, t RunTrigger) call {
@@ -69,6 +78,15 @@ func (u *Update) CreateRunTrigger(ctx context.Context, who identity.Principal, s
 		}
 		if err := u.tx.QueryRow(ctx, sqlRunTriggerReaches, pgx.NamedArgs{"stack": stack, "source": source}).Scan(&t.ClosesCycle); err != nil {
 			return err
+		}
+		for _, s := range []Stack{k, from} {
+			var mode string
+			if err := u.tx.QueryRow(ctx, sqlStackMode, pgx.NamedArgs{"stack": s.ID}).Scan(&mode, nil); err != nil {
+				return err
+			}
+			if mode == run.ModeLocal {
+				t.LocalStacks = append(t.LocalStacks, s.Name)
+			}
 		}
 		_, err = u.tx.Exec(ctx, sqlInsertRunTrigger, pgx.NamedArgs{"id": t.ID, "organisation": k.Organisation, "stack": stack, "source": source, "at": u.at})
 		return err

@@ -70,6 +70,21 @@ func (u *Update) RenameSSHKey(ctx context.Context, who identity.Principal, id, n
 	return k, err
 }
 
+const sqlSetSSHKeyValue = `
+	UPDATE ssh_keys SET value = @value WHERE id = @id`
+
+// ReplaceSSHKey gives a key another encrypted value.
+func (u *Update) ReplaceSSHKey(ctx context.Context, who identity.Principal, id string, value []byte) error {
+	k, err := u.sshKey(ctx, id)
+	if err != nil {
+		return err
+	}
+	return u.guardChange(ctx, sshKeyCall(who, "ssh_key:replace", identity.VariableWrite, k), func() error {
+		_, err := u.tx.Exec(ctx, sqlSetSSHKeyValue, pgx.NamedArgs{"id": id, "value": value})
+		return err
+	})
+}
+
 const sqlDeleteSSHKey = `
 	DELETE FROM ssh_keys WHERE id = @id`
 

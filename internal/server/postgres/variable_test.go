@@ -100,8 +100,9 @@ func (w world) variableCalls(ctx context.Context, who identity.Principal) map[st
 			_, err := u.CreateSSHKey(ctx, who, postgres.SSHKey{ID: postgres.NewSSHKeyID(), Organisation: org, Name: "k", Value: fakeCiphertext("k")})
 			return err
 		},
-		"RenameSSHKey": func(u *postgres.Update) error { _, err := u.RenameSSHKey(ctx, who, w.sshKey, "other"); return err },
-		"DeleteSSHKey": func(u *postgres.Update) error { return u.DeleteSSHKey(ctx, who, w.sshKey) },
+		"ReplaceSSHKey": func(u *postgres.Update) error { return u.ReplaceSSHKey(ctx, who, w.sshKey, fakeCiphertext("other")) },
+		"RenameSSHKey":  func(u *postgres.Update) error { _, err := u.RenameSSHKey(ctx, who, w.sshKey, "other"); return err },
+		"DeleteSSHKey":  func(u *postgres.Update) error { return u.DeleteSSHKey(ctx, who, w.sshKey) },
 	}
 }
 

@@ -98,6 +98,10 @@ func (u *Update) findLinkTarget(ctx context.Context, who identity.Principal, org
 	switch kind {
 	case vcs.Stack:
 		s, err := u.FindStack(ctx, who, organisation, name)
+		if err != nil && problem.Code(err) == api.NotFound {
+			err = withCause(problem.New(api.NotFound, "stack %.100q not found, or you do not have access", name).
+				WithHint("see assize stack list, or create it with assize stack create"), err)
+		}
 		return s.ID, s.Settings, err
 	case vcs.PolicySet:
 		return u.findLinkedPolicySet(ctx, who, organisation, name, create)
@@ -128,7 +132,7 @@ func (u *Update) findLinkedPolicySet(ctx context.Context, who identity.Principal
 	case len(sets) > 1:
 		return "", nil, problem.New(api.Conflict, "two policy sets are named %s", name).WithHint("use the ID %s or %s", sets[0].ID, sets[1].ID)
 	case !create:
-		return "", nil, notFound()
+		return "", nil, problem.New(api.NotFound, "policy set %.100q not found", name).WithHint("assize repo links")
 	}
 	set, err := u.CreatePolicySet(ctx, who, "", organisation, name)
 	return set.ID, nil, err
@@ -147,7 +151,7 @@ func (u *Update) findLinkedModule(ctx context.Context, who identity.Principal, o
 		return all[i], nil
 	}
 	if !create {
-		return Resource{}, notFound()
+		return Resource{}, problem.New(api.NotFound, "module %s not found", address).WithHint("assize repo links")
 	}
 	d := NewResource(Module, organisation)
 	d.Name = privateModulePrefix + address

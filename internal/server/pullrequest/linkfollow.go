@@ -298,6 +298,9 @@ func (f *follower) storeCommit(ctx context.Context, l *postgres.VCSLink, next vc
 		return err
 	}
 	next.Commit, next.Stored, next.Skipped, next.Pending = commit, commit, "", nil
+	if l.Kind() == vcs.Stack && !control.HasDirectory(archive, l.Spec.Directory) {
+		next.Skipped = fmt.Sprintf("commit %.8s has no directory %q; push it, or correct it with: assize repo link --directory", commit, l.Spec.Directory)
+	}
 	switch {
 	case l.Kind() == vcs.PolicySet:
 		return f.Control.PublishLinkedVersion(ctx, l, next, "", archive)

@@ -91,7 +91,7 @@ func (p *pass) selectLinks(ctx context.Context, r *rollout.Remote) (selected []p
 // The notes that tell reviewers what a merge does.
 const (
 	noteNoPlans     = "not planned, because speculative-enabled is false"
-	noteAutoApply   = "the merge applies without confirmation"
+	noteAutoApply   = "if its policies and approval rule allow it, the merge applies without confirmation"
 	noteConfirm     = "the merge starts a run that waits for confirmation on the server"
 	noteTags        = "a matching tag starts the run, not the merge"
 	noteNoRuns      = "the merge starts no run until one has been started by hand, because queue-all-runs is false"

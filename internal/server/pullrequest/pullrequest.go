@@ -274,6 +274,7 @@ func (p *pass) resolvePullRequest(ctx context.Context) (_ *rollout.Remote, err e
 func (p *pass) close(ctx context.Context) error {
 	p.MergeApply, p.Merge = false, pendingMerge{}
 	left := p.unappliedDestroys()
+	p.describePullRequest()
 	if ended, err := p.retireRollout(ctx, v1.RolloutClosed); !ended || err != nil {
 		return err
 	}

@@ -87,7 +87,7 @@ func createRunTrigger(r *request) (apiResponse, error) {
 		if err != nil {
 			return err
 		}
-		if t.ClosesCycle {
+		if t.Warning() != "" {
 			r.addWarning(t.Warning())
 		}
 		doc, err = r.runTriggerDoc(&u.View, t)

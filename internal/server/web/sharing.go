@@ -108,7 +108,7 @@ func (s *server) createRunTrigger(r *request, k stackPage) error {
 	if added.ID == "" {
 		return k.finishForm(err, "/sharing", "The stack already has that run trigger.")
 	}
-	if added.ClosesCycle {
+	if added.Warning() != "" {
 		return k.finishForm(err, "/sharing", "Run trigger added. "+added.Warning())
 	}
 	return k.finishForm(err, "/sharing", "Run trigger added.")
