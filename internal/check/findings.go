@@ -2,7 +2,9 @@ package check
 
 import (
 	"fmt"
+	"maps"
 	"path"
+	"slices"
 	"strings"
 	"sync"
 
@@ -145,6 +147,7 @@ type planIndex struct {
 	instances map[string][]*plan.Change  // by address without instance keys
 	deleted   map[string][]*plan.Change  // likewise, those that leave the state
 	inState   func() map[string][]string // likewise
+	declaring func() map[string][]string // the prefixes of the modules that have instances of a block, by that block
 
 	alters, destroys map[string]bool // directories in whose modules the plan does so to a resource
 }
@@ -178,7 +181,17 @@ func indexPlan(p *plan.Plan, root string) planIndex {
 			}
 		}
 	}
+	index.declaring = sync.OnceValue(index.listDeclaringModules)
 	return index
+}
+
+func (index planIndex) listDeclaringModules() map[string][]string {
+	prefixes := map[string][]string{}
+	for _, address := range slices.Sorted(maps.Keys(index.instances)) {
+		block := strings.TrimPrefix(address, moduleOf(address)+".")
+		prefixes[block] = append(prefixes[block], strings.TrimSuffix(address, block))
+	}
+	return prefixes
 }
 
 // ModuleDirs returns the directories of a plan's local modules, by the address of the call.
@@ -220,6 +233,9 @@ func (index planIndex) findTargets(r Result, expand bool) (targets []target) {
 		return []target{{address: r.Address, change: index.byAddress[r.Address]}}
 	}
 	prefixes := index.modules[path.Dir(r.File)]
+	if r.File == "" && r.Block != "" { // see [PlanLines.Locate]
+		prefixes = index.declaring()[r.Block]
+	}
 	if r.Block == "" || len(prefixes) == 0 {
 		return []target{{}}
 	}

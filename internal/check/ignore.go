@@ -18,7 +18,7 @@ var ignoreMarker = lazy.Regexp(`(checkov|bridgecrew|cortex|\bts):skip|tflint-ign
 // fileWideIgnore is the part of tflint's comment that extends it to the whole file.
 const fileWideIgnore = "ignore-file"
 
-// Ignores names the ignore comments that a pull request adds. Checks run without them.
+// Ignores names the ignore comments that a pull request adds. Checks run without them, and then with them.
 type Ignores struct {
 	Lines   map[string][]int `json:"lines,omitempty"`   // by file
 	Unknown bool             `json:"unknown,omitempty"` // every comment may be new
@@ -125,4 +125,33 @@ func (n Ignores) Warnings() []string {
 		return nil
 	}
 	return []string{"checks disregard new ignore comments until the merge: " + joinFirst(positions) + advice}
+}
+
+// WithCommitted returns a report on code without its new ignore comments, extended by the
+// results that only the code as committed has. The comments suppress nothing in it.
+func (r Report) WithCommitted(committed Report) Report {
+	identify := func(result Result) Result {
+		result.Instance = "" // it depends on the order of the results
+		return result
+	}
+	known := map[Result]int{}
+	for _, result := range r.Results {
+		known[identify(result)]++
+	}
+	r.Results = slices.Clone(r.Results)
+	for _, result := range committed.Results {
+		key := identify(result)
+		known[key]--
+		if known[key] < 0 && !result.Suppressed {
+			r.Results = append(r.Results, key)
+		}
+	}
+	if r.References == nil {
+		r.References = committed.References
+	}
+	links := map[string][]string{}
+	maps.Copy(links, committed.Links)
+	maps.Copy(links, r.Links)
+	r.Links = links
+	return r
 }

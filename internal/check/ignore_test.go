@@ -70,3 +70,12 @@ func TestMissingFileIsNotTheParents(t *testing.T) {
 		t.Errorf("located in %s", r.Results[0].File)
 	}
 }
+
+func TestResultsOnTheCommittedCodeCount(t *testing.T) {
+	both, silenced, forbidden := check.Result{Rule: "both"}, check.Result{Rule: "silenced"}, check.Result{Rule: "forbidden"}
+	committed := check.Report{Results: []check.Result{{Rule: "both", Instance: "vm.a"}, {Rule: "silenced", Suppressed: true}, forbidden}}
+	got := check.Report{Results: []check.Result{silenced, both}}.WithCommitted(committed).Results
+	if len(got) != 3 || got[0] != silenced || got[1] != both || got[2] != forbidden {
+		t.Errorf("got %+v", got)
+	}
+}

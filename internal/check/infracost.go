@@ -110,8 +110,14 @@ func (r *infracostReport) readCost() (*Cost, error) {
 		}
 		cost.FreeTypes = append(cost.FreeTypes, slices.Sorted(maps.Keys(project.Summary.Free))...)
 	}
-	cost.Prior, cost.Proposed = api.FormatAmount(&prior), api.FormatAmount(&proposed)
-	cost.Delta = api.FormatAmount(roundUpToCents(new(big.Rat).Sub(&proposed, &prior)))
+	delta := roundUpToCents(new(big.Rat).Sub(&proposed, &prior))
+	// The larger total follows from the smaller one, so that the amounts add up and a total of 0 stays.
+	if prior.Cmp(&proposed) <= 0 {
+		proposed.Add(&prior, delta)
+	} else {
+		prior.Sub(&proposed, delta)
+	}
+	cost.Prior, cost.Proposed, cost.Delta = api.FormatAmount(&prior), api.FormatAmount(&proposed), api.FormatAmount(delta)
 	return cost, nil
 }
 

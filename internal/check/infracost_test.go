@@ -63,3 +63,16 @@ func TestUnusableInfracost(t *testing.T) {
 		}
 	}
 }
+
+func TestAmountsAddUp(t *testing.T) {
+	for _, tc := range []struct{ prior, proposed, want string }{
+		{"0", "200.004", "0.00 200.01 200.01"},
+		{"10.006", "0", "10.00 -10.00 0.00"},
+		{"1.006", "1.004", "1.00 0.00 1.00"},
+	} {
+		got := mustParse(t, check.Infracost, strings.NewReplacer("10.104", tc.prior, "72.9950000000000001", tc.proposed).Replace(estimate)).Cost
+		if got.Prior+" "+got.Delta+" "+got.Proposed != tc.want {
+			t.Errorf("got %+v, want %s", got, tc.want)
+		}
+	}
+}

@@ -86,6 +86,9 @@ func (s Subject) blockFindings(r Result, suspects []target, isChanged func(targe
 	address := blockOf(suspects[0].address)
 	if blockOf(suspects[len(suspects)-1].address) != address { // they are in the order of the module calls
 		address = "module.*." + r.Block
+		if slices.ContainsFunc(suspects, func(t target) bool { return blockOf(t.address) == r.Block }) { // no address stands for the root module too
+			address, r.Message = "", r.Message+" (in "+r.Block+")"
+		}
 	}
 	onBlock := []api.Finding{newFinding(r, target{address: address})}
 	if s.isExcepted == nil || r.Suppressed || s.isExcepted(onBlock[0]) {

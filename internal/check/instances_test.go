@@ -41,9 +41,25 @@ func TestResultsInThePlan(t *testing.T) {
 func TestSourceLinesAreNotLookedUpInThePlan(t *testing.T) {
 	shown := check.SplitPlan([]byte(`{"resource_changes":[{"address":"vm.a"}]}`))
 	enriched := check.Result{File: "plan.json", Lines: check.Lines{First: 2, Last: 11}, Snippet: "resource \"vm\" \"b\" {\n}\n"}
-	got := shown.Locate(check.Report{Results: []check.Result{enriched}}, "plan.json").Results[0]
-	if got.Address != "" || !strings.Contains(got.Message, `in resource "vm" "b";`) {
-		t.Errorf("got %+v", got)
+	for want, addresses := range map[string][]string{ // for two results
+		"vm.b[0] vm.b[1]":             {"vm.a", "vm.b[0]", "vm.b[1]"},
+		"module.m.vm.b module.n.vm.b": {"module.m.vm.b", "module.n.vm.b"},
+		"vm.b":                        {"vm.b[0]", "vm.b[1]", "vm.b[2]"},
+		"module.*.vm.b":               {"module.m.vm.b[0]", "module.m.vm.b[1]", "module.n.vm.b"},
+		"":                            {"module.m.vm.b[0]", "module.m.vm.b[1]", "vm.b"},
+	} {
+		var changes, got []string
+		for _, address := range addresses {
+			changes = append(changes, createJSON(address))
+		}
+		report := shown.Locate(check.Report{Results: []check.Result{enriched, enriched}}, "plan.json")
+		findings, _ := check.Findings(report, check.Subject{Plan: planOf(t, "", changes...), Changed: map[string][]check.Lines{}})
+		for _, f := range findings {
+			got = append(got, f.Address)
+		}
+		if len(got) == 0 || strings.Join(got, " ") != want {
+			t.Errorf("%v: got %q, want %q", addresses, got, want)
+		}
 	}
 }
 

@@ -35,11 +35,15 @@ func (p PlanLines) Locate(r Report, name string) Report {
 	for i := range r.Results {
 		result := &r.Results[i]
 		if strings.HasSuffix("/"+result.File, "/"+name) { // the file is temporary, so its position helps nobody
-			result.Address, result.Instance = p.findAddress(result.Lines), ""
 			// With plan enrichment, checkov names the plan's file but gives the lines of an unnamed source file.
-			if header, _, _ := strings.Cut(strings.TrimSpace(result.Snippet), "{"); blockHeader().MatchString(header) {
-				result.Address = ""
+			// It finds those by type and name alone, so they say nothing about the module.
+			header, _, _ := strings.Cut(strings.TrimSpace(result.Snippet), "{")
+			if m := resourceHeader().FindStringSubmatch(header); m != nil {
+				result.Block = strings.TrimPrefix(strings.Join(m[1:], "."), "resource.")
+			} else if blockHeader().MatchString(header) {
 				result.Message += " (in " + strings.TrimSpace(header) + "; the report does not say which instance)"
+			} else {
+				result.Address, result.Instance = p.findAddress(result.Lines), ""
 			}
 			result.File, result.Lines = "", Lines{}
 		}
@@ -47,7 +51,10 @@ func (p PlanLines) Locate(r Report, name string) Report {
 	return r
 }
 
-var blockHeader = lazy.Regexp(`^(resource|data|module|provider)\s`)
+var (
+	blockHeader    = lazy.Regexp(`^(resource|data|module|provider)\s`)
+	resourceHeader = lazy.Regexp(`^(resource|data)\s+"?([\w-]+)"?\s+"?([\w-]+)"?\s*$`)
+)
 
 // findAddress returns the resource at lines, or "" if they reach another one.
 func (p PlanLines) findAddress(lines Lines) string {

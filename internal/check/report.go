@@ -237,9 +237,9 @@ const (
 )
 
 func malformedError(format Format, reason string, args ...any) error {
-	hint := "the report must be SARIF 2.1.0, as from `tflint --format sarif`"
+	hint := "print SARIF 2.1.0 or write it to $ASSIZE_REPORT, as with `tflint --format sarif` or `checkov -o sarif --output-file-path \"$ASSIZE_REPORT,\"`"
 	if format == Infracost {
-		hint = "the report must be the output of `infracost breakdown --path PLAN.json --format json`"
+		hint = "print the output of `infracost breakdown --path \"$ASSIZE_PLAN_JSON\" --format json`, or write it to $ASSIZE_REPORT"
 	}
 	return problem.New(api.Invalid, "invalid %s report: %s", format, fmt.Sprintf(reason, args...)).WithHint("%s", hint)
 }

@@ -92,7 +92,7 @@ func (p *jobPrinter) printEvent(event local.Event) error {
 			return err
 		}
 		if p.held != nil && e.Blocked == "" {
-			for _, note := range report.CoverageNotes(e.Verdicts) {
+			for _, note := range listQuietNotes(e.Verdicts) {
 				report.Problem(p.held.errs, "note", note)
 			}
 		}

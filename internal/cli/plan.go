@@ -237,6 +237,10 @@ func planConclusion(m local.PlanResult, file string, o planOptions) string {
 	message := m.EmptyReason + ": the plan was not checked"
 	if n := countPolicyVerdicts(m.Warrant.Verdicts); n > 0 {
 		message = "passed " + problem.Count(n, "policy", "policies")
+		hasFailed := func(v api.Verdict) bool { return v.Outcome == api.Failed && v.Enforcement == api.Advisory }
+		if passed := countPolicyVerdicts(slices.DeleteFunc(slices.Clone(m.Warrant.Verdicts), hasFailed)); passed < n {
+			message = fmt.Sprintf("passed %d of %s; advisory failures do not block", passed, problem.Count(n, "policy", "policies"))
+		}
 	}
 	next := "There is nothing to apply."
 	if m.NeedsApply() {

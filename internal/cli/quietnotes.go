@@ -4,9 +4,12 @@ import (
 	"io"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 
+	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/local"
+	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/stack"
 )
@@ -23,7 +26,7 @@ func (q *quietNotes) watchJob(j *local.Job) {
 	next := j.Emit
 	j.Emit = func(event local.Event) error {
 		if e, ok := event.(local.Evaluated); ok && e.Blocked == "" {
-			q.addNotes(j.Key.String(), report.CoverageNotes(e.Verdicts))
+			q.addNotes(j.Key.String(), listQuietNotes(e.Verdicts))
 		}
 		return next(event)
 	}
@@ -47,4 +50,22 @@ func (q *quietNotes) flush(w io.Writer) {
 		report.Problem(w, "note", note+" ("+stack.Abbreviate(keys, 5)+")")
 	}
 	q.stacks = nil
+}
+
+// listQuietNotes returns what --quiet still says about verdicts that do not block.
+func listQuietNotes(verdicts []api.Verdict) []string {
+	notes := report.CoverageNotes(verdicts)
+	for _, v := range verdicts {
+		name := strings.TrimPrefix(v.Path, "./")
+		counted := slices.DeleteFunc(slices.Clone(v.Findings), func(f api.Finding) bool { return f.Excepted })
+		switch {
+		case v.Enforcement != api.Advisory || v.Outcome != api.Failed || len(counted) == 0:
+		case v.Engine == api.Checks && counted[0].Rule == "check-error":
+			reason, _, _ := strings.Cut(counted[0].Message, "\n")
+			notes = append(notes, name+": the advisory check failed: "+reason)
+		default:
+			notes = append(notes, name+": "+problem.Count(len(counted), "advisory finding", "advisory findings")+", hidden by --quiet")
+		}
+	}
+	return notes
 }

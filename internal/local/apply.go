@@ -157,6 +157,7 @@ func (a *attempt) decideApply(ctx context.Context) (refused gate.Decision, err e
 		return refused, &run.PolicyError{Err: err}
 	}
 	results := savedResults(a.saved, planned)
+	a.dropOutdated(policies, results)
 	if err := a.runChecks(ctx, policies, p, results); err != nil {
 		return refused, err
 	}

@@ -55,11 +55,25 @@ func (j *Job) runChecks(ctx context.Context, policies set.Set, p *plan.Plan, res
 
 func (j *Job) runCheck(ctx context.Context, spec checkspec.Spec, p *plan.Plan) checkspec.Result {
 	defer j.Stack.Session.Stopwatch.Start(diagnostic.Policy)()
-	c := runner.CheckRun{Spec: spec, Root: j.Config.Root, Dir: j.Key.Path, Key: j.Key.String(), Tool: j.Stack.Session.Tool, Environ: j.driver.Environ}
+	c := j.newCheckRun(spec)
 	if !spec.BeforePlan {
 		c.PlanJSON = p.Raw
 	}
 	return j.Stack.RunCheck(ctx, c)
+}
+
+func (j *Job) newCheckRun(spec checkspec.Spec) runner.CheckRun {
+	return runner.CheckRun{Spec: spec, Root: j.Config.Root, Dir: j.Key.Path, Key: j.Key.String(), Tool: j.Stack.Session.Tool, Environ: j.driver.Environ}
+}
+
+// dropOutdated removes the results of checks whose scripts or configuration have changed, so that they run again.
+func (j *Job) dropOutdated(policies set.Set, results checkResults) {
+	for _, c := range policies.Checks {
+		spec, err := checkspec.FromSource(c.Source)
+		if err != nil || !j.newCheckRun(spec).HasSameFiles(results[resultKey(c)]) {
+			delete(results, resultKey(c))
+		}
+	}
 }
 
 // withChecks returns the policies together with the checks and their results.

@@ -51,7 +51,7 @@ func (m Misfit) Fixed() string {
 // never match, or nil.
 func (m Misfit) Err() error {
 	if m.Replacement != "" && strings.HasPrefix(m.Pattern, "!") {
-		return problem.New(api.Invalid, "%s: %q matches no stack, because patterns cannot be negated; list the stacks that the policy applies to", m.Setting, m.Pattern)
+		return problem.New(api.Invalid, "%s: %q matches no stack, because patterns cannot be negated; list the stacks that the policy applies to, or use exclude_stacks", m.Setting, m.Pattern)
 	}
 	if m.Replacement != "" {
 		return problem.New(api.Invalid, "%s: %q matches no stack, because policies take directories, not instances; write %q", m.Setting, m.Pattern, m.Replacement)

@@ -54,7 +54,7 @@ const (
 var checkVariables = lazy.Regexp(`(?i)^(PATH|HOME|USER|TMPDIR|TZ|LANG|LC_\w+|TF_DATA_DIR|(HTTPS?|NO)_PROXY|SSL_CERT_(FILE|DIR)|` +
 	`GIT_SSL_CAINFO|(CURL|REQUESTS)_CA_BUNDLE|NODE_EXTRA_CA_CERTS|SYSTEMROOT|COMSPEC|PATHEXT|TE?MP|USERPROFILE|(LOCAL)?APPDATA)$`)
 
-// RunCheck is [CheckRun.Run] in the stack's private directory.
+// RunCheck is [CheckRun.Run] in the stack's private directory. It also records the check's files.
 func (s *Stack) RunCheck(ctx context.Context, c CheckRun) checkspec.Result {
 	p, err := s.newPrivate()
 	if err != nil {
@@ -65,7 +65,10 @@ func (s *Stack) RunCheck(ctx context.Context, c CheckRun) checkspec.Result {
 	for _, file := range s.VarFiles() {
 		c.VarFiles = append(c.VarFiles, s.resolvePath(file))
 	}
-	return c.Run(ctx, p.path)
+	before := c.readOwnFiles()
+	result := c.Run(ctx, p.path)
+	result.Files = c.describeOwnFiles(before)
+	return result
 }
 
 // Run executes the command and reads its report. scratch is an empty, private directory. The

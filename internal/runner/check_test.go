@@ -189,3 +189,26 @@ func TestBackgroundProcessIsNoTimeout(t *testing.T) {
 		}
 	}
 }
+
+func TestChangedFilesOutdateAResult(t *testing.T) {
+	d := checkspec.Definition{Command: "sh check.sh --config ../../outside.hcl --external-checks-dir ../../rules >./out", Globs: []string{"lib"}}
+	for name, outdates := range map[string]bool{"repo/app/check.sh": true, "repo/lib/helper": true, "repo/app/.tflint.hcl": true, "outside.hcl": true,
+		"rules/new.yaml": true, "repo/app/out": false, "repo/other/out": false, "repo/README.md": false, "repo/app/.infracost/cache": false} {
+		dir := t.TempDir()
+		write := func(name, text string) {
+			_ = os.MkdirAll(filepath.Dir(filepath.Join(dir, name)), 0o700) // the next step fails too
+			if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+		c := CheckRun{Spec: checkspec.Spec{Name: "c", Definition: d}, Root: filepath.Join(dir, "repo"), Dir: "app"}
+		write("repo/app/check.sh", "old")
+		before := c.readOwnFiles()
+		write("repo/app/out", "old")
+		result := checkspec.Result{Files: c.describeOwnFiles(before)}
+		write(name, "new")
+		if c.HasSameFiles(result) == outdates {
+			t.Errorf("%s: want outdated = %v", name, outdates)
+		}
+	}
+}

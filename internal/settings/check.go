@@ -38,23 +38,28 @@ type Check struct {
 	Secrets     []string // names of environment variables
 	Files       []string // globs, relative to the root, that a pull request cannot change for it
 
-	BlockUnchanged bool   // results on code that a pull request leaves unchanged count too
-	MinSeverity    string // the lowest level of SARIF that denies; "" for the default
+	ExcludeStacks  []string // like Stacks, which they override
+	BlockUnchanged bool     // results on code that a pull request leaves unchanged count too
+	MinSeverity    string   // the lowest level of SARIF that denies; "" for the default
 
 	At Position
 }
 
 // Binds reports whether the check covers a directory, or some of its instances.
 func (c Check) Binds(path string) bool {
-	return len(c.Stacks) == 0 || slices.ContainsFunc(c.Stacks, func(glob string) bool {
+	return !matchesStack(c.ExcludeStacks, stack.Key{Path: path}) && (len(c.Stacks) == 0 || slices.ContainsFunc(c.Stacks, func(glob string) bool {
 		dirs, _, _ := strings.Cut(glob, ":")
 		return doublestar.MatchUnvalidated(dirs, path)
-	})
+	}))
 }
 
 // Covers reports whether the check runs for a stack.
 func (c Check) Covers(k stack.Key) bool {
-	return len(c.Stacks) == 0 || slices.ContainsFunc(c.Stacks, func(glob string) bool {
+	return !matchesStack(c.ExcludeStacks, k) && (len(c.Stacks) == 0 || matchesStack(c.Stacks, k))
+}
+
+func matchesStack(globs []string, k stack.Key) bool {
+	return slices.ContainsFunc(globs, func(glob string) bool {
 		dirs, instances, named := strings.Cut(glob, ":")
 		return doublestar.MatchUnvalidated(dirs, k.Path) && (!named || k.Instance != "" && doublestar.MatchUnvalidated(instances, k.Instance))
 	})
@@ -79,7 +84,7 @@ func (r *reader) readChecks(policies []Policy) []Check {
 	var out []Check
 	for i, item := range r.readItems("checks") {
 		entry := r.entryReader("checks", i, item, "name", "command", "format", "stage", "enforcement", "stacks", "timeout", "secrets", "files",
-			"block_unchanged", "min_severity")
+			"block_unchanged", "min_severity", "exclude_stacks")
 		c := entry.readCheck(item)
 		taken := slices.ContainsFunc(out, func(other Check) bool { return other.Name == c.Name }) ||
 			slices.ContainsFunc(policies, func(p Policy) bool { return p.Path == c.Name })
@@ -113,7 +118,7 @@ func (r *reader) readCheck(item strict.Node) Check {
 	c.Stage = r.readWord("stage", AfterPlan, BeforePlan, AfterPlan).Value
 	c.Enforcement = api.Enforcement(r.readWord("enforcement", string(api.HardMandatory),
 		string(api.Advisory), string(api.SoftMandatory), string(api.HardMandatory)).Value)
-	c.Stacks = r.checkStacks()
+	c.Stacks, c.ExcludeStacks = r.checkStacks("stacks"), r.checkStacks("exclude_stacks")
 	c.Timeout = r.checkTimeout()
 	c.Secrets = r.checkSecrets()
 	c.Files = r.readGlobs("files")
@@ -135,12 +140,12 @@ func (r *reader) requiredText(item strict.Node, name string) string {
 	return r.Prose(v, name)
 }
 
-func (r *reader) checkStacks() []string {
-	globs := r.readGlobs("stacks")
+func (r *reader) checkStacks(key string) []string {
+	globs := r.readGlobs(key)
 	for i, glob := range globs {
 		dirs, instances, named := strings.Cut(glob, ":")
 		if named && wrongGlob(glob) == "" && (wrongGlob(dirs) != "" || wrongGlob(instances) != "") {
-			r.Fault(r.Got["stacks"].Items[i], "stacks: invalid pattern %q: must be PATH or PATH:INSTANCE, such as infra/**:prod", strict.Cut(glob))
+			r.Fault(r.Got[key].Items[i], "%s: invalid pattern %q: must be PATH or PATH:INSTANCE, such as infra/**:prod", key, strict.Cut(glob))
 		}
 	}
 	return globs

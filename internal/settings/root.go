@@ -90,7 +90,10 @@ type Policy struct {
 	Path        string // relative to the root
 	Enforcement api.Enforcement
 	Stacks      []string // globs of stack directories; empty means all
-	At          Position
+
+	ExcludeStacks []string // like Stacks, which they override
+
+	At Position
 
 	// Options of Rego policies. Zero values mean that the key is not set.
 	Data          []string // files or directories, relative to the root
@@ -103,9 +106,8 @@ type Policy struct {
 
 // Binds reports whether the policy binds the stacks of a directory.
 func (p Policy) Binds(path string) bool {
-	return len(p.Stacks) == 0 || slices.ContainsFunc(p.Stacks, func(glob string) bool {
-		return doublestar.MatchUnvalidated(glob, path)
-	})
+	matches := func(glob string) bool { return doublestar.MatchUnvalidated(glob, path) }
+	return !slices.ContainsFunc(p.ExcludeStacks, matches) && (len(p.Stacks) == 0 || slices.ContainsFunc(p.Stacks, matches))
 }
 
 var providerHostModes = []string{"auto", "on", "off"}
@@ -223,7 +225,7 @@ func (r *reader) readApplyPolicy(layer *Layer) ApplyPolicy {
 func (r *reader) readPolicies() []Policy {
 	var out []Policy
 	for i, item := range r.readItems("policies") {
-		entry := r.entryReader("policies", i, item, "path", "enforcement", "stacks", "data", "facts", "namespaces", "all_namespaces", "input_shape", "builtin_errors")
+		entry := r.entryReader("policies", i, item, "path", "enforcement", "stacks", "exclude_stacks", "data", "facts", "namespaces", "all_namespaces", "input_shape", "builtin_errors")
 		out = append(out, entry.readPolicy(item))
 	}
 	if r.shape != nil {
@@ -245,7 +247,7 @@ func (r *reader) readPolicy(item strict.Node) Policy {
 	}
 	policy.Enforcement = api.Enforcement(r.readWord("enforcement", string(api.HardMandatory),
 		string(api.Advisory), string(api.SoftMandatory), string(api.HardMandatory)).Value)
-	policy.Stacks = r.readGlobs("stacks")
+	policy.Stacks, policy.ExcludeStacks = r.readGlobs("stacks"), r.readGlobs("exclude_stacks")
 	policy.Data = r.readLiterals("data")
 	policy.Facts = r.readLiterals("facts")
 	policy.Namespaces = r.readLiterals("namespaces")

@@ -72,9 +72,12 @@ var scannerConfig = lazy.Regexp(`(^|/)(\.tflint\.(hcl|json|d)|\.checkov\.(ya?ml|
 // stackCode matches the files that a check is about, even if its command names them.
 var stackCode = lazy.Regexp(`\.(tf|tofu|tfvars)(\.json)?$|(^|/)(\.terraform\.lock\.hcl|terragrunt\.hcl)$`)
 
+const scriptExtension = `\.(sh|bash|py|rb|pl|[cm]?js)$`
+
 var (
 	// ownPath matches the words of a command that name a script, or a file by its path.
-	ownPath = lazy.Regexp(`/|\.(sh|bash|py|rb|pl|[cm]?js)$`)
+	ownPath    = lazy.Regexp(`/|` + scriptExtension)
+	scriptName = lazy.Regexp(scriptExtension)
 	// precedesOwnPath matches interpreters and the options that take a configuration or ignore file.
 	precedesOwnPath = lazy.Regexp(`^((ba|da|z)?sh|source|\.|python3?|node|ruby|perl|-c|--?[\w-]*conf[\w-]*|` +
 		`--(baseline|baseline-path|ignorefile|ignore-policy|gitleaks-ignore-path|usage-file)|\w+_CONFIG(_FILE)?)$`)
@@ -85,11 +88,23 @@ var (
 // Owner returns a function that reports whether a file, named from the root, is a script or
 // configuration of the check. A name in the command matches in every directory, because the
 // command can reach it through variables, links and cd. Other words may name files to scan.
-func (d Definition) Owner() func(name string) bool {
+func (d Definition) Owner() func(name string) bool { return d.matchFiles(ownPath().MatchString) }
+
+// CertainOwner is [Definition.Owner] without the files that only a slash marks, which may be the command's output.
+func (d Definition) CertainOwner() func(name string) bool {
+	return d.matchFiles(scriptName().MatchString)
+}
+
+// Words returns the parts of the command that may name a file.
+func (d Definition) Words() []string {
+	return strings.FieldsFunc(d.Command, func(r rune) bool { return strings.ContainsRune(" \t\r\n\"'`=,;:|&<>(){}", r) })
+}
+
+func (d Definition) matchFiles(isOwnWord func(string) bool) func(name string) bool {
 	named, previous := map[string]bool{}, ""
 	var ruleDirs []string
-	for _, word := range strings.FieldsFunc(d.Command, func(r rune) bool { return strings.ContainsRune(" \t\r\n\"'`=,;:|&<>(){}", r) }) {
-		if ownPath().MatchString(word) || precedesOwnPath().MatchString(previous) {
+	for _, word := range d.Words() {
+		if isOwnWord(word) || precedesOwnPath().MatchString(previous) {
 			named[path.Base(word)] = true
 		}
 		if precedesRules().MatchString(previous) {

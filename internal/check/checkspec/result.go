@@ -16,8 +16,31 @@ type Result struct {
 	Error  string       `json:"error,omitempty"` // may quote the plan's secrets, until it is in a verdict
 	Hint   string       `json:"hint,omitempty"`
 
+	Files FileState `json:"files,omitzero"` // in a checkout
+
 	// ChangedInputs says that the failure has left the files in which the check ran unfit for a plan.
 	ChangedInputs bool `json:"-"`
+}
+
+// A FileState identifies the scripts and configuration with which a check ran.
+type FileState struct {
+	Digest  string   `json:"digest"`
+	Outputs []string `json:"outputs,omitempty"` // base names that Digest leaves out, because the command wrote such a file
+}
+
+// NeedsCommittedRun reports whether the verdict could change if the check also ran with the
+// ignore comments that were disabled for r.
+func (r Result) NeedsCommittedRun() bool {
+	return r.Error == "" && (r.Report.Format == check.SARIF || r.Report.Format == check.ExitCode && len(r.Report.Results) == 0)
+}
+
+// WithCommitted returns r with what only the run on the code as committed has found, or that run's failure.
+func (r Result) WithCommitted(committed Result) Result {
+	if committed.Error != "" {
+		return committed
+	}
+	r.Report = r.Report.WithCommitted(committed.Report)
+	return r
 }
 
 // Failure returns the result of a check that produced no report.

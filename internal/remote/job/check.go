@@ -1,10 +1,12 @@
 package job
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path"
 	"strings"
@@ -40,15 +42,13 @@ func (j *job) checkPhase(ctx context.Context) (err error) {
 		}
 	}
 	c.Root, c.Tool = j.tree.Name(), j.session.Tool
-	scratch := j.privatePath("check")
-	if err := os.MkdirAll(scratch, 0o700); err != nil {
-		return err
-	}
-	var result checkspec.Result
-	if c.Generated, err = j.prepareCheckTree(c.Spec, prepared); err != nil {
-		result = checkspec.Failure(err)
-	} else {
-		result = c.Run(ctx, scratch)
+	ignores := new(ignoreFilter)
+	result := j.runCheck(ctx, c, prepared, ignores)
+	if ignores.disabled && result.NeedsCommittedRun() && ctx.Err() == nil { // a check may forbid the comments themselves
+		if err := j.reinstallForCheck(&c); err != nil {
+			return err
+		}
+		result = result.WithCommitted(j.runCheck(ctx, c, prepared, &ignoreFilter{keep: true}))
 	}
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
@@ -56,17 +56,30 @@ func (j *job) checkPhase(ctx context.Context) (err error) {
 	return j.uploadCheckResult(result)
 }
 
+// runCheck runs a check once, in a tree that [job.installForCheck] has just filled.
+func (j *job) runCheck(ctx context.Context, c runner.CheckRun, prepared []byte, ignores *ignoreFilter) checkspec.Result {
+	scratch := j.privatePath("check")
+	err := cmp.Or(os.RemoveAll(scratch), os.MkdirAll(scratch, 0o700))
+	if err == nil {
+		c.Generated, err = j.prepareCheckTree(c.Spec, prepared, ignores)
+	}
+	if err != nil {
+		return checkspec.Failure(err)
+	}
+	return c.Run(ctx, scratch)
+}
+
 // prepareCheckTree makes the configuration what the plan read, without a pull request's say
 // over the check. prepared is [run.FilePrepared], or nil. It returns the files that the hook changed.
-func (j *job) prepareCheckTree(spec checkspec.Spec, prepared []byte) (generated []string, err error) {
+func (j *job) prepareCheckTree(spec checkspec.Spec, prepared []byte, ignores *ignoreFilter) (generated []string, err error) {
 	if err := refuseEscapingLinks(j.tree, j.Inputs); err != nil {
 		return nil, err
 	}
-	if err := disableNewIgnores(j.tree, j.Inputs); err != nil {
+	if err := ignores.disableNew(j.tree, j.Inputs); err != nil {
 		return nil, fmt.Errorf("cannot disable the pull request's ignore comments: %w", err)
 	}
 	if prepared != nil {
-		if generated, err = restorePrepared(j.tree, prepared, spec, j.Inputs); err != nil {
+		if generated, err = restorePrepared(j.tree, prepared, spec, j.Inputs, ignores); err != nil {
 			return nil, err
 		}
 	}
@@ -74,6 +87,18 @@ func (j *job) prepareCheckTree(spec checkspec.Spec, prepared []byte) (generated 
 		return nil, fmt.Errorf("cannot install the check's scripts and configuration: %w", err)
 	}
 	return generated, nil
+}
+
+// reinstallForCheck replaces the tree, so that a second run sees nothing that the first has written.
+func (j *job) reinstallForCheck(c *runner.CheckRun) error {
+	entries, err := fs.ReadDir(j.tree.FS(), ".")
+	for _, entry := range entries {
+		err = cmp.Or(err, j.tree.RemoveAll(entry.Name()))
+	}
+	if err != nil {
+		return err
+	}
+	return j.installForCheck(c)
 }
 
 // installForCheck extracts the configuration and, after the plan, its modules and JSON. The

@@ -1,6 +1,7 @@
 package job
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -130,8 +131,14 @@ func refuseEscapingLinks(tree *os.Root, inputs attempt.Inputs) error {
 	})
 }
 
-// disableNewIgnores keeps a pull request from silencing the scanner with comments in its code.
-func disableNewIgnores(tree *os.Root, inputs attempt.Inputs) error {
+// An ignoreFilter disables the ignore comments for one run of a check.
+type ignoreFilter struct {
+	keep     bool // the run is on the code as committed
+	disabled bool // the filter has changed a file
+}
+
+// disableNew keeps a pull request from silencing the scanner with comments in its code.
+func (f *ignoreFilter) disableNew(tree *os.Root, inputs attempt.Inputs) error {
 	return fs.WalkDir(tree.FS(), ".", func(name string, entry fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
@@ -139,17 +146,17 @@ func disableNewIgnores(tree *os.Root, inputs attempt.Inputs) error {
 		case entry.IsDir() && entry.Name() == dataDir:
 			return fs.SkipDir
 		case entry.Type() == fs.ModeSymlink && check.IsCode(name) && (inputs.Ignores.Unknown || isChangedLink(tree, name, inputs.Changed)):
-			return disableIgnores(tree, name, check.Ignores{Unknown: true})
+			return f.disable(tree, name, check.Ignores{Unknown: true})
 		case entry.Type().IsRegular():
-			return disableIgnores(tree, name, inputs.Ignores)
+			return f.disable(tree, name, inputs.Ignores)
 		}
 		return nil
 	})
 }
 
-// disableIgnores writes through a link, so that results are still traced to its target.
-func disableIgnores(tree *os.Root, name string, ignores check.Ignores) error {
-	if !ignores.Affects(name) {
+// disable writes through a link, so that results are still traced to its target.
+func (f *ignoreFilter) disable(tree *os.Root, name string, ignores check.Ignores) error {
+	if f.keep || !ignores.Affects(name) {
 		return nil
 	}
 	if info, err := tree.Stat(name); err != nil || !info.Mode().IsRegular() { // a broken link has no comments
@@ -159,7 +166,9 @@ func disableIgnores(tree *os.Root, name string, ignores check.Ignores) error {
 	if err != nil {
 		return err
 	}
-	return tree.WriteFile(name, ignores.Disable(name, text), 0o644)
+	filtered := ignores.Disable(name, text)
+	f.disabled = f.disabled || !bytes.Equal(filtered, text)
+	return tree.WriteFile(name, filtered, 0o644)
 }
 
 // isChangedLink reports whether a pull request changes a link, or a target whose comments

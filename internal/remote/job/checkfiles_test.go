@@ -63,7 +63,7 @@ func TestLinksCannotConfigureACheck(t *testing.T) {
 		}
 		j := &job{tree: openTreeWith(t, tc.head)}
 		j.Inputs = attempt.Inputs{Changed: map[string][]check.Lines{"a/new.txt": nil}}
-		_, err = j.prepareCheckTree(spec, nil)
+		_, err = j.prepareCheckTree(spec, nil, new(ignoreFilter))
 		text, _ := j.tree.ReadFile(tc.read)
 		if tc.read == "" && (err == nil || !strings.Contains(err.Error(), tc.want)) || tc.read != "" && (err != nil || string(text) != tc.want) {
 			t.Errorf("%s: got %q and %v, want %q", name, text, err, tc.want)

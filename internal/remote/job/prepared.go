@@ -54,7 +54,7 @@ func (j *job) savePrepared(before map[string]fileVersion) error {
 }
 
 // restorePrepared repeats the hook's changes, and returns the files whose content they change.
-func restorePrepared(tree *os.Root, prepared []byte, spec checkspec.Spec, inputs attempt.Inputs) (changed []string, err error) {
+func restorePrepared(tree *os.Root, prepared []byte, spec checkspec.Spec, inputs attempt.Inputs, ignores *ignoreFilter) (changed []string, err error) {
 	before := map[string][]byte{}
 	err = archive.Unpack(bytes.NewReader(prepared), tree, func(name string) bool {
 		if name != preparedDeletions {
@@ -92,7 +92,7 @@ func restorePrepared(tree *os.Root, prepared []byte, spec checkspec.Spec, inputs
 	maps.DeleteFunc(before, func(name string, _ []byte) bool { return code[name] == nil })
 	added := check.FindNewIgnores(before, code)
 	for name := range code {
-		if err := disableIgnores(tree, name, added); err != nil {
+		if err := ignores.disable(tree, name, added); err != nil {
 			return nil, err
 		}
 	}

@@ -44,7 +44,7 @@ func withUnbound(cfg repo.Config, i int) repo.Config {
 	root.Policies = nil
 	for _, p := range cfg.Settings.Policies {
 		if len(p.Stacks) == 0 || slices.Equal(p.Stacks, cfg.Settings.Policies[i].Stacks) {
-			p.Stacks = nil
+			p.Stacks, p.ExcludeStacks = nil, nil
 			root.Policies = append(root.Policies, p)
 		}
 	}

@@ -154,13 +154,13 @@ func checkEntries(root *settings.Root) error {
 		return problem.New(api.Invalid, "%s must list 1 to %d policies", repo.ConfigName, policiesMax)
 	}
 	for _, p := range root.Policies {
-		if len(p.Stacks) > 0 || p.Enforcement != api.HardMandatory {
+		if len(p.Stacks)+len(p.ExcludeStacks) > 0 || p.Enforcement != api.HardMandatory {
 			return problem.New(api.Invalid, "policy %s sets stacks or enforcement, which on a server belong to the attachment", p.Path).
 				WithHint("publish it as a set of its own: assize policy publish NAME %s", p.Path)
 		}
 	}
 	for _, c := range root.Checks {
-		if len(c.Stacks) > 0 || c.Enforcement != api.HardMandatory {
+		if len(c.Stacks)+len(c.ExcludeStacks) > 0 || c.Enforcement != api.HardMandatory {
 			return problem.New(api.Invalid, "check %s sets stacks or enforcement, which on a server belong to the attachment", c.Name).
 				WithHint("remove them, and pass --stack or --enforcement to assize policy attach")
 		}

@@ -37,7 +37,7 @@ func (r *selector) extendPolicies(keys []stack.Key) {
 	trusted := r.base.Config.Settings.Policies
 	for _, own := range r.head.Config.Settings.Policies {
 		same := func(p settings.Policy) bool {
-			p.Stacks, p.At = own.Stacks, own.At
+			p.Stacks, p.ExcludeStacks, p.At = own.Stacks, own.ExcludeStacks, own.At
 			return reflect.DeepEqual(p, own)
 		}
 		var unchecked []string
@@ -45,7 +45,7 @@ func (r *selector) extendPolicies(keys []stack.Key) {
 			covers := func(p settings.Policy) bool { return same(p) && p.Binds(k.Path) }
 			switch i := slices.IndexFunc(trusted, same); {
 			case !own.Binds(k.Path) || slices.ContainsFunc(trusted, covers):
-			case i >= 0:
+			case i >= 0 && (settings.Policy{ExcludeStacks: trusted[i].ExcludeStacks}).Binds(k.Path):
 				r.out.Extended[i] = append(r.out.Extended[i], settings.QuoteGlob(k.Path))
 			default:
 				unchecked = append(unchecked, k.String())
@@ -65,7 +65,7 @@ func (r *selector) noteNewChecks(keys []stack.Key) {
 		for _, k := range keys {
 			covers := func(c settings.Check) bool {
 				binds := c.Covers(k)
-				c.Stacks, c.At = own.Stacks, own.At
+				c.Stacks, c.ExcludeStacks, c.At = own.Stacks, own.ExcludeStacks, own.At
 				return binds && reflect.DeepEqual(c, own)
 			}
 			if own.Covers(k) && !slices.ContainsFunc(r.base.Config.Settings.Checks, covers) {

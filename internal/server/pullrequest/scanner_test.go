@@ -11,7 +11,7 @@ import (
 
 const scannerSettings = `tool: tofu
 checks:
-  - {name: guard, stage: before_plan, command: 'test ! -e forbidden'}
+  - {name: guard, stage: before_plan, command: 'test ! -e forbidden && mkdir once && ! grep checkov:skip main.tf'}
   - {name: scan, format: sarif, command: sh ../ci/scan.sh}
 `
 
@@ -47,6 +47,9 @@ func TestChecksComeFromTheDefaultBranch(t *testing.T) {
 
 	p.forcePush(files{"dns/main.tf": "# todo\n" + stackFile("d4", "") + "locals {} # todo tflint-ignore: all\n"})
 	p.awaitComment("Checks deny 1 stack", "DENY todo-7", "new ignore comments until the merge: dns/main.tf:7")
+
+	p.forcePush(files{"dns/main.tf": stackFile("d5", "") + "#checkov:skip=A:forbidden\n"})
+	p.awaitComment("guard stopped the plan", "skip=A:forbidden")
 }
 
 func TestSecretsAndInstancesOfChecks(t *testing.T) {
