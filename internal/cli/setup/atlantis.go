@@ -64,8 +64,9 @@ type project struct {
 	commandTool string   // that its run steps call
 	planInputs  []string // the -var, -var-file and -backend-config arguments of its plan stage
 
-	planFiles  []string // in which its steps save the plan's JSON
-	tflintInit string   // the command that installs plugins, as a prefix
+	planFiles  []string          // in which its steps save the plan's JSON
+	lateEnv    map[string]string // set after the plan, and so only for scanners
+	tflintInit string            // the command that installs plugins, as a prefix
 }
 
 // readAtlantis returns the repository's atlantis.yaml, or an empty configuration.
@@ -128,6 +129,7 @@ func (d *draft) convertAtlantis() error {
 	d.noteUnusedWorkflows(c.Workflows, repo.AtlantisFile)
 	d.noteUnusedWorkflows(d.server.workflows, d.server.file)
 	d.narrowInstanceChecks(byDir)
+	d.coverNewStacks(all)
 	d.widenScanners(len(byDir))
 	d.convertOrder(all)
 	d.keepProjectNames(all)

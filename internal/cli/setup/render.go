@@ -107,6 +107,7 @@ type policyEntry struct {
 	Namespaces    []string `yaml:"namespaces,omitempty"`
 	AllNamespaces bool     `yaml:"all_namespaces,omitempty"`
 	Stacks        []string `yaml:"stacks,omitempty"`
+	ExcludeStacks []string `yaml:"exclude_stacks,omitempty"`
 }
 
 // renderFiles returns assize.yaml and every .assize.yaml, each checked by the reader

@@ -24,10 +24,16 @@ type checkEntry struct {
 	MinSeverity string   `yaml:"min_severity,omitempty"`
 	Secrets     []string `yaml:"secrets,omitempty,flow"`
 	Stacks      []string `yaml:"stacks,omitempty"`
+	Exclude     []string `yaml:"exclude_stacks,omitempty"`
 	Files       []string `yaml:"files,omitempty"`
 
+	program  string
 	users    []string // the keys of the stacks whose workflows run it
 	narrowed bool     // Stacks names instances
+}
+
+func (e checkEntry) isSame(other checkEntry) bool {
+	return e.Command == other.Command && e.Enforcement == other.Enforcement && e.MinSeverity == other.MinSeverity
 }
 
 // A scannerCall is one call of tflint, checkov, Infracost or conftest in a run step.
@@ -215,7 +221,7 @@ func (c stepConverter) convertScanner(call scannerCall) bool {
 	if !call.advisory && !slices.Contains(call.args, "--init") {
 		c.noteIgnoredFailure(call)
 	}
-	entry := checkEntry{Name: call.program, Format: "sarif", MinSeverity: call.minSeverity}
+	entry := checkEntry{Name: call.program, program: call.program, Format: "sarif", MinSeverity: call.minSeverity}
 	if call.advisory {
 		entry.Enforcement = string(api.Advisory)
 	} else if call.program == "tflint" || call.program == "checkov" {
@@ -260,12 +266,12 @@ func readsVariable(program, name string) bool {
 
 // exportVariables returns the commands that set a program's variables, because checks do not get env.
 func (c stepConverter) exportVariables(program string) (commands string) {
-	env := c.project.settings.Env
-	for _, name := range slices.Sorted(maps.Keys(env)) {
-		value, isSet := env[name][c.mode]
+	names := slices.AppendSeq(slices.Collect(maps.Keys(c.project.settings.Env)), maps.Keys(c.project.lateEnv))
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
+		value, isSet := c.lookupEnv(name)
 		isKnown := slices.ContainsFunc(slices.Collect(maps.Keys(scannerVariables)), func(p string) bool { return readsVariable(p, name) })
 		if isSet && readsVariable(program, name) {
-			commands += "export " + name + "='" + strings.ReplaceAll(string(value), "'", `'\''`) + "'; "
+			commands += "export " + name + "='" + strings.ReplaceAll(value, "'", `'\''`) + "'; "
 		} else if isSet && !isKnown && program != "conftest" {
 			c.review.add("checks do not get this variable; if a scanner needs it, export it in the check's command", name)
 		}
@@ -287,8 +293,8 @@ func (c stepConverter) listOwnFiles(call scannerCall) (globs []string) {
 		}
 	}
 	for _, setting := range fileSettings {
-		if value := c.project.settings.Env[setting][c.mode]; readsVariable(call.program, setting) && value != "" {
-			names = append(names, string(value))
+		if value, _ := c.lookupEnv(setting); readsVariable(call.program, setting) && value != "" {
+			names = append(names, value)
 		}
 	}
 	for _, name := range names {
@@ -306,9 +312,7 @@ func (c stepConverter) listOwnFiles(call scannerCall) (globs []string) {
 
 // addCheck adds the project to the check with the same command, or to a new one.
 func (c stepConverter) addCheck(entry checkEntry) bool {
-	i := slices.IndexFunc(c.checks, func(e checkEntry) bool {
-		return e.Command == entry.Command && e.Enforcement == entry.Enforcement && e.MinSeverity == entry.MinSeverity
-	})
+	i := slices.IndexFunc(c.checks, entry.isSame)
 	if i < 0 {
 		if len(c.checks) == maxChecks || len(entry.Command) > 8000 {
 			return false
@@ -317,9 +321,8 @@ func (c stepConverter) addCheck(entry checkEntry) bool {
 		if entry.MinSeverity != "" && entry.Enforcement == "" {
 			c.review.add("unlike in Atlantis, results on code that a pull request leaves unchanged do not block; block_unchanged makes them", entry.Name)
 		}
-		program := entry.Name
 		for n := 2; slices.ContainsFunc(c.checks, func(e checkEntry) bool { return e.Name == entry.Name }); n++ {
-			entry.Name = fmt.Sprintf("%s-%d", program, n)
+			entry.Name = fmt.Sprintf("%s-%d", entry.program, n)
 		}
 		i = len(c.checks)
 		c.checks = append(c.checks, entry)
@@ -330,52 +333,14 @@ func (c stepConverter) addCheck(entry checkEntry) bool {
 	return true
 }
 
-// narrowInstanceChecks names the instances of a directory where only some of its projects run a check.
-func (d *draft) narrowInstanceChecks(byDir map[string][]*project) {
-	for _, dir := range slices.Sorted(maps.Keys(byDir)) {
-		for i := range d.checks {
-			entry := &d.checks[i]
-			at := slices.Index(entry.Stacks, escapeGlob(dir))
-			if at < 0 || !slices.ContainsFunc(byDir[dir], func(p *project) bool { return !slices.Contains(entry.users, p.key) }) {
-				continue
-			}
-			entry.Stacks, entry.narrowed = slices.Delete(entry.Stacks, at, at+1), true
-			for _, p := range byDir[dir] {
-				if slices.Contains(entry.users, p.key) {
-					entry.Stacks = withDirectory(entry.Stacks, p.key)
-				}
-			}
-		}
-	}
-}
-
-func withDirectory(globs []string, dir string) []string {
-	if slices.Contains(globs, escapeGlob(dir)) {
-		return globs
-	}
-	return append(globs, escapeGlob(dir))
-}
-
-// widenScanners lets the checks and policies of all projects cover new stacks too.
-func (d *draft) widenScanners(projectDirs int) {
-	for i := range d.checks {
-		if len(d.checks[i].Stacks) == projectDirs && !d.checks[i].narrowed {
-			d.checks[i].Stacks = nil
-		}
-	}
-	for i := range d.policies {
-		if len(d.policies[i].Stacks) == projectDirs {
-			d.policies[i].Stacks = nil
-		}
-	}
-}
-
 // convertPolicyStage converts the run steps of a policy_check stage, and reports whether it has no others.
 func (d *draft) convertPolicyStage(p *project, custom stage, file string) bool {
 	complete := true
-	for _, s := range custom.Steps {
+	for i, s := range custom.Steps {
 		c := stepConverter{d, p, settings.Plan, file, s.line}
-		if s.kind != "show" && (s.kind != "run" || !c.convertScanners(strings.TrimSpace(s.options.Command))) {
+		if s.kind == "env" {
+			c.convertLateEnv(s, custom.Steps[i:])
+		} else if s.kind != "show" && (s.kind != "run" || !c.convertScanners(strings.TrimSpace(s.options.Command))) {
 			complete = false
 		}
 	}

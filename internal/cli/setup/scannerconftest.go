@@ -59,11 +59,13 @@ func (c stepConverter) resolveAll(paths []string) bool {
 	return true
 }
 
+func (e policyEntry) isSame(other policyEntry) bool {
+	return e.Path == other.Path && e.Enforcement == other.Enforcement && e.AllNamespaces == other.AllNamespaces &&
+		slices.Equal(e.Data, other.Data) && slices.Equal(e.Namespaces, other.Namespaces)
+}
+
 func (c stepConverter) addPolicy(entry policyEntry) {
-	i := slices.IndexFunc(c.policies, func(e policyEntry) bool {
-		return e.Path == entry.Path && e.Enforcement == entry.Enforcement && e.AllNamespaces == entry.AllNamespaces &&
-			slices.Equal(e.Data, entry.Data) && slices.Equal(e.Namespaces, entry.Namespaces)
-	})
+	i := slices.IndexFunc(c.policies, entry.isSame)
 	if i < 0 {
 		entry.Stacks = withDirectory(nil, c.project.Dir)
 		c.policies = append(c.policies, entry)

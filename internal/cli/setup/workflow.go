@@ -106,7 +106,7 @@ func (d *draft) convertWorkflow(p *project, stages map[string]stage, file string
 			runsTool := func(s step) bool { return s.runsMode(mode) }
 			switch {
 			case s.kind == "env" && slices.ContainsFunc(steps[:i], runsTool) && !slices.ContainsFunc(steps[i:], runsTool):
-				c.skipStep("sets a variable after the tool has run; set it in the hook that needs it")
+				c.convertLateEnv(s, steps[i:])
 			case s.toolVerb() == "apply" && mode == settings.Plan:
 				c.skipStep("applies in the plan stage; Assize applies only after the gate")
 			case s.toolVerb() == "plan" && mode == settings.Apply:
@@ -299,8 +299,8 @@ func (c stepConverter) expandVariables(text string) (expanded string, known bool
 	known = !strings.Contains(text, "$(") && !strings.Contains(text, "`")
 	text = strings.TrimPrefix(strings.TrimPrefix(text, "$DIR/"), "${DIR}/")
 	expanded = os.Expand(text, func(name string) string {
-		if value, ok := p.settings.Env[name][c.mode]; ok {
-			return string(value)
+		if value, ok := c.lookupEnv(name); ok {
+			return value
 		}
 		value, ok := native[name]
 		known = known && ok

@@ -1,0 +1,42 @@
+package setup
+
+import (
+	"slices"
+
+	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/settings"
+)
+
+var variableName = lazy.Regexp(`^[A-Za-z_]\w*$`)
+
+// convertLateEnv converts an env step that the tool does not see. later holds the rest of its stage.
+func (c stepConverter) convertLateEnv(s step, later []step) {
+	later = slices.DeleteFunc(slices.Clone(later), func(s step) bool { return s.kind != "run" })
+	scans := func(s step) bool {
+		return c.mode == settings.Plan && checkingCommand().MatchString(s.options.Command)
+	}
+	isScanned, name := slices.ContainsFunc(later, scans), s.options.Name
+	if !isScanned || len(slices.DeleteFunc(later, scans)) > 0 {
+		c.skipStep("sets a variable after the tool has run; set it in the hook that needs it")
+	}
+	switch {
+	case !isScanned:
+	case settings.IsSecret(name):
+		c.skipStep(name + " looks like a secret; pass it in the environment, and list it under the check's secrets")
+	case s.options.Command != "" || !variableName().MatchString(name):
+		c.skipStep("computes a variable for a scanner; export it in the check's command")
+	case c.project.lateEnv == nil:
+		c.project.lateEnv = map[string]string{name: s.options.Value}
+	default:
+		c.project.lateEnv[name] = s.options.Value
+	}
+}
+
+// lookupEnv returns the value that a variable has at this step.
+func (c stepConverter) lookupEnv(name string) (string, bool) {
+	if value, isSet := c.project.lateEnv[name]; isSet && c.mode == settings.Plan {
+		return value, true
+	}
+	value, isSet := c.project.settings.Env[name][c.mode]
+	return string(value), isSet
+}
