@@ -8312,9 +8312,15 @@ components:
         by:
           description: who started the run, asked for its apply or wrote the state
           type: string
+        forgotten:
+          description: the replaced object was forgotten, not destroyed
+          type: boolean
         id:
           description: at its provider; requires state:read
           type: string
+        imported:
+          description: the object was imported before this update or replacement
+          type: boolean
         moved_from:
           description: its previous address
           type: string

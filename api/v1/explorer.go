@@ -90,6 +90,8 @@ type ResourceChange struct {
 	Address        string      `json:"address"`
 	MovedFrom      string      `json:"moved_from,omitempty" doc:"its previous address"`
 	Action         string      `json:"action" doc:"create, update, replace, destroy, import, move or forget"`
+	Imported       bool        `json:"imported,omitempty" doc:"the object was imported before this update or replacement"`
+	Forgotten      bool        `json:"forgotten,omitempty" doc:"the replaced object was forgotten, not destroyed"`
 	Result         string      `json:"result" doc:"done, failed or unknown"`
 	ID             string      `json:"id,omitempty" doc:"at its provider; requires state:read"`
 	Observed       Observation `json:"observed"`
@@ -97,6 +99,21 @@ type ResourceChange struct {
 	ApprovedBy     []string    `json:"approved_by,omitempty" doc:"users of the server and reviewers on the forge"`
 	PullRequest    int         `json:"pull_request,omitempty"`
 	PullRequestURL string      `json:"pull_request_url,omitempty"`
+}
+
+// Actions names everything that the change did, such as "import, update".
+func (c ResourceChange) Actions() string {
+	all := c.Action
+	if c.Forgotten {
+		all = "forget, " + all
+	}
+	if c.MovedFrom != "" && c.Action != "move" {
+		all = "move, " + all
+	}
+	if c.Imported {
+		all = "import, " + all
+	}
+	return all
 }
 
 // SearchChanges lists the changes to resources, newest first.

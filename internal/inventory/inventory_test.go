@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/remote/attempt/archive"
 )
@@ -56,13 +57,18 @@ func TestSecretsAreOmitted(t *testing.T) {
 		"copy":                {instance: `{"index_key":"CANARY","attributes":{"id":"i","tags":{"CANARY":"v","k":"a CANARY"}}}`, others: parameter("CANARY"), want: `t.x["(sensitive)"] i`},
 		"coincidence":         {instance: `{"attributes":{"arn":"arn:us-east-1:x"}}`, others: parameter("us-east-1"), want: "t.x arn:us-east-1:x"},
 		"variable":            {instance: `{"attributes":{"id":"i","name":"hunter","arn":"arn:role/hunter"}}`, filter: Filter{}.WithValues([]string{"hunter"}), want: "t.x i"},
-		"provider's schema":   {instance: `{"attributes":{"id":"CANARY"}}`, filter: shown, want: "t.x"},
-		"not text":            {instance: `{"attributes":{"id":"a\u0000b","name":7,"tags":[7]}}`, want: "t.x a\uFFFDb"},
-		"tag blocks":          {instance: `{"attributes":{"tag":[{"key":"CostCenter","value":"payments","propagate_at_launch":true},{"key":"db_pass","value":"12345678"},{"key":"u"}]}}`, want: "t.x CostCenter=payments"},
-		"marked tag block":    {instance: `{"attributes":{"id":"i","tag":[{"key":"k","value":"word"}]},` + mark("tag") + `}`, want: "t.x i"},
-		"label blocks":        {instance: `{"attributes":{"labels":[{"label":"team","value":"web"},{"label":"copy","value":"CANARY"}]}}`, others: parameter("CANARY"), want: "t.x team=web"},
-		"nested labels":       {instance: `{"attributes":{"metadata":[{"labels":{"app":"web"},"annotations":{"a":"b"}}],"settings":[{"user_labels":{"tier":"db"}}]}}`, want: "t.x app=web tier=db"},
-		"words":               {instance: `{"attributes":{"tags":["ssh","CANARY"],"effective_labels":{"empty":""}}}`, others: parameter("CANARY"), want: "t.x empty ssh"},
+		"encoded": {instance: `{"index_key":"Ymx1ZSBob3JzZS9zdGFwbGU=","attributes":{"id":"blue+horse%2Fstaple-teal","name":"Ymx1ZSBob3JzZS9zdGFwbGU=-teal",
+			"arn":"arn:role/Ymx1ZSBob3JzZS9zdGFwbGU=-teal","tags":{"script":"YQpibHVlIGhvcnNlL3N0YXBsZQo=","gzip":"H4sIAAAAAAACA0vkSsopTVXIyC8qTtUvLkksyEnlAgDbnsudFAAAAA==","k":"cHVibGljIHZhbHVl"}}}`,
+			others: parameter("blue horse/staple"), want: `t.x["(sensitive)"] k=cHVibGljIHZhbHVl`},
+		"encoded variable": {instance: `{"attributes":{"id":"i","tags":{"a":"aHVudGVy","b":"68756e746572","c":"blue+horse","d":"x/Ymx1ZSBob3JzZQ","e":"a hunter"}}}`,
+			filter: Filter{}.WithValues([]string{"hunter", "blue horse"}), want: "t.x i e=a hunter"},
+		"provider's schema": {instance: `{"attributes":{"id":"CANARY"}}`, filter: shown, want: "t.x"},
+		"not text":          {instance: `{"attributes":{"id":"a\u0000b","name":7,"tags":[7]}}`, want: "t.x a\uFFFDb"},
+		"tag blocks":        {instance: `{"attributes":{"tag":[{"key":"CostCenter","value":"payments","propagate_at_launch":true},{"key":"db_pass","value":"12345678"},{"key":"u"}]}}`, want: "t.x CostCenter=payments"},
+		"marked tag block":  {instance: `{"attributes":{"id":"i","tag":[{"key":"k","value":"word"}]},` + mark("tag") + `}`, want: "t.x i"},
+		"label blocks":      {instance: `{"attributes":{"labels":[{"label":"team","value":"web"},{"label":"copy","value":"CANARY"}]}}`, others: parameter("CANARY"), want: "t.x team=web"},
+		"nested labels":     {instance: `{"attributes":{"metadata":[{"labels":{"app":"web"},"annotations":{"a":"b"}}],"settings":[{"user_labels":{"tier":"db"}}]}}`, want: "t.x app=web tier=db"},
+		"words":             {instance: `{"attributes":{"tags":["ssh","CANARY"],"effective_labels":{"empty":""}}}`, others: parameter("CANARY"), want: "t.x empty ssh"},
 	} {
 		if c.kind == "" {
 			c.kind = "t"
@@ -157,6 +163,30 @@ func TestOwnBackend(t *testing.T) {
 	}
 	if got := Takeovers(p); len(got) != 2 || got[0].Action != "destroy" || got[1].Action != "import" {
 		t.Errorf("takeovers: %+v", got)
+	}
+}
+
+func TestCombinedActions(t *testing.T) {
+	t.Parallel()
+	const imports, moves = `"change":{"importing":{"id":"x"},`, `"previous_address":"t.was","change":{`
+	for _, c := range []struct{ head, actions, want string }{
+		{imports, `"no-op"`, "import"},
+		{imports, `"update"`, "import, update"},
+		{imports, `"delete","create"`, "import, replace"},
+		{moves, `"no-op"`, "move"},
+		{moves, `"update"`, "move, update"},
+		{moves, `"create","delete"`, "move, replace"},
+		{moves, `"forget","create"`, "move, forget, replace"},
+	} {
+		p, err := plan.Decode([]byte(`{"format_version":"1.2","planned_values":{},"resource_changes":[{"address":"t.x",` + c.head +
+			`"actions":[` + c.actions + `],"before":{"id":"a"},"after":{"id":"a"}}}]}`))
+		if err != nil {
+			t.Fatal(err)
+		}
+		x := Apply{Succeeded: true}.Changes(p, Filter{})[0]
+		if got := (v1.ResourceChange{Action: x.Action, MovedFrom: x.MovedFrom, Imported: x.Imported, Forgotten: x.Forgotten}).Actions(); got != c.want {
+			t.Errorf("got %q, want %q", got, c.want)
+		}
 	}
 }
 

@@ -24,6 +24,8 @@ type Change struct {
 	Replaced       Resource // the earlier object of a replacement
 	MovedFrom      string
 	Action, Result string
+	Imported       bool // before an update or a replacement
+	Forgotten      bool // a replacement left the earlier object in place
 }
 
 // AddressText returns the searchable form of the addresses, which a reader of runs may see.
@@ -94,10 +96,10 @@ func actionOf(c *plan.Change) string {
 		return "forget"
 	case c.Has("create") && len(c.Actions) > 1:
 		return "replace"
-	case c.Importing != nil:
-		return "import"
 	case c.Action == plan.Create || c.Action == plan.Update:
 		return string(c.Action)
+	case c.Importing != nil:
+		return "import"
 	case c.PreviousAddress != "" && c.PreviousAddress != c.Address:
 		return "move"
 	}
@@ -130,6 +132,8 @@ func (a Apply) Changes(p *plan.Plan, f Filter) []Change {
 		if change.Result = a.resultOf(c); change.Result == "" {
 			continue
 		}
+		change.Imported = c.Importing != nil && change.Action != "import"
+		change.Forgotten = c.Action == plan.CreateForget || c.Action == plan.ForgetCreate
 		if c.PreviousAddress != c.Address {
 			change.MovedFrom = f.MaskAddress(c.PreviousAddress)
 		}
@@ -200,7 +204,11 @@ func Takeovers(p *plan.Plan) []Takeover {
 		r.ID, _ = before["id"].(string)
 		r.ARN, _ = before["arn"].(string)
 		if key := r.Object(); key != "" {
-			all = append(all, Takeover{c.Address, actionOf(c), key})
+			t := Takeover{c.Address, "import", key}
+			if c.Has("delete") {
+				t.Action = actionOf(c)
+			}
+			all = append(all, t)
 		}
 	}
 	return all

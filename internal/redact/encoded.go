@@ -1,7 +1,10 @@
 package redact
 
 import (
+	"bytes"
+	"compress/gzip"
 	"encoding/base64"
+	"io"
 	"net/url"
 	"strings"
 	"unicode"
@@ -36,4 +39,24 @@ func Encoded(text, marker string, isSecret func(string) bool) string {
 		}
 		return word
 	})
+}
+
+// DecodeBase64 returns the text that all of encoded holds, which may be compressed with gzip.
+// It fails for binary data, and for more than limit bytes.
+func DecodeBase64(encoded string, limit int) (string, bool) {
+	if len(encoded) > limit {
+		return "", false
+	}
+	data, err := base64.StdEncoding.DecodeString(encoded)
+	if err == nil && bytes.HasPrefix(data, []byte("\x1f\x8b")) {
+		var plain io.Reader
+		if plain, err = gzip.NewReader(bytes.NewReader(data)); err == nil {
+			data, err = io.ReadAll(io.LimitReader(plain, int64(limit)+1))
+		}
+	}
+	binary := func(r rune) bool { return unicode.IsControl(r) && !unicode.IsSpace(r) }
+	if err != nil || len(data) > limit || !utf8.Valid(data) || bytes.ContainsFunc(data, binary) {
+		return "", false
+	}
+	return string(data), true
 }

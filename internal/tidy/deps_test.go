@@ -77,7 +77,7 @@ var imports = []struct {
 	{"internal/settings", "api lazy problem settings/template stack strict"},
 	{"internal/state/document", "api plan/planjson plan/secret problem spec/naming"},
 	{"internal/state/statediff", "api lazy plan/secret problem state"},
-	{"internal/inventory", "api diagnostic/ansi lazy plan plan/secret problem state state/statediff tarwalk"},
+	{"internal/inventory", "api diagnostic/ansi lazy plan plan/secret problem redact state state/statediff tarwalk"},
 
 	// Output formats.
 	{"internal/report/page", "api lazy"},

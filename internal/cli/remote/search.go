@@ -175,7 +175,7 @@ deleted stacks are kept.`,
 }
 
 func describeResourceChange(c v1.ResourceChange) []string {
-	action, pullRequest := c.Action, ""
+	action, pullRequest := c.Actions(), ""
 	if c.Result != "done" {
 		action += " (" + c.Result + ")"
 	}

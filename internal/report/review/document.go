@@ -1,18 +1,13 @@
 package review
 
 import (
-	"bytes"
-	"compress/gzip"
-	"encoding/base64"
 	"encoding/json"
-	"io"
 	"maps"
 	"slices"
 	"strings"
-	"unicode"
-	"unicode/utf8"
 
 	"github.com/assize-iac/assize/internal/plan/planjson"
+	"github.com/assize-iac/assize/internal/redact"
 )
 
 const (
@@ -150,22 +145,12 @@ func decodeBase64Sides(before, after side) (old, next side, ok bool) {
 }
 
 func decodeAnyBase64(text string) (any, bool) {
-	if len(text) > decodedMax {
+	decoded, ok := redact.DecodeBase64(text, decodedMax)
+	if !ok {
 		return nil, false
 	}
-	data, err := base64.StdEncoding.DecodeString(text)
-	if err == nil && bytes.HasPrefix(data, []byte("\x1f\x8b")) {
-		var plain io.Reader
-		if plain, err = gzip.NewReader(bytes.NewReader(data)); err == nil {
-			data, err = io.ReadAll(io.LimitReader(plain, decodedMax+1))
-		}
-	}
-	binary := func(r rune) bool { return unicode.IsControl(r) && !unicode.IsSpace(r) }
-	if err != nil || len(data) > decodedMax || !utf8.Valid(data) || bytes.ContainsFunc(data, binary) {
-		return nil, false
-	}
-	_, isJSON := decodeJSON(string(data))
-	return string(data), isJSON || bytes.Contains(data, []byte("\n"))
+	_, isJSON := decodeJSON(decoded)
+	return decoded, isJSON || strings.Contains(decoded, "\n")
 }
 
 // compressionChange says if a new base64 text is gzip, or only one of two.

@@ -41,7 +41,7 @@ func (c *Control) planFilter(ctx context.Context, r *postgres.Run, filter invent
 	if err != nil {
 		return nil, filter, err
 	}
-	return p, filter.WithPlan(p.WithSecrets(secrets)), nil
+	return p, filter.WithValues(secrets).WithPlan(p.WithSecrets(secrets)), nil
 }
 
 // readArtifactUpTo reads an artifact unless it has more than limit bytes.

@@ -116,22 +116,25 @@ const sqlInsertEvent = `
 	WITH event AS (
 		INSERT INTO explorer_events (id, stack, organisation, at, changes, keys, record)
 		VALUES (@id, @stack, @organisation, @at, @changes, @keys, @record) ON CONFLICT DO NOTHING RETURNING id)
-	INSERT INTO explorer_changes (event, address, moved_from, action, result, address_search, id, search, position)
+	INSERT INTO explorer_changes (event, address, moved_from, action, result, address_search, id, search, imported, forgotten, position)
 	SELECT event.id, c.* FROM event,
-		unnest(@addresses::text[], @moves::text[], @actions::text[], @results::text[], @address_texts::text[], @ids::text[], @texts::text[]) WITH ORDINALITY c`
+		unnest(@addresses::text[], @moves::text[], @actions::text[], @results::text[], @address_texts::text[], @ids::text[], @texts::text[],
+			@imported::boolean[], @forgotten::boolean[]) WITH ORDINALITY c`
 
 // SaveEvent stores the changes of an event. common has the fields that they share.
 func (s *Store) SaveEvent(ctx context.Context, c *IndexClaim, common v1.ResourceChange, changes []inventory.Change) error {
 	var addresses, moves, actions, results, addressTexts, ids, texts []string
+	var imported, forgotten []bool
 	for _, change := range changes {
 		addresses, moves = append(addresses, change.Address), append(moves, change.MovedFrom)
+		imported, forgotten = append(imported, change.Imported), append(forgotten, change.Forgotten)
 		actions, results = append(actions, change.Action), append(results, change.Result)
 		addressTexts, ids, texts = append(addressTexts, change.AddressText()), append(ids, change.ID), append(texts, change.Text())
 	}
 	return s.underClaim(ctx, c, func(u *Update, _ string) error {
 		u.tx.queueStatement(sqlInsertEvent, pgx.NamedArgs{"id": common.Observed.ID, "stack": c.Stack, "organisation": c.Organisation, "at": common.Observed.At,
 			"changes": len(changes), "keys": inventory.Keys(texts...), "record": common, "addresses": addresses, "moves": moves,
-			"actions": actions, "results": results, "address_texts": addressTexts, "ids": ids, "texts": texts})
+			"actions": actions, "results": results, "address_texts": addressTexts, "ids": ids, "texts": texts, "imported": imported, "forgotten": forgotten})
 		return nil
 	})
 }

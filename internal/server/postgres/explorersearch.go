@@ -246,7 +246,7 @@ func (v *View) candidateEvents(ctx context.Context, keys []int32) ([]string, err
 // Without state:read, neither the result nor the matching uses more than the address.
 const sqlSearchChanges = `
 	SELECT e.record, e.stack, e.name, coalesce(e.key, (SELECT key FROM repository_stacks WHERE stack = e.stack), ''), e.deleted,
-		c.address, c.moved_from, c.action, c.result, CASE WHEN e.state THEN c.id ELSE '' END, c.position, e.at
+		c.address, c.moved_from, c.action, c.imported, c.forgotten, c.result, CASE WHEN e.state THEN c.id ELSE '' END, c.position, e.at
 	FROM (
 		SELECT e.id, e.at, e.record, e.stack, s.name, s.key, s.deleted,
 			@state_whole OR s.project = ANY (@state_projects) OR s.id = ANY (@state_stacks) AS state
@@ -297,7 +297,7 @@ func (v *View) SearchChanges(ctx context.Context, who identity.Principal, q Expl
 	}
 	return collectPlanned(ctx, v, sqlSearchChanges, args, func(row pgx.CollectableRow) (f Found[v1.ResourceChange], err error) {
 		c := &f.Item
-		err = row.Scan(c, &c.Stack.ID, &c.Stack.Name, &c.Stack.Key, &c.Stack.Deleted, &c.Address, &c.MovedFrom, &c.Action, &c.Result, &c.ID, &position, &at)
+		err = row.Scan(c, &c.Stack.ID, &c.Stack.Name, &c.Stack.Key, &c.Stack.Deleted, &c.Address, &c.MovedFrom, &c.Action, &c.Imported, &c.Forgotten, &c.Result, &c.ID, &position, &at)
 		f.Cursor = fmt.Sprintf("%d %s %s", position, c.Observed.ID, at.UTC().Format(time.RFC3339Nano))
 		return f, err
 	})

@@ -330,6 +330,8 @@ TABLE explorer_changes
   address_search text NOT NULL
   id text NOT NULL
   search text NOT NULL
+  imported boolean NOT NULL DEFAULT false
+  forgotten boolean NOT NULL DEFAULT false
   CONSTRAINT explorer_changes_event_fkey FOREIGN KEY (event) REFERENCES explorer_events(id) ON DELETE CASCADE
   CONSTRAINT explorer_changes_pkey PRIMARY KEY (event, "position")
 TABLE explorer_deleted_stacks

@@ -35,9 +35,9 @@ var versionUseExport = exportFormat[v1.VersionUse]{"Stack,Kind,Name,Version,As o
 	return [][]string{{u.Stack.Label(), u.Kind, u.Name, u.Version, csvTime(u.Observed.At)}}
 }}
 
-var changeExport = exportFormat[v1.ResourceChange]{"Time,Stack,Address,Action,Result,ID,By,Approved by,Pull request,Source", func(c v1.ResourceChange) [][]string {
-	return [][]string{{csvTime(c.Observed.At), c.Stack.Label(), c.Address, c.Action, c.Result, c.ID, c.By, strings.Join(c.ApprovedBy, "\n"),
-		c.PullRequestURL, c.Observed.ID}}
+var changeExport = exportFormat[v1.ResourceChange]{"Time,Stack,Address,Action,Result,ID,By,Approved by,Pull request,Source,Moved from", func(c v1.ResourceChange) [][]string {
+	return [][]string{{csvTime(c.Observed.At), c.Stack.Label(), c.Address, c.Actions(), c.Result, c.ID, c.By, strings.Join(c.ApprovedBy, "\n"),
+		c.PullRequestURL, c.Observed.ID, c.MovedFrom}}
 }}
 
 var duplicateExport = exportFormat[v1.Duplicate]{"Type,ID,Stack,Address,As of,Stacks not listed", func(d v1.Duplicate) (rows [][]string) {
