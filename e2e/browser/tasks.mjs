@@ -115,6 +115,7 @@ async function addVariables() {
   await tick("Sensitive");
   await submitSignedOut("Save variable");
   assert.deepEqual([await field("key").inputValue(), await field("value").inputValue()], ["API_TOKEN", ""]);
+  assert.ok(await field("value").evaluate((input) => input.validity.valueMissing));
   await fill({ value: canary });
   await press(page, "Save variable");
   await saved("Variable added");

@@ -38,10 +38,18 @@ func (r *Remote) Facts(now Conditions, at time.Time) gate.Facts {
 		StackDir: r.Warrant.Place, Overrides: r.Overrides, At: at, Review: new(r.Review(now))}
 }
 
+// ForbiddenDestroy is the blocker of a destroy that the stack's settings have disallowed since its plan.
+func ForbiddenDestroy() api.Refusal {
+	return api.Refusal{What: "destroy", Message: "the stack no longer allows destroy plans", Hint: "assize stack set STACK --allow-destroy"}
+}
+
 // Blockers returns the gate's reasons against a run that is in review.
 func (r *Remote) Blockers(now Conditions, at time.Time) []api.Refusal {
 	if !r.Stage.Reviewable() {
 		return nil
+	}
+	if r.Request.Destroy && now.DestroyForbidden {
+		return []api.Refusal{ForbiddenDestroy()}
 	}
 	refusals := gate.Decide(r.Facts(now, at)).Refusals()
 	for i, refusal := range refusals {
@@ -73,7 +81,7 @@ func (r *Remote) beginReview(by Actor, now Conditions, url string) {
 // decideStage asks the gate and enters the stage that its decision implies.
 func (r *Remote) decideStage(by Actor, now Conditions) gate.Decision {
 	if r.Request.Destroy && now.DestroyForbidden {
-		r.endRun(StageDiscarded, by, "the stack no longer allows destroy plans")
+		r.endRun(StageDiscarded, by, ForbiddenDestroy().Message)
 		return gate.Decision{}
 	}
 	d := gate.Decide(r.Facts(now, by.At))

@@ -13,7 +13,7 @@ import (
 // the sets that the caller's projects own.
 func (c *Control) VariableSets(ctx context.Context, who identity.Principal, organisation string) ([]postgres.VariableSet, error) {
 	return viewResult(ctx, c, func(v *postgres.View) ([]postgres.VariableSet, error) {
-		all, refusal := v.VariableSets(ctx, who, organisation)
+		all, refusal := v.VariableSets(postgres.AsProbe(ctx), who, organisation)
 		if !isRefusal(refusal) {
 			return all, refusal
 		}
@@ -22,7 +22,7 @@ func (c *Control) VariableSets(ctx context.Context, who identity.Principal, orga
 			return nil, err
 		}
 		for _, p := range projects {
-			sets, err := v.VariableSetsOf(ctx, who, p.ID)
+			sets, err := v.VariableSetsOf(postgres.AsProbe(ctx), who, p.ID)
 			if isRefusal(err) {
 				continue
 			}
@@ -36,7 +36,10 @@ func (c *Control) VariableSets(ctx context.Context, who identity.Principal, orga
 				}
 			}
 		}
-		return all, refusal
+		if refusal != nil {
+			return v.VariableSets(ctx, who, organisation) // to audit the denial
+		}
+		return all, nil
 	})
 }
 

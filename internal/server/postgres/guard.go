@@ -70,9 +70,18 @@ func clipForAudit(text string) string {
 	return strings.ToValidUTF8(text[:most], "") + "..."
 }
 
+type probeKey struct{}
+
+// AsProbe returns a context whose denials are not audited, for a read that the server adds to a
+// request and can do without. It grants nothing.
+func AsProbe(ctx context.Context) context.Context { return context.WithValue(ctx, probeKey{}, true) }
+
 // permitCall authorizes c, or records the denial. Non-members get a not-found error, which hides the
 // resource's existence.
 func (v *View) permitCall(ctx context.Context, c call) error {
+	if ctx.Value(probeKey{}) != nil {
+		defer func(n int) { v.entries = v.entries[:n] }(len(v.entries))
+	}
 	grants, err := v.grantsOf(ctx, c.who)
 	if err != nil {
 		return err

@@ -13,8 +13,10 @@ func (r *Run) StatusWord() string {
 	// A rollout's preview cannot be overridden; the plan that replaces it can.
 	finished := r.Stage == run.StageFinished || r.OfRepositoryStack() && r.Stage == run.StageDenied && r.PolicyStatus() == api.StandsSoftFailed
 	check := r.Request.Source == run.FromDrift
+	now := r.Now
+	now.DestroyForbidden = false // no approval would lift it
 	switch {
-	case r.Stage == run.StageNeedsApproval && r.Rollout != nil && len(r.ReleaseBlockers(r.Now, time.Now())) == 0:
+	case r.Stage == run.StageNeedsApproval && r.Rollout != nil && len(r.ReleaseBlockers(now, time.Now())) == 0:
 		return "planned"
 	case r.Stage == run.StageFailed && r.Rollout != nil && r.Rollout.Deferred:
 		return "deferred"

@@ -182,6 +182,7 @@ func (u *Update) ChangeStack(ctx context.Context, who identity.Principal, s Stac
 	}
 	if keys := ChangedSettings(was.Settings, s.Settings); len(keys) > 0 {
 		c.detail["settings"] = fmt.Sprintf("%.500s", strings.Join(keys, ", "))
+		addSettingValues(c.detail, keys, s.Settings)
 	}
 	return changed, u.guardChange(ctx, c, func() error {
 		if err := identity.StackName().Check(s.Name); err != nil {

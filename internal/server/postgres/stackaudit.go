@@ -1,10 +1,12 @@
 package postgres
 
 import (
+	"cmp"
 	"encoding/json"
 	"maps"
 	"reflect"
 	"slices"
+	"strconv"
 
 	"github.com/assize-iac/assize/internal/run"
 )
@@ -19,6 +21,22 @@ func ChangedSettings(was, now []byte) []string {
 	keys := slices.Concat(slices.Collect(maps.Keys(before)), slices.Collect(maps.Keys(after)))
 	slices.Sort(keys)
 	return slices.DeleteFunc(slices.Compact(keys), func(key string) bool { return reflect.DeepEqual(before[key], after[key]) })
+}
+
+// auditedTexts are the settings whose text is audited. Others are free text, which may hold a secret.
+var auditedTexts = []string{"execution-mode", "agent-pool-id", "tool", "terraform-version", "working-directory", "ssh-key-id"}
+
+// addSettingValues adds the new values of changed settings to an audit entry's detail, as settings.KEY.
+func addSettingValues(detail map[string]string, keys []string, settings []byte) {
+	now, defaults := settingsWithDefaults(settings), settingsWithDefaults([]byte("{}"))
+	for _, key := range keys {
+		if _, isSwitch := defaults[key].(bool); isSwitch {
+			detail["settings."+key] = strconv.FormatBool(now[key] == true)
+		} else if slices.Contains(auditedTexts, key) {
+			text, _ := now[key].(string)
+			detail["settings."+key] = cmp.Or(text, "default")
+		}
+	}
 }
 
 func settingsWithDefaults(stored []byte) (all map[string]any) {

@@ -33,7 +33,7 @@ func (r *request) runTriggerDoc(v *postgres.View, t postgres.RunTrigger) (*runTr
 	d := &runTriggerDoc{ID: t.ID, CreatedAt: t.Created, SourceableName: t.SourceName, WorkspaceName: t.StackName,
 		Sourceable: &workspaceDoc{ID: t.Source, Name: t.SourceName}, Workspace: &workspaceDoc{ID: t.Stack, Name: t.StackName}}
 	for _, side := range []**workspaceDoc{&d.Sourceable, &d.Workspace} {
-		s, err := v.Stack(r.Context(), r.who, (*side).ID)
+		s, err := v.Stack(postgres.AsProbe(r.Context()), r.who, (*side).ID)
 		if problem.Code(err) == api.Forbidden || problem.Code(err) == api.NotFound {
 			continue
 		}

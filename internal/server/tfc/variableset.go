@@ -97,7 +97,7 @@ func (r *request) includeSetVariables(docs ...*variableSetDoc) error {
 		return nil
 	}
 	for _, d := range docs {
-		all, err := r.control.Variables(r.Context(), r.who, d.ID)
+		all, err := r.control.Variables(postgres.AsProbe(r.Context()), r.who, d.ID)
 		if err != nil && problem.Code(err) != api.Forbidden {
 			return err
 		}

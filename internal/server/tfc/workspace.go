@@ -146,7 +146,7 @@ func readWorkspace(r *request) (apiResponse, error) {
 func stateNotShared(name string) error {
 	return problem.New(api.Forbidden, "stack %.100q does not share its state with this run's stack, or does not exist", name).
 		WithHint("check the name, then ask an admin of that stack to add this run's stack to its remote state consumers, " +
-			"with assize stack share or remote_state_consumer_ids in tfe_workspace_settings (docs/guides/runs.md#sharing-state)")
+			"on its Sharing tab, with assize stack share, or with remote_state_consumer_ids in tfe_workspace_settings (docs/guides/runs.md#sharing-state)")
 }
 
 // includeOutputs adds the outputs of the current state, if the client may read them.

@@ -211,12 +211,36 @@ func stackChangeClauses(detail map[string]string) (clauses []string) {
 		clauses = append(clauses, "move stack {name} to project {project}")
 	}
 	if detail["settings"] != "" {
-		clauses = append(clauses, "change {settings} of stack {name}")
+		clauses = append(clauses, settingsClause(detail))
 	}
 	if len(clauses) == 0 {
 		return []string{"save stack {name}"}
 	}
 	return clauses
+}
+
+// settingsClause gives the new values that an entry has.
+func settingsClause(detail map[string]string) string {
+	var parts []string
+	hasValues := false
+	for key := range strings.SplitSeq(detail["settings"], ", ") {
+		switch detail["settings."+key] {
+		case "":
+			parts = append(parts, strings.NewReplacer("{", "", "}", "").Replace(key)) // a client can choose a key
+			continue
+		case "true":
+			parts = append(parts, key+" to on")
+		case "false":
+			parts = append(parts, key+" to off")
+		default:
+			parts = append(parts, key+" to {settings."+key+"}")
+		}
+		hasValues = true
+	}
+	if !hasValues {
+		return "change {settings} of stack {name}"
+	}
+	return "change the settings of stack {name}: " + strings.Join(parts, ", ")
 }
 
 func phraseOf(e identity.Entry) string {
@@ -251,7 +275,8 @@ func fillPhrase(phrase string, e identity.Entry, names map[string]string) string
 	}
 	var words []string
 	for word := range strings.FieldsSeq(phrase) {
-		key, isPlaceholder := strings.CutPrefix(strings.TrimSuffix(word, "}"), "{")
+		inner, punctuation, _ := strings.Cut(word, "}")
+		key, isPlaceholder := strings.CutPrefix(inner, "{")
 		switch {
 		case !isPlaceholder:
 		case key == "object":
@@ -277,7 +302,7 @@ func fillPhrase(phrase string, e identity.Entry, names map[string]string) string
 			word = strings.TrimPrefix(word, control.PrivateRegistry+"//") // as in the module's stored name
 		}
 		if word != "" {
-			words = append(words, word)
+			words = append(words, word+punctuation)
 		}
 	}
 	return strings.Join(words, " ")

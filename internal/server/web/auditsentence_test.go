@@ -17,6 +17,8 @@ func TestDescribeEntry(t *testing.T) {
 		{"stack:change", map[string]string{"name": "{was}"}, "ada saved stack {was}."},
 		{"stack:change", map[string]string{"name": "app", "project": "prj_1", "settings": "description, tool"},
 			"ada moved stack app to project prj_1 and changed description, tool of stack app."},
+		{"stack:change", map[string]string{"name": "app", "settings": "agent-pool-id, auto-apply, description", "settings.agent-pool-id": "stk_2", "settings.auto-apply": "false"},
+			"ada changed the settings of stack app: agent-pool-id to dns, auto-apply to off, description."},
 		{"ssh_key:delete", map[string]string{"name": "deploy"}, "ada deleted SSH key deploy."},
 		{"team:add_member", map[string]string{"name": "sre", "user": "usr_1"}, "ada added grace to team sre."},
 		{"team:remove_member", map[string]string{"name": "sre", "user": "usr_gone"}, "ada removed usr_gone from team sre."},

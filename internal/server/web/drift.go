@@ -210,6 +210,18 @@ func (s *server) exportDrift(r *request) error {
 				csvTime(d.Until), d.IgnoredBy, d.Reason, csvTime(d.Checked), s.URL + runPath(r.org.Name, d.StackName, d.Check)})
 		}
 	}
+	controls, err := s.listControls(r, listKind{})
+	if err != nil {
+		return err
+	}
+	unstarted, err := s.unstartedChecks(r, q, controls)
+	if err != nil {
+		return err
+	}
+	for _, x := range unstarted {
+		rows = append(rows, []string{"", x.RepositoryName, "check_failed", "", "", "", "", x.Error,
+			"", "", "", csvTime(x.Created), s.URL + orgPath(r.org.Name) + "/rollouts/" + x.ID})
+	}
 	q.Statuses = []string{postgres.StatusCheckFailed}
 	err = control.Export(r.ctx, s.control, r.who, (*postgres.View).StackList, q, func(stacks []postgres.StackStatus, total int) error {
 		for _, k := range stacks {

@@ -127,6 +127,7 @@ func TestIgnoredDrift(t *testing.T) {
 	hasDrift("drifted")
 
 	applier.submitForm(ignore, "check", check, "reason", markup, "days", "7").expectHas(200, "Ignored by applier until").expectAbsent("Drifted in")
+	f.owner.post(ignore, "check", check, "reason", "from an old page", "days", "365").expectHas(409, "applier ignored this drift")
 	hasDrift("drift_ignored")
 	f.owner.get(acme).expectHas(200, "0</strong>Drifted")
 	f.owner.get(acme+"/audit").expectHas(200, "applier ignored drift of aws_vpc tags.owner in stack network.", "<dt>expires", "<dt>reason")

@@ -6,6 +6,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
@@ -63,8 +64,27 @@ func (s *server) showDriftCause(r *request) error {
 
 func (s *server) ignoreDrift(r *request) error {
 	days, _ := strconv.Atoi(r.formField("days")) // the use case rejects 0
-	err := s.control.IgnoreDrift(r.ctx, r.who, r.org.ID, r.PostForm["check"], postgres.DriftIgnore{DriftKind: r.driftKind(), Reason: r.formField("reason"), Days: days})
+	err := s.control.IgnoreDrift(control.WithPrecondition(r.ctx, r.checkNotIgnored), r.who, r.org.ID, r.PostForm["check"], postgres.DriftIgnore{DriftKind: r.driftKind(), Reason: r.formField("reason"), Days: days})
 	return r.finishForm(err, "/drift/cause"+r.filterQuery(), "Drift ignored.")
+}
+
+// checkNotIgnored keeps an old page from replacing the reason and the expiry that another user has given since.
+func (r *request) checkNotIgnored(v *postgres.View) error {
+	all, err := v.Drift(r.ctx, r.who, postgres.ListQuery{Organisation: r.org.ID, Limit: exportMax})
+	kind, open := r.driftKind(), map[string]bool{}
+	all = slices.DeleteFunc(all, func(d postgres.StackDrift) bool {
+		return d.DriftKind != kind || !slices.Contains(r.PostForm["check"], d.Check)
+	})
+	for _, d := range all {
+		open[d.Stack] = open[d.Stack] || !d.Ignored
+	}
+	for _, d := range all {
+		if !open[d.Stack] && d.IgnoredBy != r.who.Name {
+			return problem.New(api.Conflict, "nothing was saved, because %s ignored this drift in %s after you opened the page", d.IgnoredBy, d.Label()).
+				WithHint("check the lists and try again")
+		}
+	}
+	return err
 }
 
 func (s *server) unignoreDrift(r *request) error {

@@ -100,16 +100,20 @@ func (f *fixture) addStack(name string) postgres.Stack {
 
 // newMember signs in a new user with a role in the whole organisation.
 func (f *fixture) newMember(org postgres.Organisation, name string, role identity.Role) visitor {
+	return f.newMemberAt(name, role, identity.Scope{Organisation: org.ID})
+}
+
+func (f *fixture) newMemberAt(name string, role identity.Role, scope identity.Scope) visitor {
 	ctx := f.t.Context()
 	var token identity.Token
 	f.update(func(u *postgres.Update) (err error) {
-		_, token, err = u.CreateMember(ctx, f.owner.who, org.ID, postgres.NewMember{Name: name})
+		_, token, err = u.CreateMember(ctx, f.owner.who, scope.Organisation, postgres.NewMember{Name: name})
 		return err
 	})
 	who, err := f.Authenticate(ctx, token.Reveal())
 	f.must(err)
 	f.update(func(u *postgres.Update) error {
-		return u.Grant(ctx, f.owner.who, who.ID, identity.Grant{Role: role, Scope: identity.Scope{Organisation: org.ID}})
+		return u.Grant(ctx, f.owner.who, who.ID, identity.Grant{Role: role, Scope: scope})
 	})
 	return f.signIn(who)
 }

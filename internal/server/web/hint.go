@@ -1,11 +1,13 @@
 package web
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/lazy"
 )
 
 // A pageHint replaces the hints that name a command with the page that does the same.
@@ -77,9 +79,29 @@ func rewordRefusals(x v1.Rollout, refusals []api.Refusal) []api.Refusal {
 			r.Message, r.Hint = message, "open the stack’s run below and approve it"
 		case found && strings.HasPrefix(command, "assize run override"):
 			r.Message, r.Hint = message, "open the stack’s run below to override it"
+		case found && strings.HasSuffix(command, "--allow-destroy"):
+			r.Message, r.Hint = message, "turn on “Allow destroy plans” in the stack’s Settings, or start a normal run of it"
 		case strings.Contains(r.Hint, "assize rollout approve"):
 			r.Hint = "other users can choose Approve here; then choose Apply"
 		}
 	}
 	return reworded
+}
+
+// linkRemedies replace the commands in a link's problem with the forms that do the same.
+var linkRemedies = []struct {
+	command func() *regexp.Regexp
+	text    string
+}{
+	{lazy.Regexp(`( with)?: assize repo link --(branch|directory)$`), " in the stack’s Settings"},
+	{lazy.Regexp(`run: assize repo link \S+ --stack \S+$`), "choose “Save repository” in the stack’s Settings"},
+	{lazy.Regexp(`run: assize repo connect \S+$`), "connect it under Repositories"},
+	{lazy.Regexp(`run: assize stack set \S+ --execution-mode remote$`), "choose remote execution in the stack’s Settings"},
+}
+
+func rewordLinkProblem(text string) string {
+	for _, remedy := range linkRemedies {
+		text = remedy.command().ReplaceAllLiteralString(text, remedy.text)
+	}
+	return text
 }

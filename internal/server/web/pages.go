@@ -46,7 +46,7 @@ func pageFuncs() template.FuncMap {
 	return template.FuncMap{"roles": identity.Roles, "stages": run.Stages,
 		"words": strings.Fields, "contains": slices.Contains[[]string], "ordinal": func(i int) int { return i + 1 },
 		"fileSize": fileSize, "indentJSON": indentJSON, "clip": clipText, "stateValue": stateValue,
-		"additions": countAdditions}
+		"additions": countAdditions, "linkProblem": rewordLinkProblem}
 }
 
 // countAdditions counts as the tools do: a replacement is an addition and a destroy.

@@ -47,6 +47,7 @@ func TestForbiddenDestroyIsNotApplied(t *testing.T) {
 	waiting := f.planRun(f.stack, run.Request{Destroy: true, Message: "bye"}, deletePlan)
 	f.owner.get(network).expectHas(200, `bye</a> <span class="badge bad">Destroy`)
 	f.owner.editForm(settings, settings, "allow_destroy", "")
+	f.owner.get(runPath("acme", "network", waiting.ID)).expectHas(200, "no longer allows destroy plans").expectAbsent(`id="approve"`)
 	_, refusal := f.ApproveRun(t.Context(), f.owner.who, waiting.ID, "", "")
 	ended, err := f.Run(t.Context(), f.owner.who, waiting.ID)
 	f.must(err)

@@ -75,7 +75,7 @@ func TestRepositoryStackPages(t *testing.T) {
 	if x, _, err := f.RunSettings(t.Context(), f.owner.who, f.stack.ID); err != nil || x.Tool != "tofu" || x.AssessmentsEnabled || !x.AutoApply {
 		t.Errorf("got %+v, %v", x, err)
 	}
-	f.owner.get(acme+"/audit").expectHas(200, "changed tool of stack network.").expectAbsent("approval rule")
+	f.owner.get(acme+"/audit").expectHas(200, "changed the settings of stack network: tool to ").expectAbsent("approval rule")
 	f.owner.editForm(settings, settings, "required", "1")
 	f.owner.get(acme+"/audit").expectHas(200, "approval rule").expectAbsent("saved stack")
 	f.owner.editForm(settings, settings, "required", "0")

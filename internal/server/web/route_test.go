@@ -83,6 +83,15 @@ func TestEveryRoute(t *testing.T) {
 		"key", "k", "category", "env", "mode", "remote", "member", ids["member"], "attachment", attachment,
 		"check", finished.ID, "revert", finished.ID, "triggers", "run:errored"}
 	repositoryStack := f.owner.get(acme + "/stacks?q=infra/vpc").findSubmatch(`href="([^"]+)">infra/vpc<`)
+	partial := []visitor{reader, f.newMemberAt("project-maintainer", identity.Maintainer, identity.Scope{Organisation: f.org.ID, Project: f.stack.Project}),
+		f.newMemberAt("stack-reader", identity.Reader, identity.Scope{Organisation: f.org.ID, Project: f.stack.Project, Stack: f.stack.ID})}
+	conn, err := pgx.Connect(t.Context(), f.database)
+	f.must(err)
+	defer conn.Close(t.Context())
+	countDenials := func() (n int) {
+		f.must(conn.QueryRow(t.Context(), `SELECT count(*) FROM audit_entries WHERE outcome = 'forbidden'`).Scan(&n))
+		return n
+	}
 	changes, wildcard := f.auditedChanges(), regexp.MustCompile(`\{.*?\}`)
 
 	for _, rt := range new(server).allRoutes() {
@@ -121,6 +130,11 @@ func TestEveryRoute(t *testing.T) {
 		}
 		if method == "GET" && objects > 0 && readerStatus[rt.pattern] != http.StatusSeeOther {
 			f.owner.get(path).expectHas(http.StatusOK)
+			for _, v := range partial {
+				if before := countDenials(); v.get(path).Code == http.StatusOK && countDenials() != before {
+					t.Errorf("%s: a page that %s may see is audited as a denial", rt.pattern, v.who.Name)
+				}
+			}
 		}
 	}
 	if got := f.auditedChanges(); !slices.Equal(got, changes) {

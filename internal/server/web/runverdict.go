@@ -62,6 +62,8 @@ func (s *server) runVerdict(r *request, x *postgres.Run, results []policyResult)
 		switch {
 		case refusal.What == "override" && i >= 0:
 			b = policyBlocker(x, results[i])
+		case refusal == run.ForbiddenDestroy():
+			b.Remedy = "Turn on “Allow destroy plans” in the stack’s Settings, or start a normal run."
 		case refusal == gate.Held() && !inPullRequest(x):
 			b = runBlocker{Title: "This plan is applied from its rollout", Remedy: "Open the rollout to approve and apply it."}
 		case refusal == gate.Held():

@@ -39,7 +39,7 @@ func (s *server) saveStackDetails(r *request, k stackPage) error {
 	var before []control.Variable
 	var unread error
 	if moves {
-		before, unread = s.control.EffectiveVariables(r.ctx, r.who, k.ID)
+		before, unread = s.control.EffectiveVariables(postgres.AsProbe(r.ctx), r.who, k.ID)
 	}
 	err = s.control.ChangeStackDetails(r.ifUnchanged(detailsEditor(r, k)), r.who, k.ID, d)
 	notice := "Details saved."
@@ -50,7 +50,7 @@ func (s *server) saveStackDetails(r *request, k stackPage) error {
 		}
 	}
 	if moves && err == nil {
-		after, err := s.control.EffectiveVariables(r.ctx, r.who, k.ID)
+		after, err := s.control.EffectiveVariables(postgres.AsProbe(r.ctx), r.who, k.ID)
 		if err != nil || unread != nil { // the move is saved, so this is no failure of the form
 			notice += " The move may have changed the stack’s variables."
 		} else {
@@ -120,18 +120,20 @@ func (r *request) parseTags(existing []postgres.Tag) (tags []postgres.Tag, _ err
 
 func linkEditor(r *request, k stackPage) editor {
 	return editor{action: "/link",
-		fields: []editField{{name: "repository", label: "Repository"}, {name: "branch", label: "Branch"}, {name: "directory", label: "Directory"}},
+		fields: []editField{{name: "repository", label: "Repository"}, {name: "branch", label: "Branch"}, {name: "directory", label: "Directory"},
+			{name: "local", label: "Local execution, which saving turns off", hidden: true}},
 		read: func(v *postgres.View) (url.Values, error) {
 			links, err := v.VCSLinks(r.ctx, r.who, r.org.ID, k.ID)
 			if err != nil {
 				return nil, err
 			}
+			x, _, err := control.ReadRunSettings(r.ctx, v, r.who, k.ID)
+			values := url.Values{"directory": {x.WorkingDirectory}}
 			if len(links) > 0 {
 				spec := links[0].Spec
-				return url.Values{"repository": {spec.Repository}, "branch": {spec.Branch}, "directory": {spec.Directory}}, nil
+				values = url.Values{"repository": {spec.Repository}, "branch": {spec.Branch}, "directory": {spec.Directory}}
 			}
-			x, _, err := control.ReadRunSettings(r.ctx, v, r.who, k.ID)
-			return url.Values{"directory": {x.WorkingDirectory}}, err
+			return withChecks(values, map[string]bool{"local": k.Mode == run.ModeLocal}), err
 		}}
 }
 
@@ -148,8 +150,11 @@ func (s *server) saveStackLink(r *request, k stackPage) error {
 		err = s.control.ChangeRunSettings(r.ctx, r.who, k.ID, nil, func(x *run.Settings) { x.ExecutionMode = run.ModeRemote })
 		saved.Mode = run.ModeRemote
 	}
+	if edit != nil {
+		notice += " The branch is not checked yet: reload this page to see whether the server found it."
+	}
 	if edit != nil && saved.Obstacle() != "" {
-		notice = "The link is saved, but has no effect yet: " + saved.Obstacle()
+		notice = "The link is saved, but has no effect yet: " + rewordLinkProblem(saved.Obstacle())
 	}
 	return k.finishForm(err, "/settings", notice)
 }

@@ -133,10 +133,10 @@ func settingsEditor(r *request, k stackPage) editor {
 		fields = append(fields, editField{name: "directory", label: "Working directory"}, editField{name: "auto_apply", label: "Apply automatically"},
 			editField{name: "auto_apply_triggered", label: "Apply triggered runs automatically"}, editField{name: "drift", label: "Check for drift"})
 	}
-	if k.Can(identity.PolicyAdmin) {
-		fields = append(fields, editField{name: "required", label: "Required approvals"},
-			editField{name: "no_self_approval", label: "Authors cannot approve"}, editField{name: "teams", label: "Approving teams", list: checkList})
-	}
+	disabled := !k.Can(identity.PolicyAdmin)
+	fields = append(fields, editField{name: "required", label: "Required approvals", hidden: disabled},
+		editField{name: "no_self_approval", label: "Authors cannot approve", hidden: disabled},
+		editField{name: "teams", label: "Approving teams", list: checkList, hidden: disabled})
 	return editor{action: "/settings", fields: fields, read: func(v *postgres.View) (url.Values, error) {
 		x, rule, err := control.ReadRunSettings(r.ctx, v, r.who, k.ID)
 		values := url.Values{"mode": {x.ExecutionMode}, "tool": {x.Tool}, "version": {x.TerraformVersion}, "directory": {x.WorkingDirectory},

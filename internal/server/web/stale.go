@@ -24,7 +24,7 @@ const loadedField = "loaded"
 // [server.openForm], and its handler saves with the context of [request.ifUnchanged].
 type editor struct {
 	action string      // the end of the form's path
-	fields []editField // those that the user can change
+	fields []editField // those that the user changes or relies on
 
 	// read returns what the form submits if nobody edits it. It is nil for a new object,
 	// whose form starts with initial.
@@ -38,7 +38,7 @@ type editField struct {
 	name, label string
 	secretIf    string // the checkbox that makes its value a secret
 	list        listFormat
-	hidden      bool // it has no input, and stands for a secret that the form replaces
+	hidden      bool // the user cannot edit it, but relies on it: a secret that the form replaces, or a disabled input
 }
 
 // An editForm is the state of an editor's form. Its template must include "loaded".
@@ -126,6 +126,7 @@ func (r *request) mergeInput(e editor, current url.Values, form *editForm) {
 		secret := f.secretIf != "" && (r.isChecked(f.secretIf) || current.Has(f.secretIf))
 		stale := e.read != nil && slices.Contains(changed, f)
 		switch {
+		case f.hidden:
 		case secret:
 			form.LostSecrets = len(submitted) > 0 && (edited || !current.Has(f.secretIf))
 			form.values.Del(f.name)

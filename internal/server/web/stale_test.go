@@ -12,6 +12,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+
+	"github.com/assize-iac/assize/internal/identity"
 )
 
 // editedForm returns what the page's form with an action submits after the given fields are changed.
@@ -147,4 +149,18 @@ func TestExpiredSessionSaysSo(t *testing.T) {
 	if len(cookies) != 1 || cookies[0].Name != noticeCookie || !regexp.MustCompile(`nothing.was.saved`).MatchString(cookies[0].Value) {
 		t.Errorf("got the cookies %v", cookies)
 	}
+}
+
+func TestOldPageReportsChangesToDisabledFields(t *testing.T) {
+	t.Parallel()
+	f, settings := newFixture(t), network+"/settings"
+	bob := f.newMember(f.org, "bob", identity.Maintainer)
+	f.owner.editForm(settings, settings, "required", "2")
+	old := bob.get(settings)
+	bob.post(settings, old.editedForm(settings, "version", "newest", "required", "")...).expectHas(422, `min="0" value="2"`)
+	f.owner.editForm(settings, settings, "required", "0")
+	mine := []string{"auto_apply", "on", "required", ""}
+	refused := bob.post(settings, old.editedForm(settings, mine...)...).expectHas(409, "from <code>2</code> to <code>0</code>", `min="0" value="0"`)
+	bob.submitForm(settings, refused.editedForm(settings, mine...)...)
+	f.owner.get(acme+"/audit").expectHas(200, "bob changed the settings of stack network: auto-apply to on.")
 }

@@ -130,6 +130,9 @@ func (s *server) saveVariable(r *request, owner variableOwner) error {
 		if _, err := s.control.CreateVariable(r.ctx, r.who, owner.ID, x, *value); err != nil {
 			return err
 		}
+		if x.Sensitive && *value == "" {
+			return r.redirectTo(owner.List, "Variable added with an empty value.")
+		}
 		return r.redirectTo(owner.List, "Variable added.")
 	}
 	if keepsValue {
@@ -144,6 +147,9 @@ func (s *server) saveVariable(r *request, owner variableOwner) error {
 	}
 	if x.Sensitive && r.loadedValues().Get("sensitive") == "" {
 		return r.redirectTo(owner.List, "Variable saved. Earlier runs now mask it, but states, rollouts and pull request comments may still show it: rotate the secret.")
+	}
+	if keepsValue {
+		return r.redirectTo(owner.List, "Variable saved. Its value is unchanged.")
 	}
 	return r.redirectTo(owner.List, "Variable saved.")
 }

@@ -2,7 +2,7 @@
 
 const key = "draft";
 
-/** @typedef {{user: string, page: string, action: string, index: number, stack: string, fields: [string, string][], secrets: boolean, interrupted?: boolean}} Draft */
+/** @typedef {{user: string, page: string, action: string, index: number, stack: string, fields: [string, string][], secrets: string[], interrupted?: boolean}} Draft */
 /** @typedef {HTMLInputElement | HTMLTextAreaElement | HTMLSelectElement} Field */
 
 /** @type {HTMLFormElement | null} */
@@ -55,7 +55,7 @@ export function snapshot(form) {
     index: formsOf(action).indexOf(form),
     stack: stackOf(form),
     fields: filled.filter((field) => !isSecret(field)).map((field) => [field.name, field.value]),
-    secrets: filled.some(isSecret),
+    secrets: filled.filter(isSecret).map((field) => field.name),
   };
 }
 
@@ -89,7 +89,7 @@ function restore(draft) {
     return;
   }
   fill(form, draft);
-  announce(`Your session ended before the form was saved. Your input is restored${draft.secrets ? ", except for secrets and files" : ""}: check it and submit it again.`);
+  announce(`Your session ended before the form was saved. Your input is restored${draft.secrets.length ? ", except for secrets and files" : ""}: check it and submit it again.`);
 }
 
 /**
@@ -103,6 +103,9 @@ export function fill(form, draft) {
     else field.value = values[0] ?? "";
   }
   form.closest("details")?.setAttribute("open", "");
+  // An empty secret would be saved as such, or keep the value that the user meant to replace.
+  const lost = new Set(Array.from(draft.secrets));
+  for (const field of fieldsOf(form)) if (lost.has(field.name) && field.checkVisibility()) field.required = true;
 }
 
 /** A draft is dropped at the next page, unless that is the sign-in page. */
