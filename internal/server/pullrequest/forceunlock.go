@@ -31,6 +31,8 @@ func (p *pass) forceUnlockCommand(ctx context.Context, c command) error {
 	switch {
 	case len(refusals) > 0:
 		p.refuseCommand(c, "only someone who may apply the stack can release its lock.\n\n"+report.GateRefusals(refusals))
+	case m.Linked:
+		p.refuseCommand(c, "the server holds the state of a linked stack. Release its lock with "+report.Code("assize stack unlock "+m.StackName+" --force")+".")
 	case m.MovedFrom != "":
 		p.refuseCommand(c, "that state belongs to "+report.Code(m.MovedFrom)+" on the default branch. Release its lock from a pull request that does not move it.")
 	case m.LockedBy == v1.HeldByDefaultBranch:

@@ -173,6 +173,7 @@ func TestLinkedAndOwnStacks(t *testing.T) {
 	p.awaitComment("Ready to apply 1 stack", "dns:dns-ws")
 	p.expectPlans("app", "dns:dns-ws")
 	p.postComment("ann", "assize apply dns", "run after the merge")
+	p.postComment("ann", "assize force-unlock dns:dns-ws 1234", "assize stack unlock dns-ws --force")
 	p.postComment("ann", "assize apply")
 	p.awaitComment("Applied 1 stack")
 	tip := p.mergeAndGetCommit()
