@@ -36,6 +36,8 @@ func (p *pass) observeRollout(ctx context.Context) (err error) {
 			m.Status, m.Error = api.StackFailed, "the stack was deleted on the server"
 		case n != m.Events || p.subject.Hinted && (len(m.RunBlockers) > 0 || m.Is(api.StackPlanned) && len(m.Overridden) > 0): // an override expires without an event
 			err = p.observeRun(ctx, m)
+		case m.Is(api.StackPlanned) && m.Destroys(): // the stack's settings can disallow it without one
+			err = p.observeRun(ctx, m)
 		}
 	}
 	if applying && err == nil { // an apply may have been granted since the stacks were read

@@ -76,6 +76,13 @@ func TestRequestedPlansOfTheDefaultBranch(t *testing.T) {
 		r := w.awaitPushRollout(tip, forge.Pending, "Unapplied changes in 1 stack")
 		w.rolloutCommand(admin, "apply "+r.ID, 3, "have 0")
 		w.rolloutCommand(carl, "approve "+r.ID, 0)
+		if o.Destroy {
+			who, err := w.control.Authenticate(t.Context(), admin)
+			w.must(err)
+			w.must(w.control.ChangeRunSettings(t.Context(), who, r.Stacks[0].Stack, nil, func(s *run.Settings) { s.AllowDestroyPlan = false }))
+			w.rolloutCommand(admin, "apply "+r.ID, 3, "no longer allows destroy plans", "--allow-destroy")
+			w.must(w.control.ChangeRunSettings(t.Context(), who, r.Stacks[0].Stack, nil, func(s *run.Settings) { s.AllowDestroyPlan = true }))
+		}
 		w.rolloutCommand(admin, "apply "+r.ID, 0, "Applied 1 stack")
 		if r := w.awaitPushRollout(tip, forge.Success, "Applied"); r.Status != v1.RolloutApplied || len(r.Blockers) > 0 {
 			t.Fatalf("got %+v", r)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
@@ -215,4 +216,24 @@ func TestAuditLog(t *testing.T) {
 	f.owner.expectExport(acme+"/audit.csv?to=2020-01-01", "action")
 	f.owner.get(acme+"/audit?from=2999-01-01").expectHas(200, "No matches")
 	f.owner.get(acme+"/audit?from=yesterday").expectHas(422, "YYYY-MM-DD")
+}
+
+func TestTargetedRunWithoutChangesKeepsTheStatus(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	finishUnchanged := func(q run.Request) {
+		_, err := f.CreateRun(t.Context(), f.owner.who, f.stack.ID, control.NewRun{Request: q})
+		f.must(err)
+		a := f.claimAttempt()
+		for _, file := range []run.File{run.FileDependencies, run.FilePlan} {
+			f.must(f.StoreAttemptFile(t.Context(), a, file, strings.NewReader("plan")))
+		}
+		f.must(f.EndAttempt(t.Context(), a, attempt.Result{Outcome: run.OutcomeSucceeded}))
+		f.must(f.store.ReleaseAttempt(t.Context(), a))
+		f.succeedAttempt(f.claimAttempt(), cleanPlan, run.FilePlanJSON)
+	}
+	finishUnchanged(run.Request{Targets: []string{"aws_vpc.a"}})
+	f.owner.expectExport(acme+"/stacks.csv?q=network", "status", "idle")
+	finishUnchanged(run.Request{})
+	f.owner.expectExport(acme+"/stacks.csv?q=network", "status", "unchanged")
 }
