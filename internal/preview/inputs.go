@@ -65,7 +65,11 @@ func (m *Mirroring) rewriteInputs(dir string) error {
 	}
 	var locals bytes.Buffer
 	for _, name := range slices.Sorted(maps.Keys(m.Inputs)) {
-		fmt.Fprintf(&locals, "locals {\n  %s%s = %s\n}\n", inputPrefix, name, inputExpression(m.Inputs[name], declared[name]))
+		text, ok := inputExpression(m.Inputs[name], declared[name])
+		if !ok { // its apply would make changes that the preview has not shown
+			return &unitrun.DeferError{Reason: "the input " + name + " mixes known values with an output that is known only after the apply, and a preview would hide them"}
+		}
+		fmt.Fprintf(&locals, "locals {\n  %s%s = %s\n}\n", inputPrefix, name, text)
 	}
 	return replaceLink(filepath.Join(dir, inputsFile), locals.Bytes())
 }
@@ -163,20 +167,23 @@ func applyEdits(text []byte, edits []edit) (edited []byte) {
 	return append(edited, text[copied:]...)
 }
 
-// inputExpression returns an input's value as the declared variable would have it.
-func inputExpression(input unitrun.UnknownInput, declaration hclsyntax.Attributes) string {
-	text := unknown
+// inputExpression returns an input's value as the declared variable would have it. ok is false if
+// that would make a known part unknown.
+func inputExpression(input unitrun.UnknownInput, declaration hclsyntax.Attributes) (text string, ok bool) {
+	text, ok = unknown, input.Unknown == true
 	if attribute := declaration["type"]; attribute != nil { // without one, the tool takes the input as a string
 		if kind, defaults, diags := typeexpr.TypeConstraintWithDefaults(attribute.Expr); !diags.HasErrors() {
-			text = valueExpression(typedInput(input, kind, defaults))
+			value := typedInput(input, kind, defaults)
+			text = valueExpression(value)
+			ok = ok || value.IsKnown() && text != unknown
 		}
 	}
 	if attribute := declaration["sensitive"]; attribute != nil {
 		if value, _ := attribute.Expr.Value(nil); !value.RawEquals(cty.False) {
-			return "sensitive(" + text + ")"
+			text = "sensitive(" + text + ")"
 		}
 	}
-	return text
+	return text, ok && !input.Entangled
 }
 
 func typedInput(input unitrun.UnknownInput, kind cty.Type, defaults *typeexpr.Defaults) cty.Value {
@@ -189,7 +196,10 @@ func typedInput(input unitrun.UnknownInput, kind cty.Type, defaults *typeexpr.De
 	if diags.HasErrors() {
 		return whollyUnknown
 	}
-	value = withUnknowns(value, input.Unknown)
+	value, ok := withUnknowns(value, input.Unknown)
+	if !ok {
+		return whollyUnknown
+	}
 	if defaults != nil {
 		value = defaults.Apply(value)
 	}
@@ -200,27 +210,34 @@ func typedInput(input unitrun.UnknownInput, kind cty.Type, defaults *typeexpr.De
 	return converted
 }
 
-// withUnknowns makes the marked parts of a literal unknown.
-func withUnknowns(value cty.Value, marks any) cty.Value {
+// withUnknowns makes the marked parts of a literal unknown. ok is false if the marks do not fit it.
+func withUnknowns(value cty.Value, marks any) (_ cty.Value, ok bool) {
 	list, isList := marks.([]any)
 	object, isObject := marks.(map[string]any)
 	switch {
 	case !anyMarked(marks):
-		return value
-	case isList && value.Type().IsTupleType():
+		return value, true
+	case isList && value.Type().IsTupleType() && value.LengthInt() == len(list):
 		items := value.AsValueSlice()
 		for i := range items {
-			items[i] = withUnknowns(items[i], elementAt(list, i))
+			if items[i], ok = withUnknowns(items[i], list[i]); !ok {
+				return value, false
+			}
 		}
-		return cty.TupleVal(items)
+		return cty.TupleVal(items), true
 	case isObject && value.Type().IsObjectType():
 		attributes := value.AsValueMap()
-		for name := range attributes {
-			attributes[name] = withUnknowns(attributes[name], object[name])
+		for name, inner := range object {
+			if !value.Type().HasAttribute(name) {
+				return value, false
+			}
+			if attributes[name], ok = withUnknowns(attributes[name], inner); !ok {
+				return value, false
+			}
 		}
-		return cty.ObjectVal(attributes)
+		return cty.ObjectVal(attributes), true
 	}
-	return cty.DynamicVal
+	return cty.DynamicVal, marks == true
 }
 
 func valueExpression(value cty.Value) string {

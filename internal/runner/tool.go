@@ -97,6 +97,9 @@ func (s *Stack) localState() selection.State {
 // FindTool selects the stack's tool and finds or downloads its program.
 func (s *Stack) FindTool(ctx context.Context) error {
 	defer s.Session.Stopwatch.Start(diagnostic.Init)()
+	if err := s.identifyUnitProgram(ctx); err != nil {
+		return err
+	}
 	choice, err := s.SelectTool()
 	if err != nil {
 		return err
@@ -109,7 +112,14 @@ func (s *Stack) FindTool(ctx context.Context) error {
 			fmt.Fprintln(s.Session.Err, text)
 		}
 	}}
-	tool, ok := s.findPlannedTool(ctx, local, choice)
+	tool, err := s.findUnitProgram(ctx, local, choice)
+	if err != nil {
+		return err
+	}
+	ok := tool.Path != ""
+	if !ok {
+		tool, ok = s.findPlannedTool(ctx, local, choice)
+	}
 	if !ok {
 		if tool, err = local.Find(ctx, choice); err != nil {
 			return err

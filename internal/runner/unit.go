@@ -28,6 +28,7 @@ type unit struct {
 	dir     string // absolute
 	scanned *unitrun.Unit
 	program tofu.Tool // Terragrunt
+	named   tofu.Tool // see [Stack.identifyUnitProgram]
 
 	run       *unitrun.Run // nil unless Terragrunt is paused
 	command   []string
@@ -318,19 +319,4 @@ func (s *Stack) unitModule() []string {
 		return nil
 	}
 	return []string{s.moduleDir()}
-}
-
-// unitTool returns the tool that plain Terragrunt is told to run, if any.
-func (s *Stack) unitTool() selection.Claim {
-	if s.unit == nil {
-		return selection.Claim{}
-	}
-	claim := selection.Claim{Value: s.Session.Tool.Getenv("TG_TF_PATH"), Source: "TG_TF_PATH"}
-	if u, err := s.Unit(); err == nil && claim.Value == "" {
-		claim = selection.Claim{Value: u.Binary, Source: "terraform_binary"}
-	}
-	if claim.Value = filepath.Base(claim.Value); claim.Value != selection.Tofu && claim.Value != selection.Terraform {
-		return selection.Claim{}
-	}
-	return claim
 }

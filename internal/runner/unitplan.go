@@ -190,6 +190,7 @@ func (s *Stack) UnitWarnings() (warnings []UnitWarning) {
 	if s.unit == nil {
 		return nil
 	}
+	warnings = s.overrideWarnings()
 	if names := s.sensitiveInputs(); len(names) > 0 {
 		subject := "The input " + names[0] + " gets"
 		if len(names) > 1 {
@@ -234,8 +235,8 @@ func (s *Stack) UnknownInputs() map[string]unitrun.UnknownInput {
 		value, set := values[name]
 		fromUnit := value.File == nullInputsFile ||
 			value.Source == api.FromEnvironment && slices.Contains(s.unit.env, rootmodule.EnvPrefix+name+"="+text)
-		if parts := s.unit.forecast.UnknownParts(name, set); parts != nil && (fromUnit || !set) {
-			inputs[name] = unitrun.UnknownInput{Text: text, Unknown: parts}
+		if parts, ok := s.unit.forecast.UnknownParts(name); parts != nil && (fromUnit || !set) {
+			inputs[name] = unitrun.UnknownInput{Text: text, Unknown: parts, Entangled: !ok}
 		}
 	}
 	return inputs

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/hashicorp/hcl/v2"
-	"github.com/hashicorp/hcl/v2/hclsyntax"
 	"github.com/zclconf/go-cty/cty"
 	ctyjson "github.com/zclconf/go-cty/cty/json"
 
@@ -26,8 +25,9 @@ func (e *DeferError) Error() string { return "deferred because " + e.Reason }
 
 // An UnknownInput is an input whose value depends on an output that is unknown in a preview.
 type UnknownInput struct {
-	Text    string // of its TF_VAR_ entry, with placeholders
-	Unknown any    // true, or a tree that marks the unknown parts
+	Text      string // of its TF_VAR_ entry, with placeholders
+	Unknown   any    // true, or a tree that marks the unknown parts
+	Entangled bool   // Unknown may cover parts that the configuration fixes
 }
 
 // A Forecast holds the planned outputs that Terragrunt gets instead of the current ones.
@@ -36,6 +36,7 @@ type UnknownInput struct {
 type Forecast struct {
 	Outputs Outputs
 	unit    *Unit
+	inputs  cty.Value // see [Forecast.evaluateInputs]
 }
 
 // Forecast prepares a preview against planned outputs, by unit directory. The error is a
@@ -169,130 +170,6 @@ func (f *Forecast) HooksGetPlaceholders() bool {
 
 // HasPlaceholders reports whether the unit refers to an unknown output.
 func (f *Forecast) HasPlaceholders() bool { return slices.ContainsFunc(f.unit.Refs(), f.isUnknown) }
-
-// UnknownParts returns true or a tree of marks for an input, or nil if its value is known.
-// set says whether Terragrunt has given it a value.
-func (f *Forecast) UnknownParts(input string, set bool) any {
-	refs := slices.DeleteFunc(slices.Clone(f.unit.Inputs[input]), func(ref terragrunt.Ref) bool { return !f.isUnknown(ref) })
-	switch {
-	case set && slices.ContainsFunc(f.unit.AnyInput, f.isUnknown):
-		return true
-	case len(refs) == 0:
-		return nil
-	}
-	expressions := f.unit.inputExpressions(input)
-	if expressions == nil || slices.ContainsFunc(refs, func(ref terragrunt.Ref) bool { return strings.Contains(ref.Dependency, "#") }) {
-		return true
-	}
-	if len(expressions) > 1 {
-		return f.markMerged(expressions)
-	}
-	if marks := f.markExpression(expressions[0]); mark.Any(marks) {
-		return marks
-	}
-	return nil
-}
-
-// markMerged marks the attributes of an input that several files write out as an object. If more
-// than one of them has an unknown part, the result depends on the merge strategy.
-func (f *Forecast) markMerged(expressions []hclsyntax.Expression) any {
-	marks := map[string]any{}
-	for _, e := range expressions {
-		items, ok := objectItems(e)
-		if !ok || len(marks) > 0 && mark.Any(f.markExpression(e)) {
-			return true
-		}
-		for name, item := range items {
-			if mark.Any(f.markExpression(item)) {
-				marks[name] = true // a deep merge moves the elements of lists
-			}
-		}
-	}
-	if len(marks) == 0 {
-		return true
-	}
-	return marks
-}
-
-// inputExpressions returns an input's expression in each file, or nil unless all are known.
-func (u *Unit) inputExpressions(input string) (all []hclsyntax.Expression) {
-	for _, body := range u.bodies {
-		if body == nil {
-			return nil
-		}
-		inputs := body.Attributes["inputs"]
-		if inputs == nil {
-			continue
-		}
-		items, ok := objectItems(inputs.Expr)
-		if !ok {
-			return nil
-		}
-		if items[input] != nil {
-			all = append(all, items[input])
-		}
-	}
-	return all
-}
-
-// markExpression follows unknown values through constructors and references. Any other
-// expression is wholly unknown if it uses one.
-func (f *Forecast) markExpression(e hclsyntax.Expression) any {
-	if items, ok := objectItems(e); ok {
-		marks := map[string]any{}
-		for name, item := range items {
-			marks[name] = f.markExpression(item)
-		}
-		return marks
-	}
-	switch e := e.(type) {
-	case *hclsyntax.TupleConsExpr:
-		var marks []any
-		for _, item := range e.Exprs {
-			marks = append(marks, f.markExpression(item))
-		}
-		return marks
-	case *hclsyntax.ScopeTraversalExpr:
-		return f.markTraversal(e.Traversal)
-	}
-	return slices.ContainsFunc(e.Variables(), func(t hcl.Traversal) bool { return mark.Any(f.markTraversal(t)) })
-}
-
-func (f *Forecast) markTraversal(t hcl.Traversal) any {
-	switch t.RootName() {
-	case "local", "values", "feature": // evaluated before any dependency of the unit
-		return false
-	case "dependency":
-	default:
-		return true
-	}
-	if len(t) < 4 {
-		return true
-	}
-	dependency, _ := stepKey(t[1]).(string)
-	name, _ := stepKey(t[3]).(string)
-	if f.unit.findDependency(dependency).Dir == "" {
-		return f.isUnknown(terragrunt.Ref{Dependency: dependency, Key: name})
-	}
-	marks := f.unit.receivedOutputs(f.unit.findDependency(dependency), f.Outputs)[name].unknown
-	for _, step := range t[4:] {
-		switch inner := marks.(type) {
-		case map[string]any:
-			key, ok := stepKey(step).(string)
-			if !ok {
-				return true
-			}
-			marks = inner[key]
-		case []any:
-			index, ok := stepKey(step).(int)
-			if !ok {
-				return true
-			}
-			marks = elementAt(inner, index)
-		}
-	}
-	return marks
-}
 
 // stepKey returns the name or index that a step selects.
 func stepKey(step hcl.Traverser) any {

@@ -34,27 +34,91 @@ var plannedOutputs = map[string]map[string]plan.Output{"up": {
 	"ids":  {After: []any{nil, "b"}, AfterUnknown: []any{true, false}},
 }}
 
+// describeParts returns the marks of the input x as JSON, or "deferred".
+func describeParts(t *testing.T, u *Unit) string {
+	t.Helper()
+	f, err := u.Forecast(plannedOutputs)
+	if err != nil {
+		t.Fatal(err)
+	}
+	marks, ok := f.UnknownParts("x")
+	if !ok {
+		return "deferred"
+	}
+	text, _ := json.Marshal(marks)
+	return string(text)
+}
+
 func TestUnknownParts(t *testing.T) {
 	for expression, want := range map[string]string{
-		`UP.name`:                     `null`,
-		`UP.id`:                       `true`,
-		`md5(UP.id)`:                  `true`,
-		`UP.id == "" ? 1 : 2`:         `true`,
-		`try(UP.id.x, "fallback")`:    `true`,
-		`UP.ids`:                      `[true,false]`,
-		`UP.ids[1]`:                   `null`,
-		`sort(UP.ids)`:                `true`,
-		`{ a = UP.name, b = [UP.id]}`: `{"a":null,"b":[true]}`,
-		`{ (UP.id) = 1 }`:             `true`,
-		`lookup(UP, "id")`:            `true`,
+		`UP.name`:                               `null`,
+		`UP.id`:                                 `true`,
+		`md5(UP.id)`:                            `true`,
+		`"${run_cmd("a")}-${UP.id}"`:            `true`,
+		`UP.id == "" ? 1 : 2`:                   `true`,
+		`try(UP.id.x, "fallback")`:              `true`,
+		`UP.id[*].name`:                         `true`,
+		`[for v in UP.id : upper(v)]`:           `true`,
+		`UP.ids`:                                `[true,null]`,
+		`UP.ids[1]`:                             `null`,
+		`length(UP.ids)`:                        `null`,
+		`{ a = UP.name, b = [UP.id]}`:           `{"b":[true]}`,
+		`lookup(UP, "id")`:                      `true`,
+		`merge({ a = 1 }, { id = UP.id })`:      `{"id":true}`,
+		`merge({ id = UP.id }, { id = 1 })`:     `null`,
+		`merge([{ a = 1 }, { id = UP.id }]...)`: `{"id":true}`,
+		`merge(jsondecode(run_cmd("a")), { id = UP.id })`:     `{"id":true}`,
+		`concat(["a"], [UP.id], UP.ids)`:                      `[null,true,true,null]`,
+		`flatten([[{ a = 1, id = UP.id }], ["b"]])`:           `[{"id":true},null]`,
+		`zipmap(["a", "b"], UP.ids)`:                          `{"a":true}`,
+		`{ for k in ["a"] : k => { port = 22, id = UP.id } }`: `{"a":{"id":true}}`,
+		`UP.name == "a" ? [1, UP.id] : []`:                    `[null,true]`,
+		`{ a = run_cmd("a"), id = UP.id }`:                    `{"id":true}`,
+
+		`sort(UP.ids)`:            `deferred`,
+		`{ (UP.id) = 1 }`:         `deferred`,
+		`merge({ a = 1 }, UP.id)`: `deferred`,
+		`merge({ id = UP.id }, jsondecode(run_cmd("a")))`: `deferred`,
+		`concat(["a"], UP.id)`:                            `deferred`,
+		`concat(jsondecode(run_cmd("a")), [UP.id])`:       `deferred`,
+		`flatten(["a", UP.id])`:                           `deferred`,
+		`[for v in UP.id : { port = 22, id = v }]`:        `deferred`,
+		`[for v in UP.ids : v if v != ""]`:                `deferred`,
+		`[for v in split(",", run_cmd("a")) : UP.id]`:     `deferred`,
+		`run_cmd("a") == "" ? UP.id : "fixed"`:            `deferred`,
+		`UP.id == "" ? { a = 1 } : { a = 1 }`:             `deferred`,
+		`jsonencode({ admin = "a", id = UP.id })`:         `deferred`,
+		`"admin: a\nid: ${UP.id}"`:                        `deferred`,
 	} {
 		u := loadDownstream(t, "", "inputs = { x = "+strings.ReplaceAll(expression, "UP", "dependency.up.outputs")+" }")
-		f, err := u.Forecast(plannedOutputs)
+		if got := describeParts(t, u); got != want {
+			t.Errorf("%s: got %s, want %s", expression, got, want)
+		}
+	}
+}
+
+func TestUnknownPartsAcrossFiles(t *testing.T) {
+	const read = `locals { c = read_terragrunt_config("../common.hcl") }` + "\n"
+	for config, want := range map[string]string{
+		`inputs = merge({ y = 1 }, { x = { a = 1, id = dependency.up.outputs.id } })`: `{"id":true}`,
+		`inputs = merge(dependency.up.outputs, { x = 1 })`:                            `null`,
+		`inputs = dependency.up.outputs.id`:                                           `deferred`,
+		read + `inputs = { x = { a = 1, id = local.c.dependency.d.outputs.id } }`:     `{"id":true}`,
+		read + `inputs = merge(local.c.inputs, { y = 1 })`:                            `[null,true]`,
+		`include { path = "../common.hcl" }`:                                          `[null,true]`,
+	} {
+		u := loadDownstream(t, "", "")
+		common := `dependency "d" { config_path = "${get_repo_root()}/up" }` + "\ninputs = { x = [1, dependency.d.outputs.id] }"
+		err := errors.Join(os.WriteFile(u.absolutePath("common.hcl"), []byte(common), 0o644),
+			os.WriteFile(u.absolutePath(u.Config), []byte(`dependency "up" { config_path = "../up" }`+"\n"+config), 0o644))
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got, _ := json.Marshal(f.UnknownParts("x", true)); string(got) != want {
-			t.Errorf("%s: got %s, want %s", expression, got, want)
+		if u, err = Load("down", u.options); err != nil {
+			t.Fatal(err)
+		}
+		if got := describeParts(t, u); got != want {
+			t.Errorf("%s: got %s, want %s", config, got, want)
 		}
 	}
 }
@@ -78,11 +142,7 @@ inputs = { x = { a = dependency.up.outputs.id, list = [dependency.up.outputs.id]
 	if err != nil {
 		t.Fatal(err)
 	}
-	f, err := u.Forecast(plannedOutputs)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got, _ := json.Marshal(f.UnknownParts("x", true)); string(got) != `{"a":true,"list":true}` {
+	if got := describeParts(t, u); got != `{"a":true,"list":[null,true]}` {
 		t.Errorf("got %s", got)
 	}
 }
@@ -91,6 +151,7 @@ func TestCheckMocks(t *testing.T) {
 	const (
 		mocks   = "mock_outputs = { id = 1, gone = 2, tags = { extra = 3 } }\n"
 		shallow = mocks + `mock_outputs_merge_strategy_with_state = "shallow"`
+		only    = "\nmock_outputs_allowed_terraform_commands = "
 		deep    = mocks + `mock_outputs_merge_strategy_with_state = "deep_map_only"`
 	)
 	applied := Outputs{"up": {"id": {Value: "a"}, "tags": {Value: map[string]any{"own": "b"}}}}
@@ -108,6 +169,11 @@ func TestCheckMocks(t *testing.T) {
 		{shallow, "UP.gone", applied, "gone"},
 		{shallow, "values(UP)", applied, "gone"},
 		{"mock_outputs_merge_with_state = true\n" + mocks, "UP.gone", applied, "gone"},
+		{shallow + only + `["validate", "destroy"]`, "try(UP.gone, 1)", applied, ""},
+		{shallow + only + `["apply"]`, "try(UP.gone, 1)", applied, "gone"},
+		{shallow + only + `[]`, "try(UP.gone, 1)", applied, "gone"},
+		{shallow + only + `[run_cmd("a")]`, "try(UP.gone, 1)", applied, "gone"},
+		{mocks + "enabled = false" + only + `["validate"]`, "UP.id", applied, "id"},
 		{deep, "UP.id", applied, ""},
 		{deep, "UP.tags", applied, "tags"},
 		{deep, "UP.tags.own", applied, ""},
@@ -118,6 +184,7 @@ func TestCheckMocks(t *testing.T) {
 		{`mock_outputs = jsondecode(run_cmd("mocks"))`, "UP", nil, "*"},
 	} {
 		u := loadDownstream(t, c.arguments, "inputs = { x = "+strings.ReplaceAll(c.input, "UP", "dependency.up.outputs")+" }")
+		u.commands = []string{"plan", "apply"}
 		err := u.CheckMocks(c.given, func(string, string) bool { return false })
 		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), "outputs."+c.want+" would come from") {
 			t.Errorf("%s with\n%s\ngot %v, want a refusal of %q", c.input, c.arguments, err, c.want)

@@ -168,7 +168,7 @@ func (u *Unit) MockedInputs(given Outputs, allows func(dependency, output string
 // mockedOutputs returns the outputs of a reference that may come from mock_outputs, wholly or in
 // part. "*" stands for those whose names are not known.
 func (u *Unit) mockedOutputs(d terragrunt.Dependency, key string, outputs map[string]Output) (mocked []string) {
-	if !d.HasMocks || len(outputs) > 0 && d.MergeStrategy == "no_merge" {
+	if !d.HasMocks || len(outputs) > 0 && (d.MergeStrategy == "no_merge" || !u.allowsMocks(d)) {
 		return nil
 	}
 	names := []string{key}
@@ -189,6 +189,12 @@ func (u *Unit) mockedOutputs(d terragrunt.Dependency, key string, outputs map[st
 	return mocked
 }
 
+// allowsMocks reports whether mock_outputs_allowed_terraform_commands may let the run merge mocks.
+func (u *Unit) allowsMocks(d terragrunt.Dependency) bool {
+	return len(d.MockCommands) == 0 || len(u.commands) == 0 ||
+		slices.ContainsFunc(d.MockCommands, func(command string) bool { return command == "*" || slices.Contains(u.commands, command) })
+}
+
 func (u *Unit) mockError(d terragrunt.Dependency, name string, outputs map[string]Output) error {
 	_, exists := outputs[name]
 	reason, next := d.Dir+" has no such output", "apply "+d.Dir+" first, or plan it in the same command"
@@ -203,6 +209,9 @@ func (u *Unit) mockError(d terragrunt.Dependency, name string, outputs map[strin
 		reason, next = "the mock is merged into the real output", "use the merge strategy shallow"
 	case name == "*" && len(outputs) > 0:
 		reason, next = "computed mock_outputs are merged with the real outputs", "refer to single outputs"
+	case len(outputs) > 0:
+		reason += ", or it is null"
+		next = "remove the mock and use try, or remove the reference, which counts even in an input that the module does not declare; a new output needs " + d.Dir + " in the same plan"
 	case len(outputs) == 0 && u.upstreamUnits()[d.Dir] != nil && u.upstreamUnits()[d.Dir].Exclusion.Covers(false) == terragrunt.Yes:
 		reason, next = d.Dir+" has no outputs and is excluded", "change the exclude block of "+d.Dir+" and apply it"
 	case len(outputs) == 0 && (d.Enabled == terragrunt.Maybe || d.SkipOutputs == terragrunt.Maybe):

@@ -86,6 +86,11 @@ func (u *Unit) Start(ctx context.Context, session tofu.Session, o Options) (*Run
 	if runtime.GOOS == "windows" {
 		return nil, problem.New(api.Invalid, "%s is a Terragrunt unit, which Assize cannot run on Windows", u.Dir).WithHint("use WSL, or a pull request")
 	}
+	if u.commands = o.Command[:1:1]; slices.Contains(o.Command, "-destroy") { // a plan stands for its apply too
+		u.commands = append(u.commands, "destroy")
+	} else if o.Command[0] == "plan" {
+		u.commands = append(u.commands, "apply")
+	}
 	r := &Run{Options: o, unit: u, env: terragruntEnvironment(session.Tool), cache: filepath.Join(resolveLinks(u.absolutePath(u.Dir)), terragrunt.CacheDir),
 		calls: make(chan *Call), kill: make(chan struct{}), given: Outputs{}}
 	r.session = tofu.Session{Tool: session.Tool, Dir: u.absolutePath(u.Dir), Out: &r.output, Err: &r.output, Force: session.Force, Kill: r.kill,

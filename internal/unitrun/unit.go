@@ -27,6 +27,7 @@ type Unit struct {
 	options terragrunt.Options
 	bodies  []*hclsyntax.Body // of the includes and then the unit; nil for JSON syntax
 
+	commands []string         // of the tool, for which the latest run evaluates the configuration
 	upstream map[string]*Unit // see [Unit.upstreamUnits]
 }
 
@@ -155,6 +156,9 @@ func literalValue(e hclsyntax.Expression) (decoded any, ok bool) {
 	err = decodeJSON(text, &decoded)
 	return decoded, err == nil
 }
+
+// HasEngine reports whether the unit has an engine block.
+func (u *Unit) HasEngine() bool { return len(u.findBlocks("engine")) > 0 }
 
 // HasHooks reports whether the unit may have a hook.
 func (u *Unit) HasHooks() bool {

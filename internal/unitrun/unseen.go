@@ -28,7 +28,11 @@ func (u *Unit) reload() (*Unit, error) {
 	}
 	options := u.options
 	options.Fetched = true
-	return Load(u.Dir, options)
+	loaded, err := Load(u.Dir, options)
+	if err == nil {
+		loaded.commands = u.commands
+	}
+	return loaded, err
 }
 
 // checkUnseen refuses a unit that may have a dependency block which the scan has not read.

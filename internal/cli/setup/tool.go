@@ -51,7 +51,7 @@ func (d *draft) detectTool() string {
 	for tool, dirs := range byTool {
 		for _, dir := range dirs {
 			if d.unitTool(dir) != "" {
-				d.review.add("sets terraform_binary, which Assize overrides; set tool: "+tool+" in its "+repo.DirectoryConfigName, dir)
+				d.review.add("sets terraform_binary, which remote runs do not follow; set tool: "+tool+" in its "+repo.DirectoryConfigName, dir)
 				continue
 			}
 			d.review.add("runs with "+selection.Product(tool)+", as its lock file or version file says; the repository uses both tools", dir)

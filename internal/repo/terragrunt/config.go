@@ -27,6 +27,7 @@ type evaluation struct {
 	view     *expansion // the generated directories that it can see; may be nil
 	budget   partial.Budget
 	problems []*problem.Error
+	outputs  map[string]cty.Value // see [PreviewInputs]
 
 	configs    map[string]*config // results of read_terragrunt_config, by path
 	notFound   string             // the last name that find_in_parent_folders did not find
@@ -211,6 +212,8 @@ func (c *config) Resolve(names []string) (cty.Value, int) {
 		return c.allLocals(), 1
 	case "values":
 		return c.values, 1
+	case "dependency":
+		return c.dependencyValue(), 1
 	case "include":
 		return c.exposedIncludes(), 1
 	case "feature":
@@ -247,7 +250,7 @@ func (c *config) configValue() cty.Value {
 		return c.whole
 	}
 	c.whole = unknown
-	attrs := map[string]cty.Value{"locals": c.allLocals(), "inputs": c.mergedInputs(), "dependency": unknown}
+	attrs := map[string]cty.Value{"locals": c.allLocals(), "inputs": c.mergedInputs(), "dependency": c.dependencyValue()}
 	for _, layer := range c.mergedLayers() {
 		for name := range layer.file.sections {
 			if _, done := attrs[name]; !done && name != "include" {
@@ -311,6 +314,9 @@ func attributeOf(v cty.Value, name string) cty.Value {
 
 // mergedInputs merges the inputs of all layers. A collection that a deep merge combines is unknown.
 func (c *config) mergedInputs() cty.Value {
+	if c.budget.Previews {
+		return c.mergePendingInputs()
+	}
 	var objects []cty.Value
 	combined, weaker := map[string]cty.Value{}, map[string]bool{}
 	for _, layer := range slices.Backward(c.mergedLayers()) {

@@ -114,9 +114,14 @@ func (c *config) describeDependency(label string) Dependency {
 		block := attributeOf(layer.evalSection("dependency"), label)
 		d.addMocks(attributeOf(block, "mock_outputs"))
 		d.addMergeStrategy(block)
-		if commands := attributeOf(block, "mock_outputs_allowed_terraform_commands"); partial.Exact(commands) {
+		if commands := attributeOf(block, "mock_outputs_allowed_terraform_commands"); !partial.Exact(commands) || layer.maybe && len(listStrings(commands)) == 0 {
+			d.MockCommands = append(d.MockCommands, "*")
+		} else {
 			d.MockCommands = append(d.MockCommands, listStrings(commands)...)
 		}
+	}
+	if len(layers) > 1 && layers[0].maybe { // the list may be that of another alternative
+		d.MockCommands = nil
 	}
 	target := get("config_path")
 	if paths := slices.DeleteFunc(slices.Clone(partial.Choices(target)), cty.Value.IsNull); len(paths) > 0 { // null stands for a file that is not included

@@ -59,7 +59,8 @@ type Unit struct {
 	Blocks map[string][]Ref
 
 	Binary            string // terraform_binary; "" if unset or unknown
-	VersionConstraint string // terragrunt_version_constraint; likewise
+	BinaryUnknown     bool   `json:",omitempty"`
+	VersionConstraint string // terragrunt_version_constraint; "" if unset or unknown
 
 	Unknowns []Unknown // where a command, a secret or the environment decides what is read
 	// Incomplete is the position of an include, a read_terragrunt_config call or a unit block
@@ -158,7 +159,7 @@ type Dependency struct {
 	MockKeys      []string // sorted
 	MockKeysOpen  bool     // mock_outputs may have keys that MockKeys lacks
 	MergeStrategy string   // no_merge, shallow or deep_map_only; "" if it is not known
-	MockCommands  []string // mock_outputs_allowed_terraform_commands; nil allows all
+	MockCommands  []string // mock_outputs_allowed_terraform_commands; nil or * allows all
 
 	Position string // file:line of its path
 	At       hcl.Range

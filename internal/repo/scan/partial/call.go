@@ -20,6 +20,8 @@ func (s Scope) evalCall(e *hclsyntax.FunctionCallExpr) cty.Value {
 		s.catching = true
 		if v := s.Eval(e.Args[0]); isFailed(v) || Exact(v) {
 			return cty.BoolVal(!isFailed(v))
+		} else if s.anyPending(v) {
+			return blendPending(v)
 		}
 		return unknown
 	}
@@ -32,6 +34,8 @@ func (s Scope) evalCall(e *hclsyntax.FunctionCallExpr) cty.Value {
 		switch rest := args[last]; {
 		case isIterable(rest):
 			args = append(args[:last], rest.AsValueSlice()...)
+		case s.anyPending(args...):
+			return blendPending(args...)
 		case name == "merge" || name == "concat":
 			args = args[:last]
 			for _, item := range Elements(rest) {
@@ -42,6 +46,9 @@ func (s Scope) evalCall(e *hclsyntax.FunctionCallExpr) cty.Value {
 		default:
 			return unknown
 		}
+	}
+	if s.anyPending(args...) {
+		return s.applyPending(name, args)
 	}
 	if extension != nil {
 		return distributeChoices(args, func(args []cty.Value) cty.Value { return extension(s, args, e.Range()) })
@@ -57,8 +64,11 @@ func (s Scope) evalTry(args []hclsyntax.Expression) cty.Value {
 	inner := s
 	inner.catching = true
 	var results []cty.Value
-	for _, arg := range args {
+	for i, arg := range args {
 		v := inner.Eval(arg)
+		if isPending(v) {
+			return oneOf(append(results, blendPending(append(inner.evalAll(args[i+1:]...), v)...))...)
+		}
 		results = append(results, slices.DeleteFunc(slices.Clone(possibleValues(v)), isFailed)...)
 		if _, reference := arg.(*hclsyntax.ScopeTraversalExpr); reference && isConcrete(v) || Exact(s.chargeValue(v)) {
 			return oneOf(results...)
@@ -72,6 +82,13 @@ func (s Scope) evalTry(args []hclsyntax.Expression) cty.Value {
 
 // applyFunction calls a pure function.
 func (s Scope) applyFunction(name string, args []cty.Value) cty.Value {
+	if s.anyPending(args...) {
+		return s.applyPending(name, args)
+	}
+	return s.applyKnown(name, args)
+}
+
+func (s Scope) applyKnown(name string, args []cty.Value) cty.Value {
 	switch {
 	case slices.ContainsFunc(args, isFailed):
 		return failed

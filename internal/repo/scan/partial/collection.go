@@ -40,6 +40,11 @@ func (s Scope) evalIndex(collection, key cty.Value) cty.Value {
 func indexCollection(collection, key cty.Value, fallback ...cty.Value) cty.Value {
 	return distributeChoices([]cty.Value{collection, key}, func(args []cty.Value) cty.Value {
 		collection, key := args[0], args[1]
+		if isPending(collection) {
+			return collection
+		} else if isPending(key) {
+			return blendPending(collection, key)
+		}
 		name, known := Text(key)
 		if isConcrete(collection) && (known || key.IsNull()) {
 			if collection.Type().IsSetType() { // a conditional may have made it a list
@@ -71,11 +76,19 @@ func (s Scope) evalFor(e *hclsyntax.ForExpr) cty.Value {
 		return s.failureValue()
 	}
 	var out []Element
-	for item := range s.Each(Elements(collection)) {
+	items, undecided := Elements(collection), isPending(collection)
+	if undecided {
+		items = []Element{{collection, collection, true}}
+	} else if MayBePending(collection) {
+		return Entangled
+	}
+	for item := range s.Each(items) {
 		inner := s.With(e.KeyVar, item.Key).With(e.ValVar, item.Value)
 		keep, known := true, true
 		if e.CondExpr != nil {
-			keep, known = truthValue(inner.Eval(e.CondExpr))
+			condition := inner.Eval(e.CondExpr)
+			keep, known = truthValue(condition)
+			undecided = undecided || s.anyPending(condition)
 		}
 		if keep || !known {
 			// The order and size of an open collection are not known.
@@ -83,6 +96,8 @@ func (s Scope) evalFor(e *hclsyntax.ForExpr) cty.Value {
 		}
 	}
 	switch {
+	case undecided, slices.ContainsFunc(out, func(e Element) bool { return s.anyPending(e.Key) }):
+		return pendingLoop(out)
 	case e.KeyExpr == nil:
 		return collectElements(out, buildTuple)
 	case e.Group:
@@ -97,6 +112,9 @@ func groupByKey(elements []Element) cty.Value {
 	for _, e := range elements {
 		name, ok := Text(e.Key)
 		if !ok || e.Maybe {
+			if HasPending(openCollection(elements)) {
+				return Entangled
+			}
 			return unknown
 		}
 		groups[name] = append(groups[name], e.Value)
@@ -113,6 +131,8 @@ func (s Scope) evalSplat(e *hclsyntax.SplatExpr) cty.Value {
 	switch {
 	case isFailed(source):
 		return failed
+	case source.Type().IsCapsuleType() && s.anyPending(source):
+		return blendPending(source)
 	case source.Type().IsCapsuleType():
 		source = unknown
 	case isMapping(source), isConcrete(source) && !isIterable(source):

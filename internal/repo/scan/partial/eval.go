@@ -14,6 +14,9 @@ import (
 // run once with unknown elements and pure functions return unknown, so every
 // file function is still reached. The zero value is a full budget.
 type Budget struct {
+	Previews bool // values may be [Pending]
+
+	dropped      bool
 	steps, depth int
 	templates    map[string]bool // evaluated after exhaustion
 }
@@ -33,6 +36,7 @@ func (b *Budget) chargeValue(v cty.Value) cty.Value {
 	n := countElements(v, limit)
 	b.Spend(n)
 	if n > limit {
+		b.dropped = true
 		return unknown
 	}
 	return v
@@ -88,6 +92,7 @@ func (s Scope) failureValue() cty.Value {
 // Eval returns an expression's value, which may be partly unknown. A nil expression is null.
 func (s Scope) Eval(expr hcl.Expression) cty.Value {
 	if s.depth > depthMax {
+		s.dropped = true
 		return unknown
 	}
 	s.steps++
@@ -151,6 +156,9 @@ func (s Scope) evalCollection(expr hcl.Expression) cty.Value {
 		for _, pair := range pairs {
 			elements = append(elements, Element{Key: s.Eval(pair.Key), Value: s.Eval(pair.Value)})
 		}
+		if s.Previews && slices.ContainsFunc(elements, func(e Element) bool { return HasPending(e.Key) }) {
+			return pendingLoop(elements)
+		}
 		return collectElements(elements, buildObject)
 	}
 	if items, diags := hcl.ExprList(expr); !diags.HasErrors() {
@@ -185,6 +193,9 @@ func (s Scope) concatenateParts(parts []cty.Value) cty.Value {
 		return parts[0]
 	}
 	return distributeChoices(parts, func(parts []cty.Value) cty.Value {
+		if s.anyPending(parts...) {
+			return blendText(parts)
+		}
 		var b strings.Builder
 		for _, part := range parts {
 			if s.catching && (part.IsNull() || isIterable(part)) {
@@ -250,6 +261,8 @@ func (s Scope) evalConditional(e *hclsyntax.ConditionalExpr) cty.Value {
 	switch value, known := truthValue(condition); {
 	case isFailed(condition):
 		return failed
+	case s.anyPending(condition):
+		return blendPending(condition, s.Eval(e.TrueResult), s.Eval(e.FalseResult))
 	case !known:
 		return oneOf(s.Eval(e.TrueResult), s.Eval(e.FalseResult))
 	case value:
@@ -276,6 +289,11 @@ func (s Scope) evalOperator(op *hclsyntax.Operation, args []cty.Value) cty.Value
 			if isNonEmpty(args[0], args[1]) || isNonEmpty(args[1], args[0]) {
 				return cty.BoolVal(op == hclsyntax.OpNotEqual)
 			}
+		}
+		if s.anyPending(args...) {
+			return blendText(args)
+		}
+		if op == hclsyntax.OpEqual || op == hclsyntax.OpNotEqual {
 			// The tool converts both branches of a conditional to one type, which
 			// this evaluator does not, so a difference in type proves nothing.
 			if isConcrete(args[0]) && isConcrete(args[1]) && !args[0].Type().Equals(args[1].Type()) {

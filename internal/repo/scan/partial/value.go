@@ -76,6 +76,9 @@ func oneOf(values ...cty.Value) cty.Value {
 			}
 		}
 		if len(all) > choicesMax {
+			if slices.ContainsFunc(values, HasPending) {
+				return Entangled
+			}
 			return unknown
 		}
 	}
@@ -98,7 +101,9 @@ func distributeChoices(args []cty.Value, f func([]cty.Value) cty.Value) cty.Valu
 		}
 		options := possibleValues(arg)
 		if len(options)*len(combinations) > choicesMax {
-			options = []cty.Value{unknown}
+			if options = []cty.Value{unknown}; HasPending(arg) {
+				return Entangled
+			}
 		}
 		var next [][]cty.Value
 		for _, c := range combinations {

@@ -1,0 +1,98 @@
+package unitrun
+
+import (
+	"encoding/json"
+	"os"
+	"slices"
+
+	"github.com/zclconf/go-cty/cty"
+	ctyjson "github.com/zclconf/go-cty/cty/json"
+
+	"github.com/assize-iac/assize/internal/plan/mark"
+	"github.com/assize-iac/assize/internal/repo/scan/partial"
+	"github.com/assize-iac/assize/internal/repo/terragrunt"
+)
+
+// UnknownParts returns true or a tree of marks for an input, or nil if its value is known. ok is
+// false if the marks may hide a part that the configuration fixes. Terragrunt has generated the unit.
+func (f *Forecast) UnknownParts(input string) (marks any, ok bool) {
+	if f.inputs == cty.NilVal {
+		f.evaluateInputs()
+	}
+	named := slices.ContainsFunc(f.unit.Inputs[input], f.isUnknown)
+	if !named && !slices.ContainsFunc(f.unit.AnyInput, f.isUnknown) {
+		return nil, true
+	}
+	value := partial.Attr(f.inputs, input)
+	if marks, ok = partial.PendingMarks(value); named && marks == nil && !partial.Exact(value) {
+		return true, false // the references say that it may have a placeholder
+	}
+	return marks, ok
+}
+
+func (f *Forecast) evaluateInputs() {
+	u, err := f.unit.reload()
+	if f.inputs = partial.Entangled; err != nil {
+		return
+	}
+	if f.unit = u; !f.HasPlaceholders() {
+		return
+	}
+	outputs := map[string]cty.Value{}
+	for _, d := range u.Dependencies {
+		outputs[d.Name] = f.pendingOutputs(d)
+	}
+	f.inputs = terragrunt.PreviewInputs(os.DirFS(u.root), u.Dir, u.options, outputs)
+}
+
+// pendingOutputs returns the outputs of a dependency block, with their unknown parts as pending.
+func (f *Forecast) pendingOutputs(d terragrunt.Dependency) cty.Value {
+	var alternatives []cty.Value
+	for _, dir := range possibleDirs(d) {
+		d.Dir = dir
+		values := map[string]cty.Value{}
+		for name, output := range f.unit.receivedOutputs(d, f.Outputs) {
+			values[name] = pendingValue(output.Value, output.unknown, output.Type)
+		}
+		outputs := cty.ObjectVal(values)
+		if len(values) == 0 || d.HasMocks && d.MergeStrategy != "no_merge" { // there may be others
+			outputs = partial.Merge(cty.DynamicVal, outputs)
+		}
+		alternatives = append(alternatives, outputs)
+	}
+	return partial.OneOf(alternatives...)
+}
+
+// pendingValue converts decoded JSON. kind is its type as the tools write it, or nil.
+func pendingValue(value, unknown, kind any) cty.Value {
+	if !mark.Any(unknown) {
+		if kind == nil {
+			kind = impliedType(value)
+		}
+		valueText, _ := json.Marshal(value) // decoded JSON always encodes
+		typeText, _ := json.Marshal(kind)
+		if parsed, err := ctyjson.UnmarshalType(typeText); err == nil {
+			if known, err := ctyjson.Unmarshal(valueText, parsed); err == nil {
+				return known
+			}
+		}
+		return cty.DynamicVal
+	}
+	switch marks := unknown.(type) {
+	case []any:
+		known, _ := value.([]any)
+		items := make([]cty.Value, len(known))
+		for i, item := range known {
+			items[i] = pendingValue(item, elementAt(marks, i), nil)
+		}
+		return cty.TupleVal(items)
+	case map[string]any:
+		known, _ := value.(map[string]any)
+		attributes := map[string]cty.Value{}
+		for name, item := range known {
+			attributes[name] = pendingValue(item, marks[name], nil)
+		}
+		return cty.ObjectVal(attributes)
+	}
+	return partial.Pending
+}
