@@ -135,8 +135,11 @@ func variablesHint(was, now api.Binding) string {
 			return fmt.Sprintf("restore %q as it was for the plan, or run assize plan", was.Values[name].File)
 		}
 	}
-	for name, v := range now.Values {
-		planned := was.Values[name]
+	for _, name := range slices.Sorted(maps.Keys(now.Values)) {
+		v, planned := now.Values[name], was.Values[name]
+		if now.Unit != nil && v.Digest != planned.Digest && v.File != "" && v.File != planned.File {
+			return `if a hook or extra_arguments give the apply a variable file, add "plan" to their commands; then run assize plan with the variables of the apply`
+		}
 		if v.Digest != planned.Digest && (v.Source == api.FromArgument || v.File != "" && v.File != planned.File) {
 			return "give both commands the same variables: repeat the plan's --var, or run assize plan with those of the apply's flags and TF_CLI_ARGS_apply"
 		}

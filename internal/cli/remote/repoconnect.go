@@ -11,6 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/cli/command"
 	"github.com/assize-iac/assize/internal/httpbind"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/report"
 )
 
 func newRepoCmd(g *globals) *cobra.Command {
@@ -55,6 +56,9 @@ func newRepoConnectCmd(g *globals) *cobra.Command {
 			var out v1.Repository
 			if err := r.Ask(ctx, in, &out); err != nil {
 				return err
+			}
+			if strings.HasPrefix(r.Address(), "http://") {
+				report.Problem(g.Err, "warning", "pull request plans need HTTPS, and fail unless this server has TLS or an https:// --public-url")
 			}
 			return printResult(g, r, out, "Connected %s. Require the checks assize/plan and assize/apply on its default branch.\n"+explainSecrets(out)+r.explainLinks(ctx, out.Name), out.Name)
 		},
