@@ -209,7 +209,7 @@ func (u *Unit) mockError(d terragrunt.Dependency, name string, outputs map[strin
 		reason, next = "the mock is merged into the real output", "use the merge strategy shallow"
 	case name == "*" && len(outputs) > 0:
 		reason, next = "computed mock_outputs are merged with the real outputs", "refer to single outputs"
-	case len(outputs) > 0:
+	case len(outputs) > 0 && !slices.Contains(u.commands, "destroy"): // an earlier destroy may have removed it
 		reason += ", or it is null"
 		next = "remove the mock and use try, or remove the reference, which counts even in an input that the module does not declare; a new output needs " + d.Dir + " in the same plan"
 	case len(outputs) == 0 && u.upstreamUnits()[d.Dir] != nil && u.upstreamUnits()[d.Dir].Exclusion.Covers(false) == terragrunt.Yes:
