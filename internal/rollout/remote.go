@@ -49,6 +49,12 @@ type Remote struct {
 	// Pushers count as authors of the pull request under apply.four_eyes.
 	Pushers []string `json:"pushers,omitempty"`
 
+	// Voided are the users who approved the head before its plans or operations changed.
+	Voided []string `json:"voided,omitempty"`
+
+	// KeepOpen means that no apply has asked for the merge of apply.auto_merge.
+	KeepOpen bool `json:"keep_open,omitempty"`
+
 	// Selected are the keys of the apply in progress, or nil.
 	Selected []string `json:"selected"`
 	Applies  int      `json:"applies"` // completed ones

@@ -14,6 +14,7 @@ type MergedReview struct {
 	Author    string
 	Pushers   []string
 	Approvers []string // none if the plan exceeds the one that they saw
+	Voided    []string // the approvers in that case
 	Checks    []v1.NamedCheck
 	Status    *forge.MergeStatus // nil if unknown
 	Keys      []string
@@ -30,7 +31,7 @@ func (r *Remote) PushRefusals(people People, requester *PushRequest, selected []
 	var out refusals
 	for _, review := range append(slices.Clone(merged), MergedReview{Keys: slices.Clone(left)}) {
 		part := *r
-		part.Pushers = review.Pushers
+		part.Pushers, part.Voided = review.Pushers, review.Voided
 		part.PullRequest, part.Checks = &v1.PullRequest{Author: review.Author}, review.Checks
 		part.Members = slices.DeleteFunc(slices.Clone(r.Members), func(m *Member) bool {
 			return !slices.Contains(left, m.Key) || !slices.Contains(review.Keys, m.Key)
@@ -39,8 +40,12 @@ func (r *Remote) PushRefusals(people People, requester *PushRequest, selected []
 			continue
 		}
 		left = slices.DeleteFunc(left, func(key string) bool { return part.Member(key) != nil })
+		needsPullRequest := review.Status == nil && len(part.matchingKeys(part.needsStatus)) == len(part.Members)
 		for _, refusal := range slices.Concat(part.pushRequesterRefusals(people, requester), part.pushReviewRefusals(people, requester, review),
 			part.pushStatusRefusals(review.Status)) {
+			if needsPullRequest && refusal.Hint == r.approveHint() {
+				refusal.Hint = catchUpHint
+			}
 			if !slices.Contains(out, refusal) {
 				out = append(out, refusal)
 			}
@@ -99,7 +104,7 @@ func (r *Remote) pushReviewRefusals(people People, requester *PushRequest, revie
 // pushStatusRefusals applies require_checks and require_mergeable, which only a pull request can meet.
 func (r *Remote) pushStatusRefusals(status *forge.MergeStatus) (out refusals) {
 	if status == nil {
-		out.addForStacks(r.matchingKeys(func(m *Member) bool { return r.needsProtection(m) || len(m.Requires.Checks) > 0 }), LayerReview,
+		out.addForStacks(r.matchingKeys(r.needsStatus), LayerReview,
 			"no pull request shows the required checks and branch protection of", catchUpHint)
 		return out
 	}
@@ -108,6 +113,10 @@ func (r *Remote) pushStatusRefusals(status *forge.MergeStatus) (out refusals) {
 		out[i].Hint += ", or " + catchUpHint
 	}
 	return out
+}
+
+func (r *Remote) needsStatus(m *Member) bool {
+	return r.needsProtection(m) || len(m.Requires.Checks) > 0
 }
 
 // serverApprovers omits the requester: the author of a push is unknown, so one person more than

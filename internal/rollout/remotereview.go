@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/stack"
@@ -121,7 +122,7 @@ func (r *Remote) ReviewRefusalsFor(people People, pr forge.PullRequest, defaultB
 }
 
 // approvalRefusals compares the approvals with the highest count of the selected stacks.
-// It names those stacks unless all have that count.
+// For a pull request, it names those stacks unless all have that count.
 func (r *Remote) approvalRefusals(have int, selected []string) []api.Refusal {
 	byCount, most, untouched := map[int][]string{}, 0, r.untouchedStacks(selected)
 	for _, m := range r.Members {
@@ -141,11 +142,13 @@ func (r *Remote) approvalRefusals(have int, selected []string) []api.Refusal {
 	}
 	var out refusals
 	message := fmt.Sprintf("these plans need %s and have %d", problem.Count(most, "approval", "approvals"), have)
-	if len(byCount) > 1 {
-		out.addForStacks(byCount[most], LayerReview, message, "request a review"+r.explainPushers())
-	} else {
-		out.add(LayerReview, "request a review"+r.explainPushers(), "%s", message)
+	if len(byCount) > 1 || len(byCount) == 1 && r.Kind == v1.RolloutPush {
+		message += ": " + stack.Abbreviate(byCount[most], 5)
 	}
+	if len(r.Voided) > 0 {
+		message += "; the plans or operations have changed since the approval by " + stack.Abbreviate(r.Voided, 5)
+	}
+	out.add(LayerReview, "request a review"+r.explainPushers(), "%s", message)
 	return out
 }
 

@@ -151,10 +151,12 @@ func (r *Remote) applyVerdict() (verdict, next string) {
 		apply = "merge to apply them."
 	} else if r.Rules.AutoMerge != "" {
 		apply = "comment `assize apply` to apply and merge."
-		if r.Status == v1.RolloutApplied && len(r.Reviews) > 0 {
+		if r.Status == v1.RolloutApplied && r.KeepOpen {
+			merge = "Merge this pull request yourself: Assize leaves it open."
+		} else if r.Status == v1.RolloutApplied && len(r.Reviews) > 0 {
 			merge = "Assize merges this pull request only when it meets the review requirements of all its stacks. You can also merge it yourself."
 		} else if r.Status == v1.RolloutApplied {
-			merge = "Assize merges this pull request, unless the apply had `--auto-merge-disabled`. You can also merge it yourself."
+			merge = "Assize merges this pull request. You can also merge it yourself."
 		}
 	}
 	stopped := r.matchingKeys(func(m *Member) bool { return m.Difference != "" && m.Is(api.StackPlanned) })

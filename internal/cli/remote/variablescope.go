@@ -3,6 +3,7 @@ package remote
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -124,7 +125,11 @@ func (s *variableScope) warnOfMistakes(ctx context.Context, r *connection, set [
 		}
 		known := len(graph.Stacks)
 		matched := slices.DeleteFunc(graph.Stacks, func(k v1.RepositoryStack) bool { return !stack.Selects(s.pattern, k.Key) })
-		if err := printResult(r.g, r, nil, "The pattern matches %d of %s so far.", len(matched), page.Plural(known, "stack")); err != nil {
+		note := fmt.Sprintf("The pattern matches %d of %s so far.", len(matched), page.Plural(known, "stack"))
+		if graph.Commit == "" {
+			note = "The pattern was not checked, because the repository has not been scanned yet."
+		}
+		if err := printResult(r.g, r, nil, "%s", note); err != nil {
 			return err
 		}
 	}

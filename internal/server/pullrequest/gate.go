@@ -37,7 +37,11 @@ func (p *pass) readReviews(ctx context.Context) ([]forge.Review, error) {
 			p.Approved = ""
 		}
 	}
-	return p.withoutRequesters(reviews[min(p.VoidReviews, len(reviews)):]), users.err
+	void, valid := reviews[:min(p.VoidReviews, len(reviews))], reviews[min(p.VoidReviews, len(reviews)):]
+	p.voided = slices.DeleteFunc(rollout.Approvers(users, p.PullRequest, p.withoutRequesters(void)), func(login string) bool {
+		return slices.ContainsFunc(valid, func(later forge.Review) bool { return later.Author == login })
+	})
+	return p.withoutRequesters(valid), users.err
 }
 
 func (p *pass) markApproved() {

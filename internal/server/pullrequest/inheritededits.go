@@ -57,11 +57,19 @@ func (p *pass) editsToInherit(edits unappliedEdits, m *rollout.Member) (o api.Op
 	if !o.EditsState() || m.Linked || m.Behind || m.Destroys() {
 		return o, ""
 	}
-	imports := slices.SortedFunc(slices.Values(o.Imports), func(a, b api.Import) int { return cmp.Compare(a.Address, b.Address) })
-	if digest = shortDigest(o.Remove, imports); digest == p.DeclinedEdits[m.Key] {
+	if digest = digestEdits(&o); digest == p.DeclinedEdits[m.Key] {
 		return o, ""
 	}
 	return o, digest
+}
+
+// digestEdits identifies the imports and state removals of an operation; "" means none.
+func digestEdits(o *api.Operation) string {
+	if o == nil || !o.EditsState() {
+		return ""
+	}
+	imports := slices.SortedFunc(slices.Values(o.Imports), func(a, b api.Import) int { return cmp.Compare(a.Address, b.Address) })
+	return shortDigest(mergeLists(o.Remove, nil), imports)
 }
 
 // inheritEdits adds the unapplied edits to the operations of a new rollout.

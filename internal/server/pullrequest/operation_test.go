@@ -100,7 +100,7 @@ func TestOperationsNeedTheirOwnApproval(t *testing.T) {
 	w.Review(p.number, "eve", "APPROVED")
 	p.awaitComment("Ready")
 	p.postComment("bob", "assize plan -replace=terraform_data.x", "earlier approvals no longer count")
-	p.awaitComment("have 0", "`dns`: `-replace=terraform_data.x`, requested by `bob`")
+	p.awaitComment("have 0", "since the approval by eve", "`dns`: `-replace=terraform_data.x`, requested by `bob`")
 	w.Review(p.number, "bob", "APPROVED")
 	p.postComment("bob", "assize apply", "have 0", "your own operation")
 	if n := w.queryCount("SELECT count(*) FROM audit_entries e WHERE e::text LIKE '%-replace=terraform_data.x%'"); n != 1 {
@@ -273,6 +273,7 @@ func TestApplyCanLeaveThePullRequestOpen(t *testing.T) {
 	p.awaitComment("Ready")
 	p.postComment("ann", "assize apply --auto-merge-disabled")
 	p.awaitChecks(forge.Success, forge.Success)
+	p.awaitComment("Assize leaves it open")
 	p.postComment("ann", "assize apply", "nothing to apply") // in a later pass than the one that would merge
 	if got := p.MergeMethod(p.number); got != "" {
 		t.Errorf("merged by %s", got)

@@ -84,6 +84,7 @@ type pass struct {
 	tip       string            // of the default branch; set by fetch
 	envBranch rollout.EnvBranch // the pull request's base, or a push's branch; set when it is fetched
 	review    *reviewFacts      // set by evaluateGate
+	voided    []string          // logins whose approvals of the head are void; set by readReviews
 
 	links     []postgres.VCSLink // set by readLinks
 	linksRead bool
@@ -156,6 +157,7 @@ func (p *pass) saveSubject(ctx context.Context) (err error) {
 	r := p.rollout
 	p.progress.Rollout = r
 	if r != nil {
+		r.KeepOpen = r.Rules.AutoMerge != "" && p.Merge.Head != r.Head
 		r.Settle()
 		p.progress.Touches = p.listTouches()
 	}

@@ -159,7 +159,7 @@ func TestMergeAfterPartialApply(t *testing.T) {
 		w.waitUntil("new plans", func() (any, bool) { r := w.pushRollouts()[0]; return r, r.ID != old && r.Status == v1.RolloutPlanned })
 	}
 	rerun("edited")
-	p.postComment("bob", "assize apply", "have 0")
+	p.postComment("bob", "assize apply", "have 0: ", "since the approval by bob")
 	rerun("n1")
 	p.postComment("bob", "assize apply")
 	w.awaitPushRollout(tip, forge.Success, "Applied 2 stacks")

@@ -140,7 +140,7 @@ func (p *pass) readMergedReviews(ctx context.Context, users *people) (all []roll
 			}
 			index[source.PullRequest] = len(all)
 			unapproved := review
-			unapproved.Approvers = nil
+			unapproved.Approvers, unapproved.Voided = nil, review.Approvers
 			all = append(all, review, unapproved)
 		}
 		within, err := p.staysWithin(ctx, m, source)
@@ -170,7 +170,7 @@ func (p *pass) readMergedReview(ctx context.Context, users *people, source *merg
 	if err != nil {
 		return rollout.MergedReview{}, err
 	}
-	reviews = withoutReviewsBy(pushers, reviews[min(source.VoidReviews, len(reviews)):])
+	reviews = withoutReviewsBy(slices.Concat(pushers, source.Requesters), reviews[min(source.VoidReviews, len(reviews)):])
 	review := rollout.MergedReview{Author: pr.Author, Pushers: pushers, Checks: checks, Approvers: rollout.Approvers(users, pr, reviews)}
 	if !p.rollout.NeedsMergeStatus() {
 		return review, nil
@@ -195,7 +195,7 @@ func (p *pass) staysWithin(ctx context.Context, m *rollout.Member, source *merge
 		return true, nil // its first plan stops the apply if it has changes
 	}
 	within := m.Is(api.StackUnchanged)
-	if m.Is(api.StackPlanned, api.StackConditional) {
+	if m.Is(api.StackPlanned, api.StackConditional) && source.hasOperationOf(m.Operation) {
 		release, err := p.Control.Heavy(ctx)
 		if err != nil {
 			return false, err
@@ -210,7 +210,7 @@ func (p *pass) staysWithin(ctx context.Context, m *rollout.Member, source *merge
 			return false, err
 		}
 	} else if !within {
-		return false, nil // it has no plan yet
+		return false, nil // it has no plan yet, or one of another kind
 	}
 	if s.Within == nil {
 		s.Within = map[string]bool{}

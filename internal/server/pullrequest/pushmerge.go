@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"math"
 	"reflect"
 	"slices"
 	"time"
@@ -27,13 +28,38 @@ type mergedSource struct {
 	Run         string `json:"run,omitempty"` // its plan of the stack
 	VoidReviews int    `json:"void_reviews,omitempty"`
 
-	Pushers []string `json:"pushers,omitempty"`
+	Pushers    []string `json:"pushers,omitempty"`
+	Requesters []string `json:"requesters,omitempty"` // of its operations
+
+	// Of that plan.
+	Edits   string `json:"edits,omitempty"`   // digest of the imports and state removals
+	Deletes bool   `json:"deletes,omitempty"` // it had -replace or -destroy, which a merge does not carry over
+}
+
+// hasOperationOf reports whether the reviewed plan is of the same kind as one with o. The
+// effect of -target shows when the plans are compared.
+func (s *mergedSource) hasOperationOf(o *api.Operation) bool {
+	return !s.Deletes && s.Edits == digestEdits(o)
 }
 
 // A contributor is a pull request that may have applied pending stacks.
 type contributor struct {
 	record
 	rollout *rollout.Remote // empty if it has none
+}
+
+// describeSource returns what the default branch's gate needs to know of the review of m.
+func (c contributor) describeSource(m *rollout.Member) *mergedSource {
+	pr := c.PullRequest
+	s := &mergedSource{PullRequest: pr.Number, Author: pr.Author, Head: pr.Head, Run: m.Run, VoidReviews: c.VoidReviews, Pushers: c.Pushers,
+		Edits: digestEdits(m.Operation), Deletes: m.Destroys() || m.Operation != nil && len(m.Operation.Replace) > 0}
+	if c.Diverged { // the merge came before the void reviews were counted
+		s.VoidReviews = math.MaxInt32
+	}
+	for _, o := range c.Operations {
+		s.Requesters = mergeLists(s.Requesters, o.RequestedBy)
+	}
+	return s
 }
 
 // answerClosed passes the commands of a merged pull request on to its base branch's
@@ -101,15 +127,18 @@ func (p *pass) deductPullRequests(ctx context.Context) (settled bool, err error)
 		}
 		pr, finished := c.PullRequest, c.rollout.Finished()
 		for _, m := range same {
+			if pr.Merged && c.rollout.Commit == pr.Head {
+				found, edits := c.describeSource(m), &s.Pending[m.Key].Edits
+				if first := sources[m.Key]; first == nil || !first.hasOperationOf(edits) && found.hasOperationOf(edits) {
+					sources[m.Key] = found
+				}
+			}
 			if o := m.Operation; o != nil && (o.Destroy || len(o.Targets)+len(o.Remove) > 0) {
 				continue // its apply does not make the stack match the commit
 			}
 			held := p.stacks[m.Key]
 			lastHolder := held.Unlocks == m.Unlocks && (held.LockedBy == 0 || held.LockedBy == pr.Number)
 			applied[m.Key] = applied[m.Key] || lastHolder && slices.Contains(finished, m.Key)
-			if sources[m.Key] == nil && pr.Merged && c.rollout.Commit == pr.Head && m.Operation == nil {
-				sources[m.Key] = &mergedSource{PullRequest: pr.Number, Author: pr.Author, Head: pr.Head, Run: m.Run, VoidReviews: c.VoidReviews, Pushers: c.Pushers}
-			}
 		}
 	}
 	for key, pending := range s.Pending {
@@ -223,11 +252,16 @@ func (p *pass) addMerge(ctx context.Context, c contributor) error {
 	}
 	for _, key := range keys {
 		pending := p.addPending(key)
-		if o := c.Operations[key]; o.EditsState() {
+		before := digestEdits(&pending.Edits)
+		if before == c.DeclinedEdits[key] { // or an import whose resource it deletes would fail every plan
+			pending.Edits = api.Operation{}
+		}
+		o := c.Operations[key]
+		if o.EditsState() {
 			pending.Edits = mergeStateEdits(pending.Edits, o.Operation)
-			if p.rollout != nil && p.rollout.Member(key) != nil {
-				p.rollout.Stale = true
-			}
+		}
+		if (o.EditsState() || before != digestEdits(&pending.Edits)) && p.rollout != nil && p.rollout.Member(key) != nil {
+			p.rollout.Stale = true
 		}
 	}
 	s.Merges, _ = limitItems(append([]int{pr.Number}, s.Merges...), commitsMax)

@@ -31,7 +31,7 @@ func (p *pass) readReviewFacts(ctx context.Context, users *people, reviews []for
 	if err != nil && !errors.Is(err, forge.ErrNotFound) && problem.Code(err) != api.Refused {
 		return err
 	}
-	r.Pushers, p.Pushers = pushers, mergeLists(p.Pushers, pushers)
+	r.Pushers, p.Pushers, r.Voided = pushers, mergeLists(p.Pushers, pushers), p.voided
 	facts := &reviewFacts{approvers: rollout.Approvers(users, pr, withoutReviewsBy(pushers, reviews)), unknownPushers: err}
 	p.ChecksBlock = false
 	if pr.Open && r.NeedsMergeStatus() && len(r.Unapplied()) > 0 && (applying || !r.Busy()) {

@@ -161,7 +161,8 @@ func (r *selector) checkAbsent() error {
 	for _, key := range r.Applied {
 		if r.via[key] == nil {
 			return problem.New(api.Conflict, "this pull request applied %s, but no longer contains it", key).
-				WithHint("restore it, or leave its resources behind with the comment: assize unlock %s", key)
+				WithHint("restore it (to remove its resources, then comment assize destroy %s, apply, and delete it again), "+
+					"or leave its resources behind with the comment: assize unlock %s", key, key)
 		}
 	}
 	return nil
