@@ -36,7 +36,7 @@ type Settings struct {
 	GlobalRemoteState   bool   `json:"global-remote-state"`
 	ProjectRemoteState  bool   `json:"project-remote-state"`
 	SpeculativeEnabled  bool   `json:"speculative-enabled"`
-	QueueAllRuns        bool   `json:"queue-all-runs,omitempty"`
+	QueueAllRuns        bool   `json:"queue-all-runs"`
 	MigratedFrom        string `json:"migrated-from,omitempty"`     // the workspace that assize migrate copied
 	MigrationPending    bool   `json:"migration-pending,omitempty"` // that copy is incomplete, so runs are refused
 }

@@ -22,7 +22,6 @@ type workspaceSettings struct {
 	InheritsProjectAutoDestroy bool            `json:"inherits-project-auto-destroy"`
 	FileTriggersEnabled        bool            `json:"file-triggers-enabled"`
 	MigrationEnvironment       string          `json:"migration-environment"`
-	QueueAllRuns               bool            `json:"queue-all-runs"` // hides that of Settings, because clients also need false
 	SourceName                 string          `json:"source-name"`
 	SourceURL                  string          `json:"source-url"`
 	StructuredRunOutputEnabled bool            `json:"structured-run-output-enabled"`
