@@ -52,7 +52,7 @@ func TestMigrate(t *testing.T) {
 	}
 	d.expectExit(1, "the migration of stack app is incomplete", "run", "start", "app", "--plan-only")
 	d.expectExit(0, `(?s)Copied.*Not copied.*scanner.*Fill in assize-secrets.yaml`, migrate...)
-	d.expectExit(1, `network +not planned .*TF_VAR_token, password`, "migrate", "verify")
+	d.expectExit(1, `network +not planned .*TF_VAR_token \(env\), password`, "migrate", "verify")
 
 	template := d.readFile(filepath.Join(d.dir, "assize-secrets.yaml"))
 	load := func(password string) {

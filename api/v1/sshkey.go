@@ -31,7 +31,7 @@ func (CreateSSHKey) Route() string { return "POST /v1/organisations/{organisatio
 // ReplaceSSHKey gives a key a new value. Its stacks keep it.
 type ReplaceSSHKey struct {
 	Key   string `path:"key" json:"-" doc:"id of the SSH key"`
-	Value string `json:"value" doc:"a private key without a passphrase, in OpenSSH or PEM format"`
+	Value string `json:"value" max:"65536" doc:"a private key without a passphrase, in OpenSSH or PEM format"`
 }
 
 // Route returns the method and path.

@@ -92,8 +92,19 @@ func (p *pass) updateObject(ctx context.Context, o object, existing origin.Resou
 		if err == nil && o.Flag(attributeMissing) && !stored.Flag(attributeMissing) {
 			return problem.New(api.Invalid, "the server is too old to erase the earlier value").WithHint("set the new one with assize variable set")
 		}
+		if err == nil {
+			p.noteRemaining(o.kind, o.name, o.Attributes, stored)
+		}
 		return err
 	})
+}
+
+// noteRemaining lists the attributes that an update has not changed, since no repetition will.
+func (p *pass) noteRemaining(kind, name string, sent map[string]any, stored origin.Resource) {
+	if left := differingAttributes(sent, stored); len(left) > 0 {
+		slices.Sort(left)
+		p.recordOmission(kind, name+" ("+strings.Join(left, ", ")+")", "the destination does not take the source's value, so the difference remains")
+	}
 }
 
 // replaceIfAllowed keeps differences unless told otherwise: the team may have made them on purpose since the last pass.
@@ -228,6 +239,11 @@ func (p *pass) copyLink(l link) bool {
 }
 
 const reasonTargetMissing = "it refers to an object that has not been copied"
+
+// uncopiedError is the failure of an object that cannot do without another one.
+func uncopiedError(kind, name string) error {
+	return problem.New(api.NotFound, "its %s %s has not been copied", kind, name)
+}
 
 // copyRelationship is copyLink for a relationship at path, with members of a JSON:API type.
 func (p *pass) copyRelationship(ctx context.Context, path, kind string, l link) bool {

@@ -21,13 +21,14 @@ import (
 
 // Options select what is copied.
 type Options struct {
-	Workspaces []string          // glob patterns; none selects all
-	History    int               // earlier state versions per workspace
-	PolicySets map[string]string // directories by policy set name, for those that cannot be downloaded
-	LockSource bool
-	Overwrite  bool // replace what differs at the destination, other than state
-	Prune      bool // remove what only the destination has in a copied object
-	Parallel   int
+	Workspaces  []string          // glob patterns; none selects all
+	History     int               // earlier state versions per workspace
+	PolicySets  map[string]string // directories by policy set name, for those that cannot be downloaded
+	SourceLacks []string          // Features whose lists may be hidden
+	LockSource  bool
+	Overwrite   bool // replace what differs at the destination, other than state
+	Prune       bool // remove what only the destination has in a copied object
+	Parallel    int
 	// Progress is called from several goroutines.
 	Progress func(step string, done, total int)
 }
@@ -46,6 +47,9 @@ func Read(ctx context.Context, source *origin.Organisation, to Destination, o Op
 		if _, err := path.Match(pattern, ""); err != nil {
 			return nil, problem.New(api.Invalid, "invalid --workspace pattern %.100q", pattern).WithHint("--workspace 'network-*'")
 		}
+	}
+	if err := checkFeatures(o.SourceLacks); err != nil {
+		return nil, err
 	}
 	if address, _ := client.Address(source.Host()); address == to.Address() && strings.EqualFold(source.ID, to.Organisation) {
 		return nil, problem.New(api.Invalid, "%s is both the source and the destination", source.Address()).WithHint("name the destination with --organisation")
@@ -80,7 +84,7 @@ type pass struct {
 	report  Report
 	ids     map[string]string // at the destination, by source ID
 	created map[string]bool   // by destination ID
-	held    map[string]bool   // IDs of source workspaces that lack something a run depends on
+	held    map[string]bool   // IDs of source workspaces and policies that lack something a run depends on
 	holdAll bool
 	outages int
 	labels  map[string]string // names, by destination ID

@@ -225,7 +225,7 @@ func checkEverything(m *move) {
 	if second := m.copyAndCheck(); !cmp.Equal(second.Secrets, report.Secrets) {
 		m.Errorf("the second template has %v, want %v", second.Secrets, report.Secrets)
 	}
-	m.expectRefusal("network", "2 sensitive variables: TF_VAR_token, password")
+	m.expectRefusal("network", "2 sensitive variables: TF_VAR_token (env), password")
 	m.expectRefusal("app", "1 sensitive variable: TF_VAR_token")
 	filled := strings.ReplaceAll(string(renderTemplate(m.Organisation, report.Secrets)), "value: ''", "value: 'canary'")
 	template, err := ReadTemplate("", strings.NewReader(filled))
@@ -236,7 +236,9 @@ func checkEverything(m *move) {
 	if !strings.Contains(loaded[i].Error, "must be a private key") {
 		m.Errorf("an invalid SSH key: %+v", loaded[i])
 	}
-	template.Entries[i].value = func() string { return "-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----" }
+	template.Entries[i].value = func() string {
+		return "-----BEGIN PRIVATE KEY-----\n" + strings.Repeat("AAAA\n", 800) + "-----END PRIVATE KEY-----"
+	}
 	loaded, err = m.LoadSecrets(m.Context(), template)
 	m.must(err)
 	if text, _ := json.Marshal(loaded); strings.Count(string(text), `"outcome":"set"`) != 4 || strings.Contains(string(text), "canary") {

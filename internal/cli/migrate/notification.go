@@ -19,11 +19,15 @@ func (p *pass) copyNotifications(ctx context.Context, collection, from string, o
 		if n.Text("destination-type") == "email" {
 			attributes["email-addresses"] = p.translateRecipients(n)
 		}
+		match := takeMatch(&existing, func(r origin.Resource) bool {
+			return r.Name() == n.Name() && r.Text("destination-type") == n.Text("destination-type")
+		})
+		if match.ID != "" && len(n.Many("users")) > 0 && !p.isListed(kindMember, p.source.ID) { // its recipients are unknown
+			delete(attributes, "email-addresses")
+		}
 		o := object{kind: kindNotification, name: owner.Name() + ": " + n.Name(), sourceID: n.ID, optional: []string{"triggers"}, collection: path, members: "notification-configurations",
 			Resource: origin.Resource{Type: "notification-configurations", Attributes: attributes}}
-		stored, ok := p.ensureObject(ctx, o, takeMatch(&existing, func(r origin.Resource) bool {
-			return r.Name() == n.Name() && r.Text("destination-type") == n.Text("destination-type")
-		}))
+		stored, ok := p.ensureObject(ctx, o, match)
 		if !ok || n.Text("destination-type") != "generic" {
 			continue
 		}

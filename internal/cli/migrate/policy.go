@@ -37,10 +37,8 @@ func (p *pass) copyPolicies(ctx context.Context) error {
 		}
 		o := object{kind: kindPolicy, name: policy.Name(), sourceID: policy.ID, collection: p.destination.organisationPath("policies"), members: "policies", optional: []string{"description"},
 			Resource: origin.Resource{Type: "policies", Attributes: attributes}}
-		// A policy without its code fails every run that it applies to, so no stack needs to be held.
-		if stored, ok := p.ensureObject(ctx, o, takeMatch(&existing, matchName(o.name))); ok {
-			p.checkError(kindUpload, o.name, p.copyPolicyCode(ctx, policy, stored))
-		}
+		stored, ok := p.ensureObject(ctx, o, takeMatch(&existing, matchName(o.name)))
+		p.held[policy.ID] = !ok || !p.checkError(kindUpload, o.name, p.copyPolicyCode(ctx, policy, stored))
 	}
 	p.noteUnmatched(kindPolicy, existing)
 	return nil
@@ -51,7 +49,10 @@ const policyMax = 4 << 20 // bytes; the destination's limit
 func (p *pass) copyPolicyCode(ctx context.Context, policy, stored origin.Resource) error {
 	body, err := p.source.Download(ctx, joinPath("policies", policy.ID, "download"))
 	if isHidden(err) {
-		p.recordOmission(kindUpload, policy.Name(), "the source has no code for it, or the token may not read it; runs that it applies to fail")
+		if !slices.Contains(p.SourceLacks, "policy-code") {
+			return unreadableError("policy-code", err)
+		}
+		p.recordOmission(kindUpload, policy.Name(), "the source has no code for it; without code, runs that it applies to fail")
 		return nil
 	}
 	if err != nil {
@@ -72,8 +73,12 @@ func (p *pass) copyPolicyCode(ctx context.Context, policy, stored origin.Resourc
 		return err
 	}
 	defer res.Body.Close()
+	have, err := io.ReadAll(io.LimitReader(res.Body, policyMax))
+	if err != nil || res.StatusCode != http.StatusOK {
+		return problem.New(api.Unavailable, "%s did not return the code to compare with (HTTP %d)", p.destination.Address(), res.StatusCode)
+	}
 	var different []string
-	if have, err := io.ReadAll(io.LimitReader(res.Body, policyMax)); err != nil || !bytes.Equal(have, code) {
+	if !bytes.Equal(have, code) {
 		different = []string{"code"}
 	}
 	return p.replaceIfAllowed(kindUpload, policy.Name(), different, upload)
@@ -107,10 +112,18 @@ func (p *pass) copyPolicySet(ctx context.Context, set, existing origin.Resource)
 	if len(set.List("tag-selectors")) > 0 {
 		p.recordOmission(kindPolicySet, o.name, "tag selectors are not supported, so it is NOT enforced on the workspaces that only they select")
 	}
-	ok = !slices.ContainsFunc(set.Many("policies"), func(id string) bool { return p.idOf(id) == "" })
+	for _, id := range set.Many("policies") {
+		if p.idOf(id) == "" {
+			ok = p.checkError(kindPolicySet, o.name, uncopiedError(kindPolicy, p.nameOf(id)))
+		}
+		ok = ok && !p.held[id]
+	}
 	for _, each := range []struct{ relation, kind string }{
 		{"policies", "policies"}, {"workspace-exclusions", "workspaces"}, {"project-exclusions", "projects"}, {"workspaces", "workspaces"}, {"projects", "projects"},
 	} {
+		if each.relation == "policies" && !p.isListed(kindPolicy, p.source.ID) {
+			continue
+		}
 		if set.Flag("global") && (each.relation == "workspaces" || each.relation == "projects") {
 			continue
 		}

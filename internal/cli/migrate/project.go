@@ -72,11 +72,15 @@ func (p *pass) copyProjects(ctx context.Context) error {
 	for _, project := range p.projects {
 		name := project.Name()
 		attributes := pickAttributes(project.Attributes, "name", "description")
-		if project.Object("setting-overwrites")["default-execution-mode"] == true {
-			attributes["default-execution-mode"] = project.Text("default-execution-mode")
-			if project.Text("default-execution-mode") == "agent" {
-				attributes["default-agent-pool-id"] = p.idOf(project.One("default-agent-pool").ID)
-			}
+		ownMode := project.Object("setting-overwrites")["default-execution-mode"] == true
+		switch mode, pool := project.Text("default-execution-mode"), project.One("default-agent-pool").ID; {
+		case !ownMode:
+		case mode != "agent":
+			attributes["default-execution-mode"] = mode
+		case p.idOf(pool) == "":
+			p.checkError(kindProject, name, uncopiedError(kindAgentPool, p.nameOf(pool)))
+		default:
+			attributes["default-execution-mode"], attributes["default-agent-pool-id"] = mode, p.idOf(pool)
 		}
 		p.noteIneffective(kindProject, name, "projects", pickAttributes(project.Attributes, "auto-destroy-activity-duration"))
 		stored, _ := p.ensureObject(ctx, object{kind: kindProject, name: name, sourceID: project.ID, collection: p.destination.organisationPath("projects"), members: "projects", optional: []string{"description"},
@@ -87,7 +91,7 @@ func (p *pass) copyProjects(ctx context.Context) error {
 		if stored.ID != "" {
 			p.copyNotifications(ctx, "projects", "project "+name, stored, project.notifications)
 		}
-		if attributes["default-execution-mode"] == nil && stored.Object("setting-overwrites")["default-execution-mode"] == true {
+		if !ownMode && stored.Object("setting-overwrites")["default-execution-mode"] == true {
 			p.pruneSurplus(kindProject, name+" (default-execution-mode)", func() error {
 				inherit := map[string]any{"default-execution-mode": false, "default-agent-pool": false}
 				return p.destination.patchResource(ctx, joinPath("projects", stored.ID), "projects", map[string]any{"setting-overwrites": inherit})
@@ -116,6 +120,7 @@ func (p *pass) copyTags(ctx context.Context, collection, owner, id string, tags 
 		switch value, exists := have[key]; {
 		case !exists:
 			err = p.applyChange(kindTag, name, created, write)
+		case !p.isListed(kindTag, owner): // only the key is known
 		case value != tags[key]:
 			err = p.replaceIfAllowed(kindTag, name, []string{"value"}, write)
 		default:

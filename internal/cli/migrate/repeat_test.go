@@ -8,8 +8,6 @@ import (
 	"net/http"
 	"slices"
 	"strings"
-	"sync/atomic"
-	"testing"
 
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/cli/migrate/migratetest"
@@ -73,6 +71,8 @@ func changeAtSource(m *move) []string {
 	ctx, network := m.Context(), m.findStack("network").ID
 	vars := joinPath("workspaces", network, "vars")
 	m.must(m.patchResource(ctx, joinPath(vars, m.findResource(vars, "key", "region").ID), "vars", map[string]any{"value": "rotated", "sensitive": true}))
+	m.sendRequest(http.MethodDelete, joinPath(vars, m.findResource(vars, "key", "hidden").ID), nil)
+	m.must(m.Ask(ctx, v1.SetVariable{Stack: network, Key: "hidden", Value: "plain"}, nil))
 	set := m.findResource(m.organisationPath("policy-sets"), "name", "uploaded").ID
 	version, _, err := m.writeResource(ctx, http.MethodPost, joinPath("policy-sets", set, "versions"), origin.Resource{Type: "policy-set-versions"})
 	m.must(err)
@@ -83,12 +83,15 @@ func changeAtSource(m *move) []string {
 	m.must(m.Ask(ctx, v1.ChangeRunSettings{Stack: network, RunSettings: v1.RunSettings{Approvals: &rule}}, nil))
 	custom := m.findResource(accessPath("workspace", network), "access", "custom").ID
 	m.must(m.patchResource(ctx, joinPath("team-workspaces", custom), "team-workspaces", map[string]any{"runs": "apply", "state-versions": "write"}))
-	return []string{"team access owners on network (runs, state-versions)", "variable network: region (sensitive, value-missing)", "policy upload policy set uploaded (files)", "variable network: password"}
+	return []string{"team access owners on network (runs, state-versions)", "variable network: region (sensitive, value-missing)", "policy upload policy set uploaded (files)", "variable network: password",
+		"variable network: hidden (sensitive)"}
 }
 
 // testSourceChanges repeats a migration from an Assize server after that has changed.
 func testSourceChanges(source, m *move) {
 	checkProviderState(source, m)
+	m.must(m.Ask(m.Context(), v1.SetVariable{Stack: source.findStack("network").ID, Key: "hidden", Value: "secret", Sensitive: true}, nil))
+	m.copyAndCheck()
 	surplus, changed := removeAtSource(source), changeAtSource(source)
 	report := m.copyAndCheck()
 	m.expectListed(report, true, surplus...)
@@ -114,11 +117,25 @@ func testSourceChanges(source, m *move) {
 		m.Errorf("the template lacks the variable that became sensitive: %v", report.Secrets)
 	}
 	m.expectRefusal("network", "region")
+	if left := fmt.Sprint(report.NotCopied); strings.Contains(left, "difference remains") {
+		m.Errorf("an update had no effect: %s", left)
+	}
 	m.options.Overwrite, m.options.Prune = false, false
 	report = m.copyAndCheck()
 	if left := fmt.Sprint(report.NotCopied); report.HasChanges() || strings.Contains(left, "--prune") || strings.Contains(left, "--overwrite") {
 		m.Errorf("differences remain: %+v\n%s", report.Objects, left)
 	}
+
+	// The source deletes a workspace and creates another with its name.
+	source.sendRequest(http.MethodDelete, joinPath("workspaces", source.findStack("unused").ID), nil)
+	m.must(m.Ask(m.Context(), v1.CreateStack{Organisation: source.Organisation, Name: "unused"}, nil))
+	m.expectReason(m.copyAndCheck("workspace unused"), "workspace unused", "--overwrite")
+	m.options.Overwrite = true
+	m.copyAndCheck()
+	if report = m.copyAndCheck(); report.HasChanges() || strings.Contains(fmt.Sprint(report.NotCopied), "stack delete") {
+		m.Errorf("a repetition changes %+v\n%+v", report.Objects, report.NotCopied)
+	}
+	m.options.Overwrite = false
 
 	// The user of the source token is applying.
 	actions := joinPath("workspaces", source.findStack("app").ID, "actions")
@@ -147,27 +164,6 @@ func checkProviderState(source, m *move) {
 	if !slices.Equal(got.Unmatched, []string{`tfe_workspace_variable_set.a["x"]`}) {
 		m.Errorf("unmatched: %q", got.Unmatched)
 	}
-}
-
-// testHiddenLists checks that a list which the source stops showing is not taken for an empty one.
-func testHiddenLists(t *testing.T, start starter) {
-	var hide atomic.Bool
-	m, _ := start(t, "hidden", migratetest.Options{Intercept: func(w http.ResponseWriter, r *http.Request) bool {
-		hidden := hide.Load() && slices.ContainsFunc([]string{"tag-bindings", "team-workspaces", "team-projects", "organization-memberships", "run-triggers",
-			"remote-state-consumers", "notification-configurations"}, func(list string) bool { return strings.HasSuffix(r.URL.Path, "/"+list) })
-		if hidden {
-			w.WriteHeader(http.StatusNotFound)
-		}
-		return hidden
-	}})
-	m.copyAndCheck()
-	hide.Store(true)
-	m.options.Prune = true
-	report := m.copyAndCheck()
-	if report.HasChanges() {
-		t.Errorf("changed %+v", report.Objects)
-	}
-	m.expectListed(report, false, "tag all of project Platform")
 }
 
 // expectReason requires a text in the reason of an entry, given as KIND NAME.

@@ -3,6 +3,7 @@ package migrate
 import (
 	"context"
 	"maps"
+	"net/http"
 	"strings"
 
 	"github.com/assize-iac/assize/api/client"
@@ -58,14 +59,17 @@ func (p *pass) copyRepository(ctx context.Context, f follower) bool {
 	// The other members name the source's credentials and webhook.
 	members := pickAttributes(f.source.Object("vcs-repo"), "identifier", "branch", "ingress-submodules", "tags-regex", "tag-prefix", "source-directory")
 	maps.DeleteFunc(members, func(_ string, value any) bool { return value == "" })
-	if members["ingress-submodules"] == true {
-		p.recordOmission(kindRepository, f.name, "submodules from other repositories are fetched once you run assize repo allow")
-	}
 	clearRemoved(members, f.stored.Object("vcs-repo"), "branch", "tags-regex", "tag-prefix", "source-directory")
 	attributes := pickAttributes(f.source.Attributes, f.settings...)
 	attributes["vcs-repo"] = members
 	p.noteIneffective(kindRepository, f.name, f.source.Type, attributes)
-	write := func() error { return p.destination.patchResource(ctx, f.path, f.source.Type, attributes) }
+	write := func() error {
+		stored, _, err := p.destination.writeResource(ctx, http.MethodPatch, f.path, origin.Resource{Type: f.source.Type, Attributes: attributes})
+		if err == nil {
+			p.noteRemaining(kindRepository, f.name, attributes, stored)
+		}
+		return err
+	}
 	if repositoryOf(f.stored) != "" {
 		clearRemoved(attributes, f.stored.Attributes, f.settings...)
 		return p.checkError(kindRepository, f.name, p.replaceIfAllowed(kindRepository, f.name, differingAttributes(attributes, f.stored), write))

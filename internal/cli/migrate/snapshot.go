@@ -24,7 +24,7 @@ type snapshot struct {
 	projects     []*container
 	workspaces   []*container // the selected ones
 	variableSets []*container
-	setsErr      error // why variableSets could not be read
+	incomplete   bool // one of the organisation's lists has failed
 
 	names  map[string]string // of all workspaces, projects, teams, pools and policies, by ID
 	emails map[string]string // by user ID
@@ -41,6 +41,7 @@ type container struct {
 	tags                                                  map[string]string
 	variables, access, notifications, consumers, triggers []origin.Resource
 	variablesErr                                          error            // why variables could not be read
+	incomplete                                            bool             // one of its lists has failed
 	approvals                                             *v1.ApprovalRule // with the names of teams; only an Assize server has it
 }
 
@@ -48,38 +49,6 @@ func (s *snapshot) addOmission(kind, name, reason string) {
 	s.noting.Lock()
 	defer s.noting.Unlock()
 	s.omissions = append(s.omissions, Omission{Kind: kind, Name: name, Reason: reason})
-}
-
-// isHidden reports whether the source hides something, rather than being unavailable.
-func isHidden(err error) bool {
-	return origin.Status(err) == http.StatusNotFound || origin.Status(err) == http.StatusForbidden
-}
-
-const reasonUnreadable = "the source does not list them: the token lacks permission, or the organisation lacks the feature"
-
-// A reader keeps the first error of a series of requests, and sends none after it.
-type reader struct {
-	*Migration
-	err error
-}
-
-// listOptional returns a collection that the migration can do without, and notes if it is hidden.
-// kind is "" for a collection that most servers lack.
-func (r *reader) listOptional(ctx context.Context, kind, owner, path string) origin.Page {
-	if r.err != nil {
-		return origin.Page{}
-	}
-	page, err := r.source.List(ctx, path)
-	switch {
-	case !isHidden(err):
-		r.err = err
-	case kind != "":
-		r.addOmission(kind, "all of "+owner, reasonUnreadable)
-		r.noting.Lock()
-		defer r.noting.Unlock()
-		r.hidden[[2]string{kind, owner}] = true
-	}
-	return page
 }
 
 func (m *Migration) readSource(ctx context.Context) error {
@@ -94,8 +63,10 @@ func (m *Migration) readSource(ctx context.Context) error {
 	if r.err != nil {
 		return r.err
 	}
+	m.incomplete = r.unknown
+	setsFailed := !m.isListed(kindPolicySet, m.source.ID) && !slices.Contains(m.SourceLacks, "policies")
 	for _, name := range slices.Sorted(maps.Keys(m.PolicySets)) {
-		if !slices.ContainsFunc(m.policySets, func(set origin.Resource) bool { return set.Name() == name && isOPA(set) }) {
+		if !setsFailed && !slices.ContainsFunc(m.policySets, func(set origin.Resource) bool { return set.Name() == name && isOPA(set) }) {
 			return problem.New(api.NotFound, "invalid --policy-set: the source has no OPA policy set %.100q", name).WithHint("list the sets with --dry-run")
 		}
 	}
@@ -105,6 +76,7 @@ func (m *Migration) readSource(ctx context.Context) error {
 		forEach(ctx, m.Options, step, all, func(c *container) {
 			r := &reader{Migration: m}
 			read(r, ctx, c)
+			c.incomplete = r.unknown
 			if r.err != nil {
 				abort(r.err)
 			}
@@ -179,7 +151,7 @@ func tagMap(bindings []origin.Resource) map[string]string {
 func (r *reader) readOrganisation(ctx context.Context) {
 	base := joinPath("organizations", r.source.ID) + "/"
 	list := func(kind, collection string) []origin.Resource {
-		all := r.listOptional(ctx, kind, r.source.ID, base+collection).Data
+		all := r.listKind(ctx, kind, r.source.ID, base+collection).Data
 		for _, each := range all {
 			r.names[each.ID] = each.Name()
 		}
@@ -191,11 +163,11 @@ func (r *reader) readOrganisation(ctx context.Context) {
 	r.pools, r.teams, r.sshKeys = list(kindAgentPool, "agent-pools"), list(kindTeam, "teams"), list(kindSSHKey, "ssh-keys")
 	r.policies, r.policySets, r.modules = list(kindPolicy, "policies"), list(kindPolicySet, "policy-sets"), list(kindModule, "registry-modules")
 	for _, set := range r.policySets {
-		for _, parameter := range r.listOptional(ctx, "", "", joinPath("policy-sets", set.ID, "parameters")).Data {
+		for _, parameter := range r.listUncopied(ctx, "policy set parameter", set.Name(), joinPath("policy-sets", set.ID, "parameters")) {
 			r.addOmission("policy set parameter", set.Name()+": "+parameter.Text("key"), "policies get no parameters")
 		}
 	}
-	members := r.listOptional(ctx, kindMember, r.source.ID, base+"organization-memberships?include=user")
+	members := r.listKind(ctx, kindMember, r.source.ID, base+"organization-memberships?include=user")
 	for _, user := range members.Included {
 		r.emails[user.ID], r.names[user.ID] = user.Text("email"), user.Text("username")
 	}
@@ -205,24 +177,9 @@ func (r *reader) readOrganisation(ctx context.Context) {
 			r.emails[member.One("user").ID] = email
 		}
 	}
-	if r.err != nil {
-		return
-	}
-	sets, err := r.source.List(ctx, base+"varsets")
-	r.setsErr = r.requireReadable(err)
-	for _, set := range sets.Data {
+	for _, set := range list(kindVariableSet, "varsets") {
 		r.variableSets = append(r.variableSets, &container{Resource: set})
 	}
-}
-
-// requireReadable returns an error if the source hides something that runs depend on.
-// It keeps any other error in the reader.
-func (r *reader) requireReadable(err error) error {
-	if !isHidden(err) {
-		r.err = err
-		return nil
-	}
-	return problem.New(api.Forbidden, "the source does not let the token read them").WithHint("use a token of an organisation owner")
 }
 
 // noteUnsupported lists what has no counterpart, or cannot be read through the API.
@@ -233,7 +190,7 @@ func (r *reader) noteUnsupported(ctx context.Context) {
 		{"HCP Terraform Stack", "stacks", "HCP Terraform Stacks are not supported"},
 		{"VCS connection", "oauth-clients", "credentials cannot be read; use assize forge add and assize repo connect"},
 	} {
-		for _, found := range r.listOptional(ctx, "", "", joinPath("organizations", r.source.ID, each.collection)).Data {
+		for _, found := range r.listUncopied(ctx, each.kind, r.source.ID, joinPath("organizations", r.source.ID, each.collection)) {
 			name := found.Name()
 			if name == "" {
 				name = found.ID
@@ -258,9 +215,9 @@ func (r *reader) noteUnsupported(ctx context.Context) {
 }
 
 func (r *reader) readProject(ctx context.Context, c *container) {
-	c.tags = tagMap(r.listOptional(ctx, kindTag, "project "+c.Name(), joinPath("projects", c.ID, "tag-bindings")).Data)
-	c.access = r.listOptional(ctx, kindAccess, "project "+c.Name(), accessPath("project", c.ID)).Data
-	c.notifications = r.listOptional(ctx, kindNotification, "project "+c.Name(), joinPath("projects", c.ID, "notification-configurations")).Data
+	c.tags = tagMap(r.listKind(ctx, kindTag, "project "+c.Name(), joinPath("projects", c.ID, "tag-bindings")).Data)
+	c.access = r.listKind(ctx, kindAccess, "project "+c.Name(), accessPath("project", c.ID)).Data
+	c.notifications = r.listFeature(ctx, "project-notifications", kindNotification, "project "+c.Name(), joinPath("projects", c.ID, "notification-configurations")).Data
 }
 
 // accessPath returns the list of team access to a project or workspace.
@@ -285,7 +242,7 @@ func (r *reader) readWorkspace(ctx context.Context, c *container) {
 	page, err := r.source.List(ctx, joinPath("workspaces", c.ID, "vars"))
 	c.variables, c.variablesErr = page.Data, r.requireReadable(err)
 	if r.source.Assize { // only the effective variables show those of a project or repository
-		for _, v := range r.listOptional(ctx, kindVariable, c.Name(), joinPath("workspaces", c.ID, "all-vars")).Data {
+		for _, v := range r.listKind(ctx, kindVariable, c.Name(), joinPath("workspaces", c.ID, "all-vars")).Data {
 			if v.One("configurable").ID == "" && v.One("varset").ID == "" {
 				c.variables = append(c.variables, v)
 			}
@@ -295,7 +252,7 @@ func (r *reader) readWorkspace(ctx context.Context, c *container) {
 		c.approvals, r.err = r.readApprovalRule(ctx, c.ID)
 	}
 	if c.tags == nil {
-		c.tags = tagMap(r.listOptional(ctx, kindTag, c.Name(), joinPath("workspaces", c.ID, "tag-bindings")).Data)
+		c.tags = tagMap(r.listKind(ctx, kindTag, c.Name(), joinPath("workspaces", c.ID, "tag-bindings")).Data)
 	}
 	for _, tag := range c.List("tag-names") {
 		if key, ok := tag.(string); ok && c.tags[key] == "" {
@@ -303,16 +260,16 @@ func (r *reader) readWorkspace(ctx context.Context, c *container) {
 		}
 	}
 	if len(r.teams) > 0 {
-		c.access = r.listOptional(ctx, kindAccess, c.Name(), accessPath("workspace", c.ID)).Data
+		c.access = r.listKind(ctx, kindAccess, c.Name(), accessPath("workspace", c.ID)).Data
 	}
-	c.notifications = r.listOptional(ctx, kindNotification, c.Name(), joinPath("workspaces", c.ID, "notification-configurations")).Data
+	c.notifications = r.listKind(ctx, kindNotification, c.Name(), joinPath("workspaces", c.ID, "notification-configurations")).Data
 	for _, n := range c.notifications {
 		delete(n.Attributes, "delivery-responses") // large
 	}
-	c.triggers = r.listOptional(ctx, kindTrigger, c.Name(), inboundTriggersPath(c.ID)).Data
+	c.triggers = r.listKind(ctx, kindTrigger, c.Name(), inboundTriggersPath(c.ID)).Data
 	// Otherwise the list holds every workspace of the organisation or project.
 	if !sharesWidely(c.Resource) {
-		for _, consumer := range r.listOptional(ctx, kindSharing, c.Name(), consumersPath(c.ID)).Data {
+		for _, consumer := range r.listKind(ctx, kindSharing, c.Name(), consumersPath(c.ID)).Data {
 			c.consumers = append(c.consumers, origin.Resource{ID: consumer.ID})
 		}
 	}

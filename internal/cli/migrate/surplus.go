@@ -50,19 +50,24 @@ func (p *pass) pruneObject(ctx context.Context, kind, name, path string) {
 
 // pruneLink handles the members of a relationship that the source lacks.
 func (p *pass) pruneLink(l link) {
-	wanted := map[string]bool{}
+	wanted, uncopied := map[string]bool{}, map[string]bool{}
 	for _, id := range l.want {
 		wanted[p.idOf(id)] = true
+		if p.idOf(id) == "" {
+			uncopied[p.nameOf(id)] = true
+		}
 	}
+	// A member that is no copy may stand for one that could not be matched.
+	anyTarget := l.anyTarget && len(uncopied) == 0
 	for _, id := range l.have {
-		if wanted[id] {
+		if wanted[id] || uncopied[p.labelOf(id)] && !p.isCopy(id) {
 			continue
 		}
 		name := l.owner + ": " + p.labelOf(id)
 		switch {
 		case l.keep != "":
 			p.noteSurplus(l.kind, name, l.keep)
-		case !l.anyTarget && !p.isCopy(id):
+		case !anyTarget && !p.isCopy(id):
 			p.noteSurplus(l.kind, name, reasonOwnTarget)
 		default:
 			p.pruneSurplus(l.kind, name, func() error { return l.remove([]string{id}) })
@@ -122,10 +127,6 @@ func (p *pass) noteUnmatched(kind string, rest []origin.Resource) {
 		p.noteSurplus(kind, p.labelOf(r.ID), cmp.Or(reasonsInEffect[kind], reasonKept))
 	}
 }
-
-// isListed reports whether the source has shown the objects of a kind in an owner. A hidden
-// list is not an empty one.
-func (s *snapshot) isListed(kind, owner string) bool { return !s.hidden[[2]string{kind, owner}] }
 
 // clearRemoved adds an empty value for each named attribute that only the destination has.
 func clearRemoved(attributes, existing map[string]any, names ...string) {

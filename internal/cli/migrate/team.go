@@ -70,6 +70,7 @@ func (p *pass) copyMembers(ctx context.Context) error {
 		if email == "" {
 			p.names[member.ID] = p.nameOf(user)
 			p.recordOmission(kindMember, p.nameOf(user), "the source shows no email address to invite")
+			takeMatch(&existing, func(r origin.Resource) bool { return p.labelOf(r.ID) == p.nameOf(user) }) // not only at the destination
 			continue
 		}
 		p.names[member.ID] = email

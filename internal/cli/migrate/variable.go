@@ -2,6 +2,7 @@ package migrate
 
 import (
 	"context"
+	"net/http"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/cli/origin"
@@ -57,7 +58,11 @@ func (p *pass) copyVariable(ctx context.Context, name, path string, v, stored or
 		if err := checkValue(v, v.Text("value")); err != nil {
 			p.addWarning("Variable " + name + " fails every run that uses it: " + describeError(err) + ".")
 		}
-		missing = missing && (!p.Overwrite || v.Text("value") == "")
+		missing = missing && !p.Overwrite
+		if stored.Flag("sensitive") {
+			ok = p.checkError(kindVariable, name, p.recreateVariable(ctx, o, stored))
+			return missing && ok, ok
+		}
 	case stored.ID == "":
 		o.Attributes["sensitive"], o.initial = true, map[string]any{attributeMissing: true}
 		missing = true
@@ -71,9 +76,36 @@ func (p *pass) copyVariable(ctx context.Context, name, path string, v, stored or
 	return missing && ok, ok
 }
 
+// recreateVariable replaces a sensitive variable by a plain one, which no update can do.
+func (p *pass) recreateVariable(ctx context.Context, o object, stored origin.Resource) error {
+	p.withLock(func() { p.ids[o.sourceID] = stored.ID })
+	return p.replaceIfAllowed(o.kind, o.name, []string{"sensitive"}, func() error {
+		path := joinPath(o.collection, stored.ID)
+		// If the server refuses the new attributes, it does so before the variable is gone.
+		if err := p.destination.patchResource(ctx, path, o.Type, o.Attributes); err != nil {
+			return err
+		}
+		if _, err := p.destination.callAPI(ctx, http.MethodDelete, "/api/v2/"+path, nil, nil); err != nil {
+			return err
+		}
+		made, _, err := p.destination.writeResource(ctx, http.MethodPost, o.collection, o.Resource)
+		if err != nil {
+			return problem.New(problem.Code(err), "it was deleted to be recreated, which failed: %w", err).WithHint("run the command again before the next run")
+		}
+		p.withLock(func() { p.ids[o.sourceID] = made.ID })
+		return nil
+	})
+}
+
 // checkValue makes the check of assize variable set, which /api/v2 omits. The error does not quote the value.
 func checkValue(v origin.Resource, value string) error {
-	if !v.Flag("hcl") || v.Text("category") == "env" {
+	if v.Text("category") == "env" {
+		if err := attempt.CheckEnvSize(v.Text("key"), value); err != nil {
+			return problem.New(api.Invalid, "%w", err)
+		}
+		return nil
+	}
+	if !v.Flag("hcl") {
 		return nil
 	}
 	if err := attempt.CheckHCL(value); err != nil {
@@ -83,9 +115,6 @@ func checkValue(v origin.Resource, value string) error {
 }
 
 func (p *pass) copyVariableSets(ctx context.Context) error {
-	if !p.checkError(kindVariableSet, "all of "+p.source.ID, p.setsErr) {
-		p.holdAll = true
-	}
 	existing, err := p.listExisting(ctx, "varsets")
 	if err != nil {
 		return err
@@ -97,7 +126,7 @@ func (p *pass) copyVariableSets(ctx context.Context) error {
 			p.holdScope(set.Resource)
 		}
 	}
-	if p.setsErr == nil && len(existing) > 0 {
+	if p.isListed(kindVariableSet, p.source.ID) && len(existing) > 0 {
 		p.noteUnmatched(kindVariableSet, existing)
 		p.checkLeftoverSets(ctx, existing, complete)
 	}
@@ -129,8 +158,7 @@ func (p *pass) copyVariableSet(ctx context.Context, set *container, existing *[]
 	if parent := parentProject(set.Resource); parent != "" {
 		owner.Project, project = p.nameOf(parent), p.idOf(parent)
 		if project == "" {
-			p.recordOmission(o.kind, o.name, reasonTargetMissing)
-			return false
+			return p.checkError(o.kind, o.name, uncopiedError(kindProject, p.nameOf(parent)))
 		}
 		o.Relationships = map[string]origin.Relationship{"parent": origin.RelationTo("projects", project)}
 	}
@@ -179,6 +207,9 @@ func (p *pass) findSSHKeys(ctx context.Context) error {
 		} else {
 			p.ids[key.ID] = stored.ID
 		}
+	}
+	if !p.isListed(kindSSHKey, p.source.ID) {
+		return nil
 	}
 	p.noteUnmatched(kindSSHKey, existing)
 	for _, w := range p.copiedWorkspaces() {

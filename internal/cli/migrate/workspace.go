@@ -35,21 +35,30 @@ func (p *pass) matchStacks(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	others := map[string]origin.Resource{}
+	others, orphans := map[string]origin.Resource{}, map[string]origin.Resource{}
 	for _, stack := range existing {
 		if id, ok := strings.CutPrefix(stack.Text(attributeOrigin), p.originOf("")); ok {
 			p.stacks[id], p.ids[id] = stack, stack.ID
 			if p.names[id] == "" {
-				p.noteSurplus(kindWorkspace, stack.Name(), "the source no longer lists its workspace; check its state, and use assize stack delete")
+				orphans[strings.ToLower(stack.Name())] = stack
 			}
 		} else {
 			others[strings.ToLower(stack.Name())] = stack
 		}
 	}
 	for _, w := range p.workspaces {
-		if other, taken := others[strings.ToLower(w.Name())]; taken && p.stacks[w.ID].ID == "" {
-			p.stacks[w.ID] = other
+		switch name := strings.ToLower(w.Name()); {
+		case p.stacks[w.ID].ID != "":
+		case others[name].ID != "":
+			p.stacks[w.ID] = others[name]
+		case orphans[name].ID != "": // the source has recreated the workspace
+			p.stacks[w.ID] = orphans[name]
+			delete(p.ids, strings.TrimPrefix(orphans[name].Text(attributeOrigin), p.originOf("")))
+			delete(orphans, name)
 		}
+	}
+	for _, stack := range orphans {
+		p.noteSurplus(kindWorkspace, stack.Name(), "the source no longer lists its workspace; check its state, and use assize stack delete")
 	}
 	if len(others) > 0 {
 		p.addWarning("The organisation already has " + problem.Count(len(others), "other stack", "other stacks") +
@@ -66,6 +75,7 @@ func (p *pass) copyWorkspaces(ctx context.Context) error {
 	forEach(ctx, p.Options, step, p.workspaces, func(w *container) {
 		stack, ok := p.copySettings(ctx, w)
 		if stack.ID == "" {
+			p.withLock(func() { p.held[w.ID] = true }) // an earlier pass may have created it
 			return
 		}
 		ok = p.checkError(kindApproval, w.Name(), p.copyApprovalRule(ctx, w, stack.ID)) && ok
@@ -98,7 +108,11 @@ func (p *pass) copySettings(ctx context.Context, w *container) (origin.Resource,
 		attributes["assessments-enabled"] = true
 	}
 	if w.Text("execution-mode") == "agent" {
-		attributes["agent-pool-id"] = p.idOf(w.One("agent-pool").ID)
+		pool := w.One("agent-pool").ID
+		if p.idOf(pool) == "" {
+			return origin.Resource{}, p.checkError(kindWorkspace, w.Name(), uncopiedError(kindAgentPool, p.nameOf(pool)))
+		}
+		attributes["agent-pool-id"] = p.idOf(pool)
 	}
 	o := object{kind: kindWorkspace, name: w.Name(), sourceID: w.ID, collection: p.destination.organisationPath("workspaces"), members: "workspaces",
 		optional: []string{"description", "working-directory", "source-name", "source-url"},
@@ -106,7 +120,7 @@ func (p *pass) copySettings(ctx context.Context, w *container) (origin.Resource,
 	if project := w.One("project").ID; project != "" {
 		// In the default project, other teams, variables and policies would apply to it.
 		if p.idOf(project) == "" {
-			return origin.Resource{}, p.checkError(kindWorkspace, w.Name(), problem.New(api.NotFound, "its project %s has not been copied", p.nameOf(project)))
+			return origin.Resource{}, p.checkError(kindWorkspace, w.Name(), uncopiedError(kindProject, p.nameOf(project)))
 		}
 		o.Relationships = map[string]origin.Relationship{"project": origin.RelationTo("projects", p.idOf(project))}
 	}
@@ -265,7 +279,7 @@ func (p *pass) releaseWorkspaces(ctx context.Context) error {
 			return
 		}
 		release := func() error { return p.destination.Release(ctx, id) }
-		if p.holdAll || p.held[w.ID] || !p.checkError(kindRelease, w.Name(), p.applyChange(kindRelease, w.Name(), created, release)) {
+		if p.holdAll || p.held[w.ID] || p.hasUnknown(w) || !p.checkError(kindRelease, w.Name(), p.applyChange(kindRelease, w.Name(), created, release)) {
 			p.withLock(func() { p.report.Held = append(p.report.Held, w.Name()) })
 		}
 	})

@@ -53,6 +53,11 @@ func OpenOrganisation(ctx context.Context, address string, getenv func(string) s
 		var native struct{ Name string }
 		err := s.getJSON(ctx, "/v1/organisations/"+url.PathEscape(name), &native)
 		o.Assize = err == nil && native.Name != ""
+		// Only Assize has such IDs. Taken for another server, it would seem to lack approval rules and project variables.
+		if err != nil && strings.HasPrefix(o.Text("external-id"), "org_") {
+			return nil, problem.New(problem.Code(err), "%s is an Assize server, but its /v1 API cannot be read: %w", u.Host, err).
+				WithHint("check the token, and that any proxy in between forwards /v1")
+		}
 	}
 	return o, nil
 }

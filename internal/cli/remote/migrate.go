@@ -28,7 +28,8 @@ triggers, notifications, agent pools, OPA policies and private modules. It ends
 with a list of what it did not copy, and a template for the sensitive values.
 
 Run it again to resume, or to copy what is new. It lists every difference that
-it keeps, deletes only with --prune, and changes the source only with --lock-source.`
+it keeps, deletes only with --prune, and changes the source only with --lock-source.
+It exits 1 if an object fails, a list cannot be read, or a stack is left on hold.`
 
 const (
 	historyMax      = 1_000_000
@@ -62,6 +63,7 @@ func newMigrateCmd(g *globals) *cobra.Command {
 	flags.StringVar(&o.history, "history", "0", "also copy up to `N` earlier state versions of each workspace, or all")
 	flags.StringArrayVar(&o.Workspaces, "workspace", nil, "copy only the workspaces that match `PATTERN`; repeatable")
 	flags.StringArrayVar(&o.policySets, "policy-set", nil, "take the files of a versioned OPA policy set from a directory, as `NAME=DIR`; repeatable")
+	flags.StringSliceVar(&o.SourceLacks, "source-lacks", nil, "go on if the source refuses to list `FEATURE`, such as policies or teams; repeatable")
 	flags.StringVar(&o.secretsFile, "secrets-file", "assize-secrets.yaml", "write the template for sensitive values to `FILE`")
 	flags.IntVar(&o.Parallel, "parallel", migrateParallel, "number of workspaces to copy at once")
 	cmd.AddCommand(newMigrateSecretsCmd(g), newMigrateVerifyCmd(g), newMigrateReleaseCmd(g), newMigrateProviderCmd(g))
@@ -172,7 +174,7 @@ func (g *globals) confirmMigration(ctx context.Context, r *connection, plan *mig
 	return nil
 }
 
-// endMigration prints a report, and returns an error if an object has failed.
+// endMigration prints a report, and returns an error if an object has failed or a stack is held.
 func (g *globals) endMigration(r *connection, report *migrate.Report, template string) (err error) {
 	if r.JSON {
 		err = page.JSON(g.Out, struct {
@@ -186,8 +188,19 @@ func (g *globals) endMigration(r *connection, report *migrate.Report, template s
 		addMigrationSteps(p, report, template)
 		_, err = p.WriteTo(g.Out)
 	}
-	if err != nil || report.Failures() == 0 {
+	if err != nil {
 		return err
+	}
+	return checkMigration(report)
+}
+
+func checkMigration(report *migrate.Report) error {
+	if report.Failures() == 0 && len(report.Held) == 0 {
+		return nil
+	}
+	if report.Failures() == 0 {
+		return problem.New(api.Invalid, "the migration of %s is incomplete", page.Plural(len(report.Held), "stack")).
+			WithHint("copy the objects listed above, or run assize migrate release")
 	}
 	verb := "could not"
 	if report.DryRun {

@@ -30,3 +30,19 @@ func TestMigrationAdviceFitsTheReport(t *testing.T) {
 		}
 	}
 }
+
+func TestMigrationFailsUnlessComplete(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		report migrate.Report
+		fails  bool
+	}{
+		{migrate.Report{NotCopied: []migrate.Omission{{}}}, false},
+		{migrate.Report{NotCopied: []migrate.Omission{{Failed: true}}}, true},
+		{migrate.Report{Held: []string{"app"}}, true},
+	} {
+		if err := checkMigration(&c.report); (err != nil) != c.fails {
+			t.Errorf("%+v: %v", c.report, err)
+		}
+	}
+}

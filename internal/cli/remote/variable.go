@@ -83,8 +83,8 @@ repository and the project. --set changes a variable set.
 
 Give NAME=VALUE pairs, a --file with one on each line, or NAME and VALUE. Without
 VALUE, read it from standard input, which keeps a secret out of the process list.
-A single line loses its newline. The limits are 256 KiB a value, and 200
-variables and 1 MiB a command.`
+A single line loses its newline. The limits are 256 KiB a value (128,000 bytes
+with --env), and 200 variables and 1 MiB a command.`
 
 func newVariableSetCmd(g *globals) *cobra.Command {
 	var scope variableScope

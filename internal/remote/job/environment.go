@@ -39,7 +39,7 @@ func (j *job) setEnvironment() error {
 	for _, v := range j.Inputs.Variables {
 		switch {
 		case !v.Env:
-		case v.Key == "" || strings.ContainsAny(v.Key, "=\x00") || strings.Contains(v.Value, "\x00") || len(v.Key)+len(v.Value) > 128_000:
+		case v.Key == "" || strings.ContainsAny(v.Key, "=\x00") || strings.Contains(v.Value, "\x00") || len(v.Key)+len(v.Value) > attempt.EnvSizeMax:
 			return fmt.Errorf("invalid environment variable %q: must be at most 128,000 bytes, without NUL or = in its name", v.Key)
 		case v.Key != attempt.GitCredentialsVariable && !j.ignoresVariable(v.Key):
 			tool.Env = append(tool.Env, v.Key+"="+v.Value)

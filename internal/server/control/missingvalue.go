@@ -15,7 +15,10 @@ const missingNamesMax = 10
 func checkValuesPresent(variables []postgres.Variable) error {
 	var keys []string
 	for _, v := range variables {
-		if v.Missing {
+		switch {
+		case v.Missing && v.Category == "env":
+			keys = append(keys, v.Key+" (env)")
+		case v.Missing:
 			keys = append(keys, v.Key)
 		}
 	}

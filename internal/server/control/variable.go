@@ -139,6 +139,14 @@ func CheckHCLValue(key, value string) error {
 	return nil
 }
 
+// CheckEnvValue refuses an environment variable that would fail every run.
+func CheckEnvValue(key, value string) error {
+	if err := attempt.CheckEnvSize(key, value); err != nil {
+		return problem.New(api.Invalid, "%w", err).WithHint("store it as a Terraform variable, which can have 256 KiB")
+	}
+	return nil
+}
+
 // encryptValue encrypts a value, rejecting any that cannot be passed in an argument or environment
 // variable. Errors never quote it.
 func (c *Control) encryptValue(ctx context.Context, variable, value string) ([]byte, error) {

@@ -70,7 +70,11 @@ func checkVariableChanges(in v1.VariableChanges) error {
 			return problem.New(api.Invalid, "variable %.100q cannot be limited to applies: the plan needs it", v.Key).
 				WithHint("set it for all phases; a credential profile can give applies another cloud identity")
 		}
-		if v.HCL && !v.Env {
+		if v.Env {
+			if err := CheckEnvValue(v.Key, v.Value); err != nil {
+				return err
+			}
+		} else if v.HCL {
 			if err := CheckHCLValue(v.Key, v.Value); err != nil {
 				return err
 			}

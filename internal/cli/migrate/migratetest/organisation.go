@@ -50,6 +50,9 @@ func (s *Source) addOrganisation() {
 	s.single[organisation] = newResource("organizations", "acme", object{"name": "acme", "permissions": object{"can-update": true}}, nil)
 	s.addResource(organisation+"/projects", "projects", "prj-default", object{"name": "Default Project", "description": nil}, nil)
 	s.addResource(organisation+"/projects", "projects", "prj-platform", object{"name": "Platform", "description": "Shared services"}, nil)
+	for _, list := range []string{"projects/prj-default/tag-bindings", "projects/prj-default/notification-configurations", "projects/prj-platform/notification-configurations"} {
+		s.lists[list] = nil
+	}
 	s.addResource("projects/prj-platform/tag-bindings", "tag-bindings", "tb-cost", object{"key": "cost-centre", "value": "42"}, nil)
 	s.addResource(organisation+"/agent-pools", "agent-pools", "apool-dc", object{"name": "datacentre", "organization-scoped": false},
 		object{"allowed-workspaces": toMany("workspaces", "ws-unused")})
