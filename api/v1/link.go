@@ -17,6 +17,7 @@ type Link struct {
 	SkipSubmodules  bool     `json:"skip_submodules,omitempty"`
 
 	Active  bool   `json:"active" doc:"the server follows the repository"`
+	Pending bool   `json:"pending,omitempty" doc:"the server has not read the repository for it yet"`
 	Commit  string `json:"commit,omitempty" doc:"of the newest configuration or version"`
 	Problem string `json:"problem,omitempty" doc:"why it is not active, or why the last change had no effect"`
 }

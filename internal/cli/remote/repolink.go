@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -21,8 +22,8 @@ for each push, like a VCS-driven workspace. A policy set gets a version for each
 push, and a module for each version tag. The stack must exist; a missing policy
 set or module is created.
 
-Settings without a flag keep their values. The command reads the branch again,
-and starts no run. See docs/guides/vcs.md.`
+Settings without a flag keep their values. The command waits up to 10 seconds for
+the server to read the branch, and starts no run. See docs/guides/vcs.md.`
 
 // addLinkTargetFlags adds a flag for each kind of link.
 func addLinkTargetFlags(cmd *cobra.Command) {
@@ -66,10 +67,8 @@ func newRepoLinkCmd(g *globals) *cobra.Command {
 			if err := r.Ask(ctx, in, &l); err != nil {
 				return err
 			}
-			if !l.Active {
-				return printResult(g, r, l, "Linked %s to %s, but the link has no effect yet: %s", l.Name, l.Repository, l.Problem)
-			}
-			return printResult(g, r, l, "Linked %s to the directory %s of %s (%s). For its status, run: assize repo links", l.Name, l.Directory, l.Repository, describeLinkRef(l))
+			l = r.awaitLink(ctx, l)
+			return printResult(g, r, l, "%s", describeSavedLink(l))
 		},
 	})
 	addLinkTargetFlags(cmd)
@@ -77,7 +76,7 @@ func newRepoLinkCmd(g *globals) *cobra.Command {
 	f.StringVar(&branch, "branch", "", "follow `BRANCH` (default: the default branch)")
 	f.StringVar(&directory, "directory", "", "`DIR` of the root module, policies or module in the repository")
 	f.StringArrayVar(&patterns, "trigger-pattern", nil, "act on changes that match `GLOB`; repeatable, and '' removes all")
-	f.StringArrayVar(&prefixes, "trigger-prefix", nil, "also run on changes below `PATH`; repeatable, and '' removes all")
+	f.StringArrayVar(&prefixes, "trigger-prefix", nil, "also run on changed paths that start with `PREFIX` (cf matches cfg/a); repeatable, and '' removes all")
 	f.BoolVar(&skipSubmodules, "skip-submodules", false, "leave the repository's submodules out")
 	f.BoolVar(&always, "always-trigger", false, "run on every change")
 	f.StringVar(&tagsRegex, "tags-regex", "", "run on new tags that match `REGEX` instead of pushes")
@@ -85,11 +84,47 @@ func newRepoLinkCmd(g *globals) *cobra.Command {
 	return cmd
 }
 
+const linkWaitMax = 10 * time.Second
+
+// awaitLink returns a link once the server has read its repository, which shows a wrong branch or directory.
+// The link is saved either way, so after an error it returns the last one seen.
+func (r *connection) awaitLink(ctx context.Context, l v1.Link) v1.Link {
+	ctx, stop := context.WithTimeout(ctx, linkWaitMax)
+	defer stop()
+	for pause := 50 * time.Millisecond; l.Pending; pause = min(2*pause, time.Second) {
+		select {
+		case <-ctx.Done():
+			return l
+		case <-time.After(pause):
+		}
+		all, err := r.listLinks(ctx)
+		i := slices.IndexFunc(all, func(each v1.Link) bool { return each.Target == l.Target })
+		if err != nil || i < 0 {
+			break
+		}
+		l = all[i]
+	}
+	return l
+}
+
+func describeSavedLink(l v1.Link) string {
+	linked := fmt.Sprintf("Linked %s to the directory %s of %s (%s)", l.Name, l.Directory, l.Repository, describeLinkRef(l))
+	switch {
+	case !l.Active:
+		return fmt.Sprintf("Linked %s to %s, but the link has no effect yet: %s", l.Name, l.Repository, l.Problem)
+	case l.Problem != "":
+		return linked + ", but " + l.Problem
+	case l.Pending:
+		return linked + ". The server has not read it yet; for its status, run: assize repo links"
+	}
+	return linked + "."
+}
+
 func newRepoUnlinkCmd(g *globals) *cobra.Command {
 	var cmd *cobra.Command
 	cmd = g.newCommand(commandSpec{
 		use: "unlink", short: "Stop a stack, policy set or module from following its repository", args: cobra.NoArgs,
-		long: "Its state, configuration and versions remain.", example: "  assize repo unlink --stack network-prod",
+		long: "Its state, configuration, working directory and versions remain.", example: "  assize repo unlink --stack network-prod",
 		do: func(ctx context.Context, r *connection, _ []string) (err error) {
 			var in v1.DeleteLink
 			if in.Kind, in.Name, err = readLinkTarget(cmd); err != nil {
@@ -98,14 +133,26 @@ func newRepoUnlinkCmd(g *globals) *cobra.Command {
 			if in.Organisation, err = r.ResolveOrganisation(ctx); err != nil {
 				return err
 			}
+			note := r.explainKeptDirectory(ctx, in)
 			if err := r.Ask(ctx, in, nil); err != nil {
 				return err
 			}
-			return printResult(g, r, map[string]string{"kind": in.Kind, "name": in.Name}, "Unlinked %s.", in.Name)
+			return printResult(g, r, map[string]string{"kind": in.Kind, "name": in.Name}, "Unlinked %s.%s", in.Name, note)
 		},
 	})
 	addLinkTargetFlags(cmd)
 	return cmd
+}
+
+// explainKeptDirectory tells of the working directory, which the stored configuration still needs.
+func (r *connection) explainKeptDirectory(ctx context.Context, in v1.DeleteLink) string {
+	all, _ := r.listLinks(ctx) // the note is optional
+	for _, l := range all {
+		if in.Kind == "stack" && l.Kind == in.Kind && strings.EqualFold(l.Name, in.Name) && l.Directory != "." {
+			return fmt.Sprintf(" Its working directory is still %s, so uploads must contain it. To clear it, run: assize stack set %s --working-directory ''", l.Directory, l.Name)
+		}
+	}
+	return ""
 }
 
 func newRepoLinksCmd(g *globals) *cobra.Command {
@@ -120,6 +167,8 @@ func newRepoLinksCmd(g *globals) *cobra.Command {
 				status := cmp.Or(l.Problem, "active")
 				if !l.Active {
 					status = "inactive: " + status
+				} else if l.Pending {
+					status = "not read yet"
 				}
 				return []string{l.Kind, l.Name, l.Repository, describeLinkRef(l), l.Directory, fmt.Sprintf("%.8s", l.Commit), status}
 			})

@@ -24,7 +24,8 @@ func linkDocument(l postgres.VCSLink) v1.Link {
 	spec := l.Spec
 	return v1.Link{Kind: string(l.Kind()), Target: l.Target, Name: l.Name, Repository: spec.Repository, Branch: spec.Branch, Directory: spec.Directory,
 		TriggerPatterns: spec.Patterns, TriggerPrefixes: spec.Prefixes, AlwaysTrigger: spec.Always, TagsRegex: spec.TagsRegex, TagPrefix: spec.TagPrefix,
-		SkipSubmodules: spec.SkipSubmodules, Active: l.Obstacle() == "", Commit: l.Progress.Stored, Problem: l.Problem()}
+		SkipSubmodules: spec.SkipSubmodules, Active: l.Obstacle() == "", Commit: l.Progress.Stored, Problem: l.Problem(),
+		Pending: l.Problem() == "" && l.Progress.Commit == "" && len(l.Progress.Tags) == 0}
 }
 
 func (s *server) listLinks(ctx context.Context, who identity.Principal, in v1.ListLinks) (out v1.Page[v1.Link], _ error) {

@@ -285,6 +285,10 @@ func TestLinkOfEarlierRelease(t *testing.T) {
 	next := w.Commit("main", files{"shared/a": "text"})
 	w.linkedRuns(next, forge.Pending, "1 run to confirm")
 	w.pushRuns("witness@"+tip, "old@"+next)
+
+	w.runCommand("repo link acme/infra --stack old --branch absent", 0, `has no branch "absent"`)
+	w.runCommand("repo link acme/infra --stack old --branch main --directory absent", 0, `has no directory "absent"`)
+	w.runCommand("repo unlink --stack old", 0, "working directory is still absent")
 }
 
 // An administrator of one project must not get the code of another project's repository.
