@@ -4218,7 +4218,7 @@ paths:
               properties:
                 value:
                   description: a private key without a passphrase, in OpenSSH or PEM format
-                  maxLength: 255
+                  maxLength: 65536
                   type: string
               required:
                 - value
@@ -7268,6 +7268,9 @@ components:
           type: string
         name:
           type: string
+        pending:
+          description: the server has not read the repository for it yet
+          type: boolean
         problem:
           description: why it is not active, or why the last change had no effect
           type: string
