@@ -3,6 +3,7 @@ package control
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -31,6 +32,17 @@ func (c *Control) lateSecrets(ctx context.Context, r *postgres.Run) (late attemp
 		}
 	}
 	return late, err
+}
+
+// MaskVersion changes when a variable becomes sensitive after a run that the caller has read.
+// It belongs in the key of anything cached from that run's plan.
+func (c *Control) MaskVersion(ctx context.Context, r *postgres.Run) (string, error) {
+	late, err := c.store.LateSecrets(ctx, r.Stack.ID, r.Time("created"))
+	var version strings.Builder
+	for _, v := range late {
+		fmt.Fprintf(&version, "%s@%d ", v.ID, v.Version)
+	}
+	return version.String(), err
 }
 
 // openSecrets decrypts sensitive variables.

@@ -69,6 +69,7 @@ func TestVariableMadeSensitiveLater(t *testing.T) {
 		Report: diagnostic.Report{Apply: &api.ApplyResult{Outputs: []api.OutputResult{{Name: "need", Value: value}}}}}))
 	page := pathOfRun(x)
 	f.owner.get(page).expectHas(200, "need = "+value)
+	f.owner.get(page+"?tab=changes").expectHas(200, "input", value) // fills the cache of diffs
 
 	// The earlier value is masked even if it is replaced at the same time.
 	edit := network + "/variables/" + variable.ID
@@ -77,6 +78,7 @@ func TestVariableMadeSensitiveLater(t *testing.T) {
 		t.Errorf("got the notice %s", notice)
 	}
 	f.owner.get(page).expectHas(200, "need = (sensitive)", "input").expectAbsent(value)
+	f.owner.get(page+"?tab=changes").expectHas(200, "input").expectAbsent(value)
 	var read []byte
 	for len(read) < len(log) {
 		part, err := f.ReadLog(ctx, f.owner.who, x.ID, control.LogQuery{Phase: run.PhaseApply, Offset: int64(len(read)), Limit: 7})

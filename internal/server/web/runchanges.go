@@ -22,7 +22,11 @@ const (
 )
 
 func (s *server) loadChanges(r *request, v *runView, verdicts []api.Verdict) error {
-	key := fmt.Sprint(v.ID, v.Files[run.FilePlanJSON], v.May(identity.StateRead))
+	masks, err := s.control.MaskVersion(r.ctx, v.Run)
+	if err != nil {
+		return err
+	}
+	key := fmt.Sprint(v.ID, v.Files[run.FilePlanJSON], v.May(identity.StateRead), masks)
 	items, err := s.reviews.loadItems(key, func() ([]review.Item, error) { return s.control.ReviewPlan(r.ctx, v.Run, verdicts) })
 	if err != nil {
 		return err
@@ -34,7 +38,10 @@ func (s *server) loadChanges(r *request, v *runView, verdicts []api.Verdict) err
 		if err != nil || v.Approved == nil || v.Approved.Expired || v.Approved.Stage == run.StageApplied {
 			return err
 		}
-		items, err = s.reviews.loadItems(key+v.Approved.ID, func() ([]review.Item, error) { return s.control.ComparePlans(r.ctx, v.Approved, v.Run) })
+		if masks, err = s.control.MaskVersion(r.ctx, v.Approved); err != nil {
+			return err
+		}
+		items, err = s.reviews.loadItems(key+v.Approved.ID+masks, func() ([]review.Item, error) { return s.control.ComparePlans(r.ctx, v.Approved, v.Run) })
 	}
 	v.Changes = selectChanges(items, r.formField("q"), r.formField("kind"), r.formField("from"))
 	return err
