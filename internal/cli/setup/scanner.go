@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"path"
 	"slices"
 	"strings"
 
@@ -50,8 +49,6 @@ const planJSON = `"$ASSIZE_PLAN_JSON"`
 var (
 	listSeparator = lazy.Regexp(`\s*[;\n]\s*`)
 	andOperator   = lazy.Regexp(`\s*&&\s*`)
-	// softFailSetting matches the line of a scanner's configuration that makes it succeed.
-	softFailSetting = lazy.Regexp(`(?m)^\x{feff}?(soft-fail:|(config\s*\{)?\s*force\s*=)\s*true\b`)
 	// showCommand matches a call that saves the plan's JSON to a file, or pipes it to the rest.
 	showCommand = lazy.Regexp(`^(?:terraform|tofu)\S* show (?:-no-color )?-json (?:-no-color )?"?\$\{?PLANFILE\}?"? *(?:> *"?([-\w./${}]+)"?$|\| *(.+))`)
 	// scannerCommand matches a call that needs no shell beyond variables and double quotes around single words.
@@ -200,23 +197,6 @@ func namesSecret(word string) bool {
 	return (isPair || strings.HasPrefix(word, "-")) && settings.IsSecret(strings.ReplaceAll(name, "-", "_"))
 }
 
-// defaultConfigFiles are those that each program reads from its working directory.
-var defaultConfigFiles = map[string][]string{"tflint": {".tflint.hcl"}, "checkov": {".checkov.yaml", ".checkov.yml"}}
-
-// noteIgnoredFailure warns that a call blocks as a check, although its step may have succeeded.
-func (c stepConverter) noteIgnoredFailure(call scannerCall) {
-	failsSoftly := slices.ContainsFunc(defaultConfigFiles[call.program], func(name string) bool {
-		text, _ := c.readFile(path.Join(c.project.Dir, name))
-		return softFailSetting().Match(text)
-	})
-	const advice = ", but its findings now block; set enforcement: advisory to allow them"
-	if failsSoftly {
-		c.review.add("its configuration ignores failure"+advice, call.program)
-	} else if call.hidden && call.program != "infracost" {
-		c.review.add("a later command of its step hid its failure"+advice, call.program)
-	}
-}
-
 func (c stepConverter) convertScanner(call scannerCall) bool {
 	if !call.advisory && !slices.Contains(call.args, "--init") {
 		c.noteIgnoredFailure(call)
@@ -285,20 +265,16 @@ var fileSettings = []string{"-c", "--config", "--config-file", "--external-check
 
 // listOwnFiles returns globs for the configuration and rules of a call, which a pull request must not change.
 func (c stepConverter) listOwnFiles(call scannerCall) (globs []string) {
-	var names []string
-	for i := 1; i < len(call.args); i++ {
-		namesRules := call.program == "checkov" && call.args[i-1] == "-c" // short for --check
-		if slices.Contains(fileSettings, call.args[i-1]) && !namesRules {
-			names = append(names, call.args[i])
-		}
-	}
+	names := call.optionValues(slices.DeleteFunc(slices.Clone(fileSettings), func(option string) bool {
+		return call.program == "checkov" && option == "-c" // short for --check
+	})...)
 	for _, setting := range fileSettings {
 		if value, _ := c.lookupEnv(setting); readsVariable(call.program, setting) && value != "" {
 			names = append(names, value)
 		}
 	}
 	for _, name := range names {
-		switch resolved, inside := resolvePath(c.project.Dir, name); {
+		switch resolved, inside := resolvePath(c.project.Dir, joinRelative(call.workDir(), name)); {
 		case !inside:
 			c.review.add("its configuration or rules are outside the repository, and must exist where plans run", "the check "+call.program)
 		case resolved == "." || resolved == c.project.Dir:

@@ -1,0 +1,35 @@
+package setup
+
+import (
+	"strings"
+	"testing"
+
+	"golang.org/x/tools/txtar"
+)
+
+func TestScannerConfigurationThatIgnoresFailure(t *testing.T) {
+	const force, ignores = "config { force = true }", "its configuration ignores failure"
+	for _, tc := range []struct{ steps, file, text, want string }{
+		{"run: tflint --config ../.tflint.hcl", ".tflint.hcl", force, ignores},
+		{"run: tflint -c../x.hcl", "x.hcl", force, ignores},
+		{"env: {name: TFLINT_CONFIG_FILE, value: ../x.hcl}}, {run: tflint", "x.hcl", force, ignores},
+		{"run: tflint --chdir=..", ".tflint.hcl", force, ignores},
+		{"run: tflint --chdir .. -c x.hcl", "x.hcl", force, ignores},
+		{"run: tflint --recursive", "a/m/.tflint.hcl", force, ignores},
+		{"run: checkov --config-file ../x.yaml -d .", "x.yaml", "{'soft-fail': True}", ignores},
+		{"run: checkov -d ..", ".checkov.yml", "soft-fail: yes", ignores},
+		{"run: checkov -d .", "a/.checkov.yaml", "hard-fail-on: [CKV_1]", "ignores some failures"},
+		{"run: conftest test $SHOWFILE", "a/conftest.toml", "no-fail = true", ignores},
+		{"run: tflint -c /x.hcl", "a/x.hcl", "", "configuration /x.hcl; if that ignores failure, its findings may now block"},
+		{"run: tflint -c missing.hcl", "x", "", "cannot read its configuration missing.hcl"},
+		{"run: checkov -d .", "x", "", "home directory"},
+		{"run: tflint -c ../x.hcl", "x.hcl", "# force = true", ""},
+	} {
+		got := writeProposal(t, writeCheckout(t, txtar.Parse([]byte("-- atlantis.yaml --\nversion: 3\nprojects: [{dir: a, workflow: w}]\n"+
+			"workflows: {w: {plan: {steps: [plan, show, {"+tc.steps+"}]}}}\n-- a/main.tf --\nterraform {\n  backend \"local\" {}\n}\n"+
+			"-- a/m/main.tf --\nlocals {}\n-- "+tc.file+" --\n"+tc.text))))
+		if !strings.Contains(got, tc.want) || strings.Contains(got, "now block") != (tc.want != "") {
+			t.Errorf("%s: want %q in:\n%s", tc.steps, tc.want, got)
+		}
+	}
+}
