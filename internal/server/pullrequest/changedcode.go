@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/internal/check"
+	"github.com/assize-iac/assize/internal/run"
 )
 
 // Limits of the changed code that a rollout stores.
@@ -55,6 +56,19 @@ func (m *mirror) checkWarnings(changed map[string][]check.Lines, ignores check.I
 		return nil
 	}
 	return append(m.base.CheckFileWarnings(slices.Collect(maps.Keys(changed))), ignores.Warnings()...)
+}
+
+// warnOfIgnores names the comments that have no effect on a run's checks. Those of policy sets
+// are only known once the run exists.
+func (p *pass) warnOfIgnores(policies []run.Policy) {
+	if !slices.ContainsFunc(policies, run.Policy.IsCheck) {
+		return
+	}
+	for _, warning := range p.rollout.Ignores.Warnings() {
+		if !slices.Contains(p.rollout.Warnings, warning) {
+			p.rollout.Warnings = append(p.rollout.Warnings, warning)
+		}
+	}
 }
 
 // readModules returns the code in the directories of some files, in both commits.

@@ -140,6 +140,7 @@ func (p *pass) startRun(ctx context.Context, m *rollout.Member, outputs preview.
 	m.Run, m.RunURL, m.Status, m.Events, m.RunBlockers = x.ID, p.Control.RunURL(x), v1.StackPlanning, 0, nil
 	m.Diagnostics, m.DiagnosticsOmitted, m.Apply, m.SkipReason = nil, 0, nil, ""
 	m.Cost, m.Sections = nil, nil
+	p.warnOfIgnores(x.Policies)
 	if x.NeedsAttempt() == "" {
 		p.scheduleAfter(1) // an earlier pass created it
 	}
