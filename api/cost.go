@@ -1,9 +1,12 @@
 package api
 
-import "math/big"
+import (
+	"cmp"
+	"math/big"
+)
 
-// A CostEstimate holds monthly amounts as decimals with two places. It has the fields of HCP
-// Terraform's cost_estimate.
+// A CostEstimate holds monthly amounts as decimals with two places, or up to six for policies. It has
+// the fields of HCP Terraform's cost_estimate.
 type CostEstimate struct {
 	Prior    string `json:"prior_monthly_cost"`
 	Proposed string `json:"proposed_monthly_cost"`
@@ -17,6 +20,9 @@ type Cost struct {
 	Unpriced      []string `json:"unpriced,omitempty"`           // of a plan: the first 100 addresses
 	UnpricedCount int      `json:"unpriced_count,omitempty"`     // created or changed resources that the amounts leave out
 	Unestimated   int      `json:"unestimated_stacks,omitempty"` // of a rollout: stacks with changes that the amounts leave out
+
+	// Exact has the amounts before they were rounded to cents, if those differ. Only policies use it.
+	Exact *CostEstimate `json:"-"`
 }
 
 // Amounts returns the estimate as policies see it, or nil if c is nil.
@@ -24,7 +30,7 @@ func (c *Cost) Amounts() *CostEstimate {
 	if c == nil {
 		return nil
 	}
-	return &c.CostEstimate
+	return cmp.Or(c.Exact, &c.CostEstimate)
 }
 
 // FormatAmount rounds an amount as a [CostEstimate] holds it.
@@ -43,7 +49,7 @@ func CostOf(verdicts []Verdict) (cost *Cost) {
 		if v.Cost != nil && cost != nil && v.Cost.Currency != cost.Currency {
 			return nil
 		}
-		if v.Cost != nil && (cost == nil || parseAmount(v.Cost.Delta).Cmp(parseAmount(cost.Delta)) > 0) {
+		if v.Cost != nil && (cost == nil || parseAmount(v.Cost.Amounts().Delta).Cmp(parseAmount(cost.Amounts().Delta)) > 0) {
 			cost = v.Cost
 		}
 	}

@@ -20,6 +20,8 @@ type Cost struct {
 	Proposed string `json:"proposed"`
 	Delta    string `json:"delta"`
 
+	Exact *api.CostEstimate `json:"exact,omitempty"` // as in [api.Cost]
+
 	Priced    []string `json:"priced,omitempty"`     // addresses that have a price
 	FreeTypes []string `json:"free_types,omitempty"` // resource types that cost nothing
 }
@@ -34,8 +36,9 @@ type infracostReport struct {
 
 type infracostProject struct {
 	Metadata struct {
-		Type   string               `json:"type"`
-		Errors list[infracostError] `json:"errors"`
+		Type     string                 `json:"type"`
+		Errors   list[infracostMessage] `json:"errors"`
+		Warnings list[infracostMessage] `json:"warnings"`
 	} `json:"metadata"`
 	Past     *infracostBreakdown `json:"pastBreakdown"`
 	Proposed *infracostBreakdown `json:"breakdown"`
@@ -44,7 +47,7 @@ type infracostProject struct {
 	} `json:"summary"`
 }
 
-type infracostError struct {
+type infracostMessage struct {
 	Message string `json:"message"`
 }
 
@@ -69,7 +72,7 @@ var (
 	currencyForm = lazy.Regexp(`^[A-Z]{3}$`)
 )
 
-func parseInfracost(text []byte) (*Cost, error) {
+func (r *Report) addInfracost(text []byte) error {
 	var cost *Cost
 	err := decodeDocuments(Infracost, text, func(report *infracostReport) (err error) {
 		switch {
@@ -78,13 +81,19 @@ func parseInfracost(text []byte) (*Cost, error) {
 			err = malformedError(Infracost, "the output has more than one estimate")
 		default:
 			cost, err = report.readCost()
+			for _, project := range report.Projects {
+				for _, warning := range project.Metadata.Warnings {
+					r.addWarning(warning.Message)
+				}
+			}
 		}
 		return err
 	})
 	if err == nil && cost == nil {
 		err = malformedError(Infracost, "the output has no JSON object with projects")
 	}
-	return cost, err
+	r.Cost = cost
+	return err
 }
 
 func (r *infracostReport) readCost() (*Cost, error) {
@@ -110,7 +119,9 @@ func (r *infracostReport) readCost() (*Cost, error) {
 		}
 		cost.FreeTypes = append(cost.FreeTypes, slices.Sorted(maps.Keys(project.Summary.Free))...)
 	}
-	delta := roundUpToCents(new(big.Rat).Sub(&proposed, &prior))
+	delta := new(big.Rat).Sub(&proposed, &prior)
+	exact := api.CostEstimate{Prior: formatExact(&prior), Proposed: formatExact(&proposed), Delta: formatExact(delta)}
+	delta.SetString(api.FormatAmount(delta))
 	// The larger total follows from the smaller one, so that the amounts add up and a total of 0 stays.
 	if prior.Cmp(&proposed) <= 0 {
 		proposed.Add(&prior, delta)
@@ -118,16 +129,21 @@ func (r *infracostReport) readCost() (*Cost, error) {
 		prior.Sub(&proposed, delta)
 	}
 	cost.Prior, cost.Proposed, cost.Delta = api.FormatAmount(&prior), api.FormatAmount(&proposed), api.FormatAmount(delta)
+	if exact != (api.CostEstimate{Prior: cost.Prior, Proposed: cost.Proposed, Delta: cost.Delta}) {
+		cost.Exact = &exact
+	}
 	return cost, nil
 }
 
-// roundUpToCents keeps an increase above a limit that it exceeds. It ignores less than a
-// millionth, which the estimator's divisions leave.
-func roundUpToCents(amount *big.Rat) *big.Rat {
-	negated := new(big.Rat).Sub(big.NewRat(1, 1_000_000), amount)
-	cents := new(big.Int).Mul(negated.Num(), big.NewInt(100))
-	cents.Div(cents, negated.Denom()) // rounds down
-	return new(big.Rat).SetFrac(cents.Neg(cents), big.NewInt(100))
+// formatExact returns an amount with two to six places. It drops less than a millionth, which
+// the estimator's divisions leave.
+func formatExact(amount *big.Rat) string {
+	text := amount.FloatString(6)
+	cents, rest := text[:len(text)-4], strings.TrimRight(text[len(text)-4:], "0")
+	if rest == "" {
+		return api.FormatAmount(amount)
+	}
+	return cents + rest
 }
 
 // checkComplete returns an error unless the project has both a prior and a proposed cost.
@@ -178,7 +194,7 @@ func (c *Cost) Estimate(p *plan.Plan) *api.Cost {
 	for _, name := range slices.Concat(c.Priced, c.FreeTypes) {
 		known[name] = true
 	}
-	estimate := &api.Cost{Currency: c.Currency, CostEstimate: api.CostEstimate{Prior: c.Prior, Proposed: c.Proposed, Delta: c.Delta}}
+	estimate := &api.Cost{Currency: c.Currency, Exact: c.Exact, CostEstimate: api.CostEstimate{Prior: c.Prior, Proposed: c.Proposed, Delta: c.Delta}}
 	for i := range p.Changes {
 		change := &p.Changes[i]
 		if !change.Has("create") && !change.Has("update") || known[change.Address] || known[change.Type] || isLocal(change.Type) {

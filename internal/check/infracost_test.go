@@ -26,7 +26,8 @@ const estimate = `{"version": "0.2", "currency": "EUR", "metadata": {"infracostC
 func TestInfracost(t *testing.T) {
 	p := planOf(t, "", createJSON("aws_instance.a[0]"), createJSON("aws_instance.a[1]"), createJSON("aws_s3_bucket.null"), createJSON("aws_s3_bucket.absent"),
 		createJSON("aws_new.x"), changeJSON("aws_new.old", "no-op", "{}", "{}"), createJSON("aws_vpc.free"), createJSON("random_id.local"), createJSON("other_cloud.x"))
-	want := &api.Cost{Currency: "EUR", CostEstimate: api.CostEstimate{Prior: "10.10", Proposed: "73.00", Delta: "62.90"}, UnpricedCount: 5,
+	want := &api.Cost{Currency: "EUR", CostEstimate: api.CostEstimate{Prior: "10.10", Proposed: "72.99", Delta: "62.89"}, UnpricedCount: 5,
+		Exact:    &api.CostEstimate{Prior: "10.104", Proposed: "72.995", Delta: "62.891"},
 		Unpriced: []string{"aws_instance.a[1]", "aws_s3_bucket.null", "aws_s3_bucket.absent", "aws_new.x", "other_cloud.x"}}
 	for variant, text := range encodingVariants(estimate) {
 		v := check.Verdict(policy.Source{Path: "cost"}, mustParse(t, check.Infracost, text), check.Subject{Plan: p})
@@ -40,6 +41,14 @@ func TestInfracostWithoutResources(t *testing.T) {
 	got := mustParse(t, check.Infracost, strings.Replace(estimate, `"10.104"`, "null", 1)).Cost
 	if got.Prior != "0.00" || got.Delta != "73.00" {
 		t.Errorf("got %+v", got)
+	}
+}
+
+func TestInfracostWarnings(t *testing.T) {
+	report := mustParse(t, check.Infracost, strings.Replace(estimate, `"path": "plan.json"`, `"warnings": [{"code": 105, "message": "Missing vars"}]`, 1))
+	v := check.Verdict(policy.Source{Path: "cost"}, report, check.Subject{Plan: planOf(t, "")})
+	if len(v.Notes) != 1 || !strings.HasSuffix(v.Notes[0], "1 warning: Missing vars") {
+		t.Errorf("got %q", v.Notes)
 	}
 }
 
@@ -66,12 +75,14 @@ func TestUnusableInfracost(t *testing.T) {
 
 func TestAmountsAddUp(t *testing.T) {
 	for _, tc := range []struct{ prior, proposed, want string }{
-		{"0", "200.004", "0.00 200.01 200.01"},
-		{"10.006", "0", "10.00 -10.00 0.00"},
-		{"1.006", "1.004", "1.00 0.00 1.00"},
+		{"0", "200.004", "0.00 200.00 200.00 200.004"},
+		{"0", "107.98479999999", "0.00 107.98 107.98 107.9848"},
+		{"0", "200.0000001", "0.00 200.00 200.00 200.00"},
+		{"10.006", "0", "10.01 -10.01 0.00 -10.006"},
+		{"1.006", "1.004", "1.00 0.00 1.00 -0.002"},
 	} {
 		got := mustParse(t, check.Infracost, strings.NewReplacer("10.104", tc.prior, "72.9950000000000001", tc.proposed).Replace(estimate)).Cost
-		if got.Prior+" "+got.Delta+" "+got.Proposed != tc.want {
+		if got.Prior+" "+got.Delta+" "+got.Proposed+" "+got.Estimate(planOf(t, "")).Amounts().Delta != tc.want {
 			t.Errorf("got %+v, want %s", got, tc.want)
 		}
 	}

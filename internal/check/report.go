@@ -159,7 +159,7 @@ func Parse(format Format, r io.Reader) (Report, error) {
 	case format == SARIF:
 		err = report.addSARIF(text)
 	default:
-		report.Cost, err = parseInfracost(text)
+		err = report.addInfracost(text)
 	}
 	if err != nil {
 		return Report{}, err

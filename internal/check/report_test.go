@@ -107,6 +107,14 @@ func TestUnusableSARIF(t *testing.T) {
 	}
 }
 
+func TestToolErrorHasItsPosition(t *testing.T) {
+	_, err := check.Parse(check.SARIF, strings.NewReader(sarifReport("tflint-errors", `"results": [{"ruleId": "Invalid expression", "level": "error",
+		"locations": [{"physicalLocation": {"artifactLocation": {"uri": "m/a.tfvars"}, "region": {"startLine": 2}}}]}]`)))
+	if err == nil || !strings.Contains(err.Error(), "m/a.tfvars:2: Invalid expression") {
+		t.Errorf("got %v", err)
+	}
+}
+
 type endless struct{}
 
 func (endless) Read(p []byte) (int, error) { return len(p), nil }

@@ -56,8 +56,9 @@ type sarifInvocation struct {
 }
 
 type sarifNotification struct {
-	Level   string    `json:"level"`
-	Message sarifText `json:"message"`
+	Level     string              `json:"level"`
+	Message   sarifText           `json:"message"`
+	Locations list[sarifLocation] `json:"locations"`
 }
 
 type sarifText struct {
@@ -232,7 +233,7 @@ func (run *sarifRun) checkFinished() error {
 	for _, invocation := range run.Invocations {
 		for _, n := range slices.Concat(invocation.Execution, invocation.Configuration) {
 			if n.Level == "error" {
-				return toolFailed(n.Message.Text)
+				return toolFailed(run.formatPosition(n.Locations) + n.Message.Text)
 			}
 		}
 		if invocation.Successful != nil && !*invocation.Successful {
@@ -243,7 +244,7 @@ func (run *sarifRun) checkFinished() error {
 	if run.Tool.Driver.Name == "tflint-errors" {
 		for _, r := range run.Results {
 			if r.Level == "error" {
-				return toolFailed(r.RuleID + ": " + r.Message.Text)
+				return toolFailed(run.formatPosition(r.Locations) + r.RuleID + ": " + r.Message.Text)
 			}
 		}
 	}
@@ -251,6 +252,21 @@ func (run *sarifRun) checkFinished() error {
 		return malformedError(SARIF, "a run has no list of results")
 	}
 	return nil
+}
+
+// formatPosition returns the prefix "FILE:LINE: " for the first location, or as much as is known.
+func (run *sarifRun) formatPosition(locations []sarifLocation) string {
+	if len(locations) == 0 {
+		return ""
+	}
+	switch at := run.withLocation(Result{}, locations[0]); {
+	case at.File == "":
+		return ""
+	case at.Lines.First == 0:
+		return at.File + ": "
+	default:
+		return at.File + ":" + strconv.Itoa(at.Lines.First) + ": "
+	}
 }
 
 // findingLevel denies for errors, warnings and levels that SARIF does not define.

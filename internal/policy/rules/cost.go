@@ -25,8 +25,12 @@ func (j *evaluation) maxMonthlyIncrease(r *Rule) int {
 	cost := j.plan.Cost
 	if cost == nil {
 		j.addFinding(r, api.Finding{}, "the plan has no cost estimate; it needs a successful check with format: infracost")
-	} else if delta, err := strconv.ParseFloat(cost.Delta, 64); err != nil || delta > r.amount {
-		j.addFinding(r, api.Finding{}, fmt.Sprintf("the plan adds %s %s a month, want at most %s", cost.Delta, cost.Currency, strict.Cut(plan.Quote(r.Value))))
+	} else if delta, err := strconv.ParseFloat(cost.Amounts().Delta, 64); err != nil || delta > r.amount {
+		shown := cost.Delta
+		if rounded, _ := strconv.ParseFloat(shown, 64); rounded <= r.amount { // cents would hide the excess
+			shown = cost.Amounts().Delta
+		}
+		j.addFinding(r, api.Finding{}, fmt.Sprintf("the plan adds %s %s a month, want at most %s", shown, cost.Currency, strict.Cut(plan.Quote(r.Value))))
 	}
 	return 1
 }
