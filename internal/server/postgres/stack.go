@@ -199,6 +199,11 @@ func (u *Update) ChangeStack(ctx context.Context, who identity.Principal, s Stac
 		if err != nil {
 			return err
 		}
+		if was.Project != s.Project {
+			if err := u.detachProjectSets(ctx, s.ID); err != nil {
+				return err
+			}
+		}
 		return u.syncVCSLink(ctx, who, was.Organisation, s.ID, was.Settings, s.Settings)
 	})
 }

@@ -149,6 +149,17 @@ func (u *Update) detachVariableSet(ctx context.Context, s VariableSet, stacks, p
 	return err
 }
 
+const sqlDetachProjectSets = `
+	DELETE FROM variable_set_stacks a USING variable_sets s
+	WHERE a.stack = @stack AND s.id = a.variable_set AND s.project IS NOT NULL`
+
+// detachProjectSets takes the sets that projects own from a stack that moves, so that a move back
+// restores no secret that the set's page no longer lists.
+func (u *Update) detachProjectSets(ctx context.Context, stack string) error {
+	_, err := u.tx.Exec(ctx, sqlDetachProjectSets, pgx.NamedArgs{"stack": stack})
+	return err
+}
+
 // ApplyVariableSet adds these stacks and projects to a set's targets.
 func (u *Update) ApplyVariableSet(ctx context.Context, who identity.Principal, id string, stacks, projects []string) error {
 	s, err := u.variableSet(ctx, id)
@@ -193,6 +204,9 @@ func (u *Update) ChangeVariableSet(ctx context.Context, who identity.Principal, 
 	}
 	if with.Global != nil && *with.Global != s.Global {
 		c.detail["global"] = strconv.FormatBool(*with.Global)
+	}
+	if with.Priority != nil && *with.Priority != s.Priority {
+		c.detail["priority"] = strconv.FormatBool(*with.Priority)
 	}
 	err = u.guardSetTargets(ctx, c, func() error {
 		assignIfSet(&s.Name, with.Name)

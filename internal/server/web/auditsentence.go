@@ -178,6 +178,8 @@ func clausesOf(e identity.Entry) (clauses []string) {
 		add(true, phraseOf(e))
 		add(e.Detail["global"] == "true", "apply it to all stacks")
 		add(e.Detail["global"] == "false", "stop applying it to all stacks")
+		add(e.Detail["priority"] == "true", "turn its priority on")
+		add(e.Detail["priority"] == "false", "turn its priority off")
 		add(to, "apply it to {to}")
 		add(from, "remove it from {from}")
 	case "team:change":

@@ -44,7 +44,7 @@ func (s *server) saveStackDetails(r *request, k stackPage) error {
 	err = s.control.ChangeStackDetails(r.ifUnchanged(detailsEditor(r, k)), r.who, k.ID, d)
 	notice := "Details saved."
 	if d.Name != k.Name {
-		notice = "Stack renamed. Update each cloud block or backend that uses its old name."
+		notice = "Stack renamed. Update each cloud block, backend or remote state data source that uses its old name."
 		if k.Status.Key != "" {
 			notice += " Lists still show it under its key, " + k.Status.Key + "."
 		}
