@@ -1,6 +1,7 @@
 package repo
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -11,7 +12,6 @@ import (
 	"github.com/bmatcuk/doublestar/v4"
 
 	"github.com/assize-iac/assize/internal/repo/scan"
-	"github.com/assize-iac/assize/internal/repo/terragrunt"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 )
@@ -96,10 +96,14 @@ func (c Config) goneDirectories(base fs.FS, now scan.Result, changed []string, i
 // a stack file now copies, which it takes out of gone, and those that were excluded.
 func explainFormerUnits(was, now scan.Result, gone []string, isHere func(string) bool) (rest, warnings []string) {
 	reasons := map[string]string{}
+	definedIn := map[string]string{}
+	for dir, units := range was.Units.Generated {
+		for _, unit := range units {
+			definedIn[unit] = dir
+		}
+	}
 	rest = slices.DeleteFunc(gone, func(dir string) bool {
-		isCopied := slices.ContainsFunc(now.Units.Templates, func(template string) bool {
-			return dir == template || terragrunt.IsGenerated(dir) && isInside(template, dir)
-		})
+		isCopied := slices.Contains(now.Units.Templates, cmp.Or(definedIn[dir], dir))
 		if isCopied {
 			reasons[dir] = "now a template of a stack file, and no stack; if it was ever applied itself, check out the base and destroy it there"
 		}

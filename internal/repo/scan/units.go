@@ -24,6 +24,7 @@ type Units struct {
 	LeftOut      map[string]LeftOutUnit // by directory
 	Modules      []string               // directories that units use as root modules or templates, sorted
 	Templates    []string               // units and stacks that stack files copy, sorted
+	Generated    map[string][]string    // units by the directory of their outermost stack file
 	StackInputs  []string               // files that decide which units the stack files generate, sorted
 	BrokenStacks []string               // directories of stack files with errors
 	Binaries     map[string]string      // terraform_binary of the units that set it, by directory
@@ -130,7 +131,7 @@ func (s *scanner) expandStackFiles() (dirs []string) {
 		for _, dir := range f.Stacks {
 			copied[dir] = true
 		}
-		s.summary.Templates = append(append(s.summary.Templates, f.Templates...), f.Stacks...)
+		s.summary.Templates = append(s.summary.Templates, f.Templates...)
 	}
 	s.summary.Templates = sortedSet(s.summary.Templates)
 	for i, f := range files {
@@ -146,7 +147,7 @@ func (s *scanner) expandStackFiles() (dirs []string) {
 			}
 		}
 	}
-	s.summary.StackInputs = sortedSet(s.summary.StackInputs)
+	s.summary.StackInputs, s.summary.Generated = sortedSet(s.summary.StackInputs), s.generates
 	return dirs
 }
 
