@@ -123,6 +123,41 @@ func TestUnknownPartsAcrossFiles(t *testing.T) {
 	}
 }
 
+func TestUnknownPartsOfGeneratedUnits(t *testing.T) {
+	root := t.TempDir()
+	const unit = `dependency "up" { config_path = values.up }
+inputs = { x = { size = values.size, id = dependency.up.outputs.id } }`
+	block := func(kind, source string) string {
+		return kind + ` "a" {
+  source = "` + source + `"
+  path   = "a"
+  values = { up = "${get_repo_root()}/up", size = 1 }
+}`
+	}
+	for name, text := range map[string]string{
+		"up/terragrunt.hcl":                         "",
+		"template/terragrunt.hcl":                   unit,
+		"flat/terragrunt.stack.hcl":                 block("unit", "${get_repo_root()}/template"),
+		"nested/terragrunt.stack.hcl":               block("stack", "../flat"),
+		"remote/terragrunt.stack.hcl":               block("unit", "git::https://example.invalid/units.git//a"),
+		"remote/.terragrunt-stack/a/terragrunt.hcl": unit,
+	} {
+		name = filepath.Join(root, name)
+		if err := errors.Join(os.MkdirAll(filepath.Dir(name), 0o755), os.WriteFile(name, []byte(text), 0o644)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, dir := range []string{"flat", "nested/.terragrunt-stack/a", "remote"} {
+		u, err := Load(dir+"/.terragrunt-stack/a", terragrunt.Options{Root: root})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := describeParts(t, u); got != `{"id":true}` {
+			t.Errorf("%s: got %s", dir, got)
+		}
+	}
+}
+
 func TestUnknownPartsOfDeepMerge(t *testing.T) {
 	u := loadDownstream(t, "", "")
 	for name, text := range map[string]string{

@@ -16,11 +16,11 @@ func PreviewInputs(files fs.FS, dir string, o Options, outputs map[string]cty.Va
 	generated, _ := l.locateUnit(dir)
 	e := &evaluation{Loader: l, unit: &Unit{Dir: dir}, outputs: outputs, budget: partial.Budget{Previews: true}}
 	if generated != nil {
-		if e.enterGenerated(generated); !e.canRead(generated) {
-			return partial.Entangled
-		}
+		e.enterGenerated(generated)
 	}
-	e.unit.Config = e.configIn(dir)
+	if e.unit.Config = e.configIn(dir); generated != nil && !e.canRead(generated) {
+		return partial.Entangled
+	}
 	e.top = e.openConfig(e.unit.Config, null)
 	if inputs := e.top.mergedInputs(); !e.budget.Dropped() {
 		return inputs
