@@ -1,6 +1,7 @@
 package unitrun
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -13,7 +14,7 @@ import (
 // command but not to plan.
 func (u *Unit) UnplannedArguments(command string) (names []string) {
 	for _, argument := range u.Evaluated.Arguments[command] {
-		if !slices.Contains(u.Evaluated.Arguments["plan"], argument) {
+		if !slices.Contains(u.Evaluated.Arguments[cmp.Or(u.standIn, "plan")], argument) {
 			name, _, _ := strings.Cut(argument, "=")
 			names = append(names, name)
 		}

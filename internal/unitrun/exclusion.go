@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
@@ -20,18 +21,23 @@ func (r *Run) checkExclusion(ctx context.Context) error {
 	if r.Command[0] != "plan" {
 		return nil
 	}
+	r.unit.standIn = ""
 	u, err := r.unit.reload()
 	if err != nil {
 		return err
 	}
 	destroy, exclusion := slices.Contains(r.Command, "-destroy"), u.Exclusion
-	if exclusion.Covers(destroy) == terragrunt.Maybe || exclusion.If == terragrunt.Maybe && len(exclusion.Actions) == 0 {
+	mayStopPlan := destroy && exclusion.NoRun != terragrunt.No
+	if exclusion.Covers(destroy) == terragrunt.Maybe || exclusion.If == terragrunt.Maybe && (len(exclusion.Actions) == 0 || mayStopPlan) {
 		if exclusion, err = r.findExclusion(ctx); err != nil {
 			return err
 		}
 	}
 	if exclusion.Covers(destroy) == terragrunt.No {
-		return nil
+		if mayStopPlan && exclusion.If != terragrunt.No && exclusion.Names("plan") {
+			r.unit.standIn, err = u.chooseStandIn(exclusion)
+		}
+		return err
 	}
 	if u.Exclusion.Dependencies != terragrunt.No && len(u.DirectUpstreams()) > 0 { // they are planned already
 		return problem.New(api.Conflict, "%s: this block excludes the unit and its dependencies in the current environment", u.Exclusion.Position).
@@ -39,6 +45,34 @@ func (r *Run) checkExclusion(ctx context.Context) error {
 	}
 	return problem.New(api.Conflict, "%s: %w", u.Exclusion.Position, ErrExcluded).
 		WithHint("to run %s, change the block's condition or actions", u.Dir)
+}
+
+// chooseStandIn returns the command that Terragrunt is given for a destroy plan if it refuses to run
+// plan. The tool still only plans, so the command must have no hooks: they would run before the approval.
+func (u *Unit) chooseStandIn(exclusion terragrunt.Exclusion) (string, error) {
+	for _, command := range []string{"destroy", "refresh", "console"} { // these get the unit's variables
+		lacks := func(argument string) bool { return !slices.Contains(u.Evaluated.Arguments[command], argument) }
+		if slices.ContainsFunc(u.Evaluated.Arguments["destroy"], lacks) { // such as a target
+			continue
+		}
+		if !exclusion.Names(command) && !u.MayHaveHookFor(command) && (command != "destroy" || !u.HasErrorHooks()) {
+			return command, nil
+		}
+	}
+	return "", problem.New(api.Conflict, "%s: this block stops the plan that a destroy needs", u.Exclusion.Position).
+		WithHint("set no_run to false while you destroy %s", u.Dir)
+}
+
+func (r *Run) hasStandIn() bool {
+	return r.unit.standIn != "" && slices.Contains(r.Command, "-destroy")
+}
+
+// planArguments converts the arguments of a stand-in's call to those of the destroy plan.
+func planArguments(args []string) []string {
+	return append([]string{"plan", "-destroy"}, slices.DeleteFunc(slices.Clone(args[1:]), func(arg string) bool {
+		name, _, _ := strings.Cut(strings.TrimLeft(arg, "-"), "=")
+		return strings.HasPrefix(arg, "-") && (name == "auto-approve" || name == "destroy")
+	})...)
 }
 
 // findExclusion has Terragrunt evaluate an exclude block that depends on a command or a secret.

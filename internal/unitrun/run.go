@@ -127,9 +127,13 @@ func (r *Run) startTerragrunt(ctx context.Context) error {
 	}
 	r.output.shim = shim
 	r.hideProviders()
+	command := r.Command
+	if r.hasStandIn() {
+		command, r.unit.commands = []string{r.unit.standIn}, append(r.unit.commands, r.unit.standIn)
+	}
 	go func() {
 		defer close(r.ended)
-		args := append([]string{"run", "--tf-path", shim, "--"}, r.Command...)
+		args := append([]string{"run", "--tf-path", shim, "--"}, command...)
 		r.result = r.session.RunProgram(ctx, "terragrunt "+r.Command[0], r.Program, args, r.env)
 	}()
 	return nil

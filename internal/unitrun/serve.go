@@ -68,6 +68,9 @@ func (r *Run) handleCall(ctx context.Context, call *Call) (response, error) {
 		return response{}, problem.New(api.Invalid, "terragrunt runs the tool in %s, outside %s", call.Dir, terragrunt.CacheDir).
 			WithHint("remove download_dir from the unit and its dependencies, and use Terragrunt 1.0 or later")
 	case owner == filepath.Dir(r.cache):
+		if r.hasStandIn() && command == r.unit.standIn {
+			call.Args = planArguments(call.Args)
+		}
 		return r.pauseCall(call), nil
 	case command == "init", command == "output":
 		return r.readUpstream(ctx, r.upstreamDir(owner), call)

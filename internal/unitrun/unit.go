@@ -28,6 +28,7 @@ type Unit struct {
 	bodies  []*hclsyntax.Body // of the includes and then the unit; nil for JSON syntax
 
 	commands []string         // of the tool, for which the latest run evaluates the configuration
+	standIn  string           // for plan in the latest plan, or ""; see [Unit.chooseStandIn]
 	upstream map[string]*Unit // see [Unit.upstreamUnits]
 }
 

@@ -14,6 +14,7 @@ type Exclusion struct {
 	If           Truth    // No if the unit has neither
 	Actions      []string // such as plan, apply, all or all_except_output
 	Dependencies Truth    // exclude_dependencies
+	NoRun        Truth    // no_run, with which Terragrunt also skips a single unit
 	Position     string
 }
 
@@ -23,6 +24,11 @@ func (x Exclusion) Covers(destroy bool) Truth {
 		return x.If
 	}
 	return No
+}
+
+// Names reports whether the exclusion may list a command of the tool.
+func (x Exclusion) Names(command string) bool {
+	return slices.ContainsFunc(x.Actions, func(action string) bool { return hasHole(action) || strings.EqualFold(action, command) })
 }
 
 func coversAction(action string, destroy bool) bool {
@@ -62,6 +68,8 @@ func (c *config) describeExclusion() {
 	}
 	exclusion := Exclusion{If: truthOf(attributeOf(block, "if"), No), Actions: listStrings(actions), Position: formatPosition(at),
 		Dependencies: truthOf(attributeOf(block, "exclude_dependencies"), No)}
+	noRun, _ := c.mergedMember("exclude", "no_run")
+	exclusion.NoRun = truthOf(noRun, No)
 	if exclusion.If == Yes && !partial.Exact(actions) {
 		exclusion.If = Maybe
 	}
