@@ -112,9 +112,18 @@ type policyCheckDoc struct {
 	Run         *policyRunRef   `jsonapi:"relation,run"`
 }
 
+// policyCheckStatus is unreachable if the run stopped before its policies. The CLIs then skip the
+// check; for errored, they would blame the policies for a failed plan.
+func policyCheckStatus(r *run.Remote) string {
+	if len(r.Policies) > 0 && r.Composition == nil && r.Stage.In(run.StageFailed, run.StageCanceled) {
+		return "unreachable"
+	}
+	return string(r.PolicyStatus())
+}
+
 func showPolicyCheck(r *postgres.Run) *policyCheckDoc {
 	n := countPolicyResults(r)
-	doc := &policyCheckDoc{ID: publicID(policyCheckID, r.ID), Status: string(r.PolicyStatus()), Scope: "organization",
+	doc := &policyCheckDoc{ID: publicID(policyCheckID, r.ID), Status: policyCheckStatus(&r.Remote), Scope: "organization",
 		Actions:     map[string]bool{"is-overridable": r.Stage == run.StageNeedsOverride},
 		Permissions: map[string]bool{"can-override": r.May(identity.PolicyOverrideSoft)},
 		Result: map[string]any{"result": r.PolicyStatus() == api.StandsPassed, "passed": n.passed, "advisory-failed": n.advisory,
