@@ -10,6 +10,7 @@ import (
 	"maps"
 	"net/url"
 	"path"
+	"slices"
 	"strings"
 	"sync"
 
@@ -118,8 +119,19 @@ func (m *Migration) runPass(ctx context.Context, dryRun bool) (*Report, error) {
 	}
 	maps.DeleteFunc(p.ids, func(_, id string) bool { return dryRun && p.created[id] })
 	p.report.ids = p.ids
+	p.updateAdvice()
 	p.report.sortEntries()
 	return &p.report, nil
+}
+
+// updateAdvice lists only the steps that can still be taken.
+func (p *pass) updateAdvice() {
+	if p.History == 0 && slices.ContainsFunc(p.workspaces, func(w *container) bool { return p.stacks[w.ID].ID == "" }) {
+		p.recordOmission(kindHistory, "all of "+p.source.ID, "pass --history on a stack's first copy to include them")
+	}
+	if len(p.connected) > 0 && !slices.ContainsFunc(p.report.NotCopied, func(o Omission) bool { return o.Kind == KindUnconnected }) {
+		p.report.NotCopied = slices.DeleteFunc(p.report.NotCopied, func(o Omission) bool { return o.Kind == kindConnection })
+	}
 }
 
 // stopCause returns the reason why a context has ended.

@@ -167,6 +167,9 @@ func TestMigrate(t *testing.T) {
 		m.must(c.Ask(t.Context(), v1.ChangeProjectVariables{Project: m.findStack("app").One("project").ID, VariableChanges: project}, nil))
 		checkEverything(next)
 		next.expectResponse("workspaces/{app}/vars", `"of_project"`, `"kept"`)
+		plan, err := next.run(t.Context(), true)
+		next.must(err)
+		next.expectReason(plan, "variable scope app: of_project", "new stacks lack it")
 		testSourceChanges(m, next)
 		next.options.LockSource = true
 		next.copyAndCheck()
@@ -212,6 +215,7 @@ func checkEverything(m *move) {
 	}
 	m.expectResponse("workspaces/{app}", `"ingress-submodules":false`)
 	if m.token == migratetest.Token {
+		m.expectReason(report, "configuration network", "last complete apply")
 		for _, name := range []string{"cost-limit", "costs", "scanner", "community/eks/aws", "vpc/aws 2.0.0", "acme/infra", "developers on app"} {
 			if !slices.ContainsFunc(report.NotCopied, func(o Omission) bool { return o.Name == name }) {
 				m.Errorf("%s is not listed in %+v", name, report.NotCopied)
@@ -290,7 +294,10 @@ func testInterrupted(t *testing.T, start starter) {
 
 func testRepeated(m *move, source *migratetest.Source) {
 	m.options.Workspaces = []string{"net*"}
-	m.copyAndCheck()
+	m.expectReason(m.copyAndCheck(), "earlier state all of acme", "--history")
+	if listed := fmt.Sprint(m.copyAndCheck().NotCopied); strings.Contains(listed, "--history") {
+		m.Errorf("a repetition advises --history: %s", listed)
+	}
 	m.options.Workspaces = nil
 	m.copyAndCheck()
 	m.expectResponse("workspaces/{network}/relationships/remote-state-consumers", `"{app}"`)

@@ -32,6 +32,7 @@ const (
 	kindTrigger       = "run trigger"
 	kindNotification  = "notification"
 	kindRepository    = "VCS setting"
+	kindConnection    = "VCS connection"
 	kindApproval      = "approval rule"
 	kindSSHKey        = "SSH key"
 	kindRelease       = "release for runs"

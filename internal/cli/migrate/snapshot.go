@@ -188,7 +188,7 @@ func (r *reader) noteUnsupported(ctx context.Context) {
 		{"run task", "tasks", "run tasks are not supported"},
 		{"provider", "registry-providers", "there is no provider registry; use a provider mirror"},
 		{"HCP Terraform Stack", "stacks", "HCP Terraform Stacks are not supported"},
-		{"VCS connection", "oauth-clients", "credentials cannot be read; use assize forge add and assize repo connect"},
+		{kindConnection, "oauth-clients", "credentials cannot be read; use assize forge add and assize repo connect"},
 	} {
 		for _, found := range r.listUncopied(ctx, each.kind, r.source.ID, joinPath("organizations", r.source.ID, each.collection)) {
 			name := found.Name()
@@ -201,9 +201,6 @@ func (r *reader) noteUnsupported(ctx context.Context) {
 	r.addOmission(kindOrganisation, r.source.ID, "its settings, single sign-on, API tokens, team notifications, run history and audit trail are never copied")
 	for _, setting := range unsupported.Find("organizations", r.source.Attributes) {
 		r.addOmission(kindOrganisation, r.source.ID, strings.TrimPrefix(setting.String(), "organizations: "))
-	}
-	if r.History == 0 {
-		r.addOmission(kindHistory, "all of "+r.source.ID, "pass --history on a stack's first copy to include them")
 	}
 	if r.source.Assize {
 		r.addOmission(kindOrganisation, r.source.ID, "this API does not show repositories and their settings, credential profiles, apply-only variables, ignored drift, users' own roles or "+
@@ -245,6 +242,8 @@ func (r *reader) readWorkspace(ctx context.Context, c *container) {
 		for _, v := range r.listKind(ctx, kindVariable, c.Name(), joinPath("workspaces", c.ID, "all-vars")).Data {
 			if v.One("configurable").ID == "" && v.One("varset").ID == "" {
 				c.variables = append(c.variables, v)
+				r.addOmission("variable scope", c.Name()+": "+v.Text("key"),
+					"it belongs to a project or repository, but is copied to the stack, so new stacks lack it; use assize variable set --project")
 			}
 		}
 	}

@@ -51,6 +51,9 @@ func (p *pass) copyVariable(ctx context.Context, name, path string, v, stored or
 	o := object{kind: kindVariable, name: name, sourceID: v.ID, collection: path, optional: []string{"description"},
 		Resource: origin.Resource{Type: "vars", Attributes: pickAttributes(v.Attributes, "key", "category", "description")}}
 	o.Attributes["hcl"] = v.Flag("hcl") && v.Text("category") != "env" // where it has no effect
+	if isIgnored(v) {
+		p.addWarning("Variable " + name + " is copied, but remote runs ignore it because its name is reserved.")
+	}
 	missing = stored.Flag(attributeMissing)
 	switch {
 	case !v.Flag("sensitive"):
@@ -95,6 +98,11 @@ func (p *pass) recreateVariable(ctx context.Context, o object, stored origin.Res
 		p.withLock(func() { p.ids[o.sourceID] = made.ID })
 		return nil
 	})
+}
+
+// isIgnored reports whether remote runs leave a variable out of their environment.
+func isIgnored(v origin.Resource) bool {
+	return v.Text("category") == "env" && (attempt.IsReservedEnv(v.Text("key")) || attempt.SelectsWorkspace(v.Text("key")))
 }
 
 // checkValue makes the check of assize variable set, which /api/v2 omits. The error does not quote the value.

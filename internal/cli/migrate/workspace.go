@@ -131,12 +131,33 @@ func (p *pass) copySettings(ctx context.Context, w *container) (origin.Resource,
 	return p.ensureObject(ctx, o, existing)
 }
 
-// copyConfiguration copies the current configuration version, so that the stack can be planned
+// chooseConfiguration returns the version that belongs with a workspace's state, or "". The current
+// one is only the newest upload: if its run was discarded, a triggered run would plan that change again.
+func (p *pass) chooseConfiguration(ctx context.Context, w *container) (string, error) {
+	current := w.One(currentConfiguration).ID
+	if current == "" {
+		return "", nil
+	}
+	run, err := p.source.LastAppliedRun(ctx, w.ID)
+	applied := run.One("configuration-version").ID
+	switch {
+	case err != nil && !isHidden(err):
+		return "", err
+	case applied == "":
+		p.addWarning("The source shows no complete apply of " + w.Name() + ", so its newest configuration is copied. Review its first plan.")
+		return current, nil
+	case applied != current:
+		p.recordOmission(kindConfiguration, w.Name(), "the newest upload was not completely applied, so the stack gets that of the last complete apply; review its first plan")
+	}
+	return applied, nil
+}
+
+// copyConfiguration copies the last applied configuration version, so that the stack can be planned
 // without a checkout. Without a newer state, it replaces the stack's own only on request.
 func (p *pass) copyConfiguration(ctx context.Context, w *container, stack string, withState bool) error {
-	version := w.One(currentConfiguration).ID
+	version, err := p.chooseConfiguration(ctx, w)
 	if version == "" {
-		return nil
+		return err
 	}
 	result, compareWith := created, ""
 	if !p.isNew(stack) {
@@ -167,7 +188,6 @@ func (p *pass) copyConfiguration(ctx context.Context, w *container, stack string
 			return stored.Text("upload-url"), err
 		})
 	}
-	var err error
 	if compareWith != "" {
 		var different []string
 		if different, err = p.compareArchives(ctx, open, joinPath("configuration-versions", compareWith, "download")); err == nil {

@@ -41,5 +41,12 @@ func CheckHCL(value string) error {
 	if references := expression.Variables(); len(references) > 0 {
 		return fmt.Errorf("line %d has a reference or an unquoted string", references[0].SourceRange().Start.Line)
 	}
-	return nil
+	var err error
+	_ = hclsyntax.VisitAll(expression, func(node hclsyntax.Node) hcl.Diagnostics {
+		if _, isCall := node.(*hclsyntax.FunctionCallExpr); isCall && err == nil {
+			err = fmt.Errorf("line %d has a function call", node.Range().Start.Line)
+		}
+		return nil
+	})
+	return err
 }

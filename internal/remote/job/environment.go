@@ -6,21 +6,15 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner"
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
-// reserved matches the environment variables that would change the tool's backend,
-// providers or trust in the server.
-var reserved = lazy.Regexp(`^(HOME|TMPDIR|SSL_CERT_DIR|LD_(PRELOAD|AUDIT)|TERRAFORM_CONFIG|TFE_RUN_ID|` +
-	`TF_(CLI_CONFIG_FILE|DATA_DIR|FORCE_LOCAL_BACKEND|REATTACH_PROVIDERS|PLUGIN_CACHE_\w+))$`)
-
 // ignoresVariable reports whether a user's environment variable is reserved, and warns if so.
 func (j *job) ignoresVariable(name string) bool {
-	ignored := reserved().MatchString(name) || j.Repository == nil && (name == "TF_WORKSPACE" || strings.HasPrefix(name, "TF_CLOUD_"))
+	ignored := attempt.IsReservedEnv(name) || j.Repository == nil && attempt.SelectsWorkspace(name)
 	if ignored {
 		j.printWarnings("environment variable " + name + " is reserved in remote runs and was ignored")
 	}

@@ -15,6 +15,7 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/remote/attempt/archive"
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/repo/terragrunt"
@@ -49,7 +50,7 @@ func (j *job) offerTerragrunt() error {
 	if !j.stack.IsUnit() {
 		return nil
 	}
-	j.stack.Remote = runner.RemoteUnit{Reserved: func(name string) bool { return reserved().MatchString(name) }}
+	j.stack.Remote = runner.RemoteUnit{Reserved: attempt.IsReservedEnv}
 	if err := j.offerGit(); err != nil {
 		return err
 	}

@@ -145,6 +145,16 @@ func (s *Source) addWorkspace(name string, attributes, relationships object) {
 		return
 	}
 	s.blobs["/api/v2/configuration-versions/cv-"+name+"/download"] = Archive("envs/prod/main.tf", configuration)
+	addRun := func(status, version string) {
+		s.addResource("workspaces/"+id+"/runs", "runs", "run-"+version, object{"status": status, "has-changes": true},
+			object{"configuration-version": toOne("configuration-versions", version)})
+	}
+	if name == "network" { // its newest upload must not be copied
+		r["current-configuration-version"] = toOne("configuration-versions", "cv-discarded")
+		s.single["workspaces/"+id]["relationships"] = r
+		addRun("discarded", "cv-discarded")
+	}
+	addRun("applied", "cv-"+name)
 	for serial := 1; serial <= 3; serial++ {
 		s.addState(name, serial)
 	}
