@@ -140,6 +140,9 @@ func variablesHint(was, now api.Binding) string {
 		if now.Unit != nil && v.Digest != planned.Digest && v.File != "" && v.File != planned.File {
 			return `if a hook or extra_arguments give the apply a variable file, add "plan" to their commands; then run assize plan with the variables of the apply`
 		}
+		if now.Unit != nil && v.Digest != "" && planned.Source == "" && v.Source == api.FromEnvironment {
+			return "if extra_arguments set TF_VAR_" + name + ` only for the apply, add "plan" to their commands; then run assize plan`
+		}
 		if v.Digest != planned.Digest && (v.Source == api.FromArgument || v.File != "" && v.File != planned.File) {
 			return "give both commands the same variables: repeat the plan's --var, or run assize plan with those of the apply's flags and TF_CLI_ARGS_apply"
 		}

@@ -53,3 +53,13 @@ func FindCause(output string) string {
 	}
 	return ""
 }
+
+// TrimCause returns the output of a failed Terragrunt without its last line, if that is what [FindCause] returns.
+func TrimCause(output string) string {
+	output = strings.TrimSpace(output)
+	last := strings.LastIndexByte(output, '\n') + 1
+	if strings.TrimPrefix(bareLine(output[last:]), "* ") != FindCause(output) {
+		return output
+	}
+	return strings.TrimSpace(strings.TrimSuffix(strings.TrimSpace(output[:last]), "terragrunt: error occurred:"))
+}

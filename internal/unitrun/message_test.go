@@ -21,3 +21,15 @@ func TestTidyText(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestTrimCause(t *testing.T) {
+	for output, want := range map[string]string{
+		"terragrunt: Unit is protected":                                 "",
+		"terragrunt: on a.hcl\nterragrunt: error occurred:\n\n* typo\n": "terragrunt: on a.hcl",
+		"terragrunt: 2 errors occurred:\n\n* a\n\n* b":                  "terragrunt: 2 errors occurred:\n\n* a\n\n* b",
+	} {
+		if got := TrimCause(output); got != want {
+			t.Errorf("TrimCause(%q) = %q, want %q", output, got, want)
+		}
+	}
+}
