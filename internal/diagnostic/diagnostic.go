@@ -23,6 +23,14 @@ const (
 // AppliedBut starts the error of a step that follows a complete apply.
 const AppliedBut = "the plan was applied, but "
 
+// Notes that follow an address in an [api.ApplyResult] if the main part of its change is made.
+const (
+	NoteComplete  = " (its change is complete; a postcondition or an action failed)"
+	NoteDestroyed = " (destroyed; its replacement is not complete)"
+	NoteCreated   = " (created; the old object is not destroyed)"
+	NoteImported  = " (imported; its change is not started)"
+)
+
 // A Report holds the diagnostics of a run, the result of its apply and its timings.
 type Report struct {
 	Diagnostics []api.Diagnostic  `json:"diagnostics,omitempty"` // errors first
@@ -30,17 +38,20 @@ type Report struct {
 	Apply       *api.ApplyResult  `json:"apply,omitempty"`
 	Timings     *api.Timings      `json:"timings,omitempty"`
 	Sections    []api.HookSection `json:"sections,omitempty"`
+
+	// Untouched means that a granted apply has certainly changed no resource.
+	Untouched bool `json:"untouched,omitempty"`
 }
 
 // IsZero reports whether r holds nothing.
 func (r Report) IsZero() bool {
-	return len(r.Diagnostics) == 0 && r.Omitted == 0 && r.Apply == nil && r.Timings == nil && len(r.Sections) == 0
+	return len(r.Diagnostics) == 0 && r.Omitted == 0 && r.Apply == nil && r.Timings == nil && len(r.Sections) == 0 && !r.Untouched
 }
 
 // Merge returns r followed by a later report. Call [Report.Limit] on the result.
 func (r Report) Merge(later Report) Report {
 	return Report{slices.Concat(r.Diagnostics, later.Diagnostics), r.Omitted + later.Omitted, cmp.Or(later.Apply, r.Apply), addTimings(r.Timings, later.Timings),
-		slices.Concat(r.Sections, later.Sections)}
+		slices.Concat(r.Sections, later.Sections), later.Untouched}
 }
 
 // Errors returns the diagnostics that are not warnings.

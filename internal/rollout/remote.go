@@ -116,6 +116,8 @@ type Member struct {
 	OperationDone  bool   `json:"operation_done,omitempty"`  // its pull request knows that it was applied
 	InheritedEdits string `json:"inherited_edits,omitempty"` // digest of the parts that merged pull requests left unapplied
 
+	Partial *run.PartialOperation `json:"partial,omitempty"` // after a failed apply
+
 	// From the default branch.
 	Policies    []run.Policy `json:"policies"`
 	Teams       []string     `json:"teams"`
@@ -265,6 +267,9 @@ func (r *Remote) Observe(m *Member, x *run.Remote) {
 	m.Incomplete = len(x.Request.Targets)+len(x.Request.Exclude) > 0 || x.Request.RefreshOnly || x.Request.Destroy && !m.Destroys()
 	m.Diagnostics, m.DiagnosticsOmitted, m.Apply = report.Diagnostics, report.Omitted, report.Apply
 	m.Sections, m.SkipReason = report.Sections, ""
+	if m.Operation != nil {
+		m.Partial = x.PartialOperation()
+	}
 	if x.IsSkipped() {
 		m.SkipReason = run.SkipReason
 	}

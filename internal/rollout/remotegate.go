@@ -55,8 +55,8 @@ func (r *Remote) planRefusals(needed []*Member) (out refusals) {
 	out.addForStacks(keysOf(needed, func(m *Member) bool { return m.Behind }), LayerPlan, "the branch is behind its base for", "merge or rebase onto "+cmp.Or(r.EnvBranch.Name, "the default branch"))
 	if len(r.Unapplied()) > 0 { // requirements and locks go by key, so a move blocks every stack
 		out.addForStacks(r.matchingKeys(func(m *Member) bool { return m.MovedFrom != "" }), LayerPlan, "another stack of the default branch has the state of",
-			"give it its own state; to move it, change nothing else in this pull request, and first give the new key the variables "+
-				"that the former one gets from `--stacks` patterns; to replace it, add the new stack before you remove the old one")
+			"give it its own state; to move it, change nothing else in this pull request, and first apply the former key's unapplied changes, "+
+				"imports and state removals, and give the new key the variables that the former one gets from `--stacks` patterns; to replace it, add the new stack before you remove the old one")
 	}
 	return out
 }

@@ -35,6 +35,10 @@ type Membership struct {
 	// FormerInputs names the inputs of a unit that earlier commits gave a sensitive output.
 	FormerInputs []string `json:"former_inputs,omitempty"`
 
+	// The stack's marks before the grant, which are restored if the apply changes nothing.
+	FirstApply bool `json:"first_apply,omitempty"` // of the holder of its lock
+	WasDrifted bool `json:"was_drifted,omitempty"`
+
 	ShowValues bool `json:"show_values,omitempty"` // false with plan_output: summary
 	Released   bool `json:"released,omitempty"`
 	Deferred   bool `json:"deferred,omitempty"`    // the preview needs values that are still unknown

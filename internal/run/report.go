@@ -16,6 +16,7 @@ func (r *Remote) RecordReport(report diagnostic.Report) {
 		report.Apply = nil
 	}
 	r.Report = r.Report.WithoutErrors().Merge(report).Limit(diagnostic.RunBytes)
+	r.Report.Untouched = report.Untouched
 }
 
 // RecordPolicyTime adds the timings of the policy phase's runner, and the server's evaluation.

@@ -80,7 +80,7 @@ func (a applyResult) outcomeOf(c *plan.Change, deposed []string) (outcome, strin
 	case complete && !blamed:
 		return done, ""
 	case complete && len(operations) > 0:
-		return failed, " (its change is complete; a postcondition or an action failed)"
+		return failed, diagnostic.NoteComplete
 	case tainted && c.CreateBeforeDestroy():
 		return failed, " (its replacement exists and is tainted; the old object is not destroyed)"
 	case tainted && c.Action == plan.Replace:
@@ -88,15 +88,15 @@ func (a applyResult) outcomeOf(c *plan.Change, deposed []string) (outcome, strin
 	case tainted:
 		return failed, " (it exists, and is tainted)"
 	case !complete && c.Action == plan.Replace && completed("delete"):
-		return failed, " (destroyed; its replacement is not complete)"
+		return failed, diagnostic.NoteDestroyed
 	case !complete && c.Action == plan.Replace && completed("create"):
-		return failed, " (created; the old object is not destroyed)"
+		return failed, diagnostic.NoteCreated
 	case !complete && c.CreateBeforeDestroy() && len(operations) > 0:
 		return failed, " (its replacement is not complete; the old object is not destroyed)"
 	case blamed || len(operations) > 0:
 		return failed, ""
 	case c.Importing != nil && a.state != nil && a.state.Has(c.Address, ""):
-		return notStarted, " (imported; its change is not started)"
+		return notStarted, diagnostic.NoteImported
 	}
 	return notStarted, ""
 }
@@ -113,6 +113,35 @@ func (a applyResult) stateShowsChange(c *plan.Change) bool {
 		return !a.state.Has(c.Address, c.Deposed)
 	}
 	return a.state.Matches(c.Address, c.After) && (c.Before == nil || !a.state.Matches(c.Address, c.Before))
+}
+
+// changedNothing reports whether the apply, whose result is r, certainly changed no resource.
+// Missing progress does not prove that, so the tool must have refused the plan, or the
+// state must be as it was planned from.
+func (a applyResult) changedNothing(r *api.ApplyResult, errs []api.Diagnostic) bool {
+	if !a.failed || !a.progress.Empty() || r.Done.Count+r.Failed.Count > 0 {
+		return false
+	}
+	if slices.ContainsFunc(errs, func(d api.Diagnostic) bool {
+		return d.Summary == "Error acquiring the state lock" || d.Summary == "Saved plan is stale"
+	}) {
+		return true
+	}
+	if a.state == nil || len(a.plan.Invocations)+len(r.Outputs) > 0 {
+		return false
+	}
+	for i := range a.plan.Changes {
+		switch c := &a.plan.Changes[i]; {
+		case c.Mode != "managed" || c.Action == plan.NoOp: // r counts moves and imports
+		case c.Before == nil || c.Importing != nil || c.PreviousAddress != "":
+			if a.state.Has(c.Address, c.Deposed) {
+				return false
+			}
+		case !a.state.Matches(c.Address, c.Before):
+			return false
+		}
+	}
+	return true
 }
 
 // needsOutputs reports whether a successful apply has outputs that only the state knows.

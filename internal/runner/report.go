@@ -203,5 +203,9 @@ func (s *Stack) RecordApply(ctx context.Context, v *Saved, p *plan.Plan, applyEr
 			Detail:  "A new plan does not repeat the action of a resource whose change is complete. Check the log, and run it with -invoke."})
 	}
 	r.Report.Apply = result.toAPI()
+	v.untouched = mayReadState && result.changedNothing(r.Report.Apply, r.Report.Errors())
 	r.Report = r.Report.Redact(r.Secrets().Text).Limit(diagnostic.RunBytes)
 }
+
+// Untouched reports whether the tool never started the apply, or [Stack.RecordApply] found that it changed nothing.
+func (v *Saved) Untouched() bool { return !v.started || v.untouched }

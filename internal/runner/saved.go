@@ -174,6 +174,7 @@ type Saved struct {
 	started, stateRead bool                // by [Stack.Apply]
 	state              *statediff.Contents // after the apply; nil if unknown
 	detached           bool                // a remote run went on after an interrupt, so its result is unknown
+	untouched          bool                // the apply failed before it changed anything
 }
 
 // Close removes the private copy.

@@ -200,4 +200,6 @@ type Result struct {
 	Extracted bool        `json:"extracted,omitempty"` // the attempt has followed Manifest.Extract
 
 	Report diagnostic.Report `json:"report,omitzero"`
+
+	Untouched bool `json:"untouched,omitempty"` // as in [diagnostic.Report]
 }

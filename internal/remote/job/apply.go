@@ -76,6 +76,7 @@ func (j *job) applyPhase(ctx context.Context) error {
 		return err
 	}
 	j.granted = true
+	defer func() { j.result.Untouched = saved.Untouched() }()
 	if err := j.installApplyCredentials(ctx); err != nil {
 		return err
 	}

@@ -183,7 +183,7 @@ func (c *Control) EndAttempt(ctx context.Context, a postgres.Attempt, result att
 	if err != nil {
 		return err
 	}
-	a.Outcome = result.Outcome
+	a.Outcome, report.Untouched = result.Outcome, result.Untouched
 	switch {
 	case result.Deferred && a.Phase == run.PhasePlan:
 		_, err = c.store.ChangeAttempt(ctx, a, func(r *postgres.Run, by run.Actor) error {

@@ -205,8 +205,8 @@ func (s *Store) GrantApply(ctx context.Context, a Attempt) (*Run, error) {
 		err = r.GrantApply(by, r.Now)
 		if r.Granted != nil {
 			u.tx.queueStatement(sqlRecordGrant, pgx.NamedArgs{"id": a.ID})
-			if r.Rollout != nil {
-				u.tx.queueStatement(sqlMarkApplied, pgx.NamedArgs{"stack": a.Stack, "holder": lockHolderOf(r.Rollout)})
+			if m := r.Rollout; m != nil && err == nil {
+				err = u.tx.QueryRow(ctx, sqlMarkApplied, pgx.NamedArgs{"stack": a.Stack, "holder": lockHolderOf(m)}).Scan(&m.FirstApply, &m.WasDrifted)
 			}
 		}
 		return err
@@ -226,6 +226,9 @@ func (s *Store) EndAttempt(ctx context.Context, a Attempt, outcome run.Outcome, 
 			}
 		}
 		r.EndAttempt(by, outcome, reason)
+		if m := r.Rollout; m != nil && r.Granted != nil && r.ChangedNothing() {
+			u.tx.queueStatement(sqlUnmarkApplied, pgx.NamedArgs{"stack": a.Stack, "holder": lockHolderOf(m), "first": m.FirstApply, "drifted": m.WasDrifted})
+		}
 		return nil
 	})
 	return err

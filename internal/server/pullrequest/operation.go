@@ -19,6 +19,8 @@ import (
 type pendingOperation struct {
 	api.Operation
 	Destroyed bool `json:"destroyed,omitempty"` // the whole stack has been
+
+	Unknown []string `json:"unknown,omitempty"` // as in [run.PartialOperation]
 }
 
 // planCommand adds the named stacks and plans them without options. Without names it does
@@ -268,6 +270,11 @@ func (p *pass) completeOperations() {
 	}
 	var targeted []string
 	for _, m := range r.Members {
+		if o, pending := p.Operations[m.Key]; pending && m.Partial != nil && !m.OperationDone {
+			m.OperationDone = true
+			o.Operation, o.Unknown = m.Partial.Deduct(o.Operation), mergeLists(o.Unknown, m.Partial.Unknown)
+			p.setOperation(m.Key, o)
+		}
 		if m.Operation == nil || !m.Is(api.StackApplied) {
 			continue
 		}
@@ -283,7 +290,7 @@ func (p *pass) completeOperations() {
 		case o.DestroysAll():
 			o.Destroyed = true
 		case m.Targeted(): // which may have left out imports and removals; they are safe to repeat
-			o.Targets, o.Replace, o.Destroy = nil, nil, false
+			o.Targets, o.Replace, o.Destroy, o.Unknown = nil, nil, false, nil
 		default:
 			o = pendingOperation{}
 		}

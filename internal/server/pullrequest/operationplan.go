@@ -12,6 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/stack"
 )
 
 // resolveWithOperations returns the pull request's next rollout, in which stacks have
@@ -33,12 +34,24 @@ func (p *pass) resolveWithOperations(ctx context.Context) (*rollout.Remote, erro
 		if len(o.Parts()) > 0 {
 			m.Operation = &o
 		}
+		warnOfRepeats(r, m, p.Operations[m.Key].Unknown, "comment: assize plan "+m.Key)
 	}
 	if !slices.ContainsFunc(r.Members, (*rollout.Member).Destroys) {
 		return r, nil
 	}
 	r.OrderDestroys()
 	return r, p.checkDependents(ctx, r)
+}
+
+// warnOfRepeats names the replacements of a stack that a failed apply may have made already.
+func warnOfRepeats(r *rollout.Remote, m *rollout.Member, unknown []string, remedy string) {
+	repeated := slices.DeleteFunc(slices.Clone(unknown), func(address string) bool {
+		return m.Operation == nil || !slices.Contains(m.Operation.Replace, address)
+	})
+	if len(repeated) > 0 {
+		r.Warnings = append(r.Warnings, "the plan of "+m.Key+" repeats -replace for "+stack.Abbreviate(repeated, 10)+
+			", which a failed apply may have replaced already; to plan without it, "+remedy)
+	}
 }
 
 // withdrawImpossible ends the operations that no longer fit the commit, and reports whether

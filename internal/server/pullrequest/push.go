@@ -52,6 +52,8 @@ type pendingStack struct {
 	Requested bool          `json:"requested,omitempty"` // by a user, so no pull request stands in for it
 	By        *run.Actor    `json:"by,omitempty"`        // that user
 	Operation api.Operation `json:"operation,omitzero"`
+	// Unknown are its replacements that a failed apply may have made.
+	Unknown []string `json:"unknown,omitempty"`
 
 	// Edits are the imports and state removals that merged pull requests have left unapplied.
 	// Without them, the plan would create or destroy those resources.

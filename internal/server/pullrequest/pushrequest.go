@@ -22,7 +22,7 @@ func (p *pass) addRequestedStacks(requests []rollout.Command) (others []rollout.
 		default:
 			pending := p.addPending(c.Stacks[0])
 			pending.Requested, pending.Operation, pending.Source = true, *c.Push.Operation, nil
-			pending.By = c.By
+			pending.By, pending.Unknown = c.By, nil
 			s.Due, s.Requested = true, true
 			if r != nil {
 				r.Stale = true
@@ -38,11 +38,15 @@ func (p *pass) completeRequests() {
 		return
 	}
 	for _, m := range p.rollout.Members {
-		if m.Operation == nil || m.OperationDone || !m.Is(api.StackApplied) {
+		if m.Operation == nil || m.OperationDone || !m.Is(api.StackApplied) && m.Partial == nil {
 			continue
 		}
 		m.OperationDone = true
-		if pending := p.Push.Pending[m.Key]; pending != nil {
+		switch pending := p.Push.Pending[m.Key]; {
+		case pending == nil:
+		case m.Partial != nil:
+			pending.Operation, pending.Unknown = m.Partial.Deduct(pending.Operation), mergeLists(pending.Unknown, m.Partial.Unknown)
+		default:
 			pending.Operation.Replace = nil
 		}
 	}
@@ -78,6 +82,7 @@ func (p *pass) addRequestedOperations(ctx context.Context, r *rollout.Remote) er
 		if len(o.Parts()) > 0 {
 			m.Operation = &o
 		}
+		warnOfRepeats(r, m, pending.Unknown, "start a new plan of the stack")
 	}
 	if !slices.ContainsFunc(r.Members, (*rollout.Member).Destroys) {
 		return nil

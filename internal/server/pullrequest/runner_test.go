@@ -134,6 +134,13 @@ func (w *world) runAttempt(ctx context.Context, a postgres.Attempt, token identi
 		return err
 	}
 	w.reachPoint(ctx, "apply "+key)
+	if result.Untouched = after == "locked"; result.Untouched {
+		return errors.New("the state is locked")
+	}
+	if after == "half" {
+		result.Report.Apply = &api.ApplyResult{Done: api.AddressList{Count: 1, Addresses: []string{"terraform_data.x"}}}
+		return errors.New("the provider failed")
+	}
 	if after == "broken" || after == "killed" {
 		result.Report = failureReport(key)
 		return errors.New("the provider failed: " + after)

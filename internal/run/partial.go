@@ -1,0 +1,79 @@
+package run
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/diagnostic"
+)
+
+// A PartialOperation says how far a failed apply got with its operation, by address.
+type PartialOperation struct {
+	Replaced []string `json:"replaced,omitempty"`
+	Imported []string `json:"imported,omitempty"`
+	Removed  []string `json:"removed,omitempty"`
+	Unknown  []string `json:"unknown,omitempty"` // replacements that may be complete
+}
+
+// Deduct returns o without the completed parts.
+func (p PartialOperation) Deduct(o api.Operation) api.Operation {
+	o.Replace = slices.DeleteFunc(slices.Clone(o.Replace), func(address string) bool { return slices.Contains(p.Replaced, address) })
+	o.Imports = slices.DeleteFunc(slices.Clone(o.Imports), func(i api.Import) bool { return slices.Contains(p.Imported, i.Address) })
+	o.Remove = slices.DeleteFunc(slices.Clone(o.Remove), func(address string) bool { return slices.Contains(p.Removed, address) })
+	return o
+}
+
+func (r *Remote) wasUncertain() bool {
+	return r.Stage == StageUncertain || slices.ContainsFunc(r.Events, func(e Event) bool { return e.Action == string(StageUncertain) })
+}
+
+// ChangedNothing reports whether a granted apply has ended, and certainly without a change.
+func (r *Remote) ChangedNothing() bool {
+	return r.Report.Untouched && r.Stage.In(StageFailed, StageCanceled) && !r.wasUncertain() && r.After.ID == r.Before.ID
+}
+
+// PartialOperation returns nil unless an apply has failed after it may have made changes.
+func (r *Remote) PartialOperation() *PartialOperation {
+	if r.Granted == nil || !r.Stage.In(StageFailed, StageCanceled, StageUncertain) || r.ChangedNothing() {
+		return nil
+	}
+	a := r.Report.Apply
+	if a == nil || r.wasUncertain() { // the state may lack what the tool reported as done
+		return &PartialOperation{Unknown: r.Request.Replace}
+	}
+	p := &PartialOperation{}
+	done := func(address string) bool {
+		return slices.Contains(a.Done.Addresses, address) || slices.Contains(a.Failed.Addresses, address+diagnostic.NoteComplete)
+	}
+	for _, address := range r.Request.Replace {
+		switch {
+		// A plain plan finishes half a replacement.
+		case a.Complete, done(address), slices.Contains(a.Failed.Addresses, address+diagnostic.NoteCreated),
+			slices.Contains(a.Failed.Addresses, address+diagnostic.NoteDestroyed):
+			p.Replaced = append(p.Replaced, address)
+		case !slices.Contains(a.NotStarted.Addresses, address):
+			p.Unknown = append(p.Unknown, address)
+		}
+	}
+	for _, i := range r.Request.Imports {
+		if done(i.Address) || slices.Contains(a.NotStarted.Addresses, i.Address+diagnostic.NoteImported) {
+			p.Imported = append(p.Imported, i.Address)
+		}
+	}
+	// Dropping a removal too early would destroy its objects, whereas repeating it does nothing.
+	left := slices.Concat(a.Failed.Addresses, a.NotStarted.Addresses)
+	if len(left) < a.Failed.Count+a.NotStarted.Count || len(r.Request.Targets)+len(r.Request.Exclude) > 0 {
+		return p
+	}
+	for _, address := range r.Request.Remove {
+		covered := func(entry string) bool {
+			rest, found := strings.CutPrefix(entry, address)
+			return found && (rest == "" || strings.ContainsAny(rest[:1], ".[ "))
+		}
+		if slices.ContainsFunc(a.Done.Addresses, covered) && !slices.ContainsFunc(left, covered) {
+			p.Removed = append(p.Removed, address)
+		}
+	}
+	return p
+}
