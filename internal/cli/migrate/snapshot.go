@@ -41,6 +41,7 @@ type container struct {
 	tags                                                  map[string]string
 	variables, access, notifications, consumers, triggers []origin.Resource
 	variablesErr                                          error            // why variables could not be read
+	currentRun                                            origin.Resource  // when the workspaces were listed
 	incomplete                                            bool             // one of its lists has failed
 	approvals                                             *v1.ApprovalRule // with the names of teams; only an Assize server has it
 }
@@ -91,18 +92,21 @@ func (m *Migration) readSource(ctx context.Context) error {
 	return nil
 }
 
+// workspaceIncludes save two requests for each workspace.
+const workspaceIncludes = "effective_tag_bindings,current_run,current_run.configuration_version"
+
 func (m *Migration) readWorkspaceList(ctx context.Context) error {
 	list := joinPath("organizations", m.source.ID, "workspaces")
-	page, err := m.source.List(ctx, list+"?include=effective_tag_bindings") // saves a request for each
+	page, err := m.source.List(ctx, list+"?sort=name&include="+workspaceIncludes)
 	if status := origin.Status(err); status == http.StatusBadRequest || status == http.StatusUnprocessableEntity {
 		page, err = m.source.List(ctx, list)
 	}
 	if err != nil {
 		return err
 	}
-	bindings := map[string]origin.Resource{}
-	for _, binding := range page.Included {
-		bindings[binding.ID] = binding
+	included := map[string]origin.Resource{}
+	for _, related := range page.Included {
+		included[related.ID] = related
 	}
 	unmatched := slices.Clone(m.Workspaces)
 	for _, w := range page.Data {
@@ -113,7 +117,7 @@ func (m *Migration) readWorkspaceList(ctx context.Context) error {
 		}
 		if len(m.Workspaces) == 0 || slices.ContainsFunc(m.Workspaces, matches) {
 			unmatched = slices.DeleteFunc(unmatched, matches)
-			m.workspaces = append(m.workspaces, &container{Resource: w, tags: includedTags(w, bindings)})
+			m.workspaces = append(m.workspaces, &container{Resource: w, tags: includedTags(w, included), currentRun: included[w.One("current-run").ID]})
 		}
 	}
 	if len(unmatched) > 0 {

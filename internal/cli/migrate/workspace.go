@@ -138,7 +138,7 @@ func (p *pass) chooseConfiguration(ctx context.Context, w *container) (string, e
 	if current == "" {
 		return "", nil
 	}
-	run, err := p.source.LastAppliedRun(ctx, w.ID)
+	run, err := p.source.LastAppliedRun(ctx, w.ID, w.currentRun)
 	applied := run.One("configuration-version").ID
 	switch {
 	case err != nil && !isHidden(err):

@@ -11,8 +11,11 @@ import (
 const appliedRunPages = 10
 
 // LastAppliedRun returns the newest run that left a workspace's state matching its whole
-// configuration. Without one, the result has no ID.
-func (o *Organisation) LastAppliedRun(ctx context.Context, workspace string) (Resource, error) {
+// configuration. Without one, the result has no ID. current is its current run, if known.
+func (o *Organisation) LastAppliedRun(ctx context.Context, workspace string, current Resource) (Resource, error) {
+	if isCompleteApply(current) { // listing runs costs a request, which a source may limit more than others
+		return current, nil
+	}
 	const size = 20
 	for number := 1; number <= appliedRunPages; number++ {
 		query := url.Values{"filter[status]": {"applied,planned_and_finished"}, "page[size]": {strconv.Itoa(size)}, "page[number]": {strconv.Itoa(number)}}

@@ -133,8 +133,8 @@ func (s *Source) addWorkspace(name string, attributes, relationships object) {
 	maps.Copy(a, attributes)
 	maps.Copy(r, relationships)
 	s.single["workspaces/"+id] = s.addResource(organisation+"/workspaces", "workspaces", id, a, r)
-	const bindings = organisation + "/workspaces effective_tag_bindings"
-	s.included[bindings] = append(s.included[bindings], newResource("effective-tag-bindings", "etb-"+name, object{"key": "env", "value": "prod"}, nil))
+	const includes = organisation + "/workspaces effective_tag_bindings,current_run,current_run.configuration_version"
+	s.included[includes] = append(s.included[includes], newResource("effective-tag-bindings", "etb-"+name, object{"key": "env", "value": "prod"}, nil))
 	for _, list := range []string{"notification-configurations", "run-triggers inbound", "relationships/remote-state-consumers"} {
 		s.lists["workspaces/"+id+"/"+list] = nil
 	}
@@ -146,12 +146,16 @@ func (s *Source) addWorkspace(name string, attributes, relationships object) {
 	}
 	s.blobs["/api/v2/configuration-versions/cv-"+name+"/download"] = Archive("envs/prod/main.tf", configuration)
 	addRun := func(status, version string) {
-		s.addResource("workspaces/"+id+"/runs", "runs", "run-"+version, object{"status": status, "has-changes": true},
+		run := s.addResource("workspaces/"+id+"/runs", "runs", "run-"+version, object{"status": status, "has-changes": true},
 			object{"configuration-version": toOne("configuration-versions", version)})
+		if r["current-run"] == nil { // the newest is added first
+			r["current-run"] = toOne("runs", "run-"+version)
+			s.single["workspaces/"+id]["relationships"] = r
+			s.included[includes] = append(s.included[includes], run)
+		}
 	}
 	if name == "network" { // its newest upload must not be copied
 		r["current-configuration-version"] = toOne("configuration-versions", "cv-discarded")
-		s.single["workspaces/"+id]["relationships"] = r
 		addRun("discarded", "cv-discarded")
 	}
 	addRun("applied", "cv-"+name)
