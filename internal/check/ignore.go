@@ -13,7 +13,14 @@ import (
 
 // ignoreMarker matches the comments that silence common scanners. Only checkov and Semgrep
 // report what was silenced, so a report cannot reveal the others.
-var ignoreMarker = lazy.Regexp(`(checkov|bridgecrew|cortex|\bts):skip|tflint-ignore|(trivy|tfsec):(ignore|exp)|gitleaks:allow|kics-scan +(ignore|disable|enable)|(?i:\bnosem(grep)?\b)`)
+var ignoreMarker = lazy.Regexp(`(checkov|bridgecrew|cortex|\bts):skip|(checkov|bridgecrew|cortex)\.io/skip|tflint-ignore|(trivy|tfsec):(ignore|exp)|gitleaks:allow|kics-scan +(ignore|disable|enable)|(?i:\bnosem(grep)?\b)`)
+
+// hasIgnores reports whether text has an ignore comment. The expression alone is slow on large files.
+func hasIgnores(text []byte) bool {
+	lower := bytes.ToLower(text)
+	return slices.ContainsFunc([]string{":skip", "/skip", "-ignore", ":ignore", ":exp", ":allow", "kics-scan", "nosem"},
+		func(part string) bool { return bytes.Contains(lower, []byte(part)) }) && ignoreMarker().Match(text)
+}
 
 // fileWideIgnore is the part of tflint's comment that extends it to the whole file.
 const fileWideIgnore = "ignore-file"
@@ -22,10 +29,11 @@ const fileWideIgnore = "ignore-file"
 type Ignores struct {
 	Lines   map[string][]int `json:"lines,omitempty"`   // by file
 	Unknown bool             `json:"unknown,omitempty"` // every comment may be new
+	Unread  []string         `json:"unread,omitempty"`  // files in which every comment may be new
 }
 
-// FindNewIgnores returns the ignore comments that their blocks did not have before. Its
-// arguments are those of [AffectedCode].
+// FindNewIgnores returns the ignore comments that their blocks did not have before. before
+// and after hold, by path, all code of the edited modules, or edited files of other kinds.
 func FindNewIgnores(before, after map[string][]byte) Ignores {
 	before = followRenamedFiles(before, after)
 	existed, remains := listDirectories(before), listDirectories(after)
@@ -70,11 +78,12 @@ type ignoreComment struct {
 }
 
 func listIgnores(name string, text []byte) (comments []ignoreComment) {
-	if !ignoreMarker().Match(text) {
+	if !hasIgnores(text) {
 		return nil
 	}
 	blocks, _ := parseBlocks(name, text)
-	for i, line := range strings.Split(string(text), "\n") {
+	lines := strings.Split(string(text), "\n")
+	for i, line := range lines {
 		at := ignoreMarker().FindStringIndex(line)
 		if at == nil {
 			continue
@@ -86,23 +95,45 @@ func listIgnores(name string, text []byte) (comments []ignoreComment) {
 		if len(blocks) > 0 && !strings.Contains(line, fileWideIgnore) { // the block around or below the comment
 			scope = fmt.Sprint(blocks[0].Type, blocks[0].Labels)
 		}
+		if !IsCode(name) {
+			scope += "\n" + findCommentedLine(line[:at[0]], lines[i+1:])
+		}
 		comments = append(comments, ignoreComment{ignoreKey{path.Dir(name), scope, strings.TrimSpace(line[at[0]:])}, i + 1})
 	}
 	return comments
 }
 
+// findCommentedLine returns the text before a comment or, if it stands alone, the next line. In
+// a file without blocks, that tells whether the comment has moved.
+func findCommentedLine(before string, below []string) string {
+	if strings.Trim(before, " \t#/*;<!-") != "" {
+		return strings.TrimSpace(before)
+	}
+	for _, line := range below {
+		if line = strings.TrimSpace(line); line != "" {
+			return line
+		}
+	}
+	return ""
+}
+
 // Affects reports whether [Ignores.Disable] may change a file.
-func (n Ignores) Affects(name string) bool { return n.Unknown && IsCode(name) || n.Lines[name] != nil }
+func (n Ignores) Affects(name string) bool { return n.isAllNew(name) || n.Lines[name] != nil }
+
+func (n Ignores) isAllNew(name string) bool { return n.Unknown || slices.Contains(n.Unread, name) }
 
 // Disable returns a file's text with the new comments made meaningless. Lines and columns stay.
 func (n Ignores) Disable(name string, text []byte) []byte {
-	isNew := map[int]bool{}
+	if !hasIgnores(text) {
+		return text
+	}
+	isAllNew, isNew := n.isAllNew(name), map[int]bool{}
 	for _, line := range n.Lines[name] {
 		isNew[line] = true
 	}
 	lines := bytes.Split(text, []byte("\n"))
 	for i, line := range lines {
-		if n.Unknown || isNew[i+1] {
+		if isAllNew || isNew[i+1] {
 			lines[i] = ignoreMarker().ReplaceAllFunc(line, func(marker []byte) []byte { return bytes.Repeat([]byte("x"), len(marker)) })
 		}
 	}
@@ -110,10 +141,13 @@ func (n Ignores) Disable(name string, text []byte) []byte {
 }
 
 // Warnings tells the author of a pull request which comments have no effect yet.
-func (n Ignores) Warnings() []string {
+func (n Ignores) Warnings() (warnings []string) {
 	const advice = "; to accept a finding, add an exception on the default branch"
 	if n.Unknown {
 		return []string{"checks disregard all ignore comments, because the changes are too large to compare" + advice}
+	}
+	if len(n.Unread) > 0 {
+		warnings = []string{"checks disregard all ignore comments in files that are too large to compare: " + joinFirst(n.Unread) + advice}
 	}
 	var positions []string
 	for _, name := range slices.Sorted(maps.Keys(n.Lines)) {
@@ -122,9 +156,9 @@ func (n Ignores) Warnings() []string {
 		}
 	}
 	if len(positions) == 0 {
-		return nil
+		return warnings
 	}
-	return []string{"checks disregard new ignore comments until the merge: " + joinFirst(positions) + advice}
+	return append(warnings, "checks disregard new ignore comments until the merge: "+joinFirst(positions)+advice)
 }
 
 // WithCommitted returns a report on code without its new ignore comments, extended by the

@@ -41,6 +41,29 @@ func TestNewIgnoreComments(t *testing.T) {
 	}
 }
 
+func TestNewIgnoreCommentsInOtherFiles(t *testing.T) {
+	const name, skip = "s/Dockerfile", "#checkov:skip=CKV_1:old\n"
+	const old = skip + "FROM a\nENV A=1 # gitleaks:allow\n"
+	for text, want := range map[string]string{
+		"ARG B\n" + old + "USER b\n":                   "[]",
+		old + "#checkov:skip=CKV_2:new\nEXPOSE 22\n":   "[4]",
+		old + "checkov.io/skip1: CKV_2=new\n":          "[4]",
+		old + "# \x00 NOSEMGREP\n":                     "[4]",
+		"FROM a\n" + skip + "ENV A=1 # gitleaks:allow": "[2]",
+		skip + "FROM a\nENV B=2 # gitleaks:allow\n":    "[3]",
+	} {
+		added := check.FindNewIgnores(map[string][]byte{name: []byte(old)}, map[string][]byte{name: []byte(text)})
+		if got := fmt.Sprint(added.Lines[name]); got != want {
+			t.Errorf("%q: got %s, want %s", text, got, want)
+		}
+	}
+	for _, all := range []check.Ignores{{Unknown: true}, {Unread: []string{name}}} {
+		if got := all.Disable(name, []byte(old)); !all.Affects(name) || strings.Contains(string(got), "skip") || len(all.Warnings()) != 1 {
+			t.Errorf("%+v leaves %q, and warns %q", all, got, all.Warnings())
+		}
+	}
+}
+
 func TestSuppressedResults(t *testing.T) {
 	edited := map[string][]check.Lines{"s/main.tf": nil}
 	for name, tc := range map[string]struct {

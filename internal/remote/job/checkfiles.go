@@ -145,7 +145,7 @@ func (f *ignoreFilter) disableNew(tree *os.Root, inputs attempt.Inputs) error {
 			return err
 		case entry.IsDir() && entry.Name() == dataDir:
 			return fs.SkipDir
-		case entry.Type() == fs.ModeSymlink && check.IsCode(name) && (inputs.Ignores.Unknown || isChangedLink(tree, name, inputs.Changed)):
+		case entry.Type() == fs.ModeSymlink && (inputs.Ignores.Unknown || isChangedLink(tree, name, inputs.Changed)):
 			return f.disable(tree, name, check.Ignores{Unknown: true})
 		case entry.Type().IsRegular():
 			return f.disable(tree, name, inputs.Ignores)
@@ -167,12 +167,15 @@ func (f *ignoreFilter) disable(tree *os.Root, name string, ignores check.Ignores
 		return err
 	}
 	filtered := ignores.Disable(name, text)
-	f.disabled = f.disabled || !bytes.Equal(filtered, text)
+	if bytes.Equal(filtered, text) {
+		return nil
+	}
+	f.disabled = true
 	return tree.WriteFile(name, filtered, 0o644)
 }
 
-// isChangedLink reports whether a pull request changes a link, or a target whose comments
-// [check.FindNewIgnores] has not compared because it is not named like code.
+// isChangedLink reports whether a pull request changes a link, or code behind it whose comments
+// [check.FindNewIgnores] has not compared by block because its file is not named like code.
 func isChangedLink(tree *os.Root, link string, changed map[string][]check.Lines) bool {
 	root, errRoot := filepath.EvalSymlinks(tree.Name())
 	target, errTarget := filepath.EvalSymlinks(filepath.Join(tree.Name(), link))
@@ -182,5 +185,5 @@ func isChangedLink(tree *os.Root, link string, changed map[string][]check.Lines)
 	target = strings.TrimPrefix(filepath.ToSlash(target), filepath.ToSlash(root)+"/")
 	_, linkChanged := changed[link]
 	_, targetChanged := changed[target]
-	return linkChanged || targetChanged && !check.IsCode(target)
+	return linkChanged || targetChanged && check.IsCode(link) && !check.IsCode(target)
 }

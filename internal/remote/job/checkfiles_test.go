@@ -3,6 +3,7 @@
 package job
 
 import (
+	"bytes"
 	"os"
 	"path"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/check"
 	"github.com/assize-iac/assize/internal/check/checkspec"
 	"github.com/assize-iac/assize/internal/remote/attempt"
+	"github.com/assize-iac/assize/internal/remote/attempt/archive"
 	"github.com/assize-iac/assize/internal/repo"
 )
 
@@ -55,6 +57,7 @@ func TestLinksCannotConfigureACheck(t *testing.T) {
 		"outside":        {head: files{"a/new.txt": "->../../x"}, want: "leaves the repository"},
 		"cycle":          {head: files{"a/up": "->..", "a/main.tf": "code"}, read: "a/main.tf", want: "code"},
 		"new comment":    {head: files{"a/main.tf": "->new.txt", "a/new.txt": "#checkov:skip"}, read: "a/main.tf", want: "#xxxxxxxxxxxx"},
+		"not code":       {head: files{"a/new.txt": "->old.txt", "a/old.txt": "#checkov:skip"}, read: "a/new.txt", want: "#xxxxxxxxxxxx"},
 		"old comment":    {head: files{"a/main.tf": "->old.txt", "a/old.txt": "#checkov:skip"}, read: "a/main.tf", want: "#checkov:skip"},
 	} {
 		spec, err := repo.ReadCheck(openTreeWith(t, tc.base).Name(), checkspec.Spec{Definition: definition}.Source(""))
@@ -68,5 +71,20 @@ func TestLinksCannotConfigureACheck(t *testing.T) {
 		if tc.read == "" && (err == nil || !strings.Contains(err.Error(), tc.want)) || tc.read != "" && (err != nil || string(text) != tc.want) {
 			t.Errorf("%s: got %q and %v, want %q", name, text, err, tc.want)
 		}
+	}
+}
+
+func TestHookCannotAddIgnoresOutsideTheCode(t *testing.T) {
+	const name, old = "a/Dockerfile", "#checkov:skip=A\nFROM a\n"
+	var prepared bytes.Buffer
+	written := openTreeWith(t, map[string]string{name: old + "#checkov:skip=B", preparedDeletions: "[]"})
+	if err := archive.Pack(&prepared, written.FS(), []string{name, preparedDeletions}); err != nil {
+		t.Fatal(err)
+	}
+	j := &job{tree: openTreeWith(t, map[string]string{name: old})}
+	j.Inputs = attempt.Inputs{Changed: map[string][]check.Lines{"a/main.tf": nil}}
+	_, err := j.prepareCheckTree(checkspec.Spec{}, prepared.Bytes(), new(ignoreFilter))
+	if text, _ := j.tree.ReadFile(name); err != nil || string(text) != old+"#xxxxxxxxxxxx=B" {
+		t.Errorf("got %q and %v", text, err)
 	}
 }

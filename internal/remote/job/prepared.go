@@ -71,7 +71,7 @@ func restorePrepared(tree *os.Root, prepared []byte, spec checkspec.Spec, inputs
 	if err != nil {
 		return nil, fmt.Errorf("cannot restore the files that the pre-plan hook wrote: %w", err)
 	}
-	owns, code := spec.Owner(), map[string][]byte{}
+	owns, written := spec.Owner(), map[string][]byte{}
 	for _, name := range slices.Sorted(maps.Keys(before)) {
 		text, err := readFile(tree, name)
 		if err != nil || before[name] != nil && bytes.Equal(text, before[name]) { // also a directory
@@ -82,16 +82,14 @@ func restorePrepared(tree *os.Root, prepared []byte, spec checkspec.Spec, inputs
 			return nil, problem.New(api.Invalid, "the pre-plan hook wrote %.200q, which the check takes from the default branch", name).
 				WithHint("commit the file or create it in the check's command; to scan it, name it without a slash")
 		}
-		if changed = append(changed, name); check.IsCode(name) {
-			code[name] = text
-		}
+		changed, written[name] = append(changed, name), text
 	}
 	if len(inputs.Changed) == 0 && !inputs.Ignores.Unknown { // no pull request can have influenced the hook
 		return changed, nil
 	}
-	maps.DeleteFunc(before, func(name string, _ []byte) bool { return code[name] == nil })
-	added := check.FindNewIgnores(before, code)
-	for name := range code {
+	maps.DeleteFunc(before, func(name string, _ []byte) bool { return written[name] == nil })
+	added := check.FindNewIgnores(before, written)
+	for name := range written {
 		if err := ignores.disable(tree, name, added); err != nil {
 			return nil, err
 		}

@@ -37,7 +37,7 @@ func (m *mirror) changedCode(ctx context.Context, s selection) (map[string][]che
 	if err != nil {
 		return nil, unknown
 	}
-	before, after, err := m.readModules(ctx, base, s.Commit, code)
+	before, after, err := m.readDirectories(ctx, base, s.Commit, code, check.IsCode)
 	if err != nil {
 		return nil, unknown
 	}
@@ -47,7 +47,23 @@ func (m *mirror) changedCode(ctx context.Context, s selection) (map[string][]che
 			lines[name] = append(lines[name], check.Lines{First: r[0], Last: r[1]})
 		}
 	}
-	return check.ChangedCode(files, lines, before, after), check.FindNewIgnores(before, after)
+	ignores := m.findOtherIgnores(ctx, base, s.Commit, slices.DeleteFunc(slices.Clone(files), check.IsCode))
+	maps.Copy(ignores.Lines, check.FindNewIgnores(before, after).Lines)
+	return check.ChangedCode(files, lines, before, after), ignores
+}
+
+// findOtherIgnores returns the new ignore comments in files that are not code, such as a
+// Dockerfile. A large one, such as an archive, must not disable the comments in the code.
+func (m *mirror) findOtherIgnores(ctx context.Context, base, head string, files []string) check.Ignores {
+	isListed := map[string]bool{}
+	for _, name := range files {
+		isListed[name] = true
+	}
+	before, after, err := m.readDirectories(ctx, base, head, files, func(name string) bool { return isListed[name] })
+	if err != nil {
+		return check.Ignores{Lines: map[string][]int{}, Unread: files}
+	}
+	return check.FindNewIgnores(before, after)
 }
 
 // checkWarnings names the changed files and comments that have no effect on checks.
@@ -71,18 +87,18 @@ func (p *pass) warnOfIgnores(policies []run.Policy) {
 	}
 }
 
-// readModules returns the code in the directories of some files, in both commits.
-func (m *mirror) readModules(ctx context.Context, base, head string, files []string) (before, after map[string][]byte, err error) {
+// readDirectories returns the files that keep accepts in the directories of some files, in both commits.
+func (m *mirror) readDirectories(ctx context.Context, base, head string, files []string, keep func(string) bool) (before, after map[string][]byte, err error) {
 	var dirs []string
 	for _, name := range files {
 		if !slices.Contains(dirs, path.Dir(name)) {
 			dirs = append(dirs, path.Dir(name))
 		}
 	}
-	before, err = m.ReadFiles(ctx, base, dirs, check.IsCode, changedBytesMax)
+	before, err = m.ReadFiles(ctx, base, dirs, keep, changedBytesMax)
 	if err != nil {
 		return nil, nil, err
 	}
-	after, err = m.ReadFiles(ctx, head, dirs, check.IsCode, changedBytesMax)
+	after, err = m.ReadFiles(ctx, head, dirs, keep, changedBytesMax)
 	return before, after, err
 }
