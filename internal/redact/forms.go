@@ -14,16 +14,17 @@ import (
 	"github.com/assize-iac/assize/internal/lazy"
 )
 
-// formsOf lists the ways in which s may be written: as it is; escaped as in JSON, Go and HCL;
+// formsOf lists the ways in which s may be written: as it is; escaped as in JSON, Go, Python and HCL;
 // escaped so and then twice more as in JSON, because nested JSON is common and the tools quote
 // their output; escaped as in a URL; in hexadecimal; in base64. Each has at least secretMin bytes.
 func formsOf(s string) []string {
-	level := distinctForms(quotedForms(s))
+	level := distinctForms(append(quotedForms(s), pythonForms(s)...))
 	forms := append([]string{s}, level...)
 	for range 2 {
 		var next []string
 		for _, form := range level {
-			next = append(next, jsonText(form, true), jsonText(form, false))
+			text := jsonText(form, false)
+			next = append(next, jsonText(form, true), text, escapeNonASCII(text))
 		}
 		level = distinctForms(next)
 		forms = append(forms, level...)
@@ -56,6 +57,38 @@ func quotedForms(s string) []string {
 		}
 	}
 	return forms
+}
+
+// pythonForms returns s as Python's repr and ascii print a string, and as repr prints bytes.
+// Whether they escape an apostrophe depends on the text around s.
+func pythonForms(s string) (forms []string) {
+	octets := make([]rune, len(s))
+	for i := range len(s) {
+		octets[i] = rune(s[i])
+	}
+	for _, form := range []string{escapeForPython([]rune(s), false), escapeForPython([]rune(s), true), escapeForPython(octets, true)} {
+		forms = append(forms, form, strings.ReplaceAll(form, "'", `\'`))
+	}
+	return forms
+}
+
+func escapeForPython(text []rune, onlyASCII bool) string {
+	var b strings.Builder
+	for _, r := range text {
+		switch {
+		case strings.ContainsRune("\\\t\n\r", r):
+			b.WriteString(stripQuotes(strconv.QuoteRune(r)))
+		case strconv.IsPrint(r) && (r < 0x80 || !onlyASCII):
+			b.WriteRune(r)
+		case r <= 0xff:
+			fmt.Fprintf(&b, `\x%02x`, r)
+		case r <= 0xffff:
+			fmt.Fprintf(&b, `\u%04x`, r)
+		default:
+			fmt.Fprintf(&b, `\U%08x`, r)
+		}
+	}
+	return b.String()
 }
 
 // jsonText is s between the quotes of JSON.

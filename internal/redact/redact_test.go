@@ -70,6 +70,37 @@ func TestWriter(t *testing.T) {
 	}
 }
 
+// The texts are Python's repr, ascii, repr of bytes, and repr in JSON.
+func TestPythonForms(t *testing.T) {
+	t.Parallel()
+	for secret, texts := range map[string][]string{
+		"Xk9&p<\\Qé\"7zzLm": {
+			`'Xk9&p<\\Qé"7zzLm'`,
+			`'Xk9&p<\\Q\xe9"7zzLm'`,
+			`'Xk9&p<\\Q\xc3\xa9"7zzLm'`,
+			`'Xk9&p<\\\\Q\u00e9\"7zzLm'`,
+		},
+		"it's\\é\u0007€😀\u00a0z": {
+			`"it's\\é\x07€😀\xa0z"`,
+			`"it's\\\xe9\x07\u20ac\U0001f600\xa0z"`,
+			`"it's\\\xc3\xa9\x07\xe2\x82\xac\xf0\x9f\x98\x80\xc2\xa0z"`,
+			`\"it's\\\\\u00e9\\x07\u20ac\ud83d\ude00\\xa0z\"`,
+		},
+		"a'b\"c\td\x7fé": {
+			`'a\'b"c\td\x7fé'`,
+			`'a\'b"c\td\x7f\xe9'`,
+			`'a\'b"c\td\x7f\xc3\xa9'`,
+			`'a\\'b\"c\\td\\x7f\u00e9'`,
+		},
+	} {
+		for _, text := range texts {
+			if got := redact.New([]string{secret}).Text(text); strings.Trim(got, `'"\`) != "(sensitive)" {
+				t.Errorf("%s is left of %s", got, text)
+			}
+		}
+	}
+}
+
 // TestForms checks every encoding of a secret. Of base64, only the characters shared with neighbouring
 // bytes may remain.
 func TestForms(t *testing.T) {
