@@ -177,7 +177,9 @@ func adviseOnHooks(key string, value any) (advice []string) {
 		fields, _ := hook.(map[string]any)
 		command, _ := fields["run"].(string)
 		next := atlantisAdvice(key)
-		if checkingCommand().MatchString(costComment().ReplaceAllString(command, " ")) {
+		if inHook := adviseOnProviders(command); inHook != "" {
+			next = inHook
+		} else if checkingCommand().MatchString(costComment().ReplaceAllString(command, " ")) {
 			next = "a command checks the code; add it under checks, which run in each stack's directory, because a pull request can change a hook"
 		} else if costComment().MatchString(command) {
 			next = "Assize itself shows the estimate of a check with format: infracost, and a max_monthly_increase rule limits it"

@@ -124,7 +124,23 @@ func adviseOn(call scannerCall, obstacle string) string {
 }
 
 // checkingCommand matches a script that calls a scanner or only examines code.
-var checkingCommand = lazy.Regexp(`(^|[\s;&|(/])(tflint|checkov|infracost|conftest|trivy|tfsec|terrascan|semgrep|gitleaks|(terraform|tofu)\S* (validate|fmt .*-check))(\s|$)`)
+var checkingCommand = lazy.Regexp(`(^|[\s;&|(/])(tflint|checkov|infracost|conftest|trivy|tfsec|terrascan|semgrep|gitleaks|(terraform|tofu)\S* fmt .*-check)(\s|$)`)
+
+// providerCommand matches a call of the tool that needs providers, which a check lacks on a server.
+var providerCommand = lazy.Regexp(`(?:^|[\s;&|(/])(?:terraform|tofu|terragrunt)\S*(?: +-\S+)* +(validate|test|graph|console|providers schema)(?:[\s;&|)]|$)`)
+
+// adviseOnProviders returns what to do about a script that needs providers, or "" for any other.
+func adviseOnProviders(script string) string {
+	m := providerCommand().FindStringSubmatch(script)
+	if m == nil {
+		return ""
+	}
+	advice := m[1] + " needs providers, which checks lack on a server; move it to .assize/hooks/post-plan.sh, which runs after init"
+	if checkingCommand().MatchString(script) {
+		advice += ", and add the other commands that check the code under checks"
+	}
+	return advice
+}
 
 var (
 	// outputOptions take a value, and are dropped or replaced.

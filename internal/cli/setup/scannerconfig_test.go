@@ -33,3 +33,21 @@ func TestScannerConfigurationThatIgnoresFailure(t *testing.T) {
 		}
 	}
 }
+
+func TestAdviceFitsWhatChecksGet(t *testing.T) {
+	const export, hook = "export them in the check's command", "move it to .assize/hooks/post-plan.sh"
+	for _, tc := range []struct{ steps, want, not string }{
+		{"{env: {name: TFLINT_CONFIG_FILE, command: ./x.sh}}, {run: tflint}", export, "write them to"},
+		{"{multienv: ./x.sh}, {run: trivy config .}", export, "write them to"},
+		{"{run: tflint}, {env: {name: A, command: date}}", "write them to $ASSIZE_ENV", export},
+		{"{run: terraform validate}", hook, "under checks"},
+		{"{run: tofu -chdir=. validate -no-color && tofu fmt -check}", hook + ", which runs after init, and add the other", "add it under checks"},
+		{"{run: tofu fmt -check}", "add it under checks", hook},
+	} {
+		got := writeProposal(t, writeCheckout(t, txtar.Parse([]byte("-- atlantis.yaml --\nversion: 3\nprojects: [{dir: a, workflow: w}]\n"+
+			"workflows: {w: {plan: {steps: [init, "+tc.steps+", plan]}}}\n-- a/main.tf --\nterraform {\n  backend \"local\" {}\n}\n"))))
+		if !strings.Contains(got, tc.want) || strings.Contains(got, tc.not) {
+			t.Errorf("%s: want %q and not %q in:\n%s", tc.steps, tc.want, tc.not, got)
+		}
+	}
+}

@@ -32,6 +32,16 @@ func (c stepConverter) convertLateEnv(s step, later []step) {
 	}
 }
 
+// skipComputedEnv advises on a step that computes variables before the tool runs. later holds the rest of its stage.
+func (c stepConverter) skipComputedEnv(later []step) {
+	advice := "computes environment variables; write them to $ASSIZE_ENV in a hook"
+	if slices.ContainsFunc(later, func(s step) bool { return s.kind == "run" && checkingCommand().MatchString(s.options.Command) }) {
+		advice = "computes environment variables; if a scanner reads them, export them in the check's command and list the files they name under files, " +
+			"because a hook's $ASSIZE_ENV reaches only the tool and later hooks"
+	}
+	c.skipStep(advice)
+}
+
 // lookupEnv returns the value that a variable has at this step.
 func (c stepConverter) lookupEnv(name string) (string, bool) {
 	if value, isSet := c.project.lateEnv[name]; isSet && c.mode == settings.Plan {

@@ -126,7 +126,7 @@ func (d *draft) convertWorkflow(p *project, stages map[string]stage, file string
 			case s.kind == "env" && s.options.Command == "":
 				c.setEnv(s.options.Name, s.options.Value)
 			case s.kind == "env" || s.kind == "multienv":
-				c.skipStep("computes environment variables; write them to $ASSIZE_ENV in a hook")
+				c.skipComputedEnv(steps[i:])
 			default:
 				c.skipStep("the step has " + noEquivalent)
 			}
@@ -159,6 +159,8 @@ var (
 func (c stepConverter) convertCommand(command string) {
 	if m := toolCommand().FindStringSubmatch(command); m != nil {
 		c.convertArguments(strings.Fields(strings.ReplaceAll(m[1], `"`, "")))
+	} else if advice := adviseOnProviders(command); advice != "" {
+		c.skipStep("custom run step: " + advice)
 	} else if c.mode == settings.Plan && checkingCommand().MatchString(command) {
 		c.skipStep("custom run step that checks the code; add it under checks, because a pull request can change a hook")
 	} else if checkingCommand().MatchString(command) {
