@@ -202,10 +202,15 @@ func explainError(err error) string {
 
 func (p *pass) unlockCommand(ctx context.Context, c command) error {
 	keys, _ := chooseKeys(p.heldStacks(), c.Stacks)
+	applied, _ := chooseKeys(p.appliedStacks(), c.Stacks)
 	if err := p.unlockStacks(ctx, keys); err != nil {
 		return err
 	}
-	p.queueReply("Unlocked " + report.StackList(keys) + ".")
+	reply := "Unlocked " + report.StackList(keys) + "."
+	if len(applied) > 0 && !p.PullRequest.Merged { // without the lock, closing gives no such warning
+		reply += " **This pull request has applied** " + report.StackList(applied) + ". Unless it is merged first, the next apply of these stacks may revert the changes."
+	}
+	p.queueReply(reply)
 	if r := p.rollout; r != nil && r.Error != "" {
 		r.Stale = true // the lock may have been the cause
 	}

@@ -30,7 +30,7 @@ func TestRevertAfterUnlockIsPlanned(t *testing.T) {
 	p.awaitComment("Ready")
 	p.postComment("ann", "assize apply")
 	p.awaitComment("Applied")
-	p.postComment("ann", "assize unlock", "Unlocked")
+	p.postComment("ann", "assize unlock", "Unlocked", "has applied** `dns`")
 	p.pushChanges(setDNS("d1"))
 	p.awaitComment("Ready to apply 1 stack")
 }
