@@ -168,7 +168,7 @@ func TestRunInputPermissions(t *testing.T) {
 
 // callOrder sorts reads first and deletions last, with sets and pools after their contents.
 func callOrder(name string) string {
-	for prefix, at := range map[string]string{"Create": "1", "Keep": "1", "Apply": "1", "Change": "2", "Save": "2", "Rename": "2", "Archive": "3", "Remove": "3", "Revoke": "3", "Delete": "4"} {
+	for prefix, at := range map[string]string{"Create": "1", "Keep": "1", "Apply": "1", "Change": "2", "Save": "2", "Rename": "2", "Replace": "2", "Archive": "3", "Remove": "3", "Revoke": "3", "Delete": "4"} {
 		if strings.HasPrefix(name, prefix) {
 			return at + name
 		}
