@@ -267,7 +267,7 @@ func (u *Update) checkDeletable(ctx context.Context, stack string) error {
 		return problem.New(api.Conflict, "the state of this stack is encrypted, so it may still have resources").
 			WithHint("destroy its resources, then force-delete the stack")
 	case v.Resources > 0:
-		return problem.New(api.Conflict, "this stack still has resources in its state (%d)", v.Resources).
+		return problem.New(api.Conflict, "this stack still has %d resources", v.Resources).
 			WithHint("destroy them first, or force-delete the stack and leave them unmanaged")
 	}
 	return nil
