@@ -10,8 +10,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 )
 
@@ -30,9 +32,12 @@ func run(args []string) int {
 		fmt.Fprintln(os.Stderr, "gotest:", err)
 		return 1
 	}
-	r := report{said: map[string][]string{}, out: os.Stdout}
+	r := report{output: map[string][]string{}, out: os.Stdout}
 	r.read(out)
 	err = cmd.Wait()
+	if len(r.failed) > 0 {
+		fmt.Printf("failed tests:\n  %s\n", strings.Join(r.failed, "\n  "))
+	}
 	if len(r.skipped) > 0 {
 		fmt.Printf("skipped tests are failures:\n  %s\n", strings.Join(r.skipped, "\n  "))
 		return 1
@@ -56,9 +61,11 @@ type event struct {
 	Output     string
 }
 
-// A report buffers each test's output until its result is known.
+// A report buffers each test's output until its result is known. Failed subtests are printed after
+// their test, so that a long server log does not bury them.
 type report struct {
-	said    map[string][]string // by package and top-level test
+	output  map[string][]string // by package and test
+	failed  []string
 	skipped []string
 	out     io.Writer
 }
@@ -80,52 +87,53 @@ func (r *report) read(events io.Reader) {
 }
 
 func (r *report) event(e event) {
-	// Subtests belong to their test, whose result comes last and covers them.
-	test, _, isSub := strings.Cut(e.Test, "/")
-	key := e.Package + " " + test
+	key := e.Package + " " + e.Test
 	switch e.Action {
 	case "build-output":
 		io.WriteString(r.out, e.Output)
 	case "output":
 		switch {
-		case test != "":
-			r.said[key] = append(r.said[key], e.Output)
+		case e.Test != "":
+			r.output[key] = append(r.output[key], e.Output)
 		case e.Output != "PASS\n" && !strings.HasSuffix(e.Output, "[no test files]\n"):
 			io.WriteString(r.out, e.Output)
 		}
 	case "skip":
-		if test != "" {
-			r.skipped = append(r.skipped, e.Package+" "+e.Test)
+		if e.Test != "" {
+			r.skipped = append(r.skipped, key)
 		}
-	case "fail":
-		if test == "" {
-			r.unfinished(e.Package)
-		} else if !isSub {
-			r.show(key)
-		}
+		delete(r.output, key)
 	case "pass":
-		if test != "" && !isSub {
-			delete(r.said, key)
+		delete(r.output, key)
+	case "fail":
+		if e.Test == "" {
+			// A panic or timeout ends the package, and leaves its running tests without a result.
+			r.printOutput(key)
+			return
+		}
+		r.failed = append(r.failed, key)
+		if !strings.Contains(e.Test, "/") {
+			r.printTest(key)
+			r.printOutput(key + "/")
 		}
 	}
 }
 
-// unfinished prints the output of tests that never finished. A panic or timeout ends the package,
-// not the test.
-func (r *report) unfinished(pkg string) {
-	for key := range r.said {
-		if strings.HasPrefix(key, pkg+" ") {
-			r.show(key)
+// printOutput prints the output of the tests whose key has a prefix.
+func (r *report) printOutput(prefix string) {
+	for _, key := range slices.Sorted(maps.Keys(r.output)) {
+		if strings.HasPrefix(key, prefix) {
+			r.printTest(key)
 		}
 	}
 }
 
-// show prints a test's output without the runner's own markers.
-func (r *report) show(key string) {
-	for _, line := range r.said[key] {
-		if !strings.HasPrefix(line, "=== ") && !strings.HasPrefix(strings.TrimLeft(line, " "), "--- PASS: ") {
+// printTest prints a test's output without the runner's own markers.
+func (r *report) printTest(key string) {
+	for _, line := range r.output[key] {
+		if !strings.HasPrefix(line, "=== ") {
 			io.WriteString(r.out, line)
 		}
 	}
-	delete(r.said, key)
+	delete(r.output, key)
 }
