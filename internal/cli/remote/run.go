@@ -49,7 +49,7 @@ func (g *globals) runCommand(a commandSpec, do func(context.Context, *connection
 }
 
 func newRunListCmd(g *globals) *cobra.Command {
-	var status string
+	var statuses []string
 	var limit uint16
 	cmd := g.newCommand(commandSpec{use: "list [STACK]", short: "List runs, newest first", args: cobra.MaximumNArgs(1),
 		example: "  assize run list --status needs_approval\n  assize run list network-prod",
@@ -64,6 +64,7 @@ func newRunListCmd(g *globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			status := strings.Join(statuses, ",")
 			runs, err := listItems[v1.Run](ctx, r, int(limit), func(p v1.Paging) httpbind.Request {
 				if in != "" {
 					return v1.ListOrganisationRuns{Organisation: in, Status: status, Paging: p}
@@ -77,7 +78,7 @@ func newRunListCmd(g *globals) *cobra.Command {
 				return []string{x.ID, x.StackName, x.Status, runChanges(x), command.FormatTime(x.Created), x.Creator.Name}
 			})
 		}})
-	cmd.Flags().StringVar(&status, "status", "", "list only runs with one of these comma-separated `STATUSES`")
+	cmd.Flags().StringSliceVar(&statuses, "status", nil, "list only runs with one of these comma-separated `STATUSES`")
 	cmd.Flags().Uint16Var(&limit, "limit", 20, "list at most `N` runs; 0 lists all")
 	return cmd
 }

@@ -97,7 +97,7 @@ func (s *ExecutorSettings) flagTable() []Setting {
 		{Flag: "run-timeout", Value: durationValue{&s.Timeout}, Meaning: "time limit of a plan or an apply"},
 		{Flag: "run-memory", Value: numberValue{&s.Memory}, Meaning: "memory limit of a sandbox, in MiB"},
 		{Flag: "run-processes", Value: numberValue{&s.Processes}, Meaning: "limit on a sandbox's processes and threads"},
-		{Flag: "allow-network", Value: textValue{&s.AllowNetwork, "LIST"}, Meaning: "private HOST:PORT or CIDR destinations that runs, notifications and forges may reach", Default: "public addresses only"},
+		{Flag: "allow-network", Value: newListValue(&s.AllowNetwork, "LIST"), Meaning: "private HOST:PORT or CIDR destinations that runs, notifications and forges may reach", Default: "public addresses only"},
 		{Flag: "unconfined-runs", Value: boolValue{&s.Unconfined}, Meaning: "execute runs without a sandbox; they can then read the server's keys and data"},
 		{Flag: "tool-mirror", Value: textValue{&s.ToolMirror, "URL"}, Meaning: "mirror of OpenTofu and Terraform releases", Default: "the official releases"},
 		{Flag: "tool-keyring", Value: textValue{&s.ToolKeyring, "FILE"}, Meaning: "require signatures on --tool-mirror: by this OpenPGP public key or the vendors', or with \"official\" only the vendors'", Default: "check those that exist"},

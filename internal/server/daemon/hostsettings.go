@@ -37,8 +37,8 @@ func (s *HostSettings) flagTable() []Setting {
 		{Flag: "run-disk", Value: numberValue{&s.Disk}, Meaning: "disk limit of a sandbox, in MiB"},
 		{Flag: "run-cpus", Value: numberValue{&s.CPUs}, Meaning: "processors that a local sandbox can use at once"},
 		{Flag: "disk-reserve", Value: reserveValue{&s.DiskReserve}, Meaning: "disk space that runs must leave free, in MiB; auto is a tenth of the disk, up to 1024"},
-		{Flag: "run-mount", Value: textValue{&s.Mounts, "PATH,..."}, Meaning: "host directories and files that every plan and apply can read"},
-		{Flag: "run-env", Value: textValue{&s.Env, "NAME,..."}, Meaning: "environment variables of this process that every plan and apply gets"},
+		{Flag: "run-mount", Value: newListValue(&s.Mounts, "PATH,..."), Meaning: "host directories and files that every plan and apply can read"},
+		{Flag: "run-env", Value: newListValue(&s.Env, "NAME,..."), Meaning: "environment variables of this process that every plan and apply gets"},
 	}
 }
 

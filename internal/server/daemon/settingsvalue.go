@@ -24,6 +24,25 @@ func (v textValue) String() string        { return *v.to }
 func (v textValue) Set(text string) error { *v.to = text; return nil }
 func (v textValue) Type() string          { return v.shape }
 
+// A listValue holds comma-separated items. The first Set replaces the default and later ones
+// append, so that the flag can be repeated.
+type listValue struct {
+	textValue
+	changed bool
+}
+
+func newListValue(to *string, shape string) *listValue {
+	return &listValue{textValue: textValue{to, shape}}
+}
+
+func (v *listValue) Set(text string) error {
+	if v.changed && *v.to != "" && text != "" {
+		text = *v.to + "," + text
+	}
+	*v.to, v.changed = text, true
+	return nil
+}
+
 type boolValue struct{ to *bool }
 
 func (v boolValue) String() string { return strconv.FormatBool(*v.to) }
