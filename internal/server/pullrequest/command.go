@@ -52,11 +52,8 @@ func (p *pass) readCommands(ctx context.Context) (commands []command, err error)
 			commands = append(commands, command{Command: c})
 		}
 	}
-	p.progress.Consumed, p.Published.Comment = len(p.subject.Commands), 0
+	p.progress.Consumed, p.Published.Comment = len(p.subject.Commands), findSticky(comments, p.Published.Comment, p.ownerMarker())
 	for _, comment := range comments {
-		if comment.Own && strings.HasPrefix(comment.Body, report.StickyMarker) {
-			p.Published.Comment = comment.ID
-		}
 		isNew := comment.ID > p.LastComment
 		if !isNew && !comment.Edited {
 			continue

@@ -6,10 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/comment"
 )
 
@@ -79,7 +81,7 @@ func (p *pass) publishComment(ctx context.Context) (err error) {
 		p.scheduleAfter(wait)
 		return nil
 	}
-	body := comment.PullRequest(r.Document())
+	body := p.ownerMarker() + strings.TrimPrefix(comment.PullRequest(r.Document()), report.StickyMarker)
 	if s.Comment == 0 {
 		s.Comment, err = p.client.CreateComment(ctx, p.PullRequest.Number, body)
 	} else if shortDigest(body) != s.Body {
