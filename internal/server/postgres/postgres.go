@@ -105,6 +105,15 @@ func translateError(err error) error {
 	return err
 }
 
+// duplicates are the messages of the unique constraints that are not about a name.
+var duplicates = map[string]string{
+	"run_triggers_once":       "the stack already has a run trigger after this source",
+	"memberships_once":        "the user is already a member of the organisation",
+	"memberships_invited":     "the email address has already been invited",
+	"policy_attachments_once": "the policy set is already attached there",
+	"repositories_on_forge":   "the repository is already connected",
+}
+
 // translateServerError converts a Postgres error for callers.
 func translateServerError(serverErr *pgconn.PgError) error {
 	var p *problem.Error
@@ -118,6 +127,8 @@ func translateServerError(serverErr *pgconn.PgError) error {
 			WithHint("ask the operator to free space, then try again")
 	case serverErr.Code == codeUnique && serverErr.ConstraintName == "variables_key":
 		p = problem.New(api.Conflict, "the name is already taken").WithHint("edit the variable that has this key, or choose another key")
+	case serverErr.Code == codeUnique && duplicates[serverErr.ConstraintName] != "":
+		p = problem.New(api.Conflict, "%s", duplicates[serverErr.ConstraintName])
 	case serverErr.Code == codeUnique:
 		p = problem.New(api.Conflict, "the name is already taken").
 			WithHint("choose another name; names are case-insensitive")
