@@ -177,7 +177,7 @@ var imports = []struct {
 	{"internal/server/daemon", "api api/client atomicfile executable filelock forge forge/gitea forge/github identity kms lazy loopback machine policy problem providerhost remote/attempt remote/egress remote/executor remote/executor/daytona remote/executor/kubernetes remote/sandbox remote/toolchain run s3 server/artifact server/backup server/control server/dispatch server/federation server/httpapi server/notify server/postgres server/postgres/cluster server/pullrequest server/signin server/tfc server/web server/webhook"},
 
 	// Entry points.
-	{"internal/cli/migrate", "api api/client api/v1 cli/origin httpbind lazy problem remote/attempt remote/attempt/archive server/unsupported state textfile"},
+	{"internal/cli/migrate", "api api/client api/v1 cli/origin httpbind identity lazy problem remote/attempt remote/attempt/archive server/unsupported state textfile"},
 	{"internal/cli/doctor", "api local machine problem remote/egress remote/sandbox repo server/daemon server/postgres server/postgres/cluster tofu"},
 	{"internal/cli/mcp", "api problem"},
 	{"internal/cli/command", "api api/client api/v1 cli/credentials diagnostic/ansi identity policy problem repo report report/page run spec textfile tofu"},

@@ -40,7 +40,7 @@ func (p *pass) copyApprovalRule(ctx context.Context, w *container, stack string)
 			return err
 		}
 	}
-	if w.approvals.Required == 0 && have.Approvals.Required == 0 {
+	if isEmptyRule(w.approvals) && isEmptyRule(have.Approvals) {
 		return nil
 	}
 	rule := *w.approvals
@@ -52,7 +52,7 @@ func (p *pass) copyApprovalRule(ctx context.Context, w *container, stack string)
 		}
 		return p.destination.Ask(ctx, v1.ChangeRunSettings{Stack: stack, RunSettings: v1.RunSettings{Approvals: &rule}}, nil)
 	}
-	if have.Approvals.Required == 0 {
+	if isEmptyRule(have.Approvals) {
 		return p.applyChange(kindApproval, w.Name(), created, write)
 	}
 	var different []string
@@ -66,6 +66,10 @@ func (p *pass) copyApprovalRule(ctx context.Context, w *container, stack string)
 		different = append(different, "approver-teams")
 	}
 	return p.replaceIfAllowed(kindApproval, w.Name(), different, write)
+}
+
+func isEmptyRule(r *v1.ApprovalRule) bool {
+	return r.Required == 0 && len(r.Teams) == 0 && !r.NoSelfApproval
 }
 
 // findTeamIDs returns the sorted IDs that the destination's own API has for the named teams.

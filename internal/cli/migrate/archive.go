@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"net/http"
 	"path"
 
 	"github.com/assize-iac/assize/api"
@@ -18,7 +17,7 @@ import (
 
 const unpackedMax = 2 << 30 // bytes
 
-// compareArchives returns "files" if an archive has other contents than the one at a path of the destination.
+// compareArchives returns "files" if an archive has other contents than the one at an absolute path of the destination.
 func (p *pass) compareArchives(ctx context.Context, open func() (io.ReadCloser, error), stored string) ([]string, error) {
 	body, err := open()
 	if err != nil {
@@ -29,22 +28,19 @@ func (p *pass) compareArchives(ctx context.Context, open func() (io.ReadCloser, 
 	if err != nil {
 		return nil, err
 	}
-	res, err := p.destination.Do(ctx, http.MethodGet, "/api/v2/"+stored, "", nil)
+	copied, err := p.destination.openFile(ctx, stored)
 	if err != nil {
 		return nil, err
 	}
-	defer res.Body.Close()
-	if res.StatusCode != http.StatusOK {
-		return nil, problem.New(api.Unavailable, "%s returned HTTP %d for the archive to compare with", p.destination.Address(), res.StatusCode)
-	}
-	have, err := hashFiles(res.Body)
+	defer copied.Close()
+	have, err := hashFiles(copied)
 	if err != nil || maps.Equal(want, have) {
 		return nil, err
 	}
 	return []string{"files"}, nil
 }
 
-// hashFiles returns a digest of each file in a tar.gz, because equal files can be packed differently.
+// hashFiles returns the content and executable bit of each file in a tar.gz as a digest, because equal files can be packed differently.
 func hashFiles(archive io.Reader) (map[string]string, error) {
 	plain, err := gzip.NewReader(archive)
 	if err != nil {
@@ -63,8 +59,8 @@ func hashFiles(archive io.Reader) (map[string]string, error) {
 		if err != nil {
 			return nil, problem.New(api.Invalid, "cannot compare the archives: %w", err)
 		}
-		if header.Typeflag != tar.TypeDir {
-			digests[path.Clean(header.Name)] = fmt.Sprintf("%x %s", digest.Sum(nil), header.Linkname)
+		if header.Typeflag != tar.TypeDir && header.Typeflag != tar.TypeXGlobalHeader {
+			digests[path.Clean(header.Name)] = fmt.Sprintf("%x %s %t", digest.Sum(nil), header.Linkname, header.Linkname == "" && header.Mode&0o100 != 0)
 		}
 	}
 }

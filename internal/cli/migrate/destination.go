@@ -80,6 +80,19 @@ func (d Destination) uploadBytes(ctx context.Context, address string, body io.Re
 	return err
 }
 
+// openFile downloads the bytes at an absolute path.
+func (d Destination) openFile(ctx context.Context, path string) (io.ReadCloser, error) {
+	res, err := d.Do(ctx, http.MethodGet, path, "", nil)
+	if err != nil {
+		return nil, err
+	}
+	if res.StatusCode != http.StatusOK {
+		res.Body.Close()
+		return nil, problem.New(api.Unavailable, "%s returned HTTP %d for a download", d.Address(), res.StatusCode)
+	}
+	return res.Body, nil
+}
+
 // callAPI returns the texts of the response's Warning headers.
 func (d Destination) callAPI(ctx context.Context, method, path string, body io.Reader, out any) (warnings []string, _ error) {
 	contentType := "application/vnd.api+json"

@@ -24,6 +24,10 @@ type object struct {
 	origin.Resource
 	initial  map[string]any // attributes that are only sent on creation
 	optional []string       // attributes that are empty if the source has none
+
+	uncompared bool         // a part of it cannot be compared, so it never counts as unchanged
+	different  []string     // differences that its attributes do not show
+	reset      func() error // precedes an update
 }
 
 // ownAttributes protect a stack from running too early. A server from before they existed ignores them.
@@ -80,14 +84,22 @@ func differingAttributes(attributes map[string]any, existing origin.Resource) (n
 
 func (p *pass) updateObject(ctx context.Context, o object, existing origin.Resource) error {
 	clearRemoved(o.Attributes, existing.Attributes, o.optional...)
-	different := differingAttributes(o.Attributes, existing)
+	different := append(differingAttributes(o.Attributes, existing), o.different...)
 	if project := o.One("project").ID; project != "" && project != existing.One("project").ID {
 		different = append(different, "project")
 	}
 	if o.members == "" {
 		o.members = o.collection
 	}
+	if len(different) == 0 && o.uncompared {
+		return nil
+	}
 	return p.replaceIfAllowed(o.kind, o.name, different, func() error {
+		if o.reset != nil {
+			if err := o.reset(); err != nil {
+				return err
+			}
+		}
 		stored, err := p.writeObject(ctx, http.MethodPatch, joinPath(o.members, existing.ID), o, o.Resource)
 		if err == nil && o.Flag(attributeMissing) && !stored.Flag(attributeMissing) {
 			return problem.New(api.Invalid, "the server is too old to erase the earlier value").WithHint("set the new one with assize variable set")
@@ -209,6 +221,7 @@ type link struct {
 	add, remove func(ids []string) error
 	anyTarget   bool   // also prune members that were not copied from the source
 	keep        string // why no member is pruned, or ""
+	withhold    string // why no member is added, or ""
 	hidden      bool   // the source has not shown its members
 }
 
@@ -222,6 +235,8 @@ func (p *pass) copyLink(l link) bool {
 			p.recordOmission(l.kind, name, reasonTargetMissing)
 		case slices.Contains(l.have, id):
 			p.recordResult(l.kind, name, unchanged)
+		case l.withhold != "":
+			p.recordOmission(l.kind, name, l.withhold)
 		default:
 			ids, names = append(ids, id), append(names, name)
 		}

@@ -40,6 +40,8 @@ type Migration struct {
 	source      *origin.Organisation
 	destination Destination
 	snapshot
+
+	plannedHolds map[string]bool // IDs of the workspaces whose released stacks the last plan would hold
 }
 
 // Read reads a source organisation. It changes nothing on either side.
@@ -83,9 +85,11 @@ type pass struct {
 
 	mu      sync.Mutex
 	report  Report
-	ids     map[string]string // at the destination, by source ID
-	created map[string]bool   // by destination ID
-	held    map[string]bool   // IDs of source workspaces and policies that lack something a run depends on
+	ids     map[string]string     // at the destination, by source ID
+	created map[string]bool       // by destination ID
+	held    map[string]bool       // IDs of source workspaces and policies that lack something a run depends on
+	pending map[string]bool       // IDs of source workspaces whose existing stacks this pass has put on hold
+	copies  map[string]*container // workspaces and variable sets as the pass leaves them at the destination, by source ID
 	holdAll bool
 	outages int
 	labels  map[string]string // names, by destination ID
@@ -99,10 +103,11 @@ func (m *Migration) runPass(ctx context.Context, dryRun bool) (*Report, error) {
 	ctx, abort := context.WithCancelCause(ctx)
 	defer abort(nil)
 	p := &pass{Migration: m, dryRun: dryRun, abort: abort, ids: map[string]string{}, created: map[string]bool{}, held: map[string]bool{},
+		pending: map[string]bool{}, copies: map[string]*container{},
 		labels: map[string]string{}, stacks: map[string]origin.Resource{}, connected: map[string]bool{}, report: newReport(m, dryRun)}
 	// Each step refers only to objects of earlier ones. Stacks can run after the last.
 	for _, step := range []func(context.Context) error{
-		p.matchStacks, p.findRepositories, p.copyAgentPools, p.copyProjects, p.copyTeams, p.copyProjectAccess, p.copyWorkspaces,
+		p.matchStacks, p.holdPlanned, p.findRepositories, p.copyAgentPools, p.copyProjects, p.copyTeams, p.copyProjectAccess, p.copyWorkspaces,
 		p.copyPoolScopes, p.copyVariableSets, p.copyPolicies, p.copyPolicySets, p.copyModules, p.findSSHKeys,
 		p.linkWorkspaces, p.releaseWorkspaces,
 	} {
@@ -119,6 +124,9 @@ func (m *Migration) runPass(ctx context.Context, dryRun bool) (*Report, error) {
 	}
 	maps.DeleteFunc(p.ids, func(_, id string) bool { return dryRun && p.created[id] })
 	p.report.ids = p.ids
+	if dryRun {
+		m.plannedHolds = p.pending
+	}
 	p.updateAdvice()
 	p.report.sortEntries()
 	return &p.report, nil

@@ -248,11 +248,17 @@ func checkEverything(m *move) {
 	if text, _ := json.Marshal(loaded); strings.Count(string(text), `"outcome":"set"`) != 4 || strings.Contains(string(text), "canary") {
 		m.Errorf("loaded %s", text)
 	}
+	var other v1.SSHKey
+	unused := m.findStack("unused")
+	m.must(m.Ask(m.Context(), v1.CreateSSHKey{Organisation: m.Organisation, Name: "other", Value: template.Entries[i].value()}, &other))
+	m.must(m.assignSSHKey(m.Context(), unused.ID, other.ID))
 	loaded, err = m.LoadSecrets(m.Context(), template)
 	m.must(err)
-	if loaded[i].Outcome != SecretSet {
-		m.Errorf("an existing SSH key is not replaced: %+v", loaded)
+	if loaded[i].Outcome != SecretSet || loaded[i].Detail != "unused keeps its other key" {
+		m.Errorf("an existing SSH key is not replaced, or is assigned again: %+v", loaded)
 	}
+	m.must(m.assignSSHKey(m.Context(), unused.ID, unused.One("ssh-key").ID))
+	m.sendRequest(http.MethodDelete, joinPath("ssh-keys", other.ID), nil)
 	if m.findStack("unused").One("ssh-key").ID == "" || len(m.copyAndCheck().Secrets) > 0 {
 		m.Error("the SSH key is not assigned, or a value is still missing")
 	}
@@ -335,6 +341,7 @@ func testRepeated(m *move, source *migratetest.Source) {
 	m.copyAndCheck()
 	testRollbacks(m, source)
 	testRenamedSets(m)
+	testPrecedence(m, source)
 }
 
 func testIncomplete(t *testing.T, start starter) {

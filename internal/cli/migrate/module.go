@@ -7,7 +7,9 @@ import (
 	"net/url"
 	"strings"
 
+	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/cli/origin"
+	"github.com/assize-iac/assize/internal/problem"
 )
 
 func (p *pass) copyModules(ctx context.Context) error {
@@ -51,8 +53,8 @@ func (p *pass) copyModules(ctx context.Context) error {
 		}
 		for number, status := range wanted {
 			switch {
-			case have[number] == "ok":
-				p.recordResult(kindModuleVersion, name+" "+number, unchanged)
+			case status != "ok" && have[number] == "ok":
+				p.noteSurplus(kindModuleVersion, name+" "+number, "the source no longer serves it; use assize module delete")
 			case status != "ok":
 				p.recordOmission(kindModuleVersion, name+" "+number, "the source has not published it")
 			default:
@@ -63,9 +65,16 @@ func (p *pass) copyModules(ctx context.Context) error {
 	p.noteUnmatched(kindModule, existing)
 	forEach(ctx, p.Options, "copying module versions", versions, func(v version) {
 		name := moduleName(v.module) + " " + v.number
-		p.checkError(kindModuleVersion, name, p.applyChange(kindModuleVersion, name, created, func() error {
-			return p.copyModuleVersion(ctx, v.module, v.number, v.status != "")
-		}))
+		write := func() error { return p.copyModuleVersion(ctx, v.module, v.number, v.status) }
+		if v.status != "ok" {
+			p.checkError(kindModuleVersion, name, p.applyChange(kindModuleVersion, name, created, write))
+			return
+		}
+		different, err := p.compareModuleVersion(ctx, v.module, v.number)
+		if err == nil {
+			err = p.replaceIfAllowed(kindModuleVersion, name, different, write)
+		}
+		p.checkError(kindModuleVersion, name, err)
 	})
 	for _, f := range followers { // last, so that the server does not publish the same versions meanwhile
 		p.copyRepository(ctx, f)
@@ -89,13 +98,33 @@ func versionStatuses(module origin.Resource) map[string]string {
 	return statuses
 }
 
-// copyModuleVersion reuses a version that an interrupted pass has left without its archive.
-func (p *pass) copyModuleVersion(ctx context.Context, module origin.Resource, number string, pending bool) error {
+// compareModuleVersion reads both archives, because a deleted version can be published again with other files.
+func (p *pass) compareModuleVersion(ctx context.Context, module origin.Resource, number string) ([]string, error) {
+	name, provider := module.Name(), module.Text("provider")
+	res, err := p.destination.Do(ctx, http.MethodGet, joinPath("/api/registry/v1/modules", p.destination.Organisation, name, provider, number, "download"), "", nil)
+	if err != nil {
+		return nil, err
+	}
+	res.Body.Close()
+	stored, err := url.Parse(res.Header.Get("X-Terraform-Get"))
+	if err != nil || stored.Path == "" {
+		return nil, problem.New(api.Unavailable, "%s returned HTTP %d for the archive to compare with", p.destination.Address(), res.StatusCode)
+	}
+	return p.compareArchives(ctx, func() (io.ReadCloser, error) { return p.source.DownloadModule(ctx, name, provider, number) }, stored.RequestURI())
+}
+
+// copyModuleVersion replaces a published version, and reuses one that an interrupted pass has left without its archive.
+func (p *pass) copyModuleVersion(ctx context.Context, module origin.Resource, number, status string) error {
 	name, provider, path := module.Name(), module.Text("provider"), p.modulePath(module)
 	open := func() (io.ReadCloser, error) { return p.source.DownloadModule(ctx, name, provider, number) }
 	return p.transferArchive(ctx, open, func() (_ string, err error) {
 		var stored origin.Resource
-		if pending {
+		if status == "ok" {
+			if _, err := p.destination.callAPI(ctx, http.MethodDelete, "/api/v2/"+joinPath(path, number), nil, nil); err != nil {
+				return "", err
+			}
+		}
+		if status != "" && status != "ok" {
 			stored, err = p.destination.getResource(ctx, path+"/version?module_version="+url.QueryEscape(number))
 		} else {
 			wanted := origin.Resource{Type: "registry-module-versions", Attributes: map[string]any{"version": number}}

@@ -22,11 +22,12 @@ func (p *pass) copyNotifications(ctx context.Context, collection, from string, o
 		match := takeMatch(&existing, func(r origin.Resource) bool {
 			return r.Name() == n.Name() && r.Text("destination-type") == n.Text("destination-type")
 		})
-		if match.ID != "" && len(n.Many("users")) > 0 && !p.isListed(kindMember, p.source.ID) { // its recipients are unknown
+		unknownRecipients := match.ID != "" && len(n.Many("users")) > 0 && !p.isListed(kindMember, p.source.ID)
+		if unknownRecipients {
 			delete(attributes, "email-addresses")
 		}
 		o := object{kind: kindNotification, name: owner.Name() + ": " + n.Name(), sourceID: n.ID, optional: []string{"triggers"}, collection: path, members: "notification-configurations",
-			Resource: origin.Resource{Type: "notification-configurations", Attributes: attributes}}
+			uncompared: unknownRecipients, Resource: origin.Resource{Type: "notification-configurations", Attributes: attributes}}
 		stored, ok := p.ensureObject(ctx, o, match)
 		if !ok || n.Text("destination-type") != "generic" {
 			continue
@@ -53,7 +54,7 @@ func (p *pass) copyNotifications(ctx context.Context, collection, from string, o
 
 // translateRecipients replaces the source's users by their addresses, since they have not signed in yet.
 func (p *pass) translateRecipients(n origin.Resource) []any {
-	addresses := slices.Clone(n.List("email-addresses"))
+	addresses := append([]any{}, n.List("email-addresses")...)
 	for _, user := range n.Many("users") {
 		switch email := p.emails[user]; {
 		case email == "":

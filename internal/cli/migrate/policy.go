@@ -102,7 +102,7 @@ func (p *pass) copyPolicySets(ctx context.Context) error {
 
 // copyPolicySet returns false if the set does not enforce at the destination what it does at the source.
 func (p *pass) copyPolicySet(ctx context.Context, set, existing origin.Resource) bool {
-	o := object{kind: kindPolicySet, name: set.Name(), sourceID: set.ID, collection: p.destination.organisationPath("policy-sets"), members: "policy-sets", optional: []string{"description"},
+	o := object{kind: kindPolicySet, name: set.Name(), sourceID: set.ID, collection: p.destination.organisationPath("policy-sets"), members: "policy-sets", optional: []string{"description", "overridable"},
 		Resource: origin.Resource{Type: "policy-sets", Attributes: pickAttributes(set.Attributes, "name", "description", "kind", "global", "overridable")}}
 	stored, ok := p.ensureObject(ctx, o, existing)
 	if !ok {
@@ -147,9 +147,12 @@ func (p *pass) copyPolicySetVersion(ctx context.Context, set, stored origin.Reso
 	var open func() (io.ReadCloser, error)
 	switch {
 	case dir == "" && version == "" && repository == "":
+		if current != "" {
+			p.noteSurplus(kindUpload, name, "the source has no uploaded files, but these are still enforced; delete the set with assize policy delete, and copy again")
+		}
 		return nil
 	case current != "" && dir == "" && repository != "":
-		p.recordResult(kindUpload, name, unchanged)
+		p.recordOmission(kindUpload, name, reasonFromRepository)
 		return nil
 	case dir != "":
 		packed, err := packPolicySet(dir)
@@ -173,16 +176,12 @@ func (p *pass) copyPolicySetVersion(ctx context.Context, set, stored origin.Reso
 		return problem.New(api.NotFound, "the source's API does not return uploaded files").WithHint("pass them as --policy-set NAME=DIR")
 	}
 	upload := func() error {
-		return p.transferArchive(ctx, open, func() (string, error) {
-			made, _, err := p.destination.writeResource(ctx, http.MethodPost, joinPath("policy-sets", stored.ID, "versions"), origin.Resource{Type: "policy-set-versions"})
-			address, _ := made.Links["upload"].(string)
-			return address, err
-		})
+		return p.transferArchive(ctx, open, func() (string, error) { return p.destination.createPolicySetVersion(ctx, stored.ID) })
 	}
 	if current == "" {
 		return p.applyChange(kindUpload, name, created, upload)
 	}
-	different, err := p.compareArchives(ctx, open, joinPath("policy-set-versions", current, "download"))
+	different, err := p.compareArchives(ctx, open, joinPath("/api/v2/policy-set-versions", current, "download"))
 	if err != nil {
 		return err
 	}
@@ -205,14 +204,14 @@ func packPolicySet(dir string) ([]byte, error) {
 		return nil
 	})
 	if err == nil && !slices.Contains(names, "policies.hcl") && !slices.Contains(names, "policies.json") {
-		return nil, problem.New(api.Invalid, "%s has no policies.hcl or policies.json", dir).WithHint("pass the directory with that file to --policy-set")
+		return nil, problem.New(api.Invalid, "%s has no policies.hcl or policies.json", dir).WithHint("pass the directory with that file")
 	}
 	var packed bytes.Buffer
 	if err == nil {
 		err = archive.Pack(&packed, files, names)
 	}
 	if err != nil {
-		return nil, problem.New(api.Invalid, "cannot read the --policy-set directory %s: %w", dir, err)
+		return nil, problem.New(api.Invalid, "cannot read the policy set in %s: %w", dir, err)
 	}
 	return packed.Bytes(), nil
 }

@@ -78,7 +78,7 @@ func collectCandidates(w *container, sets []*container) map[[2]string][]candidat
 	byKey := map[[2]string][]candidate{}
 	collect := func(variables []origin.Resource, set origin.Resource, reach int) {
 		for _, v := range variables {
-			key := [2]string{v.Text("category"), v.Text("key")}
+			key := keyOf(v)
 			byKey[key] = append(byKey[key], candidate{variable: v, set: set, reach: reach})
 		}
 	}
@@ -103,23 +103,49 @@ func changedWinners(w *container, sets []*container) (changed [][2]candidate) {
 	return changed
 }
 
+// standsFor reports whether a candidate at the destination gives the value of the source's winner.
+// A stack's own sensitive variable is taken on trust, because only its author can compare it.
+func (c candidate) standsFor(winner candidate) bool {
+	return c.set.ID == winner.set.ID || c.hasSameValue(winner) || c.reach == reachOwn && c.variable.Flag("sensitive")
+}
+
+func keyOf(v origin.Resource) [2]string { return [2]string{v.Text("category"), v.Text("key")} }
+
+// restoresWinner reports whether a variable that only a stack has corrects a changed winner.
+func (p *pass) restoresWinner(w *container, v origin.Resource) bool {
+	return !p.source.Assize && slices.ContainsFunc(changedWinners(w, p.variableSets), func(winners [2]candidate) bool {
+		return keyOf(winners[0].variable) == keyOf(v) && candidate{variable: v}.standsFor(winners[0])
+	})
+}
+
 // checkPrecedence holds the stacks that would run with another value than their workspaces.
-// For a stack that has been released, it only lists the variable.
+// It takes the corrections into account that the pass leaves at the destination.
 func (p *pass) checkPrecedence() {
 	if p.source.Assize {
 		return
 	}
+	var sets []*container
+	for _, set := range p.variableSets {
+		sets = append(sets, cmp.Or(p.copies[set.ID], set))
+	}
 	for _, w := range p.copiedWorkspaces() {
 		for _, winners := range changedWinners(w, p.variableSets) {
-			name := w.Name() + ": " + winners[0].variable.Text("key")
-			err := problem.New(api.Conflict, "the source takes it from the set %s, but Assize from the set %s", winners[0].set.Name(), winners[1].set.Name()).
-				WithHint("make the intended value win, check it with assize variable list, and run assize migrate release")
-			if p.isUnreleased(w) {
-				p.checkError(kindVariable, name, err)
-				p.held[w.ID] = true
-			} else {
-				p.recordOmission(kindVariable, name, err.Error()+", unless you have changed that")
+			was, is := winners[0], winners[1]
+			if all := collectCandidates(cmp.Or(p.copies[w.ID], w), sets)[keyOf(was.variable)]; len(all) > 0 {
+				is = slices.MinFunc(all, compareAtDestination)
 			}
+			if is.standsFor(was) {
+				continue
+			}
+			from, hint := "the set "+is.set.Name(), "give the stack the source's value with assize variable set"
+			if is.reach == reachOwn {
+				from = "the stack's own variable, which has another value"
+			} else if is.set.Flag("priority") {
+				hint = "change the value or priority of that set"
+			}
+			p.held[w.ID] = true
+			p.checkError(kindVariable, w.Name()+": "+was.variable.Text("key"),
+				problem.New(api.Conflict, "the source takes it from the set %s, but Assize from %s", was.set.Name(), from).WithHint("%s, and copy again", hint))
 		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/cli/migrate/migratetest"
 	"github.com/assize-iac/assize/internal/cli/origin"
+	"github.com/assize-iac/assize/internal/identity"
 )
 
 // expectListed requires entries, as KIND NAME, that only the destination has, or that were not copied.
@@ -83,7 +84,10 @@ func changeAtSource(m *move) []string {
 	m.must(m.Ask(ctx, v1.ChangeRunSettings{Stack: network, RunSettings: v1.RunSettings{Approvals: &rule}}, nil))
 	custom := m.findResource(accessPath("workspace", network), "access", "custom").ID
 	m.must(m.patchResource(ctx, joinPath("team-workspaces", custom), "team-workspaces", map[string]any{"runs": "apply", "state-versions": "write"}))
-	return []string{"team access owners on network (runs, state-versions)", "variable network: region (sensitive, value-missing)", "policy upload policy set uploaded (files)", "variable network: password",
+	vpc := v1.ModuleAddress{Organisation: m.Organisation, Name: "vpc", Provider: "aws"}
+	m.must(m.Ask(ctx, v1.DeleteModuleVersion{ModuleAddress: vpc, Version: "1.0.0"}, nil))
+	m.must(m.Ask(ctx, v1.PublishModule{ModuleAddress: vpc, Version: "1.0.0", Body: bytes.NewReader(migratetest.Archive("main.tf", "# again\n"))}, nil))
+	return []string{"module version vpc/aws 1.0.0 (files)", "team access owners on network (runs, state-versions)", "variable network: region (sensitive, value-missing)", "policy upload policy set uploaded (files)", "variable network: password",
 		"variable network: hidden (sensitive)"}
 }
 
@@ -125,6 +129,8 @@ func testSourceChanges(source, m *move) {
 	if left := fmt.Sprint(report.NotCopied); report.HasChanges() || strings.Contains(left, "--prune") || strings.Contains(left, "--overwrite") {
 		m.Errorf("differences remain: %+v\n%s", report.Objects, left)
 	}
+
+	testRoles(source, m)
 
 	// The source deletes a workspace and creates another with its name.
 	source.sendRequest(http.MethodDelete, joinPath("workspaces", source.findStack("unused").ID), nil)
@@ -231,7 +237,9 @@ func testRenamedSets(m *move) {
 	}
 	rename("platform", "TIER")
 	global := rename("common", "owner")
-	report := m.copyAndCheck()
+	report := m.copyAndCheck("variable app: TF_VAR_token", "variable app: owner", "variable network: TF_VAR_token", "variable network: owner",
+		"variable unused: TF_VAR_token", "variable unused: owner", "variable network: TIER")
+	m.expectRefusal("app", "incomplete")
 	m.expectListed(report, true, "attachment variable set before-platform: network", "variable set before-common")
 	m.expectReason(report, "variable network: TIER", "from the set before-platform")
 	m.expectReason(report, "variable app: owner", `assize variable-set delete "before-common"`)
@@ -247,4 +255,46 @@ func testRenamedSets(m *move) {
 	if tier := m.findResource(joinPath("workspaces", m.findStack("network").ID, "all-vars"), "key", "TIER"); tier.Text("value") != "core" {
 		m.Errorf("TIER is %q", tier.Text("value"))
 	}
+}
+
+// testRoles gives roles that /api/v2 shows like higher or lower ones.
+func testRoles(source, m *move) {
+	give := func(on *move, grant v1.GiveGrant) {
+		grant.Organisation, grant.Holder = on.Organisation, identity.StoredID(on.findResource(on.organisationPath("teams"), "name", "developers").ID)
+		on.must(on.Ask(on.Context(), grant, nil))
+	}
+	app := source.findStack("app")
+	give(source, v1.GiveGrant{Role: "reader"})
+	give(source, v1.GiveGrant{Role: "reader", Stack: identity.StoredID(app.ID)})
+	give(source, v1.GiveGrant{Role: "reader", Project: identity.StoredID(app.One("project").ID)})
+	give(m, v1.GiveGrant{Role: "applier"})
+	m.expectListed(m.copyAndCheck(), false, "team developers (role)")
+	app = m.findStack("app")
+	m.findResource(accessPath("workspace", app.ID), attributeRole, "reader")
+	m.findResource(accessPath("project", app.One("project").ID), attributeRole, "reader")
+	m.options.Overwrite = true
+	m.copyAndCheck()
+	m.options.Overwrite = false
+	m.findResource(m.organisationPath("teams"), attributeRole, "reader")
+	if left := fmt.Sprint(m.copyAndCheck().NotCopied); strings.Contains(left, "--overwrite") {
+		m.Errorf("differences remain: %s", left)
+	}
+}
+
+// testPrecedence attaches sets at the source that Assize ranks differently, after the stack was released.
+func testPrecedence(m *move, source *migratetest.Source) {
+	m.options.Workspaces, m.options.Overwrite, m.options.Prune = []string{"app"}, true, true
+	source.AttachSet("app", "alpha")
+	source.AttachSet("app", "Zeta")
+	for _, value := range []string{"", "wrong"} {
+		m.must(m.Release(m.Context(), m.findStack("app").ID))
+		if value != "" {
+			m.must(m.Ask(m.Context(), v1.SetVariable{Stack: m.findStack("app").ID, Key: "set", Value: value}, nil))
+		}
+		m.copyAndCheck("variable app: set")
+		m.expectRefusal("app", "incomplete")
+	}
+	m.must(m.Ask(m.Context(), v1.SetVariable{Stack: m.findStack("app").ID, Key: "set", Value: "Zeta"}, nil))
+	m.expectReason(m.copyAndCheck(), "variable app: set", "it is kept")
+	m.expectRefusal("app", "TF_VAR_token")
 }

@@ -35,6 +35,7 @@ const (
 	kindConnection    = "VCS connection"
 	kindApproval      = "approval rule"
 	kindSSHKey        = "SSH key"
+	kindHold          = "hold on runs"
 	kindRelease       = "release for runs"
 )
 
@@ -44,7 +45,7 @@ const KindUnconnected = "repository"
 // kinds is the order of a report.
 var kinds = []string{kindOrganisation, kindAgentPool, kindProject, kindTeam, kindMember, kindTeamMember, kindAccess, kindWorkspace,
 	kindApproval, kindTag, kindLock, kindState, kindHistory, kindConfiguration, kindVariable, kindVariableSet, kindPolicy, kindPolicySet, kindUpload,
-	kindAttachment, kindModule, kindModuleVersion, kindSharing, kindTrigger, kindNotification, kindRepository, kindRelease}
+	kindAttachment, kindModule, kindModuleVersion, kindSharing, kindTrigger, kindNotification, kindRepository, kindHold, kindRelease}
 
 // A Report says what a migration did, or would do. It holds no values of variables.
 type Report struct {

@@ -25,6 +25,8 @@ func (p *pass) findRepositories(ctx context.Context) error {
 	return nil
 }
 
+const reasonFromRepository = "the repository supplies the files, so they were not compared with the source's"
+
 // repositoryOf returns the OWNER/NAME that a workspace, policy set or module follows, or "".
 func repositoryOf(r origin.Resource) string {
 	name, _ := r.Object("vcs-repo")["identifier"].(string)
@@ -38,7 +40,7 @@ type follower struct {
 	name, path     string
 	source, stored origin.Resource
 	settings       []string       // the attributes that belong with vcs-repo
-	initial        map[string]any // sent only with a new vcs-repo
+	derived        map[string]any // attributes that are not the source's own
 }
 
 // copyRepository is separate from an object's other settings, so that a repository which
@@ -62,6 +64,7 @@ func (p *pass) copyRepository(ctx context.Context, f follower) bool {
 	clearRemoved(members, f.stored.Object("vcs-repo"), "branch", "tags-regex", "tag-prefix", "source-directory")
 	attributes := pickAttributes(f.source.Attributes, f.settings...)
 	attributes["vcs-repo"] = members
+	maps.Copy(attributes, f.derived)
 	p.noteIneffective(kindRepository, f.name, f.source.Type, attributes)
 	write := func() error {
 		stored, _, err := p.destination.writeResource(ctx, http.MethodPatch, f.path, origin.Resource{Type: f.source.Type, Attributes: attributes})
@@ -74,7 +77,6 @@ func (p *pass) copyRepository(ctx context.Context, f follower) bool {
 		clearRemoved(attributes, f.stored.Attributes, f.settings...)
 		return p.checkError(kindRepository, f.name, p.replaceIfAllowed(kindRepository, f.name, differingAttributes(attributes, f.stored), write))
 	}
-	maps.Copy(attributes, f.initial)
 	return p.checkError(kindRepository, f.name, p.applyChange(kindRepository, f.name, created, write))
 }
 
@@ -92,5 +94,5 @@ func (p *pass) copyWorkspaceRepository(ctx context.Context, w *container, stack 
 	// Without queue-all-runs, pushes start no run before a first manual one, which a workspace with state has had.
 	queue := w.Flag("queue-all-runs") || w.One("current-state-version").ID != ""
 	p.copyRepository(ctx, follower{name: w.Name(), path: joinPath("workspaces", stack), source: w.Resource, stored: p.stacks[w.ID],
-		settings: []string{"file-triggers-enabled", "trigger-prefixes", "trigger-patterns"}, initial: map[string]any{"queue-all-runs": queue}})
+		settings: []string{"file-triggers-enabled", "trigger-prefixes", "trigger-patterns"}, derived: map[string]any{"queue-all-runs": queue}})
 }

@@ -3,10 +3,12 @@ package migrate
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/cli/origin"
+	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/problem"
 )
 
@@ -23,6 +25,7 @@ const (
 type Loaded struct {
 	Secret
 	Outcome string `json:"outcome"`
+	Detail  string `json:"detail,omitempty"` // the stacks that an SSH key was or was not assigned to
 	Error   string `json:"error,omitempty"`
 }
 
@@ -41,7 +44,7 @@ func (d Destination) LoadSecrets(ctx context.Context, t Template) ([]Loaded, err
 		var err error
 		switch {
 		case entry.SSHKey != "":
-			result.Outcome, err = l.loadSSHKey(ctx, entry)
+			err = l.loadSSHKey(ctx, entry, &result)
 		case entry.Notification != "":
 			result.Outcome, err = l.loadToken(ctx, entry)
 		default:
@@ -134,34 +137,47 @@ func (l *loader) loadToken(ctx context.Context, e Entry) (string, error) {
 }
 
 // loadSSHKey writes through the native API, which refuses a key that no run could use.
-func (l *loader) loadSSHKey(ctx context.Context, e Entry) (string, error) {
-	outcome := SecretSet
+func (l *loader) loadSSHKey(ctx context.Context, e Entry, result *Loaded) error {
+	result.Outcome = SecretSet
 	key, err := l.findResource(ctx, "SSH key", l.organisationPath("ssh-keys"), matchName(e.SSHKey))
 	switch absent := err != nil && problem.Code(err) == api.NotFound; {
 	case absent && e.value() == "" && len(e.Stacks) == 0:
-		return SecretSkipped, nil
+		result.Outcome = SecretSkipped
+		return nil
 	case absent && e.value() == "":
-		return SecretMissing, nil
+		result.Outcome = SecretMissing
+		return nil
 	case absent:
 		var made v1.SSHKey
 		err = l.Ask(ctx, v1.CreateSSHKey{Organisation: l.Organisation, Name: e.SSHKey, Value: e.value()}, &made)
 		key.ID = made.ID
 	case e.value() == "":
-		outcome = SecretPresent
+		result.Outcome = SecretPresent
 	case err == nil:
 		err = l.Ask(ctx, v1.ReplaceSSHKey{Key: key.ID, Value: e.value()}, nil)
 	}
-	if err != nil {
-		return "", err
+	if err == nil {
+		result.Detail, err = l.assignWhereUnset(ctx, key.ID, e.Stacks)
 	}
-	for _, name := range e.Stacks {
+	return err
+}
+
+// assignWhereUnset gives a key to those of the stacks that have none, and describes the result.
+func (l *loader) assignWhereUnset(ctx context.Context, key string, stacks []string) (string, error) {
+	var notes []string
+	for _, name := range stacks {
 		stack, err := l.findResource(ctx, "stack "+name, l.organisationPath("workspaces"), matchName(name))
+		switch has := stack.One("ssh-key").ID; {
+		case err != nil:
+		case has == "":
+			err = l.assignSSHKey(ctx, stack.ID, key)
+			notes = append(notes, "assigned to "+name)
+		case identity.StoredID(has) != identity.StoredID(key):
+			notes = append(notes, name+" keeps its other key")
+		}
 		if err != nil {
 			return "", err
 		}
-		if err := l.assignSSHKey(ctx, stack.ID, key.ID); err != nil {
-			return "", err
-		}
 	}
-	return outcome, nil
+	return strings.Join(notes, ", "), nil
 }

@@ -39,7 +39,7 @@ func (p *pass) checkLeftoverSets(ctx context.Context, sets []origin.Resource, co
 	}
 }
 
-// checkOverrides reports each variable of a workspace that its stack takes from a leftover set instead.
+// checkOverrides holds a stack that takes a variable of its workspace from a leftover set instead.
 func (p *pass) checkOverrides(w *container, leftover []*container, pruned bool) {
 	project := p.stacks[w.ID].One("project").ID
 	if project == "" || p.Overwrite {
@@ -69,15 +69,7 @@ func (p *pass) checkOverrides(w *container, leftover []*container, pruned bool) 
 		}
 		err := problem.New(api.Conflict, "the stack takes it from the set %s, which the source lacks", rival.set.Name()).
 			WithHint("if the source has renamed or deleted that set, run assize variable-set delete %q", rival.set.Name())
-		name := w.Name() + ": " + rival.variable.Text("key")
-		switch {
-		case p.isUnreleased(w):
-			p.checkError(kindVariable, name, err)
-			p.held[w.ID] = true
-		case p.Prune: // the copy was meant to match the source
-			p.checkError(kindVariable, name, err)
-		default:
-			p.recordOmission(kindVariable, name, describeError(err))
-		}
+		p.checkError(kindVariable, w.Name()+": "+rival.variable.Text("key"), err)
+		p.held[w.ID] = true
 	}
 }

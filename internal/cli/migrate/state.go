@@ -164,7 +164,7 @@ func (c *stateCopy) copyHistory(ctx context.Context, current state.Write) error 
 			c.recordOmission(kindHistory, c.versionName(version), "a later version was forced over it, with the same or a lower serial")
 			continue
 		case slices.ContainsFunc(stored, func(v v1.StateVersion) bool { return v.Serial == version.Serial }):
-			c.recordResult(kindHistory, c.versionName(version), unchanged)
+			c.recordOmission(kindHistory, c.workspace.Name(), "versions whose serials the stack already has are neither compared nor copied")
 		case c.head.ID != "" && version.Serial <= c.head.Serial:
 			c.recordOmission(kindHistory, c.versionName(version), "the stack already has a later version; --history works only on the first copy")
 		default:

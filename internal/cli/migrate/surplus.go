@@ -139,6 +139,10 @@ func clearRemoved(attributes, existing map[string]any, names ...string) {
 			if value != "" {
 				attributes[name] = ""
 			}
+		case bool:
+			if value {
+				attributes[name] = false
+			}
 		case []any:
 			if len(value) > 0 {
 				attributes[name] = []any{}

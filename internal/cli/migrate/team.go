@@ -30,9 +30,18 @@ func (p *pass) copyTeams(ctx context.Context) error {
 			}
 		}
 		p.noteIneffective(kindTeam, name, "teams", pickAttributes(team.Attributes, "allow-member-token-management"))
-		stored, _ := p.ensureObject(ctx, object{kind: kindTeam, name: name, sourceID: team.ID, collection: p.destination.organisationPath("teams"), members: "teams", optional: optional,
+		o := object{kind: kindTeam, name: name, sourceID: team.ID, collection: p.destination.organisationPath("teams"), members: "teams", optional: optional,
 			Resource: origin.Resource{Type: "teams", Attributes: attributes},
-			initial:  map[string]any{"allow-member-token-management": false}}, takeMatch(&existing, matchName(name)))
+			initial:  map[string]any{"allow-member-token-management": false}}
+		match, withhold := takeMatch(&existing, matchName(name)), ""
+		exceeds := name != ownersTeam && p.compareRoles(&o, team, match, organisationRole(team))
+		if exceeds { // the server derives a role only from flags that change
+			o.reset = func() error { return p.clearOrganisationAccess(ctx, match) }
+		}
+		stored, ok := p.ensureObject(ctx, o, match)
+		if exceeds && (!ok || !p.Overwrite) {
+			withhold = "the team has a higher role here than at the source, so nobody is added; --overwrite lowers it"
+		}
 		if stored.ID == "" {
 			continue
 		}
@@ -48,10 +57,18 @@ func (p *pass) copyTeams(ctx context.Context) error {
 		const relation = "organization-memberships"
 		p.copyRelationship(ctx, joinPath("teams", stored.ID, "relationships", relation), relation,
 			link{kind: kindTeamMember, owner: name, have: stored.Many(relation), want: members,
-				anyTarget: true, keep: keep, hidden: !p.isListed(kindMember, p.source.ID)})
+				anyTarget: true, keep: keep, withhold: withhold, hidden: !p.isListed(kindMember, p.source.ID)})
 	}
 	p.noteUnmatched(kindTeam, existing)
 	return nil
+}
+
+func (p *pass) clearOrganisationAccess(ctx context.Context, team origin.Resource) error {
+	none := map[string]any{}
+	for flag := range team.Object("organization-access") {
+		none[flag] = false
+	}
+	return p.destination.patchResource(ctx, joinPath("teams", team.ID), "teams", map[string]any{"organization-access": none})
 }
 
 // copyMembers invites by address. An invitation sends no email, and is accepted at sign-in.
@@ -80,70 +97,4 @@ func (p *pass) copyMembers(ctx context.Context) error {
 	}
 	p.noteUnmatched(kindMember, existing)
 	return nil
-}
-
-func (p *pass) copyProjectAccess(ctx context.Context) error {
-	for _, project := range p.projects {
-		if id := p.idOf(project.ID); id != "" {
-			p.copyAccess(ctx, "project", "project "+project.Name(), id, project.access)
-		}
-	}
-	return nil
-}
-
-// customAccess are the attributes of custom access, which the other levels must not have.
-var customAccess = []string{"runs", "variables", "state-versions", "sentinel-mocks", "workspace-locking", "run-tasks", "policy-overrides",
-	"project-access", "workspace-access"}
-
-// copyAccess copies the teams' access to a scope, which is "project" or "workspace".
-func (p *pass) copyAccess(ctx context.Context, scope, owner, id string, access []origin.Resource) {
-	existing, err := p.listChildren(ctx, id, accessPath(scope, id))
-	if !p.checkError(kindAccess, owner, err) {
-		return
-	}
-	collection := "team-" + scope + "s"
-	for _, a := range access {
-		name := p.nameOf(a.One("team").ID) + " on " + owner
-		team := p.idOf(a.One("team").ID)
-		if team == "" {
-			p.recordOmission(kindAccess, name, reasonTargetMissing)
-			continue
-		}
-		o := object{kind: kindAccess, name: name, sourceID: a.ID, collection: collection, Resource: origin.Resource{Type: collection, Attributes: pickAttributes(a.Attributes, "access"),
-			Relationships: map[string]origin.Relationship{"team": origin.RelationTo("teams", team), scope: origin.RelationTo(scope+"s", id)}}}
-		stored := takeMatch(&existing, func(r origin.Resource) bool { return r.One("team").ID == team })
-		p.noteRoleDifference(name, scope, a.Text("access"))
-		if a.Text("access") == "custom" {
-			o.Attributes = pickAttributes(a.Attributes, append(customAccess, "access")...)
-		}
-		p.ensureObject(ctx, o, stored)
-	}
-	if !p.isListed(kindAccess, owner) || !p.isListed(kindTeam, p.source.ID) {
-		return
-	}
-	for _, a := range existing {
-		p.pruneObject(ctx, kindAccess, p.labelOf(a.One("team").ID)+" on "+owner, joinPath(collection, a.ID))
-	}
-}
-
-// roleDifferences say how each level of access differs from the role that it becomes, by scope and level.
-var roleDifferences = map[string]string{
-	"workspace read":   "read access becomes the state-reader role, which cannot read variables",
-	"workspace plan":   "plan access becomes the planner role, which can ALSO lock the stack",
-	"workspace write":  "write access becomes the applier role, which cannot change variables",
-	"workspace admin":  "admin access becomes the maintainer role, which can ALSO override overridable policies",
-	"project read":     "read access becomes the state-reader role, which cannot read variables",
-	"project write":    "write access becomes the applier role, which cannot change variables",
-	"project maintain": "maintain access becomes the applier role, which cannot change variables or manage stacks",
-	"project admin":    "admin access becomes the maintainer role, which can ALSO override overridable policies",
-}
-
-// noteRoleDifference lists access that allows more or less at the destination.
-func (p *pass) noteRoleDifference(name, scope, level string) {
-	switch reason := roleDifferences[scope+" "+level]; {
-	case level == "custom":
-		p.recordOmission(kindAccess, name, "custom access becomes the highest role within it, which may allow less; see assize grant list")
-	case reason != "" && !p.source.Assize:
-		p.recordOmission(kindAccess, name, reason)
-	}
 }

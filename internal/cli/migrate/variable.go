@@ -20,12 +20,17 @@ func (p *pass) copyVariables(ctx context.Context, from *container, id, path stri
 	if !p.checkError(kindVariable, "all of "+from.Name(), err) {
 		return false
 	}
-	complete := true
+	complete, copied := true, &container{Resource: from.Resource}
+	p.withLock(func() { p.copies[from.ID] = copied })
 	for _, v := range from.variables {
 		key, category := v.Text("key"), v.Text("category")
 		stored := takeMatch(&existing, func(r origin.Resource) bool { return r.Text("key") == key && r.Text("category") == category })
 		missing, ok := p.copyVariable(ctx, from.Name()+": "+key, path, v, stored)
 		complete = complete && ok
+		if stored.ID == "" || p.Overwrite {
+			stored = v
+		}
+		copied.variables = append(copied.variables, stored)
 		if !missing {
 			continue
 		}
@@ -38,10 +43,18 @@ func (p *pass) copyVariables(ctx context.Context, from *container, id, path stri
 		}
 		p.addSecret(secret)
 	}
-	if p.isListed(kindVariable, from.Name()) {
-		for _, v := range existing {
-			p.pruneObject(ctx, kindVariable, from.Name()+": "+v.Text("key"), joinPath(path, v.ID))
+	for _, v := range existing {
+		switch name := from.Name() + ": " + v.Text("key"); {
+		case !p.isListed(kindVariable, from.Name()):
+		case owner.Stack != "" && p.restoresWinner(from, v):
+			p.noteSurplus(kindVariable, name, "it is kept, because the stack would otherwise take it from another set than the source does")
+		default:
+			p.pruneObject(ctx, kindVariable, name, joinPath(path, v.ID))
+			if p.Prune {
+				continue
+			}
 		}
+		copied.variables = append(copied.variables, v)
 	}
 	return complete
 }
@@ -73,6 +86,7 @@ func (p *pass) copyVariable(ctx context.Context, name, path string, v, stored or
 		o.Attributes["sensitive"], o.Attributes[attributeMissing] = true, true
 		missing = missing || p.Overwrite
 	case !missing:
+		o.uncompared = true
 		p.recordOmission(kindVariable, name, "sensitive values cannot be compared; if it has changed at the source, use assize variable set")
 	}
 	_, ok = p.ensureObject(ctx, o, stored)
@@ -160,7 +174,7 @@ func parentProject(set origin.Resource) string {
 }
 
 func (p *pass) copyVariableSet(ctx context.Context, set *container, existing *[]origin.Resource) bool {
-	o := object{kind: kindVariableSet, name: set.Name(), sourceID: set.ID, collection: p.destination.organisationPath("varsets"), members: "varsets", optional: []string{"description"},
+	o := object{kind: kindVariableSet, name: set.Name(), sourceID: set.ID, collection: p.destination.organisationPath("varsets"), members: "varsets", optional: []string{"description", "priority"},
 		Resource: origin.Resource{Type: "varsets", Attributes: pickAttributes(set.Attributes, "name", "description", "global", "priority")}}
 	owner, project := Secret{VariableSet: set.Name()}, ""
 	if parent := parentProject(set.Resource); parent != "" {
@@ -175,6 +189,9 @@ func (p *pass) copyVariableSet(ctx context.Context, set *container, existing *[]
 		return false
 	}
 	ok = p.copyVariables(ctx, set, stored.ID, joinPath("varsets", stored.ID, "relationships", "vars"), owner)
+	if copied := p.copies[set.ID]; copied != nil && !p.Overwrite {
+		copied.Attributes = stored.Attributes
+	}
 	if set.Flag("global") {
 		return ok
 	}
@@ -214,6 +231,7 @@ func (p *pass) findSSHKeys(ctx context.Context) error {
 			p.addSecret(secret)
 		} else {
 			p.ids[key.ID] = stored.ID
+			p.recordOmission(kindSSHKey, key.Name(), "private keys cannot be compared; if it has changed at the source, use assize ssh-key create --replace")
 		}
 	}
 	if !p.isListed(kindSSHKey, p.source.ID) {
@@ -230,4 +248,9 @@ func (p *pass) findSSHKeys(ctx context.Context) error {
 
 func (d Destination) assignSSHKey(ctx context.Context, stack, key string) error {
 	return d.patchResource(ctx, joinPath("workspaces", stack, "relationships", "ssh-key"), "workspaces", map[string]any{"id": key})
+}
+
+// OwnVariables lists a stack's variables, including those that a priority set hides from its runs.
+func (d Destination) OwnVariables(ctx context.Context, stack string) ([]origin.Resource, error) {
+	return d.listResources(ctx, joinPath("workspaces", stack, "vars"))
 }

@@ -29,6 +29,7 @@ type Check struct {
 	Detail  string       `json:"detail,omitempty"`
 	Run     string       `json:"run,omitempty"`
 	Summary *api.Summary `json:"summary,omitempty"`
+	Local   bool         `json:"local,omitempty"` // it was not planned because of its execution mode
 }
 
 // Passed reports whether the stack is known to need no change.
@@ -83,7 +84,7 @@ func (d Destination) planStack(ctx context.Context, listed origin.Resource, time
 	case !hasConfiguration && stack.One("current-state-version").ID == "":
 		return Check{Outcome: PlanUnused, Detail: "it has no state and no configuration"}
 	case stack.Text("execution-mode") == "local":
-		return Check{Outcome: PlanNotStarted, Detail: "it runs locally; run terraform plan in its directory"}
+		return Check{Outcome: PlanNotStarted, Local: true, Detail: "it runs locally; run terraform plan in its directory"}
 	case !hasConfiguration:
 		return Check{Outcome: PlanNotStarted, Detail: "it has no configuration yet; run terraform plan in its directory"}
 	}

@@ -13,11 +13,12 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// Assize's own attributes of workspaces and variables (docs/reference/protocol.md#migration).
+// Assize's own attributes (docs/reference/protocol.md#migration).
 const (
 	attributeOrigin  = "migrated-from"
 	attributePending = "migration-pending"
 	attributeMissing = "value-missing"
+	attributeRole    = "assize-role"
 )
 
 const currentConfiguration = "current-configuration-version"
@@ -115,7 +116,7 @@ func (p *pass) copySettings(ctx context.Context, w *container) (origin.Resource,
 		attributes["agent-pool-id"] = p.idOf(pool)
 	}
 	o := object{kind: kindWorkspace, name: w.Name(), sourceID: w.ID, collection: p.destination.organisationPath("workspaces"), members: "workspaces",
-		optional: []string{"description", "working-directory", "source-name", "source-url"},
+		optional: []string{"description", "working-directory", "source-name", "source-url", "auto-apply-run-trigger", "project-remote-state"},
 		Resource: origin.Resource{Type: "workspaces", Attributes: attributes}, initial: map[string]any{attributePending: true}}
 	if project := w.One("project").ID; project != "" {
 		// In the default project, other teams, variables and policies would apply to it.
@@ -128,7 +129,33 @@ func (p *pass) copySettings(ctx context.Context, w *container) (origin.Resource,
 	if w.Flag("hyok-enabled") || w.One("data-retention-policy").ID != "" {
 		p.recordOmission(kindWorkspace, w.Name(), "its own encryption key or data retention policy is not copied; the server's apply")
 	}
+	if existing.ID != "" && existing.Text(attributeOrigin) != p.originOf(w.ID) { // this is its first copy
+		attributes[attributePending] = true
+		p.withLock(func() { p.pending[w.ID] = true })
+	}
+	if p.source.Assize {
+		return p.ensureAssizeStack(ctx, w, o, existing)
+	}
 	return p.ensureObject(ctx, o, existing)
+}
+
+// ensureAssizeStack is ensureObject with the settings that only an Assize source has.
+func (p *pass) ensureAssizeStack(ctx context.Context, w *container, o object, existing origin.Resource) (origin.Resource, bool) {
+	const release = "terraform-release"
+	o.optional = append(o.optional, "tool")
+	eitherTool := w.Text("tool") == "" && w.Text("terraform-version") != "latest"
+	if eitherTool && existing.ID != "" && existing.Flag(release) != w.Flag(release) {
+		o.different = []string{release}
+	}
+	stack, ok := p.ensureObject(ctx, o, existing)
+	// The server takes any new version without a tool for a Terraform release.
+	if ok && eitherTool && !p.dryRun && (existing.ID == "" || p.Overwrite) {
+		ok = p.checkError(o.kind, o.name, p.destination.patchResource(ctx, joinPath("workspaces", stack.ID), o.Type, map[string]any{release: w.Flag(release)}))
+	}
+	if w.Flag(attributePending) {
+		ok = p.checkError(o.kind, o.name, problem.New(api.Conflict, "its own migration to the source is incomplete").WithHint("finish that, or run assize migrate release there"))
+	}
+	return stack, ok
 }
 
 // chooseConfiguration returns the version that belongs with a workspace's state, or "". The current
@@ -169,8 +196,8 @@ func (p *pass) copyConfiguration(ctx context.Context, w *container, stack string
 		switch {
 		case err != nil:
 			return err
-		case has && !withState && repositoryOf(stored) != "": // the repository supplies it
-			p.recordResult(kindConfiguration, w.Name(), unchanged)
+		case has && !withState && repositoryOf(w.Resource) != "" && p.isConnected(repositoryOf(stored)):
+			p.recordOmission(kindConfiguration, w.Name(), reasonFromRepository)
 			return nil
 		case has && !withState:
 			compareWith = stored.One(currentConfiguration).ID
@@ -190,7 +217,7 @@ func (p *pass) copyConfiguration(ctx context.Context, w *container, stack string
 	}
 	if compareWith != "" {
 		var different []string
-		if different, err = p.compareArchives(ctx, open, joinPath("configuration-versions", compareWith, "download")); err == nil {
+		if different, err = p.compareArchives(ctx, open, joinPath("/api/v2/configuration-versions", compareWith, "download")); err == nil {
 			err = p.replaceIfAllowed(kindConfiguration, w.Name(), different, upload)
 		}
 	} else if err = p.probeDownload(open, !p.isNew(stack)); err == nil {
@@ -283,30 +310,4 @@ func (p *pass) copyTriggers(ctx context.Context, w *container, stack string) {
 			p.noteSurplus(kindTrigger, name, reasonOwnTarget)
 		}
 	}
-}
-
-// isUnreleased reports whether a workspace's stack still refuses runs.
-func (p *pass) isUnreleased(w *container) bool {
-	return p.isNew(p.idOf(w.ID)) || p.stacks[w.ID].Flag(attributePending)
-}
-
-// releaseWorkspaces lets the stacks run that have their state, variables and policies.
-func (p *pass) releaseWorkspaces(ctx context.Context) error {
-	forEach(ctx, p.Options, "finishing workspaces", p.copiedWorkspaces(), func(w *container) {
-		id := p.idOf(w.ID)
-		p.copyWorkspaceRepository(ctx, w, id)
-		if !p.isUnreleased(w) {
-			return
-		}
-		release := func() error { return p.destination.Release(ctx, id) }
-		if p.holdAll || p.held[w.ID] || p.hasUnknown(w) || !p.checkError(kindRelease, w.Name(), p.applyChange(kindRelease, w.Name(), created, release)) {
-			p.withLock(func() { p.report.Held = append(p.report.Held, w.Name()) })
-		}
-	})
-	return nil
-}
-
-// Release lets a stack run although its migration is incomplete.
-func (d Destination) Release(ctx context.Context, stack string) error {
-	return d.patchResource(ctx, joinPath("workspaces", stack), "workspaces", map[string]any{attributePending: false})
 }

@@ -39,7 +39,7 @@ func newMigrateSecretsCmd(g *globals) *cobra.Command {
 				return err
 			}
 			err = printTable(g, r, results, "SECRET,OUTCOME", func(l migrate.Loaded) []string {
-				return []string{l.String(), strings.TrimSuffix(l.Outcome+": "+l.Error, ": ")}
+				return []string{l.String(), strings.TrimSuffix(l.Outcome+": "+l.Error+l.Detail, ": ")}
 			})
 			open := slices.DeleteFunc(results, func(l migrate.Loaded) bool {
 				return l.Outcome != migrate.SecretMissing && l.Outcome != migrate.SecretFailed
@@ -71,6 +71,7 @@ state cannot be planned there.`
 func newMigrateVerifyCmd(g *globals) *cobra.Command {
 	var o migrate.Options
 	var timeout time.Duration
+	var skipLocal bool
 	cmd := g.newCommand(commandSpec{use: "verify [STACK...]", short: "Plan the migrated stacks and report those that are not empty", long: migrateVerifyHelp,
 		example: "  assize migrate verify\n  assize migrate verify network --json", args: cobra.ArbitraryArgs,
 		do: func(ctx context.Context, r *connection, args []string) error {
@@ -93,14 +94,15 @@ func newMigrateVerifyCmd(g *globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return g.showMigrationChecks(r, checks)
+			return g.showMigrationChecks(r, checks, skipLocal)
 		}})
+	cmd.Flags().BoolVar(&skipLocal, "skip-local", false, "do not fail for stacks in local mode, which the server cannot plan")
 	cmd.Flags().IntVar(&o.Parallel, "parallel", 4, "number of concurrent plans")
 	cmd.Flags().DurationVar(&timeout, "timeout", 30*time.Minute, "cancel a plan that has not ended after this `DURATION`")
 	return cmd
 }
 
-func (g *globals) showMigrationChecks(r *connection, checks []migrate.Check) error {
+func (g *globals) showMigrationChecks(r *connection, checks []migrate.Check, skipLocal bool) error {
 	err := printTable(g, r, checks, "STACK,PLAN,RUN,DETAIL", func(c migrate.Check) []string {
 		if c.Outcome == migrate.PlanChanges {
 			c.Detail = runChanges(v1.Run{Summary: c.Summary, HasChanges: true})
@@ -110,11 +112,18 @@ func (g *globals) showMigrationChecks(r *connection, checks []migrate.Check) err
 	if err != nil {
 		return err
 	}
+	listed := len(checks)
+	checks = slices.DeleteFunc(checks, func(c migrate.Check) bool { return skipLocal && c.Local })
 	total := page.Plural(len(checks), "stack")
+	if skipped := listed - len(checks); skipped > 0 {
+		total += " (" + page.Plural(skipped, "local stack") + " not planned)"
+	}
 	if open := slices.DeleteFunc(checks, migrate.Check.Passed); len(open) > 0 {
 		hint := "follow the details above"
 		if i := slices.IndexFunc(open, func(c migrate.Check) bool { return c.Run != "" }); i >= 0 {
 			hint = "read a plan with assize run logs " + open[i].Run
+		} else if slices.ContainsFunc(open, func(c migrate.Check) bool { return c.Local }) {
+			hint += "; once you have planned the local stacks, pass --skip-local"
 		}
 		return problem.New(api.Invalid, "%d of %s did not plan empty", len(open), total).WithHint("%s", hint)
 	}
@@ -124,9 +133,9 @@ func (g *globals) showMigrationChecks(r *connection, checks []migrate.Check) err
 	return err
 }
 
-const migrateReleaseHelp = `A new stack refuses remote runs until assize migrate has copied its state, tags,
+const migrateReleaseHelp = `A stack refuses remote runs until assize migrate has copied its state, tags,
 variables and policy sets. Release it if you have supplied the failed part in
-another way, or do not need it.`
+another way, or do not need it. A later copy that fails holds it again.`
 
 func newMigrateReleaseCmd(g *globals) *cobra.Command {
 	return g.newCommand(commandSpec{use: "release STACK...", short: "Let stacks run although their migration is incomplete", long: migrateReleaseHelp,

@@ -25,6 +25,7 @@ var stackLevels = []level{{readLevel, identity.StateReader}, {planLevel, identit
 type teamAccessDoc struct {
 	ID        string     `jsonapi:"primary,team-workspaces"`
 	Access    string     `jsonapi:"attr,access"`
+	Role      string     `jsonapi:"attr,assize-role,omitempty"` // several roles show as one level
 	Flags     stackFlags `jsonapi:"attr,*"`
 	Team      *teamRef   `jsonapi:"relation,team"`
 	Workspace *stackRef  `jsonapi:"relation,workspace"`
@@ -82,7 +83,7 @@ func stackAccess() accessKind[teamAccessDoc, teamAccessChange, stackFlags] {
 		flags: stackFlagsOf, check: stackFlags.validate,
 		allow: func(f stackFlags) []identity.Permission { return f.permissions(f.Locking) },
 		show: func(a postgres.Access, level string, f stackFlags) *teamAccessDoc {
-			return &teamAccessDoc{ID: a.ID, Access: level, Flags: f, Team: &teamRef{a.Holder}, Workspace: &stackRef{a.Scope.Stack}}
+			return &teamAccessDoc{ID: a.ID, Access: level, Role: string(a.Role), Flags: f, Team: &teamRef{a.Holder}, Workspace: &stackRef{a.Scope.Stack}}
 		},
 	}
 }

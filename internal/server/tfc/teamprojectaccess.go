@@ -26,6 +26,7 @@ var projectLevels = []level{{readLevel, identity.StateReader}, {writeLevel, iden
 type teamProjectAccessDoc struct {
 	ID        string            `jsonapi:"primary,team-projects"`
 	Access    string            `jsonapi:"attr,access"`
+	Role      string            `jsonapi:"attr,assize-role,omitempty"` // several roles show as one level
 	Project   projectFlags      `jsonapi:"attr,project-access"`
 	Workspace projectStackFlags `jsonapi:"attr,workspace-access"`
 	Team      *teamRef          `jsonapi:"relation,team"`
@@ -136,7 +137,7 @@ func projectAccess() accessKind[teamProjectAccessDoc, teamProjectAccessChange, c
 		},
 		flags: customProjectOf, check: customProject.validate, allow: customProject.permissions,
 		show: func(a postgres.Access, level string, f customProject) *teamProjectAccessDoc {
-			return &teamProjectAccessDoc{ID: a.ID, Access: level, Project: f.Project, Workspace: f.Workspace,
+			return &teamProjectAccessDoc{ID: a.ID, Access: level, Role: string(a.Role), Project: f.Project, Workspace: f.Workspace,
 				Team: &teamRef{a.Holder}, Of: &projectRef{a.Scope.Project}}
 		},
 	}

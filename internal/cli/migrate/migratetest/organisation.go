@@ -215,6 +215,14 @@ func (s *Source) addSets() {
 	s.addResource(organisation+"/policy-sets", "policy-sets", "polset-sentinel", object{"name": "costs", "kind": "sentinel", "global": true}, nil)
 }
 
+// AttachSet gives a workspace a new variable set, whose variable "set" has the set's name as its value.
+func (s *Source) AttachSet(workspace, name string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.addResource(organisation+"/varsets", "varsets", "varset-"+name, object{"name": name}, object{"workspaces": toMany("workspaces", "ws-"+workspace)})
+	s.addVariable("varsets/varset-"+name+"/relationships/vars", "terraform", "set", name, false)
+}
+
 // PolicyFiles returns the files of the policy set "uploaded", which the API does not serve.
 func PolicyFiles() map[string]string {
 	return map[string]string{"baseline.rego": Policy, "policies.hcl": "policy \"no-deletes\" {\n  query = \"data.terraform.baseline.deny\"\n}\n"}

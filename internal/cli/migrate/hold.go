@@ -1,0 +1,64 @@
+package migrate
+
+import "context"
+
+// A stack is on hold while its copy lacks something that a run depends on. Every pass
+// decides that anew, so a repetition can hold a stack that was released.
+
+// isOnHold reports whether a workspace's stack refuses runs at this point of the pass.
+func (p *pass) isOnHold(w *container) (is bool) {
+	p.withLock(func() { is = p.pending[w.ID] })
+	return is || p.isNew(p.idOf(w.ID)) || p.stacks[w.ID].Flag(attributePending)
+}
+
+// holdPlanned holds the stacks that the plan would hold before anything changes, so that an interruption leaves them held.
+func (p *pass) holdPlanned(ctx context.Context) error {
+	for _, w := range p.copiedWorkspaces() {
+		if !p.dryRun && p.plannedHolds[w.ID] {
+			if err := p.holdStack(ctx, w); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (p *pass) holdStack(ctx context.Context, w *container) error {
+	if p.isOnHold(w) {
+		return nil
+	}
+	err := p.applyChange(kindHold, w.Name(), updated, func() error { return p.destination.setPending(ctx, p.idOf(w.ID), true) })
+	p.withLock(func() { p.pending[w.ID] = err == nil })
+	return err
+}
+
+// releaseWorkspaces lets the stacks run that have their state, variables and policies, and holds the others.
+func (p *pass) releaseWorkspaces(ctx context.Context) error {
+	forEach(ctx, p.Options, "finishing workspaces", p.copiedWorkspaces(), func(w *container) {
+		id := p.idOf(w.ID)
+		held := p.holdAll || p.held[w.ID] || p.hasUnknown(w)
+		if held { // first, because a repository can start runs
+			held = p.checkError(kindHold, w.Name(), p.holdStack(ctx, w))
+			if !held {
+				return
+			}
+		}
+		p.copyWorkspaceRepository(ctx, w, id)
+		if !held && p.isOnHold(w) {
+			held = !p.checkError(kindRelease, w.Name(), p.applyChange(kindRelease, w.Name(), created, func() error { return p.destination.Release(ctx, id) }))
+		}
+		if held {
+			p.withLock(func() { p.report.Held = append(p.report.Held, w.Name()) })
+		}
+	})
+	return nil
+}
+
+// Release lets a stack run although its migration is incomplete.
+func (d Destination) Release(ctx context.Context, stack string) error {
+	return d.setPending(ctx, stack, false)
+}
+
+func (d Destination) setPending(ctx context.Context, stack string, pending bool) error {
+	return d.patchResource(ctx, joinPath("workspaces", stack), "workspaces", map[string]any{attributePending: pending})
+}
