@@ -40,7 +40,7 @@ func NewPolicyCommands(shared *command.Globals) []*cobra.Command {
 	g := &globals{shared}
 	return []*cobra.Command{
 		newPolicyPublishCmd(g), newPolicyListCmd(g), newPolicyDeleteCmd(g), newPolicyAttachCmd(g),
-		newPolicyDetachCmd(g), newPolicyAttachmentsCmd(g),
+		newPolicyDetachCmd(g), newPolicyAttachmentsCmd(g), newPolicyDownloadCmd(g), newPolicyEditCmd(g),
 	}
 }
 

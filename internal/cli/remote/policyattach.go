@@ -54,7 +54,7 @@ to remote runs that are created afterwards, and not to stacks in local mode.`,
 			case err != nil:
 				return err
 			case set != nil && (pinned || slices.ContainsFunc([]string{"enforcement", "forbid-auto-override", "replace"}, cmd.Flags().Changed)):
-				return problem.New(api.Invalid, "policy set %s has no numbered versions, and its policies set their own enforcement", set.Name()).WithHint("give only the set and a scope")
+				return problem.New(api.Invalid, "policy set %s has no numbered versions, and its policies set their own enforcement", set.Name()).WithHint("give only the set and a scope; change levels with assize policy edit")
 			case set != nil:
 				return r.attachCloudSet(ctx, set, at)
 			}

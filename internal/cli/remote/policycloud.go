@@ -236,6 +236,7 @@ func (r *connection) listCloudPolicies(ctx context.Context, s *cloudSet) error {
 		ID          string `json:"id"`
 		Name        string `json:"name"`
 		Enforcement string `json:"enforcement_level,omitempty"`
+		Query       string `json:"query,omitempty"`
 	}
 	all, err := s.server.Policies(ctx)
 	if err != nil {
@@ -244,11 +245,11 @@ func (r *connection) listCloudPolicies(ctx context.Context, s *cloudSet) error {
 	members := []member{}
 	for _, p := range all {
 		if slices.Contains(s.Many("policies"), p.ID) {
-			members = append(members, member{p.ID, p.Name(), p.Text("enforcement-level")})
+			members = append(members, member{p.ID, p.Name(), p.Text("enforcement-level"), p.Text("query")})
 		}
 	}
 	if version := s.One("current-version").ID; version != "" {
 		members = append(members, member{ID: version, Name: "(uploaded version)"})
 	}
-	return printTable(r.g, r, members, "POLICY,ENFORCEMENT,ID", func(m member) []string { return []string{m.Name, m.Enforcement, m.ID} })
+	return printTable(r.g, r, members, "POLICY,ENFORCEMENT,ID,QUERY", func(m member) []string { return []string{m.Name, m.Enforcement, m.ID, m.Query} })
 }

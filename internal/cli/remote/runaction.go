@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -109,13 +110,18 @@ func newRunApproveCmd(g *globals) *cobra.Command {
 func newRunOverrideCmd(g *globals) *cobra.Command {
 	var justification, only string
 	var lifetime time.Duration
+	var yes bool
 	cmd := g.runCommand(commandSpec{use: "override RUN", short: "Override a run's soft-mandatory policy failures",
+		long:    "The last override of a confirmed run starts its apply. The command says so first,\nand asks on a terminal. Elsewhere, a run that only -auto-approve confirmed needs --yes.",
 		example: `  assize run override RUN --justification "Planned migration"`},
 		func(ctx context.Context, r *connection, x v1.Run) error {
 			soft := run.Run{Warrant: api.Warrant{Composition: x.Policy}}.SoftFailures()
 			soft = slices.DeleteFunc(soft, func(s api.Result) bool { return only != "" && s.Policy != only })
 			if len(soft) == 0 {
 				return problem.New(api.Refused, "run %s has no matching soft-mandatory failure", x.ID).WithHint("assize run show %s", x.ID)
+			}
+			if err := g.confirmOverride(ctx, x, len(soft), yes); err != nil {
+				return err
 			}
 			if err := g.confirmDestroyRun(ctx, r, x); err != nil { // an override can start the apply
 				return err
@@ -129,9 +135,33 @@ func newRunOverrideCmd(g *globals) *cobra.Command {
 			return g.changeRun(ctx, r, v1.ShowRun{Run: x.ID})
 		})
 	cmd.Flags().StringVar(&justification, "justification", "", "record `TEXT` as the reason (required)")
+	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask before an override that starts the apply")
 	cmd.Flags().StringVar(&only, "policy", "", "override only the policy `NAME`")
 	cmd.Flags().DurationVar(&lifetime, "for", time.Hour, "expire after `TIME`, at most 24h")
 	return cmd
+}
+
+// confirmOverride announces that overriding so many results starts the apply. The client of a run
+// that -auto-approve confirmed has usually reported a failure by now, so that needs consent.
+func (g *globals) confirmOverride(ctx context.Context, x v1.Run, results int, yes bool) error {
+	if len(x.Blockers) == 0 || len(x.Blockers) > results || slices.ContainsFunc(x.Blockers, func(b api.Refusal) bool { return b.What != "override" }) {
+		return nil
+	}
+	fmt.Fprintf(g.Err, "Run %s is already confirmed, so this override applies it to %s at once: %s.\n", page.Visible(x.ID), page.Visible(x.StackName), runChanges(x))
+	unattended := x.Source == string(run.FromCLI) && !slices.ContainsFunc(x.Events, func(e v1.RunEvent) bool { return e.Action == "approved" })
+	if unattended {
+		fmt.Fprintln(g.Err, "The command that started it may already have reported a failure.")
+	}
+	if yes || !unattended && !g.CanPrompt() {
+		return nil
+	}
+	if g.CanPrompt() {
+		fmt.Fprint(g.Err, "Override and apply? Enter yes to confirm: ")
+		if answer, err := g.ReadLine(ctx, false); err == nil && strings.TrimSpace(answer) == "yes" {
+			return nil
+		}
+	}
+	return problem.New(api.Refused, "run %s was not overridden: its apply needs confirmation", x.ID).WithHint("pass --yes, or run assize run discard %s", x.ID)
 }
 
 func newRunDiscardCmd(g *globals) *cobra.Command {

@@ -68,6 +68,9 @@ func variableRow(v v1.Variable) []string {
 	if v.ApplyOnly {
 		phases = "applies"
 	}
+	if v.HCL {
+		v.Category += " (HCL)"
+	}
 	if v.Sensitive {
 		v.Value = "(sensitive)"
 	}
@@ -90,7 +93,8 @@ func newVariableSetCmd(g *globals) *cobra.Command {
 	var scope variableScope
 	var options v1.VariableValue
 	var file string
-	cmd := g.newCommand(commandSpec{use: "set [STACK] {NAME [VALUE] | NAME=VALUE... | --file FILE}", short: "Set variables", args: cobra.ArbitraryArgs,
+	var cmd *cobra.Command
+	cmd = g.newCommand(commandSpec{use: "set [STACK] {NAME [VALUE] | NAME=VALUE... | --file FILE}", short: "Set variables", args: cobra.ArbitraryArgs,
 		long: variableSetHelp,
 		example: "  assize variable set network region eu-west-1\n  assize variable set network AWS_SECRET_ACCESS_KEY --env --sensitive < key.txt\n" +
 			"  assize variable set --project platform region=eu-west-1 owner=platform\n" +
@@ -109,13 +113,18 @@ func newVariableSetCmd(g *globals) *cobra.Command {
 				options.Key, options.Value = a.name, a.value
 				values = append(values, options)
 			}
+			if !cmd.Flags().Changed("hcl") && !options.Env {
+				if err := scope.keepHCL(ctx, r, values); err != nil {
+					return err
+				}
+			}
 			return g.setVariables(ctx, r, scope, values, file == "" && !strings.Contains(args[0], "="))
 		}})
 	scope.addFlags(cmd)
 	cmd.Flags().StringVar(&file, "file", "", "read NAME=VALUE lines from `FILE`; - for standard input")
 	cmd.Flags().BoolVar(&options.Env, "env", false, "set environment variables")
 	cmd.Flags().BoolVar(&options.Sensitive, "sensitive", false, "never show the values again, and mask them in logs")
-	cmd.Flags().BoolVar(&options.HCL, "hcl", false, "read the values as HCL, for lists and maps")
+	cmd.Flags().BoolVar(&options.HCL, "hcl", false, "read the values as HCL, for lists and maps; an HCL variable stays one without --hcl=false")
 	cmd.Flags().BoolVar(&options.ApplyOnly, "apply-only", false, "give the values to applies, and never to plans")
 	cmd.MarkFlagsMutuallyExclusive("env", "hcl")
 	return cmd
@@ -129,6 +138,9 @@ func (g *globals) setVariables(ctx context.Context, r *connection, scope variabl
 	}
 	var names []string
 	for _, v := range set {
+		if v.HCL {
+			v.Key += " (HCL)"
+		}
 		names = append(names, v.Key)
 	}
 	var document any = set

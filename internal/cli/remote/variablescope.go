@@ -11,6 +11,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/cli/migrate"
 	"github.com/assize-iac/assize/internal/httpbind"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report/page"
@@ -86,6 +87,34 @@ func (s *variableScope) listVariables(ctx context.Context, r *connection) ([]v1.
 		return v1.ListVariables{Stack: s.owner.(v1.Stack).ID, Paging: p}
 	})
 	return slices.DeleteFunc(all, func(v v1.Variable) bool { return s.pattern != "" && v.Stacks != s.pattern }), err
+}
+
+// keepHCL marks the values that replace an HCL variable of this scope, which would otherwise become a string.
+func (s *variableScope) keepHCL(ctx context.Context, r *connection, values []v1.VariableValue) error {
+	all, err := s.listVariables(ctx, r)
+	if err != nil {
+		return err
+	}
+	owner, isStack := s.owner.(v1.Stack)
+	mayHideOwn := isStack && slices.ContainsFunc(all, func(v v1.Variable) bool { return v.Set != "" })
+	all = slices.DeleteFunc(all, func(v v1.Variable) bool {
+		return v.Stacks != s.pattern || isStack && v.Set+v.Project+v.Repository != ""
+	})
+	if mayHideOwn {
+		own, err := migrate.Destination{Client: r.Client}.OwnVariables(ctx, owner.ID)
+		if err != nil {
+			return err
+		}
+		for _, v := range own {
+			all = append(all, v1.Variable{Key: v.Text("key"), Category: v.Text("category"), HCL: v.Flag("hcl")})
+		}
+	}
+	for i, value := range values {
+		values[i].HCL = slices.ContainsFunc(all, func(v v1.Variable) bool {
+			return v.HCL && v.Category != "env" && v.Key == value.Key && v.ApplyOnly == value.ApplyOnly
+		})
+	}
+	return nil
 }
 
 // changeVariables returns the variables that it set.
