@@ -85,6 +85,7 @@ type BoundVariable struct {
 	Source VariableSource `json:"source"`
 	File   string         `json:"file,omitempty"`   // that set it, relative to the stack
 	Digest string         `json:"digest,omitempty"` // salted; "" for an ephemeral variable, whose value is not bound
+	Hook   bool           `json:"hook,omitempty"`   // the pre-plan hook put it into the environment
 }
 
 // A VariableSource is the origin of a variable's value.

@@ -235,7 +235,7 @@ func (a *attempt) executeApply(ctx context.Context, decision gate.Decision) erro
 	}
 	a.result.Outcome = api.ApplyDone
 	a.notify(Applied{w, *a.result})
-	return a.Stack.PostApply(ctx, w.Run)
+	return a.Stack.PostApply(ctx, w.Run, a.saved, a.plan.Raw)
 }
 
 // explainMissingPlan improves the error for an apply without a saved plan.

@@ -82,11 +82,12 @@ func (j *Job) planStack(ctx context.Context, o PlanOptions) (r PlanResult, err e
 	if err := j.runChecks(ctx, policies, nil, results); err != nil {
 		return r, err
 	}
-	if err := j.Stack.PrePlan(ctx); err != nil {
+	runID := newID("run_")
+	if err := j.prePlan(ctx, runID); err != nil {
 		return r, notSaved(err)
 	}
 	j.noteFormerInputs(ctx, o)
-	r.Run = run.New(newID("run_"), j.driver.Now(), o.upstream)
+	r.Run = run.New(runID, j.driver.Now(), o.upstream)
 	rolloutID, version := j.rolloutVersion() // before the tool reads any upstream state
 	planned, err := j.Stack.Plan(ctx, runner.Options{Flags: o.Flags, Provenance: recordedProvenance(source.From), Overlay: o.overlay, Upstream: o.outputs, Verified: o.verified, Deferred: o.deferred,
 		BeforePlan: func(workspace string) error { return j.reserveStack(ctx, o.Reserve, workspace) }})
@@ -132,6 +133,14 @@ func (j *Job) planStack(ctx context.Context, o PlanOptions) (r PlanResult, err e
 		return r, &run.PolicyError{}
 	}
 	return r, nil
+}
+
+// prePlan warns of misnamed hooks and runs the pre-plan hook.
+func (j *Job) prePlan(ctx context.Context, runID string) error {
+	for _, warning := range j.Stack.HookWarnings() {
+		j.warn(warning)
+	}
+	return j.Stack.PrePlan(ctx, runID)
 }
 
 // resolveSource returns the validated provenance of a plan of the stack in dir.

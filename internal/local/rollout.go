@@ -204,7 +204,8 @@ func (r *Rollout) Drift(ctx context.Context, keys []stack.Key) (api.Rollout, err
 
 func detectDrift(ctx context.Context, j *Job) (api.StackResult, error) {
 	r := api.StackResult{Status: api.StackUnchanged}
-	if err := j.Stack.PrePlan(ctx); err != nil {
+	runID := newID("run_")
+	if err := j.prePlan(ctx, runID); err != nil {
 		return r, err
 	}
 	j.noteFormerInputs(ctx, PlanOptions{})
@@ -225,7 +226,7 @@ func detectDrift(ctx context.Context, j *Job) (api.StackResult, error) {
 	if (run.DriftCheck{Outside: r.Drifted, HasChanges: planned.Changes}).Drifted() {
 		r.Status = api.StackDrifted
 	}
-	if err := j.Stack.PostPlan(ctx, newID("run_"), planned); err != nil {
+	if err := j.Stack.PostPlan(ctx, runID, planned); err != nil {
 		return r, err
 	}
 	return r, j.Stack.FinishPlan(planned.File())

@@ -83,13 +83,13 @@ func (s *Stack) Hook(ctx context.Context, name string, h HookRun) error {
 
 // PostApply runs the post-apply hook, and fails if that or a unit's after hook has. Its error must
 // not read as that of the apply.
-func (s *Stack) PostApply(ctx context.Context, runID string) error {
+func (s *Stack) PostApply(ctx context.Context, runID string, v *Saved, planJSON []byte) error {
 	unitErr := s.lateHookError(diagnostic.AppliedBut, "fix the hook, then plan and apply again: a unit's hooks also run without changes")
-	return cmp.Or(unitErr, s.runPostApply(ctx, runID))
+	return cmp.Or(unitErr, s.runPostApply(ctx, HookRun{RunID: runID, PlanJSON: planJSON, PlanFile: v.copy}))
 }
 
-func (s *Stack) runPostApply(ctx context.Context, runID string) error {
-	err := s.Hook(ctx, "post-apply", HookRun{RunID: runID})
+func (s *Stack) runPostApply(ctx context.Context, h HookRun) error {
+	err := s.Hook(ctx, "post-apply", h)
 	if err == nil {
 		return nil
 	}
@@ -101,8 +101,8 @@ func (s *Stack) runPostApply(ctx context.Context, runID string) error {
 	if relative, err := filepath.Rel(dir, script); err == nil {
 		script = filepath.ToSlash(relative)
 	}
-	hint := "the hook runs again only after the next apply; to repeat it now, run this in the stack's directory, with the stack's environment: " +
-		"ASSIZE_RUN_ID=" + runID + " ASSIZE_ENV=/dev/null ASSIZE_COMMENT=/dev/null " + script
+	hint := "the hook runs again only after the next apply; to repeat it now, without the plan's files, run this in the stack's directory, with the stack's environment: " +
+		"ASSIZE_RUN_ID=" + h.RunID + " ASSIZE_ENV=/dev/null ASSIZE_COMMENT=/dev/null " + script
 	return problem.New(problem.Code(err), diagnostic.AppliedBut+"%w", err).WithHint("%s", strings.TrimPrefix(problem.Hint(err)+"; "+hint, "; "))
 }
 
@@ -115,6 +115,25 @@ func (s *Stack) hookSecrets(planJSON []byte) []string {
 		secrets = append(secrets, p.WithSensitiveReads(s.SensitiveReads).SecretTexts()...)
 	}
 	return secrets
+}
+
+// HookWarnings names the files that look like a hook which does not exist. Any other may be a helper.
+func (s *Stack) HookWarnings() (warnings []string) {
+	if s.root == "" {
+		return nil
+	}
+	separators := strings.NewReplacer("-", "", "_", "", ".", "", " ", "")
+	entries, _ := os.ReadDir(filepath.Join(s.root, dirName, "hooks")) // [Stack.Hook] reports an unreadable hook
+	for _, e := range entries {
+		name := strings.ToLower(e.Name())
+		for _, hook := range []string{"pre-plan", "post-plan", "pre-apply", "post-apply"} {
+			stem := strings.TrimSuffix(strings.TrimSuffix(name, ".sh"), ".bash")
+			if separators.Replace(stem) == separators.Replace(hook) && !e.IsDir() && !s.HasHook(hook) {
+				warnings = append(warnings, dirName+"/hooks/"+e.Name()+" does not run as a hook; rename it to "+hook+".sh")
+			}
+		}
+	}
+	return warnings
 }
 
 // hookScript returns the hook's script, or "". A link must stay within the root.

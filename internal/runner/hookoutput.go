@@ -14,6 +14,7 @@ import (
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/redact"
+	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/settings"
 )
 
@@ -62,12 +63,40 @@ func (s *Stack) setHookVariables(hook, file string) (invalid error) {
 			invalid = problem.New(api.Invalid, "the hook %s cannot set the variable in line %d of $ASSIZE_ENV, because it selects the backend", hook, i+1).
 				WithHint("set it under env in assize.yaml")
 		default:
-			s.hookEnv = append(s.hookEnv, line)
+			if strings.HasSuffix(hook, "-apply") && strings.HasPrefix(name, rootmodule.EnvPrefix) {
+				s.applyVars = append(s.applyVars, line)
+			} else {
+				s.hookEnv = append(s.hookEnv, line)
+			}
 			s.Session.Tool.Env = append(slices.Clip(s.Session.Tool.Environ()), line)
 		}
 	}
 	s.maskSecrets()
 	return invalid
+}
+
+// restoreHookVariable gives a variable the value that the pre-plan hook gave it. As in the
+// plan, it overrides the environment and the settings.
+func (s *Stack) restoreHookVariable(name, text string) {
+	entry := rootmodule.EnvPrefix + name + "=" + text
+	s.Session.Tool.Env = append(slices.Clip(s.Session.Tool.Environ()), entry)
+	s.restoredVars = append(s.restoredVars, entry)
+}
+
+// dropRestoredVariables lets the hook of a replan start from the same values as the first time.
+func (s *Stack) dropRestoredVariables() {
+	restored := s.restoredVars
+	s.restoredVars = nil
+	for _, entry := range restored {
+		name, _, _ := strings.Cut(entry, "=")
+		isNamed := func(other string) bool { return strings.HasPrefix(other, name+"=") }
+		s.Session.Tool.Env = slices.DeleteFunc(slices.Clone(s.Session.Tool.Environ()), isNamed)
+		for _, original := range s.environFor(s.mode) {
+			if isNamed(original) {
+				s.Session.Tool.Env = append(s.Session.Tool.Env, original)
+			}
+		}
+	}
 }
 
 // recordSection adds the text of a file to the report. [Stack.redactHookText] must follow.
@@ -88,13 +117,13 @@ func (s *Stack) redactHookText(ctx context.Context, hook string, planJSON []byte
 	}
 	redactors, complete := []func(string) string{redact.New(s.Secrets()).Text, r.Secrets().Text, s.variableRedactor()}, true
 	switch {
+	case hook == "post-apply":
+		redactors, complete = append(redactors, s.redactors...), s.appliedStateRead
 	case planJSON != nil:
 		p, err := plan.Decode(planJSON)
 		if complete = err == nil; complete {
 			redactors = append(redactors, p.WithSensitiveReads(s.SensitiveReads).Redact)
 		}
-	case hook == "post-apply":
-		redactors, complete = append(redactors, s.redactors...), s.appliedStateRead
 	default:
 		redactor, err := s.stateRedactor(ctx)
 		if complete = err == nil; complete {

@@ -99,6 +99,9 @@ func (s *Stack) environFor(mode settings.Mode) []string {
 		env = append(env, name+"="+configured[name])
 	}
 	env = append(env, s.hookEnv...)
+	if mode == settings.Apply {
+		env = append(env, s.applyVars...)
+	}
 	env = append(env, "ASSIZE_STACK="+s.keyString(), "ASSIZE_STACK_PATH="+cmp.Or(e.Path, "."), "ASSIZE_INSTANCE="+e.Instance)
 	if e.Instance != "" {
 		data := filepath.Join(s.homeDir(), "terraform")
@@ -113,7 +116,7 @@ func (s *Stack) environFor(mode settings.Mode) []string {
 	if s.unit != nil {
 		env = append(env, s.unit.env...)
 	}
-	return env
+	return append(env, s.restoredVars...)
 }
 
 // asPlanned is the tool in the environment of the mode that a plan was made in.

@@ -40,8 +40,10 @@ type Stack struct {
 
 	Revision *Revision // for hooks; nil asks the checkout
 
-	hookEnv   []string              // the variables that hooks have set
-	redactors []func(string) string // of the plan and the state, for a hook's section
+	hookEnv      []string              // the variables that hooks have set
+	applyVars    []string              // the TF_VAR_ entries of an apply's hooks, which cannot change the plan's values
+	restoredVars []string              // those of an earlier plan's hook; see [Stack.restoreHookVariable]
+	redactors    []func(string) string // of the plan and the state, for a hook's section
 
 	appliedStateRead bool     // redactors has the state after the apply
 	appliedSecrets   []string // of that state and the plan, for a hook's output

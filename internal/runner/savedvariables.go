@@ -50,7 +50,12 @@ func (s *Stack) RestoreVariables(b api.Binding, stored rootmodule.Values) error 
 		if _, isRepeated := repeated[name]; isRepeated || m.Variables[name].Ephemeral {
 			continue
 		}
-		if source == api.FromArgument && now.Source != api.FromArgument || source == api.FromEnvironment && !set {
+		if b.Values[name].Hook && (!set || now.Source == api.FromEnvironment) {
+			s.inherited = append(s.inherited, name)
+			if text, ok := m.Text(name, planned); known && ok {
+				s.restoreHookVariable(name, text)
+			}
+		} else if source == api.FromArgument && now.Source != api.FromArgument || source == api.FromEnvironment && !set {
 			s.inherited = append(s.inherited, name)
 			if text, ok := m.Text(name, planned); known && ok && source == api.FromArgument {
 				s.Session.Variables = append(s.Session.Variables, "-var="+name+"="+text)
@@ -155,6 +160,12 @@ func (s *Stack) CompleteVariables(b api.Binding, p *plan.Plan) error {
 	if err := s.RestoreVariables(b, PlanVariables(p)); err != nil {
 		return err
 	}
+	return s.requireEphemeral(b, s.HasHook("pre-apply"))
+}
+
+// requireEphemeral asks for the plan's ephemeral variables that have no value, or refuses the apply.
+// If hookFollows, it leaves out those that came from a hook, which pre-apply may set again.
+func (s *Stack) requireEphemeral(b api.Binding, hookFollows bool) error {
 	m := s.Module()
 	current := m.Resolve(s.Session.Tool.Variables(), s.Session.Variables)
 	var missing []rootmodule.Variable
@@ -162,6 +173,9 @@ func (s *Stack) CompleteVariables(b api.Binding, p *plan.Plan) error {
 	for _, name := range slices.Sorted(maps.Keys(b.Values)) {
 		v := m.Variables[name]
 		_, set := current[name]
+		if hookFollows && b.Values[name].Hook {
+			continue
+		}
 		// OpenTofu falls back to the default, which a per-mode env setting may rely on.
 		if v.Ephemeral && !set && (v.Required || s.Session.Tool.Name == "terraform" || b.Values[name].Source != api.FromEnvironment) {
 			missing, names = append(missing, v), append(names, name)
@@ -171,9 +185,13 @@ func (s *Stack) CompleteVariables(b api.Binding, p *plan.Plan) error {
 		defer s.maskSecrets()
 		return s.promptVariables(missing)
 	}
+	hint := "set TF_VAR_" + names[0] + ", or pass --var or --var-file to assize apply"
+	if b.Values[names[0]].Hook {
+		hint = "set TF_VAR_" + names[0] + " in the pre-apply hook, as pre-plan does"
+	}
 	return run.Refuse([]api.Refusal{{
 		What: "variables", Message: "a plan does not store ephemeral variables, and these have no value now: " + strings.Join(names, ", "),
-		Hint: "set TF_VAR_" + names[0] + ", or pass --var or --var-file to assize apply",
+		Hint: hint,
 	}})
 }
 

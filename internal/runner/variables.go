@@ -172,8 +172,11 @@ func (s *Stack) hashVariables(b api.Binding) (digest string, bound map[string]ap
 	}
 	m := s.Module()
 	bound, digests := map[string]api.BoundVariable{}, map[string]string{}
-	for name, value := range m.Resolve(s.asPlanned(b).Variables(), s.Session.Variables) {
+	env := s.asPlanned(b).Variables()
+	for name, value := range m.Resolve(env, s.Session.Variables) {
 		v := api.BoundVariable{Source: value.Source, File: s.relativePath(value.File)}
+		key := rootmodule.EnvPrefix + name
+		v.Hook = value.Source == api.FromEnvironment && slices.Contains(s.hookEnv, key+"="+env[key])
 		if !m.Variables[name].Ephemeral {
 			v.Digest = hashValue(b.Salt, name, value)
 		}

@@ -70,15 +70,21 @@ func (s *Stack) PreApply(ctx context.Context, v *Saved, p *plan.Plan, d gate.Dec
 		digest, err := fileDigest(v.copy)
 		return cmp.Or(err, run.Authorize(d, digest))
 	}
+	if s.HasHook("pre-apply") {
+		if err := s.requireEphemeral(w.Binding, false); err != nil {
+			return err
+		}
+	}
 	return s.Recheck(w.Binding, w.Binding) // the tool itself compares the state's serial
 }
 
 // PrePlan resolves the tool and runs the pre-plan hook.
-func (s *Stack) PrePlan(ctx context.Context) error {
+func (s *Stack) PrePlan(ctx context.Context, runID string) error {
 	if err := s.ResolveTool(ctx); err != nil {
 		return err
 	}
-	return s.Hook(ctx, "pre-plan", HookRun{})
+	s.dropRestoredVariables()
+	return s.Hook(ctx, "pre-plan", HookRun{RunID: runID})
 }
 
 // PostPlan runs the post-plan hook.

@@ -101,7 +101,7 @@ func (j *job) applyPhase(ctx context.Context) error {
 		return err
 	}
 	// A cancellation that came too late must not relabel a complete apply.
-	return j.stack.PostApply(context.WithoutCancel(ctx), j.Run)
+	return j.stack.PostApply(context.WithoutCancel(ctx), j.Run, saved, document)
 }
 
 func (j *job) runApply(ctx context.Context, saved *runner.Saved, decision gate.Decision) error {

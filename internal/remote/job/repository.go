@@ -74,6 +74,9 @@ func (j *job) printWarnings(warnings ...string) {
 
 // prePlan runs all that precedes the plan's init, and returns the files that hooks wrote.
 func (j *job) prePlan(ctx context.Context) ([]string, error) {
+	for _, warning := range j.stack.HookWarnings() {
+		j.reportWarning("Misnamed hook", warning)
+	}
 	written, err := j.runPrePlanHook(ctx)
 	if err != nil {
 		return nil, err
