@@ -95,6 +95,11 @@ func (c stepConverter) convertScanners(script string) bool {
 		}
 		calls = append(calls, next...)
 	}
+	for i := len(calls) - 1; i >= 0; i-- {
+		if parts := c.splitByRules(calls[i]); parts != nil {
+			calls = slices.Replace(calls, i, i+1, parts...)
+		}
+	}
 	for _, call := range calls {
 		kept, obstacle := c.keptArguments(call)
 		if slices.Contains(severityOptions, obstacle) {

@@ -42,6 +42,11 @@ func TestAdviceFitsWhatChecksGet(t *testing.T) {
 		{"{run: tflint}, {env: {name: A, command: date}}", "write them to $ASSIZE_ENV", export},
 		{"{run: terraform validate}", hook, "under checks"},
 		{"{run: tofu -chdir=. validate -no-color && tofu fmt -check}", hook + ", which runs after init, and add the other", "add it under checks"},
+		{"{run: checkov -d . --soft-fail-on CKV_1}", "command: checkov -d . --check CKV_1 -o sarif --output-file-path \"$ASSIZE_REPORT,\"\n    format: sarif\n    enforcement: advisory", "not converted"},
+		{"{run: checkov -d . --hard-fail-on=CKV_1}", "command: checkov -d . --skip-check CKV_1 -o sarif --output-file-path \"$ASSIZE_REPORT,\"\n    format: sarif\n    enforcement: advisory", "not converted"},
+		{"{run: checkov -d . --hard-fail-on HIGH}", "not converted", "--skip-check"},
+		{"{run: checkov -d . --hard-fail-on CKV_1 -c CKV_2}", "not converted", "--skip-check"},
+		{"{run: conftest test --fail-on-warn -p ../rules $SHOWFILE}", `command: conftest test --fail-on-warn -p ../rules "$ASSIZE_PLAN_JSON"`, "not converted"},
 		{"{run: tofu fmt -check}", "add it under checks", hook},
 	} {
 		got := writeProposal(t, writeCheckout(t, txtar.Parse([]byte("-- atlantis.yaml --\nversion: 3\nprojects: [{dir: a, workflow: w}]\n"+

@@ -17,6 +17,7 @@ func (c stepConverter) convertConftestCall(call scannerCall, enforcement string)
 		switch arg := call.args[i]; {
 		case arg == planJSON || arg == "-":
 			testsPlan = true
+		case arg == "--fail-on-warn":
 		case arg == "--all-namespaces":
 			entry.AllNamespaces = true
 		case lists[arg] != nil && i+1 < len(call.args):
@@ -34,6 +35,9 @@ func (c stepConverter) convertConftestCall(call scannerCall, enforcement string)
 	}
 	if !testsPlan || !c.resolveAll(paths) || !c.resolveAll(entry.Data) {
 		return false
+	}
+	if slices.Contains(call.args, "--fail-on-warn") {
+		return c.addConftestCheck(call, enforcement, slices.Concat(paths, entry.Data))
 	}
 	if c.project.key != c.project.Dir {
 		c.review.add("the policies of its conftest steps apply to every instance", c.project.Dir)
