@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/stack"
 )
 
 // A changeFilter tells the results that a pull request may have caused from the others.
@@ -35,7 +36,7 @@ func newChangeFilter(changed map[string][]Lines, r Report, index planIndex) chan
 	}
 	for name, lines := range changed {
 		switch dir := path.Dir(name); {
-		case isOnlyMoved(lines):
+		case isOnlyMoved(lines), stack.RunsAfterPlan(name):
 		case !IsCode(name) && !strings.HasSuffix(name, "/"):
 			f.inputs = f.inputs || path.Ext(name) != ".md"
 			root := index.dirs[""]
@@ -119,7 +120,8 @@ func (f changeFilter) findCause(r Result, t target) string {
 	dir := path.Dir(r.File)
 	// Values from outside a module change none of its lines. The plan shows their effect only
 	// on managed resources, and a result may be about a related resource.
-	outside := f.inputs || len(f.edited) > 1 || len(f.edited) == 1 && !f.edited[dir]
+	otherCode := len(f.edited) > 1 || len(f.edited) == 1 && !f.edited[dir]
+	outside := f.inputs || otherCode
 	switch {
 	case f.index.destroys[dir]:
 		return "the plan destroys a resource of its module, which the rule may require"
@@ -133,7 +135,7 @@ func (f changeFilter) findCause(r Result, t target) string {
 		return cmp.Or(f.related[callKey(dir, r.Block)], f.unread[dir])
 	case f.values && r.Refers:
 		return "a var file has changed"
-	case outside && r.Refers && t.change == nil:
+	case outside && r.Refers && t.change == nil && (otherCode || !f.index.lacksInstances(t)):
 		return "it may use a value from a changed file"
 	case outside && r.Block != "" && f.index.alters[dir]:
 		return "a file outside its module has changed, and the plan changes the module's resources"
@@ -141,6 +143,15 @@ func (f changeFilter) findCause(r Result, t target) string {
 		return "code has moved to the file that the message names" // as in "should be moved from vars.tf"
 	}
 	return ""
+}
+
+// lacksInstances reports whether a target is a managed resource that no value can affect,
+// because it has no instance, as in a module with count = 0.
+func (index planIndex) lacksInstances(t target) bool {
+	address := blockOf(t.address)
+	block := strings.TrimPrefix(address, moduleOf(address)+".")
+	return t.address != "" && t.change == nil && !strings.HasPrefix(block, "data.") && !strings.HasPrefix(block, "module.") &&
+		!strings.HasPrefix(block, "ephemeral.") && len(index.instances[address])+len(index.deleted[address])+len(index.inState()[address]) == 0
 }
 
 func isOnlyMoved(lines []Lines) bool { return len(lines) == 1 && lines[0] == movedHere }

@@ -42,6 +42,30 @@ func TestFilesOfOneName(t *testing.T) {
 	}
 }
 
+func TestHooksAndResultsOutsideThePlan(t *testing.T) {
+	code := map[string][]byte{"m/main.tf": []byte("resource \"vm\" \"a\" { size = var.size }\ndata \"vm\" \"b\" { size = var.size }\n")}
+	p := planOf(t, `"m": {"source": "../m", "module": {}}`) // as with count = 0
+	for _, tc := range []struct {
+		hook       string
+		line, want int
+	}{{"pre-plan", 1, 0}, {"pre-plan", 2, 1}, {"post-apply", 2, 0}} {
+		r := locateIn(code, "s", check.Result{File: "../m/main.tf", Exact: true, Lines: check.Lines{First: tc.line, Last: tc.line}})
+		changed := map[string][]check.Lines{".assize/hooks/" + tc.hook + ".sh": nil}
+		if findings, _ := check.Findings(r, check.Subject{Plan: p, Dir: "s", Changed: changed}); len(findings) != tc.want {
+			t.Errorf("%+v: got %+v", tc, findings)
+		}
+	}
+}
+
+func TestCommentAboveAChangedBlock(t *testing.T) {
+	r, err := check.Parse(check.SARIF, strings.NewReader(`{"version": "2.1.0", "runs": [{"tool": {"driver": {"name": "tflint"}}, "results": [
+		{"ruleId": "r", "message": {"text": "m"}, "locations": [{"physicalLocation": {"artifactLocation": {"uri": "main.tf"},
+		"region": {"startLine": 1, "startColumn": 1, "endLine": 2, "endColumn": 1}}}]}]}]}`))
+	if err != nil || r.Results[0].Lines != (check.Lines{First: 1, Last: 1}) {
+		t.Errorf("got %+v, %v", r.Results, err)
+	}
+}
+
 func TestResultsThatAnEditCanCause(t *testing.T) {
 	base := map[string][]byte{
 		"s/main.tf": []byte(`data "policy" "p" { action = local.action }

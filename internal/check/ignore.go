@@ -78,8 +78,11 @@ type ignoreComment struct {
 }
 
 func listIgnores(name string, text []byte) (comments []ignoreComment) {
+	for _, skip := range listMetadataSkips(name, text) {
+		comments = append(comments, ignoreComment{ignoreKey{path.Dir(name), path.Base(name) + "\n" + skip.scope, skip.id}, skip.line})
+	}
 	if !hasIgnores(text) {
-		return nil
+		return comments
 	}
 	blocks, _ := parseBlocks(name, text)
 	lines := strings.Split(string(text), "\n")
@@ -124,7 +127,8 @@ func (n Ignores) isAllNew(name string) bool { return n.Unknown || slices.Contain
 
 // Disable returns a file's text with the new comments made meaningless. Lines and columns stay.
 func (n Ignores) Disable(name string, text []byte) []byte {
-	if !hasIgnores(text) {
+	skips := listMetadataSkips(name, text)
+	if len(skips) == 0 && !hasIgnores(text) {
 		return text
 	}
 	isAllNew, isNew := n.isAllNew(name), map[int]bool{}
@@ -132,6 +136,11 @@ func (n Ignores) Disable(name string, text []byte) []byte {
 		isNew[line] = true
 	}
 	lines := bytes.Split(text, []byte("\n"))
+	for _, skip := range skips {
+		if isAllNew || isNew[skip.line] {
+			lines[skip.line-1] = bytes.ReplaceAll(lines[skip.line-1], []byte(skip.word), bytes.Repeat([]byte("x"), len(skip.word)))
+		}
+	}
 	for i, line := range lines {
 		if isAllNew || isNew[i+1] {
 			lines[i] = ignoreMarker().ReplaceAllFunc(line, func(marker []byte) []byte { return bytes.Repeat([]byte("x"), len(marker)) })

@@ -2,6 +2,7 @@ package check_test
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -60,6 +61,25 @@ func TestNewIgnoreCommentsInOtherFiles(t *testing.T) {
 	for _, all := range []check.Ignores{{Unknown: true}, {Unread: []string{name}}} {
 		if got := all.Disable(name, []byte(old)); !all.Affects(name) || strings.Contains(string(got), "skip") || len(all.Warnings()) != 1 {
 			t.Errorf("%+v leaves %q, and warns %q", all, got, all.Warnings())
+		}
+	}
+}
+
+func TestNewSkipsInTemplates(t *testing.T) {
+	const skip = "    Metadata:\n      checkov:\n        skip:\n          - id: CKV_1\n"
+	const old = "Resources:\n  A:\n    Name: !Ref B\n" + skip
+	for text, want := range map[string]string{
+		old + "  B: {}\n": "[] CKV_1",
+		old + "          - comment: new\n            id: \"CKV_2\"\n": "[9] CKV_1",
+		old + "  B:\n" + skip:       "[12] CKV_1",
+		"Resources:\n  B:\n" + skip: "[6] ",
+		"{\"Resources\": {\"B\": {\"Metadata\": {\n\t\"checkov\": {\n\t\"skip\": [\n\t{\"id\": \"CKV_2\"}]}}}}}": "[4] ",
+		"jobs:\n  checkov:\n    steps: [{id: CKV_2}]\n":                                                          "[] CKV_2",
+	} {
+		added := check.FindNewIgnores(map[string][]byte{"t.yaml": []byte(old)}, map[string][]byte{"t.yaml": []byte(text)})
+		left := regexp.MustCompile(`CKV_\d`).FindAllString(string(added.Disable("t.yaml", []byte(text))), -1)
+		if got := fmt.Sprint(added.Lines["t.yaml"], " ", strings.Join(left, ",")); got != want {
+			t.Errorf("%q: got %q, want %q", text, got, want)
 		}
 	}
 }

@@ -89,6 +89,7 @@ type sarifLocation struct {
 		Region   struct {
 			StartLine int       `json:"startLine"`
 			EndLine   int       `json:"endLine"`
+			EndColumn int       `json:"endColumn"`
 			Snippet   sarifText `json:"snippet"`
 		} `json:"region"`
 	} `json:"physicalLocation"`
@@ -208,6 +209,9 @@ func (run *sarifRun) withLocation(r Result, location sarifLocation) Result {
 	r.Snippet, r.Exact = region.Snippet.Text, r.File != "" && run.Tool.Driver.Name == "tflint"
 	if region.StartLine > 0 {
 		r.Lines = Lines{region.StartLine, max(region.StartLine, region.EndLine)}
+	}
+	if r.Exact && region.EndColumn == 1 && r.Lines.Last > r.Lines.First { // tflint's range of a comment includes the line break
+		r.Lines.Last--
 	}
 	return r
 }

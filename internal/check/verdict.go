@@ -12,7 +12,7 @@ import (
 )
 
 // evaluator names this package in verdicts. Raise the number when a report can give another verdict.
-const evaluator = "assize-checks/10"
+const evaluator = "assize-checks/11"
 
 // The limits of a verdict, which apply after exceptions and masking.
 const (

@@ -179,6 +179,14 @@ func findingMessage(f api.Finding) string {
 	return f.Title + ": " + f.Message
 }
 
+// messageBeforePositions returns a finding's message without the position that a check repeats in it.
+func messageBeforePositions(f api.Finding) string {
+	if f.Engine == api.Checks && len(f.Positions) > 0 {
+		return strings.TrimSuffix(findingMessage(f), " ("+f.Positions[0]+")")
+	}
+	return findingMessage(f)
+}
+
 // actionWords describes the planned action at a finding's address. Labels such as "replace (create
 // before destroy)" lose their parentheses, because the result is itself parenthesised.
 func actionWords(f api.Finding) string {
@@ -285,7 +293,7 @@ func summaryLine(c api.Check) string {
 func formatCounts(c api.Check) string {
 	var parts []string
 	if n := c.Counts.Deny; n > 0 && c.Outcome == api.Passed {
-		parts = append(parts, fmt.Sprintf("%d denied by advisory policies", n))
+		parts = append(parts, page.Plural(n, "advisory violation"))
 	} else if n > 0 {
 		parts = append(parts, fmt.Sprintf("%d denied", n))
 	}

@@ -110,7 +110,7 @@ func (p writer) writeViolation(label string, f api.Finding) {
 	// CUE's messages begin with a path into the plan document; other engines' messages do not name
 	// their subject.
 	if f.Engine != api.CUE {
-		message = f.Rule + ": " + findingSubject(f) + ": " + findingMessage(f)
+		message = f.Rule + ": " + findingSubject(f) + ": " + messageBeforePositions(f)
 	}
 	if note := exceptionNote(f); note != "" {
 		message += " (" + note + ")"
@@ -158,7 +158,7 @@ func (p writer) writeFinding(f api.Finding) {
 	pad := max(0, 5-len(word))
 	rule := fmt.Sprintf("%-*s", 30-len(word)-pad, page.Visible(f.Rule))
 	p.Line(0, fmt.Sprintf("%s%*s %s %-3s %s", p.Paint(color, word), pad, "", rule, page.Symbol(f.Action), findingSubject(f)))
-	p.Prose(6, 6, page.Plain, findingMessage(f))
+	p.Prose(6, 6, page.Plain, messageBeforePositions(f))
 	if why := exceptionNote(f); why != "" {
 		p.Prose(6, 6, page.Dim, why)
 	}

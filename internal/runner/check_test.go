@@ -61,7 +61,9 @@ func TestFailuresInPipelines(t *testing.T) {
 		t.Skip("needs bash")
 	}
 	for command, want := range map[string]string{
-		"true | cat":            "pass",
+		"true | cat":                       "pass",
+		"false | tee /dev/null && echo ok": "deny",
+		"(echo HIGH; false) | tee /dev/null | grep HIGH && exit 1; true": "deny",
 		"false | cat":           "deny",
 		"no-such-scanner | cat": "error",
 		"! no-such-scanner":     "error",

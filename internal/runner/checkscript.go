@@ -36,6 +36,8 @@ var (
 	// testedPipeline matches a pipeline that is a condition. With pipefail,
 	// `scan | grep -q HIGH && exit 1` would pass whenever scan fails because it found something.
 	testedPipeline = lazy.Regexp(`(^|[\s;&({])(!|if|elif|while|until)\s[^;\n]*[^|]\|[^|]|[^|]\|\s*[^|\s][^;\n]*(&&|\|\|)`)
+	// copyingStage matches a stage of a pipeline that tests nothing.
+	copyingStage = lazy.Regexp(`([^|])\|&?\s*(tee|cat)\b`)
 	// severalCommands matches a command that may stop halfway through others.
 	severalCommands = lazy.Regexp(`^((done|fi|esac|do|then|else|eval|source|\.)([\s;<>|]|$)|[(){}])|\]\]|` +
 		`(^|[\s/])((ba|da|z)?sh|make|xargs|-exec)\s|\.(sh|bash)\b`)
@@ -51,7 +53,11 @@ func (s checkScript) buildCommand() (shell string, args []string) {
 		prelude += `shopt -s xpg_echo inherit_errexit 2>/dev/null || :; ` + // as in sh
 			`command_not_found_handle() { echo "$1: not found" >&2; : >"$assize_scratch/` + missingFile + `"; return 127; }; `
 	}
-	if !testedPipeline().MatchString(strings.ReplaceAll(s.command, "\\\n", " ")) {
+	tested := strings.ReplaceAll(s.command, "\\\n", " ")
+	if s.format == check.ExitCode { // with a report, a nonzero code may only mean that it has results
+		tested = copyingStage().ReplaceAllString(tested, "$1 ")
+	}
+	if !testedPipeline().MatchString(tested) {
 		prelude += "if (set -o pipefail) 2>/dev/null; then set -o pipefail; fi; "
 	}
 	command := s.command
