@@ -54,7 +54,10 @@ func (c Config) findFormerSecrets(ctx context.Context, checkout *git.Checkout, b
 	for i, edit := range edits {
 		paths := sortedSet(edit.Paths)
 		isEdited := func(name string) bool { _, found := slices.BinarySearch(paths, name); return found }
-		touched := slices.DeleteFunc(slices.Clone(units), func(u *terragrunt.Unit) bool { return !slices.ContainsFunc(u.Files, isEdited) })
+		touched := slices.DeleteFunc(slices.Clone(units), func(u *terragrunt.Unit) bool {
+			mayLoseOutput := i == 0 && len(u.Refs()) > 0 // through an edit of the dependency
+			return !mayLoseOutput && !slices.ContainsFunc(u.Files, isEdited)
+		})
 		h.compareUnits(ctx, edit.Parent, touched, i == 0)
 	}
 	return h.inputs

@@ -83,11 +83,22 @@ func TestFormerSecretInputs(t *testing.T) {
 		remote = "include { path = find_in_parent_folders(\"root.hcl\") }\nterraform { source = \"tfr:///a/b/c?version=1.0.0\" }\n"
 	)
 	for name, c := range map[string]struct{ db, was, now, want string }{
-		"still used":     {unitText, secret, secret + "\n", ""},
-		"replaced":       {unitText, secret, "inputs = { v = 1 }", "v"},
-		"input removed":  {unitText, secret, "", "* v"},
-		"public":         {unitText, block + "inputs = { v = dependency.db.outputs.id }", "", ""},
-		"all outputs":    {unitText, block + "inputs = dependency.db.outputs", "", "*"},
+		"still used":    {unitText, secret, secret + "\n", ""},
+		"replaced":      {unitText, secret, "inputs = { v = 1 }", "v"},
+		"input removed": {unitText, secret, "", "* v"},
+		"public":        {unitText, block + "inputs = { v = dependency.db.outputs.id }", "", ""},
+		"all outputs":   {unitText, block + "inputs = dependency.db.outputs", "", "* hidden"},
+
+		// The dependency is still read, but its secret may have been rotated.
+		"all, then some":      {unitText, block + "inputs = merge(dependency.db.outputs, { z = 1 })", block + "inputs = { hidden = 1 }", "* hidden"},
+		"all, then in one":    {unitText, block + "inputs = dependency.db.outputs", block + "inputs = { v = dependency.db.outputs }", "* hidden"},
+		"all, still":          {unitText, block + "inputs = dependency.db.outputs", block + "inputs = merge(dependency.db.outputs, { z = 1 })", ""},
+		"object overridden":   {unitText, block + "inputs = dependency.db.outputs.hidden", block + "inputs = merge(dependency.db.outputs.hidden, { z = 1 })", "z"},
+		"only the input":      {unitText, secret, block, "* v"},
+		"generated, an input": {unitText, block + "generate \"g\" {\npath = \"g.tf\"\ncontents = dependency.db.outputs.hidden\n}", secret, "*"},
+		"remote, still read":  {remote, secret, block + "inputs = { v = 1 }", "v"},
+		"remote, all":         {remote, block + "inputs = dependency.db.outputs", block, "*"},
+
 		"generated":      {unitText, block + "generate \"g\" {\npath = \"g.tf\"\ncontents = dependency.db.outputs.hidden\n}", "", "*"},
 		"remote module":  {remote, block + "inputs = { v = dependency.db.outputs.id }", "", "v"},
 		"remote, a name": {remote, block + "inputs = { v = dependency.db.outputs.password }", "", "* v"},
@@ -96,6 +107,14 @@ func TestFormerSecretInputs(t *testing.T) {
 		if got := strings.Join(r.FormerSecretInputs(t.Context(), []string{"app"})["app"], " "); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
+	}
+}
+
+func TestFormerSecretInputsAfterDependencyDropsOutput(t *testing.T) {
+	r := openChange(t, map[string]string{"app/terragrunt.hcl": unitText + "dependency \"db\" { config_path = \"../db\" }\ninputs = dependency.db.outputs"},
+		map[string]string{"code/service/main.tf": "output \"id\" { value = 1 }"})
+	if got := strings.Join(r.FormerSecretInputs(t.Context(), []string{"app"})["app"], " "); got != "* hidden" {
+		t.Errorf("got %q", got)
 	}
 }
 

@@ -24,14 +24,16 @@ var (
 
 // A FormerTree is the repository at an earlier commit.
 type FormerTree struct {
-	files, current fs.FS
-	loader         *terragrunt.Loader
-	outputs        map[string]map[string]bool // see [FormerTree.declaredOutputs]
+	files   fs.FS
+	loader  *terragrunt.Loader
+	outputs map[string]map[string]bool // see [FormerTree.declaredOutputs]
+	now     *FormerTree                // the current files
 }
 
 // NewFormerTree reads units from files, for a comparison with current.
 func NewFormerTree(files, current fs.FS, o terragrunt.Options) *FormerTree {
-	return &FormerTree{files, current, terragrunt.NewLoader(files, o), map[string]map[string]bool{}}
+	now := &FormerTree{current, terragrunt.NewLoader(current, o), map[string]map[string]bool{}, nil}
+	return &FormerTree{files, terragrunt.NewLoader(files, o), map[string]map[string]bool{}, now}
 }
 
 // A usedOutput is an output of the unit in dir. An empty name means all of them.
@@ -58,7 +60,7 @@ func (t *FormerTree) CompareInputs(now *terragrunt.Unit) (inputs, edited []strin
 	}
 	for name, refs := range was.Inputs {
 		_, stillSet := now.Inputs[name]
-		lost, likely := t.findLost(usedOutputs(was, refs), usedOutputs(now, now.Inputs[name]), now)
+		_, lost, likely := t.findLost(usedOutputs(was, refs), usedOutputs(now, now.Inputs[name]))
 		if lost {
 			inputs = append(inputs, name)
 		}
@@ -69,32 +71,57 @@ func (t *FormerTree) CompareInputs(now *terragrunt.Unit) (inputs, edited []strin
 			inputs = append(inputs, AnyInput)
 		}
 	}
-	elsewhere := slices.Concat(was.AnyInput, was.Blocks["generate"], was.Blocks["extra_arguments"], was.Blocks["hooks"])
-	if _, likely := t.findLost(usedOutputs(was, elsewhere), usedOutputs(now, now.Refs()), now); likely {
+	// An output that is used elsewhere now is lost here all the same.
+	for _, block := range []string{"generate", "extra_arguments", "hooks"} {
+		if _, _, likely := t.findLost(usedOutputs(was, was.Blocks[block]), usedOutputs(now, now.Blocks[block])); likely {
+			inputs = append(inputs, AnyInput)
+		}
+	}
+	return append(inputs, t.compareUnnamedInputs(was, now)...), edited
+}
+
+// compareUnnamedInputs covers the inputs that a unit got without naming them, as with inputs = dependency.db.outputs.
+func (t *FormerTree) compareUnnamedInputs(was, now *terragrunt.Unit) []string {
+	former := usedOutputs(was, was.AnyInput)
+	inputs, _, likely := t.findLost(former, usedOutputs(now, now.AnyInput))
+	if likely {
 		inputs = append(inputs, AnyInput)
 	}
-	return inputs, edited
+	// A new input may override an attribute of a sensitive object.
+	objects := slices.DeleteFunc(former, func(output usedOutput) bool { return output.name == "" })
+	if _, _, likely := t.findLost(objects, nil); likely {
+		for name := range now.Inputs {
+			if _, written := was.Inputs[name]; !written {
+				inputs = append(inputs, name)
+			}
+		}
+	}
+	return inputs
 }
 
 // findLost reports whether an output that is no longer used may be sensitive, and whether that is likely.
-func (t *FormerTree) findLost(former, current []usedOutput, now *terragrunt.Unit) (lost, likely bool) {
+// names are the lost sensitive outputs of a dependency that was used as a whole. It does not help that
+// the dependency is still read, because the state may hold the value from before a rotation.
+func (t *FormerTree) findLost(former, current []usedOutput) (names []string, lost, likely bool) {
 	for _, output := range former {
-		if slices.Contains(current, output) {
-			continue
+		declared, stillUsed := t.declaredOutputs(output.dir), slices.Contains(current, output)
+		sensitive := false
+		for name, marked := range declared {
+			if !marked || output.name != "" && output.name != name || stillUsed && t.now.declaredOutputs(output.dir)[name] {
+				continue
+			}
+			sensitive = true
+			if output.name == "" {
+				names = append(names, name)
+			}
 		}
-		declared := t.declaredOutputs(output.dir)
-		sensitive, known := declared[output.name]
-		if output.name == "" {
-			sensitive, known = slices.Contains(slices.Collect(maps.Values(declared)), true), len(declared) > 0
-		}
-		known = known && (sensitive || !t.receivesSecret(output.dir, map[string]bool{}))
-		stillRead := slices.ContainsFunc(now.Dependencies, func(d terragrunt.Dependency) bool { // its value is then known
-			return d.Dir == output.dir && d.Enabled == terragrunt.Yes && d.SkipOutputs == terragrunt.No
-		})
-		lost = lost || sensitive || !known && !stillRead
-		likely = likely || !stillRead && (sensitive || !known && secretName().MatchString(output.name))
+		_, known := declared[output.name]
+		known = known || output.name == "" && len(declared) > 0
+		unsure := !stillUsed && (!known || t.receivesSecret(output.dir, map[string]bool{}))
+		lost = lost || sensitive || unsure
+		likely = likely || sensitive || unsure && secretName().MatchString(output.name)
 	}
-	return lost, likely
+	return names, lost, likely
 }
 
 // receivesSecret reports whether the unit in dir gets a sensitive output, also through other units.
@@ -139,7 +166,7 @@ func (t *FormerTree) declaredOutputs(dir string) map[string]bool {
 
 // hasSameModule reports whether the files of a unit's local root module are still those of the tree.
 func (t *FormerTree) hasSameModule(was *terragrunt.Unit) bool {
-	return was.Source.Module == "" || maps.Equal(readModule(t.files, was.Source.Module), readModule(t.current, was.Source.Module))
+	return was.Source.Module == "" || maps.Equal(readModule(t.files, was.Source.Module), readModule(t.now.files, was.Source.Module))
 }
 
 // readModule returns the texts of a directory's configuration files. The tool reports unreadable ones.
