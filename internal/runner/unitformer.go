@@ -4,16 +4,16 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
+	"strconv"
 
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/mark"
 	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/repo/scan"
-	"github.com/assize-iac/assize/internal/rootmodule"
 )
 
-// Without its dependency block, Terragrunt no longer reads the sensitive output that a unit's state
-// still holds. That value is therefore masked by its position.
+// A unit's state may hold a sensitive output that Terragrunt no longer reads, or that has been rotated
+// since. That value is therefore masked by its position.
 
 // SetFormerInputs names the inputs of a unit that earlier commits gave a sensitive output.
 func (s *Stack) SetFormerInputs(names []string) {
@@ -44,15 +44,19 @@ func (s *Stack) generatesSecrets() bool {
 	return s.unit != nil && s.unit.scanned != nil && s.unit.scanned.GeneratesSecrets(s.unit.outputs)
 }
 
-// markReplaced marks the strings that a value loses. Unless it is known to have had the secret,
+// markReplaced marks the strings and long numbers that a value loses. Unless it is known to have had the secret,
 // the common ones stay readable.
 func (f formerUses) markReplaced(before, after, marks any, traced bool) any {
 	if !traced && !f.Anywhere {
 		return nil
 	}
-	kept := rootmodule.Strings([]any{after})
-	return markStrings(before, marks, func(text string) bool {
-		return text != "" && !slices.Contains(kept, text) && (traced || !secret.IsCommon(text))
+	kept := map[any]bool{"": true}
+	markLeaves(after, nil, func(leaf any) bool { kept[leaf] = true; return false })
+	return markLeaves(before, marks, func(leaf any) bool {
+		if number, ok := leaf.(float64); ok { // a short one is most likely a default
+			return !kept[leaf] && !secret.IsCommon(strconv.FormatFloat(number, 'f', -1, 64))
+		}
+		return !kept[leaf] && (traced || !secret.IsCommon(leaf.(string)))
 	})
 }
 

@@ -116,18 +116,26 @@ func markPart(value, marks any, part rootmodule.Part) any {
 
 // markStrings adds the selected strings of a value to its marks.
 func markStrings(value, marks any, selects func(string) bool) any {
+	return markLeaves(value, marks, func(leaf any) bool {
+		text, isString := leaf.(string)
+		return isString && selects(text)
+	})
+}
+
+// markLeaves adds the selected strings and numbers of a value to its marks.
+func markLeaves(value, marks any, selects func(leaf any) bool) any {
 	if marks = mark.Fitted(marks, value); marks == true {
 		return true
 	}
 	switch value := value.(type) {
-	case string:
+	case string, float64:
 		return selects(value)
 	case map[string]any:
 		all := map[string]any{}
 		existing, _ := marks.(map[string]any)
 		maps.Copy(all, existing) // those of unknown values have no counterpart
 		for name, item := range value {
-			all[name] = markStrings(item, existing[name], selects)
+			all[name] = markLeaves(item, existing[name], selects)
 		}
 		return all
 	case []any:
@@ -136,7 +144,7 @@ func markStrings(value, marks any, selects func(string) bool) any {
 			copy(existing, list)
 		}
 		for i, item := range value {
-			existing[i] = markStrings(item, existing[i], selects)
+			existing[i] = markLeaves(item, existing[i], selects)
 		}
 		return existing
 	}
