@@ -168,7 +168,11 @@ func (s *Stack) followState(ctx context.Context, snapshot tofu.Snapshot) (change
 }
 
 // warnOfGuess warns if both tools are installed and nothing tells which wrote a backend's state.
+// For a unit that is no guess: plain Terragrunt prefers OpenTofu too.
 func (s *Stack) warnOfGuess(snapshot tofu.Snapshot) {
+	if s.unit != nil {
+		return
+	}
 	warning := s.tool.choice.StateWarning(s.Session.Tool.Name, selection.State{Providers: snapshot.Providers})
 	if kind, _, _ := s.recordedBackend(); warning == "" || kind == "local" || snapshot.Lineage == "" || s.Session.Tool.Name != selection.Tofu {
 		return
