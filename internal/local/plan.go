@@ -63,7 +63,28 @@ func (j *Job) Plan(ctx context.Context, o PlanOptions) (r PlanResult, err error)
 		r, err = j.planStack(ctx, o)
 		return err
 	})
+	if err == nil && r.Saved && o.File == "" {
+		j.recordReplan(r)
+	}
 	return r, err
+}
+
+// recordReplan replaces the stack's failure in the last rollout, which will apply the new plan.
+func (j *Job) recordReplan(p PlanResult) {
+	record := j.openOwnRecord()
+	if record == nil {
+		return
+	}
+	defer record.close()
+	before, after := record.findResult(j.Key), p.stackResult()
+	if before.Status != api.StackFailed && before.Status != api.StackRefused || rollout.Destroys(p.Warrant) != record.isDestroy() {
+		return
+	}
+	// Even without changes, only its apply releases the stack's dependents.
+	after.Stack, after.Status, after.Version, after.At = before.Stack, api.StackPlanned, before.Version, j.driver.timestamp()
+	if err := record.putResult(after); err != nil {
+		j.warn("assize status will not show this plan: " + err.Error())
+	}
 }
 
 func (j *Job) planStack(ctx context.Context, o PlanOptions) (r PlanResult, err error) {
