@@ -153,17 +153,20 @@ func (c Config) settingsOf(stacks []stack.Stack) map[stack.Key]map[string]any {
 
 // addFormerStates scans the changed and deleted stacks as they were at the base.
 func (c *comparison) addFormerStates(base fs.FS, old Config) error {
-	if !c.Graph.HasLooseReads() {
+	keys, hasReaders := c.changes.Deleted, c.Graph.HasLooseReads()
+	if hasReaders {
+		direct := *c.changes
+		direct.Only = true
+		a, err := stack.Affected(c.Graph, direct)
+		if err != nil {
+			return err
+		}
+		keys = slices.Concat(c.keysOf(a), keys)
+	} else if len(keys) == 0 || len(c.changes.Renamed) == 0 { // the warning of a move names both states
 		return nil
 	}
-	direct := *c.changes
-	direct.Only = true
-	a, err := stack.Affected(c.Graph, direct)
-	if err != nil {
-		return err
-	}
 	var dirs []string
-	for _, key := range slices.Concat(c.keysOf(a), c.changes.Deleted) {
+	for _, key := range keys {
 		dirs = append(dirs, key.Path)
 	}
 	o := old.atBase()
@@ -175,7 +178,7 @@ func (c *comparison) addFormerStates(base fs.FS, old Config) error {
 		return old.resolveInstances(dir, d, matched)
 	}
 	former, broken, err := scan.StacksIn(base, o, sortedSet(dirs))
-	if len(broken) > 0 {
+	if len(broken) > 0 && hasReaders {
 		c.warnings = append(c.warnings, abbreviateNames(broken)+" cannot be read at the base; if a state address changed, plan its readers too")
 	}
 	c.changes.Former = append(c.changes.Former, former...)

@@ -76,6 +76,16 @@ func TestUnitsThatAreNoLongerExcluded(t *testing.T) {
 	}
 }
 
+func TestMovedUnitNamesBothStates(t *testing.T) {
+	r := openChange(t, map[string]string{"app/terragrunt.hcl": unitText + "inputs = { v = 1 }"},
+		map[string]string{"app/terragrunt.hcl": "", "web/terragrunt.hcl": unitText + "inputs = { v = 1 }"})
+	a, err := r.Affected(t.Context(), "HEAD~1")
+	want := "stack app has moved to web: move the state too, from s3 b/app to s3 b/web, or its resources will be created again"
+	if got := strings.Join(a.Warnings, "\n"); err != nil || !strings.Contains(got, want) {
+		t.Errorf("got %q, %v; want %q", got, err, want)
+	}
+}
+
 func TestFormerSecretInputs(t *testing.T) {
 	const (
 		block  = "dependency \"db\" { config_path = \"../db\" }\n"

@@ -62,7 +62,7 @@ func Affected(g Graph, c Changes) (api.Affected, error) {
 		}
 	}
 	relevant := g.Warnings(keys, c.CountedPaths())
-	out.Warnings = sortedTexts(slices.Concat(RemovalWarnings(removed), groupWarnings(orphans), relevant))
+	out.Warnings = sortedTexts(slices.Concat(s.describeRemovals(removed, c.Former), groupWarnings(orphans), relevant))
 	return out, nil
 }
 

@@ -141,3 +141,40 @@ func RemovalWarnings(removed []api.RemovedStack) []string {
 	}
 	return out
 }
+
+// describeRemovals is [RemovalWarnings], with the state addresses of a moved stack if they are known.
+func (s *search) describeRemovals(removed []api.RemovedStack, former []Stack) []string {
+	out := RemovalWarnings(removed)
+	for i, r := range removed {
+		if advice := s.describeStateMove(r, former); advice != "" {
+			out[i] = fmt.Sprintf("stack %s has moved to %s: %s", r.Key, r.RenamedTo, advice)
+		}
+	}
+	return out
+}
+
+// describeStateMove returns "" unless the stack has a known address in a backend, before and after.
+func (s *search) describeStateMove(r api.RemovedStack, former []Stack) string {
+	var moves []string
+	found := false
+	for _, old := range former {
+		if old.Key.Path != r.Key && old.Key.String() != r.Key {
+			continue
+		}
+		moved, _ := s.g.Stack(Key{Path: r.RenamedTo, Instance: old.Key.Instance})
+		was, now := old.State, moved.State
+		if was.ID == "" || now.ID == "" || was.Type == "local" || now.Type == "local" {
+			return ""
+		}
+		if found = true; was != now {
+			moves = append(moves, fmt.Sprintf("from %s %s to %s %s", was.Type, was.ID, now.Type, now.ID))
+		}
+	}
+	switch {
+	case !found:
+		return ""
+	case len(moves) == 0:
+		return "its state address is the same"
+	}
+	return "move the state too, " + Abbreviate(moves, 3) + ", or its resources will be created again"
+}
