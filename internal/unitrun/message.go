@@ -48,17 +48,26 @@ func FindCause(output string) string {
 	}
 	for line := range strings.Lines(errors) {
 		if line = strings.TrimPrefix(bareLine(line), "Error: "); line != "" {
-			return fmt.Sprintf("%.200s", line)
+			return fmt.Sprintf("%.200s", dropExplanation(line, output))
 		}
 	}
 	return ""
+}
+
+// dropExplanation shortens "POSITION: SUMMARY; DETAIL" if the output has that error in full as well.
+func dropExplanation(line, output string) string {
+	head, _, _ := strings.Cut(line, "; ")
+	if _, summary, ok := strings.Cut(head, ": "); ok && strings.Contains(output, "terragrunt: Error: "+summary+"\n") {
+		return head
+	}
+	return line
 }
 
 // TrimCause returns the output of a failed Terragrunt without its last line, if that is what [FindCause] returns.
 func TrimCause(output string) string {
 	output = strings.TrimSpace(output)
 	last := strings.LastIndexByte(output, '\n') + 1
-	if strings.TrimPrefix(bareLine(output[last:]), "* ") != FindCause(output) {
+	if dropExplanation(strings.TrimPrefix(bareLine(output[last:]), "* "), output) != FindCause(output) {
 		return output
 	}
 	return strings.TrimSpace(strings.TrimSuffix(strings.TrimSpace(output[:last]), "terragrunt: error occurred:"))

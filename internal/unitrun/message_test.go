@@ -2,11 +2,15 @@ package unitrun
 
 import "testing"
 
+const typoInFull = "terragrunt: Error: Typo\nterragrunt: No such name."
+const typoTwice = typoInFull + "\nterragrunt: error occurred:\n\n* a.hcl:6,1-2: Typo; No such name.\n"
+
 func TestFindCause(t *testing.T) {
 	for output, want := range map[string]string{
 		"from run_cmd\nterragrunt: error occurred:\n\n* no such file\n": "no such file",
 		"terragrunt: Error: Unknown variable\nterragrunt:   on a.hcl":   "Unknown variable",
 		"from run_cmd": "",
+		typoTwice:      "a.hcl:6,1-2: Typo",
 	} {
 		if got := FindCause(output); got != want {
 			t.Errorf("FindCause(%q) = %q, want %q", output, got, want)
@@ -24,7 +28,8 @@ func TestTidyText(t *testing.T) {
 
 func TestTrimCause(t *testing.T) {
 	for output, want := range map[string]string{
-		"terragrunt: Unit is protected":                                 "",
+		typoTwice:                       typoInFull,
+		"terragrunt: Unit is protected": "",
 		"terragrunt: on a.hcl\nterragrunt: error occurred:\n\n* typo\n": "terragrunt: on a.hcl",
 		"terragrunt: 2 errors occurred:\n\n* a\n\n* b":                  "terragrunt: 2 errors occurred:\n\n* a\n\n* b",
 	} {
