@@ -25,6 +25,7 @@ func (e *evaluation) describeUnit(generated *mount) {
 	}
 	c := e.openConfig(u.Config, null)
 	e.top = c
+	e.refuseAutoinclude("terragrunt.autoinclude.hcl")
 	for _, in := range c.includes {
 		u.Includes = append(u.Includes, in.file.name)
 	}

@@ -108,6 +108,7 @@ func (l *Loader) expandStack(f *StackFile, dir string, parent *mount) {
 	if c.file.sections["include"] != nil {
 		c.addProblem(c.file.rangeOf("include"), "include blocks in stack files are not supported", "move the unit blocks into this file")
 	}
+	e.refuseAutoinclude("terragrunt.autoinclude.stack.hcl")
 	x := &expansion{outermost: f, parent: parent, mounts: map[string]*mount{}, reads: e.unit}
 	c.describeDependencies()
 	if len(e.unit.Dependencies) > 0 {
@@ -131,6 +132,14 @@ func (l *Loader) expandStack(f *StackFile, dir string, parent *mount) {
 			f.Stacks = append(f.Stacks, m.dir)
 			l.expandStack(f, m.dir, m)
 		}
+	}
+}
+
+// refuseAutoinclude reports a file beside the configuration that Terragrunt merges without an include block.
+func (e *evaluation) refuseAutoinclude(base string) {
+	if name := e.realPath(path.Join(e.unit.Dir, base)); e.statPath(name) != missing {
+		e.unit.Files = append(e.unit.Files, name)
+		e.addProblem(startOf(name), "autoinclude files are not supported", "move its contents into "+path.Base(e.unit.Config))
 	}
 }
 
