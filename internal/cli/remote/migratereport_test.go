@@ -1,9 +1,11 @@
 package remote
 
 import (
+	"io"
 	"strings"
 	"testing"
 
+	"github.com/assize-iac/assize/internal/cli/command"
 	"github.com/assize-iac/assize/internal/cli/migrate"
 	"github.com/assize-iac/assize/internal/report/page"
 )
@@ -43,6 +45,24 @@ func TestMigrationFailsUnlessComplete(t *testing.T) {
 	} {
 		if err := checkMigration(&c.report); (err != nil) != c.fails {
 			t.Errorf("%+v: %v", c.report, err)
+		}
+	}
+}
+
+func TestVerifySkipsOnlyLocalStacks(t *testing.T) {
+	t.Parallel()
+	g := &globals{&command.Globals{Out: io.Discard, Err: io.Discard}}
+	local, changed := migrate.Check{Stack: "a", Local: true}, migrate.Check{Stack: "b", Outcome: migrate.PlanChanges}
+	for _, c := range []struct {
+		checks           []migrate.Check
+		skipLocal, fails bool
+	}{
+		{[]migrate.Check{local}, false, true},
+		{[]migrate.Check{local}, true, false},
+		{[]migrate.Check{local, changed}, true, true},
+	} {
+		if err := g.showMigrationChecks(&connection{g: g}, c.checks, c.skipLocal); (err != nil) != c.fails {
+			t.Errorf("%+v: %v", c, err)
 		}
 	}
 }

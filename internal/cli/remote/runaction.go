@@ -112,7 +112,7 @@ func newRunOverrideCmd(g *globals) *cobra.Command {
 	var lifetime time.Duration
 	var yes bool
 	cmd := g.runCommand(commandSpec{use: "override RUN", short: "Override a run's soft-mandatory policy failures",
-		long:    "The last override of a confirmed run starts its apply. The command says so first,\nand asks on a terminal. Elsewhere, a run that only -auto-approve confirmed needs --yes.",
+		long:    "The last override of a confirmed run starts its apply. The command says so first,\nand asks on a terminal.",
 		example: `  assize run override RUN --justification "Planned migration"`},
 		func(ctx context.Context, r *connection, x v1.Run) error {
 			soft := run.Run{Warrant: api.Warrant{Composition: x.Policy}}.SoftFailures()
@@ -141,25 +141,21 @@ func newRunOverrideCmd(g *globals) *cobra.Command {
 	return cmd
 }
 
-// confirmOverride announces that overriding so many results starts the apply. The client of a run
-// that -auto-approve confirmed has usually reported a failure by now, so that needs consent.
+// confirmOverride announces that overriding so many results starts the apply, and asks on a terminal.
 func (g *globals) confirmOverride(ctx context.Context, x v1.Run, results int, yes bool) error {
 	if len(x.Blockers) == 0 || len(x.Blockers) > results || slices.ContainsFunc(x.Blockers, func(b api.Refusal) bool { return b.What != "override" }) {
 		return nil
 	}
 	fmt.Fprintf(g.Err, "Run %s is already confirmed, so this override applies it to %s at once: %s.\n", page.Visible(x.ID), page.Visible(x.StackName), runChanges(x))
-	unattended := x.Source == string(run.FromCLI) && !slices.ContainsFunc(x.Events, func(e v1.RunEvent) bool { return e.Action == "approved" })
-	if unattended {
+	if x.Source == string(run.FromCLI) && !slices.ContainsFunc(x.Events, func(e v1.RunEvent) bool { return e.Action == "approved" }) {
 		fmt.Fprintln(g.Err, "The command that started it may already have reported a failure.")
 	}
-	if yes || !unattended && !g.CanPrompt() {
+	if yes || !g.CanPrompt() {
 		return nil
 	}
-	if g.CanPrompt() {
-		fmt.Fprint(g.Err, "Override and apply? Enter yes to confirm: ")
-		if answer, err := g.ReadLine(ctx, false); err == nil && strings.TrimSpace(answer) == "yes" {
-			return nil
-		}
+	fmt.Fprint(g.Err, "Override and apply? Enter yes to confirm: ")
+	if answer, err := g.ReadLine(ctx, false); err == nil && strings.TrimSpace(answer) == "yes" {
+		return nil
 	}
 	return problem.New(api.Refused, "run %s was not overridden: its apply needs confirmation", x.ID).WithHint("pass --yes, or run assize run discard %s", x.ID)
 }

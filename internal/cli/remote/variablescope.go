@@ -89,11 +89,11 @@ func (s *variableScope) listVariables(ctx context.Context, r *connection) ([]v1.
 	return slices.DeleteFunc(all, func(v v1.Variable) bool { return s.pattern != "" && v.Stacks != s.pattern }), err
 }
 
-// keepHCL marks the values that replace an HCL variable of this scope, which would otherwise become a string.
-func (s *variableScope) keepHCL(ctx context.Context, r *connection, values []v1.VariableValue) error {
+// replacedHCL returns the names of this scope's HCL variables that the values replace.
+func (s *variableScope) replacedHCL(ctx context.Context, r *connection, values []v1.VariableValue) (names []string, err error) {
 	all, err := s.listVariables(ctx, r)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	owner, isStack := s.owner.(v1.Stack)
 	mayHideOwn := isStack && slices.ContainsFunc(all, func(v v1.Variable) bool { return v.Set != "" })
@@ -103,18 +103,21 @@ func (s *variableScope) keepHCL(ctx context.Context, r *connection, values []v1.
 	if mayHideOwn {
 		own, err := migrate.Destination{Client: r.Client}.OwnVariables(ctx, owner.ID)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		for _, v := range own {
 			all = append(all, v1.Variable{Key: v.Text("key"), Category: v.Text("category"), HCL: v.Flag("hcl")})
 		}
 	}
-	for i, value := range values {
-		values[i].HCL = slices.ContainsFunc(all, func(v v1.Variable) bool {
+	for _, value := range values {
+		replaces := func(v v1.Variable) bool {
 			return v.HCL && v.Category != "env" && v.Key == value.Key && v.ApplyOnly == value.ApplyOnly
-		})
+		}
+		if slices.ContainsFunc(all, replaces) {
+			names = append(names, value.Key)
+		}
 	}
-	return nil
+	return names, nil
 }
 
 // changeVariables returns the variables that it set.
