@@ -107,8 +107,8 @@ func (m *Migration) runPass(ctx context.Context, dryRun bool) (*Report, error) {
 		labels: map[string]string{}, stacks: map[string]origin.Resource{}, connected: map[string]bool{}, report: newReport(m, dryRun)}
 	// Each step refers only to objects of earlier ones. Stacks can run after the last.
 	for _, step := range []func(context.Context) error{
-		p.matchStacks, p.holdPlanned, p.findRepositories, p.copyAgentPools, p.copyProjects, p.copyTeams, p.copyProjectAccess, p.copyWorkspaces,
-		p.copyPoolScopes, p.copyVariableSets, p.copyPolicies, p.copyPolicySets, p.copyModules, p.findSSHKeys,
+		p.matchStacks, p.holdPlanned, p.findRepositories, p.copyAgentPools, p.copyProjects, p.copyTeams, p.copyProjectAccess, p.findLegacySets,
+		p.copyWorkspaces, p.copyPoolScopes, p.copyVariableSets, p.copyPolicies, p.copyPolicySets, p.copyModules, p.findSSHKeys,
 		p.linkWorkspaces, p.releaseWorkspaces,
 	} {
 		err := step(ctx)

@@ -32,6 +32,7 @@ type move struct {
 	*testing.T
 	Destination
 	address, token string
+	database       string
 	options        Options
 }
 
@@ -143,7 +144,7 @@ func TestMigrate(t *testing.T) {
 		source := migratetest.Start(o)
 		t.Cleanup(source.Close)
 		m := &move{T: t, Destination: Destination{Client: c, Organisation: organisation}, address: source.Address(), token: migratetest.Token,
-			options: Options{Parallel: 2, PolicySets: map[string]string{"uploaded": dir}}}
+			database: server.Database, options: Options{Parallel: 2, PolicySets: map[string]string{"uploaded": dir}}}
 		m.must(c.Ask(t.Context(), v1.CreateOrganisation{Name: organisation}, nil))
 		return m, source
 	}

@@ -2,6 +2,7 @@ package migrate
 
 import (
 	"cmp"
+	"context"
 	"slices"
 	"strings"
 
@@ -10,8 +11,18 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// HCP Terraform ranks variable sets by their owner before their scope, and compares names
-// with case. Assize does neither, so the same sets can give a stack another value.
+// A legacyOrder says where a variable set predates Assize's use of HCP Terraform's order. There it
+// ranks without regard to its owner or the case of its name, so a stack can get another value.
+type legacyOrder struct{ atSource, atDestination bool }
+
+func (p *pass) findLegacySets(ctx context.Context) error {
+	existing, err := p.listExisting(ctx, "varsets")
+	for _, set := range p.variableSets {
+		stored := takeMatch(&existing, p.matchSet(set))
+		set.legacy = legacyOrder{atSource: p.source.Assize && !set.Flag(attributeOrder), atDestination: stored.ID != "" && !stored.Flag(attributeOrder)}
+	}
+	return err
+}
 
 // The ways in which a variable reaches a workspace, the nearest first.
 const (
@@ -25,6 +36,7 @@ const (
 type candidate struct {
 	variable, set origin.Resource
 	reach         int
+	legacy        legacyOrder
 }
 
 // signed puts priority sets first, and reverses their order.
@@ -35,22 +47,35 @@ func (c candidate) signed(rank int) int {
 	return rank
 }
 
-func (c candidate) sourceRank() int {
+func (c candidate) rank(legacy bool) int {
 	switch {
 	case c.reach == reachOwn:
 		return 0
-	case parentProject(c.set) != "":
+	case parentProject(c.set) != "" && !legacy:
 		return c.signed(min(c.reach, reachProject))
 	}
 	return c.signed(reachProject + c.reach)
 }
 
+func compareCandidates(a, b candidate, legacyA, legacyB bool) int {
+	tie := strings.Compare(a.set.Name(), b.set.Name())
+	switch {
+	case legacyA && legacyB:
+		tie = strings.Compare(strings.ToLower(a.set.Name()), strings.ToLower(b.set.Name()))
+	case legacyA:
+		tie = -1
+	case legacyB:
+		tie = 1
+	}
+	return cmp.Or(a.rank(legacyA)-b.rank(legacyB), tie)
+}
+
 func compareAtSource(a, b candidate) int {
-	return cmp.Or(a.sourceRank()-b.sourceRank(), strings.Compare(a.set.Name(), b.set.Name()))
+	return compareCandidates(a, b, a.legacy.atSource, b.legacy.atSource)
 }
 
 func compareAtDestination(a, b candidate) int {
-	return cmp.Or(a.signed(a.reach)-b.signed(b.reach), strings.Compare(strings.ToLower(a.set.Name()), strings.ToLower(b.set.Name())))
+	return compareCandidates(a, b, a.legacy.atDestination, b.legacy.atDestination)
 }
 
 // reachOf returns how a variable set or policy set applies to a workspace, and false if it does not.
@@ -76,16 +101,16 @@ func (c candidate) hasSameValue(other candidate) bool {
 // collectCandidates returns the values that reach a workspace, by category and key.
 func collectCandidates(w *container, sets []*container) map[[2]string][]candidate {
 	byKey := map[[2]string][]candidate{}
-	collect := func(variables []origin.Resource, set origin.Resource, reach int) {
+	collect := func(variables []origin.Resource, set *container, reach int) {
 		for _, v := range variables {
 			key := keyOf(v)
-			byKey[key] = append(byKey[key], candidate{variable: v, set: set, reach: reach})
+			byKey[key] = append(byKey[key], candidate{variable: v, set: set.Resource, reach: reach, legacy: set.legacy})
 		}
 	}
-	collect(w.variables, origin.Resource{}, reachOwn)
+	collect(w.variables, &container{}, reachOwn)
 	for _, set := range sets {
 		if reach, applies := reachOf(set.Resource, w.Resource); applies {
-			collect(set.variables, set.Resource, reach)
+			collect(set.variables, set, reach)
 		}
 	}
 	return byKey
@@ -113,7 +138,7 @@ func keyOf(v origin.Resource) [2]string { return [2]string{v.Text("category"), v
 
 // restoresWinner reports whether a variable that only a stack has corrects a changed winner.
 func (p *pass) restoresWinner(w *container, v origin.Resource) bool {
-	return !p.source.Assize && slices.ContainsFunc(changedWinners(w, p.variableSets), func(winners [2]candidate) bool {
+	return slices.ContainsFunc(changedWinners(w, p.variableSets), func(winners [2]candidate) bool {
 		return keyOf(winners[0].variable) == keyOf(v) && candidate{variable: v}.standsFor(winners[0])
 	})
 }
@@ -121,9 +146,6 @@ func (p *pass) restoresWinner(w *container, v origin.Resource) bool {
 // checkPrecedence holds the stacks that would run with another value than their workspaces.
 // It takes the corrections into account that the pass leaves at the destination.
 func (p *pass) checkPrecedence() {
-	if p.source.Assize {
-		return
-	}
 	var sets []*container
 	for _, set := range p.variableSets {
 		sets = append(sets, cmp.Or(p.copies[set.ID], set))

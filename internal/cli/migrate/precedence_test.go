@@ -19,7 +19,7 @@ func TestChangedWinners(t *testing.T) {
 		case reachProject:
 			r.Relationships["projects"] = origin.Relationship{Data: []byte(`[{"id":"prj"}]`)}
 		}
-		return &container{Resource: r, variables: []origin.Resource{{Attributes: map[string]any{"key": "k", "value": value}}}}
+		return &container{Resource: r, legacy: legacyOrder{atDestination: true}, variables: []origin.Resource{{Attributes: map[string]any{"key": "k", "value": value}}}}
 	}
 	w := &container{Resource: origin.Resource{ID: "ws", Relationships: map[string]origin.Relationship{"project": origin.RelationTo("projects", "prj")}}}
 	for name, c := range map[string]struct {
@@ -36,6 +36,12 @@ func TestChangedWinners(t *testing.T) {
 		got := changedWinners(w, []*container{c.a, c.b})
 		if (len(got) > 0) != c.changes || c.changes && (got[0][0].set.ID != c.a.ID || got[0][1].set.ID != c.b.ID) {
 			t.Errorf("%s: got %+v", name, got)
+		}
+		for _, same := range []legacyOrder{{}, {atSource: true, atDestination: true}} {
+			c.a.legacy, c.b.legacy = same, same
+			if got := changedWinners(w, []*container{c.a, c.b}); len(got) > 0 {
+				t.Errorf("%s, with one order on both sides: got %+v", name, got)
+			}
 		}
 	}
 }

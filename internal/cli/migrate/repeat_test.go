@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/jackc/pgx/v5"
+
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/cli/migrate/migratetest"
 	"github.com/assize-iac/assize/internal/cli/origin"
@@ -281,11 +283,18 @@ func testRoles(source, m *move) {
 	}
 }
 
-// testPrecedence attaches sets at the source that Assize ranks differently, after the stack was released.
+// testPrecedence attaches sets at the source, and then gives their copies the order of earlier releases.
 func testPrecedence(m *move, source *migratetest.Source) {
 	m.options.Workspaces, m.options.Overwrite, m.options.Prune = []string{"app"}, true, true
 	source.AttachSet("app", "alpha")
 	source.AttachSet("app", "Zeta")
+	m.copyAndCheck()
+	m.expectResponse("workspaces/{app}/all-vars", `"value":"Zeta"`)
+	conn, err := pgx.Connect(m.Context(), m.database)
+	m.must(err)
+	defer conn.Close(m.Context())
+	_, err = conn.Exec(m.Context(), "UPDATE variable_sets SET legacy_order = true WHERE organisation = (SELECT id FROM organisations WHERE name = $1)", m.Organisation)
+	m.must(err)
 	for _, value := range []string{"", "wrong"} {
 		m.must(m.Release(m.Context(), m.findStack("app").ID))
 		if value != "" {

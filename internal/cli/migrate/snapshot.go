@@ -44,6 +44,7 @@ type container struct {
 	currentRun                                            origin.Resource  // when the workspaces were listed
 	incomplete                                            bool             // one of its lists has failed
 	approvals                                             *v1.ApprovalRule // with the names of teams; only an Assize server has it
+	legacy                                                legacyOrder
 }
 
 func (s *snapshot) addOmission(kind, name, reason string) {

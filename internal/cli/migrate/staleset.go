@@ -32,7 +32,7 @@ func (p *pass) checkLeftoverSets(ctx context.Context, sets []origin.Resource, co
 		if !p.checkError(kindVariable, "all of "+set.Name(), err) {
 			p.holdAll = true
 		}
-		leftover = append(leftover, &container{Resource: set, variables: variables})
+		leftover = append(leftover, &container{Resource: set, variables: variables, legacy: legacyOrder{atDestination: !set.Flag(attributeOrder)}})
 	}
 	for _, w := range p.copiedWorkspaces() {
 		p.checkOverrides(w, leftover, p.Prune && complete)

@@ -20,7 +20,7 @@ func (p *pass) copyVariables(ctx context.Context, from *container, id, path stri
 	if !p.checkError(kindVariable, "all of "+from.Name(), err) {
 		return false
 	}
-	complete, copied := true, &container{Resource: from.Resource}
+	complete, copied := true, &container{Resource: from.Resource, legacy: from.legacy}
 	p.withLock(func() { p.copies[from.ID] = copied })
 	for _, v := range from.variables {
 		key, category := v.Text("key"), v.Text("category")
@@ -173,18 +173,25 @@ func parentProject(set origin.Resource) string {
 	return ""
 }
 
+// matchSet returns the test for a variable set's copy.
+func (p *pass) matchSet(set *container) func(origin.Resource) bool {
+	project := p.idOf(parentProject(set.Resource))
+	return func(r origin.Resource) bool { return matchName(set.Name())(r) && parentProject(r) == project }
+}
+
 func (p *pass) copyVariableSet(ctx context.Context, set *container, existing *[]origin.Resource) bool {
 	o := object{kind: kindVariableSet, name: set.Name(), sourceID: set.ID, collection: p.destination.organisationPath("varsets"), members: "varsets", optional: []string{"description", "priority"},
 		Resource: origin.Resource{Type: "varsets", Attributes: pickAttributes(set.Attributes, "name", "description", "global", "priority")}}
-	owner, project := Secret{VariableSet: set.Name()}, ""
+	owner := Secret{VariableSet: set.Name()}
 	if parent := parentProject(set.Resource); parent != "" {
-		owner.Project, project = p.nameOf(parent), p.idOf(parent)
+		owner.Project = p.nameOf(parent)
+		project := p.idOf(parent)
 		if project == "" {
 			return p.checkError(o.kind, o.name, uncopiedError(kindProject, p.nameOf(parent)))
 		}
 		o.Relationships = map[string]origin.Relationship{"parent": origin.RelationTo("projects", project)}
 	}
-	stored, ok := p.ensureObject(ctx, o, takeMatch(existing, func(r origin.Resource) bool { return matchName(o.name)(r) && parentProject(r) == project }))
+	stored, ok := p.ensureObject(ctx, o, takeMatch(existing, p.matchSet(set)))
 	if !ok {
 		return false
 	}

@@ -19,6 +19,7 @@ const (
 	attributePending = "migration-pending"
 	attributeMissing = "value-missing"
 	attributeRole    = "assize-role"
+	attributeOrder   = "assize-hcp-order"
 )
 
 const currentConfiguration = "current-configuration-version"

@@ -1193,6 +1193,7 @@ TABLE variable_sets
   global boolean NOT NULL
   priority boolean NOT NULL
   created_at timestamp with time zone NOT NULL
+  legacy_order boolean NOT NULL DEFAULT false
   CONSTRAINT variable_sets_description_check CHECK ((length(description) <= 512))
   CONSTRAINT variable_sets_id_check CHECK ((id ~ '^vset_[0-9A-Za-z]{22}$'::text))
   CONSTRAINT variable_sets_in_organisation UNIQUE (organisation, id)

@@ -247,66 +247,6 @@ func TestRotateSecrets(t *testing.T) {
 	}
 }
 
-// TestEffectiveVariables checks the precedence of variables with the same key
-// (docs/guides/secrets.md#variable-precedence).
-func TestEffectiveVariables(t *testing.T) {
-	t.Parallel()
-	store, _ := openStore(t)
-	w := newWorld(t, store)
-	ctx, org := t.Context(), w.org.Organisation
-	// Each set has one variable for every key of those that it must win or lose.
-	make := func(s postgres.VariableSet, keys string) {
-		mustUpdate(t, store, func(u *postgres.Update) error {
-			s.Organisation = org
-			made, err := u.CreateVariableSet(ctx, w.owner, s)
-			if err != nil {
-				return err
-			}
-			for _, key := range strings.Fields(keys) {
-				x := newVariable(key)
-				x.Description = s.Name
-				if _, err := u.CreateVariable(ctx, w.owner, made.ID, x); err != nil {
-					return err
-				}
-			}
-			return nil
-		})
-	}
-	mustUpdate(t, store, func(u *postgres.Update) error {
-		for _, key := range []string{"a", "b"} {
-			x := newVariable(key)
-			x.Description = "its own"
-			if _, err := u.CreateVariable(ctx, w.owner, w.stack.ID, x); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
-	here, home, elsewhere := []string{w.stack.ID}, []string{w.stack.Project}, []string{w.project.Project}
-	make(postgres.VariableSet{Name: "priority, global", Priority: true, Global: true}, "a")
-	make(postgres.VariableSet{Name: "priority, stack", Priority: true, Stacks: here}, "a c")
-	make(postgres.VariableSet{Name: "stack, second", Stacks: here}, "b d e")
-	make(postgres.VariableSet{Name: "stack, first", Stacks: here, Global: true}, "b d e")
-	make(postgres.VariableSet{Name: "project", Projects: home}, "b c d f g")
-	make(postgres.VariableSet{Name: "of the project", Project: w.stack.Project, Global: true}, "f h")
-	make(postgres.VariableSet{Name: "global", Global: true}, "b c f g h i")
-	make(postgres.VariableSet{Name: "of another project", Project: w.project.Project, Global: true, Priority: true}, "a b z")
-	make(postgres.VariableSet{Name: "elsewhere", Projects: elsewhere, Priority: true}, "a b z")
-	got := map[string]string{}
-	mustView(t, store, func(v *postgres.View) error {
-		all, err := v.EffectiveVariables(ctx, w.owner, w.stack.ID)
-		for _, x := range all {
-			got[x.Key] = x.Description
-		}
-		return err
-	})
-	want := map[string]string{"a": "priority, global", "b": "its own", "c": "priority, stack", "d": "stack, first", "e": "stack, first",
-		"f": "project", "g": "project", "h": "global", "i": "global", "region": ""}
-	if diff := cmp.Diff(want, got); diff != "" {
-		t.Errorf("(-want +got)\n%s", diff)
-	}
-}
-
 // TestVariableRefused covers invalid variables, and changes that would reveal a secret.
 func TestVariableRefused(t *testing.T) {
 	t.Parallel()

@@ -31,28 +31,30 @@ const sqlVariablePatterns = `
 	FROM repository_stacks l WHERE stack = @of`
 
 // sqlReachingVariables lists the variables that reach a stack, in order of precedence. The
-// nearest wins, but priority sets go before all others, and of these the farthest.
+// nearest wins, but priority sets go before all others, and of these the farthest. A project's
+// sets are nearer than the organisation's, and names compare by code point, as in HCP Terraform.
 const sqlReachingVariables = `
 	WITH reach AS (
-		SELECT s.id, s.name, min(by.rank) * CASE WHEN s.priority THEN -1 ELSE 1 END AS rank
+		SELECT s.id, CASE WHEN s.legacy_order THEN lower(s.name) END AS legacy_name, s.name,
+			min(CASE WHEN s.project IS NULL OR s.legacy_order THEN by.rank ELSE by.project_rank END) * CASE WHEN s.priority THEN -1 ELSE 1 END AS rank
 		FROM stacks k JOIN variable_sets s ON s.organisation = k.organisation AND (s.project IS NULL OR s.project = k.project)
 		JOIN LATERAL (
-			SELECT 1 AS rank FROM variable_set_stacks WHERE variable_set = s.id AND stack = k.id
-			UNION ALL SELECT 4 FROM variable_set_projects WHERE variable_set = s.id AND project = k.project
-			UNION ALL SELECT 5 WHERE s.global
+			SELECT 3 AS rank, 1 AS project_rank FROM variable_set_stacks WHERE variable_set = s.id AND stack = k.id
+			UNION ALL SELECT 6, 2 FROM variable_set_projects WHERE variable_set = s.id AND project = k.project
+			UNION ALL SELECT 7, 2 WHERE s.global
 		) by ON true
-		WHERE k.id = @of GROUP BY s.id, s.name, s.priority
+		WHERE k.id = @of GROUP BY s.id
 	)
 	SELECT v.id, v.organisation, k.project, coalesce(v.stack, ''), coalesce(v.variable_set, ''),
 		v.category, v.key, v.description, v.hcl, v.sensitive, v.value, v.version, coalesce(v.repository, ''), v.pattern, v.apply_only, v.missing
 	FROM stacks k JOIN LATERAL (
-		SELECT *, 0 AS rank, '' AS set_name FROM variables WHERE stack = k.id
-		UNION ALL SELECT *, 2, '' FROM variables WHERE repository = @repository AND pattern = ANY (@patterns)
-		UNION ALL SELECT *, 3, '' FROM variables WHERE project = k.project
-		UNION ALL SELECT v.*, r.rank, r.name FROM reach r JOIN variables v ON v.variable_set = r.id
+		SELECT *, 0 AS rank, NULL::text AS legacy_name, '' AS set_name FROM variables WHERE stack = k.id
+		UNION ALL SELECT *, 4, NULL::text, '' FROM variables WHERE repository = @repository AND pattern = ANY (@patterns)
+		UNION ALL SELECT *, 5, NULL, '' FROM variables WHERE project = k.project
+		UNION ALL SELECT v.*, r.rank, r.legacy_name, r.name FROM reach r JOIN variables v ON v.variable_set = r.id
 	) v ON true
 	WHERE k.id = @of
-	ORDER BY v.category, v.key, v.rank, array_position(@patterns, v.pattern), lower(v.set_name), v.variable_set, v.apply_only DESC`
+	ORDER BY v.category, v.key, v.rank, array_position(@patterns, v.pattern), v.legacy_name NULLS LAST, v.set_name COLLATE "C", v.variable_set, v.apply_only DESC`
 
 // effectiveVariables matches patterns against key, or against the stack's own key if that
 // is "". They differ while a pull request moves the stack.

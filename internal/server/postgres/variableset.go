@@ -25,6 +25,7 @@ type VariableSet struct {
 	Description  string
 	Global       bool // it reaches all stacks of its project or organisation
 	Priority     bool // its variables go before those of the stacks
+	LegacyOrder  bool // it ranks without regard to its owner or the case of its name
 	Created      time.Time
 	Stacks       []string // ids of those to which it was applied, unless they have left its project
 	Projects     []string // ids of those to which it was applied
@@ -267,7 +268,7 @@ func (u *Update) DeleteVariableSet(ctx context.Context, who identity.Principal, 
 }
 
 const sqlVariableSet = `
-	SELECT s.id, s.organisation, coalesce(s.project, ''), s.name, s.description, s.global, s.priority, s.created_at,
+	SELECT s.id, s.organisation, coalesce(s.project, ''), s.name, s.description, s.global, s.priority, s.legacy_order, s.created_at,
 		ARRAY(SELECT a.stack FROM variable_set_stacks a WHERE a.variable_set = s.id
 			AND (s.project IS NULL OR s.project = (SELECT project FROM stacks WHERE id = a.stack)) ORDER BY a.stack),
 		ARRAY(SELECT project FROM variable_set_projects WHERE variable_set = s.id ORDER BY project),
@@ -296,7 +297,7 @@ func (v *View) VariableSet(ctx context.Context, who identity.Principal, id strin
 }
 
 const sqlVariableSets = `
-	SELECT s.id, s.organisation, coalesce(s.project, ''), s.name, s.description, s.global, s.priority, s.created_at,
+	SELECT s.id, s.organisation, coalesce(s.project, ''), s.name, s.description, s.global, s.priority, s.legacy_order, s.created_at,
 		ARRAY(SELECT a.stack FROM variable_set_stacks a WHERE a.variable_set = s.id
 			AND (s.project IS NULL OR s.project = (SELECT project FROM stacks WHERE id = a.stack)) ORDER BY a.stack),
 		ARRAY(SELECT project FROM variable_set_projects WHERE variable_set = s.id ORDER BY project),
@@ -313,7 +314,7 @@ func (v *View) VariableSets(ctx context.Context, who identity.Principal, organis
 }
 
 const sqlVariableSetsOfStack = `
-	SELECT s.id, s.organisation, coalesce(s.project, ''), s.name, s.description, s.global, s.priority, s.created_at,
+	SELECT s.id, s.organisation, coalesce(s.project, ''), s.name, s.description, s.global, s.priority, s.legacy_order, s.created_at,
 		ARRAY(SELECT a.stack FROM variable_set_stacks a WHERE a.variable_set = s.id
 			AND (s.project IS NULL OR s.project = (SELECT project FROM stacks WHERE id = a.stack)) ORDER BY a.stack),
 		ARRAY(SELECT project FROM variable_set_projects WHERE variable_set = s.id ORDER BY project),
@@ -325,7 +326,7 @@ const sqlVariableSetsOfStack = `
 	ORDER BY lower(s.name)`
 
 const sqlVariableSetsOfProject = `
-	SELECT s.id, s.organisation, coalesce(s.project, ''), s.name, s.description, s.global, s.priority, s.created_at,
+	SELECT s.id, s.organisation, coalesce(s.project, ''), s.name, s.description, s.global, s.priority, s.legacy_order, s.created_at,
 		ARRAY(SELECT a.stack FROM variable_set_stacks a WHERE a.variable_set = s.id
 			AND (s.project IS NULL OR s.project = (SELECT project FROM stacks WHERE id = a.stack)) ORDER BY a.stack),
 		ARRAY(SELECT project FROM variable_set_projects WHERE variable_set = s.id ORDER BY project),

@@ -36,6 +36,7 @@ type variableSetDoc struct {
 	Description  string           `jsonapi:"attr,description"`
 	Global       bool             `jsonapi:"attr,global"`
 	Priority     bool             `jsonapi:"attr,priority"`
+	HCPOrder     bool             `jsonapi:"attr,assize-hcp-order"` // earlier releases omit it, and rank otherwise
 	Organisation *organisationRef `jsonapi:"relation,organization"`
 	Parent       *parentRef       `jsonapi:"polyrelation,parent"`
 	Workspaces   []*workspaceRef  `jsonapi:"relation,workspaces"`
@@ -50,7 +51,7 @@ type parentRef struct {
 }
 
 func newVariableSetDoc(s postgres.VariableSet, o postgres.Organisation) *variableSetDoc {
-	d := &variableSetDoc{ID: s.ID, Name: s.Name, Description: s.Description, Global: s.Global, Priority: s.Priority,
+	d := &variableSetDoc{ID: s.ID, Name: s.Name, Description: s.Description, Global: s.Global, Priority: s.Priority, HCPOrder: !s.LegacyOrder,
 		Organisation: &organisationRef{ID: o.Name}, Parent: &parentRef{Project: &projectRef{ID: s.Project}},
 		Workspaces: workspaceRefs(s.Stacks), Projects: projectRefs(s.Projects), Variables: []*variableDoc{}}
 	if s.Project == "" {
