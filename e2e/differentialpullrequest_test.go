@@ -18,11 +18,10 @@ type pullRequestDriver struct {
 	number     int
 }
 
-// newPullRequestDriver connects a repository whose default branch has the stack, still empty.
-func newPullRequestDriver(w *checkout) *pullRequestDriver {
+// connectCheckout pushes a checkout to the default branch of a new repository, which stays connected until the test ends.
+func connectCheckout(w *checkout) *pullRequestDriver {
 	fake, name := w.server.forges[w.config.name], "differential/"+w.uniqueName()
 	d := &pullRequestDriver{serverStack: serverStack{checkout: w}, repository: fake.Repository(name)}
-	d.setenv(d.server.loginEnv...)
 	d.repository.SetRole("author", "write")
 	d.push("main")
 	d.id = fake.Connect(d.server.api, d.client, "https://"+d.host, "default", name, "").ID
@@ -30,6 +29,13 @@ func newPullRequestDriver(w *checkout) *pullRequestDriver {
 		d.check(d.server.api.Ask(context.Background(), v1.DisconnectRepository{Repository: d.id, Force: true}, nil))
 		d.check(d.server.api.Ask(context.Background(), v1.DeleteForge{Organisation: "default", Forge: fake.Forge("").Name}, nil))
 	})
+	return d
+}
+
+// newPullRequestDriver connects a repository whose default branch has the stack, still empty.
+func newPullRequestDriver(w *checkout) *pullRequestDriver {
+	w.setenv(w.server.loginEnv...)
+	d := connectCheckout(w)
 	d.poll("the scan of the default branch", func() bool {
 		var graph v1.RepositoryGraph
 		d.check(d.server.api.Ask(d.t.Context(), v1.ShowRepositoryGraph{Repository: d.id}, &graph))

@@ -4,7 +4,6 @@ package e2e
 
 import (
 	"bytes"
-	"context"
 	"encoding/json"
 	"io/fs"
 	"os"
@@ -239,16 +238,8 @@ func (w *unitCheckout) describeState(text []byte) string {
 
 // connectRepository pushes the layout to a new repository, whose pull request then adds a line to root.hcl.
 func (w *unitCheckout) connectRepository() {
-	fake, name := w.server.forges[w.config.name], "differential/"+w.uniqueName()
-	d := &pullRequestDriver{serverStack: serverStack{checkout: w.checkout}, repository: fake.Repository(name)}
-	d.repository.SetRole("author", "write")
-	d.push("main")
-	d.id = fake.Connect(d.server.api, d.client, "https://"+d.host, "default", name, "").ID
-	d.t.Cleanup(func() {
-		d.check(d.server.api.Ask(context.Background(), v1.DisconnectRepository{Repository: d.id, Force: true}, nil))
-	})
+	w.pullRequest = connectCheckout(w.checkout)
 	w.writeFile("root.hcl", w.readFile(w.stackPath("root.hcl"))+"locals { changed = true }\n")
-	w.pullRequest = d
 }
 
 func (w *unitCheckout) applyInPullRequest(first bool) (states []string) {
