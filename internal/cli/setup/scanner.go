@@ -60,7 +60,9 @@ var (
 // parseScannerList returns the calls of commands joined by &&, unless it has other commands.
 func (c stepConverter) parseScannerList(list string) (calls []scannerCall, ok bool) {
 	for _, command := range andOperator().Split(list, -1) {
+		piped := false
 		if m := showCommand().FindStringSubmatch(command); m != nil {
+			piped = m[2] != ""
 			c.project.planFiles = append(c.project.planFiles, m[1])
 			command = m[2]
 		}
@@ -68,7 +70,7 @@ func (c stepConverter) parseScannerList(list string) (calls []scannerCall, ok bo
 			continue
 		}
 		m := scannerCommand().FindStringSubmatch(command)
-		if m == nil {
+		if m == nil || !piped && slices.Contains(strings.Fields(m[2]), "-") {
 			return nil, false
 		}
 		calls = append(calls, scannerCall{program: m[1], args: strings.Fields(strings.ReplaceAll(m[2], `"`, ""))})
@@ -102,12 +104,17 @@ func (c stepConverter) convertScanners(script string) bool {
 	}
 	for _, call := range calls {
 		kept, obstacle := c.keptArguments(call)
-		if slices.Contains(severityOptions, obstacle) {
+		if obstacle == "" {
+			obstacle = c.findObstacle(kept)
+		}
+		if call.printsOnly() {
+			c.skipStep(call.program + " only prints its version or help here, which needs no check")
+		} else if slices.Contains(severityOptions, obstacle) {
 			c.skipStep(call.program + " is not converted, because " + obstacle + " has no effect on a report; add it under checks, and disable the rules that must not block or give them exceptions")
 		} else if obstacle != "" {
-			c.skipStep(call.program + " is not converted because of " + obstacle + "; " + adviseOn(call, obstacle))
+			c.skipStep(call.program + " is not converted because of " + obstacle + "; convert it by hand: " + adviseOn(call, obstacle))
 		} else if !c.convertScanner(kept) {
-			c.skipStep("the arguments of " + call.program + " are not converted; " + adviseOn(call, ""))
+			c.skipStep("the arguments of " + call.program + " are not converted; convert it by hand: " + adviseOn(call, ""))
 		}
 	}
 	return true
@@ -120,6 +127,8 @@ func adviseOn(call scannerCall, obstacle string) string {
 		return "list its rules under policies if they test the plan, and otherwise add it under checks"
 	case call.program == "infracost" && len(call.args) > 0 && (call.args[0] == "comment" || call.args[0] == "output"):
 		return "Assize itself shows the estimate of a check with format: infracost"
+	case strings.HasPrefix(obstacle, "force in "), strings.HasPrefix(obstacle, "soft-fail in "):
+		return "add it under checks with enforcement: advisory, because that setting has no effect on a report"
 	case obstacle == "--fix":
 		return "add it under checks without that option, because a check must not change files"
 	case namesSecret(obstacle):
@@ -129,7 +138,7 @@ func adviseOn(call scannerCall, obstacle string) string {
 }
 
 // checkingCommand matches a script that calls a scanner or only examines code.
-var checkingCommand = lazy.Regexp(`(^|[\s;&|(/])(tflint|checkov|infracost|conftest|trivy|tfsec|terrascan|semgrep|gitleaks|(terraform|tofu)\S* fmt .*-check)(\s|$)`)
+var checkingCommand = lazy.Regexp(`(^|[\s;&|(/])(tflint|checkov|infracost|conftest|trivy|tfsec|terrascan|semgrep|gitleaks|(terraform|tofu)\S* fmt .*-check)([\s;&|)]|$)`)
 
 // providerCommand matches a call of the tool that needs providers, which a check lacks on a server.
 var providerCommand = lazy.Regexp(`(?:^|[\s;&|(/])(?:terraform|tofu|terragrunt)\S*(?: +-\S+)* +(validate|test|graph|console|providers schema)(?:[\s;&|)]|$)`)
@@ -152,7 +161,7 @@ var (
 	outputOptions = map[string][]string{
 		"tflint":    {"-f", "--format"},
 		"checkov":   {"-o", "--output", "--output-file-path"},
-		"infracost": {"-p", "--path", "--format", "--out-file", "--project-name", "--log-level", "--compare-to", "--terraform-workspace", "--terraform-var-file"},
+		"infracost": {"--format", "--out-file", "--project-name", "--log-level"},
 		"conftest":  {"-o", "--output"},
 	}
 	displayFlags  = []string{"--color", "--no-color", "--compact", "--quiet", "--show-skipped"}
@@ -180,6 +189,10 @@ func (c stepConverter) keptArguments(call scannerCall) (kept scannerCall, obstac
 		switch {
 		case slices.Contains(outputOptions[call.program], word):
 			i++
+		case call.program == "infracost" && (word == "-p" || word == "--path"):
+			if i++; i == len(words) || !c.isOwnEstimate(words[i]) {
+				return call, word
+			}
 		case slices.Contains(displayFlags, word):
 		case call.program == "tflint" && word == "--minimum-failure-severity" && i+1 < len(words) && tflintSeverities[words[i+1]] != "":
 			i++

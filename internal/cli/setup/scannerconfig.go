@@ -14,13 +14,9 @@ var (
 	defaultConfigFiles = map[string][]string{
 		"tflint":   {".tflint.hcl", ".tflint.json"},
 		"checkov":  {".checkov.yaml", ".checkov.yml"},
-		"conftest": {"conftest.toml"},
+		"conftest": {"conftest.toml", "conftest.json", "conftest.yaml", "conftest.yml", "conftest.env", "conftest.dotenv"},
 	}
 	commentLine = lazy.Regexp(`(?m)(^|[\s\x{feff}])(#|//).*`)
-	// softFailSetting matches a setting that makes a scanner succeed, in HCL, JSON, YAML or TOML.
-	softFailSetting = lazy.Regexp(`(?i)(^|[\s{,\x{feff}])["']?(soft-fail|force|no-fail)["']?\s*[:=]\s*["']?(true|yes|on|1)\b`)
-	// partialFailSetting matches a setting that makes checkov succeed for some findings.
-	partialFailSetting = lazy.Regexp(`\b(soft|hard)-fail-on["']?\s*[:=]`)
 )
 
 // noteIgnoredFailure warns that a call blocks as a check, although its step may have succeeded.
@@ -33,15 +29,8 @@ func (c stepConverter) noteIgnoredFailure(call scannerCall) {
 	files, isComplete := c.listConfigFiles(call)
 	for _, name := range files {
 		resolved, inside := resolvePath(c.project.Dir, name)
-		text, err := c.readFile(resolved)
-		text = commentLine().ReplaceAll(text, nil)
-		switch {
-		case !inside || err != nil:
+		if _, err := c.readFile(resolved); !inside || err != nil {
 			notes = append(notes, "cannot read its configuration "+name+"; if that ignores failure, its findings may now block")
-		case softFailSetting().Match(text):
-			notes = append(notes, "its configuration ignores failure, but its findings now block")
-		case partialFailSetting().Match(text):
-			notes = append(notes, "its configuration ignores some failures, but those findings now block")
 		}
 	}
 	if call.hidden {

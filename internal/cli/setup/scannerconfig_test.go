@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"cmp"
 	"strings"
 	"testing"
 
@@ -8,7 +9,7 @@ import (
 )
 
 func TestScannerConfigurationThatIgnoresFailure(t *testing.T) {
-	const force, ignores = "config { force = true }", "its configuration ignores failure"
+	const force, ignores = "config { force = true }", "convert it by hand"
 	for _, tc := range []struct{ steps, file, text, want string }{
 		{"run: tflint --config ../.tflint.hcl", ".tflint.hcl", force, ignores},
 		{"run: tflint -c../x.hcl", "x.hcl", force, ignores},
@@ -18,7 +19,7 @@ func TestScannerConfigurationThatIgnoresFailure(t *testing.T) {
 		{"run: tflint --recursive", "a/m/.tflint.hcl", force, ignores},
 		{"run: checkov --config-file ../x.yaml -d .", "x.yaml", "{'soft-fail': True}", ignores},
 		{"run: checkov -d ..", ".checkov.yml", "soft-fail: yes", ignores},
-		{"run: checkov -d .", "a/.checkov.yaml", "hard-fail-on: [CKV_1]", "ignores some failures"},
+		{"run: checkov -d .", "a/.checkov.yaml", "hard-fail-on: [CKV_1]", "because of hard-fail-on in a/.checkov.yaml"},
 		{"run: conftest test $SHOWFILE", "a/conftest.toml", "no-fail = true", ignores},
 		{"run: tflint -c /x.hcl", "a/x.hcl", "", "configuration /x.hcl; if that ignores failure, its findings may now block"},
 		{"run: tflint -c missing.hcl", "x", "", "cannot read its configuration missing.hcl"},
@@ -28,8 +29,41 @@ func TestScannerConfigurationThatIgnoresFailure(t *testing.T) {
 		got := writeProposal(t, writeCheckout(t, txtar.Parse([]byte("-- atlantis.yaml --\nversion: 3\nprojects: [{dir: a, workflow: w}]\n"+
 			"workflows: {w: {plan: {steps: [plan, show, {"+tc.steps+"}]}}}\n-- a/main.tf --\nterraform {\n  backend \"local\" {}\n}\n"+
 			"-- a/m/main.tf --\nlocals {}\n-- "+tc.file+" --\n"+tc.text))))
-		if !strings.Contains(got, tc.want) || strings.Contains(got, "now block") != (tc.want != "") {
+		if !strings.Contains(got, tc.want) || strings.Contains(got, "now block") == strings.Contains(got, ignores) && tc.want != "" || tc.want == "" && strings.Contains(got, "now block") {
 			t.Errorf("%s: want %q in:\n%s", tc.steps, tc.want, got)
+		}
+	}
+}
+
+func TestOnlyKnownFormsAreConverted(t *testing.T) {
+	for _, tc := range []struct{ step, file, text, want string }{
+		{step: "tflint --version", want: "needs no check"},
+		{step: "checkov -v", want: "needs no check"},
+		{step: "infracost --version", want: "needs no check"},
+		{step: "tflint --langserver", want: "because of --langserver"},
+		{step: "tflint --force=false", want: "an unknown argument"},
+		{step: "tflint; echo done", want: "add it under checks"},
+		{step: "checkov -d . --list", want: "because of --list"},
+		{step: "checkov --quiet", want: "lack of -d and -f"},
+		{step: "checkov -f made-elsewhere.json", want: "not in the repository"},
+		{step: "checkov -d . --check HIGH", want: "API key"},
+		{step: "infracost breakdown --path ../b", want: "because of --path"},
+		{step: "infracost diff --path . --compare-to base.json", want: "because of --compare-to"},
+		{step: "infracost breakdown --config-file x.yml", want: "because of --config-file"},
+		{step: "conftest test -", want: "add it under checks"},
+		{"conftest test $SHOWFILE -p ../policy", "a/conftest.toml", `namespace = ["other"]`, "the settings in a/conftest.toml; convert it by hand"},
+		{"conftest test $SHOWFILE -p ../policy", "a/conftest.yaml", "namespace: other", "the settings in a/conftest.yaml"},
+		{"checkov -d .", "a/.checkov.yaml", "external-checks-dir: [../rules]", "external-checks-dir in a/.checkov.yaml"},
+		{"tflint", "a/.tflint.hcl", `plugin "opa" { policy_dir = "../rules" }`, "policy_dir in a/.tflint.hcl"},
+		{"checkov -d .", "a/.checkov.yaml", "skip-check: [CKV_1]\nsoft-fail: false", "command: checkov"},
+		{step: "conftest test $SHOWFILE -p ../rules -p ../lib", want: "command: conftest"},
+	} {
+		got := writeProposal(t, writeCheckout(t, txtar.Parse([]byte("-- atlantis.yaml --\nversion: 3\nprojects: [{dir: a, workflow: w}]\n"+
+			"workflows: {w: {plan: {steps: [plan, show, {run: '"+tc.step+"'}]}}}\n-- a/main.tf --\nterraform {\n  backend \"local\" {}\n}\n"+
+			"-- "+cmp.Or(tc.file, "x")+" --\n"+tc.text))))
+		converted := strings.Contains(got, "\nchecks:") || strings.Contains(got, "\npolicies:")
+		if !strings.Contains(got, tc.want) || converted != strings.HasPrefix(tc.want, "command:") {
+			t.Errorf("%s: want %q in:\n%s", tc.step, tc.want, got)
 		}
 	}
 }

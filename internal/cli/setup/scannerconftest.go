@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// convertConftestCall adds a policy entry for each policy path of a call that tests the plan.
+// convertConftestCall adds a policy entry for a call that tests the plan, or a check if no entry has its meaning.
 func (c stepConverter) convertConftestCall(call scannerCall, enforcement string) bool {
 	if len(call.args) == 0 || call.args[0] != "test" {
 		return false
@@ -36,15 +36,14 @@ func (c stepConverter) convertConftestCall(call scannerCall, enforcement string)
 	if !testsPlan || !c.resolveAll(paths) || !c.resolveAll(entry.Data) {
 		return false
 	}
-	if slices.Contains(call.args, "--fail-on-warn") {
+	if slices.Contains(call.args, "--fail-on-warn") || len(paths) > 1 {
 		return c.addConftestCheck(call, enforcement, slices.Concat(paths, entry.Data))
 	}
 	if c.project.key != c.project.Dir {
 		c.review.add("the policies of its conftest steps apply to every instance", c.project.Dir)
 	}
-	for _, entry.Path = range paths {
-		c.addPolicy(entry)
-	}
+	entry.Path = paths[0]
+	c.addPolicy(entry)
 	return true
 }
 

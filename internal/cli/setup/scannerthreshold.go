@@ -50,8 +50,8 @@ func (c stepConverter) splitByRules(call scannerCall) []scannerCall {
 	return []scannerCall{only, others}
 }
 
-// addConftestCheck runs conftest itself, because a policy's warnings never block. files are its
-// rules and data, relative to the root.
+// addConftestCheck runs conftest itself, because a policy's warnings never block, and two policies
+// share no rules. files are its rules and data, relative to the root.
 func (c stepConverter) addConftestCheck(call scannerCall, enforcement string, files []string) bool {
 	words := append([]string{call.program}, call.args...)
 	if i := slices.Index(words, "-"); i >= 0 {
