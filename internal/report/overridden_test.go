@@ -23,3 +23,12 @@ func TestMarkOverridden(t *testing.T) {
 		t.Errorf("after the expiry: got %q, want %q", lines, denied)
 	}
 }
+
+func TestAdvisoryFindingsFollowThoseThatBlock(t *testing.T) {
+	findings := []api.Finding{{Rule: "check-error", Level: api.Deny, Message: "m"}}
+	lines := report.FindingLines([]api.Verdict{{Path: "slow", Enforcement: api.Advisory, Findings: findings},
+		{Path: "lint", Enforcement: api.HardMandatory, Findings: findings}})
+	if len(lines) != 2 || lines[0] != "DENY check-error (lint): m" || lines[1] != "WARN check-error (slow, advisory): m" {
+		t.Errorf("got %q", lines)
+	}
+}

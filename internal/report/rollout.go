@@ -59,6 +59,9 @@ func FindingLines(verdicts []api.Verdict) (lines []string) {
 			if v.Enforcement != api.HardMandatory {
 				f.Rule += ", " + string(v.Enforcement)
 			}
+			if v.Enforcement == api.Advisory { // it does not block, so it must not read or rank like a denial
+				f.Level = api.Warn
+			}
 			findings = append(findings, f)
 		}
 		if v.Error == "" {

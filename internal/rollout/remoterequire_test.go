@@ -43,6 +43,9 @@ func TestMergeStatusRefusals(t *testing.T) {
 		var got []string
 		for _, refusal := range r.MergeStatusRefusals(status, nil) {
 			got = append(got, refusal.Message)
+			if unreported := strings.Contains(c.want, "scan") || name == "not reported"; unreported != strings.Contains(refusal.Hint, "nothing has reported") {
+				t.Errorf("%s: hint %q", name, refusal.Hint)
+			}
 		}
 		if other := r.MergeStatusRefusals(status, []string{"dev"}); strings.Join(got, "|") != c.want || len(other) > 0 {
 			t.Errorf("%s: got %q, and %v for another stack; want %q", name, got, other, c.want)
