@@ -76,28 +76,51 @@ func (p patternCheck) lacksInstance(pattern string) bool {
 	return err == nil && !slices.ContainsFunc(result.Stacks, func(s stack.Stack) bool { return alone.Covers(s.Key) })
 }
 
-// CheckFileWarnings names the files of a pull request that checks take from the default
-// branch instead. c is the default branch's configuration.
-func (c Config) CheckFileWarnings(changed []string) []string {
-	const shown = 5
-	var owned []string
+// CheckFileWarnings says, for the checks of some stacks, which files of a pull request they take
+// from the default branch instead, and which others may steer them. c is the default branch's configuration.
+func (c Config) CheckFileWarnings(changed []string, stacks []stack.Key) (warnings []string) {
+	changed = slices.Sorted(slices.Values(changed))
+	checks := map[string][]string{} // by the rest of their warning
 	for _, each := range c.Settings.Checks {
-		owns := checkspec.Definition{Command: each.Command, Globs: each.Files}.Owner()
-		for _, name := range changed {
-			if !strings.HasSuffix(name, "/") && owns(name) {
-				owned = append(owned, name)
-			}
+		if !slices.ContainsFunc(stacks, each.Covers) {
+			continue
+		}
+		owned, exposed := checkspec.Definition{Command: each.Command, Globs: each.Files}.SplitChanges(changed)
+		if len(owned) > 0 {
+			text := "these files come from the default branch, so their changes count only after the merge: " + listFiles(owned)
+			checks[text] = append(checks[text], each.Name)
+		}
+		if len(exposed) > 0 {
+			text := "these changed files come from the pull request; if one is a script, rules or configuration, review it and list it under files: " + listFiles(exposed)
+			checks[text] = append(checks[text], each.Name)
 		}
 	}
-	slices.Sort(owned)
-	owned = slices.Compact(owned)
-	if len(owned) == 0 {
+	for _, text := range slices.Sorted(maps.Keys(checks)) {
+		subject := "for the check "
+		if len(checks[text]) > 1 {
+			subject = "for the checks "
+		}
+		warnings = append(warnings, subject+strings.Join(checks[text], ", ")+", "+text)
+	}
+	return warnings
+}
+
+// SetCheckWarnings names the files of a pull request that may steer the checks of a policy set.
+func SetCheckWarnings(changed []string) []string {
+	exposed := slices.DeleteFunc(slices.Sorted(slices.Values(changed)), func(name string) bool { return !checkspec.MaySteer(name) })
+	if len(exposed) == 0 {
 		return nil
 	}
-	if more := len(owned) - shown; more > 0 {
-		owned = append(owned[:shown], fmt.Sprintf("and %d more", more))
+	return []string{"for the checks of policy sets, these changed files come from the pull request unless they are among a check's files; " +
+		"if one is a script, rules or configuration, review it: " + listFiles(exposed)}
+}
+
+func listFiles(names []string) string {
+	const shown = 10
+	if more := len(names) - shown; more > 0 {
+		return fmt.Sprintf("%s, and %d more", strings.Join(names[:shown], ", "), more)
 	}
-	return []string{"checks take their files from the default branch, so these changes count only after the merge: " + strings.Join(owned, ", ")}
+	return strings.Join(names, ", ")
 }
 
 // ReadCheck returns a check with its scripts and configuration below root. A link is

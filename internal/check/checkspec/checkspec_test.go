@@ -20,3 +20,31 @@ func TestOwner(t *testing.T) {
 		}
 	}
 }
+
+func TestRulesAndScriptsAreOwnedOrExposed(t *testing.T) {
+	t.Parallel()
+	for _, tc := range []struct{ command, file, want string }{
+		{`conftest test "$ASSIZE_PLAN_JSON" --policy ../policy`, "policy/new.rego", "owned"},
+		{`conftest test "$ASSIZE_PLAN_JSON" -p "$RULES"`, "any/m.rego", "owned"},
+		{`conftest test "$ASSIZE_PLAN_JSON"`, "web/conftest.toml", "owned"},
+		{`conftest test - -d ../a,../limits`, "limits/x.json", "owned"},
+		{`conftest test - --data=limits.json`, "web/limits.json", "owned"},
+		{`opa eval -b ${ASSIZE_ROOT}/rules data.deny`, "rules/data.json", "owned"},
+		{`conftest test - && checkov -d charts`, "charts/values.yaml", "exposed"},
+		{`conftest verify -p policy`, "policy/m.rego", "exposed"},
+		{`sh ../scripts/$ASSIZE_STACK-lint`, "scripts/prod/app-lint", "owned"},
+		{`"${ASSIZE_ROOT}/scripts/${ASSIZE_STACK}_lint"`, "scripts/app_lint", "owned"},
+		{`sh ../scripts/$ASSIZE_STACK-lint`, "scripts/helper", "exposed"},
+		{`sh $ASSIZE_STACK.sh`, "app/app.sh", "exposed"},
+		{`sh "$(cat name)"`, "app/x", "exposed"},
+		{`make lint`, "app/Makefile", "exposed"},
+		{`make lint`, "app/main.tf", ""},
+		{`make lint`, "README.md", ""},
+		{`tofu fmt -check`, "app/Makefile", ""},
+	} {
+		owned, exposed := checkspec.Definition{Command: tc.command}.SplitChanges([]string{tc.file})
+		if (len(owned) > 0) != (tc.want == "owned") || (len(exposed) > 0) != (tc.want == "exposed") {
+			t.Errorf("%s: owned %q, exposed %q; want %s to be %q", tc.command, owned, exposed, tc.file, tc.want)
+		}
+	}
+}

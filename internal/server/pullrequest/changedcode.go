@@ -8,7 +8,10 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/internal/check"
+	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/stack"
 )
 
 // Limits of the changed code that a rollout stores.
@@ -66,21 +69,39 @@ func (m *mirror) findOtherIgnores(ctx context.Context, base, head string, files 
 	return check.FindNewIgnores(before, after)
 }
 
-// checkWarnings names the changed files and comments that have no effect on checks.
-func (m *mirror) checkWarnings(changed map[string][]check.Lines, ignores check.Ignores) []string {
+// unlistedChanges replaces the warnings about files if the changes are unknown.
+const unlistedChanges = "the changed files cannot be listed, and checks read all but their own from the pull request; review its scripts, rules and configuration"
+
+// checkWarnings names the changed files and comments that have no effect on checks, and the files that may steer them.
+func (m *mirror) checkWarnings(r *rollout.Remote) []string {
 	if m.base.Settings == nil || len(m.base.Settings.Checks) == 0 { // nil if the default branch is broken
 		return nil
 	}
-	return append(m.base.CheckFileWarnings(slices.Collect(maps.Keys(changed))), ignores.Warnings()...)
+	if r.Ignores.Unknown {
+		return append(r.Ignores.Warnings(), unlistedChanges)
+	}
+	var keys []stack.Key
+	for _, member := range r.Members {
+		if key, err := stack.ParseKey(member.Key); err == nil { // the others have no run
+			keys = append(keys, key)
+		}
+	}
+	return append(m.base.CheckFileWarnings(slices.Collect(maps.Keys(r.Changed)), keys), r.Ignores.Warnings()...)
 }
 
-// warnOfIgnores names the comments that have no effect on a run's checks. Those of policy sets
-// are only known once the run exists.
+// warnOfIgnores names the comments that have no effect on a run's checks, and the files that may
+// steer those of policy sets, which are only known once the run exists.
 func (p *pass) warnOfIgnores(policies []run.Policy) {
 	if !slices.ContainsFunc(policies, run.Policy.IsCheck) {
 		return
 	}
-	for _, warning := range p.rollout.Ignores.Warnings() {
+	warnings := p.rollout.Ignores.Warnings()
+	if p.rollout.Ignores.Unknown {
+		warnings = append(warnings, unlistedChanges)
+	} else if slices.ContainsFunc(policies, func(each run.Policy) bool { return each.IsCheck() && each.SetName != repo.ConfigName }) {
+		warnings = append(warnings, repo.SetCheckWarnings(slices.Collect(maps.Keys(p.rollout.Changed)))...)
+	}
+	for _, warning := range warnings {
 		if !slices.Contains(p.rollout.Warnings, warning) {
 			p.rollout.Warnings = append(p.rollout.Warnings, warning)
 		}

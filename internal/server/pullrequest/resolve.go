@@ -108,7 +108,7 @@ func (p *pass) buildRollout(ctx context.Context, m *mirror, s selection, r *roll
 		return brokenHooks
 	case len(r.Members) > 0:
 		r.Changed, r.Ignores = m.changedCode(ctx, s)
-		r.Warnings = append(r.Warnings, m.checkWarnings(r.Changed, r.Ignores)...)
+		r.Warnings = append(r.Warnings, m.checkWarnings(r)...)
 		if broken, err = p.prepareRuns(ctx, m, r, found, archive); err != nil {
 			return err
 		}

@@ -30,7 +30,9 @@ func TestChecksComeFromTheDefaultBranch(t *testing.T) {
 		func(s *daemon.Settings) { s.Runs.Capacity = 2 })
 	p := w.openPull("change", files{"dns/main.tf": "# todo\n" + stackFile("todo", ""), "dns/.tflint.hcl": "\n",
 		"ci/scan.sh": `echo '{"version": "2.1.0", "runs": [{"results": []}]}'`, "assize.yaml": "tool: tofu\n"})
-	if body := p.awaitComment("todo-5", "terraform_data.x", "(dns/main.tf:5)", "only after the merge", "dns/.tflint.hcl"); strings.Contains(body, "DENY todo-1") {
+	if body := p.awaitComment("todo-5", "terraform_data.x", "(dns/main.tf:5)",
+		"for the check scan, these files come from the default branch", "only after the merge: ci/scan.sh, dns/.tflint.hcl",
+		"for the check guard, these changed files come from the pull request", "under files: ci/scan.sh"); strings.Contains(body, "DENY todo-1") {
 		t.Errorf("the result on unchanged code is a finding:\n%s", body)
 	}
 	p.awaitChecks("failure", "failure")

@@ -1,0 +1,148 @@
+package checkspec
+
+import (
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/bmatcuk/doublestar/v4"
+
+	"github.com/assize-iac/assize/internal/lazy"
+)
+
+// scannerConfig matches the files and directories that common tools read without being told to.
+var scannerConfig = lazy.Regexp(`(^|/)(\.tflint\.(hcl|json|d)|\.checkov\.(ya?ml|baseline)|trivy(-secret)?\.ya?ml|\.trivyignore(\.ya?ml)?|\.tfsec|` +
+	`\.infracost|infracost(-usage)?\.ya?ml|\.semgrep(ignore|\.ya?ml)?|\.gitleaks(ignore|\.toml)|conftest\.(toml|json|ya?ml|env|dotenv))(/|$)`)
+
+// stackCode matches the files that a check is about, even if its command names them.
+var stackCode = lazy.Regexp(`\.(tf|tofu|tfvars)(\.json)?$|(^|/)(\.terraform\.lock\.hcl|terragrunt\.hcl)$`)
+
+const scriptExtension = `\.(sh|bash|py|rb|pl|[cm]?js)$`
+
+var (
+	// ownPath matches the words of a command that name a script, or a file by its path.
+	ownPath    = lazy.Regexp(`/|` + scriptExtension)
+	scriptName = lazy.Regexp(scriptExtension)
+	// precedesOwnPath matches interpreters and the options that take a configuration or ignore file.
+	precedesOwnPath = lazy.Regexp(`^((ba|da|z)?sh|source|\.|python3?|node|ruby|perl|-c|--?[\w-]*conf[\w-]*|` +
+		`--(baseline|baseline-path|ignorefile|ignore-policy|gitleaks-ignore-path|usage-file)|\w+_CONFIG(_FILE)?)$`)
+	// precedesRules matches the options and variables that take a directory of custom rules.
+	precedesRules = lazy.Regexp(`^(--(external-checks-dir|custom-check-dir|config-check|config-policy|config-data|rego-policy-dir)|` +
+		`TFLINT_OPA_POLICY_DIR|CKV_EXTERNAL_CHECKS_DIR|CONFTEST_(POLICY|DATA))$`)
+	// regoCall matches a call that evaluates Rego, as opposed to one that lints or tests it.
+	regoCall = lazy.Regexp(`\b(conftest\s(?:[^;|&\n]*\s)?test|opa\s+(?:eval|exec))\s[^;|&\n]*`)
+	// regoOption matches the rules or data of such a call. Other programs name what they scan with -p and -d.
+	regoOption     = lazy.Regexp(`\s(?:--(?:policy|data|bundle)[\s=]+|-[pdb][\s=]*)(\S+)`)
+	bracedVariable = lazy.Regexp(`\$\{(\w+)\}`)
+	variable       = lazy.Regexp(`\$\w+`)
+	// pathStart matches the part of a path that only leads to a directory above.
+	pathStart = lazy.Regexp(`^(\$\w+/|\.\.?/)+`)
+)
+
+// Owner returns a function that reports whether a file, named from the root, is a script or
+// configuration of the check. A name in the command matches in every directory, because the
+// command can reach it through variables, links and cd. Other words may name files to scan.
+func (d Definition) Owner() func(name string) bool { return d.matchFiles(ownPath().MatchString) }
+
+// CertainOwner is [Definition.Owner] without the files that only a slash marks, which may be the command's output.
+func (d Definition) CertainOwner() func(name string) bool {
+	return d.matchFiles(scriptName().MatchString)
+}
+
+// Words returns the parts of the command that may name a file.
+func (d Definition) Words() []string { return splitWords(d.Command) }
+
+func splitWords(command string) []string {
+	return strings.FieldsFunc(command, func(r rune) bool { return strings.ContainsRune(" \t\r\n\"'`=,;:|&<>(){}", r) })
+}
+
+func (d Definition) matchFiles(isOwnWord func(string) bool) func(name string) bool {
+	named, previous := map[string]bool{}, ""
+	ruleDirs, readsRego := listRegoPaths(d.Command)
+	for _, name := range ruleDirs { // each may be a file
+		named[name] = true
+	}
+	for _, word := range d.Words() {
+		if isOwnWord(word) || precedesOwnPath().MatchString(previous) {
+			named[path.Base(word)] = true
+		}
+		if precedesRules().MatchString(previous) {
+			ruleDirs = append(ruleDirs, path.Base(word))
+		}
+		previous = word
+	}
+	patterns := listVariablePaths(d.Command)
+	return func(name string) bool {
+		matches := func(glob string) bool {
+			return doublestar.MatchUnvalidated(glob, name) || doublestar.MatchUnvalidated(glob+"/**", name)
+		}
+		holds := func(dir string) bool { return strings.Contains("/"+name, "/"+dir+"/") }
+		owned := slices.ContainsFunc(ruleDirs, holds) || named[path.Base(name)] || scannerConfig().MatchString(name) || slices.ContainsFunc(d.Globs, matches) ||
+			readsRego && path.Ext(name) == ".rego" || slices.ContainsFunc(patterns, func(p *regexp.Regexp) bool { return p.MatchString(name) })
+		return owned && !stackCode().MatchString(name)
+	}
+}
+
+// listRegoPaths returns the base names of the rules and data that a command gives to conftest or OPA.
+func listRegoPaths(command string) (names []string, readsRego bool) {
+	for _, call := range regoCall().FindAllString(strings.ReplaceAll(command, "\\\n", " ")+" ", -1) {
+		readsRego = true
+		for _, option := range regoOption().FindAllStringSubmatch(call, -1) {
+			for _, word := range splitWords(option[1]) {
+				names = append(names, path.Base(word))
+			}
+		}
+	}
+	return names, readsRego
+}
+
+// listVariablePaths returns a pattern for each script or configuration whose name has a variable, such as
+// ci/$ASSIZE_STACK-lint. A name with too little fixed text is left out, because it would match the files to scan.
+func listVariablePaths(command string) (patterns []*regexp.Regexp) {
+	const mark = "\x00"
+	command = variable().ReplaceAllString(bracedVariable().ReplaceAllString(command, "$$${1}"+mark), "$0"+mark)
+	previous := ""
+	for _, word := range splitWords(strings.NewReplacer(`"`, "", "'", "").Replace(command)) {
+		isOwn := scriptName().MatchString(word) || precedesOwnPath().MatchString(previous) || previous == ""
+		previous = word
+		word = pathStart().ReplaceAllString(strings.NewReplacer(mark+mark+"/", "/", mark+"/", "/").Replace(word), "")
+		word = strings.ReplaceAll(variable().ReplaceAllString(word, "*"), mark, "")
+		base := path.Base(word)
+		if isOwn && strings.Contains(base, "*") && !strings.HasSuffix(base, "*") && strings.Trim(strings.TrimSuffix(word, path.Ext(word)), "*/") != "" {
+			if pattern, err := regexp.Compile(`(^|/)` + strings.ReplaceAll(regexp.QuoteMeta(word), `\*`, ".*") + `$`); err == nil {
+				patterns = append(patterns, pattern)
+			}
+		}
+	}
+	return patterns
+}
+
+// OwnsDirectory reports whether a function from [Definition.Owner] covers the files of a directory, whatever their names.
+func OwnsDirectory(owns func(string) bool, dir string) bool { return owns(dir + "/\x00") }
+
+var (
+	// formatCall matches a command that reads only code.
+	formatCall = lazy.Regexp(`^\s*(tofu|terraform) fmt( +-[-\w=]+)*\s*$`)
+	// inertFile matches documentation, and the files that configure Assize.
+	inertFile = lazy.Regexp(`\.(md|png|jpe?g|svg)$|(^|/)\.?assize\.yaml$|/$`)
+)
+
+// MaySteer reports whether a file could be a script, rules or configuration of some check.
+func MaySteer(name string) bool {
+	return !stackCode().MatchString(name) && !inertFile().MatchString(name)
+}
+
+// SplitChanges returns the changed files that the check takes from its own source, and the others that may
+// steer it. No reading of the command rules those out: a script or a configuration can name any file.
+func (d Definition) SplitChanges(changed []string) (owned, exposed []string) {
+	owns, readsOnlyCode := d.Owner(), formatCall().MatchString(d.Command)
+	for _, name := range changed {
+		if !strings.HasSuffix(name, "/") && owns(name) {
+			owned = append(owned, name)
+		} else if MaySteer(name) && !readsOnlyCode {
+			exposed = append(exposed, name)
+		}
+	}
+	return owned, exposed
+}
