@@ -10,13 +10,16 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/api/client"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/cli/command"
 	"github.com/assize-iac/assize/internal/cli/credentials"
 	"github.com/assize-iac/assize/internal/cli/doctor"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/report/page"
+	"github.com/assize-iac/assize/internal/server/daemon"
 )
 
 func newDoctorCmd(g *globals) *cobra.Command {
@@ -87,6 +90,9 @@ func checkConnection(ctx context.Context, r *command.Connection) doctor.Result {
 	}
 	var me v1.Caller
 	err := r.Connect()
+	if token := strings.TrimSpace(os.Getenv(daemon.AgentTokenVariable)); err != nil && token != "" { // an agent's user needs no login
+		return checkAgentToken(ctx, r, token)
+	}
 	if err == nil {
 		err = r.Ask(ctx, v1.Whoami{}, &me)
 	}
@@ -97,6 +103,26 @@ func checkConnection(ctx context.Context, r *command.Connection) doctor.Result {
 		return doctor.FromError(doctor.Failed, err, "correct "+command.OrganisationVariable)
 	}
 	return doctor.Result{Status: doctor.OK, Detail: "logged in to " + r.Address() + " as " + me.Name}
+}
+
+// checkAgentToken tests the token with a request that neither registers an agent nor claims a run.
+func checkAgentToken(ctx context.Context, r *command.Connection, token string) doctor.Result {
+	if parsed, err := identity.ParseToken(token); err != nil || parsed.Kind() != identity.AgentToken {
+		return doctor.Result{Status: doctor.Failed, Detail: daemon.AgentTokenVariable + " is not set to an agent token", Fix: "assize agent token create POOL"}
+	}
+	address, err := r.ResolveAddress(credentials.Saved{}) // agents ignore saved logins
+	var server *client.Client
+	if err == nil {
+		server, err = client.New(client.Server{URL: address, Token: token, CA: os.Getenv(command.CAVariable), Agent: "assize/" + r.Version})
+	}
+	if err == nil {
+		// The server checks the token, then ignores a report that names no attempt.
+		err = server.Ask(ctx, attempt.Report{Process: "doctor", Event: attempt.Lost}, nil)
+	}
+	if err != nil {
+		return doctor.FromError(doctor.Failed, err, "check the URL, "+command.CAVariable+" and your proxy settings")
+	}
+	return doctor.Result{Status: doctor.OK, Detail: address + " accepts the agent token"}
 }
 
 // checkOrganisation looks for the organisation that the environment names, if it names one.

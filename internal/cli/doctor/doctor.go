@@ -15,6 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/local"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/server/daemon"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/server/postgres/cluster"
 	"github.com/assize-iac/assize/internal/tofu"
@@ -83,6 +84,9 @@ func Postgres(ctx context.Context) Result {
 	url := os.Getenv("DATABASE_URL")
 	if url == "" {
 		programs, err := cluster.Find()
+		if err != nil && os.Getenv(daemon.AgentTokenVariable) != "" {
+			return Result{Status: Skipped, Detail: "an agent does not need it"}
+		}
 		if err != nil {
 			return FromError(Warning, err, "install PostgreSQL")
 		}
