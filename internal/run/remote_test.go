@@ -161,3 +161,23 @@ func TestRemoteAppliesAtMostOnce(t *testing.T) {
 		}
 	})
 }
+
+func TestBlockersExplainAHeldTrigger(t *testing.T) {
+	for _, c := range []struct {
+		q       run.Request
+		vouched bool
+		want    string
+	}{
+		{run.Request{Source: run.FromTrigger, AutoApply: new(false)}, true, "a failed or targeted apply"},
+		{run.Request{Source: run.FromTrigger}, false, "has not been applied yet"},
+		{run.Request{Source: run.FromTrigger}, true, ""},
+		{run.Request{AutoApply: new(false)}, true, ""},
+	} {
+		r := checkedRun(t, c.q, gate.ApprovalRule{}, run.Policy{Enforcement: api.Advisory})
+		r.CreatorMayApply = c.vouched
+		got := r.Blockers(r.now, r.at)[0].Message
+		if reason, ok := strings.CutPrefix(got, "the run is not confirmed"); !ok || !strings.Contains(reason, c.want) || c.want == "" && reason != "" {
+			t.Errorf("got %q, want the reason %q", got, c.want)
+		}
+	}
+}

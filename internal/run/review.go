@@ -57,9 +57,25 @@ func (r *Remote) Blockers(now Conditions, at time.Time) []api.Refusal {
 			refusals[i].Hint = "assize run override " + r.ID + " --justification TEXT"
 		} else if refusal.What != "approval" {
 			refusals[i].Hint = "start a new run"
+		} else if now.Rule.Required == 0 && refusal != gate.Held() {
+			refusals[i].Message += r.explainHeldTrigger()
 		}
 	}
 	return refusals
+}
+
+// explainHeldTrigger returns a clause that says why a triggered run needs confirmation
+// whatever the stack's setting, or "".
+func (r *Remote) explainHeldTrigger() string {
+	const held = "; auto-apply does not cover this triggered run, because "
+	switch q := r.Request; {
+	case q.Source != FromTrigger || r.AutoApply:
+	case q.AutoApply != nil && !*q.AutoApply:
+		return held + "it could destroy what a failed or targeted apply of other files, or the link's earlier source, created"
+	case !r.CreatorMayApply:
+		return held + "its configuration has not been applied yet"
+	}
+	return ""
 }
 
 func (r *Remote) beginReview(by Actor, now Conditions, url string) {
