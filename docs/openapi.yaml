@@ -8940,6 +8940,11 @@ components:
           type: string
         name:
           type: string
+        stacks:
+          description: 'in lists: names of the stacks that use the key and that you can see'
+          items:
+            type: string
+          type: array
       required:
         - created
         - id

@@ -7,6 +7,7 @@ type SSHKey struct {
 	ID      string    `json:"id"`
 	Name    string    `json:"name"`
 	Created time.Time `json:"created"`
+	Stacks  []string  `json:"stacks,omitempty" doc:"in lists: names of the stacks that use the key and that you can see"`
 }
 
 // ListSSHKeys lists an organisation's keys.

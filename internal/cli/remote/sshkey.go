@@ -2,6 +2,7 @@ package remote
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"os"
 	"strings"
@@ -14,6 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/cli/command"
 	"github.com/assize-iac/assize/internal/httpbind"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/report/page"
 )
 
 func newSSHKeyCmd(g *globals) *cobra.Command {
@@ -130,6 +132,10 @@ func newSSHKeyDeleteCmd(g *globals) *cobra.Command {
 			}
 			if err := r.Ask(ctx, v1.DeleteSSHKey{Key: k.ID}, nil); err != nil {
 				return err
+			}
+			if len(k.Stacks) > 0 {
+				fmt.Fprintf(g.Err, "assize: warning: %s can no longer fetch Git modules with this key: %s\n", page.Plural(len(k.Stacks), "stack"), page.Visible(strings.Join(k.Stacks, ", ")))
+				fmt.Fprintln(g.Err, "assize: hint: assign another with assize stack set STACK --ssh-key NAME")
 			}
 			return printResult(g, r, k, "Deleted SSH key %s.", k.Name)
 		}})

@@ -27,8 +27,16 @@ func (s *server) listSSHKeys(ctx context.Context, who identity.Principal, in v1.
 	if err != nil {
 		return v1.Page[v1.SSHKey]{}, err
 	}
+	stacks, err := control.Read(ctx, s.control, who, (*postgres.View).SSHKeyStacks, id)
+	if err != nil {
+		return v1.Page[v1.SSHKey]{}, err
+	}
 	all, err := control.Read(ctx, s.control, who, (*postgres.View).SSHKeys, id)
-	return pageOfAll(all, err, in.Paging, func(k postgres.SSHKey) string { return nameKey(k.Name, k.ID) }, sshKey)
+	return pageOfAll(all, err, in.Paging, func(k postgres.SSHKey) string { return nameKey(k.Name, k.ID) }, func(k postgres.SSHKey) v1.SSHKey {
+		doc := sshKey(k)
+		doc.Stacks = stacks[k.ID]
+		return doc
+	})
 }
 
 func (s *server) createSSHKey(ctx context.Context, who identity.Principal, in v1.CreateSSHKey) (v1.SSHKey, error) {

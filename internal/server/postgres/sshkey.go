@@ -150,3 +150,30 @@ func (v *View) SSHKeys(ctx context.Context, who identity.Principal, organisation
 	}
 	return pgx.CollectRows(rows, pgx.RowToStructByPos[SSHKey])
 }
+
+const sqlStacksWithSSHKey = `
+	SELECT array(SELECT id FROM stacks WHERE organisation = @organisation AND settings->>'ssh-key-id' <> '')`
+
+// SSHKeyStacks returns the names of the visible stacks that use each of an organisation's keys, by key ID.
+func (v *View) SSHKeyStacks(ctx context.Context, who identity.Principal, organisation string) (map[string][]string, error) {
+	if err := v.permitCall(ctx, sshKeyCall(who, "ssh_key:read", identity.VariableRead, SSHKey{Organisation: organisation})); err != nil {
+		return nil, err
+	}
+	var ids []string
+	if err := v.tx.QueryRow(ctx, sqlStacksWithSSHKey, pgx.NamedArgs{"organisation": organisation}).Scan(&ids); err != nil || len(ids) == 0 {
+		return nil, err
+	}
+	stacks, _, err := v.Stacks(ctx, who, StackQuery{Organisation: organisation, IDs: ids, Limit: len(ids)})
+	if err != nil {
+		return nil, err
+	}
+	names := map[string][]string{}
+	for _, s := range stacks {
+		settings, err := s.RunSettings()
+		if err != nil {
+			return nil, err
+		}
+		names[settings.SSHKey] = append(names[settings.SSHKey], s.Name)
+	}
+	return names, nil
+}

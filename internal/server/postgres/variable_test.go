@@ -95,6 +95,7 @@ func (w world) variableCalls(ctx context.Context, who identity.Principal) map[st
 		"RemoveVariableSet": func(u *postgres.Update) error { return u.RemoveVariableSet(ctx, who, w.set, stacks, nil) },
 		"DeleteVariableSet": func(u *postgres.Update) error { return u.DeleteVariableSet(ctx, who, w.set) },
 		"SSHKey":            func(u *postgres.Update) error { _, err := u.SSHKey(ctx, who, w.sshKey); return err },
+		"SSHKeyStacks":      func(u *postgres.Update) error { _, err := u.SSHKeyStacks(ctx, who, org); return err },
 		"SSHKeys":           func(u *postgres.Update) error { _, err := u.SSHKeys(ctx, who, org); return err },
 		"CreateSSHKey": func(u *postgres.Update) error {
 			_, err := u.CreateSSHKey(ctx, who, postgres.SSHKey{ID: postgres.NewSSHKeyID(), Organisation: org, Name: "k", Value: fakeCiphertext("k")})
