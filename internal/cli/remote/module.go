@@ -3,6 +3,7 @@ package remote
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -45,6 +46,14 @@ func (r *connection) moduleSource(name, provider string) string {
 	return strings.Join([]string{host, r.Organisation, name, provider}, "/")
 }
 
+// warnUnusableRegistry warns if the tools would reject the host in a module's source.
+func (g *globals) warnUnusableRegistry(address string) {
+	if _, host, _ := strings.Cut(address, "://"); !strings.Contains(host, ".") {
+		fmt.Fprintf(g.Err, "assize: warning: OpenTofu and Terraform cannot install modules from %s: a registry's hostname must have a dot\n", page.Visible(host))
+		fmt.Fprintln(g.Err, "assize: hint: start the server with such a name in --public-url, or on one machine with --listen 127.0.0.1:PORT, and log in there")
+	}
+}
+
 const modulePublishHelp = `Upload DIR, by default the current directory, and create the module if necessary.
 These are left out: state, tfplan, *.tfplan, *.tfvars, *.tfbackend, *.env, .env.*,
 .envrc, CLI configuration files, assize-secrets*.yaml and the directories .git,
@@ -72,6 +81,7 @@ func newModulePublishCmd(g *globals) *cobra.Command {
 			if err := r.Ask(ctx, v1.PublishModule{ModuleAddress: at, Version: version, Body: body}, &m); err != nil {
 				return err
 			}
+			g.warnUnusableRegistry(r.Address())
 			return printResult(g, r, m, "Published %s/%s %s with %s.\n  source  = %q\n  version = %q",
 				m.Name, m.Provider, version, page.Plural(files, "file"), r.moduleSource(m.Name, m.Provider), version)
 		}})
@@ -96,6 +106,9 @@ func newModuleListCmd(g *globals) *cobra.Command {
 			all, err := listItems[v1.RegistryModule](ctx, r, 0, func(p v1.Paging) httpbind.Request { return v1.ListRegistryModules{Organisation: in, Paging: p} })
 			if err != nil {
 				return err
+			}
+			if len(all) > 0 {
+				g.warnUnusableRegistry(r.Address())
 			}
 			return printTable(g, r, all, "MODULE,SOURCE,VERSIONS", func(m v1.RegistryModule) []string {
 				vcs.SortVersions(m.Versions)
