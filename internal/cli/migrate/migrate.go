@@ -32,6 +32,8 @@ type Options struct {
 	Parallel    int
 	// Progress is called from several goroutines.
 	Progress func(step string, done, total int)
+	// Waiting gets each new reason why a stack's plan cannot start, from several goroutines.
+	Waiting func(stack, reason string)
 }
 
 // A Migration holds a source organisation as it was read, without states and archives.

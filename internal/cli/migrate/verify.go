@@ -58,7 +58,11 @@ func (d Destination) Verify(ctx context.Context, names []string, timeout time.Du
 	}
 	results := make(chan Check, len(all))
 	forEach(ctx, o, "planning stacks", all, func(stack origin.Resource) {
-		check := d.planStack(ctx, stack, timeout)
+		check := d.planStack(ctx, stack, timeout, func(reason string) {
+			if o.Waiting != nil {
+				o.Waiting(stack.Name(), reason)
+			}
+		})
 		check.Stack = stack.Name()
 		results <- check
 	})
@@ -74,7 +78,7 @@ func (d Destination) Verify(ctx context.Context, names []string, timeout time.Du
 	return checks, nil
 }
 
-func (d Destination) planStack(ctx context.Context, listed origin.Resource, timeout time.Duration) Check {
+func (d Destination) planStack(ctx context.Context, listed origin.Resource, timeout time.Duration, explain func(reason string)) Check {
 	stack, err := d.getResource(ctx, joinPath("workspaces", listed.ID)) // the list omits the configuration
 	hasConfiguration := stack.One(currentConfiguration).ID != ""
 	switch {
@@ -92,7 +96,7 @@ func (d Destination) planStack(ctx context.Context, listed origin.Resource, time
 	if err := d.Ask(ctx, v1.CreateRun{Stack: stack.ID, PlanOnly: true, Message: "Verify the migration"}, &run); err != nil {
 		return Check{Outcome: PlanNotStarted, Detail: describeError(err)}
 	}
-	run, err = d.awaitRun(ctx, run, timeout)
+	run, err = d.awaitRun(ctx, run, timeout, explain)
 	check := Check{Outcome: PlanFailed, Run: run.ID, Summary: run.Summary}
 	switch {
 	case err != nil:
@@ -137,10 +141,14 @@ func describeFailure(run v1.Run, results []v1.PolicyResult) string {
 }
 
 // awaitRun returns a run once it has ended. It cancels a run that it stops waiting for.
-func (d Destination) awaitRun(ctx context.Context, run v1.Run, timeout time.Duration) (v1.Run, error) {
+func (d Destination) awaitRun(ctx context.Context, run v1.Run, timeout time.Duration, explain func(reason string)) (v1.Run, error) {
 	waiting, stop := context.WithTimeout(ctx, timeout)
 	defer stop()
-	for !run.Final {
+	for explained := ""; !run.Final; {
+		if run.Waiting != "" && run.Waiting != explained {
+			explained = run.Waiting
+			explain(explained)
+		}
 		var next v1.Run
 		err := d.Ask(waiting, v1.ShowRun{Run: run.ID, While: run.Status}, &next)
 		if err == nil {

@@ -89,6 +89,10 @@ func newMigrateVerifyCmd(g *globals) *cobra.Command {
 			defer stop()
 			progress := command.NewProgress(g.Err, g.Out, organisation)
 			o.Progress = g.migrationProgress(progress)
+			o.Waiting = func(stack, reason string) {
+				defer progress.Pause()() // also excludes other writers
+				fmt.Fprintln(g.Err, "assize: waiting:", page.Visible(stack+": "+reason))
+			}
 			checks, err := migrate.Destination{Client: r.Client, Organisation: organisation}.Verify(ctx, args, timeout, o)
 			progress.Stop()
 			if err != nil {
@@ -112,11 +116,18 @@ func (g *globals) showMigrationChecks(r *connection, checks []migrate.Check, ski
 	if err != nil {
 		return err
 	}
-	listed := len(checks)
-	checks = slices.DeleteFunc(checks, func(c migrate.Check) bool { return skipLocal && c.Local })
+	var skipped []string
+	skip := func(noun string, match func(migrate.Check) bool) {
+		listed := len(checks)
+		if checks = slices.DeleteFunc(checks, match); len(checks) < listed {
+			skipped = append(skipped, page.Plural(listed-len(checks), noun))
+		}
+	}
+	skip("unused stack", func(c migrate.Check) bool { return c.Outcome == migrate.PlanUnused })
+	skip("local stack", func(c migrate.Check) bool { return skipLocal && c.Local })
 	total := page.Plural(len(checks), "stack")
-	if skipped := listed - len(checks); skipped > 0 {
-		total += " (" + page.Plural(skipped, "local stack") + " not planned)"
+	if len(skipped) > 0 {
+		total += " (" + strings.Join(skipped, " and ") + " not planned)"
 	}
 	if open := slices.DeleteFunc(checks, migrate.Check.Passed); len(open) > 0 {
 		hint := "follow the details above"

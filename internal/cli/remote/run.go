@@ -148,7 +148,7 @@ func (g *globals) showRun(ctx context.Context, r *connection, x v1.Run) error {
 		}
 	}
 	field("timings", report.TimingsLine(x.Timings))
-	field("waiting", x.Waiting)
+	field("waiting", describeWait(x))
 	field("error", x.Error)
 	if x.Apply != nil {
 		field("resources", report.ApplyTally(*x.Apply))
@@ -170,6 +170,14 @@ func (g *globals) showRun(ctx context.Context, r *connection, x v1.Run) error {
 	}
 	_, err := p.WriteTo(g.Out)
 	return err
+}
+
+// describeWait returns what a run waits for, also before the server has noticed a lost agent.
+func describeWait(x v1.Run) string {
+	if x.Waiting == "" && x.AgentPool != "" && run.Stage(x.Status) == run.StagePlanQueued {
+		return "for an agent of the stack's pool"
+	}
+	return x.Waiting
 }
 
 func newRunAttemptsCmd(g *globals) *cobra.Command {
@@ -196,7 +204,7 @@ func newRunLogsCmd(g *globals) *cobra.Command {
 				return g.followRun(ctx, r, x, phases)
 			}
 			for _, phase := range phases {
-				if err := g.printRunLog(ctx, r, v1.ReadRunLog{Run: x.ID, Phase: phase}); err != nil {
+				if err := g.printRunLog(ctx, r, v1.ReadRunLog{Run: x.ID, Phase: phase}, nil); err != nil {
 					return err
 				}
 			}
@@ -208,7 +216,8 @@ func newRunLogsCmd(g *globals) *cobra.Command {
 }
 
 // printRunLog prints whole lines without control codes, because user code writes the log.
-func (g *globals) printRunLog(ctx context.Context, r *connection, q v1.ReadRunLog) error {
+// With q.Wait, it calls idle after each wait that brought no output.
+func (g *globals) printRunLog(ctx context.Context, r *connection, q v1.ReadRunLog, idle func()) error {
 	var pending string
 	for done := false; !done; {
 		var part v1.RunLog
@@ -220,6 +229,9 @@ func (g *globals) printRunLog(ctx context.Context, r *connection, q v1.ReadRunLo
 			return err
 		}
 		q.Offset, done, pending = part.Next, part.Done || !q.Wait && len(text) == 0, pending+string(text)
+		if !done && len(text) == 0 {
+			idle()
+		}
 		end := strings.LastIndexByte(pending, '\n') + 1
 		if done {
 			end = len(pending)
@@ -258,19 +270,25 @@ func (r *connection) pollServer(ctx context.Context, in httpbind.Request, out an
 // followRun prints logs until the run ends or waits for a person, then shows the run.
 func (g *globals) followRun(ctx context.Context, r *connection, x v1.Run, phases []string) (err error) {
 	var waiting string
-	explain := func() {
+	explain := func(x v1.Run) {
 		if x.Waiting != "" && x.Waiting != waiting {
 			fmt.Fprintln(g.Err, "assize: waiting:", page.Visible(x.Waiting))
 		}
 		waiting = x.Waiting
 	}
-	explain()
+	explain(x)
+	explainSilence := func() {
+		var now v1.Run
+		if r.Ask(ctx, v1.ShowRun{Run: x.ID}, &now) == nil { // the next read of the log reports errors
+			explain(now)
+		}
+	}
 	await := func(while ...run.Stage) {
 		for err == nil && run.Stage(x.Status).In(while...) {
 			q := v1.ShowRun{Run: x.ID, While: x.Status}
 			x = v1.Run{}
 			err = r.pollServer(ctx, q, &x)
-			explain()
+			explain(x)
 		}
 	}
 	beforeApply := []run.Stage{run.StageQueued, run.StagePlanQueued, run.StagePlanning, run.StageChecking, run.StageApplyQueued}
@@ -279,7 +297,7 @@ func (g *globals) followRun(ctx context.Context, r *connection, x v1.Run, phases
 			await(beforeApply...)
 		}
 		if err == nil {
-			err = g.printRunLog(ctx, r, v1.ReadRunLog{Run: x.ID, Phase: phase, Wait: !run.Stage(x.Status).Reviewable()})
+			err = g.printRunLog(ctx, r, v1.ReadRunLog{Run: x.ID, Phase: phase, Wait: !run.Stage(x.Status).Reviewable()}, explainSilence)
 		}
 	}
 	await(append(beforeApply, run.StageApplying)...)

@@ -110,6 +110,15 @@ func TestStoppedAgentRequeuesPlans(t *testing.T) {
 	r.Await("a reason for waiting", func() bool { return strings.Contains(r.Waiting, "no agent of pool pool is online") })
 }
 
+func TestPoolWithoutTokensHasNoAgentOnline(t *testing.T) {
+	f := newFixture(t)
+	f.claimAttempt(f.usePool("pool"), newWorker("process", "host"))
+	f.execSQL("DELETE FROM agent_tokens WHERE pool = $1", f.AgentPool)
+	if r := f.startRun(); !strings.Contains(r.Waiting, "no agent of pool pool is online") {
+		t.Errorf("the run is %s and waits for %q", r.Status, r.Waiting)
+	}
+}
+
 func TestDeletedRunStopsBeforeItsSandboxIsDeleted(t *testing.T) {
 	f, b := newFixture(t), &backend{proceed: make(chan struct{})}
 	close(b.proceed)

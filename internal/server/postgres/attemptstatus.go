@@ -30,10 +30,12 @@ func (v *View) RunAttempts(ctx context.Context, who identity.Principal, id strin
 	return pgx.CollectRows(rows, pgx.RowToStructByPos[v1.Attempt])
 }
 
+// An agent whose token was revoked cannot report its exit, so a pool without tokens has none online.
 const sqlQueuedAttempt = `
 	SELECT coalesce((SELECT name FROM agent_pools WHERE id = a.queue), ''), placement, created_at < now() - interval '30 seconds',
 		(SELECT true FROM agent_pool_access WHERE pool = a.queue AND stack = a.stack) IS NOT NULL,
-		EXISTS (SELECT FROM agents WHERE pool = a.queue AND status = 'active' AND seen_at > now() - interval '1 minute' AND a.placement IN ('', placement)),
+		EXISTS (SELECT FROM agents WHERE pool = a.queue AND status = 'active' AND seen_at > now() - interval '1 minute' AND a.placement IN ('', placement))
+			AND (SELECT true FROM agent_tokens WHERE pool = a.queue LIMIT 1) IS NOT NULL,
 		EXISTS (SELECT FROM agents WHERE pool = a.queue AND status = 'draining' AND seen_at > now() - interval '1 minute' AND a.placement IN ('', placement)),
 		coalesce((SELECT run FROM run_attempts s WHERE status = 'running' AND queue = a.queue AND stack = a.stack AND canceled
 			AND (SELECT rollout IS NOT NULL AND stage <> 'uncertain' FROM runs WHERE id = s.run) LIMIT 1), '')
