@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -83,19 +84,29 @@ func (r *rolloutCommand) destroyStacks(ctx context.Context, o destroyOptions) er
 	if r.choice.all {
 		keys = r.selectUnits(keys)
 	}
+	if err := r.Repository.CheckUnreadableDependents(keys); err != nil {
+		return err
+	}
 	r.warnRootOnly("not destroyed", "assize destroy --all")
 	if !o.yes && !g.CanPrompt() {
 		return problem.New(api.Invalid, "cannot ask for confirmation: standard input is not a terminal").
 			WithHint("--yes, or in two steps: assize plan --destroy, then assize apply")
 	}
 	o.plan.flags.Destroy, r.Driver.Destroy = true, true
+	r.continues = true
 	planned, err := r.planStacks(ctx, keys, o.plan)
+	r.continues = false
+	finishScan := func() error {
+		g.summarizeScanProblems(r.Repository.Scan.Problems)
+		return g.finishScan(r.Repository, nil)
+	}
 	if err != nil {
+		err = cmp.Or(err, finishScan())
 		fmt.Fprintln(g.Err, "assize: nothing was destroyed, and the plans were discarded")
 		return errors.Join(err, r.Discard(keys))
 	}
 	if !slices.ContainsFunc(planned.Stacks, rollout.Unfinished) {
-		return nil
+		return finishScan()
 	}
 	if !o.yes && !g.confirm(ctx, keys) {
 		return errors.Join(r.Discard(keys), problem.New(api.Refused, "nothing was destroyed, and the plans were discarded"))

@@ -164,6 +164,11 @@ func planMany(cmd *cobra.Command, g *globals, c stackSelection, o planOptions) e
 		if len(c.args) == 0 && (c.all || !o.flags.Destroy) {
 			keys = r.selectUnits(keys)
 		}
+		if o.flags.Destroy {
+			if err := r.Repository.CheckUnreadableDependents(keys); err != nil {
+				return err
+			}
+		}
 		planned, err := r.planStacks(ctx, keys, o)
 		if err != nil {
 			return err

@@ -33,9 +33,10 @@ type rolloutCommand struct {
 	board *board // nil unless stacks are running
 	kind  api.RolloutKind
 
-	planning bool // an apply plans only some stacks again, so their changes are no overview
-	overview overview
-	notes    quietNotes
+	planning  bool // an apply plans only some stacks again, so their changes are no overview
+	continues bool // an apply follows the plan, so errors of the scan are reported after that
+	overview  overview
+	notes     quietNotes
 }
 
 // withRollout scans the repository and calls do with an interruptible context.
@@ -117,7 +118,9 @@ func (r *rolloutCommand) Done(result api.StackResult, output []byte) {
 // finishRollout prints the summary and returns the worst stack's exit code
 // (docs/reference/exit-codes.md#several-stacks).
 func (r *rolloutCommand) finishRollout(result api.Rollout, err error) error {
-	r.g.summarizeScanProblems(r.Repository.Scan.Problems)
+	if !r.continues {
+		r.g.summarizeScanProblems(r.Repository.Scan.Problems)
+	}
 	if r.board != nil {
 		r.g.annotated = !r.json // by the board
 		if r.printsOverview() {
@@ -134,8 +137,10 @@ func (r *rolloutCommand) finishRollout(result api.Rollout, err error) error {
 	for _, warning := range r.Repository.WarningsFor(keys...) {
 		report.Problem(r.g.Err, "warning", warning)
 	}
-	if err := r.g.finishScan(r.Repository, nil); err != nil {
-		return err
+	if !r.continues {
+		if err := r.g.finishScan(r.Repository, nil); err != nil {
+			return err
+		}
 	}
 	if code := rollout.Exit(result.Stacks); code != 0 {
 		return &command.Exit{Code: code}

@@ -114,8 +114,8 @@ func CompareWithoutTool(was, now api.Binding) []api.Refusal {
 		which := cmp.Or(describeDifferences(valueDigests(was), valueDigests(now)), "a variable file or TF_VAR_* differs")
 		add("variables", "the variables have changed since the plan was made: "+which, variablesHint(was, now))
 	}
-	if changed := describeDifferences(was.Inputs, now.Inputs); changed != "" {
-		add("file", "a file that the configuration reads has changed since the plan was made: "+changed, replanHint)
+	for _, r := range CompareFiles(was, now) {
+		add(r.What, r.Message, r.Hint)
 	}
 	if hasChanged(was.Settings, now.Settings) {
 		add("settings", "the settings of the stack in assize.yaml or .assize.yaml have changed since the plan was made", replanHint)
@@ -259,4 +259,12 @@ func orNone(text string) string {
 		return "none"
 	}
 	return text
+}
+
+// CompareFiles compares the files that the configuration reads.
+func CompareFiles(was, now api.Binding) []api.Refusal {
+	if changed := describeDifferences(was.Inputs, now.Inputs); changed != "" {
+		return []api.Refusal{newRefusal("file", "a file that the configuration reads has changed since the plan was made: "+changed, replanHint)}
+	}
+	return nil
 }

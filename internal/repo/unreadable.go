@@ -26,6 +26,7 @@ type unreadableDirectory struct {
 	modules     []string        // those of paths that are a module's source
 	words       map[string]bool // of all their files
 	readsStates bool
+	unknown     bool // a file that it includes cannot be read
 }
 
 // IncludeUnreadable adds a stand-in to the graph for each directory that could not be read,
@@ -106,6 +107,7 @@ func (r *Repository) markPossibleModules() {
 
 var (
 	relativePath = lazy.Regexp(`(source"?\s*[=:]\s*"|[^\w.])(\.\.?/[^\s"',)\]]*)`)
+	readKeyword  = lazy.Regexp(`terraform_remote_state|tfe_outputs|"dependenc|(?m)^(depends_on|[ \t]*dependenc)`)
 	pathWord     = lazy.Regexp(`[\pL\pN]+`)
 )
 
@@ -121,11 +123,7 @@ func (u *unreadableDirectory) readDirectory(c Config, files fs.FS, stackDir stri
 			if err != nil {
 				u.paths = append(u.paths, ".") // it could name anything
 			}
-			for _, word := range pathWord().FindAllString(string(text), -1) {
-				u.words[word] = true
-			}
-			u.readsStates = u.readsStates || slices.ContainsFunc([]string{"terraform_remote_state", "tfe_outputs", "\ndepends_on", "\ndependenc", `"dependenc`},
-				func(keyword string) bool { return strings.Contains("\n"+string(text), keyword) })
+			u.addWords(string(text))
 			for _, match := range relativePath().FindAllStringSubmatch(string(text), -1) {
 				name := resolveMention(c, queue[0], match[2])
 				isSource := strings.HasPrefix(match[1], "source")
@@ -144,6 +142,13 @@ func (u *unreadableDirectory) readDirectory(c Config, files fs.FS, stackDir stri
 		u.paths = append(u.paths, top...)
 	}
 	u.paths = slices.DeleteFunc(sortedSet(u.paths), func(name string) bool { return name == "" || name == "." })
+}
+
+func (u *unreadableDirectory) addWords(text string) {
+	for _, word := range pathWord().FindAllString(text, -1) {
+		u.words[word] = true
+	}
+	u.readsStates = u.readsStates || readKeyword().MatchString(text)
 }
 
 // resolveMention returns the file or directory that a relative path in dir can mean, or ""
@@ -177,15 +182,18 @@ func (r *Repository) StandIns() []stack.Stack { return r.standIns }
 // read or depends_on, and its text has the name of that stack's directory or state.
 func (r *Repository) MayRead(dir string, s stack.Stack) bool {
 	u := r.unreadable[dir]
-	if u == nil || !u.readsStates || dir == s.Key.Path {
-		return false
-	}
-	mentions := func(name string) bool {
-		words := pathWord().FindAllString(name, -1)
-		return len(words) > 0 && !slices.ContainsFunc(words, func(word string) bool { return !u.words[word] })
-	}
+	return u != nil && dir != s.Key.Path && u.mayRead(s)
+}
+
+func (u *unreadableDirectory) mayRead(s stack.Stack) bool {
 	state := strings.TrimSuffix(strings.TrimSuffix(s.State.ID, ".tfstate"), "/terraform")
-	return s.Key.Path == "." || mentions(path.Base(s.Key.Path)) || mentions(path.Base(state))
+	return u.unknown || u.readsStates && (s.Key.Path == "." || u.mentions(path.Base(s.Key.Path)) || u.mentions(path.Base(state)))
+}
+
+// mentions reports whether the directory's text has every word of a name.
+func (u *unreadableDirectory) mentions(name string) bool {
+	words := pathWord().FindAllString(name, -1)
+	return len(words) > 0 && !slices.ContainsFunc(words, func(word string) bool { return !u.words[word] })
 }
 
 // TreeProblems returns the problems of the scan that belong to no directory, and so can hide any stack.

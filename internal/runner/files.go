@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
@@ -35,10 +36,11 @@ func (s *Stack) bindFiles(p *Planned, started time.Time) error {
 		return err
 	}
 	reads := map[api.FileRead]bool{}
+	outputs := sync.OnceValue(func() map[string]bool { return s.findOutputFiles(p.Plan.Raw, inputs) })
 	for _, in := range inputs {
 		switch {
 		case isInside(s.modulesDir(), in.Path) && s.Session.DataDir() != s.Session.Dir: // bound as a module
-		case in.Mentioned && !s.isCommandInput(in, started):
+		case in.Mentioned && !s.isCommandInput(in, started, outputs):
 		case !in.Guessed:
 			reads[api.FileRead{Path: s.portablePath(in.Path), Pattern: in.Pattern}] = true
 		case !isInside(s.checkoutRoot(), in.Path):
@@ -57,19 +59,6 @@ func (s *Stack) bindFiles(p *Planned, started time.Time) error {
 		return cmp.Or(cmp.Compare(a.Path, b.Path), cmp.Compare(a.Pattern, b.Pattern))
 	})
 	return nil
-}
-
-// isCommandInput reports whether a file that a local command names is its input. Commands
-// also name their outputs, so only files that Git tracks count, and scripts that the plan did not write.
-func (s *Stack) isCommandInput(in scan.FileInput, started time.Time) bool {
-	if !isInside(s.checkoutRoot(), in.Path) || isWorkingFile(filepath.Dir(in.Path), filepath.Base(in.Path)) {
-		return false
-	}
-	if in.Script && !modifiedSince(in.Path, started) {
-		return true
-	}
-	tracked, _ := gitFiles(filepath.Dir(in.Path), "--cached")
-	return slices.Contains(tracked, filepath.Base(in.Path))
 }
 
 // scanInputs returns the files that the configuration reads, and the directories of its modules.

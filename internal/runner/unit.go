@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/diagnostic"
@@ -30,10 +31,13 @@ type unit struct {
 	program tofu.Tool // Terragrunt
 	named   tofu.Tool // see [Stack.identifyUnitProgram]
 
+	hadCache bool // before Terragrunt first ran
+
 	run       *unitrun.Run // nil unless Terragrunt is paused
 	command   []string
 	atCommand bool
-	env       []string // what the session has taken over
+	calledAt  time.Time // of the last pause
+	env       []string  // what the session has taken over
 	outputs   unitrun.Outputs
 	expected  unitrun.Outputs   // in a destroy; see [unitrun.Run.ExpectedOutputs]
 	secrets   []any             // see [unitrun.Run.Outputs]
@@ -69,7 +73,7 @@ func (s *Stack) detectUnit() bool {
 	if !s.settings.Terragrunt.Enabled || !terragrunt.IsUnit(os.DirFS(s.root), filepath.ToSlash(filepath.Clean(s.settings.Path))) {
 		return false
 	}
-	s.unit = &unit{dir: s.Session.Dir}
+	s.unit = &unit{dir: s.Session.Dir, hadCache: pathExists(filepath.Join(s.Session.Dir, terragrunt.CacheDir))}
 	s.Session.Options = slices.Clone(s.Session.Options)
 	for i, option := range s.Session.Options {
 		if file, ok := strings.CutPrefix(option, varFileOption); ok {
@@ -251,6 +255,7 @@ func (s *Stack) enterCall(call *unitrun.Call) error {
 		return err
 	}
 	s.Session.Dir, u.atCommand = filepath.Join(u.dir, rel), call.Args[0] != "init"
+	u.calledAt = time.Now()
 	if err := s.adoptCall(call); err != nil {
 		return err
 	}

@@ -207,6 +207,12 @@ func (s *Stack) VerifyRemoteUnit(planned api.Binding) error {
 	if s.unit.atCommand || !s.unit.scanned.HasHooks() {
 		refusals = append(refusals, gate.Configuration(planned, now)...)
 	}
+	if s.unit.atCommand {
+		if now.Inputs, err = s.hashFiles(planned); err != nil {
+			return err
+		}
+		refusals = append(refusals, gate.CompareFiles(planned, now)...)
+	}
 	return run.Refuse(refusals)
 }
 

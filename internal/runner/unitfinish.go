@@ -21,7 +21,7 @@ func (s *Stack) explainTerragrunt(err error) error {
 	if r := s.Session.Recorder; ok && r != nil && !errors.Is(err, tofu.ErrInterrupted) {
 		summary, output := "The "+describeFailure(failure), r.Secrets().Text(s.Session.Secrets.Text(failure.Output))
 		if len(failure.Hooks) == 0 {
-			output = strings.ReplaceAll(output, s.root+"/", "")
+			output = unitrun.DropConsequences(strings.ReplaceAll(output, s.root+"/", ""))
 			summary, output = strings.TrimSuffix("Terragrunt failed: "+unitrun.FindCause(output), ": "), unitrun.TrimCause(output)
 		}
 		r.Report.Diagnostics = append(r.Report.Diagnostics, api.Diagnostic{Severity: api.SeverityError, Step: diagnostic.StepInit, Summary: summary, Detail: output})

@@ -57,7 +57,7 @@ func (s *Stack) checkUnitApply(v *Saved) error {
 	}
 	refuse := func(text string) error {
 		return problem.New(api.Invalid, "extra_arguments for %s in %s %s", s.unit.command[0], s.unit.scanned.Config, text).
-			WithHint(`add "plan" to the block's commands, and plan again`)
+			WithHint("%s, and plan again", explainUnplanned(s.unit.command[0]))
 	}
 	options := s.unit.ofApply.Except(s.unit.scanned.Evaluated.Arguments["plan"])
 	requested, err := s.scopeFlags(options.Compact())

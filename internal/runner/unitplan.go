@@ -190,7 +190,7 @@ func (s *Stack) UnitWarnings() (warnings []UnitWarning) {
 	if s.unit == nil {
 		return nil
 	}
-	warnings = s.overrideWarnings()
+	warnings = append(s.overrideWarnings(), s.sourceWarnings()...)
 	if names := s.sensitiveInputs(); len(names) > 0 {
 		subject := "The input " + names[0] + " gets"
 		if len(names) > 1 {
@@ -215,7 +215,7 @@ func (s *Stack) UnitWarnings() (warnings []UnitWarning) {
 	command := UnitCommand(s.unit.command, true)[0]
 	if names := s.unit.scanned.UnplannedArguments(command); len(names) > 0 {
 		warnings = append(warnings, UnitWarning{"The plan lacks " + strings.Join(names, ", ") + " of the extra_arguments for " + command,
-			`Assize applies only the saved plan; add "plan" to the block's commands.`})
+			"Assize applies only the saved plan; " + explainUnplanned(command) + "."})
 	}
 	return warnings
 }

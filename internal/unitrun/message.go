@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/internal/diagnostic/ansi"
+	"github.com/assize-iac/assize/internal/lazy"
 )
 
 // This file makes Terragrunt's messages read as they would without the shim.
@@ -38,6 +39,18 @@ func (o *output) tidyText(text []byte, tool string) (kept []byte) {
 		kept = append(kept, line...)
 	}
 	return kept
+}
+
+var unknownDependency = lazy.Regexp(`(?m)^terragrunt: Error: Unknown variable\n(?:terragrunt:  .*\n)*terragrunt: There is no variable named "dependency"\.\n` +
+	`|\s*^\* .*: Unknown variable; There is no variable named "dependency"\..*`)
+
+// DropConsequences removes the errors that Terragrunt adds for each reference to a dependency
+// once it has failed to read the outputs of one.
+func DropConsequences(output string) string {
+	if !strings.Contains(output, "* resolving dependency ") {
+		return output
+	}
+	return strings.Replace(unknownDependency().ReplaceAllString(output, ""), "terragrunt: 2 errors occurred:", "terragrunt: error occurred:", 1)
 }
 
 // FindCause returns the first error in the output of a failed Terragrunt, on one line, or "".

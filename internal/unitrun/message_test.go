@@ -38,3 +38,19 @@ func TestTrimCause(t *testing.T) {
 		}
 	}
 }
+
+func TestDropConsequences(t *testing.T) {
+	const (
+		unknown = "terragrunt: Error: Unknown variable\nterragrunt:   on a.hcl line 8:\nterragrunt:    8: x = dependency.p\nterragrunt: There is no variable named \"dependency\".\n"
+		cause   = "\n\n* resolving dependency \"p\" outputs: detected no outputs."
+		listed  = "\n  \n\n* a.hcl:8,2-3: Unknown variable; There is no variable named \"dependency\"., and 1 other diagnostic(s)"
+	)
+	for output, want := range map[string]string{
+		unknown + unknown + "terragrunt: 2 errors occurred:" + cause + listed: "terragrunt: error occurred:" + cause,
+		unknown + "terragrunt: error occurred:" + listed:                      unknown + "terragrunt: error occurred:" + listed,
+	} {
+		if got := DropConsequences(output); got != want {
+			t.Errorf("DropConsequences(%q) = %q, want %q", output, got, want)
+		}
+	}
+}

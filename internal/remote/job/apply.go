@@ -34,7 +34,7 @@ func (j *job) restoreWorkspace(ctx context.Context) error {
 	if err := j.addStateEdits(); err != nil {
 		return err
 	}
-	if err := j.inPlannedDir(j.restoreGenerated); err != nil {
+	if err := j.stack.RestoreBoundFiles(j.unit.Binding, func() error { return j.inPlannedDir(j.restoreGenerated) }); err != nil {
 		return err
 	}
 	return j.verifyUnit()

@@ -207,6 +207,9 @@ func (j *job) recordUnit() error {
 	if record.Binding, err = j.stack.BindRemoteUnit(rand.Text()); err != nil {
 		return err
 	}
+	if err := j.stack.BindRemoteFiles(&record.Binding); err != nil {
+		return err
+	}
 	if err := j.writeJSON(unitFile, record); err != nil || !unit.Source.Remote {
 		return err
 	}

@@ -118,3 +118,24 @@ func TestUnitMasksFormerSecret(t *testing.T) {
 	assertLacks(t, s.runPlanPhases("1 to change"), "canary")
 	assertContains(t, string(s.stored["plan-json"]), `"before_sensitive":{"input":true`)
 }
+
+func TestUnitBindsRenderedFile(t *testing.T) {
+	for text, want := range map[string]run.Outcome{"same": run.OutcomeSucceeded, "$TG_CTX_COMMAND": run.OutcomeFailed} {
+		t.Run(string(want), func(t *testing.T) {
+			s := newUnitServer(t, `inputs = { value = "a" }
+generate "deploy" {
+  path      = "deploy.tf"
+  if_exists = "overwrite"
+  contents  = "resource \"terraform_data\" \"deploy\" {\nprovisioner \"local-exec\" { command = \"cat manifest.yaml\" }\n}"
+}
+terraform {
+  before_hook "render" {
+    commands = ["plan", "apply"]
+    execute  = ["sh", "-c", "echo `+text+` >manifest.yaml"]
+  }
+}`)
+			s.runPlanPhases()
+			s.expectPhase(run.PhaseApply, want, map[bool]string{true: "2 added", false: "manifest.yaml changed"}[text == "same"])
+		})
+	}
+}

@@ -3,6 +3,7 @@ package scan
 import (
 	"bytes"
 	"io/fs"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -77,7 +78,7 @@ func (s scope) visitCommand(at site, command cty.Value) {
 	for _, text := range deepStrings(command) {
 		a.recordMentions(text, mentionSite)
 		for _, dir := range dirs {
-			a.searchScript(text, path.Clean(dir), path.Clean(dir))
+			a.searchScript(text, path.Clean(dir), path.Clean(dir), a.root == "")
 		}
 	}
 }
@@ -86,8 +87,11 @@ func (s scope) visitCommand(at site, command cty.Value) {
 var pathWord = lazy.Regexp(`[\pL\d_$@+\x01-]*[./][\pL\d_$@+./\x01-]*`)
 
 // searchScript records the existing paths in text, and searches those that are scripts.
-func (a *fileAccess) searchScript(text, workDir, scriptDir string) {
-	for _, word := range sortedSet(pathWord().FindAllString(text, -1)) {
+// With bare, every word may be a path.
+func (a *fileAccess) searchScript(text, workDir, scriptDir string, bare bool) {
+	words := findWords(text, bare)
+	for _, word := range slices.Sorted(maps.Keys(words)) {
+		spans := words[word]
 		candidates := []string{word}
 		if !strings.HasPrefix(word, virtualRoot) {
 			bases := slices.Compact([]string{workDir, scriptDir})
@@ -105,7 +109,7 @@ func (a *fileAccess) searchScript(text, workDir, scriptDir string) {
 		}
 		for _, candidate := range candidates {
 			if strings.Trim(word, "./") != "" && !a.run.budget.Exhausted() {
-				a.followPath(a.Abs(candidate), workDir)
+				a.followPath(a.Abs(candidate), workDir, func() Use { return classifyWords(text, spans) })
 			}
 		}
 	}
@@ -113,7 +117,7 @@ func (a *fileAccess) searchScript(text, workDir, scriptDir string) {
 
 var scriptExtensions = []string{".sh", ".bash", ".py", ".js", ".mjs", ".rb", ".pl", ".ps1"}
 
-func (a *fileAccess) followPath(abs, workDir string) {
+func (a *fileAccess) followPath(abs, workDir string, use func() Use) {
 	a.run.budget.Spend(1)
 	name, ok := a.inTree(abs)
 	if _, walked := a.tree.dirs[path.Dir(name)]; !ok || !walked && a.root != "" || a.tree.configured[name] {
@@ -131,12 +135,12 @@ func (a *fileAccess) followPath(abs, workDir string) {
 	if a.root != "" {
 		a.mentioned = append(a.mentioned, mention{name, mentionSite})
 	} else if info.Mode().IsRegular() {
-		a.recordInput(input{FileInput: FileInput{Path: abs, Mentioned: true, Script: isScript || info.Mode()&0o111 != 0}})
+		a.recordInput(input{FileInput: FileInput{Path: abs, Mentioned: true, Use: use(), Script: isScript || info.Mode()&0o111 != 0}})
 	}
 	key := [2]string{name, workDir}
 	if isScript && len(a.scripts) < maxScripts && !slices.Contains(a.scripts, key) {
 		a.scripts = append(a.scripts, key)
-		a.searchScript(commentLine().ReplaceAllString(text, ""), workDir, path.Dir(abs))
+		a.searchScript(commentLine().ReplaceAllString(text, ""), workDir, path.Dir(abs), false)
 	}
 }
 

@@ -33,6 +33,7 @@ type FileInput struct {
 	Relative  bool   // the configuration gives the path from the stack's directory
 	Mentioned bool   // a local command names the file, which exists; it may also write it
 	Script    bool   // such a file is a script or program
+	Use       Use    // of such a file
 	Position  string // file:line of the call, relative to the stack's directory
 }
 

@@ -219,7 +219,7 @@ func (s *scanner) watchCommands(u *unit, w watcher) {
 		run.dir = command.Dir
 		for _, word := range command.Words {
 			files.recordMentions(word, mentionSite)
-			files.searchScript(word, ".", ".")
+			files.searchScript(word, ".", ".", false)
 		}
 		if !command.IsHook {
 			files.mentioned = append(files.mentioned, s.readsAbove(command.Scripts, u.Dir)...)

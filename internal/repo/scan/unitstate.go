@@ -50,8 +50,11 @@ func (s *scanner) locateUnitState(u *unit, st *stack.Stack, b *stackBuild, roots
 	b.vague = st.State == (stack.State{})
 	if !slices.ContainsFunc(states, elsewhere) {
 		st.State, st.StatePatterns = stack.State{}, nil
-		b.problems = append(b.problems, terragrunt.Problem(at, quotePath(u.Dir)+" keeps its state in "+terragrunt.CacheDir+", where it is lost with the cache",
-			`add a remote_state block with a remote backend, or with an absolute path such as "${get_terragrunt_dir()}/terraform.tfstate", and move any existing state there`))
+		hint := `add a remote_state block with a remote backend, or with an absolute path such as "${get_terragrunt_dir()}/terraform.tfstate", and move any existing state there`
+		if len(workspaces) > 0 && !slices.Contains(workspaces, "default") && !slices.Contains(workspaces, "") {
+			hint = `a workspace ignores the local backend's path: use a remote backend, or an absolute workspace_dir such as "${get_terragrunt_dir()}/terraform.tfstate.d", and move any existing state there`
+		}
+		b.problems = append(b.problems, terragrunt.Problem(at, quotePath(u.Dir)+" keeps its state in "+terragrunt.CacheDir+", where it is lost with the cache", hint))
 	}
 }
 

@@ -1,0 +1,111 @@
+package runner
+
+import (
+	"encoding/json"
+	"maps"
+	"path/filepath"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/repo/scan"
+)
+
+// isCommandInput reports whether a file that a local command names is its input. Commands also
+// name their outputs, which another stack's apply may change. A file that Git tracks is never one.
+func (s *Stack) isCommandInput(in scan.FileInput, started time.Time, outputs func() map[string]bool) bool {
+	if !isInside(s.checkoutRoot(), in.Path) || isWorkingFile(filepath.Dir(in.Path), filepath.Base(in.Path)) {
+		return false
+	}
+	if isReadByCommand(in, started, outputs) {
+		return true
+	}
+	tracked, _ := gitFiles(filepath.Dir(in.Path), "--cached")
+	return slices.Contains(tracked, filepath.Base(in.Path))
+}
+
+func isReadByCommand(in scan.FileInput, started time.Time, outputs func() map[string]bool) bool {
+	return !modifiedSince(in.Path, started) && (in.Script || in.Use == scan.UseRead && filepath.Ext(in.Path) != ".log" && !outputs()[realPath(in.Path)])
+}
+
+// BindRemoteFiles adds the files that a unit's hooks could write again for the apply: those
+// that its commands read, and those that its module reads in Terragrunt's cache.
+func (s *Stack) BindRemoteFiles(b *api.Binding) error {
+	workspace, err := s.Session.Workspace()
+	if err != nil {
+		return err
+	}
+	m := s.Module()
+	inputs, dirs, err := s.scanInputs(workspace, m.WithDefaults(m.Resolve(s.Session.Tool.Variables(), s.Session.Variables)))
+	if dirs == nil { // syntax that only the tool knows leaves the other inputs
+		return err
+	}
+	outputs := sync.OnceValue(func() map[string]bool { return s.findOutputFiles(nil, inputs) }) // no resource has written here
+	for _, in := range inputs {
+		switch {
+		case in.Guessed || in.Pattern != "" || !pathExists(in.Path) || isWorkingFile(filepath.Dir(in.Path), filepath.Base(in.Path)):
+		case isInside(s.Session.DataDir(), in.Path): // the plan brings its modules
+		case in.Mentioned && isInside(s.root, in.Path) && isReadByCommand(in, s.unit.calledAt, outputs),
+			!in.Mentioned && isInside(s.copyRoot(), in.Path) && !modifiedSince(in.Path, s.unit.calledAt):
+			b.Reads = append(b.Reads, api.FileRead{Path: s.portablePath(in.Path)})
+		}
+	}
+	b.Inputs, err = s.hashFiles(*b)
+	return err
+}
+
+// RestoreBoundFiles calls restore, which brings back the files that planning wrote, and binds b
+// to their restored content: [Stack.BindRemoteFiles] runs before the tool plans.
+func (s *Stack) RestoreBoundFiles(b api.Binding, restore func() error) error {
+	before, err := s.hashFiles(b)
+	if err != nil {
+		return err
+	}
+	if err := restore(); err != nil {
+		return err
+	}
+	after, err := s.hashFiles(b)
+	if err != nil {
+		return err
+	}
+	for name := range b.Inputs {
+		if after[name] != before[name] {
+			b.Inputs[name] = after[name]
+		}
+	}
+	maps.DeleteFunc(b.Inputs, func(_, digest string) bool { return digest == "" })
+	return nil
+}
+
+// findOutputFiles returns the real paths of the files that a plan's commands and resources write.
+func (s *Stack) findOutputFiles(document []byte, inputs []scan.FileInput) map[string]bool {
+	outputs := map[string]bool{}
+	for _, in := range inputs {
+		if in.Use == scan.UseOverwrite {
+			outputs[realPath(in.Path)] = true
+		}
+	}
+	var p struct {
+		Changes []struct {
+			Mode, Type string
+			Change     struct {
+				After struct {
+					Filename   string
+					OutputPath string `json:"output_path"`
+				}
+			}
+		} `json:"resource_changes"`
+	}
+	_ = json.Unmarshal(document, &p) // it skips the attributes that have other types in other resources
+	for _, c := range p.Changes {
+		switch after := c.Change.After; {
+		case c.Mode != "managed":
+		case c.Type == "local_file", c.Type == "local_sensitive_file":
+			outputs[realPath(s.resolvePath(after.Filename))] = true
+		case c.Type == "archive_file":
+			outputs[realPath(s.resolvePath(after.OutputPath))] = true
+		}
+	}
+	return outputs
+}
