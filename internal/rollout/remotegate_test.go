@@ -168,6 +168,11 @@ func TestVerdictAndChecks(t *testing.T) {
 
 func TestFailedPlanIsDeferredForUnappliedDependencies(t *testing.T) {
 	t.Parallel()
+	failUnit := func(cause, detail string) func(*Remote, *run.Remote) {
+		return func(_ *Remote, x *run.Remote) {
+			x.Report.Diagnostics = []api.Diagnostic{{Severity: api.SeverityError, Summary: "Terragrunt failed: " + cause, Detail: detail}}
+		}
+	}
 	for name, tc := range map[string]struct {
 		net    api.StackStatus
 		change func(*Remote, *run.Remote)
@@ -186,6 +191,9 @@ func TestFailedPlanIsDeferredForUnappliedDependencies(t *testing.T) {
 		"replan during an apply":      {api.StackPlanned, func(r *Remote, _ *run.Remote) { r.Member("app").Replanned = true }, api.StackFailed},
 		"failed apply":                {api.StackPlanned, func(r *Remote, _ *run.Remote) { r.Member("app").Status = api.StackApplying }, api.StackFailed},
 		"cancelled":                   {api.StackPlanned, func(_ *Remote, x *run.Remote) { x.Stage = run.StageCanceled }, api.StackFailed},
+		"unit's typo":                 {api.StackPlanned, failUnit("a.hcl:1,2-3: Unsupported attribute", ""), api.StackFailed},
+		"unit's source":               {api.StackPlanned, failUnit("git exited with 128", "terragrunt: downloading source url a"), api.StackFailed},
+		"unit's lookup":               {api.StackPlanned, failUnit("a.hcl:1,2-3: Error in function call", `Call to function "run_cmd" failed`), api.StackDeferred},
 		"typo": {api.StackPlanned, func(_ *Remote, x *run.Remote) {
 			x.Report.Diagnostics = []api.Diagnostic{{Severity: api.SeverityError, Summary: "Unsupported argument"}}
 		}, api.StackFailed},

@@ -214,12 +214,21 @@ func (s *Stack) fromUsersDir(name string) string {
 	return name
 }
 
-// deferFailure defers a preview in which a placeholder may have made Terragrunt fail.
+// deferFailure defers a preview in which a placeholder may have made Terragrunt fail. The
+// recorded error becomes a warning, which reviewers still see.
 func (s *Stack) deferFailure(ctx context.Context, err error) error {
-	if errors.As(err, new(*unitrun.Failure)) && ctx.Err() == nil && s.unit.forecast != nil && s.unit.forecast.HasPlaceholders() {
-		return &unitrun.DeferError{Reason: "Terragrunt fails while an output is unknown; a literal mock of the output's type may help"}
+	failure, ok := errors.AsType[*unitrun.Failure](err)
+	if !ok || ctx.Err() != nil || errors.Is(err, tofu.ErrInterrupted) || s.unit.forecast == nil || !s.unit.forecast.MayHaveCaused(failure) {
+		return err
 	}
-	return err
+	d := s.diagnoseFailure(failure)
+	if r := s.Session.Recorder; r != nil {
+		if i := slices.IndexFunc(r.Report.Diagnostics, func(other api.Diagnostic) bool { return other.Summary == d.Summary }); i >= 0 {
+			r.Report.Diagnostics[i].Severity = api.SeverityWarning
+			r.Report.Diagnostics[i].Summary = "Deferred while an output is unknown. " + d.Summary
+		}
+	}
+	return &unitrun.DeferError{Reason: "an output is unknown; a literal mock of its type may help. " + d.Summary}
 }
 
 // ContinueUnit runs the before hooks.

@@ -19,14 +19,22 @@ import (
 func (s *Stack) explainTerragrunt(err error) error {
 	failure, ok := errors.AsType[*unitrun.Failure](err)
 	if r := s.Session.Recorder; ok && r != nil && !errors.Is(err, tofu.ErrInterrupted) {
-		summary, output := "The "+describeFailure(failure), r.Secrets().Text(s.Session.Secrets.Text(failure.Output))
-		if len(failure.Hooks) == 0 {
-			output = unitrun.DropConsequences(strings.ReplaceAll(output, s.root+"/", ""))
-			summary, output = strings.TrimSuffix("Terragrunt failed: "+unitrun.FindCause(output), ": "), unitrun.TrimCause(output)
-		}
-		r.Report.Diagnostics = append(r.Report.Diagnostics, api.Diagnostic{Severity: api.SeverityError, Step: diagnostic.StepInit, Summary: summary, Detail: output})
+		r.Report.Diagnostics = append(r.Report.Diagnostics, s.diagnoseFailure(failure))
 	}
 	return err
+}
+
+// diagnoseFailure returns a failure of Terragrunt as a redacted error.
+func (s *Stack) diagnoseFailure(failure *unitrun.Failure) api.Diagnostic {
+	summary, output := "The "+describeFailure(failure), s.Session.Secrets.Text(failure.Output)
+	if r := s.Session.Recorder; r != nil {
+		output = r.Secrets().Text(output)
+	}
+	if len(failure.Hooks) == 0 {
+		output = unitrun.DropConsequences(strings.ReplaceAll(output, s.root+"/", ""))
+		summary, output = strings.TrimSuffix("Terragrunt failed: "+unitrun.FindCause(output), ": "), unitrun.TrimCause(output)
+	}
+	return api.Diagnostic{Severity: api.SeverityError, Step: diagnostic.StepInit, Summary: summary, Detail: output}
 }
 
 // describeFailure names the hooks that have failed, without an article.

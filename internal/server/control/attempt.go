@@ -187,6 +187,7 @@ func (c *Control) EndAttempt(ctx context.Context, a postgres.Attempt, result att
 	switch {
 	case result.Deferred && a.Phase == run.PhasePlan:
 		_, err = c.store.ChangeAttempt(ctx, a, func(r *postgres.Run, by run.Actor) error {
+			r.RecordReport(report) // a warning may have the cause
 			r.EndAttempt(by, run.OutcomeFailed, result.Error)
 			if r.Rollout != nil {
 				r.Rollout.Deferred = true
