@@ -67,6 +67,7 @@ type project struct {
 	planFiles  []string          // in which its steps save the plan's JSON
 	lateEnv    map[string]string // set after the plan, and so only for scanners
 	tflintInit string            // the command that installs plugins, as a prefix
+	context    stepContext
 }
 
 // readAtlantis returns the repository's atlantis.yaml, or an empty configuration.

@@ -35,6 +35,8 @@ type atlantisServer struct {
 	serverEntry
 	file      string // "" if there is none
 	workflows map[string]map[string]stage
+
+	hookMayWrite bool // a pre-workflow hook may write files
 }
 
 // readAtlantisServer merges the entries that match the repository, in order.
@@ -158,6 +160,9 @@ func (d *draft) mergeServerEntry(e serverEntry) {
 		case restrictsWorkflows && value != true:
 			d.unconverted.add("a pull request can change its own settings, though not the gate's, and its hooks unless hooks.source is default_branch", s.file+" "+key)
 		case key == "pre_workflow_hooks" || key == "post_workflow_hooks":
+			if key == "pre_workflow_hooks" {
+				s.hookMayWrite = slices.ContainsFunc(listHookCommands(value), mayWriteFiles)
+			}
 			for _, advice := range adviseOnHooks(key, value) {
 				d.unconverted.add(advice, s.file+" "+key)
 			}
@@ -170,12 +175,19 @@ func (d *draft) mergeServerEntry(e serverEntry) {
 // costComment matches a command that only presents the estimates of earlier steps.
 var costComment = lazy.Regexp(`(^|[\s;&|(/])infracost\s+(comment|output)\s`)
 
-// adviseOnHooks returns advice for each kind of command among workflow hooks.
-func adviseOnHooks(key string, value any) (advice []string) {
+func listHookCommands(value any) (commands []string) {
 	hooks, _ := value.([]any)
 	for _, hook := range hooks {
 		fields, _ := hook.(map[string]any)
 		command, _ := fields["run"].(string)
+		commands = append(commands, command)
+	}
+	return commands
+}
+
+// adviseOnHooks returns advice for each kind of command among workflow hooks.
+func adviseOnHooks(key string, value any) (advice []string) {
+	for _, command := range listHookCommands(value) {
 		next := atlantisAdvice(key)
 		if inHook := adviseOnProviders(command); inHook != "" {
 			next = inHook
@@ -221,12 +233,12 @@ func (d *draft) findWorkflow(p *project, own map[string]map[string]stage) (stage
 func atlantisAdvice(key string) string {
 	advice := map[string]string{
 		"abort_on_execution_order_fail": "an apply always stops after a failure",
-		"custom_policy_check":           "add the command under checks",
+		"custom_policy_check":           "converted policy_check steps block by their findings, not by the text of their output",
 		"parallel_apply":                "independent stacks are applied in parallel, up to apply.max_parallel",
 		"parallel_plan":                 "stacks are always planned in parallel",
 		"delete_source_branch_on_merge": "enable the forge's own setting",
-		"policies":                      "copy the Rego into the repository and list it under policies, or create a policy set",
-		"policy_check":                  "list the Rego under policies, or attach a policy set",
+		"policies":                      "copy the Rego into the repository and list it under policies, or create a policy set; until then, these policies do not block",
+		"policy_check":                  "list the Rego under policies, or attach a policy set; until then, the Atlantis server's policies do not block",
 		"pre_workflow_hooks":            "move the commands to .assize/hooks",
 		"post_workflow_hooks":           "move the commands to .assize/hooks",
 		"repo_config_file":              "copy that file to atlantis.yaml and convert again",

@@ -63,7 +63,9 @@ func (c stepConverter) parseScannerList(list string) (calls []scannerCall, ok bo
 		piped := false
 		if m := showCommand().FindStringSubmatch(command); m != nil {
 			piped = m[2] != ""
-			c.project.planFiles = append(c.project.planFiles, m[1])
+			if !piped {
+				c.project.planFiles = append(c.project.planFiles, m[1])
+			}
 			command = m[2]
 		}
 		if command == "" || strings.HasPrefix(command, "#") {
@@ -86,7 +88,7 @@ func (c stepConverter) parseScannerList(list string) (calls []scannerCall, ok bo
 // convertScanners converts a run step that consists only of scanner calls, and reports whether it does.
 func (c stepConverter) convertScanners(script string) bool {
 	var calls []scannerCall
-	script = strings.NewReplacer("\\\r\n", " ", "\\\n", " ", "\t", " ").Replace(script)
+	script = joinLines(script)
 	for _, list := range listSeparator().Split(andOperator().ReplaceAllString(script, " && "), -1) {
 		next, ok := c.parseScannerList(list)
 		if !ok {
@@ -105,7 +107,10 @@ func (c stepConverter) convertScanners(script string) bool {
 	for _, call := range calls {
 		kept, obstacle := c.keptArguments(call)
 		if obstacle == "" {
-			obstacle = c.findObstacle(kept)
+			obstacle = cmp.Or(c.findObstacle(kept), c.findContextObstacle(kept))
+		}
+		if mayWriteFiles(call.program + " " + strings.Join(call.args, " ")) {
+			c.project.context.writer = c.line
 		}
 		if call.printsOnly() {
 			c.skipStep(call.program + " only prints its version or help here, which needs no check")
@@ -115,6 +120,8 @@ func (c stepConverter) convertScanners(script string) bool {
 			c.skipStep(call.program + " is not converted because of " + obstacle + "; convert it by hand: " + adviseOn(call, obstacle))
 		} else if !c.convertScanner(kept) {
 			c.skipStep("the arguments of " + call.program + " are not converted; convert it by hand: " + adviseOn(call, ""))
+		} else if c.scansSavedPlan(kept) && !c.convertScanner(kept.withPlanTarget()) {
+			c.skipStep("checkov also scans the plan's JSON here; convert it by hand: add a check with -f " + planJSON)
 		}
 	}
 	return true
@@ -129,6 +136,10 @@ func adviseOn(call scannerCall, obstacle string) string {
 		return "Assize itself shows the estimate of a check with format: infracost"
 	case strings.HasPrefix(obstacle, "force in "), strings.HasPrefix(obstacle, "soft-fail in "):
 		return "add it under checks with enforcement: advisory, because that setting has no effect on a report"
+	case strings.HasPrefix(obstacle, "the plan's JSON"):
+		return "add it under checks, and another check with -f " + planJSON
+	case strings.HasPrefix(obstacle, "the files that"):
+		return "add it under checks, and write the files that it needs in its command or in .assize/hooks/pre-plan.sh"
 	case obstacle == "--fix":
 		return "add it under checks without that option, because a check must not change files"
 	case namesSecret(obstacle):
@@ -177,6 +188,9 @@ func (c stepConverter) keptArguments(call scannerCall) (kept scannerCall, obstac
 	var words []string
 	for _, arg := range call.args {
 		if flag, value, ok := strings.Cut(arg, "="); ok && strings.HasPrefix(flag, "--") {
+			if slices.Contains(slices.Concat(softFailFlags[call.program], plainOptions[call.program], displayFlags), flag) {
+				return call, "the value after " + flag
+			}
 			words = append(words, flag, value)
 		} else {
 			words = append(words, arg)
@@ -232,6 +246,7 @@ func namesSecret(word string) bool {
 }
 
 func (c stepConverter) convertScanner(call scannerCall) bool {
+	call = c.applyStage(call)
 	if !call.advisory && !slices.Contains(call.args, "--init") {
 		c.noteIgnoredFailure(call)
 	}
@@ -280,8 +295,7 @@ func readsVariable(program, name string) bool {
 
 // exportVariables returns the commands that set a program's variables, because checks do not get env.
 func (c stepConverter) exportVariables(program string) (commands string) {
-	names := slices.AppendSeq(slices.Collect(maps.Keys(c.project.settings.Env)), maps.Keys(c.project.lateEnv))
-	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
+	for _, name := range slices.Sorted(maps.Keys(c.project.context.variables)) {
 		value, isSet := c.lookupEnv(name)
 		isKnown := slices.ContainsFunc(slices.Collect(maps.Keys(scannerVariables)), func(p string) bool { return readsVariable(p, name) })
 		if isSet && readsVariable(program, name) {
@@ -346,13 +360,18 @@ func (c stepConverter) addCheck(entry checkEntry) bool {
 // convertPolicyStage converts the run steps of a policy_check stage, and reports whether it has no others.
 func (d *draft) convertPolicyStage(p *project, custom stage, file string) bool {
 	complete := true
+	p.context, p.lateEnv = stepContext{writer: p.context.writer, inPolicyStage: true}, nil
 	for i, s := range custom.Steps {
 		c := stepConverter{d, p, settings.Plan, file, s.line}
 		if s.kind == "env" {
 			c.convertLateEnv(s, custom.Steps[i:])
 		} else if s.kind != "show" && (s.kind != "run" || !c.convertScanners(strings.TrimSpace(s.options.Command))) {
 			complete = false
+			if s.kind == "run" && checkingCommand().MatchString(s.options.Command) {
+				c.skipStep(explainScript(strings.TrimSpace(s.options.Command)))
+			}
 		}
+		c.recordStep(s)
 	}
 	return complete
 }

@@ -41,7 +41,7 @@ func TestOnlyKnownFormsAreConverted(t *testing.T) {
 		{step: "checkov -v", want: "needs no check"},
 		{step: "infracost --version", want: "needs no check"},
 		{step: "tflint --langserver", want: "because of --langserver"},
-		{step: "tflint --force=false", want: "an unknown argument"},
+		{step: "tflint --force=false", want: "because of the value after --force"},
 		{step: "tflint; echo done", want: "add it under checks"},
 		{step: "checkov -d . --list", want: "because of --list"},
 		{step: "checkov --quiet", want: "lack of -d and -f"},

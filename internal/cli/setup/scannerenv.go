@@ -47,6 +47,9 @@ func (c stepConverter) lookupEnv(name string) (string, bool) {
 	if value, isSet := c.project.lateEnv[name]; isSet && c.mode == settings.Plan {
 		return value, true
 	}
+	if c.project.context.inPolicyStage {
+		return "", false
+	}
 	value, isSet := c.project.settings.Env[name][c.mode]
 	return string(value), isSet
 }

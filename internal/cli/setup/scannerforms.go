@@ -87,7 +87,10 @@ func (call scannerCall) findUnknownArgument() string {
 		case optionName().MatchString(arg):
 			return arg
 		default:
-			return "an unknown argument"
+			if i > 0 && optionName().MatchString(call.args[i-1]) {
+				return describeArgument(call.args, i)
+			}
+			return "an argument that belongs to no option"
 		}
 	}
 	return ""

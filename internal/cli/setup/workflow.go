@@ -130,13 +130,23 @@ func (d *draft) convertWorkflow(p *project, stages map[string]stage, file string
 			default:
 				c.skipStep("the step has " + noEquivalent)
 			}
+			if mode == settings.Plan {
+				c.recordStep(s)
+			}
 		}
 	}
 	for name, other := range stages {
 		if name != "plan" && name != "apply" && (name != "policy_check" || !d.convertPolicyStage(p, other, file)) {
-			d.unconverted.add("only plan and apply stages are converted; list policy checks under policies", file+" workflows."+p.Workflow+"."+name)
+			d.unconverted.add(adviseOnStage(name), file+" workflows."+p.Workflow+"."+name)
 		}
 	}
+}
+
+func adviseOnStage(name string) string {
+	if name == "policy_check" {
+		return "has steps that are not converted and no longer block; convert them by hand: list their Rego under policies, and other commands under checks"
+	}
+	return "only plan, apply and policy_check stages are converted"
 }
 
 // addWorkspaceVarFile adds env/WORKSPACE.tfvars, which Atlantis's built-in plan step passes last.
@@ -162,7 +172,7 @@ func (c stepConverter) convertCommand(command string) {
 	} else if advice := adviseOnProviders(command); advice != "" {
 		c.skipStep("custom run step: " + advice)
 	} else if c.mode == settings.Plan && checkingCommand().MatchString(command) {
-		c.skipStep("custom run step that checks the code; add it under checks, because a pull request can change a hook")
+		c.skipStep(explainScript(command))
 	} else if checkingCommand().MatchString(command) {
 		c.skipStep("checks the code in the apply stage; add it under checks, which run with the plan and block its apply")
 	} else if !builtInCommand().MatchString(command) {
