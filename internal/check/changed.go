@@ -17,8 +17,8 @@ type changeFilter struct {
 	index   planIndex
 	linked  map[string]bool   // the directories with a link to a changed file
 	edited  map[string]bool   // the directories of the plan's modules with changed code
-	inputs  bool              // a file has changed that may supply values, such as a var file or a template
-	values  bool              // one of them is a var file in the stack's directory
+	inputs  string            // the first changed file that may supply values, such as a var file or a template
+	values  string            // the first of them that is a var file in the stack's directory
 	calls   map[string]bool   // the addresses of the module calls that are affected, or lie below such a call
 	related map[string]string // why an object is related to a change elsewhere, by [callKey]
 	unread  map[string]string // likewise for all objects of a directory whose references are unknown
@@ -34,13 +34,16 @@ func newChangeFilter(changed map[string][]Lines, r Report, index planIndex) chan
 			return isChanged || whole
 		})
 	}
-	for name, lines := range changed {
+	for _, name := range slices.Sorted(maps.Keys(changed)) {
 		switch dir := path.Dir(name); {
-		case isOnlyMoved(lines), stack.RunsAfterPlan(name):
+		case isOnlyMoved(changed[name]), stack.RunsAfterPlan(name):
 		case !IsCode(name) && !strings.HasSuffix(name, "/"):
-			f.inputs = f.inputs || path.Ext(name) != ".md"
-			root := index.dirs[""]
-			f.values = f.values || isVarFile(name) && (dir == root || root != "." && strings.HasPrefix(name, root+"/"))
+			if path.Ext(name) != ".md" {
+				f.inputs = cmp.Or(f.inputs, name)
+			}
+			if root := index.dirs[""]; isVarFile(name) && (dir == root || root != "." && strings.HasPrefix(name, root+"/")) {
+				f.values = cmp.Or(f.values, name)
+			}
 		case index.modules[dir] != nil:
 			f.edited[dir] = true
 		}
@@ -121,7 +124,7 @@ func (f changeFilter) findCause(r Result, t target) string {
 	// Values from outside a module change none of its lines. The plan shows their effect only
 	// on managed resources, and a result may be about a related resource.
 	otherCode := len(f.edited) > 1 || len(f.edited) == 1 && !f.edited[dir]
-	outside := f.inputs || otherCode
+	outside := f.inputs != "" || otherCode
 	switch {
 	case f.index.destroys[dir]:
 		return "the plan destroys a resource of its module, which the rule may require"
@@ -133,16 +136,26 @@ func (f changeFilter) findCause(r Result, t target) string {
 		return "a call of its module, or code related to that call, is changed or deleted"
 	case r.Block != "" && f.related[callKey(dir, r.Block)]+f.unread[dir] != "":
 		return cmp.Or(f.related[callKey(dir, r.Block)], f.unread[dir])
-	case f.values && r.Refers:
-		return "a var file has changed"
+	case f.values != "" && r.Refers:
+		return "the var file " + f.values + " has changed"
 	case outside && r.Refers && t.change == nil && (otherCode || !f.index.lacksInstances(t)):
-		return "it may use a value from a changed file"
+		return "it may use a value from " + f.findOutsideChange(dir) + ", which has changed"
 	case outside && r.Block != "" && f.index.alters[dir]:
-		return "a file outside its module has changed, and the plan changes the module's resources"
+		return f.findOutsideChange(dir) + " has changed and may supply values, and the plan changes the module's resources"
 	case slices.Contains(f.changed[r.File], movedHere) && strings.Contains(r.Message, path.Base(r.File)):
 		return "code has moved to the file that the message names" // as in "should be moved from vars.tf"
 	}
 	return ""
+}
+
+// findOutsideChange names a changed file or module that may supply values to the module in dir.
+func (f changeFilter) findOutsideChange(dir string) string {
+	for _, other := range slices.Sorted(maps.Keys(f.edited)) {
+		if other != dir {
+			return "the module in " + other
+		}
+	}
+	return f.inputs
 }
 
 // lacksInstances reports whether a target is a managed resource that no value can affect,

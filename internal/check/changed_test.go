@@ -57,6 +57,18 @@ func TestHooksAndResultsOutsideThePlan(t *testing.T) {
 	}
 }
 
+func TestReasonNamesTheChangedFile(t *testing.T) {
+	code := map[string][]byte{"s/main.tf": []byte("resource \"vm\" \"old\" {}\n")}
+	p := planOf(t, `"m": {"source": "../m", "module": {}}`, createJSON("vm.new"), changeJSON("vm.old", "no-op", "{}", "{}"))
+	for changed, want := range map[string]string{"ci/build.yml": "ci/build.yml has changed", "m/main.tf": "the module in m"} {
+		r := locateIn(code, "s", check.Result{File: "main.tf", Exact: true, Lines: check.Lines{First: 1, Last: 1}})
+		findings, _ := check.Findings(r, check.Subject{Plan: p, Dir: "s", Changed: map[string][]check.Lines{changed: nil}})
+		if len(findings) != 1 || !strings.Contains(findings[0].Message, want) {
+			t.Errorf("%s: got %+v, want %q", changed, findings, want)
+		}
+	}
+}
+
 func TestCommentAboveAChangedBlock(t *testing.T) {
 	r, err := check.Parse(check.SARIF, strings.NewReader(`{"version": "2.1.0", "runs": [{"tool": {"driver": {"name": "tflint"}}, "results": [
 		{"ruleId": "r", "message": {"text": "m"}, "locations": [{"physicalLocation": {"artifactLocation": {"uri": "main.tf"},

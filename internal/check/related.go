@@ -82,7 +82,7 @@ func (f changeFilter) relateModules(references map[string]References) {
 	causes := map[string]string{} // by the address of a call that leads to a change
 	for _, address := range slices.Sorted(maps.Keys(f.index.dirs)) {
 		dir := f.index.dirs[address]
-		if f.edited[dir] || f.isAllChanged(dir) || f.index.destroys[dir] || f.inputs && f.index.alters[dir] {
+		if f.edited[dir] || f.isAllChanged(dir) || f.index.destroys[dir] || f.inputs != "" && f.index.alters[dir] {
 			for call := address; call != ""; call, _ = splitCall(call) {
 				causes[call] = "the module in " + dir
 			}
@@ -112,7 +112,7 @@ func (f changeFilter) relateModules(references map[string]References) {
 		}
 		mark(dir, []string{call}, causes[address])
 	}
-	if root := f.index.dirs[""]; f.values {
+	if root := f.index.dirs[""]; f.values != "" {
 		variables := slices.Collect(maps.Keys(references[root].indexUsers()))
 		mark(root, slices.DeleteFunc(variables, func(name string) bool { return !strings.HasPrefix(name, "var.") }), "a var file")
 	}
