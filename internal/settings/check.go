@@ -116,6 +116,9 @@ func (r *reader) readCheck(item strict.Node) Check {
 	}
 	c.Format = r.readWord("format", "exit-code", "sarif", "infracost", "exit-code").Value
 	c.Stage = r.readWord("stage", AfterPlan, BeforePlan, AfterPlan).Value
+	if c.Format == "infracost" && c.Stage == BeforePlan {
+		r.Fault(r.Got["stage"], "format: infracost needs stage: after_plan, because the estimate is made from the plan")
+	}
 	c.Enforcement = api.Enforcement(r.readWord("enforcement", string(api.HardMandatory),
 		string(api.Advisory), string(api.SoftMandatory), string(api.HardMandatory)).Value)
 	c.Stacks, c.ExcludeStacks = r.checkStacks("stacks"), r.checkStacks("exclude_stacks")
