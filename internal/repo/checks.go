@@ -90,6 +90,9 @@ func (c Config) CheckFileWarnings(changed []string, stacks []stack.Key) (warning
 			text := "these files come from the default branch, so their changes count only after the merge: " + listFiles(owned)
 			checks[text] = append(checks[text], each.Name)
 		}
+		if c.Settings.HooksSource.Value == "default_branch" {
+			exposed = DropHooks(exposed)
+		}
 		if len(exposed) > 0 {
 			text := "these changed files come from the pull request; if one is a script, rules or configuration, review it and list it under files: " + listFiles(exposed)
 			checks[text] = append(checks[text], each.Name)
@@ -103,6 +106,11 @@ func (c Config) CheckFileWarnings(changed []string, stacks []stack.Key) (warning
 		warnings = append(warnings, subject+strings.Join(checks[text], ", ")+", "+text)
 	}
 	return warnings
+}
+
+// DropHooks removes the hooks from a pull request's changed files, for when those of the default branch run instead.
+func DropHooks(changed []string) []string {
+	return slices.DeleteFunc(changed, func(name string) bool { return strings.HasPrefix(name, stack.HooksDir+"/") })
 }
 
 // SetCheckWarnings names the files of a pull request that may steer the checks of a policy set.

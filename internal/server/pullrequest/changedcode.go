@@ -99,7 +99,11 @@ func (p *pass) warnOfIgnores(policies []run.Policy) {
 	if p.rollout.Ignores.Unknown {
 		warnings = append(warnings, unlistedChanges)
 	} else if slices.ContainsFunc(policies, func(each run.Policy) bool { return each.IsCheck() && each.SetName != repo.ConfigName }) {
-		warnings = append(warnings, repo.SetCheckWarnings(slices.Collect(maps.Keys(p.rollout.Changed)))...)
+		changed := slices.Collect(maps.Keys(p.rollout.Changed))
+		if p.rollout.Hooks != "" { // those of the default branch
+			changed = repo.DropHooks(changed)
+		}
+		warnings = append(warnings, repo.SetCheckWarnings(changed)...)
 	}
 	for _, warning := range warnings {
 		if !slices.Contains(p.rollout.Warnings, warning) {
