@@ -3,6 +3,8 @@ package migrate
 import (
 	"cmp"
 	"context"
+	"encoding/json"
+	"maps"
 	"slices"
 	"strings"
 
@@ -143,31 +145,71 @@ func (p *pass) restoresWinner(w *container, v origin.Resource) bool {
 	})
 }
 
-// checkPrecedence holds the stacks that would run with another value than their workspaces.
-// It takes the corrections into account that the pass leaves at the destination.
+// relateSources returns a relationship to the objects of the source that are listed in ids, or whose copies are.
+func (p *pass) relateSources(all []*container, ids []string) origin.Relationship {
+	var related []origin.Resource
+	for _, c := range all {
+		if slices.Contains(ids, c.ID) || slices.Contains(ids, p.idOf(c.ID)) {
+			related = append(related, origin.Resource{ID: c.ID})
+		}
+	}
+	data, _ := json.Marshal(related) // identifiers always encode
+	return origin.Relationship{Data: data}
+}
+
+// keepAttachments adds the attachments that only the destination has to the copy of a variable set.
+func (p *pass) keepAttachments(copied *container, stored origin.Resource) {
+	relationships := map[string]origin.Relationship{}
+	maps.Copy(relationships, copied.Relationships)
+	for relation, all := range map[string][]*container{"workspaces": p.workspaces, "projects": p.projects} {
+		relationships[relation] = p.relateSources(all, slices.Concat(copied.Many(relation), stored.Many(relation)))
+	}
+	copied.Relationships = relationships
+}
+
+// stackAfterPass returns a workspace with the variables and the project that the pass leaves its stack.
+func (p *pass) stackAfterPass(w *container) *container {
+	stack := *cmp.Or(p.copies[w.ID], w)
+	if project := p.stacks[w.ID].One("project").ID; project != "" && !p.Overwrite {
+		if i := slices.IndexFunc(p.projects, func(c *container) bool { return p.idOf(c.ID) == project }); i >= 0 {
+			project = p.projects[i].ID
+		}
+		stack.Relationships = map[string]origin.Relationship{"project": origin.RelationTo("projects", project)}
+	}
+	return &stack
+}
+
+// checkPrecedence holds the stacks that would take a variable from another place than their
+// workspaces, and get another value from it.
 func (p *pass) checkPrecedence() {
 	var sets []*container
 	for _, set := range p.variableSets {
 		sets = append(sets, cmp.Or(p.copies[set.ID], set))
 	}
 	for _, w := range p.copiedWorkspaces() {
-		for _, winners := range changedWinners(w, p.variableSets) {
-			was, is := winners[0], winners[1]
-			if all := collectCandidates(cmp.Or(p.copies[w.ID], w), sets)[keyOf(was.variable)]; len(all) > 0 {
-				is = slices.MinFunc(all, compareAtDestination)
+		copied := collectCandidates(p.stackAfterPass(w), sets)
+		for key, all := range collectCandidates(w, p.variableSets) {
+			if len(copied[key]) == 0 { // the set that it lacks is reported
+				continue
 			}
+			was, is := slices.MinFunc(all, compareAtSource), slices.MinFunc(copied[key], compareAtDestination)
 			if is.standsFor(was) {
 				continue
 			}
-			from, hint := "the set "+is.set.Name(), "give the stack the source's value with assize variable set"
-			if is.reach == reachOwn {
-				from = "the stack's own variable, which has another value"
-			} else if is.set.Flag("priority") {
-				hint = "change the value or priority of that set"
+			hint := "copy again with --overwrite --prune, or give the stack the source's value with assize variable set"
+			if is.set.Flag("priority") {
+				hint = "change the value or priority of that set, or copy again with --overwrite --prune"
 			}
 			p.held[w.ID] = true
 			p.checkError(kindVariable, w.Name()+": "+was.variable.Text("key"),
-				problem.New(api.Conflict, "the source takes it from the set %s, but Assize from %s", was.set.Name(), from).WithHint("%s, and copy again", hint))
+				problem.New(api.Conflict, "the source takes it from %s, but Assize from %s", was.describePlace(), is.describePlace()).WithHint("%s", hint))
 		}
 	}
+}
+
+func (c candidate) describePlace() string {
+	if c.reach == reachOwn {
+		return "the stack's own variables"
+	}
+	return "the set " + c.set.Name()
 }

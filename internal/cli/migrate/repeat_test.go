@@ -290,6 +290,22 @@ func testPrecedence(m *move, source *migratetest.Source) {
 	source.AttachSet("app", "Zeta")
 	m.copyAndCheck()
 	m.expectResponse("workspaces/{app}/all-vars", `"value":"Zeta"`)
+
+	// Without --overwrite and --prune, a priority or a variable that only the destination has remains.
+	for _, change := range []func(){
+		func() { m.patchSet("alpha", map[string]any{"priority": true}) },
+		func() {
+			m.must(m.Ask(m.Context(), v1.SetVariable{Stack: m.findStack("app").ID, Key: "set", Value: "own"}, nil))
+		},
+	} {
+		change()
+		m.options.Overwrite, m.options.Prune = false, false
+		m.copyAndCheck("variable app: set")
+		m.expectRefusal("app", "incomplete")
+		m.options.Overwrite, m.options.Prune = true, true
+		m.copyAndCheck()
+	}
+
 	conn, err := pgx.Connect(m.Context(), m.database)
 	m.must(err)
 	defer conn.Close(m.Context())
@@ -306,4 +322,10 @@ func testPrecedence(m *move, source *migratetest.Source) {
 	m.must(m.Ask(m.Context(), v1.SetVariable{Stack: m.findStack("app").ID, Key: "set", Value: "Zeta"}, nil))
 	m.expectReason(m.copyAndCheck(), "variable app: set", "it is kept")
 	m.expectRefusal("app", "TF_VAR_token")
+}
+
+func (m *move) patchSet(name string, attributes map[string]any) {
+	sets, err := m.listResources(m.Context(), m.organisationPath("varsets"))
+	m.must(err)
+	m.must(m.patchResource(m.Context(), joinPath("varsets", sets[slices.IndexFunc(sets, matchName(name))].ID), "varsets", attributes))
 }

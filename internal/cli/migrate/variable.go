@@ -196,8 +196,13 @@ func (p *pass) copyVariableSet(ctx context.Context, set *container, existing *[]
 		return false
 	}
 	ok = p.copyVariables(ctx, set, stored.ID, joinPath("varsets", stored.ID, "relationships", "vars"), owner)
-	if copied := p.copies[set.ID]; copied != nil && !p.Overwrite {
-		copied.Attributes = stored.Attributes
+	if copied := p.copies[set.ID]; copied != nil {
+		if !p.Overwrite {
+			copied.Attributes = stored.Attributes
+		}
+		if !p.Prune {
+			p.keepAttachments(copied, stored)
+		}
 	}
 	if set.Flag("global") {
 		return ok
