@@ -293,7 +293,9 @@ func testPrecedence(m *move, source *migratetest.Source) {
 
 	// Without --overwrite and --prune, a priority or a variable that only the destination has remains.
 	for _, change := range []func(){
-		func() { m.patchSet("alpha", map[string]any{"priority": true}) },
+		func() {
+			m.must(m.patchResource(m.Context(), m.findSet("alpha"), "varsets", map[string]any{"priority": true}))
+		},
 		func() {
 			m.must(m.Ask(m.Context(), v1.SetVariable{Stack: m.findStack("app").ID, Key: "set", Value: "own"}, nil))
 		},
@@ -305,6 +307,11 @@ func testPrecedence(m *move, source *migratetest.Source) {
 		m.options.Overwrite, m.options.Prune = true, true
 		m.copyAndCheck()
 	}
+
+	network := resourceIdentifiers("workspaces", []string{m.findStack("network").ID})
+	_, err := m.sendDocument(m.Context(), http.MethodPost, m.findSet("alpha")+"/relationships/workspaces", network, nil)
+	m.must(err)
+	m.expectReason(m.copyAndCheck(), kindAttachment+" variable set alpha: network", "does not select")
 
 	conn, err := pgx.Connect(m.Context(), m.database)
 	m.must(err)
@@ -324,8 +331,9 @@ func testPrecedence(m *move, source *migratetest.Source) {
 	m.expectRefusal("app", "TF_VAR_token")
 }
 
-func (m *move) patchSet(name string, attributes map[string]any) {
+// findSet returns the path of a variable set.
+func (m *move) findSet(name string) string {
 	sets, err := m.listResources(m.Context(), m.organisationPath("varsets"))
 	m.must(err)
-	m.must(m.patchResource(m.Context(), joinPath("varsets", sets[slices.IndexFunc(sets, matchName(name))].ID), "varsets", attributes))
+	return joinPath("varsets", sets[slices.IndexFunc(sets, matchName(name))].ID)
 }

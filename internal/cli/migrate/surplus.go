@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"net/http"
+	"slices"
 
 	"github.com/assize-iac/assize/internal/cli/origin"
 )
@@ -67,12 +68,27 @@ func (p *pass) pruneLink(l link) {
 		switch {
 		case l.keep != "":
 			p.noteSurplus(l.kind, name, l.keep)
+		case l.kind != kindSharing && p.isUnselected(id): // sharing is a setting of the selected stack
+			p.noteSurplus(l.kind, name, "it is kept, because --workspace does not select that stack")
 		case !anyTarget && !p.isCopy(id):
 			p.noteSurplus(l.kind, name, reasonOwnTarget)
 		default:
 			p.pruneSurplus(l.kind, name, func() error { return l.remove([]string{id}) })
 		}
 	}
+}
+
+// isUnselected reports whether a stack is the copy of a workspace that this pass leaves out.
+func (p *pass) isUnselected(id string) bool {
+	if len(p.Workspaces) == 0 {
+		return false
+	}
+	for sourceID, stack := range p.stacks {
+		if stack.ID == id {
+			return !slices.ContainsFunc(p.workspaces, func(w *container) bool { return w.ID == sourceID })
+		}
+	}
+	return false
 }
 
 // isCopy reports whether an object at the destination stands for one at the source.
