@@ -29,6 +29,10 @@ func (r *Run) checkExclusion(ctx context.Context) error {
 	destroy, exclusion := slices.Contains(r.Command, "-destroy"), u.Exclusion
 	mayStopPlan := destroy && exclusion.NoRun != terragrunt.No
 	if exclusion.Covers(destroy) == terragrunt.Maybe || exclusion.If == terragrunt.Maybe && (len(exclusion.Actions) == 0 || mayStopPlan) {
+		if len(u.Blocks["exclude"]) > 0 { // terragrunt find would drop the block without an error
+			return problem.New(api.Invalid, "%s: this block uses a dependency output, which Terragrunt does not read when it excludes units", exclusion.Position).
+				WithHint("let a local, a feature flag or get_env decide the condition")
+		}
 		if exclusion, err = r.findExclusion(ctx); err != nil {
 			return err
 		}

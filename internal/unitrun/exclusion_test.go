@@ -3,6 +3,7 @@ package unitrun
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -37,6 +38,17 @@ terraform {
 		if got != c.want {
 			t.Errorf("%+v: got %q", c, got)
 		}
+	}
+}
+
+func TestExclusionByOutputIsRefused(t *testing.T) {
+	u := loadDownstream(t, "", "exclude {\nif = dependency.up.outputs.id == \"a\"\nactions = [\"all\"]\n}")
+	if _, err := u.Forecast(plannedOutputs); err != nil {
+		t.Errorf("forecast: %v", err)
+	}
+	r := &Run{unit: u, Options: Options{Command: []string{"plan"}}}
+	if err := r.checkExclusion(t.Context()); err == nil || !strings.Contains(err.Error(), "uses a dependency output") {
+		t.Errorf("got %v", err)
 	}
 }
 

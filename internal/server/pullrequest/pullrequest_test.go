@@ -124,7 +124,7 @@ func TestDeferredAndFailedStacks(t *testing.T) {
 	p.awaitComment("1 stack failed", "the provider failed")
 	p.awaitChecks(forge.Failure, forge.Failure)
 	p.pushChanges(setNet("unknown"))
-	p.awaitComment("Ready", "deferred")
+	p.awaitComment("Ready", "deferred", "Cause of the deferral")
 	p.postComment("ann", "assize apply", "Apply stopped")
 	p.awaitComment("No plan of this stack was reviewed")
 	w.expectApplied("net=unknown")

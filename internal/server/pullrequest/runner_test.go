@@ -116,6 +116,9 @@ func (w *world) runAttempt(ctx context.Context, a postgres.Attempt, token identi
 		}
 		before, after, err := w.planStack(m, file)
 		result.Changes, result.Deferred = before != after, errors.Is(err, errUnknown)
+		if result.Deferred {
+			result.Report.Diagnostics = []api.Diagnostic{{Severity: api.SeverityWarning, Summary: "Cause of the deferral"}}
+		}
 		if err != nil {
 			return err
 		}
