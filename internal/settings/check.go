@@ -116,8 +116,8 @@ func (r *reader) readCheck(item strict.Node) Check {
 	}
 	c.Format = r.readWord("format", "exit-code", "sarif", "infracost", "exit-code").Value
 	c.Stage = r.readWord("stage", AfterPlan, BeforePlan, AfterPlan).Value
-	if c.Format == "infracost" && c.Stage == BeforePlan {
-		r.Fault(r.Got["stage"], "format: infracost needs stage: after_plan, because the estimate is made from the plan")
+	if c.Format == "infracost" && c.Stage == BeforePlan && strings.Contains(c.Command, "ASSIZE_PLAN_JSON") {
+		r.Fault(r.Got["stage"], "an estimate from ASSIZE_PLAN_JSON needs stage: after_plan")
 	}
 	c.Enforcement = api.Enforcement(r.readWord("enforcement", string(api.HardMandatory),
 		string(api.Advisory), string(api.SoftMandatory), string(api.HardMandatory)).Value)
