@@ -164,7 +164,7 @@ func (run *sarifRun) readResults() ([]Result, error) {
 	scanner := strings.TrimSuffix(strings.ToLower(run.Tool.Driver.Name), "-errors")
 	for i := range run.Results {
 		from := &run.Results[i]
-		if from.Baseline == "absent" || slices.Contains([]string{"pass", "notApplicable"}, from.Kind) {
+		if from.Baseline == "absent" || from.isPass(scanner) {
 			continue
 		}
 		id := cmp.Or(from.RuleID, from.Rule.ID, elementAt(run.Tool.Driver.Rules, from.RuleIndex).ID, run.Tool.Driver.Name, "result")
@@ -308,6 +308,11 @@ func (r *sarifResult) formatMessage(rule sarifRule) string {
 		})
 	}
 	return strings.TrimSpace(text)
+}
+
+// isPass reports whether a result says that nothing is wrong. conftest gives its own no kind.
+func (r *sarifResult) isPass(scanner string) bool {
+	return r.Kind == "pass" || r.Kind == "notApplicable" || scanner == "conftest" && r.Level == "none" && path.Base(r.RuleID) == "success"
 }
 
 func (r *sarifResult) isSuppressed() bool {

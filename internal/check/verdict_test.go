@@ -116,6 +116,14 @@ func TestVerdict(t *testing.T) {
 	}
 }
 
+func TestSuccessOfConftestIsNoResult(t *testing.T) {
+	r := mustParse(t, check.SARIF, sarifReport("conftest", `"results": [{"ruleId": "main/success", "level": "none"},
+		{"ruleId": "other/success", "level": "error"}]`))
+	if len(r.Results) != 1 || r.Results[0].Rule != "other/success" {
+		t.Errorf("got %+v", r.Results)
+	}
+}
+
 func TestMinSeverity(t *testing.T) {
 	r := mustParse(t, check.SARIF, sarifReport("t", `"results": [{"ruleId": "0", "level": "none"}, {"ruleId": "1", "level": "note"},
 		{"ruleId": "2", "level": "warning"}, {"ruleId": "3"}, {"ruleId": "4", "level": "error"}, {"ruleId": "5", "level": "fatal"}]`))
