@@ -54,6 +54,7 @@ var (
 	// scannerCommand matches a call that needs no shell beyond variables and double quotes around single words.
 	scannerCommand = lazy.Regexp(`^(tflint|checkov|infracost|conftest)((?: +(?:[-\w=.,/:${}]|"[-\w=.,/:${}]*")+)*)( *\|\| *(?:true|exit 0))?$`)
 	optionName     = lazy.Regexp(`^(-\w|--[-\w]+)$`)
+	wholeVariable  = lazy.Regexp(`^\$\{?[A-Z_]+\}?$`)
 	plainWord      = lazy.Regexp(`^[-\w=.,/:]+$`)
 )
 
@@ -233,6 +234,8 @@ func describeArgument(words []string, i int) string {
 	switch {
 	case optionName().MatchString(words[i]):
 		return words[i]
+	case wholeVariable().MatchString(words[i]) && (i == 0 || !optionName().MatchString(words[i-1])):
+		return "the value of " + words[i]
 	case i > 0 && optionName().MatchString(words[i-1]):
 		return "the argument after " + words[i-1]
 	}

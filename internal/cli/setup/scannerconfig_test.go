@@ -42,6 +42,7 @@ func TestOnlyKnownFormsAreConverted(t *testing.T) {
 		{step: "infracost --version", want: "needs no check"},
 		{step: "tflint --langserver", want: "because of --langserver"},
 		{step: "tflint --force=false", want: "because of the value after --force"},
+		{step: "tflint $TFLINT_OPTS", want: "because of the value of $TFLINT_OPTS"},
 		{step: "tflint; echo done", want: "add it under checks"},
 		{step: "checkov -d . --list", want: "because of --list"},
 		{step: "checkov --quiet", want: "lack of -d and -f"},
