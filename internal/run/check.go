@@ -29,13 +29,16 @@ func (f File) CheckName() (string, bool) { return strings.CutPrefix(string(f), c
 // IsCheck reports whether p is a command that a runner executes.
 func (p Policy) IsCheck() bool { return p.CheckStage != "" }
 
+// HasCheckResult reports whether the run has stored a result for the check p.
+func (r *Remote) HasCheckResult(p Policy) bool { return r.Files[File(checkFilePrefix+p.Name)] != "" }
+
 // NextCheck returns the check that must run before the run can go on.
 func (r *Remote) NextCheck() (Policy, bool) {
 	stage := CheckBeforePlan
 	if r.Rendered {
 		stage = CheckAfterPlan
 	}
-	i := slices.IndexFunc(r.Policies, func(p Policy) bool { return p.CheckStage == stage && r.Files[File(checkFilePrefix+p.Name)] == "" })
+	i := slices.IndexFunc(r.Policies, func(p Policy) bool { return p.CheckStage == stage && !r.HasCheckResult(p) })
 	if i < 0 {
 		return Policy{}, false
 	}

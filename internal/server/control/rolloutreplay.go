@@ -2,6 +2,7 @@ package control
 
 import (
 	"context"
+	"reflect"
 	"slices"
 
 	"github.com/assize-iac/assize/api"
@@ -11,7 +12,8 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
-// ReplayProposedPolicies compares what two lists of stored policies find in a run's plan.
+// ReplayProposedPolicies compares a run's plan under two lists of stored policies and checks.
+// No check runs: each gets the report that the run stored, and one without a report is left out.
 // The candidates are unreviewed and could quote the plan, so the result has no text that
 // they compute: no messages, and only addresses that the plan changes.
 func (c *Control) ReplayProposedPolicies(ctx context.Context, r *postgres.Run, present, candidate []run.Policy) (api.ReplayedPlan, error) {
@@ -26,7 +28,7 @@ func (c *Control) ReplayProposedPolicies(ctx context.Context, r *postgres.Run, p
 	}
 	var sides [2][]api.Verdict
 	for i, policies := range [][]run.Policy{present, candidate} {
-		policies = slices.DeleteFunc(slices.Clone(policies), run.Policy.IsCheck) // a check needs a runner
+		policies = slices.DeleteFunc(slices.Clone(policies), func(p run.Policy) bool { return p.IsCheck() && !r.HasCheckResult(p) })
 		verdicts, err := c.evaluatePolicies(ctx, r, policies, p, secrets)
 		if err != nil {
 			return api.ReplayedPlan{}, err
@@ -37,6 +39,33 @@ func (c *Control) ReplayProposedPolicies(ctx context.Context, r *postgres.Run, p
 	p = p.WithSecrets(secrets)
 	replayed.Added, replayed.Removed, replayed.Errors = withoutComputedText(replayed.Added, p), withoutComputedText(replayed.Removed, p), nil
 	return replayed, nil
+}
+
+// HasReportsFor reports whether a run executed every check among some stored policies, with the
+// same command and files.
+func (c *Control) HasReportsFor(ctx context.Context, r *postgres.Run, policies []run.Policy) (bool, error) {
+	for _, p := range policies {
+		if !p.IsCheck() {
+			continue
+		}
+		i := slices.IndexFunc(r.Policies, func(ran run.Policy) bool { return ran.Name == p.Name && r.HasCheckResult(ran) })
+		if i < 0 {
+			return false, nil
+		}
+		ran, err := c.readCheck(ctx, r, r.Policies[i])
+		if err != nil {
+			return false, err
+		}
+		wanted, err := c.readCheck(ctx, r, p)
+		if err != nil {
+			return false, err
+		}
+		wanted.BlockUnchanged, wanted.MinSeverity = ran.BlockUnchanged, ran.MinSeverity // they apply to a finished report
+		if !reflect.DeepEqual(ran, wanted) {
+			return false, nil
+		}
+	}
+	return true, nil
 }
 
 func withoutComputedText(findings []api.Finding, p *plan.Plan) (kept []api.Finding) {

@@ -3,6 +3,7 @@
 package pullrequest_test
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/server/daemon"
 )
 
 func TestBrokenDirectoryFailsOnlyWhatAffectsIt(t *testing.T) {
@@ -85,6 +87,23 @@ func TestRepairOfTheDefaultBranch(t *testing.T) {
 			w.expectApplied()
 		})
 	}
+}
+
+func TestProposedPoliciesMeetTheReportsOfChecks(t *testing.T) {
+	const settings = "tool: tofu\n" + policies + "exceptions: exceptions.yaml\nchecks: [{name: guard, command: 'false'}]\n"
+	const excepted = "- {rule: %s, address: '%s', reason: test, owner: ann, expires: 2999-01-01}\n"
+	forRule, forCheck := fmt.Sprintf(excepted, "no-bad", "*"), fmt.Sprintf(excepted, "exit-code", "")
+	w := newWorld(t, files{"assize.yaml": settings, "exceptions.yaml": "[]\n"}, func(s *daemon.Settings) { s.Runs.Capacity = 2 })
+	w.openPull("earlier", setDNS("bad")).awaitComment("DENY no-bad", "DENY exit-code")
+
+	p := w.openPull("policy", files{"exceptions.yaml": forRule})
+	p.awaitComment("would have other findings", "- DENY rules.yaml")
+	p.forcePush(files{"exceptions.yaml": forRule + forCheck})
+	if body := p.awaitComment("would no longer be denied", "- DENY guard"); strings.Contains(body, "did not run") {
+		t.Errorf("the check is unchanged:\n%s", body)
+	}
+	p.forcePush(files{"assize.yaml": strings.Replace(settings, "false", "true", 1)})
+	p.awaitComment("New and changed checks did not run")
 }
 
 func TestProposedPoliciesAreChecked(t *testing.T) {

@@ -1,6 +1,7 @@
 package pullrequest
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"reflect"
@@ -121,12 +122,22 @@ func (p policyReplay) replayPlan(ctx context.Context, plan postgres.RecentPlan) 
 	if err != nil {
 		return err
 	}
+	// The server's policy sets stay as they are, but a plan that they deny is denied either way.
+	attached := slices.DeleteFunc(slices.Clone(x.Policies), func(policy run.Policy) bool { return policy.SetName == repo.ConfigName })
+	present = slices.Concat(attached, present)
 	if errBase != nil { // the change repairs them, so compare with those that checked the plan
-		present = slices.DeleteFunc(slices.Clone(x.Policies), func(policy run.Policy) bool { return policy.SetName != repo.ConfigName })
+		present = x.Policies
 	}
-	replayed, err := p.Control.ReplayProposedPolicies(ctx, x, present, proposed)
+	replayed, err := p.Control.ReplayProposedPolicies(ctx, x, present, slices.Concat(attached, proposed))
 	if err != nil {
 		return err
+	}
+	current, err := p.Control.HasReportsFor(ctx, x, proposed)
+	if err != nil {
+		return err
+	}
+	if !current {
+		p.out.Note = cmp.Or(p.out.Note, "New and changed checks did not run on these plans, so they may decide otherwise.")
 	}
 	p.out.Replayed++
 	if replayed.Difference != api.Same {
