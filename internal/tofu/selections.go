@@ -1,0 +1,32 @@
+package tofu
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/providerhost"
+)
+
+func (s *Session) providerLocks() []providerhost.Lock {
+	text, _ := os.ReadFile(filepath.Join(s.Dir, lockFileName))
+	return providerhost.ParseLocks(text)
+}
+
+// describeSelections lists the providers that a lock file has gained, or has in another version.
+func describeSelections(before, after []providerhost.Lock) string {
+	versions := map[string]string{}
+	for _, lock := range before {
+		versions[lock.Address] = lock.Version
+	}
+	var changes []string
+	for _, lock := range after {
+		if old, found := versions[lock.Address]; !found {
+			changes = append(changes, fmt.Sprintf("%s %s is new", lock.Address, lock.Version))
+		} else if old != lock.Version {
+			changes = append(changes, fmt.Sprintf("%s goes from %s to %s", lock.Address, old, lock.Version))
+		}
+	}
+	return strings.Join(changes, ", ")
+}
