@@ -129,6 +129,7 @@ func (d *draft) convertAtlantis() error {
 	}
 	d.noteUnusedWorkflows(c.Workflows, repo.AtlantisFile)
 	d.noteUnusedWorkflows(d.server.workflows, d.server.file)
+	d.convertInstanceCalls()
 	d.narrowInstanceChecks(byDir)
 	d.coverNewStacks(all)
 	d.widenScanners(len(byDir))

@@ -35,6 +35,9 @@ func (d *draft) noteAutodiscover(own *autodiscover) {
 
 func (d *draft) noteProjectKeys(p *project) {
 	for key := range p.Other {
+		if key == "policy_check" && d.disablesPolicyCheck(p) {
+			continue
+		}
 		d.unconverted.add("the Atlantis project key "+key+" has "+atlantisAdvice(key), p.key)
 	}
 	for key := range p.Autoplan.Other {

@@ -36,7 +36,8 @@ type atlantisServer struct {
 	file      string // "" if there is none
 	workflows map[string]map[string]stage
 
-	hookMayWrite bool // a pre-workflow hook may write files
+	hookMayWrite  bool // a pre-workflow hook may write files
+	noPolicyCheck bool // the last entry with policy_check turns it off
 }
 
 // readAtlantisServer merges the entries that match the repository, in order.
@@ -156,7 +157,11 @@ func (d *draft) mergeServerEntry(e serverEntry) {
 	s.AllowedOverrides = orList(e.AllowedOverrides, s.AllowedOverrides)
 	for key, value := range e.Other {
 		restrictsWorkflows := key == "allow_custom_workflows" || key == "allowed_workflows"
+		if key == "policy_check" {
+			s.noPolicyCheck = value == false
+		}
 		switch {
+		case key == "policy_check" && value == false:
 		case restrictsWorkflows && value != true:
 			d.unconverted.add("a pull request can change its own settings, though not the gate's, and its hooks unless hooks.source is default_branch", s.file+" "+key)
 		case key == "pre_workflow_hooks" || key == "post_workflow_hooks":
@@ -174,6 +179,15 @@ func (d *draft) mergeServerEntry(e serverEntry) {
 
 // costComment matches a command that only presents the estimates of earlier steps.
 var costComment = lazy.Regexp(`(^|[\s;&|(/])infracost\s+(comment|output)\s`)
+
+// adviseOnCostComment returns what replaces a command that presents estimates.
+func adviseOnCostComment(command string) string {
+	const advice = "Assize itself shows the estimate of a check with format: infracost, and a max_monthly_increase rule limits it"
+	if strings.Contains(command, "--policy-path") {
+		return "the cost policies of --policy-path no longer block; rewrite them for input.run.cost_estimate and list them under policies. " + advice
+	}
+	return advice
+}
 
 func listHookCommands(value any) (commands []string) {
 	hooks, _ := value.([]any)
@@ -194,7 +208,7 @@ func adviseOnHooks(key string, value any) (advice []string) {
 		} else if checkingCommand().MatchString(costComment().ReplaceAllString(command, " ")) {
 			next = "a command checks the code; add it under checks, which run in each stack's directory, because a pull request can change a hook"
 		} else if costComment().MatchString(command) {
-			next = "Assize itself shows the estimate of a check with format: infracost, and a max_monthly_increase rule limits it"
+			next = adviseOnCostComment(command)
 		}
 		if !slices.Contains(advice, next) {
 			advice = append(advice, next)

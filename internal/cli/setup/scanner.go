@@ -49,6 +49,7 @@ const planJSON = `"$ASSIZE_PLAN_JSON"`
 var (
 	listSeparator = lazy.Regexp(`\s*[;\n]\s*`)
 	andOperator   = lazy.Regexp(`\s*&&\s*`)
+	exitOnError   = lazy.Regexp(`^set -[ux]*e[ux]*(o pipefail| -o pipefail)?$`)
 	// showCommand matches a call that saves the plan's JSON to a file, or pipes it to the rest.
 	showCommand = lazy.Regexp(`^(?:terraform|tofu)\S* show (?:-no-color )?-json (?:-no-color )?"?\$\{?PLANFILE\}?"? *(?:> *"?([-\w./${}]+)"?$|\| *(.+))`)
 	// scannerCommand matches a call that needs no shell beyond variables and double quotes around single words.
@@ -89,16 +90,24 @@ func (c stepConverter) parseScannerList(list string) (calls []scannerCall, ok bo
 // convertScanners converts a run step that consists only of scanner calls, and reports whether it does.
 func (c stepConverter) convertScanners(script string) bool {
 	var calls []scannerCall
+	exitsOnError, stopping := false, map[int]bool{} // by index of a call whose failure ends the script
 	script = joinLines(script)
 	for _, list := range listSeparator().Split(andOperator().ReplaceAllString(script, " && "), -1) {
+		if exitOnError().MatchString(list) {
+			exitsOnError = true
+			continue
+		}
 		next, ok := c.parseScannerList(list)
 		if !ok {
 			return false
 		}
 		for i := range calls {
-			calls[i].hidden = calls[i].hidden || len(next) > 0
+			calls[i].hidden = calls[i].hidden || len(next) > 0 && !stopping[i]
 		}
 		calls = append(calls, next...)
+		if len(next) > 0 {
+			stopping[len(calls)-1] = exitsOnError
+		}
 	}
 	for i := len(calls) - 1; i >= 0; i-- {
 		if parts := c.splitByRules(calls[i]); parts != nil {
@@ -128,19 +137,21 @@ func (c stepConverter) convertScanners(script string) bool {
 	return true
 }
 
+const generatedFilesAdvice = "generate code in .assize/hooks/pre-plan.sh, and commit a scanner's configuration and rules, which no hook can supply"
+
 // adviseOn returns what to do about a call that is not converted.
 func adviseOn(call scannerCall, obstacle string) string {
 	switch {
 	case call.program == "conftest":
 		return "list its rules under policies if they test the plan, and otherwise add it under checks"
 	case call.program == "infracost" && len(call.args) > 0 && (call.args[0] == "comment" || call.args[0] == "output"):
-		return "Assize itself shows the estimate of a check with format: infracost"
+		return adviseOnCostComment(strings.Join(call.args, " "))
 	case strings.HasPrefix(obstacle, "force in "), strings.HasPrefix(obstacle, "soft-fail in "):
 		return "add it under checks with enforcement: advisory, because that setting has no effect on a report"
 	case strings.HasPrefix(obstacle, "the plan's JSON"):
 		return "add it under checks, and another check with -f " + planJSON
 	case strings.HasPrefix(obstacle, "the files that"):
-		return "add it under checks, and write the files that it needs in its command or in .assize/hooks/pre-plan.sh"
+		return "add it under checks; " + generatedFilesAdvice
 	case obstacle == "--fix":
 		return "add it under checks without that option, because a check must not change files"
 	case namesSecret(obstacle):

@@ -39,12 +39,37 @@ func (c stepConverter) convertConftestCall(call scannerCall, enforcement string)
 	if slices.Contains(call.args, "--fail-on-warn") || len(paths) > 1 {
 		return c.addConftestCheck(call, enforcement, slices.Concat(paths, entry.Data))
 	}
-	if c.project.key != c.project.Dir {
-		c.review.add("the policies of its conftest steps apply to every instance", c.project.Dir)
-	}
 	entry.Path = paths[0]
-	c.addPolicy(entry)
+	if c.project.key == c.project.Dir {
+		c.addPolicy(entry)
+	} else {
+		c.instanceCalls = append(c.instanceCalls, conftestCall{c, call, entry})
+	}
 	return true
+}
+
+// A conftestCall is a call that has the meaning of a policy entry.
+type conftestCall struct {
+	step  stepConverter
+	call  scannerCall
+	entry policyEntry
+}
+
+// convertInstanceCalls adds a policy for a call that every instance of a directory makes, and
+// otherwise a check, because a policy cannot name instances.
+func (d *draft) convertInstanceCalls() {
+	for _, own := range d.instanceCalls {
+		dir := own.step.project.Dir
+		lacksCall := func(p *project) bool {
+			return !slices.ContainsFunc(d.instanceCalls, func(other conftestCall) bool { return other.step.project == p && other.entry.isSame(own.entry) })
+		}
+		if !slices.ContainsFunc(d.projects[dir], lacksCall) {
+			own.step.addPolicy(own.entry)
+		} else if !own.step.addConftestCheck(own.call, own.entry.Enforcement, append([]string{own.entry.Path}, own.entry.Data...)) {
+			d.review.add("the policies of its conftest steps apply to every instance", dir)
+			own.step.addPolicy(own.entry)
+		}
+	}
 }
 
 // resolveAll makes the project's paths relative to the root, and reports whether all are inside it.

@@ -154,7 +154,7 @@ func (c stepConverter) applyStage(call scannerCall) scannerCall {
 		c.review.add("its failure prevented the plan, but now blocks only the apply; a check with stage: "+settings.BeforePlan+" and format: exit-code prevents the plan", call.program)
 	}
 	if c.server.hookMayWrite {
-		c.review.add("does not see the files that pre_workflow_hooks write; if it needs them, write them in .assize/hooks/pre-plan.sh", call.program)
+		c.review.add("does not see the files that pre_workflow_hooks write; if it needs them, "+generatedFilesAdvice, call.program)
 	}
 	return call
 }
@@ -188,6 +188,9 @@ func explainScript(script string) string {
 			reason = form.name
 			break
 		}
+	}
+	if m[1] == "infracost" && costComment().MatchString(script) && !checkingCommand().MatchString(costComment().ReplaceAllString(script, " ")) {
+		return "custom run step: " + adviseOnCostComment(script)
 	}
 	return "custom run step: " + m[1] + " is not converted because of " + reason + "; convert it by hand: " + advice
 }

@@ -64,6 +64,7 @@ type draft struct {
 	exclude       []string
 	policies      []policyEntry
 	checks        []checkEntry
+	instanceCalls []conftestCall // converted once all instances of their directory are known
 	converted     []string
 	unconverted   notes
 	leftOut       notes

@@ -136,10 +136,21 @@ func (d *draft) convertWorkflow(p *project, stages map[string]stage, file string
 		}
 	}
 	for name, other := range stages {
-		if name != "plan" && name != "apply" && (name != "policy_check" || !d.convertPolicyStage(p, other, file)) {
+		if name == "policy_check" && d.disablesPolicyCheck(p) {
+			d.review.add("has policy_check: false, so its policy_check steps did not run and are not converted", p.key)
+		} else if name != "plan" && name != "apply" && (name != "policy_check" || !d.convertPolicyStage(p, other, file)) {
 			d.unconverted.add(adviseOnStage(name), file+" workflows."+p.Workflow+"."+name)
 		}
 	}
+}
+
+// disablesPolicyCheck reports whether Atlantis skips the policy_check stage of a project.
+func (d *draft) disablesPolicyCheck(p *project) bool {
+	own, isSet := p.Other["policy_check"]
+	if isSet && (d.server.file == "" || slices.Contains(d.server.AllowedOverrides, "policy_check")) {
+		return own == false
+	}
+	return d.server.noPolicyCheck
 }
 
 func adviseOnStage(name string) string {
