@@ -54,8 +54,10 @@ func (w *walk) walkValue(value cue.Value, at location, holds bool) {
 		spoke = w.walkChildren(value, at, holds)
 	}
 	depth := len(at.path)
+	below := w.outcome.found[before:]
 	for _, e := range reported {
-		if path := shiftIndex(e.Path(), w.part.from); len(path) <= depth || !spoke[path[depth]] {
+		path := shiftIndex(e.Path(), w.part.from)
+		if len(path) <= depth && !repeatsViolation(e, below) || len(path) > depth && !spoke[path[depth]] {
 			w.outcome.addViolation(violation{path: path, pos: e.Position(), err: e})
 		}
 	}
@@ -63,6 +65,19 @@ func (w *walk) walkValue(value cue.Value, at location, holds bool) {
 	if len(w.outcome.found) == before || depth == 0 {
 		w.checkHiddenFields(value, at.path)
 	}
+}
+
+// repeatsViolation reports whether an error is one of those found below a value. CUE gives an
+// error without a path of its own to every enclosing value, where no exception could match it.
+func repeatsViolation(e errors.Error, below []violation) bool {
+	format, _ := e.Msg()
+	return e.Position().IsValid() && slices.ContainsFunc(below, func(v violation) bool {
+		if v.err == nil || v.pos != e.Position() {
+			return false
+		}
+		other, _ := v.err.Msg()
+		return other == format
+	})
 }
 
 // isWalkable reports whether a failing value has fields or elements to validate, one of which then

@@ -96,6 +96,21 @@ func TestCUEEdges(t *testing.T) {
 	}
 }
 
+// CUE reports this condition's error without a path, so it also appears for the list and the plan.
+func TestCUEErrorWithoutPath(t *testing.T) {
+	t.Parallel()
+	p := decodePlan(t, `{"format_version":"1.2","resource_changes":[
+		{"address":"t.x","mode":"managed","type":"t","name":"x","change":{"actions":["create"],"after":{},"after_unknown":{"c":true}}}]}`)
+	cue, err := asCUE(policySource(api.Rules, "rules.json", `[{"id":"r","level":"deny","message":"m","path":"b","op":"in","value":["1"],"required":true,
+		"when":[{"path":"a.k","op":"absent"},{"path":"[1][1]","op":"declared"}]}]`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if diff := cmp.Diff([]string{"t.x"}, deniedAddresses(cue, p)); diff != "" {
+		t.Errorf("-want +got:\n%s", diff)
+	}
+}
+
 // TestCUEWithheld evaluates containers in which Terraform 0.14 wrote null for a secret, so that
 // equality is unknown (docs/reference/rules.md#unknown-values).
 func TestCUEWithheld(t *testing.T) {
