@@ -73,8 +73,8 @@ func (m *mirror) findOtherIgnores(ctx context.Context, base, head string, files 
 const unlistedChanges = "the changed files cannot be listed, and checks read all but their own from the pull request; review its scripts, rules and configuration"
 
 // checkWarnings names the changed files and comments that have no effect on checks, and the files that may steer them.
-func (m *mirror) checkWarnings(r *rollout.Remote) []string {
-	if m.base.Settings == nil || len(m.base.Settings.Checks) == 0 { // nil if the default branch is broken
+func checkWarnings(base repo.Config, r *rollout.Remote) []string {
+	if base.Settings == nil || len(base.Settings.Checks) == 0 { // nil if the default branch is broken
 		return nil
 	}
 	if r.Ignores.Unknown {
@@ -86,7 +86,7 @@ func (m *mirror) checkWarnings(r *rollout.Remote) []string {
 			keys = append(keys, key)
 		}
 	}
-	return append(m.base.CheckFileWarnings(slices.Collect(maps.Keys(r.Changed)), keys), r.Ignores.Warnings()...)
+	return append(base.CheckFileWarnings(slices.Collect(maps.Keys(r.Changed)), keys), r.Ignores.Warnings()...)
 }
 
 // warnOfIgnores names the comments that have no effect on a run's checks, and the files that may

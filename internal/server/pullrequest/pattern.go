@@ -58,17 +58,22 @@ func (r *selector) extendPolicies(keys []stack.Key) {
 	}
 }
 
-// noteNewChecks names the checks of the commit that do not run as it defines them.
-func (r *selector) noteNewChecks(keys []stack.Key) {
+// extendChecks runs a check of the default branch for the stacks that the commit adds to its
+// patterns. It names the checks of the commit that do not run as it defines them.
+func (r *selector) extendChecks(keys []stack.Key) {
+	trusted := r.base.Config.Settings.Checks
 	for _, own := range r.head.Config.Settings.Checks {
+		i := slices.IndexFunc(trusted, func(c settings.Check) bool { return c.Name == own.Name })
 		var unchecked []string
 		for _, k := range keys {
-			covers := func(c settings.Check) bool {
-				binds := c.Covers(k)
-				c.Stacks, c.ExcludeStacks, c.At = own.Stacks, own.ExcludeStacks, own.At
-				return binds && reflect.DeepEqual(c, own)
+			if !own.Covers(k) {
+				continue
 			}
-			if own.Covers(k) && !slices.ContainsFunc(r.base.Config.Settings.Checks, covers) {
+			runs := i >= 0 && (settings.Check{ExcludeStacks: trusted[i].ExcludeStacks}).Covers(k)
+			if runs && !trusted[i].Covers(k) {
+				r.out.ExtendedChecks[own.Name] = append(r.out.ExtendedChecks[own.Name], settings.QuoteGlob(k.String()))
+			}
+			if !runs || !sameDefinition(trusted[i], own) {
 				unchecked = append(unchecked, k.String())
 			}
 		}
@@ -79,23 +84,33 @@ func (r *selector) noteNewChecks(keys []stack.Key) {
 	}
 }
 
-// widenPolicies returns a copy of cfg whose policies also have the fixed form of each pattern,
-// and the extra patterns for their index.
-func widenPolicies(cfg repo.Config, fixed map[string]string, extra map[int][]string) repo.Config {
+// sameDefinition reports whether two checks differ at most in their stacks.
+func sameDefinition(a, b settings.Check) bool {
+	a.Stacks, a.ExcludeStacks, a.At = b.Stacks, b.ExcludeStacks, b.At
+	return reflect.DeepEqual(a, b)
+}
+
+// widenPolicies returns a copy of cfg whose policies and checks also have the fixed form of each
+// pattern, and the stacks that the commit adds to them.
+func widenPolicies(cfg repo.Config, found scanResult) repo.Config {
+	if cfg.Settings == nil { // the default branch is broken
+		return cfg
+	}
 	root := *cfg.Settings
 	root.Policies = slices.Clone(root.Policies)
 	for i, p := range root.Policies {
-		root.Policies[i].Stacks = slices.Concat(p.Stacks, extra[i])
+		root.Policies[i].Stacks = slices.Concat(p.Stacks, found.Extended[i])
 		for _, pattern := range p.Stacks {
-			if wider, ok := fixed[pattern]; ok {
+			if wider, ok := found.Widened[pattern]; ok {
 				root.Policies[i].Stacks = append(slices.Clip(root.Policies[i].Stacks), wider)
 			}
 		}
 	}
 	root.Checks = slices.Clone(root.Checks)
 	for i, c := range root.Checks {
+		root.Checks[i].Stacks = slices.Concat(c.Stacks, found.ExtendedChecks[c.Name])
 		for _, pattern := range c.Stacks {
-			if wider, ok := fixed[pattern]; ok {
+			if wider, ok := found.Widened[pattern]; ok {
 				root.Checks[i].Stacks = append(slices.Clip(root.Checks[i].Stacks), wider)
 			}
 		}

@@ -108,7 +108,7 @@ func (p *pass) buildRollout(ctx context.Context, m *mirror, s selection, r *roll
 		return brokenHooks
 	case len(r.Members) > 0:
 		r.Changed, r.Ignores = m.changedCode(ctx, s)
-		r.Warnings = append(r.Warnings, m.checkWarnings(r)...)
+		r.Warnings = append(r.Warnings, checkWarnings(widenPolicies(m.base, found), r)...)
 		if broken, err = p.prepareRuns(ctx, m, r, found, archive); err != nil {
 			return err
 		}
@@ -148,7 +148,7 @@ func (p *pass) prepareRuns(ctx context.Context, m *mirror, r *rollout.Remote, fo
 	if err := p.linkStacks(ctx, r, found); err != nil {
 		return nil, err
 	}
-	err = p.addPolicies(ctx, r, widenPolicies(m.base, found.Widened, found.Extended))
+	err = p.addPolicies(ctx, r, widenPolicies(m.base, found))
 	if err != nil && !control.Retryable(err) {
 		return err, nil
 	}

@@ -63,6 +63,8 @@ type scanResult struct {
 	Report   diagnostic.Report // the problems of an incomplete scan
 	Error    *problem.Error
 
+	ExtendedChecks map[string][]string // further patterns, by name of the default branch's check
+
 	ChangesPolicies bool           // assize.yaml, or a file that it lists for a policy
 	ChangesGate     bool           // that, or it corrects a .assize.yaml of the default branch
 	NoRepair        string         // what else such a change does
@@ -99,7 +101,8 @@ func Scan() confine.Handler {
 	}
 	return func(request, _ []byte) ([]byte, bool) {
 		r := &selector{via: map[string][]api.Via{},
-			out: scanResult{States: map[string]stack.State{}, Upstream: map[string][]keyedState{}, Renamed: map[string]string{}, Widened: map[string]string{}, Extended: map[int][]string{}}}
+			out: scanResult{States: map[string]stack.State{}, Upstream: map[string][]keyedState{}, Renamed: map[string]string{}, Widened: map[string]string{},
+				Extended: map[int][]string{}, ExtendedChecks: map[string][]string{}}}
 		if confine.Decode(request, &r.scanRequest) != nil {
 			return nil, false
 		}

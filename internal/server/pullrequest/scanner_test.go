@@ -3,6 +3,7 @@
 package pullrequest_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -52,6 +53,18 @@ func TestChecksComeFromTheDefaultBranch(t *testing.T) {
 
 	p.forcePush(files{"dns/main.tf": stackFile("d5", "") + "#checkov:skip=A:forbidden\n"})
 	p.awaitComment("guard stopped the plan", "skip=A:forbidden")
+}
+
+func TestCheckExtendedToNewStack(t *testing.T) {
+	const settings = "tool: tofu\nchecks:\n  - {name: scan, format: sarif, stacks: [%s], command: %s}\n"
+	w := newWorld(t, files{"assize.yaml": fmt.Sprintf(settings, "dns", "sh ../ci/scan.sh"), "ci/scan.sh": scanner},
+		func(s *daemon.Settings) { s.Runs.Capacity = 2 })
+	p := w.openPull("add", files{"eu/main.tf": stackFile("todo", ""), "assize.yaml": fmt.Sprintf(settings, "dns, eu", "sh ../ci/scan.sh")})
+	p.assertLacks(p.awaitComment("Checks deny 1 stack", "DENY todo-4"), "has not checked")
+
+	// The default branch's command runs, whatever else the entry changes.
+	p.pushChanges(files{"assize.yaml": fmt.Sprintf(settings, "dns, eu", "echo")})
+	p.awaitComment("Checks deny 1 stack", "DENY todo-4", "changed entry for check scan has not checked eu")
 }
 
 func TestSecretsAndInstancesOfChecks(t *testing.T) {

@@ -68,7 +68,7 @@ func (r *selector) scanHead(ctx context.Context) (err error) {
 	}
 	r.addMembers(keys)
 	r.extendPolicies(keys)
-	r.noteNewChecks(keys)
+	r.extendChecks(keys)
 	r.noteCommittedStates()
 	r.addFormerInputs(ctx)
 	return r.addRequirements()
