@@ -15,6 +15,9 @@ import (
 // report what was silenced, so a report cannot reveal the others.
 var ignoreMarker = lazy.Regexp(`(checkov|bridgecrew|cortex|\bts):skip|(checkov|bridgecrew|cortex)\.io/skip|tflint-ignore|(trivy|tfsec):(ignore|exp)|gitleaks:allow|kics-scan +(ignore|disable|enable)|(?i:\bnosem(grep)?\b)`)
 
+// lineMarker matches the start of a comment that silences one attribute or nested block, and not all of the block around it.
+var lineMarker = lazy.Regexp(`^(tflint-ignore:|trivy:|tfsec:|gitleaks:|(?i:nosem))`)
+
 // hasIgnores reports whether text has an ignore comment. The expression alone is slow on large files.
 func hasIgnores(text []byte) bool {
 	lower := bytes.ToLower(text)
@@ -100,6 +103,8 @@ func listIgnores(name string, text []byte) (comments []ignoreComment) {
 		}
 		if !IsCode(name) {
 			scope += "\n" + findCommentedLine(line[:at[0]], lines[i+1:])
+		} else if lineMarker().MatchString(line[at[0]:]) {
+			scope += "\n" + findCommentedName(line[:at[0]], lines[i+1:])
 		}
 		comments = append(comments, ignoreComment{ignoreKey{path.Dir(name), scope, strings.TrimSpace(line[at[0]:])}, i + 1})
 	}
@@ -118,6 +123,26 @@ func findCommentedLine(before string, below []string) string {
 		}
 	}
 	return ""
+}
+
+// findCommentedName returns the name of the attribute, or the header of the block, that a comment
+// stands beside or above. A line that is inserted below the comment must not inherit it.
+func findCommentedName(before string, below []string) string {
+	isComment := func(line string) bool {
+		line = strings.TrimSpace(line)
+		return strings.HasPrefix(line, "#") || strings.HasPrefix(line, "//") || strings.HasPrefix(line, "/*")
+	}
+	if isComment(before) {
+		before = ""
+	}
+	for len(below) > 0 && isComment(below[0]) {
+		below = below[1:]
+	}
+	line := findCommentedLine(before, below)
+	if end := strings.IndexAny(line, "={"); end >= 0 {
+		line = line[:end]
+	}
+	return strings.Join(strings.Fields(line), " ")
 }
 
 // Affects reports whether [Ignores.Disable] may change a file.

@@ -42,6 +42,25 @@ func TestNewIgnoreComments(t *testing.T) {
 	}
 }
 
+func TestIgnoreCommentStaysWithItsAttribute(t *testing.T) {
+	const ignore = "# tflint-ignore: unused\n"
+	code := func(body string) map[string][]byte {
+		return map[string][]byte{"s/main.tf": []byte("locals {\n" + body + "}\n")}
+	}
+	for body, want := range map[string]string{
+		ignore + "b = 2\na = 1\n":        "[2]",
+		"a = 1\n" + ignore + "b = 2\n":   "[3]",
+		"b = 2\n" + ignore + "a   = 3\n": "[]",
+		ignore + "# a reason\na = 1\n":   "[]",
+		"a = 1 " + ignore:                "[]",
+		"a = 1\nb = 2 " + ignore:         "[3]",
+	} {
+		if got := fmt.Sprint(check.FindNewIgnores(code(ignore+"a = 1\n"), code(body)).Lines["s/main.tf"]); got != want {
+			t.Errorf("%q: got %s, want %s", body, got, want)
+		}
+	}
+}
+
 func TestNewIgnoreCommentsInOtherFiles(t *testing.T) {
 	const name, skip = "s/Dockerfile", "#checkov:skip=CKV_1:old\n"
 	const old = skip + "FROM a\nENV A=1 # gitleaks:allow\n"

@@ -74,7 +74,7 @@ func (cs Canaries) Refuse(what string, text []byte) error {
 		}
 		if at != "" {
 			return problem.New(api.Refused, "%s contains the declared secret %s, in %s", what, c.Name, at).
-				WithHint("mark the value as sensitive where it enters the configuration, and plan again")
+				WithHint("mark the value as sensitive where it enters the configuration, keep checks and policies from printing it, and plan again")
 		}
 	}
 	return nil
