@@ -169,6 +169,14 @@ func TestMergeAppliesTheDestroyOfADeletedStack(t *testing.T) {
 	p.postComment("ann", "assize destroy app", "merged pull request")
 }
 
+func TestDestroyOfDeletedInstances(t *testing.T) {
+	w := newWorld(t, files{"dns/.assize.yaml": "instances: {dev: {}, prod: {}}\n"})
+	p := w.openPull("delete", files{"dns": ""})
+	p.awaitComment("not destroyed")
+	p.postComment("ann", "assize destroy dns", "Planning")
+	p.assertLacks(p.awaitComment("`dns:dev` |", "`dns:prod` |"), "the same state")
+}
+
 func TestMergeWithoutTheDestroyIsReported(t *testing.T) {
 	w := newWorld(t, nil)
 	w.setCloud("dns", "edited") // the fake runner only updates

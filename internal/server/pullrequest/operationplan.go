@@ -134,7 +134,12 @@ func (p *pass) addDeletedStacks(ctx context.Context, r *rollout.Remote) error {
 			failRollout(r, "the base commit has no stack "+key+"; comment: assize reset "+key)
 			return nil
 		}
-		if i := slices.IndexFunc(r.Members, func(other *rollout.Member) bool { return m.State.ID != "" && other.State == m.State }); i >= 0 {
+		sharesState := func(other *rollout.Member) bool {
+			// The server keeps a state for each instance of a directory with the local backend.
+			isSibling := stateFile(m.State) != "" && slices.Contains(deleted, other.Key) && other.Stack != m.Stack
+			return m.State.ID != "" && other.State == m.State && !isSibling
+		}
+		if i := slices.IndexFunc(r.Members, sharesState); i >= 0 {
 			failRollout(r, "destroying "+key+" would destroy the resources of "+r.Members[i].Key+", which has the same state; comment: assize reset "+key)
 			return nil
 		}
