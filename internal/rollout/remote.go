@@ -311,7 +311,7 @@ func (r *Remote) finishedStatus(m *Member, x *run.Remote) api.StackStatus {
 	switch {
 	case r.Kind == v1.RolloutDrift && x.FoundDrift():
 		return api.StackDrifted
-	case r.Kind == v1.RolloutDrift || !x.HasChanges:
+	case r.Kind == v1.RolloutDrift || !x.HasChanges && !x.ChecksNeedOverride():
 		return api.StackUnchanged
 	case r.Appliable() && !m.Linked:
 		return api.StackConditional

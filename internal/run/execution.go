@@ -95,6 +95,9 @@ func (r *Remote) EndChecks(by Actor, p *plan.Plan, verdicts []api.Verdict, now C
 		}
 		r.Composition, standing = &c, c.Outcome
 	}
+	if r.OfRepositoryStack() && !r.Request.PlanOnly && !r.HasChanges && r.ChecksNeedOverride() {
+		r.UpdatesState = true // a check denies the code, and only a plan that is applied can be overridden
+	}
 	if r.Request.PlanOnly || !r.HasChanges && !r.UpdatesState && !r.Request.AllowEmptyApply {
 		r.Status, r.Warrant.Verdicts = Conditional, verdicts
 	} else if err := r.RecordVerdicts(".", verdicts); err != nil {

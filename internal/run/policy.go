@@ -44,6 +44,19 @@ const (
 	PolicyOverridden api.Standing = "overridden"
 )
 
+// ChecksNeedOverride reports whether a soft-mandatory check denies a plan that nothing stronger denies.
+func (r *Remote) ChecksNeedOverride() bool {
+	if r.Composition == nil || r.Composition.Outcome != api.StandsSoftFailed {
+		return false
+	}
+	for _, result := range r.Composition.Results {
+		if result.Engine == api.Checks && result.Outcome == api.Failed && result.Enforcement == api.SoftMandatory {
+			return true
+		}
+	}
+	return false
+}
+
 // PolicyStatus summarises the run's policy results for display. A run that ended
 // before its evaluation is errored, so that clients stop polling.
 func (r *Remote) PolicyStatus() api.Standing {

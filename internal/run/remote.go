@@ -140,7 +140,7 @@ type Remote struct {
 	Before         Snapshot         `json:"before"`
 	After          Snapshot         `json:"after"`
 	HasChanges     bool             `json:"has_changes"`
-	UpdatesState   bool             `json:"updates_state,omitempty"` // without HasChanges, an apply would still update the state's metadata
+	UpdatesState   bool             `json:"updates_state,omitempty"` // without HasChanges, it is still applied: to update the state's metadata, or after a check's override
 	Drifted        int              `json:"drifted"`                 // objects changed outside the configuration
 	MustWriteState bool             `json:"must_write_state"`
 	Composition    *api.Composition `json:"composition"` // nil until evaluated, and without policies

@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
+	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/server/daemon"
 )
 
@@ -65,6 +67,24 @@ func TestCheckExtendedToNewStack(t *testing.T) {
 	// The default branch's command runs, whatever else the entry changes.
 	p.pushChanges(files{"assize.yaml": fmt.Sprintf(settings, "dns, eu", "echo")})
 	p.awaitComment("Checks deny 1 stack", "DENY todo-4", "changed entry for check scan has not checked eu")
+}
+
+func TestSoftCheckBlocksWithoutChanges(t *testing.T) {
+	w := newWorld(t, files{"assize.yaml": "tool: tofu\nchecks: [{name: guard, enforcement: soft_mandatory, command: 'test ! -e extra.tf'}]\n"},
+		func(s *daemon.Settings) { s.Runs.Capacity = 2 })
+	p := w.openPull("change", setDNS("d2"))
+	p.awaitComment("Ready")
+	p.postComment("ann", "assize apply")
+	p.awaitChecks("success", "success")
+
+	p.pushChanges(files{"dns/extra.tf": "locals {}\n"})
+	p.assertLacks(p.awaitComment("DENY exit-code", "assize override"), "Merge this pull request")
+	p.awaitChecks("success", "pending")
+	x := mustCall[v1.Run](w, v1.ShowRun{Run: p.rolloutStack("dns").Run})
+	mustCall[v1.Run](w, v1.OverrideRun{Run: x.ID, Result: x.Policy.Results[0].Digest, Justification: "agreed with the owners", Expires: time.Now().Add(time.Hour)})
+	p.awaitComment("Ready")
+	p.postComment("ann", "assize apply")
+	p.awaitChecks("success", "success")
 }
 
 func TestSecretsAndInstancesOfChecks(t *testing.T) {
