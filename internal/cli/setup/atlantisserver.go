@@ -180,6 +180,11 @@ func (d *draft) mergeServerEntry(e serverEntry) {
 // costComment matches a command that only presents the estimates of earlier steps.
 var costComment = lazy.Regexp(`(^|[\s;&|(/])infracost\s+(comment|output)\s`)
 
+// checksCode reports whether a script checks the code, and does not only present estimates.
+func checksCode(script string) bool {
+	return checkingCommand().MatchString(costComment().ReplaceAllString(script, " "))
+}
+
 // adviseOnCostComment returns what replaces a command that presents estimates.
 func adviseOnCostComment(command string) string {
 	const advice = "Assize itself shows the estimate of a check with format: infracost, and a max_monthly_increase rule limits it"
@@ -205,7 +210,7 @@ func adviseOnHooks(key string, value any) (advice []string) {
 		next := atlantisAdvice(key)
 		if inHook := adviseOnProviders(command); inHook != "" {
 			next = inHook
-		} else if checkingCommand().MatchString(costComment().ReplaceAllString(command, " ")) {
+		} else if checksCode(command) {
 			next = "a command checks the code; add it under checks, which run in each stack's directory, because a pull request can change a hook"
 		} else if costComment().MatchString(command) {
 			next = adviseOnCostComment(command)

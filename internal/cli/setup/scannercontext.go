@@ -189,7 +189,7 @@ func explainScript(script string) string {
 			break
 		}
 	}
-	if m[1] == "infracost" && costComment().MatchString(script) && !checkingCommand().MatchString(costComment().ReplaceAllString(script, " ")) {
+	if m[1] == "infracost" && costComment().MatchString(script) && !checksCode(script) {
 		return "custom run step: " + adviseOnCostComment(script)
 	}
 	return "custom run step: " + m[1] + " is not converted because of " + reason + "; convert it by hand: " + advice
