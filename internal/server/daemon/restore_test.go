@@ -47,10 +47,10 @@ func queryText(t *testing.T, database, sql string) (text string) {
 
 const everythingStored = `SELECT string_agg(line, E'\n' ORDER BY line) FROM (
 	SELECT query_to_xml(format('SELECT t::text FROM %I t ORDER BY 1', tablename), true, true, '')::text
-		FROM pg_tables WHERE schemaname = 'public' AND tablename !~ '^river_'
+		FROM pg_tables WHERE schemaname = 'public' AND tablename !~ '^(river_|Operator)'
 	UNION ALL SELECT concat(conname, pg_get_constraintdef(oid)) FROM pg_constraint WHERE contype = 'f'
 	UNION ALL SELECT concat(tgname, tgenabled) FROM pg_trigger WHERE NOT tgisinternal
-	UNION ALL SELECT concat(sequencename, last_value) FROM pg_sequences WHERE sequencename !~ '^river_') s (line)`
+	UNION ALL SELECT concat(sequencename, last_value) FROM pg_sequences WHERE sequencename !~ '^(river_|Operator)') s (line)`
 
 // hideHeader moves the first matching artifact header away, and returns a function that puts it back.
 func hideHeader(t *testing.T, store, pattern string) (restore func()) {
@@ -64,21 +64,34 @@ func hideHeader(t *testing.T, store, pattern string) (restore func()) {
 	return func() { run(t, "mv", hidden, files[0]) }
 }
 
+// backUpUnchanged returns a backup and its content. It repeats the backup if a background job
+// of the server, such as the resource index, wrote meanwhile.
+func backUpUnchanged(t *testing.T, m daemon.Maintenance) (location, stored string) {
+	t.Helper()
+	for range 20 {
+		location, stored = t.TempDir(), queryText(t, m.Settings.Database, everythingStored)
+		_, err := m.Backup(t.Context(), location)
+		wantError(t, err, "")
+		if stored == queryText(t, m.Settings.Database, everythingStored) {
+			return location, stored
+		}
+	}
+	t.Fatal("the database keeps changing")
+	return "", ""
+}
+
 func TestRestore(t *testing.T) {
 	t.Parallel()
 	source, w := populatedServer(t)
 	queryText(t, source.Settings.Database, `SELECT count(setval(oid, 1000))::text FROM pg_class WHERE relkind = 'S'`)
-	want := queryText(t, source.Settings.Database, everythingStored)
 	queryText(t, source.Settings.Database, `CREATE TABLE "Operator's notes" (id serial)`)
-	location := t.TempDir()
-	_, err := source.Backup(t.Context(), location)
-	wantError(t, err, "")
+	location, want := backUpUnchanged(t, source)
 	w.writeVersion(3)
 	for location, want := range map[string]string{location: "not empty", source.Settings.Artifacts + "/b": "outside", "": "outside", "gs://b": "unsupported"} {
-		_, err = source.Backup(t.Context(), location)
+		_, err := source.Backup(t.Context(), location)
 		wantError(t, err, want)
 	}
-	_, err = source.Restore(t.Context(), location)
+	_, err := source.Restore(t.Context(), location)
 	wantError(t, err, "database is not empty")
 
 	// No failure prevents the next attempt.
