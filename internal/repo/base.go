@@ -55,12 +55,8 @@ func (c *comparison) configChanged() bool {
 }
 
 func (c *comparison) compareWithBase(base fs.FS) error {
-	if c.mayHaveDeleted() {
-		gone, unknown, err := c.Config.Gone(base, c.Scan, c.changes.Paths)
-		if err != nil {
-			return err
-		}
-		c.changes.Deleted, c.warnings = append(c.changes.Deleted, gone...), append(c.warnings, unknown...)
+	if err := c.addDeleted(base, c.Config, c.Scan); err != nil {
+		return err
 	}
 	if err := c.addAdmittedUnits(base); err != nil {
 		return err
@@ -78,16 +74,26 @@ func (c *comparison) compareWithBase(base fs.FS) error {
 			}
 			return nil
 		}
-		if err := c.compareSettings(old); err != nil {
+		if err := c.compareSettings(base, old); err != nil {
 			return err
 		}
 	}
 	return c.addFormerStates(base, old)
 }
 
+// addDeleted adds the stacks that cfg finds in base, but not in now.
+func (c *comparison) addDeleted(base fs.FS, cfg Config, now scan.Result) error {
+	if !c.mayHaveDeleted() {
+		return nil
+	}
+	gone, unknown, err := cfg.Gone(base, now, c.changes.Paths)
+	c.changes.Deleted, c.warnings = append(c.changes.Deleted, gone...), append(c.warnings, unknown...)
+	return err
+}
+
 // compareSettings applies the old and the new assize.yaml to the current files,
 // which isolates the effect of that file.
-func (c *comparison) compareSettings(old Config) error {
+func (c *comparison) compareSettings(base fs.FS, old Config) error {
 	was, err := old.Stacks(c.Scan.Repo)
 	if err != nil {
 		return err
@@ -96,6 +102,10 @@ func (c *comparison) compareSettings(old Config) error {
 		if _, broken := was.Faults[s.Key.Path]; broken {
 			was.Stacks = append(was.Stacks, s)
 		}
+	}
+	// A stack may be deleted together with the entry that selected it.
+	if err := c.addDeleted(base, old, was); err != nil {
+		return err
 	}
 	before, after := old.settingsOf(was.Stacks), c.Config.settingsOf(c.Scan.Stacks)
 	for key, values := range after {

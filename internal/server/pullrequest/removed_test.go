@@ -52,3 +52,13 @@ func TestDestroyStaysOnItsBranch(t *testing.T) {
 	p.postComment("ann", "assize destroy dns", "Planning `dns:stg` with")
 	p.awaitComment("Ready to apply 1 stack", "Destroys every resource")
 }
+
+func TestStackDeletedWithItsIncludeEntry(t *testing.T) {
+	w := newWorld(t, files{"assize.yaml": "stacks: {include: [plain]}\n", "plain/main.tf": `resource "terraform_data" "x" { input = "p1" }`})
+	p := w.openPull("delete", files{"assize.yaml": "{}\n", "plain": ""})
+	p.awaitComment("`plain` is removed", "assize destroy plain`")
+	p.postComment("ann", "assize destroy plain", "Planning `plain` with")
+	if body := p.awaitComment("`plain`", "-destroy"); strings.Contains(body, "is removed") {
+		t.Errorf("the comment still warns:\n%s", body)
+	}
+}
