@@ -257,7 +257,7 @@ func atlantisAdvice(key string) string {
 		"parallel_plan":                 "stacks are always planned in parallel",
 		"delete_source_branch_on_merge": "enable the forge's own setting",
 		"policies":                      "copy the Rego into the repository and list it under policies, or create a policy set; until then, these policies do not block",
-		"policy_check":                  "list the Rego under policies, or attach a policy set; until then, the Atlantis server's policies do not block",
+		"policy_check":                  "policies in assize.yaml always run; add those that only the Atlantis server's policy_sets name, or attach a policy set",
 		"pre_workflow_hooks":            "move the commands to .assize/hooks",
 		"post_workflow_hooks":           "move the commands to .assize/hooks",
 		"repo_config_file":              "copy that file to atlantis.yaml and convert again",

@@ -261,7 +261,16 @@ func namesSecret(word string) bool {
 }
 
 func (c stepConverter) convertScanner(call scannerCall) bool {
-	call = c.applyStage(call)
+	staged := call
+	staged.advisory = call.advisory && !c.project.context.inPolicyStage
+	if !c.addScanner(staged) {
+		return false
+	}
+	c.noteStage(call)
+	return true
+}
+
+func (c stepConverter) addScanner(call scannerCall) bool {
 	if !call.advisory && !slices.Contains(call.args, "--init") {
 		c.noteIgnoredFailure(call)
 	}

@@ -138,14 +138,13 @@ func (call scannerCall) withPlanTarget() scannerCall {
 	return call
 }
 
-// applyStage returns the call with the enforcement of its stage, and notes how a check differs from the step.
-func (c stepConverter) applyStage(call scannerCall) scannerCall {
+// noteStage notes how a converted call differs from the step.
+func (c stepConverter) noteStage(call scannerCall) {
 	if slices.Contains(call.args, "--init") {
-		return call
+		return
 	}
 	switch context := c.project.context; {
 	case context.inPolicyStage && call.advisory:
-		call.advisory = false
 		c.review.add("blocks, although its step ignores the exit status, because a custom policy check fails by its output; "+
 			"set enforcement: soft_mandatory to allow overrides, as approve_policies did, or advisory if it never blocked", call.program)
 	case context.inPolicyStage:
@@ -156,7 +155,6 @@ func (c stepConverter) applyStage(call scannerCall) scannerCall {
 	if c.server.hookMayWrite {
 		c.review.add("does not see the files that pre_workflow_hooks write; if it needs them, "+generatedFilesAdvice, call.program)
 	}
-	return call
 }
 
 var (
