@@ -108,7 +108,6 @@ func (p *pass) buildRollout(ctx context.Context, m *mirror, s selection, r *roll
 		return brokenHooks
 	case len(r.Members) > 0:
 		r.Changed, r.Ignores = m.changedCode(ctx, s)
-		r.Warnings = append(r.Warnings, checkWarnings(widenPolicies(m.base, found), r)...)
 		if broken, err = p.prepareRuns(ctx, m, r, found, archive); err != nil {
 			return err
 		}
@@ -142,13 +141,15 @@ func (p *pass) startArchive(ctx context.Context, r *rollout.Remote, snapshot *gi
 // prepareRuns gives the members their stacks, policies and archive. broken explains a
 // policy of the default branch that cannot be used.
 func (p *pass) prepareRuns(ctx context.Context, m *mirror, r *rollout.Remote, found scanResult, archive func() ([]byte, error)) (broken, err error) {
+	trusted := widenPolicies(m.base, found)
+	r.Warnings = append(r.Warnings, checkWarnings(trusted, r)...)
 	if m.baseMissing != nil && len(m.base.Settings.Policies)+len(m.base.Settings.Checks) > 0 { // some of them may be missing
 		return nil, m.baseMissing
 	}
 	if err := p.linkStacks(ctx, r, found); err != nil {
 		return nil, err
 	}
-	err = p.addPolicies(ctx, r, widenPolicies(m.base, found))
+	err = p.addPolicies(ctx, r, trusted)
 	if err != nil && !control.Retryable(err) {
 		return err, nil
 	}
