@@ -164,6 +164,9 @@ func (s section) countFindings() (n int) {
 // codeSpan names the object that a group is about.
 func (g group) codeSpan() string {
 	at := "the plan"
+	if !slices.ContainsFunc(g.findings, func(f api.Finding) bool { return generalSubject(f) == at }) {
+		at = generalSubject(g.findings[0])
+	}
 	if g.address != "" {
 		at = codeSpan(g.address, nameMax)
 	}

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -161,14 +162,19 @@ func exceptionNote(f api.Finding) string {
 // findingSubject names a finding's subject and its planned action, since a message matters more on a
 // replacement than on an update.
 func findingSubject(f api.Finding) string {
-	at := page.Visible(f.Address)
-	if f.Address == "" {
-		at = "the plan"
-	}
+	at := cmp.Or(page.Visible(f.Address), generalSubject(f))
 	if what := actionWords(f); what != "" {
 		at += " (" + what + ")"
 	}
 	return at
+}
+
+// generalSubject names the subject of a finding without an address.
+func generalSubject(f api.Finding) string {
+	if f.Engine == api.Checks && len(f.Positions) > 0 {
+		return "the code"
+	}
+	return "the plan"
 }
 
 // findingMessage returns a finding's text. In every format, the title is a prefix of the message.

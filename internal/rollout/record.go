@@ -106,17 +106,24 @@ func AddVerdicts(r *api.StackResult, verdicts []api.Verdict) {
 	check := policy.Collect([]policy.EvaluatedPlan{{Verdicts: verdicts}})
 	r.Denied, r.Warned, r.Findings = check.Counts.Deny, check.Counts.Warn, check.Findings
 	r.Cost = api.CostOf(verdicts)
-	var violated []string
+	var violated, failed []string
 	for _, v := range verdicts {
 		switch policy.Stand(v) {
 		case api.StandsPassed:
 		case api.StandsSoftFailed:
 			violated = append(violated, v.Path+" (soft-mandatory)")
-		default:
+		case api.StandsHardFailed:
 			violated = append(violated, v.Path)
+		default:
+			failed = append(failed, v.Path)
 		}
 	}
+	var reasons []string
 	if len(violated) > 0 {
-		r.Error = "the plan violates " + strings.Join(violated, " and ")
+		reasons = append(reasons, "the plan violates "+strings.Join(violated, " and "))
 	}
+	if len(failed) > 0 {
+		reasons = append(reasons, strings.Join(failed, " and ")+" could not be evaluated")
+	}
+	r.Error = cmp.Or(strings.Join(reasons, "; "), r.Error)
 }

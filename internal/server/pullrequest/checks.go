@@ -104,6 +104,10 @@ func (p *pass) stackChecks() (checks []forge.Check) {
 			c.State, c.Title = forge.Pending, "Planning"
 		case m.Status.Good() || m.Is(api.StackApplying):
 			c.State, c.Title = forge.Success, "Planned"
+		case m.Is(api.StackRefused) && m.Unevaluated:
+			c.Title = "A policy or check has an error"
+		case m.Is(api.StackRefused) && m.OnlyChecks:
+			c.Title = "Denied by a check"
 		case m.Is(api.StackRefused):
 			c.Title = "Denied by policy"
 		default:

@@ -94,6 +94,8 @@ func runHeadline(x *postgres.Run) string {
 		return "No changes"
 	case x.Stage == run.StageApplying && x.CancelRequested():
 		return "Stopping the apply"
+	case x.Stage == run.StageDenied && x.PolicyStatus() == api.StandsErrored:
+		return "A policy or check has an error"
 	case x.Stopping():
 		return "Stopping the plan"
 	case x.Stage == run.StageFailed && slices.ContainsFunc(x.Report.Errors(), func(d api.Diagnostic) bool { return d.Step == "post-apply" }):
