@@ -69,6 +69,7 @@ type module struct {
 type object struct {
 	text       string
 	references []string
+	providers  []string // see [listProviderUses]
 	positions  []position
 	source     string // of a module call
 }
@@ -104,13 +105,19 @@ func (m module) addBlock(b *hclsyntax.Block, source []byte) {
 		for name, a := range b.Body.Attributes {
 			m.addObject("local."+name, a, source)
 		}
-	case "moved", "import", "removed": // they have no name, and the plan shows their effect
+	case "moved", "import", "removed":
+		m.addStateBlock(b, source)
 	case "resource":
 		m.addObject(strings.Join(b.Labels, "."), b, source)
 	case "variable":
 		m.addObject("var."+strings.Join(b.Labels, "."), b, source)
 	case "terraform":
 		m.addObject(b.Type, b, source)
+		for _, nested := range b.Body.Blocks {
+			if nested.Type == "backend" || nested.Type == "cloud" { // it decides what the name means
+				m.addObject("terraform.workspace", nested, source)
+			}
+		}
 		for _, nested := range slices.Concat(b.Body.Blocks, hclsyntax.Blocks{b}) {
 			for name, a := range nested.Body.Attributes { // resources depend on these without a reference
 				m.addObject("terraform."+nested.Type+"."+name, a, source)
@@ -131,6 +138,7 @@ func (m module) addObject(name string, node hclsyntax.Node, source []byte) {
 	o, r := m.objects[name], node.Range()
 	o.text += string(r.SliceBytes(source))
 	o.references = append(o.references, listReferences(node)...)
+	o.providers = append(o.providers, listProviderUses(node, source)...)
 	o.positions = append(o.positions, position{r.Filename, Lines{r.Start.Line, r.End.Line}})
 	m.objects[name] = o
 }
@@ -178,12 +186,8 @@ func (m module) affectedSince(old module) map[string]bool {
 	}
 	references := m.collectReferences()
 	affected := references.findRelated(edited, references.indexUsers(), old.collectReferences())
-	for _, name := range edited { // a value that loses a reference may be unused now
-		for _, lost := range old.objects[name].references {
-			if !slices.Contains(m.objects[name].references, lost) {
-				affected[lost] = true
-			}
-		}
+	for _, name := range m.listMaybeUnused(old) {
+		affected[name] = true
 	}
 	return affected
 }

@@ -45,6 +45,9 @@ func (m module) addJSONObjects(prefix string, labels int, body json.RawMessage, 
 		o.text += string(body)
 		unescaped := strings.NewReplacer(`\n`, " ", `\t`, " ").Replace(string(body))
 		o.references = append(o.references, jsonReference().FindAllString(unescaped, -1)...)
+		if strings.Contains(unescaped, "provider") {
+			o.providers = append(o.providers, unescaped)
+		}
 		o.positions = append(o.positions, at)
 		m.objects[name] = o
 		return true

@@ -86,8 +86,10 @@ func (f changeFilter) isInChangedCall(dir string, t target) bool {
 // isChanged reports whether a result counts, and why if a reader could take it for an old one.
 func (f changeFilter) isChanged(r Result, t target) (changed bool, why string) {
 	switch {
-	case f.changed == nil || r.File == "" || t.change != nil && t.change.Action != plan.NoOp:
+	case f.changed == nil || r.File == "" && t.change == nil || t.change != nil && t.change.Action != plan.NoOp:
 		return true, ""
+	case r.File == "":
+		return true, "the report names no file of the repository, as in a scan of the plan"
 	case !r.Located:
 		return true, "its file is not known"
 	case f.hasChangedLines(r) && t.change == nil:
