@@ -16,7 +16,7 @@ import (
 
 // formsOf lists the ways in which s may be written: as it is; escaped as in JSON, Go, Python and HCL;
 // escaped so and then twice more as in JSON, because nested JSON is common and the tools quote
-// their output; escaped as in a URL or XML; in hexadecimal; in base64. Each has at least secretMin bytes.
+// their output; escaped as in a URL or a report; in hexadecimal; in base64. Each has at least secretMin bytes.
 func formsOf(s string) []string {
 	level := distinctForms(append(quotedForms(s), pythonForms(s)...))
 	forms := append([]string{s}, level...)
@@ -32,15 +32,32 @@ func formsOf(s string) []string {
 	for _, form := range slices.Clone(forms) {
 		forms = append(forms, hcl.Replace(form))
 	}
-	forms = slices.Concat(forms, urlForms(s), XMLForms(s))
+	forms = slices.Concat(forms, urlForms(s), ReportForms(s))
 	digits := hex.EncodeToString([]byte(s))
 	forms = append(forms, digits, strings.ToUpper(digits))
 	return distinctForms(append(forms, base64Forms(s)...))
 }
 
-// XMLForms returns s as XML and HTML encoders escape it, which differ in the quotes.
-// It returns nothing if they all leave s as it is.
-func XMLForms(s string) (forms []string) {
+// ReportForms returns the other ways in which a scanner's report writes s, alone or in a quoted
+// string: as XML, as a GitHub workflow command, and garbled by use as a format string, as conftest does.
+func ReportForms(s string) (forms []string) {
+	for _, text := range distinctForms([]string{s, stripQuotes(strconv.Quote(s)), jsonText(s, true), jsonText(s, false)}) {
+		forms = append(forms, xmlForms(text)...)
+		if strings.Contains(text, "%") {
+			forms = append(forms, strings.ReplaceAll(text, "%", "%25"), garble(text))
+		}
+	}
+	return slices.DeleteFunc(distinctForms(forms), func(form string) bool { return form == s || len(form) < min(len(s), secretMin) })
+}
+
+// garble returns what fmt prints for the format string s without operands.
+func garble(s string) string {
+	var none []any
+	return strings.TrimSuffix(fmt.Sprintf(s, none...), "%!(NOVERB)") // the text after s completes that verb
+}
+
+// xmlForms returns s as XML and HTML encoders escape it, which differ in the quotes.
+func xmlForms(s string) (forms []string) {
 	if !strings.ContainsAny(s, `&<>"'`) {
 		return nil
 	}
@@ -48,7 +65,7 @@ func XMLForms(s string) (forms []string) {
 	for _, quotes := range [][2]string{{`"`, "'"}, {"&quot;", "'"}, {"&quot;", "&apos;"}, {"&quot;", "&#39;"}, {"&quot;", "&#x27;"}, {"&#34;", "&#39;"}} {
 		forms = append(forms, strings.NewReplacer(`"`, quotes[0], "'", quotes[1]).Replace(text))
 	}
-	return slices.DeleteFunc(distinctForms(forms), func(form string) bool { return form == s })
+	return forms
 }
 
 // distinctForms keeps the number of forms small, of which each may have more.

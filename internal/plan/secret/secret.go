@@ -82,7 +82,7 @@ func indexForms(forms map[string]class) Set {
 
 // formsOf lists s as it stands in plain text, in JSON, in a Go string, in HCL and
 // in YAML, and each of these quoted twice more, as for JSON inside a quoted string.
-// It also lists s as it stands in XML, such as a JUnit report.
+// It also lists s as it stands in a scanner's report, such as JUnit.
 func formsOf(s string) []string {
 	forms, from := []string{s}, 0
 	if strings.Contains(s, "'") {
@@ -107,7 +107,7 @@ func formsOf(s string) []string {
 		}
 		from = to
 	}
-	return append(forms, redact.XMLForms(s)...)
+	return append(forms, redact.ReportForms(s)...)
 }
 
 // chooseMarker chooses the replacement for secrets: the first candidate that cannot form a secret with
