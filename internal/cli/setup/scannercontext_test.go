@@ -32,6 +32,8 @@ func TestContextOfAScannerStep(t *testing.T) {
 		{plan: "{env: {name: CKV_SKIP_CHECK, value: CKV_1}}, plan", policy: "{run: checkov -d .}", want: converted, not: "export"},
 		{plan: "plan", policy: "{env: {name: CKV_CHECK, value: CKV_1}}, {run: checkov -d .}", want: "export CKV_CHECK"},
 		{plan: "{plan: {extra_args: [-var=a=b]}}, {run: tflint}", want: converted, not: "export"},
+		{plan: "plan, show, {run: checkov -f $SHOWFILE}", want: scansPlan, not: "leaves unchanged"},
+		{policy: "show, {run: conftest test $SHOWFILE --combine}", want: "not converted", not: "blocks without an override"},
 		{plan: "{run: tflint}, plan", want: "prevented the plan"},
 		{plan: "plan, {run: tflint}", server: ", pre_workflow_hooks: [{run: ./x.sh}]", want: "files that pre_workflow_hooks write"},
 		{policy: "show, {run: conftest test $SHOWFILE --no-fail}", server: ", custom_policy_check: true", want: "policies:", not: "enforcement: advisory\n"},
