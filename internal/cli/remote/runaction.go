@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -116,7 +117,7 @@ func newRunOverrideCmd(g *globals) *cobra.Command {
 		example: `  assize run override RUN --justification "Planned migration"`},
 		func(ctx context.Context, r *connection, x v1.Run) error {
 			soft := run.Run{Warrant: api.Warrant{Composition: x.Policy}}.SoftFailures()
-			soft = slices.DeleteFunc(soft, func(s api.Result) bool { return only != "" && s.Policy != only })
+			soft = slices.DeleteFunc(soft, func(s api.Result) bool { return only != "" && path.Clean(s.Policy) != path.Clean(only) })
 			if len(soft) == 0 {
 				return problem.New(api.Refused, "run %s has no matching soft-mandatory failure", x.ID).WithHint("assize run show %s", x.ID)
 			}

@@ -3,6 +3,7 @@ package pullrequest
 import (
 	"cmp"
 	"context"
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -77,7 +78,7 @@ func (p *pass) softFailures(ctx context.Context, keys []string, policy string) (
 		if err != nil {
 			return nil, err
 		}
-		results := slices.DeleteFunc(x.SoftFailures(), func(soft api.Result) bool { return policy != "" && soft.Policy != policy })
+		results := slices.DeleteFunc(x.SoftFailures(), func(soft api.Result) bool { return policy != "" && path.Clean(soft.Policy) != path.Clean(policy) })
 		if x.Stage.Reviewable() && len(results) > 0 { // its stage stays when an override expires
 			failures = append(failures, softFailure{m, results})
 		}
