@@ -63,7 +63,7 @@ func (d Definition) matchFiles(isOwnWord func(string) bool) func(name string) bo
 	for _, name := range ruleDirs { // each may be a file
 		named[name] = true
 	}
-	for _, word := range d.Words() {
+	for _, word := range splitWords(withoutTargets(d.Command)) {
 		if isOwnWord(word) || precedesOwnPath().MatchString(previous) {
 			named[path.Base(word)] = true
 		}
@@ -72,7 +72,7 @@ func (d Definition) matchFiles(isOwnWord func(string) bool) func(name string) bo
 		}
 		previous = word
 	}
-	patterns := listVariablePaths(d.Command)
+	patterns := listVariablePaths(withoutTargets(d.Command))
 	return func(name string) bool {
 		matches := func(glob string) bool {
 			return doublestar.MatchUnvalidated(glob, name) || doublestar.MatchUnvalidated(glob+"/**", name)
