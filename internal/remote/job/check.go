@@ -7,12 +7,15 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/check/checkspec"
+	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/run"
@@ -53,7 +56,22 @@ func (j *job) checkPhase(ctx context.Context) (err error) {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
+	if withheld := findWithheldFile(c, j.Inputs); result.Error != "" && withheld != "" {
+		result.Hint = "if the check needs the new file " + withheld + ", merge that file first: a check's files come from the default branch or its policy set"
+	}
 	return j.uploadCheckResult(result)
+}
+
+// findWithheldFile returns a file in the stack that a pull request adds and the check does not get, or "".
+func findWithheldFile(c runner.CheckRun, inputs attempt.Inputs) string {
+	owns := c.Owner()
+	for _, name := range slices.Sorted(maps.Keys(inputs.Changed)) {
+		inStack := c.Dir == "." || strings.HasPrefix(name, c.Dir+"/")
+		if inStack && !strings.HasSuffix(name, "/") && owns(name) && !slices.ContainsFunc(c.Files, func(f policy.File) bool { return f.Name == name }) {
+			return name
+		}
+	}
+	return ""
 }
 
 // runCheck runs a check once, in a tree that [job.installForCheck] has just filled.

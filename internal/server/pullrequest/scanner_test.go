@@ -69,6 +69,17 @@ func TestCheckExtendedToNewStack(t *testing.T) {
 	p.awaitComment("Checks deny 1 stack", "DENY todo-4", "changed entry for check scan has not checked eu")
 }
 
+func TestScannedFileComesFromThePullRequest(t *testing.T) {
+	w := newWorld(t, files{"assize.yaml": "tool: tofu\nchecks: [{name: pods, command: ../ci/checkov -f k8s/pod.yaml --config-file scan.yaml}]\n",
+		"ci/checkov": "#!/bin/sh\ntest -e $4 || exit 127\n! grep privileged $2\n", "dns/k8s/pod.yaml": "plain\n", "dns/scan.yaml": "\n"},
+		func(s *daemon.Settings) { s.Runs.Capacity = 2 })
+	p := w.openPull("change", files{"dns/main.tf": stackFile("d2", ""), "dns/k8s/pod.yaml": "privileged\n"})
+	p.awaitComment("Checks deny 1 stack", "privileged")
+
+	p.forcePush(files{"eu/main.tf": stackFile("e1", ""), "eu/k8s/pod.yaml": "plain\n", "eu/scan.yaml": "\n"})
+	p.awaitComment("the new file eu/scan.yaml, merge that file first")
+}
+
 func TestSoftCheckBlocksWithoutChanges(t *testing.T) {
 	w := newWorld(t, files{"assize.yaml": "tool: tofu\nchecks: [{name: guard, enforcement: soft_mandatory, command: 'test ! -e extra.tf'}]\n"},
 		func(s *daemon.Settings) { s.Runs.Capacity = 2 })
