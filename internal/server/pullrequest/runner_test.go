@@ -29,11 +29,17 @@ import (
 
 // executeAttempts plays executor, runner and tool for the stacks of [stackFile].
 func (w *world) executeAttempts(ctx context.Context, runners *sync.WaitGroup) {
+	wake, stop := w.store.Listen(postgres.QueueTopic(""))
+	defer stop()
 	for ctx.Err() == nil {
 		token := mint.RunToken()
 		a, _ := w.store.ClaimAttempt(ctx, "test", 8, time.Hour, token)
 		if a.ID == "" {
-			time.Sleep(20 * time.Millisecond)
+			select {
+			case <-wake:
+			case <-ctx.Done():
+			case <-time.After(500 * time.Millisecond):
+			}
 			continue
 		}
 		runners.Go(func() {

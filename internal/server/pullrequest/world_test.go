@@ -161,12 +161,14 @@ func (w *world) sendRequest(request httpbind.Request) error {
 func (w *world) waitUntil(what string, check func() (got any, done bool)) {
 	w.t.Helper()
 	// Shorter than the poll interval, so that a missing wake-up fails the test.
-	for deadline := time.Now().Add(4 * time.Minute); ; time.Sleep(25 * time.Millisecond) {
+	deadline := time.Now().Add(4 * time.Minute)
+	for pause := 25 * time.Millisecond; ; pause = min(2*pause, 400*time.Millisecond) { // many checks are requests
 		if got, done := check(); done {
 			return
 		} else if time.Now().After(deadline) {
 			w.t.Fatalf("waiting for %s, got:\n%+v", what, got)
 		}
+		time.Sleep(pause)
 	}
 }
 
