@@ -24,7 +24,7 @@ import (
 // chaos` sets it and SEED.
 func TestServerChaos(t *testing.T) {
 	t.Parallel()
-	rounds, seed := envNumber(t, "ROUNDS", 16), envNumber(t, "SEED", int(time.Now().UnixNano()%1e9))
+	rounds, seed := envNumber(t, "ROUNDS", 8), envNumber(t, "SEED", int(time.Now().UnixNano()%1e9))
 	t.Logf("ROUNDS=%d SEED=%d", rounds, seed)
 	s := newSite(t)
 	s.mayFail = true

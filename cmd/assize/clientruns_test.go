@@ -17,7 +17,7 @@ import (
 )
 
 // TestClientRuns drives remote runs on one server with go-tfe's tests, and with scripts
-// for tofu and terraform, each with a cloud block and a remote backend.
+// for tofu and terraform.
 func TestClientRuns(t *testing.T) {
 	t.Parallel()
 	hooks := &webhookRecorder{}
@@ -33,20 +33,19 @@ func TestClientRuns(t *testing.T) {
 	defer group.running.Wait()
 	deadline, _ := t.Deadline()
 	recent := tagValues(t)
-	for _, tool := range []string{"tofu", "terraform"} {
-		for _, block := range []string{"cloud", "remote"} {
-			c := runClient{client{site: s, tool: tool, block: block, tagValues: recent}, receiver.URL}
-			group.prefix = tool + "/" + block + "/"
-			testscript.RunT(group, testscript.Params{
-				Dir: filepath.Join("testdata", "clientruns"), RequireExplicitExec: true, RequireUniqueNames: true,
-				Condition: c.condition, Setup: c.setup, Deadline: deadline,
-				Cmds: map[string]func(*testscript.TestScript, bool, []string){
-					"exits": cmdExits, "init": c.init, "api": c.cmdAPI, "create": c.cmdCreate, "await": c.awaitStatus, "capture": captureOutput,
-					"start": startTool, "expect": expectOutput, "answer": answerPrompt, "interrupt": interruptTool, "finish": finishTool,
-					"notified": hooks.awaitNotification,
-				},
-			})
-		}
+	for _, pair := range clientPairs(2) {
+		tool, block := pair.tool, pair.block
+		c := runClient{client{site: s, tool: tool, block: block, tagValues: recent}, receiver.URL}
+		group.prefix = tool + "/" + block + "/"
+		testscript.RunT(group, testscript.Params{
+			Dir: filepath.Join("testdata", "clientruns"), RequireExplicitExec: true, RequireUniqueNames: true,
+			Condition: c.condition, Setup: c.setup, Deadline: deadline,
+			Cmds: map[string]func(*testscript.TestScript, bool, []string){
+				"exits": cmdExits, "init": c.init, "api": c.cmdAPI, "create": c.cmdCreate, "await": c.awaitStatus, "capture": captureOutput,
+				"start": startTool, "expect": expectOutput, "answer": answerPrompt, "interrupt": interruptTool, "finish": finishTool,
+				"notified": hooks.awaitNotification,
+			},
+		})
 	}
 	group.prefix = "go-tfe/"
 	runGoTFE(group, s)

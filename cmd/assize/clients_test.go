@@ -15,31 +15,41 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 )
 
-// TestClients runs sessions of the real tofu and terraform against a real server:
-// every script with both, and with both blocks that lead to it.
+type clientPair struct{ tool, block string }
+
+// clientPairs returns the first n ways to reach a server, or all with CONFORMANCE=all.
+// The first two have both tools and both blocks.
+func clientPairs(n int) []clientPair {
+	pairs := []clientPair{{"tofu", "cloud"}, {"terraform", "remote"}, {"terraform", "cloud"}, {"tofu", "remote"}}
+	if os.Getenv("CONFORMANCE") == "all" {
+		return pairs
+	}
+	return pairs[:n]
+}
+
+// TestClients runs sessions of the real tofu and terraform against a real server.
 //
 // In a script, TOOL is the program, `block name NAME` writes the block, and [tofu],
 // [terraform], [cloud] and [remote] say which it is.
 func TestClients(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	for _, tool := range []string{"tofu", "terraform"} {
-		for _, block := range []string{"cloud", "remote"} {
-			t.Run(tool+"/"+block, func(t *testing.T) {
-				t.Parallel()
-				c := client{site: s, tool: tool, block: block, organisation: tool + "-" + block, tagValues: tagValues(t)}
-				s.createOrganisation(t, c.organisation)
-				testscript.Run(t, testscript.Params{
-					Dir:                 filepath.Join("testdata", "clients"),
-					RequireExplicitExec: true,
-					RequireUniqueNames:  true,
-					UpdateScripts:       *update,
-					Condition:           c.condition,
-					Cmds:                map[string]func(*testscript.TestScript, bool, []string){"exits": cmdExits, "block": c.writeBlock, "stack": c.cmdStack, "lock": c.cmdLock, "unlock": c.cmdUnlock, "download": c.cmdDownload},
-					Setup:               c.setup,
-				})
+	for _, pair := range clientPairs(3) {
+		tool, block := pair.tool, pair.block
+		t.Run(tool+"/"+block, func(t *testing.T) {
+			t.Parallel()
+			c := client{site: s, tool: tool, block: block, organisation: tool + "-" + block, tagValues: tagValues(t)}
+			s.createOrganisation(t, c.organisation)
+			testscript.Run(t, testscript.Params{
+				Dir:                 filepath.Join("testdata", "clients"),
+				RequireExplicitExec: true,
+				RequireUniqueNames:  true,
+				UpdateScripts:       *update,
+				Condition:           c.condition,
+				Cmds:                map[string]func(*testscript.TestScript, bool, []string){"exits": cmdExits, "block": c.writeBlock, "stack": c.cmdStack, "lock": c.cmdLock, "unlock": c.cmdUnlock, "download": c.cmdDownload},
+				Setup:               c.setup,
 			})
-		}
+		})
 	}
 }
 
