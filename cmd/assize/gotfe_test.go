@@ -17,7 +17,8 @@ import (
 	"testing"
 )
 
-// runGoTFE runs the go-tfe tests that need remote runs. Package tfc runs the others.
+// runGoTFE runs the go-tfe tests that need remote runs: a third that SEED selects, or all with
+// CONFORMANCE=all. Package tfc runs the others.
 func runGoTFE(group concurrentT, s *site) {
 	lists, dir := filepath.Join("..", "..", "internal", "server", "tfc", "testdata", "gotfe"), group.TempDir()
 	names, errNames := os.ReadFile(filepath.Join(lists, "runs.txt"))
@@ -31,7 +32,11 @@ func runGoTFE(group concurrentT, s *site) {
 	}
 	front := httptest.NewServer(withSubscriptions(s))
 	group.Cleanup(front.Close)
-	for name := range strings.FieldsSeq(string(names)) {
+	seed := envNumber(group.T, "SEED", 1)
+	for i, name := range strings.Fields(string(names)) {
+		if os.Getenv("CONFORMANCE") != "all" && (i+seed)%3 != 0 {
+			continue
+		}
 		group.start(name, func(t *testing.T) {
 			cmd := exec.CommandContext(t.Context(), program, "-test.run", "^"+name+"$", "-test.v", "-test.timeout", clientTimeout.String())
 			cmd.Dir = dir
