@@ -67,8 +67,10 @@ func (r *selector) scanHead(ctx context.Context) (err error) {
 		return nil
 	}
 	r.addMembers(keys)
-	r.extendPolicies(keys)
-	r.extendChecks(keys)
+	if !r.Diff || r.out.ChangesPolicies { // otherwise the commit is only behind
+		r.extendPolicies(keys)
+		r.extendChecks(keys)
+	}
 	r.noteCommittedStates()
 	r.addFormerInputs(ctx)
 	return r.addRequirements()
