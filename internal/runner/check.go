@@ -52,7 +52,7 @@ const (
 )
 
 // checkVariables matches the variables that every check inherits. None is a credential.
-var checkVariables = lazy.Regexp(`(?i)^(PATH|HOME|USER|TMPDIR|TZ|LANG|LC_\w+|TF_DATA_DIR|(HTTPS?|NO)_PROXY|SSL_CERT_(FILE|DIR)|` +
+var checkVariables = lazy.Regexp(`(?i)^(PATH|HOME|USER|TMPDIR|TZ|LANG|LC_\w+|TF_DATA_DIR|TF_WORKSPACE|(HTTPS?|NO)_PROXY|SSL_CERT_(FILE|DIR)|` +
 	`GIT_SSL_CAINFO|(CURL|REQUESTS)_CA_BUNDLE|NODE_EXTRA_CA_CERTS|SYSTEMROOT|COMSPEC|PATHEXT|TE?MP|USERPROFILE|(LOCAL)?APPDATA)$`)
 
 // RunCheck is [CheckRun.Run] in the stack's private directory. It also records the check's files.
@@ -257,6 +257,10 @@ func (c CheckRun) readReport(script checkScript, text []byte, code int, secrets 
 	}
 	if _, absent := os.Lstat(reportFile(scratch)); !errors.Is(absent, fs.ErrNotExist) {
 		f, err := openRegular(reportFile(scratch))
+		if errors.Is(err, errIrregular) {
+			return check.Report{}, problem.New(api.Invalid, "cannot read $ASSIZE_REPORT: %w", err).
+				WithHint(`write a file there; checkov makes a directory unless the path ends with a comma: --output-file-path "$ASSIZE_REPORT,"`)
+		}
 		if err != nil {
 			return check.Report{}, fmt.Errorf("cannot read $ASSIZE_REPORT: %w", err)
 		}
@@ -277,6 +281,9 @@ func (c CheckRun) readReport(script checkScript, text []byte, code int, secrets 
 		text = []byte(secrets.Text(string(text)))
 	}
 	report, err := check.Parse(c.Format, bytes.NewReader(text))
+	if err != nil && code != 0 && len(bytes.TrimSpace(text)) == 0 {
+		return report, problem.New(api.Invalid, "the command exited with code %d and gave no report", code).WithHint("resolve the command's error, and plan again")
+	}
 	if err != nil {
 		return report, err
 	}

@@ -18,8 +18,11 @@ import (
 	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/remote/attempt"
+	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/stack"
 )
 
 // checkPhase is the check phase: it runs one check on a new copy of the configuration. A failure
@@ -44,6 +47,9 @@ func (j *job) checkPhase(ctx context.Context) (err error) {
 			return err
 		}
 	}
+	if err := j.selectCheckWorkspace(); err != nil {
+		return err
+	}
 	c.Root, c.Tool = j.tree.Name(), j.session.Tool
 	ignores := new(ignoreFilter)
 	result := j.runCheck(ctx, c, prepared, ignores)
@@ -60,6 +66,30 @@ func (j *job) checkPhase(ctx context.Context) (err error) {
 		result.Hint = "if the check needs the new file " + withheld + ", merge that file first: a check's files come from the default branch or its policy set"
 	}
 	return j.uploadCheckResult(result)
+}
+
+// selectCheckWorkspace gives a check the plan's TF_WORKSPACE, with which scanners evaluate terraform.workspace.
+func (j *job) selectCheckWorkspace() error {
+	name := j.Stack
+	if j.Repository != nil {
+		key, err := stack.ParseKey(j.Repository.Key)
+		if err != nil {
+			return err
+		}
+		config, err := repo.Settings(j.tree.Name())
+		if err != nil {
+			return err
+		}
+		own, _, err := config.Effective(key) // the plan prints the warnings
+		if err != nil {
+			return err
+		}
+		name = cmp.Or(own.Workspace, own.EnvFor(settings.Mode(j.Repository.Mode))["TF_WORKSPACE"])
+	}
+	if name != "" {
+		j.session.Tool.Env = append(j.session.Tool.Env, "TF_WORKSPACE="+name)
+	}
+	return nil
 }
 
 // findWithheldFile returns a file in the stack that a pull request adds and the check does not get, or "".
@@ -138,7 +168,10 @@ func (j *job) installForCheck(c *runner.CheckRun) (err error) {
 	if err := dir.RemoveAll(dataDir); err != nil || c.BeforePlan {
 		return err
 	}
-	if err := j.extractArchive(run.FileDependencies, dir, func(name string) bool { return strings.HasPrefix(name, modulesDir+"/") }); err != nil {
+	isReadable := func(name string) bool {
+		return strings.HasPrefix(name, modulesDir+"/") || name == dataDir+"/environment" // the workspace of a cloud block
+	}
+	if err := j.extractArchive(run.FileDependencies, dir, isReadable); err != nil {
 		return err
 	}
 	c.PlanJSON, err = j.downloadFile(run.FilePlanJSON)

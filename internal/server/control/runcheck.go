@@ -29,7 +29,7 @@ func (c *Control) describeCheck(ctx context.Context, r *postgres.Run, m *attempt
 	}
 	inputs, err := c.runInputs(ctx, r)
 	for _, v := range inputs.Variables {
-		if v.Env && slices.Contains(spec.Secrets, v.Key) {
+		if v.Env && (slices.Contains(spec.Secrets, v.Key) || v.Key == "TF_WORKSPACE" && m.Repository != nil) {
 			m.Inputs.Variables = append(m.Inputs.Variables, v)
 		}
 	}

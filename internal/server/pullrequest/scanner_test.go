@@ -120,6 +120,19 @@ checks:
 	p.assertLacks(p.awaitComment("checks deny: dns:prod", "code 1: one | two"), "precondition")
 }
 
+func TestChecksGetTheWorkspace(t *testing.T) {
+	const settings = "tool: tofu\nchecks: [{name: where, stage: %s, enforcement: advisory, command: 'echo in-$TF_WORKSPACE; false'}]\n"
+	w := newWorld(t, files{"assize.yaml": fmt.Sprintf(settings, "before_plan"),
+		"dns/.assize.yaml": "instances: {a: {workspace: dev}, b: {env: {TF_WORKSPACE: prod}}}\n"}, func(s *daemon.Settings) { s.Runs.Capacity = 2 })
+	p := w.openPull("change", setDNS("d2"))
+	p.awaitComment("Ready", "in-dev", "in-prod")
+
+	// The pull request is now behind, and has not changed the check.
+	w.Commit("main", files{"assize.yaml": fmt.Sprintf(settings, "after_plan")})
+	p.pushChanges(setDNS("d3"))
+	p.assertLacks(p.awaitComment("is behind", "d3", "in-dev", "in-prod"), "has not checked")
+}
+
 func TestChecksSeeTheFilesOfHooks(t *testing.T) {
 	w := newWorld(t, files{"assize.yaml": "tool: tofu\nchecks: [{name: scan, format: sarif, command: 'test ! -e removed && sh ../ci/scan.sh'}]\n",
 		"ci/scan.sh": scanner, "dns/removed": "\n",
