@@ -1,0 +1,49 @@
+package setup
+
+import (
+	"strings"
+
+	"github.com/assize-iac/assize/internal/lazy"
+)
+
+const generatedFilesAdvice = "generate code in .assize/hooks/pre-plan.sh, and commit a scanner's configuration and rules, which no hook can supply"
+
+// adviseOn returns what to do about a call that is not converted.
+func adviseOn(call scannerCall, obstacle string) string {
+	switch {
+	case call.program == "conftest":
+		return "list its rules under policies if they test the plan, and otherwise add it under checks"
+	case call.program == "infracost" && len(call.args) > 0 && (call.args[0] == "comment" || call.args[0] == "output"):
+		return adviseOnCostComment(strings.Join(call.args, " "))
+	case strings.HasPrefix(obstacle, "force in "), strings.HasPrefix(obstacle, "soft-fail in "):
+		return "add it under checks with enforcement: advisory, because that setting has no effect on a report"
+	case strings.HasPrefix(obstacle, "the plan's JSON"):
+		return "add it under checks, and another check with -f " + planJSON
+	case strings.HasPrefix(obstacle, "the files that"):
+		return "add it under checks; " + generatedFilesAdvice
+	case obstacle == "--fix":
+		return "add it under checks without that option, because a check must not change files"
+	case namesSecret(obstacle):
+		return "add it under checks, and list the variable that holds the key under secrets"
+	}
+	return "add it under checks"
+}
+
+// checkingCommand matches a script that calls a scanner or only examines code.
+var checkingCommand = lazy.Regexp(`(^|[\s;&|(/])(tflint|checkov|infracost|conftest|trivy|tfsec|terrascan|semgrep|gitleaks|(terraform|tofu)\S* fmt .*-check)([\s;&|)]|$)`)
+
+// providerCommand matches a call of the tool that needs providers, which a check lacks on a server.
+var providerCommand = lazy.Regexp(`(?:^|[\s;&|(/])(?:terraform|tofu|terragrunt)\S*(?: +-\S+)* +(validate|test|graph|console|providers schema)(?:[\s;&|)]|$)`)
+
+// adviseOnProviders returns what to do about a script that needs providers, or "" for any other.
+func adviseOnProviders(script string) string {
+	m := providerCommand().FindStringSubmatch(script)
+	if m == nil {
+		return ""
+	}
+	advice := m[1] + " needs providers, which checks lack on a server; move it to .assize/hooks/post-plan.sh, which runs after init"
+	if checkingCommand().MatchString(script) {
+		advice += ", and add the other commands that check the code under checks"
+	}
+	return advice
+}
