@@ -147,6 +147,9 @@ type Member struct {
 // Is reports whether the stack has one of the statuses.
 func (m *Member) Is(statuses ...api.StackStatus) bool { return slices.Contains(statuses, m.Status) }
 
+// HasPlan reports whether the stack's run has a plan or a preview that awaits its apply.
+func (m *Member) HasPlan() bool { return m.Is(api.StackPlanned, api.StackConditional) }
+
 func (m *Member) isRunning() bool { return m.Is(v1.StackPlanning, api.StackApplying) }
 
 func (m *Member) hasFailed() bool {

@@ -191,36 +191,3 @@ func (u *Update) StartDrift(ctx context.Context, who identity.Principal, id stri
 		return nil
 	})
 }
-
-const sqlSetNamedCheck = `
-	INSERT INTO named_checks (repository, commit, key, name, status, summary, url, details) SELECT @repository, @commit, @key, @name, @status, @summary, @url, @details
-	WHERE (SELECT count(DISTINCT name) FROM named_checks WHERE repository = @repository AND commit = @commit AND name <> @name) < 20
-	ON CONFLICT (repository, commit, key, name) DO UPDATE SET status = excluded.status, summary = excluded.summary, url = excluded.url, details = excluded.details`
-
-// SetNamedCheck records a check for a rollout's head. It needs run:apply because it can
-// replace a failure.
-func (u *Update) SetNamedCheck(ctx context.Context, who identity.Principal, id string, check v1.NamedCheck) error {
-	r, repository, err := u.Rollout(ctx, who, id)
-	if err != nil {
-		return err
-	}
-	c := rolloutCall(who, "rollout:check", identity.RunApply, repository, id)
-	c.detail["stack"], c.detail["name"], c.detail["status"] = check.Key, check.Name, check.Status
-	return u.guardRollout(ctx, c, func() error {
-		if err := requireMembers(r, check.Key); err != nil {
-			return err
-		}
-		if err := u.permitMembers(ctx, c, repository, r, check.Key); err != nil {
-			return err
-		}
-		args := pgx.NamedArgs{"repository": repository.ID, "commit": r.Head, "key": check.Key, "keys": []string{check.Key}, "name": check.Name,
-			"status": check.Status, "summary": check.Summary, "url": check.URL, "details": check.Details}
-		u.tx.queueStatement(sqlWakeRivals, args) // a newer rollout may have the same head
-		u.wakeRollout(id)
-		tag, err := u.tx.Exec(ctx, sqlSetNamedCheck, args)
-		if err == nil && tag.RowsAffected() == 0 {
-			return problem.New(api.Conflict, "a commit can have at most 20 check names")
-		}
-		return err
-	})
-}

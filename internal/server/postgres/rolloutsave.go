@@ -11,7 +11,6 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/rollout"
@@ -164,15 +163,6 @@ const sqlOverlaps = `
 // Overlaps compares touches with those of the repository's other unfinished pull requests.
 func (s *Store) Overlaps(ctx context.Context, r *rollout.Remote, touches []string) ([]Overlap, error) {
 	return queryRows(ctx, s, sqlOverlaps, pgx.NamedArgs{"repository": r.Repository, "id": r.ID, "touches": touches}, pgx.RowToStructByPos[Overlap])
-}
-
-const sqlNamedChecks = `
-	SELECT key, name, status, summary, url, CASE WHEN row_number() OVER (ORDER BY details = '', status <> 'fail', name, key) <= 50 THEN details ELSE '' END
-	FROM named_checks WHERE repository = @repository AND commit = @commit ORDER BY name, key`
-
-// NamedChecks returns the named checks of a rollout's head.
-func (s *Store) NamedChecks(ctx context.Context, r *rollout.Remote) ([]v1.NamedCheck, error) {
-	return queryRows(ctx, s, sqlNamedChecks, pgx.NamedArgs{"repository": r.Repository, "commit": r.Head}, pgx.RowToStructByPos[v1.NamedCheck])
 }
 
 const sqlExpireRollouts = `

@@ -47,7 +47,7 @@ func (p *pass) observeRollout(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	r.Checks, err = p.Store.NamedChecks(ctx, r)
+	err = p.observeNamedChecks(ctx)
 	if !r.Stale {
 		p.haltApply(r.StackRefusals())
 	}

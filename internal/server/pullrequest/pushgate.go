@@ -13,7 +13,6 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/rollout"
-	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
@@ -141,6 +140,8 @@ func (p *pass) readMergedReviews(ctx context.Context, users *people) (all []roll
 			index[source.PullRequest] = len(all)
 			unapproved := review
 			unapproved.Approvers, unapproved.Voided = nil, review.Approvers
+			failures := slices.DeleteFunc(slices.Clone(review.Checks), func(c v1.NamedCheck) bool { return c.Status != "fail" })
+			unapproved.Checks = append(failures, p.rollout.Checks...) // its passes were about another plan
 			all = append(all, review, unapproved)
 		}
 		within, err := p.staysWithin(ctx, m, source)
@@ -195,18 +196,9 @@ func (p *pass) staysWithin(ctx context.Context, m *rollout.Member, source *merge
 		return true, nil // its first plan stops the apply if it has changes
 	}
 	within := m.Is(api.StackUnchanged)
-	if m.Is(api.StackPlanned, api.StackConditional) && source.hasOperationOf(m.Operation) {
-		release, err := p.Control.Heavy(ctx)
-		if err != nil {
-			return false, err
-		}
-		defer release()
-		reviewed, errReviewed := p.readPlan(ctx, source.Run)
-		planned, errPlanned := p.readPlan(ctx, m.Run)
-		if err := cmp.Or(errReviewed, errPlanned); err == nil {
-			_, exceeds := run.CompareReplan(reviewed.Plan, planned.Plan)
-			within = exceeds == nil
-		} else if problem.Code(err) != api.NotFound {
+	if m.HasPlan() && source.hasOperationOf(m.Operation) {
+		var err error
+		if within, err = p.isPlanWithin(ctx, source.Run, m.Run); err != nil {
 			return false, err
 		}
 	} else if !within {

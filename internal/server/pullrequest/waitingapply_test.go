@@ -49,3 +49,27 @@ func TestNamedCheckIsRequiredOfEachStack(t *testing.T) {
 	w.must(w.sendRequest(v1.SetRolloutCheck{Rollout: p.latestRollout().ID, Key: "new", Name: "scan", Status: "pass"}))
 	p.awaitComment("Ready to apply 2")
 }
+
+func TestNamedCheckEndsWithItsPlan(t *testing.T) {
+	w := newWorld(t, files{"assize.yaml": "apply: {require_checks: [assize/scan]}\n"}, enablePolling)
+	p := w.openPull("change", setDNS("d2"))
+	p.awaitComment("not finished: assize/scan for dns")
+
+	pass := func(rollout string) {
+		w.must(w.sendRequest(v1.SetRolloutCheck{Rollout: rollout, Key: "dns", Name: "scan", Status: "pass"}))
+	}
+	replan := func(want ...string) {
+		last := p.latestRollout().ID
+		p.postComment("ann", "assize plan")
+		w.waitUntil("a new rollout", func() (any, bool) { return last, p.latestRollout().ID != last })
+		p.awaitComment(append(want, p.latestRollout().ID)...)
+	}
+	pass(p.latestRollout().ID)
+	p.awaitComment("Ready to apply 1")
+	replan("Ready to apply 1")
+
+	w.setCloud("dns", "edited")
+	replan("not finished: assize/scan for dns", "has changed since its named checks passed")
+	pass(p.latestRollout().ID)
+	p.awaitComment("Ready to apply 1")
+}
