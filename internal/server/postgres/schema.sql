@@ -539,6 +539,7 @@ TABLE named_checks
   summary text NOT NULL
   url text NOT NULL
   details text NOT NULL DEFAULT ''::text
+  run text NOT NULL DEFAULT ''::text
   CONSTRAINT named_checks_pkey PRIMARY KEY (repository, commit, key, name)
   CONSTRAINT named_checks_repository_fkey FOREIGN KEY (repository) REFERENCES repositories(id) ON DELETE CASCADE
   CONSTRAINT named_checks_status_check CHECK ((status = ANY (ARRAY['pass'::text, 'warn'::text, 'fail'::text])))
