@@ -63,7 +63,8 @@ func (d Definition) matchFiles(isOwnWord func(string) bool) func(name string) bo
 	for _, name := range ruleDirs { // each may be a file
 		named[name] = true
 	}
-	for _, word := range splitWords(withoutTargets(d.Command)) {
+	command := withoutTargets(d.Command)
+	for _, word := range splitWords(command) {
 		if isOwnWord(word) || precedesOwnPath().MatchString(previous) {
 			named[path.Base(word)] = true
 		}
@@ -72,7 +73,7 @@ func (d Definition) matchFiles(isOwnWord func(string) bool) func(name string) bo
 		}
 		previous = word
 	}
-	patterns := listVariablePaths(withoutTargets(d.Command))
+	patterns := listVariablePaths(command)
 	return func(name string) bool {
 		matches := func(glob string) bool {
 			return doublestar.MatchUnvalidated(glob, name) || doublestar.MatchUnvalidated(glob+"/**", name)

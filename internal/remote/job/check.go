@@ -62,10 +62,21 @@ func (j *job) checkPhase(ctx context.Context) (err error) {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	if withheld := findWithheldFile(c, j.Inputs); result.Error != "" && withheld != "" {
-		result.Hint = "if the check needs the new file " + withheld + ", merge that file first: a check's files come from the default branch or its policy set"
+	if result.Error != "" {
+		result.Hint = addWithheldHint(result.Hint, findWithheldFile(c, j.Inputs))
 	}
 	return j.uploadCheckResult(result)
+}
+
+// addWithheldHint extends a failed check's hint. The withheld file is only a possible cause, so it comes last.
+func addWithheldHint(hint, withheld string) string {
+	if withheld == "" {
+		return hint
+	}
+	if hint != "" {
+		hint += "; "
+	}
+	return hint + "if the check needs the new file " + withheld + ", merge that file first: a check's files come from the default branch or its policy set"
 }
 
 // selectCheckWorkspace gives a check the plan's TF_WORKSPACE, with which scanners evaluate terraform.workspace.
@@ -107,18 +118,22 @@ func findWithheldFile(c runner.CheckRun, inputs attempt.Inputs) string {
 // runCheck runs a check once, in a tree that [job.installForCheck] has just filled.
 func (j *job) runCheck(ctx context.Context, c runner.CheckRun, prepared []byte, ignores *ignoreFilter) checkspec.Result {
 	scratch := j.privatePath("check")
-	err := cmp.Or(os.RemoveAll(scratch), os.MkdirAll(scratch, 0o700))
-	if err == nil {
-		c.Generated, err = j.prepareCheckTree(c.Spec, prepared, ignores)
+	if err := os.RemoveAll(scratch); err != nil {
+		return checkspec.Failure(err)
 	}
+	if err := os.MkdirAll(scratch, 0o700); err != nil {
+		return checkspec.Failure(err)
+	}
+	generated, err := j.prepareCheckTree(c.Spec, prepared, ignores)
 	if err != nil {
 		return checkspec.Failure(err)
 	}
+	c.Generated = generated
 	return c.Run(ctx, scratch)
 }
 
-// prepareCheckTree makes the configuration what the plan read, without a pull request's say
-// over the check. prepared is [run.FilePrepared], or nil. It returns the files that the hook changed.
+// prepareCheckTree restores the configuration that the plan read, without a pull request's changes
+// to the check. prepared is [run.FilePrepared], or nil. It returns the files that the hook changed.
 func (j *job) prepareCheckTree(spec checkspec.Spec, prepared []byte, ignores *ignoreFilter) (generated []string, err error) {
 	if err := refuseEscapingLinks(j.tree, j.Inputs); err != nil {
 		return nil, err

@@ -77,7 +77,7 @@ func TestScannedFileComesFromThePullRequest(t *testing.T) {
 	p.awaitComment("Checks deny 1 stack", "privileged")
 
 	p.forcePush(files{"eu/main.tf": stackFile("e1", ""), "eu/k8s/pod.yaml": "plain\n", "eu/scan.yaml": "\n"})
-	p.awaitComment("the new file eu/scan.yaml, merge that file first")
+	p.awaitComment("has enough memory; if the check needs the new file eu/scan.yaml, merge that file first")
 }
 
 func TestSoftCheckBlocksWithoutChanges(t *testing.T) {
