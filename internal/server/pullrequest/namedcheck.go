@@ -11,42 +11,62 @@ import (
 	"github.com/assize-iac/assize/internal/run"
 )
 
-// observeNamedChecks reads the head's named checks. One that has not failed ends when its
-// stack's plan exceeds the one that it was reported for, as an approval does.
+// observeNamedChecks reads the head's named checks, without the passes that a changed plan has ended.
 func (p *pass) observeNamedChecks(ctx context.Context) (err error) {
 	r := p.rollout
-	if r.Checks, err = p.Store.NamedChecks(ctx, r); err != nil || len(r.Checks) == 0 || r.Stale || r.Kind == v1.RolloutDrift {
+	if r.Checks, err = p.Store.NamedChecks(ctx, r); err != nil {
 		return err
 	}
+	if len(r.Checks) == 0 || r.Stale || r.Kind == v1.RolloutDrift {
+		return nil
+	}
+	ended, err := p.expirePasses(ctx)
+	if err != nil || !ended {
+		return err
+	}
+	r.Checks, err = p.Store.NamedChecks(ctx, r)
+	return err
+}
+
+// expirePasses deletes the passes of each stack whose plan exceeds the one that they were
+// reported for, as happens to approvals. It reports whether it deleted any.
+func (p *pass) expirePasses(ctx context.Context) (ended bool, err error) {
+	r := p.rollout
 	passed, err := p.Store.PassedPlans(ctx, r)
 	if err != nil {
-		return err
+		return false, err
 	}
 	for _, earlier := range passed {
 		m := r.Member(earlier.Key)
-		if m == nil || !m.HasPlan() || m.Run == earlier.Run {
+		if m == nil || !m.HasPlan() {
+			continue
+		}
+		warning := "the plan of " + m.Key + " has changed since its named checks passed; report them again"
+		if m.Run == earlier.Run {
+			r.Warnings = slices.DeleteFunc(r.Warnings, func(w string) bool { return w == warning })
 			continue
 		}
 		within := earlier.Run == ""
 		if !within {
 			if within, err = p.isPlanWithin(ctx, earlier.Run, m.Run); err != nil {
-				return err
+				return false, err
 			}
 		}
 		if within {
-			err = p.Store.MovePasses(ctx, r, earlier, m.Run)
-		} else {
-			err = p.Store.DeletePasses(ctx, r, earlier)
-			if warning := "the plan of " + m.Key + " has changed since its named checks passed; report them again"; !slices.Contains(r.Warnings, warning) {
-				r.Warnings = append(r.Warnings, warning)
+			if err := p.Store.MovePasses(ctx, r, earlier, m.Run); err != nil {
+				return false, err
 			}
+			continue
 		}
-		if err != nil {
-			return err
+		if err := p.Store.DeletePasses(ctx, r, earlier); err != nil {
+			return false, err
+		}
+		ended = true
+		if !slices.Contains(r.Warnings, warning) {
+			r.Warnings = append(r.Warnings, warning)
 		}
 	}
-	r.Checks, err = p.Store.NamedChecks(ctx, r)
-	return err
+	return ended, nil
 }
 
 // isPlanWithin reports whether a run's plan has only changes that an earlier one had. An expired plan had none.

@@ -3,6 +3,7 @@
 package pullrequest_test
 
 import (
+	"strings"
 	"testing"
 
 	v1 "github.com/assize-iac/assize/api/v1"
@@ -71,5 +72,7 @@ func TestNamedCheckEndsWithItsPlan(t *testing.T) {
 	w.setCloud("dns", "edited")
 	replan("not finished: assize/scan for dns", "has changed since its named checks passed")
 	pass(p.latestRollout().ID)
-	p.awaitComment("Ready to apply 1")
+	if body := p.awaitComment("Ready to apply 1"); strings.Contains(body, "report them again") {
+		t.Errorf("the warning outlived the new report:\n%s", body)
+	}
 }
