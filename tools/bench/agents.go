@@ -81,7 +81,8 @@ func (t *scaleTest) prepareOrganisation(name string, n int) (token string, stack
 	errOrganisation := c.createOrganisation(name)
 	pool, errPool := parseJSON[v1.AgentPool](c.post("/v1/organisations/"+name+"/agent-pools", `{"name":"pool","all_stacks":true}`))
 	created, err := parseJSON[v1.AgentToken](c.post("/v1/agent-pools/"+pool.ID+"/tokens", "{}"))
-	for err = cmp.Or(errOrganisation, errPool, err); err == nil && len(stacks) < n; {
+	err = cmp.Or(errOrganisation, errPool, err)
+	for err == nil && len(stacks) < n {
 		var d document
 		d, err = readDocument(c.post("/api/v2/organizations/"+name+"/workspaces", fmt.Sprintf(
 			`{"data":{"type":"workspaces","attributes":{"name":"s%d","execution-mode":"agent","agent-pool-id":%q}}}`, len(stacks), pool.ID)))

@@ -29,7 +29,10 @@ func measureWeb(dir, bin string, n, runs int, while time.Duration) (_ string, er
 	defer func() { err = errors.Join(err, s.stop(), os.RemoveAll(s.data)) }()
 	var plan, out strings.Builder
 	repository := filepath.Join(dir, fmt.Sprint("web-repository-", n))
-	if err := cmp.Or(writePlan(&plan, n), newMonorepo(n/10).checkOut(repository)); err != nil {
+	if err := writePlan(&plan, n); err != nil {
+		return "", err
+	}
+	if err := newMonorepo(n / 10).checkOut(repository); err != nil {
 		return "", err
 	}
 	// Most of that plan's resources are unchanged, and the page would skip them.

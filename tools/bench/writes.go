@@ -70,7 +70,7 @@ func (store storage) driveWrites(program, data string, clients int, while time.D
 		defer endpoint.Close()
 		cmd.Args = append(cmd.Args, "--artifacts", "s3://states/bench?region=eu-west-1&endpoint="+endpoint.URL)
 		cmd.Env = append(os.Environ(), "AWS_ACCESS_KEY_ID=dummy", "AWS_SECRET_ACCESS_KEY=dummy", "AWS_SESSION_TOKEN=",
-			"AWS_EC2_METADATA_DISABLED=true", "AWS_ENDPOINT_URL="+endpoint.URL)
+			"AWS_EC2_METADATA_DISABLED=true", "AWS_ENDPOINT_URL="+endpoint.URL, "AWS_ENDPOINT_URL_STS="+endpoint.URL)
 	}
 	s, err := startServerCommand(cmd, data)
 	if err != nil {
