@@ -54,7 +54,7 @@ type InputSource struct {
 	WorkingDirectory string  `json:"working_directory"` // slash-separated, relative to the repository; "." for its root
 }
 
-// InputSubject is the stack that a plan is of.
+// InputSubject identifies the planned stack.
 type InputSubject struct {
 	ID       string            `json:"id"`
 	Metadata map[string]string `json:"metadata"` // {} when there is none

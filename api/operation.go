@@ -11,7 +11,7 @@ type Import struct {
 	ID      string `json:"id,omitempty" doc:"left out of responses, because it can be a secret"`
 }
 
-// An Operation is what comments have asked of one stack's plan, beyond its configuration.
+// An Operation holds the plan options that comments have requested for one stack.
 type Operation struct {
 	Targets     []string `json:"targets,omitempty"`
 	Replace     []string `json:"replace,omitempty"`

@@ -132,8 +132,7 @@ type ChangeDifference struct {
 	Attributes []ValueDifference `json:"attributes"`     // in the order of before and after, then by path
 }
 
-// An OutputDifference is a root output that only one plan changes, or that
-// becomes something else in the second.
+// An OutputDifference is a root output that only one plan changes, or that has a different value in the second.
 type OutputDifference struct {
 	Name   string            `json:"name"`
 	First  string            `json:"first"` // as in a [ChangeDifference]

@@ -48,7 +48,7 @@ const (
 	StackSkipped     StackStatus = "skipped" // interrupted before its turn
 )
 
-// Good reports whether a stack with this status lets those go on that depend on it.
+// Good reports whether this status lets dependent stacks proceed.
 func (s StackStatus) Good() bool {
 	switch s {
 	case StackUnchanged, StackPlanned, StackConditional, StackDeferred, StackApplied, StackDrifted:
@@ -152,8 +152,8 @@ type RolloutCounts struct {
 	Deferred    int `json:"deferred,omitempty"`
 }
 
-// A RolloutEvent is one line of `--json` of a command over several stacks. The
-// last one has the whole rollout.
+// A RolloutEvent is one line of a multi-stack command's `--json` output. The last event contains the whole
+// rollout.
 type RolloutEvent struct {
 	Time    string       `json:"time"`  // RFC 3339 with milliseconds, UTC
 	Event   string       `json:"event"` // begin, phase, stack or rollout

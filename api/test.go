@@ -114,7 +114,7 @@ type ReplayCounts struct {
 // A Difference classifies a candidate's effect on one plan.
 type Difference string
 
-// Every difference.
+// The values of [Difference].
 const (
 	Same         Difference = "same"
 	NewlyRefused Difference = "newly_refused"

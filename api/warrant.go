@@ -71,7 +71,7 @@ type Binding struct {
 	Unit *BoundUnit `json:"unit,omitempty"` // nil unless the stack is a Terragrunt unit
 }
 
-// A BoundUnit is the Terragrunt configuration that a plan was made with.
+// A BoundUnit is the Terragrunt configuration that a plan was created with.
 type BoundUnit struct {
 	Terragrunt string            `json:"terragrunt"`        // digest of the program
 	Files      map[string]string `json:"files,omitempty"`   // salted digests, by path from the root
@@ -80,7 +80,7 @@ type BoundUnit struct {
 	FormerInputs []string `json:"former_inputs,omitempty"` // inputs whose former values are masked; "*" is all of them
 }
 
-// A BoundVariable is an input variable that a plan was made with.
+// A BoundVariable is an input variable that a plan was created with.
 type BoundVariable struct {
 	Source VariableSource `json:"source"`
 	File   string         `json:"file,omitempty"`   // that set it, relative to the stack
@@ -113,15 +113,14 @@ type Provenance struct {
 	Subject InputSubject `json:"subject"`
 }
 
-// A Tool is the exact program that made a plan.
+// A Tool identifies the exact binary that created a plan.
 type Tool struct {
 	Name    string `json:"name"` // tofu or terraform
 	Version string `json:"version"`
 	Digest  string `json:"digest"` // of the binary
 }
 
-// State identifies the state a plan was made from. An empty Lineage means
-// there was none yet.
+// State identifies the state a plan was created from. An empty Lineage means there was none yet.
 type State struct {
 	Lineage string `json:"lineage"`
 	Serial  int64  `json:"serial"`

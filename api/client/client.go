@@ -157,8 +157,8 @@ type Download struct {
 	Size   int64 // -1: not known
 }
 
-// Open sends a request whose answer is bytes. Close the answer. After HTTP 429 it
-// retries for a few seconds, unless the body is a stream.
+// Open sends a request and returns the raw response body, which the caller must close. After HTTP 429 it retries
+// for a few seconds, unless the body is a stream.
 func (c *Client) Open(ctx context.Context, in httpbind.Request) (Download, error) {
 	sent, err := httpbind.Encode(in)
 	if err != nil {

@@ -5,13 +5,13 @@ import (
 	"time"
 )
 
-// The sources of an answer of the Explorer (docs/guides/explorer.md).
+// The sources of an Explorer result (docs/guides/explorer.md).
 const (
 	SourceState = "state"
 	SourceRun   = "run"
 )
 
-// A StackRef names a stack in an answer of the Explorer.
+// A StackRef names a stack in an Explorer result.
 type StackRef struct {
 	ID   string `json:"id"`
 	Name string `json:"name"`
@@ -149,7 +149,7 @@ func (ListDuplicates) Route() string {
 	return "GET /v1/organisations/{organisation}/explorer/duplicates"
 }
 
-// An IndexStatus says which of the caller's stacks the Explorer's answers can miss.
+// An IndexStatus reports which of the caller's stacks may be missing from Explorer results.
 type IndexStatus struct {
 	Stacks     int        `json:"stacks"`
 	Restricted int        `json:"restricted" doc:"stacks whose resources are hidden, because the caller lacks state:read"`

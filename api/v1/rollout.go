@@ -80,7 +80,7 @@ type Diff struct {
 	RowsOmitted int      `json:"rows_omitted,omitempty" doc:"beyond the limit; the run has all"`
 }
 
-// A StackReview is what a reviewer reads of one stack's plan.
+// A StackReview summarises one stack's plan for reviewers.
 type StackReview struct {
 	Changes       ChangeList `json:"changes"`
 	Difference    ChangeList `json:"difference,omitzero" doc:"from the reviewed preview"`

@@ -1,7 +1,7 @@
 package v1
 
-// RolloutPush is the kind of a [Rollout] that plans what the default branch has and no pull
-// request has applied.
+// RolloutPush is the kind of a [Rollout] that plans the changes on the default branch that no pull request has
+// applied.
 const RolloutPush = "push"
 
 // HeldByDefaultBranch takes the place of a pull request's number while a [RolloutPush] holds a stack.
@@ -13,8 +13,8 @@ type Approver struct {
 	Name string `json:"name"`
 }
 
-// ApplyRollout queues an apply of the default branch. The gate's answer appears in the
-// rollout's refusals once its requests have increased.
+// ApplyRollout queues an apply of the default branch. The gate's decision appears in the rollout's refusals once
+// its request count has increased.
 type ApplyRollout struct {
 	Rollout string   `path:"rollout" json:"-" doc:"id of the latest rollout of the kind push"`
 	Stacks  []string `json:"stacks,omitempty" doc:"keys; omit for all"`

@@ -32,8 +32,8 @@ type CreateStack struct {
 // Route returns the request's method and path pattern.
 func (CreateStack) Route() string { return "POST /v1/organisations/{organisation}/stacks" }
 
-// FindStack asks for a stack by its name or, if none has that name, by its key in a connected
-// repository. A key that several stacks have is a conflict.
+// FindStack looks up a stack by its name or, if none has that name, by its key in a connected repository. A key
+// that several stacks have is a conflict.
 type FindStack struct {
 	Organisation string `path:"organisation" json:"-" doc:"name of the organisation"`
 	Name         string `path:"name" json:"-" max:"1000" doc:"name of the stack, or its key: PATH[:INSTANCE] or OWNER/NAME//PATH[:INSTANCE], with each slash as %2F"`

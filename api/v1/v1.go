@@ -11,7 +11,7 @@ type Error struct {
 	Hint    string   `json:"hint,omitempty" doc:"suggested next step"`
 }
 
-// A Page is a part of a list, in the order of the list.
+// A Page is one page of an ordered list.
 type Page[T any] struct {
 	Items []T    `json:"items"`
 	Next  string `json:"next,omitempty" doc:"cursor for the next page; omitted on the last page"`

@@ -63,7 +63,7 @@ type VariableValue struct {
 	Sensitive bool   `json:"sensitive,omitzero" doc:"a sensitive variable stays sensitive"`
 }
 
-// VariableChanges are 1 to 200 changes, of which all or none are made.
+// VariableChanges are 1 to 200 changes, applied atomically.
 type VariableChanges struct {
 	Set    []VariableValue `json:"set,omitempty"`
 	Delete []VariableName  `json:"delete,omitempty"`

@@ -11,7 +11,7 @@ import (
 	"github.com/go-json-experiment/json"
 )
 
-// A Sent is a request as it goes over the wire.
+// A Sent is an encoded HTTP request.
 type Sent struct {
 	Method string
 	Target string // path and query
@@ -20,7 +20,7 @@ type Sent struct {
 	Body   io.Reader
 }
 
-// Encode is the opposite of [Decode].
+// Encode is the inverse of [Decode].
 func Encode(r Request) (Sent, error) {
 	v := reflect.ValueOf(r)
 	fields := Fields(v.Type())

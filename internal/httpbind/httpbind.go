@@ -12,15 +12,14 @@ import (
 // A Request is the input of one endpoint: a struct whose tags give each field's location, and whose
 // Route method gives the endpoint.
 type Request interface {
-	// Route is a method and a path as http.ServeMux has them. It is the same for
-	// every value of a type.
+	// Route returns the method and path as an http.ServeMux pattern. It is the same for every value of a type.
 	Route() string
 }
 
 // A Location is a field's location in a request.
 type Location string
 
-// The places, each with the tag of its name.
+// The locations of a field in a request, named after their struct tags.
 const (
 	Path   Location = "path"
 	Query  Location = "query"

@@ -78,7 +78,7 @@ func (s Schemas) Bounded(f Field) map[string]any {
 	return schema
 }
 
-// Request is the schema of the body of a request, nil for none.
+// Request returns the schema of a request's body, or nil if it has none.
 func (s Schemas) Request(t reflect.Type) map[string]any {
 	fields := fieldsAt(Fields(t), Body)
 	if len(fields) == 0 {
@@ -95,7 +95,7 @@ func (s Schemas) Request(t reflect.Type) map[string]any {
 	return schema
 }
 
-// typeName is the name of a type; that of a page of stacks is StackPage.
+// typeName returns a type's schema name, such as StackPage for Page[Stack].
 func typeName(t reflect.Type) string {
 	name, of, generic := strings.Cut(t.Name(), "[")
 	if !generic {

@@ -32,9 +32,8 @@ type Entry struct {
 	Digest    string            `json:"digest"`   // of the RFC 8785 form of the rest: "sha256:" and 64 hex digits
 }
 
-// Chain is next as the entry that follows previous, or as the first one when
-// previous is the zero Entry. It sets the sequence and both digests, and brings
-// next to the one form that a database and JSON both keep.
+// Chain links next to previous, or starts a chain if previous is the zero Entry. It sets the sequence and both
+// digests, and normalises next so that it round-trips through the database and JSON.
 func Chain(previous, next Entry) Entry {
 	next.Sequence = previous.Sequence + 1
 	next.Previous = previous.Digest
@@ -90,7 +89,7 @@ func digestOf(data []byte) string {
 
 const digestPrefix = "sha256:"
 
-// IsDigest reports whether text is written as a digest.
+// IsDigest reports whether text has the format of a digest.
 func IsDigest(text string) bool {
 	digits, ok := strings.CutPrefix(text, digestPrefix)
 	return ok && len(digits) == 2*sha256.Size && strings.Trim(digits, "0123456789abcdef") == ""

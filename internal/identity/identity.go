@@ -59,8 +59,8 @@ func notBase62(r rune) bool {
 	return (r < '0' || r > '9') && (r < 'a' || r > 'z') && (r < 'A' || r > 'Z')
 }
 
-// digits62 are the digits of base 62 in the order of [big.Int.Text], letters and
-// digits only: a double click selects such a word whole, and no URL changes it.
+// digits62 is the base-62 alphabet of [big.Int.Text]. Alphanumeric strings need no URL escaping and can be
+// selected with a double click.
 const digits62 = "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 
 // encodeBase62 is data as one number of this many digits.

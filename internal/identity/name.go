@@ -72,7 +72,7 @@ func (n Naming) invalidNameError(why string) *problem.Error {
 		WithHint("use 1 to %d letters (a to z, A to Z), digits, %s; do not start with -", n.longest, also)
 }
 
-// Lengths of tags, in bytes.
+// Maximum lengths of tag keys and values, in bytes.
 const (
 	tagKeyLongest   = 128
 	tagValueLongest = 256

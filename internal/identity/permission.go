@@ -125,7 +125,7 @@ func (p Permission) LeastRole() Role {
 	return ""
 }
 
-// Permissions is the set that r names; that of an unknown role is empty.
+// Permissions returns the permissions of r. An unknown role has none.
 func (r Role) Permissions() []Permission {
 	var set []Permission
 	for _, m := range permissions {
@@ -151,7 +151,7 @@ func (r Role) hasPermission(m Meaning) bool {
 	return r.atLeast(m.Least) || slices.Contains(internalRoles[r], m.Permission)
 }
 
-// atLeast reports whether r is least or a role after it. Neither may be unknown.
+// atLeast reports whether r is least or a higher role. Both must be known roles.
 func (r Role) atLeast(least Role) bool {
 	i := slices.Index(roles, least)
 	return i >= 0 && slices.Index(roles, r) >= i

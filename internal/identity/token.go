@@ -80,7 +80,7 @@ func ParseToken(text string) (Token, error) {
 	return Token{kind: kind, text: &text}, nil
 }
 
-// kindOf is the kind with this letter, or "".
+// kindOf returns the token kind with this letter, or "".
 func kindOf(letter string) TokenKind {
 	for kind, l := range letters {
 		if l == letter {
@@ -101,7 +101,7 @@ func noToken(why string) *problem.Error {
 		WithHint("copy the whole token again, or log in again; a token begins with %s and is shown only once", tokenPrefix)
 }
 
-// Kind is the kind of a token, "" for none.
+// Kind returns the token's kind, or "" for the zero Token.
 func (t Token) Kind() TokenKind { return t.kind }
 
 // Reveal returns the secret, for showing to its owner once, or "" for the zero Token.
@@ -112,7 +112,7 @@ func (t Token) Reveal() string {
 	return *t.text
 }
 
-// String is the kind of the token, never the token.
+// String returns the token's kind, never its secret.
 func (t Token) String() string {
 	if t.text == nil {
 		return "(no token)"
@@ -120,7 +120,7 @@ func (t Token) String() string {
 	return "(" + string(t.kind) + " token)"
 }
 
-// GoString is String, for %#v.
+// GoString keeps the secret out of %#v.
 func (t Token) GoString() string { return t.String() }
 
 // Digest returns a token's stored form: "sha256:" and 64 hex digits, or "" for the zero Token. 256

@@ -35,7 +35,7 @@ type Output struct {
 	Value     json.RawMessage `json:"value,omitempty"` // absent if the state is encrypted
 }
 
-// A Resource is a block of configuration, with the number of its instances.
+// A Resource is a resource or data block, with the number of its instances.
 type Resource struct {
 	Module   string `json:"module,omitempty"` // address; "" for the root
 	Mode     string `json:"mode"`             // "managed" or "data"

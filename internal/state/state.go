@@ -20,7 +20,7 @@ const (
 // A Status is a version's stage in its lifecycle.
 type Status string
 
-// The statuses of a version. From pending it becomes one of the others, for ever.
+// The statuses of a state version. All but pending are final.
 const (
 	Pending   Status = "pending"   // announced; the content is not uploaded yet
 	Finalized Status = "finalized" // whole

@@ -92,7 +92,7 @@ func nameOf(key string) (Name, bool) {
 
 func digestOf(h hash.Hash) string { return digestPrefix + hex.EncodeToString(h.Sum(nil)) }
 
-// Digest names bytes that are in memory already.
+// Digest returns the content digest of data.
 func Digest(data []byte) string {
 	sum := sha256.Sum256(data)
 	return digestPrefix + hex.EncodeToString(sum[:])

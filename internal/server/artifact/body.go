@@ -80,7 +80,7 @@ func newReader(n Name, h header, dataKey []byte, body io.ReadCloser) (*Reader, e
 	return r, nil
 }
 
-// Size is the number of plain bytes.
+// Size returns the plaintext size in bytes.
 func (r *Reader) Size() int64 { return r.size }
 
 func (r *Reader) Read(p []byte) (int, error) {
@@ -120,7 +120,7 @@ func (r *Reader) readError(err error) error {
 
 func (r *Reader) Close() error { return r.source.body.Close() }
 
-// A source remembers why a body could not be read further.
+// A source records the read error of a body.
 type source struct {
 	body io.ReadCloser
 	err  error

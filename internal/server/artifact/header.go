@@ -28,8 +28,8 @@ type header struct {
 	inside  []byte // the body of a small artifact; otherwise it is a separate object
 }
 
-// magic begins every header; its last byte is the version of the format, in
-// which nothing may be added that an older reader could overlook.
+// magic starts every header. Its last byte is the format version, which must change with any addition that an
+// older reader could miss.
 const (
 	magic          = "ASSIZE\x00"
 	apart     byte = 1                                  // the body is an object of its own

@@ -18,7 +18,7 @@ import (
 // Keys wraps data keys with key-encryption keys. It is called inside database transactions,
 // so it must not use the network: KMS-protected keys are decrypted into a [Ring] at startup.
 type Keys interface {
-	// Current is the id of the key that wraps from now on.
+	// Current returns the ID of the key that wraps new data keys.
 	Current() string
 
 	// Wrap encrypts dataKey under the key id, bound to context.
@@ -29,7 +29,7 @@ type Keys interface {
 	Unwrap(ctx context.Context, id string, wrapped, context []byte) ([]byte, error)
 }
 
-// keyPrefix begins every key, so that scanners for secrets find it.
+// keyPrefix starts every key, so that secret scanners can detect it.
 const keyPrefix = "assize_key_"
 
 const keySize = 32

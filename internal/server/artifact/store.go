@@ -26,7 +26,7 @@ type Store struct {
 	dirs   *directories
 	small  int64 // the size up to which a body is in its header, in bytes
 
-	// keeping is held by Rotate and Sweep. Other processes do not see it.
+	// keeping serialises Rotate and Sweep within this process only.
 	keeping *sync.Mutex
 }
 

@@ -86,8 +86,7 @@ func (s *Store) sweepArtifact(ctx context.Context, entry Entry, before time.Time
 	return true, s.Delete(ctx, name)
 }
 
-// oldBodies lists the bodies that are older than a write may take, unfinished
-// ones of a file tree among them.
+// oldBodies lists the bodies too old to belong to a running write, including unfinished ones in a file tree.
 func (s *Store) oldBodies(ctx context.Context, before time.Time) (map[string]bool, error) {
 	old := map[string]bool{}
 	for o, err := range s.listObjects(ctx, "") {

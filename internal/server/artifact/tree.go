@@ -81,7 +81,7 @@ type durable struct {
 	dirs   *directories
 }
 
-// Close makes the object appear, or returns an error.
+// Close commits the object, or returns an error.
 func (d *durable) Close() error {
 	defer d.cancel()
 	if d.file == nil {
@@ -103,8 +103,8 @@ func (d *durable) abort() {
 	d.Writer.Close()
 }
 
-// depth is how many directories are above an object, the tree's own included:
-// tree/header/KIND/OWNER. Each may have been made for this object.
+// depth is the number of directories above an object, including the root: tree/header/KIND/OWNER. A write may have
+// created any of them.
 const depth = 4
 
 // Directories records the directories whose entries are synced up to the tree's root. They are

@@ -55,8 +55,7 @@ func (s *Store) Verify(ctx context.Context, found func(error)) (Verified, error)
 	return v, ctx.Err()
 }
 
-// verifyArtifact adds one artifact to v. Its body is listed before its header, because
-// that is the order of their prefixes, so it is in litter already.
+// verifyArtifact adds one artifact to v. Bodies sort before headers, so its body is already in orphans.
 func (s *Store) verifyArtifact(ctx context.Context, name Name, v *Verified, orphans map[string]bool, found func(error)) {
 	size, err := s.readAll(ctx, name, orphans)
 	switch {

@@ -56,7 +56,7 @@ func (s *Store) Empty(ctx context.Context) (bool, error) {
 // unfinished matches the temporary files that a killed writer leaves in a file tree.
 var unfinished = lazy.Regexp(`\.[0-9a-f]+\.tmp$`)
 
-// An object is a header, a body, or something that is neither.
+// An object is a header, a body, or an unrecognised entry in the store.
 type object struct {
 	key     string
 	written time.Time

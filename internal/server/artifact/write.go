@@ -15,7 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// A draft is a body that no header names yet.
+// A draft is a body that no header references yet.
 type draft struct {
 	kind, owner string
 	header      header // not sealed
@@ -47,7 +47,7 @@ func (s *Store) writeDraft(ctx context.Context, kind, owner string, r io.Reader)
 	return d, nil
 }
 
-// keepInside encrypts a small body.
+// keepInside encrypts a small body for storage in the header.
 func (d *draft) keepInside(data []byte) error {
 	c, err := newCipher(d.dataKey, smallSegment)
 	if err != nil {
@@ -94,7 +94,7 @@ func (s *Store) writeBody(ctx context.Context, d *draft, r io.Reader) error {
 	return nil
 }
 
-// measureBody asks the store how much it has got of the body, and since when.
+// measureBody checks the stored body's size and returns its modification time.
 func (s *Store) measureBody(ctx context.Context, key string, size int64) (time.Time, error) {
 	attrs, err := s.bucket.Attributes(ctx, key)
 	if err != nil {
@@ -141,8 +141,8 @@ func (s *Store) joinExisting(ctx context.Context, name Name, d draft, h header) 
 	return writeError(s.replaceHeader(ctx, name, h, false))
 }
 
-// statHeader returns the header of an artifact and since when it is there; never, when
-// it could not be read, as far as that can be seen without reading all of it.
+// statHeader returns an artifact's header and modification time. The time is zero if the artifact is missing, or
+// if its header or body size shows damage.
 func (s *Store) statHeader(ctx context.Context, name Name) (h header, since time.Time, err error) {
 	h, _, err = s.readHeader(ctx, name)
 	if err == nil {

@@ -15,7 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/tarwalk"
 )
 
-// The most that an archive may hold.
+// Limits on an archive's contents.
 const (
 	entriesMax  = 20_000
 	unpackedMax = 512 << 20

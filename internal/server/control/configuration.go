@@ -16,7 +16,7 @@ import (
 // configurationKind is the artifact kind of configuration archives, which the stack owns.
 const configurationKind = "configuration"
 
-// configurationMax is the size of the largest archive of a configuration, in bytes.
+// configurationMax is the maximum size of a configuration archive, in bytes.
 const configurationMax = 100 << 20
 
 // UploadConfiguration stores a configuration's archive for the bearer of its secret

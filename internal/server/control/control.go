@@ -51,8 +51,7 @@ func (c *Control) Update(ctx context.Context, fn func(*postgres.Update) error) e
 	return c.store.Update(ctx, addPrecondition(ctx, fn))
 }
 
-// UpdateStack is Update for a change of one stack, which waits for its turn before it
-// begins.
+// UpdateStack is Update for a change to one stack. It waits in the stack's queue before starting the transaction.
 func (c *Control) UpdateStack(ctx context.Context, stack string, fn func(*postgres.Update) error) error {
 	return c.store.UpdateStack(ctx, stack, addPrecondition(ctx, fn))
 }

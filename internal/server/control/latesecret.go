@@ -80,8 +80,8 @@ func (c *Control) MaskReports(ctx context.Context, runs ...*postgres.Run) error 
 // lateSecretMargin is read on both sides of a part of a log, to find a secret that crosses its edge.
 const lateSecretMargin = 64 << 10
 
-// readMaskedChunks returns the text of found, which answers q. If variables have become sensitive
-// since the log ended, it masks them, and returns the wider range that it read for that.
+// readMaskedChunks returns the text of found, the result of q. If variables have become sensitive since the log
+// ended, it masks them, and returns the wider range that it read for that.
 func (c *Control) readMaskedChunks(ctx context.Context, id string, q LogQuery, found postgres.LogRange) (postgres.LogRange, []byte, error) {
 	var late attempt.Inputs
 	if found.End != nil && len(found.Chunks) > 0 {

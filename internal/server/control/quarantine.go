@@ -20,7 +20,7 @@ func (c *Control) quarantineState(ctx context.Context, who identity.Principal, s
 	if reason == state.Fits {
 		return refusal
 	}
-	// The client may have gone away by now; its bytes are kept all the same.
+	// Store the upload even if the client has disconnected.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
 	defer cancel()
 	err := c.UpdateStack(ctx, stack, func(u *postgres.Update) error {
@@ -31,7 +31,7 @@ func (c *Control) quarantineState(ctx context.Context, who identity.Principal, s
 	return errors.Join(refusal, err)
 }
 
-// refusedFor is why a write was refused, or that it was not.
+// refusedFor returns the reason for a rejected write, or state.Fits if err is not a rejection.
 func refusedFor(err error) state.Reason {
 	var r *state.Refused
 	switch {
@@ -45,7 +45,7 @@ func refusedFor(err error) state.Reason {
 	return state.Fits
 }
 
-// OpenQuarantined begins to read bytes that were refused.
+// OpenQuarantined opens a quarantined upload for reading.
 func (c *Control) OpenQuarantined(ctx context.Context, who identity.Principal, id string) (postgres.Quarantined, *artifact.Reader, error) {
 	var q postgres.Quarantined
 	err := c.View(ctx, func(view *postgres.View) (err error) {
@@ -59,9 +59,8 @@ func (c *Control) OpenQuarantined(ctx context.Context, who identity.Principal, i
 	return q, r, err
 }
 
-// ImportQuarantined makes bytes that were refused the current version, on purpose.
-// They are kept once more on the way, which reads them to their end and makes them
-// young for a sweep.
+// ImportQuarantined makes a quarantined upload the current state version. It stores the upload again, which
+// verifies all of it and protects it from a concurrent sweep.
 func (c *Control) ImportQuarantined(ctx context.Context, who identity.Principal, id, key string) (postgres.StateVersion, error) {
 	q, r, err := c.OpenQuarantined(ctx, who, id)
 	if err != nil {

@@ -72,7 +72,7 @@ func (c *Control) receiveState(ctx context.Context, stack string, body io.Reader
 	return receivedState{Contents: s.contents, digest: name.Digest, size: size, md5: hex.EncodeToString(sum.Sum(nil)), broken: s.err != nil}, nil
 }
 
-// TooLarge is the refusal of a state that is larger than is taken.
+// TooLarge returns the error for a state that exceeds the size limit.
 func TooLarge() error {
 	return problem.New(api.TooLarge, "state exceeds the size limit: %d MiB as an upload, %d MiB inline", StateMax>>20, InlineMax>>20).
 		WithHint("use the upload URL instead of inline state; if it is still too large, split the stack")
@@ -81,7 +81,7 @@ func TooLarge() error {
 const (
 	// heavyMax is how many large requests may be in memory at once.
 	heavyMax = 2
-	// heavyTime is how long one more waits.
+	// heavyTime is how long a large request waits for a free slot.
 	heavyTime = 10 * time.Second
 )
 

@@ -50,7 +50,7 @@ func (c *Control) verifyArtifact(ctx context.Context, name artifact.Name) error 
 	return err
 }
 
-// OpenGrave begins to read the last state of a stack that was deleted.
+// OpenGrave opens the last state of a deleted stack.
 func (c *Control) OpenGrave(ctx context.Context, who identity.Principal, stack string) (postgres.DeletedStack, *artifact.Reader, error) {
 	var g postgres.DeletedStack
 	err := c.Update(ctx, func(u *postgres.Update) (err error) {

@@ -152,7 +152,7 @@ func (c *Control) changeRun(ctx context.Context, who identity.Principal, id, act
 	return r, err
 }
 
-// StopPermission returns what who needs to discard or cancel a run.
+// StopPermission returns the permission that the caller needs to discard or cancel a run.
 func StopPermission(who identity.Principal, r *postgres.Run) identity.Permission {
 	if r.Creator.ID == who.ID && !r.Stage.In(run.StageApplyQueued, run.StageApplying) {
 		return identity.RunPlan

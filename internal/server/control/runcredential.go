@@ -44,7 +44,7 @@ func (c *Control) credentialSources(ctx context.Context, r *postgres.Run) ([]wor
 	return workload.Sources(c.Issuer(), profiles, workload.VariablesOf(inputs))
 }
 
-// IssueCredentials signs an attempt's tokens. The runner has no say in their content.
+// IssueCredentials signs an attempt's tokens. The runner cannot influence their content.
 func (c *Control) IssueCredentials(ctx context.Context, a postgres.Attempt) (credentials []attempt.Credential, _ error) {
 	if a.Phase != run.PhasePlan && a.Phase != run.PhaseApply {
 		return nil, problem.New(api.Forbidden, "the %s phase gets no cloud credentials", a.Phase)

@@ -67,7 +67,7 @@ func (c *Control) ChangeRunSettings(ctx context.Context, who identity.Principal,
 		if err != nil {
 			return err
 		}
-		// Each write is an audit entry. One is always made, because it checks the permission.
+		// Each write is an audit entry. One is always performed, because it checks the permission.
 		sameRule := rule == nil || rule.Equal(current)
 		if sameRule || len(postgres.ChangedSettings(stored, s.Settings)) > 0 {
 			if _, err := c.SaveStack(ctx, u, who, s); err != nil || sameRule {

@@ -24,7 +24,7 @@ func TestCanceledPlanKeepsItsLockAndTokenUntilItEnds(t *testing.T) {
 		t.Fatalf("got %+v, %v", beat, err)
 	}
 
-	// A runner that answers but never stops is given up.
+	// A runner that responds but never stops is abandoned.
 	w.must(w.store.ChangeAttempt(ctx, s.Attempt, func(r *postgres.Run, _ run.Actor) error {
 		r.Events[len(r.Events)-1].At = time.Now().Add(-attempt.KillDelay - time.Minute)
 		return nil

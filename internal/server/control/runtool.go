@@ -74,7 +74,7 @@ func (c *Control) toolInput(ctx context.Context, r *postgres.Run) (in selection.
 	return in, source.err // the runner reports a damaged archive
 }
 
-// errorRecorder tells a failure of the artifact store from a damaged archive.
+// errorRecorder distinguishes a failure of the artifact store from a damaged archive.
 type errorRecorder struct {
 	io.Reader
 	err error

@@ -23,7 +23,7 @@ func (c *Control) ListRuns(ctx context.Context, who identity.Principal, q postgr
 	})
 }
 
-// Overview returns what needs attention. Of the waiting runs it keeps those that who can advance.
+// Overview returns the items that need attention. Waiting runs are limited to those that the caller can advance.
 func (c *Control) Overview(ctx context.Context, who identity.Principal, organisation string, limit int) (postgres.Overview, error) {
 	o, err := viewResult(ctx, c, func(v *postgres.View) (postgres.Overview, error) { return v.Overview(ctx, who, organisation, limit) })
 	o.Waiting = slices.DeleteFunc(o.Waiting, func(r *postgres.Run) bool { return !waitsFor(r, who) })

@@ -12,7 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/state"
 )
 
-// The kinds of artifacts that a state is made of. Their owner is the stack.
+// The artifact kinds of a state version. The stack owns them.
 const (
 	stateKind   = "state"
 	detailsKind = "details"
@@ -20,7 +20,7 @@ const (
 )
 
 const (
-	// StateMax is the size of a state, in bytes.
+	// StateMax is the maximum size of a state, in bytes.
 	StateMax = 512 << 20
 	// InlineMax is the maximum size in bytes of a state sent inside a document, which is held in
 	// memory (docs/guides/state.md#limits).

@@ -18,8 +18,8 @@ type details struct {
 	Resources []state.Resource `json:"resources"`
 }
 
-// keepOutputs keeps the outputs that a client sends ahead of a state: they hold
-// secrets, and an artifact is encrypted.
+// keepOutputs stores the outputs that a client sends before the state. They contain secrets, so they go in an
+// encrypted artifact.
 func (c *Control) keepOutputs(ctx context.Context, stack string, text []byte) (digest string, count int, err error) {
 	outputs, err := state.ParseOutputs(text)
 	if err != nil {
@@ -55,7 +55,7 @@ func (c *Control) detailsOf(ctx context.Context, v postgres.StateVersion) (detai
 	return details{Outputs: contents.Outputs, Resources: contents.Resources}, err
 }
 
-// readDetails reads an artifact that keepDetails has kept.
+// readDetails reads an artifact written by keepDetails.
 func (c *Control) readDetails(ctx context.Context, stack, digest string) (details, error) {
 	var d details
 	if digest == "" {

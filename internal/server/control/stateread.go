@@ -11,8 +11,8 @@ import (
 	"github.com/assize-iac/assize/internal/state"
 )
 
-// OpenState begins to read the bytes of a version. That who holds the lock has
-// read them is noted with it (docs/guides/state.md#forced-writes).
+// OpenState opens a version's state file. A read by the lock holder is recorded on the lock
+// (docs/guides/state.md#forced-writes).
 func (c *Control) OpenState(ctx context.Context, who identity.Principal, id string) (postgres.StateVersion, *artifact.Reader, error) {
 	var v postgres.StateVersion
 	var lock *postgres.Lock
@@ -39,7 +39,7 @@ func (c *Control) OpenState(ctx context.Context, who identity.Principal, id stri
 	return v, r, err
 }
 
-// OpenStateJSON begins to read the tool's JSON of a version.
+// OpenStateJSON opens a version's `show -json` representation.
 func (c *Control) OpenStateJSON(ctx context.Context, who identity.Principal, id string) (*artifact.Reader, error) {
 	var v postgres.StateVersion
 	err := c.View(ctx, func(view *postgres.View) (err error) {
@@ -55,8 +55,7 @@ func (c *Control) OpenStateJSON(ctx context.Context, who identity.Principal, id 
 	return c.openArtifact(ctx, artifact.Name{Kind: jsonKind, Owner: v.Stack, Digest: v.JSON})
 }
 
-// Outputs are those of a version, in the order of their names. Values that are
-// sensitive only who may read the state gets.
+// Outputs returns a version's outputs, sorted by name. Sensitive values require permission to read the state.
 func (c *Control) Outputs(ctx context.Context, who identity.Principal, id string) ([]state.Output, error) {
 	outputs, all, err := c.stateOutputs(ctx, who, id)
 	for i := range outputs {
@@ -67,7 +66,7 @@ func (c *Control) Outputs(ctx context.Context, who identity.Principal, id string
 	return outputs, err
 }
 
-// stateOutputs also says whether the principal may see those that are sensitive.
+// stateOutputs returns a version's outputs and whether the principal may see the sensitive ones.
 func (c *Control) stateOutputs(ctx context.Context, who identity.Principal, id string) (outputs []state.Output, all bool, err error) {
 	var v postgres.StateVersion
 	err = c.View(ctx, func(view *postgres.View) (err error) {

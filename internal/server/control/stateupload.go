@@ -12,12 +12,10 @@ import (
 	"github.com/assize-iac/assize/internal/state"
 )
 
-// Uploads are the secrets in the addresses to which the bytes of a version may
-// be sent. Only their digests are kept.
+// Uploads holds the secrets in a version's upload URLs. Only their digests are stored.
 type Uploads struct{ State, JSON string }
 
-// BeginState begins a version whose bytes will be uploaded. Of a version that is
-// there already it allows them to be sent once more.
+// BeginState creates a pending state version. For an existing version, it allows the upload to be repeated.
 func (c *Control) BeginState(ctx context.Context, who identity.Principal, stack string, r StateRequest) (postgres.StateVersion, Uploads, error) {
 	n := postgres.NewState{Write: r.Write, Key: r.Key, Intermediate: r.Intermediate}
 	var err error
@@ -43,8 +41,8 @@ func (c *Control) BeginState(ctx context.Context, who identity.Principal, stack 
 	return v, secrets, err
 }
 
-// PutState takes the bytes that are sent to the address with this secret, and
-// makes the version whole with them. When it returns, it is (docs/guides/state.md#uploads).
+// PutState stores the state sent to the upload URL with this secret, and finalises the version before returning
+// (docs/guides/state.md#uploads).
 func (c *Control) PutState(ctx context.Context, secret string, body io.Reader) error {
 	var v postgres.StateVersion
 	var kind string

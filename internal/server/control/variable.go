@@ -100,7 +100,7 @@ func (c *Control) EncryptVariable(ctx context.Context, x postgres.Variable, valu
 	return x, err
 }
 
-// CreateVariable sets a variable of a stack or of a set.
+// CreateVariable creates a variable in a stack or variable set.
 func (c *Control) CreateVariable(ctx context.Context, who identity.Principal, of string, x postgres.Variable, value string) (Variable, error) {
 	x, err := c.EncryptVariable(ctx, x, value)
 	if err != nil {
@@ -114,8 +114,7 @@ func (c *Control) CreateVariable(ctx context.Context, who identity.Principal, of
 	return c.showOne(ctx, made, err)
 }
 
-// ChangeVariable changes a variable of a stack or of a set; a value that is nil
-// stays.
+// ChangeVariable updates a variable in a stack or variable set. A nil value keeps the stored one.
 func (c *Control) ChangeVariable(ctx context.Context, who identity.Principal, of, id string, with postgres.VariableChange, value *string) (Variable, error) {
 	if value != nil {
 		var err error

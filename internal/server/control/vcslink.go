@@ -129,8 +129,7 @@ func HasDirectory(commit []byte, dir string) bool {
 	}
 }
 
-// extractDirectory returns a tar.gz of one directory of a commit's archive, which the
-// server has made itself.
+// extractDirectory returns a tar.gz of one directory of a commit's archive, which the server created itself.
 func extractDirectory(commit []byte, dir string) ([]byte, error) {
 	plain, err := gzip.NewReader(bytes.NewReader(commit))
 	if err != nil {

@@ -35,7 +35,7 @@ type victim struct {
 	state     []byte // the current one, serial 5
 }
 
-// An httpResult is what a client got; it may be nothing.
+// An httpResult is the response that a client received, if any.
 type httpResult struct {
 	status int
 	body   []byte

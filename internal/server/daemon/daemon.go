@@ -20,7 +20,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres/cluster"
 )
 
-// A Server takes requests until it is stopped.
+// A Server serves requests until it is stopped.
 type Server struct {
 	settings   Settings
 	log        *slog.Logger
@@ -154,8 +154,7 @@ func (s *Server) listenAndServe(ctx context.Context) error {
 	patience := defaultPace().patience
 	s.http = &http.Server{
 		Handler: s.rootHandler(), TLSConfig: tls, ErrorLog: slog.NewLogLogger(s.log.Handler(), slog.LevelDebug),
-		// A client must not hold a connection by doing nothing. How long the rest of a
-		// request may take depends on its size: see pace.
+		// Idle clients must not hold connections. The body's deadline depends on its size: see pace.
 		ReadHeaderTimeout: patience, IdleTimeout: 2 * time.Minute, MaxHeaderBytes: 64 << 10,
 		HTTP2: &http.HTTP2Config{WriteByteTimeout: patience, SendPingTimeout: patience, PingTimeout: patience / 2},
 	}
@@ -188,8 +187,8 @@ func (s *Server) URL() string {
 	return scheme + s.Address()
 }
 
-// Address is the host and port that the server listens on; the port is one that
-// the machine chose when the settings say 0.
+// Address returns the host and port that the server listens on. If the configured port is 0, it is the one that
+// the OS assigned.
 func (s *Server) Address() string {
 	host, _, err := net.SplitHostPort(s.settings.Listen)
 	_, port, errPort := net.SplitHostPort(s.listener.Addr().String())
@@ -199,7 +198,7 @@ func (s *Server) Address() string {
 	return net.JoinHostPort(host, port)
 }
 
-// Wait returns when ctx ends, with nil, or when the server cannot go on, with why.
+// Wait blocks until ctx is done and returns nil, or until the server fails and returns the error.
 func (s *Server) Wait(ctx context.Context) error {
 	for ctx.Err() == nil {
 		var ended <-chan struct{}

@@ -27,7 +27,7 @@ type health struct {
 	kept   error      // its result
 }
 
-// probeEvery is how often artifacts are written to see whether that works.
+// probeEvery is the interval between test writes to the artifact store.
 const probeEvery = 30 * time.Second
 
 // serveLiveness serves the liveness check. It checks no dependency, since restarting the process would not

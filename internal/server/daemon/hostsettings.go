@@ -14,7 +14,7 @@ import (
 	"github.com/assize-iac/assize/internal/remote/sandbox"
 )
 
-// HostSettings limit what runs take from their host, and select what they see of it.
+// HostSettings limit runs' use of host resources and their access to the host.
 type HostSettings struct {
 	Disk        int // MiB
 	DiskReserve int // MiB; 0 follows the disk's size
@@ -138,7 +138,7 @@ func (s *HostSettings) exposedVariables() (entries []string, err error) {
 	return entries, nil
 }
 
-// A Host is what the environment says about the runs of a server or an agent on this machine.
+// A Host holds the run settings of a server or agent on this machine, read from the environment.
 type Host struct {
 	Data       string
 	Sandbox    sandbox.Options // without the server's address

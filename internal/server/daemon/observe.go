@@ -111,7 +111,7 @@ func methodLabel(r *http.Request) string {
 	return "OTHER"
 }
 
-// secretName matches a name in a pattern whose value opens something by itself.
+// secretName matches the route wildcards whose values are credentials.
 var secretName = lazy.Regexp(`\{(secret|ticket)(\.\.\.)?\}`)
 
 // shownPath returns a path without secrets. A path that matched no route may contain anything.

@@ -15,8 +15,8 @@ type pace struct {
 	slowest  int64
 }
 
-// defaultPace lets 300 MB take hours over a bad line, and ends a client that sends a byte
-// a second after half a minute.
+// defaultPace lets 300 MB take hours on a slow link, but disconnects a client that sends one byte a second after
+// 30 seconds.
 func defaultPace() pace { return pace{patience: 30 * time.Second, slowest: 16 << 10} }
 
 // chunk is the number of response bytes that a client must read within patience.
@@ -36,7 +36,7 @@ func (p pace) limitSlowClients(next http.Handler) http.Handler {
 	})
 }
 
-// A pacedBody is the body of a request, whose sender must not be too slow.
+// A pacedBody is a request body with a minimum transfer rate.
 type pacedBody struct {
 	io.ReadCloser
 	pace    pace

@@ -77,7 +77,7 @@ func defaultData(environment func(string) string, uid int) string {
 	return filepath.Join(environment("HOME"), ".local", "state", "assize")
 }
 
-// A Setting is how one field of [Settings] is set.
+// A Setting describes how one field of [Settings] is set.
 type Setting struct {
 	Flag     string // empty for secrets, since command lines are public, and for OpenTelemetry's variables
 	Variable string
@@ -150,7 +150,7 @@ func ReadVariables(table []Setting, environment func(string) string, chosen func
 	return nil
 }
 
-// Variables is the part of help that lists variables, one a line.
+// Variables returns the help text for environment variables, one per line.
 func Variables() string { return DescribeVariables((&Settings{}).Table()) }
 
 // DescribeVariables lists the environment variables of a table.

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// A Value is one of the settings as text, as a flag of the command line needs it.
+// A Value adapts a setting to a command-line flag.
 type Value interface {
 	String() string
 	Set(text string) error

@@ -18,8 +18,8 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// tracer makes a span of each request, or of none. Nothing in it is global: two
-// servers of one process do not mix.
+// tracer creates a span per request if tracing is enabled. It uses no global state, so servers in one process are
+// independent.
 type tracer struct {
 	trace.Tracer
 	close func(context.Context) error

@@ -50,8 +50,8 @@ func (s *Server) Welcome(w io.Writer) {
 	fmt.Fprintf(w, "Stop with Ctrl-C. Data is stored in %s.\n", s.settings.Data)
 }
 
-// tokenName is the part of the variable TF_TOKEN_... that names a host. A shell
-// cannot set one with a port or a dash, and env can.
+// tokenName returns the host part of a TF_TOKEN_... variable name. Names with a port or dash can be set with env,
+// but not by a shell.
 func tokenName(host string) string { return strings.ReplaceAll(host, "-", "__") }
 
 // shellQuote returns a word of a shell.

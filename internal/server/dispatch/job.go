@@ -68,7 +68,7 @@ func (e *Executor) Claim(ctx context.Context, token string, in attempt.Claim) (n
 	return r, err
 }
 
-// jobKey returns what tells a job from the others of its workflow run, or "" if nothing does.
+// jobKey returns a key that identifies a job within its workflow run, or "" if there is none.
 func (j job) jobKey(claim attempt.Claim) string {
 	if j.CheckRun != "" || claim.Job == "" {
 		return j.CheckRun

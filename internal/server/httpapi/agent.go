@@ -26,7 +26,7 @@ func withoutResult[In any](do func(control.Queue, context.Context, In) error) fu
 	return func(q control.Queue, ctx context.Context, in In) (nothing, error) { return nothing{}, do(q, ctx, in) }
 }
 
-// agentRoute ignores unknown fields, so that an agent of another version gets an answer.
+// agentRoute ignores unknown fields, so that an agent of another version gets a response.
 func agentRoute[In httpbind.Request, Out any](s *server, failed func(*http.Request, error), do func(control.Queue, context.Context, In) (Out, error)) (string, http.HandlerFunc) {
 	var request In
 	return request.Route(), protocolHandler(failed, func(r *http.Request) (any, error) {

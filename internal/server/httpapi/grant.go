@@ -45,8 +45,8 @@ func grantDocument(s postgres.Standing) v1.Grant {
 	return g
 }
 
-// standingKey is the order of roles: those of a whole organisation come first, and a
-// project's before those of its stacks.
+// standingKey returns a role's sort key: organisation roles first, and a project's roles before those of its
+// stacks.
 func standingKey(s postgres.Standing) string {
 	return strings.Join([]string{strings.ToLower(s.Organisation), strings.ToLower(s.Project), strings.ToLower(s.Stack), strings.ToLower(s.Called), s.Holder}, "/")
 }

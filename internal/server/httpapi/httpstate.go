@@ -153,7 +153,7 @@ func (s *server) deleteState(w http.ResponseWriter, r *http.Request, who identit
 		WithHint("destroy its resources, or delete the stack")
 }
 
-// lockMax is the size of the document of a lock, in bytes.
+// lockMax is the maximum size of a lock document, in bytes.
 const lockMax = 64 << 10
 
 // lockOf reads the document of a lock and the id in it. For an empty body the error

@@ -13,7 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/httpbind"
 )
 
-// An openAPI has the parts of a document in the order in which people read them.
+// An openAPI is an OpenAPI document, with its fields in reading order.
 type openAPI struct {
 	Version    string                    `yaml:"openapi"`
 	Info       map[string]any            `yaml:"info"`

@@ -169,7 +169,7 @@ func (s running) sendRaw(t *testing.T, token, method, target string, body io.Rea
 	return reply{status: res.StatusCode, body: data}
 }
 
-// sendChecked sends a request and checks the answer against the OpenAPI document.
+// sendChecked sends a request and checks the response against the OpenAPI document.
 func (s running) sendChecked(t *testing.T, token string, in httpbind.Request) reply {
 	t.Helper()
 	sent, err := httpbind.Encode(in)

@@ -46,12 +46,12 @@ func (s *server) listTokens(ctx context.Context, who identity.Principal, in v1.L
 		all, err = v.Tokens(ctx, who, whose)
 		return err
 	})
-	// The order of the list is that of creation, and then of ids.
+	// Sort by creation time, then by ID.
 	key := func(t identity.Credential) string { return t.Created.Format(fixedTime) + t.ID }
 	return buildPage(c, itemsAfter(c, all, key), key, tokenDocument), err
 }
 
-// fixedTime is a moment as text whose order is that of time.
+// fixedTime is a fixed-width time layout that sorts chronologically.
 const fixedTime = "2006-01-02T15:04:05.000000Z"
 
 // tokenOwner returns the owner that a token request refers to, by default the calling user. Team and

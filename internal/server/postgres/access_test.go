@@ -16,7 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
-// teamNamed is the team of an organisation with this name.
+// teamNamed returns the team of an organisation with this name.
 func teamNamed(t *testing.T, store *postgres.Store, who identity.Principal, organisation, name string) postgres.Team {
 	t.Helper()
 	var found postgres.Team

@@ -15,8 +15,8 @@ import (
 
 const agentPoolID = "pool_"
 
-// An AgentPool is agents that run stacks of an organisation: of all that are not
-// excluded, or of those alone that are allowed.
+// An AgentPool is a group of agents. It serves either all of an organisation's stacks except the excluded ones, or
+// only the allowed ones.
 type AgentPool struct {
 	ID              string
 	Organisation    string // id
@@ -87,8 +87,7 @@ const sqlPoolProjects = `
 	INSERT INTO agent_pool_projects (organisation, pool, project)
 	SELECT DISTINCT @organisation, @pool, unnest(@ids::text[])`
 
-// setPoolScope writes for which stacks and projects a pool is. Those of other
-// organisations do not exist here.
+// setPoolScope stores a pool's stacks and projects. Those of other organisations are treated as not found.
 func (u *Update) setPoolScope(ctx context.Context, p AgentPool) error {
 	for _, id := range append(append([]string{}, p.Allowed...), p.Excluded...) {
 		if k, err := u.readStack(ctx, id); err != nil || k.Organisation != p.Organisation {

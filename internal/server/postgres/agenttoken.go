@@ -12,7 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// AgentTokenID is the prefix of the ids of tokens of agents.
+// AgentTokenID is the prefix of agent token IDs.
 const AgentTokenID = "agt_"
 
 // An AgentToken describes a token with which agents join a pool.

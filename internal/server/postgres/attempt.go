@@ -184,8 +184,8 @@ func (s *Store) AdvanceAttempt(ctx context.Context, a Attempt, change func(*Run)
 const sqlRecordGrant = `
 	UPDATE run_attempts SET granted_at = now() WHERE id = @id`
 
-// GrantApply asks the gate and the launch controls. If either refuses, the attempt ends
-// and the run's Granted stays nil. No later attempt exists once it is set.
+// GrantApply checks the gate and the launch controls. If either refuses, the attempt ends and the run's Granted
+// stays nil. No later attempt exists once it is set.
 func (s *Store) GrantApply(ctx context.Context, a Attempt) (*Run, error) {
 	return s.inAttempt(ctx, a, func(u *Update, r *Run, by run.Actor) error {
 		if r.Granted != nil {

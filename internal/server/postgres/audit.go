@@ -93,7 +93,7 @@ func (v *View) Audit(ctx context.Context, who identity.Principal, organisation s
 	}
 }
 
-// permitAudit lets a chain be read.
+// permitAudit checks permission to read an audit chain.
 func (v *View) permitAudit(ctx context.Context, who identity.Principal, organisation string) error {
 	c := call{who: who, action: "audit:read", needs: identity.AuditRead,
 		at: identity.Scope{Organisation: organisation}, object: organisation}

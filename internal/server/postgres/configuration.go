@@ -80,7 +80,7 @@ func secretDigest(secret string) string {
 	return "sha256:" + hex.EncodeToString(sum[:])
 }
 
-// uploadTime is for how long a configuration can be uploaded.
+// uploadTime is how long a configuration version accepts its upload.
 const uploadTime = 24 * time.Hour
 
 const sqlUploader = `
@@ -151,8 +151,8 @@ func (u *Update) KeepConfiguration(ctx context.Context, who identity.Principal, 
 const sqlArchiveConfiguration = `
 	UPDATE configurations SET status = 'archived', digest = NULL, size = NULL, archived_at = @at WHERE id = @id`
 
-// ArchiveConfiguration gives up the archive of a version that is not the newest of
-// its stack. A sweep of the artifacts removes it.
+// ArchiveConfiguration releases the archive of a version other than the stack's newest. An artifact sweep deletes
+// it later.
 func (u *Update) ArchiveConfiguration(ctx context.Context, who identity.Principal, id string) error {
 	c, err := u.readConfiguration(ctx, id)
 	if err != nil {

@@ -14,8 +14,7 @@ const sqlConsumers = `
 	WHERE c.stack = @stack AND (@whole OR s.project = ANY(@projects) OR s.id = ANY(@stacks))
 	ORDER BY lower(s.name)`
 
-// Consumers are the stacks that may read the outputs of a stack, as far as the
-// principal may see them.
+// Consumers returns the stacks that may read a stack's outputs, limited to those visible to the principal.
 func (v *View) Consumers(ctx context.Context, who identity.Principal, stack string) ([]Stack, error) {
 	s, err := v.Stack(ctx, who, stack)
 	if err != nil {
@@ -64,8 +63,8 @@ const sqlDeleteConsumers = `
 const sqlAddConsumer = `
 	INSERT INTO state_consumers (organisation, stack, consumer) VALUES (@organisation, @stack, @consumer) ON CONFLICT DO NOTHING`
 
-// PutConsumers lets stacks of the same organisation read the outputs of a stack. It
-// keeps those that may already, unless these are to be all.
+// PutConsumers lets stacks of the same organisation read the outputs of a stack. It adds to the existing
+// consumers, or replaces them if all is set.
 func (u *Update) PutConsumers(ctx context.Context, who identity.Principal, stack string, consumers []string, all bool) error {
 	s, err := u.readStack(ctx, stack)
 	if err != nil {
@@ -93,7 +92,7 @@ func (u *Update) PutConsumers(ctx context.Context, who identity.Principal, stack
 	})
 }
 
-// DeleteConsumers no longer lets these stacks read the outputs of a stack.
+// DeleteConsumers revokes these stacks' access to a stack's outputs.
 func (u *Update) DeleteConsumers(ctx context.Context, who identity.Principal, stack string, consumers []string) error {
 	s, err := u.readStack(ctx, stack)
 	if err != nil {

@@ -7,7 +7,7 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// IndexSources are what a stack's entries in the Explorer are made of. A missing one is nil.
+// IndexSources are the inputs to a stack's Explorer entries. A missing one is nil.
 type IndexSources struct {
 	State      *StateVersion
 	OwnBackend *Run // the last one to see a state outside the server

@@ -53,7 +53,7 @@ const sqlIndexStatus = `
 			jsonb_build_object('id', id, 'name', name, 'key', (SELECT key FROM repository_stacks WHERE stack = gaps.id))) FROM gaps ORDER BY lower(name) LIMIT 20)
 	FROM visible`
 
-// IndexStatus says which of the stacks that who can see the Explorer's answers can miss.
+// IndexStatus reports which of the caller's stacks may be missing from Explorer results.
 func (v *View) IndexStatus(ctx context.Context, who identity.Principal, organisation string) (s v1.IndexStatus, err error) {
 	args, err := v.permitExplorer(ctx, who, ExplorerQuery{Organisation: organisation})
 	if err != nil {

@@ -12,7 +12,7 @@ func MigrateWith(ctx context.Context, url string, files fs.FS) error {
 	return migrateWith(ctx, url, files, 0, 0)
 }
 
-// Latest is the number of the last migration of this build.
+// Latest returns the number of the last migration of this build.
 func Latest() (uint, error) { return latestMigration(migrations) }
 
 // Tx returns a view's underlying transaction.

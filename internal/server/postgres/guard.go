@@ -13,7 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// The outcomes of an entry.
+// The outcomes of an audit entry.
 const (
 	done      = "done"
 	forbidden = "forbidden"

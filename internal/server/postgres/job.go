@@ -51,8 +51,8 @@ func (h warningsOnly) Enabled(ctx context.Context, level slog.Level) bool {
 	return level >= slog.LevelWarn && h.Handler.Enabled(ctx, level)
 }
 
-// Work does the jobs that changes have left, until ctx ends; then it finishes
-// those that it has begun. Any number of processes may do this at once.
+// Work processes queued jobs until ctx is done, then finishes the running ones. Any number of processes may call
+// it concurrently.
 func (s *Store) Work(ctx context.Context) error {
 	workers := river.NewWorkers()
 	for _, register := range s.handlers.Range {

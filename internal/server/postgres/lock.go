@@ -30,7 +30,7 @@ type Lock struct {
 	Expires  time.Time // set only for a reservation
 }
 
-// Key is the id that the tool has given the lock, "" when it has given none.
+// Key returns the lock ID that the tool supplied, or "".
 func (l Lock) Key() string {
 	var d struct{ ID string }
 	_ = json.Unmarshal(l.Document, &d)

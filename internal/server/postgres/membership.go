@@ -201,7 +201,7 @@ func (u *Update) putMember(ctx context.Context, organisation, user string) (stri
 const sqlMemberOf = `
 	SELECT id FROM memberships WHERE organisation = @organisation AND user_id = @user`
 
-// memberOf is the id of a user's membership, "" without one.
+// memberOf returns the ID of a user's membership, or "".
 func (v *View) memberOf(ctx context.Context, organisation, user string) (string, error) {
 	var id string
 	err := v.tx.QueryRow(ctx, sqlMemberOf, pgx.NamedArgs{"organisation": organisation, "user": user}).Scan(&id)

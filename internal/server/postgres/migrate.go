@@ -25,10 +25,8 @@ var migrations embed.FS
 const sqlLockSchema = `
 	SELECT pg_try_advisory_xact_lock(hashtextextended('assize schema', 0))`
 
-// Migrate brings a database to the schema of this build, step by step and only
-// forward. Of several processes that do it at once one does, and the others wait
-// and find it done. A schema that is newer than this build is refused
-// (docs/operations/database.md#migrations).
+// Migrate applies pending migrations in order; it never downgrades. If several processes call it, one migrates and
+// the others wait. It rejects a schema newer than this build (docs/operations/database.md#migrations).
 func Migrate(ctx context.Context, url string) error { return migrateTo(ctx, url, 0, 0) }
 
 // migrateTo stops at these versions of the schema and the job queue; 0 means the latest.

@@ -8,7 +8,7 @@ import (
 	"github.com/assize-iac/assize/internal/identity"
 )
 
-// An Overview is what needs attention in an organisation, newest first.
+// An Overview lists the items that need attention in an organisation, newest first.
 type Overview struct {
 	Waiting []*Run  // for a decision or a recovery
 	Failed  []*Run  // each gives its stack the status failed or denied

@@ -109,8 +109,8 @@ func (p *pipeline) commit(ctx context.Context) error {
 	return p.sendBatch(ctx, &b)
 }
 
-// rollback undoes it. After a commit it does nothing; of a connection that is gone the
-// server has rolled back by itself.
+// rollback aborts the transaction. It does nothing after a commit. If the connection is lost, Postgres has already
+// rolled back.
 func (p *pipeline) rollback(ctx context.Context) {
 	if p.tx != nil && !p.ended {
 		_ = p.tx.Rollback(context.WithoutCancel(ctx))

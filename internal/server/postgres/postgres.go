@@ -178,7 +178,7 @@ const (
 	classData          = "22" // invalid text, numeric overflow
 )
 
-// newID is a new id with this prefix.
+// newID generates an ID with this prefix.
 func newID(prefix string) string {
 	var random [16]byte
 	_, _ = rand.Read(random[:]) // never fails

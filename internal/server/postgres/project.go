@@ -46,7 +46,7 @@ func (u *Update) CreateProject(ctx context.Context, who identity.Principal, orga
 const sqlChangeProject = `
 	UPDATE projects SET name = @name, settings = @settings WHERE id = @id`
 
-// ChangeProject gives a project the name and the settings that p has.
+// ChangeProject updates a project's name and settings from p.
 func (u *Update) ChangeProject(ctx context.Context, who identity.Principal, p Project) error {
 	was, err := u.readProject(ctx, p.ID)
 	if err != nil {
@@ -137,7 +137,7 @@ func (v *View) Project(ctx context.Context, who identity.Principal, id string) (
 const sqlProjectsByID = `
 	SELECT id, organisation, name, settings FROM projects WHERE id = ANY(@ids)`
 
-// collectProjects are projects by their ids.
+// collectProjects scans rows into projects by ID.
 func collectProjects(rows pgx.Rows) (map[string]Project, error) {
 	all := map[string]Project{}
 	found, err := pgx.CollectRows(rows, func(row pgx.CollectableRow) (Project, error) { return scanProject(row) })

@@ -56,7 +56,7 @@ func (u *Update) RequestStackPlan(ctx context.Context, who identity.Principal, s
 		if err := u.checkNotApplying(ctx, who, previous); err != nil {
 			return err
 		}
-		// The first command says from where to look for pushes, in case there has been none yet.
+		// The first command sets the baseline for detecting pushes, in case there has been none yet.
 		u.tx.queueStatement(sqlHintSubject, hintArgs(source.Repository.ID, v1.RolloutPush, rollout.Command{Push: &rollout.PushRequest{Since: tip}},
 			rollout.Command{Verb: rollout.VerbPlan, Stacks: []string{source.Key}, By: u.starter(who), Push: &rollout.PushRequest{Operation: &o}}))
 		u.notifyListeners(SubjectsTopic)

@@ -97,7 +97,7 @@ func (u *Update) referRollout(organisation string, r *rollout.Remote) {
 	}
 }
 
-// A RolloutRun says how far a run of a rollout has come.
+// A RolloutRun is the progress of one run in a rollout.
 type RolloutRun struct {
 	ID, Stack string
 	Stage     run.Stage

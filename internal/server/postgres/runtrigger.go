@@ -149,7 +149,7 @@ const sqlRunTriggersFrom = `
 	FROM run_triggers t JOIN stacks k ON k.id = t.stack JOIN stacks s ON s.id = t.source
 	WHERE t.source = @stack ORDER BY t.created_at, t.id`
 
-// RunTriggers are those that run a stack or, outbound, those that it sets off.
+// RunTriggers returns a stack's inbound triggers or, if outbound is set, those with it as their source.
 func (v *View) RunTriggers(ctx context.Context, who identity.Principal, stack string, outbound bool) ([]RunTrigger, error) {
 	k, err := v.readStack(ctx, stack)
 	if err != nil {

@@ -25,8 +25,8 @@ const sqlAdministrator = `
 const sqlInstall = `
 	INSERT INTO installation (administrator, created_at) VALUES (@administrator, @at)`
 
-// Administrator returns the operator's user, a site administrator with an initial organisation.
-// made reports whether this call created it.
+// Administrator returns the operator's user, a site administrator with an initial organisation. created reports
+// whether this call created it.
 func (s *Store) Administrator(ctx context.Context, organisation string) (who identity.Principal, made bool, err error) {
 	who, err = s.readAdministrator(ctx)
 	if problem.Code(err) != api.NotFound {
@@ -166,7 +166,8 @@ func (u *Update) confirmAnew(ctx context.Context, who identity.Principal, email 
 	return u.ConfirmEmail(ctx, who, email)
 }
 
-// A LoginCode is what a browser takes to the command line (docs/operations/server.md#browser-login).
+// A LoginCode is the authorisation code that the browser passes to the CLI
+// (docs/operations/server.md#browser-login).
 type LoginCode struct {
 	Digest    string // of the code, as artifact.Digest has it
 	Client    string

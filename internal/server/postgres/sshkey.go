@@ -51,7 +51,7 @@ func (u *Update) CreateSSHKey(ctx context.Context, who identity.Principal, k SSH
 const sqlRenameSSHKey = `
 	UPDATE ssh_keys SET name = @name WHERE id = @id`
 
-// RenameSSHKey gives a key another name.
+// RenameSSHKey renames an SSH key.
 func (u *Update) RenameSSHKey(ctx context.Context, who identity.Principal, id, name string) (SSHKey, error) {
 	k, err := u.sshKey(ctx, id)
 	if err != nil {

@@ -164,8 +164,8 @@ func collectInto[T any](to *T, collect func(pgx.Rows) (T, error)) func(pgx.Rows)
 const sqlChangeStack = `
 	UPDATE stacks SET project = @project, name = @name, settings = @settings, updated_at = @at WHERE id = @id`
 
-// ChangeStack gives a stack the name, the project and the settings that s has.
-// To move it needs the permission in both projects; roles for it move along.
+// ChangeStack updates a stack's name, project and settings from s. Moving it requires permission in both projects;
+// its grants move with it.
 func (u *Update) ChangeStack(ctx context.Context, who identity.Principal, s Stack) (Stack, error) {
 	was, err := u.readStack(ctx, s.ID)
 	if err != nil {

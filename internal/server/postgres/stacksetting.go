@@ -110,7 +110,7 @@ func intoStack(s *Stack) func(pgx.Rows) error {
 	}
 }
 
-// queueStack asks for its lock and its current version too.
+// queueStack queues the queries for a stack, its lock and its current state version.
 func queueStack(b *pgx.Batch, id string, s *Stack) {
 	queueStackScope(b, id, s)
 	queueLock(b, id, s)

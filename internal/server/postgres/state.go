@@ -104,7 +104,7 @@ func (v *View) currentVersions(ctx context.Context, stacks ...string) (map[strin
 	return collectCurrents(rows)
 }
 
-// collectCurrents reads versions, of which each stack has one.
+// collectCurrents scans rows into current state versions by stack ID.
 func collectCurrents(rows pgx.Rows) (map[string]*StateVersion, error) {
 	all := map[string]*StateVersion{}
 	found, err := pgx.CollectRows(rows, func(row pgx.CollectableRow) (StateVersion, error) { return scanState(row) })
@@ -129,7 +129,7 @@ func (v *View) State(ctx context.Context, who identity.Principal, id string) (St
 	return version, v.permitCall(ctx, stateCall(who, "stack:read", identity.StackRead, s, version.ID))
 }
 
-// CurrentState is the version of a stack that counts, without its bytes.
+// CurrentState returns the metadata of a stack's current state version.
 func (v *View) CurrentState(ctx context.Context, who identity.Principal, stack string) (StateVersion, error) {
 	s, err := v.stackFor(ctx, who, stack)
 	if err != nil {
@@ -203,8 +203,8 @@ func (v *View) ReadOutputs(ctx context.Context, who identity.Principal, id strin
 const sqlCurrentOutputs = `
 	SELECT * FROM state_history WHERE stack = @stack AND sequence > 0 AND NOT intermediate ORDER BY sequence DESC LIMIT 1`
 
-// CurrentOutputs is the version whose outputs count: one that an operation has
-// left behind, not one from its middle.
+// CurrentOutputs returns the version that supplies a stack's outputs: the newest one that is not an intermediate
+// snapshot.
 func (v *View) CurrentOutputs(ctx context.Context, who identity.Principal, stack string) (StateVersion, error) {
 	s, err := v.readStack(ctx, stack)
 	if err != nil {

@@ -237,8 +237,8 @@ func (u *Update) FinalizeState(ctx context.Context, who identity.Principal, stac
 const sqlSetStateJSON = `
 	UPDATE state_versions SET json = @json WHERE id = @id AND json IS NULL AND NOT encrypted AND status IN ('pending', 'finalized')`
 
-// SetStateJSON gives a version the tool's JSON for others, once. Of an encrypted
-// state none is kept (docs/guides/state.md#outputs).
+// SetStateJSON attaches the `show -json` representation to a version, once. None is stored for an encrypted state
+// (docs/guides/state.md#outputs).
 func (u *Update) SetStateJSON(ctx context.Context, who identity.Principal, id string, k Kept) error {
 	_, s, err := u.readStateVersion(ctx, id)
 	if err != nil {

@@ -11,8 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// A Tag is a word that stacks and projects have, perhaps with a value. Its id is
-// that of the word in its organisation.
+// A Tag is a key, with an optional value, on a stack or project. Its ID identifies the key in the organisation.
 type Tag struct {
 	ID    string
 	Key   string
@@ -26,14 +25,14 @@ type Tag struct {
 // A tagKind says in which lists of the Terraform Cloud API a write puts a tag.
 type tagKind struct{ flat, bound bool }
 
-// tagPrefix begins the ids of tags.
+// tagPrefix is the prefix of tag IDs.
 const tagPrefix = "tag_"
 
 // tagsMost is the maximum number of tags on one resource.
 const tagsMost = 25
 
-// tagChangeCall returns the call to change the tags of a stack or a project, and the thing as
-// arguments of statements.
+// tagChangeCall returns the call to change the tags of a stack or a project, and the SQL arguments that identify
+// the target.
 func (v *View) tagChangeCall(ctx context.Context, who identity.Principal, id string) (call, pgx.NamedArgs, error) {
 	if identity.IsID(identity.ProjectID, id) {
 		p, err := v.readProject(ctx, id)
@@ -89,8 +88,7 @@ func (u *Update) AddTags(ctx context.Context, who identity.Principal, on string,
 	return u.changeTags(ctx, who, on, func(thing pgx.NamedArgs) error { return u.putTags(ctx, thing, tags, tagKind{flat: true}) })
 }
 
-// PutTags gives a stack or a project these tags with these values. Others that it
-// has it keeps, unless these are to be all.
+// PutTags sets tags on a stack or project. If all is set, it removes the other tags.
 func (u *Update) PutTags(ctx context.Context, who identity.Principal, on string, tags []Tag, all bool) error {
 	return u.changeTags(ctx, who, on, func(thing pgx.NamedArgs) error {
 		if all {
@@ -102,7 +100,7 @@ func (u *Update) PutTags(ctx context.Context, who identity.Principal, on string,
 	})
 }
 
-// changeTags guards a change of the tags of a stack or a project.
+// changeTags authorises and applies a change to the tags of a stack or a project.
 func (u *Update) changeTags(ctx context.Context, who identity.Principal, on string, do func(thing pgx.NamedArgs) error) error {
 	c, thing, err := u.tagChangeCall(ctx, who, on)
 	if err != nil {
@@ -173,8 +171,7 @@ const sqlTagsOf = `
 	WHERE g.stack = ANY(@ids) OR g.project = ANY(@ids)
 	ORDER BY g.position`
 
-// tagsOf are the tags of stacks and projects by the ids of these, in the order in
-// which they got them.
+// tagsOf returns tags by stack or project ID, in the order they were added.
 func (v *View) tagsOf(ctx context.Context, ids ...string) (map[string][]Tag, error) {
 	rows, err := v.tx.Query(ctx, sqlTagsOf, pgx.NamedArgs{"ids": ids})
 	if err != nil {
@@ -223,7 +220,7 @@ func (v *View) Words(ctx context.Context, who identity.Principal, organisation, 
 const sqlDeleteWords = `
 	DELETE FROM tags WHERE organisation = @organisation AND id = ANY(@ids)`
 
-// DeleteWords deletes tags of an organisation, from all that has them.
+// DeleteWords deletes an organisation's tags and removes them from its stacks and projects.
 func (u *Update) DeleteWords(ctx context.Context, who identity.Principal, organisation string, ids []string) error {
 	c := call{who: who, action: "tag:delete", needs: identity.StackAdmin, at: identity.Scope{Organisation: organisation}, object: organisation,
 		detail: map[string]string{"tags": strings.Join(ids, " ")}}
@@ -236,7 +233,7 @@ func (u *Update) DeleteWords(ctx context.Context, who identity.Principal, organi
 const sqlWordOrganisation = `
 	SELECT organisation FROM tags WHERE id = @id`
 
-// TagStacks gives a tag of an organisation to stacks of it.
+// TagStacks adds an existing tag to stacks in its organisation.
 func (u *Update) TagStacks(ctx context.Context, who identity.Principal, tag string, stacks []string) error {
 	var organisation string
 	if err := u.tx.QueryRow(ctx, sqlWordOrganisation, pgx.NamedArgs{"id": tag}).Scan(&organisation); err != nil {

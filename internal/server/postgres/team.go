@@ -69,7 +69,7 @@ func (u *Update) putOwners(ctx context.Context, c call) error {
 const sqlChangeTeam = `
 	UPDATE teams SET name = @name, settings = @settings WHERE id = @id`
 
-// ChangeTeam gives a team another name and other settings.
+// ChangeTeam updates a team's name and settings.
 func (u *Update) ChangeTeam(ctx context.Context, who identity.Principal, id, name string, settings json.RawMessage) error {
 	return u.changeTeam(ctx, who, "team:change", id, map[string]string{"now": name, "group": Team{Settings: settings}.Group()}, func(Team) error {
 		if err := identity.TeamName().Check(name); err != nil {
@@ -160,8 +160,7 @@ func (u *Update) takeFromTeam(ctx context.Context, t Team, membership string) er
 	return err
 }
 
-// changeTeam guards a change of a team. It may not leave the organisation without
-// an owner.
+// changeTeam authorises and applies a change to a team. The organisation must still have an owner afterwards.
 func (u *Update) changeTeam(ctx context.Context, who identity.Principal, action, id string, detail map[string]string, do func(Team) error) error {
 	t, err := u.readTeam(ctx, id)
 	if err != nil {

@@ -143,7 +143,7 @@ const sqlInsertToken = `
 	INSERT INTO tokens (id, kind, user_id, team_id, organisation, description, digest, created_at, expires_at, single, created_by)
 	VALUES (@id, @kind, @user, @team, @organisation, @description, @digest, @created, @expires, @single, @by)`
 
-// putToken writes a token, its role, and the job that ends it.
+// putToken stores a token, its role and its expiry job.
 func (u *Update) putToken(ctx context.Context, t identity.Credential, role identity.Role) error {
 	args := holderArgs(t.Owner)
 	if args == nil {
@@ -363,7 +363,7 @@ func (v *View) TeamTokens(ctx context.Context, who identity.Principal, organisat
 	return collectCredentials(rows)
 }
 
-// collectCredentials are tokens without their digests.
+// collectCredentials scans rows into tokens without their digests.
 func collectCredentials(rows pgx.Rows) ([]identity.Credential, error) {
 	return pgx.CollectRows(rows, func(row pgx.CollectableRow) (identity.Credential, error) {
 		t, err := scanCredential(row)

@@ -47,8 +47,7 @@ const (
 	commitTime = 15 * time.Second
 )
 
-// View runs fn with a view of the database. Nothing can be changed in it
-// (docs/operations/database.md#transactions).
+// View runs fn in a read-only transaction (docs/operations/database.md#transactions).
 func (s *Store) View(ctx context.Context, fn func(*View) error) error {
 	v := &View{at: databaseNow()}
 	err := s.runView(ctx, v, fn)
@@ -237,8 +236,8 @@ func unknownCommitError(err error) error {
 		WithHint("check whether the change was saved before retrying"), errors.Join(ErrNotKnown, err))
 }
 
-// isRetryable reports whether a transaction failed only because of others that ran at
-// the same time, and certainly left nothing.
+// isRetryable reports whether a transaction failed only because of concurrent ones, and is known to have rolled
+// back.
 func isRetryable(err error) bool {
 	var refused *pgconn.PgError
 	return errors.Is(err, errOrganisationBusy) || errors.As(err, &refused) && !errors.Is(err, ErrNotKnown) && (refused.Code == codeSerialization || refused.Code == codeDeadlock)

@@ -75,7 +75,7 @@ func (u *Update) checkRename(ctx context.Context, who identity.Principal, name s
 	return nil
 }
 
-// A User is a person that the server knows.
+// A User is a person's account.
 type User struct {
 	ID          string
 	Name        string

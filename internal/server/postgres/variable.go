@@ -94,8 +94,7 @@ const sqlInsertVariable = `
 	INSERT INTO variables (id, organisation, stack, variable_set, category, key, description, hcl, sensitive, value, missing, version, created_at)
 	VALUES (@id, @organisation, @stack, @set, @category, @key, @description, @hcl, @sensitive, @value, @missing, 1, @at)`
 
-// CreateVariable sets a variable of a stack or of a set. Of x it takes all but
-// where that is.
+// CreateVariable creates a variable in a stack or variable set. The owner fields of x are ignored.
 func (u *Update) CreateVariable(ctx context.Context, who identity.Principal, of string, x Variable) (Variable, error) {
 	owner, err := u.variableOf(ctx, of)
 	if err != nil {

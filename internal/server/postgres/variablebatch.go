@@ -25,7 +25,7 @@ func (o VariableOwner) args() pgx.NamedArgs {
 	return pgx.NamedArgs{"stack": nullIfEmpty(o.Stack), "project": nullIfEmpty(o.Project), "repository": nullIfEmpty(o.Repository), "set": nullIfEmpty(o.Set)}
 }
 
-// ownerScope returns a variable with only the fields that say whose it is.
+// ownerScope returns a variable with only its owner fields set.
 func (v *View) ownerScope(ctx context.Context, who identity.Principal, o VariableOwner) (Variable, error) {
 	switch {
 	case o.Repository != "":

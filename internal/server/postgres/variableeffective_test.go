@@ -20,7 +20,7 @@ func TestEffectiveVariables(t *testing.T) {
 	store, conn := openStore(t)
 	w := newWorld(t, store)
 	ctx, org := t.Context(), w.org.Organisation
-	// Each set has one variable for every key of those that it must win or lose.
+	// Each set defines every key for which its precedence is tested.
 	create := func(s postgres.VariableSet, keys string) {
 		mustUpdate(t, store, func(u *postgres.Update) error {
 			s.Organisation = org

@@ -16,7 +16,7 @@ import (
 
 const variableSetID = "vset_"
 
-// A VariableSet is variables that several stacks have in common.
+// A VariableSet is a group of variables shared by several stacks.
 type VariableSet struct {
 	ID           string
 	Organisation string // id
@@ -172,7 +172,7 @@ func (u *Update) ApplyVariableSet(ctx context.Context, who identity.Principal, i
 	return u.guardSetTargets(ctx, c, func() error { return u.attachVariableSet(ctx, s, stacks, projects) })
 }
 
-// RemoveVariableSet takes a set away from these stacks and projects.
+// RemoveVariableSet detaches a set from these stacks and projects.
 func (u *Update) RemoveVariableSet(ctx context.Context, who identity.Principal, id string, stacks, projects []string) error {
 	s, err := u.variableSet(ctx, id)
 	if err != nil {

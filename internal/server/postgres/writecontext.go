@@ -19,12 +19,12 @@ type writeContext struct {
 	pending     time.Time // creation time of the version that awaits its upload, if any
 }
 
-// readWriteContext reads a whole desk and the principal's grants in one round trip.
+// readWriteContext reads a stack's write context and the principal's grants in one round trip.
 func (u *Update) readWriteContext(ctx context.Context, who identity.Principal, stack string) (writeContext, error) {
 	return u.readWriteContextWith(ctx, who, stack, func(b *pgx.Batch, d *writeContext) { d.queuePendingVersion(b, stack) })
 }
 
-// readWriteContextWith is desk with the caller's queries in place of the one for the pending version.
+// readWriteContextWith is readWriteContext with the caller's queries in place of the one for the pending version.
 func (u *Update) readWriteContextWith(ctx context.Context, who identity.Principal, stack string, more func(*pgx.Batch, *writeContext)) (d writeContext, err error) {
 	var b pgx.Batch
 	if last := u.tx.lastUnsent(); last != nil && last.SQL == sqlLockStackRow && stack == u.lockedStack {

@@ -14,8 +14,8 @@ import (
 	"github.com/assize-iac/assize/internal/vcs"
 )
 
-// claims are what linked stacks take from a repository's own stacks, so that no directory
-// and no state has two identities (docs/guides/vcs.md#directories-of-linked-stacks).
+// claims are the directories and states that linked stacks take from a repository's own stacks, so that no
+// directory and no state has two identities (docs/guides/vcs.md#directories-of-linked-stacks).
 type claims struct {
 	Directories []string
 	Names       []string // of the linked stacks, in lower case

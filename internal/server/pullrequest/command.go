@@ -89,7 +89,7 @@ func (p *pass) acknowledgeCommand(ctx context.Context) {
 	}
 }
 
-// answerEdit says once that an edited comment is no command: others can edit it too.
+// answerEdit replies once that edited comments are not run as commands, because other users can edit them.
 func (p *pass) answerEdit(id int64) {
 	if len(p.Edited) < editRepliesMax && !slices.Contains(p.Edited, id) {
 		p.Edited = append(p.Edited, id)
@@ -182,7 +182,7 @@ func (p *pass) auditOf(c command) *postgres.AuditedCommand {
 	return &p.progress.Commands[c.audit]
 }
 
-// refuseCommand answers a command that has no effect, and audits it as forbidden. reason is Markdown.
+// refuseCommand replies to a command that has no effect, and audits it as forbidden. reason is Markdown.
 func (p *pass) refuseCommand(c command, reason string) {
 	p.auditOf(c).Accepted = false
 	p.queueReply("**Command refused:** " + reason)

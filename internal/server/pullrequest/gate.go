@@ -167,8 +167,8 @@ func (p *pass) applyRefusals(users *people, login string, selected []string, mor
 	return slices.Concat(r.RequesterRefusals(users, login, selected), p.reviewRefusals(users, selected), more, r.StartRefusals(selected), r.StackRefusalsFor(selected))
 }
 
-// startApply asks all five layers and takes the locks. raced means that another pull
-// request got them first.
+// startApply evaluates all five gate layers and takes the locks. raced means that another pull request got them
+// first.
 func (p *pass) startApply(ctx context.Context, users *people, login string, selected []string, more []api.Refusal) (raced bool, err error) {
 	r := p.rollout
 	refusals := p.applyRefusals(users, login, selected, more)

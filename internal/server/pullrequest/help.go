@@ -27,7 +27,7 @@ const (
 A command is the first line of a new comment.`
 )
 
-// helpText answers assize help, or a comment that is not a valid command.
+// helpText returns the reply to assize help, or to a comment that is not a valid command.
 func helpText(invalid error) string {
 	if invalid == nil {
 		return strings.ReplaceAll(fullUsage, "'", "`")

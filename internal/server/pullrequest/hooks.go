@@ -19,7 +19,7 @@ func (m *mirror) trustedHooks() (*git.Overlay, error) {
 	return hooks, nil
 }
 
-// hookWarnings says if the hooks in a work tree are not those that run.
+// hookWarnings warns if the hooks in a work tree are not those that run.
 func hookWarnings(trusted *git.Overlay, tree string) []string {
 	if trusted == nil {
 		return nil

@@ -24,7 +24,7 @@ const (
 	versionsPerPass = 20     // of one module, so that its history does not hold up runs
 )
 
-// A linksRecord is what the subject of a repository's links remembers.
+// A linksRecord is the stored state of the subject for a repository's links.
 type linksRecord struct {
 	Digest string        `json:"digest,omitempty"` // that the open pull requests have been told of
 	Next   time.Time     `json:"next,omitzero"`    // when to read the refs again; zero without links

@@ -206,8 +206,8 @@ func (p *pass) archiveCommit(ctx context.Context, m *mirror, commit string, l vc
 	return snapshot.Archive(ctx)
 }
 
-// refuseLinkedApply answers an apply command that selects nothing but linked stacks. Write
-// access to the repository is no permission to apply those.
+// refuseLinkedApply rejects an apply command that selects nothing but linked stacks. Write access to the
+// repository does not grant permission to apply those.
 func (p *pass) refuseLinkedApply(c command) (refused bool) {
 	r := p.rollout
 	own, _ := chooseKeys(r.OwnKeys(), c.Stacks)

@@ -83,8 +83,8 @@ func (p *pass) setRequested(names []string) {
 
 func (p *pass) operationKeys() []string { return slices.Sorted(maps.Keys(p.Operations)) }
 
-// dropOptions takes -target, -replace and -destroy from the matching stacks, and returns
-// what to say about that. A deleted stack has no other plan than its destroy.
+// dropOptions removes -target, -replace and -destroy from the matching stacks, and returns notes for the reply. A
+// deleted stack can only have a destroy plan.
 func (p *pass) dropOptions(patterns []string) (notes []string) {
 	keys, _ := chooseKeys(p.operationKeys(), patterns)
 	var dropped []string

@@ -17,7 +17,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
-// A record is what a subject remembers across its rollouts.
+// A record is the state that a subject stores across its rollouts.
 type record struct {
 	DefaultBranch string `json:"default_branch,omitempty"`
 

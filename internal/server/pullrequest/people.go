@@ -10,7 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/control"
 )
 
-// people asks the forge each question once, and keeps the first error.
+// people caches user lookups on the forge, and records the first error.
 type people struct {
 	lookUp func(team, login string) (bool, error)
 	known  map[[2]string]bool

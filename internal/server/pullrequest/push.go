@@ -15,7 +15,7 @@ const (
 	allStacks  = "**"
 )
 
-// A pushRecord tracks what the default branch, or an environment branch, has and the infrastructure may lack.
+// A pushRecord tracks changes on the default branch, or an environment branch, that may not be applied yet.
 type pushRecord struct {
 	Tip     string                   `json:"tip,omitempty"`
 	Scanned string                   `json:"scanned,omitempty"` // the last tip that could be read

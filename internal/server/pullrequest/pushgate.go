@@ -70,7 +70,7 @@ func (p *pass) approvePush(request *rollout.PushRequest) {
 	}
 }
 
-// applyPush asks all five layers and takes the locks. A comment applies its own pull request's stacks.
+// applyPush evaluates all five gate layers and takes the locks. A comment applies its own pull request's stacks.
 func (p *pass) applyPush(ctx context.Context, users *people, c rollout.Command, merged []rollout.MergedReview) error {
 	s, r, keys := &p.Push, p.rollout, p.rollout.Keys()
 	if c.Push.Login == "" && c.Push.Rollout != r.ID {

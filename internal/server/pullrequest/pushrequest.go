@@ -9,8 +9,8 @@ import (
 	"github.com/assize-iac/assize/internal/rollout"
 )
 
-// addRequestedStacks makes the stacks pending that users have asked to plan, and returns the
-// other requests. A request replaces the stack's earlier operation.
+// addRequestedStacks marks as pending the stacks that users have asked to plan, and returns the other requests. A
+// request replaces the stack's earlier operation.
 func (p *pass) addRequestedStacks(requests []rollout.Command) (others []rollout.Command) {
 	s, r := &p.Push, p.rollout
 	for _, c := range requests {

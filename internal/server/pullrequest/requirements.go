@@ -34,7 +34,7 @@ func rulesOf(s *settings.Root) rollout.Rules {
 	return rules
 }
 
-// addRequirements gives each stack what the default branch demands of it.
+// addRequirements sets each stack's requirements from the default branch.
 func (r *selector) addRequirements() error {
 	r.addSensitiveReads()
 	var owners codeOwners

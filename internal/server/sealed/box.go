@@ -15,8 +15,8 @@ type box struct {
 	body    []byte
 }
 
-// magic begins every sealed secret; its last byte is followed by the version of
-// the format, in which nothing may be added that an older reader could overlook.
+// magic starts every encrypted secret. The format version follows it, and must change with any addition that an
+// older reader could miss.
 const (
 	magic        = "SEALED\x00"
 	version byte = 1

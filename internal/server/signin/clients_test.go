@@ -149,7 +149,7 @@ func TestLogin(t *testing.T) {
 	}
 }
 
-// TestLoginWithProvider is the same with an identity provider.
+// TestLoginWithProvider logs in through an identity provider.
 func TestLoginWithProvider(t *testing.T) {
 	t.Parallel()
 	m, s := startProvider(t, "example.com")

@@ -42,7 +42,7 @@ func (p *provider) discoverProvider(ctx context.Context) (*oidc.Provider, error)
 	if p.known != nil {
 		return p.known, nil
 	}
-	// The keys are fetched with this context later on, when the request has ended.
+	// The provider reuses this context to fetch keys after the request has ended.
 	known, err := oidc.NewProvider(oidc.ClientContext(context.WithoutCancel(ctx), p.client), p.settings.Issuer)
 	if err != nil {
 		return nil, unavailableError(err)
@@ -97,7 +97,7 @@ func (v *visit) toCookie() *http.Cookie {
 	return c
 }
 
-// visitOf is the visit that a browser is on.
+// visitOf decodes the pending sign-in from the browser's cookie.
 func visitOf(r *http.Request) (visit, error) {
 	lost := problem.New(api.Invalid, "the sign-in session is missing or has expired").WithHint("sign in or run tofu login again, and allow cookies")
 	c, err := r.Cookie(cookieName)

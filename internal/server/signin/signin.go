@@ -18,8 +18,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/control"
 )
 
-// Values that discovery gives clients: their client ID, and the ports on which they may listen for
-// the browser.
+// The OAuth client ID and the loopback redirect ports that service discovery advertises.
 const (
 	Client    = "tofu"
 	FirstPort = 10000
@@ -140,7 +139,7 @@ func (h *handler) handlePastedToken(w http.ResponseWriter, r *http.Request) {
 	http.Redirect(w, r, l.redirectURL(code), http.StatusSeeOther)
 }
 
-// bodyMax is the size of a form, in bytes.
+// bodyMax is the maximum size of a form, in bytes.
 const bodyMax = 16 << 10
 
 // handleToken exchanges the CLI's code for a token (RFC 6749, section 4.1.3).

@@ -161,7 +161,7 @@ func (f *workFlags) limitTo(role identity.Role) {
 	}
 }
 
-// The values of flags that are words, the least first.
+// The values of enumerated flags, from least to most access.
 var (
 	runsWords      = []string{"read", "plan", "apply"}
 	variablesWords = []string{"none", "read", "write"}
@@ -174,7 +174,7 @@ func (f workFlags) validate() error {
 		oneOf("state-versions", f.StateVersions, stateWords), oneOf("sentinel-mocks", f.SentinelMocks, mocksWords))
 }
 
-// oneOf refuses a flag that is none of these words.
+// oneOf returns an error unless value is in words.
 func oneOf(name, value string, words []string) error {
 	if slices.Contains(words, value) {
 		return nil
@@ -182,7 +182,7 @@ func oneOf(name, value string, words []string) error {
 	return problem.New(api.Invalid, "invalid value for %s", name).WithHint("use one of: %s", strings.Join(words, ", "))
 }
 
-// errorsOf is the first of some errors.
+// errorsOf returns the first non-nil error.
 func errorsOf(errs ...error) error {
 	for _, err := range errs {
 		if err != nil {

@@ -83,8 +83,7 @@ func (a apiResponse) encodeDocument(r *request) ([]byte, error) {
 	return json.Marshal(payload)
 }
 
-// settings is the name of an attribute that is an object whose members are
-// attributes of the document: jsonapi:"attr,*".
+// settings names an object attribute whose members are flattened into the document's attributes: jsonapi:"attr,*".
 const settings = "*"
 
 // spreadSettings flattens each document's settings into its attributes, where clients expect them. A

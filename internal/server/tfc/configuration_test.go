@@ -29,7 +29,7 @@ func (s server) createVersion(t *testing.T, token, workspace string) (id, path s
 	return made.id(t), path
 }
 
-// upload uploads what r reads, of an unknown length.
+// upload sends r without a content length.
 func (s server) upload(t *testing.T, path string, r io.Reader) int {
 	t.Helper()
 	req, err := http.NewRequestWithContext(t.Context(), "PUT", s.URL+path, struct{ io.Reader }{r})

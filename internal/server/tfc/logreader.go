@@ -47,8 +47,8 @@ type convertedLog struct {
 	stored  logSource
 	cursors *logCursors
 	key     string
-	// rendersPlan reports whether the client will display the plan itself. It is asked
-	// once the log is complete, and must not change its answer.
+	// rendersPlan reports whether the client will display the plan itself. It is called once the log is complete, and
+	// must always return the same result.
 	rendersPlan func() (bool, error)
 }
 

@@ -190,8 +190,8 @@ func updateModule(r *request) (apiResponse, error) {
 	return a, r.warnAboutModuleLink(a.doc.(*moduleDoc))
 }
 
-// createVersionOrDelete tells apart two older paths of the same length:
-// ORGANISATION/NAME/PROVIDER/versions and actions/delete/ORGANISATION/NAME.
+// createVersionOrDelete distinguishes two legacy paths of the same length: ORGANISATION/NAME/PROVIDER/versions and
+// actions/delete/ORGANISATION/NAME.
 func createVersionOrDelete(r *request) (apiResponse, error) {
 	last := r.PathValue("last")
 	switch {

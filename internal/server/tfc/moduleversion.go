@@ -65,7 +65,7 @@ func moduleVersionStatus(d postgres.Resource) string {
 	return "ok"
 }
 
-// inModule is the module that the path names.
+// inModule returns the ID of the module in the request path.
 func inModule(r *request, v *postgres.View) (string, error) {
 	doc, err := r.namedModule(v)
 	if err != nil {
@@ -78,7 +78,7 @@ func createModuleVersion(r *request) (apiResponse, error) {
 	return moduleVersionNoun().createHandler(inModule)(r)
 }
 
-// namedVersion is the version of the module that the path names.
+// namedVersion returns a version of the module that the path names.
 func (r *request) namedVersion(v *postgres.View, version string) (postgres.Resource, error) {
 	module, err := inModule(r, v)
 	if err != nil {

@@ -51,7 +51,7 @@ type oauthClientSettings struct {
 	OrganisationScoped *bool   `json:"organization-scoped"`
 }
 
-// serviceProviders are the hosts of repositories and their names.
+// serviceProviders returns the display names of the VCS providers.
 func serviceProviders() map[string]string {
 	return map[string]string{"ado_server": "Azure DevOps Server", "ado_services": "Azure DevOps Services",
 		"bitbucket_data_center": "Bitbucket Data Center", "bitbucket_hosted": "Bitbucket Cloud",
@@ -122,8 +122,7 @@ func (s oauthClientSettings) validate(d *postgres.Resource) error {
 	return nil
 }
 
-// isAddress reports whether text is an absolute address of the web that holds no
-// password: addresses are shown.
+// isAddress reports whether text is an absolute HTTP(S) URL. It must have no password, because URLs are displayed.
 func isAddress(text string) bool {
 	u, err := url.Parse(text)
 	return err == nil && (u.Scheme == "https" || u.Scheme == "http") && u.Host != "" && u.User == nil && len(text) <= 2048

@@ -47,7 +47,7 @@ func outputAt(id string) (version string, index int, ok bool) {
 	return version, index, err == nil && index >= 0 && outputID(version, index) == id
 }
 
-// newOutputDoc is an output, without its value when that is to stay hidden.
+// newOutputDoc returns an output's document, omitting a hidden value.
 func newOutputDoc(version string, index int, o state.Output, hide bool) *outputDoc {
 	d := &outputDoc{ID: outputID(version, index), Name: o.Name, Sensitive: o.Sensitive, Type: simpleType(o.Type)}
 	if len(o.Type) > 0 {
@@ -59,7 +59,7 @@ func newOutputDoc(version string, index int, o state.Output, hide bool) *outputD
 	return d
 }
 
-// simpleType is a type in one word: "string", "number", "bool", "array" or "map".
+// simpleType reduces a type to one word: "string", "number", "bool", "array" or "map".
 func simpleType(detailed json.RawMessage) string {
 	var word string
 	if json.Unmarshal(detailed, &word) == nil {

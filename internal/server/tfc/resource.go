@@ -57,8 +57,8 @@ func listResources(r *request) (apiResponse, error) {
 	return pageResponse(slicePage(docs, &p), p), nil
 }
 
-// newResourceDoc is the instance of a resource with this key. A module's address
-// stands there as Terraform Cloud writes it: without the word "module".
+// newResourceDoc returns the document of one resource instance. As in Terraform Cloud, module addresses omit the
+// word "module".
 func newResourceDoc(v postgres.StateVersion, position int, o state.Resource, key json.RawMessage) *resourceDoc {
 	d := &resourceDoc{ID: fmt.Sprintf("res_%s_%d", strings.TrimPrefix(v.ID, state.VersionID), position), Name: o.Name,
 		CreatedAt: v.Created, UpdatedAt: v.Created, Module: strings.ReplaceAll(o.Module, "module.", ""),
@@ -78,7 +78,7 @@ func newResourceDoc(v postgres.StateVersion, position int, o state.Resource, key
 
 var providerAddress = lazy.Regexp(`provider\["[^"/]+/([^"]+)"\]`)
 
-// providerName is the address of a provider in a state without its host.
+// providerName returns a state's provider address without its host.
 func providerName(address string) string {
 	if m := providerAddress().FindStringSubmatch(address); m != nil {
 		return m[1]

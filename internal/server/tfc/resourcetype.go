@@ -34,7 +34,7 @@ type resourceType[D, S any] struct {
 // A parentFinder resolves the ID of the resources' parent.
 type parentFinder func(*request, *postgres.View) (string, error)
 
-// inOrganisation is the organisation that the path names.
+// inOrganisation returns the ID of the organisation in the request path.
 func inOrganisation(r *request, v *postgres.View) (string, error) {
 	o, err := r.organisationFromPath(v)
 	return o.ID, err

@@ -97,7 +97,7 @@ func deleteSSHKey(r *request) (apiResponse, error) {
 	})
 }
 
-// A sshKeyRef points to a key with which modules are fetched.
+// A sshKeyRef points to an SSH key for fetching modules.
 type sshKeyRef struct {
 	ID string `jsonapi:"primary,ssh-keys"`
 }
@@ -109,7 +109,7 @@ func newSSHKeyRef(id string) *sshKeyRef {
 	return &sshKeyRef{ID: id}
 }
 
-// assignSSHKey gives a workspace the key that the attribute id names, or none.
+// assignSSHKey sets or clears a workspace's SSH key from the id attribute.
 func assignSSHKey(r *request) (apiResponse, error) {
 	var wanted struct {
 		Type string `jsonapi:"primary,workspaces"`

@@ -50,8 +50,8 @@ func (r *request) logFormat(x *postgres.Run, phase run.Phase) logFormat {
 	return formatText
 }
 
-// clientRendersPlan reports whether the client displays the plan from json-output-redacted,
-// instead of reading it in the log. The answer is final once the plan's log is complete.
+// clientRendersPlan reports whether the client displays the plan from json-output-redacted, instead of reading it
+// in the log. The result is final once the plan's log is complete.
 func clientRendersPlan(x *postgres.Run) bool {
 	if !x.Request.RendersPlan(x.Tool) || x.Files[run.FileSchemas] == "" || !x.May(identity.StateRead) ||
 		firstEntered(x, run.StageNeedsOverride, run.StageNeedsApproval, run.StageFinished).IsZero() {

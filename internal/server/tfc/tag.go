@@ -37,7 +37,7 @@ func tagRoutes() []route {
 	}
 }
 
-// A tagDoc is a tag by its key alone.
+// A tagDoc is a flat tag: a key without a value.
 type tagDoc struct {
 	ID            string           `jsonapi:"primary,tags"`
 	Name          string           `jsonapi:"attr,name"`

@@ -35,7 +35,7 @@ type teamDoc struct {
 	Memberships []*membershipDoc `jsonapi:"relation,organization-memberships"`
 }
 
-// teamSettings are what clients set about a team. Only sso-team-id has an effect.
+// teamSettings are the team attributes that clients can set. Only sso-team-id has an effect.
 type teamSettings struct {
 	Visibility   string  `json:"visibility"`
 	SSOTeam      *string `json:"sso-team-id"`

@@ -39,14 +39,14 @@ type customProject struct {
 	Workspace projectStackFlags `json:"workspace-access"`
 }
 
-// projectFlags are about the project itself.
+// projectFlags are the permissions on the project itself.
 type projectFlags struct {
 	Settings     string `json:"settings"`
 	Teams        string `json:"teams"`
 	VariableSets string `json:"variable-sets"`
 }
 
-// projectStackFlags are about its workspaces.
+// projectStackFlags are the permissions on the project's workspaces.
 type projectStackFlags struct {
 	workFlags
 	Create  bool `json:"create"`
@@ -58,7 +58,7 @@ type projectStackFlags struct {
 // customFlagNames are the attributes that hold the flags.
 var customFlagNames = []string{"project-access", "workspace-access"}
 
-// The values of flags about a project, the least first.
+// The values of project flags, from least to most access.
 var (
 	settingsWords = []string{"read", "update", "delete"}
 	teamsWords    = []string{"none", "read", "manage"}

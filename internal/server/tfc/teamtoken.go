@@ -11,7 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
-// ownTeam is the id of the team that the path names.
+// ownTeam returns the ID of the team in the request path.
 func (r *request) ownTeam(*postgres.View) (string, error) {
 	id := r.PathValue("team")
 	if !identity.IsID(identity.TeamID, id) {

@@ -89,7 +89,7 @@ type reply struct {
 	body   []byte
 }
 
-// doc is the reply as JSON.
+// doc decodes the response body as JSON.
 func (r reply) doc(t *testing.T) map[string]any {
 	t.Helper()
 	var doc map[string]any

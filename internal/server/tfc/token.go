@@ -138,8 +138,7 @@ func (w tokenOptions) toRequest(owner string) postgres.TokenRequest {
 	return requested
 }
 
-// makeToken creates the token that ask describes and responds with its secret, which is never shown
-// again.
+// makeToken creates the token that describe specifies and responds with its secret, which is never shown again.
 func (r *request) makeToken(send func(*postgres.View) (postgres.TokenRequest, error)) (apiResponse, error) {
 	var doc *tokenDoc
 	err := r.update(func(u *postgres.Update) error {
@@ -160,7 +159,7 @@ func (r *request) makeToken(send func(*postgres.View) (postgres.TokenRequest, er
 	return createdResponse(doc), err
 }
 
-// listTokens is a page of tokens.
+// listTokens responds with a page of tokens.
 func (r *request) listTokens(find func(*postgres.View) ([]identity.Credential, error)) (apiResponse, error) {
 	p := r.parsePaging()
 	var docs []*tokenDoc

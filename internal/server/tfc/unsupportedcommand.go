@@ -2,8 +2,8 @@ package tfc
 
 import "github.com/assize-iac/assize/internal/server/postgres"
 
-// unsupportedCommands answers the first request of each client command that the server
-// lacks. A 404 would not do: clients replace its text with "resource not found".
+// unsupportedCommands handles the first request of each client command that the server lacks. A 404 would not do:
+// clients replace its text with "resource not found".
 func unsupportedCommands() []route {
 	const testRuns = "POST /api/v2/organizations/{organisation}/tests/registry-modules/{registry}/{namespace}/{name}/{provider}/test-runs"
 	return []route{

@@ -210,7 +210,7 @@ func listVariableSets(r *request) (apiResponse, error) {
 	return pageResponse(docs, p), err
 }
 
-// variableSetDocs are a page of those sets that the client looks for.
+// variableSetDocs returns one page of the sets that match the client's search.
 func (r *request) variableSetDocs(all []postgres.VariableSet, o postgres.Organisation, p *page) []*variableSetDoc {
 	var found []postgres.VariableSet
 	for _, s := range all {

@@ -28,8 +28,7 @@ func workspaceRoutes() []route {
 	}
 }
 
-// workspaceFromPath returns the stack that the path names, by its id or its organisation's and
-// its own name.
+// workspaceFromPath returns the stack that the path names, by ID or by organisation and name.
 func (r *request) workspaceFromPath(v *postgres.View) (postgres.Stack, error) {
 	if id := r.PathValue("workspace"); id != "" {
 		return v.Stack(r.Context(), r.who, id)
@@ -141,8 +140,8 @@ func readWorkspace(r *request) (apiResponse, error) {
 	return okResponse(doc), err
 }
 
-// stateNotShared answers a run that asks for a stack it cannot see, whether or not that
-// exists. It is not a 404: clients drop the text of those, and then try to create the stack.
+// stateNotShared returns the error for a run that requests a stack it cannot see, whether or not that exists. It
+// is not a 404: clients drop the text of those, and then try to create the stack.
 func stateNotShared(name string) error {
 	return problem.New(api.Forbidden, "stack %.100q does not share its state with this run's stack, or does not exist", name).
 		WithHint("check the name, then ask an admin of that stack to add this run's stack to its remote state consumers, " +

@@ -12,8 +12,7 @@ import (
 	"testing"
 )
 
-// createFixtures returns an organisation with a project and a workspace in it, by the names that
-// stand in the patterns of routes.
+// createFixtures returns an organisation with a project and a workspace in it, keyed by route wildcard name.
 func (s server) createFixtures(t *testing.T, token string) map[string]string {
 	t.Helper()
 	s.wantStatus(t, 201, token, "POST", "/api/v2/organizations", `{"data":{"type":"organizations","attributes":{"name":"acme","email":"ann@example.com"}}}`)

@@ -44,7 +44,7 @@ type workspaceDoc struct {
 	Outputs           []*workspaceOutput   `jsonapi:"relation,outputs,omitempty"`
 }
 
-// A workspaceOutput is an output of the current state, as it is included.
+// A workspaceOutput is a current output, as included in a workspace response.
 type workspaceOutput struct {
 	ID        string `jsonapi:"primary,workspace-outputs"`
 	Name      string `jsonapi:"attr,name"`

@@ -24,7 +24,7 @@ var assetVersion = sync.OnceValue(func() string {
 
 func assetPath(name string) string { return "/static/" + assetVersion() + "/" + name }
 
-// serveAsset also answers for other versions, uncached, as happens during a rolling upgrade.
+// serveAsset also serves requests for other versions, uncached, as happens during a rolling upgrade.
 func serveAsset(w http.ResponseWriter, r *http.Request) {
 	if r.PathValue("version") == assetVersion() {
 		w.Header().Set("Cache-Control", "public, max-age=31536000, immutable")

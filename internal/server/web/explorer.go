@@ -107,7 +107,7 @@ func (s *server) explorerQuery(r *request, list string) (postgres.ExplorerQuery,
 var explorerFilters = map[string]string{"resources": "q stack format", "versions": "q kind version stack format",
 	"uses": "q kind name version stack format", "changes": "q address since until stack format", "duplicates": "format"}
 
-// ObservationPath returns the page of the state version or run that an answer comes from.
+// ObservationPath returns the page of the state version or run that a result comes from.
 func (v view) ObservationPath(stack string, o v1.Observation) string {
 	if o.Source == v1.SourceRun {
 		return runPath(v.Org.Name, stack, o.ID)

@@ -62,7 +62,7 @@ func (s *server) renamedStack(r *request, name string) (k postgres.Stack, err er
 	return k, err
 }
 
-// redirectToRenamed answers a link with a stack's former name.
+// redirectToRenamed redirects a URL with a stack's former name.
 func (r *request) redirectToRenamed(k postgres.Stack) error {
 	parts := strings.Split(r.URL.RequestURI(), "/") // /orgs/ORG/stacks/STACK
 	if _, query, last := strings.Cut(parts[4], "?"); last {

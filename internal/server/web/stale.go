@@ -26,8 +26,7 @@ type editor struct {
 	action string      // the end of the form's path
 	fields []editField // those that the user changes or relies on
 
-	// read returns what the form submits if nobody edits it. It is nil for a new object,
-	// whose form starts with initial.
+	// read returns the values of the unedited form. It is nil for a new object, whose form starts with initial.
 	read    func(*postgres.View) (url.Values, error)
 	initial url.Values
 

@@ -229,8 +229,7 @@ func (f Found) Renamed(path string) (string, error) {
 	return before + naming.Tool(naming.Dotted(path)), nil
 }
 
-// Holds reports whether an address of the tool is that of an object, of a resource
-// with instances, or of a module that is in the state.
+// Holds reports whether the state contains the instance, resource or module at a Terraform address.
 func (s *State) Holds(address string) bool {
 	return slices.ContainsFunc(s.addresses, func(a string) bool { return isWithin(a, address) })
 }
