@@ -4,7 +4,7 @@ package api
 type Refusal struct {
 	What    string `json:"what"` // what moved or is missing: warrant, plan, document, tool, lock_file, variables, workspace, configuration, state, file, module, upstream, branch, policy, override
 	Message string `json:"message"`
-	Hint    string `json:"hint"` // the next thing to type
+	Hint    string `json:"hint"` // suggested next command
 }
 
 // An ApplyOutcome is the result of an apply. The zero value is not valid.

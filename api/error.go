@@ -10,7 +10,7 @@ type Code string
 const (
 	Invalid         Code = "invalid"         // the input is malformed; sending it again will not help
 	Unauthenticated Code = "unauthenticated" // the caller is not identified
-	Forbidden       Code = "forbidden"       // the principal may not
+	Forbidden       Code = "forbidden"       // the principal lacks permission
 	NotFound        Code = "not_found"
 	Conflict        Code = "conflict" // the resource's state does not allow this
 	Refused         Code = "refused"  // the gate refused

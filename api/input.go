@@ -64,13 +64,13 @@ type InputSubject struct {
 type InputPlan struct {
 	Complete    *bool    `json:"complete"`     // as reported by the tool; null if not reported (OpenTofu)
 	Deferred    int      `json:"deferred"`     // changes that the tool leaves for a later plan
-	Destroy     bool     `json:"destroy"`      // made with -destroy, as far as the caller knows
-	RefreshOnly bool     `json:"refresh_only"` // made with -refresh-only, as far as the caller knows
+	Destroy     bool     `json:"destroy"`      // planned with -destroy, as far as the caller knows
+	RefreshOnly bool     `json:"refresh_only"` // planned with -refresh-only, as far as the caller knows
 	Targets     []string `json:"targets"`      // -target addresses, if known to the caller
 	Replace     []string `json:"replace"`      // given with -replace, as far as the caller knows
 
 	Exclude     []string `json:"exclude,omitempty"`      // given with -exclude
-	SkipRefresh bool     `json:"skip_refresh,omitempty"` // made with -refresh=false
+	SkipRefresh bool     `json:"skip_refresh,omitempty"` // planned with -refresh=false
 	Options     []string `json:"options,omitempty"`      // other options of the tool, such as -lock=false
 }
 

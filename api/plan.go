@@ -10,11 +10,11 @@ const DocumentFormat = 1
 type Document struct {
 	Format      int            `json:"format"`
 	Created     string         `json:"created"` // RFC 3339, UTC; when the tool made the plan
-	Actor       string         `json:"actor"`   // the caller's word, like the next three
+	Actor       string         `json:"actor"`   // supplied by the caller and not verified, like the next three
 	Reason      string         `json:"reason"`
 	GitRevision string         `json:"git_revision"`
 	TraceID     string         `json:"trace_id"`
-	Destroy     bool           `json:"destroy"` // made with -destroy
+	Destroy     bool           `json:"destroy"` // planned with -destroy
 	Summary     Summary        `json:"summary"`
 	Stats       Stats          `json:"stats"`
 	Changes     []Change       `json:"changes"` // [] for an empty plan, never null
@@ -24,11 +24,11 @@ type Document struct {
 
 	// The remaining fields are omitted when empty.
 	Complete    *bool     `json:"complete,omitempty"`     // as reported by the tool; OpenTofu and Terraform before 1.8 omit it
-	RefreshOnly bool      `json:"refresh_only,omitempty"` // made with -refresh-only
+	RefreshOnly bool      `json:"refresh_only,omitempty"` // planned with -refresh-only
 	Targets     []string  `json:"targets,omitempty"`      // given with -target: the plan is not the whole change
 	Replace     []string  `json:"replace,omitempty"`      // given with -replace
 	Exclude     []string  `json:"exclude,omitempty"`      // given with -exclude: the plan is not the whole change
-	SkipRefresh bool      `json:"skip_refresh,omitempty"` // made with -refresh=false
+	SkipRefresh bool      `json:"skip_refresh,omitempty"` // planned with -refresh=false
 	Options     []string  `json:"options,omitempty"`      // other options of the tool, such as -lock=false
 	Modules     []Module  `json:"modules,omitempty"`      // every module block, nested ones too
 	Checks      []Checked `json:"checks,omitempty"`       // check blocks and conditions

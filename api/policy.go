@@ -132,7 +132,7 @@ type Check struct {
 	Outcome  Outcome     `json:"outcome"`
 	Counts   Counts      `json:"counts"`
 	Findings []Finding   `json:"findings"` // denies before warnings, then in the order of the policies
-	Policies []Verdict   `json:"policies"` // one a policy and plan
+	Policies []Verdict   `json:"policies"` // one per policy and plan
 	Plans    []PlanCheck `json:"plans"`
 }
 

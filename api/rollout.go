@@ -45,7 +45,7 @@ const (
 	StackRefused     StackStatus = "refused" // by a policy (exit code 5) or the gate (3)
 	StackFailed      StackStatus = "failed"  // an error
 	StackBlocked     StackStatus = "blocked" // it depends on a stack that has failed or was refused
-	StackSkipped     StackStatus = "skipped" // interrupted before its turn
+	StackSkipped     StackStatus = "skipped" // interrupted before it started
 )
 
 // Good reports whether this status lets dependent stacks proceed.
@@ -65,18 +65,18 @@ type StackResult struct {
 	Summary  *Summary    `json:"summary,omitempty"` // of the plan, if any
 	Denied   int         `json:"denied,omitempty"`  // findings that deny, by all policies together
 	Warned   int         `json:"warned,omitempty"`
-	Drifted  int         `json:"drifted,omitempty"`  // objects that were changed outside
+	Drifted  int         `json:"drifted,omitempty"`  // objects changed outside the tool
 	Warrant  string      `json:"warrant,omitempty"`  // its seal
 	Run      string      `json:"run,omitempty"`      // the warrant's
 	Upstream []string    `json:"upstream,omitempty"` // conditional: the stacks whose planned outputs it used
 	Via      string      `json:"via,omitempty"`      // blocked: the stack that it waits for
 	Exit     int         `json:"exit,omitempty"`     // the code that a command on this stack alone would end with
-	Findings []Finding   `json:"findings,omitempty"` // of events, and not of the record
+	Findings []Finding   `json:"findings,omitempty"` // in events only; not stored
 	Error    string      `json:"error,omitempty"`
 	Hint     string      `json:"hint,omitempty"`
 	Warnings []string    `json:"warnings,omitempty"`
 	At       string      `json:"at,omitempty"` // time of the status: RFC 3339, UTC
-	Seconds  float64     `json:"seconds"`      // that it took
+	Seconds  float64     `json:"seconds"`      // elapsed time
 
 	OnlyHooks  bool   `json:"only_hooks,omitempty"`  // planned: no changes, but the apply runs a Terragrunt unit's hooks
 	SkipReason string `json:"skip_reason,omitempty"` // unchanged: why the stack was not planned

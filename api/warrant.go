@@ -15,7 +15,7 @@ type Warrant struct {
 	Created     string       `json:"created"` // start time, before any input was read: RFC 3339, UTC
 	Binding     Binding      `json:"binding"`
 	Upstream    []string     `json:"upstream"`    // stacks whose planned outputs it used, which makes it conditional and never applied; never null
-	Place       string       `json:"place"`       // of the stack, in the directory where the paths of policies begin
+	Place       string       `json:"place"`       // the stack's path, relative to the base directory of policy paths
 	Verdicts    []Verdict    `json:"verdicts"`    // passed, or soft-failed, in which case an apply needs an override
 	Composition *Composition `json:"composition"` // of the verdicts; null if no policy was evaluated
 	Summary     Summary      `json:"summary"`
@@ -31,7 +31,7 @@ type Binding struct {
 	Variables     string   `json:"variables"` // salted, because a variable may be a short secret
 	Backend       string   `json:"backend"`   // the state's location; salted, because the address may contain a secret
 	Settings      string   `json:"settings"`  // the stack's assize.yaml settings; salted, because a variable may be a short secret
-	Mode          string   `json:"mode"`      // plan, or apply where an apply has planned again: whose values of env it was made with
+	Mode          string   `json:"mode"`      // the mode whose env values were used: plan, or apply after a replan
 	Salt          string   `json:"salt"`
 	VarFiles      []string `json:"var_files"` // relative to the stack's directory
 	Tool          Tool     `json:"tool"`

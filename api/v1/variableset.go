@@ -54,7 +54,7 @@ type ChangeVariableSet struct {
 // Route returns the method and path.
 func (ChangeVariableSet) Route() string { return "PATCH /v1/variable-sets/{set}" }
 
-// AttachVariableSet gives a set to more stacks and projects.
+// AttachVariableSet attaches a set to more stacks and projects.
 type AttachVariableSet struct {
 	VariableSet string `path:"set" json:"-" doc:"id of the variable set"`
 	VariableSetTargets

@@ -24,7 +24,7 @@ type Entry struct {
 	At        time.Time         `json:"at"`       // UTC, to the microsecond, as databases keep it
 	Principal Principal         `json:"principal"`
 	Scope     Scope             `json:"scope,omitzero"` // the event's scope; empty outside any organisation
-	Action    string            `json:"action"`         // a permission's word, or one such as "session:start"
+	Action    string            `json:"action"`         // a permission name, or an action such as "session:start"
 	Object    string            `json:"object"`         // id of the affected object
 	Outcome   string            `json:"outcome"`        // such as "done" and "forbidden"
 	Detail    map[string]string `json:"detail,omitempty"`

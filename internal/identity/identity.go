@@ -24,7 +24,7 @@ type Principal struct {
 	Kind         Kind   `json:"kind"`
 	ID           string `json:"id"`
 	Name         string `json:"name"`
-	Organisation string `json:"organisation,omitempty"` // id; "" for a person of several
+	Organisation string `json:"organisation,omitempty"` // id; "" for a user, who can belong to several
 
 	// SSO means that an identity provider authenticated the user, rather than an API token.
 	// They keep their roles in organisations that disable user tokens.

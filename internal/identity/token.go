@@ -32,7 +32,7 @@ var letters = map[TokenKind]string{UserToken: "u", TeamToken: "t", OrganisationT
 const (
 	tokenPrefix    = "assize_"
 	secretDigits   = 43 // enough for 256 bits in base 62
-	checksumDigits = 6  // and these the 32 bits of a CRC
+	checksumDigits = 6  // enough for a 32-bit CRC
 )
 
 // A Token is a bearer secret. It prints as its kind alone, so that no log or message can hold it by
@@ -174,11 +174,11 @@ type Credential struct {
 	Organisation string    `json:"organisation,omitempty"` // id; "" for a user's
 	Description  string    `json:"description"`
 	Created      time.Time `json:"created"`
-	Expires      time.Time `json:"expires,omitzero"`     // zero: it does not
+	Expires      time.Time `json:"expires,omitzero"`     // zero: never
 	CreatedBy    string    `json:"created_by,omitempty"` // id of a user, or of the team or organisation whose token did it
 	Used         time.Time `json:"used,omitzero"`        // last, to the minute; zero: never
 	Single       bool      `json:"single,omitempty"`     // the owner's one unnamed token; creating it again replaces it
-	Digest       string    `json:"-"`                    // of the token; leaves the database never
+	Digest       string    `json:"-"`                    // of the token; never exposed
 }
 
 // Check rejects a token that does not match c or is not valid at the given time. Distinguishing the

@@ -23,7 +23,7 @@ type Contents struct {
 	Encrypted bool   // an envelope of OpenTofu's state encryption
 	Partial   bool   // some part exceeds the parsing limits
 	Outputs   []Output
-	Resources []Resource // the first of them
+	Resources []Resource // may be truncated
 	Managed   int        // instances of managed resources
 }
 
@@ -191,7 +191,7 @@ func readScalar[T any](s *skimmer, into *T) error {
 	return nil
 }
 
-// readOutputs reads the outputs of a file of version 4: an object.
+// readOutputs reads the outputs object of a version 4 state file.
 func (s *skimmer) readOutputs(c *Contents) error {
 	if s.dec.PeekKind() != '{' {
 		return s.dec.SkipValue()
@@ -243,7 +243,7 @@ func ParseOutputs(text []byte) ([]Output, error) {
 	return c.Outputs, nil
 }
 
-// readResources reads the resources of a file of version 4: a list.
+// readResources reads the resources array of a version 4 state file.
 func (s *skimmer) readResources(c *Contents) error {
 	if s.dec.PeekKind() != '[' {
 		return s.dec.SkipValue()

@@ -23,16 +23,16 @@ type Status string
 // The statuses of a state version. All but pending are final.
 const (
 	Pending   Status = "pending"   // announced; the content is not uploaded yet
-	Finalized Status = "finalized" // whole
+	Finalized Status = "finalized" // completely uploaded
 	Discarded Status = "discarded" // never uploaded, or superseded
 )
 
 // A Write is a client's description of a version to write.
 type Write struct {
 	Serial  int64
-	Lineage string // "" claims nothing
+	Lineage string // "" if not specified
 	MD5     string // of the bytes: 32 hex digits
-	Force   bool   // whatever is there
+	Force   bool   // overwrite regardless of the current version
 }
 
 // A Head holds the fields of the current version that the next one must match.
@@ -81,7 +81,7 @@ const (
 	Hash    Reason = "md5"     // the content does not match the announced hash
 	Content Reason = "content" // the content is not a state
 	Unheld  Reason = "lock"    // the writer had no lock, or has lost it
-	Late    Reason = "late"    // the version was given up before its bytes came, or is another's by now
+	Late    Reason = "late"    // the version was abandoned before the upload, or now belongs to another writer
 	Denied  Reason = "denied"  // the writer may not force the write
 
 	OtherProcess Reason = "process"  // another process with the same identity holds the lock

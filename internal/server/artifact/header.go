@@ -34,7 +34,7 @@ const (
 	magic          = "ASSIZE\x00"
 	apart     byte = 1                                  // the body is an object of its own
 	within    byte = 2                                  // it follows the wrapped key
-	fixed          = len(magic) + 1 + len(bodyID{}) + 8 // all before the id of the key
+	fixed          = len(magic) + 1 + len(bodyID{}) + 8 // bytes before the key ID
 	headerMax      = fixed + 1 + 255 + 2 + 65535        // without a body
 )
 

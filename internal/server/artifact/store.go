@@ -117,7 +117,7 @@ func (s *Store) openArtifact(ctx context.Context, name Name) (*Reader, error) {
 	return r, nil
 }
 
-// openBody begins to read a body, which has the length that it should.
+// openBody opens a body that has the expected length.
 func (s *Store) openBody(ctx context.Context, name Name, h header) (io.ReadCloser, error) {
 	if h.inside != nil {
 		return io.NopCloser(bytes.NewReader(h.inside)), nil

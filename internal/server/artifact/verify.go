@@ -14,12 +14,12 @@ import (
 
 // Verified is the result of Verify.
 type Verified struct {
-	Artifacts int   // that are whole
-	Bytes     int64 // of them, plain
+	Artifacts int   // number of intact artifacts
+	Bytes     int64 // their total plaintext size
 	Damaged   int
 	Unread    int // not checked: the key is missing or the store is unavailable
 	Strangers int // objects that are not artifacts
-	Litter    int // bodies that no artifact has: of writes in progress, or for Sweep
+	Litter    int // unreferenced bodies: still being written, or awaiting Sweep
 }
 
 // Whole reports whether every artifact was read completely and is intact.

@@ -199,7 +199,7 @@ func (s *Store) replaceHeader(ctx context.Context, name Name, h header, onlyNew 
 // partSize is S3's minimum part size. S3 accepts 10,000 parts, which makes 50 GB.
 const partSize = 5 << 20
 
-// createObject begins an object, which appears when the writer is closed.
+// createObject returns a writer for a new object, which becomes visible on Close.
 func (s *Store) createObject(ctx context.Context, key string, onlyNew bool) (*durable, error) {
 	if err := s.checkMounted(); err != nil {
 		return nil, err
@@ -207,7 +207,7 @@ func (s *Store) createObject(ctx context.Context, key string, onlyNew bool) (*du
 	d := &durable{dirs: s.dirs}
 	ctx, d.cancel = context.WithCancel(ctx)
 	w, err := s.bucket.NewWriter(ctx, key, &blob.WriterOptions{
-		ContentType:    "application/octet-stream", // or the first bytes would be guessed at
+		ContentType:    "application/octet-stream", // disables content sniffing
 		IfNotExist:     onlyNew,
 		BufferSize:     partSize, // of a bucket; the default takes four times the memory
 		MaxConcurrency: 2,

@@ -67,7 +67,7 @@ func (c *Control) openForge(ctx context.Context, connection forge.Connection) (O
 	return f, err
 }
 
-// PrepareForge validates a connection and checks that who may save it, without contacting the forge.
+// PrepareForge validates a connection and checks that the caller may save it, without contacting the forge.
 func (c *Control) PrepareForge(ctx context.Context, who identity.Principal, organisation string, in forge.Connection) (out forge.Connection, err error) {
 	if in.Kind == forge.GitHub {
 		in.URL = cmp.Or(in.URL, forge.GitHubURL)
@@ -130,7 +130,7 @@ func (c *Control) SaveForge(ctx context.Context, who identity.Principal, in v1.S
 	if in.Kind == forge.GitHub {
 		s.WebhookSecret = cmp.Or(s.WebhookSecret, old.WebhookSecret)
 	}
-	// Turning sign-in on again states anew whether addresses are trusted.
+	// Turning sign-in on again resets whether addresses are trusted.
 	s.TrustEmails = in.TrustEmails || old.TrustEmails && connection.SignIn && in.ClientID == ""
 	if err = cmp.Or(err, checkCredentials(in, s), CheckTrustEmails(connection, s.TrustEmails)); err != nil {
 		return connection, err
@@ -173,7 +173,7 @@ func (c *Control) Connections(ctx context.Context, who identity.Principal, organ
 	return all, err
 }
 
-// namedForge returns a forge that who administers. An empty name selects the only one.
+// namedForge returns a forge that the caller administers. An empty name selects the only one.
 func (c *Control) namedForge(ctx context.Context, who identity.Principal, organisation, name string) (OpenForge, error) {
 	all, err := c.Connections(ctx, who, organisation)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 type Import struct {
 	Source string // its origin, for the audit log
 	MD5    string // of the content; "" if not given
-	Force  bool   // even over a version that it does not follow
+	Force  bool   // import even if it is not a successor of the current version
 }
 
 // ImportState makes a state from another backend the current version, with its own serial and

@@ -78,7 +78,7 @@ func isWebhookURL(text string) bool {
 	return err == nil && (u.Scheme == "https" || u.Scheme == "http") && u.Host != "" && u.User == nil && len(text) <= 2048
 }
 
-// Notifications returns those of a stack or project.
+// Notifications returns the notification configurations of a stack or project.
 func (c *Control) Notifications(ctx context.Context, who identity.Principal, scope string) ([]v1.Notification, error) {
 	return viewResult(ctx, c, func(v *postgres.View) ([]v1.Notification, error) {
 		stored, err := v.Resources(ctx, who, postgres.Notification, scope)

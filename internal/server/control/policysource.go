@@ -15,7 +15,7 @@ type PolicyFile struct {
 	Withheld bool // the reader may not see its content
 }
 
-// PolicyFiles returns the files of a version that who has read, or none unless it is published.
+// PolicyFiles returns the files of a version that the caller has read, or none unless it is published.
 // Data can be confidential, so only those who manage policies get its content.
 func (c *Control) PolicyFiles(ctx context.Context, who identity.Principal, version postgres.PolicyVersion) ([]PolicyFile, error) {
 	if version.BundleDigest == "" {

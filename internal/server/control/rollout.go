@@ -28,7 +28,7 @@ func (c *Control) QueueReconcile(ctx context.Context, repository string, h forge
 // RolloutURL returns the address of a rollout's page.
 func (c *Control) RolloutURL(id string) string { return c.runs.URL + "/rollouts/" + id }
 
-// Rollout returns one rollout, without the stacks that who may not see.
+// Rollout returns one rollout, without the stacks that the caller may not see.
 func (c *Control) Rollout(ctx context.Context, who identity.Principal, id string) (doc v1.Rollout, err error) {
 	err = c.View(ctx, func(v *postgres.View) error {
 		doc, err = v.RolloutDocument(ctx, who, id)
@@ -107,7 +107,7 @@ func (c *Control) RepositoryGraph(ctx context.Context, who identity.Principal, r
 }
 
 // Modules returns the modules whose key contains search, with their consumers in the
-// repositories that who may see.
+// repositories that the caller may see.
 func (c *Control) Modules(ctx context.Context, who identity.Principal, organisation, search string) ([]v1.Module, error) {
 	modules := map[string]v1.Module{}
 	err := c.View(ctx, func(v *postgres.View) error {

@@ -188,7 +188,7 @@ func (c *Control) CommentOnRun(ctx context.Context, who identity.Principal, id, 
 	return c.changeRun(ctx, who, id, "run:comment", identity.RunPlan, func(r *postgres.Run, by run.Actor) error { return r.Comment(by, comment) })
 }
 
-// ConfirmRun records the "yes" of tofu or terraform. It counts as an approval if who is eligible.
+// ConfirmRun records the "yes" of tofu or terraform. It counts as an approval if the caller is eligible.
 func (c *Control) ConfirmRun(ctx context.Context, who identity.Principal, id, comment string) (*postgres.Run, error) {
 	return c.reviewRun(ctx, who, id, "run:approve", identity.RunApply, func(r *postgres.Run, by run.Actor) error { return r.Confirm(by, r.Now, comment) })
 }

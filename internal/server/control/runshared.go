@@ -37,7 +37,7 @@ func (c *Control) findSharedObjects(ctx context.Context, r *postgres.Run, p *pla
 	return shared, nil
 }
 
-// SharingStacks returns, by ID, the stacks of a run's shared objects that who can see.
+// SharingStacks returns, by ID, the stacks of a run's shared objects that the caller can see.
 func (c *Control) SharingStacks(ctx context.Context, who identity.Principal, r *postgres.Run) (map[string]v1.StackRef, error) {
 	if r.Shared.Count == 0 {
 		return nil, nil

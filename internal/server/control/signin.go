@@ -30,7 +30,7 @@ func (c *Control) SignIn(ctx context.Context, v postgres.ExternalIdentity, open 
 // 7636).
 type LoginRequest struct {
 	Client    string
-	Redirect  string // where the browser takes the code
+	Redirect  string // the client's redirect URI
 	Challenge string // S256 of a verifier that only the command line knows
 }
 

@@ -44,7 +44,7 @@ func (c *Control) ReplaceSSHKey(ctx context.Context, who identity.Principal, id,
 	return k, c.Update(ctx, func(u *postgres.Update) error { return u.ReplaceSSHKey(ctx, who, k.ID, value) })
 }
 
-// CheckSSHKey returns an error unless who may give the key to the stack. An empty ID is no key.
+// CheckSSHKey returns an error unless the caller may give the key to the stack. An empty ID is no key.
 func CheckSSHKey(ctx context.Context, v *postgres.View, who identity.Principal, s postgres.Stack, id string) error {
 	if id == "" {
 		return nil

@@ -43,7 +43,7 @@ func waitsFor(r *postgres.Run, who identity.Principal) bool {
 	return r.May(identity.RunApply) && !approved && r.Review(r.Now).Ineligible(who) == ""
 }
 
-// StackSource returns a stack's location in its repository, or zero if it has none that who can see.
+// StackSource returns a stack's location in its repository, or zero if it has none that the caller can see.
 func (c *Control) StackSource(ctx context.Context, who identity.Principal, s postgres.Stack) (postgres.StackSource, error) {
 	return viewResult(ctx, c, func(v *postgres.View) (postgres.StackSource, error) {
 		found, err := v.StackSources(ctx, who, s.Organisation, s.ID)

@@ -32,10 +32,10 @@ const (
 // A StateRequest is a client's description of a version to write.
 type StateRequest struct {
 	state.Write
-	Key          string // of the lock, when the tool has given it one
+	Key          string // lock ID, if the tool supplied one
 	Intermediate bool
 	Outputs      []byte // JSON, or nil
-	JSON         []byte // the same state in the tool's JSON for others, or nil
+	JSON         []byte // the `show -json` representation, or nil
 
 	// FromContents takes the serial, lineage and MD5 from the content. An MD5 that the client did
 	// send is still checked.

@@ -53,7 +53,8 @@ func (c *Control) Variables(ctx context.Context, who identity.Principal, of stri
 	return c.decryptVariables(ctx, all...)
 }
 
-// EffectiveVariables are those with which a stack is run (docs/guides/secrets.md#variable-precedence).
+// EffectiveVariables returns the variables that a stack's runs receive
+// (docs/guides/secrets.md#variable-precedence).
 func (c *Control) EffectiveVariables(ctx context.Context, who identity.Principal, stack string) ([]Variable, error) {
 	var all []postgres.Variable
 	err := c.View(ctx, func(v *postgres.View) (err error) {

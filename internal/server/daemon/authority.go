@@ -26,7 +26,7 @@ import (
 const (
 	authorityLife = 10 * 365 * 24 * time.Hour
 	leafLife      = 90 * 24 * time.Hour
-	leafRenewal   = 30 * 24 * time.Hour // before its end
+	leafRenewal   = 30 * 24 * time.Hour // before expiry
 )
 
 // An authority signs certificates for this machine only. It is created once, so that clients need
@@ -176,7 +176,7 @@ func (a *authority) newPresenter(host string) *certificateSource {
 
 // newFilePresenter returns a presenter for a certificate file and a key file.
 func newFilePresenter(certificate, key string) *certificateSource {
-	var read time.Time // the later of their times when they were read
+	var read time.Time // the files' latest modification time when last loaded
 	return &certificateSource{next: func(current *tls.Certificate, _ time.Time) (*tls.Certificate, error) {
 		changed, err := latestChange(certificate, key)
 		if err != nil {
@@ -228,7 +228,7 @@ func (s *Settings) tlsConfig(now time.Time) (*tls.Config, error) {
 		}
 		show = authority.newPresenter(host)
 	}
-	if _, err := show.getCertificate(nil); err != nil { // now, and not with the first client
+	if _, err := show.getCertificate(nil); err != nil { // fail at start-up, not at the first handshake
 		return nil, problem.New(api.Invalid, "cannot load the TLS certificate: %w", err).
 			WithHint("--tls-cert and --tls-key must be a matching pair of PEM files")
 	}

@@ -27,7 +27,7 @@ type Server struct {
 	adminFile  string // "" when another replica has the token
 	signInLink string // secret of the one-time link; "" unless this start issued the token
 
-	cluster   *cluster.Cluster // nil with a database that was given
+	cluster   *cluster.Cluster // nil with an external database
 	store     *postgres.Store
 	keys      *artifact.Ring
 	artifacts *artifact.Store
@@ -38,8 +38,8 @@ type Server struct {
 
 	listener net.Listener
 	http     *http.Server
-	ended    chan error // why the listener ended by itself
-	stopWork func()     // no new jobs are begun
+	ended    chan error // receives the listener's error
+	stopWork func()     // stops taking new jobs
 	working  sync.WaitGroup
 
 	stopExecutor func(context.Context) // interrupts runs and waits for them

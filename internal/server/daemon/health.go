@@ -22,8 +22,8 @@ type health struct {
 
 	stopping atomic.Bool
 
-	mu     sync.Mutex // held while the artifacts are tried
-	probed time.Time  // when that was last
+	mu     sync.Mutex // held while probing the artifact store
+	probed time.Time  // time of the last probe
 	kept   error      // its result
 }
 

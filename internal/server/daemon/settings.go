@@ -21,7 +21,7 @@ type Settings struct {
 	Listen    string // host:port
 	PublicURL string // the URL that clients use, such as "https://assize.example.com"
 
-	Certificate    string // PEM file of the server's certificate and those between it and its root
+	Certificate    string // PEM file with the server's certificate and its intermediates
 	CertificateKey string // PEM file
 	InsecureHTTP   bool   // no TLS; on loopback, or behind TrustedProxies
 	TrustedProxies Networks

@@ -55,7 +55,7 @@ func writeError(w http.ResponseWriter, err error) {
 	if doc.Code == api.Unauthenticated {
 		w.Header().Set("WWW-Authenticate", "Bearer")
 	}
-	_ = writeDocument(w, doc.Code.Status(), doc) // an error has a form
+	_ = writeDocument(w, doc.Code.Status(), doc) // an error document always encodes
 }
 
 // sendStream sends a stream. After an error it aborts the connection, the only way to signal that the

@@ -9,7 +9,7 @@ import (
 )
 
 // runDocumentFor is runDocument with the names of the stacks that share objects with the run,
-// as far as who can see them.
+// as far as the caller can see them.
 func (s *server) runDocumentFor(ctx context.Context, who identity.Principal, r *postgres.Run) (v1.Run, error) {
 	if err := s.control.MaskReports(ctx, r); err != nil {
 		return v1.Run{}, err

@@ -67,8 +67,8 @@ func (e Evaluation) Verdicts(ctx context.Context, policies []run.Policy) (out []
 
 func erroredVerdict(err error) api.Verdict { return policy.Errored(policy.Source{}, err) }
 
-// evaluatePublished evaluates those of the policies that are in the bundle of the first. It returns
-// nil for an unknown format.
+// evaluatePublished evaluates the policies that share the first one's bundle. It returns nil for an unknown
+// format.
 func (e Evaluation) evaluatePublished(ctx context.Context, policies []run.Policy, content []byte) []api.Verdict {
 	p, wanted := policies[0], map[string]run.Policy{}
 	for _, other := range slices.Backward(policies) {

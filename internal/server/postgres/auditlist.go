@@ -69,7 +69,7 @@ const sqlDeletedNames = `
 		UNION ALL SELECT u.id, u.name FROM deleted JOIN users u ON u.id = detail->>'user'
 	) AS named WHERE id = ANY (@ids) AND name <> ''`
 
-// addDeletedNames names those of the IDs whose objects no longer exist.
+// addDeletedNames adds the names of deleted objects among the IDs.
 func (v *View) addDeletedNames(ctx context.Context, organisation string, p AuditPage, ids map[string]bool) error {
 	prefixes := []string{identity.StackID, identity.ProjectID, identity.TeamID, identity.TokenID, identity.UserID, identity.MembershipID,
 		variableSetID, agentPoolID, string(Module)}

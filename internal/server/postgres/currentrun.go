@@ -24,7 +24,7 @@ const sqlCurrentRuns = `
 			ORDER BY position DESC LIMIT 1))
 	WHERE s.organisation = @organisation AND (@stacks::text[] IS NULL OR s.id = ANY (@stacks)) AND c.stage = ANY (@stages)`
 
-// CurrentRuns returns the current runs that who may read and that are in one of the
+// CurrentRuns returns the current runs that the caller may read and that are in one of the
 // stages. A nil stacks selects the whole organisation.
 func (v *View) CurrentRuns(ctx context.Context, who identity.Principal, organisation string, stacks []string, stages []run.Stage) (current []CurrentRun, err error) {
 	rows, err := v.tx.Query(ctx, sqlCurrentRuns, planned, pgx.NamedArgs{"organisation": organisation, "stacks": stacks, "stages": toStrings(stages)})

@@ -18,7 +18,7 @@ type IndexClaim struct {
 	Busy                bool   // states or runs are changing many times a second
 
 	lease  string
-	queued []int64 // the entries of the queue that it answers
+	queued []int64 // the queue entries that it covers
 }
 
 const sqlNextToIndex = `

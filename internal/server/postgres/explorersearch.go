@@ -42,9 +42,8 @@ type Found[T any] struct {
 const sqlAvoidScans = `
 	SELECT set_config('enable_seqscan', 'off', true)`
 
-// permitExplorer admits the organisation's members, and returns the arguments of q. Among them
-// are the stacks that who can see (whole, projects, stacks) and those whose state who may read
-// (state_whole and so on).
+// permitExplorer admits the organisation's members, and returns the arguments of q. Among them are the stacks that
+// the caller can see (whole, projects, stacks) and those whose state the caller may read (state_whole and so on).
 func (v *View) permitExplorer(ctx context.Context, who identity.Principal, q ExplorerQuery) (pgx.NamedArgs, error) {
 	if _, err := v.HomeOf(ctx, who, q.Organisation); err != nil {
 		return nil, err

@@ -19,7 +19,7 @@ const sqlListDuplicates = `
 	WHERE d.organisation = @organisation AND d.object > @after AND m.stacks > 1 AND m.resources IS NOT NULL
 	ORDER BY d.object LIMIT @limit`
 
-// Duplicates lists the cloud objects that several stacks manage, if who may read the state of one.
+// Duplicates lists the cloud objects that several stacks manage, if the caller may read the state of one.
 func (v *View) Duplicates(ctx context.Context, who identity.Principal, q ExplorerQuery) ([]Found[v1.Duplicate], error) {
 	args, err := v.permitExplorer(ctx, who, q)
 	if err != nil {
@@ -67,7 +67,7 @@ const sqlVisibleStacks = `
 	SELECT id, name, coalesce((SELECT key FROM repository_stacks WHERE stack = id), ''), false FROM stacks
 	WHERE id = ANY (@ids) AND organisation = @organisation AND (@whole OR project = ANY (@projects) OR id = ANY (@stacks)) ORDER BY lower(name)`
 
-// VisibleStacks names those of the stacks that who can see.
+// VisibleStacks returns the names of the given stacks that the caller can see.
 func (v *View) VisibleStacks(ctx context.Context, who identity.Principal, organisation string, ids []string) ([]v1.StackRef, error) {
 	args, err := v.permitExplorer(ctx, who, ExplorerQuery{Organisation: organisation})
 	if err != nil {

@@ -47,7 +47,7 @@ func collectConnections(rows pgx.Rows, err error) ([]forge.Connection, error) {
 
 const connectionsMax = 20
 
-// PrepareConnection checks that who may save c, and returns it with its ID: a new one,
+// PrepareConnection checks that the caller may save c, and returns it with its ID: a new one,
 // or that of the connection whose credentials it replaces.
 func (v *View) PrepareConnection(ctx context.Context, who identity.Principal, c forge.Connection) (forge.Connection, error) {
 	all, err := v.Connections(ctx, who, c.Organisation)

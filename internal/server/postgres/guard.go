@@ -163,7 +163,7 @@ func (u *Update) guardTargets(ctx context.Context, c call, query string, args pg
 	})
 }
 
-// guardOwn is like guard, for operations on a user's own resources.
+// guardOwn is like guardChange, for operations on a user's own resources.
 func (u *Update) guardOwn(ctx context.Context, c call, user string, do func() error) error {
 	if err := u.permitOwn(ctx, c, user); err != nil {
 		return err

@@ -25,7 +25,7 @@ type ListQuery struct {
 	Offset, Limit int
 }
 
-// listArgs limits a query to the stacks whose runs, and the repositories, that who may read.
+// listArgs limits a query to the stacks whose runs, and the repositories, that the caller may read.
 func (v *View) listArgs(ctx context.Context, who identity.Principal, q ListQuery) (pgx.NamedArgs, error) {
 	repositories, err := v.Repositories(ctx, who, q.Organisation)
 	if err != nil {

@@ -59,7 +59,7 @@ func (l *Lock) belongsTo(who identity.Principal) bool {
 // A LockRequest describes a lock to acquire.
 type LockRequest struct {
 	Reason   string
-	Document json.RawMessage // an object with a member ID, from tools that make locks themselves
+	Document json.RawMessage // the tool's own lock info: an object with an ID field
 	Reserve  time.Duration   // if set, take a reservation that expires after this time
 	Purpose  LockPurpose
 }

@@ -13,9 +13,9 @@ func (s *Store) Ready(ctx context.Context) error {
 
 // Metrics are the store's monitoring metrics.
 type Metrics struct {
-	Connections int // that are open
+	Connections int // open connections
 	Busy        int // of those, the active ones
-	Most        int // that may be open
+	Most        int // connection limit
 	Waited      int64
 	Jobs        map[string]int // by their state, as the queue calls it
 	Written     map[string]int // rows of some tables since the statistics of Postgres began, of all replicas

@@ -68,7 +68,7 @@ type PassedPlan struct {
 const sqlPassedPlans = `
 	SELECT DISTINCT key, run FROM named_checks WHERE repository = @repository AND commit = @commit AND status <> 'fail' ORDER BY key, run`
 
-// PassedPlans returns those of a rollout's head.
+// PassedPlans returns the passed plans of a rollout's head.
 func (s *Store) PassedPlans(ctx context.Context, r *rollout.Remote) ([]PassedPlan, error) {
 	return queryRows(ctx, s, sqlPassedPlans, pgx.NamedArgs{"repository": r.Repository, "commit": r.Head}, pgx.RowToStructByPos[PassedPlan])
 }

@@ -17,7 +17,7 @@ import (
 type Organisation struct {
 	ID       string
 	Name     string
-	Project  string          // id of the one for stacks that name none
+	Project  string          // id of the default project
 	Settings json.RawMessage // an object that only the caller interprets
 	Created  time.Time
 

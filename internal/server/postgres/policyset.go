@@ -69,7 +69,7 @@ func (v *View) policySetCall(ctx context.Context, who identity.Principal, action
 	return c, err
 }
 
-// PermitPolicyAdmin checks that who may manage a set, and returns its organisation's ID.
+// PermitPolicyAdmin checks that the caller may manage a set, and returns its organisation's ID.
 func (v *View) PermitPolicyAdmin(ctx context.Context, who identity.Principal, set string) (string, error) {
 	c, err := v.policySetCall(ctx, who, "policy_set:manage", identity.PolicyAdmin, set)
 	if err != nil {

@@ -18,7 +18,7 @@ type Project struct {
 	Organisation string // id
 	Name         string
 	Settings     json.RawMessage // an object that only the caller interprets
-	Tags         []Tag           // of those that are read
+	Tags         []Tag           // populated on reads
 }
 
 func (p Project) scope() identity.Scope {

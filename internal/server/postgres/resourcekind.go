@@ -28,10 +28,10 @@ const (
 
 // A resourceKindInfo describes one resource kind.
 type resourceKindInfo struct {
-	noun         string // in the words of actions
+	noun         string // as used in action names
 	read, change identity.Permission
 	into         []string            // ID prefixes of the allowed parents
-	links        map[string][]string // by relation, the prefixes of the ids that it may lead to
+	links        map[string][]string // allowed target ID prefixes, by relation
 	naming       *identity.Naming    // nil if any name, or none, is valid
 }
 

@@ -58,7 +58,7 @@ const sqlFindRollouts = `
 		AND (@from::timestamptz IS NULL AND @to::timestamptz IS NULL OR (record->>'created')::timestamptz <@ tstzrange(@from, @to))
 	ORDER BY number DESC LIMIT @limit`
 
-// Rollouts returns the rollouts that who may see, newest first and without their stacks.
+// Rollouts returns the rollouts that the caller may see, newest first and without their stacks.
 func (v *View) Rollouts(ctx context.Context, who identity.Principal, q RolloutQuery) ([]v1.Rollout, error) {
 	ids := []string{q.Repository}
 	var visible []forge.Repository

@@ -92,7 +92,7 @@ func (v *View) permitMembers(ctx context.Context, c call, repository forge.Repos
 	return nil
 }
 
-// visibleKeys returns the keys of the stacks that who sees in a rollout, or nil if that is all or none.
+// visibleKeys returns the keys of the stacks that the caller sees in a rollout, or nil if that is all or none.
 func (v *View) visibleKeys(ctx context.Context, who identity.Principal, repository forge.Repository, r *rollout.Remote) ([]string, error) {
 	hidden, err := v.deniedKeys(ctx, who, identity.RunRead, repository, r)
 	if err != nil || len(hidden) == 0 || len(hidden) == len(r.Members) {
@@ -101,7 +101,7 @@ func (v *View) visibleKeys(ctx context.Context, who identity.Principal, reposito
 	return slices.DeleteFunc(r.Keys(), func(key string) bool { return slices.Contains(hidden, key) }), nil
 }
 
-// InRepository reports whether a stack belongs to a repository, even one that who cannot see.
+// InRepository reports whether a stack belongs to a repository, even one that the caller cannot see.
 func (v *View) InRepository(ctx context.Context, who identity.Principal, id string) (found bool, _ error) {
 	if _, err := v.Stack(ctx, who, id); err != nil {
 		return false, err

@@ -143,7 +143,7 @@ const sqlFindRuns = `
 				r.record #>> '{creator,name}', r.record #>> '{rollout,key}', CASE WHEN @stack = '' THEN s.name END)), lower(@search)) > 0))
 	SELECT array(SELECT id FROM found ORDER BY position DESC OFFSET @offset LIMIT @limit), (SELECT count(*) FROM found)`
 
-// Runs returns a page of the runs that who may see, newest first, and their total.
+// Runs returns a page of the runs that the caller may see, newest first, and their total.
 func (v *View) Runs(ctx context.Context, who identity.Principal, q RunQuery) (runs []*Run, total int, err error) {
 	if q.Stack != "" {
 		s, err := v.readStack(ctx, q.Stack)

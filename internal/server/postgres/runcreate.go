@@ -70,7 +70,7 @@ type RunInputs struct {
 	SSHKey       SSHKey
 }
 
-// RunInputs returns the inputs of a run that who is starting. key is the stack's key in a rollout, or "".
+// RunInputs returns the inputs of a run that the caller is starting. key is the stack's key in a rollout, or "".
 func (v *View) RunInputs(ctx context.Context, who identity.Principal, stack, key string) (in RunInputs, err error) {
 	s, err := v.readStack(ctx, stack)
 	if err == nil {

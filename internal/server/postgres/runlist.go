@@ -29,7 +29,7 @@ const sqlListRuns = `
 			@direction * CASE @sort WHEN 'changes' THEN changes WHEN 'status' THEN array_position(@statuses::text[], status) END,
 			CASE WHEN @sort = 'created' AND @direction > 0 THEN position END, position DESC OFFSET @offset LIMIT @limit)`
 
-// RunList returns a page of the runs that who may read, and their total. It sorts by created,
+// RunList returns a page of the runs that the caller may read, and their total. It sorts by created,
 // stack, status or changes, and then newest first.
 func (v *View) RunList(ctx context.Context, who identity.Principal, q ListQuery) (runs []*Run, total int, err error) {
 	if _, err := v.HomeOf(ctx, who, q.Organisation); err != nil {

@@ -175,7 +175,7 @@ func (v *View) RunTriggers(ctx context.Context, who identity.Principal, stack st
 	return all, v.hideTriggerNames(ctx, who, k.Organisation, all)
 }
 
-// hideTriggerNames replaces the names of the stacks that who cannot see.
+// hideTriggerNames replaces the names of the stacks that the caller cannot see.
 func (v *View) hideTriggerNames(ctx context.Context, who identity.Principal, organisation string, all []RunTrigger) error {
 	if len(all) == 0 {
 		return nil

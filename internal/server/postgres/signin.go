@@ -169,9 +169,9 @@ func (u *Update) confirmAnew(ctx context.Context, who identity.Principal, email 
 // A LoginCode is the authorisation code that the browser passes to the CLI
 // (docs/operations/server.md#browser-login).
 type LoginCode struct {
-	Digest    string // of the code, as artifact.Digest has it
+	Digest    string // artifact.Digest of the code
 	Client    string
-	Redirect  string // where the browser takes it
+	Redirect  string // the client's redirect URI
 	Challenge string // base64url digest of a secret that only the CLI knows
 	Expires   time.Time
 }

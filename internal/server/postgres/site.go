@@ -40,7 +40,7 @@ func (v *View) permitSite(ctx context.Context, c call) error {
 		WithHint("ask a site administrator; see docs/operations/identity.md")
 }
 
-// guardSite is like guard, for site administration.
+// guardSite is like guardChange, for site administration.
 func (u *Update) guardSite(ctx context.Context, c call, do func() error) error {
 	if err := u.permitSite(ctx, c); err != nil {
 		return err

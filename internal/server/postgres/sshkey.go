@@ -73,7 +73,7 @@ func (u *Update) RenameSSHKey(ctx context.Context, who identity.Principal, id, n
 const sqlSetSSHKeyValue = `
 	UPDATE ssh_keys SET value = @value WHERE id = @id`
 
-// ReplaceSSHKey gives a key another encrypted value.
+// ReplaceSSHKey replaces a key's encrypted value.
 func (u *Update) ReplaceSSHKey(ctx context.Context, who identity.Principal, id string, value []byte) error {
 	k, err := u.sshKey(ctx, id)
 	if err != nil {

@@ -19,7 +19,7 @@ const sqlStacksByKey = `
 	ORDER BY 3, 2`
 
 // FindStack returns the stack with a name or, failing that, with a key such as network:prod
-// or acme/infra//network:prod. It considers only stacks that who can see.
+// or acme/infra//network:prod. It considers only stacks that the caller can see.
 func (v *View) FindStack(ctx context.Context, who identity.Principal, organisation, text string) (Stack, error) {
 	s, err := v.StackByName(ctx, who, organisation, text)
 	if errors.Is(err, pgx.ErrNoRows) || err != nil && problem.Code(err) == api.NotFound {

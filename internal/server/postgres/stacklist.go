@@ -19,7 +19,7 @@ type StackQuery struct {
 	Name         string   // a part of the name
 	Wildcard     string   // the name, with * for anything
 	Tags         []Tag    // all must match by key, and by value unless it is ""
-	Without      []string // keys of tags, none of these
+	Without      []string // tag keys to exclude
 	IDs          []string // only these, unless nil
 	RunOrder     int      // by the latest run, before the name: 1 for oldest first, -1 for newest first
 	Descending   bool

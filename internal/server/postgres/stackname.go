@@ -12,7 +12,7 @@ const sqlStackNames = `
 	SELECT id, name FROM stacks
 	WHERE organisation = @organisation AND id = ANY(@ids) AND (@whole OR project = ANY(@projects) OR id = ANY(@stacks))`
 
-// StackNames returns, by ID, the names of those of the stacks that who may see.
+// StackNames returns, by ID, the names of the given stacks that the caller may see.
 func (v *View) StackNames(ctx context.Context, who identity.Principal, organisation string, ids []string) (map[string]string, error) {
 	if _, err := v.HomeOf(ctx, who, organisation); err != nil {
 		return nil, err

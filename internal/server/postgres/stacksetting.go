@@ -14,7 +14,7 @@ type Setting struct {
 	Stack         Stack
 	Organisation  Organisation
 	Configuration string   // id of the newest one, or ""
-	Variables     []string // ids, for who may read variables
+	Variables     []string // ids, if the caller may read variables
 }
 
 // A partialSetting is a Setting without tags, not yet filtered by permission.

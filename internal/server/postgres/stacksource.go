@@ -24,7 +24,7 @@ const sqlHeldStacks = `
 	SELECT repository, key, stack, name, locked_by, drifted FROM repository_stacks JOIN stacks ON id = stack
 	WHERE locked_by <> 0 AND repository = ANY (@repositories) ORDER BY repository, key LIMIT @limit`
 
-// StackSources returns the sources of those stacks that belong to a repository that who can see.
+// StackSources returns the sources of those stacks that belong to a repository that the caller can see.
 func (v *View) StackSources(ctx context.Context, who identity.Principal, organisation string, stacks ...string) ([]StackSource, error) {
 	if _, err := v.HomeOf(ctx, who, organisation); err != nil {
 		return nil, err

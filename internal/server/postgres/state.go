@@ -38,7 +38,7 @@ type Kept struct {
 	Artifact  string // the bytes
 	Size      int64
 	Details   string // outputs and resources, or ""
-	JSON      string // the same state in the tool's JSON for others, or ""
+	JSON      string // the `show -json` representation, or ""
 	Outputs   int    // how many
 	Resources int
 	Format    int
@@ -53,9 +53,9 @@ func (v StateVersion) head() *state.Head {
 // A NewState is a request to write a version.
 type NewState struct {
 	state.Write
-	Key          string // of the lock, if the tool has given it one
+	Key          string // lock ID, if the tool supplied one
 	Intermediate bool
-	Outputs      int      // that were sent ahead, in Details
+	Outputs      int      // number of outputs sent before the state, stored in Details
 	Details      string   // digest, or ""
 	Uploads      []Upload // the uploads still allowed
 	Kept         *Kept    // set if the content is stored; otherwise the version is pending

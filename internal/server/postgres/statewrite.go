@@ -210,7 +210,7 @@ func (u *Update) FinalizeState(ctx context.Context, who identity.Principal, stac
 		})
 	})
 	if err == nil && v.Stack != stack {
-		err = notFound() // it is another's
+		err = notFound() // it belongs to another stack
 	}
 	if err != nil {
 		return StateVersion{}, err

@@ -17,9 +17,9 @@ import (
 type TokenRequest struct {
 	Owner       string // id of the user, team or organisation
 	Description string
-	Expires     time.Time     // zero: it does not
+	Expires     time.Time     // zero: never
 	Role        identity.Role // of an organisation's token, in all of it; a user's or a team's has those of its owner
-	Single      bool          // it has no name, and replaces the one of its team or organisation that has none either
+	Single      bool          // unnamed; replaces the team's or organisation's previous unnamed token
 
 	// DefaultExpiry says that the user did not choose Expires, so the maximum lifetime may shorten it.
 	DefaultExpiry bool

@@ -30,9 +30,9 @@ const sqlVariablePatterns = `
 	SELECT repository, key, array(SELECT DISTINCT pattern FROM variables v WHERE v.repository = l.repository AND pattern <> '')
 	FROM repository_stacks l WHERE stack = @of`
 
-// sqlReachingVariables lists the variables that reach a stack, in order of precedence. The
-// nearest wins, but priority sets go before all others, and of these the farthest. A project's
-// sets are nearer than the organisation's, and names compare by code point, as in HCP Terraform.
+// sqlReachingVariables lists the variables that reach a stack, in order of precedence. The nearest wins, but
+// priority sets override all others, and among them the farthest wins. A project's sets are nearer than the
+// organisation's, and names compare by code point, as in HCP Terraform.
 const sqlReachingVariables = `
 	WITH reach AS (
 		SELECT s.id, CASE WHEN s.legacy_order THEN lower(s.name) END AS legacy_name, s.name,

@@ -20,11 +20,11 @@ const variableSetID = "vset_"
 type VariableSet struct {
 	ID           string
 	Organisation string // id
-	Project      string // id of the one to which it belongs; "" for a set of the organisation
+	Project      string // id of the owning project; "" for an organisation's set
 	Name         string
 	Description  string
 	Global       bool // it reaches all stacks of its project or organisation
-	Priority     bool // its variables go before those of the stacks
+	Priority     bool // its variables override stack variables
 	LegacyOrder  bool // it ranks without regard to its owner or the case of its name
 	Created      time.Time
 	Stacks       []string // ids of those to which it was applied, unless they have left its project

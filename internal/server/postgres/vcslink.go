@@ -171,7 +171,7 @@ const sqlInactiveLinks = `
 	SELECT id, name, project, settings FROM stacks s WHERE (organisation = @organisation OR id = @target)
 		AND jsonb_typeof(settings->'vcs-repo') = 'object' AND NOT EXISTS (SELECT FROM vcs_links WHERE target = s.id)`
 
-// VCSLinks returns the links of an organisation that who can see, or only that of one target.
+// VCSLinks returns the links of an organisation that the caller can see, or only that of one target.
 func (v *View) VCSLinks(ctx context.Context, who identity.Principal, organisation, target string) ([]VCSLink, error) {
 	if _, err := v.HomeOf(ctx, who, organisation); err != nil {
 		return nil, err

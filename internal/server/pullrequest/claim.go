@@ -62,7 +62,7 @@ func claimedWarning(dir string) string {
 // dropClaimed deselects the stacks that belong to linked ones.
 func (r *selector) dropClaimed() {
 	for _, key := range slices.Sorted(maps.Keys(r.via)) {
-		k, _ := stack.ParseKey(key) // the scan has made it
+		k, _ := stack.ParseKey(key) // keys from the scan are valid
 		s, _ := r.head.Graph.Stack(k)
 		if !r.Claims.coversStack(key, s.State) {
 			continue

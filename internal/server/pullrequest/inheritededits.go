@@ -16,7 +16,7 @@ import (
 // stack key. A plan of their base branch without them would create or destroy those resources.
 type unappliedEdits map[string]api.Operation
 
-// readUnappliedEdits returns those of the pull request's base branch.
+// readUnappliedEdits returns the unapplied edits of the pull request's base branch.
 func (p *pass) readUnappliedEdits(ctx context.Context) (unappliedEdits, error) {
 	records, err := p.Store.SubjectRecords(ctx, p.repository.ID, pushSubject(p.envBranch.Name))
 	if err != nil {

@@ -86,7 +86,7 @@ func (p *pass) softFailures(ctx context.Context, keys []string, policy string) (
 	return failures, nil
 }
 
-// overrideAll stops at the first stack that who may not override, and reports both parts.
+// overrideAll stops at the first stack that the caller may not override, and reports both parts.
 func (p *pass) overrideAll(ctx context.Context, c command, who identity.Principal, failures []softFailure) error {
 	expires := time.Now().Add(cmp.Or(c.Override.Lifetime, overrideLifetime))
 	var done, policies []string

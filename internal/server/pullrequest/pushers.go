@@ -8,8 +8,8 @@ import (
 	"github.com/assize-iac/assize/internal/forge"
 )
 
-// readPushers returns those besides its author who have pushed to a pull request, if
-// apply.four_eyes treats them as authors. It keeps the known ones, which a forge may forget.
+// readPushers returns the users, other than the author, who have pushed to a pull request, if apply.four_eyes
+// treats them as authors. It keeps the known ones, which a forge may forget.
 func (p *pass) readPushers(ctx context.Context, pr forge.PullRequest, known []string) ([]string, error) {
 	if !p.rollout.Rules.FourEyes {
 		return nil, nil

@@ -20,7 +20,7 @@ type box struct {
 const (
 	magic        = "SEALED\x00"
 	version byte = 1
-	fixed        = len(magic) + 1 // all before the id of the key
+	fixed        = len(magic) + 1 // bytes before the key ID
 )
 
 // associatedData returns the body's associated data. It excludes the key-encryption key, which a rotation

@@ -14,7 +14,7 @@ import (
 // A view is the data for one page.
 type view struct {
 	Login    *login // nil if the login cannot proceed
-	Provider bool   // people sign in there
+	Provider bool   // an identity provider is configured
 	Name     string // of the signed-in user
 	Back     string // the redirect target after approval
 	Problem  string

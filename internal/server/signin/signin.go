@@ -65,7 +65,7 @@ func Handler(c *control.Control, s Settings, failed func(*http.Request, error)) 
 // A login is a CLI's login request.
 type login struct {
 	control.LoginRequest
-	State string // the command line's own
+	State string // the CLI's OAuth state
 }
 
 var (

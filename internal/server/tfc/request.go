@@ -113,8 +113,7 @@ type change struct {
 	relations  map[string]json.RawMessage // nil for none
 }
 
-// decodeChange reads one JSON:API document into doc, like decode, and keeps its
-// attributes for the settings that they change.
+// decodeChange reads one JSON:API document into doc and keeps its attributes for the settings that they change.
 func (r *request) decodeChange(doc any) (change, error) {
 	data, err := r.readBody(bodyMax)
 	if err != nil {

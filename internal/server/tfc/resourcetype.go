@@ -175,7 +175,7 @@ func (n resourceType[D, S]) handleUpdate(r *request) (apiResponse, error) {
 	})
 }
 
-// updateResource is like update, but locates the resource with find.
+// updateResource updates the resource that find locates.
 func (n resourceType[D, S]) updateResource(r *request, find func(*postgres.View) (string, error)) (apiResponse, error) {
 	var sent D
 	settings, err := r.decodeChange(&sent)

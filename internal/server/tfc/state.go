@@ -202,8 +202,8 @@ func (r *request) writeStateVersion(stack string) (apiResponse, error) {
 
 // The minimum transfer rate for a large document, which keeps others waiting.
 const (
-	briskStart = 10 * time.Second // that any may take
-	briskRate  = 256 << 10        // bytes a second, from then on
+	briskStart = 10 * time.Second // initial allowance
+	briskRate  = 256 << 10        // minimum bytes per second after that
 )
 
 // A deadlineBody body enforces a minimum transfer rate: two slow bodies could block all other large
@@ -246,7 +246,7 @@ func rollbackState(r *request) (apiResponse, error) {
 	err := r.view(func(view *postgres.View) error {
 		v, err := view.State(r.Context(), r.who, doc.Version.ID)
 		if err == nil && v.Stack != r.PathValue("workspace") {
-			err = noSuchThing() // it is another's
+			err = noSuchThing() // it belongs to another stack
 		}
 		return err
 	})

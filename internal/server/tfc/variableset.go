@@ -58,7 +58,7 @@ func newVariableSetDoc(s postgres.VariableSet, o postgres.Organisation) *variabl
 		d.Parent = &parentRef{Organisation: d.Organisation}
 	}
 	for _, id := range s.Variables {
-		d.Variables = append(d.Variables, &variableDoc{ID: id}) // points to it; see unfold
+		d.Variables = append(d.Variables, &variableDoc{ID: id}) // a reference; see includeSetVariables
 	}
 	return d
 }
@@ -121,8 +121,7 @@ type variableSetChange struct {
 // it distinguishes an empty relationship from an absent one.
 type relations map[string][]string
 
-// decodeRelations reads one JSON:API document into doc, like decode, and returns
-// its relations.
+// decodeRelations reads one JSON:API document into doc and returns its relations.
 func (r *request) decodeRelations(doc any) (relations, error) {
 	data, err := r.readBody(bodyMax)
 	if err != nil {

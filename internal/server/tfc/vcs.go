@@ -182,7 +182,7 @@ type installationDoc struct {
 	Installation int64  `jsonapi:"attr,installation-id"`
 }
 
-// listInstallations returns those of the connected repositories that the client can see.
+// listInstallations returns the installations of the connected repositories that the client can see.
 func listInstallations(r *request) (apiResponse, error) {
 	p := r.parsePaging()
 	var docs []*installationDoc
