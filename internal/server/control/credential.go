@@ -82,7 +82,11 @@ func (c *Control) VerifyCredentialProfile(ctx context.Context, who identity.Prin
 	default:
 		return none, err
 	}
-	return p.Describe(c.Issuer()), cmp.Or(c.Update(ctx, func(u *postgres.Update) error { return u.RecordVerification(ctx, who, p) }), err)
+	described := p.Describe(c.Issuer())
+	if saveErr := c.Update(ctx, func(u *postgres.Update) error { return u.RecordVerification(ctx, who, p) }); saveErr != nil {
+		return described, saveErr
+	}
+	return described, err
 }
 
 // DeleteCredentialProfile deletes a profile. Runs that were created with it get no more tokens.

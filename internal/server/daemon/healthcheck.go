@@ -22,7 +22,8 @@ func CheckHealth(ctx context.Context, settings Settings, path string) error {
 		return err
 	}
 	target := url.URL{Scheme: "https", Host: settings.Listen, Path: path}
-	if _, port, _ := net.SplitHostPort(settings.Listen); isUnspecified(settings.Listen) {
+	if isUnspecified(settings.Listen) {
+		_, port, _ := net.SplitHostPort(settings.Listen)
 		target.Host = net.JoinHostPort("127.0.0.1", port)
 	}
 	if settings.InsecureHTTP {

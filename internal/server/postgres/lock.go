@@ -231,7 +231,8 @@ func lockedBy(l *Lock) *problem.Error {
 	}
 	p := problem.New(api.Locked, "the stack %s %q since %s%s", byWhom(l.Holder.Kind), l.Holder.Name, period, reasonSuffix(l.Reason)).
 		WithHint("wait, or contact the lock holder; to break the lock, use assize stack unlock --force or tofu force-unlock")
-	if id := l.Holder.ID; l.Holder.Kind == identity.Runner {
+	if l.Holder.Kind == identity.Runner {
+		id := l.Holder.ID
 		p = p.WithHint("a run's lock cannot be broken; wait, or use assize run cancel %s, or assize run recover %s if it is uncertain", id, id)
 	}
 	p.Cause = &Held{Lock: *l}

@@ -45,7 +45,10 @@ func (p *pass) reconcileRepository(ctx context.Context) error {
 	}
 	p.Tip = p.tip
 	unannounced := p.announceEnvPushes(ctx)
-	return cmp.Or(p.saveSubject(ctx), broken, unannounced)
+	if err := p.saveSubject(ctx); err != nil {
+		return err
+	}
+	return cmp.Or(broken, unannounced)
 }
 
 func (p *pass) scanDefaultBranch(ctx context.Context, m *mirror) error {

@@ -91,7 +91,8 @@ func (p *pass) issueUpdates() []issueUpdate {
 	}
 	for _, key := range slices.Sorted(maps.Keys(p.Published.Issues)) {
 		gone := r.Error == "" && r.Member(key) == nil && p.stacks[key].LockedBy == 0
-		if name := report.Code(page.Clip(key, 150)); gone && p.Published.Issues[key].Changes == checkFailed {
+		if gone && p.Published.Issues[key].Changes == checkFailed {
+			name := report.Code(page.Clip(key, 150))
 			updates = append(updates, issueUpdate{key: key,
 				Issue: forge.Issue{Title: "Drift check failed for " + name, Body: name + " is no longer a stack.\n", Closed: true}})
 		}

@@ -22,7 +22,8 @@ func (p *pass) readReviews(ctx context.Context) ([]forge.Review, error) {
 		p.VoidReviews = len(reviews)
 	}
 	users := p.newPeople(ctx)
-	if planned := p.PullRequest; p.rollout != nil && !p.hasNoPlans() {
+	if p.rollout != nil && !p.hasNoPlans() {
+		planned := p.PullRequest
 		planned.Head = p.rollout.Head
 		if len(rollout.Approvers(users, planned, reviews[min(p.SeenReviews, len(reviews)):])) > 0 {
 			p.markApproved()

@@ -77,7 +77,8 @@ func (p *pass) needsForge() bool {
 }
 
 func (p *pass) describePullRequest() {
-	if pr := p.PullRequest; p.rollout != nil {
+	if p.rollout != nil {
+		pr := p.PullRequest
 		p.rollout.PullRequest = &v1.PullRequest{Number: pr.Number, Title: pr.Title, URL: pr.URL, Author: pr.Author, Merged: pr.Merged}
 	}
 }

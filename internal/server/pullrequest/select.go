@@ -56,7 +56,9 @@ func (r *selector) scanHead(ctx context.Context) (err error) {
 		return err
 	}
 	r.out.Graph = new(r.head.Graph.Shape())
-	if err := cmp.Or(r.checkAbsent(), r.checkPatterns(), r.checkNames(keys)); err != nil {
+	absentErr := r.checkAbsent()
+	patternsErr := r.checkPatterns() // adds its warnings even if a stack is absent
+	if err := cmp.Or(absentErr, patternsErr, r.checkNames(keys)); err != nil {
 		return err
 	}
 	if err := r.head.CheckSkipped(keys, r.Skipped); err != nil {

@@ -148,7 +148,8 @@ func describeEntry(e identity.Entry, names map[string]string) auditLine {
 	}
 	clauses := clausesOf(e)
 	for i, clause := range clauses {
-		if verb, rest, _ := strings.Cut(clause, " "); e.Outcome == "done" {
+		if e.Outcome == "done" {
+			verb, rest, _ := strings.Cut(clause, " ")
 			clauses[i] = pastTense(verb) + " " + rest
 		}
 	}

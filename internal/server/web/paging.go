@@ -103,7 +103,8 @@ func (v view) ListPath() string {
 	if v.Error != nil && v.r.PathValue("stack") != "" {
 		return stackPath(v.Org.Name, v.r.PathValue("stack"))
 	}
-	if parts := strings.Split(v.Path, "/"); v.Error != nil {
+	if v.Error != nil {
+		parts := strings.Split(v.Path, "/")
 		return strings.Join(parts[:4], "/") // /orgs/ORG/SECTION
 	}
 	return v.Path

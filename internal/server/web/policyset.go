@@ -113,7 +113,8 @@ func (s *server) replayPolicy(r *request) error {
 	}{Version: v, Totals: map[api.Difference]int{api.NewlyRefused: 0, api.NewlyPassed: 0, api.Same: 0}}
 	for _, p := range plans {
 		stack, id, _ := strings.Cut(p.Path, "/")
-		if row := (replayRow{p, stack, id}); p.Difference == api.Same && len(p.Errors)+len(p.Added)+len(p.Removed) == 0 {
+		row := replayRow{p, stack, id}
+		if p.Difference == api.Same && len(p.Errors)+len(p.Added)+len(p.Removed) == 0 {
 			d.Same = append(d.Same, row)
 		} else {
 			d.Rows = append(d.Rows, row)
