@@ -95,7 +95,9 @@ func (p *pass) buildRollout(ctx context.Context, m *mirror, s selection, r *roll
 	r.Replaced = found.Replaced
 	r.Diagnostics, r.DiagnosticsOmitted = found.Report.Diagnostics, found.Report.Omitted
 	if found.Graph != nil {
-		err = cmp.Or(p.Store.SaveCommitGraph(ctx, p.repository.ID, s.Commit, *found.Graph), err)
+		if saveErr := p.Store.SaveCommitGraph(ctx, p.repository.ID, s.Commit, *found.Graph); saveErr != nil {
+			err = saveErr
+		}
 	}
 	switch {
 	case err != nil && broken != nil && strings.HasSuffix(p.describeMessage(broken), p.describeMessage(err)):
