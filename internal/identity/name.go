@@ -74,8 +74,8 @@ func (n Naming) invalidNameError(why string) *problem.Error {
 
 // Maximum lengths of tag keys and values, in bytes.
 const (
-	tagKeyLongest   = 128
-	tagValueLongest = 256
+	tagKeyMax   = 128
+	tagValueMax = 256
 )
 
 // CheckTag validates a tag. A key must be usable in a comma-separated list, and a value is one line
@@ -83,12 +83,12 @@ const (
 func CheckTag(key, value string) error {
 	const more = "-_.:/=+@ "
 	switch {
-	case key == "" || len(key) > tagKeyLongest || strings.Trim(key, digits62+more) != "" || strings.TrimSpace(key) != key:
+	case key == "" || len(key) > tagKeyMax || strings.Trim(key, digits62+more) != "" || strings.TrimSpace(key) != key:
 		return problem.New(api.Invalid, "invalid tag key: empty, too long or contains an unsupported character").
-			WithHint("1 to %d letters (a to z, A to Z), digits and any of %s", tagKeyLongest, strings.TrimSpace(more))
-	case len(value) > tagValueLongest || !utf8.ValidString(value) || strings.ContainsFunc(value, unicode.IsControl):
+			WithHint("1 to %d letters (a to z, A to Z), digits and any of %s", tagKeyMax, strings.TrimSpace(more))
+	case len(value) > tagValueMax || !utf8.ValidString(value) || strings.ContainsFunc(value, unicode.IsControl):
 		return problem.New(api.Invalid, "invalid tag value: too long or not a single line of text").
-			WithHint("at most %d bytes", tagValueLongest)
+			WithHint("at most %d bytes", tagValueMax)
 	}
 	return nil
 }

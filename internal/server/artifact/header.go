@@ -28,14 +28,14 @@ type header struct {
 	inside  []byte // the body of a small artifact; otherwise it is a separate object
 }
 
-// magic starts every header. Its last byte is the format version, which must change with any addition that an
+// magic starts every header. The format version follows it, and must change with any addition that an
 // older reader could miss.
 const (
-	magic          = "ASSIZE\x00"
-	apart     byte = 1                                  // the body is an object of its own
-	within    byte = 2                                  // it follows the wrapped key
-	fixed          = len(magic) + 1 + len(bodyID{}) + 8 // bytes before the key ID
-	headerMax      = fixed + 1 + 255 + 2 + 65535        // without a body
+	magic             = "ASSIZE\x00"
+	bodySeparate byte = 1                                  // the body is an object of its own
+	bodyInline   byte = 2                                  // it follows the wrapped key
+	fixed             = len(magic) + 1 + len(bodyID{}) + 8 // bytes before the key ID
+	headerMax         = fixed + 1 + 255 + 2 + 65535        // without a body
 )
 
 // Small is the size in bytes up to which an artifact's body is stored in its header. Writing and
@@ -51,9 +51,9 @@ func (h header) encode() []byte {
 
 // encodePrefix returns the bytes before the wrapped key, which are authenticated with it.
 func (h header) encodePrefix() []byte {
-	out := append([]byte(magic), apart)
+	out := append([]byte(magic), bodySeparate)
 	if h.inside != nil {
-		out[len(magic)] = within
+		out[len(magic)] = bodyInline
 	}
 	out = append(out, h.body[:]...)
 	out = binary.BigEndian.AppendUint64(out, uint64(h.size))
@@ -68,8 +68,8 @@ func decodeHeader(data []byte) (header, error) {
 		return h, errors.New("invalid header")
 	}
 	form := data[len(magic)]
-	if form != apart && form != within {
-		return h, fmt.Errorf("unsupported header version %d: must be %d or %d", form, apart, within)
+	if form != bodySeparate && form != bodyInline {
+		return h, fmt.Errorf("unsupported header version %d: must be %d or %d", form, bodySeparate, bodyInline)
 	}
 	copy(h.body[:], data[len(magic)+1:])
 	h.size = int64(binary.BigEndian.Uint64(data[fixed-8:]))
@@ -79,14 +79,14 @@ func decodeHeader(data []byte) (header, error) {
 	}
 	h.keyID, rest = string(rest[:id]), rest[id:]
 	n, follows := int(binary.BigEndian.Uint16(rest)), int64(0)
-	if form == within && h.size <= Small {
+	if form == bodyInline && h.size <= Small {
 		follows = bodySize(h.size, smallSegment)
 	}
-	if n == 0 || form == within && follows == 0 || int64(len(rest)) != 2+int64(n)+follows {
+	if n == 0 || form == bodyInline && follows == 0 || int64(len(rest)) != 2+int64(n)+follows {
 		return h, errors.New("header length does not match its length fields")
 	}
 	h.wrapped = rest[2 : 2+n]
-	if form == within {
+	if form == bodyInline {
 		h.inside = rest[2+n:]
 	}
 	return h, nil

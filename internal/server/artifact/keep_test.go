@@ -20,7 +20,7 @@ func neverReferenced(context.Context, Name) (bool, error) { return false, nil }
 
 // withKeys opens the same artifacts with other keys.
 func (s *Store) withKeys(keys Keys) *Store {
-	return &Store{s.bucket, keys, s.dir, s.root, s.dirs, s.small, s.keeping}
+	return &Store{s.bucket, keys, s.dir, s.root, s.dirs, s.small, s.maintenanceMu}
 }
 
 func ignoreProgress(int, int) {}

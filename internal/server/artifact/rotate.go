@@ -13,10 +13,10 @@ import (
 // that cannot be opened and returns the first such error. An interrupted rotation resumes when
 // called again. After each artifact, progress receives the numbers examined and rewrapped. No other
 // process may Sweep meanwhile.
-func (s *Store) Rotate(ctx context.Context, progress func(looked, anew int)) (int, error) {
-	s.keeping.Lock()
-	defer s.keeping.Unlock()
-	done, looked := 0, 0
+func (s *Store) Rotate(ctx context.Context, progress func(scanned, rewrapped int)) (int, error) {
+	s.maintenanceMu.Lock()
+	defer s.maintenanceMu.Unlock()
+	done, scanned := 0, 0
 	var first error
 	for entry, err := range s.List(ctx) {
 		changed := false
@@ -29,8 +29,8 @@ func (s *Store) Rotate(ctx context.Context, progress func(looked, anew int)) (in
 		if err != nil && first == nil {
 			first = err
 		}
-		looked++
-		progress(looked, done)
+		scanned++
+		progress(scanned, done)
 	}
 	return done, first
 }

@@ -26,14 +26,14 @@ type Store struct {
 	dirs   *directories
 	small  int64 // the size up to which a body is in its header, in bytes
 
-	// keeping serialises Rotate and Sweep within this process only.
-	keeping *sync.Mutex
+	// maintenanceMu serialises Rotate and Sweep within this process only.
+	maintenanceMu *sync.Mutex
 }
 
 // New returns a store in a dedicated bucket or prefix. The bucket must be strongly consistent and
 // support conditional creates, as S3 does (If-None-Match).
 func New(bucket *blob.Bucket, keys Keys) *Store {
-	return &Store{bucket: bucket, keys: keys, keeping: &sync.Mutex{}, dirs: &directories{}, small: Small}
+	return &Store{bucket: bucket, keys: keys, maintenanceMu: &sync.Mutex{}, dirs: &directories{}, small: Small}
 }
 
 func (s *Store) Close() error { return s.bucket.Close() }

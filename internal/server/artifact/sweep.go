@@ -30,8 +30,8 @@ func (s *Store) Sweep(ctx context.Context, now time.Time, grace time.Duration, r
 	if grace < Grace {
 		return swept, problem.New(api.Invalid, "the sweep grace period must be at least %v, got %v", Grace, grace)
 	}
-	s.keeping.Lock()
-	defer s.keeping.Unlock()
+	s.maintenanceMu.Lock()
+	defer s.maintenanceMu.Unlock()
 	before := now.Add(-grace)
 	orphans, err := s.oldBodies(ctx, before)
 	if err != nil {

@@ -111,12 +111,12 @@ const depth = 4
 // never removed, so they need not be synced again for each object, which is half the cost of a
 // small write.
 type directories struct {
-	mu   sync.Mutex
-	firm map[string]bool
+	mu     sync.Mutex
+	synced map[string]bool
 }
 
-// firmMax limits the recorded directories. The record is cleared when it is full.
-const firmMax = 10_000
+// syncedMax limits the recorded directories. The record is cleared when it is full.
+const syncedMax = 10_000
 
 // syncDirectory flushes a directory's changes, and its ancestors' entries, to disk.
 func (d *directories) syncDirectory(dir string) error {
@@ -142,16 +142,16 @@ func (d *directories) syncDirectory(dir string) error {
 func (d *directories) isSynced(dir string) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.firm[dir]
+	return d.synced[dir]
 }
 
 func (d *directories) markSynced(dirs []string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.firm == nil || len(d.firm) > firmMax {
-		d.firm = map[string]bool{}
+	if d.synced == nil || len(d.synced) > syncedMax {
+		d.synced = map[string]bool{}
 	}
 	for _, dir := range dirs {
-		d.firm[dir] = true
+		d.synced[dir] = true
 	}
 }

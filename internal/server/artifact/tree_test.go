@@ -17,8 +17,8 @@ func TestDirectories(t *testing.T) {
 		}
 	}
 	var d directories
-	if err := d.syncDirectory(at("header/state/missing")); err == nil || len(d.firm) != 0 {
-		t.Errorf("a directory that is not there: %v, and it is known: %v", err, d.firm)
+	if err := d.syncDirectory(at("header/state/missing")); err == nil || len(d.synced) != 0 {
+		t.Errorf("a directory that is not there: %v, and it is known: %v", err, d.synced)
 	}
 	if err := d.syncDirectory(at("header/state/a")); err != nil {
 		t.Fatal(err)

@@ -36,7 +36,7 @@ func (s *Store) writeDraft(ctx context.Context, kind, owner string, r io.Reader)
 	case err != nil:
 		return draft{}, writeError(err)
 	case int64(len(begin)) <= s.small:
-		err = d.keepInside(begin)
+		err = d.encryptInline(begin)
 	default:
 		err = s.writeBody(ctx, &d, io.MultiReader(bytes.NewReader(begin), r))
 	}
@@ -47,8 +47,8 @@ func (s *Store) writeDraft(ctx context.Context, kind, owner string, r io.Reader)
 	return d, nil
 }
 
-// keepInside encrypts a small body for storage in the header.
-func (d *draft) keepInside(data []byte) error {
+// encryptInline encrypts a small body for storage in the header.
+func (d *draft) encryptInline(data []byte) error {
 	c, err := newCipher(d.dataKey, smallSegment)
 	if err != nil {
 		return err
@@ -128,11 +128,11 @@ func (s *Store) commitDraft(ctx context.Context, name Name, d draft) error {
 // A header is only ever replaced by one that names a body just written: rewriting an old one could
 // restore one whose body is being removed.
 func (s *Store) joinExisting(ctx context.Context, name Name, d draft, h header) error {
-	there, since, err := s.statHeader(ctx, name)
+	existing, since, err := s.statHeader(ctx, name)
 	switch {
 	case err != nil:
 		return err
-	case there.body == h.body:
+	case existing.body == h.body:
 		return nil // a retry after S3's first response was lost
 	case d.written.Sub(since) < Grace/4:
 		s.dropDraft(ctx, d)

@@ -54,35 +54,35 @@ type model struct {
 	holder  int // -1 if unlocked
 	seen    bool
 	lost    map[int]int64 // by client, the lowest serial at which its lock was broken
-	made    []made        // in the order in which they became current
+	written []written     // in the order in which they became current
 	begun   []begun
 	texts   int
 }
 
-type made struct {
+type written struct {
 	id, text, lineage string
 	serial            int64
 }
 
 // A begun version has been announced, and may still await its upload.
 type begun struct {
-	made
+	written
 	secret string
 	open   bool
 	whole  bool
 }
 
-func (m *model) head() *made {
-	if len(m.made) == 0 {
+func (m *model) head() *written {
+	if len(m.written) == 0 {
 		return nil
 	}
-	return &m.made[len(m.made)-1]
+	return &m.written[len(m.written)-1]
 }
 
 // nextWrite returns what a step would write.
-func (m *model) nextWrite(s step) (made, control.StateRequest) {
+func (m *model) nextWrite(s step) (written, control.StateRequest) {
 	m.texts++
-	w := made{serial: int64(s.Serial), lineage: lineage}
+	w := written{serial: int64(s.Serial), lineage: lineage}
 	if h := m.head(); h != nil {
 		w.serial, w.lineage = h.serial+int64(s.Serial), h.lineage
 	}
@@ -102,7 +102,7 @@ func (m *model) nextWrite(s step) (made, control.StateRequest) {
 
 // expectedResult returns a write's expected error code, or "", and whether its content is already
 // stored.
-func (m *model) expectedResult(s step, w made) (code api.Code, replay bool) {
+func (m *model) expectedResult(s step, w written) (code api.Code, replay bool) {
 	h := m.head()
 	switch {
 	case m.holder < 0:
@@ -150,8 +150,8 @@ func (m *model) close() {
 }
 
 // recordCurrent records a new current version.
-func (m *model) recordCurrent(w made) {
-	m.made, m.seen = append(m.made, w), false
+func (m *model) recordCurrent(w written) {
+	m.written, m.seen = append(m.written, w), false
 }
 
 // doStep executes a step and checks its result.
@@ -231,16 +231,16 @@ func (m *model) beginWrite(t *testing.T, s step, who identity.Principal) (api.Co
 		if !replay {
 			m.close()
 		}
-		m.begun = append(m.begun, begun{made: w, secret: up.State, open: !replay, whole: replay})
+		m.begun = append(m.begun, begun{written: w, secret: up.State, open: !replay, whole: replay})
 	}
 	return code, err
 }
 
 func (m *model) rollBack(t *testing.T, s step, who identity.Principal) (code api.Code, err error) {
-	if len(m.made) == 0 {
+	if len(m.written) == 0 {
 		return "", nil
 	}
-	old := m.made[s.Pick%len(m.made)]
+	old := m.written[s.Pick%len(m.written)]
 	v, err := m.RollbackState(t.Context(), who, old.id, "")
 	switch {
 	case s.Client == 2:
@@ -291,7 +291,7 @@ func (m *model) putBytes(t *testing.T, s step) {
 		t.Errorf("%+v: %v", s, err)
 	case b.open:
 		b.open, b.whole = false, true
-		m.recordCurrent(b.made)
+		m.recordCurrent(b.written)
 	}
 }
 
@@ -303,7 +303,7 @@ func (k killer) Read([]byte) (int, error) {
 	return 0, io.EOF
 }
 
-func (m *model) readBack(t *testing.T, who identity.Principal, want made) {
+func (m *model) readBack(t *testing.T, who identity.Principal, want written) {
 	t.Helper()
 	v, r, err := m.OpenState(t.Context(), who, want.id)
 	if err != nil {
@@ -325,7 +325,7 @@ func TestModel(t *testing.T) {
 			t.Parallel()
 			w := newWorld(t)
 			m := &model{world: w, chance: rand.New(rand.NewPCG(uint64(seed), 0)), holder: -1, clients: []identity.Principal{w.owner, w.newMember(t, "second", identity.Maintainer), w.newMember(t, "third", identity.Applier)}}
-			defer func() { t.Logf("%d versions, %d begun", len(m.made), len(m.begun)) }()
+			defer func() { t.Logf("%d versions, %d begun", len(m.written), len(m.begun)) }()
 			for i := range 120 {
 				s := m.next()
 				m.doStep(t, s)
@@ -351,15 +351,15 @@ func (m *model) checkState(t *testing.T) {
 	}
 	whole := slices.DeleteFunc(all, func(v postgres.StateVersion) bool { return v.Status != state.Finalized })
 	slices.SortFunc(whole, func(a, b postgres.StateVersion) int { return int(a.Sequence - b.Sequence) })
-	if len(whole) != len(m.made) {
-		t.Fatalf("%d versions are there, and %d were acknowledged", len(whole), len(m.made))
+	if len(whole) != len(m.written) {
+		t.Fatalf("%d versions are there, and %d were acknowledged", len(whole), len(m.written))
 	}
 	for i, v := range whole {
-		if v.ID != m.made[i].id || v.Sequence != int64(i+1) || v.MD5 != md5Hex(m.made[i].text) {
-			t.Fatalf("version %d is %+v, want %+v", i+1, v, m.made[i])
+		if v.ID != m.written[i].id || v.Sequence != int64(i+1) || v.MD5 != md5Hex(m.written[i].text) {
+			t.Fatalf("version %d is %+v, want %+v", i+1, v, m.written[i])
 		}
 	}
-	for _, one := range m.made[max(0, len(m.made)-2):] {
+	for _, one := range m.written[max(0, len(m.written)-2):] {
 		m.readBack(t, m.other, one)
 	}
 }

@@ -16,7 +16,7 @@ import (
 // quarantineState stores the content of a rejected write and returns the rejection, adding any storage
 // failure.
 func (c *Control) quarantineState(ctx context.Context, who identity.Principal, stack string, got receivedState, w state.Write, refusal error) error {
-	reason := refusedFor(refusal)
+	reason := rejectionReason(refusal)
 	if reason == state.Fits {
 		return refusal
 	}
@@ -31,8 +31,8 @@ func (c *Control) quarantineState(ctx context.Context, who identity.Principal, s
 	return errors.Join(refusal, err)
 }
 
-// refusedFor returns the reason for a rejected write, or state.Fits if err is not a rejection.
-func refusedFor(err error) state.Reason {
+// rejectionReason returns the reason for a rejected write, or state.Fits if err is not a rejection.
+func rejectionReason(err error) state.Reason {
 	var r *state.Refused
 	switch {
 	case err == nil:

@@ -148,7 +148,7 @@ func (w world) compareAcknowledged(t *testing.T, kept []acknowledged) {
 			continue
 		}
 		m := model{world: w}
-		m.readBack(t, w.other, made{id: v.ID, text: kept[at].text, serial: v.Serial, lineage: lineage})
+		m.readBack(t, w.other, written{id: v.ID, text: kept[at].text, serial: v.Serial, lineage: lineage})
 	}
 	if len(whole) != len(kept) || len(kept) < 10 {
 		t.Errorf("%d versions are there, and %d were acknowledged", len(whole), len(kept))

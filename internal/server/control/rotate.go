@@ -22,7 +22,7 @@ type Rotated struct {
 // excludes sweeps and other rotations in all processes: an artifact that is removed while its
 // header is written would come back without a body. It is for the operator and checks no
 // permissions.
-func (c *Control) Rotate(ctx context.Context, progress func(looked, anew int)) (Rotated, error) {
+func (c *Control) Rotate(ctx context.Context, progress func(scanned, rewrapped int)) (Rotated, error) {
 	var done Rotated
 	err := c.store.Maintain(ctx, func(ctx context.Context, _ *postgres.Maintenance) error {
 		var errSecrets, errArtifacts error

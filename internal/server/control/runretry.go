@@ -49,14 +49,14 @@ func (c *Control) RetryRun(ctx context.Context, who identity.Principal, id strin
 // AddConfiguration stores a .tar.gz as a configuration of a stack, and returns its ID. It uses only the flags of kind.
 func (c *Control) AddConfiguration(ctx context.Context, who identity.Principal, stack string, kind postgres.Configuration, archive io.Reader) (string, error) {
 	kind.Source, kind.Provisional = "tfe-api", kind.Provisional && !kind.Speculative
-	var made postgres.Configuration
+	var created postgres.Configuration
 	var secret string
 	err := c.UpdateStack(ctx, stack, func(u *postgres.Update) (err error) {
-		made, secret, err = u.CreateConfiguration(ctx, who, stack, kind)
+		created, secret, err = u.CreateConfiguration(ctx, who, stack, kind)
 		return err
 	})
 	if err != nil {
 		return "", err
 	}
-	return made.ID, c.UploadConfiguration(ctx, made.ID, secret, archive)
+	return created.ID, c.UploadConfiguration(ctx, created.ID, secret, archive)
 }

@@ -80,19 +80,19 @@ func (c *Control) ChangeRunSettings(ctx context.Context, who identity.Principal,
 
 // CreateStack creates a stack in a project, by ID, or in the organisation's default
 // project. If it inherits no execution mode, it gets the server's default.
-func (c *Control) CreateStack(ctx context.Context, who identity.Principal, organisation, project, name string) (made postgres.Stack, err error) {
+func (c *Control) CreateStack(ctx context.Context, who identity.Principal, organisation, project, name string) (created postgres.Stack, err error) {
 	err = c.Update(ctx, func(u *postgres.Update) error {
 		o, err := u.Home(ctx, who, organisation)
 		if err != nil {
 			return err
 		}
-		made, err = c.AddStack(ctx, u, who, postgres.Stack{Organisation: o.ID, Project: cmp.Or(project, o.Project), Name: name})
+		created, err = c.AddStack(ctx, u, who, postgres.Stack{Organisation: o.ID, Project: cmp.Or(project, o.Project), Name: name})
 		if err != nil || c.DefaultExecutionMode() == run.ModeLocal {
 			return err
 		}
-		return u.DefaultExecutionMode(ctx, who, made, c.DefaultExecutionMode())
+		return u.DefaultExecutionMode(ctx, who, created, c.DefaultExecutionMode())
 	})
-	return made, err
+	return created, err
 }
 
 // AddStack validates and stores a new stack of s.Organisation, for every protocol.
@@ -100,11 +100,11 @@ func (c *Control) AddStack(ctx context.Context, u *postgres.Update, who identity
 	if err := validateStack(ctx, u, who, s, run.DefaultSettings()); err != nil {
 		return s, err
 	}
-	made, err := u.CreateStack(ctx, who, s)
-	if err == nil && made.Organisation != s.Organisation {
-		return made, problem.New(api.NotFound, "the project belongs to another organisation").WithHint("assize project list")
+	created, err := u.CreateStack(ctx, who, s)
+	if err == nil && created.Organisation != s.Organisation {
+		return created, problem.New(api.NotFound, "the project belongs to another organisation").WithHint("assize project list")
 	}
-	return made, err
+	return created, err
 }
 
 // SaveStack validates and stores a stack's new name, project and settings, for every protocol.

@@ -69,11 +69,11 @@ func (c *Control) Login(ctx context.Context, r LoginRequest, code, verifier stri
 		return identity.Token{}, identity.Credential{}, no
 	}
 	var token identity.Token
-	var made identity.Credential
+	var created identity.Credential
 	err = c.Update(ctx, func(u *postgres.Update) (err error) {
-		token, made, err = u.CreateToken(ctx, who, postgres.TokenRequest{
+		token, created, err = u.CreateToken(ctx, who, postgres.TokenRequest{
 			Owner: who.ID, Description: "tofu login, " + time.Now().UTC().Format(time.DateOnly), Expires: time.Now().Add(tokenLife), DefaultExpiry: true})
 		return err
 	})
-	return token, made, err
+	return token, created, err
 }

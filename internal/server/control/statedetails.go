@@ -18,18 +18,18 @@ type details struct {
 	Resources []state.Resource `json:"resources"`
 }
 
-// keepOutputs stores the outputs that a client sends before the state. They contain secrets, so they go in an
+// storeOutputs stores the outputs that a client sends before the state. They contain secrets, so they go in an
 // encrypted artifact.
-func (c *Control) keepOutputs(ctx context.Context, stack string, text []byte) (digest string, count int, err error) {
+func (c *Control) storeOutputs(ctx context.Context, stack string, text []byte) (digest string, count int, err error) {
 	outputs, err := state.ParseOutputs(text)
 	if err != nil {
 		return "", 0, problem.New(api.Invalid, "invalid state outputs: must be a JSON object of outputs within the size limit")
 	}
-	digest, err = c.keepDetails(ctx, stack, details{Outputs: outputs})
+	digest, err = c.storeDetails(ctx, stack, details{Outputs: outputs})
 	return digest, len(outputs), err
 }
 
-func (c *Control) keepDetails(ctx context.Context, stack string, d details) (string, error) {
+func (c *Control) storeDetails(ctx context.Context, stack string, d details) (string, error) {
 	if len(d.Outputs) == 0 && len(d.Resources) == 0 {
 		return "", nil
 	}
@@ -55,7 +55,7 @@ func (c *Control) detailsOf(ctx context.Context, v postgres.StateVersion) (detai
 	return details{Outputs: contents.Outputs, Resources: contents.Resources}, err
 }
 
-// readDetails reads an artifact written by keepDetails.
+// readDetails reads an artifact written by storeDetails.
 func (c *Control) readDetails(ctx context.Context, stack, digest string) (details, error) {
 	var d details
 	if digest == "" {
@@ -90,7 +90,7 @@ func (c *Control) storeStateDetails(ctx context.Context, stack string, got recei
 	var digest string
 	var err error
 	if len(outputs) > 0 || got.size > artifact.Small {
-		digest, err = c.keepDetails(ctx, stack, d)
+		digest, err = c.storeDetails(ctx, stack, d)
 	}
 	k := postgres.Kept{Artifact: got.digest, Size: got.size, Details: digest, Outputs: len(d.Outputs), Resources: got.Managed,
 		Format: got.Format, Tool: got.Tool, Encrypted: got.Encrypted}

@@ -21,7 +21,7 @@ func (c *Control) BeginState(ctx context.Context, who identity.Principal, stack 
 	var err error
 	if len(r.Outputs) > 0 { // store nothing for a caller without write permission
 		if err = c.mayWrite(ctx, who, stack); err == nil {
-			n.Details, n.Outputs, err = c.keepOutputs(ctx, stack, r.Outputs)
+			n.Details, n.Outputs, err = c.storeOutputs(ctx, stack, r.Outputs)
 		}
 	}
 	if err != nil {

@@ -47,8 +47,8 @@ func (c *Control) IssueURLToken(ctx context.Context, who identity.Principal, use
 	if err != nil {
 		return "", err
 	}
-	shut, err := sealed.Encrypt(ctx, c.keys, urlTokenLocation(use, id), text)
-	return base64.RawURLEncoding.EncodeToString(shut), err
+	ciphertext, err := sealed.Encrypt(ctx, c.keys, urlTokenLocation(use, id), text)
+	return base64.RawURLEncoding.EncodeToString(ciphertext), err
 }
 
 func urlTokenLocation(use URLTokenUse, id string) sealed.Location {
@@ -58,11 +58,11 @@ func urlTokenLocation(use URLTokenUse, id string) sealed.Location {
 // RedeemURLToken returns the principal of a temporary URL token. Permissions are checked at use, so
 // revoking a role takes effect immediately.
 func (c *Control) RedeemURLToken(ctx context.Context, use URLTokenUse, id, shown string) (identity.Principal, error) {
-	shut, err := base64.RawURLEncoding.DecodeString(shown)
+	ciphertext, err := base64.RawURLEncoding.DecodeString(shown)
 	if err != nil {
 		return identity.Principal{}, invalidURLTokenError(err)
 	}
-	text, err := sealed.Open(ctx, c.keys, urlTokenLocation(use, id), shut)
+	text, err := sealed.Open(ctx, c.keys, urlTokenLocation(use, id), ciphertext)
 	if problem.Code(err) == api.Unavailable {
 		return identity.Principal{}, err
 	}

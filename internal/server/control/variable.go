@@ -107,12 +107,12 @@ func (c *Control) CreateVariable(ctx context.Context, who identity.Principal, of
 	if err != nil {
 		return Variable{}, err
 	}
-	var made postgres.Variable
+	var created postgres.Variable
 	err = c.Update(ctx, func(u *postgres.Update) (err error) {
-		made, err = u.CreateVariable(ctx, who, of, x)
+		created, err = u.CreateVariable(ctx, who, of, x)
 		return err
 	})
-	return c.showOne(ctx, made, err)
+	return c.showOne(ctx, created, err)
 }
 
 // ChangeVariable updates a variable in a stack or variable set. A nil value keeps the stored one.

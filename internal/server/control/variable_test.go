@@ -31,8 +31,8 @@ func (w world) withKeys(t *testing.T, keys ...string) *control.Control {
 func TestRotateSecrets(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	old, anew := artifact.NewKey(), artifact.NewKey()
-	before, both, after := w.withKeys(t, old), w.withKeys(t, anew, old), w.withKeys(t, anew)
+	old, newKey := artifact.NewKey(), artifact.NewKey()
+	before, both, after := w.withKeys(t, old), w.withKeys(t, newKey, old), w.withKeys(t, newKey)
 	var ids []string
 	for i := range 3 {
 		x, err := before.CreateVariable(t.Context(), w.owner, w.stack, postgres.Variable{Category: "terraform", Key: fmt.Sprint("key", i)}, fmt.Sprint("value", i))

@@ -50,11 +50,11 @@ func isRefusal(err error) bool {
 // CreateVariableSet creates a set in s.Organisation.
 func (c *Control) CreateVariableSet(ctx context.Context, who identity.Principal, s postgres.VariableSet) (postgres.VariableSet, error) {
 	return updateResult(ctx, c, func(u *postgres.Update) (postgres.VariableSet, error) {
-		made, err := u.CreateVariableSet(ctx, who, s)
-		if err == nil && made.Organisation != s.Organisation {
-			return made, problem.New(api.NotFound, "the project belongs to another organisation").WithHint("assize project list")
+		created, err := u.CreateVariableSet(ctx, who, s)
+		if err == nil && created.Organisation != s.Organisation {
+			return created, problem.New(api.NotFound, "the project belongs to another organisation").WithHint("assize project list")
 		}
-		return made, err
+		return created, err
 	})
 }
 

@@ -213,7 +213,7 @@ func (s *Settings) tlsConfig(now time.Time) (*tls.Config, error) {
 	if s.InsecureHTTP {
 		return nil, nil
 	}
-	show := newFilePresenter(s.Certificate, s.CertificateKey)
+	source := newFilePresenter(s.Certificate, s.CertificateKey)
 	if s.Certificate == "" {
 		authority, err := openAuthority(s.Data, now)
 		if err != nil {
@@ -226,11 +226,11 @@ func (s *Settings) tlsConfig(now time.Time) (*tls.Config, error) {
 		if public, err := url.Parse(s.PublicURL); err == nil && isUnspecified(s.Listen) {
 			host = public.Hostname()
 		}
-		show = authority.newPresenter(host)
+		source = authority.newPresenter(host)
 	}
-	if _, err := show.getCertificate(nil); err != nil { // fail at start-up, not at the first handshake
+	if _, err := source.getCertificate(nil); err != nil { // fail at start-up, not at the first handshake
 		return nil, problem.New(api.Invalid, "cannot load the TLS certificate: %w", err).
 			WithHint("--tls-cert and --tls-key must be a matching pair of PEM files")
 	}
-	return &tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: show.getCertificate}, nil
+	return &tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: source.getCertificate}, nil
 }

@@ -45,11 +45,11 @@ func (w writer) do(method, path, body string) []byte {
 		return nil
 	}
 	defer res.Body.Close()
-	answer, err := io.ReadAll(res.Body)
+	responseBody, err := io.ReadAll(res.Body)
 	if err != nil || res.StatusCode >= 300 {
-		w.t.Errorf("%s %s: %d %s %v", method, path, res.StatusCode, answer, err)
+		w.t.Errorf("%s %s: %d %s %v", method, path, res.StatusCode, responseBody, err)
 	}
-	return answer
+	return responseBody
 }
 
 func (w writer) createAndLock() {

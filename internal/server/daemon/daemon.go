@@ -151,12 +151,12 @@ func (s *Server) listenAndServe(ctx context.Context) error {
 	if s.tracer, err = newTracer(ctx, s.settings.Traces); err != nil {
 		return err
 	}
-	patience := defaultPace().patience
+	idleTimeout := defaultPace().idleTimeout
 	s.http = &http.Server{
 		Handler: s.rootHandler(), TLSConfig: tls, ErrorLog: slog.NewLogLogger(s.log.Handler(), slog.LevelDebug),
 		// Idle clients must not hold connections. The body's deadline depends on its size: see pace.
-		ReadHeaderTimeout: patience, IdleTimeout: 2 * time.Minute, MaxHeaderBytes: 64 << 10,
-		HTTP2: &http.HTTP2Config{WriteByteTimeout: patience, SendPingTimeout: patience, PingTimeout: patience / 2},
+		ReadHeaderTimeout: idleTimeout, IdleTimeout: 2 * time.Minute, MaxHeaderBytes: 64 << 10,
+		HTTP2: &http.HTTP2Config{WriteByteTimeout: idleTimeout, SendPingTimeout: idleTimeout, PingTimeout: idleTimeout / 2},
 	}
 	working, stop := context.WithCancel(context.WithoutCancel(ctx))
 	s.stopWork = stop

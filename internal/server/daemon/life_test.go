@@ -38,16 +38,16 @@ func TestStop(t *testing.T) {
 	req.Header.Set("Authorization", "Bearer "+s.Token)
 	req.Header.Set("Content-Type", "application/vnd.api+json")
 	client := s.Client(t)
-	answered := make(chan int, 1)
+	responded := make(chan int, 1)
 	go func() {
 		res, err := client.Do(req)
 		if err != nil {
 			t.Error(err)
-			answered <- 0
+			responded <- 0
 			return
 		}
 		res.Body.Close()
-		answered <- res.StatusCode
+		responded <- res.StatusCode
 	}()
 	if _, err := io.WriteString(sender, `{"data":{"type":"organizations",`); err != nil {
 		t.Fatal(err)
@@ -73,7 +73,7 @@ func TestStop(t *testing.T) {
 		t.Fatal(err)
 	}
 	sender.Close()
-	if status := <-answered; status != 201 {
+	if status := <-responded; status != 201 {
 		t.Errorf("the request that ran was answered with %d", status)
 	}
 	if err := <-stopped; err != nil {

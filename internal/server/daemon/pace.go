@@ -8,18 +8,18 @@ import (
 )
 
 // A pace is a client's minimum transfer rate (docs/operations/server.md#timeouts). An idle client
-// is disconnected after patience. The total wait for a body is patience plus one second per slowest
+// is disconnected after idleTimeout. The total wait for a body is idleTimeout plus one second per minRate
 // bytes.
 type pace struct {
-	patience time.Duration
-	slowest  int64
+	idleTimeout time.Duration
+	minRate     int64
 }
 
 // defaultPace lets 300 MB take hours on a slow link, but disconnects a client that sends one byte a second after
 // 30 seconds.
-func defaultPace() pace { return pace{patience: 30 * time.Second, slowest: 16 << 10} }
+func defaultPace() pace { return pace{idleTimeout: 30 * time.Second, minRate: 16 << 10} }
 
-// chunk is the number of response bytes that a client must read within patience.
+// chunk is the number of response bytes that a client must read within idleTimeout.
 const chunk = 64 << 10
 
 // limitSlowClients lets no client hold a request open by being slow.
@@ -31,7 +31,7 @@ func (p pace) limitSlowClients(next http.Handler) http.Handler {
 		next.ServeHTTP(&pacedWriter{ResponseWriter: w, pace: p, control: c}, r)
 		if !b.ended {
 			// The server still reads the unread rest of the body, up to a limit.
-			_ = c.SetReadDeadline(time.Now().Add(p.patience / 6))
+			_ = c.SetReadDeadline(time.Now().Add(p.idleTimeout / 6))
 		}
 	})
 }
@@ -48,7 +48,7 @@ type pacedBody struct {
 
 func (b *pacedBody) Read(p []byte) (int, error) {
 	begin := time.Now()
-	left := b.pace.patience + time.Duration(b.read/b.pace.slowest)*time.Second - b.waited
+	left := b.pace.idleTimeout + time.Duration(b.read/b.pace.minRate)*time.Second - b.waited
 	// Setting a deadline fails only in handler tests.
 	_ = b.control.SetReadDeadline(begin.Add(left))
 	n, err := b.ReadCloser.Read(p)
@@ -70,7 +70,7 @@ type pacedWriter struct {
 func (w *pacedWriter) Write(p []byte) (written int, err error) {
 	for len(p) > 0 && err == nil {
 		n := min(len(p), chunk)
-		_ = w.control.SetWriteDeadline(time.Now().Add(w.pace.patience))
+		_ = w.control.SetWriteDeadline(time.Now().Add(w.pace.idleTimeout))
 		n, err = w.ResponseWriter.Write(p[:n])
 		written, p = written+n, p[n:]
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 // quickPace returns a pace for tests: half a second, and a second more for each KB.
-func quickPace() pace { return pace{patience: 500 * time.Millisecond, slowest: 1 << 10} }
+func quickPace() pace { return pace{idleTimeout: 500 * time.Millisecond, minRate: 1 << 10} }
 
 // TestSlowClients checks that a stalled client is dropped quickly, that a steady one may take much
 // longer, and that the deadline ends with the request's last byte.
@@ -27,7 +27,7 @@ func TestSlowClients(t *testing.T) {
 	s := httptest.NewServer(quickPace().limitSlowClients(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		n, err := io.Copy(io.Discard, r.Body)
 		seen <- outcome{n, err}
-		time.Sleep(quickPace().patience * 3 / 2) // the response may be slow
+		time.Sleep(quickPace().idleTimeout * 3 / 2) // the response may be slow
 		if err == nil && r.Context().Err() != nil {
 			t.Errorf("%s: a request that had ended was cut off", r.URL)
 		}
@@ -62,8 +62,8 @@ func TestSlowClients(t *testing.T) {
 			t.Errorf("%s: %d bytes and %v", name, got.read, got.err)
 		}
 		if c.whole {
-			answer, err := http.ReadResponse(bufio.NewReader(conn), nil)
-			if err != nil || answer.StatusCode != 200 {
+			response, err := http.ReadResponse(bufio.NewReader(conn), nil)
+			if err != nil || response.StatusCode != 200 {
 				t.Errorf("%s: %v", name, err)
 			}
 		}
@@ -130,9 +130,9 @@ func TestSlowClientsOfHTTP2(t *testing.T) {
 		if r.ProtoMajor != 2 {
 			t.Errorf("%s", r.Proto)
 		}
-		time.Sleep(quickPace().patience * 3 / 2) // before it reads the body
+		time.Sleep(quickPace().idleTimeout * 3 / 2) // before it reads the body
 		n, err := io.Copy(io.Discard, r.Body)
-		time.Sleep(quickPace().patience * 3 / 2)
+		time.Sleep(quickPace().idleTimeout * 3 / 2)
 		seen <- outcome{n, err}
 		_, _ = io.WriteString(w, "done")
 	})))

@@ -21,7 +21,7 @@ type Rotation struct {
 // (docs/guides/secrets.md#key-rotation). The server may be running, unless it has a private
 // Postgres, which only one process can use. Rotate creates and migrates nothing, and rejects
 // storage that is not the server's, since finding nothing there would prove nothing.
-func Rotate(ctx context.Context, settings Settings, progress func(looked, anew int)) (Rotation, error) {
+func Rotate(ctx context.Context, settings Settings, progress func(scanned, rewrapped int)) (Rotation, error) {
 	if err := settings.checkExisting(); err != nil {
 		return Rotation{}, err
 	}

@@ -36,18 +36,18 @@ func doNothing(int, int) {}
 func TestRotate(t *testing.T) {
 	t.Parallel()
 	s := daemontest.Start(t, daemontest.Options{})
-	old, anew := s.ArtifactKey, artifact.NewKey()
+	old, newKey := s.ArtifactKey, artifact.NewKey()
 	w := writer{t: t, client: s.Client(t), url: s.URL, token: s.Token}
 	w.createAndLock()
 	for serial := range 3 {
 		w.writeVersion(serial + 1)
 	}
 	w.do("POST", "/api/v2/organizations/default/ssh-keys", `{"data":{"type":"ssh-keys","attributes":{"name":"k","value":"a key"}}}`)
-	var made struct{ Data struct{ ID string } }
-	if err := json.Unmarshal(w.do("POST", "/api/v2/organizations/default/varsets", `{"data":{"type":"varsets","attributes":{"name":"of all","global":true}}}`), &made); err != nil {
+	var created struct{ Data struct{ ID string } }
+	if err := json.Unmarshal(w.do("POST", "/api/v2/organizations/default/varsets", `{"data":{"type":"varsets","attributes":{"name":"of all","global":true}}}`), &created); err != nil {
 		t.Fatal(err)
 	}
-	variables := "/api/v2/varsets/" + made.Data.ID + "/relationships/vars"
+	variables := "/api/v2/varsets/" + created.Data.ID + "/relationships/vars"
 	w.do("POST", variables, `{"data":{"type":"vars","attributes":{"key":"region","value":"eu-1","category":"terraform"}}}`)
 	w.do("POST", variables, `{"data":{"type":"vars","attributes":{"key":"secret","value":"canary-4f1e","category":"env","sensitive":true}}}`)
 	if err := s.Stop(t.Context()); err != nil {
@@ -56,12 +56,12 @@ func TestRotate(t *testing.T) {
 
 	// Every process has the new key first. The next rotation finishes an interrupted one, and writes
 	// in between need only the new key.
-	s = restartWithKeys(t, s, anew, old)
+	s = restartWithKeys(t, s, newKey, old)
 	w.client, w.url = s.Client(t), s.URL
-	settings := settingsWithKeys(daemon.Defaults(func(string) string { return "" }), s, anew, old)
+	settings := settingsWithKeys(daemon.Defaults(func(string) string { return "" }), s, newKey, old)
 	ctx, breakOff := context.WithCancel(t.Context())
-	first, err := daemon.Rotate(ctx, settings, func(_, anew int) {
-		if anew == 1 {
+	first, err := daemon.Rotate(ctx, settings, func(_, rewrapped int) {
+		if rewrapped == 1 {
 			w.writeVersion(4)
 			breakOff()
 		}
@@ -81,7 +81,7 @@ func TestRotate(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	s = restartWithKeys(t, s, anew)
+	s = restartWithKeys(t, s, newKey)
 	w.client, w.url = s.Client(t), s.URL
 	if got := w.currentSerial(); got != 4 {
 		t.Errorf("the serial is %d", got)
@@ -89,7 +89,7 @@ func TestRotate(t *testing.T) {
 	if got := string(w.do("GET", variables, "")); !strings.Contains(got, `"eu-1"`) || strings.Contains(got, "canary") {
 		t.Errorf("the variables are %s", got)
 	}
-	keys, err := artifact.ParseRing(anew)
+	keys, err := artifact.ParseRing(newKey)
 	if err != nil {
 		t.Fatal(err)
 	}

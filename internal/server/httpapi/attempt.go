@@ -67,7 +67,7 @@ func (s *server) runnerRoutes() map[string]func(context.Context, runnerCall) (an
 		attempt.LogRoute: func(ctx context.Context, r runnerCall) (any, error) {
 			sequence, err := strconv.ParseInt(r.PathValue("sequence"), 10, 64)
 			if err != nil {
-				return nil, noSuchThing()
+				return nil, notFoundError()
 			}
 			return nothing{}, c.AppendLog(ctx, r.attempt, sequence, r.Body)
 		},

@@ -106,14 +106,14 @@ func validBody(e endpoint) io.Reader {
 func TestStacks(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
-	made := mustCall[v1.Stack](t, s, s.ann, v1.CreateStack{Organisation: "acme", Name: "database"})
-	for _, in := range []httpbind.Request{v1.ShowStack{Stack: made.ID}, v1.FindStack{Organisation: "acme", Name: "DATABASE"}} {
-		if got := mustCall[v1.Stack](t, s, s.ann, in); got != made {
-			t.Errorf("%+v, want what was created: %+v", got, made)
+	created := mustCall[v1.Stack](t, s, s.ann, v1.CreateStack{Organisation: "acme", Name: "database"})
+	for _, in := range []httpbind.Request{v1.ShowStack{Stack: created.ID}, v1.FindStack{Organisation: "acme", Name: "DATABASE"}} {
+		if got := mustCall[v1.Stack](t, s, s.ann, in); got != created {
+			t.Errorf("%+v, want what was created: %+v", got, created)
 		}
 	}
 	found := mustCall[v1.Page[v1.Stack]](t, s, s.ann, v1.ListStacks{Organisation: "acme", Search: "BASE"})
-	if len(found.Items) != 1 || found.Items[0] != made || found.Next != "" {
+	if len(found.Items) != 1 || found.Items[0] != created || found.Next != "" {
 		t.Errorf("%+v", found)
 	}
 	if got := s.sendChecked(t, s.ann, v1.CreateStack{Organisation: "acme", Name: "database"}); got.status != http.StatusConflict {
@@ -127,8 +127,8 @@ func TestStacks(t *testing.T) {
 func TestTokens(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
-	made := mustCall[v1.Token](t, s, s.ann, v1.CreateToken{Description: "for CI"})
-	if me := mustCall[v1.Caller](t, s, made.Token, v1.Whoami{}); me.ID != s.who.ID || me.Name != "ann" {
+	created := mustCall[v1.Token](t, s, s.ann, v1.CreateToken{Description: "for CI"})
+	if me := mustCall[v1.Caller](t, s, created.Token, v1.Whoami{}); me.ID != s.who.ID || me.Name != "ann" {
 		t.Errorf("%+v", me)
 	}
 	robot := mustCall[v1.Token](t, s, s.ann, v1.CreateToken{Owner: s.stack.Organisation, Role: "reader", Description: "a job"})
@@ -140,10 +140,10 @@ func TestTokens(t *testing.T) {
 			t.Errorf("a list shows a token: %+v", token)
 		}
 	}
-	if got := s.sendChecked(t, s.ann, v1.RevokeToken{Token: made.ID}); got.status != http.StatusNoContent {
+	if got := s.sendChecked(t, s.ann, v1.RevokeToken{Token: created.ID}); got.status != http.StatusNoContent {
 		t.Errorf("%d %s", got.status, got.body)
 	}
-	if got := s.sendChecked(t, made.Token, v1.Whoami{}); got.status != http.StatusUnauthorized {
+	if got := s.sendChecked(t, created.Token, v1.Whoami{}); got.status != http.StatusUnauthorized {
 		t.Errorf("a revoked token: %d %s", got.status, got.body)
 	}
 }
@@ -199,11 +199,11 @@ func TestState(t *testing.T) {
 	push := func() v1.StateVersion {
 		return mustCall[v1.StateVersion](t, s, s.ann, v1.PushState{Stack: s.stack.ID, Key: "mine", Body: strings.NewReader(second)})
 	}
-	made := push()
-	if second := push(); second.ID != made.ID || made.Serial != 2 || made.Sequence != 2 {
-		t.Errorf("%+v, and once more %+v", made, second)
+	created := push()
+	if second := push(); second.ID != created.ID || created.Serial != 2 || created.Sequence != 2 {
+		t.Errorf("%+v, and once more %+v", created, second)
 	}
-	if got := s.sendChecked(t, s.ann, v1.DownloadState{Version: made.ID}); string(got.body) != second {
+	if got := s.sendChecked(t, s.ann, v1.DownloadState{Version: created.ID}); string(got.body) != second {
 		t.Errorf("%d %s", got.status, got.body)
 	}
 	for _, requested := range []httpbind.Request{v1.RollbackState{Version: s.version}, v1.ImportQuarantined{Quarantined: s.refused, Key: "another"}} {
@@ -227,9 +227,9 @@ func TestState(t *testing.T) {
 	}
 	mustCall[v1.Lock](t, s, s.ann, v1.TakeLock{Stack: s.stack.ID, Key: "another"})
 	mustCall[v1.Lock](t, s, s.ann, v1.BreakLock{Stack: s.stack.ID, Reason: "the job is dead"})
-	graves := mustCall[v1.Page[v1.DeletedStack]](t, s, s.ann, v1.ListDeleted{Organisation: "acme"}).Items
-	if len(graves) != 1 || graves[0].Stack != s.deleted || graves[0].Serial != 5 || graves[0].Name != "gone" {
-		t.Errorf("%+v", graves)
+	deletedStacks := mustCall[v1.Page[v1.DeletedStack]](t, s, s.ann, v1.ListDeleted{Organisation: "acme"}).Items
+	if len(deletedStacks) != 1 || deletedStacks[0].Stack != s.deleted || deletedStacks[0].Serial != 5 || deletedStacks[0].Name != "gone" {
+		t.Errorf("%+v", deletedStacks)
 	}
 	if got := s.sendChecked(t, s.ann, v1.DownloadDeleted{Stack: s.deleted}); string(got.body) != stateFile(5, "gone") {
 		t.Errorf("%d %s", got.status, got.body)
@@ -245,7 +245,7 @@ func TestState(t *testing.T) {
 			break
 		}
 	}
-	if want := []string{saved.ID, back.ID, made.ID, s.version}; !slices.Equal(ids, want) {
+	if want := []string{saved.ID, back.ID, created.ID, s.version}; !slices.Equal(ids, want) {
 		t.Errorf("%q, want %q", ids, want)
 	}
 }

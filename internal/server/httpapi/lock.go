@@ -52,12 +52,12 @@ func (s *server) takeLock(ctx context.Context, who identity.Principal, in v1.Tak
 	if err != nil {
 		return v1.Lock{}, err
 	}
-	var made postgres.Lock
+	var created postgres.Lock
 	err = s.control.UpdateStack(ctx, in.Stack, func(u *postgres.Update) (err error) {
-		made, err = u.LockStack(ctx, who, in.Stack, wanted)
+		created, err = u.LockStack(ctx, who, in.Stack, wanted)
 		return err
 	})
-	return toLock(made), err
+	return toLock(created), err
 }
 
 func (s *server) releaseLock(ctx context.Context, who identity.Principal, in v1.ReleaseLock) (nothing, error) {

@@ -131,16 +131,16 @@ func (s *server) listTeams(ctx context.Context, who identity.Principal, in v1.Li
 }
 
 func (s *server) createTeam(ctx context.Context, who identity.Principal, in v1.CreateTeam) (v1.Team, error) {
-	var made postgres.Team
+	var created postgres.Team
 	err := s.control.Update(ctx, func(u *postgres.Update) error {
 		o, err := u.Home(ctx, who, in.Organisation)
 		if err != nil {
 			return err
 		}
-		made, err = u.CreateTeam(ctx, who, o.ID, in.Name)
+		created, err = u.CreateTeam(ctx, who, o.ID, in.Name)
 		return err
 	})
-	return teamDocument(made), err
+	return teamDocument(created), err
 }
 
 func (s *server) showTeam(ctx context.Context, who identity.Principal, in v1.ShowTeam) (v1.Team, error) {

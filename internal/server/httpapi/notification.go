@@ -24,7 +24,7 @@ func (s *server) notificationEndpoints() []endpoint {
 // listNotifications and createNotification take the prefix of the IDs that their route is for.
 func (s *server) listNotifications(ctx context.Context, who identity.Principal, prefix, scope string, p v1.Paging) (v1.Page[v1.Notification], error) {
 	if !identity.IsID(prefix, scope) {
-		return v1.Page[v1.Notification]{}, noSuchThing()
+		return v1.Page[v1.Notification]{}, notFoundError()
 	}
 	all, err := s.control.Notifications(ctx, who, scope)
 	return pageOfAll(all, err, p, func(n v1.Notification) string { return nameKey(n.Name, n.ID) }, func(n v1.Notification) v1.Notification { return n })
@@ -32,7 +32,7 @@ func (s *server) listNotifications(ctx context.Context, who identity.Principal, 
 
 func (s *server) createNotification(ctx context.Context, who identity.Principal, prefix, scope string, n v1.NewNotification) (v1.Notification, error) {
 	if !identity.IsID(prefix, scope) {
-		return v1.Notification{}, noSuchThing()
+		return v1.Notification{}, notFoundError()
 	}
 	return s.control.CreateNotification(ctx, who, scope, n)
 }

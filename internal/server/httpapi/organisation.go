@@ -46,12 +46,12 @@ func (s *server) listOrganisations(ctx context.Context, who identity.Principal, 
 }
 
 func (s *server) createOrganisation(ctx context.Context, who identity.Principal, in v1.CreateOrganisation) (v1.Organisation, error) {
-	var made postgres.Organisation
+	var created postgres.Organisation
 	err := s.control.Update(ctx, func(u *postgres.Update) (err error) {
-		made, err = u.CreateOrganisation(ctx, who, in.Name)
+		created, err = u.CreateOrganisation(ctx, who, in.Name)
 		return err
 	})
-	return organisationDocument(made), err
+	return organisationDocument(created), err
 }
 
 func (s *server) showOrganisation(ctx context.Context, who identity.Principal, in v1.ShowOrganisation) (v1.Organisation, error) {
@@ -92,16 +92,16 @@ func (s *server) listProjects(ctx context.Context, who identity.Principal, in v1
 }
 
 func (s *server) createProject(ctx context.Context, who identity.Principal, in v1.CreateProject) (v1.Project, error) {
-	var made postgres.Project
+	var created postgres.Project
 	err := s.control.Update(ctx, func(u *postgres.Update) error {
 		o, err := u.Home(ctx, who, in.Organisation)
 		if err != nil {
 			return err
 		}
-		made, err = u.CreateProject(ctx, who, o.ID, in.Name)
+		created, err = u.CreateProject(ctx, who, o.ID, in.Name)
 		return err
 	})
-	return projectDocument(made), err
+	return projectDocument(created), err
 }
 
 func (s *server) deleteProject(ctx context.Context, who identity.Principal, in v1.DeleteProject) (nothing, error) {

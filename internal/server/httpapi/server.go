@@ -106,8 +106,8 @@ func Handler(c *control.Control, failed func(*http.Request, error)) http.Handler
 	for _, e := range s.allEndpoints() {
 		mux.Handle(e.route, handler{server: s, endpoint: e, failed: failed})
 	}
-	nowhere := endpoint{do: func(context.Context, identity.Principal, httpbind.Source) (any, error) { return nil, noSuchThing() }}
-	mux.Handle("/v1/", handler{server: s, endpoint: nowhere, failed: failed})
+	fallback := endpoint{do: func(context.Context, identity.Principal, httpbind.Source) (any, error) { return nil, notFoundError() }}
+	mux.Handle("/v1/", handler{server: s, endpoint: fallback, failed: failed})
 	mux.HandleFunc("GET /openapi.yaml", serveOpenAPI)
 	s.serveIssuer(mux, failed)
 	for method, do := range s.backendAction() {

@@ -79,8 +79,8 @@ func startServer(t *testing.T) running {
 		if s.stack, err = u.CreateStack(t.Context(), s.who, postgres.Stack{Project: s.project.ID, Name: "network"}); err != nil {
 			return err
 		}
-		_, made, err := u.CreateToken(t.Context(), s.who, postgres.TokenRequest{Owner: o.ID, Role: identity.Reader})
-		s.token = made.ID
+		_, created, err := u.CreateToken(t.Context(), s.who, postgres.TokenRequest{Owner: o.ID, Role: identity.Reader})
+		s.token = created.ID
 		if err != nil {
 			return err
 		}

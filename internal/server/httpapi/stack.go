@@ -45,8 +45,8 @@ func (s *server) listStacks(ctx context.Context, who identity.Principal, in v1.L
 }
 
 func (s *server) createStack(ctx context.Context, who identity.Principal, in v1.CreateStack) (v1.Stack, error) {
-	made, err := s.control.CreateStack(ctx, who, in.Organisation, in.Project, in.Name)
-	return stackDocument(made), err
+	created, err := s.control.CreateStack(ctx, who, in.Organisation, in.Project, in.Name)
+	return stackDocument(created), err
 }
 
 func (s *server) findStack(ctx context.Context, who identity.Principal, in v1.FindStack) (v1.Stack, error) {

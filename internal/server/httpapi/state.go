@@ -103,16 +103,16 @@ func artifactStream(body *artifact.Reader, size int64) stream {
 
 func (s *server) pushState(ctx context.Context, who identity.Principal, in v1.PushState) (v1.StateVersion, error) {
 	request := control.StateRequest{Write: state.Write{MD5: in.MD5, Force: in.Force}, Key: in.Key, FromContents: true}
-	made, err := s.control.WriteState(ctx, who, in.Stack, request, in.Body, control.StateMax)
-	return stateVersion(made), err
+	added, err := s.control.WriteState(ctx, who, in.Stack, request, in.Body, control.StateMax)
+	return stateVersion(added), err
 }
 
 func (s *server) importState(ctx context.Context, who identity.Principal, in v1.ImportState) (v1.StateVersion, error) {
-	made, err := s.control.ImportState(ctx, who, in.Stack, control.Import{Source: in.Source, MD5: in.MD5, Force: in.Force}, in.Body)
-	return stateVersion(made), err
+	added, err := s.control.ImportState(ctx, who, in.Stack, control.Import{Source: in.Source, MD5: in.MD5, Force: in.Force}, in.Body)
+	return stateVersion(added), err
 }
 
 func (s *server) rollbackState(ctx context.Context, who identity.Principal, in v1.RollbackState) (v1.StateVersion, error) {
-	made, err := s.control.RollbackState(ctx, who, in.Version, in.Key)
-	return stateVersion(made), err
+	added, err := s.control.RollbackState(ctx, who, in.Version, in.Key)
+	return stateVersion(added), err
 }

@@ -39,11 +39,11 @@ func (s *server) listTokens(ctx context.Context, who identity.Principal, in v1.L
 			all, err = v.TokensCreatedBy(ctx, who, in.CreatedBy)
 			return err
 		}
-		whose, err := tokenOwner(in.Owner, who)
+		owner, err := tokenOwner(in.Owner, who)
 		if err != nil {
 			return err
 		}
-		all, err = v.Tokens(ctx, who, whose)
+		all, err = v.Tokens(ctx, who, owner)
 		return err
 	})
 	// Sort by creation time, then by ID.
@@ -68,18 +68,18 @@ func tokenOwner(named string, who identity.Principal) (string, error) {
 }
 
 func (s *server) createToken(ctx context.Context, who identity.Principal, in v1.CreateToken) (v1.Token, error) {
-	whose, err := tokenOwner(in.Owner, who)
+	owner, err := tokenOwner(in.Owner, who)
 	if err != nil {
 		return v1.Token{}, err
 	}
 	var shown identity.Token
-	var made identity.Credential
+	var created identity.Credential
 	err = s.control.Update(ctx, func(u *postgres.Update) (err error) {
-		shown, made, err = u.CreateToken(ctx, who, postgres.TokenRequest{Owner: whose,
+		shown, created, err = u.CreateToken(ctx, who, postgres.TokenRequest{Owner: owner,
 			Description: in.Description, Expires: in.Expires.Truncate(time.Microsecond), Role: identity.Role(in.Role)})
 		return err
 	})
-	doc := tokenDocument(made)
+	doc := tokenDocument(created)
 	doc.Token = shown.Reveal()
 	return doc, err
 }

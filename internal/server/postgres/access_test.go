@@ -171,9 +171,9 @@ func TestTokenLastUse(t *testing.T) {
 	store, conn := openStore(t)
 	w := newWorld(t, store)
 	var token identity.Token
-	var made identity.Credential
+	var created identity.Credential
 	mustUpdate(t, store, func(u *postgres.Update) (err error) {
-		token, made, err = u.CreateToken(t.Context(), w.owner, postgres.TokenRequest{Owner: w.owner.ID})
+		token, created, err = u.CreateToken(t.Context(), w.owner, postgres.TokenRequest{Owner: w.owner.ID})
 		return err
 	})
 	use := func() time.Time {
@@ -181,15 +181,18 @@ func TestTokenLastUse(t *testing.T) {
 		if _, err := store.Authenticate(t.Context(), token); err != nil {
 			t.Fatal(err)
 		}
-		mustView(t, store, func(v *postgres.View) (err error) { made, err = v.Token(t.Context(), w.owner, made.ID); return err })
-		return made.Used
+		mustView(t, store, func(v *postgres.View) (err error) {
+			created, err = v.Token(t.Context(), w.owner, created.ID)
+			return err
+		})
+		return created.Used
 	}
-	if !made.Used.IsZero() {
-		t.Errorf("it was used at %v before anybody had it", made.Used)
+	if !created.Used.IsZero() {
+		t.Errorf("it was used at %v before anybody had it", created.Used)
 	}
 	first := use()
 	if first.IsZero() || !use().Equal(first) {
-		t.Errorf("used at %v, then at %v", first, made.Used)
+		t.Errorf("used at %v, then at %v", first, created.Used)
 	}
 	executeSQL(t, conn, "UPDATE tokens SET last_used_at = last_used_at - interval '61 seconds'")
 	if second := use(); second.Before(first) {

@@ -55,25 +55,25 @@ func TestUploader(t *testing.T) {
 	store, conn := openStore(t)
 	w := newWorld(t, store)
 	grantRole(t, store, w.owner, w.member.ID, identity.Planner, w.org)
-	var made postgres.Configuration
+	var created postgres.Configuration
 	var secret string
 	mustUpdate(t, store, func(u *postgres.Update) (err error) {
-		made, secret, err = u.CreateConfiguration(t.Context(), w.member, w.stack.ID, postgres.Configuration{Source: "tfe-api"})
+		created, secret, err = u.CreateConfiguration(t.Context(), w.member, w.stack.ID, postgres.Configuration{Source: "tfe-api"})
 		return err
 	})
 	uploader := func(id, secret string) (who identity.Principal, err error) {
 		err = store.View(t.Context(), func(v *postgres.View) error { who, _, err = v.Uploader(t.Context(), id, secret); return err })
 		return who, err
 	}
-	if who, err := uploader(made.ID, secret); err != nil || who != w.member {
+	if who, err := uploader(created.ID, secret); err != nil || who != w.member {
 		t.Errorf("%+v, %v", who, err)
 	}
 	for name, shown := range map[string][2]string{
-		"no secret":              {made.ID, ""},
+		"no secret":              {created.ID, ""},
 		"another's secret":       {w.configuration, secret},
-		"another secret":         {made.ID, secret[:len(secret)-1]},
+		"another secret":         {created.ID, secret[:len(secret)-1]},
 		"no version":             {"cfg_0000000000000000000000", secret},
-		"the digest as a secret": {made.ID, aDigest},
+		"the digest as a secret": {created.ID, aDigest},
 	} {
 		if who, err := uploader(shown[0], shown[1]); problem.Code(err) != api.NotFound {
 			t.Errorf("%s: %+v, %v", name, who, err)
@@ -85,7 +85,7 @@ func TestUploader(t *testing.T) {
 	mustUpdate(t, store, func(u *postgres.Update) error {
 		return u.Revoke(t.Context(), w.owner, w.member.ID, identity.Grant{Role: identity.Planner, Scope: w.org})
 	})
-	if _, err := uploader(made.ID, secret); problem.Code(err) != api.NotFound {
+	if _, err := uploader(created.ID, secret); problem.Code(err) != api.NotFound {
 		t.Errorf("they may not any more, and the address still works: %v", err)
 	}
 	executeSQL(t, conn, "UPDATE configurations SET created_at = created_at - interval '25 hours'")

@@ -229,7 +229,7 @@ func lockedBy(l *Lock) *problem.Error {
 	if l.isReservation() {
 		period += ", reserved until " + l.Expires.Format(time.RFC3339)
 	}
-	p := problem.New(api.Locked, "the stack %s %q since %s%s", byWhom(l.Holder.Kind), l.Holder.Name, period, reasonSuffix(l.Reason)).
+	p := problem.New(api.Locked, "the stack %s %q since %s%s", lockedByPhrase(l.Holder.Kind), l.Holder.Name, period, reasonSuffix(l.Reason)).
 		WithHint("wait, or contact the lock holder; to break the lock, use assize stack unlock --force or tofu force-unlock")
 	if l.Holder.Kind == identity.Runner {
 		id := l.Holder.ID
@@ -244,7 +244,7 @@ type Held struct{ Lock Lock }
 
 func (h *Held) Error() string { return "the lock " + h.Lock.ID }
 
-func byWhom(kind identity.Kind) string {
+func lockedByPhrase(kind identity.Kind) string {
 	switch kind {
 	case identity.Bearer:
 		return "is locked by Team token"

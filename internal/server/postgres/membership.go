@@ -61,7 +61,7 @@ func (u *Update) Invite(ctx context.Context, who identity.Principal, organisatio
 		if m.Email, err = normalizeEmail(email); err != nil {
 			return err
 		}
-		if err := u.notInvited(ctx, m); err != nil {
+		if err := u.checkNotInvited(ctx, m); err != nil {
 			return err
 		}
 		_, err = u.tx.Exec(ctx, sqlInvite, pgx.NamedArgs{"id": m.ID, "organisation": organisation, "email": m.Email, "at": u.at})
@@ -81,8 +81,8 @@ func (u *Update) Invite(ctx context.Context, who identity.Principal, organisatio
 const sqlIsInvited = `
 	SELECT EXISTS (SELECT FROM memberships WHERE organisation = @organisation AND lower(email) = @email AND user_id IS NULL)`
 
-// notInvited refuses a second invitation to an address.
-func (u *Update) notInvited(ctx context.Context, m Membership) error {
+// checkNotInvited refuses a second invitation to an address.
+func (u *Update) checkNotInvited(ctx context.Context, m Membership) error {
 	var invited bool
 	err := u.tx.QueryRow(ctx, sqlIsInvited, pgx.NamedArgs{"organisation": m.Organisation, "email": m.Email}).Scan(&invited)
 	if err == nil && invited {
@@ -156,15 +156,15 @@ func checkNewName(name string) error {
 // putFirstToken stores a new user's initial token.
 func (u *Update) putFirstToken(ctx context.Context, who, user identity.Principal, expires time.Time) (identity.Token, error) {
 	r := TokenRequest{Owner: user.ID, Description: firstToken, Expires: expires, DefaultExpiry: true}
-	token, made := u.generateToken(r, identity.Credential{Kind: identity.UserToken, Owner: user.ID})
-	made.CreatedBy = who.ID
-	if err := u.checkRequest(r, made); err != nil {
+	token, created := u.generateToken(r, identity.Credential{Kind: identity.UserToken, Owner: user.ID})
+	created.CreatedBy = who.ID
+	if err := u.checkRequest(r, created); err != nil {
 		return identity.Token{}, err
 	}
-	if err := u.limitExpiry(ctx, r, &made); err != nil {
+	if err := u.limitExpiry(ctx, r, &created); err != nil {
 		return identity.Token{}, err
 	}
-	return token, u.putToken(ctx, made, "")
+	return token, u.putToken(ctx, created, "")
 }
 
 const sqlDeleteMembership = `

@@ -48,11 +48,11 @@ func (p *pipeline) sendBatch(ctx context.Context, queries *pgx.Batch) error {
 	for _, q := range b.QueuedQueries {
 		q.Arguments = cacheNames(q.Arguments)
 	}
-	answers := p.conn.SendBatch(ctx, &b)
+	results := p.conn.SendBatch(ctx, &b)
 	if p.mustBegin() {
-		p.tx = answers.Tx()
+		p.tx = results.Tx()
 	}
-	return answers.Close()
+	return results.Close()
 }
 
 // flush begins the transaction if necessary and sends the queued statements.

@@ -38,11 +38,11 @@ func (w *world) createResources(ctx context.Context, u *postgres.Update) error {
 	} {
 		d := postgres.NewResource(each.kind, each.parent())
 		d.Name = each.name
-		made, err := u.CreateResource(ctx, w.owner, d)
+		created, err := u.CreateResource(ctx, w.owner, d)
 		if err != nil {
 			return err
 		}
-		w.resources[each.kind] = made
+		w.resources[each.kind] = created
 	}
 	return nil
 }
@@ -83,11 +83,11 @@ func TestResource(t *testing.T) {
 	w := newWorld(t, store)
 	for _, kind := range []postgres.ResourceKind{postgres.PolicySetParameter, postgres.PolicySetVersion, postgres.PolicySet, postgres.Policy,
 		postgres.OAuthClient, postgres.Notification, postgres.ModuleVersion, postgres.Module} {
-		made := w.resources[kind]
+		created := w.resources[kind]
 		before := len(auditEntries(t, store, w.owner, w.org.Organisation))
 		var changed, read postgres.Resource
 		mustUpdate(t, store, func(u *postgres.Update) (err error) {
-			changed, err = u.ChangeResource(t.Context(), w.owner, kind, made.ID, func(d *postgres.Resource) error {
+			changed, err = u.ChangeResource(t.Context(), w.owner, kind, created.ID, func(d *postgres.Resource) error {
 				d.Settings, d.Secrets = json.RawMessage(`{"a": "b"}`), map[string][]byte{"token": []byte("SEALED\x00 as it were")}
 				if kind == postgres.PolicySet || kind == postgres.OAuthClient {
 					d.Links["projects"] = []string{w.project.Project}
@@ -97,19 +97,19 @@ func TestResource(t *testing.T) {
 			if err != nil {
 				return err
 			}
-			changed, err = u.KeepUpload(t.Context(), w.owner, kind, made.ID, someArchive())
+			changed, err = u.KeepUpload(t.Context(), w.owner, kind, created.ID, someArchive())
 			return err
 		})
 		mustView(t, store, func(v *postgres.View) (err error) {
-			read, err = v.Resource(t.Context(), w.owner, kind, made.ID)
+			read, err = v.Resource(t.Context(), w.owner, kind, created.ID)
 			return err
 		})
-		if diff := cmp.Diff(changed, read); diff != "" || read.Size != 7 || read.Parent != made.Parent {
+		if diff := cmp.Diff(changed, read); diff != "" || read.Size != 7 || read.Parent != created.Parent {
 			t.Errorf("%s (-changed +read)\n%s", kind, diff)
 		}
-		mustUpdate(t, store, func(u *postgres.Update) error { return u.DeleteResource(t.Context(), w.owner, kind, made.ID) })
+		mustUpdate(t, store, func(u *postgres.Update) error { return u.DeleteResource(t.Context(), w.owner, kind, created.ID) })
 		err := store.View(t.Context(), func(v *postgres.View) error {
-			_, err := v.Resource(t.Context(), w.owner, kind, made.ID)
+			_, err := v.Resource(t.Context(), w.owner, kind, created.ID)
 			return err
 		})
 		if problem.Code(err) != api.NotFound {
@@ -117,7 +117,7 @@ func TestResource(t *testing.T) {
 		}
 		log := auditEntries(t, store, w.owner, w.org.Organisation)[before:]
 		if len(log) != 3 || log[0].Outcome != "done" || log[1].Detail["digest"] == "" || log[0].Detail["secrets"] != "token" ||
-			(log[0].Detail["projects"] == w.project.Project) != (len(read.Links) > 0) || log[2].Object != made.ID {
+			(log[0].Detail["projects"] == w.project.Project) != (len(read.Links) > 0) || log[2].Object != created.ID {
 			t.Errorf("%s: entries %+v", kind, log)
 		}
 	}
@@ -231,14 +231,14 @@ func TestLinksAreASet(t *testing.T) {
 	t.Parallel()
 	store, _ := openStore(t)
 	w := newWorld(t, store)
-	var there []string
+	var existing []string
 	for _, name := range []string{"a", "b", "c", "d"} {
-		there = append(there, createProject(t, store, w.owner, w.org.Organisation, name).Project)
+		existing = append(existing, createProject(t, store, w.owner, w.org.Organisation, name).Project)
 	}
 	id := w.resources[postgres.PolicySet].ID
 	rapid.Check(t, func(rt *rapid.T) {
 		var want []string
-		some := rapid.SliceOfN(rapid.SampledFrom(there), 0, 5)
+		some := rapid.SliceOfN(rapid.SampledFrom(existing), 0, 5)
 		change := func(fn func(u *postgres.Update) error) {
 			if err := store.Update(t.Context(), fn); err != nil {
 				rt.Fatal(err)

@@ -85,11 +85,11 @@ func (s *Store) nextSecrets(ctx context.Context, column secretColumn, after stri
 }
 
 func (s *Store) rotateSecret(ctx context.Context, column secretColumn, row secretRow, rewrap func(id, field string, ciphertext []byte) ([]byte, bool, error)) (bool, error) {
-	anew, changed, err := rewrap(row.ID, column.field, row.Value)
+	rewrapped, changed, err := rewrap(row.ID, column.field, row.Value)
 	if err != nil || !changed {
 		return false, err
 	}
 	query := column.replace
-	tag, err := s.pool.Exec(ctx, query, pgx.NamedArgs{"id": row.ID, "value": anew, "was": row.Value})
+	tag, err := s.pool.Exec(ctx, query, pgx.NamedArgs{"id": row.ID, "value": rewrapped, "was": row.Value})
 	return err == nil && tag.RowsAffected() == 1, err
 }

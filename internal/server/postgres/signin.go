@@ -27,7 +27,7 @@ const sqlInstall = `
 
 // Administrator returns the operator's user, a site administrator with an initial organisation. created reports
 // whether this call created it.
-func (s *Store) Administrator(ctx context.Context, organisation string) (who identity.Principal, made bool, err error) {
+func (s *Store) Administrator(ctx context.Context, organisation string) (who identity.Principal, created bool, err error) {
 	who, err = s.readAdministrator(ctx)
 	if problem.Code(err) != api.NotFound {
 		return who, false, err

@@ -22,7 +22,7 @@ func TestAdministrator(t *testing.T) {
 	t.Parallel()
 	store := postgrestest.Open(t)
 	var all sync.WaitGroup
-	var made atomic.Int64
+	var created atomic.Int64
 	for range 3 {
 		all.Go(func() {
 			_, first, err := store.Administrator(t.Context(), "acme")
@@ -30,14 +30,14 @@ func TestAdministrator(t *testing.T) {
 				t.Error(err)
 			}
 			if first {
-				made.Add(1)
+				created.Add(1)
 			}
 		})
 	}
 	all.Wait()
 	who, second, err := store.Administrator(t.Context(), "another")
-	if err != nil || second || made.Load() != 1 {
-		t.Fatalf("%v, made %d times", err, made.Load())
+	if err != nil || second || created.Load() != 1 {
+		t.Fatalf("%v, made %d times", err, created.Load())
 	}
 	mustUpdate(t, store, func(u *postgres.Update) error { return u.ChangeUser(t.Context(), who, "ann", "") })
 	registerUser(t, store, "admin")
@@ -112,13 +112,13 @@ func TestTakeLoginCode(t *testing.T) {
 	var got atomic.Int64
 	for range 8 {
 		all.Go(func() {
-			whose, code, err := store.TakeLoginCode(t.Context(), kept.Digest)
+			owner, code, err := store.TakeLoginCode(t.Context(), kept.Digest)
 			switch {
 			case err == nil:
 				got.Add(1)
 				code.Expires = code.Expires.UTC()
-				if whose != who || code != kept {
-					t.Errorf("%+v %+v", whose, code)
+				if owner != who || code != kept {
+					t.Errorf("%+v %+v", owner, code)
 				}
 			case problem.Code(err) != api.NotFound:
 				t.Error(err)

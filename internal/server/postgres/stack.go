@@ -140,7 +140,7 @@ func (v *View) loadStackDetails(ctx context.Context, stacks []Stack) error {
 	b := &pgx.Batch{}
 	b.Queue(sqlTagsOf, pgx.NamedArgs{"ids": slices.Concat(ids, above)}).Query(collectInto(&tags, collectTags))
 	b.Queue(sqlLocks, pgx.NamedArgs{"stacks": ids}).Query(collectInto(&locks, collectLocks))
-	b.Queue(sqlCurrentStates, pgx.NamedArgs{"stacks": ids}).Query(collectInto(&states, collectCurrents))
+	b.Queue(sqlCurrentStates, pgx.NamedArgs{"stacks": ids}).Query(collectInto(&states, collectCurrentVersions))
 	b.Queue(sqlProjectsByID, pgx.NamedArgs{"ids": above}).Query(collectInto(&projects, collectProjects))
 	if err := v.tx.sendBatch(ctx, b); err != nil {
 		return err

@@ -40,18 +40,18 @@ func newStackFixture(t *testing.T) stackFixture {
 		s.stacks = nil
 		for i := range 24 {
 			in := []identity.Scope{one, two}[i%2]
-			made, err := u.CreateStack(t.Context(), owner, postgres.Stack{Project: in.Project, Name: fmt.Sprintf("%s%d_App", []string{"a", "B", "_", "a-"}[i%4], i)})
+			created, err := u.CreateStack(t.Context(), owner, postgres.Stack{Project: in.Project, Name: fmt.Sprintf("%s%d_App", []string{"a", "B", "_", "a-"}[i%4], i)})
 			if err != nil {
 				return err
 			}
 			tags := []postgres.Tag{{Key: "all"}, {Key: "env", Value: []string{"dev", "prod"}[i%3%2]}, {Key: fmt.Sprint("third-", i%3)}}
-			if err := u.AddTags(t.Context(), owner, made.ID, tags[:1+i%3]); err != nil {
+			if err := u.AddTags(t.Context(), owner, created.ID, tags[:1+i%3]); err != nil {
 				return err
 			}
-			if made, err = u.Stack(t.Context(), owner, made.ID); err != nil {
+			if created, err = u.Stack(t.Context(), owner, created.ID); err != nil {
 				return err
 			}
-			s.stacks = append(s.stacks, made)
+			s.stacks = append(s.stacks, created)
 		}
 		return nil
 	})

@@ -106,13 +106,13 @@ func (v *View) stackScopes(ctx context.Context, q StackQuery, args pgx.NamedArgs
 	if err := v.tx.QueryRow(ctx, sqlStackCount, args).Scan(&total); err != nil {
 		return nil, 0, err
 	}
-	turned := q.reverseLatePage(total, args)
+	reversed := q.reverseLatePage(total, args)
 	rows, err := v.tx.Query(ctx, sqlStackScopes, planned, args)
 	if err != nil {
 		return nil, 0, err
 	}
 	ids, err := pgx.CollectRows(rows, pgx.RowTo[string])
-	if turned {
+	if reversed {
 		slices.Reverse(ids)
 	}
 	return ids, total, err

@@ -130,7 +130,7 @@ const sqlCurrentState = `
 
 func queueCurrentVersion(b *pgx.Batch, id string, s *Stack) {
 	b.Queue(sqlCurrentState, pgx.NamedArgs{"stack": id}).Query(func(rows pgx.Rows) error {
-		all, err := collectCurrents(rows)
+		all, err := collectCurrentVersions(rows)
 		s.State = all[id]
 		return err
 	})

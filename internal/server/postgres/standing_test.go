@@ -34,9 +34,9 @@ func TestCreateMember(t *testing.T) {
 		return m, token, err
 	}
 	for name, refused := range map[string]struct {
-		who  identity.Principal
-		made postgres.NewMember
-		want api.Code
+		who     identity.Principal
+		created postgres.NewMember
+		want    api.Code
 	}{
 		"an owner of the organisation": {w.member, postgres.NewMember{Name: "bob"}, api.Forbidden},
 		"an administrator of the site": {stranger, postgres.NewMember{Name: "bob"}, api.NotFound},
@@ -45,7 +45,7 @@ func TestCreateMember(t *testing.T) {
 		"a name that is taken":         {w.owner, postgres.NewMember{Name: "MEMBER"}, api.Conflict},
 		"a token that has ended":       {w.owner, postgres.NewMember{Name: "bob", Expires: time.Now().Add(-time.Hour)}, api.Invalid},
 	} {
-		if _, _, err := make(refused.who, refused.made); problem.Code(err) != refused.want {
+		if _, _, err := make(refused.who, refused.created); problem.Code(err) != refused.want {
 			t.Errorf("%s: %v, want %s", name, err, refused.want)
 		}
 	}

@@ -101,11 +101,11 @@ func (v *View) currentVersions(ctx context.Context, stacks ...string) (map[strin
 	if err != nil {
 		return nil, err
 	}
-	return collectCurrents(rows)
+	return collectCurrentVersions(rows)
 }
 
-// collectCurrents scans rows into current state versions by stack ID.
-func collectCurrents(rows pgx.Rows) (map[string]*StateVersion, error) {
+// collectCurrentVersions scans rows into current state versions by stack ID.
+func collectCurrentVersions(rows pgx.Rows) (map[string]*StateVersion, error) {
 	all := map[string]*StateVersion{}
 	found, err := pgx.CollectRows(rows, func(row pgx.CollectableRow) (StateVersion, error) { return scanState(row) })
 	for _, version := range found {

@@ -59,7 +59,7 @@ func (w world) stateCalls(ctx context.Context, who identity.Principal) map[strin
 		},
 		"UnlockStack": func(u *postgres.Update) error { return u.UnlockStack(ctx, who, w.stack.ID, "") },
 		"ForceUnlock": func(u *postgres.Update) error { _, err := u.ForceUnlock(ctx, who, w.stack.ID, "a test"); return err },
-		"Exhume":      func(u *postgres.Update) error { _, err := u.Exhume(ctx, who, w.grave); return err },
+		"Exhume":      func(u *postgres.Update) error { _, err := u.Exhume(ctx, who, w.deletedStackID); return err },
 	}
 }
 
@@ -73,7 +73,7 @@ func (w *world) addStates(ctx context.Context, u *postgres.Update) error {
 	if err != nil {
 		return err
 	}
-	w.grave = gone.ID
+	w.deletedStackID = gone.ID
 	for _, stack := range []string{gone.ID, w.stack.ID} {
 		if _, err := u.LockStack(ctx, w.owner, stack, postgres.LockRequest{}); err != nil {
 			return err

@@ -28,8 +28,8 @@ type tagKind struct{ flat, bound bool }
 // tagPrefix is the prefix of tag IDs.
 const tagPrefix = "tag_"
 
-// tagsMost is the maximum number of tags on one resource.
-const tagsMost = 25
+// tagsMax is the maximum number of tags on one resource.
+const tagsMax = 25
 
 // tagChangeCall returns the call to change the tags of a stack or a project, and the SQL arguments that identify
 // the target.
@@ -72,61 +72,61 @@ const sqlUnbindFlat = `
 
 // ReplaceBindings replaces a stack's tag bindings, and keeps its flat tags.
 func (u *Update) ReplaceBindings(ctx context.Context, who identity.Principal, on string, tags []Tag) error {
-	return u.changeTags(ctx, who, on, func(thing pgx.NamedArgs) error {
-		if _, err := u.tx.Exec(ctx, sqlDeleteBindings, thing); err != nil {
+	return u.changeTags(ctx, who, on, func(target pgx.NamedArgs) error {
+		if _, err := u.tx.Exec(ctx, sqlDeleteBindings, target); err != nil {
 			return err
 		}
-		if _, err := u.tx.Exec(ctx, sqlUnbindFlat, thing); err != nil {
+		if _, err := u.tx.Exec(ctx, sqlUnbindFlat, target); err != nil {
 			return err
 		}
-		return u.putTags(ctx, thing, tags, tagKind{bound: true})
+		return u.putTags(ctx, target, tags, tagKind{bound: true})
 	})
 }
 
 // AddTags adds flat tags to a stack or a project, by their IDs or keys. Existing tags keep their values.
 func (u *Update) AddTags(ctx context.Context, who identity.Principal, on string, tags []Tag) error {
-	return u.changeTags(ctx, who, on, func(thing pgx.NamedArgs) error { return u.putTags(ctx, thing, tags, tagKind{flat: true}) })
+	return u.changeTags(ctx, who, on, func(target pgx.NamedArgs) error { return u.putTags(ctx, target, tags, tagKind{flat: true}) })
 }
 
 // PutTags sets tags on a stack or project. If all is set, it removes the other tags.
 func (u *Update) PutTags(ctx context.Context, who identity.Principal, on string, tags []Tag, all bool) error {
-	return u.changeTags(ctx, who, on, func(thing pgx.NamedArgs) error {
+	return u.changeTags(ctx, who, on, func(target pgx.NamedArgs) error {
 		if all {
-			if _, err := u.tx.Exec(ctx, sqlUntagAll, thing); err != nil {
+			if _, err := u.tx.Exec(ctx, sqlUntagAll, target); err != nil {
 				return err
 			}
 		}
-		return u.putTags(ctx, thing, tags, tagKind{flat: true, bound: true})
+		return u.putTags(ctx, target, tags, tagKind{flat: true, bound: true})
 	})
 }
 
 // changeTags authorises and applies a change to the tags of a stack or a project.
-func (u *Update) changeTags(ctx context.Context, who identity.Principal, on string, do func(thing pgx.NamedArgs) error) error {
-	c, thing, err := u.tagChangeCall(ctx, who, on)
+func (u *Update) changeTags(ctx context.Context, who identity.Principal, on string, do func(target pgx.NamedArgs) error) error {
+	c, target, err := u.tagChangeCall(ctx, who, on)
 	if err != nil {
 		return err
 	}
-	return u.guardChange(ctx, c, func() error { return do(thing) })
+	return u.guardChange(ctx, c, func() error { return do(target) })
 }
 
-func (u *Update) putTags(ctx context.Context, thing pgx.NamedArgs, tags []Tag, kind tagKind) error {
+func (u *Update) putTags(ctx context.Context, target pgx.NamedArgs, tags []Tag, kind tagKind) error {
 	for _, t := range tags {
-		if err := u.putTag(ctx, thing, t, kind); err != nil {
+		if err := u.putTag(ctx, target, t, kind); err != nil {
 			return err
 		}
 	}
 	var n int
-	if err := u.tx.QueryRow(ctx, sqlTagCount, thing).Scan(&n); err != nil {
+	if err := u.tx.QueryRow(ctx, sqlTagCount, target).Scan(&n); err != nil {
 		return err
 	}
-	if n > tagsMost {
-		return problem.New(api.Invalid, "too many tags: the limit is %d, got %d", tagsMost, n)
+	if n > tagsMax {
+		return problem.New(api.Invalid, "too many tags: the limit is %d, got %d", tagsMax, n)
 	}
 	return nil
 }
 
-func (u *Update) putTag(ctx context.Context, thing pgx.NamedArgs, t Tag, kind tagKind) error {
-	args := pgx.NamedArgs{"organisation": thing["organisation"], "project": thing["project"], "stack": thing["stack"],
+func (u *Update) putTag(ctx context.Context, target pgx.NamedArgs, t Tag, kind tagKind) error {
+	args := pgx.NamedArgs{"organisation": target["organisation"], "project": target["project"], "stack": target["stack"],
 		"id": newID(tagPrefix), "tag": t.ID, "key": t.Key, "value": t.Value, "flat": kind.flat, "bound": kind.bound, "at": u.at}
 	if t.ID == "" || t.Key != "" {
 		if err := identity.CheckTag(t.Key, t.Value); err != nil {
@@ -156,12 +156,12 @@ func (u *Update) DeleteTags(ctx context.Context, who identity.Principal, on stri
 	for _, t := range tags {
 		ids, keys = append(ids, t.ID), append(keys, t.Key)
 	}
-	return u.changeTags(ctx, who, on, func(thing pgx.NamedArgs) error {
-		thing["ids"], thing["keys"] = ids, keys
-		if _, err := u.tx.Exec(ctx, sqlUntag, thing); err != nil {
+	return u.changeTags(ctx, who, on, func(target pgx.NamedArgs) error {
+		target["ids"], target["keys"] = ids, keys
+		if _, err := u.tx.Exec(ctx, sqlUntag, target); err != nil {
 			return err
 		}
-		_, err := u.tx.Exec(ctx, sqlKeepOnlyBound, thing)
+		_, err := u.tx.Exec(ctx, sqlKeepOnlyBound, target)
 		return err
 	})
 }

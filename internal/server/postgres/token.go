@@ -32,28 +32,28 @@ func (u *Update) CreateToken(ctx context.Context, who identity.Principal, r Toke
 	if err != nil {
 		return identity.Token{}, identity.Credential{}, err
 	}
-	token, made := u.generateToken(r, owner)
-	if made.CreatedBy, err = u.actsFor(ctx, who); err != nil {
+	token, created := u.generateToken(r, owner)
+	if created.CreatedBy, err = u.actsFor(ctx, who); err != nil {
 		return identity.Token{}, identity.Credential{}, err
 	}
-	c := tokenCall(who, "token:create", made)
+	c := tokenCall(who, "token:create", created)
 	if r.Role != "" {
 		c.detail["role"] = string(r.Role)
 	}
-	err = u.guardToken(ctx, c, made, func() error {
-		if err := u.checkRequest(r, made); err != nil {
+	err = u.guardToken(ctx, c, created, func() error {
+		if err := u.checkRequest(r, created); err != nil {
 			return err
 		}
 		if err := u.refuseDisabled(ctx, who.ID); err != nil {
 			return err
 		}
-		if err := u.limitExpiry(ctx, r, &made); err != nil {
+		if err := u.limitExpiry(ctx, r, &created); err != nil {
 			return err
 		}
-		if !made.Expires.IsZero() {
-			c.detail["expires"] = made.Expires.Format(time.RFC3339)
+		if !created.Expires.IsZero() {
+			c.detail["expires"] = created.Expires.Format(time.RFC3339)
 		}
-		if err := u.mayGiveToken(ctx, who, r.Role, made); err != nil {
+		if err := u.mayGiveToken(ctx, who, r.Role, created); err != nil {
 			return err
 		}
 		if r.Single {
@@ -61,24 +61,24 @@ func (u *Update) CreateToken(ctx context.Context, who identity.Principal, r Toke
 				return err
 			}
 		}
-		return u.putToken(ctx, made, r.Role)
+		return u.putToken(ctx, created, r.Role)
 	})
 	if err != nil {
 		return identity.Token{}, identity.Credential{}, err
 	}
-	return token, made, nil
+	return token, created, nil
 }
 
 // generateToken generates a token for an owner, and its stored form.
 func (u *Update) generateToken(r TokenRequest, owner identity.Credential) (identity.Token, identity.Credential) {
 	token := mint.Token(owner.Kind)
-	made := owner
-	made.ID, made.Description, made.Created, made.Digest = newID(identity.TokenID), r.Description, u.at, token.Digest()
+	created := owner
+	created.ID, created.Description, created.Created, created.Digest = newID(identity.TokenID), r.Description, u.at, token.Digest()
 	if !r.Expires.IsZero() {
-		made.Expires = r.Expires.UTC().Truncate(time.Microsecond)
+		created.Expires = r.Expires.UTC().Truncate(time.Microsecond)
 	}
-	made.Single = r.Single
-	return token, made
+	created.Single = r.Single
+	return token, created
 }
 
 const sqlDeleteSingle = `
@@ -100,13 +100,13 @@ func (v *View) actsFor(ctx context.Context, who identity.Principal) (string, err
 // mayGiveToken refuses a token with more permissions than its requester
 // (docs/operations/identity.md#scopes-and-grants).
 func (u *Update) mayGiveToken(ctx context.Context, who identity.Principal, role identity.Role, t identity.Credential) error {
-	var gives []identity.Grant
+	var granted []identity.Grant
 	switch t.Kind {
 	case identity.OrganisationToken:
-		gives = []identity.Grant{{Role: role, Scope: identity.Scope{Organisation: t.Organisation}}}
+		granted = []identity.Grant{{Role: role, Scope: identity.Scope{Organisation: t.Organisation}}}
 	case identity.TeamToken:
 		var err error
-		if gives, err = u.collectGrants(ctx, sqlGrantsOfTeam, identity.Principal{ID: t.Owner}); err != nil {
+		if granted, err = u.collectGrants(ctx, sqlGrantsOfTeam, identity.Principal{ID: t.Owner}); err != nil {
 			return err
 		}
 	}
@@ -114,7 +114,7 @@ func (u *Update) mayGiveToken(ctx context.Context, who identity.Principal, role 
 	if err != nil {
 		return err
 	}
-	for _, g := range gives {
+	for _, g := range granted {
 		if !identity.MayGrant(own, g) {
 			return u.refuseMore(tokenCall(who, "token:create", t), g.Role)
 		}
@@ -123,17 +123,17 @@ func (u *Update) mayGiveToken(ctx context.Context, who identity.Principal, role 
 }
 
 // checkRequest validates the request, with clearer errors than the table's constraints.
-func (u *Update) checkRequest(r TokenRequest, made identity.Credential) error {
+func (u *Update) checkRequest(r TokenRequest, created identity.Credential) error {
 	switch {
 	case len(r.Description) > 255:
 		return problem.New(api.Invalid, "invalid token description: too long").WithHint("at most 255 bytes")
-	case !made.Expires.IsZero() && !made.Expires.After(u.at):
+	case !created.Expires.IsZero() && !created.Expires.After(u.at):
 		return problem.New(api.Invalid, "invalid token expiry: must be in the future").WithHint("choose a future time, or omit the expiry")
-	case r.Single && (made.Kind == identity.UserToken || r.Description != ""):
+	case r.Single && (created.Kind == identity.UserToken || r.Description != ""):
 		return problem.New(api.Invalid, "invalid singleton token: must belong to a team or organisation and have no description")
 	case r.Role != "" && !r.Role.Grantable():
 		return problem.New(api.Invalid, "invalid role").WithHint("a role is one of %v", identity.Roles())
-	case (made.Kind == identity.OrganisationToken) != r.Role.Grantable():
+	case (created.Kind == identity.OrganisationToken) != r.Role.Grantable():
 		return problem.New(api.Invalid, "a role is required for organisation tokens and not allowed for other tokens")
 	}
 	return nil
@@ -309,12 +309,12 @@ const sqlTokens = `
 
 // Tokens returns the tokens of a user, team or organisation, without their secrets.
 func (v *View) Tokens(ctx context.Context, who identity.Principal, owner string) ([]identity.Credential, error) {
-	whose, err := v.tokenOwner(ctx, owner)
+	resolved, err := v.tokenOwner(ctx, owner)
 	if err != nil {
 		return nil, err
 	}
-	c := tokenCall(who, "token:read", whose)
-	if whose.Kind == identity.UserToken {
+	c := tokenCall(who, "token:read", resolved)
+	if resolved.Kind == identity.UserToken {
 		err = v.permitOwn(ctx, c, owner)
 	} else {
 		err = v.permitCall(ctx, c)

@@ -34,11 +34,11 @@ func TestTeamAndTokens(t *testing.T) {
 			{w.owner, postgres.TokenRequest{Owner: w.team, Description: "ours"}},
 			{w.owner, postgres.TokenRequest{Owner: w.org.Organisation, Role: identity.Maintainer, Description: "of all"}},
 		} {
-			token, made, err := u.CreateToken(t.Context(), r.who, r.TokenRequest)
+			token, created, err := u.CreateToken(t.Context(), r.who, r.TokenRequest)
 			if err != nil {
 				return err
 			}
-			if made.Digest != token.Digest() {
+			if created.Digest != token.Digest() {
 				t.Errorf("%s: the digest is not the token's", r.Description)
 			}
 			tokens[r.Description] = token
@@ -90,16 +90,16 @@ func TestExpired(t *testing.T) {
 	store, conn := openStore(t)
 	w := newWorld(t, store)
 	var token identity.Token
-	var made identity.Credential
+	var created identity.Credential
 	mustUpdate(t, store, func(u *postgres.Update) (err error) {
-		token, made, err = u.CreateToken(t.Context(), w.owner,
+		token, created, err = u.CreateToken(t.Context(), w.owner,
 			postgres.TokenRequest{Owner: w.org.Organisation, Role: identity.Reader, Expires: time.Now().Add(300 * time.Millisecond)})
 		return err
 	})
-	if n := queryCount(t, conn, "SELECT count(*) FROM river_job WHERE kind = 'token_expire' AND args->>'token' = $1", made.ID); n != 1 {
+	if n := queryCount(t, conn, "SELECT count(*) FROM river_job WHERE kind = 'token_expire' AND args->>'token' = $1", created.ID); n != 1 {
 		t.Fatalf("%d jobs were left with the token", n)
 	}
-	time.Sleep(time.Until(made.Expires))
+	time.Sleep(time.Until(created.Expires))
 	_, err := store.Authenticate(t.Context(), token)
 	if problem.Code(err) != api.Unauthenticated || !strings.Contains(err.Error(), "expired") {
 		t.Errorf("%v, want that it expired", err)
@@ -107,7 +107,7 @@ func TestExpired(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	worked := make(chan error)
 	go func() { worked <- store.Work(ctx) }()
-	for until := time.Now().Add(2 * time.Minute); queryCount(t, conn, "SELECT count(*) FROM tokens WHERE id = $1", made.ID) != 0; time.Sleep(50 * time.Millisecond) {
+	for until := time.Now().Add(2 * time.Minute); queryCount(t, conn, "SELECT count(*) FROM tokens WHERE id = $1", created.ID) != 0; time.Sleep(50 * time.Millisecond) {
 		if time.Now().After(until) {
 			t.Fatal("the token is still there")
 		}
@@ -117,7 +117,7 @@ func TestExpired(t *testing.T) {
 		t.Error(err)
 	}
 	log := auditEntries(t, store, w.owner, w.org.Organisation)
-	if last := log[len(log)-1]; last.Action != "token:expire" || last.Object != made.ID || last.Principal.Kind != "server" {
+	if last := log[len(log)-1]; last.Action != "token:expire" || last.Object != created.ID || last.Principal.Kind != "server" {
 		t.Errorf("the last entry is %+v", last)
 	}
 }

@@ -72,19 +72,19 @@ const clockSkew = 5 * time.Minute
 
 // limitExpiry applies the maximum lifetime to a new token. A default expiry is
 // shortened; one that the user chose is refused.
-func (u *Update) limitExpiry(ctx context.Context, r TokenRequest, made *identity.Credential) error {
+func (u *Update) limitExpiry(ctx context.Context, r TokenRequest, created *identity.Credential) error {
 	var seconds int64
 	if err := u.tx.QueryRow(ctx, sqlTokenPolicy).Scan(&seconds); err != nil || seconds == 0 {
 		return err
 	}
 	limit := time.Duration(seconds) * time.Second
 	latest := u.at.Add(limit)
-	if !r.DefaultExpiry && made.Expires.After(latest.Add(clockSkew)) {
+	if !r.DefaultExpiry && created.Expires.After(latest.Add(clockSkew)) {
 		return problem.New(api.Invalid, "invalid token expiry: the server's maximum token lifetime is %s", limit).
 			WithHint("choose an earlier expiry, or omit it")
 	}
-	if made.Expires.IsZero() || made.Expires.After(latest) {
-		made.Expires = latest
+	if created.Expires.IsZero() || created.Expires.After(latest) {
+		created.Expires = latest
 	}
 	return nil
 }

@@ -51,7 +51,7 @@ const (
 func (s *Store) View(ctx context.Context, fn func(*View) error) error {
 	v := &View{at: databaseNow()}
 	err := s.runView(ctx, v, fn)
-	return errors.Join(translateError(err), s.writeDown(ctx, v.forbiddenEntries()))
+	return errors.Join(translateError(err), s.auditDenials(ctx, v.forbiddenEntries()))
 }
 
 // Lookup is View for a few reads by key that need no common snapshot. It saves the cost of
@@ -114,15 +114,15 @@ func (s *Store) UpdateStack(ctx context.Context, stack string, fn func(*Update) 
 // updateError returns the caller's error for an update. u is the last attempt, if any.
 func (s *Store) updateError(ctx context.Context, u *Update, err error) error {
 	if err != nil && u != nil {
-		return errors.Join(translateError(err), s.writeDown(ctx, u.forbiddenEntries()))
+		return errors.Join(translateError(err), s.auditDenials(ctx, u.forbiddenEntries()))
 	}
 	return translateError(err)
 }
 
-// writeDown audits the denials of a transaction that changed nothing. The caller is refused either
+// auditDenials audits the denials of a transaction that changed nothing. The caller is refused either
 // way, and a failure here is a separate error. It ignores cancellation, so that a client cannot
 // avoid the audit log by disconnecting.
-func (s *Store) writeDown(ctx context.Context, forbidden []identity.Entry) error {
+func (s *Store) auditDenials(ctx context.Context, forbidden []identity.Entry) error {
 	if len(forbidden) == 0 {
 		return nil
 	}

@@ -112,7 +112,7 @@ func checkUpgraded(t *testing.T, store *postgres.Store, token identity.Token) {
 		_, err = u.CreateStack(t.Context(), bob, postgres.Stack{Project: "prj_0000000000000000000001", Name: "app"})
 		return err
 	})
-	if _, made, err := store.Administrator(t.Context(), "default"); err != nil || !made {
-		t.Errorf("an administrator: %v %v", made, err)
+	if _, created, err := store.Administrator(t.Context(), "default"); err != nil || !created {
+		t.Errorf("an administrator: %v %v", created, err)
 	}
 }

@@ -94,7 +94,8 @@ const sqlInsertVariable = `
 	INSERT INTO variables (id, organisation, stack, variable_set, category, key, description, hcl, sensitive, value, missing, version, created_at)
 	VALUES (@id, @organisation, @stack, @set, @category, @key, @description, @hcl, @sensitive, @value, @missing, 1, @at)`
 
-// CreateVariable creates a variable in a stack or variable set. The owner fields of x are ignored.
+// CreateVariable creates a variable in a stack or variable set. It overwrites the organisation, project, stack
+// and set of x.
 func (u *Update) CreateVariable(ctx context.Context, who identity.Principal, of string, x Variable) (Variable, error) {
 	owner, err := u.variableOf(ctx, of)
 	if err != nil {

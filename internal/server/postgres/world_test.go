@@ -13,18 +13,18 @@ import (
 
 // A world is an organisation with one object of each kind.
 type world struct {
-	owner, member identity.Principal
-	org, project  identity.Scope
-	stack         postgres.Stack
-	team, token   string
-	tag           string
-	version       string // of the stack's state
-	refused       string // a quarantined state
-	grave         string // id of a stack that was deleted with a state
-	membership    string // an invitation
-	given         string // the team's access to the stack
-	run           string
-	policy        policyParts
+	owner, member  identity.Principal
+	org, project   identity.Scope
+	stack          postgres.Stack
+	team, token    string
+	tag            string
+	version        string // of the stack's state
+	refused        string // a quarantined state
+	deletedStackID string // id of a stack that was deleted with a state
+	membership     string // an invitation
+	given          string // the team's access to the stack
+	run            string
+	policy         policyParts
 	parts
 	resources map[postgres.ResourceKind]postgres.Resource // one of each kind
 }
@@ -40,11 +40,11 @@ func newWorld(t *testing.T, store *postgres.Store) world {
 			return err
 		}
 		w.team = team.ID
-		_, made, err := u.CreateToken(t.Context(), w.owner, postgres.TokenRequest{Owner: w.team, Description: "for CI"})
+		_, created, err := u.CreateToken(t.Context(), w.owner, postgres.TokenRequest{Owner: w.team, Description: "for CI"})
 		if err != nil {
 			return err
 		}
-		w.token = made.ID
+		w.token = created.ID
 		home, err := u.CreateProject(t.Context(), w.owner, w.org.Organisation, "of stacks")
 		if err != nil {
 			return err

@@ -62,12 +62,12 @@ func (p *pass) readCommands(ctx context.Context) (commands []command, err error)
 		c, ok := rollout.ParseCommand(comment.Body)
 		switch old := time.Since(comment.Created) > commandAgeMax; {
 		case !ok && isNew && !old:
-			p.answerAtlantis(comment.Body)
+			p.replyToAtlantis(comment.Body)
 		case !ok || old && !isNew:
 		case old:
 			p.queueReply("**Command ignored:** the server first read it after more than 24 hours. Comment again if you still want it.")
 		case comment.Edited:
-			p.answerEdit(comment.ID)
+			p.replyToEdit(comment.ID)
 		case authorise(c, comment):
 			commands = append(commands, command{Command: c, login: comment.Author, account: comment.AuthorID, audit: len(p.progress.Commands) - 1})
 			if c.Verb == rollout.VerbPlan || c.Verb == rollout.VerbApply {
@@ -89,16 +89,16 @@ func (p *pass) acknowledgeCommand(ctx context.Context) {
 	}
 }
 
-// answerEdit replies once that edited comments are not run as commands, because other users can edit them.
-func (p *pass) answerEdit(id int64) {
+// replyToEdit replies once that edited comments are not run as commands, because other users can edit them.
+func (p *pass) replyToEdit(id int64) {
 	if len(p.Edited) < editRepliesMax && !slices.Contains(p.Edited, id) {
 		p.Edited = append(p.Edited, id)
 		p.queueReply("**Edit ignored:** an edited comment is never a command. Write a new one.")
 	}
 }
 
-// answerAtlantis points to Assize's commands only once, because Atlantis may still be running too.
-func (p *pass) answerAtlantis(body string) {
+// replyToAtlantis points to Assize's commands only once, because Atlantis may still be running too.
+func (p *pass) replyToAtlantis(body string) {
 	words := strings.Fields(strings.ToLower(body))
 	if p.AtlantisAnswered || len(words) < 2 || words[0] != "atlantis" || !slices.Contains([]string{"plan", "apply", "unlock", "import", "state", "help"}, words[1]) {
 		return

@@ -97,7 +97,7 @@ func (p *pass) syncRollout(ctx context.Context, commands []command) error {
 	}
 	if !pr.Open && !p.MergeApply && (!pr.Merged || r == nil || !r.Rules.OnMerge || r.Status == v1.RolloutClosed) {
 		p.Waiting = nil
-		if err := p.answerClosed(ctx, commands); err != nil {
+		if err := p.handleClosedCommands(ctx, commands); err != nil {
 			return err
 		}
 		return p.close(ctx)

@@ -62,9 +62,9 @@ func (c contributor) describeSource(m *rollout.Member) *mergedSource {
 	return s
 }
 
-// answerClosed passes the commands of a merged pull request on to its base branch's
+// handleClosedCommands passes the commands of a merged pull request on to its base branch's
 // subject, which plans what the merge left unapplied.
-func (p *pass) answerClosed(ctx context.Context, commands []command) error {
+func (p *pass) handleClosedCommands(ctx context.Context, commands []command) error {
 	for _, c := range commands {
 		plain := (c.Verb == rollout.VerbPlan || c.Verb == rollout.VerbApply) && !c.Operation.HasOptions()
 		if p.mergedSubject() == "" || c.login == "" || !plain {
@@ -193,9 +193,9 @@ func (p *pass) findContributors(ctx context.Context) (found []contributor, settl
 		if err := json.Unmarshal(subject.Record, &c.record); err != nil {
 			return nil, false, err
 		}
-		pr, patient := c.PullRequest, subject.Failures < attemptsMax
+		pr, mayRetry := c.PullRequest, subject.Failures < attemptsMax
 		unread := pr.Number == 0 || pr.Open && !slices.ContainsFunc(open, func(other forge.PullRequest) bool { return other.Number == pr.Number })
-		if patient && (unread || pr.Merged && subject.Due) {
+		if mayRetry && (unread || pr.Merged && subject.Due) {
 			p.scheduleAfter(time.Second)
 			if subject.Due || pr.Number == 0 {
 				return nil, false, nil
@@ -208,7 +208,7 @@ func (p *pass) findContributors(ctx context.Context) (found []contributor, settl
 		if c.rollout, err = p.readRolloutOrEmpty(ctx, subject.Rollout); err != nil {
 			return nil, false, err
 		}
-		if patient && pr.Merged && (c.MergeApply || c.rollout.Busy()) {
+		if mayRetry && pr.Merged && (c.MergeApply || c.rollout.Busy()) {
 			p.scheduleAfter(p.Poll) // in case it fails; otherwise it announces its end
 			return nil, false, nil
 		}

@@ -73,8 +73,8 @@ func Rotate(ctx context.Context, keys artifact.Keys, at Location, text []byte) (
 	if err != nil {
 		return nil, false, err
 	}
-	anew, err := wrapKey(ctx, keys, at, dataKey, box.body)
-	return anew, err == nil, err
+	rewrapped, err := wrapKey(ctx, keys, at, dataKey, box.body)
+	return rewrapped, err == nil, err
 }
 
 const dataKeySize = 32

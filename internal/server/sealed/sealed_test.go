@@ -100,7 +100,7 @@ func TestAnyDamageIsDetected(t *testing.T) {
 func TestRotate(t *testing.T) {
 	t.Parallel()
 	a, b := artifact.NewKey(), artifact.NewKey()
-	old, both, anew := mustRing(t, a), mustRing(t, b, a), mustRing(t, b)
+	old, both, newRing := mustRing(t, a), mustRing(t, b, a), mustRing(t, b)
 	at := Location{ID: "var_1", Field: "variables.value"}
 	text, err := Encrypt(t.Context(), old, at, []byte("secret"))
 	if err != nil {
@@ -116,7 +116,7 @@ func TestRotate(t *testing.T) {
 	if !changed || err != nil {
 		t.Fatalf("%v, %v", changed, err)
 	}
-	if got, err := Open(t.Context(), anew, at, rotated); err != nil || string(got) != "secret" {
+	if got, err := Open(t.Context(), newRing, at, rotated); err != nil || string(got) != "secret" {
 		t.Errorf("%q, %v", got, err)
 	}
 	if _, err := Open(t.Context(), old, at, rotated); problem.Code(err) != api.Unavailable {

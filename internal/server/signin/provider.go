@@ -198,11 +198,11 @@ func (p *provider) verifyIdentity(r *http.Request, v visit) (postgres.ExternalId
 	}
 	ctx := oidc.ClientContext(r.Context(), p.client)
 	config := p.oauthConfig(known)
-	answer, err := config.Exchange(ctx, query.Get("code"), oauth2.VerifierOption(v.deriveValue("verifier")))
+	tokens, err := config.Exchange(ctx, query.Get("code"), oauth2.VerifierOption(v.deriveValue("verifier")))
 	if err != nil {
 		return postgres.ExternalIdentity{}, unavailableError(err)
 	}
-	raw, _ := answer.Extra("id_token").(string) // a missing token fails verification
+	raw, _ := tokens.Extra("id_token").(string) // a missing token fails verification
 	token, err := known.Verifier(&oidc.Config{ClientID: p.settings.Client}).Verify(ctx, raw)
 	if err != nil {
 		return postgres.ExternalIdentity{}, unavailableError(err)
@@ -218,7 +218,7 @@ func (p *provider) verifyIdentity(r *http.Request, v visit) (postgres.ExternalId
 		return p.settings.identifyUser(fromToken, nil)
 	}
 	return p.settings.identifyUser(fromToken, func() (found claims, err error) {
-		info, err := known.UserInfo(ctx, oauth2.StaticTokenSource(answer))
+		info, err := known.UserInfo(ctx, oauth2.StaticTokenSource(tokens))
 		if err == nil {
 			err = info.Claims(&found)
 		}

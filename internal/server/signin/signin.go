@@ -151,12 +151,12 @@ func (h *handler) handleToken(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	form := r.PostForm
-	made, kept, err := h.control.Login(r.Context(), control.LoginRequest{Client: form.Get("client_id"), Redirect: form.Get("redirect_uri")},
+	created, kept, err := h.control.Login(r.Context(), control.LoginRequest{Client: form.Get("client_id"), Redirect: form.Get("redirect_uri")},
 		form.Get("code"), form.Get("code_verifier"))
 	switch {
 	case err == nil:
 		left := int(time.Until(kept.Expires).Seconds())
-		writeJSON(w, http.StatusOK, map[string]any{"access_token": made.Reveal(), "token_type": "bearer", "expires_in": left})
+		writeJSON(w, http.StatusOK, map[string]any{"access_token": created.Reveal(), "token_type": "bearer", "expires_in": left})
 	case problem.Code(err) == api.Unauthenticated:
 		h.failed(r, err)
 		writeJSON(w, http.StatusBadRequest, map[string]any{"error": "invalid_grant", "error_description": publicMessage(err)})

@@ -170,7 +170,7 @@ var (
 )
 
 func (f workFlags) validate() error {
-	return errorsOf(oneOf("runs", f.Runs, runsWords), oneOf("variables", f.Variables, variablesWords),
+	return firstError(oneOf("runs", f.Runs, runsWords), oneOf("variables", f.Variables, variablesWords),
 		oneOf("state-versions", f.StateVersions, stateWords), oneOf("sentinel-mocks", f.SentinelMocks, mocksWords))
 }
 
@@ -182,8 +182,8 @@ func oneOf(name, value string, words []string) error {
 	return problem.New(api.Invalid, "invalid value for %s", name).WithHint("use one of: %s", strings.Join(words, ", "))
 }
 
-// errorsOf returns the first non-nil error.
-func errorsOf(errs ...error) error {
+// firstError returns the first non-nil error.
+func firstError(errs ...error) error {
 	for _, err := range errs {
 		if err != nil {
 			return err

@@ -83,22 +83,22 @@ func TestTokens(t *testing.T) {
 		if got := s.do(t, bob, "POST", path, body); got.status != http.StatusNotFound {
 			t.Errorf("%s: somebody else made one: %d %s", name, got.status, got.body)
 		}
-		made := s.wantStatus(t, http.StatusCreated, ann, "POST", path, body)
-		token := documentAttribute(made, "token").(string)
-		for _, where := range []string{"/api/v2/authentication-tokens/" + documentID(made), path, "/api/v2/organizations/acme/team-tokens"} {
+		created := s.wantStatus(t, http.StatusCreated, ann, "POST", path, body)
+		token := documentAttribute(created, "token").(string)
+		for _, where := range []string{"/api/v2/authentication-tokens/" + documentID(created), path, "/api/v2/organizations/acme/team-tokens"} {
 			if got := s.do(t, ann, "GET", where, ""); strings.Contains(string(got.body), token[9:20]) || got.status != http.StatusOK {
 				t.Errorf("%s: %s is %d %s", name, where, got.status, got.body)
 			}
 		}
 		for _, method := range []string{"GET", "DELETE"} {
-			if got := s.do(t, bob, method, "/api/v2/authentication-tokens/"+documentID(made), ""); got.status != http.StatusNotFound {
+			if got := s.do(t, bob, method, "/api/v2/authentication-tokens/"+documentID(created), ""); got.status != http.StatusNotFound {
 				t.Errorf("%s: %s by somebody else: %d %s", name, method, got.status, got.body)
 			}
 		}
 		s.wantStatus(t, http.StatusOK, token, "GET", "/api/v2/account/details", "")
-		made = s.wantStatus(t, http.StatusCreated, ann, "POST", path, jsonDocument("authentication-tokens", map[string]any{"description": "2"}, nil))
-		s.wantStatus(t, http.StatusNoContent, ann, "DELETE", "/api/v2/authentication-tokens/"+documentID(made), "")
-		if got := s.do(t, documentAttribute(made, "token").(string), "GET", "/api/v2/account/details", ""); got.status != http.StatusUnauthorized {
+		created = s.wantStatus(t, http.StatusCreated, ann, "POST", path, jsonDocument("authentication-tokens", map[string]any{"description": "2"}, nil))
+		s.wantStatus(t, http.StatusNoContent, ann, "DELETE", "/api/v2/authentication-tokens/"+documentID(created), "")
+		if got := s.do(t, documentAttribute(created, "token").(string), "GET", "/api/v2/account/details", ""); got.status != http.StatusUnauthorized {
 			t.Errorf("%s: a revoked token: %d %s", name, got.status, got.body)
 		}
 	}
@@ -136,17 +136,17 @@ func TestOtherOrganisation(t *testing.T) {
 	}
 	org(ann, "acme")
 	org(bob, "other")
-	made := func(path, kind string, attributes map[string]any, relations map[string][2]string) string {
+	created := func(path, kind string, attributes map[string]any, relations map[string][2]string) string {
 		return documentID(s.wantStatus(t, http.StatusCreated, ann, "POST", "/api/v2/"+path, jsonDocument(kind, attributes, relations)))
 	}
-	team := made("organizations/acme/teams", "teams", map[string]any{"name": "ops"}, nil)
-	workspace := made("organizations/acme/workspaces", "workspaces", map[string]any{"name": "net"}, nil)
+	team := created("organizations/acme/teams", "teams", map[string]any{"name": "ops"}, nil)
+	workspace := created("organizations/acme/workspaces", "workspaces", map[string]any{"name": "net"}, nil)
 	location := map[string][2]string{"team": {"teams", team}, "workspace": {"workspaces", workspace}}
 	ids := map[string]string{
 		"organisation": "acme", "team": team, "user": documentID(s.wantStatus(t, http.StatusOK, ann, "GET", "/api/v2/account/details", "")),
-		"token":      made("teams/"+team+"/authentication-tokens", "authentication-tokens", map[string]any{"description": "ci"}, nil),
-		"membership": made("organizations/acme/organization-memberships", "organization-memberships", map[string]any{"email": "x@example.com"}, nil),
-		"access":     made("team-workspaces", "team-workspaces", map[string]any{"access": "read"}, location),
+		"token":      created("teams/"+team+"/authentication-tokens", "authentication-tokens", map[string]any{"description": "ci"}, nil),
+		"membership": created("organizations/acme/organization-memberships", "organization-memberships", map[string]any{"email": "x@example.com"}, nil),
+		"access":     created("team-workspaces", "team-workspaces", map[string]any{"access": "read"}, location),
 	}
 	for _, r := range slices.Concat(teamRoutes(), memberRoutes(), membershipRoutes(), teamAccesses(), teamProjectAccesses(), tokenRoutes()) {
 		method, path, _ := strings.Cut(r.pattern, " ")

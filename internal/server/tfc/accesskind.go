@@ -60,7 +60,7 @@ func (k accessKind[D, W, F]) applyTo(r *request, had postgres.Access, requested 
 	if err != nil {
 		return had, err
 	}
-	if err := errorsOf(requested.flags.refuseFlags(level, k.names), requested.flags.applyTo(&flags), k.check(flags)); err != nil {
+	if err := firstError(requested.flags.refuseFlags(level, k.names), requested.flags.applyTo(&flags), k.check(flags)); err != nil {
 		return had, err
 	}
 	if requested.level == nil && level != customLevel {
@@ -99,7 +99,7 @@ func (k accessKind[D, W, F]) handleList(r *request) (apiResponse, error) {
 
 func (k accessKind[D, W, F]) handleAdd(r *request) (apiResponse, error) {
 	requested, err := k.decodeRequest(r)
-	if err := errorsOf(err, requireRelation(requested.team, "team"), requireRelation(requested.scopeID, k.relation), requireRelation(requested.level, "access")); err != nil {
+	if err := firstError(err, requireRelation(requested.team, "team"), requireRelation(requested.scopeID, k.relation), requireRelation(requested.level, "access")); err != nil {
 		return apiResponse{}, err
 	}
 	var doc *D
@@ -113,11 +113,11 @@ func (k accessKind[D, W, F]) handleAdd(r *request) (apiResponse, error) {
 		if err != nil {
 			return err
 		}
-		made, err := u.AddAccess(r.Context(), r.who, wanted)
+		created, err := u.AddAccess(r.Context(), r.who, wanted)
 		if err != nil {
 			return err
 		}
-		doc, err = k.document(made)
+		doc, err = k.document(created)
 		return err
 	})
 	return createdResponse(doc), err
@@ -127,7 +127,7 @@ func (k accessKind[D, W, F]) handleAdd(r *request) (apiResponse, error) {
 func (k accessKind[D, W, F]) fromPath(r *request, v *postgres.View) (postgres.Access, error) {
 	a, err := v.Access(r.Context(), r.who, r.PathValue("access"))
 	if err == nil && a.Scope.Level() != k.level {
-		return postgres.Access{}, noSuchThing()
+		return postgres.Access{}, notFoundError()
 	}
 	return a, err
 }
@@ -160,11 +160,11 @@ func (k accessKind[D, W, F]) handleUpdate(r *request) (apiResponse, error) {
 		if err != nil {
 			return err
 		}
-		made, err := u.PutAccess(r.Context(), r.who, wanted)
+		created, err := u.PutAccess(r.Context(), r.who, wanted)
 		if err != nil {
 			return err
 		}
-		doc, err = k.document(made)
+		doc, err = k.document(created)
 		return err
 	})
 	return okResponse(doc), err

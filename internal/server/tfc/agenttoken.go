@@ -53,12 +53,12 @@ func createAgentToken(r *request) (apiResponse, error) {
 		r.addWarning("authentication-tokens: expired-at has no effect on an agent token: revoke it instead")
 	}
 	var token identity.Token
-	var made postgres.AgentToken
+	var created postgres.AgentToken
 	err = r.update(func(u *postgres.Update) (err error) {
-		token, made, err = u.CreateAgentToken(r.Context(), r.who, r.PathValue("pool"), valueOrZero(wanted.Description))
+		token, created, err = u.CreateAgentToken(r.Context(), r.who, r.PathValue("pool"), valueOrZero(wanted.Description))
 		return err
 	})
-	doc, shown := newAgentTokenDoc(made), token.Reveal()
+	doc, shown := newAgentTokenDoc(created), token.Reveal()
 	doc.Token = &shown
 	return createdResponse(doc), err
 }

@@ -174,11 +174,11 @@ func (w *watched) dumpDatabase(t *testing.T) map[string]string {
 func (s server) createAcme(t *testing.T, token string) string {
 	t.Helper()
 	s.do(t, token, "POST", "/api/v2/organizations", `{"data":{"type":"organizations","attributes":{"name":"acme","email":"a@example.com"}}}`)
-	made := s.do(t, token, "POST", "/api/v2/organizations/acme/workspaces", `{"data":{"type":"workspaces","attributes":{"name":"network"}}}`)
-	if made.status != http.StatusCreated {
-		t.Fatalf("%d %s", made.status, made.body)
+	created := s.do(t, token, "POST", "/api/v2/organizations/acme/workspaces", `{"data":{"type":"workspaces","attributes":{"name":"network"}}}`)
+	if created.status != http.StatusCreated {
+		t.Fatalf("%d %s", created.status, created.body)
 	}
-	return made.id(t)
+	return created.id(t)
 }
 
 // id returns the ID of a reply's document.
@@ -266,19 +266,19 @@ func TestShownOnce(t *testing.T) {
 	ann := w.userToken(t, "ann")
 	ws := w.createAcme(t, ann)
 	pool := w.sendRecorded(t, 201, ann, "POST", "/api/v2/organizations/acme/agent-pools", `{"data":{"type":"agent-pools","attributes":{"name":"p"}}}`).id(t)
-	made := w.do(t, ann, "POST", "/api/v2/agent-pools/"+pool+"/authentication-tokens", `{"data":{"type":"agent-tokens","attributes":{"description":"d"}}}`)
-	token, _ := made.attribute(t, "token").(string)
+	created := w.do(t, ann, "POST", "/api/v2/agent-pools/"+pool+"/authentication-tokens", `{"data":{"type":"agent-tokens","attributes":{"description":"d"}}}`)
+	token, _ := created.attribute(t, "token").(string)
 	version := w.do(t, ann, "POST", "/api/v2/workspaces/"+ws+"/configuration-versions", `{"data":{"type":"configuration-versions"}}`)
 	address, _ := version.attribute(t, "upload-url").(string)
 	path := strings.TrimPrefix(address, w.URL)
 	secret := path[strings.LastIndex(path, "/")+1:]
 	if !strings.HasPrefix(token, "assize_a_") || path == address || len(secret) != 43 {
-		t.Fatalf("%s %s", made.body, version.body)
+		t.Fatalf("%s %s", created.body, version.body)
 	}
 	w.sendRecorded(t, 401, token, "GET", "/api/v2/organizations", "") // it grants no API access
 	w.sendRecorded(t, 422, "", "PUT", path, "no archive, "+secret)
 	w.sendRecorded(t, 200, "", "PUT", path, "\x1f\x8b\x08 an archive in which somebody left canary-blue-00aa77")
-	for _, read := range []string{"/api/v2/agent-pools/" + pool + "/authentication-tokens", "/api/v2/authentication-tokens/" + made.id(t),
+	for _, read := range []string{"/api/v2/agent-pools/" + pool + "/authentication-tokens", "/api/v2/authentication-tokens/" + created.id(t),
 		"/api/v2/configuration-versions/" + version.id(t), "/api/v2/workspaces/" + ws + "/configuration-versions"} {
 		w.sendRecorded(t, 200, ann, "GET", read, "")
 	}

@@ -19,14 +19,14 @@ import (
 // createVersion creates a configuration version, and returns its ID and upload path.
 func (s server) createVersion(t *testing.T, token, workspace string) (id, path string) {
 	t.Helper()
-	made := s.do(t, token, "POST", "/api/v2/workspaces/"+workspace+"/configuration-versions",
+	created := s.do(t, token, "POST", "/api/v2/workspaces/"+workspace+"/configuration-versions",
 		`{"data":{"type":"configuration-versions","attributes":{"auto-queue-runs":false,"speculative":false}}}`)
-	address, _ := made.attribute(t, "upload-url").(string)
+	address, _ := created.attribute(t, "upload-url").(string)
 	path, ok := strings.CutPrefix(address, s.URL)
 	if !ok {
-		t.Fatalf("%d %s: no address to upload to", made.status, made.body)
+		t.Fatalf("%d %s: no address to upload to", created.status, created.body)
 	}
-	return made.id(t), path
+	return created.id(t), path
 }
 
 // upload sends r without a content length.

@@ -139,16 +139,16 @@ type outcome struct {
 	output  string
 }
 
-// patience limits one test, because the library keeps retrying unexpected responses.
-const patience = 3 * time.Minute
+// testTimeout limits one test, because the library keeps retrying unexpected responses.
+const testTimeout = 3 * time.Minute
 
 // run runs one test, as a user of its own.
 func (c client) run(t *testing.T, name string) outcome {
 	t.Helper()
 	token := c.userToken(t, strings.ToLower(name))
-	ctx, cancel := context.WithTimeout(t.Context(), 2*patience)
+	ctx, cancel := context.WithTimeout(t.Context(), 2*testTimeout)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, c.bin, "-test.run", "^"+name+"$", "-test.v", "-test.timeout", patience.String())
+	cmd := exec.CommandContext(ctx, c.bin, "-test.run", "^"+name+"$", "-test.v", "-test.timeout", testTimeout.String())
 	home := t.TempDir()
 	cmd.Dir = c.dir
 	cmd.Env = []string{

@@ -38,8 +38,8 @@ func TestCostOfWrite(t *testing.T) {
 	}{
 		{"lock", 3, func(int) { s.must(t, 200, token, "POST", path+"/actions/lock", `{"reason":"a test"}`) }},
 		{"begin", 3, func(serial int) {
-			made := s.must(t, 201, token, "POST", path+"/state-versions", versionOf(serial, stateOf(serial), ""))
-			upload = fieldAt[string](t, made, "data", "attributes", "hosted-state-upload-url")
+			created := s.must(t, 201, token, "POST", path+"/state-versions", versionOf(serial, stateOf(serial), ""))
+			upload = fieldAt[string](t, created, "data", "attributes", "hosted-state-upload-url")
 		}},
 		{"put", 5, func(serial int) {
 			to, err := url.Parse(upload)

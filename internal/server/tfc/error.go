@@ -10,8 +10,8 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// noSuchThing returns the error for a resource that is missing or hidden from the client.
-func noSuchThing() *problem.Error { return problem.New(api.NotFound, "not found") }
+// notFoundError returns the error for a resource that is missing or hidden from the client.
+func notFoundError() *problem.Error { return problem.New(api.NotFound, "not found") }
 
 // verbatimError is a problem with the exact wording that clients match on.
 type verbatimError struct {

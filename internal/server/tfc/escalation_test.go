@@ -54,7 +54,7 @@ func newOrganisationFixture(t *testing.T, choose chooser, s server, n int) fixtu
 	}
 	err := s.store.Update(ctx, func(u *postgres.Update) error {
 		e.ids, e.scopes = map[string][]string{}, nil
-		if err := errorsOf(u.Register(ctx, owner), u.Appoint(ctx, postgres.Server(), owner.ID, true)); err != nil {
+		if err := firstError(u.Register(ctx, owner), u.Appoint(ctx, postgres.Server(), owner.ID, true)); err != nil {
 			return err
 		}
 		o, err := u.CreateOrganisation(ctx, owner, e.name)
@@ -114,11 +114,11 @@ func (e *fixture) recordTargets(ctx context.Context, u *postgres.Update, owner i
 	}
 	for _, t := range teams {
 		e.ids["team"], e.ids["access"] = append(e.ids["team"], t.ID), append(e.ids["access"], t.Access.ID)
-		_, made, err := u.CreateToken(ctx, owner, postgres.TokenRequest{Owner: t.ID})
+		_, created, err := u.CreateToken(ctx, owner, postgres.TokenRequest{Owner: t.ID})
 		if err != nil {
 			return err
 		}
-		e.ids["token"] = append(e.ids["token"], made.ID)
+		e.ids["token"] = append(e.ids["token"], created.ID)
 		if t.Name == "owners" {
 			if _, err := u.Invite(ctx, owner, e.org.Organisation, "boss@example.com", []string{t.ID}); err != nil {
 				return err

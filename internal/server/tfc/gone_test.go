@@ -45,14 +45,14 @@ func TestPoolInUse(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
 	ann := s.userToken(t, "ann")
-	there := s.createFixtures(t, ann)
+	fixtures := s.createFixtures(t, ann)
 	p := s.wantStatus(t, 201, ann, "POST", "/api/v2/organizations/acme/agent-pools", jsonDocument("agent-pools", map[string]any{"name": "pool"}, nil))
 	pool := p["data"].(map[string]any)["id"].(string)
 	for _, user := range []struct {
 		kind, path, mode, pool string
 	}{
-		{"workspaces", "workspaces/" + there["workspace"], "execution-mode", "agent-pool-id"},
-		{"projects", "projects/" + there["project"], "default-execution-mode", "default-agent-pool-id"},
+		{"workspaces", "workspaces/" + fixtures["workspace"], "execution-mode", "agent-pool-id"},
+		{"projects", "projects/" + fixtures["project"], "default-execution-mode", "default-agent-pool-id"},
 		{"organizations", "organizations/acme", "default-execution-mode", "default-agent-pool-id"},
 	} {
 		attributes := map[string]any{user.mode: "agent", user.pool: pool}

@@ -44,7 +44,7 @@ func TestOldIDsChangeOnlyOnRequest(t *testing.T) {
 	s.createOrganisation(t, ann, "acme")
 	const old, short = "pset_2TcCS5UPLFL7e2bE2HHRTN", "polset-2TcCS5UPLFL7e2bE"
 	who, err := c.Authenticate(t.Context(), ann)
-	err = errorsOf(err, c.Update(t.Context(), func(u *postgres.Update) error {
+	err = firstError(err, c.Update(t.Context(), func(u *postgres.Update) error {
 		o, err := u.Home(t.Context(), who, "acme")
 		if err != nil {
 			return err

@@ -55,7 +55,7 @@ func (r *request) changeUsers(do changeMembers) (apiResponse, error) {
 		for _, name := range wanted {
 			id, ok := ids[name]
 			if !ok {
-				return noSuchThing()
+				return notFoundError()
 			}
 			found = append(found, id)
 		}

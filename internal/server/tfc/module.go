@@ -153,7 +153,7 @@ func (r *request) namedModules(v *postgres.View) ([]*moduleDoc, error) {
 		}
 	}
 	if len(docs) == 0 {
-		return nil, noSuchThing()
+		return nil, notFoundError()
 	}
 	return docs, nil
 }
@@ -203,7 +203,7 @@ func createVersionOrDelete(r *request) (apiResponse, error) {
 		r.SetPathValue("provider", "")
 		return deleteModules(http.StatusOK)(r)
 	}
-	return apiResponse{}, noSuchThing()
+	return apiResponse{}, notFoundError()
 }
 
 // deleteModules deletes every module that the path names, with all versions.

@@ -91,7 +91,7 @@ func (r *request) namedVersion(v *postgres.View, version string) (postgres.Resou
 		}
 	}
 	if err == nil {
-		err = noSuchThing()
+		err = notFoundError()
 	}
 	return postgres.Resource{}, err
 }

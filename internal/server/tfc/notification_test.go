@@ -30,7 +30,7 @@ func startNotifying(t *testing.T, hook *httptest.Server) (server, *control.Contr
 	rules, errRules := egress.Parse(hook.Listener.Addr().String())
 	keys, errKeys := artifact.ParseRing(artifact.NewKey())
 	artifacts, err := artifact.CreateTree(t.TempDir(), keys)
-	if err := errorsOf(errRules, errKeys, err); err != nil {
+	if err := firstError(errRules, errKeys, err); err != nil {
 		t.Fatal(err)
 	}
 	store := postgrestest.Open(t)
@@ -41,7 +41,7 @@ func startNotifying(t *testing.T, hook *httptest.Server) (server, *control.Contr
 	go func() { stopped <- store.Work(t.Context()) }()
 	t.Cleanup(func() {
 		s.Close()
-		if err := errorsOf(<-stopped, artifacts.Close()); err != nil {
+		if err := firstError(<-stopped, artifacts.Close()); err != nil {
 			t.Error(err)
 		}
 	})
@@ -148,7 +148,7 @@ func TestNotificationURLIsEncrypted(t *testing.T) {
 	old := postgres.NewResource(postgres.Notification, identity.StoredID(documentID(stack))) // as an earlier release stored it
 	old.Settings = []byte("{" + settings + "}")
 	who, err := c.Authenticate(ctx, ann)
-	err = errorsOf(err, c.Update(ctx, func(u *postgres.Update) error {
+	err = firstError(err, c.Update(ctx, func(u *postgres.Update) error {
 		_, err := u.CreateResource(ctx, who, old)
 		return err
 	}), c.EncryptNotificationURLs(ctx))

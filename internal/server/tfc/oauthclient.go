@@ -77,9 +77,9 @@ func createOAuthClient(r *request) (apiResponse, error) {
 		if err != nil {
 			return err
 		}
-		there, err := v.Projects(r.Context(), r.who, o.ID)
+		existing, err := v.Projects(r.Context(), r.who, o.ID)
 		sent.Projects = slices.DeleteFunc(sent.Projects, func(ref *projectRef) bool {
-			return !slices.ContainsFunc(there, func(p postgres.Project) bool { return p.ID == ref.ID })
+			return !slices.ContainsFunc(existing, func(p postgres.Project) bool { return p.ID == ref.ID })
 		})
 		return err
 	})

@@ -240,7 +240,7 @@ func (r *request) checkExecution(v *postgres.View, organisation string, e execut
 	}
 	p, err := v.AgentPool(r.Context(), r.who, e.pool)
 	if err == nil && p.Organisation != organisation {
-		return noSuchThing()
+		return notFoundError()
 	}
 	return err
 }

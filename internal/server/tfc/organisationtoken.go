@@ -27,7 +27,7 @@ func createOrganisationToken(r *request) (apiResponse, error) {
 	if err != nil {
 		return apiResponse{}, err
 	}
-	return r.makeToken(func(v *postgres.View) (postgres.TokenRequest, error) {
+	return r.issueToken(func(v *postgres.View) (postgres.TokenRequest, error) {
 		id, err := r.ownOrganisation(v)
 		requested := options.toRequest(id)
 		requested.Single, requested.Description, requested.Role = true, "", identity.Owner

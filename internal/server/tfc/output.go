@@ -142,7 +142,7 @@ func currentOutputs(r *request) (apiResponse, error) {
 func readOutput(r *request) (apiResponse, error) {
 	version, index, found := outputAt(r.PathValue("output"))
 	if !found {
-		return apiResponse{}, noSuchThing()
+		return apiResponse{}, notFoundError()
 	}
 	o, err := r.control.Output(r.Context(), r.who, version, index)
 	return okResponse(newOutputDoc(version, index, o, false)), err

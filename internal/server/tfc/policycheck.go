@@ -36,7 +36,7 @@ const (
 func (r *request) policyRun(prefix, id string) (*postgres.Run, error) {
 	found, err := r.control.Run(r.Context(), r.who, storedRunID(prefix, id))
 	if err == nil && prefix != "run" && len(found.Policies) == 0 {
-		return nil, noSuchThing()
+		return nil, notFoundError()
 	}
 	return found, err
 }

@@ -160,5 +160,5 @@ func readPolicySetOutcome(r *request) (apiResponse, error) {
 			return okResponse(doc), err
 		}
 	}
-	return apiResponse{}, cmp.Or[error](err, noSuchThing())
+	return apiResponse{}, cmp.Or[error](err, notFoundError())
 }

@@ -55,7 +55,7 @@ func downloadVersion(r *request) (apiResponse, error) {
 	err := r.view(func(v *postgres.View) (err error) {
 		r.SetPathValue("registry", "private")
 		if found, err = r.namedVersion(v, r.PathValue("version")); err == nil && found.Digest == "" {
-			err = noSuchThing()
+			err = notFoundError()
 		}
 		return err
 	})

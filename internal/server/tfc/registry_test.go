@@ -19,9 +19,9 @@ func (s server) publishModule(t *testing.T, token, organisation, version string,
 	t.Helper()
 	path := "/api/v2/organizations/" + organisation + "/registry-modules"
 	s.do(t, token, "POST", path, `{"data":{"type":"registry-modules","attributes":{"name":"network","provider":"null"}}}`)
-	made := s.expectStatus(t, http.StatusCreated, token, "POST", path+"/private/"+organisation+"/network/null/versions",
+	created := s.expectStatus(t, http.StatusCreated, token, "POST", path+"/private/"+organisation+"/network/null/versions",
 		fmt.Sprintf(`{"data":{"type":"registry-module-versions","attributes":{"version":%q}}}`, version))
-	s.expectStatus(t, http.StatusOK, "", "PUT", made.uploadPath(t), packArchive(t, files))
+	s.expectStatus(t, http.StatusOK, "", "PUT", created.uploadPath(t), packArchive(t, files))
 }
 
 // runTofu runs the real client in a directory, with our server as its registry and this token.

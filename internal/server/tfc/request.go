@@ -252,9 +252,9 @@ func (p page) meta() map[string]any {
 }
 
 // mapDocuments converts each item to its document.
-func mapDocuments[T, D any](things []T, doc func(T) (*D, error)) ([]*D, error) {
+func mapDocuments[T, D any](items []T, doc func(T) (*D, error)) ([]*D, error) {
 	var docs []*D
-	for _, t := range things {
+	for _, t := range items {
 		d, err := doc(t)
 		if err != nil {
 			return nil, err

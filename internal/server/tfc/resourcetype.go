@@ -162,7 +162,7 @@ func (n resourceType[D, S]) handleRead(r *request) (apiResponse, error) {
 func (n resourceType[D, S]) fromPath(r *request, v *postgres.View) (postgres.Resource, error) {
 	d, err := v.Resource(r.Context(), r.who, n.kind, r.PathValue("id"))
 	if at := r.PathValue("in"); err == nil && at != "" && at != d.Parent {
-		return postgres.Resource{}, noSuchThing()
+		return postgres.Resource{}, notFoundError()
 	}
 	return d, err
 }

@@ -172,16 +172,16 @@ func TestResourcePermissions(t *testing.T) {
 		{"/api/v2/registry-modules/acme/network/aws/versions", org + "/registry-modules/private/acme/network/aws/version?module_version=1.0.0&id=",
 			`{"data":{"type":"registry-module-versions","attributes":{"version":"1.0.0"}}}`},
 	} {
-		made := s.expectStatus(t, http.StatusCreated, ann, "POST", c.create, c.body)
-		s.expectStatus(t, http.StatusOK, ann, "GET", c.read+made.id(t), "")
-		s.expectStatus(t, http.StatusNotFound, eve, "GET", c.read+made.id(t), "")
+		created := s.expectStatus(t, http.StatusCreated, ann, "POST", c.create, c.body)
+		s.expectStatus(t, http.StatusOK, ann, "GET", c.read+created.id(t), "")
+		s.expectStatus(t, http.StatusNotFound, eve, "GET", c.read+created.id(t), "")
 		s.expectStatus(t, http.StatusNotFound, eve, "POST", c.create, c.body)
 		s.expectStatus(t, http.StatusForbidden, bob, "POST", c.create, c.body)
 		if strings.Contains(c.create, "notification") {
-			s.expectStatus(t, http.StatusForbidden, bob, "GET", c.read+made.id(t), "")
+			s.expectStatus(t, http.StatusForbidden, bob, "GET", c.read+created.id(t), "")
 			continue
 		}
-		read := s.expectStatus(t, http.StatusOK, bob, "GET", c.read+made.id(t), "")
+		read := s.expectStatus(t, http.StatusOK, bob, "GET", c.read+created.id(t), "")
 		if read.uploadPath(t) != "" {
 			t.Errorf("a reader learns where to upload: %s", read.body)
 		}

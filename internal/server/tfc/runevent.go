@@ -75,7 +75,7 @@ func (r *request) pathEvent(kind string) (*runEventDoc, error) {
 			return e, nil
 		}
 	}
-	return nil, noSuchThing()
+	return nil, notFoundError()
 }
 
 func listRunEvents(r *request) (apiResponse, error) {

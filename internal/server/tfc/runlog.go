@@ -71,7 +71,7 @@ func readRunLog(r *request, cursors *logCursors) (_ apiResponse, err error) {
 	view, known := logViews[name]
 	source := r.logSource(id, logFormat(format), cursors)
 	if !known || source == nil {
-		return apiResponse{}, noSuchThing()
+		return apiResponse{}, notFoundError()
 	}
 	offset, badOffset := strconv.ParseUint(cmp.Or(query.Get("offset"), "0"), 10, 62)
 	limit, badLimit := strconv.ParseUint(cmp.Or(query.Get("limit"), "0"), 10, 62)

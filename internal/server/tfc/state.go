@@ -156,8 +156,8 @@ func decodeBase64(what, text string) ([]byte, error) {
 
 func createStateVersion(r *request) (apiResponse, error) {
 	stack := r.PathValue("workspace")
-	made, err := r.writeStateVersion(stack)
-	return made, r.unlockIfRefused(stack, err)
+	created, err := r.writeStateVersion(stack)
+	return created, r.unlockIfRefused(stack, err)
 }
 
 func (r *request) writeStateVersion(stack string) (apiResponse, error) {
@@ -194,16 +194,16 @@ func (r *request) writeStateVersion(stack string) (apiResponse, error) {
 	if err != nil {
 		return apiResponse{}, r.requestInline(stack, err)
 	}
-	made := r.newStateVersionDoc(v)
-	made.Upload = r.absoluteURL("/api/v2/state-uploads/" + secrets.State)
-	made.JSONUpload = r.absoluteURL("/api/v2/state-uploads/" + secrets.JSON)
-	return createdResponse(made), nil
+	created := r.newStateVersionDoc(v)
+	created.Upload = r.absoluteURL("/api/v2/state-uploads/" + secrets.State)
+	created.JSONUpload = r.absoluteURL("/api/v2/state-uploads/" + secrets.JSON)
+	return createdResponse(created), nil
 }
 
 // The minimum transfer rate for a large document, which keeps others waiting.
 const (
-	briskStart = 10 * time.Second // initial allowance
-	briskRate  = 256 << 10        // minimum bytes per second after that
+	bodyGrace   = 10 * time.Second // initial allowance
+	bodyMinRate = 256 << 10        // minimum bytes per second after that
 )
 
 // A deadlineBody body enforces a minimum transfer rate: two slow bodies could block all other large
@@ -217,7 +217,7 @@ type deadlineBody struct {
 func (b deadlineBody) Read(p []byte) (int, error) {
 	n, err := b.ReadCloser.Read(p)
 	*b.read += int64(n)
-	if err == nil && time.Since(b.begun) > briskStart+time.Duration(*b.read)*time.Second/briskRate {
+	if err == nil && time.Since(b.begun) > bodyGrace+time.Duration(*b.read)*time.Second/bodyMinRate {
 		return n, verbatimError{title: "request timeout", status: http.StatusRequestTimeout, problem: problem.New(api.Limited,
 			"the inline state was sent too slowly").WithHint("use the upload URL instead of inline state")}
 	}
@@ -246,7 +246,7 @@ func rollbackState(r *request) (apiResponse, error) {
 	err := r.view(func(view *postgres.View) error {
 		v, err := view.State(r.Context(), r.who, doc.Version.ID)
 		if err == nil && v.Stack != r.PathValue("workspace") {
-			err = noSuchThing() // it belongs to another stack
+			err = notFoundError() // it belongs to another stack
 		}
 		return err
 	})

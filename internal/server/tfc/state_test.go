@@ -32,8 +32,8 @@ func (s server) founderToken(t *testing.T, name string) string {
 		if err := u.Appoint(t.Context(), postgres.Server(), who.ID, true); err != nil {
 			return err
 		}
-		made, _, err := u.CreateToken(t.Context(), who, postgres.TokenRequest{Owner: who.ID})
-		token = made
+		created, _, err := u.CreateToken(t.Context(), who, postgres.TokenRequest{Owner: who.ID})
+		token = created
 		return err
 	})
 	if err != nil {
@@ -46,8 +46,8 @@ func (s server) founderToken(t *testing.T, name string) string {
 func (s server) createNetworkWorkspace(t *testing.T, token, organisation string) string {
 	t.Helper()
 	s.must(t, 201, token, "POST", "/api/v2/organizations", fmt.Sprintf(`{"data":{"type":"organizations","attributes":{"name":%q,"email":"a@example.com"}}}`, organisation))
-	made := s.must(t, 201, token, "POST", "/api/v2/organizations/"+organisation+"/workspaces", `{"data":{"type":"workspaces","attributes":{"name":"network"}}}`)
-	return fieldAt[string](t, made, "data", "id")
+	created := s.must(t, 201, token, "POST", "/api/v2/organizations/"+organisation+"/workspaces", `{"data":{"type":"workspaces","attributes":{"name":"network"}}}`)
+	return fieldAt[string](t, created, "data", "id")
 }
 
 func (s server) must(t *testing.T, status int, token, method, path, body string) map[string]any {

@@ -234,7 +234,7 @@ func (r *request) applyTeam(u *postgres.Update, t postgres.Team, c teamChange) (
 	wanted := struct {
 		Access teamFlags `json:"organization-access"`
 	}{was}
-	if err := errorsOf(c.settings.applyTo(&settings), c.settings.applyTo(&wanted), checkTeam(settings)); err != nil {
+	if err := firstError(c.settings.applyTo(&settings), c.settings.applyTo(&wanted), checkTeam(settings)); err != nil {
 		return nil, err
 	}
 	if c.Name != nil {
@@ -272,7 +272,7 @@ func checkTeam(s teamSettings) error {
 
 func createTeam(r *request) (apiResponse, error) {
 	c, err := r.teamChange()
-	if err := errorsOf(err, requireRelation(c.Name, "name")); err != nil {
+	if err := firstError(err, requireRelation(c.Name, "name")); err != nil {
 		return apiResponse{}, err
 	}
 	var doc *teamDoc

@@ -65,7 +65,7 @@ var (
 )
 
 func (f customProject) validate() error {
-	return errorsOf(f.Workspace.validate(), oneOf("settings", f.Project.Settings, settingsWords),
+	return firstError(f.Workspace.validate(), oneOf("settings", f.Project.Settings, settingsWords),
 		oneOf("teams", f.Project.Teams, teamsWords), oneOf("variable-sets", f.Project.VariableSets, variablesWords))
 }
 

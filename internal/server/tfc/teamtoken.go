@@ -11,25 +11,25 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
-// ownTeam returns the ID of the team in the request path.
-func (r *request) ownTeam(*postgres.View) (string, error) {
+// teamIDFromPath returns the ID of the team in the request path.
+func (r *request) teamIDFromPath(*postgres.View) (string, error) {
 	id := r.PathValue("team")
 	if !identity.IsID(identity.TeamID, id) {
-		return "", noSuchThing()
+		return "", notFoundError()
 	}
 	return id, nil
 }
 
-func readTeamToken(r *request) (apiResponse, error)   { return r.readSingle(r.ownTeam) }
-func deleteTeamToken(r *request) (apiResponse, error) { return r.deleteSingle(r.ownTeam) }
+func readTeamToken(r *request) (apiResponse, error)   { return r.readSingle(r.teamIDFromPath) }
+func deleteTeamToken(r *request) (apiResponse, error) { return r.deleteSingle(r.teamIDFromPath) }
 
 func createTeamToken(r *request) (apiResponse, error) {
 	options, err := r.readTokenOptions()
 	if err != nil {
 		return apiResponse{}, err
 	}
-	return r.makeToken(func(v *postgres.View) (postgres.TokenRequest, error) {
-		id, err := r.ownTeam(v)
+	return r.issueToken(func(v *postgres.View) (postgres.TokenRequest, error) {
+		id, err := r.teamIDFromPath(v)
 		requested := options.toRequest(id)
 		requested.Single, requested.Description = true, ""
 		return requested, err
@@ -41,8 +41,8 @@ func createNamedTeamToken(r *request) (apiResponse, error) {
 	if err != nil {
 		return apiResponse{}, err
 	}
-	return r.makeToken(func(v *postgres.View) (postgres.TokenRequest, error) {
-		id, err := r.ownTeam(v)
+	return r.issueToken(func(v *postgres.View) (postgres.TokenRequest, error) {
+		id, err := r.teamIDFromPath(v)
 		if err != nil {
 			return postgres.TokenRequest{}, err
 		}
@@ -67,7 +67,7 @@ func (r *request) checkDescriptionFree(v *postgres.View, team string, options to
 
 func listTokensOfTeam(r *request) (apiResponse, error) {
 	return r.listTokens(func(v *postgres.View) ([]identity.Credential, error) {
-		id, err := r.ownTeam(v)
+		id, err := r.teamIDFromPath(v)
 		if err != nil {
 			return nil, err
 		}

@@ -26,7 +26,7 @@ func Handler(c *control.Control, failed func(*http.Request, error)) http.Handler
 	for _, r := range allRoutes() {
 		mux.Handle(r.pattern, handler{control: c, route: r, failed: failed})
 	}
-	nothing := route{do: func(*request) (apiResponse, error) { return apiResponse{}, noSuchThing() }}
+	nothing := route{do: func(*request) (apiResponse, error) { return apiResponse{}, notFoundError() }}
 	mux.Handle("/api/v2/", handler{control: c, route: nothing, failed: failed})
 	return withSessions(mux)
 }

@@ -160,13 +160,13 @@ func TestOrganisation(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
 	ann, bob := s.userToken(t, "ann"), s.userToken(t, "bob")
-	made := s.do(t, ann, "POST", "/api/v2/organizations", `{"data":{"type":"organizations","attributes":{"name":"acme"}}}`)
-	if made.status != http.StatusCreated {
-		t.Fatalf("%d %s", made.status, made.body)
+	created := s.do(t, ann, "POST", "/api/v2/organizations", `{"data":{"type":"organizations","attributes":{"name":"acme"}}}`)
+	if created.status != http.StatusCreated {
+		t.Fatalf("%d %s", created.status, created.body)
 	}
 	read := s.do(t, ann, "GET", "/api/v2/organizations/acme", "")
-	if read.status != http.StatusOK || !bytes.Equal(read.body, made.body) {
-		t.Errorf("%d %s, want what was created: %s", read.status, read.body, made.body)
+	if read.status != http.StatusOK || !bytes.Equal(read.body, created.body) {
+		t.Errorf("%d %s, want what was created: %s", read.status, read.body, created.body)
 	}
 	if got := s.do(t, bob, "GET", "/api/v2/organizations/acme", ""); got.status != http.StatusNotFound {
 		t.Errorf("somebody else's: %d %s", got.status, got.body)

@@ -138,19 +138,19 @@ func (w tokenOptions) toRequest(owner string) postgres.TokenRequest {
 	return requested
 }
 
-// makeToken creates the token that describe specifies and responds with its secret, which is never shown again.
-func (r *request) makeToken(send func(*postgres.View) (postgres.TokenRequest, error)) (apiResponse, error) {
+// issueToken creates the token that describe specifies and responds with its secret, which is never shown again.
+func (r *request) issueToken(describe func(*postgres.View) (postgres.TokenRequest, error)) (apiResponse, error) {
 	var doc *tokenDoc
 	err := r.update(func(u *postgres.Update) error {
-		requested, err := send(&u.View)
+		requested, err := describe(&u.View)
 		if err != nil {
 			return err
 		}
-		token, made, err := u.CreateToken(r.Context(), r.who, requested)
+		token, created, err := u.CreateToken(r.Context(), r.who, requested)
 		if err != nil {
 			return err
 		}
-		if doc, err = r.tokenDoc(&u.View, made); err != nil {
+		if doc, err = r.tokenDoc(&u.View, created); err != nil {
 			return err
 		}
 		doc.Token = token.Reveal()
@@ -185,9 +185,9 @@ func createUserToken(r *request) (apiResponse, error) {
 	if err != nil {
 		return apiResponse{}, err
 	}
-	return r.makeToken(func(*postgres.View) (postgres.TokenRequest, error) {
+	return r.issueToken(func(*postgres.View) (postgres.TokenRequest, error) {
 		if !identity.IsID(identity.UserID, r.PathValue("user")) {
-			return postgres.TokenRequest{}, noSuchThing()
+			return postgres.TokenRequest{}, notFoundError()
 		}
 		return options.toRequest(r.PathValue("user")), nil
 	})
@@ -227,7 +227,7 @@ func (r *request) unnamedToken(v *postgres.View, owner string) (identity.Credent
 	}
 	i := slices.IndexFunc(all, func(t identity.Credential) bool { return t.Single })
 	if i < 0 {
-		return identity.Credential{}, noSuchThing()
+		return identity.Credential{}, notFoundError()
 	}
 	return all[i], nil
 }

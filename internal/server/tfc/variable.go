@@ -109,8 +109,8 @@ func createVariable(r *request) (apiResponse, error) {
 	if err := r.decodeBody(&c); err != nil {
 		return apiResponse{}, err
 	}
-	made, err := r.control.CreateVariable(r.Context(), r.who, r.PathValue("of"), c.toVariable(), valueOrZero(c.Value))
-	return createdResponse(newVariableDoc(made)), err
+	created, err := r.control.CreateVariable(r.Context(), r.who, r.PathValue("of"), c.toVariable(), valueOrZero(c.Value))
+	return createdResponse(newVariableDoc(created)), err
 }
 
 // valueOrZero returns *sent, or the zero value if sent is nil.

@@ -18,10 +18,10 @@ func TestVariable(t *testing.T) {
 	ann := s.userToken(t, "ann")
 	vars := "/api/v2/workspaces/" + s.createAcme(t, ann) + "/vars"
 	for i, value := range []string{`"text"`, `""`, `" \t\n"`, `"\u00fc\u4e16\ud83d\ude00"`, `"{ a = \"${b}\" }"`, `"</script>&\\"`} {
-		made := s.do(t, ann, "POST", vars, variableDocument(fmt.Sprint("key", i), value, false))
-		read := s.do(t, ann, "GET", vars+"/"+made.id(t), "")
-		if made.status != 201 || read.status != 200 || string(made.body) != string(read.body) {
-			t.Errorf("%s: %d %s, then %d %s", value, made.status, made.body, read.status, read.body)
+		created := s.do(t, ann, "POST", vars, variableDocument(fmt.Sprint("key", i), value, false))
+		read := s.do(t, ann, "GET", vars+"/"+created.id(t), "")
+		if created.status != 201 || read.status != 200 || string(created.body) != string(read.body) {
+			t.Errorf("%s: %d %s, then %d %s", value, created.status, created.body, read.status, read.body)
 		}
 	}
 	all := s.do(t, ann, "GET", vars+"?page[size]=2", "")

@@ -167,7 +167,7 @@ func readOAuthClient(r *request) (apiResponse, error) {
 		}
 		i := slices.IndexFunc(forges, func(f forge.Connection) bool { return f.ID == "frg_"+id })
 		if i < 0 {
-			return noSuchThing()
+			return notFoundError()
 		}
 		doc = newForgeClientDoc(o.Name, forges[i])
 		return nil

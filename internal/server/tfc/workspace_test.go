@@ -32,12 +32,12 @@ func TestOtherOwnerFindsNothing(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
 	ann, bob := s.userToken(t, "ann"), s.userToken(t, "bob")
-	there := s.createFixtures(t, ann)
+	fixtures := s.createFixtures(t, ann)
 	s.wantStatus(t, 201, bob, "POST", "/api/v2/organizations", `{"data":{"type":"organizations","attributes":{"name":"other","email":"bob@example.com"}}}`)
 	tried := 0
 	for _, r := range slices.Concat(organisationRoutes(), projectRoutes(), workspaceRoutes(), tagRoutes(), consumerRoutes(), lockRoutes()) {
 		method, path, _ := strings.Cut(r.pattern, " ")
-		for name, value := range there {
+		for name, value := range fixtures {
 			path = strings.ReplaceAll(path, "{"+name+"}", value)
 		}
 		if path == "/api/v2/organizations" || strings.Contains(path, "{") {
@@ -50,12 +50,12 @@ func TestOtherOwnerFindsNothing(t *testing.T) {
 			kind = "tag-bindings"
 		case strings.HasSuffix(path, "/tags"):
 			kind = "tags"
-		case strings.HasSuffix(path, "/projects"), strings.HasSuffix(path, there["project"]):
+		case strings.HasSuffix(path, "/projects"), strings.HasSuffix(path, fixtures["project"]):
 			kind = "projects"
 		case strings.HasSuffix(path, "/acme"):
 			kind = "organizations"
 		}
-		one := fmt.Sprintf(`{"type":%q,"id":%q,"attributes":{"name":"mine","key":"mine"}}`, kind, there["workspace"])
+		one := fmt.Sprintf(`{"type":%q,"id":%q,"attributes":{"name":"mine","key":"mine"}}`, kind, fixtures["workspace"])
 		var refused bool
 		for _, data := range []string{one, "[" + one + "]"} { // some take a document, and some a list
 			got := s.do(t, bob, method, path, `{"data":`+data+`}`)
@@ -71,7 +71,7 @@ func TestOtherOwnerFindsNothing(t *testing.T) {
 	if tried < 30 {
 		t.Errorf("only %d routes were tried", tried)
 	}
-	if got := s.do(t, ann, "GET", "/api/v2/workspaces/"+there["workspace"], ""); got.status != 200 || !bytes.Contains(got.body, []byte(`"tag-names":["app"]`)) {
+	if got := s.do(t, ann, "GET", "/api/v2/workspaces/"+fixtures["workspace"], ""); got.status != 200 || !bytes.Contains(got.body, []byte(`"tag-names":["app"]`)) {
 		t.Errorf("after that: %d %s", got.status, got.body)
 	}
 }
@@ -145,8 +145,8 @@ func TestTags(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
 	ann := s.userToken(t, "ann")
-	there := s.createFixtures(t, ann)
-	path := "/api/v2/workspaces/" + there["workspace"]
+	fixtures := s.createFixtures(t, ann)
+	path := "/api/v2/workspaces/" + fixtures["workspace"]
 	s.wantStatus(t, 200, ann, "PATCH", path+"/tag-bindings", `{"data":[{"type":"tag-bindings","attributes":{"key":"env","value":"dev"}}]}`)
 	if got := s.do(t, ann, "POST", path+"/relationships/tags", `{"data":[{"type":"tags","attributes":{"name":"env"}}]}`); got.status != 204 {
 		t.Errorf("%d %s", got.status, got.body)
@@ -187,17 +187,17 @@ func TestRoleForOneProject(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
 	ann := s.userToken(t, "ann")
-	there := s.createFixtures(t, ann)
+	fixtures := s.createFixtures(t, ann)
 	s.wantStatus(t, 201, ann, "POST", "/api/v2/organizations/acme/workspaces", `{"data":{"type":"workspaces","attributes":{"name":"secret"}}}`)
 	team := s.wantStatus(t, 201, ann, "POST", "/api/v2/organizations/acme/teams", `{"data":{"type":"teams","attributes":{"name":"blue"}}}`)["data"].(map[string]any)["id"].(string)
 	s.wantStatus(t, 201, ann, "POST", "/api/v2/team-projects", `{"data":{"type":"team-projects","attributes":{"access":"admin"},"relationships":{
-		"project":{"data":{"type":"projects","id":"`+there["project"]+`"}},"team":{"data":{"type":"teams","id":"`+team+`"}}}}}`)
+		"project":{"data":{"type":"projects","id":"`+fixtures["project"]+`"}},"team":{"data":{"type":"teams","id":"`+team+`"}}}}}`)
 	token := s.wantStatus(t, 201, ann, "POST", "/api/v2/teams/"+team+"/authentication-token", "")["data"].(map[string]any)["attributes"].(map[string]any)["token"].(string)
 	for path, want := range map[string]int{
 		"/api/v2/organizations/acme/entitlement-set":    200,
 		"/api/v2/organizations/acme/workspaces/network": 200,
 		"/api/v2/organizations/acme/workspaces/secret":  404,
-		"/api/v2/projects/" + there["project"]:          200,
+		"/api/v2/projects/" + fixtures["project"]:       200,
 	} {
 		if got := s.do(t, token, "GET", path, ""); got.status != want {
 			t.Errorf("%s: %d %s", path, got.status, got.body)
@@ -210,9 +210,9 @@ func TestRoleForOneProject(t *testing.T) {
 	if text := fmt.Sprint(list); strings.Contains(text, "ann@example.com") {
 		t.Errorf("it sees the organisation's address: %s", text)
 	}
-	made := s.wantStatus(t, 201, token, "POST", "/api/v2/organizations/acme/workspaces", `{"data":{"type":"workspaces","attributes":{"name":"new"},
-		"relationships":{"project":{"data":{"type":"projects","id":"`+there["project"]+`"}}}}}`)
-	if text := fmt.Sprint(made); strings.Contains(text, "ann@example.com") {
+	created := s.wantStatus(t, 201, token, "POST", "/api/v2/organizations/acme/workspaces", `{"data":{"type":"workspaces","attributes":{"name":"new"},
+		"relationships":{"project":{"data":{"type":"projects","id":"`+fixtures["project"]+`"}}}}}`)
+	if text := fmt.Sprint(created); strings.Contains(text, "ann@example.com") {
 		t.Errorf("it sees the organisation's address: %s", text)
 	}
 	if got := s.do(t, token, "POST", "/api/v2/organizations/acme/workspaces", `{"data":{"type":"workspaces","attributes":{"name":"elsewhere"}}}`); got.status != 404 {

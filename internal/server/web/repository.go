@@ -58,9 +58,9 @@ func (s *server) listRepositories(r *request) error {
 }
 
 func (s *server) connectRepository(r *request) error {
-	made, err := s.control.ConnectRepository(r.ctx, r.who, v1.ConnectRepository{Organisation: r.org.Name,
+	created, err := s.control.ConnectRepository(r.ctx, r.who, v1.ConnectRepository{Organisation: r.org.Name,
 		Name: r.formField("name"), Forge: r.formField("forge"), Project: r.formField("project")})
-	return r.finishForm(err, "/repositories/"+made.ID, "Repository connected.")
+	return r.finishForm(err, "/repositories/"+created.ID, "Repository connected.")
 }
 
 // A repositoryPage is the part of a page's data that concerns its repository.

@@ -132,8 +132,8 @@ func (s *server) readProjects(r *request) ([]postgres.Project, error) {
 }
 
 func (s *server) createStack(r *request) error {
-	made, err := s.control.CreateStack(r.ctx, r.who, r.org.Name, r.formField("project"), r.formField("name"))
-	return r.finishForm(err, "/stacks/"+made.Name, "Stack created.")
+	created, err := s.control.CreateStack(r.ctx, r.who, r.org.Name, r.formField("project"), r.formField("name"))
+	return r.finishForm(err, "/stacks/"+created.Name, "Stack created.")
 }
 
 const cloudBlock = `terraform {

@@ -22,8 +22,8 @@ type stream struct {
 	write func(io.Writer) error
 }
 
-// noSuchThing returns the error for an unknown path.
-func noSuchThing() *problem.Error {
+// notFoundError returns the error for an unknown path.
+func notFoundError() *problem.Error {
 	return problem.New(api.NotFound, "path not found").WithHint("see /openapi.yaml for the available endpoints")
 }
 
