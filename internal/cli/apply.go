@@ -97,8 +97,8 @@ func newApplyCmd(g *globals) *cobra.Command {
 	return cmd
 }
 
-// mustReplan reports whether assize.yaml wants no saved plan to be applied as it is,
-// and of which stack (docs/guides/rollouts.md#applying).
+// mustReplan reports whether assize.yaml requires a replan before the apply, and for which stack
+// (docs/guides/rollouts.md#applying).
 func (o applyOptions) mustReplan(g *globals) (key string, ok bool) {
 	quiet, shared := *g, *g.Globals
 	quiet.Globals = &shared
@@ -110,8 +110,8 @@ func (o applyOptions) mustReplan(g *globals) (key string, ok bool) {
 	return j.Key.String(), o.file == "" && !j.Config.Settings.Apply.FromPlan.Value
 }
 
-// runApply applies the plan of one stack. It prints the result as JSON whatever
-// it is, so that a program need not read words.
+// runApply applies the plan of one stack. JSON output covers every outcome, so that scripts need not
+// parse messages.
 func runApply(ctx context.Context, g *globals, o applyOptions) error {
 	result, err := applyAlone(ctx, g, o)
 	err = completeReplanHint(o.replanFlags, err)

@@ -16,8 +16,8 @@ import (
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
-// boardEvery is the table's redraw interval.
-const boardEvery = 100 * time.Millisecond
+// boardInterval is the table's redraw interval.
+const boardInterval = 100 * time.Millisecond
 
 // A board shows a rollout in progress: a table on a terminal, lines anywhere else, or events as
 // JSON (docs/guides/rollouts.md#output). [board.close] must be called.
@@ -37,7 +37,7 @@ type board struct {
 	failure error // the first of writing to out
 }
 
-// newBoard draws a table where a [progress] would draw its line.
+// newBoard returns a board, which draws a table in place of the [progress] line.
 func (g *globals) newBoard(json bool) *board {
 	o := g.ReportOptions()
 	b := &board{out: g.Out, err: g.Err, json: json, now: g.Now, done: make(chan struct{})}
@@ -53,7 +53,7 @@ func (g *globals) newBoard(json bool) *board {
 }
 
 func (b *board) tickLoop() {
-	ticker := time.NewTicker(boardEvery)
+	ticker := time.NewTicker(boardInterval)
 	defer ticker.Stop()
 	for {
 		select {
@@ -96,7 +96,7 @@ func (b *board) drawTable() {
 	b.recordWriteError(b.screen.drawText(table.String()))
 }
 
-// pauseOutput takes the table away and holds all output until resume is called.
+// pauseOutput erases the table and holds all output until resume is called.
 func (b *board) pauseOutput() (resume func()) {
 	b.mu.Lock()
 	if b.screen != nil {

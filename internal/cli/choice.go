@@ -40,7 +40,7 @@ func (c *stackSelection) addFlags(cmd *cobra.Command) {
 	flags.BoolVar(&c.quiet, "quiet", false, "show tool and policy output only for failed or refused stacks")
 }
 
-// affectedFlags are the flags that choose stacks without naming them.
+// affectedFlags adds the flags that select stacks without naming them.
 func (c *stackSelection) affectedFlags(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&c.all, "all", false, "select every stack in the repository")
 	cmd.Flags().BoolVar(&c.changed, "affected", false, "select the affected stacks, even from a stack's directory")
@@ -130,7 +130,7 @@ func (c stackSelection) toPlan(ctx context.Context, r *repo.Repository) ([]stack
 	return r.AffectedKeys(ctx, c.base)
 }
 
-// scopeWarning says that --all has selected stacks outside the working directory, which terragrunt
+// scopeWarning warns that --all has selected stacks outside the working directory, which terragrunt
 // run --all would not. It is "" if there are none.
 func (c stackSelection) scopeWarning(cfg repo.Config, keys []stack.Key) string {
 	here, err := cfg.RelativeDir(c.dir)

@@ -71,7 +71,7 @@ func runConfig(g *globals, dir, format string, args []string) error {
 	return nil
 }
 
-// stackKey is the key that the command line names, or that of dir.
+// stackKey returns the stack key given in args, or else the key of dir.
 func stackKey(cfg repo.Config, dir string, args []string) (stack.Key, error) {
 	if len(args) == 0 {
 		stackDir, err := cfg.RelativeDir(dir)

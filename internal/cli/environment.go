@@ -10,13 +10,13 @@ import (
 	"github.com/assize-iac/assize/internal/strict"
 )
 
-// variables are the ones that the commands of this version read.
+// variables lists the environment variables that this version recognises.
 var variables = []string{
 	command.TokenVariable, "ASSIZE_ARTIFACT_KEY", "ASSIZE_BACKEND_CONFIG", command.CAVariable, "ASSIZE_FORGE_TOKEN", "ASSIZE_IMPORT_TOKEN", command.OrganisationVariable, "ASSIZE_ORGANIZATION", "ASSIZE_PROVIDER_HOST", command.ServerURLVariable, "ASSIZE_TERRAFORM_BIN", "ASSIZE_TERRAGRUNT_BIN", "ASSIZE_TOFU_BIN", "ASSIZE_TOOL", "ASSIZE_TOOL_DOWNLOAD", "ASSIZE_TOOL_VERSION",
 }
 
-// forServer are the ones that a server reads; docs/operations/server.md lists them.
-func forServer() []string {
+// serverVariables returns the environment variables that a server reads; docs/operations/server.md lists them.
+func serverVariables() []string {
 	names := []string{"ASSIZE_POSTGRES_BIN"}
 	for _, s := range append((&daemon.Settings{}).Table(), (&daemon.AgentSettings{}).Table()...) {
 		names = append(names, s.Variable)
@@ -24,9 +24,9 @@ func forServer() []string {
 	return names
 }
 
-// forHooks are the variables that Assize sets for hooks and checks. They may call assize, and should not be
+// hookVariables are the variables that Assize sets for hooks and checks. They may call assize, and should not be
 // warned about them.
-var forHooks = []string{
+var hookVariables = []string{
 	"ASSIZE_BRANCH", "ASSIZE_COMMENT", "ASSIZE_COMMIT", "ASSIZE_ENV", "ASSIZE_INSTANCE",
 	"ASSIZE_PLAN_FILE", "ASSIZE_PLAN_JSON", "ASSIZE_REPORT", "ASSIZE_ROOT", "ASSIZE_RUN_ID", "ASSIZE_STACK", "ASSIZE_STACK_PATH",
 }
@@ -36,12 +36,12 @@ var forHooks = []string{
 // variables and never prints values.
 func (g *globals) warnUnknown(environ []string) {
 	var unknown []string
-	known := slices.Concat(variables, forHooks, forServer())
+	known := slices.Concat(variables, hookVariables, serverVariables())
 	for _, entry := range environ {
 		name, value, _ := strings.Cut(entry, "=")
 		isCheckSecret := strings.HasPrefix(name, "ASSIZE_CHECK_") && strings.HasSuffix(name, "_SECRET")
 		if value != "" && strings.HasPrefix(name, "ASSIZE_") && !isCheckSecret && !slices.Contains(known, name) {
-			unknown = append(unknown, name+strict.Near(name, slices.Concat(variables, forServer())))
+			unknown = append(unknown, name+strict.Near(name, slices.Concat(variables, serverVariables())))
 		}
 	}
 	if len(unknown) == 0 {

@@ -61,7 +61,7 @@ func withHint(err error) string {
 	return strings.TrimSuffix(err.Error()+"; "+problem.Hint(err), "; ")
 }
 
-// summarizeScanProblems says that stacks are missing from the results that follow.
+// summarizeScanProblems warns that stacks are missing from the results that follow.
 func (g *globals) summarizeScanProblems(problems []*problem.Error) {
 	var errs []error
 	for _, p := range problems {

@@ -80,10 +80,10 @@ func formatFlag(flag, value string) string {
 	return " " + flag + quoteAll(value)
 }
 
-// plainWord are the characters that no shell gives a meaning.
+// plainWord holds the characters that need no shell quoting.
 const plainWord = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_./:=-"
 
-// quoteAll writes words for a shell, each after a space; empty ones are none.
+// quoteAll shell-quotes words and prefixes each with a space. It skips empty words.
 func quoteAll(words ...string) string {
 	var b strings.Builder
 	for _, word := range words {

@@ -10,7 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// This file is how a command writes the file that -o names.
+// This file writes the output file named by -o.
 
 // checkReplaceable refuses to overwrite the command's input, or any file except an earlier output of the
 // same command, so that a typo destroys nothing irreplaceable (docs/guides/bundle.md#building). An

@@ -30,15 +30,15 @@ The actor is taken from the USER environment variable and is not verified.
 
 Exit code: 3 if the plan needs no override or already has one.`
 
-// lasts is an override's default lifetime.
-const lasts = "4h"
+// defaultOverrideLifetime is an override's default lifetime.
+const defaultOverrideLifetime = "4h"
 
 type overrideOptions struct {
-	at             stackRef
-	file, out      string
-	justification  string
-	results        []string
-	lasts, expires string
+	at                stackRef
+	file, out         string
+	justification     string
+	results           []string
+	lifetime, expires string
 }
 
 func newOverrideCmd(g *globals) *cobra.Command {
@@ -62,7 +62,7 @@ func newOverrideCmd(g *globals) *cobra.Command {
 	flags.StringVarP(&dir, "chdir", "C", ".", "run in the stack directory `DIR`; paths are relative to it")
 	flags.StringVar(&o.justification, "justification", "", "reason for the override: `TEXT` of 1 to 2,000 characters")
 	flags.StringArrayVar(&o.results, "policy-result", nil, "override only the result with this `DIGEST` (repeatable; default all that need it)")
-	flags.StringVar(&o.lasts, "for", "", "validity `DURATION`, such as 2h30m, at most 24h (default "+lasts+")")
+	flags.StringVar(&o.lifetime, "for", "", "validity `DURATION`, such as 2h30m, at most 24h (default "+defaultOverrideLifetime+")")
 	flags.StringVar(&o.expires, "expires", "", "expiry `TIME` in RFC 3339, at most 24 hours from now")
 	flags.StringVarP(&o.out, "output", "o", "", "write the override to `FILE` (default beside the plan's warrant)")
 	return cmd
@@ -190,7 +190,7 @@ func (g *globals) usesConfiguredPolicies(dir string, w api.Warrant) bool {
 
 // expiryTime returns the time given by --for or --expires. The gate checks the maximum duration.
 func (o overrideOptions) expiryTime(now time.Time) (time.Time, error) {
-	if o.lasts != "" && o.expires != "" {
+	if o.lifetime != "" && o.expires != "" {
 		return time.Time{}, problem.New(api.Invalid, "--for and --expires cannot be used together").WithHint("set only one of them")
 	}
 	if o.expires != "" {
@@ -204,9 +204,9 @@ func (o overrideOptions) expiryTime(now time.Time) (time.Time, error) {
 		}
 		return end, problem.New(api.Invalid, "--expires %q %s", o.expires, why).WithHint("such as --expires %s", now.UTC().Add(4*time.Hour).Format(time.RFC3339))
 	}
-	long, err := time.ParseDuration(cmp.Or(o.lasts, lasts))
+	long, err := time.ParseDuration(cmp.Or(o.lifetime, defaultOverrideLifetime))
 	if err != nil || long <= 0 {
-		return time.Time{}, problem.New(api.Invalid, "invalid --for %q: must be a positive duration", o.lasts).WithHint("such as --for 2h30m; the maximum is 24h")
+		return time.Time{}, problem.New(api.Invalid, "invalid --for %q: must be a positive duration", o.lifetime).WithHint("such as --for 2h30m; the maximum is 24h")
 	}
 	return now.Truncate(time.Second).Add(long), nil
 }
@@ -228,8 +228,8 @@ func (o applyOptions) explainOverrides(err error) error {
 	return completeCommandHint("assize override", overrideCommandLine(o.file, o.at), err)
 }
 
-// missingOverrides are the refusals that the policies' own findings do not
-// explain, with hints that can be typed.
+// missingOverrides returns the refusals that policy findings do not explain, with ready-to-run
+// commands as hints.
 func missingOverrides(refusals []api.Refusal, o applyOptions) []api.Refusal {
 	var missing []api.Refusal
 	for _, r := range refusals {

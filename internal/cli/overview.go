@@ -45,7 +45,8 @@ type overviewStack struct {
 func (o *overview) watchJob(j *local.Job, changes bool) {
 	// A job summary has the same readers as a pull request.
 	published, s := summaryPath() != "", &overviewStack{}
-	if effective, _, err := j.Config.Effective(j.Key); published {
+	if published {
+		effective, _, err := j.Config.Effective(j.Key)
 		s.summaryOnly = err != nil || effective.PlanOutput == "summary"
 	}
 	o.mu.Lock()

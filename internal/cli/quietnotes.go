@@ -52,7 +52,7 @@ func (q *quietNotes) flush(w io.Writer) {
 	q.stacks = nil
 }
 
-// listQuietNotes returns what --quiet still says about verdicts that do not block.
+// listQuietNotes returns the notes that --quiet still prints about verdicts that do not block.
 func listQuietNotes(verdicts []api.Verdict) []string {
 	notes := report.CoverageNotes(verdicts)
 	for _, v := range verdicts {

@@ -16,9 +16,8 @@ const (
 	moveUp     = "\x1b[%dA" // to an earlier line
 )
 
-// A screen has lines at the end of a terminal's output that are drawn again and
-// again in the same place. It never hides the cursor and leaves no mode set
-// between two writes, so that a process may end at any time.
+// A screen redraws the last lines of a terminal in place. It never hides the cursor or leaves a mode
+// set between writes, so the process can exit at any time.
 type screen struct {
 	w     io.Writer
 	size  func() (width, height int)
@@ -56,8 +55,8 @@ func (s *screen) printAbove(text []byte) error {
 	return err
 }
 
-// rewindSequence moves to where the drawing begins. If the terminal has become narrower, it
-// has broken the lines that were too long, as nearly all do.
+// rewindSequence returns the escape sequence that moves the cursor to the start of the drawing. It
+// assumes that a narrowed terminal has rewrapped long lines, as nearly all do.
 func (s *screen) rewindSequence() string {
 	width, height := s.size()
 	rows := 0

@@ -51,15 +51,15 @@ func newStacksCmd(g *globals) *cobra.Command {
 	return cmd
 }
 
-// warnScan says the warnings where the result itself does not.
+// warnScan prints the scan's warnings, for output that does not include them.
 func (g *globals) warnScan(e *repo.Repository) {
 	for _, warning := range slices.Concat(e.Graph.Shape().Warnings, e.Warnings) {
 		report.Problem(g.Err, "warning", warning)
 	}
 }
 
-// finishScan ends a command whose result has been written: with what could not be
-// read the result is not complete, and that is an error (docs/concepts/scan.md#parsing-and-errors).
+// finishScan ends a command whose result has been written. It fails if unreadable files left the
+// result incomplete (docs/concepts/scan.md#parsing-and-errors).
 func (g *globals) finishScan(e *repo.Repository, err error) error {
 	if err != nil {
 		return problem.New(api.Internal, "cannot write the result: %w", err)

@@ -78,8 +78,8 @@ func (g *globals) showStatus(dir string, json bool) (api.Rollout, error) {
 	return r, nil
 }
 
-// multiStackDir returns a directory to work in from which a command is about several stacks:
-// dir, or where that is a stack, the root.
+// multiStackDir returns a working directory from which a command selects several stacks: dir, or the
+// root if dir is itself a stack.
 func multiStackDir(dir, root string) string {
 	if !holdsConfiguration(dir) {
 		return dir

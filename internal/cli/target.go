@@ -17,7 +17,7 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// This file is about the one stack that a command works on.
+// This file resolves the target of a single-stack command.
 
 // A stackRef is a stack as the command line names it.
 type stackRef struct {
@@ -124,7 +124,7 @@ func (w stackRef) openJob(g *globals, mode settings.Mode) (*local.Job, error) {
 	return j, nil
 }
 
-// withArgs is w, or the stack that the arguments name.
+// withArgs returns w, or the stack that the arguments name.
 func (w stackRef) withArgs(args []string) stackRef {
 	if len(args) == 1 {
 		w.key = args[0]

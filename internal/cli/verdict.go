@@ -77,8 +77,7 @@ func countPolicyVerdicts(verdicts []api.Verdict) (n int) {
 	return n
 }
 
-// findOverride finds the override that lets a verdict pass among those that the
-// gate has found good for one.
+// findOverride returns the override that waives a verdict, among those that the gate accepted.
 func findOverride(v api.Verdict, granted []api.Override) (api.Override, bool) {
 	for _, o := range granted {
 		if policy.Stand(v) == api.StandsSoftFailed && o.Policy == v.Path && o.PolicyDigest == v.Digest {

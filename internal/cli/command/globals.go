@@ -1,4 +1,4 @@
-// Package command holds what local and remote commands share: streams, prompts, progress,
+// Package command holds the code that local and remote commands share: streams, prompts, progress,
 // argument checks, exit codes and the server connection.
 package command
 
@@ -12,7 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/report/page"
 )
 
-// Globals is what every command works with; main fills it in.
+// Globals holds the state shared by all commands; main initialises it.
 type Globals struct {
 	In      io.Reader
 	Out     io.Writer // results: machine-readable output

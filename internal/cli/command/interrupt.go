@@ -50,7 +50,8 @@ func WatchInterrupts(parent context.Context) (ctx context.Context, force <-chan 
 	}
 }
 
-// A signalHistory tells a user who insists from one stop that arrives as several signals.
+// A signalHistory distinguishes repeated interrupts by the user from one interrupt that arrives as
+// several signals.
 type signalHistory struct {
 	first      time.Time
 	terminated bool // there has been a SIGTERM

@@ -13,8 +13,8 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// TofuPath is the file in which `tofu login` and `terraform login` keep tokens.
-// OpenTofu uses another directory only where the old one does not exist.
+// TofuPath returns the file in which `tofu login` and `terraform login` store tokens. OpenTofu uses
+// another directory only if the old one does not exist.
 func TofuPath() (string, error) {
 	if runtime.GOOS == "windows" {
 		appData, err := os.UserConfigDir()

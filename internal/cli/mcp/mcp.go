@@ -27,16 +27,16 @@ type Options struct {
 	Usable func(paths []string) error
 }
 
-// A server serves one agent.
+// A server serves one AI assistant.
 type server struct {
 	options  Options
 	policies *pinned
-	// working is held while something is planned or applied: an agent calls tools at
-	// the same time, and a plan must not change under an apply.
+	// working serialises plans and applies: an assistant may call tools concurrently, and a plan must not
+	// change during an apply.
 	working sync.Mutex
 }
 
-// Serve serves an agent on standard input and output until it goes away.
+// Serve serves an AI assistant on standard input and output until it disconnects.
 func Serve(ctx context.Context, o Options) error {
 	return serveTransport(ctx, o, &mcp.StdioTransport{})
 }

@@ -255,7 +255,7 @@ func (p *pass) copyLink(l link) bool {
 
 const reasonTargetMissing = "it refers to an object that has not been copied"
 
-// uncopiedError is the failure of an object that cannot do without another one.
+// uncopiedError returns the error for an object whose dependency was not copied.
 func uncopiedError(kind, name string) error {
 	return problem.New(api.NotFound, "its %s %s has not been copied", kind, name)
 }

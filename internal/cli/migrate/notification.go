@@ -7,7 +7,8 @@ import (
 	"github.com/assize-iac/assize/internal/cli/origin"
 )
 
-// copyNotifications copies those of a stack or a project at the destination. from names it at the source.
+// copyNotifications copies the notifications of a stack or a project at the destination. from names it
+// at the source.
 func (p *pass) copyNotifications(ctx context.Context, collection, from string, owner origin.Resource, notifications []origin.Resource) {
 	path := joinPath(collection, owner.ID, "notification-configurations")
 	existing, err := p.listChildren(ctx, owner.ID, path)

@@ -79,8 +79,8 @@ func (d Destination) UploadPolicySet(ctx context.Context, set, dir string) error
 
 // createPolicySetVersion returns the address to upload its archive to.
 func (d Destination) createPolicySetVersion(ctx context.Context, set string) (string, error) {
-	made, _, err := d.writeResource(ctx, http.MethodPost, joinPath("policy-sets", set, "versions"), origin.Resource{Type: "policy-set-versions"})
-	address, _ := made.Links["upload"].(string)
+	version, _, err := d.writeResource(ctx, http.MethodPost, joinPath("policy-sets", set, "versions"), origin.Resource{Type: "policy-set-versions"})
+	address, _ := version.Links["upload"].(string)
 	return address, err
 }
 

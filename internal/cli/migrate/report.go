@@ -47,7 +47,7 @@ var kinds = []string{kindOrganisation, kindAgentPool, kindProject, kindTeam, kin
 	kindApproval, kindTag, kindLock, kindState, kindHistory, kindConfiguration, kindVariable, kindVariableSet, kindPolicy, kindPolicySet, kindUpload,
 	kindAttachment, kindModule, kindModuleVersion, kindSharing, kindTrigger, kindNotification, kindRepository, kindHold, kindRelease}
 
-// A Report says what a migration did, or would do. It holds no values of variables.
+// A Report lists a migration's completed or planned actions. It holds no variable values.
 type Report struct {
 	Source       string     `json:"source"`
 	Organisation string     `json:"organisation"`
@@ -126,7 +126,7 @@ func (r *Report) recordResult(kind, name string, result outcome) {
 	}
 }
 
-// sortEntries removes the order in which concurrent copies have ended.
+// sortEntries sorts the report, so that it does not depend on the order of concurrent copies.
 func (r *Report) sortEntries() {
 	slices.SortFunc(r.Objects, func(a, b Objects) int { return slices.Index(kinds, a.Kind) - slices.Index(kinds, b.Kind) })
 	for _, o := range r.Objects {

@@ -148,9 +148,9 @@ func (l *loader) loadSSHKey(ctx context.Context, e Entry, result *Loaded) error 
 		result.Outcome = SecretMissing
 		return nil
 	case absent:
-		var made v1.SSHKey
-		err = l.Ask(ctx, v1.CreateSSHKey{Organisation: l.Organisation, Name: e.SSHKey, Value: e.value()}, &made)
-		key.ID = made.ID
+		var newKey v1.SSHKey
+		err = l.Ask(ctx, v1.CreateSSHKey{Organisation: l.Organisation, Name: e.SSHKey, Value: e.value()}, &newKey)
+		key.ID = newKey.ID
 	case e.value() == "":
 		result.Outcome = SecretPresent
 	case err == nil:

@@ -41,7 +41,7 @@ func (p *pass) pruneSurplus(kind, name string, remove func() error) {
 	p.checkError(kind, name, p.applyChange(kind, name, removed, remove))
 }
 
-// pruneObject is prune for a resource with a path of its own.
+// pruneObject is pruneSurplus for a resource with a path of its own.
 func (p *pass) pruneObject(ctx context.Context, kind, name, path string) {
 	p.pruneSurplus(kind, name, func() error {
 		_, err := p.destination.callAPI(ctx, http.MethodDelete, "/api/v2/"+path, nil, nil)
@@ -58,7 +58,7 @@ func (p *pass) pruneLink(l link) {
 			uncopied[p.nameOf(id)] = true
 		}
 	}
-	// A member that is no copy may stand for one that could not be matched.
+	// A member that is not a copy may stand for one that could not be matched.
 	anyTarget := l.anyTarget && len(uncopied) == 0
 	for _, id := range l.have {
 		if wanted[id] || uncopied[p.labelOf(id)] && !p.isCopy(id) {

@@ -11,9 +11,9 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// A source answers 403 or 404 both for a feature that it lacks and for a list that the token may
-// not read. Only the user can tell which, so such a list fails, and holds the stacks in its scope,
-// unless Options.SourceLacks names its feature. Either way, nothing is pruned for its sake.
+// A source returns 403 or 404 both for a feature that it lacks and for a list that the token may not
+// read. Only the user can tell which, so such a list fails, and holds the stacks in its scope, unless
+// Options.SourceLacks names its feature. Either way, nothing is pruned because of it.
 
 // Features are the values of Options.SourceLacks.
 var Features = []string{"agent-pools", "members", "modules", "notifications", "policies", "policy-code", "project-notifications", "projects",

@@ -10,8 +10,8 @@ import (
 	"github.com/assize-iac/assize/internal/remote/attempt"
 )
 
-// copyVariables copies those of a workspace or variable set, and returns false after a failure.
-// owner identifies that in the template of sensitive values.
+// copyVariables copies the variables of a workspace or variable set, and returns false after a
+// failure. owner identifies it in the template of sensitive values.
 func (p *pass) copyVariables(ctx context.Context, from *container, id, path string, owner Secret) bool {
 	if !p.checkError(kindVariable, "all of "+from.Name(), from.variablesErr) {
 		return false
@@ -105,11 +105,11 @@ func (p *pass) recreateVariable(ctx context.Context, o object, stored origin.Res
 		if _, err := p.destination.callAPI(ctx, http.MethodDelete, "/api/v2/"+path, nil, nil); err != nil {
 			return err
 		}
-		made, _, err := p.destination.writeResource(ctx, http.MethodPost, o.collection, o.Resource)
+		written, _, err := p.destination.writeResource(ctx, http.MethodPost, o.collection, o.Resource)
 		if err != nil {
 			return problem.New(problem.Code(err), "it was deleted to be recreated, which failed: %w", err).WithHint("run the command again before the next run")
 		}
-		p.withLock(func() { p.ids[o.sourceID] = made.ID })
+		p.withLock(func() { p.ids[o.sourceID] = written.ID })
 		return nil
 	})
 }

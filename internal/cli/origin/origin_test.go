@@ -90,7 +90,7 @@ func newForeignServer(t *testing.T, elsewhere string) *server {
 	mux := http.NewServeMux()
 	host := httptest.NewTLSServer(mux)
 	t.Cleanup(host.Close)
-	answer := func(pattern, body string) {
+	respond := func(pattern, body string) {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 			if busy.Add(1)%3 == 0 {
 				w.Header().Set("Retry-After", "0")
@@ -111,9 +111,9 @@ func newForeignServer(t *testing.T, elsewhere string) *server {
 		}
 		_, _ = io.WriteString(w, `{"data":[{"id":"ws-3","attributes":{"name":"three"}}],"meta":{"pagination":{"next-page":null}}}`)
 	})
-	answer("GET /api/v2/workspaces/ws-1/current-state-version", fmt.Sprintf(`{"data":{"attributes":{"hosted-state-download-url":"%s/api/v2/state"}}}`, host.URL))
-	answer("GET /api/v2/workspaces/ws-2/current-state-version", fmt.Sprintf(`{"data":{"attributes":{"hosted-state-download-url":"%s/signed"}}}`, elsewhere))
-	answer("GET /api/v2/state", "one")
+	respond("GET /api/v2/workspaces/ws-1/current-state-version", fmt.Sprintf(`{"data":{"attributes":{"hosted-state-download-url":"%s/api/v2/state"}}}`, host.URL))
+	respond("GET /api/v2/workspaces/ws-2/current-state-version", fmt.Sprintf(`{"data":{"attributes":{"hosted-state-download-url":"%s/signed"}}}`, elsewhere))
+	respond("GET /api/v2/state", "one")
 	return connectDiscovered(t, host)
 }
 

@@ -90,7 +90,7 @@ type Page struct {
 	}
 }
 
-// pagesMax bounds a list that never ends.
+// pagesMax limits pagination, in case a list never ends.
 const pagesMax = 10000
 
 // ReadList joins all pages of the list at path. get decodes the document at an address.

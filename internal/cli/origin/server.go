@@ -12,7 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// sourceToken is the variable with the token of the server that states come from.
+// sourceToken names the environment variable that holds the source server's token.
 const sourceToken = "ASSIZE_IMPORT_TOKEN"
 
 // onServer returns the state of one workspace, or of all workspaces in an organisation.
@@ -50,7 +50,7 @@ func tokenVariable(host string) string {
 	return "TF_TOKEN_" + strings.NewReplacer("-", "__", ".", "_").Replace(host)
 }
 
-// A workspace holds what an import needs of a workspace document.
+// A workspace holds the fields that an import needs from a workspace document.
 type workspace struct {
 	ID, Name string
 	// stateless is true if the workspace is known to have no state. A 404 for the state
@@ -95,7 +95,7 @@ func (s *server) listResources(ctx context.Context, path string) (Page, error) {
 	return ReadList(path, func(address string, page any) error { return s.getJSON(ctx, address, page) })
 }
 
-// currentState returns the current one of a workspace.
+// currentState returns a workspace's current state.
 func (s *server) currentState(organisation string, w workspace) State {
 	return State{Name: w.Name, Source: "tfe://" + s.host + "/" + organisation + "/" + w.Name,
 		Open: func(ctx context.Context) (io.ReadCloser, error) { return s.downloadState(ctx, w) }}

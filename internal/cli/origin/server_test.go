@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// serveDocuments answers each path with its document, in which HOST stands for the server's address.
+// serveDocuments serves each path's document, in which HOST stands for the server's address.
 func serveDocuments(t *testing.T, documents map[string]string) *server {
 	host := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		doc, ok := documents[r.URL.Path]

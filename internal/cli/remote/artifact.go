@@ -18,7 +18,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/daemon"
 )
 
-// artifactKeys is the variable that holds the keys where no file does.
+// artifactKeys names the environment variable that holds the keys if no key file is given.
 const artifactKeys = "ASSIZE_ARTIFACT_KEY"
 
 func newArtifactCmd(g *globals) *cobra.Command {
@@ -124,11 +124,11 @@ func verificationError(v artifact.Verified, seen int) error {
 // keysOf returns the named key file. If none is named and the environment has no keys, it returns
 // the file that a local server created in its data directory, if that exists.
 func keysOf(data, named string) string {
-	made := filepath.Join(data, "artifact-key")
-	if _, err := os.Stat(made); err != nil || named != "" || os.Getenv(artifactKeys) != "" {
+	defaultFile := filepath.Join(data, "artifact-key")
+	if _, err := os.Stat(defaultFile); err != nil || named != "" || os.Getenv(artifactKeys) != "" {
 		return named
 	}
-	return made
+	return defaultFile
 }
 
 // artifactRing loads the keys. The flag takes precedence over the environment.

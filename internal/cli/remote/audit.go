@@ -53,8 +53,8 @@ func newAuditVerifyCmd(g *globals) *cobra.Command {
 	return cmd
 }
 
-// runAuditVerify verifies the export at path; head is that of an earlier time,
-// or "" (docs/operations/audit.md#verification).
+// runAuditVerify verifies the export at path; head is a previously recorded head, or ""
+// (docs/operations/audit.md#verification).
 func runAuditVerify(g *globals, path, head string) error {
 	in, shown, err := g.openExport(path)
 	if err != nil {

@@ -99,9 +99,8 @@ func (g *globals) stackUnlock(ctx context.Context, r *connection, called string,
 	return err
 }
 
-// withLock runs fn while this process holds the lock of a stack: another process of
-// the same user has another key. The lock is given back whatever happens, Ctrl-C
-// included.
+// withLock runs fn while holding the stack's lock. The key is unique to this process, not to the user.
+// The lock is always released, even on Ctrl-C.
 func (r *connection) withLock(ctx context.Context, s v1.Stack, doing string, fn func(key string) error) (err error) {
 	host, _ := os.Hostname()
 	key := rand.Text()

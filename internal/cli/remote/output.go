@@ -54,7 +54,7 @@ func tableRows[T any](items []T, row func(T) []string) [][]string {
 	return all
 }
 
-// trimLineEnds is text without spaces at the ends of its lines.
+// trimLineEnds returns text without spaces at the ends of its lines.
 func trimLineEnds(text []byte) []byte {
 	lines := bytes.Split(text, []byte("\n"))
 	for i := range lines {

@@ -14,7 +14,7 @@ import (
 
 // This file finds projects, teams and members by name or ID.
 
-// listProjects returns those of the organisation.
+// listProjects returns the organisation's projects.
 func (r *connection) listProjects(ctx context.Context, in string) ([]v1.Project, error) {
 	return listItems[v1.Project](ctx, r, 0, func(p v1.Paging) httpbind.Request { return v1.ListProjects{Organisation: in, Paging: p} })
 }

@@ -144,7 +144,7 @@ func newRepoUnlinkCmd(g *globals) *cobra.Command {
 	return cmd
 }
 
-// explainKeptDirectory tells of the working directory, which the stored configuration still needs.
+// explainKeptDirectory prints a note about the working directory, which the stored configuration still needs.
 func (r *connection) explainKeptDirectory(ctx context.Context, in v1.DeleteLink) string {
 	all, _ := r.listLinks(ctx) // the note is optional
 	for _, l := range all {
@@ -194,8 +194,8 @@ func describeLinkRef(l v1.Link) string {
 	return cmp.Or(l.Branch, "default branch")
 }
 
-// explainLinks tells the user who has connected a repository of the links to it. A server
-// of an earlier release has none.
+// explainLinks prints the links to a newly connected repository. A server of an earlier release has
+// none.
 func (r *connection) explainLinks(ctx context.Context, repository string) string {
 	all, _ := r.listLinks(ctx)
 	all = slices.DeleteFunc(all, func(l v1.Link) bool { return !strings.EqualFold(l.Repository, repository) })

@@ -74,9 +74,9 @@ func (r *connection) sendRolloutRequest(ctx context.Context, arg string, request
 		return before, err
 	}
 	deadline := time.Now().Add(gateWait)
-	answered := func(x v1.Rollout) bool { return x.Requests > before.Requests || x.Status == v1.RolloutSuperseded }
-	after, err := r.awaitRollout(ctx, id, func(x v1.Rollout) bool { return answered(x) || time.Now().After(deadline) })
-	if err == nil && !answered(after) {
+	isHandled := func(x v1.Rollout) bool { return x.Requests > before.Requests || x.Status == v1.RolloutSuperseded }
+	after, err := r.awaitRollout(ctx, id, func(x v1.Rollout) bool { return isHandled(x) || time.Now().After(deadline) })
+	if err == nil && !isHandled(after) {
 		err = problem.New(api.Unavailable, "the request is still queued after %s, perhaps because the forge is unreachable", gateWait).
 			WithHint("follow it with: assize rollout show %s", id)
 	}

@@ -56,11 +56,11 @@ func newRunStartCmd(g *globals) *cobra.Command {
 					return problem.New(api.Invalid, "cannot read --archive: %w", err).WithHint("git archive -o config.tar.gz HEAD")
 				}
 				defer file.Close()
-				var made v1.Configuration
-				if err := r.Ask(ctx, v1.UploadConfiguration{Stack: s.ID, Speculative: q.PlanOnly, Provisional: true, Body: file}, &made); err != nil {
+				var uploaded v1.Configuration
+				if err := r.Ask(ctx, v1.UploadConfiguration{Stack: s.ID, Speculative: q.PlanOnly, Provisional: true, Body: file}, &uploaded); err != nil {
 					return err
 				}
-				q.Configuration = made.ID
+				q.Configuration = uploaded.ID
 			}
 			q.Stack, q.IdempotencyKey, q.AutoApply = s.ID, rand.Text(), ifChanged(cmd, "auto-apply", &auto)
 			var x v1.Run

@@ -16,8 +16,8 @@ import (
 // otherChangesMax is how many changes are listed besides destroys and replacements.
 const otherChangesMax = 20
 
-// listRunChanges names every destroy and replacement, and the first of the other changes.
-// failure is that of asking the server for them.
+// listRunChanges names every destroy and replacement, and the first of the other changes. failure is
+// the error from fetching them.
 func listRunChanges(p *page.Page, id string, changes []v1.PlannedChange, failure error) {
 	others := 0
 	p.Line(0, "")

@@ -25,7 +25,7 @@ type search struct {
 	limit       int
 	readsState  bool
 	searchesIDs bool     // besides addresses
-	notes       []string // on what the results can miss
+	notes       []string // warnings that the results may be incomplete
 
 	stackMissing error // why no existing stack was found
 }

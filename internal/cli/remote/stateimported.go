@@ -64,7 +64,7 @@ type importBar struct {
 	show  func(string)
 }
 
-// barWidth is how many characters the bar has.
+// barWidth is the width of the progress bar in characters.
 const barWidth = 20
 
 func (b *importBar) text() string {
@@ -138,12 +138,12 @@ func (im *stateImport) storeState(ctx context.Context, w importItem, local origi
 			return "", err
 		}
 	}
-	var made v1.StateVersion
-	err = im.Ask(ctx, v1.ImportState{Stack: s.ID, Source: w.Source, MD5: local.MD5, Force: im.force, Body: local.File}, &made)
+	var version v1.StateVersion
+	err = im.Ask(ctx, v1.ImportState{Stack: s.ID, Source: w.Source, MD5: local.MD5, Force: im.force, Body: local.File}, &version)
 	return "imported", err
 }
 
-// findStackHead returns a stack and its current version; either may not be there yet.
+// findStackHead returns a stack and its current version; either may not exist yet.
 func (im *stateImport) findStackHead(ctx context.Context, name string) (v1.Stack, *state.Head, error) {
 	s, err := im.stackNamed(ctx, im.Organisation, name)
 	if err != nil && problem.Code(err) == api.NotFound {

@@ -124,18 +124,18 @@ func (g *globals) tokenCreate(ctx context.Context, r *connection, in v1.CreateTo
 	if in.Owner, err = r.findOwner(ctx, in.Owner); err != nil {
 		return err
 	}
-	var made v1.Token
-	if err := r.Ask(ctx, in, &made); err != nil {
+	var created v1.Token
+	if err := r.Ask(ctx, in, &created); err != nil {
 		return err
 	}
 	if r.JSON {
-		return page.JSON(g.Out, made)
+		return page.JSON(g.Out, created)
 	}
-	if in.Expires.IsZero() && !made.Expires.IsZero() {
-		fmt.Fprintf(g.Err, "The server limits token lifetime: this token expires at %s.\n", command.FormatTime(made.Expires))
+	if in.Expires.IsZero() && !created.Expires.IsZero() {
+		fmt.Fprintf(g.Err, "The server limits token lifetime: this token expires at %s.\n", command.FormatTime(created.Expires))
 	}
-	fmt.Fprintf(g.Err, "Created token %s. It is shown only once:\n", made.ID)
-	_, err = fmt.Fprintln(g.Out, made.Token)
+	fmt.Fprintf(g.Err, "Created token %s. It is shown only once:\n", created.ID)
+	_, err = fmt.Fprintln(g.Out, created.Token)
 	return err
 }
 

@@ -83,7 +83,8 @@ func TestRegistryHostNeedsADot(t *testing.T) {
 	t.Parallel()
 	for address, warns := range map[string]bool{"https://localhost:8443": true, "https://127.0.0.1:8443": false, "https://assize.example.com": false} {
 		g, _, stderr := captureOutput()
-		if g.warnUnusableRegistry(address); (stderr.Len() > 0) != warns {
+		g.warnUnusableRegistry(address)
+		if (stderr.Len() > 0) != warns {
 			t.Errorf("%s: got %q", address, stderr)
 		}
 	}

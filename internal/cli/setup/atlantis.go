@@ -216,7 +216,8 @@ func (d *draft) convertDirectory(dir string, projects []*project, workflows map[
 		}
 		stages, file := d.findWorkflow(p, workflows)
 		d.findCommandTool(p, stages)
-		if tool, version := p.pinnedTool(); i == 0 {
+		tool, version := p.pinnedTool()
+		if i == 0 {
 			f.Tool, f.ToolVersion = tool, version
 		} else if cmp.Or(tool, "terraform") == cmp.Or(f.Tool, "terraform") && version == f.ToolVersion {
 			f.Tool = cmp.Or(f.Tool, tool)

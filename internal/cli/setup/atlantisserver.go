@@ -185,7 +185,7 @@ func checksCode(script string) bool {
 	return checkingCommand().MatchString(costComment().ReplaceAllString(script, " "))
 }
 
-// adviseOnCostComment returns what replaces a command that presents estimates.
+// adviseOnCostComment returns migration advice for a command that presents cost estimates.
 func adviseOnCostComment(command string) string {
 	const advice = "Assize itself shows the estimate of a check with format: infracost, and a max_monthly_increase rule limits it"
 	if strings.Contains(command, "--policy-path") {

@@ -183,7 +183,8 @@ func (in *inference) addStacks(managed []scan.ManagedWorkspace) {
 		in.addNote("has a var file for only one environment, which is assumed to use the default workspace")
 	case len(byVars) > 0:
 		for i, name := range instanceNames(byVars) {
-			if l := in.addStack(name, byVars[i]); !in.BackendVaries {
+			l := in.addStack(name, byVars[i])
+			if !in.BackendVaries {
 				in.guessWorkspace(l, name, byVars[i])
 			}
 		}

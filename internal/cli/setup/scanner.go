@@ -147,7 +147,7 @@ var (
 	}
 	displayFlags  = []string{"--color", "--no-color", "--compact", "--quiet", "--show-skipped"}
 	softFailFlags = map[string][]string{"tflint": {"--force"}, "checkov": {"-s", "--soft-fail"}, "conftest": {"--no-fail"}}
-	// severityOptions decide by the exit code what blocks, which a report does not show.
+	// severityOptions select the blocking findings through the exit code, which a report does not show.
 	severityOptions = []string{"--minimum-failure-severity", "--soft-fail-on", "--hard-fail-on"}
 	// tflintSeverities holds the levels of SARIF, by the names in tflint's options.
 	tflintSeverities = map[string]string{"notice": "note", "warning": "warning", "error": "error"}

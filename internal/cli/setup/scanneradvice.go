@@ -8,7 +8,7 @@ import (
 
 const generatedFilesAdvice = "generate code in .assize/hooks/pre-plan.sh, and commit a scanner's configuration and rules, which no hook can supply"
 
-// adviseOn returns what to do about a call that is not converted.
+// adviseOn returns migration advice for a scanner call that could not be converted.
 func adviseOn(call scannerCall, obstacle string) string {
 	switch {
 	case call.program == "conftest":
@@ -35,7 +35,7 @@ var checkingCommand = lazy.Regexp(`(^|[\s;&|(/])(tflint|checkov|infracost|confte
 // providerCommand matches a call of the tool that needs providers, which a check lacks on a server.
 var providerCommand = lazy.Regexp(`(?:^|[\s;&|(/])(?:terraform|tofu|terragrunt)\S*(?: +-\S+)* +(validate|test|graph|console|providers schema)(?:[\s;&|)]|$)`)
 
-// adviseOnProviders returns what to do about a script that needs providers, or "" for any other.
+// adviseOnProviders returns migration advice for a script that needs providers, or "" if it needs none.
 func adviseOnProviders(script string) string {
 	m := providerCommand().FindStringSubmatch(script)
 	if m == nil {

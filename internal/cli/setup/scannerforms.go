@@ -11,7 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/lazy"
 )
 
-// The options that mean in a check what they meant in a step. A call with any other is not converted.
+// The options that have the same meaning in a check as in a step. A call with any other is not converted.
 var (
 	valueOptions = map[string][]string{
 		"tflint": {"-c", "--config", "--ignore-module", "--enable-rule", "--disable-rule", "--only", "--enable-plugin",

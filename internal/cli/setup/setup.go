@@ -32,7 +32,7 @@ type Options struct {
 	AtlantisRepoID string // host/owner/name, which selects that file's entries
 }
 
-// A Proposal is the files to create and the points that need a person.
+// A Proposal holds the files to create and the items that need manual review.
 type Proposal struct {
 	Files       []File   // assize.yaml first
 	Unconverted []string // settings of other tools that the files do not carry

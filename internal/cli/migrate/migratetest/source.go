@@ -15,15 +15,15 @@ import (
 	"time"
 )
 
-// Token is the only one that a Source accepts.
+// Token is the only token that a Source accepts.
 const Token = "source-owner-token"
 
-// Options say how a Source pushes back.
+// Options configure a Source's size and limits.
 type Options struct {
 	Workspaces int // besides those with one of everything
 	PageSize   int // the largest; 0 is 100
 	RateLimit  int // requests per second; 0 is unlimited
-	// Intercept may answer a request itself, and then returns true.
+	// Intercept may handle a request itself, and then returns true.
 	Intercept func(http.ResponseWriter, *http.Request) bool
 }
 
