@@ -11,7 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// A changeFilter tells the results that a pull request may have caused from the others.
+// A changeFilter separates the results that a pull request may have caused from the others.
 type changeFilter struct {
 	changed map[string][]Lines // as in [Subject]
 	index   planIndex

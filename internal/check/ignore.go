@@ -150,7 +150,7 @@ func (n Ignores) Affects(name string) bool { return n.isAllNew(name) || n.Lines[
 
 func (n Ignores) isAllNew(name string) bool { return n.Unknown || slices.Contains(n.Unread, name) }
 
-// Disable returns a file's text with the new comments made meaningless. Lines and columns stay.
+// Disable returns a file's text with the new comments disabled. Lines and columns are preserved.
 func (n Ignores) Disable(name string, text []byte) []byte {
 	skips := listMetadataSkips(name, text)
 	if len(skips) == 0 && !hasIgnores(text) {

@@ -11,8 +11,8 @@ import (
 // stateBlocks is the name of the object that stands for all moved, import and removed blocks.
 const stateBlocks = "import"
 
-// addStateBlock records what a moved, import or removed block uses. It has no position or text,
-// because the plan shows its effect, and deleting it after the apply is routine.
+// addStateBlock records the references and providers of a moved, import or removed block. It omits the block's
+// position and text, because the plan shows its effect and deleting it after the apply is routine.
 func (m module) addStateBlock(b *hclsyntax.Block, source []byte) {
 	o := m.objects[stateBlocks]
 	for name, a := range b.Body.Attributes {

@@ -112,7 +112,8 @@ func (f changeFilter) relateModules(references map[string]References) {
 		}
 		mark(dir, []string{call}, causes[address])
 	}
-	if root := f.index.dirs[""]; f.values != "" {
+	if f.values != "" {
+		root := f.index.dirs[""]
 		variables := slices.Collect(maps.Keys(references[root].indexUsers()))
 		mark(root, slices.DeleteFunc(variables, func(name string) bool { return !strings.HasPrefix(name, "var.") }), "a var file")
 	}

@@ -56,14 +56,14 @@ type Report struct {
 	// Links holds the files that the symbolic links in a result's directory lead to, by that directory.
 	Links map[string][]string `json:"links,omitempty"`
 
-	// References holds those of the stack's local modules, by directory; see [ReadReferences].
+	// References holds the references of the stack's local modules, by directory; see [ReadReferences].
 	References map[string]References `json:"references,omitempty"`
 
 	Tool   string `json:"-"` // that wrote the last SARIF run, for [Report.WithExitCode]
 	Origin Origin `json:"-"` // for [Report.Locate]
 }
 
-// An Origin says what the paths of a report are relative to.
+// An Origin holds the base against which a report's paths are resolved.
 type Origin struct {
 	Roots []string // the absolute paths of the repository
 

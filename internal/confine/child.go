@@ -16,7 +16,7 @@ const (
 	exitMemory     = 70
 	exitCPU        = 71
 	exitUnconfined = 72
-	exitNoAnswer   = 73
+	exitNoResponse = 73
 	exitOrphan     = 74
 )
 
@@ -28,10 +28,10 @@ const childGCPercent = 250
 type Work func() Handler
 
 // A Handler handles one request; more is false if it cannot handle another.
-type Handler func(head, raw []byte) (answer []byte, more bool)
+type Handler func(head, raw []byte) (response []byte, more bool)
 
-// Child is the main of a confined process and returns its exit status. It
-// confines itself before it reads anything.
+// Child is the entry point of a confined process and returns its exit status. It confines itself
+// before it reads anything.
 func Child(works map[string]Work) int {
 	name, limits, err := parseArguments(os.Args[1:])
 	if err != nil || works[name] == nil {
@@ -47,7 +47,7 @@ func Child(works map[string]Work) int {
 		return exitUnconfined
 	}
 	if err := serveRequests(withMemoryWatch(works[name](), limits.Memory), os.Stdin, out, func() { os.Exit(exitOrphan) }); err != nil {
-		return exitNoAnswer
+		return exitNoResponse
 	}
 	return 0
 }
@@ -59,7 +59,7 @@ func Serve(work Work, r io.Reader, w io.Writer) error {
 
 // serveRequests calls orphaned when r ends, which on every system means that the parent has exited or is
 // done.
-func serveRequests(answer Handler, r io.Reader, w io.Writer, orphaned func()) error {
+func serveRequests(handle Handler, r io.Reader, w io.Writer, orphaned func()) error {
 	requests, ended, done := make(chan [2][]byte), make(chan error, 1), make(chan struct{})
 	defer close(done)
 	go func() {
@@ -78,31 +78,31 @@ func serveRequests(answer Handler, r io.Reader, w io.Writer, orphaned func()) er
 			}
 		}
 	}()
-	answered := false
+	responded := false
 	for request := range requests {
-		reply, more := answer(request[0], request[1])
+		reply, more := handle(request[0], request[1])
 		if reply == nil {
 			return fmt.Errorf("no answer")
 		}
 		if err := writeFrame(w, reply); err != nil || !more {
 			return err
 		}
-		answered = true
+		responded = true
 	}
-	if err := <-ended; !answered {
+	if err := <-ended; !responded {
 		return err
 	}
 	return nil
 }
 
-// withMemoryWatch polls memory use while a request is answered. An idle child may wait
-// for hours, and polling would use up its CPU limit.
-func withMemoryWatch(answer Handler, limit uint64) Handler {
+// withMemoryWatch polls memory use while a request is handled. An idle child may wait for hours, and
+// polling would use up its CPU limit.
+func withMemoryWatch(handle Handler, limit uint64) Handler {
 	return func(head, raw []byte) ([]byte, bool) {
 		done := make(chan struct{})
 		defer close(done)
 		go watchMemory(limit, done)
-		return answer(head, raw)
+		return handle(head, raw)
 	}
 }
 

@@ -13,8 +13,8 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// Argument is the first argument of a child. A main that finds it there hands
-// over to [Child] before it does anything else.
+// Argument is the first argument of a child. On seeing it, main must call [Child] before anything
+// else.
 const Argument = "__confined"
 
 // A Task describes the work that children are started for.
@@ -38,14 +38,14 @@ type Limits struct {
 
 // The defaults fit plans of a hundred thousand changes.
 const (
-	defaultMemory = 2 << 30
-	defaultCPU    = 60 * time.Second
-	defaultWall   = 90 * time.Second
-	defaultAnswer = 8 << 20
+	defaultMemory      = 2 << 30
+	defaultCPU         = 60 * time.Second
+	defaultWall        = 90 * time.Second
+	defaultResponseMax = 8 << 20
 )
 
-// maxStack bounds how deep an evaluation may recurse, in bytes of stack. A
-// goroutine that grows to the memory limit spends its time being copied.
+// maxStack limits the stack size, in bytes, and so the recursion depth. Growing a stack up to the
+// memory limit would spend most of the time on copying it.
 const maxStack = 64 << 20
 
 // Messages hold the task-specific wording of errors.
@@ -69,7 +69,7 @@ func (l Limits) OrDefault() Limits {
 		l.Wall = defaultWall
 	}
 	if l.Answer == 0 {
-		l.Answer = defaultAnswer
+		l.Answer = defaultResponseMax
 	}
 	return l
 }

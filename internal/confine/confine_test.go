@@ -32,7 +32,7 @@ func FuzzAnswer(f *testing.F) {
 		f.Add(frame.Bytes()[:frame.Len()/2])
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
-		if body, size, err := readAnswer(bytes.NewReader(data), 10); err == nil && (len(body) != size || size > 10) {
+		if body, size, err := readResponse(bytes.NewReader(data), 10); err == nil && (len(body) != size || size > 10) {
 			t.Errorf("read %d bytes, declared size %d", len(body), size)
 		}
 	})

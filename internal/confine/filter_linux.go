@@ -23,7 +23,7 @@ var calls = [...]uint32{
 	unix.SYS_NANOSLEEP, unix.SYS_CLOCK_NANOSLEEP, unix.SYS_CLOCK_GETTIME, unix.SYS_GETTIMEOFDAY,
 	unix.SYS_TIMER_CREATE, unix.SYS_TIMER_SETTIME, unix.SYS_TIMER_DELETE, unix.SYS_SETITIMER,
 	unix.SYS_EPOLL_CREATE1, unix.SYS_EPOLL_CTL, unix.SYS_EPOLL_PWAIT, unix.SYS_EVENTFD2, unix.SYS_PIPE2,
-	// signals to oneself, randomness for maps, the end
+	// signals to this process, randomness for maps, exit
 	unix.SYS_RT_SIGACTION, unix.SYS_RT_SIGPROCMASK, unix.SYS_RT_SIGRETURN, unix.SYS_SIGALTSTACK,
 	unix.SYS_GETRANDOM, unix.SYS_EXIT, unix.SYS_EXIT_GROUP,
 }
@@ -35,14 +35,14 @@ const (
 	offsetArg0 = 16 // its lower half, on the little-endian machines below
 )
 
-// filterCalls installs the filter for every thread of the process. On machines
-// whose system calls are not listed, the limits have to do.
+// filterCalls installs the filter for every thread of the process. On architectures without a system
+// call list, only the resource limits apply.
 func filterCalls() error {
 	m, listed := map[string]machine{"amd64": {unix.AUDIT_ARCH_X86_64, 262}, "arm64": {unix.AUDIT_ARCH_AARCH64, 79}}[runtime.GOARCH]
 	if !listed {
 		return nil
 	}
-	// Both calls are about the calling thread; the second takes the others along.
+	// Both calls apply to the calling thread; the second also synchronises the other threads.
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	if err := unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0); err != nil {
@@ -70,7 +70,7 @@ func seccompFilter(m machine, pid uint32) []unix.SockFilter {
 	load := func(offset uint32) unix.SockFilter {
 		return unix.SockFilter{Code: unix.BPF_LD | unix.BPF_W | unix.BPF_ABS, K: offset}
 	}
-	// unless continues with skip more instructions when A is not k.
+	// unless skips the next skip instructions if the accumulator is not k.
 	unless := func(k uint32, skip uint8) unix.SockFilter {
 		return unix.SockFilter{Code: unix.BPF_JMP | unix.BPF_JEQ | unix.BPF_K, Jf: skip, K: k}
 	}
@@ -92,12 +92,11 @@ func seccompFilter(m machine, pid uint32) []unix.SockFilter {
 		code = append(code, unless(call, 1), refuse(unix.ENOENT))
 	}
 	return append(code,
-		// A thread, but no process.
+		// Allow new threads, but not new processes.
 		unless(unix.SYS_CLONE, 4), load(offsetArg0),
 		unix.SockFilter{Code: unix.BPF_JMP | unix.BPF_JSET | unix.BPF_K, Jf: 1, K: unix.CLONE_THREAD},
 		give(unix.SECCOMP_RET_ALLOW), refuse(unix.EPERM),
-		// Its flags are in memory that a filter cannot read; C libraries then
-		// use clone.
+		// clone3's flags are in memory that a filter cannot read; C libraries fall back to clone.
 		unless(unix.SYS_CLONE3, 1), refuse(unix.ENOSYS),
 		// A signal to a thread of this process only.
 		unless(unix.SYS_TGKILL, 3), load(offsetArg0), unless(pid, 1), give(unix.SECCOMP_RET_ALLOW),

@@ -11,7 +11,7 @@ import (
 // maxFrame is the length above which a frame header is taken for garbage.
 const maxFrame = 1 << 40
 
-// writeFrame writes the length of data, eight bytes, and data.
+// writeFrame writes data with an eight-byte length prefix.
 func writeFrame(w io.Writer, data []byte) error {
 	if _, err := w.Write(binary.BigEndian.AppendUint64(nil, uint64(len(data)))); err != nil {
 		return err
@@ -45,7 +45,7 @@ func readFrame(r io.Reader) ([]byte, error) {
 	}
 }
 
-// writePair writes head as JSON, and raw, a frame each.
+// writePair writes two frames: head as JSON, then raw.
 func writePair(w io.Writer, head any, raw []byte) error {
 	data, err := json.Marshal(head)
 	if err != nil {
@@ -65,8 +65,8 @@ func readPair(r io.Reader) (head, raw []byte, err error) {
 	return head, raw, err
 }
 
-// readAnswer reads one frame of at most limit bytes. size is the announced or received length.
-func readAnswer(r io.Reader, limit int) (body []byte, size int, err error) {
+// readResponse reads one frame of at most limit bytes. size is the announced or received length.
+func readResponse(r io.Reader, limit int) (body []byte, size int, err error) {
 	var head [8]byte
 	if n, err := io.ReadFull(r, head[:]); err != nil {
 		return nil, n, err

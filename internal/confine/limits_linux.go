@@ -35,7 +35,7 @@ func (l Limits) apply() error {
 	if l.HostAccess {
 		return nil
 	}
-	// Not even another process of the same user looks into this one.
+	// Prevent other processes, even of the same user, from inspecting this one.
 	if err := unix.Prctl(unix.PR_SET_DUMPABLE, 0, 0, 0, 0); err != nil {
 		return fmt.Errorf("PR_SET_DUMPABLE: %w", err)
 	}

@@ -6,5 +6,5 @@ import "os"
 
 func executablePath() (string, error) { return os.Executable() }
 
-// peakMemory is not known in the same unit everywhere.
+// peakMemory returns 0, because the unit of peak memory differs between systems.
 func peakMemory(*os.ProcessState) uint64 { return 0 }

@@ -21,7 +21,7 @@ func (l Limits) setRlimits() error {
 		{"RLIMIT_CORE", unix.RLIMIT_CORE, unix.Rlimit{}}, // a core would hold the plan
 		{"RLIMIT_FSIZE", unix.RLIMIT_FSIZE, unix.Rlimit{}},
 		{"RLIMIT_NOFILE", unix.RLIMIT_NOFILE, unix.Rlimit{Cur: 16, Max: 16}},
-		// At the first the kernel sends SIGXCPU, at the second it kills.
+		// The kernel sends SIGXCPU at the soft limit and SIGKILL at the hard limit.
 		{"RLIMIT_CPU", unix.RLIMIT_CPU, unix.Rlimit{Cur: l.cpuSeconds(), Max: l.cpuSeconds() + 1}},
 	} {
 		if l.HostAccess && (r.resource == unix.RLIMIT_FSIZE || r.resource == unix.RLIMIT_NOFILE) {
@@ -34,7 +34,7 @@ func (l Limits) setRlimits() error {
 	return nil
 }
 
-// exitAt ends the process with a status that says why.
+// exitAt makes the process exit with status when it receives sig.
 func exitAt(sig os.Signal, status int) {
 	c := make(chan os.Signal, 1)
 	signal.Notify(c, sig)

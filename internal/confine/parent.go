@@ -27,7 +27,7 @@ func (p *Process) Call(head any, raw []byte) ([]byte, error) {
 	p.timer.Reset(p.limits.Wall)
 	sent := make(chan struct{})
 	go func() { p.sendRequest(head, raw); close(sent) }()
-	body, size, err := readAnswer(p.out, p.limits.Answer)
+	body, size, err := readResponse(p.out, p.limits.Answer)
 	if err != nil {
 		return nil, p.lostChildError(size)
 	}
@@ -105,8 +105,8 @@ func (p *Process) waitForExit() error {
 	return err
 }
 
-// Start starts a child. The kernel kills it when the thread that started it
-// ends, so one is kept for as long as the child lives.
+// Start starts a child. The kernel kills it when the thread that started it ends, so that thread is
+// kept for the child's lifetime.
 func (t Task) Start() (*Process, error) {
 	started, failed := make(chan *Process, 1), make(chan error, 1)
 	go func() {
@@ -136,8 +136,8 @@ func (t Task) spawnChild() (*Process, error) {
 	t.Limits = t.Limits.OrDefault()
 	p := &Process{task: t, limits: t.Limits, cmd: exec.Command(self, t.childArguments()...), stderr: &head{}, gone: make(chan struct{})}
 	p.cmd.Args[0] = os.Args[0]
-	// Nothing of the caller's environment: it holds credentials. Two threads
-	// are enough, and the runtime need not look for the machine's limits.
+	// Do not inherit the caller's environment: it holds credentials. Two threads are enough, and the
+	// runtime need not detect the machine's limits.
 	p.cmd.Env = []string{"GOMAXPROCS=2", "GOTRACEBACK=none", "GOGC=" + strconv.Itoa(startupGCPercent)}
 	if t.Limits.HostAccess {
 		for _, name := range []string{"PATH", "HOME", "TMPDIR", "XDG_CACHE_HOME"} {
@@ -166,12 +166,12 @@ func (t Task) spawnChild() (*Process, error) {
 
 // exitError returns the error for a child that exited after sending that many bytes, or nil on
 // success.
-func (p *Process) exitError(err error, answered int) error {
+func (p *Process) exitError(err error, responseSize int) error {
 	state, t := p.cmd.ProcessState, p.task
 	switch {
-	case err == nil && answered <= p.limits.Answer:
+	case err == nil && responseSize <= p.limits.Answer:
 		return nil
-	case answered > p.limits.Answer:
+	case responseSize > p.limits.Answer:
 		return t.taskError(api.TooLarge, "%s is larger than %s", t.Words.Answer, formatSize(uint64(p.limits.Answer))).WithHint("%s", t.Words.TooLargeHint)
 	case p.late.Load():
 		return t.limitError("took more than %s", p.limits.Wall.String())

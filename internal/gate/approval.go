@@ -68,7 +68,7 @@ func CompositionDigest(w api.Warrant) string {
 	return w.Composition.Digest
 }
 
-// Ineligible explains why who cannot give a required approval, or returns "".
+// Ineligible explains why the principal cannot give a required approval, or returns "".
 func (r Review) Ineligible(who identity.Principal) string {
 	allowed := func(team string) bool { return slices.Contains(r.Rule.Teams, team) }
 	switch {

@@ -45,8 +45,8 @@ func CompareOutputs(was, now map[string]string) []api.Refusal {
 	return nil
 }
 
-// CompareConfiguration is the part of [Compare] that holds only after init, which
-// finds the local modules.
+// CompareConfiguration is the part of [Compare] that is valid only after init, which finds the local
+// modules.
 func CompareConfiguration(was, now api.Binding) []api.Refusal {
 	if !hasChanged(was.Configuration, now.Configuration) {
 		return nil
@@ -161,10 +161,8 @@ func valueDigests(b api.Binding) map[string]string {
 	return digests
 }
 
-// Unsafe reports whether one of the refusals is about something without which
-// the tool must not even be started: it would be another program, install
-// other providers, be given another backend, or create another workspace
-// (docs/concepts/warrant.md#apply-steps).
+// Unsafe reports whether a refusal forbids even starting the tool, because the binary, providers,
+// backend or workspace would differ (docs/concepts/warrant.md#apply-steps).
 func Unsafe(refusals []api.Refusal) bool {
 	for _, r := range refusals {
 		switch r.What {

@@ -12,8 +12,8 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// Compose joins the verdicts on one plan into its composition (docs/concepts/policy.md#digests). The
-// order is theirs, and part of the digest.
+// Compose joins the verdicts on one plan into its composition (docs/concepts/policy.md#digests). Their
+// order is preserved and is part of the digest.
 func Compose(verdicts []api.Verdict) (api.Composition, error) {
 	c := api.Composition{Results: []api.Result{}, Outcome: policy.Strongest(verdicts)}
 	for _, v := range verdicts {
@@ -32,7 +32,7 @@ func verdictResult(v api.Verdict, digest string) api.Result {
 	return api.Result{Policy: v.Path, Engine: v.Engine, PolicyDigest: v.Digest, Enforcement: v.Enforcement, Outcome: v.Outcome, Digest: digest}
 }
 
-// compositionDigest returns the digest of a composition, without the one it names.
+// compositionDigest returns the digest of a composition, excluding its own digest field.
 func compositionDigest(c api.Composition) (string, error) {
 	c.Digest = ""
 	return canonicalDigest(c)

@@ -28,8 +28,8 @@ type Facts struct {
 	Review *Review
 }
 
-// A Decision says whether a plan may be applied. Only [Decide] makes one that
-// allows; the zero value refuses.
+// A Decision says whether a plan may be applied. Only [Decide] creates one that allows; the zero value
+// refuses.
 type Decision struct {
 	allowed   bool
 	warrant   api.Warrant
@@ -43,7 +43,7 @@ func (d Decision) Allowed() bool { return d.allowed && len(d.refusals) == 0 }
 // Warrant returns the warrant that was decided on.
 func (d Decision) Warrant() api.Warrant { return d.warrant }
 
-// Refusals lists every reason against it; at least one unless it is allowed.
+// Refusals lists every reason to refuse the apply. It is non-empty unless the apply is allowed.
 func (d Decision) Refusals() []api.Refusal {
 	if !d.allowed && len(d.refusals) == 0 {
 		return []api.Refusal{newRefusal("warrant", "the gate made no decision", replanHint)}
@@ -51,8 +51,7 @@ func (d Decision) Refusals() []api.Refusal {
 	return d.refusals
 }
 
-// Overrides lists those that let a soft failure pass, in the order of the
-// verdicts.
+// Overrides lists the overrides that waived soft failures, in the order of the verdicts.
 func (d Decision) Overrides() []api.Override { return d.overrides }
 
 // Violation distinguishes a denial from staleness: it reports whether policies and missing
@@ -68,8 +67,7 @@ func (d Decision) Violation() bool {
 
 const replanHint = "assize plan"
 
-// Decide looks at all facts and gives every reason against the apply, in the
-// order of the documentation.
+// Decide evaluates all facts and collects every reason to refuse the apply, in the documented order.
 func Decide(f Facts) Decision {
 	var refusals []api.Refusal
 	if err := verifyChecksum(f.Warrant); err != nil {

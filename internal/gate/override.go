@@ -33,7 +33,7 @@ type Grant struct {
 	Expires       time.Time
 }
 
-// Soft lists the results of a warrant that need an override each.
+// Soft lists a warrant's soft failures, each of which needs its own override.
 func Soft(w api.Warrant) []api.Result {
 	var soft []api.Result
 	if w.Composition == nil {

@@ -204,7 +204,7 @@ func TestIssueKeepsSoftFailures(t *testing.T) {
 	}
 }
 
-// No fact is ignored: without any of them, what was allowed is refused.
+// No fact is ignored: removing any one turns an allowed apply into a refusal.
 func TestNoFactIsIgnored(t *testing.T) {
 	t.Parallel()
 	for i := range reflect.TypeFor[gate.Facts]().NumField() {

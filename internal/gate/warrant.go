@@ -14,8 +14,8 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// Issue issues the warrant of a plan. It issues none if a policy failed hard or errored, so a
-// refused plan never has one. Place is the stack's path, as in [Facts]. A plan made against planned
+// Issue issues the warrant of a plan. It issues none if a policy failed hard or errored, so a refused
+// plan never has one. stackDir is the stack's path, as in [Facts]. A plan made against planned
 // upstream outputs names those stacks: it is conditional, and its warrant permits no apply
 // (docs/concepts/warrant.md#files).
 func Issue(run string, b api.Binding, stackDir string, verdicts []api.Verdict, s api.Summary, created time.Time, upstream ...string) (api.Warrant, error) {
@@ -72,7 +72,7 @@ func decodeStrict(data []byte, v any) error {
 	if err := dec.Decode(v); err != nil {
 		return err
 	}
-	// Anything after the value would be a second opinion.
+	// Trailing data would make the document ambiguous.
 	if _, err := dec.Token(); err == nil {
 		return errors.New("unexpected data after the JSON value")
 	} else if !errors.Is(err, io.EOF) {
@@ -110,7 +110,7 @@ func verifyChecksum(w api.Warrant) error {
 // validateContent rejects invalid warrant content, regardless of the checksum.
 func validateContent(w api.Warrant) error {
 	b := w.Binding
-	// A lock file and a state may not exist yet; everything else does.
+	// The lock file and the state may not exist yet; all other digests are required.
 	for _, d := range []string{b.Plan, b.Document, b.Configuration, b.Variables, b.Backend, b.Settings, b.Tool.Name, b.Tool.Version, b.Tool.Digest, b.Workspace} {
 		if d == "" {
 			return damagedError("the warrant is missing an input digest")

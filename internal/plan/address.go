@@ -10,7 +10,7 @@ func (p *Plan) RedactAddress(address string) string {
 }
 
 // ReviewAddress is [Plan.RedactAddress] for a reviewer, who must know which instance changes.
-// The tools allow no sensitive key, so one that equals a setting in a sensitive object is no copy.
+// The tools allow no sensitive key, so one that equals a setting in a sensitive object is not a copy.
 func (p *Plan) ReviewAddress(address string) string {
 	if !p.addresses[address] {
 		return p.Redact(address)

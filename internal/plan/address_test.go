@@ -24,7 +24,7 @@ func planWithSecretKeys(t *testing.T) *plan.Plan {
 		"configuration":{"root_module":{"module_calls":{"m":{"source":"https://u:hunter2@example.org/m.zip"}}}}}`)
 }
 
-// TestRedactAddress hides whole keys, and leaves names and plain words.
+// TestRedactAddress checks that whole keys are masked, while names and plain words are kept.
 func TestRedactAddress(t *testing.T) {
 	t.Parallel()
 	p := planWithSecretKeys(t)

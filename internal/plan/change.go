@@ -42,7 +42,7 @@ func decodeChange(e *planjson.Change) (Change, error) {
 	}
 	c.fillIn()
 	if !slices.Contains([]string{"managed", "data", "ephemeral"}, c.Mode) {
-		// A rule that selects by mode would pass over it.
+		// A rule that selects by mode would skip this change.
 		return Change{}, problem.New(api.Invalid, "%s has invalid mode %q: must be managed, data or ephemeral", nameOf(c.Address, c.Deposed), c.Mode).
 			WithHint(planjson.Hint)
 	}
@@ -116,13 +116,12 @@ func parseAction(tuple []string, mode, of string) (Action, error) {
 		WithHint("Assize supports the actions of OpenTofu up to 1.12 and of Terraform up to 1.15")
 }
 
-// addressForm takes an address apart: its module, its mode, its type and its
-// name. An instance key may hold dots, brackets and escaped quotes, which is
-// why splitting at dots would blame the wrong resource.
+// addressForm splits an address into module, mode, type and name. An instance key may hold dots,
+// brackets and escaped quotes, which is why splitting at dots would identify the wrong resource.
 var addressForm = lazy.Regexp(`^((?:module\.[^.\[]+(?:\[(?:"(?:[^"\\]|\\.)*"|\d+)\])?\.)*)(?:(data|ephemeral)\.)?([^.\[]+)\.([^.\[]+)`)
 
-// fillIn derives from the address what old plans and redacted ones leave out: a rule that selects
-// by mode or type must not skip a change that lacks them.
+// fillIn derives from the address the fields that old or redacted plans omit: a rule that selects by
+// mode or type must not skip a change that lacks them.
 func (c *Change) fillIn() {
 	if c.Mode != "" && c.Type != "" && c.Name != "" {
 		return
@@ -141,7 +140,7 @@ func (c *Change) fillIn() {
 	}
 }
 
-// pathOf turns a path as the tools write it, names and indices, into ours.
+// pathOf converts a plan JSON path, a list of names and indices, to a [Path].
 func pathOf(steps []any) Path {
 	var path Path
 	for _, s := range steps {

@@ -8,9 +8,9 @@ import (
 	"github.com/assize-iac/assize/internal/plan/secret"
 )
 
-// A CopyFinder tells unmarked copies of secrets from values that merely equal one.
-// Masking too much in a message is harmless, but removing too much from a policy's
-// input changes its verdict (docs/reference/policy-input.md#sensitive-values).
+// A CopyFinder distinguishes unmarked copies of secrets from values that merely equal one. Masking too
+// much in a message is harmless, but removing too much from a policy's input changes its verdict
+// (docs/reference/policy-input.md#sensitive-values).
 type CopyFinder struct {
 	plan        *Plan
 	distinctive secret.Set

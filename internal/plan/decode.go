@@ -100,10 +100,9 @@ func (p *Plan) redactError(err error) error {
 	return problem.New(e.Code, "%s", p.Redact(e.Message)).WithHint("%s", e.Hint)
 }
 
-// Number returns the one spelling that a JSON number has in a plan: 1.0, 1e0
-// and 1 are all 1. It is exact, so equal texts are equal numbers and different
-// texts are different ones. It is an error for text to be no JSON number, or
-// to be beyond 1e99999 in either direction.
+// Number returns the canonical form of a JSON number: 1.0, 1e0 and 1 all become 1. It is exact, so two
+// numbers are equal if and only if their forms are. It fails if text is not a JSON number or is beyond
+// 1e99999 in either direction.
 func Number(text string) (json.Number, error) { return planjson.Number(text) }
 
 // decodeChanges reads planned changes and drift. Policies do not evaluate drift, but it must be
@@ -139,7 +138,7 @@ func (p *Plan) decodeChanges(src *planjson.Plan) (err error) {
 	if p.untouched, err = decodeOutputs(src, untouched); err != nil {
 		return err
 	}
-	return p.refuseTwins()
+	return p.rejectDuplicates()
 }
 
 func decodeOutputs(src *planjson.Plan, all map[string]planjson.Delta) (out []Output, err error) {
@@ -152,14 +151,14 @@ func decodeOutputs(src *planjson.Plan, all map[string]planjson.Delta) (out []Out
 		o.Type, o.Public = src.OutputType(name), declared && !block.Sensitive
 		out = append(out, o)
 	}
-	// They come from an object, whose order means nothing.
+	// Outputs come from a JSON object, which is unordered.
 	slices.SortFunc(out, func(a, b Output) int { return strings.Compare(a.Name, b.Name) })
 	return out, nil
 }
 
-// refuseTwins rejects a plan with duplicate changes for one object, because a change is identified
+// rejectDuplicates rejects a plan with duplicate changes for one object, because a change is identified
 // by its address and deposed key.
-func (p *Plan) refuseTwins() error {
+func (p *Plan) rejectDuplicates() error {
 	type identity struct{ address, deposed string }
 	known := map[identity]bool{}
 	for i := range p.Changes {

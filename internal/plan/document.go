@@ -209,8 +209,8 @@ func mergeUnknown(v, unknown any) any {
 	return v
 }
 
-// markWithheld replaces withheld nulls in v (see [Plan.isWithheld]) with the unknown marker, as merge does
-// for unknown values. An absent before or after stays absent.
+// markWithheld replaces withheld nulls in v (see [Plan.isWithheld]) with the unknown marker, as
+// mergeUnknown does for unknown values. An absent before or after stays absent.
 func (p *Plan) markWithheld(v, marks any) any {
 	if p.FormatVersion != "0.1" {
 		return v

@@ -10,8 +10,8 @@ type Glob struct{ pattern string }
 // NewGlob returns the glob of pattern. Every string is a valid pattern.
 func NewGlob(pattern string) Glob { return Glob{pattern} }
 
-// Match reports whether the whole of text matches. It looks at no position of
-// text more often than the pattern is long, whatever the pattern.
+// Match reports whether the whole of text matches. It takes O(len(pattern) * len(text)) time for any
+// pattern.
 func (g Glob) Match(text string) bool {
 	p, t := 0, 0
 	star, retry := -1, 0 // after the last *, and where in text it is tried to end
@@ -24,8 +24,7 @@ func (g Glob) Match(text string) bool {
 		case width > 0 && (want == '?' || want == r && g.pattern[p:p+width] == text[t:t+size]):
 			p, t = p+width, t+size
 		case star >= 0:
-			// Only the last * need be tried again: an earlier one could only
-			// take more, which the last one can take as well.
+			// Backtrack only to the last *: it can consume anything that an earlier one could.
 			_, size := utf8.DecodeRuneInString(text[retry:])
 			retry += size
 			p, t = star, retry

@@ -51,8 +51,8 @@ type node struct {
 	sensitive any
 }
 
-// unknownReason reports whether n is unknown, and why, where that is not "known after
-// apply". A null with unknown marks below it is unknown only where a path ends.
+// unknownReason reports whether n is unknown, with a reason unless that is "known after apply". A null
+// with unknown marks below it is unknown only at the end of a path.
 func (p *Plan) unknownReason(n node, last bool) (reason string, hidden bool) {
 	switch {
 	case !mark.Fits(n.unknown, n.value): // an undetermined part is unknown

@@ -25,8 +25,8 @@ func moduleCalls(root *planjson.Module) []ModuleCall {
 	return calls
 }
 
-// providerConstraints maps full names to version constraints. Aliases repeat a name; the
-// constraint stands with one of them.
+// providerConstraints maps full names to version constraints. Aliases repeat a name; only one of them
+// carries the constraint.
 func providerConstraints(all map[string]planjson.Provider) map[string]string {
 	out := map[string]string{}
 	for _, p := range all {

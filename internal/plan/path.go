@@ -24,8 +24,7 @@ type Step struct {
 // A StepKind is the type of a [Step].
 type StepKind int
 
-// The three kinds. A bare number, as in disk.0.size, is a key that leads into
-// lists as well.
+// The kinds of step. A bare number, as in disk.0.size, is a key that also indexes lists.
 const (
 	Key   StepKind = iota
 	Index          // [0]
@@ -85,7 +84,7 @@ func malformedPath(text, rest string) error {
 		WithHint(`paths look like tags.owner, tags["a.b/c"], disk[0].size and disk[*].size`)
 }
 
-// String writes p so that [ParsePath] gives p again.
+// String formats p in the syntax that [ParsePath] accepts.
 func (p Path) String() string {
 	var b strings.Builder
 	for i, s := range p {
@@ -107,7 +106,7 @@ func (p Path) String() string {
 
 const wordBytes = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_"
 
-// isBare reports whether key can stand in a path without quotes.
+// isBare reports whether key can appear in a path without quotes.
 func isBare(key string) bool {
 	if key != "" && strings.Trim(key, wordBytes) == "" {
 		return true // nearly every key; a policy looks up millions

@@ -96,7 +96,7 @@ func conftestResults(t *testing.T, cases []conformanceCase) (map[string][]string
 	return out, err
 }
 
-// A result is what conftest prints for one plan and one package.
+// A result is conftest's output for one plan and one package.
 type result struct {
 	Filename  string
 	Namespace string

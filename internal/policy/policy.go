@@ -31,7 +31,7 @@ type Source struct {
 	Mocks       []File // other files that Rego tests may parse; they affect no verdict
 }
 
-// RegoOptions are the choices conftest offers for a test.
+// RegoOptions mirror the options of conftest test.
 type RegoOptions struct {
 	Namespaces    []string // packages to evaluate; empty means main
 	AllNamespaces bool

@@ -50,7 +50,7 @@ func ReportForms(s string) (forms []string) {
 	return slices.DeleteFunc(distinctForms(forms), func(form string) bool { return form == s || len(form) < min(len(s), secretMin) })
 }
 
-// garble returns what fmt prints for the format string s without operands.
+// garble formats s as a Printf format without operands, which mangles its % verbs: "%d" becomes "%!d(MISSING)".
 func garble(s string) string {
 	var none []any
 	return strings.TrimSuffix(fmt.Sprintf(s, none...), "%!(NOVERB)") // the text after s completes that verb
@@ -68,7 +68,7 @@ func xmlForms(s string) (forms []string) {
 	return forms
 }
 
-// distinctForms keeps the number of forms small, of which each may have more.
+// distinctForms removes duplicate forms, since each is expanded into further forms.
 func distinctForms(forms []string) []string {
 	slices.Sort(forms)
 	return slices.Compact(forms)
@@ -121,7 +121,7 @@ func escapeForPython(text []rune, onlyASCII bool) string {
 	return b.String()
 }
 
-// jsonText is s between the quotes of JSON.
+// jsonText returns s as a JSON string without the quotes.
 func jsonText(s string, html bool) string {
 	var b strings.Builder
 	enc := json.NewEncoder(&b)
@@ -150,8 +150,8 @@ func escapeNonASCII(s string) string {
 // escape matches one URL-escaped byte.
 var escape = lazy.Regexp(`%[0-9A-F]{2}`)
 
-// urlForms are s in a query, in a path, before a host, and as encodeURIComponent
-// of JavaScript has it, each with capital and with small digits.
+// urlForms returns s escaped for a URL's query, path and userinfo, and as by JavaScript's
+// encodeURIComponent, each with upper- and lower-case hex digits.
 func urlForms(s string) []string {
 	query := url.QueryEscape(s)
 	component := strings.ReplaceAll(query, "+", "%20") // a plus itself is %2B

@@ -19,8 +19,8 @@ type node struct {
 	letter         byte  // its last
 }
 
-// crowd is the number of children from which on a node has a row.
-const crowd = 8
+// rowChildrenMin is the minimum number of children for which a node gets a row.
+const rowChildrenMin = 8
 
 // buildTree makes the tree of the forms and names, none of which is empty.
 func buildTree(forms, names []string) tree {
@@ -82,13 +82,13 @@ func (t *tree) linkFallbacks() {
 	}
 }
 
-// buildRow gives a node its row, if it is to have one. The nodes it falls back to have theirs.
+// buildRow builds a node's row if it needs one. Its fallback nodes must already have been processed.
 func (t *tree) buildRow(at int32) {
 	children := 0
 	for c := t.nodes[at].child; c != 0; c = t.nodes[c].sibling {
 		children++
 	}
-	if at != 0 && children < crowd {
+	if at != 0 && children < rowChildrenMin {
 		return
 	}
 	var row [256]int32

@@ -34,7 +34,7 @@ func (r Result) NeedsCommittedRun() bool {
 	return r.Error == "" && (r.Report.Format == check.SARIF || r.Report.Format == check.ExitCode && len(r.Report.Results) == 0)
 }
 
-// WithCommitted returns r with what only the run on the code as committed has found, or that run's failure.
+// WithCommitted returns r with the results unique to the run on the committed code, or that run's failure.
 func (r Result) WithCommitted(committed Result) Result {
 	if committed.Error != "" {
 		return committed

@@ -96,7 +96,7 @@ func (a id) compare(b id) int {
 	return cmp.Or(strings.Compare(a.address, b.address), strings.Compare(a.deposed, b.deposed), cmp.Compare(a.n, b.n))
 }
 
-// compareChanges pairs those of two plans.
+// compareChanges pairs the changes of two plans.
 func (c comparison) compareChanges(first, second []plan.Change, part string) (out []changeDifference) {
 	pairs := map[id]Pair{}
 	for i, all := range [][]plan.Change{first, second} {
@@ -294,7 +294,7 @@ func (c comparison) redactTexts(all []string) []string {
 	return out
 }
 
-// redactAddress is like text, for an address.
+// redactAddress is like redactText, for an address.
 func (c comparison) redactAddress(text string) string {
 	return c.second.RedactAddress(c.first.RedactAddress(text))
 }

@@ -101,8 +101,8 @@ func (c comparison) sameValue(a, b side) bool {
 	return a.exists == b.exists && reflect.DeepEqual(a.value, b.value) && (none || reflect.DeepEqual(a.unknown, b.unknown))
 }
 
-// commonSteps returns the steps into two objects, or into two lists of one length; none
-// where only the whole can be compared.
+// commonSteps returns the steps into two objects, or into two lists of one length. It returns none if
+// the values can only be compared as a whole.
 func commonSteps(a, b side) (out []plan.Step) {
 	switch first := a.value.(type) {
 	case map[string]any:

@@ -19,7 +19,7 @@ const (
 	memoryMax = 64 << 20
 )
 
-// CheckSize refuses a size above the limit. name is how the error calls the plan.
+// CheckSize refuses a size above the limit. name identifies the plan in the error.
 func CheckSize(name string, size int64) error {
 	if size > SizeMax {
 		return TooLarge(name)

@@ -21,8 +21,8 @@ func Compare(a, b json.Number) (order int, ok bool) {
 	return x.sign * cmp.Or(cmp.Compare(x.point, y.point), strings.Compare(x.digits, y.digits)), true
 }
 
-// A decimal is sign times 0.digits times ten to the power of point. Digits
-// neither begin nor end with 0, so they order as text.
+// A decimal is sign times 0.digits times ten to the power of point. Digits neither begin nor end with
+// 0, so they can be compared as strings.
 type decimal struct {
 	sign, point int
 	digits      string

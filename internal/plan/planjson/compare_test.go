@@ -12,7 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/plan/planjson"
 )
 
-// TestCompare agrees with exact fractions on every pair of numbers.
+// TestCompare checks Compare against exact fractions on every pair of numbers.
 func TestCompare(t *testing.T) {
 	t.Parallel()
 	number := rapid.Custom(func(t *rapid.T) json.Number {

@@ -65,8 +65,8 @@ func isPlainInteger(text string) bool {
 	return true
 }
 
-// significantDigits takes an unsigned number apart: it is digits times ten to the
-// power of exp, and digits neither begins nor ends with 0 ("" for zero).
+// significantDigits splits an unsigned number into digits times ten to the power of exp, and digits
+// neither begins nor ends with 0 ("" for zero).
 func significantDigits(text string) (digits string, exp int, err error) {
 	mantissa, exponent := text, ""
 	if i := strings.IndexAny(text, "eE"); i >= 0 {
@@ -132,7 +132,7 @@ func Spellings(n json.Number) []string {
 	return slices.Compact(texts)
 }
 
-// withPoint writes digits with a point behind the first.
+// withPoint inserts a decimal point after the first digit.
 func withPoint(digits string) string {
 	if len(digits) == 1 {
 		return digits

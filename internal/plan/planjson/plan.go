@@ -123,8 +123,7 @@ type Provider struct {
 	Version  string `json:"version_constraint"`
 }
 
-// A Module is the source of a module as the tool understood it, before modules
-// are expanded: it has no instances.
+// A Module is a module's parsed configuration before expansion, so it has no instances.
 type Module struct {
 	Variables map[string]Variable `json:"variables"`
 	Outputs   map[string]Output   `json:"outputs"`
@@ -185,9 +184,9 @@ type typed struct {
 	value, sensitive span
 }
 
-// OutputType is the type that a root output will have, else the one that it had
-// before the plan; nil is unknown. Both tools write a type as a string, such as
-// "number", or as a list, such as ["set", "string"].
+// OutputType returns the type that a root output will have, else the one that it had before the plan;
+// nil if unknown. Both tools write a type as a string, such as "number", or as a list, such as ["set",
+// "string"].
 func (p *Plan) OutputType(name string) any {
 	if t := p.planned.Outputs[name].Type; t != nil {
 		return t

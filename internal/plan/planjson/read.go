@@ -74,8 +74,8 @@ type reader struct {
 	raw     []byte
 	dec     *jsontext.Decoder
 	conceal func(value, marks any)
-	// names holds each name once, by its quoted form. A large plan repeats a few
-	// hundred of them a million times.
+	// names interns names by their quoted form. A large plan repeats a few hundred of them a million
+	// times.
 	names map[string]string
 	// twin is the text of the last long object, and twinValue its decoded value. They halve the
 	// memory for before and after.
@@ -85,9 +85,8 @@ type reader struct {
 
 func newReader(raw []byte) *reader {
 	r := &reader{raw: raw, names: map[string]string{}}
-	// The decoder reads a Buffer in place, and never writes to it. The functions
-	// hold for everything below the types that are decoded; any must not be
-	// left to the library, which would make floats of numbers.
+	// The decoder reads a Buffer in place, and never writes to it. The unmarshalers also apply to nested
+	// values. Type any needs one, because the library would decode numbers as floats.
 	r.dec = jsontext.NewDecoder(bytes.NewBuffer(raw), jsonv2.WithUnmarshalers(jsonv2.JoinUnmarshalers(
 		jsonv2.UnmarshalFromFunc(func(_ *jsontext.Decoder, v *any) (err error) { *v, err = r.readValue(); return err }),
 		jsonv2.UnmarshalFromFunc(func(_ *jsontext.Decoder, s *span) (err error) { *s, err = r.readSpan(); return err }),
@@ -268,7 +267,7 @@ func (r *reader) readName() (string, error) {
 	return s, err
 }
 
-// next is where the next value begins.
+// next returns the offset of the next value.
 func (r *reader) next() int {
 	i := int(r.dec.InputOffset())
 	for i < len(r.raw) && bytes.IndexByte([]byte(" \t\r\n:,"), r.raw[i]) >= 0 {

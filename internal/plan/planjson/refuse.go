@@ -68,8 +68,8 @@ func refuseEarly(key, format string) error {
 	return nil
 }
 
-// refuseKind decides from the top-level keys what the object is. A state has
-// no changes, so every rule would pass it.
+// refuseKind rejects a document whose top-level keys show that it is not a usable plan. A state has no
+// changes, so every rule would pass it.
 func refuseKind(seen map[string]bool, errored bool) error {
 	isPlan := seen["resource_changes"] || seen["planned_values"]
 	for _, key := range []string{"configuration", "output_changes", "prior_state", "resource_drift", "deferred_changes", "action_invocations"} {

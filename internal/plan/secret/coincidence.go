@@ -7,8 +7,8 @@ import (
 	"github.com/assize-iac/assize/internal/lazy"
 )
 
-// An Origin is what the expression of an attribute refers to. It decides whether a secret
-// in the attribute's value is a copy or a coincidence (docs/concepts/review.md#sensitive-values).
+// An Origin classifies the references in an attribute's expression. It decides whether a secret in the
+// attribute's value is a copy or a coincidence (docs/concepts/review.md#sensitive-values).
 type Origin uint8
 
 // The origins, from the most likely to hold a copy to the least.
@@ -20,7 +20,7 @@ const (
 )
 
 var (
-	// placeholder matches what stands in an argument until it gets a secret. OpenTofu marks it too.
+	// placeholder matches a dummy value used until the real secret is set. OpenTofu marks it too.
 	placeholder = lazy.Regexp(`(?i)^(none|null|empty|unset|unused|default|disabled|enabled|true|false|placeholder)$`)
 	// objectID matches the IDs of AWS, such as an image that is read from an SSM parameter.
 	objectID = lazy.Regexp(`^(ami|sg|vpc|subnet|i|vol|snap|igw|nat|rtb|eni|lt|tgw|pl|eipalloc)-[0-9a-f]{8,17}$`)

@@ -11,9 +11,8 @@ import (
 	"github.com/assize-iac/assize/internal/plan/planjson"
 )
 
-// A Collector gathers secret values while a plan is read. It takes too much
-// rather than too little: a plan that marks an object as a whole makes secrets
-// of all that is in it.
+// A Collector gathers secret values while a plan is read. It errs towards too many: if a whole object
+// is marked, all its contents are secrets.
 type Collector map[string]class
 
 // A class says whether a text may be shown if the configuration has it in clear. Of
@@ -38,7 +37,7 @@ var (
 // IsCredentialName reports whether an attribute or key is named like a password.
 func IsCredentialName(name string) bool { return credentialName().MatchString(name) }
 
-// A position is where a value stands.
+// A position describes the location of a value.
 type position struct {
 	name     string // its nearest key, attribute or variable
 	class    class  // unless the name makes it a credential
@@ -91,13 +90,12 @@ func (c Collector) collectMarked(at position, v, marks any) {
 	}
 }
 
-// All takes every text and every number of at least three digits in v, and
-// those keys that are no plain word: user names and tokens are keys, too.
-// Words such as "password", booleans, null and blank texts are no secrets: to
-// remove them would leave nothing readable and hide nothing.
+// All collects every string and every number of at least three digits in v, and keys other than plain
+// words, since user names and tokens can be keys. It skips words such as "password", booleans, null
+// and blank strings: masking them would hide nothing and make output unreadable.
 func (c Collector) All(v any) { c.collectAll(position{class: credential}, v) }
 
-// Replaced takes a text that a secret has replaced.
+// Replaced collects a text that a secret has replaced.
 func (c Collector) Replaced(text string) { c.collectText(position{class: scalar}, text) }
 
 // Variable is [Collector.All] for the value of a sensitive variable or output.
@@ -105,7 +103,7 @@ func (c Collector) Variable(name string, v any) {
 	c.collectAll(position{name: name, class: variable}, v)
 }
 
-// Part takes one text of a sensitive variable. path is the variable's name and the keys below it.
+// Part collects one text of a sensitive variable. path is the variable's name and the keys below it.
 func (c Collector) Part(path []string, text string) {
 	at := position{class: credential}
 	for i, key := range path {
@@ -142,8 +140,8 @@ func (c Collector) collectAll(at position, v any) {
 	}
 }
 
-// collectText takes a secret text, and those parts of it that would give it away: the
-// lines of one that has several, the values of one that is JSON.
+// collectText collects a secret string and the parts that would reveal it: its lines if it has
+// several, and its values if it is JSON.
 func (c Collector) collectText(at position, s string) {
 	if strings.TrimSpace(s) == "" {
 		return
@@ -168,7 +166,7 @@ func (c Collector) collectText(at position, s string) {
 // spelledMax is the size up to which a secret is searched for passwords, which is slow.
 const spelledMax = 4 << 10
 
-// spelled takes the passwords that a secret text spells out, as in a URL, YAML or base64.
+// spelled collects the passwords that a secret text contains, as in a URL, YAML or base64.
 func (c Collector) spelled(at position, s string) {
 	if !strings.ContainsAny(strings.TrimRight(s, "="), ":= ") {
 		if data, err := base64.StdEncoding.DecodeString(s); err == nil && len(data) >= guessMin && isPrintable(string(data)) {

@@ -18,11 +18,11 @@ import (
 // matching inside words, and for a line of a secret to count as a secret itself.
 const headLen = 4
 
-// A Set is the sensitive values of a plan, in every form that a message may
-// quote them in. It never changes; the zero value is empty.
+// A Set is the sensitive values of a plan, in every form that a message may quote them in. It is
+// immutable; the zero value is empty.
 //
-// They go by value, because the tools' maps leave computed copies unmarked: one
-// secret was found at 46 places of a plan of 90 kB (docs/reference/plans.md#sensitive-values).
+// Secrets are matched by value, because the tools' maps leave computed copies unmarked: one secret was
+// found at 46 places of a plan of 90 kB (docs/reference/plans.md#sensitive-values).
 type Set struct {
 	forms   map[string]class
 	except  map[string]bool  // forms that are not found; see [Set.Except]
@@ -80,9 +80,9 @@ func indexForms(forms map[string]class) Set {
 	return s
 }
 
-// formsOf lists s as it stands in plain text, in JSON, in a Go string, in HCL and
-// in YAML, and each of these quoted twice more, as for JSON inside a quoted string.
-// It also lists s as it stands in a scanner's report, such as JUnit.
+// formsOf lists s as it appears in plain text, in JSON, in a Go string, in HCL and in YAML, and each
+// of these quoted twice more, as for JSON inside a quoted string. It also lists s as it appears in a
+// scanner's report, such as JUnit.
 func formsOf(s string) []string {
 	forms, from := []string{s}, 0
 	if strings.Contains(s, "'") {

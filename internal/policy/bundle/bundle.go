@@ -85,10 +85,10 @@ func openBundle(data []byte) (src policy.Source, m api.BundleManifest, err error
 		files = slices.Delete(files, i, i+1)
 	}
 	sortEntries(files)
-	if text == nil || !isOurs(text) {
+	if text == nil || !isAssizeManifest(text) {
 		return openOPA(text, files)
 	}
-	if src, m, err = openOurs(text, files); err != nil {
+	if src, m, err = openAssizeBundle(text, files); err != nil {
 		return src, m, err
 	}
 	return src, m, checkCanonical(src, data)

@@ -13,7 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// manifestText is the manifest of a bundle with these files.
+// manifestText returns the manifest of a bundle with these files.
 func manifestText(src policy.Source, entries []entry) ([]byte, error) {
 	kept := src
 	kept.Rego = regoOptions(bundleOptions(src.Rego))
@@ -64,8 +64,8 @@ func listFiles(entries []entry) []api.BundleFile {
 	return out
 }
 
-// isOurs reports whether a manifest has Assize's metadata.
-func isOurs(text []byte) bool {
+// isAssizeManifest reports whether a manifest has Assize's metadata.
+func isAssizeManifest(text []byte) bool {
 	var m struct {
 		Metadata struct {
 			Assize json.RawMessage `json:"assize"`
@@ -89,8 +89,8 @@ func decodeStrict(text []byte, into any) error {
 	return nil
 }
 
-// openOurs reads a bundle that has Assize's metadata.
-func openOurs(text []byte, files []entry) (src policy.Source, m api.BundleManifest, err error) {
+// openAssizeBundle reads a bundle that has Assize's metadata.
+func openAssizeBundle(text []byte, files []entry) (src policy.Source, m api.BundleManifest, err error) {
 	if err := decodeStrict(text, &m); err != nil {
 		return src, m, err
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// maxName is more than any file system lets a path have in practice.
+// maxName limits the length of an entry's name; real paths are far shorter.
 const maxName = 1024
 
 // checkName accepts names that resolve to the same path on every system, below the bundle's root

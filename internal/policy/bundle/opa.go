@@ -9,7 +9,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// opaManifest is OPA's own manifest, all of its fields.
+// opaManifest has every field of OPA's bundle manifest.
 type opaManifest struct {
 	Revision         string         `json:"revision"`
 	Roots            []string       `json:"roots"`

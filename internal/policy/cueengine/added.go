@@ -98,7 +98,7 @@ func leftOut(typ reflect.Type, value cue.Value) bool {
 	return err == nil && string(text) == empty[typ.Kind()]
 }
 
-// literalText is a policy's value for a message.
+// literalText formats a policy's value for a message.
 func literalText(value cue.Value) string {
 	if text, err := value.MarshalJSON(); err == nil {
 		return string(text)

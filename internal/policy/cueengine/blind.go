@@ -18,7 +18,7 @@ type Blind struct {
 	Below bool     // unknown values below the attribute also matter
 }
 
-// Any stands in the path of a [Blind] for every field or element.
+// Any is the wildcard for every field or element in the path of a [Blind].
 const Any = "*"
 
 // Blinds finds guards that use ==, test presence or pass an attribute to a function; loops over

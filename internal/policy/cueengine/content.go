@@ -61,7 +61,7 @@ func (r *Rule) canFail(decls []ast.Decl) bool {
 	return false
 }
 
-// embeddingCanFail is like evaluate, for a top-level expression. A disjunction with a vacuous side always holds.
+// embeddingCanFail is like canFail, for a top-level expression. A disjunction with a vacuous side always holds.
 func (r *Rule) embeddingCanFail(x ast.Expr) bool {
 	switch x := x.(type) {
 	case *ast.StructLit:

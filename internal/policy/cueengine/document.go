@@ -35,7 +35,7 @@ type document struct {
 	text      []byte
 	changes   [][2]int       // where each change begins and ends in text
 	data      map[string]any // changes outside the current part are nil
-	whole     *part          // made when the first policy needs it
+	whole     *part          // built when the first policy needs it
 	wholeUpTo int
 	chunkSize int
 	unknown   bool                // some value is known only after apply
@@ -80,7 +80,8 @@ func (d *document) indexChanges() error {
 	d.data = map[string]any{}
 	for _, m := range members {
 		var changes []planjson.Member
-		if text := d.text[m.Value:m.End]; m.Name == "changes" {
+		text := d.text[m.Value:m.End]
+		if m.Name == "changes" {
 			changes, err = planjson.Members(text)
 		} else {
 			d.data[m.Name], err = planjson.Parse(string(text))

@@ -19,8 +19,8 @@ const (
 	// maxFindings is how many violations of one file are described. Of the others
 	// only the address is kept, which is all that exceptions need.
 	maxFindings = 1000
-	// Beyond the first minFindings of each file, descriptions share a budget in bytes:
-	// a confined engine's answer is limited.
+	// Beyond the first minFindings of each file, descriptions share a budget in bytes: a confined engine's
+	// response size is limited.
 	minFindings = 100
 	extraBytes  = 1 << 20
 	// maxMessage limits a message's size in bytes: CUE quotes the values that conflict, and one of
@@ -112,7 +112,7 @@ func (v violation) rendered(p part) violation {
 	return v
 }
 
-// sortViolations gives them the order in which CUE prints them.
+// sortViolations sorts violations into the order in which CUE prints them.
 func sortViolations(all []violation) {
 	slices.SortStableFunc(all, func(a, b violation) int {
 		return cmp.Or(comparePos(a, b), slices.Compare(a.path, b.path))
@@ -141,13 +141,13 @@ func shiftIndex(path []string, from int) []string {
 	return path
 }
 
-// changeIndex is N for a path changes.N and below.
+// changeIndex returns N for a path that starts with changes.N.
 func changeIndex(path []string) (int, bool) {
 	n, ok := listIndex(path)
 	return n, ok && path[0] == "changes"
 }
 
-// listIndex is N for a path NAME.N and below.
+// listIndex returns N for a path that starts with NAME.N.
 func listIndex(path []string) (int, bool) {
 	if len(path) < 2 {
 		return 0, false
@@ -214,7 +214,7 @@ func (d *document) entryAt(path []string) (entry, bool) {
 	return entry{}, false
 }
 
-// changeAt returns the one that a path leads into, or nil.
+// changeAt returns the change that a path leads into, or nil.
 func (d *document) changeAt(path []string) *api.Change {
 	if n, ok := changeIndex(path); ok && n < len(d.doc.Changes) {
 		return &d.doc.Changes[n]
@@ -222,8 +222,8 @@ func (d *document) changeAt(path []string) *api.Change {
 	return nil
 }
 
-// attributePath writes a path of CUE labels in the syntax of plan.ParsePath. A
-// policy can make a label of a secret; each is searched before it is escaped.
+// attributePath writes a path of CUE labels in the syntax of plan.ParsePath. A policy can use a secret
+// as a label, so labels are searched for secrets before they are escaped.
 func (d *document) attributePath(path []string) string {
 	out := parseSteps(path)
 	for i := range out {

@@ -52,8 +52,7 @@ func (d *document) unknownValueNotes(r Rule) (out []string) {
 	return out
 }
 
-// meetsUnknown reports whether a path meets an unknown value, at its end or on
-// the way; or below its end.
+// meetsUnknown reports whether there is an unknown value along path or, if below is set, beneath it.
 func meetsUnknown(v any, path []string, below bool) bool {
 	if m, ok := v.(map[string]any); ok && isMarker(m) {
 		return true

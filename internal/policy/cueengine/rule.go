@@ -59,8 +59,8 @@ func Load(src policy.Source) ([]Rule, error) {
 	return rules, nil
 }
 
-// rulePath is the file's path as the user would name it: the policy's own when
-// the policy is that file. Positions can then be clicked on.
+// rulePath returns the file's path as the user would name it: the policy's own when the policy is that
+// file. That makes positions clickable.
 func rulePath(src policy.Source, f policy.File) string {
 	named := filepath.ToSlash(src.Path)
 	if len(src.Files) == 1 && (path.Ext(named) == ".cue" || path.Base(named) == path.Base(f.Name)) {
@@ -173,7 +173,7 @@ func (r *Rule) compileSource() error {
 	return nil
 }
 
-// Value is the policy as a value of ctx.
+// Value builds the policy in ctx.
 func (r *Rule) Value(ctx *cue.Context) cue.Value {
 	return ctx.CompileBytes(r.data, cue.Filename(r.Path))
 }

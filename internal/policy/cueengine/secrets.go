@@ -107,7 +107,7 @@ func unescapeText(text string) string {
 	return b.String()
 }
 
-// escapeLen is the length of the escape that text begins with, else 1.
+// escapeLen returns the length of the escape sequence at the start of text, or 1 if there is none.
 func escapeLen(text string) int {
 	if len(text) < 2 || text[0] != '\\' {
 		return 1

@@ -11,7 +11,7 @@ import (
 	"github.com/assize-iac/assize/api"
 )
 
-// Marker is a definition, which no document has and no closed struct refuses.
+// Marker is a CUE definition, so it cannot collide with a document's fields and closed structs accept it.
 const Marker = "#assizeMatched"
 
 // A Sight holds the parts of the document that a file evidently examines.

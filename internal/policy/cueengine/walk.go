@@ -193,7 +193,7 @@ func fieldsOfType(value cue.Value, types ...cue.SelectorType) iter.Seq2[cue.Sele
 	}
 }
 
-// sortedErrors returns the errors in one, in the order in which CUE prints them.
+// sortedErrors returns the individual errors of a CUE error, in the order in which CUE prints them.
 func sortedErrors(err error) []errors.Error {
 	if e, ok := err.(errors.Error); ok {
 		return errors.Errors(errors.Sanitize(e))

@@ -147,7 +147,7 @@ func checkDetails(at string, details map[string]any) error {
 	return nil
 }
 
-// checkShape goes no deeper than the bound on depth.
+// checkShape validates v recursively, down to the depth limit.
 func checkShape(at string, v any, depth int) error {
 	var below []any
 	switch v := v.(type) {
@@ -177,8 +177,8 @@ func checkShape(at string, v any, depth int) error {
 	return nil
 }
 
-// isText reports whether every text and key of v is UTF-8. Policies can make
-// others, with base64.decode for one.
+// isText reports whether every string and key in v is valid UTF-8. Policies can produce invalid
+// strings, for example with base64.decode.
 func isText(v any) bool {
 	switch v := v.(type) {
 	case string:

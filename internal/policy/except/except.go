@@ -106,7 +106,7 @@ func (f File) selectsEntry(e Entry) bool {
 	})
 }
 
-// Match gives the first exception that covers a finding and has not ended.
+// Match returns the first exception that covers a finding and has not expired.
 func (f File) Match(now time.Time) policy.ExceptionMatcher {
 	return func(found api.Finding) *api.Exception {
 		for i := range f.Entries {
@@ -163,7 +163,7 @@ func (e Entry) expiredFinding(file string) api.Finding {
 	}
 }
 
-// String names the exception for people.
+// String returns a human-readable name for the exception.
 func (e Entry) String() string {
 	if e.Files != nil && e.Address.String() == "" {
 		return "rule " + e.Rule + " in " + strings.Join(e.Files, ", ")

@@ -110,8 +110,8 @@ func (r *entryReader) readText(name, hint string) string {
 	return r.Prose(v, name)
 }
 
-// readAddress may be empty, but must be explicit, so that an accidentally omitted address selects
-// nothing.
+// readAddress reads the address, which may be empty but must be explicit, so that an accidentally
+// omitted address selects nothing.
 func (r *entryReader) readAddress(v strict.Node) plan.Glob {
 	switch {
 	case v.Kind != strict.Text:
@@ -122,12 +122,12 @@ func (r *entryReader) readAddress(v strict.Node) plan.Glob {
 	return plan.NewGlob(v.Text)
 }
 
-// rfc3339 is the form of a time. time.Parse takes more for one: a comma, one
-// digit of an hour, an offset of days.
+// rfc3339 matches a strict RFC 3339 time. time.Parse also accepts a comma, a one-digit hour and
+// out-of-range offsets.
 var rfc3339 = lazy.Regexp(`^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[-+]([01]\d|2[0-3]):[0-5]\d)$`)
 
-// readExpiry returns the first moment at which an exception has ended: a day is valid to
-// its own end, in UTC wherever the machine stands.
+// readExpiry returns the instant at which an exception expires. A date lasts until the end of that day
+// in UTC, regardless of the local time zone.
 func (r *entryReader) readExpiry(expires string) time.Time {
 	if day, err := time.Parse(time.DateOnly, expires); err == nil {
 		return day.AddDate(0, 0, 1)

@@ -22,7 +22,7 @@ type Bounds struct {
 	Depth            int // containers inside each other
 }
 
-// DefaultBounds are those of the v1 contract; it gives no numbers for the last four.
+// DefaultBounds returns the bounds of the v1 contract, which does not specify the last four.
 func DefaultBounds() Bounds {
 	return Bounds{
 		Bytes: 2 << 20, Nodes: 50_000, Changes: 5_000, SensitivityNodes: 20_000,
@@ -36,8 +36,8 @@ type bound struct {
 	value *int
 }
 
-// listBounds returns the only list of the bounds, in the order of the fields, so that none
-// can be measured and not enforced.
+// listBounds returns the bounds in field order. Measurement and enforcement share this list, so that
+// neither can miss a bound.
 func (b *Bounds) listBounds() []bound {
 	return []bound{
 		{"bytes", &b.Bytes},

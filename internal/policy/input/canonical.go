@@ -63,8 +63,8 @@ func canonicalNumbers(v any) any {
 	return v
 }
 
-// canonicalNumber is n as RFC 8785 spells it, but only if that is still n: a double
-// does not hold 9007199254740993, and two numbers must not have one digest.
+// canonicalNumber returns the RFC 8785 form of n only if that is lossless: a double cannot hold
+// 9007199254740993, and different numbers must not share a digest.
 func canonicalNumber(n json.Number) json.Number {
 	f, err := strconv.ParseFloat(string(n), 64)
 	if err != nil {

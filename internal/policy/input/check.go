@@ -76,7 +76,7 @@ func checkSource(kind api.RunKind, s api.InputSource) error {
 		if s.CommitSHA == nil || !commit().MatchString(*s.CommitSHA) {
 			return invalidError("source.commit_sha", "must be 40 lower-case hexadecimal digits for a %s run", kind)
 		}
-		// An upload may not pass for a repository, which policies may trust more.
+		// An upload must not impersonate a repository, which policies may trust more.
 		if !identifier().MatchString(s.RepositoryID) || strings.HasPrefix(s.RepositoryID, "cfg_") {
 			return invalidError("source.repository_id", "must be a repository id for a %s run", kind)
 		}

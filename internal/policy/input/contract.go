@@ -29,12 +29,12 @@ func (c Contract) Package() string {
 // Rule is the name of the rule that gives the decision.
 func (c Contract) Rule() string { return c.EntryPoint[strings.LastIndex(c.EntryPoint, ".")+1:] }
 
-// Assize is the contract of policies that are written for this program.
+// Assize returns the contract of policies written for Assize.
 func Assize() Contract {
 	return Contract{Name: "assize", InputVersion: "assize.policy.input/v1", EntryPoint: "data.assize.v1.decision", Subject: "stack"}
 }
 
-// Stackship is the contract of bundles that were written for StackShip.
+// Stackship returns the contract of bundles that were written for StackShip.
 func Stackship() Contract {
 	return Contract{Name: "stackship", InputVersion: "stackship.policy.input/v1", EntryPoint: "data.stackship.v1.decision", Subject: "workspace", bare: true}
 }

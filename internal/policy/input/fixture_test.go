@@ -33,7 +33,7 @@ func manualProvenance() input.Provenance {
 	}
 }
 
-// planText is a plan whose resource_changes are the given objects.
+// planText returns a plan whose resource_changes are the given objects.
 func planText(changes ...string) string {
 	return `{"format_version":"1.2","resource_changes":[` + strings.Join(changes, ",") + `]}`
 }
@@ -69,7 +69,7 @@ func mustBuild(t interface {
 	return in
 }
 
-// realPlans are the plans of the test data that can be decoded, by name.
+// realPlans returns the plans of the test data that can be decoded, by name.
 func realPlans(t testing.TB) map[string]*plan.Plan {
 	t.Helper()
 	paths, err := filepath.Glob(filepath.Join("..", "..", "..", "testdata", "plans", "*.json"))

@@ -46,8 +46,8 @@ func (from Provenance) Validate() error {
 	return nil
 }
 
-// Build makes the input of a plan. Errors name every bound that is exceeded
-// (too_large) or the first rule that does not hold; none quotes a value.
+// Build creates the policy input for a plan. Errors name every bound that is exceeded (too_large) or
+// the first rule that does not hold; none quotes a value.
 func Build(c Contract, p *plan.Plan, from Provenance, b Bounds) (*Input, error) {
 	limits, err := b.withDefaults()
 	if err != nil {

@@ -56,8 +56,8 @@ func projectChange(c Contract, s *sanitizer, change *plan.Change) api.InputChang
 		Address: change.Address, ProviderName: change.Provider,
 		Change: api.InputDelta{Actions: slices.Clone(change.Actions)},
 	}
-	// OpenTofu 1.11 lists the ephemeral resources that it opens. That is a read
-	// under another name, and the contract knows ten tuples.
+	// OpenTofu 1.11 lists the ephemeral resources that it opens. Treat that as a read, because the
+	// contract allows only ten action tuples.
 	if change.Action == plan.Read {
 		out.Change.Actions = []string{"read"}
 	}
@@ -96,7 +96,7 @@ func (r redactor) memberRedactor(key string) redactor {
 	return r.attribute(key)
 }
 
-// A sanitizer makes the redactors for one plan and records what they remove by value.
+// A sanitizer creates the redactors for one plan and records what they remove by value.
 type sanitizer struct {
 	plan    *plan.Plan
 	copies  *plan.CopyFinder
@@ -137,8 +137,8 @@ func (r redactor) redactAttributes(v, marks any) (any, any) {
 	}
 }
 
-// redactValue is attributes below the outermost keys. A map that marks something and
-// does not have the shape of v, true above all, takes all of v.
+// redactValue redacts a value below the top-level attributes. If marks contain a mark but do not match
+// the shape of v, as with a bare true, all of v is redacted.
 func (r redactor) redactValue(v, marks any) (any, any) {
 	switch v := v.(type) {
 	case nil:
@@ -203,8 +203,8 @@ func (r redactor) redactList(v, l []any, marks any) (any, any) {
 	return values, found
 }
 
-// redactResourceMarks is marks for a map that belongs to a whole resource, whose keys
-// are the schema's.
+// redactResourceMarks is like redactMarks for a map that belongs to a whole resource, whose keys are
+// the schema's.
 func (r redactor) redactResourceMarks(marks any) any {
 	m, ok := marks.(map[string]any)
 	if !ok {

@@ -130,8 +130,8 @@ func TestReadQuotesNoValue(t *testing.T) {
 	}
 }
 
-// TestReadNormalises accepts what differs in white space, order and spelling
-// alone, as one document.
+// TestReadNormalises checks that inputs differing only in white space, order and spelling read as the
+// same document.
 func TestReadNormalises(t *testing.T) {
 	t.Parallel()
 	text := exampleDocument(t)

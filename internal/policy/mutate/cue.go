@@ -121,7 +121,7 @@ func (r *cueReader) mutateValue(x ast.Expr) {
 	}
 }
 
-// mutateBound turns a bound round and widens it to all values of its kind.
+// mutateBound inverts a bound and widens it to all values of its kind.
 func (r *cueReader) mutateBound(x *ast.UnaryExpr) {
 	op := oppositeOperator(x.Op.String())
 	if op == "" {
@@ -171,8 +171,7 @@ func (r *cueReader) mutateComprehension(c *ast.Comprehension) {
 	r.mutateValue(c.Value)
 }
 
-// mutateComparisons turns each comparison in an expression round, and misspells the
-// strings that something is compared with.
+// mutateComparisons inverts each comparison in an expression and misspells its string operands.
 func (r *cueReader) mutateComparisons(x ast.Expr) {
 	ast.Walk(x, func(n ast.Node) bool {
 		b, ok := n.(*ast.BinaryExpr)

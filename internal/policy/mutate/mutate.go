@@ -44,8 +44,8 @@ func Cut(mutants []Mutant, n int) []Mutant {
 	return out
 }
 
-// An edit replaces a part of a file: every byte outside of it stays, so that
-// positions keep their lines and the reader of a survivor finds the place.
+// An edit replaces part of a file and preserves all other bytes, so that a surviving mutant's line
+// numbers match the original.
 type edit struct {
 	from, to int // offsets in bytes
 	with     string
@@ -93,7 +93,7 @@ func displayName(src policy.Source, f policy.File) string {
 	return path.Join(src.Path, f.Name)
 }
 
-// oppositeOperator returns the comparison that holds where another does not.
+// oppositeOperator returns the negation of a comparison operator.
 func oppositeOperator(op string) string {
 	return map[string]string{"==": "!=", "!=": "==", "<": ">=", ">=": "<", ">": "<=", "<=": ">", "=~": "!~", "!~": "=~"}[op]
 }

@@ -110,8 +110,8 @@ func (r *regoReader) mutateExpression(e *ast.Expr, droppable bool) {
 	}
 }
 
-// predicateNames returns the calls whose strings decide. Any other string is mostly
-// part of a message, which no test looks at.
+// predicateNames returns the functions whose string arguments affect the decision. Other strings are
+// mostly message text, which tests do not check.
 func predicateNames() []string {
 	return []string{"in", "startswith", "endswith", "contains", "glob.match", "regex.match", "re_match"}
 }
@@ -147,8 +147,8 @@ func buildsMessage(e *ast.Expr) bool {
 	return false
 }
 
-// mutateReferences misspells the last name of each reference into the input or into a
-// variable. Bodies inside of the expression have their own turn.
+// mutateReferences misspells the last name of each reference into the input or into a variable. Nested
+// bodies are visited separately.
 func (r *regoReader) mutateReferences(e *ast.Expr) {
 	var visitor *ast.GenericVisitor
 	visitor = ast.NewGenericVisitor(func(x any) bool {

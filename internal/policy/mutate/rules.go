@@ -108,7 +108,7 @@ func droppedConditions(r rules.Rule) (out []weakening) {
 	return out
 }
 
-// isNarrow reports whether globs leave something out by their looks.
+// isNarrow reports whether the globs appear to exclude anything.
 func isNarrow(globs []plan.Glob) bool {
 	return len(globs) > 0 && !slices.ContainsFunc(globs, func(g plan.Glob) bool { return strings.Trim(g.String(), "*") == "" })
 }
@@ -125,7 +125,7 @@ func misspeltPath(p plan.Path) plan.Path {
 	return nil
 }
 
-// writeRules is a file that loads as the rules do, positions aside.
+// writeRules serialises rules to a file that loads as the same rules, apart from positions.
 func writeRules(loaded []rules.Rule) ([]byte, error) {
 	var out []map[string]any
 	for _, r := range loaded {

@@ -106,7 +106,7 @@ func (e *Engine) Link(parts []policy.Source) (policy.Linkage, error) {
 	return a.Linkage, nil
 }
 
-// Test implements [policy.Tester]: a test can loop as a policy can.
+// Test implements [policy.Tester]. Tests are confined because they can loop, like policies.
 func (e *Engine) Test(src policy.Source) ([]api.RegoTest, error) {
 	if _, ok := e.inner.(policy.Tester); !ok {
 		return nil, nil
@@ -124,7 +124,7 @@ func (e *Engine) Cover(src policy.Source, p *plan.Plan) ([]api.FileLines, error)
 	return a.Lines, err
 }
 
-// Contract implements [policy.Contractor]; without an inner one it is Check.
+// Contract implements [policy.Contractor]. If the inner engine does not, it behaves like Check.
 func (e *Engine) Contract(src policy.Source) (contract *api.Contract, err error) {
 	err = e.pool.withSession(e, src, func(s *session) error {
 		err := s.checkPolicy()
@@ -134,8 +134,8 @@ func (e *Engine) Contract(src policy.Source) (contract *api.Contract, err error)
 	return contract, err
 }
 
-// Query implements [policy.Querier] for an inner engine that does: an expression can
-// loop as a policy can.
+// Query implements [policy.Querier] if the inner engine does. Queries are confined because they can
+// loop, like policies.
 func (e *Engine) Query(expression string, document []byte) ([]byte, error) {
 	query := *e
 	query.task.Words = confine.Messages{Do: "answer", Doing: "answering", Subject: "the query", Answer: "the answer",

@@ -21,7 +21,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// small are limits that a test can wait for, also on a busy machine.
+// small holds limits that a test reaches quickly, even on a busy machine.
 var small = pool.Limits{Memory: 256 << 20, CPU: 20 * time.Second, Wall: 3 * time.Minute}
 
 func bombSource(what string) policy.Source {

@@ -18,9 +18,9 @@ const (
 	// maxKeptPlan is the plan size in bytes above which a child is not kept, to
 	// release its memory.
 	maxKeptPlan = 16 << 20
-	// patience is how long an evaluation waits for the child that has its policy
+	// warmChildWait is how long an evaluation waits for the child that has its policy
 	// compiled before it compiles the policy in another.
-	patience = 2 * time.Second
+	warmChildWait = 2 * time.Second
 )
 
 // A Pool limits how many children work at once and keeps idle ones with their
@@ -95,10 +95,10 @@ func cacheKey(e *Engine, src policy.Source) string {
 	return key
 }
 
-// waitInQueue queues the users of one policy, so that they share a child. It returns
-// the function that ends the turn.
+// waitInQueue queues the users of one policy, so that they share a child. It returns the function that
+// lets the next user proceed.
 func (p *Pool) waitInQueue(ctx context.Context, key string) (release func()) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, warmChildWait)
 	defer cancel()
 	mine := make(chan struct{})
 	p.mu.Lock()

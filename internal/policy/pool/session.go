@@ -135,8 +135,8 @@ func (s *session) sendStep(next step, raw []byte) (response, error) {
 	return s.engine.exchangeRequest(s.child, next, raw, next.Op, s.number)
 }
 
-// exchangeRequest sends a request to a child and validates the answer. It ends the child
-// if the context ends or the child can no longer be trusted.
+// exchangeRequest sends a request to a child and validates the response. It ends the child if the
+// context ends or the child can no longer be trusted.
 func (e *Engine) exchangeRequest(child *confine.Process, head any, raw []byte, op string, number int) (response, error) {
 	stop := context.AfterFunc(e.ctx, child.Kill)
 	body, err := child.Call(head, raw)
@@ -147,7 +147,7 @@ func (e *Engine) exchangeRequest(child *confine.Process, head any, raw []byte, o
 	if err != nil {
 		return response{}, err
 	}
-	a, err := openAnswer(e.task, op, number, body)
+	a, err := decodeResponse(e.task, op, number, body)
 	if err != nil && problem.Code(err) == api.Internal {
 		child.Close()
 	}

@@ -61,9 +61,9 @@ type failure struct {
 	Hint    string   `json:"hint"`
 }
 
-// openAnswer validates a response strictly, because the child ran untrusted policy code. Anything
+// decodeResponse validates a response strictly, because the child ran untrusted policy code. Anything
 // but one well-formed response to op and number is an error, never a verdict.
-func openAnswer(task confine.Task, op string, number int, body []byte) (response, error) {
+func decodeResponse(task confine.Task, op string, number int, body []byte) (response, error) {
 	var a response
 	err := confine.Decode(body, &a)
 	if err == nil {

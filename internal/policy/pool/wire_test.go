@@ -23,7 +23,7 @@ func FuzzAnswer(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, data []byte, evaluated bool) {
 		op := map[bool]string{true: opEvaluate, false: opCheck}[evaluated]
-		a, err := openAnswer(confine.Task{Words: evaluationMessages}, op, 0, data)
+		a, err := decodeResponse(confine.Task{Words: evaluationMessages}, op, 0, data)
 		if err != nil {
 			if err.Error() == "" || problem.Code(err) == "" {
 				t.Errorf("error without a message or code: %#v", err)
@@ -44,7 +44,7 @@ func FuzzAnswer(f *testing.F) {
 func TestMalformedResponseNeverPasses(t *testing.T) {
 	t.Parallel()
 	for _, body := range []string{`{}`, `null`, `{"verdict":null}`, `{"verdict":{}} {}`, `{"verdict":{},"error":{"code":"invalid","message":"x"}}`} {
-		if _, err := openAnswer(confine.Task{Words: evaluationMessages}, opEvaluate, 0, []byte(body)); err == nil {
+		if _, err := decodeResponse(confine.Task{Words: evaluationMessages}, opEvaluate, 0, []byte(body)); err == nil {
 			t.Errorf("%s was accepted as a verdict", body)
 		}
 	}

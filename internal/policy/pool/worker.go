@@ -16,7 +16,7 @@ type worker struct {
 	load    func() (loadedPolicy, error) // compiles on the first call
 }
 
-// A loadedPolicy answers the two kinds of step.
+// A loadedPolicy handles the two kinds of step.
 type loadedPolicy struct {
 	check    func() (*api.Contract, error)
 	evaluate func(step, []byte) (api.Verdict, error)

@@ -55,7 +55,7 @@ func (p bundleContents) describeForOPA() (*policy.OPA, error) {
 	return out, nil
 }
 
-// literalGlob makes a file's name the glob that matches nothing else.
+// literalGlob escapes a file name so that it matches only itself as a glob.
 var literalGlob = strings.NewReplacer(`*`, `\*`, `?`, `\?`, `[`, `\[`, `]`, `\]`, `{`, `\{`, `}`, `\}`, `,`, `\,`)
 
 // isV0 reports whether the file was parsed as v0, which happens only if it is not valid v1.

@@ -25,7 +25,7 @@ type compiledPolicy struct {
 	rules    []rule // of conftest's convention, by namespace, then by name
 	notes    []string
 
-	query         ast.Body // asks all rules at once, or for the decision; binds answers
+	query         ast.Body // evaluates all rules, or the decision, into the variable "answers"
 	compiledQuery ast.Body
 	queryCompiler ast.QueryCompiler
 
@@ -128,7 +128,7 @@ func parsePolicy(files []policy.File, caps *ast.Capabilities) (map[string]*ast.M
 }
 
 // parseModules reads the modules among files by their extension, as conftest does, but
-// in any case, because a file that was left out would pass.
+// case-insensitively, because a skipped file would silently pass.
 func parseModules(files []policy.File, caps *ast.Capabilities) (map[string]*ast.Module, error) {
 	modules := map[string]*ast.Module{}
 	for _, f := range files {
@@ -285,7 +285,7 @@ func forbiddenBuiltin(e *ast.Error, files []policy.File) (name, at string) {
 	return name, formatPosition(&loc)
 }
 
-// sourceLine returns the line that loc is in, and where in it loc points.
+// sourceLine returns the source line of loc and the offset of loc within it.
 func sourceLine(loc *ast.Location, files []policy.File) (line string, start int) {
 	for _, f := range files {
 		if f.Name != loc.File {

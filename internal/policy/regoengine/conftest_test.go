@@ -92,7 +92,7 @@ func scrubbedVerdict(v verdict, p *plan.Plan) verdict {
 	return v
 }
 
-// A result is what conftest prints for one plan and one namespace.
+// A result is conftest's output for one plan and one namespace.
 type result struct {
 	Filename  string
 	Namespace string

@@ -165,7 +165,7 @@ func TestContractRequirements(t *testing.T) {
 		{"more than 2 MiB", decisionWithFindings(500, 4000) + "\npadding := 1", "", 500},
 		{"much more than 2 MiB", strings.Replace(decisionWithFindings(500, 4000), `"title"`, `"details": {"x": `+textExpression(300)+`}, "title"`, 1), "it is larger than 2 MiB", 0},
 
-		// JSON has no other texts than Unicode's.
+		// JSON strings must be valid Unicode.
 		{"no UTF-8", `decision := {"findings": [{"id": "i", "title": base64.decode("/w=="), "message": "m"}]}`, "it contains invalid UTF-8", 0},
 		{"no UTF-8 in a key", decisionWithFinding(`, "details": {base64.decode("/w=="): 1}`), "it contains invalid UTF-8", 0},
 	}

@@ -48,7 +48,7 @@ func TestUnused(t *testing.T) {
 	}
 }
 
-// regoSource is a policy of several files, the first one policy.rego.
+// regoSource returns a policy of several files, the first one policy.rego.
 func regoSource(texts ...string) policy.Source {
 	src := policy.Source{Path: "policy", Language: api.Rego}
 	for i, text := range texts {

@@ -18,9 +18,8 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// Eval implements [policy.Program]. OPA has panicked on valid policies
-// (open-policy-agent/opa#9098). The panic's text is dropped because it may hold a
-// value from the plan.
+// Eval implements [policy.Program]. OPA has panicked on valid policies. The panic's text is dropped
+// because it may hold a value from the plan.
 func (c *compiledPolicy) Eval(doc policy.Document) (v api.Verdict, err error) {
 	defer func() {
 		if recover() != nil {
@@ -65,10 +64,9 @@ type evaluation struct {
 	unindexed bool // visit resources of every type, so that coverage sees each comparison
 }
 
-// run returns the query's answers, or nil if it is undefined, and the built-in
-// calls that failed. The confining process enforces the deadline, because OPA does
-// not check one everywhere (open-policy-agent/opa#8326).
-func (c *compiledPolicy) run(e evaluation) (answers []any, failures []topdown.Error, err error) {
+// run returns the query's results, or nil if it is undefined, and the built-in calls that failed. The
+// confining process enforces the deadline, because OPA does not check one everywhere.
+func (c *compiledPolicy) run(e evaluation) (ruleResults []any, failures []topdown.Error, err error) {
 	ctx := context.Background()
 	txn, err := e.store.NewTransaction(ctx)
 	if err != nil {
@@ -97,21 +95,21 @@ func (c *compiledPolicy) run(e evaluation) (answers []any, failures []topdown.Er
 	if err != nil {
 		return nil, failures, explainFailure(err)
 	}
-	answers, _ = value.([]any)
-	return answers, failures, nil
+	ruleResults, _ = value.([]any)
+	return ruleResults, failures, nil
 }
 
-// queryFindings runs the query and converts its answers.
+// queryFindings runs the query and converts its results.
 func (c *compiledPolicy) queryFindings(e evaluation) (found []api.Finding, failures []topdown.Error, err error) {
-	answers, failures, err := c.run(e)
+	ruleResults, failures, err := c.run(e)
 	switch {
 	case err != nil:
 	case c.contract == nil:
-		found, err = c.convertViolations(answers)
-	case len(answers) != 1:
+		found, err = c.convertViolations(ruleResults)
+	case len(ruleResults) != 1:
 		err = evaluationError("%s is undefined for this plan", c.contract.EntryPoint).WithHint("%s", example)
 	default:
-		found, err = decision.Read(answers[0])
+		found, err = decision.Read(ruleResults[0])
 	}
 	return found, failures, err
 }

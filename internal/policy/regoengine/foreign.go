@@ -19,7 +19,7 @@ var (
 		"apiVersion", "kind", "spec", "review", // Kubernetes
 		"Resources", "AWSTemplateFormatVersion", // CloudFormation
 	}
-	// terraformBlockKeys tell HCL's terraform block from a plan under input.terraform.
+	// terraformBlockKeys distinguish HCL's terraform block from a plan under input.terraform.
 	terraformBlockKeys = []string{"backend", "cloud", "required_providers", "required_version"}
 	// sharedKeys are in both plans and states.
 	sharedKeys = []string{"format_version", "terraform_version", "checks"}

@@ -184,10 +184,9 @@ func (r *reader) readScalar() (*ast.Term, error) {
 	return term, nil
 }
 
-// parseScalar gives numbers the one spelling of a plan and keeps them exact
+// parseScalar converts numbers to the plan's canonical form and keeps them exact
 // (docs/reference/plans.md#accepted-files); conftest rounds them to 53 bits, and a limit of
-// 9007199254740992 lets 9007199254740993 pass. The spelling matters because
-// sprintf shows it.
+// 9007199254740992 lets 9007199254740993 pass. The form matters because sprintf shows it.
 func parseScalar(text jsontext.Value) (ast.Value, error) {
 	switch text.Kind() {
 	case '"':

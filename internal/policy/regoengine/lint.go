@@ -70,9 +70,9 @@ func fileAccess(c *ast.Compiler) (err error) {
 	return err
 }
 
-// strictNotes are the remarks of OPA's strict mode: unused imports and
-// variables, often a typing mistake. conftest accepts them, and most policies
-// that were written for it have some, so they refuse nothing here either.
+// strictNotes returns the diagnostics of OPA's strict mode as notes: unused imports and variables,
+// which are often typos. They are not errors, because conftest accepts them and most conftest policies
+// have some.
 func strictNotes(remarks ast.Errors) []string {
 	var notes []string
 	for _, e := range remarks {

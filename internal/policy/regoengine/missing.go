@@ -185,7 +185,8 @@ func (a *analysis) ruleEffect(r *ast.Rule, args []docPath) effect {
 		a.analyseTerm(r.Head.Key, f)
 	}
 	if r.Head.Value != nil {
-		if alias := a.analyseTerm(r.Head.Value, f); r.Head.Ref()[1:].IsGround() && r.Head.Key == nil {
+		alias := a.analyseTerm(r.Head.Value, f)
+		if r.Head.Ref()[1:].IsGround() && r.Head.Key == nil {
 			f.alias = alias
 		}
 	}

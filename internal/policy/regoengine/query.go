@@ -14,14 +14,14 @@ import (
 	"github.com/assize-iac/assize/api"
 )
 
-// convertViolations converts the answers of the query that [compiledPolicy.buildQuery] builds.
-func (c *compiledPolicy) convertViolations(answers []any) ([]api.Finding, error) {
-	if len(answers) != len(c.rules) {
+// convertViolations converts the results of the query that [compiledPolicy.buildQuery] builds.
+func (c *compiledPolicy) convertViolations(ruleResults []any) ([]api.Finding, error) {
+	if len(ruleResults) != len(c.rules) {
 		return nil, evaluationError("the policy is undefined for this plan")
 	}
 	var out []api.Finding
 	for i, r := range c.rules {
-		found, err := r.convertFindings(answers[i])
+		found, err := r.convertFindings(ruleResults[i])
 		if err != nil {
 			return nil, err
 		}
@@ -34,11 +34,11 @@ func (c *compiledPolicy) convertViolations(answers []any) ([]api.Finding, error)
 // a mark for each exception that names it. A comprehension is defined when its
 // body is not, so that one undefined rule does not hide the others.
 func (c *compiledPolicy) buildQuery() error {
-	var answers []string
+	var ruleResults []string
 	for _, r := range c.rules {
-		answers = append(answers, fmt.Sprintf("[[value | value := %s], [1 | %s[_][_] == %q]]", r.ref, r.exceptionRef(), r.exceptionName()))
+		ruleResults = append(ruleResults, fmt.Sprintf("[[value | value := %s], [1 | %s[_][_] == %q]]", r.ref, r.exceptionRef(), r.exceptionName()))
 	}
-	return c.setQuery(answers...)
+	return c.setQuery(ruleResults...)
 }
 
 // setQuery compiles one query for all terms, so that shared rules are evaluated once.
@@ -56,8 +56,8 @@ func (c *compiledPolicy) setQuery(terms ...string) (err error) {
 // convertFindings turns the value of a rule into findings. An exception excepts all of them, as in
 // conftest, but they are still shown. A set that nothing was added to is empty and passes; an
 // undefined rule has made no decision.
-func (r rule) convertFindings(answer any) ([]api.Finding, error) {
-	pair, _ := answer.([]any)
+func (r rule) convertFindings(ruleResult any) ([]api.Finding, error) {
+	pair, _ := ruleResult.([]any)
 	if len(pair) != 2 {
 		return nil, evaluationError("%s is undefined for this plan (%s)", r.id(), formatPosition(r.at))
 	}

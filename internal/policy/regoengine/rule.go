@@ -100,9 +100,9 @@ func chosenPackages(present []string, opts policy.RegoOptions) ([]string, error)
 	return matchNamespaces(present, opts.Namespaces)
 }
 
-// matchNamespaces resolves the namespaces as conftest does: a pattern anywhere makes
-// patterns of all of them, in which a dot is like any other character. A pattern
-// that matches nothing is an error, like a package that is not there.
+// matchNamespaces resolves the namespaces as conftest does: if one is a pattern, all are treated as
+// patterns, in which a dot is an ordinary character. A pattern that matches nothing is an error, like
+// a missing package.
 func matchNamespaces(present, requested []string) ([]string, error) {
 	if !strings.ContainsAny(strings.Join(requested, ""), "*?[") {
 		return dedupeNames(requested), nil
@@ -164,8 +164,8 @@ func noRules(modules map[string]*ast.Module, present []string, ns string) *probl
 	return err.WithHint("conftest's convention: package main, and rules such as deny contains msg if { ... }")
 }
 
-// rulesOf returns the rules of one package by name. conftest takes names that
-// differ in case for one, and drops one of the two; here both count.
+// rulesOf returns the rules of one package by name. conftest drops one of two names that differ only
+// in case; both are kept here.
 func rulesOf(modules map[string]*ast.Module, ns string) ([]rule, error) {
 	found := map[string]rule{}
 	for _, file := range slices.Sorted(maps.Keys(modules)) {
@@ -193,8 +193,8 @@ func rulesOf(modules map[string]*ast.Module, ns string) ([]rule, error) {
 	return out, nil
 }
 
-// headName is the first part of a rule's head, which for deny.x and, without
-// contains, for deny[x] is not the name that conftest looks at.
+// headName returns the first part of a rule's head, which for deny.x and, without contains, for
+// deny[x] is not the name that conftest looks at.
 func headName(r *ast.Rule) string {
 	name, _ := r.Head.Ref()[0].Value.(ast.Var)
 	return string(name)

@@ -65,7 +65,7 @@ func pickOne(t *rapid.T, from ...string) string { return rapid.SampledFrom(from)
 
 func drawChance(t *rapid.T, in int) bool { return rapid.IntRange(1, in).Draw(t, "chance") == 1 }
 
-// randomDocument is a plan whose changes and top level have members a, b and c.
+// randomDocument returns a plan whose changes and top level have members a, b and c.
 func randomDocument(t *rapid.T) string {
 	doc := map[string]any{"format_version": "1.2", "terraform_version": "1.12.6"}
 	var changes []any
@@ -193,7 +193,7 @@ func (w *writer) drawPolicy() string {
 	return b.String()
 }
 
-// drawBody writes expressions, and leaves in w.vars what they bind.
+// drawBody writes expressions, and records the variables that they bind in w.vars.
 func (w *writer) drawBody() string {
 	w.vars = nil
 	var lines []string
@@ -273,7 +273,7 @@ func (w *writer) drawEither(a, b string) string {
 	return b
 }
 
-// drawOperand returns a reference: to the input, to what is bound, or to a rule.
+// drawOperand returns a reference: to the input, to a bound variable, or to a rule.
 func (w *writer) drawOperand() string {
 	base := pickOne(w.T, "input", "input.resource_changes", "input.resource_changes[_]", "input.resource_changes[_].change", "input.resource_changes[_].change.after")
 	if len(w.vars) > 0 && !drawChance(w.T, 4) {

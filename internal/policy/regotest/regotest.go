@@ -22,8 +22,8 @@ import (
 	"github.com/assize-iac/assize/internal/policy/regoengine"
 )
 
-// oneTest limits a single test. The process that runs all tests has its own overall limit.
-const oneTest = time.Minute
+// testTimeout limits a single test. The process that runs all tests has its own overall limit.
+const testTimeout = time.Minute
 
 // An Engine evaluates Rego policies and runs their tests.
 type Engine struct{ regoengine.Engine }
@@ -42,7 +42,7 @@ func (Engine) Test(src policy.Source) ([]api.RegoTest, error) {
 		SetCompiler(loaded.Compiler).
 		SetStore(inmem.NewFromObject(loaded.Data)).
 		SetModules(loaded.Modules).
-		SetTimeout(oneTest).
+		SetTimeout(testTimeout).
 		SetParallel(1).
 		AddCustomBuiltins(testerBuiltins(loaded.Builtins)).
 		RaiseBuiltinErrors(src.Rego.BuiltinErrors != policy.BuiltinErrorsWarn).

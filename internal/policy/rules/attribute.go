@@ -158,8 +158,8 @@ func (r *Rule) comparesWhole() bool {
 	return r.Op == Eq || r.Op == Ne || r.Op == In || r.Op == NotIn
 }
 
-// holdsFor compares a present and wholly known value with the rule's. A value of
-// a type that the operator does not know violates.
+// holdsFor compares a present and wholly known value with the rule's. A type that the operator does
+// not support is a violation.
 func (r *Rule) holdsFor(v any) bool {
 	switch r.Op {
 	case Eq:

@@ -38,8 +38,8 @@ func (r *Rule) checkLifecycle(c *plan.Change) []violation {
 	return []violation{{problem: what}}
 }
 
-// protectedLabel keeps a deposed object apart from the current one, which has the
-// same address and may well stay.
+// protectedLabel distinguishes a deposed object from the current one, which has the same address and
+// may be kept.
 func protectedLabel(c *plan.Change) string {
 	if c.Deposed != "" {
 		return fmt.Sprintf("a deposed object (%s) of a protected address", c.Deposed)

@@ -27,7 +27,7 @@ func Load(src policy.Source) ([]Rule, error) {
 	return loaded, nil
 }
 
-// shownName is a file's name as the user can open it.
+// shownName returns a path with which the user can open the file.
 func shownName(src policy.Source, f policy.File) string {
 	if f.Name == path.Base(src.Path) || f.Name == src.Path || src.Path == "" {
 		return cmp.Or(src.Path, f.Name)
@@ -41,8 +41,7 @@ type loader struct {
 	ids map[string]string // position of each id's first use
 }
 
-// readFile reads the rules of one file. $schema is where editors look for the
-// schema of a file.
+// readFile reads the rules of one file. The $schema key is for editors.
 func (l *loader) readFile(name string, src []byte) []Rule {
 	first := l.Len()
 	root, ok := l.Read(name, src)

@@ -159,8 +159,7 @@ func (r *ruleReader) readStrings(name, what string) []strict.Node {
 	})
 }
 
-// readPath reads a path, which may turn out never to match anything for no reason
-// but its spelling; package plan refuses those.
+// readPath parses a rule's path. Package plan rejects malformed paths, which could never match.
 func (r *ruleReader) readPath(rule *Rule) plan.Path {
 	v, ok := r.Need("path", rule.operatorName()+" needs one, such as tags.owner")
 	if !ok || r.Prose(v, "path") == "" {

@@ -16,7 +16,7 @@ type Rule struct {
 	Level   api.Level
 	Message string
 
-	// Select. None means all, for types and addresses.
+	// Selectors. An empty list of types or addresses selects all.
 	Types     []plan.Glob
 	Addresses []plan.Glob
 	Modes     []string
@@ -130,15 +130,14 @@ func (r *Rule) selectsChange(c *plan.Change) bool {
 	return slices.Contains(r.Modes, c.Mode) && matchesAny(r.Types, c.Type) && r.selectsAddress(c)
 }
 
-// selectsAddress looks at the previous address too: a moved block must not
-// smuggle a protected resource out of a rule's sight (docs/reference/rules.md#select-resources).
+// selectsAddress checks the previous address too: a moved block must not take a protected resource out
+// of a rule's scope (docs/reference/rules.md#select-resources).
 func (r *Rule) selectsAddress(c *plan.Change) bool {
 	return matchesAny(r.Addresses, c.Address) ||
 		c.PreviousAddress != "" && matchesAny(r.Addresses, c.PreviousAddress)
 }
 
-// matchesAny reports whether one of the globs matches; none at all select
-// everything.
+// matchesAny reports whether one of the globs matches; an empty list matches everything.
 func matchesAny(globs []plan.Glob, s string) bool {
 	return len(globs) == 0 || slices.ContainsFunc(globs, func(g plan.Glob) bool { return g.Match(s) })
 }

@@ -60,8 +60,8 @@ func operandReader(rule *Rule) (wants string, read func(*ruleReader, strict.Node
 	return "", nil
 }
 
-// readChoices reads a list of at least one value. An empty one would violate in
-// everything with in, and hold for everything with not_in.
+// readChoices reads a list of at least one value. With an empty list, in would always fail and not_in
+// always pass.
 func (r *ruleReader) readChoices(v strict.Node, rule *Rule) bool {
 	if v.Kind == strict.List && len(v.Items) == 0 {
 		r.Fault(v, "value is an empty list; %s needs at least one value", rule.operatorName())
@@ -162,8 +162,7 @@ func (r *ruleReader) readNonNull(v strict.Node) any {
 	return r.plainValue(v)
 }
 
-// plainValue turns a strict.Node into a value as plans hold them, numbers in their one
-// spelling, so that 1.0 equals 1.
+// plainValue converts a strict.Node to a plan value. Numbers are canonicalised, so that 1.0 equals 1.
 func (r *ruleReader) plainValue(v strict.Node) any {
 	switch v.Kind {
 	case strict.Boolean:
@@ -196,8 +195,8 @@ func (r *ruleReader) plainValue(v strict.Node) any {
 	}
 }
 
-// sameValue reports whether two values are equal. Booleans, numbers and texts are
-// never equal to each other, and equal numbers have equal texts.
+// sameValue reports whether two values are equal. Values of different types never are, and numbers are
+// compared by their canonical form.
 func sameValue(a, b any) bool {
 	switch a := a.(type) {
 	case []any:

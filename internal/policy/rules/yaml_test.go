@@ -10,7 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/policy/rules"
 )
 
-// inYAML is a rule whose value is given in YAML.
+// inYAML returns a rule whose value is given in YAML.
 func inYAML(op, value string) string {
 	return "- id: x\n  level: deny\n  path: a\n  op: " + op + "\n  message: m\n  value: " + value + "\n"
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/plan"
 )
 
-// CheckResults are what the checks of one run have reported.
+// CheckResults hold the results of one run's checks.
 type CheckResults struct {
 	ByName  map[string]checkspec.Result
 	Dir     string                   // as in [check.Subject]

@@ -27,7 +27,7 @@ func TestCover(t *testing.T) {
 	if diff := cmp.Diff(want, suite.Cover([]api.Verdict{one, two}, lines)); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
-	// A result that names itself may be of any rule.
+	// A result with its own rule ID may come from any rule.
 	one.Findings[0].Rule = "own"
 	if got := suite.Cover([]api.Verdict{one, two}, nil); len(got.Idle) > 0 {
 		t.Errorf("%q are idle", got.Idle)

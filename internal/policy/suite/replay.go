@@ -119,8 +119,8 @@ func replayOutcome(d api.Difference) api.Outcome {
 	return api.Errored
 }
 
-// Sum counts plans and keeps those that are not the same. A replay without a
-// plan has shown nothing.
+// Sum counts replayed plans and keeps those whose results differ. A replay without plans proves
+// nothing.
 func Sum(plans []api.ReplayedPlan) api.Replay {
 	out := api.Replay{Outcome: api.Passed, Plans: []api.ReplayedPlan{}}
 	out.Counts.Plans = len(plans)

@@ -8,7 +8,7 @@ import (
 	"github.com/assize-iac/assize/internal/policy"
 )
 
-// Compare is the result of one fixture.
+// Compare checks a fixture's verdict against its expectation.
 func Compare(name string, want Want, v api.Verdict) api.TestedPlan {
 	found := Found(v)
 	out := api.TestedPlan{

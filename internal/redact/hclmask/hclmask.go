@@ -10,7 +10,7 @@ import (
 	"github.com/zclconf/go-cty/cty"
 )
 
-// maskedValue replaces what is not a string. The tools write the same for the values that they hide.
+// maskedValue replaces non-string values. The tools write the same for the values that they hide.
 const maskedValue = "null /* sensitive */"
 
 // Apply passes the strings, numbers, object keys and comments of source through mask.

@@ -22,8 +22,8 @@ import "github.com/open-policy-agent/opa/v1/ast"
 // the loop does not, so the analysis skips it.
 const Hint = "assize.narrow"
 
-// maxSteps bounds the work on one policy; one that takes more sees everything.
-// The largest policies of our test data take nine hundred.
+// maxSteps limits the analysis of one policy; beyond it, the policy is assumed to read the whole
+// input. The largest policies in the test data take 900 steps.
 const maxSteps = 20_000
 
 // Of returns the parts of the input that query can see when evaluated with the modules that c has
@@ -141,12 +141,12 @@ func (a *analysis) evalHead(r *ast.Rule, s *scope) (v value) {
 	return v
 }
 
-// mergeValues makes one set of the sets that rules of one name add to, and one
-// object of their objects.
+// mergeValues merges the partial sets of same-named rules into one set, and their objects into one
+// object.
 func mergeValues(v value) value {
 	var sets, objects []value
 	var kept []*composite
-	for _, c := range v.made {
+	for _, c := range v.composites {
 		switch {
 		case c.set:
 			sets = append(sets, c.rest)
@@ -156,7 +156,7 @@ func mergeValues(v value) value {
 			kept = append(kept, c)
 		}
 	}
-	v.made = kept
+	v.composites = kept
 	if len(sets) > 0 {
 		rest := unionValues(sets...)
 		rest.markCompared()

@@ -43,8 +43,8 @@ func (t *Tree) Element() *Tree {
 	return &Tree{}
 }
 
-// String lists the paths that are seen, one a line and in order: * stands for
-// every member or element, and ** for everything below.
+// String lists the paths that are read, one per line and in order: * stands for every member or
+// element, and ** for everything below.
 func (t *Tree) String() string {
 	var lines []string
 	t.listPaths("input", &lines)

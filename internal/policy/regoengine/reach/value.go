@@ -14,7 +14,7 @@ import (
 // never defined.
 type value struct {
 	inputNodes []*node              // the input's values at these paths
-	made       []*composite         // lists, objects and sets that the policy makes
+	composites []*composite         // lists, objects and sets that the policy makes
 	scalars    map[string]ast.Value // constants, by source text
 	other      bool                 // any other value, independent of the input
 }
@@ -38,7 +38,7 @@ func scalarValue(v ast.Value) value {
 
 func nodeValue(n *node) value { return value{inputNodes: []*node{n}} }
 
-func compositeValue(c composite) value { return value{made: []*composite{&c}} }
+func compositeValue(c composite) value { return value{composites: []*composite{&c}} }
 
 func unionValues(values ...value) (u value) {
 	for _, v := range values {
@@ -47,9 +47,9 @@ func unionValues(values ...value) (u value) {
 				u.inputNodes = append(u.inputNodes, n)
 			}
 		}
-		for _, c := range v.made {
-			if !slices.Contains(u.made, c) {
-				u.made = append(u.made, c)
+		for _, c := range v.composites {
+			if !slices.Contains(u.composites, c) {
+				u.composites = append(u.composites, c)
 			}
 		}
 		if len(v.scalars) > 0 && u.scalars == nil {
@@ -63,7 +63,7 @@ func unionValues(values ...value) (u value) {
 
 // isScalar reports whether v is a scalar constant from the policy.
 func (v value) isScalar() bool {
-	return len(v.inputNodes) == 0 && len(v.made) == 0 && !v.other
+	return len(v.inputNodes) == 0 && len(v.composites) == 0 && !v.other
 }
 
 // cacheKey writes v so that equal texts are the same values.
@@ -73,7 +73,7 @@ func (v value) cacheKey() string {
 	for _, n := range v.inputNodes {
 		fmt.Fprintf(&b, " %p", n)
 	}
-	for _, c := range v.made {
+	for _, c := range v.composites {
 		fmt.Fprintf(&b, " %p", c)
 	}
 	return b.String()
@@ -81,11 +81,11 @@ func (v value) cacheKey() string {
 
 // pathElements returns the elements of a list that is written out.
 func (v value) pathElements() (steps []value, ok bool) {
-	if len(v.made) != 1 || !v.made[0].list || len(v.inputNodes) > 0 || len(v.scalars) > 0 || v.other {
+	if len(v.composites) != 1 || !v.composites[0].list || len(v.inputNodes) > 0 || len(v.scalars) > 0 || v.other {
 		return nil, false
 	}
-	for i := range len(v.made[0].members) {
-		steps = append(steps, v.made[0].members[strconv.Itoa(i)])
+	for i := range len(v.composites[0].members) {
+		steps = append(steps, v.composites[0].members[strconv.Itoa(i)])
 	}
 	return steps, true
 }
@@ -100,7 +100,7 @@ func (v value) atKey(key ast.Value) value {
 			out = append(out, nodeValue(n.elementNode())) // the names of JSON are strings, so it is an index
 		}
 	}
-	for _, c := range v.made {
+	for _, c := range v.composites {
 		if member, ok := c.members[key.String()]; ok {
 			out = append(out, member)
 		}
@@ -118,7 +118,7 @@ func (v value) anyMember() value {
 	for _, n := range v.inputNodes {
 		out = append(out, nodeValue(n.elementNode()))
 	}
-	for _, c := range v.made {
+	for _, c := range v.composites {
 		out = append(out, c.rest)
 		for _, member := range c.members {
 			out = append(out, member)
@@ -130,9 +130,9 @@ func (v value) anyMember() value {
 	return unionValues(out...)
 }
 
-// inSets is any element of the sets that v may be.
+// inSets returns the possible elements of the sets in v.
 func (v value) inSets() (u value) {
-	for _, c := range v.made {
+	for _, c := range v.composites {
 		if c.set {
 			u = unionValues(u, c.rest)
 		}
@@ -140,7 +140,7 @@ func (v value) inSets() (u value) {
 	return u
 }
 
-// anyKey is any key or index of v; of a set these are the elements.
+// anyKey returns the possible keys or indices of v; a set's keys are its elements.
 func (v value) anyKey() value { return unionValues(other, v.inSets()) }
 
 // markWhole marks all of v's possible values as entirely visible.
@@ -148,7 +148,7 @@ func (v value) markWhole() {
 	for _, n := range v.inputNodes {
 		n.whole = true
 	}
-	for _, c := range v.made {
+	for _, c := range v.composites {
 		if c.shown {
 			continue
 		}
@@ -166,15 +166,15 @@ func (v value) markWhole() {
 // any comparison with one.
 func (v value) markCompared() {
 	switch {
-	case len(v.inputNodes)+len(v.made) == 0:
-	case v.other || len(v.inputNodes)+len(v.made) > 1:
+	case len(v.inputNodes)+len(v.composites) == 0:
+	case v.other || len(v.inputNodes)+len(v.composites) > 1:
 		v.markWhole()
 	case len(v.inputNodes) == 1 && v.inputNodes[0].listed:
 		v.inputNodes[0].apart = true
 	case len(v.inputNodes) == 1:
 		v.markWhole()
-	case !v.made[0].compared:
-		c := v.made[0]
+	case !v.composites[0].compared:
+		c := v.composites[0]
 		c.compared = true
 		c.rest.markCompared()
 		for _, member := range c.members {
@@ -194,7 +194,7 @@ func markEquality(v, w value) {
 // and objects built by the policy can have any value as a key.
 func (v value) compareKey(key value) {
 	markEquality(key, v.inSets())
-	for _, c := range v.made {
+	for _, c := range v.composites {
 		if !c.set {
 			key.markWhole()
 		}
