@@ -78,7 +78,7 @@ func (c Config) NoteLostPolicies(warnings []string, from, to string) []string {
 	return warnings
 }
 
-// gitChanges is what differs between the work tree and its merge base with ref.
+// gitChanges holds the differences between the work tree and its merge base with ref.
 type gitChanges struct {
 	ref     string
 	base    git.Base

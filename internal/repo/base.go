@@ -15,8 +15,8 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// A comparison adds to a change what only the base's files can tell: deleted
-// stacks, changed settings and former state addresses (docs/concepts/scan.md#changed-settings-and-states).
+// A comparison finds the changes that need the base's files: deleted stacks, changed settings and
+// former state addresses (docs/concepts/scan.md#changed-settings-and-states).
 type comparison struct {
 	*Repository
 	changes  *stack.Changes

@@ -40,7 +40,7 @@ func (c Config) CheckSecrets() (names []string) {
 	return slices.Compact(slices.Sorted(slices.Values(names)))
 }
 
-// isParentModule reports whether a directory above a stack is no stack itself, as with
+// isParentModule reports whether a directory above a stack is not a stack itself, as with
 // source = "../". That takes a scan, so other directories are not examined.
 func (p patternCheck) isParentModule(dir string) bool {
 	isBelow := func(other string) bool { return other != "" && (dir == "." || strings.HasPrefix(other, dir+"/")) }
@@ -76,8 +76,8 @@ func (p patternCheck) lacksInstance(pattern string) bool {
 	return err == nil && !slices.ContainsFunc(result.Stacks, func(s stack.Stack) bool { return alone.Covers(s.Key) })
 }
 
-// CheckFileWarnings says, for the checks of some stacks, which files of a pull request they take
-// from the default branch instead, and which others may steer them. c is the default branch's configuration.
+// CheckFileWarnings reports, for the checks of some stacks, which files of a pull request they take from the
+// default branch instead, and which others may influence them. c is the default branch's configuration.
 func (c Config) CheckFileWarnings(changed []string, stacks []stack.Key) (warnings []string) {
 	changed = slices.Sorted(slices.Values(changed))
 	checks := map[string][]string{} // by the rest of their warning

@@ -16,7 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/settings"
 )
 
-// ConfigName is the configuration at the root of a checkout.
+// ConfigName is the name of the settings file at the root of a checkout.
 const ConfigName = "assize.yaml"
 
 // misnamed is a common misspelling of the configuration file's name.
@@ -79,8 +79,8 @@ func checkLinkAlias(alias, dir string) error {
 	return err
 }
 
-// readConfigs reads every assize.yaml in abs or above it, within the checkout, the
-// nearest first. Problems call each as one finds it from the nearest.
+// readConfigs reads every assize.yaml in abs or above it, within the checkout, the nearest first.
+// Errors name each file relative to the nearest.
 func readConfigs(abs string) (found []Config, err error) {
 	for {
 		if _, err := os.Lstat(filepath.Join(abs, misnamed)); err == nil {

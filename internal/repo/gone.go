@@ -162,8 +162,8 @@ func (c Config) directoryIn(base fs.FS, dir string) (*settings.Directory, []stri
 	return d, matched, nil
 }
 
-// Redefined are the directories of stacks whose instances a change of these
-// paths may have made others, sorted.
+// Redefined returns the sorted directories of stacks whose instances may be redefined by a change to
+// paths.
 func (c Config) Redefined(stacks []stack.Stack, paths []string) (dirs []string) {
 	glob := c.Settings.Stacks.FromVarFiles.Value
 	isStack := map[string]bool{}

@@ -128,9 +128,8 @@ func readFilePolicy(src policy.Source, full string) (policy.Source, error) {
 	return src, nil
 }
 
-// readDirPolicy takes every file of the policy's language below root. Without
-// a language, files of two languages are refused rather than one of them
-// silently left out.
+// readDirPolicy reads every file of the policy's language below root. Without a language, files of two
+// languages are refused rather than one of them silently left out.
 func readDirPolicy(src policy.Source, root string) (policy.Source, error) {
 	names, err := regularFiles(root)
 	if err != nil {

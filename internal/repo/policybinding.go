@@ -31,7 +31,7 @@ func (c Config) StackPolicySets(k stack.Key) (policySets []settings.PolicySet) {
 	return policySets
 }
 
-// Listed is how many policies the configuration lists, whether they bind or not.
+// Listed returns how many policies the configuration lists, whether they bind or not.
 func (c Config) Listed() (n int) {
 	for _, file := range c.governingConfigs() {
 		n += len(file.Settings.Policies)

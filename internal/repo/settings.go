@@ -21,7 +21,7 @@ import (
 	"github.com/assize-iac/assize/internal/settings"
 )
 
-// DirectoryConfigName is the configuration in the directory of a stack.
+// DirectoryConfigName is the name of the settings file in a stack's directory.
 const DirectoryConfigName = ".assize.yaml"
 
 // settingsMax bounds assize.yaml and .assize.yaml, in bytes.
@@ -54,7 +54,7 @@ func (c Config) Directory(dir string) (*settings.Directory, error) {
 	return c.resolvedDirectory(dir)
 }
 
-// resolvedDirectory is Directory for a path that no link is on.
+// resolvedDirectory is Directory for a path without symlinks.
 func (c Config) resolvedDirectory(dir string) (*settings.Directory, error) {
 	name := path.Join(dir, DirectoryConfigName)
 	if terragrunt.IsGenerated(dir) { // a copy there may be out of date

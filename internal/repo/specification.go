@@ -10,7 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// specification matches the clause of a CUE file that describes an estate.
+// specification matches the package clause of a CUE specification.
 var specification = lazy.Regexp(`(?m)^\s*package\s+estate\b`)
 
 // outsideSpecification refuses a CUE policy, in the directory home, among the files of a specification:
@@ -31,7 +31,7 @@ func outsideSpecification(src policy.Source, home string) error {
 	return nil
 }
 
-// isSpecification reports whether the CUE files right in dir are a specification.
+// isSpecification reports whether the CUE files directly in dir are a specification.
 func isSpecification(dir string) bool {
 	entries, _ := os.ReadDir(dir) // already read once; no glob, since dir may contain brackets
 	for _, e := range entries {

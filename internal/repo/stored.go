@@ -75,7 +75,7 @@ func ReadStored(dir, path string) ([]byte, error) {
 	return readPlan(resolvePath(dir, path), path)
 }
 
-// readPlan reads the plan in a regular file; name is how errors call it.
+// readPlan reads the plan in a regular file; name identifies it in errors.
 func readPlan(file, name string) ([]byte, error) {
 	raw, err := readAtMost(file, planfile.SizeMax)
 	if errors.Is(err, errLarge) {

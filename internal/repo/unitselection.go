@@ -103,8 +103,8 @@ func (r *Repository) CheckExcludedDependents(keys []stack.Key) *problem.Error {
 	return problem.New(api.Conflict, "%s would lose a dependency, and an exclude block keeps it from being destroyed", stack.Abbreviate(sortedSet(dependents), 10))
 }
 
-// LeftOutUnits returns warnings about the units that terragrunt run --all finds and that are
-// no stacks, unless the settings say so.
+// LeftOutUnits returns warnings about the units that terragrunt run --all finds and that are not
+// stacks, unless the settings say so.
 func (r *Repository) LeftOutUnits() []string {
 	reasons := r.Config.HiddenUnits()
 	for dir, out := range r.Scan.Units.LeftOut {
@@ -115,7 +115,7 @@ func (r *Repository) LeftOutUnits() []string {
 	return groupWarnings(reasons, ": this Terragrunt unit is left out: ")
 }
 
-// ExplainLeftOut returns an error that says why the first unit with that key or pattern is no
+// ExplainLeftOut returns an error that says why the first unit with that key or pattern is not a
 // stack, or nil if there is no such unit.
 func (r *Repository) ExplainLeftOut(pattern string) error {
 	for _, dir := range slices.Sorted(maps.Keys(r.Scan.Units.LeftOut)) {

@@ -22,7 +22,8 @@ func (r *Repository) unplannedChanges(paths []string) (warnings []string) {
 		if r.Config.Ignores(name) {
 			continue
 		}
-		if dir := path.Dir(name); scan.Matters(name) {
+		if scan.Matters(name) {
+			dir := path.Dir(name)
 			if slices.Contains(r.Scan.Stateless, dir) {
 				stateless = append(stateless, dir)
 			}

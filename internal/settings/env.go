@@ -8,8 +8,8 @@ import (
 	"github.com/assize-iac/assize/internal/strict"
 )
 
-// A Variable is the value of an environment variable at one level: one text for
-// every mode, or one for each that is named. nil leaves the variable as it is.
+// A Variable is the value of an environment variable at one level: either one value for all modes or
+// one per mode. nil leaves the variable as it is.
 type Variable struct {
 	Plan, Apply, Drift *Text
 	At                 Position
@@ -21,7 +21,7 @@ var variableName = lazy.Regexp(`^[A-Za-z_][A-Za-z0-9_]*$`)
 // own them.
 var reserved = []string{"ASSIZE_", "GITHUB_", "ACTIONS_", "RUNNER_"}
 
-// wrongVariable says why a name cannot be set (docs/guides/configuration.md#environment-variables).
+// wrongVariable explains why a name cannot be set (docs/guides/configuration.md#environment-variables).
 func wrongVariable(name string) string {
 	if !variableName().MatchString(name) {
 		return fmt.Sprintf("invalid environment variable name %q: use letters, digits and underscores, with no leading digit", strict.Cut(name))

@@ -40,7 +40,7 @@ func FuzzParseRoot(f *testing.F) {
 	})
 }
 
-// FuzzParseDirectory is the same for the file of a directory.
+// FuzzParseDirectory fuzzes the parser of a directory's settings file.
 func FuzzParseDirectory(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte) {
 		dir, err := settings.ParseDirectory(".assize.yaml", data)

@@ -19,11 +19,10 @@ type Instance struct {
 	VarFile string // that from_var_files has matched for it, relative to the directory; "" for none
 }
 
-// Instances returns the instances of the directory dir, sorted unless the
-// directory's file lists them, which keeps its order (docs/guides/configuration.md#instances).
-// matched are the files that from_var_files
-// matches there, relative to the directory; without from_var_files they mean
-// nothing. Warnings name matched files that are not used.
+// Instances returns the instances of the directory dir, sorted unless the directory's file lists them,
+// which keeps its order (docs/guides/configuration.md#instances). matched are the files that
+// from_var_files matches there, relative to the directory; without from_var_files they are ignored.
+// Warnings name matched files that are not used.
 func Instances(root *Root, dir string, d *Directory, matched []string) (all []Instance, warnings []string, err error) {
 	if root.Stacks.FromVarFiles.Value == "" {
 		matched = nil
@@ -94,7 +93,7 @@ func (r *Root) reportMisnamed(c *strict.Diagnostics, dir, file, why string) {
 	c.Add(at.File, at.Line, at.Column, "stacks.instances.from_var_files: %s: %s", path.Join(dir, file), why)
 }
 
-// nameOf is the instance that a var file is called after.
+// nameOf derives an instance name from a var file's name.
 func nameOf(file string) string {
 	name, _, _ := strings.Cut(path.Base(file), ".")
 	return name
@@ -113,8 +112,8 @@ func singleInstance(dir string, d *Directory) ([]Instance, error) {
 }
 
 // Pick returns the instance that a key names (docs/guides/configuration.md#instances). In a directory
-// without instances any valid
-// name picks its only stack, in the workspace of that name: then adHoc.
+// without instances any valid name picks its only stack, in the workspace of that name, and adHoc is
+// true.
 func Pick(all []Instance, d *Directory, key stack.Key) (in Instance, adHoc bool, err error) {
 	var names []string
 	for _, in := range all {
@@ -125,7 +124,7 @@ func Pick(all []Instance, d *Directory, key stack.Key) (in Instance, adHoc bool,
 			names = append(names, stack.Key{Path: key.Path, Instance: in.Name}.String())
 		}
 	}
-	// A workspace alone makes one instance, and its directory names that as well.
+	// A lone workspace setting defines one instance, which the bare directory also selects.
 	if key.Instance == "" && len(d.Instances) == 0 && len(all) == 1 && all[0].VarFile == "" {
 		return all[0], false, nil
 	}

@@ -12,8 +12,8 @@ type PolicySet struct {
 	Exceptions Text     // an exceptions file for these policies only; may be ""
 }
 
-// PolicySet returns the policy set of a file in the directory place, for the stack in the directory
-// stack, which is relative to that directory. Both are slash-separated.
+// PolicySet returns the policy set of a file in configDir, for the stack in the directory stack, which
+// is relative to configDir. Both are slash-separated.
 func (r *Root) PolicySet(configDir, stack string) PolicySet {
 	policySet := PolicySet{Dir: configDir, Exceptions: r.Exceptions}
 	if r.Exceptions.Value != "" {
@@ -35,7 +35,8 @@ func (r *Root) PolicySet(configDir, stack string) PolicySet {
 	return policySet
 }
 
-// rebasePath rebases a path that is relative to place. Paths of the governing file are unchanged.
+// rebasePath rebases a path that is relative to its settings file's directory. Paths of the governing
+// file are unchanged.
 func rebasePath(configDir, name string) string {
 	if configDir == "" || path.IsAbs(name) {
 		return name

@@ -14,8 +14,8 @@ import (
 // entriesMax bounds the entries of branches, trusted_bots and apply.require_checks.
 const entriesMax = 100
 
-// Requirements are what a pull request needs before a stack is planned or applied. In a
-// [Layer], a value whose At is zero is inherited.
+// Requirements are the conditions that a pull request must meet before a stack is planned or applied.
+// In a [Layer], a value whose At is zero is inherited.
 type Requirements struct {
 	Approvals    Positioned[int]           // apply.require_approvals
 	Mergeable    Positioned[bool]          // apply.require_mergeable
@@ -37,7 +37,7 @@ func layerApplyKeys(more ...string) []string {
 	return append([]string{"allowed_teams", "require_approvals", "require_checks", "require_mergeable", "wait_for_checks"}, more...)
 }
 
-// readRequirements reads the section plan, and the keys of apply that every level can set.
+// readRequirements reads the plan section, and the keys of apply that every level can set.
 func (r *reader) readRequirements(apply *reader) Requirements {
 	plan := r.childReader("plan", "require_approval", "require_comment")
 	q := Requirements{

@@ -61,7 +61,7 @@ func Resolve(root *Root, dir string, d *Directory, instance, varFile string) (Ef
 	return r.e, nil
 }
 
-// A resolver works on one stack.
+// A resolver resolves the settings of one stack.
 type resolver struct {
 	c      *strict.Diagnostics
 	key    stack.Key

@@ -39,8 +39,7 @@ type Stacks struct {
 	FromVarFiles Text     // a glob relative to a stack's directory; "" derives no instances
 }
 
-// An ApplyPolicy is the section apply of assize.yaml, without the keys that are
-// part of the Layer.
+// An ApplyPolicy is the apply section of assize.yaml, without the keys that are part of the Layer.
 type ApplyPolicy struct {
 	Mode                   Text // before_merge or on_merge
 	AutoMerge              Text // off, or the merge method
@@ -73,13 +72,13 @@ func (r *Root) Unenforced() (keys []string) {
 	return keys
 }
 
-// Propagate is the section propagate of assize.yaml.
+// Propagate is the propagate section of assize.yaml.
 type Propagate struct {
 	Dependents Positioned[bool]
 	CrossRepo  Text // off or plan
 }
 
-// DriftChecks are the section drift of assize.yaml.
+// DriftChecks are the drift section of assize.yaml.
 type DriftChecks struct {
 	Schedule  Text // cron, five fields, UTC unless it starts with CRON_TZ=; "" is never
 	OpenIssue Positioned[bool]
@@ -115,7 +114,7 @@ var providerHostModes = []string{"auto", "on", "off"}
 // lockfiles is the glob that stacks.ignore_lockfile adds to stacks.ignore.
 const lockfiles = "**/.terraform.lock.hcl"
 
-// hint goes with every problem of a file.
+// hint is attached to every error in a settings file.
 const hint = "correct the file; see docs/guides/configuration.md"
 
 // ParseRoot parses an assize.yaml; file is its name in errors. Empty data gives the defaults. All
@@ -141,8 +140,8 @@ func ParseRoot(file string, data []byte) (*Root, error) {
 	return root, nil
 }
 
-// RootSchema is the JSON Schema of an assize.yaml, for editors. Globs, templates and
-// schedules are only text to it: the file is read more strictly than that.
+// RootSchema returns the JSON Schema of an assize.yaml, for editors. Globs, templates and schedules
+// are plain strings in it; the parser is stricter.
 func RootSchema() []byte {
 	r := newReader(&strict.Diagnostics{}, "", "", strict.Node{}).withShape("")
 	r.readRoot()

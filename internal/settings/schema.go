@@ -9,7 +9,7 @@ type shape struct {
 	Schema map[string]any
 }
 
-// newShape is the shape of an object at a path, "" for the whole file.
+// newShape returns the shape of an object at a path, "" for the whole file.
 func newShape(path string) *shape {
 	return &shape{path: path, Schema: map[string]any{"type": "object", "additionalProperties": false, "properties": map[string]any{}}}
 }
@@ -25,7 +25,7 @@ func (s *shape) Set(name string, value map[string]any) {
 	s.Schema["properties"].(map[string]any)[name] = value
 }
 
-// Object notes an object under a key, and returns its shape.
+// Object records an object under a key, and returns its shape.
 func (s *shape) Object(name string) *shape {
 	if s == nil {
 		return nil
@@ -56,13 +56,13 @@ func (s *shape) keyPath(name string) string {
 	return s.path + "." + name
 }
 
-// textsSchema is a list of texts with something in them.
+// textsSchema returns the schema of a list of non-empty strings.
 func textsSchema() map[string]any {
 	return map[string]any{"type": "array", "items": map[string]any{"type": "string", "minLength": 1}}
 }
 
-// variablesSchema is an object of names that match a pattern, each with one text or with one for
-// each mode.
+// variablesSchema returns the schema of an object whose keys match pattern, each with one string or
+// one per mode.
 func variablesSchema(pattern string, modes ...string) map[string]any {
 	text := map[string]any{"type": "string"}
 	each := newShape("env")
@@ -85,7 +85,7 @@ func (s *shape) Names(pattern string, longest int) map[string]any {
 	}}
 }
 
-// Document is the schema as a file.
+// Document returns the encoded JSON Schema.
 func (s *shape) Document(title, description string) []byte {
 	s.Schema["$schema"] = "https://json-schema.org/draft/2020-12/schema"
 	s.Schema["title"], s.Schema["description"] = title, description

@@ -19,7 +19,7 @@ const (
 	Drift Mode = "drift"
 )
 
-// Effective is everything that holds for one stack, merged and rendered.
+// Effective holds all settings of one stack, merged and rendered.
 type Effective struct {
 	Path, Instance string
 	Workspace      string // "" selects none
@@ -79,13 +79,13 @@ func (e Effective) EnvFor(mode Mode) map[string]string {
 	return env
 }
 
-// A Position is a value's position in a file. The zero Place marks a default.
+// A Position is a value's position in a file. The zero Position marks a default.
 type Position struct {
 	File         string // relative to the root
 	Line, Column int    // from 1
 }
 
-// String is file:line, or default.
+// String returns "file:line" or "default".
 func (p Position) String() string {
 	if p == (Position{}) {
 		return "default"
@@ -93,7 +93,7 @@ func (p Position) String() string {
 	return fmt.Sprintf("%s:%d", p.File, p.Line)
 }
 
-// Positioned is a value and its place.
+// Positioned is a value and its position.
 type Positioned[T any] struct {
 	Value T
 	At    Position

@@ -64,10 +64,10 @@ func (s *source) importsHint() string {
 func (s *source) scopeHint(message string) string {
 	_, rest, _ := strings.Cut(message, `reference "`)
 	name, _, _ := strings.Cut(rest, `"`)
-	switch made, imported := s.declaresName(name); {
+	switch declared, imported := s.declaresName(name); {
 	case imported:
 		return "imports apply to one file only; add the import to this file"
-	case made:
+	case declared:
 		return "a field declared inside a for or if comprehension is not in scope outside it; write " + name + ": {for ... {...}}"
 	}
 	return "the name is not in scope; check the spelling, or declare it at the top level of any file in the package"
@@ -113,7 +113,7 @@ func containsPosition(n ast.Node, p token.Pos) bool {
 	return n.Pos().Offset() <= p.Offset() && p.Offset() <= n.End().Offset()
 }
 
-// referencesAt are the references in the smallest expression around a position.
+// referencesAt returns the references in the smallest expression around a position.
 func (s *source) referencesAt(at token.Pos) []string {
 	f, err := parser.ParseFile(at.Filename(), s.Files[s.absolutePath(at.Filename())])
 	if err != nil {
@@ -215,7 +215,7 @@ func closestName(name string, names []string) string {
 	return best
 }
 
-// enclosingResource returns the resource that contains a path, or the zero thing.
+// enclosingResource returns the resource that contains a path, or the zero value.
 func (f *surveyResult) enclosingResource(path []string) entity {
 	for _, i := range f.items {
 		if strings.HasPrefix(strings.Join(path, ".")+".", i.String()+".") {
@@ -259,7 +259,7 @@ func (f *surveyResult) functionParameters(function string) []string {
 	return names
 }
 
-// blockNames are the attributes and blocks that can be set.
+// blockNames returns the attributes and blocks that can be set.
 func blockNames(b *schema.Block) []string {
 	var names []string
 	for name, a := range b.Attributes {

@@ -45,8 +45,8 @@ func rewriteInterpolations(f *ast.File) error {
 	return failed
 }
 
-// withParts is an interpolation that carries its parts; nil for one of bytes, which
-// no tool has.
+// withParts returns an interpolation that carries its parts, or nil for a bytes interpolation, which
+// the tools do not support.
 func withParts(n *ast.Interpolation) (ast.Expr, error) {
 	first, last := n.Elts[0].(*ast.BasicLit).Value, n.Elts[len(n.Elts)-1].(*ast.BasicLit).Value
 	quotes, open, _, err := literal.ParseQuotes(first, last)

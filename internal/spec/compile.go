@@ -280,7 +280,7 @@ func (c *compiler) addItem(t entity) error {
 	return nil
 }
 
-// resolveAddress splits an address into the item and the way from there.
+// resolveAddress splits an address into the item and the remaining path.
 func (c *compiler) resolveAddress(ref string) (*item, []cue.Selector) {
 	ref = strings.NewReplacer("one(", "", ")", "[0]").Replace(ref)
 	words := strings.SplitN(ref, ".", 4)

@@ -139,7 +139,7 @@ func (c *compiler) emitLifecycle(v cue.Value, config map[string]any) error {
 	return nil
 }
 
-// replaceTriggers are resources, and attributes of resources.
+// replaceTriggers compiles replace_triggered_by, which lists resources and their attributes.
 func (c *compiler) replaceTriggers(v cue.Value) ([]any, error) {
 	it, err := v.List()
 	if err != nil {

@@ -24,7 +24,7 @@ type Error struct{ problem *problem.Error }
 
 func (e *Error) Error() string { return e.problem.Error() }
 
-// Unwrap leads to the problem, with its code and its hint.
+// Unwrap returns the problem, with its code and its hint.
 func (e *Error) Unwrap() error { return e.problem }
 
 // convertError converts a CUE error, keeping only positions in the user's files. Positions in generated
@@ -162,7 +162,7 @@ func (s *source) valueError(v cue.Value, format string, args ...any) *Error {
 	return &Error{problem.New(api.Invalid, "%s", withPositions(message, positions))}
 }
 
-// WithHint returns e with the next thing to do.
+// WithHint returns e with a hint.
 func (e *Error) WithHint(format string, args ...any) *Error {
 	e.problem = e.problem.WithHint(format, args...)
 	return e

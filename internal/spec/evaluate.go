@@ -86,8 +86,8 @@ func virtualPath(name string) string { return filepath.ToSlash(name[len(filepath
 // moduleText is the default module file for a specification that has none.
 const moduleText = "module: \"" + module + "@v0\"\nlanguage: version: \"v0.17.0\"\n"
 
-// modules is the directory of a module in which nothing is the user's, and moduleFile
-// the module's own file in it.
+// modules is a CUE module's metadata directory, which holds no user code, and moduleFile is the module
+// file in it.
 const (
 	modules    = home + "/cue.mod"
 	moduleFile = modules + "/module.cue"

@@ -16,11 +16,11 @@ import (
 // Work names the child process's task, which [Evaluate] implements.
 const Work = "specify"
 
-// Limits bound the process that evaluates. Zero means the default.
+// Limits bound the evaluator process. Zero means the default.
 type Limits = confine.Limits
 
-// answerMax limits the size of a compiled specification, in bytes.
-const answerMax = 64 << 20
+// responseMax limits the size of a compiled specification, in bytes.
+const responseMax = 64 << 20
 
 // An Evaluation is one specification in a confined process. Call its methods in the order in which
 // they are declared, once each.
@@ -42,7 +42,7 @@ func Begin(root Root, limits Limits) (*Evaluation, error) {
 		return nil, err
 	}
 	if limits.Answer == 0 {
-		limits.Answer = answerMax
+		limits.Answer = responseMax
 	}
 	e := &Evaluation{script: r.script, name: root.Name, task: confine.Task{Work: Work, Limits: limits, Words: confine.Messages{
 		Do: "evaluate " + root.Name, Doing: "evaluating", Subject: "it", Answer: "the generated configuration",

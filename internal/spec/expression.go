@@ -12,11 +12,11 @@ import (
 type expression interface {
 	// toJSON returns the expression as a field value in JSON configuration.
 	toJSON() any
-	// toHCL returns the same within an expression of the tool's language.
+	// toHCL returns the expression in native HCL syntax.
 	toHCL() string
 }
 
-// A code is an expression of the tool's language.
+// A code is an HCL expression.
 type code string
 
 func (c code) toJSON() any   { return "${" + string(c) + "}" }
@@ -52,19 +52,18 @@ type plain string
 func (p plain) toJSON() any   { return escapeTemplate(string(p)) }
 func (p plain) toHCL() string { return quoteHCL(string(p)) }
 
-// escapeTemplate keeps the tool from finding a template in text.
+// escapeTemplate escapes HCL template sequences in text.
 func escapeTemplate(s string) string {
 	return strings.ReplaceAll(strings.ReplaceAll(s, "${", "$${"), "%{", "%%{")
 }
 
-// quoteHCL is text as a string of the tool's language, whose escapes are those of Go
-// as far as JSON needs any.
+// quoteHCL returns s as a quoted HCL string. HCL shares Go's syntax for the escapes that JSON needs.
 func quoteHCL(s string) string {
 	quoted, _ := json.Marshal(escapeTemplate(s)) // a string always can be
 	return string(quoted)
 }
 
-// An atom is a number, a truth value or null, as JSON.
+// An atom is a number, a boolean or null, as JSON.
 type atom json.RawMessage
 
 func (a atom) toJSON() any   { return json.RawMessage(a) }

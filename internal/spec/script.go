@@ -84,7 +84,7 @@ func (t *reader) findModule(dir string) error {
 	}
 }
 
-// moduleName is the path in a module.cue, without its version.
+// moduleName returns the module path in a module.cue, without its version.
 func moduleName(data []byte) string {
 	f, err := parser.ParseFile("module.cue", data)
 	if err != nil {
@@ -115,7 +115,7 @@ func (t *reader) loadDirectory(dir string) error {
 	}
 	for _, e := range entries {
 		name := path.Join(dir, e.Name())
-		if _, is := t.Files[name]; is || e.IsDir() || !ofCUE(e.Name()) {
+		if _, is := t.Files[name]; is || e.IsDir() || !isCUEFile(e.Name()) {
 			continue
 		}
 		data, err := readFile(t.hostPath(name), textMax-t.size)
@@ -136,8 +136,8 @@ func (t *reader) hostPath(name string) string {
 	return filepath.Join(t.root, filepath.FromSlash(strings.TrimPrefix(name, home)))
 }
 
-// ofCUE reports whether CUE reads a file of this name.
-func ofCUE(name string) bool {
+// isCUEFile reports whether CUE reads a file of this name.
+func isCUEFile(name string) bool {
 	return path.Ext(name) == ".cue" && !strings.HasPrefix(name, "_") && !strings.HasPrefix(name, ".")
 }
 

@@ -116,7 +116,7 @@ func (w *walker) walkPackage(dir, name string) error {
 func (s *script) filesIn(dir string) []string {
 	return slices.Sorted(func(yield func(string) bool) {
 		for name := range maps.Keys(s.Files) {
-			if path.Dir(name) == dir && ofCUE(path.Base(name)) && !yield(name) {
+			if path.Dir(name) == dir && isCUEFile(path.Base(name)) && !yield(name) {
 				return
 			}
 		}

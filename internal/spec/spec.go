@@ -42,13 +42,13 @@ type Position struct {
 	Line int
 }
 
-// Is reports whether a CUE path is the place's path. List indexes may be in brackets.
+// Is reports whether a CUE path is the position's path. List indexes may be in brackets.
 func (p Position) Is(path string) bool { return p.Path == path || p.Path == naming.Dotted(path) }
 
 // Counts are the numbers of items in a specification.
 type Counts struct{ Resources, Data, Ephemeral, Calls, Outputs, Providers int }
 
-// String is the summary line of a specification that evaluates.
+// String returns the summary line of a successfully evaluated specification.
 func (c Counts) String() string {
 	return fmt.Sprintf("%d resources, %d data sources, %d ephemeral, %d function calls, %d outputs across %d providers",
 		c.Resources, c.Data, c.Ephemeral, c.Calls, c.Outputs, c.Providers)

@@ -268,7 +268,7 @@ func elementAt(mode schema.Mode, at string, i, of int) string {
 	return at + "[" + strconv.Itoa(i) + "]"
 }
 
-// A tree is fields within fields, and elements of lists.
+// A tree holds nested fields and list elements.
 type tree struct {
 	selector cue.Selector
 	text     string

@@ -73,9 +73,9 @@ func (s *source) selectorAt(at token.Pos) *ast.SelectorExpr {
 	return found
 }
 
-// declaresName reports whether a loop or a condition in the package makes a field of this
-// name, and whether a file of it imports a package by that name.
-func (s *source) declaresName(name string) (made, imported bool) {
+// declaresName reports whether a loop or a condition in the package declares a field of this name, and
+// whether a file of it imports a package by that name.
+func (s *source) declaresName(name string) (declared, imported bool) {
 	for _, file := range s.filesIn(s.Dir) {
 		f, err := parser.ParseFile(file, s.Files[file])
 		if err != nil || f.PackageName() != Package {
@@ -87,11 +87,11 @@ func (s *source) declaresName(name string) (made, imported bool) {
 		}
 		for _, d := range f.Decls {
 			if c, ok := d.(*ast.Comprehension); ok {
-				made = made || hasField(c.Value, name)
+				declared = declared || hasField(c.Value, name)
 			}
 		}
 	}
-	return made, imported
+	return declared, imported
 }
 
 // importName returns the name under which a file imports a package.

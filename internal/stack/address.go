@@ -114,7 +114,7 @@ func compatibleAddresses(a, b *address) bool {
 
 func (a address) anyWorkspace() bool { return strings.Contains(a.text, WorkspaceWildcard) }
 
-// keyLengthMax is that of S3 and GCS. Longer names are compared only by their ends.
+// keyLengthMax is the key length limit of S3 and GCS. Longer names are compared only by their ends.
 const keyLengthMax = 1024
 
 // textsIntersect reports whether some string matches both texts. Unlike [pattern.overlaps],

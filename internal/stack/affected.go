@@ -30,7 +30,7 @@ type Changes struct {
 	Only bool // leave out the stacks that depend on affected ones
 }
 
-// A Rename is a file or directory that has another name now.
+// A Rename is a renamed file or directory.
 type Rename struct{ From, To string }
 
 // Affected returns the stacks that a change affects, with their reasons and waves
@@ -182,7 +182,7 @@ func (d sortedPaths) ownersOf(path string) []string {
 	return dirs
 }
 
-// dirsUnder returns the places inside a directory, by whole names: foo is not
+// dirsUnder returns the directories below a directory, comparing whole path elements: foo is not
 // inside of foobar.
 func (d sortedPaths) dirsUnder(dir string) []string {
 	if dir == "." {

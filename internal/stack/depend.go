@@ -147,8 +147,8 @@ func (b *builder) addReadEdges(i int) {
 	}
 }
 
-// ignoredStacks returns the stacks whose inferred edges stack i does without. An entry
-// that names none suppresses nothing.
+// ignoredStacks returns the stacks whose inferred edges stack i ignores. An entry that names none
+// suppresses nothing.
 func (g Graph) ignoredStacks(i int) []int {
 	var out []int
 	for _, text := range g.stacks[i].Ignore {

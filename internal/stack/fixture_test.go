@@ -61,7 +61,7 @@ func tryBuild(t interface {
 	return g
 }
 
-// edgeTexts writes the edges of a graph one a line, as FROM -KIND-> TO.
+// edgeTexts writes the edges of a graph one per line, as FROM -KIND-> TO.
 func edgeTexts(g Graph) string {
 	var b strings.Builder
 	for _, e := range g.Shape().Edges {

@@ -44,8 +44,8 @@ type need struct {
 	probable bool
 }
 
-// Build makes the graph of what a scan has found, in any order (docs/concepts/stacks.md#stack-keys). It
-// fails where two stacks have one key. For cycles, see [Graph.Blocked].
+// Build creates the graph from scan results, which may be in any order (docs/concepts/stacks.md#stack-keys). It
+// fails if two stacks share a key. For cycles, see [Graph.Blocked].
 func Build(s Scanned) (Graph, error) {
 	b, err := newBuilder(s)
 	if err != nil {
@@ -64,7 +64,7 @@ func Build(s Scanned) (Graph, error) {
 	return b.Graph, nil
 }
 
-// Shape is the graph as it leaves the process. It is shared: do not change it.
+// Shape returns the graph's API representation. It is shared and must not be modified.
 func (g Graph) Shape() api.Graph { return g.shape }
 
 // Stack returns the scan results for a stack of this repository.
@@ -190,7 +190,7 @@ func (g Graph) formatNodes(nodes []int) string {
 	return fmt.Sprintf("%s and %d more", strings.Join(g.nodeNames(nodes[:listMax]), ", "), len(nodes)-listMax)
 }
 
-// A builder is a graph in the making.
+// A builder holds a graph under construction.
 type builder struct {
 	Graph
 	states   map[State][]int // the stacks that keep their state there

@@ -8,8 +8,7 @@ import (
 	"github.com/assize-iac/assize/api"
 )
 
-// modules are the modules of a graph. A module's number is its place among the
-// sorted keys.
+// modules are the modules of a graph. A module's number is its index among the sorted keys.
 type modules struct {
 	shapes  []api.StackModule
 	byKey   map[string]int
@@ -89,8 +88,8 @@ func (c Call) toModule() api.StackModule {
 	return m
 }
 
-// addModuleEdges adds an edge for each module that is called and returns the modules. Of
-// several calls of one, the source that sorts first stands for all.
+// addModuleEdges adds an edge for each module that is called and returns the modules. If a module is
+// called several times, the source that sorts first is used.
 func (b *builder) addModuleEdges(from string, calls []Call) []int {
 	sources := map[int]api.Edge{}
 	for _, c := range calls {
@@ -107,7 +106,7 @@ func (b *builder) addModuleEdges(from string, calls []Call) []int {
 	return to
 }
 
-// sortedStates returns the states that are known, each once.
+// sortedStates returns the known states, sorted and deduplicated.
 func sortedStates(states []State) []State {
 	out := slices.DeleteFunc(slices.Clone(states), func(s State) bool { return s == State{} })
 	slices.SortFunc(out, func(a, b State) int { return cmp.Or(cmp.Compare(a.Type, b.Type), cmp.Compare(a.ID, b.ID)) })

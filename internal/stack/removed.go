@@ -36,8 +36,8 @@ func (s *search) removedStacks(c Changes) []api.RemovedStack {
 	return slices.Compact(out)
 }
 
-// movedDirectories returns the new directory of each of the gone ones that has exactly one.
-// A wrong answer gives a stack another one's state, so a tie is no answer.
+// movedDirectories maps each removed directory to its new location, if there is exactly one. Ties are
+// omitted, because a wrong match would give a stack another's state.
 func (s *search) movedDirectories(gone []string, c Changes) map[string]string {
 	isCopy := func(name string) bool { _, found := slices.BinarySearch(c.Copies, name); return found }
 	votes, targets := map[string]map[string]int{}, map[string]bool{} // votes by former directory, then by new one

@@ -24,7 +24,7 @@ func (b *builder) describeGraph() {
 		return cmp.Or(strings.Compare(x.From, y.From), strings.Compare(x.To, y.To),
 			strings.Compare(string(x.Kind), string(y.Kind)), strings.Compare(x.Source, y.Source))
 	})
-	// A stack that is called as a module makes the same calls as both.
+	// A stack that is also used as a module yields duplicate edges.
 	b.shape.Edges = slices.CompactFunc(b.shape.Edges, func(x, y api.Edge) bool {
 		return x.From == y.From && x.To == y.To && x.Kind == y.Kind
 	})
@@ -42,7 +42,7 @@ func (s Stack) toAPI(key string) api.Stack {
 	}
 }
 
-// sortedTexts returns each text once; never nil.
+// sortedTexts returns texts sorted and deduplicated; never nil.
 func sortedTexts(texts []string) []string {
 	out := append([]string{}, texts...)
 	slices.Sort(out)

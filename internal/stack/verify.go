@@ -2,7 +2,7 @@ package stack
 
 import "slices"
 
-// Observed is what planning a stack revealed.
+// Observed holds the facts that planning a stack revealed.
 type Observed struct {
 	State      State   // zero if it cannot be named
 	Reads      []State // the states that the plan read

@@ -29,7 +29,7 @@ func (g Graph) markKeys(keys []Key) []bool {
 	return in
 }
 
-// AllWaves puts every stack into its wave, by their keys; never nil.
+// AllWaves returns the keys of all stacks, grouped by wave; never nil.
 func AllWaves(g Graph) [][]string {
 	all := slices.Concat(slices.Repeat([]bool{true}, len(g.stacks)), make([]bool, len(g.keys)-len(g.stacks)))
 	return g.waveKeys(g.waveNumbers(all), all)
@@ -58,7 +58,7 @@ func (g Graph) waveNumbers(in []bool) []int {
 	return wave
 }
 
-// groupByWave groups the stacks that are in by their wave.
+// groupByWave groups the selected stacks by wave.
 func (g Graph) groupByWave(wave []int, in []bool) [][]int {
 	var out [][]int
 	blocked := g.blockedNodes(in)

@@ -45,14 +45,14 @@ func (k Kind) String() string {
 	return [...]string{"null", "a boolean", "a number", "a string", "a list", "an object"}[k]
 }
 
-// A misread is a JSON or YAML parse error.
-type misread struct {
+// A parseError is a JSON or YAML parse error.
+type parseError struct {
 	line, column int
 	message      string
 	empty        bool // the file has no content
 }
 
-func (e *misread) Error() string { return e.message }
+func (e *parseError) Error() string { return e.message }
 
 // readJSON reads a file that holds one JSON value. JSON is not read as YAML, though it is nearly a
 // subset: YAML would accept comments and unquoted text in a .json file, and refuses surrogate
@@ -75,7 +75,7 @@ func notJSON(src []byte, err error) error {
 		// Offset counts the bytes read, the offending one included.
 		line, column = advancePosition(1, 1, src[:max(0, min(int(e.Offset)-1, len(src)))])
 	}
-	return &misread{line: line, column: column, message: "not JSON: " + err.Error()}
+	return &parseError{line: line, column: column, message: "not JSON: " + err.Error()}
 }
 
 // A jsonReader reads text that is known to be valid JSON, so that none of its
@@ -87,7 +87,7 @@ type jsonReader struct {
 	line, column int
 }
 
-// next returns the next token and a node that stands at its start.
+// next returns the next token and a node positioned at its start.
 func (r *jsonReader) next() (json.Token, Node) {
 	start := int(r.dec.InputOffset())
 	start += len(r.src[start:]) - len(bytes.TrimLeft(r.src[start:], " \t\r\n,:"))
@@ -140,10 +140,10 @@ func checkEncoding(src []byte) error {
 	if !utf8.Valid(src) {
 		at := bytes.IndexFunc(src, func(r rune) bool { return r == utf8.RuneError })
 		line, column := advancePosition(1, 1, src[:at])
-		return &misread{line: line, column: column, message: "the file is not UTF-8"}
+		return &parseError{line: line, column: column, message: "the file is not UTF-8"}
 	}
 	if strings.TrimSpace(string(src)) == "" {
-		return &misread{line: 1, column: 1, message: "the file is empty", empty: true}
+		return &parseError{line: 1, column: 1, message: "the file is empty", empty: true}
 	}
 	return nil
 }

@@ -66,7 +66,7 @@ func (c *Diagnostics) Read(name string, src []byte) (root Node, ok bool) {
 
 // checkReadable records the error from [readNode], if any.
 func (c *Diagnostics) checkReadable(name string, err error) bool {
-	if e, bad := err.(*misread); bad {
+	if e, bad := err.(*parseError); bad {
 		c.Add(name, e.line, e.column, "%s", e.message)
 	}
 	return err == nil
@@ -75,13 +75,13 @@ func (c *Diagnostics) checkReadable(name string, err error) bool {
 // ReadSparse is like Read, but treats an empty or comment-only file as an empty object.
 func (c *Diagnostics) ReadSparse(name string, src []byte) (root Node, ok bool) {
 	root, err := readNode(name, src)
-	if e, bad := err.(*misread); bad && e.empty || err == nil && root.Kind == Null {
+	if e, bad := err.(*parseError); bad && e.empty || err == nil && root.Kind == Null {
 		return Node{Kind: Object, Line: 1, Column: 1}, true
 	}
 	return root, c.checkReadable(name, err)
 }
 
-// readNode returns a node, or a *misread.
+// readNode returns a node, or a *parseError.
 func readNode(name string, src []byte) (Node, error) {
 	reader := readYAML
 	switch strings.ToLower(path.Ext(name)) {
@@ -89,14 +89,14 @@ func readNode(name string, src []byte) (Node, error) {
 		reader = readJSON
 	case ".yaml", ".yml":
 	default:
-		return Node{}, &misread{line: 1, column: 1, message: "unsupported file extension: must be .json, .yaml or .yml"}
+		return Node{}, &parseError{line: 1, column: 1, message: "unsupported file extension: must be .json, .yaml or .yml"}
 	}
 	if len(src) > fileMax {
-		return Node{}, &misread{line: 1, column: 1, message: fmt.Sprintf("the file has %d bytes, over the limit of %d; split it into several", len(src), fileMax)}
+		return Node{}, &parseError{line: 1, column: 1, message: fmt.Sprintf("the file has %d bytes, over the limit of %d; split it into several", len(src), fileMax)}
 	}
 	src, err := textfile.ToUTF8(src)
 	if err != nil {
-		return Node{}, &misread{line: 1, column: 1, message: err.Error() + "; save the file as UTF-8"}
+		return Node{}, &parseError{line: 1, column: 1, message: err.Error() + "; save the file as UTF-8"}
 	}
 	if err := checkEncoding(src); err != nil {
 		return Node{}, err
@@ -133,8 +133,8 @@ func (c *Diagnostics) Items(file string, root Node, name string, beside ...strin
 	return root, true
 }
 
-// Near suggests the word that was probably meant, or nothing. Two letters may
-// be wrong, but not all of a short word.
+// Near suggests the word that was probably meant, or returns "". It allows two wrong letters, fewer in
+// a short word.
 func Near(word string, words []string) string {
 	best, distance := "", 3
 	for _, w := range words {

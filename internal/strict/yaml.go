@@ -20,13 +20,13 @@ func readYAML(src []byte) (Node, error) {
 	var first, second yaml.Node
 	switch err := dec.Decode(&first); {
 	case errors.Is(err, io.EOF):
-		return Node{}, &misread{line: 1, column: 1, message: "the file is empty", empty: true}
+		return Node{}, &parseError{line: 1, column: 1, message: "the file is empty", empty: true}
 	case err != nil:
 		return Node{}, notYAML(err)
 	}
 	switch err := dec.Decode(&second); {
 	case err == nil:
-		return Node{}, misreadAt(second.Content[0], "multiple YAML documents are not supported")
+		return Node{}, parseErrorAt(second.Content[0], "multiple YAML documents are not supported")
 	case !errors.Is(err, io.EOF):
 		return Node{}, notYAML(err)
 	}
@@ -34,18 +34,18 @@ func readYAML(src []byte) (Node, error) {
 	return c.convertNode(first.Content[0])
 }
 
-// notYAML takes the line out of the library's errors, which have it in words
-// only, and no column.
+// notYAML extracts the line number from the text of a YAML error. The library has no field for it and
+// reports no column.
 func notYAML(err error) error {
 	line, message := 1, strings.TrimPrefix(err.Error(), "yaml: ")
 	if n, _ := fmt.Sscanf(message, "line %d:", &line); n == 1 {
 		_, message, _ = strings.Cut(message, ": ")
 	}
-	return &misread{line: line, column: 1, message: "not YAML: " + message}
+	return &parseError{line: line, column: 1, message: "not YAML: " + message}
 }
 
-func misreadAt(y *yaml.Node, format string, args ...any) *misread {
-	return &misread{line: y.Line, column: y.Column, message: fmt.Sprintf(format, args...)}
+func parseErrorAt(y *yaml.Node, format string, args ...any) *parseError {
+	return &parseError{line: y.Line, column: y.Column, message: fmt.Sprintf(format, args...)}
 }
 
 // Aliases can make a small file huge, so their total expansion is limited.
@@ -62,13 +62,13 @@ type converter struct {
 
 func (c *converter) convertNode(y *yaml.Node) (Node, error) {
 	if y.Style&yaml.TaggedStyle != 0 {
-		return Node{}, misreadAt(y, "YAML tags are not supported; remove %s, and quote the value if it is a string", Cut(y.Tag))
+		return Node{}, parseErrorAt(y, "YAML tags are not supported; remove %s, and quote the value if it is a string", Cut(y.Tag))
 	}
 	if len(c.open) > 0 {
 		c.values++
 		c.bytes += len(y.Value)
 		if c.values > maxAliasValues || c.bytes > maxAliasBytes {
-			return Node{}, misreadAt(y, "aliases expand to more than %d values or %d MiB; use fewer nested aliases", maxAliasValues, maxAliasBytes>>20)
+			return Node{}, parseErrorAt(y, "aliases expand to more than %d values or %d MiB; use fewer nested aliases", maxAliasValues, maxAliasBytes>>20)
 		}
 	}
 	switch y.Kind {
@@ -93,7 +93,7 @@ func (c *converter) convertNode(y *yaml.Node) (Node, error) {
 // expandAlias returns a copy of the anchored value, positioned at the alias.
 func (c *converter) expandAlias(alias *yaml.Node) (Node, error) {
 	if c.open[alias.Alias] {
-		return Node{}, misreadAt(alias, "alias *%s refers to a value that contains it", Cut(alias.Value))
+		return Node{}, parseErrorAt(alias, "alias *%s refers to a value that contains it", Cut(alias.Value))
 	}
 	c.open[alias.Alias] = true
 	defer delete(c.open, alias.Alias)
@@ -111,7 +111,7 @@ func (c *converter) convertMapping(y *yaml.Node) (Node, error) {
 			return Node{}, err
 		}
 		if key.Kind != Text {
-			return Node{}, misreadAt(y.Content[i], "a key is %s, want a string; put it in quotes", key.Kind)
+			return Node{}, parseErrorAt(y.Content[i], "a key is %s, want a string; put it in quotes", key.Kind)
 		}
 		value, err := c.convertNode(y.Content[i+1])
 		switch {
@@ -120,7 +120,7 @@ func (c *converter) convertMapping(y *yaml.Node) (Node, error) {
 		case y.Content[i].Tag != "!!merge":
 			n.Members = append(n.Members, Member{Key: key, Value: value})
 		case merged != nil:
-			return Node{}, misreadAt(y.Content[i], "duplicate merge key; write <<: [*first, *second]")
+			return Node{}, parseErrorAt(y.Content[i], "duplicate merge key; write <<: [*first, *second]")
 		case value.Kind == List:
 			merged = value.Items
 		default:
@@ -136,7 +136,7 @@ func mergeMembers(n Node, sources []Node) (Node, error) {
 	taken, indexed := map[string]bool{}, 0
 	for _, source := range sources {
 		if source.Kind != Object {
-			return Node{}, &misread{line: source.Line, column: source.Column, message: fmt.Sprintf("<< merges %s, want an object or a list of objects", source.Kind)}
+			return Node{}, &parseError{line: source.Line, column: source.Column, message: fmt.Sprintf("<< merges %s, want an object or a list of objects", source.Kind)}
 		}
 		for ; indexed < len(n.Members); indexed++ {
 			taken[n.Members[indexed].Key.Text] = true
@@ -173,7 +173,7 @@ func fromScalar(y *yaml.Node) (Node, error) {
 	case jsonNumber().MatchString(y.Value):
 		n.Kind = Number
 	case lookalike().MatchString(y.Value):
-		return Node{}, misreadAt(y, "%s is an ambiguous number; write a plain decimal number, or put it in quotes", y.Value)
+		return Node{}, parseErrorAt(y, "%s is an ambiguous number; write a plain decimal number, or put it in quotes", y.Value)
 	}
 	return n, nil
 }

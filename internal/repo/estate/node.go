@@ -17,7 +17,7 @@ type node struct {
 	present bool       // the field exists; otherwise it has only constraints
 	hidden  []ast.Node // unanalysed declarations that may add to it
 
-	state      int // of what follows
+	state      int // of the fields below
 	bodies     []*env
 	extra      map[string][]part // fields whose names were evaluated, by key
 	lists      []part

@@ -21,7 +21,8 @@ type item struct {
 // depthMax limits how deeply fields are inspected.
 const depthMax = 100
 
-// surveyItems looks for items in the fields that make something (docs/guides/spec.md#resources-and-components).
+// surveyItems looks for items in the fields that can declare resources
+// (docs/guides/spec.md#resources-and-components).
 func (r *reader) surveyItems(n *node, at []string) {
 	n.expandParts()
 	if len(at) > depthMax || !r.takeStep() {
@@ -147,10 +148,10 @@ func matchesWord(n ast.Node, words []string) bool {
 // A reach determines whether a syntax node may lead to words through references. It uses only
 // names, so it can give false positives.
 type reach struct {
-	words []string
-	names map[string]bool // fields and lets that reach the words
-	made  []ast.Node      // dynamic labels of fields that reach the words
-	steps int             // remaining budget; once spent, the result is always true
+	words         []string
+	names         map[string]bool // fields and lets that reach the words
+	dynamicLabels []ast.Node      // dynamic labels of fields that reach the words
+	steps         int             // remaining budget; once spent, the result is always true
 }
 
 func (r *reader) newReach(words []string) *reach {
@@ -180,8 +181,8 @@ func (r *reader) newReach(words []string) *reach {
 						}
 						if key, ok := keyOf(label); ok {
 							grow(key, n.Value)
-						} else if !slices.Contains(reach.made, label) && reach.reachableFrom(n.Value) {
-							reach.made, grown = append(reach.made, label), true
+						} else if !slices.Contains(reach.dynamicLabels, label) && reach.reachableFrom(n.Value) {
+							reach.dynamicLabels, grown = append(reach.dynamicLabels, label), true
 						}
 					}
 					return true
@@ -206,7 +207,7 @@ func (h *reach) reachableFrom(n ast.Node) bool {
 			found = found || h.names[n.Name] // a bare identifier cannot refer to a dynamic field
 		case *ast.SelectorExpr:
 			key, ok := keyOf(n.Sel)
-			found = found || !ok || matchesWord(n.Sel, h.words) || h.names[key] || !selectsResource(n) && h.mayBeMade(key) || !isSimpleSelector(n.X) && h.reachableFrom(n.X)
+			found = found || !ok || matchesWord(n.Sel, h.words) || h.names[key] || !selectsResource(n) && h.mayMatchDynamicLabel(key) || !isSimpleSelector(n.X) && h.reachableFrom(n.X)
 			return false
 		case *ast.Field:
 			found = found || h.reachableFrom(n.Value)
@@ -220,9 +221,9 @@ func (h *reach) reachableFrom(n ast.Node) bool {
 	return found
 }
 
-// mayBeMade reports whether a dynamic field may have this key.
-func (h *reach) mayBeMade(key string) bool {
-	return slices.ContainsFunc(h.made, func(label ast.Node) bool {
+// mayMatchDynamicLabel reports whether a dynamic field may have this key.
+func (h *reach) mayMatchDynamicLabel(key string) bool {
+	return slices.ContainsFunc(h.dynamicLabels, func(label ast.Node) bool {
 		x, ok := label.(*ast.Interpolation)
 		return isRegular(key) && (!ok || mayInterpolateTo(x, strings.TrimPrefix(key, `"`)))
 	})

@@ -10,7 +10,7 @@ import (
 
 // A Base is the revision that a change is compared with.
 type Base struct {
-	Name    string   // for people: origin/main, the pull request's base
+	Name    string   // display name: origin/main, the pull request's base
 	Commits []string // one; several where two branches were merged into each other
 }
 
@@ -177,8 +177,8 @@ func (c *Checkout) hasCommit(ctx context.Context, commit string) bool {
 }
 
 func (c *Checkout) isShallow(ctx context.Context) bool {
-	answer, err := c.gitLine(ctx, "rev-parse", "--is-shallow-repository")
-	return err == nil && answer == "true"
+	output, err := c.gitLine(ctx, "rev-parse", "--is-shallow-repository")
+	return err == nil && output == "true"
 }
 
 func isCommit(ref string) bool {

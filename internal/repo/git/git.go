@@ -38,12 +38,12 @@ func Open(ctx context.Context, dir string) (*Checkout, error) {
 	return c, nil
 }
 
-// Root is the directory of the whole work tree, a linked one too.
+// Root returns the top-level directory of the work tree, which may be a linked one.
 func (c *Checkout) Root(ctx context.Context) (string, error) {
 	return c.gitLine(ctx, "rev-parse", "--show-toplevel")
 }
 
-// Head is the commit that is checked out.
+// Head returns the commit that is checked out.
 func (c *Checkout) Head(ctx context.Context) (string, error) {
 	head, err := c.gitLine(ctx, "rev-parse", "--verify", "--quiet", "HEAD^{commit}")
 	if err != nil {
@@ -139,22 +139,21 @@ func (c *Checkout) gitCommand(ctx context.Context, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// dropped are the variables that git must not see: those that run a program,
-// and those that name another repository than the one that dir is in, as a hook
-// has them.
+// dropped lists the variables removed from git's environment: those that run a program, and those that
+// point to another repository, as in a Git hook.
 var dropped = []string{
 	"GIT_EXTERNAL_DIFF", "GIT_DIFF_OPTS", "GIT_TRACE",
 	"GIT_DIR", "GIT_WORK_TREE", "GIT_INDEX_FILE", "GIT_COMMON_DIR", "GIT_NAMESPACE", "GIT_PREFIX",
 	"GIT_OBJECT_DIRECTORY", "GIT_ALTERNATE_OBJECT_DIRECTORIES", "GIT_GLOB_PATHSPECS", "GIT_NOGLOB_PATHSPECS", "GIT_ICASE_PATHSPECS",
 }
 
-// gitLine returns the output of a command that prints one.
+// gitLine returns the output of a command that prints one line.
 func (c *Checkout) gitLine(ctx context.Context, args ...string) (string, error) {
 	out, err := c.runGit(ctx, args...)
 	return strings.TrimSuffix(out, "\n"), err
 }
 
-// silent is a cause that a message does not repeat.
+// silent wraps a cause to keep it out of the error message.
 type silent struct{ error }
 
 func (silent) Error() string { return "" }

@@ -53,10 +53,10 @@ func (c *Checkout) readIndex(ctx context.Context) (index, error) {
 	return all, nil
 }
 
-// filterOverrides turns off the filters that the configuration names, here and in
-// submodules: they are programs, and git runs them to compare a file. A file
-// that one would change back counts as changed when git looks into it
-// (docs/concepts/scan.md#changed-paths). The result is for the environment of git.
+// filterOverrides turns off the filters that the configuration names, here and in submodules: they are
+// programs, and git runs them to compare a file. A file that only a filter would restore counts as
+// changed if git compares its content (docs/concepts/scan.md#changed-paths). The result is for the
+// environment of git.
 func (c *Checkout) filterOverrides(ctx context.Context, submodules []string) ([]string, error) {
 	drivers := map[string]bool{}
 	if err := c.collectFilters(ctx, submodules, drivers, map[string]bool{}); err != nil {

@@ -25,7 +25,7 @@ const (
 	lfsPathspec = ":(attr:filter=lfs)"
 )
 
-// A pointer is what Git stores in place of an LFS file.
+// A pointer is the stub that Git stores in place of an LFS file.
 type pointer struct {
 	id   string
 	size int64

@@ -25,10 +25,10 @@ type Tree struct {
 	root       *entry
 	objectSize int // of an object ID, in bytes
 
-	mu       sync.Mutex
-	cmd      *exec.Cmd
-	requests io.WriteCloser
-	answer   *bufio.Reader
+	mu        sync.Mutex
+	cmd       *exec.Cmd
+	requests  io.WriteCloser
+	responses *bufio.Reader
 }
 
 // An entry is one file, link, directory or submodule of a tree.
@@ -91,7 +91,7 @@ func (c *Checkout) Tree(ctx context.Context, commit string) (*Tree, error) {
 	if err != nil {
 		return nil, err
 	}
-	t.answer = bufio.NewReader(pipe)
+	t.responses = bufio.NewReader(pipe)
 	return t, t.cmd.Start()
 }
 
@@ -162,7 +162,7 @@ func (t *Tree) findEntry(op, name string) (*entry, error) {
 	return e, nil
 }
 
-// Close ends the git behind the tree.
+// Close stops the tree's git process.
 func (t *Tree) Close() error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -222,7 +222,7 @@ func (t *Tree) ReadLink(name string) (string, error) {
 	return string(data), err
 }
 
-// Lstat describes an entry itself.
+// Lstat describes an entry without following symlinks.
 func (t *Tree) Lstat(name string) (fs.FileInfo, error) {
 	e, err := t.findEntry("lstat", name)
 	if err != nil {
@@ -238,7 +238,7 @@ func (t *Tree) readObject(e *entry, kind string) ([]byte, error) {
 	if _, err := fmt.Fprintln(t.requests, e.object); err != nil {
 		return nil, err
 	}
-	head, err := t.answer.ReadString('\n')
+	head, err := t.responses.ReadString('\n')
 	if err != nil {
 		return nil, err
 	}
@@ -248,7 +248,7 @@ func (t *Tree) readObject(e *entry, kind string) ([]byte, error) {
 		return nil, problem.New(api.Unavailable, "git does not have the content of %s", e.name)
 	}
 	data := make([]byte, size+1) // a line break follows
-	if _, err := io.ReadFull(t.answer, data); err != nil {
+	if _, err := io.ReadFull(t.responses, data); err != nil {
 		return nil, err
 	}
 	return data[:size], nil

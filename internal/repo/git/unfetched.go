@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// Unfetched is what a work tree lacks although its commit has it. Paths are absolute.
+// Unfetched lists the committed content that is missing from a work tree. Paths are absolute.
 type Unfetched struct {
 	Submodules []string // that are not checked out
 	Pointers   []string // LFS files that have a pointer in place of their content

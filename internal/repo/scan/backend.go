@@ -32,7 +32,7 @@ var identifying = []string{
 	"table_name", "workspace_dir", "workspace_key_prefix",
 }
 
-// identifyingSchema is their form in a block.
+// identifyingSchema is the HCL schema of the identifying attributes.
 var identifyingSchema = func() *hcl.BodySchema {
 	schema := &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "workspaces"}}}
 	for _, name := range identifying {
@@ -168,7 +168,8 @@ func (p location) statePatterns(workspaces []string, dir string) (all []stack.St
 	var expand func(workspace string, chosen map[string]string)
 	expand = func(workspace string, chosen map[string]string) {
 		i := &identity{location: p, chosen: chosen}
-		if id := layout(i, workspace, dir); i.open == "" || len(all) > patternsMax {
+		id := layout(i, workspace, dir)
+		if i.open == "" || len(all) > patternsMax {
 			all = append(all, stack.State{Type: p.kind, ID: strings.ReplaceAll(id, partial.Hole, stack.Wildcard)})
 			return
 		}
@@ -257,8 +258,8 @@ var layouts = map[string]func(i *identity, workspace, dir string) string{
 	},
 }
 
-// sanitizeURL returns a URL without credentials; the values of its query, which may be
-// some, count by their digest.
+// sanitizeURL returns a URL without credentials. Query values may be credentials too, so they are
+// replaced by a digest.
 func sanitizeURL(text string) string {
 	u, err := url.Parse(text)
 	if err != nil || u.Host == "" && u.User == nil && u.RawQuery == "" {

@@ -126,7 +126,7 @@ func (b *stackBuild) addProblem(dir string, err error) {
 	b.problems = append(b.problems, p)
 }
 
-// buildInstance makes one stack of a directory.
+// buildInstance builds the stack for one instance of a directory.
 func (s *scanner) buildInstance(dir string, e settings.Effective, b *stackBuild) {
 	tool := cmp.Or(e.Tool, s.Tool)
 	d := s.readAs(dir, tool)
@@ -151,7 +151,7 @@ func (s *scanner) buildInstance(dir string, e settings.Effective, b *stackBuild)
 		b.vague = b.vague || p.kind == "local" && st.State == (stack.State{})
 	}
 	if p, ok := d.specStateLocation(overlays); ok {
-		p.locateState(&st, workspace, path.Join(dir, workplace))
+		p.locateState(&st, workspace, path.Join(dir, specWorkDir))
 		b.vague = b.vague || p.kind == "local" && st.State == (stack.State{})
 	}
 	files = append(files, s.varFiles(e, b, dir)...)
@@ -213,7 +213,7 @@ func (s *scanner) readAs(dir, tool string) *directory {
 	return once.(func() *directory)()
 }
 
-// reachedModules returns the directories of the local modules that d calls, however deep.
+// reachedModules returns the directories of the local modules that d calls, transitively.
 func (s *scanner) reachedModules(d *directory, tool string) []*directory {
 	var all []*directory
 	seen := map[string]bool{d.path: true}

@@ -57,8 +57,8 @@ func (s *scanner) chooseStacks() {
 	}
 }
 
-// warnMissing warns of calls of modules that are not there. The tool refuses
-// them; they may be in a submodule that is not checked out, or be generated.
+// warnMissing warns about calls to missing modules. The tool refuses them; they may be in a submodule
+// that is not checked out, or be generated.
 func (s *scanner) warnMissing() {
 	for _, d := range s.read {
 		for _, c := range d.known {
@@ -72,7 +72,7 @@ func (s *scanner) warnMissing() {
 	}
 }
 
-// warnIdle warns of settings that hold for nothing.
+// warnIdle warns about settings that apply to no stack.
 func (s *scanner) warnIdle(d *directory) {
 	for _, f := range d.extra {
 		if path.Base(f.name) == settingsName {
@@ -81,7 +81,7 @@ func (s *scanner) warnIdle(d *directory) {
 	}
 }
 
-// IgnoredSettingsWarning returns the warning about the .assize.yaml in dir, which is no stack.
+// IgnoredSettingsWarning returns the warning about the .assize.yaml in dir, which is not a stack.
 func IgnoredSettingsWarning(dir string) string {
 	return quotePath(path.Join(dir, settingsName)) + " is ignored: its directory is not a stack"
 }
@@ -95,7 +95,7 @@ func (s *scanner) isCandidate(d *directory) bool {
 	return d.backend != nil || d.hasSpecification || d.locked && len(d.files) > 0 || len(d.problems) > 0
 }
 
-// looksLikeRoot reports whether a directory that is no stack looks like a root module, which the
+// looksLikeRoot reports whether a directory that is not a stack looks like a root module, which the
 // bare tool would plan with local state (docs/concepts/scan.md#unsupported-code).
 func (s *scanner) looksLikeRoot(d *directory) bool {
 	below := func(names ...string) bool {
@@ -122,23 +122,23 @@ func (s *scanner) statelessCallers() map[string][]string {
 	return callers
 }
 
-// isCalledByStack reports whether a stack calls dir, itself or through modules. A call
-// from a directory that is neither, such as an example, makes nothing a module.
+// isCalledByStack reports whether a stack calls dir, directly or through modules. A call from a
+// directory that is neither, such as an example, does not count.
 func (s *scanner) isCalledByStack(dir string, seen map[string]bool) bool {
-	if answer, ok := seen[dir]; ok {
-		return answer
+	if isCalled, ok := seen[dir]; ok {
+		return isCalled
 	}
 	seen[dir] = false // for calls that lead back
-	answer := slices.ContainsFunc(s.called[dir], func(caller string) bool {
+	isCalled := slices.ContainsFunc(s.called[dir], func(caller string) bool {
 		d := s.read[reading{caller, s.Tool}]
 		return caller != dir && (s.isCalledByStack(caller, seen) || s.isCandidate(d) || s.belongsToUnit(caller) || matchesAnyGlob(s.Include, caller) && !s.isExcluded(caller))
 	})
-	seen[dir] = answer
-	return answer
+	seen[dir] = isCalled
+	return isCalled
 }
 
-// refuseCycles finds modules that call themselves, which no tool can load, and
-// returns the directories on the way.
+// refuseCycles finds modules that call themselves, which no tool can load, and returns the directories
+// in the cycles.
 func (s *scanner) refuseCycles() map[string]bool {
 	done, circular := map[string]bool{}, map[string]bool{}
 	var trail []string

@@ -2,7 +2,7 @@ package scan
 
 import "github.com/assize-iac/assize/internal/lazy"
 
-// A Use is what a local command seems to do with a file that it names.
+// A Use is the way a local command appears to use a file that it names.
 type Use int
 
 // The uses of a file. A command reads it unless its text shows otherwise.

@@ -287,7 +287,7 @@ func errorPosition(diag *hcl.Diagnostic, dir string) string {
 	return formatPosition(*diag.Subject)
 }
 
-// formatPosition is file:line:column, relative to the root.
+// formatPosition returns file:line:column, relative to the root.
 func formatPosition(r hcl.Range) string {
 	return fmt.Sprintf("%s:%d:%d", quotePath(r.Filename), r.Start.Line, r.Start.Column)
 }

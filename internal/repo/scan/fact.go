@@ -78,8 +78,8 @@ type member struct {
 	Value factExpression `json:"v"`
 }
 
-// revealing are the attributes that may hold a password.
-var revealing = []string{"address", "conn_str"}
+// credentialAttributes lists the attributes that may hold a password.
+var credentialAttributes = []string{"address", "conn_str"}
 
 // A factBuilder builds a fact. ok becomes and stays false if an expression reads files, depends on a
 // non-constant local or may be a secret.
@@ -144,7 +144,7 @@ func positionOf(r hcl.Range) factPosition {
 func (n *factBuilder) recordAll(attrs map[string]hcl.Expression) map[string]factExpression {
 	all := map[string]factExpression{}
 	for name, expr := range attrs {
-		n.ok = n.ok && !slices.Contains(revealing, name)
+		n.ok = n.ok && !slices.Contains(credentialAttributes, name)
 		all[name] = *n.recordExpression(expr)
 	}
 	return all
@@ -199,7 +199,7 @@ func (n *factBuilder) recordConfig(expr hcl.Expression) *factExpression {
 	whole := &factExpression{IsMap: true}
 	for _, pair := range pairs {
 		name, ok := n.scope.evalText(pair.Key)
-		n.ok = n.ok && ok && !slices.Contains(revealing, name)
+		n.ok = n.ok && ok && !slices.Contains(credentialAttributes, name)
 		if slices.Contains(identifying, name) || name == "workspaces" {
 			whole.Object = append(whole.Object, member{name, *n.recordExpression(pair.Value)})
 		}

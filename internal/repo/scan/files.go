@@ -23,7 +23,7 @@ import (
 // This file handles a stack's inputs outside its directory: the files that it is given or watches,
 // and their digest.
 
-// A config is a file of backend_config.
+// A config is a parsed backend_config file.
 type config struct {
 	file
 	fields locationFields
@@ -64,7 +64,7 @@ func (s *scanner) readConfig(entry string) config {
 	}
 	body, diags := parseFile(data, name)
 	if diags.HasErrors() {
-		// Only the position: such a file may hold credentials.
+		// Report only the position: such a file may hold credentials.
 		return config{err: problem.New(api.Invalid, "%s: invalid syntax", formatPosition(*diags[0].Subject))}
 	}
 	return config{file: f, fields: identifyingFields(body)}

@@ -10,9 +10,9 @@ import (
 	"github.com/zclconf/go-cty/cty"
 )
 
-// A Layout is what a directory's configuration expects from its caller:
-// variables, backend settings and a workspace. `assize init` matches it against
-// the files nearby. The zero value is ready for Add.
+// A Layout describes the inputs that a directory's configuration expects from its caller: variables,
+// backend settings and a workspace. `assize init` matches it against the files nearby. The zero value
+// is ready for Add.
 type Layout struct {
 	Backend         string          // the type, "cloud" for a cloud block, "" without either
 	BackendSettings []string        // names that the block sets to something; those of workspaces as workspaces.NAME

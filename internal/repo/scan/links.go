@@ -37,7 +37,7 @@ func (s *scanner) linkedPaths(d *directory, modules []*directory) []string {
 	return all
 }
 
-// linksIn are the links in a directory, however deep.
+// linksIn returns the symlinks in a directory, recursively.
 func (t *tree) linksIn(dir string) []string {
 	if dir == "." {
 		return t.links

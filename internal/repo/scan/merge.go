@@ -57,7 +57,7 @@ func (d *directory) mergeFile(body hcl.Body, override bool) {
 	}
 }
 
-// hasResources reports whether a file declares a resource, well or not.
+// hasResources reports whether a file declares a resource, even an invalid one.
 func hasResources(body hcl.Body) bool {
 	if native, ok := body.(*hclsyntax.Body); ok {
 		return slices.ContainsFunc(native.Blocks, func(b *hclsyntax.Block) bool { return b.Type == "resource" })

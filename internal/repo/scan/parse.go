@@ -29,7 +29,7 @@ func parseFile(data []byte, name string) (hcl.Body, hcl.Diagnostics) {
 	return file.Body, diags
 }
 
-// parseRelevant is parse, but may omit what neither merge nor findSites reads.
+// parseRelevant is like parseFile, but may omit content that neither mergeFile nor findSites reads.
 func parseRelevant(data []byte, name string) (hcl.Body, hcl.Diagnostics) {
 	if _, deep := partial.TooDeep(data, name); !deep && !strings.HasSuffix(name, ".json") && !isOverride(name) {
 		if body, ok := skim.Parse(data, name, selectRelevant); ok {

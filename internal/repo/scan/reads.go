@@ -68,7 +68,7 @@ func Reads(files fs.FS, e settings.Effective, tool string) (Reading, error) {
 	return r, nil
 }
 
-// reachedFresh are the local modules that d calls, however deep.
+// reachedFresh returns the local modules that d calls, transitively.
 func (s *scanner) reachedFresh(d *directory) (all []*directory) {
 	for next := []*directory{d}; len(next) > 0; next = next[1:] {
 		for _, callee := range next[0].calledModules() {

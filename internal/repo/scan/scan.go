@@ -54,7 +54,7 @@ type Result struct {
 	stack.Scanned
 	Broken     []string // directories that are or may be stacks and could not be read, sorted
 	Called     []string // directories that would be stacks if no stack called them as modules, sorted
-	Stateless  []string // root modules that are no stacks, because they have neither backend nor lock file; sorted
+	Stateless  []string // root modules that are not stacks, because they have neither backend nor lock file; sorted
 	Foreign    []string // skipped directories that another assize.yaml governs
 	Linked     []string // directories with a file of a stack that is a link, sorted
 	Terragrunt []string // directories of Terragrunt units while those are not enabled, sorted
@@ -162,11 +162,11 @@ type scanner struct {
 	hookFiles []string
 }
 
-// A reading is a directory as one tool reads it.
+// A reading identifies a directory and the tool for which it is parsed.
 type reading struct{ dir, tool string }
 
-// readAll reads every directory that may be a stack or holds a module, and the
-// modules that those call, however deep.
+// readAll reads every directory that may be a stack or holds a module, and the modules that those
+// call, transitively.
 func (s *scanner) readAll() {
 	next := s.unitModules()
 	for dir, names := range s.dirs {

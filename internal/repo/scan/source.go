@@ -9,13 +9,13 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// registry matches namespace/name/provider, with the host of a registry before it.
+// registry matches namespace/name/provider, with an optional registry host before it.
 var registry = lazy.Regexp(`^(?:([0-9A-Za-z][0-9A-Za-z.-]*\.[0-9A-Za-z-]+(?::\d+)?)/)?([0-9A-Za-z][\w-]*)/([0-9A-Za-z][\w-]*)/([0-9a-z]+)$`)
 
 // scp matches the short form of an SSH address, user@host:path.
 var scp = lazy.Regexp(`^(?:[\w.-]+@)([\w.-]+):(.+)$`)
 
-// registryHosts are those the tools take as the default.
+// registryHosts are the tools' default registries.
 var registryHosts = []string{"registry.opentofu.org", "registry.terraform.io"}
 
 // parseSource parses a module address into its location, its key without a version, and the requested
@@ -102,7 +102,7 @@ func gitRepository(address string) (string, bool) {
 	return host + "/" + repo, true
 }
 
-// hostOf is the host with its port, unless that is the usual one of its scheme.
+// hostOf returns the host and port, omitting the scheme's default port.
 func hostOf(u *url.URL) string {
 	switch u.Scheme + ":" + u.Port() {
 	case "https:443", "http:80", "ssh:22", "git:9418":
@@ -111,8 +111,8 @@ func hostOf(u *url.URL) string {
 	return u.Host
 }
 
-// userinfo matches the credentials in an address, and secretQuery the values of
-// a query that may be some.
+// userinfo matches the credentials in an address, and secretQuery the query values that may be
+// credentials.
 var (
 	userinfo    = lazy.Regexp(`://[^/@?#\s]*@`)
 	secretQuery = lazy.Regexp(`(?i)([?&][^=&]*(?:token|secret|signature|sig|password|credential|access_?key|sshkey)[^=&]*=)[^&]*`)

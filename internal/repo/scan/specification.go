@@ -16,8 +16,8 @@ import (
 // This file handles stacks that are CUE specifications, whose source package estate analyses
 // (docs/concepts/scan.md#cue-specifications).
 
-// workplace is the tool's working directory, relative to a specification's directory.
-const workplace = ".assize/spec"
+// specWorkDir is the tool's working directory, relative to a specification's directory.
+const specWorkDir = ".assize/spec"
 
 // A specification is the scanned content of a specification's directory.
 type specification struct {
@@ -67,7 +67,7 @@ func (p *specification) useImport(dir, home string, call stack.Call) {
 	}
 }
 
-// A specReader hands the files of a tree to package estate, and keeps account.
+// A specReader supplies a tree's files to package estate and records the reads.
 type specReader struct {
 	*tree
 	spec *specification
@@ -162,12 +162,12 @@ func (p location) addSpecFields(w estate.Location) {
 	}
 }
 
-// readsOf are the states that a specification reads.
+// readsOf returns the states that a specification reads.
 func (s *scanner) readsOf(d *directory, key stack.Key, b *stackBuild) (all []stack.State) {
 	if d.spec == nil {
 		return nil
 	}
-	dir := path.Join(d.path, workplace)
+	dir := path.Join(d.path, specWorkDir)
 	for _, r := range d.spec.Reads {
 		state := readBy(r, dir)
 		if state == (stack.State{}) {
@@ -184,7 +184,7 @@ func (s *scanner) readsOf(d *directory, key stack.Key, b *stackBuild) (all []sta
 	return all
 }
 
-// readBy is the state that a data source of a specification reads.
+// readBy returns the state that a data source of a specification reads.
 func readBy(r estate.Read, dir string) stack.State {
 	workspace := "default"
 	if r.Workspace != nil {

@@ -63,7 +63,7 @@ func StacksIn(files fs.FS, o Options, dirs []string) (stacks []stack.Stack, brok
 	return stacks, broken, nil
 }
 
-// readOnce reads a directory, unless it was read.
+// readOnce reads a directory, unless it has been read already.
 func (s *scanner) readOnce(dir string) *directory {
 	at := reading{dir, s.Tool}
 	if s.read[at] == nil {

@@ -185,8 +185,8 @@ const (
 	settingsName = ".assize.yaml"
 )
 
-// isConfiguration reports whether a tool reads a file of that name as
-// configuration: editors' leavings and hidden files are not.
+// isConfiguration reports whether a tool reads a file of that name as configuration. Editor backups
+// and hidden files are skipped.
 func isConfiguration(name string) bool {
 	if strings.HasPrefix(name, ".") || strings.HasPrefix(name, "#") && strings.HasSuffix(name, "#") {
 		return false
@@ -263,7 +263,7 @@ func outsideError(name string) error {
 	return problem.New(api.Invalid, "%s is outside the repository%w", quotePath(name), silent{errOutside})
 }
 
-// silent is a cause that a message does not repeat.
+// silent wraps a cause to keep it out of the error message.
 type silent struct{ error }
 
 func (silent) Error() string { return "" }
@@ -315,7 +315,7 @@ func (s openDir) openFile(files fs.FS, real string) (fs.File, error) {
 
 var readBuffers = sync.Pool{New: func() any { return new(bytes.Buffer) }}
 
-// readFrom is like read, relative to a standpoint.
+// readFrom is like readFile, relative to an open directory.
 func (t *tree) readFrom(from openDir, name string) ([]byte, file, error) {
 	real, via, err := t.resolveLinks(name)
 	if err != nil {

@@ -138,7 +138,7 @@ func (t *FormerTree) receivesSecret(dir string, visited map[string]bool) bool {
 	})
 }
 
-// declaredOutputs tells for each output in a unit's local code whether it is sensitive.
+// declaredOutputs reports for each output in a unit's local code whether it is sensitive.
 func (t *FormerTree) declaredOutputs(dir string) map[string]bool {
 	if declared, read := t.outputs[dir]; read || dir == "" {
 		return declared

@@ -19,7 +19,7 @@ import (
 
 // This file finds the Terragrunt units that are stacks (docs/guides/terragrunt.md#units).
 
-// Units is what a scan knows about Terragrunt besides the stacks.
+// Units holds a scan's Terragrunt results other than stacks.
 type Units struct {
 	LeftOut      map[string]LeftOutUnit // by directory
 	Modules      []string               // directories that units use as root modules or templates, sorted
@@ -68,7 +68,7 @@ type unitScan struct {
 	loader     *terragrunt.Loader
 	unitFiles  *unitFiles
 	units      map[string]*unit
-	sourced    map[string]bool     // root modules and templates, which are no stacks themselves
+	sourced    map[string]bool     // root modules and templates, which are not stacks themselves
 	generates  map[string][]string // units by the directory of their stack file
 	byPattern  map[string][]string // root modules that match a partly known source
 	copiedTo   map[string]string   // the source that the files of a unit are copied over, by their directory; "" unless it is local
@@ -312,7 +312,7 @@ func (s *scanner) unitModules() (dirs []string) {
 	return sortedSet(dirs)
 }
 
-// belongsToUnit reports whether Terragrunt runs dir or copies it, so that it is no plain stack.
+// belongsToUnit reports whether Terragrunt runs dir or copies it, so that it is not a plain stack.
 func (s *scanner) belongsToUnit(dir string) bool {
 	return s.units[dir] != nil || s.sourced[dir] && !matchesAnyGlob(s.Include, dir) || s.Rules.Terragrunt && terragrunt.IsGenerated(dir)
 }

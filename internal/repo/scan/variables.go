@@ -59,7 +59,7 @@ func literalValue(expr hcl.Expression) cty.Value {
 	return partial.Scope{Budget: &partial.Budget{}}.Eval(expr)
 }
 
-// An assignment is what a plan of one stack gives its variables (docs/concepts/scan.md#variables).
+// An assignment holds the variable values for a plan of one stack (docs/concepts/scan.md#variables).
 type assignment struct {
 	env      map[string]settings.PerMode
 	read     func() []varFile // in the order in which the tool merges them
@@ -232,7 +232,7 @@ type varFile struct {
 	wrong  string            // a warning; "" if it parses, or is unreadable, which is reported elsewhere
 }
 
-// varFile reads the one of that path, once.
+// varFile reads and caches the named var file.
 func (s *scanner) varFile(name string) varFile {
 	once, _ := s.values.LoadOrStore(name, sync.OnceValue(func() varFile {
 		f := varFile{values: map[string]hcl.Expression{}}

@@ -65,7 +65,7 @@ var workspaceSchema = optionalSchema("name", "workspace_name", "organization", "
 
 func createsWorkspaces(d *directory) bool { return len(d.workspaces) > 0 }
 
-// createdWorkspaces returns those that a stack creates, itself or through local modules.
+// createdWorkspaces returns the workspaces that a stack creates, directly or through local modules.
 func (s scope) createdWorkspaces() (all []Workspace) {
 	s.walkModules(createsWorkspaces, func(module scope) {
 		for _, block := range module.d.workspaces {

@@ -138,8 +138,8 @@ const (
 	irregular // a pipe, or a link that dangles or leaves the root
 )
 
-// statPath answers from directory listings, because most lookups are for absent files in the
-// same few directories.
+// statPath uses directory listings, because most lookups are for absent files in the same few
+// directories.
 func (l *Loader) statPath(name string) fileKind {
 	if name == "." {
 		return directory

@@ -23,13 +23,14 @@ func PreviewInputs(files fs.FS, dir string, o Options, outputs map[string]cty.Va
 		return partial.Entangled
 	}
 	e.top = e.openConfig(e.unit.Config, null)
-	if inputs := e.top.mergedInputs(); !e.budget.Dropped() {
+	inputs := e.top.mergedInputs()
+	if !e.budget.Dropped() {
 		return inputs
 	}
 	return partial.Entangled
 }
 
-// dependencyValue returns what the name dependency stands for.
+// dependencyValue returns the value of the dependency variable.
 func (c *config) dependencyValue() cty.Value {
 	if !c.budget.Previews {
 		return unknown

@@ -14,7 +14,7 @@ import (
 	"github.com/assize-iac/assize/internal/repo/scan/partial"
 )
 
-// Names that Terragrunt gives a meaning.
+// Names with a special meaning in Terragrunt.
 const (
 	ConfigName     = "terragrunt.hcl"
 	JSONConfigName = "terragrunt.hcl.json"
@@ -189,7 +189,7 @@ type Options struct {
 	// Fetched says that `terragrunt stack generate` has just run, so a unit with a remote
 	// template is read from its generated copy.
 	Fetched bool
-	// Env answers get_env. If it is nil, every variable may have any value.
+	// Env implements get_env. If it is nil, every variable may have any value.
 	Env func(name string) (value string, set bool)
 }
 

@@ -22,8 +22,7 @@ const Max = 4096
 // Is reports whether a text is a template; any other is used as it is.
 func Is(text string) bool { return strings.Contains(text, "{{") }
 
-// A Template is a text that was parsed, once for every stack. The zero Template
-// is the empty text.
+// A Template is parsed once and rendered for each stack. The zero Template renders as "".
 type Template struct {
 	text   string
 	parsed *template.Template // nil for a literal
@@ -57,7 +56,7 @@ func (t Template) Render(key stack.Key) (string, error) {
 
 var errTooLong = fmt.Errorf("output exceeds %d bytes", Max)
 
-// bounded collects at most Max bytes. It has no other way in than Write.
+// bounded collects at most Max bytes. It exposes only Write, so the limit cannot be bypassed.
 type bounded struct{ text strings.Builder }
 
 func (b *bounded) Write(p []byte) (int, error) {
@@ -89,8 +88,7 @@ func templateFunctions() template.FuncMap {
 // builtins are the functions of text/template that are allowed.
 var builtins = []string{"and", "or", "not", "eq", "ne", "lt", "le", "gt", "ge"}
 
-// keyword finds the actions that would loop, or make a second template. Such an
-// action has the word first.
+// keyword matches the leading keyword of actions that loop, or that define or call another template.
 var keyword = lazy.Regexp(`\{\{(?:-\s)?\s*(range|define|template|block|break|continue)\b`)
 
 func parseTemplate(text string) (*template.Template, error) {
@@ -113,8 +111,8 @@ func parseTemplate(text string) (*template.Template, error) {
 	return t, nil
 }
 
-// checkNode refuses every node that is not known to be harmless, and every name
-// that does not exist: also on a branch that no stack takes today.
+// checkNode refuses every node that is not known to be harmless, and every name that does not exist,
+// even in branches that no stack takes.
 func checkNode(node parse.Node) error {
 	switch n := node.(type) {
 	case *parse.ListNode:

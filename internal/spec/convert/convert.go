@@ -29,7 +29,7 @@ type Stack struct {
 	Secret    func(name string) bool // reports whether a name suggests a secret
 }
 
-// A Backend is where the state is. The zero Backend is a file beside the configuration.
+// A Backend is the location of the state. The zero Backend is a local file next to the configuration.
 type Backend struct {
 	Kind      string // local, s3 and so on
 	Config    map[string]any

@@ -8,7 +8,7 @@ import (
 	"cuelang.org/go/cue/token"
 )
 
-// cueField is a label as CUE writes it.
+// cueField formats name as a CUE label.
 func cueField(name string) string {
 	if ast.IsValidIdent(name) && !strings.HasPrefix(name, "_") && !strings.HasPrefix(name, "#") && !token.Lookup(name).IsKeyword() {
 		return name
@@ -16,10 +16,11 @@ func cueField(name string) string {
 	return literal.String.Quote(name)
 }
 
-// cueQuoted is text as CUE, raw where that is easier to read.
+// cueQuoted returns s as a CUE string literal, raw if that is easier to read.
 func cueQuoted(s string) string {
 	plain := literal.String.Quote(s)
-	if raw := `#"` + s + `"#`; strings.Contains(plain, `\"`) {
+	if strings.Contains(plain, `\"`) {
+		raw := `#"` + s + `"#`
 		if back, err := literal.Unquote(raw); err == nil && back == s {
 			return raw
 		}
@@ -27,13 +28,13 @@ func cueQuoted(s string) string {
 	return plain
 }
 
-// cueInner is text as it stands within the quotes.
+// cueInner escapes s for use inside a CUE string literal.
 func cueInner(s string) string {
 	quoted := literal.String.Quote(s)
 	return quoted[1 : len(quoted)-1]
 }
 
-// cueList is a list: on one line, if that is short.
+// cueList formats a CUE list, on one line if it is short.
 func cueList(elements []string) string {
 	if len(strings.Join(elements, ", ")) < 80 && !strings.Contains(strings.Join(elements, ""), "\n") {
 		return "[" + strings.Join(elements, ", ") + "]"
@@ -41,7 +42,7 @@ func cueList(elements []string) string {
 	return "[\n" + strings.Join(elements, ",\n") + ",\n]"
 }
 
-// cueStruct is a struct: on one line, if that is short.
+// cueStruct formats a CUE struct, on one line if it is short.
 func cueStruct(fields []string) string {
 	if len(fields) < 4 && len(strings.Join(fields, ", ")) < 80 && !strings.Contains(strings.Join(fields, ""), "\n") {
 		return "{" + strings.Join(fields, ", ") + "}"

@@ -9,7 +9,7 @@ import (
 	"github.com/assize-iac/assize/internal/spec/schema"
 )
 
-// itemText is a resource or data source.
+// itemText renders a resource or data source.
 func (c *converter) itemText(i *item) string {
 	kind := "#Resource"
 	if i.Mode == native.Data {

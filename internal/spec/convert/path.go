@@ -93,15 +93,15 @@ func (c *converter) enterModule(at scope, state native.ModuleState) {
 	}
 }
 
-// nameSteps and keys are how many of the steps of a scope are which.
+// nameSteps returns the steps that are names rather than keys.
 func nameSteps(all []step) []step {
 	return slices.DeleteFunc(slices.Clone(all), func(s step) bool { return s.key != nil })
 }
 
 func countKeys(all []step) int { return len(all) - len(nameSteps(all)) }
 
-// assignPaths gives every item its path: modules and keys are structs within structs, and
-// a name is the resource's own unless something else in its module has it too.
+// assignPaths gives every item its path: modules and keys are nested structs, and a name is the
+// resource's own unless something else in its module has it too.
 func (c *converter) assignPaths() {
 	claims := map[string]map[string]bool{}
 	for _, i := range c.items {

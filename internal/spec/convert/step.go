@@ -40,7 +40,7 @@ func parseSteps(address string) []step {
 	return all
 }
 
-// indexKey returns an index as a step has it.
+// indexKey converts an index to a step's key.
 func indexKey(index any) any {
 	if n, ok := index.(json.Number); ok {
 		i, err := n.Int64()

@@ -84,7 +84,7 @@ func (w *valueWriter) takeCandidate(candidate candidate) string {
 // accident.
 const partMin = 2
 
-// writeText is text, with references where it holds the values of candidates.
+// writeText renders a string, replacing the values of candidates with references.
 func (w *valueWriter) writeText(v string) string {
 	var parts []string
 	rest := v

@@ -121,7 +121,7 @@ func (c *converter) explainLiteral(address, what string, w *valueWriter, e nativ
 	}
 }
 
-// A tree is fields within fields, in the order in which they were first named.
+// A tree holds nested fields in insertion order.
 type tree struct {
 	step     step
 	text     string

@@ -11,8 +11,8 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// Schemas are those of all providers of a configuration, as "tofu providers
-// schema -json" prints them.
+// Schemas holds the schemas of all providers of a configuration, as "tofu providers schema -json"
+// prints them.
 type Schemas struct {
 	Providers map[string]*Provider // by source address
 }
@@ -26,7 +26,7 @@ type Provider struct {
 	Functions map[string]*Function
 }
 
-// A printed is a provider as the tools print it, with types that were not read.
+// printed is a provider schema as the tools print it, with its types not yet decoded.
 type printed struct {
 	Config    Schema                     `json:"provider"`
 	Resources map[string]json.RawMessage `json:"resource_schemas"`
@@ -79,7 +79,7 @@ type Nested struct {
 // A Mode is a nesting mode: how many objects there are and how they are indexed.
 type Mode string
 
-// The modes of nested objects. A group is a single one that is always there.
+// The nesting modes. A group is a single object that is always present.
 const (
 	Single Mode = "single"
 	Group  Mode = "group"

@@ -44,7 +44,7 @@ func (t *Type) UnmarshalJSON(data []byte) error {
 	return nil
 }
 
-// Scalar reports whether the values are text, numbers or truth.
+// Scalar reports whether the type is string, number or bool.
 func (t Type) Scalar() bool { return t.Name == "string" || t.Name == "number" || t.Name == "bool" }
 
 // settableCUE returns the CUE type of a value that a specification sets. at is the value's address as CUE
@@ -106,7 +106,7 @@ func markedStruct(at, content string) string {
 	return content
 }
 
-// fieldAddress and entry return the address of an attribute or entry of the value at an address.
+// fieldAddress returns the address of an attribute of the value at an address.
 func fieldAddress(at, name string) string {
 	if at == "" {
 		return ""

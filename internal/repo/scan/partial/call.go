@@ -30,7 +30,8 @@ func (s Scope) evalCall(e *hclsyntax.FunctionCallExpr) cty.Value {
 		extension = s.Functions.Function(name)
 	}
 	args := s.evalAll(e.Args...)
-	if last := len(args) - 1; e.ExpandFinal {
+	if e.ExpandFinal {
+		last := len(args) - 1
 		switch rest := args[last]; {
 		case isIterable(rest):
 			args = append(args[:last], rest.AsValueSlice()...)

@@ -8,9 +8,8 @@ import (
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 )
 
-// nestingMax bounds how deep brackets nest, and how many operators that nest by
-// themselves stand in one expression. The parser calls itself for each, and a
-// stack that overflows cannot be recovered from.
+// nestingMax limits the nesting of brackets and recursive operators in one expression. The parser
+// recurses for each, and a stack overflow cannot be recovered from.
 const nestingMax = 1000
 
 // TooDeep detects nesting that would exhaust the parser's stack. It tokenises only files that could
@@ -43,7 +42,7 @@ func TooDeep(data []byte, name string) (hcl.Range, bool) {
 	return hcl.Range{}, false
 }
 
-// tokensTooDeep is the exact answer for the native syntax.
+// tokensTooDeep is the exact nesting check for the native syntax.
 func tokensTooDeep(tokens hclsyntax.Tokens) (hcl.Range, bool) {
 	var open []hclsyntax.TokenType
 	row := 0

@@ -21,7 +21,7 @@ type Source struct {
 	Others     []string              // blocks with no equivalent in a specification
 }
 
-// A Lifecycle is the block of a resource.
+// A Lifecycle is a resource's lifecycle block.
 type Lifecycle struct {
 	True      []string // settings that are true
 	IgnoreAll bool
@@ -199,7 +199,7 @@ func (l *Lifecycle) readIgnoreChanges(expr hcl.Expression) {
 	l.Ignore = names
 }
 
-// Bracket is a key as an address has it.
+// Bracket formats an instance key as in a resource address.
 func Bracket(key any) string {
 	if text, ok := key.(string); ok {
 		return "[" + strconv.Quote(text) + "]"

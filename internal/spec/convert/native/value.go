@@ -30,7 +30,7 @@ func Prune(v any, n *schema.Nesting) any {
 	return v
 }
 
-// Flat is the objects in lists of lists of them.
+// Flat flattens nested lists into the objects that they contain.
 func Flat(v any) []map[string]any {
 	switch v := v.(type) {
 	case map[string]any:
