@@ -8,7 +8,7 @@ import (
 	"github.com/assize-iac/assize/internal/report/page"
 )
 
-// GitHub writes a result as workflow commands, one a line and nothing else. GitHub shows ten per
+// GitHub writes a result as workflow commands, one per line and nothing else. GitHub shows ten per
 // level and step, so evaluation errors come first, then denies, then warnings
 // (docs/reference/report.md#formats). A result without findings, notes or actions that passed
 // writes nothing: there is nothing to annotate.
@@ -31,7 +31,7 @@ func GitHub(w io.Writer, c api.Check, _ Options) error {
 			b.WriteString(page.Annotation("notice", "actions", p.Path+": "+text))
 		}
 	}
-	// One annotation a verdict, since GitHub shows so few.
+	// One annotation per verdict, since GitHub shows so few.
 	for _, v := range c.Policies {
 		if len(v.Notes) > 0 {
 			b.WriteString(page.Annotation("notice", v.Path, "plan "+planPath(c, v.Plan)+"\n"+noteLines(v)))
@@ -58,8 +58,7 @@ func annotationLevel(f api.Finding, weight weight) string {
 	}
 }
 
-// annotationText has everything that a log line would have: annotations are
-// read away from the log.
+// annotationText returns the finding's full text, because annotations are read without the log.
 func annotationText(f api.Finding) string {
 	text := findingSubject(f) + ": " + findingMessage(f)
 	if why := exceptionNote(f); why != "" {

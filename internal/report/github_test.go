@@ -46,7 +46,7 @@ func assertGitHub(t rapid.TB, c api.Check) {
 	}
 }
 
-// A workflowCommand is what GitHub's runner reads from a line of a log.
+// A workflowCommand is a command that GitHub's runner reads from a line of a log.
 type workflowCommand struct {
 	name       string
 	properties map[string]string

@@ -159,7 +159,7 @@ func (f failure) junitCase() junitCase {
 	}
 }
 
-// orElse keeps names from being empty: a case without one cannot be found.
+// orElse returns other if text is empty, because an unnamed test case cannot be found.
 func orElse(text, other string) string {
 	if text == "" {
 		return other
@@ -167,8 +167,8 @@ func orElse(text, other string) string {
 	return text
 }
 
-// escapeLines keeps the lines of a text: encoding/xml escapes each line break, so
-// that the file has none where a CI runner could look for a command.
+// escapeLines escapes text but keeps its line breaks. encoding/xml escapes those, so no line can start
+// a CI workflow command.
 func escapeLines(text string) string { return strings.Join(page.Paragraphs(text), "\n") }
 
 // countCases fills in the numbers from the cases, so that they cannot disagree.

@@ -13,8 +13,8 @@ import (
 	"github.com/assize-iac/assize/internal/report/page"
 )
 
-// The limits of a comment. All are bytes but the two of runes, because a byte
-// count is never less than whatever GitHub counts.
+// The limits of a comment. Apart from the two rune limits they are in bytes, because a byte count is
+// never less than whatever GitHub counts.
 const (
 	// A comment holds 65,536 characters; a caller adds a marker and a link.
 	commentMax  = 60_000
@@ -121,8 +121,7 @@ func (f failure) codeSpans() string {
 	return strings.Join(parts, " on ") + ": "
 }
 
-// findingEntries are a list of objects for each plan, with a list of findings
-// below each object.
+// findingEntries returns a list of objects for each plan, with a list of findings below each object.
 func findingEntries(c api.Check) []*entry {
 	var out []*entry
 	for _, s := range groupByPlan(c) {
@@ -249,12 +248,12 @@ func markdownNotes(all []string) string {
 	return b.String()
 }
 
-// pickEntries keeps entries in the order of their rank until one does not fit: a
-// warning never takes the place of a deny. It returns the room that is left.
+// pickEntries keeps entries in the order of their rank until one does not fit: a warning never takes
+// the place of a deny. It returns the remaining space.
 func pickEntries(all []*entry, room int) int {
 	byRank := slices.SortedStableFunc(slices.Values(all), func(a, b *entry) int { return a.rank - b.rank })
 	for _, e := range byRank {
-		// A header is paid for by the first entry that needs it.
+		// A header counts towards the size of the first entry that needs it.
 		cost := len(e.text)
 		for _, h := range e.under {
 			if !h.kept {

@@ -9,7 +9,7 @@ import (
 	"github.com/assize-iac/assize/internal/report/page"
 )
 
-// policyChangeMax is the room of changed policies in a comment, in bytes.
+// policyChangeMax is the size limit of the policy change section in a comment, in bytes.
 const policyChangeMax = 12_000
 
 // PolicyChangeSummary says how the proposed policies did, in words that contain no user text.
@@ -24,7 +24,7 @@ func PolicyChangeSummary(c v1.PolicyChange) string {
 	return strings.TrimSpace(text + " " + c.Note)
 }
 
-// PolicyChangeOutcome says what proposed policies change for a recent plan.
+// PolicyChangeOutcome describes the effect of proposed policies on a recent plan.
 func PolicyChangeOutcome(d api.Difference) string {
 	switch d {
 	case api.NewlyRefused:

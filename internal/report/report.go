@@ -55,8 +55,8 @@ func JSON(w io.Writer, c api.Check, _ Options) error {
 	return page.JSON(w, completeLists(c))
 }
 
-// completeLists replaces every nil list by an empty one: a reader may count on a
-// list wherever the type has one.
+// completeLists replaces every nil list by an empty one, so that JSON consumers never get null for a
+// list.
 func completeLists(c api.Check) api.Check {
 	c.Findings = append([]api.Finding{}, c.Findings...)
 	c.Plans = append([]api.PlanCheck{}, c.Plans...)

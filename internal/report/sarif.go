@@ -111,7 +111,7 @@ func SARIF(w io.Writer, c api.Check, o Options) error {
 		Invocations: []sarifInvocation{buildInvocation(c)},
 		Results:     []sarifResult{},
 	}
-	// The order of the result is kept: indices into it may be compared with JSON.
+	// Preserve the order of findings, so that indices match the JSON report.
 	weight, seen := weighPolicies(c), map[string]int{}
 	for _, f := range c.Findings {
 		r := sarifFinding(c, f, weight)

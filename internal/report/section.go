@@ -91,8 +91,8 @@ func describeInvocations(p api.PlanCheck) string {
 // maxIdleNotes is how many rules that selected nothing get a note each.
 const maxIdleNotes = 3
 
-// briefNotes returns the notes of a verdict for people. In a large rule set most rules
-// select nothing, and a line for each would bury the other notes.
+// briefNotes returns a verdict's notes, condensed for display. In a large rule set most rules select
+// nothing, and a line for each would bury the other notes.
 func briefNotes(v api.Verdict) []string {
 	idle := map[string]bool{}
 	for _, r := range v.Rules {
@@ -134,7 +134,7 @@ func CoverageNotes(verdicts []api.Verdict) (lines []string) {
 	return lines
 }
 
-// noteLines returns the notes of a verdict, one a line.
+// noteLines returns the notes of a verdict, one per line.
 func noteLines(v api.Verdict) string {
 	if len(v.Notes) == 0 {
 		return ""
@@ -312,8 +312,7 @@ func formatCounts(c api.Check) string {
 	return strings.Join(parts, ", ")
 }
 
-// policyLabel returns a policy with the digits that identify it. A policy that
-// could not be read has none.
+// policyLabel returns a policy's name and short digest. A policy that could not be read has no digest.
 func policyLabel(v api.Verdict) string {
 	if v.Digest == "" {
 		return page.Visible(v.Path)

@@ -17,7 +17,7 @@ func newWriter(o Options) writer {
 	return writer{page.New(o.pageOptions())}
 }
 
-// Text writes a result for people: plan by plan, address by address, denies first, then each
+// Text writes a human-readable result: plan by plan, address by address, denies first, then each
 // policy's result, then a summary line (docs/reference/report.md#formats).
 func Text(w io.Writer, c api.Check, o Options) error {
 	p := newWriter(o)
@@ -71,8 +71,7 @@ func NonBlocking(w io.Writer, findings []api.Finding) error {
 	return p.flushTo(w)
 }
 
-// Satisfied writes the line of one policy. Whatever the caller believes, only a
-// verdict that passed is called satisfied.
+// Satisfied writes the line of one policy. It reports "satisfied" only if the verdict passed.
 func Satisfied(w io.Writer, v api.Verdict) error {
 	p := newWriter(Options{})
 	p.writeVerdict(v)
@@ -210,7 +209,7 @@ func isAlreadyReported(c api.Check, f failure) bool {
 	return false
 }
 
-// writeHint writes the next thing to type.
+// writeHint writes the suggested next step.
 func (p writer) writeHint(hint string) {
 	if hint != "" {
 		p.Prose(2, 4, page.Plain, "hint: "+hint)

@@ -37,7 +37,7 @@ type row struct {
 	since           time.Time
 }
 
-// Add takes in the next event.
+// Add records the next event.
 func (b *Board) Add(e api.RolloutEvent) {
 	at, _ := time.Parse(time.RFC3339Nano, e.Time) // our own timestamp; an error only affects the displayed time
 	switch i, ok := b.at[e.Stack]; {
@@ -104,7 +104,7 @@ type look struct {
 	color   page.Color
 }
 
-// An urgency is how much a person needs to see a stack.
+// An urgency ranks a stack by how much it needs the user's attention.
 type urgency int
 
 const (

@@ -93,9 +93,8 @@ func (r *row) failureText() string {
 	return text
 }
 
-// Closing writes the last words on a rollout: the warnings, then every stack that
-// did not end well but those that were only skipped, with why, then the counts in one line
-// (docs/guides/rollouts.md#output).
+// Closing writes a rollout's final summary: the warnings, each unsuccessful stack with its reason
+// (except skipped ones), and a line of counts (docs/guides/rollouts.md#output).
 func Closing(w io.Writer, rollout api.Rollout, o Options) error {
 	p, rows := page.New(o.Options), rowsOf(rollout.Stacks)
 	for _, r := range rows {

@@ -9,7 +9,7 @@ import (
 	"github.com/assize-iac/assize/internal/report/page"
 )
 
-// Bounds of a summary: GitHub takes 1 MiB of a step, and a person less.
+// Summary limits. GitHub accepts 1 MiB per step, but a readable summary is smaller.
 const (
 	summaryMax = 400 << 10 // bytes of a list
 	nameMax    = 200       // characters

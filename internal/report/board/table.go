@@ -25,7 +25,7 @@ const (
 // status.
 var titles = [...]string{"wave", "stack", "status", "time", "changes", "findings"}
 
-// A cells is one line of a table. All of it is visible text.
+// cells is one table row. Its text is already escaped for display.
 type cells struct {
 	text  [len(titles)]string
 	color page.Color // of the status
@@ -170,7 +170,7 @@ func (c cells) writeRow(p *page.Page, widths [len(titles)]int, width int, title 
 	p.Line(0, line)
 }
 
-// writeFullLine is a line without columns.
+// writeFullLine writes a line without columns.
 func writeFullLine(p *page.Page, c page.Color, text string, width int) {
 	if width > 0 {
 		text = clipEnd(text, width)

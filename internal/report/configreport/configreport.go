@@ -219,7 +219,7 @@ func secretValues(e settings.Effective) []string {
 	return slices.Compact(out)
 }
 
-// Text writes the settings for people, one a line.
+// Text writes the settings as text, one per line.
 func Text(w io.Writer, c api.Config) error {
 	p := page.New(page.Options{})
 	p.Line(0, page.Visible(c.Stack))
@@ -237,8 +237,8 @@ func Text(w io.Writer, c api.Config) error {
 	return err
 }
 
-// valuesMax bounds the column of values: one long value must not push the origin
-// of every other out of sight.
+// valuesMax limits the width of the value column, so that one long value does not push the origins off
+// screen.
 const valuesMax = 60
 
 func settingLabel(s api.Setting) string {

@@ -12,7 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/report/page"
 )
 
-// MatrixMax is how many jobs GitHub Actions makes of one matrix.
+// MatrixMax is GitHub Actions' limit on jobs per matrix.
 const MatrixMax = 256
 
 // The limits of a step summary, of which GitHub shows 1 MiB; other commands of
@@ -49,10 +49,10 @@ func fileSlug(key string) string {
 	return fmt.Sprintf("%s-%x", strings.NewReplacer("/", "-", ":", "-").Replace(key), sum[:4])
 }
 
-// Outputs writes matrix, waves, affected and count as the outputs of a step of
-// GitHub Actions (docs/concepts/stacks.md#github-actions). Each is JSON on one line of its own,
-// between lines of the delimiter: a random word, which begins with a letter as
-// no such value does, so that no name can end a value and begin another.
+// Outputs writes matrix, waves, affected and count as the outputs of a step of GitHub Actions
+// (docs/concepts/stacks.md#github-actions). Each is one line of JSON between delimiter lines. The
+// delimiter is a random word that starts with a letter, unlike any value, so a name cannot inject
+// another output.
 func Outputs(w io.Writer, a api.Affected, stacks []api.Stack, delimiter string) error {
 	var b strings.Builder
 	keys := append([]string{}, slices.Concat(a.Waves...)...)

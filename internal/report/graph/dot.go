@@ -55,9 +55,8 @@ func dotStyle(n node) string {
 	return ""
 }
 
-// quoteDOT writes visible text as a string of DOT. A backslash is doubled,
-// because a label has escapes of its own: \N is the name of the node. Graphviz
-// reads entities of HTML in every label.
+// quoteDOT writes visible text as a DOT string. A backslash is doubled, because a label has escapes of
+// its own: \N is the name of the node. Graphviz decodes HTML entities in every label.
 func quoteDOT(text string) string {
 	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`, `&`, `&amp;`).Replace(text) + `"`
 }

@@ -17,7 +17,7 @@ type Picture struct {
 	Affected *api.Affected // nil without a comparison
 }
 
-// A Format is one way to draw a picture.
+// A Format is an output format for a graph.
 type Format struct {
 	Name  string
 	Write func(io.Writer, Picture, page.Options) error
@@ -91,7 +91,7 @@ func (p Picture) buildNodes() ([]node, []arrow) {
 		if isStack {
 			arrows = append(arrows, arrow{from, to, e.Kind})
 		}
-		// A stack that is called as a module calls as both.
+		// A stack that is also used as a module has call edges from both nodes.
 		if m, ok := modules[e.From]; ok && e.Kind == api.UsesModule {
 			arrows = append(arrows, arrow{m, to, e.Kind})
 		}

@@ -23,9 +23,8 @@ var pageCSS string
 //go:embed page.js
 var pageJS string
 
-// HTML writes one page with an interactive picture. It needs no network and may
-// not use one: its policy lets only its own script run and nothing be fetched.
-// Without scripts it is a list of the waves.
+// HTML writes a self-contained page with an interactive graph. Its content security policy allows only
+// its own script and no network access. Without scripts it shows a list of the waves.
 func HTML(w io.Writer, p Picture, _ page.Options) error {
 	out, err := p.executeTemplate("page")
 	if err == nil {
@@ -81,7 +80,7 @@ func hashOf(text string) string {
 	return "sha256-" + base64.StdEncoding.EncodeToString(sum[:])
 }
 
-// The page's data, with every text made visible. It is not a public interface: only the embedded
+// The page's data, with all text escaped for display. It is not a public interface: only the embedded
 // script reads it.
 type (
 	pageData struct {

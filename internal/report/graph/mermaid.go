@@ -52,9 +52,8 @@ func Mermaid(w io.Writer, p Picture, _ page.Options) error {
 	return err
 }
 
-// quoteMermaid writes visible text as a label. Everything that Mermaid, Markdown
-// or HTML could take for more than a letter is a character code, which is how
-// Mermaid escapes.
+// quoteMermaid writes visible text as a label. Characters that are special to Mermaid, Markdown or
+// HTML become Mermaid entity codes.
 func quoteMermaid(text string) string {
 	var b strings.Builder
 	b.WriteByte('"')

@@ -10,7 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/report/page"
 )
 
-// Stacks lists stacks, one a line: the key, the workspace, and the state's location, if the code
+// Stacks lists stacks, one per line: the key, the workspace, and the state's location, if the code
 // determines it. It ends with the directories that have resources but are not stacks
 // (docs/concepts/scan.md#unsupported-code).
 func Stacks(w io.Writer, stacks []api.Stack, stateless []string, o page.Options) error {
@@ -34,7 +34,7 @@ func Stacks(w io.Writer, stacks []api.Stack, stateless []string, o page.Options)
 		p.Line(0, "No stacks found.")
 	}
 	if len(stateless) > 0 {
-		p.Line(0, p.Paint(page.Dim, passedOver(stateless)))
+		p.Line(0, p.Paint(page.Dim, listSkippedDirs(stateless)))
 	}
 	_, err := p.WriteTo(w)
 	return err
@@ -43,8 +43,8 @@ func Stacks(w io.Writer, stacks []api.Stack, stateless []string, o page.Options)
 // namesMax is how many directories a line names.
 const namesMax = 5
 
-// passedOver lists the directories that users might expect among the stacks.
-func passedOver(dirs []string) string {
+// listSkippedDirs lists the directories that users might expect among the stacks.
+func listSkippedDirs(dirs []string) string {
 	if len(dirs) == 1 {
 		return "Skipped 1 directory with resources but no backend: " + page.Visible(dirs[0]) + "; add it to stacks.include to make it a stack"
 	}

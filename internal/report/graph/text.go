@@ -65,8 +65,8 @@ type forest struct {
 	later []int // nodes that were too deep to draw
 }
 
-// A twig is one line of a tree that is still to be drawn.
-type twig struct {
+// A treeLine is one line of a tree that is still to be drawn.
+type treeLine struct {
 	node   int
 	kind   api.EdgeKind // of the edge to the line above; "" for a root
 	indent string
@@ -83,7 +83,7 @@ func (t *forest) drawLater() {
 }
 
 func (t *forest) writeTree(root int) {
-	work := []twig{{node: root}}
+	work := []treeLine{{node: root}}
 	for len(work) > 0 {
 		at := work[len(work)-1]
 		work = work[:len(work)-1]
@@ -108,7 +108,7 @@ func (t *forest) writeTree(root int) {
 		}
 		t.Line(0, stem+t.nodeLabel(t.nodes[at.node], at.kind)+more)
 		for i := len(under) - 1; i >= 0; i-- {
-			work = append(work, twig{under[i].from, under[i].kind, indent, i == len(under)-1, at.depth + 1})
+			work = append(work, treeLine{under[i].from, under[i].kind, indent, i == len(under)-1, at.depth + 1})
 		}
 	}
 }

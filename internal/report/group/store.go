@@ -187,7 +187,8 @@ func (d Diffs) Trim(reviews []*v1.StackReview) {
 	rows := map[string]*budget.List{}
 	var byRank [ranks][]*budget.List
 	for _, use := range budget.Interleave(usesOf(lists)) {
-		if diff := d[use.Diff]; rows[use.Diff] == nil {
+		if rows[use.Diff] == nil {
+			diff := d[use.Diff]
 			rows[use.Diff] = &budget.List{Lines: diff.Rows}
 			byRank[RankOf(diff.Kinds)] = append(byRank[RankOf(diff.Kinds)], rows[use.Diff])
 		}

@@ -50,10 +50,10 @@ func isPrintable(r rune) bool {
 	return strconv.IsPrint(r)
 }
 
-// escapeRune spells a rune that cannot be shown. strconv would print the letters
-// without a glyph, hence the second case.
+// escapeRune escapes an unprintable rune. Non-ASCII runes always use the \u or \U form.
 func escapeRune(r rune) string {
-	if quoted := strconv.QuoteRuneToASCII(r); r < utf8.RuneSelf {
+	if r < utf8.RuneSelf {
+		quoted := strconv.QuoteRuneToASCII(r)
 		return quoted[1 : len(quoted)-1]
 	}
 	if r > 0xFFFF {
@@ -82,12 +82,12 @@ func Clip(text string, n int) string {
 	return string([]rune(text)[:n-1]) + "…"
 }
 
-// lineCommand is what GitHub's runner takes for a command at the start of a
-// line, after white space; colours must not hide it from us.
+// lineCommand matches a GitHub workflow command at the start of a line, after white space or colour
+// codes.
 var lineCommand = lazy.Regexp(`(?m)^((?:[ \t]|\x1b\[[0-9;]*m)*)::`)
 
-// bracketCommand is the older form of GitHub's runner, and those of Azure
-// Pipelines and TeamCity. They act anywhere in a line.
+// bracketCommand matches GitHub's older command syntax, and those of Azure Pipelines and TeamCity.
+// They act anywhere in a line.
 var bracketCommand = lazy.Regexp(`##(\w*)\[`)
 
 // Disarm makes text safe for the log of a CI job: no line of it is a workflow

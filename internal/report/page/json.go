@@ -11,7 +11,7 @@ import (
 // not parse. Terminal and log control sequences are escaped.
 func JSON(w io.Writer, v any) error { return writeJSON(w, v, "  ") }
 
-// JSONLine is [JSON] on one line, for documents that follow each other.
+// JSONLine is [JSON] on one line, for streams of documents.
 func JSONLine(w io.Writer, v any) error { return writeJSON(w, v, "") }
 
 func writeJSON(w io.Writer, v any, indent string) error {

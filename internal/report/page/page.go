@@ -40,7 +40,7 @@ type Page struct {
 // New returns an empty page.
 func New(o Options) *Page { return &Page{options: o} }
 
-// Paint colours a text that is already visible, where the reader wants it.
+// Paint colours already escaped text, if colour is enabled.
 func (p *Page) Paint(c Color, text string) string {
 	if !p.options.Color || text == "" || c == Plain {
 		return text
@@ -48,7 +48,7 @@ func (p *Page) Paint(c Color, text string) string {
 	return "\x1b[" + string(c) + "m" + text + "\x1b[0m"
 }
 
-// Line adds one line of text that is already visible.
+// Line adds one line of already escaped text.
 func (p *Page) Line(indent int, text string) {
 	text = strings.TrimRight(text, " ")
 	if text != "" {

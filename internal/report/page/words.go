@@ -55,7 +55,7 @@ func Tally(s api.Summary) string {
 	return strings.Join(parts, ", ")
 }
 
-// Plural is a number with its noun.
+// Plural formats a count with its noun in the singular or plural.
 func Plural(n int, noun string) string {
 	if n == 1 {
 		return "1 " + noun

@@ -153,7 +153,7 @@ func decodeAnyBase64(text string) (any, bool) {
 	return decoded, isJSON || strings.Contains(decoded, "\n")
 }
 
-// compressionChange says if a new base64 text is gzip, or only one of two.
+// compressionChange returns a note if a new base64 value is gzip-compressed, or if only one side of a change is.
 func compressionChange(before, after side) string {
 	isGzip := func(s side) bool { return strings.HasPrefix(s.value.(string), "H4sI") }
 	switch {

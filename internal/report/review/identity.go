@@ -2,8 +2,8 @@ package review
 
 import "strings"
 
-// A role is what a field tells a reviewer about the object that has it. Plans carry no
-// schema, so roles come from the names that providers and policy languages commonly use.
+// A role is a field's significance to a reviewer. Plans carry no schema, so roles come from the names
+// that providers and policy languages commonly use.
 type role int
 
 const (

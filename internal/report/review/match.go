@@ -50,8 +50,8 @@ func (b builder) matchElements(old, next []side) []match {
 	return interleaveMatches(m.matches, len(old), len(next))
 }
 
-// unmovedElements returns the equal elements that keep their order. Repeated values allow
-// several answers, of which the one that keeps the indices shows a change where it is.
+// unmovedElements returns the equal elements that keep their order. Repeated values allow several
+// matchings; the one that preserves indices shows a change at its real position.
 func unmovedElements(old, next []string) []match {
 	var inPlace []match
 	for i := range min(len(old), len(next)) {

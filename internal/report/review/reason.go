@@ -31,7 +31,7 @@ func Reason(word string) (words string, known bool) {
 	case "delete_because_no_move_target":
 		return "a moved block takes it to an address that is not in the configuration", true
 
-	// Why OpenTofu 1.12 forgets one instead of destroying it.
+	// Why OpenTofu 1.12 forgets an object instead of destroying it.
 	case "forgot_because_lifecycle_destroy_in_state":
 		return "lifecycle.destroy was false when it was last applied", true
 	case "forgot_because_lifecycle_destroy_in_config":

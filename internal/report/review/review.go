@@ -126,7 +126,7 @@ func kindsOf(c *plan.Change) (kinds []string) {
 	return kinds
 }
 
-// objectName tells a deposed object from the current one, whose address it shares.
+// objectName distinguishes a deposed object from the current one, whose address it shares.
 func (b builder) objectName(address, deposed string) string {
 	if deposed == "" {
 		return b.safeAddress(address)
@@ -171,7 +171,8 @@ func (b builder) changeItem(c *plan.Change, kinds ...string) Item {
 }
 
 func (b builder) changeNotes(c *plan.Change) (notes []string) {
-	if reason, _ := Reason(c.Reason); c.Reason != "" {
+	if c.Reason != "" {
+		reason, _ := Reason(c.Reason)
 		notes = append(notes, cmp.Or(reason, b.safeText(c.Reason)))
 	}
 	if c.Deposed != "" {

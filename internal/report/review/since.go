@@ -89,7 +89,8 @@ func (b builder) differenceItem(address string, names [2]string, pair compare.Pa
 		}
 		d.plannedValues(pair)
 	}
-	if it.Lines, it.Omitted = d.lines, d.omitted; len(it.Lines)+len(it.Notes) == 0 {
+	it.Lines, it.Omitted = d.lines, d.omitted
+	if len(it.Lines)+len(it.Notes) == 0 {
 		it.Notes = []string{"sensitive values or their marks may differ"}
 	}
 	return it

@@ -57,11 +57,11 @@ func Plan(w io.Writer, p *plan.Plan, o Options) error {
 // not be found.
 func (s planSheet) safeText(text string) string { return page.Visible(s.plan.Redact(text)) }
 
-// safeAddress is like said for a plan address, which it redacts as findings do
+// safeAddress escapes a plan address for display, and redacts it as findings do
 // (docs/reference/plans.md#sensitive-values).
 func (s planSheet) safeAddress(text string) string { return page.Visible(s.plan.RedactAddress(text)) }
 
-// safeAddresses joins several.
+// safeAddresses applies safeAddress to each address and joins the results.
 func (s planSheet) safeAddresses(texts []string) string {
 	var out []string
 	for _, text := range texts {
@@ -137,7 +137,7 @@ func (s planSheet) writeCounts() {
 	s.Line(0, line+".")
 }
 
-// writeModules lists where code comes from, one line a call.
+// writeModules lists module sources, one line per call.
 func (s planSheet) writeModules() {
 	if len(s.plan.Modules) == 0 {
 		return
@@ -152,7 +152,7 @@ func (s planSheet) writeModules() {
 	}
 }
 
-// writeChecks lists those that do not pass; a check that passed needs no reader.
+// writeChecks lists the checks that did not pass.
 func (s planSheet) writeChecks() {
 	passed, titled := 0, false
 	for _, c := range s.plan.Checks {
@@ -174,7 +174,7 @@ func (s planSheet) writeChecks() {
 	}
 }
 
-// describeStatus puts the status of a check into words; a new one is shown as it is.
+// describeStatus describes a check's status. An unknown status is shown verbatim.
 func describeStatus(word string) string {
 	switch word {
 	case "fail":

@@ -25,8 +25,8 @@ import (
 
 var update = flag.Bool("update", false, "write the golden files")
 
-// TestRealPlans pins what is shown of every plan in testdata/plans that can be
-// evaluated, and that no secret of any is in it.
+// TestRealPlans pins the output for every usable plan in testdata/plans, and checks that it contains
+// no secret.
 func TestRealPlans(t *testing.T) {
 	t.Parallel()
 	files, err := filepath.Glob("../../../testdata/plans/*.json")

@@ -182,7 +182,8 @@ func formatRanges(lines []int) string {
 		for j+1 < len(lines) && lines[j+1] == lines[j]+1 {
 			j++
 		}
-		if part := fmt.Sprint(lines[i]); j == i {
+		part := fmt.Sprint(lines[i])
+		if j == i {
 			parts = append(parts, part)
 		} else {
 			parts = append(parts, fmt.Sprintf("%s-%d", part, lines[j]))
