@@ -19,9 +19,9 @@ import (
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
-// afterwards limits reading the state after an interrupted apply. The user wants to exit, but also
+// stateReadTimeout limits reading the state after an interrupted apply. The user wants to exit, but also
 // needs to know the result.
-const afterwards = 30 * time.Second
+const stateReadTimeout = 30 * time.Second
 
 // Prepare initialises the directory for an apply, with exactly the locked modules and providers.
 func (s *Stack) Prepare(ctx context.Context) error {
@@ -146,7 +146,7 @@ func (s *Stack) stateAfterApply(ctx context.Context, v *Saved) (*api.State, erro
 // stateAfter reads the state even when the command before was interrupted.
 func (s *Stack) stateAfter(ctx context.Context) (*api.State, []byte, error) {
 	s.reportStep("reading the state")
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), afterwards)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stateReadTimeout)
 	defer cancel()
 	session := s.Session
 	session.Force = nil // a user who insisted has already had that

@@ -66,8 +66,8 @@ func (s *Stack) hashConfiguration() (digest string, files map[string]string, err
 // filesMax limits the files listed in a warrant: enough for a reader, and small next to the plan.
 const filesMax = 300
 
-// isConfiguration is the tools' own notion of it: hidden files and those that
-// editors leave behind are not read.
+// isConfiguration reports whether the tools load the file as configuration. They skip hidden files and
+// editor backups.
 func isConfiguration(name string) bool {
 	if strings.HasPrefix(name, ".") || strings.HasSuffix(name, "~") || strings.HasPrefix(name, "#") && strings.HasSuffix(name, "#") {
 		return false

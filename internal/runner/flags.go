@@ -11,7 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// Arguments are the flags as the tool takes them and a warrant keeps them.
+// Arguments returns the flags as command-line arguments, the form in which a warrant stores them.
 func Arguments(f plan.Flags) []string {
 	args := []string{}
 	if f.Destroy {
@@ -81,7 +81,7 @@ func (s *Stack) checkSavable(file string) error {
 		}
 	}
 	dir := filepath.Dir(plan)
-	if dir == s.homeDir() || dir == s.PrivateDir() { // made when it is needed
+	if dir == s.homeDir() || dir == s.PrivateDir() { // created on demand
 		return nil
 	}
 	if info, err := os.Stat(dir); err != nil || !info.IsDir() {

@@ -85,7 +85,9 @@ func (s *Stack) Hook(ctx context.Context, name string, h HookRun) error {
 // not read as that of the apply.
 func (s *Stack) PostApply(ctx context.Context, runID string, v *Saved, planJSON []byte) error {
 	unitErr := s.lateHookError(diagnostic.AppliedBut, "fix the hook, then plan and apply again: a unit's hooks also run without changes")
-	return cmp.Or(unitErr, s.runPostApply(ctx, HookRun{RunID: runID, PlanJSON: planJSON, PlanFile: v.copy}))
+	// The apply succeeded, so the hook runs even if the unit's hook failed.
+	hookErr := s.runPostApply(ctx, HookRun{RunID: runID, PlanJSON: planJSON, PlanFile: v.copy})
+	return cmp.Or(unitErr, hookErr)
 }
 
 func (s *Stack) runPostApply(ctx context.Context, h HookRun) error {

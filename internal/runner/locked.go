@@ -32,7 +32,7 @@ func (s *Stack) returnGained(dir string) error {
 	return nil
 }
 
-// lockedProvider is the part of a lock file about one provider, as the tools write it.
+// lockedProvider matches one provider block of a lock file, as the tools format it.
 var lockedProvider = lazy.Regexp(`(?ms)^provider "([^"]+)" \{$.*?^\}\n`)
 
 // mergeLockFile returns was if now changes no provider, and otherwise now plus the entries that only was

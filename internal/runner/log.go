@@ -76,7 +76,7 @@ func lastEntry(f *os.File) (identity.Entry, int64, error) {
 	return last, int64(end) + 1, nil
 }
 
-// Entries are those of the stack's log, verified from the first to the last.
+// Entries verifies the stack's whole log and returns its entries.
 func (s *Stack) Entries() ([]identity.Entry, error) {
 	path := filepath.Join(s.homeDir(), logName)
 	data, err := readRegular(path)

@@ -138,8 +138,8 @@ func (s *Stack) hashModules(b api.Binding) (map[string]string, error) {
 	return digests, err
 }
 
-// isRemote tells the modules that the tool copies into its own directory. The
-// root module has no source.
+// isRemote reports whether the tool copies the module into its data directory. The root module has no
+// source.
 func (m module) isRemote() bool {
 	return m.Source != "" && !strings.HasPrefix(m.Source, "./") && !strings.HasPrefix(m.Source, "../") && !filepath.IsAbs(m.Source)
 }

@@ -75,9 +75,8 @@ func (s *Stack) keyString() string {
 	return stack.Key{Path: cmp.Or(s.settings.Path, "."), Instance: s.settings.Instance}.String()
 }
 
-// selectedWorkspace returns the workspace that the settings select, "" where they leave it to
-// the user. A backend that the settings configure may have been left on another
-// one.
+// selectedWorkspace returns the workspace that the settings select, or "" if they leave it to the
+// user. A backend that the settings configure may have been left on another one.
 func (s *Stack) selectedWorkspace() string {
 	if s.settings.Workspace != "" {
 		return s.settings.Workspace
@@ -119,10 +118,9 @@ func (s *Stack) environFor(mode settings.Mode) []string {
 	return append(env, s.restoredVars...)
 }
 
-// asPlanned is the tool in the environment of the mode that a plan was made in.
-// The values of a plan are frozen in its file, so it is them that an apply
-// compares, while the tool runs with the apply's, which reach ephemeral variables
-// and providers alone (docs/concepts/warrant.md#bound-inputs).
+// asPlanned returns the tool with the environment of the plan's mode. An apply compares those values,
+// because they are frozen in the plan file. The tool itself runs with the apply's environment, which
+// affects only ephemeral variables and providers (docs/concepts/warrant.md#bound-inputs).
 func (s *Stack) asPlanned(b api.Binding) tofu.Tool {
 	tool := s.Session.Tool
 	if s.process != nil {

@@ -48,7 +48,7 @@ func (s *Stack) repeatedFlags(earlier plan.Flags) (plan.Flags, error) {
 	return earlier, err
 }
 
-// scopeFlags returns what options say about the objects that a plan covers.
+// scopeFlags returns the flags in options that select the objects that a plan covers.
 func (s *Stack) scopeFlags(options tofu.Options) (f plan.Flags, err error) {
 	f = plan.Flags{
 		Destroy: options.Enabled("-destroy", false), RefreshOnly: options.Enabled("-refresh-only", false),

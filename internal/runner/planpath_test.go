@@ -74,8 +74,7 @@ func TestPipeIsRefused(t *testing.T) {
 	}
 }
 
-// A pipe is refused before the tool, which would wait for a writer, is started
-// for anything but its version.
+// A pipe is rejected before any tool command except version, because the tool would wait for a writer.
 func TestPipeIsNotInitialised(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"pipe.tf", "pipe.tf.json", "pipe.auto.tfvars", "terraform.tfvars.json", "prod.tfvars", ".terraform.lock.hcl", "terraform.tfstate", "mod/pipe.tf"} {

@@ -252,7 +252,7 @@ func TestCacheSelection(t *testing.T) {
 	e.prepareAndPlan(st)
 }
 
-// Waiting for another process ends with an interrupt.
+// An interrupt ends the wait for another process.
 func TestInterruptedWhileWaiting(t *testing.T) {
 	t.Parallel()
 	e := newCheckout(t, map[string]string{"s/main.tf": ""})

@@ -58,7 +58,7 @@ func (p *privateDir) close() {
 	if p.lock != nil {
 		p.lock.Close()
 	}
-	// A failure here leaves what the next run sweeps up.
+	// If this fails, the next run removes the leftovers.
 	_ = os.RemoveAll(p.path)
 }
 
@@ -91,7 +91,7 @@ func (s *Stack) makePrivateDir() (string, error) {
 // instancesName is the directory that holds each instance's home, named after the instance.
 const instancesName = "instances"
 
-// prepareHome makes the stack's home, private.
+// prepareHome creates the stack's home directory with owner-only access.
 func (s *Stack) prepareHome() (string, error) {
 	home, err := s.makePrivateDir()
 	if err != nil || s.settings.Instance == "" {
@@ -128,7 +128,7 @@ func makePrivate(home string) error {
 	return nil
 }
 
-// refuseLinks looks at every directory down to the stack's home.
+// refuseLinks rejects a symlink at every directory down to the stack's home.
 func (s *Stack) refuseLinks() error {
 	for _, dir := range []string{s.PrivateDir(), filepath.Dir(s.homeDir()), s.homeDir()} {
 		if dir == s.Dir() {
@@ -163,10 +163,10 @@ func keepFromGit(path string) error {
 	return writePrivateFile(strings.NewReader(ignoreText), path)
 }
 
-// ignoreText leaves the hooks to git: a stack may be the root.
+// ignoreText ignores everything but hooks, because a stack may be at the repository root.
 const ignoreText = "*\n!/hooks/\n!/hooks/*\n"
 
-// claimedName is the name that [Saved.Claim] gives a warrant for a moment.
+// claimedName matches the temporary name that [Saved.Claim] gives a warrant.
 var claimedName = lazy.Regexp(`\.warrant\.json\.[A-Z2-7]{26}$`)
 
 // sweepLeftovers removes the leftovers of killed processes from Assize's own directory.

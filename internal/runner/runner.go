@@ -113,7 +113,7 @@ type Planned struct {
 	StateUpdate string // without Changes; see [Stack.StateUpdate]
 	HookUpdate  string // without either; see [Stack.HookUpdate]
 
-	Conditional bool // it was made in an overlay
+	Conditional bool // planned in an overlay
 
 	Warnings []string
 

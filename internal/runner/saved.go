@@ -135,7 +135,7 @@ func (s *Stack) Save(p *Planned, file string, warrant []byte) error {
 // writePrivateFile atomically writes a file that only its owner can read. It does not follow a link at path.
 func writePrivateFile(r io.Reader, path string) error { return writeFileWithMode(0o600, r, path) }
 
-// writeFileWithMode is place for a file that others may read.
+// writeFileWithMode writes a file with the given mode, for files that other users may read.
 func writeFileWithMode(mode fs.FileMode, r io.Reader, path string) error {
 	tmp, err := filelock.Create(filepath.Join(filepath.Dir(path), tempFilePrefix+rand.Text()), os.O_EXCL)
 	if err != nil {
@@ -180,7 +180,7 @@ type Saved struct {
 // Close removes the private copy.
 func (v *Saved) Close() { v.private.close() }
 
-// Take takes up the plan saved in file.
+// Take opens the plan saved in file.
 func (s *Stack) Take(file string) (*Saved, error) {
 	v := &Saved{beside: s.companionFiles(file)}
 	v.plan, v.warrant = s.Files(file)
@@ -251,9 +251,9 @@ func copyFile(from, to string) (digest string, err error) {
 	return formatDigest(h), nil
 }
 
-// Claim consumes the saved plan: of two applies at once only one gets it, and
-// a warrant under which an apply has begun cannot be used again, however the
-// apply ends (docs/concepts/warrant.md#apply-steps).
+// Claim consumes the saved plan: only one of several concurrent applies gets it, and a warrant under
+// which an apply has begun cannot be used again, however the apply ends
+// (docs/concepts/warrant.md#apply-steps).
 func (v *Saved) Claim() error {
 	if f, err := filelock.Open(v.warrant); err == nil {
 		defer f.Close()

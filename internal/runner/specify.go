@@ -28,7 +28,7 @@ const (
 	configName = "main.tf.json"
 )
 
-// WorkingDir is where the tool works for a stack in dir.
+// WorkingDir returns the tool's working directory for the stack in dir.
 func WorkingDir(dir string) string {
 	if spec.In(dir) {
 		return filepath.Join(dir, dirName, specName)
@@ -293,7 +293,10 @@ func (s *Stack) fetchSchemas(ctx context.Context, required spec.Required) (print
 	defer unlock()
 	session := s.Session
 	session.Dir, session.Variables = s.schemaWorkDir(), nil
-	if err := cmp.Or(makePrivate(session.Dir), s.refuseOthers(session.Dir)); err != nil {
+	if err := makePrivate(session.Dir); err != nil {
+		return printed, err
+	}
+	if err := s.refuseOthers(session.Dir); err != nil {
 		return printed, err
 	}
 	session.Tool.Env = append(slices.Clone(session.Tool.Environ()), "TF_DATA_DIR="+filepath.Join(session.Dir, ".terraform"))

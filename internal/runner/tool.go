@@ -16,7 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
-// toolSelection is what a stack remembers about the selection of its tool.
+// toolSelection records how a stack's tool was selected.
 type toolSelection struct {
 	choice   selection.Choice
 	planned  api.Tool // of the saved plan that is about to be applied

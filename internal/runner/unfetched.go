@@ -18,15 +18,15 @@ import (
 	"github.com/assize-iac/assize/internal/repo/scan"
 )
 
-// unfetched is what the checkout lacks. The tool takes a submodule that is not checked out
-// for an empty module, and an LFS pointer for the file's content (docs/reference/checkout.md#local-checkouts).
+// unfetched lists the content missing from the checkout. The tool takes a submodule that is not checked out for
+// an empty module, and an LFS pointer for the file's content (docs/reference/checkout.md#local-checkouts).
 type unfetched struct {
 	git.Unfetched
 	stack *Stack
 }
 
-// checkFetched refuses a stack that calls a module in a submodule that is not checked out.
-// The result checks the plan for what only that can show.
+// checkFetched refuses a stack that calls a module in a submodule that is not checked out. The result
+// checks the plan for missing content that only it can reveal.
 func (s *Stack) checkFetched(ctx context.Context) (u unfetched, err error) {
 	u.stack = s
 	root := realPath(s.checkoutRoot())

@@ -37,7 +37,7 @@ type unit struct {
 	command   []string
 	atCommand bool
 	calledAt  time.Time // of the last pause
-	env       []string  // what the session has taken over
+	env       []string  // variables copied into the session
 	outputs   unitrun.Outputs
 	expected  unitrun.Outputs   // in a destroy; see [unitrun.Run.ExpectedOutputs]
 	secrets   []any             // see [unitrun.Run.Outputs]

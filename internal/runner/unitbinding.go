@@ -22,8 +22,8 @@ import (
 // This file binds a plan to a unit (docs/guides/terragrunt-runs.md#applying). The module, the generated
 // files and the inputs are in the working directory and the environment, like those of any stack.
 
-// unitOrigin returns the names of what a new plan of a unit binds. A hook names its outputs as
-// well as its script, so files that Git does not track count only if they are configuration.
+// unitOrigin returns the names of the inputs that a new plan of a unit binds. A hook names its outputs
+// as well as its script, so files that Git does not track count only if they are configuration.
 func (s *Stack) unitOrigin() *api.BoundUnit {
 	if s.unit == nil {
 		return nil

@@ -87,8 +87,8 @@ func (s *Stack) FinishUnit(ctx context.Context, result error) {
 	}
 }
 
-// lateHookError records and returns the failure of a hook that followed the tool's success, or
-// returns nil. prefix says what has succeeded.
+// lateHookError records and returns the failure of a hook that followed the tool's success, or returns
+// nil. prefix names the step that succeeded.
 func (s *Stack) lateHookError(prefix, hint string) error {
 	if s.unit == nil || s.unit.lateFailure == nil {
 		return nil

@@ -105,7 +105,7 @@ func (s *Stack) setUnitEnv(entry string) {
 	s.Session.Tool.Env = append(slices.Clip(s.Session.Tool.Environ()), entry)
 }
 
-// RestoreUnitEnv repeats what the session has taken over, after the caller has reset its environment.
+// RestoreUnitEnv reapplies the unit's variables to the session, after the caller has reset its environment.
 func (s *Stack) RestoreUnitEnv() {
 	if s.unit != nil {
 		s.Session.Tool.Env = slices.Concat(s.Session.Tool.Environ(), s.unit.env)

@@ -307,5 +307,6 @@ func (s *Stack) importIntoUnit(ctx context.Context, run func() error) error {
 	err := run()
 	restore()
 	s.FinishUnit(ctx, err)
-	return cmp.Or(err, s.lateHookError("the object was imported, but ", "fix the hook and run its command yourself; do not repeat the import"))
+	hookErr := s.lateHookError("the object was imported, but ", "fix the hook and run its command yourself; do not repeat the import")
+	return cmp.Or(err, hookErr)
 }

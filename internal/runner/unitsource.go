@@ -22,7 +22,7 @@ func followsBranch(address string) bool {
 	return gitSource().MatchString(address) && !pinnedRef().MatchString(values.Get("ref")) && (query != "" || !strings.HasSuffix(base, "*"))
 }
 
-// sourceWarnings says that a checkout may plan older code than a remote run, which has no cache.
+// sourceWarnings warns that a checkout may plan older code than a remote run, which has no cache.
 func (s *Stack) sourceWarnings() []UnitWarning {
 	updates, _ := strconv.ParseBool(s.Session.Tool.Getenv("TG_SOURCE_UPDATE"))
 	if !s.unit.hadCache || updates || s.Remote.Reserved != nil || !slices.ContainsFunc(s.unit.scanned.Source.Addresses, followsBranch) {

@@ -31,7 +31,8 @@ func (s *Stack) unitProgram() selection.Claim {
 	return selection.Claim{}
 }
 
-// unitTool returns the tool behind [Stack.unitProgram]. Until the program has run, its name tells.
+// unitTool returns the tool behind [Stack.unitProgram]. Until the program has run, the tool is
+// inferred from its name.
 func (s *Stack) unitTool() selection.Claim {
 	claim := s.unitProgram()
 	for _, tool := range []string{selection.Tofu, selection.Terraform} {

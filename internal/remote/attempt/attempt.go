@@ -51,7 +51,7 @@ const (
 	FileMax     = 100_000_000
 )
 
-// Bootstrap is what an executor writes to a runner's standard input, or to the file that
+// Bootstrap is the message that an executor writes to a runner's standard input, or to the file that
 // follows [Argument].
 type Bootstrap struct {
 	Server string `json:"server"` // URL

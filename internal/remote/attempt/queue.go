@@ -112,7 +112,7 @@ type PinTool struct {
 // Route returns the method and path.
 func (PinTool) Route() string { return "POST /agent/tool" }
 
-// Requirements are what a worker mounts in a local sandbox.
+// Requirements list the dependencies that a worker mounts in a local sandbox.
 type Requirements struct {
 	Tool      Pin      `json:"tool"`
 	Providers []string `json:"providers"` // digests

@@ -39,8 +39,8 @@ func connect(ctx context.Context, address string, in io.Reader, out io.Writer) e
 	defer conn.Close()
 	go func() {
 		_, _ = io.Copy(conn, in) // the other direction reports a broken connection
-		if half, ok := conn.(interface{ CloseWrite() error }); ok {
-			_ = half.CloseWrite()
+		if closer, ok := conn.(interface{ CloseWrite() error }); ok {
+			_ = closer.CloseWrite()
 		}
 	}()
 	if _, err := io.Copy(out, conn); err != nil {

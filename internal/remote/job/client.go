@@ -144,7 +144,7 @@ func (c *client) tryRequest(ctx context.Context, r request) (temporary bool, err
 	return body.broken.Load(), err
 }
 
-// A responseBody tells a broken connection from invalid content.
+// A responseBody distinguishes a broken connection from invalid content.
 type responseBody struct {
 	io.Reader
 	broken atomic.Bool

@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// committedData is what a committed .terraform directory tells the bare tool about the state.
+// committedData holds the state settings that the tool would read from a committed .terraform directory.
 type committedData struct {
 	Workspace string `json:"-"`
 	Backend   struct {

@@ -85,8 +85,8 @@ func (j *job) listOriginal() (err error) {
 	return err
 }
 
-// saveGenerated uploads what the plan did to files, such as the output of an archive_file
-// data source. saved is the plan's archive.
+// saveGenerated uploads the plan's file changes, such as the output of an archive_file data source.
+// saved is the plan's archive.
 func (j *job) saveGenerated(before map[string]fileVersion, saved []byte) error {
 	if j.Request.PlanOnly {
 		return nil

@@ -13,9 +13,9 @@ import (
 )
 
 const (
-	logInterval = 50 * time.Millisecond // between chunks that are not full
-	logPatience = 30 * time.Second
-	truncated   = "\n[The log exceeds 100 MB; the rest is not shown.]\n"
+	logInterval     = 50 * time.Millisecond // between chunks that are not full
+	logFlushTimeout = 30 * time.Second
+	truncated       = "\n[The log exceeds 100 MB; the rest is not shown.]\n"
 )
 
 // A spooledLog sends output to the server in order. It buffers on disk, so a writer
@@ -93,7 +93,7 @@ func (l *spooledLog) Close() error {
 		select {
 		case err := <-l.done:
 			return errors.Join(err, l.writeErr)
-		case <-time.After(logPatience):
+		case <-time.After(logFlushTimeout):
 			if sent == l.sent.Load() && outages == l.server.outages.Load() {
 				return errors.New("the server accepts no output")
 			}

@@ -49,11 +49,7 @@ func (j *job) planPhase(ctx context.Context) error {
 	if err := j.configurePlan(ctx); err != nil {
 		return err
 	}
-	if err := j.withModuleAccess(func() error { return j.runInit(ctx) }); err != nil {
-		return err
-	}
-	j.addSecrets(nil) // with the text of the modules that init installed
-	if err := cmp.Or(j.checkStateTool(ctx), j.checkUploadedReads()); err != nil {
+	if err := j.initAndCheck(ctx); err != nil {
 		return err
 	}
 	if err := j.forceUnlock(ctx); err != nil {
@@ -87,6 +83,18 @@ func (j *job) planPhase(ctx context.Context) error {
 		j.stack.RedactWithoutPlan(ctx, j.planFile(), j.showPlan)
 	}
 	return err
+}
+
+// initAndCheck runs init, then the checks that need the backend and the installed modules.
+func (j *job) initAndCheck(ctx context.Context) error {
+	if err := j.withModuleAccess(func() error { return j.runInit(ctx) }); err != nil {
+		return err
+	}
+	j.addSecrets(nil) // with the text of the modules that init installed
+	if err := j.checkStateTool(ctx); err != nil {
+		return err
+	}
+	return j.checkUploadedReads()
 }
 
 // savePlan checks the new plan and uploads it, with the files that changed since before.

@@ -2,7 +2,6 @@ package job
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -24,8 +23,8 @@ import (
 // preparedDeletions is the entry of [run.FilePrepared] that lists the files which the hook removed.
 const preparedDeletions = ".assize-deleted.json"
 
-// savePrepared uploads what the pre-plan hook did to files, so that checks see the code that
-// is planned, as they do in a checkout.
+// savePrepared uploads the pre-plan hook's file changes, so that checks see the code that is planned,
+// as they do in a checkout.
 func (j *job) savePrepared(before map[string]fileVersion) error {
 	after, err := j.listTree()
 	if err != nil {
@@ -46,7 +45,10 @@ func (j *job) savePrepared(before map[string]fileVersion) error {
 		return nil
 	}
 	list, _ := json.Marshal(deleted) // strings cannot fail
-	if err := cmp.Or(j.tree.RemoveAll(preparedDeletions), j.tree.WriteFile(preparedDeletions, list, 0o600)); err != nil {
+	if err := j.tree.RemoveAll(preparedDeletions); err != nil {
+		return err
+	}
+	if err := j.tree.WriteFile(preparedDeletions, list, 0o600); err != nil {
 		return err
 	}
 	err = j.uploadArchive(run.FilePrepared, j.tree, append(written, preparedDeletions))

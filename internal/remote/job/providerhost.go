@@ -99,7 +99,7 @@ func (j *job) configureHost() error {
 	return nil
 }
 
-// hostUse tells the later phases how the plan went.
+// hostUse returns the provider host's outcome in the plan, for later phases.
 func (j *job) hostUse() run.HostUse {
 	switch {
 	case j.session.Host.Refusal != nil:

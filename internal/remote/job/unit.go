@@ -35,7 +35,7 @@ const (
 	sourceFile    = dataDir + "/assize-source.tar.gz"  // a remote source, which the apply may be unable to download
 )
 
-// A unitRecord is what the apply of a unit needs to know of its plan.
+// A unitRecord holds the data that a unit's apply needs from its plan.
 type unitRecord struct {
 	Binding api.Binding `json:"binding"`
 	Dir     string      `json:"dir"`   // the working directory, in the tree
@@ -340,8 +340,8 @@ func (j *job) inTree(file string) string {
 	return file
 }
 
-// refuseUploadedUnit refuses an upload that would run without its Terragrunt configuration. What
-// the tool uploads for a cloud block is Terragrunt's working directory, which needs none.
+// refuseUploadedUnit refuses an upload that would run without its Terragrunt configuration. For a
+// cloud block, the tool uploads Terragrunt's working directory, which needs none.
 func (j *job) refuseUploadedUnit() error {
 	config, err := j.uploadedSettings()
 	if err != nil || !terragrunt.IsUnit(j.tree.FS(), j.dir) {

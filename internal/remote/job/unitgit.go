@@ -9,10 +9,10 @@ import (
 	"strings"
 )
 
-// This file makes the tree look like a clone to a Terragrunt unit, although it is no Git checkout.
+// This file makes the tree look like a clone to a Terragrunt unit, although it is not a Git checkout.
 
-// gitScript answers the Git commands that ask for the root, the commit, the branch or the origin. It
-// notes any other that needs a checkout. Downloads in the caches are repositories of their own.
+// gitScript emulates the Git commands that ask for the root, the commit, the branch or the origin. It
+// records any other that needs a checkout. Downloads in the caches are repositories of their own.
 const gitScript = `
 PATH=$search
 here=$(pwd -P)/
@@ -46,7 +46,7 @@ git rev-parse --git-dir >/dev/null 2>&1 || [ -n "$TG_CTX_HOOK_NAME" ] || printf 
 exec git "$@"
 `
 
-// A checkout holds the answers of [gitScript]. An empty one is unknown.
+// A checkout holds the values that [gitScript] prints. An empty value is unknown.
 type checkout struct{ root, commit, branch, origin string }
 
 // nameTree gives the tree the repository's name, from which units derive state keys and tags.

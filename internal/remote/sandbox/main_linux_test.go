@@ -21,7 +21,7 @@ import (
 	"time"
 )
 
-// commands are what the test binary can do as a child process.
+// commands are the test binary's entry points as a child process.
 var commands = map[string]func(args []string) error{
 	"sh": func(args []string) error {
 		input, _ := io.ReadAll(os.Stdin)

@@ -127,8 +127,8 @@ func joinConnections(client net.Conn, fromClient io.Reader, remote net.Conn) {
 	pipe := func(dst net.Conn, src io.Reader) {
 		// The wrappers prevent splice, whose pipes count against a per-user kernel limit.
 		_, err := io.Copy(struct{ io.Writer }{dst}, struct{ io.Reader }{src})
-		if half, ok := dst.(interface{ CloseWrite() error }); ok && err == nil {
-			_ = half.CloseWrite()
+		if closer, ok := dst.(interface{ CloseWrite() error }); ok && err == nil {
+			_ = closer.CloseWrite()
 		} else {
 			dst.Close()
 		}

@@ -75,7 +75,8 @@ func (l Local) preferRelease(ctx context.Context, choice selection.Choice, insta
 	if tool, err := l.fromReleases(ctx, choice, problem.New(api.NotFound, "no matching release")); err == nil {
 		return tool
 	}
-	if unmet, _ := preferred.Unmet(p.Version); l.Notify != nil {
+	if l.Notify != nil {
+		unmet, _ := preferred.Unmet(p.Version)
 		l.Notify(fmt.Sprintf("Warning: %s asks for version %s, which OpenTofu %s ignores; set tool_version to choose another", unmet.Source, unmet.Text, p.Version))
 	}
 	return installed

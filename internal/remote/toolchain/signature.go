@@ -96,7 +96,7 @@ func (s *Store) verifyChecksums(ctx context.Context, name, release string, sums 
 	}
 	var signature bytes.Buffer
 	_, err = fetchFile(ctx, &signature, s.releaseURL(name, release, suffix), maxSignature)
-	missing := errors.Is(err, errNotFound) || errors.Is(err, errForbidden) // S3 answers 403 for a missing object
+	missing := errors.Is(err, errNotFound) || errors.Is(err, errForbidden) // S3 returns 403 for a missing object
 	switch {
 	case missing && s.needsSignature():
 		return false, fmt.Errorf("the release is not signed: %s_%s_%s is missing", name, release, suffix)
@@ -122,10 +122,10 @@ func verifySignature(keys openpgp.EntityList, message, signature []byte) error {
 			return err
 		}
 	}
-	made, _, err := openpgp.VerifyDetachedSignature(keys, bytes.NewReader(message), bytes.NewReader(signature), nil)
-	if errors.Is(err, pgperrors.ErrKeyExpired) && made != nil {
+	parsed, _, err := openpgp.VerifyDetachedSignature(keys, bytes.NewReader(message), bytes.NewReader(signature), nil)
+	if errors.Is(err, pgperrors.ErrKeyExpired) && parsed != nil {
 		// A release stays valid after the key that signed it has expired.
-		then := &packet.Config{Time: func() time.Time { return made.CreationTime }}
+		then := &packet.Config{Time: func() time.Time { return parsed.CreationTime }}
 		_, _, err = openpgp.VerifyDetachedSignature(keys, bytes.NewReader(message), bytes.NewReader(signature), then)
 	}
 	return err

@@ -30,8 +30,8 @@ const (
 	Apply       Phase = "apply"
 )
 
-// PhaseOf returns the phase that a run is entitled to now. A pull request's plan is
-// speculative even if it can be applied later, because nobody has approved its code yet.
+// PhaseOf returns the phase that a run is entitled to now. A pull request's plan is speculative even
+// if it can be applied later, because its code has not been approved yet.
 func PhaseOf(r *run.Remote) Phase {
 	switch {
 	case r.Granted != nil:

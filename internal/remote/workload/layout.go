@@ -44,7 +44,8 @@ func Arrange(credentials []attempt.Credential, run, dir, relative string) Layout
 			}
 		}
 		name := fmt.Sprint(c.Cloud, i) // aliases can differ only in case
-		if value := inputValue(c.Cloud, path.Join(relative, name)); c.Alias == "" {
+		value := inputValue(c.Cloud, path.Join(relative, name))
+		if c.Alias == "" {
 			inputs[c.Cloud]["default"] = value
 		} else {
 			inputs[c.Cloud]["aliases"].(object)[c.Alias] = value

@@ -17,7 +17,7 @@ import (
 )
 
 // patience bounds each step, so that a hang fails with the run's status.
-const patience = 5 * time.Minute
+const waitTimeout = 5 * time.Minute
 
 // The configurations of [Target.Start].
 const (
@@ -68,7 +68,7 @@ func (x Target) Start(t *testing.T, configuration string) *Run {
 // Await reloads the run until done returns true.
 func (r *Run) Await(what string, done func() bool) {
 	r.t.Helper()
-	for deadline := time.Now().Add(patience); ; time.Sleep(200 * time.Millisecond) {
+	for deadline := time.Now().Add(waitTimeout); ; time.Sleep(200 * time.Millisecond) {
 		var now v1.Run
 		r.target.Ask(r.t, v1.ShowRun{Run: r.ID}, &now)
 		r.Run = now

@@ -16,8 +16,8 @@ import (
 	"github.com/assize-iac/assize/internal/remote/executor"
 )
 
-// pullPatience covers the kubelet's first three tries to pull an image.
-const pullPatience = time.Minute
+// pullTimeout covers the kubelet's first three tries to pull an image.
+const pullTimeout = time.Minute
 
 // Wait returns when the runner has stopped or its pod cannot start. A terminating pod
 // counts as running, because an apply may still be saving its state.
@@ -176,7 +176,7 @@ func (o observation) missingPod() executor.Exit {
 
 func (o observation) pendingPod() executor.Exit {
 	status := o.pod.Status
-	pulledLong := o.isOverdue() || status.StartTime != nil && o.now.Sub(status.StartTime.Time) > pullPatience
+	pulledLong := o.isOverdue() || status.StartTime != nil && o.now.Sub(status.StartTime.Time) > pullTimeout
 	for _, c := range slices.Concat(status.InitContainerStatuses, status.ContainerStatuses) {
 		switch w := c.State.Waiting; {
 		case w == nil:

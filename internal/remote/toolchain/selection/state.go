@@ -15,8 +15,8 @@ const (
 	terraformRegistry = "registry.terraform.io/"
 )
 
-// State is what is known about the tool that last wrote a state. The file itself
-// records only a version number, and both tools use the same numbers.
+// State describes the tool that last wrote a state. The file itself records only a version number, and
+// both tools use the same numbers.
 type State struct {
 	Writer    string   // the tool, if the server has a record of it
 	Version   string   // terraform_version
