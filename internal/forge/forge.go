@@ -30,9 +30,9 @@ const (
 	Actions = "actions"
 )
 
-// A Hint says what may have changed in a repository. The forge is always asked again, so
-// hints may be repeated, reordered or lost. The zero value stands for the default branch
-// and the list of open pull requests.
+// A Hint identifies a possible change in a repository. The forge is always queried again, so hints may
+// be repeated, reordered or lost. The zero value stands for the default branch and the list of open
+// pull requests.
 type Hint struct {
 	PullRequest int    // its number
 	MergeGroup  string // or the full ref of a merge queue's temporary branch

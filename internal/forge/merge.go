@@ -7,7 +7,7 @@ import (
 	"github.com/bmatcuk/doublestar/v4"
 )
 
-// A MergeStatus is what the forge knows about merging a pull request's head.
+// A MergeStatus is the forge's view of whether a pull request's head can be merged.
 type MergeStatus struct {
 	// Checks has the latest result of every check, including Assize's own. A required
 	// check that nothing has reported is pending.

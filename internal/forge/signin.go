@@ -42,7 +42,7 @@ func (u User) Addresses(trusted bool) (addresses []string) {
 	return addresses
 }
 
-// Product returns the name of a connection's kind, for people.
+// Product returns the display name of a connection's kind.
 func (c Connection) Product() string {
 	if c.Kind == Gitea {
 		return "Gitea"

@@ -18,7 +18,7 @@ const (
 	Unknown = "unknown"
 )
 
-// A Change is what an apply or a state write did to one resource.
+// A Change is the effect of an apply or a state write on one resource.
 type Change struct {
 	Resource                // afterwards, or before a destroy
 	Replaced       Resource // the earlier object of a replacement

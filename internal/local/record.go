@@ -131,7 +131,7 @@ func putInWave(all *api.Rollout, result api.StackResult) {
 // largeRecord is the number of stacks above which plan results are written in batches.
 const largeRecord = 200
 
-// putBatched is put for a result that may be lost in a crash: a large record is written
+// putBatched is putResult for a result that may be lost in a crash: a large record is written
 // at most once a second.
 func (r *record) putBatched(result api.StackResult) error {
 	r.mu.Lock()

@@ -129,7 +129,8 @@ func (p *planner) planStack(ctx context.Context, j *Job) (api.StackResult, error
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.observed[j.Key] = planned.states
-	if s, _ := p.stacks.Stack(j.Key); planned.Changes && p.provider != nil {
+	if planned.Changes && p.provider != nil {
+		s, _ := p.stacks.Stack(j.Key)
 		p.changed[j.Key.String()] = true
 		p.pending.Add(s, planned.Plan, planned.Warrant.Binding.State)
 	}

@@ -57,8 +57,8 @@ func (p *planner) checkUnitOrder(j *Job) error {
 	return nil
 }
 
-// scannedReads returns the states that the graph has for a unit's module. Its blocks can be
-// found only once Terragrunt has made the working directory.
+// scannedReads returns the states that the graph has for a unit's module. Its blocks can be found only
+// once Terragrunt has created the working directory.
 func (p *planner) scannedReads(k stack.Key) scan.Reading {
 	s, _ := p.stacks.Stack(k)
 	states := map[string]stack.State{}

@@ -296,14 +296,14 @@ func TestChain(t *testing.T) {
 		"secret":  `sensitive {"word":"hunter2"} unknown {"id":true}`,
 	}
 	e.expectOutputs(b, want)
-	var made []string
+	var created []string
 	for _, c := range b.Changes {
 		if c.Mode == "managed" {
-			made = append(made, c.Address)
+			created = append(created, c.Address)
 		}
 	}
-	if want := []string{`terraform_data.each["a"]`, `terraform_data.each["b"]`}; !slices.Equal(made, want) {
-		t.Errorf("b makes %q, want %q", made, want)
+	if want := []string{`terraform_data.each["a"]`, `terraform_data.each["b"]`}; !slices.Equal(created, want) {
+		t.Errorf("b makes %q, want %q", created, want)
 	}
 	e.assertHidden(b, "hunter2")
 	c := e.previewStack("c", preview.Upstreams{localState("b"): b.OutputsAfter()})

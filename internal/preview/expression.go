@@ -145,8 +145,8 @@ func wrapCall(function, text string) string {
 	return function + "(" + text + ")"
 }
 
-// typedExpression gives null or an unknown its type. Beside elements that have one, another
-// that has none would make a list unknown as a whole, or none at all.
+// typedExpression adds a type to a null or unknown expression. An untyped element among typed ones
+// would make the whole list unknown or invalid.
 func typedExpression(text string, kind any) string {
 	switch kind {
 	case "string", "number", "bool":

@@ -89,7 +89,7 @@ func mirrorError(err error) error {
 	return problem.New(api.Unavailable, "cannot create the preview directory: %w", err)
 }
 
-// A mirror is the tree that is made. Its paths are relative to the root.
+// A mirror is the directory tree built for a preview. Its paths are relative to the root.
 type mirror struct {
 	root, into string
 	opened     map[string]bool // those that become directories; all others are links

@@ -53,11 +53,11 @@ func Native(planJSON []byte) ([]byte, error) {
 	restoreInputs(plan)
 	if changes := plan.listAt("resource_changes"); changes != nil {
 		for _, change := range changes {
-			if isOurs(change) {
+			if usesPreviewProvider(change) {
 				recordRead(plan, asObject(change))
 			}
 		}
-		plan["resource_changes"] = slices.DeleteFunc(changes, isOurs)
+		plan["resource_changes"] = slices.DeleteFunc(changes, usesPreviewProvider)
 	}
 	removeUnread(plan.objectAt("planned_values").objectAt("root_module"))
 	renameProviders(plan.objectAt("prior_state").objectAt("values").objectAt("root_module"))
@@ -71,8 +71,8 @@ func Native(planJSON []byte) ([]byte, error) {
 	return out.Bytes(), err
 }
 
-// isOurs reports whether a resource or a change of one is of our provider.
-func isOurs(v any) bool { return isPreviewProvider(asObject(v).textAt("provider_name")) }
+// usesPreviewProvider reports whether a resource or resource change belongs to the preview provider.
+func usesPreviewProvider(v any) bool { return isPreviewProvider(asObject(v).textAt("provider_name")) }
 
 func isPreviewProvider(provider string) bool {
 	return provider == providerAddress("tofu") || provider == providerAddress("terraform")
@@ -121,11 +121,11 @@ func (o object) ensureModule(address string) object {
 	return child
 }
 
-// removeUnread takes the data blocks that are not read yet out of a module and those
-// below it: once the upstream is applied, every plan reads them first.
+// removeUnread removes deferred data sources from a module and its children: once the upstream is
+// applied, every plan reads them first.
 func removeUnread(module object) {
 	if resources := module.listAt("resources"); resources != nil {
-		if resources = slices.DeleteFunc(resources, isOurs); len(resources) > 0 {
+		if resources = slices.DeleteFunc(resources, usesPreviewProvider); len(resources) > 0 {
 			module["resources"] = resources
 		} else {
 			delete(module, "resources")
@@ -139,7 +139,8 @@ func removeUnread(module object) {
 // renameProviders restores the original provider of the reads in a module and its children.
 func renameProviders(module object) {
 	for _, v := range module.listAt("resources") {
-		if r := asObject(v); isOurs(v) {
+		if usesPreviewProvider(v) {
+			r := asObject(v)
 			_, r["provider_name"] = defaultProvider(r.textAt("type"), r.textAt("provider_name"))
 		}
 	}

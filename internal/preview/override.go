@@ -143,7 +143,7 @@ func (m *Mirroring) remoteModuleWarnings() (warnings []string, err error) {
 	return warnings, nil
 }
 
-// readsStates reports whether the configuration in dir speaks of reading a state.
+// readsStates reports whether the configuration in dir mentions a data source that reads state.
 func readsStates(dir string) bool {
 	entries, _ := os.ReadDir(dir)
 	return slices.ContainsFunc(entries, func(e fs.DirEntry) bool {

@@ -50,7 +50,7 @@ func FuzzReadDataSource(f *testing.F) {
 	})
 }
 
-// TestEnviron keeps the providers that the user runs.
+// TestEnviron checks that the user's own reattached providers are kept.
 func TestEnviron(t *testing.T) {
 	t.Parallel()
 	p, err := Serve()

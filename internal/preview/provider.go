@@ -26,7 +26,7 @@ func Serve() (*Provider, error) {
 	return &Provider{server}, nil
 }
 
-// Close ends the provider and every call of it.
+// Close stops the provider and all its calls.
 func (p *Provider) Close() error { return p.server.Close() }
 
 // Environ returns the environment entry that makes tool, tofu or terraform, use the

@@ -1,6 +1,6 @@
-// Package providerhost stands between the tool and its providers, to remove the fixed
-// cost of a command (docs/concepts/provider-host.md). It answers schema calls from a cache,
-// reduced to the types in use, and forwards every other call to a real provider.
+// Package providerhost is a proxy between the tool and its providers, to remove the fixed cost of a
+// command (docs/concepts/provider-host.md). It serves schema calls from a cache, reduced to the types
+// in use, and forwards every other call to a real provider.
 //
 // Each command gets a host process of its own, which lasts as long as the tool does. An
 // apply therefore keeps its providers when Assize is killed.
@@ -23,7 +23,7 @@ import (
 // Argument starts this program as a host; main must then call [Main].
 const Argument = "-assize-provider-host"
 
-// A Request says what a host serves.
+// A Request describes the providers that a host serves.
 type Request struct {
 	Packages  []Package // verified
 	Cache     Cache

@@ -18,8 +18,8 @@ import (
 	"github.com/assize-iac/assize/internal/providerrpc"
 )
 
-// A pool holds the processes of one provider. At most one of them is unconfigured: it
-// answers the calls that precede a configuration, until a configuration takes it.
+// A pool holds the processes of one provider. At most one of them is unconfigured: it handles the
+// calls that precede a configuration, until a configuration takes it.
 type pool struct {
 	ctx         context.Context
 	pkg         Package
@@ -134,7 +134,7 @@ func (p *process) connectProvider(ctx context.Context, pkg Package, environ []st
 	return nil
 }
 
-// handshakeConfig returns the constants by which a provider recognises a tool. They are no secret.
+// handshakeConfig returns the constants by which a provider recognises a tool. They are not secret.
 func handshakeConfig() plugin.HandshakeConfig {
 	return plugin.HandshakeConfig{MagicCookieKey: "TF_PLUGIN_MAGIC_COOKIE", MagicCookieValue: "d602bf8f470bc67ca7faa0386276bbdd4330efaf76d1a219cb4d6991ca9872b2"}
 }

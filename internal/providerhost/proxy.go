@@ -16,7 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/providerrpc"
 )
 
-// methods are the calls that the host does more with than forward them.
+// methods names the calls that the host intercepts instead of just forwarding.
 type methods struct{ schema, identities, validate, configure, stop string }
 
 func methodsOf(protocol int) methods {
@@ -75,7 +75,7 @@ func (p *proxy) handleCall(method string, stream grpc.ServerStream) error {
 			return unavailableError(err)
 		}
 	}
-	if answered, err := p.schema.answerLocally(method, stream); answered {
+	if handled, err := p.schema.serveLocally(method, stream); handled {
 		return err
 	}
 	defer c.endCall()
@@ -132,8 +132,8 @@ func (p *proxy) suspendTwin(c *connection, configuration []byte) {
 // brokerMethod is a stream that the tool opens with each connection.
 const brokerMethod = "/plugin.GRPCBroker/StartStream"
 
-// answerLocally handles the calls that need no provider.
-func (s schema) answerLocally(method string, stream grpc.ServerStream) (answered bool, err error) {
+// serveLocally handles the calls that need no provider.
+func (s schema) serveLocally(method string, stream grpc.ServerStream) (handled bool, err error) {
 	switch known := methodsOf(s.protocol); {
 	case method == brokerMethod:
 		// After 30 minutes without an open call, the tool would replace its connection,

@@ -10,8 +10,8 @@ import (
 	"github.com/assize-iac/assize/internal/providerrpc"
 )
 
-// A SchemaServer answers schema calls in this process, and has no provider behind it.
-// That is enough to show a plan.
+// A SchemaServer handles schema calls in this process, and has no provider behind it. That is enough
+// to show a plan.
 type SchemaServer struct {
 	Endpoints map[string]providerrpc.Endpoint // by provider address
 	servers   []*providerrpc.Server
@@ -33,7 +33,7 @@ func ServeSchemas(schemas map[string]*SharedSchema, types *TypeSources) (_ *Sche
 			}
 		}
 		server, err := providerrpc.Serve(func(method string, stream grpc.ServerStream) error {
-			if answered, err := served.answerLocally(method, stream); answered {
+			if handled, err := served.serveLocally(method, stream); handled {
 				return err
 			}
 			return status.Errorf(codes.Unimplemented, "%s needs a running provider", method)

@@ -82,7 +82,8 @@ func (c Cache) Inspect(ctx context.Context, dir string) (pkg Package, err error)
 	if err != nil {
 		return pkg, err
 	}
-	if pkg.Stamp, pkg.Hash = s.digest, string(c.readEntry(s.digest)); pkg.Hash == "" {
+	pkg.Stamp, pkg.Hash = s.digest, string(c.readEntry(s.digest))
+	if pkg.Hash == "" {
 		pkg.Hash, err = c.hashPackage(ctx, pkg.Dir, s)
 	}
 	return pkg, err

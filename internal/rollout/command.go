@@ -125,7 +125,7 @@ func parseVerb(word string) (string, error) {
 	return word, nil
 }
 
-// readOperands takes what the verb needs from the end. The other operands name stacks.
+// readOperands takes the verb's arguments from the end. The other operands name stacks.
 func (c *Command) readOperands(operands []string) error {
 	n := len(operands)
 	switch c.Verb {

@@ -69,7 +69,7 @@ var commandFlags = map[string][]string{
 	"reason":              {VerbOverride}, "justification": {VerbOverride}, "policy": {VerbOverride}, "for": {VerbOverride},
 }
 
-// flagAlternatives gives the way to do what a flag of the tools or of Atlantis does.
+// flagAlternatives maps flags of the tools and of Atlantis to their Assize equivalents.
 var flagAlternatives = map[string]string{
 	"target":            "plan it first, then apply: assize plan STACK -target=ADDRESS",
 	"replace":           "plan it first, then apply: assize plan STACK -replace=ADDRESS",

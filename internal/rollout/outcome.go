@@ -18,7 +18,7 @@ const (
 // usually fixes.
 func exitCodePriority() []int { return []int{exitError, exitPolicy, exitRefused} }
 
-// Exit returns the code that a rollout ends with: the worst of its stacks
+// Exit returns a rollout's exit code: the worst of its stacks
 // (docs/reference/exit-codes.md#several-stacks). It ignores --detailed-exitcode.
 func Exit(results []api.StackResult) int {
 	found := map[int]bool{}

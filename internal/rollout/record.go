@@ -62,7 +62,8 @@ func Put(r *api.Rollout, result api.StackResult) {
 		i, r.Stacks = len(r.Stacks), append(r.Stacks, api.StackResult{})
 	}
 	result.Findings = nil
-	if previous := r.Stacks[i]; result.Status == api.StackApplied {
+	if result.Status == api.StackApplied {
+		previous := r.Stacks[i]
 		result.Summary, result.Version = cmp.Or(result.Summary, previous.Summary), cmp.Or(result.Version, previous.Version)
 	}
 	assignVersion(r, &result)

@@ -167,7 +167,7 @@ func (r *Remote) Document() v1.Rollout {
 	return doc
 }
 
-// withoutImportIDs leaves it to the plan to show an ID, because only that can tell a secret.
+// withoutImportIDs removes import IDs. Only the plan shows them, because only it knows which are secret.
 func withoutImportIDs(o *api.Operation) *api.Operation {
 	if o == nil {
 		return nil

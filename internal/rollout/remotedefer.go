@@ -23,7 +23,7 @@ func (p progress) add(other progress) progress {
 
 func (p progress) isDone() bool { return !p.planning && !p.unapplied && !p.failed }
 
-// ownProgress returns that of the stack alone. before is that of its dependencies.
+// ownProgress returns the progress of the stack alone. before is that of its dependencies.
 func (m *Member) ownProgress(before progress) progress {
 	step := stepFacts{plan: m.planKind(), outdated: before.appliedAt > m.PlannedAt}.nextStep()
 	return progress{planning: m.Is(v1.StackPending, v1.StackPlanning), unapplied: step != Skip || m.Is(api.StackApplying),

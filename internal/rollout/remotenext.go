@@ -57,7 +57,7 @@ func (r *Remote) admitPlan(m *Member, earlier map[string]*Member) bool {
 	return false
 }
 
-// planKind returns what the stack's latest run left for the apply.
+// planKind classifies the plan of the stack's latest run.
 func (m *Member) planKind() planKind {
 	switch m.Status {
 	case api.StackUnchanged:
@@ -72,7 +72,7 @@ func (m *Member) planKind() planKind {
 	return noPlan
 }
 
-// applySteps returns what applying each stack takes now, by key.
+// applySteps returns the next step towards applying each stack, by key.
 func (r *Remote) applySteps() map[string]Step {
 	steps, latest := map[string]Step{}, map[string]int{}
 	for _, m := range r.Members {

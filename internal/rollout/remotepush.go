@@ -78,7 +78,7 @@ func (r *Remote) PushState() forge.CheckState {
 	return forge.Success
 }
 
-// pushVerdict is [Remote.summaryText] for the default branch, which has no comment to answer.
+// pushVerdict is [Remote.summaryText] for the default branch, which has no comment to reply to.
 func (r *Remote) pushVerdict() (verdict, next string) {
 	apply, rerun := "run `assize rollout apply "+r.ID+"`.", "run `assize rollout rerun "+r.ID+"`."
 	verdict, _ = r.summaryText()

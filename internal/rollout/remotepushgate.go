@@ -8,8 +8,8 @@ import (
 	"github.com/assize-iac/assize/internal/forge"
 )
 
-// A MergedReview is what a merged pull request contributes to the gate of the default branch,
-// for the stacks that nothing else has changed since.
+// A MergedReview holds the review data that a merged pull request contributes to the gate of the
+// default branch, for the stacks that nothing else has changed since.
 type MergedReview struct {
 	Author    string
 	Pushers   []string
@@ -22,8 +22,8 @@ type MergedReview struct {
 
 const catchUpHint = "open a pull request, comment `assize plan STACK` and apply that"
 
-// PushRefusals returns the requester and review layers for an apply of the default branch.
-// Without a requester, it returns what stands in the way of any.
+// PushRefusals returns the requester and review layers for an apply of the default branch. Without a
+// requester, it returns the refusals that apply to every requester.
 func (r *Remote) PushRefusals(people People, requester *PushRequest, selected []string, merged []MergedReview) []api.Refusal {
 	left := r.matchingKeys(func(m *Member) bool {
 		return slices.Contains(selected, m.Key) && !m.Is(api.StackUnchanged, api.StackApplied)
@@ -84,7 +84,7 @@ func (r *Remote) pushReviewRefusals(people People, requester *PushRequest, revie
 	reviewable := forge.PullRequest{Open: true, Base: r.EnvBranch.Name}
 	onForge := r.ReviewRefusals(people, reviewable, "", review.Approvers)
 	approvers := r.serverApprovers(requester)
-	onServer := r.ReviewRefusals(strangers{}, reviewable, "", approvers)
+	onServer := r.ReviewRefusals(unprivilegedPeople{}, reviewable, "", approvers)
 	if len(onForge) == 0 || len(onServer) == 0 {
 		return nil
 	}
@@ -134,8 +134,8 @@ func (r *Remote) approveHint() string {
 	return "have other users run `assize rollout approve " + r.ID + "`, then run `assize rollout apply` with a user token"
 }
 
-// strangers are people whom the forge does not know.
-type strangers struct{}
+// unprivilegedPeople is a [People] in which no user has write access or belongs to a team.
+type unprivilegedPeople struct{}
 
-func (strangers) CanPush(string) bool        { return false }
-func (strangers) InTeam(string, string) bool { return false }
+func (unprivilegedPeople) CanPush(string) bool        { return false }
+func (unprivilegedPeople) InTeam(string, string) bool { return false }

@@ -12,7 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// Requirements are what the default branch demands of a pull request for one stack.
+// Requirements are the default branch's conditions on a pull request for one stack.
 type Requirements struct {
 	Approvals    *int     `json:"approvals,omitempty"` // nil in older rollouts, where [Rules] has the count
 	Mergeable    bool     `json:"mergeable,omitempty"`

@@ -12,7 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// People answers the gate's questions about forge users. An unknown answer is false.
+// People looks up forge users for the gate. Its methods return false if the result is unknown.
 type People interface {
 	CanPush(login string) bool
 	InTeam(team, login string) bool

@@ -12,7 +12,7 @@ const (
 	PlanDeferred       // make the first plan, and stop for confirmation
 )
 
-// A planKind is what a stack's planning left for its apply.
+// A planKind classifies the plan that is available for a stack's apply.
 type planKind int
 
 const (
@@ -30,7 +30,7 @@ type stepFacts struct {
 	replan   bool // apply.from_plan is false, and the plan predates the apply
 }
 
-// nextStep returns what applying the stack takes once its dependencies are done.
+// nextStep returns the step needed to apply the stack once its dependencies are done.
 func (f stepFacts) nextStep() Step {
 	switch {
 	case f.plan == deferredPlan:

@@ -8,7 +8,7 @@ import (
 	"github.com/assize-iac/assize/internal/identity"
 )
 
-// Permission returns what a principal needs to start the run.
+// Permission returns the permission that a principal needs to start the run.
 func (q Request) Permission() identity.Permission {
 	if !q.PlanOnly && (q.Commit != "" || q.AutoApply != nil && *q.AutoApply) {
 		return identity.RunApply // policies may trust the commit of a tracked run
@@ -62,7 +62,7 @@ func Create(c Creation) (Remote, error) {
 			r.Authors = append(r.Authors, starter.ID)
 		}
 	}
-	// The server does not vouch for an upload that nobody has reviewed.
+	// The server does not vouch for an unreviewed upload.
 	r.CreatorMayApply = c.MayApply || c.By.Kind == identity.Server && c.Uploader == ""
 	r.AutoApply = r.CreatorMayApply && s.AutoApplies(q)
 	r.Authors = append(r.Authors, c.Uploader)

@@ -70,7 +70,7 @@ const (
 	FileEmergency     File = "emergency-state" // apply; goes to the stack's quarantine
 )
 
-// A HostUse says how a plan went with the provider host. It is "" if the host was off.
+// A HostUse is the provider host's outcome in a plan. It is "" if the host was off.
 type HostUse string
 
 // The uses.
@@ -96,7 +96,7 @@ type Event struct {
 	Comment string             `json:"comment,omitempty"`
 }
 
-// An Actor is who causes a transition, and when.
+// An Actor is the principal and time of a transition.
 type Actor struct {
 	identity.Principal
 	At time.Time

@@ -12,7 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// A Source says what started a remote run.
+// A Source identifies the trigger of a remote run.
 type Source string
 
 // The sources.

@@ -193,14 +193,14 @@ func (r *Remote) overridePolicies(action string, by Actor, now Conditions, g gat
 		return problem.New(api.Refused, "run %s needs no override", r.ID).WithHint("assize run approve %s", r.ID)
 	}
 	g.Actor = fmt.Sprintf("%.150s (%s)", cmp.Or(by.Name, by.ID), by.ID)
-	made, err := gate.Override(r.Warrant, g, by.At)
+	overridden, err := gate.Override(r.Warrant, g, by.At)
 	if err != nil {
 		return err
 	}
 	if err := r.recordRepeatable(action, by, g.Justification); err != nil {
 		return err
 	}
-	r.Overrides = append(r.Overrides, made.Overrides...)
+	r.Overrides = append(r.Overrides, overridden.Overrides...)
 	r.decideStage(by, now)
 	return nil
 }

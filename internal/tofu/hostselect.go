@@ -77,8 +77,8 @@ func (h *Hosting) chooseProviders(all []providerhost.Lock, roots []string) (lock
 	return locks, dirs
 }
 
-// hostedPackages returns the verified packages to host. An error says why none is hosted
-// although some would gain.
+// hostedPackages returns the verified packages to host. An error says why none is hosted although some
+// would benefit.
 func (s *Session) hostedPackages(ctx context.Context, roots ...string) (packages []providerhost.Package, err error) {
 	if s.Host.mode == "off" || !providerhost.Supported && s.Host.mode != "on" {
 		return nil, nil

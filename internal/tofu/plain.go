@@ -8,7 +8,7 @@ import (
 	"github.com/assize-iac/assize/internal/diagnostic/ansi"
 )
 
-// plainLineMax is how much of a line without an end a [plainWriter] holds back.
+// plainLineMax is how much of an unterminated line a [plainWriter] buffers.
 const plainLineMax = 64 << 10
 
 // A plainWriter converts the tool's coloured output to what it prints with -no-color.

@@ -20,11 +20,11 @@ import (
 // This file shares providers between stacks. The tools' plugin cache is documented as unsafe for
 // concurrent inits: they write to it in place, over providers that another stack may be running.
 //
-// So the tool never sees the cache. Each init gets a private directory, a shelf, with links to the
+// So the tool never sees the cache. Each init gets a private directory with links to the
 // cached providers in its lock file. Providers that the tool adds are moved into the cache once
 // complete, by a single rename that never overwrites (docs/guides/configuration.md#provider-cache).
 
-// cacheVariable is the tools' own for their cache.
+// cacheVariable is the tools' environment variable for the plugin cache.
 const cacheVariable = "TF_PLUGIN_CACHE_DIR"
 
 const initCachePrefix = ".assize-shelf-"
@@ -101,7 +101,7 @@ func (s *Session) linkFiles() {
 
 var cacheSetting = lazy.Regexp(`(?m)^\s*plugin_cache_dir\s*=\s*"([^"\\]+)"`)
 
-// ConfigFiles are where the tools look for their own configuration.
+// ConfigFiles returns the paths at which the tools look for their own configuration.
 func (t Tool) ConfigFiles() []string {
 	for _, variable := range []string{"TF_CLI_CONFIG_FILE", "TERRAFORM_CONFIG"} {
 		if file := t.Getenv(variable); file != "" {
@@ -142,8 +142,8 @@ type initCache struct {
 	unlock      func() // of the cache, which is held while something is fetched
 }
 
-// newInitCache creates the shelf for one init. It returns nil if there is no writable cache, and an error
-// only on interruption.
+// newInitCache creates the private cache for one init. It returns nil if there is no writable cache,
+// and an error only on interruption.
 func (s *Session) newInitCache(ctx context.Context) (*initCache, error) {
 	if s.Plugins == "" {
 		return nil, nil
@@ -184,7 +184,8 @@ func (f *initCache) hasPackages(packages []string) bool {
 	return !slices.ContainsFunc(packages, func(p string) bool { return !pathExists(filepath.Join(f.cache, p)) })
 }
 
-// createDirectory makes and locks the shelf's directory, retrying if a concurrent sweep takes it first.
+// createDirectory creates and locks the private cache's directory, retrying if a concurrent sweep
+// takes it first.
 func (f *initCache) createDirectory() (err error) {
 	for {
 		if f.path, err = os.MkdirTemp(f.cache, initCachePrefix); err != nil {
@@ -255,7 +256,7 @@ func (f *initCache) storePackages(ctx context.Context, locks []providerhost.Lock
 	return nil
 }
 
-// makeRoom reports whether a package on the shelf can become the cache's entry at to. In
+// makeRoom reports whether a package in the private cache can become the cache's entry at to. In
 // Assize's own cache, a download repairs a damaged entry of the same build. Another build never
 // replaces it, because other stacks link to it.
 func (f *initCache) makeRoom(ctx context.Context, path, to string) bool {
@@ -273,7 +274,7 @@ func (f *initCache) makeRoom(ctx context.Context, path, to string) bool {
 	return isSameBuild && providerhost.RemovePackage(to) == nil
 }
 
-// close repoints the stack's links to the cache before the shelf is removed.
+// close repoints the stack's links to the shared cache before the private one is removed.
 func (f *initCache) close() {
 	for _, link := range packagesIn(f.providers) {
 		target, err := os.Readlink(link)
@@ -297,7 +298,7 @@ func (f *initCache) close() {
 	f.unlock()
 }
 
-// sweepAbandoned removes the shelves of processes that were killed.
+// sweepAbandoned removes the private caches of processes that were killed.
 func (f *initCache) sweepAbandoned() {
 	left, _ := filepath.Glob(filepath.Join(f.cache, initCachePrefix+"*"))
 	for _, path := range left {
@@ -319,7 +320,7 @@ func packagesIn(dir string) []string {
 
 var lockedProvider = lazy.Regexp(`(?m)^provider "([^"\\]+/[^"\\]+/[^"\\]+)" \{\n\s*version\s*=\s*"([^"\\/]+)"`)
 
-// lockedPackages are the packages that the lock file names, as a cache has them.
+// lockedPackages returns the cache paths of the packages in the lock file.
 func (s *Session) lockedPackages() []string {
 	text, err := os.ReadFile(filepath.Join(s.Dir, lockFileName))
 	if err != nil {

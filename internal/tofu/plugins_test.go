@@ -12,16 +12,16 @@ import (
 func TestPluginCacheOfTheUser(t *testing.T) {
 	home := t.TempDir()
 	for _, tc := range []struct {
-		home string
-		made bool
+		home    string
+		created bool
 	}{{home, true}, {filepath.Join(home, "gone"), false}} {
 		t.Setenv("HOME", tc.home)
 		t.Setenv("XDG_CACHE_HOME", "")
 		dir := tofu.Tool{Env: []string{"HOME=" + tc.home}}.PluginCache()
-		if (dir != "") != tc.made {
+		if (dir != "") != tc.created {
 			t.Errorf("%s: got %q", tc.home, dir)
 		}
-		if info, err := os.Stat(dir); tc.made && (err != nil || info.Mode().Perm() != 0o700) {
+		if info, err := os.Stat(dir); tc.created && (err != nil || info.Mode().Perm() != 0o700) {
 			t.Errorf("%s: %v, %v", dir, info, err)
 		}
 	}

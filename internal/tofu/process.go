@@ -192,8 +192,8 @@ func (s *Session) commandName(args []string) string {
 	return name
 }
 
-// A buffer holds output up to a bound and swallows the rest, so that a tool
-// that runs wild ends by itself.
+// A buffer stores output up to a limit and discards the rest, so that a tool with runaway output can
+// still finish.
 type buffer struct {
 	held bytes.Buffer // not embedded: its ReadFrom would bypass the limit
 	full bool

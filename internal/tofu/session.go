@@ -21,7 +21,7 @@ import (
 	"github.com/assize-iac/assize/internal/redact"
 )
 
-// A Session is one tool at work in one directory. Its methods run one at a time.
+// A Session runs one tool in one directory. Its methods run one at a time.
 type Session struct {
 	Tool  Tool
 	Dir   string
@@ -70,7 +70,7 @@ type Session struct {
 // UserCommand returns the start of a command with which the user runs the tool in this directory.
 func (s *Session) UserCommand() string { return cmp.Or(s.Wrapper, s.Tool.Name) }
 
-// DataDir is where the tool keeps modules and the chosen workspace.
+// DataDir returns the directory in which the tool stores modules and the selected workspace.
 func (s *Session) DataDir() string {
 	name := s.Tool.Getenv("TF_DATA_DIR")
 	if name == "" {
@@ -82,7 +82,7 @@ func (s *Session) DataDir() string {
 	return filepath.Join(s.Dir, name)
 }
 
-// Workspace is the tool's own notion of it, read as the tool reads it.
+// Workspace returns the selected workspace, determined in the same way as by the tool.
 func (s *Session) Workspace() (string, error) {
 	if name := s.Tool.Getenv("TF_WORKSPACE"); name != "" {
 		return name, nil
@@ -127,7 +127,7 @@ func (s *Session) Init(ctx context.Context, flags ...string) error {
 	return err
 }
 
-// InitLocked is Init that may not change the lock file.
+// InitLocked is like Init but must not change the lock file.
 func (s *Session) InitLocked(ctx context.Context, flags ...string) error {
 	quiet := pathExists(s.DataDir()) || !pathExists(filepath.Join(s.Dir, lockFileName)) // otherwise providers must be fetched
 	file := filepath.Join(s.Dir, lockFileName)
@@ -225,7 +225,7 @@ func pathExists(path string) bool {
 	return err == nil
 }
 
-// Plan makes a plan and saves it in file; it reports whether anything changes.
+// Plan creates a plan and saves it in file; it reports whether anything changes.
 func (s *Session) Plan(ctx context.Context, file string, flags []string) (changes bool, err error) {
 	args, err := s.commandArguments(ctx, "plan", append([]string{"-input=false", "-detailed-exitcode", "-out=" + file}, flags...)...)
 	if err != nil {
@@ -246,8 +246,7 @@ func (s *Session) Plan(ctx context.Context, file string, flags []string) (change
 	return exit == 2, err
 }
 
-// Show prints a saved plan as JSON, in which secrets stand in clear: it goes
-// to the caller alone.
+// Show returns a saved plan as JSON. That contains plaintext secrets, so it is never printed.
 func (s *Session) Show(ctx context.Context, file string) ([]byte, error) {
 	return s.runQuery(ctx, "show", "-json", file)
 }
@@ -271,13 +270,13 @@ func (s *Session) Schemas(ctx context.Context) ([]byte, error) {
 	return s.runQuery(ctx, "providers schema", "-json")
 }
 
-// Functions prints the signatures of the tool's functions, as JSON.
+// Functions returns the signatures of the tool's functions, as JSON.
 func (s *Session) Functions(ctx context.Context) ([]byte, error) {
 	return s.runQuery(ctx, "metadata functions", "-json")
 }
 
-// Apply applies a saved plan. It survives this process and the readers of its
-// output.
+// Apply applies a saved plan. The tool keeps running if this process or the readers of its output
+// exit.
 func (s *Session) Apply(ctx context.Context, file string, flags ...string) (err error) {
 	args, err := s.commandArguments(ctx, "apply", append([]string{"-input=false"}, flags...)...)
 	if err != nil {

@@ -91,7 +91,7 @@ func (p *spool) forwardPending() {
 	}
 }
 
-// close shows the rest, and gives the files up.
+// close flushes the remaining output and releases the files.
 func (p *spool) close() {
 	close(p.stop)
 	<-p.done

@@ -115,7 +115,7 @@ func (t Tool) Show(ctx context.Context, dir, planFile string, stderr io.Writer, 
 	return nil, &problem.Error{Code: problem.Code(err), Message: planFile + " cannot be shown: " + err.Error(), Hint: hint, Cause: err}
 }
 
-// Environ is the environment of the tool.
+// Environ returns the environment of the tool.
 func (t Tool) Environ() []string {
 	if t.Env == nil {
 		environ, _ := StripSecrets(os.Environ())
@@ -124,8 +124,8 @@ func (t Tool) Environ() []string {
 	return t.Env
 }
 
-// Getenv looks up a variable of the tool's environment; the last one counts,
-// as for the process itself.
+// Getenv looks up a variable of the tool's environment; the last entry wins, as for the process
+// itself.
 func (t Tool) Getenv(name string) string {
 	value := ""
 	for _, entry := range t.Environ() {

@@ -14,7 +14,7 @@ import (
 	"github.com/assize-iac/assize/internal/repo/terragrunt"
 )
 
-// This file tells the errors that a placeholder can cause from those that the real plan has too.
+// This file distinguishes the errors that a placeholder can cause from those that the real plan has too.
 
 var (
 	listedError  = lazy.Regexp(`(?m)^\* ([^:\n]+):(\d+),(\d+)-[\d,]+: ([^;\n]*)`) // only the first error of a file

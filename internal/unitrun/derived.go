@@ -53,7 +53,7 @@ type unknownNames struct{}
 
 func (unknownNames) Resolve(names []string) (cty.Value, int) { return cty.DynamicVal, 1 }
 
-// dependencyValue returns what the name dependency stands for in the unit's configuration.
+// dependencyValue returns the value of the dependency variable in the unit's configuration.
 func (u *Unit) dependencyValue(given Outputs) cty.Value {
 	blocks := map[string]cty.Value{}
 	for _, d := range u.Dependencies {

@@ -302,7 +302,7 @@ var failedHook = lazy.Regexp(`(?m)^terragrunt: (?:Hook "(.{1,100}?)" \(command: 
 type output struct {
 	mu      sync.Mutex
 	pending []byte
-	tail    []byte // of what was printed
+	tail    []byte // the end of the output
 
 	failedHooks []string // since the last pause, like tail
 

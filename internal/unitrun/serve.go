@@ -21,7 +21,7 @@ import (
 
 const requestMax = 64 << 20
 
-// serveCall answers one call of the shim.
+// serveCall handles one call of the shim.
 func (r *Run) serveCall(ctx context.Context, conn net.Conn) {
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { r.closeAfterTerragrunt(conn) })()
@@ -105,7 +105,7 @@ func (r *Run) upstreamDir(absolute string) string {
 	return filepath.ToSlash(rel)
 }
 
-// readUpstream answers the calls with which Terragrunt reads the outputs of another unit.
+// readUpstream handles the calls with which Terragrunt reads the outputs of another unit.
 func (r *Run) readUpstream(ctx context.Context, dir string, call *Call) (reply response, err error) {
 	outputs, planned := r.Planned[dir]
 	session := r.session
@@ -138,7 +138,8 @@ func (r *Run) readUpstream(ctx context.Context, dir string, call *Call) (reply r
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.given[dir], r.marked = outputs, nil; !planned {
+	r.given[dir], r.marked = outputs, nil
+	if !planned {
 		r.unit.rememberMarks(dir, outputs)
 	}
 	reply.Out, err = json.Marshal(outputs)

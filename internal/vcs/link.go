@@ -25,7 +25,7 @@ const (
 	Module    Kind = "module"
 )
 
-// A Link says which part of a repository something follows.
+// A Link says which part of a repository is tracked.
 type Link struct {
 	Repository string `json:"repository"`       // owner/name
 	Branch     string `json:"branch,omitempty"` // "" is the default branch

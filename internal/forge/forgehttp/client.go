@@ -61,7 +61,7 @@ func List[T any](page func(number int) (items []T, more bool, err error)) (all [
 	return nil, problem.New(api.TooLarge, "a list on the forge has more than %d items", itemsMax)
 }
 
-// IgnoreNotFound is for queries that the forge answers with 404 to say no.
+// IgnoreNotFound is for queries where a 404 response means "no".
 func IgnoreNotFound(err error) error {
 	if errors.Is(err, forge.ErrNotFound) {
 		return nil

@@ -114,7 +114,7 @@ func (c client) CanPush(ctx context.Context, login string) (bool, error) {
 	if canWrite(access.Permission) || err != nil {
 		return err == nil, forgehttp.IgnoreNotFound(err)
 	}
-	// That permission leaves out what teams are granted per unit.
+	// That permission excludes the teams' per-unit grants.
 	var teams []team
 	if err := c.callAPI(ctx, "GET", "/orgs/"+c.ownerName(), nil, nil); err != nil {
 		return false, forgehttp.IgnoreNotFound(err)

@@ -124,7 +124,8 @@ func (c *Client) readProtection(ctx context.Context, client *gh.Client, name str
 	if err != nil {
 		return p, describeError(err)
 	}
-	if required := branch.GetProtection().GetRequiredStatusChecks(); branch.GetProtected() {
+	if branch.GetProtected() {
+		required := branch.GetProtection().GetRequiredStatusChecks()
 		for _, check := range required.GetChecks() {
 			p.checks = append(p.checks, requiredCheck{name: check.Context, app: check.GetAppID()})
 		}

@@ -57,7 +57,7 @@ func New(t testing.TB, s Script) *Fake {
 	return f
 }
 
-// Follow has the fake follow another script from now on.
+// Follow replaces the fake's script.
 func (f *Fake) Follow(t testing.TB, s Script) {
 	t.Helper()
 	data, err := json.Marshal(s)
@@ -79,7 +79,7 @@ func (f *Fake) Calls(t testing.TB) []string {
 	return strings.Split(strings.TrimSuffix(string(data), "\n"), "\n")
 }
 
-// Await waits until the fake has been called with a line that begins so.
+// Await waits until the fake has been called with a line that starts with prefix.
 func (f *Fake) Await(t testing.TB, prefix string) {
 	t.Helper()
 	for deadline := time.Now().Add(2 * time.Minute); time.Now().Before(deadline); time.Sleep(10 * time.Millisecond) {
@@ -138,8 +138,8 @@ func runFake(s Script, args []string, log string) int {
 	return exit
 }
 
-// hangUntilInterrupted stays until it is interrupted. A deaf one records interrupts all the
-// same, so that a test can count them.
+// hangUntilInterrupted blocks until it is interrupted. A fake that ignores interrupts still records
+// them, so that a test can count them.
 func hangUntilInterrupted(fault Fault, signals <-chan os.Signal, log string) {
 	recordCall(log, "(hangs)")
 	if fault.Stop {
@@ -200,7 +200,7 @@ func dataDir() string {
 	return ".terraform"
 }
 
-// Advance moves the state in dir on by one serial, as an apply does.
+// Advance increments the serial of the state in dir, as an apply does.
 func Advance(dir string) {
 	state := struct {
 		Lineage string `json:"lineage"`
@@ -234,7 +234,7 @@ func recordCall(log, line string) {
 	must(err)
 }
 
-// must ends a fake that cannot do its work in a way that no test expects.
+// must aborts the fake on an internal error, in a way that no test expects.
 func must(err error) {
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)

@@ -20,22 +20,22 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// A Cluster is a Postgres that runs. It ends with this process, however that
-// ends (docs/operations/database.md#private-postgres).
+// A Cluster is a running PostgreSQL instance. It stops when this process exits, even by a crash or
+// kill (docs/operations/database.md#private-postgres).
 type Cluster struct {
-	sockets string        // directory of the socket
-	leash   *os.File      // Postgres stops when the last holder closes this
-	ended   chan struct{} // closed once all its processes have exited
-	gaveUp  bool          // valid once ended is closed
+	sockets   string        // directory of the socket
+	keepAlive *os.File      // Postgres stops when the last holder closes this
+	ended     chan struct{} // closed once all its processes have exited
+	gaveUp    bool          // valid once ended is closed
 
 	programs Programs // these two are for Restart
 	dir      string
 }
 
-// supervise runs Postgres until its standard input, the leash, is closed, either by Stop or by the
-// kernel when the holder dies. It then removes the scratch directory, unless Postgres failed and
-// may be restarted. Pdeathsig is no substitute: it tracks a thread rather than a process, and does
-// no clean-up.
+// supervise runs Postgres until its standard input, a keep-alive pipe, is closed, either by Stop or by
+// the kernel when the parent dies. It then removes the scratch directory, unless Postgres failed and
+// may be restarted. Pdeathsig is no substitute: it tracks a thread rather than a process, and does no
+// clean-up.
 const supervise = `
 signal=$1 scratch=$2; shift 2
 exec 4<&0 </dev/null
@@ -77,14 +77,14 @@ func Start(ctx context.Context, programs Programs, dir string) (*Cluster, error)
 	return c, nil
 }
 
-// GaveUp reports whether a cluster that has ended did so by itself, as on a full disk.
+// GaveUp reports whether a stopped cluster exited on its own, as on a full disk.
 func (c *Cluster) GaveUp() bool {
 	<-c.ended
 	return c.gaveUp
 }
 
-// Restart returns the successor of a cluster from [Start] that has given up. It has the
-// same URL, and only it may be stopped from then on.
+// Restart restarts a cluster from [Start] that exited on its own. The new Cluster has the same URL;
+// call Stop on it, not on c.
 func (c *Cluster) Restart(ctx context.Context) (*Cluster, error) {
 	as, err := databaseAccount()
 	if err != nil {
@@ -148,14 +148,14 @@ type layout struct {
 	signal             string // the signal that stops Postgres
 }
 
-// run starts Postgres under its supervisor and waits until it takes connections.
+// run starts Postgres under its supervisor and waits until it accepts connections.
 func run(ctx context.Context, programs Programs, as user, lock *os.File, at layout, options ...string) (*Cluster, error) {
 	log, err := as.openAppend(at.log)
 	if err != nil {
 		return nil, err
 	}
 	defer log.Close()
-	held, leash, err := os.Pipe()
+	held, keepAlive, err := os.Pipe()
 	if err != nil {
 		return nil, err
 	}
@@ -171,9 +171,9 @@ func run(ctx context.Context, programs Programs, as user, lock *os.File, at layo
 	cmd.Stdin, cmd.Stdout, cmd.Stderr, cmd.ExtraFiles = held, log, log, []*os.File{lock}
 	detachProcess(cmd) // an interrupt from a keyboard is for us to pass on
 	if err := cmd.Start(); err != nil {
-		return nil, errors.Join(err, leash.Close())
+		return nil, errors.Join(err, keepAlive.Close())
 	}
-	c := &Cluster{sockets: at.sockets, leash: leash, ended: make(chan struct{})}
+	c := &Cluster{sockets: at.sockets, keepAlive: keepAlive, ended: make(chan struct{})}
 	go func() {
 		_ = cmd.Wait() // the log has the exit reason
 		c.gaveUp = cmd.ProcessState.ExitCode() == 1
@@ -206,7 +206,8 @@ func (c *Cluster) waitReady(ctx context.Context, at layout) error {
 	}
 }
 
-// lastLines is the end of a log, which a scratch cluster takes with it.
+// lastLines returns the tail of a log for error messages, since a scratch cluster's log is deleted
+// when it stops.
 func lastLines(path string) string {
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -230,7 +231,7 @@ func (c *Cluster) Stop() {
 }
 
 func (c *Cluster) haltServer() {
-	_ = c.leash.Close() // a second call only reports that it is closed
+	_ = c.keepAlive.Close() // a second call only reports that it is closed
 	<-c.ended
 }
 

@@ -60,11 +60,11 @@ func queryText(t *testing.T, url, sql string) string {
 		t.Fatal(err)
 	}
 	defer conn.Close(context.WithoutCancel(t.Context()))
-	var answer string
-	if err := conn.QueryRow(t.Context(), sql).Scan(&answer); err != nil {
+	var value string
+	if err := conn.QueryRow(t.Context(), sql).Scan(&value); err != nil {
 		t.Fatalf("%s: %v", sql, err)
 	}
-	return answer
+	return value
 }
 
 // socketDir returns the directory of the socket that a URL names.

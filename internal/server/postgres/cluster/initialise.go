@@ -15,7 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// superuser is the one role of a new cluster.
+// superuser is the only role of a new cluster.
 const superuser = "postgres"
 
 // initdbOptions apply to every new cluster. Socket connections are trusted because no other user
@@ -42,21 +42,21 @@ func ensureCluster(ctx context.Context, programs Programs, as user, data string)
 // runInitdb creates the files next to data and then renames them into place, because a partly
 // initialised data directory looks corrupt.
 func runInitdb(ctx context.Context, programs Programs, as user, data string, options ...string) error {
-	half := data + ".new"
-	if err := os.RemoveAll(half); err != nil {
+	staging := data + ".new"
+	if err := os.RemoveAll(staging); err != nil {
 		return err
 	}
-	cmd := as.newCommand(ctx, programs.pathOf("initdb"), append(append([]string{"-D", half}, initdbOptions...), options...)...)
+	cmd := as.newCommand(ctx, programs.pathOf("initdb"), append(append([]string{"-D", staging}, initdbOptions...), options...)...)
 	if err := runProgram(cmd); err != nil {
-		return errors.Join(err, os.RemoveAll(half))
+		return errors.Join(err, os.RemoveAll(staging))
 	}
-	return os.Rename(half, data)
+	return os.Rename(staging, data)
 }
 
-// copyTemplate creates a scratch cluster by copying a template made once for these programs, which
+// copyTemplate creates a scratch cluster by copying a template created once for these programs, which
 // avoids the seconds that initdb takes.
 func copyTemplate(ctx context.Context, programs Programs, as user, data string) error {
-	// Small segments of the log make a small template.
+	// Small WAL segments keep the template small.
 	options := []string{"-N", "--wal-segsize=1"}
 	cache, err := os.UserCacheDir()
 	if err != nil {
@@ -89,15 +89,15 @@ func makeTemplate(ctx context.Context, programs Programs, as user, template stri
 	if err := os.MkdirAll(filepath.Dir(template), 0o700); err != nil {
 		return err
 	}
-	half, err := os.MkdirTemp(filepath.Dir(template), ".new-")
+	staging, err := os.MkdirTemp(filepath.Dir(template), ".new-")
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(half)
-	if err := os.CopyFS(half, os.DirFS(filepath.Join(work, "data"))); err != nil {
+	defer os.RemoveAll(staging)
+	if err := os.CopyFS(staging, os.DirFS(filepath.Join(work, "data"))); err != nil {
 		return err
 	}
-	if err := os.Rename(half, template); err != nil && !errors.Is(err, fs.ErrExist) {
+	if err := os.Rename(staging, template); err != nil && !errors.Is(err, fs.ErrExist) {
 		return err
 	}
 	return nil

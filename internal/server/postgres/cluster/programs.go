@@ -14,8 +14,8 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// oldest is the first major version with all that the schema uses: NULLS NOT
-// DISTINCT (docs/operations/database.md#private-postgres).
+// oldest is the minimum major version, because the schema uses NULLS NOT DISTINCT
+// (docs/operations/database.md#private-postgres).
 const oldest = 15
 
 // Programs are the binaries of one PostgreSQL installation.
@@ -25,10 +25,10 @@ type Programs struct {
 	major   int
 }
 
-// Find is the first PostgreSQL that is new enough of: the directory that
-// ASSIZE_POSTGRES_BIN names, the one in PATH, the newest that system packages
-// have installed, the directory postgres beside this program, and the directories that the caller knows
-// (docs/operations/database.md#private-postgres). What ASSIZE_POSTGRES_BIN names is taken or refused, never passed over.
+// Find returns the first PostgreSQL installation that is recent enough. It searches
+// ASSIZE_POSTGRES_BIN, PATH, system packages (newest first), the postgres directory next to this
+// executable, and the directories in also. An unusable ASSIZE_POSTGRES_BIN is an error, with no
+// fallback (docs/operations/database.md#private-postgres).
 func Find(also ...string) (Programs, error) {
 	if runtime.GOOS != "linux" {
 		return Programs{}, problem.New(api.Unavailable, "the built-in database needs Linux").WithHint("run the server on Linux, or set DATABASE_URL")
@@ -81,8 +81,8 @@ func installedBinDirs(root string) (dirs []string) {
 
 var versionNumber = lazy.Regexp(`^postgres \(PostgreSQL\) (\d+)\S*`)
 
-// programsIn returns the PostgreSQL in dir, where links are followed: the programs find
-// their files beside where they really are.
+// programsIn returns the PostgreSQL installation in dir. It resolves symlinks, because the binaries
+// locate their files relative to their real path.
 func programsIn(dir string) (Programs, bool) {
 	real, err := filepath.EvalSymlinks(filepath.Join(dir, "postgres"))
 	if err != nil {

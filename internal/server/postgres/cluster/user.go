@@ -50,7 +50,7 @@ func (u user) newCommand(ctx context.Context, name string, args ...string) *exec
 	return cmd
 }
 
-// chown gives a file or directory to u.
+// chown makes u the owner of a file or directory.
 func (u user) chown(path string) error {
 	if !u.other {
 		return nil
@@ -84,7 +84,7 @@ func tempDir() string {
 	return "/tmp"
 }
 
-// makeTemp returns a new directory of u's among the temporary ones.
+// makeTemp creates a temporary directory owned by u.
 func (u user) makeTemp(prefix string) (string, error) {
 	dir, err := os.MkdirTemp(tempDir(), prefix)
 	if err != nil {
