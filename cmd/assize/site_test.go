@@ -169,14 +169,14 @@ rm -rf "$2"`
 // tieToProcess keeps the server from outliving this process.
 func (s *site) tieToProcess() error {
 	watch := exec.Command("/bin/sh", "-c", watchdogScript, "sh", strconv.Itoa(s.process.Process.Pid), s.data)
-	rope, err := watch.StdinPipe()
+	stdin, err := watch.StdinPipe()
 	if err == nil {
 		err = watch.Start()
 	}
 	if err != nil {
 		return err
 	}
-	s.untie = func() { _ = rope.Close(); _ = watch.Wait() }
+	s.untie = func() { _ = stdin.Close(); _ = watch.Wait() }
 	return nil
 }
 
@@ -226,18 +226,18 @@ func (s *site) adminRequest(method, address, body string) ([]byte, error) {
 		return nil, err
 	}
 	defer res.Body.Close()
-	answer, err := io.ReadAll(res.Body)
+	response, err := io.ReadAll(res.Body)
 	if err == nil && res.StatusCode >= 300 {
-		err = fmt.Errorf("%s %s: %s: %s", method, address, res.Status, bytes.TrimSpace(answer))
+		err = fmt.Errorf("%s %s: %s: %s", method, address, res.Status, bytes.TrimSpace(response))
 	}
-	return answer, err
+	return response, err
 }
 
 // getDocument returns the document at a path.
 func (s *site) getDocument(path string) (doc document, err error) {
-	answer, err := s.adminRequest("GET", path, "")
+	response, err := s.adminRequest("GET", path, "")
 	if err == nil {
-		err = json.Unmarshal(answer, &doc)
+		err = json.Unmarshal(response, &doc)
 	}
 	return doc, err
 }
@@ -255,12 +255,12 @@ type document struct {
 // createOrganisation creates an organisation with a secret in a variable set.
 func (s *site) createOrganisation(t *testing.T, organisation string) {
 	t.Helper()
-	for _, made := range []struct{ path, getDocument string }{
+	for _, request := range []struct{ path, body string }{
 		{"", fmt.Sprintf(`{"type":"organizations","attributes":{"name":%q,"email":"ops@example.com"}}`, organisation)},
 		{"/" + organisation + "/varsets", fmt.Sprintf(`{"type":"varsets","attributes":{"name":"all","global":true},"relationships":{"vars":{"data":[
 			{"type":"vars","attributes":{"key":"secret","value":%q,"category":"terraform","sensitive":true}}]}}}`, canary)},
 	} {
-		if _, err := s.adminRequest("POST", "/api/v2/organizations"+made.path, `{"data":`+made.getDocument+`}`); err != nil {
+		if _, err := s.adminRequest("POST", "/api/v2/organizations"+request.path, `{"data":`+request.body+`}`); err != nil {
 			t.Fatal(err)
 		}
 	}

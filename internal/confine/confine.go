@@ -26,10 +26,10 @@ type Task struct {
 
 // Limits bound one child. Zero means the default.
 type Limits struct {
-	Memory uint64        // bytes
-	CPU    time.Duration // rounded up to seconds; the kernel counts no less
-	Wall   time.Duration // per request
-	Answer int           // bytes
+	Memory   uint64        // bytes
+	CPU      time.Duration // rounded up to seconds; the kernel counts no less
+	Wall     time.Duration // per request
+	Response int           // bytes
 
 	// HostAccess keeps only the resource limits, for a parser that needs files and git.
 	// It is not for work that executes its input.
@@ -52,7 +52,7 @@ const maxStack = 64 << 20
 type Messages struct {
 	Do, Doing    string // the task as a verb and a noun, such as "evaluate" and "evaluation"
 	Subject      string // the code that the child runs, such as "the policy"
-	Answer       string // the verdict
+	Response     string // the verdict
 	LessWork     string // the hint of a limit
 	TooLargeHint string // the hint for an oversized response
 }
@@ -68,8 +68,8 @@ func (l Limits) OrDefault() Limits {
 	if l.Wall == 0 {
 		l.Wall = defaultWall
 	}
-	if l.Answer == 0 {
-		l.Answer = defaultResponseMax
+	if l.Response == 0 {
+		l.Response = defaultResponseMax
 	}
 	return l
 }

@@ -27,7 +27,7 @@ func (p *Process) Call(head any, raw []byte) ([]byte, error) {
 	p.timer.Reset(p.limits.Wall)
 	sent := make(chan struct{})
 	go func() { p.sendRequest(head, raw); close(sent) }()
-	body, size, err := readResponse(p.out, p.limits.Answer)
+	body, size, err := readResponse(p.out, p.limits.Response)
 	if err != nil {
 		return nil, p.lostChildError(size)
 	}
@@ -40,7 +40,7 @@ func (p *Process) Call(head any, raw []byte) ([]byte, error) {
 
 // lostChildError returns the error for a child that did not respond, after size bytes were read or announced.
 func (p *Process) lostChildError(size int) error {
-	if size > p.limits.Answer {
+	if size > p.limits.Response {
 		_ = p.cmd.Process.Kill()
 	}
 	if err := p.exitError(p.waitForExit(), size); err != nil {
@@ -169,10 +169,10 @@ func (t Task) spawnChild() (*Process, error) {
 func (p *Process) exitError(err error, responseSize int) error {
 	state, t := p.cmd.ProcessState, p.task
 	switch {
-	case err == nil && responseSize <= p.limits.Answer:
+	case err == nil && responseSize <= p.limits.Response:
 		return nil
-	case responseSize > p.limits.Answer:
-		return t.taskError(api.TooLarge, "%s is larger than %s", t.Words.Answer, formatSize(uint64(p.limits.Answer))).WithHint("%s", t.Words.TooLargeHint)
+	case responseSize > p.limits.Response:
+		return t.taskError(api.TooLarge, "%s is larger than %s", t.Words.Response, formatSize(uint64(p.limits.Response))).WithHint("%s", t.Words.TooLargeHint)
 	case p.late.Load():
 		return t.limitError("took more than %s", p.limits.Wall.String())
 	case state == nil:

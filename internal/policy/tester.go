@@ -22,8 +22,8 @@ type Coverer interface {
 	Cover(Source, *plan.Plan) ([]api.FileLines, error)
 }
 
-// A Contractor is an [Engine] that supports decision contracts.
-type Contractor interface {
+// A ContractEngine is an [Engine] that supports decision contracts.
+type ContractEngine interface {
 	// Contract returns a policy's contract, or nil if it has none, or an error if the policy is
 	// unusable.
 	Contract(Source) (*api.Contract, error)
@@ -56,7 +56,7 @@ func Contract(engines []Engine, src Source) (c *api.Contract, err error) {
 			err = panicError(src.Language)
 		}
 	}()
-	if e, ok := findEngine(engines, src.Language).(Contractor); ok {
+	if e, ok := findEngine(engines, src.Language).(ContractEngine); ok {
 		return e.Contract(src)
 	}
 	return nil, Check(engines, src)

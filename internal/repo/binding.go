@@ -21,9 +21,9 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// A Misfit is a stacks pattern of a policy or exception that misses the stacks it was
+// A PatternProblem is a stacks pattern of a policy or exception that misses the stacks it was
 // probably written for (docs/guides/configuration.md#stack-patterns).
-type Misfit struct {
+type PatternProblem struct {
 	Setting string // where it is written
 	Pattern string
 	Below   string // a missed stack below a folder that it matches; "" if it matches nothing
@@ -36,7 +36,7 @@ type Misfit struct {
 }
 
 // Fixed returns the pattern that includes everything below the matched folders.
-func (m Misfit) Fixed() string {
+func (m PatternProblem) Fixed() string {
 	if m.Replacement != "" {
 		return m.Replacement
 	}
@@ -49,7 +49,7 @@ func (m Misfit) Fixed() string {
 
 // Err returns the error for a pattern that matches only folders above stacks or can
 // never match, or nil.
-func (m Misfit) Err() error {
+func (m PatternProblem) Err() error {
 	if m.Replacement != "" && strings.HasPrefix(m.Pattern, "!") {
 		return problem.New(api.Invalid, "%s: %q matches no stack, because patterns cannot be negated; list the stacks that the policy applies to, or use exclude_stacks", m.Setting, m.Pattern)
 	}
@@ -62,7 +62,7 @@ func (m Misfit) Err() error {
 	return scan.FolderPatternError(m.Setting, m.Pattern, m.Fixed(), m.Below)
 }
 
-func (m Misfit) String() string {
+func (m PatternProblem) String() string {
 	switch {
 	case m.Replacement != "":
 	case m.NoInstance:
@@ -81,9 +81,9 @@ func (m Misfit) String() string {
 	return m.Err().Error()
 }
 
-// CheckPatterns returns the first error among misfits, and the others as warnings.
-func CheckPatterns(misfits []Misfit) (warnings []string, err error) {
-	for _, m := range misfits {
+// CheckPatterns returns the first error among problems, and the others as warnings.
+func CheckPatterns(problems []PatternProblem) (warnings []string, err error) {
+	for _, m := range problems {
 		err = cmp.Or(err, m.Err())
 		if m.Err() == nil {
 			warnings = append(warnings, m.String())
@@ -92,56 +92,56 @@ func CheckPatterns(misfits []Misfit) (warnings []string, err error) {
 	return warnings, err
 }
 
-// Misfits checks the patterns of the configured policies and exceptions for a command
+// PatternProblems checks the patterns of the configured policies and exceptions for a command
 // about the directory current, which counts as a stack whatever it holds.
-func (c Config) Misfits(current string) []Misfit {
-	return slices.Concat(c.policyMisfits(current, nil), c.exceptionMisfits(current, nil))
+func (c Config) PatternProblems(current string) []PatternProblem {
+	return slices.Concat(c.lintPolicyPatterns(current, nil), c.lintExceptionPatterns(current, nil))
 }
 
-// Misfits checks the patterns of the configured policies and exceptions against all stacks.
-func (r *Repository) Misfits() []Misfit {
-	return slices.Concat(r.Config.policyMisfits("", r.Scan.Stacks), r.Config.exceptionMisfits("", r.Scan.Stacks))
+// PatternProblems checks the patterns of the configured policies and exceptions against all stacks.
+func (r *Repository) PatternProblems() []PatternProblem {
+	return slices.Concat(r.Config.lintPolicyPatterns("", r.Scan.Stacks), r.Config.lintExceptionPatterns("", r.Scan.Stacks))
 }
 
-// MisfitsUnder checks the policy patterns of other settings against the stacks of r.
-func (r *Repository) MisfitsUnder(other *settings.Root) []Misfit {
-	return Config{Root: r.Config.Root, Settings: other}.policyMisfits("", r.Scan.Stacks)
+// PatternProblemsUnder checks the policy patterns of other settings against the stacks of r.
+func (r *Repository) PatternProblemsUnder(other *settings.Root) []PatternProblem {
+	return Config{Root: r.Config.Root, Settings: other}.lintPolicyPatterns("", r.Scan.Stacks)
 }
 
-func (c Config) policyMisfits(current string, known []stack.Stack) (out []Misfit) {
+func (c Config) lintPolicyPatterns(current string, known []stack.Stack) (out []PatternProblem) {
 	for _, file := range c.governingConfigs() {
 		check := c.patternCheck(file, current, known)
 		for _, p := range file.Settings.Policies {
-			out = append(out, check.findMisfits(path.Join(file.rootFrom(c), ConfigName)+": policy "+p.Path+": stacks", p.Stacks, false)...)
+			out = append(out, check.lintPatterns(path.Join(file.rootFrom(c), ConfigName)+": policy "+p.Path+": stacks", p.Stacks, false)...)
 		}
 		for _, each := range file.Settings.Checks {
-			out = append(out, check.checkMisfits(path.Join(file.rootFrom(c), ConfigName)+": check "+each.Name+": stacks", each.Stacks)...)
+			out = append(out, check.lintCheckPatterns(path.Join(file.rootFrom(c), ConfigName)+": check "+each.Name+": stacks", each.Stacks)...)
 		}
 	}
 	return out
 }
 
-func (c Config) exceptionMisfits(current string, known []stack.Stack) (out []Misfit) {
+func (c Config) lintExceptionPatterns(current string, known []stack.Stack) (out []PatternProblem) {
 	for _, file := range c.governingConfigs() {
 		name := file.Settings.PolicySet(file.rootFrom(c), ".").Exceptions.Value
 		// A server checks pull requests, which must not make it read outside their checkout.
 		if _, err := relativeToRoot(file.Root, resolvePath(c.Root, name)); name != "" && err == nil {
-			out = append(out, c.patternCheck(file, current, known).exceptionMisfits(readExceptions(c.Root, name))...)
+			out = append(out, c.patternCheck(file, current, known).lintExceptionPatterns(readExceptions(c.Root, name))...)
 		}
 	}
 	return out
 }
 
-// explicitMisfits checks exceptions that a flag names. Their patterns start at the
+// lintExplicitPatterns checks exceptions that a flag names. Their patterns start at the
 // root of the Git checkout that contains dir.
-func explicitMisfits(dir string, files []except.File) (out []Misfit) {
+func lintExplicitPatterns(dir string, files []except.File) (out []PatternProblem) {
 	abs, _ := filepath.Abs(dir)
 	real, err := filepath.EvalSymlinks(abs)
 	if len(files) == 0 || err != nil || checkoutRoot(real) == "" {
 		return nil
 	}
 	for _, f := range files {
-		out = append(out, patternCheck{root: checkoutRoot(real), current: PathInCheckout(dir)}.exceptionMisfits(f)...)
+		out = append(out, patternCheck{root: checkoutRoot(real), current: PathInCheckout(dir)}.lintExceptionPatterns(f)...)
 	}
 	return out
 }
@@ -175,15 +175,15 @@ func (c Config) patternCheck(file Config, current string, known []stack.Stack) p
 	return p
 }
 
-func (p patternCheck) exceptionMisfits(f except.File) (out []Misfit) {
+func (p patternCheck) lintExceptionPatterns(f except.File) (out []PatternProblem) {
 	for _, e := range f.Entries {
-		out = append(out, p.findMisfits(e.At+": stacks", e.Stacks, true)...)
+		out = append(out, p.lintPatterns(e.At+": stacks", e.Stacks, true)...)
 	}
 	return out
 }
 
-// findMisfits checks one list of patterns. A stack that any of them matches is not missed.
-func (p patternCheck) findMisfits(setting string, patterns []string, instances bool) (out []Misfit) {
+// lintPatterns checks one list of patterns. A stack that any of them matches is not missed.
+func (p patternCheck) lintPatterns(setting string, patterns []string, instances bool) (out []PatternProblem) {
 	if len(patterns) == 0 {
 		return nil
 	}
@@ -219,8 +219,8 @@ func (p patternCheck) replacementPattern(files fs.FS, glob string, all []string)
 	if !named || dir == "" || matchesAny(all, dir) {
 		return ""
 	}
-	switch m, misfit := p.checkGlob(files, dir, all); {
-	case !misfit:
+	switch m, found := p.checkGlob(files, dir, all); {
+	case !found:
 		return dir
 	case m.Below != "":
 		return withDescendants(dir)
@@ -229,7 +229,7 @@ func (p patternCheck) replacementPattern(files fs.FS, glob string, all []string)
 }
 
 // checkGlob checks one of the globs in all.
-func (p patternCheck) checkGlob(files fs.FS, glob string, all []string) (m Misfit, ok bool) {
+func (p patternCheck) checkGlob(files fs.FS, glob string, all []string) (m PatternProblem, ok bool) {
 	recursive := withDescendants(glob)
 	if p.current != "" && doublestar.MatchUnvalidated(recursive, p.current) {
 		for dir := p.current; ; dir = path.Dir(dir) {

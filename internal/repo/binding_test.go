@@ -9,7 +9,7 @@ import (
 	"github.com/assize-iac/assize/internal/repo"
 )
 
-func TestMisfits(t *testing.T) {
+func TestPatternProblems(t *testing.T) {
 	t.Parallel()
 	stack := &fstest.MapFile{Data: []byte("terraform {\n  backend \"local\" {}\n}\n")}
 	files := fstest.MapFS{
@@ -48,7 +48,7 @@ func TestMisfits(t *testing.T) {
 			t.Fatal(err)
 		}
 		// A command for one stack, which does not scan, must agree with the whole repository.
-		for _, got := range [][]repo.Misfit{r.Misfits(), r.Config.Misfits("infra/prod/db")} {
+		for _, got := range [][]repo.PatternProblem{r.PatternProblems(), r.Config.PatternProblems("infra/prod/db")} {
 			if want == "" && len(got) > 0 || want != "" && (len(got) != 1 || !strings.Contains(got[0].String(), want)) {
 				t.Errorf("%s: got %q, want %q", patterns, got, want)
 			}

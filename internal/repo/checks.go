@@ -51,20 +51,20 @@ func (p patternCheck) isParentModule(dir string) bool {
 	return err == nil && !slices.ContainsFunc(result.Stacks, func(s stack.Stack) bool { return s.Key.Path == dir })
 }
 
-// checkMisfits examines the directories in a check's patterns as a policy's, and then their instances.
-func (p patternCheck) checkMisfits(setting string, patterns []string) (out []Misfit) {
+// lintCheckPatterns examines the directories in a check's patterns as a policy's, and then their instances.
+func (p patternCheck) lintCheckPatterns(setting string, patterns []string) (out []PatternProblem) {
 	dirs := make([]string, len(patterns))
 	for i, pattern := range patterns {
 		dirs[i], _, _ = strings.Cut(pattern, ":")
 	}
-	misfits := p.findMisfits(setting, dirs, false)
+	problems := p.lintPatterns(setting, dirs, false)
 	for i, pattern := range patterns {
-		if at := slices.IndexFunc(misfits, func(m Misfit) bool { return m.Pattern == dirs[i] }); at >= 0 {
-			m := misfits[at]
+		if at := slices.IndexFunc(problems, func(m PatternProblem) bool { return m.Pattern == dirs[i] }); at >= 0 {
+			m := problems[at]
 			m.Pattern, m.NoInstance = pattern, pattern != dirs[i] && m.Below == "" && m.Replacement == ""
 			out = append(out, m)
 		} else if pattern != dirs[i] && p.lacksInstance(pattern) {
-			out = append(out, Misfit{Setting: setting, Pattern: pattern, NoInstance: true})
+			out = append(out, PatternProblem{Setting: setting, Pattern: pattern, NoInstance: true})
 		}
 	}
 	return out

@@ -39,8 +39,8 @@ func TestPatternOnAParentModule(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, misfits := range [][]repo.Misfit{r.Misfits(), r.Config.Misfits("app/prod")} {
-			if warnings, err := repo.CheckPatterns(misfits); !strings.Contains(fmt.Sprint(warnings, err), tc.want) {
+		for _, problems := range [][]repo.PatternProblem{r.PatternProblems(), r.Config.PatternProblems("app/prod")} {
+			if warnings, err := repo.CheckPatterns(problems); !strings.Contains(fmt.Sprint(warnings, err), tc.want) {
 				t.Errorf("%v: got %q and %v", tc, warnings, err)
 			}
 		}

@@ -48,7 +48,7 @@ func LoadPolicies(dir string, o PolicyOptions) (set.Set, error) {
 	if err != nil {
 		return s, err
 	}
-	if s.Warnings, err = CheckPatterns(explicitMisfits(dir, s.Exceptions)); err != nil {
+	if s.Warnings, err = CheckPatterns(lintExplicitPatterns(dir, s.Exceptions)); err != nil {
 		return s, err
 	}
 	if o.Explicit() {
@@ -104,7 +104,7 @@ func loadConfigured(dir string, s *set.Set) error {
 		return err
 	}
 	cfg.explainUnmatched(s)
-	warnings, err := CheckPatterns(cfg.Misfits(s.StackPath))
+	warnings, err := CheckPatterns(cfg.PatternProblems(s.StackPath))
 	s.Warnings = append(s.Warnings, warnings...)
 	if err != nil {
 		return err

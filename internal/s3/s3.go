@@ -1,4 +1,4 @@
-// Package s3 opens S3-compatible buckets, for server artifacts and remote policy sources.
+// Package s3 opens S3-compatible buckets, for server artifacts and state imports.
 package s3
 
 import (

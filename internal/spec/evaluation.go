@@ -41,11 +41,11 @@ func Begin(root Root, limits Limits) (*Evaluation, error) {
 	if err != nil {
 		return nil, err
 	}
-	if limits.Answer == 0 {
-		limits.Answer = responseMax
+	if limits.Response == 0 {
+		limits.Response = responseMax
 	}
 	e := &Evaluation{script: r.script, name: root.Name, task: confine.Task{Work: Work, Limits: limits, Words: confine.Messages{
-		Do: "evaluate " + root.Name, Doing: "evaluating", Subject: "it", Answer: "the generated configuration",
+		Do: "evaluate " + root.Name, Doing: "evaluating", Subject: "it", Response: "the generated configuration",
 		LessWork:     "look for nested loops, large generated lists, repeatedly doubled strings or lists, and combinations of many disjunctions",
 		TooLargeHint: "split the specification into several stacks",
 	}}}

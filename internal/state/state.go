@@ -59,15 +59,15 @@ func (w Write) Check() error {
 	return nil
 }
 
-// A Ruling is the decision on a write.
-type Ruling string
+// A Decision is the decision on a write.
+type Decision string
 
 // The rulings.
 const (
-	Accept   Ruling = "accept"
-	Replay   Ruling = "replay"   // a repeat of the current version
-	Override Ruling = "override" // a deliberate write that does not follow; needs its own permission
-	Refuse   Ruling = "refuse"
+	Accept   Decision = "accept"
+	Replay   Decision = "replay"   // a repeat of the current version
+	Override Decision = "override" // a deliberate write that does not follow; needs its own permission
+	Refuse   Decision = "refuse"
 )
 
 // A Reason explains why a write does not follow the current version, or why its content was rejected.
@@ -91,7 +91,7 @@ const (
 // CheckWrite decides on a write on top of head, which is nil if there is no version yet. The caller has
 // already checked the lock. Seen means that the holder has read the current version since locking,
 // so a conflicting write is deliberate (docs/guides/state.md#writes).
-func CheckWrite(head *Head, w Write, seen bool) (Ruling, Reason) {
+func CheckWrite(head *Head, w Write, seen bool) (Decision, Reason) {
 	if head == nil {
 		return Accept, Fits
 	}

@@ -21,11 +21,11 @@ func TestCheckWrite(t *testing.T) {
 	t.Parallel()
 	head := &Head{Serial: 5, Lineage: "l", MD5: digest}
 	for name, c := range map[string]struct {
-		head   *Head
-		w      Write
-		seen   bool
-		ruling Ruling
-		reason Reason
+		head     *Head
+		w        Write
+		seen     bool
+		decision Decision
+		reason   Reason
 	}{
 		"the first":                         {nil, Write{Serial: 7, Lineage: "any", MD5: other}, false, Accept, Fits},
 		"the first by force":                {nil, Write{Serial: 0, MD5: other, Force: true}, false, Accept, Fits},
@@ -47,8 +47,8 @@ func TestCheckWrite(t *testing.T) {
 		"next serial, head without lineage": {&Head{Serial: 5, MD5: digest}, Write{Serial: 6, Lineage: "l", MD5: other}, false, Accept, Fits},
 		"same serial, head without lineage": {&Head{Serial: 5, MD5: digest}, Write{Serial: 5, Lineage: "l", MD5: digest}, false, Replay, Fits},
 	} {
-		if ruling, reason := CheckWrite(c.head, c.w, c.seen); ruling != c.ruling || reason != c.reason {
-			t.Errorf("%s: %s %s, want %s %s", name, ruling, reason, c.ruling, c.reason)
+		if decision, reason := CheckWrite(c.head, c.w, c.seen); decision != c.decision || reason != c.reason {
+			t.Errorf("%s: %s %s, want %s %s", name, decision, reason, c.decision, c.reason)
 		}
 	}
 }
@@ -64,9 +64,9 @@ func TestAcceptedWritesFollowHead(t *testing.T) {
 		head := &Head{Serial: serials.Draw(t, "head"), Lineage: words.Draw(t, "head's"), MD5: sums.Draw(t, "its md5")}
 		w := Write{Serial: serials.Draw(t, "serial"), Lineage: words.Draw(t, "lineage"), MD5: sums.Draw(t, "md5"), Force: rapid.Bool().Draw(t, "force")}
 		seen := rapid.Bool().Draw(t, "seen")
-		ruling, reason := CheckWrite(head, w, seen)
+		decision, reason := CheckWrite(head, w, seen)
 		same := head.Lineage == "" || w.Next(head) == head.Lineage
-		switch ruling {
+		switch decision {
 		case Accept:
 			if w.Serial <= head.Serial || !same {
 				t.Fatal("accepted a write that does not follow the head")

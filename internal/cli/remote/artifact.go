@@ -76,8 +76,8 @@ func runArtifactVerify(ctx context.Context, g *globals, location, keyFile string
 	if err != nil {
 		return err
 	}
-	if v.Litter > 0 {
-		fmt.Fprintf(g.Out, "%s unreferenced: being written, or awaiting cleanup.\n", page.Plural(v.Litter, "object"))
+	if v.Unreferenced > 0 {
+		fmt.Fprintf(g.Out, "%s unreferenced: being written, or awaiting cleanup.\n", page.Plural(v.Unreferenced, "object"))
 	}
 	seen := v.Artifacts + v.Damaged + v.Unread
 	switch {
@@ -108,7 +108,7 @@ func verificationError(v artifact.Verified, seen int) error {
 	}{
 		{v.Damaged, fmt.Sprintf("%d of %d damaged", v.Damaged, seen)},
 		{v.Unread, fmt.Sprintf("%d of %d could not be read", v.Unread, seen)},
-		{v.Strangers, page.Plural(v.Strangers, "object") + " unrecognised"},
+		{v.Unrecognised, page.Plural(v.Unrecognised, "object") + " unrecognised"},
 	} {
 		if part.n > 0 {
 			wrong = append(wrong, part.what)

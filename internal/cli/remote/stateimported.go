@@ -123,11 +123,11 @@ func (im *stateImport) storeState(ctx context.Context, w importItem, local origi
 	if err != nil {
 		return "", err
 	}
-	ruling, reason := state.CheckWrite(head, local.Write, false)
+	decision, reason := state.CheckWrite(head, local.Write, false)
 	switch {
-	case ruling == state.Replay:
+	case decision == state.Replay:
 		return "there already", nil
-	case ruling == state.Refuse:
+	case decision == state.Refuse:
 		refusal := reason.Refusal(head, local.Write)
 		return "", problem.New(refusal.Code, "%s", refusal.Message).WithHint("check which state is correct; use --force to overwrite the server's")
 	case im.dryRun:

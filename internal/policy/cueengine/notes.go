@@ -36,7 +36,7 @@ func (d *document) authorNotes(r Rule, o outcome) []string {
 
 // unknownValueNotes reports where r overlooks this plan's unknown values.
 func (d *document) unknownValueNotes(r Rule) (out []string) {
-	for _, b := range r.Blinds() {
+	for _, b := range r.UnsafeGuards() {
 		for i := range d.doc.Changes {
 			side := d.doc.Changes[i].After
 			if b.Path[0] == "before" {

@@ -22,7 +22,7 @@ type Limits = confine.Limits
 
 // evaluationMessages holds the wording of policy evaluation errors.
 var evaluationMessages = confine.Messages{
-	Do: "evaluate", Doing: "evaluation", Subject: "the policy", Answer: "the verdict",
+	Do: "evaluate", Doing: "evaluation", Subject: "the policy", Response: "the verdict",
 	LessWork:     "look for large generated lists, nested loops and combinations of many disjunctions, or check a smaller plan",
 	TooLargeHint: "report each violation once, and leave large values out of the findings",
 }
@@ -124,7 +124,7 @@ func (e *Engine) Cover(src policy.Source, p *plan.Plan) ([]api.FileLines, error)
 	return a.Lines, err
 }
 
-// Contract implements [policy.Contractor]. If the inner engine does not, it behaves like Check.
+// Contract implements [policy.ContractEngine]. If the inner engine does not, it behaves like Check.
 func (e *Engine) Contract(src policy.Source) (contract *api.Contract, err error) {
 	err = e.pool.withSession(e, src, func(s *session) error {
 		err := s.checkPolicy()
@@ -138,7 +138,7 @@ func (e *Engine) Contract(src policy.Source) (contract *api.Contract, err error)
 // loop, like policies.
 func (e *Engine) Query(expression string, document []byte) ([]byte, error) {
 	query := *e
-	query.task.Words = confine.Messages{Do: "answer", Doing: "answering", Subject: "the query", Answer: "the answer",
+	query.task.Words = confine.Messages{Do: "answer", Doing: "answering", Subject: "the query", Response: "the answer",
 		LessWork: lessOfQuery, TooLargeHint: lessOfQuery}
 	a, err := query.runChild(request{Op: opQuery, Source: policy.Source{Language: e.Language()}, Expression: expression}, document)
 	return a.Value, err

@@ -36,7 +36,7 @@ func (Engine) Check(src policy.Source) error {
 	return err
 }
 
-// Contract implements [policy.Contractor].
+// Contract implements [policy.ContractEngine].
 func (Engine) Contract(src policy.Source) (*api.Contract, error) {
 	c, err := compilePolicy(src)
 	if err != nil {

@@ -184,7 +184,7 @@ func TestSweepOrphans(t *testing.T) {
 			t.Fatal(err)
 		}
 		v, err := s.Verify(t.Context(), func(err error) { t.Error(err) })
-		if err != nil || !v.Whole() || v.Litter != 1 {
+		if err != nil || !v.Whole() || v.Unreferenced != 1 {
 			t.Errorf("%+v, %v", v, err)
 		}
 		yes := func(context.Context, Name) (bool, error) { return true, nil }
@@ -228,7 +228,7 @@ func TestVerify(t *testing.T) {
 	}
 	found := map[string]bool{}
 	v, err := s.Verify(t.Context(), func(err error) { found[err.Error()] = true })
-	want := Verified{Artifacts: 1, Bytes: 5, Damaged: 3, Unread: 1, Strangers: 2}
+	want := Verified{Artifacts: 1, Bytes: 5, Damaged: 3, Unread: 1, Unrecognised: 2}
 	if err != nil || v != want || v.Whole() || len(found) != 6 {
 		t.Errorf("%+v, %v, found %v", v, err, found)
 	}

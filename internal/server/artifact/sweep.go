@@ -101,7 +101,7 @@ func (s *Store) oldBodies(ctx context.Context, before time.Time) (map[string]boo
 	return old, nil
 }
 
-// claimBody takes the body of an artifact off the list of litter.
+// claimBody removes the body of an artifact from the unreferenced ones.
 func (s *Store) claimBody(ctx context.Context, name Name, orphans map[string]bool) error {
 	data, err := s.headerBytes(ctx, name)
 	if problem.Code(err) == api.NotFound {

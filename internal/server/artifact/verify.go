@@ -14,16 +14,16 @@ import (
 
 // Verified is the result of Verify.
 type Verified struct {
-	Artifacts int   // number of intact artifacts
-	Bytes     int64 // their total plaintext size
-	Damaged   int
-	Unread    int // not checked: the key is missing or the store is unavailable
-	Strangers int // objects that are not artifacts
-	Litter    int // unreferenced bodies: still being written, or awaiting Sweep
+	Artifacts    int   // number of intact artifacts
+	Bytes        int64 // their total plaintext size
+	Damaged      int
+	Unread       int // not checked: the key is missing or the store is unavailable
+	Unrecognised int // objects that are not artifacts
+	Unreferenced int // unreferenced bodies: still being written, or awaiting Sweep
 }
 
 // Whole reports whether every artifact was read completely and is intact.
-func (v Verified) Whole() bool { return v.Damaged == 0 && v.Unread == 0 && v.Strangers == 0 }
+func (v Verified) Whole() bool { return v.Damaged == 0 && v.Unread == 0 && v.Unrecognised == 0 }
 
 // bodies matches the key of a body.
 var bodies = sync.OnceValue(func() *regexp.Regexp {
@@ -47,11 +47,11 @@ func (s *Store) Verify(ctx context.Context, found func(error)) (Verified, error)
 		case bodies().MatchString(o.key):
 			orphans[o.key] = true
 		default:
-			v.Strangers++
+			v.Unrecognised++
 			found(problem.New(api.Internal, "unrecognised object %q in the artifact store", o.key))
 		}
 	}
-	v.Litter = len(orphans)
+	v.Unreferenced = len(orphans)
 	return v, ctx.Err()
 }
 

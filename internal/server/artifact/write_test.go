@@ -44,7 +44,7 @@ func TestKilled(t *testing.T) {
 		t.Fatal(err)
 	}
 	after, err := s.Verify(t.Context(), func(err error) { t.Error(err) })
-	if err != nil || after.Artifacts != v.Artifacts || after.Litter != 0 || slices.ContainsFunc(listKeys(t, s), unfinished().MatchString) {
+	if err != nil || after.Artifacts != v.Artifacts || after.Unreferenced != 0 || slices.ContainsFunc(listKeys(t, s), unfinished().MatchString) {
 		t.Errorf("%+v, %v; there were %d artifacts, and now there is %q", after, err, v.Artifacts, listKeys(t, s))
 	}
 }

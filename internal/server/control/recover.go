@@ -50,11 +50,11 @@ func (c *Control) verifyArtifact(ctx context.Context, name artifact.Name) error 
 	return err
 }
 
-// OpenGrave opens the last state of a deleted stack.
-func (c *Control) OpenGrave(ctx context.Context, who identity.Principal, stack string) (postgres.DeletedStack, *artifact.Reader, error) {
+// OpenDeletedState opens the last state of a deleted stack.
+func (c *Control) OpenDeletedState(ctx context.Context, who identity.Principal, stack string) (postgres.DeletedStack, *artifact.Reader, error) {
 	var g postgres.DeletedStack
 	err := c.Update(ctx, func(u *postgres.Update) (err error) {
-		g, err = u.Exhume(ctx, who, stack)
+		g, err = u.ReadDeletedStack(ctx, who, stack)
 		return err
 	})
 	if err != nil {

@@ -66,7 +66,7 @@ func newWorld(t *testing.T) world {
 	w := world{Control: control.New(store, artifacts, keys), store: store, keys: keys, dir: dir, url: url, conn: conn}
 	w.owner = w.registerUser(t, "ann")
 	w.update(t, func(u *postgres.Update) error {
-		if err := u.Appoint(t.Context(), postgres.Server(), w.owner.ID, true); err != nil {
+		if err := u.SetSiteAdmin(t.Context(), postgres.Server(), w.owner.ID, true); err != nil {
 			return err
 		}
 		o, err := u.CreateOrganisation(t.Context(), w.owner, "acme")

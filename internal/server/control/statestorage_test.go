@@ -113,7 +113,7 @@ func TestSweep(t *testing.T) {
 	}
 	w.update(t, func(u *postgres.Update) error { return u.DeleteStack(t.Context(), w.owner, w.stack, true) })
 	sweep(0)
-	_, r, err := w.OpenGrave(t.Context(), w.owner, w.stack)
+	_, r, err := w.OpenDeletedState(t.Context(), w.owner, w.stack)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -30,7 +30,7 @@ func (s *server) listDeleted(ctx context.Context, who identity.Principal, in v1.
 		if err != nil {
 			return err
 		}
-		all, err = v.Graves(ctx, who, o.ID)
+		all, err = v.DeletedStacks(ctx, who, o.ID)
 		return err
 	})
 	key := func(g postgres.DeletedStack) string { return g.At.Format(fixedTime) + " " + g.Stack }
@@ -38,7 +38,7 @@ func (s *server) listDeleted(ctx context.Context, who identity.Principal, in v1.
 }
 
 func (s *server) downloadDeleted(ctx context.Context, who identity.Principal, in v1.DownloadDeleted) (stream, error) {
-	g, body, err := s.control.OpenGrave(ctx, who, in.Stack)
+	g, body, err := s.control.OpenDeletedState(ctx, who, in.Stack)
 	if err != nil {
 		return stream{}, err
 	}

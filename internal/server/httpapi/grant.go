@@ -24,7 +24,7 @@ func (s *server) grantEndpoints() []endpoint {
 	}
 }
 
-func grantDocument(s postgres.Standing) v1.Grant {
+func grantDocument(s postgres.HeldRole) v1.Grant {
 	g := v1.Grant{Role: string(s.Role), Holder: v1.Holder{Kind: "token", ID: s.Holder, Name: s.Called}, Permissions: []string{},
 		Place: v1.Place{Organisation: v1.Named{ID: s.Scope.Organisation, Name: s.Organisation}}}
 	switch {
@@ -45,15 +45,15 @@ func grantDocument(s postgres.Standing) v1.Grant {
 	return g
 }
 
-// standingKey returns a role's sort key: organisation roles first, and a project's roles before those of its
+// heldRoleKey returns a role's sort key: organisation roles first, and a project's roles before those of its
 // stacks.
-func standingKey(s postgres.Standing) string {
+func heldRoleKey(s postgres.HeldRole) string {
 	return strings.Join([]string{strings.ToLower(s.Organisation), strings.ToLower(s.Project), strings.ToLower(s.Stack), strings.ToLower(s.Called), s.Holder}, "/")
 }
 
 func (s *server) showCaller(ctx context.Context, who identity.Principal, _ v1.Whoami) (v1.Caller, error) {
 	doc := v1.Caller{Kind: string(who.Kind), ID: who.ID, Name: who.Name, Organisation: who.Organisation, Grants: []v1.Grant{}}
-	var all []postgres.Standing
+	var all []postgres.HeldRole
 	err := s.control.View(ctx, func(v *postgres.View) (err error) {
 		if who.Kind == identity.Person {
 			user, err := v.User(ctx, who)
@@ -62,10 +62,10 @@ func (s *server) showCaller(ctx context.Context, who identity.Principal, _ v1.Wh
 			}
 			doc.Email, doc.SiteAdmin = user.Email, user.SiteAdmin
 		}
-		all, err = v.Standing(ctx, who)
+		all, err = v.HeldRoles(ctx, who)
 		return err
 	})
-	slices.SortFunc(all, func(a, b postgres.Standing) int { return strings.Compare(standingKey(a), standingKey(b)) })
+	slices.SortFunc(all, func(a, b postgres.HeldRole) int { return strings.Compare(heldRoleKey(a), heldRoleKey(b)) })
 	for _, s := range all {
 		doc.Grants = append(doc.Grants, grantDocument(s))
 	}
@@ -111,7 +111,7 @@ func (s *server) listGrants(ctx context.Context, who identity.Principal, in v1.L
 	if err != nil {
 		return v1.Page[v1.Grant]{}, err
 	}
-	var all []postgres.Standing
+	var all []postgres.HeldRole
 	err = s.control.View(ctx, func(v *postgres.View) error {
 		at, err := scopePath{in.Organisation, in.Project, in.Stack}.resolveScope(ctx, v, who)
 		if err != nil {
@@ -120,11 +120,11 @@ func (s *server) listGrants(ctx context.Context, who identity.Principal, in v1.L
 		all, err = v.Grants(ctx, who, at)
 		return err
 	})
-	return buildPage(c, itemsAfter(c, all, standingKey), standingKey, grantDocument), err
+	return buildPage(c, itemsAfter(c, all, heldRoleKey), heldRoleKey, grantDocument), err
 }
 
 func (s *server) giveGrant(ctx context.Context, who identity.Principal, in v1.GiveGrant) (v1.Grant, error) {
-	var given postgres.Standing
+	var given postgres.HeldRole
 	err := s.control.Update(ctx, func(u *postgres.Update) error {
 		at, err := scopePath{in.Organisation, in.Project, in.Stack}.resolveScope(ctx, &u.View, who)
 		if err != nil {
@@ -185,9 +185,9 @@ func (s *server) listAdministrators(ctx context.Context, who identity.Principal,
 }
 
 func (s *server) appointAdministrator(ctx context.Context, who identity.Principal, in v1.AppointAdministrator) (nothing, error) {
-	return nothing{}, s.control.Update(ctx, func(u *postgres.Update) error { return u.Appoint(ctx, who, in.User, true) })
+	return nothing{}, s.control.Update(ctx, func(u *postgres.Update) error { return u.SetSiteAdmin(ctx, who, in.User, true) })
 }
 
 func (s *server) dismissAdministrator(ctx context.Context, who identity.Principal, in v1.DismissAdministrator) (nothing, error) {
-	return nothing{}, s.control.Update(ctx, func(u *postgres.Update) error { return u.Appoint(ctx, who, in.User, false) })
+	return nothing{}, s.control.Update(ctx, func(u *postgres.Update) error { return u.SetSiteAdmin(ctx, who, in.User, false) })
 }

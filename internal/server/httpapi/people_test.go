@@ -22,7 +22,7 @@ import (
 // appointAdministrator lets a user administer the server.
 func (s running) appointAdministrator(t *testing.T, user string) {
 	t.Helper()
-	s.update(t, func(u *postgres.Update) error { return u.Appoint(t.Context(), postgres.Server(), user, true) })
+	s.update(t, func(u *postgres.Update) error { return u.SetSiteAdmin(t.Context(), postgres.Server(), user, true) })
 }
 
 // mustDo sends a request that must succeed, and expects no response body.

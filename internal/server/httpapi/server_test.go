@@ -115,14 +115,14 @@ func startWithState(t *testing.T) running {
 
 // createOrganisation creates an organisation whose owner is not left a site administrator.
 func createOrganisation(t *testing.T, u *postgres.Update, who identity.Principal, name string) (postgres.Organisation, error) {
-	if err := u.Appoint(t.Context(), postgres.Server(), who.ID, true); err != nil {
+	if err := u.SetSiteAdmin(t.Context(), postgres.Server(), who.ID, true); err != nil {
 		return postgres.Organisation{}, err
 	}
 	o, err := u.CreateOrganisation(t.Context(), who, name)
 	if err != nil {
 		return o, err
 	}
-	return o, u.Appoint(t.Context(), postgres.Server(), who.ID, false)
+	return o, u.SetSiteAdmin(t.Context(), postgres.Server(), who.ID, false)
 }
 
 func (s running) update(t *testing.T, fn func(*postgres.Update) error) {

@@ -269,7 +269,7 @@ func TestInvalidAccessInput(t *testing.T) {
 				return err
 			},
 			"token": func(u *postgres.Update) error { _, err := u.Token(ctx, w.owner, text); return err },
-			"user":  func(u *postgres.Update) error { return u.Appoint(ctx, postgres.Server(), text, true) },
+			"user":  func(u *postgres.Update) error { return u.SetSiteAdmin(ctx, postgres.Server(), text, true) },
 		} {
 			err := store.Update(ctx, do)
 			if code := problem.Code(err); err == nil || code != api.Invalid && code != api.NotFound {

@@ -35,9 +35,9 @@ func TestSiteAdministration(t *testing.T) {
 	} {
 		for what, do := range map[string]func(*postgres.Update) error{
 			"makes an organisation":     func(u *postgres.Update) error { _, err := u.CreateOrganisation(t.Context(), who, "own"); return err },
-			"appoints an administrator": func(u *postgres.Update) error { return u.Appoint(t.Context(), who, other.ID, true) },
+			"appoints an administrator": func(u *postgres.Update) error { return u.SetSiteAdmin(t.Context(), who, other.ID, true) },
 			"asks who administers":      func(u *postgres.Update) error { _, err := u.Administrators(t.Context(), who); return err },
-			"dismisses one":             func(u *postgres.Update) error { return u.Appoint(t.Context(), who, admin.ID, false) },
+			"dismisses one":             func(u *postgres.Update) error { return u.SetSiteAdmin(t.Context(), who, admin.ID, false) },
 			"reads the server's chain": func(u *postgres.Update) (err error) {
 				for _, err = range u.Audit(t.Context(), who, "") {
 					break
@@ -65,13 +65,13 @@ func TestSiteAdministration(t *testing.T) {
 	if problem.Code(err) != api.NotFound {
 		t.Errorf("a site administrator in somebody else's organisation: %v", err)
 	}
-	mustUpdate(t, store, func(u *postgres.Update) error { return u.Appoint(t.Context(), admin, second.ID, false) })
-	err = store.Update(t.Context(), func(u *postgres.Update) error { return u.Appoint(t.Context(), admin, admin.ID, false) })
+	mustUpdate(t, store, func(u *postgres.Update) error { return u.SetSiteAdmin(t.Context(), admin, second.ID, false) })
+	err = store.Update(t.Context(), func(u *postgres.Update) error { return u.SetSiteAdmin(t.Context(), admin, admin.ID, false) })
 	if problem.Code(err) != api.Conflict {
 		t.Errorf("the last site administrator was dismissed: %v", err)
 	}
-	mustUpdate(t, store, func(u *postgres.Update) error { return u.Appoint(t.Context(), admin, other.ID, true) })
-	mustUpdate(t, store, func(u *postgres.Update) error { return u.Appoint(t.Context(), other, admin.ID, false) })
+	mustUpdate(t, store, func(u *postgres.Update) error { return u.SetSiteAdmin(t.Context(), admin, other.ID, true) })
+	mustUpdate(t, store, func(u *postgres.Update) error { return u.SetSiteAdmin(t.Context(), other, admin.ID, false) })
 	if err := store.View(t.Context(), func(v *postgres.View) error {
 		for _, err := range v.Audit(t.Context(), admin, "") {
 			return err

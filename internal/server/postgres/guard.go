@@ -92,16 +92,16 @@ func (v *View) permitCall(ctx context.Context, c call) error {
 	if identity.Member(grants, c.at.Organisation) {
 		return v.refuseCall(c, identity.Sees(grants, c.at))
 	}
-	return v.refuseStranger(ctx, c)
+	return v.refuseNonMember(ctx, c)
 }
 
 const sqlShut = `
 	SELECT EXISTS (SELECT FROM organisations o JOIN memberships m ON m.organisation = o.id
 		WHERE o.id = @organisation AND NOT o.user_tokens AND m.user_id = @user)`
 
-// refuseStranger refuses c for a principal with no role in the organisation. Members are told if
+// refuseNonMember refuses c for a principal with no role in the organisation. Members are told if
 // the organisation does not accept their token.
-func (v *View) refuseStranger(ctx context.Context, c call) error {
+func (v *View) refuseNonMember(ctx context.Context, c call) error {
 	if !identity.IsID(identity.OrganisationID, c.at.Organisation) || !identity.IsID(identity.UserID, c.who.ID) {
 		return v.refuseCall(c, false)
 	}

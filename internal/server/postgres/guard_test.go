@@ -47,8 +47,8 @@ func TestCallerWithoutRole(t *testing.T) {
 	before := auditEntries(t, store, w.owner, w.org.Organisation)
 	// These authenticate, touch only the caller's own data, or belong to no organisation.
 	// See TestSiteAdministration and TestUsersEditOnlyThemselves.
-	free := []string{"AuthenticateUpload", "Uploader", "Organisations", "Projects", "Stacks", "StacksAfter", "OwnGrants", "Standing", "Administrators", "Register", "CreateOrganisation", "Tx",
-		"Appoint", "User", "ChangeUser", "ConfirmEmail", "PutLoginCode",
+	free := []string{"AuthenticateUpload", "Uploader", "Organisations", "Projects", "Stacks", "StacksAfter", "OwnGrants", "HeldRoles", "Administrators", "Register", "CreateOrganisation", "Tx",
+		"SetSiteAdmin", "User", "ChangeUser", "ConfirmEmail", "PutLoginCode",
 		"Users", "DisableUser", "EnableUser", "MaxTokenLifetime", "SetMaxTokenLifetime", "TokensCreatedBy", "CurrentRuns", "LaunchControls", "SetLaunchControls"}
 	// These need a repository, and have their own tests with strangers.
 	free = slices.AppendSeq(free, maps.Keys(forgeCalls(t.Context(), stranger, forge.Repository{})))

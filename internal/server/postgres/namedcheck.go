@@ -40,7 +40,7 @@ func (u *Update) SetNamedCheck(ctx context.Context, who identity.Principal, id s
 		if m := r.Member(check.Key); m.HasPlan() {
 			args["run"] = m.Run
 		}
-		u.tx.queueStatement(sqlWakeRivals, args) // a newer rollout may have the same head
+		u.tx.queueStatement(sqlWakeOverlapping, args) // a newer rollout may have the same head
 		u.wakeRollout(id)
 		tag, err := u.tx.Exec(ctx, sqlSetNamedCheck, args)
 		if err == nil && tag.RowsAffected() == 0 {

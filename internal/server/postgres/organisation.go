@@ -102,7 +102,7 @@ func checkSettings(settings json.RawMessage) error {
 	return nil
 }
 
-const sqlKeepers = `
+const sqlStacksWithState = `
 	SELECT count(*), coalesce(min(name), '') FROM stacks s
 	WHERE organisation = @id AND (EXISTS (SELECT FROM state_versions WHERE stack = s.id)
 		OR EXISTS (SELECT FROM state_quarantine WHERE stack = s.id) OR EXISTS (SELECT FROM state_locks WHERE stack = s.id))`
@@ -126,7 +126,7 @@ func (u *Update) DeleteOrganisation(ctx context.Context, who identity.Principal,
 	return u.guardChange(ctx, organisationCall(who, "organisation:delete", identity.OrganisationAdmin, o), func() error {
 		var n int
 		var name string
-		if err := u.tx.QueryRow(ctx, sqlKeepers, pgx.NamedArgs{"id": id}).Scan(&n, &name); err != nil {
+		if err := u.tx.QueryRow(ctx, sqlStacksWithState, pgx.NamedArgs{"id": id}).Scan(&n, &name); err != nil {
 			return err
 		}
 		if n != 0 {
@@ -189,7 +189,7 @@ func (v *View) memberOrganisation(ctx context.Context, who identity.Principal, q
 		return Organisation{}, err
 	}
 	if !identity.Member(grants, o.ID) {
-		return Organisation{}, v.refuseStranger(ctx, organisationCall(who, "organisation:read", identity.OrganisationRead, o))
+		return Organisation{}, v.refuseNonMember(ctx, organisationCall(who, "organisation:read", identity.OrganisationRead, o))
 	}
 	return o, nil
 }

@@ -80,7 +80,7 @@ func createOrganisation(t *testing.T, store *postgres.Store, name string) (ident
 	owner := registerUser(t, store, name+"-owner")
 	var o postgres.Organisation
 	mustUpdate(t, store, func(u *postgres.Update) (err error) {
-		if err = u.Appoint(t.Context(), postgres.Server(), owner.ID, true); err != nil {
+		if err = u.SetSiteAdmin(t.Context(), postgres.Server(), owner.ID, true); err != nil {
 			return err
 		}
 		o, err = u.CreateOrganisation(t.Context(), owner, name)

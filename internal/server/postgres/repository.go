@@ -57,7 +57,7 @@ func (v *View) Repositories(ctx context.Context, who identity.Principal, organis
 		return nil, err
 	}
 	if who.Kind != identity.Server && !identity.Member(grants, organisation) {
-		return nil, v.refuseStranger(ctx, connectedCall(who, "read", identity.RunRead, forge.Repository{Organisation: organisation}))
+		return nil, v.refuseNonMember(ctx, connectedCall(who, "read", identity.RunRead, forge.Repository{Organisation: organisation}))
 	}
 	rows, err := v.tx.Query(ctx, sqlRepositories, pgx.NamedArgs{"organisation": organisation})
 	if err != nil {

@@ -57,7 +57,7 @@ func (s *Store) RenameRepositoryStack(ctx context.Context, repository forge.Repo
 		for _, step := range [][3]string{{target.ID, "/" + to, target.ID}, {source.ID, to, target.Name}, {target.ID, from, source.Name}} {
 			u.tx.queueStatement(sqlSetStackKey, pgx.NamedArgs{"id": step[0], "key": step[1], "name": step[2], "at": u.at})
 		}
-		u.tx.queueStatement(sqlWakeRivals, pgx.NamedArgs{"repository": repository.ID, "keys": []string{from, to}})
+		u.tx.queueStatement(sqlWakeOverlapping, pgx.NamedArgs{"repository": repository.ID, "keys": []string{from, to}})
 		u.auditStacks("repository:rename_stack", repository, subject.Name, []string{from, to})
 		renamed = true
 		return nil

@@ -160,7 +160,7 @@ func (s *Store) UnlockStacks(ctx context.Context, repository forge.Repository, s
 			return err
 		}
 		args := subject.args(pgx.NamedArgs{"keys": keys, "holder": holder})
-		u.tx.queueStatement(sqlWakeRivals, args)
+		u.tx.queueStatement(sqlWakeOverlapping, args)
 		u.tx.queueStatement(sqlUnlockRepositoryStacks, args)
 		u.notifyListeners(SubjectsTopic)
 		u.auditStacks("repository:unlock_stacks", repository, subject.Name, keys)

@@ -82,14 +82,14 @@ func (u *Update) wakeRollout(id string) {
 	u.notifyListeners(SubjectsTopic)
 }
 
-const sqlWakeRivals = `
+const sqlWakeOverlapping = `
 	UPDATE rollout_subjects SET due_at = least(due_at, now()) WHERE repository = @repository AND name IN (
 		SELECT s.name FROM rollouts r JOIN rollout_subjects s ON s.rollout = r.id
 		WHERE r.repository = @repository AND touches <> '{}' AND touches && @keys ORDER BY 1 FOR UPDATE OF s)`
 
 // WakeRollouts schedules the unfinished pull requests that affect one of the stacks.
 func (s *Store) WakeRollouts(ctx context.Context, repository string, keys []string) error {
-	_, err := s.pool.Exec(ctx, sqlWakeRivals, pgx.NamedArgs{"repository": repository, "keys": keys})
+	_, err := s.pool.Exec(ctx, sqlWakeOverlapping, pgx.NamedArgs{"repository": repository, "keys": keys})
 	s.Notify(ctx, SubjectsTopic)
 	return translateError(err)
 }

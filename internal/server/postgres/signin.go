@@ -60,7 +60,7 @@ func (s *Store) createAdministrator(ctx context.Context, organisation string) (w
 		if err := u.Register(ctx, who); err != nil {
 			return err
 		}
-		if err := u.Appoint(ctx, Server(), who.ID, true); err != nil {
+		if err := u.SetSiteAdmin(ctx, Server(), who.ID, true); err != nil {
 			return err
 		}
 		if _, err := u.tx.Exec(ctx, sqlInstall, pgx.NamedArgs{"administrator": who.ID, "at": u.at}); err != nil {
@@ -105,7 +105,7 @@ func (s *Store) SignIn(ctx context.Context, v ExternalIdentity, open func(email 
 			err = u.refuseDisabled(ctx, who.ID)
 		}
 		if err == nil && v.Verified {
-			err = u.confirmAnew(ctx, who, v.Email)
+			err = u.reconfirmEmail(ctx, who, v.Email)
 		}
 		if err != nil {
 			return err
@@ -149,9 +149,9 @@ func (u *Update) signUpUser(ctx context.Context, v ExternalIdentity, admitted bo
 	})
 }
 
-// confirmAnew accepts the invitations sent to an address since its owner last signed in. Usually
+// reconfirmEmail accepts the invitations sent to an address since its owner last signed in. Usually
 // there are none, and it writes nothing.
-func (u *Update) confirmAnew(ctx context.Context, who identity.Principal, email string) error {
+func (u *Update) reconfirmEmail(ctx context.Context, who identity.Principal, email string) error {
 	known, err := u.User(ctx, who)
 	if err != nil {
 		return err

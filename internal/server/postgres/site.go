@@ -48,18 +48,18 @@ func (u *Update) guardSite(ctx context.Context, c call, do func() error) error {
 	return u.recordChange(ctx, c, do)
 }
 
-const sqlAppoint = `
+const sqlSetSiteAdmin = `
 	UPDATE users SET site_admin = @admin WHERE id = @id`
 
-// Appoint grants or revokes a user's site administrator status. The first is appointed by the
+// SetSiteAdmin grants or revokes a user's site administrator status. The first is appointed by the
 // [Server].
-func (u *Update) Appoint(ctx context.Context, who identity.Principal, user string, admin bool) error {
+func (u *Update) SetSiteAdmin(ctx context.Context, who identity.Principal, user string, admin bool) error {
 	action := map[bool]string{true: "site:appoint", false: "site:dismiss"}[admin]
 	return u.guardSite(ctx, call{who: who, action: action, object: user}, func() error {
 		if err := u.refuseDisabled(ctx, user); err != nil && admin {
 			return err
 		}
-		tag, err := u.tx.Exec(ctx, sqlAppoint, pgx.NamedArgs{"id": user, "admin": admin})
+		tag, err := u.tx.Exec(ctx, sqlSetSiteAdmin, pgx.NamedArgs{"id": user, "admin": admin})
 		if err == nil && tag.RowsAffected() == 0 {
 			return notFound()
 		}

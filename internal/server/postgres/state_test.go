@@ -32,7 +32,7 @@ func (w world) stateCalls(ctx context.Context, who identity.Principal) map[strin
 		"MayWriteState":  func(u *postgres.Update) error { return u.MayWriteState(ctx, who, w.stack.ID) },
 		"QuarantinedOf":  func(u *postgres.Update) error { _, err := u.QuarantinedOf(ctx, who, w.stack.ID); return err },
 		"Quarantined":    func(u *postgres.Update) error { _, err := u.Quarantined(ctx, who, w.refused); return err },
-		"Graves":         func(u *postgres.Update) error { _, err := u.Graves(ctx, who, w.org.Organisation); return err },
+		"DeletedStacks":  func(u *postgres.Update) error { _, err := u.DeletedStacks(ctx, who, w.org.Organisation); return err },
 		"LockStack": func(u *postgres.Update) error {
 			_, err := u.LockStack(ctx, who, w.stack.ID, postgres.LockRequest{Reason: "mine"})
 			return err
@@ -57,9 +57,9 @@ func (w world) stateCalls(ctx context.Context, who identity.Principal) map[strin
 			_, err := u.Quarantine(ctx, who, postgres.Quarantined{Stack: w.stack.ID, Artifact: kept.Artifact, Reason: state.Hash})
 			return err
 		},
-		"UnlockStack": func(u *postgres.Update) error { return u.UnlockStack(ctx, who, w.stack.ID, "") },
-		"ForceUnlock": func(u *postgres.Update) error { _, err := u.ForceUnlock(ctx, who, w.stack.ID, "a test"); return err },
-		"Exhume":      func(u *postgres.Update) error { _, err := u.Exhume(ctx, who, w.deletedStackID); return err },
+		"UnlockStack":      func(u *postgres.Update) error { return u.UnlockStack(ctx, who, w.stack.ID, "") },
+		"ForceUnlock":      func(u *postgres.Update) error { _, err := u.ForceUnlock(ctx, who, w.stack.ID, "a test"); return err },
+		"ReadDeletedStack": func(u *postgres.Update) error { _, err := u.ReadDeletedStack(ctx, who, w.deletedStackID); return err },
 	}
 }
 
@@ -191,7 +191,7 @@ func TestSafeDelete(t *testing.T) {
 		t.Fatal(err)
 	}
 	mustUpdate(t, store, func(u *postgres.Update) error {
-		g, err := u.Exhume(t.Context(), w.owner, w.stack.ID)
+		g, err := u.ReadDeletedStack(t.Context(), w.owner, w.stack.ID)
 		if g.Serial != 2 || g.Artifact != kept.Artifact || time.Since(g.At) > time.Minute {
 			t.Errorf("%+v", g)
 		}

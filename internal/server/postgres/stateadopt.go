@@ -32,12 +32,12 @@ func (u *Update) AdoptState(ctx context.Context, who identity.Principal, stack, 
 	}
 	c := stackCall(who, "state:import", identity.StateRecover, d.stack)
 	c.detail["source"] = sanitizeText(source)
-	ruling, reason := state.CheckWrite(d.head(), w, false)
-	if ruling == state.Replay {
+	decision, reason := state.CheckWrite(d.head(), w, false)
+	if decision == state.Replay {
 		c.detail["replay"], c.detail["version"] = "true", d.current.ID
 		return *d.current, u.guardChange(ctx, c, func() error { return nil })
 	}
-	if ruling == state.Refuse {
+	if decision == state.Refuse {
 		return StateVersion{}, u.guardChange(ctx, c, func() error { return reason.Refusal(d.head(), w) })
 	}
 	if _, err := u.LockStack(ctx, who, stack, LockRequest{Reason: "state import"}); err != nil {

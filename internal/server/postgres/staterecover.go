@@ -90,41 +90,41 @@ type DeletedStack struct {
 	At                  time.Time
 }
 
-const sqlGraves = `
+const sqlDeletedStacks = `
 	SELECT stack, organisation, name, serial, lineage, artifact, size, deleted_at FROM state_graves
 	WHERE organisation = @organisation ORDER BY deleted_at DESC, stack`
 
-// Graves returns an organisation's deleted stacks that had a state.
-func (v *View) Graves(ctx context.Context, who identity.Principal, organisation string) ([]DeletedStack, error) {
+// DeletedStacks returns an organisation's deleted stacks that had a state.
+func (v *View) DeletedStacks(ctx context.Context, who identity.Principal, organisation string) ([]DeletedStack, error) {
 	err := v.permitCall(ctx, call{who: who, action: "state:exhume", needs: identity.OrganisationAdmin,
 		at: identity.Scope{Organisation: organisation}, object: organisation})
 	if err != nil {
 		return nil, err
 	}
-	rows, err := v.tx.Query(ctx, sqlGraves, pgx.NamedArgs{"organisation": organisation})
+	rows, err := v.tx.Query(ctx, sqlDeletedStacks, pgx.NamedArgs{"organisation": organisation})
 	if err != nil {
 		return nil, err
 	}
-	return pgx.CollectRows(rows, scanGrave)
+	return pgx.CollectRows(rows, scanDeletedStack)
 }
 
-func scanGrave(row pgx.CollectableRow) (DeletedStack, error) {
+func scanDeletedStack(row pgx.CollectableRow) (DeletedStack, error) {
 	g, err := pgx.RowToStructByPos[DeletedStack](row)
 	g.At = g.At.UTC()
 	return g, err
 }
 
-const sqlGrave = `
+const sqlDeletedStack = `
 	SELECT stack, organisation, name, serial, lineage, artifact, size, deleted_at FROM state_graves WHERE stack = @stack`
 
-// Exhume returns a Grave if the principal may read its content. The read is audited, because
+// ReadDeletedStack returns a DeletedStack if the principal may read its content. The read is audited, because
 // nothing else remains of the stack.
-func (u *Update) Exhume(ctx context.Context, who identity.Principal, stack string) (DeletedStack, error) {
-	rows, err := u.tx.Query(ctx, sqlGrave, pgx.NamedArgs{"stack": stack})
+func (u *Update) ReadDeletedStack(ctx context.Context, who identity.Principal, stack string) (DeletedStack, error) {
+	rows, err := u.tx.Query(ctx, sqlDeletedStack, pgx.NamedArgs{"stack": stack})
 	if err != nil {
 		return DeletedStack{}, err
 	}
-	g, err := pgx.CollectExactlyOneRow(rows, scanGrave)
+	g, err := pgx.CollectExactlyOneRow(rows, scanDeletedStack)
 	if err != nil {
 		return DeletedStack{}, err
 	}

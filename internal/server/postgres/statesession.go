@@ -76,7 +76,7 @@ const sqlLostLock = `
 		WHERE stack = @stack AND holder_id = @holder AND session = @session AND (session <> '' OR serial < @serial) AND broken_at > @since)`
 
 // checkWrite checks a write against the lock and the current version.
-func (u *Update) checkWrite(ctx context.Context, who identity.Principal, d writeContext, n NewState) (state.Ruling, state.Reason, error) {
+func (u *Update) checkWrite(ctx context.Context, who identity.Principal, d writeContext, n NewState) (state.Decision, state.Reason, error) {
 	l, session := d.lock, ClientSession(ctx)
 	switch {
 	case !l.heldBy(who, n.Key):
@@ -85,11 +85,11 @@ func (u *Update) checkWrite(ctx context.Context, who identity.Principal, d write
 		return state.Refuse, state.OtherProcess, nil
 	}
 	seen := d.current != nil && l.Seen == readMark(ctx, d.current.ID) && l.mayInferForce()
-	ruling, reason := state.CheckWrite(d.head(), n.Write, seen)
+	decision, reason := state.CheckWrite(d.head(), n.Write, seen)
 	identified := n.Key != "" || l.Session != "" || who.Kind == identity.Runner
-	inferred := ruling == state.Override && !n.Force
+	inferred := decision == state.Override && !n.Force
 	if identified || session == "" && !inferred {
-		return ruling, reason, nil
+		return decision, reason, nil
 	}
 	var lost bool
 	err := u.tx.QueryRow(ctx, sqlLostLock, pgx.NamedArgs{"stack": d.stack.ID, "holder": who.ID, "session": session,
@@ -97,5 +97,5 @@ func (u *Update) checkWrite(ctx context.Context, who identity.Principal, d write
 	if lost {
 		return state.Refuse, state.Doubtful, err
 	}
-	return ruling, reason, err
+	return decision, reason, err
 }

@@ -23,10 +23,10 @@ func (d writeContext) head() *state.Head {
 }
 
 // writeCall describes a call that creates a version.
-func (d writeContext) writeCall(who identity.Principal, action string, w state.Write, ruling state.Ruling, over state.Reason) call {
+func (d writeContext) writeCall(who identity.Principal, action string, w state.Write, decision state.Decision, over state.Reason) call {
 	c := stackCall(who, action, identity.StateWrite, d.stack)
 	c.detail["serial"], c.detail["lineage"], c.detail["md5"] = strconv.FormatInt(w.Serial, 10), w.Lineage, w.MD5
-	switch ruling {
+	switch decision {
 	case state.Replay:
 		c.detail["replay"] = "true"
 	case state.Override:
@@ -53,15 +53,15 @@ func (u *Update) WriteState(ctx context.Context, who identity.Principal, stack s
 	if err != nil {
 		return StateVersion{}, err
 	}
-	ruling, reason, err := u.checkWrite(ctx, who, d, n)
+	decision, reason, err := u.checkWrite(ctx, who, d, n)
 	if err != nil {
 		return StateVersion{}, err
 	}
 	v := StateVersion{ID: newID(state.VersionID), Stack: stack, Status: state.Pending, Serial: n.Serial, Lineage: n.Next(d.head()),
 		MD5: n.MD5, Intermediate: n.Intermediate, Created: u.at, Writer: who}
-	c := d.writeCall(who, "state:write", n.Write, ruling, reason)
+	c := d.writeCall(who, "state:write", n.Write, decision, reason)
 	c.detail["version"] = v.ID
-	if ruling == state.Replay {
+	if decision == state.Replay {
 		c.detail["version"] = d.current.ID
 	}
 	if err := u.permitDirectWrite(ctx, c); err != nil {
@@ -74,13 +74,13 @@ func (u *Update) WriteState(ctx context.Context, who identity.Principal, stack s
 		switch {
 		case reason == state.Unheld:
 			return lockNotHeldError(d.lock, who)
-		case ruling == state.Refuse:
+		case decision == state.Refuse:
 			return reason.Refusal(d.head(), n.Write)
-		case ruling == state.Replay:
+		case decision == state.Replay:
 			v = *d.current
 			u.allowUploads(stack, v.ID, n.Uploads)
 			return nil
-		case ruling == state.Override:
+		case decision == state.Override:
 			v.Forced = reason
 		}
 		v.Lock, v.Details, v.Outputs = d.lock.ID, n.Details, n.Outputs

@@ -204,8 +204,8 @@ const sqlWords = `
 		AND NOT EXISTS (SELECT FROM tagged g WHERE g.tag = t.id AND g.stack = @without)
 	ORDER BY t.key`
 
-// Words returns an organisation's tags whose key contains part, excluding those of one stack.
-func (v *View) Words(ctx context.Context, who identity.Principal, organisation, part, without string) ([]TagUsage, error) {
+// TagUsages returns an organisation's tags whose key contains part, excluding those of one stack.
+func (v *View) TagUsages(ctx context.Context, who identity.Principal, organisation, part, without string) ([]TagUsage, error) {
 	c := call{who: who, action: "tag:read", needs: identity.OrganisationRead, at: identity.Scope{Organisation: organisation}, object: organisation}
 	if err := v.permitCall(ctx, c); err != nil {
 		return nil, err

@@ -19,8 +19,8 @@ func (w world) tagCalls(ctx context.Context, who identity.Principal) map[string]
 		"PutTags":         func(u *postgres.Update) error { return u.PutTags(ctx, who, w.project.Project, app, true) },
 		"ReplaceBindings": func(u *postgres.Update) error { return u.ReplaceBindings(ctx, who, w.stack.ID, app) },
 		"DeleteTags":      func(u *postgres.Update) error { return u.DeleteTags(ctx, who, w.stack.ID, app) },
-		"Words": func(u *postgres.Update) error {
-			_, err := u.Words(ctx, who, w.org.Organisation, "", "")
+		"TagUsages": func(u *postgres.Update) error {
+			_, err := u.TagUsages(ctx, who, w.org.Organisation, "", "")
 			return err
 		},
 		"DeleteWords": func(u *postgres.Update) error { return u.DeleteWords(ctx, who, w.org.Organisation, []string{w.tag}) },
@@ -44,7 +44,7 @@ func TestOwnerMayManageTags(t *testing.T) {
 	store, _ := openStore(t)
 	w := newWorld(t, store)
 	calls := w.tagCalls(t.Context(), w.owner)
-	reads := []string{"Words", "Consumers", "HiddenConsumers", "StacksApprovedBy", "InRepository"}
+	reads := []string{"TagUsages", "Consumers", "HiddenConsumers", "StacksApprovedBy", "InRepository"}
 	for _, name := range slices.Sorted(maps.Keys(calls)) {
 		before := len(auditEntries(t, store, w.owner, w.org.Organisation))
 		if err := store.Update(t.Context(), calls[name]); err != nil && name != "TagStacks" {

@@ -281,14 +281,14 @@ func (s *Store) Authenticate(ctx context.Context, shown identity.Token) (identit
 	if err := kept.Check(shown, at); err != nil { // without a row, the token is unknown
 		return identity.Principal{}, err
 	}
-	if at.Sub(kept.Used) >= useGrain {
+	if at.Sub(kept.Used) >= lastUsedResolution {
 		s.noteUse(ctx, kept.ID, at)
 	}
 	return kept.Principal(name), nil
 }
 
-// useGrain is the resolution of a token's last-used time.
-const useGrain = time.Minute
+// lastUsedResolution is the resolution of a token's last-used time.
+const lastUsedResolution = time.Minute
 
 const sqlUsed = `
 	UPDATE tokens SET last_used_at = @at WHERE id = (
@@ -299,7 +299,7 @@ const sqlUsed = `
 // requests with the same token neither block each other nor cause retries. A failure is ignored:
 // the next request tries again (docs/operations/identity.md#tokens).
 func (s *Store) noteUse(ctx context.Context, token string, at time.Time) {
-	_, _ = s.pool.Exec(ctx, sqlUsed, pgx.NamedArgs{"id": token, "at": at, "before": at.Add(-useGrain)})
+	_, _ = s.pool.Exec(ctx, sqlUsed, pgx.NamedArgs{"id": token, "at": at, "before": at.Add(-lastUsedResolution)})
 }
 
 const sqlTokens = `

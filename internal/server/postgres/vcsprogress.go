@@ -55,7 +55,7 @@ func (s *Store) ReleaseToLinks(ctx context.Context, repository forge.Repository,
 		}
 		keys, err := pgx.CollectRows(rows, pgx.RowTo[string])
 		if len(keys) > 0 {
-			u.tx.queueStatement(sqlWakeRivals, pgx.NamedArgs{"repository": repository.ID, "keys": keys})
+			u.tx.queueStatement(sqlWakeOverlapping, pgx.NamedArgs{"repository": repository.ID, "keys": keys})
 			u.notifyListeners(SubjectsTopic)
 			u.auditStacks("repository:release_stacks", repository, LinksSubject, keys)
 		}

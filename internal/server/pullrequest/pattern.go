@@ -16,11 +16,11 @@ func (r *selector) checkPatterns() error {
 	if r.Drift {
 		return nil
 	}
-	warnings, err := repo.CheckPatterns(r.head.Misfits())
+	warnings, err := repo.CheckPatterns(r.head.PatternProblems())
 	if err != nil {
 		return err
 	}
-	for _, m := range r.head.MisfitsUnder(r.base.Config.Settings) {
+	for _, m := range r.head.PatternProblemsUnder(r.base.Config.Settings) {
 		if m.Err() != nil {
 			r.out.Widened[m.Pattern] = m.Fixed()
 			warnings = append(warnings, "on the default branch, "+m.String()+"; the policy is applied to those stacks")

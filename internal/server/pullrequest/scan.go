@@ -25,8 +25,8 @@ const scannersMax = 4
 
 // A scan process lives as long as the server, so each scan is limited by wall time, not CPU time.
 var scanTask = confine.Task{Work: ScanWork,
-	Limits: confine.Limits{HostAccess: true, Wall: 2 * time.Minute, CPU: 10_000 * time.Hour, Answer: 128 << 20},
-	Words:  confine.Messages{Do: "scan the repository", Doing: "scan", Subject: "the scan", Answer: "the graph", LessWork: scanHint, TooLargeHint: scanHint}}
+	Limits: confine.Limits{HostAccess: true, Wall: 2 * time.Minute, CPU: 10_000 * time.Hour, Response: 128 << 20},
+	Words:  confine.Messages{Do: "scan the repository", Doing: "scan", Subject: "the scan", Response: "the graph", LessWork: scanHint, TooLargeHint: scanHint}}
 
 const scanHint = "reproduce it with assize graph, and list generated directories in stacks.exclude"
 

@@ -194,7 +194,7 @@ func TestUploadPermissions(t *testing.T) {
 // appointAdministrator lets a user create organisations.
 func (s server) appointAdministrator(t *testing.T, who identity.Principal) {
 	t.Helper()
-	err := s.store.Update(t.Context(), func(u *postgres.Update) error { return u.Appoint(t.Context(), postgres.Server(), who.ID, true) })
+	err := s.store.Update(t.Context(), func(u *postgres.Update) error { return u.SetSiteAdmin(t.Context(), postgres.Server(), who.ID, true) })
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -54,7 +54,7 @@ func newOrganisationFixture(t *testing.T, choose chooser, s server, n int) fixtu
 	}
 	err := s.store.Update(ctx, func(u *postgres.Update) error {
 		e.ids, e.scopes = map[string][]string{}, nil
-		if err := firstError(u.Register(ctx, owner), u.Appoint(ctx, postgres.Server(), owner.ID, true)); err != nil {
+		if err := firstError(u.Register(ctx, owner), u.SetSiteAdmin(ctx, postgres.Server(), owner.ID, true)); err != nil {
 			return err
 		}
 		o, err := u.CreateOrganisation(ctx, owner, e.name)

@@ -106,7 +106,7 @@ func TestShownModeIsEnforcedMode(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
 	ann, token := s.newPerson(t, "ann")
-	if err := s.store.Update(t.Context(), func(u *postgres.Update) error { return u.Appoint(t.Context(), postgres.Server(), ann.ID, true) }); err != nil {
+	if err := s.store.Update(t.Context(), func(u *postgres.Update) error { return u.SetSiteAdmin(t.Context(), postgres.Server(), ann.ID, true) }); err != nil {
 		t.Fatal(err)
 	}
 	s.createOrganisation(t, token, "acme")

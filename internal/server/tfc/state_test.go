@@ -29,7 +29,7 @@ func (s server) founderToken(t *testing.T, name string) string {
 		if err := u.Register(t.Context(), who); err != nil {
 			return err
 		}
-		if err := u.Appoint(t.Context(), postgres.Server(), who.ID, true); err != nil {
+		if err := u.SetSiteAdmin(t.Context(), postgres.Server(), who.ID, true); err != nil {
 			return err
 		}
 		created, _, err := u.CreateToken(t.Context(), who, postgres.TokenRequest{Owner: who.ID})

@@ -119,7 +119,7 @@ func listOrganisationTags(r *request) (apiResponse, error) {
 		if err != nil {
 			return err
 		}
-		words, err := v.Words(r.Context(), r.who, o.ID, r.URL.Query().Get("q"), r.queryID("filter[exclude][taggable][id]"))
+		words, err := v.TagUsages(r.Context(), r.who, o.ID, r.URL.Query().Get("q"), r.queryID("filter[exclude][taggable][id]"))
 		for _, w := range slicePage(words, &p) {
 			docs = append(docs, &tagDoc{ID: w.ID, Name: w.Key, InstanceCount: &w.Stacks, Organisation: &organisationDoc{ID: o.Name}})
 		}

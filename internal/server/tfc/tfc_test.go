@@ -57,7 +57,7 @@ func (s server) userToken(t *testing.T, name string) string {
 	t.Helper()
 	who, token := s.newPerson(t, name)
 	err := s.store.Update(t.Context(), func(u *postgres.Update) error {
-		return u.Appoint(t.Context(), postgres.Server(), who.ID, true)
+		return u.SetSiteAdmin(t.Context(), postgres.Server(), who.ID, true)
 	})
 	if err != nil {
 		t.Fatal(err)

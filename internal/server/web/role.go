@@ -21,7 +21,7 @@ func (s *server) roleRoutes() []route {
 }
 
 type roleRow struct {
-	postgres.Standing
+	postgres.HeldRole
 	Kind      string
 	Revocable bool
 }

@@ -27,7 +27,7 @@ func (s *server) listTokens(r *request) (err error) {
 	var d struct {
 		listing[identity.Credential]
 		Teams   []postgres.Team
-		Grants  []postgres.Standing
+		Grants  []postgres.HeldRole
 		Members []postgres.Membership
 	}
 	var own, ofTeams, ofOrganisation []identity.Credential
@@ -46,7 +46,7 @@ func (s *server) listTokens(r *request) (err error) {
 		if d.Grants, err = control.Read(r.ctx, s.control, r.who, (*postgres.View).Grants, r.orgScope()); err != nil {
 			return err
 		}
-		d.Grants = slices.DeleteFunc(d.Grants, func(g postgres.Standing) bool { return holderKind(g.Holder) != "token" })
+		d.Grants = slices.DeleteFunc(d.Grants, func(g postgres.HeldRole) bool { return holderKind(g.Holder) != "token" })
 		if d.Members, err = s.readMembers(r); err != nil {
 			return err
 		}

@@ -28,7 +28,7 @@ type Options struct {
 	Log      *slog.Logger           // nil discards the log
 }
 
-// A Server is one that runs until the test ends.
+// A Server runs until the test ends.
 type Server struct {
 	*daemon.Server
 	URL          string // such as https://localhost:41234

@@ -21,7 +21,7 @@ import (
 // A shared cluster serves the tests of one process.
 type shared struct {
 	*cluster.Cluster
-	count atomic.Int64 // of the databases that were made
+	count atomic.Int64 // databases created so far
 }
 
 // start runs once per process. The cluster needs no explicit stop: see package cluster.
@@ -63,7 +63,7 @@ func URL(t testing.TB) string {
 	return cloneDatabase(t, "migrated")
 }
 
-// Empty leads to a new database without any schema.
+// Empty returns the URL of a new database without any schema.
 func Empty(t testing.TB) string {
 	t.Helper()
 	return cloneDatabase(t, "template1")

@@ -9,23 +9,23 @@ import (
 	"cuelang.org/go/cue/token"
 )
 
-// A Blind is an expression that branches on an attribute without constraining it, so that an
+// An UnsafeGuard is an expression that branches on an attribute without constraining it, so that an
 // unknown value passes (docs/concepts/policy.md#guards).
-type Blind struct {
+type UnsafeGuard struct {
 	Pos   token.Pos
 	What  string   // description, for a note
 	Path  []string // from after or before down to the attribute; [Any] for any field or element
 	Below bool     // unknown values below the attribute also matter
 }
 
-// Any is the wildcard for every field or element in the path of a [Blind].
+// Any is the wildcard for every field or element in the path of an [UnsafeGuard].
 const Any = "*"
 
-// Blinds finds guards that use ==, test presence or pass an attribute to a function; loops over
+// UnsafeGuards finds guards that use ==, test presence or pass an attribute to a function; loops over
 // possibly unknown values; len, which returns 1 for them; and interpolations, which contain only
 // the unknown marker.
-func (r *Rule) Blinds() []Blind {
-	var out []Blind
+func (r *Rule) UnsafeGuards() []UnsafeGuard {
+	var out []UnsafeGuard
 	ast.Walk(r.file, func(n ast.Node) bool {
 		switch n := n.(type) {
 		case *ast.Comprehension:
@@ -46,10 +46,10 @@ func (r *Rule) Blinds() []Blind {
 	return out
 }
 
-func (r *Rule) blindArguments(call *ast.CallExpr, what string, below bool) (out []Blind) {
+func (r *Rule) blindArguments(call *ast.CallExpr, what string, below bool) (out []UnsafeGuard) {
 	for _, arg := range call.Args {
 		if path := r.attributePath(arg); path != nil {
-			out = append(out, Blind{Pos: call.Pos(), What: what, Path: path, Below: below})
+			out = append(out, UnsafeGuard{Pos: call.Pos(), What: what, Path: path, Below: below})
 		}
 	}
 	return out
@@ -57,10 +57,10 @@ func (r *Rule) blindArguments(call *ast.CallExpr, what string, below bool) (out 
 
 // blindClause finds the conditions in a clause that are false for an unknown value. It excludes ==
 // _|_, and != between values, which an unknown value always satisfies.
-func (r *Rule) blindClause(clause ast.Clause) (out []Blind) {
+func (r *Rule) blindClause(clause ast.Clause) (out []UnsafeGuard) {
 	if loop, ok := clause.(*ast.ForClause); ok {
 		if path := r.attributePath(loop.Source); path != nil {
-			out = append(out, Blind{Pos: loop.For, What: "a loop", Path: path})
+			out = append(out, UnsafeGuard{Pos: loop.For, What: "a loop", Path: path})
 		}
 		return out
 	}
@@ -76,9 +76,9 @@ func (r *Rule) blindClause(clause ast.Clause) (out []Blind) {
 				switch isBottom := isBottom(x.X) || isBottom(x.Y); {
 				case path == nil:
 				case x.Op == token.EQL && !isBottom:
-					out = append(out, Blind{Pos: guard.If, What: "an == guard", Path: path})
+					out = append(out, UnsafeGuard{Pos: guard.If, What: "an == guard", Path: path})
 				case x.Op == token.NEQ && isBottom && len(path) > 1: // an unknown value is itself present
-					out = append(out, Blind{Pos: guard.If, What: "a guard with != _|_", Path: path[:len(path)-1]})
+					out = append(out, UnsafeGuard{Pos: guard.If, What: "a guard with != _|_", Path: path[:len(path)-1]})
 				}
 			}
 		case *ast.CallExpr:

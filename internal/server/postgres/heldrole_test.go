@@ -109,7 +109,7 @@ func TestVisibleGrants(t *testing.T) {
 			if err != nil {
 				return err
 			}
-			standing, err := v.Standing(t.Context(), who)
+			standing, err := v.HeldRoles(t.Context(), who)
 			if err != nil {
 				return err
 			}
@@ -124,7 +124,7 @@ func TestVisibleGrants(t *testing.T) {
 			if err != nil && identity.Allowed(own, readPermission(requested), requested) {
 				rt.Fatalf("%+v may see %+v: %v", own, requested, err)
 			}
-			want := slices.DeleteFunc(everything, func(s postgres.Standing) bool {
+			want := slices.DeleteFunc(everything, func(s postgres.HeldRole) bool {
 				return !identity.Allowed(own, readPermission(requested), requested) || !identity.Allowed(own, readPermission(s.Scope), s.Scope)
 			})
 			if diff := gocmp.Diff(sortedGrants(grantsOf(want)), sortedGrants(grantsOf(seen))); diff != "" {
@@ -146,7 +146,7 @@ func readPermission(at identity.Scope) identity.Permission {
 	return identity.OrganisationRead
 }
 
-func grantsOf(all []postgres.Standing) []identity.Grant {
+func grantsOf(all []postgres.HeldRole) []identity.Grant {
 	grants := []identity.Grant{}
 	for _, s := range all {
 		grants = append(grants, s.Grant)

@@ -9,8 +9,8 @@ import (
 	"github.com/assize-iac/assize/internal/identity"
 )
 
-// A Standing is a role held at a scope, with the names of the holder and the scope.
-type Standing struct {
+// A HeldRole is a role held at a scope, with the names of the holder and the scope.
+type HeldRole struct {
 	Holding
 	Called       string // name of the user or team, or a token's description
 	Organisation string // name
@@ -30,7 +30,7 @@ const sqlGrants = `
 
 // Grants returns the roles granted at a scope, above it (and so inherited) or below it. Scopes that
 // the principal may not see are omitted.
-func (v *View) Grants(ctx context.Context, who identity.Principal, at identity.Scope) ([]Standing, error) {
+func (v *View) Grants(ctx context.Context, who identity.Principal, at identity.Scope) ([]HeldRole, error) {
 	if err := v.permitCall(ctx, readCall(who, at, "")); err != nil {
 		return nil, err
 	}
@@ -38,11 +38,11 @@ func (v *View) Grants(ctx context.Context, who identity.Principal, at identity.S
 	if err != nil {
 		return nil, err
 	}
-	all, err := v.queryStandings(ctx, sqlGrants, pgx.NamedArgs{"organisation": at.Organisation, "project": at.Project, "stack": at.Stack})
-	return slices.DeleteFunc(all, func(s Standing) bool { return !identity.Allowed(own, readCall(who, s.Scope, "").needs, s.Scope) }), err
+	all, err := v.queryHeldRoles(ctx, sqlGrants, pgx.NamedArgs{"organisation": at.Organisation, "project": at.Project, "stack": at.Stack})
+	return slices.DeleteFunc(all, func(s HeldRole) bool { return !identity.Allowed(own, readCall(who, s.Scope, "").needs, s.Scope) }), err
 }
 
-const sqlStandingOfUser = `
+const sqlRolesOfUser = `
 	SELECT coalesce(g.user_id, g.team_id), g.role, g.organisation, coalesce(g.project, ''), coalesce(g.stack, ''),
 		coalesce(u.name, t.name), o.name, coalesce(p.name, ''), coalesce(s.name, '')
 	FROM grants g JOIN organisations o ON o.id = g.organisation
@@ -51,7 +51,7 @@ const sqlStandingOfUser = `
 	WHERE (o.user_tokens OR @sso) AND g.role IS NOT NULL AND (g.user_id = @id OR g.team_id IN (
 		SELECT x.team_id FROM team_memberships x JOIN memberships m ON m.id = x.membership WHERE m.user_id = @id))`
 
-const sqlStandingOfToken = `
+const sqlRolesOfToken = `
 	SELECT coalesce(g.team_id, g.token_id), g.role, g.organisation, coalesce(g.project, ''), coalesce(g.stack, ''),
 		coalesce(t.name, k.description), o.name, coalesce(p.name, ''), coalesce(s.name, '')
 	FROM grants g JOIN organisations o ON o.id = g.organisation
@@ -60,28 +60,28 @@ const sqlStandingOfToken = `
 	WHERE g.role IS NOT NULL AND (g.token_id = @id OR g.team_id = (SELECT team_id FROM tokens WHERE id = @id))
 		AND EXISTS (SELECT FROM tokens WHERE id = @id AND (expires_at IS NULL OR expires_at > @at))`
 
-// Standing returns the principal's roles and whether each is direct or from a team, omitting
+// HeldRoles returns the principal's roles and whether each is direct or from a team, omitting
 // organisations that disable user tokens. It is [View.OwnGrants] with names: a role's holder may
 // know the names of its scope and organisation (docs/operations/identity.md#roles-and-permissions).
-func (v *View) Standing(ctx context.Context, who identity.Principal) ([]Standing, error) {
-	query := sqlStandingOfUser
+func (v *View) HeldRoles(ctx context.Context, who identity.Principal) ([]HeldRole, error) {
+	query := sqlRolesOfUser
 	switch who.Kind {
 	case identity.Person:
 	case identity.Bearer:
-		query = sqlStandingOfToken
+		query = sqlRolesOfToken
 	default:
 		return nil, nil
 	}
-	return v.queryStandings(ctx, query, pgx.NamedArgs{"id": who.ID, "sso": who.SSO, "at": v.at})
+	return v.queryHeldRoles(ctx, query, pgx.NamedArgs{"id": who.ID, "sso": who.SSO, "at": v.at})
 }
 
-func (v *View) queryStandings(ctx context.Context, query string, args pgx.NamedArgs) ([]Standing, error) {
+func (v *View) queryHeldRoles(ctx context.Context, query string, args pgx.NamedArgs) ([]HeldRole, error) {
 	rows, err := v.tx.Query(ctx, query, args)
 	if err != nil {
 		return nil, err
 	}
-	return pgx.CollectRows(rows, func(row pgx.CollectableRow) (Standing, error) {
-		var s Standing
+	return pgx.CollectRows(rows, func(row pgx.CollectableRow) (HeldRole, error) {
+		var s HeldRole
 		err := row.Scan(&s.Holder, &s.Role, &s.Scope.Organisation, &s.Scope.Project, &s.Scope.Stack, &s.Called, &s.Organisation, &s.Project, &s.Stack)
 		return s, err
 	})

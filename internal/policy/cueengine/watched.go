@@ -14,8 +14,8 @@ import (
 // Marker is a CUE definition, so it cannot collide with a document's fields and closed structs accept it.
 const Marker = "#assizeMatched"
 
-// A Sight holds the parts of the document that a file evidently examines.
-type Sight struct {
+// WatchedParts holds the parts of the document that a file evidently examines.
+type WatchedParts struct {
 	Every   bool      // every change
 	Guarded *ast.File // a copy whose guards leave a mark at the changes that they let in
 	Lists   []string  // other lists: module calls, checks
@@ -24,10 +24,10 @@ type Sight struct {
 // Watched returns the parts of the document that r examines: none if it mentions no document field.
 // If the source is unclear, every change counts, because false alarms on sound policies would teach
 // users to ignore real ones.
-func (r *Rule) Watched() (s Sight) {
+func (r *Rule) Watched() (s WatchedParts) {
 	file, err := parser.ParseFile(r.Path, r.data)
 	if err != nil {
-		return Sight{Every: true}
+		return WatchedParts{Every: true}
 	}
 	for _, d := range file.Decls {
 		f, ok := d.(*ast.Field)
