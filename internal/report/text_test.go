@@ -11,7 +11,6 @@ import (
 	"github.com/assize-iac/assize/internal/report"
 )
 
-// TestViolation checks the violation format, byte for byte.
 func TestNonBlocking(t *testing.T) {
 	t.Parallel()
 	excepted := newFinding(api.Deny, "e", "a.b", "delete", "allowed")
@@ -23,6 +22,7 @@ func TestNonBlocking(t *testing.T) {
 	}
 }
 
+// TestViolation checks the violation format, byte for byte.
 func TestViolation(t *testing.T) {
 	t.Parallel()
 	owner := newVerdict(api.Failed)

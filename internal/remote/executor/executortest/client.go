@@ -16,7 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/httpbind"
 )
 
-// patience bounds each step, so that a hang fails with the run's status.
+// waitTimeout bounds each step, so that a hang fails with the run's status.
 const waitTimeout = 5 * time.Minute
 
 // The configurations of [Target.Start].
