@@ -16,10 +16,12 @@ import (
 	"github.com/assize-iac/assize/internal/report"
 	reportshow "github.com/assize-iac/assize/internal/report/show"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/tofu"
 )
 
 func (g *globals) newDriver() *local.Driver {
-	return &local.Driver{Engines: g.Engines, Now: g.Now, Environ: os.Environ(), Options: g.tool, ExitCode: command.ExitCode}
+	return &local.Driver{Engines: g.Engines, Now: g.Now, Environ: os.Environ(), Options: g.tool, ExitCode: command.ExitCode,
+		Tools: tofu.Digests{Persistent: true}}
 }
 
 // A jobPrinter prints a job's events to the streams that its tool writes to.

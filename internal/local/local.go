@@ -39,8 +39,8 @@ type Driver struct {
 	Options  tofu.Options    // for the tool, from the command line
 	Destroy  bool            // the command is destroy
 	ExitCode func(error) int // for [api.StackResult.Exit]
+	Tools    tofu.Digests
 
-	tools tofu.Digests
 	graph lazyGraph
 }
 
@@ -73,7 +73,7 @@ func (d *Driver) Open(cfg repo.Config, key stack.Key, mode settings.Mode) (*Job,
 	if err != nil {
 		return nil, err
 	}
-	s, err := runner.Open(runner.Setup{Root: cfg.Root, Settings: effective, Mode: mode, Environ: d.Environ, Options: d.Options, Destroy: d.Destroy, Digests: &d.tools,
+	s, err := runner.Open(runner.Setup{Root: cfg.Root, Settings: effective, Mode: mode, Environ: d.Environ, Options: d.Options, Destroy: d.Destroy, Digests: &d.Tools,
 		CheckSecrets: cfg.CheckSecrets(), HostProviders: true})
 	if err != nil {
 		return nil, err

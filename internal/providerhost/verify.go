@@ -100,6 +100,23 @@ func (c Cache) Record(dir, hash string) {
 	}
 }
 
+// FileDigest returns the digest of a file, and calls compute only if the file has changed since
+// its digest was cached. A change during compute outdates the entry, because info precedes it.
+func (c Cache) FileDigest(info fs.FileInfo, compute func() (string, error)) (string, error) {
+	identity, changed := fileIdentity(info)
+	key := cacheKey("file", identity, fmt.Sprint(info.Size(), info.ModTime().UnixNano(), changed.UnixNano()))
+	if digest := c.readEntry(key); digest != nil {
+		return string(digest), nil
+	}
+	// Read-only images give all files the same round timestamp, which identifies nothing.
+	cacheable := identity != "" && changed.Nanosecond() != 0 && time.Since(changed) > settleTime
+	digest, err := compute()
+	if err == nil && cacheable {
+		c.writeEntry(key, []byte(digest))
+	}
+	return digest, err
+}
+
 // Verify checks the package in dir against the lock file, as the tool would.
 func (c Cache) Verify(ctx context.Context, lock Lock, dir string) (pkg Package, err error) {
 	if pkg, err = c.Inspect(ctx, dir); err != nil {

@@ -21,7 +21,11 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/runner"
 	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/tofu"
 )
+
+// toolDigests saves each plan and apply from reading the tool again.
+var toolDigests tofu.Digests
 
 // A checkout is a repository that uses the real tool.
 type checkout struct {
@@ -385,6 +389,7 @@ func TestOwnSecretsAreNotInherited(t *testing.T) {
 
 // openWithTool opens a stack in its directory, with its tool.
 func openWithTool(o runner.Setup) (*runner.Stack, error) {
+	o.Digests = &toolDigests
 	s, err := runner.Open(o)
 	if err != nil {
 		return nil, err

@@ -7,11 +7,18 @@ import (
 	"io"
 	"os"
 	"sync"
+
+	"github.com/assize-iac/assize/internal/providerhost"
 )
+
+// storedDigestSize is the size from which reading a program costs more than a cache entry.
+const storedDigestSize = 1 << 20
 
 // Digests caches program digests for commands that need them for many stacks, since a tool is about
 // 100 MB. A modified or replaced program has a new identity or timestamp and is read again.
 type Digests struct {
+	Persistent bool // also share them with later commands, through the user's cache
+
 	mu    sync.Mutex
 	known map[version]string
 }
@@ -37,7 +44,11 @@ func (d *Digests) digestOf(f *os.File) (string, error) {
 	if known := d.known[v]; known != "" {
 		return known, nil
 	}
-	digest, err := digestOf(f)
+	var cache providerhost.Cache
+	if d.Persistent && info.Size() >= storedDigestSize {
+		cache = providerhost.Cache(CacheDir("digests"))
+	}
+	digest, err := cache.FileDigest(info, func() (string, error) { return digestOf(f) })
 	if err == nil {
 		if d.known == nil {
 			d.known = map[version]string{}
