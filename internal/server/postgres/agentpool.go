@@ -90,12 +90,20 @@ const sqlPoolProjects = `
 // setPoolScope stores a pool's stacks and projects. Those of other organisations are treated as not found.
 func (u *Update) setPoolScope(ctx context.Context, p AgentPool) error {
 	for _, id := range append(append([]string{}, p.Allowed...), p.Excluded...) {
-		if k, err := u.readStack(ctx, id); err != nil || k.Organisation != p.Organisation {
+		stack, err := u.readStack(ctx, id)
+		if err != nil {
+			return err
+		}
+		if stack.Organisation != p.Organisation {
 			return notFound()
 		}
 	}
 	for _, id := range p.AllowedProjects {
-		if k, err := u.readProject(ctx, id); err != nil || k.Organisation != p.Organisation {
+		project, err := u.readProject(ctx, id)
+		if err != nil {
+			return err
+		}
+		if project.Organisation != p.Organisation {
 			return notFound()
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"crypto/subtle"
 	"encoding/base64"
 	"encoding/hex"
+	"errors"
 	"slices"
 	"time"
 
@@ -162,8 +163,10 @@ func (u *Update) ArchiveConfiguration(ctx context.Context, who identity.Principa
 		var newest string
 		err := u.tx.QueryRow(ctx, sqlNewestConfiguration, pgx.NamedArgs{"stack": c.Stack.ID, "uploaded": true}).Scan(&newest)
 		switch {
-		case err != nil || c.Status != ConfigurationUploaded:
+		case errors.Is(err, pgx.ErrNoRows) || c.Status != ConfigurationUploaded:
 			return problem.New(api.Invalid, "transition not allowed: the configuration is %s, but must be uploaded to be archived", c.Status)
+		case err != nil:
+			return err
 		case newest == id:
 			return problem.New(api.Invalid, "transition not allowed: configuration could not be archived because it is current")
 		}

@@ -42,6 +42,7 @@ func parseConfig(ctx context.Context, url string) (config *pgxpool.Config, poole
 	c.ConnectTimeout = cmp.Or(c.ConnectTimeout, defaultConnectTimeout)
 	c.RuntimeParams["application_name"] = cmp.Or(c.RuntimeParams["application_name"], "assize")
 	c.RuntimeParams["timezone"] = "UTC"
+	c.OnPgError = recordConflicts(c.OnPgError)
 	if pooled, err = detectPooler(ctx, c); err != nil {
 		return nil, false, connectFailure(c, err)
 	}

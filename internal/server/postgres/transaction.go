@@ -174,7 +174,12 @@ func (s *Store) attemptUpdate(ctx context.Context, level pgx.TxIsoLevel, chains 
 	defer conn.Release()
 	u := &Update{jobs: s.jobs, locked: map[string]bool{}}
 	u.tx = &pipeline{conn: conn, options: pgx.TxOptions{IsoLevel: level}}
-	return u, connectionError(ctx, conn, u.runTransaction(ctx, chains, s.pooled, fn))
+	forgetConflict(conn)
+	err = u.runTransaction(ctx, chains, s.pooled, fn)
+	if conflict := recordedConflict(conn); conflict != nil && err != nil && !errors.Is(err, ErrNotKnown) {
+		return u, conflict
+	}
+	return u, connectionError(ctx, conn, err)
 }
 
 // connectionError is err, or that the connection broke if that is why.

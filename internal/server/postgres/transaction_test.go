@@ -128,6 +128,36 @@ func TestRetried(t *testing.T) {
 	}
 }
 
+// TestHiddenConflictIsRetried checks that a conflict causes a retry whatever the function does with the error.
+func TestHiddenConflictIsRetried(t *testing.T) {
+	t.Parallel()
+	store, _ := openStore(t)
+	notFound := problem.New(api.NotFound, "not found")
+	for name, result := range map[string]error{"replaced": notFound, "ignored": nil} {
+		runs := 0
+		err := store.Update(t.Context(), func(u *postgres.Update) error {
+			runs++
+			if runs > 1 {
+				return nil
+			}
+			_, _ = u.Tx().Exec(t.Context(), "DO $$ BEGIN RAISE SQLSTATE '40001'; END $$")
+			return result
+		})
+		if runs != 2 || err != nil {
+			t.Errorf("%s: %d runs and %v, want 2 and no error", name, runs, err)
+		}
+	}
+
+	runs := 0
+	err := store.Update(t.Context(), func(*postgres.Update) error {
+		runs++
+		return notFound
+	})
+	if runs != 1 || !errors.Is(err, notFound) {
+		t.Errorf("without a conflict: %d runs and %v, want one and its own error", runs, err)
+	}
+}
+
 // TestRetriesEnd checks that retries are limited.
 func TestRetriesEnd(t *testing.T) {
 	t.Parallel()
