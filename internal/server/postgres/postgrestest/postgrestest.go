@@ -78,7 +78,7 @@ func cloneDatabase(t testing.TB, template string) string {
 		t.Fatalf("no Postgres for this test: %v", err)
 	}
 	name := fmt.Sprintf("test_%d", s.count.Add(1))
-	if err := s.executeSQL(t.Context(), "CREATE DATABASE "+name+" TEMPLATE "+template); err != nil {
+	if err := s.executeSQL(t.Context(), "CREATE DATABASE "+name+" TEMPLATE "+template+" STRATEGY FILE_COPY"); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
