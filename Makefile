@@ -26,8 +26,8 @@ RUNS ?= 3
 ONLY ?=
 ARGS ?=
 
-# What demonstration and tests run: the real OpenTofu with providers in a mirror on disk, the real
-# conftest and opa to compare with, and a go test that takes no skipped test for a passed one.
+# The demos and tests run OpenTofu with providers from a mirror on disk. Tests also compare with
+# conftest and opa, and run under gotest, which fails on a skipped test.
 RUN_TOOLS := tofu terraform-provider-local terraform-provider-random terraform-provider-forge
 TEST_TOOLS := conftest opa gotest postgres go-tfe terraform cue terraform-provider-time
 
@@ -95,11 +95,13 @@ tools: go-version ## build the pinned tools that demo, test and check run
 SLOW_PACKAGES := ./cmd/assize ./internal/server/pullrequest
 
 # Certificates for provider connections are half the cost of a small plan. make e2e keeps them.
+FAST_TOOLS := GOGC=400 TF_DISABLE_PLUGIN_TLS=1
+
 test: go-version ## build the test tools and run the fast and integration tests; a skipped test fails
 	@tools/build $(RUN_TOOLS) $(TEST_TOOLS)
 	@tools/mirror
 	SEED=$${SEED:-1} RAPID_SEED=$${RAPID_SEED:-1} RAPID_CHECKS=$${RAPID_CHECKS:-30} \
-	GOGC=400 TF_DISABLE_PLUGIN_TLS=1 .bin/gotest -tags integration -vet=off -p 4 -parallel 3 -timeout 40m $(SLOW_PACKAGES) ./...
+	$(FAST_TOOLS) .bin/gotest -tags integration -vet=off -p 4 -parallel 3 -timeout 40m $(SLOW_PACKAGES) ./...
 
 race: go-version ## run the tests of the concurrent packages with the race detector; needs a C compiler
 	@tools/build $(RUN_TOOLS) $(TEST_TOOLS)
@@ -138,12 +140,12 @@ e2e-k8s: build ## test the chart and the executor on a one-node Kubernetes; skip
 	go test -tags integration,e2e,k8s -vet=off -ldflags '-s -w' -c -o "$$work/test" ./e2e; \
 	cd e2e; ../tools/kubernetes-node "$$work/image.tar" "$$work/test" -test.v -test.timeout 15m -test.run '^TestKubernetes$$'
 
+# The chaos tests run together, because the disk test mostly waits.
 chaos: go-version ## kill applies and the server at random, ROUNDS (200) times each, disrupt REMOTE_RUNS (1000) remote runs and fill a disk DISK_ROUNDS (20) times; SEED repeats a run (about 30 minutes)
 	@tools/build $(RUN_TOOLS) $(TEST_TOOLS)
 	@tools/mirror
-	ROUNDS=$(ROUNDS) SEED=$(SEED) .bin/gotest -tags integration -count=1 -timeout 60m -run '^Test(Server)?Chaos$$' ./cmd/assize
-	ROUNDS=$(REMOTE_RUNS) SEED=$(SEED) .bin/gotest -tags integration -count=1 -timeout 60m -run '^TestRunChaos$$' ./cmd/assize
-	ROUNDS=$(DISK_ROUNDS) SEED=$(SEED) .bin/gotest -tags integration -count=1 -timeout 60m -run '^TestDiskChaos$$' ./cmd/assize
+	ROUNDS=$(ROUNDS) REMOTE_RUNS=$(REMOTE_RUNS) DISK_ROUNDS=$(DISK_ROUNDS) SEED=$(SEED) $(FAST_TOOLS) \
+	.bin/gotest -tags integration -count=1 -vet=off -parallel 5 -timeout 90m -run '^Test(Server|Run|Disk)?Chaos$$' ./cmd/assize
 	.bin/gotest -tags integration -run '^TestPruningKeepsResults$$' ./internal/policy/regoengine -all-plans
 
 conformance: build ## run the go-tfe tests (docs/reference/conformance.md) and compare every configuration with the bare tools (docs/concepts/differences.md); needs micromamba

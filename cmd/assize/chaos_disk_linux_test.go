@@ -58,7 +58,7 @@ type diskChaos struct {
 	sent, saved      int // serials
 }
 
-// TestDiskChaos fills the data disk, a private tmpfs: first from a run, then ROUNDS times from
+// TestDiskChaos fills the data disk, a private tmpfs: first from a run, then DISK_ROUNDS times from
 // outside during an apply and state uploads. No state may be lost, and the same server
 // process must work again once space is free.
 func TestDiskChaos(t *testing.T) {
@@ -67,8 +67,8 @@ func TestDiskChaos(t *testing.T) {
 		repeatWithPrivateMounts(t)
 		return
 	}
-	rounds, seed := envNumber(t, "ROUNDS", 1), envNumber(t, "SEED", 1)
-	t.Logf("ROUNDS=%d SEED=%d", rounds, seed)
+	rounds, seed := envNumber(t, "DISK_ROUNDS", 1), envNumber(t, "SEED", 1)
+	t.Logf("DISK_ROUNDS=%d SEED=%d", rounds, seed)
 	data := openDir(t)
 	requireOK(t, unix.Mount("tmpfs", data, "tmpfs", 0, "size=600m,mode=711"))
 	t.Cleanup(func() { _ = unix.Unmount(data, unix.MNT_DETACH) })

@@ -60,13 +60,13 @@ func (r *chaosRun) wasUncertain() bool {
 	return slices.ContainsFunc(r.Events, func(e v1.RunEvent) bool { return e.Action == "uncertain" })
 }
 
-// TestRunChaos kills servers, Postgres and runners during ROUNDS remote runs of the real tofu on
+// TestRunChaos kills servers, Postgres and runners during REMOTE_RUNS remote runs of the real tofu on
 // two replicas. No run may apply twice, lose state, get stuck, leak a lease or release another's
 // lock. SEED repeats the choices, though not the timing.
 func TestRunChaos(t *testing.T) {
 	t.Parallel()
-	rounds, seed := max(envNumber(t, "ROUNDS", 7), 3), envNumber(t, "SEED", 1)
-	t.Logf("ROUNDS=%d SEED=%d", rounds, seed)
+	rounds, seed := max(envNumber(t, "REMOTE_RUNS", 7), 3), envNumber(t, "SEED", 1)
+	t.Logf("REMOTE_RUNS=%d SEED=%d", rounds, seed)
 	random := rand.New(rand.NewPCG(uint64(seed), 0))
 	c := &runChaos{runs: make([]chaosRun, rounds)}
 	applying, resume := make(chan struct{}), make(chan struct{})
