@@ -101,9 +101,27 @@ type ResourceChange struct {
 	PullRequestURL string      `json:"pull_request_url,omitempty"`
 }
 
+// Alternative returns the other action that could explain the change, or "". A state that no
+// run wrote shows only that an object appeared or disappeared.
+func (c ResourceChange) Alternative() string {
+	if c.Observed.Source != SourceState {
+		return ""
+	}
+	switch c.Action {
+	case "create":
+		return "import"
+	case "destroy":
+		return "forget"
+	}
+	return ""
+}
+
 // Actions names everything that the change did, such as "import, update".
 func (c ResourceChange) Actions() string {
 	all := c.Action
+	if other := c.Alternative(); other != "" {
+		all += " or " + other
+	}
 	if c.Forgotten {
 		all = "forget, " + all
 	}

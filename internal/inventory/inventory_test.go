@@ -245,3 +245,13 @@ func TestParsePeriod(t *testing.T) {
 		}
 	}
 }
+
+func TestActionsOfStateWrite(t *testing.T) {
+	t.Parallel()
+	for action, want := range map[string]string{"create": "create or import", "destroy": "destroy or forget", "update": "update", "import": "import"} {
+		c := v1.ResourceChange{Action: action, Observed: v1.Observation{Source: v1.SourceState}}
+		if got := c.Actions(); got != want {
+			t.Errorf("%s: got %q, want %q", action, got, want)
+		}
+	}
+}
