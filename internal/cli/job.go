@@ -105,7 +105,11 @@ func (p *jobPrinter) printEvent(event local.Event) error {
 			fmt.Fprint(errs, "\nnothing was applied\n")
 		}
 	case local.NotEvaluated:
-		fmt.Fprintf(out, "The plan was not checked against policy: %s.\n", e.Reason)
+		if e.CloudRun {
+			fmt.Fprintf(out, "Only the server's policies, if any, checked the plan: %s.\n", e.Reason)
+		} else {
+			fmt.Fprintf(out, "The plan was not checked against policy: %s.\n", e.Reason)
+		}
 	case local.Compared:
 		if !e.Difference.Equal {
 			fmt.Fprint(out, "\nDifferences between the reviewed plan (first) and the new plan (second):\n")

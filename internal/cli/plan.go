@@ -240,6 +240,9 @@ func printDocument(g *globals, p *plan.Plan, timings *api.Timings, o planOptions
 // planConclusion returns the last line: the saved file, the evaluated policies and the next step.
 func planConclusion(m local.PlanResult, file string, o planOptions) string {
 	message := m.EmptyReason + ": the plan was not checked"
+	if m.CloudRun {
+		message = m.EmptyReason + ": only the server's policies, if any, checked the plan"
+	}
 	if n := countPolicyVerdicts(m.Warrant.Verdicts); n > 0 {
 		message = "passed " + problem.Count(n, "policy", "policies")
 		hasFailed := func(v api.Verdict) bool { return v.Outcome == api.Failed && v.Enforcement == api.Advisory }

@@ -179,7 +179,7 @@ func (a *attempt) decideApply(ctx context.Context) (refused gate.Decision, err e
 		return refused, err
 	}
 	if len(facts.Verdicts) == 0 {
-		a.notify(NotEvaluated{policies.EmptyReason})
+		a.notify(NotEvaluated{Reason: policies.EmptyReason, CloudRun: a.saved.IsCloudRun()})
 	}
 	return decision, nil
 }

@@ -24,8 +24,11 @@ type (
 		Blocked   run.Phase // the phase that the verdicts ended, if any
 	}
 
-	// NotEvaluated reports an apply without any policy.
-	NotEvaluated struct{ Reason string }
+	// NotEvaluated reports an apply without any local policy.
+	NotEvaluated struct {
+		Reason   string
+		CloudRun bool // see [PlanResult]
+	}
 
 	// Compared carries the difference between a reviewed plan and its replan.
 	Compared struct{ Difference compare.Result }

@@ -44,6 +44,7 @@ type PlanResult struct {
 	Saved       bool
 	Voided      bool   // an earlier saved plan was removed
 	EmptyReason string // why no policy applied, if none did
+	CloudRun    bool   // a server made the plan, under its own policies
 
 	UpdatesState bool // without Changes; see [runner.Planned]
 	OnlyHooks    bool // likewise
@@ -123,6 +124,7 @@ func (j *Job) planStack(ctx context.Context, o PlanOptions) (r PlanResult, err e
 	r.states = j.Stack.ObservedStates(planned)
 	planned.Binding.Rollout, planned.Binding.RolloutVersion = rolloutID, version
 	r.Plan, r.Changes, r.EmptyReason = planned.Plan, planned.Changes, policies.EmptyReason
+	r.CloudRun = planned.IsCloudRun()
 	if err := j.runChecks(ctx, policies, planned.Plan, results); err != nil {
 		return r, notSaved(err)
 	}

@@ -111,7 +111,7 @@ func (s *Stack) Apply(ctx context.Context, v *Saved, d gate.Decision) (*api.Stat
 	v.started = true
 	session.Relay = s.log.relaySettings()
 	note := s.annotateDiagnostics(&session)
-	err = note(session.Apply(ctx, v.copy))
+	err = note(applySaved(ctx, session, v, d.Warrant().Summary))
 	flush()
 	defer s.FinishUnit(ctx, err) // last, because a hook may close the way to the state
 	if err != nil && ctx.Err() != nil {

@@ -1,15 +1,19 @@
 package runner
 
 import (
+	"bytes"
+	"context"
 	"encoding/json"
 	"io"
 	"os"
 	"strings"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/remote/toolchain/selection"
+	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
@@ -29,6 +33,57 @@ func cloudRunID(planFile string) string {
 	return bookmark.Run
 }
 
+// IsCloudRun reports whether a server made the plan, and so evaluated its own policies.
+func (p *Planned) IsCloudRun() bool { return cloudRunID(p.file) != "" }
+
+// IsCloudRun is like [Planned.IsCloudRun].
+func (v *Saved) IsCloudRun() bool { return cloudRunID(v.copy) != "" }
+
+// cloudPolicyFailure matches the tools' error for a run that the server's policies stopped.
+var cloudPolicyFailure = lazy.Regexp(`(?im)^\W*Error: \w+ policy check (hard failed|soft failed|errored)\.`)
+
+// explainCloudFailure returns a [run.PolicyError] in place of err if policies stopped the remote
+// plan. The tool exits 1 for both.
+func explainCloudFailure(err error, output string) error {
+	match := cloudPolicyFailure().FindStringSubmatch(output)
+	if match == nil {
+		return err
+	}
+	message, hint := "a policy of the server denies the plan", "change the configuration and plan again"
+	switch match[1] {
+	case "soft failed":
+		message = "a soft-mandatory policy of the server denies the plan"
+		hint += ", or override the policy and apply the run on the server"
+	case "errored":
+		message, hint = "a policy of the server could not be evaluated", "correct the policy and plan again"
+	}
+	return &run.PolicyError{Err: problem.New(api.Refused, "%s", message).WithHint("%s", hint)}
+}
+
+// applySaved runs the tool's apply. The tool refuses a remote plan without changes, although
+// it accepts such a local one, so that refusal counts as success.
+func applySaved(ctx context.Context, session tofu.Session, v *Saved, summary api.Summary) error {
+	if summary.BlastRadius > 0 || !v.IsCloudRun() {
+		return session.Apply(ctx, v.copy)
+	}
+	var earlier diagnostic.Report
+	if session.Recorder != nil {
+		earlier = session.Recorder.Report
+	}
+	var stderr bytes.Buffer
+	held := session
+	held.Err = &stderr
+	err := held.Apply(ctx, v.copy)
+	if err != nil && ctx.Err() == nil && strings.Contains(stderr.String(), "Saved plan has no changes") {
+		if session.Recorder != nil {
+			session.Recorder.Report = earlier
+		}
+		return nil
+	}
+	_, _ = stderr.WriteTo(session.Err) // the tool's output never fails a command
+	return err
+}
+
 // cloudRunContinues explains that interrupting the local tool does not stop a remote apply.
 func cloudRunContinues(id string) error {
 	return &problem.Error{Code: api.Unavailable, Cause: tofu.ErrInterrupted,
@@ -39,7 +94,7 @@ func cloudRunContinues(id string) error {
 // remoteBanner matches the start of a remote run's log.
 var remoteBanner = lazy.Regexp(`(?m)^(OpenTofu|Terraform) v(\d\S*)\r?\non \w+`)
 
-// watchCloudRun keeps the start of a plan's output, if the stack has a cloud block.
+// watchCloudRun keeps the start and end of a plan's output, if the stack has a cloud block.
 func (s *Stack) watchCloudRun(session *tofu.Session) *OutputHead {
 	head := &OutputHead{}
 	if kind, _, _ := s.recordedBackend(); kind == "cloud" {

@@ -8,12 +8,16 @@ import (
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
-const outputHeadMax = 1 << 20
+const (
+	outputHeadMax = 1 << 20
+	outputTailMax = 4 << 10
+)
 
-// An OutputHead keeps the first MiB of what a tool prints.
+// An OutputHead keeps the first MiB of a tool's output, and its last lines.
 type OutputHead struct {
 	mu   sync.Mutex
 	text []byte
+	tail []byte
 }
 
 // Watch copies a session's output to h.
@@ -38,7 +42,16 @@ func (h *OutputHead) Write(p []byte) (int, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.text = append(h.text, p[:min(len(p), outputHeadMax-len(h.text))]...)
+	h.tail = append(h.tail, p...)
+	h.tail = h.tail[max(0, len(h.tail)-outputTailMax):]
 	return len(p), nil
+}
+
+// lastLines returns the end of the output without colours.
+func (h *OutputHead) lastLines() string {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return ansi.Strip(string(h.tail))
 }
 
 // String returns the text without colours.

@@ -207,7 +207,7 @@ func (s *Stack) runPlan(ctx context.Context, at stage, p *Planned) (err error) {
 		if !p.Conditional { // a preview may only be deferred
 			s.FinishUnit(ctx, err)
 		}
-		return note(err)
+		return explainCloudFailure(note(err), output.lastLines())
 	}
 	for _, w := range s.UnitWarnings() {
 		p.Warnings = append(p.Warnings, w.Summary+". "+w.Detail)
