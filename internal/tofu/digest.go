@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
 	"sync"
 
 	"github.com/assize-iac/assize/internal/providerhost"
@@ -17,7 +18,8 @@ const storedDigestSize = 1 << 20
 // Digests caches program digests for commands that need them for many stacks, since a tool is about
 // 100 MB. A modified or replaced program has a new identity or timestamp and is read again.
 type Digests struct {
-	Persistent bool // also share them with later commands, through the user's cache
+	Persistent bool   // also share them with later commands, through the user's cache
+	Stamp      string // from [Tool.Stamp] in a trusted process, which has read that program; may be empty
 
 	mu    sync.Mutex
 	known map[version]string
@@ -39,6 +41,9 @@ func (d *Digests) digestOf(f *os.File) (string, error) {
 	if d == nil || !ok {
 		return digestOf(f)
 	}
+	if digest, ok := strings.CutSuffix(d.Stamp, " "+FileVersion(info)); ok {
+		return digest, nil
+	}
 	d.mu.Lock() // so that the first stacks of a wave do not all read it
 	defer d.mu.Unlock()
 	if known := d.known[v]; known != "" {
@@ -56,6 +61,19 @@ func (d *Digests) digestOf(f *os.File) (string, error) {
 		d.known[v] = digest
 	}
 	return digest, err
+}
+
+// Stamp returns the program's digest together with the version of its file, or "" if it cannot be read.
+func (t Tool) Stamp() string {
+	info, err := os.Stat(t.Path) // first, so that a change during the read outdates the stamp
+	if err != nil {
+		return ""
+	}
+	digest, err := t.Digest()
+	if err != nil {
+		return ""
+	}
+	return digest + " " + FileVersion(info)
 }
 
 func digestOf(r io.Reader) (string, error) {

@@ -3,6 +3,7 @@ package tofu
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 )
 
@@ -36,5 +37,25 @@ func TestDigestOfChangedProgram(t *testing.T) {
 	}
 	if n := len(tool.Digests.known); n < 4 {
 		t.Errorf("%d versions are known, want 4", n)
+	}
+}
+
+func TestStampHoldsOnlyForItsFile(t *testing.T) {
+	t.Parallel()
+	tool := Tool{Path: filepath.Join(t.TempDir(), "tofu")}
+	if err := os.WriteFile(tool.Path, []byte("one"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	_, version, _ := strings.Cut(tool.Stamp(), " ")
+	stamped := Tool{Path: tool.Path, Digests: &Digests{Stamp: "stamped " + version}}
+	if got, err := stamped.Digest(); got != "stamped" {
+		t.Errorf("the unchanged file was read again: got %q, %v", got, err)
+	}
+	if err := os.WriteFile(tool.Path, []byte("other"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	want, _ := tool.Digest()
+	if got, err := stamped.Digest(); err != nil || got != want {
+		t.Errorf("after a change: got %q, %v; want %q", got, err, want)
 	}
 }

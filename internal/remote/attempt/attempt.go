@@ -59,6 +59,7 @@ type Bootstrap struct {
 	Token  string `json:"token"`
 	Tool   string `json:"tool"` // path of the binary; if "", the runner installs it
 
+	ToolStamp  string `json:"tool_stamp,omitempty"` // saves hashing Tool while it is the file that the executor hashed
 	Terragrunt string `json:"terragrunt,omitempty"` // path of the executor's; if "", the runner looks for one
 
 	ToolMirror     string `json:"tool_mirror"` // URL, or ""

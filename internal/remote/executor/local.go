@@ -70,6 +70,7 @@ func (l *Local) Create(ctx context.Context, s Sandbox, boot attempt.Bootstrap, _
 	} else if err != nil {
 		return err
 	}
+	boot.ToolStamp = l.Tools.Stamp(boot.Tool)
 	mounts, err := l.mountProviders(ctx, s, needs.Providers, &boot)
 	if err != nil {
 		return err

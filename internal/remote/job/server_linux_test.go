@@ -111,6 +111,7 @@ func newServer(t *testing.T, tool string, files map[string]string) *fakeServer {
 	t.Cleanup(server.Close)
 	s.boot = attempt.Bootstrap{Server: server.URL, Token: "bootstrap-token", Tool: path, ProviderCache: t.TempDir(),
 		CA: string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}))}
+	s.boot.ToolStamp = tofu.Tool{Path: path, Digests: &toolDigests}.Stamp()
 	must(t, os.Chmod(s.boot.ProviderCache, 0o755))
 	s.sandboxes = sandbox.New(sandbox.Options{Dir: t.TempDir(), ServerHost: server.Listener.Addr().String()})
 	return s

@@ -40,7 +40,7 @@ func (j *job) prepareWorkspace(populate func() error) (err error) {
 		fmt.Fprintf(j.log, "%s v%s\non %s\nInitializing plugins and modules...\n", product, j.Tool.Version, platform)
 		j.explainTool()
 	}
-	tool := tofu.Tool{Name: j.Tool.Name, Path: j.boot.Tool, Digests: new(tofu.Digests)}
+	tool := tofu.Tool{Name: j.Tool.Name, Path: j.boot.Tool, Digests: &tofu.Digests{Stamp: j.boot.ToolStamp}}
 	verified := make(chan error, 1)
 	go func() {
 		digest, err := tool.Digest()

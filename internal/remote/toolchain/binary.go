@@ -64,7 +64,8 @@ func canRun(path string) bool {
 
 func copyDigest(dst io.Writer, src io.Reader, limit int64) (string, error) {
 	hash := sha256.New()
-	n, err := io.Copy(io.MultiWriter(dst, hash), io.LimitReader(src, limit+1))
+	// Large writes give the page cache large folios, from which a program starts faster.
+	n, err := io.CopyBuffer(io.MultiWriter(dst, hash), io.LimitReader(src, limit+1), make([]byte, 2<<20))
 	if n > limit {
 		err = fmt.Errorf("file exceeds the limit of %d MiB", limit>>20)
 	}

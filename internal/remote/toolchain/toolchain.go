@@ -14,6 +14,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/remote/toolchain/selection"
+	"github.com/assize-iac/assize/internal/tofu"
 )
 
 // ErrUnavailable is wrapped by download errors that a retry may fix.
@@ -47,6 +48,7 @@ type Store struct {
 	locks   sync.Map // key -> chan struct{}
 	files   sync.Map // path -> knownFile
 	indexes sync.Map // tool name -> index
+	digests tofu.Digests
 }
 
 // New returns a Store. It does no I/O.
@@ -159,6 +161,9 @@ func (s *Store) Install(ctx context.Context, pin Pin) (string, error) {
 	}
 	return s.binaryPath(pin), nil
 }
+
+// Stamp returns the [tofu.Tool.Stamp] of an installed binary.
+func (s *Store) Stamp(path string) string { return tofu.Tool{Path: path, Digests: &s.digests}.Stamp() }
 
 func (p Pin) isValid() bool {
 	return (checkName(p.Name) == nil || p.Name == terragruntName) && selection.IsExact(p.Version) && validDigest().MatchString(p.Digest)
