@@ -15,6 +15,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/server/postgres/cluster"
 )
 
 const (
@@ -25,8 +26,8 @@ const (
 const sqlBackendPID = `
 	SELECT pg_backend_pid()`
 
-// parseConfig parses a database URL and connects once, to report the cause of a failure
-// and to detect a pooler. It sets only start-up parameters that PgBouncer accepts.
+// parseConfig parses a database URL and connects once, to report the cause of a failure,
+// check the version and detect a pooler. It sets only start-up parameters that PgBouncer accepts.
 func parseConfig(ctx context.Context, url string) (config *pgxpool.Config, pooled bool, err error) {
 	given, err := pgconn.ParseConfig(url) // retains the options that pgx consumes
 	if err == nil {
@@ -43,7 +44,15 @@ func parseConfig(ctx context.Context, url string) (config *pgxpool.Config, poole
 	c.RuntimeParams["application_name"] = cmp.Or(c.RuntimeParams["application_name"], "assize")
 	c.RuntimeParams["timezone"] = "UTC"
 	c.OnPgError = recordConflicts(c.OnPgError)
-	if pooled, err = detectPooler(ctx, c); err != nil {
+	conn, err := pgx.ConnectConfig(ctx, c)
+	if err != nil {
+		return nil, false, connectFailure(c, err)
+	}
+	defer conn.Close(ctx)
+	if err := checkServerVersion(conn.PgConn().ParameterStatus("server_version")); err != nil {
+		return nil, false, err
+	}
+	if pooled, err = detectPooler(ctx, conn); err != nil {
 		return nil, false, connectFailure(c, err)
 	}
 	if pooled && given.RuntimeParams["default_query_exec_mode"] == "" {
@@ -52,18 +61,24 @@ func parseConfig(ctx context.Context, url string) (config *pgxpool.Config, poole
 	return config, pooled, nil
 }
 
-// detectPooler relies on poolers inventing the process ID in their cancellation key.
-func detectPooler(ctx context.Context, config *pgx.ConnConfig) (bool, error) {
-	conn, err := pgx.ConnectConfig(ctx, config)
-	if err != nil {
-		return false, err
+// checkServerVersion refuses a server on which the migrations would stop with a syntax error.
+// A pooler may report no version.
+func checkServerVersion(version string) error {
+	var major int
+	if _, err := fmt.Sscanf(version, "%d", &major); err != nil || major >= cluster.MinMajorVersion {
+		return nil
 	}
-	defer conn.Close(ctx)
+	return problem.New(api.Invalid, "the database runs PostgreSQL %d: must be %d or later", major, cluster.MinMajorVersion).
+		WithHint("upgrade it, or set DATABASE_URL to a newer server")
+}
+
+// detectPooler relies on poolers inventing the process ID in their cancellation key.
+func detectPooler(ctx context.Context, conn *pgx.Conn) (bool, error) {
 	// A pooler accepts clients even when it has no server connection for them.
-	ctx, cancel := context.WithTimeout(ctx, config.ConnectTimeout)
+	ctx, cancel := context.WithTimeout(ctx, conn.Config().ConnectTimeout)
 	defer cancel()
 	var pid uint32
-	err = conn.QueryRow(ctx, sqlBackendPID, pgx.QueryExecModeExec).Scan(&pid)
+	err := conn.QueryRow(ctx, sqlBackendPID, pgx.QueryExecModeExec).Scan(&pid)
 	return pid != conn.PgConn().PID(), err
 }
 

@@ -14,9 +14,9 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// oldest is the minimum major version, because the schema uses NULLS NOT DISTINCT
+// MinMajorVersion is the oldest supported PostgreSQL, because the schema uses NULLS NOT DISTINCT
 // (docs/operations/database.md#private-postgres).
-const oldest = 15
+const MinMajorVersion = 15
 
 // Programs are the binaries of one PostgreSQL installation.
 type Programs struct {
@@ -36,7 +36,7 @@ func Find(also ...string) (Programs, error) {
 	if dir := os.Getenv("ASSIZE_POSTGRES_BIN"); dir != "" {
 		programs, ok := programsIn(dir)
 		if !ok {
-			return Programs{}, problem.New(api.Invalid, "invalid ASSIZE_POSTGRES_BIN %s: must contain initdb and postgres, version %d or later", dir, oldest).
+			return Programs{}, problem.New(api.Invalid, "invalid ASSIZE_POSTGRES_BIN %s: must contain initdb and postgres, version %d or later", dir, MinMajorVersion).
 				WithHint("use a PostgreSQL bin directory, such as /usr/lib/postgresql/17/bin")
 		}
 		return programs, nil
@@ -54,7 +54,7 @@ func Find(also ...string) (Programs, error) {
 			return programs, nil
 		}
 	}
-	return Programs{}, problem.New(api.Unavailable, "no PostgreSQL of version %d or later was found", oldest).
+	return Programs{}, problem.New(api.Unavailable, "no PostgreSQL of version %d or later was found", MinMajorVersion).
 		WithHint("install it (apt-get install postgresql, dnf module install postgresql:16/server on RHEL 9, or dnf install postgresql-server), set ASSIZE_POSTGRES_BIN to the directory of its initdb, or set DATABASE_URL")
 }
 
@@ -99,7 +99,7 @@ func programsIn(dir string) (Programs, bool) {
 	}
 	p.version = strings.TrimSpace(string(output))
 	p.major, err = strconv.Atoi(string(found[1]))
-	return p, err == nil && p.major >= oldest
+	return p, err == nil && p.major >= MinMajorVersion
 }
 
 func (p Programs) pathOf(name string) string { return filepath.Join(p.dir, name) }
