@@ -61,7 +61,7 @@ func annotationLevel(f api.Finding, weight weight) string {
 // annotationText returns the finding's full text, because annotations are read without the log.
 func annotationText(f api.Finding) string {
 	text := findingSubject(f) + ": " + findingMessage(f)
-	if why := exceptionNote(f); why != "" {
+	if why := ExceptionNote(f); why != "" {
 		text += "\n" + why
 	}
 	for _, at := range f.Positions {

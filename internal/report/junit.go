@@ -140,7 +140,7 @@ func findingCase(f api.Finding, weight weight) junitCase {
 	text := escapeLines(levelLabel(f) + " " + page.Visible(f.Rule) + ": " + annotationText(f))
 	switch {
 	case f.Excepted:
-		c.Skipped = &junitProblem{Message: "excepted: " + page.Visible(findingMessage(f)), Text: escapeLines(exceptionNote(f))}
+		c.Skipped = &junitProblem{Message: "excepted: " + page.Visible(findingMessage(f)), Text: escapeLines(ExceptionNote(f))}
 	case weight.isBlocking(f):
 		c.Failure = &junitProblem{Message: page.Visible(findingMessage(f)), Type: strings.ToLower(levelLabel(f)), Text: text}
 	default:

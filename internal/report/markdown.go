@@ -185,7 +185,7 @@ func markdownItem(f api.Finding) string {
 		}
 		text += [...]string{" at ", ", "}[min(i, 1)] + codeSpan(at, nameMax)
 	}
-	if why := exceptionNote(f); why != "" {
+	if why := ExceptionNote(f); why != "" {
 		text += "; " + codeSpan(why, messageMax)
 	}
 	return text + "\n"

@@ -169,7 +169,7 @@ func sarifFinding(c api.Check, f api.Finding, weight weight) sarifResult {
 		r.Locations[0].Logical = []sarifLogical{{FullyQualifiedName: f.Address, Kind: locationKind(f)}}
 	}
 	if f.Excepted {
-		r.Suppressions = []sarifSuppression{{Kind: "external", Status: "accepted", Justification: page.Visible(exceptionNote(f))}}
+		r.Suppressions = []sarifSuppression{{Kind: "external", Status: "accepted", Justification: page.Visible(ExceptionNote(f))}}
 	} else if f.Level == api.Deny && weight.isBlocking(f) {
 		r.Level = "error"
 	}

@@ -151,8 +151,8 @@ func rankFindings(findings []api.Finding) []api.Finding {
 // levelLabel returns a finding's label in the human-readable formats.
 func levelLabel(f api.Finding) string { return [...]string{"DENY", "WARN", "EXCEPTED"}[policy.Rank(f)] }
 
-// exceptionNote describes a finding's exception, or returns "".
-func exceptionNote(f api.Finding) string {
+// ExceptionNote describes a finding's exception, or returns "".
+func ExceptionNote(f api.Finding) string {
 	if f.Exception == nil || !f.Excepted {
 		return ""
 	}

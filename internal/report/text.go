@@ -111,7 +111,7 @@ func (p writer) writeViolation(label string, f api.Finding) {
 	if f.Engine != api.CUE {
 		message = f.Rule + ": " + findingSubject(f) + ": " + messageBeforePositions(f)
 	}
-	if note := exceptionNote(f); note != "" {
+	if note := ExceptionNote(f); note != "" {
 		message += " (" + note + ")"
 	}
 	lines := page.Paragraphs(label + message)
@@ -158,7 +158,7 @@ func (p writer) writeFinding(f api.Finding) {
 	rule := fmt.Sprintf("%-*s", 30-len(word)-pad, page.Visible(f.Rule))
 	p.Line(0, fmt.Sprintf("%s%*s %s %-3s %s", p.Paint(color, word), pad, "", rule, page.Symbol(f.Action), findingSubject(f)))
 	p.Prose(6, 6, page.Plain, messageBeforePositions(f))
-	if why := exceptionNote(f); why != "" {
+	if why := ExceptionNote(f); why != "" {
 		p.Prose(6, 6, page.Dim, why)
 	}
 	for _, at := range f.Positions {

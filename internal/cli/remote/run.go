@@ -139,7 +139,12 @@ func (g *globals) showRun(ctx context.Context, r *connection, x v1.Run) error {
 			field("", v.Error)
 		}
 		for _, f := range result.Findings {
-			field("", fmt.Sprintf("%s %s %s: %s", f.Level, f.Rule, f.Address, f.Message+f.PositionSuffix()))
+			level := string(f.Level)
+			if f.Excepted {
+				level = "excepted"
+			}
+			field("", fmt.Sprintf("%s %s %s: %s", level, f.Rule, f.Address, f.Message+f.PositionSuffix()))
+			field("", report.ExceptionNote(f))
 		}
 	}
 	for _, e := range x.Events {
