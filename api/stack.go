@@ -127,6 +127,8 @@ type BlockedStack struct {
 type RemovedStack struct {
 	Key       string `json:"key"`
 	RenamedTo string `json:"renamed_to,omitempty"` // the directory of the stack that it has become
+
+	StateUsedBy string `json:"state_used_by,omitempty"` // without RenamedTo: a remaining stack with the same state
 }
 
 // A Matrix is the output matrix of `assize affected` in GitHub Actions, in the

@@ -8125,6 +8125,8 @@ components:
           type: string
         renamed_to:
           type: string
+        state_used_by:
+          type: string
       required:
         - key
       type: object

@@ -192,6 +192,8 @@ func (r *rolloutCommand) planStacks(ctx context.Context, keys []stack.Key, o pla
 	switch {
 	case err != nil || len(keys) > 0:
 		return planned, r.finishRollout(planned, err)
+	case len(r.Repository.Scan.Problems) > 0:
+		return planned, r.finishEmpty("Nothing was planned, and the scan is incomplete.")
 	case len(r.Repository.Keys()) == 0:
 		return planned, r.finishEmpty(noStacksFound)
 	}

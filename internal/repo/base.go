@@ -172,7 +172,7 @@ func (c *comparison) addFormerStates(base fs.FS, old Config) error {
 			return err
 		}
 		keys = slices.Concat(c.keysOf(a), keys)
-	} else if len(keys) == 0 || len(c.changes.Renamed) == 0 { // the warning of a move names both states
+	} else if len(keys) == 0 {
 		return nil
 	}
 	var dirs []string

@@ -30,10 +30,30 @@ func (s *search) removedStacks(c Changes) []api.RemovedStack {
 				s.moved[i] = true
 			}
 		}
-		out = append(out, api.RemovedStack{Key: k.String(), RenamedTo: moved[k.Path]})
+		removed := api.RemovedStack{Key: k.String(), RenamedTo: moved[k.Path]}
+		if removed.RenamedTo == "" {
+			removed.StateUsedBy = s.findStateUser(k, c.Former)
+		}
+		out = append(out, removed)
 	}
 	slices.SortFunc(out, func(a, b api.RemovedStack) int { return strings.Compare(a.Key, b.Key) })
 	return slices.Compact(out)
+}
+
+// findStateUser returns a remaining stack with the state of a removed stack or of an instance of a
+// removed directory, or "".
+func (s *search) findStateUser(removed Key, former []Stack) string {
+	for _, old := range former {
+		if old.State.ID == "" || old.Key != removed && (Key{Path: old.Key.Path}) != removed {
+			continue
+		}
+		for _, now := range s.g.stacks {
+			if now.State == old.State {
+				return now.Key.String()
+			}
+		}
+	}
+	return ""
 }
 
 // movedDirectories maps each removed directory to its new location, if there is exactly one. Ties are
@@ -136,7 +156,12 @@ func RemovalWarnings(removed []api.RemovedStack) []string {
 				"move the state too, or its resources will be created again", r.Key, r.RenamedTo))
 			continue
 		}
-		out = append(out, fmt.Sprintf("stack %s was removed from the repository, but its resources still exist: "+
+		if r.StateUsedBy != "" {
+			out = append(out, fmt.Sprintf("stack %s was removed from the repository, but %s uses its state: do not destroy it", r.Key, r.StateUsedBy))
+			continue
+		}
+		// A state address is not always known.
+		out = append(out, fmt.Sprintf("stack %s was removed from the repository, but its resources still exist: unless another stack uses its state, "+
 			"check out the base and run assize destroy %s, or move the resources to another stack", r.Key, r.Key))
 	}
 	return out

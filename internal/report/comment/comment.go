@@ -141,6 +141,9 @@ func stackRows(stacks []v1.RolloutStack) (rows []string) {
 }
 
 func destroyAdvice(r v1.Rollout, s api.RemovedStack) string {
+	if s.StateUsedBy != "" {
+		return " " + report.Code(s.StateUsedBy) + " uses its state."
+	}
 	if r.PullRequest == nil || r.PullRequest.Merged || s.RenamedTo != "" {
 		return ""
 	}

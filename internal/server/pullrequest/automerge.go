@@ -66,6 +66,9 @@ func (p *pass) tryMerge(ctx context.Context) ([]api.Refusal, error) {
 		return r.Reviews, nil
 	}
 	for _, s := range r.Removed {
+		if s.StateUsedBy != "" {
+			return []api.Refusal{{What: rollout.LayerPlan, Message: s.StateUsedBy + " uses the state of the deleted stack " + s.Key, Hint: "check that this is intended, then merge"}}, nil
+		}
 		if s.RenamedTo == "" {
 			return []api.Refusal{{What: rollout.LayerPlan, Message: "the resources of the deleted stack " + s.Key + " still exist", Hint: "destroy them first, or merge to leave them behind"}}, nil
 		}

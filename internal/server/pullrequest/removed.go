@@ -33,6 +33,16 @@ func (r *selector) addReplacedStacks() {
 	}
 }
 
+// forgetSharedLocalStates clears StateUsedBy for local states, which the server stores separately for each key.
+func (r *selector) forgetSharedLocalStates() {
+	for i, gone := range r.out.Removed {
+		isLocalUser := func(s stack.Stack) bool { return s.Key.String() == gone.StateUsedBy && s.State.Type == "local" }
+		if gone.StateUsedBy != "" && slices.ContainsFunc(r.head.Scan.Stacks, isLocalUser) {
+			r.out.Removed[i].StateUsedBy = ""
+		}
+	}
+}
+
 // dropRemovedElsewhere leaves the removed stacks of other branches to the pull requests into
 // those, which alone can destroy them.
 func (r *selector) dropRemovedElsewhere() {

@@ -3,6 +3,7 @@
 package pullrequest_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -54,5 +55,15 @@ func TestMovesAreNoted(t *testing.T) {
 	body := p.awaitComment("checked prod/app and will not check live/app", "the state of prod/db changes from http")
 	if strings.Count(body, "will not check") != 1 {
 		t.Errorf("want one note about the policy:\n%s", body)
+	}
+}
+
+func TestRenamedInstanceIsNotOfferedForDestroy(t *testing.T) {
+	const instances = "instances: {%s: {backend_config: [key=prod]}}\n"
+	remote := strings.Replace(stackFile("d1", ""), `"local" {}`, `"s3" { bucket = "states" }`, 1)
+	w := newWorld(t, files{"dns/main.tf": remote, "dns/.assize.yaml": fmt.Sprintf(instances, "prod")})
+	p := w.openPull("rename", files{"dns/.assize.yaml": fmt.Sprintf(instances, "production")})
+	if body := p.awaitComment("`dns:production` uses its state"); strings.Contains(body, "assize destroy") {
+		t.Errorf("the comment offers a destroy:\n%s", body)
 	}
 }

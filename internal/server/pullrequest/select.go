@@ -116,6 +116,7 @@ func (r *selector) findAffected(ctx context.Context) error {
 	deleted := stack.RemovalWarnings(slices.DeleteFunc(slices.Clone(a.Removed), func(s api.RemovedStack) bool { return s.RenamedTo != "" }))
 	r.out.Warnings = slices.DeleteFunc(a.Warnings, func(warning string) bool { return slices.Contains(deleted, warning) })
 	r.out.Removed = a.Removed
+	r.forgetSharedLocalStates()
 	for _, s := range a.Stacks {
 		r.via[s.Key] = append(r.via[s.Key], s.Via...)
 	}
