@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/user"
 	"slices"
 	"time"
 
@@ -213,8 +214,11 @@ func (o overrideOptions) expiryTime(now time.Time) (time.Time, error) {
 
 // actorName returns an unverified label: anyone who can write the plan can set $USER.
 func actorName() string {
-	if user := os.Getenv("USER"); user != "" {
-		return user
+	if name := os.Getenv("USER"); name != "" {
+		return name
+	}
+	if account, err := user.Current(); err == nil {
+		return account.Username
 	}
 	return "unknown"
 }
