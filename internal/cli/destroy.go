@@ -143,6 +143,23 @@ func checkDestroy(r *repo.Repository, keys []stack.Key, command string) error {
 	return nil
 }
 
+// dependentsWarning names the dependents that a destroy plan of one stack leaves out, or returns "".
+// It is no refusal, because they may have been destroyed one by one.
+func dependentsWarning(ctx context.Context, cfg repo.Config, key stack.Key) string {
+	r, err := repo.Load(ctx, cfg)
+	if err == nil {
+		err = r.CheckUnreadableDependents([]stack.Key{key})
+	}
+	if err != nil {
+		return fmt.Sprintf("cannot tell which stacks depend on %s; assize graph shows why", key)
+	}
+	dependents, lost := rollout.CheckDestroy(r.Graph, []stack.Key{key})
+	if lost == nil {
+		return ""
+	}
+	return fmt.Sprintf("%v; unless already destroyed, name them too: assize plan --destroy%s", lost, quoteAll(append([]string{key.String()}, dependents...)...))
+}
+
 func keyNames(keys []stack.Key) []string {
 	var out []string
 	for _, k := range keys {

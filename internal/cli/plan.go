@@ -133,6 +133,9 @@ func runPlan(ctx context.Context, g *globals, o planOptions) error {
 		}
 		return asExitCode(err)
 	}
+	if o.flags.Destroy {
+		defer g.printWarnings(dependentsWarning(ctx, j.Config, j.Key))
+	}
 	file := o.at.fromHere(j, cmp.Or(o.out, j.Stack.DefaultFile()))
 	if err != nil {
 		return errors.Join(printSoft(g, r.SoftFailures(), file, o), asExitCode(err))

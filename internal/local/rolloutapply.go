@@ -97,13 +97,28 @@ func (r *Rollout) Unfinished(k stack.Key) bool {
 	return problem.Code(err) != api.NotFound && saved.Warrant.Run != last.Run
 }
 
+// findOrdinaryPlan returns a stack whose saved plan is not a destroy, or "". Unreadable plans
+// are left for their own apply to refuse.
+func (r *Rollout) findOrdinaryPlan(keys []stack.Key) string {
+	for _, k := range keys {
+		j, err := r.Driver.Open(r.Repository.Config, k, settings.Apply)
+		if err != nil {
+			continue
+		}
+		if saved, err := j.SavedRun(""); err == nil && !rollout.Destroys(saved.Warrant) {
+			return k.String()
+		}
+	}
+	return ""
+}
+
 // Apply applies the stacks in the direction in which they were planned. All policies are
 // read first, so that one stack's apply cannot edit them for the next
 // (docs/guides/rollouts.md#applying).
 func (r *Rollout) Apply(ctx context.Context, keys []stack.Key, o ApplyOptions) (api.Rollout, error) {
-	kind := api.RolloutApply
+	kind, kept := api.RolloutApply, ""
 	if r.record.isDestroy() {
-		kind = api.RolloutDestroy
+		kind, kept = api.RolloutDestroy, r.findOrdinaryPlan(keys)
 	}
 	snapshots := map[stack.Key]*policySnapshot{}
 	for _, k := range keys {
@@ -120,13 +135,15 @@ func (r *Rollout) Apply(ctx context.Context, keys []stack.Key, o ApplyOptions) (
 			defer stateLock.(*sync.Mutex).Unlock()
 		}
 		before := r.record.findResult(j.Key)
-		result, err := r.applyStack(ctx, j, o)
+		result, err := r.applyStack(ctx, j, o, kept)
 		errMark := j.markDependents(r.Repository.Graph, before) // also if only the hook failed
 		return result, cmp.Or(err, errMark)
 	}})
 }
 
-func (r *Rollout) applyStack(ctx context.Context, j *Job, o ApplyOptions) (api.StackResult, error) {
+// applyStack takes the stack's next step. In a destroy, kept is a stack with a newer ordinary
+// plan: the user may have abandoned the destroy, so no stack starts.
+func (r *Rollout) applyStack(ctx context.Context, j *Job, o ApplyOptions, kept string) (api.StackResult, error) {
 	last := r.record.findResult(j.Key)
 	var warrant *api.Warrant
 	saved, unreadable := j.SavedRun("")
@@ -144,6 +161,9 @@ func (r *Rollout) applyStack(ctx context.Context, j *Job, o ApplyOptions) (api.S
 	case step == rollout.Skip:
 		last.Summary = nil // applied earlier; this command changes nothing
 		return last, nil
+	case kept != "":
+		return last, problem.New(api.Stale, "the last rollout is a destroy, but %s has since been planned without --destroy", kept).
+			WithHint("assize apply %[1]s applies that plan; to continue the destroy, first run assize plan --destroy %[1]s", kept)
 	case step == rollout.PlanDeferred:
 		return j.planDeferred(ctx, last, o)
 	case step == rollout.ApplySaved:
