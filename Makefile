@@ -7,7 +7,7 @@ SHELL := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
-.PHONY: help build image e2e-k8s cross snapshot e2e-install demo-all tools demo demo-ui screenshot demo-pr test race e2e e2e-fargate docs chaos conformance check fmt vet staticcheck lint-js bench microbench fuzz clean go-version
+.PHONY: help build image e2e-k8s cross snapshot e2e-install demo-all tools demo demo-ui screenshot demo-pr test scenarios race e2e e2e-fargate docs chaos conformance check fmt vet staticcheck lint-js bench microbench fuzz clean go-version
 
 # One set of flags for build, vet and test: with different flags Go compiles every dependency again,
 # and OPA and CUE take minutes. The caller's own settings must not change what is built.
@@ -91,17 +91,26 @@ tools: go-version ## build the pinned tools that demo, test and check run
 	@tools/build $(RUN_TOOLS) $(TEST_TOOLS) staticcheck
 	@tools/mirror
 
-# Packages start in the order given. One of these would otherwise end the run alone.
-SLOW_PACKAGES := ./cmd/assize ./internal/server/pullrequest
-
 # Certificates for provider connections are half the cost of a small plan. make e2e keeps them.
 FAST_TOOLS := GOGC=400 TF_DISABLE_PLUGIN_TLS=1
+SEEDS := SEED=$${SEED:-1} RAPID_SEED=$${RAPID_SEED:-1} RAPID_CHECKS=$${RAPID_CHECKS:-30}
+INTEGRATION := $(SEEDS) $(FAST_TOOLS) .bin/gotest -tags integration -vet=off -timeout 40m
 
+# The scenarios take a third of the tests' time, so make test leaves them to make scenarios.
+SCENARIO_PACKAGE := internal/server/pullrequest
+SCENARIO_TESTS := ^Test(Clients|ClientRuns|(Server|Run|Disk)?Chaos)$$
+
+# Packages start in the order given, and cmd/assize would otherwise end the run alone.
 test: go-version ## build the test tools and run the fast and integration tests; a skipped test fails
 	@tools/build $(RUN_TOOLS) $(TEST_TOOLS)
 	@tools/mirror
-	SEED=$${SEED:-1} RAPID_SEED=$${RAPID_SEED:-1} RAPID_CHECKS=$${RAPID_CHECKS:-30} \
-	$(FAST_TOOLS) .bin/gotest -tags integration -vet=off -p 4 -parallel 3 -timeout 40m $(SLOW_PACKAGES) ./...
+	$(INTEGRATION) -p 3 -parallel 3 -skip '$(SCENARIO_TESTS)' ./cmd/assize $$(go list -tags integration ./... | grep -v '/$(SCENARIO_PACKAGE)$$')
+
+scenarios: go-version ## run the long integration tests: pull requests, the tools as clients of a server, and a few rounds of chaos
+	@tools/build $(RUN_TOOLS) $(TEST_TOOLS)
+	@tools/mirror
+	$(INTEGRATION) -parallel 6 ./$(SCENARIO_PACKAGE)
+	$(INTEGRATION) -parallel 6 -run '$(SCENARIO_TESTS)' ./cmd/assize
 
 race: go-version ## run the tests of the concurrent packages with the race detector; needs a C compiler
 	@tools/build $(RUN_TOOLS) $(TEST_TOOLS)
@@ -156,7 +165,7 @@ conformance: build ## run the go-tfe tests (docs/reference/conformance.md) and c
 	CONFORMANCE=all .bin/gotest -tags integration -count=1 -timeout 30m -run '^TestClient(s|Runs)$$' ./cmd/assize
 	CONFORMANCE=all .bin/gotest -tags integration,e2e -count=1 -vet=off -parallel 6 -timeout 60m -run '^TestDifferen' ./e2e
 
-check: fmt vet staticcheck lint-js test ## linters and tests; CI also runs cross and e2e
+check: fmt vet staticcheck lint-js test scenarios ## linters and tests; CI also runs cross and e2e
 
 fmt: go-version
 	@files=$$(gofmt -l $$(git ls-files --cached --others --exclude-standard '*.go')); \
