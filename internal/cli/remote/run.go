@@ -127,26 +127,7 @@ func (g *globals) showRun(ctx context.Context, r *connection, x v1.Run) error {
 	field("changes", runChanges(x))
 	field("plan", x.PlanDigest)
 	field("url", x.URL)
-	for _, result := range checks.Results {
-		if v := result.Verdict; v != nil {
-			outcome := string(v.Outcome)
-			for _, o := range checks.Overrides {
-				if o.Result == result.ResultDigest {
-					outcome = "failed, overridden until " + o.Expires
-				}
-			}
-			field("policy", fmt.Sprintf("%s (%s): %s", v.Path, v.Enforcement, outcome))
-			field("", v.Error)
-		}
-		for _, f := range result.Findings {
-			level := string(f.Level)
-			if f.Excepted {
-				level = "excepted"
-			}
-			field("", fmt.Sprintf("%s %s %s: %s", level, f.Rule, f.Address, f.Message+f.PositionSuffix()))
-			field("", report.ExceptionNote(f))
-		}
-	}
+	showPolicyResults(checks, field)
 	for _, e := range x.Events {
 		if e.Comment != "" || slices.Contains([]string{"approved", "cancel_requested", "force_canceled", "discarded"}, e.Action) {
 			field("history", strings.TrimSuffix(fmt.Sprintf("%s %s by %s: %s", command.FormatTime(e.At), e.Action, e.By.Name, e.Comment), ": "))
@@ -175,6 +156,30 @@ func (g *globals) showRun(ctx context.Context, r *connection, x v1.Run) error {
 	}
 	_, err := p.WriteTo(g.Out)
 	return err
+}
+
+// showPolicyResults passes each verdict and its findings to field.
+func showPolicyResults(checks v1.RunPolicy, field func(name, value string)) {
+	for _, result := range checks.Results {
+		if v := result.Verdict; v != nil {
+			outcome := string(v.Outcome)
+			for _, o := range checks.Overrides {
+				if o.Result == result.ResultDigest {
+					outcome = "failed, overridden until " + o.Expires
+				}
+			}
+			field("policy", fmt.Sprintf("%s (%s): %s", v.Path, v.Enforcement, outcome))
+			field("", v.Error)
+		}
+		for _, f := range result.Findings {
+			level := string(f.Level)
+			if f.Excepted {
+				level = "excepted"
+			}
+			field("", fmt.Sprintf("%s %s %s: %s", level, f.Rule, f.Address, f.Message+f.PositionSuffix()))
+			field("", report.ExceptionNote(f))
+		}
+	}
 }
 
 // describeWait returns what a run waits for, also before the server has noticed a lost agent.
