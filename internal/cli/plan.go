@@ -17,6 +17,7 @@ import (
 	"github.com/assize-iac/assize/internal/local"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/problem"
+	drawing "github.com/assize-iac/assize/internal/report/board"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/runner"
@@ -254,6 +255,9 @@ func planConclusion(m local.PlanResult, file string, o planOptions) string {
 		if passed := countPolicyVerdicts(slices.DeleteFunc(slices.Clone(m.Warrant.Verdicts), hasFailed)); passed < n {
 			message = fmt.Sprintf("passed %d of %s; advisory failures do not block", passed, problem.Count(n, "policy", "policies"))
 		}
+	}
+	if o.quiet && m.Changes { // the tool's own summary is hidden
+		message += ".\nChanges: " + drawing.ChangeCounts(m.Warrant.Summary)
 	}
 	next := "There is nothing to apply."
 	if m.NeedsApply() {

@@ -3,6 +3,7 @@ package cli
 import (
 	"fmt"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -112,7 +113,7 @@ func (w stackRef) openJob(g *globals, mode settings.Mode) (*local.Job, error) {
 	}
 	if dir := filepath.Join(cfg.Root, filepath.FromSlash(key.Path)); w.key != "" && !holdsConfiguration(dir) && !hasUnitFile(dir) && !cfg.IsUnit(key.Path) {
 		return nil, problem.New(api.NotFound, "%s is not a stack: it has no configuration files", key.Path).
-			WithHint("assize stacks lists them; '%s/**' is every stack below", key.Path)
+			WithHint("assize stacks lists them, by path from the repository's root; '%s' is every stack below", path.Join(key.Path, "**"))
 	}
 	j, err := g.newDriver().Open(cfg, key, mode)
 	if err != nil {

@@ -125,10 +125,28 @@ func (j *Job) runAlone(ctx context.Context, work func() error) error {
 	for _, warning := range warnings {
 		j.warn(warning)
 	}
+	j.warn(j.sharedStateWarning())
 	if err == nil {
 		_, err = j.runLogged(work)
 	}
 	return err
+}
+
+// sharedStateWarning names another instance of the directory with the job's state, or returns "".
+// A stack without instances is not worth a scan of the repository.
+func (j *Job) sharedStateWarning() string {
+	if j.Key.Instance == "" {
+		return ""
+	}
+	graph := j.driver.graph.get(j.Config)
+	own, _ := graph.Stack(j.Key)
+	for _, key := range graph.In(j.Key.Path) {
+		if other, _ := graph.Stack(key); key != j.Key && own.State.ID != "" && other.State == own.State {
+			return fmt.Sprintf("%s shares its state with %s, so each apply changes the other's resources; "+
+				"give every instance its own workspace or backend_config", j.Key, key)
+		}
+	}
+	return ""
 }
 
 // runLogged runs work with an output log, and returns the log's path from the root. The error

@@ -155,7 +155,7 @@ func (r *Repository) findStacks(arg string) ([]stack.Key, error) {
 		if err := r.ExplainLeftOut(arg); err != nil {
 			return nil, err
 		}
-		return nil, problem.New(api.NotFound, "no stack matches %q", arg).WithHint("list the stacks with assize stacks; ** crosses directories, so '**:prod' matches every prod instance")
+		return nil, problem.New(api.NotFound, "no stack matches %q", arg).WithHint("list the stacks with assize stacks; patterns start at the root, without ./, and ** crosses directories, so '**:prod' matches every prod instance")
 	}
 	return keys, nil
 }

@@ -176,8 +176,7 @@ func (r *row) activityText() string {
 	return displayLine(string(r.displayStatus()))
 }
 
-// changesText summarises a plan with the symbols of `assize show`, using words where a symbol would be
-// unclear.
+// changesText summarises the stack's plan, if it has one.
 func (r *row) changesText() string {
 	s := r.Summary
 	if s == nil || r.Status == api.StackUnchanged {
@@ -186,6 +185,12 @@ func (r *row) changesText() string {
 	if r.OnlyHooks {
 		return "only hooks"
 	}
+	return ChangeCounts(*s)
+}
+
+// ChangeCounts summarises a plan with the symbols of `assize show`, using words where a symbol would be
+// unclear.
+func ChangeCounts(s api.Summary) string {
 	text := fmt.Sprintf("+%d ~%d ", s.Create, s.Update)
 	if s.Replace > 0 {
 		text += fmt.Sprintf("-/+%d ", s.Replace)
