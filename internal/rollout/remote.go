@@ -3,6 +3,7 @@ package rollout
 import (
 	"reflect"
 	"slices"
+	"time"
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
@@ -138,7 +139,8 @@ type Member struct {
 	AppliedAt   int           `json:"applied_at"` // Applies after its own apply
 	Unlocks     int           `json:"unlocks"`    // of the stack, when the rollout was created
 
-	Overridden []string `json:"overridden,omitempty"` // policies whose soft failures are waived
+	Overridden []string  `json:"overridden,omitempty"` // policies whose soft failures are waived
+	PlanRead   time.Time `json:"plan_read,omitzero"`   // the forge cannot have shown its plan earlier
 
 	Undecided   bool `json:"undecided,omitempty"`    // its plan failed; it counts as planning until it is failed or deferred
 	WasDeferred bool `json:"was_deferred,omitempty"` // Run is its first plan since, which no approval covers

@@ -31,11 +31,12 @@ type command struct {
 	account int64  // the forge's ID of login
 	audit   int    // for a comment, its index in the pass's audited commands
 
+	unseen  []string      // stacks whose plans are newer than the comment
 	resumed *waitingApply // set if an earlier pass read it
 }
 
 // readCommands consumes the new commands, and returns the permitted ones.
-func (p *pass) readCommands(ctx context.Context) (commands []command, err error) {
+func (p *pass) readCommands(ctx context.Context, lastRead time.Time) (commands []command, err error) {
 	comments, err := p.client.Comments(ctx, p.PullRequest.Number)
 	if err != nil {
 		return nil, err
@@ -69,13 +70,37 @@ func (p *pass) readCommands(ctx context.Context) (commands []command, err error)
 		case comment.Edited:
 			p.replyToEdit(comment.ID)
 		case authorise(c, comment):
-			commands = append(commands, command{Command: c, login: comment.Author, account: comment.AuthorID, audit: len(p.progress.Commands) - 1})
+			commands = append(commands, command{
+				Command: c, login: comment.Author, account: comment.AuthorID, audit: len(p.progress.Commands) - 1,
+				unseen: p.plannedAfter(comment, lastRead),
+			})
 			if c.Verb == rollout.VerbPlan || c.Verb == rollout.VerbApply {
 				p.accepted = append(p.accepted, comment.ID)
 			}
 		}
 	}
 	return commands, nil
+}
+
+// plannedAfter returns the stacks whose plans the author of a new comment cannot have seen.
+// The forge's clock may differ and has whole seconds, so it decides only for plans that an
+// earlier pass found since the comments were last read.
+func (p *pass) plannedAfter(comment forge.Comment, lastRead time.Time) (keys []string) {
+	if p.rollout == nil {
+		return nil
+	}
+	for _, m := range p.rollout.Members {
+		later := m.PlanRead.After(lastRead) && m.PlanRead.Truncate(time.Second).After(comment.Created)
+		if m.HasPlan() && (later || slices.Contains(p.newPlans, m.Key)) {
+			keys = append(keys, m.Key)
+		}
+	}
+	return keys
+}
+
+// predatesPlans reports whether the comment is older than the plan of one of the stacks.
+func (c command) predatesPlans(keys []string) bool {
+	return slices.ContainsFunc(c.unseen, func(key string) bool { return slices.Contains(keys, key) })
 }
 
 // acknowledgeCommand reacts to plans and applies. They may get no reply, and a change to the

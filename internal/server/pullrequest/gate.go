@@ -134,6 +134,8 @@ func (p *pass) applyCommand(ctx context.Context, users *people, c command) error
 	}
 	if p.Diverged {
 		refusals = append(refusals, api.Refusal{What: rollout.LayerPlan, Message: "a plan has changed since the comment", Hint: "review the difference"})
+	} else if c.predatesPlans(selected) {
+		refusals = append(refusals, api.Refusal{What: rollout.LayerPlan, Message: "the comment was written before the plans were ready", Hint: "review them, then comment again"})
 	}
 	if p.waitForChecks(c, selected, p.applyRefusals(users, c.login, selected, refusals)) {
 		return users.err

@@ -69,6 +69,8 @@ func (p *pass) observeRun(ctx context.Context, m *rollout.Member) error {
 		if err := p.observePlan(ctx, m, x); err != nil {
 			return err
 		}
+		m.PlanRead = time.Now()
+		p.newPlans = append(p.newPlans, m.Key)
 	}
 	m.RunBlockers = x.ReleaseBlockers(x.Now, time.Now())
 	m.Overridden = x.OverriddenPolicies(x.Now, time.Now())

@@ -33,6 +33,10 @@ func (p *pass) overrideCommand(ctx context.Context, c command) error {
 	if !ok {
 		return nil
 	}
+	if c.predatesPlans(keys) {
+		p.refuseCommand(c, "it was written before the plans were ready. Review them, then comment again.")
+		return nil
+	}
 	failures, err := p.softFailures(ctx, keys, c.Override.Policy)
 	if err != nil {
 		return err

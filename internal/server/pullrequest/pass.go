@@ -89,7 +89,8 @@ type pass struct {
 	links     []postgres.VCSLink // set by readLinks
 	linksRead bool
 
-	accepted []int64 // comments whose commands this pass has taken
+	accepted []int64  // comments whose commands this pass has taken
+	newPlans []string // stacks whose plans this pass is the first to read
 
 	progress postgres.Progress // not saved yet
 	counted  string            // the rollout's status in the metrics

@@ -38,11 +38,12 @@ func (p *pass) reconcilePullRequest(ctx context.Context, argument string) error 
 	} else if err != nil {
 		return err
 	}
+	lastRead := p.Read
 	p.PullRequest, p.Read = pr, time.Now()
 	p.describePullRequest()
 	// Comments are read after the head and before its plans start. An apply that was
 	// meant for an earlier commit is therefore refused.
-	commands, err := p.readCommands(ctx)
+	commands, err := p.readCommands(ctx, lastRead)
 	if err != nil {
 		return err
 	}
