@@ -20,6 +20,11 @@ func (d *draft) detectTool() string {
 	if len(dirs) == 0 { // converted settings describe the stacks
 		dirs = slices.Sorted(maps.Keys(d.sources))
 	}
+	for _, dir := range slices.Sorted(maps.Keys(d.projects)) { // a project needs no backend block
+		if !slices.Contains(dirs, dir) {
+			dirs = append(dirs, dir)
+		}
+	}
 	var unnamed []string
 	byTool, unclear := map[string][]string{}, false
 	for _, dir := range dirs {
