@@ -19,6 +19,9 @@ type Rollout struct {
 	Version int    `json:"version,omitempty"`  // incremented by each completed apply
 	BaseRef string `json:"base_ref,omitempty"` // the --base argument, if any
 	Cost    *Cost  `json:"cost,omitempty"`     // the sum of the stacks' estimates
+
+	// Kept lists the stacks of a destroy to which an ordinary plan has since been applied.
+	Kept []string `json:"kept,omitempty"`
 }
 
 // A RolloutKind is the operation that a rollout performs on its stacks.

@@ -18,6 +18,9 @@ func completeReplanHint(flags string, err error) error {
 	if flags == "" || !errors.As(err, &e) {
 		return err
 	}
+	if strings.Contains(e.Hint, command+" --") { // already complete
+		return err
+	}
 	full := command + flags
 	if strings.TrimSpace(strings.Replace(e.Hint, command, "", 1)) != "" {
 		full = "`" + full + "`" // prose follows, which is not to be typed

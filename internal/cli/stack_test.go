@@ -18,6 +18,7 @@ func TestHintsCanBeTypedAsShown(t *testing.T) {
 		{flags, "assize plan", "assize plan" + flags},
 		{flags, "assize plan, once", "`assize plan" + flags + "`, once"},
 		{flags, "run `assize plan` again", "run `assize plan" + flags + "` again"},
+		{flags, "run assize plan --destroy a", "run assize plan --destroy a"},
 		{flags, "tofu init", "tofu init"},
 	} {
 		err := completeReplanHint(tc.flags, problem.New(api.Stale, "stale").WithHint("%s", tc.hint))

@@ -58,6 +58,11 @@ func (j *Job) applyAlone(ctx context.Context, o ApplyOptions) (api.Applied, erro
 		return j.applyPlan(ctx, o) // fails with the reason
 	}
 	saved, _ := j.SavedRun(o.File) // apply reports an unreadable one
+	if j.record.isDestroy() {
+		if err := j.record.setKept(j.Key, !rollout.Destroys(saved.Warrant)); err != nil {
+			return run.NewResult(), err
+		}
+	}
 	after := rollout.Applying(before, j.driver.timestamp())
 	if err := j.record.putResult(after); err != nil {
 		return run.NewResult(), err

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 
@@ -96,6 +97,16 @@ func (j *Job) rolloutVersion() (string, int) {
 }
 
 func (r *record) isDestroy() bool { return r.state.Kind == api.RolloutDestroy }
+
+// setKept records whether the last plan applied to a stack of a destroy was an ordinary one.
+func (r *record) setKept(k stack.Key, kept bool) error {
+	return r.update(func(all *api.Rollout) {
+		all.Kept = slices.DeleteFunc(all.Kept, func(key string) bool { return key == k.String() })
+		if kept {
+			all.Kept = append(all.Kept, k.String())
+		}
+	})
+}
 
 func (r *record) findResult(k stack.Key) api.StackResult {
 	r.mu.Lock()

@@ -97,19 +97,26 @@ func (r *Rollout) Unfinished(k stack.Key) bool {
 	return problem.Code(err) != api.NotFound && saved.Warrant.Run != last.Run
 }
 
-// findOrdinaryPlan returns a stack whose saved plan is not a destroy, or "". Unreadable plans
-// are left for their own apply to refuse.
-func (r *Rollout) findOrdinaryPlan(keys []stack.Key) string {
+// findOrdinaryPlan returns a stack of a destroy whose latest plan, saved or applied, is not a
+// destroy, or "". Unreadable plans are left for their own apply to refuse.
+func (r *Rollout) findOrdinaryPlan(keys []stack.Key) (string, error) {
 	for _, k := range keys {
 		j, err := r.Driver.Open(r.Repository.Config, k, settings.Apply)
 		if err != nil {
 			continue
 		}
-		if saved, err := j.SavedRun(""); err == nil && !rollout.Destroys(saved.Warrant) {
-			return k.String()
+		saved, err := j.SavedRun("")
+		kept := slices.Contains(r.record.state.Kept, k.String())
+		switch {
+		case err == nil && !rollout.Destroys(saved.Warrant), err != nil && kept:
+			return k.String(), nil
+		case kept: // it has a new destroy plan
+			if err := r.record.setKept(k, false); err != nil {
+				return "", err
+			}
 		}
 	}
-	return ""
+	return "", nil
 }
 
 // Apply applies the stacks in the direction in which they were planned. All policies are
@@ -118,7 +125,11 @@ func (r *Rollout) findOrdinaryPlan(keys []stack.Key) string {
 func (r *Rollout) Apply(ctx context.Context, keys []stack.Key, o ApplyOptions) (api.Rollout, error) {
 	kind, kept := api.RolloutApply, ""
 	if r.record.isDestroy() {
-		kind, kept = api.RolloutDestroy, r.findOrdinaryPlan(keys)
+		kind = api.RolloutDestroy
+		var err error
+		if kept, err = r.findOrdinaryPlan(keys); err != nil {
+			return api.Rollout{}, err
+		}
 	}
 	snapshots := map[stack.Key]*policySnapshot{}
 	for _, k := range keys {
@@ -163,7 +174,7 @@ func (r *Rollout) applyStack(ctx context.Context, j *Job, o ApplyOptions, kept s
 		return last, nil
 	case kept != "":
 		return last, problem.New(api.Stale, "the last rollout is a destroy, but %s has since been planned without --destroy", kept).
-			WithHint("assize apply %[1]s applies that plan; to continue the destroy, first run assize plan --destroy %[1]s", kept)
+			WithHint("to continue the destroy, first run assize plan --destroy %s; to drop it, plan another rollout", kept)
 	case step == rollout.PlanDeferred:
 		return j.planDeferred(ctx, last, o)
 	case step == rollout.ApplySaved:
