@@ -252,7 +252,8 @@ func (t *testedPolicy) evaluateFixture(o testOptions, dir string, read repo.Fixt
 		return bad(err)
 	}
 	v, wrote := s.Evaluate(p), ""
-	if o.update {
+	// An error, such as missing data, must not replace the expected findings.
+	if o.update && (v.Outcome != api.Errored || !read.HasWant) {
 		text := suite.Found(v).String()
 		if !read.HasWant || text != string(read.Want) {
 			if wrote, err = repo.WriteWant(o.dir, dir, read.Name, text); err != nil {

@@ -227,7 +227,7 @@ func (c *compiledPolicy) missingPathHint(p docPath, l layout) string {
 	rest, inPlan := l.inPlan(p)
 	switch {
 	case p[0] == "data":
-		return "supply it with --data FILE (data: in assize.yaml) or add the folder that defines it; " +
+		return "supply it with --data FILE (data: in assize.yaml, unless the command names the policy) or add the folder that defines it; " +
 			"if it is optional, set it to null or read it in a rule that has a default"
 	case c.contract != nil:
 		return "`assize policy input PLAN.json` prints the input of a decision"
@@ -248,7 +248,7 @@ func (c *compiledPolicy) missingPathHint(p docPath, l layout) string {
 	case suggestKey(p[1]) != "":
 		return fmt.Sprintf("plans have no key %q%s", p[1], suggestKey(p[1]))
 	}
-	return fmt.Sprintf("supply it with --facts FILE (facts: in assize.yaml), a JSON or YAML object with the key %q; "+
+	return fmt.Sprintf("supply it with --facts FILE (facts: in assize.yaml, unless the command names the policy), a JSON or YAML object with the key %q; "+
 		"if it is optional, set it to null or read it with object.get", p[1])
 }
 
