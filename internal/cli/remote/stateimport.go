@@ -38,6 +38,8 @@ type stateImport struct {
 	dryRun   bool
 	force    bool
 	parallel int
+
+	standalone []string // targets that are new, or that hide a repository's key
 }
 
 func newStateImportCmd(g *globals) *cobra.Command {
@@ -103,8 +105,15 @@ func (g *globals) stateImport(ctx context.Context, im *stateImport, args []strin
 	if slices.ContainsFunc(all, func(w importItem) bool { return strings.HasPrefix(w.Source, "tfe://") }) {
 		fmt.Fprintln(g.Err, stateOnlyNote)
 	}
+	if len(im.standalone) > 0 {
+		fmt.Fprintf(g.Err, standaloneNote, page.Clip(strings.Join(im.standalone, ", "), 200))
+	}
 	return importError(results)
 }
+
+const standaloneNote = `Note: not a stack of a connected repository: %s. That suits a cloud or http backend.
+For pull requests with the local backend, connect the repository and import into OWNER/NAME//KEY.
+`
 
 const stateOnlyNote = `Note: this command copies only state. It leaves behind variables, tags, access, policies and
 workspace settings such as the execution mode, working directory and tool version.
@@ -152,11 +161,8 @@ func (im *stateImport) findStates(ctx context.Context, stack, source string) ([]
 		return nil, problem.New(api.Invalid, "cannot import all workspaces of %s into the single stack %s", source, stack).
 			WithHint("omit the stack, or specify a workspace: %s/WORKSPACE", source)
 	}
-	if stack != "" { // it can be a key
-		known, err := im.stackIn(ctx, im.Organisation, stack)
-		if err == nil {
-			stack = known.Name
-		} else if problem.Code(err) != api.NotFound {
+	if stack != "" {
+		if stack, err = im.resolveTarget(ctx, stack); err != nil {
 			return nil, err
 		}
 	}
@@ -172,6 +178,27 @@ func (im *stateImport) findStates(ctx context.Context, stack, source string) ([]
 		all = append(all, w)
 	}
 	return all, nil
+}
+
+// resolveTarget returns the stack name for a name or a key. It notes a target that could be
+// mistaken for a repository's stack.
+func (im *stateImport) resolveTarget(ctx context.Context, target string) (string, error) {
+	known, err := im.stackIn(ctx, im.Organisation, target)
+	switch {
+	case err == nil:
+		byKey, err := im.stackIn(ctx, im.Organisation, "./"+target)
+		if err == nil && byKey.ID != known.ID || problem.Code(err) == api.Conflict {
+			im.standalone = append(im.standalone, target)
+		}
+		return known.Name, nil
+	case problem.Code(err) != api.NotFound:
+		return "", err
+	case strings.Contains(target, "//"):
+		return "", problem.New(api.NotFound, "%w", err).
+			WithHint("connect its repository, and wait until assize stack list shows the stack")
+	}
+	im.standalone = append(im.standalone, target)
+	return target, nil
 }
 
 // listedStates returns the states that the list names.

@@ -52,4 +52,12 @@ func TestRolloutCommands(t *testing.T) {
 	p.awaitComment("Planning 1 stack", "freeze")
 	assize("rollout rerun "+first.ID, "error", "no longer the latest")
 	assize("rollout drift acme/infra", "queued")
+
+	state := filepath.Join(t.TempDir(), "terraform.tfstate")
+	w.must(os.WriteFile(state, []byte(`{"version": 4, "serial": 1, "lineage": "l"}`), 0o600))
+	assize("state import acme/other//net "+state, "error", "connect its repository")
+	assize("state import typo "+state, "not a stack of a connected repository: typo")
+	assize("stack create net", "net")
+	assize("state import net "+state, "not a stack of a connected repository: net")
+	assize("state import acme/infra//net "+state, "infra-net", "imported")
 }
