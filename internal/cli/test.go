@@ -252,8 +252,11 @@ func (t *testedPolicy) evaluateFixture(o testOptions, dir string, read repo.Fixt
 		return bad(err)
 	}
 	v, wrote := s.Evaluate(p), ""
-	// An error, such as missing data, must not replace the expected findings.
-	if o.update && (v.Outcome != api.Errored || !read.HasWant) {
+	// An error, such as missing data, must not become the expected result.
+	if o.update && v.Outcome == api.Errored && !read.HasWant {
+		return bad(problem.New(api.Invalid, "%s", v.Error).WithHint("%s", v.Hint))
+	}
+	if o.update && v.Outcome != api.Errored {
 		text := suite.Found(v).String()
 		if !read.HasWant || text != string(read.Want) {
 			if wrote, err = repo.WriteWant(o.dir, dir, read.Name, text); err != nil {
