@@ -134,6 +134,7 @@ func runPlan(ctx context.Context, g *globals, o planOptions) error {
 		}
 		return asExitCode(err)
 	}
+	g.warnJobServerState(ctx, j)
 	if o.flags.Destroy {
 		defer g.printWarnings(dependentsWarning(ctx, j.Config, j.Key))
 	}
@@ -192,6 +193,7 @@ const noStacksFound = "No stacks found.\nA stack needs a backend block, a cloud 
 
 func (r *rolloutCommand) planStacks(ctx context.Context, keys []stack.Key, o planOptions) (api.Rollout, error) {
 	r.planning = true
+	defer r.g.warnServerState(ctx, r.Repository.Config, withLocalBackend(r.Repository.Graph, keys)...)
 	planned, err := r.Plan(ctx, keys, o.toLocal())
 	switch {
 	case err != nil || len(keys) > 0:

@@ -1,0 +1,44 @@
+package cli
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/assize-iac/assize/internal/cli/command"
+	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+func TestWarnServerState(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		if _, key, ok := strings.Cut(r.URL.Path, "/acme/infra//"); ok {
+			fmt.Fprintf(w, `{"id": %q}`, key)
+		} else if strings.Contains(r.URL.Path, "/held/") {
+			fmt.Fprint(w, "{}")
+		} else {
+			http.NotFound(w, r)
+		}
+	}))
+	defer server.Close()
+	dir := t.TempDir()
+	t.Setenv("XDG_CONFIG_HOME", dir)
+	t.Setenv(command.ServerURLVariable, server.URL)
+	t.Setenv(command.TokenVariable, "token")
+	t.Setenv(command.OrganisationVariable, "default")
+	for _, args := range [][]string{{"init"}, {"remote", "add", "origin", "git@forge.test:acme/infra.git"}} {
+		if out, err := exec.Command("git", append([]string{"-C", dir}, args...)...).CombinedOutput(); err != nil {
+			t.Fatalf("%v: %s", err, out)
+		}
+	}
+	var out strings.Builder
+	g := &globals{Globals: &command.Globals{Err: &out}}
+	g.warnServerState(t.Context(), repo.Config{Root: dir}, stack.Key{Path: "empty"}, stack.Key{Path: "held"})
+	if want := "holds the state of acme/infra//held, but"; !strings.Contains(out.String(), want) {
+		t.Errorf("got %q, want %q", out.String(), want)
+	}
+}
