@@ -43,14 +43,14 @@ func TestEnvironment(t *testing.T) {
 func TestVisibleFiles(t *testing.T) {
 	host := t.TempDir()
 	writeFiles(t, host, map[string]string{
-		"other": "x", "linked": "x", "private": "x", "ca.pem": "x",
+		"other": "x", "store/linked": "x", "private": "x", "ca.pem": "x",
 		"a b/file": "x", "a b/key": "x", "a b/data/key": "x", "a b/data/tools/tofu": "x",
 	})
 	t.Setenv("SSL_CERT_FILE", host+"/ca.pem")
 	shared := host + "/a b"
 	must(t, os.Chmod(host+"/private", 0o600))
 	must(t, os.Chmod(shared+"/file", 0o666))
-	must(t, os.Symlink("../linked", shared+"/link"))
+	must(t, os.Symlink("../store/linked", shared+"/link"))
 	must(t, os.Symlink(shared, host+"/alias"))
 	l := newLocal(t, Options{Dir: shared + "/runs", Hide: []string{host + "/alias/data", shared + "/key", host + "/missing"}})
 	neighbour := shellSpec("sleep 60")
@@ -60,6 +60,7 @@ func TestVisibleFiles(t *testing.T) {
 		cd "$SHARED"
 		test "$(cat file link data/tools/tofu ../private ../alias/file "$SSL_CERT_FILE")" = xxxxxx
 		for path in ../other key data/key ../alias/data/key runs/neighbour; do not test -s $path; done
+		case $SHARED in /tmp/*) touch ../own ../store/own; esac # a mount's parents are the sandbox's own
 		for path in file new data/new data/tools/new ../private; do not touch $path; done`)
 	spec.Env = []string{"SHARED=" + shared}
 	spec.ReadOnly = []string{shared + "/data/tools", shared, shared, shared + "/link", host + "/private", host + "/alias"}

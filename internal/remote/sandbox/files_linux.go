@@ -56,7 +56,7 @@ func setUpFiles(cfg config, executable string) error {
 		return err
 	}
 	for _, b := range binds {
-		if err := b.mountTarget(); err != nil {
+		if err := b.mountTarget(binds); err != nil {
 			return fmt.Errorf("mount %s: %w", b.target, err)
 		}
 		if err := b.hidePaths(hidden); err != nil {
@@ -64,6 +64,25 @@ func setUpFiles(cfg config, executable string) error {
 		}
 	}
 	return makeMountsReadOnly(binds)
+}
+
+// createParents makes the directories between a writable mount and a target inside it. They
+// belong to the command, which may need the same names for its own files.
+func createParents(target string, binds []bind) error {
+	parent := filepath.Dir(target)
+	if !slices.ContainsFunc(binds, func(b bind) bool { return b.writable && strings.HasPrefix(parent, b.target+"/") }) {
+		return nil
+	}
+	if _, err := os.Lstat(parent); err == nil {
+		return nil
+	}
+	if err := createParents(parent, binds); err != nil {
+		return err
+	}
+	if err := os.Mkdir(parent, 0o755); err != nil {
+		return err
+	}
+	return os.Chown(parent, nobody, nobody)
 }
 
 func realPath(path string) (string, error) {
@@ -197,7 +216,10 @@ func populateRoot(etc map[string]string) error {
 	return err
 }
 
-func (b bind) mountTarget() error {
+func (b bind) mountTarget(binds []bind) error {
+	if err := createParents(b.target, binds); err != nil {
+		return err
+	}
 	if _, err := os.Lstat(b.target); errors.Is(err, fs.ErrNotExist) {
 		if b.dir {
 			err = os.MkdirAll(b.target, 0o755)
@@ -216,7 +238,7 @@ func (b bind) mountTarget() error {
 			link = filepath.Join(filepath.Dir(b.target), link)
 		}
 		b.target = link
-		return b.mountTarget()
+		return b.mountTarget(binds)
 	}
 	if b.content == nil {
 		defer unix.Close(b.tree)
