@@ -79,7 +79,7 @@ func createParents(target string, binds []bind) error {
 	if err := createParents(parent, binds); err != nil {
 		return err
 	}
-	if err := os.Mkdir(parent, 0o755); err != nil {
+	if err := os.MkdirAll(parent, 0o755); err != nil {
 		return err
 	}
 	return os.Chown(parent, nobody, nobody)
@@ -115,16 +115,29 @@ func openBinds(cfg config, executable string) ([]bind, error) {
 			return nil, fmt.Errorf("cannot expose %s: the sandbox has its own; use a subdirectory", target)
 		}
 	}
-	// Parents first. /dev/null, which hides files, also precedes the system directories.
-	slices.SortFunc(binds, func(a, b bind) int {
-		return cmp.Compare(strings.TrimPrefix(a.target, os.DevNull), strings.TrimPrefix(b.target, os.DevNull))
-	})
+	binds = inMountOrder(binds)
 	for i := range binds {
 		if err := binds[i].openSource(); err != nil {
 			return nil, fmt.Errorf("cannot expose %s: %w", binds[i].target, err)
 		}
 	}
 	return binds, nil
+}
+
+// inMountOrder puts parents first. /dev/null hides files, and a writable directory may receive
+// a link's destination, so these come as early as their parents allow.
+func inMountOrder(binds []bind) []bind {
+	slices.SortFunc(binds, func(a, b bind) int { return cmp.Compare(a.target, b.target) })
+	var early, late []bind
+	for _, b := range binds {
+		nested := slices.ContainsFunc(late, func(parent bind) bool { return strings.HasPrefix(b.target, parent.target+"/") })
+		if b.target == os.DevNull || b.writable && !nested {
+			early = append(early, b)
+		} else {
+			late = append(late, b)
+		}
+	}
+	return append(early, late...)
 }
 
 func (b *bind) openSource() (err error) {
