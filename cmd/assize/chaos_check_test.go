@@ -71,15 +71,15 @@ func (r *round) checkStack(s api.StackResult) {
 	switch s.Status {
 	case api.StackApplied:
 		if why := r.remainingWork(name); why != "" {
-			r.Errorf("%s is applied, the record says, and %s", s.Stack, why)
+			r.Errorf("%s is recorded as applied, but %s", s.Stack, why)
 		}
 	case api.StackPlanned, api.StackConditional, api.StackUnchanged, api.StackSkipped, api.StackBlocked:
 		if begun {
-			r.Errorf("%s is %s, the record says, and an apply was begun", s.Stack, s.Status)
+			r.Errorf("%s is recorded as %s, but an apply started", s.Stack, s.Status)
 		}
 	case api.StackFailed, api.StackRefused:
 		if s.Error == "" {
-			r.Errorf("%s is %s, and nobody says why", s.Stack, s.Status)
+			r.Errorf("%s is %s without an error message", s.Stack, s.Status)
 		}
 		if begun && strings.Contains(s.Error, "nothing was applied") {
 			r.Errorf("%s: something was: %s", s.Stack, s.Error)

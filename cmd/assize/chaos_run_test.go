@@ -227,7 +227,7 @@ func (c *runChaos) checkRuns() {
 		default:
 			results[r.Status]++
 		}
-		// Only a runner that died can take its state with it, and that run must have said so.
+		// State can be lost only if its runner died, and that run must have been marked uncertain.
 		if applies == 0 || r.wasUncertain() && r.EmergencyState == "" && r.Status != "applied" {
 			continue
 		}

@@ -153,7 +153,7 @@ func (k *chaosStack) isLocked() (bool, error) {
 	}
 	holder := w.Data.Relationships.LockedBy.Data
 	if w.Data.Attributes.Locked && (holder == nil || holder.ID == "" || holder.Type != "users") {
-		k.Errorf("%s is locked by nobody: %s", k.name, answer)
+		k.Errorf("%s is locked without a user as its holder: %s", k.name, answer)
 	}
 	return w.Data.Attributes.Locked, nil
 }
@@ -240,7 +240,7 @@ func (k *chaosStack) checkOutcomes() {
 		n := times[number]
 		// An interrupted push may also have been stored.
 		if outcome == applied && n != 1 || outcome == pushed && n < 1 || n > 1+max(k.pushes[number], 1) {
-			k.Errorf("%s: the client says of %d that it is %s, and it is there %d times", k.name, number, outcome, n)
+			k.Errorf("%s: the client reported %d as %s, but it is stored %d times", k.name, number, outcome, n)
 		}
 	}
 	// The stack must still be usable from its last state.

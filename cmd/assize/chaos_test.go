@@ -323,7 +323,7 @@ func (r *round) resumeByHints() {
 		}
 		hints := planHint.FindAllStringSubmatch(r.last, -1)
 		if len(hints) == 0 {
-			r.Fatal("nothing says how to go on")
+			r.Fatal("the output has no hint to plan again")
 		}
 		done := map[string]bool{}
 		for _, hint := range hints {
@@ -339,7 +339,7 @@ func (r *round) resumeByHints() {
 			r.recordPlanned(args[len(args)-1])
 		}
 	}
-	r.Fatal("it comes to no end")
+	r.Fatal("recovery did not finish")
 }
 
 // recordPlanned records a stack's journal counts at the time of its latest plan.

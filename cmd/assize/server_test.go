@@ -59,7 +59,7 @@ func cmdServer(ts *testscript.TestScript, neg bool, args []string) {
 		delete(all, dir)
 		_ = running.end(syscall.SIGKILL)
 	default:
-		ts.Fatalf("server %s %s: there is none, or one already", args[0], args[1])
+		ts.Fatalf("server %s %s: the server is not running, or is already running", args[0], args[1])
 	}
 }
 

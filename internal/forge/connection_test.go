@@ -137,7 +137,7 @@ func TestOrganisationsAreSeparate(t *testing.T) {
 	if bytes.Contains(stored, []byte(f.WebhookSecret)) {
 		t.Error("the credentials are not encrypted")
 	}
-	// Whoever has the App's key can use it, but cannot vouch for this server's users.
+	// A holder of the App's key can use it, but cannot vouch for this server's users.
 	f = w.fake.Forge("other")
 	callAPI[v1.Forge](other, f)
 	other.expectRefusal(v1.ConnectRepository{Organisation: "other", Name: r.Name, Project: r.Project}, "not found")

@@ -143,7 +143,7 @@ func (e *checkout) quoteString(v any) string {
 	e.Helper()
 	text, ok := v.(string)
 	if !ok {
-		e.Fatalf("%v is no string", v)
+		e.Fatalf("%v is not a string", v)
 	}
 	return `"` + text + `"`
 }

@@ -157,7 +157,7 @@ func (s sarif) validate() error {
 		case r.Message.Text == "" || strings.Contains(r.Message.Text, "]("):
 			return fmt.Errorf("message %q", r.Message.Text)
 		case print == "" || prints[print]:
-			return fmt.Errorf("fingerprint %q is there twice", print)
+			return fmt.Errorf("fingerprint %q is empty or duplicated", print)
 		}
 		prints[print] = true
 		if err := checkLocations(r.Locations); err != nil {

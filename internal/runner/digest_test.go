@@ -107,7 +107,7 @@ func TestFilesOfTheConfiguration(t *testing.T) {
 		st.writeFile(fmt.Sprintf("f%d.tf", i), "")
 	}
 	if many := st.mustHashInputs(); many.Files != nil || many.Configuration == "" {
-		t.Errorf("%d files are kept", len(many.Files))
+		t.Errorf("%d files are listed, want only the configuration's digest", len(many.Files))
 	}
 }
 

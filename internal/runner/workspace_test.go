@@ -103,7 +103,7 @@ func TestWorkspaceIsGone(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 	if e.readFile("s/terraform.tfstate.d/blue/terraform.tfstate") != "absent" {
-		t.Error("it was made again")
+		t.Error("the workspace was created again")
 	}
 	e.openStack(settings.Plan, s).planAndSave(runner.Options{}) // a plan recreates it
 }

@@ -83,7 +83,7 @@ func TestAffected(t *testing.T) {
 			"net:prod module=modules/vpc\nnet:staging module=modules/vpc",
 		},
 		{
-			"what is requested is alone: its dependents do not follow",
+			"a requested stack does not select its dependents",
 			Changes{Requested: parseKeys("net:prod eks:prod")},
 			"eks:prod requested=eks:prod\nnet:prod requested=net:prod",
 		},
@@ -104,7 +104,7 @@ func TestAffected(t *testing.T) {
 			net:staging changed=net module=modules/vpc`,
 		},
 		{
-			"what declares a stack that is gone has changed under it",
+			"a stack that depends on a deleted stack is affected",
 			Changes{Paths: []string{"gone/main.tf"}, Deleted: parseKeys("gone")},
 			"late dependent=gone",
 		},

@@ -176,7 +176,7 @@ func TestWaves(t *testing.T) {
 		{"an unaffected stack between two affected ones still orders them", "net:prod mon:prod", "net:prod\nmon:prod"},
 		{"and takes no wave of its own", "apps:prod net:prod netting", "net:prod netting\napps:prod"},
 		{"nothing has no waves", "", ""},
-		{"what is no stack here is in no wave", "gone netting", "netting"},
+		{"an unknown stack is in no wave", "gone netting", "netting"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.description, func(t *testing.T) {
@@ -195,11 +195,11 @@ func TestCycles(t *testing.T) {
 	}{
 		{"itself", Scanned{Stacks: []Stack{newStack("a", "a")}}, "a -> a"},
 		{"an instance by the bare path", Scanned{Stacks: []Stack{newStack("a:x", "a"), newStack("a:y", "a:x")}}, "a:x -> a:x"},
-		{"begins with the smallest, and is told once", Scanned{Stacks: []Stack{newStack("c", "a"), newStack("b", "c"), newStack("a", "b"), newStack("z", "a"), newStack("0"), newStack("d", "0")}}, "a -> b -> c -> a"},
+		{"starts at the smallest key and is reported once", Scanned{Stacks: []Stack{newStack("c", "a"), newStack("b", "c"), newStack("a", "b"), newStack("z", "a"), newStack("0"), newStack("d", "0")}}, "a -> b -> c -> a"},
 		{"inferred edges too", Scanned{Stacks: []Stack{newStack("a").withReads(s3State("b")), newStack("b", "a")}}, "a -> b -> a"},
 		{"several", Scanned{Stacks: []Stack{newStack("a", "b"), newStack("b", "c"), newStack("c", "a"), newStack("x", "y"), newStack("y", "x"), newStack("z", "z")}}, "a -> b -> c -> a\nx -> y -> x\nz -> z"},
-		{"every stack that is on one is told of", Scanned{Stacks: []Stack{newStack("a", "b"), newStack("b", "a", "c"), newStack("c", "b")}}, "a -> b -> a\nb -> c -> b"},
-		{"what is between two cycles is on none", Scanned{Stacks: []Stack{newStack("a", "b", "m"), newStack("b", "a"), newStack("m", "x"), newStack("x", "y"), newStack("y", "x")}}, "a -> b -> a\nx -> y -> x"},
+		{"every stack in a cycle is reported", Scanned{Stacks: []Stack{newStack("a", "b"), newStack("b", "a", "c"), newStack("c", "b")}}, "a -> b -> a\nb -> c -> b"},
+		{"a stack between two cycles is in neither", Scanned{Stacks: []Stack{newStack("a", "b", "m"), newStack("b", "a"), newStack("m", "x"), newStack("x", "y"), newStack("y", "x")}}, "a -> b -> a\nx -> y -> x"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.description, func(t *testing.T) {
@@ -273,10 +273,10 @@ func TestReach(t *testing.T) {
 func TestRefused(t *testing.T) {
 	_, err := Build(Scanned{Stacks: []Stack{newStack("a"), newStack("b"), newStack("a")}})
 	if problem.Code(err) != api.Invalid || !strings.Contains(err.Error(), "duplicate stack key a") {
-		t.Errorf("two of one key: %v", err)
+		t.Errorf("a duplicate key: %v", err)
 	}
 	if _, err := Affected(tryBuild(t, sampleMonorepo()), Changes{Requested: parseKeys("nope")}); problem.Code(err) != api.NotFound {
-		t.Errorf("a stack that is not there: %v", err)
+		t.Errorf("an unknown stack: %v", err)
 	}
 	if _, err := Affected(tryBuild(t, sampleMonorepo()), Changes{Requested: parseKeys("gone")}); problem.Code(err) != api.NotFound {
 		t.Errorf("an unknown stack that a dependency names: %v", err)

@@ -31,7 +31,7 @@ func TestCheckWrite(t *testing.T) {
 		"the first by force":                {nil, Write{Serial: 0, MD5: other, Force: true}, false, Accept, Fits},
 		"the next":                          {head, Write{Serial: 6, Lineage: "l", MD5: other}, false, Accept, Fits},
 		"the next, by force":                {head, Write{Serial: 6, Lineage: "l", MD5: other, Force: true}, false, Accept, Fits},
-		"one that leaves some out":          {head, Write{Serial: 60, Lineage: "l", MD5: other}, false, Accept, Fits},
+		"a gap in the serials":              {head, Write{Serial: 60, Lineage: "l", MD5: other}, false, Accept, Fits},
 		"one without a lineage":             {head, Write{Serial: 6, MD5: other}, false, Accept, Fits},
 		"the same":                          {head, Write{Serial: 5, Lineage: "l", MD5: digest}, false, Replay, Fits},
 		"the same by force":                 {head, Write{Serial: 5, Lineage: "l", MD5: digest, Force: true}, false, Replay, Fits},

@@ -183,7 +183,7 @@ func TestServer(t *testing.T) {
 	}
 	var rest int
 	if _, after, ok := strings.Cut(stacks, "the server has "); !ok {
-		t.Error("nothing says what the server has in memory")
+		t.Error("the report omits the server's memory use")
 	} else if _, err := fmt.Sscan(after, &rest); err != nil || rest == 0 || rest > 150 {
 		t.Errorf("the server has %d MB at rest, want at most 150 (%v)", rest, err)
 	}

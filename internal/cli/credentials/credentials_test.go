@@ -20,7 +20,7 @@ func TestWrite(t *testing.T) {
 	}
 	info, err := os.Stat(path)
 	if err != nil || info.Mode().Perm() != 0o600 {
-		t.Errorf("%v %v, want a file for nobody else", info.Mode(), err)
+		t.Errorf("%v %v, want mode 0600", info.Mode(), err)
 	}
 	if second, err := Read(path); err != nil || second.Tokens["https://a.example"] != "secret" || second.Default != saved.Default {
 		t.Errorf("%v %v", second, err)
@@ -29,7 +29,7 @@ func TestWrite(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := Read(path); err == nil || strings.Contains(err.Error(), "canary") {
-		t.Errorf("%v, want an error without what is in the file", err)
+		t.Errorf("%v, want an error that omits the file's content", err)
 	}
 }
 

@@ -99,7 +99,7 @@ func TestContractRequirements(t *testing.T) {
 		{"cryptography", decisionWithFinding(``) + ` if { crypto.sha256("x") }`, "crypto.sha256 is not allowed", 0},
 		{"JWT operations", decisionWithFinding(``) + ` if { io.jwt.decode("x") }`, "io.jwt.decode is not allowed", 0},
 		{"dynamic Rego parsing", decisionWithFinding(``) + ` if { rego.parse_module("x", "package x") }`, "rego.parse_module is not allowed", 0},
-		{"what the convention allows to v0", decisionWithFinding(``) + ` if { re_match("a", "a") }`, "re_match is not allowed", 0},
+		{"a deprecated v0 built-in", decisionWithFinding(``) + ` if { re_match("a", "a") }`, "re_match is not allowed", 0},
 		{"Rego v0", "decision = {\"findings\": []} { input.version }", "policy.rego is in Rego v0, but the contract assize requires v1", 0},
 
 		// "An undefined decision, schema error, forbidden capability, timeout, resource limit, or evaluator failure
@@ -303,7 +303,7 @@ func TestContractOptions(t *testing.T) {
 		want         string
 	}{
 		{"a rule deny of its own", helper, policy.RegoOptions{}, ""},
-		{"what v0 needed to be v1", "import rego.v1\nimport future.keywords.in\n" + helper, policy.RegoOptions{}, ""},
+		{"imports of rego.v1 and future keywords", "import rego.v1\nimport future.keywords.in\n" + helper, policy.RegoOptions{}, ""},
 		{"namespaces of other policies", helper, policy.RegoOptions{Namespaces: []string{"main", "other"}}, ""},
 		{"patterns of other policies", helper, policy.RegoOptions{Namespaces: []string{"oth*"}}, ""},
 		{"its own package", helper, policy.RegoOptions{Namespaces: []string{"assize.v1"}}, "conftest's rules in package assize.v1"},

@@ -120,7 +120,7 @@ func TestCouldNotEvaluate(t *testing.T) {
 				tt.policy = plansOnly
 			}
 			if exit := conftestExit(t, tt.plan, tt.policy); exit != 0 {
-				t.Errorf("conftest exits %d: it does not pass this any more", exit)
+				t.Errorf("conftest exits %d: it no longer passes this case", exit)
 			}
 			p, err := plan.Decode([]byte(tt.plan))
 			if tt.refused != "" {

@@ -157,7 +157,7 @@ func TestCacheHoldsNoSecret(t *testing.T) {
 	must(t, cache.Save())
 	names := cacheFiles(t, home)
 	if len(names) != 1 {
-		t.Fatalf("%q are kept, want one file", names)
+		t.Fatalf("the cache has %q, want one file", names)
 	}
 	text, err := os.ReadFile(names[0])
 	must(t, err)
@@ -210,7 +210,7 @@ func TestCacheDamaged(t *testing.T) {
 	fill()
 	must(t, os.Chmod(name, 0o666))
 	if got := formatResult(t, files, scan.Options{Cache: scan.OpenCache("/root")}); got != want {
-		t.Errorf("anybody's: (-want +got)\n%s", cmp.Diff(want, got))
+		t.Errorf("world-writable cache: (-want +got)\n%s", cmp.Diff(want, got))
 	}
 }
 
@@ -236,7 +236,7 @@ func TestCacheBounds(t *testing.T) {
 	}
 	group.Wait()
 	if n := len(cacheFiles(t, home)); n == 0 || n > 40 {
-		t.Errorf("%d files are kept", n)
+		t.Errorf("the cache has %d files, want 1 to 40", n)
 	}
 	t.Setenv("XDG_CACHE_HOME", filepath.Join(home, "no", "home"))
 	cache := scan.OpenCache("/root")

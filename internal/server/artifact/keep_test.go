@@ -60,7 +60,7 @@ func TestRotate(t *testing.T) {
 		}
 		var rest [1]byte
 		if n, err := reader.Read(rest[:]); n != 1 || rest[0] != 'a' {
-			t.Errorf("who was reading: %q, %v", rest[:n], err)
+			t.Errorf("the open reader got %q, %v", rest[:n], err)
 		}
 	})
 }
@@ -118,7 +118,7 @@ func TestSweep(t *testing.T) {
 	swept, err := s.Sweep(t.Context(), now, 2*time.Hour, func(_ context.Context, n Name) (bool, error) {
 		switch n {
 		case fresh, second:
-			t.Errorf("asked about %s, which is young", n)
+			t.Errorf("the sweep checked %s, which is too recent", n)
 		case requested:
 			putState(t, s, "asked") // stored again during the reference check
 		}
@@ -333,6 +333,6 @@ func TestPutRenewsOldArtifact(t *testing.T) {
 		t.Errorf("%q, %v", got, err)
 	}
 	if got, err := io.ReadAll(reader); err != nil || string(got) != "old" {
-		t.Errorf("who was reading: %q, %v", got, err)
+		t.Errorf("the open reader got %q, %v", got, err)
 	}
 }

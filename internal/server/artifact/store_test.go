@@ -328,7 +328,7 @@ func TestPutRepairsDamage(t *testing.T) {
 			name := putState(t, s, "precious")
 			spoil(t, s)
 			if _, err := getText(t, s, name); err == nil {
-				t.Fatal("it is read all the same")
+				t.Fatal("the damaged artifact was read without an error")
 			}
 			putState(t, s, "precious")
 			if got, err := getText(t, s, name); err != nil || got != "precious" {

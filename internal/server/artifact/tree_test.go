@@ -18,7 +18,7 @@ func TestDirectories(t *testing.T) {
 	}
 	var d directories
 	if err := d.syncDirectory(at("header/state/missing")); err == nil || len(d.synced) != 0 {
-		t.Errorf("a directory that is not there: %v, and it is known: %v", err, d.synced)
+		t.Errorf("syncing a missing directory: %v; recorded as synced: %v", err, d.synced)
 	}
 	if err := d.syncDirectory(at("header/state/a")); err != nil {
 		t.Fatal(err)

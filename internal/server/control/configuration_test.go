@@ -70,7 +70,7 @@ func TestSweepConfigurations(t *testing.T) {
 	}
 	archive(same)
 	if n := sweep(); n != 1 {
-		t.Errorf("%d were removed, and one has no version any more", n)
+		t.Errorf("%d were removed, want the one that no version uses", n)
 	}
 	if _, err := w.readArchive(t, same); problem.Code(err) != api.NotFound {
 		t.Error(err)

@@ -151,7 +151,7 @@ func (w world) compareAcknowledged(t *testing.T, kept []acknowledged) {
 		m.readBack(t, w.other, written{id: v.ID, text: kept[at].text, serial: v.Serial, lineage: lineage})
 	}
 	if len(whole) != len(kept) || len(kept) < 10 {
-		t.Errorf("%d versions are there, and %d were acknowledged", len(whole), len(kept))
+		t.Errorf("%d versions are stored, and %d were acknowledged", len(whole), len(kept))
 	}
 	if err := identity.Verify(slices.Values(log)); err != nil {
 		t.Error(err)

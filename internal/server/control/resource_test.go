@@ -61,6 +61,6 @@ func TestUploadsAreSwept(t *testing.T) {
 		t.Errorf("%q, %v", text, err)
 	}
 	if _, err := w.policyText(t, goes); problem.Code(err) != api.NotFound {
-		t.Errorf("of what is gone: %v", err)
+		t.Errorf("reading a deleted policy: %v", err)
 	}
 }

@@ -176,7 +176,7 @@ func TestTwoUploads(t *testing.T) {
 	for i, err := range errs {
 		switch {
 		case err == nil && won >= 0:
-			t.Errorf("%d and %d were both told that theirs is kept", won, i)
+			t.Errorf("uploads %d and %d both succeeded", won, i)
 		case err == nil:
 			won = i
 		case problem.Code(err) != api.Conflict && problem.Code(err) != api.Stale:

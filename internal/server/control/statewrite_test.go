@@ -59,13 +59,13 @@ func TestRejectedStatesAreQuarantined(t *testing.T) {
 		code   api.Code
 		reason state.Reason
 	}{
-		"lower serial":    {w.owner, stateRequest(4, other), other, api.Stale, state.Serial},
-		"equal serial":    {w.owner, stateRequest(5, third), third, api.Stale, state.Serial},
-		"foreign lineage": {w.owner, foreign, other, api.Conflict, state.Lineage},
-		"wrong md5":       {w.owner, wrong, other, api.Invalid, state.Hash},
-		"no state":        {w.owner, stateRequest(6, "<html>502</html>"), "<html>502</html>", api.Invalid, state.Content},
-		"nothing":         {w.owner, stateRequest(6, ""), "", api.Invalid, state.Content},
-		"somebody's lock": {second, stateRequest(6, other), other, api.Locked, state.Unheld},
+		"lower serial":        {w.owner, stateRequest(4, other), other, api.Stale, state.Serial},
+		"equal serial":        {w.owner, stateRequest(5, third), third, api.Stale, state.Serial},
+		"foreign lineage":     {w.owner, foreign, other, api.Conflict, state.Lineage},
+		"wrong md5":           {w.owner, wrong, other, api.Invalid, state.Hash},
+		"no state":            {w.owner, stateRequest(6, "<html>502</html>"), "<html>502</html>", api.Invalid, state.Content},
+		"nothing":             {w.owner, stateRequest(6, ""), "", api.Invalid, state.Content},
+		"another user's lock": {second, stateRequest(6, other), other, api.Locked, state.Unheld},
 	} {
 		before := len(w.listQuarantined(t))
 		_, err := w.writeInline(t, c.who, c.r, c.text)
@@ -74,10 +74,10 @@ func TestRejectedStatesAreQuarantined(t *testing.T) {
 		}
 		kept := w.listQuarantined(t)
 		if len(kept) != before+1 || kept[0].Reason != c.reason || kept[0].Writer.ID != c.who.ID || kept[0].Size != int64(len(c.text)) {
-			t.Errorf("%s: %d were kept before; now %+v", name, before, kept)
+			t.Errorf("%s: %d were quarantined before; now %+v", name, before, kept)
 		}
 		if now, back := w.currentState(t); now.ID != first.ID || back != text {
-			t.Errorf("%s: the current version is another", name)
+			t.Errorf("%s: the current version changed", name)
 		}
 	}
 	skipped := stateFile(9, "skipped")
@@ -105,7 +105,7 @@ func TestWriteNeedsLock(t *testing.T) {
 		}
 	}
 	if len(w.listQuarantined(t)) != before {
-		t.Error("bytes were kept of somebody who may not write")
+		t.Error("a state from a caller without write permission was quarantined")
 	}
 }
 
@@ -128,14 +128,14 @@ func TestForcedPush(t *testing.T) {
 		t.Fatal("nothing to read")
 	}
 	if _, _, err := w.BeginState(t.Context(), applier, w.stack, stateRequest(3, old)); problem.Code(err) != api.Forbidden {
-		t.Errorf("who may not recover: %v", err)
+		t.Errorf("a caller without permission to recover: %v", err)
 	}
 	w.update(t, func(u *postgres.Update) error { _, err := u.ForceUnlock(t.Context(), applier, w.stack, ""); return err })
 
 	w.lockStack(t, w.owner)
 	w.currentState(t) // another principal's read does not count for the holder
 	if _, _, err := w.BeginState(t.Context(), w.owner, w.stack, stateRequest(3, old)); problem.Code(err) != api.Stale {
-		t.Errorf("what the holder has not read under this lock: %v", err)
+		t.Errorf("a state that the holder has not read under this lock: %v", err)
 	}
 	w.readState(t, w.owner)
 	v, err := w.pushState(t.Context(), w.owner, stateRequest(3, old), old)
@@ -195,7 +195,7 @@ func TestLocks(t *testing.T) {
 		}
 	}
 	if err := unlock(second, true); problem.Code(err) != api.Forbidden {
-		t.Errorf("an applier breaks another's lock: %v", err)
+		t.Errorf("an applier breaks another user's lock: %v", err)
 	}
 	w.unlockStack(t, w.owner)
 	w.lockStack(t, second)
@@ -239,7 +239,7 @@ func TestRecovery(t *testing.T) {
 	}
 	kept := w.listQuarantined(t)[0]
 	if _, err := w.RollbackState(t.Context(), applier, versions[0].ID, ""); problem.Code(err) != api.Forbidden {
-		t.Errorf("an applier goes back: %v", err)
+		t.Errorf("an applier rolls back the state: %v", err)
 	}
 	back, err := w.RollbackState(t.Context(), w.owner, versions[0].ID, "")
 	if now, text := w.currentState(t); err != nil || now.ID != back.ID || text != texts[0] || now.CopyOf != versions[0].ID || now.Serial != 1 || now.Sequence != 3 {

@@ -26,7 +26,7 @@ func TestURLToken(t *testing.T) {
 			t.Fatal(err)
 		}
 		if strings.Contains(shown, "/") || strings.Contains(shown, "ann") {
-			t.Errorf("%s is no part of a path that says nothing", shown)
+			t.Errorf("%s is not an opaque path segment", shown)
 		}
 		time.Sleep(urlTokenLifetime - time.Second)
 		if who, err := c.RedeemURLToken(t.Context(), ToUpload, "mver_1", shown); err != nil || who != ann {

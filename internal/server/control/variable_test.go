@@ -52,7 +52,7 @@ func TestRotateSecrets(t *testing.T) {
 	}
 	w.executeSQL(t, "UPDATE variables SET value = value || '\\x00' WHERE id = $1", ids[0])
 	if done, err := both.RotateSecrets(t.Context()); done != 4 || err != nil {
-		t.Errorf("rotated %d, %v: what follows the wrapped key is not looked at", done, err)
+		t.Errorf("rotated %d, %v; want 4: rotation ignores the bytes after the wrapped key", done, err)
 	}
 	if done, err := both.RotateSecrets(t.Context()); done != 0 || err != nil {
 		t.Errorf("rotated %d once more, %v", done, err)

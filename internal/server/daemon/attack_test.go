@@ -228,7 +228,7 @@ func TestBadStateRequests(t *testing.T) {
 				v.assertIntact()
 			}
 			if got := v.quarantineReasons(); got != a.kept {
-				t.Errorf("of what was refused, %q is kept, want %q", got, a.kept)
+				t.Errorf("quarantine reasons are %q, want %q", got, a.kept)
 			}
 			// The owner can still use the workspace afterwards.
 			v.sendDocument(v.owner, "POST", v.workspace+"/actions/force-unlock", "")
@@ -237,7 +237,7 @@ func TestBadStateRequests(t *testing.T) {
 			w := nextState(61)
 			w.inline = true
 			if got := v.beginVersion(v.owner, w); got.status != 201 {
-				t.Errorf("nobody can write any more: %d %s", got.status, got.body)
+				t.Errorf("the owner can no longer write: %d %s", got.status, got.body)
 			}
 		})
 	}
@@ -283,7 +283,7 @@ func TestOutsidersLearnNothing(t *testing.T) {
 				t.Errorf("%s: %s %s: %d %s", name, method, path, got.status, got.body)
 			}
 			if bytes.Contains(got.body, []byte(canary)) || bytes.Contains(got.body, []byte(lineage)) {
-				t.Errorf("%s: %s %s tells: %s", name, method, path, got.body)
+				t.Errorf("%s: %s %s leaks the state: %s", name, method, path, got.body)
 			}
 		}
 	}

@@ -91,7 +91,7 @@ func TestBrokenAuthority(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := openAuthority(dir, time.Now()); err == nil || !strings.Contains(err.Error(), "has expired") {
-		t.Errorf("one that ends: %v", err)
+		t.Errorf("an expired CA: %v", err)
 	}
 }
 

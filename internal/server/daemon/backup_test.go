@@ -177,7 +177,7 @@ func TestBackup(t *testing.T) {
 	}
 	stop()
 	if acknowledged.Load() <= before {
-		t.Error("nothing was written while the backup was made, so it shows nothing")
+		t.Error("nothing was written during the backup, so the test proves nothing")
 	}
 	empty := postgrestest.Empty(t)
 	run(t, restore, "--no-owner", "--exit-on-error", "--dbname="+empty, filepath.Join(to, "assize.dump"))

@@ -89,7 +89,7 @@ func TestSlowReaders(t *testing.T) {
 	select {
 	case err := <-ended:
 		if err == nil {
-			t.Error("all of it was sent, to nobody")
+			t.Error("the whole response was sent to a client that does not read")
 		}
 	case <-time.After(time.Minute):
 		t.Error("it still waits for the reader")

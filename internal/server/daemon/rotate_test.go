@@ -103,7 +103,7 @@ func TestRotate(t *testing.T) {
 		t.Errorf("%+v, %v", v, err)
 	}
 	if _, err := daemon.Rotate(t.Context(), settingsWithKeys(settings, s, old), doNothing); problem.Code(err) != api.Unavailable {
-		t.Errorf("back to a key that opens nothing any more: %v", err)
+		t.Errorf("rotating back to a key that no longer decrypts anything: %v", err)
 	}
 }
 
@@ -133,6 +133,6 @@ func TestRotateElsewhere(t *testing.T) {
 		}
 	}
 	if found, err := filepath.Glob(filepath.Join(nowhere.Data, "*")); err != nil || len(found) > 0 {
-		t.Errorf("this was made: %q %v", found, err)
+		t.Errorf("unexpected files were created: %q %v", found, err)
 	}
 }

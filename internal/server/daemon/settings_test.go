@@ -85,7 +85,7 @@ func TestCheck(t *testing.T) {
 		change func(*Settings)
 		want   string // in the message; "" for none
 	}{
-		"nothing said":       {nil, ""},
+		"defaults":           {nil, ""},
 		"production":         {func(s *Settings) { shared(s); s.Listen, s.Certificate, s.CertificateKey = ":443", "c", "k" }, ""},
 		"no port":            {func(s *Settings) { s.Listen = "localhost" }, "must be HOST:PORT"},
 		"no address":         {func(s *Settings) { s.Listen = "0.0.0.0:443" }, "a host name is required"},
@@ -95,7 +95,7 @@ func TestCheck(t *testing.T) {
 		"http, network":      {func(s *Settings) { s.Listen, s.InsecureHTTP = "10.0.0.1:80", true }, "without TLS"},
 		"http, like a name":  {func(s *Settings) { s.Listen, s.InsecureHTTP = "localhost.example.com:80", true }, "without TLS"},
 		"no key":             {func(s *Settings) { s.Certificate = "c" }, "must be set together"},
-		"shared, no place":   {func(s *Settings) { shared(s); s.Artifacts = "" }, "requires an artifact store"},
+		"shared, no store":   {func(s *Settings) { shared(s); s.Artifacts = "" }, "requires an artifact store"},
 		"shared, no key":     {func(s *Settings) { shared(s); s.ArtifactKeyFile = "" }, "requires an artifact key"},
 		"two keys":           {func(s *Settings) { s.ArtifactKey, s.ArtifactKeyFile = "a", "b" }, "cannot be combined with ASSIZE_ARTIFACT_KEY"},
 		"a URL with a path":  {func(s *Settings) { s.PublicURL = "https://example.com/assize" }, "invalid --public-url"},

@@ -58,7 +58,7 @@ func TestEveryEndpoint(t *testing.T) {
 			want = http.StatusForbidden
 		}
 		if got := s.sendRaw(t, s.bob, method, path, validBody(e)); strings.Contains(e.route, "{") && got.status != want {
-			t.Errorf("%s by somebody of another organisation: %d %s", e.route, got.status, got.body)
+			t.Errorf("%s by a user of another organisation: %d %s", e.route, got.status, got.body)
 		}
 		for _, word := range []string{"nonexisting", "%2e%2e%2f%2e%2e%2fetc%2fpasswd", "%00", "%ff%fe", "stk_0000000000000000000000", strings.Repeat("x", 5000)} {
 			for _, body := range []string{"", "null", "[]", "{", `{"unknown":1}`, `{"name":7,"description":[]}`, `{"name":"\u0000"}`, strings.Repeat(`[`, 20000)} {

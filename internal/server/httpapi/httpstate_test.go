@@ -47,19 +47,19 @@ func TestHTTPBackend(t *testing.T) {
 		status                           int
 		want                             string // in the body
 	}{
-		{"nobody", "GET", "", "", "", 401, "token"},
+		{"no token", "GET", "", "", "", 401, "token"},
 		{"another organisation's", "GET", s.bob, "", "", 404, "not_found"},
 		{"no state yet", "GET", s.ann, "", "", 204, ""},
 		{"nothing to delete", "DELETE", s.ann, "", "", 200, ""},
 		{"without a lock", "POST", s.ann, "", v1, 409, "lock the stack first"},
 		{"no lock at all", "LOCK", s.ann, "", "{}", 422, "invalid lock"},
-		{"a lock that is no text", "LOCK", s.ann, "", "{\"ID\":\"one\",\"Who\":\"\xff\"}", 422, "invalid lock"},
+		{"a lock with invalid UTF-8", "LOCK", s.ann, "", "{\"ID\":\"one\",\"Who\":\"\xff\"}", 422, "invalid lock"},
 		{"a lock with a zero", "LOCK", s.ann, "", `{"ID":"o\u0000ne"}`, 422, ""},
 		{"locked", "LOCK", s.ann, "", first, 200, ""},
 		{"locked once more", "LOCK", s.ann, "", first, 200, ""},
 		{"locked twice", "LOCK", s.ann, "", second, 423, `"ann@laptop"`},
-		{"with another's lock", "POST", s.ann, "?ID=two", v1, 409, "lock the stack first"},
-		{"with no lock's id", "POST", s.ann, "", v1, 409, "lock the stack first"},
+		{"with another lock ID", "POST", s.ann, "?ID=two", v1, 409, "lock the stack first"},
+		{"without a lock ID", "POST", s.ann, "", v1, 409, "lock the stack first"},
 		{"written", "POST", s.ann, "?ID=one", v2, 200, ""},
 		{"older", "POST", s.ann, "?ID=one", v1, 409, "serial 1"},
 		{"no state", "POST", s.ann, "?ID=one", "[]", 422, "must be a JSON object"},
@@ -140,7 +140,7 @@ output "a" { value = terraform_data.a.output }
 		t.Fatalf("%d %s", status, body)
 	}
 	if text, err := tofu("plan", "-no-color"); err == nil || !strings.Contains(text, "bob@ci") {
-		t.Errorf("a plan while somebody holds the lock: %v\n%s", err, text)
+		t.Errorf("a plan while another user holds the lock: %v\n%s", err, text)
 	}
 	must("unlocked", "force-unlock", "-no-color", "-force", "theirs")
 	must("No changes", "plan", "-no-color")

@@ -40,7 +40,7 @@ func TestOpenAPI(t *testing.T) {
 		t.Fatal(err)
 	}
 	if diff := cmp.Diff(string(want), string(got)); diff != "" {
-		t.Errorf("docs/openapi.yaml is not what the endpoints say; run the test with -update:\n%s", diff)
+		t.Errorf("docs/openapi.yaml does not match the endpoints; run the test with -update:\n%s", diff)
 	}
 }
 

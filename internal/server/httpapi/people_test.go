@@ -39,7 +39,7 @@ func TestPeople(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
 	if got := s.sendChecked(t, s.ann, v1.CreateOrganisation{Name: "new"}); got.status != http.StatusForbidden {
-		t.Errorf("who does not administer the server makes an organisation: %d %s", got.status, got.body)
+		t.Errorf("a non-administrator creates an organisation: %d %s", got.status, got.body)
 	}
 	s.appointAdministrator(t, s.who.ID)
 	o := mustCall[v1.Organisation](t, s, s.ann, v1.CreateOrganisation{Name: "new"})
@@ -65,7 +65,7 @@ func TestPeople(t *testing.T) {
 		t.Errorf("%q", given.Permissions)
 	}
 	if got := mustCall[v1.Page[v1.Grant]](t, s, carl.Token, v1.ListGrants{Organisation: "new", Stack: stack.ID}).Items; len(got) != 1 || got[0].Holder.ID != team.ID {
-		t.Errorf("who sees one stack is shown %+v", got)
+		t.Errorf("a user with access to one stack sees the grants %+v", got)
 	}
 	if got := mustCall[v1.Page[v1.Grant]](t, s, s.ann, v1.ListGrants{Organisation: "new", Stack: stack.ID}).Items; len(got) != 2 || got[0].Holder.Name != "owners" {
 		t.Errorf("an owner is shown %+v", got)
@@ -73,7 +73,7 @@ func TestPeople(t *testing.T) {
 	for _, in := range []httpbind.Request{v1.ListMembers{Organisation: "new"}, v1.ListTeams{Organisation: "new"}, v1.ShowTeam{Team: team.ID},
 		v1.GiveGrant{Organisation: "new", Role: "reader", Holder: carl.User, Stack: stack.ID}, v1.ListGrants{Organisation: "new"}} {
 		if got := s.sendChecked(t, carl.Token, in); got.status != http.StatusForbidden && got.status != http.StatusNotFound {
-			t.Errorf("who has a role for one stack: %T %d %s", in, got.status, got.body)
+			t.Errorf("a user with a role on one stack: %T %d %s", in, got.status, got.body)
 		}
 	}
 	s.mustDo(t, s.ann, v1.TakeGrant{Organisation: "new", Role: "applier", Holder: team.ID, Stack: stack.ID})
@@ -112,7 +112,7 @@ func TestAdministrators(t *testing.T) {
 	s.appointAdministrator(t, s.who.ID)
 	bob := mustCall[v1.Caller](t, s, s.bob, v1.Whoami{})
 	if got := s.sendChecked(t, s.bob, v1.AppointAdministrator{User: bob.ID}); got.status != http.StatusForbidden {
-		t.Errorf("somebody appoints themselves: %d %s", got.status, got.body)
+		t.Errorf("a user appoints themselves administrator: %d %s", got.status, got.body)
 	}
 	s.mustDo(t, s.ann, v1.AppointAdministrator{User: bob.ID})
 	if got := mustCall[v1.Page[v1.Principal]](t, s, s.bob, v1.ListAdministrators{}).Items; len(got) != 2 || got[1].ID != bob.ID {
@@ -169,10 +169,10 @@ func TestTenants(t *testing.T) {
 		}
 	}
 	if after := s.describePeople(t, s.ann, "acme"); after != before {
-		t.Errorf("what there was:\n%s\nwhat there is:\n%s", before, after)
+		t.Errorf("before:\n%s\nafter:\n%s", before, after)
 	}
 	if after := s.describePeople(t, s.bob, "other"); after != own {
-		t.Errorf("what there was:\n%s\nwhat there is:\n%s", own, after)
+		t.Errorf("before:\n%s\nafter:\n%s", own, after)
 	}
 }
 

@@ -149,7 +149,7 @@ func TestFlagsWithoutRole(t *testing.T) {
 		return store.View(t.Context(), func(v *postgres.View) error { _, err := v.Stack(t.Context(), w.member, w.stack.ID); return err })
 	}
 	if err := sees(); problem.Code(err) != api.NotFound {
-		t.Errorf("flags without a role let somebody see the stack: %v", err)
+		t.Errorf("flags without a role let a member see the stack: %v", err)
 	}
 	grantRole(t, store, w.owner, w.team, identity.Reader, a.Scope)
 	if err := sees(); err != nil {
@@ -188,7 +188,7 @@ func TestTokenLastUse(t *testing.T) {
 		return created.Used
 	}
 	if !created.Used.IsZero() {
-		t.Errorf("it was used at %v before anybody had it", created.Used)
+		t.Errorf("the new token is already marked as used at %v", created.Used)
 	}
 	first := use()
 	if first.IsZero() || !use().Equal(first) {
@@ -216,7 +216,7 @@ func TestUsersEditOnlyThemselves(t *testing.T) {
 		}
 	}
 	for what, who := range map[string]identity.Principal{
-		"a token with the id of a user": {Kind: identity.Bearer, ID: bob.ID}, "nobody": {}, "somebody who is none": postgres.NewUser("x"), "the server": postgres.Server(),
+		"a token with the id of a user": {Kind: identity.Bearer, ID: bob.ID}, "an empty principal": {}, "an unknown user": postgres.NewUser("x"), "the server": postgres.Server(),
 	} {
 		for name, do := range map[string]func(*postgres.Update) error{
 			"reads":             func(u *postgres.Update) error { _, err := u.User(t.Context(), who); return err },

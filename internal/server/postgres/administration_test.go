@@ -30,13 +30,13 @@ func TestSiteAdministration(t *testing.T) {
 		return err
 	})
 	for name, who := range map[string]identity.Principal{
-		"a user": other, "a token of an administrator's team": token.Principal(""), "nobody": {},
+		"a user": other, "a token of an administrator's team": token.Principal(""), "an empty principal": {},
 		"a token with the id of an administrator": {Kind: identity.Bearer, ID: admin.ID}, "a job": {Kind: identity.Job, ID: admin.ID},
 	} {
 		for what, do := range map[string]func(*postgres.Update) error{
-			"makes an organisation":     func(u *postgres.Update) error { _, err := u.CreateOrganisation(t.Context(), who, "own"); return err },
+			"creates an organisation":   func(u *postgres.Update) error { _, err := u.CreateOrganisation(t.Context(), who, "own"); return err },
 			"appoints an administrator": func(u *postgres.Update) error { return u.SetSiteAdmin(t.Context(), who, other.ID, true) },
-			"asks who administers":      func(u *postgres.Update) error { _, err := u.Administrators(t.Context(), who); return err },
+			"lists the administrators":  func(u *postgres.Update) error { _, err := u.Administrators(t.Context(), who); return err },
 			"dismisses one":             func(u *postgres.Update) error { return u.SetSiteAdmin(t.Context(), who, admin.ID, false) },
 			"reads the server's chain": func(u *postgres.Update) (err error) {
 				for _, err = range u.Audit(t.Context(), who, "") {
@@ -63,7 +63,7 @@ func TestSiteAdministration(t *testing.T) {
 		return err
 	})
 	if problem.Code(err) != api.NotFound {
-		t.Errorf("a site administrator in somebody else's organisation: %v", err)
+		t.Errorf("a site administrator in another user's organisation: %v", err)
 	}
 	mustUpdate(t, store, func(u *postgres.Update) error { return u.SetSiteAdmin(t.Context(), admin, second.ID, false) })
 	err = store.Update(t.Context(), func(u *postgres.Update) error { return u.SetSiteAdmin(t.Context(), admin, admin.ID, false) })
@@ -78,7 +78,7 @@ func TestSiteAdministration(t *testing.T) {
 		}
 		return nil
 	}); problem.Code(err) != api.Forbidden {
-		t.Errorf("who was dismissed reads on: %v", err)
+		t.Errorf("a dismissed administrator can still read: %v", err)
 	}
 }
 
@@ -107,7 +107,7 @@ func TestInvitation(t *testing.T) {
 	}
 	mustUpdate(t, store, func(u *postgres.Update) error { return u.ChangeUser(t.Context(), ann, "ann", "ann@example.com") })
 	if may() {
-		t.Error("who only says that the address is theirs has the invitation")
+		t.Error("a user with an unverified email address got the invitation")
 	}
 	mustUpdate(t, store, func(u *postgres.Update) error {
 		_, err := u.Invite(t.Context(), w.owner, w.org.Organisation, "kelly@example.com", []string{w.team})
@@ -121,7 +121,7 @@ func TestInvitation(t *testing.T) {
 	}
 	mustUpdate(t, store, func(u *postgres.Update) error { return u.ConfirmEmail(t.Context(), ann, "ANN@example.com") })
 	if !may() {
-		t.Fatal("who has proved the address has no invitation")
+		t.Fatal("a user with a verified email address did not get the invitation")
 	}
 	members := func() []postgres.Membership {
 		var all []postgres.Membership
@@ -152,7 +152,7 @@ func TestInvitation(t *testing.T) {
 	grantRole(t, store, w.owner, ann.ID, identity.Maintainer, w.project)
 	mustUpdate(t, store, func(u *postgres.Update) error { return u.RemoveMembership(t.Context(), w.owner, got[0].ID) })
 	if may() || len(members()) != 0 {
-		t.Error("who is no member any more still has a role")
+		t.Error("a removed member still has a role")
 	}
 	if err := identity.Verify(slices.Values(auditEntries(t, store, w.owner, w.org.Organisation))); err != nil {
 		t.Error(err)

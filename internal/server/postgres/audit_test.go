@@ -71,7 +71,7 @@ func TestChainOfManyWriters(t *testing.T) {
 	}
 	for _, e := range log {
 		if e.Scope.Organisation == neighbour.Organisation {
-			t.Errorf("entry %d is about somebody else", e.Sequence)
+			t.Errorf("entry %d belongs to another organisation", e.Sequence)
 		}
 	}
 }

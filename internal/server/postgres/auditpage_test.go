@@ -90,10 +90,10 @@ func TestStacksAfter(t *testing.T) {
 	}
 	grantRole(t, store, w.owner, w.member.ID, identity.Reader, identity.Scope{Organisation: w.org.Organisation, Project: w.stack.Project, Stack: w.stack.ID})
 	if got := names(w.member); !slices.Equal(got, []string{"network"}) {
-		t.Errorf("who has a role for one stack sees %q", got)
+		t.Errorf("a user with a role on one stack sees %q", got)
 	}
 	grantRole(t, store, w.owner, w.member.ID, identity.Reader, w.project)
 	if got := names(w.member); !slices.Equal(got, []string{"network", "other"}) {
-		t.Errorf("who has one for a project as well sees %q", got)
+		t.Errorf("a user who also has a role on the project sees %q", got)
 	}
 }

@@ -86,7 +86,7 @@ func TestUploader(t *testing.T) {
 		return u.Revoke(t.Context(), w.owner, w.member.ID, identity.Grant{Role: identity.Planner, Scope: w.org})
 	})
 	if _, err := uploader(created.ID, secret); problem.Code(err) != api.NotFound {
-		t.Errorf("they may not any more, and the address still works: %v", err)
+		t.Errorf("the upload URL still works after the role was revoked: %v", err)
 	}
 	executeSQL(t, conn, "UPDATE configurations SET created_at = created_at - interval '25 hours'")
 	if _, err := uploader(w.configuration, w.secret); problem.Code(err) != api.Conflict {

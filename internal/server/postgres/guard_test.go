@@ -61,11 +61,11 @@ func TestCallerWithoutRole(t *testing.T) {
 		}
 		do, ok := calls[name]
 		if !ok {
-			t.Errorf("%s: nobody has tried it as a stranger", name)
+			t.Errorf("%s has no test case for a non-member", name)
 			continue
 		}
 		if err := store.Update(t.Context(), do); problem.Code(err) != api.NotFound {
-			t.Errorf("%s: %v, want that there is no such thing", name, err)
+			t.Errorf("%s: %v, want not found", name, err)
 		}
 	}
 	log := auditEntries(t, store, w.owner, w.org.Organisation)[len(before):]
@@ -74,7 +74,7 @@ func TestCallerWithoutRole(t *testing.T) {
 	}
 	for _, e := range log {
 		if e.Outcome != "forbidden" || e.Principal != stranger || e.Detail["permission"] == "" {
-			t.Errorf("%+v, want that it was forbidden to the stranger", e)
+			t.Errorf("%+v, want a forbidden entry for the non-member", e)
 		}
 	}
 	if err := identity.Verify(slices.Values(append(before, log...))); err != nil {
@@ -280,7 +280,7 @@ func TestInvalidText(t *testing.T) {
 		}
 	}
 	if n := queryCount(t, conn, "SELECT count(*) FROM audit_entries WHERE action = 'team:create' AND principal_id = $1 AND outcome = 'forbidden'", stranger.ID); n != 8 {
-		t.Errorf("%d of 8 calls of a stranger were written down", n)
+		t.Errorf("%d of 8 calls by a non-member were logged", n)
 	}
 	if n := queryCount(t, conn, "SELECT max(length(audit_entries::text)) FROM audit_entries"); n > 5000 {
 		t.Errorf("an entry has %d characters", n)

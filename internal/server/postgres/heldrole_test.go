@@ -114,7 +114,7 @@ func TestVisibleGrants(t *testing.T) {
 				return err
 			}
 			if diff := gocmp.Diff(sortedGrants(own), sortedGrants(grantsOf(standing))); diff != "" {
-				rt.Fatalf("what is shown is not what they have:\n%s", diff)
+				rt.Fatalf("the listed grants differ from the actual ones:\n%s", diff)
 			}
 			everything, err := v.Grants(t.Context(), w.owner, requested)
 			if err != nil {

@@ -153,20 +153,20 @@ func TestLinks(t *testing.T) {
 		"no relation":             link("elephants", w.project.Project),
 	} {
 		if problem.Code(err) != api.NotFound {
-			t.Errorf("a link to what is %s: %v", name, err)
+			t.Errorf("invalid link target (%s): %v", name, err)
 		}
 	}
 	err := store.Update(t.Context(), func(u *postgres.Update) error {
 		return u.Link(t.Context(), w.owner, postgres.Notification, w.resources[postgres.Notification].ID, "users", []string{w.owner.ID, w.membership})
 	})
 	if err != nil {
-		t.Errorf("to a member and somebody invited: %v", err)
+		t.Errorf("a link to a member and an invited user: %v", err)
 	}
 	err = store.Update(t.Context(), func(u *postgres.Update) error {
 		return u.Link(t.Context(), w.owner, postgres.Notification, w.resources[postgres.Notification].ID, "users", []string{other.ID})
 	})
 	if problem.Code(err) != api.NotFound {
-		t.Errorf("to a user who is no member: %v", err)
+		t.Errorf("a link to a non-member: %v", err)
 	}
 	links := func() []string {
 		var d postgres.Resource

@@ -96,7 +96,7 @@ func TestEveryMethodIsGuarded(t *testing.T) {
 				return true
 			})
 			if !principal || !guarded {
-				t.Errorf("%s takes a principal: %v; asks whether they may: %v", fn.Name.Name, principal, guarded)
+				t.Errorf("%s takes a principal: %v; checks its permission: %v", fn.Name.Name, principal, guarded)
 			}
 		}
 	}

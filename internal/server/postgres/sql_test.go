@@ -108,6 +108,6 @@ func TestSchema(t *testing.T) {
 		t.Fatal(err)
 	}
 	if diff := cmp.Diff(strings.Split(string(want), "\n"), strings.Split(got, "\n")); diff != "" {
-		t.Errorf("schema.sql is not what the migrations make; look at the difference and run with -update (-schema.sql +made)\n%s", diff)
+		t.Errorf("schema.sql does not match the migrations; review the difference and run with -update (-schema.sql +migrated)\n%s", diff)
 	}
 }

@@ -151,14 +151,14 @@ func TestQuarantineIsBounded(t *testing.T) {
 		refuse(i, 10)
 	}
 	if n := queryCount(t, conn, "SELECT count(*) FROM state_quarantine"); n != 100 {
-		t.Errorf("%d are kept", n)
+		t.Errorf("%d states are quarantined, want 100", n)
 	}
 	refuse(1000, 3<<30) // the newest, and larger than the total limit
 	if n := queryCount(t, conn, "SELECT count(*) FROM state_quarantine"); n != 1 {
-		t.Errorf("%d are kept beside one that is too large", n-1)
+		t.Errorf("%d states remain quarantined besides the oversized one", n-1)
 	}
 	if n := queryCount(t, conn, "SELECT count(*) FROM audit_entries WHERE action = 'state:quarantine_drop'"); n != 106 { // including the world's own
-		t.Errorf("%d that went were written down", n)
+		t.Errorf("%d dropped states were logged, want 106", n)
 	}
 }
 

@@ -75,6 +75,6 @@ func TestAdopt(t *testing.T) {
 		return err
 	})
 	if _, err := adopt(w.owner, state.Write{Serial: 2, Lineage: other, MD5: "3"}); problem.Code(err) != api.Locked {
-		t.Errorf("while somebody has the lock: %v", err)
+		t.Errorf("while the stack is locked: %v", err)
 	}
 }

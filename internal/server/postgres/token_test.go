@@ -79,7 +79,7 @@ func TestTokensAreNotStored(t *testing.T) {
 		return err
 	})
 	if problem.Code(err) != api.NotFound {
-		t.Errorf("an owner makes a token of somebody else: %v", err)
+		t.Errorf("an owner creates a token for another user: %v", err)
 	}
 }
 

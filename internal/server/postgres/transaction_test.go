@@ -342,7 +342,7 @@ func TestPanicReleasesQueue(t *testing.T) {
 			waits, cancel := context.WithCancel(t.Context())
 			cancel()
 			if err := lock(waits); problem.Code(err) != api.Limited {
-				t.Errorf("who waits no more: %v", err)
+				t.Errorf("with a cancelled context: %v", err)
 			}
 			panic("a test")
 		})

@@ -289,7 +289,7 @@ func TestVariableRefused(t *testing.T) {
 		}},
 		"a secret made readable": {api.Invalid, func(u *postgres.Update) error {
 			if _, err := u.ChangeVariable(ctx, w.owner, w.stack.ID, w.variable, postgres.VariableChange{Sensitive: &yes}); err != nil {
-				return fmt.Errorf("it was not made one: %w", err)
+				return fmt.Errorf("marking the variable sensitive: %w", err)
 			}
 			_, err := u.ChangeVariable(ctx, w.owner, w.stack.ID, w.variable, postgres.VariableChange{Sensitive: &no})
 			return err

@@ -42,10 +42,10 @@ func TestEncrypt(t *testing.T) {
 			t.Fatal(err)
 		}
 		if len(secret) > 3 && bytes.Contains(text, secret) {
-			t.Fatal("the secret is in it")
+			t.Fatal("the ciphertext contains the secret")
 		}
 		if second, _ := Encrypt(t.Context(), keys, at, secret); bytes.Equal(text, second) {
-			t.Fatal("two seals of one secret are the same, so who sees them knows that the secrets are")
+			t.Fatal("encrypting a secret twice gives the same ciphertext, which reveals equal secrets")
 		}
 		for _, k := range []artifact.Keys{keys, both} {
 			if got, err := Open(t.Context(), k, at, text); err != nil || !bytes.Equal(got, secret) {
@@ -57,7 +57,7 @@ func TestEncrypt(t *testing.T) {
 		}
 		_, err = Open(t.Context(), other, at, text)
 		if problem.Code(err) != api.Unavailable || errors.Is(err, artifact.ErrDamaged) {
-			t.Fatalf("a key that is not there: %v", err)
+			t.Fatalf("a missing key: %v", err)
 		}
 	})
 }

@@ -174,7 +174,7 @@ func TestLoginWithPastedToken(t *testing.T) {
 	first := code()
 	status, token, _ := exchangeCode(b, s, first)
 	if status != 200 || tokenName(b, s, token) != "200 OK" || token == s.Token {
-		t.Errorf("%d, and the token is not a new one that is good", status)
+		t.Errorf("status %d, want 200 and a new, valid token", status)
 	}
 	if status, token, failure := exchangeCode(b, s, first); status != 400 || token != "" || failure != "invalid_grant" {
 		t.Errorf("a second time: %d %s", status, failure)

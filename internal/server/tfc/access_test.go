@@ -81,7 +81,7 @@ func TestTokens(t *testing.T) {
 	for name, path := range paths {
 		body := jsonDocument("authentication-tokens", map[string]any{"expired-at": time.Now().Add(time.Hour), "description": name}, nil)
 		if got := s.do(t, bob, "POST", path, body); got.status != http.StatusNotFound {
-			t.Errorf("%s: somebody else made one: %d %s", name, got.status, got.body)
+			t.Errorf("%s: another user created a token: %d %s", name, got.status, got.body)
 		}
 		created := s.wantStatus(t, http.StatusCreated, ann, "POST", path, body)
 		token := documentAttribute(created, "token").(string)
@@ -92,7 +92,7 @@ func TestTokens(t *testing.T) {
 		}
 		for _, method := range []string{"GET", "DELETE"} {
 			if got := s.do(t, bob, method, "/api/v2/authentication-tokens/"+documentID(created), ""); got.status != http.StatusNotFound {
-				t.Errorf("%s: %s by somebody else: %d %s", name, method, got.status, got.body)
+				t.Errorf("%s: %s by another user: %d %s", name, method, got.status, got.body)
 			}
 		}
 		s.wantStatus(t, http.StatusOK, token, "GET", "/api/v2/account/details", "")

@@ -50,7 +50,7 @@ func drawFields(t *rapid.T, object reflect.Value) {
 		case field.Kind() == reflect.Bool:
 			field.SetBool(true)
 		default:
-			t.Fatalf("%s: nobody can say what would be a %s", name, field.Type())
+			t.Fatalf("%s: no sample value for type %s", name, field.Type())
 		}
 	}
 }

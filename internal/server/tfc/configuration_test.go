@@ -187,7 +187,7 @@ func TestUploadPermissions(t *testing.T) {
 	_, his := s.createVersion(t, bob, ws)
 	s.setRole(t, owner, member, "")
 	if got := s.do(t, "", "PUT", his, archive); got.status != 404 {
-		t.Errorf("somebody who may nothing uploads: %d %s", got.status, got.body)
+		t.Errorf("an upload by a user without a role: %d %s", got.status, got.body)
 	}
 }
 

@@ -111,7 +111,7 @@ func newClient(t *testing.T) client {
 	}
 	dir := t.TempDir()
 	if err := os.CopyFS(filepath.Join(dir, "test-fixtures"), os.DirFS(filepath.Join(bin, "test-fixtures"))); err != nil {
-		t.Fatalf("the tests of go-tfe are not there; run `tools/build go-tfe` (%v)", err)
+		t.Fatalf("the go-tfe tests are missing; run `tools/build go-tfe` (%v)", err)
 	}
 	s := startServer(t)
 	front := httptest.NewServer(withSubscription(s.Config.Handler))

@@ -257,7 +257,7 @@ func TestNoPrivilegeEscalation(t *testing.T) {
 			if more := e.permissionsOf(t); !maps.Equal(more, given) {
 				for power := range more {
 					if !given[power] {
-						rt.Fatalf("after %d %s somebody also may %s", got.status, got.body, power)
+						rt.Fatalf("after %d %s there is an extra permission: %s", got.status, got.body, power)
 					}
 				}
 			}

@@ -205,7 +205,7 @@ func TestPolicyBytes(t *testing.T) {
 	}
 	s.expectStatus(t, http.StatusRequestEntityTooLarge, ann, "PUT", path+"/upload", strings.Repeat("x", 4<<20+1))
 	if got := s.expectStatus(t, http.StatusOK, ann, "GET", path+"/download", ""); len(got.body) != 0 {
-		t.Errorf("%d bytes of what was refused", len(got.body))
+		t.Errorf("%d bytes of a rejected upload were stored", len(got.body))
 	}
 }
 
@@ -237,7 +237,7 @@ func TestUploadAddress(t *testing.T) {
 	s.expectStatus(t, http.StatusUnprocessableEntity, "", "PUT", first.uploadPath(t), "no archive")
 	s.expectStatus(t, http.StatusUnprocessableEntity, "", "PUT", first.uploadPath(t), packArchive(t, map[string]string{"../p.rego": ""}))
 	if got := status(first); got != "pending" {
-		t.Errorf("it is %v after what was refused", got)
+		t.Errorf("the status is %v after rejected uploads, want pending", got)
 	}
 	s.expectStatus(t, http.StatusOK, "", "PUT", first.uploadPath(t), packed)
 	if got := status(first); got != "ready" {

@@ -243,7 +243,7 @@ func TestTenants(t *testing.T) {
 		method, path := acme.routePath(r)
 		if _, own := other.routePath(r); !r.open && path != own {
 			if got := send(r, path, acme.routeBody(path)); got.status != http.StatusNotFound {
-				t.Errorf("another's %s %s: %d %s", method, path, got.status, got.body)
+				t.Errorf("%s %s in another organisation: %d %s", method, path, got.status, got.body)
 			}
 		}
 	}
@@ -258,17 +258,17 @@ func TestTenants(t *testing.T) {
 		}
 		for _, id := range append(slices.Collect(maps.Values(acme.ids)), "acme-thing") {
 			if len(id) > 4 && strings.Contains(string(got.body), id) {
-				t.Errorf("one's own %s %s tells of %s: %s", method, path, id, got.body)
+				t.Errorf("%s %s in the caller's organisation leaks %s: %s", method, path, id, got.body)
 			}
 		}
 	}
 	if accepted < 90 {
-		t.Errorf("only %d were accepted: the test asks for nothing that there is", accepted)
+		t.Errorf("only %d requests were accepted, want at least 90: the test does not reach existing resources", accepted)
 	}
 	after := acme.databaseRows(t, w)
 	for row := range after {
 		if _, was := before[row]; !was {
-			t.Errorf("this has come to be: %s", after[row])
+			t.Errorf("unexpected new row: %s", after[row])
 		}
 	}
 	for row := range before {

@@ -169,6 +169,6 @@ func TestOrganisation(t *testing.T) {
 		t.Errorf("%d %s, want what was created: %s", read.status, read.body, created.body)
 	}
 	if got := s.do(t, bob, "GET", "/api/v2/organizations/acme", ""); got.status != http.StatusNotFound {
-		t.Errorf("somebody else's: %d %s", got.status, got.body)
+		t.Errorf("another user's organisation: %d %s", got.status, got.body)
 	}
 }

@@ -129,7 +129,7 @@ func TestSweep(t *testing.T) {
 	next.Stop()
 	for dir, want := range map[string]bool{held: true, left: false, fresh: true} {
 		if _, err := os.Stat(dir); (err == nil) != want {
-			t.Errorf("%s is there: %v, want %v", dir, err == nil, want)
+			t.Errorf("%s exists: %v, want %v", dir, err == nil, want)
 		}
 	}
 }
@@ -251,6 +251,6 @@ func TestFind(t *testing.T) {
 	}
 	t.Setenv("ASSIZE_POSTGRES_BIN", old)
 	if _, err := cluster.Find(binDir()); problem.Code(err) != api.Invalid || !strings.Contains(err.Error(), old) {
-		t.Errorf("%v, want a refusal of what was named", err)
+		t.Errorf("%v, want an error that names the configured directory", err)
 	}
 }
