@@ -77,6 +77,17 @@ func ParseCommand(body string) (c Command, ok bool) {
 	return c, true
 }
 
+// HasLaterCommand reports whether a line after a comment's first is a valid command too.
+func HasLaterCommand(body string) bool {
+	_, rest, _ := strings.Cut(strings.TrimLeft(body, "\r\n"), "\n")
+	for line := range strings.Lines(rest) {
+		if c, ok := ParseCommand(line); ok && c.Verb != VerbHelp {
+			return true
+		}
+	}
+	return false
+}
+
 func parseLine(line, name string) (Command, error) {
 	switch {
 	case len(line) > commandMax || !utf8.ValidString(line) || strings.Contains(line, "\x00"):

@@ -131,3 +131,17 @@ func FuzzParseCommand(f *testing.F) {
 		}
 	})
 }
+
+func TestHasLaterCommand(t *testing.T) {
+	for body, want := range map[string]bool{
+		"assize plan a\nassize plan b":             true,
+		"assize plan a\r\n\r\n/assize apply\r\n":   true,
+		"\nassize plan a\n":                        false,
+		"assize plan a\n> assize apply":            false,
+		"assize plan a\nAssize found a bug before": false,
+	} {
+		if got := rollout.HasLaterCommand(body); got != want {
+			t.Errorf("%q: got %t, want %t", body, got, want)
+		}
+	}
+}

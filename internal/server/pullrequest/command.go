@@ -77,6 +77,9 @@ func (p *pass) readCommands(ctx context.Context, lastRead time.Time) (commands [
 			if c.Verb == rollout.VerbPlan || c.Verb == rollout.VerbApply {
 				p.accepted = append(p.accepted, comment.ID)
 			}
+			if rollout.HasLaterCommand(comment.Body) {
+				p.queueReply("**Further commands ignored:** only a comment's first line is a command. Write one comment for each.")
+			}
 		}
 	}
 	return commands, nil

@@ -35,3 +35,12 @@ func TestApplyDoesNotCoverLaterPlans(t *testing.T) {
 	p.postComment("ann", "assize apply")
 	p.awaitComment("Applied 2")
 }
+
+func TestSecondCommandGetsAReply(t *testing.T) {
+	w := newWorld(t, nil)
+	p := w.openPull("change", files{"dns/main.tf": stackFile("d2", ""), "new/main.tf": stackFile("x", "")})
+	p.awaitComment("Ready to apply 2")
+	p.postComment("ann", "assize apply dns\nassize apply new", "Further commands ignored")
+	p.awaitComment("Ready to apply 1")
+	w.expectApplied("dns")
+}
