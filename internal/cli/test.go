@@ -30,6 +30,7 @@ Exit codes: 0 passed, 1 failed or untested, 2 could not be tested.`
 
 type testOptions struct {
 	policies command.PolicyFlags // only Rego options and exceptions
+	paths    []string            // from --policy
 	from     provenanceFlags
 	dir      string
 	plans    string
@@ -50,7 +51,7 @@ func newPolicyTestCmd(g *globals) *cobra.Command {
   assize policy test policy/limits.cue --update
   assize policy test policy/ --mutate --coverage`,
 		RunE: func(_ *cobra.Command, args []string) error {
-			return runTest(g, o, args)
+			return runTest(g, o, append(args, o.paths...))
 		},
 	}
 	unknownFlags(cmd)
@@ -58,6 +59,7 @@ func newPolicyTestCmd(g *globals) *cobra.Command {
 	o.policies.AddExceptionFlags(cmd)
 	o.from.addFlags(cmd)
 	flags := cmd.Flags()
+	flags.StringArrayVarP(&o.paths, "policy", "p", nil, "`POLICY` to test, as in conftest verify; the same as an argument (repeatable)")
 	flags.StringVarP(&o.dir, "chdir", "C", ".", "resolve policies and plans in `DIR`")
 	flags.StringVar(&o.plans, "plans", "", "read the test plans from `DIR`")
 	flags.StringVar(&o.format, "format", "text", "output format: text, json, junit")

@@ -40,9 +40,11 @@ func (f *PolicyFlags) AddRegoFlags(cmd *cobra.Command) {
 	flags.StringVar(&f.BuiltinErrors, "builtin-errors", "", "`MODE` for a failing Rego built-in: error blocks (default), warn reports it and continues")
 }
 
-// conftestShorthand returns letter for the commands that replace conftest's test and verify.
+// conftestShorthand returns letter for the commands that only handle policies. In a plan or an
+// apply, it could be mistaken for an option of the tool.
 func conftestShorthand(cmd *cobra.Command, letter string) string {
-	if cmd.Name() == "check" || cmd.Name() == "test" {
+	switch cmd.Name() {
+	case "check", "test", "build", "publish", "replay":
 		return letter
 	}
 	return ""
