@@ -98,8 +98,9 @@ func (r *Rollout) Unfinished(k stack.Key) bool {
 }
 
 // findOrdinaryPlan returns a stack of a destroy whose latest plan, saved or applied, is not a
-// destroy, or "". Unreadable plans are left for their own apply to refuse.
-func (r *Rollout) findOrdinaryPlan(keys []stack.Key) (string, error) {
+// destroy, or "". It also returns the kept stacks before it that have a destroy plan again.
+// Unreadable plans are left for their own apply to refuse.
+func (r *Rollout) findOrdinaryPlan(keys []stack.Key) (ordinary string, replanned []stack.Key) {
 	for _, k := range keys {
 		j, err := r.Driver.Open(r.Repository.Config, k, settings.Apply)
 		if err != nil {
@@ -109,14 +110,12 @@ func (r *Rollout) findOrdinaryPlan(keys []stack.Key) (string, error) {
 		kept := slices.Contains(r.record.state.Kept, k.String())
 		switch {
 		case err == nil && !rollout.Destroys(saved.Warrant), err != nil && kept:
-			return k.String(), nil
-		case kept: // it has a new destroy plan
-			if err := r.record.setKept(k, false); err != nil {
-				return "", err
-			}
+			return k.String(), replanned
+		case kept:
+			replanned = append(replanned, k)
 		}
 	}
-	return "", nil
+	return "", replanned
 }
 
 // Apply applies the stacks in the direction in which they were planned. All policies are
@@ -126,9 +125,12 @@ func (r *Rollout) Apply(ctx context.Context, keys []stack.Key, o ApplyOptions) (
 	kind, kept := api.RolloutApply, ""
 	if r.record.isDestroy() {
 		kind = api.RolloutDestroy
-		var err error
-		if kept, err = r.findOrdinaryPlan(keys); err != nil {
-			return api.Rollout{}, err
+		var replanned []stack.Key
+		kept, replanned = r.findOrdinaryPlan(keys)
+		for _, k := range replanned {
+			if err := r.record.setKept(k, false); err != nil {
+				return api.Rollout{}, err
+			}
 		}
 	}
 	snapshots := map[stack.Key]*policySnapshot{}
