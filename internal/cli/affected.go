@@ -87,7 +87,8 @@ func behindWarnings(f repo.Freshness, stacks []api.AffectedStack) (warnings []st
 	keys := map[string][]string{}
 	for _, s := range stacks {
 		if text := f.Warning(s.Key); text != "" {
-			if keys[text] = append(keys[text], s.Key); len(keys[text]) == 1 {
+			keys[text] = append(keys[text], s.Key)
+			if len(keys[text]) == 1 {
 				warnings = append(warnings, text)
 			}
 		}

@@ -124,7 +124,8 @@ func (c *Command) addBlock(b *block) {
 	if !b.trusted && isError(d) {
 		to = &c.doubted
 	}
-	if to.Diagnostics = append(to.Diagnostics, d); len(to.Diagnostics) > 4*diagnosticsMax {
+	to.Diagnostics = append(to.Diagnostics, d)
+	if len(to.Diagnostics) > 4*diagnosticsMax {
 		*to = to.Limit(RunBytes)
 	}
 }
@@ -149,7 +150,8 @@ func (c *Command) addHookLine(line string) {
 	if strings.TrimSpace(line) == "" {
 		return
 	}
-	if c.tail = append(c.tail, line); len(c.tail) > hookLines {
+	c.tail = append(c.tail, line)
+	if len(c.tail) > hookLines {
 		c.tail, c.earlier = slices.Delete(c.tail, 0, 1), c.earlier+1
 	}
 }

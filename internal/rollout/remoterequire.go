@@ -140,7 +140,8 @@ func (r *Remote) MergeStatusRefusals(status forge.MergeStatus, selected []string
 	for _, c := range others.Checks[reported:] {
 		unreported = append(unreported, c.Name)
 	}
-	if unreported = append(unreported, missing...); len(unreported) > 0 {
+	unreported = append(unreported, missing...)
+	if len(unreported) > 0 {
 		hint = "nothing has reported " + stack.Abbreviate(unreported, 3) + " yet: wait if its job is queued, and otherwise start it or correct apply.require_checks"
 	}
 	if len(missing) > 0 {

@@ -36,7 +36,8 @@ type capturingWriter struct {
 func (w capturingWriter) Write(p []byte) (int, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if *w.kept = append(*w.kept, p...); len(*w.kept) > capturedMax {
+	*w.kept = append(*w.kept, p...)
+	if len(*w.kept) > capturedMax {
 		_, *w.kept, _ = bytes.Cut((*w.kept)[len(*w.kept)-capturedMax:], []byte("\n"))
 	}
 	return w.to.Write(p)

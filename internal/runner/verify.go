@@ -33,7 +33,8 @@ func (s *Stack) Verify(ctx context.Context, planned api.Binding, planDigest stri
 		}
 	}
 	// A changed input is the more useful explanation of a failed init.
-	if early = append(early, gate.CompareConfiguration(planned, now)...); len(early) > 0 && ctx.Err() == nil {
+	early = append(early, gate.CompareConfiguration(planned, now)...)
+	if len(early) > 0 && ctx.Err() == nil {
 		return now, run.Refuse(early)
 	}
 	return now, s.explainEncrypted(err)

@@ -31,7 +31,8 @@ func listItems[T any](ctx context.Context, r *connection, most int, of func(v1.P
 		if err != nil {
 			return nil, err
 		}
-		if items = append(items, item); len(items) == most {
+		items = append(items, item)
+		if len(items) == most {
 			break
 		}
 	}

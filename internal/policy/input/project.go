@@ -151,7 +151,8 @@ func (r redactor) redactValue(v, marks any) (any, any) {
 		return r.redactObject(v, m, marks)
 	case []any:
 		l, fits := marks.([]any)
-		if fits = fits && len(l) == len(v); !fits && mark.Any(marks) {
+		fits = fits && len(l) == len(v)
+		if !fits && mark.Any(marks) {
 			return nil, true // marks on sets cannot be matched to elements
 		} else if !fits {
 			l = nil

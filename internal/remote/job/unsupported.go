@@ -42,7 +42,8 @@ func (j *job) checkApplicable(ctx context.Context) error {
 	if _, err := j.tree.Stat(".git"); err == nil {
 		gitUsers = nil
 	}
-	if writesFiles = writesFiles && j.Repository != nil; len(gitUsers) == 0 && !writesFiles {
+	writesFiles = writesFiles && j.Repository != nil
+	if len(gitUsers) == 0 && !writesFiles {
 		return nil
 	}
 	p, err := j.decodePlan(ctx)

@@ -199,7 +199,8 @@ func (h *reach) reachableFrom(n ast.Node) bool {
 	found := false
 	ast.Walk(n, func(n ast.Node) bool {
 		h.steps--
-		if found = found || h.steps < 0 || matchesWord(n, h.words); found {
+		found = found || h.steps < 0 || matchesWord(n, h.words)
+		if found {
 			return false
 		}
 		switch n := n.(type) {

@@ -219,7 +219,8 @@ func (r *reader) iterateComprehension(clauses []ast.Clause, e *env) (scopes []*e
 				inner = inner.withName(c.Key.Name, &node{r: r, parts: []part{{text: &element.key}}})
 			}
 			some, known := r.iterateComprehension(clauses[1:], inner)
-			if scopes = append(scopes, some...); !known || len(scopes) > elementsMax || !r.takeStep() {
+			scopes = append(scopes, some...)
+			if !known || len(scopes) > elementsMax || !r.takeStep() {
 				return nil, false
 			}
 		}

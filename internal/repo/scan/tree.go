@@ -234,7 +234,8 @@ func (t *tree) resolveLinks(name string) (real string, via []string, err error) 
 			done, rest = at, rest[1:]
 			continue
 		}
-		if via = append(via, path.Join(append([]string{done}, rest...)...)); len(via) > linksMax {
+		via = append(via, path.Join(append([]string{done}, rest...)...))
+		if len(via) > linksMax {
 			return "", nil, problem.New(api.Invalid, "%s is a symbolic link loop", quotePath(name))
 		}
 		if target = slashPath(target); path.IsAbs(target) || escapesRoot(path.Join(done, target)) {

@@ -48,7 +48,8 @@ func writeToolWarnings(p *page.Page, rows []*row) {
 			} else if where := report.DiagnosticPosition(d); where != "" {
 				text += " (" + where + ")"
 			}
-			if stacks[text] = append(stacks[text], r.Stack); len(stacks[text]) == 1 {
+			stacks[text] = append(stacks[text], r.Stack)
+			if len(stacks[text]) == 1 {
 				texts = append(texts, text)
 			}
 		}

@@ -280,11 +280,12 @@ func (m *model) putBytes(t *testing.T, s step) {
 	case s.Do == "put killed" && err != nil && (b.open || b.whole):
 		// A failed write leaves nothing, unless its outcome was reported as unknown.
 		if errors.Is(err, postgres.ErrNotKnown) {
-			t.Fatalf("the database is here, and nobody knows: %v", err)
+			t.Fatalf("the outcome is unknown although the database is available: %v", err)
 		}
 		return
 	case len(want) > 0 || !b.open && !b.whole:
-		if want = append(want, api.Conflict); err == nil || s.Do != "put killed" && !slices.Contains(want, problem.Code(err)) {
+		want = append(want, api.Conflict)
+		if err == nil || s.Do != "put killed" && !slices.Contains(want, problem.Code(err)) {
 			t.Errorf("%+v: %v, want %v", s, err, want)
 		}
 	case err != nil:
@@ -352,7 +353,7 @@ func (m *model) checkState(t *testing.T) {
 	whole := slices.DeleteFunc(all, func(v postgres.StateVersion) bool { return v.Status != state.Finalized })
 	slices.SortFunc(whole, func(a, b postgres.StateVersion) int { return int(a.Sequence - b.Sequence) })
 	if len(whole) != len(m.written) {
-		t.Fatalf("%d versions are there, and %d were acknowledged", len(whole), len(m.written))
+		t.Fatalf("%d versions are stored, but %d were acknowledged", len(whole), len(m.written))
 	}
 	for i, v := range whole {
 		if v.ID != m.written[i].id || v.Sequence != int64(i+1) || v.MD5 != md5Hex(m.written[i].text) {

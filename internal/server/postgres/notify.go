@@ -58,7 +58,8 @@ func (s *Store) Notify(ctx context.Context, topics ...string) {
 	l.wakeTopics(topics...)
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.unsent = append(l.unsent, topics...); len(l.unsent) > 0 && l.sent == nil {
+	l.unsent = append(l.unsent, topics...)
+	if len(l.unsent) > 0 && l.sent == nil {
 		l.sent = make(chan struct{})
 		go s.sendNotifications(context.WithoutCancel(ctx))
 	}
@@ -84,7 +85,8 @@ func (s *Store) sendNotifications(ctx context.Context) {
 func (l *listeners) takeUnsent() (topics []string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if topics, l.unsent = l.unsent, nil; len(topics) == 0 {
+	topics, l.unsent = l.unsent, nil
+	if len(topics) == 0 {
 		close(l.sent)
 		l.sent = nil
 	}

@@ -58,7 +58,8 @@ func indexCollection(collection, key cty.Value, fallback ...cty.Value) cty.Value
 		var found []cty.Value
 		for _, e := range slices.Backward(Elements(collection)) {
 			other, certain := Text(e.Key)
-			if certain = certain && known; certain && other != name {
+			certain = certain && known
+			if certain && other != name {
 				continue
 			}
 			found = append(found, e.Value)
