@@ -51,7 +51,7 @@ func newPolicyTestCmd(g *globals) *cobra.Command {
   assize policy test policy/limits.cue --update
   assize policy test policy/ --mutate --coverage`,
 		RunE: func(_ *cobra.Command, args []string) error {
-			return runTest(g, o, append(args, o.paths...))
+			return runTest(g, o, append(args, repo.SplitPaths(o.dir, o.paths)...))
 		},
 	}
 	unknownFlags(cmd)
@@ -90,6 +90,7 @@ func runTest(g *globals, o testOptions, paths []string) error {
 	if err != nil {
 		return &command.Exit{Code: command.ExitUnknown, Err: err}
 	}
+	paths, how.linked = g.linkTestedPolicies(o, paths, how)
 	var out api.PolicyTest
 	for _, path := range paths {
 		out.Policies = append(out.Policies, g.testPolicy(o, path, how))
@@ -128,6 +129,7 @@ type testMode struct {
 	rego       policy.RegoOptions
 	run        policy.Run                // where the plans come from
 	exceptions []policy.ExceptionMatcher // of the exceptions that are named
+	linked     map[string]testedPolicy   // by path, the policies that compile only together with others
 }
 
 // readTestMode builds the evaluation options from flags. As with policies, only explicitly named
@@ -167,9 +169,15 @@ type fixture struct {
 }
 
 func (g *globals) testPolicy(o testOptions, path string, how testMode) api.TestedPolicy {
-	t := testedPolicy{engines: g.Engines, exceptions: how.exceptions}
 	out := api.TestedPolicy{Path: path, Plans: []api.TestedPlan{}, Tests: []api.RegoTest{}, Untested: []string{}}
-	err := t.readPolicy(o, path, how)
+	t, linked := how.linked[path]
+	var err error
+	if !linked {
+		t, err = g.readTestedPolicy(o, path, how)
+	}
+	if err == nil { // otherwise every fixture would report the same error
+		err = policy.Check(t.engines, t.src)
+	}
 	if err == nil {
 		err = t.run(o, path, &out)
 	}
@@ -186,23 +194,21 @@ func (g *globals) testPolicy(o testOptions, path string, how testMode) api.Teste
 	return out
 }
 
-// readPolicy loads the policy and rejects one that cannot evaluate at all, since every fixture would
-// report the same error.
-func (t *testedPolicy) readPolicy(o testOptions, path string, how testMode) (err error) {
+// readTestedPolicy reads a policy with its Rego tests and their mock files.
+func (g *globals) readTestedPolicy(o testOptions, path string, how testMode) (t testedPolicy, err error) {
+	t = testedPolicy{engines: g.Engines, exceptions: how.exceptions}
 	if t.src, err = repo.ReadPolicy(o.dir, path); err != nil {
-		return err
+		return t, err
 	}
 	if t.src, err = t.src.WithRego(how.rego); err != nil {
-		return err
+		return t, err
 	}
 	t.src.Run = how.run
 	if t.tests, err = repo.ReadTests(o.dir, t.src); err != nil {
-		return err
+		return t, err
 	}
-	if t.src.Mocks, err = repo.ReadMocks(o.dir, t.withTests(t.src)); err != nil {
-		return err
-	}
-	return policy.Check(t.engines, t.src)
+	t.src.Mocks, err = repo.ReadMocks(o.dir, t.withTests(t.src))
+	return t, err
 }
 
 // run fills in everything but the outcome.

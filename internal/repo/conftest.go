@@ -101,7 +101,7 @@ func ConftestApplies(dir string, paths []string) (applies bool) {
 	if _, err := os.Lstat(filepath.Join(dir, ConftestName)); err != nil {
 		return false
 	}
-	for _, path := range splitPaths(dir, paths) {
+	for _, path := range SplitPaths(dir, paths) {
 		src, err := ReadPolicyAs(dir, path, api.Rego)
 		if err != nil {
 			continue // another language, or an error that evaluation reports

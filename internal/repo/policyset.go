@@ -77,7 +77,7 @@ func (o PolicyOptions) readPolicies(dir string, exceptions []except.File) (out [
 		lang  api.Language
 		paths []string
 	}{{"", o.Any}, {api.Rules, o.Rules}, {api.Rego, o.Rego}, {api.CUE, o.CUE}} {
-		for _, path := range splitPaths(dir, group.paths) {
+		for _, path := range SplitPaths(dir, group.paths) {
 			src, err := ReadPolicyAs(dir, path, group.lang)
 			if path == "" {
 				return nil, err // a usage error: there is no policy to give a verdict for
@@ -207,7 +207,7 @@ func (o PolicyOptions) RegoOptions(dir string) (policy.RegoOptions, error) {
 }
 
 func readDocuments(dir string, paths []string) (all []policy.File, err error) {
-	for _, path := range splitPaths(dir, paths) {
+	for _, path := range SplitPaths(dir, paths) {
 		files, err := ReadData(dir, path)
 		if err != nil {
 			return nil, err
@@ -217,8 +217,8 @@ func readDocuments(dir string, paths []string) (all []policy.File, err error) {
 	return all, nil
 }
 
-// splitPaths expands conftest's comma-separated lists, unless a file has that name.
-func splitPaths(dir string, paths []string) (split []string) {
+// SplitPaths expands conftest's comma-separated lists, unless a file has that name.
+func SplitPaths(dir string, paths []string) (split []string) {
 	for _, path := range paths {
 		if _, err := os.Lstat(resolvePath(dir, path)); err == nil {
 			split = append(split, path)

@@ -132,9 +132,6 @@ func (d *draft) convertConftest() error {
 	for _, entry.Path = range d.conftestPaths(c.Policy) {
 		d.policies = append(d.policies, entry)
 	}
-	if len(c.Policy) > 1 {
-		d.review.add("each policy path is now evaluated alone; move rules that use each other into one directory", repo.ConftestFile)
-	}
 	skipped := map[string]bool{"combine": c.Combine, "fail-on-warn": c.FailOnWarn, "no-color": c.NoColor, "output": c.Output != ""}
 	for _, key := range c.Unsupported {
 		skipped[key] = true
