@@ -102,15 +102,21 @@ func (r *rolloutCommand) destroyStacks(ctx context.Context, o destroyOptions) er
 	if err != nil {
 		_ = finishScan() // for its output; the first error is reported
 		fmt.Fprintln(g.Err, "assize: nothing was destroyed, and the plans were discarded")
-		return errors.Join(err, r.Discard(keys))
+		return errors.Join(err, r.discardPlans(keys))
 	}
 	if !slices.ContainsFunc(planned.Stacks, rollout.Unfinished) {
 		return finishScan()
 	}
 	if !o.yes && !g.confirm(ctx, keys) {
-		return errors.Join(r.Discard(keys), problem.New(api.Refused, "nothing was destroyed, and the plans were discarded"))
+		return errors.Join(r.discardPlans(keys), problem.New(api.Refused, "nothing was destroyed, and the plans were discarded"))
 	}
 	return r.applyStacks(ctx, keys, applyOptions{policies: o.plan.policies, from: o.plan.from, json: o.plan.json})
+}
+
+func (r *rolloutCommand) discardPlans(keys []stack.Key) error {
+	warnings, err := r.Discard(keys)
+	r.g.printWarnings(warnings...)
+	return err
 }
 
 // toDestroy returns the stacks to destroy, which must include their dependents.

@@ -101,6 +101,9 @@ func (r *rolloutCommand) Explain(j *local.Job, result *api.StackResult, err erro
 	o.at = stackRef{r.choice.dir, j.Key.String()}
 	if result.Hint == "assize override" {
 		result.Hint = overrideCommandLine("", o.at) + "; then assize apply"
+		if r.continues { // assize destroy discards its plans
+			result.Hint = "to override it, plan the same stacks with assize plan --destroy; then " + result.Hint
+		}
 	}
 	flags := o.at.commandArgs()
 	if r.kind == api.RolloutDestroy {

@@ -58,6 +58,11 @@ func (j *Job) applyAlone(ctx context.Context, o ApplyOptions) (api.Applied, erro
 		return j.applyPlan(ctx, o) // fails with the reason
 	}
 	saved, _ := j.SavedRun(o.File) // apply reports an unreadable one
+	if j.record.isDestroy() && rollout.Destroys(saved.Warrant) && saved.Warrant.Run == before.Run {
+		if err := j.checkDestroyAlone(ctx); err != nil {
+			return run.NewResult(), err
+		}
+	}
 	if j.record.isDestroy() {
 		if err := j.record.setKept(j.Key, !rollout.Destroys(saved.Warrant)); err != nil {
 			return run.NewResult(), err

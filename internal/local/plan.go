@@ -64,14 +64,15 @@ func (j *Job) Plan(ctx context.Context, o PlanOptions) (r PlanResult, err error)
 		r, err = j.planStack(ctx, o)
 		return err
 	})
-	if err == nil && r.Saved && o.File == "" {
-		j.recordReplan(r)
+	if r.Saved && o.File == "" {
+		j.recordReplan(r, err)
 	}
 	return r, err
 }
 
 // recordReplan replaces the stack's failure in the last rollout, which will apply the new plan.
-func (j *Job) recordReplan(p PlanResult) {
+// denial is the error of a plan that needs an override.
+func (j *Job) recordReplan(p PlanResult, denial error) {
 	record := j.openOwnRecord()
 	if record == nil {
 		return
@@ -83,6 +84,10 @@ func (j *Job) recordReplan(p PlanResult) {
 	}
 	// Even without changes, only its apply releases the stack's dependents.
 	after.Stack, after.Status, after.Version, after.At = before.Stack, api.StackPlanned, before.Version, j.driver.timestamp()
+	if denial != nil {
+		after.Hint += " " + before.Stack + " --justification TEXT; then assize apply"
+		after = j.driver.concludeStack(after, denial)
+	}
 	if err := record.putResult(after); err != nil {
 		j.warn("assize status will not show this plan: " + err.Error())
 	}
@@ -124,7 +129,7 @@ func (j *Job) planStack(ctx context.Context, o PlanOptions) (r PlanResult, err e
 	r.states = j.Stack.ObservedStates(planned)
 	planned.Binding.Rollout, planned.Binding.RolloutVersion = rolloutID, version
 	r.Plan, r.Changes, r.EmptyReason = planned.Plan, planned.Changes, policies.EmptyReason
-	r.CloudRun = planned.IsCloudRun()
+	r.CloudRun = planned.CloudRun() != ""
 	if err := j.runChecks(ctx, policies, planned.Plan, results); err != nil {
 		return r, notSaved(err)
 	}
@@ -187,6 +192,9 @@ func (j *Job) savePlan(r run.Run, planned *runner.Planned, results checkResults,
 		return err
 	}
 	if r.Status == run.Denied {
+		if id := planned.CloudRun(); id != "" {
+			j.warn(remoteRunWarning(id))
+		}
 		return cmp.Or[error](j.Emit(Evaluated{Verdicts: r.Warrant.Verdicts, Blocked: run.PhasePlan}), &run.PolicyError{})
 	}
 	if err := j.Emit(Evaluated{Verdicts: r.Warrant.Verdicts}); err != nil {
@@ -205,6 +213,11 @@ func (j *Job) savePlan(r run.Run, planned *runner.Planned, results checkResults,
 		}
 	}
 	return j.Stack.Save(planned, file, warrant)
+}
+
+// remoteRunWarning is for a remote plan that the checkout has dropped.
+func remoteRunWarning(id string) string {
+	return "its plan remains on the server, where it can be applied; remove it with assize run discard " + id
 }
 
 // notSaved adds to an error that no plan was saved. A specification's error is a list of

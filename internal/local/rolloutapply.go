@@ -97,27 +97,6 @@ func (r *Rollout) Unfinished(k stack.Key) bool {
 	return problem.Code(err) != api.NotFound && saved.Warrant.Run != last.Run
 }
 
-// findOrdinaryPlan returns a stack of a destroy whose latest plan, saved or applied, is not a
-// destroy, or "". It also returns the kept stacks before it that have a destroy plan again.
-// Unreadable plans are left for their own apply to refuse.
-func (r *Rollout) findOrdinaryPlan(keys []stack.Key) (ordinary string, replanned []stack.Key) {
-	for _, k := range keys {
-		j, err := r.Driver.Open(r.Repository.Config, k, settings.Apply)
-		if err != nil {
-			continue
-		}
-		saved, err := j.SavedRun("")
-		kept := slices.Contains(r.record.state.Kept, k.String())
-		switch {
-		case err == nil && !rollout.Destroys(saved.Warrant), err != nil && kept:
-			return k.String(), replanned
-		case kept:
-			replanned = append(replanned, k)
-		}
-	}
-	return "", replanned
-}
-
 // Apply applies the stacks in the direction in which they were planned. All policies are
 // read first, so that one stack's apply cannot edit them for the next
 // (docs/guides/rollouts.md#applying).
@@ -126,7 +105,7 @@ func (r *Rollout) Apply(ctx context.Context, keys []stack.Key, o ApplyOptions) (
 	if r.record.isDestroy() {
 		kind = api.RolloutDestroy
 		var replanned []stack.Key
-		kept, replanned = r.findOrdinaryPlan(keys)
+		kept, replanned = r.findOrdinaryPlan()
 		for _, k := range replanned {
 			if err := r.record.setKept(k, false); err != nil {
 				return api.Rollout{}, err
@@ -175,11 +154,14 @@ func (r *Rollout) applyStack(ctx context.Context, j *Job, o ApplyOptions, kept s
 		last.Summary = nil // applied earlier; this command changes nothing
 		return last, nil
 	case kept != "":
-		return last, problem.New(api.Stale, "the last rollout is a destroy, but %s has since been planned without --destroy", kept).
-			WithHint("to continue the destroy, first run assize plan --destroy %s; to drop it, plan another rollout", kept)
+		return last, abandonedDestroyError(kept)
 	case step == rollout.PlanDeferred:
 		return j.planDeferred(ctx, last, o)
-	case step == rollout.ApplySaved:
+	}
+	if err := r.checkDependentsDestroyed(j.Key); err != nil {
+		return last, err
+	}
+	if step == rollout.ApplySaved {
 		o.warrantChecksum = warrant.Seal
 		return j.applyRecorded(ctx, last, o)
 	}

@@ -13,6 +13,7 @@ import (
 	"sync"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/preview"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
@@ -33,6 +34,7 @@ func (r *Rollout) Plan(ctx context.Context, keys []stack.Key, o PlanOptions) (ap
 	if o.Flags.Destroy {
 		kind = api.RolloutDestroy
 	}
+	r.Repository.Warnings = append(r.Repository.Warnings, r.voidPlans(r.pendingDestroys())...)
 	started := r.newRecord(kind)
 	started.Stacks = rollout.NewSchedule(r.Repository.Graph, kind, keys).Results(api.StackSkipped)
 	if err := r.record.update(func(all *api.Rollout) { *all = started }); err != nil || len(keys) == 0 {
@@ -61,19 +63,27 @@ func (r *Rollout) Plan(ctx context.Context, keys []stack.Key, o PlanOptions) (ap
 	return r.executeTask(ctx, task{kind: kind, mode: settings.Plan, keys: keys, work: p.planStack, review: func(results []api.StackResult) { r.checkEdges(p.observed, results) }})
 }
 
-// Discard removes the stacks' saved plans and empties the record.
-func (r *Rollout) Discard(keys []stack.Key) error {
-	r.voidPlans(keys)
-	return r.record.update(func(all *api.Rollout) { *all = r.newRecord(all.Kind) })
+// Discard removes the stacks' saved plans and empties the record. It returns warnings about
+// the plans that remain on a server.
+func (r *Rollout) Discard(keys []stack.Key) (warnings []string, err error) {
+	warnings = r.voidPlans(keys)
+	return warnings, r.record.update(func(all *api.Rollout) { *all = r.newRecord(all.Kind) })
 }
 
-// voidPlans removes saved plans. A failure is reported when that stack is planned.
-func (r *Rollout) voidPlans(keys []stack.Key) {
+// voidPlans removes saved plans, and returns warnings about those that remain on a server.
+// A failure is reported when that stack is planned.
+func (r *Rollout) voidPlans(keys []stack.Key) (warnings []string) {
 	for _, k := range keys {
-		if j, err := r.Driver.Open(r.Repository.Config, k, settings.Plan); err == nil {
-			_, _ = j.Stack.Void("")
+		j, err := r.Driver.Open(r.Repository.Config, k, settings.Plan)
+		if err != nil {
+			continue
 		}
+		if id := j.Stack.CloudRun(); id != "" {
+			warnings = append(warnings, k.String()+": "+remoteRunWarning(id))
+		}
+		_, _ = j.Stack.Void("")
 	}
+	return warnings
 }
 
 // A planner plans each stack against the planned outputs of earlier ones (docs/concepts/preview.md).
@@ -113,6 +123,12 @@ func (p *planner) planStack(ctx context.Context, j *Job) (api.StackResult, error
 	if deferred, ok := errors.AsType[*unitrun.DeferError](err); ok {
 		j.output.Reset() // it stays in the log
 		j.warn(deferred.Error())
+		return p.deferStack(j, pending.Keys())
+	}
+	if errors.Is(err, runner.ErrRemotePreview) {
+		j.output.Reset()
+		j.report = diagnostic.Report{} // the tool's refusal was provoked, and is not the user's error
+		j.warn("deferred because " + runner.ErrRemotePreview.Error())
 		return p.deferStack(j, pending.Keys())
 	}
 	if err != nil && planned.Plan == nil {

@@ -21,7 +21,7 @@ func NextStep(g stack.Graph, r *api.Rollout, k stack.Key, saved *api.Warrant, re
 	if last.Status == api.StackUnchanged && last.Run == "" && last.Summary == nil && saved == nil { // an excluded Terragrunt unit has no plan
 		return Skip, nil
 	}
-	if err := checkPredecessors(g, r, k); err != nil {
+	if err := CheckPredecessors(g, r, k); err != nil {
 		return Skip, err
 	}
 	upstream := upstreamVersion(g, r, k)
@@ -64,9 +64,9 @@ func allFinished(r *api.Rollout, keys []string) bool {
 	return !slices.ContainsFunc(r.Stacks, func(s api.StackResult) bool { return slices.Contains(keys, s.Stack) && Unfinished(s) })
 }
 
-// checkPredecessors refuses a stack if one that must go first did not succeed, in this
+// CheckPredecessors refuses a stack if one that must go first did not succeed, in this
 // command or an earlier one (docs/guides/rollouts.md#applying).
-func checkPredecessors(g stack.Graph, r *api.Rollout, k stack.Key) error {
+func CheckPredecessors(g stack.Graph, r *api.Rollout, k stack.Key) error {
 	predecessors, format := g.Dependencies(k), "it depends on %s, which is %s"
 	if r.Kind == api.RolloutDestroy {
 		predecessors, format = g.Dependents(k), "%s depends on it, which is %s"

@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"io"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/assize-iac/assize/api"
@@ -34,10 +36,36 @@ func cloudRunID(planFile string) string {
 }
 
 // IsCloudRun reports whether a server made the plan, and so evaluated its own policies.
-func (p *Planned) IsCloudRun() bool { return cloudRunID(p.file) != "" }
-
-// IsCloudRun is like [Planned.IsCloudRun].
 func (v *Saved) IsCloudRun() bool { return cloudRunID(v.copy) != "" }
+
+// CloudRun returns the run on a server that the stack's saved plan refers to, or "".
+func (s *Stack) CloudRun() string {
+	plan, _ := s.Files("")
+	return cloudRunID(plan)
+}
+
+// CloudRun returns the run on a server that made the plan, or "".
+func (p *Planned) CloudRun() string { return cloudRunID(p.file) }
+
+// ErrRemotePreview means that a stack cannot be previewed, because a server makes its plans
+// and cannot reach the provider that serves planned outputs.
+var ErrRemotePreview = errors.New("a remote run cannot read planned outputs")
+
+// refusedParallelism is the tools' error for the option that [Stack.localOnlyOptions] returns.
+const refusedParallelism = "Custom parallelism values are currently not supported"
+
+// localOnlyOptions returns options that keep a plan from starting a remote run. Only the server
+// knows a stack's execution mode, but in remote mode the tools refuse any parallelism except
+// their default of 10, before they upload anything.
+func (s *Stack) localOnlyOptions(given []string) []string {
+	isCustom := func(option string) bool {
+		return strings.HasPrefix(option, "-parallelism=") && option != "-parallelism=10"
+	}
+	if kind, _, _ := s.recordedBackend(); kind != "cloud" || slices.ContainsFunc(given, isCustom) {
+		return nil
+	}
+	return []string{"-parallelism=9"}
+}
 
 // cloudPolicyFailure matches the tools' error for a run that the server's policies stopped.
 var cloudPolicyFailure = lazy.Regexp(`(?im)^\W*Error: \w+ policy check (hard failed|soft failed|errored)\.`)

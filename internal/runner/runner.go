@@ -206,6 +206,8 @@ func (s *Stack) runPlan(ctx context.Context, at stage, p *Planned) (err error) {
 	if p.Changes, err = s.RunPlan(ctx, &at.session, p.file, at.args); err != nil {
 		if !p.Conditional { // a preview may only be deferred
 			s.FinishUnit(ctx, err)
+		} else if strings.Contains(output.String(), refusedParallelism) {
+			return ErrRemotePreview
 		}
 		return explainCloudFailure(note(err), output.lastLines())
 	}
@@ -284,7 +286,7 @@ func (s *Stack) prepareStage(into string, o Options) (stage, error) {
 			at.session.Variables[i] = varFileOption + s.resolvePath(file)
 		}
 	}
-	at.args = append(at.args, "-lock=false")
+	at.args = slices.Concat(at.args, []string{"-lock=false"}, s.localOnlyOptions(o.Flags.Options))
 	return at, nil
 }
 

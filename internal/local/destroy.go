@@ -1,0 +1,101 @@
+package local
+
+import (
+	"context"
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// These guards keep a planned destroy from running out of order, or after the user has
+// abandoned it (docs/guides/rollouts.md#destroying).
+
+// savedWarrant returns the warrant of a stack's saved plan. Unreadable plans count as absent,
+// because their own apply refuses them.
+func (r *Rollout) savedWarrant(k stack.Key) (w api.Warrant, ok bool) {
+	j, err := r.Driver.Open(r.Repository.Config, k, settings.Apply)
+	if err != nil {
+		return w, false
+	}
+	saved, err := j.SavedRun("")
+	return saved.Warrant, err == nil
+}
+
+// pendingDestroys returns the stacks whose saved plans the last rollout made, if it is a destroy.
+func (r *Rollout) pendingDestroys() []stack.Key {
+	last, _ := LastRollout(r.Repository.Config.Root) // without one, nothing is pending
+	if last.Kind != api.RolloutDestroy {
+		return nil
+	}
+	return slices.DeleteFunc(r.Repository.Keys(), func(k stack.Key) bool {
+		result := rollout.Find(&last, k)
+		if result.Run == "" {
+			return true
+		}
+		w, ok := r.savedWarrant(k)
+		return !ok || w.Run != result.Run
+	})
+}
+
+// findOrdinaryPlan returns a stack of a destroy whose latest plan, saved or applied, is not a
+// destroy, or "". It also returns the kept stacks before it that have a destroy plan again.
+func (r *Rollout) findOrdinaryPlan() (ordinary string, replanned []stack.Key) {
+	for _, k := range r.Repository.Keys() {
+		if r.record.findResult(k).Status == "" {
+			continue
+		}
+		w, saved := r.savedWarrant(k)
+		kept := slices.Contains(r.record.state.Kept, k.String())
+		switch {
+		case saved && !rollout.Destroys(w), !saved && kept:
+			return k.String(), replanned
+		case kept:
+			replanned = append(replanned, k)
+		}
+	}
+	return "", replanned
+}
+
+func abandonedDestroyError(kept string) error {
+	return problem.New(api.Stale, "the last rollout is a destroy, but %s has since been planned without --destroy", kept).
+		WithHint("to continue the destroy, first run assize plan --destroy %s; to drop it, plan another rollout", kept)
+}
+
+// checkDependentsDestroyed refuses a stack of a destroy while a dependent's plan is still saved.
+// The record alone cannot tell, because it misses an apply that ran while it was locked.
+func (r *Rollout) checkDependentsDestroyed(k stack.Key) error {
+	if !r.record.isDestroy() {
+		return nil
+	}
+	for _, dependent := range r.Repository.Graph.Dependents(k) {
+		if result := r.record.findResult(dependent); result.Status == "" || !rollout.Unfinished(result) {
+			continue
+		}
+		if _, saved := r.savedWarrant(dependent); saved {
+			return problem.New(api.Conflict, "%s depends on it, and has not been destroyed", dependent).
+				WithHint("assize apply --all destroys the stacks in order")
+		}
+	}
+	return nil
+}
+
+// checkDestroyAlone applies the guards of the last rollout to one of its destroy plans that is applied alone.
+func (j *Job) checkDestroyAlone(ctx context.Context) error {
+	repository, err := repo.Load(ctx, j.Config)
+	if err != nil {
+		return err
+	}
+	r := Rollout{Driver: j.driver, Repository: repository, record: j.record}
+	if kept, _ := r.findOrdinaryPlan(); kept != "" {
+		return abandonedDestroyError(kept)
+	}
+	if err := rollout.CheckPredecessors(repository.Graph, &j.record.state, j.Key); err != nil {
+		return err
+	}
+	return r.checkDependentsDestroyed(j.Key)
+}
