@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/policy"
@@ -22,7 +23,10 @@ func (s Set) Link(ctx context.Context) Set {
 		}
 		linkage, err := policy.Link(engines, parts)
 		for _, i := range group {
-			s.Policies[i].Err, s.Policies[i].conflict = err, linkage.Conflict
+			s.Policies[i].Err = err
+			if linkage.Conflict != "" {
+				s.Policies[i].separation = "the Rego policies conflict: " + linkage.Conflict
+			}
 		}
 		if len(linkage.Together) == 0 {
 			continue
@@ -44,20 +48,60 @@ func (s Set) Link(ctx context.Context) Set {
 	return s
 }
 
+// noteSeparation gives a note to Rego folders of one origin that use each other, but that
+// Link has kept apart because of their settings. conftest would give other findings for them.
+func (s Set) noteSeparation(ctx context.Context) {
+	byOrigin := map[int][]int{}
+	for i, p := range s.Policies {
+		if p.isLinkable() && p.separation == "" {
+			byOrigin[p.Origin] = append(byOrigin[p.Origin], i)
+		}
+	}
+	for _, indexes := range byOrigin {
+		var parts []policy.Source
+		var paths []string
+		keys := map[linkKey]bool{}
+		for _, i := range indexes {
+			p := s.Policies[i]
+			parts, paths = append(parts, p.Source), append(paths, strings.Split(p.Source.Path, ",")...)
+			keys[p.linkKey()] = true
+		}
+		// A library that is listed once for each group would seem to connect them.
+		repeats := len(slices.Compact(slices.Sorted(slices.Values(paths)))) < len(paths)
+		if len(keys) < 2 || repeats {
+			continue
+		}
+		linkage, _ := policy.Link(policy.WithContext(ctx, s.Engines), parts) // the evaluation reports any error
+		for _, part := range linkage.Together {
+			s.Policies[indexes[part]].separation = "the Rego policies have different settings, although one uses another's rules; see docs/guides/rego.md#several-folders"
+		}
+	}
+}
+
+// A linkKey is equal for policies that may be compiled together.
+type linkKey struct {
+	origin      int
+	enforcement api.Enforcement
+	options     string
+}
+
+func (p Policy) linkKey() linkKey {
+	return linkKey{p.Origin, cmp.Or(p.Source.Enforcement, api.HardMandatory), policy.Source{Rego: p.Source.Rego}.Digest()}
+}
+
+func (p Policy) isLinkable() bool {
+	return p.Err == nil && p.Source.Language == api.Rego && p.Source.Bundle == nil
+}
+
 // linkGroups returns the indexes of policies that may be compiled together. They
 // must share origin and enforcement: one folder can add exceptions to another, and
 // that must not weaken a stricter or an outer policy.
 func (s Set) linkGroups() (groups [][]int) {
-	type key struct {
-		origin      int
-		enforcement api.Enforcement
-		options     string
-	}
-	byKey := map[key][]int{}
+	byKey := map[linkKey][]int{}
 	for i, p := range s.Policies {
-		if src := p.Source; p.Err == nil && src.Language == api.Rego && src.Bundle == nil {
-			k := key{p.Origin, cmp.Or(src.Enforcement, api.HardMandatory), policy.Source{Rego: src.Rego}.Digest()}
-			byKey[k] = append(byKey[k], i)
+		if p.isLinkable() {
+			key := p.linkKey()
+			byKey[key] = append(byKey[key], i)
 		}
 	}
 	for _, group := range byKey {

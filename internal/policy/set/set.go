@@ -44,7 +44,7 @@ type Policy struct {
 
 	Covers func(instance string) bool // of a check; nil means every instance
 
-	conflict string // why it is not compiled together with the other Rego folders
+	separation string // why it is not compiled together with the other Rego folders
 }
 
 // An Input is a plan to evaluate, or the error from reading it.
@@ -138,6 +138,7 @@ func FileError(kind, path string, err error) error {
 func (s Set) Evaluate(ctx context.Context, inputs []Input) []policy.EvaluatedPlan {
 	now := s.Now()
 	s = s.Link(ctx)
+	s.noteSeparation(ctx)
 	s.Engines = policy.WithContext(ctx, s.Engines)
 	out := make([]policy.EvaluatedPlan, len(inputs))
 	var wg sync.WaitGroup
@@ -183,8 +184,8 @@ func (s Set) evaluatePolicy(p Policy, in *plan.Plan, now time.Time) api.Verdict 
 	}
 	p.Source.Run.Now = now
 	v := policy.Evaluate(s.Engines, p.Source, in, ExceptionMatchers(p.Exceptions, now)...)
-	if p.conflict != "" {
-		v.Notes = append(v.Notes, "evaluated separately, because the Rego policies conflict: "+p.conflict)
+	if p.separation != "" {
+		v.Notes = append(v.Notes, "evaluated separately, because "+p.separation)
 	}
 	return v
 }
