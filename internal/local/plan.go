@@ -94,6 +94,7 @@ func (j *Job) recordReplan(p PlanResult, denial error) {
 }
 
 func (j *Job) planStack(ctx context.Context, o PlanOptions) (r PlanResult, err error) {
+	j.warnOfRemoteDestroy(o.File)
 	if r.Voided, err = j.Stack.Void(o.File); err != nil {
 		return r, err
 	}

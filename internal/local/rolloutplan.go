@@ -78,7 +78,7 @@ func (r *Rollout) voidPlans(keys []stack.Key) (warnings []string) {
 		if err != nil {
 			continue
 		}
-		if id := j.Stack.CloudRun(); id != "" {
+		if id := j.Stack.CloudRun(""); id != "" {
 			warnings = append(warnings, k.String()+": "+remoteRunWarning(id))
 		}
 		_, _ = j.Stack.Void("")

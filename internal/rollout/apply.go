@@ -122,7 +122,8 @@ func NoPlan(last api.StackResult) error {
 		const none = "it has no plan: "
 		why := cmp.Or(strings.TrimPrefix(last.Error, none), "planning was interrupted")
 		if last.Via != "" {
-			why = last.Via + " blocked it"
+			return problem.New(api.Conflict, none+"%s blocked it", last.Via).
+				WithHint("assize plan; to plan all blocked stacks at once, repeat the rollout's plan command")
 		}
 		return problem.New(api.Conflict, none+"%s", why).WithHint("assize plan")
 	}

@@ -38,9 +38,9 @@ func cloudRunID(planFile string) string {
 // IsCloudRun reports whether a server made the plan, and so evaluated its own policies.
 func (v *Saved) IsCloudRun() bool { return cloudRunID(v.copy) != "" }
 
-// CloudRun returns the run on a server that the stack's saved plan refers to, or "".
-func (s *Stack) CloudRun() string {
-	plan, _ := s.Files("")
+// CloudRun returns the run on a server that the plan saved in file refers to, or "".
+func (s *Stack) CloudRun(file string) string {
+	plan, _ := s.Files(file)
 	return cloudRunID(plan)
 }
 

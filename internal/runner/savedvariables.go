@@ -70,6 +70,24 @@ func (s *Stack) RestoreVariables(b api.Binding, stored rootmodule.Values) error 
 	return nil
 }
 
+// addVariablesHint extends the advice to plan again with the variables that only the command
+// line gave. A new plan without them would revert their values.
+func (s *Stack) addVariablesHint(err *problem.Error, b api.Binding) error {
+	var flags []string
+	for _, name := range slices.Sorted(maps.Keys(b.Values)) {
+		switch v := b.Values[name]; {
+		case v.Source == api.FromArgument:
+			flags = append(flags, "--var "+name)
+		case slices.Contains(b.VarFiles, v.File) && !slices.Contains(s.settings.VarFiles, v.File):
+			flags = append(flags, "--var-file "+v.File)
+		}
+	}
+	if len(flags) == 0 {
+		return err
+	}
+	return err.WithHint("%s; repeat its %s", err.Hint, strings.Join(slices.Compact(slices.Sorted(slices.Values(flags))), ", "))
+}
+
 // wasTemporary reports whether a plan's variable file was named on its command line and is gone.
 func (s *Stack) wasTemporary(b api.Binding, file string) bool {
 	return slices.Contains(b.VarFiles, file) && !slices.Contains(s.settings.VarFiles, file) && !pathExists(s.resolvePath(file))
