@@ -20,7 +20,7 @@ func (Engine) Link(parts []policy.Source) (policy.Linkage, error) {
 	}
 	var candidates []int
 	all, owner := map[string]*ast.Module{}, map[string]int{}
-	incomplete := false
+	incomplete, overlap := false, false
 	for i, part := range parts {
 		modules, err := parseModules(policy.Merge(parts[i:i+1]).Files, caps)
 		if err != nil {
@@ -31,6 +31,7 @@ func (Engine) Link(parts []policy.Source) (policy.Linkage, error) {
 		}
 		candidates, incomplete = append(candidates, i), incomplete || needsOtherRules(modules, part.Rego)
 		for name, m := range modules {
+			overlap = overlap || all[name] != nil // apart, the file's findings would count twice
 			all[name], owner[name] = m, i
 		}
 	}
@@ -46,7 +47,7 @@ func (Engine) Link(parts []policy.Source) (policy.Linkage, error) {
 		first := c.Errors[0]
 		return policy.Linkage{Conflict: first.Message + " (" + formatPosition(first.Location) + ")"}, nil
 	}
-	if incomplete || partsInteract(c, owner) {
+	if incomplete || overlap || partsInteract(c, owner) {
 		return policy.Linkage{Together: candidates}, nil
 	}
 	return policy.Linkage{}, nil
