@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -26,7 +25,7 @@ func ifChanged[T any](cmd *cobra.Command, flag string, value *T) *T {
 
 func newStackSetCmd(g *globals) *cobra.Command {
 	var mode, pool, tool, version, directory, sshKey string
-	var auto, triggered, destroy, drift, speculative, queue bool
+	var auto, triggered, destroy, drift, speculative, queue, yes bool
 	var rule v1.ApprovalRule
 	var cmd *cobra.Command
 	cmd = g.newCommand(commandSpec{use: "set STACK", short: "Change how a stack's runs execute and who approves them", long: "Without flags, print the settings. To rename, move or tag a stack, use\n\"assize stack update\".",
@@ -62,6 +61,11 @@ func newStackSetCmd(g *globals) *cobra.Command {
 			if change.Approvals, err = r.mergeApprovalRule(cmd, *now.Approvals, rule); err != nil {
 				return err
 			}
+			if change.Approvals != nil && relaxesApprovals(*now.Approvals, *change.Approvals) {
+				if err := g.confirmRelaxedApprovals(ctx, r, s, yes); err != nil {
+					return err
+				}
+			}
 			if change != (v1.RunSettings{}) {
 				now = v1.RunSettings{}
 				if err := r.Ask(ctx, v1.ChangeRunSettings{Stack: s.ID, RunSettings: change}, &now); err != nil {
@@ -86,54 +90,8 @@ func newStackSetCmd(g *globals) *cobra.Command {
 	f.IntVar(&rule.Required, "approvals", 0, "require `N` approvals; 0 removes the rule")
 	f.StringSliceVar(&rule.Teams, "approver-teams", nil, "count only approvals from these `TEAMS`")
 	f.BoolVar(&rule.NoSelfApproval, "no-self-approval", false, "do not count the approval of a run's author")
+	f.BoolVar(&yes, "yes", false, "do not ask before weaker approvals release waiting runs")
 	return cmd
-}
-
-// mergeApprovalRule applies the approval flags to a rule. It returns nil if none was given.
-func (r *connection) mergeApprovalRule(cmd *cobra.Command, rule, flags v1.ApprovalRule) (*v1.ApprovalRule, error) {
-	changed := cmd.Flags().Changed
-	if !slices.ContainsFunc([]string{"approvals", "approver-teams", "no-self-approval"}, changed) {
-		return nil, nil
-	}
-	if changed("approvals") {
-		if rule.Required = flags.Required; rule.Required == 0 {
-			rule = v1.ApprovalRule{}
-		}
-	}
-	if changed("no-self-approval") {
-		rule.NoSelfApproval = flags.NoSelfApproval
-	}
-	if changed("approver-teams") {
-		rule.Teams = nil
-	}
-	for _, name := range flags.Teams {
-		in, err := r.ResolveOrganisation(cmd.Context())
-		if err != nil {
-			return nil, err
-		}
-		t, err := r.findTeam(cmd.Context(), in, name)
-		if err != nil {
-			return nil, err
-		}
-		rule.Teams = append(rule.Teams, t.ID)
-	}
-	return &rule, nil
-}
-
-// nameTeams replaces team IDs with names. It keeps the ID of a team that the user cannot list.
-func (r *connection) nameTeams(ctx context.Context, ids []string) []string {
-	names := slices.Clone(ids)
-	in, err := r.ResolveOrganisation(ctx)
-	if err != nil {
-		return names
-	}
-	teams, _ := r.listTeams(ctx, in)
-	for _, t := range teams {
-		if i := slices.Index(ids, t.ID); i >= 0 {
-			names[i] = t.Name
-		}
-	}
-	return names
 }
 
 func (g *globals) showRunSettings(ctx context.Context, r *connection, s v1.Stack, x v1.RunSettings) error {
