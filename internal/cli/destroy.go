@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/rollout"
@@ -77,6 +78,10 @@ func (r *rolloutCommand) destroyStacks(ctx context.Context, o destroyOptions) er
 		return err
 	}
 	keys, err := r.choice.toDestroy(r.Repository)
+	if scope := scopeArgs(o.plan.flags); err != nil && scope != "" && len(keys) == 1 { // naming the dependents would destroy them whole
+		return problem.New(problem.Code(err), "%w", err).
+			WithHint("if they do not need these resources: assize plan --destroy%s%s, then assize apply%[1]s", quoteAll(keys[0].String()), scope)
+	}
 	if err != nil {
 		return err
 	}
@@ -101,22 +106,39 @@ func (r *rolloutCommand) destroyStacks(ctx context.Context, o destroyOptions) er
 	}
 	if err != nil {
 		_ = finishScan() // for its output; the first error is reported
-		fmt.Fprintln(g.Err, "assize: nothing was destroyed, and the plans were discarded")
-		return errors.Join(err, r.discardPlans(keys))
+		outcome, discardErr := r.discardPlans(keys)
+		fmt.Fprintln(g.Err, "assize: "+outcome)
+		return errors.Join(err, discardErr)
 	}
 	if !slices.ContainsFunc(planned.Stacks, rollout.Unfinished) {
 		return finishScan()
 	}
 	if !o.yes && !g.confirm(ctx, keys) {
-		return errors.Join(r.discardPlans(keys), problem.New(api.Refused, "nothing was destroyed, and the plans were discarded"))
+		outcome, err := r.discardPlans(keys)
+		return errors.Join(err, problem.New(api.Refused, "%s", outcome))
 	}
 	return r.applyStacks(ctx, keys, applyOptions{policies: o.plan.policies, from: o.plan.from, json: o.plan.json})
 }
 
-func (r *rolloutCommand) discardPlans(keys []stack.Key) error {
-	warnings, err := r.Discard(keys)
-	r.g.printWarnings(warnings...)
-	return err
+// discardPlans removes the plans of a destroy that will not run, and describes the outcome.
+func (r *rolloutCommand) discardPlans(keys []stack.Key) (outcome string, err error) {
+	remaining, err := r.Discard(keys)
+	r.g.printWarnings(remaining...)
+	if len(remaining) > 0 {
+		return "nothing was destroyed; the plans were removed from this checkout, but not from the server", err
+	}
+	return "nothing was destroyed, and the plans were discarded", err
+}
+
+// scopeArgs repeats --target and --exclude, ready to be typed.
+func scopeArgs(f plan.Flags) (args string) {
+	for _, address := range f.Targets {
+		args += formatFlag("--target", address)
+	}
+	for _, address := range f.Exclude {
+		args += formatFlag("--exclude", address)
+	}
+	return args
 }
 
 // toDestroy returns the stacks to destroy, which must include their dependents.
@@ -138,8 +160,8 @@ func (c stackSelection) toDestroy(r *repo.Repository) ([]stack.Key, error) {
 func checkDestroy(r *repo.Repository, keys []stack.Key, command string) error {
 	if dependents, err := rollout.CheckDestroy(r.Graph, keys); err != nil {
 		hint := "name them too: " + command + quoteAll(append(keyNames(keys), dependents...)...)
-		if len(keys) == 1 && r.Config.IsUnit(keys[0].Path) { // as at the base of a change that removes the unit and its dependency blocks
-			hint += fmt.Sprintf("; if they have been applied without it: assize plan --destroy%s, then assize apply%[1]s", quoteAll(keys[0].String()))
+		if len(keys) == 1 { // the graph cannot tell whether the dependents still exist
+			hint += fmt.Sprintf("; if they are destroyed or no longer use it: assize plan --destroy%s, then assize apply%[1]s", quoteAll(keys[0].String()))
 		}
 		return err.WithHint("%s", hint)
 	}
@@ -151,7 +173,7 @@ func checkDestroy(r *repo.Repository, keys []stack.Key, command string) error {
 
 // dependentsWarning names the dependents that a destroy plan of one stack leaves out, or returns "".
 // It is no refusal, because they may have been destroyed one by one.
-func dependentsWarning(ctx context.Context, cfg repo.Config, key stack.Key) string {
+func dependentsWarning(ctx context.Context, cfg repo.Config, key stack.Key, flags plan.Flags) string {
 	r, err := repo.Load(ctx, cfg)
 	if err == nil {
 		err = r.CheckUnreadableDependents([]stack.Key{key})
@@ -162,6 +184,9 @@ func dependentsWarning(ctx context.Context, cfg repo.Config, key stack.Key) stri
 	dependents, lost := rollout.CheckDestroy(r.Graph, []stack.Key{key})
 	if lost == nil {
 		return ""
+	}
+	if scopeArgs(flags) != "" {
+		return fmt.Sprintf("check that %s can do without the destroyed resources", stack.Abbreviate(dependents, 5))
 	}
 	return fmt.Sprintf("%v; unless already destroyed, name them too: assize plan --destroy%s", lost, quoteAll(append([]string{key.String()}, dependents...)...))
 }

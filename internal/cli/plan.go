@@ -136,7 +136,7 @@ func runPlan(ctx context.Context, g *globals, o planOptions) error {
 	}
 	g.warnJobServerState(ctx, j)
 	if o.flags.Destroy {
-		defer g.printWarnings(dependentsWarning(ctx, j.Config, j.Key))
+		defer g.printWarnings(dependentsWarning(ctx, j.Config, j.Key, o.flags))
 	}
 	file := o.at.fromHere(j, cmp.Or(o.out, j.Stack.DefaultFile()))
 	if err != nil {
