@@ -131,6 +131,9 @@ func nextStepHint(r api.Rollout, dir string) string {
 	ready := func(s api.StackResult) bool {
 		return s.Status == api.StackPlanned || s.Status == api.StackConditional || s.Status == api.StackDeferred
 	}
+	stopped := func(s api.StackResult) bool {
+		return s.Status == api.StackFailed || s.Status == api.StackRefused || s.Status == api.StackApplying
+	}
 	apply, plan := "assize apply", "assize plan"
 	if holdsConfiguration(dir) { // the root is a stack
 		apply, plan = apply+" --all", plan+" --affected"
@@ -138,6 +141,8 @@ func nextStepHint(r api.Rollout, dir string) string {
 	switch {
 	case !slices.ContainsFunc(r.Stacks, rollout.Unfinished):
 		return "There is nothing left to do."
+	case slices.ContainsFunc(r.Stacks, ready) && slices.ContainsFunc(r.Stacks, stopped):
+		return "Next: follow the hints, then " + apply + inDir(dir)
 	case slices.ContainsFunc(r.Stacks, ready):
 		return "Next: " + apply + inDir(dir)
 	}

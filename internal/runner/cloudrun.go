@@ -70,10 +70,13 @@ func (s *Stack) localOnlyOptions(given []string) []string {
 // cloudPolicyFailure matches the tools' error for a run that the server's policies stopped.
 var cloudPolicyFailure = lazy.Regexp(`(?im)^\W*Error: \w+ policy check (hard failed|soft failed|errored)\.`)
 
+// cloudRunLink matches the address of a remote run, which the tools print before its log.
+var cloudRunLink = lazy.Regexp(`/runs/(run-[0-9A-Za-z]+)`)
+
 // explainCloudFailure returns a [run.PolicyError] in place of err if policies stopped the remote
 // plan. The tool exits 1 for both.
-func explainCloudFailure(err error, output string) error {
-	match := cloudPolicyFailure().FindStringSubmatch(output)
+func explainCloudFailure(err error, output *OutputHead) error {
+	match := cloudPolicyFailure().FindStringSubmatch(output.lastLines())
 	if match == nil {
 		return err
 	}
@@ -81,7 +84,12 @@ func explainCloudFailure(err error, output string) error {
 	switch match[1] {
 	case "soft failed":
 		message = "a soft-mandatory policy of the server denies the plan"
-		hint += ", or override the policy and apply the run on the server"
+		id := "RUN"
+		if link := cloudRunLink().FindStringSubmatch(output.String()); link != nil {
+			id = link[1]
+		}
+		hint = "to apply it on the server: assize run override " + id + " --justification TEXT, then assize run approve " + id +
+			"; afterwards, plan the remaining stacks again"
 	case "errored":
 		message, hint = "a policy of the server could not be evaluated", "correct the policy and plan again"
 	}

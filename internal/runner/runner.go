@@ -209,7 +209,7 @@ func (s *Stack) runPlan(ctx context.Context, at stage, p *Planned) (err error) {
 		} else if strings.Contains(output.String(), refusedParallelism) {
 			return ErrRemotePreview
 		}
-		return explainCloudFailure(note(err), output.lastLines())
+		return explainCloudFailure(note(err), output)
 	}
 	for _, w := range s.UnitWarnings() {
 		p.Warnings = append(p.Warnings, w.Summary+". "+w.Detail)
