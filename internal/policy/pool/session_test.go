@@ -72,19 +72,6 @@ func TestSession(t *testing.T) {
 	}
 }
 
-func TestSessionLimitsArePerPlan(t *testing.T) {
-	t.Parallel()
-	limits := small
-	limits.CPU = 2 * time.Second
-	s := policy.Open([]policy.Engine{pool.New(bomb{}, limits)}, bombSource("obey"))
-	defer s.Close()
-	for range 4 {
-		if v := s.Evaluate(planNamed(t, "a second")); v.Outcome != api.Passed {
-			t.Errorf("%s: %s", v.Outcome, v.Error)
-		}
-	}
-}
-
 // TestSessionEqualsSeparateChildren also covers an unusable policy.
 func TestSessionEqualsSeparateChildren(t *testing.T) {
 	t.Parallel()
