@@ -7,6 +7,7 @@ import (
 	"io"
 	"path/filepath"
 	"slices"
+	"sync"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
@@ -101,9 +102,17 @@ func (r *Rollout) executeTask(ctx context.Context, t task) (api.Rollout, error) 
 		r.Observer.Progress(e)
 	}
 	s := scheduler{Schedule: rollout.NewSchedule(r.Repository.Graph, t.kind, t.keys), parallel: r.Parallel, watch: watch, now: r.Driver.Now}
+	var states sync.Map
 	out.Stacks = s.run(ctx, func(ctx context.Context, k stack.Key, phase func(string)) api.StackResult {
 		if err := s.Cyclic[k]; err != nil {
 			return r.storeResult(t.kind, r.Driver.concludeStack(api.StackResult{Stack: k.String()}, err))
+		}
+		// Stacks that share a state go one at a time. They would collide on its lock, and in an
+		// apply the later plan must be refused as stale.
+		if found, _ := r.Repository.Graph.Stack(k); found.State.ID != "" {
+			stateLock, _ := states.LoadOrStore(found.State, new(sync.Mutex))
+			stateLock.(*sync.Mutex).Lock()
+			defer stateLock.(*sync.Mutex).Unlock()
 		}
 		return r.storeResult(t.kind, r.executeStack(ctx, t, k, phase))
 	})

@@ -6,7 +6,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/assize-iac/assize/api"
@@ -117,15 +116,8 @@ func (r *Rollout) Apply(ctx context.Context, keys []stack.Key, o ApplyOptions) (
 		policies, err := repo.LoadPolicies(filepath.Join(r.Repository.Config.Root, filepath.FromSlash(k.Path)), o.Policies)
 		snapshots[k] = &policySnapshot{policies, err}
 	}
-	var states sync.Map
 	return r.executeTask(ctx, task{kind: kind, mode: settings.Apply, keys: keys, work: func(ctx context.Context, j *Job) (api.StackResult, error) {
 		j.snapshot, j.Stack.SkipFinalState = snapshots[j.Key], true
-		// Stacks that share a state go one at a time, so the later plan is refused as stale.
-		if s, _ := r.Repository.Graph.Stack(j.Key); s.State.ID != "" {
-			stateLock, _ := states.LoadOrStore(s.State, new(sync.Mutex))
-			stateLock.(*sync.Mutex).Lock()
-			defer stateLock.(*sync.Mutex).Unlock()
-		}
 		before := r.record.findResult(j.Key)
 		result, err := r.applyStack(ctx, j, o, kept)
 		errMark := j.markDependents(r.Repository.Graph, before) // also if only the hook failed
