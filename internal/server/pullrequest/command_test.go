@@ -42,5 +42,5 @@ func TestSecondCommandGetsAReply(t *testing.T) {
 	p.awaitComment("Ready to apply 2")
 	p.postComment("ann", "assize apply dns\nassize apply new", "Further commands ignored")
 	p.awaitComment("Ready to apply 1")
-	w.expectApplied("dns")
+	w.expectApplied("dns=d2")
 }
