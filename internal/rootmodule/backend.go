@@ -49,6 +49,37 @@ func UseCloud(dir fs.FS, tool, organisation, workspace string) (map[string][]byt
 	return edited, err
 }
 
+// HasEmptyLocalBackend reports whether the module in dir declares a local backend without
+// arguments, and no other place for its state.
+func HasEmptyLocalBackend(dir fs.FS, tool string) bool {
+	entries, err := fs.ReadDir(dir, ".")
+	if err != nil {
+		return false
+	}
+	schema := &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{
+		{Type: "backend", LabelNames: []string{"type"}}, {Type: "cloud"}, {Type: "state_store", LabelNames: []string{"type"}},
+	}}
+	var blocks []*hcl.Block
+	for _, name := range scan.ConfigurationFiles(entries, tool) {
+		data, err := fs.ReadFile(dir, name)
+		if err != nil {
+			return false
+		}
+		body, diags := scan.Parse(data, name)
+		if diags.HasErrors() {
+			return false
+		}
+		for _, terraform := range findBlocks(body, &hcl.BodySchema{Blocks: fileSchema.Blocks[:1]}) {
+			blocks = append(blocks, findBlocks(terraform.Body, schema)...)
+		}
+	}
+	if len(blocks) != 1 || blocks[0].Type != "backend" || blocks[0].Labels[0] != "local" {
+		return false
+	}
+	arguments, diags := blocks[0].Body.JustAttributes()
+	return len(arguments) == 0 && !diags.HasErrors()
+}
+
 // removeStateBlocks leaves a file with invalid syntax as it is, for the tool to report.
 func removeStateBlocks(name string, data []byte) (_ []byte, removed bool) {
 	if strings.HasSuffix(name, ".json") {

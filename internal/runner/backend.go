@@ -14,6 +14,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/rootmodule"
 )
 
 // steering lists the variables that can change a backend's state location regardless of its
@@ -82,6 +83,26 @@ func (s *Stack) recordedBackend() (kind string, config map[string]any, err error
 		return "local", nil, nil
 	}
 	return record.Backend.Type, record.Backend.Config, nil
+}
+
+// defaultLocalRecord is the backend record of an empty backend "local" block. init corrects the hash.
+const defaultLocalRecord = `{"version": 3, "backend": {"type": "local", "config": {"path": null, "workspace_dir": null}, "hash": 0}}`
+
+// recordLocalBackend tells a first init that existing local workspaces already belong to the
+// module's empty backend "local" block. Otherwise the tool asks to migrate them onto themselves,
+// which would stop every instance that is added later, because each has its own data directory.
+func (s *Stack) recordLocalBackend() error {
+	record := filepath.Join(s.Session.DataDir(), "terraform.tfstate")
+	if pathExists(record) || !pathExists(filepath.Join(s.Session.Dir, "terraform.tfstate.d")) {
+		return nil
+	}
+	if !rootmodule.HasEmptyLocalBackend(os.DirFS(s.Session.Dir), s.Session.Tool.Name) {
+		return nil
+	}
+	if err := os.MkdirAll(s.Session.DataDir(), 0o755); err != nil {
+		return writeError(s.Session.DataDir(), err)
+	}
+	return WriteFile(record, []byte(defaultLocalRecord))
 }
 
 // checkStateIsDurable refuses to keep the state of a specification in its private directory, which may be

@@ -56,6 +56,9 @@ func (s *Stack) initialiseDirectory(ctx context.Context, locked bool) (err error
 	if workspace != "" { // so that init and select both notice a deleted workspace
 		err = s.unselectWorkspace()
 	}
+	if err == nil && !current && len(flags) == 0 { // backend settings may move the state
+		err = s.recordLocalBackend()
+	}
 	if err == nil && !current {
 		err = s.initInWorkspace(ctx, session, flags, locked)
 	}

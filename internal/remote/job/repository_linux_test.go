@@ -188,7 +188,7 @@ func TestUploadedPoliciesAreNamed(t *testing.T) {
 
 func TestCommittedStateNeedsMigration(t *testing.T) {
 	t.Parallel()
-	s := newServer(t, "tofu", map[string]string{"app/main.tf": "terraform {\n  backend \"local\" {}\n}", "app/.assize.yaml": "workspace: prod",
+	s := newServer(t, "tofu", map[string]string{"app/main.tf": "terraform {\n  backend \"local\" { path = \"a.tfstate\" }\n}", "app/.assize.yaml": "workspace: prod",
 		"app/terraform.tfstate.d/prod/terraform.tfstate": string(upstreamState("a", "b"))})
 	s.Directory, s.Repository = "app", &attempt.Repository{Key: "app:prod", Mode: "plan"}
 	s.ToolChoice = &selection.Choice{}
