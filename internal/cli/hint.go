@@ -83,20 +83,13 @@ func formatFlag(flag, value string) string {
 	return " " + flag + quoteAll(value)
 }
 
-// plainWord holds the characters that need no shell quoting.
-const plainWord = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_./:=-"
-
 // quoteAll shell-quotes words and prefixes each with a space. It skips empty words.
 func quoteAll(words ...string) string {
 	var b strings.Builder
 	for _, word := range words {
-		if word == "" {
-			continue
+		if word != "" {
+			b.WriteString(" " + problem.ShellWord(word))
 		}
-		if strings.Trim(word, plainWord) != "" {
-			word = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
-		}
-		b.WriteString(" " + word)
 	}
 	return b.String()
 }

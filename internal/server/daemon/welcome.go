@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"golang.org/x/term"
+
+	"github.com/assize-iac/assize/internal/problem"
 )
 
 // Welcome prints the variables to export and the next commands.
@@ -32,7 +34,7 @@ func (s *Server) Welcome(w io.Writer) {
 	}
 	fmt.Fprintf(w, "\nIn another terminal:\n\n")
 	if s.settings.Certificate == "" && !s.settings.InsecureHTTP {
-		fmt.Fprintf(w, "  export SSL_CERT_FILE=%s\n", shellQuote(filepath.Join(s.settings.Data, fileAuthority)))
+		fmt.Fprintf(w, "  export SSL_CERT_FILE=%s\n", problem.ShellWord(filepath.Join(s.settings.Data, fileAuthority)))
 	}
 	if s.settings.InsecureHTTP {
 		fmt.Fprintf(w, "  # clients require HTTPS: point them at your TLS proxy\n")
@@ -40,8 +42,8 @@ func (s *Server) Welcome(w io.Writer) {
 	fmt.Fprintf(w, "  tofu login %s\n\n", host)
 	if s.adminFile != "" {
 		fmt.Fprintf(w, "When prompted, paste the token from %s. To log in without a browser, or to use assize commands:\n\n", s.adminFile)
-		fmt.Fprintf(w, "  assize login %s --token-file %s --tofu\n", s.URL(), shellQuote(s.adminFile))
-		fmt.Fprintf(w, "  env \"TF_TOKEN_%s=$(cat %s)\" tofu init     # for one command\n\n", tokenName(host), shellQuote(s.adminFile))
+		fmt.Fprintf(w, "  assize login %s --token-file %s --tofu\n", s.URL(), problem.ShellWord(s.adminFile))
+		fmt.Fprintf(w, "  env \"TF_TOKEN_%s=$(cat %s)\" tofu init     # for one command\n\n", tokenName(host), problem.ShellWord(s.adminFile))
 	}
 	fmt.Fprintf(w, "To store state on this server, add this to your configuration:\n\n")
 	fmt.Fprintf(w, "  terraform {\n    cloud {\n      hostname     = %q\n      organization = %q\n      workspaces {\n        name = \"demo\"\n      }\n    }\n  }\n\n",
@@ -53,11 +55,3 @@ func (s *Server) Welcome(w io.Writer) {
 // tokenName returns the host part of a TF_TOKEN_... variable name. Names with a port or dash can be set with env,
 // but not by a shell.
 func tokenName(host string) string { return strings.ReplaceAll(host, "-", "__") }
-
-// shellQuote returns a word of a shell.
-func shellQuote(word string) string {
-	if strings.ContainsAny(word, " '\"$`\\!*?()[]{}<>|&;#~\t\n") {
-		return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
-	}
-	return word
-}
