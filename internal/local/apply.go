@@ -34,7 +34,7 @@ type ApplyOptions struct {
 }
 
 // Apply applies the stack's saved plan. If the last rollout includes the stack, its
-// record is updated, unless another process holds it.
+// record is updated, unless another process holds it; a stack of a destroy is then refused.
 func (j *Job) Apply(ctx context.Context, o ApplyOptions) (result api.Applied, err error) {
 	err = j.runAlone(ctx, func() error {
 		result, err = j.applyAlone(ctx, o)
@@ -46,9 +46,14 @@ func (j *Job) Apply(ctx context.Context, o ApplyOptions) (result api.Applied, er
 }
 
 func (j *Job) applyAlone(ctx context.Context, o ApplyOptions) (api.Applied, error) {
-	if j.record = j.openOwnRecord(); j.record == nil {
+	record, lockErr := j.openOwnRecord()
+	if err := j.refuseUnrecordedApply(lockErr); err != nil {
+		return run.NewResult(), err
+	}
+	if record == nil {
 		return j.applyPlan(ctx, o)
 	}
+	j.record = record
 	defer j.record.close()
 	before := j.record.findResult(j.Key)
 	if !j.hasWarrant(o.File) {

@@ -15,18 +15,18 @@ import (
 // These guards keep a planned destroy from running out of order, or after the user has
 // abandoned it (docs/guides/rollouts.md#destroying).
 
-// savedWarrant returns the warrant of a stack's saved plan. Unreadable plans count as absent,
-// because their own apply refuses them.
-func (r *Rollout) savedWarrant(k stack.Key) (w api.Warrant, ok bool) {
+// savedWarrant returns the warrant of a stack's saved plan.
+func (r *Rollout) savedWarrant(k stack.Key) (api.Warrant, error) {
 	j, err := r.Driver.Open(r.Repository.Config, k, settings.Apply)
 	if err != nil {
-		return w, false
+		return api.Warrant{}, err
 	}
 	saved, err := j.SavedRun("")
-	return saved.Warrant, err == nil
+	return saved.Warrant, err
 }
 
 // pendingDestroys returns the stacks whose saved plans the last rollout made, if it is a destroy.
+// A plan that cannot be read now is included, because it may be applicable later.
 func (r *Rollout) pendingDestroys() []stack.Key {
 	last, _ := LastRollout(r.Repository.Config.Root) // without one, nothing is pending
 	if last.Kind != api.RolloutDestroy {
@@ -34,11 +34,11 @@ func (r *Rollout) pendingDestroys() []stack.Key {
 	}
 	return slices.DeleteFunc(r.Repository.Keys(), func(k stack.Key) bool {
 		result := rollout.Find(&last, k)
-		if result.Run == "" {
+		if result.Run == "" || !r.hasPlanFile(k) {
 			return true
 		}
-		w, ok := r.savedWarrant(k)
-		return !ok || w.Run != result.Run
+		w, err := r.savedWarrant(k)
+		return err == nil && w.Run != result.Run
 	})
 }
 
@@ -49,7 +49,8 @@ func (r *Rollout) findOrdinaryPlan() (ordinary string, replanned []stack.Key) {
 		if r.record.findResult(k).Status == "" {
 			continue
 		}
-		w, saved := r.savedWarrant(k)
+		w, err := r.savedWarrant(k)
+		saved := err == nil // the stack's own apply refuses an unreadable plan
 		kept := slices.Contains(r.record.state.Kept, k.String())
 		switch {
 		case saved && !rollout.Destroys(w), !saved && kept:
@@ -66,20 +67,29 @@ func abandonedDestroyError(kept string) error {
 		WithHint("to continue the destroy, first run assize plan --destroy %s; to drop it, plan another rollout", kept)
 }
 
-// checkDependentsDestroyed refuses a stack of a destroy while a dependent's plan is still saved.
-// The record alone cannot tell, because it misses an apply that ran while it was locked.
+// checkDependentsDestroyed refuses a stack of a destroy until its dependents are recorded as finished.
 func (r *Rollout) checkDependentsDestroyed(k stack.Key) error {
 	if !r.record.isDestroy() {
 		return nil
 	}
 	for _, dependent := range r.Repository.Graph.Dependents(k) {
-		if result := r.record.findResult(dependent); result.Status == "" || !rollout.Unfinished(result) {
-			continue
-		}
-		if _, saved := r.savedWarrant(dependent); saved {
+		if result := r.record.findResult(dependent); result.Status != "" && rollout.Unfinished(result) {
 			return problem.New(api.Conflict, "%s depends on it, and has not been destroyed", dependent).
 				WithHint("assize apply --all destroys the stacks in order")
 		}
+	}
+	return nil
+}
+
+// refuseUnrecordedApply returns lockErr if the job's stack is part of a destroy, whose guards
+// need a record of every apply.
+func (j *Job) refuseUnrecordedApply(lockErr error) error {
+	if lockErr == nil {
+		return nil
+	}
+	last, _ := LastRollout(j.Config.Root) // without one, nothing is pending
+	if last.Kind == api.RolloutDestroy && rollout.Find(&last, j.Key).Status != "" {
+		return lockErr
 	}
 	return nil
 }

@@ -36,7 +36,9 @@ func (r *Rollout) checkEdges(observed map[stack.Key]stack.Observed, results []ap
 		switch {
 		case reader == nil:
 		case owner != nil && rollout.Unfinished(*first) && rollout.Unfinished(*second):
-			r.voidPlans([]stack.Key{key})
+			if _, err := r.voidPlans([]stack.Key{key}); err != nil {
+				second.Warnings = append(second.Warnings, err.Error())
+			}
 			second.Run, second.Warrant, second.Upstream = "", "", nil
 			*second = r.Driver.concludeStack(*second, problem.New(api.Conflict, "%s", message).WithHint("%s", hint))
 		default:

@@ -73,7 +73,7 @@ func (j *Job) Plan(ctx context.Context, o PlanOptions) (r PlanResult, err error)
 // recordReplan replaces the stack's failure in the last rollout, which will apply the new plan.
 // denial is the error of a plan that needs an override.
 func (j *Job) recordReplan(p PlanResult, denial error) {
-	record := j.openOwnRecord()
+	record, _ := j.openOwnRecord() // if it is busy, the next apply still finds the plan
 	if record == nil {
 		return
 	}
@@ -85,7 +85,7 @@ func (j *Job) recordReplan(p PlanResult, denial error) {
 	// Even without changes, only its apply releases the stack's dependents.
 	after.Stack, after.Status, after.Version, after.At = before.Stack, api.StackPlanned, before.Version, j.driver.timestamp()
 	if denial != nil {
-		after.Hint += " " + before.Stack + " --justification TEXT; then assize apply"
+		after.Hint += " " + problem.ShellWord(before.Stack) + " --justification TEXT; then assize apply"
 		after = j.driver.concludeStack(after, denial)
 	}
 	if err := record.putResult(after); err != nil {

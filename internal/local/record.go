@@ -68,21 +68,22 @@ func LastRollout(root string) (api.Rollout, error) {
 // Busy reports whether a process holds the record.
 func Busy(root string) bool { return runner.PrivateLocked(root, lockName) }
 
-// openOwnRecord takes the record if it is free and includes the job's stack.
-func (j *Job) openOwnRecord() *record {
+// openOwnRecord takes the record if it includes the job's stack, and otherwise returns nil.
+// The error is that of [lockRecord].
+func (j *Job) openOwnRecord() (*record, error) {
 	root := j.Config.Root
 	if _, err := LastRollout(root); err != nil { // locking would create the directory
-		return nil
+		return nil, nil
 	}
 	r, err := lockRecord(root)
 	if err != nil {
-		return nil
+		return nil, err
 	}
 	if r.state, err = LastRollout(root); err != nil || r.findResult(j.Key).Status == "" {
 		r.close()
-		return nil
+		return nil, nil
 	}
-	return r
+	return r, nil
 }
 
 // rolloutVersion returns the ID and version of the checkout's last rollout, if any.

@@ -56,7 +56,7 @@ func (r *Rollout) PlannedSince() []stack.Key {
 		included[result.Stack] = true
 	}
 	return slices.DeleteFunc(r.Repository.Keys(), func(k stack.Key) bool {
-		info, err := os.Stat(runner.PlanFile(filepath.Join(r.Repository.Config.Root, k.Path), k.Instance))
+		info, err := os.Stat(r.planFile(k))
 		return included[k.String()] || err != nil || !info.ModTime().After(since)
 	})
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
+	"os"
 	"path"
 	"path/filepath"
 	"slices"
@@ -34,13 +35,17 @@ func (r *Rollout) Plan(ctx context.Context, keys []stack.Key, o PlanOptions) (ap
 	if o.Flags.Destroy {
 		kind = api.RolloutDestroy
 	}
-	r.Repository.Warnings = append(r.Repository.Warnings, r.voidPlans(r.pendingDestroys())...)
 	started := r.newRecord(kind)
+	warnings, err := r.voidPlans(r.pendingDestroys())
+	r.Repository.Warnings = append(r.Repository.Warnings, warnings...)
+	if err != nil { // the old record must stay, to guard the plans that remain
+		return started, err
+	}
 	started.Stacks = rollout.NewSchedule(r.Repository.Graph, kind, keys).Results(api.StackSkipped)
 	if err := r.record.update(func(all *api.Rollout) { *all = started }); err != nil || len(keys) == 0 {
 		return started, err
 	}
-	r.voidPlans(keys)
+	_, _ = r.voidPlans(keys) // each stack's plan reports its failure
 	files, err := scan.Checkout(r.Repository.Config.Root)
 	if err != nil {
 		return started, err
@@ -66,24 +71,40 @@ func (r *Rollout) Plan(ctx context.Context, keys []stack.Key, o PlanOptions) (ap
 // Discard removes the stacks' saved plans and empties the record. It returns warnings about
 // the plans that remain on a server.
 func (r *Rollout) Discard(keys []stack.Key) (warnings []string, err error) {
-	warnings = r.voidPlans(keys)
+	warnings, err = r.voidPlans(keys)
+	if err != nil {
+		return warnings, err
+	}
 	return warnings, r.record.update(func(all *api.Rollout) { *all = r.newRecord(all.Kind) })
 }
 
-// voidPlans removes saved plans, and returns warnings about those that remain on a server.
-// A failure is reported when that stack is planned.
-func (r *Rollout) voidPlans(keys []stack.Key) (warnings []string) {
+// voidPlans removes as many saved plans as it can, and returns the first failure. The warnings
+// are about plans that remain on a server.
+func (r *Rollout) voidPlans(keys []stack.Key) (warnings []string, failure error) {
 	for _, k := range keys {
 		j, err := r.Driver.Open(r.Repository.Config, k, settings.Plan)
-		if err != nil {
-			continue
+		if err == nil {
+			if id := j.Stack.CloudRun(""); id != "" {
+				warnings = append(warnings, k.String()+": "+remoteRunWarning(id))
+			}
+			_, err = j.Stack.Void("")
 		}
-		if id := j.Stack.CloudRun(""); id != "" {
-			warnings = append(warnings, k.String()+": "+remoteRunWarning(id))
+		if err != nil && failure == nil && r.hasPlanFile(k) {
+			failure = problem.New(problem.Code(err), "cannot remove the saved plan of %s: %w", k, err).
+				WithHint("remove %s, or correct the cause", r.planFile(k))
 		}
-		_, _ = j.Stack.Void("")
 	}
-	return warnings
+	return warnings, failure
+}
+
+func (r *Rollout) planFile(k stack.Key) string {
+	return runner.PlanFile(filepath.Join(r.Repository.Config.Root, k.Path), k.Instance)
+}
+
+// hasPlanFile reports whether a stack may have a saved plan.
+func (r *Rollout) hasPlanFile(k stack.Key) bool {
+	_, err := os.Lstat(r.planFile(k))
+	return !errors.Is(err, fs.ErrNotExist)
 }
 
 // A planner plans each stack against the planned outputs of earlier ones (docs/concepts/preview.md).
