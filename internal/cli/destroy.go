@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -78,7 +76,7 @@ func (r *rolloutCommand) destroyStacks(ctx context.Context, o destroyOptions) er
 		return err
 	}
 	keys, err := r.choice.toDestroy(r.Repository)
-	if scope := scopeArgs(o.plan.flags); err != nil && scope != "" && len(keys) == 1 { // naming the dependents would destroy them whole
+	if scope := scopeArgs(o.plan.flags); problem.Code(err) == api.Conflict && scope != "" && len(keys) == 1 { // naming the dependents would destroy them whole
 		return problem.New(problem.Code(err), "%w", err).
 			WithHint("if they do not need these resources: assize plan --destroy%s%s, then assize apply%[1]s", quoteAll(keys[0].String()), scope)
 	}
@@ -110,10 +108,16 @@ func (r *rolloutCommand) destroyStacks(ctx context.Context, o destroyOptions) er
 		fmt.Fprintln(g.Err, "assize: "+outcome)
 		return errors.Join(err, discardErr)
 	}
-	if !slices.ContainsFunc(planned.Stacks, rollout.Unfinished) {
+	changing := 0
+	for _, result := range planned.Stacks {
+		if rollout.Unfinished(result) {
+			changing++
+		}
+	}
+	if changing == 0 {
 		return finishScan()
 	}
-	if !o.yes && !g.confirm(ctx, keys) {
+	if !o.yes && !g.Confirm(ctx, "\nDestroy the planned resources in "+problem.Count(changing, "stack", "stacks")+"?") {
 		outcome, err := r.discardPlans(keys)
 		return errors.Join(err, problem.New(api.Refused, "%s", outcome))
 	}
@@ -124,10 +128,13 @@ func (r *rolloutCommand) destroyStacks(ctx context.Context, o destroyOptions) er
 func (r *rolloutCommand) discardPlans(keys []stack.Key) (outcome string, err error) {
 	remaining, err := r.Discard(keys)
 	r.g.printWarnings(remaining...)
-	if len(remaining) > 0 {
-		return "nothing was destroyed; the plans were removed from this checkout, but not from the server", err
+	switch {
+	case err != nil:
+		return "nothing was destroyed, but the destroy is still pending", err
+	case len(remaining) > 0:
+		return "nothing was destroyed; the plans were removed from this checkout, but not from the server", nil
 	}
-	return "nothing was destroyed, and the plans were discarded", err
+	return "nothing was destroyed, and the plans were discarded", nil
 }
 
 // scopeArgs repeats --target and --exclude, ready to be typed.
@@ -197,11 +204,4 @@ func keyNames(keys []stack.Key) []string {
 		out = append(out, k.String())
 	}
 	return out
-}
-
-// confirm prompts for confirmation and accepts only "yes". An interrupt declines.
-func (g *globals) confirm(ctx context.Context, keys []stack.Key) bool {
-	fmt.Fprintf(g.Err, "\nDestroy the planned resources in %s? Enter yes to confirm: ", problem.Count(len(keys), "stack", "stacks"))
-	answer, err := g.ReadLine(ctx, false)
-	return err == nil && strings.TrimSpace(answer) == "yes"
 }

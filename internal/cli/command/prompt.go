@@ -16,6 +16,13 @@ func (g *Globals) CanPrompt() bool {
 	return ok && IsTerminal(in) && WritesToTerminal(g.Err)
 }
 
+// Confirm asks a question and accepts only "yes". An interrupt declines.
+func (g *Globals) Confirm(ctx context.Context, question string) bool {
+	fmt.Fprint(g.Err, question+" Enter yes to confirm: ")
+	answer, err := g.ReadLine(ctx, false)
+	return err == nil && strings.TrimSpace(answer) == "yes"
+}
+
 // ReadLine reads one line from the terminal, until ctx ends.
 func (g *Globals) ReadLine(ctx context.Context, hidden bool) (string, error) {
 	type result struct {

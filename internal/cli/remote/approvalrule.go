@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -82,11 +81,7 @@ func (g *globals) confirmRelaxedApprovals(ctx context.Context, r *connection, s 
 	for _, x := range waiting {
 		fmt.Fprintf(g.Err, "  %s  %s\n", page.Visible(x.ID), runChanges(x))
 	}
-	if yes || !g.CanPrompt() {
-		return nil
-	}
-	fmt.Fprint(g.Err, "Change the rule? Enter yes to confirm: ")
-	if answer, err := g.ReadLine(ctx, false); err == nil && strings.TrimSpace(answer) == "yes" {
+	if yes || !g.CanPrompt() || g.Confirm(ctx, "Change the rule?") {
 		return nil
 	}
 	return problem.New(api.Refused, "the settings of %s were not changed", s.Name).WithHint("pass --yes, or first remove the runs with assize run discard")

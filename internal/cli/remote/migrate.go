@@ -167,8 +167,7 @@ func (g *globals) confirmMigration(ctx context.Context, r *connection, plan *mig
 	if !g.CanPrompt() {
 		return problem.New(api.Refused, "nothing was copied: the migration needs confirmation").WithHint("pass --yes")
 	}
-	fmt.Fprint(g.Err, "Copy this organisation? Enter yes to confirm: ")
-	if answer, err := g.ReadLine(ctx, false); err != nil || strings.TrimSpace(answer) != "yes" {
+	if !g.Confirm(ctx, "Copy this organisation?") {
 		return problem.New(api.Refused, "nothing was copied: the migration was not confirmed")
 	}
 	return nil

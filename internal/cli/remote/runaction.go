@@ -8,7 +8,6 @@ import (
 	"os"
 	"path"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -151,11 +150,7 @@ func (g *globals) confirmOverride(ctx context.Context, x v1.Run, results int, ye
 	if x.Source == string(run.FromCLI) && !slices.ContainsFunc(x.Events, func(e v1.RunEvent) bool { return e.Action == "approved" }) {
 		fmt.Fprintln(g.Err, "The command that started it may already have reported a failure.")
 	}
-	if yes || !g.CanPrompt() {
-		return nil
-	}
-	fmt.Fprint(g.Err, "Override and apply? Enter yes to confirm: ")
-	if answer, err := g.ReadLine(ctx, false); err == nil && strings.TrimSpace(answer) == "yes" {
+	if yes || !g.CanPrompt() || g.Confirm(ctx, "Override and apply?") {
 		return nil
 	}
 	return problem.New(api.Refused, "run %s was not overridden: its apply needs confirmation", x.ID).WithHint("pass --yes, or run assize run discard %s", x.ID)
