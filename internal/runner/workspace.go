@@ -27,6 +27,16 @@ func (s *Stack) usersSelection() string {
 	return strings.TrimSpace(string(data))
 }
 
+// ManuallySelectedWorkspace returns the stack's workspace if it comes from the tool's
+// "workspace select" and is not the default, or "".
+func (s *Stack) ManuallySelectedWorkspace() string {
+	name := s.usersSelection()
+	if name == "default" || s.Session.Tool.Getenv(workspaceVariable) != "" {
+		return ""
+	}
+	return name
+}
+
 // checkImpliedWorkspace refuses to use the default workspace where the bare tool would use another.
 func (s *Stack) checkImpliedWorkspace() error {
 	if !s.impliesDefault() {

@@ -107,6 +107,9 @@ func (g Graph) Find(text string) (Stack, error) {
 		return Stack{}, problem.New(api.NotFound, "stack %s not found", k).WithHint("list the stacks with assize stacks")
 	case len(in) == 1 && k.Instance == "":
 		return g.stacks[in[0]], nil
+	case len(in) == 1 && g.stacks[in[0]].Key.Instance == "":
+		return Stack{}, problem.New(api.NotFound, "stack %s not found", k).
+			WithHint("%s has no instances; to use its workspace, name it alone and set TF_WORKSPACE=%s", k.Path, k.Instance)
 	}
 	return Stack{}, problem.New(api.NotFound, "stack %s not found", k).
 		WithHint("%s has %s", k.Path, g.formatNodes(in))
