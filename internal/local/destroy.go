@@ -67,6 +67,12 @@ func abandonedDestroyError(kept string) error {
 		WithHint("to continue the destroy, first run assize plan --destroy %s; to drop it, plan another rollout", kept)
 }
 
+// incompleteDestroyError keeps a destroy from starting when it is known that it cannot finish.
+func incompleteDestroyError(unready stack.Key) error {
+	return problem.New(api.Conflict, "the destroy cannot finish, because %s has no plan that may be applied", unready).
+		WithHint("override that plan or run assize plan --destroy %s; or name the stacks to destroy without it", problem.ShellWord(unready.String()))
+}
+
 // checkDependentsDestroyed refuses a stack of a destroy until its dependents are recorded as finished.
 func (r *Rollout) checkDependentsDestroyed(k stack.Key) error {
 	if !r.record.isDestroy() {

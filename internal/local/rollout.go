@@ -101,7 +101,10 @@ func (r *Rollout) executeTask(ctx context.Context, t task) (api.Rollout, error) 
 		}
 		r.Observer.Progress(e)
 	}
-	s := scheduler{Schedule: rollout.NewSchedule(r.Repository.Graph, t.kind, t.keys), parallel: r.Parallel, watch: watch, now: r.Driver.Now}
+	s := scheduler{
+		Schedule: rollout.NewSchedule(r.Repository.Graph, t.kind, t.keys),
+		parallel: r.Parallel, watch: watch, now: r.Driver.Now, planning: t.mode == settings.Plan,
+	}
 	var states sync.Map
 	out.Stacks = s.run(ctx, func(ctx context.Context, k stack.Key, phase func(string)) api.StackResult {
 		if err := s.Cyclic[k]; err != nil {

@@ -100,11 +100,11 @@ func (r *Rollout) Unfinished(k stack.Key) bool {
 // read first, so that one stack's apply cannot edit them for the next
 // (docs/guides/rollouts.md#applying).
 func (r *Rollout) Apply(ctx context.Context, keys []stack.Key, o ApplyOptions) (api.Rollout, error) {
-	kind, kept := api.RolloutApply, ""
+	kind, start := api.RolloutApply, r.readSavedPlans(keys, o)
 	if r.record.isDestroy() {
 		kind = api.RolloutDestroy
 		var replanned []stack.Key
-		kept, replanned = r.findOrdinaryPlan()
+		start.kept, replanned = r.findOrdinaryPlan()
 		for _, k := range replanned {
 			if err := r.record.setKept(k, false); err != nil {
 				return api.Rollout{}, err
@@ -119,15 +119,41 @@ func (r *Rollout) Apply(ctx context.Context, keys []stack.Key, o ApplyOptions) (
 	return r.executeTask(ctx, task{kind: kind, mode: settings.Apply, keys: keys, work: func(ctx context.Context, j *Job) (api.StackResult, error) {
 		j.snapshot, j.Stack.SkipFinalState = snapshots[j.Key], true
 		before := r.record.findResult(j.Key)
-		result, err := r.applyStack(ctx, j, o, kept)
+		result, err := r.applyStack(ctx, j, o, start)
 		errMark := j.markDependents(r.Repository.Graph, before) // also if only the hook failed
 		return result, cmp.Or(err, errMark)
 	}})
 }
 
-// applyStack takes the stack's next step. In a destroy, kept is a stack with a newer ordinary
-// plan: the user may have abandoned the destroy, so no stack starts.
-func (r *Rollout) applyStack(ctx context.Context, j *Job, o ApplyOptions, kept string) (api.StackResult, error) {
+// An applyStart describes the saved plans when an apply began.
+type applyStart struct {
+	checksums map[stack.Key]string // of the warrants
+	unready   []stack.Key          // unfinished stacks that lack a plan or an override
+	// kept is a stack of a destroy with a newer ordinary plan. The user may have abandoned the
+	// destroy, so no stack starts.
+	kept string
+}
+
+func (r *Rollout) readSavedPlans(keys []stack.Key, o ApplyOptions) applyStart {
+	start := applyStart{checksums: map[stack.Key]string{}}
+	for _, k := range keys {
+		ready := false
+		if j, err := r.Driver.Open(r.Repository.Config, k, settings.Apply); err == nil {
+			if saved, err := j.SavedRun(""); err == nil {
+				start.checksums[k] = saved.Warrant.Seal
+				_, missing := os.Stat(j.Stack.OverrideFile(""))
+				ready = len(saved.SoftFailures()) == 0 || len(o.Overrides) > 0 || missing == nil
+			}
+		}
+		if last := r.record.findResult(k); !ready && rollout.Unfinished(last) && last.Deferred == nil {
+			start.unready = append(start.unready, k)
+		}
+	}
+	return start
+}
+
+// applyStack takes the stack's next step.
+func (r *Rollout) applyStack(ctx context.Context, j *Job, o ApplyOptions, start applyStart) (api.StackResult, error) {
 	last := r.record.findResult(j.Key)
 	var warrant *api.Warrant
 	saved, unreadable := j.SavedRun("")
@@ -145,8 +171,12 @@ func (r *Rollout) applyStack(ctx context.Context, j *Job, o ApplyOptions, kept s
 	case step == rollout.Skip:
 		last.Summary = nil // applied earlier; this command changes nothing
 		return last, nil
-	case kept != "":
-		return last, abandonedDestroyError(kept)
+	case start.kept != "":
+		return last, abandonedDestroyError(start.kept)
+	case r.record.isDestroy() && len(start.unready) > 0 && !slices.Contains(start.unready, j.Key):
+		return last, incompleteDestroyError(start.unready[0])
+	case warrant != nil && warrant.Seal != start.checksums[j.Key]:
+		return last, problem.New(api.Conflict, "it was planned again after this apply started").WithHint("review that plan, then assize apply")
 	case step == rollout.PlanDeferred:
 		return j.planDeferred(ctx, last, o)
 	}

@@ -160,8 +160,11 @@ func (p *planner) planStack(ctx context.Context, j *Job) (api.StackResult, error
 		}
 		err = pending.Annotate(err, j.output.String())
 	}
-	if err != nil {
+	if err != nil && !planned.Saved {
 		return planned.stackResult(), err
+	}
+	if name := j.Stack.ManuallySelectedWorkspace(); name != "" && len(p.keys) > 1 {
+		j.warn(fmt.Sprintf("it uses the workspace %q, which is selected in its directory; TF_WORKSPACE selects one for all stacks", name))
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -171,7 +174,7 @@ func (p *planner) planStack(ctx context.Context, j *Job) (api.StackResult, error
 		p.changed[j.Key.String()] = true
 		p.pending.Add(s, planned.Plan, planned.Warrant.Binding.State)
 	}
-	return planned.stackResult(), nil
+	return planned.stackResult(), err // of a plan that needs an override
 }
 
 // deferStack postpones a stack's plan until the upstream stacks are applied.

@@ -17,6 +17,7 @@ type scheduler struct {
 	parallel int                    // less than 1 means 1
 	watch    func(api.RolloutEvent) // may be nil
 	now      func() time.Time
+	planning bool
 
 	mu      sync.Mutex // guards results and calls of watch
 	results []api.StackResult
@@ -64,8 +65,17 @@ func (s *scheduler) run(ctx context.Context, work stackFunc) []api.StackResult {
 		}
 		k := <-finished
 		running--
-		queue.Finish(k, s.results[index[k.String()]].Status)
+		queue.Finish(k, s.queueStatus(s.results[index[k.String()]]))
 	}
+}
+
+// queueStatus returns the status that decides whether later stacks start. A saved plan that only
+// lacks an override does not block their plans, so that the whole rollout is reviewed at once.
+func (s *scheduler) queueStatus(result api.StackResult) api.StackStatus {
+	if s.planning && result.Status == api.StackRefused && result.Warrant != "" {
+		return api.StackPlanned
+	}
+	return result.Status
 }
 
 // runStack records a result however work ends (docs/guides/rollouts.md#order-and-status).
