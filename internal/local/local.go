@@ -165,6 +165,10 @@ func (j *Job) runLogged(work func() error) (string, error) {
 	} else if quote := j.report.Quote(); quote != "" && !errors.Is(err, tofu.ErrInterrupted) {
 		err = fmt.Errorf("%w: %s", err, quote)
 	}
+	if j.Key.Instance != "" && slices.ContainsFunc(j.report.Diagnostics, diagnostic.IsLockConflict) {
+		// In the stack's directory, the tool alone does not find an instance's backend.
+		j.warn("if the state lock's holder has ended, release the lock with: " + j.Stack.UnlockCommand())
+	}
 	if failed != nil {
 		j.warn("cannot write the output log: " + failed.Error())
 	}

@@ -123,7 +123,7 @@ func (a applyResult) changedNothing(r *api.ApplyResult, errs []api.Diagnostic) b
 		return false
 	}
 	if slices.ContainsFunc(errs, func(d api.Diagnostic) bool {
-		return d.Summary == "Error acquiring the state lock" || d.Summary == "Saved plan is stale"
+		return diagnostic.IsLockConflict(d) || d.Summary == "Saved plan is stale"
 	}) {
 		return true
 	}

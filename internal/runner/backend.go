@@ -105,6 +105,12 @@ func (s *Stack) recordLocalBackend() error {
 	return WriteFile(record, []byte(defaultLocalRecord))
 }
 
+// UnlockCommand returns the shell command that releases a lock of this stack's state, from any directory.
+func (s *Stack) UnlockCommand() string {
+	return fmt.Sprintf("TF_DATA_DIR=%s %s -chdir=%s force-unlock LOCK_ID",
+		problem.ShellWord(s.Session.DataDir()), s.Session.Tool.Name, problem.ShellWord(s.Session.Dir))
+}
+
 // checkStateIsDurable refuses to keep the state of a specification in its private directory, which may be
 // removed at any time (docs/guides/spec.md#backend). It checks the backend record, so it covers a
 // location set in the specification, in the settings, or in a file that they name.
