@@ -101,15 +101,24 @@ func overrideMany(cmd *cobra.Command, g *globals, c stackSelection, o overrideOp
 		return err
 	}
 	done := 0
+	var existing error
 	for _, k := range keys {
 		o.at = stackRef{c.dir, k.String()}
 		needed, err := o.overrideNeeded(g, e.Config, k)
+		if errors.Is(err, local.ErrOverrideExists) {
+			g.printWarnings(k.String() + " already has an override, which is unchanged")
+			existing = err
+			continue
+		}
 		if err != nil {
 			return completeCommandHint("assize apply", "assize apply"+inDir(c.dir), completeReplanHint(o.at.commandArgs(), err))
 		}
 		if needed {
 			done++
 		}
+	}
+	if done == 0 && existing != nil {
+		return existing
 	}
 	if done == 0 {
 		return problem.New(api.Refused, "none of these %s has a saved plan that needs an override", problem.Count(len(keys), "stack", "stacks"))
@@ -150,8 +159,10 @@ func (o overrideOptions) writeOverride(g *globals, j *local.Job, saved run.Run) 
 	})
 	file := o.at.fromHere(j, cmp.Or(o.out, j.OverrideFile(o.file)))
 	if errors.Is(err, local.ErrOverrideExists) {
-		return problem.New(api.Conflict, "%s already exists, and overrides cannot be edited", file).
-			WithHint("write another with -o FILE, and name each to assize apply with --override; or remove it")
+		return &problem.Error{
+			Code: api.Conflict, Message: file + " already exists, and overrides cannot be edited", Cause: err,
+			Hint: "write another with -o FILE, and name each to assize apply with --override; or remove it",
+		}
 	}
 	if err != nil {
 		return err
