@@ -73,7 +73,11 @@ func (j *Job) applyAlone(ctx context.Context, o ApplyOptions) (api.Applied, erro
 			return run.NewResult(), err
 		}
 	}
-	after := rollout.Applying(before, j.driver.timestamp())
+	after := before
+	if w := saved.Warrant; o.File == "" && w.Run != before.Run { // the details describe the plan that this one replaced
+		after = api.StackResult{Stack: before.Stack, Run: w.Run, Warrant: w.Seal, Summary: &w.Summary}
+	}
+	after = rollout.Applying(after, j.driver.timestamp())
 	if err := j.record.putResult(after); err != nil {
 		return run.NewResult(), err
 	}

@@ -163,14 +163,18 @@ func (p *planner) planStack(ctx context.Context, j *Job) (api.StackResult, error
 	if err != nil && !planned.Saved {
 		return planned.stackResult(), err
 	}
-	if name := j.Stack.ManuallySelectedWorkspace(); name != "" && len(p.keys) > 1 {
-		j.warn(fmt.Sprintf("it uses the workspace %q, which is selected in its directory; TF_WORKSPACE selects one for all stacks", name))
+	workspace, fromVariable := j.Stack.ExternalWorkspace()
+	if workspace != "" && !fromVariable && len(p.keys) > 1 {
+		j.warn(fmt.Sprintf("it uses the workspace %q, which is selected in its directory; TF_WORKSPACE selects one for all stacks", workspace))
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.observed[j.Key] = planned.states
 	if planned.Changes && p.provider != nil {
 		s, _ := p.stacks.Stack(j.Key)
+		if workspace != "" && !j.Stack.IsUnit() && planned.states.State.Type == s.State.Type {
+			s.State = planned.states.State // the graph has the default workspace's
+		}
 		p.changed[j.Key.String()] = true
 		p.pending.Add(s, planned.Plan, planned.Warrant.Binding.State)
 	}
@@ -207,6 +211,13 @@ func (p *planner) deferredInputs(j *Job, reading scan.Reading) (upstream []strin
 			}
 		}
 	}
+	if workspace, _ := j.Stack.ExternalWorkspace(); workspace != "" && len(reading.Reads) > 0 { // its states have no known owner
+		for _, k := range dependencies {
+			if p.deferred[k.String()] {
+				upstream = append(upstream, k.String())
+			}
+		}
+	}
 	slices.Sort(upstream)
 	return slices.Compact(upstream)
 }
@@ -225,6 +236,9 @@ func (p *planner) stateReads(ctx context.Context, j *Job) (dir string, reading s
 	}
 	effective := j.settings
 	effective.Path = filepath.ToSlash(dir)
+	if workspace, _ := j.Stack.ExternalWorkspace(); workspace != "" {
+		effective.Workspace = workspace
+	}
 	if reading, err = scan.Reads(p.files, effective, j.Stack.Session.Tool.Name); err != nil || !j.Stack.Specified() {
 		return effective.Path, reading, err
 	}

@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
 	"strings"
@@ -27,14 +28,18 @@ func (s *Stack) usersSelection() string {
 	return strings.TrimSpace(string(data))
 }
 
-// ManuallySelectedWorkspace returns the stack's workspace if it comes from the tool's
-// "workspace select" and is not the default, or "".
-func (s *Stack) ManuallySelectedWorkspace() string {
-	name := s.usersSelection()
-	if name == "default" || s.Session.Tool.Getenv(workspaceVariable) != "" {
-		return ""
+// ExternalWorkspace returns the stack's workspace if the user's TF_WORKSPACE or the tool's
+// "workspace select" chooses it instead of the settings, and "" for the default one.
+func (s *Stack) ExternalWorkspace() (name string, fromVariable bool) {
+	if _, own := s.settings.Env[workspaceVariable]; own || s.selectedWorkspace() != "" {
+		return "", false
 	}
-	return name
+	variable := s.Session.Tool.Getenv(workspaceVariable)
+	name = cmp.Or(variable, s.usersSelection())
+	if name == "default" {
+		return "", false
+	}
+	return name, variable != ""
 }
 
 // checkImpliedWorkspace refuses to use the default workspace where the bare tool would use another.
