@@ -78,11 +78,47 @@ func (r *Rollout) checkDependentsDestroyed(k stack.Key) error {
 	if !r.record.isDestroy() {
 		return nil
 	}
+	var outside []stack.Key
 	for _, dependent := range r.Repository.Graph.Dependents(k) {
-		if result := r.record.findResult(dependent); result.Status != "" && rollout.Unfinished(result) {
+		switch result := r.record.findResult(dependent); {
+		case result.Status == "":
+			outside = append(outside, dependent)
+		case rollout.Unfinished(result):
 			return problem.New(api.Conflict, "%s depends on it, and has not been destroyed", dependent).
 				WithHint("assize apply --all destroys the stacks in order")
 		}
+	}
+	if len(outside) == 0 || r.record.findResult(k).Status == "" {
+		return nil
+	}
+	// The plan included every dependent, except for units that Terragrunt skips.
+	if added, _ := r.Repository.WithoutSkipped(outside); len(added) > 0 {
+		return problem.New(api.Conflict, "%s has become a dependent since the destroy was planned", added[0]).
+			WithHint("plan the whole destroy again, and include %s", added[0])
+	}
+	return nil
+}
+
+// checkStillDestroyed refuses a finished stack of a destroy that has resources again, if one of
+// its dependencies is still to be destroyed.
+func (r *Rollout) checkStillDestroyed(ctx context.Context, j *Job, last api.StackResult) error {
+	isPending := func(k stack.Key) bool {
+		result := r.record.findResult(k)
+		return result.Status != "" && rollout.Unfinished(result)
+	}
+	if !r.record.isDestroy() || last.Run == "" || !slices.ContainsFunc(r.Repository.Graph.Dependencies(j.Key), isPending) {
+		return nil
+	}
+	j.Stack.Session.Terse = true
+	if err := j.Stack.ResolveTool(ctx); err != nil {
+		return err
+	}
+	state, err := j.Stack.State(ctx)
+	if err != nil {
+		return err
+	}
+	if slices.ContainsFunc(state.Document.Resources, func(resource api.Held) bool { return resource.Mode != "data" }) {
+		return problem.New(api.Stale, "it counts as destroyed, but its state has resources").WithHint("assize plan")
 	}
 	return nil
 }
@@ -102,7 +138,9 @@ func (j *Job) refuseUnrecordedApply(lockErr error) error {
 
 // checkDestroyAlone applies the guards of the last rollout to one of its destroy plans that is applied alone.
 func (j *Job) checkDestroyAlone(ctx context.Context) error {
-	repository, err := repo.Load(ctx, j.Config)
+	cfg := j.Config
+	cfg.Destroying = true
+	repository, err := repo.Load(ctx, cfg)
 	if err != nil {
 		return err
 	}

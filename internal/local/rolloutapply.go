@@ -165,12 +165,12 @@ func (r *Rollout) applyStack(ctx context.Context, j *Job, o ApplyOptions, start 
 	step, err := r.record.nextStep(r.Repository.Graph, j.Key, warrant, !j.Config.Settings.Apply.FromPlan.Value)
 	switch {
 	case err == nil && step == rollout.Skip && last.Status == api.StackUnchanged:
-		return last, nil
+		return last, r.checkStillDestroyed(ctx, j, last)
 	case err != nil || unreadable != nil:
 		return last, cmp.Or(unreadable, err)
 	case step == rollout.Skip:
 		last.Summary = nil // applied earlier; this command changes nothing
-		return last, nil
+		return last, r.checkStillDestroyed(ctx, j, last)
 	case start.kept != "":
 		return last, abandonedDestroyError(start.kept)
 	case r.record.isDestroy() && len(start.unready) > 0 && !slices.Contains(start.unready, j.Key):
