@@ -22,6 +22,8 @@ type Rollout struct {
 
 	// Kept lists the stacks of a destroy to which an ordinary plan has since been applied.
 	Kept []string `json:"kept,omitempty"`
+	// Incomplete is true if some configuration could not be read when the stacks were selected.
+	Incomplete bool `json:"incomplete,omitempty"`
 }
 
 // A RolloutKind is the operation that a rollout performs on its stacks.

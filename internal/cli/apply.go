@@ -165,11 +165,16 @@ func applyMany(cmd *cobra.Command, g *globals, c stackSelection, o applyOptions)
 				report.Problem(g.Err, "warning", fmt.Sprintf("%s has a saved plan that is not part of the last rollout; run assize apply%s", k, stackRef{c.dir, k.String()}.commandArgs()))
 			}
 		}
+		finished := !slices.ContainsFunc(keys, r.Unfinished)
 		switch {
+		case finished && r.Incomplete():
+			return r.finishEmpty("The last rollout has nothing to apply, but " + incompleteRollout + ".")
 		case len(keys) == 0:
 			return r.finishEmpty("The last rollout has no stacks; there is nothing to apply.")
-		case !slices.ContainsFunc(keys, r.Unfinished):
+		case finished:
 			return r.finishEmpty("The last rollout has been applied; there is nothing left to do.")
+		case r.Incomplete():
+			g.printWarnings(incompleteRollout)
 		}
 		return r.applyStacks(ctx, keys, o)
 	})

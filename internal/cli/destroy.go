@@ -188,6 +188,11 @@ func dependentsWarning(ctx context.Context, cfg repo.Config, key stack.Key, flag
 	if err != nil {
 		return fmt.Sprintf("cannot tell which stacks depend on %s; assize graph shows why", key)
 	}
+	if _, listed := r.Graph.Stack(key); !listed && key.Instance != "" { // a workspace that is not an instance
+		if dependents, lost := rollout.CheckDestroy(r.Graph, []stack.Key{{Path: key.Path}}); lost != nil {
+			return fmt.Sprintf("check that no workspace of %s still reads %s", stack.Abbreviate(dependents, 5), key)
+		}
+	}
 	dependents, lost := rollout.CheckDestroy(r.Graph, []stack.Key{key})
 	if lost == nil {
 		return ""

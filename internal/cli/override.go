@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/cli/command"
 	"github.com/assize-iac/assize/internal/local"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
@@ -75,6 +76,12 @@ func runOverride(g *globals, o overrideOptions) error {
 		return err
 	}
 	saved, err := j.SavedRun(o.file)
+	if problem.Code(err) == api.NotFound && o.at.key == "" && o.file == "" {
+		if keys := awaitingOverride(j.Config.Root); len(keys) > 0 {
+			return problem.New(api.NotFound, "%w", err).
+				WithHint("name the stacks: assize override%s%s --justification TEXT", quoteAll(keys...), inDir(o.at.dir))
+		}
+	}
 	if err != nil {
 		return err
 	}
@@ -84,6 +91,17 @@ func runOverride(g *globals, o overrideOptions) error {
 	fmt.Fprintf(g.Out, "Next: %s\n", applyCommandLine(o.file, o.at, o.out))
 	o.printApplyHint(g, j, saved.Warrant)
 	return nil
+}
+
+// awaitingOverride returns the stacks of the last rollout whose saved plan a policy has denied.
+func awaitingOverride(root string) (keys []string) {
+	last, _ := local.LastRollout(root) // without one, there are none
+	for _, result := range last.Stacks {
+		if result.Exit == command.ExitPolicy && result.Warrant != "" && len(result.Upstream) == 0 {
+			keys = append(keys, result.Stack)
+		}
+	}
+	return keys
 }
 
 // overrideMany overrides the saved plans of several stacks that need it, each on

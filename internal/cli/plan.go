@@ -202,6 +202,8 @@ func (r *rolloutCommand) planStacks(ctx context.Context, keys []stack.Key, o pla
 		return planned, r.finishEmpty("Nothing was planned, and the scan is incomplete.")
 	case len(r.Repository.Keys()) == 0:
 		return planned, r.finishEmpty(noStacksFound)
+	case r.choice.all:
+		return planned, r.finishEmpty("Every stack was skipped; there is nothing to plan.")
 	}
 	return planned, r.finishEmpty("No stack is affected; there is nothing to plan.\nCompared with " + page.Visible(planned.Base) + "; use --base REF for another base, or --all.")
 }

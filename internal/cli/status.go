@@ -126,6 +126,8 @@ func printStackHint(r *api.StackResult, kind api.RolloutKind, dir string) {
 	}
 }
 
+const incompleteRollout = "stacks may be missing, because the plan could not read every directory; correct the errors and plan again"
+
 // nextStepHint returns the next command for the rollout as a whole.
 func nextStepHint(r api.Rollout, dir string) string {
 	ready := func(s api.StackResult) bool {
@@ -139,6 +141,8 @@ func nextStepHint(r api.Rollout, dir string) string {
 		apply, plan = apply+" --all", plan+" --affected"
 	}
 	switch {
+	case r.Incomplete && !slices.ContainsFunc(r.Stacks, rollout.Unfinished):
+		return "These stacks have finished, but " + incompleteRollout + "."
 	case !slices.ContainsFunc(r.Stacks, rollout.Unfinished):
 		return "There is nothing left to do."
 	case slices.ContainsFunc(r.Stacks, ready) && slices.ContainsFunc(r.Stacks, stopped):

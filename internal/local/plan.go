@@ -64,8 +64,12 @@ func (j *Job) Plan(ctx context.Context, o PlanOptions) (r PlanResult, err error)
 		r, err = j.planStack(ctx, o)
 		return err
 	})
-	if r.Saved && o.File == "" {
+	switch {
+	case o.File != "":
+	case r.Saved:
 		j.recordReplan(r, err)
+	case r.Voided && err != nil:
+		j.recordLostPlan(r, err)
 	}
 	return r, err
 }
@@ -90,6 +94,24 @@ func (j *Job) recordReplan(p PlanResult, denial error) {
 	}
 	if err := record.putResult(after); err != nil {
 		j.warn("assize status will not show this plan: " + err.Error())
+	}
+}
+
+// recordLostPlan records why a stack of the last rollout no longer has a saved plan.
+func (j *Job) recordLostPlan(p PlanResult, cause error) {
+	record, _ := j.openOwnRecord() // if it is busy, the next apply still finds no plan
+	if record == nil {
+		return
+	}
+	defer record.close()
+	before := record.findResult(j.Key)
+	if !rollout.Unfinished(before) {
+		return
+	}
+	result := p.stackResult()
+	result.Stack, result.Version, result.At = before.Stack, before.Version, j.driver.timestamp()
+	if err := record.putResult(j.driver.concludeStack(result, cause)); err != nil {
+		j.warn("assize status will not show this failure: " + err.Error())
 	}
 }
 

@@ -43,6 +43,9 @@ func (r *Rollout) Resume(patterns []string) (keys []stack.Key, err error) {
 	return keys, nil
 }
 
+// Incomplete reports whether the resumed rollout may lack stacks that could not be read.
+func (r *Rollout) Incomplete() bool { return r.record.state.Incomplete }
+
 // PlannedSince returns the stacks outside the resumed rollout whose saved plan is newer than it.
 func (r *Rollout) PlannedSince() []stack.Key {
 	// Created has whole seconds. Until the record is rewritten, its file is more precise.

@@ -36,6 +36,7 @@ func (r *Rollout) Plan(ctx context.Context, keys []stack.Key, o PlanOptions) (ap
 		kind = api.RolloutDestroy
 	}
 	started := r.newRecord(kind)
+	started.Incomplete = len(r.Repository.Scan.Problems) > 0
 	warnings, err := r.voidPlans(r.pendingDestroys())
 	r.Repository.Warnings = append(r.Repository.Warnings, warnings...)
 	if err != nil { // the old record must stay, to guard the plans that remain
