@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -172,8 +173,29 @@ func checkDestroy(r *repo.Repository, keys []stack.Key, command string) error {
 		}
 		return err.WithHint("%s", hint)
 	}
+	if err := checkStatesUnshared(r.Graph, keys, r.Keys()); err != nil {
+		return err
+	}
 	if err := r.CheckExcludedDependents(keys); err != nil {
 		return err.WithHint("remove the exclude block and name the unit too; if it has no resources, list it under stacks.exclude")
+	}
+	return nil
+}
+
+// checkStatesUnshared refuses to destroy a state that also belongs to a stack outside keys.
+func checkStatesUnshared(g stack.Graph, keys, all []stack.Key) error {
+	destroyed := map[stack.State]stack.Key{}
+	for _, k := range keys {
+		if s, _ := g.Stack(k); s.State.ID != "" {
+			destroyed[s.State] = k
+		}
+	}
+	for _, k := range all {
+		s, _ := g.Stack(k)
+		if other, shared := destroyed[s.State]; shared && !slices.Contains(keys, k) {
+			return problem.New(api.Conflict, "%s shares its state with %s, whose resources would be destroyed too", other, k).
+				WithHint("give each stack its own workspace or backend key, or name both")
+		}
 	}
 	return nil
 }
