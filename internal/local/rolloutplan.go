@@ -174,7 +174,7 @@ func (p *planner) planStack(ctx context.Context, j *Job) (api.StackResult, error
 	if planned.Changes && p.provider != nil {
 		s, _ := p.stacks.Stack(j.Key)
 		if workspace != "" && !j.Stack.IsUnit() && planned.states.State.Type == s.State.Type {
-			s.State = planned.states.State // the graph has the default workspace's
+			s.State = planned.states.State // the graph does not see a selected workspace
 		}
 		p.changed[j.Key.String()] = true
 		p.pending.Add(s, planned.Plan, planned.Warrant.Binding.State)

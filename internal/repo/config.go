@@ -32,6 +32,8 @@ type Config struct {
 	External External // inputs of plans that no settings file shows
 	Outer    []Config // those above it in the checkout, the outermost first: their policies bind as well; none has an Outer
 
+	Workspace string // the TF_WORKSPACE of this process, for stacks whose settings select none
+
 	Proposed map[string][]byte // by directory: stands in for an .assize.yaml that does not exist
 
 	Destroying bool // the exclude blocks of Terragrunt units count for destroy, and not for plan and apply

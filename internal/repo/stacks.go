@@ -2,6 +2,7 @@ package repo
 
 import (
 	"cmp"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -26,7 +27,7 @@ func (c Config) Stacks(repo string) (scan.Result, error) {
 	}
 	cache := scan.OpenCache(c.Root)
 	r, err := scan.Scan(files, scan.Options{
-		Rules: c.scanRules(), Repo: repo, Tool: c.Settings.Tool.Value, Instances: c.instanceSettings, External: c.External, Cache: cache,
+		Rules: c.scanRules(), Repo: repo, Tool: c.Settings.Tool.Value, Instances: c.scannedSettings, External: c.External, Cache: cache,
 	})
 	if err == nil && len(r.Stacks) >= keptMin {
 		var saving sync.WaitGroup
@@ -54,6 +55,25 @@ func (c Config) scanRules() scan.Rules {
 		rules.Terragrunt, rules.Prefix, rules.Destroying = true, c.gitPrefix(), c.Destroying
 	}
 	return rules
+}
+
+const workspaceVariable = "TF_WORKSPACE"
+
+// scannedSettings is instanceSettings with the workspace that the tool will really use, which
+// decides the addresses of states and therefore the dependencies.
+func (c Config) scannedSettings(dir string) ([]settings.Effective, []string, error) {
+	all, warnings, err := c.instanceSettings(dir)
+	if c.Workspace == "" || c.Workspace == "default" {
+		return all, warnings, err
+	}
+	for i, e := range all {
+		if _, own := e.Env[workspaceVariable]; own || e.Workspace != "" || len(e.BackendConfig) > 0 {
+			continue
+		}
+		all[i].Env = map[string]settings.PerMode{workspaceVariable: {Plan: &c.Workspace}}
+		maps.Copy(all[i].Env, e.Env)
+	}
+	return all, warnings, err
 }
 
 // instanceSettings returns the effective settings of each stack in a scanned directory, whose path has no
