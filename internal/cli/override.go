@@ -19,6 +19,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
@@ -88,9 +89,20 @@ func runOverride(g *globals, o overrideOptions) error {
 	if err := o.writeOverride(g, j, saved); err != nil {
 		return err
 	}
-	fmt.Fprintf(g.Out, "Next: %s\n", applyCommandLine(o.file, o.at, o.out))
+	next := applyCommandLine(o.file, o.at, o.out)
+	if o.out == "" && followsPendingStacks(j, saved.Warrant) {
+		next = "assize apply --all" + inDir(o.at.dir)
+	}
+	fmt.Fprintf(g.Out, "Next: %s\n", next)
 	o.printApplyHint(g, j, saved.Warrant)
 	return nil
+}
+
+// followsPendingStacks reports whether a plan belongs to the last rollout, and an earlier wave is unfinished.
+func followsPendingStacks(j *local.Job, w api.Warrant) bool {
+	last, _ := local.LastRollout(j.Config.Root) // without one, there are none
+	own := rollout.Find(&last, j.Key)
+	return own.Run == w.Run && slices.ContainsFunc(last.Stacks, func(r api.StackResult) bool { return r.Wave < own.Wave && rollout.Unfinished(r) })
 }
 
 // awaitingOverride returns the stacks of the last rollout whose saved plan a policy has denied.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"os"
 	"reflect"
+	"slices"
 	"strings"
 
 	"github.com/assize-iac/assize/api"
@@ -73,6 +74,8 @@ func (j *Job) applyAlone(ctx context.Context, o ApplyOptions) (api.Applied, erro
 			return run.NewResult(), err
 		}
 	}
+	j.warnOfPendingDependencies(before)
+	partial := rollout.Unfinished(before) && saved.Warrant.Run != before.Run && rollout.IsPartial(saved.Warrant)
 	after := before
 	if w := saved.Warrant; o.File == "" && w.Run != before.Run { // the details describe the plan that this one replaced
 		after = api.StackResult{Stack: before.Stack, Run: w.Run, Warrant: w.Seal, Summary: &w.Summary}
@@ -88,14 +91,27 @@ func (j *Job) applyAlone(ctx context.Context, o ApplyOptions) (api.Applied, erro
 		after = before
 	case err != nil:
 		after = j.driver.concludeStack(after, err)
-	case o.File != "" || rollout.Destroys(saved.Warrant) != j.record.isDestroy():
-		// Only a saved plan in the rollout's direction stands in for the rollout's own (docs/guides/rollouts.md#resuming).
+	case o.File != "" || partial || rollout.Destroys(saved.Warrant) != j.record.isDestroy():
+		// Only a complete saved plan in the rollout's direction stands in for the rollout's own (docs/guides/rollouts.md#resuming).
 		after = j.driver.concludeStack(after, problem.New(api.Stale, "a plan from outside the rollout was applied").WithHint("assize plan"))
 	default:
 		after.Status, after.Warrant, after.Run = api.StackApplied, result.Warrant, result.Run
 	}
 	marked := j.markDependentsAlone(ctx, before)
 	return result, errors.Join(err, marked, j.record.putResult(after))
+}
+
+// warnOfPendingDependencies names the dependencies that the last rollout would apply before this stack.
+func (j *Job) warnOfPendingDependencies(own api.StackResult) {
+	isPending := func(r api.StackResult) bool { return r.Status != "" && r.Wave < own.Wave && rollout.Unfinished(r) }
+	if j.record.isDestroy() || !slices.ContainsFunc(j.record.state.Stacks, isPending) { // spares the scan
+		return
+	}
+	for _, k := range j.driver.graph.get(j.Config).Dependencies(j.Key) {
+		if isPending(j.record.findResult(k)) {
+			j.warn(j.Key.String() + " is applied before its dependency " + k.String() + ", which the last rollout has not applied")
+		}
+	}
 }
 
 func (j *Job) hasWarrant(file string) bool {

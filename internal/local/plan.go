@@ -66,9 +66,9 @@ func (j *Job) Plan(ctx context.Context, o PlanOptions) (r PlanResult, err error)
 	})
 	switch {
 	case o.File != "":
-	case r.Saved:
+	case r.Saved && !rollout.IsPartial(r.Warrant):
 		j.recordReplan(r, err)
-	case r.Voided && err != nil:
+	case !r.Saved && r.Voided && err != nil:
 		j.recordLostPlan(r, err)
 	}
 	return r, err

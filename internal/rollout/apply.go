@@ -53,6 +53,9 @@ func checkSaved(r *api.Rollout, last api.StackResult, saved api.Warrant) error {
 	switch {
 	case last.Status != "" && last.Run == "" && saved.Binding.Rollout != r.ID: // left over from before the rollout
 		return NoPlan(last)
+	case last.Status != "" && Unfinished(last) && saved.Run != last.Run && IsPartial(saved):
+		return problem.New(api.Stale, "its saved plan is targeted or refresh-only, so it cannot replace the rollout's plan").
+			WithHint("assize plan, without those options")
 	case saved.Run != last.Run && saved.Binding.Mode == "apply":
 		return problem.New(api.Stale, "its replan was interrupted before it was compared with the reviewed plan").
 			WithHint("assize plan")
@@ -81,6 +84,13 @@ func CheckPredecessors(g stack.Graph, r *api.Rollout, k stack.Key) error {
 
 // Destroys reports whether a warrant is for a destroy plan.
 func Destroys(w api.Warrant) bool { return slices.Contains(w.Binding.Flags, "-destroy") }
+
+// IsPartial reports whether a warrant's plan may leave some of a stack's changes out.
+func IsPartial(w api.Warrant) bool {
+	return slices.ContainsFunc(w.Binding.Flags, func(flag string) bool {
+		return strings.HasPrefix(flag, "-target") || strings.HasPrefix(flag, "-exclude") || flag == "-refresh-only"
+	})
+}
 
 // checkDirection refuses a destroy plan in an ordinary rollout and the reverse, because
 // it would run in the wrong order (docs/guides/rollouts.md#resuming).
