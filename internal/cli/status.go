@@ -126,6 +126,8 @@ func printStackHint(r *api.StackResult, kind api.RolloutKind, dir string) {
 	}
 }
 
+const emptyDestroy = "The last rollout is a destroy that was discarded or had no stacks. It replaced any earlier rollout; plan again to apply pending changes."
+
 const incompleteRollout = "stacks may be missing, because the plan could not read every directory; correct the errors and plan again"
 
 // nextStepHint returns the next command for the rollout as a whole.
@@ -141,6 +143,8 @@ func nextStepHint(r api.Rollout, dir string) string {
 		apply, plan = apply+" --all", plan+" --affected"
 	}
 	switch {
+	case r.Kind == api.RolloutDestroy && len(r.Stacks) == 0:
+		return emptyDestroy
 	case r.Incomplete && !slices.ContainsFunc(r.Stacks, rollout.Unfinished):
 		return "These stacks have finished, but " + incompleteRollout + "."
 	case !slices.ContainsFunc(r.Stacks, rollout.Unfinished):
