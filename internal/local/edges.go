@@ -5,6 +5,7 @@ import (
 	"path"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/preview"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/rollout"
@@ -12,9 +13,10 @@ import (
 )
 
 // checkEdges compares the graph with the states that the plans really used. A missing
-// dependency is a warning, unless both stacks change and could be applied out of order:
-// then the one that must wait is refused (docs/guides/rollouts.md#planning).
-func (r *Rollout) checkEdges(observed map[stack.Key]stack.Observed, results []api.StackResult) {
+// dependency is a warning, unless both stacks change and could be applied out of order,
+// or the reader was planned against outputs that will change: then the one that must wait is
+// refused (docs/guides/rollouts.md#planning).
+func (r *Rollout) checkEdges(observed map[stack.Key]stack.Observed, pending preview.Pending, results []api.StackResult) {
 	byKey := map[string]*api.StackResult{}
 	for i := range results {
 		byKey[results[i].Stack] = &results[i]
@@ -33,9 +35,10 @@ func (r *Rollout) checkEdges(observed map[stack.Key]stack.Observed, results []ap
 		if r.record.isDestroy() {
 			first, second, key = reader, owner, d.To
 		}
+		_, outputsChange := pending[d.To.String()] // never in a destroy
 		switch {
 		case reader == nil:
-		case owner != nil && rollout.Unfinished(*first) && rollout.Unfinished(*second):
+		case owner != nil && rollout.Unfinished(*first) && (outputsChange || rollout.Unfinished(*second)):
 			if _, err := r.voidPlans([]stack.Key{key}); err != nil {
 				second.Warnings = append(second.Warnings, err.Error())
 			}

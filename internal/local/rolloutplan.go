@@ -66,7 +66,7 @@ func (r *Rollout) Plan(ctx context.Context, keys []stack.Key, o PlanOptions) (ap
 		}
 		defer p.provider.Close()
 	}
-	return r.executeTask(ctx, task{kind: kind, mode: settings.Plan, keys: keys, work: p.planStack, review: func(results []api.StackResult) { r.checkEdges(p.observed, results) }})
+	return r.executeTask(ctx, task{kind: kind, mode: settings.Plan, keys: keys, work: p.planStack, review: func(results []api.StackResult) { r.checkEdges(p.observed, p.pending, results) }})
 }
 
 // Discard removes the stacks' saved plans and empties the record. It returns warnings about
@@ -173,9 +173,6 @@ func (p *planner) planStack(ctx context.Context, j *Job) (api.StackResult, error
 	p.observed[j.Key] = planned.states
 	if planned.Changes && p.provider != nil {
 		s, _ := p.stacks.Stack(j.Key)
-		if workspace != "" && !j.Stack.IsUnit() && planned.states.State.Type == s.State.Type {
-			s.State = planned.states.State // the graph does not see a selected workspace
-		}
 		p.changed[j.Key.String()] = true
 		p.pending.Add(s, planned.Plan, planned.Warrant.Binding.State)
 	}
@@ -209,13 +206,6 @@ func (p *planner) deferredInputs(j *Job, reading scan.Reading) (upstream []strin
 		for _, state := range r.States {
 			if owner, ok := p.owners[state]; ok && p.deferred[owner.String()] && slices.Contains(dependencies, owner) {
 				upstream = append(upstream, owner.String())
-			}
-		}
-	}
-	if workspace, _ := j.Stack.ExternalWorkspace(); workspace != "" && len(reading.Reads) > 0 { // its states have no known owner
-		for _, k := range dependencies {
-			if p.deferred[k.String()] {
-				upstream = append(upstream, k.String())
 			}
 		}
 	}

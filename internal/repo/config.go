@@ -32,7 +32,7 @@ type Config struct {
 	External External // inputs of plans that no settings file shows
 	Outer    []Config // those above it in the checkout, the outermost first: their policies bind as well; none has an Outer
 
-	Workspace string // the TF_WORKSPACE of this process, for stacks whose settings select none
+	local bool // the tool will run in this checkout, with this process's environment
 
 	Proposed map[string][]byte // by directory: stands in for an .assize.yaml that does not exist
 

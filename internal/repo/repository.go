@@ -68,7 +68,7 @@ func loadRepository(ctx context.Context, cfg Config, ref *string) (*Repository, 
 		name, value, _ := strings.Cut(entry, "=")
 		cfg.External.AddEnvironment(cfg.Root, name, value)
 	}
-	cfg.Workspace = os.Getenv(workspaceVariable)
+	cfg.local = true
 	r := &Repository{Config: cfg}
 	var err error
 	if r.event, err = git.GitHubEvent(os.Getenv); err != nil {

@@ -2,7 +2,6 @@ package repo
 
 import (
 	"cmp"
-	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -55,25 +54,6 @@ func (c Config) scanRules() scan.Rules {
 		rules.Terragrunt, rules.Prefix, rules.Destroying = true, c.gitPrefix(), c.Destroying
 	}
 	return rules
-}
-
-const workspaceVariable = "TF_WORKSPACE"
-
-// scannedSettings is instanceSettings with the workspace that the tool will really use, which
-// decides the addresses of states and therefore the dependencies.
-func (c Config) scannedSettings(dir string) ([]settings.Effective, []string, error) {
-	all, warnings, err := c.instanceSettings(dir)
-	if c.Workspace == "" || c.Workspace == "default" {
-		return all, warnings, err
-	}
-	for i, e := range all {
-		if _, own := e.Env[workspaceVariable]; own || e.Workspace != "" || len(e.BackendConfig) > 0 {
-			continue
-		}
-		all[i].Env = map[string]settings.PerMode{workspaceVariable: {Plan: &c.Workspace}}
-		maps.Copy(all[i].Env, e.Env)
-	}
-	return all, warnings, err
 }
 
 // instanceSettings returns the effective settings of each stack in a scanned directory, whose path has no
