@@ -85,6 +85,7 @@ type StackResult struct {
 
 	OnlyHooks  bool   `json:"only_hooks,omitempty"`  // planned: no changes, but the apply runs a Terragrunt unit's hooks
 	SkipReason string `json:"skip_reason,omitempty"` // unchanged: why the stack was not planned
+	Workspace  string `json:"workspace,omitempty"`   // of the rollout's plan, if the user and not the settings selected it
 
 	Version  int           `json:"version,omitempty"` // in the record: the [Rollout.Version] that its apply produced
 	Log      string        `json:"log,omitempty"`     // its output log, relative to the root

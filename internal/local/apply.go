@@ -75,7 +75,7 @@ func (j *Job) applyAlone(ctx context.Context, o ApplyOptions) (api.Applied, erro
 		}
 	}
 	j.warnOfPendingDependencies(before)
-	partial := rollout.Unfinished(before) && saved.Warrant.Run != before.Run && rollout.IsPartial(saved.Warrant)
+	unrelated := rollout.CheckReplacement(before, saved.Warrant) != nil
 	after := before
 	if w := saved.Warrant; o.File == "" && w.Run != before.Run { // the details describe the plan that this one replaced
 		after = api.StackResult{Stack: before.Stack, Run: w.Run, Warrant: w.Seal, Summary: &w.Summary}
@@ -91,7 +91,7 @@ func (j *Job) applyAlone(ctx context.Context, o ApplyOptions) (api.Applied, erro
 		after = before
 	case err != nil:
 		after = j.driver.concludeStack(after, err)
-	case o.File != "" || partial || rollout.Destroys(saved.Warrant) != j.record.isDestroy():
+	case o.File != "" || unrelated || rollout.Destroys(saved.Warrant) != j.record.isDestroy():
 		// Only a complete saved plan in the rollout's direction stands in for the rollout's own (docs/guides/rollouts.md#resuming).
 		after = j.driver.concludeStack(after, problem.New(api.Stale, "a plan from outside the rollout was applied").WithHint("assize plan"))
 	default:

@@ -66,9 +66,9 @@ func (j *Job) Plan(ctx context.Context, o PlanOptions) (r PlanResult, err error)
 	})
 	switch {
 	case o.File != "":
-	case r.Saved && !rollout.IsPartial(r.Warrant):
+	case r.Saved:
 		j.recordReplan(r, err)
-	case !r.Saved && r.Voided && err != nil:
+	case r.Voided && err != nil:
 		j.recordLostPlan(r, err)
 	}
 	return r, err
@@ -84,6 +84,9 @@ func (j *Job) recordReplan(p PlanResult, denial error) {
 	defer record.close()
 	before, after := record.findResult(j.Key), p.stackResult()
 	if before.Status != api.StackFailed && before.Status != api.StackRefused || rollout.Destroys(p.Warrant) != record.isDestroy() {
+		return
+	}
+	if rollout.CheckReplacement(before, p.Warrant) != nil { // the rollout's apply reports it
 		return
 	}
 	// Even without changes, only its apply releases the stack's dependents.

@@ -176,7 +176,9 @@ func (p *planner) planStack(ctx context.Context, j *Job) (api.StackResult, error
 		p.changed[j.Key.String()] = true
 		p.pending.Add(s, planned.Plan, planned.Warrant.Binding.State)
 	}
-	return planned.stackResult(), err // of a plan that needs an override
+	result := planned.stackResult()
+	result.Workspace = workspace
+	return result, err // of a plan that needs an override
 }
 
 // deferStack postpones a stack's plan until the upstream stacks are applied.

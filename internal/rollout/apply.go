@@ -7,6 +7,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
@@ -50,15 +51,30 @@ func checkSaved(r *api.Rollout, last api.StackResult, saved api.Warrant) error {
 	if err := checkDirection(r, saved); err != nil {
 		return err
 	}
+	if err := CheckReplacement(last, saved); err != nil {
+		return err
+	}
 	switch {
 	case last.Status != "" && last.Run == "" && saved.Binding.Rollout != r.ID: // left over from before the rollout
 		return NoPlan(last)
-	case last.Status != "" && Unfinished(last) && saved.Run != last.Run && IsPartial(saved):
-		return problem.New(api.Stale, "its saved plan is targeted or refresh-only, so it cannot replace the rollout's plan").
-			WithHint("assize plan, without those options")
 	case saved.Run != last.Run && saved.Binding.Mode == "apply":
 		return problem.New(api.Stale, "its replan was interrupted before it was compared with the reviewed plan").
 			WithHint("assize plan")
+	}
+	return nil
+}
+
+// CheckReplacement refuses a separate plan that does not do the unfinished work of a rollout's own.
+func CheckReplacement(last api.StackResult, saved api.Warrant) error {
+	switch {
+	case last.Status == "" || !Unfinished(last) || saved.Run == last.Run:
+		return nil
+	case last.Workspace != "" && last.Workspace != saved.Binding.Workspace:
+		return problem.New(api.Stale, "its saved plan is for the workspace %q, but the rollout is for %q", saved.Binding.Workspace, last.Workspace).
+			WithHint("assize plan, with TF_WORKSPACE=%s", problem.ShellWord(last.Workspace))
+	case isPartial(saved):
+		return problem.New(api.Stale, "its saved plan is targeted or refresh-only, so it cannot replace the rollout's plan").
+			WithHint("assize plan, without those options; or name the stack to apply this plan alone")
 	}
 	return nil
 }
@@ -85,8 +101,8 @@ func CheckPredecessors(g stack.Graph, r *api.Rollout, k stack.Key) error {
 // Destroys reports whether a warrant is for a destroy plan.
 func Destroys(w api.Warrant) bool { return slices.Contains(w.Binding.Flags, "-destroy") }
 
-// IsPartial reports whether a warrant's plan may leave some of a stack's changes out.
-func IsPartial(w api.Warrant) bool {
+// isPartial reports whether a warrant's plan may leave some of a stack's changes out.
+func isPartial(w api.Warrant) bool {
 	return slices.ContainsFunc(w.Binding.Flags, func(flag string) bool {
 		return strings.HasPrefix(flag, "-target") || strings.HasPrefix(flag, "-exclude") || flag == "-refresh-only"
 	})
@@ -135,7 +151,11 @@ func NoPlan(last api.StackResult) error {
 			return problem.New(api.Conflict, none+"%s blocked it", last.Via).
 				WithHint("assize plan; to plan all blocked stacks at once, repeat the rollout's plan command")
 		}
-		return problem.New(api.Conflict, none+"%s", why).WithHint("assize plan")
+		hint := "assize plan"
+		if _, options, ok := strings.Cut(last.Hint, run.RepeatOptions); ok {
+			hint += run.RepeatOptions + options
+		}
+		return problem.New(api.Conflict, none+"%s", why).WithHint("%s", hint)
 	}
 	return problem.New(api.NotFound, "it has no saved plan").WithHint("assize plan")
 }

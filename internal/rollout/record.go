@@ -62,6 +62,7 @@ func Put(r *api.Rollout, result api.StackResult) {
 		i, r.Stacks = len(r.Stacks), append(r.Stacks, api.StackResult{})
 	}
 	result.Findings = nil
+	result.Workspace = cmp.Or(result.Workspace, r.Stacks[i].Workspace)
 	if result.Status == api.StackApplied {
 		previous := r.Stacks[i]
 		result.Summary, result.Version = cmp.Or(result.Summary, previous.Summary), cmp.Or(result.Version, previous.Version)

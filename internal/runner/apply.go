@@ -125,7 +125,7 @@ func (s *Stack) Apply(ctx context.Context, v *Saved, d gate.Decision) (*api.Stat
 	}
 	after, stateErr := s.stateAfterApply(ctx, v)
 	if err != nil {
-		return after, s.stateWriteError(s.addVariablesHint(applyEndedError(err, was, after), v.binding))
+		return after, s.stateWriteError(s.addOptionsHint(applyEndedError(err, was, after), v.binding))
 	}
 	if stateErr != nil {
 		return nil, nil // the apply succeeded even if the new serial is unknown

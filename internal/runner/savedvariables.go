@@ -70,9 +70,9 @@ func (s *Stack) RestoreVariables(b api.Binding, stored rootmodule.Values) error 
 	return nil
 }
 
-// addVariablesHint extends the advice to plan again with the variables that only the command
-// line gave. A new plan without them would revert their values.
-func (s *Stack) addVariablesHint(err *problem.Error, b api.Binding) error {
+// addOptionsHint extends the advice to plan again with the variables and the scope that only the
+// command line gave. A new plan without them would make other changes.
+func (s *Stack) addOptionsHint(err *problem.Error, b api.Binding) error {
 	var flags []string
 	for _, name := range slices.Sorted(maps.Keys(b.Values)) {
 		switch v := b.Values[name]; {
@@ -82,10 +82,27 @@ func (s *Stack) addVariablesHint(err *problem.Error, b api.Binding) error {
 			flags = append(flags, "--var-file "+v.File)
 		}
 	}
+	flags = append(slices.Compact(slices.Sorted(slices.Values(flags))), s.scopeOptions(b)...)
 	if len(flags) == 0 {
 		return err
 	}
-	return err.WithHint("%s; repeat its %s", err.Hint, strings.Join(slices.Compact(slices.Sorted(slices.Values(flags))), ", "))
+	return err.WithHint("%s", err.Hint+run.RepeatOptions+strings.Join(flags, ", "))
+}
+
+// scopeOptions returns the options and the variable without which a new plan would cover other resources.
+func (s *Stack) scopeOptions(b api.Binding) (options []string) {
+	for _, flag := range b.Flags {
+		if name, address, _ := strings.Cut(flag, "="); name == "-target" || name == "-exclude" {
+			options = append(options, "-"+name+" "+problem.ShellWord(address))
+		}
+	}
+	if len(options) > 0 && slices.Contains(b.Flags, "-destroy") {
+		options = append(options, "--destroy")
+	}
+	if name, fromVariable := s.ExternalWorkspace(); fromVariable {
+		options = append(options, workspaceVariable+"="+problem.ShellWord(name))
+	}
+	return options
 }
 
 // wasTemporary reports whether a plan's variable file was named on its command line and is gone.

@@ -109,7 +109,7 @@ func (g Graph) Find(text string) (Stack, error) {
 		return g.stacks[in[0]], nil
 	case len(in) == 1 && g.stacks[in[0]].Key.Instance == "":
 		return Stack{}, problem.New(api.NotFound, "stack %s not found", k).
-			WithHint("%s has no instances; to use its workspace, name it alone and set TF_WORKSPACE=%s", k.Path, k.Instance)
+			WithHint("%s has no instances; to use its workspace, name only the path and set TF_WORKSPACE=%s", k.Path, k.Instance)
 	}
 	return Stack{}, problem.New(api.NotFound, "stack %s not found", k).
 		WithHint("%s has %s", k.Path, g.formatNodes(in))
