@@ -104,6 +104,7 @@ func (s *Stack) Apply(ctx context.Context, v *Saved, d gate.Decision) (*api.Stat
 		v.started = true
 		return nil, session.Apply(ctx, v.copy, v.remote.Arguments...)
 	}
+	v.backUp()
 	if err := v.Claim(); err != nil {
 		return nil, err
 	}
@@ -124,6 +125,10 @@ func (s *Stack) Apply(ctx context.Context, v *Saved, d gate.Decision) (*api.Stat
 		return nil, nil
 	}
 	after, stateErr := s.stateAfterApply(ctx, v)
+	if err != nil && ctx.Err() == nil && s.lockWasHeld(v) && v.unclaim() {
+		return after, problem.New(api.Unavailable, "%w; nothing was applied", err).
+			WithHint("the plan is still saved; apply it again when the lock is released")
+	}
 	if err != nil {
 		return after, s.stateWriteError(s.addOptionsHint(applyEndedError(err, was, after), v.binding))
 	}

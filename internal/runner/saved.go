@@ -252,7 +252,7 @@ func copyFile(from, to string) (digest string, err error) {
 }
 
 // Claim consumes the saved plan: only one of several concurrent applies gets it, and a warrant under
-// which an apply has begun cannot be used again, however the apply ends
+// which an apply has begun cannot be used again, unless the state's lock stopped it
 // (docs/concepts/warrant.md#apply-steps).
 func (v *Saved) Claim() error {
 	if f, err := filelock.Open(v.warrant); err == nil {
