@@ -63,7 +63,7 @@ func (s *Stack) initialiseDirectory(ctx context.Context, locked bool) (err error
 		err = s.initInWorkspace(ctx, session, flags, locked)
 	}
 	if err == nil && workspace != "" && workspace != "default" {
-		err = session.Select(ctx, workspace, !locked)
+		s.createdWorkspace, err = session.Select(ctx, workspace, !locked)
 	}
 	if err == nil && !current {
 		s.markInitialised(flags)

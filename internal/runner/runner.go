@@ -65,6 +65,8 @@ type Stack struct {
 	inherited  []string // variables that keep the value in the saved plan
 	upgrade    bool     // the next init upgrades modules and providers
 
+	createdWorkspace bool // by the last init
+
 	ownSecrets []string // removed from that environment
 	log        *OutputLog
 	tool       toolSelection
@@ -211,6 +213,7 @@ func (s *Stack) runPlan(ctx context.Context, at stage, p *Planned) (err error) {
 		}
 		return explainCloudFailure(note(err), output)
 	}
+	p.Warnings = append(p.Warnings, s.newWorkspaceWarnings(p.Binding.State)...)
 	for _, w := range s.UnitWarnings() {
 		p.Warnings = append(p.Warnings, w.Summary+". "+w.Detail)
 	}

@@ -2,6 +2,7 @@ package runner
 
 import (
 	"cmp"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -40,6 +41,15 @@ func (s *Stack) ExternalWorkspace() (name string, fromVariable bool) {
 		return "", false
 	}
 	return name, variable != ""
+}
+
+// newWorkspaceWarnings reports a new workspace that only the stack's key names, because no
+// setting would catch a typo. The local backend creates it in init, without a state.
+func (s *Stack) newWorkspaceWarnings(state api.State) []string {
+	if !s.settings.WorkspaceFromKey() || !s.createdWorkspace && state.Lineage != "" {
+		return nil
+	}
+	return []string{fmt.Sprintf("the workspace %q is new; check its spelling", s.settings.Workspace)}
 }
 
 // checkImpliedWorkspace refuses to use the default workspace where the bare tool would use another.

@@ -1,7 +1,6 @@
 package settings
 
 import (
-	"fmt"
 	"maps"
 	"path"
 	"slices"
@@ -270,7 +269,15 @@ func ResolveKey(l Lookup, key stack.Key) (e Effective, warnings []string, err er
 	e, err = Resolve(l.Root, key.Path, l.Directory, in.Name, in.VarFile)
 	if err == nil && adHoc {
 		e.Workspace = in.Name
-		e.Origins["workspace"] = []string{fmt.Sprintf("the key %s", key)}
+		e.Origins["workspace"] = []string{keyOrigin + key.String()}
 	}
 	return e, warnings, err
+}
+
+const keyOrigin = "the key "
+
+// WorkspaceFromKey reports whether only the stack's key names the workspace.
+func (e Effective) WorkspaceFromKey() bool {
+	origins := e.Origins["workspace"]
+	return len(origins) == 1 && strings.HasPrefix(origins[0], keyOrigin)
 }

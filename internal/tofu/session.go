@@ -147,23 +147,24 @@ func (s *Session) InitLocked(ctx context.Context, flags ...string) error {
 
 // Select selects a workspace, creating a missing one if create is set. Output is shown only on
 // failure.
-func (s *Session) Select(ctx context.Context, name string, create bool) error {
+func (s *Session) Select(ctx context.Context, name string, create bool) (created bool, err error) {
 	operands := []string{name}
 	if create {
 		operands = []string{"-or-create", name}
 	}
 	args, err := s.commandArguments(ctx, "workspace select", operands...)
 	if err != nil {
-		return err
+		return false, err
 	}
 	defer s.Stopwatch.StartCommand(args[0])()
-	var stderr buffer
-	_, err = s.run(ctx, call{args: args, out: &stderr, err: &stderr})
+	var output buffer
+	_, err = s.run(ctx, call{args: args, out: &output, err: &output})
 	if err != nil {
-		s.recordFailure(args, stderr.held.Bytes())
-		s.printStderr(stderr.held.Bytes())
+		s.recordFailure(args, output.held.Bytes())
+		s.printStderr(output.held.Bytes())
+		return false, err
 	}
-	return err
+	return bytes.Contains(output.held.Bytes(), []byte("Created and switched to workspace")), nil
 }
 
 // lockFileName is the dependency lock file of both tools.
