@@ -24,6 +24,8 @@ type Rollout struct {
 	Kept []string `json:"kept,omitempty"`
 	// Incomplete is true if some configuration could not be read when the stacks were selected.
 	Incomplete bool `json:"incomplete,omitempty"`
+	// Discarded is true for a destroy that failed to plan, or was denied or declined. It has no stacks.
+	Discarded bool `json:"discarded,omitempty"`
 }
 
 // A RolloutKind is the operation that a rollout performs on its stacks.

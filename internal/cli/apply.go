@@ -169,8 +169,6 @@ func applyMany(cmd *cobra.Command, g *globals, c stackSelection, o applyOptions)
 		switch {
 		case finished && r.Incomplete():
 			return r.finishEmpty("The last rollout has nothing to apply, but " + incompleteRollout + ".")
-		case len(keys) == 0 && r.Repository.Config.Destroying:
-			return r.finishEmpty(emptyDestroy)
 		case len(keys) == 0:
 			return r.finishEmpty("The last rollout has no stacks; there is nothing to apply.")
 		case finished:

@@ -77,11 +77,8 @@ func runOverride(g *globals, o overrideOptions) error {
 		return err
 	}
 	saved, err := j.SavedRun(o.file)
-	if problem.Code(err) == api.NotFound && o.at.key == "" && o.file == "" {
-		if keys := awaitingOverride(j.Config.Root); len(keys) > 0 {
-			return problem.New(api.NotFound, "%w", err).
-				WithHint("name the stacks: assize override%s%s --justification TEXT", quoteAll(keys...), inDir(o.at.dir))
-		}
+	if problem.Code(err) == api.NotFound && o.file == "" {
+		return o.explainMissingPlan(j, err)
 	}
 	if err != nil {
 		return err
@@ -105,15 +102,27 @@ func followsPendingStacks(j *local.Job, w api.Warrant) bool {
 	return own.Run == w.Run && slices.ContainsFunc(last.Stacks, func(r api.StackResult) bool { return r.Wave < own.Wave && rollout.Unfinished(r) })
 }
 
-// awaitingOverride returns the stacks of the last rollout whose saved plan a policy has denied.
-func awaitingOverride(root string) (keys []string) {
-	last, _ := local.LastRollout(root) // without one, there are none
+// explainMissingPlan adds what the last rollout knows to the error for a stack without a saved plan.
+func (o overrideOptions) explainMissingPlan(j *local.Job, err error) error {
+	last, _ := local.LastRollout(j.Config.Root) // without one, the error stands
+	var waiting []string
 	for _, result := range last.Stacks {
 		if result.Exit == command.ExitPolicy && result.Warrant != "" && len(result.Upstream) == 0 {
-			keys = append(keys, result.Stack)
+			waiting = append(waiting, result.Stack)
 		}
 	}
-	return keys
+	explained := problem.New(api.NotFound, "%w", err)
+	switch own := rollout.Find(&last, j.Key); {
+	case o.at.key == "" && own.Status == "" && len(waiting) > 0:
+		return explained.WithHint("name the stacks: assize override%s%s --justification TEXT", quoteAll(waiting...), inDir(o.at.dir))
+	case own.Exit == command.ExitPolicy && own.Warrant == "":
+		return explained.WithHint("its last plan was not saved, and only soft-mandatory failures can be overridden: %s", own.Error)
+	case len(own.Upstream) > 0 && rollout.Unfinished(own):
+		return explained.WithHint("its plan is conditional; assize apply --all%s makes the plan to override", inDir(o.at.dir))
+	case last.Discarded:
+		return explained.WithHint("assize plan --destroy%s", o.at.commandArgs())
+	}
+	return err
 }
 
 // overrideMany overrides the saved plans of several stacks that need it, each on

@@ -39,7 +39,7 @@ func newStatusCmd(g *globals) *cobra.Command {
 				return problem.New(api.Invalid, "invalid --format %s", format).WithHint("use text or json")
 			}
 			r, err := g.showStatus(dir, format == "json")
-			if err == nil && detailed && slices.ContainsFunc(r.Stacks, rollout.Unfinished) {
+			if err == nil && detailed && (r.Discarded || r.Incomplete || slices.ContainsFunc(r.Stacks, rollout.Unfinished)) {
 				return &command.Exit{Code: command.ExitUnknown}
 			}
 			return err
@@ -126,8 +126,6 @@ func printStackHint(r *api.StackResult, kind api.RolloutKind, dir string) {
 	}
 }
 
-const emptyDestroy = "The last rollout is a destroy that was discarded or had no stacks. It replaced any earlier rollout; plan again to apply pending changes."
-
 const incompleteRollout = "stacks may be missing, because the plan could not read every directory; correct the errors and plan again"
 
 // nextStepHint returns the next command for the rollout as a whole.
@@ -143,8 +141,8 @@ func nextStepHint(r api.Rollout, dir string) string {
 		apply, plan = apply+" --all", plan+" --affected"
 	}
 	switch {
-	case r.Kind == api.RolloutDestroy && len(r.Stacks) == 0:
-		return emptyDestroy
+	case r.Discarded:
+		return "This is a destroy that was discarded, and it replaced any earlier rollout.\nNext: " + plan + inDir(dir)
 	case r.Incomplete && !slices.ContainsFunc(r.Stacks, rollout.Unfinished):
 		return "These stacks have finished, but " + incompleteRollout + "."
 	case !slices.ContainsFunc(r.Stacks, rollout.Unfinished):

@@ -68,7 +68,7 @@ func (j *Job) Plan(ctx context.Context, o PlanOptions) (r PlanResult, err error)
 	case o.File != "":
 	case r.Saved:
 		j.recordReplan(r, err)
-	case r.Voided && err != nil:
+	case err != nil:
 		j.recordLostPlan(r, err)
 	}
 	return r, err
@@ -100,7 +100,7 @@ func (j *Job) recordReplan(p PlanResult, denial error) {
 	}
 }
 
-// recordLostPlan records why a stack of the last rollout no longer has a saved plan.
+// recordLostPlan records why a stack of the last rollout has no saved plan now.
 func (j *Job) recordLostPlan(p PlanResult, cause error) {
 	record, _ := j.openOwnRecord() // if it is busy, the next apply still finds no plan
 	if record == nil {
@@ -108,7 +108,8 @@ func (j *Job) recordLostPlan(p PlanResult, cause error) {
 	}
 	defer record.close()
 	before := record.findResult(j.Key)
-	if !rollout.Unfinished(before) {
+	failedToPlan := before.Run == "" && (before.Status == api.StackFailed || before.Status == api.StackRefused)
+	if !rollout.Unfinished(before) || !p.Voided && !failedToPlan {
 		return
 	}
 	result := p.stackResult()

@@ -30,6 +30,9 @@ func (r *Rollout) Resume(patterns []string) (keys []stack.Key, err error) {
 	if len(patterns) > 0 {
 		return r.Repository.Select(patterns)
 	}
+	if r.record.state.Discarded {
+		return nil, problem.New(api.Stale, "the last rollout is a destroy that was discarded, and it replaced any earlier rollout").WithHint("assize plan")
+	}
 	for _, result := range r.record.state.Stacks {
 		k, err := stack.ParseKey(result.Stack)
 		if err != nil {

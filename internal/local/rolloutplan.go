@@ -76,7 +76,10 @@ func (r *Rollout) Discard(keys []stack.Key) (warnings []string, err error) {
 	if err != nil {
 		return warnings, err
 	}
-	return warnings, r.record.update(func(all *api.Rollout) { *all = r.newRecord(all.Kind) })
+	return warnings, r.record.update(func(all *api.Rollout) {
+		*all = r.newRecord(all.Kind)
+		all.Discarded = true
+	})
 }
 
 // voidPlans removes as many saved plans as it can, and returns the first failure. The warnings
