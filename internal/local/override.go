@@ -49,7 +49,54 @@ func (j *Job) Override(r run.Run, o OverrideOptions) ([]api.Override, error) {
 	if data, err = gate.EncodeOverrides(doc); err != nil {
 		return nil, err
 	}
-	return doc.Overrides, j.Stack.SaveOverride(file, data)
+	if err := j.Stack.SaveOverride(file, data); err != nil {
+		return nil, err
+	}
+	if o.File == "" && o.PlanFile == "" && j.hasOverrides(r, ApplyOptions{}) {
+		j.recordOverride(r, o.Expires)
+	}
+	return doc.Overrides, nil
+}
+
+// recordOverride replaces the last rollout's request for an override. The stack stays refused
+// until it is applied, because the override can expire.
+func (j *Job) recordOverride(r run.Run, expires time.Time) {
+	record, _ := j.openOwnRecord() // if it is busy, the next apply still finds the override
+	if record == nil {
+		return
+	}
+	defer record.close()
+	result := record.findResult(j.Key)
+	if result.Status != api.StackRefused || result.Run != r.Warrant.Run {
+		return
+	}
+	result.Hint = "it is overridden until " + expires.UTC().Format(time.RFC3339) + "; assize apply"
+	if err := record.putResult(result); err != nil {
+		j.warn("assize status will not show this override: " + err.Error())
+	}
+}
+
+// hasOverrides reports whether each soft failure of a saved plan has an unexpired override.
+// It is a forecast: only the gate decides.
+func (j *Job) hasOverrides(r run.Run, o ApplyOptions) bool {
+	failures := r.SoftFailures()
+	if len(failures) == 0 {
+		return true
+	}
+	var noSecrets input.Canaries // nothing is printed
+	overrides, err := j.readOverrides(o, noSecrets)
+	if err != nil {
+		return false
+	}
+	for _, failure := range failures {
+		covers := func(override api.Override) bool {
+			return override.Run == r.Warrant.Run && override.Result == failure.Digest && !gate.Ended(override, j.driver.Now())
+		}
+		if !slices.ContainsFunc(overrides, covers) {
+			return false
+		}
+	}
+	return true
 }
 
 // overridesSpent reports whether data holds only overrides that have expired or, if runID is

@@ -146,9 +146,7 @@ func (r *Rollout) readSavedPlans(keys []stack.Key, o ApplyOptions) applyStart {
 		ready := false
 		if j, err := r.Driver.Open(r.Repository.Config, k, settings.Apply); err == nil {
 			if saved, err := j.SavedRun(""); err == nil {
-				start.checksums[k] = saved.Warrant.Seal
-				_, missing := os.Stat(j.Stack.OverrideFile(""))
-				ready = len(saved.SoftFailures()) == 0 || len(o.Overrides) > 0 || missing == nil
+				start.checksums[k], ready = saved.Warrant.Seal, j.hasOverrides(saved, o)
 			}
 		}
 		if last := r.record.findResult(k); !ready && rollout.Unfinished(last) && last.Deferred == nil {
@@ -161,6 +159,10 @@ func (r *Rollout) readSavedPlans(keys []stack.Key, o ApplyOptions) applyStart {
 // applyStack takes the stack's next step.
 func (r *Rollout) applyStack(ctx context.Context, j *Job, o ApplyOptions, start applyStart) (api.StackResult, error) {
 	last := r.record.findResult(j.Key)
+	if now, _ := j.Stack.ExternalWorkspace(); last.Workspace != "" && last.Workspace != now && rollout.Unfinished(last) {
+		return last, problem.New(api.Stale, "the workspace is %q, and the rollout was planned in %q", cmp.Or(now, "default"), last.Workspace).
+			WithHint("apply again with TF_WORKSPACE=%s", problem.ShellWord(last.Workspace))
+	}
 	var warrant *api.Warrant
 	saved, unreadable := j.SavedRun("")
 	if unreadable == nil {

@@ -66,7 +66,7 @@ func (r *Rollout) Plan(ctx context.Context, keys []stack.Key, o PlanOptions) (ap
 		}
 		defer p.provider.Close()
 	}
-	return r.executeTask(ctx, task{kind: kind, mode: settings.Plan, keys: keys, work: p.planStack, review: func(results []api.StackResult) { r.checkEdges(p.observed, p.pending, results) }})
+	return r.executeTask(ctx, task{kind: kind, mode: settings.Plan, keys: keys, work: p.planInWorkspace, review: func(results []api.StackResult) { r.checkEdges(p.observed, p.pending, results) }})
 }
 
 // Discard removes the stacks' saved plans and empties the record. It returns warnings about
@@ -127,6 +127,17 @@ type planner struct {
 	observed map[stack.Key]stack.Observed
 }
 
+// planInWorkspace is planStack, and records a workspace that the apply will need again.
+func (p *planner) planInWorkspace(ctx context.Context, j *Job) (api.StackResult, error) {
+	workspace, fromVariable := j.Stack.ExternalWorkspace()
+	if workspace != "" && !fromVariable && len(p.keys) > 1 {
+		j.warn(fmt.Sprintf("it uses the workspace %q, which is selected in its directory; TF_WORKSPACE selects one for all stacks", workspace))
+	}
+	result, err := p.planStack(ctx, j)
+	result.Workspace = workspace
+	return result, err
+}
+
 func (p *planner) planStack(ctx context.Context, j *Job) (api.StackResult, error) {
 	o := p.options
 	dir, reading, err := p.stateReads(ctx, j)
@@ -167,10 +178,6 @@ func (p *planner) planStack(ctx context.Context, j *Job) (api.StackResult, error
 	if err != nil && !planned.Saved {
 		return planned.stackResult(), err
 	}
-	workspace, fromVariable := j.Stack.ExternalWorkspace()
-	if workspace != "" && !fromVariable && len(p.keys) > 1 {
-		j.warn(fmt.Sprintf("it uses the workspace %q, which is selected in its directory; TF_WORKSPACE selects one for all stacks", workspace))
-	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.observed[j.Key] = planned.states
@@ -179,9 +186,7 @@ func (p *planner) planStack(ctx context.Context, j *Job) (api.StackResult, error
 		p.changed[j.Key.String()] = true
 		p.pending.Add(s, planned.Plan, planned.Warrant.Binding.State)
 	}
-	result := planned.stackResult()
-	result.Workspace = workspace
-	return result, err // of a plan that needs an override
+	return planned.stackResult(), err // of a plan that needs an override
 }
 
 // deferStack postpones a stack's plan until the upstream stacks are applied.
