@@ -31,7 +31,7 @@ func (r *Rollout) Resume(patterns []string) (keys []stack.Key, err error) {
 		return r.Repository.Select(patterns)
 	}
 	if r.record.state.Discarded {
-		return nil, problem.New(api.Stale, "the last rollout is a destroy that was discarded, and it replaced any earlier rollout").WithHint("assize plan")
+		return nil, problem.New(api.Stale, "the last rollout is a destroy that was discarded, and it replaced any earlier rollout").WithHint("plan the earlier rollout again, or the destroy with --destroy")
 	}
 	for _, result := range r.record.state.Stacks {
 		k, err := stack.ParseKey(result.Stack)

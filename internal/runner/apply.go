@@ -5,8 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 	"time"
 
 	"github.com/assize-iac/assize/api"
@@ -112,7 +110,9 @@ func (s *Stack) Apply(ctx context.Context, v *Saved, d gate.Decision) (*api.Stat
 	v.started = true
 	session.Relay = s.log.relaySettings()
 	note := s.annotateDiagnostics(&session)
+	stopWatching := s.watchErroredState()
 	err = note(applySaved(ctx, session, v, d.Warrant().Summary))
+	stopWatching()
 	flush()
 	defer s.FinishUnit(ctx, err) // last, because a hook may close the way to the state
 	if err != nil && ctx.Err() != nil {
@@ -184,43 +184,6 @@ func applyEndedError(err error, was api.State, after *api.State) *problem.Error 
 		hint += "; " + problem.Hint(err)
 	}
 	return problem.New(api.Unavailable, "%w; %s", err, known).WithHint("%s", hint)
-}
-
-// erroredName is the file in which the tool saves a state that it could not write.
-const erroredName = "errored.tfstate"
-
-// stateWriteError reports an unwritten state first, because it could be lost: the state read afterwards
-// lacks the resources that the tool created.
-func (s *Stack) stateWriteError(err error) error {
-	if !s.hasErroredState() {
-		return err
-	}
-	return problem.New(api.Unavailable, "%w; the tool could not write the state and has left it in %s", err, erroredName).
-		WithHint("%s", s.pushHint())
-}
-
-// refuseErrored refuses to continue while an unwritten state exists, since its resources would be
-// created twice.
-func (s *Stack) refuseErrored() error {
-	if !s.hasErroredState() {
-		return nil
-	}
-	return problem.New(api.Conflict, "%s contains changes that an earlier apply could not write to the state", erroredName).
-		WithHint("%s", s.pushHint())
-}
-
-// hasErroredState reports whether an unwritten state exists, assuming so if that cannot be checked.
-func (s *Stack) hasErroredState() bool {
-	_, err := os.Lstat(s.resolvePath(erroredName))
-	return !errors.Is(err, fs.ErrNotExist)
-}
-
-func (s *Stack) pushHint() string {
-	file := "that file"
-	if s.unit != nil { // it is in Terragrunt's cache
-		file = s.fromUsersDir(s.resolvePath(erroredName))
-	}
-	return fmt.Sprintf("before anything else: `%s state push %s`, and remove %s once it has worked", s.Session.UserCommand(), erroredName, file)
 }
 
 // formatSerial formats the serial, omitting it if there is no state so that 0 is not misread.

@@ -105,11 +105,13 @@ func (s *Stack) recordLocalBackend() error {
 	return WriteFile(record, []byte(defaultLocalRecord))
 }
 
-// UnlockCommand returns the shell command that releases a lock of this stack's state, from any directory.
-func (s *Stack) UnlockCommand() string {
-	return fmt.Sprintf("TF_DATA_DIR=%s %s -chdir=%s force-unlock LOCK_ID",
-		problem.ShellWord(s.Session.DataDir()), s.Session.Tool.Name, problem.ShellWord(s.Session.Dir))
+// instanceCommand returns the start of a shell command that runs the tool on this instance's state, from any directory.
+func (s *Stack) instanceCommand() string {
+	return fmt.Sprintf("TF_DATA_DIR=%s %s -chdir=%s", problem.ShellWord(s.Session.DataDir()), s.Session.Tool.Name, problem.ShellWord(s.Session.Dir))
 }
+
+// UnlockCommand returns the shell command that releases a lock of this instance's state.
+func (s *Stack) UnlockCommand() string { return s.instanceCommand() + " force-unlock LOCK_ID" }
 
 // checkStateIsDurable refuses to keep the state of a specification in its private directory, which may be
 // removed at any time (docs/guides/spec.md#backend). It checks the backend record, so it covers a

@@ -1,0 +1,105 @@
+package runner
+
+import (
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+)
+
+// erroredName is the file in which the tool saves a state that it could not write.
+const erroredName = "errored.tfstate"
+
+// erroredPattern matches the names that [Stack.watchErroredState] gives that file.
+const erroredPattern = "errored.instance-*.tfstate"
+
+// erroredInterval is how soon the file is renamed. Two tools that create it within this time still share it.
+const erroredInterval = 5 * time.Millisecond
+
+// watchErroredState gives the tool's errored.tfstate a unique name as soon as it appears, until stop
+// is called. Instances share a directory and often a backend, so in an outage they would overwrite
+// each other's only copy. A tool that is still writing keeps its open file.
+func (s *Stack) watchErroredState() (stop func()) {
+	if !s.sharesDirectory() {
+		return func() {}
+	}
+	rename := func() {
+		name := strings.Replace(erroredPattern, "*", strings.ToLower(rand.Text()[:8]), 1)
+		_ = os.Rename(s.resolvePath(erroredName), s.resolvePath(name)) // it rarely exists
+	}
+	done := make(chan struct{})
+	var watching sync.WaitGroup
+	watching.Go(func() {
+		ticker := time.NewTicker(erroredInterval)
+		defer ticker.Stop()
+		for {
+			select {
+			case <-ticker.C:
+				rename()
+			case <-done:
+				rename()
+				return
+			}
+		}
+	})
+	return func() {
+		close(done)
+		watching.Wait()
+	}
+}
+
+func (s *Stack) sharesDirectory() bool { return s.settings.Instance != "" && s.unit == nil }
+
+// erroredFiles returns the unwritten states, and assumes one if that cannot be checked.
+func (s *Stack) erroredFiles() (names []string) {
+	if _, err := os.Lstat(s.resolvePath(erroredName)); !errors.Is(err, fs.ErrNotExist) {
+		names = append(names, erroredName)
+	}
+	renamed, _ := fs.Glob(os.DirFS(s.Session.Dir), erroredPattern) // the pattern is valid
+	return append(names, renamed...)
+}
+
+// stateWriteError reports an unwritten state first, because it could be lost: the state read afterwards
+// lacks the resources that the tool created.
+func (s *Stack) stateWriteError(err error) error {
+	files := s.erroredFiles()
+	if len(files) == 0 {
+		return err
+	}
+	what := "the state"
+	if s.sharesDirectory() {
+		what = "the state of this or another instance"
+	}
+	return problem.New(api.Unavailable, "%w; the tool could not write %s and has left it in %s", err, what, strings.Join(files, " or ")).
+		WithHint("%s", s.pushHint(files))
+}
+
+// refuseErrored refuses to continue while an unwritten state exists, since its resources would be
+// created twice.
+func (s *Stack) refuseErrored() error {
+	files := s.erroredFiles()
+	if len(files) == 0 {
+		return nil
+	}
+	return problem.New(api.Conflict, "%s contains changes that an earlier apply could not write to the state", files[0]).
+		WithHint("%s", s.pushHint(files))
+}
+
+func (s *Stack) pushHint(files []string) string {
+	if s.sharesDirectory() {
+		return fmt.Sprintf("before anything else: see which instance's resources are in %s; for those of %s, run `%s state push FILE`, and remove the file once it has worked",
+			strings.Join(files, " and "), s.keyString(), s.instanceCommand())
+	}
+	file := "that file"
+	if s.unit != nil { // it is in Terragrunt's cache
+		file = s.fromUsersDir(s.resolvePath(files[0]))
+	}
+	return fmt.Sprintf("before anything else: `%s state push %s`, and remove %s once it has worked", s.Session.UserCommand(), files[0], file)
+}
