@@ -87,7 +87,7 @@ func runOverride(g *globals, o overrideOptions) error {
 		return err
 	}
 	next := applyCommandLine(o.file, o.at, o.out)
-	if o.out == "" && followsPendingStacks(j, saved.Warrant) {
+	if o.out == "" && sharesPendingRollout(j, saved.Warrant) {
 		next = "assize apply --all" + inDir(o.at.dir)
 	}
 	fmt.Fprintf(g.Out, "Next: %s\n", next)
@@ -95,11 +95,11 @@ func runOverride(g *globals, o overrideOptions) error {
 	return nil
 }
 
-// followsPendingStacks reports whether a plan belongs to the last rollout, and an earlier wave is unfinished.
-func followsPendingStacks(j *local.Job, w api.Warrant) bool {
+// sharesPendingRollout reports whether a plan belongs to the last rollout, and another of its stacks is unfinished.
+func sharesPendingRollout(j *local.Job, w api.Warrant) bool {
 	last, _ := local.LastRollout(j.Config.Root) // without one, there are none
 	own := rollout.Find(&last, j.Key)
-	return own.Run == w.Run && slices.ContainsFunc(last.Stacks, func(r api.StackResult) bool { return r.Wave < own.Wave && rollout.Unfinished(r) })
+	return own.Run == w.Run && slices.ContainsFunc(last.Stacks, func(r api.StackResult) bool { return r.Stack != own.Stack && rollout.Unfinished(r) })
 }
 
 // explainMissingPlan adds what the last rollout knows to the error for a stack without a saved plan.
