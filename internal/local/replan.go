@@ -29,7 +29,16 @@ func (j *Job) replanStack(ctx context.Context, reviewed *plan.Plan, inputs api.B
 		return cmp.Or(j.Stack.Recheck(inputs, p.Binding), run.CompareVariables(reviewed, p.Plan, j.setPerMode))
 	}
 	options.verified = &inputs
+	backup, err := j.Stack.BackUpPlan()
+	if err != nil {
+		return j.record.findResult(j.Key), err
+	}
+	defer backup.Close()
 	planned, err := j.planStack(ctx, options)
+	if err != nil && j.Stack.LockWasHeld() && backup.Restore() {
+		return j.record.findResult(j.Key), problem.New(problem.Code(err), "%w", err).
+			WithHint("the reviewed plan is kept; apply again when the lock is released")
+	}
 	r := planned.stackResult()
 	if !planned.Saved {
 		return r, err
@@ -61,8 +70,8 @@ func (j *Job) planDeferred(ctx context.Context, last api.StackResult, o ApplyOpt
 	}
 	options.deferred = last.Deferred
 	planned, err := j.planStack(ctx, options)
-	if planned.Plan == nil && problem.Code(err) == api.Refused {
-		return last, err // still deferred, so that the next apply can supply a missing variable
+	if planned.Plan == nil && (problem.Code(err) == api.Refused || j.Stack.LockWasHeld()) {
+		return last, err // still deferred, so that the next apply can supply a missing variable or get the lock
 	}
 	if err == nil && planned.NeedsApply() {
 		err = problem.New(api.Refused, "this deferred stack is now planned and needs confirmation").

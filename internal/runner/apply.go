@@ -102,7 +102,7 @@ func (s *Stack) Apply(ctx context.Context, v *Saved, d gate.Decision) (*api.Stat
 		v.started = true
 		return nil, session.Apply(ctx, v.copy, v.remote.Arguments...)
 	}
-	v.backUp()
+	backup := newPlanBackup(v.private, v.plan, v.beside, v.warrant) // closed with v
 	if err := v.Claim(); err != nil {
 		return nil, err
 	}
@@ -125,7 +125,7 @@ func (s *Stack) Apply(ctx context.Context, v *Saved, d gate.Decision) (*api.Stat
 		return nil, nil
 	}
 	after, stateErr := s.stateAfterApply(ctx, v)
-	if err != nil && ctx.Err() == nil && s.lockWasHeld(v) && v.unclaim() {
+	if err != nil && ctx.Err() == nil && s.LockWasHeld() && cloudRunID(v.copy) == "" && backup.Restore() {
 		return after, problem.New(api.Unavailable, "%w; nothing was applied", err).
 			WithHint("the plan is still saved; apply it again when the lock is released")
 	}

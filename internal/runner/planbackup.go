@@ -1,0 +1,62 @@
+package runner
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+
+	"github.com/assize-iac/assize/internal/diagnostic"
+)
+
+// A PlanBackup holds links to the files of a saved or conditional plan, so that the plan can be
+// given back if the state's lock stops the tool before it begins. It is empty on a file system without links.
+type PlanBackup struct {
+	files   []string // the plan first and the warrant last
+	private *privateDir
+}
+
+func newPlanBackup(private *privateDir, plan string, companions []string, warrant string) *PlanBackup {
+	b := &PlanBackup{files: slices.Concat([]string{plan}, companions, []string{warrant}), private: private}
+	for i, path := range b.files {
+		_ = os.Link(path, b.linkPath(i)) // most do not exist
+	}
+	return b
+}
+
+// BackUpPlan backs up the stack's default plan before it is replaced. The caller closes the result.
+func (s *Stack) BackUpPlan() (*PlanBackup, error) {
+	private, err := s.newPrivate()
+	if err != nil {
+		return nil, err
+	}
+	plan, warrant := s.Files("")
+	return newPlanBackup(private, plan, s.companionFiles(""), warrant), nil
+}
+
+// Close removes the links.
+func (b *PlanBackup) Close() { b.private.close() }
+
+func (b *PlanBackup) linkPath(i int) string {
+	return filepath.Join(b.private.path, "backup-"+strconv.Itoa(i))
+}
+
+// Restore puts the files back and reports whether it did. It never replaces a newer plan's.
+func (b *PlanBackup) Restore() (restored bool) {
+	for i, path := range b.files {
+		if !pathExists(b.linkPath(i)) {
+			continue
+		}
+		if os.Link(b.linkPath(i), path) != nil {
+			return false
+		}
+		restored = true
+	}
+	return restored
+}
+
+// LockWasHeld reports whether the tool ended on the state's lock before any change.
+func (s *Stack) LockWasHeld() bool {
+	r := s.Session.Recorder
+	return r != nil && r.Progress.Empty() && slices.ContainsFunc(r.Report.Errors(), diagnostic.IsLockConflict)
+}
