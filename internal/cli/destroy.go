@@ -99,6 +99,9 @@ func (r *rolloutCommand) destroyStacks(ctx context.Context, o destroyOptions) er
 	r.continues = true
 	planned, err := r.planStacks(ctx, keys, o.plan)
 	r.continues = false
+	if err != nil && len(keys) > 0 && len(planned.Stacks) == 0 { // refused before it replaced the last rollout
+		return err
+	}
 	finishScan := func() error {
 		g.summarizeScanProblems(r.Repository.Scan.Problems)
 		return g.finishScan(r.Repository, nil)

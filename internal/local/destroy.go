@@ -1,6 +1,7 @@
 package local
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -65,6 +66,29 @@ func (r *Rollout) findOrdinaryPlan() (ordinary string, replanned []stack.Key) {
 func abandonedDestroyError(kept string) error {
 	return problem.New(api.Stale, "the last rollout is a destroy, but %s has since been planned without --destroy", kept).
 		WithHint("to continue the destroy, first run assize plan --destroy %s; to drop it, plan another rollout", kept)
+}
+
+// checkOneWorkspace refuses a destroy whose directories have selected different workspaces. A
+// leftover selection would destroy another environment, or pass for a destroyed dependent.
+func (r *Rollout) checkOneWorkspace(keys []stack.Key) error {
+	var first stack.Key
+	var expected string
+	for _, k := range keys {
+		j, err := r.Driver.Open(r.Repository.Config, k, settings.Plan)
+		if err != nil || j.Stack.ConfiguresWorkspace() { // its plan reports the error
+			continue
+		}
+		name, _ := j.Stack.ExternalWorkspace()
+		name = cmp.Or(name, "default")
+		if expected == "" {
+			first, expected = k, name
+		}
+		if name != expected {
+			return problem.New(api.Conflict, "%s has selected the workspace %q, and %s has selected %q", first, expected, k, name).
+				WithHint("set TF_WORKSPACE to the one to destroy, or set workspace in each stack's .assize.yaml")
+		}
+	}
+	return nil
 }
 
 // incompleteDestroyError keeps a destroy from starting when it is known that it cannot finish.

@@ -36,6 +36,11 @@ func (r *Rollout) Plan(ctx context.Context, keys []stack.Key, o PlanOptions) (ap
 		kind = api.RolloutDestroy
 	}
 	started := r.newRecord(kind)
+	if o.Flags.Destroy {
+		if err := r.checkOneWorkspace(keys); err != nil {
+			return started, err
+		}
+	}
 	started.Incomplete = len(r.Repository.Scan.Problems) > 0
 	warnings, err := r.voidPlans(r.pendingDestroys())
 	r.Repository.Warnings = append(r.Repository.Warnings, warnings...)

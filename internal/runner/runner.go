@@ -213,7 +213,7 @@ func (s *Stack) runPlan(ctx context.Context, at stage, p *Planned) (err error) {
 		}
 		return explainCloudFailure(note(err), output)
 	}
-	p.Warnings = append(p.Warnings, s.newWorkspaceWarnings(p.Binding.State)...)
+	p.Warnings = append(p.Warnings, s.newWorkspaceWarnings(p.Binding)...)
 	for _, w := range s.UnitWarnings() {
 		p.Warnings = append(p.Warnings, w.Summary+". "+w.Detail)
 	}

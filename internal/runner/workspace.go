@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/assize-iac/assize/api"
@@ -29,10 +30,16 @@ func (s *Stack) usersSelection() string {
 	return strings.TrimSpace(string(data))
 }
 
+// ConfiguresWorkspace reports whether the settings select the stack's workspace.
+func (s *Stack) ConfiguresWorkspace() bool {
+	_, own := s.settings.Env[workspaceVariable]
+	return own || s.selectedWorkspace() != ""
+}
+
 // ExternalWorkspace returns the stack's workspace if the user's TF_WORKSPACE or the tool's
 // "workspace select" chooses it instead of the settings, and "" for the default one.
 func (s *Stack) ExternalWorkspace() (name string, fromVariable bool) {
-	if _, own := s.settings.Env[workspaceVariable]; own || s.selectedWorkspace() != "" {
+	if s.ConfiguresWorkspace() {
 		return "", false
 	}
 	variable := s.Session.Tool.Getenv(workspaceVariable)
@@ -43,13 +50,15 @@ func (s *Stack) ExternalWorkspace() (name string, fromVariable bool) {
 	return name, variable != ""
 }
 
-// newWorkspaceWarnings reports a new workspace that only the stack's key names, because no
-// setting would catch a typo. The local backend creates it in init, without a state.
-func (s *Stack) newWorkspaceWarnings(state api.State) []string {
-	if !s.settings.WorkspaceFromKey() || !s.createdWorkspace && state.Lineage != "" {
+// newWorkspaceWarnings reports a new workspace that the stack's key names, or TF_WORKSPACE in a
+// destroy, because no setting would catch a typo. The local backend creates it in init, without a state.
+func (s *Stack) newWorkspaceWarnings(b api.Binding) []string {
+	_, fromVariable := s.ExternalWorkspace()
+	unchecked := s.settings.WorkspaceFromKey() || fromVariable && slices.Contains(b.Flags, "-destroy")
+	if !unchecked || !s.createdWorkspace && b.State.Lineage != "" {
 		return nil
 	}
-	return []string{fmt.Sprintf("the workspace %q is new; check its spelling", s.settings.Workspace)}
+	return []string{fmt.Sprintf("the workspace %q is new; check its spelling", b.Workspace)}
 }
 
 // checkImpliedWorkspace refuses to use the default workspace where the bare tool would use another.
