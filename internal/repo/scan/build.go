@@ -178,7 +178,9 @@ func (s *scanner) buildInstance(dir string, e settings.Effective, b *stackBuild)
 		s.evaluateStack(d, tool, own.run.workspace, &strict).addFallbacks(st.PartialReads)
 	}
 	if len(st.Reads) > 0 && !s.External.isEmpty() {
-		st.OtherReads = s.readsWithExternalValues(s.evaluateStack(d, tool, own.run.workspace, given), st.PartialReads)
+		open := *given
+		open.noDefaults = open.noDefaults || s.External.Defaults
+		st.OtherReads = s.readsWithExternalValues(s.evaluateStack(d, tool, own.run.workspace, &open), st.PartialReads)
 	}
 	if d.spec != nil {
 		st.Calls = slices.Concat(st.Calls, d.spec.calls)

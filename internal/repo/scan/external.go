@@ -19,6 +19,7 @@ type External struct {
 	VarFiles  []string // relative to each stack, or absolute
 	Files     []string // likewise, for other options that name a file
 	Unknown   bool     // any variable may be set
+	Defaults  bool     // any variable that the repository leaves at its default may be set
 }
 
 // AddEnvironment adds the inputs of an environment variable. root is the absolute path
@@ -67,7 +68,9 @@ func virtualPath(root, name string) string {
 	return name
 }
 
-func (x External) isEmpty() bool { return !x.Unknown && len(x.Variables)+len(x.VarFiles) == 0 }
+func (x External) isEmpty() bool {
+	return !x.Unknown && !x.Defaults && len(x.Variables)+len(x.VarFiles) == 0
+}
 
 // readsWithExternalValues returns the state reads of sc that become uncertain if external
 // inputs replace the repository's values, apart from those that are uncertain anyway.
