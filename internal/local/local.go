@@ -165,14 +165,25 @@ func (j *Job) runLogged(work func() error) (string, error) {
 	} else if quote := j.report.Quote(); quote != "" && !errors.Is(err, tofu.ErrInterrupted) {
 		err = fmt.Errorf("%w: %s", err, quote)
 	}
-	if j.Key.Instance != "" && slices.ContainsFunc(j.report.Diagnostics, diagnostic.IsLockConflict) {
-		// In the stack's directory, the tool alone does not find an instance's backend.
-		j.warn("if the state lock's holder has ended, release the lock with: " + j.Stack.UnlockCommand())
-	}
+	j.addUnlockHint(err)
 	if failed != nil {
 		j.warn("cannot write the output log: " + failed.Error())
 	}
 	return filepath.ToSlash(strings.TrimPrefix(file, j.Config.Root+string(filepath.Separator))), err
+}
+
+// addUnlockHint extends the hint of an instance's lock conflict. In the stack's directory, the tool
+// alone does not find an instance's backend.
+func (j *Job) addUnlockHint(err error) {
+	e, ok := errors.AsType[*problem.Error](err)
+	i := slices.IndexFunc(j.report.Diagnostics, diagnostic.IsLockConflict)
+	if !ok || i < 0 || j.Key.Instance == "" {
+		return
+	}
+	if e.Hint != "" {
+		e.Hint += "; "
+	}
+	e.Hint += "if the lock's holder has ended, release it with: " + j.Stack.UnlockCommand(diagnostic.LockID(j.report.Diagnostics[i]))
 }
 
 // A policySnapshot is the result of [repo.LoadPolicies].

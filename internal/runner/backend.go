@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
@@ -111,7 +112,10 @@ func (s *Stack) instanceCommand() string {
 }
 
 // UnlockCommand returns the shell command that releases a lock of this instance's state.
-func (s *Stack) UnlockCommand() string { return s.instanceCommand() + " force-unlock LOCK_ID" }
+// id is "" if it is not known.
+func (s *Stack) UnlockCommand(id string) string {
+	return s.instanceCommand() + " force-unlock " + cmp.Or(id, "LOCK_ID")
+}
 
 // checkStateIsDurable refuses to keep the state of a specification in its private directory, which may be
 // removed at any time (docs/guides/spec.md#backend). It checks the backend record, so it covers a
