@@ -211,7 +211,11 @@ func ChangeCounts(s api.Summary) string {
 func (r *row) findingsText() string {
 	var parts []string
 	if r.Denied > 0 {
-		parts = append(parts, fmt.Sprintf("%d denied", r.Denied))
+		text := fmt.Sprintf("%d denied", r.Denied)
+		if r.Status == api.StackApplied {
+			text += " (overridden or advisory)"
+		}
+		parts = append(parts, text)
 	}
 	if r.Warned > 0 {
 		parts = append(parts, page.Plural(r.Warned, "warning"))
