@@ -67,6 +67,11 @@ func (g *globals) showStatus(dir string, json bool) (api.Rollout, error) {
 	if busy {
 		report.Problem(g.Err, "warning", "another assize process is running this rollout; these are its results so far")
 	}
+	if !json && !busy {
+		for _, k := range local.PlannedAgain(cfg.Root, r) {
+			g.printWarnings(fmt.Sprintf("%s has a newer saved plan, which this status does not show; to apply it, run assize apply%s", k, stackRef{dir, k.String()}.commandArgs()))
+		}
+	}
 	if json {
 		err = page.JSON(g.Out, r)
 	} else {

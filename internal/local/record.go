@@ -121,6 +121,12 @@ func (r *record) nextStep(g stack.Graph, k stack.Key, saved *api.Warrant, replan
 	return rollout.NextStep(g, &r.state, k, saved, replan)
 }
 
+func (r *record) standsApart(last api.StackResult, saved api.Warrant) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return rollout.StandsApart(&r.state, last, saved)
+}
+
 // update changes the record and writes it atomically.
 func (r *record) update(change func(*api.Rollout)) error {
 	r.mu.Lock()

@@ -33,6 +33,7 @@ type Rollout struct {
 	Observer   Observer
 
 	record *record
+	named  bool // the apply has arguments
 }
 
 // An Observer presents a rollout.

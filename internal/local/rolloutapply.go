@@ -28,6 +28,7 @@ func (r *Rollout) Resume(patterns []string) (keys []stack.Key, err error) {
 		return nil, err
 	}
 	if len(patterns) > 0 {
+		r.named = true
 		return r.Repository.Select(patterns)
 	}
 	if r.record.state.Discarded {
@@ -49,7 +50,7 @@ func (r *Rollout) Resume(patterns []string) (keys []stack.Key, err error) {
 // Incomplete reports whether the resumed rollout may lack stacks that could not be read.
 func (r *Rollout) Incomplete() bool { return r.record.state.Incomplete }
 
-// PlannedSince returns the stacks outside the resumed rollout whose saved plan is newer than it.
+// PlannedSince returns the stacks whose saved plan is newer than the resumed rollout, and not part of it.
 func (r *Rollout) PlannedSince() []stack.Key {
 	// Created has whole seconds. Until the record is rewritten, its file is more precise.
 	since, _ := time.Parse(time.RFC3339, r.record.state.Created)
@@ -61,10 +62,16 @@ func (r *Rollout) PlannedSince() []stack.Key {
 	for _, result := range r.record.state.Stacks {
 		included[result.Stack] = true
 	}
-	return slices.DeleteFunc(r.Repository.Keys(), func(k stack.Key) bool {
+	keys := slices.DeleteFunc(r.Repository.Keys(), func(k stack.Key) bool {
 		info, err := os.Stat(r.planFile(k))
 		return included[k.String()] || err != nil || !info.ModTime().After(since)
 	})
+	for _, k := range PlannedAgain(r.Repository.Config.Root, r.record.state) {
+		if w, err := r.savedWarrant(k); err == nil && r.leavesOut(r.record.findResult(k), w) {
+			keys = append(keys, k)
+		}
+	}
+	return keys
 }
 
 // Unapplied returns the stacks with work left in the last rollout, and the other stacks
@@ -99,7 +106,26 @@ func (r *Rollout) Unfinished(k stack.Key) bool {
 		return true
 	}
 	saved, err := j.SavedRun("")
-	return problem.Code(err) != api.NotFound && saved.Warrant.Run != last.Run
+	return problem.Code(err) != api.NotFound && saved.Warrant.Run != last.Run && !r.leavesOut(last, saved.Warrant)
+}
+
+// leavesOut reports whether this apply ignores a stack's saved plan.
+func (r *Rollout) leavesOut(last api.StackResult, saved api.Warrant) bool {
+	return !r.named && r.record.standsApart(last, saved)
+}
+
+// PlannedAgain returns the finished stacks of a rollout that have a newer saved plan.
+func PlannedAgain(root string, r api.Rollout) (keys []stack.Key) {
+	for _, result := range r.Stacks {
+		k, err := stack.ParseKey(result.Stack)
+		if err != nil || rollout.Unfinished(result) {
+			continue
+		}
+		if info, err := os.Stat(runner.PlanFile(filepath.Join(root, k.Path), k.Instance)); err == nil && !unchangedSince(result, info) {
+			keys = append(keys, k)
+		}
+	}
+	return keys
 }
 
 // Apply applies the stacks in the direction in which they were planned. All policies are
@@ -165,10 +191,11 @@ func (r *Rollout) applyStack(ctx context.Context, j *Job, o ApplyOptions, start 
 	}
 	var warrant *api.Warrant
 	saved, unreadable := j.SavedRun("")
-	if unreadable == nil {
-		warrant = &saved.Warrant
-	} else if problem.Code(unreadable) == api.NotFound {
+	switch {
+	case problem.Code(unreadable) == api.NotFound:
 		unreadable = nil
+	case unreadable == nil && !r.leavesOut(last, saved.Warrant):
+		warrant = &saved.Warrant
 	}
 	step, err := r.record.nextStep(r.Repository.Graph, j.Key, warrant, !j.Config.Settings.Apply.FromPlan.Value)
 	switch {

@@ -79,6 +79,12 @@ func CheckReplacement(last api.StackResult, saved api.Warrant) error {
 	return nil
 }
 
+// StandsApart reports whether a later plan of a finished stack is of a kind that an ordinary
+// rollout applies only if the stack is named.
+func StandsApart(r *api.Rollout, last api.StackResult, saved api.Warrant) bool {
+	return r.Kind != api.RolloutDestroy && !Unfinished(last) && saved.Run != last.Run && (isPartial(saved) || Destroys(saved))
+}
+
 func allFinished(r *api.Rollout, keys []string) bool {
 	return !slices.ContainsFunc(r.Stacks, func(s api.StackResult) bool { return slices.Contains(keys, s.Stack) && Unfinished(s) })
 }
