@@ -178,9 +178,7 @@ func (s *scanner) buildInstance(dir string, e settings.Effective, b *stackBuild)
 		s.evaluateStack(d, tool, own.run.workspace, &strict).addFallbacks(st.PartialReads)
 	}
 	if len(st.Reads) > 0 && !s.External.isEmpty() {
-		open := *given
-		open.noDefaults = open.noDefaults || s.External.Defaults
-		st.OtherReads = s.readsWithExternalValues(s.evaluateStack(d, tool, own.run.workspace, &open), st.PartialReads)
+		st.OtherReads = s.readsWithExternalValues(s.evaluateStack(d, tool, own.run.workspace, s.External.withoutDefaults(given)), st.PartialReads)
 	}
 	if d.spec != nil {
 		st.Calls = slices.Concat(st.Calls, d.spec.calls)

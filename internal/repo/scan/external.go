@@ -72,6 +72,13 @@ func (x External) isEmpty() bool {
 	return !x.Unknown && !x.Defaults && len(x.Variables)+len(x.VarFiles) == 0
 }
 
+// withoutDefaults returns given, with the variables' defaults unknown if external inputs may replace them.
+func (x External) withoutDefaults(given *assignment) *assignment {
+	open := *given
+	open.noDefaults = open.noDefaults || x.Defaults
+	return &open
+}
+
 // readsWithExternalValues returns the state reads of sc that become uncertain if external
 // inputs replace the repository's values, apart from those that are uncertain anyway.
 func (s *scanner) readsWithExternalValues(sc scope, uncertain []stack.PartialRead) []stack.PartialRead {
