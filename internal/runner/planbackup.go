@@ -1,6 +1,8 @@
 package runner
 
 import (
+	"errors"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -10,16 +12,20 @@ import (
 )
 
 // A PlanBackup holds links to the files of a saved or conditional plan, so that the plan can be
-// given back if the state's lock stops the tool before it begins. It is empty on a file system without links.
+// given back if the state's lock stops the tool before it begins.
 type PlanBackup struct {
 	files   []string // the plan first and the warrant last
 	private *privateDir
+	// incomplete is set if a file could not be linked, as on another file system.
+	incomplete bool
 }
 
 func newPlanBackup(private *privateDir, plan string, companions []string, warrant string) *PlanBackup {
 	b := &PlanBackup{files: slices.Concat([]string{plan}, companions, []string{warrant}), private: private}
 	for i, path := range b.files {
-		_ = os.Link(path, b.linkPath(i)) // most do not exist
+		if err := os.Link(path, b.linkPath(i)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			b.incomplete = true
+		}
 	}
 	return b
 }
@@ -41,8 +47,11 @@ func (b *PlanBackup) linkPath(i int) string {
 	return filepath.Join(b.private.path, "backup-"+strconv.Itoa(i))
 }
 
-// Restore puts the files back and reports whether it did. It never replaces a newer plan's.
+// Restore puts the files back and reports whether all of them are. It never replaces a newer plan's.
 func (b *PlanBackup) Restore() (restored bool) {
+	if b.incomplete {
+		return false
+	}
 	for i, path := range b.files {
 		if !pathExists(b.linkPath(i)) {
 			continue
