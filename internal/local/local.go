@@ -180,10 +180,14 @@ func (j *Job) addUnlockHint(err error) {
 	if !ok || i < 0 || j.Key.Instance == "" {
 		return
 	}
+	unlock := j.Stack.UnlockCommand(diagnostic.LockID(j.report.Diagnostics[i]))
+	if unlock == "" {
+		return
+	}
 	if e.Hint != "" {
 		e.Hint += "; "
 	}
-	e.Hint += "if the lock's holder has ended, release it with: " + j.Stack.UnlockCommand(diagnostic.LockID(j.report.Diagnostics[i]))
+	e.Hint += "if the lock's holder has ended, release it with: " + unlock
 }
 
 // A policySnapshot is the result of [repo.LoadPolicies].

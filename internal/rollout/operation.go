@@ -6,6 +6,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/diagnostic"
 )
 
 // Destroys reports whether the stack's plan is a destroy plan.
@@ -35,7 +36,7 @@ func (r *Remote) operationBlockers() []api.Refusal {
 // staleLockAdvice gives the way out after a run has failed to get its backend's lock.
 func (r *Remote) staleLockAdvice() string {
 	locked := r.matchingKeys(func(m *Member) bool {
-		return slices.ContainsFunc(m.Diagnostics, func(d api.Diagnostic) bool { return d.Summary == "Error acquiring the state lock" })
+		return slices.ContainsFunc(m.Diagnostics, diagnostic.IsLockConflict)
 	})
 	if len(locked) == 0 || !r.Appliable() {
 		return ""

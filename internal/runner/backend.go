@@ -112,8 +112,11 @@ func (s *Stack) instanceCommand() string {
 }
 
 // UnlockCommand returns the shell command that releases a lock of this instance's state.
-// id is "" if it is not known.
+// id is "" if it is not known. The result is "" for a local state, whose lock ends with its holder.
 func (s *Stack) UnlockCommand(id string) string {
+	if kind, _, _ := s.recordedBackend(); kind == "local" {
+		return ""
+	}
 	return s.instanceCommand() + " force-unlock " + cmp.Or(id, "LOCK_ID")
 }
 

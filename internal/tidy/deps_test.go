@@ -58,7 +58,7 @@ var imports = []struct {
 	{"internal/policy/suite", "api lazy plan policy problem"},
 	{"internal/forge", ""},
 	{"internal/vcs", "api lazy problem"},
-	{"internal/rollout", "api api/v1 check forge policy problem run stack strict"},
+	{"internal/rollout", "api api/v1 check diagnostic forge policy problem run stack strict"},
 	{"internal/settings/template", "lazy stack strict"},
 	{"internal/settings", "api lazy problem settings/template stack strict"},
 	{"internal/state/document", "api plan/planjson plan/secret problem spec/naming"},
