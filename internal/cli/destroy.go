@@ -203,7 +203,7 @@ func checkStatesUnshared(g stack.Graph, keys, all []stack.Key) error {
 	return nil
 }
 
-// dependentsWarning names the dependents that a destroy plan of one stack leaves out, or returns "".
+// dependentsWarning names the other stacks that a destroy plan of one stack would harm, or returns "".
 // It is no refusal, because they may have been destroyed one by one.
 func dependentsWarning(ctx context.Context, cfg repo.Config, key stack.Key, flags plan.Flags) string {
 	r, err := repo.Load(ctx, cfg)
@@ -212,6 +212,11 @@ func dependentsWarning(ctx context.Context, cfg repo.Config, key stack.Key, flag
 	}
 	if err != nil {
 		return fmt.Sprintf("cannot tell which stacks depend on %s; assize graph shows why", key)
+	}
+	// The job warns about instances of the same directory.
+	elsewhere := slices.DeleteFunc(r.Keys(), func(k stack.Key) bool { return k.Path == key.Path })
+	if err := checkStatesUnshared(r.Graph, []stack.Key{key}, elsewhere); err != nil {
+		return err.Error()
 	}
 	if _, listed := r.Graph.Stack(key); !listed && key.Instance != "" { // a workspace that is not an instance
 		if dependents, lost := rollout.CheckDestroy(r.Graph, []stack.Key{{Path: key.Path}}); lost != nil {

@@ -152,6 +152,15 @@ func TestDestroyNeverReachesMovedState(t *testing.T) {
 	p.expectReply("Withdrew", "another stack takes over its state")
 }
 
+func TestDestroySparesAnotherStackWithTheSameState(t *testing.T) {
+	shared := strings.Replace(stackFile("d1", ""), `"local" {}`, `"local" { path = "../shared.tfstate" }`, 1)
+	w := newWorld(t, files{"dns/main.tf": shared, "twin/main.tf": shared})
+	p := w.openPull("edit", files{"dns/main.tf": shared + "# an edit\n"})
+	p.awaitChecks(forge.Success, forge.Success)
+	p.postComment("ann", "assize destroy dns", "Planning")
+	p.awaitComment("would destroy the resources of twin", "assize reset dns")
+}
+
 func TestMergeAppliesTheDestroyOfADeletedStack(t *testing.T) {
 	w := newWorld(t, files{"assize.yaml": "apply: {mode: on_merge}\n"})
 	w.setCloud("dns", "edited") // the fake runner only updates

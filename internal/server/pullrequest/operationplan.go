@@ -185,6 +185,14 @@ func (p *pass) checkDependents(ctx context.Context, r *rollout.Remote) error {
 			}
 			graphs[commit] = found.Graph
 		}
+		if other := findStateSharer(r, m, graphs[commit]); other != "" {
+			advice := "comment: assize reset " + m.Key
+			if p.kind == v1.RolloutPush {
+				advice = "start a normal run of " + m.Key
+			}
+			failRollout(r, "destroying "+m.Key+" would destroy the resources of "+other+", which has the same state; give each stack its own, or "+advice)
+			return nil
+		}
 		for _, e := range graphs[commit].Edges {
 			dependent := r.Member(e.From)
 			if e.To != m.Key || e.From == m.Key || e.Kind == api.UsesModule || dependent != nil && (deleted || dependent.Destroys() && !dependent.Targeted()) {
@@ -217,4 +225,27 @@ func applyOperation(n *control.NewRun, m *rollout.Member) {
 	if o.BaseCommit != "" {
 		n.Commit, n.Rollout.Archive = o.BaseCommit, m.Archive
 	}
+}
+
+// findStateSharer returns the key of a stack that has m's state and is not destroyed with it, or "".
+func findStateSharer(r *rollout.Remote, m *rollout.Member, g api.Graph) string {
+	key, _ := stack.ParseKey(m.Key)
+	for _, s := range g.Stacks {
+		if s.Key == m.Key || s.State == nil || s.State.ID == "" || (stack.State{Type: s.State.Type, ID: s.State.ID}) != m.State {
+			continue
+		}
+		// The server keeps a state for each instance of a directory with the local backend.
+		if stateFile(m.State) != "" && s.Path == key.Path {
+			continue
+		}
+		// The graph of a deleted stack is the base commit's, where a changed stack may have had another state.
+		other := r.Member(s.Key)
+		if other == nil {
+			return s.Key
+		}
+		if destroyed := other.Destroys() && !other.Targeted(); !destroyed && other.State == m.State {
+			return s.Key
+		}
+	}
+	return ""
 }
