@@ -236,7 +236,7 @@ func detectDrift(ctx context.Context, j *Job) (api.StackResult, error) {
 			r.Drifted++
 		}
 	}
-	if (run.DriftCheck{Outside: r.Drifted, HasChanges: planned.Changes}).Drifted() {
+	if (run.DriftCheck{Outside: r.Drifted, HasChanges: planned.Changes && !planned.Plan.OnlyReads()}).Drifted() {
 		r.Status = api.StackDrifted
 	}
 	if err := j.Stack.PostPlan(ctx, runID, planned); err != nil {

@@ -86,6 +86,14 @@ func (p *Plan) Drift() []api.Drift {
 	return out
 }
 
+// OnlyReads reports whether the plan does nothing but read data sources during the apply. The
+// tools count that as a change, although a data source in a check block is read by every apply.
+func (p *Plan) OnlyReads() bool {
+	s := p.Summary()
+	changesOutput := slices.ContainsFunc(p.Outputs, func(o Output) bool { return o.Action != NoOp })
+	return s.Read > 0 && s == api.Summary{Read: s.Read} && !changesOutput && len(p.Deferred) == 0
+}
+
 // changedPaths returns the known attributes that differ in an update or replacement.
 // It descends into maps, such as tags, unless they are sensitive.
 func changedPaths(c *Change) (paths []Path) {

@@ -3,7 +3,7 @@ package run
 // A DriftCheck is a plan's drift result (docs/guides/rollouts.md#drift).
 type DriftCheck struct {
 	Outside     int  // objects that changed outside the configuration
-	HasChanges  bool // by the tool's exit code
+	HasChanges  bool // by the tool's exit code, unless the plan only reads
 	RefreshOnly bool // then HasChanges includes the differences that any refresh produces
 }
 

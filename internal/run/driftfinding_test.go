@@ -50,3 +50,29 @@ func TestDriftBeyondTheLimitIsMarked(t *testing.T) {
 		t.Errorf("got %d findings, ending in %+v", len(got), got[len(got)-1])
 	}
 }
+
+func TestReadsAloneAreNotDrift(t *testing.T) {
+	t.Parallel()
+	const read = `{"address":"data.http.up","mode":"data","type":"http","name":"up","change":{"actions":["read"],"before":null,"after":{}}}`
+	const output = `"id":{"actions":["update"],"before":"a","after":"b"}`
+	for name, tc := range map[string]struct {
+		source           Source
+		changes, outputs string
+		wantChanges      bool
+	}{
+		"read":              {FromDrift, read, "", false},
+		"read and create":   {FromDrift, read + "," + vpcChange("a", "create", "null", "{}"), "", true},
+		"read and output":   {FromDrift, read, output, true},
+		"not a drift check": {FromTrigger, read, "", true},
+	} {
+		p, err := plan.Decode([]byte(`{"format_version":"1.2","terraform_version":"1.10.0","resource_changes":[` + tc.changes + `],"output_changes":{` + tc.outputs + `}}`))
+		if err != nil {
+			t.Fatal(err)
+		}
+		r := Remote{HasChanges: true, Request: Request{Source: tc.source}}
+		r.recordPlanSummary(p)
+		if r.HasChanges != tc.wantChanges {
+			t.Errorf("%s: HasChanges = %t", name, r.HasChanges)
+		}
+	}
+}

@@ -117,6 +117,9 @@ func (r *Remote) EndChecks(by Actor, p *plan.Plan, verdicts []api.Verdict, now C
 func (r *Remote) recordPlanSummary(p *plan.Plan) {
 	r.Warrant.Binding.Document, r.Warrant.Summary, r.Drifted = p.Digest, p.Summary(), len(p.OutsideChanges())
 	r.HasChanges = r.HasChanges || r.Warrant.Summary.BlastRadius > 0
+	if r.Request.Source == FromDrift && p.OnlyReads() {
+		r.HasChanges = false
+	}
 	// Updates, replacements and the repair of drift can leave the state as it was.
 	r.MustWriteState = len(p.Drifted) == 0 && !r.OwnBackend() && slices.ContainsFunc(p.Changes, func(c plan.Change) bool {
 		return c.Mode == "managed" && (c.Action == plan.Create || c.Action == plan.Delete)
